@@ -15,7 +15,10 @@ import (
 )
 
 func (v *visit) accountTable(p *page, serial uint64) {
-	empty := either(v.query.Get("find") == "", "This instance has no users yet.", "No user matches your search.")
+	empty := "No user matches your search."
+	if v.query.Get("find") == "" {
+		empty = "This instance has no users yet."
+	}
 	s := p.table("Named users", empty, noun.AccountColumns.Titles("")...)
 	here := address("instances", serial)
 	reports := false
@@ -27,7 +30,10 @@ func (v *visit) accountTable(p *page, serial uint64) {
 		}
 		for _, x := range a.Value.Accounts {
 			who := asking("account", x.Name)
-			verb := either(x.State == apiv1.AccountStateActive, "Block", "Unblock")
+			verb := "Unblock"
+			if x.State == apiv1.AccountStateActive {
+				verb = "Block"
+			}
 			actions := v.offer(roles.MayKeepAccounts,
 				link{Text: verb, To: here + "/" + strings.ToLower(verb) + who, Of: x.Name},
 				link{Text: "Delete", To: here + "/delete" + who, Of: x.Name})

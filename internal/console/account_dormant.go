@@ -63,7 +63,8 @@ func dormantPage(v *visit) (*page, error) {
 			return "", err
 		}
 		for _, account := range a.Value.Accounts {
-			*v.add(s, noun.AccountColumns.Values(account)) = v.person(account.Name)
+			nameCell := v.add(s, noun.AccountColumns.Values(account))
+			*nameCell = v.person(account.Name)
 		}
 		return a.Value.Next, nil
 	})
@@ -75,7 +76,7 @@ func blockDormant(v *visit) (*form, error) {
 	if err != nil {
 		return nil, err
 	}
-	chosen, _ := strconv.ParseUint(v.query.Get("days"), 10, 16) // what is no number is 0
+	chosen, _ := strconv.ParseUint(v.query.Get("days"), 10, 16) // 0 if missing or invalid
 	days := cmp.Or(uint32(chosen), x.DormantDays, suggestedDays)
 	standing := false
 	f := &form{
@@ -95,10 +96,14 @@ func blockDormant(v *visit) (*form, error) {
 		if standing {
 			return v.api.SetDormancyRule(ctx, x.Serial, days)
 		}
-		return v.api.BlockDormant(client.WithRevision(ctx, 0), x.Serial, days) // this replaces nothing
+		// Blocking once doesn't edit the instance, so it needs no revision check.
+		return v.api.BlockDormant(client.WithRevision(ctx, 0), x.Serial, days)
 	}
 	rule := func() string {
-		return either(standing, "From now on, users are blocked after "+humanize.Plural(days, "day")+" without a login.", "")
+		if standing {
+			return "From now on, users are blocked after " + humanize.Plural(days, "day") + " without a login."
+		}
+		return ""
 	}
 	f.try = func(dry context.Context) ([]string, error) {
 		a, err := send(dry)
@@ -151,7 +156,10 @@ func exemptAccount(v *visit) (*form, error) {
 			change.ExemptUntil = nil
 		}
 		_, err := v.api.ChangeAccount(ctx, v.id(), name, change)
-		return name + either(exempt, " is exempt.", " is no longer exempt."), err
+		if exempt {
+			return name + " is exempt.", err
+		}
+		return name + " is no longer exempt.", err
 	}
 	return f, nil
 }

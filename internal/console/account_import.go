@@ -60,7 +60,10 @@ func importAccounts(v *visit) (*form, error) {
 			return nil, err
 		}
 		defer leave()
-		options.Area = either(area == areaOfList, "", area)
+		options.Area = ""
+		if area != areaOfList {
+			options.Area = area
+		}
 		list, err := accountlist.ReadAny(file, options)
 		if err != nil {
 			return nil, wrong("file", "%s", sentence(err.Error()))
@@ -78,7 +81,8 @@ func importAccounts(v *visit) (*form, error) {
 		if err != nil {
 			return "", err
 		}
-		return "The file was imported. " + words[0], nil // the rest was confirmed, and may not fit a cookie
+		// The user has already confirmed the other sentences, which may not fit into a cookie.
+		return "The file was imported. " + words[0], nil
 	}
 	return f, nil
 }
@@ -134,9 +138,10 @@ func (v *visit) withStaged(ctx context.Context, list []accountlist.Account, use 
 	}
 	staged, err := v.api.Stage(ctx, v.id(), rows)
 	defer func() {
-		// Where the outcome is unknown, the request may still be on its way to the list.
+		// If the outcome is unknown, the request may still be in flight and need the staged list.
 		if client.CodeOf(err) != apiv1.CodeOutcomeUnknown {
-			_, _ = v.api.DropStaged(context.WithoutCancel(v.ctx), v.id(), staged.Staging) // otherwise the cluster forgets it in an hour
+			// If this fails, the cluster drops the list after an hour.
+			_, _ = v.api.DropStaged(context.WithoutCancel(v.ctx), v.id(), staged.Staging)
 		}
 	}()
 	if err != nil {
@@ -199,9 +204,13 @@ func syncedWords(done apiv1.Synced) []string {
 		return []string{counts}
 	}
 	shown := done.Missing[:min(len(done.Missing), maxShownRows)]
+	label := "Leavers: "
+	if len(shown) < len(done.Missing) {
+		label = "Leavers include: "
+	}
 	return []string{
 		fmt.Sprintf("%s Blocked because they have left: %d.", counts, done.MissingTotal),
-		either(len(shown) < len(done.Missing), "Leavers include: ", "Leavers: ") + strings.Join(shown, ", ") + ".",
+		label + strings.Join(shown, ", ") + ".",
 	}
 }
 

@@ -23,7 +23,7 @@ func TestImportAsksAndSaysWhatItRead(t *testing.T) {
 	})
 	form := url.Values{
 		"_kept":     {base64.RawURLEncoding.EncodeToString([]byte("uid,mail\nann,ann@acme.example\n"))},
-		"list_area": {areaOfList},
+		"list_area": {"as given in the file"},
 	}
 	wantPage(t, send("POST", "/instances/1/import", form.Encode()), 400, "choose one with the field “Name column”")
 	form.Set("name_column", "mail")
@@ -45,7 +45,7 @@ func TestImportBlocksLeavers(t *testing.T) {
 		},
 	})
 	file := base64.RawURLEncoding.EncodeToString([]byte("login,area,enabled\nann,primary,True\nbob,extranet,False\n"))
-	form := url.Values{"_kept": {file}, "list_area": {areaOfList}, "sync": {"on"}}
+	form := url.Values{"_kept": {file}, "list_area": {"as given in the file"}, "sync": {"on"}}
 	wantPage(t, send("POST", "/instances/1/import", form.Encode()),
 		200, "1 unchanged", "Inactive users in the file: 1.")
 	form.Del("sync")

@@ -11,19 +11,24 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
-	"github.com/licet/licet/internal/humanize"
+)
+
+// The choices of the audit trail's filter.
+const (
+	usual        = "usual"
+	deliberate   = "changes"
+	onlyRefusals = "refusals"
+	everything   = "all"
 )
 
 const (
-	usual, deliberate, onlyRefusals, everything = "usual", "changes", "refusals", "all"
 	// fewRequests is how often a page asks the API before it offers to search further back.
 	fewRequests = 20
 	// maxSheetLines is the most lines of the audit that a download has.
 	maxSheetLines = 50_000
 )
 
-// bookkeeping lists the kinds of rows that licet writes for itself, and seatTraffic those that
-// programs cause all day.
+// Comma-separated kinds of audit entries, in the form that the API's filter takes.
 const (
 	bookkeeping = "note_token_uses,note_login,post_notices,note_delivery,stage_accounts,drop_staged,stage_restoration"
 	seatTraffic = "checkout,check_in,return_borrow,confirm_borrow,claim_offer,leave_queue,bulk,expire,renew,keep_ticket"
@@ -59,9 +64,17 @@ func (v *visit) auditSearch() (q *auditSearch, f *form, right bool) {
 		right = false
 	}
 	q.all = q.show == everything
-	q.page.Before, q.page.Results, q.page.WithoutRenewals = v.after("before"), true, !q.all
-	q.page.Outcome = either(q.show == onlyRefusals, "refused", "")
-	q.page.Without = humanize.JoinNonEmpty(",", either(q.all, "", bookkeeping), either(q.show == deliberate, seatTraffic, ""))
+	q.page.Before = v.after("before")
+	q.page.Results = true
+	q.page.WithoutRenewals = !q.all
+	if q.show == onlyRefusals {
+		q.page.Outcome = "refused"
+	}
+	if q.show == deliberate {
+		q.page.Without = bookkeeping + "," + seatTraffic
+	} else if !q.all {
+		q.page.Without = bookkeeping
+	}
 	return q, f, right
 }
 
@@ -139,6 +152,7 @@ func auditPage(v *visit) (*page, error) {
 	s := &section{
 		Title: "Newest first", Empty: "No entries found.", Head: entryHead, Ordered: true,
 	}
+	// Ask for a few more than fit, because routine entries are dropped.
 	q.page.Limit = pageRows + pageRows/5
 	done, err := q.read(v, fewRequests, func(x apiv1.AuditRow) bool {
 		s.add(n.decision(x).entry()...)
@@ -206,7 +220,7 @@ func rowPage(v *visit) (*page, error) {
 		return nil, err
 	}
 	x := a.Value
-	// Only the list has the result, which names what a long request leaves out.
+	// Only the list route returns the command's result, which has the names that a long request omits.
 	listed, err := v.api.Audit(v.ctx, client.AuditPage{Before: x.Seq + 1, Limit: 1, Results: true}, local)
 	if err == nil && len(listed.Value.Rows) == 1 {
 		x.Result = listed.Value.Rows[0].Result
@@ -216,7 +230,11 @@ func rowPage(v *visit) (*page, error) {
 		Title: fmt.Sprint("Audit entry ", x.Seq),
 		Lead:  fmt.Sprintf("Requested by %s on %s.", d.actor(), v.moment(x.Time)),
 	}
-	summary := note{Level: either(x.Outcome == "ok", "ok", "fail"), Parts: d.brief()}
+	level := "fail"
+	if x.Outcome == "ok" {
+		level = "ok"
+	}
+	summary := note{Level: level, Parts: d.brief()}
 	if x.Outcome != "ok" {
 		p.Title = "Why this request was rejected"
 		summary.Parts = phrase(summary.Parts).then(advised("", x.Next))

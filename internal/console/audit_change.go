@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"maps"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -180,8 +181,15 @@ func (d *decision) change(c apiv1.AuditChange) fieldChange {
 func (c fieldChange) String() string {
 	if c.list {
 		some := func(list string) string { return humanize.AbbreviateList(strings.Split(list, ", ")) }
-		return humanize.JoinNonEmpty(": ", c.what, humanize.JoinNonEmpty(" and ",
-			either(c.after == "", "", "added "+some(c.after)), either(c.before == "", "", "removed "+some(c.before))))
+		added := ""
+		if c.after != "" {
+			added = "added " + some(c.after)
+		}
+		removed := ""
+		if c.before != "" {
+			removed = "removed " + some(c.before)
+		}
+		return humanize.JoinNonEmpty(": ", c.what, humanize.JoinNonEmpty(" and ", added, removed))
 	}
 	return c.what + " from " + c.before + " to " + c.after
 }
@@ -192,17 +200,27 @@ func (d *decision) spell(field, value string) string {
 	m, measured := measureOf(field)
 	switch {
 	case value == "":
-		return either(m.Never, "never", "none")
+		if m.Never {
+			return "never"
+		}
+		return "none"
 	case measured && notNumber == nil:
-		return either(n == 0 && !m.Never, "none", m.Format(n, base.ForEver))
-	case field == "time" || field == "start" || field == "expiry" || field == "valid_until":
+		if n == 0 && !m.Never {
+			return "none"
+		}
+		return m.Format(n, base.ForEver)
+	case slices.Contains([]string{"time", "start", "expiry", "valid_until"}, field):
 		return d.date(field, value)
-	case field == "note" || field == "reason" || field == "out_of_service":
+	case slices.Contains([]string{"note", "reason", "out_of_service"}, field):
 		return "“" + value + "”"
 	case strings.HasSuffix(field, "_percent"):
 		return value + " %"
 	}
-	return cmp.Or(valueWords[field+" "+value], either(field == "blocked", blockReasons[value], ""), valueWords[value], value)
+	blockReason := ""
+	if field == "blocked" {
+		blockReason = blockReasons[value]
+	}
+	return cmp.Or(valueWords[field+" "+value], blockReason, valueWords[value], value)
 }
 
 // valueWords replace values, by field and value or by value alone.

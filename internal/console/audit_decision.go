@@ -37,7 +37,7 @@ func object(text json.RawMessage) map[string]any {
 	out := map[string]any{}
 	in := json.NewDecoder(bytes.NewReader(text))
 	in.UseNumber()
-	_ = in.Decode(&out) // a row may lack it
+	_ = in.Decode(&out) // an entry may have no subject or result
 	return out
 }
 
@@ -72,7 +72,10 @@ func inWords(value any) string {
 		return humanize.AbbreviateList(list)
 	case map[string]any:
 		if seats, move := x["seats"]; move && x["to"] != nil {
-			source := either(x["from"] == nil, "unused", "from pool "+inWords(x["from"]))
+			source := "from pool " + inWords(x["from"])
+			if x["from"] == nil {
+				source = "unused"
+			}
 			return humanize.JoinNonEmpty(" ", inWords(seats), source, "to pool "+inWords(x["to"]))
 		}
 		if x["name"] != nil {
@@ -89,7 +92,10 @@ func routine(x apiv1.AuditRow) bool {
 		return false
 	}
 	d := decision{values: valuesOf(x)}
-	return either(x.Kind == "expire", d.value(noteworthyExpiry) == nil, d.text("what") == trail.AccessRows)
+	if x.Kind == "expire" {
+		return d.value(noteworthyExpiry) == nil
+	}
+	return d.text("what") == trail.AccessRows
 }
 
 // actor is who sent the command: a person, the name of a token, or licet itself.
@@ -110,7 +116,10 @@ func (d *decision) deed(most int) phrase {
 	what := compose(found.what, d.fill)
 	if d.row.Outcome != "ok" {
 		why := d.reason(refusal{apiv1.Code(d.row.Outcome), d.row.Detail, d.row.Facts}, true)
-		times := either(d.row.Repeats > 0, " "+humanize.Plural(d.row.Repeats+1, "time"), "")
+		times := ""
+		if d.row.Repeats > 0 {
+			times = " " + humanize.Plural(d.row.Repeats+1, "time")
+		}
 		return append(d.actor().then(" tried to "+do+" "), what...).then(", but the request was rejected" + times + ". " + why)
 	}
 	var changed []string
@@ -120,7 +129,10 @@ func (d *decision) deed(most int) phrase {
 	if more := len(d.row.Changes) - most; more > 0 {
 		changed = append(changed, "and "+humanize.Plural(more, "more change"))
 	}
-	details := either(len(changed) == 0 || found.tellsAll, "", ": "+strings.Join(changed, "; "))
+	details := ""
+	if len(changed) != 0 && !found.tellsAll {
+		details = ": " + strings.Join(changed, "; ")
+	}
 	return append(d.actor().then(" "+did+" "), what...).then(details + ".")
 }
 
@@ -147,10 +159,15 @@ func (d *decision) fill(gap string) phrase {
 	case "pool", "instance", "group", "contract":
 		return d.named(kind, text)
 	case "person":
-		return either(text == "", plainly("somebody"), phrase{d.personLink(text)})
+		if text == "" {
+			return plainly("somebody")
+		}
+		return phrase{d.personLink(text)}
 	case "seat":
-		return either(text == "", plainly("a lease"),
-			phrase{{Text: "lease " + text, To: "/audit" + asking("lease", text)}})
+		if text == "" {
+			return plainly("a lease")
+		}
+		return phrase{{Text: "lease " + text, To: "/audit" + asking("lease", text)}}
 	}
 	if text == "" {
 		return nil
@@ -190,7 +207,10 @@ func (d *decision) brief() (out phrase) {
 	}
 	seats := d.row.Seats[:min(len(d.row.Seats), fewSentences)]
 	for _, x := range seats {
-		out = append(out.then(either(out == nil, "", " ")), d.seat(x)...)
+		if out != nil {
+			out = out.then(" ")
+		}
+		out = append(out, d.seat(x)...)
 	}
 	if more := uint64(len(d.row.Seats[len(seats):])) + d.row.SeatsOmitted; more > 0 {
 		out = out.then(" And " + humanize.FormatUint(more) + " more.")
@@ -223,8 +243,13 @@ func (d *decision) changeTable(p *page) {
 	s := p.table("Changes", "", "Field", "Before", "After")
 	for _, c := range d.row.Changes {
 		x := d.change(c)
-		before := either(x.list && x.before != "", "with ", "") + x.before
-		after := either(x.list && x.after != "", "with ", "") + x.after
+		before, after := x.before, x.after
+		if x.list && before != "" {
+			before = "with " + before
+		}
+		if x.list && after != "" {
+			after = "with " + after
+		}
 		s.add(strings.TrimSuffix(sentence(x.what), "."), before, after)
 	}
 	d.cut(s)
@@ -241,7 +266,11 @@ func (d *decision) seatTable(p *page) {
 			To:   "/audit" + asking("lease", humanize.FormatUint(x.Lease)),
 			Of:   fmt.Sprint("lease ", x.Lease),
 		}
-		s.add(d.seat(x).cell(), x.CostCentre, either(x.Lease == 0, nil, []link{story}))
+		var actions []link
+		if x.Lease != 0 {
+			actions = []link{story}
+		}
+		s.add(d.seat(x).cell(), x.CostCentre, actions)
 	}
 	s.Ordered = true
 	d.cut(s)

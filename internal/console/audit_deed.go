@@ -9,7 +9,7 @@ type deed struct {
 	tellsAll bool
 }
 
-// Parts that several deeds have.
+// Fragments that several templates share.
 const (
 	thePool     = "{pool:pool.name|result.pool.pool.name}"
 	theInstance = "{instance:serial|result.serial|result.instance.serial|result.account.serial}"

@@ -39,25 +39,34 @@ func (d *decision) entry() []any {
 	user := d.actor()
 	pool := d.text("pool.name|result.pool.pool.name|pool")
 	var product phrase
+	var host string
 	if x != nil {
-		user, pool, product = phrase{d.personLink(x.User)}, x.Pool, d.held(*x, false)
+		user = phrase{d.personLink(x.User)}
+		pool = x.Pool
+		product = d.held(*x, false)
+		host = x.Client
 	}
 	if plain, is := d.plainEvent(x); is {
-		event, details = plain, d.beyondColumns(*x)
+		event = plain
+		details = d.beyondColumns(*x)
+	}
+	label := "Why?"
+	if d.row.Outcome == "ok" {
+		label = "Details"
 	}
 	more := link{
-		Text: either(d.row.Outcome == "ok", "Details", "Why?"),
+		Text: label,
 		To:   address("audit", d.row.Seq),
 		Of:   fmt.Sprint("entry ", d.row.Seq),
 	}
-	row := []any{d.moment(d.row.Time), cell{Badges: []badge{event}}, user.cell(), "", product.cell(), "", details.cell()}
+	var poolCell cell
 	if pool != "" {
-		row[3] = phrase{d.thing("pool", pool)}.cell()
+		poolCell = phrase{d.thing("pool", pool)}.cell()
 	}
-	if x != nil {
-		row[5] = x.Client
+	eventCell := cell{Badges: []badge{event}}
+	return []any{
+		d.moment(d.row.Time), eventCell, user.cell(), poolCell, product.cell(), host, details.cell(), []link{more},
 	}
-	return append(row, []link{more})
 }
 
 // onlySeat returns what happened to a seat if that is all there is to the row, or else nil.

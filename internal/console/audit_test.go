@@ -156,8 +156,12 @@ func auditRoutes(asked *[]string) map[string]http.HandlerFunc {
 		}
 	}}
 	for i, x := range sentences {
+		outcome := ""
+		if !strings.Contains(x.row, `"outcome"`) {
+			outcome = `"outcome":"ok",`
+		}
 		rows = append(rows, fmt.Sprintf(`{"seq":%d,"time":"2026-06-01T12:00:00Z",%s%s}`, i+2,
-			either(strings.Contains(x.row, `"outcome"`), "", `"outcome":"ok",`), x.row))
+			outcome, x.row))
 		paths[fmt.Sprint("/v1/audit/", i+2)] = answers(200, rows[i+1])
 	}
 	return paths

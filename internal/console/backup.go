@@ -37,7 +37,7 @@ func downloadBackup(v *visit) (*page, error) {
 	out := &attachment{visit: v, name: v.now.In(v.zone).Format("licet-2006-01-02-1504.backup")}
 	_, err := v.api.Backup(v.ctx, out)
 	if err != nil && out.begun {
-		// Half a backup must not look whole.
+		// Abort the connection, so that the browser doesn't save a truncated backup as complete.
 		panic(http.ErrAbortHandler)
 	}
 	return nil, err

@@ -21,8 +21,11 @@ func clusterPage(v *visit) (*page, error) {
 		return nil, err
 	}
 	p := &page{Title: "Cluster", Live: true}
-	p.Lead = either(a.Value.Leader == "", "This node knows of no leader, so changes aren't possible.",
-		"The leader is "+a.Value.Leader+".") + " The cluster ID is " + a.Value.Cluster + "."
+	p.Lead = "The leader is " + a.Value.Leader + "."
+	if a.Value.Leader == "" {
+		p.Lead = "This node knows of no leader, so changes aren't possible."
+	}
+	p.Lead += " The cluster ID is " + a.Value.Cluster + "."
 	restore := v.offer(roles.MayAdminister, link{Text: "Restore a backup", To: "/cluster/restore"})
 	p.Actions = append([]link{{Text: "Download a backup", To: "/cluster/backup"}}, restore...)
 	v.noteRides(p, a.Value)
@@ -43,7 +46,11 @@ func clusterPage(v *visit) (*page, error) {
 	if f, err := changeSettings(v); !s.failed(err) {
 		for _, x := range f.Fields {
 			if x.Kind != "fold" {
-				s.fact(x.Label, cmp.Or(either(x.Kind == "number", withCommas(cmp.Or(x.Value, "0")), x.Value), "none"))
+				value := x.Value
+				if x.Kind == "number" {
+					value = withCommas(cmp.Or(x.Value, "0"))
+				}
+				s.fact(x.Label, cmp.Or(value, "none"))
 			}
 		}
 	}
@@ -87,7 +94,10 @@ func checksPage(v *visit) (*page, error) {
 	for _, x := range checks {
 		state := badged(labels[x.Result], string(x.Result))
 		finding := sentence(v.retold(refusal{detail: x.Title() + ": " + x.Detail}))
-		cure := either(x.Next == "", nil, withCommands(sentence(x.Next)))
+		var cure []link
+		if x.Next != "" {
+			cure = withCommands(sentence(x.Next))
+		}
 		s.add(state, cell{Parts: withCommands(finding)}, cell{Parts: cure})
 		if x.Result != health.Passed {
 			p.Title = "The cluster needs attention"
@@ -122,7 +132,7 @@ func changeSettings(v *visit) (*form, error) {
 		}
 	}
 	f.do = func(ctx context.Context) (_ string, err error) {
-		// Naming a setting that older nodes lack would end the time in which an upgrade can be undone.
+		// Send only the changed settings. Sending one that older nodes lack would make an upgrade irreversible.
 		var change apiv1.SettingsChange
 		for _, of := range noun.SettingsChangeFields {
 			if of.Get(x) != of.Get(&was) {

@@ -38,10 +38,10 @@ func (v *visit) ride(x apiv1.RidingSite) string {
 			x.Site, humanize.Plural(x.Seats, "seat"), v.moment(x.Until))
 	}
 	words := fmt.Sprintf("Site %s is unreachable. %s valid there until %s.",
-		x.Site, humanize.Plural(x.Seats, "seat")+either(x.Seats == 1, " stays", " stay"), v.moment(x.Until))
+		x.Site, humanize.Plural(x.Seats, "seat")+humanize.PluralWord(x.Seats, " stays", " stay"), v.moment(x.Until))
 	if x.Revoked > 0 {
 		words += fmt.Sprintf(" %s when the site reconnects.",
-			humanize.Plural(x.Revoked, "revoked session")+either(x.Revoked == 1, " ends", " end"))
+			humanize.Plural(x.Revoked, "revoked session")+humanize.PluralWord(x.Revoked, " ends", " end"))
 	}
 	return words
 }

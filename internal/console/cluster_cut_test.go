@@ -41,7 +41,11 @@ func TestPagesOfAServerThatIsCutOff(t *testing.T) {
 		"/v1/status": answers(200, lyonRides),
 		"/v1/tokens/self": func(w http.ResponseWriter, r *http.Request) {
 			stale := r.URL.Query().Get("consistency") == "stale"
-			answers(either(stale, 200, 503), either(stale, `{"role":"operator"}`, `{"code":"no_leader"}`))(w, r)
+			respond := answers(503, `{"code":"no_leader"}`)
+			if stale {
+				respond = answers(200, `{"role":"operator"}`)
+			}
+			respond(w, r)
 		},
 	})
 	for _, path := range []string{"/", "/pools"} {

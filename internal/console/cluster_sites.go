@@ -26,7 +26,11 @@ func (v *visit) showSites(p *page) {
 			}
 		}
 		effect, next := cluster.Loss(site)
-		loss := cell{Text: sentence(effect), Level: either(next == "", "", "warn")}
+		level := ""
+		if next != "" {
+			level = "warn"
+		}
+		loss := cell{Text: sentence(effect), Level: level}
 		if v.cutOff {
 			loss = cell{Text: "Unknown during a network outage."}
 		}

@@ -1,8 +1,4 @@
 // Package console serves web pages for people who manage licenses, and for people who hold seats.
-//
-// The console is a client of the node's API, with the signed-in user's token. It can do nothing that the
-// API refuses. A page is a function that describes tables (page.go) or a form (form.go); one template draws
-// them all.
 package console
 
 import (
@@ -46,7 +42,6 @@ type Options struct {
 
 type console struct {
 	Options
-	mux *http.ServeMux
 	// rights has what each route asks for, by its path.
 	rights  map[string]roles.Right
 	origins http.CrossOriginProtection
@@ -78,17 +73,11 @@ const policy = "default-src 'none'; style-src 'self'; script-src 'self'; connect
 	"form-action 'self'; base-uri 'none'; frame-ancestors 'none'"
 
 // New returns a handler that serves the pages, and passes everything else to the API.
-func New(o Options) http.Handler {
-	c := &console{Options: o, mux: http.NewServeMux(), rights: map[string]roles.Right{}, heavy: make(chan struct{}, 1)}
-	c.ended, _ = lru.New[string, struct{}](maxEnded) // it fails only for sizes below one
-	c.endedOf, _ = lru.New[string, *lru.Cache[string, struct{}]](contracts.MaxCustomers)
-	c.renewed, _ = lru.New[string, *renewal](maxRenewed)
-	c.shown, _ = lru.New[string, struct{}](maxShown)
-	c.advised, _ = lru.New[string, *advice](maxAdvised)
-	c.charted, _ = lru.New[string, poolCharts](contracts.MaxCustomers)
+func New(options Options) http.Handler {
+	c := &router{server: newServer(options), mux: http.NewServeMux()}
 	for _, x := range routes {
-		handler := c.handle(func(v *visit) (*page, error) { return v.serve(x) })
-		c.rights[x.path] = x.right
+		handler := c.server.handle(x.serve)
+		c.server.rights[x.path] = x.right
 		c.mux.Handle("GET "+x.path, handler)
 		if x.form != nil {
 			c.mux.Handle("POST "+x.path, handler)
@@ -101,7 +90,7 @@ func New(o Options) http.Handler {
 		"GET " + returnPath:   fromIssuer,
 		"POST /sign-out":      signOut,
 	} {
-		c.mux.Handle(pattern, c.handle(serve))
+		c.mux.Handle(pattern, c.server.handle(serve))
 	}
 	for _, name := range []string{"console.css", "chart.css", "console.js"} {
 		c.mux.Handle("GET /"+name, http.FileServerFS(files))
@@ -109,19 +98,38 @@ func New(o Options) http.Handler {
 	return c
 }
 
-func (c *console) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+// newServer returns the shared state of a console, with empty caches.
+func newServer(options Options) *console {
+	c := &console{Options: options, rights: map[string]roles.Right{}, heavy: make(chan struct{}, 1)}
+	// lru.New fails only for sizes below one.
+	c.ended, _ = lru.New[string, struct{}](maxEnded)
+	c.endedOf, _ = lru.New[string, *lru.Cache[string, struct{}]](contracts.MaxCustomers)
+	c.renewed, _ = lru.New[string, *renewal](maxRenewed)
+	c.shown, _ = lru.New[string, struct{}](maxShown)
+	c.advised, _ = lru.New[string, *advice](maxAdvised)
+	c.charted, _ = lru.New[string, poolCharts](contracts.MaxCustomers)
+	return c
+}
+
+// router sends each request either to a page or to the API.
+type router struct {
+	server *console
+	mux    *http.ServeMux
+}
+
+func (c *router) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	switch first, _, _ := strings.Cut(strings.TrimPrefix(r.URL.Path, "/"), "/"); first {
 	case "v1", "scim", "debug", "metrics", "healthz", "readyz":
-		c.API.ServeHTTP(w, r)
+		c.server.API.ServeHTTP(w, r)
 		return
 	}
 	var handler http.Handler = c.mux
 	if _, pattern := c.mux.Handler(r); pattern == "" {
 		if !strings.Contains(r.Header.Get("Accept"), "text/html") {
-			c.API.ServeHTTP(w, r)
+			c.server.API.ServeHTTP(w, r)
 			return
 		}
-		handler = c.handle(func(*visit) (*page, error) { return nil, errNoPage })
+		handler = c.server.handle(func(*visit) (*page, error) { return nil, errNoPage })
 	}
 	h := w.Header()
 	h.Set("Content-Security-Policy", policy)

@@ -39,7 +39,7 @@ func scripted(t testing.TB, paths map[string]http.HandlerFunc) func(method, path
 		answers(200, `{"role":"operator"}`)(w, r)
 	})})
 	send := func(method, path, body string) *httptest.ResponseRecorder {
-		w, r := httptest.NewRecorder(), httptest.NewRequest(method, path, strings.NewReader(body))
+		w, r := httptest.NewRecorder(), httptest.NewRequestWithContext(t.Context(), method, path, strings.NewReader(body))
 		r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
 		for _, c := range jar.Cookies(site) {
 			r.AddCookie(c)
@@ -57,7 +57,11 @@ func scripted(t testing.TB, paths map[string]http.HandlerFunc) func(method, path
 
 func answers(status int, body string) http.HandlerFunc {
 	return func(w http.ResponseWriter, _ *http.Request) {
-		w.Header().Set("Content-Type", either(status == 200, "application/json", "application/problem+json"))
+		contentType := "application/problem+json"
+		if status == 200 {
+			contentType = "application/json"
+		}
+		w.Header().Set("Content-Type", contentType)
 		w.Header().Set("Retry-After", "60") // so that the client gives up at once
 		w.WriteHeader(status)
 		fmt.Fprint(w, body)
@@ -127,7 +131,7 @@ func TestCookiesEndAndKeepTheirPurpose(t *testing.T) {
 	}
 	v.now = v.now.Add(2 * time.Hour)
 	if v.kept("one", &got) {
-		t.Error("it does not end")
+		t.Error("the cookie is still readable after its lifetime")
 	}
 }
 
@@ -140,14 +144,14 @@ func TestForecastNamesTheDay(t *testing.T) {
 	new(visit).forecasts(&s, days)
 	got := strings.Join(s.texts()[1], "|")
 	if !strings.HasPrefix(got, "cad|will run out of seats|50|37|0|7.0|13 Mar 2026") {
-		t.Error(got)
+		t.Errorf("the forecast row is %q, want cad to run out on 13 Mar 2026", got)
 	}
 }
 
 // BenchmarkOverview is the time of the first page beyond the API's own work, with full tables.
 func BenchmarkOverview(b *testing.B) {
 	pools := strings.Repeat(`,{"definition":{"name":"cad","size":20,"products":{"modeller":{}}},"state":"active","use":{"used":20,"waiting":3}}`,
-		fewPools)
+		15)
 	send := scripted(b, map[string]http.HandlerFunc{"/v1/pools": answers(200, `{"pools":[`+pools[1:]+`]}`)})
 	for b.Loop() {
 		wantPage(b, send("GET", "/", ""), 200, "20 of 20")

@@ -43,7 +43,9 @@ func contractsPage(v *visit) (*page, error) {
 // contractState is the most urgent thing to know about a contract.
 func (v *visit) contractState(x apiv1.Contract) cell {
 	state := "active"
-	switch left, renewed := x.Expiry.Sub(v.now), x.Replaced || x.Next != nil && !x.Next.Start.After(x.Ends); {
+	left := x.Expiry.Sub(v.now)
+	renewed := x.Replaced || x.Next != nil && !x.Next.Start.After(x.Ends)
+	switch {
 	case x.Ended:
 		state = "expired"
 	case x.OverAllocated:
@@ -70,13 +72,17 @@ func (v *visit) noteContracts(p *page, contracts ...apiv1.Contract) {
 		v.noteContract(p, x)
 	}
 	slices.SortStableFunc(expiring, func(a, b apiv1.Contract) int { return a.Expiry.Compare(b.Expiry) })
-	for _, same := range grouped(expiring, func(x apiv1.Contract) string { return humanize.LastDayWithGrace(x.Expiry, x.Ends) }) {
+	lastDay := func(x apiv1.Contract) string { return humanize.LastDayWithGrace(x.Expiry, x.Ends) }
+	for _, same := range grouped(expiring, lastDay) {
 		v.noteExpiry(p, same)
 	}
 }
 
 func graceOf(x apiv1.Contract) string {
-	return either(x.Ends.After(x.Expiry), ", with a grace period until "+humanize.LastDay(x.Ends), "")
+	if x.Ends.After(x.Expiry) {
+		return ", with a grace period until " + humanize.LastDay(x.Ends)
+	}
+	return ""
 }
 
 func (v *visit) noteExpiry(p *page, same []apiv1.Contract) {
@@ -85,11 +91,13 @@ func (v *visit) noteExpiry(p *page, same []apiv1.Contract) {
 		ids = append(ids, x.ID)
 	}
 	x := same[0]
-	one := len(same) == 1
-	to := renewalLink.To + either(one, asking("contract", x.ID), "")
+	to := renewalLink.To
+	if len(same) == 1 {
+		to += asking("contract", x.ID)
+	}
 	order := v.offer(roles.MayReport, link{Text: "What to order", To: to, Of: humanize.AbbreviateList(ids)})
 	p.note("warn", append(order, v.loadLink()...),
-		either(one, "Contract %s expires", "Contracts %s expire")+" in %s, on %s%s. No renewal has been loaded.",
+		humanize.PluralWord(len(same), "Contract %s expires", "Contracts %s expire")+" in %s, on %s%s. No renewal has been loaded.",
 		humanize.AbbreviateList(ids), humanize.FormatElapsed(x.Expiry.Sub(v.now)), humanize.LastDay(x.Expiry), graceOf(x))
 }
 
@@ -115,8 +123,12 @@ func (v *visit) noteContract(p *page, x apiv1.Contract) {
 			"than contract %s allows. Reduce the allocations of its instances or the sizes of its pools.", x.ID)
 	}
 	if x.VendorKeyRevoked || x.Unproven {
+		fault := "is signed with a revoked key"
+		if x.Unproven {
+			fault = "was issued for another license server"
+		}
 		p.note("warn", v.loadLink(), "Contract %s %s. Ask the vendor for a new copy.",
-			x.ID, either(x.Unproven, "was issued for another license server", "is signed with a revoked key"))
+			x.ID, fault)
 	}
 }
 
@@ -137,7 +149,9 @@ func contractPage(v *visit) (*page, error) {
 		s := p.table("Users", "", noun.ContractAreaColumns.Titles()...)
 		if totals, err := v.api.ContractTotals(v.ctx, x.ID, local); !s.failed(err) {
 			for _, area := range noun.ContractAreasOf(x, totals.Value.Areas) {
-				area.Free = either(x.Ended, 0, area.Free)
+				if x.Ended {
+					area.Free = 0
+				}
 				v.add(s, noun.ContractAreaColumns.Values(area))
 			}
 		}
@@ -242,8 +256,14 @@ func loadContract(v *visit) (*form, error) {
 // changes compares the quantities of two revisions.
 func changes(before, after apiv1.Contract) (list []string) {
 	describe := func(what, unit string, old, now, over uint64) {
-		previous := either(before.ID != "" && old != now, fmt.Sprint(" instead of ", old), "")
-		excess := either(over > 0, fmt.Sprintf(" You have allocated %d too many.", over), "")
+		previous := ""
+		if before.ID != "" && old != now {
+			previous = fmt.Sprint(" instead of ", old)
+		}
+		excess := ""
+		if over > 0 {
+			excess = fmt.Sprintf(" You have allocated %d too many.", over)
+		}
 		list = append(list, fmt.Sprintf("%s has %s%s.%s", what, humanize.Plural(now, unit), previous, excess))
 	}
 	both := func(a, b []string) []string { return slices.Compact(slices.Sorted(slices.Values(slices.Concat(a, b)))) }

@@ -111,8 +111,12 @@ func (v *visit) setParts(name, rest string) {
 func (v *visit) markSignedOut(out bool) {
 	const month = 30 * 24 * 60 * 60
 	//nolint:gosec // G124: without TLS a browser would not keep a secure cookie
+	maxAge := -1
+	if out {
+		maxAge = month
+	}
 	http.SetCookie(v.w, &http.Cookie{
-		Name: signedOutCookie, Value: "1", Path: "/", MaxAge: either(out, month, -1),
+		Name: signedOutCookie, Value: "1", Path: "/", MaxAge: maxAge,
 		HttpOnly: true, Secure: v.secure(), SameSite: http.SameSiteLaxMode,
 	})
 }
@@ -125,5 +129,5 @@ func (v *visit) secure() bool {
 
 // flash has the next page begin with a sentence.
 func (v *visit) flash(sentence string) {
-	_ = v.keep(doneCookie, sentence, time.Minute) // the page is right without it
+	_ = v.keep(doneCookie, sentence, time.Minute) // the message is not essential
 }

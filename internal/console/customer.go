@@ -12,11 +12,10 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
-const (
-	customersPath = "/customers"
-	// fewCustomers is how many customers a section of the overview lists.
-	fewCustomers = 5
-)
+const customersPath = "/customers"
+
+// fewCustomers is how many customers a section of the overview lists.
+const fewCustomers = 5
 
 func (v *visit) addCustomerLink() []link {
 	return v.offer(roles.MayAdminister, link{Text: "Add a customer", To: "/new/customer"})
@@ -91,7 +90,10 @@ func (v *visit) dueCustomers(p *page) error {
 func (v *visit) dueDate(x apiv1.Customer) any {
 	c := cell{Text: humanize.LastDay(x.Due)}
 	if left := x.Due.Sub(v.now); left < endsSoon {
-		c.Level = either(left < 0, "fail", "warn")
+		c.Level = "warn"
+		if left < 0 {
+			c.Level = "fail"
+		}
 	}
 	return c
 }
@@ -134,7 +136,11 @@ func customerPage(v *visit) (*page, error) {
 	facts := p.table("Details", "")
 	facts.fact("Id", x.ID)
 	facts.fact("Contact address", x.ContactAddress)
-	facts.fact("Recommendations to give up seats", either(x.RecommendFewerSeats, "allowed", "hidden"))
+	fewerSeats := "hidden"
+	if x.RecommendFewerSeats {
+		fewerSeats = "allowed"
+	}
+	facts.fact("Recommendations to give up seats", fewerSeats)
 	return p, v.customerBusiness(p, x)
 }
 
@@ -171,7 +177,11 @@ func (v *visit) customerBusiness(p *page, x apiv1.Customer) error {
 				continue
 			}
 			contracts = append(contracts, c.ID)
-			name := cell{Text: c.ID + either(c.TrialDays > 0, " (trial)", ""), To: address("contracts", c.ID)}
+			suffix := ""
+			if c.TrialDays > 0 {
+				suffix = " (trial)"
+			}
+			name := cell{Text: c.ID + suffix, To: address("contracts", c.ID)}
 			s.add(name, humanize.LastDay(c.Expiry), poolLinks(pools, c.ID))
 		}
 		after = a.Value.Next
@@ -182,7 +192,11 @@ func (v *visit) customerBusiness(p *page, x apiv1.Customer) error {
 func poolLinks(pools []apiv1.Pool, contract string) (c cell) {
 	for _, x := range pools {
 		if d := x.Definition; d.Contract == contract || slices.Contains(d.MoreContracts, contract) {
-			comma := link{Text: either(c.Parts == nil, "", ", ")}
+			separator := ""
+			if c.Parts != nil {
+				separator = ", "
+			}
+			comma := link{Text: separator}
 			c.Parts = append(c.Parts, comma, link{Text: d.Name, To: address("pools", d.Name)})
 		}
 	}
@@ -217,7 +231,7 @@ func downloadCustomer(v *visit) (*page, error) {
 	out := &attachment{visit: v, name: "customer.json"}
 	_, err := v.api.ExportCustomer(v.ctx, v.r.PathValue("customer"), out, local)
 	if err != nil && out.begun {
-		// Half a file must not look whole.
+		// Abort the connection, so that the browser doesn't save a truncated file as complete.
 		panic(http.ErrAbortHandler)
 	}
 	return nil, err

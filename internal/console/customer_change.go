@@ -21,7 +21,7 @@ func changeCustomer(v *visit) (*form, error) {
 	f.tick("recommend_fewer_seats", "Recommendations may suggest giving up seats", &x.RecommendFewerSeats)
 	f.do = func(ctx context.Context) (string, error) {
 		change := apiv1.CustomerUpdate{Name: &x.Name, RecommendFewerSeats: &x.RecommendFewerSeats}
-		// An address that comes from the contracts must go on following them.
+		// Send the address only if it was edited, so that one taken from the contracts keeps following them.
 		if x.ContactAddress != was.ContactAddress {
 			change.ContactAddress = &x.ContactAddress
 		}

@@ -24,17 +24,22 @@ func (v *visit) addRecentDenials(p *page, pool string) error {
 }
 
 func (v *visit) denialTable(p *page, title string, list apiv1.DenialList) *section {
-	s := p.table(title, either(list.Unavailable, "", "Nobody was denied a seat."), noun.DenialColumns.Titles()...)
+	empty := ""
+	if !list.Unavailable {
+		empty = "Nobody was denied a seat."
+	}
+	s := p.table(title, empty, noun.DenialColumns.Titles()...)
 	s.Lead = noun.MissingDenialsNote(list)
 	for _, x := range list.Denials {
+		const userColumn, poolColumn, reasonColumn = 0, 2, 3
 		row := noun.DenialColumns.Values(x)
 		if x.User != "" {
-			row[0] = v.person(x.User)
+			row[userColumn] = v.person(x.User)
 		}
 		if x.Pool != "" {
-			row[2] = cell{Text: x.Pool, To: v.poolPath(x.Pool)}
+			row[poolColumn] = cell{Text: x.Pool, To: v.poolPath(x.Pool)}
 		}
-		row[3] = v.reason(refusal{apiv1.Code(x.Code), x.Detail, x.Facts}, true)
+		row[reasonColumn] = v.reason(refusal{apiv1.Code(x.Code), x.Detail, x.Facts}, true)
 		v.add(s, row)
 	}
 	return s
@@ -51,7 +56,11 @@ func (s *survey) checkDenials() error {
 	}
 	s.denials = a.Value
 	if a.Value.Total > 0 || a.Value.Unavailable {
-		t := s.denialTable(either(s.hosting, &s.customers, &s.blocked), "Denied, and still without a seat", a.Value)
+		target := &s.blocked
+		if s.hosting {
+			target = &s.customers
+		}
+		t := s.denialTable(target, "Denied, and still without a seat", a.Value)
 		t.Ordered = true
 		t.Actions = []link{{Text: "View all denials", To: "/people"}}
 	}

@@ -28,15 +28,20 @@ type draft struct {
 func (v *visit) signInAgain(why string, renew bool) (*page, error) {
 	d := draft{v.r.URL.RequestURI(), v.typed()}
 	if len(d.Typed) > 0 {
-		if whole, err := json.Marshal(d); err != nil || len(whole) > maxDraft || v.keep(draftCookie, d, draftTime) != nil {
-			return longDraft(d), nil //nolint:nilerr // the page keeps what no cookie can
+		whole, err := json.Marshal(d)
+		if err != nil || len(whole) > maxDraft || v.keep(draftCookie, d, draftTime) != nil {
+			return longDraft(d), nil //nolint:nilerr // the page holds the draft instead of a cookie
 		}
 		why = "Your session has ended. Your input has been kept. Sign in to continue."
 	}
 	if why != "" {
 		v.flash(why)
 	}
-	return v.redirect("/sign-in" + asking("next", d.Address) + either(renew, "&renew", ""))
+	target := "/sign-in" + asking("next", d.Address)
+	if renew {
+		target += "&renew"
+	}
+	return v.redirect(target)
 }
 
 // typed is what a form has sent, without its file.
@@ -47,7 +52,8 @@ func (v *visit) typed() url.Values {
 	var release func()
 	v.r.Body, release = v.arriving.Count("", http.MaxBytesReader(v.w, v.r.Body, 2*maxTyped))
 	defer release()
-	_ = v.r.ParseMultipartForm(2 * maxTyped) // it reads plain forms too, and what did not arrive can't be kept
+	// This parses URL-encoded forms too. After an error, keep whatever has arrived.
+	_ = v.r.ParseMultipartForm(2 * maxTyped)
 	typed := maps.Clone(v.r.PostForm)
 	maps.DeleteFunc(typed, func(name string, values []string) bool {
 		return values[0] == "" || name == "_kept" || name == "_chosen" || name == "_confirms"

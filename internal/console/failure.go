@@ -59,7 +59,10 @@ func problemOf(err error) *client.Error {
 	case errors.As(err, &e):
 		return e
 	case errors.As(err, &refused):
-		status := either(refused.Code() == string(apiv1.CodeForbidden), http.StatusForbidden, http.StatusUnauthorized)
+		status := http.StatusUnauthorized
+		if refused.Code() == string(apiv1.CodeForbidden) {
+			status = http.StatusForbidden
+		}
 		return refuse(status, "%v %s", refused, refused.Next())
 	}
 	return refuse(http.StatusInternalServerError, "%s", sentence(err.Error()))

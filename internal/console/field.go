@@ -127,7 +127,9 @@ func (v *visit) input(f *form, of *noun.Field, into any) (x *field) {
 func (x *field) within(least, most uint64) *field {
 	set := x.set
 	x.set = func(typed string) string {
-		if n, err := strconv.ParseUint(typed, 10, 64); err == nil && (n > most || n < least && (n > 0 || x.Required)) {
+		n, err := strconv.ParseUint(typed, 10, 64)
+		tooSmall := n < least && (n > 0 || x.Required)
+		if err == nil && (tooSmall || n > most) {
 			return fmt.Sprintf("Enter a number from %d to %d.", least, most)
 		}
 		return set(typed)
@@ -190,7 +192,11 @@ func (f *form) list(name, label string, into *[]string) *field {
 }
 
 func (f *form) tick(name, label string, into *bool) *field {
-	return f.add("checkbox", name, label, either(*into, "on", ""), func(typed string) string {
+	value := ""
+	if *into {
+		value = "on"
+	}
+	return f.add("checkbox", name, label, value, func(typed string) string {
 		*into = typed != ""
 		return ""
 	})
@@ -198,7 +204,11 @@ func (f *form) tick(name, label string, into *bool) *field {
 
 // number takes a whole number; nothing is 0.
 func number[N uint32 | uint64](f *form, name, label string, into *N) *field {
-	return f.add("number", name, label, either(*into == 0, "", fmt.Sprint(*into)), func(typed string) string {
+	value := ""
+	if *into != 0 {
+		value = fmt.Sprint(*into)
+	}
+	return f.add("number", name, label, value, func(typed string) string {
 		n, err := strconv.ParseUint(cmp.Or(typed, "0"), 10, 64)
 		switch {
 		case errors.Is(err, strconv.ErrRange) || uint64(N(n)) != n:

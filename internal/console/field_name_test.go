@@ -29,6 +29,6 @@ func TestFormsProposeNames(t *testing.T) {
 	var f form
 	x := f.list("others", "Products", new([]string)).proposing()
 	if f.read(url.Values{"others": {"CAD\r\nRig 1, Rig 2"}}) || x.Value != "CAD\nrig-1\nrig-2" {
-		t.Errorf("%+v", x)
+		t.Errorf("the field is %+v, want it rejected with the suggestions CAD, rig-1 and rig-2", x)
 	}
 }

@@ -18,7 +18,7 @@ func (v *visit) people(f *form, name, label string, into *[]string) *field {
 	x := f.add("lines", name, label, strings.Join(*into, "\n"), nil)
 	x.source = &field{Kind: "file", Name: name + "_file", Label: "Add a file to “" + label + "”", file: new([]byte)}
 	x.set = func(typed string) string {
-		// The names that were there stay as they are, and a table that was pasted below them is read by itself.
+		// Keep the existing names unchanged, and parse only what was added, which may be a pasted table.
 		var people []string
 		lines := strings.Split(typed, "\n")
 		for i, line := range lines {
@@ -37,7 +37,8 @@ func (v *visit) people(f *form, name, label string, into *[]string) *field {
 			x.source.Error = humanize.JoinNonEmpty(" ", say(err), "Then choose the file again.")
 			return ""
 		}
-		*into, x.notes = slices.Concat(people, pasted, filed), slices.Concat(notes, more)
+		*into = slices.Concat(people, pasted, filed)
+		x.notes = slices.Concat(notes, more)
 		x.Value = strings.Join(*into, "\n")
 		return ""
 	}
@@ -46,7 +47,8 @@ func (v *visit) people(f *form, name, label string, into *[]string) *field {
 
 func (v *visit) peopleOfFile(x *field) (people, notes []string, err error) {
 	file := *x.file
-	*x.file, x.Value = nil, ""
+	*x.file = nil
+	x.Value = ""
 	if len(file) == 0 || x.Error != "" {
 		return nil, nil, nil
 	}

@@ -55,15 +55,17 @@ func (v *visit) firstSteps(p *page) (listed bool) {
 	job := cell{Text: "One command checks out a seat, runs a program and releases the seat."}
 	create := v.offer(roles.MayManagePools,
 		link{Text: "Create a resource pool", To: "/new/own-pool?guide=1", Main: true})
-	connect := []link(nil)
+	var connect []link
 	if i := slices.IndexFunc(a.Value.Pools, lendsOwnSeats); i >= 0 {
 		d := a.Value.Pools[i].Definition
 		pool = cell{Text: "Done: ", Parts: []link{{Text: "pool " + d.Name, To: address("pools", d.Name)}}}
 		create = nil
 		get := link{Text: "Get the connection file", To: "/new/token" + asking("guide", "1", "pool", d.Name), Main: true}
 		if v.hasClient(d.Name) {
-			file.Text, get.Text, get.Main = "Done. On a Linux or macOS machine with licet installed, "+
-				"open a terminal in the directory that contains the file.", "Get another file", false
+			file.Text = "Done. On a Linux or macOS machine with licet installed, " +
+				"open a terminal in the directory that contains the file."
+			get.Text = "Get another file"
+			get.Main = false
 			command := fmt.Sprintf("%s=%s licet run %s %s -- sleep 60",
 				connection.Variable, connection.DefaultName, d.Name, sorted(d.Products)[0])
 			job = cell{Parts: []link{{Text: command, Command: true}}}

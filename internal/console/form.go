@@ -34,9 +34,11 @@ const (
 // form changes something. Its fields write into the variables that try and do read.
 type form struct {
 	Title, Lead, Verb string
-	// Back is the target of Cancel. It is also the page after a success, unless next is set.
-	Back, next string
-	Fields     []*field
+	// Back is the target of Cancel.
+	Back string
+	// next is the page to open after a success. The default is Back.
+	next   string
+	Fields []*field
 	// check finds the mistakes that take more than one field to see. It runs even if fields are wrong.
 	check func() error
 	// try makes a dry run, and returns sentences that say what would happen. The visitor confirms them before
@@ -114,7 +116,11 @@ func (v *visit) fill(f *form) (*page, error) {
 		defer leave()
 	} else {
 		var release func()
-		v.r.Body, release = v.arriving.Count(either(v.who.Customer == "", v.who.Actor, "customer "+v.who.Customer), v.r.Body)
+		sender := "customer " + v.who.Customer
+		if v.who.Customer == "" {
+			sender = v.who.Actor
+		}
+		v.r.Body, release = v.arriving.Count(sender, v.r.Body)
 		defer release()
 	}
 	done, err := v.submit(f)
@@ -180,7 +186,10 @@ func (v *visit) submit(f *form) (done bool, err error) {
 
 // examine finds all mistakes that the console can see by itself.
 func (f *form) examine(sent url.Values) error {
-	err := either[error](f.read(sent), nil, errFields)
+	var err error
+	if !f.read(sent) {
+		err = errFields
+	}
 	if f.check != nil {
 		return errors.Join(f.check(), err)
 	}
@@ -221,7 +230,8 @@ func (f *form) read(sent url.Values) bool {
 			continue
 		}
 		typed := strings.TrimSpace(sent.Get(x.Name))
-		x.Value, x.changed = typed, strings.ReplaceAll(typed, "\r", "") != x.Value
+		x.changed = strings.ReplaceAll(typed, "\r", "") != x.Value
+		x.Value = typed
 		switch {
 		case x.Required && x.Value == "":
 			x.Error = "This field is required."
@@ -260,7 +270,7 @@ func (f *form) dryRun(ctx context.Context) (err error) {
 		if x.file != nil {
 			sum.Write(*x.file)
 		}
-		// The names are confirmed, and not the notes: the second time, the names are bare.
+		// Hash a list's names but not its notes: the confirming request has plain names, which yield no notes.
 		if x.source != nil {
 			fmt.Fprintf(sum, "%q", x.Value)
 		}

@@ -41,5 +41,8 @@ func (x *field) shows(value string) string {
 
 // showsLines leaves nothing out of a change, so that its confirmation covers all of it.
 func (x *field) showsLines(changed []string, kept int) string {
-	return x.shows(humanize.JoinNonEmpty(", ", append(changed, either(kept > 0, noun.FormatValue(kept)+" unchanged", ""))...))
+	if kept > 0 {
+		changed = append(changed, noun.FormatValue(kept)+" unchanged")
+	}
+	return x.shows(humanize.JoinNonEmpty(", ", changed...))
 }

@@ -47,7 +47,7 @@ func TestAllMistakesShowAtOnce(t *testing.T) {
 	sets := f.Sets()
 	if f.Error != errFields.Detail || f.Fields[0].Error != "It is taken." || f.Fields[1].Error == "" ||
 		sets[1].Fields[0].Error != "There is none." {
-		t.Errorf("%q: %+v", f.Error, f.Fields)
+		t.Errorf("the form has the error %q and the fields %+v, want each error beside its field", f.Error, f.Fields)
 	}
 	if !sets[1].Open || sets[2].Open {
 		t.Error("only the fold with a mistake must be open")

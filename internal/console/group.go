@@ -37,10 +37,14 @@ func groupPage(v *visit) (*page, error) {
 	}
 	x := a.Value
 	here := address("groups", a.Value.Name)
+	lead := ""
+	if len(x.Pools) == 0 {
+		lead = "No pool uses this group yet. " +
+			"To use it, open a pool and choose “Access rules”."
+	}
 	p := &page{
 		Title: "Group " + x.Name,
-		Lead: either(len(x.Pools) == 0, "No pool uses this group yet. "+
-			"To use it, open a pool and choose “Access rules”.", ""),
+		Lead:  lead,
 	}
 	p.Actions = v.offer(roles.MayKeepGroups, link{Text: "Edit", To: here + "/change", Main: true},
 		link{Text: "Delete", To: here + "/delete"})
@@ -79,7 +83,7 @@ func changeGroup(v *visit) (*form, error) {
 	case err == nil:
 		x = a.Value
 	case client.CodeOf(err) != apiv1.CodeGroupNotFound || v.r.Method != http.MethodPost:
-		// What was typed outlasts the group.
+		// A submitted form continues even if the group was deleted, so that the user's input isn't lost.
 		return nil, err
 	}
 	f := &form{Title: "Edit group " + x.Name, Verb: "Save", Back: address("groups", x.Name), revision: x.Revision}
@@ -123,9 +127,12 @@ func deleteGroup(v *visit) (*form, error) {
 			if err != nil {
 				return nil, err
 			}
+			subject := "The list of " + humanize.Plural(a.Value.RemovedTotal, "member")
+			if a.Value.RemovedTotal == 0 {
+				subject = "The empty group"
+			}
 			return []string{
-				either(a.Value.RemovedTotal == 0, "The empty group",
-					"The list of "+humanize.Plural(a.Value.RemovedTotal, "member")) + " will be permanently deleted.",
+				subject + " will be permanently deleted.",
 			}, nil
 		},
 		do: func(ctx context.Context) (string, error) {

@@ -87,7 +87,10 @@ func (v *visit) guide() string {
 	case v.hosted():
 		return manualPath + "/" + customersGuide
 	}
-	route := either(guides[v.route] == "", v.listOf(v.route), v.route)
+	route := v.route
+	if guides[v.route] == "" {
+		route = v.listOf(v.route)
+	}
 	for guides[route] == "" {
 		route = path.Dir(route)
 	}

@@ -68,7 +68,10 @@ func TestServedGuidesAreWhole(t *testing.T) {
 			}
 			for _, link := range hrefPattern.FindAllStringSubmatch(article, -1) {
 				if to := html.UnescapeString(link[1]); !strings.Contains(to, "://") {
-					follow(here, either(to[0] == '#', here, "")+to)
+					if to[0] == '#' {
+						to = here + to
+					}
+					follow(here, to)
 					links++
 				}
 			}

@@ -49,7 +49,9 @@ func (p *page) hideCluster() {
 // lease is a lease as the visitor may know it. For a hosted customer, one that a partition prolongs just ends later.
 func (v *visit) lease(x apiv1.Lease) apiv1.Lease {
 	if v.hosted() && x.RideUntil != nil {
-		x.Ends = either(x.Revoked && !x.Borrow, *x.RideUntil, x.Ends)
+		if x.Revoked && !x.Borrow {
+			x.Ends = *x.RideUntil
+		}
 		x.RideUntil = nil
 		x.Riding = false
 	}
@@ -58,5 +60,8 @@ func (v *visit) lease(x apiv1.Lease) apiv1.Lease {
 
 // roleName calls a hosted customer's site operator an administrator.
 func (v *visit) roleName(role string) string {
-	return either(v.hosted() && role == "site-operator", "administrator", role)
+	if v.hosted() && role == "site-operator" {
+		return "administrator"
+	}
+	return role
 }

@@ -17,7 +17,7 @@ import (
 
 // M6
 func TestShareOfSignOuts(t *testing.T) {
-	h := New(Options{Key: func() ([]byte, error) {
+	c := newServer(Options{Key: func() ([]byte, error) {
 		return make([]byte, 32), nil
 	}, Log: hclog.NewNullLogger(), API: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		answers(200, fmt.Sprintf(`{"role":"site-operator","customer":%q}`,
@@ -27,12 +27,12 @@ func TestShareOfSignOuts(t *testing.T) {
 	inAndOut := func(customer string) *http.Request {
 		w, in := httptest.NewRecorder(), httptest.NewRequest("POST", "/sign-in", strings.NewReader("token="+customer))
 		in.Header.Set("Content-Type", "application/x-www-form-urlencoded")
-		h.ServeHTTP(w, in)
+		c.handle(signIn).ServeHTTP(w, in)
 		out := httptest.NewRequest("POST", "/sign-out", nil)
 		for _, c := range w.Result().Cookies() {
 			out.AddCookie(c)
 		}
-		h.ServeHTTP(httptest.NewRecorder(), out)
+		c.handle(signOut).ServeHTTP(httptest.NewRecorder(), out)
 		return out
 	}
 	other, first := inAndOut("b"), inAndOut("a")
@@ -40,7 +40,7 @@ func TestShareOfSignOuts(t *testing.T) {
 		inAndOut("a")
 	}
 	for r, want := range map[*http.Request]bool{other: false, first: true, inAndOut("a"): false} {
-		if s, works := (&visit{console: h.(*console), r: r}).session(); works != want {
+		if s, works := (&visit{console: c, r: r}).session(); works != want {
 			t.Errorf("a session of %q works: %t", s.Customer, works)
 		}
 	}
@@ -65,7 +65,7 @@ func TestShareOfTheLine(t *testing.T) {
 	}
 	<-c.heavy
 	if one, two := <-done, <-done; one != nil || two != nil {
-		t.Fatal(one, two)
+		t.Fatalf("the waiting requests got %v and %v, want both to get the work slot", one, two)
 	}
 	work("a")
 	if err := <-done; err != nil {

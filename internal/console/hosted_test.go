@@ -39,7 +39,11 @@ func TestCustomerSeesNothingOfAPartition(t *testing.T) {
 	send := scripted(t, map[string]http.HandlerFunc{
 		"/v1/tokens/self": func(w http.ResponseWriter, r *http.Request) {
 			stale := strings.Contains(r.URL.RawQuery, "stale")
-			either(stale, answers(200, who), answers(503, `{"code":"no_leader"}`))(w, r)
+			respond := answers(503, `{"code":"no_leader"}`)
+			if stale {
+				respond = answers(200, who)
+			}
+			respond(w, r)
 		},
 		"/v1/status":    answers(200, `{"riding":[{"site":"lyon","seats":2,"until":"2030-01-01T00:00:00Z"}]}`),
 		"/v1/pools/lab": answers(200, labPool),

@@ -43,7 +43,10 @@ func instancesPage(v *visit) (*page, error) {
 func excess(x apiv1.Instance) (list []string) {
 	for _, area := range noun.AreasOf(x) {
 		if area.MustRemove > 0 {
-			bound := either(area.AllowedUsers() == area.Allocation, "its allocation is", "the contracts leave it")
+			bound := "the contracts leave it"
+			if area.AllowedUsers() == area.Allocation {
+				bound = "its allocation is"
+			}
 			list = append(list, fmt.Sprintf("Block or delete %s: %s has %d active in %s, but %s %d.",
 				humanize.Plural(area.MustRemove, "user"), x.Name, area.ActiveUsers(), area.Name, bound, area.AllowedUsers()))
 		}
@@ -105,7 +108,10 @@ func (v *visit) licensedBy(x apiv1.Instance) string {
 			ids = append(ids, current.ID)
 		}
 	}
-	return either(len(ids) > 1, "contracts ", "contract ") + either(ids == nil, x.Contract, humanize.AbbreviateList(ids))
+	if ids == nil {
+		return "contract " + x.Contract
+	}
+	return humanize.PluralWord(len(ids), "contract ", "contracts ") + humanize.AbbreviateList(ids)
 }
 
 // groupInForce returns the contracts in force among c and those that add up with it. It returns nil if c is alone.
@@ -197,11 +203,15 @@ func (f *form) allocation(c *apiv1.Contract, has map[string]apiv1.InstanceArea) 
 			x.Hint = fmt.Sprintf("%d of the contract's %d are free.", area.Free, area.Max)
 		}
 	}
-	// Who may not read the contract types the area's name.
+	// A user who may not read the contract (its revision is then 0) types the area's name.
 	other := ""
 	many := uint64(0)
 	if c.Revision == 0 {
-		f.line("area", either(len(has) > 0, "Another area", "Area"), &other).about(apiv1.CodeAreaNotFound).
+		label := "Area"
+		if len(has) > 0 {
+			label = "Another area"
+		}
+		f.line("area", label, &other).about(apiv1.CodeAreaNotFound).
 			hint("The area's name in the contract, such as primary.")
 		number(f, "users", "Users in that area", &many).about(apiv1.CodeContractExhausted)
 	}
@@ -238,7 +248,11 @@ func createInstance(v *visit) (*form, error) {
 	f.do = func(ctx context.Context) (string, error) {
 		x.Allocation = allocation()
 		if len(x.Allocation) == 0 {
-			return "", wrong(either(len(c.Areas) > 0, f.Fields[1].Name, "area"),
+			fieldName := "area"
+			if len(c.Areas) > 0 {
+				fieldName = f.Fields[1].Name
+			}
+			return "", wrong(fieldName,
 				"Allocate at least one of the contract's users to the instance.")
 		}
 		a, err := v.api.CreateInstanceFor(ctx, x)
@@ -266,7 +280,8 @@ func changeInstance(v *visit) (*form, error) {
 	shown := v.inputs(f, noun.InstanceChangeFields, &x)
 	typed := func() (change apiv1.InstanceChange) {
 		for _, of := range shown {
-			// A customer's administrator may not even name the site. A change must name something.
+			// Send only changed fields, because a customer's administrator may not send the site at all. Always send the
+			// note, because the API rejects an empty change.
 			if of.Name == "note" || of.Get(&x) != of.Get(&was) {
 				of.Set(&change, of.Get(&x))
 			}
@@ -284,7 +299,11 @@ func changeInstance(v *visit) (*form, error) {
 	f.do = func(ctx context.Context) (string, error) {
 		change := typed()
 		_, err := v.api.ChangeInstance(ctx, x.Serial, change)
-		return x.Name + " was updated." + either(len(change.Allocation) > 0, " It has a new license key.", ""), err
+		keyNote := ""
+		if len(change.Allocation) > 0 {
+			keyNote = " It has a new license key."
+		}
+		return x.Name + " was updated." + keyNote, err
 	}
 	return f, nil
 }

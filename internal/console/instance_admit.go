@@ -42,16 +42,7 @@ func (v *visit) noteArea(p *page, x apiv1.Instance, area noun.InstanceArea, cont
 	of := x.Name + ", " + area.Name
 	free := c.Areas[area.Name].Free
 	form := link{To: address("instances", x.Serial, "admit") + asking("area", area.Name), Of: of, Main: true}
-	space := either(room(area) == 0, "is full", "has room for "+humanize.FormatUint(room(area)))
-	words := fmt.Sprintf("Area %s of %s %s. ", area.Name, x.Name, space)
-	switch {
-	case area.Waiting > 0:
-		words += fmt.Sprint(area.Waiting, either(area.Waiting == 1, " person is waiting.", " people are waiting."))
-	case area.ShortSince != nil:
-		words += "Users have been denied since " + v.moment(*area.ShortSince) + "."
-	default:
-		words += "Nobody can be added or unblocked there."
-	}
+	words := v.describeShortage(x, area)
 	switch {
 	case room(area) > 0:
 		form.Text = "Activate waiting users"
@@ -59,7 +50,10 @@ func (v *visit) noteArea(p *page, x apiv1.Instance, area noun.InstanceArea, cont
 		words += " All licenses of the contract are in use, here or in other instances."
 	case free > 0 && !c.Ended:
 		words += " The contract has " + humanize.Plural(free, "unallocated user") + "."
-		form.Text = either(area.Waiting > 0, "Allocate more and activate waiting users", "Allocate more users")
+		form.Text = "Allocate more users"
+		if area.Waiting > 0 {
+			form.Text = "Allocate more and activate waiting users"
+		}
 	case c.Revision == 0:
 		form.Text = "Allocate more users"
 	}
@@ -72,7 +66,28 @@ func (v *visit) noteArea(p *page, x apiv1.Instance, area noun.InstanceArea, cont
 			Text: "Request more", To: "/new/request" + asking("contract", x.Contract, "area", area.Name), Of: area.Name,
 		})...)
 	}
-	p.note(either(area.Waiting > 0, "fail", "warn"), actions, "%s", words)
+	level := "warn"
+	if area.Waiting > 0 {
+		level = "fail"
+	}
+	p.note(level, actions, "%s", words)
+}
+
+// describeShortage says how much room an area has, and who is affected.
+func (v *visit) describeShortage(x apiv1.Instance, area noun.InstanceArea) string {
+	space := "is full"
+	if room(area) > 0 {
+		space = "has room for " + humanize.FormatUint(room(area))
+	}
+	words := fmt.Sprintf("Area %s of %s %s. ", area.Name, x.Name, space)
+	switch {
+	case area.Waiting > 0:
+		people := humanize.PluralWord(area.Waiting, "person is", "people are")
+		return words + fmt.Sprintf("%d %s waiting.", area.Waiting, people)
+	case area.ShortSince != nil:
+		return words + "Users have been denied since " + v.moment(*area.ShortSince) + "."
+	}
+	return words + "Nobody can be added or unblocked there."
 }
 
 // admission gives an area more of its contract's users, and lets in those who have waited longest.
@@ -106,15 +121,19 @@ func admit(v *visit) (*form, error) {
 		a.users = min(a.users, area.Allocation+c.Areas[name].Free)
 		hint += fmt.Sprintf(" Unallocated in the contract: %d.", c.Areas[name].Free)
 	}
+	verb := "Allocate the users"
+	if area.Waiting > 0 {
+		verb = "Activate waiting users"
+	}
 	f := &form{
 		Title:    "More users for " + x.Name,
-		Verb:     either(area.Waiting > 0, "Activate waiting users", "Allocate the users"),
+		Verb:     verb,
 		Back:     address("instances", x.Serial),
 		revision: x.Revision,
 	}
-	// Who can't read the contract may have been proposed more than it has.
 	f.try = a.try
 	f.do = a.do
+	// The suggested number may exceed a contract that the user can't read, or a site's quota.
 	f.atOnce = c.Revision != 0 && x.Site == ""
 	number(f, "users", "Users in "+name, &a.users).required().about(apiv1.CodeContractExhausted, apiv1.CodeShareExceeded).hint(hint)
 	return f, nil
@@ -162,7 +181,7 @@ func (a *admission) try(dry context.Context) (words []string, err error) {
 		words = append(words, humanize.Plural(len(names), "user")+" will be activated: "+humanize.AbbreviateList(names)+".")
 	}
 	if left := a.area.Waiting - min(a.area.Waiting, uint64(len(names))); left > 0 {
-		words = append(words, fmt.Sprint(left, either(left == 1, " person", " people"), " will still be waiting."))
+		words = append(words, fmt.Sprint(left, humanize.PluralWord(left, " person", " people"), " will still be waiting."))
 	}
 	return words, err
 }
@@ -175,7 +194,10 @@ func (a *admission) do(ctx context.Context) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	newKey := either(a.users > a.area.Allocation, ", and a new license key", "")
+	newKey := ""
+	if a.users > a.area.Allocation {
+		newKey = ", and a new license key"
+	}
 	confirmation := fmt.Sprintf("%s has %d users in %s%s.", a.x.Name, a.users, a.area.Name, newKey)
 	if len(list) == 0 {
 		return confirmation, nil
@@ -188,8 +210,13 @@ func (a *admission) do(ctx context.Context) (string, error) {
 	n := 0
 	for _, result := range done.Value.Results {
 		// Users from SCIM may have got their licenses a moment earlier (rule A11).
-		n += either(result == "activated" || result == "unchanged", 1, 0)
+		if result == "activated" || result == "unchanged" {
+			n++
+		}
 	}
-	users := either(n == 1, "1 user was", fmt.Sprint(n, " users were"))
+	users := fmt.Sprint(n, " users were")
+	if n == 1 {
+		users = "1 user was"
+	}
 	return fmt.Sprintf("%s %s activated.", confirmation, users), nil
 }

@@ -32,9 +32,20 @@ func keysPage(v *visit) (*page, error) {
 	s := p.table("Vendor keys", "There are no vendor keys.", "Key", "Name", "State", "Added")
 	if a, err := v.api.VendorKeys(v.ctx, local); !s.failed(err) {
 		for _, x := range a.Value.VendorKeys {
-			state := either(x.State == apiv1.VendorKeyStateInForce, "active", humanize.CodeToWords(x.State))
-			s.add(x.ID, humanize.JoinNonEmpty(": ", x.Vendor, x.Name), state+either(x.Limits != nil, ", with limits", ""),
-				v.momentOr(x.Added, either(x.Vendor == "", "with the cluster", "with the vendor")))
+			state := humanize.CodeToWords(x.State)
+			if x.State == apiv1.VendorKeyStateInForce {
+				state = "active"
+			}
+			limits := ""
+			if x.Limits != nil {
+				limits = ", with limits"
+			}
+			origin := "with the vendor"
+			if x.Vendor == "" {
+				origin = "with the cluster"
+			}
+			s.add(x.ID, humanize.JoinNonEmpty(": ", x.Vendor, x.Name), state+limits,
+				v.momentOr(x.Added, origin))
 		}
 	}
 	s.Actions = v.offer(roles.MayChangeVendorKeys, link{Text: "Add or revoke a key", To: keysPath + "/vendor"})

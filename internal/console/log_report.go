@@ -58,15 +58,21 @@ func logWarnings(p *page, a *logreport.Report) {
 func logFigures(p *page, features []*logreport.FeatureUsage) {
 	var checkouts, denials, missed, short, spare uint64
 	for _, x := range features {
-		checkouts = checkouts + x.Checkouts
-		denials = denials + x.Denials
-		missed = missed + x.TrueDenials
+		checkouts += x.Checkouts
+		denials += x.Denials
+		missed += x.TrueDenials
 		if x.Needed != nil && x.Seats > 0 {
-			short += either[uint64](*x.Needed > x.Seats, 1, 0)
-			spare += either[uint64](*x.Needed < x.Seats, 1, 0)
+			if *x.Needed > x.Seats {
+				short++
+			}
+			if *x.Needed < x.Seats {
+				spare++
+			}
 		}
 	}
-	figure := func(n uint64, one, many string) { p.figure(withCommas(fmt.Sprint(n)), either(n == 1, one, many)) }
+	figure := func(n uint64, singular, plural string) {
+		p.figure(withCommas(fmt.Sprint(n)), humanize.PluralWord(n, singular, plural))
+	}
 	figure(checkouts, "checkout", "checkouts")
 	figure(denials, "denial in the log", "denials in the log")
 	figure(missed, "true denial", "true denials")
@@ -96,7 +102,11 @@ func logCharts(p *page, x *logreport.FeatureUsage, target replay.Target) {
 	if x.Range != nil {
 		toCheck = x.Range.Why
 	}
-	s.Lead = spokenDates(humanize.JoinNonEmpty(" ", x.Sentence, toCheck, either(x.Certainty == "", "", "Certainty: "+x.Certainty+".")))
+	certainty := ""
+	if x.Sure != "" {
+		certainty = "Certainty: " + x.Sure + "."
+	}
+	s.Lead = spokenDates(humanize.JoinNonEmpty(" ", x.Sentence, toCheck, certainty))
 	s.Footnote = spokenDates(strings.Replace(x.Why, toCheck, "", 1))
 	s.Figure = chart.Timeline(x.Points, time.UTC, "seat")
 	if s.Figure != nil && x.Seats == 0 {

@@ -77,7 +77,10 @@ func (v *visit) listOf(path string) string {
 		return path
 	}
 	path = "/" + strings.TrimPrefix(kind, "own-") + "s"
-	return either(v.opens(path), path, "/cluster"+path)
+	if v.opens(path) {
+		return path
+	}
+	return "/cluster" + path
 }
 
 // unused reports whether a link leads to something that the cluster doesn't use. A contract's page leads to the first
@@ -88,7 +91,7 @@ func (v *visit) unused(x link) bool {
 		return false
 	case x.To == "/instances":
 		a, err := v.api.Instances(v.ctx, client.InstancePage{Limit: 1}, local)
-		// Who can't read contracts has no other way to their first instance.
+		// Users who can't read contracts have no other way to create their first instance.
 		onlyWay := v.may(roles.MayManageInstances) && !v.may(roles.MayReadContracts)
 		return err == nil && len(a.Value.Instances) == 0 && !onlyWay
 	case x.To == "/requests" && v.may(roles.MayReadContracts):

@@ -32,8 +32,12 @@ func freePage(v *visit) (*page, error) {
 		}
 		for _, pool := range a.Value.Pools {
 			for _, x := range pool.Products {
+				availability := badged("No seat free", "warn")
+				if x.Free {
+					availability = badged("Seat free", "ok")
+				}
 				s.add(cell{Text: x.Name, To: v.productLink(x.Name).To}, pool.Name,
-					either(x.Free, badged("Seat free", "ok"), badged("No seat free", "warn")), x.Used, x.Waiting)
+					availability, x.Used, x.Waiting)
 			}
 		}
 		return a.Value.Next, nil

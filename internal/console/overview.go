@@ -10,13 +10,23 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
+// mostListed is the largest number of items that the API returns at once.
+const mostListed = 1000
+
+// fewNotes is how many things of one kind a summary names.
+const fewNotes = 5
+
+// fewPools is how many pools the steps to a first seat look at.
+const fewPools = 15
+
+// shortListLength is the largest number of products that a reader can take in at once.
+const shortListLength = 15
+
 const (
-	// fewNotes is how many things of one kind the overview names, fewPools how many pools it looks at for a first seat.
-	fewNotes, fewPools = 5, 15
-	// mostListed is the longest page of the API.
-	mostListed = 1000
-	// endsSoon is how long before its end a contract needs attention, and endedLately how long after.
-	endsSoon, endedLately = 90 * day, 30 * day
+	// endsSoon is how long before its expiry a contract needs attention.
+	endsSoon = 90 * day
+	// endedLately is how long an expired contract or pool is still reported.
+	endedLately = 30 * day
 )
 
 // survey collects the overview in parts, by how urgent they are.
@@ -71,15 +81,10 @@ func overview(v *visit) (*page, error) {
 	if s.hosting {
 		return p, nil
 	}
-	return p, p.collect("Recommendations", v.noteAdvice)
-}
-
-// collect adds what a function says on a page of its own, as a part.
-func (p *page) collect(title string, fill func(*page) error) error {
-	var found page
-	err := fill(&found)
-	p.part(title, &found)
-	return err
+	var recommendations page
+	v.noteAdvice(&recommendations)
+	p.part("Recommendations", &recommendations)
+	return p, nil
 }
 
 // headline answers whether anybody is blocked right now.
@@ -126,7 +131,7 @@ func (s *survey) denialHeadline() string {
 }
 
 func countAre(n uint64, thing string) string {
-	return humanize.Plural(n, thing) + either(n == 1, " is", " are")
+	return humanize.Plural(n, thing) + humanize.PluralWord(n, " is", " are")
 }
 
 // ofCustomer reports whether a contract is a hosted customer's business, and not the visitor's.
@@ -143,7 +148,9 @@ func (v *visit) elsewhere() (*page, error) {
 		Title: "This token is for a program",
 		Lead:  "It isn't tied to a person, so there are no personal seats to show.",
 	}
-	p.Lead += either(len(v.who.Pools) > 0, " It can check out seats from these pools.", "")
+	if len(v.who.Pools) > 0 {
+		p.Lead += " It can check out seats from these pools."
+	}
 	for _, name := range v.who.Pools {
 		p.Actions = append(p.Actions, link{Text: name, To: address("pools", name)})
 	}

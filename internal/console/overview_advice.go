@@ -26,8 +26,10 @@ const (
 	adviceRest = 200
 	// quickVerdict is up to which time a product's own page has its verdict made anew each time.
 	quickVerdict = 200 * time.Millisecond
-	// adviceTime bounds their making, and firstWait is how long the overview waits for them if they may be that quick.
-	adviceTime, firstWait = 30 * time.Minute, time.Second
+	// adviceTime limits one computation.
+	adviceTime = 30 * time.Minute
+	// firstWait is how long the overview waits for a computation that may be that quick.
+	firstWait = time.Second
 )
 
 // advice has the verdicts on one product or all, for one kind of visitor. They can take seconds, which the
@@ -63,7 +65,11 @@ func (v *visit) keptVerdicts(p *page, name string, patient bool) []recommend.Rec
 		x.done = make(chan struct{})
 		go x.renew(v, name, basis)
 		if patient || x.basis != basis && x.took < firstWait {
-			x.await(v.ctx, either(patient, reportTime, firstWait))
+			timeout := firstWait
+			if patient {
+				timeout = reportTime
+			}
+			x.await(v.ctx, timeout)
 		}
 	}
 	switch {
@@ -109,13 +115,16 @@ func (x *advice) renew(v *visit, name string, basis uint64) {
 	x.err = err
 	x.done = nil
 	x.took = time.Since(began)
-	x.until = time.Now().Add(min(either(err == nil && (name == "" || x.took > quickVerdict), adviceRest*x.took, 0), day))
+	x.until = time.Now()
+	if err == nil && (name == "" || x.took > quickVerdict) {
+		x.until = x.until.Add(min(adviceRest*x.took, day))
+	}
 }
 
 // noteAdvice says what following the recommendations saves or costs, and has one note for each kind of them.
-func (v *visit) noteAdvice(p *page) error {
+func (v *visit) noteAdvice(p *page) {
 	if !v.may(roles.MayReport) {
-		return nil
+		return
 	}
 	all := slices.Clone(v.keptVerdicts(p, "", false))
 	slices.SortStableFunc(all, func(a, b recommend.Recommendation) int { return recommend.ByUrgency(&a, &b) })
@@ -144,7 +153,6 @@ func (v *visit) noteAdvice(p *page) error {
 	if len(buy)+len(drop) > 0 {
 		p.Verdict = totalVerdict(reportnoun.TotalOf(all...), len(buy), len(drop))
 	}
-	return nil
 }
 
 func yearly(list []recommend.Recommendation) string {
@@ -162,10 +170,16 @@ func noteProducts(p *page, level, lead string, list []recommend.Recommendation, 
 	var parts []link
 	for i, j := range list[:min(len(list), fewNotes)] {
 		x := &product{name: j.Product, vendor: j.Vendor, shared: j.Vendor != "", verdict: &j}
-		x.units = either(j.Units, j.Product, "")
+		if j.Units {
+			x.units = j.Product
+		}
+		separator := ""
+		if i+1 < len(list) {
+			separator = ", "
+		}
 		parts = append(parts,
 			link{Text: reportnoun.ProductName(j), To: x.address()},
-			link{Text: " (" + detail(x) + x.uncertainty() + ")" + either(i+1 < len(list), ", ", "")})
+			link{Text: " (" + detail(x) + x.uncertainty() + ")" + separator})
 	}
 	if more := len(list) - fewNotes; more > 0 {
 		parts = append(parts, link{Text: "and "}, link{Text: humanize.Plural(more, "more product"), To: "/products"})
@@ -176,9 +190,17 @@ func noteProducts(p *page, level, lead string, list []recommend.Recommendation, 
 
 // totalVerdict names the net amount, which is also the one on the renewal page.
 func totalVerdict(total reportnoun.Total, tooFew, tooMany int) *verdict {
+	shortage := ""
+	if tooFew > 0 {
+		shortage = "too few seats of " + humanize.Plural(tooFew, "product")
+	}
+	surplus := ""
+	if tooMany > 0 {
+		surplus = "too many seats of " + humanize.Plural(tooMany, "product")
+	}
 	counts := "You have " + humanize.JoinNonEmpty(", and ",
-		either(tooFew > 0, "too few seats of "+humanize.Plural(tooFew, "product"), ""),
-		either(tooMany > 0, "too many seats of "+humanize.Plural(tooMany, "product"), "")) + "."
+		shortage,
+		surplus) + "."
 	out := &verdict{Title: counts, Text: total.Parts(), Actions: []link{renewalLink}}
 	switch {
 	case total.Saving > total.Cost:
@@ -188,7 +210,11 @@ func totalVerdict(total reportnoun.Total, tooFew, tooMany int) *verdict {
 	default:
 		return out
 	}
+	unpriced := ""
+	if total.Unpriced {
+		unpriced = "Some products have no price yet, so these amounts leave them out."
+	}
 	out.Text = humanize.JoinNonEmpty(" ", cmp.Or(out.Text, counts),
-		either(total.Unpriced, "Some products have no price yet, so these amounts leave them out.", ""))
+		unpriced)
 	return out
 }

@@ -25,9 +25,10 @@ func (s *survey) checkContracts() error {
 	var current []apiv1.Contract
 	var found, ended page
 	for _, x := range a.Value.Contracts {
-		// A hosted customer's own contracts have the id too.
+		// A hosted customer sees a customer ID on their own contracts too, but lacks the right to read everything.
 		hosted := x.CustomerID != "" && s.may(roles.MayRead)
-		s.ownContracts[x.ID], s.hosting = !hosted, s.hosting || hosted
+		s.ownContracts[x.ID] = !hosted
+		s.hosting = s.hosting || hosted
 		switch {
 		case hosted || x.Ended && x.Replaced || s.now.Sub(x.Ends) >= endedLately:
 		case x.Ended:
@@ -66,7 +67,7 @@ func (s *survey) checkPools() (err error) {
 	}
 	if ended != nil {
 		s.blocked.note("warn", []link{{Text: "View pools", To: "/pools"}},
-			either(len(ended) == 1, "Pool %s has expired.", "Pools %s have expired."), humanize.AbbreviateList(ended))
+			humanize.PluralWord(len(ended), "Pool %s has expired.", "Pools %s have expired."), humanize.AbbreviateList(ended))
 	}
 	s.fullPoolTable()
 	s.noteSupplies(&s.due, s.own)
@@ -90,7 +91,9 @@ func fullPools(pools []apiv1.Pool) []apiv1.Pool {
 // waitingIn counts requests, of which one person may have several (rule Q5).
 func waitingIn(pools []apiv1.Pool) (n uint64) {
 	for _, x := range pools {
-		n += either(noun.IsMonitored(x) || x.Watch == nil, x.Use.Waiting, 0)
+		if noun.IsMonitored(x) || x.Watch == nil {
+			n += x.Use.Waiting
+		}
 	}
 	return n
 }

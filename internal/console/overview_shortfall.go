@@ -16,7 +16,10 @@ func (s *survey) checkShortfalls(list apiv1.ContractList) {
 			if noun.IsDeliberateShortfall(x) {
 				continue
 			}
-			customer := either(s.ofCustomer(c.ID), "Customer "+c.Customer+": ", "")
+			customer := ""
+			if s.ofCustomer(c.ID) {
+				customer = "Customer " + c.Customer + ": "
+			}
 			found.note("warn", s.shortfallLinks(c, x), "%s", sentence(customer+noun.ShortfallWarning(c, x).What))
 		}
 	}

@@ -66,8 +66,12 @@ func troubledCompany(hosted ...string) map[string]http.HandlerFunc {
 	now := time.Now().UTC().Format(time.RFC3339)
 	var contracts []string
 	for _, id := range []string{"acme", "beta", "gamma"} {
+		customer := ""
+		if slices.Contains(hosted, id) {
+			customer = id
+		}
 		contracts = append(contracts, fmt.Sprintf(`{"id":%q,"customer_id":%q,"expiry":%q,"ends":%[3]q}`,
-			id, either(slices.Contains(hosted, id), id, ""), soon))
+			id, customer, soon))
 	}
 	queued := strings.Replace(sharedPool, `"use":{`, `"use":{"waiting":2,`, 1)
 	return map[string]http.HandlerFunc{

@@ -19,13 +19,16 @@ import (
 )
 
 const (
-	// chartAge is how long the overview's chart is kept at least, and chartWait how long a page waits for a new one.
-	chartAge, chartWait = time.Minute, 100 * time.Millisecond
-	// chartDays is how many days the charts of the overview and of a pool show.
-	chartDays = 30
+	// chartAge is the shortest time that the overview's charts are cached.
+	chartAge = time.Minute
+	// chartWait is how long a page waits for new charts.
+	chartWait = 100 * time.Millisecond
 	// chartedPools is how many pools get a chart on the overview.
 	chartedPools = 2
 )
+
+// chartDays is how many days the charts of the overview and of a pool show.
+const chartDays = 30
 
 // tiles adds the numbers of this moment.
 func (s *survey) tiles(p *page) {
@@ -69,15 +72,22 @@ func (v *visit) recentUsage(p *page, pools []apiv1.Pool) {
 	}
 	kept, ready := v.keptCharts(pools)
 	if len(kept.charts) == 0 {
-		empty := either(ready, "No usage has been recorded yet.", "licet is drawing the charts.")
+		empty := "licet is drawing the charts."
+		if ready {
+			empty = "No usage has been recorded yet."
+		}
 		p.table("Tightest pools", empty).failed(kept.err)
 		return
 	}
-	// The kept hours serve all time zones, so they begin a little early.
+	// The cached hours serve all time zones, so they begin a little early.
 	first := v.chartBegins()
 	for i, x := range kept.charts {
 		name := humanize.JoinNonEmpty(", product ", x.total.Pool, x.total.Product)
-		s := p.table(either(i == 0, "Tightest pool: ", "Next tightest: ")+name, "No usage has been recorded yet.")
+		prefix := "Next tightest: "
+		if i == 0 {
+			prefix = "Tightest pool: "
+		}
+		s := p.table(prefix+name, "No usage has been recorded yet.")
 		s.Half = true
 		shown := slices.DeleteFunc(slices.Clone(x.hours), func(h stats.Point) bool { return h.From.Before(first) })
 		s.Figure = chart.Timeline(shown, v.zone, x.measure)
@@ -149,7 +159,10 @@ func (v *visit) tightestPools(ctx context.Context, pools []apiv1.Pool) (charts [
 
 // tightness is a sort key. A pool that was full and denied requests is tighter than one that was only full.
 func tightness(x stats.Point) []float64 {
-	short := either(x.FullDays > 0 && x.Denials > 0, 1.0, 0)
+	short := 0.0
+	if x.FullDays > 0 && x.Denials > 0 {
+		short = 1
+	}
 	load := min(1, float64(x.Peak)/float64(max(x.Size, 1)))
 	return []float64{short, float64(x.FullDays), load, float64(x.Denials)}
 }

@@ -55,7 +55,7 @@ type keyFigure struct{ Value, Of, Level, To string }
 
 // counted is a tile such as "1,200 seats in use".
 func counted(n uint64, thing, how, to string) keyFigure {
-	of := humanize.JoinNonEmpty(" ", thing+either(n == 1, "", "s"), how)
+	of := humanize.JoinNonEmpty(" ", humanize.PluralWord(n, thing, thing+"s"), how)
 	return keyFigure{Value: withCommas(humanize.FormatUint(n)), Of: of, To: to}
 }
 
@@ -92,7 +92,14 @@ var destructive = lazy.Regexp(
 
 // Look is the class of the link's button.
 func (x link) Look() string {
-	return humanize.JoinNonEmpty(" ", "button", either(x.Main, "first", ""), either(destructive().MatchString(x.Text), "ends", ""))
+	class := "button"
+	if x.Main {
+		class += " first"
+	}
+	if destructive().MatchString(x.Text) {
+		class += " ends"
+	}
+	return class
 }
 
 // section is a table with what belongs to it.
@@ -104,8 +111,10 @@ type section struct {
 	Figure      *chart.Figure
 	Head        []string
 	Rows        [][]cell
-	// Ordered rows can't be sorted. Half sections stand side by side where there is room.
-	Ordered, Half bool
+	// Ordered prevents sorting.
+	Ordered bool
+	// Half lets two sections stand side by side where there is room.
+	Half bool
 	// Footnote follows the numbers, and says what they lack.
 	Footnote string
 	// Empty stands in for a table without rows.
@@ -144,7 +153,9 @@ type cell struct {
 
 // Look is the class of the cell. A date or a short name stays on one line, and a sentence gets a card's whole width.
 func (c cell) Look() string {
-	kind, words := "", c.words()
+	const maxShortText, maxShortParts, maxName = 45, 3, 30
+	kind := ""
+	words := c.words()
 	switch {
 	case len(c.Actions) > 0:
 		kind = "actions"
@@ -156,9 +167,9 @@ func (c cell) Look() string {
 		kind = "use"
 	case len(words) <= len("30 Dec 2026, 10:00") && datePattern().MatchString(words):
 		kind = "when"
-	case len(words) > 45 || len(c.Parts) > 3:
+	case len(words) > maxShortText || len(c.Parts) > maxShortParts:
 		kind = "long"
-	case len(words) <= 30 && strings.Contains(words, "-") && !strings.Contains(words, " "):
+	case len(words) <= maxName && strings.Contains(words, "-") && !strings.Contains(words, " "):
 		kind = "name"
 	}
 	return humanize.JoinNonEmpty(" ", kind, c.Level)
@@ -198,7 +209,12 @@ func (p *page) part(title string, of *page) {
 		s.Verdict = of.Verdict
 		s.Notes = of.Notes
 		s.Figures = of.Figures
-		rank := func(x note) int { return either(x.Level == "fail", 0, 1) }
+		rank := func(x note) int {
+			if x.Level == "fail" {
+				return 0
+			}
+			return 1
+		}
 		slices.SortStableFunc(s.Notes, func(a, b note) int { return rank(a) - rank(b) })
 	}
 	p.Sections = append(p.Sections, of.Sections...)
@@ -294,7 +310,12 @@ func (p *page) rankActions() {
 	case p.Form == nil && len(p.Actions) > 0 && strings.HasPrefix(p.Actions[0].To, "/new/"):
 		p.Actions[0].Main = true
 	}
-	rank := func(x link) int { return either(destructive().MatchString(x.Text), 1, 0) }
+	rank := func(x link) int {
+		if destructive().MatchString(x.Text) {
+			return 1
+		}
+		return 0
+	}
 	slices.SortStableFunc(p.Actions, func(a, b link) int { return rank(a) - rank(b) })
 }
 
@@ -336,13 +357,21 @@ func (v *visit) asFile(p *page) ([]byte, error) {
 func (v *visit) draw(p *page) {
 	frame := frame{page: p, Who: v.name(), Zone: v.zone.String(), At: v.now.In(v.zone).Format(time.TimeOnly)}
 	frame.Index = v.seen.Index
-	frame.Node, frame.Guide = either(v.hosted(), "", v.seen.Node), either(frame.Who == "", "", v.guide())
+	if !v.hosted() {
+		frame.Node = v.seen.Node
+	}
+	if frame.Who != "" {
+		frame.Guide = v.guide()
+	}
 	frame.Menu, frame.Tabs = v.menu()
 	frame.Search = v.opens("/search")
-	frame.Sought = either(v.r.URL.Path == "/search", v.query.Get("q"), "")
+	if v.r.URL.Path == "/search" {
+		frame.Sought = v.query.Get("q")
+	}
 	v.layOut(p)
-	// A page that refreshes itself must not take the sentence that another one waits for.
-	if done := ""; v.r.Header.Get("Licet-Refresh") == "" && v.kept(doneCookie, &done) {
+	// A page that refreshes itself must not consume the flash message that is meant for another page.
+	var done string
+	if v.r.Header.Get("Licet-Refresh") == "" && v.kept(doneCookie, &done) {
 		frame.Done = done
 		v.forget(doneCookie)
 	}
@@ -359,7 +388,7 @@ func (v *visit) draw(p *page) {
 	}
 	v.w.Header().Set("Content-Type", "text/html; charset=utf-8")
 	v.w.WriteHeader(cmp.Or(p.status, http.StatusOK))
-	_, _ = out.WriteTo(v.w) // a browser that is gone is no fault
+	_, _ = out.WriteTo(v.w) // fails only if the browser has disconnected
 }
 
 // name says who has signed in; empty if nobody has.
@@ -368,10 +397,14 @@ func (v *visit) name() string {
 	if v.who.Token != nil {
 		name = v.who.Token.Name
 	}
-	// Who has only one task, such as the help desk, is called by it.
+	// If the role is limited to one task, such as the help desk, show the task instead.
 	role := cmp.Or(strings.ReplaceAll(v.who.Only, "-", " "), v.roleName(v.who.Role))
 	name = cmp.Or(v.who.Person, v.who.Subject, name)
-	return humanize.JoinNonEmpty(" · ", name, either(role == name && v.hosted(), v.who.Customer, role), v.who.Site)
+	label := role
+	if role == name && v.hosted() {
+		label = v.who.Customer
+	}
+	return humanize.JoinNonEmpty(" · ", name, label, v.who.Site)
 }
 
 func (v *visit) attach(name string) {
@@ -381,7 +414,7 @@ func (v *visit) attach(name string) {
 
 func (v *visit) download(name string, content []byte) (*page, error) {
 	v.attach(name)
-	_, _ = v.w.Write(content) // a browser that is gone is no fault
+	_, _ = v.w.Write(content) // fails only if the browser has disconnected
 	return nil, nil
 }
 

@@ -27,7 +27,11 @@ func personPage(v *visit) (*page, error) { return v.portray(v.r.PathValue("name"
 func (v *visit) portray(name string) (*page, error) {
 	own := v.isSelf(name)
 	q := client.PersonQuery{Name: name, Before: v.after("before")}
-	f := &form{Verb: either(own, "Would I get a seat?", "Would they get a seat?")}
+	question := "Would they get a seat?"
+	if own {
+		question = "Would I get a seat?"
+	}
+	f := &form{Verb: question}
 	product := f.line("product", "Product", &q.Product)
 	f.choose(v.query)
 	a, err := v.api.PersonSummary(v.ctx, q, local)
@@ -80,11 +84,18 @@ func (x *portrait) holds() string {
 	for _, l := range x.Leases {
 		seats += max(l.Count, 1)
 	}
-	amount := either(seats == 0, "no seats", humanize.Plural(seats, "seat"))
+	amount := humanize.Plural(seats, "seat")
+	if seats == 0 {
+		amount = "no seats"
+	}
 	if len(x.Leases) > 1 && slices.ContainsFunc(x.Leases, func(l apiv1.Lease) bool { return l.Seat != "" }) {
 		amount = humanize.Plural(len(x.Leases), "session")
 	}
-	return either(x.own, "You have ", "Holds ") + amount
+	prefix := "Holds "
+	if x.own {
+		prefix = "You have "
+	}
+	return prefix + amount
 }
 
 func (x *portrait) seatTables() {
@@ -104,14 +115,22 @@ func (x *portrait) seatTables() {
 	if !x.own && len(x.Tickets) == 0 {
 		return
 	}
-	s = x.page.table(either(x.own, "Your queued requests", "Queued requests"),
+	title := "Queued requests"
+	if x.own {
+		title = "Your queued requests"
+	}
+	s = x.page.table(title,
 		"You aren't waiting for a seat.", noun.MyTicketColumns.Titles("")...)
 	if !x.own {
 		s.Head = []string{"Program", "Position", "Estimated wait", ""}
 	}
 	for _, t := range x.Tickets {
 		leave := link{Text: "Stop waiting", To: address("mine", "tickets", t.ID), Of: t.Product}
-		x.add(s, noun.MyTicketColumns.Values(t, either(x.own, []link{leave}, nil)))
+		var actions []link
+		if x.own {
+			actions = []link{leave}
+		}
+		x.add(s, noun.MyTicketColumns.Values(t, actions))
 		x.linkProduct(s, t.Product)
 	}
 	x.cut(s)
@@ -127,7 +146,7 @@ func (x *portrait) seatActions(l apiv1.Lease) []link {
 	}
 	ends := x.endLink(l)
 	for i := range ends {
-		ends[i].To = ends[i].To + asking("back", "person")
+		ends[i].To += asking("back", "person")
 		ends[i].Of = of
 	}
 	return ends
@@ -139,31 +158,68 @@ func (x *portrait) answer(c apiv1.PersonChance) string {
 	case c.Granted:
 		return "Pool " + c.Pool + " has a free seat."
 	case c.Pool == "":
-		return "No pool " + either(x.own, "that you may use", "that you manage") + " has this product."
+		scope := "that you manage"
+		if x.own {
+			scope = "that you may use"
+		}
+		return "No pool " + scope + " has this product."
 	}
-	return x.reason(refusal{c.Code, c.Detail, c.Facts}, false) + either(c.OtherPool == "",
-		"", " Pool "+c.OtherPool+" has a free seat, but the program doesn't use that pool.")
+	otherPool := ""
+	if c.OtherPool != "" {
+		otherPool = " Pool " + c.OtherPool + " has a free seat, but the program doesn't use that pool."
+	}
+	return x.reason(refusal{c.Code, c.Detail, c.Facts}, false) + otherPool
 }
 
 func (x *portrait) chanceTable() {
-	title := either(x.own, "Would you get a seat now?", "Would they get a seat now?")
+	title := "Would they get a seat now?"
+	if x.own {
+		title = "Would you get a seat now?"
+	}
 	s := x.page.table(title, "Enter a product above to find out.", "Product", "Answer", "Why", "Last request")
 	for _, c := range x.Chances {
-		asked := humanize.JoinNonEmpty(", ", either(c.Count > 1, humanize.Plural(c.Count, "seat"), ""), either(c.Project == "", "", "project "+c.Project),
-			either(c.BorrowDays == 0, "", "to borrow for "+humanize.Plural(c.BorrowDays, "day")), either(c.Client == "", "", "on "+c.Client))
 		unlinked := c.Pool == "" || c.Code == apiv1.CodeProductNotInPool || c.Code == apiv1.CodePoolNotFound
-		product := cell{Text: c.Product, To: either(unlinked, "", x.productLink(c.Product).To)}
-		answer := either(c.Granted, badged("Yes", "ok"), badged("No", "fail"))
+		target := ""
+		if !unlinked {
+			target = x.productLink(c.Product).To
+		}
+		product := cell{Text: c.Product, To: target}
+		answer := badged("No", "fail")
+		if c.Granted {
+			answer = badged("Yes", "ok")
+		}
 		if !c.Granted && slices.ContainsFunc(x.Leases, func(l apiv1.Lease) bool { return l.Product == c.Product }) {
 			answer = badged("No additional seat", "")
 		}
-		s.add(product, answer, x.withPool(x.answer(c), c.Pool).cell(), asked)
+		s.add(product, answer, x.withPool(x.answer(c), c.Pool).cell(), describeLastRequest(c))
 	}
+}
+
+// describeLastRequest lists the details of the person's last request for a product.
+func describeLastRequest(c apiv1.PersonChance) string {
+	var details []string
+	if c.Count > 1 {
+		details = append(details, humanize.Plural(c.Count, "seat"))
+	}
+	if c.Project != "" {
+		details = append(details, "project "+c.Project)
+	}
+	if c.BorrowDays != 0 {
+		details = append(details, "to borrow for "+humanize.Plural(c.BorrowDays, "day"))
+	}
+	if c.Client != "" {
+		details = append(details, "on "+c.Client)
+	}
+	return strings.Join(details, ", ")
 }
 
 func (x *portrait) storyTable() {
 	since := x.Since.In(x.zone).Format("2 Jan 2006")
-	s := x.page.table("History", either(x.query.Has("before"), "Nothing else since ", "Nothing since ")+since+".",
+	prefix := "Nothing since "
+	if x.query.Has("before") {
+		prefix = "Nothing else since "
+	}
+	s := x.page.table("History", prefix+since+".",
 		"When", "What")
 	s.Ordered = true
 	if x.Incomplete {
@@ -189,7 +245,7 @@ func (x *portrait) storyTable() {
 func (x *portrait) accountTables() {
 	var about []string
 	if len(x.Groups) > 0 {
-		about = append(about, either(len(x.Groups) == 1, "Group: ", "Groups: ")+humanize.AbbreviateList(x.Groups))
+		about = append(about, humanize.PluralWord(len(x.Groups), "Group: ", "Groups: ")+humanize.AbbreviateList(x.Groups))
 	}
 	if len(x.Accounts) > 0 {
 		s := x.page.table("Named-user licenses", "", "Instance", "Area", "State", "Last login")
@@ -198,7 +254,9 @@ func (x *portrait) accountTables() {
 			instances = append(instances, a.Instance)
 			to := x.thing("instance", humanize.FormatUint(a.Account.Serial)).To
 			first := x.add(s, []any{a.Instance, a.Account.Area, accountWords(a.Account), noun.LastLogin(a.Account)})
-			first.To = either(to == "", "", to+asking("find", a.Account.Name))
+			if to != "" {
+				first.To = to + asking("find", a.Account.Name)
+			}
 		}
 		about = append(about, "Named user on "+humanize.AbbreviateList(instances))
 	}
@@ -227,7 +285,7 @@ func downloadPerson(v *visit) (*page, error) {
 	out := &attachment{visit: v, name: "person.json"}
 	_, err := v.api.Person(v.ctx, v.r.PathValue("name"), out, local)
 	if err != nil && out.begun {
-		// Half a file must not look whole.
+		// Abort the connection, so that the browser doesn't save a truncated file as complete.
 		panic(http.ErrAbortHandler)
 	}
 	return nil, err

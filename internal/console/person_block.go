@@ -50,7 +50,10 @@ func (x *portrait) blockButton() []link {
 	if x.BlockedAs != "" {
 		button = link{Text: "Unblock this person", To: personPath(x.BlockedAs) + "/unblock"}
 	}
-	return either(x.own, nil, x.offer(roles.MayBlockPeople, button))
+	if x.own {
+		return nil
+	}
+	return x.offer(roles.MayBlockPeople, button)
 }
 
 // addBlocked lists the people whom an administrator has blocked.

@@ -46,12 +46,15 @@ func forgetPerson(v *visit) (*form, error) {
 
 // forgetting says what a dry run would erase.
 func forgetting(name string, x apiv1.PersonForgotten) []string {
+	records := "The name will also be erased from " + humanize.Plural(x.Records, "other place") + ". The person " +
+		"will be deleted from all instances, lose their role, and be removed from groups and lists."
+	if x.Records == 0 {
+		records = "No named user, list, role or token has this name. " +
+			"If you expected one, check the spelling."
+	}
 	words := []string{
 		"The name " + name + " will be erased from the audit trail and the reports.",
-		either(x.Records == 0, "No named user, list, role or token has this name. "+
-			"If you expected one, check the spelling.",
-			"The name will also be erased from "+humanize.Plural(x.Records, "other place")+". The person "+
-				"will be deleted from all instances, lose their role, and be removed from groups and lists."),
+		records,
 	}
 	words = append(words, withoutCommands(x.Warnings)...)
 	if len(x.Customers) > 0 {
@@ -69,7 +72,11 @@ func forgetting(name string, x apiv1.PersonForgotten) []string {
 	for _, kept := range x.KeptMachines {
 		words = append(words, noun.KeptHostNote(kept))
 	}
-	return append(words, either(x.BackupsWithheld, noun.HostedBackupsNote, noun.ScheduledBackupsNote))
+	backups := noun.ScheduledBackupsNote
+	if x.BackupsWithheld {
+		backups = noun.HostedBackupsNote
+	}
+	return append(words, backups)
 }
 
 // forgottenPage says what is left to do.
@@ -91,7 +98,10 @@ func (v *visit) forgottenPage(x apiv1.PersonForgotten) *page {
 			name)
 	}
 	for _, kept := range x.KeptMachines {
-		to := either(kept.Kind == "group", address("groups", kept.Name), address("pools", kept.Name, "access"))
+		to := address("pools", kept.Name, "access")
+		if kept.Kind == "group" {
+			to = address("groups", kept.Name)
+		}
 		p.note("warn", []link{{Text: "View the " + kept.Kind, To: to, Of: kept.Name, NewTab: true}},
 			"%s", noun.KeptHostNote(kept))
 	}

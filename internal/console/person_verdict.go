@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -18,7 +19,10 @@ import (
 func (x *portrait) verdict(asked bool) *verdict {
 	if asked && len(x.Chances) > 0 {
 		c := x.Chances[0]
-		who := either(x.own, "you", x.Name)
+		who := x.Name
+		if x.own {
+			who = "you"
+		}
 		if c.Granted {
 			return &verdict{Level: "ok", Title: "Yes, " + who + " would get a seat of " + c.Product + ".", Text: x.answer(c)}
 		}
@@ -83,9 +87,13 @@ func (x *portrait) waiting(t apiv1.Ticket) *verdict {
 			Text:  "The program on " + t.Client + " can claim it until " + x.moment(t.Ends) + ".",
 		}
 	}
+	subject := x.Name + " is"
+	if x.own {
+		subject = "You are"
+	}
 	out := &verdict{
 		Level: "warn",
-		Title: fmt.Sprint(either(x.own, "You are", x.Name+" is"),
+		Title: fmt.Sprint(subject,
 			" waiting for ", t.Product, ", ", ordinal(t.Position), " in the queue."),
 	}
 	c, known := x.chanceOf(t.Product)
@@ -93,8 +101,8 @@ func (x *portrait) waiting(t apiv1.Ticket) *verdict {
 		out.Text = x.answer(c)
 	}
 	if t.EstimatedWait > 0 {
-		out.Text = humanize.JoinNonEmpty(" ", out.Text,
-			"The estimated wait is "+humanize.FormatElapsed(time.Duration(min(t.EstimatedWait, math.MaxInt32))*time.Second)+".")
+		wait := time.Duration(min(t.EstimatedWait, math.MaxInt32)) * time.Second
+		out.Text = humanize.JoinNonEmpty(" ", out.Text, "The estimated wait is "+humanize.FormatElapsed(wait)+".")
 	}
 	out.Actions = x.remedies(t.Pool, apiv1.CodePoolFull)
 	return out
@@ -109,31 +117,47 @@ func ordinal(n uint64) string {
 
 // setback reports a denial or a lost seat, and whether it would work now.
 func (x *portrait) setback(e apiv1.PersonEvent) *verdict {
+	subject := x.Name
+	if x.own {
+		subject = "You"
+	}
 	out := &verdict{
 		Level: "fail",
-		Title: either(x.own, "You", x.Name) + " lost a seat of " + e.Seat.Product + " on " + x.moment(e.Time) + ".",
+		Title: subject + " lost a seat of " + e.Seat.Product + " on " + x.moment(e.Time) + ".",
 	}
 	out.Text = x.seatEvent(e, plainly(e.By), false).String()
 	if e.Seat.Event == "refused" {
-		times := either(e.Times > 1, " "+humanize.Plural(e.Times, "time")+", most recently", "")
-		out.Title = either(x.own, "You were", x.Name+" was") + " denied " +
+		times := ""
+		if e.Times > 1 {
+			times = " " + humanize.Plural(e.Times, "time") + ", most recently"
+		}
+		deniedSubject := x.Name + " was"
+		if x.own {
+			deniedSubject = "You were"
+		}
+		out.Title = deniedSubject + " denied " +
 			e.Seat.Product + times + " on " + x.moment(e.Time) + "."
 		out.Text = x.reason(refusal{apiv1.Code(e.Seat.Cause), e.Detail, e.Facts}, true)
 	}
 	switch c, known := x.chanceOf(e.Seat.Product); {
 	case known && c.Granted:
 		out.Level = "ok"
-		out.Text = out.Text + " A checkout would succeed now."
+		out.Text += " A checkout would succeed now."
 	case known:
-		out.Text, out.Actions = out.Text+" A checkout would still be denied now.", x.remedies(c.Pool, c.Code)
+		out.Text += " A checkout would still be denied now."
+		out.Actions = x.remedies(c.Pool, c.Code)
 	}
 	return out
 }
 
 func (x *portrait) lockedOut(a apiv1.PersonAccount) *verdict {
+	subject := x.Name
+	if x.own {
+		subject = "You"
+	}
 	out := &verdict{
 		Level: "warn",
-		Title: either(x.own, "You", x.Name) + " can't log in to " + a.Instance + ".",
+		Title: subject + " can't log in to " + a.Instance + ".",
 		Text:  "All named-user licenses in area " + a.Account.Area + " are in use.",
 	}
 	if x.opens("/instances/{id}/admit") {
@@ -153,9 +177,15 @@ func (x *portrait) remedies(pool string, code apiv1.Code) []link {
 	to := x.thing("pool", pool).To
 	switch {
 	case refusals.Code(code).Is(refusals.SeeAccess):
-		return either(to == "", nil, []link{{Text: "View access rules", To: to + "/access"}})
+		if to == "" {
+			return nil
+		}
+		return []link{{Text: "View access rules", To: to + "/access"}}
 	case refusals.Code(code).Is(refusals.SeeHolders):
-		return []link{{Text: "View seats in use", To: either(to == "", "/seats"+asking("pool", pool), to)}}
+		return []link{{Text: "View seats in use", To: cmp.Or(to, "/seats"+asking("pool", pool))}}
 	}
-	return either(to == "", nil, []link{{Text: "View the pool", To: to}})
+	if to == "" {
+		return nil
+	}
+	return []link{{Text: "View the pool", To: to}}
 }

@@ -55,7 +55,10 @@ func compose(template string, fill func(gap string) phrase) (out phrase) {
 // path; the space behind them is no part of a name.
 func personPath(name string) string {
 	name = names.Key(name)
-	return address("people", name+either(strings.Trim(name, ".") == "", " ", ""))
+	if strings.Trim(name, ".") == "" {
+		name += " "
+	}
+	return address("people", name)
 }
 
 func (v *visit) isSelf(name string) bool {
@@ -115,13 +118,20 @@ func (n *narrator) lookUp(kind, key string) string {
 		}
 		return ""
 	}
-	return either(err == nil, key, "")
+	if err == nil {
+		return key
+	}
+	return ""
 }
 
 // named is "pool lab", or "a pool" if the name is not known.
 func (n *narrator) named(kind, key string) phrase {
 	if key == "" {
-		return plainly(either(kind == "instance", "an ", "a ") + kind)
+		article := "a "
+		if kind == "instance" {
+			article = "an "
+		}
+		return plainly(article + kind)
 	}
 	return phrase{{Text: kind + " "}, n.thing(kind, key)}
 }
@@ -136,7 +146,11 @@ func (n *narrator) withPool(text, pool string) phrase {
 }
 
 func (v *visit) productLink(name string) link {
-	return link{Text: name, To: either(v.seesProducts(), address("products", name), "")}
+	target := ""
+	if v.seesProducts() {
+		target = address("products", name)
+	}
+	return link{Text: name, To: target}
 }
 
 func (v *visit) seesProducts() bool {

@@ -27,8 +27,12 @@ func poolsPage(v *visit) (*page, error) {
 			v.offer(roles.MayManagePools, link{Text: "Create a resource pool", To: "/new/own-pool"})...)
 	}
 	p.Actions = append(p.Actions, v.offer(roles.MayReadSeats, link{Text: "Which pool serves a product?", To: "/choice"})...)
+	title := "All pools"
+	if v.query.Has("full") {
+		title = "Pools that are full or have a queue"
+	}
 	v.poolTable(p).Title = humanize.JoinNonEmpty(" of ",
-		either(v.query.Has("full"), "Pools that are full or have a queue", "All pools"), v.query.Get("contract"))
+		title, v.query.Get("contract"))
 	return p, nil
 }
 
@@ -59,7 +63,11 @@ func productLinks(x apiv1.Pool) (c cell) {
 	const few = 8
 	all := noun.ProductsOf(x)
 	for i, product := range all[:min(len(all), few)] {
-		c.Parts = append(c.Parts, link{Text: either(i > 0, ", ", "")}, link{Text: product.Title(), To: address("products", product.Name)})
+		separator := ""
+		if i > 0 {
+			separator = ", "
+		}
+		c.Parts = append(c.Parts, link{Text: separator}, link{Text: product.Title(), To: address("products", product.Name)})
 	}
 	if len(all) > few {
 		c.Parts = append(c.Parts, link{Text: fmt.Sprintf(" and %d more", len(all)-few)})
@@ -108,14 +116,24 @@ func (v *visit) noteLimits(p *page, x *apiv1.Pool) {
 		why = v.offer(roles.MayList,
 			link{Text: "View the contract's pools", To: "/pools" + asking("contract", x.Definition.Contract)})
 	}
-	// The note on its capacity gives this reason, with the numbers.
-	suffix := either(noun.PoolCapacity(*x) > 0 && len(x.Definition.Products) == 1, ": "+noun.CapacityReason(x.Use.LimitedBy), "")
+	// The note about the pool's capacity below gives this reason with numbers, so don't repeat it here.
+	suffix := ""
+	if noun.PoolCapacity(*x) > 0 && len(x.Definition.Products) == 1 {
+		suffix = ": " + noun.CapacityReason(x.Use.LimitedBy)
+	}
 	for _, words := range noun.DenialReasons(*x) {
 		p.note(cmp.Or(trouble(*x), "warn"), why, "This pool %s.", strings.TrimSuffix(words, suffix))
 		why = nil
 	}
+	noteReducedCapacity(p, x, why)
+}
+
+// noteReducedCapacity adds a note for each product of which a pool can grant fewer seats than it defines.
+// Only the first note gets the actions.
+func noteReducedCapacity(p *page, x *apiv1.Pool, why []link) {
 	for _, product := range noun.ProductsOf(*x) {
-		if most := min(product.PoolSize, cmp.Or(product.Cap, product.PoolSize)); product.LimitedBy != "" && product.CurrentCapacity() > 0 {
+		most := min(product.PoolSize, cmp.Or(product.Cap, product.PoolSize))
+		if product.LimitedBy != "" && product.CurrentCapacity() > 0 {
 			p.note("warn", why, "This pool can grant only %d of its %s for %s: %s.",
 				product.CurrentCapacity(), humanize.Plural(most, noun.UnitName(*x)), product.Name, noun.CapacityReason(product.LimitedBy))
 			why = nil
@@ -163,7 +181,8 @@ func (v *visit) switchPool(
 // affected says whom the change of a pool hits.
 func affected(x apiv1.PoolChange, how string) (words []string) {
 	if x.LeasesTotal > 0 {
-		words = append(words, humanize.JoinNonEmpty(": ", how+" "+humanize.Plural(x.LeasesTotal, "seat")+" in use", humanize.AbbreviateList(x.Users))+".")
+		summary := how + " " + humanize.Plural(x.LeasesTotal, "seat") + " in use"
+		words = append(words, humanize.JoinNonEmpty(": ", summary, humanize.AbbreviateList(x.Users))+".")
 	}
 	if x.TicketsTotal > 0 {
 		words = append(words, humanize.Plural(x.TicketsTotal, "waiting request")+" will be removed from the queue.")

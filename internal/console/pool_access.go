@@ -22,13 +22,18 @@ func (v *visit) poolAccess(p *page, x *apiv1.Pool) error {
 	}
 	v.tryCheckout(p, d)
 	s := p.table("Allow and exclude lists", "", "Applies to", "Allowed", "Excluded", "")
-	s.Lead, s.Actions = accessRule, slices.Concat(
+	s.Lead = accessRule
+	s.Actions = slices.Concat(
 		v.offer(roles.MayManagePools, link{Text: "Logins and groups", To: here + "/trust"}),
 		v.offer(roles.MayReadGroups, link{Text: "Groups", To: "/groups"}))
 	add := func(name, product, of string, r *apiv1.Restriction) {
 		r = cmp.Or(r, new(apiv1.Restriction))
+		fallback := "same as the pool"
+		if product == "" {
+			fallback = "everybody"
+		}
 		s.add(name, cmp.Or(humanize.JoinNonEmpty(", ", noun.Included(r)...),
-			either(product == "", "everybody", "same as the pool")),
+			fallback),
 			humanize.JoinNonEmpty(", ", noun.Excluded(r)...),
 			v.offer(roles.MayManagePools, link{Text: "Edit", To: here + "/access/change" + asking(of, product), Of: name}))
 	}
@@ -102,13 +107,20 @@ func changeAccess(v *visit) (*form, error) {
 	lists := &d.Restriction
 	borrow := v.query.Get("borrow") != ""
 	if has {
-		lists = either(borrow, &product.BorrowRestriction, &product.Restriction)
+		lists = &product.Restriction
+		if borrow {
+			lists = &product.BorrowRestriction
+		}
 	} else if name != "" {
 		return nil, errNoPage
 	}
 	r := cmp.Or(*lists, new(apiv1.Restriction))
+	titlePrefix := "Who may use "
+	if borrow {
+		titlePrefix = "Who may borrow "
+	}
 	f := &form{
-		Title: either(borrow, "Who may borrow ", "Who may use ") + humanize.JoinNonEmpty(" of ", name, "pool "+d.Name),
+		Title: titlePrefix + humanize.JoinNonEmpty(" of ", name, "pool "+d.Name),
 		Lead:  accessRule + " Enter one entry per line.",
 		Back:  address("pools", d.Name, "access"),
 	}
@@ -143,8 +155,16 @@ func reserve(v *visit) (*form, error) {
 		f.choice("product", "Product", &name, sorted(d.Products)...)
 	}
 	f.name("name", "Reservation name", &r.Name)
-	number(f, "seats", either(x.Units == "", "Seats", "Units"), &r.Seats).required().
-		hint(either(i >= 0, "Enter 0 to remove the reservation.", ""))
+	label := "Units"
+	if x.Units == "" {
+		label = "Seats"
+	}
+	hint := ""
+	if i >= 0 {
+		hint = "Enter 0 to remove the reservation."
+	}
+	number(f, "seats", label, &r.Seats).required().
+		hint(hint)
 	v.inputs(f, noun.ReservationFields, &r)
 	return v.replacing(f, x, func() error {
 		product := d.Products[name]

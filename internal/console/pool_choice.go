@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/licet/licet/api/apiv1"
@@ -27,7 +28,7 @@ func choicePage(v *visit) (*page, error) {
 	if !f.choose(v.query) || ask.Product == "" {
 		return p, nil
 	}
-	ask.User = either(ask.User == "", "anybody", ask.User)
+	ask.User = cmp.Or(ask.User, "anybody")
 	ask.Groups = groupsIn(groups)
 	a, err := v.api.Explain(v.ctx, ask, local)
 	if err != nil {
@@ -42,7 +43,11 @@ func choicePage(v *visit) (*page, error) {
 	}
 	s := p.table("Pools, in the order that licet tries them", "", "Pool", "Answer")
 	for _, x := range a.Value.Pools {
-		v.add(s, []any{x.Pool, either(x.Granted, "A seat is free.", v.firstFailure(x.Conditions))}).To = v.poolPath(x.Pool)
+		answer := v.firstFailure(x.Conditions)
+		if x.Granted {
+			answer = "A seat is free."
+		}
+		v.add(s, []any{x.Pool, answer}).To = v.poolPath(x.Pool)
 	}
 	return p, nil
 }

@@ -78,7 +78,10 @@ func removeContract(v *visit) (*form, error) {
 func supplyEdits(x *apiv1.Pool) func() []edit {
 	contracts := func() string { return strings.Join(noun.ContractsOf(x.Definition), ", ") }
 	size := func() string {
-		return either(x.Definition.Size == 0, "follows the contracts", humanize.Plural(x.Definition.Size, noun.UnitName(*x)))
+		if x.Definition.Size == 0 {
+			return "follows the contracts"
+		}
+		return humanize.Plural(x.Definition.Size, noun.UnitName(*x))
 	}
 	oldContracts, oldSize := contracts(), size()
 	return func() []edit {
@@ -87,7 +90,11 @@ func supplyEdits(x *apiv1.Pool) func() []edit {
 }
 
 func sizeInput(f *form, x *apiv1.Pool, size *uint64) *field {
-	return number(f, "size", "New pool size in "+either(x.Units == "", "seats", "units"), size).
+	unit := "units"
+	if x.Units == "" {
+		unit = "seats"
+	}
+	return number(f, "size", "New pool size in "+unit, size).
 		about(apiv1.CodeContractExhausted, apiv1.CodeShareExceeded)
 }
 
@@ -99,14 +106,19 @@ func (v *visit) supply(p *page, x *apiv1.Pool) {
 	}
 	s := p.table("Contracts", "All seats are charged to contract "+x.Definition.Contract+".",
 		noun.PoolContractColumns.Titles()...)
-	s.Actions = v.offer(either(noun.IsFixed(x.Definition), roles.MayAdminister, roles.MayManagePools),
+	right := roles.MayManagePools
+	if noun.IsFixed(x.Definition) {
+		right = roles.MayAdminister
+	}
+	s.Actions = v.offer(right,
 		link{Text: "Add a contract", To: here + "/add-contract"})
 	if x.Supply == nil {
 		s.Half = true
 		return
 	}
 	for _, c := range x.Supply.Contracts {
-		*v.add(s, noun.PoolContractColumns.Values(c)) = v.linked(roles.MayReadContracts, c.Contract, address("contracts", c.Contract))
+		nameCell := v.add(s, noun.PoolContractColumns.Values(c))
+		*nameCell = v.linked(roles.MayReadContracts, c.Contract, address("contracts", c.Contract))
 	}
 	s.Actions = append(s.Actions,
 		v.offer(roles.MayManagePools, link{Text: "Remove a contract", To: here + "/remove-contract"})...)
@@ -119,7 +131,9 @@ func (v *visit) noteSupplies(p *page, pools []apiv1.Pool) {
 		found.note("warn", []link{{Text: "View pools", To: "/pools"}}, "%s %s", sentence(w.What), w.Next)
 	}
 	for _, x := range pools {
-		if d := x.Definition; v.who.Customer != "" && noun.IsFixed(d) && d.ValidUntil != nil && d.ValidUntil.Sub(v.now).Abs() < endedLately {
+		d := x.Definition
+		nearExpiry := d.ValidUntil != nil && d.ValidUntil.Sub(v.now).Abs() < endedLately
+		if v.who.Customer != "" && noun.IsFixed(d) && nearExpiry {
 			found.note("warn", nil, "The last day of pool %s is %s. Ask the vendor to extend it.",
 				d.Name, humanize.LastDay(*d.ValidUntil))
 		}
@@ -149,8 +163,8 @@ func (v *visit) contractsOf(pool *apiv1.Pool) (*apiv1.Contract, error) {
 			}
 			sum := c.Products[name]
 			sum.Terms = cmp.Or(sum.Terms, x.Terms)
-			sum.Quantity = sum.Quantity + x.Quantity
-			sum.Promised = sum.Promised + x.Promised
+			sum.Quantity += x.Quantity
+			sum.Promised += x.Promised
 			c.Products[name] = sum
 		}
 	}

@@ -83,15 +83,17 @@ func (in *poolInputs) followField() {
 	in.followed = noun.FollowsContracts(*in.d)
 	in.follow = in.followed
 	in.size.Required = false
-	in.f.tick("follow", noun.PoolDefinitionFields.Named("follow").Label, &in.follow).hint(either(in.followed,
-		"The pool grows and shrinks with what you buy. Changing its size or its products ends this.",
-		"The pool then grows and shrinks with what you buy, and licet ignores the size above."))
+	hint := "The pool then grows and shrinks with what you buy, and licet ignores the size above."
+	if in.followed {
+		hint = "The pool grows and shrinks with what you buy. Changing its size or its products ends this."
+	}
+	in.f.tick("follow", noun.PoolDefinitionFields.Named("follow").Label, &in.follow).hint(hint)
 }
 
 // field is visit.input, with choices in place of codes, and with texts that check themselves.
 func (in *poolInputs) field(of *noun.Field, into any) *field {
 	if end := in.d.ValidUntil; of.Name == "valid_until" && end != nil && humanize.IsMidnight(end.UTC()) {
-		// The command line's days are those of UTC.
+		// The date was set on the command line, where days end at midnight UTC.
 		x := in.f.lastDay(of.Name, of.Label, time.UTC, &in.d.ValidUntil)
 		x.Hint = of.Hint
 		return x
@@ -216,7 +218,8 @@ func (in *poolInputs) collect() {
 func (in *poolInputs) contradictions() error {
 	in.collect()
 	all := append(timeContradictions(in.d), in.missingSize())
-	d, idle := in.d, in.d.IdleAfter != 0
+	d := in.d
+	idle := d.IdleAfter != 0
 	for _, x := range in.products {
 		idle = idle || x.lent && x.IdleAfter != 0
 		if x.lent && x.Seat == "session" && x.Sessions != 0 {

@@ -21,13 +21,17 @@ func createPool(v *visit) (*form, error) {
 	if c == nil {
 		return nil, err
 	}
-	// If the cluster doesn't answer now, it says so when the form is sent.
+	// Ignore an error here: submitting the form reports it.
 	defaults, _ := pooldef.Defaults(v.ctx, v.api)
 	d := &defaults
 	d.Contract, d.Site = c.ID, v.who.Site
 	f := &form{Title: "Create a pool", Verb: "Create the pool", Back: "/pools"}
+	gracePeriod := ""
+	if !v.hosted() {
+		gracePeriod = gracePeriodWords(d.RideOut)
+	}
 	f.Lead = humanize.JoinNonEmpty(" ", "The pool gets its seats from contract "+c.ID+" and is active immediately.",
-		either(v.hosted(), "", gracePeriodWords(d.RideOut)))
+		gracePeriod)
 	f.name("name", "Name", &d.Name).about(apiv1.CodePoolExists, apiv1.CodePoolNameTaken)
 	in := v.poolFields(f, c, d)
 	var losses []string
@@ -63,8 +67,10 @@ func createPool(v *visit) (*form, error) {
 
 // withoutClient says if no program can reach a new pool. a is nil if the pool was rejected.
 func withoutClient(a *client.Answer[apiv1.PoolChange]) string {
-	return either(a != nil && a.Value.NoClient,
-		" No client token has access to it yet. Under Tokens, create a token or add the pool to an existing one.", "")
+	if a != nil && a.Value.NoClient {
+		return " No client token has access to it yet. Under Tokens, create a token or add the pool to an existing one."
+	}
+	return ""
 }
 
 // sentBefore reports whether the form comes again because its outcome was unknown.
@@ -86,11 +92,17 @@ func (in *poolInputs) mistakes(create func(dry context.Context, d apiv1.PoolDefi
 			return errFields
 		}
 		known = len(wrong)
-		// A form that is sent twice gets the outcome of the first time.
-		id := either(known == 0, cmp.Or(in.r.PostForm.Get("_id"), in.f.ID), rand.Text())
+		// Use the form's request ID for unaltered input, so that a form sent twice gets its first outcome.
+		id := rand.Text()
+		if known == 0 {
+			id = cmp.Or(in.r.PostForm.Get("_id"), in.f.ID)
+		}
 		err := create(client.WithRequestID(client.WithDryRun(in.ctx), id), in.without(wrong))
 		if err == nil {
-			return either[error](known == 0, nil, errFields)
+			if known == 0 {
+				return nil
+			}
+			return errFields
 		}
 		if len(in.d.Products) == 0 && client.CodeOf(err) == apiv1.CodeProductNotGranted {
 			return errFields
@@ -114,7 +126,7 @@ func (in *poolInputs) without(fields []*field) apiv1.PoolDefinition {
 		d.Products = map[string]apiv1.PoolProduct{"any": {}}
 	}
 	if slices.ContainsFunc(fields, func(x *field) bool { return x.Name == "size" }) {
-		// It promises nothing, so no contract is too small for it.
+		// A shared pool allocates no seats, so no contract is too small for it.
 		d.Shared = true
 	}
 	d.MailOffers = d.MailOffers && !slices.ContainsFunc(fields, func(x *field) bool { return x.Name == "offer_ttl" })
@@ -141,7 +153,7 @@ func changePool(v *visit) (*form, error) {
 			"You can change the other settings."
 	}
 	return v.replacing(f, x, func() error {
-		// Saying it needs the newest rules, and would close the way back from an upgrade.
+		// Send the field only if it changed: it needs the newest rules, and so makes an upgrade irreversible.
 		if fixed != noun.IsFixed(x.Definition) {
 			x.Definition.Fixed = &fixed
 		}

@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/licet/licet/api/apiv1"
@@ -32,22 +33,32 @@ func changeLimit(v *visit) (*form, error) {
 	if i >= 0 {
 		limit = d.Limits[i]
 	}
-	product := either(limit.Product == "", allProducts, limit.Product)
-	each := either(limit.Each == "", together, limit.Each)
+	product := cmp.Or(limit.Product, allProducts)
+	each := cmp.Or(limit.Each, together)
 	f := &form{
 		Title: "Limit seats in pool " + d.Name,
 		Lead:  "If you don't list anybody, the limit applies to everybody.",
 		Back:  address("pools", d.Name, "access"),
 	}
 	f.name("name", "Limit name", &limit.Name)
+	hint := ""
+	if i >= 0 {
+		hint = "Enter 0 to remove the limit."
+	}
 	number(f, "seats", "Maximum "+noun.UnitName(*x)+"s", &limit.Seats).required().
-		hint(either(i >= 0, "Enter 0 to remove the limit.", ""))
+		hint(hint)
 	f.choice("product", "Product", &product, append([]string{allProducts}, sorted(d.Products)...)...)
 	f.choice("each", "Counted per", &each, seats.EachPerson, seats.EachMachine, seats.EachGroup, together)
 	v.inputs(f, noun.SeatLimitFields, &limit)
 	return v.replacing(f, x, func() error {
-		limit.Product = either(product == allProducts, "", product)
-		limit.Each = either(each == together, "", each)
+		limit.Product = ""
+		if product != allProducts {
+			limit.Product = product
+		}
+		limit.Each = ""
+		if each != together {
+			limit.Each = each
+		}
 		switch {
 		case i < 0:
 			// The first limit that matches applies, so one for some people goes before those for all.
@@ -55,7 +66,10 @@ func changeLimit(v *visit) (*form, error) {
 				return len(l.Users)+len(l.Domains)+len(l.Groups)+len(l.Machines)+len(l.Networks) == 0
 			}
 			at := slices.IndexFunc(d.Limits, everybody)
-			d.Limits = slices.Insert(d.Limits, either(at < 0, len(d.Limits), at), limit)
+			if at < 0 {
+				at = len(d.Limits)
+			}
+			d.Limits = slices.Insert(d.Limits, at, limit)
 		case limit.Seats == 0:
 			d.Limits = slices.Delete(d.Limits, i, i+1)
 		default:

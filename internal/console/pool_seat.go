@@ -40,7 +40,8 @@ func (v *visit) ownSeatTable(p *page, pool apiv1.Pool) {
 		all, err := v.ownSeats(d)
 		all = slices.DeleteFunc(all, func(x noun.Resource) bool { return uint64(x.Number) <= after })
 		if len(all) > limit {
-			all, next = all[:limit], uint64(all[limit-1].Number)
+			all = all[:limit]
+			next = uint64(all[limit-1].Number)
 		}
 		for _, x := range all {
 			change := link{Text: "Take out of service", To: address("pools", d.Name, "disable-seat"), Of: "seat " + x.Title()}

@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -24,7 +25,10 @@ func trouble(x apiv1.Pool) (level string) {
 			return "fail"
 		}
 	}
-	return either(x.Use.Waiting > 0, "warn", level)
+	if x.Use.Waiting > 0 {
+		return "warn"
+	}
+	return level
 }
 
 // busy reports whether a product has no free seat only because of other users, so that waiting helps.
@@ -36,8 +40,10 @@ func busy(p noun.PoolProduct) bool {
 func allReserved(x apiv1.Pool, p noun.PoolProduct) bool {
 	var all, own uint64
 	for _, r := range noun.ReservationsOf(x) {
-		all = all + r.Seats
-		own = own + either(r.Product == p.Name, r.Seats, 0)
+		all += r.Seats
+		if r.Product == p.Name {
+			own += r.Seats
+		}
 	}
 	return all >= x.Definition.Size || p.Cap != 0 && own >= p.Cap
 }
@@ -77,9 +83,13 @@ func poolRoom(x apiv1.Pool) (state badge, why string) {
 	case len(current) == 0 && len(x.Definition.Products) > 0:
 		return badge{Text: "Empty"}, "its products are no longer in a contract"
 	case len(denied) == 0 && x.Watch != nil && x.Watch.NoRoom:
-		return badge{"Full", either(level == "", "warn", level)}, "its free seats are too few for a request"
+		return badge{"Full", cmp.Or(level, "warn")}, "its free seats are too few for a request"
 	case len(denied) == 0 && x.Use.Waiting > 0:
-		return badge{"Queue", level}, "seats are free" + either(len(x.Definition.Limits) > 0, ": check its limits", "")
+		advice := ""
+		if len(x.Definition.Limits) > 0 {
+			advice = ": check its limits"
+		}
+		return badge{"Queue", level}, "seats are free" + advice
 	case len(denied) == 0:
 		return badge{"Active", "ok"}, ""
 	case denied[0].NoneFree == "suspended":
@@ -103,5 +113,8 @@ func denialReasons(x apiv1.Pool) string {
 		}
 		reasons[i] = words
 	}
-	return humanize.JoinNonEmpty("; ", append(reasons, either(len(all) > few, "and so on", ""))...)
+	if len(all) > few {
+		reasons = append(reasons, "and so on")
+	}
+	return humanize.JoinNonEmpty("; ", reasons...)
 }

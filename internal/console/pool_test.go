@@ -54,17 +54,9 @@ func TestContractShowsItsDay(t *testing.T) {
 				t.Errorf("%s, day %d: %s", name, days, p.Notes[0].Text)
 			}
 		}
-		for _, own := range []time.Time{time.Date(2027, 1, 1, 0, 0, 0, 0, zone), time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC)} {
-			got := (&visit{zone: zone}).poolTerm(&apiv1.Pool{
-				Definition: apiv1.PoolDefinition{ValidUntil: &own}, Ends: &own, Expiry: &expiry,
-			})
-			if got != "31 Dec 2026" {
-				t.Errorf("%s: a pool that ends at %s runs until %s", name, own, got)
-			}
-		}
 	}
 	if got := term(x); !strings.Contains(got, "from 11 Jan 2026 until 10 Jan 2027, with a grace period until 24 Jan 2027.") {
-		t.Error(got)
+		t.Errorf("the term is %q, want the contract's own first day, last day and grace period", got)
 	}
 }
 
@@ -159,4 +151,19 @@ func TestAQueueCountsPeople(t *testing.T) {
 			{"user":"Ann","state":"waiting"},{"user":"ann@acme.example","state":"waiting"}]}`),
 	})
 	wantPage(t, send("GET", "/pools/a", ""), 200, "1 person is waiting, with 3 requests.")
+}
+
+func TestPoolShowsItsLastDay(t *testing.T) {
+	expiry := time.Date(2027, 1, 11, 0, 0, 0, 0, time.UTC)
+	for _, name := range []string{"Pacific/Honolulu", "UTC", "Europe/Paris", "Pacific/Kiritimati"} {
+		zone, _ := time.LoadLocation(name)
+		for _, own := range []time.Time{time.Date(2027, 1, 1, 0, 0, 0, 0, zone), time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC)} {
+			got := (&visit{zone: zone}).poolTerm(&apiv1.Pool{
+				Definition: apiv1.PoolDefinition{ValidUntil: &own}, Ends: &own, Expiry: &expiry,
+			})
+			if got != "31 Dec 2026" {
+				t.Errorf("%s: a pool that ends at %s runs until %s", name, own, got)
+			}
+		}
+	}
 }

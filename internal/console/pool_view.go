@@ -43,8 +43,10 @@ func poolView(fill func(*visit, *page, *apiv1.Pool) error) func(*visit) (*page, 
 
 func (v *visit) poolLead(x *apiv1.Pool) string {
 	d := x.Definition
-	from := either(contracts.IsOwn(d.Contract), "as a shared resource",
-		"from contract "+strings.Join(noun.ContractsOf(d), " and ")+", until "+v.poolTerm(x))
+	from := "from contract " + strings.Join(noun.ContractsOf(d), " and ") + ", until " + v.poolTerm(x)
+	if contracts.IsOwn(d.Contract) {
+		from = "as a shared resource"
+	}
 	if x.Watch != nil {
 		from = v.watched(x.Watch)
 	}
@@ -107,7 +109,8 @@ func (v *visit) poolUsage(p *page, x *apiv1.Pool) error {
 	}
 	var peak, denials uint64
 	for _, hour := range a.Points {
-		peak, denials = max(peak, hour.Peak), denials+hour.Denials
+		peak = max(peak, hour.Peak)
+		denials += hour.Denials
 	}
 	s.Footnote = noted(r.notes)
 	s.Figure = chart.Timeline(a.Points, v.zone, noun.UnitName(*x))
@@ -172,7 +175,11 @@ func (v *visit) closingTable(p *page, x *apiv1.Pool) {
 	case apiv1.PoolStateInactive:
 		offer(roles.MayManagePools, "Activate", "/start", "Grant seats again.")
 	}
-	offer(either(noun.IsFixed(x.Definition), roles.MayAdminister, roles.MayManagePools),
+	deleteRight := roles.MayManagePools
+	if noun.IsFixed(x.Definition) {
+		deleteRight = roles.MayAdminister
+	}
+	offer(deleteRight,
 		"Delete", "/delete", "End all leases, and delete the pool permanently.")
 	if len(s.Rows) == 0 {
 		s.Empty = "Only an operator can delete this pool."

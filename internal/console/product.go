@@ -32,29 +32,52 @@ type product struct {
 	actions []link
 }
 
-func (x *product) measure() string { return either(x.units == "", "seat", "unit") }
+func (x *product) measure() string {
+	if x.units == "" {
+		return "seat"
+	}
+	return "unit"
+}
 
 // line is the line of the contracts that limits the product.
 func (x *product) line() string { return cmp.Or(x.units, x.name) }
 
 func (x *product) address() string {
-	return address("products", x.name) + either(x.shared, asking("vendor", x.vendor), "")
+	query := ""
+	if x.shared {
+		query = asking("vendor", x.vendor)
+	}
+	return address("products", x.name) + query
 }
 
 // maker names the vendor.
 func (x *product) maker() string {
 	if len(x.pools) > 0 && x.pools[0].Watch != nil {
-		return either(len(x.pools) == 1, "server "+x.pools[0].Watch.Server, "several servers")
+		return humanize.PluralWord(len(x.pools), "server "+x.pools[0].Watch.Server, "several servers")
 	}
-	return cmp.Or(map[string]string{contracts.OwnVendor: "your company", contracts.FirstVendor: "your first vendor"}[x.vendor], x.vendor)
+	switch x.vendor {
+	case contracts.OwnVendor:
+		return "your company"
+	case contracts.FirstVendor:
+		return "your first vendor"
+	}
+	return x.vendor
+}
+
+// title returns the product's name, followed by its vendor if the name alone is ambiguous.
+func (x *product) title() string {
+	if x.shared {
+		return humanize.JoinNonEmpty(" from ", x.name, x.maker())
+	}
+	return x.name
 }
 
 // bought returns what the contracts that have begun grant, and how much of it no pool has.
 func (x *product) bought(v *visit) (all, unpooled uint64) {
 	for _, c := range x.contracts {
 		if line := c.Products[x.line()]; !c.Start.After(v.now) {
-			all = all + line.Quantity
-			unpooled = unpooled + line.Quantity - min(line.Quantity, line.Promised)
+			all += line.Quantity
+			unpooled += line.Quantity - min(line.Quantity, line.Promised)
 		}
 	}
 	return all, unpooled
@@ -64,9 +87,9 @@ func (x *product) bought(v *visit) (all, unpooled uint64) {
 func (x *product) use(v *visit) (use noun.Usage, waiting uint64) {
 	for _, pool := range x.pools {
 		now := useIn(pool, x.name)
-		use.Used = use.Used + now.Used
-		use.Size = use.Size + now.Size
-		waiting = waiting + now.waiting
+		use.Used += now.Used
+		use.Size += now.Size
+		waiting += now.waiting
 	}
 	bought, _ := x.bought(v)
 	use.Size = min(use.Size, cmp.Or(bought, use.Size))
@@ -118,7 +141,9 @@ func (c *catalogue) addContract(contract apiv1.Contract) {
 		x := c.of(name, vendor)
 		x.contracts = append(x.contracts, contract)
 		if line.Terms != nil && line.Terms.Uses != "" {
-			x.units, x.cost, c.of(line.Terms.Uses, vendor).units = line.Terms.Uses, line.Terms.Cost, line.Terms.Uses
+			x.units = line.Terms.Uses
+			x.cost = line.Terms.Cost
+			c.of(line.Terms.Uses, vendor).units = line.Terms.Uses
 		}
 	}
 }
@@ -132,7 +157,7 @@ func (x *product) needsDecision() bool { return x.verdict != nil && x.verdict.Ne
 
 // decisionsFirst sorts products by urgency if they are too many to take in at once, as a monitored server's are.
 func decisionsFirst(all []*product) {
-	if len(all) <= fewPools {
+	if len(all) <= shortListLength {
 		return
 	}
 	undecided := &recommend.Recommendation{Advice: recommend.TooEarly}
@@ -164,7 +189,10 @@ func (c *catalogue) addVerdict(verdict *recommend.Recommendation, listed bool) {
 	if !listed {
 		x := c.of(cmp.Or(c.only, verdict.Product), cmp.Or(verdict.Vendor, contracts.FirstVendor))
 		x.verdict = verdict
-		x.units = either(verdict.Units, verdict.Product, "")
+		x.units = ""
+		if verdict.Units {
+			x.units = verdict.Product
+		}
 		return
 	}
 	judged := func(pool apiv1.Pool) bool {
@@ -187,7 +215,8 @@ func (v *visit) catalogue(name string, judge func() []recommend.Recommendation) 
 	for _, x := range readable {
 		c.addContract(x)
 	}
-	// The pools come before the verdict, so that their revisions vouch for what it is based on.
+	// Read the pools first. If one changes while the recommendation is computed, its revision is then out of date,
+	// and a move of seats is rejected.
 	pools, err := v.allPools()
 	if err != nil {
 		return nil, err
@@ -229,7 +258,8 @@ func (v *visit) allContracts() (all []apiv1.Contract, err error) {
 
 // allPools returns the pools that the visitor may list.
 func (v *visit) allPools() (all []apiv1.Pool, err error) {
-	for page, more := (client.PoolPage{Limit: mostListed}), v.may(roles.MayList); more; more = page.After != "" {
+	page := client.PoolPage{Limit: mostListed}
+	for more := v.may(roles.MayList); more; more = page.After != "" {
 		a, err := v.api.Pools(v.ctx, page, local)
 		if err != nil {
 			return nil, err
@@ -250,8 +280,12 @@ func productsPage(v *visit) (*page, error) {
 		return nil, err
 	}
 	decisionsFirst(all)
-	v.productTable(p, all).Actions = either(len(all) == 0, v.loadLink(), nil)
-	p.Actions = either(len(all) > 0, []link{renewalLink}, nil)
+	s := v.productTable(p, all)
+	if len(all) == 0 {
+		s.Actions = v.loadLink()
+	} else {
+		p.Actions = []link{renewalLink}
+	}
 	v.cut(p.Sections[0])
 	return p, nil
 }
@@ -269,9 +303,13 @@ func (v *visit) productTable(p *page, all []*product) *section {
 	}
 	for _, x := range all {
 		level, advice := x.advice()
+		highlight := ""
+		if level != "ok" {
+			highlight = level
+		}
 		row := []any{
 			cell{Text: x.name, To: x.address()},
-			cell{Text: humanize.JoinNonEmpty(". ", advice, x.tradeOff()), Level: either(level == "ok", "", level)},
+			cell{Text: humanize.JoinNonEmpty(". ", advice, x.tradeOff()), Level: highlight},
 			cell{Text: x.amount(), Number: true},
 			"",
 		}
@@ -279,7 +317,11 @@ func (v *visit) productTable(p *page, all []*product) *section {
 			row[3] = x.verdict.Peak
 		}
 		if use, waiting := x.use(v); pools {
-			inUse := fmt.Sprintf("%d of %d%s", use.Used, use.Size, either(x.units == "", "", " units"))
+			suffix := ""
+			if x.units != "" {
+				suffix = " units"
+			}
+			inUse := fmt.Sprintf("%d of %d%s", use.Used, use.Size, suffix)
 			now := cell{Text: inUse, Used: use.Used, Size: use.Size}
 			row = append(row, now, waiting, len(x.pools))
 		}
@@ -322,7 +364,8 @@ func productPage(v *visit) (*page, error) {
 }
 
 func (v *visit) showProduct(p *page, x *product) (*page, error) {
-	p.Title, p.Lead = humanize.JoinNonEmpty(" from ", x.name, either(x.shared, x.maker(), "")), v.productTerms(x)
+	p.Title = x.title()
+	p.Lead = v.productTerms(x)
 	v.judge(p, x)
 	noteUnits(p, x)
 	if use, _ := x.use(v); len(x.pools) > 0 {
@@ -361,8 +404,12 @@ func noteUnits(p *page, x *product) {
 		}
 	}
 	for i, name := range sorted(costs) {
+		separator := "."
+		if i+1 < len(costs) {
+			separator = ", "
+		}
 		parts = append(parts,
-			to(name), link{Text: fmt.Sprint(" costs ", costs[name], either(i+1 < len(costs), ", ", "."))})
+			to(name), link{Text: fmt.Sprint(" costs ", costs[name], separator)})
 	}
 	if len(parts) > 0 {
 		p.Notes = append(p.Notes, note{Level: "ok", Text: "This product is counted in units. Per seat, ", Parts: parts})
@@ -373,7 +420,10 @@ func noteUnits(p *page, x *product) {
 func (v *visit) productTerms(x *product) string {
 	var words []string
 	if bought, _ := x.bought(v); bought > 0 {
-		vendor := either(x.vendor == contracts.FirstVendor, "", x.maker())
+		vendor := ""
+		if x.vendor != contracts.FirstVendor {
+			vendor = x.maker()
+		}
 		words = append(words, humanize.JoinNonEmpty(" from ", "You have "+humanize.Plural(bought, x.measure()), vendor)+".")
 	}
 	if len(x.contracts) > 0 {
@@ -398,9 +448,16 @@ func (v *visit) productPools(p *page, x *product, full map[string]int) {
 		s.Head = append(s.Head, "Days full")
 	}
 	for _, pool := range x.pools {
-		name, now := pool.Definition.Name, useIn(pool, x.name)
-		free := either(now.none == "", now.free, "none: "+now.none)
-		queued := either(now.waiting > 0, humanize.Plural(now.waiting, "request")+" waiting", "")
+		name := pool.Definition.Name
+		now := useIn(pool, x.name)
+		free := "none: " + now.none
+		if now.none == "" {
+			free = now.free
+		}
+		queued := ""
+		if now.waiting > 0 {
+			queued = humanize.Plural(now.waiting, "request") + " waiting"
+		}
 		gives := humanize.JoinNonEmpty("; ", free, queued)
 		row := []any{cell{Text: name, To: address("pools", name)}, now.Usage, gives, full[name]}
 		s.add(row[:len(s.Head)]...)
@@ -412,7 +469,7 @@ func (v *visit) productPools(p *page, x *product, full map[string]int) {
 	}
 	if _, unpooled := x.bought(v); unpooled > 0 {
 		s.Lead = fmt.Sprintf("%s %s not allocated to any pool.",
-			humanize.Plural(unpooled, x.measure()), either(unpooled == 1, "is", "are"))
+			humanize.Plural(unpooled, x.measure()), humanize.PluralWord(unpooled, "is", "are"))
 	}
 	s.Half = true
 	s.Actions = x.actions

@@ -72,8 +72,8 @@ func (v *visit) productHistory(p *page, x *product) (*page, error) {
 		}
 		return v.spreadsheet(x.name+"-"+name, s.sheetOf(name))
 	}
-	// The refusals take as long as all the rest.
-	go h.denials() //nolint:errcheck // refusals gets the same answer
+	// The report on denials takes as long as all the others together, so start it now.
+	go h.denials() //nolint:errcheck // addDenialTable gets the same result
 	h.timeline()
 	v.productPools(p, x, h.fullDays())
 	h.week()
@@ -120,15 +120,24 @@ func (h *history) choose() bool {
 	}
 	i := slices.IndexFunc(periods, func(x period) bool { return x.key == key })
 	h.period = periods[max(i, 0)]
-	h.payer = either(payers[h.payer] == "", "cost-centre", h.payer)
+	if payers[h.payer] == "" {
+		h.payer = "cost-centre"
+	}
 	h.Product = h.product.name
 	h.From = h.period.from.UTC()
 	h.To = h.period.to.UTC()
-	h.ofVendor = either(h.shared, h.vendor, "")
+	if h.shared {
+		h.ofVendor = h.vendor
+	}
 	return true
 }
 
-func (h *history) hours() string { return either(h.units == "", "Seat hours", "Unit hours") }
+func (h *history) hours() string {
+	if h.units == "" {
+		return "Seat hours"
+	}
+	return "Unit hours"
+}
 
 var payers = map[string]string{"cost-centre": "Cost centre", "site": "Site", "group": "Group", "user": "User"}
 
@@ -138,7 +147,11 @@ func (h *history) caveats() string {
 }
 
 func (h *history) timeline() *section {
-	s := h.page.table(humanize.JoinNonEmpty(" ", "Usage", either(h.Pool == "", "", "of "+h.Pool), h.period.words),
+	ofPool := ""
+	if h.Pool != "" {
+		ofPool = "of " + h.Pool
+	}
+	s := h.page.table(humanize.JoinNonEmpty(" ", "Usage", ofPool, h.period.words),
 		"No usage was recorded in this period.")
 	a, err := h.ask(report.Question{Kind: "usage", By: "hour", Per: string(stats.Total)})
 	if s.failed(err) || len(a.Points) == 0 {
@@ -154,20 +167,29 @@ func (h *history) timeline() *section {
 			a.Points[i].Size = min(x.Size, bought)
 		}
 	}
-	if first := a.Points[0].From; first.Sub(h.From) > day {
+	h.explainTimeline(s, a.Points[0].From)
+	s.Footnote = h.caveats()
+	s.Figure = chart.Timeline(a.Points, h.zone, h.measure())
+	inPool := ""
+	if h.Pool != "" {
+		inPool = "in " + h.Pool
+	}
+	h.page.figure(fmt.Sprint(peak), humanize.JoinNonEmpty(" ", "at peak", inPool, h.period.words))
+	return s
+}
+
+// explainTimeline says if the history begins late, or if the chart hides a shortage in one pool.
+func (h *history) explainTimeline(s *section, first time.Time) {
+	if first.Sub(h.From) > day {
 		s.Lead = "The history begins on " + first.In(h.zone).Format("2 Jan 2006") + "."
 	}
 	// The sum can have seats to spare while one pool denies checkouts, which seems to contradict the recommendation.
-	if short := h.neediest(); short != "" && h.Pool == "" && len(h.verdict.Pools) > 1 {
-		s.Lead = humanize.JoinNonEmpty(" ", "The chart shows all pools combined. The shortage is in "+short+".", s.Lead)
+	if pool := h.neediest(); pool != "" && h.Pool == "" && len(h.verdict.Pools) > 1 {
+		s.Lead = humanize.JoinNonEmpty(" ", "The chart shows all pools combined. The shortage is in "+pool+".", s.Lead)
 		if h.page.Filter != nil {
-			s.Actions = []link{{Text: "Show only " + short, To: h.with("pool", short)}}
+			s.Actions = []link{{Text: "Show only " + pool, To: h.with("pool", pool)}}
 		}
 	}
-	s.Footnote = h.caveats()
-	s.Figure = chart.Timeline(a.Points, h.zone, h.measure())
-	h.page.figure(fmt.Sprint(peak), humanize.JoinNonEmpty(" ", "at peak", either(h.Pool == "", "", "in "+h.Pool), h.period.words))
-	return s
 }
 
 // fullDays counts each pool's in the chosen time.
@@ -202,7 +224,11 @@ func (h *history) curve() {
 		s.Ordered = true
 		for _, x := range pool.Trial.Curve {
 			if h.Pool != "" || x.SeatChange == 0 || max(x.SeatChange-pool.Change(), pool.Change()-x.SeatChange) <= 2 {
-				s.add(x.Size, x.Unserved, x.PeopleWait/3600, either[any](x.Jobs > 0, x.JobWait/60, ""), reportnoun.Mark(pool, x))
+				var jobWait any = ""
+				if x.Jobs > 0 {
+					jobWait = x.JobWait / 60
+				}
+				s.add(x.Size, x.Unserved, x.PeopleWait/3600, jobWait, reportnoun.Mark(pool, x))
 			}
 		}
 		s.Actions = h.offer(roles.MayAdminister, link{Text: "Edit the target", To: "/cluster/settings"})
@@ -243,10 +269,12 @@ func (h *history) refusals() (*section, error) {
 	var people []replay.DenialCount
 	var missed uint64
 	for _, x := range a.Denials {
-		missed += either(x.IsShortage, x.TrueDenials, 0)
-		if n := len(people); n > 0 && people[n-1].Group == x.Group {
-			people[n-1].TrueDenials = people[n-1].TrueDenials + x.TrueDenials
-			people[n-1].Attempts = people[n-1].Attempts + x.Attempts
+		if x.Scarce {
+			missed += x.True
+		}
+		if n := len(people); n > 0 && people[n-1].Of == x.Of {
+			people[n-1].True += x.True
+			people[n-1].Requests += x.Requests
 		} else {
 			people = append(people, *x)
 		}
@@ -255,7 +283,10 @@ func (h *history) refusals() (*section, error) {
 		return cmp.Or(cmp.Compare(b.TrueDenials, a.TrueDenials), cmp.Compare(b.Attempts, a.Attempts))
 	})
 	for _, x := range people {
-		reason := either(x.Reason == replay.Queueing, "had to wait", humanize.CodeToWords(x.Reason))
+		reason := humanize.CodeToWords(x.Reason)
+		if x.Reason == replay.Queueing {
+			reason = "had to wait"
+		}
 		s.add(h.reported(x.Group), x.TrueDenials, x.Attempts, humanize.JoinNonEmpty(": see the pool's ", reason, humanize.CodeToWords(x.Setting)))
 	}
 	if len(people) > 0 {
@@ -266,7 +297,7 @@ func (h *history) refusals() (*section, error) {
 	if missed == 0 && h.polled() {
 		return s, nil
 	}
-	h.page.figure(fmt.Sprint(missed), either(missed == 1, "request", "requests")+" unserved for lack of "+
+	h.page.figure(fmt.Sprint(missed), humanize.PluralWord(missed, "request", "requests")+" unserved for lack of "+
 		h.measure()+"s "+when)
 	return s, nil
 }
@@ -290,10 +321,15 @@ func (h *history) seatHours() (*section, error) {
 		if x.Amount > 0 {
 			amounts[x.Payer] += x.Amount
 		}
-		all, most = all+x.SeatHours, max(most, sums[x.Payer])
+		all += x.SeatHours
+		most = max(most, sums[x.Payer])
 	}
 	if len(amounts) > 0 {
-		s.Head = append(s.Head, either(h.query.Has("download"), a.Currency, "Cost"))
+		heading := "Cost"
+		if h.query.Has("download") {
+			heading = a.Currency
+		}
+		s.Head = append(s.Head, heading)
 	}
 	names := sorted(sums)
 	slices.SortStableFunc(names, func(a, b string) int { return cmp.Compare(sums[b], sums[a]) })
@@ -308,7 +344,8 @@ func (h *history) seatHours() (*section, error) {
 		if h.query.Has("download") {
 			cost.Text = fmt.Sprintf("%.2f", amounts[name])
 		}
-		s.add([]any{who, cell{Text: h.amount(sums[name]), Number: true}, share, cost}[:len(s.Head)]...)
+		row := []any{who, cell{Text: h.amount(sums[name]), Number: true}, share, cost}
+		s.add(row[:len(s.Head)]...)
 	}
 	if len(names) > 0 {
 		s.Lead = "Total for chargeback: " + h.amount(all) + " hours."

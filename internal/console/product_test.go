@@ -54,7 +54,7 @@ func TestProductOfTwoVendors(t *testing.T) {
 	wantPage(t, w, 200, "The shortage is in a.", `href="/products/cad?pool=a&amp;vendor=first"`)
 	if !regexp.MustCompile(`button first"[^>]*>Move 6 seats to Lyon</a> <a[^>]*>Request more`).
 		MatchString(w.Body.String()) || strings.Contains(w.Body.String(), "oslo") {
-		t.Error(w.Body)
+		t.Errorf("want the move as the main button, then Request more, and no mention of oslo; got %s", w.Body)
 	}
 	wantPage(t, send("GET", "/products/paint", ""), 404, "has the product paint")
 }
@@ -69,7 +69,7 @@ func TestProductOffersOnlyWhatTheRoleMay(t *testing.T) {
 		w := send("GET", "/products/cad?vendor=first", "")
 		wantPage(t, w, 200, want)
 		if strings.Contains(w.Body.String(), "/move?") || strings.Contains(w.Body.String(), "Request more") {
-			t.Errorf("%s: %s", role, w.Body)
+			t.Errorf("role %s is offered a move or a request, want neither: %s", role, w.Body)
 		}
 		wantPage(t, send("GET", "/products/cad/move?move=6+b+8+a+7", ""), 403, "Your role")
 		if want == "You don&#39;t need more seats" {
@@ -84,7 +84,7 @@ func TestMoveIsBasedOnTheVerdict(t *testing.T) {
 	api["/v1/seat-moves"] = func(w http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)
 		if !strings.Contains(string(body), `{"from":"b","from_revision":8,"seats":6,"to":"a","to_revision":7}`) {
-			t.Errorf("%s", body)
+			t.Errorf("the API received %s, want a move of 6 seats from b to a with their revisions", body)
 		}
 		answers(412, `{"code":"pool_changed","facts":{"pool":"b"}}`)(w, r)
 	}

@@ -25,7 +25,10 @@ import (
 func (x *product) advice() (level, words string) {
 	level, words = x.action()
 	if x.verdict != nil && x.verdict.Range != nil {
-		return either(level == "fail", level, "warn"), words + x.uncertainty()
+		if level != "fail" {
+			level = "warn"
+		}
+		words += x.uncertainty()
 	}
 	return level, words
 }
@@ -40,10 +43,16 @@ func (x *product) uncertainty() string {
 
 func (x *product) action() (level, words string) {
 	switch verdict := x.verdict; {
+	case verdict == nil && len(x.pools) == 0:
+		return "", "Not in any pool"
 	case verdict == nil:
-		return "", either(len(x.pools) == 0, "Not in any pool", "")
+		return "", ""
 	case verdict.Advice == recommend.Move:
-		return "warn", x.moving() + either(verdict.Drop > 0, fmt.Sprint(", and drop ", verdict.Drop), "")
+		drop := ""
+		if verdict.Drop > 0 {
+			drop = fmt.Sprint(", and drop ", verdict.Drop)
+		}
+		return "warn", x.moving() + drop
 	case verdict.Advice == recommend.Buy && len(verdict.Moves) > 0:
 		return "fail", fmt.Sprintf("%s, and buy %d more", x.moving(), verdict.Buy)
 	case verdict.Advice == recommend.Buy:
@@ -56,12 +65,19 @@ func (x *product) action() (level, words string) {
 		return "ok", "You have enough " + x.measure() + "s"
 	case verdict.Advice == recommend.TooEarly:
 		return "", "It is too early for a recommendation"
-	case x.neediest() != "":
-		return "warn", "Allocate more of your " + x.measure() + "s to " + x.neediest()
-	case x.judgedByPolling():
-		return "warn", "All seats were often in use"
 	}
-	return "warn", "Some requests went unserved: check the denials"
+	return "warn", x.describeWhatToCheck()
+}
+
+// describeWhatToCheck summarises a recommendation that leaves the decision to the reader.
+func (x *product) describeWhatToCheck() string {
+	switch {
+	case x.neediest() != "":
+		return "Allocate more of your " + x.measure() + "s to " + x.neediest()
+	case x.judgedByPolling():
+		return "All seats were often in use"
+	}
+	return "Some requests went unserved: check the denials"
 }
 
 func (x *product) judgedByPolling() bool {
@@ -98,7 +114,9 @@ func (x *product) curves(p *page, only string) (drawn []recommend.PoolResult) {
 	for _, pool := range cmp.Or(x.verdict, new(recommend.Recommendation)).Pools {
 		if pool.Trial != nil && cmp.Or(only, pool.Pool) == pool.Pool && (len(drawn) < fewRows || pool.Shortfall > 0) {
 			s := p.table("How many "+x.measure()+"s "+pool.Pool+" needs", "")
-			s.Lead, s.Half, s.Figure = reportnoun.PoolSentence(pool), true, chart.Curve(pool, x.verdict.Target, x.measure())
+			s.Lead = reportnoun.PoolSentence(pool)
+			s.Half = true
+			s.Figure = chart.Curve(pool, x.verdict.Target, x.measure())
 			drawn = append(drawn, pool)
 		}
 	}
@@ -108,7 +126,11 @@ func (x *product) curves(p *page, only string) (drawn []recommend.PoolResult) {
 // reasons is the recommendation in full.
 func (x *product) reasons() string {
 	v := x.verdict
-	return spokenDates(v.Sentence+" "+v.Why) + either(v.Advice == recommend.TooEarly, "", " Certainty: "+v.Certainty+".")
+	certainty := ""
+	if v.Advice != recommend.TooEarly {
+		certainty = " Certainty: " + v.Sure + "."
+	}
+	return spokenDates(v.Sentence+" "+v.Why) + certainty
 }
 
 // moving says what the verdict moves, and where. People call a pool by its site, if that has no other.
@@ -116,7 +138,7 @@ func (x *product) moving() string {
 	seats := uint64(0)
 	to := map[string]bool{}
 	for _, m := range x.verdict.Moves {
-		seats = seats + m.Seats
+		seats += m.Seats
 		to[m.To] = true
 	}
 	var names []string
@@ -130,7 +152,10 @@ func (x *product) moving() string {
 			names = append(names, strings.TrimSuffix(sentence(pool.Site), "."))
 		}
 	}
-	destination := either(len(names) > 2, humanize.Plural(len(names), "pool"), strings.Join(names, " and "))
+	destination := strings.Join(names, " and ")
+	if len(names) > 2 {
+		destination = humanize.Plural(len(names), "pool")
+	}
 	return fmt.Sprintf("Move %s to %s", humanize.Plural(seats, x.measure()), destination)
 }
 
@@ -165,8 +190,12 @@ func (v *visit) judge(p *page, x *product) {
 		return
 	}
 	p.Verdict = &verdict{Level: level, Title: words + ".", Text: x.reasons()}
+	priceLabel := "Set the price"
+	if x.verdict.Price > 0 {
+		priceLabel = "Edit the price"
+	}
 	price := link{
-		Text: either(x.verdict.Price > 0, "Edit the price", "Set the price"),
+		Text: priceLabel,
 		To:   address("products", x.line(), "price") + asking("vendor", x.vendor),
 	}
 	p.Actions = v.offer(roles.MayAdminister, price)
@@ -179,7 +208,7 @@ func (v *visit) judge(p *page, x *product) {
 	if len(x.verdict.Moves) > 0 {
 		p.Verdict.Actions = v.offer(roles.MayManagePools, link{Text: x.moving(), To: x.moveAddress()})
 	}
-	// The first action of a verdict is the main button, and buying must not be that without need.
+	// The first action becomes the main button. "Request more" may be first only if a purchase is recommended.
 	if ask := v.askForMore(p, x); x.verdict.Buy > 0 || len(p.Verdict.Actions) > 0 {
 		p.Verdict.Actions = append(p.Verdict.Actions, ask...)
 	} else {
@@ -207,7 +236,11 @@ func (v *visit) askForMore(p *page, x *product) []link {
 			}
 		}
 	}
-	query := asking("contract", contract, "product", x.line(), "seats", either(x.verdict.Buy > 0, fmt.Sprint(x.verdict.Buy), ""))
+	seats := ""
+	if x.verdict.Buy > 0 {
+		seats = fmt.Sprint(x.verdict.Buy)
+	}
+	query := asking("contract", contract, "product", x.line(), "seats", seats)
 	return v.offer(roles.MayOpenRequests, link{Text: "Request more", To: "/new/request" + query})
 }
 
@@ -217,7 +250,10 @@ func (x *product) neediest() string {
 		return ""
 	}
 	pool := slices.MaxFunc(x.verdict.Pools, func(a, b recommend.PoolResult) int { return cmp.Compare(a.Shortfall, b.Shortfall) })
-	return either(pool.Shortfall > 0, pool.Pool, "")
+	if pool.Shortfall > 0 {
+		return pool.Pool
+	}
+	return ""
 }
 
 func (x *product) pool(name string) *apiv1.Pool {
@@ -279,7 +315,7 @@ func moveSeats(v *visit) (*form, error) {
 		}
 		return append(moved(x.name, moves, a.Value.Pools), withoutCommands(a.Value.Warnings)...), nil
 	}
-	// With the form's id, a second click gets the first one's answer, and not a refusal.
+	// With the form's request ID, a second click gets the first one's response instead of an error.
 	f.try = func(dry context.Context) ([]string, error) {
 		return move(client.WithRequestID(dry, cmp.Or(v.r.PostForm.Get("_id"), f.ID)))
 	}
@@ -296,7 +332,12 @@ func moved(product string, moves []apiv1.SeatMove, pools []apiv1.Pool) (words []
 		_, has := noun.ProductUsage(x, product)
 		had := has
 		for _, m := range moves {
-			had += either(m.From == x.Definition.Name, m.Seats, 0) - either(m.To == x.Definition.Name, m.Seats, 0)
+			if m.From == x.Definition.Name {
+				had += m.Seats
+			}
+			if m.To == x.Definition.Name {
+				had -= m.Seats
+			}
 		}
 		words = append(words, fmt.Sprintf("Pool %s will have %s of %s instead of %d.",
 			x.Definition.Name, humanize.Plural(has, noun.UnitName(x)), product, had))

@@ -71,10 +71,11 @@ var barriers = map[string]string{
 
 var (
 	tensePattern = lazy.Regexp(`<([^|>]*)\|([^>]*)>`)
-	stampPattern = lazy.Regexp(`\d{4}-\d\d-\d\dT[\d:.]+Z`)
 	// codePattern is a code that the API puts in brackets for programs.
 	codePattern = lazy.Regexp(` \([a-z]+(_[a-z]+)+\)`)
 )
+
+var stampPattern = lazy.Regexp(`\d{4}-\d\d-\d\dT[\d:.]+Z`)
 
 // reason is a refusal as a sentence, in the past or in the present.
 func (v *visit) reason(r refusal, past bool) string {
@@ -82,22 +83,46 @@ func (v *visit) reason(r refusal, past bool) string {
 	if template == "" || len(r.facts) == 0 {
 		return v.retold(r)
 	}
-	tense := func(text string) string { return tensePattern().ReplaceAllString(text, either(past, "$2", "$1")) }
-	return sentence(compose(tense(template), func(gap string) phrase {
-		fact := r.facts[gap].String()
-		switch _, units := r.facts["cost"]; gap {
-		case "seats":
-			most := cmp.Or(r.facts["limit"], r.facts["max"]).String()
-			return plainly(either(units, "unit", "seat") + either(most == "1" && r.code != apiv1.CodeSeatsReserved, "", "s"))
-		case "offered":
-			return plainly(either(fact == "0", "", ", and "+fact+" offered to waiting requests"))
-		case "asked":
-			return plainly(either(fact == "0" || fact == "1", "", tense("; the request <is|was> for ")+fact))
-		case "rule":
-			return plainly(tense(either(barriers[fact] == "", "an access rule <excludes|excluded> them", barriers[fact])))
+	fill := func(gap string) phrase { return plainly(r.placeholderText(gap, past)) }
+	return sentence(compose(chooseTense(template, past), fill).String())
+}
+
+// chooseTense replaces each <present|past> in a template with one of its two forms.
+func chooseTense(template string, past bool) string {
+	if past {
+		return tensePattern().ReplaceAllString(template, "$2")
+	}
+	return tensePattern().ReplaceAllString(template, "$1")
+}
+
+// placeholderText returns the text for a placeholder of denialTemplates.
+func (r refusal) placeholderText(gap string, past bool) string {
+	fact := r.facts[gap].String()
+	switch gap {
+	case "seats":
+		unit := "seat"
+		if _, countsUnits := r.facts["cost"]; countsUnits {
+			unit = "unit"
 		}
-		return plainly(fact)
-	}).String())
+		limit := cmp.Or(r.facts["limit"], r.facts["max"]).String()
+		if limit == "1" && r.code != apiv1.CodeSeatsReserved {
+			return unit
+		}
+		return unit + "s"
+	case "offered":
+		if fact == "0" {
+			return ""
+		}
+		return ", and " + fact + " offered to waiting requests"
+	case "asked":
+		if fact == "0" || fact == "1" {
+			return ""
+		}
+		return chooseTense("; the request <is|was> for ", past) + fact
+	case "rule":
+		return chooseTense(cmp.Or(barriers[fact], "an access rule <excludes|excluded> them"), past)
+	}
+	return fact
 }
 
 // retold is the API's own sentence, with dates as the console writes them.

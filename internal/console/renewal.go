@@ -92,9 +92,13 @@ func renewalPage(v *visit) (*page, error) {
 // renewal fills the page. It has no links, because it is meant to be printed.
 func (v *visit) renewal(p *page, of RenewalOf) error {
 	vendor, contract := of.Vendor, of.Contract
+	defaultVendor := ""
+	if contract != "" {
+		defaultVendor = contracts.FirstVendor
+	}
 	r := &reading{
 		visit: v, ofServer: of.Server,
-		ofVendor: cmp.Or(vendor, contracts.VendorOf(contract), either(contract == "", "", contracts.FirstVendor)),
+		ofVendor: cmp.Or(vendor, contracts.VendorOf(contract), defaultVendor),
 	}
 	a, err := r.ask(report.Question{Kind: "verdict"})
 	if err != nil {
@@ -118,7 +122,11 @@ func (v *visit) renewal(p *page, of RenewalOf) error {
 		renewalUsers(p, areas)
 		return nil
 	}
-	p.Title = humanize.JoinNonEmpty(" with ", p.Title, either(vendor == "", "", all[0].maker()))
+	vendorName := ""
+	if vendor != "" {
+		vendorName = all[0].maker()
+	}
+	p.Title = humanize.JoinNonEmpty(" with ", p.Title, vendorName)
 	if slices.ContainsFunc(a.Recommendations, lacksCurves) {
 		p.Lead = "This report came from a node with an earlier version, which doesn't recommend seats to drop. " +
 			"Generate it again after the upgrade."
@@ -140,18 +148,21 @@ func (v *visit) renewalDetails(p *page, all []*product, from time.Time, server s
 		if x.verdict == nil {
 			continue
 		}
-		if len(all) > fewPools && !slices.ContainsFunc(x.pools, func(p apiv1.Pool) bool { return p.Watch == nil }) {
+		if len(all) > shortListLength && !slices.ContainsFunc(x.pools, func(p apiv1.Pool) bool { return p.Watch == nil }) {
 			monitored++
 			if monitored > mostDetailed || !x.needsDecision() {
 				continue
 			}
 		}
-		h := &history{product: x, page: new(page), reading: reading{
-			visit: v, Span: core.Span{Product: x.name, From: from}, ofVendor: either(x.shared, x.vendor, ""), ofServer: server,
-		}}
+		r := reading{visit: v, Span: core.Span{Product: x.name, From: from}, ofServer: server}
+		if x.shared {
+			r.ofVendor = x.vendor
+		}
+		h := &history{product: x, page: new(page), reading: r}
 		_, advice := x.advice()
 		s := p.table(x.name+": "+strings.ToLower(advice[:1])+advice[1:], "No usage was recorded in this period.")
-		s.Lead, s.Figure = x.reasons(), h.timeline().Figure
+		s.Lead = x.reasons()
+		s.Figure = h.timeline().Figure
 		if len(x.verdict.Moves) > 0 {
 			s.Lead += " Move " + reportnoun.Moves(x.verdict.Moves) + "."
 		}
@@ -175,8 +186,10 @@ func (x *product) isRenewedWith(of RenewalOf) bool {
 	if of.Server != "" && x.verdict == nil && !slices.ContainsFunc(x.pools, onServer) {
 		return false
 	}
-	return x.line() == x.name && (vendor == "" || vendor == x.vendor || len(x.pools)+len(x.contracts) == 0) &&
-		(contract == "" || slices.ContainsFunc(x.contracts, func(c apiv1.Contract) bool { return c.ID == contract }))
+	vendorMatches := vendor == "" || vendor == x.vendor || len(x.pools)+len(x.contracts) == 0
+	isSelected := func(c apiv1.Contract) bool { return c.ID == contract }
+	contractMatches := contract == "" || slices.ContainsFunc(x.contracts, isSelected)
+	return x.line() == x.name && vendorMatches && contractMatches
 }
 
 func (v *visit) renewalTable(p *page, all []*product, currency string) *section {
@@ -194,20 +207,24 @@ func (v *visit) renewalTable(p *page, all []*product, currency string) *section 
 		for _, pool := range x.pools {
 			ends = append(ends, noun.LicenseExpiries(cmp.Or(pool.Watch, new(apiv1.Watch)))...)
 		}
-		name := humanize.JoinNonEmpty(" from ", x.name, either(x.shared, x.maker(), ""))
+		name := x.title()
 		j := x.verdict
 		if j == nil {
 			bought, _ := x.bought(v)
 			price := v.priceOf(x.name, x.vendor)
 			s.add(name, ends, bought, "", "not in any pool",
-				cell{Text: either(price > 0, recommend.Money(price, currency), ""), Number: true}, "", "", "")
+				priceCell(price, currency), "", "", "")
 			today += price * float64(bought)
 			continue
 		}
 		has := cmp.Or(j.Owned, j.Seats)
-		needed := x.toOrder(either(len(all) > fewPools, "undecided", "see below"))
+		undecided := "see below"
+		if len(all) > shortListLength {
+			undecided = "undecided"
+		}
+		needed := x.toOrder(undecided)
 		s.add(name, ends, has, j.Peak, cell{Text: needed, Number: true},
-			cell{Text: either(j.Price > 0, recommend.Money(j.Price, currency), ""), Number: true},
+			priceCell(j.Price, currency),
 			cell{Text: x.amount(), Number: true}, x.tradeOff(), j.Certainty)
 		today += j.Price * float64(has)
 		verdicts = append(verdicts, *j)
@@ -220,12 +237,24 @@ func (v *visit) renewalTable(p *page, all []*product, currency string) *section 
 		total.Currency = currency
 		p.figure(recommend.Money(today, currency), "per year now")
 		p.figure(recommend.Money(max(0, today+total.Cost-total.Saving), currency), "per year as recommended")
-		p.figure(total.Net(), either(total.Cost > total.Saving, "more", "saved")+" per year")
+		direction := "saved"
+		if total.Cost > total.Saving {
+			direction = "more"
+		}
+		p.figure(total.Net(), direction+" per year")
 	}
 	if len(unpriced) > 0 && v.who.Customer == "" {
 		p.Lead += " No price is set for " + humanize.AbbreviateList(unpriced) + "."
 	}
 	return s
+}
+
+// priceCell shows a price, or nothing if none is set.
+func priceCell(price float64, currency string) cell {
+	if price > 0 {
+		return cell{Text: recommend.Money(price, currency), Number: true}
+	}
+	return cell{Number: true}
 }
 
 // toOrder is the number of seats to order, or their range. It returns open if the reader has to decide.

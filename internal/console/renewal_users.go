@@ -30,12 +30,12 @@ func (v *visit) renewedAreas(of RenewalOf) (rows [][]any, err error) {
 	if err != nil {
 		return nil, err
 	}
-	all = slices.DeleteFunc(all, func(c apiv1.Contract) bool {
-		otherVendor := of.Vendor != "" && of.Vendor != cmp.Or(c.Vendor, contracts.FirstVendor)
-		return otherVendor || of.Server != "" || of.Contract != "" && of.Contract != c.ID
-	})
-	// Peaks take a request for each month of each contract.
-	months := either[time.Month](len(all) <= pageRows, 12, 0)
+	all = slices.DeleteFunc(all, of.excludesUsersOf)
+	// Peaks take one API call for each month of each contract, so a long list goes without them.
+	var months time.Month
+	if len(all) <= pageRows {
+		months = 12
+	}
 	for _, c := range all {
 		totals, totalsErr := v.api.ContractTotals(v.ctx, c.ID, local)
 		peaks, peaksErr := v.userPeaks(c.ID, months)
@@ -47,13 +47,23 @@ func (v *visit) renewedAreas(of RenewalOf) (rows [][]any, err error) {
 			has := c.Areas[area].Max
 			active := totals.Value.Areas[area].Active
 			waiting := waitingIn[[2]string{c.ID, area}]
-			peak := either[any](len(peaks) > 0, peaks[area], "")
+			var peak any = ""
+			if len(peaks) > 0 {
+				peak = peaks[area]
+			}
 			if !c.Ended && !c.Waits || of.Contract != "" || active > 0 {
 				rows = append(rows, []any{c.ID, area, expiry, has, peak, active, waiting, active + waiting})
 			}
 		}
 	}
 	return rows, nil
+}
+
+// excludesUsersOf reports whether the selection leaves out the named users of a contract.
+func (of RenewalOf) excludesUsersOf(c apiv1.Contract) bool {
+	otherVendor := of.Vendor != "" && of.Vendor != cmp.Or(c.Vendor, contracts.FirstVendor)
+	otherContract := of.Contract != "" && of.Contract != c.ID
+	return otherVendor || otherContract || of.Server != ""
 }
 
 // waitingUsers counts the users who wait for a license, by contract and area.

@@ -92,7 +92,11 @@ func reportPage(v *visit) (*page, error) {
 	if err != nil {
 		return nil, err
 	}
-	r.choosePool(p.Filter, pools, either(kind.path == "what-if", "Choose a pool", "All pools"))
+	placeholder := "All pools"
+	if kind.path == "what-if" {
+		placeholder = "Choose a pool"
+	}
+	r.choosePool(p.Filter, pools, placeholder)
 	if !r.choose(p.Filter, kind) {
 		return p, nil
 	}
@@ -120,7 +124,11 @@ func reportPage(v *visit) (*page, error) {
 func noted(notes []string) string {
 	var sentences []string
 	for _, note := range notes {
-		sentences = append(sentences, either(strings.HasPrefix(note, "licet "), note+".", sentence(note)))
+		text := sentence(note)
+		if strings.HasPrefix(note, "licet ") {
+			text = note + "."
+		}
+		sentences = append(sentences, text)
 	}
 	return spokenDates(strings.Join(sentences, " "))
 }
@@ -203,7 +211,11 @@ func (s *section) texts() [][]string {
 		}
 		rows = append(rows, row)
 	}
-	if note := humanize.JoinNonEmpty(" ", s.Lead, either(s.Footnote == "", "", "Note: "+s.Footnote)); note != "" {
+	footnote := ""
+	if s.Footnote != "" {
+		footnote = "Note: " + s.Footnote
+	}
+	if note := humanize.JoinNonEmpty(" ", s.Lead, footnote); note != "" {
 		rows = append(rows, nil, []string{note})
 	}
 	return rows
@@ -216,8 +228,14 @@ func (r *reading) choose(f *form, kind reportKind) bool {
 	end := &tonight
 	days := kind.days
 	if kind.days > 0 {
-		days = either(days == lastYear, 0, days)
-		x := number(f, "days", either(days == 0, "Days (default: one year)", "Days"), &days)
+		if days == lastYear {
+			days = 0
+		}
+		label := "Days"
+		if days == 0 {
+			label = "Days (default: one year)"
+		}
+		x := number(f, "days", label, &days)
 		x.Required = days > 0
 		f.lastDay("to", "Up to", r.zone, &end).required()
 	}
@@ -230,10 +248,18 @@ func (r *reading) choose(f *form, kind reportKind) bool {
 	if !f.choose(r.query) {
 		return false
 	}
+	return r.setPeriod(f, kind, days, *end, tonight) && (kind.path != "what-if" || r.Pool != "")
+}
+
+// setPeriod makes the report cover the days before end. It returns false if their number is invalid.
+func (r *reading) setPeriod(f *form, kind reportKind, days uint32, end, tonight time.Time) bool {
 	switch {
 	case kind.days == 0:
 	case kind.days == lastYear && days == 0:
-		r.To = either(end.Equal(tonight), time.Time{}, end.UTC())
+		r.To = end.UTC()
+		if end.Equal(tonight) {
+			r.To = time.Time{}
+		}
 	case days < 1 || days > 3660:
 		f.blame(wrong("days", "Choose 1 to 3660 days."))
 		return false
@@ -241,13 +267,17 @@ func (r *reading) choose(f *form, kind reportKind) bool {
 		r.From = end.In(r.zone).AddDate(0, 0, -int(days)).UTC()
 		r.To = end.UTC()
 	}
-	return kind.path != "what-if" || r.Pool != ""
+	return true
 }
 
 // ask has the node answer a question about what the visitor chose.
 func (r *reading) ask(q report.Question) (*report.Answer, error) {
 	r.allow(2 * reportTime)
-	ctx, cancel := context.WithTimeout(r.ctx, either(r.w == nil, day, reportTime)) // the command line has time
+	timeout := reportTime
+	if r.w == nil {
+		timeout = day // called from the command line, where no browser is waiting
+	}
+	ctx, cancel := context.WithTimeout(r.ctx, timeout)
 	defer cancel()
 	q.Span = r.Span
 	q.Names = r.names

@@ -16,12 +16,20 @@ import (
 )
 
 func usageReport(r *reading, s *section) error {
-	a, err := r.ask(report.Question{Kind: "usage", By: either(r.Pool == "", "all", "hour")})
+	interval := "hour"
+	if r.Pool == "" {
+		interval = "all"
+	}
+	a, err := r.ask(report.Question{Kind: "usage", By: interval})
 	if err != nil {
 		return err
 	}
 	columns := reportnoun.Usage(stats.ByPool, "hour")
-	s.Head = append([]string{either(r.Pool == "", "Pool", "Time ("+r.zone.String()+")")}, columns.Titles()...)
+	firstHeading := "Time (" + r.zone.String() + ")"
+	if r.Pool == "" {
+		firstHeading = "Pool"
+	}
+	s.Head = append([]string{firstHeading}, columns.Titles()...)
 	if r.Pool == "" {
 		for _, x := range a.Points {
 			r.add(s, append([]any{x.Pool}, columns.Values(x)...)).To = r.with("pool", x.Pool)
@@ -30,11 +38,22 @@ func usageReport(r *reading, s *section) error {
 		return nil
 	}
 	// Package report counts days in UTC, so days in the visitor's time zone are added up from hours.
-	step := either(r.To.Sub(r.From) <= 2*day+time.Hour, chart.Hourly, chart.Daily)
-	for _, x := range step.Sum(a.Points, r.zone) {
-		r.add(s, append([]any{either[any](step == chart.Hourly, x.From, noun.Day(x.From))}, columns.Values(x)...))
+	step := chart.Daily
+	if r.To.Sub(r.From) <= 2*day+time.Hour {
+		step = chart.Hourly
 	}
-	s.Figure = chart.Timeline(a.Points, r.zone, either(r.inUnits[r.Pool], "unit", "seat"))
+	for _, x := range step.Sum(a.Points, r.zone) {
+		var start any = noun.Day(x.From)
+		if step == chart.Hourly {
+			start = x.From
+		}
+		r.add(s, append([]any{start}, columns.Values(x)...))
+	}
+	unit := "seat"
+	if r.inUnits[r.Pool] {
+		unit = "unit"
+	}
+	s.Figure = chart.Timeline(a.Points, r.zone, unit)
 	return nil
 }
 
@@ -44,7 +63,8 @@ func refusalReport(r *reading, s *section) error {
 		return err
 	}
 	columns := reportnoun.Denials("reason")
-	s.Head, s.Figure = columns.Titles(), chart.Denials(a.Denials, "reason").Figure()
+	s.Head = columns.Titles()
+	s.Figure = chart.Denials(a.Denials, "reason").Figure()
 	for _, x := range a.Denials {
 		r.add(s, columns.Values(x))
 	}
@@ -58,12 +78,16 @@ func idleReport(r *reading, s *section) error {
 	}
 	columns := reportnoun.Holders(r.now)
 	idle := slices.DeleteFunc(a.Holders, func(x report.Holder) bool { return x.Idle == "" })
-	s.Head, s.Empty, s.Figure = columns.Titles(""), "No seat seems idle.", chart.Held(idle, r.now).Figure()
+	s.Head = columns.Titles("")
+	s.Empty = "No seat seems idle."
+	s.Figure = chart.Held(idle, r.now).Figure()
+	const userColumn, poolColumn, productColumn = 0, 2, 3
 	for _, x := range idle {
-		row := columns.Values(x, r.endLink(apiv1.Lease{ID: x.Lease, User: x.User, Client: x.Client, Lingering: x.Idle == report.Lingers}))
-		row[0] = r.reported(x.User)
-		row[2] = r.linked(roles.MayReadPool, x.Pool, address("pools", x.Pool))
-		row[3] = cell{Text: x.Product, To: address("products", x.Product)}
+		lease := apiv1.Lease{ID: x.Lease, User: x.User, Client: x.Client, Lingering: x.Idle == report.Lingers}
+		row := columns.Values(x, r.endLink(lease))
+		row[userColumn] = r.reported(x.User)
+		row[poolColumn] = r.linked(roles.MayReadPool, x.Pool, address("pools", x.Pool))
+		row[productColumn] = cell{Text: x.Product, To: address("products", x.Product)}
 		r.add(s, row)
 	}
 	return nil
@@ -95,7 +119,8 @@ func (v *visit) forecasts(s *section, days []stats.Point) {
 				values[i] = spokenDates(date)
 			}
 		}
-		*v.add(s, values) = v.linked(roles.MayReadPool, x.Pool, address("pools", x.Pool))
+		poolCell := v.add(s, values)
+		*poolCell = v.linked(roles.MayReadPool, x.Pool, address("pools", x.Pool))
 	}
 }
 
@@ -103,14 +128,15 @@ func whatIfReport(r *reading, s *section) error {
 	q := report.Question{Kind: "what-if", SeatChanges: replay.DefaultChanges()}
 	a, err := r.ask(q)
 	if err == nil && r.seats > 0 && len(a.Scenarios) > 0 {
-		// Only the answer tells how many seats there were.
+		// The question takes changes in size, and only the first answer reveals the pool's size.
 		q.SeatChanges = append(q.SeatChanges, int64(r.seats)-int64(min(a.Scenarios[0].Size, math.MaxInt32)))
 		a, err = r.ask(q)
 	}
 	if err != nil {
 		return err
 	}
-	s.Head, s.Figure = reportnoun.Scenarios.Titles(), chart.Unserved(a.Scenarios).Figure()
+	s.Head = reportnoun.Scenarios.Titles()
+	s.Figure = chart.Unserved(a.Scenarios).Figure()
 	for _, x := range a.Scenarios {
 		r.add(s, reportnoun.Scenarios.Values(x))
 	}

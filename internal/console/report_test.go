@@ -14,7 +14,7 @@ func headingsOf(t *testing.T, workbook []byte) string {
 	t.Helper()
 	archive, err := zip.NewReader(bytes.NewReader(workbook), int64(len(workbook)))
 	if err != nil {
-		t.Fatalf("%v: %s", err, workbook)
+		t.Fatalf("the download isn't a workbook: %v: %s", err, workbook)
 	}
 	text, err := fs.ReadFile(archive, "xl/worksheets/sheet1.xml")
 	if err != nil {

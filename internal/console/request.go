@@ -74,7 +74,12 @@ func (v *visit) closeLink(x apiv1.LicenseRequest, text string) []link {
 // sells reports whether the visitor is whom the requests go to.
 func (v *visit) sells() bool { return v.who.Role == string(roles.Vendor) || v.hostsCustomers() }
 
-func (v *visit) closing() string { return either(v.sells(), "Reject", "Withdraw") }
+func (v *visit) closing() string {
+	if v.sells() {
+		return "Reject"
+	}
+	return "Withdraw"
+}
 
 func openRequest(v *visit) (*form, error) {
 	c, err := v.ownContract()
@@ -98,12 +103,18 @@ func openRequest(v *visit) (*form, error) {
 		what = seats + v.query.Get("product")
 		x.Seats = v.after("seats")
 	}
-	delivery := either(v.hosted(), "It goes to your vendor, whose answer will appear under Requests.",
-		"licet doesn't send it anywhere, so order from your vendor as usual, and give them the request's number.")
+	delivery := "licet doesn't send it anywhere, so order from your vendor as usual, and give them the request's number."
+	if v.hosted() {
+		delivery = "It goes to your vendor, whose answer will appear under Requests."
+	}
+	verb := "Record the request"
+	if v.hosted() {
+		verb = "Send the request"
+	}
 	f := &form{
 		Title: "Request more from the vendor",
 		Lead:  "The request is for contract " + c.ID + ". " + delivery,
-		Verb:  either(v.hosted(), "Send the request", "Record the request"),
+		Verb:  verb,
 		Back:  "/requests",
 	}
 	f.choice("area", "What do you need?", &what, options...).required()
@@ -134,7 +145,11 @@ func closeRequest(v *visit) (*form, error) {
 	if err != nil {
 		return nil, err
 	}
-	x := apiv1.LicenseRequestClosing{As: either(v.sells(), "rejected", "withdrawn")}
+	outcome := "withdrawn"
+	if v.sells() {
+		outcome = "rejected"
+	}
+	x := apiv1.LicenseRequestClosing{As: outcome}
 	f := &form{Title: v.closing() + " the request for " + noun.DescribeRequest(a.Value) + "?", Verb: v.closing(), Back: "/requests"}
 	f.line("note", "Reason", &x.Note)
 	f.do = func(ctx context.Context) (string, error) {

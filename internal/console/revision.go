@@ -99,7 +99,7 @@ func (v *visit) rebase(f *form, sent url.Values) (saved bool, err error) {
 // merge returns the present values with the visitor's changes, and notes the colleague's in
 // f.Meanwhile. It reports whether the visitor has made changes that are all there already.
 func (f *form) merge(sent url.Values) (merged url.Values, saved bool) {
-	shown, _ := url.ParseQuery(sent.Get(shownField)) // what is damaged counts as not shown
+	shown, _ := url.ParseQuery(sent.Get(shownField)) // a malformed value counts as empty
 	merged = maps.Clone(sent)
 	touched, differs := false, false
 	for _, x := range f.Fields {
@@ -140,8 +140,10 @@ func (x *field) reads(value string) string {
 
 func (x *field) changedFrom(was string) string {
 	switch {
+	case x.Kind == "checkbox" && was == "":
+		return x.Label + ": they ticked it."
 	case x.Kind == "checkbox":
-		return x.Label + either(was == "", ": they ticked it.", ": they unticked it.")
+		return x.Label + ": they unticked it."
 	case was == "" && x.Words[was] == "":
 		return fmt.Sprintf("%s: they entered %s.", x.Label, x.reads(x.Value))
 	case x.Value == "" && x.Words[x.Value] == "":
@@ -152,7 +154,10 @@ func (x *field) changedFrom(was string) string {
 
 func (x *field) changedLines(was string) string {
 	describe := func(verb string, lines []string) string {
-		return either(len(lines) == 0, "", verb+humanize.AbbreviateList(lines))
+		if len(lines) == 0 {
+			return ""
+		}
+		return verb + humanize.AbbreviateList(lines)
 	}
 	added := describe("added ", linesBeyond(x.Value, was))
 	removed := describe("removed ", linesBeyond(was, x.Value))
@@ -183,7 +188,8 @@ func linesBeyond(text, other string) (lines []string) {
 
 // taken says beside a field that the name of something new is in use.
 func taken(err error, field, words string) error {
-	if e := (*client.Error)(nil); errors.As(err, &e) && e.Code == apiv1.CodeChangedMeanwhile && e.Facts["how"].String() == "created" {
+	e, ok := errors.AsType[*client.Error](err)
+	if ok && e.Code == apiv1.CodeChangedMeanwhile && e.Facts["how"].String() == "created" {
 		return wrong(field, "%s", words)
 	}
 	return err

@@ -62,7 +62,11 @@ func rolesPage(v *visit) (*page, error) {
 		}
 		for _, x := range a.Value.Tokens {
 			if x.Person != "" {
-				until := cell{Text: v.momentOr(x.Expires, "further notice"), Level: either(x.State == apiv1.TokenStateExpired, "warn", "")}
+				level := ""
+				if x.State == apiv1.TokenStateExpired {
+					level = "warn"
+				}
+				until := cell{Text: v.momentOr(x.Expires, "further notice"), Level: level}
 				s.add(v.person(x.Person), roleOf(x).name, humanize.JoinNonEmpty(", ", x.Site, x.Customer), until, v.momentOr(x.Used, "not yet"),
 					v.offer(roles.MayMakeTokens,
 						link{Text: "Remove", To: address("cluster", "roles", x.ID, "remove"), Of: x.Person}))
@@ -83,8 +87,12 @@ func rolesPage(v *visit) (*page, error) {
 
 func giveRole(v *visit) (*form, error) {
 	x := apiv1.TokenCreation{Person: v.query.Get("person"), Name: colleagueRoles[0].key}
+	lead := ""
+	if v.Issuer == nil {
+		lead = noIssuer
+	}
 	f := &form{
-		Title: "Assign a role", Lead: either(v.Issuer == nil, noIssuer, ""), Verb: "Assign the role", Back: rolesPath,
+		Title: "Assign a role", Lead: lead, Verb: "Assign the role", Back: rolesPath,
 	}
 	f.line("person", "Person", &x.Person).required().hint("The name of their company account, usually the e-mail address.")
 	choice := f.choice("role", "Role", &x.Name).required()
@@ -107,7 +115,11 @@ func giveRole(v *visit) (*form, error) {
 			return nil, err
 		}
 		made := a.Value
-		words := made.Person + " can " + roleOf(made).may + either(made.Site == "", "", ", at site "+made.Site) +
+		atSite := ""
+		if made.Site != "" {
+			atSite = ", at site " + made.Site
+		}
+		words := made.Person + " can " + roleOf(made).may + atSite +
 			", until " + v.momentOr(made.Expires, "you remove the role") + "."
 		return append([]string{words}, v.ownRole(made)...), nil
 	}
@@ -138,8 +150,10 @@ func chooseRole(x *apiv1.TokenCreation) error {
 
 // ownRole warns those who are about to change their own role.
 func (v *visit) ownRole(x apiv1.Token) []string {
-	return either(names.Key(x.Person) == names.Key(v.who.Person),
-		[]string{"This is your own account. You may not be able to undo this change yourself."}, nil)
+	if names.Key(x.Person) == names.Key(v.who.Person) {
+		return []string{"This is your own account. You may not be able to undo this change yourself."}
+	}
+	return nil
 }
 
 func removeRole(v *visit) (*form, error) {

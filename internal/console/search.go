@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"strings"
 
 	"github.com/licet/licet/api/apiv1"
@@ -15,7 +16,8 @@ func searchPage(v *visit) (*page, error) {
 		Title: "Search", Lead: "Type part of the name of a user, a host, a pool or a product into the search box.",
 	}
 	if part := strings.TrimSpace(v.query.Get("q")); part != "" {
-		p.Title, p.Lead = "Results for “"+part+"”", ""
+		p.Title = "Results for “" + part + "”"
+		p.Lead = ""
 		return p, v.addFound(p, part, true)
 	}
 	return p, nil
@@ -76,12 +78,30 @@ func (v *visit) foundPeople(p *page, people []apiv1.FoundPerson) {
 		if name.To == "" && v.who.Instance != 0 {
 			name.To = address("instances", v.who.Instance) + asking("find", x.Name)
 		}
-		name.Text = either(x.DisplayName == "", x.Name, x.DisplayName+" ("+x.Name+")")
-		now := humanize.JoinNonEmpty(", ", either(x.Leases == 0, "", "has seats in "+humanize.Plural(x.Leases, "program")),
-			either(x.Tickets == 0, "", "is waiting for a seat"),
-			either(x.HasAccount, "is a named user", ""), either(x.Listed, "is in a group or on a pool's list", ""))
-		s.add(name, either(now == "", "holds no seats", now), v.momentOr(x.LastSeen, ""))
+		name.Text = x.DisplayName + " (" + x.Name + ")"
+		if x.DisplayName == "" {
+			name.Text = x.Name
+		}
+		s.add(name, describeActivity(x), v.momentOr(x.LastSeen, ""))
 	}
+}
+
+// describeActivity summarises what a person holds or waits for at the moment.
+func describeActivity(x apiv1.FoundPerson) string {
+	var parts []string
+	if x.Leases != 0 {
+		parts = append(parts, "has seats in "+humanize.Plural(x.Leases, "program"))
+	}
+	if x.Tickets != 0 {
+		parts = append(parts, "is waiting for a seat")
+	}
+	if x.HasAccount {
+		parts = append(parts, "is a named user")
+	}
+	if x.Listed {
+		parts = append(parts, "is in a group or on a pool's list")
+	}
+	return cmp.Or(strings.Join(parts, ", "), "holds no seats")
 }
 
 func (v *visit) foundMachines(p *page, machines []apiv1.FoundMachine) {
@@ -92,7 +112,11 @@ func (v *visit) foundMachines(p *page, machines []apiv1.FoundMachine) {
 	for _, x := range machines {
 		var people phrase
 		for i, name := range x.People {
-			people = append(people.then(either(i == 0, "", ", ")), v.personLink(name))
+			separator := ""
+			if i != 0 {
+				separator = ", "
+			}
+			people = append(people.then(separator), v.personLink(name))
 		}
 		s.add(v.linked(roles.MayListSeats, x.Name, "/seats"+asking("find", x.Name)), people.cell())
 	}

@@ -30,8 +30,11 @@ func seatsPage(v *visit) (*page, error) {
 }
 
 func (v *visit) holderTable(p *page, pool string) {
-	s := p.table("Seats in use", either(v.query.Get("find") == "",
-		"No seats are in use.", "Nobody with a seat matches your search."), noun.LeaseColumns.Titles("")...)
+	empty := "Nobody with a seat matches your search."
+	if v.query.Get("find") == "" {
+		empty = "No seats are in use."
+	}
+	s := p.table("Seats in use", empty, noun.LeaseColumns.Titles("")...)
 	list(v, s, "seats", pageRows, func(after uint64, limit int) (uint64, error) {
 		a, err := v.api.Leases(v.ctx, client.LeasePage{Pool: pool, After: after, Limit: limit}, v.search(), local)
 		if err != nil {
@@ -50,7 +53,8 @@ func (v *visit) holderTable(p *page, pool string) {
 
 // linkProduct links the product in a table's newest row to the product's page.
 func (v *visit) linkProduct(s *section, product string) {
-	if i := slices.IndexFunc(s.Head, func(head string) bool { return head == "Product" || head == "Program" || head == "Token" }); i >= 0 {
+	namesProduct := func(head string) bool { return head == "Product" || head == "Program" || head == "Token" }
+	if i := slices.IndexFunc(s.Head, namesProduct); i >= 0 {
 		s.Rows[len(s.Rows)-1][i].To = v.productLink(product).To
 	}
 }
@@ -66,11 +70,15 @@ func (v *visit) endLink(x apiv1.Lease) []link {
 
 func (v *visit) queueTable(p *page, pool apiv1.Pool) {
 	d := pool.Definition
-	s := p.table("Queue", either(d.QueueLimit == 0, "This pool has no queue.", "Nobody is waiting."),
+	empty := "Nobody is waiting."
+	if d.QueueLimit == 0 {
+		empty = "This pool has no queue."
+	}
+	s := p.table("Queue", empty,
 		noun.TicketColumns.Titles()...)
 	there := queuedAtServer(pool)
 	if n, err := v.peopleWaiting("", pool); err == nil && n > 0 {
-		s.Lead = fmt.Sprint(n, either(n == 1, " person is waiting", " people are waiting"),
+		s.Lead = fmt.Sprint(n, humanize.PluralWord(n, " person is waiting", " people are waiting"),
 			", with ", humanize.Plural(pool.Use.Waiting-there, "request"), ".")
 	}
 	if there > 0 {
@@ -148,10 +156,14 @@ func endSeat(v *visit) (*form, error) {
 	}
 	x := a.Value
 	reason := ""
+	back := "/seats"
+	if v.may(roles.MayReadPool) {
+		back = address("pools", x.Pool)
+	}
 	f := &form{
 		Title:  "Revoke the seat of " + x.User + "?",
 		Verb:   "Revoke the seat",
-		Back:   either(v.may(roles.MayReadPool), address("pools", x.Pool), "/seats"),
+		Back:   back,
 		atOnce: true,
 	}
 	if v.query.Get("back") == "person" {
@@ -167,11 +179,14 @@ func endSeat(v *visit) (*form, error) {
 				"Other programs share the seat, so it stays in use.",
 			}, nil
 		}
+		effect := "The program may close, and unsaved work may be lost."
+		if x.Borrow {
+			effect = "The seat is borrowed: the program on that host may still run until " +
+				v.moment(x.Ends) + ". Another host can borrow the seat immediately."
+		}
 		lines := []string{
 			fmt.Sprintf("%s will lose %s on %s.", x.User, noun.DescribeSeats(x.Product, x.Project, x.Count), x.Client),
-			either(x.Borrow, "The seat is borrowed: the program on that host may still run until "+
-				v.moment(x.Ends)+". Another host can borrow the seat immediately.",
-				"The program may close, and unsaved work may be lost."),
+			effect,
 		}
 		if err == nil {
 			lines = append(lines, v.staysTaken(x, done.Value)...)

@@ -58,7 +58,11 @@ func (n *narrator) seatEvent(e apiv1.PersonEvent, by phrase, named bool) phrase 
 		} else if leads && rest[0] != '{' {
 			template = strings.TrimSuffix(sentence(rest), ".")
 		}
-		template = strings.ReplaceAll(template, "{whose}", either(own, "your", "the"))
+		possessive := "the"
+		if own {
+			possessive = "your"
+		}
+		template = strings.ReplaceAll(template, "{whose}", possessive)
 		template = strings.TrimSuffix(sentence(template), ".")
 	}
 	out := compose(template, func(gap string) phrase { return n.seatGap(gap, e, by) }).then(".")
@@ -84,9 +88,17 @@ func (n *narrator) seatGap(gap string, e apiv1.PersonEvent, by phrase) phrase {
 	case "heard":
 		return plainly(n.momentOr(x.LastHeard, ""))
 	}
+	swapped := "checked out"
+	if x.Seats < 0 {
+		swapped = "released"
+	}
+	times := ""
+	if e.Times > 1 {
+		times = " " + humanize.Plural(e.Times, "time")
+	}
 	return plainly(map[string]string{
-		"machine": x.Client, "note": e.Note, "swapped": either(x.Seats < 0, "released", "checked out"),
-		"times": either(e.Times > 1, " "+humanize.Plural(e.Times, "time"), ""),
+		"machine": x.Client, "note": e.Note, "swapped": swapped,
+		"times": times,
 	}[gap])
 }
 
@@ -102,5 +114,9 @@ func (n *narrator) held(x apiv1.AuditSeat, asSeat bool) (out phrase) {
 	if code := apiv1.Code(x.Cause); code == apiv1.CodeNoPool || code == apiv1.CodeProductNotInPool || code == apiv1.CodePoolNotFound {
 		product.To = ""
 	}
-	return append(out, product).then(either(x.Project == "", "", " for project "+x.Project))
+	project := ""
+	if x.Project != "" {
+		project = " for project " + x.Project
+	}
+	return append(out, product).then(project)
 }

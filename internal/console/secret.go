@@ -60,6 +60,11 @@ func secretPage(v *visit) (*page, error) {
 	if x.Value == "" {
 		p.Copy = nil
 	}
-	p.Lead, p.Download = cmp.Or(x.Lead, p.Lead), v.connectionFile(v.ctx, either(x.Connects, x.Value, x.Desktops))
+	p.Lead = cmp.Or(x.Lead, p.Lead)
+	token := x.Desktops
+	if x.Connects {
+		token = x.Value
+	}
+	p.Download = v.connectionFile(v.ctx, token)
 	return p, nil
 }

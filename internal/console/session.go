@@ -23,10 +23,14 @@ import (
 )
 
 const (
-	// sessionTime is how long a session lasts at most, attemptTime how long somebody may take at the issuer.
-	sessionTime, attemptTime = 12 * time.Hour, 15 * time.Minute
-	// maxEnded is how many sign-outs a node remembers, besides customerEnded of each customer.
-	maxEnded, customerEnded = 50_000, 500
+	// sessionTime is the longest that a session lasts.
+	sessionTime = 12 * time.Hour
+	// attemptTime is how long a user may take to sign in at the identity provider (the issuer).
+	attemptTime = 15 * time.Minute
+	// maxEnded is how many sign-outs a node remembers, apart from those of hosted customers.
+	maxEnded = 50_000
+	// customerEnded is how many sign-outs a node remembers for each hosted customer.
+	customerEnded = 500
 	// returnPath is where the issuer sends browsers back to.
 	returnPath = "/sign-in/return"
 )
@@ -104,7 +108,11 @@ func (v *visit) save(s session) error {
 	if tooLong() {
 		s.Refresh = ""
 	}
-	return v.keep(sessionCookie, s, either(s.Until == 0, sessionTime, time.Until(time.Unix(s.Until, 0))))
+	lifetime := time.Until(time.Unix(s.Until, 0))
+	if s.Until == 0 {
+		lifetime = sessionTime
+	}
+	return v.keep(sessionCookie, s, lifetime)
 }
 
 // ownPage is an address that no browser takes for another site's.
@@ -169,7 +177,7 @@ func fromThisMachine(r *http.Request) bool {
 		}
 	}
 	host := (&url.URL{Host: r.Host}).Hostname()
-	// What is no address is no loopback.
+	// An address that fails to parse is the zero value, which is not a loopback address.
 	from, _ := netip.ParseAddrPort(r.RemoteAddr)
 	to, _ := netip.ParseAddr(host)
 	return from.Addr().IsLoopback() && (to.IsLoopback() || host == "localhost") && r.ProtoAtLeast(1, 1)
@@ -183,7 +191,8 @@ func toIssuer(v *visit) (*page, error) {
 	if v.secure() {
 		back.Scheme = "https"
 	}
-	return v.sendToIssuer(attempt{oidc.Attempt{Return: back.String(), Anew: len(v.r.CookiesNamed(signedOutCookie)) > 0}, v.next()})
+	signedOut := len(v.r.CookiesNamed(signedOutCookie)) > 0
+	return v.sendToIssuer(attempt{Attempt: oidc.Attempt{Return: back.String(), Anew: signedOut}, Next: v.next()})
 }
 
 func (v *visit) sendToIssuer(a attempt) (*page, error) {

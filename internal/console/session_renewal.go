@@ -83,7 +83,8 @@ func (v *visit) renew(s session) session {
 	if err == nil {
 		return v.signedIn(s, next)
 	}
-	s.Refresh, s.Due = next.Refresh, v.Issuer.Now().Add(retryTime).Unix()
+	s.Refresh = next.Refresh
+	s.Due = v.Issuer.Now().Add(retryTime).Unix()
 	if oidc.IsTemporary(err) {
 		v.Log.Warn("can't reach the identity provider to renew a console session", "reason", err)
 		return s
@@ -99,5 +100,8 @@ func (v *visit) idToken(s session) string {
 	if s.Token == leftOut && s.Refresh != "" {
 		s = v.renew(s)
 	}
-	return either(s.Token == leftOut, "", s.Token)
+	if s.Token == leftOut {
+		return ""
+	}
+	return s.Token
 }

@@ -116,7 +116,10 @@ func startCompany(t *testing.T, p provider) *company {
 	c.browser = &http.Client{Transport: c.issuer.Client().Transport, Jar: jar}
 	c.browser.CheckRedirect = func(_ *http.Request, via []*http.Request) error {
 		// Browsers follow more redirects than Go does.
-		return either(len(via) > 16, http.ErrUseLastResponse, nil)
+		if len(via) > 16 {
+			return http.ErrUseLastResponse
+		}
+		return nil
 	}
 	return c
 }
@@ -136,9 +139,13 @@ func (c *company) serveIssuer(w http.ResponseWriter, r *http.Request) {
 	at, out := c.issuer.URL, json.NewEncoder(w)
 	switch r.URL.Path {
 	case "/.well-known/openid-configuration":
+		signOutURL := ""
+		if !c.noSignOut {
+			signOutURL = at + "/logout"
+		}
 		_ = out.Encode(claims{
 			"issuer": at, "authorization_endpoint": at + "/authorize", "token_endpoint": at + "/token", "jwks_uri": at + "/keys",
-			"userinfo_endpoint": at + "/userinfo", "end_session_endpoint": either(c.noSignOut, "", at+"/logout"),
+			"userinfo_endpoint": at + "/userinfo", "end_session_endpoint": signOutURL,
 			"scopes_supported":                      []string{"openid", "email", "profile", "groups"},
 			"id_token_signing_alg_values_supported": []string{"ES256"},
 		})
@@ -197,7 +204,11 @@ func (c *company) serveToken(w http.ResponseWriter, r *http.Request) {
 // browse opens a page, or sends a form, and fails unless the last page has the words.
 func (c *company) browse(path string, form url.Values, words string) http.Header {
 	c.t.Helper()
-	r, _ := http.NewRequest(either(form == nil, "GET", "POST"), c.console.URL+path, strings.NewReader(form.Encode()))
+	method := "POST"
+	if form == nil {
+		method = "GET"
+	}
+	r, _ := http.NewRequest(method, c.console.URL+path, strings.NewReader(form.Encode()))
 	r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
 	answer, err := c.browser.Do(r)
 	if err != nil {

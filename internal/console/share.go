@@ -39,13 +39,17 @@ func sharesPage(v *visit) (*page, error) {
 		s := p.table("Site "+x.Site, "This site can't use anything from this contract.", "Quota", "Used")
 		for _, line := range x.Lines {
 			of := cell{Text: "Seats of ", Parts: []link{{Text: line.Name, To: address("products", line.Name)}}}
-			s.add(either(line.Of == ofArea, cell{Text: "Users in " + line.Name}, of), noun.Usage{Used: line.Taken, Size: line.Share})
+			if line.Of == ofArea {
+				of = cell{Text: "Users in " + line.Name}
+			}
+			s.add(of, noun.Usage{Used: line.Taken, Size: line.Share})
 		}
 		for _, words := range beyondShare(x) {
 			p.note("warn", nil, "%s", words)
 		}
 		site := asking("site", x.Site)
-		s.Half, s.Actions = true, v.offer(roles.MayAdminister,
+		s.Half = true
+		s.Actions = v.offer(roles.MayAdminister,
 			link{Text: "Edit", To: here + "/change" + site, Of: x.Site},
 			link{Text: "Remove", To: here + "/remove" + site, Of: x.Site})
 	}
@@ -59,7 +63,11 @@ func sharesPage(v *visit) (*page, error) {
 func beyondShare(x apiv1.Share) (words []string) {
 	for _, line := range x.Lines {
 		if line.Taken > line.Share {
-			has := either(line.Of == ofArea, humanize.Plural(line.Taken, "user")+" in ", humanize.Plural(line.Taken, "seat")+" of ") + line.Name
+			amount := humanize.Plural(line.Taken, "seat") + " of "
+			if line.Of == ofArea {
+				amount = humanize.Plural(line.Taken, "user") + " in "
+			}
+			has := amount + line.Name
 			words = append(words, fmt.Sprintf("Site %s has %s, more than its quota of %d. "+
 				"The site keeps them, but can't get more.", x.Site, has, line.Share))
 		}
@@ -106,14 +114,16 @@ func changeShare(v *visit) (*form, error) {
 	}
 	areas, products := f.shareFields(c, x)
 	f.try = func(dry context.Context) ([]string, error) {
-		// With its empty lines, the answer also says what the site has of those.
+		// Include the empty lines, so that the response also says how much of them the site uses.
 		a, err := v.api.PutShare(dry, c.ID, x.Site, apiv1.ShareChange{Areas: areas.typed(true), Products: products.typed(true)})
 		if err != nil {
 			return nil, taken(err, "site", "This site already has a quota. Edit it in the list of quotas.")
 		}
-		nothing := len(areas.typed(false))+len(products.typed(false)) == 0
-		return append(beyondShare(a.Value), either(nothing,
-			[]string{"Site " + x.Site + " won't be able to use anything from this contract."}, nil)...), nil
+		warnings := beyondShare(a.Value)
+		if len(areas.typed(false))+len(products.typed(false)) == 0 {
+			warnings = append(warnings, "Site "+x.Site+" won't be able to use anything from this contract.")
+		}
+		return warnings, nil
 	}
 	f.do = func(ctx context.Context) (string, error) {
 		_, err := v.api.PutShare(ctx, c.ID, x.Site, apiv1.ShareChange{Areas: areas.typed(false), Products: products.typed(false)})

@@ -80,7 +80,11 @@ func (v *visit) cutTo(s *section, rows int) {
 	from, _ := strconv.Atoi(v.query.Get(name)) // 0 is the first page
 	from = min(max(from, 0), len(s.Rows))
 	to := min(from+rows, len(s.Rows))
-	s.Actions = append(paging(v, name, either(to == len(s.Rows), 0, to)), s.Actions...)
+	next := 0
+	if to != len(s.Rows) {
+		next = to
+	}
+	s.Actions = append(paging(v, name, next), s.Actions...)
 	s.Rows = s.Rows[from:to]
 	s.whole = true
 }
@@ -100,15 +104,17 @@ func (v *visit) arrange(s *section) {
 			s.Columns = append(s.Columns, column{Blank: true})
 			continue
 		}
-		for _, row := range s.Rows {
-			if head == stateHead && i < len(row) {
-				row[i] = row[i].asState()
-			}
+		if head == stateHead {
+			s.convertToBadges(i)
 		}
-		c := column{Text: head, Number: slices.ContainsFunc(s.Rows, func(row []cell) bool { return i < len(row) && row[i].Number })}
+		hasNumber := func(row []cell) bool { return i < len(row) && row[i].Number }
+		c := column{Text: head, Number: slices.ContainsFunc(s.Rows, hasNumber)}
 		if sorts && head != "" {
 			if by == i {
-				c.Order = either(v.query.Has("down"), "descending", "ascending")
+				c.Order = "ascending"
+				if v.query.Has("down") {
+					c.Order = "descending"
+				}
 			}
 			c.To = v.sortLink(s, c)
 		}
@@ -119,11 +125,25 @@ func (v *visit) arrange(s *section) {
 // sortable is false for one page of several: its first row would pass for the first of all.
 func (s *section) sortable() bool {
 	paged := slices.ContainsFunc(s.Actions, func(x link) bool { return x.pages })
-	return !s.Ordered && either(paged, s.whole, len(s.Rows) > 1)
+	if paged {
+		return !s.Ordered && s.whole
+	}
+	return !s.Ordered && len(s.Rows) > 1
+}
+
+// convertToBadges turns the states in column i into badges.
+func (s *section) convertToBadges(i int) {
+	for _, row := range s.Rows {
+		if i < len(row) {
+			row[i] = row[i].asState()
+		}
+	}
 }
 
 func (s *section) blank(i int) bool {
-	return !slices.ContainsFunc(s.Rows, func(row []cell) bool { return i < len(row) && (row[i].words() != "" || len(row[i].Actions) > 0) })
+	return !slices.ContainsFunc(s.Rows, func(row []cell) bool {
+		return i < len(row) && (row[i].words() != "" || len(row[i].Actions) > 0)
+	})
 }
 
 // sortLink sorts by a column from the first page on, or turns its order round.
@@ -157,7 +177,10 @@ func (v *visit) sort(s *section) {
 			all[i].key = sortKey(row[by].words())
 		}
 	}
-	sign := either(v.query.Has("down"), -1, 1)
+	sign := 1
+	if v.query.Has("down") {
+		sign = -1
+	}
 	slices.SortStableFunc(all, func(a, b keyed) int {
 		if a.key == "" || b.key == "" {
 			return len(b.key) - len(a.key)

@@ -36,7 +36,11 @@ func tokens(all int) map[string]http.HandlerFunc {
 		for id := after + 1; id <= last; id++ {
 			rows = append(rows, fmt.Sprintf(`{"id":%d,"name":"t%d","role":"client"}`, id, all+1-id))
 		}
-		answers(200, fmt.Sprintf(`{"tokens":[%s],"next":%d}`, strings.Join(rows, ","), either(last == all, 0, last)))(w, r)
+		next := 0
+		if last != all {
+			next = last
+		}
+		answers(200, fmt.Sprintf(`{"tokens":[%s],"next":%d}`, strings.Join(rows, ","), next))(w, r)
 	}}
 }
 

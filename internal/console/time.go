@@ -78,6 +78,9 @@ func withContractDays(code apiv1.Code, detail string) string {
 		if err != nil {
 			return stamp
 		}
-		return either(code == apiv1.CodeContractEnded, humanize.LastDay(t), humanize.FirstDay(t))
+		if code == apiv1.CodeContractEnded {
+			return humanize.LastDay(t)
+		}
+		return humanize.FirstDay(t)
 	})
 }

@@ -80,7 +80,11 @@ func createToken(v *visit) (*form, error) {
 	f.fold("For an instance")
 	number(f, "instance", "Instance number", &x.Instance).about(apiv1.CodeInstanceNotFound)
 	f.tick("read_only", "Read-only", &x.ReadOnly)
-	f.fold(either(v.hosted(), "For an administrator", "For a site operator") + ", the help desk or a report reader")
+	audience := "For a site operator"
+	if v.hosted() {
+		audience = "For an administrator"
+	}
+	f.fold(audience + ", the help desk or a report reader")
 	f.tick("names", "Show people's names in reports", &x.Names)
 	if v.who.Customer == "" {
 		f.line("site", "Site", &x.Site).proposing()
@@ -92,7 +96,8 @@ func createToken(v *visit) (*form, error) {
 	}
 	f.do = func(ctx context.Context) (string, error) {
 		if role := roles.RoleOfTask(string(x.Role)); role != "" {
-			x.Role, x.Only = apiv1.AccessRole(role), string(x.Role)
+			x.Only = string(x.Role)
+			x.Role = apiv1.AccessRole(role)
 		}
 		if v.who.Customer != "" && x.Role == "client" && len(x.Pools) == 0 {
 			x.Pools = []string{roles.AllPools}
@@ -142,10 +147,14 @@ func revokeToken(v *visit) (*form, error) {
 				return nil, err
 			}
 			own := v.who.Token != nil && v.who.Token.ID == v.id()
+			ownWarning := ""
+			if own {
+				ownWarning = " You are signed in with this token yourself."
+			}
 			lines := []string{
 				fmt.Sprintf("Anybody who uses token %s (%s) will lose access immediately.%s",
 					a.Value.Name, v.roleName(string(a.Value.Role)),
-					either(own, " You are signed in with this token yourself.", "")),
+					ownWarning),
 			}
 			for _, x := range a.Value.Made {
 				lines = append(lines, fmt.Sprintf("It was used to create token %s (%s), "+

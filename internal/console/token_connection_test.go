@@ -23,7 +23,7 @@ func TestNewTokenComesWithItsConnectionFile(t *testing.T) {
 	file, err := base64.StdEncoding.DecodeString(html.UnescapeString(found[1]))
 	got := strings.Join(strings.Fields(string(file)), "")
 	if err != nil || got != `{"endpoints":["http://example.com","https://lyon:7001"],"token":"licet_new"}` {
-		t.Errorf("%s, %v", got, err)
+		t.Errorf("the connection file is %s (error %v), want both endpoints and the new token", got, err)
 	}
 }
 

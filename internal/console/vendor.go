@@ -41,8 +41,12 @@ func (v *visit) vendorLinks(x apiv1.Vendor) (links []link) {
 			link{Text: "Add again", To: "/new/vendor" + asking("name", x.Name), Of: x.Name})
 	}
 	if isFirst(x) {
+		label := "Rename"
+		if x.Name == contracts.FirstVendor {
+			label = "Set a name"
+		}
 		links = append(links, link{
-			Text: either(x.Name == contracts.FirstVendor, "Set a name", "Rename"),
+			Text: label,
 			To:   address("vendors", contracts.FirstVendor, "rename"),
 			Of:   x.Name,
 		})
@@ -70,11 +74,18 @@ func vendorPage(v *visit) (*page, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &page{Title: either(x.Name == contracts.FirstVendor, "Your first vendor", "Vendor "+x.Name), Actions: v.vendorLinks(x)}
+	title := "Vendor " + x.Name
+	if x.Name == contracts.FirstVendor {
+		title = "Your first vendor"
+	}
+	p := &page{Title: title, Actions: v.vendorLinks(x)}
 	if x.Removed != nil {
-		// Its contracts are in no list.
+		// The API doesn't list a removed vendor's contracts, so the user has to enter an ID.
 		if id := strings.TrimSpace(v.query.Get("contract")); id != "" {
-			return v.redirect(address("contracts", either(strings.Contains(id, ":"), id, x.Name+":"+id), "usage"))
+			if !strings.Contains(id, ":") {
+				id = x.Name + ":" + id
+			}
+			return v.redirect(address("contracts", id, "usage"))
 		}
 		p.Lead = "This vendor was removed on " + v.moment(*x.Removed) +
 			". You can still get usage reports for its contracts, for the final invoice."
@@ -82,8 +93,8 @@ func vendorPage(v *visit) (*page, error) {
 		p.Filter.line("contract", "Contract", new(string))
 		return p, nil
 	}
-	p.Lead, p.Actions = "The cluster accepts contracts that this vendor signs with key "+
-		strings.Join(x.Keys, " or ")+".", append(v.loadLink(), p.Actions...)
+	p.Lead = "The cluster accepts contracts that this vendor signs with key " + strings.Join(x.Keys, " or ") + "."
+	p.Actions = append(v.loadLink(), p.Actions...)
 	s := p.table("Contracts", "No contract of this vendor is loaded yet.", "Contract", "Customer", "")
 	for after := ""; ; {
 		a, err := v.api.Contracts(v.ctx, client.ContractPage{After: after, Limit: mostListed}, local)
@@ -121,9 +132,15 @@ func admitVendor(v *visit) (*form, error) {
 			keys = []byte(pasted)
 		}
 		if _, err := client.ParsePublicKeys(keys); err != nil {
-			reason := either(len(keys) == 0,
-				"Choose the vendor's file, or paste its text below.", sentence(err.Error()))
-			return wrong(either(pasted == "", "file", "keys"), "%s", reason)
+			reason := sentence(err.Error())
+			if len(keys) == 0 {
+				reason = "Choose the vendor's file, or paste its text below."
+			}
+			fieldName := "keys"
+			if pasted == "" {
+				fieldName = "file"
+			}
+			return wrong(fieldName, "%s", reason)
 		}
 		return nil
 	}
@@ -146,7 +163,10 @@ func renameVendor(v *visit) (*form, error) {
 	if err != nil {
 		return nil, err
 	}
-	name := either(x.Name == contracts.FirstVendor, "", x.Name)
+	name := ""
+	if x.Name != contracts.FirstVendor {
+		name = x.Name
+	}
 	f := &form{Title: "Set the vendor's name", Verb: "Save", Back: vendorsPath, revision: x.Revision}
 	f.name("name", "Name", &name).about(apiv1.CodeVendorExists)
 	f.do = func(ctx context.Context) (string, error) {
@@ -158,8 +178,12 @@ func renameVendor(v *visit) (*form, error) {
 
 func removeVendor(v *visit) (*form, error) {
 	name := v.r.PathValue("vendor")
+	title := "Remove vendor " + name + "?"
+	if name == contracts.FirstVendor {
+		title = "Remove your first vendor?"
+	}
 	return &form{
-		Title: either(name == contracts.FirstVendor, "Remove your first vendor?", "Remove vendor "+name+"?"),
+		Title: title,
 		Lead:  "You can remove a vendor only if its contracts have no pools or instances.",
 		Verb:  "Remove the vendor", Back: vendorsPath, atOnce: true,
 		try: func(dry context.Context) ([]string, error) {
@@ -188,11 +212,15 @@ func createOwnPool(v *visit) (*form, error) {
 		name  string
 		seats uint64
 	)
+	back := "/pools"
+	if v.guided() {
+		back = "/"
+	}
 	f := &form{
 		Title: "Create a resource pool",
 		Lead:  "For resources that jobs share, such as test rigs or a tool's licenses. You don't need a contract.",
 		Verb:  "Create the pool",
-		Back:  either(v.guided(), "/", "/pools"),
+		Back:  back,
 	}
 	f.name("name", "Name", &name).about(apiv1.CodePoolExists, apiv1.CodePoolNameTaken)
 	number(f, "size", "Seats", &seats).required()

@@ -96,17 +96,30 @@ func usageTables(p *page, u apiv1.ContractUsage, month time.Time) {
 		s := p.table("Seats"+of, "No seat was in use.", "Product", "Peak", "Overdraft", "Seat hours", "Notes")
 		for _, name := range sorted(u.Products) {
 			x := u.Products[name]
+			units := ""
+			if x.PeakUnits != 0 {
+				units = fmt.Sprintf(
+					"A peak of %s, and %.1f unit hours.", humanize.Plural(x.PeakUnits, "unit"), hours(x.UnitSeconds))
+			}
+			earlyReturns := ""
+			if x.EarlyReturns != 0 {
+				earlyReturns = humanize.Plural(x.EarlyReturns, "borrowed seat") + " returned early."
+			}
 			besides := humanize.JoinNonEmpty(" ",
-				either(x.PeakUnits == 0, "", fmt.Sprintf(
-					"A peak of %s, and %.1f unit hours.", humanize.Plural(x.PeakUnits, "unit"), hours(x.UnitSeconds))),
-				either(x.EarlyReturns == 0, "", humanize.Plural(x.EarlyReturns, "borrowed seat")+" returned early."))
-			seatHours := either[any](u.DetailedFrom == nil, "not counted", hours(x.SeatSeconds))
+				units,
+				earlyReturns)
+			var seatHours any = "not counted"
+			if u.DetailedFrom != nil {
+				seatHours = hours(x.SeatSeconds)
+			}
 			s.add(cell{Text: name, To: address("products", name)}, x.Peak, x.Overdraft, seatHours, besides)
 		}
-		if !slices.ContainsFunc(s.Rows, func(row []cell) bool { return row[4].Text != "" }) {
-			s.Head = s.Head[:4]
+		// Drop the last column if no product has a note.
+		const notesColumn = 4
+		if !slices.ContainsFunc(s.Rows, func(row []cell) bool { return row[notesColumn].Text != "" }) {
+			s.Head = s.Head[:notesColumn]
 			for i := range s.Rows {
-				s.Rows[i] = s.Rows[i][:4]
+				s.Rows[i] = s.Rows[i][:notesColumn]
 			}
 		}
 	}
@@ -121,7 +134,10 @@ func usageTables(p *page, u apiv1.ContractUsage, month time.Time) {
 // contractLinks lead from a contract to its quotas and its usage report.
 func (v *visit) contractLinks(id string) []link {
 	quotas := v.offer(roles.MayReadShares, link{Text: "Site quotas", To: address("contracts", id, "shares"), Of: id})
-	return append(either(v.hosted(), nil, quotas),
+	if v.hosted() {
+		quotas = nil
+	}
+	return append(quotas,
 		v.offer(roles.MayReadContracts,
 			link{Text: "Signed usage report", To: address("contracts", id, "usage"), Of: id})...)
 }

@@ -21,6 +21,8 @@ const (
 	pageRows = 50
 	// catchUpTime is how long a page waits for the cluster before it shows what this node has.
 	catchUpTime = 2 * time.Second
+	// workSlotWait is how long a request waits for the node's slot for heavy work.
+	workSlotWait = 10 * time.Second
 )
 
 // local reads what this node has. That is all that was decided before the visit, because identify has waited for it.
@@ -48,8 +50,24 @@ type visit struct {
 	places []string
 }
 
-func (v *visit) serve(x route) (*page, error) {
-	v.route = x.path
+// serve shows the route's page, or shows or submits its form, if the user may open the route.
+func (x route) serve(v *visit) (*page, error) {
+	return v.serveSignedIn(x.path, x.right, func() (*page, error) {
+		if x.page != nil {
+			return x.page(v)
+		}
+		f, err := x.form(v)
+		if err != nil || f == nil {
+			return nil, err
+		}
+		return v.fill(f)
+	})
+}
+
+// serveSignedIn identifies the user, and calls serve if they have the right that a route requires. It sends
+// users without a valid session to the sign-in page.
+func (v *visit) serveSignedIn(route string, right roles.Right, serve func() (*page, error)) (*page, error) {
+	v.route = route
 	s, ok := v.session()
 	if !ok {
 		return v.signInAgain("", false)
@@ -65,18 +83,12 @@ func (v *visit) serve(x route) (*page, error) {
 		return v.signInAgain("Your token has expired or was revoked. Sign in again.", false)
 	case err != nil:
 		return nil, err
-	case x.right != "" && !v.may(x.right):
+	case right != "" && !v.may(right):
 		return nil, refuse(http.StatusForbidden, "Your role does not allow this. Ask your license administrator.")
 	case v.r.PathValue("id") != "" && v.id() == 0:
 		return nil, errNoPage
-	case x.page != nil:
-		return x.page(v)
 	}
-	f, err := x.form(v)
-	if err != nil || f == nil {
-		return nil, err
-	}
-	return v.fill(f)
+	return serve()
 }
 
 // identify finds out whom a session stands for, and has the node catch up with the cluster if it can.
@@ -199,7 +211,8 @@ func (v *visit) redirect(to string) (*page, error) {
 func (v *visit) allow(d time.Duration) {
 	c := http.NewResponseController(v.w)
 	until := time.Now().Add(d)
-	_ = errors.Join(c.SetReadDeadline(until), c.SetWriteDeadline(until)) // a connection that is gone fails again when it is used
+	// If the connection is gone, its next use reports the error.
+	_ = errors.Join(c.SetReadDeadline(until), c.SetWriteDeadline(until))
 }
 
 // alone waits a few seconds for the node's one place for heavy work. A customer has one place in the line, so
@@ -216,7 +229,7 @@ func (v *visit) alone() (leave func(), err error) {
 	case v.heavy <- struct{}{}:
 		return func() { <-v.heavy }, nil
 	case <-v.ctx.Done():
-	case <-time.After(10 * time.Second):
+	case <-time.After(workSlotWait):
 	}
 	return nil, refuse(http.StatusServiceUnavailable, "This server is busy with a report, an import or a restore. Try again in a minute.")
 }

@@ -80,13 +80,17 @@ func addWebhook(v *visit) (*form, error) {
 
 func changeWebhook(v *visit) (*form, error) {
 	x, err := v.webhook()
-	// What was typed outlasts the webhook.
+	// A submitted form continues even if the webhook was removed, so that the user's input isn't lost.
 	if err != nil && (!errors.Is(err, errNoWebhook) || v.r.Method != http.MethodPost) {
 		return nil, err
 	}
 	f := &form{Title: "Edit webhook " + x.Name, Verb: "Save"}
+	currentURL := ""
+	if x.URL != "" {
+		currentURL = "The current URL starts with " + x.URL + "."
+	}
 	return v.webhookForm(f, &x, humanize.JoinNonEmpty(" ", "Enter the whole URL again. It is a secret, so licet never shows it.",
-		either(x.URL == "", "", "The current URL starts with "+x.URL+"."))), nil
+		currentURL)), nil
 }
 
 func (v *visit) webhookForm(f *form, x *apiv1.Webhook, addressHint string) *form {

@@ -8,13 +8,6 @@ import (
 	"unicode/utf8"
 )
 
-func either[T any](is bool, yes, no T) T {
-	if is {
-		return yes
-	}
-	return no
-}
-
 func sorted[M ~map[string]V, V any](m M) []string { return slices.Sorted(maps.Keys(m)) }
 
 // withCommas sets apart the thousands of a whole number.
@@ -33,7 +26,12 @@ func capital(s string) string {
 	return string(unicode.ToUpper(first)) + s[n:]
 }
 
-func sentence(s string) string { return either(s == "", "", capital(strings.TrimSuffix(s, "."))+".") }
+func sentence(s string) string {
+	if s == "" {
+		return ""
+	}
+	return capital(strings.TrimSuffix(s, ".")) + "."
+}
 
 // grouped puts together the items that have the same key, in the order of each key's first item.
 func grouped[T any, K comparable](items []T, key func(T) K) (groups [][]T) {

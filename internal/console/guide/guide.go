@@ -84,7 +84,7 @@ func Read(name, base string) (Page, error) {
 		case *ast.HTMLBlock, *ast.RawHTML:
 			x.Parent().RemoveChild(x.Parent(), x)
 		case *ast.Heading:
-			// Links name a heading as GitHub does. Of two with one name, they mean the first.
+			// Derive the heading's ID as GitHub does. If two headings have the same ID, the first keeps it.
 			id := notInID().ReplaceAllString(strings.ToLower(string(x.Lines().Value(source))), "")
 			id = strings.ReplaceAll(id, " ", "-")
 			if !ids[id] {
@@ -105,7 +105,7 @@ func Read(name, base string) (Page, error) {
 	return Page{name, title, template.HTML(out.String())}, err //nolint:gosec // G203: the pages are our own
 }
 
-// descendants lists nodes before any of them is changed.
+// descendants returns all nodes below parent, so that the caller can change the tree while it loops.
 func descendants(parent ast.Node) (all []ast.Node) {
 	for x := parent.FirstChild(); x != nil; x = x.NextSibling() {
 		all = append(append(all, x), descendants(x)...)
