@@ -1,4 +1,4 @@
-package console
+package console_test
 
 import (
 	"html"
@@ -10,14 +10,17 @@ import (
 	"testing"
 
 	"github.com/licet/licet/fsm/roles"
+	"github.com/licet/licet/internal/console"
+	"github.com/licet/licet/internal/console/consoletest"
 	"github.com/licet/licet/internal/console/guide"
+	"github.com/licet/licet/internal/console/web"
 )
 
 var hrefPattern = regexp.MustCompile(`<a [^>]*href="([^"]*)"`)
 
 // manualReader returns a function that follows a link into the manual, and fails unless it finds the page and heading.
 func manualReader(t *testing.T) func(from, to string) (body string) {
-	send, pages := scripted(t, nil), map[string]string{}
+	send, pages := consoletest.SignIn(t, nil), map[string]string{}
 	return func(from, to string) string {
 		t.Helper()
 		path, heading, _ := strings.Cut(to, "#")
@@ -37,29 +40,32 @@ func manualReader(t *testing.T) func(from, to string) (body string) {
 }
 
 func TestEveryPageHasAGuide(t *testing.T) {
-	follow, c := manualReader(t), &console{rights: map[string]roles.Right{}}
-	for _, x := range routes {
-		c.rights[x.path] = ""
+	follow, c := manualReader(t), &web.Server{RouteRights: map[string]roles.Right{}}
+	for _, route := range console.RoutePaths() {
+		c.RouteRights[route] = ""
 	}
-	for _, x := range routes {
-		if !strings.HasPrefix(x.path, manualPath) {
-			follow(x.path, (&visit{console: c, route: x.path}).guide())
+	for _, route := range console.RoutePaths() {
+		if !strings.HasPrefix(route, web.ManualPath) {
+			follow(route, (&web.Request{Server: c, Route: route}).GuideURL())
 		}
 	}
-	for path := range guides {
-		if !slices.ContainsFunc(routes, func(x route) bool { return strings.HasPrefix(x.path, path) }) {
+	for path := range web.Guides {
+		if !slices.ContainsFunc(console.RoutePaths(), func(route string) bool {
+			return strings.HasPrefix(route, path)
+		}) {
 			t.Errorf("no route needs the guide for %s", path)
 		}
 	}
-	wantPage(t, scripted(t, nil)("GET", "/new/webhook", ""), 200, `href="/manual/notifications#send-them`)
+	consoletest.WantPage(t, consoletest.SignIn(t, nil)("GET", "/new/webhook", ""), 200,
+		`href="/manual/notifications#send-them`)
 }
 
 func TestServedGuidesAreWhole(t *testing.T) {
 	follow, links := manualReader(t), 0
 	for _, part := range guide.Contents() {
 		for _, x := range part.Pages {
-			here := manualPath + "/" + x.Name
-			_, article, _ := strings.Cut(follow(manualPath, here), "<article>")
+			here := web.ManualPath + "/" + x.Name
+			_, article, _ := strings.Cut(follow(web.ManualPath, here), "<article>")
 			article, _, _ = strings.Cut(article, "</article>")
 			// The policy would block these, and comments are for the tests of the manual.
 			wrong := regexp.MustCompile(`<[^>]* style="|<img src="[^d]|base64,"|<!--|<script`)
@@ -80,9 +86,9 @@ func TestServedGuidesAreWhole(t *testing.T) {
 	if links < 500 {
 		t.Errorf("only %d links were found", links)
 	}
-	send := scripted(t, nil)
-	wantPage(t, send("GET", "/manual/console", ""), 200, "<h1>The console</h1>", "<table>")
+	send := consoletest.SignIn(t, nil)
+	consoletest.WantPage(t, send("GET", "/manual/console", ""), 200, "<h1>The console</h1>", "<table>")
 	for _, name := range []string{"nothing", "", "reference", "%2e%2e/README", "console.png"} {
-		wantPage(t, send("GET", "/manual/"+name, ""), 404, "no such page")
+		consoletest.WantPage(t, send("GET", "/manual/"+name, ""), 404, "no such page")
 	}
 }

@@ -1,168 +1,170 @@
 package console
 
 import (
-	"fmt"
-	"net/url"
-	"slices"
-	"strings"
-
 	"github.com/licet/licet/fsm/roles"
+	"github.com/licet/licet/internal/console/pages/auditpages"
+	"github.com/licet/licet/internal/console/pages/clusterpages"
+	"github.com/licet/licet/internal/console/pages/contractpages"
+	"github.com/licet/licet/internal/console/pages/instancepages"
+	"github.com/licet/licet/internal/console/pages/overview"
+	"github.com/licet/licet/internal/console/pages/peoplepages"
+	"github.com/licet/licet/internal/console/pages/poolpages"
+	"github.com/licet/licet/internal/console/pages/reportpages"
+	"github.com/licet/licet/internal/console/ui"
+	"github.com/licet/licet/internal/console/web"
 )
 
 // route is a page or a form for people who have signed in.
 type route struct {
 	path string
-	// right spares people the links and forms that the API would refuse them. Empty: everybody may try.
+	// right hides the route from users whom the API would reject anyway. If it is empty, everybody may try.
 	right roles.Right
-	page  func(*visit) (*page, error)
-	form  func(*visit) (*form, error)
+	page  func(*web.Request) (*ui.Page, error)
+	form  func(*web.Request) (*ui.Form, error)
 }
 
-// routes are all pages. Those that create something are below /new, because "new" is a name that a pool may have.
+// routes lists all pages. Forms that create something are below /new, because a pool may be called "new".
+// Tests find the paths in this source, so keep each route on one line.
 var routes = []route{
-	{path: "/{$}", page: overview},
-	{path: "/live", page: live},
-	{path: "/secret", page: secretPage},
-	{path: "/time-zone", form: chooseZone},
-	{path: "/manual", page: manualPage},
-	{path: "/manual/{guide...}", page: guidePage},
+	{path: "/{$}", page: overview.Page},
+	{path: "/live", page: web.AwaitChange},
+	{path: "/secret", page: web.SecretPage},
+	{path: "/time-zone", form: web.TimeZoneForm},
+	{path: "/manual", page: web.ManualPage},
+	{path: "/manual/{guide...}", page: web.GuidePage},
 
-	{path: "/contracts", right: roles.MayReadContracts, page: contractsPage},
-	{path: "/contracts/{contract}", right: roles.MayReadContracts, page: contractPage},
-	{path: "/contracts/{contract}/responsible", right: roles.MayAdminister, form: changeResponsible},
-	{path: "/contracts/{contract}/usage", right: roles.MayReadContracts, page: usagePage},
-	{path: "/contracts/{contract}/shares", right: roles.MayReadShares, page: sharesPage},
-	{path: "/contracts/{contract}/shares/change", right: roles.MayAdminister, form: changeShare},
-	{path: "/contracts/{contract}/shares/remove", right: roles.MayAdminister, form: removeShare},
-	{path: "/new/contract", right: roles.MayLoadContracts, form: loadContract},
-	{path: "/customers", right: roles.MayRead, page: customersPage},
-	{path: "/customers/{customer}", right: roles.MayReadContracts, page: customerPage},
-	{path: "/customers/{customer}/change", right: roles.MayAdminister, form: changeCustomer},
-	{path: "/customers/{customer}/suspend", right: roles.MaySell, form: suspendCustomer},
-	{path: "/customers/{customer}/resume", right: roles.MaySell, form: resumeCustomer},
-	{path: "/customers/{customer}/export", right: roles.MayReadPeople, page: downloadCustomer},
-	{path: "/customers/{customer}/remove", right: roles.MayAdminister, form: removeCustomer},
-	{path: "/new/customer", right: roles.MayAdminister, form: addCustomer},
-	{path: "/vendors", right: roles.MayReadVendorKeys, page: vendorsPage},
-	{path: "/vendors/{vendor}", right: roles.MayReadVendorKeys, page: vendorPage},
-	{path: "/vendors/{vendor}/rename", right: roles.MayAdminister, form: renameVendor},
-	{path: "/vendors/{vendor}/remove", right: roles.MayAdminister, form: removeVendor},
-	{path: "/new/vendor", right: roles.MayAdminister, form: admitVendor},
-	{path: "/requests", right: roles.MayReadRequests, page: requestsPage},
-	{path: "/requests/{id}/close", right: roles.MayCloseRequests, form: closeRequest},
-	{path: "/new/request", right: roles.MayOpenRequests, form: openRequest},
+	{path: "/contracts", right: roles.MayReadContracts, page: contractpages.ContractsPage},
+	{path: "/contracts/{contract}", right: roles.MayReadContracts, page: contractpages.ContractPage},
+	{path: "/contracts/{contract}/responsible", right: roles.MayAdminister, form: contractpages.ContactAddressForm},
+	{path: "/contracts/{contract}/usage", right: roles.MayReadContracts, page: contractpages.UsageReportPage},
+	{path: "/contracts/{contract}/shares", right: roles.MayReadShares, page: contractpages.QuotasPage},
+	{path: "/contracts/{contract}/shares/change", right: roles.MayAdminister, form: contractpages.EditQuotaForm},
+	{path: "/contracts/{contract}/shares/remove", right: roles.MayAdminister, form: contractpages.RemoveQuotaForm},
+	{path: "/new/contract", right: roles.MayLoadContracts, form: contractpages.LoadContractForm},
+	{path: "/customers", right: roles.MayRead, page: contractpages.CustomersPage},
+	{path: "/customers/{customer}", right: roles.MayReadContracts, page: contractpages.CustomerPage},
+	{path: "/customers/{customer}/change", right: roles.MayAdminister, form: contractpages.EditCustomerForm},
+	{path: "/customers/{customer}/suspend", right: roles.MaySell, form: contractpages.SuspendCustomerForm},
+	{path: "/customers/{customer}/resume", right: roles.MaySell, form: contractpages.ResumeCustomerForm},
+	{path: "/customers/{customer}/export", right: roles.MayReadPeople, page: contractpages.DownloadCustomer},
+	{path: "/customers/{customer}/remove", right: roles.MayAdminister, form: contractpages.RemoveCustomerForm},
+	{path: "/new/customer", right: roles.MayAdminister, form: contractpages.AddCustomerForm},
+	{path: "/vendors", right: roles.MayReadVendorKeys, page: contractpages.VendorsPage},
+	{path: "/vendors/{vendor}", right: roles.MayReadVendorKeys, page: contractpages.VendorPage},
+	{path: "/vendors/{vendor}/rename", right: roles.MayAdminister, form: contractpages.RenameVendorForm},
+	{path: "/vendors/{vendor}/remove", right: roles.MayAdminister, form: contractpages.RemoveVendorForm},
+	{path: "/new/vendor", right: roles.MayAdminister, form: contractpages.AddVendorForm},
+	{path: "/requests", right: roles.MayReadRequests, page: contractpages.RequestsPage},
+	{path: "/requests/{id}/close", right: roles.MayCloseRequests, form: contractpages.CloseRequestForm},
+	{path: "/new/request", right: roles.MayOpenRequests, form: contractpages.OpenRequestForm},
 
-	{path: "/instances", right: roles.MayList, page: instancesPage},
-	{path: "/instances/{id}", right: roles.MayReadInstance, page: instancePage},
-	{path: "/instances/{id}/key", right: roles.MayReadKey, page: keyPage},
-	{path: "/instances/{id}/replace-key", right: roles.MayManageInstances, form: replaceLicenseKey},
-	{path: "/instances/{id}/change", right: roles.MayManageInstances, form: changeInstance},
-	{path: "/instances/{id}/admit", right: roles.MayManageInstances, form: admit},
-	{path: "/instances/{id}/remove", right: roles.MayManageInstances, form: removeInstance},
-	{path: "/new/instance", right: roles.MayManageInstances, form: createInstance},
-	{path: "/instances/{id}/accounts.xlsx", right: roles.MayReadInstance, page: downloadAccounts},
-	{path: "/instances/{id}/add", right: roles.MayKeepAccounts, form: addAccount},
-	{path: "/instances/{id}/import", right: roles.MayKeepAccounts, form: importAccounts},
-	{path: "/instances/{id}/block", right: roles.MayKeepAccounts, form: blockAccount},
-	{path: "/instances/{id}/unblock", right: roles.MayKeepAccounts, form: unblockAccount},
-	{path: "/instances/{id}/delete", right: roles.MayKeepAccounts, form: deleteAccount},
-	{path: "/instances/{id}/dormant", right: roles.MayReadInstance, page: dormantPage},
-	{path: "/instances/{id}/dormant/block", right: roles.MayKeepAccounts, form: blockDormant},
-	{path: "/instances/{id}/dormant/exempt", right: roles.MayKeepAccounts, form: exemptAccount},
-	{path: "/instances/{id}/dormant/remove-rule", right: roles.MayKeepAccounts, form: removeDormancyRule},
+	{path: "/instances", right: roles.MayList, page: instancepages.InstancesPage},
+	{path: "/instances/{id}", right: roles.MayReadInstance, page: instancepages.InstancePage},
+	{path: "/instances/{id}/key", right: roles.MayReadKey, page: instancepages.KeyPage},
+	{path: "/instances/{id}/replace-key", right: roles.MayManageInstances, form: instancepages.ReplaceKeyForm},
+	{path: "/instances/{id}/change", right: roles.MayManageInstances, form: instancepages.EditForm},
+	{path: "/instances/{id}/admit", right: roles.MayManageInstances, form: instancepages.AllocateMoreForm},
+	{path: "/instances/{id}/remove", right: roles.MayManageInstances, form: instancepages.RemoveForm},
+	{path: "/new/instance", right: roles.MayManageInstances, form: instancepages.CreateForm},
+	{path: "/instances/{id}/accounts.xlsx", right: roles.MayReadInstance, page: instancepages.DownloadAccounts},
+	{path: "/instances/{id}/add", right: roles.MayKeepAccounts, form: instancepages.AddAccountForm},
+	{path: "/instances/{id}/import", right: roles.MayKeepAccounts, form: instancepages.ImportAccountsForm},
+	{path: "/instances/{id}/block", right: roles.MayKeepAccounts, form: instancepages.BlockAccountForm},
+	{path: "/instances/{id}/unblock", right: roles.MayKeepAccounts, form: instancepages.UnblockAccountForm},
+	{path: "/instances/{id}/delete", right: roles.MayKeepAccounts, form: instancepages.DeleteAccountForm},
+	{path: "/instances/{id}/dormant", right: roles.MayReadInstance, page: instancepages.DormantPage},
+	{path: "/instances/{id}/dormant/block", right: roles.MayKeepAccounts, form: instancepages.BlockDormantForm},
+	{path: "/instances/{id}/dormant/exempt", right: roles.MayKeepAccounts, form: instancepages.ExemptAccountForm},
+	{path: "/instances/{id}/dormant/remove-rule", right: roles.MayKeepAccounts, form: instancepages.RemoveRuleForm},
 
-	{path: "/pools", right: roles.MayList, page: poolsPage},
-	{path: "/choice", right: roles.MayReadSeats, page: choicePage},
-	{path: "/pools/{pool}", right: roles.MayReadPool, page: poolView((*visit).poolSeats)},
-	{path: "/pools/{pool}/usage", right: roles.MayReport, page: poolView((*visit).poolUsage)},
-	{path: "/pools/{pool}/settings", right: roles.MayReadPool, page: poolView((*visit).poolSettings)},
-	{path: "/pools/{pool}/access", right: roles.MayReadPool, page: poolView((*visit).poolAccess)},
-	{path: "/pools/{pool}/access/change", right: roles.MayManagePools, form: changeAccess},
-	{path: "/pools/{pool}/reserve", right: roles.MayManagePools, form: reserve},
-	{path: "/pools/{pool}/limit", right: roles.MayManagePools, form: changeLimit},
-	{path: "/pools/{pool}/trust", right: roles.MayManagePools, form: changeTrust},
-	{path: "/pools/{pool}/change", right: roles.MayManagePools, form: changePool},
-	{path: "/pools/{pool}/add-contract", right: roles.MayManagePools, form: addContract},
-	{path: "/pools/{pool}/remove-contract", right: roles.MayManagePools, form: removeContract},
-	{path: "/pools/{pool}/disable-seat", right: roles.MayManagePools, form: disableSeat},
-	{path: "/pools/{pool}/enable-seat", right: roles.MayManagePools, form: enableSeat},
-	{path: "/pools/{pool}/start", right: roles.MayManagePools, form: startPool},
-	{path: "/pools/{pool}/stop", right: roles.MayManagePools, form: stopPool},
-	{path: "/pools/{pool}/delete", right: roles.MayManagePools, form: deletePool},
-	{path: "/pools/{pool}/convert", right: roles.MayManagePools, form: convertProject},
-	{path: "/new/pool", right: roles.MayManagePools, form: createPool},
-	{path: "/new/own-pool", right: roles.MayManagePools, form: createOwnPool},
-	{path: "/groups", right: roles.MayReadGroups, page: groupsPage},
-	{path: "/groups/{group}", right: roles.MayReadGroups, page: groupPage},
-	{path: "/groups/{group}/change", right: roles.MayKeepGroups, form: changeGroup},
-	{path: "/groups/{group}/delete", right: roles.MayKeepGroups, form: deleteGroup},
-	{path: "/new/group", right: roles.MayKeepGroups, form: createGroup},
-	{path: "/search", page: searchPage},
-	{path: "/people", right: roles.MayListSeats, page: peoplePage},
-	{path: "/people/{name}", page: personPage},
-	{path: "/people/{name}/stored", right: roles.MayReadPeople, page: downloadPerson},
-	{path: "/seats", right: roles.MayListSeats, page: seatsPage},
-	{path: "/seats/{id}/end", right: roles.MayEndSeats, form: endSeat},
+	{path: "/pools", right: roles.MayList, page: poolpages.ListPage},
+	{path: "/choice", right: roles.MayReadSeats, page: poolpages.ChoicePage},
+	{path: "/pools/{pool}", right: roles.MayReadPool, page: poolpages.TabPage(poolpages.SeatsTab)},
+	{path: "/pools/{pool}/usage", right: roles.MayReport, page: poolpages.TabPage(reportpages.PoolUsageTab)},
+	{path: "/pools/{pool}/settings", right: roles.MayReadPool, page: poolpages.TabPage(poolpages.SettingsTab)},
+	{path: "/pools/{pool}/access", right: roles.MayReadPool, page: poolpages.TabPage(poolpages.AccessTab)},
+	{path: "/pools/{pool}/access/change", right: roles.MayManagePools, form: poolpages.AccessForm},
+	{path: "/pools/{pool}/reserve", right: roles.MayManagePools, form: poolpages.ReservationForm},
+	{path: "/pools/{pool}/limit", right: roles.MayManagePools, form: poolpages.LimitForm},
+	{path: "/pools/{pool}/trust", right: roles.MayManagePools, form: poolpages.TrustForm},
+	{path: "/pools/{pool}/change", right: roles.MayManagePools, form: poolpages.EditForm},
+	{path: "/pools/{pool}/add-contract", right: roles.MayManagePools, form: poolpages.AddContractForm},
+	{path: "/pools/{pool}/remove-contract", right: roles.MayManagePools, form: poolpages.RemoveContractForm},
+	{path: "/pools/{pool}/disable-seat", right: roles.MayManagePools, form: poolpages.DisableSeatForm},
+	{path: "/pools/{pool}/enable-seat", right: roles.MayManagePools, form: poolpages.EnableSeatForm},
+	{path: "/pools/{pool}/start", right: roles.MayManagePools, form: poolpages.ActivateForm},
+	{path: "/pools/{pool}/stop", right: roles.MayManagePools, form: poolpages.DeactivateForm},
+	{path: "/pools/{pool}/delete", right: roles.MayManagePools, form: poolpages.DeleteForm},
+	{path: "/pools/{pool}/convert", right: roles.MayManagePools, form: poolpages.ConvertProjectForm},
+	{path: "/new/pool", right: roles.MayManagePools, form: poolpages.CreateForm},
+	{path: "/new/own-pool", right: roles.MayManagePools, form: poolpages.CreateResourcePoolForm},
+	{path: "/groups", right: roles.MayReadGroups, page: peoplepages.GroupsPage},
+	{path: "/groups/{group}", right: roles.MayReadGroups, page: peoplepages.GroupPage},
+	{path: "/groups/{group}/change", right: roles.MayKeepGroups, form: peoplepages.EditGroupForm},
+	{path: "/groups/{group}/delete", right: roles.MayKeepGroups, form: peoplepages.DeleteGroupForm},
+	{path: "/new/group", right: roles.MayKeepGroups, form: peoplepages.CreateGroupForm},
+	{path: "/search", page: peoplepages.SearchPage},
+	{path: "/people", right: roles.MayListSeats, page: peoplepages.PeoplePage},
+	{path: "/people/{name}", page: peoplepages.PersonPage},
+	{path: "/people/{name}/stored", right: roles.MayReadPeople, page: peoplepages.DownloadPerson},
+	{path: "/seats", right: roles.MayListSeats, page: poolpages.SeatsPage},
+	{path: "/seats/{id}/end", right: roles.MayEndSeats, form: poolpages.RevokeSeatForm},
 
-	{path: "/products", right: roles.MayReport, page: productsPage},
-	{path: "/products/{product}", page: productPage},
-	{path: "/products/{product}/move", right: roles.MayManagePools, form: moveSeats},
-	{path: "/products/{product}/price", right: roles.MayAdminister, form: setPrice},
-	{path: "/reports/renewal", right: roles.MayReport, page: renewalPage},
-	{path: "/reports", right: roles.MayReport, page: reportsPage},
-	{path: "/reports/{report}", right: roles.MayReport, page: reportPage},
-	{path: "/audit", right: roles.MayRead, page: auditPage},
-	{path: "/audit.xlsx", right: roles.MayRead, page: downloadAudit},
-	{path: "/audit/{id}", right: roles.MayRead, page: rowPage},
+	{path: "/products", right: roles.MayReport, page: reportpages.ProductsPage},
+	{path: "/products/{product}", page: reportpages.ProductPage},
+	{path: "/products/{product}/move", right: roles.MayManagePools, form: reportpages.MoveSeatsForm},
+	{path: "/products/{product}/price", right: roles.MayAdminister, form: reportpages.PriceForm},
+	{path: "/reports/renewal", right: roles.MayReport, page: reportpages.RenewalPage},
+	{path: "/reports", right: roles.MayReport, page: reportpages.IndexPage},
+	{path: "/reports/{report}", right: roles.MayReport, page: reportpages.ReportPage},
+	{path: "/audit", right: roles.MayRead, page: auditpages.ListPage},
+	{path: "/audit.xlsx", right: roles.MayRead, page: auditpages.Download},
+	{path: "/audit/{id}", right: roles.MayRead, page: auditpages.EntryPage},
 
-	{path: "/cluster", right: roles.MayRead, page: clusterPage},
-	{path: "/cluster/sites/{site}/dark", right: roles.MayAdminister, form: declareDark},
-	{path: "/cluster/checks", right: roles.MayRead, page: checksPage},
-	{path: "/cluster/tokens", right: roles.MayReadTokens, page: tokensPage},
-	{path: "/cluster/tokens/{id}/revoke", right: roles.MayMakeTokens, form: revokeToken},
-	{path: "/cluster/tokens/{id}/pools", right: roles.MayMakeTokens, form: changeTokenPools},
-	{path: "/new/token", right: roles.MayMakeTokens, form: createToken},
-	{path: "/cluster/roles", right: roles.MayRead, page: rolesPage},
-	{path: "/cluster/roles/{id}/remove", right: roles.MayAdminister, form: removeRole},
-	{path: "/new/role", right: roles.MayAdminister, form: giveRole},
-	{path: "/people/{name}/block", right: roles.MayBlockPeople, form: blockPerson},
-	{path: "/people/{name}/unblock", right: roles.MayBlockPeople, form: unblockPerson},
-	{path: "/people/{name}/forget", right: roles.MayForget, form: forgetPerson},
-	{path: "/cluster/webhooks", right: roles.MayRead, page: webhooksPage},
-	{path: "/cluster/webhooks/{webhook}/change", right: roles.MayAdminister, form: changeWebhook},
-	{path: "/cluster/webhooks/{webhook}/test", right: roles.MayAdminister, form: testWebhook},
-	{path: "/cluster/webhooks/{webhook}/remove", right: roles.MayAdminister, form: removeWebhook},
-	{path: "/new/webhook", right: roles.MayAdminister, form: addWebhook},
-	{path: "/cluster/keys", right: roles.MayReadVendorKeys, page: keysPage},
-	{path: "/cluster/keys/vendor", right: roles.MayChangeVendorKeys, form: changeVendorKeys},
-	{path: "/cluster/keys/rotate", right: roles.MayAdminister, form: rotateKey},
-	{path: "/cluster/keys/retire", right: roles.MayAdminister, form: retireKey},
-	{path: "/cluster/settings", right: roles.MayAdminister, form: changeSettings},
-	{path: "/cluster/deliveries", right: roles.MayRead, page: deliveriesPage},
-	{path: "/cluster/deliveries/{id}/resend", right: roles.MayAdminister, form: resend},
-	{path: "/cluster/backup", right: roles.MayRead, page: downloadBackup},
-	{path: "/cluster/restore", right: roles.MayAdminister, form: restore},
+	{path: "/cluster", right: roles.MayRead, page: clusterpages.ClusterPage},
+	{path: "/cluster/sites/{site}/dark", right: roles.MayAdminister, form: clusterpages.MarkSiteDownForm},
+	{path: "/cluster/checks", right: roles.MayRead, page: clusterpages.HealthPage},
+	{path: "/cluster/tokens", right: roles.MayReadTokens, page: clusterpages.TokensPage},
+	{path: "/cluster/tokens/{id}/revoke", right: roles.MayMakeTokens, form: clusterpages.RevokeTokenForm},
+	{path: "/cluster/tokens/{id}/pools", right: roles.MayMakeTokens, form: clusterpages.TokenPoolsForm},
+	{path: "/new/token", right: roles.MayMakeTokens, form: clusterpages.CreateTokenForm},
+	{path: "/cluster/roles", right: roles.MayRead, page: clusterpages.RolesPage},
+	{path: "/cluster/roles/{id}/remove", right: roles.MayAdminister, form: clusterpages.RemoveRoleForm},
+	{path: "/new/role", right: roles.MayAdminister, form: clusterpages.AssignRoleForm},
+	{path: "/people/{name}/block", right: roles.MayBlockPeople, form: peoplepages.BlockForm},
+	{path: "/people/{name}/unblock", right: roles.MayBlockPeople, form: peoplepages.UnblockForm},
+	{path: "/people/{name}/forget", right: roles.MayForget, form: peoplepages.EraseForm},
+	{path: "/cluster/webhooks", right: roles.MayRead, page: clusterpages.WebhooksPage},
+	{path: "/cluster/webhooks/{webhook}/change", right: roles.MayAdminister, form: clusterpages.EditWebhookForm},
+	{path: "/cluster/webhooks/{webhook}/test", right: roles.MayAdminister, form: clusterpages.TestWebhookForm},
+	{path: "/cluster/webhooks/{webhook}/remove", right: roles.MayAdminister, form: clusterpages.RemoveWebhookForm},
+	{path: "/new/webhook", right: roles.MayAdminister, form: clusterpages.AddWebhookForm},
+	{path: "/cluster/keys", right: roles.MayReadVendorKeys, page: clusterpages.KeysPage},
+	{path: "/cluster/keys/vendor", right: roles.MayChangeVendorKeys, form: clusterpages.VendorKeysForm},
+	{path: "/cluster/keys/rotate", right: roles.MayAdminister, form: clusterpages.RotateKeyForm},
+	{path: "/cluster/keys/retire", right: roles.MayAdminister, form: clusterpages.RetireKeyForm},
+	{path: "/cluster/settings", right: roles.MayAdminister, form: clusterpages.SettingsForm},
+	{path: "/cluster/deliveries", right: roles.MayRead, page: clusterpages.DeliveriesPage},
+	{path: "/cluster/deliveries/{id}/resend", right: roles.MayAdminister, form: clusterpages.ResendForm},
+	{path: "/cluster/backup", right: roles.MayRead, page: clusterpages.DownloadBackup},
+	{path: "/cluster/restore", right: roles.MayAdminister, form: clusterpages.RestoreForm},
 
-	{path: "/mine", page: minePage},
-	{path: "/mine/seats/{id}", form: giveBack},
-	{path: "/mine/tickets/{id}", form: stopWaiting},
-	{path: "/free", page: freePage},
+	{path: "/mine", page: peoplepages.MySeatsPage},
+	{path: "/mine/seats/{id}", form: peoplepages.ReleaseSeatForm},
+	{path: "/mine/tickets/{id}", form: peoplepages.LeaveQueueForm},
+	{path: "/free", page: peoplepages.AvailableSeatsPage},
 }
 
-// address joins the parts of a path.
-func address(parts ...any) string {
-	var path strings.Builder
-	for _, part := range parts {
-		path.WriteString("/" + url.PathEscape(fmt.Sprint(part)))
-	}
-	return path.String()
-}
-
-// asking is a query of names and values, to put behind an address.
-func asking(pairs ...string) string {
-	q := url.Values{}
-	for pair := range slices.Chunk(pairs, 2) {
-		q.Set(pair[0], pair[1])
-	}
-	return "?" + q.Encode()
+// serve shows the route's page, or shows or submits its form, if the user may open the route.
+func (r route) serve(req *web.Request) (*ui.Page, error) {
+	return req.ServeSignedIn(r.path, r.right, func() (*ui.Page, error) {
+		if r.page != nil {
+			return r.page(req)
+		}
+		form, err := r.form(req)
+		if err != nil || form == nil {
+			return nil, err
+		}
+		return req.ServeForm(form)
+	})
 }

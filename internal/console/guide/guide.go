@@ -53,7 +53,7 @@ func Contents() (parts []Part) {
 	for _, line := range navLine().FindAllStringSubmatch(string(site), -1) {
 		if line[1] != "" {
 			parts = append(parts, Part{Title: line[1]})
-		} else if title, _, err := open(line[2]); err == nil && parts != nil {
+		} else if title, _, err := readSource(line[2]); err == nil && parts != nil {
 			last := &parts[len(parts)-1]
 			last.Pages = append(last.Pages, Page{Name: line[2], Title: title})
 		}
@@ -61,8 +61,8 @@ func Contents() (parts []Part) {
 	return parts
 }
 
-// open splits a page into its first heading and the rest.
-func open(name string) (title string, rest []byte, err error) {
+// readSource splits a page into its first heading and the rest.
+func readSource(name string) (title string, rest []byte, err error) {
 	source, err := licet.Manual.ReadFile("docs/" + name + ".md")
 	_, source, _ = bytes.Cut(source, []byte("# "))
 	first, rest, _ := bytes.Cut(source, []byte("\n"))
@@ -72,7 +72,7 @@ func open(name string) (title string, rest []byte, err error) {
 // Read renders a page, with links to the other pages below the path base. The error is fs.ErrNotExist if there is no
 // such page.
 func Read(name, base string) (Page, error) {
-	title, source, err := open(name)
+	title, source, err := readSource(name)
 	if err != nil {
 		return Page{}, err
 	}
@@ -107,28 +107,28 @@ func Read(name, base string) (Page, error) {
 
 // descendants returns all nodes below parent, so that the caller can change the tree while it loops.
 func descendants(parent ast.Node) (all []ast.Node) {
-	for x := parent.FirstChild(); x != nil; x = x.NextSibling() {
-		all = append(append(all, x), descendants(x)...)
+	for child := parent.FirstChild(); child != nil; child = child.NextSibling() {
+		all = append(append(all, child), descendants(child)...)
 	}
 	return all
 }
 
 // relink points a link at the served page. A link to another file of the repository leaves only its text.
-func relink(x *ast.Link, dir, base string) {
-	file, heading, hasHeading := strings.Cut(string(x.Destination), "#")
+func relink(link *ast.Link, dir, base string) {
+	file, heading, hasHeading := strings.Cut(string(link.Destination), "#")
 	if file == "" || strings.Contains(file, "://") {
 		return
 	}
 	name, inDocs := strings.CutPrefix(path.Join(dir, file), "docs/")
 	if name, isPage := strings.CutSuffix(name, ".md"); inDocs && isPage {
-		x.Destination = []byte(base + "/" + name)
+		link.Destination = []byte(base + "/" + name)
 		if hasHeading {
-			x.Destination = slices.Concat(x.Destination, []byte("#"+heading))
+			link.Destination = slices.Concat(link.Destination, []byte("#"+heading))
 		}
 		return
 	}
-	for x.HasChildren() {
-		x.Parent().InsertBefore(x.Parent(), x, x.FirstChild())
+	for link.HasChildren() {
+		link.Parent().InsertBefore(link.Parent(), link, link.FirstChild())
 	}
-	x.Parent().RemoveChild(x.Parent(), x)
+	link.Parent().RemoveChild(link.Parent(), link)
 }

@@ -1,0 +1,155 @@
+// Package consoletest tests the console's pages against a fake API. This reaches states that real nodes are in only
+// for a moment; the tests in e2e cover the rest.
+package consoletest
+
+import (
+	"fmt"
+	"html"
+	"net/http"
+	"net/http/cookiejar"
+	"net/http/httptest"
+	"net/url"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/hashicorp/go-hclog"
+
+	"github.com/licet/licet/internal/console"
+	"github.com/licet/licet/internal/console/web"
+)
+
+// SignIn starts a console in front of a fake API with handlers for some paths, and signs in as an operator. It
+// returns a function that sends a request.
+func SignIn(
+	t testing.TB,
+	paths map[string]http.HandlerFunc,
+) func(method, path, body string) *httptest.ResponseRecorder {
+	t.Helper()
+	jar, _ := cookiejar.New(nil)
+	site := &url.URL{Scheme: "http", Host: "example.com"}
+	signedIn := false
+	api := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.Header.Get("Authorization") != "Bearer secret" || r.RemoteAddr != "192.0.2.1:1234" {
+			t.Errorf("the API is not asked as the visitor: %s, %v", r.RemoteAddr, r.Header)
+		}
+		if own := paths[r.URL.Path]; own != nil && signedIn {
+			own(w, r)
+			return
+		}
+		if strings.HasPrefix(r.URL.Path, "/v1/reports/") {
+			Respond(404, `{"code":"not_found"}`)(w, r) // the client would repeat the question after a wrong answer
+			return
+		}
+		Respond(200, `{"role":"operator"}`)(w, r)
+	})
+	h := console.New(web.Options{
+		API:   api,
+		Basis: func(string) uint64 { return 1 },
+		Key:   func() ([]byte, error) { return make([]byte, 32), nil },
+		Log:   hclog.NewNullLogger(),
+	})
+	send := func(method, path, body string) *httptest.ResponseRecorder {
+		w := httptest.NewRecorder()
+		r := httptest.NewRequestWithContext(t.Context(), method, path, strings.NewReader(body))
+		r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
+		for _, c := range jar.Cookies(site) {
+			r.AddCookie(c)
+		}
+		h.ServeHTTP(w, r)
+		jar.SetCookies(site, w.Result().Cookies())
+		return w
+	}
+	signedIn = send("POST", "/sign-in", "token=secret").Code == http.StatusSeeOther
+	if !signedIn {
+		t.Fatal("the operator can't sign in")
+	}
+	return send
+}
+
+// Respond returns a handler with a fixed response.
+func Respond(status int, body string) http.HandlerFunc {
+	return func(w http.ResponseWriter, _ *http.Request) {
+		contentType := "application/problem+json"
+		if status == 200 {
+			contentType = "application/json"
+		}
+		w.Header().Set("Content-Type", contentType)
+		w.Header().Set("Retry-After", "60") // so that the client gives up at once
+		w.WriteHeader(status)
+		fmt.Fprint(w, body)
+	}
+}
+
+// WantPage fails the test unless a response has the status and contains all the parts.
+func WantPage(t testing.TB, w *httptest.ResponseRecorder, status int, parts ...string) {
+	t.Helper()
+	for _, part := range parts {
+		if w.Code != status || !strings.Contains(w.Body.String(), part) {
+			t.Fatalf("wanted %d with %q, got %d: %s", status, part, w.Code, w.Body)
+		}
+	}
+}
+
+var TagPattern = regexp.MustCompile(`<[^>]*>`)
+
+// WantWords fails the test unless the page's visible text contains all the texts.
+func WantWords(t *testing.T, w *httptest.ResponseRecorder, texts ...string) {
+	t.Helper()
+	words := html.UnescapeString(TagPattern.ReplaceAllString(w.Body.String(), ""))
+	for _, text := range texts {
+		wanted, not := strings.CutPrefix(text, "not ")
+		if w.Code != http.StatusOK || strings.Contains(words, wanted) == not {
+			t.Errorf("wanted %q, got %d: %s", text, w.Code, strings.Join(strings.Fields(words), " "))
+		}
+	}
+}
+
+// WantOrder fails the test unless the page contains the texts in this order.
+func WantOrder(t *testing.T, w *httptest.ResponseRecorder, texts ...string) {
+	t.Helper()
+	rest := html.UnescapeString(w.Body.String())
+	for _, text := range texts {
+		var found bool
+		_, rest, found = strings.Cut(rest, text)
+		if !found {
+			t.Fatalf("%q is missing or too early among %q: %s", text, texts, w.Body)
+		}
+	}
+}
+
+// ReportOf returns a handler that responds with a report. lists has the report's JSON fields.
+func ReportOf(lists string) http.HandlerFunc {
+	return func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("Content-Type", "application/x-ndjson")
+		fmt.Fprintf(w, "{%s}\n{\"answer\":{}}\n", lists)
+	}
+}
+
+var inputPattern = regexp.MustCompile(
+	`<input [^>]*name="([^"]+)"[^>]* value="([^"]*)"|<textarea [^>]*name="([^"]+)"[^>]*>([^<]*)`,
+)
+
+// FilledIn returns the body that a browser would submit for a page's form. typed has pairs of a name and a new value.
+func FilledIn(w *httptest.ResponseRecorder, typed ...string) string {
+	sent := url.Values{}
+	for _, x := range inputPattern.FindAllStringSubmatch(w.Body.String(), -1) {
+		sent.Set(x[1]+x[3], strings.ReplaceAll(html.UnescapeString(x[2]+x[4]), "\n", "\r\n"))
+	}
+	for pair := range slices.Chunk(typed, 2) {
+		sent.Set(pair[0], pair[1])
+	}
+	return sent.Encode()
+}
+
+// LabPool is the API's JSON for a small pool at one site.
+const LabPool = `{"definition":{"name":"lab","contract":"acme","size":5,"site":"lyon","ride_out":14400,"linger":120,
+"restriction":{"include_users":["ann","bob"]},"products":{"cad":{}}},"revision":7,"state":"active"}`
+
+// SharedPool is the API's JSON for a shared pool.
+const SharedPool = `{"definition":{"name":"spare","contract":"acme","size":15,"shared":true,` +
+	`"products":{"cad":{}}},"revision":7,"state":"active",
+"expiry":"2027-01-11T00:00:00Z","ends":"2027-01-25T00:00:00Z",
+"use":{"used":11,"free":0,"capacity":11,"limited_by":"promised","products":{"cad":{"used":11,"free":0,` +
+	`"none_free":"in_use","capacity":11,"limited_by":"promised"}}}}`

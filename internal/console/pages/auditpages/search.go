@@ -1,0 +1,138 @@
+package auditpages
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/internal/console/ui"
+	"github.com/licet/licet/internal/console/web"
+	"github.com/licet/licet/internal/console/wording"
+)
+
+// The choices of the audit trail's filter.
+const (
+	showDefault = "usual"
+	showChanges = "changes"
+	// ShowDenials selects denied and rejected requests.
+	ShowDenials = "refusals"
+	showAll     = "all"
+)
+
+// search is the user's selection of audit entries.
+type search struct {
+	page client.AuditPage
+	show string
+	// firstDayEnd and lastDayEnd are the ends of the first and the last selected day.
+	firstDayEnd, lastDayEnd *time.Time
+	// includeInternal includes licet's own bookkeeping.
+	includeInternal bool
+}
+
+// parseSearch builds the filter, and reads it from the query.
+func parseSearch(req *web.Request) (selection *search, form *ui.Form, valid bool) {
+	selection = &search{show: showDefault}
+	form = &ui.Form{Button: "Find"}
+	form.AddText("user", "User", &selection.page.User)
+	form.AddText("pool", "Pool", &selection.page.Pool)
+	form.AddLastDay("from", "First day", req.Zone, &selection.firstDayEnd)
+	last := form.AddLastDay("to", "Last day", req.Zone, &selection.lastDayEnd)
+	show := form.AddSelect("show", "Show", &selection.show, showDefault, showChanges, ShowDenials,
+		showAll)
+	show.Labels = map[string]string{
+		showDefault: "checkouts and changes", showChanges: "changes only",
+		ShowDenials: "denials and rejections only", showAll: "all, including internal events",
+	}
+	if req.Query.Has("lease") {
+		ui.AddNumber(form, "lease", "Lease number", &selection.page.Lease)
+	}
+	valid = form.ParseQuery(req.Query)
+	if valid && selection.firstDayEnd != nil && selection.lastDayEnd != nil &&
+		selection.lastDayEnd.Before(*selection.firstDayEnd) {
+		last.Error = "The last day is before the first."
+		valid = false
+	}
+	selection.includeInternal = selection.show == showAll
+	selection.page.Before = req.QueryNumber("before")
+	selection.page.Results = true
+	selection.page.WithoutRenewals = !selection.includeInternal
+	if selection.show == ShowDenials {
+		selection.page.Outcome = "refused"
+	}
+	if selection.show == showChanges {
+		selection.page.Without = wording.InternalKinds + "," + wording.SeatKinds
+	} else if !selection.includeInternal {
+		selection.page.Without = wording.InternalKinds
+	}
+	return selection, form, valid
+}
+
+// firstEntrySince returns the number of the first entry at or after t. That entry may not exist yet.
+func firstEntrySince(req *web.Request, t time.Time) (uint64, error) {
+	resp, err := req.Client.Audit(req.Ctx, client.AuditPage{From: t, Limit: 1}, web.LocalRead)
+	switch {
+	case err != nil:
+		return 0, err
+	case len(resp.Value.Rows) == 0:
+		return resp.Value.Last + 1, nil
+	}
+	return resp.Value.Rows[0].Seq, nil
+}
+
+// entryRange converts the selected days to entry numbers. before is exclusive, and 0 means no limit.
+func (s *search) entryRange(req *web.Request) (first, before uint64, err error) {
+	if s.firstDayEnd != nil {
+		first, err = firstEntrySince(req, s.firstDayEnd.In(req.Zone).AddDate(0, 0, -1))
+	}
+	if s.lastDayEnd != nil && err == nil {
+		before, err = firstEntrySince(req, *s.lastDayEnd)
+	}
+	if s.page.Before != 0 {
+		before = min(cmp.Or(before, s.page.Before), s.page.Before)
+	}
+	return first, before, err
+}
+
+// searchProgress says how far a search got. previous is the entry at which it would continue, or 0.
+type searchProgress struct {
+	previous uint64
+	// incomplete is true if this node lacks some entries of the period.
+	incomplete bool
+}
+
+// scan passes the matching entries to visit, the newest first. It stops when visit returns true, or after the given
+// number of API requests.
+func (s *search) scan(
+	req *web.Request,
+	requests int,
+	visit func(apiv1.AuditRow) (enough bool),
+) (progress searchProgress, err error) {
+	first, before, err := s.entryRange(req)
+	for page := s.page; err == nil && requests > 0; requests-- {
+		var resp *client.Answer[apiv1.AuditList]
+		page.Before = before
+		if resp, err = req.Client.Audit(req.Ctx, page, web.LocalRead); err != nil {
+			break
+		}
+		page.Whole = false
+		before = resp.Value.Previous
+		progress.incomplete = progress.incomplete ||
+			slices.ContainsFunc(resp.Value.Missing, func(r apiv1.AuditRange) bool {
+				return r.To >= first
+			})
+		for _, row := range slices.Backward(resp.Value.Rows) {
+			if row.Seq >= first && (s.includeInternal || !wording.IsRoutine(row)) && visit(row) {
+				before = row.Seq
+				requests = 0
+				break
+			}
+		}
+		if before <= max(first, 1) {
+			return progress, nil
+		}
+	}
+	progress.previous = before
+	return progress, err
+}

@@ -1,0 +1,51 @@
+package clusterpages_test
+
+import (
+	"errors"
+	"fmt"
+	"net/http"
+	"testing"
+
+	"github.com/licet/licet/fsm/notices"
+	"github.com/licet/licet/internal/console/consoletest"
+)
+
+func TestClusterPageDrawsSitesAndLinks(t *testing.T) {
+	send := consoletest.SignIn(t, map[string]http.HandlerFunc{
+		"/v1/status": consoletest.Respond(200, `{"leader":"a","riding":[{"site":"paris","seats":1,"running":true}]}`),
+		"/v1/cluster/members": consoletest.Respond(200, `{"members":[
+		{"id":"a","site":"lyon","voter":true,"healthy":true,"leader":true,"links":{"reaches":["b","c"]}},
+		{"id":"b","site":"nice","voter":true,"healthy":true,"links":{"reaches":["a"],"unreachable":["c"]}},
+		{"id":"c","site":"paris","voter":true,"healthy":true}]}`),
+	})
+	w := send("GET", "/cluster", "")
+	consoletest.WantOrder(t, w, "node b can't connect to node c",
+		`<line class="working"`, `<line class="unknown"`, `<line class="broken"`,
+		"nice: working, paris: unknown", "nice may be unable to grant seats",
+		"lyon: working, paris: broken", "The other sites keep granting seats")
+	consoletest.WantWords(t, w, "still running", "not Mark as down")
+	consoletest.WantOrder(t, send("GET", "/", ""), "A link is broken")
+}
+
+func TestHalfABackupIsAborted(t *testing.T) {
+	send := consoletest.SignIn(t,
+		map[string]http.HandlerFunc{"/v1/backup": func(w http.ResponseWriter, _ *http.Request) {
+			w.Header().Set("Content-Type", "application/vnd.licet.backup")
+			fmt.Fprint(w, "half")
+			panic(http.ErrAbortHandler)
+		}})
+	defer func() {
+		if err, _ := recover().(error); !errors.Is(err, http.ErrAbortHandler) {
+			t.Errorf("the download ended with %v", err)
+		}
+	}()
+	send("GET", "/cluster/backup", "")
+}
+
+func TestEveryNoticeHasWords(t *testing.T) {
+	for _, kind := range notices.NoticeKinds() {
+		if kind.Occasion() == "" {
+			t.Errorf("noticeWords lacks %s", kind)
+		}
+	}
+}

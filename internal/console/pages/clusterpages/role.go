@@ -1,0 +1,229 @@
+package clusterpages
+
+import (
+	"context"
+	"net/http"
+	"slices"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/fsm/roles"
+	"github.com/licet/licet/internal/console/ui"
+	"github.com/licet/licet/internal/console/web"
+	"github.com/licet/licet/internal/humanize"
+	"github.com/licet/licet/internal/input/names"
+)
+
+const rolesPath = "/cluster/roles"
+
+// colleagueRole is a role that can be assigned to a company account. The API stores an assignment as a token, whose
+// name is key.
+type colleagueRole struct {
+	key, name, permissions string
+	role                   roles.Role
+	task                   string
+}
+
+var colleagueRoles = []colleagueRole{
+	{
+		key:         "read-only",
+		name:        "Auditor (read-only)",
+		permissions: "read everything except license keys, and change nothing",
+		role:        roles.Auditor,
+		task:        "",
+	},
+	{
+		key: "help-desk", name: "Help desk", permissions: "find people and seats, explain a denial, and revoke a seat",
+		role: roles.SiteOperator, task: roles.OnlyHelpDesk,
+	},
+	{
+		key:         "reports",
+		name:        "Report reader",
+		permissions: "read reports, with pseudonyms instead of names",
+		role:        roles.Auditor,
+		task:        roles.OnlyReports,
+	},
+	{
+		key:         "site-operator",
+		name:        "Site operator",
+		permissions: "manage instances and pools, with their users and seats",
+		role:        roles.SiteOperator,
+		task:        "",
+	},
+	{
+		key:         "operator",
+		name:        "Operator",
+		permissions: "change everything, and assign roles to others",
+		role:        roles.Operator,
+		task:        "",
+	},
+}
+
+func roleOf(token apiv1.Token) colleagueRole {
+	i := slices.IndexFunc(colleagueRoles, func(r colleagueRole) bool {
+		return string(r.role) == string(token.Role) && r.task == token.Only
+	})
+	if i < 0 {
+		return colleagueRole{name: humanize.CodeToWords(string(token.Role))}
+	}
+	return colleagueRoles[i]
+}
+
+const noIssuerWarning = "Sign-in with a company account isn't set up on this node, " +
+	"so these roles have no effect here. " +
+	"Until it is set up, give your colleague a token."
+
+// RolesPage lists the roles that are assigned to company accounts.
+func RolesPage(req *web.Request) (*ui.Page, error) {
+	page := &ui.Page{
+		Title: "Roles",
+		Lead: "Colleagues sign in with their company account. " +
+			"A role that you assign here overrides the role that they get from their groups.",
+	}
+	page.Actions = req.LinksIf(roles.MayMakeTokens, ui.Link{Text: "Assign a role", URL: "/new/role", Main: true})
+	if req.Issuer == nil {
+		createLink := ui.Link{Text: "Create a token", URL: "/new/token"}
+		page.AddNote("warn", req.LinksIf(roles.MayMakeTokens, createLink), noIssuerWarning)
+	}
+
+	table := page.AddTable("Assigned roles", "No roles have been assigned here.",
+		"User", "Role", "Only for", "Until", "Last used", "")
+	for after := uint64(0); ; {
+		resp, err := req.Client.Tokens(req.Ctx, client.NumberPage{After: after, Limit: web.MaxListLimit}, web.LocalRead)
+		if err != nil {
+			return nil, err
+		}
+		for _, token := range resp.Value.Tokens {
+			if token.Person != "" {
+				level := ""
+				if token.State == apiv1.TokenStateExpired {
+					level = "warn"
+				}
+				until := ui.Cell{Text: req.FormatTimeOr(token.Expires, "further notice"), Level: level}
+				removeLink := ui.Link{
+					Text:    "Remove",
+					URL:     ui.Path("cluster", "roles", token.ID, "remove"),
+					Subject: token.Person,
+				}
+				table.AddRow(req.PersonCell(token.Person), roleOf(token).name, humanize.JoinNonEmpty(", ",
+					token.Site, token.Customer), until, req.FormatTimeOr(token.Used, "not yet"),
+					req.LinksIf(roles.MayMakeTokens, removeLink))
+			}
+		}
+		after = resp.Value.Next
+		if after == 0 {
+			break
+		}
+	}
+	req.Paginate(table)
+
+	table = page.AddTable("What the roles allow", "")
+	for _, role := range colleagueRoles {
+		table.AddFact(role.name, ui.Sentence(role.permissions))
+	}
+	return page, nil
+}
+
+// AssignRoleForm assigns a role to a company account.
+func AssignRoleForm(req *web.Request) (*ui.Form, error) {
+	creation := apiv1.TokenCreation{Person: req.Query.Get("person"), Name: colleagueRoles[0].key}
+	lead := ""
+	if req.Issuer == nil {
+		lead = noIssuerWarning
+	}
+
+	form := &ui.Form{
+		Title: "Assign a role", Lead: lead, Button: "Assign the role", Back: rolesPath,
+	}
+	form.AddText("person", "Person", &creation.Person).Require().
+		SetHint("The name of their company account, usually the e-mail address.")
+	choice := form.AddSelect("role", "Role", &creation.Name).Require()
+	choice.Labels = map[string]string{}
+	for _, role := range colleagueRoles {
+		choice.Options = append(choice.Options, role.key)
+		choice.Labels[role.key] = role.name
+	}
+	form.AddText("site", "Only at this site", &creation.Site).SuggestNames().
+		SetHint("Required for a site operator. Optional for the help desk and for a report reader.")
+	form.AddLastDay("expires", "Until", req.Zone, &creation.Expires).ShowErrors(apiv1.CodeTokenExpired).
+		SetHint("If you leave this empty, the role doesn't expire.")
+
+	form.Validate = func() error { return resolveRole(&creation) }
+
+	form.Preview = func(ctx context.Context) ([]string, error) {
+		resp, err := req.Client.CreateToken(ctx, creation)
+		if client.CodeOf(err) == apiv1.CodePersonHasRole {
+			return nil, ui.FieldError("person",
+				"This person already has a role. Remove it from the list of roles first.")
+		}
+		if err != nil {
+			return nil, err
+		}
+		created := resp.Value
+		atSite := ""
+		if created.Site != "" {
+			atSite = ", at site " + created.Site
+		}
+		text := created.Person + " can " + roleOf(created).permissions + atSite +
+			", until " + req.FormatTimeOr(created.Expires, "you remove the role") + "."
+		return append([]string{text}, ownRoleWarning(req, created)...), nil
+	}
+
+	form.Apply = func(ctx context.Context) (string, error) {
+		_, err := form.Preview(ctx)
+		return "The role was assigned to " + creation.Person + ".", err
+	}
+	return form, nil
+}
+
+// resolveRole fills in the role whose key is the token's name.
+func resolveRole(creation *apiv1.TokenCreation) error {
+	i := slices.IndexFunc(colleagueRoles, func(r colleagueRole) bool { return r.key == creation.Name })
+	if i < 0 {
+		return ui.FieldError("role", "Choose one of the roles.")
+	}
+	role := colleagueRoles[i]
+	creation.Role = apiv1.AccessRole(role.role)
+	creation.Only = role.task
+	switch {
+	case creation.Site == "" && role.role == roles.SiteOperator && role.task == "":
+		return ui.FieldError("site", "Enter the site that they manage.")
+	case creation.Site != "" && role.role != roles.SiteOperator && role.task == "":
+		return ui.FieldError("site", "This role is for all sites. Leave the site empty, or choose another role.")
+	}
+	return nil
+}
+
+// ownRoleWarning warns those who are about to change their own role.
+func ownRoleWarning(req *web.Request, token apiv1.Token) []string {
+	if names.Key(token.Person) == names.Key(req.User.Person) {
+		return []string{"This is your own account. You may not be able to undo this change yourself."}
+	}
+	return nil
+}
+
+// RemoveRoleForm removes a role assignment.
+func RemoveRoleForm(req *web.Request) (*ui.Form, error) {
+	resp, err := req.Client.Token(req.Ctx, req.PathID(), web.LocalRead)
+	if client.CodeOf(err) == apiv1.CodeTokenNotFound || err == nil && resp.Value.Person == "" {
+		return nil, ui.Errorf(http.StatusNotFound, "This role assignment no longer exists.")
+	}
+	if err != nil {
+		return nil, err
+	}
+	token := resp.Value
+	return &ui.Form{
+		Title: "Remove the role of " + token.Person + "?", Button: "Remove the role",
+		Back: rolesPath, PreviewOnOpen: true,
+		Preview: func(ctx context.Context) ([]string, error) {
+			_, err := req.Client.RevokeToken(ctx, token.ID)
+			text := token.Person + " will lose the role “" + roleOf(token).name + "” immediately. " +
+				"They keep any role that they get from their groups, and tokens that they created keep working."
+			return append([]string{text}, ownRoleWarning(req, token)...), err
+		},
+		Apply: func(ctx context.Context) (string, error) {
+			_, err := req.Client.RevokeToken(ctx, token.ID)
+			return "The role of " + token.Person + " was removed.", err
+		},
+	}, nil
+}

@@ -1,0 +1,182 @@
+package clusterpages
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/fsm/notices"
+	"github.com/licet/licet/fsm/roles"
+	"github.com/licet/licet/internal/console/ui"
+	"github.com/licet/licet/internal/console/web"
+	"github.com/licet/licet/internal/humanize"
+)
+
+const webhooksPath = "/cluster/webhooks"
+
+func describeNotificationKind(kind string) string {
+	return cmp.Or(notices.NoticeKind(kind).Occasion(), humanize.CodeToWords(kind))
+}
+
+// WebhooksPage lists the webhooks that receive notifications.
+func WebhooksPage(req *web.Request) (*ui.Page, error) {
+	resp, err := req.Client.Webhooks(req.Ctx, web.LocalRead)
+	if err != nil {
+		return nil, err
+	}
+	page := &ui.Page{
+		Title: "Webhooks",
+		Lead:  "A webhook sends licet's notifications to a chat service, such as Slack or Teams, or to a program.",
+		Live:  true,
+	}
+	page.Actions = req.LinksIf(roles.MayAdminister, ui.Link{Text: "Add a webhook", URL: "/new/webhook", Main: true})
+
+	table := page.AddTable("All webhooks", "There are no webhooks yet.", "Webhook", "Sends to", "When", "State", "")
+	for _, webhook := range resp.Value.Webhooks {
+		base := ui.Path("cluster", "webhooks", webhook.Name)
+		state := ui.Cell{Text: "active"}
+		if webhook.Ended != nil {
+			state = ui.Cell{Text: "stopped: since " + req.FormatTime(*webhook.Ended)}
+			page.AddNote("warn", nil, "Webhook %s isn't receiving notifications. "+
+				"It resumes when you save its URL again, or when a test notification is delivered.", webhook.Name)
+		}
+		var kinds []string
+		for _, kind := range webhook.Kinds {
+			kinds = append(kinds, ui.Sentence(describeNotificationKind(kind)))
+		}
+		testLink := ui.Link{Text: "Test", URL: base + "/test", Subject: webhook.Name}
+		table.AddRow(webhook.Name, strings.TrimPrefix(webhook.URL, "https://"),
+			cmp.Or(strings.Join(kinds, " "), "All notifications."), state, req.LinksIf(roles.MayAdminister,
+				testLink, ui.Link{Text: "Edit", URL: base + "/change", Subject: webhook.Name},
+				ui.Link{Text: "Remove", URL: base + "/remove", Subject: webhook.Name}))
+	}
+	table.Actions = []ui.Link{{Text: "Download the keys for verifying notifications", URL: keysPath + "?download=true"}}
+	return page, nil
+}
+
+var errNoWebhook = ui.Errorf(http.StatusNotFound, "There is no such webhook. Somebody may have removed it.")
+
+// webhookInPath returns the webhook that the URL names. If there is none, it returns errNoWebhook and a webhook with
+// only a name and a revision.
+func webhookInPath(req *web.Request) (apiv1.Webhook, error) {
+	webhook := apiv1.Webhook{Name: req.HTTP.PathValue("webhook"), Revision: client.AbsentRevision}
+	resp, err := req.Client.Webhooks(req.Ctx, web.LocalRead)
+	if err != nil {
+		return webhook, err
+	}
+	if i := slices.IndexFunc(resp.Value.Webhooks, func(w apiv1.Webhook) bool {
+		return w.Name == webhook.Name
+	}); i >= 0 {
+		return resp.Value.Webhooks[i], nil
+	}
+	return webhook, errNoWebhook
+}
+
+// AddWebhookForm adds a webhook.
+func AddWebhookForm(req *web.Request) (*ui.Form, error) {
+	webhook := &apiv1.Webhook{Revision: client.AbsentRevision, Kinds: req.Query["kind"]}
+	form := &ui.Form{Title: "Add a webhook", Button: "Add the webhook"}
+	form.AddName("webhook", "Name", &webhook.Name)
+	return webhookForm(req, form, webhook, "The URL must start with https://. "+
+		"Your chat service shows it when you add an incoming webhook there."), nil
+}
+
+// EditWebhookForm edits a webhook.
+func EditWebhookForm(req *web.Request) (*ui.Form, error) {
+	webhook, err := webhookInPath(req)
+	// A submitted form continues even if the webhook was removed, so that the user's input isn't lost.
+	if err != nil && (!errors.Is(err, errNoWebhook) || req.HTTP.Method != http.MethodPost) {
+		return nil, err
+	}
+	form := &ui.Form{Title: "Edit webhook " + webhook.Name, Button: "Save"}
+	currentURL := ""
+	if webhook.URL != "" {
+		currentURL = "The current URL starts with " + webhook.URL + "."
+	}
+	return webhookForm(req, form, &webhook,
+		humanize.JoinNonEmpty(" ", "Enter the whole URL again. It is a secret, so licet never shows it.",
+			currentURL)), nil
+}
+
+func webhookForm(req *web.Request, form *ui.Form, webhook *apiv1.Webhook, addressHint string) *ui.Form {
+	var wanted apiv1.WebhookDefinition
+	form.Back = webhooksPath
+	form.Revision = webhook.Revision
+	form.AddText("url", "URL", &wanted.URL).Require().SetHint(addressHint)
+	if len(webhook.Kinds) == 0 {
+		form.BeginGroup("Send only some notifications")
+	} else {
+		form.AddHeading("Send only these notifications, or all if none is ticked")
+	}
+	kinds := notices.NoticeKinds()
+	ticked := make([]bool, len(kinds))
+	for i, kind := range kinds {
+		ticked[i] = slices.Contains(webhook.Kinds, string(kind))
+		form.AddCheckbox("kinds."+string(kind), describeNotificationKind(string(kind)), &ticked[i])
+	}
+
+	form.Apply = func(ctx context.Context) (string, error) {
+		for i, kind := range kinds {
+			if ticked[i] {
+				wanted.Kinds = append(wanted.Kinds, string(kind))
+			}
+		}
+		_, err := req.Client.PutWebhook(ctx, webhook.Name, wanted)
+		return "Webhook " + webhook.Name + " was saved. Test it to check that notifications arrive.",
+			ui.NameTakenError(err, "webhook", "A webhook with this name already exists.")
+	}
+	return form
+}
+
+// TestWebhookForm sends a test notification.
+func TestWebhookForm(req *web.Request) (*ui.Form, error) {
+	webhook, err := webhookInPath(req)
+	return &ui.Form{
+		Title: "Test webhook " + webhook.Name + "?", Lead: "licet will send a test notification to this webhook.",
+		Button: "Send the test", Back: webhooksPath,
+		Apply: func(ctx context.Context) (string, error) {
+			return "The test notification was delivered to webhook " + webhook.Name +
+				".", sendTest(ctx, req, webhook.Name)
+		},
+	}, err
+}
+
+// sendTest sends a test notification to a webhook, and waits for the result.
+func sendTest(ctx context.Context, req *web.Request, webhook string) error {
+	sent, err := req.Client.TestNotice(ctx, apiv1.NoticeTest{Webhook: webhook})
+	if err != nil {
+		return err
+	}
+	req.ExtendDeadline(2 * time.Minute)
+	ctx, cancel := context.WithTimeout(ctx, time.Minute)
+	defer cancel()
+	resp, err := req.Client.AwaitDelivery(ctx, sent.Value.ID)
+	if err != nil {
+		return ui.Errorf(http.StatusGatewayTimeout, "The test has no result yet. The Notifications page will show it.")
+	}
+	if delivery := resp.Value.Deliveries[0]; delivery.State != "delivered" {
+		return ui.Errorf(http.StatusConflict, "The test failed. %s", delivery.Reason)
+	}
+	return nil
+}
+
+// RemoveWebhookForm removes a webhook.
+func RemoveWebhookForm(req *web.Request) (*ui.Form, error) {
+	webhook, err := webhookInPath(req)
+	return &ui.Form{
+		Title: "Remove webhook " + webhook.Name + "?", Button: "Remove the webhook",
+		Back: webhooksPath, Revision: webhook.Revision,
+		Lead: strings.TrimPrefix(webhook.URL, "https://") +
+			" won't receive any more notifications, including pending ones.",
+		Apply: func(ctx context.Context) (string, error) {
+			_, err := req.Client.DeleteWebhook(ctx, webhook.Name)
+			return "Webhook " + webhook.Name + " was removed.", err
+		},
+	}, err
+}

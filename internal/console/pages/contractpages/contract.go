@@ -1,0 +1,251 @@
+// Package contractpages has the console's pages for contracts, vendors, hosted customers, site quotas and license
+// requests.
+package contractpages
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/fsm/roles"
+	"github.com/licet/licet/internal/console/pages/instancepages"
+	"github.com/licet/licet/internal/console/ui"
+	"github.com/licet/licet/internal/console/web"
+	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
+)
+
+// ContractsPage lists the contracts.
+func ContractsPage(req *web.Request) (*ui.Page, error) {
+	page := &ui.Page{
+		Title: "Contracts",
+		Lead:  "A contract specifies how many users and seats you have bought, and when they expire.",
+	}
+	vendorLink := ui.Link{Text: "Vendor keys", URL: "/cluster/keys"}
+	page.Actions = append(req.LoadContractLink(), req.LinksIf(roles.MayReadVendorKeys, vendorLink)...)
+	hostLink := ui.Link{Text: "Host a customer", URL: "/new/customer"}
+	page.Actions = append(page.Actions, req.LinksIf(roles.MayAdminister, hostLink)...)
+	table := page.AddTable("All contracts", "No contract is loaded yet.",
+		slices.Insert(noun.ContractColumns.Titles(), 1, ui.StateHeading)...)
+	web.FillTable(req, table, "after", web.RowsPerPage, func(after string, limit int) (string, error) {
+		resp, err := req.Client.Contracts(req.Ctx, client.ContractPage{After: after, Limit: limit}, web.LocalRead)
+		if err != nil {
+			return "", err
+		}
+		for _, contract := range resp.Value.Contracts {
+			row := slices.Insert(noun.ContractColumns.Values(contract), 1, any(contractState(req, contract)))
+			req.AddRow(table, row).URL = ui.Path("contracts", contract.ID)
+		}
+		return resp.Value.Next, nil
+	})
+	return page, nil
+}
+
+// contractState returns a badge for the contract's most urgent state.
+func contractState(req *web.Request, contract apiv1.Contract) ui.Cell {
+	state := "active"
+	left := contract.Expiry.Sub(req.Now)
+	renewed := contract.Replaced || contract.Next != nil && !contract.Next.Start.After(contract.Ends)
+	switch {
+	case contract.Ended:
+		state = "expired"
+	case contract.OverAllocated:
+		state = "over-allocated"
+	case contract.VendorKeyRevoked || contract.Unproven:
+		return ui.BadgeCell("Needs a new copy", "warn")
+	case contract.Waits:
+		state = "not started"
+	case left < 0 && !renewed:
+		state = "grace period"
+	case left < web.ExpiryWarning && !renewed:
+		state = "expires soon"
+	}
+	return ui.Cell{Text: state}.AsBadge()
+}
+
+// NoteContracts says what is wrong with contracts. Those that expire on the same day without a renewal share a note.
+func NoteContracts(req *web.Request, page *ui.Page, contracts ...apiv1.Contract) {
+	var expiring []apiv1.Contract
+	for _, contract := range contracts {
+		left := contract.Expiry.Sub(req.Now)
+		if !contract.Ended && !contract.Replaced && contract.Next == nil && left >= 0 && left < web.ExpiryWarning {
+			expiring = append(expiring, contract)
+		}
+		noteContract(req, page, contract)
+	}
+	slices.SortStableFunc(expiring, func(a, b apiv1.Contract) int { return a.Expiry.Compare(b.Expiry) })
+	lastDay := func(x apiv1.Contract) string { return humanize.LastDayWithGrace(x.Expiry, x.Ends) }
+	for _, group := range ui.GroupBy(expiring, lastDay) {
+		noteExpiring(req, page, group)
+	}
+}
+
+func gracePeriodClause(contract apiv1.Contract) string {
+	if contract.Ends.After(contract.Expiry) {
+		return ", with a grace period until " + humanize.LastDay(contract.Ends)
+	}
+	return ""
+}
+
+func noteExpiring(req *web.Request, page *ui.Page, expiring []apiv1.Contract) {
+	var ids []string
+	for _, contract := range expiring {
+		ids = append(ids, contract.ID)
+	}
+	contract := expiring[0]
+	target := web.RenewalLink.URL
+	if len(expiring) == 1 {
+		target += ui.QueryString("contract", contract.ID)
+	}
+	whatLink := ui.Link{Text: "What to order", URL: target, Subject: humanize.AbbreviateList(ids)}
+	order := req.LinksIf(roles.MayReport, whatLink)
+	page.AddNote("warn", append(order, req.LoadContractLink()...),
+		humanize.PluralWord(len(expiring), "Contract %s expires",
+			"Contracts %s expire")+" in %s, on %s%s. No renewal has been loaded.",
+		humanize.AbbreviateList(ids), humanize.FormatElapsed(contract.Expiry.Sub(req.Now)),
+		humanize.LastDay(contract.Expiry), gracePeriodClause(contract))
+}
+
+// NoteExpired adds a note that a contract has expired.
+func NoteExpired(req *web.Request, page *ui.Page, level string, contract apiv1.Contract) {
+	page.AddNote(level, req.LoadContractLink(), "Contract %s has expired. It ran until %s%s.",
+		contract.ID, humanize.LastDay(contract.Expiry), gracePeriodClause(contract))
+}
+
+func noteContract(req *web.Request, page *ui.Page, contract apiv1.Contract) {
+	switch left := contract.Expiry.Sub(req.Now); {
+	case contract.Replaced:
+	case contract.Ended:
+		NoteExpired(req, page, "fail", contract)
+	case contract.Next != nil && !contract.Next.Start.After(contract.Ends), left >= web.ExpiryWarning:
+	case contract.Next != nil:
+		page.AddNote("warn", req.LoadContractLink(), "Contract %s runs until %s%s. Its renewal doesn't start until %s.",
+			contract.ID, humanize.LastDay(contract.Expiry), gracePeriodClause(contract),
+			humanize.FirstDay(contract.Next.Start))
+	case left < 0:
+		page.AddNote("fail", req.LoadContractLink(),
+			"Contract %s expired on %s. It keeps working until its grace period ends on %s.",
+			contract.ID, humanize.LastDay(contract.Expiry), humanize.LastDay(contract.Ends))
+	}
+	if contract.OverAllocated {
+		page.AddNote(
+			"fail",
+			[]ui.Link{{Text: "View totals", URL: ui.Path("contracts", contract.ID), Subject: contract.ID}},
+			"More is allocated "+
+				"than contract %s allows. Reduce the allocations of its instances or the sizes of its pools.",
+			contract.ID,
+		)
+	}
+	if contract.VendorKeyRevoked || contract.Unproven {
+		fault := "is signed with a revoked key"
+		if contract.Unproven {
+			fault = "was issued for another license server"
+		}
+		page.AddNote("warn", req.LoadContractLink(), "Contract %s %s. Ask the vendor for a new copy.",
+			contract.ID, fault)
+	}
+}
+
+// ContractPage shows a contract with its named users, products and license requests.
+func ContractPage(req *web.Request) (*ui.Page, error) {
+	resp, err := req.Client.Contract(req.Ctx, req.HTTP.PathValue("contract"), web.LocalRead)
+	if err != nil {
+		return nil, err
+	}
+	contract := resp.Value
+	query := ui.QueryString("contract", resp.Value.ID)
+	page := &ui.Page{
+		Title:  "Contract " + contract.ID,
+		Badges: contractState(req, contract).Badges,
+		Lead:   describeTerm(contract),
+		Live:   true,
+	}
+	page.Lead = humanize.JoinNonEmpty(" ", append([]string{page.Lead}, noun.SharedUserNotes(contract)...)...)
+	NoteContracts(req, page, contract)
+	noteWaitingUsers(req, page, &contract)
+	requestLink := ui.Link{Text: "Request more", URL: "/new/request" + query}
+	page.Actions = slices.Concat(req.LoadContractLink(),
+		req.LinksIf(roles.MayOpenRequests, requestLink), contractLinks(req, contract.ID))
+	if len(contract.Areas) > 0 {
+		table := page.AddTable("Users", "", noun.ContractAreaColumns.Titles()...)
+		if totals, err := req.Client.ContractTotals(req.Ctx, contract.ID, web.LocalRead); !table.ShowError(err) {
+			for _, area := range noun.ContractAreasOf(contract, totals.Value.Areas) {
+				if contract.Ended {
+					area.Free = 0
+				}
+				req.AddRow(table, noun.ContractAreaColumns.Values(area))
+			}
+		}
+		table.Actions = req.LinksIf(roles.MayList, ui.Link{Text: "View instances", URL: "/instances" + query})
+		if !contract.Ended {
+			create := ui.Link{Text: "Create an instance", URL: "/new/instance" + query}
+			table.Actions = append(table.Actions, req.LinksIf(roles.MayManageInstances, create)...)
+		}
+	}
+	if len(contract.Products) > 0 {
+		table := page.AddTable("Products", "", noun.ContractProductColumns.Titles()...)
+		for _, product := range noun.ContractProductsOf(contract) {
+			req.AddRow(table, noun.ContractProductColumns.Values(product)).URL = ui.Path("products", product.Name)
+		}
+		table.Actions = slices.Concat(req.LinksIf(roles.MayList, ui.Link{Text: "View pools", URL: "/pools" + query}),
+			req.LinksIf(roles.MayManagePools, ui.Link{Text: "Create a pool", URL: "/new/pool" + query}))
+	}
+	if lines := noun.ContractTerms(contract); len(lines) > 0 {
+		table := page.AddTable("Terms", "", "Signed by the vendor")
+		for _, line := range lines {
+			req.AddRow(table, []any{line})
+		}
+	}
+
+	table := page.AddTable("Contact address", "")
+	if contact, err := req.Client.Responsible(req.Ctx, contract.ID, web.LocalRead); !table.ShowError(err) {
+		table.AddFact("Notifications go to", contact.Value.Address)
+	}
+	editLink := ui.Link{Text: "Edit the address", URL: ui.Path("contracts", contract.ID, "responsible")}
+	table.Actions = req.LinksIf(roles.MayAdminister, editLink)
+	addRequestTable(req, page, contract.ID)
+	return page, nil
+}
+
+// describeTerm gives the first and last days of a contract and its future revisions, regardless of the user's time
+// zone.
+func describeTerm(contract apiv1.Contract) string {
+	text := fmt.Sprintf("Revision %d for %s runs from %s until %s.",
+		contract.Revision, contract.Customer, humanize.FirstDay(contract.Start),
+		humanize.LastDayWithGrace(contract.Expiry, contract.Ends))
+	for _, revision := range noun.FutureRevisions(contract) {
+		text += fmt.Sprintf(" Revision %d follows from %s until %s.", revision.Revision,
+			humanize.FirstDay(revision.Start), humanize.LastDayWithGrace(revision.Expiry, revision.Ends))
+	}
+	return text
+}
+
+// noteWaitingUsers points out the contract's instances that need more named-user licenses.
+func noteWaitingUsers(req *web.Request, page *ui.Page, contract *apiv1.Contract) {
+	if len(contract.Areas) == 0 || !req.HasRight(roles.MayList) {
+		return
+	}
+	query := client.InstancePage{Contract: contract.ID, Limit: web.MaxListLimit}
+	resp, err := req.Client.Instances(req.Ctx, query, web.LocalRead)
+	if err != nil {
+		return
+	}
+	var notes ui.Page
+	for _, instance := range resp.Value.Instances {
+		instancepages.NoteShortages(req, &notes, instance, map[string]*apiv1.Contract{contract.ID: contract})
+	}
+	web.AddFirstNotes(page, &notes, false, "instances", "/instances"+ui.QueryString("contract", contract.ID))
+}
+
+// contractLinks lead from a contract to its quotas and its usage report.
+func contractLinks(req *web.Request, id string) []ui.Link {
+	siteLink := ui.Link{Text: "Site quotas", URL: ui.Path("contracts", id, "shares"), Subject: id}
+	quotas := req.LinksIf(roles.MayReadShares, siteLink)
+	if req.IsHostedCustomer() {
+		quotas = nil
+	}
+	return append(quotas,
+		req.LinksIf(roles.MayReadContracts,
+			ui.Link{Text: "Signed usage report", URL: ui.Path("contracts", id, "usage"), Subject: id})...)
+}

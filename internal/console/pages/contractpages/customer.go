@@ -1,0 +1,245 @@
+package contractpages
+
+import (
+	"net/http"
+	"slices"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/fsm/accounts"
+	"github.com/licet/licet/fsm/roles"
+	"github.com/licet/licet/internal/console/ui"
+	"github.com/licet/licet/internal/console/web"
+	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
+)
+
+// maxOverviewCustomers is how many customers a section of the overview lists.
+const maxOverviewCustomers = 5
+
+func addCustomerLink(req *web.Request) []ui.Link {
+	return req.LinksIf(roles.MayAdminister, ui.Link{Text: "Add a customer", URL: "/new/customer"})
+}
+
+// CustomersPage lists the customers whose licenses a vendor hosts on this cluster.
+func CustomersPage(req *web.Request) (*ui.Page, error) {
+	page := &ui.Page{
+		Title:   "Customers",
+		Lead:    "Customers who are due for renewal are listed first.",
+		Actions: addCustomerLink(req),
+		Filter:  req.SearchFilter("Find a customer"),
+	}
+	// A search also finds the customers that were removed.
+	options := []client.ReadOption{web.LocalRead}
+	empty := "You don't host any customers yet."
+	if req.Query.Get("find") != "" {
+		options = append(options, req.SearchOption(), client.WithRemoved())
+		empty = "No customer matches your search."
+	}
+
+	table := page.AddTable("All customers", empty, noun.CustomerColumns().Titles()...)
+	web.FillTable(req, table, "after", web.RowsPerPage, func(after string, limit int) (string, error) {
+		resp, err := req.Client.Customers(req.Ctx, after, limit, options...)
+		if err != nil {
+			return "", err
+		}
+		for _, customer := range resp.Value.Customers {
+			req.AddRow(table, noun.CustomerColumns().Values(customer)).URL = ui.Path("customers", customer.ID)
+		}
+		return resp.Value.Next, nil
+	})
+	return page, nil
+}
+
+// overviewSections are the sections of a hosting vendor's overview. Each has the customers of one of the API's filters.
+var overviewSections = []struct {
+	only, title, head string
+	value             func(*web.Request, apiv1.Customer) any
+}{
+	{"renewals", "Next renewals", "Valid until", dueDate},
+	{"trials", "Trials that expire", "Valid until", dueDate},
+	{"requests", "Requests for more seats", "Open requests", func(_ *web.Request, x apiv1.Customer) any {
+		return x.OpenRequests
+	}},
+	{"suspended", "Suspended customers", "Since", func(req *web.Request, x apiv1.Customer) any {
+		return req.FormatTimeOr(x.StateSince, "")
+	}},
+}
+
+// AddDueCustomers adds the hosted customers who need attention to a vendor's overview.
+func AddDueCustomers(req *web.Request, page *ui.Page) error {
+	for _, section := range overviewSections {
+		resp, err := req.Client.Customers(req.Ctx, "", maxOverviewCustomers,
+			client.OnlyCustomers(section.only), web.LocalRead)
+		if err != nil {
+			return err
+		}
+		first := section.only == overviewSections[0].only
+		if len(resp.Value.Customers) == 0 && !first {
+			continue
+		}
+		table := page.AddTable(section.title, "No customer has a paid contract to renew.",
+			"Customer", section.head, "Seats in use")
+		table.FixedOrder, table.HalfWidth = true, true
+		for _, customer := range resp.Value.Customers {
+			name := ui.Cell{Text: customer.Name, URL: ui.Path("customers", customer.ID)}
+			table.AddRow(name, section.value(req, customer),
+				noun.Usage{Used: customer.Used + customer.Active, Size: customer.Seats + customer.Accounts})
+		}
+		if first || resp.Value.Next != "" {
+			table.Actions = []ui.Link{{Text: "All customers", URL: web.CustomersPath, Subject: section.title}}
+		}
+		if first {
+			table.Actions = append(table.Actions, addCustomerLink(req)...)
+		}
+	}
+	return nil
+}
+
+func dueDate(req *web.Request, customer apiv1.Customer) any {
+	cell := ui.Cell{Text: humanize.LastDay(customer.Due)}
+	if left := customer.Due.Sub(req.Now); left < web.ExpiryWarning {
+		cell.Level = "warn"
+		if left < 0 {
+			cell.Level = "fail"
+		}
+	}
+	return cell
+}
+
+func customerInPath(req *web.Request) (apiv1.Customer, error) {
+	resp, err := req.Client.Customer(req.Ctx, req.HTTP.PathValue("customer"), web.LocalRead)
+	if err != nil {
+		return apiv1.Customer{}, err
+	}
+	return resp.Value, nil
+}
+
+// CustomerPage shows a hosted customer.
+func CustomerPage(req *web.Request) (*ui.Page, error) {
+	customer, err := customerInPath(req)
+	if err != nil {
+		return nil, err
+	}
+	page := &ui.Page{
+		Title:   customer.Name,
+		Badges:  ui.Cell{Text: customer.State}.AsBadge().Badges,
+		Actions: customerActions(req, customer),
+		Live:    true,
+	}
+	if customer.State == apiv1.CustomerSuspended {
+		page.AddNote("warn", nil, "Suspended since %s. %s", req.FormatTimeOr(customer.StateSince, ""),
+			noun.ContactNote(customer))
+	}
+	page.AddTile(noun.FormatValue(customer.Used)+" of "+noun.FormatValue(customer.Seats), "seats in use")
+	if customer.Accounts > 0 {
+		page.AddTile(noun.FormatValue(customer.Active)+" of "+noun.FormatValue(customer.Accounts), "named users active")
+	}
+	page.AddTile(noun.FormatValue(customer.Refusals), "denials in 30 days")
+	facts := page.AddTable("Details", "")
+	facts.AddFact("Id", customer.ID)
+	facts.AddFact("Contact address", customer.ContactAddress)
+	fewerSeats := "hidden"
+	if customer.RecommendFewerSeats {
+		fewerSeats = "allowed"
+	}
+	facts.AddFact("Recommendations to give up seats", fewerSeats)
+	return page, addCustomerTables(req, page, customer)
+}
+
+func customerActions(req *web.Request, customer apiv1.Customer) []ui.Link {
+	offer := func(right roles.Right, text, verb string) []ui.Link {
+		return req.LinksIf(right, ui.Link{Text: text, URL: ui.Path("customers", customer.ID, verb)})
+	}
+	actions := offer(roles.MayAdminister, "Edit", "change")
+	actions = append(actions, offer(roles.MayReadPeople, "Export the data", "export")...)
+	switch customer.State {
+	case apiv1.CustomerActive:
+		actions = append(actions, offer(roles.MaySell, "Suspend", "suspend")...)
+	case apiv1.CustomerSuspended:
+		actions = append(actions, offer(roles.MaySell, "Resume", "resume")...)
+	}
+	return append(actions, offer(roles.MayAdminister, "Remove", "remove")...)
+}
+
+// addCustomerTables lists a customer's contracts with their pools, and its open requests.
+func addCustomerTables(req *web.Request, page *ui.Page, customer apiv1.Customer) error {
+	pools, err := req.AllPools()
+	if err != nil {
+		return err
+	}
+
+	table := page.AddTable("Contracts", "The customer has no contract.", "Contract", "Valid until", "Pools")
+	var contracts []string
+	for after, more := "", true; more; more = after != "" {
+		query := client.ContractPage{After: after, Limit: web.MaxListLimit}
+		resp, err := req.Client.Contracts(req.Ctx, query, web.LocalRead)
+		if err != nil {
+			return err
+		}
+		for _, contract := range resp.Value.Contracts {
+			if contract.CustomerID != customer.ID {
+				continue
+			}
+			contracts = append(contracts, contract.ID)
+			suffix := ""
+			if contract.TrialDays > 0 {
+				suffix = " (trial)"
+			}
+			name := ui.Cell{Text: contract.ID + suffix, URL: ui.Path("contracts", contract.ID)}
+			table.AddRow(name, humanize.LastDay(contract.Expiry), poolLinks(pools, contract.ID))
+		}
+		after = resp.Value.Next
+	}
+	return addOpenRequests(req, page, contracts)
+}
+
+func poolLinks(pools []apiv1.Pool, contract string) (cell ui.Cell) {
+	for _, pool := range pools {
+		definition := pool.Definition
+		if definition.Contract == contract || slices.Contains(definition.MoreContracts, contract) {
+			separator := ""
+			if cell.Parts != nil {
+				separator = ", "
+			}
+			comma := ui.Link{Text: separator}
+			link := ui.Link{Text: definition.Name, URL: ui.Path("pools", definition.Name)}
+			cell.Parts = append(cell.Parts, comma, link)
+		}
+	}
+	return cell
+}
+
+func addOpenRequests(req *web.Request, p *ui.Page, contracts []string) error {
+	var table *ui.Section
+	closing := closeLabel(req)
+	for _, contract := range contracts {
+		page := client.NumberPage{Limit: accounts.MaxOpenRequests + accounts.MaxClosedRequests}
+		resp, err := req.Client.LicenseRequests(req.Ctx, contract, page, web.LocalRead)
+		if err != nil {
+			return err
+		}
+		for _, request := range resp.Value.Requests {
+			if request.State != "open" {
+				continue
+			}
+			if table == nil {
+				table = p.AddTable("Open requests", "", noun.RequestColumns.Titles("")...)
+			}
+			req.AddRow(table, noun.RequestColumns.Values(request, closeLink(req, request, closing)))
+		}
+	}
+	return nil
+}
+
+// DownloadCustomer streams the same data as `licet customer export`.
+func DownloadCustomer(req *web.Request) (*ui.Page, error) {
+	req.ExtendDeadline(web.ReportTimeout)
+	out := &web.Attachment{Request: req, Name: "customer.json"}
+	_, err := req.Client.ExportCustomer(req.Ctx, req.HTTP.PathValue("customer"), out, web.LocalRead)
+	if err != nil && out.Started {
+		// Abort the connection, so that the browser doesn't save a truncated file as complete.
+		panic(http.ErrAbortHandler)
+	}
+	return nil, err
+}

@@ -1,0 +1,179 @@
+package contractpages
+
+import (
+	"context"
+	"strings"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/fsm/roles"
+	"github.com/licet/licet/internal/console/ui"
+	"github.com/licet/licet/internal/console/web"
+	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
+)
+
+// RequestsPage lists license requests, in which a customer asks the vendor for more seats or named users.
+func RequestsPage(req *web.Request) (*ui.Page, error) {
+	page := &ui.Page{
+		Title: "Requests to the vendor",
+		Lead: "Give your vendor the request's number. " +
+			"The request is marked as answered when you load a contract that refers to that number.",
+		Live: true,
+	}
+	if isVendor(req) {
+		page.Title = "Requests from customers"
+		page.Lead = "To grant a request, sign a revision of its contract that lists the request's number under answers."
+	}
+	page.Actions = req.LinksIf(roles.MayOpenRequests, ui.Link{Text: "Request more", URL: "/new/request"})
+	own, err := instanceContract(req)
+	if err != nil {
+		return nil, err
+	}
+	addRequestTable(req, page, own.ID)
+	return page, nil
+}
+
+// instanceContract returns the contract ID and areas of a user who signed in with an instance's token. For other
+// users, the result is empty.
+func instanceContract(req *web.Request) (*apiv1.Contract, error) {
+	own := &apiv1.Contract{Areas: map[string]apiv1.ContractArea{}}
+	if req.User.Instance == 0 {
+		return own, nil
+	}
+	resp, err := req.Client.Instance(req.Ctx, req.User.Instance, web.LocalRead)
+	if err != nil {
+		return nil, err
+	}
+	own.ID = resp.Value.Contract
+	for name := range resp.Value.Areas {
+		own.Areas[name] = apiv1.ContractArea{}
+	}
+	return own, nil
+}
+
+func addRequestTable(req *web.Request, page *ui.Page, contract string) {
+	table := page.AddTable("Requests", "There are no requests.", noun.RequestColumns.Titles("")...)
+	closing := closeLabel(req)
+	web.FillTable(req, table, "requests", web.RowsPerPage, func(after uint64, limit int) (uint64, error) {
+		query := client.NumberPage{After: after, Limit: limit}
+		resp, err := req.Client.LicenseRequests(req.Ctx, contract, query, web.LocalRead)
+		if err != nil {
+			return 0, err
+		}
+		for _, request := range resp.Value.Requests {
+			var actions []ui.Link
+			if request.State == "open" {
+				actions = closeLink(req, request, closing)
+			}
+			req.AddRow(table, noun.RequestColumns.Values(request, actions))
+		}
+		return resp.Value.Next, nil
+	})
+}
+
+func closeLink(req *web.Request, request apiv1.LicenseRequest, text string) []ui.Link {
+	link := ui.Link{Text: text, URL: ui.Path("requests", request.ID, "close"), Subject: noun.DescribeRequest(request)}
+	return req.LinksIf(roles.MayCloseRequests, link)
+}
+
+// isVendor reports whether the user receives license requests, rather than sending them.
+func isVendor(req *web.Request) bool {
+	return req.User.Role == string(roles.Vendor) || req.HostsCustomers()
+}
+
+func closeLabel(req *web.Request) string {
+	if isVendor(req) {
+		return "Reject"
+	}
+	return "Withdraw"
+}
+
+// OpenRequestForm records a license request.
+func OpenRequestForm(req *web.Request) (*ui.Form, error) {
+	contract, err := instanceContract(req)
+	if err == nil && contract.ID == "" {
+		contract, err = req.ChooseContract()
+	}
+	if contract == nil {
+		return nil, err
+	}
+	const users, seats, buy = "users in ", "seats of ", "no, buy more"
+	var options []string
+	for _, name := range ui.SortedKeys(contract.Areas) {
+		options = append(options, users+name)
+	}
+	for _, name := range ui.SortedKeys(contract.Products) {
+		options = append(options, seats+name)
+	}
+	opening := apiv1.LicenseRequestOpening{Contract: contract.ID}
+	selected := users + req.Query.Get("area")
+	if req.Query.Has("product") {
+		selected = seats + req.Query.Get("product")
+		opening.Seats = req.QueryNumber("seats")
+	}
+	delivery := "licet doesn't send it anywhere, so order from your vendor as usual, " +
+		"and give them the request's number."
+	if req.IsHostedCustomer() {
+		delivery = "It goes to your vendor, whose answer will appear under Requests."
+	}
+	verb := "Record the request"
+	if req.IsHostedCustomer() {
+		verb = "Send the request"
+	}
+
+	form := &ui.Form{
+		Title:  "Request more from the vendor",
+		Lead:   "The request is for contract " + contract.ID + ". " + delivery,
+		Button: verb,
+		Back:   "/requests",
+	}
+	form.AddSelect("area", "What do you need?", &selected, options...).Require()
+	ui.AddNumber(form, "seats", "How many?", &opening.Seats).Require().
+		ShowErrors(apiv1.CodeRequestTooSmall, apiv1.CodeRequestTooLarge).
+		SetHint("At least 5 users, unless you move them from another area.")
+	if len(contract.Areas) > 1 {
+		form.AddSelect("from", "Move them from another area?", &opening.From,
+			append([]string{buy}, ui.SortedKeys(contract.Areas)...)...)
+	}
+	form.AddText("note", "Note for the vendor", &opening.Note)
+
+	form.Apply = func(ctx context.Context) (string, error) {
+		if area, ok := strings.CutPrefix(selected, users); ok {
+			opening.Area = area
+		} else {
+			opening.Product = strings.TrimPrefix(selected, seats)
+		}
+		opening.From = strings.TrimPrefix(opening.From, buy)
+		resp, err := req.Client.OpenRequest(ctx, opening)
+		if err != nil {
+			return "", err
+		}
+		return "Request " + humanize.FormatUint(resp.Value.ID) + " is recorded. " + delivery, nil
+	}
+	return form, nil
+}
+
+// CloseRequestForm rejects or withdraws a license request.
+func CloseRequestForm(req *web.Request) (*ui.Form, error) {
+	resp, err := req.Client.LicenseRequest(req.Ctx, req.PathID(), web.LocalRead)
+	if err != nil {
+		return nil, err
+	}
+	outcome := "withdrawn"
+	if isVendor(req) {
+		outcome = "rejected"
+	}
+	closing := apiv1.LicenseRequestClosing{As: outcome}
+	form := &ui.Form{
+		Title:  closeLabel(req) + " the request for " + noun.DescribeRequest(resp.Value) + "?",
+		Button: closeLabel(req),
+		Back:   "/requests",
+	}
+	form.AddText("note", "Reason", &closing.Note)
+	form.Apply = func(ctx context.Context) (string, error) {
+		_, err := req.Client.CloseRequest(ctx, req.PathID(), closing)
+		return "The request was " + closing.As + ".", err
+	}
+	return form, nil
+}

@@ -1,0 +1,225 @@
+package contractpages
+
+import (
+	"context"
+	"net/http"
+	"strings"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/fsm/contracts"
+	"github.com/licet/licet/fsm/roles"
+	"github.com/licet/licet/internal/console/ui"
+	"github.com/licet/licet/internal/console/web"
+	"github.com/licet/licet/internal/display/noun"
+)
+
+const vendorsPath = "/vendors"
+
+// VendorsPage lists the vendors whose contracts the cluster accepts.
+func VendorsPage(req *web.Request) (*ui.Page, error) {
+	resp, err := req.Client.Vendors(req.Ctx, web.LocalRead)
+	if err != nil {
+		return nil, err
+	}
+	page := &ui.Page{
+		Title: "Vendors",
+		Lead:  "The cluster accepts contracts from these vendors, and keeps each vendor's data separate.",
+	}
+	page.Actions = req.LinksIf(roles.MayAdminister, ui.Link{Text: "Add a vendor", URL: "/new/vendor", Main: true})
+	table := page.AddTable("All vendors", "No vendor has been added yet.", noun.VendorColumns.Titles("")...)
+	for _, vendor := range resp.Value.Vendors {
+		req.AddRow(table, noun.VendorColumns.Values(vendor, vendorLinks(req, vendor))).URL = ui.Path("vendors",
+			vendor.Name)
+	}
+	return page, nil
+}
+
+// isFirstVendor reports whether the cluster was created with this vendor. Only that one can be renamed.
+func isFirstVendor(x apiv1.Vendor) bool { return x.Name == contracts.FirstVendor || x.Admitted == nil }
+
+func vendorLinks(req *web.Request, vendor apiv1.Vendor) (links []ui.Link) {
+	if vendor.Removed != nil {
+		return req.LinksIf(roles.MayAdminister,
+			ui.Link{Text: "Add again", URL: "/new/vendor" + ui.QueryString("name", vendor.Name), Subject: vendor.Name})
+	}
+	if isFirstVendor(vendor) {
+		label := "Rename"
+		if vendor.Name == contracts.FirstVendor {
+			label = "Set a name"
+		}
+		links = append(links, ui.Link{
+			Text:    label,
+			URL:     ui.Path("vendors", contracts.FirstVendor, "rename"),
+			Subject: vendor.Name,
+		})
+	}
+	removeLink := ui.Link{Text: "Remove", URL: ui.Path("vendors", vendor.Name, "remove"), Subject: vendor.Name}
+	return req.LinksIf(roles.MayAdminister, append(links, removeLink)...)
+}
+
+// vendorInPath returns the vendor that the URL names.
+func vendorInPath(req *web.Request) (apiv1.Vendor, error) {
+	resp, err := req.Client.Vendors(req.Ctx, web.LocalRead)
+	if err != nil {
+		return apiv1.Vendor{}, err
+	}
+	name := req.HTTP.PathValue("vendor")
+	for _, vendor := range resp.Value.Vendors {
+		if vendor.Name == name || name == contracts.FirstVendor && isFirstVendor(vendor) {
+			return vendor, nil
+		}
+	}
+	return apiv1.Vendor{}, ui.Errorf(http.StatusNotFound, "There is no such vendor.")
+}
+
+// VendorPage shows a vendor and its contracts.
+func VendorPage(req *web.Request) (*ui.Page, error) {
+	vendor, err := vendorInPath(req)
+	if err != nil {
+		return nil, err
+	}
+	title := "Vendor " + vendor.Name
+	if vendor.Name == contracts.FirstVendor {
+		title = "Your first vendor"
+	}
+	page := &ui.Page{Title: title, Actions: vendorLinks(req, vendor)}
+	if vendor.Removed != nil {
+		// The API doesn't list a removed vendor's contracts, so the user has to enter an ID.
+		if id := strings.TrimSpace(req.Query.Get("contract")); id != "" {
+			if !strings.Contains(id, ":") {
+				id = vendor.Name + ":" + id
+			}
+			return req.Redirect(ui.Path("contracts", id, "usage"))
+		}
+		page.Lead = "This vendor was removed on " + req.FormatTime(*vendor.Removed) +
+			". You can still get usage reports for its contracts, for the final invoice."
+		page.Filter = &ui.Form{Button: "Show the usage"}
+		page.Filter.AddText("contract", "Contract", new(string))
+		return page, nil
+	}
+	page.Lead = "The cluster accepts contracts that this vendor signs with key " +
+		strings.Join(vendor.Keys, " or ") + "."
+	page.Actions = append(req.LoadContractLink(), page.Actions...)
+
+	table := page.AddTable("Contracts", "No contract of this vendor is loaded yet.", "Contract", "Customer", "")
+	for after := ""; ; {
+		query := client.ContractPage{After: after, Limit: web.MaxListLimit}
+		resp, err := req.Client.Contracts(req.Ctx, query, web.LocalRead)
+		if err != nil {
+			return nil, err
+		}
+		for _, contract := range resp.Value.Contracts {
+			if contract.Vendor == vendor.Name || contract.Vendor == "" && isFirstVendor(vendor) {
+				table.AddRow(ui.Cell{Text: contract.ID, URL: ui.Path("contracts", contract.ID)},
+					contract.Customer, contractLinks(req, contract.ID))
+			}
+		}
+		after = resp.Value.Next
+		if after == "" {
+			req.Paginate(table)
+			return page, nil
+		}
+	}
+}
+
+// AddVendorForm adds a vendor with its public keys.
+func AddVendorForm(req *web.Request) (*ui.Form, error) {
+	var keys []byte
+	name, pasted := req.Query.Get("name"), ""
+
+	form := &ui.Form{
+		Title:  "Add a vendor",
+		Lead:   "After you add a vendor, only the vendor can change its keys.",
+		Button: "Add the vendor",
+		Back:   vendorsPath,
+	}
+	form.AddName("name", "Name", &name).ShowErrors(apiv1.CodeVendorExists)
+	form.AddUpload("Public key file", &keys).ShowErrors(apiv1.CodeVendorKeyTaken).
+		SetHint("You get this file from the vendor. It is usually called vendor.pub.")
+	form.AddText("keys", "Or paste its text", &pasted).Kind = "lines"
+
+	form.Validate = func() error {
+		if pasted != "" {
+			keys = []byte(pasted)
+		}
+		if _, err := client.ParsePublicKeys(keys); err != nil {
+			reason := ui.Sentence(err.Error())
+			if len(keys) == 0 {
+				reason = "Choose the vendor's file, or paste its text below."
+			}
+			fieldName := "keys"
+			if pasted == "" {
+				fieldName = "file"
+			}
+			return ui.FieldError(fieldName, "%s", reason)
+		}
+		return nil
+	}
+
+	form.Preview = func(ctx context.Context) ([]string, error) {
+		resp, err := req.Client.AdmitVendor(ctx, name, keys)
+		if err != nil {
+			return nil, err
+		}
+		return []string{noun.DescribeVendorChange(resp.Value)}, nil
+	}
+
+	form.Apply = func(ctx context.Context) (string, error) {
+		_, err := form.Preview(ctx)
+		return "Vendor " + name + " was added.", err
+	}
+	return form, nil
+}
+
+// RenameVendorForm names the cluster's first vendor.
+func RenameVendorForm(req *web.Request) (*ui.Form, error) {
+	vendor, err := vendorInPath(req)
+	if err != nil {
+		return nil, err
+	}
+	name := ""
+	if vendor.Name != contracts.FirstVendor {
+		name = vendor.Name
+	}
+	form := &ui.Form{Title: "Set the vendor's name", Button: "Save", Back: vendorsPath, Revision: vendor.Revision}
+	form.AddName("name", "Name", &name).ShowErrors(apiv1.CodeVendorExists)
+	form.Apply = func(ctx context.Context) (string, error) {
+		_, err := req.Client.RenameVendor(ctx, req.HTTP.PathValue("vendor"), name)
+		return "The vendor is now called " + name + ".", err
+	}
+	return form, nil
+}
+
+// RemoveVendorForm removes a vendor.
+func RemoveVendorForm(req *web.Request) (*ui.Form, error) {
+	name := req.HTTP.PathValue("vendor")
+	title := "Remove vendor " + name + "?"
+	if name == contracts.FirstVendor {
+		title = "Remove your first vendor?"
+	}
+	return &ui.Form{
+		Title:  title,
+		Lead:   "You can remove a vendor only if its contracts have no pools or instances.",
+		Button: "Remove the vendor", Back: vendorsPath, PreviewOnOpen: true,
+		Preview: func(ctx context.Context) ([]string, error) {
+			resp, err := req.Client.RemoveVendor(ctx, name)
+			if client.CodeOf(err) == apiv1.CodeVendorInUse {
+				return nil, ui.Errorf(http.StatusConflict, "%s Delete the vendor's pools and instances first.",
+					ui.ErrorMessage(err))
+			}
+			if err != nil {
+				return nil, err
+			}
+			return []string{
+				noun.DescribeVendorChange(resp.Value),
+				"The vendor's license requests and quotas will be deleted. " +
+					"If you add the vendor again, its contracts are restored.",
+			}, nil
+		},
+		Apply: func(ctx context.Context) (string, error) {
+			_, err := req.Client.RemoveVendor(ctx, name)
+			return "The vendor was removed.", err
+		},
+	}, nil
+}

@@ -1,0 +1,153 @@
+package instancepages
+
+import (
+	"bytes"
+	"context"
+	"encoding/csv"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/fsm/roles"
+	"github.com/licet/licet/internal/console/ui"
+	"github.com/licet/licet/internal/console/web"
+	"github.com/licet/licet/internal/display/noun"
+)
+
+// addAccountTable lists the named users of an instance. The API calls them accounts.
+func addAccountTable(req *web.Request, page *ui.Page, serial uint64) {
+	empty := "No user matches your search."
+	if req.Query.Get("find") == "" {
+		empty = "This instance has no users yet."
+	}
+
+	table := page.AddTable("Named users", empty, noun.AccountColumns.Titles("")...)
+	base := ui.Path("instances", serial)
+	reportsOnlyCounts := false
+	web.FillTable(req, table, "after", web.RowsPerPage, func(after string, limit int) (string, error) {
+		resp, err := req.Client.Accounts(req.Ctx, serial, client.AccountPage{After: after, Limit: limit},
+			req.SearchOption(), web.LocalRead)
+		reportsOnlyCounts = client.CodeOf(err) == apiv1.CodeInstanceReports
+		if err != nil {
+			return "", err
+		}
+		for _, account := range resp.Value.Accounts {
+			query := ui.QueryString("account", account.Name)
+			verb := "Unblock"
+			if account.State == apiv1.AccountStateActive {
+				verb = "Block"
+			}
+			actions := req.LinksIf(roles.MayKeepAccounts,
+				ui.Link{Text: verb, URL: base + "/" + strings.ToLower(verb) + query, Subject: account.Name},
+				ui.Link{Text: "Delete", URL: base + "/delete" + query, Subject: account.Name})
+			first := req.AddRow(table, noun.AccountColumns.Values(account, actions))
+			*first = req.PersonCell(account.Name)
+		}
+		return resp.Value.Next, nil
+	})
+	if reportsOnlyCounts {
+		table.Empty = "The application manages its own users and reports only their number. " +
+			"Block or delete users in the application."
+		return
+	}
+	page.Filter = req.SearchFilter("Find a user")
+	page.Actions = slices.Concat(
+		req.LinksIf(roles.MayKeepAccounts, ui.Link{Text: "Add a user", URL: base + "/add"},
+			ui.Link{Text: "Import users", URL: base + "/import"}),
+		[]ui.Link{
+			{Text: "Dormant users", URL: base + "/dormant"},
+			{Text: "Download the list", URL: base + "/accounts.xlsx"},
+		},
+		page.Actions,
+	)
+}
+
+// DownloadAccounts sends an instance's named users as a spreadsheet.
+func DownloadAccounts(req *web.Request) (*ui.Page, error) {
+	resp, err := req.Client.ExportAccounts(req.Ctx, req.PathID(), web.LocalRead)
+	if err != nil {
+		return nil, err
+	}
+	rows, err := csv.NewReader(bytes.NewReader(resp.Value)).ReadAll()
+	if err != nil {
+		return nil, err
+	}
+	return req.SendSpreadsheet(fmt.Sprint("accounts-", req.PathID()), rows)
+}
+
+// AddAccountForm adds a named user to an instance.
+func AddAccountForm(req *web.Request) (*ui.Form, error) {
+	instance, err := instanceInPath(req)
+	if err != nil {
+		return nil, err
+	}
+	var account apiv1.AccountCreation
+	form := &ui.Form{
+		Title:  "Add a user to " + instance.Name,
+		Button: "Add the user",
+		Back:   ui.Path("instances", instance.Serial),
+	}
+	form.AddText("name", "Name", &account.Name).Require().ShowErrors(apiv1.CodeAccountExists).
+		SetHint("The name that the user logs in with.")
+	form.AddSelect("area", "Area", &account.Area, ui.SortedKeys(instance.Areas)...).
+		ShowErrors(apiv1.CodeSeatLimitReached, apiv1.CodeAreaOverAllocation)
+	form.Apply = func(ctx context.Context) (string, error) {
+		_, err := req.Client.CreateAccount(ctx, instance.Serial, account)
+		return "User " + account.Name + " was added.", err
+	}
+	return form, nil
+}
+
+// BlockAccountForm blocks a named user.
+func BlockAccountForm(req *web.Request) (*ui.Form, error) {
+	return accountForm(req, "Block", "blocked", "won't be able to log in until you unblock them",
+		changeStateTo(req, apiv1.AccountStateBlocked)), nil
+}
+
+// UnblockAccountForm unblocks a named user.
+func UnblockAccountForm(req *web.Request) (*ui.Form, error) {
+	return accountForm(req, "Unblock", "unblocked", "will be able to log in again",
+			changeStateTo(req, apiv1.AccountStateActive)),
+		nil
+}
+
+// DeleteAccountForm deletes a named user.
+func DeleteAccountForm(req *web.Request) (*ui.Form, error) {
+	return accountForm(req, "Delete", "deleted", "will be permanently deleted from this instance",
+			req.Client.DeleteAccount),
+		nil
+}
+
+type accountChange func(ctx context.Context, serial uint64, name string) (*client.Answer[apiv1.AccountChanged], error)
+
+func changeStateTo(req *web.Request, state apiv1.AccountState) accountChange {
+	return func(ctx context.Context, serial uint64, name string) (*client.Answer[apiv1.AccountChanged], error) {
+		return req.Client.ChangeAccount(ctx, serial, name, apiv1.AccountChange{State: &state})
+	}
+}
+
+// accountForm asks the user to confirm a change to the named user in the query.
+func accountForm(req *web.Request, verb, done, effect string, change accountChange) *ui.Form {
+	name := req.Query.Get("account")
+	return &ui.Form{
+		Title: verb + " " + name + "?", Button: verb, Back: ui.Path("instances", req.PathID()), PreviewOnOpen: true,
+		Preview: func(ctx context.Context) ([]string, error) {
+			resp, err := change(ctx, req.PathID(), name)
+			if err != nil {
+				return nil, err
+			}
+			result := resp.Value
+			return []string{
+				name + " " + effect + ".",
+				fmt.Sprintf("Area %s will have %d of %d users active.", result.Account.Area,
+					result.Totals.Active, result.Totals.Maximum),
+			}, nil
+		},
+		Apply: func(ctx context.Context) (string, error) {
+			_, err := change(ctx, req.PathID(), name)
+			return name + " was " + done + ".", err
+		},
+	}
+}

@@ -1,0 +1,179 @@
+// Package instancepages has the console's pages for named-user licenses. An instance is one installation of an
+// application. A contract allocates licenses to it in areas, which are categories of users.
+package instancepages
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/fsm/roles"
+	"github.com/licet/licet/internal/console/ui"
+	"github.com/licet/licet/internal/console/web"
+	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
+)
+
+// InstancesPage lists the instances, and notes those that are short of licenses.
+func InstancesPage(req *web.Request) (*ui.Page, error) {
+	contract := req.Query.Get("contract")
+	page := &ui.Page{
+		Title: "Instances",
+		Lead:  "An instance is one installation of an application. It is allocated some of a contract's named users.",
+		Live:  true,
+	}
+	createLink := ui.Link{Text: "Create an instance", URL: "/new/instance" + ui.QueryString("contract", contract)}
+	page.Actions = req.LinksIf(roles.MayManageInstances, createLink)
+
+	table := page.AddTable(humanize.JoinNonEmpty(" of ", "All instances", contract),
+		"There are no instances yet.", noun.InstanceColumns.Titles()...)
+	contracts := map[string]*apiv1.Contract{}
+	web.FillTable(req, table, "after", web.RowsPerPage, func(after uint64, limit int) (uint64, error) {
+		query := client.InstancePage{Contract: contract, After: after, Limit: limit}
+		resp, err := req.Client.Instances(req.Ctx, query, web.LocalRead)
+		if err != nil {
+			return 0, err
+		}
+		for _, instance := range resp.Value.Instances {
+			if len(page.Notes) < web.RowsPerPage {
+				NoteShortages(req, page, instance, contracts)
+			}
+			req.AddRow(table, noun.InstanceColumns.Values(instance)).URL = ui.Path("instances", instance.Serial)
+		}
+		return resp.Value.Next, nil
+	})
+	return page, nil
+}
+
+// DescribeExcessUsers says in which areas an instance has too many users.
+func DescribeExcessUsers(instance apiv1.Instance) (list []string) {
+	for _, area := range noun.AreasOf(instance) {
+		if area.MustRemove > 0 {
+			bound := "the contracts leave it"
+			if area.AllowedUsers() == area.Allocation {
+				bound = "its allocation is"
+			}
+			list = append(list, fmt.Sprintf("Block or delete %s: %s has %d active in %s, but %s %d.",
+				humanize.Plural(area.MustRemove, "user"), instance.Name, area.ActiveUsers(),
+				area.Name, bound, area.AllowedUsers()))
+		}
+	}
+	return list
+}
+
+// instanceInPath returns the instance that the URL names.
+func instanceInPath(req *web.Request) (apiv1.Instance, error) {
+	resp, err := req.Client.Instance(req.Ctx, req.PathID(), web.LocalRead)
+	if err != nil {
+		return apiv1.Instance{}, err
+	}
+	return resp.Value, nil
+}
+
+// InstancePage shows an instance with its allocation and its named users.
+func InstancePage(req *web.Request) (*ui.Page, error) {
+	instance, err := instanceInPath(req)
+	if err != nil {
+		return nil, err
+	}
+	page := &ui.Page{Title: instance.Name, Live: true}
+	base := ui.Path("instances", instance.Serial)
+	page.Lead = humanize.JoinNonEmpty(" ", fmt.Sprintf("Instance %d of %s is %s. It is licensed until %s.",
+		instance.Serial, describeContracts(req, instance), noun.InstanceState(instance).Words,
+		humanize.LastDayWithGrace(instance.Expiry, instance.Ends)), instance.Note)
+	page.Badges = ui.Cell{Text: noun.InstanceState(instance).Words}.AsBadge().Badges
+	for _, text := range DescribeExcessUsers(instance) {
+		page.AddNote("fail", nil, "%s", text)
+	}
+	page.Actions = slices.Concat(req.LinksIf(roles.MayReadKey, ui.Link{Text: "License key", URL: base + "/key"}),
+		req.LinksIf(roles.MayManageInstances, ui.Link{Text: "Edit", URL: base + "/change"},
+			ui.Link{Text: "Remove", URL: base + "/remove"}))
+
+	table := page.AddTable("Allocation", "No users are allocated to this instance.",
+		noun.InstanceAreaColumns.Titles()...)
+	contracts := map[string]*apiv1.Contract{}
+	for _, area := range noun.AreasOf(instance) {
+		req.AddRow(table, noun.InstanceAreaColumns.Values(area))
+		if area.Waiting > 0 || area.Allocation > 0 && area.ActiveUsers() == area.AllowedUsers() {
+			noteArea(req, page, instance, area, contracts)
+		}
+	}
+	for _, text := range noun.InstanceWarnings(instance) {
+		page.AddNote("warn", nil, "%s", text)
+	}
+	if len(instance.Senders) > 0 {
+		table = page.AddTable("Copies of the application that report users", "", noun.SenderColumns.Titles()...)
+		for _, report := range instance.Senders {
+			req.AddRow(table, noun.SenderColumns.Values(report))
+		}
+	}
+	addAccountTable(req, page, instance.Serial)
+	return page, nil
+}
+
+// describeContracts names the contracts that currently supply an instance's named-user licenses.
+func describeContracts(req *web.Request, instance apiv1.Instance) string {
+	var ids []string
+	if contract, err := req.ReadContract(instance.Contract); err == nil {
+		for _, current := range combinedContracts(req, contract) {
+			ids = append(ids, current.ID)
+		}
+	}
+	if ids == nil {
+		return "contract " + instance.Contract
+	}
+	return humanize.PluralWord(len(ids), "contract ", "contracts ") + humanize.AbbreviateList(ids)
+}
+
+// combinedContracts returns the contracts in force among a contract and those whose named users add up with it. It
+// returns nil for a contract that stands alone.
+func combinedContracts(req *web.Request, contract *apiv1.Contract) (list []*apiv1.Contract) {
+	if len(contract.AddsUpWith) == 0 {
+		return nil
+	}
+	for _, id := range append([]string{contract.ID}, contract.AddsUpWith...) {
+		if contract, err := req.ReadContract(id); err == nil && !contract.Ended && !contract.Waits {
+			list = append(list, contract)
+		}
+	}
+	return list
+}
+
+// KeyPage shows or downloads an instance's license key.
+func KeyPage(req *web.Request) (*ui.Page, error) {
+	resp, err := req.Client.InstanceKey(req.Ctx, req.PathID(), web.LocalRead)
+	if err != nil {
+		return nil, err
+	}
+	if req.Query.Has("download") {
+		return req.SendFile(fmt.Sprintf("instance-%d.key", req.PathID()), []byte(resp.Value.Key+"\n"))
+	}
+	replace := ui.Link{Text: "Replace the key", URL: ui.Path("instances", req.PathID(), "replace-key")}
+	return &ui.Page{
+		Title: fmt.Sprint("License key of instance ", req.PathID()),
+		Lead:  "Enter this key in the application. The key changes when the instance's allocation changes.",
+		Actions: append([]ui.Link{
+			{Text: "Download", URL: req.URLWith("download", "true")},
+			{Text: "Back to the instance", URL: ui.Path("instances", req.PathID())},
+		}, req.LinksIf(roles.MayManageInstances, replace)...),
+		Copy: &ui.Field{Label: "License key", Value: resp.Value.Key},
+	}, nil
+}
+
+// withSharedUsers returns a copy of a contract that includes the named users of all contracts in force that add up
+// with it (rule I8). If there are none, it returns the contract itself.
+func withSharedUsers(req *web.Request, contract *apiv1.Contract) *apiv1.Contract {
+	sum := &apiv1.Contract{ID: contract.ID, Revision: contract.Revision, Areas: map[string]apiv1.ContractArea{}}
+	for _, other := range combinedContracts(req, contract) {
+		for name, area := range other.Areas {
+			area.Max += sum.Areas[name].Max
+			area.Free += sum.Areas[name].Free
+			sum.Areas[name] = area
+		}
+	}
+	if len(sum.Areas) == 0 {
+		return contract
+	}
+	return sum
+}

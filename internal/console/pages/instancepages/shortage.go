@@ -1,0 +1,245 @@
+package instancepages
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/fsm/roles"
+	"github.com/licet/licet/internal/console/ui"
+	"github.com/licet/licet/internal/console/web"
+	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
+)
+
+// NoteShortages adds a note for each area of an instance that has too few named-user licenses (rules A3, A6).
+// contracts is a cache that calls can share.
+func NoteShortages(req *web.Request, page *ui.Page, instance apiv1.Instance, contracts map[string]*apiv1.Contract) {
+	if instance.SendersDisagree {
+		page.AddNote("warn",
+			[]ui.Link{{Text: "See the senders", URL: ui.Path("instances", instance.Serial), Subject: instance.Name}},
+			"Copies of %s keep reporting different numbers of users.", instance.Name)
+	}
+	for _, area := range noun.AreasOf(instance) {
+		if instance.State != apiv1.InstanceStateEnded &&
+			(area.Waiting > 0 || area.ShortSince != nil && freeLicenses(area) == 0) {
+			noteArea(req, page, instance, area, contracts)
+		}
+	}
+}
+
+func freeLicenses(area noun.InstanceArea) uint64 {
+	return area.AllowedUsers() - min(area.AllowedUsers(), area.ActiveUsers())
+}
+
+// noteArea says that an area is full or has waiting users, and offers the cheapest fix.
+func noteArea(
+	req *web.Request,
+	page *ui.Page,
+	instance apiv1.Instance,
+	area noun.InstanceArea,
+	contracts map[string]*apiv1.Contract,
+) {
+	if contracts[instance.Contract] == nil {
+		// Ignore an error: the linked form finds out how many licenses are free.
+		contract, _ := req.ReadContract(instance.Contract)
+		contracts[instance.Contract] = cmp.Or(contract, new(apiv1.Contract))
+	}
+	contracts[instance.Contract] = withSharedUsers(req, contracts[instance.Contract])
+	contract := contracts[instance.Contract]
+	of := instance.Name + ", " + area.Name
+	free := contract.Areas[area.Name].Free
+	button := ui.Link{
+		URL:     ui.Path("instances", instance.Serial, "admit") + ui.QueryString("area", area.Name),
+		Subject: of,
+		Main:    true,
+	}
+	text := describeShortage(req, instance, area)
+	switch {
+	case freeLicenses(area) > 0:
+		button.Text = "Activate waiting users"
+	case area.Limit != nil:
+		text += " All licenses of the contract are in use, here or in other instances."
+	case free > 0 && !contract.Ended:
+		text += " The contract has " + humanize.Plural(free, "unallocated user") + "."
+		button.Text = "Allocate more users"
+		if area.Waiting > 0 {
+			button.Text = "Allocate more and activate waiting users"
+		}
+	case contract.Revision == 0:
+		button.Text = "Allocate more users"
+	}
+	var actions []ui.Link
+	if button.Text != "" {
+		actions = req.LinksIf(roles.MayManageInstances, button)
+	}
+	if len(actions) == 0 || contract.Revision == 0 {
+		actions = append(actions, req.LinksIf(roles.MayOpenRequests, ui.Link{
+			Text: "Request more", URL: "/new/request" +
+				ui.QueryString("contract", instance.Contract, "area", area.Name), Subject: area.Name,
+		})...)
+	}
+	level := "warn"
+	if area.Waiting > 0 {
+		level = "fail"
+	}
+	page.AddNote(level, actions, "%s", text)
+}
+
+// describeShortage says how much room an area has, and who is affected.
+func describeShortage(req *web.Request, instance apiv1.Instance, area noun.InstanceArea) string {
+	space := "is full"
+	if freeLicenses(area) > 0 {
+		space = "has room for " + humanize.FormatUint(freeLicenses(area))
+	}
+	text := fmt.Sprintf("Area %s of %s %s. ", area.Name, instance.Name, space)
+	switch {
+	case area.Waiting > 0:
+		people := humanize.PluralWord(area.Waiting, "person is", "people are")
+		return text + fmt.Sprintf("%d %s waiting.", area.Waiting, people)
+	case area.ShortSince != nil:
+		return text + "Users have been denied since " + req.FormatTime(*area.ShortSince) + "."
+	}
+	return text + "Nobody can be added or unblocked there."
+}
+
+// areaIncrease raises an area's allocation, and activates the users who have waited longest.
+type areaIncrease struct {
+	*web.Request
+	instance apiv1.Instance
+	area     noun.InstanceArea
+	// newAllocation is the number that the user entered.
+	newAllocation uint64
+}
+
+// AllocateMoreForm allocates more named users to an area, and activates waiting users.
+func AllocateMoreForm(req *web.Request) (*ui.Form, error) {
+	instance, err := instanceInPath(req)
+	if err != nil {
+		return nil, err
+	}
+	name := req.Query.Get("area")
+	area, ok := instance.Areas[name]
+	if !ok {
+		return nil, ui.ErrNoPage
+	}
+	contract, err := req.ReadContract(instance.Contract)
+	if err != nil {
+		return nil, err
+	}
+	contract = withSharedUsers(req, contract)
+	increase := &areaIncrease{Request: req, instance: instance, area: noun.InstanceArea{InstanceArea: area, Name: name}}
+	increase.newAllocation = max(area.Allocation, increase.area.ActiveUsers()+max(area.Waiting, 1))
+	hint := fmt.Sprintf("Currently allocated: %d. Active: %d.", area.Allocation, increase.area.ActiveUsers())
+	if contract.Revision != 0 {
+		increase.newAllocation = min(increase.newAllocation, area.Allocation+contract.Areas[name].Free)
+		hint += fmt.Sprintf(" Unallocated in the contract: %d.", contract.Areas[name].Free)
+	}
+	verb := "Allocate the users"
+	if area.Waiting > 0 {
+		verb = "Activate waiting users"
+	}
+
+	form := &ui.Form{
+		Title:    "More users for " + instance.Name,
+		Button:   verb,
+		Back:     ui.Path("instances", instance.Serial),
+		Revision: instance.Revision,
+	}
+	form.Preview = increase.preview
+	form.Apply = increase.apply
+	// The suggested number may exceed a contract that the user can't read, or a site's quota.
+	form.PreviewOnOpen = contract.Revision != 0 && instance.Site == ""
+	ui.AddNumber(form, "users", "Users in "+name, &increase.newAllocation).Require().
+		ShowErrors(apiv1.CodeContractExhausted, apiv1.CodeShareExceeded).SetHint(hint)
+	return form, nil
+}
+
+func (a *areaIncrease) resize(ctx context.Context) error {
+	switch {
+	case a.newAllocation < a.area.Allocation:
+		return ui.FieldError("users", "The allocation is already %d. To reduce it, edit the instance.",
+			a.area.Allocation)
+	case a.newAllocation == a.area.Allocation:
+		return nil
+	}
+	_, err := a.Client.ChangeInstance(ctx, a.instance.Serial,
+		apiv1.InstanceChange{Allocation: apiv1.Quantities{a.area.Name: a.newAllocation}})
+	return err
+}
+
+// usersToActivate returns the waiting users who will get a license, up to the limit of one API call.
+func (a *areaIncrease) usersToActivate() (list []apiv1.ListedAccount, names []string, err error) {
+	free := a.newAllocation + a.area.Overdraft - min(a.newAllocation+a.area.Overdraft, a.area.ActiveUsers())
+	limit := min(free, a.area.Waiting, web.MaxListLimit)
+	if limit == 0 {
+		return nil, nil, nil
+	}
+	query := client.AccountPage{Limit: int(limit)}
+	waiting, err := a.Client.Accounts(a.Ctx, a.instance.Serial, query, client.WaitingIn(a.area.Name), web.LocalRead)
+	if err != nil {
+		return nil, nil, err
+	}
+	for _, account := range waiting.Value.Accounts {
+		list = append(list, apiv1.ListedAccount{Name: account.Name, Area: account.Area})
+		names = append(names, account.Name)
+	}
+	return list, names, nil
+}
+
+func (a *areaIncrease) preview(ctx context.Context) (lines []string, err error) {
+	if err := a.resize(ctx); err != nil {
+		return nil, err
+	}
+	if a.newAllocation > a.area.Allocation {
+		lines = append(lines, fmt.Sprintf("%s will get %d users in %s instead of %d, and a new license key.",
+			a.instance.Name, a.newAllocation, a.area.Name, a.area.Allocation))
+	}
+	_, names, err := a.usersToActivate()
+	if len(names) > 0 {
+		lines = append(lines,
+			humanize.Plural(len(names), "user")+" will be activated: "+humanize.AbbreviateList(names)+".")
+	}
+	if left := a.area.Waiting - min(a.area.Waiting, uint64(len(names))); left > 0 {
+		lines = append(lines,
+			fmt.Sprint(left, humanize.PluralWord(left, " person", " people"), " will still be waiting."))
+	}
+	return lines, err
+}
+
+func (a *areaIncrease) apply(ctx context.Context) (string, error) {
+	list, _, err := a.usersToActivate()
+	if err == nil {
+		err = a.resize(ctx)
+	}
+	if err != nil {
+		return "", err
+	}
+	newKey := ""
+	if a.newAllocation > a.area.Allocation {
+		newKey = ", and a new license key"
+	}
+	confirmation := fmt.Sprintf("%s has %d users in %s%s.", a.instance.Name, a.newAllocation, a.area.Name, newKey)
+	if len(list) == 0 {
+		return confirmation, nil
+	}
+	// Synchronising the waiting users activates them in order, and is safe to repeat (rule A3).
+	done, err := a.Client.SyncAccounts(client.WithRevision(a.Ctx, 0), a.instance.Serial, list)
+	if err != nil {
+		return confirmation + " No waiting users have been activated yet. " + ui.ErrorMessage(err), nil
+	}
+	n := 0
+	for _, result := range done.Value.Results {
+		// Users from SCIM may have got their licenses a moment earlier (rule A11).
+		if result == "activated" || result == "unchanged" {
+			n++
+		}
+	}
+	users := fmt.Sprint(n, " users were")
+	if n == 1 {
+		users = "1 user was"
+	}
+	return fmt.Sprintf("%s %s activated.", confirmation, users), nil
+}

@@ -1,0 +1,279 @@
+package overview
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/fsm/roles"
+	"github.com/licet/licet/internal/console/pages/clusterpages"
+	"github.com/licet/licet/internal/console/pages/contractpages"
+	"github.com/licet/licet/internal/console/pages/instancepages"
+	"github.com/licet/licet/internal/console/pages/peoplepages"
+	"github.com/licet/licet/internal/console/pages/poolpages"
+	"github.com/licet/licet/internal/console/ui"
+	"github.com/licet/licet/internal/console/web"
+	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/health"
+	"github.com/licet/licet/internal/health/topology"
+	"github.com/licet/licet/internal/humanize"
+)
+
+// checkContracts notes contracts that need attention, and records which ones belong to hosted customers.
+func (b *builder) checkContracts() error {
+	if !b.HasRight(roles.MayReadContracts) {
+		return nil
+	}
+	resp, err := b.Client.Contracts(b.Ctx, client.ContractPage{Limit: web.MaxListLimit}, web.LocalRead)
+	if err != nil {
+		return err
+	}
+	var current []apiv1.Contract
+	var notes, ended ui.Page
+	for _, contract := range resp.Value.Contracts {
+		// A hosted customer sees a customer ID on their own contracts too, but lacks the right to read everything.
+		hosted := contract.CustomerID != "" && b.HasRight(roles.MayRead)
+		b.ownContracts[contract.ID] = !hosted
+		b.hosting = b.hosting || hosted
+		switch {
+		case hosted || contract.Ended && contract.Replaced || b.Now.Sub(contract.Ends) >= web.RecentExpiry:
+		case contract.Ended:
+			// The contract may have been left to expire on purpose.
+			contractpages.NoteExpired(b.Request, &ended, "warn", contract)
+		default:
+			current = append(current, contract)
+		}
+	}
+	b.checkShortfalls(resp.Value)
+	web.AddFirstNotes(&b.blocked, &ended, false, "contracts", "/contracts")
+	contractpages.NoteContracts(b.Request, &notes, current...)
+	web.AddFirstNotes(&b.due, &notes, resp.Value.Next != "" && !b.hosting, "contracts", "/contracts")
+	if b.hosting {
+		return contractpages.AddDueCustomers(b.Request, &b.customers)
+	}
+	return nil
+}
+
+func (b *builder) checkPools() (err error) {
+	if b.pools, err = b.AllPools(); err != nil {
+		return err
+	}
+	b.ownPools = slices.DeleteFunc(slices.Clone(b.pools), func(pool apiv1.Pool) bool {
+		return b.isCustomerContract(pool.Definition.Contract)
+	})
+	for _, warning := range noun.StaleServerWarnings(b.ownPools) {
+		b.blocked.AddNote("fail", []ui.Link{{Text: "View pools", URL: "/pools"}},
+			"%s %s", ui.Sentence(warning.What), warning.Next)
+	}
+	var ended []string
+	for _, pool := range b.ownPools {
+		end := pool.Definition.ValidUntil
+		if pool.State == apiv1.PoolStateEnded && end != nil && b.Now.Sub(*end).Abs() < web.RecentExpiry {
+			ended = append(ended, pool.Definition.Name)
+		}
+	}
+	if ended != nil {
+		b.blocked.AddNote("warn", []ui.Link{{Text: "View pools", URL: "/pools"}},
+			humanize.PluralWord(len(ended), "Pool %s has expired.", "Pools %s have expired."),
+			humanize.AbbreviateList(ended))
+	}
+	b.addFullPoolTable()
+	poolpages.NoteExpiringPools(b.Request, &b.due, b.ownPools)
+	return nil
+}
+
+// fullPools returns the pools that deny checkouts, the worst first (rule P9). Stale pools are reported by server.
+func fullPools(pools []apiv1.Pool) []apiv1.Pool {
+	byLevel := map[string][]apiv1.Pool{}
+	for _, pool := range pools {
+		if level := poolpages.AlertLevel(pool); level != "" && (pool.Watch == nil || !pool.Watch.Stale) {
+			byLevel[level] = append(byLevel[level], pool)
+		}
+	}
+	slices.SortStableFunc(byLevel["warn"], func(a, b apiv1.Pool) int {
+		return cmp.Compare(b.Use.Waiting, a.Use.Waiting)
+	})
+	return append(byLevel["fail"], byLevel["warn"]...)
+}
+
+// countWaiting counts queued requests. One person may have several (rule Q5).
+func countWaiting(pools []apiv1.Pool) (n uint64) {
+	for _, pool := range pools {
+		if noun.IsMonitored(pool) || pool.Watch == nil {
+			n += pool.Use.Waiting
+		}
+	}
+	return n
+}
+
+func (b *builder) addFullPoolTable() {
+	full := fullPools(b.ownPools)
+	if len(full) == 0 {
+		return
+	}
+	table := b.blocked.AddTable("Pools that deny checkouts", "", "Pool", ui.StateHeading,
+		"In use", "Waiting", "First in the queue")
+	table.FixedOrder = true
+	for _, pool := range full[:min(len(full), web.MaxNotes)] {
+		name := ui.Cell{Text: pool.Definition.Name, URL: ui.Path("pools", pool.Definition.Name)}
+		table.AddRow(name, poolpages.StateCell(pool), noun.Usage{Used: pool.Use.Used, Size: noun.PoolCapacity(pool)},
+			pool.Use.Waiting, firstWaiting(b.Request, pool))
+	}
+	if len(full) > web.MaxNotes {
+		table.Actions = []ui.Link{{Text: "View all " + humanize.Plural(len(full), "pool"), URL: "/pools?full=true"}}
+	}
+}
+
+func firstWaiting(req *web.Request, pool apiv1.Pool) ui.Cell {
+	if pool.Use.Waiting == 0 {
+		return ui.Cell{}
+	}
+	resp, err := req.Client.Tickets(req.Ctx, pool.Definition.Name, 0, web.MaxNotes, web.LocalRead)
+	if err != nil {
+		return ui.Cell{}
+	}
+	for _, ticket := range resp.Value.Tickets {
+		if ticket.State == apiv1.TicketStateWaiting {
+			return ui.Phrase{req.PersonLink(ticket.User)}.Append(", for " +
+				humanize.FormatElapsed(req.Now.Sub(ticket.Since))).Cell()
+		}
+	}
+	return ui.Cell{}
+}
+
+func (b *builder) checkInstances() error {
+	resp, err := b.Client.Instances(b.Ctx, client.InstancePage{Limit: web.MaxListLimit}, web.LocalRead)
+	if err != nil {
+		return err
+	}
+	var short, over ui.Page
+	contracts := map[string]*apiv1.Contract{}
+	for _, instance := range resp.Value.Instances {
+		if b.isCustomerContract(instance.Contract) {
+			continue
+		}
+		for _, text := range instancepages.DescribeExcessUsers(instance) {
+			over.AddNote(
+				"fail",
+				[]ui.Link{{Text: "View users", URL: ui.Path("instances", instance.Serial), Subject: instance.Name}},
+				"%s",
+				text,
+			)
+		}
+		instancepages.NoteShortages(b.Request, &short, instance, contracts)
+	}
+	web.AddFirstNotes(&b.blocked, &short, false, "instances", "/instances")
+	web.AddFirstNotes(&b.due, &over, resp.Value.Next != 0 && !b.hosting, "instances", "/instances")
+	return nil
+}
+
+// checkCluster reports a network partition, the essential health checks, and failed notifications.
+func (b *builder) checkCluster() error {
+	if b.IsHostedCustomer() {
+		return nil
+	}
+	resp, err := b.Client.Status(b.Ctx)
+	if err != nil {
+		return err
+	}
+	clusterpages.NoteIsolatedSites(b.Request, &b.alarms, resp.Value)
+	snapshot := &health.Snapshot{Nodes: []health.Node{{Value: &resp.Value}}}
+	if !b.HasRight(roles.MayRead) {
+		resp.Value.History = nil // the audit trail doesn't concern this visitor
+		b.noteHealth(snapshot)
+		return nil
+	}
+	if snapshot.Members, err = clusterpages.ListMembers(b.Request); err != nil {
+		b.alarms.AddNote("fail", nil, "%s", ui.ErrorMessage(err))
+	} else {
+		b.nodeTiles = []ui.Tile{countHealthyNodes(snapshot.Members)}
+	}
+	b.noteHealth(snapshot)
+	return b.checkDeliveries()
+}
+
+func countHealthyNodes(members topology.Cluster) ui.Tile {
+	healthy := len(members.Healthy())
+	value := noun.FormatValue(healthy) + " of " + noun.FormatValue(len(members))
+	count := ui.Tile{Value: value, Label: "nodes healthy", URL: "/cluster"}
+	if healthy < len(members) {
+		count.Level = "fail"
+	}
+	return count
+}
+
+// healthHeadings introduce the findings of each health check on the overview.
+var healthHeadings = map[string]string{
+	"time":     "The time is wrong: ",
+	"links":    "A link is broken: ",
+	"history":  "Old audit entries will be deleted too soon: ",
+	"backups":  "Check the backups: ",
+	"recovery": "Check the recovery file: ",
+}
+
+// noteHealth adds one note for each thing to do, however many nodes need it.
+func (b *builder) noteHealth(snapshot *health.Snapshot) {
+	var report health.Report
+	report.CheckEssentials(snapshot, b.HasRight(roles.MayAdminister))
+	problems := slices.DeleteFunc(report.Findings, func(f health.Finding) bool { return f.Result == health.Passed })
+	for _, group := range ui.GroupBy(problems, func(f health.Finding) string { return f.Next }) {
+		var details []string
+		for _, finding := range group {
+			details = append(details, finding.Detail)
+		}
+		first := group[0]
+		level := string(first.Result)
+		text := healthHeadings[first.Check] + humanize.JoinNonEmpty("; ", details...)
+		switch first.Check {
+		case "members":
+			b.alarms.AddNote(level, []ui.Link{{Text: "View health checks", URL: "/cluster/checks"}},
+				"%s The other sites keep working.", ui.Sentence(text))
+		case "time", "links":
+			b.alarms.AddProblem(level, text, first.Next)
+		default:
+			b.due.AddProblem(level, text, first.Next)
+		}
+	}
+}
+
+func (b *builder) checkDeliveries() error {
+	for _, state := range []string{"dead", "waiting"} {
+		first := client.DeliveryPage{State: state, NumberPage: client.NumberPage{Limit: web.RowsPerPage}}
+		resp, err := b.Client.Deliveries(b.Ctx, first, web.LocalRead)
+		if err != nil {
+			return err
+		}
+		// Whoever sent a failed test has seen the failure.
+		failed := func(x apiv1.Delivery) bool { return x.Reason != "" && x.Kind != "test" }
+		if i := slices.IndexFunc(resp.Value.Deliveries, failed); i >= 0 {
+			delivery := resp.Value.Deliveries[i]
+			b.due.AddNote("warn", []ui.Link{{Text: "View notifications", URL: "/cluster/deliveries"}},
+				"A notification to %s couldn't be delivered.", cmp.Or(delivery.Address, delivery.Webhook))
+			break
+		}
+	}
+	return nil
+}
+
+// checkDenials lists the last few people who were denied and still have no seat.
+func (b *builder) checkDenials() error {
+	if !b.HasRight(roles.MayListSeats) {
+		return nil
+	}
+	resp, err := b.Client.Denials(b.Ctx, client.DenialQuery{Unserved: true, Limit: web.MaxNotes}, web.LocalRead)
+	if err != nil {
+		return err
+	}
+	b.denials = resp.Value
+	if resp.Value.Total > 0 || resp.Value.Unavailable {
+		target := &b.blocked
+		if b.hosting {
+			target = &b.customers
+		}
+		table := peoplepages.AddDenialTable(b.Request, target, "Denied, and still without a seat", resp.Value)
+		table.FixedOrder = true
+		table.Actions = []ui.Link{{Text: "View all denials", URL: "/people"}}
+	}
+	return nil
+}

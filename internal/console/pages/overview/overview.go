@@ -1,0 +1,155 @@
+// Package overview builds the console's home page, which says whether anybody is blocked and what needs attention. It
+// collects its notes from the other groups of pages.
+package overview
+
+import (
+	"slices"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/fsm/contracts"
+	"github.com/licet/licet/fsm/roles"
+	"github.com/licet/licet/internal/console/pages/poolpages"
+	"github.com/licet/licet/internal/console/pages/reportpages"
+	"github.com/licet/licet/internal/console/ui"
+	"github.com/licet/licet/internal/console/web"
+	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
+)
+
+// builder collects the content of the overview. Each check adds notes and tables to one of several scratch pages,
+// which are then combined in the order of their urgency.
+type builder struct {
+	*web.Request
+	// alarms has the cluster's faults, blocked the problems that deny users now, and due those that can wait.
+	alarms, blocked, due ui.Page
+	// unusable has the purchased seats that no pool can grant.
+	unusable ui.Page
+	// customers has the sections about hosted customers.
+	customers ui.Page
+	// pools has all pools that the user may list. ownPools leaves out those of hosted customers.
+	pools, ownPools []apiv1.Pool
+	// hosting is true if the user is a vendor who hosts customers. ownContracts are then the contracts
+	// that belong to no hosted customer.
+	hosting      bool
+	ownContracts map[string]bool
+	// nodeTiles is the tile of the cluster's health.
+	nodeTiles []ui.Tile
+	// denials has the people who still need a seat.
+	denials apiv1.DenialList
+}
+
+// Page shows the console's home page.
+func Page(req *web.Request) (*ui.Page, error) {
+	if !req.HasRight(roles.MayList) {
+		return fallbackHomePage(req)
+	}
+	overview := &builder{Request: req, ownContracts: map[string]bool{}}
+	checks := []func() error{
+		overview.checkContracts,
+		overview.checkDenials,
+		overview.checkPools,
+		overview.checkInstances,
+		overview.checkCluster,
+	}
+	for _, check := range checks {
+		if err := check(); err != nil {
+			return nil, err
+		}
+	}
+	page := &ui.Page{Live: true, Notes: overview.alarms.Notes, Sections: overview.customers.Sections}
+	page.Title, page.Level = overview.headline()
+	page.Notes = append(page.Notes, overview.customers.Notes...)
+	if overview.hosting {
+		page.AddGroup("Your own seats", &overview.blocked)
+	} else {
+		page.Notes = append(page.Notes, overview.blocked.Notes...)
+		page.Sections = overview.blocked.Sections
+	}
+	if addFirstSeatGuide(req, page) {
+		page.AddGroup("Before you go into production", &overview.due)
+		return page, nil
+	}
+	overview.addTiles(page)
+	page.AddGroup("Purchased seats that nobody can use", &overview.unusable)
+	addUsageCharts(req, page, overview.pools)
+	page.AddGroup("Due soon", &overview.due)
+	if overview.hosting {
+		return page, nil
+	}
+	var recommendations ui.Page
+	reportpages.SummariseRecommendations(req, &recommendations)
+	page.AddGroup("Recommendations", &recommendations)
+	return page, nil
+}
+
+// headline answers whether anybody is blocked right now.
+func (b *builder) headline() (title, level string) {
+	blocks := slices.ContainsFunc(fullPools(b.ownPools), func(x apiv1.Pool) bool {
+		return poolpages.AlertLevel(x) == "fail"
+	})
+	switch {
+	case b.Isolated && b.IsHostedCustomer():
+		return "The license server is unavailable", "fail"
+	case b.Isolated:
+		return "This node is isolated by a network outage", "fail"
+	case b.hosting && b.alarms.HasFailure():
+		return "The cluster needs attention", "fail"
+	case b.hosting:
+		return "Your customers", ""
+	case b.denials.PeopleLockedOut > 0:
+		return b.denialHeadline(), "fail"
+	case blocks || b.blocked.HasFailure():
+		return "Some users are blocked right now", "fail"
+	case b.alarms.HasFailure():
+		return "The cluster needs attention", "fail"
+	}
+	return b.routineHeadline()
+}
+
+// routineHeadline is the headline when nothing is urgent.
+func (b *builder) routineHeadline() (title, level string) {
+	switch waiting, full := countWaiting(b.ownPools), fullPools(b.ownPools); {
+	case waiting > 0:
+		return countAre(waiting, "request") + " waiting for a seat", "warn"
+	case b.denials.PeopleUnserved > 0:
+		return b.denialHeadline(), "warn"
+	case len(full) > 0:
+		return "Nobody is waiting, but " + countAre(uint64(len(full)), "pool") + " full", "warn"
+	case len(b.blocked.Notes) > 0:
+		return "Some users may be blocked", "warn"
+	case b.denials.Unavailable:
+		return "No pool is full", "ok"
+	}
+	return "Nobody is blocked right now", "ok"
+}
+
+func (b *builder) denialHeadline() string {
+	return noun.PeopleWere(b.denials.PeopleUnserved) + " denied, and got no seat"
+}
+
+func countAre(n uint64, thing string) string {
+	return humanize.Plural(n, thing) + humanize.PluralWord(n, " is", " are")
+}
+
+// isCustomerContract reports whether a contract belongs to a customer whom the user hosts.
+func (b *builder) isCustomerContract(contract string) bool {
+	return b.hosting && !contracts.IsOwn(contract) && !b.ownContracts[contract]
+}
+
+// fallbackHomePage is the home page for users who may not see the overview.
+func fallbackHomePage(req *web.Request) (*ui.Page, error) {
+	if menu, _ := req.Menu(); len(menu) > 0 {
+		return req.Redirect(menu[0].URL)
+	}
+	page := &ui.Page{
+		Title: "This token is for a program",
+		Lead:  "It isn't tied to a person, so there are no personal seats to show.",
+	}
+	if len(req.User.Pools) > 0 {
+		page.Lead += " It can check out seats from these pools."
+	}
+	for _, name := range req.User.Pools {
+		page.Actions = append(page.Actions, ui.Link{Text: name, URL: ui.Path("pools", name)})
+	}
+	return page, nil
+}

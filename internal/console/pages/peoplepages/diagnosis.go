@@ -1,0 +1,202 @@
+package peoplepages
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/fsm/refusals"
+	"github.com/licet/licet/fsm/roles"
+	"github.com/licet/licet/internal/console/ui"
+	"github.com/licet/licet/internal/console/web"
+	"github.com/licet/licet/internal/console/wording"
+	"github.com/licet/licet/internal/humanize"
+)
+
+// diagnose returns the problem that the person is most likely calling about, or nil if there is none. If the
+// user asked about a product, it returns the answer.
+func (v *personView) diagnose(asked bool) *ui.Callout {
+	if asked && len(v.Chances) > 0 {
+		chance := v.Chances[0]
+		who := v.Name
+		if v.viewingSelf {
+			who = "you"
+		}
+		if chance.Granted {
+			return &ui.Callout{
+				Level: "ok",
+				Title: "Yes, " + who + " would get a seat of " + chance.Product + ".",
+				Text:  v.explainChance(chance),
+			}
+		}
+		return &ui.Callout{
+			Level:   "fail",
+			Title:   "No, " + who + " wouldn't get a seat of " + chance.Product + ".",
+			Text:    v.explainChance(chance),
+			Actions: v.remedyLinks(chance.Pool, chance.Code),
+		}
+	}
+	if v.BlockedAs != "" {
+		return &ui.Callout{
+			Level: "fail",
+			Title: "An administrator has blocked " + v.BlockedAs + ".",
+			Text:  "They can't check out seats, log in as a named user, or sign in to licet.",
+		}
+	}
+	if len(v.Tickets) > 0 {
+		return v.describeWaiting(v.Tickets[0])
+	}
+	if i := slices.IndexFunc(v.Events, v.isUnresolved); i >= 0 {
+		return v.describeDenialOrLoss(v.Events[i])
+	}
+	if i := slices.IndexFunc(v.Accounts, func(a apiv1.PersonAccount) bool {
+		return a.Account.Reason == "limit"
+	}); i >= 0 {
+		return v.describeFullArea(v.Accounts[i])
+	}
+	if len(v.Leases)+len(v.Events)+len(v.Accounts)+len(v.Groups) == 0 && !v.viewingSelf {
+		return &ui.Callout{
+			Title: "Nothing that you have access to has this name.",
+			Text:  "Programs may use a login instead of an e-mail address. Try searching for part of the name.",
+		}
+	}
+	return nil
+}
+
+// isUnresolved reports whether an event of the last week left the person without a seat, and they
+// have not had one of that product since.
+func (v *personView) isUnresolved(event apiv1.PersonEvent) bool {
+	takenAway := event.Seat.Cause == "revoked" || event.Seat.Cause == "idle" || event.Seat.Cause == "pool_ended"
+	lost := strings.HasPrefix(event.Seat.Event, "lease_") && takenAway
+	if !lost && event.Seat.Event != "refused" || v.Now.Sub(event.Time) >= 7*web.Day {
+		return false
+	}
+	return !slices.ContainsFunc(v.Events, func(later apiv1.PersonEvent) bool {
+		return later.Row > event.Row && later.Seat.Product == event.Seat.Product && later.Seat.Event == "lease_began"
+	})
+}
+
+func (v *personView) chanceOf(product string) (chance apiv1.PersonChance, known bool) {
+	i := slices.IndexFunc(v.Chances, func(c apiv1.PersonChance) bool { return c.Product == product })
+	if i < 0 {
+		return chance, false
+	}
+	return v.Chances[i], true
+}
+
+func (v *personView) describeWaiting(ticket apiv1.Ticket) *ui.Callout {
+	if ticket.State == apiv1.TicketStateOffered {
+		return &ui.Callout{
+			Level: "ok",
+			Title: "A seat of " + ticket.Product + " is on offer.",
+			Text:  "The program on " + ticket.Client + " can claim it until " + v.FormatTime(ticket.Ends) + ".",
+		}
+	}
+	subject := v.Name + " is"
+	if v.viewingSelf {
+		subject = "You are"
+	}
+	out := &ui.Callout{
+		Level: "warn",
+		Title: fmt.Sprint(subject,
+			" waiting for ", ticket.Product, ", ", ordinal(ticket.Position), " in the queue."),
+	}
+	chance, known := v.chanceOf(ticket.Product)
+	if known && !chance.Granted {
+		out.Text = v.explainChance(chance)
+	}
+	if ticket.EstimatedWait > 0 {
+		wait := time.Duration(min(ticket.EstimatedWait, math.MaxInt32)) * time.Second
+		out.Text = humanize.JoinNonEmpty(" ", out.Text, "The estimated wait is "+humanize.FormatElapsed(wait)+".")
+	}
+	out.Actions = v.remedyLinks(ticket.Pool, apiv1.CodePoolFull)
+	return out
+}
+
+func ordinal(n uint64) string {
+	if lines := []string{"next", "first", "second", "third"}; n < uint64(len(lines)) {
+		return lines[n]
+	}
+	return "number " + humanize.FormatUint(n)
+}
+
+// describeDenialOrLoss reports a denial or a lost seat, and whether it would work now.
+func (v *personView) describeDenialOrLoss(event apiv1.PersonEvent) *ui.Callout {
+	subject := v.Name
+	if v.viewingSelf {
+		subject = "You"
+	}
+	out := &ui.Callout{
+		Level: "fail",
+		Title: subject + " lost a seat of " + event.Seat.Product + " on " + v.FormatTime(event.Time) + ".",
+	}
+	out.Text = v.DescribeSeatEvent(event, ui.PlainPhrase(event.By), false).String()
+	if event.Seat.Event == "refused" {
+		times := ""
+		if event.Times > 1 {
+			times = " " + humanize.Plural(event.Times, "time") + ", most recently"
+		}
+		deniedSubject := v.Name + " was"
+		if v.viewingSelf {
+			deniedSubject = "You were"
+		}
+		out.Title = deniedSubject + " denied " +
+			event.Seat.Product + times + " on " + v.FormatTime(event.Time) + "."
+		denial := wording.Denial{Code: apiv1.Code(event.Seat.Cause), Detail: event.Detail, Facts: event.Facts}
+		out.Text = wording.ExplainDenial(v.Request, denial, true)
+	}
+	switch chance, known := v.chanceOf(event.Seat.Product); {
+	case known && chance.Granted:
+		out.Level = "ok"
+		out.Text += " A checkout would succeed now."
+	case known:
+		out.Text += " A checkout would still be denied now."
+		out.Actions = v.remedyLinks(chance.Pool, chance.Code)
+	}
+	return out
+}
+
+func (v *personView) describeFullArea(account apiv1.PersonAccount) *ui.Callout {
+	subject := v.Name
+	if v.viewingSelf {
+		subject = "You"
+	}
+	out := &ui.Callout{
+		Level: "warn",
+		Title: subject + " can't log in to " + account.Instance + ".",
+		Text:  "All named-user licenses in area " + account.Account.Area + " are in use.",
+	}
+	if v.CanOpen("/instances/{id}/admit") {
+		out.Actions = []ui.Link{{
+			Text: "Activate waiting users",
+			URL:  ui.Path("instances", account.Account.Serial, "admit") + ui.QueryString("area", account.Account.Area),
+		}}
+	}
+	return out
+}
+
+// remedyLinks returns links to the pages where the cause of a denial can be seen or changed.
+func (v *personView) remedyLinks(pool string, code apiv1.Code) []ui.Link {
+	if pool == "" || code == apiv1.CodePoolNotFound || code == apiv1.CodePersonBlocked ||
+		!v.HasRight(roles.MayListSeats) {
+		return nil
+	}
+	target := v.ObjectLink("pool", pool).URL
+	switch {
+	case refusals.Code(code).Is(refusals.SeeAccess):
+		if target == "" {
+			return nil
+		}
+		return []ui.Link{{Text: "View access rules", URL: target + "/access"}}
+	case refusals.Code(code).Is(refusals.SeeHolders):
+		return []ui.Link{{Text: "View seats in use", URL: cmp.Or(target, "/seats"+ui.QueryString("pool", pool))}}
+	}
+	if target == "" {
+		return nil
+	}
+	return []ui.Link{{Text: "View the pool", URL: target}}
+}

@@ -1,0 +1,315 @@
+// Package peoplepages has the console's pages about people: the search, a person's seats and history, groups,
+// blocking and erasure.
+package peoplepages
+
+import (
+	"cmp"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/fsm/roles"
+	"github.com/licet/licet/internal/console/pages/poolpages"
+	"github.com/licet/licet/internal/console/ui"
+	"github.com/licet/licet/internal/console/web"
+	"github.com/licet/licet/internal/console/wording"
+	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
+)
+
+// personView builds the page about one person, for the help desk or for that person.
+type personView struct {
+	*wording.Narrator
+	apiv1.PersonSummary
+	page        *ui.Page
+	viewingSelf bool
+}
+
+// PersonPage shows a person's seats, queued requests and history.
+func PersonPage(req *web.Request) (*ui.Page, error) {
+	return buildPersonPage(req, req.HTTP.PathValue("name"))
+}
+
+func buildPersonPage(req *web.Request, name string) (*ui.Page, error) {
+	isSelf := req.IsSelf(name)
+	query := client.PersonQuery{Name: name, Before: req.QueryNumber("before")}
+	question := "Would they get a seat?"
+	if isSelf {
+		question = "Would I get a seat?"
+	}
+
+	form := &ui.Form{Button: question}
+	product := form.AddText("product", "Product", &query.Product)
+	form.ParseQuery(req.Query)
+	resp, err := req.Client.PersonSummary(req.Ctx, query, web.LocalRead)
+	if err != nil && query.Product != "" {
+		product.Error = "This isn't a valid product name."
+		query.Product = ""
+		resp, err = req.Client.PersonSummary(req.Ctx, query, web.LocalRead)
+	}
+	if err != nil {
+		return nil, err
+	}
+	view := &personView{
+		Narrator:      wording.NewNarrator(req),
+		PersonSummary: resp.Value,
+		page:          &ui.Page{Title: resp.Value.Name, Live: query.Before == 0},
+		viewingSelf:   isSelf,
+	}
+	if view.DisplayName != "" {
+		view.page.Title = view.DisplayName + " (" + view.Name + ")"
+	}
+	if query.Before == 0 {
+		product.Options = view.Products
+		view.page.Filter = form
+		view.page.Callout = view.diagnose(query.Product != "")
+		view.addSeatTables()
+		view.addChanceTable()
+	}
+	view.addHistoryTable()
+	if query.Before == 0 {
+		view.addAccountsAndGroups()
+	}
+	view.page.Actions = view.blockButton()
+	last := view.page.Sections[len(view.page.Sections)-1]
+	last.Actions = append(last.Actions, view.adminLinks()...)
+	return view.page, nil
+}
+
+func (v *personView) adminLinks() (list []ui.Link) {
+	base := ui.PersonPath(v.Name)
+	viewLink := ui.Link{Text: "View in the audit trail", URL: "/audit" + ui.QueryString("user", v.Name)}
+	list = v.LinksIf(roles.MayRead, viewLink)
+	downloadLink := ui.Link{Text: "Download personal data", URL: base + "/stored"}
+	list = append(list, v.LinksIf(roles.MayReadPeople, downloadLink)...)
+	if v.CanOpen("/new/role") {
+		list = append(list, ui.Link{Text: "Assign a role", URL: "/new/role" + ui.QueryString("person", v.Name)})
+	}
+	if v.CanOpen("/people/{name}/forget") {
+		list = append(list, ui.Link{Text: "Erase personal data", URL: base + "/forget"})
+	}
+	return list
+}
+
+// seatsTitle says how many seats the person has. If sessions may share seats, it counts sessions, because a lease
+// doesn't say which others share its seat.
+func (v *personView) seatsTitle() string {
+	var seats uint64
+	for _, lease := range v.Leases {
+		seats += max(lease.Count, 1)
+	}
+	amount := humanize.Plural(seats, "seat")
+	if seats == 0 {
+		amount = "no seats"
+	}
+	if len(v.Leases) > 1 && slices.ContainsFunc(v.Leases, func(l apiv1.Lease) bool { return l.Seat != "" }) {
+		amount = humanize.Plural(len(v.Leases), "session")
+	}
+	prefix := "Holds "
+	if v.viewingSelf {
+		prefix = "You have "
+	}
+	return prefix + amount
+}
+
+func (v *personView) addSeatTables() {
+	if v.More {
+		v.page.AddNote("warn", nil, "This page doesn't list all seats and requests.")
+	}
+	table := v.page.AddTable(v.seatsTitle(), "No program has a seat under the name "+v.Name+".",
+		noun.MyLeaseColumns.Titles("")...)
+	if v.viewingSelf && len(v.Leases) > 0 {
+		table.Lead = "Did you leave a program open on another machine? " +
+			"Release its seat here so that somebody else can use it."
+	}
+	for _, lease := range v.Leases {
+		v.AddRow(table, noun.MyLeaseColumns.Values(v.VisibleLease(lease), v.seatActions(lease)))
+		v.LinkProduct(table, lease.Product)
+	}
+	v.Paginate(table)
+	if !v.viewingSelf && len(v.Tickets) == 0 {
+		return
+	}
+	title := "Queued requests"
+	if v.viewingSelf {
+		title = "Your queued requests"
+	}
+	table = v.page.AddTable(title, "You aren't waiting for a seat.", noun.MyTicketColumns.Titles("")...)
+	if !v.viewingSelf {
+		table.Head = []string{"Program", "Position", "Estimated wait", ""}
+	}
+	for _, ticket := range v.Tickets {
+		leave := ui.Link{Text: "Stop waiting", URL: ui.Path("mine", "tickets", ticket.ID), Subject: ticket.Product}
+		var actions []ui.Link
+		if v.viewingSelf {
+			actions = []ui.Link{leave}
+		}
+		v.AddRow(table, noun.MyTicketColumns.Values(ticket, actions))
+		v.LinkProduct(table, ticket.Product)
+	}
+	v.Paginate(table)
+}
+
+func (v *personView) seatActions(lease apiv1.Lease) []ui.Link {
+	of := lease.Product + " on " + lease.Client
+	if v.viewingSelf && !lease.Borrow && !lease.Revoked && !lease.Outside {
+		return []ui.Link{{Text: "Release", URL: ui.Path("mine", "seats", lease.ID), Subject: of}}
+	}
+	if !v.HasRight(roles.MayListSeats) {
+		return nil
+	}
+	ends := poolpages.RevokeLink(v.Request, lease)
+	for i := range ends {
+		ends[i].URL += ui.QueryString("back", "person")
+		ends[i].Subject = of
+	}
+	return ends
+}
+
+// explainChance says why a request would get no seat, or where it would get one.
+func (v *personView) explainChance(chance apiv1.PersonChance) string {
+	switch {
+	case chance.Granted:
+		return "Pool " + chance.Pool + " has a free seat."
+	case chance.Pool == "":
+		scope := "that you manage"
+		if v.viewingSelf {
+			scope = "that you may use"
+		}
+		return "No pool " + scope + " has this product."
+	}
+	otherPool := ""
+	if chance.OtherPool != "" {
+		otherPool = " Pool " + chance.OtherPool + " has a free seat, but the program doesn't use that pool."
+	}
+	denial := wording.Denial{Code: chance.Code, Detail: chance.Detail, Facts: chance.Facts}
+	return wording.ExplainDenial(v.Request, denial, false) + otherPool
+}
+
+// addChanceTable shows for each product whether a checkout would succeed now.
+func (v *personView) addChanceTable() {
+	title := "Would they get a seat now?"
+	if v.viewingSelf {
+		title = "Would you get a seat now?"
+	}
+	table := v.page.AddTable(title, "Enter a product above to find out.", "Product", "Answer", "Why", "Last request")
+	for _, chance := range v.Chances {
+		unlinked := chance.Pool == "" || chance.Code == apiv1.CodeProductNotInPool ||
+			chance.Code == apiv1.CodePoolNotFound
+		target := ""
+		if !unlinked {
+			target = v.ProductLink(chance.Product).URL
+		}
+		product := ui.Cell{Text: chance.Product, URL: target}
+		answer := ui.BadgeCell("No", "fail")
+		if chance.Granted {
+			answer = ui.BadgeCell("Yes", "ok")
+		}
+		if !chance.Granted && slices.ContainsFunc(v.Leases, func(l apiv1.Lease) bool {
+			return l.Product == chance.Product
+		}) {
+			answer = ui.BadgeCell("No additional seat", "")
+		}
+		table.AddRow(product, answer, v.LinkPoolIn(v.explainChance(chance), chance.Pool).Cell(),
+			describeLastRequest(chance))
+	}
+}
+
+// describeLastRequest lists the details of the person's last request for a product.
+func describeLastRequest(chance apiv1.PersonChance) string {
+	var details []string
+	if chance.Count > 1 {
+		details = append(details, humanize.Plural(chance.Count, "seat"))
+	}
+	if chance.Project != "" {
+		details = append(details, "project "+chance.Project)
+	}
+	if chance.BorrowDays != 0 {
+		details = append(details, "to borrow for "+humanize.Plural(chance.BorrowDays, "day"))
+	}
+	if chance.Client != "" {
+		details = append(details, "on "+chance.Client)
+	}
+	return strings.Join(details, ", ")
+}
+
+func (v *personView) addHistoryTable() {
+	since := v.Since.In(v.Zone).Format("2 Jan 2006")
+	prefix := "Nothing since "
+	if v.Query.Has("before") {
+		prefix = "Nothing else since "
+	}
+	table := v.page.AddTable("History", prefix+since+".", "When", "What")
+	table.FixedOrder = true
+	if v.Incomplete {
+		table.Lead = "Some audit entries for this period are missing on this server, so the list may be incomplete."
+	}
+	for _, event := range v.Events {
+		when := v.LinkCellIf(roles.MayRead, v.FormatTime(event.Time), ui.Path("audit", event.Row))
+		actor := ui.PlainPhrase(event.By)
+		// Only people have an @ in their name. Tokens get no link.
+		if strings.Contains(event.By, "@") {
+			actor = ui.Phrase{v.PersonLink(event.By)}
+		}
+		table.AddRow(when, v.DescribeSeatEvent(event, actor, false).Cell())
+	}
+	if v.Query.Has("before") {
+		table.Actions = []ui.Link{{Text: "Back to today", URL: v.URLWith("before", "")}}
+	}
+	if v.Previous != 0 {
+		earlierLink := ui.Link{Text: "Earlier", URL: v.URLWith("before", fmt.Sprint(v.Previous))}
+		table.Actions = append(table.Actions, earlierLink)
+	}
+}
+
+func (v *personView) addAccountsAndGroups() {
+	var about []string
+	if len(v.Groups) > 0 {
+		about = append(about,
+			humanize.PluralWord(len(v.Groups), "Group: ", "Groups: ")+humanize.AbbreviateList(v.Groups))
+	}
+	if len(v.Accounts) > 0 {
+		table := v.page.AddTable("Named-user licenses", "", "Instance", "Area", "State", "Last login")
+		var instances []string
+		for _, account := range v.Accounts {
+			instances = append(instances, account.Instance)
+			target := v.ObjectLink("instance", humanize.FormatUint(account.Account.Serial)).URL
+			first := v.AddRow(
+				table,
+				[]any{
+					account.Instance,
+					account.Account.Area,
+					describeAccountState(account.Account),
+					noun.LastLogin(account.Account),
+				},
+			)
+			if target != "" {
+				first.URL = target + ui.QueryString("find", account.Account.Name)
+			}
+		}
+		about = append(about, "Named user on "+humanize.AbbreviateList(instances))
+	}
+	v.page.Lead = strings.Join(about, " · ")
+}
+
+func describeAccountState(account apiv1.Account) string {
+	if account.Dormant {
+		return "blocked as dormant until the next login"
+	}
+	return cmp.Or(wording.BlockReasons[account.Reason], string(account.State))
+}
+
+// DownloadPerson streams the same data as `licet person show`.
+func DownloadPerson(req *web.Request) (*ui.Page, error) {
+	req.ExtendDeadline(web.ReportTimeout)
+	out := &web.Attachment{Request: req, Name: "person.json"}
+	_, err := req.Client.Person(req.Ctx, req.HTTP.PathValue("name"), out, web.LocalRead)
+	if err != nil && out.Started {
+		// Abort the connection, so that the browser doesn't save a truncated file as complete.
+		panic(http.ErrAbortHandler)
+	}
+	return nil, err
+}

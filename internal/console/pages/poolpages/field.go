@@ -1,0 +1,281 @@
+package poolpages
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"strings"
+	"time"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/fsm/contracts"
+	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/internal/console/ui"
+	"github.com/licet/licet/internal/console/web"
+	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
+	"github.com/licet/licet/internal/input/pooldef"
+)
+
+// poolInputs builds and validates the fields of the forms that create and edit a pool. The fields write into its
+// definition.
+type poolInputs struct {
+	*web.Request
+	form       *ui.Form
+	contract   *apiv1.Contract
+	definition *apiv1.PoolDefinition
+	// products are the products that the form offers, by name. A user who may not read the contract
+	// types product names into others.
+	products []*productInputs
+	others   []string
+	size     *ui.Field
+	// follow is the checkbox that lets the pool follow its contracts. followed is its initial state.
+	follow, followed bool
+	// sizeHasDefault is true for a new pool whose contract the user may read.
+	sizeHasDefault bool
+}
+
+type productInputs struct {
+	apiv1.PoolProduct
+	name     string
+	included bool
+}
+
+// addPoolFields adds the fields for products and size, and the other settings in collapsed groups.
+func addPoolFields(
+	req *web.Request,
+	form *ui.Form,
+	contract *apiv1.Contract,
+	definition *apiv1.PoolDefinition,
+) *poolInputs {
+	inputs := &poolInputs{Request: req, form: form, contract: contract, definition: definition}
+	inputs.addProductCheckboxes()
+	inputs.size = inputs.addField(noun.PoolDefinitionFields.Named("size"), definition).
+		ShowErrors(apiv1.CodeContractExhausted, apiv1.CodeQuantityReached, apiv1.CodeShareExceeded)
+	// A new pool's form shows only the essentials at first.
+	isNew := definition.Name == ""
+	if isNew && contract.Revision != 0 {
+		inputs.sizeHasDefault = true
+		inputs.size.SetHint("Leave this empty to get all of the contract's seats that no other pool has.")
+	}
+	if !isNew {
+		inputs.addFollowField()
+	}
+	form.BeginGroup("Caps and borrowing per product")
+	for _, product := range inputs.products {
+		inputs.addProductFields(product)
+	}
+	form.BeginGroup("General")
+	if isNew {
+		inputs.addFollowField()
+	}
+	for _, spec := range noun.PoolDefinitionFields {
+		if spec.Heading != "" && req.ShowsField(&spec) {
+			form.BeginGroup(spec.Heading)
+		}
+		spec.Heading = ""
+		if spec.Name != "size" {
+			inputs.addField(&spec, definition)
+		}
+	}
+	form.EndGroup()
+	return inputs
+}
+
+func (in *poolInputs) addFollowField() {
+	if contracts.IsOwn(in.definition.Contract) {
+		return
+	}
+	in.followed = noun.FollowsContracts(*in.definition)
+	in.follow = in.followed
+	in.size.Required = false
+	hint := "The pool then grows and shrinks with what you buy, and licet ignores the size above."
+	if in.followed {
+		hint = "The pool grows and shrinks with what you buy. Changing its size or its products ends this."
+	}
+	in.form.AddCheckbox("follow", noun.PoolDefinitionFields.Named("follow").Label, &in.follow).SetHint(hint)
+}
+
+// addField is [web.Request.AddInput] with the special cases of a pool's fields.
+func (in *poolInputs) addField(spec *noun.Field, into any) *ui.Field {
+	if end := in.definition.ValidUntil; spec.Name == "valid_until" && end != nil && humanize.IsMidnight(end.UTC()) {
+		// The date was set on the command line, where days end at midnight UTC.
+		field := in.form.AddLastDay(spec.Name, spec.Label, time.UTC, &in.definition.ValidUntil)
+		field.Hint = spec.Hint
+		return field
+	}
+	if product, ok := into.(*apiv1.PoolProduct); ok && spec.Name == "standby" {
+		return in.addStandbyField(spec, product)
+	}
+	field := in.AddInput(in.form, spec, into)
+	switch {
+	case field == nil:
+	case spec.Name == "seat":
+		field.Kind = "select"
+		field.Hint = "A pool can only be stricter than its contract."
+		field.Options = []string{"", "session", "person_machine", "person", "machine"}
+		field.Labels = map[string]string{
+			"": "as in the contract", "session": "each session",
+			"person_machine": "each user on each host", "person": "each user", "machine": "each host",
+		}
+	case field.Kind == "text" && spec.Kind != noun.KindNumber && spec.Kind != noun.KindName:
+		field.ValidateAs(spec)
+	}
+	return field
+}
+
+func (in *poolInputs) addStandbyField(spec *noun.Field, product *apiv1.PoolProduct) *ui.Field {
+	if !in.ShowsField(spec) || contracts.IsOwn(in.definition.Contract) {
+		return nil
+	}
+	input := in.form.AddField("text", spec.Name, spec.Label, noun.FormatStandby(*product), func(input string) string {
+		product.Standby = nil
+		if err := noun.ParseStandby(input, product); err != nil && input != "" {
+			return ui.Sentence(err.Error())
+		}
+		return ""
+	})
+	input.Hint = spec.Hint
+	return input
+}
+
+func (in *poolInputs) addProductCheckboxes() {
+	offered := pooldef.Products(*in.contract)
+	maps.Copy(offered, in.definition.Products)
+	for _, name := range ui.SortedKeys(offered) {
+		old, ok := in.definition.Products[name]
+		in.products = append(in.products, &productInputs{old, name, ok})
+	}
+	for _, product := range in.products {
+		product.included = product.included ||
+			len(in.definition.Products) == 0 && (len(in.products) == 1 || product.name == in.Query.Get("product"))
+		checkbox := in.form.AddCheckbox("products."+product.name, "Include "+product.name, &product.included)
+		if granted, known := in.contract.Products[product.name]; in.countsUnits(product.name) {
+			line := in.contract.Products[granted.Terms.Uses]
+			checkbox.Hint = fmt.Sprintf("A seat costs %s. The contract has %d. Allocated to pools: %d.",
+				humanize.Plural(granted.Terms.Cost, "unit"), line.Quantity, line.Promised)
+		} else if known {
+			checkbox.Hint = fmt.Sprintf("The contract has %d. "+
+				"Allocated to pools: %d.", granted.Quantity, granted.Promised)
+		}
+	}
+	if in.contract.Revision == 0 {
+		in.form.AddList("others", "Products to add", &in.others).SuggestNames().ShowErrors(apiv1.CodeProductNotGranted).
+			SetHint("One per line, as named in the contract.")
+	}
+}
+
+func (in *poolInputs) countsUnits(product string) bool {
+	terms := in.contract.Products[product].Terms
+	return terms != nil && terms.Uses != ""
+}
+
+func (in *poolInputs) addProductFields(product *productInputs) {
+	if len(in.products) > 1 {
+		in.form.AddHeading("Product " + product.name)
+	}
+	for _, spec := range noun.PoolProductFields {
+		input := in.addField(&spec, &product.PoolProduct)
+		if input == nil {
+			continue
+		}
+		input.Name = "products." + product.name + "." + spec.Name
+		input.Label = strings.ReplaceAll(spec.Label, "PRODUCT", product.name)
+		if in.countsUnits(product.name) && spec.Name == "cap" {
+			input.Label = "Maximum units for " + product.name
+			input.Hint = "Leave empty to allow all of the pool's units."
+		} else if in.countsUnits(product.name) && spec.Name == "low_water" {
+			input.Label = strings.Replace(input.Label, "Seats", "Units", 1)
+		}
+	}
+}
+
+// updateDefinition puts the chosen products into the definition, and whether the pool follows its contracts (rule P11).
+func (in *poolInputs) updateDefinition() {
+	if in.follow != in.followed {
+		in.definition.Follow = &in.follow
+	}
+	if in.follow && !in.followed {
+		in.definition.Size = 0
+	}
+	in.definition.Products = map[string]apiv1.PoolProduct{}
+	for _, name := range in.others {
+		in.definition.Products[name] = apiv1.PoolProduct{}
+	}
+	for _, product := range in.products {
+		if product.included {
+			in.definition.Products[product.name] = product.PoolProduct
+		}
+	}
+}
+
+// validate finds errors that involve two fields. The API would report them too, but with the field names of a pool
+// file.
+func (in *poolInputs) validate() error {
+	in.updateDefinition()
+	errs := append(validateTimes(in.definition), in.validateSize())
+	definition := in.definition
+	idle := definition.IdleAfter != 0
+	for _, product := range in.products {
+		idle = idle || product.included && product.IdleAfter != 0
+		if product.included && product.Seat == "session" && product.Sessions != 0 {
+			errs = append(errs,
+				ui.FieldError("products."+product.name+".sessions", "Leave this empty: each session has its own seat."))
+		}
+	}
+	if len(definition.Products) == 0 {
+		first := "others"
+		if len(in.products) > 0 {
+			first = "products." + in.products[0].name
+		}
+		errs = append(errs, ui.FieldError(first, "A pool needs at least one product of the contract."))
+	}
+	if definition.IdleAlways && !idle {
+		errs = append(errs, ui.FieldError("idle_always", "This option needs an idle timeout. Enter one above."))
+	}
+	return errors.Join(errs...)
+}
+
+// validateSize requires a size unless the pool's contracts supply it.
+func (in *poolInputs) validateSize() error {
+	// A size that isn't a number already has its error.
+	if in.follow || in.sizeHasDefault || in.definition.Size != 0 || in.size.Error != "" {
+		return nil
+	}
+	return ui.FieldError("size", "Enter a size, or let the pool follow its contracts.")
+}
+
+func validateTimes(definition *apiv1.PoolDefinition) (errs []error) {
+	if definition.MailOffers && cmp.Or(definition.OfferTTL, seats.DefaultOfferTTL) < seats.MinMailedOffer {
+		errs = append(errs, ui.FieldError("offer_ttl", "Allow at least %d minutes if people are notified by e-mail.",
+			seats.MinMailedOffer/60))
+	}
+	minimum := cmp.Or(definition.TTLMin, seats.DefaultTTLMin)
+	maximum := cmp.Or(definition.TTLMax, seats.DefaultTTLMax)
+	if definition.TTLDefault != 0 && (definition.TTLDefault < minimum || definition.TTLDefault > maximum) {
+		errs = append(errs,
+			ui.FieldError("ttl_default", "This pool allows lease times from %s to %s.",
+				ui.FormatSeconds(minimum), ui.FormatSeconds(maximum)))
+	}
+	return errs
+}
+
+// explainTermsError turns the error that a pool exceeds its contract's terms (rule H2) into a plain message beside
+// the field. It returns other errors unchanged.
+func explainTermsError(err error, definition apiv1.PoolDefinition) error {
+	if client.CodeOf(err) != apiv1.CodeTermsExceeded {
+		return err
+	}
+	facts := ui.AsAPIError(err).Facts
+	product, name := facts["product"].String(), "seat"
+	if facts["field"].String() == "idle_after" {
+		name = "idle_after"
+	}
+	if name == "seat" || definition.Products[product].IdleAfter != 0 {
+		name = "products." + product + "." + name
+	}
+	return ui.FieldError(name, "A pool can only be stricter than its contract. For %s, the contract allows %s.",
+		product, humanize.CodeToWords(facts["allowed"].String()))
+}

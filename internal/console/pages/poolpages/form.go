@@ -1,0 +1,221 @@
+package poolpages
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"slices"
+	"sync"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/fsm/roles"
+	"github.com/licet/licet/internal/console/ui"
+	"github.com/licet/licet/internal/console/web"
+	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
+	"github.com/licet/licet/internal/input/pooldef"
+)
+
+// CreateForm creates a pool from a contract.
+func CreateForm(req *web.Request) (*ui.Form, error) {
+	contract, err := req.ChooseContract()
+	if contract == nil {
+		return nil, err
+	}
+	// Ignore an error here: submitting the form reports it.
+	defaults, _ := pooldef.Defaults(req.Ctx, req.Client)
+	definition := &defaults
+	definition.Contract = contract.ID
+	definition.Site = req.User.Site
+
+	form := &ui.Form{Title: "Create a pool", Button: "Create the pool", Back: "/pools"}
+	gracePeriod := ""
+	if !req.IsHostedCustomer() {
+		gracePeriod = describeGracePeriod(definition.RideOut)
+	}
+	form.Lead = humanize.JoinNonEmpty(" ",
+		"The pool gets its seats from contract "+contract.ID+" and is active immediately.", gracePeriod)
+	form.AddName("name", "Name", &definition.Name).ShowErrors(apiv1.CodePoolExists, apiv1.CodePoolNameTaken)
+	inputs := addPoolFields(req, form, contract, definition)
+	var losses []string
+
+	form.Validate = func() error {
+		if req.IsResubmission() {
+			inputs.updateDefinition()
+			return nil
+		}
+		return inputs.findAllErrors(func(ctx context.Context, definition apiv1.PoolDefinition) error {
+			definition, err := pooldef.FillSizeAndCaps(req.Ctx, req.Client, definition)
+			if err != nil {
+				return err
+			}
+			resp, err := req.Client.CreatePool(ctx, definition)
+			if err == nil {
+				losses = noun.DescribeLosses(resp.Value.Losses)
+			}
+			return explainTermsError(err, definition)
+		})
+	}
+
+	form.Preview = func(context.Context) ([]string, error) { return losses, nil }
+
+	form.Apply = func(ctx context.Context) (string, error) {
+		fitted, err := pooldef.FillSizeAndCaps(req.Ctx, req.Client, *definition)
+		if err != nil {
+			return "", err
+		}
+		resp, err := pooldef.Create(ctx, req.Client, fitted)
+		form.Next = ui.Path("pools", definition.Name)
+		return "Pool " + definition.Name + " was created." + noClientWarning(resp), err
+	}
+	return form, nil
+}
+
+// noClientWarning returns a warning if no client token covers a new pool. resp is nil if the pool was rejected.
+func noClientWarning(resp *client.Answer[apiv1.PoolChange]) string {
+	if resp != nil && resp.Value.NoClient {
+		return " No client token has access to it yet. Under Tokens, create a token or add the pool to an existing one."
+	}
+	return ""
+}
+
+// findAllErrors validates a new pool with repeated dry runs. The API reports one error at a time, so each invalid
+// field gets a harmless value for the next run.
+func (in *poolInputs) findAllErrors(create func(ctx context.Context, d apiv1.PoolDefinition) error) error {
+	hasError := func(x *ui.Field) bool { return x.Error != "" }
+	if err := in.validate(); err != nil {
+		in.form.ShowError(err)
+	}
+	for errorCount := -1; ; {
+		invalid := slices.DeleteFunc(slices.Clone(in.form.Fields), func(x *ui.Field) bool { return !hasError(x) })
+		if len(invalid) == errorCount {
+			return ui.ErrInvalidFields
+		}
+		errorCount = len(invalid)
+		// Use the form's request ID for unaltered input, so that a form sent twice gets its first outcome.
+		id := rand.Text()
+		if errorCount == 0 {
+			id = cmp.Or(in.HTTP.PostForm.Get(ui.RequestIDField), in.form.ID)
+		}
+		err := create(client.WithRequestID(client.WithDryRun(in.Ctx), id), in.withHarmlessValues(invalid))
+		if err == nil {
+			if errorCount == 0 {
+				return nil
+			}
+			return ui.ErrInvalidFields
+		}
+		if len(in.definition.Products) == 0 && client.CodeOf(err) == apiv1.CodeProductNotGranted {
+			return ui.ErrInvalidFields
+		}
+		in.form.ShowError(err)
+		if !slices.ContainsFunc(in.form.Fields, hasError) {
+			return err
+		}
+	}
+}
+
+// withHarmlessValues returns the definition with valid placeholders in the given fields.
+func (in *poolInputs) withHarmlessValues(fields []*ui.Field) apiv1.PoolDefinition {
+	for _, field := range fields {
+		field.Parse(map[string]string{"name": rand.Text(), "size": "1"}[field.Name])
+	}
+	in.updateDefinition()
+	definition := *in.definition
+	if len(definition.Products) == 0 {
+		definition.Shared = true
+		definition.Products = map[string]apiv1.PoolProduct{"any": {}}
+	}
+	if slices.ContainsFunc(fields, func(x *ui.Field) bool { return x.Name == "size" }) {
+		// A shared pool allocates no seats, so no contract is too small for it.
+		definition.Shared = true
+	}
+	definition.MailOffers = definition.MailOffers && !slices.ContainsFunc(fields, func(x *ui.Field) bool {
+		return x.Name == "offer_ttl"
+	})
+	return definition
+}
+
+// EditForm edits a pool's settings.
+func EditForm(req *web.Request) (*ui.Form, error) {
+	pool, err := poolInPath(req)
+	if err != nil {
+		return nil, err
+	}
+	contract, err := mergedContract(req, pool)
+	if err != nil {
+		return nil, err
+	}
+
+	form := &ui.Form{
+		Title: "Edit pool " + pool.Definition.Name,
+		Back:  ui.Path("pools", pool.Definition.Name, "settings"),
+	}
+	inputs := addPoolFields(req, form, contract, &pool.Definition)
+	form.Validate = inputs.validate
+	fixed := noun.IsFixed(pool.Definition)
+	if req.HasRight(roles.MayAdminister) {
+		form.AddCheckbox("fixed", "Only operators may change the size and expiry date", &fixed)
+	} else if fixed {
+		form.Lead = "The operator of this license server has locked the pool's size and expiry date. " +
+			"You can change the other settings."
+	}
+	return saveOnSubmit(req, form, pool, func() error {
+		// Send the field only if it changed: it needs the newest rules, and so makes an upgrade irreversible.
+		if fixed != noun.IsFixed(pool.Definition) {
+			pool.Definition.Fixed = &fixed
+		}
+		return nil
+	}), nil
+}
+
+// saveOnSubmit makes a form save a pool's definition, after collect has copied the user's input into it.
+// The form doesn't overwrite a change that somebody else has made in the meantime.
+func saveOnSubmit(req *web.Request, form *ui.Form, pool *apiv1.Pool, collect func() error) *ui.Form {
+	form.Button = "Save"
+	form.Revision = pool.Revision
+	if form.Compare == nil && !form.PreviewOnOpen {
+		form.Compare = form.ChangedFields
+	}
+	collect = sync.OnceValue(collect)
+	form.Preview = func(ctx context.Context) ([]string, error) {
+		if err := collect(); err != nil {
+			return nil, err
+		}
+		resp, err := req.Client.ReplacePool(ctx, pool.Definition)
+		if err != nil {
+			return nil, explainTermsError(err, pool.Definition)
+		}
+		excluded := describeAffected(resp.Value, "The new rules would no longer allow")
+		return slices.Concat(describeFollowing(pool.Definition, resp.Value),
+			noun.DescribeLosses(resp.Value.Losses), excluded), nil
+	}
+	form.Apply = func(ctx context.Context) (string, error) {
+		_, err := form.Preview(ctx)
+		return "Pool " + pool.Definition.Name + " was updated.", err
+	}
+	return form
+}
+
+// describeFollowing returns the size that a pool gets by following its contracts, or the warning that it no longer
+// does.
+func describeFollowing(sent apiv1.PoolDefinition, change apiv1.PoolChange) []string {
+	if definition := change.Pool.Definition; sent.Size == 0 && noun.FollowsContracts(definition) {
+		size := humanize.Plural(definition.Size, noun.UnitName(change.Pool))
+		return []string{
+			"The pool will have " + size + " of " + humanize.AbbreviateList(ui.SortedKeys(definition.Products)) + ".",
+		}
+	}
+	return ui.DropCommandAdvice(change.Warnings)
+}
+
+// describeGracePeriod explains the partition grace period of a new pool, if it has one.
+func describeGracePeriod(seconds uint32) string {
+	if seconds == 0 {
+		return ""
+	}
+	return "During a network outage, people at an isolated site keep working for " +
+		ui.FormatSeconds(seconds) + ", unless you change that below. " +
+		"The trade-off: if a whole site loses power, " +
+		"its seats stay in use for that long, or until an operator marks the site as down."
+}

@@ -1,0 +1,174 @@
+// Package poolpages has the console's pages for pools, which grant floating seats: their settings, access rules,
+// leases and queues.
+package poolpages
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/fsm/roles"
+	"github.com/licet/licet/internal/console/ui"
+	"github.com/licet/licet/internal/console/web"
+	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
+)
+
+// ListPage lists the pools.
+func ListPage(req *web.Request) (*ui.Page, error) {
+	page := &ui.Page{
+		Title:  "Pools",
+		Lead:   "A pool grants a contract's seats to people for as long as they use a program.",
+		Filter: req.SearchFilter("Find a pool"),
+		Live:   true,
+	}
+	createLink := ui.Link{
+		Text: "Create a pool",
+		URL:  "/new/pool" + ui.QueryString("contract", req.Query.Get("contract")),
+	}
+	page.Actions = req.LinksIf(roles.MayManagePools, createLink)
+	if req.User.Customer == "" {
+		page.Actions = append(page.Actions,
+			req.LinksIf(roles.MayManagePools, ui.Link{Text: "Create a resource pool", URL: "/new/own-pool"})...)
+	}
+	whichLink := ui.Link{Text: "Which pool serves a product?", URL: "/choice"}
+	page.Actions = append(page.Actions, req.LinksIf(roles.MayReadSeats, whichLink)...)
+	title := "All pools"
+	if req.Query.Has("full") {
+		title = "Pools that are full or have a queue"
+	}
+	addPoolTable(req, page).Title = humanize.JoinNonEmpty(" of ", title, req.Query.Get("contract"))
+	return page, nil
+}
+
+func addPoolTable(req *web.Request, page *ui.Page) *ui.Section {
+	table := page.AddTable("Pools", "No pools found.", noun.PoolColumns.Titles()...)
+	options := []client.ReadOption{req.SearchOption(), web.LocalRead}
+	if req.Query.Has("full") {
+		options = append(options, client.OnlyFull())
+	}
+	web.FillTable(req, table, "after", web.RowsPerPage, func(after string, limit int) (string, error) {
+		query := client.PoolPage{Contract: req.Query.Get("contract"), After: after, Limit: limit}
+		resp, err := req.Client.Pools(req.Ctx, query, options...)
+		if err != nil {
+			return "", err
+		}
+		for _, pool := range resp.Value.Pools {
+			req.AddRow(table, noun.PoolColumns.Values(pool)).URL = ui.Path("pools", pool.Definition.Name)
+			row := table.Rows[len(table.Rows)-1]
+			row[slices.Index(table.Head, ui.StateHeading)] = StateCell(pool)
+			row[slices.Index(table.Head, "Products")] = productLinks(pool)
+		}
+		return resp.Value.Next, nil
+	})
+	return table
+}
+
+// productLinks names the first products of a pool.
+func productLinks(pool apiv1.Pool) (cell ui.Cell) {
+	const maxProducts = 8
+	all := noun.ProductsOf(pool)
+	for i, product := range all[:min(len(all), maxProducts)] {
+		separator := ""
+		if i > 0 {
+			separator = ", "
+		}
+		link := ui.Link{Text: separator}
+		cell.Parts = append(cell.Parts, link, ui.Link{Text: product.Title(), URL: ui.Path("products", product.Name)})
+	}
+	if len(all) > maxProducts {
+		cell.Parts = append(cell.Parts, ui.Link{Text: fmt.Sprintf(" and %d more", len(all)-maxProducts)})
+	}
+	return cell
+}
+
+// describeExpiry says until when a pool grants seats: to its own last day, or else to its contract's.
+func describeExpiry(req *web.Request, pool *apiv1.Pool) string {
+	own := pool.Definition.ValidUntil
+	switch {
+	case pool.Ends == nil:
+		return "it expires"
+	case own == nil || own.After(*pool.Ends):
+		return humanize.LastDayWithGrace(*cmp.Or(pool.Expiry, pool.Ends), *pool.Ends)
+	case humanize.IsMidnight(own.UTC()):
+		return humanize.LastDay(*own)
+	case humanize.IsMidnight(own.In(req.Zone)):
+		return own.In(req.Zone).AddDate(0, 0, -1).Format("2 Jan 2006")
+	}
+	return req.FormatTime(*own)
+}
+
+// noteMonitoring adds the warnings about a monitored pool.
+func noteMonitoring(req *web.Request, page *ui.Page, pool *apiv1.Pool) {
+	for _, warning := range noun.StaleServerWarnings([]apiv1.Pool{*pool}) {
+		page.AddNote("fail",
+			nil, "This pool's data is stale: the page shows the last known state, and jobs can't get seats. %s",
+			warning.Next)
+	}
+	for _, warning := range noun.LicenseExpiryWarnings([]apiv1.Pool{*pool}, req.Now) {
+		page.AddNote("warn", nil, "%s %s", ui.Sentence(warning.What), warning.Next)
+	}
+	if pool.Watch != nil && pool.Watch.Ignored {
+		page.AddNote("warn", nil,
+			"licet no longer monitors this feature, because --features of licet observe leaves it out.")
+	}
+}
+
+// noteLimits says why a pool denies checkouts, or has less than its definition says (rule P9).
+func noteLimits(req *web.Request, page *ui.Page, pool *apiv1.Pool) {
+	noteMonitoring(req, page, pool)
+	if pool.Watch != nil && pool.Watch.Stale {
+		return
+	}
+	var actions []ui.Link
+	if pool.Use.LimitedBy != "" && pool.Use.LimitedBy != "caps" ||
+		AlertLevel(*pool) == "fail" && pool.Use.Waiting == 0 {
+		viewLink := ui.Link{
+			Text: "View the contract's pools",
+			URL:  "/pools" + ui.QueryString("contract", pool.Definition.Contract),
+		}
+		actions = req.LinksIf(roles.MayList, viewLink)
+	}
+	// The note about the pool's capacity below gives this reason with numbers, so don't repeat it here.
+	suffix := ""
+	if noun.PoolCapacity(*pool) > 0 && len(pool.Definition.Products) == 1 {
+		suffix = ": " + noun.CapacityReason(pool.Use.LimitedBy)
+	}
+	for _, text := range noun.DenialReasons(*pool) {
+		page.AddNote(cmp.Or(AlertLevel(*pool), "warn"), actions, "This pool %s.", strings.TrimSuffix(text, suffix))
+		actions = nil
+	}
+	noteReducedCapacity(page, pool, actions)
+}
+
+// noteReducedCapacity adds a note for each product of which a pool can grant fewer seats than it defines.
+// Only the first note gets the actions.
+func noteReducedCapacity(page *ui.Page, pool *apiv1.Pool, actions []ui.Link) {
+	for _, product := range noun.ProductsOf(*pool) {
+		limit := min(product.PoolSize, cmp.Or(product.Cap, product.PoolSize))
+		if product.LimitedBy != "" && product.CurrentCapacity() > 0 {
+			page.AddNote("warn", actions, "This pool can grant only %d of its %s for %s: %s.",
+				product.CurrentCapacity(), humanize.Plural(limit, noun.UnitName(*pool)),
+				product.Name, noun.CapacityReason(product.LimitedBy))
+			actions = nil
+		}
+	}
+}
+
+// poolInPath returns the pool that the URL names.
+func poolInPath(req *web.Request) (*apiv1.Pool, error) {
+	resp, err := req.Client.Pool(req.Ctx, req.HTTP.PathValue("pool"), web.LocalRead)
+	if err != nil {
+		return nil, err
+	}
+	return &resp.Value, nil
+}
+
+// DescribeMonitoring says which server a monitored pool belongs to, and how old its data is.
+func DescribeMonitoring(req *web.Request, monitor *apiv1.Watch) string {
+	words := "monitored on server " + monitor.Server + " and last seen " + req.FormatTimeOr(monitor.Seen, "just now")
+	return humanize.JoinNonEmpty(". Its licenses are valid: ", words, strings.Join(noun.LicenseExpiries(monitor), "; "))
+}

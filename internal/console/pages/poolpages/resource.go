@@ -1,0 +1,167 @@
+package poolpages
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"slices"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/fsm/roles"
+	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/internal/console/ui"
+	"github.com/licet/licet/internal/console/web"
+	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
+	"github.com/licet/licet/internal/input/pooldef"
+)
+
+// listResources returns the seats of a resource pool, with their leases.
+func listResources(req *web.Request, definition apiv1.PoolDefinition) ([]noun.Resource, error) {
+	var leases []apiv1.Lease
+	for page := (client.LeasePage{Pool: definition.Name, Limit: seats.MaxListedSeats}); ; {
+		resp, err := req.Client.Leases(req.Ctx, page, web.LocalRead)
+		if err != nil {
+			return nil, err
+		}
+		leases = append(leases, resp.Value.Leases...)
+		page.After = resp.Value.Next
+		if page.After == 0 {
+			return noun.ResourcesOf(definition, leases), nil
+		}
+	}
+}
+
+// addResourceTable shows which job has each of a pool's resources, and which are out of service (rules V6, V7).
+func addResourceTable(req *web.Request, page *ui.Page, pool apiv1.Pool) {
+	definition := pool.Definition
+	if !noun.HasResources(pool) || definition.Size > seats.MaxListedSeats {
+		return
+	}
+
+	table := page.AddTable("Resources", "", noun.ResourceColumns.Titles("")...)
+	web.FillTable(req, table, "own", web.RowsPerPage, func(after uint64, limit int) (next uint64, err error) {
+		all, err := listResources(req, definition)
+		all = slices.DeleteFunc(all, func(x noun.Resource) bool { return uint64(x.Number) <= after })
+		if len(all) > limit {
+			all = all[:limit]
+			next = uint64(all[limit-1].Number)
+		}
+		for _, resource := range all {
+			change := ui.Link{
+				Text:    "Take out of service",
+				URL:     ui.Path("pools", definition.Name, "disable-seat"),
+				Subject: "seat " + resource.Title(),
+			}
+			if resource.Reason() != "" {
+				change.Text = "Return to service"
+				change.URL = ui.Path("pools", definition.Name, "enable-seat")
+			}
+			change.URL += ui.QueryString("seat", fmt.Sprint(resource.Number))
+			links := req.LinksIf(roles.MayManagePools, change)
+			if resource.Removed {
+				links = nil
+			}
+			req.AddRow(table, noun.ResourceColumns.Values(resource, links))
+		}
+		return next, err
+	})
+}
+
+// serviceForm sets the out-of-service reason of the seat in the query. An empty reason returns the seat to service.
+func serviceForm(req *web.Request, title, verb string, reason *string) (form *ui.Form, seat noun.Resource, err error) {
+	pool, err := poolInPath(req)
+	if err != nil {
+		return nil, seat, err
+	}
+	definition := &pool.Definition
+	all, err := listResources(req, *definition)
+	if err != nil {
+		return nil, seat, err
+	}
+	i := slices.IndexFunc(all, func(x noun.Resource) bool { return x.HasNameOrNumber(req.Query.Get("seat")) })
+	if i < 0 || !noun.HasResources(*pool) {
+		return nil, seat, &client.Error{
+			Code:   apiv1.CodeSeatNotFound,
+			Status: http.StatusNotFound,
+			Detail: "Pool " + definition.Name + " has no such seat.",
+			Next:   "The pool's page shows its seats.",
+		}
+	}
+	definition.Seats = noun.DefinedResources(*definition)
+	definition.Seats[i].OutOfService = reason
+	form = &ui.Form{
+		Title:         fmt.Sprintf(title, all[i].Title()),
+		Back:          ui.Path("pools", definition.Name),
+		PreviewOnOpen: true,
+	}
+	form = saveOnSubmit(req, form, pool, func() error { return nil })
+	form.Button = verb
+	return form, all[i], nil
+}
+
+// EnableSeatForm returns a shared resource to service.
+func EnableSeatForm(req *web.Request) (*ui.Form, error) {
+	form, seat, err := serviceForm(req, "Return seat %s to service?", "Return to service", new(""))
+	if err == nil {
+		form.Lead = humanize.JoinNonEmpty(": ", "The seat was taken out of service", seat.Reason())
+	}
+	return form, err
+}
+
+// DisableSeatForm takes a shared resource out of service.
+func DisableSeatForm(req *web.Request) (*ui.Form, error) {
+	reason := ""
+	form, seat, err := serviceForm(req, "Take seat %s out of service?", "Take out of service", &reason)
+	if err != nil {
+		return nil, err
+	}
+	form.Lead = "Nobody can check out this seat until you return it to service."
+	if seat.Lease.ID != 0 {
+		form.Lead += " The job of " + seat.Lease.User + " is allowed to finish. " +
+			"To stop the job now, revoke its seat afterwards."
+	}
+	form.AddText("reason", "Reason", &reason).Require().
+		SetHint("The reason is shown in lists, and to anybody who requests this seat.")
+	return form, nil
+}
+
+// CreateResourcePoolForm creates a pool of shared resources, which needs no contract.
+func CreateResourcePoolForm(req *web.Request) (*ui.Form, error) {
+	var (
+		name  string
+		seats uint64
+	)
+	back := "/pools"
+	if req.InFirstSteps() {
+		back = "/"
+	}
+
+	form := &ui.Form{
+		Title:  "Create a resource pool",
+		Lead:   "For resources that jobs share, such as test rigs or a tool's licenses. You don't need a contract.",
+		Button: "Create the pool",
+		Back:   back,
+	}
+	form.AddName("name", "Name", &name).ShowErrors(apiv1.CodePoolExists, apiv1.CodePoolNameTaken)
+	ui.AddNumber(form, "size", "Seats", &seats).Require()
+
+	form.Apply = func(ctx context.Context) (string, error) {
+		defaults, err := pooldef.Defaults(req.Ctx, req.Client)
+		if err != nil {
+			return "", err
+		}
+		definition := client.OwnPool(name, seats)
+		definition.Site = req.User.Site
+		definition.QueueLimit = defaults.QueueLimit
+		definition.RideOut = defaults.RideOut
+		resp, err := req.Client.CreatePool(ctx, definition)
+		if req.InFirstSteps() {
+			return "Pool " + name + " was created.", err
+		}
+		form.Next = ui.Path("pools", name)
+		return "Pool " + name + " was created and is active." + noClientWarning(resp), err
+	}
+	return form, nil
+}

@@ -1,0 +1,246 @@
+package poolpages
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/fsm/roles"
+	"github.com/licet/licet/internal/console/ui"
+	"github.com/licet/licet/internal/console/web"
+	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
+)
+
+// SeatsPage is where a help desk finds a stuck seat.
+func SeatsPage(req *web.Request) (*ui.Page, error) {
+	page := &ui.Page{Title: "Seats", Lead: "Find a stuck seat and revoke it.", Filter: &ui.Form{Button: "Find"}}
+	page.Filter.AddText("find", "User or host", new(string))
+	pool := req.Query.Get("pool")
+	if pool != "" {
+		page.Title = "Seats of pool " + pool
+		page.Filter.AddText("pool", "", &pool).Kind = "hidden"
+	}
+	if page.Filter.ParseQuery(req.Query) {
+		addLeaseTable(req, page, pool)
+	}
+	return page, nil
+}
+
+func addLeaseTable(req *web.Request, page *ui.Page, pool string) {
+	empty := "Nobody with a seat matches your search."
+	if req.Query.Get("find") == "" {
+		empty = "No seats are in use."
+	}
+	table := page.AddTable("Seats in use", empty, noun.LeaseColumns.Titles("")...)
+	web.FillTable(req, table, "seats", web.RowsPerPage, func(after uint64, limit int) (uint64, error) {
+		query := client.LeasePage{Pool: pool, After: after, Limit: limit}
+		resp, err := req.Client.Leases(req.Ctx, query, req.SearchOption(), web.LocalRead)
+		if err != nil {
+			return 0, err
+		}
+		for _, lease := range resp.Value.Leases {
+			req.AddRow(table, noun.LeaseColumns.Values(req.VisibleLease(lease), RevokeLink(req, lease)))
+			req.LinkProduct(table, lease.Product)
+		}
+		return resp.Value.Next, nil
+	})
+	if term := req.Query.Get("find"); len(table.Rows) == 0 && term != "" {
+		table.Actions = []ui.Link{{Text: "Search all people", URL: "/people" + ui.QueryString("find", term)}}
+	}
+}
+
+// RevokeLink returns the button that revokes a lease. A lease that is already ending, or that a monitored server
+// granted, has none.
+func RevokeLink(req *web.Request, lease apiv1.Lease) []ui.Link {
+	if lease.Lingering || lease.Revoked || lease.Outside {
+		return nil
+	}
+	return req.LinksIf(roles.MayEndSeats,
+		ui.Link{Text: "Revoke", URL: ui.Path("seats", lease.ID, "end"), Subject: lease.User + " on " + lease.Client})
+}
+
+func addQueueTable(req *web.Request, page *ui.Page, pool apiv1.Pool) {
+	definition := pool.Definition
+	empty := "Nobody is waiting."
+	if definition.QueueLimit == 0 {
+		empty = "This pool has no queue."
+	}
+
+	table := page.AddTable("Queue", empty, noun.TicketColumns.Titles()...)
+	atServer := QueuedAtServer(pool)
+	if n, err := CountWaitingPeople(req, "", pool); err == nil && n > 0 {
+		table.Lead = fmt.Sprint(n, humanize.PluralWord(n, " person is waiting", " people are waiting"),
+			", with ", humanize.Plural(pool.Use.Waiting-atServer, "request"), ".")
+	}
+	if atServer > 0 {
+		table.Lead = humanize.JoinNonEmpty(" ", table.Lead,
+			"The monitored server has "+humanize.Plural(atServer, "request")+" in its own queue.")
+		table.Empty = "No job is waiting in licet's queue."
+	}
+	web.FillTable(req, table, "queue", web.RowsPerPage, func(after uint64, limit int) (uint64, error) {
+		resp, err := req.Client.Tickets(req.Ctx, definition.Name, after, limit, web.LocalRead)
+		if err != nil {
+			return 0, err
+		}
+		for _, ticket := range resp.Value.Tickets {
+			req.AddRow(table, noun.TicketColumns.Values(ticket))
+			req.LinkProduct(table, ticket.Product)
+		}
+		return resp.Value.Next, nil
+	})
+}
+
+// QueuedAtServer counts the requests in the queues of the monitored servers of some pools.
+func QueuedAtServer(pools ...apiv1.Pool) (n uint64) {
+	for _, pool := range pools {
+		if pool.Watch != nil {
+			n += pool.Watch.Queued
+		}
+	}
+	return n
+}
+
+// CountWaitingPeople counts those who wait in some pools for a product, or for any if it is empty. One person may have
+// several tickets (rule Q5).
+func CountWaitingPeople(req *web.Request, product string, pools ...apiv1.Pool) (int, error) {
+	people := map[string]bool{}
+	for _, pool := range pools {
+		for after, more := uint64(0), pool.Use.Waiting > 0; more; more = after != 0 {
+			resp, err := req.Client.Tickets(req.Ctx, pool.Definition.Name, after, web.MaxListLimit, web.LocalRead)
+			if err != nil {
+				return 0, err
+			}
+			for _, ticket := range resp.Value.Tickets {
+				if ticket.State == apiv1.TicketStateWaiting && (product == "" || ticket.Product == product) {
+					people[strings.TrimSuffix(strings.ToLower(ticket.User), "@"+pool.Definition.LoginDomain)] = true
+				}
+			}
+			after = resp.Value.Next
+		}
+	}
+	return len(people), nil
+}
+
+func addProjectTable(req *web.Request, page *ui.Page, pool string) {
+	table := page.AddTable("Open projects", "", noun.ProjectColumns.Titles("")...)
+	web.FillTable(req, table, "projects", web.RowsPerPage, func(after string, limit int) (string, error) {
+		resp, err := req.Client.Projects(req.Ctx, pool, after, limit, web.LocalRead)
+		if err != nil {
+			return "", err
+		}
+		for _, project := range resp.Value.Projects {
+			convert := ui.Path("pools", pool, "convert") +
+				ui.QueryString("project", project.Project, "from", project.Product)
+			convertLink := ui.Link{Text: "Convert", URL: convert, Subject: project.Project}
+			actions := req.LinksIf(roles.MayManagePools, convertLink)
+			req.AddRow(table, noun.ProjectColumns.Values(project, actions))
+			req.LinkProduct(table, project.Product)
+		}
+		return resp.Value.Next, nil
+	})
+	if len(table.Rows) == 0 && table.Empty == "" {
+		page.Sections = page.Sections[:len(page.Sections)-1]
+	}
+}
+
+// RevokeSeatForm revokes a lease.
+func RevokeSeatForm(req *web.Request) (*ui.Form, error) {
+	resp, err := req.Client.Lease(req.Ctx, req.PathID(), web.LocalRead)
+	if err != nil {
+		return nil, err
+	}
+	lease := resp.Value
+	reason := ""
+	back := "/seats"
+	if req.HasRight(roles.MayReadPool) {
+		back = ui.Path("pools", lease.Pool)
+	}
+
+	form := &ui.Form{
+		Title:         "Revoke the seat of " + lease.User + "?",
+		Button:        "Revoke the seat",
+		Back:          back,
+		PreviewOnOpen: true,
+	}
+	if req.Query.Get("back") == "person" {
+		form.Back = ui.PersonPath(lease.User)
+	}
+	form.AddText("reason", "Reason", &reason).
+		SetHint("Optional. The reason is sent to the program and recorded in the audit trail.")
+
+	form.Preview = func(ctx context.Context) ([]string, error) {
+		done, err := req.Client.Revoke(ctx, lease.ID, reason)
+		if err == nil && done.Value.Kept {
+			return []string{
+				"This program may close, and unsaved work may be lost.",
+				"Other programs share the seat, so it stays in use.",
+			}, nil
+		}
+		effect := "The program may close, and unsaved work may be lost."
+		if lease.Borrow {
+			effect = "The seat is borrowed: the program on that host may still run until " +
+				req.FormatTime(lease.Ends) + ". Another host can borrow the seat immediately."
+		}
+		lines := []string{
+			fmt.Sprintf("%s will lose %s on %s.", lease.User,
+				noun.DescribeSeats(lease.Product, lease.Project, lease.Count), lease.Client),
+			effect,
+		}
+		if err == nil {
+			lines = append(lines, describeHeldSeat(req, lease, done.Value)...)
+		}
+		return lines, err
+	}
+
+	form.Apply = func(ctx context.Context) (string, error) {
+		resp, err := req.Client.Revoke(ctx, lease.ID, reason)
+		if err != nil {
+			return "", err
+		}
+		return "The seat of " + lease.User + " " + cmp.Or(req.DescribeDelayedRelease(resp.Value), "was revoked") +
+			".", nil
+	}
+	return form, nil
+}
+
+// describeHeldSeat says until when a revoked seat stays taken, and how to free a shared resource earlier.
+func describeHeldSeat(req *web.Request, lease apiv1.Lease, ended apiv1.LeaseEnded) []string {
+	until := req.DescribeDelayedRelease(ended)
+	if until == "" {
+		return nil
+	}
+	lines := []string{"The seat stays taken for now, and " + until + "."}
+	if lease.SeatNumbers != nil {
+		lines = append(lines, fmt.Sprintf("To free it at once, run “licet lease revoke %d --force”. "+
+			"A job that is still running then shares the resource with the next one.", lease.ID))
+	}
+	return lines
+}
+
+// ConvertProjectForm exchanges a project's token for one of another type.
+func ConvertProjectForm(req *web.Request) (*ui.Form, error) {
+	pool, err := poolInPath(req)
+	if err != nil {
+		return nil, err
+	}
+	definition := pool.Definition
+	to := apiv1.Conversion{Project: req.Query.Get("project")}
+	delete(definition.Products, req.Query.Get("from"))
+	form := &ui.Form{
+		Title:  "Convert project " + to.Project,
+		Lead:   "The project exchanges its token for a token of another type. Nobody is disconnected.",
+		Button: "Convert",
+		Back:   ui.Path("pools", definition.Name),
+	}
+	form.AddSelect("product", "New token", &to.Product, ui.SortedKeys(definition.Products)...).Require().
+		ShowErrors(apiv1.CodeCapReached, apiv1.CodeProjectShared, apiv1.CodeQuantityReached)
+	form.Apply = func(ctx context.Context) (string, error) {
+		_, err := req.Client.ConvertProject(ctx, definition.Name, to)
+		return "Project " + to.Project + " now has a token of type " + to.Product + ".", err
+	}
+	return form, nil
+}

@@ -1,0 +1,136 @@
+package reportpages
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/fsm/contracts"
+	"github.com/licet/licet/fsm/roles"
+	"github.com/licet/licet/internal/console/ui"
+	"github.com/licet/licet/internal/console/web"
+	"github.com/licet/licet/internal/report/recommend"
+)
+
+// catalogue assembles products from contracts, pools and recommendations.
+type catalogue struct {
+	// nameFilter limits the catalogue to one product name, if it is set.
+	nameFilter string
+	// products is keyed by name and vendor.
+	products map[[2]string]*productInfo
+	// vendors has the vendor of each contract that the user may read.
+	vendors map[string]string
+}
+
+// findOrAdd returns a product. A product that doesn't match the filter isn't stored.
+func (c *catalogue) findOrAdd(name, vendor string) *productInfo {
+	key := [2]string{name, vendor}
+	product := cmp.Or(c.products[key], &productInfo{name: name, vendor: vendor})
+	if c.nameFilter == "" || c.nameFilter == name {
+		c.products[key] = product
+	}
+	return product
+}
+
+func (c *catalogue) addContract(contract apiv1.Contract) {
+	vendor := cmp.Or(contract.Vendor, contracts.FirstVendor)
+	c.vendors[contract.ID] = vendor
+	if contract.Ended {
+		return
+	}
+	for name, line := range contract.Products {
+		product := c.findOrAdd(name, vendor)
+		product.contracts = append(product.contracts, contract)
+		if line.Terms != nil && line.Terms.Uses != "" {
+			product.unitProduct = line.Terms.Uses
+			product.cost = line.Terms.Cost
+			c.findOrAdd(line.Terms.Uses, vendor).unitProduct = line.Terms.Uses
+		}
+	}
+}
+
+func (c *catalogue) addPool(pool apiv1.Pool) {
+	if pool.Watch != nil && pool.Watch.Ignored {
+		return
+	}
+	contract := pool.Definition.Contract
+	names := ui.SortedKeys(pool.Definition.Products)
+	if pool.Units != "" && !slices.Contains(names, pool.Units) {
+		names = append(names, pool.Units)
+	}
+	for _, name := range names {
+		product := c.findOrAdd(name, cmp.Or(c.vendors[contract], contracts.VendorOf(contract), contracts.FirstVendor))
+		product.pools = append(product.pools, pool)
+		product.unitProduct = cmp.Or(product.unitProduct, pool.Units)
+		product.cost = cmp.Or(product.cost, pool.Use.Products[name].Cost)
+	}
+}
+
+// addRecommendation attaches a recommendation to the products of its pools. If the user may not list pools, the
+// recommendation is the only source, so it adds the product.
+func (c *catalogue) addRecommendation(recommendation *recommend.Recommendation, mayListPools bool) {
+	if !mayListPools {
+		product := c.findOrAdd(cmp.Or(c.nameFilter, recommendation.Product),
+			cmp.Or(recommendation.Vendor, contracts.FirstVendor))
+		product.recommendation = recommendation
+		product.unitProduct = ""
+		if recommendation.Units {
+			product.unitProduct = recommendation.Product
+		}
+		return
+	}
+	isCovered := func(pool apiv1.Pool) bool {
+		return slices.ContainsFunc(recommendation.Pools, func(p recommend.PoolResult) bool {
+			return p.Pool == pool.Definition.Name
+		})
+	}
+	for _, product := range c.products {
+		if product.contractLine() == recommendation.Product && slices.ContainsFunc(product.pools, isCovered) {
+			product.recommendation = recommendation
+		}
+	}
+}
+
+// listProducts returns the products with a name, or all if it is empty. It calls recommendations only if they are
+// needed.
+func listProducts(
+	req *web.Request,
+	name string,
+	recommendations func() []recommend.Recommendation,
+) ([]*productInfo, error) {
+	products := &catalogue{nameFilter: name, products: map[[2]string]*productInfo{}, vendors: map[string]string{}}
+	readable, err := req.AllContracts()
+	if err != nil {
+		return nil, err
+	}
+	for _, contract := range readable {
+		products.addContract(contract)
+	}
+	// Read the pools first. If one changes while the recommendation is computed, its revision is then out of date,
+	// and a move of seats is rejected.
+	pools, err := req.AllPools()
+	if err != nil {
+		return nil, err
+	}
+	for _, pool := range pools {
+		products.addPool(pool)
+	}
+	if req.HasRight(roles.MayReport) && (len(products.products) > 0 || !req.HasRight(roles.MayList)) {
+		for _, recommendation := range recommendations() {
+			products.addRecommendation(&recommendation, req.HasRight(roles.MayList))
+		}
+	}
+	var list []*productInfo
+	for _, product := range products.products {
+		list = append(list, product)
+	}
+	slices.SortFunc(list, func(a, b *productInfo) int {
+		return cmp.Or(cmp.Compare(a.name, b.name), cmp.Compare(a.vendor, b.vendor))
+	})
+	for i := 1; i < len(list); i++ {
+		if list[i].name == list[i-1].name {
+			list[i].ambiguous, list[i-1].ambiguous = true, true
+		}
+	}
+	return list, nil
+}

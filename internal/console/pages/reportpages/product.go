@@ -1,0 +1,147 @@
+package reportpages
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/fsm/contracts"
+	"github.com/licet/licet/internal/console/ui"
+	"github.com/licet/licet/internal/console/web"
+	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
+	"github.com/licet/licet/internal/report/recommend"
+)
+
+// productInfo has everything that the user may see about one vendor's product. The API has no product resource, so
+// the console assembles it from contracts, pools and the recommendation.
+type productInfo struct {
+	name, vendor string
+	// ambiguous is true if another vendor has a product of this name (rule V2).
+	ambiguous bool
+	// unitProduct is set for a product that is counted in units. It names the product that grants the units.
+	unitProduct string
+	// cost is the number of units that one seat takes.
+	cost uint64
+	// contracts are those that have not ended.
+	contracts      []apiv1.Contract
+	pools          []apiv1.Pool
+	recommendation *recommend.Recommendation
+	// actions go below the table of its pools.
+	actions []ui.Link
+}
+
+func (p *productInfo) unit() string {
+	if p.unitProduct == "" {
+		return "seat"
+	}
+	return "unit"
+}
+
+// contractLine returns the name under which contracts limit the product.
+func (p *productInfo) contractLine() string { return cmp.Or(p.unitProduct, p.name) }
+
+func (p *productInfo) pageURL() string {
+	query := ""
+	if p.ambiguous {
+		query = ui.QueryString("vendor", p.vendor)
+	}
+	return ui.Path("products", p.name) + query
+}
+
+// vendorName names the vendor.
+func (p *productInfo) vendorName() string {
+	if len(p.pools) > 0 && p.pools[0].Watch != nil {
+		return humanize.PluralWord(len(p.pools), "server "+p.pools[0].Watch.Server, "several servers")
+	}
+	switch p.vendor {
+	case contracts.OwnVendor:
+		return "your company"
+	case contracts.FirstVendor:
+		return "your first vendor"
+	}
+	return p.vendor
+}
+
+// title returns the product's name, followed by its vendor if the name alone is ambiguous.
+func (p *productInfo) title() string {
+	if p.ambiguous {
+		return humanize.JoinNonEmpty(" from ", p.name, p.vendorName())
+	}
+	return p.name
+}
+
+// purchased returns the seats of the contracts that have started, and how many of them are in no pool.
+func (p *productInfo) purchased(req *web.Request) (all, unpooled uint64) {
+	for _, contract := range p.contracts {
+		if line := contract.Products[p.contractLine()]; !contract.Start.After(req.Now) {
+			all += line.Quantity
+			unpooled += line.Quantity - min(line.Quantity, line.Promised)
+		}
+	}
+	return all, unpooled
+}
+
+// totalUsage adds up the product's pools. The size is capped at the purchased seats, because shared pools can
+// overlap.
+func (p *productInfo) totalUsage(req *web.Request) (use noun.Usage, waiting uint64) {
+	for _, pool := range p.pools {
+		now := usageInPool(pool, p.name)
+		use.Used += now.Used
+		use.Size += now.Size
+		waiting += now.waiting
+	}
+	purchased, _ := p.purchased(req)
+	use.Size = min(use.Size, cmp.Or(purchased, use.Size))
+	return use, waiting
+}
+
+// poolUse is the present state of a product in a pool.
+type poolUse struct {
+	noun.Usage
+	waiting              uint64
+	free, noneFreeReason string
+}
+
+func usageInPool(pool apiv1.Pool, product string) poolUse {
+	for _, p := range noun.ProductsOf(pool) {
+		if p.Name == product {
+			free := humanize.Plural(*cmp.Or(p.Free, new(uint64)), "seat")
+			return poolUse{
+				Usage:          noun.Usage{Used: p.Used, Size: p.CurrentCapacity()},
+				waiting:        p.Waiting,
+				free:           free,
+				noneFreeReason: noun.NoneFreeReason(p.ProductUse),
+			}
+		}
+	}
+	return poolUse{
+		Usage:          noun.Usage{Used: pool.Use.Used, Size: noun.PoolCapacity(pool)},
+		waiting:        pool.Use.Waiting,
+		free:           noun.FormatFreeSeats(pool),
+		noneFreeReason: noun.PoolNoneFreeReason(pool),
+	}
+}
+
+// isPolled reports whether the product has a monitored pool whose server's log licet doesn't read.
+func (p *productInfo) isPolled() bool {
+	return slices.ContainsFunc(p.pools, func(p apiv1.Pool) bool { return p.Watch != nil && !p.Watch.Logged })
+}
+
+func (p *productInfo) needsDecision() bool {
+	return p.recommendation != nil && p.recommendation.NeedsDecision()
+}
+
+// sortByUrgency puts the urgent products first if the list is long, as a monitored server's often is.
+func sortByUrgency(all []*productInfo) {
+	if len(all) <= shortListLength {
+		return
+	}
+	undecided := &recommend.Recommendation{Advice: recommend.TooEarly}
+	slices.SortStableFunc(all, func(a, b *productInfo) int {
+		return recommend.ByUrgency(cmp.Or(a.recommendation, undecided), cmp.Or(b.recommendation, undecided))
+	})
+}
+
+// shortListLength is the largest number of products that a reader can take in at once.
+const shortListLength = 15

@@ -1,0 +1,395 @@
+package reportpages
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/fsm/roles"
+	"github.com/licet/licet/internal/console/ui"
+	"github.com/licet/licet/internal/console/web"
+	"github.com/licet/licet/internal/display/chart"
+	"github.com/licet/licet/internal/display/reportnoun"
+	"github.com/licet/licet/internal/humanize"
+	"github.com/licet/licet/internal/report"
+	"github.com/licet/licet/internal/report/core"
+	"github.com/licet/licet/internal/report/recommend"
+	"github.com/licet/licet/internal/report/replay"
+	"github.com/licet/licet/internal/report/stats"
+)
+
+// productTableRows is how many rows a table has on a product's page.
+const productTableRows = 8
+
+// period is a time range that a product's page can show. option is its label in the filter, and suffix ends a
+// heading.
+type period struct {
+	key, option, suffix string
+	from, to            time.Time
+}
+
+func listPeriods(req *web.Request) []period {
+	year, month, today := req.Now.In(req.Zone).Date()
+	date := func(years int, month time.Month, day int) time.Time {
+		return time.Date(year+years, month, day, 0, 0, 0, 0, req.Zone)
+	}
+	last := date(0, month-1, 1).Format("January 2006")
+	return []period{
+		{key: "year", option: "Last 12 months", suffix: "in the last 12 months", from: core.YearBefore(req.Now)},
+		{key: "30-days", option: "Last 30 days", suffix: "in the last 30 days", from: date(0, month, today-29)},
+		{key: "week", option: "Last 7 days", suffix: "in the last 7 days", from: date(0, month, today-6)},
+		{key: "today", option: "Today", suffix: "today", from: date(0, month, today)},
+		{key: "last-month", option: last, suffix: "in " + last, from: date(0, month-1, 1), to: date(0, month, 1)},
+		{
+			key:    "last-year",
+			option: fmt.Sprint(year - 1),
+			suffix: fmt.Sprint("in ", year-1),
+			from:   date(-1, 1, 1),
+			to:     date(0, 1, 1),
+		},
+	}
+}
+
+// productHistory builds the charts and tables of past usage on a product's page.
+type productHistory struct {
+	reportQuery
+	*productInfo
+	page   *ui.Page
+	period period
+	// chargeBy groups the seat hours: by cost centre, site, group or user.
+	chargeBy string
+	denials  func() (*report.Answer, error)
+}
+
+func addProductHistory(req *web.Request, page *ui.Page, product *productInfo) (*ui.Page, error) {
+	history := &productHistory{reportQuery: reportQuery{Request: req}, productInfo: product, page: page}
+	if !history.parseFilter() {
+		return page, nil
+	}
+	query := history.reportQuery
+	history.denials = sync.OnceValues(func() (*report.Answer, error) {
+		return query.run(report.Question{Kind: "denials", By: "user"})
+	})
+	tables := map[string]func() (*ui.Section, error){
+		"refusals":   history.addDenialTable,
+		"seat-hours": history.addSeatHoursTable,
+	}
+	if name := req.Query.Get("download"); tables[name] != nil {
+		table, err := tables[name]()
+		if err != nil {
+			return nil, err
+		}
+		return req.SendSpreadsheet(product.name+"-"+name, spreadsheetOf(table, name))
+	}
+	// The report on denials takes as long as all the others together, so start it now.
+	go history.denials() //nolint:errcheck // addDenialTable gets the same result
+	history.addTimeline()
+	addProductPoolTable(req, page, product, history.countFullDays())
+	history.addWeeklyPattern()
+	history.addSimulation()
+	for _, name := range ui.SortedKeys(tables) {
+		table, err := tables[name]()
+		if !table.ShowError(err) && len(table.Rows) > 0 {
+			table.Actions = []ui.Link{
+				{Text: "Download as a spreadsheet", URL: req.URLWith("download", name), Subject: table.Title},
+			}
+		}
+		req.PaginateBy(table, productTableRows)
+	}
+	return page, nil
+}
+
+// parseFilter adds the page's filter, reads it from the query, and reports whether it is valid.
+func (h *productHistory) parseFilter() bool {
+	form := &ui.Form{Button: "Show"}
+	periods := listPeriods(h.Request)
+	key := periods[0].key
+	times := form.AddSelect("time", "Period", &key)
+	times.Labels = map[string]string{}
+	for _, period := range periods {
+		times.Options = append(times.Options, period.key)
+		times.Labels[period.key] = period.option
+	}
+	var pools []string
+	for _, pool := range h.pools {
+		pools = append(pools, pool.Definition.Name)
+	}
+	if h.recommendation != nil {
+		for _, pool := range h.recommendation.Pools {
+			pools = append(pools, pool.Pool)
+		}
+	}
+	h.addPoolSelect(form, pools, "All pools")
+	h.chargeBy = "cost-centre"
+	chargeBy := form.AddSelect("by", h.hoursLabel()+" by", &h.chargeBy, "cost-centre", "site", "group", "user")
+	chargeBy.Labels = chargeLabels
+	if h.ambiguous {
+		form.AddText("vendor", "", &h.vendor).Kind = "hidden"
+	}
+	h.page.Filter = form
+	if !form.ParseQuery(h.Query) {
+		return false
+	}
+	i := slices.IndexFunc(periods, func(x period) bool { return x.key == key })
+	h.period = periods[max(i, 0)]
+	if chargeLabels[h.chargeBy] == "" {
+		h.chargeBy = "cost-centre"
+	}
+	h.Product = h.productInfo.name
+	h.From = h.period.from.UTC()
+	h.To = h.period.to.UTC()
+	if h.ambiguous {
+		h.vendorFilter = h.vendor
+	}
+	return true
+}
+
+func (h *productHistory) hoursLabel() string {
+	if h.unitProduct == "" {
+		return "Seat hours"
+	}
+	return "Unit hours"
+}
+
+var chargeLabels = map[string]string{"cost-centre": "Cost centre", "site": "Site", "group": "Group", "user": "User"}
+
+// footnote returns the notes of the last report, except the one about units, which the page already explains.
+func (h *productHistory) footnote() string {
+	return formatNotes(slices.DeleteFunc(h.notes, func(note string) bool {
+		return strings.Contains(note, ", not seats")
+	}))
+}
+
+func (h *productHistory) addTimeline() *ui.Section {
+	ofPool := ""
+	if h.Pool != "" {
+		ofPool = "of " + h.Pool
+	}
+	table := h.page.AddTable(humanize.JoinNonEmpty(" ", "Usage", ofPool, h.period.suffix),
+		"No usage was recorded in this period.")
+	result, err := h.run(report.Question{Kind: "usage", By: "hour", Per: string(stats.Total)})
+	if table.ShowError(err) || len(result.Points) == 0 {
+		return table
+	}
+	// Shared pools have only what the others leave, so their sizes don't add up.
+	purchased, _ := h.purchased(h.Request)
+	shared := purchased > 0 && h.Pool == "" && slices.ContainsFunc(h.pools, func(x apiv1.Pool) bool {
+		return x.Definition.Shared
+	})
+	peak := uint64(0)
+	for i, point := range result.Points {
+		peak = max(peak, point.Peak)
+		if shared {
+			result.Points[i].Size = min(point.Size, purchased)
+		}
+	}
+	h.explainTimeline(table, result.Points[0].From)
+	table.Footnote = h.footnote()
+	table.Figure = chart.Timeline(result.Points, h.Zone, h.unit())
+	inPool := ""
+	if h.Pool != "" {
+		inPool = "in " + h.Pool
+	}
+	h.page.AddTile(fmt.Sprint(peak), humanize.JoinNonEmpty(" ", "at peak", inPool, h.period.suffix))
+	return table
+}
+
+// explainTimeline says if the history begins late, or if the chart hides a shortage in one pool.
+func (h *productHistory) explainTimeline(table *ui.Section, first time.Time) {
+	if first.Sub(h.From) > web.Day {
+		table.Lead = "The history begins on " + first.In(h.Zone).Format("2 Jan 2006") + "."
+	}
+	// The sum can have seats to spare while one pool denies checkouts, which seems to contradict the recommendation.
+	if pool := h.poolWithLargestShortage(); pool != "" && h.Pool == "" && len(h.recommendation.Pools) > 1 {
+		table.Lead = humanize.JoinNonEmpty(" ", "The chart shows all pools combined. The shortage is in "+pool+".",
+			table.Lead)
+		if h.page.Filter != nil {
+			table.Actions = []ui.Link{{Text: "Show only " + pool, URL: h.URLWith("pool", pool)}}
+		}
+	}
+}
+
+// countFullDays returns the number of days on which each pool was full in the selected period.
+func (h *productHistory) countFullDays() map[string]int {
+	full := map[string]int{}
+	query := h.reportQuery
+	recommendations := []recommend.Recommendation{*cmp.Or(h.recommendation, new(recommend.Recommendation))}
+	query.Pool = ""
+	if h.period.key != "year" {
+		result, _ := query.run(report.Question{Kind: "verdict"}) // the page then lacks the column
+		recommendations = cmp.Or(result, new(report.Answer)).Recommendations
+	}
+	for _, recommendation := range recommendations {
+		for _, pool := range recommendation.Pools {
+			full[pool.Pool] = pool.FullDays
+		}
+	}
+	return full
+}
+
+// addSimulation charts the simulated pool sizes. It adds a table for the selected pool, or else for the pool with the
+// largest shortage.
+func (h *productHistory) addSimulation() {
+	for _, pool := range h.addCurves(h.page, h.Pool) {
+		if pool.Pool != cmp.Or(h.Pool, h.poolWithLargestShortage(), pool.Pool) {
+			continue
+		}
+		table := h.page.AddTable("Simulated sizes of "+pool.Pool+", in "+h.unit()+"s",
+			"", "Size", "Unserved requests", "Hours that users wait", "Average job wait in minutes", "Note")
+		table.Lead = reportnoun.DescribeTarget(h.recommendation.Target)
+		table.HalfWidth = true
+		table.FixedOrder = true
+		for _, scenario := range pool.Trial.Curve {
+			if h.Pool != "" || scenario.SeatChange == 0 ||
+				max(scenario.SeatChange-pool.Change(), pool.Change()-scenario.SeatChange) <= 2 {
+				var jobWait any = ""
+				if scenario.Jobs > 0 {
+					jobWait = scenario.JobWait / 60
+				}
+				table.AddRow(scenario.Size, scenario.Unserved, scenario.PeopleWait/3600,
+					jobWait, reportnoun.Mark(pool, scenario))
+			}
+		}
+		table.Actions = h.LinksIf(roles.MayAdminister, ui.Link{Text: "Edit the target", URL: "/cluster/settings"})
+		if len(table.Rows) < len(pool.Trial.Curve) {
+			table.Actions = append(table.Actions, ui.Link{Text: "Show all sizes", URL: h.URLWith("pool", pool.Pool)})
+		}
+		return
+	}
+}
+
+// addWeeklyPattern charts the selected pool, or else the pool with the largest shortage.
+func (h *productHistory) addWeeklyPattern() {
+	query := h.reportQuery
+	if h.recommendation != nil && len(h.recommendation.Pools) > 1 {
+		query.Pool = cmp.Or(query.Pool, h.poolWithLargestShortage())
+	}
+	table := h.page.AddTable(humanize.JoinNonEmpty(" in ", "Weekly pattern", query.Pool),
+		"No usage was recorded in this period.")
+	table.HalfWidth = true
+	if result, err := query.run(report.Question{Kind: "week", Zone: h.Zone}); !table.ShowError(err) {
+		table.Figure = chart.Week(result.Week, h.unit())
+	}
+}
+
+// addDenialTable lists the people who were denied or had to wait, ordered by their true denials.
+func (h *productHistory) addDenialTable() (*ui.Section, error) {
+	when := h.period.suffix
+	table := h.page.AddTable("Denials "+when, "Nobody was denied, and nobody had to wait.",
+		"User", "True denials", "Requests", "Main reason")
+	table.HalfWidth = true
+	if h.isPolled() {
+		table.Empty = "licet doesn't read the monitored server's log, " +
+			"so it can't see who was denied or had to wait there."
+	}
+	result, err := h.denials()
+	if err != nil {
+		return table, err
+	}
+	// A person's most frequent reason comes first.
+	var people []replay.DenialCount
+	var missed uint64
+	for _, denial := range result.Denials {
+		if denial.IsShortage {
+			missed += denial.TrueDenials
+		}
+		if n := len(people); n > 0 && people[n-1].Group == denial.Group {
+			people[n-1].TrueDenials += denial.TrueDenials
+			people[n-1].Attempts += denial.Attempts
+		} else {
+			people = append(people, *denial)
+		}
+	}
+	slices.SortStableFunc(people, func(a, b replay.DenialCount) int {
+		return cmp.Or(cmp.Compare(b.TrueDenials, a.TrueDenials), cmp.Compare(b.Attempts, a.Attempts))
+	})
+	for _, denial := range people {
+		reason := humanize.CodeToWords(denial.Reason)
+		if denial.Reason == replay.Queueing {
+			reason = "had to wait"
+		}
+		table.AddRow(reportedPersonCell(h.Request, denial.Group), denial.TrueDenials, denial.Attempts,
+			humanize.JoinNonEmpty(": see the pool's ", reason, humanize.CodeToWords(denial.Setting)))
+	}
+	if len(people) > 0 {
+		table.Lead = "True denials are requests that got no seat within ten minutes. " +
+			"Jobs are expected to wait, so they don't count."
+		table.Footnote = formatNotes(result.Notes)
+	}
+	if missed == 0 && h.isPolled() {
+		return table, nil
+	}
+	h.page.AddTile(fmt.Sprint(missed), humanize.PluralWord(missed, "request", "requests")+" unserved for lack of "+
+		h.unit()+"s "+when)
+	return table, nil
+}
+
+// addSeatHoursTable lists the seat hours for chargeback, the largest share first.
+func (h *productHistory) addSeatHoursTable() (*ui.Section, error) {
+	hours, payer := h.hoursLabel(), chargeLabels[h.chargeBy]
+	table := h.page.AddTable(hours+" "+h.period.suffix, "Nobody used this product in this period.",
+		payer, hours, "Share")
+	table.HalfWidth = true
+	result, err := h.run(report.Question{Kind: "seat-hours", By: h.chargeBy})
+	if err != nil {
+		return table, err
+	}
+	// If several products share units, a payer has one charge for each, so add them up.
+	sums := map[string]float64{}
+	amounts := map[string]float64{}
+	total := 0.0
+	largest := 0.0
+	for _, charge := range result.Charges {
+		sums[charge.Payer] += charge.SeatHours
+		if charge.Amount > 0 {
+			amounts[charge.Payer] += charge.Amount
+		}
+		total += charge.SeatHours
+		largest = max(largest, sums[charge.Payer])
+	}
+	if len(amounts) > 0 {
+		heading := "Cost"
+		if h.Query.Has("download") {
+			heading = result.Currency
+		}
+		table.Head = append(table.Head, heading)
+	}
+	names := ui.SortedKeys(sums)
+	slices.SortStableFunc(names, func(a, b string) int { return cmp.Compare(sums[b], sums[a]) })
+	for _, name := range names {
+		payerCell := ui.Cell{Text: cmp.Or(name, "not specified")}
+		if h.chargeBy == "user" {
+			payerCell = reportedPersonCell(h.Request, name)
+		}
+		// The longest bar stays short of full, which would look like a shortage.
+		share := ui.Cell{
+			Text: fmt.Sprintf("%.1f %%", 100*sums[name]/total),
+			Used: uint64(math.Round(99 * sums[name] / largest)),
+			Size: 100,
+		}
+		cost := ui.Cell{Text: recommend.Money(amounts[name], result.Currency), Number: true}
+		if h.Query.Has("download") {
+			cost.Text = fmt.Sprintf("%.2f", amounts[name])
+		}
+		row := []any{payerCell, ui.Cell{Text: h.formatHours(sums[name]), Number: true}, share, cost}
+		table.AddRow(row[:len(table.Head)]...)
+	}
+	if len(names) > 0 {
+		table.Lead = "Total for chargeback: " + h.formatHours(total) + " hours."
+		table.Footnote = h.footnote()
+	}
+	return table, nil
+}
+
+// formatHours is a number of hours: exact in a spreadsheet, and easy to read on the page.
+func (h *productHistory) formatHours(hours float64) string {
+	if h.Query.Has("download") || hours < 100 {
+		return fmt.Sprintf("%.2f", hours)
+	}
+	return ui.GroupThousands(fmt.Sprintf("%.0f", hours))
+}

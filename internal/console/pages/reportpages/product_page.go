@@ -1,0 +1,232 @@
+package reportpages
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/fsm/contracts"
+	"github.com/licet/licet/fsm/roles"
+	"github.com/licet/licet/internal/console/pages/poolpages"
+	"github.com/licet/licet/internal/console/ui"
+	"github.com/licet/licet/internal/console/web"
+	"github.com/licet/licet/internal/humanize"
+	"github.com/licet/licet/internal/report/recommend"
+)
+
+// ProductsPage lists all products with their recommendations.
+func ProductsPage(req *web.Request) (*ui.Page, error) {
+	page := &ui.Page{
+		Title: "Products",
+		Lead:  "The seats that you own, how many are in use, and whether they were enough over the last 12 months.",
+	}
+	all, err := listProducts(req, "",
+		func() []recommend.Recommendation { return req.CachedRecommendations(page, "", true) })
+	if err != nil {
+		return nil, err
+	}
+	sortByUrgency(all)
+	table := addProductTable(req, page, all)
+	if len(all) == 0 {
+		table.Actions = req.LoadContractLink()
+	} else {
+		page.Actions = []ui.Link{web.RenewalLink}
+	}
+	req.Paginate(page.Sections[0])
+	return page, nil
+}
+
+func addProductTable(req *web.Request, page *ui.Page, all []*productInfo) *ui.Section {
+	table := page.AddTable("All products", "No contract or pool has a product yet.",
+		"Product", "Recommendation", "Per year", "Peak")
+	vendors := slices.ContainsFunc(all, func(x *productInfo) bool { return x.vendor != contracts.FirstVendor })
+	pools := req.HasRight(roles.MayList)
+	if pools {
+		table.Head = append(table.Head, "In use now", "Requests waiting", "Pools")
+	}
+	if vendors {
+		table.Head = append(table.Head, "Vendor")
+	}
+	for _, product := range all {
+		level, advice := product.summary()
+		highlight := ""
+		if level != "ok" {
+			highlight = level
+		}
+		row := []any{
+			ui.Cell{Text: product.name, URL: product.pageURL()},
+			ui.Cell{Text: humanize.JoinNonEmpty(". ", advice, product.tradeOff()), Level: highlight},
+			ui.Cell{Text: product.yearlyEffect(), Number: true},
+			"",
+		}
+		if product.recommendation != nil && product.recommendation.Product == product.name {
+			row[3] = product.recommendation.Peak
+		}
+		if use, waiting := product.totalUsage(req); pools {
+			suffix := ""
+			if product.unitProduct != "" {
+				suffix = " units"
+			}
+			inUse := fmt.Sprintf("%d of %d%s", use.Used, use.Size, suffix)
+			now := ui.Cell{Text: inUse, Used: use.Used, Size: use.Size}
+			row = append(row, now, waiting, len(product.pools))
+		}
+		if vendors {
+			row = append(row, product.vendorName())
+		}
+		table.AddRow(row...)
+	}
+	return table
+}
+
+// ProductPage shows a product's recommendation and usage.
+func ProductPage(req *web.Request) (*ui.Page, error) {
+	name := req.HTTP.PathValue("product")
+	vendor := req.Query.Get("vendor")
+	page := &ui.Page{Title: name}
+	if !req.CanSeeProducts() {
+		page.Lead = "Your role doesn't allow you to see this product's usage."
+		wouldLink := ui.Link{Text: "Would somebody get a seat?", URL: "/choice" + ui.QueryString("product", name)}
+		page.Actions = req.LinksIf(roles.MayReadSeats, wouldLink)
+		if req.User.Person != "" {
+			page.Actions = append(page.Actions, ui.Link{Text: "Available seats", URL: "/free"})
+		}
+		return page, nil
+	}
+	all, err := listProducts(req, name,
+		func() []recommend.Recommendation { return req.CachedRecommendations(page, name, true) })
+	if err != nil {
+		return nil, err
+	}
+	if len(all) > 1 && vendor != "" {
+		all = slices.DeleteFunc(all, func(x *productInfo) bool { return x.vendor != vendor })
+	}
+	switch len(all) {
+	case 0:
+		return nil, ui.Errorf(ui.ErrNoPage.Status,
+			"No contract or pool that you have access to has the product %.64s.", name)
+	case 1:
+		return showProduct(req, page, all[0])
+	}
+	page.Lead = "Several vendors have a product with this name. Choose one."
+	addProductTable(req, page, all).Title = "Products called " + name
+	return page, nil
+}
+
+func showProduct(req *web.Request, page *ui.Page, product *productInfo) (*ui.Page, error) {
+	page.Title = product.title()
+	page.Lead = describePurchase(req, product)
+	addRecommendation(req, page, product)
+	noteUnits(page, product)
+	if use, _ := product.totalUsage(req); len(product.pools) > 0 {
+		waiting, err := poolpages.CountWaitingPeople(req, product.name, product.pools...)
+		if err != nil {
+			return nil, err
+		}
+		product.noteBusyNow(page, use.Used)
+		page.AddTile(fmt.Sprintf("%d of %d", use.Used, use.Size), product.unit()+"s in use now")
+		page.AddTile(fmt.Sprint(uint64(max(waiting, 0))+poolpages.QueuedAtServer(product.pools...)), "waiting now")
+	}
+	if !req.HasRight(roles.MayReport) || len(product.pools) == 0 && product.recommendation == nil {
+		return page, nil
+	}
+	return addProductHistory(req, page, product)
+}
+
+// noteUnits links a product that consumes units with the product that grants them, in both directions.
+func noteUnits(page *ui.Page, product *productInfo) {
+	to := func(name string) ui.Link {
+		return ui.Link{Text: name, URL: ui.Path("products", name) + ui.QueryString("vendor", product.vendor)}
+	}
+	if product.cost > 0 {
+		text := fmt.Sprintf("A seat costs %s. The recommendation covers all products that share the units of ",
+			humanize.Plural(product.cost, "unit"))
+		page.Notes = append(page.Notes,
+			ui.Note{Level: "ok", Text: text, Parts: []ui.Link{to(product.unitProduct), {Text: "."}}})
+		return
+	}
+	costs := map[string]uint64{}
+	parts := []ui.Link{}
+	for _, pool := range product.pools {
+		for name, use := range pool.Use.Products {
+			if use.Cost > 0 {
+				costs[name] = use.Cost
+			}
+		}
+	}
+	for i, name := range ui.SortedKeys(costs) {
+		separator := "."
+		if i+1 < len(costs) {
+			separator = ", "
+		}
+		parts = append(parts,
+			to(name), ui.Link{Text: fmt.Sprint(" costs ", costs[name], separator)})
+	}
+	if len(parts) > 0 {
+		page.Notes = append(page.Notes,
+			ui.Note{Level: "ok", Text: "This product is counted in units. Per seat, ", Parts: parts})
+	}
+}
+
+// describePurchase says what was bought, from whom and until when.
+func describePurchase(req *web.Request, product *productInfo) string {
+	var lines []string
+	if purchased, _ := product.purchased(req); purchased > 0 {
+		vendor := ""
+		if product.vendor != contracts.FirstVendor {
+			vendor = product.vendorName()
+		}
+		lines = append(lines,
+			humanize.JoinNonEmpty(" from ", "You have "+humanize.Plural(purchased, product.unit()), vendor)+".")
+	}
+	if len(product.contracts) > 0 {
+		first := slices.MinFunc(product.contracts, func(a, b apiv1.Contract) int { return a.Expiry.Compare(b.Expiry) })
+		lines = append(lines,
+			fmt.Sprintf("Contract %s runs until %s.", first.ID, humanize.LastDayWithGrace(first.Expiry, first.Ends)))
+	}
+	for _, pool := range product.pools {
+		if pool.Watch != nil {
+			lines = append(lines, "Pool "+pool.Definition.Name+" is "+poolpages.DescribeMonitoring(req, pool.Watch)+".")
+		}
+	}
+	return strings.Join(lines, " ")
+}
+
+// addProductPoolTable lists the pools as they are now, with the days on which each was full.
+func addProductPoolTable(req *web.Request, page *ui.Page, product *productInfo, full map[string]int) {
+	table := page.AddTable("Pools", "", "Pool")
+	if len(product.pools) > 0 {
+		table.Head = append(table.Head, "In use now", "Free")
+	}
+	if len(full) > 0 {
+		table.Head = append(table.Head, "Days full")
+	}
+	for _, pool := range product.pools {
+		name := pool.Definition.Name
+		usage := usageInPool(pool, product.name)
+		free := "none: " + usage.noneFreeReason
+		if usage.noneFreeReason == "" {
+			free = usage.free
+		}
+		queued := ""
+		if usage.waiting > 0 {
+			queued = humanize.Plural(usage.waiting, "request") + " waiting"
+		}
+		availability := humanize.JoinNonEmpty("; ", free, queued)
+		row := []any{ui.Cell{Text: name, URL: ui.Path("pools", name)}, usage.Usage, availability, full[name]}
+		table.AddRow(row[:len(table.Head)]...)
+	}
+	if len(product.pools) == 0 {
+		for _, name := range ui.SortedKeys(full) {
+			table.AddRow(name, full[name])
+		}
+	}
+	if _, unpooled := product.purchased(req); unpooled > 0 {
+		table.Lead = fmt.Sprintf("%s %s not allocated to any pool.",
+			humanize.Plural(unpooled, product.unit()), humanize.PluralWord(unpooled, "is", "are"))
+	}
+	table.HalfWidth = true
+	table.Actions = product.actions
+	req.PaginateBy(table, productTableRows)
+}

@@ -1,0 +1,258 @@
+package reportpages
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/fsm/roles"
+	"github.com/licet/licet/internal/console/ui"
+	"github.com/licet/licet/internal/console/web"
+	"github.com/licet/licet/internal/display/chart"
+	"github.com/licet/licet/internal/display/reportnoun"
+	"github.com/licet/licet/internal/humanize"
+	"github.com/licet/licet/internal/report/recommend"
+)
+
+// summary is the recommendation in a few words, with how much attention it needs.
+func (p *productInfo) summary() (level, text string) {
+	level, text = p.describeAction()
+	if p.recommendation != nil && p.recommendation.Range != nil {
+		if level != "fail" {
+			level = "warn"
+		}
+		text += p.uncertaintyClause()
+	}
+	return level, text
+}
+
+// uncertaintyClause continues a sentence with the recommendation's range, if it has one.
+func (p *productInfo) uncertaintyClause() string {
+	if p.recommendation.Range == nil {
+		return ""
+	}
+	return fmt.Sprintf(", but check first: you need %s in all", p.recommendation.Range)
+}
+
+func (p *productInfo) describeAction() (level, text string) {
+	switch recommendation := p.recommendation; {
+	case recommendation == nil && len(p.pools) == 0:
+		return "", "Not in any pool"
+	case recommendation == nil:
+		return "", ""
+	case recommendation.Advice == recommend.Move:
+		drop := ""
+		if recommendation.Drop > 0 {
+			drop = fmt.Sprint(", and drop ", recommendation.Drop)
+		}
+		return "warn", p.describeMoves() + drop
+	case recommendation.Advice == recommend.Buy && len(recommendation.Moves) > 0:
+		return "fail", fmt.Sprintf("%s, and buy %d more", p.describeMoves(), recommendation.Buy)
+	case recommendation.Advice == recommend.Buy:
+		return "fail", "Buy " + humanize.Plural(recommendation.Buy, "more "+p.unit())
+	case recommendation.Advice == recommend.HardlyUsed, recommendation.Advice == recommend.Drop:
+		return "", "You could drop " + humanize.Plural(recommendation.Drop, p.unit())
+	case recommendation.Advice == recommend.Keep && p.basedOnPolling():
+		return "", "No shortage was seen"
+	case recommendation.Advice == recommend.Keep:
+		return "ok", "You have enough " + p.unit() + "s"
+	case recommendation.Advice == recommend.TooEarly:
+		return "", "It is too early for a recommendation"
+	}
+	return "warn", p.describeWhatToCheck()
+}
+
+// describeWhatToCheck summarises a recommendation that leaves the decision to the reader.
+func (p *productInfo) describeWhatToCheck() string {
+	switch {
+	case p.poolWithLargestShortage() != "":
+		return "Allocate more of your " + p.unit() + "s to " + p.poolWithLargestShortage()
+	case p.basedOnPolling():
+		return "All seats were often in use"
+	}
+	return "Some requests went unserved: check the denials"
+}
+
+// basedOnPolling reports whether the recommendation uses samples of a monitored server, which miss denials.
+func (p *productInfo) basedOnPolling() bool {
+	return slices.ContainsFunc(p.recommendation.Pools, recommend.PoolResult.Polled)
+}
+
+// yearlyEffect says what the recommendation costs or saves in a year. Among products that share units, only the one
+// that grants them reports it.
+func (p *productInfo) yearlyEffect() string {
+	recommendation := p.recommendation
+	if recommendation == nil || recommendation.Product != p.name {
+		return ""
+	}
+	return reportnoun.TotalOf(*recommendation).Effect()
+}
+
+// tradeOff describes the additional waiting that dropping seats would cause.
+func (p *productInfo) tradeOff() string {
+	if p.recommendation == nil || p.recommendation.Product != p.name {
+		return ""
+	}
+	return recommend.TradeOff(*p.recommendation)
+}
+
+// noteBusyNow explains why more seats can be in use than the recommendation keeps.
+func (p *productInfo) noteBusyNow(page *ui.Page, used uint64) {
+	if p.recommendation != nil && p.recommendation.Product == p.name &&
+		p.recommendation.Drop > 0 && used > p.recommendation.Needed() {
+		page.AddNote("warn", nil, "Current usage (%d) is above the recommended %s. Some requests would have to wait "+
+			"at times like this, which your target allows.", used, humanize.Plural(p.recommendation.Needed(), p.unit()))
+	}
+}
+
+// addCurves charts the simulated sizes of one pool, or of the first few, and returns those pools.
+func (p *productInfo) addCurves(page *ui.Page, only string) (drawn []recommend.PoolResult) {
+	for _, pool := range cmp.Or(p.recommendation, new(recommend.Recommendation)).Pools {
+		if pool.Trial != nil && cmp.Or(only, pool.Pool) == pool.Pool &&
+			(len(drawn) < productTableRows || pool.Shortfall > 0) {
+			table := page.AddTable("How many "+p.unit()+"s "+pool.Pool+" needs", "")
+			table.Lead = reportnoun.PoolSentence(pool)
+			table.HalfWidth = true
+			table.Figure = chart.Curve(pool, p.recommendation.Target, p.unit())
+			drawn = append(drawn, pool)
+		}
+	}
+	return drawn
+}
+
+// explanation is the recommendation in full.
+func (p *productInfo) explanation() string {
+	recommendation := p.recommendation
+	certainty := ""
+	if recommendation.Advice != recommend.TooEarly {
+		certainty = " Certainty: " + recommendation.Certainty + "."
+	}
+	return ui.FormatDatesIn(recommendation.Sentence+" "+recommendation.Why) + certainty
+}
+
+// describeMoves says how many seats to move, and where. A site's only pool is called by the site's name.
+func (p *productInfo) describeMoves() string {
+	seats := uint64(0)
+	targets := map[string]bool{}
+	for _, transfer := range p.recommendation.Moves {
+		seats += transfer.Seats
+		targets[transfer.To] = true
+	}
+	var names []string
+	for _, pool := range p.recommendation.Pools {
+		sharesSite := func(p recommend.PoolResult) bool { return p.Site == pool.Site && p.Pool != pool.Pool }
+		switch {
+		case !targets[pool.Pool]:
+		case pool.Site == "" || slices.ContainsFunc(p.recommendation.Pools, sharesSite):
+			names = append(names, pool.Pool)
+		default:
+			names = append(names, strings.TrimSuffix(ui.Sentence(pool.Site), "."))
+		}
+	}
+	destination := strings.Join(names, " and ")
+	if len(names) > 2 {
+		destination = humanize.Plural(len(names), "pool")
+	}
+	return fmt.Sprintf("Move %s to %s", humanize.Plural(seats, p.unit()), destination)
+}
+
+// addRecommendation begins a product's page with its recommendation, and with what the user may do about it.
+func addRecommendation(req *web.Request, page *ui.Page, product *productInfo) {
+	level, text := product.summary()
+	if product.recommendation == nil {
+		if len(product.pools) == 0 && len(product.contracts) > 0 && req.HasRight(roles.MayList) {
+			create := ui.Link{
+				Text: "Create a pool",
+				URL:  "/new/pool" + ui.QueryString("contract", product.contracts[0].ID, "product", product.name),
+			}
+			page.Callout = &ui.Callout{
+				Level:   "warn",
+				Title:   text + ".",
+				Text:    "Nobody can check out this product until you add it to a pool.",
+				Actions: req.LinksIf(roles.MayManagePools, create),
+			}
+		}
+		return
+	}
+	page.Callout = &ui.Callout{Level: level, Title: text + ".", Text: product.explanation()}
+	priceLabel := "Set the price"
+	if product.recommendation.Price > 0 {
+		priceLabel = "Edit the price"
+	}
+	price := ui.Link{
+		Text: priceLabel,
+		URL:  ui.Path("products", product.contractLine(), "price") + ui.QueryString("vendor", product.vendor),
+	}
+	page.Actions = req.LinksIf(roles.MayAdminister, price)
+	if product.recommendation.Price > 0 {
+		amount := recommend.Money(product.recommendation.Price, product.recommendation.Currency)
+		page.Lead = humanize.JoinNonEmpty(" ", page.Lead, "A "+product.unit()+" costs "+amount+" a year.")
+	}
+	if product.recommendation.Advice == recommend.Move {
+		page.Callout.Title = fmt.Sprintf("You don't need more %ss. %s.", product.unit(), text)
+	}
+	if len(product.recommendation.Moves) > 0 {
+		link := ui.Link{Text: product.describeMoves(), URL: product.moveURL()}
+		page.Callout.Actions = req.LinksIf(roles.MayManagePools, link)
+	}
+	// The first action becomes the main button. "Request more" may be first only if a purchase is recommended.
+	requestLinks := requestMoreLink(req, page, product)
+	if product.recommendation.Buy > 0 || len(page.Callout.Actions) > 0 {
+		page.Callout.Actions = append(page.Callout.Actions, requestLinks...)
+	} else {
+		product.actions = requestLinks
+	}
+}
+
+// requestMoreLink links to a license request for the recommended purchase. It adds a note about open requests.
+func requestMoreLink(req *web.Request, page *ui.Page, product *productInfo) []ui.Link {
+	if len(product.contracts) == 0 || !req.HasRight(roles.MayReadRequests) {
+		return nil
+	}
+	contract := product.contracts[0].ID
+	pool := product.findPool(product.poolWithLargestShortage())
+	isPoolsContract := func(c apiv1.Contract) bool { return c.ID == pool.Definition.Contract }
+	if pool != nil && slices.ContainsFunc(product.contracts, isPoolsContract) {
+		contract = pool.Definition.Contract
+	}
+	// Ignore an error, because the note is only a reminder.
+	firstPage := client.NumberPage{Limit: web.MaxListLimit}
+	if resp, err := req.Client.LicenseRequests(req.Ctx, contract, firstPage, web.LocalRead); err == nil {
+		for _, request := range resp.Value.Requests {
+			if request.State == "open" && request.Product == product.contractLine() {
+				page.AddNote("ok", []ui.Link{{Text: "View requests", URL: "/requests"}},
+					"You have already asked the vendor for %s.", humanize.Plural(request.Seats, "more "+product.unit()))
+			}
+		}
+	}
+	seats := ""
+	if product.recommendation.Buy > 0 {
+		seats = fmt.Sprint(product.recommendation.Buy)
+	}
+	query := ui.QueryString("contract", contract, "product", product.contractLine(), "seats", seats)
+	return req.LinksIf(roles.MayOpenRequests, ui.Link{Text: "Request more", URL: "/new/request" + query})
+}
+
+// poolWithLargestShortage returns the name of the pool with the largest shortage, or "" if none is short.
+func (p *productInfo) poolWithLargestShortage() string {
+	if p.recommendation == nil {
+		return ""
+	}
+	pool := slices.MaxFunc(p.recommendation.Pools, func(a, b recommend.PoolResult) int {
+		return cmp.Compare(a.Shortfall, b.Shortfall)
+	})
+	if pool.Shortfall > 0 {
+		return pool.Pool
+	}
+	return ""
+}
+
+func (p *productInfo) findPool(name string) *apiv1.Pool {
+	if i := slices.IndexFunc(p.pools, func(p apiv1.Pool) bool { return p.Definition.Name == name }); i >= 0 {
+		return &p.pools[i]
+	}
+	return nil
+}

@@ -1,0 +1,280 @@
+package reportpages
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/fsm/contracts"
+	"github.com/licet/licet/internal/console/ui"
+	"github.com/licet/licet/internal/console/web"
+	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/display/reportnoun"
+	"github.com/licet/licet/internal/humanize"
+	"github.com/licet/licet/internal/report"
+	"github.com/licet/licet/internal/report/core"
+	"github.com/licet/licet/internal/report/recommend"
+	"github.com/licet/licet/internal/report/replay"
+)
+
+// ErrNoProducts says that a page for a renewal would be empty.
+var ErrNoProducts = errors.New("your selection has nothing to renew, or you don't have access to it")
+
+// maxChartedFeatures is how many features of monitored servers get charts on one page. The table has all of them.
+const maxChartedFeatures = 12
+
+// RenewalOf chooses the products of a renewal. Any field may be empty.
+type RenewalOf struct{ Vendor, Contract, Server string }
+
+// Renewal returns the page for a renewal as one file of HTML.
+func Renewal(ctx context.Context, c *client.Client, selection RenewalOf) ([]byte, error) {
+	who, err := c.Principal(ctx)
+	if err != nil {
+		return nil, err
+	}
+	req := &web.Request{Ctx: ctx, Client: c, User: who.Value, Zone: time.UTC, Now: time.Now().UTC()}
+	page := new(ui.Page)
+	if err := fillRenewal(req, page, selection); err != nil {
+		return nil, err
+	}
+	return req.RenderFile(page)
+}
+
+// RenewalPage shows how many seats and named users to order at the next renewal.
+func RenewalPage(req *web.Request) (*ui.Page, error) {
+	page := &ui.Page{Title: "Renewal", Filter: &ui.Form{Button: "Show"}}
+	all, err := listProducts(req, "", func() []recommend.Recommendation { return nil })
+	withUsers, usersErr := namedUserContracts(req)
+	if err := cmp.Or(err, usersErr); err != nil {
+		return nil, err
+	}
+	vendors := map[string]bool{"": true}
+	seenContracts := map[string]bool{"": true}
+	servers := map[string]bool{"": true}
+	for _, product := range all {
+		vendors[product.vendor] = true
+		for _, contract := range product.contracts {
+			seenContracts[contract.ID] = true
+		}
+		for _, pool := range product.pools {
+			servers[serverOf(pool)] = true
+		}
+	}
+	for _, contract := range withUsers {
+		vendors[cmp.Or(contract.Vendor, contracts.FirstVendor)] = true
+		seenContracts[contract.ID] = true
+	}
+	vendor := req.Query.Get("vendor")
+	contract := req.Query.Get("contract")
+	page.Filter.AddSelect("vendor", "Vendor", &vendor, ui.SortedKeys(vendors)...).Labels = map[string]string{
+		"":                    "All vendors",
+		contracts.FirstVendor: "Your first vendor",
+		contracts.OwnVendor:   "Your company",
+	}
+	contractField := page.Filter.AddSelect("contract", "Contract", &contract, ui.SortedKeys(seenContracts)...)
+	contractField.Labels = map[string]string{"": "All contracts"}
+	server := req.Query.Get("server")
+	if len(servers) > 1 {
+		choice := page.Filter.AddSelect("server", "Monitored server", &server, ui.SortedKeys(servers)...)
+		choice.Labels = map[string]string{"": "All products"}
+	}
+	if err = fillRenewal(req, page, RenewalOf{vendor, contract, server}); errors.Is(err, ErrNoProducts) {
+		page.Lead = ui.Sentence(err.Error())
+		err = nil
+	}
+	return page, err
+}
+
+// fillRenewal fills the page. It has no links, because it is meant to be printed.
+func fillRenewal(req *web.Request, page *ui.Page, selection RenewalOf) error {
+	vendor, contract := selection.Vendor, selection.Contract
+	defaultVendor := ""
+	if contract != "" {
+		defaultVendor = contracts.FirstVendor
+	}
+	query := &reportQuery{
+		Request: req, serverFilter: selection.Server,
+		vendorFilter: cmp.Or(vendor, contracts.VendorOf(contract), defaultVendor),
+	}
+	result, err := query.run(report.Question{Kind: "verdict"})
+	if err != nil {
+		return err
+	}
+	products, err := listProducts(req, "", func() []recommend.Recommendation { return result.Recommendations })
+	products = slices.DeleteFunc(products, func(x *productInfo) bool { return !x.isSelectedBy(selection) })
+	areas, areasErr := namedUserRows(req, selection)
+	if err := cmp.Or(err, areasErr); err != nil || len(products)+len(areas) == 0 {
+		return cmp.Or(err, ErrNoProducts)
+	}
+	if selection.Server != "" {
+		for _, product := range products {
+			product.pools = slices.DeleteFunc(product.pools, func(pool apiv1.Pool) bool {
+				return serverOf(pool) != selection.Server
+			})
+			product.contracts = nil
+		}
+	}
+	sortByUrgency(products)
+	page.Title = humanize.JoinNonEmpty(" of server ", humanize.JoinNonEmpty(" of contract ", "Renewal", contract),
+		selection.Server)
+	if len(products) == 0 {
+		addNamedUserTable(page, areas)
+		return nil
+	}
+	vendorName := ""
+	if vendor != "" {
+		vendorName = products[0].vendorName()
+	}
+	page.Title = humanize.JoinNonEmpty(" with ", page.Title, vendorName)
+	if slices.ContainsFunc(result.Recommendations, lacksCurves) {
+		page.Lead = "This report came from a node with an earlier version, which doesn't recommend seats to drop. " +
+			"Generate it again after the upgrade."
+	} else if len(result.Recommendations) > 0 {
+		page.Lead = fmt.Sprintf("These recommendations are based on usage from %s to %s. %s",
+			humanize.FirstDay(result.From.Truncate(web.Day)),
+			humanize.FirstDay(result.Until.Truncate(web.Day)), reportnoun.DescribeTarget(result.Recommendations[0].Target))
+	}
+	addOrderTable(req, page, products, result.Currency).Footnote = formatNotes(query.notes)
+	addNamedUserTable(page, areas)
+	addRenewalDetails(req, page, products, result.From, selection.Server)
+	return nil
+}
+
+// addRenewalDetails adds each product's reasons and charts. Of many monitored features, only the most urgent get them.
+func addRenewalDetails(req *web.Request, page *ui.Page, all []*productInfo, from time.Time, server string) {
+	monitored := 0
+	for _, product := range all {
+		if product.recommendation == nil {
+			continue
+		}
+		if len(all) > shortListLength && !slices.ContainsFunc(product.pools, func(p apiv1.Pool) bool {
+			return p.Watch == nil
+		}) {
+			monitored++
+			if monitored > maxChartedFeatures || !product.needsDecision() {
+				continue
+			}
+		}
+		query := reportQuery{Request: req, Span: core.Span{Product: product.name, From: from}, serverFilter: server}
+		if product.ambiguous {
+			query.vendorFilter = product.vendor
+		}
+		history := &productHistory{productInfo: product, page: new(ui.Page), reportQuery: query}
+		_, advice := product.summary()
+		table := page.AddTable(product.name+": "+strings.ToLower(advice[:1])+advice[1:],
+			"No usage was recorded in this period.")
+		table.Lead = product.explanation()
+		table.Figure = history.addTimeline().Figure
+		if len(product.recommendation.Moves) > 0 {
+			table.Lead += " Move " + reportnoun.Moves(product.recommendation.Moves) + "."
+		}
+		product.addCurves(page, "")
+	}
+}
+
+// serverOf returns the name of a monitored pool's server, or "".
+func serverOf(x apiv1.Pool) string { return cmp.Or(x.Watch, new(apiv1.Watch)).Server }
+
+// lacksCurves reports whether a recommendation comes from a version that knew neither targets nor curves.
+func lacksCurves(recommendation recommend.Recommendation) bool {
+	return recommendation.Target == replay.Target{} && recommendation.Advice != recommend.TooEarly &&
+		recommendation.Advice != recommend.Check && len(reportnoun.PoolSentences(recommendation)) == 0
+}
+
+// isSelectedBy reports whether a renewal covers the product. Products that consume another's units are left out. A
+// product without contracts and pools comes from the report, which is already filtered by vendor.
+func (p *productInfo) isSelectedBy(selection RenewalOf) bool {
+	vendor, contract := selection.Vendor, selection.Contract
+	onServer := func(pool apiv1.Pool) bool { return serverOf(pool) == selection.Server }
+	if selection.Server != "" && p.recommendation == nil && !slices.ContainsFunc(p.pools, onServer) {
+		return false
+	}
+	vendorMatches := vendor == "" || vendor == p.vendor || len(p.pools)+len(p.contracts) == 0
+	isSelected := func(c apiv1.Contract) bool { return c.ID == contract }
+	contractMatches := contract == "" || slices.ContainsFunc(p.contracts, isSelected)
+	return p.contractLine() == p.name && vendorMatches && contractMatches
+}
+
+func addOrderTable(req *web.Request, page *ui.Page, products []*productInfo, currency string) *ui.Section {
+	table := page.AddTable("What to order", "", "Product",
+		"Expiry", "You have", "Peak", "You need", "Price", "Per year", "Trade-off", "Certainty")
+	table.FixedOrder = true
+	var currentCost float64
+	var recommendations []recommend.Recommendation
+	var unpriced []string
+	for _, product := range products {
+		var expiries []string
+		for _, contract := range product.contracts {
+			expiries = append(expiries, contract.ID+": "+humanize.LastDay(contract.Expiry))
+		}
+		for _, pool := range product.pools {
+			expiries = append(expiries, noun.LicenseExpiries(cmp.Or(pool.Watch, new(apiv1.Watch)))...)
+		}
+		name := product.title()
+		recommendation := product.recommendation
+		if recommendation == nil {
+			purchased, _ := product.purchased(req)
+			price := priceOf(req, product.name, product.vendor)
+			table.AddRow(name, expiries, purchased, "", "not in any pool", priceCell(price, currency), "", "", "")
+			currentCost += price * float64(purchased)
+			continue
+		}
+		owned := cmp.Or(recommendation.Owned, recommendation.Seats)
+		undecided := "see below"
+		if len(products) > shortListLength {
+			undecided = "undecided"
+		}
+		needed := product.quantityToOrder(undecided)
+		table.AddRow(name, expiries, owned, recommendation.Peak, ui.Cell{Text: needed, Number: true},
+			priceCell(recommendation.Price, currency),
+			ui.Cell{Text: product.yearlyEffect(), Number: true}, product.tradeOff(), recommendation.Certainty)
+		currentCost += recommendation.Price * float64(owned)
+		recommendations = append(recommendations, *recommendation)
+		if recommendation.Price == 0 {
+			unpriced = append(unpriced, name)
+		}
+	}
+	if currentCost > 0 {
+		total := reportnoun.TotalOf(recommendations...)
+		total.Currency = currency
+		page.AddTile(recommend.Money(currentCost, currency), "per year now")
+		page.AddTile(recommend.Money(max(0, currentCost+total.Cost-total.Saving), currency), "per year as recommended")
+		direction := "saved"
+		if total.Cost > total.Saving {
+			direction = "more"
+		}
+		page.AddTile(total.Net(), direction+" per year")
+	}
+	if len(unpriced) > 0 && req.User.Customer == "" {
+		page.Lead += " No price is set for " + humanize.AbbreviateList(unpriced) + "."
+	}
+	return table
+}
+
+// priceCell shows a price, or nothing if none is set.
+func priceCell(price float64, currency string) ui.Cell {
+	if price > 0 {
+		return ui.Cell{Text: recommend.Money(price, currency), Number: true}
+	}
+	return ui.Cell{Number: true}
+}
+
+// quantityToOrder returns the number of seats to order, or a range. It returns undecided if the reader has to decide.
+func (p *productInfo) quantityToOrder(undecided string) string {
+	switch recommendation := p.recommendation; {
+	case recommendation.Advice == recommend.TooEarly,
+		recommendation.Advice == recommend.Check && recommendation.Drop == 0:
+		return undecided
+	case recommendation.Advice == recommend.Keep && p.basedOnPolling():
+		return "unknown"
+	case recommendation.Range != nil:
+		return recommendation.Range.String()
+	}
+	return fmt.Sprint(p.recommendation.Needed())
+}

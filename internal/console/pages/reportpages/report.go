@@ -1,0 +1,304 @@
+// Package reportpages has the console's pages for products, recommendations and usage reports. The command line also
+// saves two of them as HTML files: [Renewal] and [LogReport].
+package reportpages
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"math"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/fsm/roles"
+	"github.com/licet/licet/internal/console/pages/peoplepages"
+	"github.com/licet/licet/internal/console/ui"
+	"github.com/licet/licet/internal/console/web"
+	"github.com/licet/licet/internal/report"
+	"github.com/licet/licet/internal/report/core"
+	"github.com/licet/licet/internal/report/remote"
+)
+
+// reportKind describes one report. days is its default period, or 0 for a report about the present.
+type reportKind struct {
+	path, title, question string
+	days                  uint32
+	fill                  func(*reportQuery, *ui.Section) error
+}
+
+// lastYear as a number of days selects the node's default period of one year, as the command line does.
+const lastYear = math.MaxUint32
+
+var reportKinds = []reportKind{
+	{
+		path: "usage", title: "Usage", question: "How many seats were in use? " +
+			"Choose a pool for daily values, and a period of up to 2 days for hourly values.",
+		days: 30, fill: fillUsageReport,
+	},
+	{
+		path:     "refusals",
+		title:    "Denials",
+		question: "Why were people denied a seat, and would more seats have helped?",
+		days:     30,
+		fill:     fillDenialReport,
+	},
+	{
+		path:     "idle",
+		title:    "Idle seats",
+		question: "Who holds a seat but doesn't seem to be using it?",
+		days:     0,
+		fill:     fillIdleReport,
+	},
+	{
+		path: "forecast", title: "Forecast",
+		question: "When will the seats run out? A forecast needs three weeks of usage data.",
+		days:     lastYear, fill: fillForecastReport,
+	},
+	{
+		path: "what-if", title: "What if",
+		question: "How many requests would have gone unserved if a pool had more or fewer seats?",
+		days:     lastYear, fill: fillWhatIfReport,
+	},
+}
+
+// IndexPage lists the reports.
+func IndexPage(*web.Request) (*ui.Page, error) {
+	page := &ui.Page{Title: "Reports", Lead: "The more days a report covers, the longer it takes."}
+	table := page.AddTable("Choose a report", "", "Report", "Question")
+	table.FixedOrder = true
+	table.AddRow(ui.Cell{Text: "Products", URL: "/products"},
+		"Do we need to buy more, when is it busy, and who pays for what?")
+	table.AddRow(ui.Cell{Text: "Renewal", URL: "/reports/renewal"},
+		"What should we buy, move or drop? A summary and a section for each product, laid out for printing.")
+	for _, kind := range reportKinds {
+		table.AddRow(ui.Cell{Text: kind.title, URL: ui.Path("reports", kind.path)}, kind.question)
+	}
+	return page, nil
+}
+
+// reportQuery holds the user's selection for a report, and runs it through the API.
+type reportQuery struct {
+	*web.Request
+	core.Span
+	// extraSize is an additional pool size for the what-if report.
+	extraSize uint32
+	showNames bool
+	// vendorFilter chooses among products of one name.
+	vendorFilter string
+	// serverFilter chooses the pools of a monitored server.
+	serverFilter string
+	// inUnits has the pools that count units.
+	inUnits map[string]bool
+	// notes are the caveats of the last report that was run.
+	notes []string
+}
+
+// ReportPage shows or downloads one of the reports in reportKinds.
+func ReportPage(req *web.Request) (*ui.Page, error) {
+	i := slices.IndexFunc(reportKinds, func(x reportKind) bool { return x.path == req.HTTP.PathValue("report") })
+	if i < 0 {
+		return nil, ui.ErrNoPage
+	}
+	kind := reportKinds[i]
+	query := &reportQuery{Request: req}
+	table := &ui.Section{
+		Title: "Result", Empty: "There is no data for this selection.",
+	}
+	page := &ui.Page{Title: kind.title, Lead: kind.question, Filter: &ui.Form{Button: "Show"}}
+	pools, err := query.poolNames()
+	if err != nil {
+		return nil, err
+	}
+	placeholder := "All pools"
+	if kind.path == "what-if" {
+		placeholder = "Choose a pool"
+	}
+	query.addPoolSelect(page.Filter, pools, placeholder)
+	if !query.parseFilter(page.Filter, kind) {
+		return page, nil
+	}
+
+	if err := kind.fill(query, table); client.CodeOf(err) == apiv1.CodeForbidden {
+		return nil, err
+	} else if err != nil {
+		page.Filter.ShowError(err)
+		return page, nil
+	}
+	table.Footnote = formatNotes(query.notes)
+	if req.Query.Has("download") {
+		return req.SendSpreadsheet(kind.path, spreadsheetOf(table, kind.path))
+	}
+	table.Actions = []ui.Link{{Text: "Download as a spreadsheet", URL: req.URLWith("download", "true")}}
+	req.Paginate(table)
+	page.Sections = []*ui.Section{table}
+	if kind.path == "refusals" {
+		return page, peoplepages.AddRecentDenials(req, page, query.Pool)
+	}
+	return page, nil
+}
+
+// formatNotes joins a report's caveats into a footnote.
+func formatNotes(notes []string) string {
+	var sentences []string
+	for _, note := range notes {
+		text := ui.Sentence(note)
+		if strings.HasPrefix(note, "licet ") {
+			text = note + "."
+		}
+		sentences = append(sentences, text)
+	}
+	return ui.FormatDatesIn(strings.Join(sentences, " "))
+}
+
+// reportedPersonCell links a name in a report to the person's page, unless it is a pseudonym.
+func reportedPersonCell(req *web.Request, name string) ui.Cell {
+	if report.IsPseudonym(name) {
+		return ui.Cell{Text: name}
+	}
+	return req.PersonCell(name)
+}
+
+// poolNames returns the pools that the user can choose from. A user who may not list pools gets the
+// pools that occur in the last week's reports.
+func (r *reportQuery) poolNames() (names []string, err error) {
+	if !r.HasRight(roles.MayList) {
+		lately := &reportQuery{Request: r.Request, Span: core.Span{From: r.Now.Add(-7 * web.Day).Truncate(web.Day)}}
+		result, err := lately.run(report.Question{Kind: "usage", By: "all"})
+		if err != nil {
+			return nil, err
+		}
+		for _, point := range result.Points {
+			names = append(names, point.Pool)
+		}
+		return names, nil
+	}
+	pools, err := r.AllPools()
+	r.inUnits = map[string]bool{}
+	for _, pool := range pools {
+		names = append(names, pool.Definition.Name)
+		r.inUnits[pool.Definition.Name] = pool.Units != ""
+	}
+	return names, err
+}
+
+// addPoolSelect offers the given pools and the one in the query, because reports also cover deleted pools.
+func (r *reportQuery) addPoolSelect(form *ui.Form, names []string, none string) {
+	names = slices.Compact(slices.Sorted(slices.Values(append(names, "", r.Query.Get("pool")))))
+	form.AddSelect("pool", "Pool", &r.Pool, names...).Labels = map[string]string{"": none}
+}
+
+// releasedHeadings maps the headings on a report's page to those in its spreadsheet, where the two differ.
+// Formulas and scripts find a column by its heading, so a spreadsheet keeps the headings that were released.
+var releasedHeadings = map[string]map[string]string{
+	"usage": {"Peak": "Most in use", "Denials": "Refusals"},
+	"refusals": {
+		"Denials": "Requests", "True denials": "Missed", "Served within 10 minutes": "Got one within 10 minutes",
+		"Undecided": "Too early to say", "Users": "People", "Seat shortage": "For want of seats", "User": "Person",
+	},
+	"idle": {"User": "Person", "Host": "Machine"},
+	"forecast": {
+		"Forecast": "Outlook", "Recent peak": "Most in use lately", "Recent days at capacity": "Days full lately",
+		"Weekly growth": "Growth a week", "Runs out on": "Runs out",
+	},
+	"what-if": {
+		"Change": "Difference", "Requests": "Needed a seat", "Unserved": "Missed", "Denials": "Refusals",
+		"Served from the queue": "Waited", "Hours that users wait": "Hours that people wait",
+		"Blocked by rules": "Missed by a rule", "Average job wait in minutes": "Minutes that a job waits",
+	},
+	"seat-hours": {"User": "Person"},
+}
+
+// spreadsheetOf returns the section as the spreadsheet of the named report.
+func spreadsheetOf(table *ui.Section, name string) [][]string {
+	rows := table.SpreadsheetRows()
+	rows[0] = slices.Clone(table.Head)
+	for i, heading := range table.Head {
+		rows[0][i] = cmp.Or(releasedHeadings[name][heading], heading)
+	}
+	return rows
+}
+
+// parseFilter adds the report's fields and reads them from the query. It reports whether the report can be run.
+func (r *reportQuery) parseFilter(form *ui.Form, kind reportKind) bool {
+	year, month, today := r.Now.In(r.Zone).Date()
+	tonight := time.Date(year, month, today+1, 0, 0, 0, 0, r.Zone)
+	end := &tonight
+	days := kind.days
+	if kind.days > 0 {
+		if days == lastYear {
+			days = 0
+		}
+		label := "Days"
+		if days == 0 {
+			label = "Days (default: one year)"
+		}
+		field := ui.AddNumber(form, "days", label, &days)
+		field.Required = days > 0
+		form.AddLastDay("to", "Up to", r.Zone, &end).Require()
+	}
+	if kind.path == "what-if" {
+		ui.AddNumber(form, "seats", "Also try this many seats", &r.extraSize)
+	}
+	if kind.path == "idle" && r.HasRight(roles.MaySeeNames) {
+		form.AddCheckbox("names", "Show names instead of pseudonyms (recorded in the audit trail)", &r.showNames)
+	}
+	if !form.ParseQuery(r.Query) {
+		return false
+	}
+	return r.setPeriod(form, kind, days, *end, tonight) && (kind.path != "what-if" || r.Pool != "")
+}
+
+// setPeriod makes the report cover the days before end. It returns false if their number is invalid.
+func (r *reportQuery) setPeriod(form *ui.Form, kind reportKind, days uint32, end, tonight time.Time) bool {
+	switch {
+	case kind.days == 0:
+	case kind.days == lastYear && days == 0:
+		r.To = end.UTC()
+		if end.Equal(tonight) {
+			r.To = time.Time{}
+		}
+	case days < 1 || days > 3660:
+		form.ShowError(ui.FieldError("days", "Choose 1 to 3660 days."))
+		return false
+	default:
+		r.From = end.In(r.Zone).AddDate(0, 0, -int(days)).UTC()
+		r.To = end.UTC()
+	}
+	return true
+}
+
+// run makes a report for the user's selection, and rewords its errors for the console.
+func (r *reportQuery) run(question report.Question) (*report.Answer, error) {
+	r.ExtendDeadline(2 * web.ReportTimeout)
+	timeout := web.ReportTimeout
+	if r.Writer == nil {
+		timeout = web.Day // called from the command line, where no browser is waiting
+	}
+	ctx, cancel := context.WithTimeout(r.Ctx, timeout)
+	defer cancel()
+	question.Span = r.Span
+	question.Names = r.showNames
+	question.Vendor = r.vendorFilter
+	question.Server = r.serverFilter
+	result, err := remote.Ask(ctx, r.Client, question, func(int) {}, web.LocalRead)
+	switch fault, known := errors.AsType[*core.Fault](err); {
+	case err == nil:
+		r.notes = result.Notes
+	case ctx.Err() != nil:
+		err = ui.Errorf(http.StatusGatewayTimeout,
+			"This report takes more than two minutes. Choose fewer days, or ask an operator to run licet report.")
+	case !known:
+	case fault.Code == core.NoRows:
+		r.notes = []string{fault.Detail}
+		return new(report.Answer), nil
+	case fault.Code == core.NoPool:
+		err = ui.FieldError("pool", "No pool with this name existed in that period.")
+	case fault.Code == core.TooLong:
+		err = ui.FieldError("pool", "This report would be too long. Choose a pool, or fewer days.")
+	}
+	return result, err
+}

@@ -1,0 +1,159 @@
+package reportpages
+
+import (
+	"math"
+	"slices"
+	"time"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/fsm/roles"
+	"github.com/licet/licet/internal/console/pages/poolpages"
+	"github.com/licet/licet/internal/console/ui"
+	"github.com/licet/licet/internal/console/web"
+	"github.com/licet/licet/internal/display/chart"
+	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/display/reportnoun"
+	"github.com/licet/licet/internal/report"
+	"github.com/licet/licet/internal/report/replay"
+	"github.com/licet/licet/internal/report/stats"
+)
+
+// fillUsageReport shows one row per pool, or the hours or days of the selected pool.
+func fillUsageReport(query *reportQuery, table *ui.Section) error {
+	interval := "hour"
+	if query.Pool == "" {
+		interval = "all"
+	}
+	result, err := query.run(report.Question{Kind: "usage", By: interval})
+	if err != nil {
+		return err
+	}
+	columns := reportnoun.Usage(stats.ByPool, "hour")
+	firstHeading := "Time (" + query.Zone.String() + ")"
+	if query.Pool == "" {
+		firstHeading = "Pool"
+	}
+	table.Head = append([]string{firstHeading}, columns.Titles()...)
+	if query.Pool == "" {
+		for _, point := range result.Points {
+			query.AddRow(table, append([]any{point.Pool}, columns.Values(point)...)).URL = query.URLWith("pool",
+				point.Pool)
+		}
+		table.Figure = chart.Busiest(result.Points).Figure()
+		return nil
+	}
+	// Package report counts days in UTC, so days in the user's time zone are added up from hours.
+	step := chart.Daily
+	if query.To.Sub(query.From) <= 2*web.Day+time.Hour {
+		step = chart.Hourly
+	}
+	for _, point := range step.Sum(result.Points, query.Zone) {
+		var start any = noun.Day(point.From)
+		if step == chart.Hourly {
+			start = point.From
+		}
+		query.AddRow(table, append([]any{start}, columns.Values(point)...))
+	}
+	unit := "seat"
+	if query.inUnits[query.Pool] {
+		unit = "unit"
+	}
+	table.Figure = chart.Timeline(result.Points, query.Zone, unit)
+	return nil
+}
+
+// fillDenialReport counts denials by reason.
+func fillDenialReport(query *reportQuery, table *ui.Section) error {
+	result, err := query.run(report.Question{Kind: "denials"})
+	if err != nil {
+		return err
+	}
+	columns := reportnoun.Denials("reason")
+	table.Head = columns.Titles()
+	table.Figure = chart.Denials(result.Denials, "reason").Figure()
+	for _, denial := range result.Denials {
+		query.AddRow(table, columns.Values(denial))
+	}
+	return nil
+}
+
+// fillIdleReport lists the leases that seem idle.
+func fillIdleReport(query *reportQuery, table *ui.Section) error {
+	result, err := query.run(report.Question{Kind: "holders"})
+	if err != nil {
+		return err
+	}
+	columns := reportnoun.Holders(query.Now)
+	idle := slices.DeleteFunc(result.Holders, func(x report.Holder) bool { return x.Idle == "" })
+	table.Head = columns.Titles("")
+	table.Empty = "No seat seems idle."
+	table.Figure = chart.Held(idle, query.Now).Figure()
+	const userColumn, poolColumn, productColumn = 0, 2, 3
+	for _, holder := range idle {
+		lease := apiv1.Lease{
+			ID:        holder.Lease,
+			User:      holder.User,
+			Client:    holder.Client,
+			Lingering: holder.Idle == report.Lingers,
+		}
+		row := columns.Values(holder, poolpages.RevokeLink(query.Request, lease))
+		row[userColumn] = reportedPersonCell(query.Request, holder.User)
+		row[poolColumn] = query.LinkCellIf(roles.MayReadPool, holder.Pool, ui.Path("pools", holder.Pool))
+		row[productColumn] = ui.Cell{Text: holder.Product, URL: ui.Path("products", holder.Product)}
+		query.AddRow(table, row)
+	}
+	return nil
+}
+
+// fillForecastReport shows when each pool will run out of seats.
+func fillForecastReport(query *reportQuery, table *ui.Section) error {
+	result, err := query.run(report.Question{Kind: "forecast"})
+	if err != nil {
+		return err
+	}
+	addForecasts(query.Request, table, result.Points)
+	return nil
+}
+
+func addForecasts(req *web.Request, table *ui.Section, days []stats.Point) {
+	columns := reportnoun.Forecasts(stats.ByPool)
+	list := stats.Forecasts(days)
+	if req.Query.Has("download") {
+		// Spreadsheets keep their released columns.
+		columns = columns[:len(columns)-1]
+	}
+	table.Head = columns.Titles()
+	table.Empty = "No full day of usage has been recorded for this selection."
+	table.Figure = chart.Future(days, list)
+	for _, forecast := range list {
+		values := columns.Values(forecast)
+		for i, value := range values {
+			if date, ok := value.(string); ok && !req.Query.Has("download") {
+				values[i] = ui.FormatDatesIn(date)
+			}
+		}
+		poolCell := req.AddRow(table, values)
+		*poolCell = req.LinkCellIf(roles.MayReadPool, forecast.Pool, ui.Path("pools", forecast.Pool))
+	}
+}
+
+// fillWhatIfReport simulates the selected pool with other sizes.
+func fillWhatIfReport(query *reportQuery, table *ui.Section) error {
+	question := report.Question{Kind: "what-if", SeatChanges: replay.DefaultChanges()}
+	result, err := query.run(question)
+	if err == nil && query.extraSize > 0 && len(result.Scenarios) > 0 {
+		// The question takes changes in size, and only the first answer reveals the pool's size.
+		question.SeatChanges = append(question.SeatChanges,
+			int64(query.extraSize)-int64(min(result.Scenarios[0].Size, math.MaxInt32)))
+		result, err = query.run(question)
+	}
+	if err != nil {
+		return err
+	}
+	table.Head = reportnoun.Scenarios.Titles()
+	table.Figure = chart.Unserved(result.Scenarios).Figure()
+	for _, scenario := range result.Scenarios {
+		query.AddRow(table, reportnoun.Scenarios.Values(scenario))
+	}
+	return nil
+}

@@ -1,0 +1,209 @@
+package ui
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/internal/display/noun"
+)
+
+// Field is an input of a form. It has the same name as the API's field, so that the API's errors can be shown beside
+// it.
+type Field struct {
+	Name, Label, Hint, Kind, Value, Error string
+	// Options are the values of a select field, or the suggestions of a text input.
+	Options []string
+	// Labels has the labels of the options whose label differs from their value.
+	Labels   map[string]string
+	Required bool
+	// Short makes the input narrow.
+	Short bool
+	// FileName is the name of the file that Value holds.
+	FileName string
+	// Parse stores the input in the caller's variable, or returns an error message.
+	Parse func(input string) (message string)
+	File  *[]byte
+	// FileField is the upload field that adds to this list of people.
+	FileField *Field
+	// Notes explain how a list of people was interpreted.
+	Notes []string
+	// initial is the value that the form began with.
+	initial string
+	// changed is true if the submitted value differs from the initial one.
+	changed bool
+	// ErrorCodes are the API errors that are shown beside this field.
+	ErrorCodes []apiv1.Code
+	// ErrorArea limits ErrorCodes to errors about one area of named users.
+	ErrorArea string
+}
+
+// Require marks the field as required.
+func (f *Field) Require() *Field {
+	f.Required = true
+	return f
+}
+
+// SetHint sets the help text below the field.
+func (f *Field) SetHint(text string) { f.Hint = text }
+
+// ShowErrors shows the API errors with these codes beside the field.
+func (f *Field) ShowErrors(codes ...apiv1.Code) *Field {
+	f.ErrorCodes = codes
+	return f
+}
+
+// pathLength returns the length of the field path that starts an API error message, such as "restriction:
+// include_domains[2]: ". It returns 0 if the path doesn't name this field.
+func (f *Field) pathLength(message string) int {
+	name := strings.ReplaceAll(regexp.QuoteMeta(f.Name), `\.`, `(\.|: )`)
+	return len(regexp.MustCompile(`(?i)^([^;"]*(: |\.))?` + name + `(\[\d+\])?: `).FindString(message))
+}
+
+func (f *Field) matchesError(apiErr *client.Error) bool {
+	if f.Name == apiErr.Facts["field"].String() {
+		return true
+	}
+	return slices.Contains(f.ErrorCodes, apiErr.Code) &&
+		(f.ErrorArea == "" || f.ErrorArea == apiErr.Facts["area"].String())
+}
+
+// AddField adds a field of any kind, with its initial value and its parser.
+func (f *Form) AddField(kind, name, label, value string, parse func(string) string) *Field {
+	field := &Field{Kind: kind, Name: name, Label: label, Value: value, initial: value, Parse: parse}
+	f.Fields = append(f.Fields, field)
+	return field
+}
+
+// LimitRange sets the range of a number. An optional field also accepts 0.
+func (f *Field) LimitRange(minimum, maximum uint64) *Field {
+	parse := f.Parse
+	f.Parse = func(input string) string {
+		n, err := strconv.ParseUint(input, 10, 64)
+		tooSmall := n < minimum && (n > 0 || f.Required)
+		if err == nil && (tooSmall || n > maximum) {
+			return fmt.Sprintf("Enter a number from %d to %d.", minimum, maximum)
+		}
+		return parse(input)
+	}
+	return f
+}
+
+// AddHeading adds a heading between fields.
+func (f *Form) AddHeading(text string) { f.AddField("heading", "", text, "", nil) }
+
+// BeginGroup collapses the following fields under a label, up to the next BeginGroup or EndGroup.
+func (f *Form) BeginGroup(label string) { f.AddField("group", "", label, "", nil) }
+
+// EndGroup ends a collapsed group of fields.
+func (f *Form) EndGroup() { f.BeginGroup("") }
+
+// AddText adds an input for one line of text.
+func (f *Form) AddText(name, label string, into *string) *Field {
+	return f.AddField("text", name, label, *into, func(input string) string {
+		*into = input
+		return ""
+	})
+}
+
+// AddSelect adds a drop-down list.
+func (f *Form) AddSelect(name, label string, into *string, options ...string) *Field {
+	field := f.AddText(name, label, into)
+	field.Kind = "select"
+	field.Options = options
+	return field
+}
+
+// AddList adds a text area with one entry per line. New lines are also split at commas and semicolons, which mail
+// programs put between addresses.
+func (f *Form) AddList(name, label string, into *[]string) *Field {
+	return f.AddField("lines", name, label, strings.Join(*into, "\n"), func(input string) string {
+		before := *into
+		*into = nil
+		for line := range strings.Lines(input) {
+			entries := []string{strings.TrimSpace(line)}
+			if !slices.Contains(before, entries[0]) {
+				entries = strings.FieldsFunc(line, func(r rune) bool { return r == ',' || r == ';' })
+			}
+			for _, entry := range entries {
+				entry = strings.TrimSpace(entry)
+				if entry != "" {
+					*into = append(*into, entry)
+				}
+			}
+		}
+		return ""
+	})
+}
+
+// AddCheckbox adds a checkbox.
+func (f *Form) AddCheckbox(name, label string, into *bool) *Field {
+	value := ""
+	if *into {
+		value = "on"
+	}
+	return f.AddField("checkbox", name, label, value, func(input string) string {
+		*into = input != ""
+		return ""
+	})
+}
+
+// AddNumber adds an input for a whole number. An empty input means 0.
+func AddNumber[N uint32 | uint64](form *Form, name, label string, into *N) *Field {
+	value := ""
+	if *into != 0 {
+		value = fmt.Sprint(*into)
+	}
+	return form.AddField("number", name, label, value, func(input string) string {
+		n, err := strconv.ParseUint(cmp.Or(input, "0"), 10, 64)
+		switch {
+		case errors.Is(err, strconv.ErrRange) || uint64(N(n)) != n:
+			return "This number is too big."
+		case err != nil:
+			return "Enter a whole number with digits only, such as 15."
+		}
+		*into = N(n)
+		return ""
+	})
+}
+
+// AddLastDay adds a date input, which stores the end of that day in a time zone. An unchanged date keeps its time of
+// day.
+func (f *Form) AddLastDay(name, label string, zone *time.Location, into **time.Time) *Field {
+	shown := ""
+	if *into != nil {
+		shown = (*into).Add(-time.Millisecond).In(zone).Format(time.DateOnly)
+	}
+	return f.AddField("date", name, label, shown, func(input string) string {
+		begin, err := time.ParseInLocation(time.DateOnly, input, zone)
+		switch {
+		case input == shown:
+		case input == "":
+			*into = nil
+		case err != nil || begin.Year() < 1970 || begin.Year() > 9998:
+			return "Enter a date such as 2027-03-31."
+		default:
+			*into = new(begin.AddDate(0, 0, 1).UTC())
+		}
+		return ""
+	})
+}
+
+// ValidateAs makes a text field reject the values that the API would reject.
+func (f *Field) ValidateAs(spec *noun.Field) *Field {
+	parse := f.Parse
+	f.Parse = func(input string) string {
+		if _, err := spec.Parse("", input); err != nil {
+			return Sentence(strings.TrimPrefix(err.Error(), ": "))
+		}
+		return parse(input)
+	}
+	return f
+}

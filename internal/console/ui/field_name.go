@@ -1,0 +1,68 @@
+package ui
+
+import (
+	"fmt"
+	"strings"
+
+	"golang.org/x/text/unicode/norm"
+
+	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/internal/system/lazy"
+)
+
+var (
+	// plainLetters spells the Latin letters that are more than a letter with an accent.
+	plainLetters = strings.NewReplacer("ß", "ss", "æ", "ae", "œ", "oe", "ø", "o",
+		"ł", "l", "đ", "d", "ð", "d", "þ", "th", "ı", "i")
+	accents          = lazy.Regexp(`\pM`)
+	invalidNameChars = lazy.Regexp(`[^a-z0-9._]+`)
+	// otherLetters matches letters that have no ASCII spelling.
+	otherLetters = lazy.Regexp(`[^\PLa-z]`)
+)
+
+// suggestName returns the valid name that is closest to the input, or "" if there is none.
+func suggestName(input string) string {
+	name := plainLetters.Replace(strings.ToLower(accents().ReplaceAllString(norm.NFKD.String(input), "")))
+	if otherLetters().MatchString(name) {
+		return ""
+	}
+	name = strings.TrimLeft(invalidNameChars().ReplaceAllString(name, "-"), "._-")
+	return strings.TrimRight(name[:min(len(name), signed.MaxName)], "._-")
+}
+
+// AddName adds a required input for the name of an object, such as a pool.
+func (f *Form) AddName(name, label string, into *string) *Field {
+	field := f.AddText(name, label, into).Require().SuggestNames()
+	field.SetHint("The name is also used in commands. If it contains spaces or accents, licet suggests a valid name.")
+	return field
+}
+
+// SuggestNames makes the field replace invalid names with valid ones, and ask the user to submit the form again.
+func (f *Field) SuggestNames() *Field {
+	parse := f.Parse
+	f.Parse = func(input string) string {
+		entries := []string{input}
+		message := ""
+		if f.Kind == "lines" {
+			entries = strings.FieldsFunc(input, func(r rune) bool { return strings.ContainsRune("\r\n,;", r) })
+		}
+		for i, entry := range entries {
+			entry = strings.TrimSpace(entry)
+			if entry == "" || signed.CheckName("", entry) == nil {
+				continue
+			}
+			entries[i] = suggestName(entry)
+			if entries[i] == "" {
+				return "Enter a name with letters from A to Z, digits, dots and dashes, such as test-rigs."
+			}
+			message = fmt.Sprintf("“%.80s” isn't a valid name. "+
+				"Submit the form again to use %s instead, or enter another name.", entry, entries[i])
+		}
+		if message == "" {
+			return parse(input)
+		}
+		f.Value = strings.Join(entries, "\n")
+		return message
+	}
+	return f
+}

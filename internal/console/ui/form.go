@@ -1,0 +1,218 @@
+package ui
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"maps"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/internal/humanize"
+)
+
+const (
+	// MaxFileSize is the default size limit for an uploaded file. A file of up to this size stays in the form
+	// between the dry run and the real request.
+	MaxFileSize = 4 << 20
+	// MaxTextSize is the longest text that a field takes: twice the longest signed document.
+	MaxTextSize = 512 << 10
+	// UploadTimeout is how long a file may take to arrive and to be used.
+	UploadTimeout = 5 * time.Minute
+)
+
+// The names of the hidden inputs that page.html adds to a form.
+const (
+	// RequestIDField holds Form.ID.
+	RequestIDField = "_id"
+	// DigestField holds Form.PreviewDigest. After an unknown outcome, it holds the request ID instead.
+	DigestField = "_confirms"
+	// FileContentField and FileNameField keep an uploaded file until the user confirms the form.
+	FileContentField = "_kept"
+	FileNameField    = "_chosen"
+)
+
+// Form describes an HTML form, and what happens when it is submitted. Each field parses its input into a variable of
+// the caller. Validate, Preview and Apply then run in that order, and read those variables. A filter is a form
+// without these functions.
+type Form struct {
+	Title, Lead, Button string
+	// Back is the target of Cancel.
+	Back string
+	// Next is the page to open after a success. The default is Back.
+	Next   string
+	Fields []*Field
+	// Validate finds errors that involve several fields. It runs even if some fields are invalid.
+	Validate func() error
+	// Preview makes a dry run, and returns sentences that say what would happen. The user confirms them before Apply
+	// is called. If there are none, no confirmation is needed.
+	Preview func(ctx context.Context) ([]string, error)
+	// PreviewOnOpen shows the dry run as soon as the form opens, for a form that needs no input.
+	PreviewOnOpen bool
+	// Compare returns old and new values after the dry run. The user confirms these too.
+	Compare func() []Edit
+	// Apply makes the change and returns a confirmation message.
+	Apply func(context.Context) (string, error)
+	// Result can be set by Apply, to show a one-off page instead of redirecting.
+	Result *Page
+	// MaxBytes overrides the default size limit of the request.
+	MaxBytes int64
+	// Revision is the revision of the object that the form replaces, if any. See form_merge.go.
+	Revision uint64
+
+	// ID is the request id: a form that is sent twice is applied once.
+	ID      string
+	Error   string
+	Outcome []string
+	Edits   []Edit
+	// ConcurrentChanges is what somebody else has changed since the form was opened.
+	ConcurrentChanges []string
+	// PreviewDigest identifies the dry run's outcome that the user has read. If the outcome has changed by
+	// the time they confirm, they are asked again.
+	PreviewDigest string
+	Upload        bool
+	// SearchAsYouType submits a filter after each keystroke.
+	SearchAsYouType bool
+}
+
+// Class returns the CSS classes of the form's button.
+func (f *Form) Class() string { return Link{Text: f.Button, Main: true}.Class() }
+
+// NeedsConfirmation reports whether the form has something for the user to confirm.
+func (f *Form) NeedsConfirmation() bool { return len(f.Outcome)+len(f.Edits) > 0 }
+
+// FieldSet is a group of consecutive fields. A group with a label is collapsed, unless Open is true.
+type FieldSet struct {
+	Label  string
+	Open   bool
+	Fields []*Field
+}
+
+// FieldSets splits the fields into groups. A group is open if it has an error or a changed value.
+func (f *Form) FieldSets() []*FieldSet {
+	sets := []*FieldSet{{}}
+	for _, field := range f.Fields {
+		if field.Kind == "group" {
+			sets = append(sets, &FieldSet{Label: field.Label})
+			continue
+		}
+		last := sets[len(sets)-1]
+		last.Fields = append(last.Fields, field)
+		last.Open = last.Open || field.Error != "" || field.changed
+	}
+	return sets
+}
+
+// ErrInvalidFields is shown above a form whose errors are beside its fields.
+var ErrInvalidFields = Errorf(http.StatusBadRequest, "Nothing was changed. Correct the fields marked below.")
+
+// ParseAndValidate finds all errors that the console can detect without the API.
+func (f *Form) ParseAndValidate(values url.Values) error {
+	var err error
+	if !f.Parse(values) {
+		err = ErrInvalidFields
+	}
+	if f.Validate != nil {
+		return errors.Join(f.Validate(), err)
+	}
+	return err
+}
+
+// Parse passes the submitted values to the fields, and reports whether all are valid.
+func (f *Form) Parse(values url.Values) bool {
+	for _, field := range f.Fields {
+		if field.Parse == nil {
+			continue
+		}
+		input := strings.TrimSpace(values.Get(field.Name))
+		field.changed = strings.ReplaceAll(input, "\r", "") != field.Value
+		field.Value = input
+		switch {
+		case field.Required && field.Value == "":
+			field.Error = "This field is required."
+		case len(field.Value) > MaxTextSize:
+			field.Value = ""
+			field.Error = fmt.Sprintf("This text is longer than the limit of %d KB.", MaxTextSize>>10)
+		default:
+			field.Error = field.Parse(field.Value)
+		}
+	}
+	return !slices.ContainsFunc(f.Fields, func(x *Field) bool { return x.Error != "" })
+}
+
+// ParseQuery is Parse for a filter. Fields that the query doesn't name keep their values.
+func (f *Form) ParseQuery(query url.Values) bool {
+	values := maps.Clone(query)
+	for _, field := range f.Fields {
+		if !values.Has(field.Name) {
+			values.Set(field.Name, field.Value)
+		}
+	}
+	return f.Parse(values)
+}
+
+// RunPreview makes the dry run, and stores its outcome and a digest of it in the form.
+func (f *Form) RunPreview(ctx context.Context) (err error) {
+	outcome, err := f.Preview(client.WithDryRun(ctx))
+	if err != nil {
+		return err
+	}
+	if f.Compare != nil {
+		f.Edits = f.Compare()
+	}
+	sum := sha256.New()
+	fmt.Fprintf(sum, "%q %q", outcome, f.Edits)
+	for _, field := range f.Fields {
+		if field.File != nil {
+			sum.Write(*field.File)
+		}
+		// Hash a list's names but not its notes: the confirming request has plain names, which yield no notes.
+		if field.FileField != nil {
+			fmt.Fprintf(sum, "%q", field.Value)
+		}
+		for _, note := range field.Notes {
+			outcome = append(outcome, field.Label+": "+note+".")
+		}
+	}
+	f.Outcome = outcome
+	f.PreviewDigest = hex.EncodeToString(sum.Sum(nil))
+	return nil
+}
+
+// ShowError puts each of the joined errors next to the field that it is about, or else above the form.
+func (f *Form) ShowError(err error) {
+	if joined, ok := err.(interface{ Unwrap() []error }); ok {
+		for _, inner := range joined.Unwrap() {
+			f.ShowError(inner)
+		}
+		return
+	}
+	apiErr := AsAPIError(err)
+	text := ErrorMessage(err)
+	var target *Field
+	prefixLength := 0
+	for _, field := range f.Fields {
+		switch end := field.pathLength(text); {
+		case field.Label == "" || field.Name == "":
+		case end > prefixLength:
+			target = field
+			prefixLength = end
+		case target == nil && field.matchesError(apiErr):
+			target = field
+		}
+	}
+	if target != nil {
+		target.Error = cmp.Or(target.Error, Sentence(text[prefixLength:]))
+		text = ErrInvalidFields.Detail
+	}
+	if !strings.Contains(f.Error, text) {
+		f.Error = humanize.JoinNonEmpty(" ", f.Error, text)
+	}
+}

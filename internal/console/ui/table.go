@@ -1,0 +1,203 @@
+package ui
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/licet/licet/internal/display/chart"
+	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
+)
+
+// Section is a part of a page with its own heading. It usually holds a table, a chart or both.
+type Section struct {
+	Title, Lead string
+	Callout     *Callout
+	Notes       []Note
+	Tiles       []Tile
+	Figure      *chart.Figure
+	Head        []string
+	Rows        [][]Cell
+	// FixedOrder prevents sorting.
+	FixedOrder bool
+	// HalfWidth lets two sections stand side by side where there is room.
+	HalfWidth bool
+	// Footnote follows the table, and explains any gaps in its data.
+	Footnote string
+	// Empty is the text to show if the table has no rows.
+	Empty   string
+	Actions []Link
+
+	// Anchor and Columns are set when the page is rendered.
+	Anchor  string
+	Columns []Column
+	// id is the table's original title, which identifies it in URLs.
+	id string
+	// SortsAllPages is true if sorting covers the whole list, and not only the rows on this page.
+	SortsAllPages bool
+}
+
+// Column returns column i, or the zero value if the table has no headings.
+func (s *Section) Column(i int) (column Column) {
+	if i < len(s.Columns) {
+		column = s.Columns[i]
+	}
+	return column
+}
+
+// Cell is a cell of a table.
+type Cell struct {
+	Text, URL string
+	// Parts form a sentence. Parts with a URL are links.
+	Parts []Link
+	// Badges come first, and the text then explains them.
+	Badges []Badge
+	// Level is warn or fail for what needs attention.
+	Level  string
+	Number bool
+	// Used of Size is rendered as a bar.
+	Used, Size uint64
+	Actions    []Link
+}
+
+// Class returns the CSS classes of the cell. They keep a date or a short name on one line, and give a sentence the
+// full width of a narrow screen.
+func (c Cell) Class() string {
+	const maxShortText, maxShortParts, maxName = 45, 3, 30
+	kind := ""
+	text := c.PlainText()
+	switch {
+	case len(c.Actions) > 0:
+		kind = "actions"
+	case len(c.Badges) > 0:
+		kind = "state"
+	case c.Number:
+		kind = "n"
+	case c.Size > 0:
+		kind = "use"
+	case len(text) <= len("30 Dec 2026, 10:00") && datePattern().MatchString(text):
+		kind = "when"
+	case len(text) > maxShortText || len(c.Parts) > maxShortParts:
+		kind = "long"
+	case len(text) <= maxName && strings.Contains(text, "-") && !strings.Contains(text, " "):
+		kind = "name"
+	}
+	return humanize.JoinNonEmpty(" ", kind, c.Level)
+}
+
+// PlainText returns the cell's content as plain text.
+func (c Cell) PlainText() string {
+	var all strings.Builder
+	for _, badge := range c.Badges {
+		all.WriteString(badge.Text + " ")
+	}
+	all.WriteString(c.Text)
+	for _, link := range c.Parts {
+		all.WriteString(link.Text)
+	}
+	return all.String()
+}
+
+// AddTable adds a section with column headings. An empty heading marks a column of buttons.
+func (p *Page) AddTable(title, empty string, head ...string) *Section {
+	table := &Section{Title: title, Empty: empty, Head: head, id: title}
+	p.Sections = append(p.Sections, table)
+	return table
+}
+
+// ShowError shows an error in place of the rows, so that the rest of the page still works. It reports whether there
+// was an error.
+func (s *Section) ShowError(err error) bool {
+	if err != nil {
+		s.Empty = ErrorMessage(err)
+	}
+	return err != nil
+}
+
+// AddRow adds a row of values that look the same to every user, such as texts, cells, buttons and numbers.
+func (s *Section) AddRow(values ...any) {
+	row := make([]Cell, len(values))
+	for i, value := range values {
+		switch x := value.(type) {
+		case Cell:
+			row[i] = x
+		case []Link:
+			row[i].Actions = x
+		case []string:
+			row[i].Text = humanize.AbbreviateList(x)
+		case noun.Code:
+			row[i].Text = x.Words
+		case noun.Usage:
+			row[i] = Cell{Text: fmt.Sprintf("%d of %d", x.Used, x.Size), Used: x.Used, Size: x.Size}
+		case int, int64, uint32, uint64, float64:
+			row[i] = Cell{Text: noun.FormatValue(x), Number: true}
+		default:
+			row[i].Text = noun.FormatValue(x)
+		}
+	}
+	s.Rows = append(s.Rows, row)
+}
+
+// AddFact adds a row with a name and its value, unless the value is empty.
+func (s *Section) AddFact(name, value string) {
+	if value != "" {
+		s.AddRow(name, value)
+	}
+}
+
+// Column is the heading of a table's column. URL sorts the table by it, and Order is its current sort order.
+type Column struct {
+	Text, URL, Order string
+	// A column that is Blank in every row is left out.
+	Number, Blank bool
+}
+
+// Name identifies the table among those of its page, in the URL.
+func (s *Section) Name() string { return cmp.Or(s.id, s.Title) }
+
+// IsSortable reports whether the user may sort the table. Sorting only one of several pages would be misleading.
+func (s *Section) IsSortable() bool {
+	paged := slices.ContainsFunc(s.Actions, func(x Link) bool { return x.Paging })
+	if paged {
+		return !s.FixedOrder && s.SortsAllPages
+	}
+	return !s.FixedOrder && len(s.Rows) > 1
+}
+
+// ConvertToBadges turns the states in column i into badges.
+func (s *Section) ConvertToBadges(i int) {
+	for _, row := range s.Rows {
+		if i < len(row) {
+			row[i] = row[i].AsBadge()
+		}
+	}
+}
+
+// IsBlankColumn reports whether column i is empty in every row.
+func (s *Section) IsBlankColumn(i int) bool {
+	return !slices.ContainsFunc(s.Rows, func(row []Cell) bool {
+		return i < len(row) && (row[i].PlainText() != "" || len(row[i].Actions) > 0)
+	})
+}
+
+// SpreadsheetRows returns the section as plain text, with its notes below the table.
+func (s *Section) SpreadsheetRows() [][]string {
+	rows := [][]string{s.Head}
+	for _, cells := range s.Rows {
+		var row []string
+		for _, cell := range cells {
+			row = append(row, cell.Text)
+		}
+		rows = append(rows, row)
+	}
+	footnote := ""
+	if s.Footnote != "" {
+		footnote = "Note: " + s.Footnote
+	}
+	if note := humanize.JoinNonEmpty(" ", s.Lead, footnote); note != "" {
+		rows = append(rows, nil, []string{note})
+	}
+	return rows
+}

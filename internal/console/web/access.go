@@ -1,0 +1,110 @@
+package web
+
+import (
+	"context"
+	"errors"
+	"net/http"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/fsm/roles"
+	"github.com/licet/licet/internal/console/ui"
+	"github.com/licet/licet/internal/input/names"
+)
+
+// ServeSignedIn identifies the user, and calls serve if they have the right that a route requires. It sends
+// users without a valid session to the sign-in page.
+func (req *Request) ServeSignedIn(route string, right roles.Right, serve func() (*ui.Page, error)) (*ui.Page, error) {
+	req.Route = route
+	sess, ok := req.readSession()
+	if !ok {
+		return req.redirectToSignIn("", false)
+	}
+	// Even the page that says why the user can't be identified is worded for a customer.
+	req.User.Customer = sess.Customer
+	switch err := req.identify(req.currentSession(sess)); {
+	case client.CodeOf(err) == apiv1.CodeUnauthorized && req.isRenewable(sess):
+		// The cookie stays, because a page's script may get here first, and then loads the page again.
+		return req.redirectToSignIn("Your session has ended. Sign in again.", true)
+	case client.CodeOf(err) == apiv1.CodeUnauthorized:
+		req.deleteCookie(sessionCookie)
+		return req.redirectToSignIn("Your token has expired or was revoked. Sign in again.", false)
+	case err != nil:
+		return nil, err
+	case right != "" && !req.HasRight(right):
+		return nil, ui.Errorf(http.StatusForbidden, "Your role does not allow this. Ask your license administrator.")
+	case req.HTTP.PathValue("id") != "" && req.PathID() == 0:
+		return nil, ui.ErrNoPage
+	}
+	return serve()
+}
+
+// identify creates the API client for a session, and loads its user. The call makes the node catch up with the
+// cluster. If that fails, the request continues with the node's own state.
+func (req *Request) identify(sess session) (err error) {
+	req.Client, err = client.New(client.Options{
+		Endpoints: []string{"http://this-node"},
+		Token:     sess.Token,
+		HTTPClient: &http.Client{
+			Transport: inProcessTransport{api: req.API, remote: req.HTTP.RemoteAddr, identity: sess.Identity},
+		},
+	})
+	if err != nil {
+		return ui.Errorf(http.StatusUnauthorized,
+			"This isn't a valid token: it contains spaces or other invalid characters.")
+	}
+	err = req.loadUser()
+	var apiErr *client.Error
+	if errors.As(err, &apiErr) && (apiErr.Status == 0 || apiErr.Status >= http.StatusInternalServerError) &&
+		apiErr.Code != apiv1.CodeShuttingDown {
+		err = req.loadUser(LocalRead)
+		req.Isolated = err == nil
+	}
+	return err
+}
+
+func (req *Request) loadUser(options ...client.ReadOption) error {
+	ctx, cancel := context.WithTimeout(req.Ctx, CatchUpTime)
+	defer cancel()
+	resp, err := req.Client.Principal(ctx, options...)
+	if err == nil {
+		req.User = resp.Value
+		req.Meta = resp.Meta
+	}
+	if client.CodeOf(err) != apiv1.CodeForbidden {
+		return err
+	}
+	// Users without a role can still see the seats that they hold.
+	seats, seatsErr := req.Client.MySeats(ctx, options...)
+	switch {
+	case client.CodeOf(seatsErr) == apiv1.CodeForbidden:
+		return err
+	case seatsErr == nil:
+		req.User = apiv1.Principal{Person: seats.Value.User}
+		req.Meta = seats.Meta
+	}
+	return seatsErr
+}
+
+// HasRight reports whether the user's role and scope include a right.
+func (req *Request) HasRight(right roles.Right) bool {
+	scope := roles.Scope{
+		Site:     req.User.Site,
+		Customer: req.User.Customer,
+		Only:     req.User.Only,
+		Names:    req.User.Names,
+		ReadOnly: req.User.Token != nil && req.User.Token.ReadOnly,
+	}
+	p := roles.Principal{Role: roles.Role(req.User.Role), Scope: scope}
+	return p.WhyNot(right) == ""
+}
+
+// IsSelf reports whether a name is the signed-in user's.
+func (req *Request) IsSelf(name string) bool {
+	return req.User.Person != "" && names.Key(name) == names.Key(req.User.Person)
+}
+
+// CanSeeProducts reports whether the user may read any of the data on a product's page.
+func (req *Request) CanSeeProducts() bool {
+	return req.HasRight(roles.MayList) || req.HasRight(roles.MayReport) || req.HasRight(roles.MayReadContracts)
+}

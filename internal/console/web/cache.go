@@ -1,0 +1,138 @@
+package web
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/licet/licet/fsm/contracts"
+	"github.com/licet/licet/internal/console/ui"
+	"github.com/licet/licet/internal/report"
+	"github.com/licet/licet/internal/report/core"
+	"github.com/licet/licet/internal/report/recommend"
+	"github.com/licet/licet/internal/report/remote"
+	"github.com/licet/licet/internal/report/stats"
+)
+
+const (
+	// maxCachedRecommendations limits the recommendations that a node caches. Each customer has separate ones.
+	maxCachedRecommendations = 10 * contracts.MaxCustomers
+	// CacheFactor sets how long a result is cached, as a multiple of the time that it took to compute.
+	CacheFactor = 200
+	// quickComputation is the time up to which a single product's recommendation isn't worth caching.
+	quickComputation = 200 * time.Millisecond
+	// computeTimeout limits one computation.
+	computeTimeout = 30 * time.Minute
+	// overviewWait is how long the overview waits for a computation that may be that quick.
+	overviewWait = time.Second
+)
+
+// cacheEntry has the recommendations for one product or for all, as users with one scope see them. Computing them can
+// take seconds, which is too slow for the overview.
+type cacheEntry struct {
+	mu sync.Mutex
+	// basis is the value of Options.Basis for which they were computed.
+	basis           uint64
+	recommendations []recommend.Recommendation
+	err             error
+	expires         time.Time
+	duration        time.Duration
+	// done is closed when the running computation ends. It is nil if none is running.
+	done chan struct{}
+}
+
+// CachedRecommendations returns the recommendations for a product name, or for all products if it is empty. Unless
+// wait is true, they may be slightly old or not ready. If there are none, it explains why on the page.
+func (req *Request) CachedRecommendations(page *ui.Page, name string, wait bool) []recommend.Recommendation {
+	key := fmt.Sprintln(req.User.Role, req.User.Site, "/", req.User.Customer, "/",
+		req.User.Only, "/", req.User.Vendor, "/", name)
+	basis := req.Basis(req.User.Customer)
+	created := new(cacheEntry)
+	cached, _, _ := req.recommendations.PeekOrAdd(key, created)
+	entry := cmp.Or(cached, created)
+	entry.mu.Lock()
+	defer entry.mu.Unlock()
+	if wait {
+		// The recommendations that are being computed may already be out of date.
+		req.ExtendDeadline(3 * ReportTimeout)
+		entry.await(req.Ctx, ReportTimeout)
+	}
+	if entry.done == nil && (entry.basis != basis || !time.Now().Before(entry.expires)) {
+		entry.done = make(chan struct{})
+		go entry.recompute(req, name, basis)
+		if wait || entry.basis != basis && entry.duration < overviewWait {
+			timeout := overviewWait
+			if wait {
+				timeout = ReportTimeout
+			}
+			entry.await(req.Ctx, timeout)
+		}
+	}
+	switch {
+	case entry.basis != basis:
+		page.Callout = &ui.Callout{Title: "licet is calculating its recommendations.", Text: "Check again in a moment."}
+	case entry.err != nil:
+		page.Callout = &ui.Callout{
+			Title: "No recommendation is available at the moment.",
+			Text:  ui.ErrorMessage(entry.err),
+		}
+	default:
+		return entry.recommendations
+	}
+	return nil
+}
+
+// await waits for a running computation. The caller holds the lock, which is released during the wait.
+func (e *cacheEntry) await(ctx context.Context, limit time.Duration) {
+	if done := e.done; done != nil {
+		e.mu.Unlock()
+		defer e.mu.Lock()
+		select {
+		case <-done:
+		case <-ctx.Done():
+		case <-time.After(limit):
+		}
+	}
+}
+
+// recompute runs in the background, even after the request has ended. A node makes one report on all products at a
+// time. Customers bypass that queue, because a customer whose quota of reports is in use would block it.
+func (e *cacheEntry) recompute(req *Request, name string, basis uint64) {
+	if name == "" && req.User.Customer == "" {
+		req.recommendMu.Lock()
+		defer req.recommendMu.Unlock()
+	}
+	ctx, cancel := req.WithTimeoutOrStop(context.WithoutCancel(req.Ctx), computeTimeout)
+	defer cancel()
+	began := time.Now()
+	result, err := remote.Ask(ctx, req.Client, report.Question{Kind: "verdict", Span: core.Span{Product: name}},
+		func(int) {}, LocalRead)
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	close(e.done)
+	e.recommendations = cmp.Or(result, new(report.Answer)).Recommendations
+	e.basis = basis
+	e.err = err
+	e.done = nil
+	e.duration = time.Since(began)
+	e.expires = time.Now()
+	if err == nil && (name == "" || e.duration > quickComputation) {
+		e.expires = e.expires.Add(min(CacheFactor*e.duration, Day))
+	}
+}
+
+// PoolChart is the recent usage of a pool, or of one of its products if that is closer to its limit.
+type PoolChart struct {
+	Total stats.Point
+	Hours []stats.Point
+	Unit  string
+}
+
+// PoolCharts are the overview's cached charts for users with one scope.
+type PoolCharts struct {
+	Charts  []PoolChart
+	Err     error
+	Expires time.Time
+}

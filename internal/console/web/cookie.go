@@ -1,0 +1,137 @@
+package web
+
+import (
+	"crypto/aes"
+	"crypto/cipher"
+	"encoding/base64"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"strings"
+	"time"
+
+	"github.com/licet/licet/internal/console/ui"
+)
+
+const (
+	sessionCookie = "licet-session"
+	attemptCookie = "licet-sign-in"
+	flashCookie   = "licet-done"
+	// signedOutCookie makes the identity provider ask for credentials at the next sign-in.
+	signedOutCookie = "licet-signed-out"
+	// A browser keeps about 4 KB in a cookie, and sessions of earlier releases can be longer.
+	// Three parts fit into the headers that a node reads.
+	partBytes, maxParts = 3800, 3
+)
+
+// sealedValue is the content of an encrypted cookie. Ends is its expiry in Unix seconds.
+type sealedValue struct {
+	Ends  int64
+	Value any
+}
+
+func (req *Request) cookieCipher() (cipher.AEAD, error) {
+	key, err := req.Key()
+	if err != nil {
+		return nil, ui.Errorf(http.StatusServiceUnavailable,
+			"This license server hasn't joined its cluster yet. Try again in a moment, or use another site's server.")
+	}
+	block, err := aes.NewCipher(key)
+	if err != nil {
+		return nil, err
+	}
+	return cipher.NewGCMWithRandomNonce(block)
+}
+
+// setSealedCookie stores a value in an encrypted cookie, which the browser can neither read nor change.
+func (req *Request) setSealedCookie(name string, value any, lifetime time.Duration) error {
+	aead, err := req.cookieCipher()
+	if err != nil {
+		return err
+	}
+	plain, err := json.Marshal(sealedValue{time.Now().Add(lifetime).Unix(), value})
+	if err != nil {
+		return err
+	}
+	//nolint:gosec // G407: this cipher draws its nonce itself
+	rest := base64.RawURLEncoding.EncodeToString(aead.Seal(nil, nil, plain, []byte(name)))
+	if len(rest) > partBytes*maxParts {
+		return ui.Errorf(http.StatusBadRequest, "Your session is larger than the 8 KB that a browser can store. "+
+			"Ask an operator to reduce the number of entries for your groups in oidc.roles.")
+	}
+	req.setCookieParts(name, rest)
+	return nil
+}
+
+// readSealedCookie decrypts a cookie, and reports whether it exists, is authentic and hasn't expired.
+func (req *Request) readSealedCookie(name string, into any) bool {
+	var encoded strings.Builder
+	for i := range maxParts {
+		if cookie, err := req.HTTP.Cookie(fmt.Sprint(name, "-", i)); err == nil {
+			encoded.WriteString(cookie.Value)
+		}
+	}
+	raw, err := base64.RawURLEncoding.DecodeString(encoded.String())
+	if err != nil || len(raw) == 0 {
+		return false
+	}
+	aead, err := req.cookieCipher()
+	if err != nil {
+		return false
+	}
+	plain, err := aead.Open(nil, nil, raw, []byte(name))
+	s := sealedValue{Value: into}
+	return err == nil && json.Unmarshal(plain, &s) == nil && req.Now.Unix() < s.Ends
+}
+
+func (req *Request) deleteCookie(name string) { req.setCookieParts(name, "") }
+
+// setCookieParts splits a value across numbered cookies, and deletes those that are no longer needed.
+func (req *Request) setCookieParts(name, rest string) {
+	for i := range maxParts {
+		n := min(len(rest), partBytes)
+		//nolint:gosec // G124: without TLS a browser would not keep a secure cookie
+		cookie := &http.Cookie{
+			Name:     fmt.Sprint(name, "-", i),
+			Value:    rest[:n],
+			Path:     "/",
+			HttpOnly: true,
+			Secure:   req.usesTLS(),
+			SameSite: http.SameSiteLaxMode,
+		}
+		rest = rest[n:]
+		if n == 0 {
+			if _, err := req.HTTP.Cookie(cookie.Name); err != nil {
+				continue
+			}
+			cookie.MaxAge = -1
+		}
+		http.SetCookie(req.Writer, cookie)
+	}
+}
+
+// markSignedOut sets or deletes signedOutCookie. The cookie survives closing the browser, as the identity provider's
+// session may.
+func (req *Request) markSignedOut(out bool) {
+	const month = 30 * 24 * 60 * 60
+	//nolint:gosec // G124: without TLS a browser would not keep a secure cookie
+	maxAge := -1
+	if out {
+		maxAge = month
+	}
+	http.SetCookie(req.Writer, &http.Cookie{
+		Name: signedOutCookie, Value: "1", Path: "/", MaxAge: maxAge,
+		HttpOnly: true, Secure: req.usesTLS(), SameSite: http.SameSiteLaxMode,
+	})
+}
+
+// usesTLS reports whether the browser uses TLS. It trusts a proxy's header, because a client that forges the
+// header only makes its own cookies stricter.
+func (req *Request) usesTLS() bool {
+	return req.HTTP.TLS != nil || req.HTTP.Header.Get("X-Forwarded-Proto") == "https"
+}
+
+// setFlash shows a message once, at the top of the next page.
+func (req *Request) setFlash(sentence string) {
+	_ = req.setSealedCookie(flashCookie, sentence, time.Minute) // the message is not essential
+}

@@ -1,0 +1,13 @@
+package web
+
+// These names are for the tests that go through the console's routes, and so can't be in this package.
+const (
+	GraceTime           = graceTime
+	RetryTime           = retryTime
+	SessionCookie       = sessionCookie
+	MaxCustomerSignOuts = maxCustomerSignOuts
+	MaxDraftBytes       = maxDraftBytes
+	MaxSortedRows       = maxSortedRows
+)
+
+func (req *Request) ReadSession() (session, bool) { return req.readSession() }

@@ -1,0 +1,82 @@
+package web
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/fsm/roles"
+	"github.com/licet/licet/internal/console/ui"
+)
+
+// IsHostedCustomer reports whether the user is a hosted customer. How the vendor runs the cluster is not their
+// business, so they see nothing about sites, nodes or partitions.
+func (req *Request) IsHostedCustomer() bool { return req.User.Customer != "" && req.User.Site == "" }
+
+// clusterFields are the fields that a hosted customer's forms lack. Saving a form keeps their values.
+var clusterFields = []string{"site", "ride_out", "standby"}
+
+// hostedMessages has pairs of an error message that mentions the cluster, and its replacement.
+var hostedMessages = []string{
+	ui.NoQuorumMessage, "The license server can't save changes at the moment, so nothing was changed. Try again later.",
+	ui.ErrorMessages[apiv1.CodeOutcomeUnknown],
+	"The license server didn't respond in time, so the change may or may not " +
+		"have been made. Submit the form again: the change won't be applied twice.",
+	ui.ErrorMessages[apiv1.CodeShuttingDown], "The license server is restarting. Try again in a moment.",
+	ui.ErrorMessages[apiv1.CodeUnsupported],
+	"The license server is being upgraded, so nothing was changed. Try again later.",
+}
+
+// hideClusterDetails removes the site column and site options from a page, and rewords errors that mention the
+// cluster.
+func hideClusterDetails(page *ui.Page) {
+	reword := strings.NewReplacer(hostedMessages...).Replace
+	page.Lead = reword(page.Lead)
+	for _, form := range []*ui.Form{page.Form, page.Filter} {
+		if form == nil {
+			continue
+		}
+		form.Error = reword(form.Error)
+		for _, field := range form.Fields {
+			if field.Labels["site"] != "" {
+				field.Options = slices.DeleteFunc(field.Options, func(option string) bool { return option == "site" })
+			}
+		}
+	}
+	for _, table := range page.Sections {
+		table.Empty = reword(table.Empty)
+		if i := slices.Index(table.Head, "Site"); i >= 0 && i < len(table.Columns) {
+			table.Columns[i].Blank = true
+		}
+	}
+}
+
+// VisibleLease hides network partitions from a hosted customer, to whom a lease in its grace period just ends later.
+func (req *Request) VisibleLease(lease apiv1.Lease) apiv1.Lease {
+	if req.IsHostedCustomer() && lease.RideUntil != nil {
+		if lease.Revoked && !lease.Borrow {
+			lease.Ends = *lease.RideUntil
+		}
+		lease.RideUntil = nil
+		lease.Riding = false
+	}
+	return lease
+}
+
+// RoleName returns the name to show for a role. A hosted customer's site operator is called an administrator.
+func (req *Request) RoleName(role string) string {
+	if req.IsHostedCustomer() && role == "site-operator" {
+		return "administrator"
+	}
+	return role
+}
+
+// HostsCustomers reports whether the cluster has hosted customers that the user may list.
+func (req *Request) HostsCustomers() bool {
+	if !req.HasRight(roles.MayRead) {
+		return false
+	}
+	resp, err := req.Client.Customers(req.Ctx, "", 1, client.WithRemoved(), LocalRead)
+	return err == nil && len(resp.Value.Customers) > 0
+}

@@ -1,0 +1,73 @@
+package web
+
+import (
+	"cmp"
+	"time"
+
+	"github.com/licet/licet/internal/console/ui"
+)
+
+const (
+	secretCookie = "licet-secret"
+	// maxShownSecrets is how many forms with a secret a node remembers.
+	maxShownSecrets = 1000
+)
+
+// Secret is a new credential that the console shows only once. It reaches its page in an encrypted cookie.
+type Secret struct {
+	Title, Label, Value string
+	// Connects is true if the secret is a token, which comes with a connection file.
+	Connects bool
+	// Desktops is a second token, which appears only in the connection file. Lead replaces the page's introduction.
+	Desktops, Lead string
+	// Form is the request ID of the form that created the secret, and Back is the page to return to.
+	Form, Back string
+}
+
+// ShowSecretOnce makes a form redirect to a page with its secret. The form's own response would show the secret
+// at each reload, because the API repeats its answer to a repeated request.
+func (req *Request) ShowSecretOnce(form *ui.Form, secret Secret) error {
+	secret.Form = cmp.Or(req.HTTP.PostForm.Get(ui.RequestIDField), form.ID)
+	secret.Back = form.Back
+	form.Next = "/secret"
+	return req.setSealedCookie(secretCookie, secret, 5*time.Minute)
+}
+
+// SecretPage shows the secret that a form has just created.
+func SecretPage(req *Request) (*ui.Page, error) {
+	var secret Secret
+	alreadyShown := !req.readSealedCookie(secretCookie, &secret)
+	req.deleteCookie(secretCookie)
+	if !alreadyShown {
+		alreadyShown, _ = req.shownSecrets.ContainsOrAdd(secret.Form, struct{}{})
+	}
+	if alreadyShown {
+		return &ui.Page{
+			Title:   "A secret is shown only once",
+			Lead:    "If you didn't copy it, create a new one, and revoke or delete the old one.",
+			Actions: []ui.Link{{Text: "Go to the home page", URL: "/"}},
+		}, nil
+	}
+	page := &ui.Page{
+		Title:   secret.Title,
+		Lead:    "Copy it now. It won't be shown again.",
+		Actions: []ui.Link{{Text: "Back to the list", URL: secret.Back}},
+		Copy:    &ui.Field{Label: secret.Label, Value: secret.Value},
+	}
+	if secret.Back == "/" {
+		page.Lead = "Download the connection file now. You won't be able to download it again."
+		page.Actions = nil
+		next := page.AddTable("Then run a job", "The overview page shows the command.")
+		next.Actions = []ui.Link{{Text: "Continue to the next step", URL: secret.Back}}
+	}
+	if secret.Value == "" {
+		page.Copy = nil
+	}
+	page.Lead = cmp.Or(secret.Lead, page.Lead)
+	token := secret.Desktops
+	if secret.Connects {
+		token = secret.Value
+	}
+	page.Download = req.connectionFile(req.Ctx, token)
+	return page, nil
+}

@@ -1,0 +1,211 @@
+package web
+
+import (
+	"cmp"
+	"context"
+	"net/http"
+	"net/netip"
+	"net/url"
+	"strings"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/internal/console/ui"
+	"github.com/licet/licet/internal/input/text"
+	"github.com/licet/licet/internal/oidc"
+	"github.com/licet/licet/internal/system/lazy"
+)
+
+// signInAttempt is a sign-in in progress at the identity provider (the issuer). Next is the page to open afterwards.
+type signInAttempt struct {
+	oidc.Attempt
+	Next string
+}
+
+// localURLPattern matches URLs that can't redirect a browser to another site.
+var localURLPattern = lazy.Regexp(`^/[a-z][\w%+&=?/.~-]*$`)
+
+// nextURL is the page that the user wanted before signing in.
+func (req *Request) nextURL() string {
+	if next := req.Query.Get("next"); len(next) <= 1000 && localURLPattern().MatchString(next) {
+		return next
+	}
+	return "/"
+}
+
+// SignIn shows the sign-in page, and accepts a token.
+func SignIn(req *Request) (*ui.Page, error) {
+	if req.Query.Has("token") {
+		return signInByLink(req)
+	}
+	var token string
+
+	form := &ui.Form{
+		Title:    "Sign in",
+		Lead:     "Your license administrator can give you a token.",
+		Button:   "Sign in",
+		Next:     req.nextURL(),
+		MaxBytes: 32 << 10,
+	}
+	input := form.AddText("token", "Token", &token).Require().ShowErrors(apiv1.CodeUnauthorized, apiv1.CodeForbidden)
+	input.Kind = "password"
+
+	form.Apply = func(context.Context) (string, error) {
+		err := req.startSession(session{Token: text.Word([]byte(token))})
+		if client.CodeOf(err) == apiv1.CodeUnauthorized {
+			err = ui.FieldError("token", "This token is unknown, has expired or was revoked. "+
+				"Check that you copied all of it, or ask for a new one.")
+		}
+		return "", err
+	}
+	page, err := req.ServeForm(form)
+	if page != nil && req.Issuer != nil {
+		page.Lead = "Use your company account, or a token from your license administrator."
+		page.Actions = []ui.Link{
+			{
+				Text: "Sign in with your company account",
+				URL:  "/sign-in/issuer" + ui.QueryString("next", req.nextURL()),
+				Main: true,
+			},
+		}
+		// The issuer's own session usually signs the person in again unasked. Browsers would block a
+		// redirect after a form, because forms may go only to this site.
+		if req.Query.Has("renew") && req.HTTP.Method == http.MethodGet {
+			req.Writer.Header().Set("Refresh", "0; url="+page.Actions[0].URL)
+		}
+	}
+	return page, err
+}
+
+// signInByLink accepts a token in the URL, for `licet dev`. URLs end up in histories and logs, so this works only on
+// the node's own machine. Links from other sites are rejected, so that they can't choose the user's identity.
+func signInByLink(req *Request) (*ui.Page, error) {
+	if !fromThisMachine(req.HTTP) || cmp.Or(req.HTTP.Header.Get("Sec-Fetch-Site"), "none") != "none" {
+		req.setFlash("A link signs you in only if you paste it into a browser on the server's own machine. " +
+			"Enter the token here instead.")
+		return req.Redirect("/sign-in")
+	}
+	if err := req.startSession(session{Token: req.Query.Get("token")}); err != nil {
+		return nil, err
+	}
+	return req.Redirect("/")
+}
+
+// fromThisMachine reports whether a browser on the node's machine sent the request. A proxy there
+// connects from a loopback address too, but it shows in the host, in its headers, or in HTTP/1.0.
+func fromThisMachine(r *http.Request) bool {
+	for name := range r.Header {
+		if strings.HasPrefix(name, "X-Forwarded-") || name == "Forwarded" || name == "X-Real-Ip" || name == "Via" {
+			return false
+		}
+	}
+	host := (&url.URL{Host: r.Host}).Hostname()
+	// An address that fails to parse is the zero value, which is not a loopback address.
+	from, _ := netip.ParseAddrPort(r.RemoteAddr)
+	to, _ := netip.ParseAddr(host)
+	return from.Addr().IsLoopback() && (to.IsLoopback() || host == "localhost") && r.ProtoAtLeast(1, 1)
+}
+
+// StartIssuerSignIn sends the browser to the identity provider.
+func StartIssuerSignIn(req *Request) (*ui.Page, error) {
+	if req.Issuer == nil {
+		return nil, ui.ErrNoPage
+	}
+	back := url.URL{Scheme: "http", Host: req.HTTP.Host, Path: ReturnPath}
+	if req.usesTLS() {
+		back.Scheme = "https"
+	}
+	signedOut := len(req.HTTP.CookiesNamed(signedOutCookie)) > 0
+	return req.sendToIssuer(
+		signInAttempt{Attempt: oidc.Attempt{Return: back.String(), Anew: signedOut}, Next: req.nextURL()},
+	)
+}
+
+func (req *Request) sendToIssuer(attempt signInAttempt) (*ui.Page, error) {
+	attempt.Randomise()
+	target, err := req.Issuer.SignInURL(req.Ctx, attempt.Attempt)
+	if err == nil {
+		err = req.setSealedCookie(attemptCookie, attempt, signInTimeout)
+	}
+	if err != nil {
+		return req.signInFailed(err)
+	}
+	return req.Redirect(target)
+}
+
+// FinishIssuerSignIn starts a session when the identity provider sends the browser back.
+func FinishIssuerSignIn(req *Request) (*ui.Page, error) {
+	var attempt signInAttempt
+	if req.Issuer == nil {
+		return nil, ui.ErrNoPage
+	}
+	if !req.readSealedCookie(attemptCookie, &attempt) || req.Query.Get("state") != attempt.State {
+		return req.signInFailed(ui.Errorf(http.StatusUnauthorized, "This sign-in "+
+			"wasn't started in this browser at this address, or took more than 15 minutes. Sign in again."))
+	}
+	if retry, ok := req.Issuer.Retry(req.Ctx, attempt.Attempt, req.Query.Get("error")); ok {
+		return req.sendToIssuer(signInAttempt{retry, attempt.Next})
+	}
+	req.deleteCookie(attemptCookie)
+	if req.Query.Has("error") {
+		return req.signInFailed(ui.Errorf(http.StatusUnauthorized,
+			"Your company's identity provider rejected the sign-in: %s.",
+			oidc.FormatOAuthError(req.Query.Get("error"), req.Query.Get("error_description"))))
+	}
+	result, err := req.Issuer.Redeem(req.Ctx, attempt.Attempt, req.Query.Get("code"))
+	if err == nil {
+		err = req.startSession(req.applySignIn(session{Until: req.Now.Add(sessionLifetime).Unix()}, result))
+	}
+	if err != nil {
+		return req.signInFailed(err)
+	}
+	if attempt.Anew {
+		req.markSignedOut(false)
+	}
+	return req.Redirect(attempt.Next)
+}
+
+// signInFailed logs an error and returns it.
+func (req *Request) signInFailed(err error) (*ui.Page, error) {
+	req.Log.Warn("sign-in through the identity provider failed", "from", req.HTTP.RemoteAddr,
+		"reason", ui.ErrorMessage(err))
+	return nil, err
+}
+
+// SignOut ends the session, and continues to the identity provider's sign-out if there is one.
+func SignOut(req *Request) (*ui.Page, error) {
+	sess, ok := req.readSession()
+	if ok {
+		req.signOutsOf(sess.Customer).Add(sess.ID, struct{}{})
+	}
+	req.deleteCookie(sessionCookie)
+	req.deleteCookie(draftCookie)
+	req.deleteCookie(secretCookie)
+	if req.Issuer != nil {
+		req.markSignedOut(true)
+	}
+	if req.Issuer != nil && sess.Identity != nil {
+		token := req.idToken(sess)
+		if target := req.Issuer.SignOutURL(req.Ctx, token); target != "" {
+			return req.issuerSignOutPage(target, token != ""), nil
+		}
+	}
+	req.setFlash("You have signed out.")
+	return req.Redirect("/sign-in")
+}
+
+// issuerSignOutPage forwards the user to the issuer's sign-out. Browsers would block a redirect, because forms may go
+// only to this site. Okta shows an error without the ID token, so the page then only offers a link.
+func (req *Request) issuerSignOutPage(issuer string, withToken bool) *ui.Page {
+	if withToken {
+		req.Writer.Header().Set("Refresh", "0; url="+issuer)
+	}
+	return &ui.Page{
+		Title: "You have signed out",
+		Lead:  "If others use this computer, sign out of your company account too.",
+		Actions: []ui.Link{
+			{Text: "Sign out of your company account", URL: issuer},
+			{Text: "Sign in again", URL: "/sign-in"},
+		},
+	}
+}

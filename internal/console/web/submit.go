@@ -1,0 +1,184 @@
+package web
+
+import (
+	"cmp"
+	"crypto/rand"
+	"errors"
+	"net/http"
+	"net/url"
+	"strconv"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/internal/console/ui"
+	"github.com/licet/licet/internal/system/intake"
+)
+
+// ServeForm shows a form on GET. On POST, it applies the form and redirects, or shows it again with errors or a
+// preview to confirm.
+func (req *Request) ServeForm(form *ui.Form) (*ui.Page, error) {
+	page := &ui.Page{Title: form.Title, Lead: form.Lead, Form: form}
+	form.ID = rand.Text()
+	form.AddRevisionFields()
+	if req.HTTP.Method != http.MethodPost {
+		return page, req.openForm(page, form)
+	}
+	if form.MaxBytes > ui.MaxFileSize {
+		release, err := req.AcquireWorkSlot()
+		if err != nil {
+			return nil, err
+		}
+		defer release()
+	} else {
+		var release func()
+		sender := "customer " + req.User.Customer
+		if req.User.Customer == "" {
+			sender = req.User.Actor
+		}
+		req.HTTP.Body, release = req.uploadBudget.Count(sender, req.HTTP.Body)
+		defer release()
+	}
+	done, err := req.submitForm(form)
+	switch {
+	case err != nil:
+		form.ShowError(err)
+		page.Status = ui.ErrorStatus(err)
+		return page, nil
+	case !done:
+		return page, nil
+	case form.Result != nil:
+		return form.Result, nil
+	}
+	return req.Redirect(cmp.Or(form.Next, form.Back))
+}
+
+// openForm restores the form's draft, if there is one, and runs an initial preview.
+func (req *Request) openForm(page *ui.Page, form *ui.Form) error {
+	if req.restoreDraft(form) {
+		page.AddNote("warn", nil, "This is what you entered before your session ended. Nothing has changed yet.")
+	}
+	if !form.PreviewOnOpen || req.Isolated {
+		return nil
+	}
+	err := form.RunPreview(req.Ctx)
+	if err != nil && ui.ErrorStatus(err) == http.StatusConflict {
+		// Show the error on the form, where Cancel leads back.
+		form.ShowError(err)
+		return nil
+	}
+	return err
+}
+
+// submitForm validates, previews and applies a form. done is false if the user has yet to confirm it.
+func (req *Request) submitForm(form *ui.Form) (done bool, err error) {
+	if err := req.receiveForm(form); err != nil {
+		return false, err
+	}
+	values := req.HTTP.PostForm
+	if saved, err := req.checkRevision(form, values); saved || err != nil {
+		return saved, err
+	}
+	if err := form.ParseAndValidate(values); err != nil {
+		return false, err
+	}
+	id := cmp.Or(values.Get(ui.RequestIDField), form.ID)
+	// If the first attempt was applied after all, a dry run would fail on its result.
+	if form.Preview != nil && values.Get(ui.DigestField) != id {
+		err := form.RunPreview(req.Ctx)
+		if err != nil || form.NeedsConfirmation() && form.PreviewDigest != values.Get(ui.DigestField) {
+			return false, err
+		}
+	}
+	confirmation, err := form.Apply(client.WithRequestID(req.Ctx, id))
+	if client.CodeOf(err) == apiv1.CodeOutcomeUnknown {
+		form.ID, form.PreviewDigest = id, id
+	}
+	if err == nil && confirmation != "" {
+		req.setFlash(confirmation)
+	}
+	return err == nil, err
+}
+
+// receiveForm reads the request's body, all in memory: a node may have no place for temporary files.
+func (req *Request) receiveForm(form *ui.Form) error {
+	limit := cmp.Or(form.MaxBytes, 3*ui.MaxFileSize)
+	req.HTTP.Body = http.MaxBytesReader(req.Writer, req.HTTP.Body, limit)
+	err := req.HTTP.ParseForm()
+	if form.Upload && err == nil {
+		req.ExtendDeadline(ui.UploadTimeout)
+		err = req.HTTP.ParseMultipartForm(limit)
+	}
+	var tooLarge *http.MaxBytesError
+	switch {
+	case errors.As(err, &tooLarge):
+		return ui.Errorf(http.StatusRequestEntityTooLarge, "The input is too large: this form accepts up to %d KB. "+
+			"Check that you chose the right file or text.", cmp.Or(form.MaxBytes, ui.MaxFileSize)>>10)
+	case errors.Is(err, intake.ErrFull):
+		return ui.Errorf(http.StatusServiceUnavailable,
+			"This server is receiving too many files at once. Try again in a minute.")
+	case err != nil && !errors.Is(err, http.ErrNotMultipart):
+		return ui.Errorf(http.StatusBadRequest, "The form wasn't received completely. Submit it again.")
+	}
+	for _, field := range form.Fields {
+		if field.File != nil {
+			field.ReceiveFile(req.HTTP, cmp.Or(form.MaxBytes, ui.MaxFileSize))
+		}
+	}
+	return nil
+}
+
+// checkRevision detects whether the form's object has changed since the form was opened, and merges the changes if
+// so. saved is true if the user's change is already stored, as after a double click. It also makes the request's
+// writes conditional on the revision.
+func (req *Request) checkRevision(form *ui.Form, values url.Values) (saved bool, err error) {
+	if form.Revision == 0 {
+		return false, nil
+	}
+	// A form of an older node has no revision.
+	baseRevision, _ := strconv.ParseUint(values.Get(ui.RevisionField), 10, 64)
+	baseRevision = cmp.Or(baseRevision, form.Revision)
+	req.Ctx = client.WithRevision(req.Ctx, baseRevision)
+	switch {
+	case baseRevision == form.Revision:
+		form.UpdateRevision(values)
+		return false, nil
+	case values.Has(ui.RequestIDField) && values.Get(ui.DigestField) == values.Get(ui.RequestIDField):
+		// The change may be the user's own, whose outcome is unknown. The cluster can tell.
+		return false, nil
+	case form.Revision == client.AbsentRevision:
+		form.UpdateRevision(values)
+		form.Parse(values)
+		return false, errDeleted
+	}
+	merged, saved := form.Merge(values)
+	if saved {
+		req.setFlash("Your changes have already been saved.")
+		return true, nil
+	}
+	form.UpdateRevision(merged)
+	form.Parse(merged)
+	if len(form.ConcurrentChanges) == 0 {
+		form.ConcurrentChanges = []string{"They changed something that this form does not show."}
+	}
+	if form.PreviewOnOpen {
+		err = form.RunPreview(client.WithRevision(req.Ctx, form.Revision))
+	}
+	return false, cmp.Or(err, error(errConcurrentChange))
+}
+
+var (
+	errConcurrentChange = ui.Errorf(http.StatusPreconditionFailed,
+		"Somebody else has changed this in the meantime, so nothing was saved. "+
+			"The form now shows both their changes and yours. Check it and submit it again.")
+	errDeleted = ui.Errorf(http.StatusPreconditionFailed,
+		"Somebody else has deleted this in the meantime, so nothing was saved. Submit the form again to recreate it.")
+)
+
+// IsResubmission reports whether a form is being submitted again because its outcome was unknown.
+func (req *Request) IsResubmission() bool {
+	id := req.HTTP.PostForm.Get(ui.RequestIDField)
+	return id != "" && id == req.HTTP.PostForm.Get(ui.DigestField)
+}
+
+// InFirstSteps reports whether a form was opened from the overview's getting-started steps, and should return there.
+func (req *Request) InFirstSteps() bool { return req.Query.Has("guide") }

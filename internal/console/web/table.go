@@ -1,0 +1,231 @@
+package web
+
+import (
+	"fmt"
+	"maps"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/internal/console/ui"
+	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
+)
+
+// maxSortedRows is the most rows that a page reads in order to sort them.
+const maxSortedRows = 10_000
+
+// sortColumn is the column by which the user wants a table sorted, or -1.
+func (req *Request) sortColumn(table *ui.Section) int {
+	by := req.Query.Get("sort")
+	if table.FixedOrder || by == "" || req.Query.Get("table") != table.Name() {
+		return -1
+	}
+	return slices.Index(table.Head, by)
+}
+
+// FillTable fills a table with one page of a list from the API. name is the query parameter for the cursor. read adds
+// the rows after a cursor, and returns the next cursor. The API can't sort, so a sorted table reads the whole list.
+func FillTable[K string | uint64](
+	req *Request,
+	table *ui.Section,
+	name string,
+	rows int,
+	read func(after K, limit int) (next K, err error),
+) {
+	var after, none K
+	if req.sortColumn(table) >= 0 {
+		for len(table.Rows) < maxSortedRows {
+			var err error
+			if after, err = read(after, MaxListLimit); table.ShowError(err) {
+				table.Rows = nil
+				return
+			}
+			if after == none {
+				req.PaginateBy(table, rows)
+				return
+			}
+		}
+		table.Rows = nil
+		table.FixedOrder = true
+		after = none
+		table.Lead = humanize.JoinNonEmpty(" ", table.Lead,
+			"This list is too long to sort: it has more than 10,000 rows.")
+	}
+	switch place := any(&after).(type) {
+	case *string:
+		*place = req.Query.Get(name)
+	case *uint64:
+		*place = req.QueryNumber(name)
+	}
+	next, err := read(after, rows)
+	if !table.ShowError(err) {
+		table.Actions = append(pagingLinks(req, name, next), table.Actions...)
+		table.SortsAllPages = true
+	}
+}
+
+// Paginate sorts a complete table, and keeps only the rows of the requested page.
+func (req *Request) Paginate(s *ui.Section) { req.PaginateBy(s, RowsPerPage) }
+
+// PaginateBy is Paginate with a custom number of rows per page.
+func (req *Request) PaginateBy(table *ui.Section, rows int) {
+	req.sortRows(table)
+	name := "row-" + table.Name()
+	from, _ := strconv.Atoi(req.Query.Get(name)) // 0 is the first page
+	from = min(max(from, 0), len(table.Rows))
+	to := min(from+rows, len(table.Rows))
+	next := 0
+	if to != len(table.Rows) {
+		next = to
+	}
+	table.Actions = append(pagingLinks(req, name, next), table.Actions...)
+	table.Rows = table.Rows[from:to]
+	table.SortsAllPages = true
+}
+
+// prepareTable sorts a table and builds its column headings.
+func (req *Request) prepareTable(table *ui.Section) {
+	if len(table.Rows) == 0 {
+		return
+	}
+	sorts := table.IsSortable() && req.HTTP.Method == http.MethodGet
+	if sorts {
+		req.sortRows(table)
+	}
+	column := req.sortColumn(table)
+	for i, head := range table.Head {
+		if i != column && table.IsBlankColumn(i) {
+			table.Columns = append(table.Columns, ui.Column{Blank: true})
+			continue
+		}
+		if head == ui.StateHeading {
+			table.ConvertToBadges(i)
+		}
+		hasNumber := func(row []ui.Cell) bool { return i < len(row) && row[i].Number }
+		c := ui.Column{Text: head, Number: slices.ContainsFunc(table.Rows, hasNumber)}
+		if sorts && head != "" {
+			if column == i {
+				c.Order = "ascending"
+				if req.Query.Has("down") {
+					c.Order = "descending"
+				}
+			}
+			c.URL = req.sortURL(table, c)
+		}
+		table.Columns = append(table.Columns, c)
+	}
+}
+
+// sortURL returns the URL that sorts a table by a column, or reverses its order, starting at the first page.
+func (req *Request) sortURL(table *ui.Section, column ui.Column) string {
+	query := maps.Clone(req.Query)
+	maps.DeleteFunc(query, func(name string, _ []string) bool {
+		return name == "down" || strings.HasPrefix(name, "row-") || slices.Contains(req.pagingParams, name)
+	})
+	query.Set("table", table.Name())
+	query.Set("sort", column.Text)
+	if column.Order == "ascending" {
+		query.Set("down", "1")
+	}
+	return fmt.Sprintf("%s?%s#%s", req.HTTP.URL.EscapedPath(), query.Encode(), table.Anchor)
+}
+
+// sortRows puts the rows in the order that the user wants. Empty cells come last either way.
+func (req *Request) sortRows(table *ui.Section) {
+	column := req.sortColumn(table)
+	if column < 0 {
+		return
+	}
+	type keyed struct {
+		key string
+		row []ui.Cell
+	}
+	all := make([]keyed, len(table.Rows))
+	for i, row := range table.Rows {
+		all[i].row = row
+		if column < len(row) {
+			all[i].key = ui.SortKey(row[column].PlainText())
+		}
+	}
+	sign := 1
+	if req.Query.Has("down") {
+		sign = -1
+	}
+	slices.SortStableFunc(all, func(a, b keyed) int {
+		if a.key == "" || b.key == "" {
+			return len(b.key) - len(a.key)
+		}
+		return sign * strings.Compare(a.key, b.key)
+	})
+	for i, x := range all {
+		table.Rows[i] = x.row
+	}
+}
+
+// AddRow adds a row, with times in the user's time zone and people as links. It returns the first cell, so that the
+// caller can make it a link.
+func (req *Request) AddRow(table *ui.Section, values []any) *ui.Cell {
+	for i, value := range values {
+		switch x := value.(type) {
+		case noun.Person:
+			values[i] = req.PersonCell(string(x))
+		case time.Time:
+			values[i] = req.FormatTime(x)
+		case noun.Since:
+			values[i] = req.formatSince(time.Time(x))
+		case noun.Day:
+			values[i] = time.Time(x).In(req.Zone).Format("2 Jan 2006")
+		case noun.AtTheLatest:
+			values[i] = x.Words + req.FormatTime(x.At) + " at the latest"
+		case noun.Until:
+			values[i] = x.Words + req.FormatTime(x.At)
+		}
+	}
+	table.AddRow(values...)
+	return &table.Rows[len(table.Rows)-1][0]
+}
+
+// pagingLinks returns links to the first and the next page of a list. name is the query parameter for its cursor.
+func pagingLinks[K comparable](req *Request, name string, next K) (links []ui.Link) {
+	if req.Query.Get(name) != "" {
+		req.pagingParams = append(req.pagingParams, name)
+		links = append(links, ui.Link{Text: "First page", URL: req.URLWith(name, ""), Paging: true})
+	}
+	var none K
+	if next != none {
+		links = append(links, ui.Link{Text: "Next page", URL: req.URLWith(name, fmt.Sprint(next)), Paging: true})
+	}
+	return links
+}
+
+// SearchFilter returns a filter with one search field, which SearchOption reads.
+func (req *Request) SearchFilter(label string) *ui.Form {
+	form := &ui.Form{Button: "Find", SearchAsYouType: true}
+	form.AddText("find", label, new(req.Query.Get("find"))).Kind = "search"
+	return form
+}
+
+// SearchOption passes the text of the page's search filter to the API.
+func (req *Request) SearchOption() client.ReadOption {
+	return client.Search(strings.TrimSpace(req.Query.Get("find")))
+}
+
+// MaxNotes is how many things of one kind a summary names.
+const MaxNotes = 5
+
+// AddFirstNotes copies the first notes of another page. It links to the full list if there are more notes, or if the
+// caller checked only a part of the list (truncated).
+func AddFirstNotes(page *ui.Page, other *ui.Page, truncated bool, kind, target string) {
+	page.Notes = append(page.Notes, other.Notes[:min(len(other.Notes), MaxNotes)]...)
+	switch all := []ui.Link{{Text: "View all " + kind, URL: target}}; {
+	case len(other.Notes) > MaxNotes:
+		page.AddNote(other.Notes[MaxNotes].Level, all,
+			"And %d more like this. See the list of %s.", len(other.Notes)-MaxNotes, kind)
+	case truncated:
+		page.AddNote("warn", all, "This page checks only the first %d %s.", MaxListLimit, kind)
+	}
+}

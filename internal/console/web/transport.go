@@ -1,0 +1,73 @@
+package web
+
+import (
+	"context"
+	"errors"
+	"io"
+	"net/http"
+	"sync"
+
+	"github.com/licet/licet/internal/oidc"
+)
+
+// inProcessTransport passes the client's requests to the API's handler without a network. The requests carry the
+// browser's address, so the limits for that address apply.
+type inProcessTransport struct {
+	api    http.Handler
+	remote string
+	// identity stands in for the token of somebody who signed in at the issuer.
+	identity *oidc.Identity
+}
+
+var errInterrupted = errors.New("the response was interrupted")
+
+// RoundTrip returns as soon as the headers are written, because events and backups are streams.
+func (t inProcessTransport) RoundTrip(r *http.Request) (*http.Response, error) {
+	in := r.Clone(oidc.WithIdentity(r.Context(), t.identity))
+	in.RemoteAddr = t.remote
+	if in.Body == nil {
+		in.Body = http.NoBody
+	}
+	body, out := io.Pipe()
+	w := &pipeResponseWriter{header: http.Header{}, body: out, started: make(chan *http.Response, 1)}
+	go func() {
+		stop := context.AfterFunc(in.Context(), func() { out.CloseWithError(in.Context().Err()) })
+		defer stop()
+		defer func() {
+			// The API panics to abort an answer that it can't finish.
+			var err error
+			if recover() != nil {
+				err = errInterrupted
+			}
+			w.WriteHeader(http.StatusInternalServerError)
+			out.CloseWithError(err)
+		}()
+		t.api.ServeHTTP(w, in)
+	}()
+	answer := <-w.started
+	answer.Body = body
+	answer.Request = r
+	return answer, nil
+}
+
+// pipeResponseWriter streams a handler's response to RoundTrip's caller.
+type pipeResponseWriter struct {
+	header  http.Header
+	body    io.Writer
+	once    sync.Once
+	started chan *http.Response
+}
+
+func (w *pipeResponseWriter) Header() http.Header { return w.header }
+
+func (w *pipeResponseWriter) WriteHeader(status int) {
+	w.once.Do(func() { w.started <- &http.Response{StatusCode: status, Header: w.header.Clone(), ContentLength: -1} })
+}
+
+func (w *pipeResponseWriter) Write(p []byte) (int, error) {
+	w.WriteHeader(http.StatusOK)
+	return w.body.Write(p)
+}
+
+// Flush does nothing, because the pipe is unbuffered.
+func (w *pipeResponseWriter) Flush() {}

@@ -1,0 +1,279 @@
+package wording
+
+import (
+	"cmp"
+	"maps"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/fsm/base"
+	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
+	"github.com/licet/licet/internal/system/lazy"
+)
+
+// fieldLabels has a readable label for each field that an audit entry can contain.
+var fieldLabels = func() map[string]string {
+	all := maps.Clone(otherFieldLabels)
+	maps.Copy(all, noun.FieldWords)
+	return all
+}()
+
+// otherFieldLabels name the fields that have no `words` in api/spec.
+var otherFieldLabels = map[string]string{
+	"name":                "name",
+	"note":                "note",
+	"site":                "site",
+	"contract":            "contract",
+	"more_contracts":      "additional contracts",
+	"revision":            "revision",
+	"active":              "active",
+	"valid_until":         "expiry",
+	"observed":            "status on the monitored server",
+	"server":              "server",
+	"login_domain":        "login domain",
+	"products":            "products",
+	"cap":                 "cap",
+	"max_checkout_days":   "maximum borrow period",
+	"low_water":           "seats that can't be borrowed",
+	"seat":                "seat counting",
+	"sessions":            "sessions per seat",
+	"reservations":        "reservations",
+	"limits":              "limits",
+	"seats":               "seats",
+	"product":             "product",
+	"each":                "counted per",
+	"users":               "users",
+	"domains":             "domains",
+	"groups":              "groups",
+	"machines":            "hosts",
+	"networks":            "networks",
+	"include_domains":     "allowed domains",
+	"include_emails":      "allowed e-mail addresses",
+	"include_users":       "allowed logins",
+	"include_groups":      "allowed groups",
+	"include_machines":    "allowed hosts",
+	"include_networks":    "allowed networks",
+	"exclude_domains":     "excluded domains",
+	"exclude_emails":      "excluded e-mail addresses",
+	"exclude_users":       "excluded logins",
+	"exclude_groups":      "excluded groups",
+	"exclude_machines":    "excluded hosts",
+	"exclude_networks":    "excluded networks",
+	"allocation":          "users",
+	"areas":               "users",
+	"area":                "area",
+	"blocked":             "state",
+	"dormant_days":        "time until a dormant user is blocked",
+	"start":               "first day",
+	"expiry":              "last day",
+	"grace_days":          "grace period",
+	"address":             "address",
+	"url":                 "address",
+	"kinds":               "notification types",
+	"max_leases":          "maximum leases",
+	"max_tickets":         "maximum queued requests",
+	"role":                "role",
+	"request_ttl_seconds": "time that requests are remembered",
+	"request_limit":       "maximum remembered requests",
+	"request_bytes":       "memory for remembered requests",
+	"usage_hours":         "usage retention",
+	"usage_limit":         "maximum usage entries",
+	"warn_percent":        "first warning",
+	"alarm_percent":       "second warning",
+	"operator_address":    "operators' address",
+	"offline_hours":       "offline period of applications",
+	"retention_days":      "history retention",
+	"pseudonym_days":      "time after which reports show pseudonyms",
+	"missed_per_thousand": "target for unserved requests per thousand",
+	"job_wait_minutes":    "target for job wait in minutes",
+	"currency":            "currency",
+	"prices":              "price in cents",
+	"pool":                "pool",
+	"user":                "user",
+	"client":              "host",
+	"count":               "seats",
+	"project":             "project",
+	"cost_centre":         "cost centre",
+	"borrow_days":         "borrow period",
+	"queue":               "willing to wait",
+	"ttl":                 "lease time",
+	"reason":              "reason",
+	"lease":               "lease number",
+	"number":              "number",
+	"values":              "values",
+	"value":               "value",
+	"out_of_service":      "out-of-service reason",
+	"job":                 "job",
+	"force":               "forced",
+}
+
+var (
+	// listField matches the lists. Their change has the removed and the added entries.
+	listField = lazy.Regexp(`^((in|ex)clude_.*|users|domains|groups|machines|networks|` +
+		`products|reservations|limits|more_contracts|kinds|values)$`)
+	// movedField matches a field of one of the pools in a move of seats or an observation.
+	movedField = lazy.Regexp(`^pools\.(.+?)\.(size|observed|products\..+)$`)
+	// secondsField matches the fields that count seconds and have no entry in [noun.Scales].
+	secondsField = lazy.Regexp(`^(ttl.*|.*_ttl)$`)
+)
+
+// fieldPaths split a path such as "products.cad.cap" into its field and a suffix that names the owner (" of cad").
+// Names may contain dots, so the longest pattern comes first.
+var fieldPaths = []struct {
+	pattern func() *regexp.Regexp
+	of      string
+}{
+	{
+		lazy.Regexp(`^products\.(?P<product>.+)\.reservations\.(?P<name>.+)\.(?P<field>\w+)$`),
+		" of the reservation $name for $product",
+	},
+	{lazy.Regexp(`^products\.(?P<product>.+)\.borrow_restriction\.(?P<field>\w+)$`), " for borrowing $product"},
+	{lazy.Regexp(`^products\.(?P<product>.+?)(\.restriction)?\.(?P<field>\w+)$`), " of $product"},
+	{lazy.Regexp(`^limits\.(?P<name>.+)\.(?P<field>\w+)$`), " of the limit $name"},
+	{lazy.Regexp(`^seats\.(?P<name>.+)\.values\.(?P<key>\w+)\.(?P<field>value)$`), " $key of seat $name"},
+	{lazy.Regexp(`^seats\.(?P<name>.+)\.(?P<field>\w+)$`), " of seat $name"},
+	{lazy.Regexp(`^restriction\.(?P<field>\w+)$`), ""},
+	{lazy.Regexp(`^(?P<field>allocation|areas)\.(?P<name>.+)$`), " in $name"},
+	{lazy.Regexp(`^(?P<field>prices)\.(?P<name>.+)$`), " of $name"},
+}
+
+// describeField returns the label for a field path, and the field's own name. quantities is true for contracts and
+// quotas, where a product has only a number.
+func describeField(path string, quantities bool) (label, field string) {
+	if product, ok := strings.CutPrefix(path, "products."); ok && quantities {
+		return "seats of " + product, "seats"
+	}
+	if path == "seat" {
+		// At the top level, "seat" is the seat that a checkout asked for, not a product's setting.
+		return "requested seat", "name"
+	}
+	if found := movedField().FindStringSubmatch(path); found != nil {
+		label, field = describeField(found[2], false)
+		return label + " in pool " + found[1], field
+	}
+	field, suffix := path, ""
+	for _, candidate := range fieldPaths {
+		if match := candidate.pattern().FindStringSubmatchIndex(path); match != nil {
+			field = string(candidate.pattern().ExpandString(nil, "$field", path, match))
+			suffix = string(candidate.pattern().ExpandString(nil, candidate.of, path, match))
+			break
+		}
+	}
+	return cmp.Or(fieldLabels[field], strings.ReplaceAll(humanize.CodeToWords(field), ".", " ")) + suffix, field
+}
+
+// fieldChange is a change in words. For a list, before has the removed entries, and after the added ones.
+type fieldChange struct {
+	what, before, after string
+	list                bool
+}
+
+func (e *Entry) describeChange(change apiv1.AuditChange) fieldChange {
+	what, field := describeField(change.Field, e.row.Kind == "put_contract" || e.row.Kind == "put_share")
+	if listField().MatchString(field) {
+		return fieldChange{what, change.Before, change.After, true}
+	}
+	return fieldChange{
+		what:   what,
+		before: e.formatValue(field, change.Before),
+		after:  e.formatValue(field, change.After),
+	}
+}
+
+func (c fieldChange) String() string {
+	if c.list {
+		abbreviate := func(list string) string { return humanize.AbbreviateList(strings.Split(list, ", ")) }
+		added := ""
+		if c.after != "" {
+			added = "added " + abbreviate(c.after)
+		}
+		removed := ""
+		if c.before != "" {
+			removed = "removed " + abbreviate(c.before)
+		}
+		return humanize.JoinNonEmpty(": ", c.what, humanize.JoinNonEmpty(" and ", added, removed))
+	}
+	return c.what + " from " + c.before + " to " + c.after
+}
+
+// formatValue writes the value of a field with its unit, or in words.
+func (e *Entry) formatValue(field, value string) string {
+	n, parseErr := strconv.ParseUint(value, 10, 64)
+	scale, measured := scaleOf(field)
+	switch {
+	case value == "":
+		if scale.Never {
+			return "never"
+		}
+		return "none"
+	case measured && parseErr == nil:
+		if n == 0 && !scale.Never {
+			return "none"
+		}
+		return scale.Format(n, base.ForEver)
+	case slices.Contains([]string{"time", "start", "expiry", "valid_until"}, field):
+		return e.formatDate(field, value)
+	case slices.Contains([]string{"note", "reason", "out_of_service"}, field):
+		return "“" + value + "”"
+	case strings.HasSuffix(field, "_percent"):
+		return value + " %"
+	}
+	blockReason := ""
+	if field == "blocked" {
+		blockReason = BlockReasons[value]
+	}
+	return cmp.Or(valueLabels[field+" "+value], blockReason, valueLabels[value], value)
+}
+
+// valueLabels replace values, by field and value or by value alone.
+var valueLabels = map[string]string{
+	"true":                "yes",
+	"false":               "no",
+	"cap 0":               "all",
+	"max_leases 0":        "no limit",
+	"max_tickets 0":       "no limit",
+	"order 0":             "none",
+	"seat person_machine": "per user and host",
+	"seat person":         "per user",
+	"seat machine":        "per host",
+	"blocked limit":       "blocked (area full)",
+	"blocked directory":   "blocked by the directory",
+	"blocked dormant":     "blocked as dormant",
+}
+
+func scaleOf(field string) (scale noun.Scale, ok bool) {
+	scale, ok = noun.Scales[field]
+	switch {
+	case ok:
+		return scale, true
+	case secondsField().MatchString(field):
+		return noun.InSeconds, true
+	case strings.HasSuffix(field, "days"):
+		return noun.InDays, true
+	}
+	return scale, false
+}
+
+// formatDate formats a time that an entry has in RFC 3339 or in Unix milliseconds. A contract's dates don't depend on
+// the user's time zone.
+func (e *Entry) formatDate(field, value string) string {
+	t, err := time.Parse(time.RFC3339, value)
+	if ms, parseErr := strconv.ParseInt(value, 10, 64); parseErr == nil {
+		t = time.UnixMilli(ms)
+		err = nil
+	}
+	switch contract := e.row.Kind == "put_contract"; {
+	case err != nil:
+		return value
+	case contract && field == "start":
+		return humanize.FirstDay(t)
+	case contract:
+		return humanize.LastDay(t)
+	}
+	return e.FormatTime(t)
+}

@@ -1,0 +1,231 @@
+package wording
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/fsm/trail"
+	"github.com/licet/licet/internal/console/ui"
+	"github.com/licet/licet/internal/humanize"
+)
+
+// maxSentences is how many seats or changes the list shows for one entry.
+const maxSentences = 3
+
+// Entry turns one entry of the audit trail into sentences and tables.
+type Entry struct {
+	*Narrator
+	row apiv1.AuditRow
+	// values has the fields of the request, and those of the result below "result".
+	values map[string]any
+}
+
+// NewEntry prepares an audit entry for display.
+func (n *Narrator) NewEntry(row apiv1.AuditRow) *Entry { return &Entry{n, row, decodeValues(row)} }
+
+func decodeValues(row apiv1.AuditRow) map[string]any {
+	values := decodeObject(row.Subject)
+	values["result"] = decodeObject(row.Result)
+	return values
+}
+
+func decodeObject(text json.RawMessage) map[string]any {
+	out := map[string]any{}
+	in := json.NewDecoder(bytes.NewReader(text))
+	in.UseNumber()
+	_ = in.Decode(&out) // an entry may have no subject or result
+	return out
+}
+
+// value returns the first non-empty value among alternative paths, such as "pool.name|result.pool".
+func (e *Entry) value(paths string) any {
+	for path := range strings.SplitSeq(paths, "|") {
+		var value any = e.values
+		for step := range strings.SplitSeq(path, ".") {
+			inner, _ := value.(map[string]any)
+			value = inner[step]
+		}
+		if !slices.Contains([]any{nil, "", false}, value) {
+			return value
+		}
+	}
+	return nil
+}
+
+func (e *Entry) text(paths string) string { return formatJSON(e.value(paths)) }
+
+// formatJSON formats a decoded JSON value. A list of quantities reads "5 in primary, 2 in extranet".
+func formatJSON(value any) string {
+	switch x := value.(type) {
+	case nil:
+		return ""
+	case []any:
+		list := make([]string, len(x))
+		for i, item := range x {
+			list[i] = formatJSON(item)
+		}
+		return humanize.AbbreviateList(list)
+	case map[string]any:
+		if seats, move := x["seats"]; move && x["to"] != nil {
+			source := "from pool " + formatJSON(x["from"])
+			if x["from"] == nil {
+				source = "unused"
+			}
+			return humanize.JoinNonEmpty(" ", formatJSON(seats), source, "to pool "+formatJSON(x["to"]))
+		}
+		if x["name"] != nil {
+			return cmp.Or(formatJSON(x["n"]), "0") + " in " + formatJSON(x["name"])
+		}
+		return humanize.JoinNonEmpty(", ", formatJSON(x["users"]), formatJSON(x["machines"]), formatJSON(x["networks"]))
+	}
+	return fmt.Sprint(value)
+}
+
+// IsRoutine reports whether an entry is only bookkeeping, although other entries of its kind matter.
+func IsRoutine(row apiv1.AuditRow) bool {
+	if row.Kind != "expire" && row.Kind != "note_access" || len(row.Seats) > 0 {
+		return false
+	}
+	entry := Entry{values: decodeValues(row)}
+	if row.Kind == "expire" {
+		return entry.value(noteworthyExpiry) == nil
+	}
+	return entry.text("what") == trail.AccessRows
+}
+
+// Actor is who sent the command: a person, the name of a token, or licet itself.
+func (e *Entry) Actor() ui.Phrase {
+	if e.row.ActorName != "" && strings.HasPrefix(e.row.Actor, "oidc-") {
+		return ui.Phrase{e.PersonLink(e.row.ActorName)}
+	}
+	return ui.PlainPhrase(cmp.Or(e.row.ActorName, e.row.Actor, "licet"))
+}
+
+// describeAction says who did what, or tried to. It names at most limit changes.
+func (e *Entry) describeAction(limit int) ui.Phrase {
+	template := entryTemplate{verb: "made/make", object: "a change that this version of licet doesn't know"}
+	if i := slices.IndexFunc(entryTemplates, func(x entryTemplate) bool {
+		return x.kind == e.row.Kind && e.matches(x.condition)
+	}); i >= 0 {
+		template = entryTemplates[i]
+	}
+	past, infinitive, _ := strings.Cut(template.verb, "/")
+	object := ui.ExpandTemplate(template.object, e.fillPlaceholder)
+	if e.row.Outcome != "ok" {
+		reason := ExplainDenial(e.Request, Denial{apiv1.Code(e.row.Outcome), e.row.Detail, e.row.Facts}, true)
+		times := ""
+		if e.row.Repeats > 0 {
+			times = " " + humanize.Plural(e.row.Repeats+1, "time")
+		}
+		return append(e.Actor().Append(" tried to "+infinitive+" "), object...).
+			Append(", but the request was rejected" + times + ". " + reason)
+	}
+	var changed []string
+	for _, change := range e.row.Changes[:min(len(e.row.Changes), limit)] {
+		changed = append(changed, e.describeChange(change).String())
+	}
+	if more := len(e.row.Changes) - limit; more > 0 {
+		changed = append(changed, "and "+humanize.Plural(more, "more change"))
+	}
+	details := ""
+	if len(changed) != 0 && !template.omitChanges {
+		details = ": " + strings.Join(changed, "; ")
+	}
+	return append(e.Actor().Append(" "+past+" "), object...).Append(details + ".")
+}
+
+// matches reports whether a template's condition holds. A condition is empty, "changes", PATH or PATH=VALUE.
+func (e *Entry) matches(condition string) bool {
+	path, want, compares := strings.Cut(condition, "=")
+	switch {
+	case compares:
+		return e.text(path) == want
+	case condition == "changes":
+		return len(e.row.Changes) > 0
+	}
+	return condition == "" || e.value(path) != nil
+}
+
+// fillPlaceholder returns the text for a placeholder: PATHS for plain text, or KIND:PATHS for a link or a formatted
+// value.
+func (e *Entry) fillPlaceholder(placeholder string) ui.Phrase {
+	kind, paths, hasKind := strings.Cut(placeholder, ":")
+	if !hasKind {
+		return ui.PlainPhrase(e.text(placeholder))
+	}
+	text := e.text(paths)
+	switch kind {
+	case "pool", "instance", "group", "contract":
+		return e.describeObject(kind, text)
+	case "person":
+		if text == "" {
+			return ui.PlainPhrase("somebody")
+		}
+		return ui.Phrase{e.PersonLink(text)}
+	case "seat":
+		if text == "" {
+			return ui.PlainPhrase("a lease")
+		}
+		return ui.Phrase{{Text: "lease " + text, URL: "/audit" + ui.QueryString("lease", text)}}
+	}
+	if text == "" {
+		return nil
+	}
+	if kind == "count" {
+		list, _ := e.value(paths).([]any)
+		return ui.PlainPhrase(fmt.Sprint(len(list)))
+	}
+	return ui.PlainPhrase(e.formatValue(kind, text))
+}
+
+// describeSeat describes what the entry did to one seat.
+func (e *Entry) describeSeat(seat apiv1.AuditSeat) ui.Phrase {
+	event := apiv1.PersonEvent{Seat: seat, Times: e.row.Repeats + 1, Note: e.text("reason")}
+	if e.row.Outcome != "ok" {
+		event.Detail = e.row.Detail
+		event.Facts = e.row.Facts
+	}
+	var actor ui.Phrase
+	if e.row.Actor != "" && !slices.Contains(strings.Split(SeatKinds, ","), e.row.Kind) {
+		actor = e.Actor()
+	}
+	return e.DescribeSeatEvent(event, actor, true)
+}
+
+// isOnlyAboutSeats reports whether the entry's seat events describe it completely.
+func (e *Entry) isOnlyAboutSeats() bool {
+	kind := e.row.Kind
+	return len(e.row.Seats) > 0 && (kind == "revoke" || slices.Contains(strings.Split(SeatKinds, ","), kind)) &&
+		(kind != "expire" || e.value(expiryBeyondSeats) == nil)
+}
+
+// Summary describes the entry in a few sentences.
+func (e *Entry) Summary() (out ui.Phrase) {
+	if !e.isOnlyAboutSeats() {
+		out = e.describeAction(maxSentences)
+	}
+	seats := e.row.Seats[:min(len(e.row.Seats), maxSentences)]
+	for _, seat := range seats {
+		if out != nil {
+			out = out.Append(" ")
+		}
+		out = append(out, e.describeSeat(seat)...)
+	}
+	if more := uint64(len(e.row.Seats[len(seats):])) + e.row.SeatsOmitted; more > 0 {
+		out = out.Append(" And " + humanize.FormatUint(more) + " more.")
+	}
+	return out
+}
+
+// Comma-separated kinds of audit entries, in the form that the API's filter takes.
+const (
+	// InternalKinds are the entries that licet writes for its own bookkeeping.
+	InternalKinds = "note_token_uses,note_login,post_notices,note_delivery,stage_accounts,drop_staged,stage_restoration"
+	// SeatKinds are the routine requests of programs for seats.
+	SeatKinds = "checkout,check_in,return_borrow,confirm_borrow,claim_offer,leave_queue,bulk,expire,renew,keep_ticket"
+)

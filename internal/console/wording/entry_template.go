@@ -1,0 +1,245 @@
+package wording
+
+// entryTemplate is the sentence for one kind of audit entry. The first template whose kind and condition match is
+// used.
+type entryTemplate struct {
+	kind, condition string
+	// verb is "past/infinitive". A rejected request uses the infinitive: "tried to create". object is the rest of the
+	// sentence, in the syntax of [ui.ExpandTemplate].
+	verb, object string
+	// omitChanges is true if listing the entry's changes would only repeat the sentence.
+	omitChanges bool
+}
+
+// Fragments that several templates share.
+const (
+	thePool       = "{pool:pool.name|result.pool.pool.name}"
+	theInstance   = "{instance:serial|result.serial|result.instance.serial|result.account.serial}"
+	byScim        = ", at the SCIM address of {scim_area}"
+	theAccount    = "user {person:name|result.account.name} on " + theInstance
+	theContract   = "{contract:contract|result.contract}"
+	theGroup      = "{group:group|result.group}[ of customer {customer}]"
+	memberChanges = "[, adding {result.added|add}][, removing {result.removed|remove}]"
+	theRole       = "[ {role}][ for {scope.only}][ at site {scope.site}][ for customer {scope.customer}]"
+
+	// expiryBeyondSeats are the results of an expiry that are not about single seats.
+	expiryBeyondSeats = "result.contracts|result.pools|result.renewed|result.lines|result.dormant|" +
+		"result.activated|result.moved"
+	noteworthyExpiry = expiryBeyondSeats + "|result.leases|result.offers|result.tickets"
+)
+
+// entryTemplates has a sentence for every kind of command. seatEventTemplates describes the entries about seats.
+var entryTemplates = []entryTemplate{
+	{kind: "initialise", verb: "created/create", object: "the cluster"},
+	{kind: "adopt_rules", verb: "finalised/finalise", object: "the upgrade"},
+	{kind: "recount", verb: "corrected/correct", object: "counters that a node had found to be wrong"},
+	{kind: "put_settings", verb: "changed/change", object: "the settings"},
+	{
+		kind:   "set_clock",
+		verb:   "corrected/correct",
+		object: "the cluster's clock[ from {time:from_ms}][ to {time:to_ms}]",
+	},
+	{
+		kind: "note_setback", verb: "detected/detect",
+		object: "that the cluster had been rolled back to an older copy of its data",
+	},
+	{kind: "restore_backup", verb: "restored/restore", object: "a backup"},
+	{kind: "stage_restoration", verb: "uploaded/upload", object: "part of a backup"},
+	{kind: "complete_restoration", verb: "restored/restore", object: "a backup"},
+	{kind: "declare_dark", verb: "marked/mark", object: "site {site} as down[; seats freed: {result.seats}]"},
+	{
+		kind: "expire", condition: noteworthyExpiry, verb: "ran/run",
+		object: "scheduled tasks[; contracts expired: {result.contracts}]" +
+			"[; pools expired: {result.pools}][; renewals that took effect: {result.renewed}]" +
+			"[; contracts whose extra seats started or expired: {result.lines}]" +
+			"[; instances where dormant users were blocked: {count:result.dormant}]" +
+			"[; instances where waiting users got licenses: {count:result.activated}]" +
+			"[; seats moved to another contract: {result.moved}][; leases expired: {count:result.leases}]" +
+			"[; offers expired: {count:result.offers}][; tickets expired: {count:result.tickets}]",
+	},
+	{kind: "expire", verb: "checked/check", object: "for scheduled tasks"},
+
+	{kind: "admit_vendor", verb: "added/add", object: "the vendor {name|result.name}"},
+	{kind: "rename_vendor", verb: "renamed/rename", object: "the vendor {name} to {to}"},
+	{kind: "remove_vendor", verb: "removed/remove", object: "the vendor {name}"},
+	{
+		kind: "change_customer", condition: "result.event_ignored", verb: "sent/send",
+		object: "an outdated suspension or resumption for the customer {customer}, which was ignored",
+	},
+	// The numbers are those of fsmpb.CustomerState.
+	{kind: "change_customer", condition: "state=2", verb: "suspended/suspend", object: "the customer {customer}"},
+	{kind: "change_customer", condition: "state=1", verb: "resumed/resume", object: "the customer {customer}"},
+	{kind: "change_customer", condition: "state=3", verb: "removed/remove", object: "the customer {customer}"},
+	{kind: "change_customer", verb: "changed/change", object: "the customer {customer}[, now called {name}]"},
+	{
+		kind:   "change_vendor_keys",
+		verb:   "changed/change",
+		object: "a vendor's keys[, adding {result.added.name}][, revoking {result.revoked.name}]",
+	},
+	{kind: "put_contract", condition: "changes", verb: "loaded/load", object: "a new revision of {contract:id}"},
+	{kind: "put_contract", verb: "loaded/load", object: "{contract:id}[, revision {revision}]"},
+	{kind: "set_responsible", verb: "changed/change", object: "the contact address of " + theContract},
+	{
+		kind: "put_share", condition: "remove", verb: "removed/remove",
+		object: "the quota of site {share.site} in {contract:share.contract}",
+	},
+	{
+		kind: "put_share", verb: "set/set",
+		object: "the quota[ of site {share.site|result.site}] in {contract:share.contract|result.contract}",
+	},
+	{
+		kind: "open_license_request",
+		verb: "asked/ask",
+		object: "the vendor of " + theContract +
+			" for more[: {seats} seats][ of {product}][ in {area}][, moved from {from}]",
+	},
+	{
+		kind: "close_license_request", condition: "withdrawn",
+		verb: "withdrew/withdraw", object: "request {id} to the vendor[, with the note “{note}”]",
+	},
+	{
+		kind: "close_license_request", verb: "rejected/reject",
+		object: "request {id|result.id} to the vendor[, with the note “{note}”]",
+	},
+
+	{
+		kind:      "create_instance",
+		condition: "result.instance",
+		verb:      "created/create",
+		object:    theInstance + " of {contract:result.instance.contract}[, with users: {result.instance.allocation}]",
+	},
+	{kind: "create_instance", verb: "created/create", object: "an instance[ {name}] of " + theContract},
+	{kind: "resize_instance", verb: "changed/change", object: theInstance},
+	{kind: "remove_instance", verb: "removed/remove", object: theInstance + "[ ({result.instance.name})]"},
+	{kind: "replace_license_key", verb: "replaced/replace", object: "the license key of " + theInstance},
+	{
+		kind: "activate_instance", verb: "activated/activate",
+		object: theInstance + "[ from {sender}][, which reported users: {active}]",
+	},
+	{kind: "add_reported", verb: "counted/count", object: "one more user in {area} on " + theInstance},
+	{kind: "forget_report", verb: "discarded/discard", object: "the user counts that " + theInstance + " had reported"},
+
+	{kind: "create_account", verb: "created/create", object: theAccount + "[, in {area}]"},
+	{kind: "block_account", condition: "scim_area", verb: "deactivated/deactivate", object: theAccount + byScim},
+	{kind: "unblock_account", condition: "scim_area", verb: "enabled/enable", object: theAccount + byScim},
+	{kind: "delete_account", condition: "scim_area", verb: "deleted/delete", object: theAccount + byScim},
+	{kind: "block_account", verb: "blocked/block", object: theAccount},
+	{kind: "unblock_account", verb: "unblocked/unblock", object: theAccount},
+	{kind: "move_account", verb: "moved/move", object: theAccount},
+	{kind: "rename_account", verb: "renamed/rename", object: theAccount + " to {person:new_name}", omitChanges: true},
+	{kind: "delete_account", verb: "deleted/delete", object: theAccount},
+	{kind: "put_profile", verb: "updated/update", object: "the names and addresses of " + theAccount},
+	{kind: "note_login", verb: "recorded/record", object: "a login by " + theAccount},
+	{
+		kind: "import_accounts", verb: "imported/import",
+		object: "users into " + theInstance + "[; active: {result.active}][; blocked: {result.blocked}]",
+	},
+	{
+		kind: "sync_accounts", verb: "synchronised/synchronise",
+		object: theInstance + " with a directory[; active: {result.active}][; no longer listed: {result.missing}]",
+	},
+	{kind: "stage_accounts", verb: "uploaded/upload", object: "part of a user list for " + theInstance},
+	{kind: "drop_staged", verb: "discarded/discard", object: "a user list for " + theInstance},
+	{
+		kind: "block_dormant", verb: "blocked/block",
+		object: "the users on " + theInstance + " who hadn't logged in for {days:days}[: {result.names}]",
+	},
+	{
+		kind:   "exempt_account",
+		verb:   "changed/change",
+		object: "whether " + theAccount + " is exempt from being blocked as dormant",
+	},
+	{kind: "put_dormancy_rule", verb: "changed/change", object: theInstance},
+	{
+		kind:      "block_person",
+		condition: "lift",
+		verb:      "unblocked/unblock",
+		object:    "{person:user}[ at customer {customer}]",
+	},
+	{
+		kind: "block_person", verb: "blocked/block",
+		object: "{person:user} in all pools and instances[ of customer {customer}][; leases revoked: {result.leases}]" +
+			"[; tokens revoked: {count:result.tokens}][; reservations ended in: {result.unreserved}]",
+	},
+	{kind: "forget_person", verb: "erased/erase", object: "a person's data"},
+
+	{
+		kind:      "put_pool",
+		condition: "create",
+		verb:      "created/create",
+		object:    thePool + "[ of size {pool.size}] from {contract:pool.contract}",
+	},
+	{kind: "put_pool", condition: "changes", verb: "changed/change", object: thePool},
+	{kind: "put_pool", verb: "saved/save", object: thePool},
+	{kind: "put_pools", verb: "applied/apply", object: "pool definitions"},
+	{kind: "activate_pool", condition: "active", verb: "activated/activate", object: "{pool:pool}", omitChanges: true},
+	{kind: "activate_pool", verb: "deactivated/deactivate", object: "{pool:pool}", omitChanges: true},
+	{kind: "delete_pool", verb: "deleted/delete", object: "{pool:pool}"},
+	{kind: "move_seats", verb: "moved/move", object: "seats[ of {product}][ ({moves})]"},
+	{kind: "observe", verb: "reported/report", object: "the status of a monitored license server[, {result.server}]"},
+	{kind: "change_group", condition: "delete", verb: "deleted/delete", object: theGroup},
+	{kind: "change_group", verb: "changed/change", object: theGroup + memberChanges},
+
+	{
+		kind: "checkout", verb: "requested/request",
+		object: "a seat[ of {product|result.lease.product}] for {person:user|result.lease.user}[ on {client}]",
+	},
+	{kind: "renew", verb: "renewed/renew", object: "{seat:lease}"},
+	{kind: "check_in", verb: "checked/check", object: "in {seat:lease}"},
+	{kind: "confirm_borrow", verb: "presented/present", object: "a borrowed seat"},
+	{kind: "return_borrow", verb: "returned/return", object: "a borrowed seat"},
+	{
+		kind:      "revoke",
+		condition: "force",
+		verb:      "revoked/revoke",
+		object:    "{seat:lease} by force[, with the note “{reason}”]",
+	},
+	{kind: "revoke", verb: "revoked/revoke", object: "{seat:lease}[, with the note “{reason}”]"},
+	{kind: "convert_project", verb: "converted/convert", object: "project {project} in {pool:pool} to {product}"},
+	{kind: "keep_ticket", verb: "kept/keep", object: "a place in a queue"},
+	{kind: "claim_offer", verb: "claimed/claim", object: "an offered seat"},
+	{kind: "leave_queue", verb: "left/leave", object: "a queue"},
+	{kind: "bulk", verb: "sent/send", object: "a batch of seat requests"},
+
+	{kind: "create_token", condition: "person", verb: "assigned/assign", object: "{person:person} the role" + theRole},
+	{
+		kind: "create_token", verb: "created/create",
+		object: "a token[ {name}] with the role" + theRole + "[, for pools {scope.pools}][, for {scope.user}]",
+	},
+	{
+		kind: "revoke_token", condition: "person",
+		verb: "removed/remove", object: "the role" + theRole + " from {person:person}",
+	},
+	{kind: "revoke_token", verb: "revoked/revoke", object: "token {name|token}"},
+	{kind: "limit_token", verb: "changed/change", object: "token {result.name|token}"},
+	{kind: "keep_standby", verb: "released/release", object: "standby seats"},
+	{kind: "report_outage", verb: "recorded/record", object: "the requests during a network outage"},
+	{kind: "note_token_uses", verb: "recorded/record", object: "which tokens were used"},
+	{kind: "add_signing_key", verb: "added/add", object: "a new signing key to the cluster"},
+	{kind: "retire_signing_key", verb: "retired/retire", object: "the signing key {key}"},
+	{kind: "export_signing_key", verb: "exported/export", object: "the signing key"},
+
+	{kind: "note_access", condition: "what=backup", verb: "took/take", object: "a backup[ on node {of}]"},
+	{kind: "note_access", condition: "what=account_export", verb: "downloaded/download", object: "the users of {of}"},
+	{kind: "note_access", condition: "what=audit_export", verb: "downloaded/download", object: "the audit trail"},
+	{kind: "note_access", condition: "what=audit_names", verb: "read/read", object: "names in the audit trail"},
+	{kind: "note_access", condition: "what=license_key", verb: "read/read", object: "the license key of {of}"},
+	{kind: "note_access", condition: "what=report_names", verb: "read/read", object: "the {of} report with names"},
+	{kind: "note_access", condition: "what=person", verb: "downloaded/download", object: "a person's data"},
+	{
+		kind:      "note_access",
+		condition: "what=customer_export",
+		verb:      "downloaded/download",
+		object:    "the data of customer {of}",
+	},
+	{kind: "note_access", condition: "what=join_token", verb: "created/create", object: "a join command for node {of}"},
+	{kind: "note_access", verb: "read/read", object: "confidential data"},
+
+	{kind: "put_webhook", verb: "saved/save", object: "the webhook {name}"},
+	{kind: "delete_webhook", verb: "removed/remove", object: "the webhook {name}"},
+	{kind: "test_notice", verb: "sent/send", object: "a test notification[ to {address}][ to the webhook {webhook}]"},
+	{kind: "resend_delivery", verb: "resent/resend", object: "notification {delivery}"},
+	{kind: "post_notices", verb: "queued/queue", object: "notifications"},
+	{kind: "note_delivery", condition: "delivered", verb: "delivered/deliver", object: "notification {delivery}"},
+	{kind: "note_delivery", verb: "failed/fail", object: "to deliver notification {delivery}[: {reason}]"},
+}

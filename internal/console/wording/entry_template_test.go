@@ -1,0 +1,91 @@
+package wording
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"google.golang.org/protobuf/reflect/protoreflect"
+
+	"github.com/licet/licet/fsm/fsmpb"
+)
+
+// hasPath reports whether one of some messages has a field with a path.
+func hasPath(path string, messages ...protoreflect.MessageDescriptor) bool {
+	name, rest, deeper := strings.Cut(path, ".")
+	return slices.ContainsFunc(messages, func(m protoreflect.MessageDescriptor) bool {
+		f := m.Fields().ByName(protoreflect.Name(name))
+		return f != nil && (!deeper || f.Message() != nil && hasPath(rest, f.Message()))
+	})
+}
+
+func kindsOf(m protoreflect.ProtoMessage) (list []protoreflect.FieldDescriptor) {
+	fields := m.ProtoReflect().Descriptor().Oneofs().Get(0).Fields()
+	for i := range fields.Len() {
+		list = append(list, fields.Get(i))
+	}
+	return list
+}
+
+func TestEveryKindHasASentence(t *testing.T) {
+	var results []protoreflect.MessageDescriptor
+	for _, f := range kindsOf(new(fsmpb.Outcome)) {
+		results = append(results, f.Message())
+	}
+	commands := map[string]protoreflect.MessageDescriptor{"restore_backup": nil}
+	for _, f := range kindsOf(new(fsmpb.Body)) {
+		commands[string(f.Name())] = f.Message()
+	}
+	for kind := range commands {
+		if !slices.ContainsFunc(entryTemplates, func(x entryTemplate) bool {
+			return x.kind == kind && x.condition == ""
+		}) {
+			t.Errorf("deeds has no sentence for %s", kind)
+		}
+	}
+	// For these kinds, a row's subject is its result.
+	told := []string{"create_token", "revoke_token", "put_contract", "put_webhook", "set_clock"}
+	for _, x := range entryTemplates {
+		command, known := commands[x.kind]
+		if !known {
+			t.Errorf("there is no kind %s", x.kind)
+		}
+		for _, gap := range regexp.MustCompile(`\{(?:\w+:)?([^}]*)\}`).FindAllStringSubmatch(x.object, -1) {
+			if !slices.ContainsFunc(strings.Split(gap[1], "|"), func(path string) bool {
+				inResult, is := strings.CutPrefix(path, "result.")
+				return (is || slices.Contains(told, x.kind)) && hasPath(inResult, results...) || hasPath(path, command)
+			}) {
+				t.Errorf("%s has no field for %s", x.kind, gap[0])
+			}
+		}
+	}
+	for kind := range strings.SplitSeq(InternalKinds+","+SeatKinds, ",") {
+		if commands[kind] == nil {
+			t.Errorf("there is no kind %s to hide", kind)
+		}
+	}
+	for n, name := range fsmpb.SeatEvent_name {
+		if event := strings.ToLower(strings.TrimPrefix(name, "SEAT_EVENT_")); n != 0 &&
+			seatEventTemplates[event] == "" {
+			t.Errorf("seatEvents has no sentence for %s", event)
+		}
+	}
+}
+
+func TestEveryChangeHasWords(t *testing.T) {
+	var check func(m protoreflect.MessageDescriptor)
+	check = func(m protoreflect.MessageDescriptor) {
+		for i := range m.Fields().Len() {
+			f := m.Fields().Get(i)
+			if name := strings.TrimSuffix(string(f.Name()), "_ms"); f.Message() != nil {
+				check(f.Message())
+			} else if fieldLabels[name] == "" && name != "n" {
+				t.Errorf("fieldWords has no words for %s", f.FullName())
+			}
+		}
+	}
+	for _, m := range []protoreflect.ProtoMessage{new(fsmpb.Pool), new(fsmpb.Settings), new(fsmpb.ContractTerms)} {
+		check(m.ProtoReflect().Descriptor())
+	}
+}
