@@ -105,7 +105,8 @@ func checkCluster(ctx context.Context, c *client.Client) (results []checkResult,
 		return results, results[0]
 	}
 	decisive = checkToken(ctx, c)
-	// The response to the token check may have named further nodes.
+	// The response to the token check may have updated the client's list of nodes. Drop the results of nodes that are
+	// no longer listed, and check the new ones.
 	nodes := c.Nodes()
 	results = slices.DeleteFunc(results, func(f checkResult) bool { return !slices.Contains(nodes, f.Check) })
 	newNodes := slices.DeleteFunc(nodes, func(endpoint string) bool { return slices.Contains(knownNodes, endpoint) })
@@ -148,7 +149,7 @@ func checkToken(ctx context.Context, c *client.Client) checkResult {
 	principal, err := c.Principal(ctx)
 	if err != nil {
 		result := newCheckResult("token", "", err)
-		if e := (*client.Error)(nil); errors.As(err, &e) && e.Code == apiv1.CodeUnauthorized {
+		if e, ok := errors.AsType[*client.Error](err); ok && e.Code == apiv1.CodeUnauthorized {
 			result.Next = "Ask your license administrator for a new connection file."
 		}
 		return result

@@ -99,7 +99,7 @@ func openService(s *command.Session) (*sidecar.Service, error) {
 	}
 	service, err := open(s.Ctx(), c, client.InstallationOptions{Keys: keys, Dir: s.String("dir"), OnProblem: log})
 	if e, ok := errors.AsType[*client.Error](err); ok {
-		// The whole text also says why the stored permit can't be used.
+		// Show the outer error's text, which also says why the stored offline permit can't be used.
 		e.Detail = err.Error()
 	} else if err != nil {
 		err = command.Usagef("Check --public-key, --dir and --own-users. "+

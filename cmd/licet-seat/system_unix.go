@@ -17,7 +17,8 @@ import (
 
 // listenOnSocket creates a socket that only this user can open, and the members of a group if one is named.
 func listenOnSocket(ctx context.Context, path, group string) (net.Listener, error) {
-	if maxLength := len(syscall.RawSockaddrUnix{}.Path) - 1; len(path) > maxLength || path[0] == '@' {
+	maxLength := len(syscall.RawSockaddrUnix{}.Path) - 1 // without the terminating zero
+	if len(path) > maxLength || path[0] == '@' {
 		// With @, Linux would make an abstract socket, which has no permissions.
 		return nil, fmt.Errorf("its path must have at most %d bytes, and not begin with @", maxLength)
 	}
@@ -58,7 +59,7 @@ func shareWith(group, path string) error {
 	if found, err := user.LookupGroup(group); err == nil {
 		number = found.Gid
 	}
-	id, err := strconv.ParseUint(number, 10, 31)
+	id, err := strconv.ParseUint(number, 10, 31) // 31 bits fit into an int on every system
 	if err != nil {
 		return fmt.Errorf("there is no group %q", group)
 	}

@@ -41,19 +41,20 @@ func (r Request) forActivation() Request {
 
 // Activate is like Take, but first borrows for the longest period if no stored borrow covers the request.
 func (s Store) Activate(ctx context.Context, c *client.Client, r Request) (*Seat, error) {
-	seat, unusable := s.Hold(ctx, r)
+	seat, borrowErr := s.Hold(ctx, r)
 	switch {
 	case seat != nil:
 		return seat, nil
-	case errors.Is(unusable, errBusy):
+	case errors.Is(borrowErr, errBusy):
 		return s.Take(ctx, c, r)
 	}
 	if _, err := s.Borrow(ctx, c, r.forActivation()); err != nil {
 		if e, ok := errors.AsType[*client.Error](err); ok && e.Facts["movable"] != (apiv1.Fact{}) {
-			// The cluster suggests a command, which would lack the application's user and connection.
+			// The user's seat is on another machine. Replace the cluster's advice, because the command that it suggests
+			// would run without the application's user name and connection.
 			e.Next = "If you no longer need the seat there, return it, or move it to this computer."
 		}
-		return nil, WithBorrow(err, unusable)
+		return nil, WithBorrow(err, borrowErr)
 	}
 	seat, err := s.Take(ctx, c, r)
 	if err == nil {
@@ -96,50 +97,54 @@ type extender struct {
 
 // Extend extends a seat's borrow in the background, now and from time to time, until stop is called.
 func (s Store) Extend(seat *Seat, r Request, connect Connect) (stop func()) {
-	x := &extender{
+	worker := &extender{
 		store:             s,
 		request:           r.forActivation(),
 		seat:              seat,
 		connect:           connect,
 		activationDecided: seat.justBorrowed,
 	}
-	x.request.onlyExtend = true
-	x.request.Checkout.Count = max(r.Checkout.Count, 1) // the user's other programs must not enlarge the borrow
-	ctx, cancel := context.WithCancel(context.WithoutCancel(seat.Context()))
-	running, end := context.WithCancel(seat.Context())
-	finished, finish := context.WithCancel(ctx)
+	worker.request.onlyExtend = true
+	worker.request.Checkout.Count = max(r.Checkout.Count, 1) // the user's other programs must not enlarge the borrow
+	// Ending loopCtx prevents further attempts, and ending attemptCtx aborts the current one.
+	attemptCtx, abortAttempt := context.WithCancel(context.WithoutCancel(seat.Context()))
+	loopCtx, stopLoop := context.WithCancel(seat.Context())
+	// goroutineCtx ends when the goroutine returns, which cuts the pauses below short.
+	goroutineCtx, markFinished := context.WithCancel(attemptCtx)
 	started := time.Now()
 	go func() {
-		defer finish()
-		x.run(ctx, running)
+		defer markFinished()
+		worker.run(attemptCtx, loopCtx)
 	}()
 	return func() {
-		defer cancel()
-		end()
-		if pause(finished, reachTimeout-time.Since(started)) && x.reached.Load() {
-			pause(finished, finishTimeout)
+		defer abortAttempt()
+		stopLoop()
+		stillRunning := pause(goroutineCtx, reachTimeout-time.Since(started))
+		if stillRunning && worker.reached.Load() {
+			pause(goroutineCtx, finishTimeout)
 		}
 	}
 }
 
-// run makes attempts until running ends. ctx may last a little longer, for the last attempt.
-func (x *extender) run(ctx, running context.Context) {
+// run makes attempts until loopCtx ends. ctx may last a little longer, so that the last attempt can finish.
+func (x *extender) run(ctx, loopCtx context.Context) {
 	var err error
 	if !x.activationDecided {
 		err = x.attempt(ctx)
 	}
 	// Timers stop while a laptop sleeps, so this reads the wall clock.
-	for last := time.Now().Round(0); pause(running, time.Second); {
-		if time.Since(last).Abs() >= extendAfter(x.seat.Lease(), last, err != nil) {
+	lastAttempt := time.Now().Round(0)
+	for pause(loopCtx, time.Second) {
+		if time.Since(lastAttempt).Abs() >= extensionDelay(x.seat.Lease(), lastAttempt, err != nil) {
 			err = x.attempt(ctx)
-			last = time.Now().Round(0)
+			lastAttempt = time.Now().Round(0)
 		}
 	}
 }
 
-// extendAfter returns the pause after an attempt. It shrinks towards the borrow's end, so that a late purchase or
+// extensionDelay returns the pause after an attempt. It shrinks towards the borrow's end, so that a late purchase or
 // a short time online still keeps the program running.
-func extendAfter(l apiv1.Lease, attempt time.Time, failed bool) time.Duration {
+func extensionDelay(l apiv1.Lease, attempt time.Time, failed bool) time.Duration {
 	interval := extendInterval
 	switch {
 	case failed:
@@ -186,7 +191,9 @@ func (s Store) dropEnded(ctx context.Context, c *client.Client, r Request) error
 			continue
 		}
 		// The cluster still has a seat for this machine if a response was lost, or the license was restored.
-		switch recovered, err := s.recoverBorrow(ctx, c, r.forEntry(e), e.Lease.ID-1); {
+		// Recovery considers only leases above the given number, so subtracting 1 includes the entry's own lease.
+		recovered, err := s.recoverBorrow(ctx, c, r.forEntry(e), e.Lease.ID-1)
+		switch {
 		case err != nil:
 			return err
 		case state == stateMissing && !recovered:

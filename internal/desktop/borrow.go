@@ -36,25 +36,27 @@ func (s Store) Borrow(ctx context.Context, c *client.Client, r Request) (apiv1.L
 	defer discardTemp(file)
 	allowCheckouts := s.awaitCheckouts(ctx, r)
 	defer allowCheckouts()
-	done := s.lockBorrowing(ctx)
-	defer done()
-	if err := s.identify(&r); err != nil {
+	unlock := s.lockBorrowing(ctx)
+	defer unlock()
+	if err := s.ensureFingerprint(&r); err != nil {
 		return apiv1.Lease{}, storageError(err)
 	}
-	found, err := s.findClusterBorrows(ctx, c, &r)
+
+	// Find the borrows and the running programs' leases that the new borrow could replace.
+	storedBorrows, err := s.findClusterBorrows(ctx, c, &r)
 	if err != nil {
 		return apiv1.Lease{}, err
 	}
-	earlier := slices.DeleteFunc(slices.Clone(found), Entry.isLockedElsewhere)
-	if len(earlier) > 0 {
+	localBorrows := slices.DeleteFunc(slices.Clone(storedBorrows), Entry.isLockedElsewhere)
+	if len(localBorrows) > 0 {
 		r.Checkout.Count = cmp.Or(r.Checkout.Count, s.largestRunningCount(r))
 	}
-	if existing := r.confirmBorrows(ctx, c, earlier); existing != nil {
+	if existing := r.confirmBorrows(ctx, c, localBorrows); existing != nil {
 		return *existing, nil
 	}
-	running, err := r.filterByVendor(ctx, c, s.replaceableLeases(r))
+	runningLeases, err := r.filterByVendor(ctx, c, s.replaceableLeases(r))
 	if err == nil {
-		err = r.checkSingleVendor(ctx, c, slices.Concat(earlier, running))
+		err = r.checkSingleVendor(ctx, c, slices.Concat(localBorrows, runningLeases))
 	}
 	if err != nil {
 		return apiv1.Lease{}, err
@@ -64,25 +66,28 @@ func (s Store) Borrow(ctx context.Context, c *client.Client, r Request) (apiv1.L
 		return apiv1.Lease{}, err
 	}
 	// Cancelling the checkout would release the new seats, and with them the replaced ones.
-	lease, old, err := r.borrowReplacing(context.WithoutCancel(ctx), c, slices.Concat(earlier, running))
+	lease, old, err := r.borrowReplacing(context.WithoutCancel(ctx), c, slices.Concat(localBorrows, runningLeases))
 	if err != nil {
-		removeEnded(err, earlier)
+		removeEnded(err, localBorrows)
 		return apiv1.Lease{}, err
 	}
-	e := r.newBorrowEntry(*lease, old, c.Endpoints(), keys.Value.SigningKeys)
-	superseded := slices.DeleteFunc(slices.Clone(earlier), func(other Entry) bool { return !e.supersedes(other) })
-	e.inheritSlots(append(superseded, old))
-	if err := s.commitEntry(file, &e); err != nil {
-		if len(earlier) == 0 && lease.Replaced == 0 {
-			// Otherwise an earlier token goes on working, and needs the seat.
-			_, _ = c.ReturnBorrow(context.WithoutCancel(ctx), e.Lease.Token) // else it ends by itself
+
+	// Store the new borrow, and only then remove the entries that it makes obsolete.
+	entry := r.newBorrowEntry(*lease, old, c.Endpoints(), keys.Value.SigningKeys)
+	stillNeeded := func(other Entry) bool { return !entry.supersedes(other) }
+	superseded := slices.DeleteFunc(slices.Clone(localBorrows), stillNeeded)
+	entry.inheritSlots(append(superseded, old))
+	if err := s.commitEntry(file, &entry); err != nil {
+		if len(localBorrows) == 0 && lease.Replaced == 0 {
+			// Undo only a first borrow. After a replacement, the earlier token still works and needs the seat.
+			_, _ = c.ReturnBorrow(context.WithoutCancel(ctx), entry.Lease.Token) // on failure, the borrow expires
 		}
 		return apiv1.Lease{}, storageError(err)
 	}
 	removeAll(superseded)
-	elsewhere := slices.DeleteFunc(found, func(other Entry) bool { return !other.isLockedElsewhere() })
-	e.removeReplaced(ctx, c, old, slices.Concat(earlier, elsewhere))
-	s.learnVendor(ctx, c, r, e)
+	lockedElsewhere := slices.DeleteFunc(storedBorrows, func(other Entry) bool { return !other.isLockedElsewhere() })
+	entry.removeReplaced(ctx, c, old, slices.Concat(localBorrows, lockedElsewhere))
+	s.learnVendor(ctx, c, r, entry)
 	return *lease, nil
 }
 
@@ -98,15 +103,16 @@ func (e Entry) removeReplaced(ctx context.Context, c *client.Client, old Entry, 
 	if e.Predecessor == nil {
 		old.Remove()
 	} else {
-		_ = atomicfile.Remove(old.path) // its program removes the rest
+		_ = atomicfile.Remove(old.path) // the running program removes the entry's lock file
 	}
 	for _, other := range earlier {
 		switch {
 		case other.path == old.path || other.Lease.Pool != e.Lease.Pool || other.isMissingInCluster():
+			// There is nothing to return for this entry.
 		case other.Lease.ID == e.Lease.Replaced && other.IsFrom(e.Endpoints):
 			other.Remove()
 		case !other.isLockedElsewhere():
-			_ = returnAndRemove(ctx, c, other) // else it ends by itself
+			_ = returnAndRemove(ctx, c, other) // on failure, the borrow expires
 		}
 	}
 }
@@ -115,9 +121,9 @@ func (e Entry) removeReplaced(ctx context.Context, c *client.Client, old Entry, 
 func (r Request) newBorrowEntry(lease apiv1.Lease, old Entry, endpoints []string, keys []apiv1.PublicKey) Entry {
 	e := Entry{
 		Endpoints: endpoints, Lease: lease, Vendor: old.Vendor, Machine: r.machineDigest(lease.Handle),
-		Groups: r.replacementFor(old).Groups, Own: r.Child || r.UserOmitted || old.Own,
+		Groups: r.replacementFor(old).Groups, ForSelf: r.Child || r.UserOmitted || old.ForSelf,
 	}
-	if lock := old.siblingPath(".lock"); old.Follows && isFileLocked(lock) {
+	if lock := old.siblingPath(".lock"); old.SwitchesToBorrow && isFileLocked(lock) {
 		e.Predecessor = &Predecessor{filepath.Base(lock), old.Lease.Count}
 	}
 	if r.Checkout.Pool == "" { // the cluster doesn't check the vendor of a request that names a pool
@@ -144,7 +150,7 @@ func (s Store) findClusterBorrows(ctx context.Context, c *client.Client, r *Requ
 		isKnown := func(k apiv1.PublicKey) bool { return strings.Contains(e.Keys, k.Pem) }
 		if err == nil && slices.ContainsFunc(keys.Value.SigningKeys, isKnown) {
 			e.Endpoints = c.Endpoints()
-			_ = s.save(&e, false) // else it counts as another cluster's
+			_ = s.save(&e, false) // on failure, the borrow still looks like another cluster's
 		}
 	}
 	if r.UserOmitted {
@@ -174,7 +180,7 @@ func (s Store) largestRunningCount(r Request) (largest uint64) {
 // met, because only the cluster knows that period.
 func (r Request) isMetBy(e Entry) bool {
 	b, err := r.verifier(e).VerifyBorrow(e.borrowText())
-	if err != nil || r.Checkout.Seat != "" && len(r.resourcesFor(e)) == 0 {
+	if err != nil || r.wantsOtherResource(e) {
 		return false
 	}
 	return b.Count >= r.Checkout.Count && r.Checkout.BorrowDays != client.Longest &&
@@ -190,25 +196,27 @@ func (r Request) IsLongEnough(lasts time.Duration) bool {
 // the replaced entry, which is empty if nothing was replaced.
 func (r Request) borrowReplacing(ctx context.Context, c *client.Client, entries []Entry) (*apiv1.Lease, Entry, error) {
 	for i, old := range entries {
-		l := old.Lease
+		oldLease := old.Lease
 		if r.isTooSmallFor(old) || old.isMissingInCluster() {
 			continue
 		}
-		if _, err := c.Lease(ctx, l.ID, client.WithHandle(l.Handle)); isGone(err) {
+		if _, err := c.Lease(ctx, oldLease.ID, client.WithHandle(oldLease.Handle)); isGone(err) {
 			continue
 		}
 		checkout := r.replacementFor(old)
 		checkout.Pool = r.bestPool(ctx, c, checkout)
 		lease, err := requestBorrow(ctx, c, checkout)
-		hasSeats := func(e Entry) bool { return e.Follows && e.Lease.Count == checkout.Count }
+		hasSeats := func(e Entry) bool { return e.SwitchesToBorrow && e.Lease.Count == checkout.Count }
 		switch code := client.CodeOf(err); {
 		case isTooOld(err):
 			lease, err = borrowSecondSeat(ctx, c, checkout, old)
 			return lease, Entry{}, err
-		case !l.Borrow && r.maySkipLease(code):
+		case !oldLease.Borrow && r.maySkipLease(code):
 			// Try the next entry.
-		case l.Borrow && isSeatShortage(err) && slices.ContainsFunc(entries[i:], hasSeats):
-			r.Checkout.BorrowDays = checkout.BorrowDays // a program has the seats that the borrow lacks
+		case oldLease.Borrow && isSeatShortage(err) && slices.ContainsFunc(entries[i:], hasSeats):
+			// The borrow can't grow, but a running program's lease has enough seats. Go on to replace that
+			// lease, for at least as many days as the borrow had left.
+			r.Checkout.BorrowDays = checkout.BorrowDays
 		default:
 			return lease, old, err
 		}
@@ -230,8 +238,9 @@ func (r Request) plainCheckout(entries []Entry) apiv1.Checkout {
 	return r.Checkout
 }
 
-// bestPool returns the pool for a request that replaces a lease. That is the lease's own, unless only another can grant
-// the borrow, or the borrow is to be the longest and another grants more, as when a trial was followed by a purchase.
+// bestPool returns the pool for a request that replaces a lease, which is normally the lease's own pool. Dry runs
+// select another pool in two cases: the lease's pool denies the borrow, or the request is for the longest period and
+// another pool grants more days, as when a trial was followed by a purchase.
 func (r Request) bestPool(ctx context.Context, c *client.Client, checkout apiv1.Checkout) string {
 	best := checkout.Pool
 	if r.Checkout.Pool != "" {
@@ -242,13 +251,14 @@ func (r Request) bestPool(ctx context.Context, c *client.Client, checkout apiv1.
 	if len(others) == 0 {
 		return best
 	}
-	var ends time.Time
-	for _, checkout.Pool = range append([]string{best}, others...) {
+	var bestEnd time.Time
+	for _, pool := range append([]string{best}, others...) {
+		checkout.Pool = pool
 		lease, err := requestBorrow(client.WithDryRun(ctx), c, checkout)
-		// Each dry run counts its days from a later moment.
-		if err == nil && lease.Ends.After(ends.Add(time.Hour)) {
+		// Each dry run starts a little later than the last, so ignore a gain of an hour or less.
+		if err == nil && lease.Ends.After(bestEnd.Add(time.Hour)) {
 			best = checkout.Pool
-			ends = lease.Ends
+			bestEnd = lease.Ends
 		}
 		if err == nil && r.Checkout.BorrowDays != client.Longest {
 			break
@@ -266,7 +276,8 @@ func (r Request) isTooSmallFor(e Entry) bool {
 // Another pool may grant the seat.
 func (r Request) maySkipLease(code apiv1.Code) bool {
 	poolDenies := code == apiv1.CodeBorrowNotAllowed || code == apiv1.CodeBorrowBarred
-	return code == apiv1.CodeLeaseNotReplaced || r.Checkout.Pool == "" && poolDenies
+	mayTryOtherPool := poolDenies && r.Checkout.Pool == ""
+	return code == apiv1.CodeLeaseNotReplaced || mayTryOtherPool
 }
 
 // replacementFor returns the checkout that replaces an entry, with at least its seats and its remaining days.
@@ -347,7 +358,10 @@ func requestBorrow(ctx context.Context, c *client.Client, checkout apiv1.Checkou
 // explainTooOld rewords the error of a cluster that doesn't support fingerprints or moves yet.
 func explainTooOld(err error) error {
 	var e *client.Error
-	if errors.As(err, &e) && (strings.Contains(e.Detail, `"move_from"`) || strings.Contains(e.Detail, "named host")) {
+	if !errors.As(err, &e) {
+		return err
+	}
+	if strings.Contains(e.Detail, `"move_from"`) || strings.Contains(e.Detail, "named host") {
 		return &client.Error{
 			Code:   apiv1.CodeUnsupported,
 			Status: e.Status,
@@ -355,7 +369,7 @@ func explainTooOld(err error) error {
 			Next:   "Ask your license administrator to revoke that computer's seat, and then borrow without a move.",
 		}
 	}
-	if e == nil || e.Code != apiv1.CodeUnsupported && !strings.Contains(e.Detail, `"fingerprint"`) {
+	if e.Code != apiv1.CodeUnsupported && !strings.Contains(e.Detail, `"fingerprint"`) {
 		return err
 	}
 	return &client.Error{
@@ -389,7 +403,7 @@ func isSeatShortage(err error) bool {
 
 // withNextStep replaces the advice in a client error.
 func withNextStep(err error, next string) error {
-	if e := (*client.Error)(nil); errors.As(err, &e) {
+	if e, ok := errors.AsType[*client.Error](err); ok {
 		e.Next = next
 	}
 	return err

@@ -22,8 +22,8 @@ const (
 	stateMissing apiv1.BorrowState = "missing"
 )
 
-// Confirm asks the cluster for the state of the entry's borrow. A cluster that has forgotten the borrow counts it again
-// if it can.
+// Confirm asks the cluster for the state of the entry's borrow. A borrow is "counted" if it occupies a seat in its
+// pool. A cluster that has lost the borrow counts it again if it can, and otherwise reports it as "uncounted".
 func (e Entry) Confirm(ctx context.Context, c *client.Client) apiv1.BorrowState {
 	briefCtx, cancel := context.WithTimeout(ctx, briefTimeout)
 	defer cancel()
@@ -48,6 +48,7 @@ func (e Entry) Confirm(ctx context.Context, c *client.Client) apiv1.BorrowState 
 	return apiv1.BorrowStateUncounted
 }
 
+// lacksRoute reports whether an error means that the cluster is too old to confirm borrows.
 func lacksRoute(err error) bool {
 	e, ok := errors.AsType[*client.Error](err)
 	return ok && (e.Status == http.StatusNotFound || e.Code == apiv1.CodeUnsupported)
@@ -95,7 +96,7 @@ func (e Entry) isMissingInCluster() bool {
 func removeEnded(err error, earlier []Entry) {
 	denial, ok := errors.AsType[*client.Error](err)
 	if !ok || isInconclusive(err) {
-		return // after a lost response, they may be all that the user has
+		return // after a lost response, the earlier borrows may be the user's only working seats
 	}
 	// An older cluster records no ends, but its denial shows if the seat has gone to others or the license has ended.
 	gone := isSeatShortage(err) || slices.Contains([]apiv1.Code{
@@ -103,7 +104,8 @@ func removeEnded(err error, earlier []Entry) {
 	}, denial.Code)
 	for i, e := range earlier {
 		result := "still works until " + humanize.FormatTime(e.Lease.Ends)
-		if e.state == apiv1.BorrowStateEnded || e.state == stateMissing && gone {
+		presumedEnded := e.state == stateMissing && gone
+		if e.state == apiv1.BorrowStateEnded || presumedEnded {
 			e.Remove()
 			result = "was moved or ended, and no longer works"
 		}
@@ -113,7 +115,8 @@ func removeEnded(err error, earlier []Entry) {
 	}
 }
 
-// supersedes reports whether the new borrow e makes an old entry obsolete whose lease is missing in the cluster.
+// supersedes reports whether the new borrow e makes an old entry obsolete whose lease is missing in the cluster. An
+// uncounted borrow still works offline, so e must have at least its seats and last at least as long.
 func (e Entry) supersedes(old Entry) bool {
 	if old.state != apiv1.BorrowStateUncounted {
 		return old.isMissingInCluster()

@@ -45,6 +45,13 @@ type envelope struct {
 	SHA256  string          `json:"sha256"`
 }
 
+// hasValidChecksum compares the checksum with that of the content, ignoring indentation.
+func (e envelope) hasValidChecksum() bool {
+	var compact bytes.Buffer
+	err := json.Compact(&compact, e.Content)
+	return err == nil && signed.Sum(compact.Bytes()) == e.SHA256
+}
+
 func encodeFile(format string, content any) ([]byte, error) {
 	text, err := json.Marshal(content)
 	if err != nil {
@@ -54,9 +61,9 @@ func encodeFile(format string, content any) ([]byte, error) {
 	return append(text, '\n'), err
 }
 
+// decodeFile checks a file's format and checksum, and unmarshals its payload into content.
 func decodeFile(format string, file []byte, content any) error {
 	var wrapper envelope
-	var text bytes.Buffer
 	want := fileKinds[format]
 	err := json.Unmarshal(file, &wrapper)
 	switch got, known := fileKinds[wrapper.Format]; {
@@ -65,8 +72,7 @@ func decodeFile(format string, file []byte, content any) error {
 			"This is not a %s file that this version of licet-seat can read, or it is incomplete.", want.name)
 	case wrapper.Format != format:
 		return badFile(got.howToUse, "This is a %s file, not a %s file.", got.name, want.name)
-	case json.Compact(&text, wrapper.Content) != nil || signed.Sum(text.Bytes()) != wrapper.SHA256 ||
-		json.Unmarshal(wrapper.Content, content) != nil:
+	case !wrapper.hasValidChecksum() || json.Unmarshal(wrapper.Content, content) != nil:
 		return badFile(want.howToReplace, "The %s file was changed or damaged.", want.name)
 	}
 	return nil

@@ -19,8 +19,8 @@ import (
 // requestFile is the content of a request file.
 type requestFile struct {
 	Checkout apiv1.Checkout `json:"checkout"`
-	// Own is true unless the seat is borrowed for somebody else.
-	Own bool `json:"own,omitempty"`
+	// ForSelf is true unless the seat is borrowed for somebody else.
+	ForSelf bool `json:"own,omitempty"`
 	// CurrentBorrow is the borrow that the computer has, in case the cluster has forgotten it.
 	CurrentBorrow *apiv1.BorrowConfirmation `json:"has,omitempty"`
 }
@@ -37,14 +37,14 @@ func (s Store) WriteRequest(ctx context.Context, r Request) ([]byte, error) {
 	if err := s.makeDirectory(); err != nil {
 		return nil, storageError(err)
 	}
-	done := s.lockBorrowing(ctx)
-	defer done()
-	if err := s.identify(&r); err != nil {
+	unlock := s.lockBorrowing(ctx)
+	defer unlock()
+	if err := s.ensureFingerprint(&r); err != nil {
 		return nil, storageError(err)
 	}
-	// The request is for this machine, whatever it calls itself.
+	// Lock the borrow to this machine, even if the request has another host name.
 	r.Checkout.Portable = false
-	request := requestFile{Checkout: r.Checkout, Own: r.Child || r.UserOmitted}
+	request := requestFile{Checkout: r.Checkout, ForSelf: r.Child || r.UserOmitted}
 	if borrows := slices.DeleteFunc(s.unexpiredBorrows(&r), Entry.isLockedElsewhere); len(borrows) > 0 {
 		request.Checkout = r.replacementFor(borrows[0])
 		request.Checkout.Pool = r.Checkout.Pool
@@ -86,9 +86,9 @@ func Respond(ctx context.Context, c *client.Client, file []byte) (apiv1.Lease, [
 	if err != nil {
 		return apiv1.Lease{}, nil, explainTooOld(err)
 	}
-	r := Request{Checkout: request.Checkout, UserOmitted: request.Own}
+	r := Request{Checkout: request.Checkout, UserOmitted: request.ForSelf}
 	response := responseFile{Entry: r.newBorrowEntry(*lease, Entry{}, c.Endpoints(), keys.Value.SigningKeys)}
-	response.Entry.Machine = ""
+	response.Entry.Machine = "" // the entry is for the offline computer, not for this one
 	if old := request.Checkout.Replaces; old != nil {
 		response.Replaces = old.Lease
 	}
@@ -103,8 +103,8 @@ func (s Store) Load(ctx context.Context, file []byte, endpoints []string) (apiv1
 	if err := decodeFile(responseFormat, file, &response); err != nil {
 		return apiv1.Lease{}, err
 	}
-	done := s.lockBorrowing(ctx)
-	defer done()
+	unlock := s.lockBorrowing(ctx)
+	defer unlock()
 	e := response.Entry
 	e.path = s.pathOf(e.Lease)
 	e.Endpoints = slices.Concat(e.Endpoints, endpoints)
@@ -124,12 +124,13 @@ func (s Store) Load(ctx context.Context, file []byte, endpoints []string) (apiv1
 	return e.Lease, nil
 }
 
-// replacedBy returns the entries that a loaded borrow replaces. It refuses a borrow that is out of date.
-// named is the lease that the borrow's request named.
-func (s Store) replacedBy(r Request, e Entry, named uint64) (replaced []Entry, err error) {
+// replacedBy returns the entries that the loaded borrow e replaces: those of the same pool, and replacedLease, which
+// the request file asked to replace. It fails if e was already returned, or if a newer borrow is stored.
+func (s Store) replacedBy(r Request, e Entry, replacedLease uint64) (replaced []Entry, err error) {
 	for _, old := range slices.Concat(s.borrows(r), s.returnedBorrows(r)) {
 		switch samePool := old.Lease.Pool == e.Lease.Pool; {
 		case !old.isOfCluster(e) || old.isLockedElsewhere():
+			// Borrows of other clusters and machines are unaffected.
 		case samePool && old.isReturned() && !e.Lease.Since.After(old.Lease.Since):
 			return nil, badFile(
 				fileKinds[requestFormat].howToReplace,
@@ -137,7 +138,7 @@ func (s Store) replacedBy(r Request, e Entry, named uint64) (replaced []Entry, e
 			)
 		case samePool && old.Lease.Since.After(e.Lease.Since) && !old.hasExpired():
 			return nil, badFile("Keep using that seat.", "This computer already has a newer borrowed seat.")
-		case old.path != e.path && (samePool || old.Lease.ID == named):
+		case old.path != e.path && (samePool || old.Lease.ID == replacedLease):
 			replaced = append(replaced, old)
 		}
 	}
@@ -173,7 +174,8 @@ func (e Entry) isOfCluster(other Entry) bool {
 	return err == nil
 }
 
-// noMark is a clock mark that stores nothing, so that verifying a borrow doesn't change the store.
+// noMark replaces the clock mark, the file in which a Verifier records the latest time that it has seen. It stores
+// nothing, so that verifying a borrow doesn't change the store.
 type noMark struct{}
 
 func (noMark) Load() ([]byte, error) { return nil, nil }

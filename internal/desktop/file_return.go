@@ -16,8 +16,8 @@ import (
 )
 
 // A computer without a network stops using its borrow and writes the token into a return file, which a connected
-// machine sends. The entry stays beside the others until it expires, so that a lost file can be written again, and its
-// response file can't be loaded again.
+// machine sends. The borrow's entry stays in the store under another extension until it expires. A lost return file
+// can thus be written again, and the user can't get the seat back by loading the old response file.
 
 const returnedExtension = ".returned"
 
@@ -38,11 +38,11 @@ func (s Store) returnedBorrows(r Request) []Entry {
 
 // WriteReturn ends the request's borrows on this machine, once write has saved their return file.
 func (s Store) WriteReturn(ctx context.Context, r Request, write func([]byte) error) ([]apiv1.Lease, error) {
-	done := s.lockBorrowing(ctx)
-	defer done()
+	unlock := s.lockBorrowing(ctx)
+	defer unlock()
 	borrows := s.unexpiredBorrows(&r)
-	isFinal := func(e Entry) bool { return e.isLocked() && e.signed.Lock.Final }
-	if at := slices.IndexFunc(borrows, isFinal); at >= 0 {
+	forbidsEarlyReturn := func(e Entry) bool { return e.isLocked() && e.signed.Lock.Final }
+	if at := slices.IndexFunc(borrows, forbidsEarlyReturn); at >= 0 {
 		l := borrows[at].Lease
 		return nil, &client.Error{
 			Code: apiv1.CodeBorrowNotReturnable, Status: http.StatusConflict,
@@ -74,7 +74,7 @@ func (s Store) WriteReturn(ctx context.Context, r Request, write func([]byte) er
 				Next:   "Don't send the file. Check that your home directory is writable, and try again.",
 			}
 		}
-		_ = os.Remove(e.markPath()) // it does no harm
+		_ = os.Remove(e.markPath()) // a leftover clock mark is harmless
 	}
 	return content.Leases, nil
 }
@@ -87,11 +87,14 @@ func SendReturn(ctx context.Context, c *client.Client, file []byte) (returned, e
 		return nil, nil, err
 	}
 	for _, l := range content.Leases {
-		if (Entry{Lease: l}).Confirm(ctx, c) == apiv1.BorrowStateExtended {
+		state := Entry{Lease: l}.Confirm(ctx, c)
+		if state == apiv1.BorrowStateExtended {
+			// A newer borrow has replaced this one, and keeps the seat.
 			ended = append(ended, l)
 			continue
 		}
-		switch response, returnErr := c.ReturnBorrow(ctx, l.Token); {
+		response, returnErr := c.ReturnBorrow(ctx, l.Token)
+		switch {
 		case client.CodeOf(returnErr) == apiv1.CodeBorrowNotReturnable:
 			again := "To use it on that computer again, start over with a new request file."
 			err = errors.Join(err, withNextStep(returnErr, "The seat is still borrowed. "+again))

@@ -38,14 +38,15 @@ func (s Store) volumeID() string {
 	return strings.TrimSpace(string(saved))
 }
 
+// id returns the id from which fingerprints are derived: the volume's if there is one, and otherwise the system's.
 func (s Store) id() string { return cmp.Or(s.volumeID(), systemID()) }
 
 // fingerprint identifies this machine for a product (rule K12).
 func (s Store) fingerprint(product string) string { return client.Fingerprint(s.id(), product) }
 
-// identify gives the volume an id if it needs one, and adds the fingerprint to the request. The caller must have called
-// lockBorrowing.
-func (s Store) identify(r *Request) error {
+// ensureFingerprint gives the volume an id if it needs one, and adds the fingerprint to the request. The caller must
+// have called lockBorrowing.
+func (s Store) ensureFingerprint(r *Request) error {
 	if usesVolume() && s.volumeID() == "" {
 		file, err := s.createTemp()
 		if err != nil {
@@ -82,7 +83,8 @@ func (r Request) IsForHere() bool { return names.Machine(r.Checkout.Client) == n
 
 func (e Entry) store() Store { return Store{filepath.Dir(e.path)} }
 
-// isLocked reports whether an entry from productEntries is a borrow that is locked to some machine.
+// isLocked reports whether the entry is a borrow that is locked to some machine. It is false until the entry's token
+// has been verified, as productEntries does.
 func (e Entry) isLocked() bool { return e.signed != nil && e.signed.Lock != nil }
 
 func (e Entry) isLockedHere() bool {

@@ -67,10 +67,19 @@ func (r Request) machineDigest(handle string) string {
 func (r Request) matchesOwner(e Entry) bool {
 	login, account := logins()
 	user := names.Key(e.Lease.User)
-	if user != names.Key(r.Checkout.User) && (r.Checkout.User != login || user != names.Key(account)) {
+	sameUser := user == names.Key(r.Checkout.User)
+	if !sameUser && r.Checkout.User == login {
+		sameUser = user == names.Key(account)
+	}
+	if !sameUser {
 		return false
 	}
-	return names.Machine(e.Lease.Client) == names.Machine(r.Checkout.Client) ||
-		e.Machine != "" && e.Machine == r.machineDigest(e.Lease.Handle) ||
-		r.IsForHere() && e.isLockedHere()
+	if names.Machine(e.Lease.Client) == names.Machine(r.Checkout.Client) {
+		return true
+	}
+	// The host may have been renamed. Recognise it by its digest, or by the fingerprint in a borrow.
+	if e.Machine != "" && e.Machine == r.machineDigest(e.Lease.Handle) {
+		return true
+	}
+	return r.IsForHere() && e.isLockedHere()
 }

@@ -11,6 +11,7 @@ import (
 	"strings"
 )
 
+// namesOf returns the login and the account name for a system user name. They differ only on Windows.
 func namesOf(name string) (login, account string) { return name, name }
 
 // machineID returns the system's id of this machine, or "".
@@ -24,5 +25,6 @@ func machineID() string {
 	return strings.TrimSpace(string(id))
 }
 
-// firmwareID is empty, because only root can read it on Linux. On a Mac, machineID already is the hardware's.
+// firmwareID returns "" on these systems: on Linux only root can read the hardware's UUID, and on a Mac machineID
+// already returns that UUID.
 func firmwareID() string { return "" }

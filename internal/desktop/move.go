@@ -10,8 +10,8 @@ import (
 
 func asksToMove(checkout apiv1.Checkout) bool { return checkout.Move || checkout.MoveFrom != "" }
 
-// MoveChoices lists the machines from which the user could move a seat to this one (rule K13). It returns "" unless
-// there are several.
+// MoveChoices returns the comma-separated names of the machines from which the user could move a borrowed seat to this
+// machine (rule K13). It gets them from a dry run of the move. It returns "" unless there are several.
 func (s Store) MoveChoices(ctx context.Context, c *client.Client, r Request) string {
 	borrows := slices.DeleteFunc(s.unexpiredBorrows(&r), Entry.isLockedElsewhere)
 	s.addFingerprint(&r)

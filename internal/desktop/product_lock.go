@@ -15,10 +15,10 @@ import (
 	"github.com/licet/licet/client"
 )
 
-// A borrow replaces the lease that it finds in the store, and a program uses the borrow that it finds there. Neither
-// finds a seat that the cluster has granted but that is not stored yet, and would ask for a second one. So checkouts
-// share a lock until their leases are stored, and a borrow has that lock to itself. A program that starts on a stored
-// seat never needs the lock.
+// A user may start a program and borrow the same product at the same moment. Each of the two operations looks in the
+// store for the other's seat, to reuse it. If the cluster has granted that seat but it isn't stored yet, the user would
+// end up with two seats. A file lock per product prevents this: a checkout holds it in shared mode until its lease is
+// stored, and borrowing holds it exclusively. A program that starts on a stored seat never needs the lock.
 
 // productLockTimeout bounds the wait for a product's lock, whose holder may be suspended.
 const productLockTimeout = client.DefaultTimeout
@@ -26,26 +26,26 @@ const productLockTimeout = client.DefaultTimeout
 // errNewBorrow means that a checkout was given up, because the user has borrowed a seat meanwhile.
 var errNewBorrow = errors.New("the user has borrowed a seat")
 
-// productLock names a lock for each product, so that one vendor's outage doesn't delay another's programs.
-func (s Store) productLock(r Request) string {
+// productLockPath names a lock for each product, so that one vendor's outage doesn't delay another's programs.
+func (s Store) productLockPath(r Request) string {
 	sum := sha256.Sum256([]byte(r.Checkout.Product))
 	return filepath.Join(s.dir, fmt.Sprintf("product-%x.lock", sum[:6]))
 }
 
-// awaitCheckouts waits until the product's checkouts are stored, and holds up further ones until the result is called.
+// awaitCheckouts takes the product's lock exclusively, and returns the function that unlocks it.
 func (s Store) awaitCheckouts(ctx context.Context, r Request) func() {
-	return awaitLock(ctx, s.productLock(r), productLockTimeout)
+	return awaitLock(ctx, s.productLockPath(r), productLockTimeout)
 }
 
-// awaitBorrows waits until the product's borrow is stored, and holds up further ones until the result is called.
+// awaitBorrows takes the product's lock in shared mode, and returns the function that unlocks it.
 func (s Store) awaitBorrows(ctx context.Context, r Request) func() {
 	if s.makeDirectory() != nil {
 		return func() {} // nobody can borrow either
 	}
 	ctx, cancel := context.WithTimeout(ctx, productLockTimeout)
 	defer cancel()
-	lock := flock.New(s.productLock(r))
-	_, _ = lock.TryRLockContext(ctx, 50*time.Millisecond) // a checkout without the lock is better than none
+	lock := flock.New(s.productLockPath(r))
+	_, _ = lock.TryRLockContext(ctx, lockRetryInterval) // a checkout without the lock is better than none
 	return func() { _ = lock.Close() }
 }
 
@@ -61,16 +61,16 @@ func (s Store) checkoutWithLock(
 	}
 	checkoutCtx, cancel := context.WithCancelCause(ctx)
 	stopWatching := s.onChange(func() {
-		// In the queue, the program might wait for the end of its own borrow.
+		// Leave the queue, or the program might wait for the very seat that its user has just borrowed.
 		if s.hasNewBorrow(ctx, r, knownFiles) {
 			cancel(errNewBorrow)
 		}
 	})
-	queued := []func(apiv1.Ticket){func(apiv1.Ticket) { unlockProduct() }}
-	seat, err := s.checkout(checkoutCtx, c, r, slices.Concat(queued, onTicket)...)
+	unlockWhenQueued := []func(apiv1.Ticket){func(apiv1.Ticket) { unlockProduct() }}
+	seat, err := s.checkout(checkoutCtx, c, r, slices.Concat(unlockWhenQueued, onTicket)...)
 	stopWatching()
 	if ctx.Err() == nil && checkoutCtx.Err() != nil {
-		err = errNewBorrow // a seat that came just now has ended with its context
+		err = errNewBorrow // the cancellation has also released any seat that was granted at the last moment
 	}
 	if err != nil {
 		cancel(err)

@@ -17,7 +17,7 @@ func (s Store) recoverBorrow(ctx context.Context, c *client.Client, r Request, k
 	r.Checkout = apiv1.Checkout{
 		Pool: r.Checkout.Pool, Product: r.Checkout.Product, Vendor: r.Checkout.Vendor,
 		User: r.Checkout.User, Client: r.Checkout.Client, Groups: r.Checkout.Groups, CostCentre: r.Checkout.CostCentre,
-		BorrowDays: 1, // the borrow keeps its end if that is later
+		BorrowDays: 1, // the minimum; the cluster never shortens the existing borrow
 	}
 	if s.id() == "" {
 		return false, nil // a machine without an id has no locked borrow
@@ -29,7 +29,7 @@ func (s Store) recoverBorrow(ctx context.Context, c *client.Client, r Request, k
 	if isInconclusive(err) {
 		return false, err
 	}
-	// A denial means that there is no borrow to recover.
+	// The dry run reveals a missing borrow as the lease that it would replace. A denial means that there is none.
 	if preview == nil || preview.Replaced <= knownLease {
 		return false, nil
 	}
@@ -38,7 +38,8 @@ func (s Store) recoverBorrow(ctx context.Context, c *client.Client, r Request, k
 	return err == nil, err
 }
 
-// recoverSuccessor restores the missing borrow that has extended the entry's borrow, if there is one.
+// recoverSuccessor handles an entry whose borrow was extended, which replaces it with a new borrow. If the store lacks
+// the new borrow, recoverSuccessor restores it and returns true.
 func (s Store) recoverSuccessor(ctx context.Context, c *client.Client, r Request, e Entry) (bool, error) {
 	if e.Confirm(ctx, c) == apiv1.BorrowStateCounted || !e.isLockedHere() {
 		return false, nil
@@ -63,7 +64,7 @@ func (s Store) takeOrRecover(
 	recoverOnce := func() {
 		if !tried {
 			tried = true
-			recovered, _ = s.recoverBorrow(ctx, c, r, 0) // else the request waits or is denied like any other
+			recovered, _ = s.recoverBorrow(ctx, c, r, 0) // on failure, the request waits or is denied as usual
 		}
 	}
 	seat, err := s.acquireSeat(queueCtx, c, r, func(t apiv1.Ticket) {
@@ -79,13 +80,16 @@ func (s Store) takeOrRecover(
 		}
 	})
 	if err == nil && !recovered {
-		if l := seat.Lease(); l.Seat == string(signed.SeatMachine) && !l.Riding {
-			// Another login may have activated the machine, which must not count twice.
+		lease := seat.Lease()
+		inPartition := lease.Riding
+		if lease.Seat == string(signed.SeatMachine) && !inPartition {
+			// The product is licensed per machine, and another login may have borrowed this machine's seat.
+			// Recover that borrow, so that the machine doesn't occupy two seats.
 			seat.allowBorrows()
-			r.Checkout.Pool = l.Pool
+			r.Checkout.Pool = lease.Pool
 			recoverOnce() // Follow then switches to the borrow
 		}
-		return seat, nil // it is held for as long as its context lasts
+		return seat, nil // don't call leaveQueue: ending queueCtx would release the seat
 	}
 	leaveQueue()
 	if isSeatShortage(err) {

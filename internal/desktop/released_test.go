@@ -75,7 +75,7 @@ func borrowOfA773668() releasedBorrow {
 	const sum = "6720f03b76baf539cdbfe6158bfbcb387c21334e14571f9fbb2d3c1c7ba5e6f5"
 	return releasedBorrow{
 		Entry{
-			Endpoints: trialEndpoints, Vendor: "acme", Groups: []string{"wings"}, Own: true,
+			Endpoints: trialEndpoints, Vendor: "acme", Groups: []string{"wings"}, ForSelf: true,
 			Machine: "01dfb5a058bf70e820ac84048c517688be02f36b72a3315466a8cc164aa6838d",
 			Lease: apiv1.Lease{
 				ID: 4, Pool: "design", Product: "cad", User: "ann", Client: "ws-1", Count: 1, CostCentre: "4711",
@@ -142,7 +142,7 @@ func TestAbandonedLeaseOfReleases(t *testing.T) {
 	stableMachineName = func() string { return "machine-1" }
 	since := time.Date(2026, 12, 30, 3, 45, 34, 389e6, time.UTC)
 	want := Entry{
-		Endpoints: trialEndpoints, Vendor: "acme", Groups: []string{"wings"}, Own: true, Follows: true,
+		Endpoints: trialEndpoints, Vendor: "acme", Groups: []string{"wings"}, ForSelf: true, SwitchesToBorrow: true,
 		Machine:  "4dca9be8aadfac5c07db2e69289887189f8f10820da2f20c83bf9c7807e26eff",
 		Released: new(time.Date(2026, 6, 1, 0, 0, 0, 0, time.UTC)),
 		Lease: apiv1.Lease{

@@ -57,6 +57,8 @@ func (r Request) verifier(e Entry) *client.Verifier {
 // signatures, but may have ended.
 func (s Store) productEntries(r Request) []Entry { return r.filterByProduct(s.All()) }
 
+// filterByProduct returns the entries of the request's product, vendor and cluster, in reverse order. It verifies each
+// borrow's token, records its content in the returned entry, and drops borrows with an invalid signature.
 func (r Request) filterByProduct(entries []Entry) (found []Entry) {
 	for _, e := range slices.Backward(entries) {
 		otherVendor := r.Checkout.Vendor != "" && e.Vendor != "" && e.Vendor != r.Checkout.Vendor
@@ -100,14 +102,22 @@ func (s Store) EndpointsOf(r Request) []string {
 // shared resources of a licet-seat that has died, because its application may still be using them.
 func (s Store) replaceableLeases(r Request) []Entry {
 	return slices.DeleteFunc(s.productEntries(r), func(e Entry) bool {
-		return !e.Follows || !r.matches(e) || e.Lease.SeatNumbers != nil && e.isAbandoned()
+		if !e.SwitchesToBorrow || !r.matches(e) {
+			return true
+		}
+		return e.Lease.SeatNumbers != nil && e.isAbandoned()
 	})
 }
 
 // isOfVendor reports whether an entry from productEntries certainly belongs to the request's vendor.
 func (r Request) isOfVendor(e Entry) bool {
-	return r.Checkout.Pool != "" ||
-		(r.Checkout.Vendor == "" || e.Vendor != "") && (r.VendorKeys == nil || e.Lease.Borrow)
+	if r.Checkout.Pool != "" {
+		return true // the pool determines the vendor
+	}
+	// filterByProduct can compare a vendor's name only if the entry has one, and verify keys only for a borrow.
+	nameChecked := r.Checkout.Vendor == "" || e.Vendor != ""
+	keysChecked := r.VendorKeys == nil || e.Lease.Borrow
+	return nameChecked && keysChecked
 }
 
 // filterByVendor drops the entries of other vendors. It asks the cluster only if it is in doubt.
@@ -141,10 +151,10 @@ func (r Request) checkSingleVendor(ctx context.Context, c *client.Client, entrie
 // the person by another name: if all of their seats here have that one name, it is used instead.
 func (s Store) defaultUser(r Request) string {
 	login := r.Checkout.User
-	others := map[string]bool{}
+	otherNames := map[string]bool{}
 	for _, e := range s.productEntries(r) {
 		expiredBorrow := e.Lease.Borrow && e.hasExpired()
-		unusableLease := !e.Lease.Borrow && (!e.Follows || e.isAbandoned())
+		unusableLease := !e.Lease.Borrow && (!e.SwitchesToBorrow || e.isAbandoned())
 		if expiredBorrow || unusableLease {
 			continue
 		}
@@ -153,14 +163,14 @@ func (s Store) defaultUser(r Request) string {
 			return login
 		}
 		r.Checkout.User = e.Lease.User
-		if e.Own && r.matches(e) {
-			others[e.Lease.User] = true
+		if e.ForSelf && r.matches(e) {
+			otherNames[e.Lease.User] = true
 		}
 	}
-	if len(others) != 1 {
+	if len(otherNames) != 1 {
 		return login
 	}
-	return slices.Collect(maps.Keys(others))[0]
+	return slices.Collect(maps.Keys(otherNames))[0]
 }
 
 // poolsFor returns the pools among which the cluster would choose (rule K8).
@@ -195,7 +205,8 @@ func (s Store) learnVendor(ctx context.Context, c *client.Client, r Request, e E
 	if !errors.As(err, &denial) || denial.Code != apiv1.CodeProductAmbiguous {
 		return
 	}
-	for e.Vendor = range strings.SplitSeq(denial.Facts["vendors"].String(), ", ") {
+	for vendor := range strings.SplitSeq(denial.Facts["vendors"].String(), ", ") {
+		e.Vendor = vendor
 		if pools, _ := poolsFor(ctx, c, r.Checkout, e.Vendor); slices.Contains(pools, e.Lease.Pool) {
 			_ = s.save(&e, false) // the borrow also works without its vendor
 			return

@@ -17,7 +17,8 @@ func (s Store) Return(ctx context.Context, c *client.Client, r Request) (returne
 	if err != nil {
 		return nil, err
 	}
-	// Only the newest token frees the seat.
+	// Each extension of a borrow issues a new token, and only the newest frees the seat. Fetch it if the store lacks
+	// it.
 	var recovered bool
 	if len(found) == 0 {
 		recovered, err = s.recoverBorrow(ctx, c, r, 0)
@@ -28,8 +29,8 @@ func (s Store) Return(ctx context.Context, c *client.Client, r Request) (returne
 		return nil, err
 	}
 	// A running program may be extending the borrow.
-	done := s.lockBorrowing(ctx)
-	defer done()
+	unlock := s.lockBorrowing(ctx)
+	defer unlock()
 	if recovered || slices.ContainsFunc(found, func(e Entry) bool { return !e.Exists() }) {
 		found = s.borrows(r)
 	}
@@ -46,8 +47,8 @@ func (s Store) Return(ctx context.Context, c *client.Client, r Request) (returne
 	return returned, err
 }
 
-// Newest returns the entry whose token frees a stored borrow's seats. That is another one if the borrow was extended
-// by another login, or if the response was lost.
+// Newest returns the entry whose token frees a stored borrow's seats, which is normally e. If another login has
+// extended the borrow, or the response to an extension was lost, Newest fetches and stores the newer borrow.
 func (s Store) Newest(ctx context.Context, c *client.Client, e Entry) (Entry, error) {
 	l := e.Lease
 	checkout := apiv1.Checkout{Pool: l.Pool, Product: l.Product, User: l.User, Client: l.Client}

@@ -22,7 +22,7 @@ import (
 // one, so each resource has a lock file in the store. The lock belongs to the resource and not to the entry, because a
 // borrow may be extended while a job runs.
 
-// KillGrace is how long a job may outlive a `run` that was killed.
+// KillGrace is how long a job may keep running after its `licet run` process was killed.
 const KillGrace = 11 * time.Second
 
 var errBusy = errors.New("another job is using it")
@@ -68,7 +68,7 @@ func (s *Seat) allowBorrows() {
 func (s *Seat) Close() error {
 	defer s.allowBorrows()
 	for _, lock := range s.locks {
-		_ = os.Remove(usedMarkerPath(lock)) // else the next job starts later
+		_ = os.Remove(usedMarkerPath(lock)) // a leftover marker only delays the next job by KillGrace
 	}
 	unlockAll(s.locks)
 	s.locks = nil // a second call must leave the next job's files alone
@@ -134,6 +134,11 @@ func (r Request) resourcesFor(e Entry) []apiv1.LentSeat {
 	})
 }
 
+// wantsOtherResource reports whether the request names a shared resource that the entry doesn't have.
+func (r Request) wantsOtherResource(e Entry) bool {
+	return r.Checkout.Seat != "" && len(r.resourcesFor(e)) == 0
+}
+
 // acquireResources gives a job exclusive use of a borrow's shared resources. The error says why they are unavailable.
 func (r Request) acquireResources(ctx context.Context, c *client.Client, e Entry, seat *Seat) error {
 	count := max(r.Checkout.Count, 1)
@@ -170,7 +175,7 @@ func (r Request) acquireResources(ctx context.Context, c *client.Client, e Entry
 }
 
 // filterInService removes the resources that the cluster no longer allows the borrow to use, and returns the reason. If
-// the cluster doesn't respond, all of them stay.
+// the cluster doesn't respond, all of them stay. If the borrow has ended, its entry is also removed from the store.
 func (e Entry) filterInService(
 	ctx context.Context,
 	c *client.Client,

@@ -54,7 +54,8 @@ func (e fullError) Error() string {
 
 func (fullError) Is(target error) bool { return target == errBusy }
 
-// slotKey returns the prefix of the slot files of a verified borrow.
+// slotKey returns the prefix of the slot files of a verified borrow. Slots are counted per user, or per machine if the
+// borrow is for all of the machine's logins.
 func (e Entry) slotKey() string {
 	b := e.signed
 	prefix := ""
@@ -68,26 +69,27 @@ func (e Entry) slotKey() string {
 }
 
 // slotKeys returns the entry's slot key, and the keys of the borrows that it has replaced.
-func (e Entry) slotKeys() []string { return append([]string{e.slotKey()}, e.Continues...) }
+func (e Entry) slotKeys() []string { return append([]string{e.slotKey()}, e.InheritedSlotKeys...) }
 
 // inheritSlots makes the programs on replaced borrows count for a new one.
 func (e *Entry) inheritSlots(replaced []Entry) {
 	for _, old := range replaced {
 		if old.signed != nil {
-			e.Continues = append(e.Continues, old.slotKeys()...)
+			e.InheritedSlotKeys = append(e.InheritedSlotKeys, old.slotKeys()...)
 		}
 	}
-	slices.Sort(e.Continues)
-	e.Continues = slices.Compact(e.Continues)
+	slices.Sort(e.InheritedSlotKeys)
+	e.InheritedSlotKeys = slices.Compact(e.InheritedSlotKeys)
 }
 
-// wasReturned reports whether a borrow whose file is missing has ended. It hasn't if another borrow has replaced it,
-// even one that its programs can't switch to, or if the whole directory is out of reach.
+// wasReturned reports whether a borrow's file is missing because the borrow has ended. There are three other
+// explanations: the directory can't be read, another process is borrowing right now, or a newer borrow has replaced
+// this one (even if the running programs can't switch to the newer borrow).
 func (s Store) wasReturned(e Entry) bool {
 	if _, err := os.ReadDir(s.dir); err != nil || isFileLocked(filepath.Join(s.dir, "borrow.lock")) {
 		return false
 	}
-	continues := func(x Entry) bool { return slices.Contains(x.Continues, e.slotKey()) }
+	continues := func(x Entry) bool { return slices.Contains(x.InheritedSlotKeys, e.slotKey()) }
 	return e.signed == nil || !slices.ContainsFunc(s.All(), continues)
 }
 
@@ -118,8 +120,9 @@ func (e Entry) acquireSlot(
 		return current, nil
 	}
 	_ = os.Mkdir(dir, 0o700) // all slots count as free if the file system has no locks
-	done := awaitLock(ctx, filepath.Join(dir, "turn.lock"), 5*time.Second)
-	defer done()
+	// Only one program at a time counts the slots and takes one.
+	unlock := awaitLock(ctx, filepath.Join(dir, "turn.lock"), 5*time.Second)
+	defer unlock()
 	// The predecessor takes its slot before it releases its lock, so counting in this order never misses it.
 	used := e.reservedForPredecessor(previous) + countUsedSeats(dir, e.slotKeys())
 	if e.Lease.AllLogins {
@@ -154,10 +157,11 @@ func (e Entry) reservedForPredecessor(caller Entry) uint64 {
 func countUsedSeats(dir string, keys []string) (used uint64) {
 	files, _ := os.ReadDir(dir) // without a directory there are no programs
 	for _, file := range files {
-		parts := strings.Split(file.Name(), "-")
+		parts := strings.Split(file.Name(), "-") // KEY, SEATS and RANDOM.lock
 		path := filepath.Join(dir, file.Name())
 		switch {
 		case len(parts) != 3 || !slices.Contains(keys, parts[0]):
+			// The file is not a slot of this borrow.
 		case !isFileLocked(path):
 			_ = os.Remove(path) // the next call tries again
 		default:

@@ -48,19 +48,20 @@ type Entry struct {
 	Vendor string `json:"vendor,omitempty"`
 	// Machine is the machineDigest of the machine that checked the seat out for its own use.
 	Machine string `json:"machine,omitempty"`
-	// Follows is true if the holder switches to a borrow that replaces its lease. Holders of earlier
+	// SwitchesToBorrow is true if the holder switches to a borrow that replaces its lease. Holders of earlier
 	// releases don't. Released is copied from the holder's request.
-	Follows  bool       `json:"follows,omitempty"`
-	Released *time.Time `json:"released,omitempty"`
+	SwitchesToBorrow bool       `json:"follows,omitempty"`
+	Released         *time.Time `json:"released,omitempty"`
 	// Groups are those that the request named.
 	Groups []string `json:"groups,omitempty"`
-	// Own says that the seat was not borrowed for somebody else. Its user need not be the login, because
+	// ForSelf says that the seat was not borrowed for somebody else. Its user need not be the login, because
 	// a program may know the person by another name.
-	Own bool `json:"own,omitempty"`
+	ForSelf bool `json:"own,omitempty"`
 	// Predecessor is set if the borrow has replaced the lease of a running program.
 	Predecessor *Predecessor `json:"predecessor,omitempty"`
-	// Continues has the slot keys of the borrows that this one has replaced, whose programs may still be running.
-	Continues []string `json:"continues,omitempty"`
+	// InheritedSlotKeys has the slot keys of the borrows that this one has replaced, whose programs may still be
+	// running.
+	InheritedSlotKeys []string `json:"continues,omitempty"`
 
 	path string
 	lock *flock.Flock
@@ -112,9 +113,18 @@ func (e Entry) markPath() string { return e.siblingPath(".mark") }
 // entry behind.
 const staleAfter = 90 * 24 * time.Hour
 
+// isStale reports whether the entry is a long-ended lease, or a returned borrow that has expired.
+func (e Entry) isStale() bool {
+	if !e.Lease.Borrow && time.Since(e.Lease.Ends) > staleAfter {
+		return true
+	}
+	return e.isReturned() && e.hasExpired()
+}
+
 // All returns the entries, oldest first. It passes over files that it can't read.
 func (s Store) All() []Entry { return s.entries(".json") }
 
+// entries reads the files with an extension, oldest entry first. It deletes stale entries on the way.
 func (s Store) entries(extension string) []Entry {
 	files, _ := os.ReadDir(s.dir) // without a directory there are no seats
 	var all []Entry
@@ -123,12 +133,14 @@ func (s Store) entries(extension string) []Entry {
 		if filepath.Ext(e.path) != extension {
 			continue
 		}
-		switch saved, err := text.ReadFile(e.path); {
+		saved, err := text.ReadFile(e.path)
+		switch {
 		case errors.Is(err, os.ErrNotExist) && !slices.Contains(s.fileNames(), file.Name()):
-			// A borrow may just have been extended, and the list lacks its successor.
+			// The file has just vanished, perhaps because an extension replaced it. Start again to see the new file.
 			return s.entries(extension)
 		case err != nil || json.Unmarshal(saved, &e) != nil:
-		case !e.Lease.Borrow && time.Since(e.Lease.Ends) > staleAfter, e.isReturned() && e.hasExpired():
+			// Skip an unreadable file.
+		case e.isStale():
 			e.Remove()
 		default:
 			all = append(all, e)
@@ -154,6 +166,8 @@ func (s Store) save(e *Entry, withLock bool) error {
 	return s.commitEntry(file, e)
 }
 
+// tryLock tries to take the lock that shows that the entry's process is alive. flag is os.O_CREATE, or 0 to lock only
+// an existing file.
 func (e *Entry) tryLock(flag int) bool {
 	e.lock = flock.New(e.siblingPath(".lock"), flock.SetFlag(os.O_RDWR|flag))
 	locked, _ := e.lock.TryLock()
@@ -169,12 +183,15 @@ func (s Store) lockBorrowing(ctx context.Context) func() {
 	return awaitLock(ctx, filepath.Join(s.dir, "borrow.lock"), time.Minute)
 }
 
+// lockRetryInterval is the pause between two attempts to lock a file.
+const lockRetryInterval = 50 * time.Millisecond
+
 // awaitLock tries to lock a file for a time, and returns the function that unlocks it.
 func awaitLock(ctx context.Context, path string, timeout time.Duration) func() {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	lock := flock.New(path)
-	_, _ = lock.TryLockContext(ctx, 50*time.Millisecond)
+	_, _ = lock.TryLockContext(ctx, lockRetryInterval)
 	return func() { _ = lock.Close() }
 }
 

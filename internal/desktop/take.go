@@ -41,25 +41,27 @@ func (s Store) acquireSeat(
 	var lastAttempt time.Time
 	for {
 		knownFiles := s.fileNames()
-		borrowed, unusable := s.holdStoredBorrow(ctx, c, r)
-		if s.resetClockMarks(ctx, c, r, unusable) {
-			borrowed, unusable = s.holdStoredBorrow(ctx, c, r)
+		borrowed, borrowErr := s.holdStoredBorrow(ctx, c, r)
+		if s.resetClockMarks(ctx, c, r, borrowErr) {
+			borrowed, borrowErr = s.holdStoredBorrow(ctx, c, r)
 		}
 		if borrowed != nil {
 			return borrowed, nil
 		}
-		// In the cluster's queue, the job might wait for the end of its own borrow.
-		waitsLocally := r.OnWait != nil && r.Checkout.Queue && errors.Is(unusable, errBusy)
+		// If another job is using the borrow, wait here. In the cluster's queue, the job might have to wait until its
+		// own user's borrow expires.
+		waitsLocally := r.OnWait != nil && r.Checkout.Queue && errors.Is(borrowErr, errBusy)
 		attempt := r
 		attempt.Checkout.Queue = r.Checkout.Queue && !waitsLocally
 		if !waitsLocally || time.Since(lastAttempt) > checkoutRetryInterval {
-			switch seat, err := s.checkoutWithLock(ctx, c, attempt, knownFiles, onTicket...); {
+			seat, err := s.checkoutWithLock(ctx, c, attempt, knownFiles, onTicket...)
+			switch {
 			case err == nil:
 				return seat, nil
 			case errors.Is(err, errNewBorrow):
 				continue
 			case !waitsLocally || !isTemporary(err):
-				return nil, WithBorrow(err, unusable)
+				return nil, WithBorrow(err, borrowErr)
 			}
 			lastAttempt = time.Now()
 			r.OnWait()
@@ -73,13 +75,15 @@ func (s Store) acquireSeat(
 // isTemporary reports whether a checkout that has failed is worth repeating later.
 func isTemporary(err error) bool {
 	var e *client.Error
-	return Unanswered(err) || errors.As(err, &e) && e.Status == http.StatusConflict
+	denied := errors.As(err, &e) && e.Status == http.StatusConflict
+	return denied || Unanswered(err)
 }
 
 // resetClockMarks sets the clock marks of the request's valid borrows to the cluster's time. If the local clock was
-// once ahead, the marks would otherwise block the borrows until that time. It reports whether it has reset any.
-func (s Store) resetClockMarks(ctx context.Context, c *client.Client, r Request, unusable error) (anyReset bool) {
-	if !errors.Is(unusable, client.ErrClockTurnedBack) && !errors.Is(unusable, client.ErrMarkUnreadable) {
+// once ahead, the marks would otherwise block the borrows until that time. It reports whether it has reset any. (A
+// clock mark records the latest time seen, to detect a clock that was set back.)
+func (s Store) resetClockMarks(ctx context.Context, c *client.Client, r Request, borrowErr error) (anyReset bool) {
+	if !errors.Is(borrowErr, client.ErrClockTurnedBack) && !errors.Is(borrowErr, client.ErrMarkUnreadable) {
 		return false
 	}
 	ctx, cancel := context.WithTimeout(ctx, briefTimeout)
@@ -133,7 +137,7 @@ func (r Request) isCoveredBy(ctx context.Context, e Entry) bool {
 }
 
 // holdFirstUsable returns a seat from the first usable borrow, and locks its shared resources. c may be nil.
-func (r Request) holdFirstUsable(ctx context.Context, c *client.Client, entries []Entry) (_ *Seat, unusable error) {
+func (r Request) holdFirstUsable(ctx context.Context, c *client.Client, entries []Entry) (_ *Seat, borrowErr error) {
 	for _, e := range entries {
 		if !e.Lease.Borrow {
 			continue
@@ -146,11 +150,12 @@ func (r Request) holdFirstUsable(ctx context.Context, c *client.Client, entries 
 			}
 			_ = seat.Close() // the borrow stays
 		}
-		if unusable == nil || errors.Is(unusable, client.ErrOtherUser) || errors.Is(err, errBusy) {
-			unusable = fmt.Errorf("borrowed seat of %s can't be used: %w", r.Checkout.Product, err)
+		// Report the most useful reason: a busy borrow comes first, and another user's borrow last.
+		if borrowErr == nil || errors.Is(borrowErr, client.ErrOtherUser) || errors.Is(err, errBusy) {
+			borrowErr = fmt.Errorf("borrowed seat of %s can't be used: %w", r.Checkout.Product, err)
 		}
 	}
-	return nil, unusable
+	return nil, borrowErr
 }
 
 // attachToBorrow acquires the shared resources and the program slot that a seat needs from a valid borrow.
@@ -158,7 +163,7 @@ func (r Request) attachToBorrow(ctx context.Context, c *client.Client, e Entry, 
 	switch {
 	case !r.IsForHere() && !r.matchesOwner(e):
 		return fmt.Errorf("%w: %s", client.ErrOtherClient, e.Lease.Client)
-	case r.Checkout.Seat != "" && len(r.resourcesFor(e)) == 0:
+	case r.wantsOtherResource(e):
 		return errors.New("it is not seat " + r.Checkout.Seat)
 	case e.Lease.SeatNumbers != nil:
 		if err := r.acquireResources(ctx, c, e, seat); err != nil {
@@ -172,25 +177,25 @@ func (r Request) attachToBorrow(ctx context.Context, c *client.Client, e Entry, 
 
 // WithBorrow adds to the cluster's error why a stored borrow was unusable. If the cluster was unreachable, it reports
 // only the borrow's problem, because a user who has borrowed expects to be offline.
-func WithBorrow(err, unusable error) error {
+func WithBorrow(err, borrowErr error) error {
 	var e *client.Error
-	if unusable == nil || !errors.As(err, &e) {
+	if borrowErr == nil || !errors.As(err, &e) {
 		return err
 	}
-	reason := strings.ReplaceAll(unusable.Error(), "\n", "; ") + "."
-	if !Unanswered(err) || errors.Is(unusable, client.ErrOtherUser) {
+	reason := strings.ReplaceAll(borrowErr.Error(), "\n", "; ") + "."
+	if !Unanswered(err) || errors.Is(borrowErr, client.ErrOtherUser) {
 		e.Detail += " Also, the " + reason
 		return err
 	}
 	next := "Borrow again when you are on the company network or its VPN."
 	switch {
-	case errors.Is(unusable, client.ErrClockTurnedBack):
+	case errors.Is(borrowErr, client.ErrClockTurnedBack):
 		next = "Check this computer's date and time. If they are correct, connect to the license server once."
-	case errors.Is(unusable, client.ErrLicenseEnded):
-		next = LicenseAdvice(unusable)
-	case errors.As(unusable, new(fullError)):
+	case errors.Is(borrowErr, client.ErrLicenseEnded):
+		next = LicenseAdvice(borrowErr)
+	case errors.As(borrowErr, new(fullError)):
 		next = "Close another program that uses it, and try again."
-	case errors.Is(unusable, errBusy):
+	case errors.Is(borrowErr, errBusy):
 		next = "Try again when that job has finished."
 	}
 	return &client.Error{
@@ -308,7 +313,8 @@ func (s Store) replaceAbandoned(ctx context.Context, c *client.Client, r Request
 			continue
 		}
 		if mayNeedRoom(err) {
-			if _, err = c.Return(ctx, e.Lease.ID, e.Lease.Handle); !isInconclusive(err) {
+			_, err = c.Return(ctx, e.Lease.ID, e.Lease.Handle)
+			if !isInconclusive(err) {
 				err = nil
 			}
 		}
@@ -324,8 +330,9 @@ func (s Store) replaceAbandoned(ctx context.Context, c *client.Client, r Request
 	return nil, nil
 }
 
-// mayNeedRoom reports whether a checkout could succeed once the lease that it has failed to replace is checked in: the
-// cluster is too old for that, or the request is too different. An isolated node's denial has no index.
+// mayNeedRoom reports whether, after a failed replacement, it is worth checking the old lease in and trying an ordinary
+// checkout. That is so if the cluster is too old to replace leases, or if the quorum has denied the replacement. A
+// denial by the quorum has a log index, whereas an isolated node's denial has none.
 func mayNeedRoom(err error) bool {
 	e, failed := errors.AsType[*client.Error](err)
 	return failed && !isInconclusive(err) && (isTooOld(err) || e.Meta.Index != 0)
@@ -336,6 +343,7 @@ func (s Store) abandonedLeases(r Request) []Entry {
 	return slices.DeleteFunc(s.replaceableLeases(r), func(e Entry) bool { return !e.isAbandoned() })
 }
 
+// isAbandoned reports whether the entry's process has died, which leaves its lock file unlocked.
 func (e Entry) isAbandoned() bool {
 	dead := e.tryLock(0)
 	e.unlock()

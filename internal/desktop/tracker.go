@@ -63,7 +63,7 @@ func (t *Tracker) findBorrow(ctx context.Context) {
 	unlock()
 	t.mu.Lock()
 	t.files = nil // a borrow that was full may have room by now
-	follows := t.entry.Follows
+	follows := t.entry.SwitchesToBorrow
 	t.mu.Unlock()
 	t.syncWithStore()
 	stored := slices.DeleteFunc(t.store.borrows(t.request), Entry.hasExpired)
@@ -100,7 +100,7 @@ func (t *Tracker) Stop(releaseErr error) {
 	defer t.mu.Unlock()
 	switch {
 	case t.stopped || t.entry.Lease.Borrow:
-	case releaseErr != nil && !isGone(releaseErr) && t.entry.Follows:
+	case releaseErr != nil && !isGone(releaseErr) && t.entry.SwitchesToBorrow:
 		t.entry.unlock()
 	default:
 		t.entry.Remove()
@@ -128,24 +128,26 @@ func (t *Tracker) syncWithStore() {
 		// may also outlive this process, so the next job must wait until the lease expires.
 		follows := t.request.Child || lease.SeatNumbers == nil
 		t.entry = Entry{
-			Endpoints: t.request.Endpoints,
-			Lease:     lease,
-			Vendor:    t.request.Checkout.Vendor,
-			Machine:   t.request.machineDigest(lease.Handle),
-			Follows:   follows,
-			Released:  t.request.Checkout.Released,
-			Groups:    t.request.Checkout.Groups,
-			Own:       true,
+			Endpoints:        t.request.Endpoints,
+			Lease:            lease,
+			Vendor:           t.request.Checkout.Vendor,
+			Machine:          t.request.machineDigest(lease.Handle),
+			SwitchesToBorrow: follows,
+			Released:         t.request.Checkout.Released,
+			Groups:           t.request.Checkout.Groups,
+			ForSelf:          true,
 		}
 		// The seat works without its entry, so errors are ignored.
 		_ = t.store.save(&t.entry, follows)
 	}
-	// A longer borrow is stored before the shorter one is removed.
+	// Check the entry before listing the files. An extension is stored before the old borrow is removed, so if the
+	// entry is gone, the list includes any replacement.
 	gone := t.entry.Lease.Borrow && !t.entry.Exists()
 	if files := t.store.fileNames(); gone || !slices.Equal(files, t.files) {
 		t.files = files
 		returned := gone && t.store.wasReturned(t.entry)
-		if !t.switchToBestBorrow(gone) && returned {
+		switched := t.switchToBestBorrow(gone)
+		if returned && !switched {
 			close(t.gone)
 		}
 	}
@@ -155,12 +157,15 @@ func (t *Tracker) syncWithStore() {
 // means that the current borrow has left the store. It reports whether it has switched.
 func (t *Tracker) switchToBestBorrow(gone bool) bool {
 	current := t.entry.Lease
-	if !current.Borrow && !t.entry.Follows {
+	if !current.Borrow && !t.entry.SwitchesToBorrow {
 		return false
 	}
 	for _, e := range t.store.borrows(t.request) {
 		isBetter := !current.Borrow || gone || e.Lease.Ends.After(current.Ends)
-		if !isBetter || !t.isCompatible(e) || !t.switchToBorrow(e) {
+		if !isBetter || !t.isCompatible(e) {
+			continue
+		}
+		if switched := t.switchToBorrow(e); !switched {
 			continue
 		}
 		if !current.Borrow {
@@ -178,7 +183,10 @@ func (t *Tracker) isCompatible(e Entry) bool {
 	if !reflect.DeepEqual(e.Lease.SeatNumbers, current.SeatNumbers) {
 		return false
 	}
-	return e.Lease.Pool == current.Pool || t.request.isOfVendor(e) && current.SeatNumbers == nil
+	if e.Lease.Pool == current.Pool {
+		return true
+	}
+	return t.request.isOfVendor(e) && current.SeatNumbers == nil
 }
 
 // switchToBorrow switches the seat to a borrow, if the borrow covers the request and has room for the program.
@@ -188,15 +196,16 @@ func (t *Tracker) switchToBorrow(e Entry) bool {
 	if err != nil {
 		return false
 	}
-	used := t.seat.UseBorrow(t.request.verifier(e), e.borrowText()) == nil
+	switched := t.seat.UseBorrow(t.request.verifier(e), e.borrowText()) == nil
+	// Release the slot that is no longer needed: the old one after a switch, and otherwise the new one.
 	spare := next
-	if used {
+	if switched {
 		spare = t.seat.slot.Swap(next)
 	}
 	if next != current {
 		spare.release()
 	}
-	return used
+	return switched
 }
 
 // fileNames returns the names in the store, which change with each new entry.

@@ -10,6 +10,7 @@ import (
 // codeIdle is the error code for a seat that was released as idle. It is checked out again when the user is back.
 const codeIdle = "idle"
 
+// noticeCodes maps seat events to the codes of the pipe protocol's "notice" line.
 var noticeCodes = map[client.SeatEventKind]string{
 	client.SeatCutOff: "cut_off", client.SeatEnding: "ending", client.SeatAllWell: "all_well",
 	client.SeatLicenseEnding: "license_ending",
@@ -46,9 +47,10 @@ func (k *keeper) reportEvent(h *heldSeat, e client.SeatEvent) {
 		}
 		k.out.send(line{"notice", "code", noticeCodes[e.Kind], "message", e.Message})
 	case e.Kind == client.SeatWarned:
-		k.out.send(line{"idle", "in", strconv.Itoa(max(int(e.Left/time.Second), 1))})
+		secondsLeft := max(int(e.Left/time.Second), 1)
+		k.out.send(line{"idle", "in", strconv.Itoa(secondsLeft)})
 	case e.Kind == client.SeatKept:
-		k.out.send(line{"idle", "in", "0"})
+		k.out.send(line{"idle", "in", "0"}) // 0 withdraws the warning
 	case e.Kind == client.SeatReleased:
 		k.reportLost(&client.Error{
 			Code: codeIdle, Detail: asSentence(e.Err),

@@ -38,19 +38,19 @@ func Serve(signalled context.Context, protocol string, in io.Reader, out io.Writ
 		}
 	})
 	defer ignoreSignal()
-	lastLine := make(chan line, 1)
-	go func() { lastLine <- k.serve(ctx, stop, protocol, in) }()
-	l := line{"closed"}
+	result := make(chan line, 1)
+	go func() { result <- k.serve(ctx, stop, protocol, in) }()
+	finalLine := line{"closed"}
 	select {
-	case l = <-lastLine:
+	case finalLine = <-result:
 	case <-ctx.Done():
 		select {
-		case l = <-lastLine:
+		case finalLine = <-result:
 		case <-time.After(closeTimeout):
 		}
 	}
-	k.out.finish(l)
-	return l.verb() != "error"
+	k.out.finish(finalLine)
+	return finalLine.verb() != "error"
 }
 
 // serve reads and handles the application's request. It returns the final line to send.
@@ -65,7 +65,8 @@ func (k *keeper) serve(ctx context.Context, stop func(), protocol string, in io.
 	}
 	lines := bufio.NewScanner(in)
 	lines.Buffer(nil, maxLine)
-	switch more := lines.Scan(); {
+	more := lines.Scan()
+	switch {
 	case errors.Is(lines.Err(), bufio.ErrTooLong):
 		return errorLine("error", badRequest(fmt.Errorf("it is longer than %d bytes", maxLine)))
 	case !more || lines.Text() == "close":
@@ -156,10 +157,11 @@ func leaseFields(l apiv1.Lease) []string {
 	}
 	if validity != nil && validity.Ends != nil {
 		// Send the days too, because C has no portable way to parse a time.
-		const day = 24 * 60 * 60
-		left := max(validity.Ends.Unix()-time.Now().Unix()+day-1, 0) / day
+		const secondsPerDay = 24 * 60 * 60
+		secondsLeft := max(validity.Ends.Unix()-time.Now().Unix(), 0)
+		daysLeft := (secondsLeft + secondsPerDay - 1) / secondsPerDay // rounded up
 		fields = append(fields, "contract_ends", validity.Ends.UTC().Format(time.RFC3339))
-		fields = append(fields, "days_left", strconv.FormatInt(left, 10))
+		fields = append(fields, "days_left", strconv.FormatInt(daysLeft, 10))
 	}
 	return fields
 }
@@ -169,7 +171,7 @@ func formatNumber(n uint64) string { return strconv.FormatUint(n, 10) }
 // errorLine returns a line with an error in words for the application's user.
 func errorLine(verb string, err error) line {
 	e := &client.Error{Code: apiv1.CodeInternal, Detail: asSentence(err)}
-	errors.As(err, &e)
+	errors.As(err, &e) // replaces the fallback if err is a client error
 	message := e.Detail
 	advice := e.Advice()
 	switch e.Code {

@@ -35,7 +35,8 @@ func (l line) String() string {
 			b.WriteByte('=')
 		}
 		for _, c := range []byte(part) {
-			if c < ' ' || c == '%' || c == '=' && isName {
+			wouldEndName := isName && c == '='
+			if c < ' ' || c == '%' || wouldEndName {
 				fmt.Fprintf(&b, "%%%02X", c)
 			} else {
 				b.WriteByte(c)

@@ -36,7 +36,7 @@ var requestVerbs = []string{
 type request struct {
 	desktop.Request
 	verb string
-	// connection is a connection file or string, and vendor chooses one in the usual places.
+	// connection is a connection file or string. If it is empty, vendor selects one of the installed connection files.
 	connection, vendor string
 	// file is the path of a request, response or return file.
 	file string
@@ -59,8 +59,10 @@ func readRequest(text string) (request, error) {
 		return r, fmt.Errorf("%.40q is not %s", r.verb, strings.Join(requestVerbs, " or "))
 	}
 	for i := 1; i < len(l) && err == nil; i += 2 {
-		if err = r.setField(l[i], l[i+1]); err != nil {
-			err = fmt.Errorf("%.40s: %w", l[i], err)
+		name := l[i]
+		value := l[i+1]
+		if err = r.setField(name, value); err != nil {
+			err = fmt.Errorf("%.40s: %w", name, err)
 		}
 	}
 	if err := cmp.Or(err, r.checkFields()); err != nil {
@@ -150,7 +152,7 @@ func parseFlag(value string) (bool, error) {
 
 func parseUint32(value string, limit uint32) (uint32, error) {
 	n, err := humanize.ParseUint(value, 1, uint64(limit))
-	return uint32(n), err //nolint:gosec // G115: it was held to its bounds when it was read
+	return uint32(n), err //nolint:gosec // G115: ParseUint has checked the limit
 }
 
 // addVendorKey trusts a vendor's public key. An empty key is an error, so that a mistake can't turn verification off.
@@ -177,17 +179,17 @@ func (r *request) connect() (*client.Client, error) {
 // newClient creates a client from the connection file. It reads the file on every attempt, so that a running
 // application picks up a new one.
 func (r *request) newClient() (*client.Client, error) {
-	var o client.Options
+	var options client.Options
 	var err error
 	if r.connection != "" {
-		o, err = client.FromFile(r.connection)
+		options, err = client.FromFile(r.connection)
 	} else {
-		o, err = client.ForVendor(r.vendor)
+		options, err = client.ForVendor(r.vendor)
 	}
 	var c *client.Client
-	o.VendorKeys = r.VendorKeys
+	options.VendorKeys = r.VendorKeys
 	if err == nil {
-		c, err = client.New(o)
+		c, err = client.New(options)
 	}
 	if err != nil {
 		return nil, desktop.NoConnection(err)

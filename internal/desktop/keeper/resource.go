@@ -57,7 +57,8 @@ func (k *keeper) nextRequest() desktop.Request {
 	return r
 }
 
-// sameResources asks for the resources of a forgotten lease that had several. A single one is asked for by name.
+// sameResources returns the Replaces field that asks again for the resources of a lease that the cluster has lost, as
+// in a restore. It returns nil for a single resource, which nextRequest asks for by name.
 func sameResources(l apiv1.Lease) *apiv1.Replaced {
 	if len(rig.Of(l)) < 2 {
 		return nil
@@ -77,7 +78,9 @@ func (k *keeper) checkout(ctx context.Context, c *client.Client, r desktop.Reque
 	report := &waitReport{keeper: k}
 	ctx = client.WithOutageHandler(ctx, report.onOutage)
 	seat, err := k.store.Take(ctx, c, r, report.onTicket)
-	if (r.Checkout.Seat != k.Checkout.Seat || r.Checkout.Replaces != nil) && rig.IsUnsupported(client.CodeOf(err)) {
+	askedForSame := r.Checkout.Seat != k.Checkout.Seat || r.Checkout.Replaces != nil
+	if askedForSame && rig.IsUnsupported(client.CodeOf(err)) {
+		// The cluster is too old to be asked for particular resources. Send the application's original request.
 		r.Checkout.Seat = k.Checkout.Seat
 		r.Checkout.Replaces = nil
 		seat, err = k.store.Take(ctx, c, r, report.onTicket)
@@ -102,8 +105,8 @@ func (k *keeper) requireSameResources(seat *desktop.Seat, err error) (*desktop.S
 	return seat, nil
 }
 
-// resourcesGone reports whether an error means that the application's shared resources won't come back by waiting.
-// A missing pool may, because an operator may still be repeating what a restore has undone.
+// resourcesGone reports whether an error means that the application's shared resources are gone for good. A missing
+// pool doesn't count, because after a restore an operator may be about to create the pool again.
 func (k *keeper) resourcesGone(err error) bool {
 	gone := []apiv1.Code{apiv1.CodeSeatNotFound, apiv1.CodePoolEnded}
 	return k.hasResources() && (endedOnPurpose(err) || slices.Contains(gone, client.CodeOf(err)))

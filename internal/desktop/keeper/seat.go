@@ -91,26 +91,26 @@ type heldSeat struct {
 // keepSeat takes a seat and keeps it until ctx ends. It fails earlier only in the first attempt.
 func (k *keeper) keepSeat(ctx context.Context) error {
 	k.activates = k.verb == "activate"
-	h, err := k.acquireSeat(ctx, k.nextRequest(), &heldSeat{})
+	held, err := k.acquireSeat(ctx, k.nextRequest(), &heldSeat{})
 	if err == nil {
 		k.started = true
-		k.recordFirstLease(h.Lease())
+		k.recordFirstLease(held.Lease())
 	}
 	for err == nil {
-		cause := k.watchSeat(ctx, h)
-		h.mayStillExist = !h.Lease().Borrow && errors.Is(h.Err(), client.ErrLost) && !endedOnPurpose(cause)
+		cause := k.watchSeat(ctx, held)
+		held.mayStillExist = !held.Lease().Borrow && errors.Is(held.Err(), client.ErrLost) && !endedOnPurpose(cause)
 		if ctx.Err() != nil {
-			h.release(context.WithoutCancel(ctx))
+			held.release(context.WithoutCancel(ctx))
 			return ctx.Err()
 		}
 		select {
-		case <-k.retryRequested: // that was for an earlier loss
+		case <-k.retryRequested: // discard a request that was made before this loss
 		default:
 		}
-		if h.Lease().Borrow {
-			h, err = k.replaceBorrow(ctx, h, cause)
+		if held.Lease().Borrow {
+			held, err = k.replaceBorrow(ctx, held, cause)
 		} else {
-			h, err = k.regainSeat(ctx, h, cause)
+			held, err = k.regainSeat(ctx, held, cause)
 		}
 	}
 	return err
@@ -144,7 +144,7 @@ func (k *keeper) replaceBorrow(ctx context.Context, old *heldSeat, cause error) 
 // lost, if any.
 func (k *keeper) acquireSeat(ctx context.Context, r desktop.Request, old *heldSeat) (*heldSeat, error) {
 	c, err := k.connect()
-	seat, unusable := k.requireSameResources(k.store.Hold(ctx, r))
+	seat, borrowErr := k.requireSameResources(k.store.Hold(ctx, r))
 	if seat == nil && err == nil && old.mayStillExist {
 		seat, err = k.resumeLease(ctx, c, old)
 	}
@@ -154,7 +154,7 @@ func (k *keeper) acquireSeat(ctx context.Context, r desktop.Request, old *heldSe
 	if seat == nil && err == nil {
 		// The checkout's error already explains why a borrow is unusable.
 		seat, err = k.checkout(ctx, c, r)
-		unusable = nil
+		borrowErr = nil
 	}
 	if seat != nil {
 		return k.newHeldSeat(seat, c), nil
@@ -162,7 +162,7 @@ func (k *keeper) acquireSeat(ctx context.Context, r desktop.Request, old *heldSe
 	if c != nil {
 		c.Close()
 	}
-	return nil, desktop.WithBorrow(err, unusable)
+	return nil, desktop.WithBorrow(err, borrowErr)
 }
 
 // resumeLease renews a lost lease, because checking it in and out again would give the seat to the queue. It returns
@@ -227,6 +227,7 @@ func (h *heldSeat) deadline() (time.Duration, time.Time) {
 	now := time.Now().Round(0)
 	left := h.Left()
 	if h.Lease().Borrow {
+		// Advance the deadline in steps, so that the application doesn't get a new one at every poll.
 		const step = maxBorrowDeadline / 3
 		left = min(left, now.Truncate(step).Add(maxBorrowDeadline).Sub(now))
 	}
@@ -252,37 +253,38 @@ func (h *heldSeat) heldLine() line {
 }
 
 // watchSeat passes each new deadline on, until the seat is lost or ctx ends. It returns the reason.
-func (k *keeper) watchSeat(ctx context.Context, h *heldSeat) error {
+func (k *keeper) watchSeat(ctx context.Context, held *heldSeat) error {
 	tick := time.NewTicker(pollInterval)
 	defer tick.Stop()
-	k.trackActivity(h.Seat.Seat)
+	k.trackActivity(held.Seat.Seat)
 	var reportedEnd time.Time
 	var reportedLease uint64
 	for {
 		// After a sleep no time is left, and nothing is reported until the seat is back or lost.
-		left, until := h.deadline()
-		lease := h.Lease().ID
+		left, until := held.deadline()
+		lease := held.Lease().ID
 		changed := lease != reportedLease || until.Sub(reportedEnd).Abs() > minDeadlineChange
 		if left > 0 && changed {
 			reportedEnd = until
 			reportedLease = lease
-			k.reportHeld(h)
+			k.reportHeld(held)
 		}
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
-		case <-h.Lost():
-			return h.Err()
-		case e := <-h.Events():
-			k.reportEvent(h, e)
+		case <-held.Lost():
+			return held.Err()
+		case e := <-held.Events():
+			k.reportEvent(held, e)
 			if e.Message == "" && e.Kind != client.SeatWarned && e.Kind != client.SeatKept {
+				// The event may have changed the reported state, so force a new "held" line.
 				reportedEnd = time.Time{}
 			}
 		case <-k.retryRequested:
-			if !h.Held() {
+			if !held.Held() {
 				k.recordActivity()
 			}
-		case <-h.tracker.Gone():
+		case <-held.tracker.Gone():
 			return desktop.ErrReturned
 		case <-tick.C:
 		}
@@ -306,15 +308,17 @@ func (h *heldSeat) release(ctx context.Context) {
 
 // regainSeat reports a loss and gets a seat again. It fails only when ctx ends.
 func (k *keeper) regainSeat(ctx context.Context, old *heldSeat, cause error) (*heldSeat, error) {
-	retry := old.Lease().Borrow || !endedOnPurpose(cause) && !k.resourcesGone(cause)
+	lossIsFinal := endedOnPurpose(cause) || k.resourcesGone(cause)
+	retry := old.Lease().Borrow || !lossIsFinal
 	if k.releasesAtLoss(old) {
 		old.release(ctx)
 	}
 	var lastCode apiv1.Code // of the last loss that was reported; clearing it forces a new report
 	for pause := time.Duration(0); ; pause = min(2*pause+time.Second, maxPause) {
 		if old.mayStillExist {
-			// The lease lasts for part of a TTL once the cluster is back.
-			pause = min(pause, time.Duration(old.Lease().TTL)*time.Second/6)
+			// Retry often, because the cluster keeps the lease for only part of a TTL once it is back.
+			const attemptsPerTTL = 6
+			pause = min(pause, time.Duration(old.Lease().TTL)*time.Second/attemptsPerTTL)
 		}
 		retryDue := retryTimer(retry, pause)
 		if code := client.CodeOf(cause); code != lastCode && ctx.Err() == nil {

@@ -24,7 +24,7 @@ func (w *waitReport) onTicket(t apiv1.Ticket) {
 }
 
 // onOutage is a handler for client.WithOutageHandler. It sends "waiting" and not "notice", because an application's
-// notification callback may expect to have a seat.
+// notification callback may expect to have a seat. It always returns true, so that the client keeps waiting.
 func (w *waitReport) onOutage(err error) bool {
 	if !w.inOutage {
 		w.inOutage = true

@@ -11,7 +11,8 @@ const Never time.Duration = math.MaxInt64
 
 type delayKey struct{}
 
-// WithDelay says how long the program that uses a context's seats may outlive this process.
+// WithDelay returns a context for checkouts whose program may keep running for delay after this process has died.
+// Another program may resume such a lease only after the delay, so that the two never use one seat together.
 func WithDelay(ctx context.Context, delay time.Duration) context.Context {
 	return context.WithValue(ctx, delayKey{}, delay)
 }

@@ -8,7 +8,8 @@ import (
 	"github.com/licet/licet/internal/atomicfile"
 )
 
-// endingPrefix begins the name of a file that suspends a mark. Each request has its own, because two may overlap.
+// endingPrefix begins the name of a file that suspends a Mark, the local record that allows a lease to be resumed. Each
+// request creates its own file, because two requests may overlap.
 const endingPrefix = "ending-"
 
 // Ending prevents leases from being resumed while a request that ends them is under way. It suspends each lease's Mark
@@ -26,24 +27,28 @@ func (s Store) BeforeCheckIn(handle string) Ending {
 }
 
 // BeforeCheckout must be called before a checkout is sent, because it may replace leases (rule K9).
-func (s Store) BeforeCheckout(ask apiv1.Checkout) Ending {
-	if ask.Replaces == nil {
+func (s Store) BeforeCheckout(checkout apiv1.Checkout) Ending {
+	if checkout.Replaces == nil {
 		return nil
 	}
-	e := s.BeforeCheckIn(ask.Replaces.Handle)
-	if ask.BorrowDays == 0 {
+	e := s.BeforeCheckIn(checkout.Replaces.Handle)
+	if checkout.BorrowDays == 0 {
 		return e
 	}
-	// A borrow also ends the sessions that share the replaced seat, without their handles. A mark can be unreadable
-	// because its owner is writing it.
+	// Several leases can share one seat, and a borrow that replaces one of them ends them all. The request has only one
+	// handle, so suspend every lease of the product that may share a seat. Suspend unreadable marks too, because their
+	// owners may just be writing them.
 	for _, m := range s.listMarks() {
-		if !m.read() || m.Seat != "" && m.Product == ask.Product {
+		readable := m.read()
+		mayShareSeat := m.Seat != "" && m.Product == checkout.Product
+		if !readable || mayShareSeat {
 			e.suspend(m)
 		}
 	}
 	return e
 }
 
+// suspend creates the file that suspends a mark. If it can't, it removes the mark to be safe.
 func (e Ending) suspend(m *Mark) {
 	file, err := os.CreateTemp(m.dir, endingPrefix)
 	switch {

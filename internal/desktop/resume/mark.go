@@ -19,6 +19,9 @@ import (
 // ErrInUse means that another program owns a lease's handle.
 var ErrInUse = errors.New("another program is using the lease")
 
+// mustExist is the flag for tryLock and write that, unlike os.O_CREATE, doesn't create a missing file.
+const mustExist = 0
+
 // Mark is the local record of a lease that may be resumed: a directory with a lock file and lease.json. Only the
 // process that holds the lock may start a program with the lease.
 //
@@ -56,6 +59,7 @@ func (m *Mark) tryLock(flag int) error {
 	return err
 }
 
+// read loads lease.json into the mark, and reports whether it succeeded.
 func (m *Mark) read() bool {
 	m.record = record{}
 	saved, err := text.ReadFile(m.recordPath())
@@ -72,7 +76,8 @@ func (m *Mark) write(flag int) bool {
 	return errors.Join(err, file.Close()) == nil
 }
 
-// isValid reports whether the mark is no copy, and no request can have ended its lease.
+// isValid reloads the mark. It reports whether the mark is the original and not a copy of the directory, and no request
+// can have ended its lease.
 func (m *Mark) isValid() bool {
 	files, err := os.ReadDir(m.dir)
 	suspends := func(file os.DirEntry) bool { return strings.HasPrefix(file.Name(), endingPrefix) }
@@ -82,7 +87,8 @@ func (m *Mark) isValid() bool {
 	return m.Boot == m.store.Boot && m.LockID != "" && m.LockID == fileID(m.lockPath())
 }
 
-// hasStopped reports whether the last program can't be running any more. The caller has the lock.
+// hasStopped reports whether the last program can't be running any more. The caller has the lock. If the mark's owner
+// has died, the first call records the time, and the program counts as stopped Delay later.
 func (m *Mark) hasStopped() bool {
 	if m.Stopped || m.SeatNumbers != nil {
 		// Work that a job has started on a shared resource may continue after the job has died.
@@ -90,7 +96,7 @@ func (m *Mark) hasStopped() bool {
 	}
 	if m.Abandoned == nil {
 		m.Abandoned = new(m.store.Now())
-		m.write(0)
+		m.write(mustExist)
 	}
 	return m.store.Now()-*m.Abandoned >= m.Delay
 }
@@ -99,7 +105,7 @@ func (m *Mark) hasStopped() bool {
 func (m *Mark) Stop() {
 	if m != nil {
 		m.Stopped = true
-		m.write(0)
+		m.write(mustExist)
 		m.Unlock()
 	}
 }
@@ -116,7 +122,7 @@ func (m *Mark) Forget() {
 	if m == nil {
 		return
 	}
-	// The record goes first, because the lock and the other files keep programs from using it.
+	// Remove lease.json first. If the lock or an ending-* file went first, another program could resume the lease.
 	err := atomicfile.Remove(m.recordPath())
 	m.Unlock()
 	if err == nil || errors.Is(err, os.ErrNotExist) {

@@ -10,7 +10,7 @@ import (
 )
 
 // Search finds the stored leases that a checkout may resume at an isolated site. It keeps their marks locked until it
-// is closed, so that no other program resumes them.
+// is closed, so that no other program resumes them. A Mark is the local record of one such lease.
 type Search struct {
 	store    Store
 	checkout apiv1.Checkout
@@ -28,7 +28,8 @@ func (s Store) Search(checkout apiv1.Checkout, nodes []string) (*Search, error) 
 		return search, nil
 	}
 	m := s.markOf(checkout.Replaces.Handle)
-	switch err := m.tryLock(0); {
+	err := m.tryLock(mustExist)
+	switch {
 	case errors.Is(err, ErrInUse):
 		return nil, err
 	case err == nil:
@@ -53,8 +54,11 @@ func (search *Search) Next() *Mark {
 		return first
 	}
 	for _, m := range search.store.listMarks() {
-		// The lock also fails for the marks that this search already owns.
-		if !m.read() || !search.matches(m) || m.tryLock(0) != nil {
+		if !m.read() || !search.matches(m) {
+			continue
+		}
+		// Locking also fails for the marks that this search already owns, so none is returned twice.
+		if err := m.tryLock(mustExist); err != nil {
 			continue
 		}
 		if m.isValid() && m.hasStopped() {
@@ -77,8 +81,9 @@ func (search *Search) matches(m *Mark) bool {
 		slices.ContainsFunc(m.Nodes, known)
 }
 
-// Start reports whether the program may start with a mark from Next, whose lease a node has extended. The caller then
-// owns the mark. delay is as for Store.Keep.
+// Start records that a program is starting with a mark from Next, after a node has extended the lease. If it returns
+// true, the caller owns the mark; otherwise the program must not start. delay is how long the program may outlive this
+// process.
 func (search *Search) Start(m *Mark, delay time.Duration) bool {
 	if !m.isValid() {
 		return false
@@ -86,7 +91,7 @@ func (search *Search) Start(m *Mark, delay time.Duration) bool {
 	m.Stopped = false
 	m.Abandoned = nil
 	m.Delay = delay
-	if !m.write(0) {
+	if !m.write(mustExist) {
 		return false
 	}
 	search.owned = slices.DeleteFunc(search.owned, func(other *Mark) bool { return other == m })

@@ -71,14 +71,20 @@ func (s Store) listMarks() (marks []*Mark) {
 // Keep marks a lease that the caller's program is about to use. nodes are the addresses of its cluster, and delay is
 // how long the program may outlive this process. The result is nil if the lease can't be resumed.
 func (s Store) Keep(l apiv1.Lease, nodes []string, delay time.Duration) *Mark {
-	if s.isDisabled() || l.Project != "" || l.Watched || !s.makeRoom() {
+	if s.isDisabled() || l.Project != "" || l.Watched {
+		return nil
+	}
+	if hasRoom := s.makeRoom(); !hasRoom {
 		return nil
 	}
 	m := s.markOf(l.Handle)
-	if os.MkdirAll(s.bootDir(), 0o700) != nil || os.Mkdir(m.dir, 0o700) != nil || m.tryLock(os.O_CREATE) != nil {
+	if os.MkdirAll(s.bootDir(), 0o700) != nil || os.Mkdir(m.dir, 0o700) != nil {
 		return nil
 	}
-	l.OwnSeats = nil // their values may be secret
+	if err := m.tryLock(os.O_CREATE); err != nil {
+		return nil
+	}
+	l.OwnSeats = nil // don't store the shared resources, whose values may be secret
 	m.record = record{Lease: l, Nodes: nodes, Boot: s.Boot, LockID: fileID(m.lockPath()), Delay: delay}
 	m.write(os.O_CREATE)
 	return m

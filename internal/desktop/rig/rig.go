@@ -11,8 +11,8 @@ import (
 	"github.com/licet/licet/api/apiv1"
 )
 
-// Of returns the shared resources of a lease, even if its pool doesn't list them. A lease of a vendor's
-// product has none.
+// Of returns the shared resources of a lease, which the API calls OwnSeats and LentSeat. If the pool doesn't describe
+// its resources, they have only numbers. A lease of a vendor's product has none.
 func Of(l apiv1.Lease) (seats []apiv1.LentSeat) {
 	if l.OwnSeats != nil {
 		return *l.OwnSeats
@@ -39,31 +39,33 @@ func RequestSame(checkout apiv1.Checkout, old apiv1.Lease) apiv1.Checkout {
 		checkout.Seat = Name(seats[0])
 	}
 	if old.Watched && old.Handle != "" {
-		// The program still has its seats at the other server, and must not wait for those (rule O4).
+		// The pool monitors another license server, where the program still holds its seats. Replace the old
+		// lease, so that the program doesn't wait for seats that it occupies itself (rule O4).
 		checkout.Pool = old.Pool
 		checkout.Replaces = &apiv1.Replaced{Lease: old.ID, Handle: old.Handle}
 	}
 	return checkout
 }
 
-// IsUnsupported reports whether an error code may mean that the cluster is too old to be asked for a particular resource.
+// IsUnsupported reports whether an error code may mean that the cluster is too old to be asked for a particular
+// resource.
 func IsUnsupported(code apiv1.Code) bool {
 	return code == apiv1.CodeUnsupported || code == apiv1.CodeBadRequest
 }
 
-// CheckSame returns an error unless a job that began with one lease can go on with another. It knows its seats by
-// name and by number, and a new seat may have got the number of one that was removed (rule V6).
+// CheckSame returns an error unless the next lease has the same shared resources as the old one. It compares names as
+// well as numbers, because a new resource may have got the number of one that was removed (rule V6).
 func CheckSame(old, next apiv1.Lease) error {
-	had, got := Of(old), Of(next)
+	oldResources, nextResources := Of(old), Of(next)
 	same := func(a, b apiv1.LentSeat) bool { return a.Number == b.Number && (a.Name == "" || a.Name == b.Name) }
-	if had == nil || slices.EqualFunc(had, got, same) {
+	if oldResources == nil || slices.EqualFunc(oldResources, nextResources, same) {
 		return nil
 	}
 	return fmt.Errorf(
 		"the program had %s of %s, and would now get %s",
-		describeSeats(had),
+		describeSeats(oldResources),
 		old.Product,
-		describeSeats(got),
+		describeSeats(nextResources),
 	)
 }
 

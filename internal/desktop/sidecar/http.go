@@ -39,6 +39,7 @@ func (s *Service) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 func (s *Service) respond(r *http.Request) (code int, body any) {
 	op, known := s.operations[r.URL.Path]
 	presented := []byte(r.Header.Get("Authorization"))
+	readsStatus := r.Method == http.MethodGet && r.URL.Path == statusPath
 	switch {
 	case s.Secret != "" && subtle.ConstantTimeCompare(presented, []byte("Bearer "+s.Secret)) != 1:
 		return http.StatusUnauthorized, rejection(apiv1.CodeUnauthorized, "The secret is missing or wrong.",
@@ -47,7 +48,7 @@ func (s *Service) respond(r *http.Request) (code int, body any) {
 		return http.StatusNotFound, rejection(apiv1.CodeRouteNotFound,
 			fmt.Sprintf("There is no path %.80q.", r.URL.Path),
 			"Use one of "+strings.Join(slices.Sorted(maps.Keys(s.operations)), ", ")+".")
-	case r.Method != http.MethodPost && (r.Method != http.MethodGet || r.URL.Path != statusPath):
+	case r.Method != http.MethodPost && !readsStatus:
 		return http.StatusMethodNotAllowed, rejection(apiv1.CodeMethodNotAllowed,
 			fmt.Sprintf("%s doesn't accept %.20s.", r.URL.Path, r.Method), "Use POST.")
 	}
@@ -91,6 +92,7 @@ func (s *Service) errorResponse(err error) (int, result) {
 	return http.StatusServiceUnavailable, body
 }
 
+// request has the fields of a request's body. active is the number of active users in each area of the license.
 type request struct {
 	user, area string
 	active     apiv1.Quantities
@@ -111,7 +113,8 @@ func readRequest(body io.Reader, fields []string) (r request, err error) {
 	for _, name := range fields {
 		err = cmp.Or(err, r.readField(name, given[name]))
 	}
-	if _, counted := r.active[r.area]; err == nil && r.active != nil && r.area != "" && !counted {
+	needsAreaCount := r.active != nil && r.area != ""
+	if _, counted := r.active[r.area]; err == nil && needsAreaCount && !counted {
 		// A misspelt area would report 0 users for the real one.
 		err = fmt.Errorf(`the field "active" has no count for the area %.80q`, r.area)
 	}

@@ -161,8 +161,9 @@ func OpenHeadcount(ctx context.Context, c *client.Client, o client.InstallationO
 	}), nil
 }
 
-// checkAreas refuses counts with an unknown area in place of an allocated one, which would get 0 users. An unknown
-// area beside all allocated ones passes: it may have just been bought, or have users without a license.
+// checkAreas catches a misspelt area, which would report 0 users for the real one. It fails if the counts have an
+// unknown area and also lack an allocated one. An unknown area alone is accepted: it may have just been bought, or have
+// users without a license.
 func checkAreas(active apiv1.Quantities, areas map[string]signed.PermitArea) error {
 	unknown := slices.DeleteFunc(slices.Sorted(maps.Keys(active)), func(name string) bool {
 		_, known := areas[name]
