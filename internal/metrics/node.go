@@ -281,24 +281,25 @@ func (c *nodeCollector) Describe(out chan<- *prometheus.Desc) {
 
 // Collect implements prometheus.Collector.
 func (c *nodeCollector) Collect(out chan<- prometheus.Metric) {
-	s := c.read()
+	sample := c.read()
 	e := emitter{c.descs, out}
-	e.gauge("licet_build_info", 1, s.Version, runtime.Version())
-	e.emitMembership(&s)
-	e.emitRaft(&s)
-	e.emitStorage(&s)
-	if s.View != nil {
-		last, _, _ := s.View.Chain()
-		e.gauge("licet_trail_lag_rows", float64(last-min(last, s.TrailLast)))
-		for target, c := range s.Copies {
-			e.gauge("licet_audit_copy_lag_rows", float64(last-min(last, c.Sent)), target)
+	e.gauge("licet_build_info", 1, sample.Version, runtime.Version())
+	e.emitMembership(&sample)
+	e.emitRaft(&sample)
+	e.emitStorage(&sample)
+	if sample.View != nil {
+		// Each write has one audit entry, which the names of the metrics call a row.
+		lastAuditEntry, _, _ := sample.View.Chain()
+		e.gauge("licet_trail_lag_rows", lag(lastAuditEntry, sample.TrailLast))
+		for target, c := range sample.Copies {
+			e.gauge("licet_audit_copy_lag_rows", lag(lastAuditEntry, c.Sent), target)
 			e.gauge("licet_audit_copy_failing", boolToFloat(c.Failing), target)
 			e.counter("licet_audit_copy_lost_rows_total", float64(c.Lost), target)
 		}
-		e.gauge("licet_audit_rows", float64(s.View.WriteCount()))
-		e.gauge("licet_request_ids", float64(s.View.RequestCount()))
-		e.counter("licet_writes_decided_total", float64(last))
-		e.emitSeats(s.View)
+		e.gauge("licet_audit_rows", float64(sample.View.WriteCount()))
+		e.gauge("licet_request_ids", float64(sample.View.RequestCount()))
+		e.counter("licet_writes_decided_total", float64(lastAuditEntry))
+		e.emitSeats(sample.View)
 	}
 }
 
@@ -324,10 +325,10 @@ func (e emitter) emitMembership(s *Sample) {
 	e.gauge("licet_leader_contact_age_seconds", s.ContactAge.Seconds())
 	e.gauge("licet_members", float64(s.Voters), "voter")
 	e.gauge("licet_members", float64(s.Nonvoters), "nonvoter")
-	voters := 1
+	reachableVoters := 1 // this node
 	for _, p := range s.Peers {
 		if p.Voter && p.Reachable {
-			voters++
+			reachableVoters++
 		}
 		e.gauge("licet_peer_reachable", boolToFloat(p.Reachable), p.ID)
 		if p.Reachable {
@@ -335,8 +336,10 @@ func (e emitter) emitMembership(s *Sample) {
 			e.gauge("licet_clock_offset_seconds", p.Offset.Seconds(), p.ID)
 		}
 	}
-	if s.IsLeader && (len(s.Peers) > 0 || s.Voters == 1) {
-		e.gauge("licet_voters_reachable", float64(voters))
+	// A new leader has no Peers until it has probed them, and would report too few voters.
+	reachabilityKnown := len(s.Peers) > 0 || s.Voters == 1
+	if s.IsLeader && reachabilityKnown {
+		e.gauge("licet_voters_reachable", float64(reachableVoters))
 	}
 	e.gauge("licet_clock_believed", boolToFloat(s.ClockTrusted))
 	e.gauge("licet_clock_limit_seconds", s.ClockLimit.Seconds())
@@ -361,7 +364,7 @@ func (e emitter) emitRaft(s *Sample) {
 	e.gauge("licet_raft_commit_index", float64(s.CommitIndex))
 	e.gauge("licet_raft_snapshot_index", float64(s.Snapshot.Index))
 	e.gauge("licet_applied_index", float64(applied))
-	e.gauge("licet_apply_lag_entries", float64(s.CommitIndex-min(s.CommitIndex, applied)))
+	e.gauge("licet_apply_lag_entries", lag(s.CommitIndex, applied))
 	taken := 0.0
 	if !s.Snapshot.Taken.IsZero() {
 		taken = float64(s.Snapshot.Taken.UnixMilli()) / 1000
@@ -394,6 +397,9 @@ func (e emitter) emitStorage(s *Sample) {
 		e.gauge("licet_certificate_expiry_timestamp_seconds", float64(ends.Unix()), name)
 	}
 }
+
+// lag returns how far a position is behind the newest one, or 0 if it is ahead.
+func lag(newest, position uint64) float64 { return float64(newest - min(newest, position)) }
 
 func boolToFloat(b bool) float64 {
 	if b {

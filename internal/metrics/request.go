@@ -106,29 +106,29 @@ type Requests struct {
 }
 
 func newRequests(registry *prometheus.Registry) Requests {
-	m := factory{requestFamilies, registry}
-	batches := m.histogramVec("licet_batch_commands", batchBuckets)
+	create := factory{requestFamilies, registry}
+	batches := create.histogramVec("licet_batch_commands", batchBuckets)
 	r := Requests{
-		Propose:           m.histogram("licet_propose_seconds", latencyBuckets),
-		Forward:           m.histogram("licet_forward_seconds", latencyBuckets),
-		Commit:            m.histogram("licet_commit_seconds", latencyBuckets),
-		Apply:             m.histogram("licet_apply_seconds", latencyBuckets),
-		QueueWait:         m.histogram("licet_queue_wait_seconds", latencyBuckets),
-		ReadIndex:         m.histogram("licet_read_index_seconds", latencyBuckets),
-		Snapshot:          m.histogram("licet_snapshot_seconds", snapshotBuckets),
-		TicketWait:        m.histogram("licet_ticket_wait_seconds", queueWaitBuckets),
+		Propose:           create.histogram("licet_propose_seconds", latencyBuckets),
+		Forward:           create.histogram("licet_forward_seconds", latencyBuckets),
+		Commit:            create.histogram("licet_commit_seconds", latencyBuckets),
+		Apply:             create.histogram("licet_apply_seconds", latencyBuckets),
+		QueueWait:         create.histogram("licet_queue_wait_seconds", latencyBuckets),
+		ReadIndex:         create.histogram("licet_read_index_seconds", latencyBuckets),
+		Snapshot:          create.histogram("licet_snapshot_seconds", snapshotBuckets),
+		TicketWait:        create.histogram("licet_ticket_wait_seconds", queueWaitBuckets),
 		EntryCommands:     batches.WithLabelValues("commit"),
 		ForwardedCommands: batches.WithLabelValues("forward"),
-		EntryBytes:        m.histogram("licet_batch_bytes", byteBuckets),
-		SnapshotFaults:    m.counter("licet_snapshot_faults_total"),
-		LeaderChanges:     m.counter("licet_leader_changes_total"),
-		Extensions:        m.counter("licet_extensions_total"),
-		Miscounts:         m.counter("licet_miscounts_total"),
-		http:              m.histogramVec("licet_http_request_seconds", latencyBuckets),
-		inFlight:          m.gauge("licet_http_requests_underway"),
-		commands:          m.counterVec("licet_commands_total"),
-		faults:            m.counterVec("licet_command_faults_total"),
-		refused:           m.counterVec("licet_refused_total"),
+		EntryBytes:        create.histogram("licet_batch_bytes", byteBuckets),
+		SnapshotFaults:    create.counter("licet_snapshot_faults_total"),
+		LeaderChanges:     create.counter("licet_leader_changes_total"),
+		Extensions:        create.counter("licet_extensions_total"),
+		Miscounts:         create.counter("licet_miscounts_total"),
+		http:              create.histogramVec("licet_http_request_seconds", latencyBuckets),
+		inFlight:          create.gauge("licet_http_requests_underway"),
+		commands:          create.counterVec("licet_commands_total"),
+		faults:            create.counterVec("licet_command_faults_total"),
+		refused:           create.counterVec("licet_refused_total"),
 	}
 	r.startAtZero()
 	return r
@@ -156,6 +156,7 @@ func (r *Requests) startAtZero() {
 		r.refused.WithLabelValues(kind)
 	}
 	for code := range refusals.Codes() {
+		// Bursts marks the denials that many callers get at once, as when seats run out.
 		if code.Is(refusals.Bursts) {
 			r.commands.WithLabelValues("checkout", string(code))
 		}

@@ -167,17 +167,18 @@ func (e emitter) emitSeats(v *fsm.View) {
 	for _, p := range pools {
 		customer := v.CallerQuotaCustomer(roles.Scope{Pools: []string{p.Name}})
 		withinQuota := customer == "" || exportedByCustomer[customer]+len(p.Products) <= maxCustomerProducts
-		fits := withinQuota && exported+len(p.Products) <= maxPoolProducts
+		hasOwnSeries := withinQuota && exported+len(p.Products) <= maxPoolProducts
 		for i := range p.Products {
-			if x := seatsOf(p, i); fits {
-				e.emitProduct(x)
+			counts := seatsOf(p, i)
+			if hasOwnSeries {
+				e.emitProduct(counts)
 				exported++
 			} else {
-				overflow.add(x)
+				overflow.add(counts)
 				omitted++
 			}
 		}
-		if fits {
+		if hasOwnSeries {
 			e.emitPool(v, p)
 			exportedByCustomer[customer] += len(p.Products)
 		}
@@ -198,7 +199,8 @@ func (e emitter) emitSeats(v *fsm.View) {
 
 // readAllPages collects a paginated list. Each page starts after the name of the previous page's last row.
 func readAllPages[R any](readPage func(after string) []R, name func(R) string) (rows []R) {
-	for after := ""; ; {
+	after := ""
+	for {
 		list := readPage(after)
 		rows = append(rows, list...)
 		if len(list) < pageSize {
@@ -217,6 +219,7 @@ func (e emitter) emitContracts(v *fsm.View) {
 		if c.KeyRevoked && !c.Ended {
 			revoked++
 		}
+		// The end of a trial that was converted to a purchase needs no alert.
 		if i < maxContracts && !v.IsConverted(c.Contract) {
 			e.gauge("licet_contract_end_timestamp_seconds", float64(c.Ends().Unix()), c.Key())
 		}
@@ -236,7 +239,7 @@ func seatsOf(p seats.PoolStatus, i int) productSeats {
 	use := p.Use.Products[i]
 	free := p.Free[i]
 	if free.Dropped {
-		free.Why = ""
+		free.Why = "" // no contract grants the product any more, so its lack of seats is no problem
 	}
 	return productSeats{
 		pool:           p.Name,
@@ -266,7 +269,9 @@ func (e emitter) emitProduct(x productSeats) {
 // emitPool emits the metrics about a pool as a whole.
 func (e emitter) emitPool(v *fsm.View, p seats.PoolStatus) {
 	e.gauge("licet_pool_active", boolToFloat(p.Active && !p.Over), p.Name)
-	full := seats.Full(p.Use.GetUsed()+p.Watch.GetReserved(), seats.UsableSeats(p.Pool.Pool, ""))
+	// Watch is set for a monitored pool, whose license server may have reserved seats too.
+	occupied := p.Use.GetUsed() + p.Watch.GetReserved()
+	full := seats.Full(occupied, seats.UsableSeats(p.Pool.Pool, ""))
 	e.gauge("licet_pool_full", boolToFloat(full || p.Watch.GetNoRoom()), p.Name)
 	if w := p.Watch; w != nil && !w.Ignored {
 		if len(w.Expiries) > 0 {
@@ -292,9 +297,10 @@ func (e emitter) emitPool(v *fsm.View, p seats.PoolStatus) {
 
 // nextTokenEnd returns the earliest expiry among the API tokens that are due for a warning, or 0.
 func nextTokenEnd(v *fsm.View, nowMs int64) (endMs int64) {
-	for _, x := range v.Tokens(0, tokens.MaxTokens+contracts.MaxCustomers*contracts.CustomerTokens) {
-		if from, warns := x.WarnsFrom(); warns && nowMs >= from && !x.Expired(nowMs) {
-			endMs = min(cmp.Or(endMs, x.ExpiryMs), x.ExpiryMs)
+	const allTokens = tokens.MaxTokens + contracts.MaxCustomers*contracts.CustomerTokens
+	for _, token := range v.Tokens(0, allTokens) {
+		if from, warns := token.WarnsFrom(); warns && nowMs >= from && !token.Expired(nowMs) {
+			endMs = min(cmp.Or(endMs, token.ExpiryMs), token.ExpiryMs)
 		}
 	}
 	return endMs

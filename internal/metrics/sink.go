@@ -39,16 +39,16 @@ func newSink(registry *prometheus.Registry) *Sink {
 	m := factory{raftFamilies, registry}
 	factories := map[string]recorderFactory{}
 	s := &Sink{byName: make(map[string]*libraryMetric, len(mappings))}
-	for key, x := range mappings {
-		if x.scale == 0 {
-			x.scale = 1
+	for key, spec := range mappings {
+		if spec.scale == 0 {
+			spec.scale = 1
 		}
-		if factories[x.family] == nil {
-			factories[x.family] = m.registerFamily(x)
+		if factories[spec.family] == nil {
+			factories[spec.family] = m.registerFamily(spec)
 		}
-		metric := &libraryMetric{mapping: x, newRecorder: factories[x.family], recorders: map[string]recordFunc{}}
-		if x.label == "" {
-			metric.fixedRecorder = metric.newRecorder(x.values...)
+		metric := &libraryMetric{mapping: spec, newRecorder: factories[spec.family], recorders: map[string]recordFunc{}}
+		if spec.label == "" {
+			metric.fixedRecorder = metric.newRecorder(spec.values...)
 		}
 		s.byName[key] = metric
 	}
@@ -56,26 +56,27 @@ func newSink(registry *prometheus.Registry) *Sink {
 }
 
 // registerFamily registers the Prometheus metric that a mapping refers to.
-func (m factory) registerFamily(x mapping) recorderFactory {
-	switch findFamily(m.families, x.family).Type {
+func (m factory) registerFamily(spec mapping) recorderFactory {
+	switch findFamily(m.families, spec.family).Type {
 	case counter:
-		vec := m.counterVec(x.family)
+		vec := m.counterVec(spec.family)
 		return func(values ...string) recordFunc { return vec.WithLabelValues(values...).Add }
 	case gauge:
-		vec := m.gaugeVec(x.family)
+		vec := m.gaugeVec(spec.family)
 		return func(values ...string) recordFunc { return vec.WithLabelValues(values...).Set }
 	}
 	buckets := latencyBuckets
 	switch {
-	case x.slow:
+	case spec.slow:
 		buckets = snapshotBuckets
-	case x.scale != millis:
+	case spec.scale != millis: // a histogram measures either a time or a size
 		buckets = byteBuckets
 	}
-	vec := m.histogramVec(x.family, buckets)
+	vec := m.histogramVec(spec.family, buckets)
 	return func(values ...string) recordFunc { return vec.WithLabelValues(values...).Observe }
 }
 
+// record passes a library's value on to its Prometheus series. It joins the key by hand to avoid an allocation.
 func (s *Sink) record(key []string, value float32, labels []hashicorp.Label) {
 	name := make([]byte, 0, 64)
 	for i, part := range key {
@@ -102,6 +103,7 @@ func (s *Sink) record(key []string, value float32, labels []hashicorp.Label) {
 	}
 }
 
+// recorderFor returns the recorder for a value of the library's label, and creates its series on first use.
 func (metric *libraryMetric) recorderFor(value string) recordFunc {
 	metric.mu.RLock()
 	recorder := metric.recorders[value]

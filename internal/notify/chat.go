@@ -37,7 +37,9 @@ func withChatFields(notice []byte, delivery *notices.Letter) ([]byte, error) {
 		return nil, err
 	}
 	// Join the two JSON objects as text, so that the notification's bytes stay as the API shows them.
-	return append(append(notice[:len(notice)-1], ','), chatFields[1:]...), nil
+	withoutClosingBrace := notice[:len(notice)-1]
+	withoutOpeningBrace := chatFields[1:]
+	return append(append(withoutClosingBrace, ','), withoutOpeningBrace...), nil
 }
 
 // teamsCard builds an Adaptive Card with a bold first line. It uses TextRuns, because Teams would interpret
@@ -75,13 +77,14 @@ var chatTriggers = lazy.Regexp(`(?i)www\.` + // the start of a link
 // which must not become links or mentions.
 func disableTriggers(text string) string {
 	var b strings.Builder
-	done := 0
+	copiedUpTo := 0
 	for _, match := range chatTriggers().FindAllStringSubmatchIndex(text, -1) {
 		end := match[1]
-		if harmless := match[2] >= 0; !harmless {
-			b.WriteString(text[done:end] + "\u200b")
-			done = end
+		harmless := match[2] >= 0 // the start of the capturing group, or -1
+		if !harmless {
+			b.WriteString(text[copiedUpTo:end] + "\u200b")
+			copiedUpTo = end
 		}
 	}
-	return b.String() + text[done:]
+	return b.String() + text[copiedUpTo:]
 }

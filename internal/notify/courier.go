@@ -47,9 +47,10 @@ func (c *Courier) Deliver(ctx context.Context, delivery *notices.Letter, key ed2
 	ctx, cancel := context.WithTimeout(ctx, attemptTimeout)
 	defer cancel()
 	if delivery.Webhook != "" {
-		a := c.callWebhook(ctx, delivery, key)
-		a.Reason = notices.HostsOnly(a.Reason)
-		return a
+		attempt := c.callWebhook(ctx, delivery, key)
+		// A webhook's URL may contain a secret, so reduce any URL in the reason to its host.
+		attempt.Reason = notices.HostsOnly(attempt.Reason)
+		return attempt
 	}
 	return c.sendMail(ctx, delivery)
 }

@@ -73,7 +73,7 @@ func (m *Mail) newSMTPClient(conn net.Conn) (*mail.Client, error) {
 		"tls":      mail.TLSOpportunistic, // dial has already encrypted the connection, so STARTTLS isn't needed
 		"none":     mail.NoTLS,
 	}[m.Security]
-	o := []mail.Option{
+	options := []mail.Option{
 		mail.WithTimeout(attemptTimeout),
 		mail.WithPort(m.Port),
 		mail.WithTLSConfig(m.tlsConfig()),
@@ -81,7 +81,7 @@ func (m *Mail) newSMTPClient(conn net.Conn) (*mail.Client, error) {
 		mail.WithHELO(m.heloName(conn)),
 		mail.WithDialContextFunc(func(context.Context, string, string) (net.Conn, error) { return conn, nil }),
 	}
-	return mail.NewClient(m.Host, o...)
+	return mail.NewClient(m.Host, options...)
 }
 
 // heloName returns a fully qualified host name, or else the IP address (RFC 5321, 4.1.4). Many servers reject a
@@ -107,24 +107,26 @@ func (m *Mail) heloName(conn net.Conn) string {
 }
 
 func isInvalidInDomain(r rune) bool {
-	return !('a' <= r && r <= 'z' || '0' <= r && r <= '9' || r == '-' || r == '.')
+	isLetter := 'a' <= r && r <= 'z'
+	isDigit := '0' <= r && r <= '9'
+	return !isLetter && !isDigit && r != '-' && r != '.'
 }
 
 func (c *Courier) sendMail(ctx context.Context, delivery *notices.Letter) notices.Attempt {
-	m := c.options.Mail
-	if m == nil {
-		// Each retry would cost a write to the cluster, which may never get a mail server.
+	server := c.options.Mail
+	if server == nil {
+		// Don't retry: each attempt is recorded with a write, and a mail server may never be configured.
 		return permanentFailure("The leader has no mail server configured. " +
 			"Set mail.server and mail.from on every node, " +
 			"and then run `licet settings notification resend dead`.")
 	}
-	message, err := m.buildMessage(delivery, c.options.Agent)
+	message, err := server.buildMessage(delivery, c.options.Agent)
 	if err != nil {
 		return permanentFailure("The e-mail could not be created: %v", err)
 	}
-	s, err := c.openSession(ctx, m)
+	s, err := c.openSession(ctx, server)
 	if err != nil {
-		return temporaryFailure("The mail server %s %v", m.Host, err)
+		return temporaryFailure("The mail server %s %v", server.Host, err)
 	}
 	defer s.close()
 	client := s.client
@@ -136,11 +138,11 @@ func (c *Courier) sendMail(ctx context.Context, delivery *notices.Letter) notice
 	})
 	connection.SkipSMTPUTF8(!needsUTF8)
 	if ok, _ := connection.Extension("SMTPUTF8"); needsUTF8 && !ok {
-		return permanentFailure("The mail server %s does not accept addresses with non-ASCII characters.", m.Host)
+		return permanentFailure("The mail server %s does not accept addresses with non-ASCII characters.", server.Host)
 	}
 	err = client.SendWithSMTPClient(connection, message)
 	if err != nil && !message.IsDelivered() {
-		return m.classifyError(err)
+		return server.classifyError(err)
 	}
 	return delivered()
 }

@@ -15,13 +15,14 @@ import (
 	"golang.org/x/oauth2/clientcredentials"
 )
 
-// OAuth says how a node gets tokens for the mail server, with the grant of client credentials.
+// OAuth says how a node gets access tokens for the mail server, with the OAuth 2.0 client credentials grant.
 type OAuth struct{ TokenURL, ClientID, Secret, Scope string }
 
 const xoauth2 = "XOAUTH2"
 
-// passwordMethods are tried in this order. Servers also offer methods that their store of passwords
-// can't serve. PLAIN works with any store, and the connection is encrypted or local.
+// passwordMethods are the SMTP login methods, in the order in which they are tried. A server may advertise methods that
+// don't work with the way it stores passwords. PLAIN comes first because it always works, and is safe here because the
+// connection is encrypted or local.
 var passwordMethods = []string{
 	"PLAIN", "LOGIN", "SCRAM-SHA-256-PLUS", "SCRAM-SHA-256", "SCRAM-SHA-1-PLUS", "SCRAM-SHA-1", "NTLM", "CRAM-MD5",
 }
@@ -84,13 +85,14 @@ func (c *Courier) openSession(ctx context.Context, m *Mail) (session, error) {
 // credentials returns the password or token, and the methods for it.
 func (c *Courier) credentials(ctx context.Context, m *Mail) (secret string, methods []string, err error) {
 	c.logins.mu.Lock()
-	method := c.logins.method
+	lastMethod := c.logins.method
 	token := c.logins.token
 	c.logins.mu.Unlock()
 	if m.OAuth == nil {
 		methods = slices.Clone(passwordMethods)
-		if n := slices.Index(methods, method); n > 0 {
-			methods = slices.Insert(slices.Delete(methods, n, n+1), 0, method)
+		// Move the method that worked last to the front.
+		if n := slices.Index(methods, lastMethod); n > 0 {
+			methods = slices.Insert(slices.Delete(methods, n, n+1), 0, lastMethod)
 		}
 		return m.Password, methods, nil
 	}
@@ -105,17 +107,17 @@ func (c *Courier) credentials(ctx context.Context, m *Mail) (secret string, meth
 	return token.AccessToken, []string{xoauth2}, nil
 }
 
-func (delivery *loginCache) rememberMethod(method string) {
-	delivery.mu.Lock()
-	defer delivery.mu.Unlock()
-	delivery.method = method
+func (cache *loginCache) rememberMethod(method string) {
+	cache.mu.Lock()
+	defer cache.mu.Unlock()
+	cache.method = method
 }
 
 // dropToken makes the next attempt fetch a new token, which has any permission granted meanwhile.
-func (delivery *loginCache) dropToken() {
-	delivery.mu.Lock()
-	defer delivery.mu.Unlock()
-	delivery.token = nil
+func (cache *loginCache) dropToken() {
+	cache.mu.Lock()
+	defer cache.mu.Unlock()
+	cache.token = nil
 }
 
 func (m *Mail) fetchToken(ctx context.Context) (*oauth2.Token, error) {
@@ -166,6 +168,7 @@ func (m *Mail) logIn(connection *smtp.Client, method, secret string) error {
 	case "CRAM-MD5":
 		return connection.Auth(smtp.CRAMMD5Auth(m.User, secret))
 	}
+	// The remaining methods, SCRAM-*-PLUS, bind the login to the TLS connection.
 	state, err := connection.GetTLSConnectionState()
 	if err != nil {
 		return err

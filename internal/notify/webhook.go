@@ -23,9 +23,9 @@ import (
 // maxResponseBytes is how much of a webhook's response is read and discarded.
 const maxResponseBytes = 64 << 10
 
-// newClient returns an HTTP client for URLs that operators have entered. It follows no redirects, and
-// doesn't connect to addresses that no receiver can have. So a webhook can't reach what only this machine
-// should, such as a cloud's credentials at 169.254.169.254.
+// newClient returns an HTTP client for URLs that operators have entered. It follows no redirects, and doesn't connect
+// to link-local, multicast or unspecified addresses. A webhook therefore can't be pointed at a cloud's metadata
+// service, which hands out credentials.
 func newClient(authorities *x509.CertPool) *http.Client {
 	dialer := &net.Dialer{Control: func(_, address string, _ syscall.RawConn) error { return checkAddress(address) }}
 	return &http.Client{
@@ -43,17 +43,18 @@ func newClient(authorities *x509.CertPool) *http.Client {
 
 // checkAddress rejects forbidden destinations. It runs after name resolution, so a DNS name can't bypass it.
 func checkAddress(address string) error {
-	at, err := netip.ParseAddrPort(address)
+	destination, err := netip.ParseAddrPort(address)
 	if err != nil {
 		return err
 	}
-	if ip := at.Addr().Unmap(); ip.IsLinkLocalUnicast() || ip.IsMulticast() || ip.IsUnspecified() {
+	if ip := destination.Addr().Unmap(); ip.IsLinkLocalUnicast() || ip.IsMulticast() || ip.IsUnspecified() {
 		return fmt.Errorf("%s is not allowed as a destination (link-local, multicast or unspecified address)", ip)
 	}
 	return nil
 }
 
-// callWebhook sends a notice to its webhook in the form of Standard Webhooks, signed with Ed25519 (v1a).
+// callWebhook posts a notification to its webhook. The request follows the Standard Webhooks specification, with an
+// Ed25519 signature (scheme v1a).
 func (c *Courier) callWebhook(ctx context.Context, delivery *notices.Letter, key ed25519.PrivateKey) notices.Attempt {
 	if delivery.To == nil {
 		return permanentFailure("The webhook %s no longer exists.", delivery.Webhook)
@@ -83,12 +84,12 @@ func (c *Courier) callWebhook(ctx context.Context, delivery *notices.Letter, key
 		return permanentFailure("%v", err)
 	}
 	id := deliveryID(delivery)
-	at := strconv.FormatInt(time.Now().Unix(), 10)
+	timestamp := strconv.FormatInt(time.Now().Unix(), 10)
 	request.Header.Set("Content-Type", "application/json")
 	request.Header.Set("User-Agent", c.options.Agent)
 	request.Header.Set("Webhook-Id", id)
-	request.Header.Set("Webhook-Timestamp", at)
-	request.Header.Set("Webhook-Signature", signature(key, id, at, body))
+	request.Header.Set("Webhook-Timestamp", timestamp)
+	request.Header.Set("Webhook-Signature", signature(key, id, timestamp, body))
 	response, err := c.client.Do(request)
 	if err != nil {
 		return unreachable(err)
@@ -139,7 +140,7 @@ func retryAfter(text string, now time.Time) time.Duration {
 	return max(0, at.Sub(now))
 }
 
-func signature(key ed25519.PrivateKey, id, at string, body []byte) string {
-	content := append([]byte(id+"."+at+"."), body...)
+func signature(key ed25519.PrivateKey, id, timestamp string, body []byte) string {
+	content := append([]byte(id+"."+timestamp+"."), body...)
 	return "v1a," + base64.StdEncoding.EncodeToString(ed25519.Sign(key, content))
 }

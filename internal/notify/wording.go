@@ -33,7 +33,7 @@ func Compose(n *notices.Notice) Wording {
 	case notices.PoolShrinks:
 		return shrinkText(n)
 	case notices.ContractExpires, notices.GraceBegun, notices.ContractOver:
-		if n.Size > 0 {
+		if n.Size > 0 { // the named users that other contracts still grant
 			return partialEndText(n)
 		}
 		return contractText(n)
@@ -124,6 +124,8 @@ func partialEndText(n *notices.Notice) Wording {
 	}
 }
 
+// serverText is about a monitored license server. Size is the number of affected pools. EndMs is exclusive, so the last
+// valid day is that of the millisecond before.
 func serverText(n *notices.Notice) Wording {
 	if n.Kind == notices.ServerDown {
 		return Wording{
@@ -178,6 +180,7 @@ func areaText(n *notices.Notice) Wording {
 			next,
 		}
 	}
+	// The remaining kind is AreaLimit. Its Size is the number of users who lost their license when a trial ended.
 	if n.Size > 0 {
 		users := humanize.Plural(n.Size, "user")
 		return Wording{
@@ -233,14 +236,15 @@ func poolText(n *notices.Notice) Wording {
 			"Start the application now, or request the seat again in the same way as before.",
 		}
 	}
-	what := "seats"
+	// The remaining kind is PoolFilling, which names a product only if the pool counts units.
+	unit := "seats"
 	if n.Product != "" {
-		what = "units"
+		unit = "units"
 	}
 	return Wording{
-		fmt.Sprintf("Pool %s has reached %d %% of its %s", n.Pool, n.Percent, what),
+		fmt.Sprintf("Pool %s has reached %d %% of its %s", n.Pool, n.Percent, unit),
 		fmt.Sprintf("During this hour, %d of the %d %s in pool %s (contract %s) were in use at the same time, "+
-			"which is %d %% or more.", n.Used, n.Size, what, n.Pool, n.Contract, n.Percent),
+			"which is %d %% or more.", n.Used, n.Size, unit, n.Pool, n.Contract, n.Percent),
 		"Ask users to close programs that they aren't using, ask your license administrator to enlarge the pool, " +
 			"or ask the vendor for more seats.",
 	}
@@ -259,21 +263,21 @@ var shortageCauses = map[refusals.Code]string{
 }
 
 func deniedText(n *notices.Notice) Wording {
-	what := fmt.Sprintf("%s denied a seat of %s in pool %s", noun.PeopleWere(n.People), n.Product, n.Pool)
+	subject := fmt.Sprintf("%s denied a seat of %s in pool %s", noun.PeopleWere(n.People), n.Product, n.Pool)
 	if n.Customer != "" {
-		what += " of customer " + n.Customer
+		subject += " of customer " + n.Customer
 	}
 	cause := cmp.Or(shortageCauses[refusals.Code(n.Code)], "no seat was free")
 	source := " (contract " + n.Contract + ")"
 	next := "Ask users to close programs that they aren't using, " +
 		"ask your license administrator to check the pool's limits, or ask the vendor for more seats."
-	if contracts.IsOwn(n.Contract) {
+	if contracts.IsOwn(n.Contract) { // a pool of shared resources, which has no vendor
 		source = ""
 		next = "Let jobs wait in the queue, or add resources to the pool."
 	}
 	return Wording{
-		what,
-		fmt.Sprintf("%s%s, because %s. The denials began on %s.", what, source, cause, formatTime(n.SinceMs)),
+		subject,
+		fmt.Sprintf("%s%s, because %s. The denials began on %s.", subject, source, cause, formatTime(n.SinceMs)),
 		"The console's People page shows who was denied. " + next,
 	}
 }
@@ -289,32 +293,32 @@ func shrinkText(n *notices.Notice) Wording {
 }
 
 func requestOpenedText(n *notices.Notice) Wording {
-	what := humanize.Plural(n.Size, "more seat") + " of " + n.Product
+	requested := humanize.Plural(n.Size, "more seat") + " of " + n.Product
 	if n.Product == "" {
-		what = humanize.Plural(n.Size, "more named user") + " in area " + n.Area
+		requested = humanize.Plural(n.Size, "more named user") + " in area " + n.Area
 	}
 	return Wording{
-		fmt.Sprintf("Customer %s asks for %s", n.Customer, what),
+		fmt.Sprintf("Customer %s asks for %s", n.Customer, requested),
 		fmt.Sprintf("Customer %s asks for %s under contract %s (license request %d).",
-			n.Customer, what, n.Contract, n.Request),
+			n.Customer, requested, n.Contract, n.Request),
 		fmt.Sprintf("Sign a new revision of the contract with `answers: [%d]`, and add it with `licet customer add`. "+
 			"To decline, run `licet contract request reject %[1]d`.", n.Request),
 	}
 }
 
 func requestClosedText(n *notices.Notice) Wording {
-	// In older notifications (before RulesOfYears), a request for a product names neither an area nor the product.
+	// In older notifications from earlier releases, a request for a product names neither an area nor the product.
 	scope := "for"
 	if n.Area != "" {
 		scope = "for area " + n.Area + " of"
 	} else if n.Product != "" {
 		scope = "for product " + n.Product + " of"
 	}
-	what := fmt.Sprintf("License request %d %s contract %s", n.Request, scope, n.Contract)
+	request := fmt.Sprintf("License request %d %s contract %s", n.Request, scope, n.Contract)
 	if n.State == accounts.RequestAnswered {
 		return Wording{
 			fmt.Sprintf("License request %d was granted", n.Request),
-			what + " was granted with a new revision of the contract.",
+			request + " was granted with a new revision of the contract.",
 			"Ask your license administrator to allocate the new seats to the instance or pool that needs them.",
 		}
 	}
@@ -323,7 +327,7 @@ func requestClosedText(n *notices.Notice) Wording {
 		ending = fmt.Sprintf(": %q.", n.Answer)
 	}
 	return Wording{
-		fmt.Sprintf("License request %d was rejected", n.Request), what + " was rejected" + ending,
+		fmt.Sprintf("License request %d was rejected", n.Request), request + " was rejected" + ending,
 		"Contact the vendor, or open another request.",
 	}
 }

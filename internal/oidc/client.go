@@ -56,7 +56,8 @@ func (a *Attempt) Randomise() {
 	a.Verifier = oauth2.GenerateVerifier()
 }
 
-// optionalScopes begins with the scopes that providers refuse most often. Dex and Okta need groups to send groups.
+// optionalScopes returns the scopes that an attempt may omit, beginning with those that providers refuse most often.
+// Dex and Okta send a user's groups only with the scope "groups".
 func (c *Client) optionalScopes() (list []string) {
 	if c.Offline && slices.Contains(c.scopes, gooidc.ScopeOfflineAccess) {
 		list = append(list, gooidc.ScopeOfflineAccess)
@@ -80,18 +81,21 @@ func (c *Client) scopesOf(a Attempt) []string {
 // Retry returns an attempt with other scopes, if that can fix an error with this OAuth code.
 //
 // Keycloak lists the scopes of the whole realm, and refuses those that the client lacks without saying which.
-// Counting through the combinations arrives first at the one that leaves out only those. Keycloak also refuses
-// offline_access, with not_allowed, to a user who lacks the role of that name.
+// So Retry increments the bit mask a.Dropped to try the combinations in turn. The first one that succeeds omits
+// only the refused scopes. Keycloak also refuses offline_access, with not_allowed, to a user who lacks that role.
 func (c *Client) Retry(a Attempt, code string) (Attempt, bool) {
-	offline := code == "not_allowed" && slices.Contains(c.scopesOf(a), gooidc.ScopeOfflineAccess)
+	offlineRefused := code == "not_allowed" && slices.Contains(c.scopesOf(a), gooidc.ScopeOfflineAccess)
 	combinations := 1 << len(c.optionalScopes())
 	a.Dropped++
-	// The highest bit stands for email, and the next one for profile.
-	if a.Dropped >= combinations/2 {
+	// email and profile are the last two optional scopes, so they have the highest bits.
+	emailBit := combinations >> 1
+	profileBit := combinations >> 2
+	if a.Dropped >= emailBit {
 		// Browsers follow only 16 to 20 redirects, so an attempt without email goes without profile too.
-		a.Dropped |= combinations / 4
+		a.Dropped |= profileBit
 	}
-	return a, (offline || code == "invalid_scope") && a.Dropped < combinations
+	scopeRefused := offlineRefused || code == "invalid_scope"
+	return a, scopeRefused && a.Dropped < combinations
 }
 
 // SignInURL is where a browser signs in.
@@ -151,7 +155,10 @@ func (c *Client) StartDevice(ctx context.Context, a Attempt) (oauth2.DeviceAuthR
 func (c *Client) AwaitDevice(ctx context.Context, a Attempt, code oauth2.DeviceAuthResponse) (Tokens, error) {
 	const defaultInterval = 5 // seconds (RFC 8628, section 3.5)
 	const maxInterval = 60
-	interval := cmp.Or(min(max(code.Interval, 0), maxInterval), defaultInterval)
+	interval := min(code.Interval, maxInterval)
+	if interval <= 0 {
+		interval = defaultInterval
+	}
 	form := url.Values{"grant_type": {deviceGrant}, "device_code": {code.DeviceCode}, "code_verifier": {a.Verifier}}
 	for {
 		select {

@@ -17,8 +17,8 @@ type Identity struct {
 	// Key is the id of the key that signed the token, if the token names one.
 	Key    string
 	Claims map[string]any
-	// Groups are the person's groups that a pool could name, even if they have no role. A caller that is
-	// short of space may drop the groups that no pool names.
+	// Groups are all of the person's groups whose names are valid in a pool's rules, including groups that grant no
+	// role. To save space, a caller may drop the groups that no pool refers to.
 	Groups []string `json:",omitempty"`
 }
 
@@ -81,16 +81,17 @@ func (i *Issuer) revalidate(ctx context.Context, identity *Identity) (*Identity,
 	if ends := time.Unix(identity.Ends, 0); i.options.Now().After(ends) {
 		return nil, expiredError(ends)
 	}
-	listed := func(t *metadata) bool {
+	listsKey := func(t *metadata) bool {
 		return identity.Key == "" || slices.ContainsFunc(t.keys, func(k jose.JSONWebKey) bool {
 			return k.KeyID == identity.Key
 		})
 	}
 	meta, failure := i.cachedMetadata(ctx)
-	if failure == nil && !listed(meta) {
+	if failure == nil && !listsKey(meta) {
+		// The key may be newer than this node's cache.
 		meta, failure = i.awaitFetch(ctx)
 	}
-	if failure == nil && !listed(meta) {
+	if failure == nil && !listsKey(meta) {
 		failure = i.invalidTokenError(errUnknownKey)
 	}
 	return identity, failure
@@ -100,18 +101,18 @@ func (i *Issuer) revalidate(ctx context.Context, identity *Identity) (*Identity,
 func (i *Issuer) trimClaims(identity *Identity) *Identity {
 	var groups []any
 	if findClaim(identity.Claims, i.options.Claim) != nil {
-		// The error for a person without a role says whether the claim was missing.
+		// Keep an empty claim distinct from a missing one, because the two get different error messages.
 		groups = []any{}
 	}
-	names := []string{i.options.UserClaim, verifiedClaim}
+	keptClaims := []string{i.options.UserClaim, verifiedClaim}
 	for _, r := range i.rolesOf(identity.Claims) {
 		groups = append(groups, r.Group)
-		names = append(names, r.UserClaim)
+		keptClaims = append(keptClaims, r.UserClaim)
 	}
 	trimmed := *identity
 	trimmed.Groups = i.groupsOf(identity)
 	trimmed.Claims = map[string]any{i.options.Claim: groups}
-	for _, name := range names {
+	for _, name := range keptClaims {
 		if value := findClaim(identity.Claims, name); value != nil {
 			trimmed.Claims[name] = value
 		}

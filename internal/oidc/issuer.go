@@ -97,7 +97,8 @@ type Error struct {
 	cause error
 }
 
-// withCause adds the cause to the text. It is for sign-ins, whose tokens come from the issuer.
+// withCause adds the cause to the text. That is safe only during a sign-in, where the token comes straight from the
+// provider and not from a caller.
 func (e *Error) withCause() *Error {
 	if e.cause != nil {
 		e.text += " Cause: " + truncateError(e.cause) + "."

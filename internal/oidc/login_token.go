@@ -34,21 +34,25 @@ func IsLoginToken(token string) bool { return strings.HasPrefix(token, loginHead
 // isNamed reports whether any pool refers to a group; other groups are dropped if the token gets too large.
 // complete is false if the UserInfo endpoint failed, so that the token may lack a role. Errors are *Error.
 func (i *Issuer) LoginToken(
-	ctx context.Context, t Tokens, isNamed func(group string) bool,
+	ctx context.Context, tokens Tokens, isNamed func(group string) bool,
 ) (token string, complete bool, err error) {
-	identity, failure := i.identify(ctx, t.ID)
+	identity, failure := i.identify(ctx, tokens.ID)
 	if failure != nil {
 		return "", false, failure
 	}
+	pending := i.pendingLogins.Add(1)
 	defer i.pendingLogins.Add(-1)
-	if i.pendingLogins.Add(1) > maxWaiting {
+	if pending > maxWaiting {
 		return "", false, i.unavailableError(firstPause)
 	}
 	fromIDToken := i.trimClaims(identity)
-	complete = i.accessTokenMatches(ctx, t) && i.addMissingClaims(ctx, t, identity) == nil
+	if i.accessTokenMatches(ctx, tokens) {
+		userInfoErr := i.addMissingClaims(ctx, tokens, identity)
+		complete = userInfoErr == nil
+	}
 	identity = i.trimClaims(identity)
-	if reflect.DeepEqual(identity, fromIDToken) && len(t.ID) <= MaxToken {
-		return t.ID, complete, nil
+	if reflect.DeepEqual(identity, fromIDToken) && len(tokens.ID) <= MaxToken {
+		return tokens.ID, complete, nil
 	}
 	claims := loginClaims{i.options.Name, identity.Subject, identity.Ends, *identity}
 	text, _ := json.Marshal(claims) // all of it came from JSON
@@ -63,15 +67,18 @@ func (i *Issuer) LoginToken(
 	return token, complete, nil
 }
 
-// accessTokenMatches checks the access token against its hash in the ID token, if there is one. The person's access
-// token for another application could bring other groups.
+// accessTokenMatches checks the access token against its hash in the ID token, if there is one. Without the check, a
+// person could present their access token for another application, and gain the groups that they have there.
 func (i *Issuer) accessTokenMatches(ctx context.Context, t Tokens) bool {
 	id, failure := i.verifyToken(ctx, t.ID)
-	if failure != nil || id.AccessTokenHash != "" && id.VerifyAccessToken(t.Access) != nil {
-		i.options.Log.Warn("the access token of a login doesn't match the at_hash claim of its ID token")
-		return false
+	matches := failure == nil
+	if matches && id.AccessTokenHash != "" {
+		matches = id.VerifyAccessToken(t.Access) == nil
 	}
-	return true
+	if !matches {
+		i.options.Log.Warn("the access token of a login doesn't match the at_hash claim of its ID token")
+	}
+	return matches
 }
 
 func (i *Issuer) signLogin(payload string) (string, *Error) {

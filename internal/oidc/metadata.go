@@ -63,7 +63,7 @@ type metadata struct {
 
 // fetchMetadata asks the issuer for its discovery document and its keys.
 func (i *Issuer) fetchMetadata(ctx context.Context) (*metadata, error) {
-	since := i.options.Now()
+	started := i.options.Now()
 	provider, err := gooidc.NewProvider(gooidc.ClientContext(ctx, i.client), i.options.Name)
 	if err != nil {
 		return nil, err
@@ -80,15 +80,15 @@ func (i *Issuer) fetchMetadata(ctx context.Context) (*metadata, error) {
 		document.Algorithms = []jose.SignatureAlgorithm{jose.RS256}
 	}
 	unusable := func(a jose.SignatureAlgorithm) bool { return !slices.Contains(document.Algorithms, a) }
-	t := &metadata{fetchedAt: since, algorithms: slices.DeleteFunc(slices.Clone(algorithms), unusable)}
-	if len(t.algorithms) == 0 {
+	meta := &metadata{fetchedAt: started, algorithms: slices.DeleteFunc(slices.Clone(algorithms), unusable)}
+	if len(meta.algorithms) == 0 {
 		return nil, fmt.Errorf("the identity provider supports none of the signing algorithms %v", algorithms)
 	}
-	t.provider = provider
-	t.discovery = discoveryOf(provider)
-	t.signOutURL, _ = document.SignOut.(string)
-	t.keys, err = i.fetchKeys(ctx, document.Keys)
-	return t, err
+	meta.provider = provider
+	meta.discovery = discoveryOf(provider)
+	meta.signOutURL, _ = document.SignOut.(string)
+	meta.keys, err = i.fetchKeys(ctx, document.Keys)
+	return meta, err
 }
 
 func (i *Issuer) fetchKeys(ctx context.Context, address string) ([]jose.JSONWebKey, error) {
@@ -147,10 +147,10 @@ func isVerificationKey(key *jose.JSONWebKey) bool {
 
 // verify checks a token's signature, issuer, audience and times. It returns errUnknownKey if fetching the keys
 // again may help.
-func (t *metadata) verify(ctx context.Context, token string, o *Options) (*gooidc.IDToken, error) {
-	keys := &keySet{metadata: t}
-	names := make([]string, len(t.algorithms))
-	for n, a := range t.algorithms {
+func (meta *metadata) verify(ctx context.Context, token string, o *Options) (*gooidc.IDToken, error) {
+	keys := &keySet{metadata: meta}
+	names := make([]string, len(meta.algorithms))
+	for n, a := range meta.algorithms {
 		names[n] = string(a)
 	}
 	checks := &gooidc.Config{SkipClientIDCheck: true, SupportedSigningAlgs: names, Now: o.Now}
@@ -189,6 +189,7 @@ func (k *keySet) VerifySignature(_ context.Context, token string) ([]byte, error
 	if !isAcceptedType(header.ExtraHeaders[jose.HeaderType]) {
 		return nil, errors.New("the token is not an ID token or access token")
 	}
+	// The key is unknown if no listed key has the token's key id or, for a token without a key id, if none verifies it.
 	k.unknownKey = true
 	for n := range k.keys {
 		key := &k.keys[n]

@@ -5,6 +5,9 @@ import (
 	"time"
 )
 
+// An Issuer caches the identity provider's metadata: its discovery document and signing keys. This file refreshes the
+// cache, with one fetch at a time and a pause after each.
+
 const (
 	// fetchTimeout limits one attempt to fetch the identity provider's discovery document and keys.
 	fetchTimeout = 5 * time.Second
@@ -25,25 +28,25 @@ const (
 // cachedMetadata returns the issuer's cached keys and settings. It waits only if there are none, or they are too
 // old.
 func (i *Issuer) cachedMetadata(ctx context.Context) (*metadata, *Error) {
-	t := i.cache.Load()
-	if t == nil || i.age(t) > maxAge {
+	meta := i.cache.Load()
+	if meta == nil || i.age(meta) > maxAge {
 		return i.awaitFetch(ctx)
 	}
-	if i.age(t) > refreshAfter {
+	if i.age(meta) > refreshAfter {
 		i.startFetch()
 	}
-	return t, nil
+	return meta, nil
 }
 
-func (i *Issuer) age(t *metadata) time.Duration { return i.options.Now().Sub(t.fetchedAt) }
+func (i *Issuer) age(meta *metadata) time.Duration { return i.options.Now().Sub(meta.fetchedAt) }
 
 // awaitFetch starts or joins a fetch, and returns its result. During a pause, it returns the last result at once.
 func (i *Issuer) awaitFetch(ctx context.Context) (*metadata, *Error) {
-	if i.waiting.Add(1) > maxWaiting {
-		i.waiting.Add(-1)
+	waiting := i.waiting.Add(1)
+	defer i.waiting.Add(-1)
+	if waiting > maxWaiting {
 		return nil, i.unavailableError(firstPause)
 	}
-	defer i.waiting.Add(-1)
 	if done := i.startFetch(); done != nil {
 		select {
 		case <-done:

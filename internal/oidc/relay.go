@@ -19,7 +19,8 @@ var loopbackRedirect = lazy.Regexp(`^http://127\.0\.0\.1:\d+/callback$`)
 // Relays reports whether `licet login` must reach the provider through a node. This is so if it uses the console's
 // OAuth client, and that client has a secret, which must not leave the nodes.
 func (i *Issuer) Relays() bool {
-	return i.options.Secret != "" && (i.options.LoginClient == "" || i.options.LoginClient == i.options.Audience)
+	usesConsoleClient := i.options.LoginClient == "" || i.options.LoginClient == i.options.Audience
+	return usesConsoleClient && i.options.Secret != ""
 }
 
 // Relay adds the client's secret to a request of `licet login`, and returns the provider's response. Anybody can
@@ -29,8 +30,9 @@ func (i *Issuer) Relay(ctx context.Context, endpoint Endpoint, submitted url.Val
 		const body = `{"error":"invalid_request","error_description":"The licet node doesn't relay this request"}`
 		return Reply{http.StatusBadRequest, body}, nil
 	}
+	pending := i.pendingLogins.Add(1)
 	defer i.pendingLogins.Add(-1)
-	if i.pendingLogins.Add(1) > maxWaiting {
+	if pending > maxWaiting {
 		return Reply{}, i.unavailableError(firstPause)
 	}
 	meta, failure := i.cachedMetadata(ctx)
@@ -51,7 +53,8 @@ func (i *Issuer) Relay(ctx context.Context, endpoint Endpoint, submitted url.Val
 	return reply, nil
 }
 
-// isLoginRequest rules out tokens for the client itself, and codes that were meant for the console.
+// isLoginRequest reports whether a request is one that `licet login` sends. This excludes the client credentials grant,
+// which needs no person's approval, and authorization codes that were issued for the console's redirect URL.
 func isLoginRequest(endpoint Endpoint, form url.Values) bool {
 	switch form.Get("grant_type") {
 	case "":

@@ -14,30 +14,30 @@ func (i *Issuer) Now() time.Time { return i.options.Now() }
 
 // Renew exchanges a sign-in's refresh token for the person's current identity. Errors are *Error. Their RetryAfter
 // is 0 if the provider has rejected the person, and positive if it was unreachable.
-func (i *Issuer) Renew(ctx context.Context, old SignIn) (SignIn, error) {
+func (i *Issuer) Renew(ctx context.Context, current SignIn) (SignIn, error) {
 	// The timeout is short, because a user is waiting for a page of the console.
 	ctx, cancel := context.WithTimeout(ctx, fetchTimeout)
 	defer cancel()
 	meta, failure := i.signInMetadata(ctx)
 	if failure != nil {
-		return old, failure
+		return current, failure
 	}
-	tokens, err := i.consoleClient(meta).Refresh(ctx, old.Refresh)
+	tokens, err := i.consoleClient(meta).Refresh(ctx, current.Refresh)
 	if err != nil {
-		return old, err
+		return current, err
 	}
-	old.Refresh = tokens.Refresh
+	current.Refresh = tokens.Refresh
 	// The response need not have an ID token (OpenID Connect Core 1.0, section 12.2).
 	if tokens.ID == "" {
-		identity := *old.Identity
+		identity := *current.Identity
 		identity.Ends = i.Now().Add(RecheckInterval).Unix()
-		old.Identity = &identity
-		return old, nil
+		current.Identity = &identity
+		return current, nil
 	}
-	samePerson := func(identity *Identity) bool { return identity.Subject == old.Identity.Subject }
+	samePerson := func(identity *Identity) bool { return identity.Subject == current.Identity.Subject }
 	next, failure := i.acceptTokens(ctx, tokens, samePerson)
 	if failure != nil {
-		return old, failure
+		return current, failure
 	}
 	return next, nil
 }

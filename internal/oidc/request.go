@@ -39,8 +39,9 @@ func postForm[T any](ctx context.Context, c *Client, endpoint Endpoint, form url
 	return value, nil
 }
 
-// send tries each way of authenticating the client, because providers differ in which they accept. If all are
-// refused, it returns the first refusal that is not about the client: that request may have used up the code.
+// send tries each way of authenticating the client, because providers differ in which they accept. If all fail, it
+// returns the first error that is not about the client's authentication. Later errors can mislead, because the earlier
+// request may have used up a single-use authorization code.
 func (c *Client) send(ctx context.Context, endpoint Endpoint, form url.Values) (Reply, error) {
 	if c.URLs[endpoint] == "" {
 		return Reply{}, unauthorized(
@@ -84,6 +85,8 @@ func (c *Client) senders() []Sender {
 	return []Sender{c.directSender(false), c.relay}
 }
 
+// relay is the Sender that goes through a licet node, which adds the client's secret. It records a success in
+// c.Relayed.
 func (c *Client) relay(ctx context.Context, endpoint Endpoint, form url.Values) (Reply, error) {
 	reply, err := c.Relay(ctx, endpoint, form)
 	c.Relayed = c.Relayed || reply.Status == http.StatusOK

@@ -67,11 +67,13 @@ func (i *Issuer) principal(identity *Identity) (roles.Principal, *Error) {
 	return roles.Principal{}, failure
 }
 
+// principalWithRole returns a principal with the identity's first role and the pools of all roles from rolesOf.
 func (i *Issuer) principalWithRole(identity *Identity) (roles.Principal, *Error) {
 	claims := identity.Claims
 	granted := i.rolesOf(claims)
 	switch {
 	case len(granted) > 0:
+		// The user has a role. The other cases explain why there is none.
 	case claimOverflowed(claims, i.options.Claim):
 		return roles.Principal{}, &Error{
 			code: "forbidden",
@@ -89,36 +91,36 @@ func (i *Issuer) principalWithRole(identity *Identity) (roles.Principal, *Error)
 	default:
 		return roles.Principal{}, noRoleError("none of the groups in its %s claim has a role", i.options.Claim)
 	}
-	r := granted[0]
-	scope := r.Scope
+	firstRole := granted[0]
+	scope := firstRole.Scope
 	scope.Pools = nil
-	for _, joined := range granted {
-		scope.Pools = append(scope.Pools, joined.Scope.Pools...)
+	for _, role := range granted {
+		scope.Pools = append(scope.Pools, role.Scope.Pools...)
 	}
 	slices.Sort(scope.Pools)
 	scope.Pools = slices.Compact(scope.Pools)
-	if r.UserClaim != "" {
+	if firstRole.UserClaim != "" {
 		var err error
-		if scope.User, err = userOf(claims, r.UserClaim); err != nil {
+		if scope.User, err = userOf(claims, firstRole.UserClaim); err != nil {
 			return roles.Principal{}, noRoleError("%v", err)
 		}
 	}
 	name, err := roles.IssuedID(i.options.Name, identity.Subject)
-	p := roles.Principal{
+	principal := roles.Principal{
 		Kind:   roles.ByIssuer,
 		ID:     name,
-		Role:   r.Role,
+		Role:   firstRole.Role,
 		Scope:  scope,
-		Person: personOf(claims, cmp.Or(r.UserClaim, i.options.UserClaim)),
+		Person: personOf(claims, cmp.Or(firstRole.UserClaim, i.options.UserClaim)),
 	}
-	p.Groups = i.groupsOf(identity)
-	if err = errors.Join(err, p.Check()); err != nil {
+	principal.Groups = i.groupsOf(identity)
+	if err = errors.Join(err, principal.Check()); err != nil {
 		return roles.Principal{}, noRoleError("%v", err)
 	}
-	return p, nil
+	return principal, nil
 }
 
-// groupsOf returns the groups of a token that a pool could name (rule W2).
+// groupsOf returns the identity's groups whose names are valid in a pool's rules (rule W2).
 func (i *Issuer) groupsOf(identity *Identity) (list []string) {
 	if identity.Groups != nil {
 		return identity.Groups
@@ -154,7 +156,10 @@ func noRoleError(format string, args ...any) *Error {
 // a distributed claim (OpenID Connect Core 1.0, section 5.6.2), or with "hasgroups".
 func claimOverflowed(claims map[string]any, name string) bool {
 	externalClaims, _ := claims["_claim_names"].(map[string]any)
-	return externalClaims[name] != nil || name == "groups" && fmt.Sprint(claims["hasgroups"]) == "true"
+	if externalClaims[name] != nil {
+		return true
+	}
+	return name == "groups" && fmt.Sprint(claims["hasgroups"]) == "true"
 }
 
 // userOf returns the user that a claim names. An e-mail address is accepted only if the identity

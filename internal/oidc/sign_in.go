@@ -97,7 +97,8 @@ func FormatOAuthError(code, description string) string {
 func (i *Issuer) addMissingClaims(ctx context.Context, tokens Tokens, identity *Identity) error {
 	meta := i.cache.Load()
 	p, failure := i.principal(identity)
-	complete := p.Person != "" && (failure == nil || findClaim(identity.Claims, i.options.Claim) != nil)
+	hasRoleOrGroups := failure == nil || findClaim(identity.Claims, i.options.Claim) != nil
+	complete := p.Person != "" && hasRoleOrGroups
 	if complete || !strings.HasPrefix(meta.provider.UserInfoEndpoint(), "https://") {
 		return nil
 	}
@@ -108,6 +109,7 @@ func (i *Issuer) addMissingClaims(ctx context.Context, tokens Tokens, identity *
 	return err
 }
 
+// addUserInfo fetches claims from the provider's UserInfo endpoint, and adds those that the identity lacks.
 func (i *Issuer) addUserInfo(ctx context.Context, meta *metadata, tokens Tokens, identity *Identity) error {
 	ctx, cancel := context.WithTimeout(gooidc.ClientContext(ctx, i.client), fetchTimeout)
 	defer cancel()

@@ -37,9 +37,9 @@ func AccountState(x apiv1.Account) Code {
 
 // SyncResults returns the result for each user of a sync, with "dormant" for users who are blocked
 // because they haven't logged in for too long.
-func SyncResults(x apiv1.Synced) []string {
-	results := slices.Clone(x.Results)
-	for _, index := range x.Dormant {
+func SyncResults(synced apiv1.Synced) []string {
+	results := slices.Clone(synced.Results)
+	for _, index := range synced.Dormant {
 		if int(index) < len(results) {
 			results[index] = "dormant"
 		}
@@ -62,13 +62,13 @@ func DormancyExemption(x apiv1.Account) string {
 }
 
 // DormancyWarning explains the effect if an instance has never reported a login. Otherwise it is empty.
-func DormancyWarning(x apiv1.DormantAccounts) string {
+func DormancyWarning(dormant apiv1.DormantAccounts) string {
 	const noLogins = "This instance has never reported a login to licet, so every user will eventually look dormant. "
 	switch {
-	case x.Waits:
+	case dormant.Waits:
 		return noLogins + "The dormancy rule therefore blocks nobody until the application reports its first login, " +
 			"and counts the days from then."
-	case x.NoLogins:
+	case dormant.NoLogins:
 		return noLogins + "A blocked user gets their license back only " +
 			"if the application checks their login with licet."
 	}

@@ -23,16 +23,18 @@ var BlockColumns = Table[apiv1.Block]{
 
 // BlockEffects calls report for each effect of blocking a user, such as ("remove", "2 queued requests").
 // The verb is separate, so that the caller can choose its tense.
-func BlockEffects(x apiv1.BlockChange, report func(verb, object string)) {
+func BlockEffects(change apiv1.BlockChange, report func(verb, object string)) {
 	reportIf := func(applies bool, verb, object string) {
 		if applies {
 			report(verb, object)
 		}
 	}
-	report("block", humanize.JoinNonEmpty(" of customer ", x.Name+" in all pools and instances", x.Customer))
-	reportIf(x.Leases > 0, "revoke", humanize.Plural(x.Leases, "lease")+"; a running program stops at its next renewal")
-	reportIf(x.Tickets > 0, "remove", humanize.Plural(x.Tickets, "queued request"))
-	reportIf(len(x.Instances) > 0, "block", "their named-user license on "+strings.Join(x.Instances, ", "))
-	reportIf(len(x.Tokens) > 0, "revoke", humanize.Plural(len(x.Tokens), "token")+": "+strings.Join(x.Tokens, ", "))
-	reportIf(len(x.Pools) > 0, "remove", "them from the reservations of pool "+strings.Join(x.Pools, ", "))
+	report("block", humanize.JoinNonEmpty(" of customer ", change.Name+" in all pools and instances", change.Customer))
+	leases := humanize.Plural(change.Leases, "lease")
+	reportIf(change.Leases > 0, "revoke", leases+"; a running program stops at its next renewal")
+	reportIf(change.Tickets > 0, "remove", humanize.Plural(change.Tickets, "queued request"))
+	reportIf(len(change.Instances) > 0, "block", "their named-user license on "+strings.Join(change.Instances, ", "))
+	tokens := humanize.Plural(len(change.Tokens), "token")
+	reportIf(len(change.Tokens) > 0, "revoke", tokens+": "+strings.Join(change.Tokens, ", "))
+	reportIf(len(change.Pools) > 0, "remove", "them from the reservations of pool "+strings.Join(change.Pools, ", "))
 }

@@ -47,10 +47,11 @@ func compare(path string, before, after any) []Change {
 	switch {
 	case wasObject && isObject:
 		return compareFields(path, oldFields, newFields)
-	case len(oldList)+len(newList) == 0:
+	case len(oldList)+len(newList) == 0: // neither value is a list with entries
 		return compareTexts(path, formatValue(path, before), formatValue(path, after))
 	}
-	if _, ofObjects := slices.Concat(oldList, newList)[0].(map[string]any); ofObjects {
+	firstEntry := slices.Concat(oldList, newList)[0]
+	if _, isObjectList := firstEntry.(map[string]any); isObjectList {
 		return compareEntries(path, oldList, newList)
 	}
 	return compareTexts(path, formatList(oldList, newList), formatList(newList, oldList))
@@ -77,6 +78,7 @@ func compareFields(path string, before, after map[string]any) (changes []Change)
 func compareEntries(path string, before, after []any) []Change {
 	oldNames, oldEntries := indexByName(before)
 	newNames, newEntries := indexByName(after)
+	// Compare the order of only the entries that both lists have.
 	oldNames = slices.DeleteFunc(oldNames, func(name string) bool { return newEntries[name] == nil })
 	newNames = slices.DeleteFunc(newNames, func(name string) bool { return oldEntries[name] == nil })
 	order := compareTexts("order of "+path, strings.Join(oldNames, ", "), strings.Join(newNames, ", "))

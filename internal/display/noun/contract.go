@@ -137,7 +137,7 @@ func boundCluster(c contract) string {
 	switch {
 	case c.ClusterKey == "":
 		return "any"
-	case c.Unproven:
+	case c.Unproven: // the contract names a key that isn't this cluster's
 		return "another one, with key " + c.ClusterKey
 	}
 	return "only this one"
@@ -149,7 +149,7 @@ func contractState(c contract, active, starts string) string {
 	switch {
 	case c.Ended:
 		state = "ended"
-	case c.Waits:
+	case c.Waits: // the contract hasn't started yet
 		return starts + " " + humanize.FormatTime(c.Start)
 	case c.OverAllocated:
 		state = "over_allocated"

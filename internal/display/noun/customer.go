@@ -85,55 +85,55 @@ func ContactNote(x customer) string {
 }
 
 // DescribeRemoval names a customer and everything that is deleted with it.
-func DescribeRemoval(x apiv1.CustomerRemoval) string {
+func DescribeRemoval(removal apiv1.CustomerRemoval) string {
 	var pools, instances string
-	if len(x.Pools) > 0 {
-		pools = humanize.PluralWord(len(x.Pools), "pool", "pools") + " " + humanize.AbbreviateList(x.Pools)
+	if len(removal.Pools) > 0 {
+		pools = humanize.PluralWord(len(removal.Pools), "pool", "pools") + " " + humanize.AbbreviateList(removal.Pools)
 	}
-	if x.Instances > 0 {
-		instances = humanize.Plural(x.Instances, "instance") + " with all named users"
+	if removal.Instances > 0 {
+		instances = humanize.Plural(removal.Instances, "instance") + " with all named users"
 	}
-	tokens := countIfAny(x.Tokens, "token")
-	deleted := humanize.JoinNonEmpty(", ", pools, tokens, countIfAny(x.Groups, "group"), instances)
-	return withRemark("customer "+x.Name, deleted)
+	tokens := countIfAny(removal.Tokens, "token")
+	deleted := humanize.JoinNonEmpty(", ", pools, tokens, countIfAny(removal.Groups, "group"), instances)
+	return withRemark("customer "+removal.Name, deleted)
 }
 
 // DescribeSetup describes the contract, pools and credentials that a customer has after an order. It shows no
 // secrets.
-func DescribeSetup(x apiv1.CustomerSetup, order apiv1.CustomerOrder, now time.Time) []string {
-	name := cmp.Or(x.Name, x.Customer)
-	if x.State == apiv1.CustomerRemoved {
+func DescribeSetup(setup apiv1.CustomerSetup, order apiv1.CustomerOrder, now time.Time) []string {
+	name := cmp.Or(setup.Name, setup.Customer)
+	if setup.State == apiv1.CustomerRemoved {
 		return []string{fmt.Sprintf("%s was removed after this order, so nothing changes. "+
 			"To bring the customer back, add a new revision or contract.", name)}
 	}
-	lines := []string{fmt.Sprintf("%s has contract %s.", name, x.Contract)}
-	if x.Repeated {
-		lines[0] += " This order was already added, so nothing changes." + ignoredLimitsHint(x, order)
+	lines := []string{fmt.Sprintf("%s has contract %s.", name, setup.Contract)}
+	if setup.Repeated {
+		lines[0] += " This order was already added, so nothing changes." + ignoredLimitsHint(setup, order)
 	}
-	if x.State == apiv1.CustomerSuspended {
+	if setup.State == apiv1.CustomerSuspended {
 		lines = append(lines, "The customer is suspended, and gets no seats until you run `licet customer resume`.")
 	}
-	doc := orderedContract(order)
-	startsLater := doc != nil && doc.Start.After(now)
-	for _, p := range x.Pools {
-		lines = append(lines, describeOrderedPool(p, x.State, startsLater)...)
+	ordered := orderedContract(order)
+	startsLater := ordered != nil && ordered.Start.After(now)
+	for _, p := range setup.Pools {
+		lines = append(lines, describeOrderedPool(p, setup.State, startsLater)...)
 	}
 	if startsLater {
-		lines = append(lines, describeFutureOrder(doc))
+		lines = append(lines, describeFutureOrder(ordered))
 	}
-	lines = append(lines, x.Warnings...)
-	switch a := x.Administrator; {
-	case a == nil && doc != nil && !doc.Ends().After(now):
+	lines = append(lines, setup.Warnings...)
+	switch admin := setup.Administrator; {
+	case admin == nil && ordered != nil && !ordered.Ends().After(now):
 		lines = append(lines, "No sign-in credentials are created for an order that has ended.")
-	case a == nil:
+	case admin == nil:
 		lines = append(lines, "The customer already has sign-in credentials, so no new ones are created.")
-	case a.Person == "":
-		lines = append(lines, "The customer's administrator signs in with a token"+tokenExpiryClause(a))
+	case admin.Person == "":
+		lines = append(lines, "The customer's administrator signs in with a token"+tokenExpiryClause(admin))
 	default:
-		lines = append(lines, "The customer's administrator signs in as "+a.Person+tokenExpiryClause(a))
+		lines = append(lines, "The customer's administrator signs in as "+admin.Person+tokenExpiryClause(admin))
 	}
-	if x.Desktops != nil {
-		expiry := tokenExpiryClause(x.Desktops)
+	if setup.Desktops != nil {
+		expiry := tokenExpiryClause(setup.Desktops)
 		lines = append(lines, "The customer's desktops get a connection file for all its pools"+expiry)
 	}
 	return lines
@@ -149,19 +149,26 @@ func orderedContract(order apiv1.CustomerOrder) *signed.Contract {
 	return nil
 }
 
-// ignoredLimitsHint says how to get the size or expiry that a repeated order asks for, unless a pool has them.
-func ignoredLimitsHint(x apiv1.CustomerSetup, order apiv1.CustomerOrder) string {
+// ignoredLimitsHint is for a repeated order, whose size, expiry and fixed flag are ignored. If no pool has the ordered
+// values already, it names the command that sets them.
+func ignoredLimitsHint(setup apiv1.CustomerSetup, order apiv1.CustomerOrder) string {
 	asOrdered := func(p apiv1.Pool) bool {
 		d := p.Definition
-		sameEnd := order.ValidUntil == nil || d.ValidUntil != nil && d.ValidUntil.Equal(*order.ValidUntil)
-		return sameEnd && cmp.Or(order.Size, d.Size) == d.Size && (!order.Fixed || IsFixed(d))
+		if order.ValidUntil != nil {
+			if d.ValidUntil == nil || !d.ValidUntil.Equal(*order.ValidUntil) {
+				return false
+			}
+		}
+		sizeMatches := order.Size == 0 || order.Size == d.Size
+		fixedMatches := !order.Fixed || IsFixed(d)
+		return sizeMatches && fixedMatches
 	}
-	if len(x.Pools) == 0 || slices.ContainsFunc(x.Pools, asOrdered) {
+	if len(setup.Pools) == 0 || slices.ContainsFunc(setup.Pools, asOrdered) {
 		return ""
 	}
 	name := "POOL"
-	if len(x.Pools) == 1 {
-		name = x.Pools[0].Definition.Name
+	if len(setup.Pools) == 1 {
+		name = setup.Pools[0].Definition.Name
 	}
 	return " To change the pool, run `licet pool update " + name + "` with --size, --valid-until or --fixed."
 }
@@ -183,7 +190,7 @@ func describeFutureOrder(doc *signed.Contract) string {
 
 // describeOrderedPool describes a pool as it is today. If the order starts later, it may change the pool then.
 func describeOrderedPool(p apiv1.Pool, state apiv1.CustomerState, startsLater bool) []string {
-	d := p.Definition
+	definition := p.Definition
 	until := ""
 	if p.Ends != nil {
 		until = " until " + humanize.LastDay(*p.Ends)
@@ -192,22 +199,24 @@ func describeOrderedPool(p apiv1.Pool, state apiv1.CustomerState, startsLater bo
 		}
 	}
 	fixed := ""
-	if IsFixed(d) {
+	if IsFixed(definition) {
 		fixed = ", fixed"
 	}
-	seats := humanize.Plural(d.Size, UnitName(p))
-	current := slices.DeleteFunc(sortedKeys(d.Products), func(name string) bool { return p.Use.Products[name].Dropped })
+	seats := humanize.Plural(definition.Size, UnitName(p))
+	isDropped := func(name string) bool { return p.Use.Products[name].Dropped }
+	current := slices.DeleteFunc(sortedKeys(definition.Products), isDropped)
 	if len(current) == 0 {
-		return []string{fmt.Sprintf("Pool %s (%s%s) has no seats.", d.Name, p.State, fixed)}
+		return []string{fmt.Sprintf("Pool %s (%s%s) has no seats.", definition.Name, p.State, fixed)}
 	}
 	products := humanize.AbbreviateList(current)
-	lines := []string{fmt.Sprintf("Pool %s (%s%s) has %s of %s%s.", d.Name, p.State, fixed, seats, products, until)}
-	if len(d.MoreContracts) > 0 {
-		contracts := append([]string{d.Contract}, d.MoreContracts...)
+	summary := fmt.Sprintf("Pool %s (%s%s) has %s of %s%s.", definition.Name, p.State, fixed, seats, products, until)
+	lines := []string{summary}
+	if len(definition.MoreContracts) > 0 {
+		contracts := append([]string{definition.Contract}, definition.MoreContracts...)
 		list := humanize.AbbreviateList(contracts)
 		lines = append(lines, "It draws on the contracts "+list+", each until it expires.")
 	}
-	if n := p.Use.Capacity; n != nil && *n < d.Size && state != apiv1.CustomerSuspended {
+	if n := p.Use.Capacity; n != nil && *n < definition.Size && state != apiv1.CustomerSuspended {
 		reason := CapacityReason(p.Use.LimitedBy)
 		lines = append(lines, fmt.Sprintf("Today, the pool can grant %d of them: %s.", *n, reason))
 	}

@@ -115,8 +115,8 @@ func (f *Field) Parse(label, input string) (value any, err error) {
 	return value, nil
 }
 
-// fieldIndexes caches a map from JSON names to field indexes for each struct type. The indexes start at 1, so that
-// an unknown name causes a panic instead of selecting the first field.
+// fieldIndexes caches a map from JSON names to field indexes for each struct type. It stores each index plus 1, so
+// that an unknown name gives the index -1 and panics, instead of selecting the first field.
 var fieldIndexes sync.Map
 
 // ValueIn finds the field in object, which must point to a struct of package apiv1 that has this field.
@@ -131,7 +131,8 @@ func (f *Field) ValueIn(object any) reflect.Value {
 		}
 		indexes, _ = fieldIndexes.LoadOrStore(v.Type(), found)
 	}
-	return v.Field(indexes.(map[string]int)[f.Name] - 1)
+	indexByName := indexes.(map[string]int)
+	return v.Field(indexByName[f.Name] - 1)
 }
 
 // Get returns the field's value in the struct that object points to.

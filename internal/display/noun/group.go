@@ -24,15 +24,17 @@ func MembersOf(m *apiv1.GroupMembers) []string {
 }
 
 // DescribeGroupChange describes the effects of a change to a group, with one sentence for each.
-func DescribeGroupChange(x apiv1.GroupChange) (sentences []string) {
-	if x.AddedTotal > 0 {
-		sentences = append(sentences, "Group "+x.Name+" gains "+summariseMembers(x.AddedTotal, x.Added)+".")
+func DescribeGroupChange(change apiv1.GroupChange) (sentences []string) {
+	if change.AddedTotal > 0 {
+		added := summariseMembers(change.AddedTotal, change.Added)
+		sentences = append(sentences, "Group "+change.Name+" gains "+added+".")
 	}
-	if x.RemovedTotal > 0 {
-		sentences = append(sentences, "Group "+x.Name+" loses "+summariseMembers(x.RemovedTotal, x.Removed)+".")
+	if change.RemovedTotal > 0 {
+		removed := summariseMembers(change.RemovedTotal, change.Removed)
+		sentences = append(sentences, "Group "+change.Name+" loses "+removed+".")
 	}
-	if x.TicketsTotal > 0 {
-		requests := humanize.Plural(x.TicketsTotal, "waiting request")
+	if change.TicketsTotal > 0 {
+		requests := humanize.Plural(change.TicketsTotal, "waiting request")
 		sentences = append(sentences, "The change removes "+requests+" from the queues.")
 	}
 	return sentences
@@ -109,9 +111,9 @@ func TrustsClientGroups(d apiv1.PoolDefinition) bool {
 }
 
 // GroupsOf lists the groups that a pool's rules name, sorted.
-func GroupsOf(d apiv1.PoolDefinition) (list []string) {
-	restrictions := []*apiv1.Restriction{d.Restriction}
-	for _, x := range d.Products {
+func GroupsOf(definition apiv1.PoolDefinition) (list []string) {
+	restrictions := []*apiv1.Restriction{definition.Restriction}
+	for _, x := range definition.Products {
 		restrictions = append(restrictions, x.Restriction, x.BorrowRestriction)
 		for _, r := range x.Reservations {
 			list = append(list, r.Groups...)
@@ -122,7 +124,7 @@ func GroupsOf(d apiv1.PoolDefinition) (list []string) {
 			list = slices.Concat(list, r.IncludeGroups, r.ExcludeGroups)
 		}
 	}
-	for _, x := range d.Limits {
+	for _, x := range definition.Limits {
 		list = append(list, x.Groups...)
 	}
 	slices.Sort(list)

@@ -51,10 +51,20 @@ type InstanceArea struct {
 }
 
 // ActiveUsers returns the number of active users, or 0 if it is unknown.
-func (a InstanceArea) ActiveUsers() uint64 { return *cmp.Or(a.Active, new(uint64)) }
+func (a InstanceArea) ActiveUsers() uint64 {
+	if a.Active == nil {
+		return 0
+	}
+	return *a.Active
+}
 
 // AllowedUsers is how many users may be active.
-func (a InstanceArea) AllowedUsers() uint64 { return *cmp.Or(a.Limit, &a.Allocation) + a.Overdraft }
+func (a InstanceArea) AllowedUsers() uint64 {
+	if a.Limit != nil {
+		return *a.Limit + a.Overdraft
+	}
+	return a.Allocation + a.Overdraft
+}
 
 // AreasOf lists the areas of an instance.
 func AreasOf(x apiv1.Instance) (list []InstanceArea) {

@@ -7,6 +7,10 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
+// Some fields of apiv1.Lease have other names than the manual uses. Anchor is the lease's home node. Riding means that
+// this node is isolated, and the lease is in its partition grace period, which ends at RideUntil. Outside means that a
+// monitored license server has granted the seat. Warned means that an idle seat is about to be released.
+
 type lease = apiv1.Lease
 
 // LeaseColumns defines how leases, which are checked-out seats, are displayed. Each [Column] has a name for the

@@ -8,6 +8,8 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
+// A pool whose Watch field is set is a monitored pool: it mirrors a feature of a FlexNet or RLM license server.
+
 type pool = apiv1.Pool
 
 // PoolColumns defines how pools of seats are displayed. Each [Column] has a name for the command line, its visibility
@@ -110,13 +112,13 @@ func callerGroups(trusted, ignored string) func(pool) any {
 func IsFixed(d apiv1.PoolDefinition) bool { return d.Fixed != nil && *d.Fixed }
 
 // idleSeats says when a pool releases idle seats.
-func idleSeats(d apiv1.PoolDefinition) string {
+func idleSeats(definition apiv1.PoolDefinition) string {
 	var times []string
-	if d.IdleAfter != 0 {
-		times = append(times, fmt.Sprintf("after %d s", d.IdleAfter))
+	if definition.IdleAfter != 0 {
+		times = append(times, fmt.Sprintf("after %d s", definition.IdleAfter))
 	}
-	for _, name := range sortedKeys(d.Products) {
-		if after := d.Products[name].IdleAfter; after != 0 {
+	for _, name := range sortedKeys(definition.Products) {
+		if after := definition.Products[name].IdleAfter; after != 0 {
 			times = append(times, fmt.Sprintf("after %d s for %s", after, name))
 		}
 	}
@@ -124,17 +126,17 @@ func idleSeats(d apiv1.PoolDefinition) string {
 		return ""
 	}
 	condition := ", if somebody is waiting"
-	if d.IdleAlways {
+	if definition.IdleAlways {
 		condition = ", even if nobody is waiting"
 	}
 	return "released " + strings.Join(times, ", ") + condition
 }
 
-// stricterSeats lists the products whose seats the pool counts more strictly than its contract.
-func stricterSeats(d apiv1.PoolDefinition) string {
+// stricterSeats lists the products for which the pool lets fewer sessions share a seat than the contract would.
+func stricterSeats(definition apiv1.PoolDefinition) string {
 	var list []string
-	for _, name := range sortedKeys(d.Products) {
-		x := d.Products[name]
+	for _, name := range sortedKeys(definition.Products) {
+		x := definition.Products[name]
 		sessions := labelled("up to", countIfAny(x.Sessions, "session"))
 		if text := humanize.JoinNonEmpty(", ", x.Seat, sessions); text != "" {
 			list = append(list, name+": "+text)

@@ -10,6 +10,9 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
+// This file explains to people why a pool has no free seat, or less capacity than its size. In the API, Watch is set
+// for a pool that monitors another license server, and Dropped marks a product that no contract grants any more.
+
 // noneFreeReasons explains the API's codes for why a pool can't grant a seat (rule P9).
 var noneFreeReasons = map[string]string{
 	"inactive":       "the pool is inactive",
@@ -73,10 +76,11 @@ func stateClauses(x apiv1.Pool) []string {
 	case len(reasons) > 0:
 		return reasons
 	}
-	return []string{map[apiv1.PoolState]string{
+	phrases := map[apiv1.PoolState]string{
 		apiv1.PoolStateActive: "is active", apiv1.PoolStateInactive: "is inactive",
 		apiv1.PoolStateEnded: "has ended", apiv1.PoolStateDeleting: "is being deleted",
-	}[x.State]}
+	}
+	return []string{phrases[x.State]}
 }
 
 // CurrentProducts lists a pool's products, without those that it only keeps for a later purchase (rule P11).
@@ -172,58 +176,59 @@ func DescribeLosses(losses []apiv1.PoolLoss) []string {
 	return lines
 }
 
-func describeLoss(x apiv1.PoolLoss) string {
+func describeLoss(loss apiv1.PoolLoss) string {
 	start := ""
-	if x.At != nil {
-		start = " from " + humanize.FirstDay(*x.At)
+	if loss.At != nil {
+		start = " from " + humanize.FirstDay(*loss.At)
 	}
-	reason := CapacityReason(x.Why)
-	if x.To == 0 {
-		reason = NoCapacityReason(x.Why)
+	reason := CapacityReason(loss.Why)
+	if loss.To == 0 {
+		reason = NoCapacityReason(loss.Why)
 	}
 	capacity := fmt.Sprintf("%s instead of %d, with %d in use",
-		humanize.Plural(x.To, seatOrUnit(x.Units)), x.From, x.Used)
+		humanize.Plural(loss.To, seatOrUnit(loss.Units)), loss.From, loss.Used)
 	switch {
-	case !x.Stops:
-		effect := fmt.Sprintf("Pool %s will shrink for %s%s to %s", x.Pool, x.Product, start, capacity)
+	case !loss.Stops:
+		effect := fmt.Sprintf("Pool %s will shrink for %s%s to %s", loss.Pool, loss.Product, start, capacity)
 		return humanize.JoinNonEmpty(": ", effect, reason) + "."
-	case x.To < x.From:
-		effect := fmt.Sprintf("Pool %s will stop granting %s%s", x.Pool, cmp.Or(x.Product, "seats"), start)
+	case loss.To < loss.From:
+		effect := fmt.Sprintf("Pool %s will stop granting %s%s", loss.Pool, cmp.Or(loss.Product, "seats"), start)
 		return humanize.JoinNonEmpty(": ", effect, reason) + ". It will have " + capacity + "."
 	}
-	return fmt.Sprintf("Pool %s will stop granting %s%s: %s.", x.Pool, x.Product, start, reason)
+	return fmt.Sprintf("Pool %s will stop granting %s%s: %s.", loss.Pool, loss.Product, start, reason)
 }
 
 // NoneFreeReason says why no seat of a product is free. It is empty if some are.
-func NoneFreeReason(x apiv1.ProductUse) string {
-	if x.Dropped {
+func NoneFreeReason(use apiv1.ProductUse) string {
+	if use.Dropped {
 		return "no longer in a contract"
 	}
-	if x.NoneFree == "in_use" && x.LimitedBy != "" {
-		return CapacityReason(x.LimitedBy)
+	if use.NoneFree == "in_use" && use.LimitedBy != "" {
+		return CapacityReason(use.LimitedBy)
 	}
-	if x.NoneFree == "in_use" && x.Cost != 0 {
+	if use.NoneFree == "in_use" && use.Cost != 0 {
 		return "too few units are left"
 	}
-	return cmp.Or(noneFreeReasons[x.NoneFree], humanize.CodeToWords(x.NoneFree))
+	return cmp.Or(noneFreeReasons[use.NoneFree], humanize.CodeToWords(use.NoneFree))
 }
 
 // PoolNoneFreeReason says why no seat of any product is free. It is empty if some are.
 func PoolNoneFreeReason(x apiv1.Pool) string {
-	why := ""
+	commonReason := ""
 	hasProducts := len(CurrentProducts(x)) > 0
 	for _, name := range sortedKeys(x.Use.Products) {
 		switch productReason := NoneFreeReason(x.Use.Products[name]); {
 		case hasProducts && x.Use.Products[name].Dropped:
+			// A dropped product matters only if the pool has no others.
 		case productReason == "":
 			return ""
-		case why != "" && why != productReason:
+		case commonReason != "" && commonReason != productReason:
 			return "the reason differs by product"
 		default:
-			why = productReason
+			commonReason = productReason
 		}
 	}
-	return why
+	return commonReason
 }
 
 // FormatFreeSeats formats the number of a pool's free seats. It returns "" if the API's response lacks the number.

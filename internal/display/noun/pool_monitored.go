@@ -47,8 +47,8 @@ func LicenseExpiryWarnings(pools []apiv1.Pool, now time.Time) (list []Warning) {
 		server string
 		ends   time.Time
 	}
-	var order []expiry
-	expiring := map[expiry][]string{}
+	var expiries []expiry
+	poolsByExpiry := map[expiry][]string{}
 	for _, x := range pools {
 		if !IsMonitored(x) {
 			continue
@@ -58,21 +58,21 @@ func LicenseExpiryWarnings(pools []apiv1.Pool, now time.Time) (list []Warning) {
 			if left := date.Ends.Sub(now); left > WarnAhead || left < -warnAfterExpiry {
 				continue
 			}
-			if expiring[key] == nil {
-				order = append(order, key)
+			if poolsByExpiry[key] == nil {
+				expiries = append(expiries, key)
 			}
-			expiring[key] = append(expiring[key], x.Definition.Name)
+			poolsByExpiry[key] = append(poolsByExpiry[key], x.Definition.Name)
 		}
 	}
-	slices.SortStableFunc(order, func(a, b expiry) int { return a.ends.Compare(b.ends) })
-	for _, x := range order {
+	slices.SortStableFunc(expiries, func(a, b expiry) int { return a.ends.Compare(b.ends) })
+	for _, x := range expiries {
 		verb := "were"
 		if x.ends.After(now) {
 			verb = "are"
 		}
 		list = append(list, Warning{
 			fmt.Sprintf("licenses of monitored server %s %s valid only until %s: %s",
-				x.server, verb, humanize.LastDay(x.ends), humanize.AbbreviateList(expiring[x])),
+				x.server, verb, humanize.LastDay(x.ends), humanize.AbbreviateList(poolsByExpiry[x])),
 			"Ask the vendor for a new license file, and install it on that server.",
 		})
 	}

@@ -31,8 +31,8 @@ func settingColumn(field string) Column[pool] {
 	return settingLines[i].column()
 }
 
-// withSettingColumns inserts all generated columns that a table lacks, in front of the column named before.
-func withSettingColumns(table Table[pool], before string) Table[pool] {
+// withSettingColumns inserts all generated columns that a table lacks, in front of the column called nextColumn.
+func withSettingColumns(table Table[pool], nextColumn string) Table[pool] {
 	index := func(name string) int {
 		return slices.IndexFunc(table, func(c Column[pool]) bool { return c.Name == name })
 	}
@@ -42,6 +42,6 @@ func withSettingColumns(table Table[pool], before string) Table[pool] {
 			missing = append(missing, line.column())
 		}
 	}
-	at := index(before)
+	at := index(nextColumn)
 	return slices.Concat(table[:at], missing, table[at:])
 }

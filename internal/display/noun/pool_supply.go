@@ -102,10 +102,11 @@ func unitWarnings(x apiv1.Pool) []Warning {
 			}
 		}
 	}
+	// A limit is too small if even the cheapest product that it applies to doesn't fit.
 	slices.SortStableFunc(products, func(a, b PoolProduct) int { return cmp.Compare(a.Cost, b.Cost) })
 	for _, limit := range x.Definition.Limits {
 		cheapest := slices.IndexFunc(products, func(p PoolProduct) bool {
-			return cmp.Or(limit.Product, p.Name) == p.Name
+			return limit.Product == "" || limit.Product == p.Name
 		})
 		if cheapest >= 0 && limit.Seats < products[cheapest].Cost {
 			return tooSmall("limit "+limit.Name, limit.Seats, products[cheapest])
@@ -120,22 +121,23 @@ func supplyWarnings(x apiv1.Pool, now time.Time) (list []Warning) {
 		return nil
 	}
 	name := x.Definition.Name
-	if s := x.Supply.Shrinks; s != nil && s.At.Sub(now) <= WarnAhead {
-		until := humanize.LastDay(s.At)
-		isEnding := func(c apiv1.PoolContract) bool { return c.Contract == s.Contract }
+	if shrink := x.Supply.Shrinks; shrink != nil && shrink.At.Sub(now) <= WarnAhead {
+		until := humanize.LastDay(shrink.At)
+		isEnding := func(c apiv1.PoolContract) bool { return c.Contract == shrink.Contract }
 		if i := slices.IndexFunc(x.Supply.Contracts, isEnding); i >= 0 {
 			until = contractTerm(x.Supply.Contracts[i])
 		}
 		list = append(list, Warning{
 			fmt.Sprintf("pool %s will shrink from %d to %s of %s after the end of contract %s, which is valid until %s",
-				name, s.From, humanize.Plural(s.To, UnitName(x)), s.Product, s.Contract, until),
+				name, shrink.From, humanize.Plural(shrink.To, UnitName(x)), shrink.Product, shrink.Contract, until),
 			"Ask the vendor to renew the contract, or add another contract to the pool.",
 		})
 	}
 	unexpired := slices.DeleteFunc(slices.Clone(x.Supply.Contracts), func(c apiv1.PoolContract) bool {
 		return !now.Before(c.Ends)
 	})
-	proven := slices.ContainsFunc(unexpired, func(c apiv1.PoolContract) bool { return c.Proven })
+	// A contract is "proven" if the vendor has signed it for this cluster, which the vendor's programs can verify.
+	anyProven := slices.ContainsFunc(unexpired, func(c apiv1.PoolContract) bool { return c.Proven })
 	for _, c := range unexpired {
 		if len(c.Unlike) > 0 {
 			list = append(list, Warning{
@@ -145,7 +147,7 @@ func supplyWarnings(x apiv1.Pool, now time.Time) (list []Warning) {
 				"Remove the contract from the pool, and create a separate pool for it.",
 			})
 		}
-		if proven && !c.Proven {
+		if anyProven && !c.Proven {
 			list = append(list, Warning{
 				fmt.Sprintf("pool %s has no proof for the seats of contract %s, unlike its other seats, "+
 					"so the vendor's programs may reject them", name, c.Contract),
@@ -160,67 +162,69 @@ func supplyWarnings(x apiv1.Pool, now time.Time) (list []Warning) {
 // contract's unallocated seats, unless the contract only starts when the pool's other contracts have
 // ended.
 func WithContract(x apiv1.Pool, c apiv1.Contract) apiv1.PoolDefinition {
-	d := x.Definition
-	d.MoreContracts = append(slices.Clone(d.MoreContracts), c.ID)
-	d.Products = maps.Clone(d.Products)
-	if FollowsContracts(d) {
+	definition := x.Definition
+	definition.MoreContracts = append(slices.Clone(definition.MoreContracts), c.ID)
+	definition.Products = maps.Clone(definition.Products)
+	if FollowsContracts(definition) {
 		// The pool takes its size from its contracts, and an explicit size would turn that off (rule
 		// P11).
-		d.Size = 0
-		return d
+		definition.Size = 0
+		return definition
 	}
 	if x.Ends != nil && !c.Start.Before(*x.Ends) {
-		return d
+		return definition
 	}
-	// The size still includes the seats of contracts that have ended. The new contract replaces these
-	// first.
-	currentSize := d.Size
+	// The pool's size may still include the seats of contracts that have ended. So add the new seats to the seats that
+	// the contracts supply now, unless a contract that starts later will fill the gap.
+	currentSize := definition.Size
 	suppliesLater := func(y apiv1.PoolContract) bool { return y.Start.After(c.Start) && len(y.Allotted) > 0 }
 	if x.Supply != nil && !slices.ContainsFunc(x.Supply.Contracts, suppliesLater) {
 		currentSize = x.Supply.Now
 	}
 	unallocated := func(product string) uint64 {
-		line := c.Products[cmp.Or(x.Units, product)]
-		return line.Quantity - min(line.Quantity, line.Promised)
+		purchased := c.Products[cmp.Or(x.Units, product)]
+		return purchased.Quantity - min(purchased.Quantity, purchased.Promised)
 	}
-	for name := range d.Products {
-		d.Size = max(d.Size, currentSize+unallocated(name))
+	for name := range definition.Products {
+		definition.Size = max(definition.Size, currentSize+unallocated(name))
 	}
-	for name, product := range d.Products {
+	for name, product := range definition.Products {
 		capacity := cmp.Or(product.Cap, currentSize) + unallocated(name)
-		outgrown := capacity < d.Size && d.Size > x.Definition.Size
-		if x.Units == "" && (product.Cap != 0 || outgrown) {
+		// If another product has enlarged the pool beyond this product's seats, this product needs a cap too.
+		outgrown := capacity < definition.Size && definition.Size > x.Definition.Size
+		needsCap := product.Cap != 0 || outgrown
+		if x.Units == "" && needsCap {
 			product.Cap = capacity
-			d.Products[name] = product
+			definition.Products[name] = product
 		}
 	}
-	return d
+	return definition
 }
 
 // WithoutContract returns a pool's definition without one of its contracts. If the pool has shrunk and no
 // future contract will refill it, its size is reduced to the remaining seats.
 func WithoutContract(x apiv1.Pool, contract string, now time.Time) (apiv1.PoolDefinition, error) {
-	d := x.Definition
-	contracts := ContractsOf(d)
+	definition := x.Definition
+	contracts := ContractsOf(definition)
 	// A pool has one vendor, so the id alone is enough.
 	rest := slices.DeleteFunc(slices.Clone(contracts), func(key string) bool {
 		return key == contract || strings.HasSuffix(key, ":"+contract)
 	})
 	switch len(rest) {
 	case len(contracts):
-		return d, fmt.Errorf("pool %s has no contract %.80q; it has %s",
-			d.Name, contract, strings.Join(contracts, ", "))
+		return definition, fmt.Errorf("pool %s has no contract %.80q; it has %s",
+			definition.Name, contract, strings.Join(contracts, ", "))
 	case 0:
-		return d, fmt.Errorf("%s is the only contract of pool %s; add another first, or delete the pool",
-			contract, d.Name)
+		return definition, fmt.Errorf("%s is the only contract of pool %s; add another first, or delete the pool",
+			contract, definition.Name)
 	}
-	d.Contract = rest[0]
-	d.MoreContracts = rest[1:]
+	definition.Contract = rest[0]
+	definition.MoreContracts = rest[1:]
 	startsLater := func(c apiv1.PoolContract) bool { return now.Before(c.Start) }
 	if x.Supply != nil && x.Supply.Now > 0 && !slices.ContainsFunc(x.Supply.Contracts, startsLater) {
-		d.Size = x.Supply.Now
+		definition.Size = x.Supply.Now
 	}
-	return d, nil
+	return definition, nil
 }
 
 // QualifyContract adds the vendor prefix of key ("vendor:id") to a contract id that the user entered without

@@ -47,7 +47,8 @@ type Resource struct {
 
 // HasNameOrNumber reports whether name is the seat's name or its number.
 func (x Resource) HasNameOrNumber(name string) bool {
-	return name != "" && x.Name == name || fmt.Sprint(x.Number) == name
+	hasName := name != "" && x.Name == name
+	return hasName || fmt.Sprint(x.Number) == name
 }
 
 // Title is the seat's name, or else its number.
@@ -56,16 +57,20 @@ func (x Resource) Title() string { return cmp.Or(x.Name, fmt.Sprint(x.Number)) }
 // Reason says why the seat is out of service. It is empty if the seat is in service.
 func (x Resource) Reason() string { return *cmp.Or(x.OutOfService, new("")) }
 
-// HasResources reports whether a pool manages shared resources (rule V4).
+// HasResources reports whether a pool manages shared resources (rule V4). Such a pool has a built-in contract named
+// "own:POOL". So has a monitored pool, which Watch identifies.
 func HasResources(x apiv1.Pool) bool {
 	return x.Definition.Contract == "own:"+x.Definition.Name && x.Watch == nil
 }
 
 // DefinedResources returns a pool's shared resources. If the definition only has a size, they are numbered from
 // 1.
-func DefinedResources(d apiv1.PoolDefinition) []apiv1.OwnSeat {
-	list := slices.Clone(d.Seats)
-	for n := uint32(1); len(d.Seats) == 0 && uint64(n) <= min(d.Size, plain.MaxOwnSeats); n++ {
+func DefinedResources(definition apiv1.PoolDefinition) []apiv1.OwnSeat {
+	list := slices.Clone(definition.Seats)
+	if len(list) > 0 {
+		return list
+	}
+	for n := uint32(1); uint64(n) <= min(definition.Size, plain.MaxOwnSeats); n++ {
 		list = append(list, apiv1.OwnSeat{Number: n})
 	}
 	return list
@@ -77,17 +82,21 @@ func FindResource(list []apiv1.OwnSeat, name string) int {
 }
 
 // ResourcesOf pairs the seats of a pool with its leases.
-func ResourcesOf(d apiv1.PoolDefinition, leases []apiv1.Lease) (list []Resource) {
+func ResourcesOf(definition apiv1.PoolDefinition, leases []apiv1.Lease) (list []Resource) {
 	holders := map[uint32]apiv1.Lease{}
 	for _, l := range leases {
-		for _, n := range *cmp.Or(l.SeatNumbers, new([]uint32)) {
+		if l.SeatNumbers == nil {
+			continue
+		}
+		for _, n := range *l.SeatNumbers {
 			holders[n] = l
 		}
 	}
-	for _, x := range DefinedResources(d) {
+	for _, x := range DefinedResources(definition) {
 		list = append(list, Resource{OwnSeat: x, Lease: holders[x.Number]})
 		delete(holders, x.Number)
 	}
+	// The remaining leases hold resources that the pool no longer defines.
 	for n, l := range holders {
 		list = append(list, Resource{OwnSeat: apiv1.OwnSeat{Number: n}, Lease: l, Removed: true})
 	}
@@ -125,16 +134,16 @@ func seatValues(x Resource) any {
 	return strings.Join(pairs, " ")
 }
 
-func seatState(x Resource) string {
+func seatState(resource Resource) string {
 	switch {
-	case x.Removed:
-		return LeaseState(x.Lease) + ", then removed"
-	case x.Lease.ID == 0 && x.Reason() == "":
+	case resource.Removed:
+		return LeaseState(resource.Lease) + ", then removed"
+	case resource.Lease.ID == 0 && resource.Reason() == "":
 		return "free"
-	case x.Lease.ID == 0:
-		return "out of service: " + x.Reason()
-	case x.Reason() == "":
-		return LeaseState(x.Lease)
+	case resource.Lease.ID == 0:
+		return "out of service: " + resource.Reason()
+	case resource.Reason() == "":
+		return LeaseState(resource.Lease)
 	}
-	return LeaseState(x.Lease) + ", then out of service: " + x.Reason()
+	return LeaseState(resource.Lease) + ", then out of service: " + resource.Reason()
 }

@@ -44,10 +44,10 @@ func CheckSafeguards(members []apiv1.Member, now time.Time) (lines []Finding) {
 			})
 		}
 	}
-	findings := []Finding{checkLastBackup(members, now), checkLastCopy(members, now), checkRecoveryFile(members)}
-	for _, line := range findings {
-		if line.What != "" {
-			lines = append(lines, line)
+	candidates := []Finding{checkLastBackup(members, now), checkLastCopy(members, now), checkRecoveryFile(members)}
+	for _, finding := range candidates {
+		if finding.What != "" {
+			lines = append(lines, finding)
 		}
 	}
 	return lines
@@ -66,18 +66,20 @@ func memberWithLatest(members []apiv1.Member, timeOf func(*apiv1.Safeguards) *ti
 	return found
 }
 
+// checkLastBackup reports the age of the newest backup, with advice if it is older than two backup intervals.
 func checkLastBackup(members []apiv1.Member, now time.Time) Finding {
+	const maxIntervalSeconds = 1 << 32 // so that the Duration can't overflow
 	var interval time.Duration
-	known := false
+	anyReported := false
 	for _, m := range members {
 		if s := m.Safeguards; s != nil {
-			known = true
-			interval = max(interval, time.Duration(min(s.BackupEverySeconds, 1<<32))*time.Second)
+			anyReported = true
+			interval = max(interval, time.Duration(min(s.BackupEverySeconds, maxIntervalSeconds))*time.Second)
 		}
 	}
 	m := memberWithLatest(members, func(s *apiv1.Safeguards) *time.Time { return s.Backup })
 	switch {
-	case !known:
+	case !anyReported:
 		return Finding{}
 	case interval == 0:
 		return Finding{Check: "backups", What: "no node writes backups: backup.every is 0s"}
@@ -91,11 +93,11 @@ func checkLastBackup(members []apiv1.Member, now time.Time) Finding {
 	}
 	age := max(0, now.Sub(*m.Safeguards.Backup))
 	ageText := humanize.FormatDuration(age.Round(time.Second))
-	line := Finding{Check: "backups", What: fmt.Sprintf("the newest backup is %s old, on %s", ageText, m.ID)}
+	finding := Finding{Check: "backups", What: fmt.Sprintf("the newest backup is %s old, on %s", ageText, m.ID)}
 	if age > 2*interval {
-		line.Next = "Look for `backup` in the nodes' logs. Meanwhile write one with `licet cluster backup FILE`."
+		finding.Next = "Look for `backup` in the nodes' logs. Meanwhile write one with `licet cluster backup FILE`."
 	}
-	return line
+	return finding
 }
 
 const noRecoveryFile = "no reachable node has a record of a recovery file; " +
@@ -115,17 +117,17 @@ func CheckBackupCopying(members []apiv1.Member) []Finding {
 
 // MissingSafeguards warns if the copying of backups or the recovery file was never set up.
 func MissingSafeguards(members []apiv1.Member) []Finding {
-	lines := CheckBackupCopying(members)
+	findings := CheckBackupCopying(members)
 	lacksCA := func(s *apiv1.Safeguards) bool { return !s.HasAuthority }
 	if checkRecoveryFile(members).What == "" && anyMember(members, lacksCA) {
-		lines = append(lines, Finding{
+		findings = append(findings, Finding{
 			"recovery", noRecoveryFile,
 			"Run `licet cluster recovery-file FILE` as root on a node, and keep the file somewhere else. " +
 				"If the cluster was installed without `licet init`, run `licet cluster convert`, " +
 				"which also writes the file.",
 		})
 	}
-	return lines
+	return findings
 }
 
 // anyMember reports whether the safeguards of some member pass a test.
@@ -133,27 +135,29 @@ func anyMember(members []apiv1.Member, test func(*apiv1.Safeguards) bool) bool {
 	return slices.ContainsFunc(members, func(m apiv1.Member) bool { return m.Safeguards != nil && test(m.Safeguards) })
 }
 
+// checkLastCopy reports when a backup was last copied off its machine, with advice if that was more than two backup
+// intervals ago.
 func checkLastCopy(members []apiv1.Member, now time.Time) Finding {
-	m := memberWithLatest(members, func(s *apiv1.Safeguards) *time.Time { return s.Copy })
+	latest := memberWithLatest(members, func(s *apiv1.Safeguards) *time.Time { return s.Copy })
 	switch {
 	case !anyMember(members, func(s *apiv1.Safeguards) bool { return s.Copies }):
 		return Finding{}
-	case m == nil && anyMember(members, func(s *apiv1.Safeguards) bool { return s.CopyFault != "" }):
+	case latest == nil && anyMember(members, func(s *apiv1.Safeguards) bool { return s.CopyFault != "" }):
 		return Finding{} // the failure has a line of its own
-	case m == nil:
+	case latest == nil:
 		return Finding{
 			Check: "backups",
 			What:  "no backup has been copied yet; a node copies each backup as soon as it has written it",
 		}
 	}
-	age := max(0, now.Sub(*m.Safeguards.Copy))
-	line := Finding{Check: "backups", What: fmt.Sprintf("%s last copied a backup %s ago, at %s",
-		m.ID, humanize.FormatDuration(age.Round(time.Second)), humanize.FormatTime(*m.Safeguards.Copy))}
-	if age.Seconds() > 2*float64(m.Safeguards.BackupEverySeconds) {
-		line.Next = "Look for `backup` in that node's log, " +
+	age := max(0, now.Sub(*latest.Safeguards.Copy))
+	finding := Finding{Check: "backups", What: fmt.Sprintf("%s last copied a backup %s ago, at %s",
+		latest.ID, humanize.FormatDuration(age.Round(time.Second)), humanize.FormatTime(*latest.Safeguards.Copy))}
+	if age.Seconds() > 2*float64(latest.Safeguards.BackupEverySeconds) {
+		finding.Next = "Look for `backup` in that node's log, " +
 			"and check that the network share or the copy command is not hanging."
 	}
-	return line
+	return finding
 }
 
 func checkRecoveryFile(members []apiv1.Member) Finding {
@@ -175,6 +179,7 @@ func checkRecoveryFile(members []apiv1.Member) Finding {
 // DescribeRollback says whether the last upgrade can be rolled back, or why not. It is empty if
 // there is no recent upgrade.
 func DescribeRollback(members []apiv1.Member, now time.Time) string {
+	// Find a node that can still roll back, and the node that first lost that option (at the time Closed).
 	var open, closed *apiv1.Rollback
 	for _, m := range members {
 		switch r := m.Rollback; {

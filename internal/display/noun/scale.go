@@ -77,10 +77,13 @@ func (s Scale) Format(n, maximum uint64) string {
 	}
 	amount := n * s.each
 	for _, u := range s.units {
-		if amount%u.size != 0 || amount == 0 && u.size != s.each {
+		if amount == 0 && u.size != s.each {
+			continue // every unit divides 0, so use the stored unit
+		}
+		if amount%u.size != 0 {
 			continue
 		}
-		if strings.HasSuffix(u.name, "B") {
+		if strings.HasSuffix(u.name, "B") { // KB, MB and GB have no plural
 			return fmt.Sprint(amount/u.size, " ", u.name)
 		}
 		return humanize.Plural(amount/u.size, u.name)

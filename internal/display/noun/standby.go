@@ -13,23 +13,24 @@ import (
 // Standby seats are set aside for a site, so that its node can grant them during a network partition.
 
 // ParseStandby applies a text such as "lyon=3, paris=0" to a product's standby seats.
-func ParseStandby(input string, x *apiv1.PoolProduct) error {
+func ParseStandby(input string, product *apiv1.PoolProduct) error {
 	for item := range strings.SplitSeq(input, ",") {
 		site, number, found := strings.Cut(item, "=")
 		site = strings.TrimSpace(site)
 		if !found || signed.CheckName("site", site) != nil {
 			return fmt.Errorf("%.80q is not a site with a number of seats, such as lyon=3", strings.TrimSpace(item))
 		}
-		n, err := humanize.ParseUint(strings.TrimSpace(number), 0, PoolProductFields.Named("standby").Of.Max)
+		maxSeats := PoolProductFields.Named("standby").Of.Max
+		n, err := humanize.ParseUint(strings.TrimSpace(number), 0, maxSeats)
 		if err != nil {
 			return fmt.Errorf("site %s: %w", site, err)
 		}
-		if x.Standby == nil {
-			x.Standby = map[string]uint64{}
+		if product.Standby == nil {
+			product.Standby = map[string]uint64{}
 		}
-		x.Standby[site] = n
+		product.Standby[site] = n
 		if n == 0 {
-			delete(x.Standby, site)
+			delete(product.Standby, site)
 		}
 	}
 	return nil

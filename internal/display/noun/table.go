@@ -10,7 +10,8 @@ import (
 	"strings"
 )
 
-// visibility is a set of flags that say where the command line shows a column.
+// visibility is a set of flags that say where the command line shows a column. A list has three forms: the plain one
+// that scripts parse, a short one with the main columns, and a wide one with all of them.
 type visibility uint8
 
 const (
@@ -48,6 +49,8 @@ type Column[T any] struct {
 	Value func(T) any
 }
 
+func (c Column[T]) has(flag visibility) bool { return c.In&flag != 0 }
+
 // hasValues reports whether any of the objects has a value in the column.
 func (c Column[T]) hasValues(objects []T) bool {
 	return slices.ContainsFunc(objects, func(x T) bool { return FormatValue(c.Value(x)) != "" })
@@ -70,9 +73,10 @@ type Table[T any] []Column[T]
 // List returns a header and one row for each object, for a terminal, a CSV file or a workbook.
 func (t Table[T]) List(objects []T) (header []string, rows [][]string) {
 	rows = make([][]string, len(objects))
-	showOptional := slices.ContainsFunc(t, func(c Column[T]) bool { return c.In&ifUsed != 0 && c.hasValues(objects) })
+	showOptional := slices.ContainsFunc(t, func(c Column[T]) bool { return c.has(ifUsed) && c.hasValues(objects) })
 	for _, c := range t {
-		if c.In&inList == 0 || c.In&ifUsed != 0 && !showOptional {
+		unused := c.has(ifUsed) && !showOptional
+		if !c.has(inList) || unused {
 			continue
 		}
 		header = append(header, strings.ToUpper(c.Name))
@@ -87,7 +91,7 @@ func (t Table[T]) List(objects []T) (header []string, rows [][]string) {
 func (t Table[T]) Wide() Table[T] {
 	t = slices.Clone(t)
 	for i := range t {
-		if t[i].In&notInPlainList != 0 {
+		if t[i].has(notInPlainList) {
 			t[i].In |= inList
 		}
 	}
@@ -97,14 +101,17 @@ func (t Table[T]) Wide() Table[T] {
 // Short returns a table without the wideOnly columns, and without those that would be empty.
 func (t Table[T]) Short(objects []T) Table[T] {
 	return slices.DeleteFunc(t.Wide(), func(c Column[T]) bool {
-		return c.In&wideOnly != 0 || len(objects) > 0 && !c.hasValues(objects)
+		if c.has(wideOnly) {
+			return true
+		}
+		return len(objects) > 0 && !c.hasValues(objects)
 	})
 }
 
 // Details returns alternating labels and values for the view of a single object.
 func (t Table[T]) Details(x T) (pairs []string) {
 	for _, c := range t {
-		if c.In&inDetails != 0 {
+		if c.has(inDetails) {
 			pairs = append(pairs, c.Name, FormatValue(c.Value(x)))
 		}
 	}

@@ -35,41 +35,41 @@ var seatKinds = map[signed.SeatKind]string{
 }
 
 // DescribeTerms describes the license terms of a product, with one line for each. t may be nil.
-func DescribeTerms(product string, t *apiv1.Terms) (lines []string) {
-	if t == nil {
+func DescribeTerms(product string, terms *apiv1.Terms) (lines []string) {
+	if terms == nil {
 		return nil
 	}
 	addLine := func(format string, args ...any) { lines = append(lines, fmt.Sprintf(format, args...)) }
-	if t.Seat != "" {
+	if terms.Seat != "" {
 		sessions := "any number of sessions"
-		if t.Sessions > 0 {
-			sessions = "at most " + humanize.Plural(t.Sessions, "session")
+		if terms.Sessions > 0 {
+			sessions = "at most " + humanize.Plural(terms.Sessions, "session")
 		}
-		addLine("each %s takes one seat of %s, with %s", seatKinds[signed.SeatKind(t.Seat)], product, sessions)
+		addLine("each %s takes one seat of %s, with %s", seatKinds[signed.SeatKind(terms.Seat)], product, sessions)
 	}
-	if t.Uses != "" {
-		addLine("a seat of %s costs %s of product %s", product, humanize.Plural(t.Cost, "unit"), t.Uses)
+	if terms.Uses != "" {
+		addLine("a seat of %s costs %s of product %s", product, humanize.Plural(terms.Cost, "unit"), terms.Uses)
 	}
-	if t.IdleMinutes > 0 {
+	if terms.IdleMinutes > 0 {
 		addLine("an idle seat of %s can be released after %s at the earliest",
-			product, humanize.Plural(t.IdleMinutes, "minute"))
+			product, humanize.Plural(terms.IdleMinutes, "minute"))
 	}
 	switch {
-	case t.BorrowDays == nil:
-	case *t.BorrowDays == 0:
+	case terms.BorrowDays == nil:
+	case *terms.BorrowDays == 0:
 		addLine("%s can't be borrowed", product)
-	case t.Moves != nil:
+	case terms.Moves != nil:
 		addLine("%s can be borrowed for at most %s, locked to a host, with up to %s in 12 months",
-			product, humanize.Plural(*t.BorrowDays, "day"), humanize.Plural(*t.Moves, "move"))
-	case t.EarlyReturn:
+			product, humanize.Plural(*terms.BorrowDays, "day"), humanize.Plural(*terms.Moves, "move"))
+	case terms.EarlyReturn:
 		addLine("%s can be borrowed for at most %s, and can be returned early",
-			product, humanize.Plural(*t.BorrowDays, "day"))
+			product, humanize.Plural(*terms.BorrowDays, "day"))
 	default:
 		addLine("%s can be borrowed for at most %s, and can't be returned early",
-			product, humanize.Plural(*t.BorrowDays, "day"))
+			product, humanize.Plural(*terms.BorrowDays, "day"))
 	}
-	if len(t.Values) > 0 {
-		addLine("%s has the custom values %s", product, FormatCustomValues(t.Values))
+	if len(terms.Values) > 0 {
+		addLine("%s has the custom values %s", product, FormatCustomValues(terms.Values))
 	}
 	return lines
 }

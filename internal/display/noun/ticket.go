@@ -45,6 +45,8 @@ var TicketColumns = Table[ticket]{
 	{"head start|priority", inList | ifUsed, "", ticketPriority},
 }
 
+// ticketPriority formats a ticket's priority (HeadStart in the API): it is queued as if it had arrived that many
+// seconds earlier.
 func ticketPriority(x ticket) any {
 	return showIf(x.HeadStart != 0, humanize.FormatUint(uint64(x.HeadStart))+" s")
 }
