@@ -10,7 +10,7 @@ import (
 )
 
 const (
-	// area is the contract's only area.
+	// area is the only part of the application for which the contract has named users (accounts).
 	area = "everybody"
 	// syncChanges is the number of new accounts in each sync.
 	syncChanges = 500
@@ -30,6 +30,7 @@ func (l *licet) syncOperation(endpoint string) (operation, error) {
 	}
 	l.instance = instance.Value.Serial
 	return func(ctx context.Context, _, n int) error {
+		// Each call shifts the range of user numbers by syncChanges.
 		list := make([]apiv1.StagedAccount, syncAccounts)
 		for i := range list {
 			list[i] = apiv1.StagedAccount{Name: fmt.Sprintf("user-%07d", n*syncChanges+i), Area: area}

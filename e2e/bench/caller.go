@@ -16,7 +16,8 @@ import (
 )
 
 // caller sends the benchmark's requests to one licet node. It builds them by hand and uses fasthttp, so that the load
-// generator takes little processor time away from the nodes.
+// generator takes little processor time away from the nodes. In its methods, n is the operation's number, from which
+// the request id and the user's name are derived.
 type caller struct {
 	http   *fasthttp.HostClient
 	url    string
@@ -52,7 +53,8 @@ func newCaller(endpoint, token string, connections int) (*caller, error) {
 // exchange sends a request, and passes the response's body to readBody, which may be nil. Any status but a success is
 // an error.
 func (c *caller) exchange(method, path, id string, body []byte, readBody func([]byte) error) error {
-	request, response := fasthttp.AcquireRequest(), fasthttp.AcquireResponse()
+	request := fasthttp.AcquireRequest()
+	response := fasthttp.AcquireResponse()
 	defer fasthttp.ReleaseRequest(request)
 	defer fasthttp.ReleaseResponse(response)
 	request.Header.SetMethod(method)
@@ -200,6 +202,7 @@ func (c *caller) renewalOperation(pool string, callers int) (operation, error) {
 	leases := make([]checkoutResult, callers)
 	for i := range leases {
 		var err error
+		// Negative numbers keep these request ids apart from those of the measured operations.
 		if leases[i], err = c.checkoutWithResult(pool, -1-i, false); err != nil {
 			return nil, err
 		}
@@ -230,19 +233,20 @@ func bulkBody(pool string, n int) []byte {
 	return append(b, `]}`...)
 }
 
-// prepareBulk checks bulkItems seats out, and returns the body of a bulk that does something to all of them.
+// prepareBulk checks bulkItems seats out, and returns the body of a bulk request that applies verb ("renew" or
+// "check_in") to all of them.
 func (c *caller) prepareBulk(pool string, n int, verb string) ([]byte, error) {
-	var done struct{ Results []checkoutResult }
+	var response struct{ Results []checkoutResult }
 	err := c.exchange("POST", "/v1/bulk", fmt.Sprint(verb, "-", n), bulkBody(pool, n), func(body []byte) error {
-		err := json.Unmarshal(body, &done)
+		err := json.Unmarshal(body, &response)
 		denied := func(result checkoutResult) bool { return result.Lease.ID == 0 }
-		if err == nil && (len(done.Results) != bulkItems || slices.ContainsFunc(done.Results, denied)) {
+		if err == nil && (len(response.Results) != bulkItems || slices.ContainsFunc(response.Results, denied)) {
 			err = fmt.Errorf("of %d checkouts some were refused: %.500s", bulkItems, body)
 		}
 		return err
 	})
 	b := []byte(`{"items":[`)
-	for i, result := range done.Results {
+	for i, result := range response.Results {
 		if i > 0 {
 			b = append(b, ',')
 		}

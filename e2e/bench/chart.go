@@ -27,21 +27,22 @@ func (r results) writeChart(path string) error {
 		}
 		names = append(names, load.String())
 		for i, system := range systems {
-			rates[i] = append(rates[i], charts.GetNullValue())
+			rate := charts.GetNullValue() // no bar
 			if list := r.samples(system, load); len(list) > 0 {
-				rates[i][len(rates[i])-1] = median(list, sample.rate)
+				rate = median(list, sample.rate)
 			}
+			rates[i] = append(rates[i], rate)
 		}
 	}
-	o := charts.NewBarChartOptionWithData(rates)
-	o.Horizontal = true
-	o.Title.Text = "Operations a second"
-	o.Legend.SeriesNames = systems
-	o.CategoryAxis.Labels = names
-	o.ValueAxis = []charts.ValueAxisOption{{Min: charts.Ptr(0.0)}}
-	o.Padding = charts.Box{Top: 20, Right: 40, Bottom: 20, Left: 20}
+	options := charts.NewBarChartOptionWithData(rates)
+	options.Horizontal = true
+	options.Title.Text = "Operations a second"
+	options.Legend.SeriesNames = systems
+	options.CategoryAxis.Labels = names
+	options.ValueAxis = []charts.ValueAxisOption{{Min: charts.Ptr(0.0)}}
+	options.Padding = charts.Box{Top: 20, Right: 40, Bottom: 20, Left: 20}
 	p := charts.NewPainter(charts.PainterOptions{OutputFormat: charts.ChartOutputSVG, Width: 900, Height: 400})
-	if err := p.BarChart(o); err != nil {
+	if err := p.BarChart(options); err != nil {
 		return err
 	}
 	text, err := p.Bytes()

@@ -79,26 +79,26 @@ func measureDesktops(
 	all desktops,
 	count int,
 	ttl time.Duration,
-) (arrived, held sample, err error) {
+) (morning, day sample, err error) {
 	arrivals := load{
 		Callers:       min(count, 256),
 		Rate:          float64(count) / (ttl / 5).Seconds(),
 		Duration:      ttl,
 		MaxOperations: count,
 	}
-	arrived, err = withUsage(sys, func() (sample, error) {
+	morning, err = withUsage(sys, func() (sample, error) {
 		// Use the outer context: a seat ends with its context, and the load's ends after the last start.
 		return arrivals.run(ctx, func(_ context.Context, _, n int) error { return all.start(ctx, n) })
 	})
 	if err != nil {
-		return arrived, held, err
+		return morning, day, err
 	}
-	if held, err = measureIdle(ctx, sys, ttl/3); err != nil {
-		return arrived, held, err
+	if day, err = measureIdle(ctx, sys, ttl/3); err != nil {
+		return morning, day, err
 	}
 	// All renewals belong to the day, because no client renews before a quarter of the TTL.
-	held.Done, err = all.renewals(ctx)
-	return arrived, held, err
+	day.Done, err = all.renewals(ctx)
+	return morning, day, err
 }
 
 // licetDesktops hold seats of licet.
@@ -114,7 +114,7 @@ const heldPool = "held"
 // desktops prepares desktops that use a client token, and verify the proof of each response.
 func (l *licet) desktops(ctx context.Context, count int, ttl uint32) (desktops, error) {
 	pool := apiv1.PoolDefinition{Name: heldPool, Size: uint64(count), TTLMin: ttl, TTLDefault: ttl}
-	if err := l.servePool(pool); err != nil {
+	if err := l.createActivePool(pool); err != nil {
 		return nil, err
 	}
 	token, err := l.client.CreateToken(
@@ -132,6 +132,7 @@ func (l *licet) desktops(ctx context.Context, count int, ttl uint32) (desktops, 
 
 func (h *licetDesktops) start(ctx context.Context, n int) (err error) {
 	o := h.options
+	// Rotate the endpoints, so that the desktops are spread over the nodes.
 	o.Endpoints = slices.Concat(o.Endpoints[n%nodes:], o.Endpoints[:n%nodes])
 	if h.clients[n], err = client.New(o); err != nil {
 		return err
@@ -183,8 +184,8 @@ type etcdDesktops struct {
 	cluster *etcd
 	ttl     int64
 	clients []*clientv3.Client
-	// answers counts the renewals that were answered, lost the leases whose answers have ended.
-	answers, lost atomic.Int64
+	// renewed counts the acknowledged renewals, and lost counts the leases that etcd no longer keeps alive.
+	renewed, lost atomic.Int64
 }
 
 func (e *etcd) desktops(_ context.Context, count int, ttl uint32) (desktops, error) {
@@ -207,7 +208,7 @@ func (h *etcdDesktops) start(ctx context.Context, n int) (err error) {
 	<-answers
 	go func() {
 		for range answers {
-			h.answers.Add(1)
+			h.renewed.Add(1)
 		}
 		h.lost.Add(1)
 	}()
@@ -218,7 +219,7 @@ func (h *etcdDesktops) renewals(context.Context) (int, error) {
 	if lost := h.lost.Load(); lost > 0 {
 		return 0, fmt.Errorf("%d leases were lost", lost)
 	}
-	return int(h.answers.Load()), nil
+	return int(h.renewed.Load()), nil
 }
 
 func (h *etcdDesktops) stopAll() error {

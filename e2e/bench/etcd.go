@@ -34,7 +34,12 @@ type etcd struct {
 // etcdConnections is the number of connections that callers share. With only one, the client's lock is the bottleneck.
 const etcdConnections = 8
 
-const etcdPort = 23790
+// Node n serves clients on etcdPort+n. Its other ports are higher by these offsets.
+const (
+	etcdPort       = 23790
+	etcdPeerOffset = 10
+	etcdHTTPOffset = 20
+)
 
 // etcdKinds are the kinds of load that have an equivalent in etcd.
 var etcdKinds = []kind{checkout, read, staleRead, arrival, hold}
@@ -54,16 +59,16 @@ func serveEtcd(dir string, number int) error {
 		c.ClientTLSInfo.KeyFile = filepath.Join(dir, etcdKey)
 		c.ListenClientUrls[0].Scheme = "https"
 		// Without a port for HTTP, gRPC over TLS would go through net/http, which costs etcd more.
-		c.ListenClientHttpUrls = []url.URL{etcdURL(20 + number)}
+		c.ListenClientHttpUrls = []url.URL{etcdURL(etcdHTTPOffset + number)}
 		c.ListenClientHttpUrls[0].Scheme = "https"
 	}
 	c.AdvertiseClientUrls = c.ListenClientUrls
-	c.ListenPeerUrls = []url.URL{etcdURL(10 + number)}
+	c.ListenPeerUrls = []url.URL{etcdURL(etcdPeerOffset + number)}
 	c.AdvertisePeerUrls = c.ListenPeerUrls
 	c.QuotaBackendBytes = 8 << 30
 	var members []string
 	for i := range nodes {
-		u := etcdURL(10 + i)
+		u := etcdURL(etcdPeerOffset + i)
 		members = append(members, etcdNode(i)+"="+u.String())
 	}
 	c.InitialCluster = strings.Join(members, ",")
@@ -211,7 +216,7 @@ func (e *etcd) operation(spec loadSpec) (operation, error) {
 	return nil, errNotComparable
 }
 
-// createKey puts a key that must not exist yet.
+// createKey puts a key that must not exist yet. The exception is the key "read", which all read loads share.
 func createKey(ctx context.Context, c *clientv3.Client, key string) error {
 	isNew := clientv3.Compare(clientv3.CreateRevision(key), "=", 0)
 	r, err := c.Txn(ctx).If(isNew).Then(clientv3.OpPut(key, leaseSizedValue)).Commit()

@@ -29,16 +29,17 @@ func (l *licet) liveHeap(ctx context.Context) (int64, error) {
 	if err != nil {
 		return 0, err
 	}
-	for first := 0.0; ; {
+	initialCollections := 0.0
+	for {
 		response, err := node.Metrics(ctx)
 		if err != nil {
 			return 0, err
 		}
-		var collections, goal, growth float64
+		var collections, goal, gogcPercent float64
 		metrics := map[string]*float64{
 			"go_gc_duration_seconds_count": &collections,
 			"go_memstats_next_gc_bytes":    &goal,
-			"go_gc_gogc_percent":           &growth,
+			"go_gc_gogc_percent":           &gogcPercent,
 		}
 		for name, into := range metrics {
 			_, text, _ := strings.Cut(string(response.Value), "\n"+name+" ")
@@ -47,12 +48,12 @@ func (l *licet) liveHeap(ctx context.Context) (int64, error) {
 				return 0, fmt.Errorf("metric %s: %w", name, err)
 			}
 		}
-		if first == 0 {
-			first = collections
+		if initialCollections == 0 {
+			initialCollections = collections
 		}
-		if collections >= first+2 {
+		if collections >= initialCollections+2 {
 			// The next collection's goal is the live heap plus GOGC percent.
-			return int64(goal * 100 / (100 + growth)), nil
+			return int64(goal * 100 / (100 + gogcPercent)), nil
 		}
 	}
 }

@@ -78,7 +78,8 @@ http:
   listen: 127.0.0.1:%[2]d
 `
 
-// licetTLS has a node serve desktops with its own certificate. Here they all have the same address.
+// licetTLS is appended to licetConfig to serve HTTPS. It raises the limit on connections per address, because all
+// simulated desktops connect from the same address.
 const licetTLS = `  cert: node%[1]d.pem
   key: node%[1]d-key.pem
 limits: {connections_each: 8192}
@@ -86,7 +87,11 @@ limits: {connections_each: 8192}
 
 func startLicet(ctx context.Context, program, dir string, overTLS bool) (system, error) {
 	l := &licet{dir: dir, pools: map[loadSpec]string{}, options: client.Options{Token: rand.Text() + rand.Text()}}
-	for _, args := range [][]string{{"tls", "init", "--nodes", "node0,node1,node2", "--hosts", "127.0.0.1"}, {"vendor", "keygen"}} {
+	setupCommands := [][]string{
+		{"tls", "init", "--nodes", "node0,node1,node2", "--hosts", "127.0.0.1"},
+		{"vendor", "keygen"},
+	}
+	for _, args := range setupCommands {
 		if out, err := exec.CommandContext(ctx, program, append(args, "--dir", dir)...).CombinedOutput(); err != nil {
 			return nil, fmt.Errorf("licet %s: %w\n%s", strings.Join(args, " "), err, out)
 		}
@@ -197,7 +202,8 @@ func (l *licet) putContract(ctx context.Context, program string) error {
 		return err
 	}
 	// The key is the base64 line of the PEM block, as `licet keys` prints it.
-	key := strings.Join(strings.Split(strings.TrimSpace(keys.Value.SigningKeys[0].Pem), "\n")[1:2], "")
+	pemLines := strings.Split(strings.TrimSpace(keys.Value.SigningKeys[0].Pem), "\n")
+	key := pemLines[1]
 	if err := os.WriteFile(file, []byte(benchContract+"cluster_key: "+key+"\n"), 0o600); err != nil {
 		return err
 	}
@@ -239,14 +245,14 @@ func (l *licet) operation(spec loadSpec) (operation, error) {
 		d.Size = queueSeats
 		d.QueueLimit = uint32(spec.callers)
 	}
-	if err := l.servePool(d); err != nil {
+	if err := l.createActivePool(d); err != nil {
 		return nil, err
 	}
 	return c.operation(spec, pool)
 }
 
-// servePool creates a pool and activates it.
-func (l *licet) servePool(d apiv1.PoolDefinition) error {
+// createActivePool creates a pool and activates it.
+func (l *licet) createActivePool(d apiv1.PoolDefinition) error {
 	ctx := context.Background()
 	d.Contract = "bench"
 	d.Products = map[string]apiv1.PoolProduct{"cad": {}}
@@ -260,15 +266,15 @@ func (l *licet) servePool(d apiv1.PoolDefinition) error {
 // count returns the number of seats in use in a load's pool, or the number of accounts after a sync.
 func (l *licet) count(ctx context.Context, spec loadSpec) (int, error) {
 	if spec.kind == accountSync {
-		a, err := l.client.InstanceTotals(ctx, l.instance)
+		response, err := l.client.InstanceTotals(ctx, l.instance)
 		if err != nil {
 			return 0, err
 		}
-		return int(a.Value.Areas[area].Active), nil
+		return int(response.Value.Areas[area].Active), nil
 	}
-	a, err := l.client.Pool(ctx, l.pools[spec])
+	response, err := l.client.Pool(ctx, l.pools[spec])
 	if err != nil {
 		return 0, err
 	}
-	return int(a.Value.Use.Used), nil
+	return int(response.Value.Use.Used), nil
 }

@@ -43,7 +43,7 @@ func (s *settings) useQuickMode() {
 
 func main() {
 	s := settings{leases: 80_000}
-	number := flag.Int("serve-etcd", -1, "serve node `N` of etcd; for the program itself")
+	etcdNumber := flag.Int("serve-etcd", -1, "serve node `N` of etcd; for the program itself")
 	flag.IntVar(&s.rounds, "rounds", 1, "how often each load is measured")
 	flag.DurationVar(
 		&s.duration,
@@ -89,8 +89,8 @@ func main() {
 		s.useQuickMode()
 	}
 	var err error
-	if *number >= 0 {
-		err = serveEtcd(s.dir, *number)
+	if *etcdNumber >= 0 {
+		err = serveEtcd(s.dir, *etcdNumber)
 	} else {
 		ctx, cancel := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 		err = s.run(ctx, *program, *earlier)

@@ -29,7 +29,8 @@ func processor(s sample) time.Duration { return s.Processor }
 
 func kibibytesOfLease(s sample) float64 { return float64(s.Heap) / 1024 / float64(s.Done*bulkItems) }
 
-// compareWith compares licet with another system under the same load.
+// compareWith compares licet with another system under the same load. Of the bounds atLeast and atMost, the unused one
+// is 0.
 func compareWith(other, title string, load loadSpec, metric func(sample) float64, atLeast, atMost float64) ratio {
 	return ratio{title, series{licetName, load, metric}, series{other, load, metric}, atLeast, atMost}
 }
@@ -104,7 +105,7 @@ func (r results) printRatios(w io.Writer) {
 			remark = "not reached"
 		}
 		fmt.Fprintf(t, "%s%s\t%s\t%.2f\t%d\t%s\n", heading, goal.title, wanted, v, rounds, remark)
-		heading = ""
+		heading = "" // only the first row is preceded by the heading
 	}
 	_ = t.Flush()
 }

@@ -23,6 +23,7 @@ type result struct {
 // results are all samples of a run.
 type results []result
 
+// add records a sample, and prints it as a line of progress.
 func (r *results) add(system string, round int, spec loadSpec, s sample) {
 	*r = append(*r, result{system, round, spec, s})
 	fmt.Fprintf(os.Stderr, "round %d  %-8s %-48s %9.0f/s  p50 %8s  p99 %8s  p99.9 %8s\n",
@@ -69,6 +70,7 @@ func lowerMedian(values []float64) float64 {
 	return values[(len(values)-1)/2]
 }
 
+// micros converts a metric from a duration to microseconds.
 func micros(metric func(sample) time.Duration) func(sample) float64 {
 	return func(s sample) float64 { return float64(metric(s).Nanoseconds()) / 1000 }
 }

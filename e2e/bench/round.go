@@ -94,15 +94,18 @@ func (s settings) withSystem(ctx context.Context, name string, overTLS bool, do 
 
 // selectLoads returns the loads from list that the flags select for a system.
 func (s settings) selectLoads(system string, list ...loadSpec) []loadSpec {
-	if s.systemFilter != nil && !s.systemFilter.MatchString(system) ||
-		system == earlierName && s.programs[earlierName] == "" {
+	if s.systemFilter != nil && !s.systemFilter.MatchString(system) {
+		return nil
+	}
+	if system == earlierName && s.programs[earlierName] == "" {
 		return nil
 	}
 	return slices.DeleteFunc(slices.Clone(list), func(spec loadSpec) bool {
 		if s.loadFilter == nil {
 			return !isCompared(system, spec)
 		}
-		return !s.loadFilter.MatchString(spec.String()) || system == etcdName && !slices.Contains(etcdKinds, spec.kind)
+		unsupported := system == etcdName && !slices.Contains(etcdKinds, spec.kind)
+		return unsupported || !s.loadFilter.MatchString(spec.String())
 	})
 }
 
@@ -110,7 +113,7 @@ func (s settings) selectLoads(system string, list ...loadSpec) []loadSpec {
 func (s settings) loadFor(spec loadSpec) load {
 	switch spec {
 	case checkouts:
-		// This is longer than any release defers writing its history.
+		// A busy node postpones writing its audit trail. Run for long enough to include that work.
 		return load{Callers: spec.callers, Duration: 4 * s.duration}
 	case heapLoad:
 		return load{Callers: spec.callers, Duration: time.Hour, MaxOperations: s.leases / bulkItems}
@@ -166,10 +169,10 @@ func warmUp(ctx context.Context, sys system, l load, do operation) (operation, e
 	offset := 0
 	resident := int64(0)
 	pause := min(l.Duration, resumeTime)
-	next := func(ctx context.Context, caller, n int) error { return do(ctx, caller, offset+n) }
+	renumbered := func(ctx context.Context, caller, n int) error { return do(ctx, caller, offset+n) }
 	l.Duration /= 4
 	for run := range maxRuns {
-		got, err := withUsage(sys, func() (sample, error) { return l.run(ctx, next) })
+		got, err := withUsage(sys, func() (sample, error) { return l.run(ctx, renumbered) })
 		if err != nil {
 			return nil, err
 		}
@@ -186,7 +189,7 @@ func warmUp(ctx context.Context, sys system, l load, do operation) (operation, e
 		}
 	}
 	_, err := awaitIdle(ctx, sys, pause)
-	return next, err
+	return renumbered, err
 }
 
 // resumeTime is how long after a burst of requests a node may begin its deferred work.

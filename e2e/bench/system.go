@@ -90,11 +90,11 @@ type loadSpec struct {
 	callers int
 }
 
-func (n loadSpec) String() string {
-	if n.target == everywhere {
-		return string(n.kind)
+func (spec loadSpec) String() string {
+	if spec.target == everywhere {
+		return string(spec.kind)
 	}
-	return fmt.Sprintf("%s/%s/%d", n.kind, n.target, n.callers)
+	return fmt.Sprintf("%s/%s/%d", spec.kind, spec.target, spec.callers)
 }
 
 func pidsOf(processes []*process) []int {

@@ -35,8 +35,11 @@ func usageOf(pids []int) (usage, error) {
 
 func usageOfOne(pid int) (u usage, err error) {
 	// This is the clock of clock_getcpuclockid(3). The ticks in /proc are too coarse for an idle node.
+	// Linux builds its id from the inverted pid, followed by three bits for the type of clock.
+	const schedulerClock = 2 // CPUCLOCK_SCHED
+	clockID := int32(^pid<<3 | schedulerClock)
 	var t unix.Timespec
-	if err := unix.ClockGettime(int32(^pid<<3|2), &t); err != nil {
+	if err := unix.ClockGettime(clockID, &t); err != nil {
 		return u, fmt.Errorf("processor time of process %d: %w", pid, err)
 	}
 	u.processor = time.Duration(t.Nano())

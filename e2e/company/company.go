@@ -44,8 +44,9 @@ type Options struct {
 	// Size.People users, and the other sizes are ignored.
 	Customers   int
 	From, Until time.Time
-	// Heartbeats is how long before Until programs begin to renew their seats and keep their
-	// tickets. Earlier programs ask for a lease that is long enough, and the script tries less often.
+	// Heartbeats is the length of the final period in which programs renew their leases and keep their tickets alive.
+	// Before that, to save time, programs ask for a lease that covers their whole run, and the script that normally
+	// retries every second does so every five minutes.
 	Heartbeats time.Duration
 	// Busy makes Until the afternoon of a working day, with full pools and a queue. Without
 	// heartbeats, the seats that are then in use stay for a week.

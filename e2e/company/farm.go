@@ -91,7 +91,9 @@ func (c *company) runJob(j *job, grant *fsmpb.Outcome, seat *Seat) {
 
 // overloadFarm submits more jobs than the farm's first pool can run.
 func (c *company) overloadFarm() {
-	for range c.farmPools[0].Size/maxJobSeats + 3 {
+	const extraJobs = 3
+	jobsThatFit := c.farmPools[0].Size / maxJobSeats
+	for range jobsThatFit + extraJobs {
 		c.submitJob(c.farmPools[0], maxJobSeats)
 	}
 }

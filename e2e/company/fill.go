@@ -99,6 +99,7 @@ func openNode(dir string) (*node, error) {
 	return n, err
 }
 
+// signCheckpoint signs the audit trail's hashes up to entry number row, as the running node would.
 func (n *node) signCheckpoint(row, index uint64, chain, kept auditfile.Hash) (string, error) {
 	c := &signed.Checkpoint{
 		Cluster: n.inspection.Cluster, Node: n.inspection.Node, Issued: n.view.Clock().Wall().Truncate(time.Second),
@@ -119,11 +120,12 @@ func (n *node) writeHistory() (err error) {
 	}
 	defer func() { err = errors.Join(err, trail.Close()) }()
 	var lastMaintenance time.Time
-	for n.view = range n.views {
+	for view := range n.views {
+		n.view = view
 		if _, err := trail.Append(n.view); err != nil {
 			return err
 		}
-		// A day's file is packed an hour after midnight at the earliest.
+		// Maintain the files once a day, after 02:00, because the previous day's file can't be packed before 01:00.
 		if date := n.view.Clock().Wall().Add(-2 * time.Hour).Truncate(day); date.After(lastMaintenance) {
 			lastMaintenance = date
 			if err := n.maintainFiles(); err != nil {

@@ -60,6 +60,7 @@ func (c *company) startFlexNet() {
 	for _, f := range c.history.Features {
 		f.Issued = cmp.Or(c.Sizes[seats.MonitoredPoolName(Server, f.Name)], f.Issued)
 	}
+	// A replay sets Log to os.DevNull, and needs no observations.
 	if c.Log != os.DevNull {
 		s.observe()
 	}
@@ -111,8 +112,12 @@ func (s *flexNet) startProgram(f *Feature) {
 	duration := s.randomDuration(3 * time.Hour)
 	isWeekday := s.now.Weekday() != time.Saturday && s.now.Weekday() != time.Sunday
 	inOfficeHours := isWeekday && s.now.Hour() >= 7 && s.now.Hour() < 17
-	works := inOfficeHours || s.Busy && s.Until.Sub(s.now) < 4*time.Hour
-	if works && !s.grant(f, fmt.Sprint("engineer", engineer), fmt.Sprint("cae-", engineer), 1, duration, func() {}) {
+	inBusyFinalHours := s.Busy && s.Until.Sub(s.now) < 4*time.Hour
+	if !inOfficeHours && !inBusyFinalHours {
+		return
+	}
+	granted := s.grant(f, fmt.Sprint("engineer", engineer), fmt.Sprint("cae-", engineer), 1, duration, func() {})
+	if !granted {
 		f.RefusedPeople++
 	}
 }
@@ -203,12 +208,13 @@ func (s *flexNet) observe() {
 	if s.Log != "" {
 		interval = LoggedPolls
 	}
-	o := serverstatus.Options{Server: Server, ValidFor: uint32(5 * interval / time.Second)}
+	options := serverstatus.Options{Server: Server, ValidFor: uint32(5 * interval / time.Second)}
 	if s.Until.Sub(s.now) <= 2*interval {
-		o.ValidFor = monitoring.MaxValidFor
+		options.ValidFor = monitoring.MaxValidFor
 	}
-	for _, o.Log = range s.readNewLogLines(status, &o) {
-		parts, _ := status.Parts(o)
+	for _, lines := range s.readNewLogLines(status, &options) {
+		options.Log = lines
+		parts, _ := status.Parts(options)
 		s.sendAndClaimOffers(serverstatus.Command(parts[0]))
 	}
 	s.scheduleAfter(interval, s.observe)

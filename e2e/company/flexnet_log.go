@@ -55,11 +55,11 @@ func (s *flexNet) writeLog() error {
 	if err := os.Rename(s.Log, s.Log+s.now.Format(".2006-01")); err != nil {
 		return err
 	}
-	return s.writeLog()
+	return s.writeLog() // creates the new, empty file
 }
 
 // readNewLogLines reads the log's new lines, as `licet observe --log` does. Without a log, it returns one nil element,
-// so that the caller still sends one observation.
+// so that the caller still sends one observation. It also sets o.Logged to the vendor daemons that the log covers.
 func (s *flexNet) readNewLogLines(status serverstatus.Status, o *serverstatus.Options) []*apiv1.ObservedLog {
 	if s.Log == "" {
 		return []*apiv1.ObservedLog{nil}

@@ -47,9 +47,14 @@ func (c *company) setUpCustomers() {
 			Scope: &fsmpb.TokenScope{Customer: name},
 		}}})
 		for person := range c.People + 1 {
-			last := c.Until.Add(-4*time.Hour + 3*time.Hour*time.Duration(person)/time.Duration(c.People))
-			c.scheduleAt(last, func() { c.holdSeatForDay(name, person) })
-			for at := last.Add(-day); person%10 == 0 && at.After(c.From); at = at.Add(-day) {
+			// Spread the final checkouts over three hours, which end an hour before the history does.
+			offset := 3 * time.Hour * time.Duration(person) / time.Duration(c.People)
+			finalCheckout := c.Until.Add(-4*time.Hour + offset)
+			c.scheduleAt(finalCheckout, func() { c.holdSeatForDay(name, person) })
+			if worksDaily := person%10 == 0; !worksDaily {
+				continue
+			}
+			for at := finalCheckout.Add(-day); at.After(c.From); at = at.Add(-day) {
 				c.scheduleAt(at, func() { c.holdSeatForDay(name, person) })
 			}
 		}

@@ -98,25 +98,30 @@ func (c *company) syncDirectory() {
 func (c *company) attendance(date time.Time) float64 {
 	// A short busy history must show its shortages at any time of the year.
 	holidays := !c.Busy || c.Until.Sub(c.From) > 60*day
-	switch _, month, n := date.Date(); {
+	_, month, dayOfMonth := date.Date()
+	isYearEnd := month == time.December && dayOfMonth > 24
+	switch {
 	case date.Weekday() == time.Saturday || date.Weekday() == time.Sunday:
 		return 0
-	case holidays && (month == time.August || month == time.December && n > 24):
+	case holidays && (month == time.August || isYearEnd):
 		return 0.3
 	}
 	return 0.9
 }
 
 // planWorkday plans the programs of the day that begins now.
-func (c *company) planWorkday(share float64) {
+func (c *company) planWorkday(attendance float64) {
 	// Two programs a day are the average over the whole history.
 	middle := c.From.Add(c.Until.Sub(c.From) / 2)
-	programs := 2 * math.Pow(1+cmp.Or(c.Growth, 0.2), c.now.Sub(middle).Hours()/(365*24))
+	yearsFromMiddle := c.now.Sub(middle).Hours() / (365 * 24)
+	yearlyFactor := 1 + cmp.Or(c.Growth, 0.2)
+	programs := 2 * math.Pow(yearlyFactor, yearsFromMiddle)
 	for _, p := range c.people {
-		if !c.chance(share) {
+		if !c.chance(attendance) {
 			continue
 		}
 		starts := c.randomBetween(7*time.Hour, 10*time.Hour)
+		// Round up or down at random, which preserves the average.
 		for range int(programs + c.random.Float64()) {
 			c.planProgram(p, starts)
 			starts += c.randomBetween(time.Hour, 4*time.Hour)
@@ -127,7 +132,7 @@ func (c *company) planWorkday(share float64) {
 			c.scheduleAfter(c.randomBetween(15*time.Hour, 17*time.Hour), func() { c.requestSeat(run) })
 		}
 	}
-	if share > 0 {
+	if attendance > 0 {
 		c.scheduleAfter(13*time.Hour, c.startExportScript)
 	}
 }
@@ -145,7 +150,7 @@ func (c *company) planProgram(p *person, starts time.Duration) {
 	if c.chance(0.2 / float64(c.People)) {
 		run.Pool = c.rarePools[c.random.IntN(len(c.rarePools))]
 	}
-	// The exponent makes the average four hours.
+	// A run takes 20 minutes plus up to 520, which is nine hours. The exponent makes the average four hours.
 	extra := time.Duration(math.Pow(c.random.Float64(), 1.364) * float64(520*time.Minute))
 	run.duration = (20*time.Minute + extra).Truncate(time.Millisecond)
 	if c.chance(overnightChance) {
@@ -161,6 +166,7 @@ func (c *company) planProgram(p *person, starts time.Duration) {
 
 // startExportScript starts a script that needs a seat from a full pool, and retries until it gets one.
 func (c *company) startExportScript() {
+	// The first pool after the farm's is undersized.
 	pool := c.history.Pools[len(c.farmPools)]
 	run := &program{
 		Request:  Request{Pool: pool, User: "export-script", Count: 1},
@@ -199,6 +205,7 @@ func (c *company) newCheckout(run *program) *fsmpb.Checkout {
 	}
 	switch {
 	case run.borrowDays > 0 || c.sendsHeartbeats():
+		// The default lease time is enough.
 	case c.Busy && c.now.Add(run.duration).After(c.Until):
 		checkout.Ttl = uint32(c.Until.Add(7*day).Sub(c.now) / time.Second)
 	default:

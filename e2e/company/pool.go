@@ -52,10 +52,10 @@ type Service struct {
 }
 
 // updateStats adds to the statistics that cover a program's request.
-func (c *company) updateStats(x *program, add func(*Service)) {
-	add(&x.Pool.Service)
-	if c.Until.Sub(x.firstRequest) < 13*7*day {
-		add(&x.Pool.LastQuarter)
+func (c *company) updateStats(run *program, add func(*Service)) {
+	add(&run.Pool.Service)
+	if c.Until.Sub(run.firstRequest) < 13*7*day {
+		add(&run.Pool.LastQuarter)
 	}
 }
 
@@ -88,13 +88,16 @@ func (c *company) planPools() {
 		c.farmPools = append(c.farmPools, p)
 	}
 	for i := range c.Size.Pools - len(c.farmPools) {
+		// Cycle through all products but the farm's. nth counts the pools that the product already has.
 		product := 1 + i%(c.Products-1)
 		nth := i / (c.Products - 1)
 		p := add(product, nth)
 		p.rarelyUsed = product == c.Products-1
 		// Further products are short at their first site, so that about one pool in five is too small.
 		alsoShort := !p.rarelyUsed && product < c.Size.Pools/5-1
-		p.undersized = product == shortEverywhere || nth == 0 && (product == shortAtOneSite || alsoShort)
+		shortAtFirstSite := product == shortAtOneSite || alsoShort
+		shortHere := nth == 0 && shortAtFirstSite
+		p.undersized = product == shortEverywhere || shortHere
 		if p.rarelyUsed {
 			c.rarePools = append(c.rarePools, p)
 		} else {
@@ -106,13 +109,14 @@ func (c *company) planPools() {
 // sizePools gives each pool enough seats for its busiest hour, unless it is meant to be undersized.
 func (c *company) sizePools() {
 	for _, p := range c.history.Pools[len(c.farmPools):] {
-		busiest := p.users * 1.15
+		busiest := p.users * 1.15 // the expected number of seats in use in the busiest hour
 		switch {
 		case p.rarelyUsed:
 			p.Size = 10
 		case p.undersized:
 			p.Size = uint64(max(1, busiest*0.95))
 		default:
+			// Leave a margin of 30 %, three standard deviations and two seats.
 			p.Size = uint64(busiest*1.3+3*math.Sqrt(busiest)) + 2
 		}
 	}

@@ -54,8 +54,8 @@ func simulate(o Options, template *fsm.View, publish func(*fsm.View) error) (*Hi
 		secrets:   rand.New(rand.NewPCG(3, 4)),
 		now:       o.From.UTC().Truncate(time.Millisecond),
 		sitePools: map[string][]*Pool{},
+		state:     fsm.New(),
 		// Start well after the last log entry of any node.
-		state: fsm.New(),
 		index: template.Index() + 1000,
 		term:  template.Term(),
 	}
@@ -124,18 +124,21 @@ func (h *History) Replay(sizes map[string]uint64) (*History, error) {
 	return simulate(o, h.template, func(*fsm.View) error { return nil })
 }
 
+// planDays schedules each day's directory sync and work. With Busy, the last working day is shifted so that the history
+// ends at 14:00 of that day.
 func (c *company) planDays() {
-	last := c.Until
+	regularDaysEnd := c.Until
 	if c.Busy {
-		shifted := c.Until.Add(-14 * time.Hour)
-		c.scheduleAt(shifted, func() { c.planWorkday(1) })
+		lastDayStart := c.Until.Add(-14 * time.Hour)
+		c.scheduleAt(lastDayStart, func() { c.planWorkday(1) })
 		c.scheduleAt(c.Until.Add(-10*time.Minute), c.overloadFarm)
 		c.scheduleAt(c.Until.Add(-6*day), c.startForgottenProgram)
-		last = shifted.Add(-10 * time.Hour)
+		regularDaysEnd = lastDayStart.Add(-10 * time.Hour)
 	}
-	for date := c.now.Add(day - 1).Truncate(day); date.Before(c.Until); date = date.Add(day) {
+	firstMidnight := c.now.Add(day - 1).Truncate(day)
+	for date := firstMidnight; date.Before(c.Until); date = date.Add(day) {
 		c.scheduleAt(date.Add(2*time.Hour), c.syncDirectory)
-		if date.Before(last) {
+		if date.Before(regularDaysEnd) {
 			c.scheduleAt(date, func() { c.planWorkday(c.attendance(date)) })
 		}
 	}
@@ -236,17 +239,20 @@ type event struct {
 // eventQueue is a heap of events, the earliest first.
 type eventQueue []event
 
-func (a *eventQueue) Len() int      { return len(*a) }
-func (a *eventQueue) Swap(i, j int) { (*a)[i], (*a)[j] = (*a)[j], (*a)[i] }
-func (a *eventQueue) Push(e any)    { *a = append(*a, e.(event)) }
+func (q *eventQueue) Len() int      { return len(*q) }
+func (q *eventQueue) Swap(i, j int) { (*q)[i], (*q)[j] = (*q)[j], (*q)[i] }
+func (q *eventQueue) Push(e any)    { *q = append(*q, e.(event)) }
 
-func (a *eventQueue) Less(i, j int) bool {
-	x, y := &(*a)[i], &(*a)[j]
-	return x.ms < y.ms || x.ms == y.ms && x.order < y.order
+func (q *eventQueue) Less(i, j int) bool {
+	x, y := &(*q)[i], &(*q)[j]
+	if x.ms != y.ms {
+		return x.ms < y.ms
+	}
+	return x.order < y.order
 }
 
-func (a *eventQueue) Pop() any {
-	e := (*a)[len(*a)-1]
-	*a = (*a)[:len(*a)-1]
+func (q *eventQueue) Pop() any {
+	e := (*q)[len(*q)-1]
+	*q = (*q)[:len(*q)-1]
 	return e
 }

@@ -19,7 +19,7 @@ var ErrUndecided = errors.New("it was not found out in time whether the history 
 type Limits struct {
 	// Timeout limits the search, separately for the pool and for the instances.
 	Timeout time.Duration
-	// Pictures, if set, is the directory for an HTML visualisation of a history that is not linearizable.
+	// HTMLDir, if set, is the directory for an HTML visualisation of a history that is not linearizable.
 	HTMLDir string
 }
 
@@ -84,33 +84,34 @@ func describeFailure(first *state, operations, order []porcupine.Operation) stri
 	writeOperation := func(op porcupine.Operation) {
 		fmt.Fprintf(&text, "  client %d, %s: %s: %s", op.ClientId, op.Metadata, op.Input.(Input), op.Output.(Output))
 	}
-	s := first
+	current := first
 	placed := map[int64]bool{}
 	fmt.Fprintf(&text, "%d operations have an order, which ends with\n", len(order))
 	for i, op := range order {
 		placed[op.Call] = true
-		if next, fits := s.step(op.Input.(Input), op.Output.(Output)); fits {
-			s = next
+		if next, fits := current.step(op.Input.(Input), op.Output.(Output)); fits {
+			current = next
 		}
 		if i >= len(order)-excerptLength {
 			writeOperation(op)
 			text.WriteString("\n")
 		}
 	}
-	fmt.Fprintf(&text, "then is\n  %s\nand none of these fits, of which one must be next:\n", s.key)
+	fmt.Fprintf(&text, "then is\n  %s\nand none of these fits, of which one must be next:\n", current.key)
 	rest := slices.DeleteFunc(slices.Clone(operations), func(op porcupine.Operation) bool { return placed[op.Call] })
 	if len(rest) == 0 {
 		return text.String()
 	}
+	// An operation can be next only if it was called before any of the remaining ones returned.
 	byReturn := func(a, b porcupine.Operation) int { return cmp.Compare(a.Return, b.Return) }
-	until := slices.MinFunc(rest, byReturn).Return
+	firstReturn := slices.MinFunc(rest, byReturn).Return
 	for _, op := range rest {
-		if op.Call > until {
+		if op.Call > firstReturn {
 			continue
 		}
 		writeOperation(op)
-		if modelInput, known := s.translate(op.Input.(Input)); known {
-			_, want := s.machine.step(modelInput)
+		if modelInput, known := current.translate(op.Input.(Input)); known {
+			_, want := current.machine.step(modelInput)
 			fmt.Fprintf(&text, ", where the model says, by ids of its own: %s\n", want)
 		} else {
 			text.WriteString(", of what was not given out yet\n")

@@ -47,17 +47,17 @@ func (s *state) withKey() *state {
 // translate replaces a client's ids with the machine's. It returns false if the operation names an id that was not
 // assigned yet.
 func (s *state) translate(in Input) (Input, bool) {
-	known := [3]bool{true, true, true}
+	known := true
 	if in.Lease != 0 {
-		in.Lease, known[0] = s.leases.modelID(in.Lease)
+		in.Lease, known = s.leases.modelID(in.Lease)
 	}
-	if in.Ticket != 0 {
-		in.Ticket, known[1] = s.tickets.modelID(in.Ticket)
+	if known && in.Ticket != 0 {
+		in.Ticket, known = s.tickets.modelID(in.Ticket)
 	}
-	if in.Serial != 0 {
-		in.Serial, known[2] = s.serials.modelID(in.Serial)
+	if known && in.Serial != 0 {
+		in.Serial, known = s.serials.modelID(in.Serial)
 	}
-	return in, known[0] && known[1] && known[2]
+	return in, known
 }
 
 // step applies one operation. It returns false if the recorded response is impossible in this state.
@@ -78,21 +78,21 @@ func (s *state) step(in Input, got Output) (*state, bool) {
 			next.tickets.setHolder(want.Ticket, in.Holder)
 		}
 	}
-	if !got.Unknown && !next.matchesResponse(in.Kind, want, got) {
+	if !got.Unknown && !next.bindResponse(in.Kind, want, got) {
 		return nil, false
 	}
 	return next.withKey(), true
 }
 
-// matchesResponse reports whether a client's response matches the machine's, and records the real ids in it.
-func (s *state) matchesResponse(kind Kind, want, got Output) bool {
+// bindResponse reports whether a client's response matches the machine's, and records the real ids in it.
+func (s *state) bindResponse(kind Kind, want, got Output) bool {
 	if want.Code != got.Code || want.Facts != got.Facts || want.N != got.N || want.Offered != got.Offered ||
 		want.Ahead != got.Ahead || want.Already != got.Already || len(want.Rows) != len(got.Rows) {
 		return false
 	}
-	listed := map[Kind]*idMap{ReadLeases: &s.leases, ReadTickets: &s.tickets, ReadInstances: &s.serials}[kind]
+	listedIDs := map[Kind]*idMap{ReadLeases: &s.leases, ReadTickets: &s.tickets, ReadInstances: &s.serials}[kind]
 	for i := range want.Rows {
-		if want.Rows[i].Text != got.Rows[i].Text || !listed.bind(want.Rows[i].ID, got.Rows[i].ID) {
+		if want.Rows[i].Text != got.Rows[i].Text || !listedIDs.bind(want.Rows[i].ID, got.Rows[i].ID) {
 			return false
 		}
 	}
@@ -103,7 +103,8 @@ func (s *state) matchesResponse(kind Kind, want, got Output) bool {
 // idPair has the two ids of an existing lease, ticket or instance.
 type idPair struct {
 	model uint64
-	// realID is the cluster's id, or 0 if no client has seen it yet. It must be above floor.
+	// realID is the cluster's id, or 0 if no client has seen it yet. It must be above floor, the highest real id that
+	// had been seen when the object was created.
 	realID, floor uint64
 	// holder names the secret that belongs to it.
 	holder string
@@ -119,22 +120,23 @@ type idMap struct {
 }
 
 // modelID translates a real id. It returns false if the id can't have been assigned yet.
-func (x *idMap) modelID(realID uint64) (uint64, bool) {
-	for _, p := range x.live {
+func (ids *idMap) modelID(realID uint64) (uint64, bool) {
+	for _, p := range ids.live {
 		if p.realID == realID {
 			return p.model, true
 		}
 	}
-	return x.ended, x.ended != 0 && realID <= x.last
+	// Any other id up to the highest one seen must belong to an object that has ended.
+	return ids.ended, ids.ended != 0 && realID <= ids.last
 }
 
 // withLive returns the mapping for a machine in which exactly these model ids exist. New ones belong to holder.
-func (x idMap) withLive(live []uint64, holder string) idMap {
-	if slices.EqualFunc(x.live, live, func(p idPair, modelID uint64) bool { return p.model == modelID }) {
-		return x
+func (ids idMap) withLive(live []uint64, holder string) idMap {
+	if slices.EqualFunc(ids.live, live, func(p idPair, modelID uint64) bool { return p.model == modelID }) {
+		return ids
 	}
-	next := idMap{last: x.last, ended: x.ended, live: make([]idPair, 0, len(live))}
-	for _, p := range x.live {
+	next := idMap{last: ids.last, ended: ids.ended, live: make([]idPair, 0, len(live))}
+	for _, p := range ids.live {
 		if slices.Contains(live, p.model) {
 			next.live = append(next.live, p)
 		} else {
@@ -143,49 +145,51 @@ func (x idMap) withLive(live []uint64, holder string) idMap {
 	}
 	for _, modelID := range live {
 		if len(next.live) == 0 || modelID > next.live[len(next.live)-1].model {
-			next.live = append(next.live, idPair{model: modelID, floor: x.last, holder: holder})
+			next.live = append(next.live, idPair{model: modelID, floor: ids.last, holder: holder})
 		}
 	}
 	return next
 }
 
-func (x *idMap) find(modelID uint64) int {
-	return slices.IndexFunc(x.live, func(p idPair) bool { return p.model == modelID })
+func (ids *idMap) find(modelID uint64) int {
+	return slices.IndexFunc(ids.live, func(p idPair) bool { return p.model == modelID })
 }
 
 // setHolder gives an id to the holder of another secret.
-func (x *idMap) setHolder(modelID uint64, holder string) {
-	x.live = slices.Clone(x.live)
-	if i := x.find(modelID); i >= 0 {
-		x.live[i].holder = holder
+func (ids *idMap) setHolder(modelID uint64, holder string) {
+	ids.live = slices.Clone(ids.live)
+	if i := ids.find(modelID); i >= 0 {
+		ids.live[i].holder = holder
 	}
 }
 
 // bind reports whether a real id can stand for one of the machine's, and if so records the pair. Real ids must
 // increase in the order in which they were assigned (rules K6, Q1, I3).
-func (x *idMap) bind(modelID, realID uint64) bool {
+func (ids *idMap) bind(modelID, realID uint64) bool {
 	if modelID == 0 || realID == 0 {
 		return modelID == realID
 	}
-	at := x.find(modelID)
+	at := ids.find(modelID)
 	if at < 0 {
 		return false
 	}
-	p := x.live[at]
+	p := ids.live[at]
 	if p.realID != 0 {
 		return p.realID == realID
 	}
 	if realID <= p.floor {
 		return false
 	}
-	for i, other := range x.live {
-		if other.realID != 0 && (i < at) != (other.realID < realID) {
+	for i, other := range ids.live {
+		earlierInModel := i < at
+		earlierInCluster := other.realID < realID
+		if other.realID != 0 && earlierInModel != earlierInCluster {
 			return false
 		}
 	}
-	x.live = slices.Clone(x.live)
-	x.live[at].realID = realID
-	x.last = max(x.last, realID)
+	ids.live = slices.Clone(ids.live)
+	ids.live[at].realID = realID
+	ids.last = max(ids.last, realID)
 	return true
 }
 

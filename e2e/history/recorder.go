@@ -100,7 +100,8 @@ func (c *Call) GiveUp() {
 	c.recorder.unknown[c.in.Kind.OfInstances()]++
 }
 
-// MayGiveUp reports whether the client may leave the outcome unknown. Too many unknown outcomes make the check too slow.
+// MayGiveUp reports whether the client may leave the outcome unknown. Too many unknown outcomes make the check too
+// slow.
 func (c *Call) MayGiveUp() bool {
 	c.recorder.mu.Lock()
 	defer c.recorder.mu.Unlock()
@@ -127,7 +128,8 @@ func (r *Recorder) operations(instances bool) (list []porcupine.Operation) {
 	defer r.mu.Unlock()
 	for _, c := range r.calls {
 		// A read without a response doesn't constrain the order.
-		if c.in.Kind.OfInstances() != instances || c.dropped || c.out.Unknown && c.in.Kind.Reads() {
+		unansweredRead := c.out.Unknown && c.in.Kind.Reads()
+		if c.in.Kind.OfInstances() != instances || c.dropped || unansweredRead {
 			continue
 		}
 		list = append(list, porcupine.Operation{

@@ -92,7 +92,9 @@ func ExpandNames(ts *testscript.TestScript, args []string) (names []string) {
 			continue
 		}
 		prefix := strings.TrimRight(first, "0123456789")
-		for n := Number(ts, first[len(prefix):]); n <= Number(ts, strings.TrimPrefix(last, prefix)); n++ {
+		firstNumber := Number(ts, strings.TrimPrefix(first, prefix))
+		lastNumber := Number(ts, strings.TrimPrefix(last, prefix))
+		for n := firstNumber; n <= lastNumber; n++ {
 			names = append(names, fmt.Sprint(prefix, n))
 		}
 	}

@@ -72,6 +72,7 @@ func ParseCheckout(ts *testscript.TestScript, args []string) CheckoutArgs {
 			*textFields[name] = value
 		}
 	}
+	// user= becomes an e-mail address, whereas login= is used as it is.
 	if !strings.Contains(checkout.User, "@") {
 		checkout.User += "@example.org"
 	}

@@ -114,15 +114,13 @@ func setContractField(ts *testscript.TestScript, c *signed.Contract, name, value
 	}
 }
 
-// setSeatTerms applies seat.PRODUCT=KIND[:SESSIONS] or idle.PRODUCT=MINUTES. It returns false for other arguments.
-func setSeatTerms(ts *testscript.TestScript, c *signed.Contract, name, value string) bool {
+// setSeatTerms applies seat.PRODUCT=KIND[:SESSIONS] or idle.PRODUCT=MINUTES.
+func setSeatTerms(ts *testscript.TestScript, c *signed.Contract, name, value string) {
 	term, product, _ := strings.Cut(name, ".")
 	terms := c.Terms[product]
 	switch kind, sessions, limited := strings.Cut(value, ":"); {
 	case term == "idle":
 		terms.IdleMinutes = uint32(Number(ts, value))
-	case term != "seat":
-		return false
 	case limited:
 		terms.Seat = signed.SeatKind(kind)
 		terms.Sessions = uint32(Number(ts, sessions))
@@ -133,7 +131,6 @@ func setSeatTerms(ts *testscript.TestScript, c *signed.Contract, name, value str
 		c.Terms = map[string]signed.Terms{}
 	}
 	c.Terms[product] = terms
-	return true
 }
 
 func addProduct(ts *testscript.TestScript, c *signed.Contract, name, value string) {
@@ -163,6 +160,7 @@ func addCost(ts *testscript.TestScript, c *signed.Contract, product, value strin
 
 // alterPayload changes one character of the payload, which makes the signature invalid.
 func alterPayload(document string) string {
+	// The signature follows the last dot, so this position is near the end of the payload.
 	at := strings.LastIndexByte(document, '.') - 8
 	other := byte('A')
 	if document[at] == 'A' {
@@ -177,6 +175,7 @@ func setGrant(ts *testscript.TestScript, c *signed.Contract, name, value string)
 	case kind == "product" && product != "":
 		addProduct(ts, c, product, value)
 	case kind == "borrow" && product != "":
+		// The value is DAYS, DAYS:early or DAYS:MOVES.
 		days, returns, _ := strings.Cut(value, ":")
 		if c.Terms == nil {
 			c.Terms = map[string]signed.Terms{}
@@ -187,7 +186,8 @@ func setGrant(ts *testscript.TestScript, c *signed.Contract, name, value string)
 			terms.Borrow.Moves = new(uint32(Number(ts, returns)))
 		}
 		c.Terms[product] = terms
-	case setSeatTerms(ts, c, name, value):
+	case kind == "seat" || kind == "idle":
+		setSeatTerms(ts, c, name, value)
 	case kind == "updates" && product != "":
 		c.Updates = map[string]time.Time{product: Time(ts, value)}
 	case kind == "cost" && product != "":

@@ -76,6 +76,7 @@ func run() error {
 		return err
 	}
 	fmt.Println("Founding a cluster of three nodes…")
+	// The first run only creates the nodes' data directories, and stops as soon as the cluster is ready.
 	err := runDevCluster(func(stop func()) { stop() })
 	if err := errors.Join(
 		err,
@@ -130,22 +131,23 @@ func fillCluster() error {
 func runDevCluster(ready func(stop func())) error {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	c := exec.CommandContext(ctx, *program, "dev", "--dir", *dir, "--base-port", fmt.Sprint(*port))
-	c.Stderr = os.Stderr
-	c.Cancel = func() error { return c.Process.Signal(os.Interrupt) }
-	out, err := c.StdoutPipe()
+	cmd := exec.CommandContext(ctx, *program, "dev", "--dir", *dir, "--base-port", fmt.Sprint(*port))
+	cmd.Stderr = os.Stderr
+	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) }
+	out, err := cmd.StdoutPipe()
 	if err == nil {
-		err = c.Start()
+		err = cmd.Start()
 	}
 	if err != nil {
 		return err
 	}
 	lines := bufio.NewScanner(out)
-	served := false
-	for !served && lines.Scan() {
-		served = strings.Contains(lines.Text(), "Ctrl-C")
+	// `licet dev` prints an introduction once the cluster is ready, and its last line mentions Ctrl-C.
+	isReady := false
+	for !isReady && lines.Scan() {
+		isReady = strings.Contains(lines.Text(), "Ctrl-C")
 	}
-	if served {
+	if isReady {
 		ready(stop)
 	}
 	rest := io.Writer(os.Stdout)
@@ -155,7 +157,7 @@ func runDevCluster(ready func(stop func())) error {
 	for lines.Scan() {
 		fmt.Fprintln(rest, lines.Text())
 	}
-	if err := c.Wait(); !served || !c.ProcessState.Success() {
+	if err := cmd.Wait(); !isReady || !cmd.ProcessState.Success() {
 		return fmt.Errorf("licet dev has ended: %w", err)
 	}
 	return nil
