@@ -46,15 +46,17 @@ func commands() []func() *cli.Command {
 		admin.Backup, admin.Restore, install.RecoveryFile, install.Invite, install.RevokeNode, install.Convert,
 		health.Alive, health.Ready, server.Config, certs.TLS, admin.Keys, admin.Gossip, datadir.Debug)
 	settings := command.WithSubcommands(admin.Settings, history.Price, admin.Webhook, admin.Notification)
+	lease := command.WithSubcommands(seats.Lease, seats.Mine, seats.Project)
+	pool := command.WithSubcommands(seats.Pool, flexnet.Import)
+	report := command.WithSubcommands(history.Report, logs.Command)
+	audit := command.WithSubcommands(history.Audit, history.Events)
 	return slices.Concat(
 		command.HelpSection("Get started", dev.Command, login.Login, health.Status, live.Top),
 		command.HelpSection("Use seats",
-			run.Command, seats.Checkout, seats.Checkin, seats.Explain, command.WithSubcommands(seats.Lease, seats.Mine, seats.Project), seats.Queue,
-			seats.Denials, slurm.Command),
+			run.Command, seats.Checkout, seats.Checkin, seats.Explain, lease, seats.Queue, seats.Denials, slurm.Command),
 		command.HelpSection("Manage licenses",
-			contracts.Vendors, contracts.Contract, command.WithSubcommands(seats.Pool, flexnet.Import), admin.Group, contracts.Instance,
-			contracts.Account, history.Person, command.WithSubcommands(history.Report, logs.Command),
-			command.WithSubcommands(history.Audit, history.Events), observe.Command),
+			contracts.Vendors, contracts.Contract, pool, admin.Group, contracts.Instance,
+			contracts.Account, history.Person, report, audit, observe.Command),
 		command.HelpSection("Sell licenses", signing.Vendor, admin.Customer, signing.Verify),
 		command.HelpSection("Operate the cluster",
 			install.Init, install.Join, server.Command, health.Doctor, cluster, admin.Token, settings),

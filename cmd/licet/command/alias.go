@@ -16,13 +16,15 @@ type Alias struct {
 	SecondArg string
 }
 
-// followAlias handles a word that completes or begins an old spelling, and reports whether it did.
+// followAlias checks whether the words typed so far, including word, are an old spelling or the start of one. If so,
+// it points the parser at the new command and returns true.
 func (a *argParser) followAlias(word string) bool {
 	typed := strings.Join(append(slices.Clone(a.typedPath), word), " ")
 	aliases := programOf(a.app).Aliases
 	i := slices.IndexFunc(aliases, func(x Alias) bool { return x.Old == typed })
 	complete := i >= 0
 	if !complete && commandNamed(a.nextCommands(), word) == nil {
+		// The word names no current command, but may begin an old spelling, as "gossip" begins "gossip key".
 		i = slices.IndexFunc(aliases, func(x Alias) bool { return strings.HasPrefix(x.Old, typed+" ") })
 	}
 	if i < 0 {

@@ -64,7 +64,8 @@ func (a *argParser) parseNext() error {
 	switch {
 	case word == "--":
 		if len(a.remaining) > 0 && a.command != nil && strings.HasSuffix(a.command.ArgsUsage, "...") {
-			// What follows is the last argument, so those before it are complete.
+			// The words after "--" all belong to the last, repeatable argument. So it is now clear whether the user
+			// has left out an optional first argument.
 			a.markOmitted()
 		}
 		a.positional = append(a.positional, a.remaining...)
@@ -140,6 +141,7 @@ func parseCommandPath(app *cli.App, words []string) (*argParser, error) {
 	return a, nil
 }
 
+// parseFlag stores a flag as --name=value. If the flag needs a value and has no "=", it consumes the next word too.
 func (a *argParser) parseFlag(word string) error {
 	dashedName, value, hasValue := strings.Cut(word, "=")
 	name := strings.TrimPrefix(strings.TrimPrefix(dashedName, "-"), "-")
@@ -201,7 +203,9 @@ func (a *argParser) findFlag(name string) (flag cli.Flag, global bool) {
 // findDashedFlag is findFlag for a name with its dashes: one before a letter, two before a word.
 func (a *argParser) findDashedFlag(typed string) (flag cli.Flag, global bool) {
 	name := strings.TrimPrefix(strings.TrimPrefix(typed, "-"), "-")
-	if strings.HasPrefix(typed, "--") != (len(name) > 1) {
+	hasTwoDashes := strings.HasPrefix(typed, "--")
+	needsTwoDashes := len(name) > 1
+	if hasTwoDashes != needsTwoDashes {
 		return nil, false
 	}
 	return a.findFlag(name)
@@ -229,6 +233,7 @@ func flagArity(f cli.Flag) (takesValue, repeatable bool) {
 	return takesValue, repeatable
 }
 
+// unknownFlagError suggests the flags that begin with the unknown name, or else the flag with the closest spelling.
 func (a *argParser) unknownFlagError(dashedName, name string) error {
 	var names []string
 	flags := a.app.Flags

@@ -24,10 +24,11 @@ func (a *argParser) checkFlagsAfterProgram() error {
 	// The first release required --user and --client, and its help put flags last. Such lines must keep working.
 	hasUser := slices.Contains(tail.licetFlags, "--user")
 	hasClient := slices.Contains(tail.licetFlags, "--client")
+	hasEither := hasUser || hasClient
 	switch {
 	case tail.helpFlag != "":
 		return a.ambiguousFlagError(tail.helpFlag)
-	case hasUser && hasClient, (hasUser || hasClient) && tail.flagsComeLast:
+	case hasUser && hasClient, hasEither && tail.flagsComeLast:
 		return nil
 	case tail.hasUnknownFlag:
 		return nil // parseFlag reports the unknown flag later
@@ -51,6 +52,7 @@ type programTail struct {
 	wordsBeforeDashes int
 }
 
+// scanProgramTail classifies the words after the program's name, without consuming them.
 func (a *argParser) scanProgramTail() programTail {
 	tail := programTail{flagsComeLast: true, wordsBeforeDashes: -1}
 	for i := 0; i < len(a.remaining) && tail.wordsBeforeDashes < 0; i++ {
@@ -69,7 +71,7 @@ func (a *argParser) scanProgramTail() programTail {
 		default:
 			tail.licetFlags = append(tail.licetFlags, dashedName)
 			if takesValue, _ := flagArity(flag); takesValue && !hasValue {
-				i++
+				i++ // skip the flag's value
 			}
 		}
 	}

@@ -41,8 +41,8 @@ func (p *Page) ConfirmUpdate(subject string, changes []noun.Change) {
 	}
 }
 
-// NoteChanges lists an update's changes on standard error. It does nothing if the output is brief, because brief
-// output already lists them. The full output can't, because scripts parse it.
+// NoteChanges lists an update's changes on standard error, because scripts parse the detailed form on standard output.
+// It does nothing if the output is brief (a confirmation for people), which already lists the changes.
 func (s *Session) NoteChanges(changes []noun.Change) {
 	if s.Brief() {
 		return

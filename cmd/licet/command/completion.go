@@ -165,13 +165,15 @@ func (c completer) suggestFlags() []suggestion {
 // nextPlaceholder returns the name of the command's next argument, such as POOL, or "" if it takes no more.
 func (c completer) nextPlaceholder() string {
 	names := strings.Fields(c.command.ArgsUsage)
-	if n := len(names); n > 0 && len(c.positional) >= n && strings.Contains(names[n-1], "...") {
-		return strings.Trim(names[n-1], "[.]")
+	const markers = "[.]" // as in [WORD...]
+	if next := len(c.positional); next < len(names) {
+		return strings.Trim(names[next], markers)
 	}
-	if len(c.positional) >= len(names) {
-		return ""
+	// All arguments are present, but the last one may be repeatable.
+	if last := len(names) - 1; last >= 0 && strings.Contains(names[last], "...") {
+		return strings.Trim(names[last], markers)
 	}
-	return strings.Trim(names[len(c.positional)], "[.]")
+	return ""
 }
 
 // suggestFlagValues suggests values for a flag. Flags that share the placeholder ACTION are told apart by name.

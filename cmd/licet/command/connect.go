@@ -59,8 +59,10 @@ func (s *Session) waitNotifier() func(string, time.Duration) {
 // ConnectionFile finds the connection file, which holds a cluster's addresses, its CA and a token. The result's Path is
 // empty if there is no such file.
 func (s *Session) ConnectionFile() (connection.File, error) {
-	file, err := connection.Find(s.Getenv, s.Vendor, s.IsSet("endpoints") || s.Getenv("LICET_ENDPOINTS") != "")
-	if err == nil || errors.Is(err, connection.ErrNone) && !s.Program.Desktop {
+	hasEndpoints := s.IsSet("endpoints") || s.Getenv("LICET_ENDPOINTS") != ""
+	file, err := connection.Find(s.Getenv, s.Vendor, hasEndpoints)
+	missingButOptional := errors.Is(err, connection.ErrNone) && !s.Program.Desktop
+	if err == nil || missingButOptional {
 		return file, nil
 	}
 	next := "Ask your license administrator for a connection file. `licet token create --connection FILE` writes one."
@@ -97,6 +99,7 @@ func (s *Session) ClientOptions() (options client.Options, err error) {
 	case file != "" && file != "-":
 		options.FollowTokenFile(file)
 	case err != nil, options.Token != "":
+		// The user has chosen a token, so no other source applies, even if that token can't be read.
 	case options.Certificate == nil && strings.HasPrefix(s.LicenseKey, signed.LicenseKeyKind):
 		options.Token = s.LicenseKey
 	case saved.Attach != nil:
@@ -138,6 +141,8 @@ func splitEndpoints(list string) (endpoints []string) {
 	return endpoints
 }
 
+// readCertificates loads the CA, the client certificate and its key into the options. For each file, a flag or an
+// environment variable overrides the saved login.
 func (s *Session) readCertificates(o *client.Options, saved *Login) (err error) {
 	o.CA = saved.Authority()
 	for _, pem := range []struct {
@@ -169,7 +174,8 @@ func (s *Session) Token() (string, error) {
 	return token, err
 }
 
-// tokenAndFile also returns the name of the file that had the token, if any.
+// tokenAndFile returns the token from --token-file, LICET_TOKEN or LICET_TOKEN_FILE, in that order of precedence. If
+// the token came from a file, it also returns the file's name.
 func (s *Session) tokenAndFile() (token, file string, err error) {
 	if !s.IsSet("token-file") {
 		token := text.Word([]byte(s.Getenv("LICET_TOKEN")))

@@ -18,9 +18,11 @@ func isControl(r rune) bool { return unicode.IsControl(r) || unicode.Is(unicode.
 // Sanitise replaces control characters with '?', so that untrusted text can't control the terminal.
 func Sanitise(text string) string { return sanitiseExcept(text, "") }
 
+// sanitiseExcept is like Sanitise, but leaves the characters in kept unchanged.
 func sanitiseExcept(text, kept string) string {
 	return strings.Map(func(r rune) rune {
-		if isControl(r) && !strings.ContainsRune(kept, r) || r == unicode.ReplacementChar {
+		forbidden := isControl(r) && !strings.ContainsRune(kept, r)
+		if forbidden || r == unicode.ReplacementChar {
 			return '?'
 		}
 		return r
@@ -58,7 +60,8 @@ func (e *escaper) Write(p []byte) (int, error) {
 	out := make([]byte, 0, len(rest))
 	for len(rest) > 0 && utf8.FullRune(rest) {
 		r, size := utf8.DecodeRune(rest)
-		if e.mustEscape(r, rest) || r == utf8.RuneError && size == 1 {
+		invalidUTF8 := r == utf8.RuneError && size == 1
+		if e.mustEscape(r, rest) || invalidUTF8 {
 			out = fmt.Appendf(out, `\u%04x`, r)
 		} else {
 			out = append(out, rest[:size]...)

@@ -48,7 +48,9 @@ func listExamples(p *Page, app *cli.App, name string) {
 		shown = nil
 		for _, c := range subcommands[:min(len(subcommands), maxPerGroup)] {
 			matches := examplesOf(name + " " + c.Name)
-			shown = append(shown, matches[:min(len(matches), 1)]...)
+			if len(matches) > 0 {
+				shown = append(shown, matches[0])
+			}
 		}
 	}
 	if len(shown) > 0 {

@@ -103,7 +103,7 @@ func exitCode(e *client.Error) int {
 		e.Status == http.StatusTooManyRequests,
 		e.Status == http.StatusGatewayTimeout:
 		return ExitUnreachable
-	case e.Status >= 400 && e.Status < 500:
+	case e.Status >= http.StatusBadRequest && e.Status < http.StatusInternalServerError:
 		return ExitRefused
 	}
 	return ExitInternal
@@ -158,6 +158,7 @@ func AsUsageError(err error) error {
 	return &Failure{Exit: ExitUsage, Code: "usage", Detail: err.Error(), Cause: err}
 }
 
+// json encodes the failure in the same form as an error of the API.
 func (f *Failure) json() []byte {
 	text, err := json.Marshal(apiv1.Problem{
 		Type:   "urn:licet:problem:" + f.Code,

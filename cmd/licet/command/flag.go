@@ -122,9 +122,9 @@ func (s *Session) ScaledFlag(flag string, scale noun.Scale, minimum, maximum uin
 // SplitItems splits the values of a flag at commas, except for those that separate thousands, as in cad=1,000.
 func SplitItems(values []string) (list []string) {
 	for _, value := range values {
-		begin := len(list)
-		for _, part := range strings.Split(value, ",") {
-			if last := len(list) - 1; last >= begin && continuesNumber(list[last], part) {
+		for i, part := range strings.Split(value, ",") {
+			last := len(list) - 1
+			if i > 0 && continuesNumber(list[last], part) {
 				list[last] += "," + part
 			} else {
 				list = append(list, part)

@@ -61,7 +61,10 @@ func (s *Session) OutputFormat() string {
 	if IsWorkbook(form) {
 		return outputCSV // the rows are the same
 	}
-	if form == OutputJSON || form == outputCSV && s.printsList() || form == OutputYAML && s.IsSet("output") {
+	switch {
+	case form == OutputJSON,
+		form == outputCSV && s.printsList(),
+		form == OutputYAML && s.IsSet("output"):
 		return form
 	}
 	return OutputTable
@@ -70,14 +73,20 @@ func (s *Session) OutputFormat() string {
 // Short reports whether tables show only the columns that most people need.
 func (s *Session) Short() bool {
 	form, _ := s.FlagOrEnv("output", "LICET_OUTPUT")
-	return form == outputShort || s.Interactive() && form != outputWide
+	if form == outputShort {
+		return true
+	}
+	return s.Interactive() && form != outputWide
 }
 
 // Brief reports whether a change is confirmed in a sentence, instead of printing the whole object. Command names from
 // before 0.5.0 still print the whole object into a pipe, because scripts parse it.
 func (s *Session) Brief() bool {
 	form, _ := s.FlagOrEnv("output", "LICET_OUTPUT")
-	return s.Short() || !s.LegacyOutput && s.OutputFormat() == OutputTable && form != outputWide
+	if s.Short() {
+		return true
+	}
+	return !s.LegacyOutput && s.OutputFormat() == OutputTable && form != outputWide
 }
 
 // printsList reports whether the command prints a list, which can be written as CSV.
@@ -93,7 +102,7 @@ func (s *Session) Timeout() (time.Duration, error) {
 	if text == "" && !s.IsSet("timeout") {
 		return client.DefaultTimeout, nil
 	}
-	d, err := noun.ParseDuration(text, 1, time.Hour)
+	d, err := noun.ParseDuration(text, time.Nanosecond, time.Hour)
 	if err != nil {
 		return 0, s.Usagef("%s: %v", source, err)
 	}
@@ -103,17 +112,19 @@ func (s *Session) Timeout() (time.Duration, error) {
 // checkGlobalFlags validates --output and --timeout, even for commands that don't use them.
 func (s *Session) checkGlobalFlags() error {
 	form, source := s.FlagOrEnv("output", "LICET_OUTPUT")
+	namesWorkbook := IsWorkbook(form) && s.IsSet("output")
 	switch {
 	case form == "" && !s.IsSet("output"),
 		form == OutputTable,
 		form == outputShort,
 		form == outputWide,
 		form == OutputJSON:
+		// Every command supports these forms.
 	case form == OutputYAML && s.IsSet("output"):
 		if s.Name() != "pool show" {
 			return s.Usagef("--output: only `licet pool show` prints yaml; use json")
 		}
-	case form != outputCSV && !(IsWorkbook(form) && s.IsSet("output")):
+	case form != outputCSV && !namesWorkbook:
 		return s.Usagef("%s: %.40q is not table, short, wide, json, csv or a file that ends in "+workbookExtension,
 			source, form)
 	case s.IsSet("output") && !s.printsList():

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"text/tabwriter"
 
 	"github.com/urfave/cli/v2"
 )
@@ -60,6 +59,7 @@ func helpCommand(app *cli.App) *cli.Command {
 			return s.Write([]byte(s.Program.adaptText(app, p.String())))
 		},
 	}.Command()
+	// List the help command in the last section of the main help.
 	if n := len(app.Commands); n > 0 {
 		c.Category = app.Commands[n-1].Category
 	}
@@ -176,7 +176,7 @@ func listOwnFlags(p *Page, flags []cli.Flag) {
 }
 
 func listCommands(p *Page, commands []*cli.Command) {
-	w := tabwriter.NewWriter(&p.Buffer, 0, 8, 2, ' ', 0)
+	w := p.newColumnWriter()
 	for _, c := range commands {
 		if !c.Hidden {
 			fmt.Fprintf(w, "  %s\t%s\n", c.Name, c.Usage)
@@ -186,11 +186,15 @@ func listCommands(p *Page, commands []*cli.Command) {
 }
 
 func listFlags(p *Page, flags []cli.Flag) {
-	w := tabwriter.NewWriter(&p.Buffer, 0, 8, 2, ' ', 0)
+	w := p.newColumnWriter()
 	for _, f := range flags {
 		var names []string
 		for _, name := range f.Names() {
-			names = append(names, strings.Repeat("-", min(2, len(name)))+name)
+			dashes := "--"
+			if len(name) == 1 {
+				dashes = "-"
+			}
+			names = append(names, dashes+name)
 		}
 		placeholder, usage := DescribeFlag(f)
 		if placeholder != "" {

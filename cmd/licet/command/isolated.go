@@ -10,7 +10,8 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
-// isReadOnly reports whether the command has ReadFlags. Any other command may base a change on what it reads.
+// isReadOnly reports whether the command only displays data. Such commands have --stale (see ReadFlags). Any other
+// command may base a change on what it reads, and so must not get outdated data.
 func (s *Session) isReadOnly() bool {
 	return slices.ContainsFunc(s.Command.Flags, func(f cli.Flag) bool { return f.Names()[0] == "stale" })
 }
@@ -22,7 +23,8 @@ func (s *Session) mayShowLastKnown() bool {
 }
 
 // readOrLastKnown makes a read that doesn't wait for a network partition to end. At an isolated node, a person gets
-// the last known state, and a script gets an error.
+// the last known state, and a script gets an error. A node is isolated if it can't reach a quorum (a majority) of the
+// cluster.
 func readOrLastKnown[T any](
 	s *Session, c *client.Client, options []client.ReadOption,
 	read func(*client.Client, []client.ReadOption) (*client.Answer[T], error),
@@ -33,7 +35,12 @@ func readOrLastKnown[T any](
 		if !failed || !e.Isolated() {
 			return a, err
 		}
-		if !s.mayShowLastKnown() || s.useIsolatedNode(c, e) != nil {
+		fellBack := false
+		if s.mayShowLastKnown() {
+			switchErr := s.useIsolatedNode(c, e)
+			fellBack = switchErr == nil
+		}
+		if !fellBack {
 			e.Next = "Add --stale to get the last known state. " + e.Next
 			e.Raw = nil
 			return nil, err

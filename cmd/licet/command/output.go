@@ -36,6 +36,7 @@ type Page struct {
 	Short, Brief, Wide bool
 	// DryRun is true if the page shows what would happen.
 	DryRun bool
+	// tables collects the tables of a spreadsheet. Each is a list of rows, beginning with the header.
 	tables [][][]string
 	// coloured is true if cells that need attention are highlighted.
 	coloured bool
@@ -94,7 +95,7 @@ func (p *Page) Table(header []string, rows [][]string) {
 		p.tables = append(p.tables, table)
 		return
 	}
-	w := tabwriter.NewWriter(&p.Buffer, 0, 8, 2, ' ', 0)
+	w := p.newColumnWriter()
 	for _, row := range table {
 		cells := make([]string, len(row))
 		for i, cell := range row {
@@ -102,7 +103,8 @@ func (p *Page) Table(header []string, rows [][]string) {
 			if cell == "" {
 				cell = "-"
 			}
-			if colours := cellColours[table[0][i]]; p.coloured && colours != nil {
+			heading := table[0][i]
+			if colours := cellColours[heading]; p.coloured && colours != nil {
 				cell = colourise(cell, colours[cell])
 			}
 			cells[i] = cell
@@ -110,6 +112,12 @@ func (p *Page) Table(header []string, rows [][]string) {
 		fmt.Fprintln(w, strings.Join(cells, "\t"))
 	}
 	_ = w.Flush() // writing to a Buffer can't fail
+}
+
+// newColumnWriter returns a writer that aligns tab-separated cells, and adds them to the page when it is flushed.
+func (p *Page) newColumnWriter() *tabwriter.Writer {
+	const minWidth, tabWidth, padding = 0, 8, 2
+	return tabwriter.NewWriter(&p.Buffer, minWidth, tabWidth, padding, ' ', 0)
 }
 
 // printPage writes the page to the output, or into the workbook that --output names.
@@ -142,7 +150,7 @@ func (p *Page) Fields(pairs ...string) {
 	if p.Spreadsheet {
 		return
 	}
-	w := tabwriter.NewWriter(&p.Buffer, 0, 8, 2, ' ', 0)
+	w := p.newColumnWriter()
 	for i := 0; i+1 < len(pairs); i += 2 {
 		if key := p.ChooseWording(pairs[i]); key != "" && pairs[i+1] != "" {
 			fmt.Fprintf(w, "%s\t%s\n", Sanitise(key), Sanitise(pairs[i+1]))
@@ -251,7 +259,8 @@ func (s *Session) PrintCaveats(p *Page, notes ...string) {
 	for _, note := range notes {
 		s.Note("%s", note)
 		if p.Spreadsheet && len(p.tables) > 0 {
-			row := make([]string, len(p.tables[0][0]))
+			header := p.tables[0][0]
+			row := make([]string, len(header))
 			row[0] = "note: " + note
 			p.tables = append(p.tables, [][]string{row})
 		}
@@ -261,7 +270,8 @@ func (s *Session) PrintCaveats(p *Page, notes ...string) {
 // PEMBody returns the base64 body of a PEM block as a single line.
 func PEMBody(text string) string {
 	lines := strings.Split(strings.TrimSpace(text), "\n")
-	if len(lines) < 3 {
+	const minLines = 3 // BEGIN, the body and END
+	if len(lines) < minLines {
 		return ""
 	}
 	return strings.Join(lines[1:len(lines)-1], "")

@@ -17,7 +17,8 @@ func (s *Session) AskNewPassword() (string, error) {
 	if err != nil || s.Getenv(PasswordVariable) != "" {
 		return password, err
 	}
-	if again, err := s.AskPassword("Repeat the password"); err != nil || again != password {
+	repeated, err := s.AskPassword("Repeat the password")
+	if err != nil || repeated != password {
 		return "", errors.Join(err, s.Usagef("the passwords do not match"))
 	}
 	return password, nil

@@ -26,7 +26,10 @@ func (s Streams) Getenv(name string) string {
 	value := ""
 	for _, entry := range s.Environ {
 		key, text, ok := strings.Cut(entry, "=")
-		matches := key == name || runtime.GOOS == "windows" && strings.EqualFold(key, name)
+		matches := key == name
+		if runtime.GOOS == "windows" {
+			matches = strings.EqualFold(key, name)
+		}
 		if ok && matches {
 			value = text
 		}
@@ -87,7 +90,7 @@ func (p Program) adaptText(app *cli.App, text string) string {
 	if p.Name == "" {
 		return text
 	}
-	var pairs []string
+	var pairs []string // each old text is followed by its replacement
 	if p.Desktop {
 		pairs = []string{
 			adviceOnToken, "Ask your license administrator for a new connection file.",
@@ -96,6 +99,7 @@ func (p Program) adaptText(app *cli.App, text string) string {
 			"licet lease mine", p.Name + " mine",
 		}
 	}
+	// The extra words cover the usage line, errors such as "licet has no flag", and the help's title.
 	for _, word := range append(visibleNames(app.Commands), "COMMAND", "has no", "- ") {
 		pairs = append(pairs, "licet "+word, p.Name+" "+word)
 	}

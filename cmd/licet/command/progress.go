@@ -7,6 +7,8 @@ import (
 	"time"
 )
 
+const redrawInterval = 200 * time.Millisecond
+
 // Progress shows a running count on one line of the terminal. A nil Progress is valid, and shows nothing.
 type Progress struct {
 	w     io.Writer
@@ -36,6 +38,7 @@ func (s *Session) NewProgress(label string, total int64, format func(int64) stri
 	return &Progress{w: file, label: label, total: total, format: format}
 }
 
+// Write counts the bytes and discards them, so that a Progress can follow a copy through io.MultiWriter.
 func (p *Progress) Write(b []byte) (int, error) {
 	p.Add(int64(len(b)))
 	return len(b), nil
@@ -47,7 +50,7 @@ func (p *Progress) Add(n int64) {
 		return
 	}
 	p.count += n
-	if now := time.Now(); now.Sub(p.lastShown) >= 200*time.Millisecond {
+	if now := time.Now(); now.Sub(p.lastShown) >= redrawInterval {
 		p.lastShown = now
 		p.draw()
 	}

@@ -101,7 +101,8 @@ func resolveTarget(ctx context.Context, name string) (path string, special *os.F
 			return "", nil, err
 		}
 		path = filepath.Join(dir, filepath.Base(path))
-		if dir == "/proc/"+strconv.Itoa(os.Getpid())+"/fd" {
+		ownDescriptorsDir := "/proc/" + strconv.Itoa(os.Getpid()) + "/fd"
+		if dir == ownDescriptorsDir {
 			special, err := openInherited(path)
 			return "", special, err
 		}

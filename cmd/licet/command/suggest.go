@@ -64,9 +64,11 @@ func closestName(word string, names []string) string {
 		return ""
 	}
 	for _, name := range names {
-		if d := editDistance(word, name); d < bestDistance && 2*d <= len(name) {
+		distance := editDistance(word, name)
+		halfMatches := distance <= len(name)/2
+		if distance < bestDistance && halfMatches {
 			best = name
-			bestDistance = d
+			bestDistance = distance
 		}
 	}
 	return best
@@ -74,6 +76,7 @@ func closestName(word string, names []string) string {
 
 // editDistance returns the Levenshtein distance between two strings.
 func editDistance(a, b string) int {
+	// row[j] is the distance between the part of a that has been processed and b[:j].
 	row := make([]int, len(b)+1)
 	for j := range row {
 		row[j] = j
@@ -87,7 +90,10 @@ func editDistance(a, b string) int {
 				cost = 0
 			}
 			above := row[j+1]
-			row[j+1] = min(above+1, row[j]+1, diagonal+cost)
+			deletion := above + 1
+			insertion := row[j] + 1
+			substitution := diagonal + cost
+			row[j+1] = min(deletion, insertion, substitution)
 			diagonal = above
 		}
 	}

@@ -68,7 +68,8 @@ func (v Verb) Command() *cli.Command {
 			s.Context = c
 			s.Args = c.Args().Slice()
 			s.Spelling, _ = c.App.Metadata[spellingKey].(string)
-			s.LegacyOutput = !v.BriefInPipes || s.Spelling != s.Name()
+			calledByAlias := s.Spelling != s.Name()
+			s.LegacyOutput = !v.BriefInPipes || calledByAlias
 			if err := v.checkArgs(&s); err != nil {
 				return err
 			}
@@ -108,7 +109,7 @@ func (v Verb) checkArgs(s *Session) error {
 			continue
 		}
 		if name[0] == '[' {
-			break
+			break // this argument and all later ones are optional
 		}
 		if i >= len(s.Args) || s.Args[i] == "" {
 			return s.missingArgError(name, i)
@@ -116,6 +117,7 @@ func (v Verb) checkArgs(s *Session) error {
 	}
 	if !variadic && len(s.Args) > len(v.Args) {
 		extra := s.Args[len(v.Args)]
+		// The user has probably typed a number such as 1 000.
 		if isDigitGroup(extra) {
 			return s.Usagef("%s is one argument too many. Write numbers without spaces", extra)
 		}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"math"
 	"reflect"
 	"slices"
 	"strings"
@@ -38,7 +39,12 @@ type YAMLFormat[T any] struct {
 // "omitempty". A date means the end of that day, unless the tag has "begins". A time may be the word never if the tag
 // has "never".
 func (format YAMLFormat[T]) Read(name string, text []byte) (*T, error) {
-	d := &yamlDecoder{fileName: name, noBlanks: format.RejectBlanks, lines: map[string]int{}, missing: map[string]bool{}}
+	d := &yamlDecoder{
+		fileName: name,
+		noBlanks: format.RejectBlanks,
+		lines:    map[string]int{},
+		missing:  map[string]bool{},
+	}
 	result := new(format.Defaults)
 	d.mayOmit = func(field string) bool { return format.MayOmit != nil && format.MayOmit(result, field) }
 	switch root, syntaxErr := yamlfile.Parse(text); {
@@ -110,8 +116,9 @@ func (d *yamlDecoder) addProblem(line int, format string, args ...any) {
 
 // joinProblems returns the problems as one error, in line order.
 func (d *yamlDecoder) joinProblems() error {
-	// Problems without a line sort last, because uint(-1) is the largest value.
-	slices.SortStableFunc(d.problems, func(a, b problem) int { return cmp.Compare(uint(a.line-1), uint(b.line-1)) })
+	// Problems without a line sort last.
+	position := func(p problem) int { return cmp.Or(p.line, math.MaxInt) }
+	slices.SortStableFunc(d.problems, func(a, b problem) int { return cmp.Compare(position(a), position(b)) })
 	const maxShown = 20
 	var errs []error
 	for i, p := range d.problems {

@@ -48,7 +48,8 @@ func (d *yamlDecoder) expectKind(path string, value *yamlfile.Node, wanted strin
 		}
 	}
 	hint := invisibleCharacterHint(value.Text)
-	if kinds[0] == yamlfile.Text && (value.Kind == yamlfile.Bool || value.Kind == yamlfile.Reference) {
+	needsQuotes := value.Kind == yamlfile.Bool || value.Kind == yamlfile.Reference
+	if kinds[0] == yamlfile.Text && needsQuotes {
 		hint = "; put the text in quotes"
 	}
 	d.addProblem(value.Line, "%.80s: expected %s, but found %s%s", path, wanted, value.Kind, hint)
@@ -90,7 +91,8 @@ func (d *yamlDecoder) decodeString(path string, value *yamlfile.Node) string {
 // error messages name.
 func (d *yamlDecoder) decodeNumber(path string, value *yamlfile.Node, field *noun.Field) uint64 {
 	input := value.Text
-	if scale, hasUnit := noun.Scales[cmp.Or(field, new(noun.Field)).Name]; hasUnit && value.Kind == yamlfile.Text {
+	fieldName := cmp.Or(field, new(noun.Field)).Name
+	if scale, hasUnit := noun.Scales[fieldName]; hasUnit && value.Kind == yamlfile.Text {
 		n, err := scale.Parse(input, field.Min, field.Max)
 		if err != nil {
 			d.addProblem(value.Line, "%.80s: %v%s", path, err, invisibleCharacterHint(input))
@@ -100,10 +102,11 @@ func (d *yamlDecoder) decodeNumber(path string, value *yamlfile.Node, field *nou
 	n, err := humanize.ParseUint(input, 0, humanize.MaxSafeInteger)
 	hasSeparators := humanize.StripSeparators(input) != input
 	switch {
-	// For YAML, 1.000 is 1.
+	// YAML reads 1.000 as the fraction 1.0, although the user may mean a thousand.
 	case value.Kind == yamlfile.Fraction, hasSeparators && err != nil:
 		d.addProblem(value.Line, "%.80s: %.40s is not a whole number; write only digits, such as 1000", path, input)
-	case !hasSeparators && !d.expectKind(path, value, "a whole number", yamlfile.Integer):
+	case !hasSeparators && value.Kind != yamlfile.Integer:
+		d.expectKind(path, value, "a whole number", yamlfile.Integer) // records the problem
 	case err != nil:
 		field = cmp.Or(field, &noun.Field{Max: humanize.MaxSafeInteger})
 		d.addProblem(value.Line, "%.80s: %.40s is not a whole number from %d to %d", path, input, field.Min, field.Max)

@@ -21,6 +21,9 @@ type structField struct {
 	index   []int
 }
 
+func (f structField) isOptional() bool { return slices.Contains(f.options, "omitempty") }
+
+// taggedFields returns the fields of a struct that have a name in a yaml or json tag.
 func taggedFields(t reflect.Type) (list []structField) {
 	for _, x := range reflect.VisibleFields(t) {
 		tag := strings.Split(cmp.Or(x.Tag.Get("yaml"), x.Tag.Get("json"), "-"), ",")
@@ -41,13 +44,15 @@ func (d *yamlDecoder) decodeObject(pairs []yamlfile.Pair, path string, into refl
 		case i < 0:
 			d.addProblem(d.lines[fieldPath], "%.80s: there is no such field%s",
 				fieldPath, cmp.Or(invisibleCharacterHint(name), validFieldsHint(path, fields)))
-		case value.Kind != yamlfile.Nothing || d.noBlanks || !slices.Contains(fields[i].options, "omitempty"):
+		case value.Kind == yamlfile.Nothing && !d.noBlanks && fields[i].isOptional():
+		// An optional field without a value counts as omitted.
+		default:
 			d.decodeValue(fieldPath, value, into.FieldByIndex(fields[i].index), fields[i].options, limits.Named(name))
 		}
 	})
 	for _, field := range fields {
 		_, present := d.lines[prefix+field.name]
-		if !present && !slices.Contains(field.options, "omitempty") && !d.mayOmit(prefix+field.name) {
+		if !present && !field.isOptional() && !d.mayOmit(prefix+field.name) {
 			d.missing[prefix+field.name] = true
 			d.addProblem(d.lines[path], "%.80s: the value is missing", prefix+field.name)
 		}
@@ -121,6 +126,8 @@ func (d *yamlDecoder) decodeStruct(
 	}
 }
 
+// decodeTime reads a time or a date. The tag option "never" also allows that word. With the option "begins", a date
+// means the start of the day instead of its end.
 func (d *yamlDecoder) decodeTime(path string, node *yamlfile.Node, options []string) time.Time {
 	text := d.decodeString(path, node)
 	switch {
@@ -129,7 +136,8 @@ func (d *yamlDecoder) decodeTime(path string, node *yamlfile.Node, options []str
 	case text == humanize.Never && slices.Contains(options, "never"):
 		return signed.Never
 	}
-	at, err := humanize.ParseTime(text, !slices.Contains(options, "begins"))
+	endOfDay := !slices.Contains(options, "begins")
+	at, err := humanize.ParseTime(text, endOfDay)
 	if err != nil {
 		d.addProblem(node.Line, "%.80s: %v", path, err)
 	}
@@ -142,7 +150,8 @@ func (d *yamlDecoder) decodeScalar(path string, node *yamlfile.Node, into reflec
 	problemsBefore := len(d.problems)
 	switch into.Kind() {
 	case reflect.Bool:
-		into.SetBool(d.expectKind(path, node, "true or false", yamlfile.Bool) && strings.EqualFold(node.Text, "true"))
+		isBool := d.expectKind(path, node, "true or false", yamlfile.Bool)
+		into.SetBool(isBool && strings.EqualFold(node.Text, "true"))
 		return
 	case reflect.String:
 		into.SetString(d.decodeString(path, node))
@@ -153,7 +162,10 @@ func (d *yamlDecoder) decodeScalar(path string, node *yamlfile.Node, into reflec
 		}
 		into.SetUint(n)
 	}
-	if field == nil || len(d.problems) > problemsBefore || into.IsZero() && !field.Required {
+	if field == nil || len(d.problems) > problemsBefore {
+		return
+	}
+	if into.IsZero() && !field.Required {
 		return
 	}
 	value, err := field.Parse(fmt.Sprintf("%.80s", path), fmt.Sprint(into))

@@ -24,7 +24,10 @@ func objectLines(pointer reflect.Value, fields noun.Fields, always []string) (li
 	for _, f := range fields {
 		value := reflect.Indirect(f.ValueIn(pointer.Interface()))
 		isCollection := f.Kind == noun.KindList || f.Kind == noun.KindMap
-		empty := !value.IsValid() || value.IsZero() || isCollection && value.Len() == 0
+		empty := !value.IsValid() || value.IsZero()
+		if isCollection && !empty {
+			empty = value.Len() == 0
+		}
 		if !empty || slices.Contains(always, f.Name) {
 			lines = append(lines, pairLines(f.Name, value, &f)...)
 		}
@@ -57,6 +60,7 @@ func pairLines(key string, value reflect.Value, f *noun.Field) []string {
 			items = append(items, scalarText(item, f.Of))
 			nested = append(nested, "- "+scalarText(item, f.Of))
 		}
+		// A short list of scalars fits on the key's line.
 		if line := key + ": [" + strings.Join(items, ", ") + "]"; items != nil && len(line) <= maxLineWidth {
 			return []string{line}
 		}
@@ -85,6 +89,7 @@ func indentLines(prefix string, lines []string) []string {
 	return lines
 }
 
+// scalarText formats a time, a string, a number or a boolean. A duration gets its unit, as in 5m.
 func scalarText(value reflect.Value, f *noun.Field) string {
 	scale, hasUnit := noun.Scales[f.Name]
 	switch {
@@ -102,7 +107,8 @@ func scalarText(value reflect.Value, f *noun.Field) string {
 func quoteIfNeeded(text string) string {
 	const letters = "abcdefghijklmnopqrstuvwxyz"
 	lower := strings.ToLower(text)
-	isWord := strings.IndexAny(lower, letters) == 0 && strings.Trim(lower, letters+"0123456789._@/-") == ""
+	startsWithLetter := strings.IndexAny(lower, letters) == 0
+	isWord := startsWithLetter && strings.Trim(lower, letters+"0123456789._@/-") == ""
 	if isWord && !slices.Contains([]string{"true", "false", "null", "yes", "no", "on", "off", "y", "n"}, lower) {
 		return text
 	}

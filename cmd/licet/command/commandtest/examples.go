@@ -16,13 +16,16 @@ func CheckExamples(t *testing.T, program command.Program) {
 	t.Helper()
 	app := program.App(command.Streams{})
 	command.Walk(app.Commands, func(name string, _ *cli.Command) {
-		if page := ProgramRunner(program)(t, nil, strings.Fields("help "+name)...); !strings.Contains(page.Out, "\nExamples:\n") {
+		run := ProgramRunner(program)
+		page := run(t, nil, strings.Fields("help "+name)...)
+		if !strings.Contains(page.Out, "\nExamples:\n") {
 			t.Errorf("the help of %s has no example: %+v", name, page)
 		}
 	})
 	for _, example := range program.ParsedExamples() {
 		call, _, _ := strings.Cut(example.Call, " > ")
 		arranged, err := command.Arrange(app, shellWords(call))
+		// Arrange puts the command's name and flags before "--", and its arguments after.
 		end := slices.Index(arranged, "--")
 		if err != nil || end < 0 {
 			t.Errorf("%s: %v", example.Line, err)
@@ -32,7 +35,8 @@ func CheckExamples(t *testing.T, program command.Program) {
 		if !strings.HasPrefix(call, strings.Join(path, " ")) {
 			t.Errorf("%s is an old spelling", example.Line)
 		}
-		if usage := command.Find(app, path...).ArgsUsage; !matchesUsage(usage, len(arranged)-end-1) {
+		argumentCount := len(arranged) - end - 1
+		if usage := command.Find(app, path...).ArgsUsage; !matchesUsage(usage, argumentCount) {
 			t.Errorf("%s doesn't have the arguments %s", example.Line, usage)
 		}
 	}
@@ -41,7 +45,8 @@ func CheckExamples(t *testing.T, program command.Program) {
 // shellWords splits a line at the spaces outside double quotes.
 func shellWords(line string) (words []string) {
 	for i, part := range strings.Split(line, `"`) {
-		if i%2 == 1 {
+		insideQuotes := i%2 == 1
+		if insideQuotes {
 			words = append(words, part)
 		} else {
 			words = append(words, strings.Fields(part)...)
@@ -53,6 +58,8 @@ func shellWords(line string) (words []string) {
 // matchesUsage reports whether a number of arguments is valid for a usage such as "[POOL] PRODUCT".
 func matchesUsage(usage string, arguments int) bool {
 	maximum := len(strings.Fields(usage))
-	minimum := maximum - strings.Count(" "+usage, " [")
-	return arguments >= minimum && (arguments <= maximum || strings.Contains(usage, "..."))
+	optional := strings.Count(" "+usage, " [")
+	minimum := maximum - optional
+	repeatable := strings.Contains(usage, "...")
+	return arguments >= minimum && (arguments <= maximum || repeatable)
 }

@@ -113,7 +113,8 @@ func saveBackup(s *command.Session) error {
 	return printBackup(s, name, b)
 }
 
-// addGeneration gives a new backup its name in a directory, and deletes the cluster's old ones.
+// addGeneration renames a downloaded backup to its final name in a directory of backups, and returns that name. It
+// then prunes the same cluster's older backups there.
 func addGeneration(dir, tempName string, b *backup.Backup) (string, error) {
 	name := filepath.Join(dir, backup.Name(b.BackupHeader))
 	if err := atomicfile.Rename(tempName, name); err != nil {

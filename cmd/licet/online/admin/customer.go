@@ -15,7 +15,7 @@ import (
 
 type customerAnswer = client.Answer[apiv1.Customer]
 
-// Customer is `licet customer`.
+// Customer is `licet customer`. A vendor that hosts a cluster for its customers manages them with these commands.
 func Customer() *cli.Command {
 	name := []string{"CUSTOMER"}
 	return command.Group("customer", "host the licenses of your customers",
@@ -152,6 +152,8 @@ func customerUpdate(s *command.Session) error {
 	})
 }
 
+// eventTimeFlag returns --event-time. A web shop may deliver its events, such as a missed payment, out of order. With
+// their times, the cluster can ignore an event that is older than one it has already applied.
 func eventTimeFlag() cli.Flag {
 	return &cli.StringFlag{
 		Name:  "event-time",

@@ -94,7 +94,7 @@ func customerAdd(s *command.Session) error {
 	}
 	name := s.String("connection")
 	if name == "" {
-		// The cluster refuses a document that can't be read, and says why.
+		// Name the file after the contract. If the contract can't be parsed, the cluster will reject it and say why.
 		name = "customer.licet"
 		if doc, err := signed.ReadContract(strings.Fields(order.Document)[0]); err == nil {
 			name = doc.ID + ".licet"
@@ -126,7 +126,8 @@ func customerAdd(s *command.Session) error {
 	return saveSetup(s, a.Value, lines, name, file, tokenFile)
 }
 
-// saveSetup writes the connection file and, with --out, the administrator's token. The output omits saved secrets.
+// saveSetup writes the connection file and, with --out, the administrator's token. It then prints the summary of the
+// setup, without the secrets that it has saved.
 func saveSetup(
 	s *command.Session, setup apiv1.CustomerSetup, lines []string, name string, file *connectionFile,
 	tokenFile *command.OutputFile,

@@ -14,7 +14,8 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
-// Gossip is `licet cluster gossip-key`.
+// Gossip is `licet cluster gossip-key`. Gossip is the protocol with which nodes discover each other and detect
+// failures.
 func Gossip() *cli.Command {
 	return command.Group("gossip-key", "manage the key that encrypts gossip between nodes",
 		command.Verb{
@@ -70,6 +71,7 @@ func gossipKeyShow(s *command.Session) error {
 
 // gossipKeysSummary says whether the reachable members have the same key, and what to do if they don't.
 func gossipKeysSummary(members []apiv1.MemberGossipKey) string {
+	const noKey = ""
 	keys := map[string]bool{}
 	rotating := false
 	for _, m := range members {
@@ -79,11 +81,11 @@ func gossipKeysSummary(members []apiv1.MemberGossipKey) string {
 		}
 	}
 	switch {
-	case keys[""] && len(keys) == 1:
+	case keys[noKey] && len(keys) == 1:
 		return "Gossip is not encrypted.\n" +
 			"next: Create a key with `licet cluster gossip-key create`, set gossip.key_file to it on every node, " +
 			"and restart the nodes one at a time."
-	case keys[""]:
+	case keys[noKey]:
 		return "Some nodes do not encrypt gossip.\n" +
 			"next: Set gossip.key_file on those nodes, and restart them one at a time."
 	case rotating:
@@ -96,6 +98,7 @@ func gossipKeysSummary(members []apiv1.MemberGossipKey) string {
 }
 
 func gossipKeyRotate(s *command.Session) error {
+	// A rotation has neither a dry run nor a request id, so it is sent with the helper for reads.
 	read := func(c *client.Client, _ []client.ReadOption) (*client.Answer[apiv1.GossipKeyRotation], error) {
 		return c.RotateGossipKey(s.Ctx())
 	}

@@ -288,6 +288,7 @@ func hasMemberArguments(s *command.Session) bool {
 		slices.ContainsFunc(directory.Flags(), func(f cli.Flag) bool { return s.IsSet(f.Names()[0]) })
 }
 
+// groupEdit returns the action of `licet group add`, or of `licet group remove` if adds is false.
 func groupEdit(adds bool) func(*command.Session) error {
 	return func(s *command.Session) error {
 		m, err := readMembers(s)
@@ -347,8 +348,8 @@ func groupImport(s *command.Session) error {
 	})
 }
 
-// checkCaseCollisions refuses names that differ only in case, because one group would replace the other. They
-// pass if an earlier release has stored both groups.
+// checkCaseCollisions rejects group names that differ only in case, because one group would replace the other. Such
+// names are allowed if the cluster already has a group with each exact spelling, as earlier releases permitted.
 func checkCaseCollisions(s *command.Session, groups []string) error {
 	spellings := map[string][]string{}
 	for _, name := range groups {

@@ -42,6 +42,7 @@ func showKeys(s *command.Session) error {
 	return command.PrintAnswer(s, a, func(p *command.Page, keys apiv1.Keys) {
 		p.Line("cluster %s\n", command.Sanitise(keys.Cluster))
 		var rows [][]string
+		// The first signing key is the current one, and the others are its predecessors.
 		purpose := "license keys"
 		for _, key := range keys.SigningKeys {
 			rows = append(rows, []string{key.ID, purpose, command.PEMBody(key.Pem)})

@@ -33,7 +33,8 @@ func markDownVerb() command.Verb {
 	}
 }
 
-// markSiteDown tells the cluster that nothing runs at an unreachable site, so that its seats can be freed.
+// markSiteDown tells the cluster that nothing runs at an unreachable site, so that its seats can be freed. The API
+// calls such a site dark.
 func markSiteDown(s *command.Session) error {
 	if err := signed.CheckName("SITE", s.Args[0]); err != nil {
 		return s.Usagef("%v", err)
@@ -65,9 +66,13 @@ func checkSiteIsDown(s *command.Session, c *client.Client, site string) error {
 	isOwnSite := func(x apiv1.RidingSite) bool { return x.Here }
 	for _, x := range health.QueryNodes(s.Ctx(), c, c.Nodes()) {
 		status := x.Value
-		if status == nil || status.LostData || status.Site != site && status.ID != site {
+		if status == nil || status.LostData {
 			continue
 		}
+		if status.Site != site && status.ID != site {
+			continue
+		}
+		// Riding lists the isolated sites whose programs keep their seats during the partition grace period.
 		inGracePeriod := status.Riding != nil && slices.ContainsFunc(*status.Riding, isOwnSite)
 		if !status.Ready || inGracePeriod {
 			return &command.Failure{

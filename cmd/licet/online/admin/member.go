@@ -64,7 +64,8 @@ func Cluster() *cli.Command {
 	)
 }
 
-// changeMembers sends a change of the membership or the leadership, and prints the confirmation.
+// changeMembers sends a change of the membership or the leadership, and prints the confirmation. These requests have
+// neither a dry run nor a request id, so they are sent with command.Read.
 func changeMembers(
 	s *command.Session, confirmation string, send func(*client.Client) (*client.Answer[struct{}], error),
 ) error {

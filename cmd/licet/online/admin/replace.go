@@ -106,7 +106,8 @@ type replacement struct {
 // errNoLeader means that the command has to wait, because only a leader can change the members.
 var errNoLeader = errors.New("waiting for a leader, which takes a quorum of the nodes")
 
-// readMembers returns the members if there is a leader. If there can never be one, the error is final.
+// readMembers returns the members if there is a leader. Otherwise it reports the wait and returns errNoLeader, or an
+// error that ends the command if the cluster has lost its quorum for good.
 func (r *replacement) readMembers(ctx context.Context) (list apiv1.MemberList, err error) {
 	a, err := r.client.Members(ctx)
 	if err == nil && a.Value.Leader != "" {
@@ -196,6 +197,7 @@ func (r *replacement) awaitNewNode(ctx context.Context) (*apiv1.Member, error) {
 		if pace.Sleep(ctx, memberPollInterval) {
 			continue
 		}
+		// The wait has timed out. If the member list could never be read, report the client's error.
 		var problem *client.Error
 		if state == "" && !r.leaderless && errors.As(err, &problem) {
 			return nil, err
@@ -204,6 +206,7 @@ func (r *replacement) awaitNewNode(ctx context.Context) (*apiv1.Member, error) {
 	}
 }
 
+// recordMembers remembers the members for the command's final message.
 func (r *replacement) recordMembers(list apiv1.MemberList) {
 	r.remaining = nil
 	for _, m := range list.Members {
@@ -273,7 +276,7 @@ func (r *replacement) rejoinNode(wait time.Duration) error {
 				_, err = r.client.ReplaceMember(ctx, id)
 			}
 		}
-		if isFinal(err) || client.CodeOf(err) == apiv1.CodeMemberNotFound && polls >= unknownNodePolls {
+		if isFinal(err) || isStillUnknown(err, polls) {
 			return err
 		}
 		if !pace.Sleep(ctx, memberPollInterval) {
@@ -295,4 +298,9 @@ func describeRejoinWait(m *apiv1.Member, id string) string {
 		return "waiting for " + id + " to become a voter"
 	}
 	return ""
+}
+
+// isStillUnknown reports whether the leader doesn't know a node, although the node has had time to join.
+func isStillUnknown(err error, polls int) bool {
+	return client.CodeOf(err) == apiv1.CodeMemberNotFound && polls >= unknownNodePolls
 }

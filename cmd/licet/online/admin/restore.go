@@ -65,6 +65,8 @@ func restoreBackup(s *command.Session) error {
 	if err != nil {
 		return err
 	}
+	// A recovery file stands in for --from. It vouches for its own cluster, and for any backup that one of its keys
+	// has signed.
 	if recoveryFile != nil && from == "" {
 		from = recoveryFile.Cluster
 		if filter.hasSigningKey(b) {
@@ -80,7 +82,8 @@ func restoreBackup(s *command.Session) error {
 			"the backup is from cluster %s, not from %s", b.Cluster, from)
 	}
 	if recoveryFile != nil {
-		key := recoveryFile.SigningKey(b.State.View().SigningKeys()[0])
+		publicKey := b.State.View().SigningKeys()[0]
+		key := recoveryFile.SigningKey(publicKey)
 		if content, err = withSigningKey(s, b, content, key); err != nil {
 			return err
 		}
@@ -132,6 +135,7 @@ func withSigningKey(s *command.Session, b *backup.Backup, content []byte, key ed
 	return buffer.Bytes(), err
 }
 
+// restoreThroughLeader uploads a backup directly to the leader, and shows the progress.
 func restoreThroughLeader(
 	s *command.Session, request client.RestoreOf, file io.Reader,
 ) (*client.Answer[apiv1.Restored], error) {

@@ -22,7 +22,7 @@ type backupFilter struct {
 	recoveryFile *recovery.Contents
 }
 
-// sourceCluster returns the id of the cluster whose backups are acceptable even without their signing key.
+// sourceCluster returns the id of the cluster that the backup is expected to come from.
 func (f backupFilter) sourceCluster() string {
 	if f.recoveryFile != nil {
 		return cmp.Or(f.from, f.recoveryFile.Cluster)
@@ -35,8 +35,8 @@ func (f backupFilter) hasSigningKey(b *backup.Backup) bool {
 	return f.recoveryFile.SigningKey(b.State.View().SigningKeys()[0]) != nil
 }
 
-// isCandidate reports whether a backup is worth reading. A cluster that came back from a disaster has a new id and
-// the old key, so the recovery file fits its backups, too.
+// isCandidate reports whether a backup is worth reading. With a recovery file, a backup of another cluster may qualify
+// too: a cluster that was rebuilt from that file has a new id, but still signs with the file's key.
 func (f backupFilter) isCandidate(x backup.Stored) bool {
 	mayShareKey := f.recoveryFile != nil && f.from == "" && x.Cluster != f.into
 	return x.Cluster == f.sourceCluster() || mayShareKey
@@ -63,7 +63,8 @@ func (f backupFilter) findBackup(s *command.Session, name string) (*backup.Backu
 			"%.200s has no intact backup of cluster %s", name, f.sourceCluster())
 	}
 	for i, reason := range reasons[:best] {
-		if reason != "" && slices.Index(reasons, reason) == i {
+		firstWithReason := slices.Index(reasons, reason) == i
+		if reason != "" && firstWithReason {
 			s.Note("%s is newer, but %s. To use it anyway, restore that file with --from %s",
 				command.Sanitise(list[i].Path), reason, list[i].Cluster)
 		}
@@ -94,6 +95,7 @@ func (f backupFilter) chooseBackup(s *command.Session, list []backup.Stored) (be
 		default:
 			keyID := signed.KeyID(b.State.View().SigningKeys()[0])
 			reasons[i] = "the recovery file does not have its signing key " + keyID
+			// Fall back to the source cluster's newest backup, unless an older one has a matching key.
 			if best < 0 && x.Cluster == f.sourceCluster() {
 				best = i
 			}

@@ -104,7 +104,9 @@ func showSettings(p *command.Page, settings apiv1.Settings) {
 		settings.RetentionDays = base.ForEver
 		settings.PseudonymDays = base.ForEver
 	}
-	if defaults := base.DefaultSettings; settings.Currency == "" {
+	if settings.Currency == "" {
+		// An older node lacks the settings for reports, so show their defaults.
+		defaults := base.DefaultSettings
 		settings.MissedPerThousand = defaults.MissedPerThousand
 		settings.JobWaitMinutes = defaults.JobWaitMinutes
 		settings.Currency = defaults.Currency

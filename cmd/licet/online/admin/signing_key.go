@@ -54,7 +54,9 @@ func signingKeyShow(s *command.Session) error {
 			if !m.Answers {
 				hasKey = "does not answer"
 			}
-			missing = missing || m.Answers && !m.Current
+			if m.Answers && !m.Current {
+				missing = true
+			}
 			members = append(members, []string{m.ID, hasKey})
 		}
 		p.Table([]string{"KEY", "STATE"}, keys)
@@ -68,6 +70,7 @@ func signingKeyShow(s *command.Session) error {
 }
 
 func signingKeyRotate(s *command.Session) error {
+	// A rotation has neither a dry run nor a request id, so it is sent with the helper for reads.
 	read := func(c *client.Client, _ []client.ReadOption) (*client.Answer[apiv1.SigningKeyRotation], error) {
 		return c.RotateSigningKey(s.Ctx())
 	}
@@ -93,6 +96,7 @@ func signingKeyRetire(s *command.Session) error {
 			stateVerb, rejectVerb = "would be", "would reject"
 		}
 		p.Line("Everything signed with key %s %s rejected.", k.ID, stateVerb)
+		// Stops lists the contracts that depend on the retired key.
 		if k.Stops != nil {
 			p.Line("The vendors' programs %s the seats of these contracts, including seats in use: %s.", rejectVerb,
 				command.Sanitise(strings.Join(*k.Stops, ", ")))

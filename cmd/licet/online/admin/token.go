@@ -252,6 +252,7 @@ func noteUnknownCustomer(s *command.Session, name string) {
 	if err != nil || slices.ContainsFunc(all.Value.Contracts, belongsToCustomer) {
 		return
 	}
+	// Contracts keep a customer's original name, so also look for a customer that was renamed.
 	renamed, err := command.Read(s, func(c *client.Client, o []client.ReadOption) (*customerAnswer, error) {
 		return c.Customer(s.Ctx(), name, o...)
 	})
@@ -515,7 +516,8 @@ func showCreatedWithToken(s *command.Session, p *command.Page, x apiv1.Token) {
 	}
 }
 
-// readMaxPriority returns --max-head-start in seconds, or nil if the flag is not set.
+// readMaxPriority returns --max-head-start in seconds, or nil if the flag is not set. The flag and the API call a
+// priority in the queue a head start.
 func readMaxPriority(s *command.Session) (*uint32, error) {
 	if !s.IsSet("max-head-start") {
 		return nil, nil
@@ -549,8 +551,12 @@ func readTokenLimits(s *command.Session, request *apiv1.TokenCreation) error {
 	return nil
 }
 
+// noteEarlierExpiry tells the user if a new token expires sooner than they asked for. A nil time means never.
 func noteEarlierExpiry(s *command.Session, requested, granted *time.Time) {
-	if granted != nil && (requested == nil || requested.Sub(*granted) > time.Second) {
+	if granted == nil {
+		return
+	}
+	if requested == nil || requested.Sub(*granted) > time.Second {
 		s.Note("the token expires at %s, because it can't outlive the token that created it",
 			humanize.FormatTime(*granted))
 	}

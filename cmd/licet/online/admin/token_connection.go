@@ -37,8 +37,8 @@ func (f *connectionFile) content(s *command.Session) []byte {
 	return f.Text()
 }
 
-// addEndpoints adds the addresses from the cluster's connection string. A web shop's token needs this, because it
-// may not list the members.
+// addEndpoints adds the addresses from a connection string that the cluster has returned. They complete the file if
+// the caller, such as a web shop, is not allowed to list the cluster's members.
 func (f *connectionFile) addEndpoints(line string) {
 	if !connection.IsLine(line) {
 		return

@@ -20,8 +20,8 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
-// Account is `licet account`. An account is a named user of an instance, which is one installation of an
-// application.
+// Account is `licet account`. An account is a named user of an instance, which is one installation of an application.
+// Its seats are divided into areas, such as primary and extranet, and each user belongs to one area.
 func Account() *cli.Command {
 	oneUser := []string{"INSTANCE", "NAME"}
 	severalUsers := []string{"INSTANCE", "NAME..."}
@@ -149,8 +149,9 @@ func createAccounts(s *command.Session, serial uint64, area string) error {
 		if err := accounts.CheckAccountName("NAME", names.Person(name)); err != nil {
 			return s.Usagef("%v", err)
 		}
-		// The list's first line has the headings.
-		list = append(list, accountlist.Account{Name: name, Area: area, Blocked: s.Bool("blocked"), Line: i + 2})
+		const firstUserLine = 2 // line 1 of an imported list has the headings
+		line := firstUserLine + i
+		list = append(list, accountlist.Account{Name: name, Area: area, Blocked: s.Bool("blocked"), Line: line})
 	}
 	a, err := importAccounts(s, serial, list)
 	if e, ok := errors.AsType[*client.Error](err); ok && len(e.Rows) > 0 {
@@ -438,6 +439,8 @@ func accountImport(s *command.Session) error {
 	return command.PrintAnswer(s, a, showImported)
 }
 
+// importAccounts creates all users of a list, or none. A long list is staged: uploaded in parts, and then applied at
+// once.
 func importAccounts(
 	s *command.Session, serial uint64, list []accountlist.Account,
 ) (*client.Answer[apiv1.Imported], error) {

@@ -13,7 +13,8 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
-// accountDormant is `licet account dormant`.
+// accountDormant is `licet account dormant`. A named user is dormant if they have not logged in for a given number of
+// days.
 func accountDormant() *cli.Command {
 	serial := []string{"INSTANCE"}
 	days := func() cli.Flag { return &cli.StringFlag{Name: "days", Usage: "`N` whole days (UTC) without a login"} }

@@ -44,7 +44,8 @@ func accountSyncVerb() command.Verb {
 
 // accountSync makes the named users of an instance match a file or an LDAP directory.
 func accountSync(s *command.Session) error {
-	if !s.IsSet("ldap") && (len(s.Args) < 2 || s.Args[1] == "") {
+	hasFile := len(s.Args) > 1 && s.Args[1] != ""
+	if !hasFile && !s.IsSet("ldap") {
 		return s.Usagef("FILE or --ldap URL is missing")
 	}
 	serial, err := readSerial(s)
@@ -71,7 +72,8 @@ func accountSync(s *command.Session) error {
 			client.EmptiedAreas(emptiedAreas...),
 		}
 		a, err := sendSync(ctx, s, c, serial, list, options)
-		if client.CodeOf(err) != apiv1.CodeBadRequest || !strings.Contains(err.Error(), "external_id") {
+		rejectsIDs := client.CodeOf(err) == apiv1.CodeBadRequest && strings.Contains(err.Error(), "external_id")
+		if !rejectsIDs {
 			return a, err
 		}
 		s.Note("the node runs an earlier version of licet, which does not recognise renamed users")
@@ -114,8 +116,9 @@ func stageAndApply[T any](
 	}
 	var e *client.Error
 	rejected := errors.As(err, &e) && e.Status >= http.StatusBadRequest && e.Status < http.StatusInternalServerError
+	dryRunDone := err == nil && a.DryRun
 	// Keep the upload if the outcome is unknown, because the cluster may still apply the request.
-	if rejected || err == nil && a.DryRun {
+	if rejected || dryRunDone {
 		_, _ = c.DropStaged(ctx, serial, upload.Staging) // otherwise the cluster forgets it in an hour
 	}
 	return a, err

@@ -22,6 +22,7 @@ func contactVerb() command.Verb {
 	}
 }
 
+// contractContact shows, sets or resets a contract's contact address, which the API calls Responsible.
 func contractContact(s *command.Session) error {
 	if err := signed.CheckContractName("CONTRACT", s.Args[0]); err != nil {
 		return s.Usagef("%v", err)
@@ -51,7 +52,8 @@ func contractContact(s *command.Session) error {
 		return c.Responsible(ctx, s.Args[0])
 	}
 	return command.ChangeAndPrint(s, send, func(p *command.Page, r apiv1.Responsible) {
-		if p.Brief && (address != "" || s.Bool("own")) {
+		isUpdate := address != "" || s.Bool("own")
+		if p.Brief && isUpdate {
 			oldFields := map[string]string{"contact": before.Address}
 			newFields := map[string]string{"contact": r.Address}
 			p.ConfirmUpdate("contract "+r.Contract, noun.Changes(oldFields, newFields))

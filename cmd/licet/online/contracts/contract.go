@@ -66,7 +66,8 @@ func Contract() *cli.Command {
 	)
 }
 
-// ReadSigned returns the signed contract in the file of the first argument, with its binding.
+// ReadSigned returns the signed contract in the file of the first argument. If the file also has a binding, the
+// document that ties the contract to one cluster, the binding follows on a second line.
 func ReadSigned(s *command.Session) (string, error) {
 	content, err := s.ReadFile("FILE", s.Args[0], command.MaxInputSize)
 	if err != nil {
@@ -110,7 +111,8 @@ func showShortfalls(s *command.Session, p *command.Page, id string) {
 	}
 	for _, c := range all.Value.Contracts {
 		for _, x := range c.Shortfalls {
-			if w := noun.ShortfallWarning(c, x); c.ID == id && x.Pool != "" && !noun.IsDeliberateShortfall(x) {
+			if c.ID == id && x.Pool != "" && !noun.IsDeliberateShortfall(x) {
+				w := noun.ShortfallWarning(c, x)
 				p.Line("Warning: %s. %s", w.What, w.Next)
 			}
 		}

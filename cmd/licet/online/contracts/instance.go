@@ -17,7 +17,8 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
-// Instance is `licet instance`.
+// Instance is `licet instance`. An instance is one installation of an application. It is allocated a number of named
+// users in each area (category of users) of its contract.
 func Instance() *cli.Command {
 	out := func() cli.Flag {
 		return &cli.StringFlag{Name: "out", Usage: "write the license key to `FILE`, which only you can read"}
@@ -190,6 +191,7 @@ func instanceUpdate(s *command.Session) error {
 	if err := s.ReadFields(noun.InstanceChangeFields, &change); err != nil {
 		return err
 	}
+	// --allocate is required if no other flag changes anything.
 	if reflect.ValueOf(change).IsZero() || s.IsSet("allocate") {
 		area := func() (string, error) { return onlyAreaOfInstance(s, "--allocate", serial) }
 		if change.Allocation, err = readAllocation(s, area); err != nil {
@@ -386,7 +388,9 @@ func showInstance(p *command.Page, instance apiv1.Instance) {
 				area.Name, *area.Limit, area.Allocation)
 		}
 	}
-	if len(instance.Senders) > 0 && (p.Brief || instance.SendersDisagree) {
+	// Senders are the sources that have reported the instance's user counts.
+	wantsSenders := p.Brief || instance.SendersDisagree
+	if len(instance.Senders) > 0 && wantsSenders {
 		p.Line("")
 		command.PrintList(p, noun.SenderColumns, instance.Senders)
 	}

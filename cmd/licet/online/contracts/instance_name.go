@@ -21,7 +21,8 @@ func readSerial(s *command.Session) (uint64, error) { return ResolveSerial(s, s.
 
 // ResolveSerial finds the instance that a name or a serial number stands for.
 func ResolveSerial(s *command.Session, text string) (uint64, error) {
-	if humanize.IsDigits(humanize.StripSeparators(text)) || signed.CheckName("", text) != nil {
+	isName := !humanize.IsDigits(humanize.StripSeparators(text)) && signed.CheckName("", text) == nil
+	if !isName {
 		n, err := humanize.ParseUint(text, 1, humanize.MaxSafeInteger)
 		if err != nil {
 			return 0, command.Usagef(listInstancesHint, "%s: INSTANCE: %.40q is neither a name nor a serial number",

@@ -114,7 +114,8 @@ func (builder *userListBuilder) build(
 	}
 }
 
-// noteEmptyArea reports an area that the sync leaves alone, because its filter may have stopped working.
+// noteEmptyArea warns if the directory lists nobody for an area, and names the area's users who stay active. The sync
+// blocks nobody in such an area, because the likely cause is a filter that has stopped working.
 func (builder *userListBuilder) noteEmptyArea(s *command.Session, area string) {
 	listed := slices.ContainsFunc(builder.accounts, func(a apiv1.StagedAccount) bool { return a.Area == area })
 	if listed || slices.Contains(builder.emptiedAreas, area) {

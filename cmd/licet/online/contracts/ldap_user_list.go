@@ -51,6 +51,7 @@ func (builder *userListBuilder) addEntries(area string, people []directory.Perso
 	for _, p := range people {
 		switch key := names.Key(p.Name); {
 		case builder.seen[p.DN]:
+			// An earlier area already has this entry.
 		case !p.Enabled:
 			builder.disabled++
 		case p.NameErr != nil:
@@ -126,10 +127,10 @@ func (builder *userListBuilder) rankEntry(e areaEntry, account *apiv1.Account) i
 	return rankOtherAccount
 }
 
-// choosePermanentID returns the permanent id to send with an entry. If the id differs from the account's, the
-// cluster replaces the account and drops its block (rule A3). The block must stay while a second entry has the
-// same name, even one that is disabled or no longer matches the filter. In that case the result is "", which
-// leaves the account unchanged.
+// choosePermanentID returns the permanent id (the directory's id, which survives a rename) to send with an entry.
+// Normally that is the entry's own id. But a new id makes the cluster treat the user as another person, and lift an
+// administrator's block (rule A3). If several entries share a blocked user's name, the blocked person may still be one
+// of them, even one that is disabled or outside the filter. The result is then "", which keeps the block.
 func (builder *userListBuilder) choosePermanentID(
 	e areaEntry, account *apiv1.Account, findByName func(string) ([]directory.Person, error),
 ) (string, error) {

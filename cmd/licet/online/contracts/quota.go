@@ -52,6 +52,7 @@ func quotaList(s *command.Session) error {
 	return command.ReadAndPrint(s, read, func(p *command.Page, x apiv1.ShareList) { showQuotas(p, x.Shares...) })
 }
 
+// quotaSet merges the flags into the site's current quota, or replaces the quota with --replace.
 func quotaSet(s *command.Session) error {
 	areas, areasErr := readQuantities(s, "area")
 	products, productsErr := readQuantities(s, "product")

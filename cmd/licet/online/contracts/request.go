@@ -68,15 +68,17 @@ func requestOpen(s *command.Session) error {
 		return s.Usagef("%v", err)
 	}
 	area, product := s.String("area"), s.String("product")
-	switch err := signed.CheckName("--product", product); {
+	switch {
 	case s.IsSet("area") == s.IsSet("product"):
 		return s.Usagef("pass either --area or --product")
 	case s.IsSet("area"):
 		if _, err := readArea(s); err != nil {
 			return err
 		}
-	case err != nil:
-		return s.Usagef("%v", err)
+	default:
+		if err := signed.CheckName("--product", product); err != nil {
+			return s.Usagef("%v", err)
+		}
 	}
 	seats, err := humanize.ParseUint(s.String("seats"), 1, signed.MaxQuantity)
 	if err != nil {
@@ -111,6 +113,7 @@ func requestID(s *command.Session) (uint64, error) {
 	return n, nil
 }
 
+// requestClose returns the action of a command that closes a request as "rejected" or "withdrawn".
 func requestClose(state string) func(*command.Session) error {
 	return func(s *command.Session) error {
 		id, err := requestID(s)

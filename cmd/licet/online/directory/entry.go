@@ -15,7 +15,8 @@ import (
 
 // Person is the entry of somebody who can have a login.
 type Person struct {
-	// ID is the permanent id, or empty if the directory has none.
+	// DN is the entry's distinguished name, and Name is the user name. ID is the permanent id, which survives a
+	// rename. It is empty if the directory has none.
 	DN, Name, ID string
 	// Enabled is false if the entry is disabled or has expired.
 	Enabled bool
@@ -49,8 +50,8 @@ func nameOf(entry *ldap.Entry, attribute string) (string, error) {
 	values := entry.GetEqualFoldAttributeValues(attribute)
 	others := slices.DeleteFunc(slices.Clone(entry.Attributes), isExtraAttribute)
 	if len(values) == 0 && len(others) == 1 {
-		// This is the only other attribute that was asked for. A directory may answer under another
-		// name, such as cn for commonName or 2.5.4.3.
+		// A directory may return the name attribute under an alias, such as cn for commonName or 2.5.4.3. The search
+		// asked only for the name and the extraAttributes, so the one remaining attribute must be the name.
 		values = others[0].Values
 	}
 	switch len(values) {
@@ -84,8 +85,9 @@ func isEnabled(entry *ldap.Entry) bool {
 
 // permanentID returns an entry's id in the format of the directory's own exports, or "" if it has none.
 func permanentID(entry *ldap.Entry) string {
-	if g := entry.GetEqualFoldRawAttributeValue("objectGUID"); len(g) == 16 {
-		return accountlist.FormatGUID([16]byte(g))
+	const guidBytes = 16
+	if guid := entry.GetEqualFoldRawAttributeValue("objectGUID"); len(guid) == guidBytes {
+		return accountlist.FormatGUID([guidBytes]byte(guid))
 	}
 	return entry.GetEqualFoldAttributeValue("entryUUID")
 }

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"net"
 	"net/url"
+	"slices"
 	"strings"
 
 	"github.com/go-ldap/ldap/v3"
@@ -69,7 +70,8 @@ func New(s *command.Session) (*Directory, error) {
 	}
 	for flag, dn := range map[string]string{"base": d.base, "bind-dn": d.bindDN} {
 		// Active Directory also accepts user@domain and DOMAIN\user for binding.
-		if _, err := ldap.ParseDN(dn); err != nil && (flag == "base" || !strings.ContainsAny(dn, `@\`)) {
+		isLogin := flag == "bind-dn" && strings.ContainsAny(dn, `@\`)
+		if _, err := ldap.ParseDN(dn); err != nil && !isLogin {
 			return nil, s.Usagef("--%s: %.200q is not a DN, such as ou=people,dc=acme,dc=example: %v", flag, dn, err)
 		}
 	}
@@ -90,7 +92,7 @@ func New(s *command.Session) (*Directory, error) {
 func parseAddress(s *command.Session, d *Directory) error {
 	text := s.String("ldap")
 	u, err := url.Parse(text)
-	if err != nil || u.Hostname() == "" || u.Scheme != "ldap" && u.Scheme != "ldaps" {
+	if err != nil || u.Hostname() == "" || !slices.Contains([]string{"ldap", "ldaps"}, u.Scheme) {
 		return s.Usagef("--ldap: %.200q is not an address such as ldaps://HOST[:PORT] or ldap://HOST[:PORT]", text)
 	}
 	if strings.Trim(u.Path, "/") != "" || u.RawQuery != "" || u.User != nil || u.Fragment != "" {
@@ -138,7 +140,8 @@ func readBindPassword(s *command.Session, d *Directory) error {
 	if !s.IsSet("bind-dn") {
 		return nil
 	}
-	saved, err := s.ReadFile("--bind-password-file", s.String("bind-password-file"), 4<<10)
+	const maxPasswordFileSize = 4 << 10
+	saved, err := s.ReadFile("--bind-password-file", s.String("bind-password-file"), maxPasswordFileSize)
 	if err != nil {
 		return err
 	}

@@ -20,11 +20,12 @@ var (
 // error for that. The group's members would just be missing, or be included by a filter that excludes them.
 func (d *Directory) checkGroups(purpose, filter string) error {
 	for _, match := range groupTerm().FindAllStringSubmatch(filter, -1) {
+		membershipFilter := match[0]
 		dn := unescape(match[1])
 		found, err := d.hasMatch(dn, ldap.ScopeBaseObject, "(objectClass=*)")
 		if err == nil && !found {
-			// The bind DN may be allowed to read only the members.
-			found, err = d.hasMatch(d.base, ldap.ScopeWholeSubtree, match[0])
+			// licet's login may be allowed to see the group's members but not the group, so search for a member.
+			found, err = d.hasMatch(d.base, ldap.ScopeWholeSubtree, membershipFilter)
 		}
 		switch {
 		case err != nil:

@@ -22,7 +22,8 @@ func (d *Directory) noteSkipped() {
 	}
 	elsewhere := slices.DeleteFunc(slices.Sorted(slices.Values(d.referrals)), internalPartition().MatchString)
 	NoteAll(d.session, "other directories may have more entries; licet did not search them", slices.Compact(elsewhere))
-	if strings.HasSuffix(d.host, ":3268") || strings.HasSuffix(d.host, ":3269") {
+	isGlobalCatalog := strings.HasSuffix(d.host, ":3268") || strings.HasSuffix(d.host, ":3269")
+	if isGlobalCatalog {
 		d.session.Note("%s is the port of a global catalog, which may lack accountExpires and some group memberships, "+
 			"so expired users may count as active. Use the domain controller's port 636 or 389", d.host)
 	}

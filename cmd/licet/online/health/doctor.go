@@ -108,7 +108,8 @@ func runDoctor(s *command.Session) error {
 		d.checkEndpoints(options)
 	}
 	failures := d.Count(health.Failed)
-	if err := s.PrintValue(map[string]any{"checks": d.Findings}, d.show); err != nil || failures == 0 {
+	err = s.PrintValue(map[string]any{"checks": d.Findings}, d.show)
+	if err != nil || failures == 0 {
 		return err
 	}
 	return &command.Failure{

@@ -110,6 +110,7 @@ func (d *doctor) checkCertificate(c config.Config, certificates *transport.Certi
 // checkDirectory checks that the data directory belongs to this node, and that the node can start from it.
 func (d *doctor) checkDirectory(c config.Config) {
 	owner, err := cluster.DirectoryOf(c.Node.DataDir)
+	needsRejoin := owner.Left || owner.Copy
 	switch {
 	case err != nil:
 		d.Fail("data", "Check the owner and mode of the directory. If the file is damaged, "+rejoinAdvice(c),
@@ -119,7 +120,7 @@ func (d *doctor) checkDirectory(c config.Config) {
 	case owner.Node != c.Node.ID:
 		d.Fail("data", "Correct node.id or node.data_dir.",
 			"%s has the data of node %s, not of %s", c.Node.DataDir, owner.Node, c.Node.ID)
-	case c.Cluster.Rejoin && (owner.Left || owner.Copy):
+	case c.Cluster.Rejoin && needsRejoin:
 		d.Warn("data", "Start the node while the other nodes are running.",
 			"%s is a copy, or belongs to a former member: the node will rejoin", c.Node.DataDir)
 	case owner.Copy && !owner.Left:

@@ -41,7 +41,7 @@ func (d *doctor) surveyNodes(c config.Config, certificates *transport.Certificat
 		if node.Err == nil && node.HTTP != "" {
 			endpoints = append(endpoints, apiAddress(node, c.HTTP.Listen))
 		}
-		if i == 0 {
+		if i == 0 { // this machine's node
 			d.checkPorts(c, certificates, node)
 			continue
 		}
@@ -51,13 +51,17 @@ func (d *doctor) surveyNodes(c config.Config, certificates *transport.Certificat
 	return endpoints
 }
 
-// apiAddress returns where this machine reaches a node's API. A container may advertise a port that its host publishes
-// on the loopback address. Other containers reach it under its name instead, at the port that they all listen on.
+// apiAddress returns the URL at which this machine reaches a node's API. Normally that is the URL that the node
+// advertises. A node in a container may advertise a loopback URL, which works only on the container's host. The result
+// then combines the node's host name with this node's API port, because all containers listen on the same port.
 func apiAddress(node cluster.SurveyResult, listen config.HostPort) string {
 	advertised, err := url.Parse(node.HTTP)
 	host := config.HostPort(node.Address).Host()
-	if err != nil || !health.IsLoopback(advertised.Hostname()) ||
-		health.IsLoopback(host) || health.IsLoopback(listen.Host()) {
+	if err != nil || !health.IsLoopback(advertised.Hostname()) {
+		return node.HTTP
+	}
+	usesLoopback := health.IsLoopback(host) || health.IsLoopback(listen.Host())
+	if usesLoopback {
 		return node.HTTP
 	}
 	return advertised.Scheme + "://" + net.JoinHostPort(host, fmt.Sprint(listen.Port()))

@@ -25,7 +25,8 @@ func (d *doctor) checkPorts(c config.Config, certificates *transport.Certificate
 		}
 		return
 	}
-	if probePort(d.Ctx(), c.Node.Listen.String(), false) == nil {
+	nodePortFree := probePort(d.Ctx(), c.Node.Listen.String(), false) == nil
+	if nodePortFree {
 		d.checkStopped(c)
 	} else if d.respondsLocally(c, certificates) {
 		d.Fail("ports",

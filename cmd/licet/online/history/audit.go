@@ -19,7 +19,7 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
-// Audit is `licet audit`.
+// Audit is `licet audit`. The API calls an audit entry a row, and the entry's number its Seq.
 func Audit() *cli.Command {
 	return command.Group("audit", "search, export and verify the audit trail",
 		command.Verb{
@@ -87,8 +87,9 @@ func readAuditPage(s *command.Session) (page client.AuditPage, err error) {
 		User:      s.String("user"),
 		Pool:      s.String("pool"),
 	}
+	const maxLimit = 1 << 30 // keeps the conversion to int from overflowing
 	setters := map[string]func(uint64){
-		"limit":  func(n uint64) { page.Limit = int(min(n, 1<<30)) },
+		"limit":  func(n uint64) { page.Limit = int(min(n, maxLimit)) },
 		"after":  func(n uint64) { page.After = &n },
 		"before": func(n uint64) { page.Before = n },
 		"lease":  func(n uint64) { page.Lease = n },
@@ -128,7 +129,8 @@ func describeMissingEntries(a *client.Answer[apiv1.AuditList]) (notes []string) 
 
 // printAuditNotes says where the entries came from, and how to see more.
 func printAuditNotes(s *command.Session, a *client.Answer[apiv1.AuditList], page client.AuditPage) {
-	if len(a.Value.Rows) == 0 && page.Kind+page.Outcome != "" {
+	filtersByCode := page.Kind != "" || page.Outcome != ""
+	if len(a.Value.Rows) == 0 && filtersByCode {
 		s.Note("no entry matches; `licet audit list` shows how kinds and outcomes are spelled")
 	}
 	if len(a.Value.Rows) > 0 && a.Value.Rows[0].Source == apiv1.AuditSourceFile {
@@ -177,7 +179,8 @@ func ShowAuditList(p *command.Page, x apiv1.AuditList) {
 	}
 	// People don't need the last two columns if they are empty.
 	for _, column := range []int{columnSummary, columnToken} {
-		if !p.Spreadsheet && !slices.ContainsFunc(rows, func(row []string) bool { return row[column] != "" }) {
+		hasValue := func(row []string) bool { return row[column] != "" }
+		if !p.Spreadsheet && !slices.ContainsFunc(rows, hasValue) {
 			header = slices.Delete(header, column, column+1)
 			for i := range rows {
 				rows[i] = slices.Delete(rows[i], column, column+1)

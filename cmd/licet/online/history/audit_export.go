@@ -48,8 +48,9 @@ func auditExportVerb() command.Verb {
 	}
 }
 
-// exporter writes audit entries as JSON lines, while they are read from the cluster or from a node's files. Each
-// entry has a chain hash, which covers all entries up to it, so the export can be verified later.
+// exporter writes audit entries as JSON lines, while they are read from the cluster or from a node's files. Each entry
+// has a chain hash, which covers all entries up to it, so the export can be verified later. The API calls an entry a
+// row, and its decoded form is a trail.Write.
 type exporter struct {
 	out      io.Writer
 	encoder  auditfile.ExportEncoder
@@ -75,8 +76,9 @@ func (e *exporter) writeEntry(entry *trail.Write, previousHash *auditfile.Hash) 
 		e.encoder.Next = entry.Seq + 1
 		return true
 	}
-	if next := max(e.encoder.Next, 1); entry.FirstSeq() > next {
-		e.missing = e.missing + entry.FirstSeq() - next
+	// A gap lies before the entry if it begins later than expected. Entries are numbered from 1.
+	if expected := max(e.encoder.Next, 1); entry.FirstSeq() > expected {
+		e.missing += entry.FirstSeq() - expected
 		e.completeFrom = at
 	}
 	if !e.to.IsZero() && !at.Before(e.to) {
@@ -84,6 +86,7 @@ func (e *exporter) writeEntry(entry *trail.Write, previousHash *auditfile.Hash) 
 	}
 	e.buffer = e.buffer[:0]
 	followsGap := e.encoder.Next != 0 && entry.FirstSeq() > e.encoder.Next
+	// The export begins with the hash before its first entry, from which a verifier can follow the chain.
 	if e.first == 0 && !followsGap && previousHash != nil {
 		e.buffer = e.encoder.AppendHeader(e.buffer, entry.FirstSeq(), *previousHash)
 	}
@@ -125,10 +128,12 @@ func auditExport(s *command.Session) error {
 	} else {
 		err = exportCluster(s, after, e)
 	}
-	if err = errors.Join(err, e.err); err == nil {
-		if err = buffered.Flush(); err == nil {
-			sink.Err = out.Commit()
-		}
+	err = errors.Join(err, e.err)
+	if err == nil {
+		err = buffered.Flush()
+	}
+	if err == nil {
+		sink.Err = out.Commit()
 	}
 	switch {
 	case sink.Err != nil:
@@ -213,6 +218,7 @@ func exportCluster(s *command.Session, after uint64, e *exporter) error {
 				return a, err
 			}
 			if a.Value.Next > after {
+				// The next page begins after a gap, so the hash before its first entry is unknown.
 				previousHash = nil
 				after = a.Value.Next
 			}
@@ -231,8 +237,9 @@ func toClockSetbacks(list []apiv1.ClockSetback) (setbacks base.ClockSetbacks) {
 	return setbacks
 }
 
-// seekStart returns the number of the entry after which to read for --from. If the node can't search by time, the
-// result is after, and writeEntry skips the early entries.
+// seekStart skips the entries before --from. It advances the encoder, and returns the number of the last skipped
+// entry. If the node can't search by time, it returns its argument unchanged, and writeEntry filters out the early
+// entries.
 func (e *exporter) seekStart(ctx context.Context, c *client.Client, after uint64, o []client.ReadOption) uint64 {
 	if e.from.IsZero() {
 		return after
@@ -293,7 +300,9 @@ func readChainHash(s *command.Session, c *client.Client, seq uint64, o []client.
 	return (*auditfile.Hash)(chain)
 }
 
-// decodeFullEntry decodes an entry in the form that the hash chain covers. The entry's other fields must agree with it.
+// decodeFullEntry decodes the original bytes of an entry, which the hash chain covers, and checks them against the
+// entry's number. If entries before it were compacted ("folded" in the API), it also restores their count and the
+// chain hash that precedes the entry.
 func decodeFullEntry(row *apiv1.AuditRow) (*trail.Write, error) {
 	if len(row.Row) == 0 {
 		return nil, errors.New("the node's version is too old to return complete entries")

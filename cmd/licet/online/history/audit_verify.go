@@ -62,7 +62,9 @@ func auditVerifyVerb() command.Verb {
 	}
 }
 
-// verification is the result of `licet audit verify`, and also its JSON output.
+// verification is the result of `licet audit verify`, and also its JSON output. Each audit entry (a row in the API)
+// has a chain hash that covers all entries up to it. Two copies of the trail therefore agree up to an entry if they
+// have the same hash there.
 type verification struct {
 	State string `json:"state"`
 	*verify.Summary
@@ -238,7 +240,7 @@ func (n *nodeChain) lastUncompacted(s *command.Session, seq uint64) uint64 {
 	if seq == 0 || seq >= n.Oldest {
 		return seq
 	}
-	// The next entry says how many were compacted before it.
+	// Ask for the entry itself. If a later one comes back and none is reported missing, the entry was compacted.
 	a, err := n.client.Audit(s.Ctx(), client.AuditPage{After: new(seq - 1), Limit: 1}, client.Stale())
 	if err != nil || len(a.Value.Rows) == 0 || a.Value.Rows[0].Seq == seq || len(a.Value.Missing) > 0 {
 		return seq
@@ -272,8 +274,11 @@ func (v *verification) compareChains(s *command.Session) error {
 	return nil
 }
 
+// compareNodes compares the chain hashes of two nodes at the newest entry that both still have.
 func (v *verification) compareNodes(s *command.Session, first, n *nodeChain) {
-	seq := n.lastUncompacted(s, first.lastUncompacted(s, min(first.Last, n.Last)))
+	seq := min(first.Last, n.Last)
+	seq = first.lastUncompacted(s, seq)
+	seq = n.lastUncompacted(s, seq)
 	if seq == 0 {
 		return
 	}
@@ -288,12 +293,15 @@ func (v *verification) compareNodes(s *command.Session, first, n *nodeChain) {
 	}
 }
 
+// compareFiles compares verified files with a node, at the newest entry that both have. It also records a gap if the
+// newest files end before the node's state begins.
 func (v *verification) compareFiles(s *command.Session, first *nodeChain, r *verify.Report) error {
 	seq := first.lastUncompacted(s, min(first.Last, r.Last))
 	if seq == 0 {
 		return nil
 	}
-	gap := r.Last+1 < first.Oldest && r.Last == v.Last
+	isNewest := r.Last == v.Last
+	gap := r.Last+1 < first.Oldest && isNewest
 	if gap {
 		v.Gaps = append(v.Gaps, auditfile.Gap{From: r.Last + 1, To: first.Oldest - 1})
 	}
@@ -410,6 +418,7 @@ func showVerification(p *command.Page, v *verification) {
 	p.Line("%s", state)
 }
 
+// showCompacted notes how many entries compaction has removed, which the report counts as Folded.
 func showCompacted(p *command.Page, r *verify.Report, checkpointsChecked bool) {
 	if r.Folded == 0 {
 		return
@@ -432,6 +441,7 @@ func formatEntryCount(n uint64) string {
 	return humanize.FormatUint(n) + " entries"
 }
 
+// showSigned says up to which entry a node's signed checkpoint covers the files.
 func showSigned(p *command.Page, r *verify.Report) {
 	if r.Signed == nil {
 		p.Line("note: %s: no checkpoint covers its entries", command.Sanitise(r.Dir))
@@ -441,6 +451,7 @@ func showSigned(p *command.Page, r *verify.Report) {
 		command.Sanitise(r.Dir), r.Signed.Row, r.Signed.Node, humanize.FormatTime(r.Signed.Issued), r.Signed.Checkpoints)
 }
 
+// showReport lists the damage, gaps and deletions in one directory or file.
 func showReport(p *command.Page, r *verify.Report) {
 	for _, f := range r.Damage {
 		p.Line("damage: %s: %s", command.Sanitise(r.Dir), command.Sanitise(f.String()))

@@ -76,6 +76,8 @@ func personShow(s *command.Session) error {
 	return command.ExportPersonalData(s, "the data about "+s.Args[0], export)
 }
 
+// personForget erases a person's data, waits until the nodes have removed it from their disks, and says what remains.
+// A hosted customer sees nothing of nodes and backups (BackupsWithheld), so the command doesn't wait for them.
 func personForget(s *command.Session) error {
 	var clearedNodes []string
 	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.PersonForgotten], error) {
@@ -162,8 +164,9 @@ func printCopies(p *command.Page, x apiv1.PersonForgotten) {
 	p.Table([]string{"BACKUP", "TAKEN BY", "FROM NODE"}, rows)
 }
 
-// awaitErasure waits until every node that has a leader has erased its disk up to a Raft index, or until the
-// timeout. It returns the ids of the nodes that have finished.
+// awaitErasure waits until the nodes have carried out the erasure with the given Raft index on their disks, or until
+// the timeout. It doesn't wait for nodes that are unreachable or have no leader. It returns the ids of the nodes that
+// have finished.
 func awaitErasure(ctx context.Context, c *client.Client, index uint64) (cleared []string) {
 	ctx, cancel := context.WithTimeout(ctx, eraseTimeout)
 	defer cancel()

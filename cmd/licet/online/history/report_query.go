@@ -38,7 +38,8 @@ func readQuery(s *command.Session) (q reports.Question, err error) {
 	var spanErr, byErr, perErr, withinErr, idleErr, chartErr, zoneErr error
 	q.Span, spanErr = readSpan(s)
 	if by != nil {
-		q.By, byErr = readChoice(s, "by", slices.DeleteFunc(by, func(word string) bool { return word == "all" })...)
+		by = slices.DeleteFunc(by, func(word string) bool { return word == "all" })
+		q.By, byErr = readChoice(s, "by", by...)
 	}
 	if per != nil {
 		q.Per, perErr = readChoice(s, "per", per...)
@@ -49,7 +50,8 @@ func readQuery(s *command.Session) (q reports.Question, err error) {
 	_, chartErr = readChartFormat(s)
 	q.Zone, zoneErr = readZone(s)
 	if s.IsSet("user") {
-		if s.String("user") == "" || s.IsSet("by") && q.By != "user" {
+		conflictsWithBy := s.IsSet("by") && q.By != "user"
+		if s.String("user") == "" || conflictsWithBy {
 			return q, s.Usagef("--user needs a name, and can only be combined with --by user")
 		}
 		q.By = "user"
@@ -140,6 +142,7 @@ func runQuery(s *command.Session, q reports.Question) (a *reports.Answer, err er
 		return nil, err
 	}
 	if path != "" {
+		// The check can't be cancelled, so it runs in a goroutine, and Ctrl-C still ends the command at once.
 		verified := make(chan error, 1)
 		go func() { verified <- checkTrailIntact(path) }()
 		select {
@@ -157,7 +160,8 @@ func runQuery(s *command.Session, q reports.Question) (a *reports.Answer, err er
 	_, err = command.Read(s, func(c *client.Client, o []client.ReadOption) (_ *client.Answer[struct{}], err error) {
 		a, err = remote.Ask(s.Ctx(), c, q, func(percent int) {
 			// A report that is ready at once needs no progress bar.
-			if percent > percentShown && (percent < 100 || percentShown > 0) {
+			readyAtOnce := percent >= 100 && percentShown == 0
+			if percent > percentShown && !readyAtOnce {
 				progress.Add(int64(percent - percentShown))
 				percentShown = percent
 			}

@@ -118,6 +118,8 @@ func seatHoursCommand() *cli.Command {
 	}.Command()
 }
 
+// reportRecommendations prints a paragraph for each product, with one sentence per line, and then the total effect.
+// Spreadsheets and --curve get a table instead. The JSON output calls the recommendations verdicts.
 func reportRecommendations(s *command.Session, _ reports.Question, a *reports.Answer) error {
 	return printPage(s, a, map[string]any{"until": a.Until, "verdicts": a.Recommendations}, func(p *command.Page) {
 		if s.Bool("curve") {

@@ -28,8 +28,9 @@ type logSummary struct {
 	examples []string
 }
 
-// sendWithLog sends the status with the log's new lines, and retries if another observer has moved the cursor. If
-// only the log is the problem, it sets logError.
+// sendWithLog sends the license server's status with the log's new lines. It retries if another `licet observe` has
+// sent lines of the same log meanwhile. If only the log can't be sent, it sets logError, and the caller sends the
+// status alone.
 func (s *sender) sendWithLog(ctx context.Context, c *client.Client) (sum summary, err error) {
 	const attempts = 3
 	for range attempts {
@@ -64,9 +65,11 @@ func (s *sender) sendLogUpdate(ctx context.Context, c *client.Client) (sum summa
 	}
 	o := s.options
 	o.Logged = update.Daemons()
-	for _, o.Log = range s.status.Logs(o.Server, update) {
-		// A dry run doesn't move the cursor, so the cluster would reject what follows.
-		if sum, err = s.sendParts(ctx, c, o); err != nil || s.dryRun {
+	for _, batch := range s.status.Logs(o.Server, update) {
+		o.Log = batch
+		sum, err = s.sendParts(ctx, c, o)
+		// A dry run doesn't move the cursor, so the cluster would reject the next batch.
+		if err != nil || s.dryRun {
 			break
 		}
 	}
@@ -84,6 +87,7 @@ func (s *sender) summariseLog(update *serverlog.Update) *logSummary {
 	for _, e := range update.Entries {
 		switch {
 		case !serverstatus.Matches(s.options.Features, update.Features[e.Feature].Name):
+		// --features excludes this feature.
 		case e.Kind == serverlog.Out:
 			sum.Checkouts++
 		case e.Kind.IsDenial():

@@ -46,7 +46,9 @@ func Command() *cli.Command {
 	}.Command()
 }
 
-// summary is what the command prints.
+// summary is what the command prints. Issued and InUse count the server's seats. Ignored counts the features that
+// --features excludes, and Skipped describes those that licet can't monitor. In Observed, Foreign lists the pools that
+// have a feature's name but were not created by monitoring this server.
 type summary struct {
 	Server string `json:"server"`
 	Pools  int    `json:"pools"`

@@ -31,7 +31,7 @@ func (s *sender) send(ctx context.Context, c *client.Client) (*client.Answer[sum
 		return nil, err
 	}
 	if len(s.logs) > 0 {
-		// Jobs wait for the status, so it is sent whatever is wrong with the log.
+		// If the log can't be sent, go on to send the status alone, because queued jobs depend on it.
 		sum, err := s.sendWithLog(ctx, c)
 		if s.logError == nil {
 			return &client.Answer[summary]{Value: sum}, err
@@ -41,7 +41,8 @@ func (s *sender) send(ctx context.Context, c *client.Client) (*client.Answer[sum
 	return &client.Answer[summary]{Value: sum}, err
 }
 
-// checkFeatures keeps a misspelt --features from stopping the monitoring of all features.
+// checkFeatures fails if --features matches none of the server's features. Otherwise, a typing error in the flag would
+// stop the monitoring of all of them.
 func (s *sender) checkFeatures() error {
 	parts, _ := s.status.Parts(s.options)
 	ignored := 0
@@ -82,8 +83,10 @@ func (s *sender) sendParts(ctx context.Context, c *client.Client, o serverstatus
 func (s *sender) sendPart(
 	ctx context.Context, c *client.Client, part apiv1.Observation, log *apiv1.ObservedLog,
 ) (apiv1.Observed, error) {
-	// Each request needs an id of its own.
-	if partKey := part.From; s.requestID != "" && (partKey != "" || log != nil) {
+	// Each request needs an id of its own. Derive it from --request-id and from where the part and the log begin.
+	partKey := part.From
+	needsOwnID := partKey != "" || log != nil
+	if s.requestID != "" && needsOwnID {
 		if log != nil {
 			partKey += " " + log.From
 		}
@@ -104,6 +107,7 @@ func (s *sender) sendPart(
 	return a.Value, nil
 }
 
+// add counts one part's features. It leaves out foreign pools, which were not created by monitoring this server.
 func (sum *summary) add(part apiv1.Observation, result apiv1.Observed) {
 	sum.Stale += result.Stale
 	sum.Foreign = append(sum.Foreign, result.Foreign...)

@@ -31,7 +31,8 @@ func CIJob(getenv func(string) string) string {
 			complete = complete && getenv(variable) != ""
 			return getenv(variable)
 		})
-		if half := (plain.MaxLine - len("…")) / 2; len(name) > plain.MaxLine {
+		if len(name) > plain.MaxLine {
+			half := (plain.MaxLine - len("…")) / 2
 			// Shorten the middle, because the build's number is at the end.
 			name = strings.ToValidUTF8(name[:half]+"…"+name[len(name)-half:], "")
 		}

@@ -9,8 +9,9 @@ import (
 	"github.com/licet/licet/internal/display/noun"
 )
 
-// WithLease sets the variables for the vendor's values (rule C8), and for the job's shared resources (rule V5). A
-// vendor's seats have no numbers, so they leave the seat variables of an outer `licet run` unchanged.
+// WithLease returns environ with the variables that describe a lease. With the prefix LICET_, LICET_VALUE_* has the
+// custom values from the contract (rule C8), and LICET_SEAT* describes the granted shared resources, such as test rigs
+// (rule V5). A lease without shared resources leaves LICET_SEAT* as an outer `licet run` has set it.
 func WithLease(environ []string, prefix string, lease apiv1.Lease) []string {
 	environ = WithoutVariables(environ, prefix+"VALUE_")
 	if lease.Values != nil {

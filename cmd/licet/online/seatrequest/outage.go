@@ -33,5 +33,10 @@ func OutageNote(s *command.Session) func(error) bool {
 // GiveUpAfter makes an outage handler give up once limit has passed from now. A limit of 0 means never.
 func GiveUpAfter(limit time.Duration, handle func(error) bool) func(error) bool {
 	start := time.Now()
-	return func(err error) bool { return (limit == 0 || time.Since(start) < limit) && handle(err) }
+	return func(err error) bool {
+		if limit != 0 && time.Since(start) >= limit {
+			return false
+		}
+		return handle(err)
+	}
 }

@@ -28,7 +28,8 @@ func Checkin() *cli.Command {
 }
 
 // checkin releases a seat. The argument is a lease's number, a handle or a borrow token, and can be omitted if
-// --handle-file names the lease.
+// --handle-file names the lease. A handle is the secret that a checkout returns. A bare handle lacks the number of its
+// lease.
 func checkin(s *command.Session) error {
 	if len(s.Args) == 0 {
 		handle, err := readNumberedHandle(s)
@@ -38,10 +39,13 @@ func checkin(s *command.Session) error {
 		return checkinHandle(s, handle)
 	}
 	_, statErr := os.Stat(s.Args[0])
-	// A token's file may have a number for its name.
-	if humanize.IsDigits(humanize.StripSeparators(s.Args[0])) && (hasHandle(s) || statErr != nil) {
+	// A number means a lease, unless a file has that name and the user gave no handle. The file then holds a token.
+	isNumber := humanize.IsDigits(humanize.StripSeparators(s.Args[0]))
+	isTokenFile := statErr == nil && !hasHandle(s)
+	if isNumber && !isTokenFile {
 		return checkinLease(s)
 	}
+	// A read error is returned further down, unless the usage error gives better advice.
 	text, err := s.ReadInlineOrFile("TOKEN", s.Args[0])
 	if handle := parseHandle([]byte(text)); handle.kind != kindBare {
 		return checkinHandle(s, handle)

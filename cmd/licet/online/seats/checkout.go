@@ -118,7 +118,8 @@ func waitAndClaim(
 	retryCtx := client.WithOutageHandler(s.Ctx(), onOutage)
 	waitCtx, cancel := context.WithTimeout(client.WithOutageHandler(s.Ctx(), note), waitLimit)
 	defer cancel()
-	for ctx = client.WithOutageHandler(ctx, onOutage); ; ctx = retryCtx {
+	ctx = client.WithOutageHandler(ctx, onOutage)
+	for {
 		a, err := c.Checkout(ctx, request)
 		if err != nil || a.Value.Ticket == nil {
 			return a, err
@@ -130,7 +131,8 @@ func waitAndClaim(
 		claimed, err := c.Await(waitCtx, *a.Value.Ticket)
 		switch code := client.CodeOf(err); {
 		case code == apiv1.CodeTicketGone, code == apiv1.CodeTicketNotFound:
-			// The ticket expired during an outage.
+			// The ticket expired during an outage, so queue again.
+			ctx = retryCtx
 		case err != nil && waitCtx.Err() != nil && s.Ctx().Err() == nil:
 			return a, nil // the wait has timed out, but the ticket is still in the queue
 		default:
@@ -194,12 +196,12 @@ func showSecret(s *command.Session, p *command.Page, result apiv1.CheckoutDone) 
 	// A user who claims an offer already has the handle, possibly in a file.
 	outFile := command.Sanitise(s.String("out"))
 	handleFile := command.Sanitise(s.String("handle-file"))
-	isNumbered := peekHandleFile(s).kind != kindBare
+	isNumbered := peekHandleFile(s).kind != kindBare // the file also has the lease's or the ticket's number
 	showsCheckin := p.Brief && result.Lease != nil && !result.Lease.Borrow
 	switch {
 	case showsCheckin && isNumbered:
 		p.Line("Check it in with: licet checkin --handle-file %s", handleFile)
-	case showsCheckin && outFile+handleFile != "":
+	case showsCheckin && cmp.Or(outFile, handleFile) != "":
 		p.Line("Check it in with: licet checkin %d --handle-file %s", result.Lease.ID, cmp.Or(outFile, handleFile))
 	case showsCheckin:
 		p.Line("Check it in with: LICET_HANDLE=%s licet checkin %d", secret, result.Lease.ID)

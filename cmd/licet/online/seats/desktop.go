@@ -214,7 +214,8 @@ func adviseMove(err error, format string) error {
 	var e *client.Error
 	switch {
 	case !errors.As(err, &e) || e.Facts["movable"] == (apiv1.Fact{}):
-	case strings.Contains(e.Facts["machines"].String(), ", "):
+		// The error is not about a seat that could be moved.
+	case strings.Contains(e.Facts["machines"].String(), ", "): // several hosts
 		e.Next = "If one of them no longer needs its seat, " + fmt.Sprintf(format, "--move-from HOST")
 	default:
 		e.Next = "If you no longer need it there, " + fmt.Sprintf(format, "--move")
@@ -319,10 +320,11 @@ func desktopMine(s *command.Session) error {
 	if err == nil {
 		confirmBorrows(ctx, s, c, entries)
 	}
+	needsCluster := len(entries) == 0 || s.IsSet("return")
 	switch {
 	case err == nil && seatrequest.IsPerson(principal.Value), s.IsSet("leave"):
 		return seatrequest.ForEndUser(runMine(s))
-	case err != nil && (len(entries) == 0 || s.IsSet("return")):
+	case err != nil && needsCluster:
 		return seatrequest.ForEndUser(err)
 	case s.IsSet("return"):
 		return returnLocalSeat(s, c, entries)

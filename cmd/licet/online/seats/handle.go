@@ -12,8 +12,9 @@ import (
 	"github.com/licet/licet/internal/input/text"
 )
 
-// The kinds of a savedHandle.
+// A handle is the secret that proves ownership of a lease or a queue ticket. These are the kinds of a savedHandle.
 const (
+	// kindBare is a secret alone, without the number of its lease or ticket.
 	kindBare   = ""
 	kindLease  = "lease"
 	kindTicket = "ticket"

@@ -73,6 +73,7 @@ func leaseList(s *command.Session) error {
 	}
 	all, err := readLeases(s, pool)
 	if err == nil && len(all.Value.Leases) == 0 && len(s.Args) > 0 && !seatrequest.PoolExists(s, pool) {
+		// The argument is not a pool, so try it as the name of a product.
 		all, err = leasesOfProduct(s, pool)
 	}
 	if err != nil {
@@ -138,7 +139,8 @@ func leaseRenew(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	idle, err := s.ScaledFlag("idle", noun.InSeconds, 0, signed.MaxIdleMinutes*60)
+	const maxIdleSeconds = signed.MaxIdleMinutes * 60
+	idle, err := s.ScaledFlag("idle", noun.InSeconds, 0, maxIdleSeconds)
 	if err != nil {
 		return err
 	}
@@ -183,6 +185,7 @@ func showLeaseEnded(p *command.Page, a *client.Answer[apiv1.LeaseEnded]) {
 	}
 }
 
+// describeLeaseEnd says whether a lease has ended, or what its seats are still waiting for.
 func describeLeaseEnd(a *client.Answer[apiv1.LeaseEnded]) string {
 	switch x := a.Value; {
 	case a.DryRun:

@@ -100,13 +100,17 @@ func describeLease(s *command.Session, id uint64) string {
 
 // noteForce says what --force did, could not do, or would do.
 func noteForce(s *command.Session, a *client.Answer[apiv1.LeaseEnded]) {
-	switch x, force := a.Value, s.Bool("force"); {
+	x := a.Value
+	force := s.Bool("force")
+	waitsForSite := x.EndsBy != nil
+	switch {
 	case x.Already:
-	case x.EndsBy != nil && force:
+		// The lease had ended before, so --force makes no difference.
+	case waitsForSite && force:
 		s.Note("--force can't free the seat of lease %d before %s is reachable: it frees only shared resources, and "+
 			"only once the cluster's upgrade is finalised. If no programs are running at that site, use "+
 			"`licet cluster mark-down %[2]s`", x.Lease, x.WaitsFor)
-	case x.EndsBy != nil:
+	case waitsForSite:
 		s.Note("the seat of lease %d stays taken while %s is isolated. If it is a shared resource whose job has "+
 			"stopped and whose runner is paused, `licet lease revoke %[1]d --force` frees it now",
 			x.Lease, x.WaitsFor)
@@ -149,8 +153,8 @@ func revokeUserLeases(s *command.Session) error {
 			a = &client.Answer[apiv1.LeaseEnded]{Value: apiv1.LeaseEnded{Lease: x.ID, Already: true}}
 			err = nil
 		}
-		revokeErr = err
-		if revokeErr != nil {
+		if err != nil {
+			revokeErr = err
 			break
 		}
 		answers = append(answers, a)

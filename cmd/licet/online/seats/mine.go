@@ -39,15 +39,15 @@ func runMine(s *command.Session) error {
 		return s.Usagef("use only one of --free, --return and --leave")
 	case s.Bool("free"):
 		return mineFree(s)
-	case len(setFlags) == 0 || setFlags[0] == "free":
+	case len(setFlags) == 0 || setFlags[0] == "free": // no flag, or --free=false
 		return mineList(s)
 	}
-	id, err := strconv.ParseUint(s.String(setFlags[0]), 10, idBits)
+	flag := setFlags[0]
+	id, err := strconv.ParseUint(s.String(flag), 10, idBits)
 	if err != nil || id == 0 {
-		return s.Usagef("--%s: %.40q is not one of the numbers that `licet lease mine` lists", setFlags[0],
-			s.String(setFlags[0]))
+		return s.Usagef("--%s: %.40q is not one of the numbers that `licet lease mine` lists", flag, s.String(flag))
 	}
-	if setFlags[0] == "return" {
+	if flag == "return" {
 		send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.LeaseEnded], error) {
 			return c.ReturnMine(ctx, id)
 		}
@@ -89,14 +89,17 @@ func mineList(s *command.Session) error {
 	})
 }
 
-// withSeatAndJob completes a table whose rows end with a seat and a job. If all of those are empty, it drops them.
+// withSeatAndJob takes rows that have two more cells than the header: a seat and a job. It adds their headings, or
+// removes the two cells if they are empty in every row.
 func withSeatAndJob(header []string, rows [][]string) ([]string, [][]string) {
-	n := len(header)
-	if slices.ContainsFunc(rows, func(row []string) bool { return row[n]+row[n+1] != "" }) {
+	seatColumn := len(header)
+	jobColumn := seatColumn + 1
+	hasSeatOrJob := func(row []string) bool { return row[seatColumn] != "" || row[jobColumn] != "" }
+	if slices.ContainsFunc(rows, hasSeatOrJob) {
 		return append(header, "SEAT", "JOB"), rows
 	}
 	for i := range rows {
-		rows[i] = rows[i][:n]
+		rows[i] = rows[i][:seatColumn]
 	}
 	return header, rows
 }

@@ -12,9 +12,10 @@ import (
 	"github.com/licet/licet/cmd/licet/online/seatrequest"
 )
 
-// prepareHandleFile checks the --handle-file of a checkout, with which a CI pipeline keeps a seat over several steps,
-// and names the request after the CI job. It creates the file before the request is sent. So a wrong path costs no
-// seat, and the pipeline's last step can check in after a denial too.
+// prepareHandleFile checks the --handle-file of a checkout, and names the request after the CI job. The file stores
+// the lease's number and secret (its handle), so that a later step of a CI pipeline can check the seat in. A
+// placeholder is written before the request is sent. A wrong path then fails before a seat is taken, and the check-in
+// finds a file even after a denial.
 func prepareHandleFile(s *command.Session, request *apiv1.Checkout) error {
 	if !s.IsSet("handle-file") {
 		return nil
@@ -35,7 +36,7 @@ func prepareHandleFile(s *command.Session, request *apiv1.Checkout) error {
 	}
 	previous := peekHandleFile(s)
 	switch {
-	case previous.kind == kindBare && !s.Bool("dry-run"):
+	case previous.kind == kindBare && !s.Bool("dry-run"): // the file is missing, or names no lease or ticket
 		return savedHandle{kind: kindNone}.save(s)
 	case previous.kind == kindLease && !s.IsSet("request-id"): // a retry gets the same lease again
 		return checkLeaseEnded(s, previous)
@@ -61,6 +62,7 @@ func checkLeaseEnded(s *command.Session, lease savedHandle) error {
 		return err
 	}
 	defer c.Close()
+	// A dry run of a check-in tells whether the lease has already ended.
 	a, err := c.Return(client.WithDryRun(s.Ctx()), lease.id, lease.secret)
 	if err == nil && !a.Value.Already {
 		file := s.String("handle-file")

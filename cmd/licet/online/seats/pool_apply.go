@@ -85,8 +85,9 @@ func poolApply(s *command.Session) error {
 	return applySteps(s, c, steps)
 }
 
-// leaveSizeToContracts ignores the file's size if the pool follows its contracts, because the file may be older
-// than the last purchase (rule P11). A fixed pool keeps the file's size, which is what the vendor has sold.
+// leaveSizeToContracts clears the file's size if the pool follows its contracts, which means that it grows with each
+// purchase. The file may be older than the last purchase (rule P11). A fixed pool, whose size only operators may
+// change, keeps the file's size, because the vendor has sold exactly that many seats.
 func (step *applyStep) leaveSizeToContracts(s *command.Session) {
 	if !noun.FollowsContracts(step.desired) || noun.IsFixed(step.desired) || step.desired.Size == 0 {
 		return
@@ -166,7 +167,8 @@ func applySteps(s *command.Session, c *client.Client, steps []*applyStep) error 
 	changing := slices.DeleteFunc(slices.Clone(steps), func(step *applyStep) bool {
 		return !step.hasChanges() && !slices.ContainsFunc(steps, step.dependsOn)
 	})
-	if len(changing) == 0 || len(changing) == 1 && changing[0].current != nil {
+	isSingleUpdate := len(changing) == 1 && changing[0].current != nil
+	if len(changing) == 0 || isSingleUpdate {
 		// At most one write is needed anyway.
 		return applyOneByOne(s, c, steps)
 	}
@@ -293,7 +295,9 @@ func applyOneByOne(s *command.Session, c *client.Client, steps []*applyStep) err
 		}
 		var err error
 		if step.result, err = step.send(s.Ctx(), c); err != nil {
-			return cmp.Or(printSteps(s, steps[:i]), step.annotateError(addRetryAdvice(err, len(steps)-i-1)))
+			done, remaining := steps[:i], steps[i+1:]
+			printErr := printSteps(s, done)
+			return cmp.Or(printErr, step.annotateError(addRetryAdvice(err, len(remaining))))
 		}
 		step.shortageErr = nil
 	}
@@ -303,16 +307,22 @@ func applyOneByOne(s *command.Session, c *client.Client, steps []*applyStep) err
 // sortRank puts the pools that shrink first and the pools that lack seats last, so that seats are freed before
 // they are needed.
 func (step *applyStep) sortRank() int {
+	const (
+		freesSeats = iota
+		neutral
+		needsSeats
+	)
 	switch {
 	case step.shortageErr != nil:
-		return 2
+		return needsSeats
 	case step.current != nil && step.desired.Size != 0 && step.desired.Size < step.current.Definition.Size:
-		return 0
+		return freesSeats
 	}
-	return 1
+	return neutral
 }
 
-// dryRun finds out what the step would change. Only the cluster knows a definition's normal form.
+// dryRun asks the cluster what the step would change, and sets step.result or step.shortageErr. Comparing locally is
+// not enough, because the cluster normalises a definition.
 func (step *applyStep) dryRun(ctx context.Context, c *client.Client) error {
 	if step.current != nil {
 		if bytes.Equal(poolfile.Print(step.current.Definition), poolfile.Print(withExplicitTrust(step.desired))) {
@@ -332,6 +342,7 @@ func (step *applyStep) dryRun(ctx context.Context, c *client.Client) error {
 	return nil
 }
 
+// withExplicitTrust sets an omitted TrustCallerGroups to false, so that a file compares equal to the stored pool.
 func withExplicitTrust(d apiv1.PoolDefinition) apiv1.PoolDefinition {
 	d.TrustCallerGroups = cmp.Or(d.TrustCallerGroups, new(false))
 	return d

@@ -65,11 +65,19 @@ func hasPoolExtension(file string) bool {
 	return slices.Contains([]string{".yaml", ".yml", ".json"}, strings.ToLower(filepath.Ext(file)))
 }
 
+// usesLegacyCreate reports whether `licet pool create` was called as in earlier releases: with --name or a file.
+func usesLegacyCreate(s *command.Session) bool {
+	if s.IsSet("resources") {
+		return false
+	}
+	return s.IsSet("name") || isPoolFile(s.Args[0])
+}
+
 func poolCreate(s *command.Session) error {
-	switch {
-	case len(s.Args) == 0 && !s.IsSet("name"):
+	if len(s.Args) == 0 && !s.IsSet("name") {
 		return s.Usagef("NAME is missing")
-	case !s.IsSet("resources") && (s.IsSet("name") || isPoolFile(s.Args[0])):
+	}
+	if usesLegacyCreate(s) {
 		s.LegacyOutput = true
 		return createInactive(s)
 	}
@@ -149,6 +157,7 @@ func findContract(s *command.Session, c *client.Client, d *apiv1.PoolDefinition)
 			return err
 		}
 		d.Products = pooldef.Products(a.Value)
+		// A pool that is named after one of the contract's products gets only that product.
 		if _, has := a.Value.Products[d.Name]; has {
 			d.Products = map[string]apiv1.PoolProduct{d.Name: {}}
 		}
@@ -184,7 +193,8 @@ func chooseContract(s *command.Session, all []apiv1.Contract, d *apiv1.PoolDefin
 		}
 		products := slices.Sorted(maps.Keys(x.Products))
 		available = append(available, products...)
-		if !slices.ContainsFunc(required, func(name string) bool { return !slices.Contains(products, name) }) {
+		isMissing := func(name string) bool { return !slices.Contains(products, name) }
+		if !slices.ContainsFunc(required, isMissing) {
 			candidates = append(candidates, x.ID)
 		}
 	}
@@ -212,7 +222,8 @@ func readResources(s *command.Session, d *apiv1.PoolDefinition) (err error) {
 	*d = client.OwnPool(d.Name, 0)
 	value := s.String("resources")
 	firstLetter := strings.IndexFunc(value, unicode.IsLetter)
-	if firstLetter < 0 || firstLetter > 0 && !strings.Contains(value, ",") {
+	isMistypedNumber := firstLetter > 0 && !strings.Contains(value, ",")
+	if firstLetter < 0 || isMistypedNumber {
 		if d.Size, err = humanize.ParseUint(value, 1, plain.MaxOwnSeats); err != nil {
 			return s.Usagef("--resources: %v", err)
 		}
@@ -240,7 +251,8 @@ func createInactive(s *command.Session) (err error) {
 	if err := poolfile.FromFlags(s, d); err != nil {
 		return err
 	}
-	if d.Name == "" || d.Contract == "" || d.Size == 0 && !noun.FollowsContracts(*d) || len(d.Products) == 0 {
+	lacksSize := d.Size == 0 && !noun.FollowsContracts(*d)
+	if d.Name == "" || d.Contract == "" || lacksSize || len(d.Products) == 0 {
 		return s.Usagef(
 			"--name needs --contract, --size and --product; `licet pool create NAME` can look some of them up",
 		)
@@ -262,6 +274,7 @@ func createInactive(s *command.Session) (err error) {
 	return printPoolChange(s, "create", a, err)
 }
 
+// noteGracePeriod warns if a pool has no partition grace period (RideOut), although the cluster's default has one.
 func noteGracePeriod(s *command.Session, c *client.Client, d *apiv1.PoolDefinition) {
 	if d.RideOut != 0 || s.IsSet("ride-out") || s.JSON() {
 		return

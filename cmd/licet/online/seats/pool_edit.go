@@ -29,6 +29,8 @@ func editVerb() *cli.Command {
 	}.Command()
 }
 
+// poolEdit writes a pool to a temporary file (the draft), opens the editor, and applies the result. It keeps the draft
+// if it has changes that were not applied.
 func poolEdit(s *command.Session) error {
 	pool, err := poolName(s)
 	if err != nil {
@@ -100,8 +102,8 @@ func applyDraft(s *command.Session, c *client.Client, file string, opened *apiv1
 	step := steps[0]
 	step.current = opened
 	if noun.FollowsContracts(opened.Definition) {
-		// The draft can't be outdated, so a changed size or a deleted line means that the pool should stop
-		// following its contracts.
+		// The pool takes its size from its contracts. `licet pool apply` would ignore the size in a file, which may be
+		// outdated. This draft is current, so a changed size or a deleted `follow` line is deliberate.
 		step.desired.Follow = new(noun.FollowsContracts(step.desired))
 	} else {
 		step.leaveSizeToContracts(s)

@@ -177,6 +177,7 @@ func editSeat(s *command.Session, edit func(*apiv1.OwnSeat) error) (updateResult
 	})
 }
 
+// setValues applies the flags --value KEY=TEXT to a resource. An empty TEXT removes the key.
 func setValues(s *command.Session, x *apiv1.OwnSeat) error {
 	values := map[string]string{}
 	maps.Copy(values, x.Values)
@@ -256,8 +257,13 @@ func disableSeat(s *command.Session) error {
 	if err := printSeats(s, a, err); err != nil {
 		return err
 	}
-	// The seat is now out of service, so no new lease can follow the one that is found here.
-	_, err = command.SendChange(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.LeaseEnded], error) {
+	return noteOrRevokeLease(s, reason)
+}
+
+// noteOrRevokeLease reports the lease that is still using a disabled resource, or revokes the lease with --now. The
+// resource is already out of service, so no new lease can follow.
+func noteOrRevokeLease(s *command.Session, reason string) error {
+	_, err := command.SendChange(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.LeaseEnded], error) {
 		all, err := readSeats(s, c, s.Args[0])
 		if err != nil {
 			return nil, err
@@ -274,6 +280,7 @@ func disableSeat(s *command.Session) error {
 				command.Sanitise(l.User))
 			return nil, nil //nolint:nilnil // As above.
 		}
+		// The pool's update has used up --request-id, so the revocation needs an id of its own.
 		ended, err := c.Revoke(client.WithRequestID(ctx, rand.Text()), l.ID, reason)
 		if err == nil {
 			s.Note("%s", describeLeaseEnd(ended))

@@ -69,6 +69,7 @@ func poolUpdate(s *command.Session) error {
 		return s.Usagef("nothing to change; pass a flag, or run `licet pool edit %s` to open the pool in an editor",
 			pool)
 	}
+	// If the contract has too few seats of one of several products, the error suggests a cap for that product.
 	needsCap := false
 	u, err := updatePool(s, pool, func(c *client.Client, x apiv1.Pool) (apiv1.PoolDefinition, error) {
 		before := deepCopy(x.Definition)
@@ -153,13 +154,11 @@ func updatePool(
 			}
 			expected := cmp.Or(revision, current.Value.Revision)
 			a, err := c.ReplacePool(ctx, d, client.IfRevision(expected))
-			switch {
-			case client.CodeOf(err) == apiv1.CodeOutcomeUnknown && expected != 0:
+			if client.CodeOf(err) == apiv1.CodeOutcomeUnknown && expected != 0 {
 				return nil, command.RetryFlagsError{Err: err, Flags: "--if-revision " + humanize.FormatUint(expected)}
-			case client.CodeOf(err) != apiv1.CodePoolChanged,
-				s.IsSet("if-revision"),
-				s.IsSet("request-id"),
-				attempt == poolAttempts:
+			}
+			mayRetry := attempt < poolAttempts && !s.IsSet("if-revision") && !s.IsSet("request-id")
+			if client.CodeOf(err) != apiv1.CodePoolChanged || !mayRetry {
 				return a, err
 			}
 		}

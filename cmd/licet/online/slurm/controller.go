@@ -17,7 +17,8 @@ import (
 const (
 	// commandTimeout stops a Slurm command that hangs. Slurm's own timeouts are shorter by default.
 	commandTimeout = time.Minute
-	// Every reservation in Slurm has an end, so a sync extends licet's once less than renewBefore is left.
+	// Every reservation in Slurm needs an end time. A sync extends licet's reservation when less than renewBefore
+	// is left.
 	reservationEnd = "EndTime=now+365days"
 	renewBefore    = 300 * 24 * time.Hour
 )
@@ -70,7 +71,7 @@ func (c controller) show(kind, nameKey string) (map[string]record, error) {
 	records := map[string]record{}
 	for line := range strings.Lines(out) {
 		r := record{}
-		// The first occurrence of a key counts, because a comment at the end can contain anything.
+		// Read backwards so that a key's first occurrence wins, because a comment at the end can contain anything.
 		for _, word := range slices.Backward(strings.Fields(line)) {
 			key, value, _ := strings.Cut(word, "=")
 			r[key] = value
@@ -128,7 +129,7 @@ func (c controller) reserve(license string, count uint64, existing map[string]re
 		return nil
 	case !exists:
 		// Slurm refuses to create a reservation that exceeds the total together with other reservations,
-		// even future ones. It does let an existing reservation grow.
+		// even future ones. It does let an existing reservation grow, so start with one license.
 		actual = license + ":1"
 		err := change("create", "StartTime=now", reservationEnd, "Users=root", "Flags=license_only", "Licenses="+actual)
 		if err != nil {
@@ -166,12 +167,15 @@ func (c controller) jobs(license string) (jobs []job, err error) {
 	}
 	details := sync.OnceValues(func() (map[string]record, error) { return c.show("jobs", "JobId") })
 	for line := range strings.Lines(out) {
-		fields := strings.SplitN(strings.TrimSpace(line), "|", 4)
-		if len(fields) != 4 {
+		const fieldCount = 4 // as in --format: the job's id, user, nodes and licenses
+		fields := strings.SplitN(strings.TrimSpace(line), "|", fieldCount)
+		if len(fields) != fieldCount {
 			return nil, outputError("squeue", line)
 		}
-		j := job{id: fields[0], user: fields[1], requested: requestedCount(fields[3], license)}
-		if j.requested > 0 && strings.Contains(fields[3], "|") {
+		nodeList := fields[2]
+		licenseList := fields[3]
+		j := job{id: fields[0], user: fields[1], requested: requestedCount(licenseList, license)}
+		if j.requested > 0 && strings.Contains(licenseList, "|") {
 			// The job named alternatives, as in a:2|b:2, and Slurm has chosen one.
 			records, err := details()
 			if err != nil {
@@ -182,7 +186,7 @@ func (c controller) jobs(license string) (jobs []job, err error) {
 		if j.requested == 0 {
 			continue
 		}
-		j.nodes, err = c.hostnames(fields[2])
+		j.nodes, err = c.hostnames(nodeList)
 		if err != nil {
 			return nil, err
 		}

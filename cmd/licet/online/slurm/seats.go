@@ -75,9 +75,10 @@ func (l *license) countSeats(pools *poolReader, slurm controller) error {
 	l.Product = u.product
 	l.Free = u.free
 	l.Held = countHeldSeats(jobs, u.leases)
-	l.Reserved = l.Total - min(l.Total, l.Free+l.Held)
-	if l.Free+l.Held > l.Total {
-		l.Note = fmt.Sprintf("raise the count in Slurm to use all %d seats", l.Free+l.Held)
+	available := l.Free + l.Held
+	l.Reserved = l.Total - min(l.Total, available)
+	if available > l.Total {
+		l.Note = fmt.Sprintf("raise the count in Slurm to use all %d seats", available)
 	}
 	// Reserve everything if a released seat won't be free, or Slurm would start the next job as soon as one ends.
 	if reason := u.reuseObstacle(); reason != "" {
@@ -172,7 +173,8 @@ func (c *poolReader) readPool(name, product string) (usage, error) {
 	return usage{pool: pool, product: product, free: *use.Free}, nil
 }
 
-// countHeldSeats returns how many seats the jobs hold. Each job counts for no more than it requested from Slurm.
+// countHeldSeats returns how many seats the jobs hold. Each job counts for no more than it requested from Slurm. A
+// lease belongs to a job if it has the job's label, or else if the job's user holds it on one of the job's nodes.
 func countHeldSeats(jobs []job, leases []apiv1.Lease) (held uint64) {
 	byJob := map[string]uint64{}
 	byLogin := map[login]uint64{}
@@ -188,7 +190,7 @@ func countHeldSeats(jobs []job, leases []apiv1.Lease) (held uint64) {
 		for _, node := range j.nodes {
 			key := loginOf(j.user, node)
 			extra := min(j.requested-seats, byLogin[key])
-			byLogin[key] -= extra
+			byLogin[key] -= extra // so that no other job counts the same seats
 			seats += extra
 		}
 		held += seats
