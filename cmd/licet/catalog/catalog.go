@@ -53,7 +53,8 @@ func commands() []func() *cli.Command {
 	return slices.Concat(
 		command.HelpSection("Get started", dev.Command, login.Login, health.Status, live.Top),
 		command.HelpSection("Use seats",
-			run.Command, seats.Checkout, seats.Checkin, seats.Explain, lease, seats.Queue, seats.Denials, slurm.Command),
+			run.Command, seats.Checkout, seats.Checkin, seats.Explain, lease, seats.Queue,
+			seats.Denials, slurm.Command),
 		command.HelpSection("Manage licenses",
 			contracts.Vendors, contracts.Contract, pool, admin.Group, contracts.Instance,
 			contracts.Account, history.Person, report, audit, observe.Command),

@@ -21,11 +21,11 @@ type Alias struct {
 func (a *argParser) followAlias(word string) bool {
 	typed := strings.Join(append(slices.Clone(a.typedPath), word), " ")
 	aliases := programOf(a.app).Aliases
-	i := slices.IndexFunc(aliases, func(x Alias) bool { return x.Old == typed })
+	i := slices.IndexFunc(aliases, func(alias Alias) bool { return alias.Old == typed })
 	complete := i >= 0
 	if !complete && commandNamed(a.nextCommands(), word) == nil {
 		// The word names no current command, but may begin an old spelling, as "gossip" begins "gossip key".
-		i = slices.IndexFunc(aliases, func(x Alias) bool { return strings.HasPrefix(x.Old, typed+" ") })
+		i = slices.IndexFunc(aliases, func(alias Alias) bool { return strings.HasPrefix(alias.Old, typed+" ") })
 	}
 	if i < 0 {
 		return false

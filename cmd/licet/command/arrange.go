@@ -14,24 +14,24 @@ import (
 // argument, so the result has this order: global flags, command names, the command's flags, "--", and positional
 // arguments. Unknown commands and flags are errors. --help becomes a call of the help command.
 func Arrange(app *cli.App, args []string) ([]string, error) {
-	a := &argParser{app: app, seenFlags: map[string]bool{}}
-	for a.remaining = args; len(a.remaining) > 0; {
-		err := a.parseNext()
+	parser := &argParser{app: app, seenFlags: map[string]bool{}}
+	for parser.remaining = args; len(parser.remaining) > 0; {
+		err := parser.parseNext()
 		if errors.Is(err, errHelp) {
-			return append([]string{"help", "--"}, a.typedPath...), nil
+			return append([]string{"help", "--"}, parser.typedPath...), nil
 		}
 		if err != nil {
 			return nil, err
 		}
 	}
-	if err := cmp.Or(a.applyAlias(), a.checkRequiredFlags()); err != nil {
+	if err := cmp.Or(parser.applyAlias(), parser.checkRequiredFlags()); err != nil {
 		return nil, err
 	}
-	app.Metadata[spellingKey] = strings.Join(a.typedPath, " ")
-	a.markOmitted()
-	arranged := slices.Concat(a.globalFlags, a.path, a.commandFlags)
-	if a.command != nil && len(a.command.Subcommands) == 0 {
-		arranged = append(append(arranged, "--"), a.positional...)
+	app.Metadata[spellingKey] = strings.Join(parser.typedPath, " ")
+	parser.markOmitted()
+	arranged := slices.Concat(parser.globalFlags, parser.path, parser.commandFlags)
+	if parser.command != nil && len(parser.command.Subcommands) == 0 {
+		arranged = append(append(arranged, "--"), parser.positional...)
 	}
 	return arranged, nil
 }
@@ -129,16 +129,16 @@ func ResolveCommand(app *cli.App, words ...string) (*cli.Command, error) {
 }
 
 func parseCommandPath(app *cli.App, words []string) (*argParser, error) {
-	a := &argParser{app: app}
+	parser := &argParser{app: app}
 	for _, word := range words {
-		if len(a.nextCommands()) == 0 && !a.aliasIncomplete {
-			return a, Usagef(a.helpHint(), "%s has no command %.40q", a.commandName(), word)
+		if len(parser.nextCommands()) == 0 && !parser.aliasIncomplete {
+			return parser, Usagef(parser.helpHint(), "%s has no command %.40q", parser.commandName(), word)
 		}
-		if err := a.parseWord(word); err != nil {
-			return a, err
+		if err := parser.parseWord(word); err != nil {
+			return parser, err
 		}
 	}
-	return a, nil
+	return parser, nil
 }
 
 // parseFlag stores a flag as --name=value. If the flag needs a value and has no "=", it consumes the next word too.

@@ -52,8 +52,8 @@ func (s *Session) NoteChanges(changes []noun.Change) {
 	}
 }
 
-// ReadBeforeUpdate reads an object before an update, so that brief output can show what changed. For other forms of output it
-// sends no request, and returns the zero value.
+// ReadBeforeUpdate reads an object before an update, so that brief output can show what changed. For other forms of
+// output it sends no request, and returns the zero value.
 func ReadBeforeUpdate[T any](s *Session, read func(*client.Client) (*client.Answer[T], error)) (before T, err error) {
 	if !s.Brief() {
 		return before, nil

@@ -143,15 +143,15 @@ func splitEndpoints(list string) (endpoints []string) {
 
 // readCertificates loads the CA, the client certificate and its key into the options. For each file, a flag or an
 // environment variable overrides the saved login.
-func (s *Session) readCertificates(o *client.Options, saved *Login) (err error) {
-	o.CA = saved.Authority()
+func (s *Session) readCertificates(options *client.Options, saved *Login) (err error) {
+	options.CA = saved.Authority()
 	for _, pem := range []struct {
 		flag, variable, saved string
 		into                  *[]byte
 	}{
-		{"ca", "LICET_CA", "", &o.CA},
-		{"client-cert", "LICET_CLIENT_CERT", saved.ClientCert, &o.Certificate},
-		{"client-key", "LICET_CLIENT_KEY", saved.ClientKey, &o.Key},
+		{"ca", "LICET_CA", "", &options.CA},
+		{"client-cert", "LICET_CLIENT_CERT", saved.ClientCert, &options.Certificate},
+		{"client-key", "LICET_CLIENT_KEY", saved.ClientKey, &options.Key},
 	} {
 		name, source := s.FlagOrEnv(pem.flag, pem.variable)
 		if name == "" && !s.IsSet(pem.flag) {

@@ -39,8 +39,8 @@ func listExamples(p *Page, app *cli.App, name string) {
 	const maxPerGroup = 3
 	examples := programOf(app).ParsedExamples()
 	examplesOf := func(verb string) []Example {
-		return slices.DeleteFunc(slices.Clone(examples), func(x Example) bool {
-			return !strings.HasPrefix(x.Call+" ", verb+" ")
+		return slices.DeleteFunc(slices.Clone(examples), func(example Example) bool {
+			return !strings.HasPrefix(example.Call+" ", verb+" ")
 		})
 	}
 	shown := examplesOf(name)
@@ -56,10 +56,10 @@ func listExamples(p *Page, app *cli.App, name string) {
 	if len(shown) > 0 {
 		p.Line("\nExamples:")
 	}
-	for _, x := range shown {
-		if x.Comment != "" {
-			p.Line("  %s", x.Comment)
+	for _, example := range shown {
+		if example.Comment != "" {
+			p.Line("  %s", example.Comment)
 		}
-		p.Line("  %s", x.Line)
+		p.Line("  %s", example.Line)
 	}
 }

@@ -114,24 +114,29 @@ const adviceOnToken = "Run `licet login`, or set --token-file or LICET_TOKEN_FIL
 
 // AsFailure turns any error into a Failure, and into the JSON that reports it.
 func AsFailure(err error) (*Failure, []byte) {
-	var f *Failure
-	if errors.As(err, &f) {
-		return f, f.json()
+	var failure *Failure
+	if errors.As(err, &failure) {
+		return failure, failure.json()
 	}
-	var e *client.Error
-	if errors.As(err, &e) {
-		f := &Failure{Exit: exitCode(e), Code: string(e.Code), Detail: e.Detail, Next: e.Next}
-		switch {
-		case e.Code == apiv1.CodeOutcomeUnknown && e.RequestID != "":
-			f.Next = "Run the same command again with --request-id " + e.RequestID + retryFlags(err) +
-				". The cluster applies it only once."
-		case e.Code == apiv1.CodeUnauthorized && !strings.HasPrefix(e.Detail, "The license key"):
-			f.Next = adviceOnToken
+	var clientErr *client.Error
+	if errors.As(err, &clientErr) {
+		failure := &Failure{
+			Exit:   exitCode(clientErr),
+			Code:   string(clientErr.Code),
+			Detail: clientErr.Detail,
+			Next:   clientErr.Next,
 		}
-		return f, e.JSON()
+		switch {
+		case clientErr.Code == apiv1.CodeOutcomeUnknown && clientErr.RequestID != "":
+			failure.Next = "Run the same command again with --request-id " + clientErr.RequestID + retryFlags(err) +
+				". The cluster applies it only once."
+		case clientErr.Code == apiv1.CodeUnauthorized && !strings.HasPrefix(clientErr.Detail, "The license key"):
+			failure.Next = adviceOnToken
+		}
+		return failure, clientErr.JSON()
 	}
-	f = &Failure{Exit: ExitInternal, Code: "internal", Detail: err.Error()}
-	return f, f.json()
+	failure = &Failure{Exit: ExitInternal, Code: "internal", Detail: err.Error()}
+	return failure, failure.json()
 }
 
 // RetryFlagsError wraps the error of a request whose outcome is unknown. Flags are the flags that the user must add,

@@ -10,8 +10,8 @@ import (
 // Download writes what a node sends to w.
 type Download func(c *client.Client, w io.Writer, o []client.ReadOption) (*client.Answer[struct{}], error)
 
-// ExportPersonalData downloads personal data to the file named by --out, or to standard output. description names the data in the
-// confirmation.
+// ExportPersonalData downloads personal data to the file named by --out, or to standard output. description names the
+// data in the confirmation.
 func ExportPersonalData(s *Session, description string, download Download) error {
 	name := cmp.Or(s.String("out"), "-")
 	out, err := s.OpenOutput(name, SecretMode)

@@ -82,7 +82,8 @@ func (s *Session) ReadSigned(label, argument string, kinds ...string) (string, e
 	return s.ExtractDocument(label, text, kinds...)
 }
 
-// ReadInlineOrFile returns its argument if that is a license key or a borrow token. Otherwise it reads the file of that name.
+// ReadInlineOrFile returns its argument if that is a license key or a borrow token. Otherwise it reads the file of
+// that name.
 func (s *Session) ReadInlineOrFile(label, argument string) (string, error) {
 	if strings.HasPrefix(argument, signed.BorrowKind+".") || strings.HasPrefix(argument, signed.LicenseKeyKind+".") {
 		return argument, nil
@@ -91,8 +92,8 @@ func (s *Session) ReadInlineOrFile(label, argument string) (string, error) {
 	return string(text), err
 }
 
-// ShortenPathError removes the system call's name from a file error. It also truncates the path, because a user may have
-// pasted a whole document in place of a file name.
+// ShortenPathError removes the system call's name from a file error. It also truncates the path, because a user may
+// have pasted a whole document in place of a file name.
 func ShortenPathError(err error) error {
 	var pathErr *fs.PathError
 	if errors.As(err, &pathErr) {

@@ -30,19 +30,19 @@ func readOrLastKnown[T any](
 	read func(*client.Client, []client.ReadOption) (*client.Answer[T], error),
 ) (*client.Answer[T], error) {
 	if s.isolatedClient == nil {
-		a, err := read(c, append(options, client.FailIfIsolated()))
-		e, failed := errors.AsType[*client.Error](err)
-		if !failed || !e.Isolated() {
-			return a, err
+		answer, err := read(c, append(options, client.FailIfIsolated()))
+		clientErr, failed := errors.AsType[*client.Error](err)
+		if !failed || !clientErr.Isolated() {
+			return answer, err
 		}
 		fellBack := false
 		if s.mayShowLastKnown() {
-			switchErr := s.useIsolatedNode(c, e)
+			switchErr := s.useIsolatedNode(c, clientErr)
 			fellBack = switchErr == nil
 		}
 		if !fellBack {
-			e.Next = "Add --stale to get the last known state. " + e.Next
-			e.Raw = nil
+			clientErr.Next = "Add --stale to get the last known state. " + clientErr.Next
+			clientErr.Raw = nil
 			return nil, err
 		}
 	}
@@ -56,12 +56,12 @@ func (s *Session) useIsolatedNode(c *client.Client, e *client.Error) error {
 	if err != nil {
 		return err
 	}
-	a, err := local.Keys(s.Ctx(), client.Stale())
+	answer, err := local.Keys(s.Ctx(), client.Stale())
 	if err != nil {
 		return err
 	}
 	s.isolatedClient = local
 	s.Note("site %s can't reach a quorum; this is the last known state, from %s ago",
-		e.Facts["site"], humanize.FormatElapsed(a.Age))
+		e.Facts["site"], humanize.FormatElapsed(answer.Age))
 	return nil
 }

@@ -64,8 +64,8 @@ func PrintList[T any](p *Page, columns noun.Table[T], items []T) {
 	p.Table(columns.List(items))
 }
 
-// ChooseWording picks one side of a heading, key or value with two spellings, such as "CLIENT|HOST". Scripts get the first, as
-// in earlier releases. The short and wide forms, which are for people, get the second; see [noun.NameFor].
+// ChooseWording picks one side of a heading, key or value with two spellings, such as "CLIENT|HOST". Scripts get the
+// first, as in earlier releases. The short and wide forms, which are for people, get the second; see [noun.NameFor].
 func (p *Page) ChooseWording(declared string) string {
 	return noun.NameFor(declared, p.Short || p.Wide)
 }

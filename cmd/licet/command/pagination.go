@@ -6,8 +6,8 @@ import (
 	"github.com/licet/licet/client"
 )
 
-// FetchAllPages fetches every page of a paginated list, and merges them into one response. nextCursor returns the cursor of
-// the following page, or the zero value after the last page.
+// FetchAllPages fetches every page of a paginated list, and merges them into one response. nextCursor returns the
+// cursor of the following page, or the zero value after the last page.
 func FetchAllPages[T any, K comparable](
 	fetch func(after K) (*client.Answer[T], error), nextCursor func(*T) K,
 ) (*client.Answer[T], error) {

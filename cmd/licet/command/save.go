@@ -191,7 +191,8 @@ func (s *Session) Save(name string, text []byte, mode fs.FileMode) error {
 	return file.WriteAndCommit(name, text)
 }
 
-// ErrorRecorder is a writer that records its errors, so that a download can tell a local disk error from a node's error.
+// ErrorRecorder is a writer that records its errors, so that a download can tell a local disk error from a node's
+// error.
 type ErrorRecorder struct {
 	io.Writer
 	Err error

@@ -20,8 +20,8 @@ type Verb struct {
 	Args  []string
 	Flags []cli.Flag
 	Run   func(*Session) error
-	// BriefInPipes is set for commands added in 0.5.0 or later. They confirm a change in one sentence even in a pipe, where
-	// older commands print the whole object for scripts.
+	// BriefInPipes is set for commands added in 0.5.0 or later. They confirm a change in one sentence even in a pipe,
+	// where older commands print the whole object for scripts.
 	BriefInPipes bool
 }
 
@@ -145,8 +145,8 @@ func (s *Session) Name() string { return strings.TrimPrefix(s.Command.HelpName, 
 // Ctx is the context of the run.
 func (s *Session) Ctx() context.Context { return s.Context.Context }
 
-// RunInBackground starts a short task, for which the verb waits before it ends. It returns false, and starts nothing, if
-// the verb is already ending.
+// RunInBackground starts a short task, for which the verb waits before it ends. It returns false, and starts nothing,
+// if the verb is already ending.
 func (s *Session) RunInBackground(task func()) bool {
 	if !s.background.TryRLock() {
 		return false

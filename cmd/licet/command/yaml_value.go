@@ -25,10 +25,10 @@ func (f structField) isOptional() bool { return slices.Contains(f.options, "omit
 
 // taggedFields returns the fields of a struct that have a name in a yaml or json tag.
 func taggedFields(t reflect.Type) (list []structField) {
-	for _, x := range reflect.VisibleFields(t) {
-		tag := strings.Split(cmp.Or(x.Tag.Get("yaml"), x.Tag.Get("json"), "-"), ",")
+	for _, field := range reflect.VisibleFields(t) {
+		tag := strings.Split(cmp.Or(field.Tag.Get("yaml"), field.Tag.Get("json"), "-"), ",")
 		if tag[0] != "-" {
-			list = append(list, structField{tag[0], tag[1:], x.Index})
+			list = append(list, structField{tag[0], tag[1:], field.Index})
 		}
 	}
 	return list

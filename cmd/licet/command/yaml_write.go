@@ -36,36 +36,36 @@ func objectLines(pointer reflect.Value, fields noun.Fields, always []string) (li
 }
 
 // pairLines writes a key with its value, on the same line or indented below it.
-func pairLines(key string, value reflect.Value, f *noun.Field) []string {
+func pairLines(key string, value reflect.Value, field *noun.Field) []string {
 	const maxLineWidth = 80
 	var nested []string
-	switch f.Kind {
+	switch field.Kind {
 	case noun.KindObject:
-		nested = objectLines(pointerTo(value), f.Fields, nil)
+		nested = objectLines(pointerTo(value), field.Fields, nil)
 	case noun.KindMap:
 		entries := map[string]reflect.Value{}
 		for name, entry := range value.Seq2() {
 			entries[name.String()] = entry
 		}
 		for _, name := range slices.Sorted(maps.Keys(entries)) {
-			nested = append(nested, pairLines(quoteIfNeeded(name), entries[name], f.Of)...)
+			nested = append(nested, pairLines(quoteIfNeeded(name), entries[name], field.Of)...)
 		}
 	case noun.KindList:
 		var items []string
 		for _, item := range value.Seq2() {
-			if f.Of.Kind == noun.KindObject {
-				nested = append(nested, indentLines("- ", objectLines(pointerTo(item), f.Of.Fields, nil))...)
+			if field.Of.Kind == noun.KindObject {
+				nested = append(nested, indentLines("- ", objectLines(pointerTo(item), field.Of.Fields, nil))...)
 				continue
 			}
-			items = append(items, scalarText(item, f.Of))
-			nested = append(nested, "- "+scalarText(item, f.Of))
+			items = append(items, scalarText(item, field.Of))
+			nested = append(nested, "- "+scalarText(item, field.Of))
 		}
 		// A short list of scalars fits on the key's line.
 		if line := key + ": [" + strings.Join(items, ", ") + "]"; items != nil && len(line) <= maxLineWidth {
 			return []string{line}
 		}
 	default:
-		return []string{key + ": " + scalarText(value, f)}
+		return []string{key + ": " + scalarText(value, field)}
 	}
 	if nested == nil {
 		return []string{key + ": {}"}

@@ -26,16 +26,16 @@ func CheckExamples(t *testing.T, program command.Program) {
 		call, _, _ := strings.Cut(example.Call, " > ")
 		arranged, err := command.Arrange(app, shellWords(call))
 		// Arrange puts the command's name and flags before "--", and its arguments after.
-		end := slices.Index(arranged, "--")
-		if err != nil || end < 0 {
+		dashes := slices.Index(arranged, "--")
+		if err != nil || dashes < 0 {
 			t.Errorf("%s: %v", example.Line, err)
 			continue
 		}
-		path := slices.DeleteFunc(slices.Clone(arranged[:end]), func(word string) bool { return word[0] == '-' })
+		path := slices.DeleteFunc(slices.Clone(arranged[:dashes]), func(word string) bool { return word[0] == '-' })
 		if !strings.HasPrefix(call, strings.Join(path, " ")) {
 			t.Errorf("%s is an old spelling", example.Line)
 		}
-		argumentCount := len(arranged) - end - 1
+		argumentCount := len(arranged) - dashes - 1
 		if usage := command.Find(app, path...).ArgsUsage; !matchesUsage(usage, argumentCount) {
 			t.Errorf("%s doesn't have the arguments %s", example.Line, usage)
 		}

@@ -73,8 +73,8 @@ func NewFake(t *testing.T, status int, body string) *Fake {
 	return f
 }
 
-// QueueHandler returns a handler that queues every checkout. The ticket waits for the given number of polls, and is then
-// offered a seat.
+// QueueHandler returns a handler that queues every checkout. The ticket waits for the given number of polls, and is
+// then offered a seat.
 func QueueHandler(polls int) http.Handler {
 	var mu sync.Mutex
 	ticket := strings.TrimSuffix(TicketAnswer, "}")

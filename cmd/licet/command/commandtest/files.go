@@ -59,7 +59,9 @@ var FileEncodings = map[string]func(clean string) string{
 
 // MailFormats alter a text as mail programs do, to test that keys and documents survive being mailed.
 var MailFormats = map[string]func(clean string) string{
-	"quoted":           func(s string) string { return "Ann wrote:\n" + PrefixLines(WrapLines(s), "> ") + "-- \nAnn\n" },
+	"quoted": func(s string) string {
+		return "Ann wrote:\n" + PrefixLines(WrapLines(s), "> ") + "-- \nAnn\n"
+	},
 	"indented":         func(s string) string { return PrefixLines(WrapLines(s), "\t") },
 	"with hard spaces": func(s string) string { return PrefixLines(WrapLines(s), "\u00a0 ") },
 	"in quoted-printable": func(s string) string {

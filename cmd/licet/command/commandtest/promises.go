@@ -11,8 +11,8 @@ import (
 	"github.com/licet/licet/cmd/licet/command"
 )
 
-// CheckReleasedCommands fails unless the program still has each released command and flag. testdata/commands.txt has one line
-// for each command: its name, a colon, and its flags. A flag that takes a value ends in "=".
+// CheckReleasedCommands fails unless the program still has each released command and flag. testdata/commands.txt has
+// one line for each command: its name, a colon, and its flags. A flag that takes a value ends in "=".
 func CheckReleasedCommands(t *testing.T, program command.Program) {
 	t.Helper()
 	text, err := os.ReadFile("testdata/commands.txt")

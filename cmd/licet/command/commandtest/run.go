@@ -35,8 +35,8 @@ func ProgramRunner(p command.Program) Run {
 	}
 }
 
-// CommandRunner returns a function that runs a program with only the given commands. Calling any other command fails the test,
-// so that "no such command" can't be mistaken for an expected usage error.
+// CommandRunner returns a function that runs a program with only the given commands. Calling any other command fails
+// the test, so that "no such command" can't be mistaken for an expected usage error.
 func CommandRunner(commands ...func() *cli.Command) Run {
 	run := ProgramRunner(command.Program{Commands: commands})
 	return func(t *testing.T, environ []string, args ...string) Result {

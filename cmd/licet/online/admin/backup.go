@@ -84,14 +84,14 @@ func saveBackup(s *command.Session) error {
 	sink := &command.ErrorRecorder{Writer: file}
 	verifier := newBackupVerifier()
 	progress := s.NewByteProgress("backup", 0)
-	a, err := command.Read(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[struct{}], error) {
+	answer, err := command.Read(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[struct{}], error) {
 		if s.Bool("with-signing-key") {
 			o = append(o, client.WithSigningKey())
 		}
 		return c.Backup(s.Ctx(), io.MultiWriter(sink, verifier, progress), o...)
 	})
 	progress.Done()
-	b, verifyErr := verifier.finish()
+	verified, verifyErr := verifier.finish()
 	switch {
 	case sink.Err != nil:
 		return writeError(sink.Err)
@@ -99,18 +99,18 @@ func saveBackup(s *command.Session) error {
 		return err
 	case verifyErr != nil:
 		return command.Failf(command.ExitInternal, file.StateAfterFailure()+" Try again, through another node.",
-			"node %s sent an incomplete backup: %v", a.Node, verifyErr)
+			"node %s sent an incomplete backup: %v", answer.Node, verifyErr)
 	}
-	if err := checkSameCluster(s.Args[0], b); err != nil {
+	if err := checkSameCluster(s.Args[0], verified); err != nil {
 		return err
 	}
 	if err = file.Commit(); err == nil && dir != "" {
-		name, err = addGeneration(dir, name, b)
+		name, err = addGeneration(dir, name, verified)
 	}
 	if err != nil {
 		return writeError(err)
 	}
-	return printBackup(s, name, b)
+	return printBackup(s, name, verified)
 }
 
 // addGeneration renames a downloaded backup to its final name in a directory of backups, and returns that name. It

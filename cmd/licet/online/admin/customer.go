@@ -60,7 +60,9 @@ func Customer() *cli.Command {
 			Args:         name,
 			Run:          customerExport,
 			BriefInPipes: true,
-			Flags:        command.ReadFlags(&cli.StringFlag{Name: "out", Usage: "write to `FILE`, which only you can read"}),
+			Flags: command.ReadFlags(
+				&cli.StringFlag{Name: "out", Usage: "write to `FILE`, which only you can read"},
+			),
 			About: "The file has the customer's contracts, pools, groups, instances, named users, tokens, leases, requests\n" +
 				"and usage by day. It has no secrets and nothing of other customers, so you can hand it over.",
 		}.Command(),
@@ -114,8 +116,8 @@ func customerShow(s *command.Session) error {
 	read := func(c *client.Client, o []client.ReadOption) (*customerAnswer, error) {
 		return c.Customer(s.Ctx(), s.Args[0], o...)
 	}
-	return command.ReadAndPrint(s, read, func(p *command.Page, x apiv1.Customer) {
-		pairs := noun.CustomerColumns().Details(x)
+	return command.ReadAndPrint(s, read, func(p *command.Page, customer apiv1.Customer) {
+		pairs := noun.CustomerColumns().Details(customer)
 		// Always use the terminal's labels. Only the list keeps older column names for scripts.
 		for i := 0; i < len(pairs); i += 2 {
 			pairs[i] = noun.NameFor(pairs[i], true)
@@ -147,8 +149,8 @@ func customerUpdate(s *command.Session) error {
 	send := func(ctx context.Context, c *client.Client) (*customerAnswer, error) {
 		return c.UpdateCustomer(ctx, s.Args[0], change)
 	}
-	return command.ChangeAndPrint(s, send, func(p *command.Page, x apiv1.Customer) {
-		p.ConfirmUpdate("customer "+before.Name, noun.CustomerChanges(before, x))
+	return command.ChangeAndPrint(s, send, func(p *command.Page, customer apiv1.Customer) {
+		p.ConfirmUpdate("customer "+before.Name, noun.CustomerChanges(before, customer))
 	})
 }
 
@@ -182,7 +184,8 @@ func confirmUnlessIgnored(confirm func(*command.Page, apiv1.Customer)) func(*com
 			return
 		}
 		p.Line("Customer %s stays %s, because the event of %s has overtaken this one.",
-			command.Sanitise(customer.Name), command.Sanitise(customer.State), customer.EventTime.Format(time.RFC3339Nano))
+			command.Sanitise(customer.Name), command.Sanitise(customer.State),
+			customer.EventTime.Format(time.RFC3339Nano))
 		p.Line("To make the change anyway, run the command without --event-time.")
 	}
 }
@@ -198,10 +201,10 @@ func customerSuspend(s *command.Session) error {
 	send := func(ctx context.Context, c *client.Client) (*customerAnswer, error) {
 		return c.SuspendCustomer(ctx, s.Args[0], apiv1.CustomerSuspension{Contact: s.String("contact"), EventTime: at})
 	}
-	return command.ChangeAndPrint(s, send, confirmUnlessIgnored(func(p *command.Page, x apiv1.Customer) {
-		p.Confirm("suspend", "customer %s", x.Name)
-		p.Line("%s\n%s", noun.SuspensionNote, command.Sanitise(noun.ContactNote(x)))
-		if x.VendorContact == "" {
+	return command.ChangeAndPrint(s, send, confirmUnlessIgnored(func(p *command.Page, customer apiv1.Customer) {
+		p.Confirm("suspend", "customer %s", customer.Name)
+		p.Line("%s\n%s", noun.SuspensionNote, command.Sanitise(noun.ContactNote(customer)))
+		if customer.VendorContact == "" {
 			p.Line("To have them contact you instead, run the command again with --contact.")
 		}
 	}))
@@ -218,8 +221,8 @@ func customerResume(s *command.Session) error {
 		}
 		return c.ResumeCustomer(ctx, s.Args[0])
 	}
-	return command.ChangeAndPrint(s, send, confirmUnlessIgnored(func(p *command.Page, x apiv1.Customer) {
-		p.Confirm("resume", "customer %s", x.Name)
+	return command.ChangeAndPrint(s, send, confirmUnlessIgnored(func(p *command.Page, customer apiv1.Customer) {
+		p.Confirm("resume", "customer %s", customer.Name)
 	}))
 }
 
@@ -234,10 +237,10 @@ func customerRemove(s *command.Session) error {
 	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.CustomerRemoval], error) {
 		return c.RemoveCustomer(ctx, s.Args[0])
 	}
-	return command.ChangeAndPrint(s, send, func(p *command.Page, x apiv1.CustomerRemoval) {
-		p.Confirm("remove", "%s", noun.DescribeRemoval(x))
+	return command.ChangeAndPrint(s, send, func(p *command.Page, removal apiv1.CustomerRemoval) {
+		p.Confirm("remove", "%s", noun.DescribeRemoval(removal))
 		p.Line("\nWhat remains:")
-		for _, r := range x.Remains {
+		for _, r := range removal.Remains {
 			p.Line("- %s. %s", command.Sanitise(r.What), command.Sanitise(r.Why))
 		}
 	})

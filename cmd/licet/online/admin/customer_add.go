@@ -92,15 +92,15 @@ func customerAdd(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	name := s.String("connection")
-	if name == "" {
+	connectionPath := s.String("connection")
+	if connectionPath == "" {
 		// Name the file after the contract. If the contract can't be parsed, the cluster will reject it and say why.
-		name = "customer.licet"
+		connectionPath = "customer.licet"
 		if doc, err := signed.ReadContract(strings.Fields(order.Document)[0]); err == nil {
-			name = doc.ID + ".licet"
+			connectionPath = doc.ID + ".licet"
 		}
 	}
-	file, err := prepareConnectionFile(s, name)
+	file, err := prepareConnectionFile(s, connectionPath)
 	if err != nil {
 		return err
 	}
@@ -115,21 +115,21 @@ func customerAdd(s *command.Session) error {
 	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.CustomerSetup], error) {
 		return c.AddCustomer(ctx, order)
 	}
-	a, err := command.SendChange(s, send)
+	answer, err := command.SendChange(s, send)
 	if err != nil {
 		return err
 	}
-	lines := noun.DescribeSetup(a.Value, order, time.Now())
-	if a.DryRun {
-		return command.PrintAnswer(s, a, func(p *command.Page, _ apiv1.CustomerSetup) { showSetup(p, lines) })
+	summary := noun.DescribeSetup(answer.Value, order, time.Now())
+	if answer.DryRun {
+		return command.PrintAnswer(s, answer, func(p *command.Page, _ apiv1.CustomerSetup) { showSetup(p, summary) })
 	}
-	return saveSetup(s, a.Value, lines, name, file, tokenFile)
+	return saveSetup(s, answer.Value, summary, connectionPath, file, tokenFile)
 }
 
 // saveSetup writes the connection file and, with --out, the administrator's token. It then prints the summary of the
 // setup, without the secrets that it has saved.
 func saveSetup(
-	s *command.Session, setup apiv1.CustomerSetup, lines []string, name string, file *connectionFile,
+	s *command.Session, setup apiv1.CustomerSetup, summary []string, connectionPath string, file *connectionFile,
 	tokenFile *command.OutputFile,
 ) (err error) {
 	output := struct {
@@ -140,13 +140,13 @@ func saveSetup(
 	if setup.Desktops != nil {
 		file.Token = setup.Desktops.Token
 		setup.Desktops.Token = ""
-		output.Connection = name
+		output.Connection = connectionPath
 		file.addEndpoints(setup.ConnectionString)
 		output.ConnectionString = ""
-		replaces := fileDiffers(name, file.content(s))
-		err = file.output.WriteAndCommit(name, file.content(s))
+		replaces := fileDiffers(connectionPath, file.content(s))
+		err = file.output.WriteAndCommit(connectionPath, file.content(s))
 		if err == nil && replaces {
-			s.Note("replaced the existing file %s, which had different content", name)
+			s.Note("replaced the existing file %s, which had different content", connectionPath)
 		}
 	}
 	if admin := setup.Administrator; err == nil && admin != nil && tokenFile != nil {
@@ -159,9 +159,9 @@ func saveSetup(
 			"%v", err)
 	}
 	return s.PrintValue(output, func(p *command.Page) {
-		showSetup(p, lines)
+		showSetup(p, summary)
 		if output.Connection != "" {
-			p.Line("\nThe connection file is %s. It points to %s.", command.Sanitise(name),
+			p.Line("\nThe connection file is %s. It points to %s.", command.Sanitise(connectionPath),
 				strings.Join(file.Endpoints, ", "))
 		}
 		if admin := setup.Administrator; output.File != "" {

@@ -78,12 +78,12 @@ func notificationResend(s *command.Session) error {
 func resendDeliveries(ctx context.Context, c *client.Client, ids []uint64) (*client.Answer[apiv1.DeliveryList], error) {
 	all := &client.Answer[apiv1.DeliveryList]{Value: apiv1.DeliveryList{Deliveries: []apiv1.Delivery{}}}
 	for _, id := range ids {
-		a, err := c.ResendDelivery(ctx, id)
+		answer, err := c.ResendDelivery(ctx, id)
 		if err != nil {
 			return nil, err
 		}
-		all.Meta = a.Meta
-		all.Value.Deliveries = append(all.Value.Deliveries, a.Value)
+		all.Meta = answer.Meta
+		all.Value.Deliveries = append(all.Value.Deliveries, answer.Value)
 	}
 	var err error
 	all.Raw, err = json.Marshal(all.Value)
@@ -109,14 +109,14 @@ func sendTestNotification(s *command.Session, test apiv1.NoticeTest) error {
 		}
 		return awaitDelivery(ctx, c, sent.Value.ID)
 	}
-	a, err := command.SendChange(s, send)
+	answer, err := command.SendChange(s, send)
 	if err != nil {
 		return err
 	}
-	if err := command.PrintAnswer(s, a, showDeliveries); err != nil {
+	if err := command.PrintAnswer(s, answer, showDeliveries); err != nil {
 		return err
 	}
-	if list := a.Value.Deliveries; len(list) == 1 && list[0].State != "delivered" {
+	if list := answer.Value.Deliveries; len(list) == 1 && list[0].State != "delivered" {
 		return command.Failf(command.ExitInternal, "Fix the cause of this error, and test again.",
 			"the notification was not delivered: %s", list[0].Reason)
 	}

@@ -99,12 +99,13 @@ func gossipKeysSummary(members []apiv1.MemberGossipKey) string {
 
 func gossipKeyRotate(s *command.Session) error {
 	// A rotation has neither a dry run nor a request id, so it is sent with the helper for reads.
-	read := func(c *client.Client, _ []client.ReadOption) (*client.Answer[apiv1.GossipKeyRotation], error) {
+	rotate := func(c *client.Client, _ []client.ReadOption) (*client.Answer[apiv1.GossipKeyRotation], error) {
 		return c.RotateGossipKey(s.Ctx())
 	}
-	return command.ReadAndPrint(s, read, func(p *command.Page, r apiv1.GossipKeyRotation) {
-		p.Line("Gossip is now encrypted with key %s on these members: %s.", r.Key, strings.Join(r.Reached, ", "))
-		for _, m := range r.Missed {
+	return command.ReadAndPrint(s, rotate, func(p *command.Page, rotation apiv1.GossipKeyRotation) {
+		p.Line("Gossip is now encrypted with key %s on these members: %s.", rotation.Key,
+			strings.Join(rotation.Reached, ", "))
+		for _, m := range rotation.Missed {
 			p.Line("%s could not be reached (%s). It gets the key when it is reachable again.", m.ID,
 				command.Sanitise(m.Reason))
 		}

@@ -124,10 +124,10 @@ func groupShow(s *command.Session) error {
 	read := func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.Group], error) {
 		return c.Group(s.Ctx(), s.Args[0], o...)
 	}
-	return command.ReadAndPrint(s, read, func(p *command.Page, x apiv1.Group) {
-		p.Fields(noun.GroupColumns.Details(x)...)
+	return command.ReadAndPrint(s, read, func(p *command.Page, group apiv1.Group) {
+		p.Fields(noun.GroupColumns.Details(group)...)
 		var rows [][]string
-		for _, member := range noun.MembersOf(x.Members) {
+		for _, member := range noun.MembersOf(group.Members) {
 			rows = append(rows, []string{member})
 		}
 		p.Line("")
@@ -170,13 +170,13 @@ func readDirectoryUsers(s *command.Session) (users []string, err error) {
 	if !s.IsSet("ldap") {
 		return nil, directory.CheckUnused(s)
 	}
-	d, err := directory.New(s)
+	source, err := directory.New(s)
 	if err != nil {
 		return nil, err
 	}
 	var people []directory.Person
-	err = d.Read(func() error {
-		people, err = d.FindPeople("group "+s.Args[0], d.Filter)
+	err = source.Read(func() error {
+		people, err = source.FindPeople("group "+s.Args[0], source.Filter)
 		return err
 	})
 	if err != nil {
@@ -193,7 +193,7 @@ func readDirectoryUsers(s *command.Session) (users []string, err error) {
 	directory.NoteAll(s, "entries were skipped", skipped)
 	// Emptying a group that pools exclude would let its members in.
 	if len(users) == 0 {
-		return nil, d.NoUsersError()
+		return nil, source.NoUsersError()
 	}
 	return users, nil
 }
@@ -264,8 +264,8 @@ func groupCreate(s *command.Session) (err error) {
 		if s.Bool("replace") {
 			return put(ctx)
 		}
-		a, err := command.SendIfUnchanged(ctx, s, client.AbsentRevision, put)
-		return a, explainAlreadyExists(
+		answer, err := command.SendIfUnchanged(ctx, s, client.AbsentRevision, put)
+		return answer, explainAlreadyExists(
 			err,
 			"Group "+s.Args[0],
 			"`licet group add` adds members, and --replace replaces them.",
@@ -291,13 +291,13 @@ func hasMemberArguments(s *command.Session) bool {
 // groupEdit returns the action of `licet group add`, or of `licet group remove` if adds is false.
 func groupEdit(adds bool) func(*command.Session) error {
 	return func(s *command.Session) error {
-		m, err := readMembers(s)
+		members, err := readMembers(s)
 		if err != nil {
 			return err
 		}
-		edit := apiv1.GroupEdit{Remove: m}
+		edit := apiv1.GroupEdit{Remove: members}
 		if adds {
-			edit = apiv1.GroupEdit{Add: m}
+			edit = apiv1.GroupEdit{Add: members}
 		}
 		return changeGroup(s, func(ctx context.Context, c *client.Client) (*groupAnswer, error) {
 			return c.EditGroup(ctx, s.Args[0], edit)
@@ -331,15 +331,15 @@ func groupImport(s *command.Session) error {
 	}
 	all := &client.Answer[[]apiv1.GroupChange]{Value: []apiv1.GroupChange{}}
 	for _, name := range slices.Sorted(maps.Keys(file.Groups)) {
-		a, err := command.SendChange(s, func(ctx context.Context, c *client.Client) (*groupAnswer, error) {
+		answer, err := command.SendChange(s, func(ctx context.Context, c *client.Client) (*groupAnswer, error) {
 			return c.PutGroup(ctx, name, file.Groups[name])
 		})
 		if err != nil {
 			s.Note("group %s and the groups after it in alphabetical order were not imported", name)
 			return err
 		}
-		all.Meta = a.Meta
-		all.Value = append(all.Value, a.Value)
+		all.Meta = answer.Meta
+		all.Value = append(all.Value, answer.Value)
 	}
 	return command.PrintAnswer(s, all, func(p *command.Page, list []apiv1.GroupChange) {
 		for _, x := range list {
@@ -360,13 +360,14 @@ func checkCaseCollisions(s *command.Session, groups []string) error {
 		if len(variants) == 1 {
 			continue
 		}
-		a, err := command.Read(s, func(c *client.Client, _ []client.ReadOption) (*client.Answer[apiv1.Group], error) {
+		fetch := func(c *client.Client, _ []client.ReadOption) (*client.Answer[apiv1.Group], error) {
 			return c.Group(s.Ctx(), name)
-		})
+		}
+		answer, err := command.Read(s, fetch)
 		if err != nil && client.CodeOf(err) != apiv1.CodeGroupNotFound {
 			return err
 		}
-		if err != nil || a.Value.Name != name {
+		if err != nil || answer.Value.Name != name {
 			return s.Usagef("%s: the names %s differ only in case, so they mean the same group; "+
 				"merge the groups, or rename one", s.Args[0], strings.Join(variants, " and "))
 		}
@@ -378,7 +379,8 @@ func groupDelete(s *command.Session) error {
 	send := func(ctx context.Context, c *client.Client) (*groupAnswer, error) {
 		return c.DeleteGroup(ctx, s.Args[0])
 	}
-	return command.ChangeAndPrint(s, send, func(p *command.Page, x apiv1.GroupChange) {
-		p.Line("Group %s was deleted; it had %s.", command.Sanitise(x.Name), humanize.Plural(x.RemovedTotal, "member"))
+	return command.ChangeAndPrint(s, send, func(p *command.Page, change apiv1.GroupChange) {
+		p.Line("Group %s was deleted; it had %s.", command.Sanitise(change.Name),
+			humanize.Plural(change.RemovedTotal, "member"))
 	})
 }

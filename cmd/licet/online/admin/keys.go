@@ -23,7 +23,7 @@ func Keys() *cli.Command {
 }
 
 func showKeys(s *command.Session) error {
-	a, err := command.Read(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.Keys], error) {
+	answer, err := command.Read(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.Keys], error) {
 		return c.Keys(s.Ctx(), o...)
 	})
 	if err != nil {
@@ -32,14 +32,14 @@ func showKeys(s *command.Session) error {
 	file := s.String("out")
 	if s.IsSet("out") {
 		var text strings.Builder
-		for _, keys := range a.Value.SigningKeys {
+		for _, keys := range answer.Value.SigningKeys {
 			text.WriteString(strings.TrimSpace(keys.Pem) + "\n")
 		}
 		if err := s.Save(file, []byte(text.String()), command.PublicMode); err != nil {
 			return err
 		}
 	}
-	return command.PrintAnswer(s, a, func(p *command.Page, keys apiv1.Keys) {
+	return command.PrintAnswer(s, answer, func(p *command.Page, keys apiv1.Keys) {
 		p.Line("cluster %s\n", command.Sanitise(keys.Cluster))
 		var rows [][]string
 		// The first signing key is the current one, and the others are its predecessors.

@@ -39,21 +39,23 @@ func markSiteDown(s *command.Session) error {
 	if err := signed.CheckName("SITE", s.Args[0]); err != nil {
 		return s.Usagef("%v", err)
 	}
-	a, err := command.SendChange(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.DarkSite], error) {
+	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.DarkSite], error) {
 		if err := checkSiteIsDown(s, c, s.Args[0]); err != nil {
 			return nil, err
 		}
 		return c.DeclareDark(ctx, s.Args[0])
-	})
+	}
+	answer, err := command.SendChange(s, send)
 	if err != nil {
 		return err
 	}
-	return command.PrintAnswer(s, a, func(p *command.Page, x apiv1.DarkSite) {
+	return command.PrintAnswer(s, answer, func(p *command.Page, site apiv1.DarkSite) {
 		format := "Site %s is marked as down. This frees %s held by %s, as soon as each lease expires."
-		if a.DryRun {
+		if answer.DryRun {
 			format = "Marking site %s as down would free %s held by %s."
 		}
-		p.Line(format, command.Sanitise(x.Site), humanize.Plural(x.Seats, "seat"), humanize.Plural(x.Leases, "lease"))
+		p.Line(format, command.Sanitise(site.Site), humanize.Plural(site.Seats, "seat"),
+			humanize.Plural(site.Leases, "lease"))
 	})
 }
 
@@ -63,9 +65,9 @@ func checkSiteIsDown(s *command.Session, c *client.Client, site string) error {
 	if s.Bool("force") || len(c.Nodes()) == 1 {
 		return nil
 	}
-	isOwnSite := func(x apiv1.RidingSite) bool { return x.Here }
-	for _, x := range health.QueryNodes(s.Ctx(), c, c.Nodes()) {
-		status := x.Value
+	isOwnSite := func(node apiv1.RidingSite) bool { return node.Here }
+	for _, node := range health.QueryNodes(s.Ctx(), c, c.Nodes()) {
+		status := node.Value
 		if status == nil || status.LostData {
 			continue
 		}
@@ -77,7 +79,7 @@ func checkSiteIsDown(s *command.Session, c *client.Client, site string) error {
 		if !status.Ready || inGracePeriod {
 			return &command.Failure{
 				Exit: command.ExitRefused, Code: string(apiv1.CodeSiteAnswers),
-				Detail: "Site " + site + " is not down: its node " + status.ID + " responds at " + x.Endpoint +
+				Detail: "Site " + site + " is not down: its node " + status.ID + " responds at " + node.Endpoint +
 					", and programs may be running there.",
 				Next: "Restore the network connection. " +
 					"If you are sure that no program is running there, stop that node or add --force.",

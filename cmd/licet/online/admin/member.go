@@ -116,34 +116,36 @@ func clusterJoinToken(s *command.Session) error {
 		return err
 	}
 	ttl := cmp.Or(time.Duration(seconds)*time.Second, time.Hour)
-	a, err := command.Read(s, func(c *client.Client, _ []client.ReadOption) (*client.Answer[apiv1.JoinToken], error) {
+	fetch := func(c *client.Client, _ []client.ReadOption) (*client.Answer[apiv1.JoinToken], error) {
 		return c.CreateJoinToken(s.Ctx(), id, ttl)
-	})
+	}
+	answer, err := command.Read(s, fetch)
 	if err != nil {
 		return err
 	}
 	file := s.String("out")
 	if file == "" {
-		return command.PrintAnswer(s, a, func(p *command.Page, x apiv1.JoinToken) { p.Line("%s", x.Token) })
+		return command.PrintAnswer(s, answer, func(p *command.Page, x apiv1.JoinToken) { p.Line("%s", x.Token) })
 	}
-	if err := s.Save(file, []byte(a.Value.Token+"\n"), command.SecretMode); err != nil {
+	if err := s.Save(file, []byte(answer.Value.Token+"\n"), command.SecretMode); err != nil {
 		return err
 	}
-	return s.PrintValue(map[string]any{"node": id, "expires": a.Value.Expires, "file": file}, func(p *command.Page) {
-		p.Line("The token in %s lets %s join until %s.", file, id, humanize.FormatTime(a.Value.Expires))
+	output := map[string]any{"node": id, "expires": answer.Value.Expires, "file": file}
+	return s.PrintValue(output, func(p *command.Page) {
+		p.Line("The token in %s lets %s join until %s.", file, id, humanize.FormatTime(answer.Value.Expires))
 	})
 }
 
 func clusterLeave(s *command.Session) error {
-	o, err := s.ClientOptions()
+	options, err := s.ClientOptions()
 	if err != nil {
 		return err
 	}
-	if n := len(o.Endpoints); n != 1 {
+	if n := len(options.Endpoints); n != 1 {
 		return command.Usagef("Specify only that node's address: `licet cluster leave --endpoints http://HOST:PORT`.",
 			"%s: there are %d endpoints, so it is unclear which node should leave", s.Name(), n)
 	}
-	confirmation := "The node at " + o.Endpoints[0] + " left the cluster and is stopping."
+	confirmation := "The node at " + options.Endpoints[0] + " left the cluster and is stopping."
 	return changeMembers(s, confirmation, func(c *client.Client) (*client.Answer[struct{}], error) {
 		return c.Leave(s.Ctx())
 	})

@@ -109,10 +109,10 @@ var errNoLeader = errors.New("waiting for a leader, which takes a quorum of the 
 // readMembers returns the members if there is a leader. Otherwise it reports the wait and returns errNoLeader, or an
 // error that ends the command if the cluster has lost its quorum for good.
 func (r *replacement) readMembers(ctx context.Context) (list apiv1.MemberList, err error) {
-	a, err := r.client.Members(ctx)
-	if err == nil && a.Value.Leader != "" {
+	answer, err := r.client.Members(ctx)
+	if err == nil && answer.Value.Leader != "" {
 		r.leaderless = false
-		return a.Value, nil
+		return answer.Value, nil
 	}
 	if err != nil && client.CodeOf(err) != apiv1.CodeNotReady {
 		return list, err
@@ -262,8 +262,8 @@ func (r *replacement) rejoinNode(wait time.Duration) error {
 	for polls := 1; ; polls++ {
 		list, err := r.readMembers(ctx)
 		if err == nil {
-			m := findMember(list, id)
-			state = describeRejoinWait(m, id)
+			member := findMember(list, id)
+			state = describeRejoinWait(member, id)
 			if state == "" {
 				return r.PrintValue(map[string]string{"old": id, "new": id}, func(p *command.Page) {
 					p.Line("%s", confirmation)
@@ -272,7 +272,7 @@ func (r *replacement) rejoinNode(wait time.Duration) error {
 			r.reportProgress(state)
 			confirmation = id + " has rejoined the cluster."
 			// If the node's data differs from the cluster's, the leader rejects this request and says what to do.
-			if m == nil || m.Index == nil || health.LostData(*m) || !m.Healthy {
+			if member == nil || member.Index == nil || health.LostData(*member) || !member.Healthy {
 				_, err = r.client.ReplaceMember(ctx, id)
 			}
 		}

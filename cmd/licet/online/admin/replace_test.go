@@ -152,7 +152,8 @@ func TestReplaceInPlace(t *testing.T) {
 				w.Header().Set("Content-Type", "application/json")
 				fmt.Fprintf(w, `{"leader":"bordeaux","members":[%s]}`, list)
 			})
-			got := run(t, commandtest.EnvironFor(f.Server), "cluster", "replace", "paris", "--wait", cmp.Or(c.wait, "1m"))
+			wait := cmp.Or(c.wait, "1m")
+			got := run(t, commandtest.EnvironFor(f.Server), "cluster", "replace", "paris", "--wait", wait)
 			if text := got.Err + got.Out; got.Code != c.code || !strings.Contains(text, c.says) || asked != c.asked {
 				t.Errorf("exit %d, asked %d times:\n%s", got.Code, asked, text)
 			}

@@ -61,7 +61,7 @@ func restoreBackup(s *command.Session) error {
 	}
 	into, from := s.String("into"), s.String("from")
 	filter := backupFilter{into: into, from: from, recoveryFile: recoveryFile}
-	b, content, err := filter.findBackup(s, s.Args[0])
+	chosen, content, err := filter.findBackup(s, s.Args[0])
 	if err != nil {
 		return err
 	}
@@ -69,27 +69,27 @@ func restoreBackup(s *command.Session) error {
 	// has signed.
 	if recoveryFile != nil && from == "" {
 		from = recoveryFile.Cluster
-		if filter.hasSigningKey(b) {
-			from = b.Cluster
+		if filter.hasSigningKey(chosen) {
+			from = chosen.Cluster
 		}
 	}
 	switch {
-	case b.Cluster != into && from == "":
-		return command.Failf(command.ExitRefused, "If this is what you want, add --from "+b.Cluster+".",
-			"the backup is from cluster %s, not from %s", b.Cluster, into)
-	case from != "" && b.Cluster != from:
+	case chosen.Cluster != into && from == "":
+		return command.Failf(command.ExitRefused, "If this is what you want, add --from "+chosen.Cluster+".",
+			"the backup is from cluster %s, not from %s", chosen.Cluster, into)
+	case from != "" && chosen.Cluster != from:
 		return command.Failf(command.ExitRefused, "Choose the right backup.",
-			"the backup is from cluster %s, not from %s", b.Cluster, from)
+			"the backup is from cluster %s, not from %s", chosen.Cluster, from)
 	}
 	if recoveryFile != nil {
-		publicKey := b.State.View().SigningKeys()[0]
+		publicKey := chosen.State.View().SigningKeys()[0]
 		key := recoveryFile.SigningKey(publicKey)
-		if content, err = withSigningKey(s, b, content, key); err != nil {
+		if content, err = withSigningKey(s, chosen, content, key); err != nil {
 			return err
 		}
 	}
 	request := client.RestoreOf{Into: into, From: from, Bytes: int64(len(content))}
-	a, err := restoreThroughLeader(s, request, bytes.NewReader(content))
+	answer, err := restoreThroughLeader(s, request, bytes.NewReader(content))
 	if err != nil {
 		return err
 	}
@@ -97,7 +97,7 @@ func restoreBackup(s *command.Session) error {
 		"If they use pools that the backup lacks, create those now")
 	s.Note("named users who were blocked or deleted after the backup can log in again. Block these leavers again, " +
 		"and restart provisioning at your identity provider or repeat your last sync")
-	return command.PrintAnswer(s, a, func(p *command.Page, r apiv1.Restored) {
+	return command.PrintAnswer(s, answer, func(p *command.Page, r apiv1.Restored) {
 		p.Line("Cluster %s was restored from the backup that node %s wrote at %s.", command.Sanitise(into),
 			command.Sanitise(r.Node), humanize.FormatTime(r.Created))
 		p.Line("The cluster continues at index %d with digest %s.", r.NowIndex, r.NowDigest)
@@ -154,9 +154,9 @@ func restoreThroughLeader(
 	}
 	progress := s.NewByteProgress("restore", request.Bytes)
 	request.Backup = io.TeeReader(file, progress)
-	a, err := leader.Restore(ctx, request)
+	answer, err := leader.Restore(ctx, request)
 	progress.Done()
-	return a, err
+	return answer, err
 }
 
 // findLeader asks the nodes for the leader, and returns a client for it.
@@ -167,14 +167,14 @@ func findLeader(ctx context.Context, s *command.Session, c *client.Client) (*cli
 		if err != nil {
 			return nil, s.Usagef("%v", err)
 		}
-		a, err := node.Status(ctx)
+		answer, err := node.Status(ctx)
 		switch {
 		case err != nil:
 			lastErr = err
-		case a.Value.Role == apiv1.RoleLeader:
+		case answer.Value.Role == apiv1.RoleLeader:
 			return node, nil
-		case a.Value.LeaderHTTP != "":
-			return node.At(a.Value.LeaderHTTP)
+		case answer.Value.LeaderHTTP != "":
+			return node.At(answer.Value.LeaderHTTP)
 		}
 	}
 	if lastErr != nil {

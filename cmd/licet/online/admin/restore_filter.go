@@ -77,18 +77,18 @@ func (f backupFilter) findBackup(s *command.Session, name string) (*backup.Backu
 func (f backupFilter) chooseBackup(s *command.Session, list []backup.Stored) (best int, reasons []string) {
 	best = -1
 	reasons = make([]string, len(list))
-	for i, x := range list {
-		if !f.isCandidate(x) {
-			reasons[i] = "it is from cluster " + x.Cluster
-			if x.Cluster == f.into {
+	for i, stored := range list {
+		if !f.isCandidate(stored) {
+			reasons[i] = "it is from cluster " + stored.Cluster
+			if stored.Cluster == f.into {
 				reasons[i] = "it is from the cluster that you are overwriting"
 			}
 			continue
 		}
-		switch b, _, err := readBackup(s, x.Path); {
+		switch b, _, err := readBackup(s, stored.Path); {
 		case err != nil:
 			s.Note("skipped a backup: %v", err)
-		case x.Cluster != f.sourceCluster() && isEmpty(b.State.View()):
+		case stored.Cluster != f.sourceCluster() && isEmpty(b.State.View()):
 			reasons[i] = "it contains no contracts or pools"
 		case f.recoveryFile == nil || f.hasSigningKey(b):
 			return i, reasons
@@ -96,7 +96,7 @@ func (f backupFilter) chooseBackup(s *command.Session, list []backup.Stored) (be
 			keyID := signed.KeyID(b.State.View().SigningKeys()[0])
 			reasons[i] = "the recovery file does not have its signing key " + keyID
 			// Fall back to the source cluster's newest backup, unless an older one has a matching key.
-			if best < 0 && x.Cluster == f.sourceCluster() {
+			if best < 0 && stored.Cluster == f.sourceCluster() {
 				best = i
 			}
 		}

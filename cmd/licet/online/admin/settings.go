@@ -50,16 +50,17 @@ func Settings() *cli.Command {
 }
 
 func settingsShow(s *command.Session) error {
-	a, err := command.Read(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.Settings], error) {
+	fetch := func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.Settings], error) {
 		return c.Settings(s.Ctx(), o...)
-	})
+	}
+	answer, err := command.Read(s, fetch)
 	if err != nil {
 		return err
 	}
-	return command.PrintAnswer(s, a, func(p *command.Page, x apiv1.Settings) {
-		showSettings(p, x)
-		if a.Revision != 0 {
-			p.Line("\nThe settings are at revision %d.", a.Revision)
+	return command.PrintAnswer(s, answer, func(p *command.Page, settings apiv1.Settings) {
+		showSettings(p, settings)
+		if answer.Revision != 0 {
+			p.Line("\nThe settings are at revision %d.", answer.Revision)
 		}
 	})
 }
@@ -93,8 +94,8 @@ func settingsSet(s *command.Session) error {
 	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Settings], error) {
 		return c.UpdateSettings(ctx, change)
 	}
-	return command.ChangeAndPrint(s, send, command.BriefOrDetailed(func(p *command.Page, x apiv1.Settings) {
-		p.ConfirmUpdate("the cluster", noun.Changes(before, x))
+	return command.ChangeAndPrint(s, send, command.BriefOrDetailed(func(p *command.Page, settings apiv1.Settings) {
+		p.ConfirmUpdate("the cluster", noun.Changes(before, settings))
 	}, showSettings))
 }
 

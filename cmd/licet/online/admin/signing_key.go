@@ -49,15 +49,15 @@ func signingKeyShow(s *command.Session) error {
 			keys = append(keys, []string{k.ID, string(k.State)})
 		}
 		missing := false
-		for _, m := range list.Members {
-			hasKey := humanize.YesNo(m.Current)
-			if !m.Answers {
+		for _, member := range list.Members {
+			hasKey := humanize.YesNo(member.Current)
+			if !member.Answers {
 				hasKey = "does not answer"
 			}
-			if m.Answers && !m.Current {
+			if member.Answers && !member.Current {
 				missing = true
 			}
-			members = append(members, []string{m.ID, hasKey})
+			members = append(members, []string{member.ID, hasKey})
 		}
 		p.Table([]string{"KEY", "STATE"}, keys)
 		p.Line("")
@@ -71,12 +71,13 @@ func signingKeyShow(s *command.Session) error {
 
 func signingKeyRotate(s *command.Session) error {
 	// A rotation has neither a dry run nor a request id, so it is sent with the helper for reads.
-	read := func(c *client.Client, _ []client.ReadOption) (*client.Answer[apiv1.SigningKeyRotation], error) {
+	rotate := func(c *client.Client, _ []client.ReadOption) (*client.Answer[apiv1.SigningKeyRotation], error) {
 		return c.RotateSigningKey(s.Ctx())
 	}
-	return command.ReadAndPrint(s, read, func(p *command.Page, r apiv1.SigningKeyRotation) {
-		p.Line("The cluster now signs with key %s on these members: %s.", r.Key, strings.Join(r.Reached, ", "))
-		for _, m := range r.Missed {
+	return command.ReadAndPrint(s, rotate, func(p *command.Page, rotation apiv1.SigningKeyRotation) {
+		p.Line("The cluster now signs with key %s on these members: %s.", rotation.Key,
+			strings.Join(rotation.Reached, ", "))
+		for _, m := range rotation.Missed {
 			p.Line("%s could not be reached (%s). It gets the key when it is reachable again.", m.ID,
 				command.Sanitise(m.Reason))
 		}
@@ -84,22 +85,23 @@ func signingKeyRotate(s *command.Session) error {
 }
 
 func signingKeyRetire(s *command.Session) error {
-	a, err := command.SendChange(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.SigningKey], error) {
+	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.SigningKey], error) {
 		return c.RetireSigningKey(ctx, s.Args[0])
-	})
+	}
+	answer, err := command.SendChange(s, send)
 	if err != nil {
 		return err
 	}
-	return command.PrintAnswer(s, a, func(p *command.Page, k apiv1.SigningKey) {
+	return command.PrintAnswer(s, answer, func(p *command.Page, key apiv1.SigningKey) {
 		stateVerb, rejectVerb := "is", "reject"
-		if a.DryRun {
+		if answer.DryRun {
 			stateVerb, rejectVerb = "would be", "would reject"
 		}
-		p.Line("Everything signed with key %s %s rejected.", k.ID, stateVerb)
+		p.Line("Everything signed with key %s %s rejected.", key.ID, stateVerb)
 		// Stops lists the contracts that depend on the retired key.
-		if k.Stops != nil {
+		if key.Stops != nil {
 			p.Line("The vendors' programs %s the seats of these contracts, including seats in use: %s.", rejectVerb,
-				command.Sanitise(strings.Join(*k.Stops, ", ")))
+				command.Sanitise(strings.Join(*key.Stops, ", ")))
 			p.Line("next: Send the vendors the cluster_key line from `licet cluster keys`, and load the contracts " +
 				"that they sign with it.")
 		}

@@ -165,19 +165,20 @@ func tokenCreate(s *command.Session) error {
 		}
 		defer file.output.Discard()
 	}
-	a, err := command.SendChange(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Token], error) {
+	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Token], error) {
 		return c.CreateToken(ctx, request)
-	})
+	}
+	answer, err := command.SendChange(s, send)
 	if err == nil {
-		noteEarlierExpiry(s, request.Expires, a.Value.Expires)
+		noteEarlierExpiry(s, request.Expires, answer.Value.Expires)
 	}
 	if err == nil && request.Customer != "" {
 		noteUnknownCustomer(s, request.Customer)
 	}
-	if err == nil && file != nil && a.Value.Token != "" {
-		return file.saveAndPrint(s, a.Value)
+	if err == nil && file != nil && answer.Value.Token != "" {
+		return file.saveAndPrint(s, answer.Value)
 	}
-	return printToken(s, a, err)
+	return printToken(s, answer, err)
 }
 
 // readTokenCreation reads the token to create from the command line.
@@ -263,33 +264,33 @@ func noteUnknownCustomer(s *command.Session, name string) {
 }
 
 // printToken prints a new token. The secret goes to the file of --out, or else to the output.
-func printToken(s *command.Session, a *client.Answer[apiv1.Token], err error) error {
+func printToken(s *command.Session, answer *client.Answer[apiv1.Token], err error) error {
 	if err != nil {
 		return err
 	}
 	file := s.String("out")
-	if file != "" && a.Value.Token != "" {
-		if err := s.Save(file, []byte(a.Value.Token+"\n"), command.SecretMode); err != nil {
-			return tokenNotSavedError(a.Value, err)
+	if file != "" && answer.Value.Token != "" {
+		if err := s.Save(file, []byte(answer.Value.Token+"\n"), command.SecretMode); err != nil {
+			return tokenNotSavedError(answer.Value, err)
 		}
-		redacted := a.Value
+		redacted := answer.Value
 		redacted.Token = ""
 		return s.PrintValue(map[string]any{"token": redacted, "file": file}, func(p *command.Page) {
 			showNewToken(p, redacted)
 			p.Paragraph("The token is in %s.", command.Sanitise(file))
 		})
 	}
-	return command.PrintAnswer(s, a, func(p *command.Page, x apiv1.Token) {
-		showNewToken(p, x)
-		if x.Token != "" {
-			p.Paragraph("token (shown only once)\n%s", command.Sanitise(x.Token))
+	return command.PrintAnswer(s, answer, func(p *command.Page, token apiv1.Token) {
+		showNewToken(p, token)
+		if token.Token != "" {
+			p.Paragraph("token (shown only once)\n%s", command.Sanitise(token.Token))
 		}
 	})
 }
 
-func tokenNotSavedError(x apiv1.Token, err error) error {
+func tokenNotSavedError(token apiv1.Token, err error) error {
 	next := fmt.Sprintf("The token was created, but could not be saved. "+
-		"Revoke it with `licet token revoke %d`, and create another one.", x.ID)
+		"Revoke it with `licet token revoke %d`, and create another one.", token.ID)
 	return command.Failf(command.ExitInternal, next, "%v", err)
 }
 
@@ -363,7 +364,8 @@ func tokenRevoke(s *command.Session) error {
 		return c.RevokeToken(ctx, id)
 	}
 	return command.ChangeAndPrint(s, send, func(p *command.Page, token apiv1.Token) {
-		p.Line("Token %d (%s, %s) is revoked.", token.ID, command.Sanitise(token.Name), command.Sanitise(string(token.Role)))
+		p.Line("Token %d (%s, %s) is revoked.", token.ID, command.Sanitise(token.Name),
+			command.Sanitise(string(token.Role)))
 		showCreatedWithToken(s, p, token)
 	})
 }
@@ -391,10 +393,10 @@ func findTokenByName(s *command.Session, name string) (uint64, error) {
 	}
 	var id uint64
 	var numbers []string
-	for _, x := range all.Value.Tokens {
-		if x.Name == name {
-			id = x.ID
-			numbers = append(numbers, humanize.FormatUint(x.ID))
+	for _, token := range all.Value.Tokens {
+		if token.Name == name {
+			id = token.ID
+			numbers = append(numbers, humanize.FormatUint(token.ID))
 		}
 	}
 	const next = "`licet token list` shows the tokens with their names and numbers."
@@ -462,9 +464,10 @@ func tokenUpdate(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	a, err := command.SendChange(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Token], error) {
+	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Token], error) {
 		return c.LimitToken(ctx, id, limits)
-	})
+	}
+	answer, err := command.SendChange(s, send)
 	if err != nil {
 		return err
 	}
@@ -476,38 +479,38 @@ func tokenUpdate(s *command.Session) error {
 			MaxHeadStart: &token.MaxHeadStart,
 		}
 	}
-	return command.PrintAnswer(s, a, command.BriefOrDetailed(func(p *command.Page, token apiv1.Token) {
+	return command.PrintAnswer(s, answer, command.BriefOrDetailed(func(p *command.Page, token apiv1.Token) {
 		p.ConfirmUpdate("token "+token.Name, noun.Changes(fields(before), fields(token)))
 	}, showToken))
 }
 
 // showCreatedWithToken lists what was created with a revoked token. The cluster's response names the tokens, and
 // the audit trail has everything else.
-func showCreatedWithToken(s *command.Session, p *command.Page, x apiv1.Token) {
-	for _, child := range x.Made {
+func showCreatedWithToken(s *command.Session, p *command.Page, token apiv1.Token) {
+	for _, child := range token.Made {
 		p.Line("It created token %d (%s, %s), which still works. To revoke that one too: `licet token revoke %[1]d`",
 			child.ID, command.Sanitise(child.Name), command.Sanitise(child.Role))
 	}
 	var entries apiv1.AuditList
-	actor := "token-" + humanize.FormatUint(x.ID)
+	actor := "token-" + humanize.FormatUint(token.ID)
 	for _, kind := range []string{
 		"create_token", "put_webhook", "create_instance", "put_pool", "put_pools", "put_share", "note_access",
 	} {
 		fetch := func(c *client.Client, _ []client.ReadOption) (*client.Answer[apiv1.AuditList], error) {
 			return c.SearchAudit(s.Ctx(), client.AuditPage{Actor: actor, Kind: kind, Outcome: "ok"})
 		}
-		a, err := command.Read(s, fetch)
+		answer, err := command.Read(s, fetch)
 		if client.CodeOf(err) == apiv1.CodeBadRequest {
 			// An older node doesn't know this kind.
 			continue
 		}
 		if err != nil {
-			if x.Customer == "" {
+			if token.Customer == "" {
 				s.Note("`licet audit list --actor %s` shows what was created with the token", actor)
 			}
 			return
 		}
-		entries.Rows = append(entries.Rows, a.Value.Rows...)
+		entries.Rows = append(entries.Rows, answer.Value.Rows...)
 	}
 	if len(entries.Rows) > 0 {
 		p.Line("\nCreated or accessed with this token, up to 100 of each kind "+

@@ -54,7 +54,7 @@ func prepareConnectionFile(s *command.Session, name string) (*connectionFile, er
 	if name == "" || name == s.String("out") {
 		return nil, s.Usagef("--connection needs a separate file, such as %s", connection.DefaultName)
 	}
-	o, err := s.ClientOptions()
+	options, err := s.ClientOptions()
 	if err != nil {
 		return nil, err
 	}
@@ -72,11 +72,11 @@ func prepareConnectionFile(s *command.Session, name string) (*connectionFile, er
 		output.Discard()
 		return nil, err
 	}
-	if o.Certificate != nil {
+	if options.Certificate != nil {
 		s.Note("a connection file contains no client certificate. " +
 			"If the nodes require one, set LICET_CLIENT_CERT and LICET_CLIENT_KEY on each desktop")
 	}
-	return &connectionFile{connection.New(endpoints, nil, o.CA, ""), output}, nil
+	return &connectionFile{connection.New(endpoints, nil, options.CA, ""), output}, nil
 }
 
 // desktopEndpoints returns the cluster's public address. Without one, it returns the addresses that this command
@@ -89,12 +89,12 @@ func desktopEndpoints(s *command.Session, c *client.Client) ([]string, error) {
 	if err == nil && status.Value.PublicURL != "" {
 		return []string{status.Value.PublicURL}, nil
 	}
-	a, err := c.Members(s.Ctx())
+	answer, err := c.Members(s.Ctx())
 	var members []apiv1.Member
 	endpoints := s.NodeEndpoints(c)
 	switch {
 	case err == nil:
-		members = a.Value.Members
+		members = answer.Value.Members
 	case client.CodeOf(err) == apiv1.CodeForbidden:
 		// A customer's administrator makes tokens, but may not see the members.
 		if more, err := c.MemberEndpoints(s.Ctx()); err == nil {

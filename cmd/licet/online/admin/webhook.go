@@ -84,7 +84,7 @@ func webhookPut(s *command.Session) error {
 		return err
 	}
 	var before apiv1.Webhook
-	a, err := command.SendChange(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Webhook], error) {
+	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Webhook], error) {
 		if before, err = findWebhook(s, c, name); err != nil {
 			return nil, err
 		}
@@ -102,18 +102,19 @@ func webhookPut(s *command.Session) error {
 		case s.Bool("replace"):
 			return put(ctx)
 		}
-		a, err := command.SendIfUnchanged(ctx, s, client.AbsentRevision, put)
-		return a, explainAlreadyExists(err, "Webhook "+name, "`licet settings webhook update` changes it.")
-	})
+		answer, err := command.SendIfUnchanged(ctx, s, client.AbsentRevision, put)
+		return answer, explainAlreadyExists(err, "Webhook "+name, "`licet settings webhook update` changes it.")
+	}
+	answer, err := command.SendChange(s, send)
 	if err != nil {
 		return err
 	}
 	fields := func(w apiv1.Webhook) any { return map[string]string{"url": w.URL, "kinds": formatKinds(w.Kinds)} }
-	changes := noun.Changes(fields(before), fields(a.Value))
+	changes := noun.Changes(fields(before), fields(answer.Value))
 	if before.Name != "" {
 		s.NoteChanges(changes)
 	}
-	return command.PrintAnswer(s, a, command.BriefOrDetailed(func(p *command.Page, w apiv1.Webhook) {
+	return command.PrintAnswer(s, answer, command.BriefOrDetailed(func(p *command.Page, w apiv1.Webhook) {
 		switch {
 		case before.Name == "":
 			p.Confirm("create", "webhook %s for these notifications: %s", name, formatKinds(w.Kinds))

@@ -153,7 +153,7 @@ func createAccounts(s *command.Session, serial uint64, area string) error {
 		line := firstUserLine + i
 		list = append(list, accountlist.Account{Name: name, Area: area, Blocked: s.Bool("blocked"), Line: line})
 	}
-	a, err := importAccounts(s, serial, list)
+	answer, err := importAccounts(s, serial, list)
 	if e, ok := errors.AsType[*client.Error](err); ok && len(e.Rows) > 0 {
 		e.Detail = fmt.Sprintf("%d of the %d users can't be created, so nobody was:", len(e.Rows), len(list))
 		for _, row := range e.Rows {
@@ -164,7 +164,7 @@ func createAccounts(s *command.Session, serial uint64, area string) error {
 	if err != nil {
 		return err
 	}
-	return command.PrintAnswer(s, a, showImported)
+	return command.PrintAnswer(s, answer, showImported)
 }
 
 // setAccountState returns the action of `licet account block` or `licet account unblock`.
@@ -243,13 +243,14 @@ func changeAccount(
 	s *command.Session, verb string,
 	send func(context.Context, *client.Client) (*client.Answer[apiv1.AccountChanged], error),
 ) error {
-	a, err := command.SendChange(s, send)
+	answer, err := command.SendChange(s, send)
 	if err != nil {
 		return err
 	}
-	return command.PrintAnswer(s, a, command.BriefOrDetailed(func(p *command.Page, x apiv1.AccountChanged) {
-		p.Confirm(verb, "user %s; area %s has %d of %d seats in use", x.Account.Name, x.Account.Area, x.Totals.Active,
-			x.Totals.Maximum)
+	return command.PrintAnswer(s, answer, command.BriefOrDetailed(func(p *command.Page, result apiv1.AccountChanged) {
+		p.Confirm(verb, "user %s; area %s has %d of %d seats in use", result.Account.Name, result.Account.Area,
+			result.Totals.Active,
+			result.Totals.Maximum)
 	}, showAccountChange))
 }
 
@@ -263,7 +264,7 @@ func updateAccount(s *command.Session, serial uint64, name string, change apiv1.
 	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.AccountChanged], error) {
 		return c.ChangeAccount(ctx, serial, name, change)
 	}
-	a, err := command.SendChange(s, send)
+	answer, err := command.SendChange(s, send)
 	if err != nil {
 		return err
 	}
@@ -275,15 +276,15 @@ func updateAccount(s *command.Session, serial uint64, name string, change apiv1.
 			"exempt": noun.DormancyExemption(x),
 		}
 	}
-	return command.PrintAnswer(s, a, command.BriefOrDetailed(func(p *command.Page, x apiv1.AccountChanged) {
+	return command.PrintAnswer(s, answer, command.BriefOrDetailed(func(p *command.Page, x apiv1.AccountChanged) {
 		p.ConfirmUpdate("user "+before.Name, noun.Changes(fields(before), fields(x.Account)))
 	}, showAccountChange))
 }
 
-func showAccountChange(p *command.Page, x apiv1.AccountChanged) {
-	showAccount(p, x.Account, x.Deleted)
+func showAccountChange(p *command.Page, result apiv1.AccountChanged) {
+	showAccount(p, result.Account, result.Deleted)
 	p.Line("")
-	showTotals(p, map[string]apiv1.AreaTotals{x.Account.Area: x.Totals})
+	showTotals(p, map[string]apiv1.AreaTotals{result.Account.Area: result.Totals})
 }
 
 // markProviderBlock shows on a terminal that the identity provider, not an administrator, has blocked a user.
@@ -399,14 +400,14 @@ func accountExport(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	a, err := command.Read(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[[]byte], error) {
+	answer, err := command.Read(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[[]byte], error) {
 		return c.ExportAccounts(s.Ctx(), serial, o...)
 	})
 	if err != nil {
 		return err
 	}
 	if file := s.String("out"); file != "" {
-		sheet, err := formatExport(file, a.Value)
+		sheet, err := formatExport(file, answer.Value)
 		if err != nil {
 			return err
 		}
@@ -414,12 +415,13 @@ func accountExport(s *command.Session) error {
 			return err
 		}
 		s.Note("wrote %d bytes to %s", len(sheet), file)
-		if a.Revision != 0 {
-			s.Note("the list is at revision %d, which you can pass to `licet account sync --if-revision`", a.Revision)
+		if answer.Revision != 0 {
+			s.Note("the list is at revision %d, which you can pass to `licet account sync --if-revision`",
+				answer.Revision)
 		}
 		return nil
 	}
-	return s.Write(a.Value)
+	return s.Write(answer.Value)
 }
 
 func accountImport(s *command.Session) error {
@@ -431,12 +433,12 @@ func accountImport(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	a, err := importAccounts(s, serial, file.Accounts)
+	answer, err := importAccounts(s, serial, file.Accounts)
 	if err != nil {
 		return withRejectedRows(err, file.Accounts)
 	}
-	a.Raw = withColumns(a.Raw, file)
-	return command.PrintAnswer(s, a, showImported)
+	answer.Raw = withColumns(answer.Raw, file)
+	return command.PrintAnswer(s, answer, showImported)
 }
 
 // importAccounts creates all users of a list, or none. A long list is staged: uploaded in parts, and then applied at

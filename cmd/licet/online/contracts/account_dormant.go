@@ -16,23 +16,23 @@ import (
 // accountDormant is `licet account dormant`. A named user is dormant if they have not logged in for a given number of
 // days.
 func accountDormant() *cli.Command {
-	serial := []string{"INSTANCE"}
+	instanceArg := []string{"INSTANCE"}
 	days := func() cli.Flag { return &cli.StringFlag{Name: "days", Usage: "`N` whole days (UTC) without a login"} }
 	return command.Group("dormant", "find and block users who have not logged in for a long time",
 		command.Verb{
-			Name: "list", Usage: "list the active users who have not logged in for N days", Args: serial,
+			Name: "list", Usage: "list the active users who have not logged in for N days", Args: instanceArg,
 			Flags: command.ViewFlags(days()), Run: dormantList,
 			About: "The days count from the user's last login, or from when they got their seat if that was later.\n" +
 				"licet knows only about the logins that the application checks with it.",
 		}.Command(),
 		command.Verb{
-			Name: "block", Usage: "block the dormant users, which frees their seats", Args: serial,
+			Name: "block", Usage: "block the dormant users, which frees their seats", Args: instanceArg,
 			Flags: command.WriteFlags(days()), Run: dormantBlock,
 			About: "A dormant user gets a seat again at their next login, if one is free. A directory sync doesn't\n" +
 				"unblock them. licet sends a notification to the contract's contact address.",
 		}.Command(),
 		command.Verb{
-			Name: "rule", Usage: "block dormant users now, and then automatically every night", Args: serial,
+			Name: "rule", Usage: "block dormant users now, and then automatically every night", Args: instanceArg,
 			Run:   dormantRule,
 			Flags: command.ReplaceFlags(days(), &cli.BoolFlag{Name: "off", Usage: "remove the rule"}),
 			About: "With --dry-run, the command lists the users it would block today. The rule blocks nobody until\n" +

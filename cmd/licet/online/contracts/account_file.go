@@ -138,14 +138,14 @@ func malformedFileError(name string, faults accountlist.Faults) error {
 // toStagedAccounts converts a file's users for an upload in parts.
 func toStagedAccounts(list []accountlist.Account) []apiv1.StagedAccount {
 	out := make([]apiv1.StagedAccount, len(list))
-	for i, a := range list {
+	for i, account := range list {
 		out[i] = apiv1.StagedAccount{
-			Name:       a.Name,
-			Area:       a.Area,
-			ExternalID: a.ExternalID,
-			Line:       uint32(a.Line), //nolint:gosec // G115: the file's size limits line numbers
+			Name:       account.Name,
+			Area:       account.Area,
+			ExternalID: account.ExternalID,
+			Line:       uint32(account.Line), //nolint:gosec // G115: the file's size limits line numbers
 		}
-		if a.Blocked {
+		if account.Blocked {
 			blocked := apiv1.AccountStateBlocked
 			out[i].State = &blocked
 		}
@@ -182,25 +182,25 @@ func withRejectedRows(err error, list []accountlist.Account) error {
 
 // explainRejectedRow says why an account of the list can't be created.
 func explainRejectedRow(row apiv1.RejectedRow, list []accountlist.Account) string {
-	a, found := accountlist.FindByLine(list, int(row.Line))
+	account, found := accountlist.FindByLine(list, int(row.Line))
 	if !found {
 		return string(row.Code)
 	}
 	byID := ""
-	if a.ExternalID != "" {
-		byID = ", by this name or by the permanent id " + a.ExternalID
+	if account.ExternalID != "" {
+		byID = ", by this name or by the permanent id " + account.ExternalID
 	}
 	switch row.Code {
 	case apiv1.CodeAreaNotFound:
-		return fmt.Sprintf("%s: the instance has no area %s", a.Name, a.Area)
+		return fmt.Sprintf("%s: the instance has no area %s", account.Name, account.Area)
 	case apiv1.CodeAccountExists:
-		return a.Name + " already exists" + byID
+		return account.Name + " already exists" + byID
 	case apiv1.CodeAccountTwice:
-		return a.Name + " also appears earlier in the list" + byID
+		return account.Name + " also appears earlier in the list" + byID
 	case apiv1.CodeSeatLimitReached:
-		return fmt.Sprintf("%s: no seat is free in area %s", a.Name, a.Area)
+		return fmt.Sprintf("%s: no seat is free in area %s", account.Name, account.Area)
 	}
-	return fmt.Sprintf("%s: %s", a.Name, row.Code)
+	return fmt.Sprintf("%s: %s", account.Name, row.Code)
 }
 
 // formatExport converts exported CSV for Excel. The result is a workbook if the file's name asks for one.

@@ -33,7 +33,8 @@ func TestSyncOfThoseWhoLeft(t *testing.T) {
 		"all left": {"name;area;state\nann;primary;No\n", " --block-missing 3", "/syncs?areas=primary&block_missing=3", `[]`},
 	} {
 		f := commandtest.NewFake(t, 200, `{"results":[],"active":{},"blocked":{},"missing":[],"missing_total":0}`)
-		got := run(t, commandtest.EnvironFor(f.Server), strings.Fields("account sync 1 "+peopleFile(t, test.file)+test.flags)...)
+		args := strings.Fields("account sync 1 " + peopleFile(t, test.file) + test.flags)
+		got := run(t, commandtest.EnvironFor(f.Server), args...)
 		if got.Code != command.ExitOK || fmt.Sprint(f.Requests) != "[POST /v1/instances/1"+test.request+"]" ||
 			f.Bodies[0] != `{"accounts":`+test.body+`}` {
 			t.Errorf("%s: got %+v after requests %s with %s, want success after %s with accounts %s",
@@ -43,7 +44,8 @@ func TestSyncOfThoseWhoLeft(t *testing.T) {
 	f := commandtest.NewFake(t, 200, "{}")
 	got := run(t, commandtest.EnvironFor(f.Server), "account", "sync", "1",
 		peopleFile(t, "name,area,state\nann,primary,active\n\nANN,primary,inactive\n"))
-	if got.Code != command.ExitRefused || !strings.Contains(got.Err, "line 4 repeats the user from line 2") || len(f.Requests) > 0 {
+	namesLines := strings.Contains(got.Err, "line 4 repeats the user from line 2")
+	if got.Code != command.ExitRefused || !namesLines || len(f.Requests) > 0 {
 		t.Errorf("duplicate user: got %+v, want a rejection that names lines 4 and 2, before any request", got)
 	}
 }

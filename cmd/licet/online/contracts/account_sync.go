@@ -66,27 +66,30 @@ func accountSync(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	a, err := command.SendChange(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Synced], error) {
+	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Synced], error) {
 		options := []client.SyncOption{
 			client.BlockMissing(uint32(maxMissing)), //nolint:gosec // G115: ParseUint has checked the range
 			client.EmptiedAreas(emptiedAreas...),
 		}
-		a, err := sendSync(ctx, s, c, serial, list, options)
+		answer, err := sendSync(ctx, s, c, serial, list, options)
 		rejectsIDs := client.CodeOf(err) == apiv1.CodeBadRequest && strings.Contains(err.Error(), "external_id")
 		if !rejectsIDs {
-			return a, err
+			return answer, err
 		}
 		s.Note("the node runs an earlier version of licet, which does not recognise renamed users")
 		for i := range list {
 			list[i].ExternalID = ""
 		}
 		return sendSync(ctx, s, c, serial, list, options)
-	})
+	}
+	answer, err := command.SendChange(s, send)
 	if err != nil {
 		return err
 	}
-	a.Raw = withColumns(a.Raw, file)
-	return command.PrintAnswer(s, a, func(p *command.Page, x apiv1.Synced) { showSync(p, list, x, a.DryRun) })
+	answer.Raw = withColumns(answer.Raw, file)
+	return command.PrintAnswer(s, answer, func(p *command.Page, result apiv1.Synced) {
+		showSync(p, list, result, answer.DryRun)
+	})
 }
 
 // sendSync sends a list at once, or in parts if it is long.
@@ -107,21 +110,21 @@ func sendSync(
 func stageAndApply[T any](
 	ctx context.Context, s *command.Session, c *client.Client, serial uint64, list []apiv1.StagedAccount,
 	apply func(apiv1.StagedList) (*client.Answer[T], error),
-) (a *client.Answer[T], err error) {
+) (answer *client.Answer[T], err error) {
 	progress := s.NewProgress("users sent", int64(len(list)), formatCount)
 	upload, err := c.Stage(ctx, serial, list, func(accounts int) { progress.Add(int64(accounts)) })
 	progress.Done()
 	if err == nil {
-		a, err = apply(upload)
+		answer, err = apply(upload)
 	}
 	var e *client.Error
 	rejected := errors.As(err, &e) && e.Status >= http.StatusBadRequest && e.Status < http.StatusInternalServerError
-	dryRunDone := err == nil && a.DryRun
+	dryRunDone := err == nil && answer.DryRun
 	// Keep the upload if the outcome is unknown, because the cluster may still apply the request.
 	if rejected || dryRunDone {
 		_, _ = c.DropStaged(ctx, serial, upload.Staging) // otherwise the cluster forgets it in an hour
 	}
-	return a, err
+	return answer, err
 }
 
 func formatCount(n int64) string { return strconv.FormatInt(n, 10) }
@@ -165,23 +168,24 @@ func readActiveUsers(
 func selectActiveUsers(
 	s *command.Session, all []accountlist.Account,
 ) (list []apiv1.StagedAccount, emptiedAreas []string, err error) {
-	lines := map[string]int{}
+	lineByName := map[string]int{}
 	hasActiveUser := map[string]bool{}
 	var active []accountlist.Account
-	for _, a := range all {
-		key := strings.ToLower(a.Name)
-		if first, duplicate := lines[key]; duplicate {
+	for _, account := range all {
+		key := strings.ToLower(account.Name)
+		if first, duplicate := lineByName[key]; duplicate {
 			return nil, nil, &client.Error{
 				Code: apiv1.CodeAccountTwice, Status: http.StatusConflict,
-				Next:   "List each user only once. Names that differ only in case count as the same user.",
-				Detail: fmt.Sprintf("%s: line %d repeats the user from line %d: %s", s.Args[1], a.Line, first, a.Name),
+				Next: "List each user only once. Names that differ only in case count as the same user.",
+				Detail: fmt.Sprintf("%s: line %d repeats the user from line %d: %s",
+					s.Args[1], account.Line, first, account.Name),
 			}
 		}
-		lines[key] = a.Line
-		if !a.Blocked {
-			active = append(active, a)
+		lineByName[key] = account.Line
+		if !account.Blocked {
+			active = append(active, account)
 		}
-		hasActiveUser[a.Area] = hasActiveUser[a.Area] || !a.Blocked
+		hasActiveUser[account.Area] = hasActiveUser[account.Area] || !account.Blocked
 	}
 	if err := checkIDs(s.Args[1], active); err != nil {
 		return nil, nil, err
@@ -204,9 +208,9 @@ func selectActiveUsers(
 // checkIDs refuses a file in which two people have one permanent id (rule A3). The cluster would
 // refuse it too, but does not know the lines of the file.
 func checkIDs(file string, list []accountlist.Account) error {
-	lines := map[string]int{}
-	for _, a := range list {
-		if first, duplicate := lines[a.ExternalID]; duplicate && a.ExternalID != "" {
+	lineByID := map[string]int{}
+	for _, account := range list {
+		if first, duplicate := lineByID[account.ExternalID]; duplicate && account.ExternalID != "" {
 			return &client.Error{
 				Code:   apiv1.CodeAccountTwice,
 				Status: http.StatusConflict,
@@ -214,14 +218,14 @@ func checkIDs(file string, list []accountlist.Account) error {
 					"%s: lines %d and %d have the same permanent id: %s",
 					file,
 					first,
-					a.Line,
-					a.ExternalID,
+					account.Line,
+					account.ExternalID,
 				),
 				Next: "List each person once. If these are different people, " +
 					"choose other ids with --id-column COLUMN, or --id-column none.",
 			}
 		}
-		lines[a.ExternalID] = a.Line
+		lineByID[account.ExternalID] = account.Line
 	}
 	return nil
 }

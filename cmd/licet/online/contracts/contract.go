@@ -109,11 +109,11 @@ func showShortfalls(s *command.Session, p *command.Page, id string) {
 	if err != nil {
 		return // the contract is loaded, and `licet doctor` has the same warnings
 	}
-	for _, c := range all.Value.Contracts {
-		for _, x := range c.Shortfalls {
-			if c.ID == id && x.Pool != "" && !noun.IsDeliberateShortfall(x) {
-				w := noun.ShortfallWarning(c, x)
-				p.Line("Warning: %s. %s", w.What, w.Next)
+	for _, contract := range all.Value.Contracts {
+		for _, shortfall := range contract.Shortfalls {
+			if contract.ID == id && shortfall.Pool != "" && !noun.IsDeliberateShortfall(shortfall) {
+				warning := noun.ShortfallWarning(contract, shortfall)
+				p.Line("Warning: %s. %s", warning.What, warning.Next)
 			}
 		}
 	}
@@ -205,7 +205,7 @@ func contractUsage(s *command.Session) error {
 	fetch := func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.ContractUsage], error) {
 		return c.ContractUsage(s.Ctx(), s.Args[0], month, o...)
 	}
-	a, err := command.Read(s, fetch)
+	answer, err := command.Read(s, fetch)
 	var e *client.Error
 	if errors.As(err, &e) && e.Code == apiv1.CodeBadRequest {
 		e.Next = "Choose a month with --month, such as " + time.Now().UTC().Format("2006-01") + "."
@@ -214,9 +214,9 @@ func contractUsage(s *command.Session) error {
 		return err
 	}
 	if s.IsSet("out") {
-		if err := s.Save(s.String("out"), noun.SignedUsageFile(a.Value), command.PublicMode); err != nil {
+		if err := s.Save(s.String("out"), noun.SignedUsageFile(answer.Value), command.PublicMode); err != nil {
 			return err
 		}
 	}
-	return command.PrintAnswer(s, a, func(p *command.Page, u apiv1.ContractUsage) { signing.ShowUsage(p, u) })
+	return command.PrintAnswer(s, answer, func(p *command.Page, u apiv1.ContractUsage) { signing.ShowUsage(p, u) })
 }

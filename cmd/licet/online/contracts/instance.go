@@ -73,7 +73,8 @@ func Instance() *cli.Command {
 			Run:   instanceKey,
 		}.Command(),
 		command.Verb{
-			Name: "replace-key", BriefInPipes: true, Usage: "replace a license key that has leaked", Args: []string{"INSTANCE"},
+			Name: "replace-key", BriefInPipes: true, Usage: "replace a license key that has leaked",
+			Args:  []string{"INSTANCE"},
 			Flags: command.WriteFlags(out()),
 			Run:   instanceWrite("replace", "the license key of instance", (*client.Client).ReplaceInstanceKey),
 			About: "All earlier keys stop working, and the instance keeps its users. Install the new key in the\n" +
@@ -174,11 +175,12 @@ func instanceCreate(s *command.Session) error {
 }
 
 func createInstance(s *command.Session, creation apiv1.InstanceCreation) error {
-	a, err := command.SendChange(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Instance], error) {
+	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Instance], error) {
 		return c.CreateInstanceFor(ctx, creation)
-	})
-	return printInstance(s, a, err, func(p *command.Page, x apiv1.Instance) {
-		p.Confirm("create", "instance %s with the serial number %d", x.Name, x.Serial)
+	}
+	a, err := command.SendChange(s, send)
+	return printInstance(s, a, err, func(p *command.Page, instance apiv1.Instance) {
+		p.Confirm("create", "instance %s with the serial number %d", instance.Name, instance.Serial)
 	})
 }
 
@@ -204,26 +206,27 @@ func instanceUpdate(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	a, err := command.SendChange(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Instance], error) {
+	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Instance], error) {
 		return c.ChangeInstance(ctx, serial, change)
-	})
-	return printInstance(s, a, err, func(p *command.Page, x apiv1.Instance) {
-		p.ConfirmUpdate("instance "+x.Name, noun.Changes(updatableFields(before), updatableFields(x)))
-		showExcessUsers(p, x)
+	}
+	answer, err := command.SendChange(s, send)
+	return printInstance(s, answer, err, func(p *command.Page, instance apiv1.Instance) {
+		p.ConfirmUpdate("instance "+instance.Name, noun.Changes(updatableFields(before), updatableFields(instance)))
+		showExcessUsers(p, instance)
 	})
 }
 
 // updatableFields is the part of an instance that an update can change.
-func updatableFields(x apiv1.Instance) any {
+func updatableFields(instance apiv1.Instance) any {
 	allocation := apiv1.Quantities{}
-	for name, area := range x.Areas {
+	for name, area := range instance.Areas {
 		allocation[name] = area.Allocation
 	}
-	return map[string]any{"allocation": allocation, "site": x.Site, "note": x.Note}
+	return map[string]any{"allocation": allocation, "site": instance.Site, "note": instance.Note}
 }
 
-func showExcessUsers(p *command.Page, x apiv1.Instance) {
-	for _, area := range noun.AreasOf(x) {
+func showExcessUsers(p *command.Page, instance apiv1.Instance) {
+	for _, area := range noun.AreasOf(instance) {
 		if area.MustRemove > 0 {
 			p.Line("Warning: area %s has %s too many.", command.Sanitise(area.Name),
 				humanize.Plural(area.MustRemove, "active user"))
@@ -233,20 +236,20 @@ func showExcessUsers(p *command.Page, x apiv1.Instance) {
 
 // printInstance prints an instance after a change. With --out, it saves the license key to that file.
 func printInstance(
-	s *command.Session, a *client.Answer[apiv1.Instance], err error, confirm func(*command.Page, apiv1.Instance),
+	s *command.Session, answer *client.Answer[apiv1.Instance], err error, confirm func(*command.Page, apiv1.Instance),
 ) error {
 	if err != nil {
 		return err
 	}
 	file := s.String("out")
-	if file != "" && a.Value.Key != "" {
-		if err := s.Save(file, []byte(a.Value.Key+"\n"), command.SecretMode); err != nil {
-			return command.Failf(command.ExitInternal,
-				fmt.Sprintf("The change itself succeeded. Get the key with `licet instance key %d`.", a.Value.Serial),
-				"%v", err)
+	if file != "" && answer.Value.Key != "" {
+		if err := s.Save(file, []byte(answer.Value.Key+"\n"), command.SecretMode); err != nil {
+			next := fmt.Sprintf("The change itself succeeded. Get the key with `licet instance key %d`.",
+				answer.Value.Serial)
+			return command.Failf(command.ExitInternal, next, "%v", err)
 		}
 	}
-	return command.PrintAnswer(s, a, func(p *command.Page, instance apiv1.Instance) {
+	return command.PrintAnswer(s, answer, func(p *command.Page, instance apiv1.Instance) {
 		command.BriefOrDetailed(confirm, showInstance)(p, instance)
 		switch {
 		case instance.Key == "":
@@ -273,12 +276,12 @@ func instanceWrite(
 		change := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Instance], error) {
 			return send(c, ctx, serial)
 		}
-		confirm := func(p *command.Page, x apiv1.Instance) { p.Confirm(verb, "%s %s", object, x.Name) }
+		confirm := func(p *command.Page, instance apiv1.Instance) { p.Confirm(verb, "%s %s", object, instance.Name) }
 		if verb != "replace" { // Only a replacement issues a key.
 			return command.ChangeAndPrint(s, change, command.BriefOrDetailed(confirm, showInstance))
 		}
-		a, err := command.SendChange(s, change)
-		return printInstance(s, a, err, confirm)
+		answer, err := command.SendChange(s, change)
+		return printInstance(s, answer, err, confirm)
 	}
 }
 
@@ -315,25 +318,27 @@ func instanceKey(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	a, err := command.Read(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.LicenseKey], error) {
+	fetch := func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.LicenseKey], error) {
 		return c.InstanceKey(s.Ctx(), serial, o...)
-	})
+	}
+	answer, err := command.Read(s, fetch)
 	if err != nil {
 		return err
 	}
-	if s.Bool("proof") && a.Value.Proof == "" {
+	if s.Bool("proof") && answer.Value.Proof == "" {
 		return command.NoProofError("the license key")
 	}
-	text := s.WithProof(a.Value.Proof, a.Value.Key)
+	text := s.WithProof(answer.Value.Proof, answer.Value.Key)
 	file := s.String("out")
 	if file != "" {
 		if err := s.Save(file, []byte(text+"\n"), command.SecretMode); err != nil {
 			return err
 		}
 	}
-	return command.PrintAnswer(s, a, func(p *command.Page, k apiv1.LicenseKey) {
+	return command.PrintAnswer(s, answer, func(p *command.Page, k apiv1.LicenseKey) {
 		if file != "" {
-			p.Line("The license key of instance %d, revision %d, is in %s.", k.Serial, k.Revision, command.Sanitise(file))
+			p.Line("The license key of instance %d, revision %d, is in %s.", k.Serial, k.Revision,
+				command.Sanitise(file))
 			return
 		}
 		p.Line("%s", text)
@@ -359,18 +364,19 @@ func instanceActivate(s *command.Session) error {
 		return s.Usagef("--key: %s is empty", s.String("key"))
 	}
 	s.LicenseKey = key
-	a, err := command.SendChange(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Instance], error) {
+	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Instance], error) {
 		return c.Activate(ctx, key, active)
-	})
+	}
+	answer, err := command.SendChange(s, send)
 	if client.CodeOf(err) == apiv1.CodeUnauthorized && !strings.HasPrefix(key, signed.LicenseKeyKind) {
 		s.Note("%s contains no license key; a license key starts with %s", s.String("key"), signed.LicenseKeyKind)
 	}
 	if err != nil {
 		return err
 	}
-	return command.PrintAnswer(s, a, command.BriefOrDetailed(func(p *command.Page, x apiv1.Instance) {
-		p.Confirm("activate", "instance %s", x.Name)
-		showExcessUsers(p, x)
+	return command.PrintAnswer(s, answer, command.BriefOrDetailed(func(p *command.Page, instance apiv1.Instance) {
+		p.Confirm("activate", "instance %s", instance.Name)
+		showExcessUsers(p, instance)
 	}, showInstance))
 }
 

@@ -30,14 +30,14 @@ func readInstanceArguments(s *command.Session) (list []apiv1.InstanceCreation, e
 		if err := cmp.Or(signed.CheckName("NAME", name), numberErr); err != nil {
 			return nil, s.Usagef("%.80q is not of the form NAME=NUMBER: %v", arg, err)
 		}
-		if slices.ContainsFunc(list, func(x apiv1.InstanceCreation) bool { return x.Name == name }) {
+		if slices.ContainsFunc(list, func(creation apiv1.InstanceCreation) bool { return creation.Name == name }) {
 			return nil, s.Usagef("%s is given twice", name)
 		}
-		x := apiv1.InstanceCreation{Contract: s.Args[0], Name: name, Allocation: apiv1.Quantities{area: n}}
-		if err := s.ReadFields(noun.InstanceCreationFields, &x); err != nil {
+		creation := apiv1.InstanceCreation{Contract: s.Args[0], Name: name, Allocation: apiv1.Quantities{area: n}}
+		if err := s.ReadFields(noun.InstanceCreationFields, &creation); err != nil {
 			return nil, err
 		}
-		list = append(list, x)
+		list = append(list, creation)
 	}
 	return list, checkTotalAllocation(s, list, area)
 }
@@ -51,10 +51,10 @@ func checkTotalAllocation(s *command.Session, list []apiv1.InstanceCreation, are
 	}
 	defer c.Close()
 	var total uint64
-	for _, x := range list {
-		total += x.Allocation[area]
-		x.Allocation = apiv1.Quantities{area: total}
-		if _, err := c.CreateInstanceFor(client.WithDryRun(s.Ctx()), x); err != nil {
+	for _, creation := range list {
+		total += creation.Allocation[area]
+		creation.Allocation = apiv1.Quantities{area: total}
+		if _, err := c.CreateInstanceFor(client.WithDryRun(s.Ctx()), creation); err != nil {
 			return err
 		}
 	}

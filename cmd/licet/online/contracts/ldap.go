@@ -54,16 +54,16 @@ func directoryAreas(s *command.Session, common string) (areas []ldapArea, err er
 func readDirectoryUsers(
 	s *command.Session, serial uint64,
 ) (list []apiv1.StagedAccount, emptiedAreas []string, err error) {
-	d, err := directory.New(s)
+	source, err := directory.New(s)
 	if err != nil {
 		return nil, nil, err
 	}
-	areas, err := directoryAreas(s, d.Filter)
+	areas, err := directoryAreas(s, source.Filter)
 	if err != nil {
 		return nil, nil, err
 	}
 	builder := newUserListBuilder()
-	err = d.Read(func() error { return builder.build(s, d, serial, areas) })
+	err = source.Read(func() error { return builder.build(s, source, serial, areas) })
 	if err != nil {
 		return nil, nil, err
 	}
@@ -76,7 +76,7 @@ func readDirectoryUsers(
 			"already have one", humanize.Plural(builder.disabled, "disabled account"))
 	}
 	if len(builder.accounts)+len(builder.emptiedAreas) == 0 {
-		return nil, nil, d.NoUsersError()
+		return nil, nil, source.NoUsersError()
 	}
 	for _, area := range areas {
 		builder.noteEmptyArea(s, area.name)
@@ -102,12 +102,12 @@ func (builder *userListBuilder) build(
 	defer c.Close()
 	page := client.AccountPage{Limit: accountPageSize}
 	for {
-		a, err := c.Accounts(s.Ctx(), serial, page)
+		answer, err := c.Accounts(s.Ctx(), serial, page)
 		if err != nil {
 			return err
 		}
-		builder.addExistingAccounts(a.Value.Accounts)
-		page.After = a.Value.Next
+		builder.addExistingAccounts(answer.Value.Accounts)
+		page.After = answer.Value.Next
 		if page.After == "" {
 			return builder.resolveNames(d.FindByName)
 		}

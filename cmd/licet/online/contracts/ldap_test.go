@@ -134,7 +134,8 @@ func TestDirectoryAreas(t *testing.T) {
 
 // A directory that is not there, or says nothing, is one that can't be reached (exit code 6).
 func TestDirectoryUnreachable(t *testing.T) {
-	got := run(t, nil, "account", "sync", "1", "--ldap", "ldap://"+commandtest.UnreachableAddress, "--base", "dc=acme", "--area", "primary")
+	got := run(t, nil, "account", "sync", "1", "--ldap", "ldap://"+commandtest.UnreachableAddress,
+		"--base", "dc=acme", "--area", "primary")
 	if got.Code != command.ExitUnreachable ||
 		!strings.Contains(got.Err, "directory "+commandtest.UnreachableAddress+": licet could not connect") ||
 		!strings.Contains(got.Err, "Nothing was changed.") {

@@ -132,27 +132,27 @@ func (builder *userListBuilder) rankEntry(e areaEntry, account *apiv1.Account) i
 // administrator's block (rule A3). If several entries share a blocked user's name, the blocked person may still be one
 // of them, even one that is disabled or outside the filter. The result is then "", which keeps the block.
 func (builder *userListBuilder) choosePermanentID(
-	e areaEntry, account *apiv1.Account, findByName func(string) ([]directory.Person, error),
+	entry areaEntry, account *apiv1.Account, findByName func(string) ([]directory.Person, error),
 ) (string, error) {
-	if !blockedByAdmin(account) || e.ID == "" || strings.EqualFold(e.ID, account.ExternalID) {
-		return e.ID, nil
+	if !blockedByAdmin(account) || entry.ID == "" || strings.EqualFold(entry.ID, account.ExternalID) {
+		return entry.ID, nil
 	}
-	matches, err := findByName(e.Name)
+	matches, err := findByName(entry.Name)
 	switch {
 	case err != nil:
 		return "", err
-	case len(matches) > 1 || len(builder.entries[names.Key(e.Name)]) > 1:
+	case len(matches) > 1 || len(builder.entries[names.Key(entry.Name)]) > 1:
 		builder.notes = append(builder.notes, fmt.Sprintf("%s stays blocked, because several entries have that name. "+
-			"If %s is another person, run `licet account unblock`", e.Name, e.DN))
+			"If %s is another person, run `licet account unblock`", entry.Name, entry.DN))
 		return "", nil
 	case account.ExternalID != "":
 		builder.notes = append(
 			builder.notes,
 			fmt.Sprintf("an administrator has blocked %s, but that name now belongs to another "+
-				"entry, %s, which doesn't inherit the block", e.Name, e.DN),
+				"entry, %s, which doesn't inherit the block", entry.Name, entry.DN),
 		)
 	}
-	return e.ID, nil
+	return entry.ID, nil
 }
 
 func blockedByAdmin(a *apiv1.Account) bool { return a != nil && a.Reason == "admin" && !a.Dormant }

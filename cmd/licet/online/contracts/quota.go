@@ -17,14 +17,14 @@ import (
 
 // quotaGroup is `licet contract quota`. The API calls a quota a share.
 func quotaGroup() *cli.Command {
-	site := []string{"CONTRACT", "SITE"}
+	args := []string{"CONTRACT", "SITE"}
 	return command.Group("quota", "limit how much of a contract each site can use",
 		command.Verb{
-			Name: "list", Usage: "list the quotas of a contract, and how much of each is used", Args: site[:1],
+			Name: "list", Usage: "list the quotas of a contract, and how much of each is used", Args: args[:1],
 			Flags: command.ViewFlags(), Run: quotaList,
 		}.Command(),
 		command.Verb{
-			Name: "set", Usage: "create or update the quota of a site", Args: site, Run: quotaSet, BriefInPipes: true,
+			Name: "set", Usage: "create or update the quota of a site", Args: args, Run: quotaSet, BriefInPipes: true,
 			Flags: command.ReplaceFlags(
 				&cli.StringSliceFlag{
 					Name:  "area",
@@ -40,7 +40,7 @@ func quotaGroup() *cli.Command {
 		}.Command(),
 		command.Verb{
 			Name: "delete", Usage: "remove the quota of a site, so that it can use any part of the contract",
-			Args: site, Flags: command.ReplaceFlags(), Run: quotaDelete,
+			Args: args, Flags: command.ReplaceFlags(), Run: quotaDelete,
 		}.Command(),
 	)
 }
@@ -63,12 +63,13 @@ func quotaSet(s *command.Session) error {
 		return s.Usagef("--area or --product is missing")
 	}
 	before := apiv1.Share{Revision: client.AbsentRevision}
-	a, err := command.SendChange(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Share], error) {
+	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Share], error) {
 		all, err := c.Shares(s.Ctx(), s.Args[0])
 		if err != nil {
 			return nil, err
 		}
-		if i := slices.IndexFunc(all.Value.Shares, func(x apiv1.Share) bool { return x.Site == s.Args[1] }); i >= 0 {
+		isForSite := func(quota apiv1.Share) bool { return quota.Site == s.Args[1] }
+		if i := slices.IndexFunc(all.Value.Shares, isForSite); i >= 0 {
 			before = all.Value.Shares[i]
 		}
 		if s.Bool("replace") {
@@ -81,47 +82,48 @@ func quotaSet(s *command.Session) error {
 			return c.PutShare(ctx, s.Args[0], s.Args[1], change)
 		}
 		return command.SendIfUnchanged(ctx, s, before.Revision, put)
-	})
+	}
+	answer, err := command.SendChange(s, send)
 	if err != nil {
 		return err
 	}
-	changes := noun.Changes(quotaLimits(before), quotaLimits(a.Value))
+	changes := noun.Changes(quotaLimits(before), quotaLimits(answer.Value))
 	if len(before.Lines) > 0 {
 		s.NoteChanges(changes)
 	}
-	return command.PrintAnswer(s, a, command.BriefOrDetailed(
-		func(p *command.Page, x apiv1.Share) { p.ConfirmUpdate("the quota of site "+x.Site, changes) },
-		func(p *command.Page, x apiv1.Share) { showQuotas(p, x) }))
+	return command.PrintAnswer(s, answer, command.BriefOrDetailed(
+		func(p *command.Page, quota apiv1.Share) { p.ConfirmUpdate("the quota of site "+quota.Site, changes) },
+		func(p *command.Page, quota apiv1.Share) { showQuotas(p, quota) }))
 }
 
 // quotaLimits returns a quota's limits by area and by product.
-func quotaLimits(x apiv1.Share) apiv1.ShareChange {
-	lines := apiv1.ShareChange{Areas: apiv1.Quantities{}, Products: apiv1.Quantities{}}
-	for _, line := range x.Lines {
+func quotaLimits(quota apiv1.Share) apiv1.ShareChange {
+	limits := apiv1.ShareChange{Areas: apiv1.Quantities{}, Products: apiv1.Quantities{}}
+	for _, line := range quota.Lines {
 		if line.Of == "area" {
-			lines.Areas[line.Name] = line.Share
+			limits.Areas[line.Name] = line.Share
 		} else {
-			lines.Products[line.Name] = line.Share
+			limits.Products[line.Name] = line.Share
 		}
 	}
-	return lines
+	return limits
 }
 
 func quotaDelete(s *command.Session) error {
 	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Share], error) {
 		return c.RemoveShare(ctx, s.Args[0], s.Args[1])
 	}
-	return command.ChangeAndPrint(s, send, func(p *command.Page, x apiv1.Share) {
-		p.Line("Site %s has no quota in contract %s.", command.Sanitise(x.Site), command.Sanitise(x.Contract))
+	return command.ChangeAndPrint(s, send, func(p *command.Page, quota apiv1.Share) {
+		p.Line("Site %s has no quota in contract %s.", command.Sanitise(quota.Site), command.Sanitise(quota.Contract))
 	})
 }
 
 func showQuotas(p *command.Page, list ...apiv1.Share) {
 	var rows [][]string
-	for _, x := range list {
-		for _, line := range x.Lines {
+	for _, quota := range list {
+		for _, line := range quota.Lines {
 			rows = append(rows, []string{
-				x.Site, line.Of, line.Name, humanize.FormatUint(line.Share), humanize.FormatUint(line.Taken),
+				quota.Site, line.Of, line.Name, humanize.FormatUint(line.Share), humanize.FormatUint(line.Taken),
 			})
 		}
 	}

@@ -100,8 +100,8 @@ func requestOpen(s *command.Session) error {
 	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.LicenseRequest], error) {
 		return c.OpenRequest(ctx, opening)
 	}
-	a, err := command.SendChange(s, send)
-	return printRequest(s, a, err)
+	answer, err := command.SendChange(s, send)
+	return printRequest(s, answer, err)
 }
 
 // requestID reads the number of a request.
@@ -123,8 +123,8 @@ func requestClose(state string) func(*command.Session) error {
 		send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.LicenseRequest], error) {
 			return c.CloseRequest(ctx, id, apiv1.LicenseRequestClosing{As: state, Note: s.String("note")})
 		}
-		a, err := command.SendChange(s, send)
-		return printRequest(s, a, err)
+		answer, err := command.SendChange(s, send)
+		return printRequest(s, answer, err)
 	}
 }
 

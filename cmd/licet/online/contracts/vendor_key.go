@@ -52,18 +52,18 @@ func vendorKeyApply(s *command.Session) error {
 		return c.ChangeVendorKeys(ctx, document)
 	}
 	return command.ChangeAndPrint(s, send, func(p *command.Page, changed apiv1.VendorKeyChange) {
-		if k := changed.Added; k != nil {
+		if key := changed.Added; key != nil {
 			name, limits := "", ""
-			if k.Name != "" {
-				name = " (" + command.Sanitise(k.Name) + ")"
+			if key.Name != "" {
+				name = " (" + command.Sanitise(key.Name) + ")"
 			}
-			if k.Limits != nil {
+			if key.Limits != nil {
 				limits = ", within its limits"
 			}
-			p.Line("The cluster accepts contracts from key %s%s%s.", k.ID, name, limits)
+			p.Line("The cluster accepts contracts from key %s%s%s.", key.ID, name, limits)
 		}
-		if k := changed.Revoked; k != nil {
-			p.Line("The cluster rejects new contracts signed with key %s.", k.ID)
+		if key := changed.Revoked; key != nil {
+			p.Line("The cluster rejects new contracts signed with key %s.", key.ID)
 		}
 		for _, line := range noun.RevokedRevisionNotes(changed) {
 			p.Line("%s", line)
@@ -83,27 +83,29 @@ func vendorKeyList(s *command.Session) error {
 		if p.Brief {
 			active, atStart = "active", "the start"
 		}
-		for _, k := range list.VendorKeys {
-			ranks[k.Vendor]++
+		for _, key := range list.VendorKeys {
+			ranks[key.Vendor]++
 			state := active
 			since := atStart
 			var actor, signedWith string
-			if k.Limits != nil {
+			if key.Limits != nil {
 				state = active + ", with limits"
 			}
-			if k.Added != nil {
-				since = humanize.FormatTime(*k.Added)
-				actor = k.AddedBy
-				signedWith = k.AddedWith
+			if key.Added != nil {
+				since = humanize.FormatTime(*key.Added)
+				actor = key.AddedBy
+				signedWith = key.AddedWith
 			}
-			if k.Revoked != nil {
+			if key.Revoked != nil {
 				state = "revoked"
-				since = humanize.FormatTime(*k.Revoked)
-				actor = k.RevokedBy
-				signedWith = k.RevokedWith
+				since = humanize.FormatTime(*key.Revoked)
+				actor = key.RevokedBy
+				signedWith = key.RevokedWith
 			}
-			rank := humanize.JoinNonEmpty(" of ", strconv.Itoa(ranks[k.Vendor]), k.Vendor)
-			rows = append(rows, []string{rank, k.ID, k.Name, state, since, actor, signedWith, command.PEMBody(k.Pem)})
+			rank := humanize.JoinNonEmpty(" of ", strconv.Itoa(ranks[key.Vendor]), key.Vendor)
+			rows = append(rows, []string{
+				rank, key.ID, key.Name, state, since, actor, signedWith, command.PEMBody(key.Pem),
+			})
 		}
 		p.Table([]string{"RANK", "ID", "NAME", "STATE", "SINCE", "BY", "SIGNED WITH", "PUBLIC KEY"}, rows)
 	})

@@ -34,34 +34,35 @@ func (d *doctor) checkLocalNode(options *client.Options) error { //nolint:unpara
 
 // checkConfiguredNode checks a node's files, ports and peers. Where the user has given no endpoints, CA or token, it
 // puts the node's own into options.
-func (d *doctor) checkConfiguredNode(c config.Config, options *client.Options) {
-	d.checkHTTPCertificate(c.HTTP)
-	if err := server.CheckAPIHost(c.HTTP); err != nil {
-		d.Warn("certificates", server.HostRemedy(c.Node.ID), "%v", err)
+func (d *doctor) checkConfiguredNode(cfg config.Config, options *client.Options) {
+	d.checkHTTPCertificate(cfg.HTTP)
+	if err := server.CheckAPIHost(cfg.HTTP); err != nil {
+		d.Warn("certificates", server.HostRemedy(cfg.Node.ID), "%v", err)
 	}
-	d.checkDirectory(c)
-	d.checkDisk(c.Node.DataDir)
-	certificates, err := transport.LoadCertificates(server.CertificateFiles(c))
+	d.checkDirectory(cfg)
+	d.checkDisk(cfg.Node.DataDir)
+	certificates, err := transport.LoadCertificates(server.CertificateFiles(cfg))
 	if err != nil {
 		d.Fail("certificates",
-			"Issue a new certificate: `licet cluster tls node "+c.Node.ID+"`, or through your own CA.", "%v", err)
+			"Issue a new certificate: `licet cluster tls node "+cfg.Node.ID+"`, or through your own CA.", "%v", err)
 		return
 	}
-	d.checkCertificate(c, certificates)
-	endpoints := d.surveyNodes(c, certificates)
+	d.checkCertificate(cfg, certificates)
+	endpoints := d.surveyNodes(cfg, certificates)
 	if len(endpoints) == 0 {
-		endpoints = []string{c.HTTP.Advertise}
+		endpoints = []string{cfg.HTTP.Advertise}
 	}
 	if given, _ := d.FlagOrEnv("endpoints", "LICET_ENDPOINTS"); given == "" {
 		options.Endpoints = endpoints
 		options.Discover = false
 	}
-	if options.CA == nil && c.HTTP.Cert == c.TLS.Cert {
-		options.CA, _ = os.ReadFile(c.TLS.CA) // LoadCertificates has just read this file
+	if options.CA == nil && cfg.HTTP.Cert == cfg.TLS.Cert {
+		options.CA, _ = os.ReadFile(cfg.TLS.CA) // LoadCertificates has just read this file
 	}
 	if options.Token == "" {
 		// The check of the configuration reports an invalid token file.
-		options.Token, _ = server.ReadSecret("auth.operator_token_file", c.Auth.OperatorTokenFile, server.MinTokenBytes)
+		tokenFile := cfg.Auth.OperatorTokenFile
+		options.Token, _ = server.ReadSecret("auth.operator_token_file", tokenFile, server.MinTokenBytes)
 	}
 }
 
@@ -87,57 +88,57 @@ func (d *doctor) checkHTTPCertificate(c config.HTTP) {
 }
 
 // checkCertificate checks the certificate that the node presents to other nodes.
-func (d *doctor) checkCertificate(c config.Config, certificates *transport.Certificates) {
+func (d *doctor) checkCertificate(cfg config.Config, certificates *transport.Certificates) {
 	expiry := certificates.NotAfter()
 	switch name := certificates.Identity().Name; {
-	case name != c.Node.ID:
+	case name != cfg.Node.ID:
 		d.Fail("certificates", "Correct tls.cert or node.id.",
-			"%s is the certificate of node %s, not of %s", c.TLS.Cert, name, c.Node.ID)
-	case c.TLS.CaKey != "" && time.Until(expiry) < noun.CertificateWarningPeriod:
+			"%s is the certificate of node %s, not of %s", cfg.TLS.Cert, name, cfg.Node.ID)
+	case cfg.TLS.CaKey != "" && time.Until(expiry) < noun.CertificateWarningPeriod:
 		d.Warn("certificates", "Switch to a new CA, as described in docs/tls.md.",
-			"the CA certificate in %s %s", c.TLS.CA, health.FormatExpiry(expiry))
-	case c.TLS.CaKey != "":
-		d.OK("certificates", "the node issues its own certificate with %s, and renews it every day", c.TLS.CaKey)
+			"the CA certificate in %s %s", cfg.TLS.CA, health.FormatExpiry(expiry))
+	case cfg.TLS.CaKey != "":
+		d.OK("certificates", "the node issues its own certificate with %s, and renews it every day", cfg.TLS.CaKey)
 	case time.Until(expiry) < noun.CertificateWarningPeriod:
 		d.Warn("certificates", "Issue a new certificate and replace the file.",
-			"%s, or a CA certificate in its chain, %s", c.TLS.Cert, health.FormatExpiry(expiry))
+			"%s, or a CA certificate in its chain, %s", cfg.TLS.Cert, health.FormatExpiry(expiry))
 	default:
 		d.OK("certificates", "%s matches its key and chains to %s; it %s",
-			c.TLS.Cert, c.TLS.CA, health.FormatExpiry(expiry))
+			cfg.TLS.Cert, cfg.TLS.CA, health.FormatExpiry(expiry))
 	}
 }
 
 // checkDirectory checks that the data directory belongs to this node, and that the node can start from it.
-func (d *doctor) checkDirectory(c config.Config) {
-	owner, err := cluster.DirectoryOf(c.Node.DataDir)
+func (d *doctor) checkDirectory(cfg config.Config) {
+	owner, err := cluster.DirectoryOf(cfg.Node.DataDir)
 	needsRejoin := owner.Left || owner.Copy
 	switch {
 	case err != nil:
-		d.Fail("data", "Check the owner and mode of the directory. If the file is damaged, "+rejoinAdvice(c),
-			"%s: %v", c.Node.DataDir, err)
+		d.Fail("data", "Check the owner and mode of the directory. If the file is damaged, "+rejoinAdvice(cfg),
+			"%s: %v", cfg.Node.DataDir, err)
 	case owner.Node == "":
-		d.OK("data", "%s contains no node data yet", c.Node.DataDir)
-	case owner.Node != c.Node.ID:
+		d.OK("data", "%s contains no node data yet", cfg.Node.DataDir)
+	case owner.Node != cfg.Node.ID:
 		d.Fail("data", "Correct node.id or node.data_dir.",
-			"%s has the data of node %s, not of %s", c.Node.DataDir, owner.Node, c.Node.ID)
-	case c.Cluster.Rejoin && needsRejoin:
+			"%s has the data of node %s, not of %s", cfg.Node.DataDir, owner.Node, cfg.Node.ID)
+	case cfg.Cluster.Rejoin && needsRejoin:
 		d.Warn("data", "Start the node while the other nodes are running.",
-			"%s is a copy, or belongs to a former member: the node will rejoin", c.Node.DataDir)
+			"%s is a copy, or belongs to a former member: the node will rejoin", cfg.Node.DataDir)
 	case owner.Copy && !owner.Left:
 		next := "If the original is gone, set cluster.rejoin to true, " +
 			"start the node and run `licet cluster replace " + owner.Node + "`."
-		d.Fail("data", next, "%s is a copy of another directory", c.Node.DataDir)
+		d.Fail("data", next, "%s is a copy of another directory", cfg.Node.DataDir)
 	case owner.Left:
-		d.Fail("data", "To rejoin the cluster, "+rejoinAdvice(c),
+		d.Fail("data", "To rejoin the cluster, "+rejoinAdvice(cfg),
 			"node %s left its cluster, or was removed, replaced or left behind", owner.Node)
 	case owner.Cluster == "":
-		d.OK("data", "%s belongs to node %s, and contains no cluster data yet", c.Node.DataDir, owner.Node)
+		d.OK("data", "%s belongs to node %s, and contains no cluster data yet", cfg.Node.DataDir, owner.Node)
 	default:
-		d.OK("data", "%s has the data of node %s, cluster %s", c.Node.DataDir, owner.Node, owner.Cluster)
+		d.OK("data", "%s has the data of node %s, cluster %s", cfg.Node.DataDir, owner.Node, owner.Cluster)
 	}
 }
 
 // rejoinAdvice says how to bring back a node whose data directory is unusable.
-func rejoinAdvice(c config.Config) string {
-	return fmt.Sprintf("wipe the directory, start the node and run `licet cluster replace %s`.", c.Node.ID)
+func rejoinAdvice(cfg config.Config) string {
+	return fmt.Sprintf("wipe the directory, start the node and run `licet cluster replace %s`.", cfg.Node.ID)
 }

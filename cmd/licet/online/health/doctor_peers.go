@@ -27,27 +27,27 @@ const surveyTimeout = 3 * time.Second
 
 // surveyNodes checks this node and those in cluster.peers through the node port. It returns the API addresses of the
 // nodes that respond.
-func (d *doctor) surveyNodes(c config.Config, certificates *transport.Certificates) (endpoints []string) {
+func (d *doctor) surveyNodes(cfg config.Config, certificates *transport.Certificates) (endpoints []string) {
 	ctx, cancel := context.WithTimeout(d.Ctx(), surveyTimeout)
 	defer cancel()
-	own := c.Node.Advertise.String()
-	peers := slices.DeleteFunc(server.Addresses(c.Cluster.Peers), func(peer string) bool { return peer == own })
+	own := cfg.Node.Advertise.String()
+	peers := slices.DeleteFunc(server.Addresses(cfg.Cluster.Peers), func(peer string) bool { return peer == own })
 	nodes, err := cluster.Survey(ctx, certificates, append([]string{own}, peers...))
 	if err != nil {
 		d.Warn("peers", "", "closing connections: %v", err)
 	}
-	d.noClusterYet = noneHasCluster(c.Node.DataDir, nodes)
+	d.noClusterYet = noneHasCluster(cfg.Node.DataDir, nodes)
 	for i, node := range nodes {
 		if node.Err == nil && node.HTTP != "" {
-			endpoints = append(endpoints, apiAddress(node, c.HTTP.Listen))
+			endpoints = append(endpoints, apiAddress(node, cfg.HTTP.Listen))
 		}
 		if i == 0 { // this machine's node
-			d.checkPorts(c, certificates, node)
+			d.checkPorts(cfg, certificates, node)
 			continue
 		}
-		d.checkPeer(c, node)
+		d.checkPeer(cfg, node)
 	}
-	d.checkIdentities(c, nodes)
+	d.checkIdentities(cfg, nodes)
 	return endpoints
 }
 
@@ -75,8 +75,8 @@ func noneHasCluster(dir string, nodes []cluster.SurveyResult) bool {
 }
 
 // checkPeer checks that another node responds, and compares its clock with this machine's.
-func (d *doctor) checkPeer(c config.Config, peer cluster.SurveyResult) {
-	limit := c.Limits.MaxClockSkew
+func (d *doctor) checkPeer(cfg config.Config, peer cluster.SurveyResult) {
+	limit := cfg.Limits.MaxClockSkew
 	switch skew := peer.ClockDifference.Abs(); {
 	case peer.Err != nil && d.noClusterYet:
 		d.Warn("peers", "Start that node, too.",
@@ -102,19 +102,20 @@ func (d *doctor) checkPeer(c config.Config, peer cluster.SurveyResult) {
 }
 
 // checkIdentities checks that all nodes belong to the same cluster, or agree on the size of the one they will create.
-func (d *doctor) checkIdentities(c config.Config, nodes []cluster.SurveyResult) {
-	owner, err := cluster.DirectoryOf(c.Node.DataDir)
+func (d *doctor) checkIdentities(cfg config.Config, nodes []cluster.SurveyResult) {
+	owner, err := cluster.DirectoryOf(cfg.Node.DataDir)
 	if err != nil {
 		return
 	}
 	nodeByCluster := map[string]string{}
 	if owner.Cluster != "" {
-		nodeByCluster[owner.Cluster] = c.Node.ID
+		nodeByCluster[owner.Cluster] = cfg.Node.ID
 	}
 	isMember := slices.ContainsFunc(nodes, func(node cluster.SurveyResult) bool { return node.Formed && node.Member })
 	if owner.Cluster == "" && isMember {
-		d.Fail("data", lostDataAdvice(c.Node.ID, nodes),
-			"node %s is a member of the cluster, but has lost its data: %s contains none", c.Node.ID, c.Node.DataDir)
+		d.Fail("data", lostDataAdvice(cfg.Node.ID, nodes),
+			"node %s is a member of the cluster, but has lost its data: %s contains none", cfg.Node.ID,
+			cfg.Node.DataDir)
 	}
 	for _, node := range nodes {
 		if node.Err != nil {
@@ -122,9 +123,9 @@ func (d *doctor) checkIdentities(c config.Config, nodes []cluster.SurveyResult) 
 		}
 		if node.Formed {
 			nodeByCluster[node.Cluster] = node.Node
-		} else if node.Expect != c.Cluster.Expect && node.Expect != 0 && c.Cluster.Expect != 0 {
+		} else if node.Expect != cfg.Cluster.Expect && node.Expect != 0 && cfg.Cluster.Expect != 0 {
 			d.Fail("peers", "Set the same cluster.expect on all nodes.",
-				"%s expects %d nodes, but this node expects %d", node.Node, node.Expect, c.Cluster.Expect)
+				"%s expects %d nodes, but this node expects %d", node.Node, node.Expect, cfg.Cluster.Expect)
 		}
 	}
 	if len(nodeByCluster) > 1 {

@@ -84,7 +84,10 @@ func TestDoctorOfACluster(t *testing.T) {
 			s := statusOf("lyon", "leader", "lyon", 5000, "a")
 			tt.status(&s)
 			f := commandtest.NewFake(t, 200, "")
-			f.Config.Handler = commandtest.JSONHandler(map[string]string{"/v1/status": encoded(t, s), "/v1/cluster/members": tt.members})
+			f.Config.Handler = commandtest.JSONHandler(map[string]string{
+				"/v1/status":          encoded(t, s),
+				"/v1/cluster/members": tt.members,
+			})
 			got := run(t, commandtest.EnvironFor(f.Server), "doctor")
 			if got.Code != tt.code {
 				t.Errorf("exit %d, want %d: %s", got.Code, tt.code, got.Err)

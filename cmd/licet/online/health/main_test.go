@@ -7,4 +7,6 @@ import (
 	"github.com/licet/licet/cmd/licet/command/commandtest"
 )
 
-var run = commandtest.CommandRunner(Status, Alive, Ready, Doctor, func() *cli.Command { return command.Group("cluster", "", Members()) })
+var run = commandtest.CommandRunner(Status, Alive, Ready, Doctor, clusterGroup)
+
+func clusterGroup() *cli.Command { return command.Group("cluster", "", Members()) }

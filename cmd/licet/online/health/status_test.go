@@ -147,7 +147,10 @@ func TestStatusOfAll(t *testing.T) {
 	members := fmt.Sprintf(`{"members":[{"id":"lyon","http":"http://elsewhere:1","healthy":true},{"id":"nice","http":%q,"healthy":true},{"id":"gone","healthy":false}]}`,
 		third.URL)
 	leader := commandtest.NewFake(t, 200, encoded(t, statusOf("lyon", "leader", "lyon", 5000, "a")))
-	leader.Config.Handler = commandtest.JSONHandler(map[string]string{"/v1/status": leader.Body, "/v1/cluster/members": members})
+	leader.Config.Handler = commandtest.JSONHandler(map[string]string{
+		"/v1/status":          leader.Body,
+		"/v1/cluster/members": members,
+	})
 	for _, all := range []bool{false, true} {
 		args := []string{"status"}
 		if all {
@@ -167,7 +170,10 @@ func TestStatusOfMembers(t *testing.T) {
 		`{"id":"paris","address":"b:1","voter":true,"leader":false,"healthy":true,"version":"2","clock_offset_ms":-1200},` +
 		`{"id":"nice","address":"c:1","voter":true,"leader":false,"healthy":false}]}`
 	leader := commandtest.NewFake(t, 200, encoded(t, statusOf("lyon", "leader", "lyon", 5000, "a")))
-	leader.Config.Handler = commandtest.JSONHandler(map[string]string{"/v1/status": leader.Body, "/v1/cluster/members": members})
+	leader.Config.Handler = commandtest.JSONHandler(map[string]string{
+		"/v1/status":          leader.Body,
+		"/v1/cluster/members": members,
+	})
 	for _, args := range [][]string{{"status"}, {"cluster", "members"}} {
 		got := run(t, commandtest.EnvironFor(leader.Server), args...)
 		for _, want := range []string{
@@ -225,7 +231,10 @@ func runStatus(t *testing.T, args []string, nodes ...apiv1.NodeStatus) commandte
 	var endpoints []string
 	for _, s := range nodes {
 		f := commandtest.NewFake(t, 200, "")
-		f.Config.Handler = commandtest.JSONHandler(map[string]string{"/v1/status": encoded(t, s), "/v1/cluster/members": `{"members":[]}`})
+		f.Config.Handler = commandtest.JSONHandler(map[string]string{
+			"/v1/status":          encoded(t, s),
+			"/v1/cluster/members": `{"members":[]}`,
+		})
 		endpoints = append(endpoints, f.URL)
 	}
 	return run(t, []string{"LICET_ENDPOINTS=" + strings.Join(endpoints, ",")}, append([]string{"status"}, args...)...)

@@ -61,19 +61,20 @@ func auditList(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	a, err := command.Read(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.AuditList], error) {
+	fetch := func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.AuditList], error) {
 		return c.SearchAudit(s.Ctx(), page, o...)
-	})
+	}
+	answer, err := command.Read(s, fetch)
 	if err != nil {
 		return err
 	}
-	if err := command.PrintAnswer(s, a, func(p *command.Page, x apiv1.AuditList) {
-		ShowAuditList(p, x)
-		s.PrintCaveats(p, describeMissingEntries(a)...)
+	if err := command.PrintAnswer(s, answer, func(p *command.Page, list apiv1.AuditList) {
+		ShowAuditList(p, list)
+		s.PrintCaveats(p, describeMissingEntries(answer)...)
 	}); err != nil {
 		return err
 	}
-	printAuditNotes(s, a, page)
+	printAuditNotes(s, answer, page)
 	return nil
 }
 
@@ -128,20 +129,20 @@ func describeMissingEntries(a *client.Answer[apiv1.AuditList]) (notes []string) 
 }
 
 // printAuditNotes says where the entries came from, and how to see more.
-func printAuditNotes(s *command.Session, a *client.Answer[apiv1.AuditList], page client.AuditPage) {
+func printAuditNotes(s *command.Session, answer *client.Answer[apiv1.AuditList], page client.AuditPage) {
 	filtersByCode := page.Kind != "" || page.Outcome != ""
-	if len(a.Value.Rows) == 0 && filtersByCode {
+	if len(answer.Value.Rows) == 0 && filtersByCode {
 		s.Note("no entry matches; `licet audit list` shows how kinds and outcomes are spelled")
 	}
-	if len(a.Value.Rows) > 0 && a.Value.Rows[0].Source == apiv1.AuditSourceFile {
-		s.Note("entries before %d come from the files of node %s", a.Value.Oldest, a.Node)
+	if len(answer.Value.Rows) > 0 && answer.Value.Rows[0].Source == apiv1.AuditSourceFile {
+		s.Note("entries before %d come from the files of node %s", answer.Value.Oldest, answer.Node)
 	}
 	forward := s.IsSet("after") || s.IsSet("from")
-	if a.Value.Previous > 0 && !forward {
-		s.Note("--before %d shows older entries", a.Value.Previous)
+	if answer.Value.Previous > 0 && !forward {
+		s.Note("--before %d shows older entries", answer.Value.Previous)
 	}
-	if a.Value.Next > 0 && forward {
-		s.Note("--after %d shows newer entries", a.Value.Next)
+	if answer.Value.Next > 0 && forward {
+		s.Note("--after %d shows newer entries", answer.Value.Next)
 	}
 }
 
@@ -158,10 +159,10 @@ const (
 )
 
 // ShowAuditList shows audit entries as a table.
-func ShowAuditList(p *command.Page, x apiv1.AuditList) {
+func ShowAuditList(p *command.Page, list apiv1.AuditList) {
 	header := []string{"ROW|ENTRY", "TIME", "ACTOR", "KIND", "SUBJECT", "OUTCOME", "TOKEN", "WHAT HAPPENED"}
 	var rows [][]string
-	for _, row := range x.Rows {
+	for _, row := range list.Rows {
 		rows = append(rows, []string{
 			humanize.FormatUint(row.Seq),
 			humanize.FormatTime(row.Time),
@@ -220,18 +221,18 @@ func auditShow(s *command.Session) error {
 
 // findRequest returns the number of the newest entry with a request id.
 func findRequest(ctx context.Context, c *client.Client, id string, o []client.ReadOption) (uint64, error) {
-	a, err := c.SearchAudit(ctx, client.AuditPage{RequestID: id, Limit: 1}, o...)
+	answer, err := c.SearchAudit(ctx, client.AuditPage{RequestID: id, Limit: 1}, o...)
 	if err != nil {
 		return 0, err
 	}
-	if len(a.Value.Rows) == 0 {
-		reasons := []string{fmt.Sprintf("node %s has no audit entry with request id %s", a.Node, id)}
-		reasons = append(reasons, describeMissingEntries(a)...)
+	if len(answer.Value.Rows) == 0 {
+		reasons := []string{fmt.Sprintf("node %s has no audit entry with request id %s", answer.Node, id)}
+		reasons = append(reasons, describeMissingEntries(answer)...)
 		return 0, command.Failf(command.ExitNotFound,
 			"Try the other nodes, because each keeps its own files of older entries.",
 			"%s", strings.Join(reasons, "; "))
 	}
-	return a.Value.Rows[0].Seq, nil
+	return answer.Value.Rows[0].Seq, nil
 }
 
 func showAuditEntry(p *command.Page, entry apiv1.AuditRow) {
@@ -267,16 +268,16 @@ func showEntryEffects(p *command.Page, entry apiv1.AuditRow) {
 	for _, c := range entry.Changes {
 		changes = append(changes, []string{c.Field, c.Before, c.After})
 	}
-	for _, s := range entry.Seats {
+	for _, seat := range entry.Seats {
 		seats = append(seats, []string{
-			noun.LeaseOrTicket(s),
-			s.User,
-			s.Client,
-			s.Pool,
-			s.Product,
-			s.CostCentre,
-			fmt.Sprintf("%+d", s.Seats),
-			noun.SeatEvent(s, humanize.FormatTime),
+			noun.LeaseOrTicket(seat),
+			seat.User,
+			seat.Client,
+			seat.Pool,
+			seat.Product,
+			seat.CostCentre,
+			fmt.Sprintf("%+d", seat.Seats),
+			noun.SeatEvent(seat, humanize.FormatTime),
 		})
 	}
 	if len(changes) > 0 {

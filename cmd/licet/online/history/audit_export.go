@@ -103,7 +103,7 @@ func (e *exporter) writeEntry(entry *trail.Write, previousHash *auditfile.Hash) 
 }
 
 func auditExport(s *command.Session) error {
-	e, after, err := newExporter(s)
+	export, after, err := newExporter(s)
 	if err != nil {
 		return err
 	}
@@ -122,13 +122,13 @@ func auditExport(s *command.Session) error {
 	}
 	sink := &command.ErrorRecorder{Writer: out}
 	buffered := bufio.NewWriterSize(sink, exportBufferSize)
-	e.out = buffered
+	export.out = buffered
 	if dir != "" {
-		err = e.exportDirectory(dir, after)
+		err = export.exportDirectory(dir, after)
 	} else {
-		err = exportCluster(s, after, e)
+		err = exportCluster(s, after, export)
 	}
-	err = errors.Join(err, e.err)
+	err = errors.Join(err, export.err)
 	if err == nil {
 		err = buffered.Flush()
 	}
@@ -144,7 +144,7 @@ func auditExport(s *command.Session) error {
 	case err != nil:
 		return err
 	}
-	e.printSummary(s)
+	export.printSummary(s)
 	return nil
 }
 
@@ -204,26 +204,26 @@ func exportCluster(s *command.Session, after uint64, e *exporter) error {
 		previousHash := readChainHash(s, c, after, o)
 		last := uint64(0)
 		for {
-			a, err := c.Audit(s.Ctx(), client.AuditPage{After: &after, Limit: exportPageSize, Whole: true}, o...)
+			answer, err := c.Audit(s.Ctx(), client.AuditPage{After: &after, Limit: exportPageSize, Whole: true}, o...)
 			if err != nil {
 				return nil, err
 			}
 			if last == 0 {
-				last = a.Value.Last
-				e.setbacks = toClockSetbacks(a.Value.ClockSetbacks)
+				last = answer.Value.Last
+				e.setbacks = toClockSetbacks(answer.Value.ClockSetbacks)
 			}
 			var more bool
-			previousHash, after, more, err = visitPage(a, previousHash, after, last, e.writeEntry)
+			previousHash, after, more, err = visitPage(answer, previousHash, after, last, e.writeEntry)
 			if err != nil || !more {
-				return a, err
+				return answer, err
 			}
-			if a.Value.Next > after {
+			if answer.Value.Next > after {
 				// The next page begins after a gap, so the hash before its first entry is unknown.
 				previousHash = nil
-				after = a.Value.Next
+				after = answer.Value.Next
 			}
-			if a.Value.Next == 0 || after >= last {
-				return a, nil
+			if answer.Value.Next == 0 || after >= last {
+				return answer, nil
 			}
 		}
 	})
@@ -255,16 +255,16 @@ func (e *exporter) seekStart(ctx context.Context, c *client.Client, after uint64
 // visitPage calls visit for each entry of a page, up to the number last. previousHash and after identify the entry
 // before the page. It returns the hash and the number of the last visited entry, and whether to continue.
 func visitPage(
-	a *client.Answer[apiv1.AuditList], previousHash *auditfile.Hash, after, last uint64,
+	answer *client.Answer[apiv1.AuditList], previousHash *auditfile.Hash, after, last uint64,
 	visit func(*trail.Write, *auditfile.Hash) bool,
 ) (*auditfile.Hash, uint64, bool, error) {
-	for i := range a.Value.Rows {
-		row := &a.Value.Rows[i]
+	for i := range answer.Value.Rows {
+		row := &answer.Value.Rows[i]
 		entry, err := decodeFullEntry(row)
 		if err != nil {
 			return nil, 0, false, command.Failf(command.ExitInternal,
 				"Check that the client and the nodes have compatible versions.",
-				"entry %d from node %s: %v", row.Seq, a.Node, err)
+				"entry %d from node %s: %v", row.Seq, answer.Node, err)
 		}
 		if entry.Seq > last || !visit(entry, hashIfAdjacent(previousHash, after, entry)) {
 			return nil, 0, false, nil
@@ -289,11 +289,11 @@ func readChainHash(s *command.Session, c *client.Client, seq uint64, o []client.
 	if seq == 0 {
 		return new(auditfile.Hash)
 	}
-	a, err := c.AuditRow(s.Ctx(), seq, o...)
+	answer, err := c.AuditRow(s.Ctx(), seq, o...)
 	if err != nil {
 		return nil
 	}
-	chain, err := hex.DecodeString(a.Value.Chain)
+	chain, err := hex.DecodeString(answer.Value.Chain)
 	if err != nil || len(chain) != len(auditfile.Hash{}) {
 		return nil
 	}

@@ -117,19 +117,19 @@ func auditVerify(s *command.Session) error {
 	if err != nil {
 		return command.Failf(command.ExitInternal, "", "the files can't be verified: %v", command.ShortenPathError(err))
 	}
-	v := verification{Summary: summary, checkpointsChecked: anchors != nil}
+	result := verification{Summary: summary, checkpointsChecked: anchors != nil}
 	if s.Bool("server") {
-		if v.Nodes, err = readNodeChains(s); err != nil {
+		if result.Nodes, err = readNodeChains(s); err != nil {
 			return err
 		}
-		for i := range v.Nodes {
-			defer v.Nodes[i].client.Close() //nolint:revive // the clients are needed until the function returns
+		for i := range result.Nodes {
+			defer result.Nodes[i].client.Close() //nolint:revive // the clients are needed until the function returns
 		}
-		if err := v.compareChains(s); err != nil {
+		if err := result.compareChains(s); err != nil {
 			return err
 		}
 	}
-	return reportVerification(s, &v)
+	return reportVerification(s, &result)
 }
 
 // readAnchors reads the public keys and the checkpoints to verify the files against. It returns nil without
@@ -200,18 +200,18 @@ func readNodeChains(s *command.Session) ([]nodeChain, error) {
 		if err != nil {
 			return nil, s.Usagef("%v", err)
 		}
-		n := nodeChain{Endpoint: endpoint, client: c}
-		if a, err := c.Audit(s.Ctx(), client.AuditPage{Limit: 1}, client.Stale()); err != nil {
-			n.Problem = err.Error()
+		chain := nodeChain{Endpoint: endpoint, client: c}
+		if answer, err := c.Audit(s.Ctx(), client.AuditPage{Limit: 1}, client.Stale()); err != nil {
+			chain.Problem = err.Error()
 			lastErr = err
 		} else {
-			n.Node = a.Node
-			n.Last = a.Value.Last
-			n.Chain = a.Value.Chain
-			n.Oldest = a.Value.Oldest
+			chain.Node = answer.Node
+			chain.Last = answer.Value.Last
+			chain.Chain = answer.Value.Chain
+			chain.Oldest = answer.Value.Oldest
 			answered = true
 		}
-		list = append(list, n)
+		list = append(list, chain)
 	}
 	if !answered {
 		return nil, lastErr
@@ -225,14 +225,14 @@ func (n *nodeChain) chainAt(s *command.Session, seq uint64) (string, bool) {
 	if seq == n.Last {
 		return n.Chain, true
 	}
-	a, err := n.client.AuditRow(s.Ctx(), seq, client.Stale())
+	answer, err := n.client.AuditRow(s.Ctx(), seq, client.Stale())
 	if err != nil {
 		if client.CodeOf(err) != apiv1.CodeAuditRowNotFound {
 			n.Problem = err.Error()
 		}
 		return "", false
 	}
-	return a.Value.Chain, true
+	return answer.Value.Chain, true
 }
 
 // lastUncompacted returns the number of the last entry up to seq that the node has not removed by compaction.
@@ -241,15 +241,15 @@ func (n *nodeChain) lastUncompacted(s *command.Session, seq uint64) uint64 {
 		return seq
 	}
 	// Ask for the entry itself. If a later one comes back and none is reported missing, the entry was compacted.
-	a, err := n.client.Audit(s.Ctx(), client.AuditPage{After: new(seq - 1), Limit: 1}, client.Stale())
-	if err != nil || len(a.Value.Rows) == 0 || a.Value.Rows[0].Seq == seq || len(a.Value.Missing) > 0 {
+	answer, err := n.client.Audit(s.Ctx(), client.AuditPage{After: new(seq - 1), Limit: 1}, client.Stale())
+	if err != nil || len(answer.Value.Rows) == 0 || answer.Value.Rows[0].Seq == seq || len(answer.Value.Missing) > 0 {
 		return seq
 	}
-	a, err = n.client.Audit(s.Ctx(), client.AuditPage{Before: seq, Limit: 1}, client.Stale())
-	if err != nil || len(a.Value.Rows) == 0 {
+	answer, err = n.client.Audit(s.Ctx(), client.AuditPage{Before: seq, Limit: 1}, client.Stale())
+	if err != nil || len(answer.Value.Rows) == 0 {
 		return seq
 	}
-	return a.Value.Rows[0].Seq
+	return answer.Value.Rows[0].Seq
 }
 
 // compareChains compares the files and the other nodes with the first node that responded, each at the last entry
@@ -275,46 +275,46 @@ func (v *verification) compareChains(s *command.Session) error {
 }
 
 // compareNodes compares the chain hashes of two nodes at the newest entry that both still have.
-func (v *verification) compareNodes(s *command.Session, first, n *nodeChain) {
-	seq := min(first.Last, n.Last)
+func (v *verification) compareNodes(s *command.Session, first, other *nodeChain) {
+	seq := min(first.Last, other.Last)
 	seq = first.lastUncompacted(s, seq)
-	seq = n.lastUncompacted(s, seq)
+	seq = other.lastUncompacted(s, seq)
 	if seq == 0 {
 		return
 	}
 	firstHash, firstKnown := first.chainAt(s, seq)
-	otherHash, otherKnown := n.chainAt(s, seq)
+	otherHash, otherKnown := other.chainAt(s, seq)
 	switch {
 	case firstKnown && otherKnown:
-		v.compareHashes(seq, "node "+first.Node, firstHash, "node "+n.Node, otherHash)
-	case first.Problem == "" && n.Problem == "":
-		n.Problem = fmt.Sprintf("It can't be compared with node %s: "+
+		v.compareHashes(seq, "node "+first.Node, firstHash, "node "+other.Node, otherHash)
+	case first.Problem == "" && other.Problem == "":
+		other.Problem = fmt.Sprintf("It can't be compared with node %s: "+
 			"entry %d, the newest on one of the two nodes, is no longer on the other.", first.Node, seq)
 	}
 }
 
 // compareFiles compares verified files with a node, at the newest entry that both have. It also records a gap if the
 // newest files end before the node's state begins.
-func (v *verification) compareFiles(s *command.Session, first *nodeChain, r *verify.Report) error {
-	seq := first.lastUncompacted(s, min(first.Last, r.Last))
+func (v *verification) compareFiles(s *command.Session, first *nodeChain, report *verify.Report) error {
+	seq := first.lastUncompacted(s, min(first.Last, report.Last))
 	if seq == 0 {
 		return nil
 	}
-	isNewest := r.Last == v.Last
-	gap := r.Last+1 < first.Oldest && isNewest
+	isNewest := report.Last == v.Last
+	gap := report.Last+1 < first.Oldest && isNewest
 	if gap {
-		v.Gaps = append(v.Gaps, auditfile.Gap{From: r.Last + 1, To: first.Oldest - 1})
+		v.Gaps = append(v.Gaps, auditfile.Gap{From: report.Last + 1, To: first.Oldest - 1})
 	}
-	fileHash, known, err := verify.ChainAt(r.Dir, seq)
+	fileHash, known, err := verify.ChainAt(report.Dir, seq)
 	if err != nil || !known {
 		return err
 	}
 	nodeHash, known := first.chainAt(s, seq)
 	switch {
 	case known:
-		v.compareHashes(seq, r.Dir, hex.EncodeToString(fileHash[:]), "node "+first.Node, nodeHash)
+		v.compareHashes(seq, report.Dir, hex.EncodeToString(fileHash[:]), "node "+first.Node, nodeHash)
 	case !gap && first.Problem == "":
-		first.Problem = fmt.Sprintf("It can't be compared with %s: the node no longer has entry %d.", r.Dir, seq)
+		first.Problem = fmt.Sprintf("It can't be compared with %s: the node no longer has entry %d.", report.Dir, seq)
 	}
 	return nil
 }
@@ -372,15 +372,15 @@ func reportVerification(s *command.Session, v *verification) error {
 
 func showVerification(p *command.Page, v *verification) {
 	var rows [][]string
-	for _, r := range v.Reports {
-		damaged := uint64(len(r.Damage) + r.MoreDamage) //nolint:gosec // G115: a count or a length is not negative
+	for _, report := range v.Reports {
+		damaged := uint64(len(report.Damage) + report.MoreDamage) //nolint:gosec // G115: a count or a length is not negative
 		rows = append(rows, []string{
-			r.Dir,
-			r.Node,
-			humanize.FormatUint(r.First),
-			humanize.FormatUint(r.Last),
-			humanize.FormatUint(r.Rows),
-			humanize.FormatUint(uint64(len(r.Gaps))),
+			report.Dir,
+			report.Node,
+			humanize.FormatUint(report.First),
+			humanize.FormatUint(report.Last),
+			humanize.FormatUint(report.Rows),
+			humanize.FormatUint(uint64(len(report.Gaps))),
 			humanize.FormatUint(damaged),
 		})
 	}
@@ -394,15 +394,15 @@ func showVerification(p *command.Page, v *verification) {
 	if len(rows) > 0 {
 		p.Table([]string{"ENDPOINT", "NODE", "LAST", "CHAIN|CHAIN HASH", "PROBLEM"}, rows)
 	}
-	for _, r := range v.Reports {
-		showReport(p, r)
-		if !v.checkpointsChecked && r.Erased+r.Cut > 0 {
+	for _, report := range v.Reports {
+		showReport(p, report)
+		if !v.checkpointsChecked && report.Erased+report.Cut > 0 {
 			p.Line("note: %s: use --public-key to prove that the cluster itself deleted entries or erased names",
-				command.Sanitise(r.Dir))
+				command.Sanitise(report.Dir))
 		}
-		showCompacted(p, r, v.checkpointsChecked)
+		showCompacted(p, report, v.checkpointsChecked)
 		if v.checkpointsChecked {
-			showSigned(p, r)
+			showSigned(p, report)
 		}
 	}
 	for _, c := range v.Conflicts {
@@ -419,18 +419,18 @@ func showVerification(p *command.Page, v *verification) {
 }
 
 // showCompacted notes how many entries compaction has removed, which the report counts as Folded.
-func showCompacted(p *command.Page, r *verify.Report, checkpointsChecked bool) {
-	if r.Folded == 0 {
+func showCompacted(p *command.Page, report *verify.Report, checkpointsChecked bool) {
+	if report.Folded == 0 {
 		return
 	}
 	proof := ""
-	if r.IsExported() {
+	if report.IsExported() {
 		proof = "; a checkpoint proves nothing about earlier entries, so compare the copy with a node's files (--dir)"
 	} else if !checkpointsChecked {
 		proof = "; use --public-key to prove that the cluster itself compacted them"
 	}
 	p.Line("note: %s: heartbeats and repeated denials were compacted (%s)%s",
-		command.Sanitise(r.Dir), formatEntryCount(r.Folded), proof)
+		command.Sanitise(report.Dir), formatEntryCount(report.Folded), proof)
 }
 
 // formatEntryCount returns "1 entry" or "N entries".
@@ -448,33 +448,35 @@ func showSigned(p *command.Page, r *verify.Report) {
 		return
 	}
 	p.Line("signed: %s: up to entry %d, by node %s at %s (checkpoints: %d)",
-		command.Sanitise(r.Dir), r.Signed.Row, r.Signed.Node, humanize.FormatTime(r.Signed.Issued), r.Signed.Checkpoints)
+		command.Sanitise(r.Dir), r.Signed.Row, r.Signed.Node, humanize.FormatTime(r.Signed.Issued),
+		r.Signed.Checkpoints)
 }
 
 // showReport lists the damage, gaps and deletions in one directory or file.
-func showReport(p *command.Page, r *verify.Report) {
-	for _, f := range r.Damage {
-		p.Line("damage: %s: %s", command.Sanitise(r.Dir), command.Sanitise(f.String()))
+func showReport(p *command.Page, report *verify.Report) {
+	for _, f := range report.Damage {
+		p.Line("damage: %s: %s", command.Sanitise(report.Dir), command.Sanitise(f.String()))
 	}
-	if r.MoreDamage > 0 {
-		p.Line("damage: %s: %d more", command.Sanitise(r.Dir), r.MoreDamage)
+	if report.MoreDamage > 0 {
+		p.Line("damage: %s: %d more", command.Sanitise(report.Dir), report.MoreDamage)
 	}
-	for _, g := range r.Gaps {
-		p.Line("gap: %s: the node never had the %s", command.Sanitise(r.Dir), g)
+	for _, g := range report.Gaps {
+		p.Line("gap: %s: the node never had the %s", command.Sanitise(report.Dir), g)
 	}
-	if r.Cut > 0 {
-		p.Line("note: %s: entries up to %d were deleted at the end of their retention period", command.Sanitise(r.Dir),
-			r.Cut)
+	if report.Cut > 0 {
+		p.Line("note: %s: entries up to %d were deleted at the end of their retention period",
+			command.Sanitise(report.Dir),
+			report.Cut)
 	}
-	if r.Erased > 0 {
-		p.Line("note: %s: names were erased from %s", command.Sanitise(r.Dir), formatEntryCount(r.Erased))
+	if report.Erased > 0 {
+		p.Line("note: %s: names were erased from %s", command.Sanitise(report.Dir), formatEntryCount(report.Erased))
 	}
-	if r.Unfinished > 0 {
+	if report.Unfinished > 0 {
 		p.Line("note: %s: entry %d is unfinished; the node completes it when it resumes writing",
-			command.Sanitise(r.Dir), r.Unfinished)
+			command.Sanitise(report.Dir), report.Unfinished)
 	}
-	for _, name := range r.Aside {
-		p.Line("note: %s: %s is a copy of a file that was damaged when the node started", command.Sanitise(r.Dir),
+	for _, name := range report.Aside {
+		p.Line("note: %s: %s is a copy of a file that was damaged when the node started", command.Sanitise(report.Dir),
 			command.Sanitise(name))
 	}
 }

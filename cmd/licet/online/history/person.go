@@ -81,11 +81,11 @@ func personShow(s *command.Session) error {
 func personForget(s *command.Session) error {
 	var clearedNodes []string
 	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.PersonForgotten], error) {
-		a, err := c.ForgetPerson(ctx, s.Args[0])
-		if err == nil && !a.DryRun && !a.Value.BackupsWithheld {
-			clearedNodes = awaitErasure(s.Ctx(), c, a.Index)
+		answer, err := c.ForgetPerson(ctx, s.Args[0])
+		if err == nil && !answer.DryRun && !answer.Value.BackupsWithheld {
+			clearedNodes = awaitErasure(s.Ctx(), c, answer.Index)
 		}
-		return a, err
+		return answer, err
 	}
 	return command.ChangeAndPrint(s, send, func(p *command.Page, result apiv1.PersonForgotten) {
 		nameLabel, othersLabel := "forgotten|erased", "also erased"
@@ -136,16 +136,16 @@ func personForget(s *command.Session) error {
 
 // printLoginHint points out that erasing an e-mail address doesn't erase the matching login, although blocking
 // covers both.
-func printLoginHint(p *command.Page, name string, x apiv1.PersonForgotten) {
+func printLoginHint(p *command.Page, name string, result apiv1.PersonForgotten) {
 	login, _, isAddress := strings.Cut(name, "@")
-	if p.Brief && isAddress && !slices.Contains(slices.Concat(x.AlsoErased, x.OtherNames), login) {
+	if p.Brief && isAddress && !slices.Contains(slices.Concat(result.AlsoErased, result.OtherNames), login) {
 		p.Line("\nIf the person also used a login such as %s, run this command for it too.", command.Sanitise(login))
 	}
 }
 
 // printCopies says where the name remains after the command.
-func printCopies(p *command.Page, x apiv1.PersonForgotten) {
-	if x.BackupsWithheld {
+func printCopies(p *command.Page, result apiv1.PersonForgotten) {
+	if result.BackupsWithheld {
 		p.Line("\n%s", noun.HostedBackupsNote)
 		return
 	}
@@ -153,7 +153,7 @@ func printCopies(p *command.Page, x apiv1.PersonForgotten) {
 		"Exports and copies of the audit trail still contain the name.")
 	p.Line("%s See backup.dir, backup.copy_dir and backup.copy_command.", noun.ScheduledBackupsNote)
 	var rows [][]string
-	for _, b := range x.Backups {
+	for _, b := range result.Backups {
 		rows = append(rows, []string{humanize.FormatTime(b.Time), b.Actor, b.Node})
 	}
 	if len(rows) == 0 {

@@ -15,9 +15,9 @@ func personBlock(s *command.Session) error {
 	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.BlockChange], error) {
 		return c.BlockPerson(ctx, s.Args[0])
 	}
-	return command.ChangeAndPrint(s, send, func(p *command.Page, x apiv1.BlockChange) {
-		noun.BlockEffects(x, func(verb, what string) { p.Confirm(verb, "%s", what) })
-		printWarnings(p, x.Warnings)
+	return command.ChangeAndPrint(s, send, func(p *command.Page, change apiv1.BlockChange) {
+		noun.BlockEffects(change, func(verb, what string) { p.Confirm(verb, "%s", what) })
+		printWarnings(p, change.Warnings)
 	})
 }
 
@@ -25,9 +25,9 @@ func personUnblock(s *command.Session) error {
 	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.BlockChange], error) {
 		return c.UnblockPerson(ctx, s.Args[0])
 	}
-	return command.ChangeAndPrint(s, send, func(p *command.Page, x apiv1.BlockChange) {
-		p.Confirm("lift", "the block of %s", x.Name)
-		printWarnings(p, x.Warnings)
+	return command.ChangeAndPrint(s, send, func(p *command.Page, change apiv1.BlockChange) {
+		p.Confirm("lift", "the block of %s", change.Name)
+		printWarnings(p, change.Warnings)
 	})
 }
 
@@ -36,9 +36,9 @@ func personBlocked(s *command.Session) error {
 		page := func(after string) (*client.Answer[apiv1.BlockList], error) { return c.Blocks(s.Ctx(), after, o...) }
 		return command.FetchAllPages(page, func(l *apiv1.BlockList) string { return l.Next })
 	}
-	return command.ReadAndPrint(s, read, func(p *command.Page, x apiv1.BlockList) {
-		slices.SortStableFunc(x.Blocks, func(a, b apiv1.Block) int { return strings.Compare(a.Name, b.Name) })
-		command.PrintList(p, noun.BlockColumns, x.Blocks)
+	return command.ReadAndPrint(s, read, func(p *command.Page, list apiv1.BlockList) {
+		slices.SortStableFunc(list.Blocks, func(a, b apiv1.Block) int { return strings.Compare(a.Name, b.Name) })
+		command.PrintList(p, noun.BlockColumns, list.Blocks)
 	})
 }
 

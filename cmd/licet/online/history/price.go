@@ -59,25 +59,25 @@ func priceSet(s *command.Session) error {
 	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Price], error) {
 		return c.PutPrice(ctx, s.Args[0], apiv1.PriceChange{Vendor: s.String("vendor"), Cents: cents})
 	}
-	return command.ChangeAndPrint(s, send, func(p *command.Page, x apiv1.Price) {
+	return command.ChangeAndPrint(s, send, func(p *command.Page, price apiv1.Price) {
 		if !p.Brief {
-			p.Table(reportnoun.Prices.List([]apiv1.Price{x}))
+			p.Table(reportnoun.Prices.List([]apiv1.Price{price}))
 			return
 		}
 		var old apiv1.Price
-		for _, y := range before.Prices {
-			if y.Product == x.Product && y.Vendor == x.Vendor {
-				old = y
+		for _, previous := range before.Prices {
+			if previous.Product == price.Product && previous.Vendor == price.Vendor {
+				old = previous
 			}
 		}
-		p.ConfirmUpdate("product "+x.Product, noun.Changes(priceFields(old), priceFields(x)))
+		p.ConfirmUpdate("product "+price.Product, noun.Changes(priceFields(old), priceFields(price)))
 	})
 }
 
 // priceFields returns a price in the form that noun.Changes compares.
-func priceFields(x apiv1.Price) map[string]string {
-	if x.Cents == 0 {
+func priceFields(price apiv1.Price) map[string]string {
+	if price.Cents == 0 {
 		return map[string]string{}
 	}
-	return map[string]string{"price": fmt.Sprintf("%d.%02d %s", x.Cents/100, x.Cents%100, x.Currency)}
+	return map[string]string{"price": fmt.Sprintf("%d.%02d %s", price.Cents/100, price.Cents%100, price.Currency)}
 }

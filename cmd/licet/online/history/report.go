@@ -147,63 +147,64 @@ func reportFlags(hasChart bool, extra ...cli.Flag) []cli.Flag {
 	return command.ReadFlags(flags...)
 }
 
-func reportUsage(s *command.Session, q reports.Question, a *reports.Answer) error {
-	split := stats.Split(q.Per)
-	if err := saveChart(s, chart.Usage(a.Points, q.Step(), split), a.Notes); err != nil {
+func reportUsage(s *command.Session, query reports.Question, report *reports.Answer) error {
+	split := stats.Split(query.Per)
+	if err := saveChart(s, chart.Usage(report.Points, query.Step(), split), report.Notes); err != nil {
 		return err
 	}
-	return printReport(s, a, map[string]any{
-		"by":     q.By,
-		"per":    q.Per,
-		"until":  a.Until,
-		"points": a.Points,
-	}, reportnoun.Usage(split, q.By), a.Points)
+	return printReport(s, report, map[string]any{
+		"by":     query.By,
+		"per":    query.Per,
+		"until":  report.Until,
+		"points": report.Points,
+	}, reportnoun.Usage(split, query.By), report.Points)
 }
 
-func reportDenials(s *command.Session, q reports.Question, a *reports.Answer) error {
+func reportDenials(s *command.Session, query reports.Question, report *reports.Answer) error {
 	if user := strings.ToLower(s.String("user")); user != "" {
-		a.Denials = slices.DeleteFunc(a.Denials, func(x *replay.DenialCount) bool {
+		report.Denials = slices.DeleteFunc(report.Denials, func(x *replay.DenialCount) bool {
 			return x.Group != user && !strings.HasPrefix(x.Group, user+"@")
 		})
 	}
-	if err := saveChart(s, chart.Denials(a.Denials, q.By).Picture(), a.Notes); err != nil {
+	if err := saveChart(s, chart.Denials(report.Denials, query.By).Picture(), report.Notes); err != nil {
 		return err
 	}
-	return printReport(s, a, map[string]any{
-		"by":             q.By,
-		"within_seconds": q.Within.Seconds(),
-		"until":          a.Until,
-		"denials":        a.Denials,
-	}, reportnoun.Denials(q.By), a.Denials)
+	return printReport(s, report, map[string]any{
+		"by":             query.By,
+		"within_seconds": query.Within.Seconds(),
+		"until":          report.Until,
+		"denials":        report.Denials,
+	}, reportnoun.Denials(query.By), report.Denials)
 }
 
-func reportHolders(s *command.Session, _ reports.Question, a *reports.Answer) error {
-	list := a.Holders
+func reportHolders(s *command.Session, _ reports.Question, report *reports.Answer) error {
+	list := report.Holders
 	if s.Bool("idle-only") {
 		list = slices.DeleteFunc(list, func(x reports.Holder) bool { return x.Idle == "" })
 	}
-	return printReport(s, a, map[string]any{"at": a.Until, "holders": list}, reportnoun.Holders(a.Until), list)
+	value := map[string]any{"at": report.Until, "holders": list}
+	return printReport(s, report, value, reportnoun.Holders(report.Until), list)
 }
 
-func reportForecast(s *command.Session, q reports.Question, a *reports.Answer) error {
-	split := stats.Split(q.Per)
-	if err := saveChart(s, chart.Forecast(a.Points, a.Forecasts, split), a.Notes); err != nil {
+func reportForecast(s *command.Session, query reports.Question, report *reports.Answer) error {
+	split := stats.Split(query.Per)
+	if err := saveChart(s, chart.Forecast(report.Points, report.Forecasts, split), report.Notes); err != nil {
 		return err
 	}
-	value := map[string]any{"until": a.Until, "forecasts": a.Forecasts}
-	return printReport(s, a, value, reportnoun.Forecasts(split), a.Forecasts)
+	value := map[string]any{"until": report.Until, "forecasts": report.Forecasts}
+	return printReport(s, report, value, reportnoun.Forecasts(split), report.Forecasts)
 }
 
-func reportWhatIf(s *command.Session, q reports.Question, a *reports.Answer) error {
-	if err := saveChart(s, chart.Denied(q.Pool, a.Scenarios).Picture(), a.Notes); err != nil {
+func reportWhatIf(s *command.Session, query reports.Question, report *reports.Answer) error {
+	if err := saveChart(s, chart.Denied(query.Pool, report.Scenarios).Picture(), report.Notes); err != nil {
 		return err
 	}
-	return printReport(s, a, map[string]any{
-		"pool":      q.Pool,
-		"product":   q.Product,
-		"until":     a.Until,
-		"scenarios": a.Scenarios,
-	}, reportnoun.Scenarios, a.Scenarios)
+	return printReport(s, report, map[string]any{
+		"pool":      query.Pool,
+		"product":   query.Product,
+		"until":     report.Until,
+		"scenarios": report.Scenarios,
+	}, reportnoun.Scenarios, report.Scenarios)
 }
 
 // readChartFormat returns the format that the file extension in --picture selects, or "" without that flag.

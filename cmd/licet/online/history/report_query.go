@@ -24,54 +24,54 @@ import (
 const maxFlagDuration = 366 * 24 * time.Hour
 
 // readQuery builds the query of a report from the command's name and flags.
-func readQuery(s *command.Session) (q reports.Question, err error) {
-	q = reports.Question{
+func readQuery(s *command.Session) (query reports.Question, err error) {
+	query = reports.Question{
 		Kind:   s.Command.Name,
 		Names:  s.Bool("names"),
 		Vendor: s.String("vendor"),
 		Server: s.String("server"),
 	}
-	if q.Kind == "recommend" {
-		q.Kind = "verdict" // the API's name
+	if query.Kind == "recommend" {
+		query.Kind = "verdict" // the API's name
 	}
-	by, per := reports.Choices(q.Kind)
+	byChoices, perChoices := reports.Choices(query.Kind)
 	var spanErr, byErr, perErr, withinErr, idleErr, chartErr, zoneErr error
-	q.Span, spanErr = readSpan(s)
-	if by != nil {
-		by = slices.DeleteFunc(by, func(word string) bool { return word == "all" })
-		q.By, byErr = readChoice(s, "by", by...)
+	query.Span, spanErr = readSpan(s)
+	if byChoices != nil {
+		byChoices = slices.DeleteFunc(byChoices, func(word string) bool { return word == "all" })
+		query.By, byErr = readChoice(s, "by", byChoices...)
 	}
-	if per != nil {
-		q.Per, perErr = readChoice(s, "per", per...)
+	if perChoices != nil {
+		query.Per, perErr = readChoice(s, "per", perChoices...)
 	}
-	q.Within, withinErr = s.Duration("within", replay.DefaultWithin, 1, maxFlagDuration)
-	q.Idle, idleErr = s.Duration("idle", reports.DefaultIdle, 1, maxFlagDuration)
+	query.Within, withinErr = s.Duration("within", replay.DefaultWithin, 1, maxFlagDuration)
+	query.Idle, idleErr = s.Duration("idle", reports.DefaultIdle, 1, maxFlagDuration)
 	// Check --picture now, so that a bad file name fails before the report is computed.
 	_, chartErr = readChartFormat(s)
-	q.Zone, zoneErr = readZone(s)
+	query.Zone, zoneErr = readZone(s)
 	if s.IsSet("user") {
-		conflictsWithBy := s.IsSet("by") && q.By != "user"
+		conflictsWithBy := s.IsSet("by") && query.By != "user"
 		if s.String("user") == "" || conflictsWithBy {
-			return q, s.Usagef("--user needs a name, and can only be combined with --by user")
+			return query, s.Usagef("--user needs a name, and can only be combined with --by user")
 		}
-		q.By = "user"
-		q.Names = true
+		query.By = "user"
+		query.Names = true
 	}
 	err = cmp.Or(spanErr, byErr, perErr, withinErr, idleErr, chartErr, zoneErr)
-	if err != nil || q.Kind != "what-if" {
-		return q, err
+	if err != nil || query.Kind != "what-if" {
+		return query, err
 	}
-	if q.Pool == "" {
-		return q, s.Usagef("--pool is missing")
+	if query.Pool == "" {
+		return query, s.Usagef("--pool is missing")
 	}
 	text := defaultExtraSeats
 	if s.IsSet("seats") {
 		text = s.String("seats")
 	}
-	if q.SeatChanges, err = reports.ParseChanges(text); err != nil {
-		return q, s.Usagef("--seats: %v", err)
+	if query.SeatChanges, err = reports.ParseChanges(text); err != nil {
+		return query, s.Usagef("--seats: %v", err)
 	}
-	return q, nil
+	return query, nil
 }
 
 // readZone returns the time zone of --zone, or nil without that flag.
@@ -112,11 +112,11 @@ var reportFaults = map[string]struct {
 // show.
 func reportAction(show func(*command.Session, reports.Question, *reports.Answer) error) func(*command.Session) error {
 	return func(s *command.Session) error {
-		q, err := readQuery(s)
+		query, err := readQuery(s)
 		if err != nil {
 			return err
 		}
-		a, err := runQuery(s, q)
+		answer, err := runQuery(s, query)
 		switch fault, known := errors.AsType[*core.Fault](err); {
 		case s.Ctx().Err() != nil:
 			return command.Failf(command.ExitInternal, "Choose a shorter period with --from, or one pool with --pool.",
@@ -131,12 +131,12 @@ func reportAction(show func(*command.Session, reports.Question, *reports.Answer)
 		case err != nil:
 			return err
 		}
-		return show(s, q, a)
+		return show(s, query, answer)
 	}
 }
 
 // runQuery computes a report from the files of --dir or --file, or else requests it from the cluster.
-func runQuery(s *command.Session, q reports.Question) (a *reports.Answer, err error) {
+func runQuery(s *command.Session, query reports.Question) (report *reports.Answer, err error) {
 	path, err := readTrailPath(s)
 	if err != nil {
 		return nil, err
@@ -153,12 +153,12 @@ func runQuery(s *command.Session, q reports.Question) (a *reports.Answer, err er
 		if err != nil {
 			return nil, err
 		}
-		return reports.Source{Path: path, Yield: func(int) error { return s.Ctx().Err() }}.Answer(q)
+		return reports.Source{Path: path, Yield: func(int) error { return s.Ctx().Err() }}.Answer(query)
 	}
 	progress := s.NewProgress("reading history", 0, func(n int64) string { return fmt.Sprint(n, " %") })
 	percentShown := 0
 	_, err = command.Read(s, func(c *client.Client, o []client.ReadOption) (_ *client.Answer[struct{}], err error) {
-		a, err = remote.Ask(s.Ctx(), c, q, func(percent int) {
+		report, err = remote.Ask(s.Ctx(), c, query, func(percent int) {
 			// A report that is ready at once needs no progress bar.
 			readyAtOnce := percent >= 100 && percentShown == 0
 			if percent > percentShown && !readyAtOnce {
@@ -171,29 +171,29 @@ func runQuery(s *command.Session, q reports.Question) (a *reports.Answer, err er
 	if percentShown > 0 {
 		progress.Done()
 	}
-	return a, err
+	return report, err
 }
 
 // printReport prints a report that consists of one table. value is the JSON output.
 func printReport[T any](
-	s *command.Session, a *reports.Answer, value map[string]any, columns noun.Table[T], rows []T,
+	s *command.Session, report *reports.Answer, value map[string]any, columns noun.Table[T], rows []T,
 ) error {
-	return printPage(s, a, value, func(p *command.Page) { p.Table(columns.List(rows)) })
+	return printPage(s, report, value, func(p *command.Page) { p.Table(columns.List(rows)) })
 }
 
 // printPage prints a report, followed by its notes about missing data. value is the JSON output, and fill writes
 // all other formats.
-func printPage(s *command.Session, a *reports.Answer, value map[string]any, fill func(*command.Page)) error {
-	value["from"] = a.From
-	if len(a.Notes) > 0 {
-		value["notes"] = a.Notes
+func printPage(s *command.Session, report *reports.Answer, value map[string]any, fill func(*command.Page)) error {
+	value["from"] = report.From
+	if len(report.Notes) > 0 {
+		value["notes"] = report.Notes
 	}
-	if a.Currency != "" {
-		value["currency"] = a.Currency
+	if report.Currency != "" {
+		value["currency"] = report.Currency
 	}
 	return s.PrintValue(value, func(p *command.Page) {
 		fill(p)
-		s.PrintCaveats(p, a.Notes...)
+		s.PrintCaveats(p, report.Notes...)
 	})
 }
 
@@ -202,7 +202,8 @@ func checkTrailIntact(path string) error {
 	summary, err := verify.All([]string{path}, nil)
 	switch {
 	case err != nil:
-		return command.Failf(command.ExitInternal, "", "licet could not read the files: %v", command.ShortenPathError(err))
+		return command.Failf(command.ExitInternal, "", "licet could not read the files: %v",
+			command.ShortenPathError(err))
 	case summary.Damaged():
 		return command.Failf(command.ExitRefused,
 			"`licet audit verify` lists all problems. Use another node's files, or run the report against the cluster.",

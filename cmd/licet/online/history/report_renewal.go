@@ -120,42 +120,47 @@ func seatHoursCommand() *cli.Command {
 
 // reportRecommendations prints a paragraph for each product, with one sentence per line, and then the total effect.
 // Spreadsheets and --curve get a table instead. The JSON output calls the recommendations verdicts.
-func reportRecommendations(s *command.Session, _ reports.Question, a *reports.Answer) error {
-	return printPage(s, a, map[string]any{"until": a.Until, "verdicts": a.Recommendations}, func(p *command.Page) {
+func reportRecommendations(s *command.Session, _ reports.Question, report *reports.Answer) error {
+	value := map[string]any{"until": report.Until, "verdicts": report.Recommendations}
+	return printPage(s, report, value, func(p *command.Page) {
 		if s.Bool("curve") {
-			p.Table(reportnoun.Curves(a.Recommendations))
+			p.Table(reportnoun.Curves(report.Recommendations))
 			return
 		}
-		if p.Spreadsheet || len(a.Recommendations) == 0 {
-			p.Table(reportnoun.Recommendations.List(a.Recommendations))
+		if p.Spreadsheet || len(report.Recommendations) == 0 {
+			p.Table(reportnoun.Recommendations.List(report.Recommendations))
 			return
 		}
-		shown, omitted := selectRecommendations(a.Recommendations)
-		for i, x := range shown {
+		shown, omitted := selectRecommendations(report.Recommendations)
+		for i, recommendation := range shown {
 			if i > 0 {
 				p.Line("")
 			}
-			p.Line("%s: %s", command.Sanitise(reportnoun.ProductName(x)), command.Sanitise(x.Sentence))
-			if len(x.Moves) > 0 {
-				p.Line("  Move %s.", command.Sanitise(reportnoun.Moves(x.Moves)))
+			p.Line("%s: %s", command.Sanitise(reportnoun.ProductName(recommendation)),
+				command.Sanitise(recommendation.Sentence))
+			if len(recommendation.Moves) > 0 {
+				p.Line("  Move %s.", command.Sanitise(reportnoun.Moves(recommendation.Moves)))
 			}
-			for _, sentence := range reportnoun.PoolSentences(x) {
+			for _, sentence := range reportnoun.PoolSentences(recommendation) {
 				p.Line("  %s", strings.ReplaceAll(command.Sanitise(sentence), ". ", ".\n    "))
 			}
-			reasons := strings.ReplaceAll(command.Sanitise(x.Why), ". ", ".\n  ")
-			p.Line("  Certainty: %s. %s", command.Sanitise(x.Certainty), reasons)
+			reasons := strings.ReplaceAll(command.Sanitise(recommendation.Why), ". ", ".\n  ")
+			p.Line("  Certainty: %s. %s", command.Sanitise(recommendation.Certainty), reasons)
 		}
 		if len(omitted) > 0 {
 			p.Line("\nNo decision is due for %s: %s. Use --product to see one, or -o csv for all.",
 				humanize.Plural(len(omitted), "monitored feature"), command.Sanitise(humanize.AbbreviateList(omitted)))
 		}
-		if total := reportnoun.TotalOf(a.Recommendations...); len(a.Recommendations) > 1 && total.Effect() != "" {
+		total := reportnoun.TotalOf(report.Recommendations...)
+		if len(report.Recommendations) > 1 && total.Effect() != "" {
 			sum := "In total, following these recommendations " + total.Effect() + " a year."
 			p.Line("\n%s", command.Sanitise(humanize.JoinNonEmpty(" ", sum, total.Parts())))
 		}
-		hasPoolDetails := func(x recommend.Recommendation) bool { return len(reportnoun.PoolSentences(x)) > 0 }
-		if i := slices.IndexFunc(a.Recommendations, hasPoolDetails); i >= 0 {
-			p.Line("\n%s", reportnoun.DescribeTarget(a.Recommendations[i].Target))
+		hasPoolDetails := func(recommendation recommend.Recommendation) bool {
+			return len(reportnoun.PoolSentences(recommendation)) > 0
+		}
+		if i := slices.IndexFunc(report.Recommendations, hasPoolDetails); i >= 0 {
+			p.Line("\n%s", reportnoun.DescribeTarget(report.Recommendations[i].Target))
 		}
 	})
 }
@@ -165,11 +170,12 @@ func reportRecommendations(s *command.Session, _ reports.Question, a *reports.An
 func selectRecommendations(all []recommend.Recommendation) (shown []recommend.Recommendation, omitted []string) {
 	const maxFullList = 15
 	notMonitored := func(pool recommend.PoolResult) bool { return !pool.Monitored }
-	for _, x := range all {
-		if len(all) <= maxFullList || x.NeedsDecision() || slices.ContainsFunc(x.Pools, notMonitored) {
-			shown = append(shown, x)
+	for _, recommendation := range all {
+		hasOwnPool := slices.ContainsFunc(recommendation.Pools, notMonitored)
+		if len(all) <= maxFullList || recommendation.NeedsDecision() || hasOwnPool {
+			shown = append(shown, recommendation)
 		} else {
-			omitted = append(omitted, x.Product)
+			omitted = append(omitted, recommendation.Product)
 		}
 	}
 	if len(all) > maxFullList {
@@ -178,21 +184,21 @@ func selectRecommendations(all []recommend.Recommendation) (shown []recommend.Re
 	return shown, omitted
 }
 
-func reportWeek(s *command.Session, q reports.Question, a *reports.Answer) error {
-	return printPage(s, a, map[string]any{
-		"zone":  cmp.Or(q.Zone, time.UTC).String(),
-		"until": a.Until,
-		"week":  a.Week,
+func reportWeek(s *command.Session, query reports.Question, report *reports.Answer) error {
+	return printPage(s, report, map[string]any{
+		"zone":  cmp.Or(query.Zone, time.UTC).String(),
+		"until": report.Until,
+		"week":  report.Week,
 	}, func(p *command.Page) {
 		if p.Spreadsheet {
-			p.Table(reportnoun.WeekHours.List(a.Week))
+			p.Table(reportnoun.WeekHours.List(report.Week))
 		} else {
-			p.Table(reportnoun.WeekGrid(a.Week))
+			p.Table(reportnoun.WeekGrid(report.Week))
 		}
 	})
 }
 
-func reportSeatHours(s *command.Session, q reports.Question, a *reports.Answer) error {
-	value := map[string]any{"by": q.By, "until": a.Until, "charges": a.Charges}
-	return printReport(s, a, value, reportnoun.Charges(q.By), a.Charges)
+func reportSeatHours(s *command.Session, query reports.Question, report *reports.Answer) error {
+	value := map[string]any{"by": query.By, "until": report.Until, "charges": report.Charges}
+	return printReport(s, report, value, reportnoun.Charges(query.By), report.Charges)
 }

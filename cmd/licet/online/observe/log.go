@@ -63,11 +63,11 @@ func (s *sender) sendLogUpdate(ctx context.Context, c *client.Client) (sum summa
 			"the status was sent without the log: %v", command.ShortenPathError(err))
 		return sum, nil
 	}
-	o := s.options
-	o.Logged = update.Daemons()
-	for _, batch := range s.status.Logs(o.Server, update) {
-		o.Log = batch
-		sum, err = s.sendParts(ctx, c, o)
+	options := s.options
+	options.Logged = update.Daemons()
+	for _, batch := range s.status.Logs(options.Server, update) {
+		options.Log = batch
+		sum, err = s.sendParts(ctx, c, options)
 		// A dry run doesn't move the cursor, so the cluster would reject the next batch.
 		if err != nil || s.dryRun {
 			break

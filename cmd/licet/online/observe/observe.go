@@ -82,29 +82,29 @@ func runObserve(s *command.Session) error {
 	if len(status.Features) > 0 {
 		upload.logs = s.StringSlice("log")
 	}
-	a, err := command.SendChange(s, upload.send)
+	answer, err := command.SendChange(s, upload.send)
 	switch {
 	case err != nil:
 		return err
 	case readErr != nil:
-		return command.Failf(command.ExitRefused, a.Value.describeEffect(s), "%v", readErr)
+		return command.Failf(command.ExitRefused, answer.Value.describeEffect(s), "%v", readErr)
 	}
-	return cmp.Or(printSummary(s, a.Value), upload.logError)
+	return cmp.Or(printSummary(s, answer.Value), upload.logError)
 }
 
-func parseOptions(s *command.Session) (o serverstatus.Options, err error) {
+func parseOptions(s *command.Session) (options serverstatus.Options, err error) {
 	if len(s.Args) > 2 {
-		return o, s.Usagef("expected one FILE, but got %d; put a pattern for --log in quotes", len(s.Args)-1)
+		return options, s.Usagef("expected one FILE, but got %d; put a pattern for --log in quotes", len(s.Args)-1)
 	}
-	o.Server = s.Args[0]
-	if err := signed.CheckName("NAME", o.Server); err != nil {
-		return o, s.Usagef("%v", err)
+	options.Server = s.Args[0]
+	if err := signed.CheckName("NAME", options.Server); err != nil {
+		return options, s.Usagef("%v", err)
 	}
-	if o.Features, err = s.Features(); err != nil {
-		return o, err
+	if options.Features, err = s.Features(); err != nil {
+		return options, err
 	}
-	o.ValidFor, err = s.ScaledFlag("valid-for", noun.InSeconds, 1, monitoring.MaxValidFor)
-	return o, err
+	options.ValidFor, err = s.ScaledFlag("valid-for", noun.InSeconds, 1, monitoring.MaxValidFor)
+	return options, err
 }
 
 // describeEffect describes how a failed observation has affected the pools.

@@ -64,11 +64,11 @@ func (s *sender) checkFeatures() error {
 }
 
 // sendParts sends the status, in several requests if it is large, and adds up the results.
-func (s *sender) sendParts(ctx context.Context, c *client.Client, o serverstatus.Options) (summary, error) {
-	parts, skipped := s.status.Parts(o)
-	sum := summary{Server: o.Server}
+func (s *sender) sendParts(ctx context.Context, c *client.Client, options serverstatus.Options) (summary, error) {
+	parts, skipped := s.status.Parts(options)
+	sum := summary{Server: options.Server}
 	for _, part := range parts {
-		result, err := s.sendPart(ctx, c, part, o.Log)
+		result, err := s.sendPart(ctx, c, part, options.Log)
 		if err != nil {
 			return sum, err
 		}
@@ -92,10 +92,10 @@ func (s *sender) sendPart(
 		}
 		ctx = client.WithRequestID(ctx, fmt.Sprintf("%x", sha256.Sum256([]byte(s.requestID+" "+partKey))))
 	}
-	a, err := c.Observe(ctx, part)
+	answer, err := c.Observe(ctx, part)
 	if client.CodeOf(err) == apiv1.CodeBadRequest && log == nil {
 		// A node of an earlier release rejects the fields that it doesn't know.
-		a, err = c.Observe(ctx, serverstatus.LegacyObservation(part))
+		answer, err = c.Observe(ctx, serverstatus.LegacyObservation(part))
 	}
 	switch {
 	case client.CodeOf(err) == apiv1.CodeRouteNotFound:
@@ -104,7 +104,7 @@ func (s *sender) sendPart(
 	case err != nil:
 		return apiv1.Observed{}, err
 	}
-	return a.Value, nil
+	return answer.Value, nil
 }
 
 // add counts one part's features. It leaves out foreign pools, which were not created by monitoring this server.

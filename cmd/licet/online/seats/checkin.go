@@ -65,10 +65,11 @@ func checkin(s *command.Session) error {
 	if token == "" {
 		return s.Usagef("TOKEN: %s is empty", s.Args[0])
 	}
-	a, err := command.SendChange(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.LeaseEnded], error) {
+	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.LeaseEnded], error) {
 		return c.ReturnBorrow(ctx, token)
-	})
-	return printLeaseEnded(s, a, err)
+	}
+	answer, err := command.SendChange(s, send)
+	return printLeaseEnded(s, answer, err)
 }
 
 func checkinLease(s *command.Session) error {
@@ -96,11 +97,12 @@ func checkinHandle(s *command.Session, handle savedHandle) error {
 		leave := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.TicketLeft], error) {
 			return c.LeaveQueue(ctx, handle.id, handle.secret)
 		}
-		a, err := command.SendChange(s, leave)
-		return printTicketLeft(s, a, err)
+		answer, err := command.SendChange(s, leave)
+		return printTicketLeft(s, answer, err)
 	}
-	a, err := command.SendChange(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.LeaseEnded], error) {
+	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.LeaseEnded], error) {
 		return c.Return(ctx, handle.id, handle.secret)
-	})
-	return printLeaseEnded(s, a, err)
+	}
+	answer, err := command.SendChange(s, send)
+	return printLeaseEnded(s, answer, err)
 }

@@ -92,7 +92,7 @@ func checkout(s *command.Session) error {
 		}
 		return waitAndClaim(ctx, s, c, request, waitLimit)
 	}
-	a, err := command.SendChange(s, send)
+	answer, err := command.SendChange(s, send)
 	e, ok := errors.AsType[*client.Error](err)
 	if ok && e.Code == apiv1.CodeNoPool && seatrequest.PoolExists(s, request.Product) {
 		e.Next = "If you mean the pool " + request.Product + ", name the product after it: " +
@@ -101,10 +101,10 @@ func checkout(s *command.Session) error {
 	if err != nil {
 		return seatrequest.ExplainOlderNode(err)
 	}
-	if err := savePipelineFiles(s, a); err != nil {
+	if err := savePipelineFiles(s, answer); err != nil {
 		return err
 	}
-	return printCheckout(s, a)
+	return printCheckout(s, answer)
 }
 
 // waitAndClaim checks out seats, and waits for them in the queue and through outages. If waitLimit passes first,
@@ -120,21 +120,21 @@ func waitAndClaim(
 	defer cancel()
 	ctx = client.WithOutageHandler(ctx, onOutage)
 	for {
-		a, err := c.Checkout(ctx, request)
-		if err != nil || a.Value.Ticket == nil {
-			return a, err
+		answer, err := c.Checkout(ctx, request)
+		if err != nil || answer.Value.Ticket == nil {
+			return answer, err
 		}
 		// A pipeline that is cancelled during the wait needs the ticket to leave the queue.
-		if err := savePipelineFiles(s, a); err != nil {
+		if err := savePipelineFiles(s, answer); err != nil {
 			return nil, err
 		}
-		claimed, err := c.Await(waitCtx, *a.Value.Ticket)
+		claimed, err := c.Await(waitCtx, *answer.Value.Ticket)
 		switch code := client.CodeOf(err); {
 		case code == apiv1.CodeTicketGone, code == apiv1.CodeTicketNotFound:
 			// The ticket expired during an outage, so queue again.
 			ctx = retryCtx
 		case err != nil && waitCtx.Err() != nil && s.Ctx().Err() == nil:
-			return a, nil // the wait has timed out, but the ticket is still in the queue
+			return answer, nil // the wait has timed out, but the ticket is still in the queue
 		default:
 			return claimed, err
 		}
@@ -155,26 +155,26 @@ func checkoutSecret(s *command.Session, result apiv1.CheckoutDone) (secret, kind
 }
 
 // printCheckout prints the lease or the ticket that a checkout got. With --out, it saves the secret to that file.
-func printCheckout(s *command.Session, a *client.Answer[apiv1.CheckoutDone]) error {
-	secret, kind := checkoutSecret(s, a.Value)
+func printCheckout(s *command.Session, answer *client.Answer[apiv1.CheckoutDone]) error {
+	secret, kind := checkoutSecret(s, answer.Value)
 	file := s.String("out")
 	if file != "" && secret != "" {
 		if err := s.Save(file, []byte(secret+"\n"), command.SecretMode); err != nil {
 			next := "The checkout itself succeeded. Fix --out, and run the command again with --request-id " +
-				a.RequestID + " to get the " + kind + "."
+				answer.RequestID + " to get the " + kind + "."
 			return command.Failf(command.ExitInternal, next, "%v", err)
 		}
 	}
-	err := command.PrintAnswer(s, a, func(p *command.Page, x apiv1.CheckoutDone) {
-		showCheckout(p, x)
+	err := command.PrintAnswer(s, answer, func(p *command.Page, result apiv1.CheckoutDone) {
+		showCheckout(p, result)
 		if secret != "" {
-			showSecret(s, p, x)
+			showSecret(s, p, result)
 		}
 	})
 	if err != nil {
 		return err
 	}
-	return checkGranted(s, a, cmp.Or(file, s.String("handle-file")))
+	return checkGranted(s, answer, cmp.Or(file, s.String("handle-file")))
 }
 
 func showCheckout(p *command.Page, result apiv1.CheckoutDone) {
@@ -217,7 +217,7 @@ func showSecret(s *command.Session, p *command.Page, result apiv1.CheckoutDone) 
 }
 
 func confirmLease(p *command.Page, lease apiv1.Lease) {
-	what := humanize.JoinNonEmpty(
+	granted := humanize.JoinNonEmpty(
 		", seat ",
 		noun.DescribeSeats(lease.Product, lease.Project, lease.Count),
 		noun.SeatNames(lease),
@@ -226,21 +226,21 @@ func confirmLease(p *command.Page, lease apiv1.Lease) {
 	if lease.Borrow {
 		until = humanize.FormatTime(lease.Ends) + ", for offline use"
 	}
-	p.Confirm("grant", "%s from pool %s to %s as lease %d, until %s", what, lease.Pool, lease.User, lease.ID, until)
+	p.Confirm("grant", "%s from pool %s to %s as lease %d, until %s", granted, lease.Pool, lease.User, lease.ID, until)
 }
 
 // checkGranted returns an error if the request is still in the queue, or if the proof for --proof is missing.
-func checkGranted(s *command.Session, a *client.Answer[apiv1.CheckoutDone], file string) error {
-	if x := a.Value.Lease; x != nil && x.Token != "" && x.Proof == "" && s.Bool("proof") {
-		return command.NoProofError("the token of lease " + humanize.FormatUint(x.ID))
+func checkGranted(s *command.Session, answer *client.Answer[apiv1.CheckoutDone], file string) error {
+	if lease := answer.Value.Lease; lease != nil && lease.Token != "" && lease.Proof == "" && s.Bool("proof") {
+		return command.NoProofError("the token of lease " + humanize.FormatUint(lease.ID))
 	}
-	if t := a.Value.Ticket; t != nil && t.State == apiv1.TicketStateWaiting && !a.DryRun {
+	if ticket := answer.Value.Ticket; ticket != nil && ticket.State == apiv1.TicketStateWaiting && !answer.DryRun {
 		next := fmt.Sprintf("Wait with `licet queue wait %d`, "+
 			"and claim the seats with `licet queue claim %d --handle-file %s`.",
-			t.ID, t.ID, cmp.Or(command.Sanitise(file), "FILE"))
+			ticket.ID, ticket.ID, cmp.Or(command.Sanitise(file), "FILE"))
 		return command.Failf(command.ExitQueued, next,
-			"no seats yet: ticket %d is waiting in the queue with %d ahead of it%s", t.ID, t.Ahead,
-			seatrequest.CommaClause(noun.FormatEstimatedWait(*t)))
+			"no seats yet: ticket %d is waiting in the queue with %d ahead of it%s", ticket.ID, ticket.Ahead,
+			seatrequest.CommaClause(noun.FormatEstimatedWait(*ticket)))
 	}
 	return nil
 }

@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -41,7 +42,8 @@ func TestCheckoutWaits(t *testing.T) {
 		t.Errorf("checkout --wait 1m: got %+v, want success with lease 42", got)
 	}
 	f.Config.Handler = commandtest.QueueHandler(1_000_000)
-	if got := run(t, commandtest.EnvironFor(f.Server), append(bob, "--wait", "30ms")...); got.Code != command.ExitQueued {
+	shortWait := slices.Concat(bob, []string{"--wait", "30ms"})
+	if got := run(t, commandtest.EnvironFor(f.Server), shortWait...); got.Code != command.ExitQueued {
 		t.Errorf("checkout whose wait times out: got %+v, want the status for a queued request", got)
 	}
 }

@@ -15,7 +15,8 @@ const maxDenials = 1000
 // Denials is `licet denials`.
 func Denials() *cli.Command {
 	return command.Verb{
-		Name: "denials", Usage: "list who was denied a seat in the last 24 hours, and why", Run: denialList, BriefInPipes: true,
+		Name: "denials", Usage: "list who was denied a seat in the last 24 hours, and why", Run: denialList,
+		BriefInPipes: true,
 		Flags: command.ViewFlags(
 			&cli.StringFlag{Name: "pool", Usage: "show only the denials in `POOL`"},
 			&cli.BoolFlag{Name: "unserved", Usage: "show only people who still need a seat"}),
@@ -25,9 +26,9 @@ func Denials() *cli.Command {
 }
 
 func denialList(s *command.Session) error {
-	q := client.DenialQuery{Pool: s.String("pool"), Unserved: s.Bool("unserved"), Limit: maxDenials}
+	query := client.DenialQuery{Pool: s.String("pool"), Unserved: s.Bool("unserved"), Limit: maxDenials}
 	read := func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.DenialList], error) {
-		return c.Denials(s.Ctx(), q, o...)
+		return c.Denials(s.Ctx(), query, o...)
 	}
 	return command.ReadAndPrint(s, read, func(p *command.Page, list apiv1.DenialList) {
 		command.PrintList(p, noun.DenialColumns, list.Denials)

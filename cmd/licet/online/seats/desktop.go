@@ -102,57 +102,57 @@ func DesktopFree() *cli.Command {
 }
 
 // readDesktopRequest reads the product, the user and the host that identify a borrowed seat.
-func readDesktopRequest(s *command.Session) (r desktop.Request, err error) {
+func readDesktopRequest(s *command.Session) (request desktop.Request, err error) {
 	if len(s.Args) == 0 {
-		return r, s.Usagef("PRODUCT is missing")
+		return request, s.Usagef("PRODUCT is missing")
 	}
 	if err := signed.CheckName("PRODUCT", s.Args[0]); err != nil {
-		return r, s.Usagef("%v", err)
+		return request, s.Usagef("%v", err)
 	}
-	r.Checkout = apiv1.Checkout{
+	request.Checkout = apiv1.Checkout{
 		Pool:       s.String("pool"),
 		Product:    s.Args[0],
 		User:       s.String("user"),
 		Client:     s.String("client"),
 		CostCentre: s.String("cost-centre"),
 	}
-	seatrequest.ChooseVendor(s, &r.Checkout)
-	r.UserOmitted = !s.IsSet("user")
-	if r.UserOmitted {
-		r.Checkout.User = desktop.Login()
+	seatrequest.ChooseVendor(s, &request.Checkout)
+	request.UserOmitted = !s.IsSet("user")
+	if request.UserOmitted {
+		request.Checkout.User = desktop.Login()
 	}
 	if !s.IsSet("client") {
-		r.Checkout.Client = desktop.Host()
+		request.Checkout.Client = desktop.Host()
 	}
-	r.Checkout.Groups, err = s.ListFlag("groups")
-	return r, err
+	request.Checkout.Groups, err = s.ListFlag("groups")
+	return request, err
 }
 
 // readBorrowRequest is readDesktopRequest with the flags that only `licet-seat borrow` has.
 func readBorrowRequest(s *command.Session) (desktop.Request, error) {
-	r, err := readDesktopRequest(s)
+	request, err := readDesktopRequest(s)
 	switch {
 	case err != nil:
-		return r, err
+		return request, err
 	case !s.IsSet("days"):
-		return r, s.Usagef("--days is missing")
+		return request, s.Usagef("--days is missing")
 	case s.IsSet("out"):
-		return r, s.Usagef("--out needs --for; to write a request file, use --request")
+		return request, s.Usagef("--out needs --for; to write a request file, use --request")
 	}
-	if r.Checkout.BorrowDays, err = seatrequest.ParseBorrowDays(s.String("days")); err != nil {
-		return r, s.Usagef("--days: %v", err)
+	if request.Checkout.BorrowDays, err = seatrequest.ParseBorrowDays(s.String("days")); err != nil {
+		return request, s.Usagef("--days: %v", err)
 	}
-	r.Checkout.Move = s.Bool("move")
-	r.Checkout.MoveFrom = s.String("move-from")
-	if s.IsSet("move-from") && r.Checkout.MoveFrom == "" {
-		return r, s.Usagef("--move-from: the host name is empty")
+	request.Checkout.Move = s.Bool("move")
+	request.Checkout.MoveFrom = s.String("move-from")
+	if s.IsSet("move-from") && request.Checkout.MoveFrom == "" {
+		return request, s.Usagef("--move-from: the host name is empty")
 	}
 	if s.IsSet("count") {
-		if r.Checkout.Count, err = humanize.ParseUint(s.String("count"), 1, signed.MaxQuantity); err != nil {
-			return r, s.Usagef("--count: %v", err)
+		if request.Checkout.Count, err = humanize.ParseUint(s.String("count"), 1, signed.MaxQuantity); err != nil {
+			return request, s.Usagef("--count: %v", err)
 		}
 	}
-	return r, nil
+	return request, nil
 }
 
 func desktopBorrow(s *command.Session) error {
@@ -162,32 +162,33 @@ func desktopBorrow(s *command.Session) error {
 	case s.IsSet("load"):
 		return loadResponse(s)
 	}
-	r, err := readBorrowRequest(s)
+	request, err := readBorrowRequest(s)
 	if err != nil {
 		return err
 	}
 	if s.IsSet("request") {
-		return writeRequest(s, r)
+		return writeRequest(s, request)
 	}
 	c, err := s.Client()
 	if err != nil {
 		return err
 	}
 	defer c.Close()
-	r.Endpoints = c.Endpoints()
-	if err := checkMoveUnambiguous(s, c, r); err != nil {
+	request.Endpoints = c.Endpoints()
+	if err := checkMoveUnambiguous(s, c, request); err != nil {
 		return err
 	}
-	lease, err := desktop.Open(s.Getenv).Borrow(s.Ctx(), c, r)
+	lease, err := desktop.Open(s.Getenv).Borrow(s.Ctx(), c, request)
 	if err != nil {
 		return adviseMove(seatrequest.ForEndUser(err), "add %s to this command.")
 	}
-	if days := r.Checkout.BorrowDays; days != client.Longest && !r.IsLongEnough(lease.Ends.Sub(lease.Since)) {
+	days := request.Checkout.BorrowDays
+	if days != client.Longest && !request.IsLongEnough(lease.Ends.Sub(lease.Since)) {
 		s.Note("the seat is borrowed for less than the %s that you asked for, because its pool, its contract or the "+
 			"contract's extra seats expire sooner. If you need it for longer, ask your license administrator",
 			humanize.Plural(days, "day"))
 	}
-	if lease.Locked && !r.IsForHere() {
+	if lease.Locked && !request.IsForHere() {
 		s.Note("the borrowed seat is locked to the machine that you are on, which its contract may require. To " +
 			"activate another machine, borrow the seat on that machine, or write a request file there with --request")
 	}
@@ -264,20 +265,20 @@ func desktopReturn(s *command.Session) error {
 	if s.IsSet("for") {
 		return sendReturn(s)
 	}
-	r, err := readDesktopRequest(s)
+	request, err := readDesktopRequest(s)
 	if err != nil {
 		return err
 	}
 	if s.IsSet("out") {
-		return writeReturn(s, r)
+		return writeReturn(s, request)
 	}
 	c, err := s.Client()
 	if err != nil {
 		return err
 	}
 	defer c.Close()
-	r.Endpoints = c.Endpoints()
-	leases, err := desktop.Open(s.Getenv).Return(s.Ctx(), c, r)
+	request.Endpoints = c.Endpoints()
+	leases, err := desktop.Open(s.Getenv).Return(s.Ctx(), c, request)
 	if err != nil {
 		return seatrequest.ForEndUser(err)
 	}
@@ -339,17 +340,17 @@ func desktopMine(s *command.Session) error {
 // confirmBorrows presents this host's borrowed seats to the cluster, which counts them again if it has lost their
 // records. It warns of seats that have ended or remain uncounted.
 func confirmBorrows(ctx context.Context, s *command.Session, c *client.Client, entries []desktop.Entry) {
-	for _, e := range entries {
-		l := e.Lease
-		if !l.Borrow || !e.IsFrom(c.Endpoints()) || time.Now().After(l.Ends) {
+	for _, entry := range entries {
+		lease := entry.Lease
+		if !lease.Borrow || !entry.IsFrom(c.Endpoints()) || time.Now().After(lease.Ends) {
 			continue
 		}
-		switch e.Confirm(ctx, c) {
+		switch entry.Confirm(ctx, c) {
 		case apiv1.BorrowStateEnded:
-			s.Note("your borrowed seat of %s (lease %d) was moved or ended. Borrow it again", l.Product, l.ID)
+			s.Note("your borrowed seat of %s (lease %d) was moved or ended. Borrow it again", lease.Product, lease.ID)
 		case apiv1.BorrowStateUncounted:
 			s.Note("the license server has no record of your borrowed seat of %s (lease %d), which works until %s",
-				l.Product, l.ID, humanize.FormatTime(l.Ends))
+				lease.Product, lease.ID, humanize.FormatTime(lease.Ends))
 		default:
 		}
 	}
@@ -359,26 +360,26 @@ func confirmBorrows(ctx context.Context, s *command.Session, c *client.Client, e
 func listLocalSeats(ctx context.Context, s *command.Session, c *client.Client, entries []desktop.Entry) error {
 	mySeats := apiv1.MySeats{User: desktop.Login(), Leases: []apiv1.Lease{}, Tickets: []apiv1.Ticket{}}
 	var rows [][]string
-	for _, e := range entries {
-		l := withoutSecrets(e.Lease)
-		if l.Borrow && time.Now().After(l.Ends) {
+	for _, entry := range entries {
+		lease := withoutSecrets(entry.Lease)
+		if lease.Borrow && time.Now().After(lease.Ends) {
 			continue
 		}
-		if c != nil && e.IsFrom(c.Endpoints()) && !l.Borrow {
-			_, err := c.Lease(ctx, l.ID, client.WithHandle(e.Lease.Handle))
+		if c != nil && entry.IsFrom(c.Endpoints()) && !lease.Borrow {
+			_, err := c.Lease(ctx, lease.ID, client.WithHandle(entry.Lease.Handle))
 			if client.CodeOf(err) == apiv1.CodeLeaseEnded {
-				e.Remove()
+				entry.Remove()
 				continue
 			}
 		}
-		mySeats.Leases = append(mySeats.Leases, l)
+		mySeats.Leases = append(mySeats.Leases, lease)
 		borrowedUntil := ""
-		if l.Borrow {
-			borrowedUntil = humanize.FormatTime(l.Ends)
+		if lease.Borrow {
+			borrowedUntil = humanize.FormatTime(lease.Ends)
 		}
 		rows = append(rows, []string{
-			humanize.FormatUint(l.ID), l.Pool, l.Product, humanize.FormatUint(l.Count),
-			humanize.FormatTime(l.Since), borrowedUntil, noun.SeatNames(l), l.Job,
+			humanize.FormatUint(lease.ID), lease.Pool, lease.Product, humanize.FormatUint(lease.Count),
+			humanize.FormatTime(lease.Since), borrowedUntil, noun.SeatNames(lease), lease.Job,
 		})
 	}
 	return s.PrintValue(mySeats, func(p *command.Page) {
@@ -394,17 +395,17 @@ func returnLocalSeat(s *command.Session, c *client.Client, entries []desktop.Ent
 	if i < 0 {
 		return s.Usagef("--return: %.40q is not one of the numbers that `licet lease mine` lists", s.String("return"))
 	}
-	var a *client.Answer[apiv1.LeaseEnded]
+	var answer *client.Answer[apiv1.LeaseEnded]
 	var err error
-	if l := entries[i].Lease; l.Borrow {
+	if lease := entries[i].Lease; lease.Borrow {
 		if entries[i], err = desktop.Open(s.Getenv).Newest(s.Ctx(), c, entries[i]); err == nil {
-			a, err = entries[i].ReturnBorrow(s.Ctx(), c)
+			answer, err = entries[i].ReturnBorrow(s.Ctx(), c)
 		}
 	} else {
-		a, err = c.Return(s.Ctx(), l.ID, l.Handle)
+		answer, err = c.Return(s.Ctx(), lease.ID, lease.Handle)
 	}
 	if err == nil {
 		entries[i].Remove()
 	}
-	return printLeaseEnded(s, a, seatrequest.ForEndUser(err))
+	return printLeaseEnded(s, answer, seatrequest.ForEndUser(err))
 }

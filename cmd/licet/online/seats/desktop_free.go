@@ -65,9 +65,9 @@ func readAccessiblePools(
 	s *command.Session, c *client.Client, principal apiv1.Principal,
 ) (pools []apiv1.Pool, err error) {
 	for _, name := range principal.Pools {
-		switch a, err := c.Pool(s.Ctx(), name); {
+		switch answer, err := c.Pool(s.Ctx(), name); {
 		case err == nil:
-			pools = append(pools, a.Value)
+			pools = append(pools, answer.Value)
 		case client.CodeOf(err) != apiv1.CodePoolNotFound:
 			return nil, err
 		}

@@ -35,7 +35,7 @@ func explain(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	a, err := command.Read(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.Explanation], error) {
+	fetch := func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.Explanation], error) {
 		if guessesHost {
 			request.Client = cmp.Or(lastHost(s, c, request.User), request.Client)
 		}
@@ -43,13 +43,14 @@ func explain(s *command.Session) error {
 			o = append(o, client.FromAddress(s.String("address")))
 		}
 		return c.Explain(s.Ctx(), request, o...)
-	})
+	}
+	answer, err := command.Read(s, fetch)
 	if err != nil {
 		return seatrequest.ExplainOlderNode(err)
 	}
 	// Earlier releases rejected --user without --client, so no script depends on the old table in that case.
 	s.LegacyOutput = s.LegacyOutput && !guessesHost
-	return command.PrintAnswer(s, a, func(p *command.Page, explanation apiv1.Explanation) {
+	return command.PrintAnswer(s, answer, func(p *command.Page, explanation apiv1.Explanation) {
 		switch {
 		case p.Brief:
 			showFailures(p, request, explanation)
@@ -97,13 +98,13 @@ func showFailures(p *command.Page, request apiv1.Checkout, explanation apiv1.Exp
 	}
 }
 
-func showConditions(p *command.Page, x apiv1.Explanation) {
-	rows := make([][]string, len(x.Conditions))
-	for i, c := range x.Conditions {
+func showConditions(p *command.Page, explanation apiv1.Explanation) {
+	rows := make([][]string, len(explanation.Conditions))
+	for i, c := range explanation.Conditions {
 		rows[i] = []string{c.Name, humanize.CodeToWords(c.Outcome), string(c.Code), c.Detail}
 	}
 	p.Table([]string{"CONDITION", "OUTCOME", "CODE", "WHY"}, rows)
-	if x.Granted {
+	if explanation.Granted {
 		p.Line("\nThe checkout would be granted.")
 	} else {
 		p.Line("\nThe checkout would be denied.")

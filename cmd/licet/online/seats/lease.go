@@ -186,19 +186,19 @@ func showLeaseEnded(p *command.Page, a *client.Answer[apiv1.LeaseEnded]) {
 }
 
 // describeLeaseEnd says whether a lease has ended, or what its seats are still waiting for.
-func describeLeaseEnd(a *client.Answer[apiv1.LeaseEnded]) string {
-	switch x := a.Value; {
-	case a.DryRun:
-		return fmt.Sprintf("Lease %d would end.", x.Lease)
-	case x.EndsBy != nil:
-		return fmt.Sprintf("Lease %d will end when %s is reachable again, or at %s at the latest.", x.Lease,
-			command.Sanitise(x.WaitsFor), humanize.FormatTime(*x.EndsBy))
-	case x.HeldUntil != nil:
+func describeLeaseEnd(answer *client.Answer[apiv1.LeaseEnded]) string {
+	switch result := answer.Value; {
+	case answer.DryRun:
+		return fmt.Sprintf("Lease %d would end.", result.Lease)
+	case result.EndsBy != nil:
+		return fmt.Sprintf("Lease %d will end when %s is reachable again, or at %s at the latest.", result.Lease,
+			command.Sanitise(result.WaitsFor), humanize.FormatTime(*result.EndsBy))
+	case result.HeldUntil != nil:
 		return fmt.Sprintf("Lease %d has ended. Its seats become free when its job stops, or at %s at the latest. "+
 			"If the job has already stopped, `licet lease revoke %[1]d --force` frees them now.",
-			x.Lease, humanize.FormatTime(*x.HeldUntil))
-	case x.Already:
-		return fmt.Sprintf("Lease %d had already ended.", x.Lease)
+			result.Lease, humanize.FormatTime(*result.HeldUntil))
+	case result.Already:
+		return fmt.Sprintf("Lease %d had already ended.", result.Lease)
 	}
-	return fmt.Sprintf("Lease %d has ended.", a.Value.Lease)
+	return fmt.Sprintf("Lease %d has ended.", answer.Value.Lease)
 }

@@ -57,23 +57,23 @@ func leaseRevoke(s *command.Session) error {
 		return err
 	}
 	description := describeLease(s, id)
-	a, err := revokeLease(s, id)
+	answer, err := revokeLease(s, id)
 	if e, ok := errors.AsType[*client.Error](err); ok && e.Code == apiv1.CodeLeaseEnded {
 		e.Next = "There is nothing left to revoke. `licet lease list` shows who has seats now."
 	}
 	if err != nil {
 		return err
 	}
-	err = command.PrintAnswer(s, a, func(p *command.Page, x apiv1.LeaseEnded) {
-		if description != "" && !x.Already {
+	err = command.PrintAnswer(s, answer, func(p *command.Page, result apiv1.LeaseEnded) {
+		if description != "" && !result.Already {
 			p.Confirm("revoke", "%s", description)
 		}
-		showLeaseEnded(p, a)
+		showLeaseEnded(p, answer)
 	})
 	if err != nil {
 		return err
 	}
-	noteForce(s, a)
+	noteForce(s, answer)
 	return nil
 }
 
@@ -89,34 +89,34 @@ func describeLease(s *command.Session, id uint64) string {
 	defer c.Close()
 	ctx, cancel := context.WithTimeout(s.Ctx(), describeTimeout)
 	defer cancel()
-	a, err := c.Lease(ctx, id)
+	answer, err := c.Lease(ctx, id)
 	if err != nil {
 		return ""
 	}
-	x := a.Value
-	holder := humanize.JoinNonEmpty(" on ", x.User, x.Client)
-	return "the lease of " + holder + " for " + x.Product + " in pool " + x.Pool
+	lease := answer.Value
+	holder := humanize.JoinNonEmpty(" on ", lease.User, lease.Client)
+	return "the lease of " + holder + " for " + lease.Product + " in pool " + lease.Pool
 }
 
 // noteForce says what --force did, could not do, or would do.
-func noteForce(s *command.Session, a *client.Answer[apiv1.LeaseEnded]) {
-	x := a.Value
+func noteForce(s *command.Session, answer *client.Answer[apiv1.LeaseEnded]) {
+	result := answer.Value
 	force := s.Bool("force")
-	waitsForSite := x.EndsBy != nil
+	waitsForSite := result.EndsBy != nil
 	switch {
-	case x.Already:
+	case result.Already:
 		// The lease had ended before, so --force makes no difference.
 	case waitsForSite && force:
 		s.Note("--force can't free the seat of lease %d before %s is reachable: it frees only shared resources, and "+
 			"only once the cluster's upgrade is finalised. If no programs are running at that site, use "+
-			"`licet cluster mark-down %[2]s`", x.Lease, x.WaitsFor)
+			"`licet cluster mark-down %[2]s`", result.Lease, result.WaitsFor)
 	case waitsForSite:
 		s.Note("the seat of lease %d stays taken while %s is isolated. If it is a shared resource whose job has "+
 			"stopped and whose runner is paused, `licet lease revoke %[1]d --force` frees it now",
-			x.Lease, x.WaitsFor)
+			result.Lease, result.WaitsFor)
 	case force:
 		s.Note("with --force, a job that is still running on lease %d can share its resource with the next job, "+
-			"until it reaches the cluster or its time runs out", x.Lease)
+			"until it reaches the cluster or its time runs out", result.Lease)
 	}
 }
 
@@ -147,10 +147,10 @@ func revokeUserLeases(s *command.Session) error {
 	var answers []*client.Answer[apiv1.LeaseEnded]
 	ended := []apiv1.LeaseEnded{}
 	var revokeErr error
-	for _, x := range leases.Value.Leases {
-		a, err := revokeLease(s, x.ID)
+	for _, lease := range leases.Value.Leases {
+		a, err := revokeLease(s, lease.ID)
 		if client.CodeOf(err) == apiv1.CodeLeaseEnded {
-			a = &client.Answer[apiv1.LeaseEnded]{Value: apiv1.LeaseEnded{Lease: x.ID, Already: true}}
+			a = &client.Answer[apiv1.LeaseEnded]{Value: apiv1.LeaseEnded{Lease: lease.ID, Already: true}}
 			err = nil
 		}
 		if err != nil {
@@ -166,8 +166,8 @@ func revokeUserLeases(s *command.Session) error {
 	}
 	err = s.PrintValue(map[string]any{"leases": ended}, func(p *command.Page) {
 		for i, a := range answers {
-			x := leases.Value.Leases[i]
-			p.Line("%s on %s: %s", command.Sanitise(x.Product), command.Sanitise(x.Client), describeLeaseEnd(a))
+			lease := leases.Value.Leases[i]
+			p.Line("%s on %s: %s", command.Sanitise(lease.Product), command.Sanitise(lease.Client), describeLeaseEnd(a))
 		}
 	})
 	for _, a := range answers {

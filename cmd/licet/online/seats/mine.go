@@ -51,26 +51,28 @@ func runMine(s *command.Session) error {
 		send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.LeaseEnded], error) {
 			return c.ReturnMine(ctx, id)
 		}
-		a, err := command.SendChange(s, send)
-		return printLeaseEnded(s, a, err)
+		answer, err := command.SendChange(s, send)
+		return printLeaseEnded(s, answer, err)
 	}
-	a, err := command.SendChange(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.TicketLeft], error) {
+	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.TicketLeft], error) {
 		return c.LeaveMine(ctx, id)
-	})
-	return printTicketLeft(s, a, err)
+	}
+	answer, err := command.SendChange(s, send)
+	return printTicketLeft(s, answer, err)
 }
 
 func mineList(s *command.Session) error {
-	a, err := command.Read(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.MySeats], error) {
+	fetch := func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.MySeats], error) {
 		return c.MySeats(s.Ctx(), o...)
-	})
+	}
+	answer, err := command.Read(s, fetch)
 	if err != nil {
 		return err
 	}
-	if a.Value.More {
+	if answer.Value.More {
 		s.Note("the list is truncated; you have more leases or tickets than are shown")
 	}
-	return command.PrintAnswer(s, a, func(p *command.Page, own apiv1.MySeats) {
+	return command.PrintAnswer(s, answer, func(p *command.Page, own apiv1.MySeats) {
 		var rows [][]string
 		for _, x := range own.Leases {
 			rows = append(rows, []string{
@@ -113,10 +115,10 @@ func mineFree(s *command.Session) error {
 	return command.ReadAndPrint(s, read, func(p *command.Page, list apiv1.MyPoolList) {
 		var rows [][]string
 		for _, pool := range list.Pools {
-			for _, x := range pool.Products {
+			for _, product := range pool.Products {
 				rows = append(rows, []string{
-					pool.Name, x.Name, humanize.YesNo(x.Free), humanize.FormatUint(x.Used),
-					humanize.FormatUint(x.Waiting),
+					pool.Name, product.Name, humanize.YesNo(product.Free), humanize.FormatUint(product.Used),
+					humanize.FormatUint(product.Waiting),
 				})
 			}
 		}

@@ -63,8 +63,8 @@ func checkLeaseEnded(s *command.Session, lease savedHandle) error {
 	}
 	defer c.Close()
 	// A dry run of a check-in tells whether the lease has already ended.
-	a, err := c.Return(client.WithDryRun(s.Ctx()), lease.id, lease.secret)
-	if err == nil && !a.Value.Already {
+	answer, err := c.Return(client.WithDryRun(s.Ctx()), lease.id, lease.secret)
+	if err == nil && !answer.Value.Already {
 		file := s.String("handle-file")
 		return command.Usagef("Run `licet checkin --handle-file "+file+"` first, or choose another file.",
 			"%s: %s has the handle of lease %d, which is still active", s.Name(), file, lease.id)
@@ -73,15 +73,15 @@ func checkLeaseEnded(s *command.Session, lease savedHandle) error {
 }
 
 // savePipelineFiles writes the result of a checkout to --handle-file and --env-file, if they are set.
-func savePipelineFiles(s *command.Session, a *client.Answer[apiv1.CheckoutDone]) error {
-	if a.DryRun {
+func savePipelineFiles(s *command.Session, answer *client.Answer[apiv1.CheckoutDone]) error {
+	if answer.DryRun {
 		return nil
 	}
-	lease := a.Value.Lease
+	lease := answer.Value.Lease
 	var handle savedHandle
 	if lease != nil {
 		handle = savedHandle{kind: kindLease, id: lease.ID, secret: lease.Handle}
-	} else if ticket := a.Value.Ticket; ticket != nil {
+	} else if ticket := answer.Value.Ticket; ticket != nil {
 		handle = savedHandle{kind: kindTicket, id: ticket.ID, secret: ticket.Handle}
 	}
 	var err error

@@ -83,8 +83,8 @@ func poolVerb(
 		change := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.PoolChange], error) {
 			return send(c, ctx, pool)
 		}
-		a, err := command.SendChange(s, change)
-		return printPoolChange(s, name, a, err)
+		answer, err := command.SendChange(s, change)
+		return printPoolChange(s, name, answer, err)
 	}
 	return command.Verb{Name: name, Usage: usage, Args: []string{"POOL"}, Flags: command.WriteFlags(), Run: run}
 }
@@ -94,9 +94,10 @@ func poolDelete(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	a, err := command.SendChange(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.PoolChange], error) {
+	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.PoolChange], error) {
 		return c.DeletePool(ctx, pool, s.Bool("force"))
-	})
+	}
+	a, err := command.SendChange(s, send)
 	return printPoolChange(s, "delete", a, err)
 }
 
@@ -105,16 +106,16 @@ func poolShow(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	a, err := command.Read(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.Pool], error) {
+	answer, err := command.Read(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.Pool], error) {
 		return c.Pool(s.Ctx(), pool, o...)
 	})
 	if err != nil {
 		return err
 	}
 	if s.OutputFormat() == command.OutputYAML {
-		return s.Write(poolfile.Print(a.Value.Definition))
+		return s.Write(poolfile.Print(answer.Value.Definition))
 	}
-	return command.PrintAnswer(s, a, showPool)
+	return command.PrintAnswer(s, answer, showPool)
 }
 
 func poolList(s *command.Session) error {
@@ -153,20 +154,20 @@ func poolUsage(s *command.Session) error {
 	read := func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.Usage], error) {
 		return c.Usage(s.Ctx(), query, o...)
 	}
-	return command.ReadAndPrint(s, read, func(p *command.Page, u apiv1.Usage) {
+	return command.ReadAndPrint(s, read, func(p *command.Page, usage apiv1.Usage) {
 		var rows [][]string
-		for _, h := range u.Hours {
+		for _, hour := range usage.Hours {
 			var denials []string
-			for _, code := range slices.Sorted(maps.Keys(h.Denials)) {
-				denials = append(denials, code+" "+humanize.FormatUint(h.Denials[code]))
+			for _, code := range slices.Sorted(maps.Keys(hour.Denials)) {
+				denials = append(denials, code+" "+humanize.FormatUint(hour.Denials[code]))
 			}
 			rows = append(rows, []string{
-				humanize.FormatTime(h.Hour), humanize.FormatUint(h.HighWater), strings.Join(denials, ", "),
+				humanize.FormatTime(hour.Hour), humanize.FormatUint(hour.HighWater), strings.Join(denials, ", "),
 			})
 		}
 		p.Table([]string{"HOUR", "HIGH WATER|PEAK", "DENIALS"}, rows)
-		if u.KeptFrom != nil {
-			s.PrintCaveats(p, "hours before "+humanize.FormatTime(*u.KeptFrom)+" are no longer kept "+
+		if usage.KeptFrom != nil {
+			s.PrintCaveats(p, "hours before "+humanize.FormatTime(*usage.KeptFrom)+" are no longer kept "+
 				"(settings usage_hours, usage_limit); `licet report usage` may still have them")
 		}
 	})

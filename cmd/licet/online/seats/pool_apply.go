@@ -225,21 +225,21 @@ func applyBatch(s *command.Session, c *client.Client, steps []*applyStep) ([]api
 	if s.Bool("dry-run") {
 		ctx = client.WithDryRun(ctx)
 	}
-	a, err := c.ApplyPools(ctx, items...)
+	answer, err := c.ApplyPools(ctx, items...)
 	if err != nil {
 		return nil, err
 	}
-	if len(a.Value.Pools) != len(steps) {
-		return nil, fmt.Errorf("the node's response has %d pools instead of %d", len(a.Value.Pools), len(steps))
+	if len(answer.Value.Pools) != len(steps) {
+		return nil, fmt.Errorf("the node's response has %d pools instead of %d", len(answer.Value.Pools), len(steps))
 	}
 	for i, step := range steps {
-		step.result = &client.Answer[apiv1.PoolChange]{Value: a.Value.Pools[i]}
+		step.result = &client.Answer[apiv1.PoolChange]{Value: answer.Value.Pools[i]}
 		step.shortageErr = nil
 		if step.current != nil && poolChanges(step.current.Definition, step.result.Value.Pool.Definition) == nil {
 			step.result = nil
 		}
 	}
-	return a.Value.Losses, nil
+	return answer.Value.Losses, nil
 }
 
 // explainBatchFallback says why the steps must be sent one by one. It returns "" if that would not avoid err.
@@ -330,14 +330,14 @@ func (step *applyStep) dryRun(ctx context.Context, c *client.Client) error {
 		}
 		spellOutRemovals(&step.desired, step.current.Definition)
 	}
-	a, err := step.send(client.WithDryRun(ctx), c)
+	answer, err := step.send(client.WithDryRun(ctx), c)
 	switch code := client.CodeOf(err); {
 	case code == apiv1.CodeContractExhausted, code == apiv1.CodeShareExceeded, code == apiv1.CodeContractInUse:
 		step.shortageErr = err
 	case err != nil:
 		return err
-	case step.current == nil || poolChanges(step.current.Definition, a.Value.Pool.Definition) != nil:
-		step.result = a
+	case step.current == nil || poolChanges(step.current.Definition, answer.Value.Pool.Definition) != nil:
+		step.result = answer
 	}
 	return nil
 }

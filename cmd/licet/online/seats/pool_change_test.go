@@ -117,7 +117,8 @@ func TestPoolChangeOnce(t *testing.T) {
 		}
 	}
 	// A file is all that the pool is to be, so that nothing is read before.
-	if got := run(t, commandtest.EnvironFor(f.Server), file...); got.Code != command.ExitOK || p.matches[len(p.matches)-1] != "" {
+	if got := run(t, commandtest.EnvironFor(f.Server), file...); got.Code != command.ExitOK ||
+		p.matches[len(p.matches)-1] != "" {
 		t.Errorf("%+v, If-Match %q", got, p.matches)
 	}
 }
@@ -131,7 +132,8 @@ func TestPoolChangeUnknown(t *testing.T) {
 		}
 		p.ServeHTTP(w, r)
 	})
-	got := run(t, append(commandtest.EnvironFor(f.Server), "LICET_TIMEOUT=300ms"), append(limitQueue, "--request-id", "one")...)
+	environ := append(commandtest.EnvironFor(f.Server), "LICET_TIMEOUT=300ms")
+	got := run(t, environ, append(limitQueue, "--request-id", "one")...)
 	if got.Code != command.ExitOutcomeUnknown ||
 		!strings.Contains(got.Err, "with --request-id one --if-revision 1742. The cluster applies it only once.") {
 		t.Errorf("unknown outcome: got %+v, want advice to repeat with the request id and the revision", got)

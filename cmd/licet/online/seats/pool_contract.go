@@ -52,8 +52,8 @@ func removeContractVerb() *cli.Command {
 		About: "Seats in use move to the pool's other contracts. If those contracts don't have enough free\n" +
 			"seats, the command fails and changes nothing.",
 		Run: func(s *command.Session) error {
-			change := func(_ context.Context, _ *client.Client, x apiv1.Pool) (apiv1.PoolDefinition, error) {
-				d, err := noun.WithoutContract(x, s.Args[1], time.Now())
+			change := func(_ context.Context, _ *client.Client, pool apiv1.Pool) (apiv1.PoolDefinition, error) {
+				d, err := noun.WithoutContract(pool, s.Args[1], time.Now())
 				if err != nil {
 					err = s.Usagef("%v", err)
 				}
@@ -82,22 +82,22 @@ func changeContracts(
 			return s.Usagef("--size: %v", err)
 		}
 	}
-	u, err := updatePool(s, pool, func(c *client.Client, x apiv1.Pool) (apiv1.PoolDefinition, error) {
-		d, err := change(s.Ctx(), c, x)
+	update, err := updatePool(s, pool, func(c *client.Client, current apiv1.Pool) (apiv1.PoolDefinition, error) {
+		d, err := change(s.Ctx(), c, current)
 		d.Size = cmp.Or(size, d.Size)
 		return d, err
 	})
-	return printUpdate(s, u, err, showPoolChange)
+	return printUpdate(s, update, err, showPoolChange)
 }
 
 // showSupply lists the seats that each contract supplies to a pool with several contracts, and then the pool's
 // warnings.
-func showSupply(p *command.Page, x apiv1.Pool) {
-	if x.Supply != nil {
+func showSupply(p *command.Page, pool apiv1.Pool) {
+	if pool.Supply != nil {
 		p.Line("")
-		command.PrintList(p, noun.PoolContractColumns, x.Supply.Contracts)
+		command.PrintList(p, noun.PoolContractColumns, pool.Supply.Contracts)
 	}
-	for _, w := range noun.PoolWarnings(x, time.Now()) {
+	for _, w := range noun.PoolWarnings(pool, time.Now()) {
 		p.Line("\nWarning: %s. %s", w.What, w.Next)
 	}
 }

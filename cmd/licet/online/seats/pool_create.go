@@ -91,20 +91,21 @@ func poolCreate(s *command.Session) error {
 			return err
 		}
 	}
-	a, err := command.SendChange(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.PoolChange], error) {
+	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.PoolChange], error) {
 		d, err := completeDefinition(s, c, initial)
 		if err != nil {
 			return nil, err
 		}
 		noteUnknownGroups(s, c, initial, d)
 		return pooldef.Create(ctx, c, d)
-	})
+	}
+	answer, err := command.SendChange(s, send)
 	if s.IsSet("size") {
 		err = adviseOnRemainingSeats(err, func(string, string) string {
 			return "Omit --size to get all unallocated seats."
 		})
 	}
-	return printPoolChange(s, "create", a, err)
+	return printPoolChange(s, "create", answer, err)
 }
 
 // adviseOnRemainingSeats replaces an error's next step if the contract has some seats of a product, but too few.
@@ -122,48 +123,50 @@ func resourcesHint(pool string) string {
 }
 
 // completeDefinition completes a definition with the flags, the contract and the defaults.
-func completeDefinition(s *command.Session, c *client.Client, d apiv1.PoolDefinition) (apiv1.PoolDefinition, error) {
+func completeDefinition(
+	s *command.Session, c *client.Client, definition apiv1.PoolDefinition,
+) (apiv1.PoolDefinition, error) {
 	// Bad flags are reported before the cluster is asked. The rules need a product, so they come later.
-	if err := poolfile.FromSettingFlags(s, &d); err != nil {
-		return d, err
+	if err := poolfile.FromSettingFlags(s, &definition); err != nil {
+		return definition, err
 	}
-	if d.Contract == "" || len(d.Products) == 0 {
-		if err := findContract(s, c, &d); err != nil {
-			return d, err
+	if definition.Contract == "" || len(definition.Products) == 0 {
+		if err := findContract(s, c, &definition); err != nil {
+			return definition, err
 		}
 	}
 	defaults, err := pooldef.Defaults(s.Ctx(), c)
 	if err != nil {
-		return d, err
+		return definition, err
 	}
-	d.QueueLimit = defaults.QueueLimit
-	d.RideOut = defaults.RideOut
-	if err := poolfile.FromFlags(s, &d); err != nil {
-		return d, err
+	definition.QueueLimit = defaults.QueueLimit
+	definition.RideOut = defaults.RideOut
+	if err := poolfile.FromFlags(s, &definition); err != nil {
+		return definition, err
 	}
-	d, err = pooldef.FillSizeAndCaps(s.Ctx(), c, d)
+	definition, err = pooldef.FillSizeAndCaps(s.Ctx(), c, definition)
 	if client.CodeOf(err) == apiv1.CodeForbidden {
-		return d, s.Usagef("--size is missing, and your role may not look it up in the contract")
+		return definition, s.Usagef("--size is missing, and your role may not look it up in the contract")
 	}
-	return d, err
+	return definition, err
 }
 
 // findContract fills in the products if the definition names a contract. Otherwise it looks for the contract that
 // grants the products.
-func findContract(s *command.Session, c *client.Client, d *apiv1.PoolDefinition) error {
-	if d.Contract != "" {
-		a, err := c.Contract(s.Ctx(), d.Contract)
+func findContract(s *command.Session, c *client.Client, definition *apiv1.PoolDefinition) error {
+	if definition.Contract != "" {
+		answer, err := c.Contract(s.Ctx(), definition.Contract)
 		if err != nil {
 			return err
 		}
-		d.Products = pooldef.Products(a.Value)
+		definition.Products = pooldef.Products(answer.Value)
 		// A pool that is named after one of the contract's products gets only that product.
-		if _, has := a.Value.Products[d.Name]; has {
-			d.Products = map[string]apiv1.PoolProduct{d.Name: {}}
+		if _, has := answer.Value.Products[definition.Name]; has {
+			definition.Products = map[string]apiv1.PoolProduct{definition.Name: {}}
 		}
-		if len(d.Products) == 0 {
+		if len(definition.Products) == 0 {
 			return command.Usagef("For named users, use `licet instance create`.",
-				"%s: contract %s has no products", s.Name(), d.Contract)
+				"%s: contract %s has no products", s.Name(), definition.Contract)
 		}
 		return nil
 	}
@@ -176,10 +179,10 @@ func findContract(s *command.Session, c *client.Client, d *apiv1.PoolDefinition)
 	if err != nil {
 		return err
 	}
-	if len(d.Products) == 0 {
-		d.Products = map[string]apiv1.PoolProduct{d.Name: {}}
+	if len(definition.Products) == 0 {
+		definition.Products = map[string]apiv1.PoolProduct{definition.Name: {}}
 	}
-	return chooseContract(s, all.Value.Contracts, d)
+	return chooseContract(s, all.Value.Contracts, definition)
 }
 
 // chooseContract selects the only current contract that grants all of the pool's products. It fails if there are
@@ -187,15 +190,15 @@ func findContract(s *command.Session, c *client.Client, d *apiv1.PoolDefinition)
 func chooseContract(s *command.Session, all []apiv1.Contract, d *apiv1.PoolDefinition) error {
 	required := slices.Sorted(maps.Keys(d.Products))
 	var candidates, available []string
-	for _, x := range all {
-		if x.Ends.Before(time.Now()) {
+	for _, contract := range all {
+		if contract.Ends.Before(time.Now()) {
 			continue
 		}
-		products := slices.Sorted(maps.Keys(x.Products))
+		products := slices.Sorted(maps.Keys(contract.Products))
 		available = append(available, products...)
 		isMissing := func(name string) bool { return !slices.Contains(products, name) }
 		if !slices.ContainsFunc(required, isMissing) {
-			candidates = append(candidates, x.ID)
+			candidates = append(candidates, contract.ID)
 		}
 	}
 	slices.Sort(available)
@@ -215,16 +218,16 @@ func chooseContract(s *command.Session, all []apiv1.Contract, d *apiv1.PoolDefin
 }
 
 // readResources reads a number of resources, or their names. A mistyped number such as 3x is not taken for a name.
-func readResources(s *command.Session, d *apiv1.PoolDefinition) (err error) {
+func readResources(s *command.Session, definition *apiv1.PoolDefinition) (err error) {
 	if s.IsSet("contract") || s.IsSet("size") {
 		return s.Usagef("--resources sets the pool's size and needs no contract; omit --size and --contract")
 	}
-	*d = client.OwnPool(d.Name, 0)
+	*definition = client.OwnPool(definition.Name, 0)
 	value := s.String("resources")
 	firstLetter := strings.IndexFunc(value, unicode.IsLetter)
 	isMistypedNumber := firstLetter > 0 && !strings.Contains(value, ",")
 	if firstLetter < 0 || isMistypedNumber {
-		if d.Size, err = humanize.ParseUint(value, 1, plain.MaxOwnSeats); err != nil {
+		if definition.Size, err = humanize.ParseUint(value, 1, plain.MaxOwnSeats); err != nil {
 			return s.Usagef("--resources: %v", err)
 		}
 		return nil
@@ -233,8 +236,8 @@ func readResources(s *command.Session, d *apiv1.PoolDefinition) (err error) {
 		if err := signed.CheckName("--resources", name); err != nil {
 			return s.Usagef("%v", err)
 		}
-		d.Seats = append(d.Seats, apiv1.OwnSeat{Name: name})
-		d.Size++
+		definition.Seats = append(definition.Seats, apiv1.OwnSeat{Name: name})
+		definition.Size++
 	}
 	return nil
 }
@@ -242,36 +245,37 @@ func readResources(s *command.Session, d *apiv1.PoolDefinition) (err error) {
 // createInactive keeps the behaviour of earlier releases for `licet pool create` with a file or with --name. The
 // pool is inactive and has no queue by default. A pool from a file has no default partition grace period either.
 func createInactive(s *command.Session) (err error) {
-	d := new(apiv1.PoolDefinition)
+	definition := new(apiv1.PoolDefinition)
 	if len(s.Args) > 0 {
-		if d, err = poolfile.Read(s, s.Args[0], *d); err != nil {
+		if definition, err = poolfile.Read(s, s.Args[0], *definition); err != nil {
 			return err
 		}
 	}
-	if err := poolfile.FromFlags(s, d); err != nil {
+	if err := poolfile.FromFlags(s, definition); err != nil {
 		return err
 	}
-	lacksSize := d.Size == 0 && !noun.FollowsContracts(*d)
-	if d.Name == "" || d.Contract == "" || lacksSize || len(d.Products) == 0 {
+	lacksSize := definition.Size == 0 && !noun.FollowsContracts(*definition)
+	if definition.Name == "" || definition.Contract == "" || lacksSize || len(definition.Products) == 0 {
 		return s.Usagef(
 			"--name needs --contract, --size and --product; `licet pool create NAME` can look some of them up",
 		)
 	}
-	a, err := command.SendChange(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.PoolChange], error) {
+	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.PoolChange], error) {
 		if len(s.Args) == 0 && !s.IsSet("ride-out") {
 			defaults, err := pooldef.Defaults(s.Ctx(), c)
 			if err != nil {
 				return nil, err
 			}
-			d.RideOut = defaults.RideOut
+			definition.RideOut = defaults.RideOut
 		}
-		a, err := c.CreatePool(ctx, *d)
+		answer, err := c.CreatePool(ctx, *definition)
 		if err == nil && len(s.Args) > 0 {
-			noteGracePeriod(s, c, d)
+			noteGracePeriod(s, c, definition)
 		}
-		return a, err
-	})
-	return printPoolChange(s, "create", a, err)
+		return answer, err
+	}
+	answer, err := command.SendChange(s, send)
+	return printPoolChange(s, "create", answer, err)
 }
 
 // noteGracePeriod warns if a pool has no partition grace period (RideOut), although the cluster's default has one.

@@ -29,12 +29,12 @@ func moveSeatsVerb() *cli.Command {
 }
 
 func moveSeats(s *command.Session) error {
-	n, err := humanize.ParseUint(s.Args[0], 1, signed.MaxQuantity)
+	count, err := humanize.ParseUint(s.Args[0], 1, signed.MaxQuantity)
 	if err != nil {
 		return s.Usagef("N: %v", err)
 	}
 	product := s.Args[1]
-	move := apiv1.SeatMove{From: s.String("from"), To: s.Args[2], Seats: n}
+	move := apiv1.SeatMove{From: s.String("from"), To: s.Args[2], Seats: count}
 	err = cmp.Or(signed.CheckName("PRODUCT", product), signed.CheckName("POOL", move.To))
 	if err == nil && s.IsSet("from") {
 		err = signed.CheckName("--from", move.From)
@@ -47,11 +47,11 @@ func moveSeats(s *command.Session) error {
 	}
 	return command.ChangeAndPrint(s, send, func(p *command.Page, changed apiv1.PoolList) {
 		var rows [][]string
-		for _, x := range changed.Pools {
-			used, size := noun.ProductUsage(x, product)
+		for _, pool := range changed.Pools {
+			used, size := noun.ProductUsage(pool, product)
 			rows = append(rows, []string{
-				x.Definition.Name, product, noun.FormatAmount(x, size), humanize.FormatUint(used),
-				humanize.FormatUint(x.Use.Waiting),
+				pool.Definition.Name, product, noun.FormatAmount(pool, size), humanize.FormatUint(used),
+				humanize.FormatUint(pool.Use.Waiting),
 			})
 		}
 		p.Table([]string{"POOL", "PRODUCT", "HAS|CAPACITY", "USED", "WAITING"}, rows)

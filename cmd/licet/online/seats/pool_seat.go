@@ -46,8 +46,9 @@ func seatGroup() *cli.Command {
 			About:        "The resource gets the lowest unused number.",
 		}.Command(),
 		command.Verb{
-			Name: "update", BriefInPipes: true, Usage: "rename a resource, or change the values that its jobs get", Args: args,
-			Run: changeSeat,
+			Name: "update", BriefInPipes: true, Usage: "rename a resource, or change the values that its jobs get",
+			Args: args,
+			Run:  changeSeat,
 			Flags: flags(&cli.StringFlag{
 				Name:  "name",
 				Usage: "the resource's new `NAME`; an empty NAME removes the name",
@@ -87,16 +88,16 @@ func listSeats(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	a, err := command.Read(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[seatList], error) {
+	answer, err := command.Read(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[seatList], error) {
 		return readSeats(s, c, pool, o...)
 	})
 	if err != nil {
 		return err
 	}
-	if a.Raw, err = json.Marshal(a.Value); err != nil {
+	if answer.Raw, err = json.Marshal(answer.Value); err != nil {
 		return err
 	}
-	return command.PrintAnswer(s, a, func(p *command.Page, x seatList) {
+	return command.PrintAnswer(s, answer, func(p *command.Page, x seatList) {
 		command.PrintList(p, noun.ResourceColumns, x.Seats)
 	})
 }
@@ -108,27 +109,27 @@ type seatList struct {
 func readSeats(
 	s *command.Session, c *client.Client, pool string, o ...client.ReadOption,
 ) (*client.Answer[seatList], error) {
-	x, err := c.Pool(s.Ctx(), pool, o...)
+	poolAnswer, err := c.Pool(s.Ctx(), pool, o...)
 	if err != nil {
 		return nil, err
 	}
-	if err := checkResourcePool(s, x.Value); err != nil {
+	if err := checkResourcePool(s, poolAnswer.Value); err != nil {
 		return nil, err
 	}
-	all, err := command.FetchAllPages(func(after uint64) (*client.Answer[apiv1.LeaseList], error) {
+	leases, err := command.FetchAllPages(func(after uint64) (*client.Answer[apiv1.LeaseList], error) {
 		return c.Leases(s.Ctx(), client.LeasePage{Pool: pool, After: after}, o...)
 	}, func(l *apiv1.LeaseList) uint64 { return l.Next })
 	if err != nil {
 		return nil, err
 	}
-	resources := noun.ResourcesOf(x.Value.Definition, all.Value.Leases)
-	return &client.Answer[seatList]{Meta: all.Meta, Value: seatList{resources}}, nil
+	resources := noun.ResourcesOf(poolAnswer.Value.Definition, leases.Value.Leases)
+	return &client.Answer[seatList]{Meta: leases.Meta, Value: seatList{resources}}, nil
 }
 
-func checkResourcePool(s *command.Session, x apiv1.Pool) error {
-	if !noun.HasResources(x) {
+func checkResourcePool(s *command.Session, pool apiv1.Pool) error {
+	if !noun.HasResources(pool) {
 		return s.Usagef("POOL: %s has a vendor's seats, which have no names or numbers; to create a resource pool, "+
-			"use `licet pool create NAME --resources LIST`", x.Definition.Name)
+			"use `licet pool create NAME --resources LIST`", pool.Definition.Name)
 	}
 	return nil
 }
@@ -142,8 +143,8 @@ func editSeats(s *command.Session, edit func([]apiv1.OwnSeat) ([]apiv1.OwnSeat, 
 	if err := signed.CheckName("SEAT", s.Args[1]); err != nil {
 		return updateResult{}, s.Usagef("%v", err)
 	}
-	return updatePool(s, pool, func(_ *client.Client, x apiv1.Pool) (d apiv1.PoolDefinition, err error) {
-		d = x.Definition
+	return updatePool(s, pool, func(_ *client.Client, current apiv1.Pool) (d apiv1.PoolDefinition, err error) {
+		d = current.Definition
 		if err := checkResourcePool(s, apiv1.Pool{Definition: d}); err != nil {
 			return d, err
 		}
@@ -178,9 +179,9 @@ func editSeat(s *command.Session, edit func(*apiv1.OwnSeat) error) (updateResult
 }
 
 // setValues applies the flags --value KEY=TEXT to a resource. An empty TEXT removes the key.
-func setValues(s *command.Session, x *apiv1.OwnSeat) error {
+func setValues(s *command.Session, seat *apiv1.OwnSeat) error {
 	values := map[string]string{}
-	maps.Copy(values, x.Values)
+	maps.Copy(values, seat.Values)
 	for _, pair := range s.StringSlice("value") {
 		key, text, found := strings.Cut(pair, "=")
 		if !found {
@@ -192,34 +193,34 @@ func setValues(s *command.Session, x *apiv1.OwnSeat) error {
 			values[key] = text
 		}
 	}
-	x.Values = values
+	seat.Values = values
 	return nil
 }
 
 func addSeat(s *command.Session) error {
-	a, err := editSeats(s, func(list []apiv1.OwnSeat) ([]apiv1.OwnSeat, error) {
-		x := apiv1.OwnSeat{Name: s.Args[1]}
-		err := setValues(s, &x)
-		return append(list, x), err
+	update, err := editSeats(s, func(list []apiv1.OwnSeat) ([]apiv1.OwnSeat, error) {
+		seat := apiv1.OwnSeat{Name: s.Args[1]}
+		err := setValues(s, &seat)
+		return append(list, seat), err
 	})
-	return printSeats(s, a, err)
+	return printSeats(s, update, err)
 }
 
 func changeSeat(s *command.Session) error {
 	if !s.IsSet("name") && !s.IsSet("value") {
 		return s.Usagef("--name or --value is missing")
 	}
-	a, err := editSeat(s, func(x *apiv1.OwnSeat) error {
+	update, err := editSeat(s, func(seat *apiv1.OwnSeat) error {
 		if s.IsSet("name") {
-			x.Name = s.String("name")
+			seat.Name = s.String("name")
 		}
-		return setValues(s, x)
+		return setValues(s, seat)
 	})
-	return printSeats(s, a, err)
+	return printSeats(s, update, err)
 }
 
 func removeSeat(s *command.Session) error {
-	a, err := editSeats(s, func(list []apiv1.OwnSeat) ([]apiv1.OwnSeat, error) {
+	update, err := editSeats(s, func(list []apiv1.OwnSeat) ([]apiv1.OwnSeat, error) {
 		i, err := findSeat(s, list)
 		switch {
 		case err != nil:
@@ -230,15 +231,15 @@ func removeSeat(s *command.Session) error {
 		}
 		return slices.Delete(list, i, i+1), nil
 	})
-	return printSeats(s, a, err)
+	return printSeats(s, update, err)
 }
 
 func enableSeat(s *command.Session) error {
-	a, err := editSeat(s, func(x *apiv1.OwnSeat) error {
-		x.OutOfService = new("")
+	update, err := editSeat(s, func(seat *apiv1.OwnSeat) error {
+		seat.OutOfService = new("")
 		return nil
 	})
-	return printSeats(s, a, err)
+	return printSeats(s, update, err)
 }
 
 func disableSeat(s *command.Session) error {
@@ -250,11 +251,11 @@ func disableSeat(s *command.Session) error {
 	if err := plain.CheckLine("--reason", reason); err != nil {
 		return s.Usagef("%v", err)
 	}
-	a, err := editSeat(s, func(x *apiv1.OwnSeat) error {
-		x.OutOfService = &reason
+	update, err := editSeat(s, func(seat *apiv1.OwnSeat) error {
+		seat.OutOfService = &reason
 		return nil
 	})
-	if err := printSeats(s, a, err); err != nil {
+	if err := printSeats(s, update, err); err != nil {
 		return err
 	}
 	return noteOrRevokeLease(s, reason)
@@ -263,30 +264,31 @@ func disableSeat(s *command.Session) error {
 // noteOrRevokeLease reports the lease that is still using a disabled resource, or revokes the lease with --now. The
 // resource is already out of service, so no new lease can follow.
 func noteOrRevokeLease(s *command.Session, reason string) error {
-	_, err := command.SendChange(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.LeaseEnded], error) {
+	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.LeaseEnded], error) {
 		all, err := readSeats(s, c, s.Args[0])
 		if err != nil {
 			return nil, err
 		}
-		i := slices.IndexFunc(all.Value.Seats, func(x noun.Resource) bool {
-			return x.HasNameOrNumber(s.Args[1]) && x.Lease.ID != 0
+		i := slices.IndexFunc(all.Value.Seats, func(resource noun.Resource) bool {
+			return resource.HasNameOrNumber(s.Args[1]) && resource.Lease.ID != 0
 		})
 		if i < 0 {
 			return nil, nil //nolint:nilnil // There is no lease to end.
 		}
-		l := all.Value.Seats[i].Lease
+		lease := all.Value.Seats[i].Lease
 		if !s.Bool("now") {
-			s.Note("lease %d of %s is still using the resource; its job is allowed to finish", l.ID,
-				command.Sanitise(l.User))
+			s.Note("lease %d of %s is still using the resource; its job is allowed to finish", lease.ID,
+				command.Sanitise(lease.User))
 			return nil, nil //nolint:nilnil // As above.
 		}
 		// The pool's update has used up --request-id, so the revocation needs an id of its own.
-		ended, err := c.Revoke(client.WithRequestID(ctx, rand.Text()), l.ID, reason)
+		ended, err := c.Revoke(client.WithRequestID(ctx, rand.Text()), lease.ID, reason)
 		if err == nil {
 			s.Note("%s", describeLeaseEnd(ended))
 		}
 		return ended, err
-	})
+	}
+	_, err := command.SendChange(s, send)
 	if client.CodeOf(err) == apiv1.CodeLeaseEnded {
 		return nil
 	}
@@ -295,8 +297,8 @@ func noteOrRevokeLease(s *command.Session, reason string) error {
 
 // printSeats prints the update of a pool's seats.
 func printSeats(s *command.Session, u updateResult, err error) error {
-	return printUpdate(s, u, err, func(p *command.Page, x apiv1.PoolChange) {
-		command.PrintList(p, noun.ResourceDefinitionColumns, noun.ResourcesOf(x.Pool.Definition, nil))
-		showDroppedTickets(p, x)
+	return printUpdate(s, u, err, func(p *command.Page, change apiv1.PoolChange) {
+		command.PrintList(p, noun.ResourceDefinitionColumns, noun.ResourcesOf(change.Pool.Definition, nil))
+		showDroppedTickets(p, change)
 	})
 }

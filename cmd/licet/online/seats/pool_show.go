@@ -13,12 +13,12 @@ import (
 )
 
 // printPoolChange prints the answer to a verb such as create, activate or delete.
-func printPoolChange(s *command.Session, verb string, a *client.Answer[apiv1.PoolChange], err error) error {
+func printPoolChange(s *command.Session, verb string, answer *client.Answer[apiv1.PoolChange], err error) error {
 	if err != nil {
 		return err
 	}
-	defer noteMissingClientToken(s, a.Value)
-	return command.PrintAnswer(s, a, func(p *command.Page, change apiv1.PoolChange) {
+	defer noteMissingClientToken(s, answer.Value)
+	return command.PrintAnswer(s, answer, func(p *command.Page, change apiv1.PoolChange) {
 		switch {
 		case !p.Brief:
 			showPoolChange(p, change)
@@ -31,25 +31,26 @@ func printPoolChange(s *command.Session, verb string, a *client.Answer[apiv1.Poo
 	})
 }
 
-func noteMissingClientToken(s *command.Session, x apiv1.PoolChange) {
-	if x.NoClient && s.Brief() {
+func noteMissingClientToken(s *command.Session, change apiv1.PoolChange) {
+	if change.NoClient && s.Brief() {
 		s.Note("desktops and jobs need a token for this pool; see `licet help token create`")
 	}
 }
 
 func showCreated(p *command.Page, change apiv1.PoolChange) {
-	d := change.Pool.Definition
-	names := slices.Sorted(maps.Keys(d.Products))
+	definition := change.Pool.Definition
+	names := slices.Sorted(maps.Keys(definition.Products))
 	for i, name := range names {
-		if limit := d.Products[name].Cap; limit != 0 {
+		if limit := definition.Products[name].Cap; limit != 0 {
 			names[i] += " (cap " + humanize.FormatUint(limit) + ")"
 		}
 	}
 	products := humanize.AbbreviateList(names)
-	contracts := humanize.AbbreviateList(noun.ContractsOf(d))
-	contents := humanize.Plural(d.Size, noun.UnitName(change.Pool)) + " of " + products + " from contract " + contracts
+	contracts := humanize.AbbreviateList(noun.ContractsOf(definition))
+	size := humanize.Plural(definition.Size, noun.UnitName(change.Pool))
+	contents := size + " of " + products + " from contract " + contracts
 	if noun.HasResources(change.Pool) {
-		contents = humanize.Plural(d.Size, "shared resource")
+		contents = humanize.Plural(definition.Size, "shared resource")
 	}
 	var reserved uint64
 	for _, r := range noun.ReservationsOf(change.Pool) {
@@ -58,14 +59,15 @@ func showCreated(p *command.Page, change apiv1.PoolChange) {
 	if reserved > 0 {
 		contents += ", " + humanize.FormatUint(reserved) + " of them reserved"
 	}
-	p.Confirm("create", "pool %s with %s", d.Name, contents)
+	p.Confirm("create", "pool %s with %s", definition.Name, contents)
 	showInactive(p, change.Pool)
 	showEffects(p, change)
 }
 
-func showInactive(p *command.Page, x apiv1.Pool) {
-	if x.State == apiv1.PoolStateInactive {
-		p.Line("The pool is inactive, and grants no seats until you run `licet pool activate %s`.", x.Definition.Name)
+func showInactive(p *command.Page, pool apiv1.Pool) {
+	if pool.State == apiv1.PoolStateInactive {
+		p.Line("The pool is inactive, and grants no seats until you run `licet pool activate %s`.",
+			pool.Definition.Name)
 	}
 }
 
@@ -95,9 +97,9 @@ func showEffects(p *command.Page, change apiv1.PoolChange) {
 	}
 	if lines := noun.DescribeLosses(change.Losses); len(lines) > 0 {
 		p.Paragraph("%s", strings.Join(lines, "\n"))
-	} else if u := change.Pool.Use.Used; u > change.Pool.Definition.Size && !change.Deleted {
+	} else if used := change.Pool.Use.Used; used > change.Pool.Definition.Size && !change.Deleted {
 		p.Paragraph("Warning: %s are in use. The pool grants no seat until fewer than %d are.",
-			noun.FormatAmount(change.Pool, u), change.Pool.Definition.Size)
+			noun.FormatAmount(change.Pool, used), change.Pool.Definition.Size)
 	}
 	if change.NoClient && !p.Brief {
 		p.Paragraph("No client token can use this pool yet. To change a token's pools, run " +
@@ -120,9 +122,10 @@ func showWarnings(p *command.Page, warnings []string) {
 	}
 }
 
-func showDroppedTickets(p *command.Page, x apiv1.PoolChange) {
-	if x.TicketsTotal > 0 {
-		p.Paragraph("Dropping %s from the queue: %s", humanize.Plural(x.TicketsTotal, "ticket"), joinNumbers(x.Tickets))
+func showDroppedTickets(p *command.Page, change apiv1.PoolChange) {
+	if change.TicketsTotal > 0 {
+		p.Paragraph("Dropping %s from the queue: %s", humanize.Plural(change.TicketsTotal, "ticket"),
+			joinNumbers(change.Tickets))
 	}
 }
 

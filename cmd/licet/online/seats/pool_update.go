@@ -71,44 +71,44 @@ func poolUpdate(s *command.Session) error {
 	}
 	// If the contract has too few seats of one of several products, the error suggests a cap for that product.
 	needsCap := false
-	u, err := updatePool(s, pool, func(c *client.Client, x apiv1.Pool) (apiv1.PoolDefinition, error) {
-		before := deepCopy(x.Definition)
-		err := poolfile.FromFlags(s, &x.Definition)
+	update, err := updatePool(s, pool, func(c *client.Client, current apiv1.Pool) (apiv1.PoolDefinition, error) {
+		before := deepCopy(current.Definition)
+		err := poolfile.FromFlags(s, &current.Definition)
 		if err == nil {
-			noteUnknownGroups(s, c, before, x.Definition)
+			noteUnknownGroups(s, c, before, current.Definition)
 		}
-		needsCap = len(x.Definition.Products) > 1 && x.Units == ""
-		return x.Definition, err
+		needsCap = len(current.Definition.Products) > 1 && current.Units == ""
+		return current.Definition, err
 	})
 	if needsCap {
 		err = adviseOnRemainingSeats(err, func(product, free string) string {
 			return "Cap the product with `--product " + product + "=" + free + "`, or ask the vendor for more."
 		})
 	}
-	return printUpdate(s, u, err, showPoolChange)
+	return printUpdate(s, update, err, showPoolChange)
 }
 
 // replaceFromFile supports `licet pool change FILE` from earlier releases. Fields that the file omits get the
 // API's defaults.
 func replaceFromFile(s *command.Session) error {
-	d, err := poolfile.Read(s, s.Args[0], apiv1.PoolDefinition{})
+	definition, err := poolfile.Read(s, s.Args[0], apiv1.PoolDefinition{})
 	if err != nil {
 		return err
 	}
-	if err := poolfile.FromFlags(s, d); err != nil {
+	if err := poolfile.FromFlags(s, definition); err != nil {
 		return err
 	}
-	var u updateResult
+	var update updateResult
 	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.PoolChange], error) {
-		current, err := c.Pool(s.Ctx(), d.Name)
+		current, err := c.Pool(s.Ctx(), definition.Name)
 		if err != nil {
 			return nil, err
 		}
-		u.before = current.Value.Definition
-		return c.ReplacePool(ctx, *d)
+		update.before = current.Value.Definition
+		return c.ReplacePool(ctx, *definition)
 	}
-	u.Answer, err = command.SendChange(s, send)
-	return printUpdate(s, u, err, showPoolChange)
+	update.Answer, err = command.SendChange(s, send)
+	return printUpdate(s, update, err, showPoolChange)
 }
 
 // updateResult is the answer to an update of a pool, with the definition that it has replaced.
@@ -136,10 +136,10 @@ const poolAttempts = 5
 // concurrent update it tries again, unless the user has given a revision or a request id.
 func updatePool(
 	s *command.Session, pool string, change func(*client.Client, apiv1.Pool) (apiv1.PoolDefinition, error),
-) (u updateResult, err error) {
+) (update updateResult, err error) {
 	revision, err := s.Revision()
 	if err != nil {
-		return u, err
+		return update, err
 	}
 	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.PoolChange], error) {
 		for attempt := 1; ; attempt++ {
@@ -147,24 +147,24 @@ func updatePool(
 			if err != nil {
 				return nil, err
 			}
-			u.before = deepCopy(current.Value.Definition)
-			d, err := change(c, current.Value)
+			update.before = deepCopy(current.Value.Definition)
+			definition, err := change(c, current.Value)
 			if err != nil {
 				return nil, err
 			}
 			expected := cmp.Or(revision, current.Value.Revision)
-			a, err := c.ReplacePool(ctx, d, client.IfRevision(expected))
+			answer, err := c.ReplacePool(ctx, definition, client.IfRevision(expected))
 			if client.CodeOf(err) == apiv1.CodeOutcomeUnknown && expected != 0 {
 				return nil, command.RetryFlagsError{Err: err, Flags: "--if-revision " + humanize.FormatUint(expected)}
 			}
 			mayRetry := attempt < poolAttempts && !s.IsSet("if-revision") && !s.IsSet("request-id")
 			if client.CodeOf(err) != apiv1.CodePoolChanged || !mayRetry {
-				return a, err
+				return answer, err
 			}
 		}
 	}
-	u.Answer, err = command.SendChange(s, send)
-	return u, err
+	update.Answer, err = command.SendChange(s, send)
+	return update, err
 }
 
 // deepCopy copies a definition that was decoded from the cluster's response.
@@ -180,11 +180,11 @@ func printUpdate(s *command.Session, u updateResult, err error, details func(*co
 		return err
 	}
 	s.NoteChanges(u.changes())
-	return command.PrintAnswer(s, u.Answer, func(p *command.Page, x apiv1.PoolChange) {
+	return command.PrintAnswer(s, u.Answer, func(p *command.Page, change apiv1.PoolChange) {
 		if p.Brief {
 			showUpdate(p, u)
 		} else {
-			details(p, x)
+			details(p, change)
 		}
 	})
 }

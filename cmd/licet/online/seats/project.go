@@ -73,11 +73,11 @@ func projectConvert(s *command.Session) error {
 	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Project], error) {
 		return c.ConvertProject(ctx, pool, conversion)
 	}
-	return command.ChangeAndPrint(s, send, func(p *command.Page, x apiv1.Project) {
+	return command.ChangeAndPrint(s, send, func(p *command.Page, project apiv1.Project) {
 		if p.Brief {
-			p.Confirm("convert", "project %s to product %s", x.Project, x.Product)
+			p.Confirm("convert", "project %s to product %s", project.Project, project.Product)
 		} else {
-			p.Fields(noun.ProjectColumns.Details(x)...)
+			p.Fields(noun.ProjectColumns.Details(project)...)
 		}
 	})
 }

@@ -134,32 +134,33 @@ func changeTicket[T any](
 }
 
 func queueKeep(s *command.Session) error {
-	a, err := changeTicket(s, (*client.Client).KeepTicket)
+	answer, err := changeTicket(s, (*client.Client).KeepTicket)
 	if err != nil {
 		return err
 	}
-	return command.PrintAnswer(s, a, func(p *command.Page, x apiv1.Ticket) {
+	return command.PrintAnswer(s, answer, func(p *command.Page, ticket apiv1.Ticket) {
 		if p.Brief {
-			p.Confirm("renew", "ticket %d until %s; it is %s, with %d ahead of it", x.ID, humanize.FormatTime(x.Ends),
-				x.State, x.Ahead)
+			p.Confirm("renew", "ticket %d until %s; it is %s, with %d ahead of it", ticket.ID,
+				humanize.FormatTime(ticket.Ends),
+				ticket.State, ticket.Ahead)
 		} else {
-			showTicket(p, x)
+			showTicket(p, ticket)
 		}
 	})
 }
 
 func queueClaim(s *command.Session) error {
-	a, err := changeTicket(s, (*client.Client).ClaimOffer)
+	answer, err := changeTicket(s, (*client.Client).ClaimOffer)
 	if err != nil {
 		return err
 	}
 	// A file that names the ticket must name the lease from now on.
 	if peekHandleFile(s).kind == kindTicket {
-		if err := savePipelineFiles(s, a); err != nil {
+		if err := savePipelineFiles(s, answer); err != nil {
 			return err
 		}
 	}
-	return printCheckout(s, a)
+	return printCheckout(s, answer)
 }
 
 func queueLeave(s *command.Session) error {
@@ -167,11 +168,11 @@ func queueLeave(s *command.Session) error {
 	return printTicketLeft(s, a, err)
 }
 
-func printTicketLeft(s *command.Session, a *client.Answer[apiv1.TicketLeft], err error) error {
+func printTicketLeft(s *command.Session, answer *client.Answer[apiv1.TicketLeft], err error) error {
 	if err != nil {
 		return err
 	}
-	return command.PrintAnswer(s, a, func(p *command.Page, result apiv1.TicketLeft) {
+	return command.PrintAnswer(s, answer, func(p *command.Page, result apiv1.TicketLeft) {
 		switch {
 		case result.Already:
 			p.Line("Ticket %d had already left the queue.", result.Ticket)

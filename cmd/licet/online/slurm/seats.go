@@ -64,7 +64,7 @@ type usage struct {
 // jobs hold. Seats that a job has requested but not checked out yet are still free in licet, and Slurm subtracts them
 // by itself.
 func (l *license) countSeats(pools *poolReader, slurm controller) error {
-	u, err := pools.readUsage(l.Pool, l.Product)
+	state, err := pools.readUsage(l.Pool, l.Product)
 	if err != nil {
 		return err
 	}
@@ -72,16 +72,16 @@ func (l *license) countSeats(pools *poolReader, slurm controller) error {
 	if err != nil {
 		return err
 	}
-	l.Product = u.product
-	l.Free = u.free
-	l.Held = countHeldSeats(jobs, u.leases)
+	l.Product = state.product
+	l.Free = state.free
+	l.Held = countHeldSeats(jobs, state.leases)
 	available := l.Free + l.Held
 	l.Reserved = l.Total - min(l.Total, available)
 	if available > l.Total {
 		l.Note = fmt.Sprintf("raise the count in Slurm to use all %d seats", available)
 	}
 	// Reserve everything if a released seat won't be free, or Slurm would start the next job as soon as one ends.
-	if reason := u.reuseObstacle(); reason != "" {
+	if reason := state.reuseObstacle(); reason != "" {
 		l.Reserved = l.Total
 		l.Note = reason
 	}
@@ -141,18 +141,18 @@ func (c *poolReader) readPoolAndLeases(pool, product string) (usage, error) {
 			leases = append(leases, lease)
 		}
 	}
-	u, err := c.readPool(pool, before.product)
-	u.free = min(u.free, before.free)
-	u.leases = leases
-	return u, err
+	after, err := c.readPool(pool, before.product)
+	after.free = min(after.free, before.free)
+	after.leases = leases
+	return after, err
 }
 
 func (c *poolReader) readPool(name, product string) (usage, error) {
-	a, err := c.client.Pool(c.ctx, name)
+	answer, err := c.client.Pool(c.ctx, name)
 	if err != nil {
 		return usage{}, err
 	}
-	pool := a.Value
+	pool := answer.Value
 	products := slices.Sorted(maps.Keys(pool.Use.Products))
 	if product == "" && len(products) == 1 {
 		product = products[0]

@@ -114,23 +114,23 @@ func parseLicenses(args []string) (licenses []license, err error) {
 
 // syncRepeatedly syncs until the program is stopped. It prints only what differs from the previous sync.
 func syncRepeatedly(s *command.Session, pools *poolReader, licenses []license, interval time.Duration) error {
-	var shown []license
-	var reported string
+	var lastSynced []license
+	var lastFailure string
 	for {
 		synced, failure := syncAll(s, pools, licenses)
 		if s.Ctx().Err() != nil {
 			return nil //nolint:nilerr // a signal is the normal way to end the loop
 		}
-		if !slices.Equal(synced, shown) {
+		if !slices.Equal(synced, lastSynced) {
 			if err := printLicenses(s, synced); err != nil {
 				return err
 			}
 		}
-		if failure != nil && failure.Error() != reported {
+		if failure != nil && failure.Error() != lastFailure {
 			command.PrintError(failure, s.JSON(), false, s.Err)
 		}
-		shown = synced
-		reported = fmt.Sprint(failure)
+		lastSynced = synced
+		lastFailure = fmt.Sprint(failure)
 		if !pace.Sleep(s.Ctx(), interval) {
 			return nil
 		}
