@@ -38,7 +38,9 @@ func (s *service) recordAccess(c *call, kind, object string) {
 // identical reads share one entry per minute. Each backup and each search for a person gets its own
 // entry.
 func (s *service) writeAccess(c *call, kind, object string) error {
-	id := fmt.Sprintf("read-%d-%.8x", s.Node.Wall().Unix()/60, sha256.Sum256([]byte(kind+" "+object)))
+	// The cluster applies each request id only once, so reads with the same id share an entry.
+	minute := s.Node.Wall().Unix() / 60
+	id := fmt.Sprintf("read-%d-%.8x", minute, sha256.Sum256([]byte(kind+" "+object)))
 	if kind == trail.AccessBackup || kind == trail.AccessPerson {
 		id = c.writer.id
 	}
@@ -47,7 +49,8 @@ func (s *service) writeAccess(c *call, kind, object string) error {
 	if err != nil {
 		return err
 	}
-	if w := s.Node.View().WriteForRequest(c.actor, id); w != nil && bytes.Equal(w.Body(), command.Body) {
+	w := s.Node.View().WriteForRequest(c.actor, id)
+	if w != nil && bytes.Equal(w.Body(), command.Body) {
 		return nil
 	}
 	command.ActorName = s.actorName(c)

@@ -37,6 +37,7 @@ func (s *service) listAccounts(c *call) (*response, error) {
 		return nil, err
 	}
 	if area != "" {
+		// Together, waiting_in and dormant_days match nobody.
 		wanted := func(x *accounts.Account) bool { return matches(x.Name) && days == 0 }
 		return s.listWaiting(v, serial, area, limit, wanted)
 	}
@@ -46,7 +47,12 @@ func (s *service) listAccounts(c *call) (*response, error) {
 		list, refusal = v.Accounts(serial, after, maximum)
 		return list
 	}
-	wanted := func(x *accounts.Account) bool { return matches(x.Name) && (days == 0 || x.IdleFor(days, now)) }
+	wanted := func(account *accounts.Account) bool {
+		if !matches(account.Name) {
+			return false
+		}
+		return days == 0 || account.IdleFor(days, now)
+	}
 	found := fetchMatching(after, limit, fetch, func(x *accounts.Account) string { return x.Name }, wanted)
 	if refusal != nil {
 		return nil, problems.FromRefusal(refusal)
@@ -61,6 +67,7 @@ func (s *service) listAccounts(c *call) (*response, error) {
 func (s *service) listWaiting(
 	v *fsm.View, serial uint64, area string, limit int, matches func(*accounts.Account) bool,
 ) (*response, error) {
+	// Requesting no accounts only checks that the instance exists.
 	if _, refusal := v.Accounts(serial, "", 0); refusal != nil {
 		return nil, problems.FromRefusal(refusal)
 	}

@@ -126,6 +126,7 @@ func (s *service) exportAccounts(c *call) (*response, error) {
 	if err != nil {
 		return nil, err
 	}
+	// Check that the instance exists, because an error can't be sent once the stream has begun.
 	if _, refusal := v.Accounts(serial, "", 1); refusal != nil {
 		return nil, problems.FromRefusal(refusal)
 	}

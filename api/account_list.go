@@ -13,6 +13,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/api/internal/problems"
 	"github.com/licet/licet/api/internal/request"
+	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
@@ -124,8 +125,11 @@ func (s *service) runSync(c *call, command *fsmpb.SyncAccounts) (*response, erro
 func (s *service) runListCommand(
 	c *call, serial uint64, staged **fsmpb.StagedList, body *fsmpb.Body,
 ) (outcome *fsmpb.Outcome, err error) {
+	// staged points to a field inside body. If the spelling of some names must change, a corrected copy of the list
+	// is staged, and the command refers to that copy instead.
 	sent := *staged
-	if *staged, err = s.restageIfRespelled(c, serial, sent); err == nil {
+	*staged, err = s.restageIfRespelled(c, serial, sent)
+	if err == nil {
 		outcome, err = s.runCommand(c, body)
 	}
 	if sent == nil || c.dryRun {
@@ -157,6 +161,7 @@ func (s *service) dropLists(c *call, serial uint64, lists ...string) {
 	v, _, err := s.Node.Read(c.ctx, Read{})
 	for _, name := range lists {
 		if err == nil && len(v.StagedAccounts(serial, name)) > 0 {
+			// Each drop is a separate write, with its own request id. Its headers don't reach the response.
 			extra := *c
 			extra.requestKey = ulid.Make().String()
 			extra.header = &headerWriter{all: http.Header{}}
@@ -174,14 +179,23 @@ func (s *service) dropStaged(c *call) (*response, error) {
 	body := &fsmpb.Body{Kind: &fsmpb.Body_DropStaged{DropStaged: &fsmpb.DropStaged{Serial: serial, Staging: name}}}
 	// An import drops its list, and clients then drop it again to be safe. That must not leave a
 	// refusal in the audit trail.
-	if v, _, err := s.Node.Read(c.ctx, Read{}); err == nil && v.ClusterID() != "" && !c.dryRun &&
-		len(v.StagedAccounts(serial, name)) == 0 && v.WriteForRequest(c.actor, c.requestKey) == nil {
+	v, _, err := s.Node.Read(c.ctx, Read{})
+	if err == nil && isRedundantDrop(c, v, serial, name) {
 		c.setViewHeaders(v)
 		c.header.Set("Idempotency-Key", c.requestKey)
 		return nil, cmp.Or(c.authoriseCommand(v, body), error(problems.FromRefusal(accounts.NotStaged(name))))
 	}
-	_, err := s.runCommand(c, body)
+	_, err = s.runCommand(c, body)
 	return &response{status: http.StatusNoContent}, err
+}
+
+// isRedundantDrop reports whether a request would drop a list that doesn't exist. A dry run and the retry of an
+// earlier write don't count, because neither adds an audit entry.
+func isRedundantDrop(c *call, v *fsm.View, serial uint64, name string) bool {
+	if v.ClusterID() == "" || c.dryRun {
+		return false
+	}
+	return len(v.StagedAccounts(serial, name)) == 0 && v.WriteForRequest(c.actor, c.requestKey) == nil
 }
 
 // stageAccounts handles PUT /v1/instances/{serial}/stagings/{staging}/{part}. It uploads one part of a list of
@@ -220,10 +234,11 @@ func readStagedList(c *call) (uint64, *fsmpb.StagedList, error) {
 		c.form.Rejectf("parts", "parts: the value is missing")
 	}
 	staged.Parts = c.form.Uint32("parts", accounts.MaxParts)
-	sum := c.form.TextUpTo("sha256", 64)
+	const hexDigits = 64
+	sum := c.form.TextUpTo("sha256", hexDigits)
 	var err error
 	staged.Sha256, err = hex.DecodeString(sum)
-	if err != nil || len(sum) != 64 || strings.ToLower(sum) != sum {
+	if err != nil || len(sum) != hexDigits || strings.ToLower(sum) != sum {
 		c.form.Rejectf("sha256", "sha256: %.70q is not 64 lower-case hex digits", sum)
 	}
 	return serial, staged, c.form.Finish()
@@ -259,7 +274,7 @@ func readAccountList(f *request.Form, staged bool, minimum int) []*fsmpb.ListedA
 		if staged {
 			account.Line = inner.Uint32("line", signed.MaxQuantity)
 		}
-		_ = inner.Finish() // adds unknown fields to inner.faults
+		_ = inner.Finish() // adds unknown fields to inner.Faults
 		position := fmt.Sprintf("accounts, number %d", i+1)
 		if account.Line != 0 {
 			position = fmt.Sprintf("line %d", account.Line)

@@ -17,6 +17,7 @@ import (
 func (s *service) activate(c *call) (*response, error) {
 	command := &fsmpb.ActivateInstance{Key: c.form.Document("key", signed.LicenseKeyKind)}
 	if c.form.Has("active") {
+		// The application manages its own users, and reports how many are active in each area.
 		command.Reports = true
 		command.Active = c.form.Quantities("active", 0)
 		command.Sender = s.readReportSender(c)

@@ -67,7 +67,7 @@ type Options struct {
 	Authority func() []byte
 	// PublicURL is the cluster's public address, or "". It replaces the members' addresses in connection files.
 	PublicURL string
-	// LoginProvider tells `licet login` where to get such a token.
+	// LoginProvider tells `licet login` where to get an OpenID Connect token.
 	LoginProvider apiv1.LoginProvider
 	// SignIns serves `licet login`. It is nil if no issuer is configured.
 	SignIns SignIns

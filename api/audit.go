@@ -50,6 +50,7 @@ func (s *service) listAudit(c *call) (*response, error) {
 	s.beginScan(c, v, scan, s.Node.Pacer().Job(c.ctx))
 	defer scan.search.Close()
 	if !from.IsZero() {
+		// Translate the start time into the number of the last entry before that time.
 		earlier, err := auditdir.LastBefore(from.UnixMilli(), last, v.ClockSetbacks(), scan.read)
 		if err != nil {
 			return nil, err
@@ -88,7 +89,9 @@ func (s *service) getAuditRow(c *call) (*response, error) {
 	if err != nil {
 		return nil, err
 	}
-	if len(entries) > 0 && entries[0].Seq != seq && entries[0].FirstSeq() <= seq {
+	// After compaction, one entry stands for all entries from its FirstSeq to its Seq.
+	compacted := len(entries) > 0 && entries[0].Seq != seq && entries[0].FirstSeq() <= seq
+	if compacted {
 		p := problems.Newf(apiv1.CodeAuditRowNotFound,
 			"Node %s has compacted audit entry %d, because it was a renewal, a ticket keep-alive or a repeated denial.",
 			s.Node.ID(), seq)

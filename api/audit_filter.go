@@ -41,14 +41,20 @@ func (f *auditFilter) matches(entry *trail.Write) bool {
 		return false
 	}
 	refusal := outcome.GetRefusal()
-	return convert.OutcomeName(refusal.GetCode()) == f.outcome || f.outcome == "refused" && refusal != nil
+	if f.outcome == "refused" && refusal != nil {
+		return true // "refused" matches every error code
+	}
+	return convert.OutcomeName(refusal.GetCode()) == f.outcome
 }
 
 // isSentBy reports whether actor sent an entry. For a caller who signed in with OpenID Connect, actor may
 // also be their name.
 func isSentBy(entry *trail.Write, actor string) bool {
-	if entry.Actor() == actor || !strings.HasPrefix(entry.Actor(), "oidc-") {
-		return entry.Actor() == actor
+	if entry.Actor() == actor {
+		return true
+	}
+	if !strings.HasPrefix(entry.Actor(), "oidc-") {
+		return false
 	}
 	outcome, err := entry.DecodeOutcome()
 	return err == nil && names.Key(outcome.ActorName) == names.Key(actor)
@@ -89,8 +95,9 @@ func (f subjectFilter) matchesReference(ref subject.Reference) bool {
 		(f.lease == 0 || ref.Lease == f.lease)
 }
 
-// dropOtherSeats drops the seats that a search didn't ask for: one expiry can end a thousand. If none fits,
-// the entry was found by something else, and keeps them all.
+// dropOtherSeats removes the seats that don't match the filter from an entry of the response, because one expiry
+// can end a thousand leases. If no seat matches, another part of the entry has matched the filter, and all seats
+// stay.
 func (f subjectFilter) dropOtherSeats(row *apiv1.AuditRow) {
 	matches := func(x apiv1.AuditSeat) bool {
 		return f.matchesReference(subject.Reference{Pool: x.Pool, User: x.User, Lease: x.Lease})

@@ -16,9 +16,11 @@ import (
 	"github.com/licet/licet/internal/audit/fold"
 )
 
-// This file searches the audit trail for one page of entries. Recent entries are in the replicated state, and
-// older ones in this node's files, which may have gaps. Heartbeats are the entries of renewals and ticket
-// keep-alives.
+// This file searches the audit trail for one page of entries. Recent entries are in the replicated state, and older
+// ones in this node's files, which may have gaps. Heartbeats are the entries of renewals and ticket keep-alives.
+// Entries have consecutive sequence numbers, and the code calls them trail.Write. A scan moves through the trail in
+// parts. A part is a range of entries, which the scan can skip if the index shows that none of them matches. After
+// compaction, one entry stands for all entries from its FirstSeq to its Seq.
 
 const (
 	// maxScannedEntries limits how many entries one request examines, so that a filter without matches still
@@ -41,7 +43,7 @@ type auditScan struct {
 	// collector, if it is set, receives the entries instead of the page. includeResults adds each entry's result.
 	collector      *eventCollector
 	includeResults bool
-	// floor is the last entry that a backward scan need not look at.
+	// floor is the number of the entry at which a backward scan stops, without examining it.
 	floor uint64
 	// userEntries lets a backward scan skip the entries of other customers.
 	userEntries auditindex.UserEntries
@@ -49,14 +51,17 @@ type auditScan struct {
 	// of the entries collected so far.
 	includeRaw bool
 	bytes      int
-	read       func(after uint64, limit int) ([]*trail.Write, error)
-	search     *auditindex.Search
-	yield      func() error
-	view       *fsm.View
+	// read returns up to limit entries that follow the entry with the number after.
+	read   func(after uint64, limit int) ([]*trail.Write, error)
+	search *auditindex.Search
+	// yield pauses the scan, so that it doesn't slow down other requests.
+	yield func() error
+	view  *fsm.View
 	// oldest and last are the numbers of the first and last entry in the view.
 	oldest, last uint64
 
 	entries []*trail.Write
+	// missing lists the gaps: the ranges of entries that this node doesn't have.
 	missing []apiv1.AuditRange
 	// scanned counts the entries examined. begin and end are the first and last entry of the range
 	// covered.
@@ -99,10 +104,13 @@ func (s *auditScan) scanForward(after uint64) error {
 				s.examineEntry(entry)
 			}
 		}
-		if len(entries) == 0 && part.ReadEntries == nil {
-			part.To = s.last
+		// A part that has its own reader is read in one call. Other parts are read in batches.
+		hasOwnReader := part.ReadEntries != nil
+		if len(entries) == 0 && !hasOwnReader {
+			part.To = s.last // this node has no later entries
 		}
-		if !s.isFull() && (len(entries) == 0 || part.ReadEntries != nil) {
+		partFinished := len(entries) == 0 || hasOwnReader
+		if partFinished && !s.isFull() {
 			s.recordGap(s.end+1, part.To)
 			s.end = part.To
 		}
@@ -154,11 +162,10 @@ func (s *auditScan) shouldContinue() bool {
 // indexTerms returns the terms to look up in the index. The index doesn't hold the outcome group
 // "refused".
 func (s *auditScan) indexTerms() []string {
-	f := s.filter
-	t := s.subject
-	terms := []string{f.requestID, f.kind, f.actor, strings.TrimPrefix(f.outcome, "refused"), t.pool, t.user}
-	if t.lease != 0 {
-		terms = append(terms, auditfile.LeaseTerm(t.lease))
+	outcome := strings.TrimPrefix(s.filter.outcome, "refused")
+	terms := []string{s.filter.requestID, s.filter.kind, s.filter.actor, outcome, s.subject.pool, s.subject.user}
+	if s.subject.lease != 0 {
+		terms = append(terms, auditfile.LeaseTerm(s.subject.lease))
 	}
 	return terms
 }
@@ -169,9 +176,12 @@ func (s *auditScan) partAround(seq uint64) auditindex.Part {
 	p := s.search.Part(seq)
 	switch {
 	case p.ReadEntries == nil || p.To < s.oldest:
+		// The part doesn't read any entries from the files that the state also has.
 	case seq < s.oldest:
+		// End the part where the state's entries begin.
 		p = auditindex.Part{From: p.From, To: s.oldest - 1}
 	default:
+		// Read the block that contains seq from the state. Entry numbers start at 1.
 		from := (seq-1)/scanBatchSize*scanBatchSize + 1
 		p = auditindex.Part{From: max(from, s.oldest), To: from + scanBatchSize - 1}
 	}
@@ -191,11 +201,12 @@ func (s *auditScan) readPart(p auditindex.Part, from, to uint64) ([]*trail.Write
 // lastBefore returns the number of the last entry that this node has before the given one. It lets a
 // scan jump over a gap, which may be millions of entries long.
 func (s *auditScan) lastBefore(seq uint64) uint64 {
-	switch w, err := auditdir.LastBefore(math.MaxInt64, seq-1, nil, s.read); {
+	entry, err := auditdir.LastBefore(math.MaxInt64, seq-1, nil, s.read)
+	switch {
 	case err != nil:
 		return seq - 1 // the next read will report the error
-	case w != nil:
-		return w.Seq
+	case entry != nil:
+		return entry.Seq
 	}
 	return 0
 }

@@ -139,7 +139,9 @@ func (s *service) verifyOIDCToken(c *call, token string) (roles.Principal, error
 		s.tokenUses.recordUse(s, assigned)
 		return p, nil
 	}
-	if err == nil || c.personal && p.Person != "" {
+	// A person needs no role for the routes about their own data.
+	needsNoRole := c.personal && p.Person != ""
+	if err == nil || needsNoRole {
 		return p, nil
 	}
 	return roles.Principal{}, problems.WithChallenge(err)
@@ -153,8 +155,10 @@ func (s *service) assignedRoleToken(c *call, p roles.Principal) *tokens.Token {
 	if token == nil || token.Expired(s.Node.Wall().UnixMilli()) {
 		return nil
 	}
-	asClient := c.right == roles.MayHaveSeats && token.Role != roles.Operator || token.Principal().WhyNot(c.right) != ""
-	if p.Role == roles.Client && p.WhyNot(c.right) == "" && asClient {
+	allowedAsClient := p.Role == roles.Client && p.WhyNot(c.right) == ""
+	usesSeats := c.right == roles.MayHaveSeats && token.Role != roles.Operator
+	needsClientRole := usesSeats || token.Principal().WhyNot(c.right) != ""
+	if allowedAsClient && needsClientRole {
 		return nil
 	}
 	return token
@@ -164,8 +168,10 @@ func (s *service) assignedRoleToken(c *call, p roles.Principal) *tokens.Token {
 // certificate.
 func (c *call) hasUnguessableCredential() bool {
 	_, token, _ := strings.Cut(c.Header.Get("Authorization"), " ")
-	_, _, ok := connection.ParseToken(token)
-	return ok || token == "" && clientCertificate(c.Request) != nil
+	if _, _, isAPIToken := connection.ParseToken(token); isAPIToken {
+		return true
+	}
+	return token == "" && clientCertificate(c.Request) != nil
 }
 
 // verifyConfiguredToken looks for the token in the node's configuration. It compares against every entry in
@@ -321,7 +327,9 @@ func (c *call) checkScope(v *fsm.View) error {
 // this node has not seen yet, the check is left to the leader.
 func (c *call) authoriseCommand(v *fsm.View, body *fsmpb.Body) error {
 	verdict, reason := v.Judge(c.principal, body)
-	if verdict == fsm.Denied || verdict == fsm.Unseen && c.dryRun {
+	// A dry run is never proposed, so the leader can't check it.
+	uncheckable := verdict == fsm.Unseen && c.dryRun
+	if verdict == fsm.Denied || uncheckable {
 		return problems.Forbidden(c.principal, reason)
 	}
 	return nil

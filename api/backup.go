@@ -128,6 +128,8 @@ func (s *deadlineStream) Read(b []byte) (int, error) {
 	}
 	n, err := s.reader.Read(b)
 	s.bytes += int64(n)
-	s.readFailed = s.readFailed || err != nil && !errors.Is(err, io.EOF)
+	if err != nil && !errors.Is(err, io.EOF) {
+		s.readFailed = true
+	}
 	return n, err
 }

@@ -23,7 +23,8 @@ func (s *service) acquireBodyBudget(c *call, size int) error {
 		return nil
 	}
 	room := int64(min(size, largeBodyBudget))
-	if s.largeBodies.Acquire(c.ctx, room) != nil {
+	err := s.largeBodies.Acquire(c.ctx, room)
+	if err != nil {
 		p := problems.Newf(apiv1.CodeOverloaded,
 			"Node %s is already processing %d MiB of large requests, which is the maximum. Nothing was changed.",
 			s.Node.ID(), largeBodyBudget>>20)

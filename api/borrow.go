@@ -29,7 +29,7 @@ func (s *service) confirmBorrow(c *call) (*response, error) {
 	}
 	v := s.Node.View()
 	checkout := command.Ask
-	// The state machine refuses an invalid token.
+	// Complete the checkout from the token. If the token is invalid, the state machine rejects the command.
 	if b, err := signed.VerifyBorrow(command.Token, v.SigningKeys()); err == nil {
 		checkout.Pool = b.Pool
 		checkout.Product = b.Product
@@ -58,7 +58,8 @@ func readConfirmation(f *request.Form) *fsmpb.ConfirmBorrow {
 		Replaces:    &fsmpb.Replaced{SeatNumbers: readSeatNumbers(f)},
 	}}
 	if command.Token != "" {
-		// A damaged lock counts as missing.
+		// The token's text may include a lock, the signed document that ties the seat to one host. A damaged lock
+		// counts as missing.
 		command.Lock, _ = signed.ReceivedBeside(f.TextUpTo("token", signed.MaxDocument), signed.LockKind)
 	}
 	return command
@@ -76,10 +77,14 @@ func (s *service) movableHosts(c *call, checkout *fsmpb.Checkout, lease apiv1.Le
 	return strings.Join(hosts, ", ")
 }
 
-// withMovableHosts names the user's machines in a denial that a move could avoid (rule K13).
+// withMovableHosts names the user's hosts in a denial that a move could avoid (rule K13).
 func (s *service) withMovableHosts(c *call, checkout *fsmpb.Checkout, err error) error {
 	p, ok := errors.AsType[*problems.Problem](err)
-	if !ok || p.Facts["movable"] == (apiv1.Fact{}) && p.Code != apiv1.CodeBorrowNotMovable {
+	if !ok {
+		return err
+	}
+	suggestsMove := p.Facts["movable"] != (apiv1.Fact{})
+	if !suggestsMove && p.Code != apiv1.CodeBorrowNotMovable {
 		return err
 	}
 	hosts := s.movableHosts(c, checkout, apiv1.Lease{})

@@ -21,6 +21,8 @@ import (
 )
 
 // This file serves checkouts. A checkout ends with a lease, with a ticket in the pool's queue, or with a denial.
+// The caller also gets a handle, the secret that they need to use the lease or ticket. The state keeps only the
+// handle's hash, in the field Holder.
 
 // maxGroups is the maximum number of groups in a checkout.
 const maxGroups = 64
@@ -95,6 +97,7 @@ func (s *service) checkout(c *call) (*response, error) {
 	c.setMayRevoke(checkout)
 	outcome, err := s.runCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_Checkout{Checkout: checkout}})
 	if err != nil {
+		// If a network partition caused the error, this node may still be able to grant the seat.
 		outcome, handle, err = s.checkoutWhileIsolated(c, checkout, err)
 	}
 	if err != nil {
@@ -116,8 +119,9 @@ func (c *call) setMayRevoke(checkout *fsmpb.Checkout) {
 	checkout.MayRevoke = checkout.Move && c.principal.MayRevoke()
 }
 
-// addSeatValues gives a lease that was granted at an index the values of its shared resources (rule V6).
-// They are not part of the outcome, which the state remembers. The lease may be nil.
+// addSeatValues adds the values of a lease's shared resources (OwnSeats), such as the address of a test rig (rule
+// V6). The checkout's outcome doesn't include the values, so they come from a view that has reached the checkout's
+// log index. The lease may be nil.
 func (s *service) addSeatValues(c *call, index uint64, lease *apiv1.Lease) error {
 	if lease == nil || lease.OwnSeats == nil || c.dryRun {
 		return nil
@@ -211,7 +215,7 @@ func unsignedBorrowProblem(outcome *fsmpb.Outcome, lease uint64, err error) erro
 // explainCheckout handles POST /v1/checkouts/explain. It explains whether a checkout would be granted, condition
 // by condition.
 func (s *service) explainCheckout(c *call) (*response, error) {
-	c.query.Text("address", request.CheckAddress)
+	c.query.Text("address", request.CheckAddress) // only validates; addExplainOrigin uses the value
 	checkout := readCheckout(c.form)
 	if err := c.form.Finish(); err != nil {
 		return nil, err

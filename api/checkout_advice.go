@@ -8,7 +8,8 @@ import (
 	"github.com/licet/licet/fsm/seats"
 )
 
-// withQueueAdvice corrects the advice to wait in the queue, if the pool has none or it is full.
+// withQueueAdvice corrects the next step of a denied checkout. A denial normally advises the user to wait in the
+// queue, which doesn't help if the pool has no queue or the queue is full. The problem in err is changed in place.
 func (s *service) withQueueAdvice(err error) error {
 	p, ok := errors.AsType[*problems.Problem](err)
 	if !ok || !seats.MayQueue(refusals.Code(p.Code)) {

@@ -15,7 +15,7 @@ import (
 
 // This file serves bulk requests, which save log entries for callers that manage many seats.
 
-// bulk runs many checkouts, renewals and returns as one write.
+// bulk runs many checkouts, renewals and checkins as one write.
 func (s *service) bulk(c *call) (*response, error) {
 	batch := readBulk(c.form)
 	if err := c.form.Finish(); err != nil {

@@ -58,6 +58,7 @@ func (s *service) replaceMember(c *call) (*response, error) {
 	return changeMember(c, s.Node.ReplaceMember)
 }
 
+// changeMember applies a membership change to the member named in the path.
 func changeMember(c *call, change func(context.Context, string, roles.Principal) error) (*response, error) {
 	id := c.PathValue("id")
 	return membershipResponse(change(c.ctx, id, c.principal))
@@ -163,6 +164,7 @@ func (s *service) getStatus(c *call) (*response, error) {
 		Brief: true,
 	}
 	if !noun.SupportsPartitionGrace(status) {
+		// Clients infer from this field that the cluster has no partition grace period yet.
 		brief.History = &apiv1.HistoryReach{KeepsRenewals: true}
 	}
 	return okResponse(brief), nil

@@ -16,7 +16,8 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
-// This file loads and reads contracts, the signed documents in which a vendor grants seats and named users.
+// This file loads and reads contracts, the signed documents in which a vendor grants seats and named users. A
+// contract may come with a binding, a second signed document that ties it to one cluster.
 
 // listContracts handles GET /v1/contracts. It lists contracts, sorted by id.
 func (s *service) listContracts(c *call) (*response, error) {
@@ -108,7 +109,8 @@ func (s *service) putContract(c *call) (*response, error) {
 		v = after
 	}
 	if trial, err := fsm.NewCommand(c.actor, c.requestKey, body); err == nil && c.dryRun {
-		// Pools with several contracts redistribute their seats among them.
+		// A dry run changes nothing, so apply the command to a copy of the state. The response then shows how
+		// pools with several contracts would redistribute their seats.
 		v = v.After(trial, body, s.Node.Wall().UnixMilli())
 	}
 	accepted, err := v.PreviewContract(document, binding, s.Node.Wall().UnixMilli())
@@ -130,7 +132,8 @@ func (s *service) putContract(c *call) (*response, error) {
 		Ended:      result.Ended,
 	}
 	if stored, found := v.Contract(accepted.Key()); found && stored.UserGrant != nil {
-		// The outcome has the allocations from before the instances followed the contract.
+		// A new revision can resize the allocations of the contract's instances. The outcome has the allocations
+		// from before that step, so use the stored ones.
 		status.Allocated = stored.Allocated
 	}
 	out := convert.Contract(v, status, true)

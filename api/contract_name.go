@@ -13,8 +13,9 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
-// This file translates between the names by which callers know contracts and the keys under which
-// the state keeps them (rule V2). Handlers see only keys.
+// This file translates between the names by which callers know contracts and the keys under which the state keeps
+// them (rule V2). Handlers see only keys. Two vendors may use the same contract id, so a key can have the vendor as
+// a prefix, followed by a colon.
 
 // latestView returns a view at the request's consistency. If that read fails, it returns the node's own view, and
 // leaves the error to the read or write that follows.
@@ -40,7 +41,8 @@ func (s *service) contractKey(c *call, name string) (string, error) {
 	case refusal != nil:
 		return "", problems.FromRefusal(refusal)
 	case c.requestKey != "" && !v.Follows(rules.VendorsAreMany) && strings.Contains(key, ":"):
-		// Older versions would refuse such a command for another reason, and so diverge.
+		// During an upgrade, older nodes would reject a write that has a vendor prefix with a different error, and
+		// the nodes' states would diverge.
 		return "", contractNotFound(name)
 	}
 	return key, nil
@@ -86,6 +88,7 @@ func (s *service) resolvePool(c *call, command *fsmpb.PutPool) (err error) {
 	p := command.Pool
 	v := s.Node.View()
 	if contracts.IsOwn(p.Contract) {
+		// A pool of shared resources has no vendor's contract to resolve, but needs this revision of the rules.
 		command.Rules = rules.OfYears
 		return nil
 	}
@@ -107,7 +110,8 @@ func (s *service) resolvePool(c *call, command *fsmpb.PutPool) (err error) {
 // siblingKey is like contractKey, but prefers the vendor of another contract, if there is one.
 func (s *service) siblingKey(c *call, sibling, name string) (string, error) {
 	if v := s.Node.View(); sibling != "" && !strings.Contains(name, ":") {
-		key := strings.TrimSuffix(sibling, contracts.ContractID(sibling)) + name
+		vendorPrefix := strings.TrimSuffix(sibling, contracts.ContractID(sibling))
+		key := vendorPrefix + name
 		if _, found := v.Contract(key); found {
 			return key, nil
 		}
@@ -135,6 +139,7 @@ func (s *service) nameContracts(c *call, resp *response) {
 	}
 	share := func(x *apiv1.Share) { x.Contract = name(x.Contract) }
 	customer := func(x *apiv1.Customer) { x.Contract = name(x.Contract) }
+	// Only the call that matches the body's type has an effect.
 	editBody(resp, contract)
 	editBody(resp, instance)
 	editBody(resp, request)
@@ -145,8 +150,13 @@ func (s *service) nameContracts(c *call, resp *response) {
 	editBody(resp, func(x *apiv1.LicenseRequestList) { editEach(x.Requests, request) })
 	editBody(resp, func(x *apiv1.PoolList) { editEach(x.Pools, pool) })
 	editBody(resp, func(x *apiv1.PoolChange) { pool(&x.Pool) })
-	editBody(resp, func(x *apiv1.PoolBatchResult) { editEach(x.Pools, func(y *apiv1.PoolChange) { pool(&y.Pool) }) })
-	editBody(resp, func(x *apiv1.CustomerSetup) { x.Contract = name(x.Contract); editEach(x.Pools, pool) })
+	editBody(resp, func(x *apiv1.PoolBatchResult) {
+		editEach(x.Pools, func(change *apiv1.PoolChange) { pool(&change.Pool) })
+	})
+	editBody(resp, func(x *apiv1.CustomerSetup) {
+		x.Contract = name(x.Contract)
+		editEach(x.Pools, pool)
+	})
 	editBody(resp, customer)
 	editBody(resp, func(x *apiv1.CustomerList) { editEach(x.Customers, customer) })
 	editBody(resp, func(x *apiv1.ShareList) { editEach(x.Shares, share) })

@@ -12,7 +12,8 @@ import (
 // shortfallsOf returns the seats that the customers of the listed contracts have bought, but that no pool can
 // grant. The map's key is that of the contract.
 func shortfallsOf(v *fsm.View, p roles.Principal, list []accounts.ContractStatus) map[string][]apiv1.Shortfall {
-	// The usual remedy is a following pool, which would prevent the rollback of an upgrade.
+	// Report nothing until the upgrade is finalised. The usual fix is to let a pool grow with its contracts,
+	// and that setting would prevent a rollback.
 	if p.WhyNot(roles.MayList) != "" || p.Scope.Site != "" || !v.Follows(rules.PoolsFollowContracts) {
 		return nil
 	}

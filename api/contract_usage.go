@@ -54,7 +54,8 @@ func (s *service) getContractUsage(c *call) (*response, error) {
 		out.Areas[name] = apiv1.PeakUsage{Peak: used.Peak, Overdraft: used.Overdraft}
 	}
 	out.ClockSetbacks = convert.ClockSetbacks(v.ClockSetbacks().InMonth(base.MonthOf(from)))
-	if out.Document, err = s.Node.Sign(v, report.Plain().Sign); err == nil {
+	out.Document, err = s.Node.Sign(v, report.Plain().Sign)
+	if err == nil {
 		out.Proof, err = s.signProof(c, v, contract.Key(), "", []byte(out.Document))
 	}
 	if err == nil && report.DetailedFrom != nil {
@@ -69,7 +70,7 @@ func (s *service) readMeteredMonth(c *call) (from, until time.Time) {
 	// The signed document has whole seconds. Round up, so that the period is not empty for a
 	// cluster that is less than a second old.
 	now := s.Node.Wall().UTC().Add(time.Second - 1).Truncate(time.Second)
-	month := base.MonthOf(now) - 1
+	month := base.MonthOf(now) - 1 // the default is last month
 	hasBegun := true
 	c.query.Text("month", func(field, text string) error {
 		at, err := time.Parse(monthLayout, text)
@@ -93,6 +94,7 @@ func (s *service) readMeteredMonth(c *call) (from, until time.Time) {
 	}
 	switch {
 	case v.ClusterID() == "", !hasBegun:
+		// Both errors are reported elsewhere: by the read that follows, and by the check above.
 	case !isMetered:
 		c.query.Reject("month",
 			"month: the cluster doesn't record usage yet; "+
@@ -108,7 +110,9 @@ func (s *service) readMeteredMonth(c *call) (from, until time.Time) {
 // reached. That means the cluster was restarted from an older copy of its data.
 func (s *service) recordSetback(c *call, reached uint64) {
 	v := s.Node.View()
-	if last := v.Setback(); c.seenIndex <= reached || last != nil && c.seenIndex <= last.Seen {
+	previous := v.Setback()
+	alreadyRecorded := previous != nil && c.seenIndex <= previous.Seen
+	if c.seenIndex <= reached || alreadyRecorded {
 		return
 	}
 	body := &fsmpb.Body{Kind: &fsmpb.Body_NoteSetback{NoteSetback: &fsmpb.NoteSetback{Seen: c.seenIndex, Met: reached}}}

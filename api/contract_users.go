@@ -12,10 +12,14 @@ import (
 
 // unlicensedUsers returns how many of today's active users have no license once a loaded revision starts (rule C4).
 func unlicensedUsers(v *fsm.View, revision *contracts.Contract) map[string]uint64 {
+	// A group is a set of contracts whose named users add up.
 	group := v.GroupOf(revision.Key())
 	granted := group.UsersAt(max(revision.StartMs(), v.Now.WallMs))
+	if !v.Follows(rules.InstancesFollowContracts) {
+		return nil
+	}
 	// When the last contract ends, the instances stop, and removing users doesn't help.
-	if !v.Follows(rules.InstancesFollowContracts) || len(granted) == 0 && revision.HasEnded(v.Now) {
+	if len(granted) == 0 && revision.HasEnded(v.Now) {
 		return nil
 	}
 	var active base.Quantities
@@ -42,7 +46,10 @@ func similarContractsOfOtherCustomers(v *fsm.View, p roles.Principal, contract *
 			return true
 		}
 		readable := v.MayReach(p, fsm.Reach{Right: roles.MayReadContracts, Contract: other.Key()})
-		if readable && (!other.HasEnded(v.Now) || hasInstances(other)) {
+		if !readable {
+			return true
+		}
+		if !other.HasEnded(v.Now) || hasInstances(other) {
 			keys = append(keys, other.Key())
 		}
 		return true

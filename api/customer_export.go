@@ -66,11 +66,13 @@ func (s *service) addUsage(r *trailStream, v *fsm.View, out *apiv1.CustomerExpor
 	source.Covers = poolHistoryFilter(v, roles.Principal{Scope: roles.Scope{Customer: v.Customer()}})
 	source.Path = r.dir
 	source.Last = r.lastSeq
+	// Spaces, which JSON ignores, keep the connection alive while the report is computed.
 	source.Yield = func(int) error { return r.yield(func() { r.writeText(" ") }) }
 	usage, err := source.Answer(report.Question{Kind: "usage", By: "day", Per: string(stats.ByPool)})
 	if err != nil {
 		return err
 	}
+	// Convert the report to the API's type by way of JSON.
 	text, err := json.Marshal(usage)
 	if err != nil {
 		return err

@@ -38,8 +38,8 @@ func (s *service) listCustomers(c *call) (*response, error) {
 		customer := v.HostedCustomer(renewal.Contract.Customer())
 		cursor := fmt.Sprintf("%015d-%s", renewal.Rank(), renewal.Contract.Key())
 		nameMatches := matches(customer.Name) || matches(customer.Customer)
-		listed := (removed || customer.State != contracts.Removed) && nameMatches
-		if cursor > after && listed && passesCustomerFilter(only, v, customer, renewal) {
+		stateMatches := removed || customer.State != contracts.Removed
+		if cursor > after && nameMatches && stateMatches && passesCustomerFilter(only, v, customer, renewal) {
 			found[cursor] = customer
 		}
 	}
@@ -57,7 +57,8 @@ func (s *service) listCustomers(c *call) (*response, error) {
 
 // passesCustomerFilter reports whether a customer with this next renewal passes the filter `only`.
 func passesCustomerFilter(only string, v *fsm.View, customer *contracts.Customer, renewal fsm.Renewal) bool {
-	switch trial := renewal.Contract.Doc.TrialDays > 0; only {
+	trial := renewal.Contract.Doc.TrialDays > 0
+	switch only {
 	case "renewals":
 		return !renewal.Ended && !trial
 	case "trials":
@@ -117,6 +118,7 @@ func countSeats(v *fsm.View, out *apiv1.Customer) {
 			continue
 		}
 		for _, p := range v.Products(contract.Contract) {
+			// A product that uses the units of another product has no seats of its own.
 			if contract.Doc.Terms[p.Name].Uses == "" {
 				out.Seats += p.Quantity
 				out.Used += p.Used

@@ -36,8 +36,10 @@ type order struct {
 	loadCommand *fsmpb.PutContract
 	// poolOptions has the name, size and expiry that the request asks of the pool, and whether it is fixed.
 	poolOptions *fsmpb.Order
-	person      string
-	existing    bool
+	// person names the administrator if they sign in with OpenID Connect instead of a secret.
+	person string
+	// forExistingCustomer is set if the shop says that the customer has ordered before.
+	existing bool
 
 	// contract is the order's revision. previous is the revision that was in force before this request, or nil.
 	contract, previous *contracts.Contract
@@ -138,8 +140,9 @@ func (o *order) putContractCommand() *fsmpb.Body {
 // trail shows who got the secrets again.
 func (o *order) loadContract() error { return o.loadAs(o.call.requestKey) }
 
-// loadAs loads the contract with a request id. If a refund has overtaken a customer's first order, that order still
-// sets the customer up, because their further orders depend on it.
+// loadAs adds the step that loads the contract, with the given request id. The step normally fails if a later
+// revision is already loaded. The exception is a customer's first order that arrives after its own refund: it still
+// sets the customer up, because their further orders depend on the setup.
 func (o *order) loadAs(requestKey string) error {
 	err := o.addStep(requestKey, o.putContractCommand())
 	if err == nil || problems.From(err).Code != apiv1.CodeRevisionStale {
@@ -211,13 +214,17 @@ func invalidFieldProblem(field, next, format string, args ...any) error {
 // who owns a contract (rule M1).
 func (o *order) claimName() error {
 	customerView := o.state.ForCustomer(o.customer)
-	// A token for one site doesn't make a customer hosted, but it would open the new customer's pools.
+	// Any token with this customer name reserves the name. A token for one site doesn't make a customer
+	// hosted, but it would give access to the new customer's pools.
 	hosted := o.customerRecord() != nil || len(customerView.Tokens(0, 1)) > 0
-	// A refund that has overtaken the first order doesn't take the name.
+	// A refund that arrived before the first order doesn't reserve the name.
 	isRefund := func(c accounts.ContractStatus) bool { return c.Ended && c.Order != nil && !c.Pooled }
 	contracts := len(slices.DeleteFunc(customerView.Contracts("", math.MaxInt), isRefund))
 	current := o.currentRevision()
-	isRenewal := current != nil && (hosted || contracts == 1 || current.Order != nil)
+	isRenewal := false
+	if current != nil {
+		isRenewal = hosted || contracts == 1 || current.Order != nil
+	}
 	switch {
 	case contracts == 0 && !hosted:
 		return o.claimFreeName()
@@ -299,10 +306,14 @@ func (o *order) ensureToken(command *fsmpb.CreateToken) error {
 	customerView := o.state.ForCustomer(o.customer)
 	now := o.Node.Wall().UnixMilli()
 	isEquivalent := func(x *tokens.Token) bool {
-		// A removal has revoked the tokens from before the customer came back.
-		endedOnPurpose := o.alreadyLoaded && (x.RevokedMs == 0 || x.RevokedMs > o.customerRecord().GetReturnedMs())
-		works := x.RevokedMs == 0 && !x.Expired(now)
-		return string(x.Role) == command.Role && x.Scope.Site+x.Scope.Only == "" && (works || endedOnPurpose)
+		if string(x.Role) != command.Role || x.Scope.Site != "" || x.Scope.Only != "" {
+			return false
+		}
+		if x.RevokedMs == 0 {
+			return o.alreadyLoaded || !x.Expired(now)
+		}
+		// Removing a customer revokes their tokens. If the customer has since returned, those tokens don't count.
+		return o.alreadyLoaded && x.RevokedMs > o.customerRecord().GetReturnedMs()
 	}
 	allTokens := slices.Concat(customerView.Tokens(0, math.MaxInt), customerView.RevokedTokens(0, math.MaxInt))
 	if slices.ContainsFunc(allTokens, isEquivalent) {
@@ -332,8 +343,12 @@ func (o *order) createdToken(command *fsmpb.CreateToken) (out *apiv1.Token, err 
 		return new(o.tokenOf(personal)), nil
 	}
 	for _, token := range o.state.ForCustomer(o.customer).Tokens(0, math.MaxInt) {
-		// The leader may have stamped it in another hour than that of the node that asked.
-		for ms := token.CreatedMs - hourMs; token.Name == command.Name && ms <= token.CreatedMs+hourMs; ms += hourMs {
+		if token.Name != command.Name {
+			continue
+		}
+		// The secret depends on the hour on the node that derived it, but CreatedMs is the leader's time.
+		// So also try the hour before and the hour after.
+		for ms := token.CreatedMs - hourMs; ms <= token.CreatedMs+hourMs; ms += hourMs {
 			secret, err := o.deriveSecret(command, ms)
 			if err != nil {
 				return nil, err
@@ -355,7 +370,7 @@ func (o *order) commitOrder() error {
 		return o.nameTakenProblem()
 	}
 	if err != nil && !o.initialState.IsHosted(o.customer) && problems.From(err).Code == apiv1.CodeRevisionStale {
-		// The shop would take this for success, but only a repeat sets the customer up.
+		// A shop treats revision_stale as success, but the customer is not set up until the order is repeated.
 		p := problems.Newf(apiv1.CodeOutcomeUnknown,
 			"A later revision has interrupted the order. %s", o.unfinishedMessage)
 		p.Next = "Send the request again to any node."
@@ -367,7 +382,8 @@ func (o *order) commitOrder() error {
 // isRepeat reports whether the order has changed nothing.
 func (o *order) isRepeat() bool {
 	known := o.previous.HasRevision(o.contract.Doc.Revision) && o.previous.Pooled == o.currentRevision().Pooled
-	return len(o.steps) == 0 || known && len(o.steps) == 1
+	onlyReloaded := known && len(o.steps) == 1
+	return len(o.steps) == 0 || onlyReloaded
 }
 
 // buildResponse describes the customer's pools and tokens after the order.

@@ -20,7 +20,8 @@ func (o *order) checkPoolOptions() error {
 	products := pooling.Products(o.contract.Doc)
 	lots := pooling.Lots(o.contract.Doc, products)
 	granted := pooling.Peak(o.contract.Doc, products)
-	switch options := o.poolOptions; {
+	options := o.poolOptions
+	switch {
 	case len(lots) == 0 && options.ValidUntilMs != 0:
 		return invalidFieldProblem("valid_until",
 			"Set the expiry date in the contract instead.",
@@ -29,6 +30,7 @@ func (o *order) checkPoolOptions() error {
 		return invalidFieldProblem("valid_until", "Choose a later time, or leave out the expiry.",
 			"The pool's expiry is in the past.")
 	case options.Size == 0:
+		// The order sets no size, so there is nothing more to check.
 	case len(lots) != 1:
 		return invalidFieldProblem("size", next,
 			"You can set a size only if the contract needs exactly one pool, but it needs %d.", len(lots))

@@ -12,8 +12,9 @@ import (
 	"github.com/licet/licet/fsm/seats"
 )
 
-// Until an upgrade is finalised, older nodes must be able to apply an order. So the node tries the order on a copy of
-// the state with the new rules, and sends the resulting pools as ordinary commands.
+// This file handles an order, the request that sets up a hosted customer, during a rolling upgrade. Older
+// nodes can't load a contract and create its pools in one command. So this node simulates that command on
+// a copy of the state, and then creates the resulting pools with ordinary commands.
 
 // unfinishedNote distinguishes a pool that such an order has yet to activate from one that somebody has deactivated.
 const unfinishedNote = "This pool is being set up. If this note stays, add the customer again."
@@ -50,7 +51,8 @@ func (o *order) loadInSteps() error {
 	return nil
 }
 
-// withoutFollowing returns a pool's definition for the earlier rules, under which it can't grow by itself.
+// withoutFollowing returns a pool's definition without the setting Follow, which older nodes don't know. The
+// setting lets a pool grow with its contracts, so a shared pool gets the largest size that it will need instead.
 func withoutFollowing(v *fsm.View, p *seats.Pool) *fsmpb.Pool {
 	next := proto.CloneOf(p.Pool)
 	next.Follow = nil

@@ -14,6 +14,8 @@ import (
 )
 
 // This file builds the warnings about named users for an order, the request that sets up a hosted customer.
+// Contracts whose named users add up form a group. A binding is a signed document that ties a contract to this
+// cluster.
 
 // userWarnings warns if the order's named users may not be available to the instance that they were bought for
 // (rule I8).
@@ -39,7 +41,8 @@ func (o *order) userWarnings() (list []string) {
 	}
 	for _, first := range group {
 		end := bindingEnd(first)
-		if first.Binding == "" || !end.Before(c.Ends()) || len(o.state.Instances(first.Key(), 0, 1)) == 0 {
+		bindingEndsEarlier := first.Binding != "" && end.Before(c.Ends())
+		if !bindingEndsEarlier || len(o.state.Instances(first.Key(), 0, 1)) == 0 {
 			continue
 		}
 		if c.Binding == "" {
@@ -70,7 +73,8 @@ func (o *order) waitingWarnings() (list []string) {
 		status, _ := o.state.Instance(i.Serial)
 		for _, free := range o.state.Limits(i).Above(status.Active) {
 			served := min(free.N, o.state.Shortage(i.Serial, free.Name).Waiting)
-			if n := contracts.Excess(served, o.state.CountAccounts(i.Serial, accounts.QueuedIn, free.Name)); n > 0 {
+			queued := o.state.CountAccounts(i.Serial, accounts.QueuedIn, free.Name)
+			if n := contracts.Excess(served, queued); n > 0 {
 				list = append(list, fmt.Sprintf("In area %s of instance %s, %s can now get a license, "+
 					"with the next sync or with \"Activate waiting users\" in the console.",
 					free.Name, i.Name, humanize.Plural(n, "waiting user")))

@@ -27,7 +27,8 @@ func (o *order) warnings() []string {
 	)
 }
 
-// revisionWarnings names the renewals that the order has cancelled, except one that it amends (rule C3).
+// revisionWarnings warns about each future revision (a renewal) that the order has cancelled. A revision with the
+// same start as the order's is only amended, and gets no warning (rule C3).
 func (o *order) revisionWarnings() (list []string) {
 	var amended uint64
 	for x := o.previous; x != nil; x = x.Next {
@@ -97,7 +98,8 @@ func (o *order) seatWarnings() (list []string) {
 	start := max(o.contract.StartMs(), o.state.Now.WallMs)
 	for _, x := range pooling.ShortfallsAt(&o.state.Tables, o.customer, start) {
 		// If nothing is usable, another warning has the reason.
-		if x.Usable > 0 && o.poolOptions.Size == 0 && slices.Contains(x.Contracts, o.contract.Key()) {
+		unexplained := x.Usable > 0 && o.poolOptions.Size == 0
+		if unexplained && slices.Contains(x.Contracts, o.contract.Key()) {
 			list = append(list, fmt.Sprintf("The pools of %s have room for only %d of the %d that were bought. "+
 				"`licet doctor` says what limits them.", x.Product, x.Usable, x.Bought))
 		}
@@ -108,7 +110,8 @@ func (o *order) seatWarnings() (list []string) {
 // unpooledProducts returns the order's products that are in no pool. The products of a future revision get their
 // pools when it starts, provided that the upgrade is finalised.
 func (o *order) unpooledProducts() []string {
-	switch c := o.currentRevision(); {
+	c := o.currentRevision()
+	switch {
 	case c.HasEnded(o.state.Now):
 		return nil
 	case o.loadCommand.Order == nil:

@@ -24,6 +24,8 @@ const (
 	renewalsPerWrite = 100
 	// bytesPerWrite is the length of an outcome that counts as one more write.
 	bytesPerWrite = 1 << 10
+	// burstsPerDay is the daily quota divided by the largest burst.
+	burstsPerDay = 10
 )
 
 // acquireRequestSlot counts a request against its customer's quota until the response is sent. Idle connections
@@ -33,8 +35,8 @@ func (s *service) acquireRequestSlot(c *call) error {
 	if conn == nil {
 		return nil
 	}
-	maximum := (conn.ListenerLimit() + 1) / 2
-	quota := (maximum + 3) / 4
+	maximum := (conn.ListenerLimit() + 1) / 2 // half, rounded up
+	quota := (maximum + 3) / 4                // one customer gets a quarter, rounded up
 	running, acquired := s.customerRequests.Acquire(c.quotaOwner(), quota, maximum)
 	c.holdsRequestSlot = acquired
 	if acquired {
@@ -61,15 +63,16 @@ func (s *service) proposeWithinQuota(c *call, command *fsmpb.Command, body *fsmp
 	seats := max(s.Node.View().PurchasedQuantity(c.quotaCustomer), minQuotaSeats)
 	daily := float64(limiter.WritesPerSeat) * float64(seats)
 	now := time.Now()
-	burst := int(min(daily/10, math.MaxInt32))
-	bucket := func(key string, daily float64) *rate.Limiter {
-		x := limiter.CustomerWrites.Get(key)
-		x.SetLimitAt(now, rate.Limit(daily/(24*time.Hour).Seconds()))
-		x.SetBurstAt(now, burst)
-		return x
+	burst := int(min(daily/burstsPerDay, math.MaxInt32))
+	// Each quota is a token bucket. Its rate is set on every use, because the customer may have bought more seats.
+	updateBucket := func(key string, perDay float64) *rate.Limiter {
+		bucket := limiter.CustomerWrites.Get(key)
+		bucket.SetLimitAt(now, rate.Limit(perDay/(24*time.Hour).Seconds()))
+		bucket.SetBurstAt(now, burst)
+		return bucket
 	}
-	writes := bucket(c.quotaOwner(), daily)
-	renewals := bucket("renewals of "+c.quotaOwner(), daily*renewalsPerWrite)
+	writes := updateBucket(c.quotaOwner(), daily)
+	renewals := updateBucket("renewals of "+c.quotaOwner(), daily*renewalsPerWrite)
 	renews, returns := classifyWrite(body)
 	minTokens := 1
 	if renews || returns {
@@ -86,11 +89,14 @@ func (s *service) proposeWithinQuota(c *call, command *fsmpb.Command, body *fsmp
 	}
 	outcome, err := s.proposeCommand(c, command)
 	isRefused := func(x *fsmpb.Outcome) bool { return x.GetRefusal() != nil }
+	chargedBucket := writes
 	if renews && !isRefused(outcome) && !slices.ContainsFunc(outcome.GetBulk().GetOutcomes(), isRefused) {
-		writes = renewals
+		chargedBucket = renewals
 	}
-	if !outcome.GetRepeated() && (err == nil || problems.From(err).Code == apiv1.CodeOutcomeUnknown) {
-		writes.ReserveN(time.Now(), min(1+outcome.SizeVT()/bytesPerWrite, burst))
+	mayBeApplied := err == nil || problems.From(err).Code == apiv1.CodeOutcomeUnknown
+	if mayBeApplied && !outcome.GetRepeated() {
+		cost := min(1+outcome.SizeVT()/bytesPerWrite, burst)
+		chargedBucket.ReserveN(time.Now(), cost)
 	}
 	return outcome, err
 }

@@ -86,7 +86,8 @@ func (r *removal) deletePools() error {
 			continue
 		}
 		body := &fsmpb.Body{Kind: &fsmpb.Body_DeletePool{DeletePool: &fsmpb.DeletePool{Pool: p.Name, Force: true}}}
-		switch err := r.addStep(r.stepID("pool", p.Name), body); {
+		err := r.addStep(r.stepID("pool", p.Name), body)
+		switch {
 		case err == nil:
 			r.result.Pools = append(r.result.Pools, p.Name)
 		case problems.From(err).Code == apiv1.CodeBorrowNotReturnable:
@@ -115,7 +116,8 @@ func (r *removal) deleteGroups() error {
 	for _, g := range r.initialState.Groups("", math.MaxInt) {
 		command := &fsmpb.ChangeGroup{Customer: g.Customer, Group: g.Name, Delete: true}
 		body := &fsmpb.Body{Kind: &fsmpb.Body_ChangeGroup{ChangeGroup: command}}
-		switch err := r.addStep(r.stepID("group", g.Name), body); {
+		err := r.addStep(r.stepID("group", g.Name), body)
+		switch {
 		case err == nil:
 			r.result.Groups++
 		case problems.From(err).Code == apiv1.CodeGroupInUse:

@@ -33,12 +33,14 @@ func (s *service) listDenials(c *call) (*response, error) {
 	viewer := s.visibilityOf(c, v)
 	nowMs := s.Node.Wall().UnixMilli()
 	out := apiv1.DenialList{Denials: []apiv1.Denial{}, Unavailable: !v.Follows(rules.DenialsAreListed)}
-	people := deniedPeople{map[personKey]bool{}, map[personKey]bool{}}
+	people := deniedPeople{unserved: map[personKey]bool{}, lockedOut: map[personKey]bool{}}
 	for _, denial := range v.RecentDenials(nowMs) {
-		if pool != "" && denial.Pool != pool || !viewer.seesDenial(denial) {
+		inOtherPool := pool != "" && denial.Pool != pool
+		if inOtherPool || !viewer.seesDenial(denial) {
 			continue
 		}
-		if unserved := people.add(denial, v.IsHosted(denial.Customer), nowMs); onlyUnserved && !unserved {
+		unserved := people.add(denial, v.IsHosted(denial.Customer), nowMs)
+		if onlyUnserved && !unserved {
 			continue
 		}
 		out.Total++
@@ -60,12 +62,15 @@ type personKey struct{ customer, name string }
 // deniedPeople collects the people who got no seat. lockedOut has those with an unavoidable denial in the last hour.
 type deniedPeople struct{ unserved, lockedOut map[personKey]bool }
 
-// add counts the person of an entry, and reports whether the entry still needs attention.
+// add reports whether a denial still needs attention, and if so counts the denied person.
 func (p deniedPeople) add(d *seats.Denial, hosted bool, nowMs int64) bool {
 	code := refusals.Code(d.Refusal.GetCode())
 	unavoidable := code.Is(unavoidableDenials) || d.LacksSeats()
 	recent := nowMs-d.LastMs < base.HourMs
-	if d.ServedMs != 0 || d.Queued || code == refusals.PersonBlocked || !recent && !unavoidable {
+	if d.ServedMs != 0 || d.Queued || code == refusals.PersonBlocked {
+		return false
+	}
+	if !recent && !unavoidable {
 		return false
 	}
 	person := personKey{name: d.Person()}
@@ -100,7 +105,8 @@ func (v *visibility) denialOf(denial *seats.Denial) apiv1.Denial {
 		Served:  convert.OptionalTime(denial.ServedMs),
 		Queued:  denial.Queued,
 	}
-	// The list covers one day, so no other value of the setting hides a name (rule R5).
+	// Names are hidden once they are PseudonymDays old. The list covers only one day, so only the value 0
+	// hides any (rule R5).
 	if v.view.Settings().PseudonymDays == 0 && !v.hasRight(roles.MayRead) && !v.isSelf(denial.User) {
 		return out
 	}

@@ -12,8 +12,8 @@ import (
 
 // This file lets clients follow changes of the cluster's members, through headers on ordinary requests.
 
-// knownCluster returns the cluster id and the digest of the members that the caller knows, or "" if the
-// caller doesn't track the members.
+// knownCluster returns the header in which the caller says what it knows of the cluster, in the form
+// "CLUSTER-ID/DIGEST-OF-MEMBERS". It returns "" if the caller doesn't track the members.
 func knownCluster(c *call) string {
 	// Header.Get would check the name's spelling for each request.
 	values := c.Header[connection.ClusterHeader]
@@ -37,7 +37,8 @@ func (s *service) checkCluster(known string) error {
 	p := problems.Unauthorized(problems.ChallengeInvalid,
 		"The request is for cluster %.40q, but this node belongs to another one.", intended)
 	p.Next = "Send the request to a node of that cluster."
-	return p.WithFact(connection.OtherClusterFact, apiv1.Text(intended[:min(len(intended), 40)]))
+	const maxEchoedBytes = 40
+	return p.WithFact(connection.OtherClusterFact, apiv1.Text(intended[:min(len(intended), maxEchoedBytes)]))
 }
 
 // setEndpointHeaders adds the members' addresses to the response, if the caller wants them and its list
@@ -53,8 +54,11 @@ func (s *service) setEndpointHeaders(c *call, known string) {
 		return
 	}
 	// A customer must not learn the addresses behind the vendor's proxy (rule M7).
-	direct := func(url string) bool { return strings.HasSuffix(strings.ToLower(url), "://"+strings.ToLower(c.Host)) }
-	if (c.quotaCustomer != "" || c.principal.Scope.Customer != "") && !slices.ContainsFunc(urls, direct) {
+	isRequestHost := func(url string) bool {
+		return strings.HasSuffix(strings.ToLower(url), "://"+strings.ToLower(c.Host))
+	}
+	isCustomer := c.quotaCustomer != "" || c.principal.Scope.Customer != ""
+	if isCustomer && !slices.ContainsFunc(urls, isRequestHost) {
 		return
 	}
 	listed := make([]string, len(urls))

@@ -65,6 +65,7 @@ func (s *service) runDormancyCommand(c *call, serial uint64, body *fsmpb.Body) (
 		Total:    result.GetTotal(),
 		NoLogins: !v.HasRecordedLogins(serial),
 	}
+	// A rule blocks nobody until the instance has recorded a login.
 	out.Waits = out.NoLogins && body.GetPutDormancyRule() != nil && v.Follows(rules.DormancyNeedsLogins)
 	return okResponse(out), nil
 }

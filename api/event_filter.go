@@ -7,7 +7,8 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
-// This file selects the audit entries that an event stream sends.
+// This file selects the audit entries that an event stream sends. A reference is a pool, user, lease or ticket that
+// an entry affects.
 
 // eventFilter selects the events to send. An empty field matches every event.
 type eventFilter struct {
@@ -36,17 +37,20 @@ func (f *eventFilter) matches(entry *trail.Write, seen *seatOwners) (bool, error
 	return matches, err
 }
 
-// matchesReference reports whether a target passes the filter. A change to a lease or ticket passes if its
+// matchesReference reports whether a reference passes the filter. A change to a lease or ticket passes if its
 // pool is no longer known, because a reader that counts seats must not miss a freed one.
 func (f *eventFilter) matchesReference(ref subject.Reference) bool {
 	if f.ticket != 0 && ref.Ticket != f.ticket {
 		return false
 	}
-	if ref.Pool == "" && ref.Done && (ref.Lease != 0 || ref.Ticket != 0) {
+	if ref.Pool == "" && ref.Done && hasSeatID(ref) {
 		return true
 	}
 	return (f.pool == "" || ref.Pool == f.pool) && (f.user == "" || names.Key(ref.User) == f.user)
 }
+
+// hasSeatID reports whether a reference names a lease or a ticket.
+func hasSeatID(ref subject.Reference) bool { return ref.Lease != 0 || ref.Ticket != 0 }
 
 // maxRememberedSeats limits how many leases and tickets a stream remembers while it catches up with the
 // state.
@@ -65,7 +69,7 @@ type seatOwners struct {
 
 // remember stores the pool and user of a lease or ticket, if the reference has them.
 func (o *seatOwners) remember(ref subject.Reference) {
-	if ref.User == "" || ref.Lease == 0 && ref.Ticket == 0 {
+	if ref.User == "" || !hasSeatID(ref) {
 		return
 	}
 	if o.remembered == nil || len(o.remembered) >= maxRememberedSeats {
@@ -81,7 +85,7 @@ func (o *seatOwners) remember(ref subject.Reference) {
 
 // addOwner fills in the pool and user of a reference that has only an id, if they are known.
 func (o *seatOwners) addOwner(ref subject.Reference) subject.Reference {
-	if ref.User != "" || ref.Lease == 0 && ref.Ticket == 0 {
+	if ref.User != "" || !hasSeatID(ref) {
 		return ref
 	}
 	id := seatID{ref.Lease, ref.Ticket}

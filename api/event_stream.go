@@ -46,7 +46,8 @@ type eventStream struct {
 	service *service
 	call    *call
 	filter  eventFilter
-	owners  seatOwners
+	// owners finds the pool and user for entries that have only the id of a lease or ticket.
+	owners seatOwners
 	// position is the number of the last entry examined.
 	position uint64
 	// lastHeartbeat is the time of the last heartbeat. caughtUpAt is when the stream last caught up with the
@@ -198,8 +199,11 @@ func (e *eventStream) sendBatch(w io.Writer, v *fsm.View) (more bool, err error)
 // drops the old view after a while, so that a slow client can't pin it in memory.
 func (e *eventStream) rememberView(v *fsm.View) {
 	e.owners.after = nil
-	switch last, _, _ := v.Chain(); {
-	case !e.filter.needsOwners():
+	if !e.filter.needsOwners() {
+		return
+	}
+	last, _, _ := v.Chain()
+	switch {
 	case e.position >= last:
 		e.owners = seatOwners{before: v}
 		e.caughtUpAt = time.Now()

@@ -141,8 +141,8 @@ func (s *service) writeResponse(w *exchange, r *http.Request, resp *response) {
 	}
 }
 
-// bodyWriter sends what is written to it as the response. A JSON encoder writes a value at once, or
-// not at all, so its text needs no copy.
+// bodyWriter sends the text of a single Write as the whole response. A JSON encoder calls Write once for a value,
+// or not at all if encoding fails, so no extra buffer is needed.
 type bodyWriter struct {
 	exchange *exchange
 	status   int

@@ -47,7 +47,9 @@ func (t *topMatches[T]) findOrInsert(rank int, name string) *T {
 		if i == maxMatches {
 			return nil
 		}
-		t.list = slices.Insert(t.list[:min(len(t.list), maxMatches-1)], i, &match[T]{rank: rank, name: name})
+		// If the list is full, its worst match makes room.
+		kept := t.list[:min(len(t.list), maxMatches-1)]
+		t.list = slices.Insert(kept, i, &match[T]{rank: rank, name: name})
 	}
 	return &t.list[i].value
 }
@@ -65,7 +67,7 @@ type nameSearch struct {
 	*visibility
 	pattern         names.Pattern
 	people          topMatches[apiv1.FoundPerson]
-	hosts           topMatches[topMatches[struct{}]]
+	hosts           topMatches[topMatches[struct{}]] // each host has its users
 	pools, products topMatches[struct{}]
 }
 
@@ -104,7 +106,10 @@ func (s *service) find(c *call) (*response, error) {
 // may match in place of the name, as the full name does.
 func (s *nameSearch) matchPerson(name, otherText string) *apiv1.FoundPerson {
 	rank, found := s.pattern.Rank(name)
-	if !found && (otherText == "" || !s.pattern.Matches(otherText)) || auditindex.IsErasedName(name) {
+	if !found && otherText != "" {
+		found = s.pattern.Matches(otherText)
+	}
+	if !found || auditindex.IsErasedName(name) {
 		return nil
 	}
 	return s.people.findOrInsert(rank, names.Key(name))
@@ -114,7 +119,8 @@ func (s *nameSearch) matchPerson(name, otherText string) *apiv1.FoundPerson {
 // It returns the user's entry, or nil.
 func (s *nameSearch) matchRequester(user, client, pool string) *apiv1.FoundPerson {
 	rank, onMachine := s.pattern.Rank(client)
-	if !onMachine && !s.pattern.Matches(user) || !s.seesSeats(s.isSelf(user), pool) {
+	matches := onMachine || s.pattern.Matches(user)
+	if !matches || !s.seesSeats(s.isSelf(user), pool) {
 		return nil
 	}
 	if onMachine && !auditindex.IsErasedName(user) {
@@ -128,7 +134,8 @@ func (s *nameSearch) matchRequester(user, client, pool string) *apiv1.FoundPerso
 // searchSeats searches the users and hosts of the current leases and tickets.
 func (s *nameSearch) searchSeats() {
 	visit := func(x seats.SeatUser) {
-		switch p := s.matchRequester(x.User, x.Client, x.Pool); {
+		p := s.matchRequester(x.User, x.Client, x.Pool)
+		switch {
 		case p == nil:
 		case x.Waits:
 			p.Tickets++
@@ -161,7 +168,11 @@ func (s *nameSearch) searchHistory() {
 	othersSinceMs := s.historyStart(false).UnixMilli()
 	ownSinceMs := s.historyStart(true).UnixMilli()
 	visit := func(requester auditindex.Requester, ms int64) {
-		if ms < ownSinceMs || ms < othersSinceMs && !s.isSelf(requester.User) || s.predatesPool(requester.Pool, ms) {
+		if ms < ownSinceMs {
+			return
+		}
+		tooOldToSee := ms < othersSinceMs && !s.isSelf(requester.User)
+		if tooOldToSee || s.predatesPool(requester.Pool, ms) {
 			return
 		}
 		p := s.matchRequester(requester.User, requester.Client, requester.Pool)
@@ -171,7 +182,9 @@ func (s *nameSearch) searchHistory() {
 	}
 	known := s.Node.TrailIndex().VisitRequesters(s.view.VisiblePoolNames(), visit)
 	last, _, _ := s.view.Chain()
-	for _, w := range s.view.WritesAfter(max(known, last-min(last, maxScannedEntries)), maxScannedEntries) {
+	// Of the entries that are not indexed yet, read only the newest maxScannedEntries.
+	scanLimitSeq := last - min(last, maxScannedEntries)
+	for _, w := range s.view.WritesAfter(max(known, scanLimitSeq), maxScannedEntries) {
 		if !fold.IsHeartbeat(w) {
 			outcome, _ := w.DecodeOutcome() // an entry that can't be read names nobody
 			auditindex.VisitRequesters(w, outcome, func(requester auditindex.Requester) { visit(requester, w.WallMs) })
@@ -188,7 +201,7 @@ func (s *nameSearch) searchAccounts() {
 		if !s.seesInstance(x.Serial) {
 			continue
 		}
-		list, _ := s.view.Accounts(x.Serial, "", math.MaxInt) // an instance that reports has none here
+		list, _ := s.view.Accounts(x.Serial, "", math.MaxInt) // empty if the instance manages its own users
 		for _, a := range list {
 			otherText := fullName(a)
 			for _, email := range a.Profile.GetEmails() {
@@ -242,7 +255,10 @@ func (s *nameSearch) searchPools() {
 		seesAllUse := covered && (s.seesOthers || s.hasRight(roles.MayReport))
 		seesPool := seesAllUse || s.view.MayReach(s.call.principal, fsm.Reach{Right: roles.MayReadPool, Pool: p.Name})
 		for _, x := range p.Products {
-			if (s.pattern.Matches(p.Name) || s.pattern.Matches(x.Name)) && (seesPool || s.mayUse(p, x.Name)) {
+			if !s.pattern.Matches(p.Name) && !s.pattern.Matches(x.Name) {
+				continue
+			}
+			if seesPool || s.mayUse(p, x.Name) {
 				s.matchName(&s.pools, p.Name)
 				s.matchName(&s.products, x.Name)
 			}

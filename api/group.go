@@ -23,8 +23,9 @@ func (s *service) listGroups(c *call) (*response, error) {
 		return nil, err
 	}
 	var page apiv1.GroupList
-	page.Groups, page.Next = buildPage(v.Groups(after, limit+1), limit,
-		func(g *seats.Group) apiv1.Group { return convert.Group(v, g) }, func(g apiv1.Group) string { return g.Name })
+	toAPI := func(group *seats.Group) apiv1.Group { return convert.Group(v, group) }
+	cursorOf := func(group apiv1.Group) string { return group.Name }
+	page.Groups, page.Next = buildPage(v.Groups(after, limit+1), limit, toAPI, cursorOf)
 	return okResponse(page), nil
 }
 

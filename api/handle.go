@@ -20,6 +20,8 @@ const maxHandle = 128
 
 // hashHandle returns the hash that the state stores in place of a secret handle (rule K6).
 func hashHandle(handle string) []byte {
+	// A standby seat is set aside for an isolated site before its user is known. So its stored hash covers only
+	// the ordinary handle, without the parts that a company sign-in adds (see handle_sign_in.go).
 	if strings.HasPrefix(handle, standbyPrefix) && signInHandlePattern().MatchString(handle) {
 		handle = signInHandlePattern().FindStringSubmatch(handle)[ordinaryHandlePart]
 	}
@@ -33,7 +35,8 @@ func (s *service) newHandle(c *call, item int) (string, error) {
 	if err != nil || c.principal.Kind != roles.ByIssuer {
 		return handle, err
 	}
-	// A retry through a node of an earlier release must get the same handle.
+	// A caller with a company sign-in gets a longer handle, but only once the upgrade is finalised. Until
+	// then, a retry through a node of an earlier release must get the same handle.
 	adopted, err := s.followsRules(c, rules.HandlesOutlastSignIns)
 	if !adopted {
 		return handle, err
@@ -55,7 +58,11 @@ var handlePattern = lazy.Regexp(`^[A-Za-z0-9_-]{1,128}$`)
 
 // checkHandle rejects a malformed Licet-Handle header, together with the faults of the query.
 func (c *call) checkHandle() {
-	if all := c.Header.Values(handleHeader); len(all) > 1 || len(all) == 1 && !handlePattern().MatchString(all[0]) {
+	values := c.Header.Values(handleHeader)
+	if len(values) == 0 {
+		return
+	}
+	if len(values) > 1 || !handlePattern().MatchString(values[0]) {
 		c.query.Reject(handleHeader, fmt.Sprintf(
 			"%s: it must be a single handle of 1 to %d letters, digits, hyphens and underscores",
 			handleHeader, maxHandle))

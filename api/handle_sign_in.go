@@ -48,11 +48,13 @@ const maxPeekedBody = 1 << 10
 
 // newSignInHandle turns an ordinary handle into one that matches signInHandlePattern.
 func (s *service) newSignInHandle(c *call, prefix, handle string) (string, error) {
-	// No actor's name has a space, so these values are nobody's handle.
+	// Node.Handle serves as a keyed hash here and in handleMAC. The labels contain a space, which no actor's
+	// name does, so the results never equal a real handle.
 	pseudonym, err := s.Node.Handle("holder pseudonym", c.actor, 0)
 	if err != nil {
 		return "", err
 	}
+	// The lengths here and in handleMAC are those of signInHandlePattern.
 	content := fmt.Sprintf("%s%d_%.12s%s", prefix, c.roleToken, pseudonym, handle)
 	mac, err := s.handleMAC(content)
 	return content + mac, err
@@ -63,16 +65,17 @@ func (s *service) handleMAC(content string) (string, error) {
 	return fmt.Sprintf("%.22s", mac), err
 }
 
-// authenticateForRoute authenticates the caller of a route. A block revokes a person's token together with their
-// leases, so the handle alone is enough to learn of the block at a renewal. The program then stops at once (rule
-// R7).
+// authenticateForRoute authenticates the caller of a route. Blocking a person revokes their token as well as their
+// leases, so their next renewal fails authentication. If the renewal has the right handle, the error reports the
+// block instead, and the program stops at once (rule R7).
 func (s *service) authenticateForRoute(c *call, rt *route) (roles.Principal, error) {
 	p, err := s.authenticateCallerOrHandle(c, rt)
 	if err == nil || !rt.held || !strings.HasSuffix(c.URL.Path, "/renew") {
 		return p, err
 	}
 	lease, _ := strconv.ParseUint(c.PathValue("lease"), 10, 64) // no lease has the id 0
-	if why := s.Node.View().WhyEnded(lease, hashHandle(c.peekHandle(rt))); refusals.Fact(why, "user_blocked") != nil {
+	why := s.Node.View().WhyEnded(lease, hashHandle(c.peekHandle(rt)))
+	if refusals.Fact(why, "user_blocked") != nil {
 		return p, problems.FromRefusal(why)
 	}
 	return p, err
@@ -140,11 +143,12 @@ func (s *service) verifyHandle(handle string, seat fsm.Reach) (p roles.Principal
 	matches := subtle.ConstantTimeCompare(hashHandle(handle), stored) == 1
 	switch {
 	case matches && strings.HasPrefix(handle, signInPrefix):
-		// The stored hash outlasts a change of the cluster's keys.
+		// The stored hash proves the handle. Unlike the MAC, it stays valid when the cluster's keys change.
 	case !matches && stored != nil && seat.Right == roles.MayReadSeats:
+		// The caller wants to read a seat with the handle of another one.
 		return p, false
 	default:
-		// The MAC outlasts the seat, whose holder must learn why it has ended.
+		// Check the MAC, which still works after the seat has ended, so that its holder can learn the reason.
 		wanted, err := s.handleMAC(content)
 		if err != nil || subtle.ConstantTimeCompare([]byte(mac), []byte(wanted)) != 1 {
 			return p, false

@@ -2,10 +2,11 @@ package api
 
 import "net/http"
 
-// headerWriter writes the headers of a response. A response has about ten, and http.Header would check the
-// spelling of each name and allocate for each value. So names must be in their canonical form.
+// headerWriter sets the headers of a response more cheaply than http.Header.Set, which canonicalises each name and
+// allocates a slice for each value. Callers must pass names in their canonical form, such as "Content-Type".
 type headerWriter struct {
-	all    http.Header
+	all http.Header
+	// values is the storage for the first headers; a response has about ten. used counts the slots that are taken.
 	values [12]string
 	used   int
 }
@@ -16,9 +17,11 @@ func (h *headerWriter) Set(name, value string) {
 		h.all[name] = []string{value}
 		return
 	}
-	h.values[h.used] = value
+	slot := h.used
 	h.used++
-	h.all[name] = h.values[h.used-1 : h.used : h.used]
+	h.values[slot] = value
+	// The slice has a capacity of 1, so that appending to it can't overwrite the next header.
+	h.all[name] = h.values[slot : slot+1 : slot+1]
 }
 
 // Del removes a header.

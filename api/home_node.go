@@ -20,6 +20,7 @@ import (
 
 // This file keeps leases working through a network partition. A lease's home node (its anchor, in stored data) may
 // extend the lease while its site is isolated. A revoked lease therefore keeps its seats until that node confirms.
+// Identifiers say "ride out" for working through a partition, and "dark" for a site that is marked as down.
 
 // confirmTimeout is how long a response waits for the home nodes of a lease to confirm that it has
 // ended. Unless there is a network partition, the caller then finds the seat free.
@@ -57,7 +58,8 @@ func (s *service) renewOrExtend(c *call, renewal *fsmpb.Renew) (*fsmpb.Outcome, 
 	if !c.acceptsExtension || c.dryRun || !s.Node.View().RidesOut(renewal.Lease) {
 		return s.runCommand(c, body)
 	}
-	// Give up early enough for the extension to reach the caller.
+	// Wait for the cluster for only four fifths of the remaining time, so that an extension can still reach
+	// the caller.
 	deadline, _ := c.ctx.Deadline()
 	ctx, cancel := context.WithTimeout(c.ctx, time.Until(deadline)*4/5)
 	defer cancel()
@@ -76,7 +78,8 @@ func (c *call) localOutcome(outcome *fsmpb.Outcome, cause error) (*fsmpb.Outcome
 	if outcome == nil {
 		return nil, cause
 	}
-	// An older index would look as if the cluster had lost entries.
+	// The decision has no log index. If the node sent its own, which may be behind, the client would conclude
+	// that the cluster had lost entries.
 	c.header.Set("Licet-Index", "0")
 	c.header.Set("Licet-Term", "0")
 	if outcome.Refusal != nil {
@@ -85,8 +88,8 @@ func (c *call) localOutcome(outcome *fsmpb.Outcome, cause error) (*fsmpb.Outcome
 	return outcome, nil
 }
 
-// awaitHomeNodes waits briefly for a view that includes the outcome and for which waits returns false. It
-// reports whether such a view arrived in time.
+// awaitHomeNodes waits briefly for a view that includes the outcome and for which isPending returns
+// false. It reports whether such a view arrived in time.
 func (s *service) awaitHomeNodes(c *call, outcome *fsmpb.Outcome, waits func(*fsm.View) bool) bool {
 	if c.dryRun {
 		return false
@@ -106,11 +109,15 @@ func (s *service) awaitHomeNodes(c *call, outcome *fsmpb.Outcome, waits func(*fs
 	}
 }
 
-// addAwaitedSite adds to a response which site the seats of a withdrawn lease wait for (rule S4).
+// addAwaitedSite adds to a response which site the seats of a revoked lease wait for (rule S4).
 func (s *service) addAwaitedSite(c *call, outcome *fsmpb.Outcome, out *apiv1.LeaseEnded) {
 	home := outcome.GetLeaseEnded().GetAnchor()
 	isAwaited := func(v *fsm.View) bool { return v.AwaitedAnchor(out.Lease) != nil }
-	if home == nil || s.awaitHomeNodes(c, outcome, isAwaited) {
+	if home == nil {
+		return
+	}
+	confirmed := s.awaitHomeNodes(c, outcome, isAwaited)
+	if confirmed {
 		return
 	}
 	if c.dryRun && !s.isIsolated(c, convert.HomeSite(home)) {
@@ -135,6 +142,7 @@ func withAwaitedSite(p *problems.Problem, lease uint64, home *fsmpb.AnchorStatus
 	return p.WithFact("waits_for", apiv1.Text(convert.HomeSite(home))).WithFact("ends_by", apiv1.Text(until))
 }
 
+// isIsolated reports whether this node's status lists a site as isolated.
 func (s *service) isIsolated(c *call, site string) bool {
 	riding := s.Node.Status(c.ctx).Riding
 	return riding != nil && slices.ContainsFunc(*riding, func(x apiv1.RidingSite) bool { return x.Site == site })

@@ -136,7 +136,8 @@ func (s *service) revokeLease(c *call) (*response, error) {
 		return nil, err
 	}
 	if force {
-		// Earlier rules free the seats at once anyway, and their versions can't read the field.
+		// Set Force only once the upgrade is finalised. Until then, a revocation frees the seats at once anyway,
+		// and older nodes can't read the field.
 		if command.Force, err = s.followsRules(c, rules.OwnSeatsAwaitHolders); err != nil {
 			return nil, err
 		}

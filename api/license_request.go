@@ -33,7 +33,9 @@ func (s *service) listRequests(c *call) (*response, error) {
 			contract = cmp.Or(contract, own.Contract)
 		}
 	}
-	if err := c.checkMayReadRequests(v, contract); err != nil && (contract != "" || c.principal.Scope.Customer == "") {
+	// A customer need not name a contract, because the list is filtered below.
+	listsOwnContracts := contract == "" && c.principal.Scope.Customer != ""
+	if err := c.checkMayReadRequests(v, contract); err != nil && !listsOwnContracts {
 		return nil, err
 	}
 	fetch := func(after uint64, n int) []*accounts.LicenseRequest { return v.LicenseRequests(contract, after, n) }

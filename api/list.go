@@ -15,8 +15,9 @@ import (
 func buildPage[T, Row any, K comparable](
 	found []T, limit int, toAPI func(T) Row, key func(Row) K,
 ) (rows []Row, next K) {
-	rows = make([]Row, 0, min(limit, len(found)))
-	for _, x := range found[:cap(rows)] {
+	count := min(limit, len(found))
+	rows = make([]Row, 0, count)
+	for _, x := range found[:count] {
 		rows = append(rows, toAPI(x))
 	}
 	if len(found) > limit {

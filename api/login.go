@@ -40,7 +40,9 @@ func (s *service) logIn(c *call) (*response, error) {
 	}
 	account, refusal := v.Account(serial, spelling.AccountName(v, serial, name))
 	code := refusals.Code(refusal.GetCode())
-	if refusal != nil && code != refusals.AccountNotFound && code != refusals.InstanceRemoved {
+	// An unknown user or a removed instance leads to a denied login, not to an error.
+	isDenial := code == refusals.AccountNotFound || code == refusals.InstanceRemoved
+	if refusal != nil && !isDenial {
 		return nil, problems.FromRefusal(refusal)
 	}
 	if v.LoginNeedsCommand(account, s.Node.Wall().UnixMilli()) {
@@ -85,7 +87,7 @@ func (s *service) reactivateDormant(c *call, a *accounts.Account) (*fsm.View, er
 		p.Cause = err
 		return nil, p
 	}
-	c.consistency = Read{}
+	c.consistency = Read{} // a linearizable read, which includes the reactivation
 	return s.readView(c)
 }
 
@@ -148,7 +150,8 @@ func (s *service) signPermit(c *call, v *fsm.View, permit *signed.Permit) (*apiv
 	if err != nil {
 		return nil, err
 	}
-	// The permit has only the id of its contract.
+	// The proof needs the contract's key, which includes the vendor. The permit has only the contract's id, so
+	// get the key from the instance.
 	instance, refusal := v.Instance(permit.Serial)
 	if refusal != nil {
 		return nil, problems.FromRefusal(refusal)

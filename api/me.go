@@ -38,7 +38,7 @@ func (c *call) requirePerson() error {
 }
 
 // ownsSeatsIn reports whether the caller may manage their own seats in a pool. An API token covers only the pools
-// in its scope, and an OpenID Connect token all that its person may know of (rule M7).
+// in its scope. An OpenID Connect token covers every pool that its person is allowed to see (rule M7).
 func (c *call) ownsSeatsIn(v *fsm.View, pool string) bool {
 	switch p := c.principal; {
 	case v.ScopeCoversPool(p.Scope, pool):
@@ -87,7 +87,8 @@ func (s *service) listMyPools(c *call) (*response, error) {
 		return list
 	}
 	name := func(x apiv1.MyPool) string { return x.Name }
-	found := fetchMatching(after, limit, usable, name, func(x apiv1.MyPool) bool { return len(x.Products) > 0 })
+	isUsable := func(pool apiv1.MyPool) bool { return len(pool.Products) > 0 }
+	found := fetchMatching(after, limit, usable, name, isUsable)
 	var page apiv1.MyPoolList
 	page.Pools, page.Next = buildPage(found, limit, func(x apiv1.MyPool) apiv1.MyPool { return x }, name)
 	return okResponse(page), nil
@@ -200,7 +201,9 @@ func (s *service) leaveMyTicket(c *call) (*response, error) {
 	if err != nil {
 		return nil, err
 	}
-	return okResponse(apiv1.TicketLeft{Ticket: id, Already: outcome.GetTicket().GetTicket().GetAsk() == nil}), nil
+	// If the ticket was already gone, the outcome doesn't have its checkout request.
+	alreadyGone := outcome.GetTicket().GetTicket().GetAsk() == nil
+	return okResponse(apiv1.TicketLeft{Ticket: id, Already: alreadyGone}), nil
 }
 
 // actAsOwner checks that a lease or ticket belongs to the caller. It then replaces the caller's

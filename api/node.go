@@ -28,19 +28,20 @@ type Node interface {
 	// ProposeFor sends a principal's command to the leader and returns its outcome (rule E3). The
 	// leader checks the principal's rights again.
 	ProposeFor(ctx context.Context, p roles.Principal, c *fsmpb.Command) (*fsmpb.Outcome, error)
-	// ProposePatiently is like ProposeFor, but a renewal may wait for others (rule K2).
+	// ProposePatiently is like ProposeFor, but a renewal may wait to be committed with others (rule K2).
 	ProposePatiently(ctx context.Context, p roles.Principal, c *fsmpb.Command) (*fsmpb.Outcome, error)
 	// HomeNodeName returns the name that identifies this node as the home node of leases (rule S1).
 	HomeNodeName() string
 	// IsHomeNodeReachable reports whether this node can reach the home node with the given name (rule S5).
-	IsHomeNodeReachable(ctx context.Context, anchor string) bool
+	IsHomeNodeReachable(ctx context.Context, name string) bool
 	// Extend answers a renewal that could not be committed, or returns nil if it may not (rule S2).
 	Extend(renewal *fsmpb.Renew) *fsmpb.Outcome
-	// MayResume reports whether the node can be sure that it has not given up a lease before a restart (rule S7).
+	// MayResume reports whether this node may hand a lease back to its holder while isolated. The node must be
+	// sure that it didn't give the lease up before its last restart (rule S7).
 	MayResume(lease uint64) bool
 	// GrantStandby answers a checkout while the node is isolated. The outcome is nil if the request's pools keep no
 	// standby seats at this site (rule S10).
-	GrantStandby(origin *fsmpb.Command, ask *fsmpb.Checkout) (o *fsmpb.Outcome, handle string)
+	GrantStandby(origin *fsmpb.Command, checkout *fsmpb.Checkout) (outcome *fsmpb.Outcome, handle string)
 	// GrantedStandby returns the standby leases that this node has granted, but not yet reported.
 	GrantedStandby() []uint64
 	// ProposeBody proposes a command on the node's own behalf.
@@ -104,7 +105,7 @@ type Node interface {
 	// rights. It is safe to repeat.
 	RotateSigningKey(ctx context.Context, p roles.Principal, requestID string) (apiv1.SigningKeyRotation, error)
 	// SignJoinToken creates a token that lets the node with this id join for a limited time.
-	SignJoinToken(ctx context.Context, id string, lasts time.Duration) (token string, expires time.Time, err error)
+	SignJoinToken(ctx context.Context, id string, ttl time.Duration) (token string, expires time.Time, err error)
 	// Leave removes this node from the cluster.
 	Leave(ctx context.Context, who roles.Principal) error
 	// Backup writes a backup of a view. If withKey is set, it includes the private signing key.

@@ -32,6 +32,7 @@ func (s *service) observeServer(c *call) (*response, error) {
 	})
 	observation.Partial = f.Bool("partial")
 	f.Object("log", func(f *request.Form) { observation.Log = readObservedLog(f) })
+	// A long report comes in parts. From and Before give the range of feature names that this part covers.
 	if observation.Before != "" && observation.Before <= observation.From {
 		f.Rejectf("before", "before: it must sort after from, or the part has no features")
 	}
@@ -40,7 +41,8 @@ func (s *service) observeServer(c *call) (*response, error) {
 	}
 	slices.SortFunc(observation.Features, func(a, b apiv1.ObservedFeature) int { return cmp.Compare(a.Name, b.Name) })
 	if observation.Log == nil && !s.Node.View().Follows(rules.ObservationsSayMore) {
-		// The observer sends these details unasked, so they must not finalise an upgrade.
+		// Drop the details that older nodes can't read. Proposing them would finalise the upgrade, although no
+		// administrator has asked for that.
 		observation = serverstatus.LegacyObservation(observation)
 	}
 	outcome, err := s.runCommand(c, serverstatus.Command(observation))

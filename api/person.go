@@ -22,8 +22,9 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
-// This file erases a person's name from the state and the audit trail, together with the traces that would
-// identify them.
+// This file erases a person's name from the state and the audit trail, together with the traces that would identify
+// them. The erasing command doesn't contain the name, but hashes of it, which are called marks. Belongings are the
+// objects of one hosted customer, to which an erasure can be limited.
 
 // forgetPerson handles POST /v1/people/forget. It erases a person's data from the whole cluster, or from the data
 // of one customer (rule R4).
@@ -43,6 +44,7 @@ func (s *service) forgetPerson(c *call) (*response, error) {
 		OtherNames: v.OtherNames(spellings),
 		Customer:   c.customer,
 	}
+	// A retry must send the same command as the first attempt, whose traces a new search would no longer find.
 	cmd := v.EarlierForgetCommand(c.actor, c.requestKey)
 	if !erasesSamePerson(cmd, c.customer, spellings) {
 		if cmd, err = s.buildErasure(c, v, spellings, &out); err != nil {
@@ -102,7 +104,7 @@ func (s *service) searchPerson(
 		// Ignore an error: the state knows most owners, and the name must be erased anyway.
 		_ = s.readOwnerHistory(c, v, owners, yield)
 		search.Observer = owners.Watch(spellings, customers)
-		v.RecordsAbout(search.Observer)
+		v.RecordsAbout(search.Observer) // shows the state's records to the observer, which fills in customers
 	}
 	keepGoing := func() bool { return yield() == nil && ctx.Err() == nil }
 	if err := search.Run(dir, spellings, keepGoing); err != nil || search.Belongings == nil {
@@ -148,9 +150,12 @@ func (s *service) buildErasure(
 		out.NotErased = convert.SortedSet(hostsAndTokens)
 	}
 	out.AlsoErased = slices.DeleteFunc(out.AlsoErased, func(x string) bool { return slices.Contains(spellings, x) })
+	// A host that a pool or a group lists is kept, so don't report it as erased.
 	v.ListedMachines(search.Hosts(), func(entry, kind, name string) {
 		out.KeptMachines = append(out.KeptMachines, apiv1.KeptMachine{Machine: entry, Kind: kind, Name: name})
-		kept := func(x string) bool { return x == strings.TrimSuffix(entry, "*") || strings.HasPrefix(entry, x+".") }
+		kept := func(host string) bool {
+			return host == strings.TrimSuffix(entry, "*") || strings.HasPrefix(entry, host+".")
+		}
 		out.AlsoErased = slices.DeleteFunc(out.AlsoErased, kept)
 	})
 	out.Warnings = warnings.AfterErasure(v, search.Spellings)

@@ -42,7 +42,7 @@ func (s *service) changeBlock(c *call, lift bool) (*response, error) {
 	if strings.HasPrefix(name, "@") || strings.HasPrefix(name, "*") {
 		return nil, request.Malformed(request.FaultsOf("name", errNoPerson))
 	}
-	// The block ends the leases that show who else has this login.
+	// Look for other people with this login first, because the block ends the leases that reveal them.
 	namesakes := warnings.Namesakes(s.Node.View().ForCustomer(c.customer), name)
 	spellings := names.Spellings(name)
 	cmd := &fsmpb.BlockPerson{User: name, Users: spellings[1:], Customer: c.customer, Lift: lift}
@@ -102,6 +102,7 @@ func (s *service) listBlocks(c *call) (*response, error) {
 		since := time.UnixMilli(b.SinceMs).UTC()
 		return apiv1.Block{Name: b.User, Customer: b.Customer, Since: since, ByOperator: b.ByOperator}
 	}
+	// The API's type lacks the hash, so the cursor comes from the stored block that is last on the page.
 	lastKey := func(apiv1.Block) string { return accounts.BlockKey(found[limit-1].Customer, found[limit-1].Hash) }
 	var page apiv1.BlockList
 	page.Blocks, page.Next = buildPage(found, limit, toAPI, lastKey)

@@ -34,15 +34,15 @@ type eventCollector struct {
 	entryCount int
 	// pools are the pools of the caller's customer, or nil.
 	pools []string
-	// reachedOldest is set once an entry was too old. seriesStart is the index at which the current run of denials
+	// reachedOldest is set once an entry was too old. seriesStart is the index at which the current series of denials
 	// begins. earliest has the time of each event's first occurrence.
 	reachedOldest bool
 	seriesStart   int
 	earliest      []time.Time
 }
 
-// addEvents reads only the blocks of the trail that have the person's name. That is little work, so
-// it does not wait for the pacer.
+// addEvents adds the person's events from the audit entries before the given one. It reads only the blocks of the
+// trail that have the person's name. That is little work, so it doesn't pause for other requests.
 func (s *summary) addEvents(before uint64) error {
 	s.Events = []apiv1.PersonEvent{}
 	collector := &eventCollector{
@@ -61,12 +61,13 @@ func (s *summary) addEvents(before uint64) error {
 	if err := scan.scanBackward(before); err != nil {
 		return err
 	}
-	if !collector.reachedOldest && scan.begin > scan.floor+1 {
+	oldestWanted := scan.floor + 1
+	if !collector.reachedOldest && scan.begin > oldestWanted {
 		s.Previous = scan.begin
 	}
 	// Entries before the node's oldest one don't count as missing, because they may have been deleted by
 	// age.
-	s.Incomplete = slices.ContainsFunc(scan.missing, func(r apiv1.AuditRange) bool { return r.From > scan.floor+1 })
+	s.Incomplete = slices.ContainsFunc(scan.missing, func(r apiv1.AuditRange) bool { return r.From > oldestWanted })
 	return nil
 }
 
@@ -111,27 +112,32 @@ func (c *eventCollector) concernsPerson(user, pool string, at time.Time) bool {
 
 // addExplanation adds why a request was refused, or who ended a seat.
 func (c *eventCollector) addExplanation(e *apiv1.PersonEvent, entry *trail.Write, d subject.Decision) {
-	switch cause := e.Seat.Cause; {
-	case e.Seat.Event == "refused":
+	if e.Seat.Event == "refused" {
 		p := problems.FromRefusal(d.Outcome.Refusal)
 		e.Detail = p.Detail
 		e.Facts = p.Facts
-	case !slices.Contains([]string{"revoked", "pool_ended", "impossible"}, cause):
-	case !slices.Contains([]string{"expire", "checkout", "check_in", "renew", "bulk"}, entry.KindName()):
-		// The kinds in this list only happen to end a lease that was due, so their actor isn't
-		// responsible.
-		e.By = cmp.Or(d.Outcome.ActorName, entry.Actor())
-		e.Note = d.Body.GetRevoke().GetReason()
-		if token := c.view.TokenOfActor(entry.Actor()); token != nil && d.Outcome.ActorName == "" {
-			e.By = token.Name
-		}
+		return
+	}
+	endedBySomebody := slices.Contains([]string{"revoked", "pool_ended", "impossible"}, e.Seat.Cause)
+	if !endedBySomebody {
+		return
+	}
+	// These commands only happen to end a lease that was due, so their actor isn't responsible.
+	if slices.Contains([]string{"expire", "checkout", "check_in", "renew", "bulk"}, entry.KindName()) {
+		return
+	}
+	e.By = cmp.Or(d.Outcome.ActorName, entry.Actor())
+	e.Note = d.Body.GetRevoke().GetReason()
+	if token := c.view.TokenOfActor(entry.Actor()); token != nil && d.Outcome.ActorName == "" {
+		e.By = token.Name
 	}
 }
 
 // addEvent adds an event, unless it only completes one that is already listed.
 func (c *eventCollector) addEvent(e apiv1.PersonEvent) {
-	// A lease that waited for its home nodes ended in a later entry, which doesn't say who revoked it
-	// (rule S4).
+	// A revocation that waits for the lease's home nodes has two events: lease_withdrawn, and later
+	// lease_ended (rule S4). Only lease_withdrawn says who revoked the lease, so copy that to the listed
+	// lease_ended.
 	ended := func(x apiv1.PersonEvent) bool { return x.Seat.Event == "lease_ended" && x.Seat.Lease == e.Seat.Lease }
 	if i := slices.IndexFunc(c.Events, ended); i >= 0 && e.Seat.Event == "lease_withdrawn" {
 		c.Events[i].By, c.Events[i].Note = e.By, e.Note
@@ -140,10 +146,15 @@ func (c *eventCollector) addEvent(e apiv1.PersonEvent) {
 	c.mergeOrAppend(e)
 }
 
-// mergeOrAppend adds an event, or merges it into an equal one from the same entry or the same run of denials.
+// mergeOrAppend adds an event, or merges it into an equal one from the same entry or the same series of denials.
 func (c *eventCollector) mergeOrAppend(e apiv1.PersonEvent) {
 	isDenial := e.Seat.Event == "refused"
-	for i := len(c.Events) - 1; i >= 0 && (c.Events[i].Row == e.Row || isDenial && i >= c.seriesStart); i-- {
+	for i := len(c.Events) - 1; i >= 0; i-- {
+		sameEntry := c.Events[i].Row == e.Row
+		sameSeries := isDenial && i >= c.seriesStart
+		if !sameEntry && !sameSeries {
+			break
+		}
 		a, b := c.Events[i].Seat, e.Seat
 		sameEvent := a.Event == b.Event && a.Cause == b.Cause
 		sameSeat := a.Pool == b.Pool && a.Product == b.Product && a.Client == b.Client

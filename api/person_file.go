@@ -47,8 +47,10 @@ func (s *service) showPerson(c *call) (*response, error) {
 		s.recordAccess(c, trail.AccessPerson, "")
 		spellings := names.Spellings(name)
 		search := &traces.Search{View: v}
+		// Spaces, which JSON ignores, keep the connection alive during the search.
 		yield := func() error { return stream.yield(func() { stream.writeText(" ") }) }
-		if owners := (&ownerHistory{Owners: fsm.NewOwners()}); c.customer != "" {
+		if c.customer != "" {
+			owners := &ownerHistory{Owners: fsm.NewOwners()}
 			stream.err = s.readOwnerHistory(c, v, owners, yield)
 			search.Belongings = owners.Belongings(c.customer)
 		}
@@ -80,6 +82,7 @@ func (s *service) showPerson(c *call) (*response, error) {
 // personFile writes the JSON of an apiv1.PersonFile piece by piece, because a history can be long.
 type personFile struct {
 	*trailStream
+	// eraser recognises the person's data. The export uses it to find and redact records, and erases nothing stored.
 	eraser *trail.Eraser
 	// belongings is nil unless the person belongs to one hosted customer.
 	belongings *fsmpb.Belongings
@@ -105,8 +108,8 @@ func (f *personFile) writeRecord(x apiv1.PersonRecord) {
 func (f *personFile) encodeRedacted(m proto.Message) json.RawMessage {
 	f.eraser.HideOthers(m)
 	if f.belongings != nil {
-		// A token of the vendor may have had a choice of other customers' pools.
-		_ = protorange.Range(m.ProtoReflect(), func(path protopath.Values) error { // fails only if this does
+		// If a checkout used a token of the vendor, its candidate pools may include those of other customers.
+		_ = protorange.Range(m.ProtoReflect(), func(path protopath.Values) error { // the callback never fails
 			if part, ok := path.Index(-1).Value.Interface().(protoreflect.Message); ok {
 				if choice, ok := part.Interface().(*fsmpb.Choice); ok {
 					choice.Pools = nil
@@ -178,6 +181,7 @@ func (f *personFile) concernsPerson(entry *trail.Write) bool {
 			found = found || f.ownSeats[x]
 		}
 	}
+	// EraseRow returns a changed copy if the entry mentions the person, and otherwise the entry itself.
 	return found || f.eraser.EraseRow(entry) != entry
 }
 
@@ -188,6 +192,7 @@ func (f *personFile) writeEntry(entry *trail.Write) {
 		record.Data = f.encodeRedacted(body)
 	}
 	if outcome, err := entry.DecodeOutcome(); err == nil {
+		// Leave out the fields that are not about the person.
 		outcome.Index = 0
 		outcome.Term = 0
 		outcome.Rules = 0

@@ -35,7 +35,9 @@ func (s *service) readOwnerHistory(c *call, v *fsm.View, history *ownerHistory, 
 			search.Close()
 		}
 	}()
-	for last, _, _ := v.Chain(); history.lastSeq < last; {
+	last, _, _ := v.Chain()
+	for history.lastSeq < last {
+		// Skip the next range of entries if the index shows that it has none of the relevant kinds.
 		to := last
 		canSkip := true
 		for _, search := range searches {
@@ -51,7 +53,7 @@ func (s *service) readOwnerHistory(c *call, v *fsm.View, history *ownerHistory, 
 		if err := cmp.Or(err, yield()); err != nil {
 			return err
 		}
-		history.lastSeq = last
+		history.lastSeq = last // ends the loop if there are no more entries
 		for _, entry := range entries {
 			history.lastSeq = entry.Seq
 			if slices.Contains(kinds, entry.KindName()) {
@@ -67,7 +69,8 @@ func (s *service) readOwnerHistory(c *call, v *fsm.View, history *ownerHistory, 
 // doesn't use up their quota.
 func (s *service) beginPersonSearch(c *call) (done func(), err error) {
 	customer := c.principal.Scope.Customer
-	if _, busy := s.personSearches.LoadOrStore(customer, true); busy && customer != "" {
+	_, busy := s.personSearches.LoadOrStore(customer, true)
+	if busy && customer != "" {
 		p := problems.Newf(apiv1.CodeOverloaded, "This node is already searching for the data of one of your users.")
 		p.Next = "Try again when that search has finished, which takes at most a minute."
 		p.RetryAfter = time.Second

@@ -122,13 +122,19 @@ func (s *summary) addSeats() {
 // addAccounts adds the person's groups and accounts. A caller with a company sign-in may see their own.
 func (s *summary) addAccounts() {
 	isOwnSignIn := s.isCaller && s.call.principal.Person != ""
-	signedIn := isOwnSignIn && (s.call.customer != "" || s.call.ownsNameEverywhere(s.view))
+	signedIn := false
+	if isOwnSignIn {
+		signedIn = s.call.customer != "" || s.call.ownsNameEverywhere(s.view)
+	}
 	if signedIn || s.hasRight(roles.MayReadGroups) {
 		s.Groups = s.view.GroupsOf(s.spellings)
 	}
 	for _, a := range s.view.AccountsOfPerson(s.spellings) {
 		instance, refusal := s.view.Instance(a.Serial)
-		if refusal != nil || !signedIn && !s.seesInstance(a.Serial) {
+		if refusal != nil {
+			continue
+		}
+		if !signedIn && !s.seesInstance(a.Serial) {
 			continue
 		}
 		account := s.accountOf(a)
@@ -187,7 +193,10 @@ func (s *summary) predictCheckout(last pastCheckout) apiv1.PersonChance {
 	}
 	named := last.choice == nil && last.Pool != ""
 	for _, pool := range slices.DeleteFunc(pools, func(name string) bool { return !s.seesPool(name) }) {
-		switch failure := s.explainInPool(pool, last); {
+		failure := s.explainInPool(pool, last)
+		// A full pool is a more useful reason than a pool from which the user is excluded.
+		wantsBetterReason := !named && out.Code == apiv1.CodeUserBarred
+		switch {
 		case failure.Code == "" && named && pool != last.Pool:
 			out.OtherPool = pool
 			return out
@@ -198,8 +207,7 @@ func (s *summary) predictCheckout(last pastCheckout) apiv1.PersonChance {
 			out.Detail = ""
 			out.Facts = nil
 			return out
-		case out.Pool == "" || !named && out.Code == apiv1.CodeUserBarred:
-			// A full pool is a more useful reason than a pool from which the user is excluded.
+		case out.Pool == "" || wantsBetterReason:
 			out.Pool = pool
 			out.Code = failure.Code
 			out.Detail = failure.Detail
@@ -232,5 +240,7 @@ func (s *summary) explainInPool(pool string, last pastCheckout) apiv1.Condition 
 		}
 	}
 	// A request that the person really sent is explained with its own project.
-	return s.firstFailure(s.view, checkout, cmp.Or(last.actor, s.call.actor), last.Client == "")
+	// A made-up request, which has no host, may use any project.
+	anyProject := last.Client == ""
+	return s.firstFailure(s.view, checkout, cmp.Or(last.actor, s.call.actor), anyProject)
 }

@@ -64,6 +64,8 @@ func (p *plan) addStep(requestKey string, body *fsmpb.Body) error {
 	return nil
 }
 
+// hashRequestID derives the request id of a step from a text. Equal texts give equal ids, so the cluster applies a
+// repeated step only once.
 func hashRequestID(text string) string {
 	return fmt.Sprintf("customer-%.16x", sha256.Sum256([]byte(text)))
 }
@@ -80,6 +82,7 @@ func (p *plan) commit() (err error) {
 	for i, step := range p.steps {
 		outcome, err := p.runExtraCommand(c, step.requestKey, p.prepareCommand(step.body, revisions))
 		c.header.Del("Licet-Repeated")
+		// If the first step fails, nothing is left half done, so its error needs no rewriting.
 		if err != nil && i == 0 && problems.From(err).Code != apiv1.CodePoolChanged {
 			return err
 		}

@@ -32,7 +32,10 @@ func (s *service) listPools(c *call) (*response, error) {
 	}
 	fetch := func(after string, n int) []seats.PoolStatus { return v.Pools(contract, after, n) }
 	wanted := func(x seats.PoolStatus) bool {
-		return v.Covers(c.principal, x.Site, x.Contract) && matches(x.Name) && (!full || x.UnderPressure())
+		if !v.Covers(c.principal, x.Site, x.Contract) || !matches(x.Name) {
+			return false
+		}
+		return !full || x.UnderPressure()
 	}
 	found := fetchMatching(after, limit, fetch, func(x seats.PoolStatus) string { return x.Name }, wanted)
 	var page apiv1.PoolList
@@ -155,6 +158,7 @@ func (s *service) replacePool(c *call) (*response, error) {
 		return nil, err
 	}
 	if current, refusal := s.Node.View().Pool(name); refusal == nil && current.Contract != command.Pool.Contract {
+		// Moving a pool to another contract needs at least this revision of the rules.
 		command.Rules = rules.OfTerms
 	}
 	return s.changePool(c, &fsmpb.Body{Kind: &fsmpb.Body_PutPool{PutPool: command}})
@@ -194,6 +198,7 @@ func (s *service) changePool(c *call, body *fsmpb.Body) (*response, error) {
 	}
 	x := outcome.GetPool()
 	if spec := x.GetPool().GetPool(); x.GetDeleted() && spec.GetRideOut() != 0 {
+		// The pool has a partition grace period, so it exists until its leases' home nodes confirm the deletion.
 		s.awaitHomeNodes(c, outcome, func(v *fsm.View) bool { return v.PoolIsDeleting(spec.Name) })
 	}
 	change := s.poolChangeOf(c, outcome, body.GetPutPool())

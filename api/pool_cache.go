@@ -13,9 +13,9 @@ import (
 // A node caches up to maxCachedPools responses about pools, each of up to maxCachedBytes.
 const maxCachedPools, maxCachedBytes = 64, 64 << 10
 
-// poolCache keeps the latest responses about pools until the state changes. Programs that wait for a
-// seat poll far more often than that, and calculating and encoding the free seats takes a fifth of a
-// read. It is safe for concurrent use.
+// poolCache keeps the latest responses about pools until the state changes. Programs that wait for a seat poll far
+// more often than the state changes, and building the response takes a fifth of the time of a read. The cache is
+// safe for concurrent use.
 type poolCache struct {
 	entries *lru.Cache[poolCacheKey, *cachedPool]
 }
@@ -42,7 +42,7 @@ func (p poolCache) getOrEncode(
 	c *call, v *fsm.View, pool string, encode func() (*cachedPool, error),
 ) (*cachedPool, error) {
 	key := poolCacheKey{pool, c.actor}
-	fullView := v.ForCustomer("")
+	fullView := v.ForCustomer("") // the view of all customers, whose address identifies this version of the state
 	// The same actor can come with other rights, for example with another token of an issuer.
 	cached, ok := p.entries.Get(key)
 	if ok && cached.view.Value() == fullView && reflect.DeepEqual(&cached.principal, &c.principal) {

@@ -62,9 +62,8 @@ func (s *service) preparePoolChoice(c *call, checkouts ...*fsmpb.Checkout) error
 	return nil
 }
 
-// viewForChoice returns a view that knows the vendor, if the cluster does. It fails until the
-// upgrade that added pool selection is finalised: finalising it here would let any client prevent a
-// rollback.
+// viewForChoice returns a view that is recent enough to look up the vendor. It fails until the upgrade that added
+// pool selection is finalised, because finalising it here would let any client prevent a rollback.
 func (s *service) viewForChoice(c *call, vendor string) (*fsm.View, error) {
 	v := s.Node.View()
 	if v.Follows(rules.LicetChoosesPools) && vendor == "" {

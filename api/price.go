@@ -17,7 +17,8 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
-// This file serves the prices of products, which reports use to calculate costs.
+// This file serves the prices of products, which reports use to calculate costs. A price is stored under the
+// product's key, which is its name with the vendor as a prefix.
 
 // listPrices handles GET /v1/prices. It lists the annual price per seat of each product.
 func (s *service) listPrices(c *call) (*response, error) {
@@ -62,7 +63,9 @@ func (s *service) putPrice(c *call) (*response, error) {
 	var keys, vendors []string
 	for _, key := range productKeys(v, product) {
 		name := convert.Price(v, key, 0).Vendor
-		if vendor == "" || vendor == name || vendor == contracts.FirstVendor && key == product {
+		// The keys of the cluster's first vendor have no prefix.
+		matchesFirstVendor := vendor == contracts.FirstVendor && key == product
+		if vendor == "" || vendor == name || matchesFirstVendor {
 			keys = append(keys, key)
 			vendors = append(vendors, name)
 		}
@@ -89,22 +92,32 @@ func (s *service) putPrice(c *call) (*response, error) {
 
 // productKeys returns the key of each vendor's product with this name, if the product has a price or can have one.
 func productKeys(v *fsm.View, product string) (keys []string) {
-	add := func(contract string, applies bool) {
-		if key := base.ProductKey(contracts.VendorOf(contract), product); applies && !slices.Contains(keys, key) {
+	// add takes the vendor from the key of a contract or a price.
+	add := func(prefixedKey string) {
+		key := base.ProductKey(contracts.VendorOf(prefixedKey), product)
+		if !slices.Contains(keys, key) {
 			keys = append(keys, key)
 		}
 	}
-	for _, x := range v.Prices() {
-		add(x.Name, contracts.ContractID(x.Name) == product)
-	}
-	for _, x := range v.Contracts("", math.MaxInt) {
-		for _, line := range v.Products(x.Contract) {
-			add(x.Key(), line.Name == product && line.Quantity > 0)
+	for _, price := range v.Prices() {
+		pricedProduct := contracts.ContractID(price.Name) // removes the vendor prefix
+		if pricedProduct == product {
+			add(price.Name)
 		}
 	}
-	for _, x := range v.Pools("", "", math.MaxInt) {
-		for _, line := range x.Pool.Products {
-			add(x.Contract, cmp.Or(x.Stock.GetUnits(), line.Name) == product)
+	for _, contract := range v.Contracts("", math.MaxInt) {
+		for _, granted := range v.Products(contract.Contract) {
+			if granted.Name == product && granted.Quantity > 0 {
+				add(contract.Key())
+			}
+		}
+	}
+	for _, pool := range v.Pools("", "", math.MaxInt) {
+		for _, pooled := range pool.Pool.Products {
+			// In a pool of units, the price belongs to the product that grants the units.
+			if cmp.Or(pool.Stock.GetUnits(), pooled.Name) == product {
+				add(pool.Contract)
+			}
 		}
 	}
 	return keys

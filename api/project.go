@@ -39,6 +39,7 @@ func (s *service) convertProject(c *call) (*response, error) {
 		Project: c.form.Text("project", plain.CheckLine),
 		Product: c.form.Text("product", signed.CheckName),
 	}
+	// Only a pool manager may leave out the lease and its handle.
 	held := c.form.Has("lease") || c.form.Has("handle") || c.principal.WhyNot(roles.MayManagePools) != ""
 	if held {
 		command.Lease = c.form.RequiredNumber("lease", request.MaxID)

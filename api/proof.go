@@ -13,13 +13,16 @@ import (
 )
 
 // This file signs responses. A proof is a chain of signatures from the vendor's key to a response, with which an
-// application can verify that its license server is genuine.
+// application can verify that its license server is genuine. The vendor's values are settings for the application
+// in a contract, and a grant is a signed copy of them. A validity says when the license ends. A lock ties a
+// borrowed seat to one host.
 
 // withProof completes a response about a lease, a ticket or a conversion. It adds the vendor's values
 // (rule C8), the validity (rule C10), and a proof if the caller asked for one (rule C6). A dry run grants
 // nothing, so it gets only the validity. A contract that the vendor has not bound to this cluster gets no proof.
 func (s *service) withProof(c *call, resp *response, outcome *fsmpb.Outcome) (*response, error) {
-	// The validity alone is not worth waiting for a view that includes this write: each renewal brings it again.
+	// Wait for a view that includes this write only for a proof or the vendor's values. The validity may come
+	// from an older view, because every renewal sends it again.
 	v := s.Node.View()
 	if !c.dryRun && (c.wantsProof || outcome.GetLease().GetHasValues()) {
 		var err error
@@ -81,7 +84,7 @@ func withValidity(v *fsm.View, body any, lease *fsmpb.LeaseRecord) any {
 	validity := &apiv1.Validity{Trial: stored.Trial, Ends: stored.Ends}
 	switch body := body.(type) {
 	case apiv1.CheckoutDone:
-		body.Lease.Validity = validity
+		body.Lease.Validity = validity // Lease is a pointer, so this changes the original body
 	case apiv1.Renewed:
 		body.Validity = validity
 		return body
@@ -127,8 +130,9 @@ func (s *service) signProofUntil(
 	return strings.Join(append(origin, proof), " "), err
 }
 
-// readsNewProofs reports whether the caller wants the documents that came after the first proofs: a chain of
-// statements, and a borrow's grant and validity. The client of b008f8e refuses the first two.
+// readsNewProofs reports whether the caller accepts the documents that version 2 of proofs added: key rotation
+// records, and a borrow's grant and validity. Clients that know only version 1 reject key rotation records and
+// grants.
 func (c *call) readsNewProofs() bool { return c.proofVersion >= 2 }
 
 // readsNewPermits reports whether the caller accepts a permit with terms (rule I11), and with a proof for another
@@ -138,7 +142,8 @@ func (c *call) readsNewPermits() bool { return c.proofVersion >= 3 }
 // readProofHeaders reads the request headers about proofs. Signed documents always come with a proof,
 // so every route reads the proof version.
 func (c *call) readProofHeaders(proves bool) (err error) {
-	if c.proofVersion, err = request.ProofVersion(c.Header); err != nil || !proves {
+	c.proofVersion, err = request.ProofVersion(c.Header)
+	if err != nil || !proves {
 		return err
 	}
 	if c.wantsProof, err = request.BoolHeader(c.Header, "Licet-Prove"); err != nil {
@@ -187,7 +192,8 @@ func (s *service) signBorrow(c *call, outcome *fsmpb.Outcome, borrow *signed.Bor
 		if err != nil {
 			return err
 		}
-		// Released programs would drop a field of its own when they store the borrow.
+		// The lock shares the field of the validity, because released programs would drop a new field when they
+		// store the borrow.
 		lease.SignedValidity = strings.TrimSpace(lease.SignedValidity + " " + document)
 	}
 	lease.Proof, err = s.signProofUntil(c, v, contract, "", []byte(lease.Token), borrow.Expiry.UnixMilli())

@@ -28,6 +28,7 @@ func (s *service) listTickets(c *call) (*response, error) {
 	var page apiv1.TicketList
 	found := v.Tickets(pool.Name, after, limit+1)
 	page.Tickets, page.Next = buildPage(found, limit, convert.Ticket, func(x apiv1.Ticket) uint64 { return x.ID })
+	// A ticket with a priority (HeadStart) counts as if it had been queued that many seconds earlier.
 	queuedAt := func(x apiv1.Ticket) time.Time { return x.Since.Add(-time.Duration(x.HeadStart) * time.Second) }
 	slices.SortStableFunc(page.Tickets, func(a, b apiv1.Ticket) int { return queuedAt(a).Compare(queuedAt(b)) })
 	return okResponse(page), nil
@@ -158,6 +159,7 @@ func (s *service) leaveQueue(c *call) (*response, error) {
 	if err != nil {
 		return nil, err
 	}
+	// If the ticket was already gone, the outcome doesn't have its checkout request (Ask).
 	x := outcome.GetTicket().GetTicket()
 	return okResponse(apiv1.TicketLeft{Ticket: x.GetId(), Already: x.GetAsk() == nil}), nil
 }

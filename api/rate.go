@@ -46,13 +46,15 @@ func (s *service) checkAddressLimits(r *http.Request, conn *limits.Conn) *proble
 	from := limits.PrefixOf(r.RemoteAddr)
 	switch {
 	case r.URL.Path == "/healthz" || r.URL.Path == "/readyz":
+		return nil
 	case conn != nil && conn.ExceededLimit != "":
 		if !s.isFromOperator(r) {
 			return conn.LimitProblem()
 		}
-		conn.Release()
+		conn.Release() // an operator's connection is exempt from the limits
 	case !from.Addr().IsLoopback():
-		if wait, ok := l.ByAddress.Take(from, 1, time.Now()); !ok && !s.isFromOperator(r) {
+		wait, ok := l.ByAddress.Take(from, 1, time.Now())
+		if !ok && !s.isFromOperator(r) {
 			return s.rateLimitProblem(limits.KindAddressRate, "Address "+from.String(), l.Address, wait)
 		}
 	}
@@ -104,7 +106,7 @@ func (s *service) chargeRateLimit(c *call, items int) error {
 	}
 	n := 1
 	if items > 1 {
-		n = min(items, limiter.Principal.Burst) - 1
+		n = min(items, limiter.Principal.Burst) - 1 // the first item has already been charged
 	}
 	sender := c.quotaOwner()
 	if wait, ok := limiter.ByPrincipal.Take(sender, n, time.Now()); !ok {

@@ -95,7 +95,8 @@ func (c *call) readReportQuestion() report.Question {
 		query.Reject("report", err.Error())
 	}
 	seconds := func(name string) time.Duration {
-		return time.Duration(query.Number(name, 1, 366*24*3600, 0)) * time.Second //nolint:gosec // G115: at most a year
+		const maxSeconds = 366 * 24 * 3600
+		return time.Duration(query.Number(name, 1, maxSeconds, 0)) * time.Second //nolint:gosec // G115: at most a year
 	}
 	by, per := report.Choices(kind)
 	question := report.Question{
@@ -153,7 +154,10 @@ func poolHistoryFilter(v *fsm.View, p roles.Principal) func(*fsmpb.Pool, time.Ti
 	}
 	return func(past *fsmpb.Pool, at time.Time) bool {
 		since, own := created[past.Name]
-		return own && at.UnixMilli() >= since && (past.Contract == "" || v.Covers(p, past.Site, past.Contract))
+		if !own || at.UnixMilli() < since {
+			return false
+		}
+		return past.Contract == "" || v.Covers(p, past.Site, past.Contract)
 	}
 }
 
@@ -186,6 +190,7 @@ func (s *service) newReportNamer(
 	case q.Names && missingRight != "":
 		return nil, problems.Forbidden(c.principal, `it lacks the permission "`+string(roles.MaySeeNames)+`"`)
 	case !q.NamesPeople():
+		// The report has no names, so there is no access to record.
 	case q.Names && days != base.ForEver:
 		if err := s.writeAccess(c, trail.AccessNames, q.Kind+", at any age"); err != nil {
 			p := problems.Newf(apiv1.CodeNotReady,
@@ -201,7 +206,8 @@ func (s *service) newReportNamer(
 	scope := pseudonymScope(c.principal, q, s.Node.Wall())
 	from := s.Node.Wall().AddDate(0, 0, -int(min(days, base.ForEver)))
 	return func(what, name string, at time.Time) string {
-		if q.Names || recent && at.After(from) {
+		isRecentEnough := recent && at.After(from)
+		if q.Names || isRecentEnough {
 			return name
 		}
 		mac := hmac.New(sha256.New, key)
@@ -210,9 +216,9 @@ func (s *service) newReportNamer(
 	}, err
 }
 
-// pseudonymScope returns what a report's pseudonyms depend on besides the name. Seat lists show who
-// holds or waits right now, so they reveal the pseudonyms in a report about the present. Those
-// pseudonyms must not match the ones in any other report.
+// pseudonymScope returns what a report's pseudonyms depend on besides the name. A caller could compare a report
+// about the present with the list of current seats, and so learn who is behind each pseudonym. Such a report
+// therefore gets its own pseudonyms, which match those of no other report.
 func pseudonymScope(p roles.Principal, q report.Question, now time.Time) string {
 	seesOnlyThePresent := p.WhyNot(roles.MaySeeNames) != "" && p.WhyNot(roles.MayReadSeats) == ""
 	if q.Kind != "holders" && !seesOnlyThePresent {

@@ -25,7 +25,8 @@ const restagedPartSize = 1000
 // restagedName returns the name for the restaged copy of a list. It is derived from the original's
 // checksum.
 func restagedName(sent *fsmpb.StagedList) string {
-	return "names-" + hex.EncodeToString(sent.Sha256[:min(16, len(sent.Sha256))])
+	const checksumBytes = 16
+	return "names-" + hex.EncodeToString(sent.Sha256[:min(checksumBytes, len(sent.Sha256))])
 }
 
 // restageIfRespelled stages a corrected copy of a list if the state spells some of its names differently

@@ -15,10 +15,10 @@ import (
 
 const resumeHeader = "Licet-Resume"
 
-// resumption names the lease with which a caller wants to start a program if the node is isolated (rule S7). It comes
-// in a header, which earlier releases ignore, and which doesn't make a retry another request (rule E1).
-//
-// The field `replaces` can't serve for this: its lease may have been checked in on the other side of the partition.
+// resumption names an earlier lease that the caller wants to use again if the node is isolated (rule S7). It is
+// sent in a header for two reasons: earlier releases ignore the header, and a retry that adds it still counts as
+// the same request (rule E1). The checkout's field `replaces` can't be used instead, because that lease may have
+// been checked in on the other side of the partition.
 type resumption struct {
 	lease  uint64
 	handle string
@@ -47,7 +47,8 @@ func (s *service) checkoutWhileIsolated(
 	if !c.acceptsExtension || c.dryRun || !problems.IsIsolated(cause) {
 		return nil, "", cause
 	}
-	// A node that isn't ready reports that in place of a missing right, so the cause says nothing about the scope.
+	// Check the caller's rights again. The first attempt may have hidden a missing right, because a node that
+	// isn't ready reports its own state instead.
 	if c.authoriseCommand(s.Node.View(), &fsmpb.Body{Kind: &fsmpb.Body_Checkout{Checkout: checkout}}) != nil {
 		return nil, "", cause
 	}
@@ -64,7 +65,8 @@ func (s *service) checkoutWhileIsolated(
 	return outcome, c.resumes.handle, err
 }
 
-// localStart prepares a start at this node. The caller adds the lease.
+// localStart builds the request with which this node decides a checkout by itself, without the leader. To resume a
+// lease, set Lease and Holder in the result.
 func (s *service) localStart(c *call, checkout *fsmpb.Checkout) seats.LocalStart {
 	origin := new(fsmpb.Command)
 	s.addOrigin(c, origin, &fsmpb.Body{Kind: &fsmpb.Body_Checkout{Checkout: checkout}})

@@ -15,7 +15,7 @@ import (
 // field. So until the upgrade is finalised, this node compares the revisions itself, which misses only
 // a concurrent change.
 func (s *service) applyIfMatch(c *call, command *fsmpb.Command, body *fsmpb.Body) error {
-	// PutPool has had a field for it since the first release.
+	// PutPool has its own field for the expected revision, which every release can read.
 	if c.expectedRevision == 0 || body.GetPutPool() != nil {
 		return nil
 	}
@@ -30,7 +30,8 @@ func (s *service) applyIfMatch(c *call, command *fsmpb.Command, body *fsmpb.Body
 		command.Expected = c.expectedRevision
 		return nil
 	}
-	// A repeated request has changed the revision itself, and gets its first outcome (rule E1).
+	// A retry finds the revision changed by its own first attempt. Let the retry through, so that it gets the
+	// outcome of that attempt (rule E1).
 	refusal := v.Outdated(body, c.expectedRevision)
 	if refusal == nil || v.WriteForRequest(c.actor, c.requestKey) != nil {
 		return nil

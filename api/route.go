@@ -63,9 +63,11 @@ type route struct {
 	// which roles have it.
 	open  bool
 	right roles.Right
-	// personal routes serve any person. If they name a right, they also serve those who have it.
+	// personal marks the routes that any person may use, even without a role. If such a route also names a
+	// right, callers with that right may use it too.
 	personal bool
-	// held routes keep or release a seat, for which its handle can stand in for a company sign-in (rule K6).
+	// held marks the routes that keep or release a seat. On these routes, the seat's handle can authenticate a
+	// caller whose company sign-in has expired (rule K6).
 	held bool
 	// scopeParam is the path parameter that is checked against the caller's scope.
 	scopeParam string
@@ -188,7 +190,7 @@ type call struct {
 	acceptsExtension bool
 	// resumes is the lease that a checkout offers to resume, or nil (rule S7).
 	resumes *resumption
-	// mayWait is set if the caller's renewal may wait for others (rule K2).
+	// mayWait is set if the caller's renewal may wait to be committed with others (rule K2).
 	mayWait bool
 	// proofVersion is the newest form of proof that the caller can read.
 	proofVersion uint64
@@ -251,7 +253,8 @@ func (s *service) serveRoute(w *exchange, r *http.Request, rt *route) {
 	s.writeResponse(w, r, resp)
 }
 
-// checkAndHandle frees the body's memory budget before the response is sent, which a slow reader can delay.
+// checkAndHandle checks a request and calls its handler. It releases the body's memory budget before the response
+// is sent, because a slow reader can delay the sending.
 func (s *service) checkAndHandle(c *call, rt *route) (*response, error) {
 	defer s.releaseBodyBudget(c)
 	if err := s.checkRequest(c, rt); err != nil {

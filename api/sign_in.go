@@ -40,8 +40,11 @@ func (s *service) getLoginProvider(*call) (*response, error) { return okResponse
 
 // checkSignIn fails if the body is malformed or the node has no identity provider.
 func (s *service) checkSignIn(c *call) error {
-	if err := c.form.Finish(); err != nil || s.SignIns != nil {
+	if err := c.form.Finish(); err != nil {
 		return err
+	}
+	if s.SignIns != nil {
+		return nil
 	}
 	p := problems.Unauthorized(problems.ChallengeNone, "This node has no identity provider.")
 	p.Next = "Log in with an API token, or ask an operator to set oidc.issuer on every node."

@@ -35,7 +35,8 @@ func (s *service) rotateSigningKey(c *call) (*response, error) {
 // retireSigningKey handles DELETE /v1/cluster/signing-key/{key}. It retires a former signing key of the cluster.
 func (s *service) retireSigningKey(c *call) (*response, error) {
 	id := c.PathValue("key")
-	// If this fails, so does the write, and its error says more.
+	// Find the contracts whose proofs depend on the key. If the read fails, use this node's own state: the
+	// write below then fails too, with a more useful error.
 	v, _, _ := s.Node.Read(c.ctx, Read{})
 	stops := cmp.Or(v, s.Node.View()).ContractsProvenBy(id)
 	command := &fsmpb.RetireSigningKey{Key: id}
@@ -54,7 +55,7 @@ func (s *service) retireSigningKey(c *call) (*response, error) {
 // is sent.
 func (s *service) exportSigningKey(c *call) error {
 	body := &fsmpb.Body{Kind: &fsmpb.Body_ExportSigningKey{ExportSigningKey: &fsmpb.ExportSigningKey{}}}
-	// The entry about the backup itself has the plain id.
+	// This audit entry needs its own request id, because the entry about the backup uses c.writer.id.
 	c.requestKey = c.writer.id + "-key"
 	_, err := s.runCommand(c, body)
 	c.header.Del("Idempotency-Key")

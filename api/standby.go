@@ -22,17 +22,20 @@ import (
 // This file handles standby seats: free seats that a site's node keeps, so that it can grant them during a network
 // partition.
 
-// maxRecalls is how often one request waits for standby seats. In a burst, others may take those that it has recalled.
+// maxRecalls is how often one request may recall standby seats, which means asking their node to release them. One
+// recall may not be enough, because concurrent requests can take the released seats.
 const maxRecalls = 8
 
-// proposeAfterRecall proposes a command. If standby seats are in its way, it waits until their node has released them,
-// and proposes the command again (rule S9).
+// proposeAfterRecall proposes a command. If the command needs seats that are on standby, the state machine recalls
+// them. proposeAfterRecall then waits until their node has released them, and proposes the command again (rule S9).
 func (s *service) proposeAfterRecall(c *call, command *fsmpb.Command, body *fsmpb.Body) (*fsmpb.Outcome, error) {
 	v := s.Node.View()
-	if !v.WantsStandby() && v.StandbyCount() == 0 || c.dryRun || !fsm.MayNeedStandby(body) {
+	usesStandby := v.WantsStandby() || v.StandbyCount() != 0
+	if !usesStandby || c.dryRun || !fsm.MayNeedStandby(body) {
 		return s.proposeWithinQuota(c, command, body)
 	}
 	deadline, _ := c.ctx.Deadline()
+	// Keep the last third of the time for an attempt without a recall.
 	reserve := time.Until(deadline) / 3
 	for recalls := 0; ; recalls++ {
 		attempt := proto.CloneOf(command)
@@ -43,7 +46,8 @@ func (s *service) proposeAfterRecall(c *call, command *fsmpb.Command, body *fsmp
 			return outcome, err
 		}
 		s.awaitHomeNodes(c, outcome, func(v *fsm.View) bool {
-			return slices.ContainsFunc(recalled.Leases, func(id uint64) bool { return v.LeaseLastsUntil(id, 0) })
+			stillHeld := func(id uint64) bool { return v.LeaseLastsUntil(id, 0) }
+			return slices.ContainsFunc(recalled.Leases, stillHeld)
 		})
 	}
 }

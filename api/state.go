@@ -95,6 +95,7 @@ func (s *service) runCommand(c *call, body *fsmpb.Body) (*fsmpb.Outcome, error) 
 	}
 	outcome, err := s.proposeAfterRecall(c, command, body)
 	if err == nil && outcome.GetRefusal().GetCode() == string(refusals.IdempotencyMismatch) {
+		// A retry may differ from its first attempt only in spelling. If so, repeat the recorded command.
 		if before := s.recordedBody(c, outcome.Index, body); before != nil {
 			command.Body = before
 			outcome, err = s.proposeWithinQuota(c, command, body)
@@ -167,10 +168,12 @@ func (s *service) actorName(c *call) string {
 func (s *service) addSender(c *call, command *fsmpb.Command) {
 	command.ActorName = s.actorName(c)
 	scope := c.principal.Scope
-	if scope.Customer+scope.Site == "" || c.right == roles.MayHaveSeats {
+	unscoped := scope.Customer == "" && scope.Site == ""
+	if unscoped || c.right == roles.MayHaveSeats {
 		return
 	}
-	// A node that lags must not let the caller pass for an operator.
+	// Without these fields, the state machine takes the caller for an operator. So before leaving them out,
+	// make sure that this node isn't merely behind.
 	if s.Node.View().Follows(rules.CustomersAreApart) || s.latestView(c).Follows(rules.CustomersAreApart) {
 		command.Customer, command.Site = scope.Customer, scope.Site
 	}

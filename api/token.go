@@ -56,7 +56,8 @@ func (s *service) getToken(c *call) (*response, error) {
 		return nil, err
 	}
 	token, refusal := v.FindToken(id)
-	if c.customer != "" && (token == nil || token.Scope.Customer != c.customer) {
+	belongsToCustomer := token != nil && token.Scope.Customer == c.customer
+	if c.customer != "" && !belongsToCustomer {
 		return nil, problems.Forbidden(c.principal, "the object does not exist, or belongs to a different customer")
 	}
 	if refusal != nil {
@@ -190,7 +191,9 @@ func (s *service) makeToken(c *call, command *fsmpb.CreateToken) (*response, err
 	if err != nil {
 		return nil, err
 	}
-	if hash := sha256.Sum256(secret); command.Person == "" {
+	// A token for a person only assigns a role to their company sign-in, and has no secret.
+	if command.Person == "" {
+		hash := sha256.Sum256(secret)
 		command.Hash = hash[:]
 	}
 	outcome, err := s.runCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_CreateToken{CreateToken: command}})
@@ -305,7 +308,7 @@ func (s *service) tokenOf(token *tokens.Token) apiv1.Token {
 		Person:       token.Person,
 	}
 	if token.Role == roles.Client {
-		// Only a client's token has something to change.
+		// Only a client token can be changed, so no other token needs a revision for If-Match.
 		out.Revision = token.Revision()
 	}
 	if token.RevokedMs != 0 || token.Expired(s.Node.Wall().UnixMilli()) {

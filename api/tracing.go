@@ -27,15 +27,16 @@ func (s *service) beginSpan(c *call, rt *route) {
 	}
 	ex := c.writer
 	parent := propagation.TraceContext{}.Extract(c.ctx, propagation.HeaderCarrier(c.Header))
+	scheme := "http"
+	if c.TLS != nil {
+		scheme = "https"
+	}
 	attributes := []attribute.KeyValue{
 		attribute.String("http.request.method", rt.method),
 		attribute.String("http.route", rt.path),
 		attribute.String("licet.request_id", ex.id),
 		attribute.String("url.path", publicPath(c.Request, rt)),
-		attribute.String("url.scheme", "http"),
-	}
-	if c.TLS != nil {
-		attributes[len(attributes)-1] = attribute.String("url.scheme", "https")
+		attribute.String("url.scheme", scheme),
 	}
 	if query := publicQuery(c.URL.Query(), rt); query != "" {
 		attributes = append(attributes, attribute.String("url.query", query))
@@ -61,7 +62,8 @@ func publicPath(r *http.Request, rt *route) string {
 			continue
 		}
 		value := r.PathValue(strings.Trim(part, "{}"))
-		number := value != "" && len(value) <= 20 && strings.Trim(value, "0123456789") == ""
+		const maxUint64Digits = 20
+		number := value != "" && len(value) <= maxUint64Digits && strings.Trim(value, "0123456789") == ""
 		safeName := publicParts[part] && signed.CheckName("", value) == nil
 		safeNumber := number && part != "{account}" && part != "{user}"
 		parts[i] = redacted

@@ -37,7 +37,8 @@ func (s *service) streamFromTrail(c *call, v *fsm.View, mediaType string, write 
 	if err != nil {
 		return nil, err
 	}
-	if running, acquired := s.trailScans.Acquire(c.quotaCustomer, maxTrailScansPerCustomer, maxTrailScans); !acquired {
+	running, acquired := s.trailScans.Acquire(c.quotaCustomer, maxTrailScansPerCustomer, maxTrailScans)
+	if !acquired {
 		p := problems.Newf(apiv1.CodeOverloaded,
 			"This node is already generating %d reports, which is the maximum.", maxTrailScans)
 		if c.quotaCustomer != "" && running > 0 {

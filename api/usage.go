@@ -34,7 +34,7 @@ func (s *service) getUsage(c *call) (*response, error) {
 	if err != nil {
 		return nil, err
 	}
-	if product != "" && productOf(pool, product) == nil && !slices.Contains(v.ProductsWithUsage(pool.Name), product) {
+	if product != "" && !hasOrHadProduct(v, pool, product) {
 		return nil, problems.FromRefusal(&fsmpb.Refusal{Code: string(refusals.ProductNotInPool), Facts: []*fsmpb.Fact{
 			{Name: "pool", Value: &fsmpb.Fact_Text{Text: pool.Name}},
 			{Name: "product", Value: &fsmpb.Fact_Text{Text: product}},
@@ -59,8 +59,9 @@ func (s *service) readHourRange(q *request.Query) (from, to int64) {
 	now := s.Node.Wall().Add(time.Millisecond)
 
 	end := q.Time("to", now)
-	to = (end.UnixMilli() + hourMs - 1) / hourMs
-	from = q.Time("from", end.Add(-(defaultUsageHours-1)*time.Hour)).UnixMilli() / hourMs
+	to = (end.UnixMilli() + hourMs - 1) / hourMs // rounded up
+	defaultStart := end.Add(-(defaultUsageHours - 1) * time.Hour)
+	from = q.Time("from", defaultStart).UnixMilli() / hourMs
 	switch {
 	case from > to:
 		q.Reject("from", "from: it must not be later than to")
@@ -69,6 +70,11 @@ func (s *service) readHourRange(q *request.Query) (from, to int64) {
 			to-from, maxUsageHours))
 	}
 	return from, to
+}
+
+// hasOrHadProduct reports whether a product is in a pool, or has recorded usage there.
+func hasOrHadProduct(v *fsm.View, pool seats.PoolStatus, product string) bool {
+	return productOf(pool, product) != nil || slices.Contains(v.ProductsWithUsage(pool.Name), product)
 }
 
 func productOf(p seats.PoolStatus, name string) *fsmpb.PoolProduct {
@@ -80,9 +86,9 @@ func productOf(p seats.PoolStatus, name string) *fsmpb.PoolProduct {
 	return nil
 }
 
-// hourlyUsage returns the usage for each hour, and fills in the hours that have no row. In such an
-// hour, a product's use equals the opening value of its next row. After the last row it equals the
-// current use.
+// hourlyUsage returns the usage for each hour. The state has a row only for the hours in which something happened,
+// with the seats in use at the start (Open) and the peak (HighWater). In any other hour, a product's use equals
+// Open of its next row. After the last row it equals the current use.
 func hourlyUsage(v *fsm.View, pool seats.PoolStatus, product string, from, to int64) []apiv1.UsageHour {
 	hours := make([]apiv1.UsageHour, max(0, to-from))
 	for i := range hours {
@@ -103,17 +109,17 @@ func hourlyUsage(v *fsm.View, pool seats.PoolStatus, product string, from, to in
 		rows := v.Usage(pool.Name, name, from, endOfTime, maxUsageHours+1)
 		currentUse := usedNow(pool, name)
 		for i := range hours {
-			x := &hours[i]
+			hour := &hours[i]
 			used := currentUse
 			if len(rows) > 0 {
 				used = rows[0].Open
 			}
-			if name != "" {
+			if name != "" { // the rows without a product name are the pool's own totals
 				open[i] += used
 			}
-			x.HighWater = max(x.HighWater, open[i])
+			hour.HighWater = max(hour.HighWater, open[i])
 			if len(rows) > 0 && rows[0].Hour == from+int64(i) {
-				addUsage(x, rows[0])
+				addUsage(hour, rows[0])
 				rows = rows[1:]
 			}
 		}

@@ -69,7 +69,8 @@ func (s *service) runVendorCommand(c *call, body *fsmpb.Body) (*response, error)
 	return okResponse(convert.Vendor(outcome.GetVendor())), nil
 }
 
-// bindTokenToVendor binds a new token of the role vendor to the one that the caller means.
+// bindTokenToVendor limits a new token with the role vendor to one vendor. It replaces the vendor's name in the
+// token's scope with the vendor's id.
 func (s *service) bindTokenToVendor(c *call, command *fsmpb.CreateToken) error {
 	if roles.Role(command.Role) != roles.Vendor {
 		return nil
@@ -82,7 +83,8 @@ func (s *service) bindTokenToVendor(c *call, command *fsmpb.CreateToken) error {
 	if refusal != nil {
 		return problems.FromRefusal(refusal)
 	}
-	// The first vendor's tokens have no scope, as in versions that know no other.
+	// The id of the cluster's first vendor is empty, so its tokens have no scope, as in the releases that
+	// support only one vendor.
 	command.Scope = roles.Scope{Vendor: id}.Proto()
 	return nil
 }
@@ -93,7 +95,8 @@ func (s *service) withUnknownKeyAdvice(err error) error {
 		v := s.Node.View()
 		before, _, listsKeys := strings.Cut(p.Detail, " (known:")
 		if listsKeys && (v.HasVendorRecords() || len(v.VendorKeys()) == 0) {
-			// These are the first vendor's keys. There may be none, or the caller may be another.
+			// Remove the list of known keys from the message. It has only the keys of the cluster's first vendor, so
+			// it may be empty or belong to a different vendor.
 			p.Detail = before + "."
 		}
 		p.Next = "Add the vendor with `licet vendors add NAME FILE`, as an operator. If the vendor was already " +

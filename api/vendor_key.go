@@ -36,6 +36,7 @@ func (s *service) changeVendorKeys(c *call) (*response, error) {
 	}
 	command := &fsmpb.ChangeVendorKeys{Statement: statement}
 	if strings.HasPrefix(statement, signed.LimitedKind+".") {
+		// A key with signing limits needs a later revision of the rules, which depends on the kind of limits.
 		command.Rules = rules.OfTerms
 		if x, err := signed.ReadStatement(statement); err == nil && x.Limits.Nominal() {
 			command.Rules = rules.OfYears

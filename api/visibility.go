@@ -36,7 +36,8 @@ func (v *visibility) isSelf(user string) bool { return v.self != "" && names.Key
 // covered only for callers who are limited to neither.
 func (v *visibility) coversPool(pool string) bool {
 	p := v.call.principal
-	return p.Scope.Site+p.Scope.Customer == "" || v.view.CoversPool(p, pool)
+	unscoped := p.Scope.Site == "" && p.Scope.Customer == ""
+	return unscoped || v.view.CoversPool(p, pool)
 }
 
 // seesSeats reports whether the caller may see seats in a pool: their own if own is set, and otherwise other

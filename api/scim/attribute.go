@@ -18,6 +18,7 @@ type attributeName struct {
 	schema, name string
 }
 
+// attributeSyntax matches an optional schema URN, followed by a name such as "name.givenname".
 var attributeSyntax = lazy.Regexp(`^(?:(urn:[a-z0-9._:-]+):)?([a-z$][a-z0-9$_-]*(?:\.[a-z$][a-z0-9$_-]*)*)$`)
 
 func parseAttribute(text string) (attributeName, bool) {
@@ -25,7 +26,7 @@ func parseAttribute(text string) (attributeName, bool) {
 	if m == nil {
 		return attributeName{}, false
 	}
-	return attributeName{m[1], m[2]}, true
+	return attributeName{schema: m[1], name: m[2]}, true
 }
 
 // inUserSchema reports whether the attribute belongs to the core schema of users.

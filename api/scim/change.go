@@ -32,15 +32,15 @@ type change struct {
 // deactivates reports whether the user is to lose their seat.
 func (c *change) deactivates() bool { return c.active != nil && !*c.active }
 
-// recordError keeps the first fault.
+// recordError keeps the first error.
 func (c *change) recordError(err error) {
 	if c.err == nil {
 		c.err = err
 	}
 }
 
-// result returns the change or its fault. A deactivation goes through despite a fault, because some
-// directories mangle a leaver's name in the same request.
+// result returns the change or its error. A deactivation succeeds despite an error, because some identity providers
+// make the user's name invalid in the same request that deactivates the user.
 func (c *change) result() (*change, error) {
 	if c.err != nil && !c.deactivates() {
 		return nil, c.err
@@ -132,9 +132,9 @@ func (c *change) setAttributes(op string, attributes object) error {
 	return nil
 }
 
-// setAttribute assigns a value to an attribute, or removes it if the value is nil. It ignores attributes
-// that licet does not store. A read-only attribute or malformed path is only a fault if explicit is
-// set, which means that path is the operation's own path and not a key in its value.
+// setAttribute assigns a value to an attribute, or removes it if the value is nil. It ignores attributes that licet
+// does not store. isOperationPath is true if path is the "path" of a PATCH operation, and false if it is a key in a
+// value. Only in the first case is a read-only attribute or a malformed path an error.
 func (c *change) setAttribute(path, op string, value any, explicit bool) error {
 	attribute, valueFilter, err := parsePath(path)
 	root, part, _ := strings.Cut(attribute.name, ".")
@@ -147,6 +147,7 @@ func (c *change) setAttribute(path, op string, value any, explicit bool) error {
 			c.recordError(err)
 		}
 	case !attribute.inUserSchema():
+		// licet stores no attributes of other schemas.
 	case explicit && slices.Contains([]string{"id", "meta", "schemas"}, root):
 		c.recordError(malformedError("mutability", "path: %s can't be changed", root))
 	case attribute.name == "username" && valueFilter == nil:
@@ -176,8 +177,10 @@ func (c *change) setName(value any, explicit bool) {
 	}
 	name = names.Person(name)
 	if err := accounts.CheckAccountName("userName", name); err != nil {
+		const maxMessageBytes = 200
 		text := err.Error()
-		c.recordError(malformedError("invalidValue", "%s", strings.ToValidUTF8(text[:min(len(text), 200)], "")))
+		clipped := strings.ToValidUTF8(text[:min(len(text), maxMessageBytes)], "")
+		c.recordError(malformedError("invalidValue", "%s", clipped))
 		return
 	}
 	c.name = name

@@ -9,7 +9,8 @@ import (
 	"github.com/licet/licet/fsm/rules"
 )
 
-// directory is the area that a request is about, in one view of the state.
+// directory is the set of named users (accounts) that a SCIM request is about: one area of an instance, in one view
+// of the state.
 type directory struct {
 	*Request
 	view   *fsm.View
@@ -39,13 +40,14 @@ func (r *Request) directoryIn(v *fsm.View, serial uint64, area string) (*directo
 	}
 	for _, totals := range all {
 		if totals.Area == area {
-			return &directory{r, v, serial, area, totals}, nil
+			return &directory{Request: r, view: v, serial: serial, area: area, totals: totals}, nil
 		}
 	}
 	return nil, newRefusal(refusals.AreaNotFound, serial, "area", area)
 }
 
-// scimArea returns the area for a command's field of that name, or "" until all nodes can read the field (rule A10).
+// scimArea returns the value for a command's field ScimArea, which records the area whose identity provider sent
+// the command. It returns "" until all nodes can read the field (rule A10).
 func (d *directory) scimArea() string {
 	if !d.view.Follows(rules.ProvidersAssignAreas) {
 		return ""
@@ -62,7 +64,8 @@ func (r *Request) lookUpAccount() (*directory, *accounts.Account, error) {
 	id := r.PathValue("user")
 	a, refusal := d.view.AccountByID(d.serial, id)
 	if refusal != nil || !a.KnownAt(d.area) {
-		return nil, nil, newRefusal(refusals.AccountNotFound, d.serial, "account", id[:min(len(id), 80)])
+		const maxQuotedBytes = 80
+		return nil, nil, newRefusal(refusals.AccountNotFound, d.serial, "account", id[:min(len(id), maxQuotedBytes)])
 	}
 	return d, a, nil
 }

@@ -207,7 +207,8 @@ func (p *filterParser) parseTerm() (filter, error) {
 	if err == nil && !p.accept(")") {
 		err = p.unexpected(")")
 	}
-	if match := f.match; not {
+	if not {
+		match := f.match
 		f = filter{match: func(x person) bool { return !match(x) }}
 	}
 	return f, err
@@ -254,17 +255,22 @@ func (p *filterParser) parseComparison() (filter, error) {
 		return nobody, err
 	}
 	attribute, stored := userAttributes[x.name]
-	stored = stored && x.inUserSchema() && (valueFilter == nil || strings.HasPrefix(x.name, "emails"))
+	// Only e-mail addresses can have a filter in square brackets.
+	filterFits := valueFilter == nil || strings.HasPrefix(x.name, "emails")
+	stored = stored && x.inUserSchema() && filterFits
 	present := nobody
 	if stored {
-		present = filter{match: func(x person) bool { return len(attribute.values(x)) > 0 }}.anyEmail(valueFilter)
+		hasValue := filter{match: func(user person) bool { return len(attribute.values(user)) > 0 }}
+		present = hasValue.anyEmail(valueFilter)
 	}
-	if p.accept("pr") {
+	if p.accept("pr") { // the operator "present"
 		return present, nil
 	}
 	operator := names.LowerASCII(p.peek())
 	if comparisons[operator] == nil {
-		if valueFilter != nil && (operator == "" || slices.Contains([]string{"and", "or", ")", "]"}, operator)) {
+		// A path such as emails[type eq "work"] needs no operator.
+		endsTerm := operator == "" || slices.Contains([]string{"and", "or", ")", "]"}, operator)
+		if valueFilter != nil && endsTerm {
 			return present, nil
 		}
 		return nobody, p.unexpected("an operator")
@@ -309,12 +315,11 @@ func (p *filterParser) parseValue() (any, error) {
 		text = names.LowerASCII(text)
 	}
 	var value any
-	switch err := json.Unmarshal([]byte(text), &value); {
-	case err == nil:
-	case bareWord().MatchString(p.peek()):
+	if err := json.Unmarshal([]byte(text), &value); err != nil {
+		if !bareWord().MatchString(p.peek()) {
+			return nil, p.unexpected("a value")
+		}
 		value = p.peek()
-	default:
-		return nil, p.unexpected("a value")
 	}
 	p.tokens = p.tokens[1:]
 	return value, nil
@@ -338,7 +343,8 @@ func (p *filterParser) normalise(kind valueType, operator string, value any) (wa
 		return strconv.FormatBool(result), ok, nil
 	}
 	at, err := time.Parse(time.RFC3339, text)
-	if err != nil || !equality && operator[0] != 'g' && operator[0] != 'l' {
+	supported := slices.Contains([]string{"eq", "ne", "gt", "ge", "lt", "le"}, operator)
+	if err != nil || !supported {
 		return "", false, p.errorf("a time must be compared using eq, ne, gt, ge, lt or le, with a value such as " +
 			"2026-12-31T18:00:00Z")
 	}

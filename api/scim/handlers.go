@@ -96,9 +96,10 @@ func CreateUser(r *Request) (*Response, error) {
 	if err != nil {
 		return nil, err
 	}
-	requested.active = new(!requested.deactivates())
+	requested.active = new(!requested.deactivates()) // a new user is active by default
 	var account *accounts.Account
-	switch existing := d.findByExternalID(requested); {
+	existing := d.findByExternalID(requested)
+	switch {
 	case existing == nil || existing == d.findByName(requested.name):
 		account, err = d.addUser(requested)
 	case existing.ListedAt(d.area):
@@ -168,6 +169,7 @@ func (r *Request) updateUser(read func(object, *fsmpb.Profile) (*change, error))
 		if !requested.deactivates() {
 			return nil, duplicateIDError(existing)
 		}
+		// A duplicate id must not stop a deactivation, so keep the old id.
 		requested.profile.ExternalId = account.Profile.GetExternalId()
 	}
 	if account, err = d.applyChange(account, requested); err != nil {
@@ -188,7 +190,8 @@ func (d *directory) applyChange(account *accounts.Account, requested *change) (_
 		}
 	}
 	if account.Dormant() && account.BelongsToAnother(requested.externalID()) && !requested.deactivates() {
-		// The provider can't see a dormant block, so it would never lift it for the new person.
+		// The account passes to a new person, but licet has blocked it for lack of logins. The provider can't see
+		// that block and would never lift it, so lift it here.
 		account, err = d.unblockAccount(account, "")
 	} else {
 		account, err = d.setActive(account, requested.active)

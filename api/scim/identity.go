@@ -42,19 +42,20 @@ func duplicateIDError(existing *accounts.Account) error {
 	}
 }
 
-// freeName deletes the blocked account of a previous holder of the requested name, so that the new
-// person inherits nothing (rule A3). It fails if the holder is still there. target is the account that
+// freeName deletes the blocked account of a previous holder of the requested name, so that the new person inherits
+// nothing (rule A3). It fails if the previous holder is active or waits for a license. target is the account that
 // the request changes, or nil.
 func (d *directory) freeName(requested *change, target *accounts.Account) error {
 	earlier := d.findByName(requested.name)
 	if earlier == nil || earlier == target || !earlier.BelongsToAnother(requested.externalID()) {
 		return nil
 	}
-	if earlier.Active() || earlier.Blocked == accounts.BlockedByLimit && earlier.AssignedTo(earlier.Area) {
+	waitsForLicense := earlier.Blocked == accounts.BlockedByLimit && earlier.AssignedTo(earlier.Area)
+	if earlier.Active() || waitsForLicense {
 		return newRefusal(refusals.AccountExists, d.serial, "account", requested.name)
 	}
 	if i, _ := d.view.Instance(d.serial); i.Ended {
-		// The newcomer would be refused after the deletion.
+		// An ended instance accepts no new user, so deleting the old account would achieve nothing.
 		return nil
 	}
 	return d.Cluster.Prepare(d.stepID("vacate"), d.deleteCommand(earlier.Name, ""))

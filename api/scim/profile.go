@@ -47,8 +47,12 @@ func setProfileText(p *fsmpb.Profile, attribute string, value any) {
 	given, _ = lowerKeys(given) // if a key is repeated, the whole object is ignored
 	for name, text := range profileTexts {
 		part, ofName := strings.CutPrefix(name, "name.")
-		if part, ok := given[part]; ofName && (ok || value == nil) {
-			*text(p) = storableText(part)
+		if !ofName {
+			continue
+		}
+		// A nil value clears all parts of the name.
+		if partValue, ok := given[part]; ok || value == nil {
+			*text(p) = storableText(partValue)
 		}
 	}
 }
@@ -79,12 +83,14 @@ func changedEmails(emails []*fsmpb.Email, part string, valueFilter *filter, op s
 	}
 	switch {
 	case valueFilter == nil && part == "":
-		rest = readEmails(value)
+		// The operation replaces or extends the whole list.
+		updated := readEmails(value)
 		if op == "add" {
-			rest = append(slices.Clone(emails), rest...)
+			updated = append(slices.Clone(emails), updated...)
 		}
-		return rest[:min(len(rest), maxEmails)]
+		return updated[:min(len(updated), maxEmails)]
 	case value == nil && (part == "" || part == "value"):
+		// The operation removes the matching addresses.
 		return rest
 	case len(picked) == 0 && value != nil && len(emails) < maxEmails:
 		// Entra ID expects an address to be created if none matches.
@@ -156,5 +162,6 @@ func trimProfile(p *fsmpb.Profile) *fsmpb.Profile {
 
 // sameProfile treats nil like an empty profile.
 func sameProfile(a, b *fsmpb.Profile) bool {
-	return a.SizeVT() == 0 && b.SizeVT() == 0 || proto.Equal(a, b)
+	bothEmpty := a.SizeVT() == 0 && b.SizeVT() == 0
+	return bothEmpty || proto.Equal(a, b)
 }

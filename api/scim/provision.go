@@ -19,8 +19,9 @@ import (
 // maxActivated is how many waiting accounts one request activates. They must fit into one command.
 const maxActivated = 1000
 
-// createAccount creates an account. Without a SCIM area, the command is refused if no license is free. createAccount
-// then syncs this one account instead, so that it is created blocked and waits (rule A3).
+// createAccount creates an account. If no license is free, the account must be created blocked, and wait (rule A3).
+// The state machine does that itself if the command has ScimArea. During an upgrade the field is empty and the
+// command is rejected, so createAccount then uses a sync of this one account, which has the same effect.
 func (d *directory) createAccount(name string, active bool) (*accounts.Account, error) {
 	command := &fsmpb.CreateAccount{
 		Serial:   d.serial,
@@ -123,7 +124,8 @@ func (d *directory) setActive(a *accounts.Account, active *bool) (*accounts.Acco
 // hasActiveState reports whether setting "active" would change neither the account's state nor its recorded areas.
 func (d *directory) hasActiveState(a *accounts.Account, active bool) bool {
 	if active {
-		return a.Enabled() && (a.AssignedTo(d.area) || d.scimArea() == "")
+		areaUnchanged := a.AssignedTo(d.area) || d.scimArea() == ""
+		return a.Enabled() && areaUnchanged
 	}
 	return a.Blocked == accounts.BlockedByAdmin && !a.AssignedTo(d.area)
 }
@@ -134,8 +136,8 @@ func (d *directory) hasActiveState(a *accounts.Account, active bool) bool {
 func (d *directory) unblockAccount(a *accounts.Account, scimArea string) (*accounts.Account, error) {
 	d.activateWaitingAfter(0)
 	outcome, err := d.Cluster.Decide(&fsmpb.Body{Kind: &fsmpb.Body_UnblockAccount{UnblockAccount: &fsmpb.UnblockAccount{
-		// Under earlier rules, an older version may still take over, so don't set Wait. The account
-		// then stays blocked.
+		// Older nodes can't read Wait, so it is set only once the upgrade is finalised. Without Wait, an account
+		// that finds no free license stays blocked.
 		Serial:   a.Serial,
 		Name:     a.Name,
 		Wait:     d.view.Follows(rules.ReturningPeopleWait),
@@ -189,8 +191,9 @@ func (d *directory) activateWaiting() error {
 	return err
 }
 
-// activateWaitingAfter calls activateWaiting once the change at index is applied, in case it freed
-// a seat. That change is committed, so errors are only logged. The next change tries again.
+// activateWaitingAfter calls activateWaiting once the change at index is applied, in case the change freed a
+// license. An index of 0 uses the current state. The change is already committed, so errors are only logged. The
+// next change tries again.
 func (d *directory) activateWaitingAfter(index uint64) {
 	if d.DryRun {
 		return

@@ -24,7 +24,12 @@ type selection struct {
 	exclude bool
 }
 
-func (s selection) has(name string) bool { return s.named[name] != s.exclude }
+func (s selection) has(name string) bool {
+	if s.exclude {
+		return !s.named[name]
+	}
+	return s.named[name]
+}
 
 // selectionOf reads the parameters attributes and excludedAttributes.
 func selectionOf(query url.Values) selection {
@@ -38,7 +43,8 @@ func selectionOf(query url.Values) selection {
 		root, _, dotted := strings.Cut(attribute.name, ".")
 		// Sub-attributes can't be selected separately. Including or excluding one returns the whole
 		// attribute.
-		if ok && attribute.inUserSchema() && !(dotted && result.exclude) {
+		excludesOnlyPart := dotted && result.exclude
+		if ok && attribute.inUserSchema() && !excludesOnlyPart {
 			result.named[root] = true
 		}
 	}

@@ -13,7 +13,8 @@ import (
 func (s *source) generateClient() ([]byte, error) {
 	var constants, methods string
 	for _, r := range s.Routes {
-		// SCIM is for directories. Programs have the routes of accounts.
+		// The client has no SCIM routes. They are for identity providers, and programs use the account routes
+		// instead.
 		if strings.Contains(r.Route, " /scim/") {
 			continue
 		}
@@ -42,19 +43,24 @@ const (
 // generateMethod generates the method that r.Client describes.
 func (s *source) generateMethod(r route) (string, error) {
 	lines := strings.Split(strings.TrimSpace(r.Client), "\n")
-	name, list, _ := strings.Cut(strings.TrimSuffix(lines[len(lines)-1], ")"), "(")
+	// The last line is a signature such as "GetPool(name string)". Any earlier lines are its comment.
+	signature := lines[len(lines)-1]
+	name, list, _ := strings.Cut(strings.TrimSuffix(signature, ")"), "(")
 	comment := lines[:len(lines)-1]
 	if len(comment) == 0 {
 		comment = []string{"// " + name + " " + mapFirstLetter(strings.ToLower, r.Summary)}
 	}
 	declared := strings.FieldsFunc(list, func(c rune) bool { return c == ',' })
 	inPath := strings.Count(r.Route, "{")
-	if len(declared) < inPath || (len(declared) > inPath) != (r.Body != nil) || len(r.Responses) == 0 {
+	declaresBody := len(declared) > inPath
+	takesBody := r.Body != nil
+	if len(declared) < inPath || declaresBody != takesBody || len(r.Responses) == 0 {
 		return "", errors.New("the parameters must be those of the path and then the body, and the route needs a response")
 	}
 	// buildPaths has already reported any error in the kinds.
 	k, _ := s.resolveKinds(r.Own)
 	parameters := append([]string{"ctx context.Context"}, declared...)
+	// The generated method builds its request with the route's method read, write or change.
 	verb := "change"
 	first := "ctx"
 	switch {
@@ -65,7 +71,8 @@ func (s *source) generateMethod(r route) (string, error) {
 	case slices.Contains(k.Serve, "kind: write"):
 		verb = "write"
 	case strings.HasPrefix(r.Route, "GET "):
-		verb, first = "read", "nil"
+		verb = "read"
+		first = "nil"
 	}
 	arguments := append([]string{first}, parameterNames(declared[:inPath])...)
 	constant := "route" + mapFirstLetter(strings.ToUpper, r.OperationID)
@@ -77,7 +84,8 @@ func (s *source) generateMethod(r route) (string, error) {
 		request += ".ofCustomer(ctx)"
 	}
 	resultType := "struct{}"
-	if schema := r.Responses[slices.Min(slices.Collect(maps.Keys(r.Responses)))].Content.Schema; schema != nil {
+	lowestStatus := slices.Min(slices.Collect(maps.Keys(r.Responses)))
+	if schema := r.Responses[lowestStatus].Content.Schema; schema != nil {
 		resultType = "apiv1." + as[string](schema)
 	}
 	return fmt.Sprintf("\n%s\nfunc (c *Client) %s(%s) (*Answer[%s], error) {\nreturn call[%[4]s](ctx, c, %s)\n}\n",

@@ -60,7 +60,8 @@ func (s *source) buildComponents() object {
 
 // applyExtends adds the keys and properties that a schema inherits with `extends`.
 func (s *source) applyExtends(own object) object {
-	parent := as[object](get(s.Schemas, removeKey(&own, "extends")))
+	parentName := removeKey(&own, "extends")
+	parent := as[object](get(s.Schemas, parentName))
 	inherited := mapValues(parent, func(key string, value any) any {
 		given := removeKey(&own, key)
 		if key != "properties" {
@@ -125,7 +126,8 @@ func expandSchema(shorthand any) any {
 			return parts
 		case "properties":
 			return mapValues(as[object](value), func(name string, p any) any {
-				return expandProperty(p, slices.Contains(as[[]any](get(o, "required")), any(name)))
+				required := as[[]any](get(o, "required"))
+				return expandProperty(p, slices.Contains(required, any(name)))
 			})
 		}
 		return value

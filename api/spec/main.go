@@ -145,7 +145,9 @@ func (s *source) mergeFile(files fs.FS, name string) error {
 		s.Kinds[key] = k
 	}
 	s.Refusals = append(s.Refusals, file.Refusals...)
-	for to, from := range map[*object]object{&s.Parameters: file.Parameters, &s.Headers: file.Headers, &s.Schemas: file.Schemas} {
+	// sections maps each merged section to the file's part of it.
+	sections := map[*object]object{&s.Parameters: file.Parameters, &s.Headers: file.Headers, &s.Schemas: file.Schemas}
+	for to, from := range sections {
 		for _, e := range from {
 			if get(*to, e.Key) != nil {
 				return fmt.Errorf("%s: %s is already defined", name, e.Key)

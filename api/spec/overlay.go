@@ -8,9 +8,9 @@ import (
 // ownType matches a Go type that only package apiv1 has, such as Code or map[string]Fact.
 var ownType = regexp.MustCompile(`(^|[\]*])[A-Z]`)
 
-// extractGoTypes takes the hints that name our own Go types out of a value at a JSONPath, because other
-// people's generated clients would not compile with them. It adds the actions of an OpenAPI overlay
-// that puts them back.
+// extractGoTypes returns value without the x-go-type hints that name types of package apiv1, because clients that
+// other people generate would not compile with them. For each hint, it appends to actions an OpenAPI overlay action
+// that restores the hint. path is the JSONPath of value.
 func extractGoTypes(value any, path string, actions *[]any) any {
 	switch v := value.(type) {
 	case object:

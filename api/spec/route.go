@@ -46,12 +46,12 @@ type route struct {
 	Body        *body  `yaml:"body"`
 	// Responses holds the successful responses, by status.
 	Responses map[int]response `yaml:"responses"`
-	// Handler is needed only if that is not the service's method named by OperationID.
+	// Handler is the route's handler, as Go source. The default is the service's method named by OperationID.
 	Handler string `yaml:"handler"`
-	// Client declares the method of package client, unless that does more than map to the route:
-	// `Name(parameters)` as in Go, without the context and the options of a read. The parameters fill
-	// the path, and the others are the body or its fields. Comment lines may come first; without them,
-	// Summary is the comment.
+	// Client is the signature of a method to generate in package client. It is empty for a hand-written
+	// method. The form is `Name(parameters)` as in Go, without the context and the read options. The first
+	// parameters fill the path, and the others are the body or its fields. Comment lines may come first;
+	// without them, Summary is the comment.
 	Client string `yaml:"client"`
 	tag    string
 }
@@ -81,7 +81,9 @@ func (s *source) buildPaths() (object, error) {
 			return nil, fmt.Errorf("%s.yaml: %s: %w", r.tag, r.Route, err)
 		}
 		method, path, _ := strings.Cut(r.Route, " ")
-		methods := append(as[object](removeKey(&paths, path)), entry(strings.ToLower(method), operation))
+		// Replace the path's entry with one that also has this method.
+		methods := as[object](removeKey(&paths, path))
+		methods = append(methods, entry(strings.ToLower(method), operation))
 		paths = append(paths, entry(path, methods))
 	}
 	return paths, nil
@@ -160,6 +162,7 @@ func (s *source) resolveKinds(k kind) (kind, error) {
 	for _, name := range slices.Backward(k.Kinds) {
 		included, ok := s.Kinds[name]
 		if strings.HasPrefix(name, "May") {
+			// A name such as MayRead is not defined in YAML. It stands for that right of package roles.
 			included.Serve = []string{"right: roles." + name}
 		} else if !ok {
 			return k, fmt.Errorf("there is no kind %s", name)
@@ -250,7 +253,8 @@ func (s *source) buildProblems(k kind) (codes, responses object, err error) {
 func (s *source) expandResponse(r response, common []string, mediaType string) object {
 	var headers object
 	for _, component := range slices.Concat(common, r.Headers) {
-		name := cmp.Or(as[string](get(as[object](get(s.Headers, component)), "name")), component)
+		header := as[object](get(s.Headers, component))
+		name := cmp.Or(as[string](get(header, "name")), component)
 		removeKey(&headers, name)
 		headers = append(headers, entry(name, reference("headers", component)))
 	}

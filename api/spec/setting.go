@@ -25,7 +25,7 @@ type setting struct {
 	Show *showLine `yaml:"show"`
 	// Example is the line in the file that `licet pool example` prints.
 	Example exampleLine `yaml:"example"`
-	// Draw lists the values from which random histories choose, the most ordinary one first. A value that is listed
+	// Draw lists the values from which randomised tests choose, the most ordinary one first. A value that is listed
 	// twice is chosen more often. With `draw: none`, package seatmix gets no entry.
 	Draw []any `yaml:"draw"`
 	// Replay says how reports treat the setting when they replay recorded requests with another number of seats.
@@ -71,7 +71,8 @@ func (s *source) poolSettings() ([]setting, error) {
 		property := as[object](e.Value)
 		kind := get(property, "type")
 		keys := get(property, "setting")
-		if keys == "custom" || keys == nil && kind != "integer" && kind != "boolean" {
+		needsSetting := keys != nil || kind == "integer" || kind == "boolean"
+		if keys == "custom" || !needsSetting {
 			continue
 		}
 		x, err := readSetting(as[string](e.Key), property)
@@ -102,6 +103,7 @@ func readSetting(name string, property object) (setting, error) {
 	if err := requireKeys(keys, "since", "show", "example", "draw"); err != nil {
 		return result, err
 	}
+	// Decode the keys into the struct by way of YAML. The value "none" leaves a field unset.
 	keys = slices.DeleteFunc(slices.Clone(keys), func(e yaml.MapItem) bool { return e.Value == "none" })
 	text, err := yaml.Marshal(keys)
 	if err != nil {
@@ -122,8 +124,9 @@ func requireKeys(o object, keys ...string) error {
 	return nil
 }
 
-// findField finds the setting's field in the protobuf message. The state machine's table names fields in strings, so
-// that a stale table never keeps this program from compiling. The compiler therefore can't check them.
+// findField checks that the protobuf message has the setting's field, and sets s.goName. The compiler can't check
+// this, because the generated table names fields in strings. The table does so in order that this program still
+// compiles when the table is out of date.
 func (s *setting) findField() error {
 	if !slices.Contains([]string{"bool", "uint32", "uint64"}, s.goType) {
 		return errors.New("a plain setting is a boolean, or an integer with the format uint32 or uint64")
@@ -151,11 +154,15 @@ func (s *setting) check() error {
 }
 
 func (s *setting) checkShow() error {
+	if s.Show == nil {
+		return nil
+	}
+	hasPlaceholder := strings.Contains(s.Show.Text, "%d")
+	isNumber := s.goType != "bool"
 	switch {
-	case s.Show == nil:
 	case s.Show.Name == "" || s.Show.Text == "":
 		return errors.New("`show` needs a name and a text")
-	case strings.Contains(s.Show.Text, "%d") == (s.goType == "bool"):
+	case hasPlaceholder != isNumber:
 		return errors.New("the text of `show` needs %d for a number, and can't have it for a boolean")
 	}
 	return nil

@@ -10,6 +10,8 @@ import (
 	"strings"
 )
 
+// This file generates the code for the plain settings of pools: numbers with fixed bounds, and booleans.
+
 // exampleTemplate is the hand-written part of the example pool file. A line {{NAME}} stands for a plain setting. The
 // plain settings that it doesn't name follow at the end.
 const exampleTemplate = "pool_example.txt"

@@ -19,6 +19,9 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
+// This file converts audit entries. An entry has one or more decisions, each of which is a command with its
+// outcome. The first is the entry's own command, and any others are its items, as in a bulk request.
+
 // AuditEntry converts an audit entry for the API. For a refused command it includes the reason.
 func AuditEntry(entry *trail.Write, v *fsm.View) (apiv1.AuditRow, error) {
 	outcome, err := entry.DecodeOutcome()
@@ -40,6 +43,7 @@ func AuditEntry(entry *trail.Write, v *fsm.View) (apiv1.AuditRow, error) {
 	if token := v.TokenOfActor(row.Actor); token != nil {
 		row.ActorName = token.Name
 	}
+	// Folded counts the earlier entries, such as renewals, that were compacted into this one.
 	row.Folded = entry.Seq - entry.FirstSeq()
 	row.Repeats = entry.Occurrences() - 1
 	if row.Folded > 0 {
@@ -57,8 +61,9 @@ func AuditEntry(entry *trail.Write, v *fsm.View) (apiv1.AuditRow, error) {
 		row.Next = p.Next
 		row.Facts = p.Facts
 	}
-	if row.Subject, err = subject.Of(entry); errors.Is(err, store.ErrUnknown) {
-		err = nil
+	row.Subject, err = subject.Of(entry)
+	if errors.Is(err, store.ErrUnknown) {
+		err = nil // an entry is still shown if this version doesn't know its command
 	}
 	return row, cmp.Or(err, addEffects(&row, entry))
 }
@@ -87,7 +92,8 @@ func addEffects(row *apiv1.AuditRow, entry *trail.Write) error {
 	for _, decision := range decisions {
 		// A command about several pools has an outcome for each.
 		if pool := decision.Outcome.GetPool().GetPool().GetPool(); pool != nil && decision.Outcome != mainOutcome {
-			if decision.Outcome.Before == nil && decision.Outcome.GetPool().Pool.CreatedMs == entry.WallMs {
+			isNewPool := decision.Outcome.Before == nil && decision.Outcome.GetPool().Pool.CreatedMs == entry.WallMs
+			if isNewPool {
 				created := apiv1.AuditChange{
 					Field: "pools." + pool.Name + ".size",
 					After: humanize.FormatUint(pool.Size),

@@ -42,11 +42,12 @@ func Contract(v *fsm.View, contract accounts.ContractStatus, withDocument bool) 
 			out.AddsUpWith = append(out.AddsUpWith, key)
 		}
 	}
-	_, out.Replaced = v.UsersAfter(out.ID)
-	out.Replaced = out.Replaced || v.IsConverted(contract.Contract)
+	_, usersReplaced := v.UsersAfter(out.ID)
+	out.Replaced = usersReplaced || v.IsConverted(contract.Contract)
 	if v.IsHosted(contract.Customer()) {
 		out.CustomerID = contract.Customer()
 	}
+	// Future revisions form a linked list. The API has the first in Next, and the others in Later.
 	for pending := contract.Next; pending != nil; pending = pending.Next {
 		next := apiv1.NextRevision{
 			Revision: pending.Doc.Revision,
@@ -113,7 +114,7 @@ func contractProductOf(doc *signed.Contract, p seats.ProductStatus) apiv1.Produc
 	return line
 }
 
-// SiteQuota converts a site's quota of a contract, and adds how much of it is used.
+// SiteQuota converts a site's quota of a contract (a share, in the API), and adds how much of it is used.
 func SiteQuota(v *fsm.View, quota *contracts.Share) apiv1.Share {
 	out := apiv1.Share{
 		Contract: quota.Contract,

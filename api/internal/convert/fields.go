@@ -13,7 +13,8 @@ import (
 // This file converts a pool's definition by reflection, following the generated field lists of package noun. A new
 // setting therefore needs no code here.
 
-// converter copies a value of the state into its place in package apiv1. It is the reverse of request.Form.Fill.
+// converter copies a value from a protobuf message of the state to the matching field of an apiv1 type. It is the
+// reverse of request.Form.Fill.
 type converter func(from, to reflect.Value)
 
 // converterOf returns the converter for a field. It looks up all names once, because that takes far longer than
@@ -42,6 +43,7 @@ func converterOf(field *noun.Field, from, to reflect.Type) converter {
 	case noun.KindList:
 		return listConverter(converterOf(field.Of, from.Elem(), to.Elem()))
 	case noun.KindMap:
+		// The state stores a map as a slice of pointers to named items. field.Of describes one item.
 		nameIndex := fieldNamed(from.Elem().Elem(), "name").Index[0]
 		return mapConverter(converterOf(field.Of, from.Elem(), to.Elem()), nameIndex)
 	case noun.KindTime:
@@ -54,7 +56,8 @@ func converterOf(field *noun.Field, from, to reflect.Type) converter {
 	return func(from, to reflect.Value) { to.SetString(from.String()) }
 }
 
-// objectConverter leaves out the fields that are not set, except maps.
+// objectConverter returns a converter for a struct. It skips the fields that are not set, except that an unset map
+// becomes an empty one.
 func objectConverter(fields noun.Fields, from, to reflect.Type) converter {
 	type fieldPair struct {
 		from, to int
@@ -92,7 +95,7 @@ func listConverter(toAPI converter) converter {
 	}
 }
 
-// mapConverter converts a list to a map. name is the index of the field that holds an item's key.
+// mapConverter converts a list to a map. keyIndex is the index of the field that holds an item's key.
 func mapConverter(toAPI converter, name int) converter {
 	return func(from, to reflect.Value) {
 		to.Set(reflect.MakeMapWithSize(to.Type(), from.Len()))

@@ -55,6 +55,7 @@ func Instance(instance accounts.InstanceStatus) apiv1.Instance {
 		area.Blocked = q.N
 		out.Areas[q.Name] = area
 	}
+	// Adjusted has the areas whose effective limit is below or above their allocation.
 	for _, q := range instance.Adjusted {
 		area := out.Areas[q.Name]
 		if q.N < area.Allocation {

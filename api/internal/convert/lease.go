@@ -9,6 +9,9 @@ import (
 	"github.com/licet/licet/fsm/seats"
 )
 
+// This file converts leases, tickets and projects. In field names, Anchor is a lease's home node, which may extend
+// the lease during a network partition. Ride refers to such an extension, and Watched means monitored.
+
 // Lease converts a lease for the API, without its handle or borrow token.
 func Lease(status *fsmpb.LeaseStatus) apiv1.Lease {
 	lease := status.GetLease()
@@ -50,8 +53,15 @@ func Lease(status *fsmpb.LeaseStatus) apiv1.Lease {
 		Anchor:      HomeSite(status.GetAnchor()),
 		RideUntil:   PartitionGraceEnd(status.GetAnchor()),
 		Riding:      status.GetAnchor().GetRiding(),
-		Revoked:     status.GetAnchor() != nil && lease.GetAnchorage() != nil || lease.GetAnchorage().GetAwaitsHolder(),
+		Revoked:     isRevoked(status),
 	}
+}
+
+// isRevoked reports whether a lease was revoked, but keeps its seats until its holder or its home node confirms.
+func isRevoked(status *fsmpb.LeaseStatus) bool {
+	revocation := status.GetLease().GetAnchorage()
+	awaitsHomeNode := status.GetAnchor() != nil && revocation != nil
+	return awaitsHomeNode || revocation.GetAwaitsHolder()
 }
 
 // namedSeats returns a lease's shared resources with their names, or nil if the pool doesn't list any.
@@ -75,9 +85,9 @@ func contractsOfCharge(charge *fsmpb.Charge) string {
 	return strings.Join(keys, ", ")
 }
 
-// Renewal converts a renewed lease for the API. The TTL is at least 1, as earlier releases promised.
-// Only a repeated warning has less than a second left, and its holder knows the end from the first
-// warning.
+// Renewal converts a renewed lease for the API. It reports a TTL of at least 1 second, as earlier releases
+// promised. The real TTL is lower only if the holder has already been warned that the lease will end, and so knows
+// the time.
 func Renewal(status *fsmpb.LeaseStatus) apiv1.Renewed {
 	out := apiv1.Renewed{
 		Lease:     status.GetLease().GetId(),
@@ -135,7 +145,7 @@ func Ticket(status *fsmpb.TicketStatus) apiv1.Ticket {
 		Ends:         time.UnixMilli(status.GetEndsMs()).UTC(),
 	}
 	if ms := uint64(status.GetWaitMs()); ms > 0 { //nolint:gosec // G115: a wait is not negative
-		out.EstimatedWait = (ms + 999) / 1000
+		out.EstimatedWait = (ms + 999) / 1000 // in seconds, rounded up
 	}
 	if ticket.GetOffered() {
 		out.State = apiv1.TicketStateOffered

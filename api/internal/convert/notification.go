@@ -62,6 +62,7 @@ func Delivery(delivery *notices.Delivery, v *fsm.View) apiv1.Delivery {
 		Done:     OptionalTime(delivery.DoneMs),
 		Reason:   notices.HostsOnly(delivery.Reason),
 	}
+	// Look up the notification: it is the first one after the preceding id.
 	if n := v.Notices(delivery.Notice-1, 1); len(n) == 1 {
 		out.Kind = string(n[0].Kind)
 		out.Subject = notify.Compose(n[0]).Subject

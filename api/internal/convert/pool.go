@@ -35,6 +35,7 @@ func PoolStatus(status seats.PoolStatus) apiv1.Pool {
 	out.Expiry = &status.Expiry
 	out.Use.Capacity = &poolCapacity.N
 	out.Use.LimitedBy = string(poolCapacity.LimitedBy)
+	// status.Free and productCapacities are in the order of status.Products.
 	for i, free := range status.Free {
 		use := out.Use.Products[status.Products[i].Name]
 		use.Free = &free.Seats
@@ -55,6 +56,7 @@ var convertDefinition = objectConverter(
 
 // Pool converts a pool and its current use for the API.
 func Pool(record *fsmpb.PoolRecord, use *fsmpb.PoolUse) apiv1.Pool {
+	// Watch is set if the pool monitors another license server, which has a queue of its own.
 	queued := record.GetWatch().GetQueued()
 	out := apiv1.Pool{
 		Revision: record.GetRevision(),
@@ -68,7 +70,8 @@ func Pool(record *fsmpb.PoolRecord, use *fsmpb.PoolUse) apiv1.Pool {
 		},
 	}
 	convertDefinition(reflect.ValueOf(record.GetPool()).Elem(), reflect.ValueOf(&out.Definition).Elem())
-	out.Definition.TrustCallerGroups = new((&seats.Pool{Pool: record.GetPool()}).TrustsCaller())
+	pool := seats.Pool{Pool: record.GetPool()}
+	out.Definition.TrustCallerGroups = new(pool.TrustsCaller())
 	out.Units = record.GetStock().GetUnits()
 	out.Watch = watchOf(record.GetWatch())
 	costs := base.QuantitiesFromProto(record.GetStock().GetCosts())
@@ -146,7 +149,8 @@ func watchOf(watch *fsmpb.Watch) *apiv1.Watch {
 	return out
 }
 
-// StandbySeats lists a pool's standby seats by product and site.
+// StandbySeats lists, by product and site, the seats that a pool sets aside for use during a network partition.
+// granted has the standby leases that this node has granted but not yet reported.
 func StandbySeats(v *fsm.View, p *seats.Pool, granted []uint64) (list []apiv1.StandbySeats) {
 	for _, product := range p.Products {
 		for _, site := range product.Standby {

@@ -23,7 +23,7 @@ func UsageReport(v *fsm.View, contract *contracts.Contract, from, until time.Tim
 	report.Areas = map[string]signed.AreaUsage{}
 	for _, metered := range v.Metered(contract, base.MonthOf(from), until) {
 		if product, ok := metered.UnitsOf(); ok {
-			// This row comes after that of the product's seats.
+			// A product's units are metered separately, and listed after its seats. Add them to the same line.
 			usage := report.Products[product]
 			usage.PeakUnits = metered.Peak
 			usage.UnitSeconds = metered.SeatMs / 1000
@@ -41,11 +41,14 @@ func UsageReport(v *fsm.View, contract *contracts.Contract, from, until time.Tim
 			}
 		}
 	}
+	// Lines are ranked by their overdraft, and then by their peak.
 	productUse := func(x signed.ProductUsage) []uint64 { return []uint64{x.Overdraft, x.Peak} }
 	areaUse := func(x signed.AreaUsage) []uint64 { return []uint64{x.Overdraft, x.Peak} }
 	keepMostUsed(report.Products, signed.MaxProducts, productUse)
 	keepMostUsed(report.Areas, signed.MaxAreas, areaUse)
-	switch since, ok := v.DetailedSince(); {
+	// The report has details only for the part of the month in which the cluster recorded them.
+	since, ok := v.DetailedSince()
+	switch {
 	case !ok || !since.Before(until):
 		report = report.Plain()
 	case since.After(from):
@@ -53,7 +56,8 @@ func UsageReport(v *fsm.View, contract *contracts.Contract, from, until time.Tim
 	default:
 		report.DetailedFrom = &from
 	}
-	// Released verifiers reject unknown fields, so one field reports both kinds of setback.
+	// SetBack reports that either the cluster's clock or its data was set back. The two cases share a field,
+	// because released verifiers reject unknown fields.
 	for _, setback := range v.ClockSetbacks().InMonth(base.MonthOf(from)) {
 		report.SetBack = new(time.UnixMilli(setback.ToMs).UTC().Truncate(time.Second))
 	}

@@ -33,7 +33,7 @@ type Connections struct {
 	Log   hclog.Logger
 }
 
-// Listen wraps l to enforce the limits. Use the result only with a server from [Server].
+// Listen wraps l to enforce the limits. Use the result only with a server from api.Server.
 //
 // Once a limit is half used, connections are closed after each response, so idle connections never
 // use it up. A connection over a limit has a moment to send one request. An
@@ -67,7 +67,8 @@ func (l *limitedListener) Accept() (net.Conn, error) {
 		return nil, err
 	}
 	c := &Conn{Conn: conn, listener: l, address: PrefixOf(conn.RemoteAddr().String())}
-	if oldest := l.addConn(c); oldest != nil {
+	oldest := l.addConn(c)
+	if oldest != nil {
 		_ = oldest.Close()
 	}
 	if c.ExceededLimit != "" {
@@ -145,7 +146,11 @@ func (c *Conn) ShouldClose() bool {
 	l := c.listener
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return c.ExceededLimit != "" || l.open > l.limits.MaxTotal/2 || l.openByAddress[c.address] > l.limits.MaxPerAddress/2
+	if c.ExceededLimit != "" {
+		return true
+	}
+	// Idle connections may use only half of each limit.
+	return l.open > l.limits.MaxTotal/2 || l.openByAddress[c.address] > l.limits.MaxPerAddress/2
 }
 
 // LimitProblem returns the problem that tells an excess connection which limit it exceeded.

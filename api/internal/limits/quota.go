@@ -23,7 +23,12 @@ func (q *QuotaCounter) Acquire(customer string, quota, maximum int) (running int
 		q.byCustomer = map[string]int{}
 	}
 	running = q.byCustomer[customer]
-	if q.total >= maximum || customer != "" && running >= contracts.ScaledQuota(quota, maximum, q.total-running) {
+	if q.total >= maximum {
+		return running, false
+	}
+	// A customer's quota shrinks as other callers use up the maximum.
+	usedByOthers := q.total - running
+	if customer != "" && running >= contracts.ScaledQuota(quota, maximum, usedByOthers) {
 		return running, false
 	}
 	q.total++

@@ -29,8 +29,8 @@ type Rates struct {
 	// Address applies to each IPv4 address or IPv6 /64, whoever the caller is. Loopback addresses
 	// are exempt.
 	Address Rate
-	// Unknown applies to the requests from one address that fail authentication. Over this limit,
-	// tokens that people choose are not even checked, which prevents guessing.
+	// Unknown applies to the requests from one address that fail authentication. Over this limit, the node
+	// stops checking tokens that could be guessed, such as those in its configuration.
 	Unknown Rate
 	// WritesPerSeat is how many writes a day a hosted customer may send for each seat or named user
 	// that they have bought. If it is 0, there is no limit.
@@ -55,7 +55,7 @@ func NewRateLimiter(r Rates) *RateLimiter {
 		ByPrincipal:     Buckets[string]{rate: r.Principal},
 		ByAddress:       Buckets[netip.Prefix]{rate: r.Address},
 		Unauthenticated: Buckets[netip.Prefix]{rate: r.Unknown},
-		CustomerWrites:  Buckets[string]{rate: Rate{1, math.MaxInt32}},
+		CustomerWrites:  Buckets[string]{rate: Rate{PerSecond: 1, Burst: math.MaxInt32}},
 	}
 }
 

@@ -63,7 +63,9 @@ func (w *WaitCounter) checkLimits(r WaitRequest) *problems.Problem {
 	var p *problems.Problem
 	each := w.MaxEach
 	if r.Hosted {
-		each = contracts.ScaledQuota(each, w.Max, w.total-w.principals[r.Sender])
+		// A customer's quota shrinks as other callers use up the total limit.
+		usedByOthers := w.total - w.principals[r.Sender]
+		each = contracts.ScaledQuota(each, w.Max, usedByOthers)
 	}
 	switch {
 	case w.total >= w.Max:

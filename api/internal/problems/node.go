@@ -26,7 +26,10 @@ type NodeError interface {
 // (rule E2). It returns other errors unchanged.
 func AsUnknownOutcome(err error, next string) error {
 	var known NodeError
-	if errors.As(err, &known) || !errors.Is(err, context.DeadlineExceeded) && !errors.Is(err, context.Canceled) {
+	if errors.As(err, &known) {
+		return err
+	}
+	if !errors.Is(err, context.DeadlineExceeded) && !errors.Is(err, context.Canceled) {
 		return err
 	}
 	p := Newf(apiv1.CodeOutcomeUnknown, "The request timed out before its outcome was known.")

@@ -20,11 +20,13 @@ import (
 
 // Problem is an error in the form that clients receive.
 type Problem struct {
-	Code         apiv1.Code
+	Code apiv1.Code
+	// Detail says what happened, and Next what to do about it.
 	Detail, Next string
-	Facts        map[string]apiv1.Fact
-	Rows         []apiv1.RejectedRow
-	RetryAfter   time.Duration
+	// Facts has the details in a form for programs. Rows lists the rejected rows of an import.
+	Facts      map[string]apiv1.Fact
+	Rows       []apiv1.RejectedRow
+	RetryAfter time.Duration
 	// Challenge is the value of the WWW-Authenticate header.
 	Challenge string
 	// SCIMType is the Type of a scim.Error.

@@ -15,7 +15,9 @@ func ClientAddress(r *http.Request, proxies []netip.Prefix) string {
 	ip := ParseAddress(r.RemoteAddr)
 	trusted := func(network netip.Prefix) bool { return network.Contains(ip) }
 	if header := r.Header["X-Forwarded-For"]; len(header) > 0 && len(proxies) > 0 {
-		for _, hop := range slices.Backward(strings.Split(strings.Join(header, ","), ",")) {
+		hops := strings.Split(strings.Join(header, ","), ",")
+		for _, hop := range slices.Backward(hops) {
+			// ip is the address that reported this hop.
 			if !slices.ContainsFunc(proxies, trusted) {
 				break
 			}

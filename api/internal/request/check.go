@@ -62,7 +62,10 @@ func CheckNodeID(field, id string) error {
 	}
 	for i := range len(id) {
 		c := id[i]
-		if !('a' <= c && c <= 'z' || '0' <= c && c <= '9' || c == '-' && i > 0) {
+		isLetter := 'a' <= c && c <= 'z'
+		isDigit := '0' <= c && c <= '9'
+		isLaterHyphen := c == '-' && i > 0
+		if !isLetter && !isDigit && !isLaterHyphen {
 			return fmt.Errorf("%s: %q is not a node id; use a-z, 0-9 and hyphens, and don't start with a hyphen",
 				field, id)
 		}

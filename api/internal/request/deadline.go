@@ -54,7 +54,8 @@ func (d *DeadlineContext) Value(key any) any { return d.startTimer().Value(key) 
 func WithinDeadline(ctx context.Context, wait time.Duration) time.Duration {
 	if deadline, ok := ctx.Deadline(); ok {
 		left := time.Until(deadline)
-		return min(wait, left-min(left/4, time.Second))
+		timeToRespond := min(left/4, time.Second)
+		return min(wait, left-timeToRespond)
 	}
 	return wait
 }

@@ -163,9 +163,9 @@ func decodeValue(d *bodyDecoder, depth int) (any, error) {
 		return decodeObject(d, depth)
 	case '"':
 		return token.String(), nil
-	case '0':
+	case '0': // any number
 		return json.Number(token.String()), nil
-	case 'n':
+	case 'n': // null
 		return nil, nil
 	default:
 		return token.Bool(), nil

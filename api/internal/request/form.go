@@ -30,7 +30,8 @@ type Form struct {
 
 // NewForm returns a form for a decoded JSON object, which may be nil.
 func NewForm(o Object) *Form {
-	return &Form{Fields: o, readFields: make([]string, 0, min(len(o), 16))}
+	const maxPreallocated = 16
+	return &Form{Fields: o, readFields: make([]string, 0, min(len(o), maxPreallocated))}
 }
 
 // Rejectf records a fault in a field.
@@ -168,7 +169,8 @@ func (f *Form) ParseNumber(field, path string, value any, minimum, maximum uint6
 // zero.
 func ParseUint(text string, minimum, maximum uint64) (uint64, error) {
 	n, err := strconv.ParseUint(text, 10, 64)
-	if err != nil || n < minimum || n > maximum || len(text) > 1 && text[0] == '0' {
+	hasLeadingZero := len(text) > 1 && text[0] == '0'
+	if err != nil || n < minimum || n > maximum || hasLeadingZero {
 		return 0, fmt.Errorf("%.40q is not a whole number from %d to %d", text, minimum, maximum)
 	}
 	return n, nil

@@ -12,7 +12,8 @@ import (
 	"github.com/licet/licet/internal/display/noun"
 )
 
-// This file copies a request body into a protobuf command, following the generated field lists of package noun.
+// This file copies a request body into a protobuf command, following the generated field lists of package noun. A
+// noun is a kind of object, such as a pool. For a list or a map, Field.Of describes the items.
 
 // ProtoFieldName returns the name of the protobuf field that stores a noun's field.
 func ProtoFieldName(field *noun.Field) string {
@@ -25,8 +26,10 @@ func ProtoFieldName(field *noun.Field) string {
 // Fill reads a noun's fields from the body into a command. Absent fields stay unset.
 func (f *Form) Fill(fields noun.Fields, into proto.Message) {
 	for i := range fields {
-		switch field := &fields[i]; {
+		field := &fields[i]
+		switch {
 		case field.Name == "size" && f.leavesSizeToContracts():
+			// The size stays unset, although it is normally required.
 		case f.Has(field.Name):
 			f.fillField(field, into.ProtoReflect())
 		case field.Required:
@@ -82,7 +85,7 @@ func (f *Form) fillField(field *noun.Field, message protoreflect.Message) {
 
 // fillList reads a list or a map. The state stores a map as a list of named items.
 func (f *Form) fillList(field *noun.Field, list protoreflect.List) {
-	maximum := int(field.Max) //nolint:gosec // G115: a small number of the document
+	maximum := int(field.Max) //nolint:gosec // G115: the limits in the API's schema are small
 	switch {
 	case field.Kind == noun.KindMap && field.Of.Kind == noun.KindNumber:
 		for _, q := range f.Quantities(field.Name, int(field.Min)) { //nolint:gosec // G115: as above

@@ -28,7 +28,9 @@ func IdempotencyKey(h http.Header) (string, error) {
 		key := keys[0]
 		if quoted, ok := strings.CutPrefix(key, `"`); ok {
 			// Ignore any parameters after the string.
-			if text, rest, closed := strings.Cut(quoted, `"`); closed && (rest == "" || rest[0] == ';') {
+			text, rest, closed := strings.Cut(quoted, `"`)
+			validSuffix := rest == "" || rest[0] == ';'
+			if closed && validSuffix {
 				key = text
 			}
 		}

@@ -95,7 +95,8 @@ func (q *Query) RequiredText(name string, check func(field, text string) error) 
 func (q *Query) Time(name string, fallback time.Time) time.Time {
 	at := fallback
 	q.Text(name, func(field, text string) (err error) {
-		if name != "to" || text != never {
+		isOpenEnd := name == "to" && text == never
+		if !isOpenEnd {
 			at, err = parseTime(field, text)
 		}
 		return err

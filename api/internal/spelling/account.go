@@ -40,7 +40,9 @@ func AreaMatcher(v *fsm.View, contract string, serial uint64) func(typed string)
 			case area.Name == typed:
 				return typed
 			case !strings.EqualFold(area.Name, typed):
+				continue
 			case intended != typed:
+				// This is the second area that matches, so the name is ambiguous.
 				return typed
 			default:
 				intended = area.Name

@@ -16,8 +16,8 @@ import (
 // same machine, it also spells the client as that ticket does.
 func NormaliseCheckout(v *fsm.View, checkout *fsmpb.Checkout) {
 	if v.Rules() == 0 {
-		// No contract can limit releases yet. An older version may still take over, and it can't
-		// read this field.
+		// The cluster still has the first revision of the rules, which ignores the program's release date. A node
+		// of an older version may still become the leader, and can't read this field.
 		checkout.ReleasedMs = 0
 	}
 	user := names.Person(checkout.User)
@@ -27,7 +27,8 @@ func NormaliseCheckout(v *fsm.View, checkout *fsmpb.Checkout) {
 	checkout.User = user
 	if len(checkout.Groups) > 0 {
 		spellGroups(checkout.Groups)
-		// An older version would refuse the other names, and no pool can have them yet.
+		// During an upgrade, drop the group names that older nodes would reject. No pool can refer to such a group
+		// yet.
 		checkout.Groups = slices.DeleteFunc(checkout.Groups, func(name string) bool { return !v.AcceptsGroup(name) })
 	}
 	machine := names.Machine(checkout.Client)

@@ -38,7 +38,8 @@ func ParsePeopleLists(v *fsm.View, body *fsmpb.Body) error {
 	return request.Malformed(faults)
 }
 
-// readPeopleLists is ParsePeopleLists for one pool or group. before is nil for a new one.
+// readPeopleLists does the work of ParsePeopleLists for one pool or group, and changes given in place. before is
+// the stored pool or group, or nil for a new one.
 func readPeopleLists(given, before proto.Message) []request.Fault {
 	known := map[string]bool{}
 	eachPeopleList(before, func(_ string, list protoreflect.List) {
@@ -52,6 +53,7 @@ func readPeopleLists(given, before proto.Message) []request.Fault {
 			if entry := list.Get(i).String(); !known[names.Key(entry)] {
 				people, err := accountlist.ParseEntry(entry)
 				faults = append(faults, request.FaultsOf(field, err)...)
+				// One entry may name several people. The first replaces the entry, and the others are appended.
 				list.Set(i, protoreflect.ValueOfString(people[0]))
 				for _, name := range people[1:] {
 					list.Append(protoreflect.ValueOfString(name))
@@ -68,11 +70,14 @@ func eachPeopleList(message proto.Message, visit func(field string, list protore
 		return
 	}
 	m := message.ProtoReflect()
-	for i, fields := 0, m.Descriptor().Fields(); i < fields.Len(); i++ {
-		switch d := fields.Get(i); {
+	fields := m.Descriptor().Fields()
+	for i := range fields.Len() {
+		d := fields.Get(i)
+		switch {
 		case !m.Has(d) || d.IsMap():
 		case d.Message() != nil && d.IsList():
-			for n, list := 0, m.Get(d).List(); n < list.Len(); n++ {
+			list := m.Get(d).List()
+			for n := range list.Len() {
 				eachPeopleList(list.Get(n).Message().Interface(), visit)
 			}
 		case d.Message() != nil:

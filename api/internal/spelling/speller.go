@@ -12,8 +12,9 @@ import (
 
 // speller rewrites the names in a command, with one function for each kind of name.
 type speller struct {
-	person   func(name string) string
-	account  func(serial uint64, name string) string
+	person  func(name string) string
+	account func(serial uint64, name string) string
+	// areas returns the function that spells the areas of a contract, or of an instance if contract is empty.
 	areas    func(contract string, serial uint64) func(name string) string
 	checkout func(*fsmpb.Checkout)
 }
@@ -130,7 +131,8 @@ func (s speller) rewriteRestriction(r *fsmpb.Restriction) {
 	spellMachines(r.GetIncludeMachines(), r.GetExcludeMachines())
 }
 
-// spellGroups folds the capitals and accents that the state machine can't, as in the names of people.
+// spellGroups normalises group names in the same way as the names of people. The state machine can't normalise
+// non-ASCII capitals and accents itself.
 func spellGroups(lists ...[]string) { speller{person: names.Person}.rewritePeople(lists...) }
 
 // spellMachines normalises host names. A pattern keeps its domain, even a local one.

@@ -41,12 +41,13 @@ func NormaliseCommand(v *fsm.View, body *fsmpb.Body) {
 		}
 	}
 	if p := body.GetPutPool().GetPool(); p.GetTrustCallerGroups() && !v.Follows(rules.PoolsKnowWhoAsks) {
-		// Under these rules, every pool trusts the caller's groups, and its definition says so when it
-		// is read. Sending that definition back must not prevent a rollback.
+		// Until the upgrade is finalised, every pool trusts the caller's groups, and reads show the setting as
+		// true. A client may send that definition back. Storing the field would prevent a rollback, so drop it.
 		p.TrustCallerGroups = nil
 	}
 	if p := body.GetPutPool().GetPool(); p != nil && !p.GetFollow() && !v.Follows(rules.PoolsFollowContracts) {
-		// No pool follows its contracts yet, and saying so must not prevent a rollback.
+		// Until the upgrade is finalised, no pool grows with its contracts. Storing an explicit "follow: false"
+		// would prevent a rollback, so drop it.
 		p.Follow = nil
 	}
 	newStateSpeller(v).rewriteCommand(body)

@@ -35,9 +35,10 @@ type Search struct {
 	ReusedNames []string
 	// hostCounts counts the person's requests from each host, minus other people's later requests.
 	hostCounts map[string]int
-	actors     []string
-	// Belongings is nil unless the person belongs to one hosted customer. leases then lists the revoked leases whose
-	// reason may name the person.
+	// actors are the identities under which the person has sent requests.
+	actors []string
+	// Belongings limits the search to what one hosted customer owns, or is nil. leases lists the revoked
+	// leases whose reason may name the person.
 	Belongings *fsmpb.Belongings
 	leases     []uint64
 	// Observer, if set, is shown each entry that may have the name.
@@ -69,7 +70,7 @@ func (s *Search) Run(dir string, spellings []string, keepGoing func() bool) erro
 		if running {
 			s.LastSeq = last
 		}
-		// A name that turned up on the way has earlier entries.
+		// If this pass found another former name, search again, because earlier entries may have that name.
 		if err != nil || !running || len(s.Spellings) == known {
 			return err
 		}
@@ -88,12 +89,20 @@ func (s *Search) addFormerName(name string) {
 	name = names.LowerASCII(name)
 	switch {
 	case s.IsPerson(name), slices.Contains(s.ReusedNames, name), base.IsErased(name):
-	case s.View.HasAccount(name) || 3*(len(s.Spellings)+len(names.Spellings(name))) > s.View.MarkLimit():
+	case s.View.HasAccount(name) || !s.hasRoomFor(name):
 		s.ReusedNames = append(s.ReusedNames, name)
 	default:
 		s.Spellings = append(s.Spellings, names.Spellings(name)...)
 		s.FormerNames = append(s.FormerNames, name)
 	}
+}
+
+// hasRoomFor reports whether one more name fits into the command that erases the person. The command has a limited
+// number of marks, the hashes by which it recognises a name.
+func (s *Search) hasRoomFor(name string) bool {
+	const marksPerSpelling = 3
+	spellingCount := len(s.Spellings) + len(names.Spellings(name))
+	return marksPerSpelling*spellingCount <= s.View.MarkLimit()
 }
 
 // MayMention reports whether an entry has a name or machine among its bytes. That is much faster than
@@ -129,7 +138,8 @@ func (s *Search) examineEntry(entry *trail.Write) {
 	certificate, certified := strings.CutPrefix(entry.Actor(), "cert-")
 	list, _ := subject.Decisions(entry) // an entry that can't be read tells nothing
 	for _, decision := range list {
-		if s.IsPerson(decision.Outcome.ActorName) || certified && s.IsPerson(certificate) {
+		byCertificate := certified && s.IsPerson(certificate)
+		if s.IsPerson(decision.Outcome.ActorName) || byCertificate {
 			s.actors = addTrace(s.actors, entry.Actor(), maxTraces)
 		}
 		if r := decision.Body.GetRevoke(); r.GetReason() != "" {
@@ -169,9 +179,12 @@ func (s *Search) CompleteBelongings(belongings *fsmpb.Belongings) *fsmpb.Belongi
 	return belongings
 }
 
+// countHost counts a request from a host: plus one if the person sent it, and minus one if somebody else did.
 func (s *Search) countHost(machine string, own bool) {
-	switch _, known := s.hostCounts[machine]; {
-	case own && (known || len(s.hostCounts) < maxTraces):
+	_, known := s.hostCounts[machine]
+	hasRoom := known || len(s.hostCounts) < maxTraces
+	switch {
+	case own && hasRoom:
 		s.hostCounts[machine]++
 	case known:
 		s.hostCounts[machine]--
@@ -187,7 +200,10 @@ func (s *Search) Hosts() (list []string) {
 		list = append(list, machine)
 		// People write a host's name without its domain.
 		host, _, dotted := strings.Cut(machine, ".")
-		if _, err := netip.ParseAddr(machine); dotted && err != nil && len(host) > 2 {
+		const minShortName = 3
+		_, err := netip.ParseAddr(machine)
+		isIPAddress := err == nil
+		if dotted && !isIPAddress && len(host) >= minShortName {
 			list = append(list, host)
 		}
 	}
@@ -202,9 +218,11 @@ func (s *Search) TokenNames() (list []string) {
 	for _, token := range s.View.TokensEver() {
 		name := names.LowerASCII(token.Name)
 		isNamedAfter := func(person string) bool {
+			// Match whole words only: "ann" is in "ann_laptop", but not in "planning".
 			return strings.Contains("-"+separators.Replace(name)+"-", "-"+separators.Replace(person)+"-")
 		}
-		if s.IsPerson(token.Scope.User) || token.Scope.User == "" && slices.ContainsFunc(s.Spellings, isNamedAfter) {
+		namedAfterPerson := token.Scope.User == "" && slices.ContainsFunc(s.Spellings, isNamedAfter)
+		if s.IsPerson(token.Scope.User) || namedAfterPerson {
 			list = append(list, name)
 		} else {
 			others[name] = true

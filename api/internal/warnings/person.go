@@ -53,7 +53,7 @@ func OfflineAccess(v *fsm.View, change *fsmpb.BlockChanged, out apiv1.BlockChang
 		}
 	}
 	for _, i := range v.ListedInstances() {
-		if i.KeepsOwnAccounts {
+		if i.KeepsOwnAccounts { // the instance manages its own users
 			elsewhere = append(elsewhere, "instance "+i.Name)
 		}
 	}
@@ -66,7 +66,8 @@ func AfterBlock(v *fsm.View, change *fsmpb.BlockChanged, name string) (list sent
 	spellings := names.Spellings(name)
 	list.addIf(change.GetAlready(), "%s is already blocked.", name)
 	related := relatedTokens(v, change.GetTokens(), name)
-	list.addIf(change.SizeVT()+len(related) == 0,
+	changedNothing := change.SizeVT() == 0 // an empty message has an encoded size of 0
+	list.addIf(changedNothing && len(related) == 0,
 		"Nobody with this name has a seat, a named-user license, a token or a "+
 			"reservation at present. If you expected one, check the spelling.")
 	list.addIf(v.Customer() == "" && !v.IsOnePerson(name),
@@ -81,7 +82,7 @@ func AfterBlock(v *fsm.View, change *fsmpb.BlockChanged, name string) (list sent
 	return append(list, groupWarnings(v, spellings)...)
 }
 
-// Namesakes names the addresses that a login stands for, if they may be those of several people.
+// Namesakes warns if a login such as "ann" matches several e-mail addresses, which may belong to different people.
 func Namesakes(v *fsm.View, login string) (list sentences) {
 	if strings.Contains(login, "@") {
 		return nil
@@ -102,13 +103,14 @@ func Namesakes(v *fsm.View, login string) (list sentences) {
 	return list
 }
 
-// relatedTokens returns the names of the tokens that a block leaves, although the person may have them.
+// relatedTokens returns the names of the tokens that a block doesn't revoke, although the person may know their
+// secrets.
 func relatedTokens(v *fsm.View, revoked []uint64, name string) (list []string) {
 	named := (&traces.Search{View: v, Spellings: []string{seats.LoginOf(name)}}).TokenNames()
 	for _, token := range v.Tokens(0, math.MaxInt) {
 		creator := v.TokenOfActor(token.Maker)
-		related := slices.Contains(named, names.LowerASCII(token.Name)) ||
-			creator != nil && slices.Contains(revoked, creator.ID)
+		createdByPerson := creator != nil && slices.Contains(revoked, creator.ID)
+		related := slices.Contains(named, names.LowerASCII(token.Name)) || createdByPerson
 		if related && !slices.Contains(revoked, token.ID) {
 			list = append(list, token.Name)
 		}

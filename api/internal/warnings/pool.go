@@ -14,7 +14,8 @@ import (
 func FollowingEnded(given *fsmpb.Pool, outcome *fsmpb.Outcome) []string {
 	requested := given != nil && given.Follow != nil && !given.GetFollow()
 	p := outcome.GetPool().GetPool().GetPool()
-	if requested || p.GetFollow() || !outcome.GetBefore().GetPool().GetPool().GetFollow() {
+	followedBefore := outcome.GetBefore().GetPool().GetPool().GetFollow()
+	if requested || p.GetFollow() || !followedBefore {
 		return nil
 	}
 	return []string{fmt.Sprintf("With this change of its size, contracts or products, pool %[1]s no longer follows "+
@@ -54,7 +55,7 @@ func CapsBelowSize(outcome *fsmpb.Outcome) []string {
 	for _, x := range p.GetProducts() {
 		caps += cmp.Or(x.Cap, p.Size)
 	}
-	// The earlier version has a size only if the size has changed.
+	// The outcome records the pool's previous size only if the command has changed the size.
 	if before.GetSize() == 0 || p.GetSize() <= max(caps, before.Size) {
 		return nil
 	}
