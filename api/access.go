@@ -40,17 +40,17 @@ func (s *service) recordAccess(c *call, kind, object string) {
 func (s *service) writeAccess(c *call, kind, object string) error {
 	// The cluster applies each request id only once, so reads with the same id share an entry.
 	minute := s.Node.Wall().Unix() / 60
-	id := fmt.Sprintf("read-%d-%.8x", minute, sha256.Sum256([]byte(kind+" "+object)))
+	requestID := fmt.Sprintf("read-%d-%.8x", minute, sha256.Sum256([]byte(kind+" "+object)))
 	if kind == trail.AccessBackup || kind == trail.AccessPerson {
-		id = c.writer.id
+		requestID = c.writer.id
 	}
 	note := &fsmpb.NoteAccess{What: kind, Of: object}
-	command, err := fsm.NewCommand(c.actor, id, &fsmpb.Body{Kind: &fsmpb.Body_NoteAccess{NoteAccess: note}})
+	command, err := fsm.NewCommand(c.actor, requestID, &fsmpb.Body{Kind: &fsmpb.Body_NoteAccess{NoteAccess: note}})
 	if err != nil {
 		return err
 	}
-	w := s.Node.View().WriteForRequest(c.actor, id)
-	if w != nil && bytes.Equal(w.Body(), command.Body) {
+	earlier := s.Node.View().WriteForRequest(c.actor, requestID)
+	if earlier != nil && bytes.Equal(earlier.Body(), command.Body) {
 		return nil
 	}
 	command.ActorName = s.actorName(c)

@@ -27,19 +27,19 @@ func (s *service) listAccounts(c *call) (*response, error) {
 	after := c.query.Text("after", accounts.CheckAccountName)
 	limit := c.query.PageSize()
 	matches := readSearch(c.query)
-	days := c.query.Uint32("dormant_days", accounts.MaxDormantDays)
-	area := c.query.Text("waiting_in", signed.CheckName)
-	if area != "" && after != "" {
+	dormantDays := c.query.Uint32("dormant_days", accounts.MaxDormantDays)
+	waitingArea := c.query.Text("waiting_in", signed.CheckName)
+	if waitingArea != "" && after != "" {
 		c.query.Reject("after", "after: it can't be combined with waiting_in, whose result is a single page")
 	}
 	v, err := s.readView(c)
 	if err != nil {
 		return nil, err
 	}
-	if area != "" {
+	if waitingArea != "" {
 		// Together, waiting_in and dormant_days match nobody.
-		wanted := func(x *accounts.Account) bool { return matches(x.Name) && days == 0 }
-		return s.listWaiting(v, serial, area, limit, wanted)
+		wanted := func(x *accounts.Account) bool { return matches(x.Name) && dormantDays == 0 }
+		return s.listWaiting(v, serial, waitingArea, limit, wanted)
 	}
 	var refusal *fsmpb.Refusal
 	now := s.Node.Wall().UnixMilli()
@@ -51,7 +51,7 @@ func (s *service) listAccounts(c *call) (*response, error) {
 		if !matches(account.Name) {
 			return false
 		}
-		return days == 0 || account.IdleFor(days, now)
+		return dormantDays == 0 || account.IdleFor(dormantDays, now)
 	}
 	found := fetchMatching(after, limit, fetch, func(x *accounts.Account) string { return x.Name }, wanted)
 	if refusal != nil {
@@ -72,9 +72,9 @@ func (s *service) listWaiting(
 		return nil, problems.FromRefusal(refusal)
 	}
 	page := apiv1.AccountList{Accounts: []apiv1.Account{}}
-	for x := range v.FindAccounts(serial, accounts.WaitingIn, area, 0) {
-		if matches(x) {
-			page.Accounts = append(page.Accounts, s.accountConverter(v)(x))
+	for account := range v.FindAccounts(serial, accounts.WaitingIn, area, 0) {
+		if matches(account) {
+			page.Accounts = append(page.Accounts, s.accountConverter(v)(account))
 		}
 		if len(page.Accounts) == limit {
 			break
@@ -91,12 +91,12 @@ func (s *service) getAccount(c *call) (*response, error) {
 	if err != nil {
 		return nil, err
 	}
-	a, refusal := v.Account(serial, spelling.AccountName(v, serial, name))
+	account, refusal := v.Account(serial, spelling.AccountName(v, serial, name))
 	if refusal != nil {
 		return nil, problems.FromRefusal(refusal)
 	}
-	out := s.accountConverter(v)(a)
-	out.Revision = a.Revision()
+	out := s.accountConverter(v)(account)
+	out.Revision = account.Revision()
 	return c.responseWithETag(out.Revision, out), nil
 }
 
@@ -269,8 +269,8 @@ func totalsResponse(list []accounts.Totals, refusal *fsmpb.Refusal) (*response, 
 		return nil, problems.FromRefusal(refusal)
 	}
 	out := apiv1.Totals{Areas: make(map[string]apiv1.AreaTotals, len(list))}
-	for _, x := range list {
-		out.Areas[x.Area] = apiv1.AreaTotals{Maximum: x.Maximum, Active: x.Active, Blocked: x.Blocked}
+	for _, totals := range list {
+		out.Areas[totals.Area] = apiv1.AreaTotals{Maximum: totals.Maximum, Active: totals.Active, Blocked: totals.Blocked}
 	}
 	return okResponse(out), nil
 }

@@ -30,7 +30,7 @@ const maxColumnOption = 1000
 
 // readListOptions reads the query parameters that control how an account list is parsed.
 func (s *service) readListOptions(c *call, serial uint64) (accountlist.Options, error) {
-	column := func(option accountlist.Option) string {
+	readColumnOption := func(option accountlist.Option) string {
 		return c.query.Text(string(option), func(field, text string) error {
 			if text == "" || len(text) > maxColumnOption {
 				return fmt.Errorf("%s: it has %d bytes, but must have 1 to %d", field, len(text), maxColumnOption)
@@ -40,9 +40,9 @@ func (s *service) readListOptions(c *call, serial uint64) (accountlist.Options, 
 	}
 	options := accountlist.Options{
 		Area:        c.query.Text(string(accountlist.OptionArea), signed.CheckName),
-		Name:        column(accountlist.OptionName),
-		ID:          column(accountlist.OptionID),
-		State:       column(accountlist.OptionState),
+		Name:        readColumnOption(accountlist.OptionName),
+		ID:          readColumnOption(accountlist.OptionID),
+		State:       readColumnOption(accountlist.OptionState),
 		DisplayName: func(option accountlist.Option) string { return "the parameter " + string(option) },
 		Areas: func() (areas []string, err error) {
 			v, _, err := s.Node.Read(c.ctx, Read{})
@@ -53,8 +53,8 @@ func (s *service) readListOptions(c *call, serial uint64) (accountlist.Options, 
 			if refusal != nil {
 				return nil, problems.FromRefusal(refusal)
 			}
-			for _, x := range totals {
-				areas = append(areas, x.Area)
+			for _, areaTotals := range totals {
+				areas = append(areas, areaTotals.Area)
 			}
 			return areas, nil
 		},
@@ -70,13 +70,13 @@ func readAccounts(file []byte, options accountlist.Options) ([]*fsmpb.ListedAcco
 		return nil, apiv1.Imported{}, malformedList(err)
 	}
 	list := make([]*fsmpb.ListedAccount, len(parsed.Accounts))
-	for i, a := range parsed.Accounts {
+	for i, account := range parsed.Accounts {
 		list[i] = &fsmpb.ListedAccount{
-			Name:       names.Person(a.Name),
-			Area:       a.Area,
-			Blocked:    a.Blocked,
-			ExternalId: a.ExternalID,
-			Line:       uint32(a.Line), //nolint:gosec // G115: a body has far fewer than 2^32 lines
+			Name:       names.Person(account.Name),
+			Area:       account.Area,
+			Blocked:    account.Blocked,
+			ExternalId: account.ExternalID,
+			Line:       uint32(account.Line), //nolint:gosec // G115: a body has far fewer than 2^32 lines
 		}
 	}
 	return list, apiv1.Imported{Columns: parsed.Columns, Note: strings.Join(parsed.Notes, "; ")}, nil
@@ -141,8 +141,8 @@ func writeAccounts(w io.Writer, v *fsm.View, serial uint64) error {
 	_, _ = out.WriteString(text.FormatCSVRow(accountlist.Columns) + "\r\n")
 	for after := ""; ; {
 		page, _ := v.Accounts(serial, after, request.MaxPageSize)
-		for _, a := range page {
-			row := accountlist.Account{Name: a.Name, Area: a.Area, Blocked: !a.Active()}
+		for _, account := range page {
+			row := accountlist.Account{Name: account.Name, Area: account.Area, Blocked: !account.Active()}
 			_, _ = out.WriteString(text.FormatCSVRow(row.Record()) + "\r\n")
 		}
 		if len(page) < request.MaxPageSize {

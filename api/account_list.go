@@ -63,11 +63,11 @@ func (s *service) runImport(c *call, command *fsmpb.ImportAccounts, out apiv1.Im
 // list from a directory, in one atomic step.
 func (s *service) syncAccounts(c *call) (*response, error) {
 	serial := c.pathNumber("serial")
-	minimum := 1
+	minAccounts := 1
 	if c.query.Values.Has("areas") {
-		minimum = 0 // the last users of these areas may have left
+		minAccounts = 0 // the last users of these areas may have left
 	}
-	list := readAccountList(c.form, false, minimum)
+	list := readAccountList(c.form, false, minAccounts)
 	if err := c.form.Finish(); err != nil {
 		return nil, err
 	}
@@ -107,8 +107,8 @@ func (s *service) runSync(c *call, command *fsmpb.SyncAccounts) (*response, erro
 		MissingTotal: synced.GetMissingTotal(),
 		Renamed:      synced.GetRenamed(),
 	}
-	for i, b := range synced.GetResults() {
-		result := fsmpb.SyncResult(b)
+	for i, code := range synced.GetResults() {
+		result := fsmpb.SyncResult(code)
 		if result == fsmpb.SyncResult_SYNC_RESULT_DORMANT {
 			// Released programs may rely on the fixed list of results, so don't add one.
 			result = fsmpb.SyncResult_SYNC_RESULT_ADMIN_BLOCKED
@@ -127,15 +127,15 @@ func (s *service) runListCommand(
 ) (outcome *fsmpb.Outcome, err error) {
 	// staged points to a field inside body. If the spelling of some names must change, a corrected copy of the list
 	// is staged, and the command refers to that copy instead.
-	sent := *staged
-	*staged, err = s.restageIfRespelled(c, serial, sent)
+	uploaded := *staged
+	*staged, err = s.restageIfRespelled(c, serial, uploaded)
 	if err == nil {
 		outcome, err = s.runCommand(c, body)
 	}
-	if sent == nil || c.dryRun {
+	if uploaded == nil || c.dryRun {
 		return outcome, err
 	}
-	keep := false
+	keepUploaded := false
 	if err != nil {
 		p := problems.From(err)
 		if p.Status() >= http.StatusInternalServerError || p.Code == apiv1.CodeForbidden {
@@ -144,13 +144,13 @@ func (s *service) runListCommand(
 		switch p.Code {
 		case apiv1.CodeStagingIncomplete, apiv1.CodeStagingMismatch, apiv1.CodeTooManyMissing,
 			apiv1.CodeChangedMeanwhile, apiv1.CodeIdempotencyMismatch:
-			keep = true
+			keepUploaded = true
 		}
 	}
-	if keep {
-		s.dropLists(c, serial, restagedName(sent))
+	if keepUploaded {
+		s.dropLists(c, serial, restagedName(uploaded))
 	} else {
-		s.dropLists(c, serial, restagedName(sent), sent.Staging)
+		s.dropLists(c, serial, restagedName(uploaded), uploaded.Staging)
 	}
 	return outcome, err
 }
@@ -162,11 +162,11 @@ func (s *service) dropLists(c *call, serial uint64, lists ...string) {
 	for _, name := range lists {
 		if err == nil && len(v.StagedAccounts(serial, name)) > 0 {
 			// Each drop is a separate write, with its own request id. Its headers don't reach the response.
-			extra := *c
-			extra.requestKey = ulid.Make().String()
-			extra.header = &headerWriter{all: http.Header{}}
+			dropCall := *c
+			dropCall.requestKey = ulid.Make().String()
+			dropCall.header = &headerWriter{all: http.Header{}}
 			command := &fsmpb.DropStaged{Serial: serial, Staging: name}
-			_, err = s.runCommand(&extra, &fsmpb.Body{Kind: &fsmpb.Body_DropStaged{DropStaged: command}})
+			_, err = s.runCommand(&dropCall, &fsmpb.Body{Kind: &fsmpb.Body_DropStaged{DropStaged: command}})
 		}
 	}
 }
@@ -279,8 +279,8 @@ func readAccountList(f *request.Form, staged bool, minimum int) []*fsmpb.ListedA
 		if account.Line != 0 {
 			position = fmt.Sprintf("line %d", account.Line)
 		}
-		for _, x := range inner.Faults {
-			f.Rejectf("accounts", "%s: %s", position, x.Message)
+		for _, fault := range inner.Faults {
+			f.Rejectf("accounts", "%s: %s", position, fault.Message)
 		}
 		list = append(list, account)
 	}

@@ -46,12 +46,12 @@ func (s *service) listAudit(c *call) (*response, error) {
 	if err != nil {
 		return nil, err
 	}
-	last, chain, _ := v.Chain()
+	lastSeq, chainHash, _ := v.Chain()
 	s.beginScan(c, v, scan, s.Node.Pacer().Job(c.ctx))
 	defer scan.search.Close()
 	if !from.IsZero() {
 		// Translate the start time into the number of the last entry before that time.
-		earlier, err := auditdir.LastBefore(from.UnixMilli(), last, v.ClockSetbacks(), scan.read)
+		earlier, err := auditdir.LastBefore(from.UnixMilli(), lastSeq, v.ClockSetbacks(), scan.read)
 		if err != nil {
 			return nil, err
 		}
@@ -68,7 +68,7 @@ func (s *service) listAudit(c *call) (*response, error) {
 	if err != nil {
 		return nil, err
 	}
-	return scan.buildResponse(hex.EncodeToString(chain[:]))
+	return scan.buildResponse(hex.EncodeToString(chainHash[:]))
 }
 
 // getAuditRow handles GET /v1/audit/{seq}. It returns one audit entry, including the reason if the write was
@@ -79,11 +79,11 @@ func (s *service) getAuditRow(c *call) (*response, error) {
 	if err != nil {
 		return nil, err
 	}
-	last, _, _ := v.Chain()
-	if seq > last {
+	lastSeq, _, _ := v.Chain()
+	if seq > lastSeq {
 		return nil, problems.Newf(apiv1.CodeAuditRowNotFound,
-			"There is no audit entry %d; the newest is %d.", seq, last).
-			WithFact("last", entryFact(last))
+			"There is no audit entry %d; the newest is %d.", seq, lastSeq).
+			WithFact("last", entryFact(lastSeq))
 	}
 	entries, err := s.Node.Trail(c.ctx, v, seq-1, 1)
 	if err != nil {

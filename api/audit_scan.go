@@ -173,28 +173,28 @@ func (s *auditScan) indexTerms() []string {
 // partAround returns the part of the trail around an entry. It prefers the state's entries, because the files may
 // have compacted them.
 func (s *auditScan) partAround(seq uint64) auditindex.Part {
-	p := s.search.Part(seq)
+	part := s.search.Part(seq)
 	switch {
-	case p.ReadEntries == nil || p.To < s.oldest:
+	case part.ReadEntries == nil || part.To < s.oldest:
 		// The part doesn't read any entries from the files that the state also has.
 	case seq < s.oldest:
 		// End the part where the state's entries begin.
-		p = auditindex.Part{From: p.From, To: s.oldest - 1}
+		part = auditindex.Part{From: part.From, To: s.oldest - 1}
 	default:
 		// Read the block that contains seq from the state. Entry numbers start at 1.
-		from := (seq-1)/scanBatchSize*scanBatchSize + 1
-		p = auditindex.Part{From: max(from, s.oldest), To: from + scanBatchSize - 1}
+		blockStart := (seq-1)/scanBatchSize*scanBatchSize + 1
+		part = auditindex.Part{From: max(blockStart, s.oldest), To: blockStart + scanBatchSize - 1}
 	}
-	p.To = min(p.To, s.last)
-	return p
+	part.To = min(part.To, s.last)
+	return part
 }
 
 // readPart returns the entries of a part that cover the range from..to. It may return more.
-func (s *auditScan) readPart(p auditindex.Part, from, to uint64) ([]*trail.Write, error) {
-	if p.ReadEntries == nil {
+func (s *auditScan) readPart(part auditindex.Part, from, to uint64) ([]*trail.Write, error) {
+	if part.ReadEntries == nil {
 		return s.read(from-1, int(min(to-from+1, scanBatchSize)))
 	}
-	entries, err := p.ReadEntries(from, to)
+	entries, err := part.ReadEntries(from, to)
 	return entries, cmp.Or(err, s.yield())
 }
 

@@ -55,18 +55,18 @@ const catchUpTimeout = 2 * time.Second
 // authenticate identifies the caller. If the principal is limited to one user, it adds all
 // spellings of that user's name (rule N1).
 func (s *service) authenticate(c *call) (roles.Principal, error) {
-	p, err := s.identifyCaller(c)
-	if p.Scope.User != "" {
-		p.Users = names.Spellings(p.Scope.User)
+	principal, err := s.identifyCaller(c)
+	if principal.Scope.User != "" {
+		principal.Users = names.Spellings(principal.Scope.User)
 	}
 	// A block revokes API tokens, but can't revoke a sign-in (rule R7).
-	if p.Person != "" && s.Node.View().BlockedAt(p.Scope.Customer, names.Person(p.Person)) {
-		denied := problems.FromRefusal(refusals.New(refusals.PersonBlocked, "user", p.Person))
+	if principal.Person != "" && s.Node.View().BlockedAt(principal.Scope.Customer, names.Person(principal.Person)) {
+		denied := problems.FromRefusal(refusals.New(refusals.PersonBlocked, "user", principal.Person))
 		denied.Code = apiv1.CodeForbidden
 		denied.Challenge = problems.ChallengeScope
 		return roles.Principal{}, denied
 	}
-	return p, err
+	return principal, err
 }
 
 // identifyCaller identifies the caller by the bearer token, or by the client certificate if there is no
@@ -114,35 +114,35 @@ func (s *service) verifyLicenseKey(text string) (roles.Principal, error) {
 		key, err = signed.VerifyLicenseKey(document, v.SigningKeys())
 	}
 	if err != nil {
-		p := problems.Unauthorized(problems.ChallengeInvalid,
+		problem := problems.Unauthorized(problems.ChallengeInvalid,
 			"The license key is incomplete, was altered, or is not from this license server.")
-		p.Next = "Copy the whole key again, or ask your license administrator for a new one."
-		return roles.Principal{}, p
+		problem.Next = "Copy the whole key again, or ask your license administrator for a new one."
+		return roles.Principal{}, problem
 	}
 	if v.KeyReplaced(key) {
-		p := problems.Unauthorized(problems.ChallengeInvalid,
+		problem := problems.Unauthorized(problems.ChallengeInvalid,
 			"The license key of instance %d has been replaced.", key.Serial)
-		p.Next = "Ask your license administrator for the new key."
-		return roles.Principal{}, p
+		problem.Next = "Ask your license administrator for the new key."
+		return roles.Principal{}, problem
 	}
 	return roles.LicenseeOf(key.Serial), nil
 }
 
 // verifyOIDCToken verifies an OpenID Connect token. This may need a request to the issuer.
 func (s *service) verifyOIDCToken(c *call, token string) (roles.Principal, error) {
-	p, err := s.Issued(c.ctx, token)
-	if assigned := s.assignedRoleToken(c, p); assigned != nil {
-		p.Role = assigned.Role
-		p.Scope = assigned.Scope
-		p.ExpiryMs = assigned.ExpiryMs
+	principal, err := s.Issued(c.ctx, token)
+	if assigned := s.assignedRoleToken(c, principal); assigned != nil {
+		principal.Role = assigned.Role
+		principal.Scope = assigned.Scope
+		principal.ExpiryMs = assigned.ExpiryMs
 		c.roleToken = assigned.ID
 		s.tokenUses.recordUse(s, assigned)
-		return p, nil
+		return principal, nil
 	}
 	// A person needs no role for the routes about their own data.
-	needsNoRole := c.personal && p.Person != ""
+	needsNoRole := c.personal && principal.Person != ""
 	if err == nil || needsNoRole {
-		return p, nil
+		return principal, nil
 	}
 	return roles.Principal{}, problems.WithChallenge(err)
 }
@@ -150,12 +150,12 @@ func (s *service) verifyOIDCToken(c *call, token string) (roles.Principal, error
 // assignedRoleToken returns the token through which an operator has assigned a role to the person, or nil. That
 // role replaces the one from the issuer's groups. A person whom the issuer makes a client stays a
 // client where their programs need it, so that they can still check out seats.
-func (s *service) assignedRoleToken(c *call, p roles.Principal) *tokens.Token {
-	token := s.Node.View().TokenOfPerson(names.Person(p.Person))
+func (s *service) assignedRoleToken(c *call, principal roles.Principal) *tokens.Token {
+	token := s.Node.View().TokenOfPerson(names.Person(principal.Person))
 	if token == nil || token.Expired(s.Node.Wall().UnixMilli()) {
 		return nil
 	}
-	allowedAsClient := p.Role == roles.Client && p.WhyNot(c.right) == ""
+	allowedAsClient := principal.Role == roles.Client && principal.WhyNot(c.right) == ""
 	usesSeats := c.right == roles.MayHaveSeats && token.Role != roles.Operator
 	needsClientRole := usesSeats || token.Principal().WhyNot(c.right) != ""
 	if allowedAsClient && needsClientRole {
@@ -213,26 +213,26 @@ func (s *service) verifyAPIToken(c *call, id uint64, secret []byte) (roles.Princ
 	v, err := s.viewForToken(c, id)
 	if err != nil {
 		// Callers take 401 as final, so a job would give up its place in the queue.
-		p := problems.Newf(apiv1.CodeNotReady,
+		problem := problems.Newf(apiv1.CodeNotReady,
 			"This node can't check the token until it has caught up with the cluster.")
-		p.Cause = err
-		return roles.Principal{}, p
+		problem.Cause = err
+		return roles.Principal{}, problem
 	}
 	hash := sha256.Sum256(secret)
 	token := v.Token(id)
-	known := &unknownTokenHash
+	expectedHash := &unknownTokenHash
 	if token != nil {
-		known = &token.Hash
+		expectedHash = &token.Hash
 	}
 	switch {
-	case subtle.ConstantTimeCompare(hash[:], known[:]) != 1:
+	case subtle.ConstantTimeCompare(hash[:], expectedHash[:]) != 1:
 		return roles.Principal{}, problems.Unauthorized(problems.ChallengeInvalid,
 			"This cluster doesn't recognise the bearer token; it may have been revoked.")
 	case token.Expired(s.Node.Wall().UnixMilli()):
-		p := problems.Unauthorized(problems.ChallengeInvalid,
+		problem := problems.Unauthorized(problems.ChallengeInvalid,
 			"Token %d (%s) expired at %s.", id, token.Name, time.UnixMilli(token.ExpiryMs).UTC().Format(time.RFC3339))
-		p.Next = "Ask an operator to create a new token with `licet token create`."
-		return roles.Principal{}, p
+		problem.Next = "Ask an operator to create a new token with `licet token create`."
+		return roles.Principal{}, problem
 	}
 	s.tokenUses.recordUse(s, token)
 	return token.Principal(), nil
@@ -275,43 +275,43 @@ func clientCertificate(r *http.Request) *x509.Certificate {
 // authorise checks that the caller has the route's right. For a read by a scoped principal, it also
 // sets c.scopeTarget, which is checked once there is a view.
 func (s *service) authorise(c *call, rt *route) error {
-	p := c.principal
+	principal := c.principal
 	if rt.personal && (rt.right == "" || c.person() != "") {
 		return c.requirePerson()
 	}
-	if reason := p.WhyNot(rt.right); reason != "" {
-		denied := problems.Forbidden(p, reason)
+	if reason := principal.WhyNot(rt.right); reason != "" {
+		denied := problems.Forbidden(principal, reason)
 		if rt.right == roles.MayChangeVendorKeys {
 			denied.Next = "Use a token with the role vendor. " +
 				"An operator can create one with `licet token create NAME --role vendor`."
 		}
 		return denied
 	}
-	if !p.Scoped() || rt.kind != read || rt.scopeParam == "" {
+	if !principal.Scoped() || rt.kind != read || rt.scopeParam == "" {
 		// For writes, the scope is checked against the command, which includes the path's values.
 		return nil
 	}
-	reach := fsm.Reach{Right: rt.right}
+	target := fsm.Reach{Right: rt.right}
 	id := c.PathValue(rt.scopeParam)
 	switch rt.scopeParam {
 	case "pool":
-		reach.Pool = id
+		target.Pool = id
 	case "id":
-		reach.Contract = id
+		target.Contract = id
 	default:
 		// The handler rejects an id that is not a number. Here it becomes 0, which is in nobody's
 		// scope.
-		n, _ := strconv.ParseUint(id, 10, 64)
+		number, _ := strconv.ParseUint(id, 10, 64)
 		switch rt.scopeParam {
 		case "serial":
-			reach.Instance = n
+			target.Instance = number
 		case "lease":
-			reach.Lease = n
+			target.Lease = number
 		case "ticket":
-			reach.Ticket = n
+			target.Ticket = number
 		}
 	}
-	c.scopeTarget = &reach
+	c.scopeTarget = &target
 	return nil
 }
 

@@ -32,7 +32,7 @@ func (s *service) getBackup(c *call) (*response, error) {
 		return nil, err
 	}
 	if withKey {
-		if err := s.exportSigningKey(c); err != nil {
+		if err := s.recordKeyExport(c); err != nil {
 			return nil, err
 		}
 	}
@@ -69,10 +69,10 @@ func (s *service) restoreBackup(c *call) (*response, error) {
 	if err := c.query.Err(); err != nil {
 		return nil, err
 	}
-	id := c.writer.id
+	requestID := c.writer.id
 	if len(c.Header["Idempotency-Key"]) > 0 {
 		var err error
-		if id, err = request.IdempotencyKey(c.Header); err != nil {
+		if requestID, err = request.IdempotencyKey(c.Header); err != nil {
 			return nil, err
 		}
 	}
@@ -80,7 +80,7 @@ func (s *service) restoreBackup(c *call) (*response, error) {
 		reader:     http.MaxBytesReader(c.writer, c.Body, s.MaxBackup),
 		connection: http.NewResponseController(c.writer),
 	}
-	restored, err := s.Node.Restore(c.ctx, body, into, from, c.actor, id)
+	restored, err := s.Node.Restore(c.ctx, body, into, from, c.actor, requestID)
 	var tooLarge *http.MaxBytesError
 	switch {
 	case errors.As(err, &tooLarge):

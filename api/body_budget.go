@@ -22,8 +22,8 @@ func (s *service) acquireBodyBudget(c *call, size int) error {
 	if size <= maxSmallBody {
 		return nil
 	}
-	room := int64(min(size, largeBodyBudget))
-	err := s.largeBodies.Acquire(c.ctx, room)
+	cost := int64(min(size, largeBodyBudget))
+	err := s.largeBodies.Acquire(c.ctx, cost)
 	if err != nil {
 		p := problems.Newf(apiv1.CodeOverloaded,
 			"Node %s is already processing %d MiB of large requests, which is the maximum. Nothing was changed.",
@@ -32,7 +32,7 @@ func (s *service) acquireBodyBudget(c *call, size int) error {
 		p.RetryAfter = time.Second
 		return p
 	}
-	c.bodyBudget = room
+	c.bodyBudget = cost
 	return nil
 }
 

@@ -30,19 +30,19 @@ func (s *service) confirmBorrow(c *call) (*response, error) {
 	v := s.Node.View()
 	checkout := command.Ask
 	// Complete the checkout from the token. If the token is invalid, the state machine rejects the command.
-	if b, err := signed.VerifyBorrow(command.Token, v.SigningKeys()); err == nil {
-		checkout.Pool = b.Pool
-		checkout.Product = b.Product
-		checkout.User = b.User
-		checkout.Client = b.Client
+	if borrow, err := signed.VerifyBorrow(command.Token, v.SigningKeys()); err == nil {
+		checkout.Pool = borrow.Pool
+		checkout.Product = borrow.Product
+		checkout.User = borrow.User
+		checkout.Client = borrow.Client
 		spelling.NormaliseCheckout(v, checkout)
 	}
 	outcome, err := s.runCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_ConfirmBorrow{ConfirmBorrow: command}})
 	if err != nil {
 		return nil, err
 	}
-	if x := outcome.GetBorrow(); x != nil {
-		return okResponse(apiv1.BorrowStatus{Lease: x.Lease, State: apiv1.BorrowState(x.State)}), nil
+	if status := outcome.GetBorrow(); status != nil {
+		return okResponse(apiv1.BorrowStatus{Lease: status.Lease, State: apiv1.BorrowState(status.State)}), nil
 	}
 	lease := outcome.GetLease().GetLease().GetId()
 	return okResponse(apiv1.BorrowStatus{Lease: lease, State: apiv1.BorrowStateCounted}), nil
@@ -69,9 +69,9 @@ func readConfirmation(f *request.Form) *fsmpb.ConfirmBorrow {
 // the lease that it replaced. The node adds the names, so that they stay out of the audit trail.
 func (s *service) movableHosts(c *call, checkout *fsmpb.Checkout, lease apiv1.Lease) string {
 	var hosts []string
-	for _, l := range s.Node.View().MovableBorrows(checkout, c.principal.MayRevoke()) {
-		if l.ID != lease.ID && l.ID != lease.Replaced {
-			hosts = append(hosts, l.Client)
+	for _, borrow := range s.Node.View().MovableBorrows(checkout, c.principal.MayRevoke()) {
+		if borrow.ID != lease.ID && borrow.ID != lease.Replaced {
+			hosts = append(hosts, borrow.Client)
 		}
 	}
 	return strings.Join(hosts, ", ")

@@ -88,11 +88,11 @@ func (s *service) checkout(c *call) (*response, error) {
 	if err != nil {
 		return nil, err
 	}
-	cluster, err := s.clusterForBorrows(c, checkout)
+	clusterID, err := s.clusterForBorrows(c, checkout)
 	if err != nil {
 		return nil, err
 	}
-	sent := spelling.SentNamesOf(checkout)
+	sentNames := spelling.SentNamesOf(checkout)
 	checkout.Holder = hashHandle(handle)
 	c.setMayRevoke(checkout)
 	outcome, err := s.runCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_Checkout{Checkout: checkout}})
@@ -103,7 +103,7 @@ func (s *service) checkout(c *call) (*response, error) {
 	if err != nil {
 		return nil, s.withMovableHosts(c, checkout, s.withQueueAdvice(err))
 	}
-	result, err := s.checkoutResult(c, cluster, sent, handle, outcome)
+	result, err := s.checkoutResult(c, clusterID, sentNames, handle, outcome)
 	if err != nil {
 		return nil, err
 	}
@@ -134,9 +134,9 @@ func (s *service) addSeatValues(c *call, index uint64, lease *apiv1.Lease) error
 		p.Cause = err
 		return p
 	}
-	for i, x := range *lease.OwnSeats {
+	for i, resource := range *lease.OwnSeats {
 		values := map[string]string{}
-		for _, value := range v.SeatValues(lease.Pool, x.Number) {
+		for _, value := range v.SeatValues(lease.Pool, resource.Number) {
 			values[value.Name] = value.Value
 		}
 		(*lease.OwnSeats)[i].Values = values

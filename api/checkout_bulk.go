@@ -45,7 +45,7 @@ func (s *service) bulk(c *call) (*response, error) {
 		batch.sentNames[i] = spelling.SentNamesOf(checkout)
 		c.setMayRevoke(checkout)
 	}
-	cluster, err := s.clusterForBorrows(c, batch.checkouts...)
+	clusterID, err := s.clusterForBorrows(c, batch.checkouts...)
 	if err != nil {
 		return nil, err
 	}
@@ -60,7 +60,7 @@ func (s *service) bulk(c *call) (*response, error) {
 	}
 	out := apiv1.BulkDone{Results: make([]apiv1.BulkResult, len(outcomes))}
 	for i, itemOutcome := range outcomes {
-		if out.Results[i], err = s.bulkResult(c, cluster, batch, i, itemOutcome); err != nil {
+		if out.Results[i], err = s.bulkResult(c, clusterID, batch, i, itemOutcome); err != nil {
 			return nil, err
 		}
 		if err := s.addSeatValues(c, outcome.Index, out.Results[i].Lease); err != nil {
@@ -121,22 +121,22 @@ func readBulkItem(f *request.Form) (item *fsmpb.Body, checkout *fsmpb.Checkout) 
 
 // bulkResult converts the outcome of item i. A denied item gets a problem, and doesn't fail the request.
 func (s *service) bulkResult(
-	c *call, cluster string, batch *bulkItems, i int, outcome *fsmpb.Outcome,
-) (r apiv1.BulkResult, err error) {
+	c *call, clusterID string, batch *bulkItems, i int, outcome *fsmpb.Outcome,
+) (result apiv1.BulkResult, err error) {
 	if outcome.Refusal != nil {
 		p := problems.FromRefusal(outcome.Refusal).Body(c.writer.id)
 		return apiv1.BulkResult{Problem: &p}, nil
 	}
 	if batch.checkouts[i] != nil {
-		done, err := s.checkoutResult(c, cluster, batch.sentNames[i], batch.handles[i], outcome)
+		done, err := s.checkoutResult(c, clusterID, batch.sentNames[i], batch.handles[i], outcome)
 		return apiv1.BulkResult{Lease: done.Lease, Ticket: done.Ticket}, err
 	}
 	switch x := outcome.GetResult().(type) {
 	case *fsmpb.Outcome_Lease:
 		renewed := convert.Renewal(x.Lease)
-		r.Renewed = &renewed
+		result.Renewed = &renewed
 	case *fsmpb.Outcome_LeaseEnded:
-		r.Returned = &apiv1.LeaseEnded{
+		result.Returned = &apiv1.LeaseEnded{
 			Lease:   x.LeaseEnded.Lease,
 			Already: x.LeaseEnded.Already,
 			Kept:    x.LeaseEnded.Kept,
@@ -144,5 +144,5 @@ func (s *service) bulkResult(
 	default:
 		err = errors.New("an item of a bulk request has a result of an unknown type")
 	}
-	return r, err
+	return result, err
 }

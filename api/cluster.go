@@ -112,8 +112,8 @@ func (s *service) createJoinToken(c *call) (*response, error) {
 		return nil, err
 	}
 	lifetime := time.Duration(ttl) * time.Second
-	if end := c.principal.ExpiryMs; end != 0 {
-		lifetime = min(lifetime, time.UnixMilli(end).Sub(s.Node.Wall()))
+	if callerExpiryMs := c.principal.ExpiryMs; callerExpiryMs != 0 {
+		lifetime = min(lifetime, time.UnixMilli(callerExpiryMs).Sub(s.Node.Wall()))
 	}
 	token, expires, err := s.Node.SignJoinToken(c.ctx, node, lifetime)
 	if err != nil {
@@ -172,18 +172,18 @@ func (s *service) getStatus(c *call) (*response, error) {
 
 // getHealth handles GET /healthz. It checks whether the node's process is running.
 func (s *service) getHealth(c *call) (*response, error) {
-	home, _ := s.isAtCallerSite(c)
-	return okResponse(apiv1.Health{Status: apiv1.HealthStatusOk, Home: home}), nil
+	atCallerSite, _ := s.isAtCallerSite(c)
+	return okResponse(apiv1.Health{Status: apiv1.HealthStatusOk, Home: atCallerSite}), nil
 }
 
 // getReadiness handles GET /readyz. It checks whether the node is ready to serve requests.
 func (s *service) getReadiness(*call) (*response, error) {
 	err := s.Node.Ready()
-	var known NodeError
+	var nodeErr NodeError
 	switch {
 	case err == nil:
 		return okResponse(apiv1.Health{Status: apiv1.HealthStatusOk}), nil
-	case errors.As(err, &known):
+	case errors.As(err, &nodeErr):
 		return nil, err
 	}
 	// This route needs no token, so keep the details out of the response.

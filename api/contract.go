@@ -105,13 +105,13 @@ func (s *service) putContract(c *call) (*response, error) {
 	result := outcome.GetContract()
 	// Use a view that includes this write if possible, so that vendor keys and product use are up
 	// to date.
-	if after, err := s.viewAt(c.ctx, outcome.Index); err == nil {
-		v = after
+	if updatedView, err := s.viewAt(c.ctx, outcome.Index); err == nil {
+		v = updatedView
 	}
-	if trial, err := fsm.NewCommand(c.actor, c.requestKey, body); err == nil && c.dryRun {
+	if dryRunCommand, err := fsm.NewCommand(c.actor, c.requestKey, body); err == nil && c.dryRun {
 		// A dry run changes nothing, so apply the command to a copy of the state. The response then shows how
 		// pools with several contracts would redistribute their seats.
-		v = v.After(trial, body, s.Node.Wall().UnixMilli())
+		v = v.After(dryRunCommand, body, s.Node.Wall().UnixMilli())
 	}
 	accepted, err := v.PreviewContract(document, binding, s.Node.Wall().UnixMilli())
 	if err != nil {
@@ -124,10 +124,10 @@ func (s *service) putContract(c *call) (*response, error) {
 		// The same document may have been stored earlier, with a binding.
 		accepted = stored.Contract
 	}
-	waits := accepted.Doc.Start.After(s.Node.Wall())
+	startsLater := accepted.Doc.Start.After(s.Node.Wall())
 	status := accounts.ContractStatus{
 		Contract:   accepted,
-		NotStarted: waits,
+		NotStarted: startsLater,
 		Allocated:  base.QuantitiesFromProto(result.Allocated),
 		Ended:      result.Ended,
 	}

@@ -85,22 +85,22 @@ func (s *service) resolveCommand(c *call, body *fsmpb.Body) (err error) {
 // resolvePool resolves the contracts of a pool. It looks up an unqualified id among the contracts of
 // the pool's vendor first, so that a pool file keeps working when another vendor uses the same id.
 func (s *service) resolvePool(c *call, command *fsmpb.PutPool) (err error) {
-	p := command.Pool
+	pool := command.Pool
 	v := s.Node.View()
-	if contracts.IsOwn(p.Contract) {
+	if contracts.IsOwn(pool.Contract) {
 		// A pool of shared resources has no vendor's contract to resolve, but needs this revision of the rules.
 		command.Rules = rules.OfYears
 		return nil
 	}
 	sibling := ""
-	if current, refusal := v.Pool(p.Name); refusal == nil && !command.Create {
+	if current, refusal := v.Pool(pool.Name); refusal == nil && !command.Create {
 		sibling = current.Contract
 	}
-	if p.Contract, err = s.siblingKey(c, sibling, p.Contract); err != nil {
+	if pool.Contract, err = s.siblingKey(c, sibling, pool.Contract); err != nil {
 		return err
 	}
-	for i, name := range p.MoreContracts {
-		if p.MoreContracts[i], err = s.siblingKey(c, p.Contract, name); err != nil {
+	for i, name := range pool.MoreContracts {
+		if pool.MoreContracts[i], err = s.siblingKey(c, pool.Contract, name); err != nil {
 			return err
 		}
 	}
@@ -126,44 +126,44 @@ func (s *service) nameContracts(c *call, resp *response) {
 	if resp == nil || !v.HasVendorRecords() {
 		return
 	}
-	name := v.ContractNames(c.principal)
-	contract := func(x *apiv1.Contract) { x.ID = name(x.ID) }
-	instance := func(x *apiv1.Instance) { x.Contract = name(x.Contract) }
-	request := func(x *apiv1.LicenseRequest) { x.Contract = name(x.Contract) }
-	pool := func(x *apiv1.Pool) {
-		x.Definition.Contract = name(x.Definition.Contract)
-		editEach(x.Definition.MoreContracts, func(key *string) { *key = name(*key) })
+	nameOf := v.ContractNames(c.principal)
+	editContract := func(x *apiv1.Contract) { x.ID = nameOf(x.ID) }
+	editInstance := func(x *apiv1.Instance) { x.Contract = nameOf(x.Contract) }
+	editRequest := func(x *apiv1.LicenseRequest) { x.Contract = nameOf(x.Contract) }
+	editPool := func(x *apiv1.Pool) {
+		x.Definition.Contract = nameOf(x.Definition.Contract)
+		editEach(x.Definition.MoreContracts, func(key *string) { *key = nameOf(*key) })
 		if x.Supply != nil {
-			editEach(x.Supply.Contracts, func(y *apiv1.PoolContract) { y.Contract = name(y.Contract) })
+			editEach(x.Supply.Contracts, func(y *apiv1.PoolContract) { y.Contract = nameOf(y.Contract) })
 		}
 	}
-	share := func(x *apiv1.Share) { x.Contract = name(x.Contract) }
-	customer := func(x *apiv1.Customer) { x.Contract = name(x.Contract) }
+	editQuota := func(x *apiv1.Share) { x.Contract = nameOf(x.Contract) }
+	editCustomer := func(x *apiv1.Customer) { x.Contract = nameOf(x.Contract) }
 	// Only the call that matches the body's type has an effect.
-	editBody(resp, contract)
-	editBody(resp, instance)
-	editBody(resp, request)
-	editBody(resp, pool)
-	editBody(resp, share)
-	editBody(resp, func(x *apiv1.ContractList) { editEach(x.Contracts, contract) })
-	editBody(resp, func(x *apiv1.InstanceList) { editEach(x.Instances, instance) })
-	editBody(resp, func(x *apiv1.LicenseRequestList) { editEach(x.Requests, request) })
-	editBody(resp, func(x *apiv1.PoolList) { editEach(x.Pools, pool) })
-	editBody(resp, func(x *apiv1.PoolChange) { pool(&x.Pool) })
+	editBody(resp, editContract)
+	editBody(resp, editInstance)
+	editBody(resp, editRequest)
+	editBody(resp, editPool)
+	editBody(resp, editQuota)
+	editBody(resp, func(x *apiv1.ContractList) { editEach(x.Contracts, editContract) })
+	editBody(resp, func(x *apiv1.InstanceList) { editEach(x.Instances, editInstance) })
+	editBody(resp, func(x *apiv1.LicenseRequestList) { editEach(x.Requests, editRequest) })
+	editBody(resp, func(x *apiv1.PoolList) { editEach(x.Pools, editPool) })
+	editBody(resp, func(x *apiv1.PoolChange) { editPool(&x.Pool) })
 	editBody(resp, func(x *apiv1.PoolBatchResult) {
-		editEach(x.Pools, func(change *apiv1.PoolChange) { pool(&change.Pool) })
+		editEach(x.Pools, func(change *apiv1.PoolChange) { editPool(&change.Pool) })
 	})
 	editBody(resp, func(x *apiv1.CustomerSetup) {
-		x.Contract = name(x.Contract)
-		editEach(x.Pools, pool)
+		x.Contract = nameOf(x.Contract)
+		editEach(x.Pools, editPool)
 	})
-	editBody(resp, customer)
-	editBody(resp, func(x *apiv1.CustomerList) { editEach(x.Customers, customer) })
-	editBody(resp, func(x *apiv1.ShareList) { editEach(x.Shares, share) })
-	editBody(resp, func(x *apiv1.ContractUsage) { x.Contract = name(x.Contract) })
-	editBody(resp, func(x *apiv1.Responsible) { x.Contract = name(x.Contract) })
+	editBody(resp, editCustomer)
+	editBody(resp, func(x *apiv1.CustomerList) { editEach(x.Customers, editCustomer) })
+	editBody(resp, func(x *apiv1.ShareList) { editEach(x.Shares, editQuota) })
+	editBody(resp, func(x *apiv1.ContractUsage) { x.Contract = nameOf(x.Contract) })
+	editBody(resp, func(x *apiv1.Responsible) { x.Contract = nameOf(x.Contract) })
 	editBody(resp, func(x *apiv1.NoticeList) {
-		editEach(x.Notices, func(n *apiv1.Notice) { n.Contract = name(n.Contract) })
+		editEach(x.Notices, func(n *apiv1.Notice) { n.Contract = nameOf(n.Contract) })
 	})
 }
 

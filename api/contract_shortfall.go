@@ -11,19 +11,19 @@ import (
 
 // shortfallsOf returns the seats that the customers of the listed contracts have bought, but that no pool can
 // grant. The map's key is that of the contract.
-func shortfallsOf(v *fsm.View, p roles.Principal, list []accounts.ContractStatus) map[string][]apiv1.Shortfall {
+func shortfallsOf(v *fsm.View, caller roles.Principal, list []accounts.ContractStatus) map[string][]apiv1.Shortfall {
 	// Report nothing until the upgrade is finalised. The usual fix is to let a pool grow with its contracts,
 	// and that setting would prevent a rollback.
-	if p.WhyNot(roles.MayList) != "" || p.Scope.Site != "" || !v.Follows(rules.PoolsFollowContracts) {
+	if caller.WhyNot(roles.MayList) != "" || caller.Scope.Site != "" || !v.Follows(rules.PoolsFollowContracts) {
 		return nil
 	}
-	found := map[string][]apiv1.Shortfall{}
-	seen := map[string]bool{}
+	byContract := map[string][]apiv1.Shortfall{}
+	seenCustomers := map[string]bool{}
 	for _, contract := range list {
-		if seen[contract.Customer()] {
+		if seenCustomers[contract.Customer()] {
 			continue
 		}
-		seen[contract.Customer()] = true
+		seenCustomers[contract.Customer()] = true
 		for _, shortfall := range pooling.Shortfalls(&v.Tables, contract.Customer()) {
 			obstacle := pooling.ObstacleOf(&v.Tables, shortfall)
 			out := apiv1.Shortfall{
@@ -36,10 +36,10 @@ func shortfallsOf(v *fsm.View, p roles.Principal, list []accounts.ContractStatus
 			if obstacle.Pool != nil {
 				out.Pool = obstacle.Pool.Name
 			}
-			if out.Pool == "" || v.CoversPool(p, out.Pool) {
-				found[obstacle.Contract] = append(found[obstacle.Contract], out)
+			if out.Pool == "" || v.CoversPool(caller, out.Pool) {
+				byContract[obstacle.Contract] = append(byContract[obstacle.Contract], out)
 			}
 		}
 	}
-	return found
+	return byContract
 }

@@ -40,9 +40,9 @@ func (s *service) selectCustomerFromQuery(c *call) error {
 // selectCustomer sets the customer that the request is about (rule M1). An empty id means the caller's
 // own customer, if they have one.
 func (c *call) selectCustomer(id string) error {
-	own := c.principal.Scope.Customer
-	c.customer = cmp.Or(id, own)
-	if own != "" && c.customer != own {
+	callerCustomer := c.principal.Scope.Customer
+	c.customer = cmp.Or(id, callerCustomer)
+	if callerCustomer != "" && c.customer != callerCustomer {
 		return problems.Forbidden(c.principal, "the request is for a different customer")
 	}
 	return nil
@@ -88,22 +88,22 @@ func (s *service) getCustomer(c *call) (*response, error) {
 // updateCustomer handles PATCH /v1/customers/{customer}. It changes a hosted customer's name, contact address or
 // recommendations (rule M1).
 func (s *service) updateCustomer(c *call) (*response, error) {
-	f := c.form
+	form := c.form
 	command := new(fsmpb.ChangeCustomer)
-	if f.Has("name") {
-		command.Name = new(strings.TrimSpace(f.Text("name", contracts.CheckCustomerName)))
+	if form.Has("name") {
+		command.Name = new(strings.TrimSpace(form.Text("name", contracts.CheckCustomerName)))
 	}
-	if f.Has("contact_address") {
+	if form.Has("contact_address") {
 		command.Address = new("")
-		if given, _ := f.Value("contact_address"); given != "" {
-			command.Address = new(f.Text("contact_address", signed.CheckEmail))
+		if address, _ := form.Value("contact_address"); address != "" {
+			command.Address = new(form.Text("contact_address", signed.CheckEmail))
 		}
 	}
-	if f.Has("recommend_fewer_seats") {
-		command.RecommendFewerSeats = new(f.Bool("recommend_fewer_seats"))
+	if form.Has("recommend_fewer_seats") {
+		command.RecommendFewerSeats = new(form.Bool("recommend_fewer_seats"))
 	}
-	if len(f.Fields) == 0 {
-		f.Rejectf("body", "at least one of name, contact_address and recommend_fewer_seats is required")
+	if len(form.Fields) == 0 {
+		form.Rejectf("body", "at least one of name, contact_address and recommend_fewer_seats is required")
 	}
 	return s.changeCustomer(c, command)
 }

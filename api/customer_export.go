@@ -36,38 +36,38 @@ func (s *service) exportCustomer(c *call) (*response, error) {
 
 // buildExport collects what the customer's view v contains. addUsage adds the usage from the audit trail.
 func (s *service) buildExport(v *fsm.View, customer *contracts.Customer) apiv1.CustomerExport {
-	const all = math.MaxInt
-	contract := func(c accounts.ContractStatus) apiv1.Contract { return convert.Contract(v, c, true) }
-	group := func(g *seats.Group) apiv1.Group {
+	const noLimit = math.MaxInt
+	convertContract := func(c accounts.ContractStatus) apiv1.Contract { return convert.Contract(v, c, true) }
+	convertGroup := func(g *seats.Group) apiv1.Group {
 		out := convert.Group(v, g)
 		out.Members = convert.GroupMembers(g.Members)
 		return out
 	}
-	instance := func(i accounts.InstanceStatus) apiv1.ExportedInstance {
-		accounts, _ := v.Accounts(i.Serial, "", all) // the view has the instance
+	convertInstance := func(i accounts.InstanceStatus) apiv1.ExportedInstance {
+		accounts, _ := v.Accounts(i.Serial, "", noLimit) // the view has the instance
 		return apiv1.ExportedInstance{Instance: convert.Instance(i), Accounts: convert.List(accounts, s.accountOf)}
 	}
 	return apiv1.CustomerExport{
 		Exported:  s.Node.Wall().UTC(),
 		Customer:  s.customerOf(v, customer),
-		Contracts: convert.List(v.Contracts("", all), contract),
-		Pools:     convert.List(v.Pools("", "", all), convert.PoolStatus),
-		Groups:    convert.List(v.Groups("", all), group),
-		Instances: convert.List(v.Instances("", 0, all), instance),
-		Tokens:    convert.List(v.Tokens(0, all), s.tokenOf),
-		Leases:    convert.List(v.Leases(seats.LeaseFilter{Limit: all}), convert.Lease),
-		Requests:  convert.List(v.LicenseRequests("", 0, all), convert.LicenseRequest),
+		Contracts: convert.List(v.Contracts("", noLimit), convertContract),
+		Pools:     convert.List(v.Pools("", "", noLimit), convert.PoolStatus),
+		Groups:    convert.List(v.Groups("", noLimit), convertGroup),
+		Instances: convert.List(v.Instances("", 0, noLimit), convertInstance),
+		Tokens:    convert.List(v.Tokens(0, noLimit), s.tokenOf),
+		Leases:    convert.List(v.Leases(seats.LeaseFilter{Limit: noLimit}), convert.Lease),
+		Requests:  convert.List(v.LicenseRequests("", 0, noLimit), convert.LicenseRequest),
 	}
 }
 
 // addUsage adds the report that the customer's own administrator would get.
-func (s *service) addUsage(r *trailStream, v *fsm.View, out *apiv1.CustomerExport) error {
+func (s *service) addUsage(stream *trailStream, v *fsm.View, out *apiv1.CustomerExport) error {
 	source := s.reportSource(v)
 	source.Covers = poolHistoryFilter(v, roles.Principal{Scope: roles.Scope{Customer: v.Customer()}})
-	source.Path = r.dir
-	source.Last = r.lastSeq
+	source.Path = stream.dir
+	source.Last = stream.lastSeq
 	// Spaces, which JSON ignores, keep the connection alive while the report is computed.
-	source.Yield = func(int) error { return r.yield(func() { r.writeText(" ") }) }
+	source.Yield = func(int) error { return stream.yield(func() { stream.writeText(" ") }) }
 	usage, err := source.Answer(report.Question{Kind: "usage", By: "day", Per: string(stats.ByPool)})
 	if err != nil {
 		return err

@@ -25,7 +25,7 @@ func (s *service) listCustomers(c *call) (*response, error) {
 	after := c.query.Text("after", plain.CheckLine)
 	limit := c.query.PageSize()
 	matches := readSearch(c.query)
-	removed := c.query.Bool("removed")
+	includeRemoved := c.query.Bool("removed")
 	only := c.query.Text("only", request.OneOf([]string{"renewals", "trials", "requests", "suspended"}))
 	v, err := s.readView(c)
 	if err != nil {
@@ -33,24 +33,24 @@ func (s *service) listCustomers(c *call) (*response, error) {
 	}
 	// The page cursor begins with a renewal date. A customer's name would not do, because the customer
 	// may have renewed since the previous page.
-	found := map[string]*contracts.Customer{}
+	byCursor := map[string]*contracts.Customer{}
 	for _, renewal := range v.Renewals() {
 		customer := v.HostedCustomer(renewal.Contract.Customer())
 		cursor := fmt.Sprintf("%015d-%s", renewal.Rank(), renewal.Contract.Key())
 		nameMatches := matches(customer.Name) || matches(customer.Customer)
-		stateMatches := removed || customer.State != contracts.Removed
+		stateMatches := includeRemoved || customer.State != contracts.Removed
 		if cursor > after && nameMatches && stateMatches && passesCustomerFilter(only, v, customer, renewal) {
-			found[cursor] = customer
+			byCursor[cursor] = customer
 		}
 	}
-	cursors := slices.Sorted(maps.Keys(found))
+	cursors := slices.Sorted(maps.Keys(byCursor))
 	page := apiv1.CustomerList{Customers: []apiv1.Customer{}}
 	if len(cursors) > limit {
 		page.Next = cursors[limit-1]
 		cursors = cursors[:limit]
 	}
 	for _, cursor := range cursors {
-		page.Customers = append(page.Customers, s.customerOf(v, found[cursor]))
+		page.Customers = append(page.Customers, s.customerOf(v, byCursor[cursor]))
 	}
 	return okResponse(page), nil
 }
@@ -117,28 +117,28 @@ func countSeats(v *fsm.View, out *apiv1.Customer) {
 		if contract.Ended || contract.NotStarted || v.IsSuperseded(contract.Contract) {
 			continue
 		}
-		for _, p := range v.Products(contract.Contract) {
+		for _, product := range v.Products(contract.Contract) {
 			// A product that uses the units of another product has no seats of its own.
-			if contract.Doc.Terms[p.Name].Uses == "" {
-				out.Seats += p.Quantity
-				out.Used += p.Used
+			if contract.Doc.Terms[product.Name].Uses == "" {
+				out.Seats += product.Quantity
+				out.Used += product.Used
 			}
 		}
 		areas, _ := v.ContractTotals(contract.Key())
-		for _, a := range areas {
-			out.Accounts += contract.Doc.Users[a.Area]
-			out.Active += a.Active
+		for _, totals := range areas {
+			out.Accounts += contract.Doc.Users[totals.Area]
+			out.Active += totals.Active
 		}
 	}
 }
 
 // countRecentDenials counts the denials in the view's pools during the recentDenialHours up to the given hour.
 func countRecentDenials(v *fsm.View, hour int64) (count uint64) {
-	for _, p := range v.Pools("", "", math.MaxInt) {
-		for _, product := range v.ProductsWithUsage(p.Name) {
-			from := max(hour+1-recentDenialHours, p.CreatedMs/hourMs)
-			for _, row := range v.Usage(p.Name, product, from, hour+1, recentDenialHours) {
-				for _, denials := range row.Denials {
+	for _, pool := range v.Pools("", "", math.MaxInt) {
+		for _, product := range v.ProductsWithUsage(pool.Name) {
+			from := max(hour+1-recentDenialHours, pool.CreatedMs/hourMs)
+			for _, usage := range v.Usage(pool.Name, product, from, hour+1, recentDenialHours) {
+				for _, denials := range usage.Denials {
 					count += denials.N
 				}
 			}

@@ -39,7 +39,7 @@ type order struct {
 	// person names the administrator if they sign in with OpenID Connect instead of a secret.
 	person string
 	// forExistingCustomer is set if the shop says that the customer has ordered before.
-	existing bool
+	forExistingCustomer bool
 
 	// contract is the order's revision. previous is the revision that was in force before this request, or nil.
 	contract, previous *contracts.Contract
@@ -54,26 +54,26 @@ type order struct {
 // addCustomer handles POST /v1/customers. It sets up a hosted customer from a signed contract, or adds a further
 // order.
 func (s *service) addCustomer(c *call) (resp *response, err error) {
-	f := c.form
+	form := c.form
 	o := &order{
 		loadCommand: &fsmpb.PutContract{
-			Document:        f.Document("document", signed.ContractKinds()...),
-			Binding:         f.AttachedDocument("document", signed.BindingKind),
+			Document:        form.Document("document", signed.ContractKinds()...),
+			Binding:         form.AttachedDocument("document", signed.BindingKind),
 			Waits:           true,
 			ReplacesRevoked: true,
 			// With these rules, a cluster that has older nodes refuses the first step instead of the last.
 			Rules: uint32(rules.CustomersAreApart),
 		},
 		poolOptions: &fsmpb.Order{
-			Pool:         f.OptionalText("pool", signed.CheckName),
-			Size:         f.Number("size", 1, signed.MaxQuantity),
-			ValidUntilMs: f.EndMillis("valid_until"),
-			Fixed:        f.Bool("fixed"),
+			Pool:         form.OptionalText("pool", signed.CheckName),
+			Size:         form.Number("size", 1, signed.MaxQuantity),
+			ValidUntilMs: form.EndMillis("valid_until"),
+			Fixed:        form.Bool("fixed"),
 		},
-		person:   names.Person(f.OptionalText("person", request.Normalised(plain.CheckLine))),
-		existing: f.Bool("existing"),
+		person:              names.Person(form.OptionalText("person", request.Normalised(plain.CheckLine))),
+		forExistingCustomer: form.Bool("existing"),
 	}
-	if err := f.Finish(); err != nil {
+	if err := form.Finish(); err != nil {
 		return nil, err
 	}
 	const unfinished = "The customer may be only partly set up; " +
@@ -219,16 +219,16 @@ func (o *order) claimName() error {
 	hosted := o.customerRecord() != nil || len(customerView.Tokens(0, 1)) > 0
 	// A refund that arrived before the first order doesn't reserve the name.
 	isRefund := func(c accounts.ContractStatus) bool { return c.Ended && c.Order != nil && !c.Pooled }
-	contracts := len(slices.DeleteFunc(customerView.Contracts("", math.MaxInt), isRefund))
+	contractCount := len(slices.DeleteFunc(customerView.Contracts("", math.MaxInt), isRefund))
 	current := o.currentRevision()
 	isRenewal := false
 	if current != nil {
-		isRenewal = hosted || contracts == 1 || current.Order != nil
+		isRenewal = hosted || contractCount == 1 || current.Order != nil
 	}
 	switch {
-	case contracts == 0 && !hosted:
+	case contractCount == 0 && !hosted:
 		return o.claimFreeName()
-	case o.existing, isRenewal, o.hasCreatedCustomer():
+	case o.forExistingCustomer, isRenewal, o.hasCreatedCustomer():
 		return nil
 	}
 	return o.nameTakenProblem()
@@ -241,7 +241,7 @@ func (o *order) claimFreeName() error {
 		return problems.FromRefusal(o.contract.EndedRefusal())
 	case o.hasEnded():
 		return nil
-	case o.existing:
+	case o.forExistingCustomer:
 		return invalidFieldProblem("existing", "If the customer's first order is still on its way, send this one again afterwards. "+
 			"Otherwise, spell the name as `licet customer list` does, or add it as a new customer.",
 			"There is no customer %q yet.", o.customer)
@@ -268,19 +268,19 @@ func (o *order) nameTakenProblem() error {
 // tokenCommands returns the commands that create the administrator's token and the desktops' token.
 func (o *order) tokenCommands() (administrator, desktops *fsmpb.CreateToken) {
 	// A token must not outlive the token that created it (rule R1).
-	end := o.call.principal.ExpiryMs
+	expiryMs := o.call.principal.ExpiryMs
 	administrator = &fsmpb.CreateToken{
 		Name:     "administrator",
 		Role:     string(roles.SiteOperator),
 		Scope:    &fsmpb.TokenScope{Customer: o.customer, Names: true},
-		ExpiryMs: end,
+		ExpiryMs: expiryMs,
 		Person:   o.person,
 	}
 	desktops = &fsmpb.CreateToken{
 		Name:       "desktops",
 		Role:       string(roles.Client),
 		Scope:      &fsmpb.TokenScope{Customer: o.customer, Pools: []string{roles.AllPools}},
-		ExpiryMs:   end,
+		ExpiryMs:   expiryMs,
 		MaxLeases:  tokens.DefaultMaxLeases,
 		MaxTickets: tokens.DefaultMaxTickets,
 	}
@@ -305,15 +305,15 @@ func (o *order) createTokens() error {
 func (o *order) ensureToken(command *fsmpb.CreateToken) error {
 	customerView := o.state.ForCustomer(o.customer)
 	now := o.Node.Wall().UnixMilli()
-	isEquivalent := func(x *tokens.Token) bool {
-		if string(x.Role) != command.Role || x.Scope.Site != "" || x.Scope.Only != "" {
+	isEquivalent := func(token *tokens.Token) bool {
+		if string(token.Role) != command.Role || token.Scope.Site != "" || token.Scope.Only != "" {
 			return false
 		}
-		if x.RevokedMs == 0 {
-			return o.alreadyLoaded || !x.Expired(now)
+		if token.RevokedMs == 0 {
+			return o.alreadyLoaded || !token.Expired(now)
 		}
 		// Removing a customer revokes their tokens. If the customer has since returned, those tokens don't count.
-		return o.alreadyLoaded && x.RevokedMs > o.customerRecord().GetReturnedMs()
+		return o.alreadyLoaded && token.RevokedMs > o.customerRecord().GetReturnedMs()
 	}
 	allTokens := slices.Concat(customerView.Tokens(0, math.MaxInt), customerView.RevokedTokens(0, math.MaxInt))
 	if slices.ContainsFunc(allTokens, isEquivalent) {
@@ -365,8 +365,8 @@ func (o *order) createdToken(command *fsmpb.CreateToken) (out *apiv1.Token, err 
 // commitOrder commits the planned steps, and explains the errors that concurrent orders cause.
 func (o *order) commitOrder() error {
 	err := o.commit()
-	claimed := len(o.steps) > 0 && o.steps[0].requestKey == hashRequestID(o.customer)
-	if err != nil && claimed && problems.From(err).Code == apiv1.CodeIdempotencyMismatch {
+	claimedName := len(o.steps) > 0 && o.steps[0].requestKey == hashRequestID(o.customer)
+	if err != nil && claimedName && problems.From(err).Code == apiv1.CodeIdempotencyMismatch {
 		return o.nameTakenProblem()
 	}
 	if err != nil && !o.initialState.IsHosted(o.customer) && problems.From(err).Code == apiv1.CodeRevisionStale {

@@ -16,13 +16,13 @@ func (o *order) pools() []seats.PoolStatus { return o.state.Pools(o.contract.Key
 
 // checkPoolOptions checks that the requested size and expiry of the pool suit the contract.
 func (o *order) checkPoolOptions() error {
-	const next = "Leave out the size. You can change a pool afterwards with `licet pool update`."
+	const sizeAdvice = "Leave out the size. You can change a pool afterwards with `licet pool update`."
 	products := pooling.Products(o.contract.Doc)
-	lots := pooling.Lots(o.contract.Doc, products)
+	neededPools := pooling.Lots(o.contract.Doc, products)
 	granted := pooling.Peak(o.contract.Doc, products)
 	options := o.poolOptions
 	switch {
-	case len(lots) == 0 && options.ValidUntilMs != 0:
+	case len(neededPools) == 0 && options.ValidUntilMs != 0:
 		return invalidFieldProblem("valid_until",
 			"Set the expiry date in the contract instead.",
 			"The contract has only named users, so there is no pool to set an expiry for.")
@@ -31,28 +31,28 @@ func (o *order) checkPoolOptions() error {
 			"The pool's expiry is in the past.")
 	case options.Size == 0:
 		// The order sets no size, so there is nothing more to check.
-	case len(lots) != 1:
-		return invalidFieldProblem("size", next,
-			"You can set a size only if the contract needs exactly one pool, but it needs %d.", len(lots))
+	case len(neededPools) != 1:
+		return invalidFieldProblem("size", sizeAdvice,
+			"You can set a size only if the contract needs exactly one pool, but it needs %d.", len(neededPools))
 	case options.Size > granted:
-		return invalidFieldProblem("size", next,
+		return invalidFieldProblem("size", sizeAdvice,
 			"A size of %d is more than the %d that the contract grants.", options.Size, granted)
 	}
 	return nil
 }
 
 // hideUsers takes the access rules, which name people, out of a pool.
-func hideUsers(p seats.PoolStatus) seats.PoolStatus {
-	pool := *p.Pool
+func hideUsers(status seats.PoolStatus) seats.PoolStatus {
+	pool := *status.Pool
 	pool.Pool = proto.CloneOf(pool.Pool)
 	pool.Restriction = nil
 	pool.Limits = nil
 	pool.Note = ""
-	for _, x := range pool.Products {
-		x.Restriction = nil
-		x.BorrowRestriction = nil
-		x.Reservations = nil
+	for _, product := range pool.Products {
+		product.Restriction = nil
+		product.BorrowRestriction = nil
+		product.Reservations = nil
 	}
-	p.Pool = &pool
-	return p
+	status.Pool = &pool
+	return status
 }

@@ -21,18 +21,18 @@ const unfinishedNote = "This pool is being set up. If this note stays, add the c
 
 // loadInSteps loads the contract, and defines its pools.
 func (o *order) loadInSteps() error {
-	trial := *o.plan
-	trial.steps = nil
+	simulation := *o.plan
+	simulation.steps = nil
 	withOrder := proto.CloneOf(o.loadCommand)
 	withOrder.Order = o.poolOptions
 	body := &fsmpb.Body{Kind: &fsmpb.Body_PutContract{PutContract: withOrder}}
-	if err := trial.addStep(o.stepID("trial"), body); err != nil {
+	if err := simulation.addStep(o.stepID("trial"), body); err != nil {
 		return err
 	}
 	var pools []*fsmpb.Pool
 	if !o.alreadyLoaded || !o.previous.Pooled {
-		pools = convert.List(trial.state.ContractPools(o.contract.Key()), func(p *seats.Pool) *fsmpb.Pool {
-			return withoutFollowing(trial.state, p)
+		pools = convert.List(simulation.state.ContractPools(o.contract.Key()), func(p *seats.Pool) *fsmpb.Pool {
+			return withoutFollowing(simulation.state, p)
 		})
 	}
 	for _, p := range pools {
@@ -53,39 +53,39 @@ func (o *order) loadInSteps() error {
 
 // withoutFollowing returns a pool's definition without the setting Follow, which older nodes don't know. The
 // setting lets a pool grow with its contracts, so a shared pool gets the largest size that it will need instead.
-func withoutFollowing(v *fsm.View, p *seats.Pool) *fsmpb.Pool {
-	next := proto.CloneOf(p.Pool)
-	next.Follow = nil
-	if p.GetFollow() && p.Shared {
-		next.Size = max(next.Size, pooling.PeakSize(&v.Tables, p))
+func withoutFollowing(v *fsm.View, pool *seats.Pool) *fsmpb.Pool {
+	definition := proto.CloneOf(pool.Pool)
+	definition.Follow = nil
+	if pool.GetFollow() && pool.Shared {
+		definition.Size = max(definition.Size, pooling.PeakSize(&v.Tables, pool))
 	}
-	return next
+	return definition
 }
 
 // enlargeFirst enlarges a shared pool before the revision is loaded. Afterwards, a retry of an interrupted order
 // would count as a repeat and leave the pool alone.
 func (o *order) enlargeFirst(wanted *fsmpb.Pool) error {
-	p := o.state.PoolDefinition(wanted.Name)
-	if p == nil || !p.Shared || !p.DrawsOn(o.contract.Key()) {
+	current := o.state.PoolDefinition(wanted.Name)
+	if current == nil || !current.Shared || !current.DrawsOn(o.contract.Key()) {
 		return nil
 	}
-	next := proto.CloneOf(p.Pool)
-	next.Size = max(p.Size, wanted.Size)
-	next.ValidUntilMs = wanted.ValidUntilMs
-	return o.changePool("enlarge", p, next)
+	enlarged := proto.CloneOf(current.Pool)
+	enlarged.Size = max(current.Size, wanted.Size)
+	enlarged.ValidUntilMs = wanted.ValidUntilMs
+	return o.changePool("enlarge", current, enlarged)
 }
 
 // definePool creates or changes a pool. A pool becomes shared if the earlier rules can't allocate its seats.
-func (o *order) definePool(next *fsmpb.Pool) error {
-	p := o.state.PoolDefinition(next.Name)
-	if p == nil {
-		next.Note = unfinishedNote
-		return o.putPool(o.stepID("make", next.Name), &fsmpb.PutPool{Pool: next, Create: true})
+func (o *order) definePool(wanted *fsmpb.Pool) error {
+	current := o.state.PoolDefinition(wanted.Name)
+	if current == nil {
+		wanted.Note = unfinishedNote
+		return o.putPool(o.stepID("make", wanted.Name), &fsmpb.PutPool{Pool: wanted, Create: true})
 	}
-	err := o.changePool("join", p, next)
+	err := o.changePool("join", current, wanted)
 	if err != nil && problems.From(err).Code == apiv1.CodeContractExhausted {
-		next.Shared = true
-		return o.changePool("join", p, next)
+		wanted.Shared = true
+		return o.changePool("join", current, wanted)
 	}
 	return err
 }
@@ -96,26 +96,26 @@ func (o *order) putPool(requestKey string, command *fsmpb.PutPool) error {
 }
 
 // changePool adds a step that replaces a pool, unless nothing would change.
-func (o *order) changePool(step string, p *seats.Pool, next *fsmpb.Pool) error {
-	if proto.Equal(next, p.Pool) {
+func (o *order) changePool(step string, current *seats.Pool, wanted *fsmpb.Pool) error {
+	if proto.Equal(wanted, current.Pool) {
 		return nil
 	}
-	return o.putPool(o.stepID(step, p.Name, p.Revision), &fsmpb.PutPool{Pool: next, Expected: p.Revision})
+	return o.putPool(o.stepID(step, current.Name, current.Revision), &fsmpb.PutPool{Pool: wanted, Expected: current.Revision})
 }
 
 // activatePools activates the pools that were created in steps, also by an interrupted request.
 func (o *order) activatePools() error {
-	for _, p := range o.pools() {
-		if p.Note != unfinishedNote {
+	for _, pool := range o.pools() {
+		if pool.Note != unfinishedNote {
 			continue
 		}
-		activate := &fsmpb.Body_ActivatePool{ActivatePool: &fsmpb.ActivatePool{Pool: p.Name, Active: true}}
-		if err := o.addStep(o.stepID("start", p.Name), &fsmpb.Body{Kind: activate}); err != nil {
+		activate := &fsmpb.Body_ActivatePool{ActivatePool: &fsmpb.ActivatePool{Pool: pool.Name, Active: true}}
+		if err := o.addStep(o.stepID("start", pool.Name), &fsmpb.Body{Kind: activate}); err != nil {
 			return err
 		}
-		next := proto.CloneOf(p.Pool.Pool)
-		next.Note = ""
-		if err := o.putPool(o.stepID("finish", p.Name), &fsmpb.PutPool{Pool: next}); err != nil {
+		withoutNote := proto.CloneOf(pool.Pool.Pool)
+		withoutNote.Note = ""
+		if err := o.putPool(o.stepID("finish", pool.Name), &fsmpb.PutPool{Pool: withoutNote}); err != nil {
 			return err
 		}
 	}

@@ -19,42 +19,42 @@ import (
 
 // userWarnings warns if the order's named users may not be available to the instance that they were bought for
 // (rule I8).
-func (o *order) userWarnings() (list []string) {
-	c := o.state.ContractNamed(o.contract.Key())
-	if c == nil || len(c.Users) == 0 {
+func (o *order) userWarnings() (warnings []string) {
+	contract := o.state.ContractNamed(o.contract.Key())
+	if contract == nil || len(contract.Users) == 0 {
 		return nil
 	}
-	warn := func(format string, args ...any) { list = append(list, fmt.Sprintf(format, args...)) }
-	if separate := o.state.SeparateFrom(c.Key()); len(separate) > 0 {
-		next := "sign revisions of these contracts that name the same application"
+	warn := func(format string, args ...any) { warnings = append(warnings, fmt.Sprintf(format, args...)) }
+	if separate := o.state.SeparateFrom(contract.Key()); len(separate) > 0 {
+		advice := "sign revisions of these contracts that name the same application"
 		if !o.state.Follows(rules.InstancesFollowContracts) {
-			next = "finalise the cluster's upgrade. A purchase then takes over from a trial; otherwise " + next
+			advice = "finalise the cluster's upgrade. A purchase then takes over from a trial; otherwise " + advice
 		}
 		warn("The instances of %s can't use the named users of %s. If they should, %s.",
-			humanize.AbbreviateList(separate), c.Key(), next)
+			humanize.AbbreviateList(separate), contract.Key(), advice)
 	}
-	group := o.state.GroupOf(c.Key())
-	others := slices.DeleteFunc(group.Keys(), func(key string) bool { return key == c.Key() })
-	if len(others) > 0 && c.Doc.Application == "" {
+	group := o.state.GroupOf(contract.Key())
+	others := slices.DeleteFunc(group.Keys(), func(key string) bool { return key == contract.Key() })
+	if len(others) > 0 && contract.Doc.Application == "" {
 		warn("The named users of %s add up with those of %s. If they are for different applications, "+
-			"sign revisions that set application.", c.Key(), humanize.AbbreviateList(others))
+			"sign revisions that set application.", contract.Key(), humanize.AbbreviateList(others))
 	}
-	for _, first := range group {
-		end := bindingEnd(first)
-		bindingEndsEarlier := first.Binding != "" && end.Before(c.Ends())
-		if !bindingEndsEarlier || len(o.state.Instances(first.Key(), 0, 1)) == 0 {
+	for _, other := range group {
+		end := bindingEnd(other)
+		bindingEndsEarlier := other.Binding != "" && end.Before(contract.Ends())
+		if !bindingEndsEarlier || len(o.state.Instances(other.Key(), 0, 1)) == 0 {
 			continue
 		}
-		if c.Binding == "" {
+		if contract.Binding == "" {
 			warn("Contract %s isn't bound to this cluster, so an application that verifies your key can't use it "+
-				"after %s. Sign it again with cluster_key.", c.Key(), humanize.LastDay(end))
+				"after %s. Sign it again with cluster_key.", contract.Key(), humanize.LastDay(end))
 			continue
 		}
 		warn("An application that verifies your key with the client of licet 0.5.0 or earlier works only until %s. "+
 			"Update the application, or extend contract %s with 0 users and no trial_days.",
-			humanize.LastDay(end), first.Key())
+			humanize.LastDay(end), other.Key())
 	}
-	return list
+	return warnings
 }
 
 // bindingEnd returns until when a contract's binding is valid. A trial's binding has the signed expiry, which can be
@@ -68,18 +68,18 @@ func bindingEnd(c *contracts.Contract) time.Time {
 
 // waitingWarnings names the instances in which users from lists wait although licenses are free. licet can't know
 // whether the directory still lists those users, so an order doesn't activate them (rule A3).
-func (o *order) waitingWarnings() (list []string) {
-	for _, i := range o.state.InstancesOf(o.state.GroupOf(o.contract.Key()), math.MaxInt) {
-		status, _ := o.state.Instance(i.Serial)
-		for _, free := range o.state.Limits(i).Above(status.Active) {
-			served := min(free.N, o.state.Shortage(i.Serial, free.Name).Waiting)
-			queued := o.state.CountAccounts(i.Serial, accounts.QueuedIn, free.Name)
-			if n := contracts.Excess(served, queued); n > 0 {
-				list = append(list, fmt.Sprintf("In area %s of instance %s, %s can now get a license, "+
+func (o *order) waitingWarnings() (warnings []string) {
+	for _, instance := range o.state.InstancesOf(o.state.GroupOf(o.contract.Key()), math.MaxInt) {
+		status, _ := o.state.Instance(instance.Serial)
+		for _, free := range o.state.Limits(instance).Above(status.Active) {
+			licensable := min(free.N, o.state.Shortage(instance.Serial, free.Name).Waiting)
+			queued := o.state.CountAccounts(instance.Serial, accounts.QueuedIn, free.Name)
+			if fromLists := contracts.Excess(licensable, queued); fromLists > 0 {
+				warnings = append(warnings, fmt.Sprintf("In area %s of instance %s, %s can now get a license, "+
 					"with the next sync or with \"Activate waiting users\" in the console.",
-					free.Name, i.Name, humanize.Plural(n, "waiting user")))
+					free.Name, instance.Name, humanize.Plural(fromLists, "waiting user")))
 			}
 		}
 	}
-	return list
+	return warnings
 }

@@ -31,9 +31,9 @@ func (o *order) warnings() []string {
 // same start as the order's is only amended, and gets no warning (rule C3).
 func (o *order) revisionWarnings() (list []string) {
 	var amended uint64
-	for x := o.previous; x != nil; x = x.Next {
-		if x.StartMs() == o.contract.StartMs() {
-			amended = x.Doc.Revision
+	for earlier := o.previous; earlier != nil; earlier = earlier.Next {
+		if earlier.StartMs() == o.contract.StartMs() {
+			amended = earlier.Doc.Revision
 		}
 	}
 	for _, step := range o.steps {
@@ -96,12 +96,12 @@ func (o *order) seatWarnings() (list []string) {
 		list = append(list, fmt.Sprintf(text, humanize.AbbreviateList(missing)))
 	}
 	start := max(o.contract.StartMs(), o.state.Now.WallMs)
-	for _, x := range pooling.ShortfallsAt(&o.state.Tables, o.customer, start) {
+	for _, shortfall := range pooling.ShortfallsAt(&o.state.Tables, o.customer, start) {
 		// If nothing is usable, another warning has the reason.
-		unexplained := x.Usable > 0 && o.poolOptions.Size == 0
-		if unexplained && slices.Contains(x.Contracts, o.contract.Key()) {
+		unexplained := shortfall.Usable > 0 && o.poolOptions.Size == 0
+		if unexplained && slices.Contains(shortfall.Contracts, o.contract.Key()) {
 			list = append(list, fmt.Sprintf("The pools of %s have room for only %d of the %d that were bought. "+
-				"`licet doctor` says what limits them.", x.Product, x.Usable, x.Bought))
+				"`licet doctor` says what limits them.", shortfall.Product, shortfall.Usable, shortfall.Bought))
 		}
 	}
 	return list
@@ -110,13 +110,13 @@ func (o *order) seatWarnings() (list []string) {
 // unpooledProducts returns the order's products that are in no pool. The products of a future revision get their
 // pools when it starts, provided that the upgrade is finalised.
 func (o *order) unpooledProducts() []string {
-	c := o.currentRevision()
+	current := o.currentRevision()
 	switch {
-	case c.HasEnded(o.state.Now):
+	case current.HasEnded(o.state.Now):
 		return nil
 	case o.loadCommand.Order == nil:
 		return pooling.Unpooled(&o.state.Tables, o.contract)
 	default:
-		return pooling.Unpooled(&o.state.Tables, c)
+		return pooling.Unpooled(&o.state.Tables, current)
 	}
 }

@@ -73,9 +73,9 @@ func (s *service) proposeWithinQuota(c *call, command *fsmpb.Command, body *fsmp
 	}
 	writes := updateBucket(c.quotaOwner(), daily)
 	renewals := updateBucket("renewals of "+c.quotaOwner(), daily*renewalsPerWrite)
-	renews, returns := classifyWrite(body)
+	isRenewal, isCheckIn := classifyWrite(body)
 	minTokens := 1
-	if renews || returns {
+	if isRenewal || isCheckIn {
 		// Programs can still renew and check in after another of the customer's programs has used up
 		// the quota.
 		minTokens = -burst
@@ -83,14 +83,14 @@ func (s *service) proposeWithinQuota(c *call, command *fsmpb.Command, body *fsmp
 	switch {
 	case writes.TokensAt(now) < float64(minTokens):
 		return nil, s.writeQuotaProblem(c, "writes", daily, burst, limits.TimeUntilTokens(writes, minTokens, now))
-	case renews && renewals.TokensAt(now) < 1:
+	case isRenewal && renewals.TokensAt(now) < 1:
 		wait := limits.TimeUntilTokens(renewals, 1, now)
 		return nil, s.writeQuotaProblem(c, "renewals", daily*renewalsPerWrite, burst, wait)
 	}
 	outcome, err := s.proposeCommand(c, command)
 	isRefused := func(x *fsmpb.Outcome) bool { return x.GetRefusal() != nil }
 	chargedBucket := writes
-	if renews && !isRefused(outcome) && !slices.ContainsFunc(outcome.GetBulk().GetOutcomes(), isRefused) {
+	if isRenewal && !isRefused(outcome) && !slices.ContainsFunc(outcome.GetBulk().GetOutcomes(), isRefused) {
 		chargedBucket = renewals
 	}
 	mayBeApplied := err == nil || problems.From(err).Code == apiv1.CodeOutcomeUnknown
@@ -102,7 +102,7 @@ func (s *service) proposeWithinQuota(c *call, command *fsmpb.Command, body *fsmp
 }
 
 // classifyWrite reports whether a command only keeps leases and tickets alive, or only checks seats in.
-func classifyWrite(body *fsmpb.Body) (renews, returns bool) {
+func classifyWrite(body *fsmpb.Body) (isRenewal, isCheckIn bool) {
 	items := body.GetBulk().GetItems()
 	if items == nil {
 		items = []*fsmpb.Body{body}

@@ -70,9 +70,9 @@ func (r *removal) markRemoved() error {
 }
 
 func (r *removal) revokeTokens() error {
-	for _, x := range r.state.TokensForCustomer(r.result.Customer) {
-		body := &fsmpb.Body{Kind: &fsmpb.Body_RevokeToken{RevokeToken: &fsmpb.RevokeToken{Token: x.ID}}}
-		if err := r.addStep(r.stepID("token", x.ID), body); err != nil {
+	for _, token := range r.state.TokensForCustomer(r.result.Customer) {
+		body := &fsmpb.Body{Kind: &fsmpb.Body_RevokeToken{RevokeToken: &fsmpb.RevokeToken{Token: token.ID}}}
+		if err := r.addStep(r.stepID("token", token.ID), body); err != nil {
 			return err
 		}
 		r.result.Tokens++
@@ -133,19 +133,19 @@ func (r *removal) deleteGroups() error {
 // reportBorrows tells the caller how long borrowed seats keep working offline.
 func (r *removal) reportBorrows() {
 	var borrows uint64
-	var last time.Time
+	var lastExpiry time.Time
 	for _, lease := range convert.List(r.initialState.Leases(seats.LeaseFilter{Limit: math.MaxInt}), convert.Lease) {
 		if !lease.Borrow {
 			continue
 		}
 		borrows += lease.Count
-		if lease.Ends.After(last) {
-			last = lease.Ends
+		if lease.Ends.After(lastExpiry) {
+			lastExpiry = lease.Ends
 		}
 	}
 	if borrows > 0 {
 		r.addRemainder("borrowed_seats", humanize.Plural(borrows, "borrowed seat"),
-			"A borrowed seat works offline until it expires. The last one expires on "+humanize.LastDay(last)+".")
+			"A borrowed seat works offline until it expires. The last one expires on "+humanize.LastDay(lastExpiry)+".")
 	}
 }
 
@@ -158,10 +158,10 @@ func (r *removal) reportKeptRecords() {
 		r.addRemainder("contracts", "The customer's name, and its contracts ("+strings.Join(contracts, ", ")+")",
 			"They keep a repeated order from bringing the customer back, and a new buyer from getting its history.")
 	}
-	kept := "It is kept for ever, unless you set a retention period."
+	retention := "It is kept for ever, unless you set a retention period."
 	if days := r.state.Settings().RetentionDays; days != base.ForEver {
-		kept = "It is deleted after the retention period of " + humanize.Plural(days, "day") + "."
+		retention = "It is deleted after the retention period of " + humanize.Plural(days, "day") + "."
 	}
 	r.addRemainder("history", "The history in the audit trail and in backups, with the users' names",
-		kept+" To erase a user now, run `licet person forget` with --customer.")
+		retention+" To erase a user now, run `licet person forget` with --customer.")
 }

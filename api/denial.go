@@ -63,19 +63,19 @@ type personKey struct{ customer, name string }
 type deniedPeople struct{ unserved, lockedOut map[personKey]bool }
 
 // add reports whether a denial still needs attention, and if so counts the denied person.
-func (p deniedPeople) add(d *seats.Denial, hosted bool, nowMs int64) bool {
-	code := refusals.Code(d.Refusal.GetCode())
-	unavoidable := code.Is(unavoidableDenials) || d.LacksSeats()
-	recent := nowMs-d.LastMs < base.HourMs
-	if d.ServedMs != 0 || d.Queued || code == refusals.PersonBlocked {
+func (p deniedPeople) add(denial *seats.Denial, hosted bool, nowMs int64) bool {
+	code := refusals.Code(denial.Refusal.GetCode())
+	unavoidable := code.Is(unavoidableDenials) || denial.LacksSeats()
+	recent := nowMs-denial.LastMs < base.HourMs
+	if denial.ServedMs != 0 || denial.Queued || code == refusals.PersonBlocked {
 		return false
 	}
 	if !recent && !unavoidable {
 		return false
 	}
-	person := personKey{name: d.Person()}
+	person := personKey{name: denial.Person()}
 	if hosted {
-		person.customer = d.Customer
+		person.customer = denial.Customer
 	}
 	p.unserved[person] = true
 	if recent && unavoidable {

@@ -25,13 +25,13 @@ func knownCluster(c *call) string {
 
 // checkCluster rejects a request that is meant for another cluster, whose node once had this
 // address. It comes before authentication, because two clusters can accept the same token.
-func (s *service) checkCluster(known string) error {
-	if known == "" {
+func (s *service) checkCluster(clusterHeader string) error {
+	if clusterHeader == "" {
 		return nil
 	}
-	intended, _, named := strings.Cut(known, "/")
+	intended, _, hasID := strings.Cut(clusterHeader, "/")
 	actual := s.Node.View().ClusterID()
-	if !named || actual == "" || intended == actual {
+	if !hasID || actual == "" || intended == actual {
 		return nil
 	}
 	p := problems.Unauthorized(problems.ChallengeInvalid,
@@ -43,13 +43,13 @@ func (s *service) checkCluster(known string) error {
 
 // setEndpointHeaders adds the members' addresses to the response, if the caller wants them and its list
 // is out of date (rule E5).
-func (s *service) setEndpointHeaders(c *call, known string) {
-	if known == "" {
+func (s *service) setEndpointHeaders(c *call, clusterHeader string) {
+	if clusterHeader == "" {
 		return
 	}
 	urls, digest := s.Node.Endpoints()
 	cluster := s.Node.View().ClusterID()
-	_, knownDigest, _ := strings.Cut(known, "/")
+	_, knownDigest, _ := strings.Cut(clusterHeader, "/")
 	if urls == nil || cluster == "" || knownDigest == digest {
 		return
 	}

@@ -28,11 +28,11 @@ func (f *eventFilter) matches(entry *trail.Write, seen *seatOwners) (bool, error
 	if !f.needsOwners() && f.ticket == 0 {
 		return true, nil
 	}
-	list, err := subject.Decisions(entry)
+	decisions, err := subject.Decisions(entry)
 	matches := false
-	for _, m := range subject.SeatReferences(list) {
-		seen.remember(m)
-		matches = matches || f.matchesReference(seen.addOwner(m))
+	for _, ref := range subject.SeatReferences(decisions) {
+		seen.remember(ref)
+		matches = matches || f.matchesReference(seen.addOwner(ref))
 	}
 	return matches, err
 }

@@ -58,16 +58,16 @@ type eventStream struct {
 // followEvents starts an event stream. It does all checks first, while it can still respond with an
 // error.
 func (s *service) followEvents(c *call) (*response, error) {
-	e := &eventStream{service: s, call: c}
-	after, resumes, err := e.parseRequest()
+	stream := &eventStream{service: s, call: c}
+	after, resumes, err := stream.parseRequest()
 	if err != nil {
 		return nil, err
 	}
-	v, err := e.setStart(after, resumes)
+	v, err := stream.setStart(after, resumes)
 	if err != nil {
 		return nil, err
 	}
-	e.rememberView(v)
+	stream.rememberView(v)
 	release, err := s.beginWait(c)
 	if err != nil {
 		return nil, err
@@ -75,7 +75,7 @@ func (s *service) followEvents(c *call) (*response, error) {
 	s.recordTrailAccess(c, false)
 	return okResponse(streamedBody{eventType, func(w io.Writer) error {
 		defer release()
-		if err := e.run(w); !errors.Is(err, errStreamEnded) {
+		if err := stream.run(w); !errors.Is(err, errStreamEnded) {
 			return err
 		}
 		return nil
@@ -84,23 +84,23 @@ func (s *service) followEvents(c *call) (*response, error) {
 
 // parseRequest parses the request's filter and the entry to resume after.
 func (e *eventStream) parseRequest() (after uint64, resumes bool, err error) {
-	q := e.call.query
+	query := e.call.query
 	e.filter = eventFilter{
-		auditFilter: readAuditFilter(q),
-		pool:        q.Text("pool", signed.CheckName),
-		user:        names.Key(q.Text("user", request.Normalised(plain.CheckLine))),
-		ticket:      q.Number("ticket", 1, request.MaxID, 0),
+		auditFilter: readAuditFilter(query),
+		pool:        query.Text("pool", signed.CheckName),
+		user:        names.Key(query.Text("user", request.Normalised(plain.CheckLine))),
+		ticket:      query.Number("ticket", 1, request.MaxID, 0),
 	}
-	after = q.Number("after", 0, request.MaxID, 0)
-	resumes = q.Values.Has("after")
+	after = query.Number("after", 0, request.MaxID, 0)
+	resumes = query.Values.Has("after")
 	// A browser reconnects with the same URL, and sends its position in this header.
 	if last := e.call.Header.Values("Last-Event-ID"); len(last) > 0 {
 		if after, err = request.ParseUint(strings.Join(last, ","), 0, request.MaxID); err != nil {
-			q.Reject("Last-Event-ID", "Last-Event-ID: "+err.Error())
+			query.Reject("Last-Event-ID", "Last-Event-ID: "+err.Error())
 		}
 		resumes = true
 	}
-	return after, resumes, q.Err()
+	return after, resumes, query.Err()
 }
 
 // setStart sets the stream's starting position. It uses a linearizable read, so that it sees every
@@ -167,8 +167,8 @@ func (e *eventStream) run(w io.Writer) error {
 
 // sendBatch sends the next batch of entries from a view, and reports whether more may follow.
 func (e *eventStream) sendBatch(w io.Writer, v *fsm.View) (more bool, err error) {
-	last, _, _ := v.Chain()
-	if e.position >= last {
+	lastSeq, _, _ := v.Chain()
+	if e.position >= lastSeq {
 		e.rememberView(v)
 		return false, nil
 	}
@@ -178,15 +178,15 @@ func (e *eventStream) sendBatch(w io.Writer, v *fsm.View) (more bool, err error)
 	}
 	e.owners.after = v
 
-	for _, row := range entries {
-		if row.FirstSeq() > e.position+1 || e.mustEnd() {
+	for _, entry := range entries {
+		if entry.FirstSeq() > e.position+1 || e.mustEnd() {
 			// If an entry is missing, the client gets an error about it when it reconnects.
 			return false, errStreamEnded
 		}
-		if err := e.sendEvent(w, row, v); err != nil {
+		if err := e.sendEvent(w, entry, v); err != nil {
 			return false, err
 		}
-		e.position = row.Seq
+		e.position = entry.Seq
 	}
 	if len(entries) == 0 {
 		return false, errStreamEnded
@@ -213,12 +213,12 @@ func (e *eventStream) rememberView(v *fsm.View) {
 }
 
 // sendEvent sends an entry as an event if it passes the filter.
-func (e *eventStream) sendEvent(w io.Writer, row *trail.Write, v *fsm.View) error {
-	matches, err := e.filter.matches(row, &e.owners)
+func (e *eventStream) sendEvent(w io.Writer, entry *trail.Write, v *fsm.View) error {
+	matches, err := e.filter.matches(entry, &e.owners)
 	if err != nil || !matches {
 		return err
 	}
-	event, err := convert.Event(row, v)
+	event, err := convert.Event(entry, v)
 	if err != nil {
 		return err
 	}
@@ -226,7 +226,7 @@ func (e *eventStream) sendEvent(w io.Writer, row *trail.Write, v *fsm.View) erro
 	if err != nil {
 		return err
 	}
-	return e.printf(w, "id: %d\nevent: %s\ndata: %s\n", row.Seq, event.Event, text)
+	return e.printf(w, "id: %d\nevent: %s\ndata: %s\n", entry.Seq, event.Event, text)
 }
 
 // printf writes to the stream with a deadline of eventWriteTimeout.
@@ -255,8 +255,8 @@ func (e *eventStream) sendHeartbeat(w io.Writer) error {
 // draining, or the API token was revoked or has expired.
 func (e *eventStream) mustEnd() bool {
 	if e.call.principal.Kind == roles.ByToken {
-		x := e.service.Node.View().TokenOfActor(e.call.actor)
-		if x == nil || x.RevokedMs != 0 || x.Expired(e.service.Node.Wall().UnixMilli()) {
+		token := e.service.Node.View().TokenOfActor(e.call.actor)
+		if token == nil || token.RevokedMs != 0 || token.Expired(e.service.Node.Wall().UnixMilli()) {
 			return true
 		}
 	}
@@ -279,13 +279,13 @@ func (e *eventStream) waitForEntries() error {
 	}
 	// Pause briefly, so that a burst of entries goes out in one flush.
 	pace.Sleep(e.call.ctx, waiters.CheckInterval)
-	condition := func(v *fsm.View) bool {
+	hasNewEntries := func(v *fsm.View) bool {
 		last, _, _ := v.Chain()
 		return last > e.position
 	}
-	changed, leave := e.service.waiters.Subscribe(condition)
-	defer leave()
-	if !condition(e.service.Node.View()) {
+	changed, unsubscribe := e.service.waiters.Subscribe(hasNewEntries)
+	defer unsubscribe()
+	if !hasNewEntries(e.service.Node.View()) {
 		select {
 		case <-changed:
 		case <-time.After(time.Until(e.lastHeartbeat.Add(heartbeatInterval))):

@@ -70,12 +70,12 @@ func (s *service) withObservability(next http.Handler) http.Handler {
 			id:             ulid.Make().String(),
 			began:          began,
 		}
-		h := &ex.header
-		h.Set("Licet-Request-Id", ex.id)
-		h.Set("Licet-Node", s.Node.ID())
+		header := &ex.header
+		header.Set("Licet-Request-Id", ex.id)
+		header.Set("Licet-Node", s.Node.ID())
 		// Responses can contain license keys.
-		h.Set("Cache-Control", "no-store")
-		h.Set("X-Content-Type-Options", "nosniff")
+		header.Set("Cache-Control", "no-store")
+		header.Set("X-Content-Type-Options", "nosniff")
 		s.Meter.Began()
 		// gofail: var requestReceived struct{}
 		defer func() {
@@ -167,33 +167,33 @@ type streamedBody struct {
 
 // writeProblem writes an error as a problem response.
 func (s *service) writeProblem(w http.ResponseWriter, r *http.Request, err error) {
-	p := problems.From(err)
+	problem := problems.From(err)
 	ex := exchangeOf(w)
-	ex.code = p.Code
-	h := w.Header()
-	status := p.Status()
+	ex.code = problem.Code
+	header := w.Header()
+	status := problem.Status()
 	switch status {
 	case http.StatusUnauthorized, http.StatusForbidden:
-		if p.Challenge != "" {
-			h.Set("WWW-Authenticate", p.Challenge)
+		if problem.Challenge != "" {
+			header.Set("WWW-Authenticate", problem.Challenge)
 		}
 	case http.StatusServiceUnavailable, http.StatusTooManyRequests:
-		h.Set("Retry-After", strconv.FormatInt(ceilSeconds(p.RetryAfter), 10))
+		header.Set("Retry-After", strconv.FormatInt(ceilSeconds(problem.RetryAfter), 10))
 	}
-	if status >= http.StatusInternalServerError && p.Cause != nil {
-		s.logServerError(r, ex, p)
+	if status >= http.StatusInternalServerError && problem.Cause != nil {
+		s.logServerError(r, ex, problem)
 	}
-	h.Set("Content-Type", "application/problem+json")
-	body := any(p.Body(ex.id))
+	header.Set("Content-Type", "application/problem+json")
+	body := any(problem.Body(ex.id))
 	if scim.Owns(r.URL.Path) {
-		h.Set("Content-Type", scim.MediaType)
-		body = scim.ErrorBody(p.Body(ex.id), p.SCIMType)
+		header.Set("Content-Type", scim.MediaType)
+		body = scim.ErrorBody(problem.Body(ex.id), problem.SCIMType)
 	}
 	text, err := encodeJSON(body)
 	if err != nil {
 		panic(err)
 	}
-	h.Del("Location")
+	header.Del("Location")
 	sendBody(ex, status, text)
 }
 
@@ -201,11 +201,11 @@ func (s *service) writeProblem(w http.ResponseWriter, r *http.Request, err error
 // leader, are only logged at debug level.
 func (s *service) logServerError(r *http.Request, ex *exchange, p *problems.Problem) {
 	level := hclog.Warn
-	var known NodeError
+	var nodeErr NodeError
 	switch {
 	case p.Code == apiv1.CodeInternal:
 		level = hclog.Error
-	case errors.As(p.Cause, &known):
+	case errors.As(p.Cause, &nodeErr):
 		level = hclog.Debug
 	}
 	s.Log.Log(level, "request failed", "request_id", ex.id, "method", r.Method, "path", loggedPath(r),

@@ -78,25 +78,25 @@ func (s *service) find(c *call) (*response, error) {
 	if err != nil {
 		return nil, err
 	}
-	f := &nameSearch{visibility: s.visibilityOf(c, v), pattern: names.PatternOf(text)}
-	f.searchSeats()
-	f.searchHistory()
-	f.searchAccounts()
-	f.searchGroups()
-	f.searchPools()
-	f.searchContracts()
+	search := &nameSearch{visibility: s.visibilityOf(c, v), pattern: names.PatternOf(text)}
+	search.searchSeats()
+	search.searchHistory()
+	search.searchAccounts()
+	search.searchGroups()
+	search.searchPools()
+	search.searchContracts()
 	found := apiv1.Found{
 		People:   []apiv1.FoundPerson{},
 		Machines: []apiv1.FoundMachine{},
-		Pools:    f.pools.names(),
-		Products: f.products.names(),
-		More:     f.people.truncated || f.hosts.truncated || f.pools.truncated || f.products.truncated,
+		Pools:    search.pools.names(),
+		Products: search.products.names(),
+		More:     search.people.truncated || search.hosts.truncated || search.pools.truncated || search.products.truncated,
 	}
-	for _, m := range f.people.list {
+	for _, m := range search.people.list {
 		m.value.Name = m.name
 		found.People = append(found.People, m.value)
 	}
-	for _, m := range f.hosts.list {
+	for _, m := range search.hosts.list {
 		found.Machines = append(found.Machines, apiv1.FoundMachine{Name: m.name, People: m.value.names()})
 	}
 	return okResponse(found), nil
@@ -117,14 +117,14 @@ func (s *nameSearch) matchPerson(name, otherText string) *apiv1.FoundPerson {
 
 // matchRequester records the host and the user of a lease or request if they match and the caller may see them.
 // It returns the user's entry, or nil.
-func (s *nameSearch) matchRequester(user, client, pool string) *apiv1.FoundPerson {
-	rank, onMachine := s.pattern.Rank(client)
-	matches := onMachine || s.pattern.Matches(user)
+func (s *nameSearch) matchRequester(user, host, pool string) *apiv1.FoundPerson {
+	rank, hostMatches := s.pattern.Rank(host)
+	matches := hostMatches || s.pattern.Matches(user)
 	if !matches || !s.seesSeats(s.isSelf(user), pool) {
 		return nil
 	}
-	if onMachine && !auditindex.IsErasedName(user) {
-		if users := s.hosts.findOrInsert(rank, names.LowerASCII(client)); users != nil {
+	if hostMatches && !auditindex.IsErasedName(user) {
+		if users := s.hosts.findOrInsert(rank, names.LowerASCII(host)); users != nil {
 			users.findOrInsert(0, names.Key(user))
 		}
 	}
@@ -134,13 +134,13 @@ func (s *nameSearch) matchRequester(user, client, pool string) *apiv1.FoundPerso
 // searchSeats searches the users and hosts of the current leases and tickets.
 func (s *nameSearch) searchSeats() {
 	visit := func(x seats.SeatUser) {
-		p := s.matchRequester(x.User, x.Client, x.Pool)
+		person := s.matchRequester(x.User, x.Client, x.Pool)
 		switch {
-		case p == nil:
+		case person == nil:
 		case x.Waits:
-			p.Tickets++
+			person.Tickets++
 		default:
-			p.Leases++
+			person.Leases++
 		}
 	}
 	if s.self != "" {
@@ -175,19 +175,19 @@ func (s *nameSearch) searchHistory() {
 		if tooOldToSee || s.predatesPool(requester.Pool, ms) {
 			return
 		}
-		p := s.matchRequester(requester.User, requester.Client, requester.Pool)
-		if p != nil && (p.LastSeen == nil || p.LastSeen.UnixMilli() < ms) {
-			p.LastSeen = new(time.UnixMilli(ms).UTC())
+		person := s.matchRequester(requester.User, requester.Client, requester.Pool)
+		if person != nil && (person.LastSeen == nil || person.LastSeen.UnixMilli() < ms) {
+			person.LastSeen = new(time.UnixMilli(ms).UTC())
 		}
 	}
-	known := s.Node.TrailIndex().VisitRequesters(s.view.VisiblePoolNames(), visit)
-	last, _, _ := s.view.Chain()
+	indexedSeq := s.Node.TrailIndex().VisitRequesters(s.view.VisiblePoolNames(), visit)
+	lastSeq, _, _ := s.view.Chain()
 	// Of the entries that are not indexed yet, read only the newest maxScannedEntries.
-	scanLimitSeq := last - min(last, maxScannedEntries)
-	for _, w := range s.view.WritesAfter(max(known, scanLimitSeq), maxScannedEntries) {
-		if !fold.IsHeartbeat(w) {
-			outcome, _ := w.DecodeOutcome() // an entry that can't be read names nobody
-			auditindex.VisitRequesters(w, outcome, func(requester auditindex.Requester) { visit(requester, w.WallMs) })
+	scanLimitSeq := lastSeq - min(lastSeq, maxScannedEntries)
+	for _, entry := range s.view.WritesAfter(max(indexedSeq, scanLimitSeq), maxScannedEntries) {
+		if !fold.IsHeartbeat(entry) {
+			outcome, _ := entry.DecodeOutcome() // an entry that can't be read names nobody
+			auditindex.VisitRequesters(entry, outcome, func(requester auditindex.Requester) { visit(requester, entry.WallMs) })
 		}
 	}
 }
@@ -197,19 +197,19 @@ func (s *nameSearch) searchAccounts() {
 	if !s.hasRight(roles.MayReadInstance) {
 		return
 	}
-	for _, x := range s.view.Instances("", 0, math.MaxInt) {
-		if !s.seesInstance(x.Serial) {
+	for _, instance := range s.view.Instances("", 0, math.MaxInt) {
+		if !s.seesInstance(instance.Serial) {
 			continue
 		}
-		list, _ := s.view.Accounts(x.Serial, "", math.MaxInt) // empty if the instance manages its own users
-		for _, a := range list {
-			otherText := fullName(a)
-			for _, email := range a.Profile.GetEmails() {
+		list, _ := s.view.Accounts(instance.Serial, "", math.MaxInt) // empty if the instance manages its own users
+		for _, account := range list {
+			otherText := fullName(account)
+			for _, email := range account.Profile.GetEmails() {
 				otherText += " " + email.Value
 			}
-			if p := s.matchPerson(a.Name, otherText); p != nil {
-				p.HasAccount = true
-				p.DisplayName = cmp.Or(p.DisplayName, fullName(a))
+			if person := s.matchPerson(account.Name, otherText); person != nil {
+				person.HasAccount = true
+				person.DisplayName = cmp.Or(person.DisplayName, fullName(account))
 			}
 		}
 	}
@@ -239,28 +239,28 @@ func (s *nameSearch) searchGroups() {
 	}
 }
 
-func (s *nameSearch) matchName(to *topMatches[struct{}], name string) {
+func (s *nameSearch) matchName(matches *topMatches[struct{}], name string) {
 	if rank, found := s.pattern.Rank(name); found {
-		to.findOrInsert(rank, name)
+		matches.findOrInsert(rank, name)
 	}
 }
 
 // searchPools searches the names of pools and products, and the people in the pools' rules.
 func (s *nameSearch) searchPools() {
-	for _, p := range s.view.PoolDefinitions() {
-		covered := s.coversPool(p.Name)
+	for _, pool := range s.view.PoolDefinitions() {
+		covered := s.coversPool(pool.Name)
 		if covered && s.hasRight(roles.MayList) {
-			s.matchListedUsers(p.People())
+			s.matchListedUsers(pool.People())
 		}
 		seesAllUse := covered && (s.seesOthers || s.hasRight(roles.MayReport))
-		seesPool := seesAllUse || s.view.MayReach(s.call.principal, fsm.Reach{Right: roles.MayReadPool, Pool: p.Name})
-		for _, x := range p.Products {
-			if !s.pattern.Matches(p.Name) && !s.pattern.Matches(x.Name) {
+		seesPool := seesAllUse || s.view.MayReach(s.call.principal, fsm.Reach{Right: roles.MayReadPool, Pool: pool.Name})
+		for _, product := range pool.Products {
+			if !s.pattern.Matches(pool.Name) && !s.pattern.Matches(product.Name) {
 				continue
 			}
-			if seesPool || s.mayUse(p, x.Name) {
-				s.matchName(&s.pools, p.Name)
-				s.matchName(&s.products, x.Name)
+			if seesPool || s.mayUse(pool, product.Name) {
+				s.matchName(&s.pools, pool.Name)
+				s.matchName(&s.products, product.Name)
 			}
 		}
 	}
@@ -279,9 +279,9 @@ func (s *nameSearch) searchContracts() {
 	if !s.hasRight(roles.MayReadContracts) {
 		return
 	}
-	for _, x := range s.view.Contracts("", math.MaxInt) {
-		if s.view.MayReach(s.call.principal, fsm.Reach{Right: roles.MayReadContracts, Contract: x.Key()}) {
-			for name := range x.Doc.Products {
+	for _, contract := range s.view.Contracts("", math.MaxInt) {
+		if s.view.MayReach(s.call.principal, fsm.Reach{Right: roles.MayReadContracts, Contract: contract.Key()}) {
+			for name := range contract.Doc.Products {
 				s.matchName(&s.products, name)
 			}
 		}

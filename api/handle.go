@@ -37,8 +37,8 @@ func (s *service) newHandle(c *call, item int) (string, error) {
 	}
 	// A caller with a company sign-in gets a longer handle, but only once the upgrade is finalised. Until
 	// then, a retry through a node of an earlier release must get the same handle.
-	adopted, err := s.followsRules(c, rules.HandlesOutlastSignIns)
-	if !adopted {
+	finalised, err := s.followsRules(c, rules.HandlesOutlastSignIns)
+	if !finalised {
 		return handle, err
 	}
 	return s.newSignInHandle(c, signInPrefix, handle)
@@ -71,10 +71,10 @@ func (c *call) checkHandle() {
 
 // maySeeOwner reports whether the caller may see who owns a lease or ticket. A client token without
 // a fixed user is installed on every desktop, so its caller must also present the handle.
-func (c *call) maySeeOwner(held []byte) bool {
+func (c *call) maySeeOwner(storedHash []byte) bool {
 	if c.principal.Role != roles.Client || c.principal.Scope.User != "" {
 		return true
 	}
 	presented := hashHandle(c.Header.Get(handleHeader))
-	return subtle.ConstantTimeCompare(presented, held) == 1
+	return subtle.ConstantTimeCompare(presented, storedHash) == 1
 }

@@ -69,16 +69,16 @@ func (s *service) handleMAC(content string) (string, error) {
 // leases, so their next renewal fails authentication. If the renewal has the right handle, the error reports the
 // block instead, and the program stops at once (rule R7).
 func (s *service) authenticateForRoute(c *call, rt *route) (roles.Principal, error) {
-	p, err := s.authenticateCallerOrHandle(c, rt)
+	principal, err := s.authenticateCallerOrHandle(c, rt)
 	if err == nil || !rt.held || !strings.HasSuffix(c.URL.Path, "/renew") {
-		return p, err
+		return principal, err
 	}
 	lease, _ := strconv.ParseUint(c.PathValue("lease"), 10, 64) // no lease has the id 0
-	why := s.Node.View().WhyEnded(lease, hashHandle(c.peekHandle(rt)))
-	if refusals.Fact(why, "user_blocked") != nil {
-		return p, problems.FromRefusal(why)
+	endReason := s.Node.View().WhyEnded(lease, hashHandle(c.peekHandle(rt)))
+	if refusals.Fact(endReason, "user_blocked") != nil {
+		return principal, problems.FromRefusal(endReason)
 	}
-	return p, err
+	return principal, err
 }
 
 // authenticateCallerOrHandle authenticates by the request's credentials or its handle. The holder of a sign-in's
@@ -122,52 +122,52 @@ func (c *call) peekHandle(rt *route) string {
 		io.Reader
 		io.Closer
 	}{io.MultiReader(bytes.NewReader(start), c.Body), c.Body}
-	var held apiv1.Held
-	_ = json.Unmarshal(text.Decode(start), &held) // a malformed body has no handle
-	return strings.TrimSpace(held.Handle)
+	var body apiv1.Held
+	_ = json.Unmarshal(text.Decode(start), &body) // a malformed body has no handle
+	return strings.TrimSpace(body.Handle)
 }
 
 // verifyHandle returns the principal for whoever presents a genuine handle of a sign-in. The state machine still
 // checks that the handle belongs to the seat.
-func (s *service) verifyHandle(handle string, seat fsm.Reach) (p roles.Principal, ok bool) {
+func (s *service) verifyHandle(handle string, seat fsm.Reach) (principal roles.Principal, ok bool) {
 	parts := signInHandlePattern().FindStringSubmatch(handle)
 	if parts == nil {
-		return p, false
+		return principal, false
 	}
 	content := parts[signedPart]
 	roleToken := parts[roleTokenPart]
 	pseudonym := parts[pseudonymPart]
 	mac := parts[macPart]
 	v := s.Node.View()
-	stored := v.HandleHash(seat.Lease, seat.Ticket)
-	matches := subtle.ConstantTimeCompare(hashHandle(handle), stored) == 1
+	storedHash := v.HandleHash(seat.Lease, seat.Ticket)
+	hashMatches := subtle.ConstantTimeCompare(hashHandle(handle), storedHash) == 1
 	switch {
-	case matches && strings.HasPrefix(handle, signInPrefix):
+	case hashMatches && strings.HasPrefix(handle, signInPrefix):
 		// The stored hash proves the handle. Unlike the MAC, it stays valid when the cluster's keys change.
-	case !matches && stored != nil && seat.Right == roles.MayReadSeats:
+	case !hashMatches && storedHash != nil && seat.Right == roles.MayReadSeats:
 		// The caller wants to read a seat with the handle of another one.
-		return p, false
+		return principal, false
 	default:
 		// Check the MAC, which still works after the seat has ended, so that its holder can learn the reason.
-		wanted, err := s.handleMAC(content)
-		if err != nil || subtle.ConstantTimeCompare([]byte(mac), []byte(wanted)) != 1 {
-			return p, false
+		expectedMAC, err := s.handleMAC(content)
+		if err != nil || subtle.ConstantTimeCompare([]byte(mac), []byte(expectedMAC)) != 1 {
+			return principal, false
 		}
 	}
-	p = roles.Principal{Kind: roles.ByIssuer, ID: "licet#holder-" + pseudonym, Role: roles.Client}
+	principal = roles.Principal{Kind: roles.ByIssuer, ID: "licet#holder-" + pseudonym, Role: roles.Client}
 	// A seat can move to another pool. A hosted customer's quotas and privacy still apply (rules M6, M7).
-	p.Scope.Pools = []string{roles.AllPools}
-	p.Scope.Customer = v.CallerQuotaCustomer(roles.Scope{Pools: []string{poolOfSeat(v, seat)}})
-	id, _ := strconv.ParseUint(roleToken, 10, 64) // a node wrote it
-	if id == 0 {
-		return p, true
+	principal.Scope.Pools = []string{roles.AllPools}
+	principal.Scope.Customer = v.CallerQuotaCustomer(roles.Scope{Pools: []string{poolOfSeat(v, seat)}})
+	tokenID, _ := strconv.ParseUint(roleToken, 10, 64) // a node wrote it
+	if tokenID == 0 {
+		return principal, true
 	}
-	assigned := v.Token(id)
+	assigned := v.Token(tokenID)
 	if assigned == nil || assigned.Expired(s.Node.Wall().UnixMilli()) {
-		return p, false
+		return principal, false
 	}
-	p.Scope.Customer = cmp.Or(assigned.Scope.Customer, p.Scope.Customer)
-	return p, true
+	principal.Scope.Customer = cmp.Or(assigned.Scope.Customer, principal.Scope.Customer)
+	return principal, true
 }
 
 // poolOfSeat returns the pool of a lease or ticket, or a wildcard if this node doesn't have the seat.

@@ -33,22 +33,22 @@ func (s *service) setHomeNode(c *call, command *fsmpb.Command) {
 		return
 	}
 	if v := s.Node.View(); v.Follows(rules.LeasesRideOutCuts) {
-		home, known := s.isAtCallerSite(c)
+		atCallerSite, siteKnown := s.isAtCallerSite(c)
 		command.Anchor = s.Node.HomeNodeName()
-		command.Away = known && !home && v.Follows(rules.AnchorsKnowSites)
+		command.Away = siteKnown && !atCallerSite && v.Follows(rules.AnchorsKnowSites)
 	}
 }
 
 // isAtCallerSite reports whether this node is at the caller's site (rule S6). known is false if the caller's
 // address is in no site's networks.
-func (s *service) isAtCallerSite(c *call) (home, known bool) {
+func (s *service) isAtCallerSite(c *call) (sameSite, known bool) {
 	address := func() netip.Addr { return request.ParseAddress(request.ClientAddress(c.Request, s.TrustedProxies)) }
 	site := s.Node.View().SiteOf(address)
 	if site == "" {
 		return false, false
 	}
-	own, _, _ := seats.SplitAnchor(s.Node.HomeNodeName())
-	return strings.EqualFold(site, own), true
+	nodeSite, _, _ := seats.SplitAnchor(s.Node.HomeNodeName())
+	return strings.EqualFold(site, nodeSite), true
 }
 
 // renewOrExtend commits a renewal. If the cluster is out of reach, the node may extend the lease by
@@ -90,7 +90,7 @@ func (c *call) localOutcome(outcome *fsmpb.Outcome, cause error) (*fsmpb.Outcome
 
 // awaitHomeNodes waits briefly for a view that includes the outcome and for which isPending returns
 // false. It reports whether such a view arrived in time.
-func (s *service) awaitHomeNodes(c *call, outcome *fsmpb.Outcome, waits func(*fsm.View) bool) bool {
+func (s *service) awaitHomeNodes(c *call, outcome *fsmpb.Outcome, isPending func(*fsm.View) bool) bool {
 	if c.dryRun {
 		return false
 	}
@@ -102,7 +102,7 @@ func (s *service) awaitHomeNodes(c *call, outcome *fsmpb.Outcome, waits func(*fs
 		if err != nil || v.Index() < index {
 			return false
 		}
-		if !waits(v) {
+		if !isPending(v) {
 			return true
 		}
 		index = v.Index() + 1
@@ -144,16 +144,16 @@ func withAwaitedSite(p *problems.Problem, lease uint64, home *fsmpb.AnchorStatus
 
 // isIsolated reports whether this node's status lists a site as isolated.
 func (s *service) isIsolated(c *call, site string) bool {
-	riding := s.Node.Status(c.ctx).Riding
-	return riding != nil && slices.ContainsFunc(*riding, func(x apiv1.RidingSite) bool { return x.Site == site })
+	sites := s.Node.Status(c.ctx).Riding
+	return sites != nil && slices.ContainsFunc(*sites, func(x apiv1.RidingSite) bool { return x.Site == site })
 }
 
 // declareDark handles POST /v1/sites/{site}/dark. It marks a site as down, which frees the seats that are held for
 // it.
 func (s *service) declareDark(c *call) (*response, error) {
 	site := c.PathValue("site")
-	for _, anchor := range s.Node.View().DarkAnchors(site) {
-		if _, node, _ := seats.SplitAnchor(anchor); s.Node.IsHomeNodeReachable(c.ctx, anchor) {
+	for _, homeNode := range s.Node.View().DarkAnchors(site) {
+		if _, node, _ := seats.SplitAnchor(homeNode); s.Node.IsHomeNodeReachable(c.ctx, homeNode) {
 			return nil, problems.Newf(apiv1.CodeSiteAnswers,
 				"Site %s can't be marked as down: its node %s is reachable, so programs may still be running there.",
 				site, node)

@@ -31,8 +31,8 @@ func (s *service) listInstances(c *call) (*response, error) {
 		return nil, err
 	}
 	fetch := func(after uint64, n int) []accounts.InstanceStatus { return v.InstancesUsing(contract, after, n) }
-	covered := func(x accounts.InstanceStatus) bool { return v.Covers(c.principal, x.Site, x.Contract) }
-	found := fetchMatching(after, limit, fetch, func(x accounts.InstanceStatus) uint64 { return x.Serial }, covered)
+	inScope := func(x accounts.InstanceStatus) bool { return v.Covers(c.principal, x.Site, x.Contract) }
+	found := fetchMatching(after, limit, fetch, func(x accounts.InstanceStatus) uint64 { return x.Serial }, inScope)
 	toAPI := func(x accounts.InstanceStatus) apiv1.Instance { return convert.InstanceWithShortages(v, x) }
 	var page apiv1.InstanceList
 	page.Instances, page.Next = buildPage(found, limit, toAPI, func(x apiv1.Instance) uint64 { return x.Serial })
@@ -133,8 +133,8 @@ func (s *service) resizeInstance(c *call) (*response, error) {
 // I14).
 func (s *service) replaceInstanceKey(c *call) (*response, error) {
 	command := &fsmpb.ReplaceLicenseKey{Serial: c.pathNumber("serial")}
-	x, err := s.runAndIssueKey(c, &fsmpb.Body{Kind: &fsmpb.Body_ReplaceLicenseKey{ReplaceLicenseKey: command}})
-	return okResponse(x), err
+	instance, err := s.runAndIssueKey(c, &fsmpb.Body{Kind: &fsmpb.Body_ReplaceLicenseKey{ReplaceLicenseKey: command}})
+	return okResponse(instance), err
 }
 
 // removeInstance handles DELETE /v1/instances/{serial}. It removes an instance.

@@ -11,14 +11,14 @@ func (s *service) getKeys(c *call) (*response, error) {
 	if err != nil {
 		return nil, err
 	}
-	vendors, err := convert.VendorKeys(v, c.principal)
+	vendorKeys, err := convert.VendorKeys(v, c.principal)
 	if err != nil {
 		return nil, err
 	}
 	keys := apiv1.Keys{Cluster: v.ClusterID(), VendorKeys: []apiv1.PublicKey{}}
-	for _, k := range vendors {
-		if k.Revoked == nil {
-			keys.VendorKeys = append(keys.VendorKeys, apiv1.PublicKey{ID: k.ID, Pem: k.Pem, Vendor: k.Vendor})
+	for _, key := range vendorKeys {
+		if key.Revoked == nil {
+			keys.VendorKeys = append(keys.VendorKeys, apiv1.PublicKey{ID: key.ID, Pem: key.Pem, Vendor: key.Vendor})
 		}
 	}
 	if keys.SigningKeys, err = convert.PublicKeys(v.SigningKeys()); err != nil {

@@ -23,32 +23,32 @@ import (
 
 // listLeases handles GET /v1/leases. It lists leases, sorted by id.
 func (s *service) listLeases(c *call) (*response, error) {
-	f := seats.LeaseFilter{
+	filter := seats.LeaseFilter{
 		Pool:    c.query.Text("pool", signed.CheckName),
 		Project: c.query.Text("project", plain.CheckLine),
 		After:   c.query.Number("after", 0, request.MaxID, 0),
 		Named:   readSearch(c.query),
 	}
 	if user := c.query.Text("user", request.Normalised(plain.CheckLine)); user != "" {
-		f.Users = names.Spellings(user)
+		filter.Users = names.Spellings(user)
 	}
 	limit := c.query.PageSize()
-	f.Limit = limit + 1
+	filter.Limit = limit + 1
 	if err := c.query.Err(); err != nil {
 		return nil, err
 	}
-	if c.principal.Scoped() && f.Pool != "" {
-		c.scopeTarget = &fsm.Reach{Right: roles.MayListSeats, Pool: f.Pool}
+	if c.principal.Scoped() && filter.Pool != "" {
+		c.scopeTarget = &fsm.Reach{Right: roles.MayListSeats, Pool: filter.Pool}
 	}
 	v, err := s.readView(c)
 	if err != nil {
 		return nil, err
 	}
 	if c.principal.Scoped() {
-		f.InPool = func(pool string) bool { return v.CoversPool(c.principal, pool) }
+		filter.InPool = func(pool string) bool { return v.CoversPool(c.principal, pool) }
 	}
 	var page apiv1.LeaseList
-	page.Leases, page.Next = buildPage(v.Leases(f), limit, convert.Lease, func(x apiv1.Lease) uint64 { return x.ID })
+	page.Leases, page.Next = buildPage(v.Leases(filter), limit, convert.Lease, func(x apiv1.Lease) uint64 { return x.ID })
 	return okResponse(page), nil
 }
 
@@ -104,11 +104,11 @@ func (s *service) renewLease(c *call) (*response, error) {
 	if c.mayWait, err = request.BoolHeader(c.Header, "Licet-May-Wait"); err != nil {
 		return nil, err
 	}
-	o, err := s.renewOrExtend(c, command)
+	outcome, err := s.renewOrExtend(c, command)
 	if err != nil {
 		return nil, err
 	}
-	return s.withProof(c, okResponse(convert.Renewal(o.GetLease())), o)
+	return s.withProof(c, okResponse(convert.Renewal(outcome.GetLease())), outcome)
 }
 
 // returnLease handles POST /v1/leases/{lease}/return. It checks in a lease, which releases its seats (rule K3).

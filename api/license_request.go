@@ -29,8 +29,8 @@ func (s *service) listRequests(c *call) (*response, error) {
 		return nil, err
 	}
 	if c.principal.Scoped() {
-		if own, refusal := v.Instance(c.principal.Scope.Instance); refusal == nil {
-			contract = cmp.Or(contract, own.Contract)
+		if instance, refusal := v.Instance(c.principal.Scope.Instance); refusal == nil {
+			contract = cmp.Or(contract, instance.Contract)
 		}
 	}
 	// A customer need not name a contract, because the list is filtered below.
@@ -41,9 +41,9 @@ func (s *service) listRequests(c *call) (*response, error) {
 	fetch := func(after uint64, n int) []*accounts.LicenseRequest { return v.LicenseRequests(contract, after, n) }
 	readable := func(x *accounts.LicenseRequest) bool { return c.checkMayReadRequests(v, x.Contract) == nil }
 	found := fetchMatching(after, limit, fetch, func(x *accounts.LicenseRequest) uint64 { return x.ID }, readable)
-	key := func(x apiv1.LicenseRequest) uint64 { return x.ID }
+	cursorOf := func(x apiv1.LicenseRequest) uint64 { return x.ID }
 	var page apiv1.LicenseRequestList
-	page.Requests, page.Next = buildPage(found, limit, convert.LicenseRequest, key)
+	page.Requests, page.Next = buildPage(found, limit, convert.LicenseRequest, cursorOf)
 	return okResponse(page), nil
 }
 

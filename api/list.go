@@ -29,15 +29,15 @@ func buildPage[T, Row any, K comparable](
 // fetchMatching reads page after page until it has limit+1 rows that the caller may see, or the rows run
 // out.
 func fetchMatching[K, T any](
-	after K, limit int, page func(after K, n int) []T, key func(T) K, matches func(T) bool,
+	after K, limit int, fetchPage func(after K, n int) []T, key func(T) K, matches func(T) bool,
 ) []T {
 	var list []T
 	for {
-		rows := page(after, limit+1)
-		for _, x := range rows {
-			after = key(x)
-			if matches(x) {
-				list = append(list, x)
+		rows := fetchPage(after, limit+1)
+		for _, row := range rows {
+			after = key(row)
+			if matches(row) {
+				list = append(list, row)
 			}
 			if len(list) > limit {
 				return list

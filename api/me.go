@@ -80,30 +80,30 @@ func (s *service) listMyPools(c *call) (*response, error) {
 	if err != nil {
 		return nil, err
 	}
-	usable := func(after string, n int) (list []apiv1.MyPool) {
+	fetch := func(after string, n int) (list []apiv1.MyPool) {
 		for _, x := range v.Pools("", after, n) {
 			list = append(list, s.poolFor(c, v, convert.PoolStatus(x)))
 		}
 		return list
 	}
-	name := func(x apiv1.MyPool) string { return x.Name }
+	nameOf := func(x apiv1.MyPool) string { return x.Name }
 	isUsable := func(pool apiv1.MyPool) bool { return len(pool.Products) > 0 }
-	found := fetchMatching(after, limit, usable, name, isUsable)
+	found := fetchMatching(after, limit, fetch, nameOf, isUsable)
 	var page apiv1.MyPoolList
-	page.Pools, page.Next = buildPage(found, limit, func(x apiv1.MyPool) apiv1.MyPool { return x }, name)
+	page.Pools, page.Next = buildPage(found, limit, func(x apiv1.MyPool) apiv1.MyPool { return x }, nameOf)
 	return okResponse(page), nil
 }
 
 // poolFor lists the products of a pool that the caller may use.
-func (s *service) poolFor(c *call, v *fsm.View, p apiv1.Pool) apiv1.MyPool {
-	d := p.Definition
-	out := apiv1.MyPool{Name: d.Name}
-	if p.State != apiv1.PoolStateActive || !c.ownsSeatsIn(v, d.Name) {
+func (s *service) poolFor(c *call, v *fsm.View, pool apiv1.Pool) apiv1.MyPool {
+	definition := pool.Definition
+	out := apiv1.MyPool{Name: definition.Name}
+	if pool.State != apiv1.PoolStateActive || !c.ownsSeatsIn(v, definition.Name) {
 		return out
 	}
-	for _, product := range slices.Sorted(maps.Keys(d.Products)) {
-		if code := s.ownDenial(c, v, d.Name, product); code != apiv1.CodeUserBarred {
-			use := p.Use.Products[product]
+	for _, product := range slices.Sorted(maps.Keys(definition.Products)) {
+		if code := s.ownDenial(c, v, definition.Name, product); code != apiv1.CodeUserBarred {
+			use := pool.Use.Products[product]
 			out.Products = append(out.Products, apiv1.MyProduct{
 				Name:    product,
 				Free:    code == "",
@@ -138,8 +138,8 @@ func (s *service) firstFailure(v *fsm.View, checkout *fsmpb.Checkout, actor stri
 	if err != nil {
 		return apiv1.Condition{Code: apiv1.CodeInvalid, Detail: problems.Sentence(err.Error())}
 	}
-	for _, x := range conditions {
-		switch failure := convert.Condition(x); {
+	for _, condition := range conditions {
+		switch failure := convert.Condition(condition); {
 		case failure.Code == apiv1.CodeProjectRequired && anyProject:
 			checkout.Project = "a project that is not open"
 			return s.firstFailure(v, checkout, actor, false)

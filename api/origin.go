@@ -20,24 +20,24 @@ import (
 // vouchedGroups returns the groups of the caller's token or login (rule W2). A person's groups count only if all
 // checkouts are for that person.
 func (c *call) vouchedGroups(v *fsm.View, checkouts ...*fsmpb.Checkout) []string {
-	p := c.principal
-	if len(p.Groups) == 0 {
-		return p.Scope.Groups
+	caller := c.principal
+	if len(caller.Groups) == 0 {
+		return caller.Scope.Groups
 	}
-	person := names.Key(p.Person)
+	person := names.Key(caller.Person)
 	login, _, _ := strings.Cut(person, "@")
-	other := func(checkout *fsmpb.Checkout) bool {
+	isForOtherUser := func(checkout *fsmpb.Checkout) bool {
 		return names.Key(checkout.User) != person && names.Key(checkout.User) != login
 	}
-	if person != "" && slices.ContainsFunc(checkouts, other) {
+	if person != "" && slices.ContainsFunc(checkouts, isForOtherUser) {
 		return nil
 	}
-	if len(p.Groups) <= roles.MaxGroupsAsked {
-		return p.Groups
+	if len(caller.Groups) <= roles.MaxGroupsAsked {
+		return caller.Groups
 	}
 	// A user may be in hundreds of groups. Keep those that no rule refers to out of the log.
-	named := slices.DeleteFunc(slices.Clone(p.Groups), func(name string) bool { return !v.GroupIsNamed(name) })
-	return named[:min(len(named), seats.MaxVouched)]
+	referenced := slices.DeleteFunc(slices.Clone(caller.Groups), func(name string) bool { return !v.GroupIsNamed(name) })
+	return referenced[:min(len(referenced), seats.MaxVouched)]
 }
 
 // addOrigin adds the caller's address and groups to a request for seats. They stay out of the body, so

@@ -60,11 +60,11 @@ func (s *service) forgetPerson(c *call) (*response, error) {
 	if out.BackupsWithheld {
 		return okResponse(out), nil
 	}
-	for _, x := range s.viewAfter(c, outcome).BackupsBefore(outcome.GetForgotten().GetRow()) {
+	for _, backup := range s.viewAfter(c, outcome).BackupsBefore(outcome.GetForgotten().GetRow()) {
 		out.Backups = append(out.Backups, apiv1.TakenBackup{
-			Time:  time.UnixMilli(x.WallMs).UTC(),
-			Actor: x.Actor,
-			Node:  x.Node,
+			Time:  time.UnixMilli(backup.WallMs).UTC(),
+			Actor: backup.Actor,
+			Node:  backup.Node,
 		})
 	}
 	return okResponse(out), nil
@@ -124,11 +124,11 @@ func (s *service) buildErasure(
 	if err := c.extendWriteDeadline(request.MaxWait + s.RequestTimeout); err != nil {
 		return nil, err
 	}
-	done, err := s.beginPersonSearch(c)
+	endSearch, err := s.beginPersonSearch(c)
 	if err != nil {
 		return nil, err
 	}
-	defer done()
+	defer endSearch()
 	customers := map[string]bool{}
 	search, err := s.searchPerson(c, v, spellings, customers)
 	if err != nil {
@@ -153,10 +153,10 @@ func (s *service) buildErasure(
 	// A host that a pool or a group lists is kept, so don't report it as erased.
 	v.ListedMachines(search.Hosts(), func(entry, kind, name string) {
 		out.KeptMachines = append(out.KeptMachines, apiv1.KeptMachine{Machine: entry, Kind: kind, Name: name})
-		kept := func(host string) bool {
+		isKept := func(host string) bool {
 			return host == strings.TrimSuffix(entry, "*") || strings.HasPrefix(entry, host+".")
 		}
-		out.AlsoErased = slices.DeleteFunc(out.AlsoErased, kept)
+		out.AlsoErased = slices.DeleteFunc(out.AlsoErased, isKept)
 	})
 	out.Warnings = warnings.AfterErasure(v, search.Spellings)
 	otherNames := convert.SortedSet(slices.Concat(out.OtherNames, search.ReusedNames))

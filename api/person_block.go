@@ -72,8 +72,8 @@ func blockChangeOf(v *fsm.View, name string, change *fsmpb.BlockChanged) apiv1.B
 		Pools:    change.GetUnreserved(),
 	}
 	for _, serial := range change.GetInstances() {
-		if i, refusal := v.Instance(serial); refusal == nil {
-			out.Instances = append(out.Instances, i.Name)
+		if instance, refusal := v.Instance(serial); refusal == nil {
+			out.Instances = append(out.Instances, instance.Name)
 		}
 	}
 	for _, id := range change.GetTokens() {
@@ -82,8 +82,8 @@ func blockChangeOf(v *fsm.View, name string, change *fsmpb.BlockChanged) apiv1.B
 		}
 	}
 	for _, id := range change.GetKeptLeases() {
-		if l, refusal := v.Lease(id); refusal == nil {
-			out.KeptLeases = append(out.KeptLeases, convert.Lease(l))
+		if lease, refusal := v.Lease(id); refusal == nil {
+			out.KeptLeases = append(out.KeptLeases, convert.Lease(lease))
 		}
 	}
 	return out

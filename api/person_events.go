@@ -83,17 +83,17 @@ func (c *eventCollector) examineEntry(entry *trail.Write) {
 		return
 	}
 	c.entryCount++
-	list, _ := subject.Decisions(entry) // an entry that can't be read tells nothing
-	for _, decision := range slices.Backward(list) {
+	decisions, _ := subject.Decisions(entry) // an entry that can't be read tells nothing
+	for _, decision := range slices.Backward(decisions) {
 		checkout := seats.AskOf(decision.Body, decision.Outcome)
 		if checkout != nil && decision.Body.GetRenew() == nil && c.concernsPerson(checkout.User, checkout.Pool, at) {
 			c.rememberCheckout(pastCheckout{checkout, decision.Body.GetCheckout().GetChoice(), entry.Actor()})
 		}
 		for _, seat := range slices.Backward(convert.AuditSeats(decision)) {
 			if c.concernsPerson(seat.User, seat.Pool, at) {
-				e := apiv1.PersonEvent{Row: entry.Seq, Time: at, Times: entry.Occurrences(), Seat: seat}
-				c.addExplanation(&e, entry, decision)
-				c.addEvent(e)
+				event := apiv1.PersonEvent{Row: entry.Seq, Time: at, Times: entry.Occurrences(), Seat: seat}
+				c.addExplanation(&event, entry, decision)
+				c.addEvent(event)
 			}
 		}
 	}
@@ -111,14 +111,14 @@ func (c *eventCollector) concernsPerson(user, pool string, at time.Time) bool {
 }
 
 // addExplanation adds why a request was refused, or who ended a seat.
-func (c *eventCollector) addExplanation(e *apiv1.PersonEvent, entry *trail.Write, d subject.Decision) {
-	if e.Seat.Event == "refused" {
-		p := problems.FromRefusal(d.Outcome.Refusal)
-		e.Detail = p.Detail
-		e.Facts = p.Facts
+func (c *eventCollector) addExplanation(event *apiv1.PersonEvent, entry *trail.Write, decision subject.Decision) {
+	if event.Seat.Event == "refused" {
+		p := problems.FromRefusal(decision.Outcome.Refusal)
+		event.Detail = p.Detail
+		event.Facts = p.Facts
 		return
 	}
-	endedBySomebody := slices.Contains([]string{"revoked", "pool_ended", "impossible"}, e.Seat.Cause)
+	endedBySomebody := slices.Contains([]string{"revoked", "pool_ended", "impossible"}, event.Seat.Cause)
 	if !endedBySomebody {
 		return
 	}
@@ -126,10 +126,10 @@ func (c *eventCollector) addExplanation(e *apiv1.PersonEvent, entry *trail.Write
 	if slices.Contains([]string{"expire", "checkout", "check_in", "renew", "bulk"}, entry.KindName()) {
 		return
 	}
-	e.By = cmp.Or(d.Outcome.ActorName, entry.Actor())
-	e.Note = d.Body.GetRevoke().GetReason()
-	if token := c.view.TokenOfActor(entry.Actor()); token != nil && d.Outcome.ActorName == "" {
-		e.By = token.Name
+	event.By = cmp.Or(decision.Outcome.ActorName, entry.Actor())
+	event.Note = decision.Body.GetRevoke().GetReason()
+	if token := c.view.TokenOfActor(entry.Actor()); token != nil && decision.Outcome.ActorName == "" {
+		event.By = token.Name
 	}
 }
 
@@ -147,26 +147,26 @@ func (c *eventCollector) addEvent(e apiv1.PersonEvent) {
 }
 
 // mergeOrAppend adds an event, or merges it into an equal one from the same entry or the same series of denials.
-func (c *eventCollector) mergeOrAppend(e apiv1.PersonEvent) {
-	isDenial := e.Seat.Event == "refused"
+func (c *eventCollector) mergeOrAppend(event apiv1.PersonEvent) {
+	isDenial := event.Seat.Event == "refused"
 	for i := len(c.Events) - 1; i >= 0; i-- {
-		sameEntry := c.Events[i].Row == e.Row
+		sameEntry := c.Events[i].Row == event.Row
 		sameSeries := isDenial && i >= c.seriesStart
 		if !sameEntry && !sameSeries {
 			break
 		}
-		a, b := c.Events[i].Seat, e.Seat
-		sameEvent := a.Event == b.Event && a.Cause == b.Cause
-		sameSeat := a.Pool == b.Pool && a.Product == b.Product && a.Client == b.Client
-		if sameEvent && sameSeat && c.earliest[i].Sub(e.Time) <= seriesGap {
-			c.Events[i].Times += e.Times
-			c.earliest[i] = e.Time
+		listed, added := c.Events[i].Seat, event.Seat
+		sameEvent := listed.Event == added.Event && listed.Cause == added.Cause
+		sameSeat := listed.Pool == added.Pool && listed.Product == added.Product && listed.Client == added.Client
+		if sameEvent && sameSeat && c.earliest[i].Sub(event.Time) <= seriesGap {
+			c.Events[i].Times += event.Times
+			c.earliest[i] = event.Time
 			return
 		}
 	}
 	if len(c.Events) < maxPerPerson {
-		c.Events = append(c.Events, e)
-		c.earliest = append(c.earliest, e.Time)
+		c.Events = append(c.Events, event)
+		c.earliest = append(c.earliest, event.Time)
 	}
 	if !isDenial {
 		c.seriesStart = len(c.Events)

@@ -93,8 +93,8 @@ type personFile struct {
 	separator string
 }
 
-func (f *personFile) beginList(list string) {
-	f.writeText(list + "\n")
+func (f *personFile) beginList(opening string) {
+	f.writeText(opening + "\n")
 	f.separator = " "
 }
 
@@ -124,12 +124,12 @@ func (f *personFile) encodeRedacted(m proto.Message) json.RawMessage {
 }
 
 // writeStored writes a record of the state, and remembers the actor names of the person's tokens.
-func (f *personFile) writeStored(m proto.Message) {
-	if x, ok := m.(*fsmpb.TokenRecord); ok && (f.isPerson(x.Name) || f.isPerson(x.Scope.GetUser())) {
-		f.actors = append(f.actors, tokens.TokenFromProto(x).Principal().Actor())
+func (f *personFile) writeStored(record proto.Message) {
+	if token, ok := record.(*fsmpb.TokenRecord); ok && (f.isPerson(token.Name) || f.isPerson(token.Scope.GetUser())) {
+		f.actors = append(f.actors, tokens.TokenFromProto(token).Principal().Actor())
 	}
-	kind := strings.TrimSuffix(string(proto.MessageName(m).Name()), "Record")
-	f.writeRecord(apiv1.PersonRecord{Kind: strings.ToLower(kind), Data: f.encodeRedacted(m)})
+	kind := strings.TrimSuffix(string(proto.MessageName(record).Name()), "Record")
+	f.writeRecord(apiv1.PersonRecord{Kind: strings.ToLower(kind), Data: f.encodeRedacted(record)})
 }
 
 func (f *personFile) isPerson(name string) bool {
@@ -171,14 +171,14 @@ func (f *personFile) customerPart(entry *trail.Write) *trail.Write {
 // concernsPerson reports whether the person sent an entry, is named in it, or owns one of its leases or tickets.
 func (f *personFile) concernsPerson(entry *trail.Write) bool {
 	found := slices.Contains(f.actors, entry.Actor())
-	list, err := subject.Decisions(entry)
+	decisions, err := subject.Decisions(entry)
 	f.err = cmp.Or(f.err, err)
-	for _, m := range subject.SeatReferences(list) {
-		for _, x := range []subject.Reference{{Lease: m.Lease}, {Ticket: m.Ticket}} {
-			if x != (subject.Reference{}) && f.isPerson(m.User) {
-				f.ownSeats[x] = true
+	for _, ref := range subject.SeatReferences(decisions) {
+		for _, seat := range []subject.Reference{{Lease: ref.Lease}, {Ticket: ref.Ticket}} {
+			if seat != (subject.Reference{}) && f.isPerson(ref.User) {
+				f.ownSeats[seat] = true
 			}
-			found = found || f.ownSeats[x]
+			found = found || f.ownSeats[seat]
 		}
 	}
 	// EraseRow returns a changed copy if the entry mentions the person, and otherwise the entry itself.
@@ -199,8 +199,8 @@ func (f *personFile) writeEntry(entry *trail.Write) {
 		outcome.Watched = nil
 		outcome.Followed = nil
 		for _, item := range append([]*fsmpb.Outcome{outcome}, outcome.GetBulk().GetOutcomes()...) {
-			ofOthers := func(c *fsmpb.SeatChange) bool { return !f.isPerson(c.User) }
-			item.SeatChanges = slices.DeleteFunc(seats.SeatChanges(item), ofOthers)
+			isOtherPerson := func(c *fsmpb.SeatChange) bool { return !f.isPerson(c.User) }
+			item.SeatChanges = slices.DeleteFunc(seats.SeatChanges(item), isOtherPerson)
 		}
 		record.Outcome = convert.OutcomeName(outcome.GetRefusal().GetCode())
 		record.Result = f.encodeRedacted(outcome)

@@ -35,25 +35,25 @@ func (s *service) readOwnerHistory(c *call, v *fsm.View, history *ownerHistory, 
 			search.Close()
 		}
 	}()
-	last, _, _ := v.Chain()
-	for history.lastSeq < last {
+	newestSeq, _, _ := v.Chain()
+	for history.lastSeq < newestSeq {
 		// Skip the next range of entries if the index shows that it has none of the relevant kinds.
-		to := last
+		rangeEnd := newestSeq
 		canSkip := true
 		for _, search := range searches {
 			part := search.Part(history.lastSeq + 1)
-			to = min(to, part.To)
+			rangeEnd = min(rangeEnd, part.To)
 			canSkip = canSkip && part.CanSkip
 		}
 		if canSkip {
-			history.lastSeq = to
+			history.lastSeq = rangeEnd
 			continue
 		}
 		entries, err := s.Node.Trail(c.ctx, v, history.lastSeq, auditindex.BlockEntries)
 		if err := cmp.Or(err, yield()); err != nil {
 			return err
 		}
-		history.lastSeq = last // ends the loop if there are no more entries
+		history.lastSeq = newestSeq // ends the loop if there are no more entries
 		for _, entry := range entries {
 			history.lastSeq = entry.Seq
 			if slices.Contains(kinds, entry.KindName()) {

@@ -99,22 +99,22 @@ func (s *summary) rememberCheckout(checkout pastCheckout) {
 func (s *summary) addSeats() {
 	leases, tickets := s.view.SeatsOf(s.spellings, s.seesPool, maxPerPerson+1)
 	s.More = max(len(leases), len(tickets)) > maxPerPerson
-	s.Leases, _ = buildPage(leases, maxPerPerson, convert.Lease, func(l apiv1.Lease) uint64 { return l.ID })
+	s.Leases, _ = buildPage(leases, maxPerPerson, convert.Lease, func(lease apiv1.Lease) uint64 { return lease.ID })
 	s.Tickets, _ = buildPage(tickets, maxPerPerson, convert.Ticket, func(t apiv1.Ticket) uint64 { return t.ID })
 	for _, t := range tickets {
 		s.rememberCheckout(pastCheckout{Checkout: t.Ticket.Ask})
 	}
 	for _, status := range leases {
-		l := status.Lease
+		lease := status.Lease
 		s.rememberCheckout(pastCheckout{Checkout: &fsmpb.Checkout{
-			Pool:          l.Pool,
-			Product:       l.Product,
-			Client:        l.Client,
-			Count:         l.Count,
-			Project:       l.Project,
-			Groups:        l.Groups,
-			Ip:            l.Ip,
-			VouchedGroups: l.VouchedGroups,
+			Pool:          lease.Pool,
+			Product:       lease.Product,
+			Client:        lease.Client,
+			Count:         lease.Count,
+			Project:       lease.Project,
+			Groups:        lease.Groups,
+			Ip:            lease.Ip,
+			VouchedGroups: lease.VouchedGroups,
 		}})
 	}
 }
@@ -122,25 +122,25 @@ func (s *summary) addSeats() {
 // addAccounts adds the person's groups and accounts. A caller with a company sign-in may see their own.
 func (s *summary) addAccounts() {
 	isOwnSignIn := s.isCaller && s.call.principal.Person != ""
-	signedIn := false
+	seesOwnData := false
 	if isOwnSignIn {
-		signedIn = s.call.customer != "" || s.call.ownsNameEverywhere(s.view)
+		seesOwnData = s.call.customer != "" || s.call.ownsNameEverywhere(s.view)
 	}
-	if signedIn || s.hasRight(roles.MayReadGroups) {
+	if seesOwnData || s.hasRight(roles.MayReadGroups) {
 		s.Groups = s.view.GroupsOf(s.spellings)
 	}
-	for _, a := range s.view.AccountsOfPerson(s.spellings) {
-		instance, refusal := s.view.Instance(a.Serial)
+	for _, stored := range s.view.AccountsOfPerson(s.spellings) {
+		instance, refusal := s.view.Instance(stored.Serial)
 		if refusal != nil {
 			continue
 		}
-		if !signedIn && !s.seesInstance(a.Serial) {
+		if !seesOwnData && !s.seesInstance(stored.Serial) {
 			continue
 		}
-		account := s.accountOf(a)
-		account.LastLogin = convert.OptionalTime(a.LoginMs)
+		account := s.accountOf(stored)
+		account.LastLogin = convert.OptionalTime(stored.LoginMs)
 		s.Accounts = append(s.Accounts, apiv1.PersonAccount{Instance: instance.Name, Account: account})
-		s.DisplayName = cmp.Or(s.DisplayName, fullName(a))
+		s.DisplayName = cmp.Or(s.DisplayName, fullName(stored))
 	}
 }
 
@@ -165,9 +165,9 @@ func (s *summary) addPredictions(product string) {
 	}
 	products := map[string]bool{}
 	for _, p := range s.view.PoolDefinitions() {
-		for _, each := range p.Products {
+		for _, poolProduct := range p.Products {
 			if s.coversPool(p.Name) {
-				products[each.Name] = true
+				products[poolProduct.Name] = true
 			}
 		}
 	}
@@ -176,28 +176,28 @@ func (s *summary) addPredictions(product string) {
 
 // predictCheckout finds out whether a past checkout would succeed now. It tries the original pool first, and then
 // the other pools that the caller sees.
-func (s *summary) predictCheckout(last pastCheckout) apiv1.PersonChance {
+func (s *summary) predictCheckout(past pastCheckout) apiv1.PersonChance {
 	out := apiv1.PersonChance{
-		Product:    last.Product,
-		Client:     last.Client,
-		Project:    last.Project,
-		Count:      last.Count,
-		BorrowDays: last.BorrowDays,
+		Product:    past.Product,
+		Client:     past.Client,
+		Project:    past.Project,
+		Count:      past.Count,
+		BorrowDays: past.BorrowDays,
 	}
-	choice := proto.CloneOf(cmp.Or(last.choice, new(fsmpb.Choice)))
+	choice := proto.CloneOf(cmp.Or(past.choice, new(fsmpb.Choice)))
 	choice.Customer = cmp.Or(s.call.customer, choice.Customer)
-	pools := s.view.CandidatePoolNames(&fsmpb.Checkout{Product: last.Product, Choice: choice})
-	if last.Pool != "" {
-		others := slices.DeleteFunc(pools, func(name string) bool { return name == last.Pool })
-		pools = slices.Insert(others, 0, last.Pool)
+	pools := s.view.CandidatePoolNames(&fsmpb.Checkout{Product: past.Product, Choice: choice})
+	if past.Pool != "" {
+		others := slices.DeleteFunc(pools, func(name string) bool { return name == past.Pool })
+		pools = slices.Insert(others, 0, past.Pool)
 	}
-	named := last.choice == nil && last.Pool != ""
+	namesPool := past.choice == nil && past.Pool != ""
 	for _, pool := range slices.DeleteFunc(pools, func(name string) bool { return !s.seesPool(name) }) {
-		failure := s.explainInPool(pool, last)
+		failure := s.explainInPool(pool, past)
 		// A full pool is a more useful reason than a pool from which the user is excluded.
-		wantsBetterReason := !named && out.Code == apiv1.CodeUserBarred
+		wantsBetterReason := !namesPool && out.Code == apiv1.CodeUserBarred
 		switch {
-		case failure.Code == "" && named && pool != last.Pool:
+		case failure.Code == "" && namesPool && pool != past.Pool:
 			out.OtherPool = pool
 			return out
 		case failure.Code == "":
@@ -218,8 +218,8 @@ func (s *summary) predictCheckout(last pastCheckout) apiv1.PersonChance {
 }
 
 // explainInPool returns the first condition that a request fails in a pool, or one without a code.
-func (s *summary) explainInPool(pool string, last pastCheckout) apiv1.Condition {
-	checkout := proto.CloneOf(last.Checkout)
+func (s *summary) explainInPool(pool string, past pastCheckout) apiv1.Condition {
+	checkout := proto.CloneOf(past.Checkout)
 	checkout.Pool = pool
 	checkout.Choice = nil
 	checkout.Queue = false
@@ -232,8 +232,8 @@ func (s *summary) explainInPool(pool string, last pastCheckout) apiv1.Condition 
 	} else {
 		checkout.VouchedGroups = nil
 	}
-	checkout.Ip = cmp.Or(last.Ip, checkout.Ip)
-	for _, name := range last.VouchedGroups {
+	checkout.Ip = cmp.Or(past.Ip, checkout.Ip)
+	for _, name := range past.VouchedGroups {
 		// An entry also records the cluster's own groups, whose members may have changed since.
 		if p := s.view.PoolDefinition(pool); p == nil || s.view.GroupIn(p, name) == nil {
 			checkout.VouchedGroups = append(slices.Clip(checkout.VouchedGroups), name)
@@ -241,6 +241,6 @@ func (s *summary) explainInPool(pool string, last pastCheckout) apiv1.Condition 
 	}
 	// A request that the person really sent is explained with its own project.
 	// A made-up request, which has no host, may use any project.
-	anyProject := last.Client == ""
-	return s.firstFailure(s.view, checkout, cmp.Or(last.actor, s.call.actor), anyProject)
+	anyProject := past.Client == ""
+	return s.firstFailure(s.view, checkout, cmp.Or(past.actor, s.call.actor), anyProject)
 }

@@ -74,7 +74,7 @@ func hashRequestID(text string) string {
 func (p *plan) commit() (err error) {
 	c := p.call
 	index := p.state.Index()
-	repeated := true
+	allRepeated := true
 	if c.dryRun {
 		return nil
 	}
@@ -91,7 +91,7 @@ func (p *plan) commit() (err error) {
 		}
 		p.steps[i].outcome = outcome
 		index = max(index, outcome.Index)
-		repeated = repeated && outcome.Repeated
+		allRepeated = allRepeated && outcome.Repeated
 		if pool := outcome.GetPool().GetPool(); pool != nil {
 			revisions[pool.GetPool().GetName()] = pool.Revision
 		}
@@ -100,7 +100,7 @@ func (p *plan) commit() (err error) {
 		return p.interruptedProblem(err)
 	}
 	c.setViewHeaders(p.state)
-	if repeated {
+	if allRepeated {
 		c.header.Set("Licet-Repeated", "true")
 	}
 	return nil
@@ -118,9 +118,9 @@ func (p *plan) prepareCommand(body *fsmpb.Body, revisions map[string]uint64) *fs
 		command.Expected = revision
 	}
 	// runCommand expects contract names instead of keys, and another vendor may use the same id (rule V2).
-	name := p.state.ContractNames(p.call.principal)
-	command.Pool.Contract = name(command.Pool.Contract)
-	editEach(command.Pool.MoreContracts, func(key *string) { *key = name(*key) })
+	nameOf := p.state.ContractNames(p.call.principal)
+	command.Pool.Contract = nameOf(command.Pool.Contract)
+	editEach(command.Pool.MoreContracts, func(key *string) { *key = nameOf(*key) })
 	return body
 }
 

@@ -25,7 +25,7 @@ func (s *service) listPools(c *call) (*response, error) {
 	after := c.query.Text("after", signed.CheckName)
 	limit := c.query.PageSize()
 	matches := readSearch(c.query)
-	full := c.query.Bool("full")
+	onlyFull := c.query.Bool("full")
 	v, err := s.readView(c)
 	if err != nil {
 		return nil, err
@@ -35,7 +35,7 @@ func (s *service) listPools(c *call) (*response, error) {
 		if !v.Covers(c.principal, x.Site, x.Contract) || !matches(x.Name) {
 			return false
 		}
-		return !full || x.UnderPressure()
+		return !onlyFull || x.UnderPressure()
 	}
 	found := fetchMatching(after, limit, fetch, func(x seats.PoolStatus) string { return x.Name }, wanted)
 	var page apiv1.PoolList
@@ -51,11 +51,11 @@ func (s *service) lookUpPool(c *call) (*fsm.View, seats.PoolStatus, error) {
 	if err != nil {
 		return nil, seats.PoolStatus{}, err
 	}
-	x, refusal := v.Pool(name)
+	pool, refusal := v.Pool(name)
 	if refusal != nil {
 		return nil, seats.PoolStatus{}, problems.FromRefusal(refusal)
 	}
-	return v, x, nil
+	return v, pool, nil
 }
 
 // getPool handles GET /v1/pools/{pool}. It returns a pool and its current usage.
@@ -196,10 +196,10 @@ func (s *service) changePool(c *call, body *fsmpb.Body) (*response, error) {
 	if err != nil {
 		return nil, err
 	}
-	x := outcome.GetPool()
-	if spec := x.GetPool().GetPool(); x.GetDeleted() && spec.GetRideOut() != 0 {
+	result := outcome.GetPool()
+	if pool := result.GetPool().GetPool(); result.GetDeleted() && pool.GetRideOut() != 0 {
 		// The pool has a partition grace period, so it exists until its leases' home nodes confirm the deletion.
-		s.awaitHomeNodes(c, outcome, func(v *fsm.View) bool { return v.PoolIsDeleting(spec.Name) })
+		s.awaitHomeNodes(c, outcome, func(v *fsm.View) bool { return v.PoolIsDeleting(pool.Name) })
 	}
 	change := s.poolChangeOf(c, outcome, body.GetPutPool())
 	change.Losses = s.previewLosses(c, body)

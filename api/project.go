@@ -40,16 +40,16 @@ func (s *service) convertProject(c *call) (*response, error) {
 		Product: c.form.Text("product", signed.CheckName),
 	}
 	// Only a pool manager may leave out the lease and its handle.
-	held := c.form.Has("lease") || c.form.Has("handle") || c.principal.WhyNot(roles.MayManagePools) != ""
-	if held {
+	needsHandle := c.form.Has("lease") || c.form.Has("handle") || c.principal.WhyNot(roles.MayManagePools) != ""
+	if needsHandle {
 		command.Lease = c.form.RequiredNumber("lease", request.MaxID)
 		command.Holder = readHandleHash(c.form)
 	}
 	if err := c.form.Finish(); err != nil {
 		return nil, err
 	}
-	if !held {
-		if err := s.findConnection(c, command); err != nil {
+	if !needsHandle {
+		if err := s.useOldestConnection(c, command); err != nil {
 			return nil, err
 		}
 	}
@@ -60,9 +60,9 @@ func (s *service) convertProject(c *call) (*response, error) {
 	return s.withProof(c, okResponse(convert.Project(outcome.GetProject().GetProject())), outcome)
 }
 
-// findConnection fills in the lease and holder of the project's oldest connection. This lets a pool
+// useOldestConnection fills in the lease and holder of the project's oldest connection. This lets a pool
 // manager convert a project without a handle.
-func (s *service) findConnection(c *call, command *fsmpb.ConvertProject) error {
+func (s *service) useOldestConnection(c *call, command *fsmpb.ConvertProject) error {
 	c.scopeTarget = &fsm.Reach{Right: roles.MayManagePools, Pool: command.Pool}
 	v, err := s.readView(c)
 	if err != nil {

@@ -98,8 +98,8 @@ func valuesAfterMove(v *fsm.View, renewed *fsmpb.LeaseStatus) *map[string]string
 	if !renewed.GetHasValues() {
 		return nil
 	}
-	current, ended := v.Lease(renewed.Lease.Id)
-	if ended != nil {
+	current, refusal := v.Lease(renewed.Lease.Id)
+	if refusal != nil {
 		return nil
 	}
 	values := map[string]string{}
@@ -116,10 +116,10 @@ func (s *service) signProof(c *call, v *fsm.View, contract, request string, cont
 
 // signProofUntil is like signProof, for content that may outlast the contract's present revision.
 func (s *service) signProofUntil(
-	c *call, v *fsm.View, contract, request string, content []byte, ms int64,
+	c *call, v *fsm.View, contract, request string, content []byte, untilMs int64,
 ) (string, error) {
-	binding, origin := v.OriginUntil(contract, ms, c.readsNewProofs())
-	if origin == nil {
+	binding, chain := v.OriginUntil(contract, untilMs, c.readsNewProofs())
+	if chain == nil {
 		return "", nil
 	}
 	proof, err := s.Node.Sign(v, (&signed.Proof{
@@ -127,7 +127,7 @@ func (s *service) signProofUntil(
 		Binding: signed.Sum([]byte(binding)),
 		SHA256:  signed.Sum(content),
 	}).Sign)
-	return strings.Join(append(origin, proof), " "), err
+	return strings.Join(append(chain, proof), " "), err
 }
 
 // readsNewProofs reports whether the caller accepts the documents that version 2 of proofs added: key rotation
@@ -141,9 +141,9 @@ func (c *call) readsNewPermits() bool { return c.proofVersion >= 3 }
 
 // readProofHeaders reads the request headers about proofs. Signed documents always come with a proof,
 // so every route reads the proof version.
-func (c *call) readProofHeaders(proves bool) (err error) {
+func (c *call) readProofHeaders(routeHasProofs bool) (err error) {
 	c.proofVersion, err = request.ProofVersion(c.Header)
-	if err != nil || !proves {
+	if err != nil || !routeHasProofs {
 		return err
 	}
 	if c.wantsProof, err = request.BoolHeader(c.Header, "Licet-Prove"); err != nil {

@@ -86,7 +86,7 @@ func (s *service) waitForTicket(c *call, ticket *fsmpb.TicketStatus, wait time.D
 		return nil, err
 	}
 	movesCountFrom := time.Now().Add(minPositionWait)
-	condition := func(v *fsm.View) bool {
+	hasChanged := func(v *fsm.View) bool {
 		current, refusal := v.Ticket(ticket.Ticket.Id)
 		movedUp := current.Ahead != ticket.Ahead && !time.Now().Before(movesCountFrom)
 		return refusal != nil || current.Ticket.Offered || movedUp
@@ -96,14 +96,14 @@ func (s *service) waitForTicket(c *call, ticket *fsmpb.TicketStatus, wait time.D
 		return nil, err
 	}
 	defer release()
-	changed, leave := s.waiters.Subscribe(condition)
-	defer leave()
-	local := Read{Stale: true, MinIndex: c.consistency.MinIndex}
+	changed, unsubscribe := s.waiters.Subscribe(hasChanged)
+	defer unsubscribe()
+	localRead := Read{Stale: true, MinIndex: c.consistency.MinIndex}
 	recheck := time.NewTimer(minPositionWait)
 	defer recheck.Stop()
 	for {
-		v, _, err := s.Node.Read(c.ctx, local)
-		if err != nil || condition(v) {
+		v, _, err := s.Node.Read(c.ctx, localRead)
+		if err != nil || hasChanged(v) {
 			return v, err
 		}
 		select {
@@ -114,7 +114,7 @@ func (s *service) waitForTicket(c *call, ticket *fsmpb.TicketStatus, wait time.D
 		case <-ctx.Done():
 		case <-s.drained:
 		}
-		v, _, err = s.Node.Read(c.ctx, local)
+		v, _, err = s.Node.Read(c.ctx, localRead)
 		return v, err
 	}
 }
@@ -160,8 +160,8 @@ func (s *service) leaveQueue(c *call) (*response, error) {
 		return nil, err
 	}
 	// If the ticket was already gone, the outcome doesn't have its checkout request (Ask).
-	x := outcome.GetTicket().GetTicket()
-	return okResponse(apiv1.TicketLeft{Ticket: x.GetId(), Already: x.GetAsk() == nil}), nil
+	ticket := outcome.GetTicket().GetTicket()
+	return okResponse(apiv1.TicketLeft{Ticket: ticket.GetId(), Already: ticket.GetAsk() == nil}), nil
 }
 
 // runTicketCommand runs a command on the ticket in the path, using the handle in the body.

@@ -42,8 +42,8 @@ func (s *service) withLimits(next http.Handler) http.Handler {
 
 // checkAddressLimits returns a problem if the request's connection or address is over its limit. conn may be nil.
 func (s *service) checkAddressLimits(r *http.Request, conn *limits.Conn) *problems.Problem {
-	l := s.limits.Load()
-	from := limits.PrefixOf(r.RemoteAddr)
+	limiter := s.limits.Load()
+	address := limits.PrefixOf(r.RemoteAddr)
 	switch {
 	case r.URL.Path == "/healthz" || r.URL.Path == "/readyz":
 		return nil
@@ -52,10 +52,10 @@ func (s *service) checkAddressLimits(r *http.Request, conn *limits.Conn) *proble
 			return conn.LimitProblem()
 		}
 		conn.Release() // an operator's connection is exempt from the limits
-	case !from.Addr().IsLoopback():
-		wait, ok := l.ByAddress.Take(from, 1, time.Now())
+	case !address.Addr().IsLoopback():
+		wait, ok := limiter.ByAddress.Take(address, 1, time.Now())
 		if !ok && !s.isFromOperator(r) {
-			return s.rateLimitProblem(limits.KindAddressRate, "Address "+from.String(), l.Address, wait)
+			return s.rateLimitProblem(limits.KindAddressRate, "Address "+address.String(), limiter.Address, wait)
 		}
 	}
 	return nil
@@ -76,11 +76,11 @@ func (s *service) authenticateWithLimit(c *call) (roles.Principal, error) {
 	if limiter.Unknown.PerSecond == 0 {
 		return s.authenticate(c)
 	}
-	from := limits.PrefixOf(c.RemoteAddr)
+	address := limits.PrefixOf(c.RemoteAddr)
 	now := time.Now()
-	wait := limiter.Unauthenticated.EmptyFor(from, now)
+	wait := limiter.Unauthenticated.EmptyFor(address, now)
 	if wait > 0 && !c.hasUnguessableCredential() {
-		sender := "Address " + from.String()
+		sender := "Address " + address.String()
 		return roles.Principal{}, s.rateLimitProblem(limits.KindUnknownRate, sender, limiter.Unknown, wait)
 	}
 	c.skipCatchUp = wait > 0
@@ -89,10 +89,10 @@ func (s *service) authenticateWithLimit(c *call) (roles.Principal, error) {
 		return p, nil
 	}
 	if wait > 0 {
-		sender := "Address " + from.String()
+		sender := "Address " + address.String()
 		return roles.Principal{}, s.rateLimitProblem(limits.KindUnknownRate, sender, limiter.Unknown, wait)
 	}
-	limiter.Unauthenticated.Take(from, 1, now)
+	limiter.Unauthenticated.Take(address, 1, now)
 	return p, err
 }
 
@@ -104,12 +104,12 @@ func (s *service) chargeRateLimit(c *call, items int) error {
 	if limiter.Principal.PerSecond == 0 || c.principal.Role == roles.Root {
 		return nil
 	}
-	n := 1
+	cost := 1
 	if items > 1 {
-		n = min(items, limiter.Principal.Burst) - 1 // the first item has already been charged
+		cost = min(items, limiter.Principal.Burst) - 1 // the first item has already been charged
 	}
 	sender := c.quotaOwner()
-	if wait, ok := limiter.ByPrincipal.Take(sender, n, time.Now()); !ok {
+	if wait, ok := limiter.ByPrincipal.Take(sender, cost, time.Now()); !ok {
 		return s.rateLimitProblem(limits.KindPrincipalRate, sender, limiter.Principal, wait)
 	}
 	return nil

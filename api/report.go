@@ -147,14 +147,14 @@ func (c *call) readReportQuestion() report.Question {
 // the same name don't count.
 func poolHistoryFilter(v *fsm.View, p roles.Principal) func(*fsmpb.Pool, time.Time) bool {
 	created := map[string]int64{}
-	for _, x := range v.Pools("", "", math.MaxInt) {
-		if v.Covers(p, x.Site, x.Contract) {
-			created[x.Name] = x.CreatedMs
+	for _, pool := range v.Pools("", "", math.MaxInt) {
+		if v.Covers(p, pool.Site, pool.Contract) {
+			created[pool.Name] = pool.CreatedMs
 		}
 	}
 	return func(past *fsmpb.Pool, at time.Time) bool {
-		since, own := created[past.Name]
-		if !own || at.UnixMilli() < since {
+		createdMs, inScope := created[past.Name]
+		if !inScope || at.UnixMilli() < createdMs {
 			return false
 		}
 		return past.Contract == "" || v.Covers(p, past.Site, past.Contract)
@@ -181,33 +181,33 @@ func unpooledSeats(v *fsm.View) func(contract, product string) uint64 {
 // newReportNamer returns the function that gives a person or machine its name in a report: the real name or
 // a pseudonym (rule R5).
 func (s *service) newReportNamer(
-	c *call, v *fsm.View, q report.Question,
+	c *call, v *fsm.View, question report.Question,
 ) (func(what, name string, at time.Time) string, error) {
 	missingRight := c.principal.WhyNot(roles.MaySeeNames)
 	days := v.Settings().PseudonymDays
-	recent := missingRight == "" && days > 0
+	seesRecentNames := missingRight == "" && days > 0
 	switch {
-	case q.Names && missingRight != "":
+	case question.Names && missingRight != "":
 		return nil, problems.Forbidden(c.principal, `it lacks the permission "`+string(roles.MaySeeNames)+`"`)
-	case !q.NamesPeople():
+	case !question.NamesPeople():
 		// The report has no names, so there is no access to record.
-	case q.Names && days != base.ForEver:
-		if err := s.writeAccess(c, trail.AccessNames, q.Kind+", at any age"); err != nil {
+	case question.Names && days != base.ForEver:
+		if err := s.writeAccess(c, trail.AccessNames, question.Kind+", at any age"); err != nil {
 			p := problems.Newf(apiv1.CodeNotReady,
 				"Access to real names must be recorded in the audit trail, but the audit entry could not be written.")
 			p.Cause = err
 			return nil, p
 		}
-	case recent:
-		s.recordAccess(c, trail.AccessNames, q.Kind)
+	case seesRecentNames:
+		s.recordAccess(c, trail.AccessNames, question.Kind)
 	}
 	// This key can't equal a token's secret, because actor names contain no spaces.
 	key, err := s.Node.TokenSecret("report pseudonyms", "v1")
-	scope := pseudonymScope(c.principal, q, s.Node.Wall())
-	from := s.Node.Wall().AddDate(0, 0, -int(min(days, base.ForEver)))
+	scope := pseudonymScope(c.principal, question, s.Node.Wall())
+	realNamesSince := s.Node.Wall().AddDate(0, 0, -int(min(days, base.ForEver)))
 	return func(what, name string, at time.Time) string {
-		isRecentEnough := recent && at.After(from)
-		if q.Names || isRecentEnough {
+		isRecentEnough := seesRecentNames && at.After(realNamesSince)
+		if question.Names || isRecentEnough {
 			return name
 		}
 		mac := hmac.New(sha256.New, key)

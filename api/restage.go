@@ -32,16 +32,16 @@ func restagedName(sent *fsmpb.StagedList) string {
 // restageIfRespelled stages a corrected copy of a list if the state spells some of its names differently
 // (rule N1). The original can't be edited in place, because the client refers to it by its
 // checksum.
-func (s *service) restageIfRespelled(c *call, serial uint64, sent *fsmpb.StagedList) (*fsmpb.StagedList, error) {
-	if sent == nil {
+func (s *service) restageIfRespelled(c *call, serial uint64, uploaded *fsmpb.StagedList) (*fsmpb.StagedList, error) {
+	if uploaded == nil {
 		return nil, nil //nolint:nilnil // a list that stands in the command itself is not staged
 	}
 	isComplete := func(list []*fsmpb.ListedAccount) bool {
 		sum := accounts.ListedSum(list)
-		return bytes.Equal(sum[:], sent.Sha256)
+		return bytes.Equal(sum[:], uploaded.Sha256)
 	}
 	v := s.Node.View()
-	list := v.StagedAccounts(serial, sent.Staging)
+	list := v.StagedAccounts(serial, uploaded.Staging)
 	if !isComplete(list) {
 		// Some parts may have gone to other nodes and not be applied here yet.
 		newest, _, err := s.Node.Read(c.ctx, Read{})
@@ -49,28 +49,28 @@ func (s *service) restageIfRespelled(c *call, serial uint64, sent *fsmpb.StagedL
 			return nil, err
 		}
 		v = newest
-		list = newest.StagedAccounts(serial, sent.Staging)
+		list = newest.StagedAccounts(serial, uploaded.Staging)
 	}
 	if !isComplete(list) {
-		return sent, nil // the state machine reports the fault or the earlier outcome
+		return uploaded, nil // the state machine reports the fault or the earlier outcome
 	}
 	changed := false
 	matchArea := spelling.AreaMatcher(v, "", serial)
-	for i, a := range list {
-		name := spelling.AccountName(v, serial, a.Name)
-		area := matchArea(a.Area)
-		if name != a.Name || area != a.Area {
-			list[i] = proto.CloneOf(a)
+	for i, account := range list {
+		name := spelling.AccountName(v, serial, account.Name)
+		area := matchArea(account.Area)
+		if name != account.Name || area != account.Area {
+			list[i] = proto.CloneOf(account)
 			list[i].Name = name
 			list[i].Area = area
 			changed = true
 		}
 	}
 	if !changed {
-		return sent, nil
+		return uploaded, nil
 	}
 	sum := accounts.ListedSum(list)
-	staged := &fsmpb.StagedList{Staging: restagedName(sent), Sha256: sum[:]}
+	staged := &fsmpb.StagedList{Staging: restagedName(uploaded), Sha256: sum[:]}
 	for part := range slices.Chunk(list, restagedPartSize) {
 		staged.Parts++
 		command := &fsmpb.StageAccounts{Serial: serial, Staging: staged.Staging, Part: staged.Parts, Accounts: part}
@@ -99,9 +99,9 @@ func (s *service) recordedBody(c *call, index uint64, body *fsmpb.Body) []byte {
 		return nil
 	}
 	current := proto.CloneOf(body)
-	for _, x := range []*fsmpb.Body{recorded, current} {
-		spelling.Canonicalise(x)
-		for _, put := range request.PoolsPutBy(x) {
+	for _, command := range []*fsmpb.Body{recorded, current} {
+		spelling.Canonicalise(command)
+		for _, put := range request.PoolsPutBy(command) {
 			put.Rules = 0
 		}
 	}

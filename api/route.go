@@ -305,8 +305,8 @@ func (s *service) checkRequest(c *call, rt *route) (err error) {
 
 // checkCaller finds out who the caller is, and whether they may use the route.
 func (s *service) checkCaller(c *call, rt *route) (err error) {
-	known := knownCluster(c)
-	if err := s.checkCluster(known); err != nil {
+	clusterHeader := knownCluster(c)
+	if err := s.checkCluster(clusterHeader); err != nil {
 		return err
 	}
 	if c.principal, err = s.authenticateForRoute(c, rt); err != nil {
@@ -315,7 +315,7 @@ func (s *service) checkCaller(c *call, rt *route) (err error) {
 	c.actor = c.principal.Actor()
 	c.quotaCustomer = s.Node.View().CallerQuotaCustomer(c.principal.Scope)
 	c.writer.actor = c.actor
-	s.setEndpointHeaders(c, known)
+	s.setEndpointHeaders(c, clusterHeader)
 	s.beginSpan(c, rt)
 	return s.checkLimitsAndRights(c, rt)
 }
@@ -347,19 +347,19 @@ func (s *service) checkBody(c *call, want bodyKind) error {
 		c.form = request.NewForm(nil)
 		return request.CheckMediaType(c.Request, backupType)
 	}
-	kinds := []string{"application/json"}
+	mediaTypes := []string{"application/json"}
 	switch want {
 	case csvBody:
-		kinds = []string{"text/csv"}
+		mediaTypes = []string{"text/csv"}
 	case scimBody:
-		kinds = []string{scim.MediaType, "application/json"}
+		mediaTypes = []string{scim.MediaType, "application/json"}
 	}
-	if err := request.CheckMediaType(c.Request, kinds...); err != nil {
+	if err := request.CheckMediaType(c.Request, mediaTypes...); err != nil {
 		return err
 	}
-	arriving, release := s.incomingBodies.Count(c.sender(), c.Body)
+	reader, release := s.incomingBodies.Count(c.sender(), c.Body)
 	c.releaseBody = release
-	body, err := request.ReadBody(c.writer, arriving, s.maxBody.Load())
+	body, err := request.ReadBody(c.writer, reader, s.maxBody.Load())
 	if err != nil {
 		return err
 	}
@@ -374,11 +374,11 @@ func (s *service) checkBody(c *call, want bodyKind) error {
 	if c.wantsProof {
 		c.requestHash = signed.Question(c.Method, c.URL.RequestURI(), body)
 	}
-	o, err := request.DecodeBody(body)
+	fields, err := request.DecodeBody(body)
 	if err != nil {
 		return request.MalformedField("body", err.Error())
 	}
-	c.form = request.NewForm(o)
+	c.form = request.NewForm(fields)
 	return nil
 }
 

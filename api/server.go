@@ -36,18 +36,18 @@ func DefaultTimeouts(request time.Duration) Timeouts {
 
 // Server returns an HTTP server for the handler from New, with timeouts against slow clients. The
 // caller sets Addr or TLSConfig, starts the server and shuts it down.
-func Server(h http.Handler, t Timeouts, log hclog.Logger) *http.Server {
-	d := DefaultTimeouts(DefaultRequestTimeout)
+func Server(handler http.Handler, timeouts Timeouts, log hclog.Logger) *http.Server {
+	defaults := DefaultTimeouts(DefaultRequestTimeout)
 	if log == nil {
 		log = hclog.NewNullLogger()
 	}
 	return &http.Server{
-		Handler:           h,
+		Handler:           handler,
 		ConnContext:       limits.WithConn,
-		ReadHeaderTimeout: cmp.Or(t.Header, d.Header),
-		ReadTimeout:       cmp.Or(t.Read, d.Read),
-		WriteTimeout:      cmp.Or(t.Write, d.Write),
-		IdleTimeout:       cmp.Or(t.Idle, d.Idle),
+		ReadHeaderTimeout: cmp.Or(timeouts.Header, defaults.Header),
+		ReadTimeout:       cmp.Or(timeouts.Read, defaults.Read),
+		WriteTimeout:      cmp.Or(timeouts.Write, defaults.Write),
+		IdleTimeout:       cmp.Or(timeouts.Idle, defaults.Idle),
 		MaxHeaderBytes:    MaxHeader,
 		ErrorLog:          log.StandardLogger(&hclog.StandardLoggerOptions{ForceLevel: hclog.Debug}),
 		// Treat "OPTIONS *" like any other unknown path.

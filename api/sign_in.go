@@ -54,7 +54,7 @@ func (s *service) checkSignIn(c *call) error {
 // relayLogin handles POST /v1/login/relay. It adds the client's secret to a request of `licet login`, and sends it
 // to the identity provider.
 func (s *service) relayLogin(c *call) (*response, error) {
-	to := oidc.Endpoint(c.form.Text("endpoint", signed.CheckName))
+	endpoint := oidc.Endpoint(c.form.Text("endpoint", signed.CheckName))
 	form, err := url.ParseQuery(readProviderText(c.form, "form"))
 	if err != nil {
 		c.form.Rejectf("form", "it must be URL-encoded")
@@ -62,7 +62,7 @@ func (s *service) relayLogin(c *call) (*response, error) {
 	if err := s.checkSignIn(c); err != nil {
 		return nil, err
 	}
-	reply, err := s.SignIns.Relay(c.ctx, to, form)
+	reply, err := s.SignIns.Relay(c.ctx, endpoint, form)
 	if err != nil {
 		return nil, err
 	}

@@ -38,22 +38,22 @@ func (s *service) retireSigningKey(c *call) (*response, error) {
 	// Find the contracts whose proofs depend on the key. If the read fails, use this node's own state: the
 	// write below then fails too, with a more useful error.
 	v, _, _ := s.Node.Read(c.ctx, Read{})
-	stops := cmp.Or(v, s.Node.View()).ContractsProvenBy(id)
+	affectedContracts := cmp.Or(v, s.Node.View()).ContractsProvenBy(id)
 	command := &fsmpb.RetireSigningKey{Key: id}
 	outcome, err := s.runCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_RetireSigningKey{RetireSigningKey: command}})
 	if err != nil {
 		return nil, err
 	}
 	retired := apiv1.SigningKey{ID: signed.KeyID(outcome.GetSigningKey().GetKey()), State: apiv1.SigningKeyStateRetired}
-	if stops != nil {
-		retired.Stops = &stops
+	if affectedContracts != nil {
+		retired.Stops = &affectedContracts
 	}
 	return okResponse(retired), nil
 }
 
-// exportSigningKey records in the audit trail who asked for the private key. Call it before the key
+// recordKeyExport records in the audit trail who asked for the private key. Call it before the key
 // is sent.
-func (s *service) exportSigningKey(c *call) error {
+func (s *service) recordKeyExport(c *call) error {
 	body := &fsmpb.Body{Kind: &fsmpb.Body_ExportSigningKey{ExportSigningKey: &fsmpb.ExportSigningKey{}}}
 	// This audit entry needs its own request id, because the entry about the backup uses c.writer.id.
 	c.requestKey = c.writer.id + "-key"

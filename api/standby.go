@@ -56,7 +56,7 @@ func (s *service) proposeAfterRecall(c *call, command *fsmpb.Command, body *fsmp
 func (s *service) grantStandby(
 	c *call, checkout *fsmpb.Checkout, cause error,
 ) (_ *fsmpb.Outcome, handle string, _ error) {
-	if home, known := s.isAtCallerSite(c); known && !home {
+	if atCallerSite, siteKnown := s.isAtCallerSite(c); siteKnown && !atCallerSite {
 		return nil, "", cause
 	}
 	origin := s.localStart(c, checkout).Origin

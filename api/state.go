@@ -96,8 +96,8 @@ func (s *service) runCommand(c *call, body *fsmpb.Body) (*fsmpb.Outcome, error) 
 	outcome, err := s.proposeAfterRecall(c, command, body)
 	if err == nil && outcome.GetRefusal().GetCode() == string(refusals.IdempotencyMismatch) {
 		// A retry may differ from its first attempt only in spelling. If so, repeat the recorded command.
-		if before := s.recordedBody(c, outcome.Index, body); before != nil {
-			command.Body = before
+		if recorded := s.recordedBody(c, outcome.Index, body); recorded != nil {
+			command.Body = recorded
 			outcome, err = s.proposeWithinQuota(c, command, body)
 		}
 	}

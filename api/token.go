@@ -33,16 +33,16 @@ const defaultBootstrapName = "bootstrap"
 func (s *service) listTokens(c *call) (*response, error) {
 	after := c.query.Number("after", 0, request.MaxID, 0)
 	limit := c.query.PageSize()
-	list := (*fsm.View).Tokens
+	fetch := (*fsm.View).Tokens
 	if c.query.Bool("revoked") {
-		list = (*fsm.View).RevokedTokens
+		fetch = (*fsm.View).RevokedTokens
 	}
 	v, err := s.readView(c)
 	if err != nil {
 		return nil, err
 	}
 	var page apiv1.TokenList
-	found := list(v, after, limit+1)
+	found := fetch(v, after, limit+1)
 	toAPI := func(x *tokens.Token) apiv1.Token { return s.tokenWithCounts(v, x) }
 	page.Tokens, page.Next = buildPage(found, limit, toAPI, func(x apiv1.Token) uint64 { return x.ID })
 	return okResponse(page), nil
@@ -72,32 +72,32 @@ func (s *service) getPrincipal(c *call) (*response, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := c.principal
+	caller := c.principal
 	out := apiv1.Principal{
-		Kind:     apiv1.PrincipalKind(p.Kind),
-		Actor:    p.Actor(),
-		Role:     string(p.Role),
-		Site:     p.Scope.Site,
-		Instance: p.Scope.Instance,
-		Pools:    v.PoolsListed(p.Scope.Pools),
-		User:     p.Scope.User,
+		Kind:     apiv1.PrincipalKind(caller.Kind),
+		Actor:    caller.Actor(),
+		Role:     string(caller.Role),
+		Site:     caller.Scope.Site,
+		Instance: caller.Scope.Instance,
+		Pools:    v.PoolsListed(caller.Scope.Pools),
+		User:     caller.Scope.User,
 		Person:   c.person(),
-		Customer: p.Scope.Customer,
-		Only:     p.Scope.Only,
-		Names:    p.Scope.Names,
-		Vendor:   convert.VendorNameOfRole(v, p.Role, p.Scope),
+		Customer: caller.Scope.Customer,
+		Only:     caller.Scope.Only,
+		Names:    caller.Scope.Names,
+		Vendor:   convert.VendorNameOfRole(v, caller.Role, caller.Scope),
 	}
-	out.Suspension = v.Suspension(p.Scope)
-	if p.Kind == roles.ByIssuer {
-		out.Issuer, out.Subject, _ = strings.Cut(p.ID, "#")
+	out.Suspension = v.Suspension(caller.Scope)
+	if caller.Kind == roles.ByIssuer {
+		out.Issuer, out.Subject, _ = strings.Cut(caller.ID, "#")
 	}
-	if p.Kind == roles.ByToken {
-		id, err := strconv.ParseUint(p.ID, 10, 64)
+	if caller.Kind == roles.ByToken {
+		id, err := strconv.ParseUint(caller.ID, 10, 64)
 		if err != nil {
 			return nil, err
 		}
-		if x := v.Token(id); x != nil {
-			token := s.tokenWithCounts(v, x)
+		if stored := v.Token(id); stored != nil {
+			token := s.tokenWithCounts(v, stored)
 			out.Token = &token
 		}
 	}
@@ -127,9 +127,9 @@ func (s *service) createToken(c *call) (*response, error) {
 	if len(c.form.Faults) == 0 && c.form.Has("groups") && len(command.Scope.Groups) == 0 {
 		c.form.Rejectf("groups", "groups: name at least one, or leave the field out")
 	}
-	if end := c.principal.ExpiryMs; end != 0 {
+	if callerExpiryMs := c.principal.ExpiryMs; callerExpiryMs != 0 {
 		// A token must not outlive the token that created it (rule R1).
-		command.ExpiryMs = min(cmp.Or(command.ExpiryMs, end), end)
+		command.ExpiryMs = min(cmp.Or(command.ExpiryMs, callerExpiryMs), callerExpiryMs)
 	}
 	command.MaxLeases = readTokenLimit(c.form, roles.Role(command.Role), "max_leases", tokens.DefaultMaxLeases)
 	command.MaxTickets = readTokenLimit(c.form, roles.Role(command.Role), "max_tickets", tokens.DefaultMaxTickets)
@@ -221,8 +221,8 @@ func (s *service) revokeToken(c *call) (*response, error) {
 	}
 	revoked := tokens.TokenFromProto(outcome.GetToken())
 	out := s.tokenOf(revoked)
-	for _, x := range s.viewAfter(c, outcome).TokensCreatedBy(revoked) {
-		out.Made = append(out.Made, apiv1.MadeToken{ID: x.ID, Name: x.Name, Role: string(x.Role)})
+	for _, created := range s.viewAfter(c, outcome).TokensCreatedBy(revoked) {
+		out.Made = append(out.Made, apiv1.MadeToken{ID: created.ID, Name: created.Name, Role: string(created.Role)})
 	}
 	return okResponse(out), nil
 }

@@ -63,9 +63,9 @@ func publicPath(r *http.Request, rt *route) string {
 		}
 		value := r.PathValue(strings.Trim(part, "{}"))
 		const maxUint64Digits = 20
-		number := value != "" && len(value) <= maxUint64Digits && strings.Trim(value, "0123456789") == ""
+		isNumber := value != "" && len(value) <= maxUint64Digits && strings.Trim(value, "0123456789") == ""
 		safeName := publicParts[part] && signed.CheckName("", value) == nil
-		safeNumber := number && part != "{account}" && part != "{user}"
+		safeNumber := isNumber && part != "{account}" && part != "{user}"
 		parts[i] = redacted
 		if safeName || safeNumber {
 			parts[i] = value

@@ -50,11 +50,11 @@ func isSet[T comparable](get func(*fsmpb.Checkout) T) func(*fsmpb.Checkout) bool
 // checkFieldsSupported rejects newerCheckoutFields until the upgrade that added them is finalised. Older versions
 // can't read such a field, so it would stop a non-voter and prevent a rollback.
 func (s *service) checkFieldsSupported(c *call, checkouts ...*fsmpb.Checkout) error {
-	for _, x := range newerCheckoutFields {
-		if !slices.ContainsFunc(checkouts, x.isUsedBy) {
+	for _, newer := range newerCheckoutFields {
+		if !slices.ContainsFunc(checkouts, newer.isUsedBy) {
 			continue
 		}
-		if err := s.requireRules(c, x.since, x.feature, "send the request without "+x.field); err != nil {
+		if err := s.requireRules(c, newer.since, newer.feature, "send the request without "+newer.field); err != nil {
 			return err
 		}
 	}
@@ -62,7 +62,7 @@ func (s *service) checkFieldsSupported(c *call, checkouts ...*fsmpb.Checkout) er
 }
 
 // requireRules rejects a feature until the upgrade is finalised, because using it would prevent a rollback.
-func (s *service) requireRules(c *call, change rules.Change, feature, instead string) error {
+func (s *service) requireRules(c *call, change rules.Change, feature, workaround string) error {
 	if adopted, err := s.followsRules(c, change); adopted || err != nil {
 		return err
 	}
@@ -72,7 +72,7 @@ func (s *service) requireRules(c *call, change rules.Change, feature, instead st
 	p := problems.Newf(apiv1.CodeUnsupported,
 		"The cluster doesn't support %s until the upgrade is finalised, a day after the last node was "+
 			"upgraded. Nothing was changed.", feature)
-	p.Next = "Until then, " + instead + "."
+	p.Next = "Until then, " + workaround + "."
 	return p
 }
 

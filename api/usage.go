@@ -40,16 +40,16 @@ func (s *service) getUsage(c *call) (*response, error) {
 			{Name: "product", Value: &fsmpb.Fact_Text{Text: product}},
 		}})
 	}
-	now := s.Node.Wall().UnixMilli() / hourMs
+	currentHour := s.Node.Wall().UnixMilli() / hourMs
 	out := apiv1.Usage{Pool: pool.Name, Product: product}
 	keptHours := int64(v.Settings().UsageHours) //nolint:gosec // G115: the setting has a small maximum
-	kept := max(v.UsageFrom(pool.Name), now-keptHours+1)
+	oldestKeptHour := max(v.UsageFrom(pool.Name), currentHour-keptHours+1)
 	from = max(from, pool.CreatedMs/hourMs)
-	if from < kept {
-		from = kept
-		out.KeptFrom = convert.OptionalTime(kept * hourMs)
+	if from < oldestKeptHour {
+		from = oldestKeptHour
+		out.KeptFrom = convert.OptionalTime(oldestKeptHour * hourMs)
 	}
-	out.Hours = hourlyUsage(v, pool, product, from, min(to, now+1))
+	out.Hours = hourlyUsage(v, pool, product, from, min(to, currentHour+1))
 	return okResponse(out), nil
 }
 
@@ -104,7 +104,7 @@ func hourlyUsage(v *fsm.View, pool seats.PoolStatus, product string, from, to in
 		}
 		products = slices.Compact(slices.Sorted(slices.Values(products)))
 	}
-	open := make([]uint64, len(hours))
+	usedAtStart := make([]uint64, len(hours))
 	for _, name := range products {
 		rows := v.Usage(pool.Name, name, from, endOfTime, maxUsageHours+1)
 		currentUse := usedNow(pool, name)
@@ -115,9 +115,9 @@ func hourlyUsage(v *fsm.View, pool seats.PoolStatus, product string, from, to in
 				used = rows[0].Open
 			}
 			if name != "" { // the rows without a product name are the pool's own totals
-				open[i] += used
+				usedAtStart[i] += used
 			}
-			hour.HighWater = max(hour.HighWater, open[i])
+			hour.HighWater = max(hour.HighWater, usedAtStart[i])
 			if len(rows) > 0 && rows[0].Hour == from+int64(i) {
 				addUsage(hour, rows[0])
 				rows = rows[1:]
@@ -127,10 +127,10 @@ func hourlyUsage(v *fsm.View, pool seats.PoolStatus, product string, from, to in
 	return hours
 }
 
-func addUsage(x *apiv1.UsageHour, row *seats.Usage) {
-	x.HighWater = max(x.HighWater, row.HighWater)
-	for _, q := range row.Denials {
-		x.Denials[q.Name] += q.N
+func addUsage(hour *apiv1.UsageHour, row *seats.Usage) {
+	hour.HighWater = max(hour.HighWater, row.HighWater)
+	for _, denials := range row.Denials {
+		hour.Denials[denials.Name] += denials.N
 	}
 }
 

@@ -93,11 +93,11 @@ func (s *service) bindTokenToVendor(c *call, command *fsmpb.CreateToken) error {
 func (s *service) withUnknownKeyAdvice(err error) error {
 	if p := problems.From(err); p.Code == apiv1.CodeDocumentInvalid && p.Facts["reason"] == apiv1.Text("unknown_key") {
 		v := s.Node.View()
-		before, _, listsKeys := strings.Cut(p.Detail, " (known:")
+		withoutKeys, _, listsKeys := strings.Cut(p.Detail, " (known:")
 		if listsKeys && (v.HasVendorRecords() || len(v.VendorKeys()) == 0) {
 			// Remove the list of known keys from the message. It has only the keys of the cluster's first vendor, so
 			// it may be empty or belong to a different vendor.
-			p.Detail = before + "."
+			p.Detail = withoutKeys + "."
 		}
 		p.Next = "Add the vendor with `licet vendors add NAME FILE`, as an operator. If the vendor was already " +
 			"added and only its key is new, " +

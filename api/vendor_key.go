@@ -38,11 +38,11 @@ func (s *service) changeVendorKeys(c *call) (*response, error) {
 	if strings.HasPrefix(statement, signed.LimitedKind+".") {
 		// A key with signing limits needs a later revision of the rules, which depends on the kind of limits.
 		command.Rules = rules.OfTerms
-		if x, err := signed.ReadStatement(statement); err == nil && x.Limits.Nominal() {
+		if parsed, err := signed.ReadStatement(statement); err == nil && parsed.Limits.Nominal() {
 			command.Rules = rules.OfYears
 		}
 	}
-	before := s.latestView(c)
+	viewBefore := s.latestView(c)
 	outcome, err := s.runCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_ChangeVendorKeys{ChangeVendorKeys: command}})
 	if err != nil {
 		return nil, s.withUnknownKeyAdvice(err)
@@ -57,7 +57,7 @@ func (s *service) changeVendorKeys(c *call) (*response, error) {
 		if changed.Revoked, err = convert.VendorKey(base.VendorKeyFromProto(record)); err != nil {
 			return nil, err
 		}
-		if dropped := pendingRevisionsSignedBy(before, c.principal, changed.Revoked.ID); dropped != nil {
+		if dropped := pendingRevisionsSignedBy(viewBefore, c.principal, changed.Revoked.ID); dropped != nil {
 			changed.Dropped = &dropped
 		}
 	}
@@ -67,11 +67,11 @@ func (s *service) changeVendorKeys(c *call) (*response, error) {
 // pendingRevisionsSignedBy lists the future contract revisions that a key signed. Revoking the key drops them (rule
 // C2).
 func pendingRevisionsSignedBy(v *fsm.View, p roles.Principal, key string) (list []apiv1.DroppedRevision) {
-	name := v.ContractNames(p)
-	for _, x := range v.Contracts("", math.MaxInt) {
-		for w := x.Next; w != nil; w = w.Next {
-			if w.Signer == key {
-				list = append(list, apiv1.DroppedRevision{Contract: name(x.Key()), Revision: w.Doc.Revision})
+	nameOf := v.ContractNames(p)
+	for _, contract := range v.Contracts("", math.MaxInt) {
+		for next := contract.Next; next != nil; next = next.Next {
+			if next.Signer == key {
+				list = append(list, apiv1.DroppedRevision{Contract: nameOf(contract.Key()), Revision: next.Doc.Revision})
 			}
 		}
 	}

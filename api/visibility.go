@@ -23,9 +23,9 @@ type visibility struct {
 }
 
 func (s *service) visibilityOf(c *call, v *fsm.View) *visibility {
-	x := &visibility{service: s, call: c, view: v, self: names.Key(c.person())}
-	x.seesOthers = x.hasRight(roles.MayListSeats)
-	return x
+	viewer := &visibility{service: s, call: c, view: v, self: names.Key(c.person())}
+	viewer.seesOthers = viewer.hasRight(roles.MayListSeats)
+	return viewer
 }
 
 func (v *visibility) hasRight(right roles.Right) bool { return v.call.principal.WhyNot(right) == "" }

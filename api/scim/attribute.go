@@ -87,10 +87,10 @@ func profileText(name string) func(person) []string {
 }
 
 // emailText reads a sub-attribute of the e-mail addresses in the form that filters compare.
-func emailText(of func(*fsmpb.Email) string) func(person) []string {
+func emailText(getText func(*fsmpb.Email) string) func(person) []string {
 	return func(x person) (values []string) {
 		for _, e := range x.emails {
-			if text := of(e); text != "" {
+			if text := getText(e); text != "" {
 				values = append(values, names.LowerASCII(text))
 			}
 		}

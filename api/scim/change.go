@@ -50,9 +50,9 @@ func (c *change) result() (*change, error) {
 
 // readUser reads a whole user. It ignores attributes that licet does not store. SCIM allows this,
 // because the response shows what was stored (RFC 7644, sections 3.3 and 3.5.1).
-func readUser(o object, _ *fsmpb.Profile) (*change, error) {
+func readUser(body object, _ *fsmpb.Profile) (*change, error) {
 	user := &change{profile: new(fsmpb.Profile)}
-	if err := user.setAttributes("replace", o); err != nil {
+	if err := user.setAttributes("replace", body); err != nil {
 		return nil, err
 	}
 	if user.name == "" {
@@ -62,12 +62,12 @@ func readUser(o object, _ *fsmpb.Profile) (*change, error) {
 }
 
 // readPatch applies the operations of a PATCH in order (RFC 7644, section 3.5.2).
-func readPatch(o object, before *fsmpb.Profile) (*change, error) {
+func readPatch(body object, before *fsmpb.Profile) (*change, error) {
 	patch := &change{profile: new(fsmpb.Profile)}
 	if before != nil {
 		patch.profile = proto.CloneOf(before)
 	}
-	fields, err := lowerKeys(o)
+	fields, err := lowerKeys(body)
 	if err != nil {
 		return nil, err
 	}
@@ -135,29 +135,29 @@ func (c *change) setAttributes(op string, attributes object) error {
 // setAttribute assigns a value to an attribute, or removes it if the value is nil. It ignores attributes that licet
 // does not store. isOperationPath is true if path is the "path" of a PATCH operation, and false if it is a key in a
 // value. Only in the first case is a read-only attribute or a malformed path an error.
-func (c *change) setAttribute(path, op string, value any, explicit bool) error {
+func (c *change) setAttribute(path, op string, value any, isOperationPath bool) error {
 	attribute, valueFilter, err := parsePath(path)
-	root, part, _ := strings.Cut(attribute.name, ".")
+	root, subAttribute, _ := strings.Cut(attribute.name, ".")
 	if op == "remove" {
 		value = nil
 	}
 	switch {
 	case err != nil:
-		if explicit {
+		if isOperationPath {
 			c.recordError(err)
 		}
 	case !attribute.inUserSchema():
 		// licet stores no attributes of other schemas.
-	case explicit && slices.Contains([]string{"id", "meta", "schemas"}, root):
+	case isOperationPath && slices.Contains([]string{"id", "meta", "schemas"}, root):
 		c.recordError(malformedError("mutability", "path: %s can't be changed", root))
 	case attribute.name == "username" && valueFilter == nil:
-		c.setName(singleValue(value), explicit)
+		c.setName(singleValue(value), isOperationPath)
 	case attribute.name == "active" && valueFilter == nil:
 		return c.setActive(singleValue(value))
 	case root == "username", root == "active":
 		c.recordError(malformedError("invalidPath", "path: %.80q has no sub-attributes", root))
 	case root == "emails":
-		c.profile.Emails = changedEmails(c.profile.Emails, part, valueFilter, op, value)
+		c.profile.Emails = changedEmails(c.profile.Emails, subAttribute, valueFilter, op, value)
 	default:
 		setProfileText(c.profile, attribute.name, value)
 	}
@@ -165,9 +165,9 @@ func (c *change) setAttribute(path, op string, value any, explicit bool) error {
 }
 
 // setName validates and sets userName.
-func (c *change) setName(value any, explicit bool) {
+func (c *change) setName(value any, isOperationPath bool) {
 	name, isText := value.(string)
-	if value == nil && explicit {
+	if value == nil && isOperationPath {
 		c.recordError(malformedError("mutability", "path: userName can't be removed"))
 		return
 	}

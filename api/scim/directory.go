@@ -74,22 +74,22 @@ func (r *Request) lookUpAccount() (*directory, *accounts.Account, error) {
 // all.
 func (d *directory) findPage(f filter, skip, count int) (found []*accounts.Account, total int, err error) {
 	if f.match == nil {
-		for a := range d.view.FindAccounts(d.serial, accounts.ListedIn, d.area, skip) {
+		for account := range d.view.FindAccounts(d.serial, accounts.ListedIn, d.area, skip) {
 			if len(found) == count {
 				break
 			}
-			found = append(found, a)
+			found = append(found, account)
 		}
 		listed := d.view.CountAccounts(d.serial, accounts.ListedIn, d.area)
 		return found, int(listed), nil //nolint:gosec // G115: a count is far below 2^63
 	}
-	err = d.visitCandidates(f, func(a *accounts.Account) {
-		if !f.match(personOf(a, d.area)) {
+	err = d.visitCandidates(f, func(account *accounts.Account) {
+		if !f.match(personOf(account, d.area)) {
 			return
 		}
 		total++
 		if total > skip && len(found) < count {
-			found = append(found, a)
+			found = append(found, account)
 		}
 	})
 	return found, total, err
@@ -99,22 +99,22 @@ func (d *directory) findPage(f filter, skip, count int) (found []*accounts.Accou
 func (d *directory) visitCandidates(f filter, visit func(*accounts.Account)) error {
 	name, id := f.equal["username"], f.equal["id"]
 	if name != "" || id != "" {
-		a, refusal := d.view.Account(d.serial, d.Cluster.StoredName(d.view, d.serial, name))
+		account, refusal := d.view.Account(d.serial, d.Cluster.StoredName(d.view, d.serial, name))
 		if id != "" {
-			a, refusal = d.view.AccountByID(d.serial, id)
+			account, refusal = d.view.AccountByID(d.serial, id)
 		}
-		if refusal == nil && a.ListedAt(d.area) {
-			visit(a)
+		if refusal == nil && account.ListedAt(d.area) {
+			visit(account)
 		}
 		return nil
 	}
 	term, text := bestIndex(f, d.area)
-	for a := range d.view.FindAccounts(d.serial, term, text, 0) {
+	for account := range d.view.FindAccounts(d.serial, term, text, 0) {
 		if err := d.Context.Err(); err != nil {
 			return err
 		}
-		if a.ListedAt(d.area) {
-			visit(a)
+		if account.ListedAt(d.area) {
+			visit(account)
 		}
 	}
 	return nil

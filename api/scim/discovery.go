@@ -11,14 +11,14 @@ import (
 
 // GetConfig answers GET /ServiceProviderConfig.
 func GetConfig(r *Request) (*Response, error) {
-	no := object{"supported": false}
+	unsupported := object{"supported": false}
 	return r.staticResponse(object{
 		"schemas": []string{coreSchemas + "ServiceProviderConfig"},
 		"patch":   object{"supported": true},
 		"bulk":    object{"supported": false, "maxOperations": 0, "maxPayloadSize": 0},
 		"filter":  object{"supported": true, "maxResults": maxCount},
 		// licet stores no passwords.
-		"changePassword": no, "sort": no, "etag": no,
+		"changePassword": unsupported, "sort": unsupported, "etag": unsupported,
 		"authenticationSchemes": []object{{
 			"type": "oauthbearertoken", "name": "Bearer token", "primary": true,
 			"description": "A token for the instance. Create one with: " +
@@ -138,13 +138,13 @@ func schemaOfLogins(base string) object {
 func (r *Request) basePath() string { return baseURL(r.PathValue("serial"), r.PathValue("area")) }
 
 // listResponse wraps resources in a list response of one page.
-func listResponse(all ...object) object {
+func listResponse(resources ...object) object {
 	return object{
 		"schemas":      []string{listSchema},
-		"totalResults": len(all),
+		"totalResults": len(resources),
 		"startIndex":   1,
-		"itemsPerPage": len(all),
-		"Resources":    all,
+		"itemsPerPage": len(resources),
+		"Resources":    resources,
 	}
 }
 
@@ -158,11 +158,11 @@ func (r *Request) staticResponse(body any) (*Response, error) {
 
 // staticResponseByID is like staticResponse, for a resource that is the only one of its kind. The path must name
 // it.
-func (r *Request) staticResponseByID(kind, id string, only object) (*Response, error) {
-	response, err := r.staticResponse(only)
-	if err == nil && names.LowerASCII(id) != names.LowerASCII(only["id"].(string)) {
+func (r *Request) staticResponseByID(kind, id string, resource object) (*Response, error) {
+	response, err := r.staticResponse(resource)
+	if err == nil && names.LowerASCII(id) != names.LowerASCII(resource["id"].(string)) {
 		return nil, &Error{Code: apiv1.CodeRouteNotFound, Detail: fmt.Sprintf("There is no %s %.200q; try %s.",
-			kind, id, only["id"])}
+			kind, id, resource["id"])}
 	}
 	return response, err
 }

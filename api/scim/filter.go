@@ -53,8 +53,8 @@ func (f filter) anyEmail(valueFilter *filter) filter {
 	}
 	return filter{equal: equal, match: func(x person) bool {
 		return slices.ContainsFunc(x.emails, func(e *fsmpb.Email) bool {
-			one := person{x.Account, x.enabled, []*fsmpb.Email{e}}
-			return valueFilter.match(one) && f.match(one)
+			withOneEmail := person{x.Account, x.enabled, []*fsmpb.Email{e}}
+			return valueFilter.match(withOneEmail) && f.match(withOneEmail)
 		})
 	}}
 }
@@ -108,20 +108,20 @@ func newFilterParser(scimType, field, text string) (*filterParser, error) {
 		return nil, p.errorf("%d bytes exceed the limit of %d", len(text), maxFilter)
 	}
 	for text = strings.TrimLeft(text, " "); text != ""; text = strings.TrimLeft(text, " ") {
-		n := strings.IndexAny(text, ` "()[]`)
+		tokenLength := strings.IndexAny(text, ` "()[]`)
 		switch {
-		case n < 0:
-			n = len(text)
-		case n == 0 && text[0] == '"':
-			n = quotedLength(text)
-			if n == 0 {
+		case tokenLength < 0:
+			tokenLength = len(text)
+		case tokenLength == 0 && text[0] == '"':
+			tokenLength = quotedLength(text)
+			if tokenLength == 0 {
 				return nil, p.errorf("a quotation mark is not closed: %.40q", text)
 			}
-		case n == 0:
-			n = 1
+		case tokenLength == 0:
+			tokenLength = 1
 		}
-		p.tokens = append(p.tokens, text[:n])
-		text = text[n:]
+		p.tokens = append(p.tokens, text[:tokenLength])
+		text = text[tokenLength:]
 	}
 	return p, nil
 }
@@ -164,29 +164,29 @@ func (p *filterParser) unexpected(wanted string) error {
 }
 
 func (p *filterParser) parseOr() (filter, error) {
-	f, err := p.parseAnd()
+	result, err := p.parseAnd()
 	for err == nil && p.accept("or") {
-		var g filter
-		g, err = p.parseAnd()
-		a, b := f.match, g.match
-		f = filter{match: func(x person) bool { return a(x) || b(x) }}
+		var next filter
+		next, err = p.parseAnd()
+		left, right := result.match, next.match
+		result = filter{match: func(x person) bool { return left(x) || right(x) }}
 	}
-	return f, err
+	return result, err
 }
 
 func (p *filterParser) parseAnd() (filter, error) {
-	f, err := p.parseTerm()
+	result, err := p.parseTerm()
 	for err == nil && p.accept("and") {
-		var g filter
-		g, err = p.parseTerm()
-		a, b := f.match, g.match
-		f.match = func(x person) bool { return a(x) && b(x) }
+		var next filter
+		next, err = p.parseTerm()
+		left, right := result.match, next.match
+		result.match = func(x person) bool { return left(x) && right(x) }
 		equal := map[string]string{}
-		maps.Copy(equal, g.equal)
-		maps.Copy(equal, f.equal)
-		f.equal = equal
+		maps.Copy(equal, next.equal)
+		maps.Copy(equal, result.equal)
+		result.equal = equal
 	}
-	return f, err
+	return result, err
 }
 
 // parseTerm reads a comparison, or a filter in parentheses that may be negated.
@@ -196,9 +196,9 @@ func (p *filterParser) parseTerm() (filter, error) {
 		return filter{}, p.errorf("it nests deeper than %d levels", maxFilterDepth)
 	}
 	defer func() { p.depth-- }()
-	not := p.accept("not")
+	negated := p.accept("not")
 	if !p.accept("(") {
-		if not {
+		if negated {
 			return filter{}, p.unexpected("(")
 		}
 		return p.parseComparison()
@@ -207,7 +207,7 @@ func (p *filterParser) parseTerm() (filter, error) {
 	if err == nil && !p.accept(")") {
 		err = p.unexpected(")")
 	}
-	if not {
+	if negated {
 		match := f.match
 		f = filter{match: func(x person) bool { return !match(x) }}
 	}
@@ -250,14 +250,14 @@ func (p *filterParser) parseAttributePath() (attribute attributeName, valueFilte
 // store matches nothing.
 func (p *filterParser) parseComparison() (filter, error) {
 	nobody := filter{match: func(person) bool { return false }}
-	x, valueFilter, err := p.parseAttributePath()
+	path, valueFilter, err := p.parseAttributePath()
 	if err != nil {
 		return nobody, err
 	}
-	attribute, stored := userAttributes[x.name]
+	attribute, stored := userAttributes[path.name]
 	// Only e-mail addresses can have a filter in square brackets.
-	filterFits := valueFilter == nil || strings.HasPrefix(x.name, "emails")
-	stored = stored && x.inUserSchema() && filterFits
+	filterFits := valueFilter == nil || strings.HasPrefix(path.name, "emails")
+	stored = stored && path.inUserSchema() && filterFits
 	present := nobody
 	if stored {
 		hasValue := filter{match: func(user person) bool { return len(attribute.values(user)) > 0 }}
@@ -280,7 +280,7 @@ func (p *filterParser) parseComparison() (filter, error) {
 	if err != nil || !stored {
 		return nobody, err
 	}
-	f, err := p.compare(x.name, operator, value)
+	f, err := p.compare(path.name, operator, value)
 	return f.anyEmail(valueFilter), err
 }
 

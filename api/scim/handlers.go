@@ -14,10 +14,10 @@ const defaultCount, maxCount = 100, 1000
 
 // ListUsers answers GET /Users.
 func ListUsers(r *Request) (*Response, error) {
-	var f filter
+	var userFilter filter
 	var err error
 	if text := r.Query.Get("filter"); text != "" {
-		if f, err = parseFilter(text); err != nil {
+		if userFilter, err = parseFilter(text); err != nil {
 			return nil, err
 		}
 	}
@@ -29,7 +29,7 @@ func ListUsers(r *Request) (*Response, error) {
 	if err != nil {
 		return nil, err
 	}
-	d, err := r.lookUpDirectory()
+	dir, err := r.lookUpDirectory()
 	if err != nil {
 		return nil, err
 	}
@@ -37,7 +37,7 @@ func ListUsers(r *Request) (*Response, error) {
 	start = max(start, 1)
 	count = max(count, 0)
 	count = min(count, maxCount)
-	found, total, err := d.findPage(f, start-1, count)
+	found, total, err := dir.findPage(userFilter, start-1, count)
 	if err != nil {
 		return nil, err
 	}
@@ -46,7 +46,7 @@ func ListUsers(r *Request) (*Response, error) {
 		StartIndex:   start,
 		TotalResults: total,
 		ItemsPerPage: len(found),
-		Resources:    d.convertUsers(found...),
+		Resources:    dir.convertUsers(found...),
 	}), nil
 }
 
@@ -92,23 +92,23 @@ func CreateUser(r *Request) (*Response, error) {
 	if requested.err != nil {
 		return nil, requested.err
 	}
-	d, err := r.lookUpDirectory()
+	dir, err := r.lookUpDirectory()
 	if err != nil {
 		return nil, err
 	}
 	requested.active = new(!requested.deactivates()) // a new user is active by default
 	var account *accounts.Account
-	existing := d.findByExternalID(requested)
+	existing := dir.findByExternalID(requested)
 	switch {
-	case existing == nil || existing == d.findByName(requested.name):
-		account, err = d.addUser(requested)
-	case existing.ListedAt(d.area):
-		account, err = d.applyChange(existing, requested)
-	case d.scimArea() != "" && *requested.active:
+	case existing == nil || existing == dir.findByName(requested.name):
+		account, err = dir.addUser(requested)
+	case existing.ListedAt(dir.area):
+		account, err = dir.applyChange(existing, requested)
+	case dir.scimArea() != "" && *requested.active:
 		// The person changes both their name and their area.
-		if existing, err = d.renameAccount(existing, requested.name); err == nil {
+		if existing, err = dir.renameAccount(existing, requested.name); err == nil {
 			requested.name = existing.Name
-			account, err = d.addUser(requested)
+			account, err = dir.addUser(requested)
 		}
 	default:
 		err = duplicateIDError(existing)
@@ -117,12 +117,12 @@ func CreateUser(r *Request) (*Response, error) {
 		return nil, err
 	}
 	if r.DryRun {
-		return okResponse(d.convertUser(account)), nil
+		return okResponse(dir.convertUser(account)), nil
 	}
 	return &Response{
 		Status:   http.StatusCreated,
-		Location: userLocation(account, d.area),
-		Body:     d.convertUser(account),
+		Location: userLocation(account, dir.area),
+		Body:     dir.convertUser(account),
 	}, nil
 }
 
@@ -156,7 +156,7 @@ func (r *Request) updateUser(read func(object, *fsmpb.Profile) (*change, error))
 	if _, err := read(r.Body, nil); err != nil {
 		return nil, err
 	}
-	d, account, err := r.lookUpAccount()
+	dir, account, err := r.lookUpAccount()
 	if err != nil {
 		return nil, err
 	}
@@ -164,7 +164,7 @@ func (r *Request) updateUser(read func(object, *fsmpb.Profile) (*change, error))
 	if err != nil {
 		return nil, err
 	}
-	existing := d.findByExternalID(requested)
+	existing := dir.findByExternalID(requested)
 	if existing != nil && requested.externalID() != account.Profile.GetExternalId() {
 		if !requested.deactivates() {
 			return nil, duplicateIDError(existing)
@@ -172,10 +172,10 @@ func (r *Request) updateUser(read func(object, *fsmpb.Profile) (*change, error))
 		// A duplicate id must not stop a deactivation, so keep the old id.
 		requested.profile.ExternalId = account.Profile.GetExternalId()
 	}
-	if account, err = d.applyChange(account, requested); err != nil {
+	if account, err = dir.applyChange(account, requested); err != nil {
 		return nil, err
 	}
-	return okResponse(d.convertUser(account)), nil
+	return okResponse(dir.convertUser(account)), nil
 }
 
 // applyChange makes the requested changes to an account.

@@ -54,7 +54,7 @@ func (d *directory) freeName(requested *change, target *accounts.Account) error 
 	if earlier.Active() || waitsForLicense {
 		return newRefusal(refusals.AccountExists, d.serial, "account", requested.name)
 	}
-	if i, _ := d.view.Instance(d.serial); i.Ended {
+	if instance, _ := d.view.Instance(d.serial); instance.Ended {
 		// An ended instance accepts no new user, so deleting the old account would achieve nothing.
 		return nil
 	}

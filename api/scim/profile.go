@@ -36,8 +36,8 @@ var profileTexts = map[string]func(*fsmpb.Profile) *string{
 // setProfileText sets one of profileTexts, or several parts of the name from an object. It ignores
 // other attributes.
 func setProfileText(p *fsmpb.Profile, attribute string, value any) {
-	if text := profileTexts[attribute]; text != nil {
-		*text(p) = storableText(singleValue(value))
+	if fieldOf := profileTexts[attribute]; fieldOf != nil {
+		*fieldOf(p) = storableText(singleValue(value))
 		return
 	}
 	if attribute != "name" {
@@ -45,14 +45,14 @@ func setProfileText(p *fsmpb.Profile, attribute string, value any) {
 	}
 	given, _ := value.(object)
 	given, _ = lowerKeys(given) // if a key is repeated, the whole object is ignored
-	for name, text := range profileTexts {
-		part, ofName := strings.CutPrefix(name, "name.")
-		if !ofName {
+	for name, fieldOf := range profileTexts {
+		part, isNamePart := strings.CutPrefix(name, "name.")
+		if !isNamePart {
 			continue
 		}
 		// A nil value clears all parts of the name.
 		if partValue, ok := given[part]; ok || value == nil {
-			*text(p) = storableText(partValue)
+			*fieldOf(p) = storableText(partValue)
 		}
 	}
 }
@@ -73,12 +73,12 @@ func storableText(value any) string {
 // changedEmails applies an operation to the e-mail addresses that match valueFilter, or to all. If
 // part is set, only that sub-attribute changes.
 func changedEmails(emails []*fsmpb.Email, part string, valueFilter *filter, op string, value any) []*fsmpb.Email {
-	var rest, picked []*fsmpb.Email
-	for _, e := range emails {
-		if valueFilter == nil || valueFilter.match(person{emails: []*fsmpb.Email{e}}) {
-			picked = append(picked, e)
+	var unmatched, matched []*fsmpb.Email
+	for _, email := range emails {
+		if valueFilter == nil || valueFilter.match(person{emails: []*fsmpb.Email{email}}) {
+			matched = append(matched, email)
 		} else {
-			rest = append(rest, e)
+			unmatched = append(unmatched, email)
 		}
 	}
 	switch {
@@ -91,46 +91,46 @@ func changedEmails(emails []*fsmpb.Email, part string, valueFilter *filter, op s
 		return updated[:min(len(updated), maxEmails)]
 	case value == nil && (part == "" || part == "value"):
 		// The operation removes the matching addresses.
-		return rest
-	case len(picked) == 0 && value != nil && len(emails) < maxEmails:
+		return unmatched
+	case len(matched) == 0 && value != nil && len(emails) < maxEmails:
 		// Entra ID expects an address to be created if none matches.
-		e := new(fsmpb.Email)
+		email := new(fsmpb.Email)
 		if valueFilter != nil {
-			e.Type = valueFilter.equal["emails.type"]
-			e.Primary = names.LowerASCII(valueFilter.equal["emails.primary"]) == "true"
+			email.Type = valueFilter.equal["emails.type"]
+			email.Primary = names.LowerASCII(valueFilter.equal["emails.primary"]) == "true"
 		}
-		picked = append(picked, e)
-		emails = append(slices.Clone(emails), e)
+		matched = append(matched, email)
+		emails = append(slices.Clone(emails), email)
 	}
-	for _, e := range picked {
-		setEmail(e, part, value)
+	for _, email := range matched {
+		setEmail(email, part, value)
 	}
-	return slices.DeleteFunc(emails, func(e *fsmpb.Email) bool { return e.Value == "" })
+	return slices.DeleteFunc(emails, func(email *fsmpb.Email) bool { return email.Value == "" })
 }
 
 // setEmail sets one sub-attribute of an e-mail address. If part is empty, it sets all that value
 // contains.
-func setEmail(e *fsmpb.Email, part string, value any) {
+func setEmail(email *fsmpb.Email, part string, value any) {
 	switch part {
 	case "value":
-		e.Value = storableText(singleValue(value))
+		email.Value = storableText(singleValue(value))
 	case "type":
-		e.Type = storableText(value)
+		email.Type = storableText(value)
 	case "display":
-		e.Display = storableText(value)
+		email.Display = storableText(value)
 	case "primary":
-		e.Primary, _ = parseBool(value)
+		email.Primary, _ = parseBool(value)
 	case "":
 		if list, isList := value.([]any); isList && len(list) == 1 {
 			value = list[0]
 		}
 		parts, isObject := value.(object)
 		if !isObject {
-			e.Value = storableText(value)
+			email.Value = storableText(value)
 		}
 		for name, value := range parts {
 			if name != "" {
-				setEmail(e, names.LowerASCII(name), value)
+				setEmail(email, names.LowerASCII(name), value)
 			}
 		}
 	}

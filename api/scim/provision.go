@@ -88,25 +88,25 @@ func (d *directory) renameAccount(a *accounts.Account, name string) (*accounts.A
 
 // putProfile stores the profile as the last step of a change. The earlier steps are already
 // committed, so an error here must not fail the request. The response then shows the old profile.
-func (d *directory) putProfile(a *accounts.Account, p *fsmpb.Profile) *accounts.Account {
-	p = trimProfile(p)
-	if sameProfile(a.Profile, p) {
-		return a
+func (d *directory) putProfile(account *accounts.Account, profile *fsmpb.Profile) *accounts.Account {
+	profile = trimProfile(profile)
+	if sameProfile(account.Profile, profile) {
+		return account
 	}
 	if d.DryRun {
-		return editedCopy(a, func(a *accounts.Account) { a.Profile = p })
+		return editedCopy(account, func(account *accounts.Account) { account.Profile = profile })
 	}
 	outcome, err := d.decideStep("profile", &fsmpb.Body{Kind: &fsmpb.Body_PutProfile{PutProfile: &fsmpb.PutProfile{
-		Serial:  a.Serial,
-		Name:    a.Name,
-		Profile: p,
+		Serial:  account.Serial,
+		Name:    account.Name,
+		Profile: profile,
 	}}})
 	if err != nil {
 		d.Log.Warn("failed to store a user's attributes from the directory",
-			"instance", a.Serial, "area", a.Area, "error", err)
-		return a
+			"instance", account.Serial, "area", account.Area, "error", err)
+		return account
 	}
-	return accountOf(outcome, p)
+	return accountOf(outcome, profile)
 }
 
 // setActive blocks or unblocks an account. Nil leaves it as it is.
@@ -133,23 +133,23 @@ func (d *directory) hasActiveState(a *accounts.Account, active bool) bool {
 // unblockAccount activates an account. If no seat is free, the account waits for one and there is no error
 // (rule A3). Providers would treat an error as a broken connection and stop provisioning. For the same reason,
 // a blocked person's account just stays blocked (rule R7).
-func (d *directory) unblockAccount(a *accounts.Account, scimArea string) (*accounts.Account, error) {
+func (d *directory) unblockAccount(account *accounts.Account, scimArea string) (*accounts.Account, error) {
 	d.activateWaitingAfter(0)
 	outcome, err := d.Cluster.Decide(&fsmpb.Body{Kind: &fsmpb.Body_UnblockAccount{UnblockAccount: &fsmpb.UnblockAccount{
 		// Older nodes can't read Wait, so it is set only once the upgrade is finalised. Without Wait, an account
 		// that finds no free license stays blocked.
-		Serial:   a.Serial,
-		Name:     a.Name,
+		Serial:   account.Serial,
+		Name:     account.Name,
 		Wait:     d.view.Follows(rules.ReturningPeopleWait),
 		ScimArea: scimArea,
 	}}})
 	switch {
 	case hasCode(err, apiv1.CodeSeatLimitReached), hasCode(err, apiv1.CodePersonBlocked):
-		return a, nil
+		return account, nil
 	case err != nil:
 		return nil, err
 	}
-	return accountOf(outcome, a.Profile), nil
+	return accountOf(outcome, account.Profile), nil
 }
 
 // blockAccount blocks an account. An account that was waiting for a seat stops waiting.

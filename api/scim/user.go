@@ -64,57 +64,57 @@ func (d *directory) convertUsers(accounts ...*accounts.Account) []apiv1.ScimUser
 func (d *directory) convertUser(a *accounts.Account) apiv1.ScimUser { return d.convertUsers(a)[0] }
 
 // buildUser converts an account to a SCIM user with the selected attributes.
-func (s selection) buildUser(a *accounts.Account, area string, login *apiv1.Login) apiv1.ScimUser {
-	u := apiv1.ScimUser{Schemas: []string{userSchema}, ID: a.DirectoryID()}
+func (s selection) buildUser(account *accounts.Account, area string, login *apiv1.Login) apiv1.ScimUser {
+	user := apiv1.ScimUser{Schemas: []string{userSchema}, ID: account.DirectoryID()}
 	if s.has("username") {
-		u.UserName = a.Name
+		user.UserName = account.Name
 	}
 	if s.has("active") {
-		active := a.EnabledAt(area)
-		u.Active = &active
+		active := account.EnabledAt(area)
+		user.Active = &active
 	}
 	if s.exclude {
 		// Login is separate from "active". Otherwise providers would conclude that everyone has
 		// left when a contract ends.
-		u.Schemas = append(u.Schemas, loginSchema)
-		u.Login = login
+		user.Schemas = append(user.Schemas, loginSchema)
+		user.Login = login
 	}
 	if s.has("meta") {
-		u.Meta = &apiv1.ScimMeta{
+		user.Meta = &apiv1.ScimMeta{
 			ResourceType: "User",
-			Created:      time.UnixMilli(a.CreatedMs).UTC(),
-			LastModified: time.UnixMilli(a.ChangedMs).UTC(),
-			Location:     userLocation(a, area),
+			Created:      time.UnixMilli(account.CreatedMs).UTC(),
+			LastModified: time.UnixMilli(account.ChangedMs).UTC(),
+			Location:     userLocation(account, area),
 		}
 	}
-	s.addProfile(&u, a.Profile)
-	return u
+	s.addProfile(&user, account.Profile)
+	return user
 }
 
 // addProfile adds the selected attributes of a profile to a user.
-func (s selection) addProfile(u *apiv1.ScimUser, p *fsmpb.Profile) {
+func (s selection) addProfile(user *apiv1.ScimUser, profile *fsmpb.Profile) {
 	if s.has("externalid") {
-		u.ExternalID = p.GetExternalId()
+		user.ExternalID = profile.GetExternalId()
 	}
 	if s.has("displayname") {
-		u.DisplayName = p.GetDisplayName()
+		user.DisplayName = profile.GetDisplayName()
 	}
 	name := apiv1.ScimName{
-		Formatted:       p.GetFormattedName(),
-		FamilyName:      p.GetFamilyName(),
-		GivenName:       p.GetGivenName(),
-		MiddleName:      p.GetMiddleName(),
-		HonorificPrefix: p.GetHonorificPrefix(),
-		HonorificSuffix: p.GetHonorificSuffix(),
+		Formatted:       profile.GetFormattedName(),
+		FamilyName:      profile.GetFamilyName(),
+		GivenName:       profile.GetGivenName(),
+		MiddleName:      profile.GetMiddleName(),
+		HonorificPrefix: profile.GetHonorificPrefix(),
+		HonorificSuffix: profile.GetHonorificSuffix(),
 	}
 	if s.has("name") && name != (apiv1.ScimName{}) {
-		u.Name = &name
+		user.Name = &name
 	}
 	if !s.has("emails") {
 		return
 	}
-	for _, e := range p.GetEmails() {
-		u.Emails = append(u.Emails, apiv1.ScimEmail{
+	for _, e := range profile.GetEmails() {
+		user.Emails = append(user.Emails, apiv1.ScimEmail{
 			Value:   e.Value,
 			Type:    e.Type,
 			Primary: e.Primary,

@@ -45,42 +45,42 @@ func (s *source) generateMethod(r route) (string, error) {
 	lines := strings.Split(strings.TrimSpace(r.Client), "\n")
 	// The last line is a signature such as "GetPool(name string)". Any earlier lines are its comment.
 	signature := lines[len(lines)-1]
-	name, list, _ := strings.Cut(strings.TrimSuffix(signature, ")"), "(")
+	name, parameterList, _ := strings.Cut(strings.TrimSuffix(signature, ")"), "(")
 	comment := lines[:len(lines)-1]
 	if len(comment) == 0 {
 		comment = []string{"// " + name + " " + mapFirstLetter(strings.ToLower, r.Summary)}
 	}
-	declared := strings.FieldsFunc(list, func(c rune) bool { return c == ',' })
-	inPath := strings.Count(r.Route, "{")
-	declaresBody := len(declared) > inPath
+	declared := strings.FieldsFunc(parameterList, func(c rune) bool { return c == ',' })
+	pathParams := strings.Count(r.Route, "{")
+	declaresBody := len(declared) > pathParams
 	takesBody := r.Body != nil
-	if len(declared) < inPath || declaresBody != takesBody || len(r.Responses) == 0 {
+	if len(declared) < pathParams || declaresBody != takesBody || len(r.Responses) == 0 {
 		return "", errors.New("the parameters must be those of the path and then the body, and the route needs a response")
 	}
 	// buildPaths has already reported any error in the kinds.
-	k, _ := s.resolveKinds(r.Own)
+	routeKind, _ := s.resolveKinds(r.Own)
 	parameters := append([]string{"ctx context.Context"}, declared...)
 	// The generated method builds its request with the route's method read, write or change.
-	verb := "change"
-	first := "ctx"
+	builder := "change"
+	firstArgument := "ctx"
 	switch {
-	case slices.Contains(k.Serve, "kind: read"):
+	case slices.Contains(routeKind.Serve, "kind: read"):
 		parameters = append(parameters, "options ...ReadOption")
-		verb = "read"
-		first = "options"
-	case slices.Contains(k.Serve, "kind: write"):
-		verb = "write"
+		builder = "read"
+		firstArgument = "options"
+	case slices.Contains(routeKind.Serve, "kind: write"):
+		builder = "write"
 	case strings.HasPrefix(r.Route, "GET "):
-		verb = "read"
-		first = "nil"
+		builder = "read"
+		firstArgument = "nil"
 	}
-	arguments := append([]string{first}, parameterNames(declared[:inPath])...)
+	arguments := append([]string{firstArgument}, parameterNames(declared[:pathParams])...)
 	constant := "route" + mapFirstLetter(strings.ToUpper, r.OperationID)
-	request := fmt.Sprintf("%s.%s(%s)", constant, verb, strings.Join(arguments, ", "))
+	request := fmt.Sprintf("%s.%s(%s)", constant, builder, strings.Join(arguments, ", "))
 	if r.Body != nil {
-		request += ".with(" + bodyExpression("apiv1."+as[string](r.Body.Content.Schema), declared[inPath:]) + ")"
+		request += ".with(" + bodyExpression("apiv1."+as[string](r.Body.Content.Schema), declared[pathParams:]) + ")"
 	}
-	if slices.Contains(k.Parameters, any("OfCustomer")) {
+	if slices.Contains(routeKind.Parameters, any("OfCustomer")) {
 		request += ".ofCustomer(ctx)"
 	}
 	resultType := "struct{}"

@@ -49,29 +49,29 @@ func (s *source) buildComponents() object {
 			return header
 		})),
 		entry("responses", responses),
-		entry("schemas", mapValues(s.Schemas, func(name string, x any) any {
+		entry("schemas", mapValues(s.Schemas, func(name string, schema any) any {
 			if name == "Code" {
-				return append(as[object](x), entry("enum", slices.Sorted(maps.Keys(s.statuses()))))
+				return append(as[object](schema), entry("enum", slices.Sorted(maps.Keys(s.statuses()))))
 			}
-			return expandSchema(s.applyExtends(as[object](x)))
+			return expandSchema(s.applyExtends(as[object](schema)))
 		})),
 	}
 }
 
 // applyExtends adds the keys and properties that a schema inherits with `extends`.
-func (s *source) applyExtends(own object) object {
-	parentName := removeKey(&own, "extends")
+func (s *source) applyExtends(child object) object {
+	parentName := removeKey(&child, "extends")
 	parent := as[object](get(s.Schemas, parentName))
 	inherited := mapValues(parent, func(key string, value any) any {
-		given := removeKey(&own, key)
+		override := removeKey(&child, key)
 		if key != "properties" {
-			return cmp.Or(given, value)
+			return cmp.Or(override, value)
 		}
 		return mapValues(as[object](value), func(name string, p any) any {
-			return cmp.Or(get(as[object](given), name), p)
+			return cmp.Or(get(as[object](override), name), p)
 		})
 	})
-	return append(inherited, own...)
+	return append(inherited, child...)
 }
 
 func reference(section, name string) object {
@@ -100,21 +100,21 @@ func expandSchema(shorthand any) any {
 	if name, ok := shorthand.(string); ok {
 		return reference("schemas", name)
 	}
-	o, ok := shorthand.(object)
+	schema, ok := shorthand.(object)
 	if !ok {
 		return shorthand
 	}
-	if name, ok := get(o, "is").(string); ok {
+	if name, ok := get(schema, "is").(string); ok {
 		return reference("schemas", name)
 	}
 	for _, key := range append([]string{"noun", "setting"}, nounKeys...) {
-		removeKey(&o, key)
+		removeKey(&schema, key)
 	}
-	var full object
-	if get(o, "properties") != nil && get(o, "type") == nil {
-		full = object{entry("type", "object"), entry("additionalProperties", false)}
+	var defaults object
+	if get(schema, "properties") != nil && get(schema, "type") == nil {
+		defaults = object{entry("type", "object"), entry("additionalProperties", false)}
 	}
-	return append(full, mapValues(o, func(key string, value any) any {
+	return append(defaults, mapValues(schema, func(key string, value any) any {
 		switch key {
 		case "items", "additionalProperties":
 			return expandSchema(value)
@@ -125,9 +125,9 @@ func expandSchema(shorthand any) any {
 			}
 			return parts
 		case "properties":
-			return mapValues(as[object](value), func(name string, p any) any {
-				required := as[[]any](get(o, "required"))
-				return expandProperty(p, slices.Contains(required, any(name)))
+			return mapValues(as[object](value), func(name string, property any) any {
+				required := as[[]any](get(schema, "required"))
+				return expandProperty(property, slices.Contains(required, any(name)))
 			})
 		}
 		return value
@@ -137,10 +137,10 @@ func expandSchema(shorthand any) any {
 // expandProperty expands a property's schema, and marks an optional property as a plain Go value unless it needs a
 // pointer.
 func expandProperty(shorthand any, required bool) object {
-	p := as[object](expandSchema(shorthand))
-	pointer := as[bool](removeKey(&p, "pointer"))
-	if required || pointer || get(p, "$ref") != nil || get(p, "format") == "date-time" {
-		return p
+	property := as[object](expandSchema(shorthand))
+	pointer := as[bool](removeKey(&property, "pointer"))
+	if required || pointer || get(property, "$ref") != nil || get(property, "format") == "date-time" {
+		return property
 	}
-	return append(p, entry("x-go-type-skip-optional-pointer", true))
+	return append(property, entry("x-go-type-skip-optional-pointer", true))
 }

@@ -88,30 +88,30 @@ func generate(files fs.FS) (map[string][]byte, error) {
 	if err := decodeFile(files, documentFile, &document); err != nil {
 		return nil, err
 	}
-	all, err := loadSources(files)
+	spec, err := loadSources(files)
 	if err != nil {
 		return nil, err
 	}
-	nouns, err := all.generateNouns()
+	nouns, err := spec.generateNouns()
 	if err != nil {
 		return nil, err
 	}
-	paths, err := all.buildPaths()
+	paths, err := spec.buildPaths()
 	if err != nil {
 		return nil, err
 	}
-	table, err := all.generateRouteTable()
+	table, err := spec.generateRouteTable()
 	if err != nil {
 		return nil, err
 	}
-	client, err := all.generateClient()
+	client, err := spec.generateClient()
 	if err != nil {
 		return nil, err
 	}
-	components := append(as[object](removeKey(&document, "components")), all.buildComponents()...)
+	components := append(as[object](removeKey(&document, "components")), spec.buildComponents()...)
 	document = append(document, entry("paths", paths), entry("components", components))
 	public, overlay := splitOverlay(document)
-	outputs, err := all.settingFiles(files)
+	outputs, err := spec.settingFiles(files)
 	if err != nil {
 		return nil, err
 	}
@@ -147,12 +147,12 @@ func (s *source) mergeFile(files fs.FS, name string) error {
 	s.Refusals = append(s.Refusals, file.Refusals...)
 	// sections maps each merged section to the file's part of it.
 	sections := map[*object]object{&s.Parameters: file.Parameters, &s.Headers: file.Headers, &s.Schemas: file.Schemas}
-	for to, from := range sections {
-		for _, e := range from {
-			if get(*to, e.Key) != nil {
-				return fmt.Errorf("%s: %s is already defined", name, e.Key)
+	for merged, additions := range sections {
+		for _, item := range additions {
+			if get(*merged, item.Key) != nil {
+				return fmt.Errorf("%s: %s is already defined", name, item.Key)
 			}
-			*to = append(*to, e)
+			*merged = append(*merged, item)
 		}
 	}
 	return nil

@@ -30,21 +30,21 @@ var timeUnits = map[string]int{"seconds": 1, "minutes": 60, "hours": 3600, "days
 func (s *source) resolveLike() error {
 	for _, schema := range s.Schemas {
 		properties := as[object](get(as[object](schema.Value), "properties"))
-		for i, p := range properties {
-			own := as[object](p.Value)
+		for i, property := range properties {
+			own := as[object](property.Value)
 			like := removeKey(&own, "like")
 			if like == nil {
 				continue
 			}
 			likeSchema := as[object](get(s.Schemas, like))
 			likeProperties := as[object](get(likeSchema, "properties"))
-			model := as[object](get(likeProperties, p.Key))
-			if model == nil || get(model, "like") != nil {
-				return fmt.Errorf("%s.%s: the schema %s does not spell out such a property", schema.Key, p.Key, like)
+			inherited := as[object](get(likeProperties, property.Key))
+			if inherited == nil || get(inherited, "like") != nil {
+				return fmt.Errorf("%s.%s: the schema %s does not spell out such a property", schema.Key, property.Key, like)
 			}
-			removeKey(&model, "pointer")
-			model = slices.DeleteFunc(model, func(e yaml.MapItem) bool { return get(own, e.Key) != nil })
-			properties[i].Value = slices.Concat(model, own)
+			removeKey(&inherited, "pointer")
+			inherited = slices.DeleteFunc(inherited, func(e yaml.MapItem) bool { return get(own, e.Key) != nil })
+			properties[i].Value = slices.Concat(inherited, own)
 		}
 	}
 	return nil
@@ -53,19 +53,19 @@ func (s *source) resolveLike() error {
 // generateNouns generates Go source that lists the fields of each schema with `noun: true`.
 func (s *source) generateNouns() ([]byte, error) {
 	text := generatedGoHeader + "package noun\n\nimport \"github.com/licet/licet/api/apiv1\"\n"
-	for _, e := range s.Schemas {
-		schema := as[object](e.Value)
+	for _, named := range s.Schemas {
+		schema := as[object](named.Value)
 		if !as[bool](get(schema, "noun")) {
 			continue
 		}
-		text += fmt.Sprintf("\n// %[1]sFields are the fields of [apiv1.%[1]s].\nvar %[1]sFields = Fields{\n", e.Key)
-		for _, p := range as[object](get(schema, "properties")) {
-			value, err := s.kindAndLimits(p.Value, as[string](get(as[object](p.Value), "kind")))
+		text += fmt.Sprintf("\n// %[1]sFields are the fields of [apiv1.%[1]s].\nvar %[1]sFields = Fields{\n", named.Key)
+		for _, property := range as[object](get(schema, "properties")) {
+			value, err := s.kindAndLimits(property.Value, as[string](get(as[object](property.Value), "kind")))
 			if err != nil {
-				return nil, fmt.Errorf("%s.%s: %w", e.Key, p.Key, err)
+				return nil, fmt.Errorf("%s.%s: %w", named.Key, property.Key, err)
 			}
-			required := slices.Contains(as[[]any](get(schema, "required")), p.Key)
-			text += fmt.Sprintf("{Name: %q, %s%s},\n", p.Key, value, displayFields(as[object](p.Value), required))
+			required := slices.Contains(as[[]any](get(schema, "required")), property.Key)
+			text += fmt.Sprintf("{Name: %q, %s%s},\n", property.Key, value, displayFields(as[object](property.Value), required))
 		}
 		text += "}\n"
 	}
@@ -104,21 +104,21 @@ func (s *source) wordsAndUnits() (string, error) {
 
 // byFieldName collects the values of a key from the properties of all schemas.
 func (s *source) byFieldName(key string) (object, error) {
-	var all object
+	var values object
 	for _, schema := range s.Schemas {
-		for _, p := range as[object](get(as[object](schema.Value), "properties")) {
-			value := as[string](get(as[object](p.Value), key))
-			known := as[string](get(all, p.Key))
+		for _, property := range as[object](get(as[object](schema.Value), "properties")) {
+			value := as[string](get(as[object](property.Value), key))
+			known := as[string](get(values, property.Key))
 			switch {
 			case value == "" || value == known:
 			case known != "":
-				return nil, fmt.Errorf("%s.%s: another field of this name has `%s: %s`", schema.Key, p.Key, key, known)
+				return nil, fmt.Errorf("%s.%s: another field of this name has `%s: %s`", schema.Key, property.Key, key, known)
 			default:
-				all = append(all, entry(as[string](p.Key), value))
+				values = append(values, entry(as[string](property.Key), value))
 			}
 		}
 	}
-	return all, nil
+	return values, nil
 }
 
 // displayFields returns, as Go source, whether a field is required and how flags and forms present it.
@@ -145,49 +145,49 @@ func displayFields(p object, required bool) (text string) {
 // returns any other schema unchanged, with an empty name.
 func (s *source) resolveReference(shorthand any) (name string, schema object) {
 	schema = as[object](shorthand)
-	next := cmp.Or(as[string](shorthand), as[string](get(schema, "is")))
+	target := cmp.Or(as[string](shorthand), as[string](get(schema, "is")))
 	if all := as[[]any](get(schema, "allOf")); len(all) == 1 {
-		next = as[string](all[0])
+		target = as[string](all[0])
 	}
-	if next == "" {
+	if target == "" {
 		return "", schema
 	}
-	return next, as[object](get(s.Schemas, next))
+	return target, as[object](get(s.Schemas, target))
 }
 
 // kindAndLimits returns a schema's kind and limits as Go source. A non-empty kind overrides the kind of its
 // strings.
 func (s *source) kindAndLimits(shorthand any, kind string) (string, error) {
-	name, o := s.resolveReference(shorthand)
+	name, schema := s.resolveReference(shorthand)
 	bounded := func(kind, minimum, maximum string) string {
 		return fmt.Sprintf("Kind: Kind%s, Min: %d, Max: %d",
-			kind, as[uint64](get(o, minimum)), as[uint64](get(o, maximum)))
+			kind, as[uint64](get(schema, minimum)), as[uint64](get(schema, maximum)))
 	}
 	limitKeys := map[any]string{
 		"integer": "maximum", "string": "maxLength", "array": "maxItems", "object": "maxProperties",
 	}
-	if maximum := limitKeys[get(o, "type")]; maximum != "" && get(o, maximum) == nil {
+	if maximum := limitKeys[get(schema, "type")]; maximum != "" && get(schema, maximum) == nil {
 		return "", fmt.Errorf("it has no %s", maximum)
 	}
-	switch get(o, "type") {
+	switch get(schema, "type") {
 	case "boolean":
 		return "Kind: KindBool", nil
 	case "integer":
 		return bounded("Number", "minimum", "maximum"), nil
 	case "string":
-		kind = cmp.Or(kind, kindOfText(name, o))
+		kind = cmp.Or(kind, kindOfText(name, schema))
 		if kind == "" {
 			return "", errors.New("its pattern is neither that of names nor that of addresses")
 		}
 		return bounded(kind, "minLength", "maxLength"), nil
 	case "array":
-		of, err := s.kindAndLimits(get(o, "items"), kind)
-		return bounded("List", "minItems", "maxItems") + ", Of: &Field{Required: true, " + of + "}", err
+		itemSource, err := s.kindAndLimits(get(schema, "items"), kind)
+		return bounded("List", "minItems", "maxItems") + ", Of: &Field{Required: true, " + itemSource + "}", err
 	case "object":
-		of, err := s.kindAndLimits(get(o, "additionalProperties"), kind)
-		return bounded("Map", "minProperties", "maxProperties") + ", Of: &Field{" + of + "}", err
+		itemSource, err := s.kindAndLimits(get(schema, "additionalProperties"), kind)
+		return bounded("Map", "minProperties", "maxProperties") + ", Of: &Field{" + itemSource + "}", err
 	}
-	if !as[bool](get(o, "noun")) {
+	if !as[bool](get(schema, "noun")) {
 		return "", fmt.Errorf("its schema %s must say `noun: true`, too", name)
 	}
 	return "Kind: KindObject, Fields: " + name + "Fields", nil

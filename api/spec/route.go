@@ -115,14 +115,14 @@ var routes = []route{
 // routeFields returns the fields of a route's entry in the table, as Go source.
 func (s *source) routeFields(r route, k kind) []string {
 	method, path, _ := strings.Cut(r.Route, " ")
-	_, first, _ := strings.Cut(path, "{")
-	first, _, _ = strings.Cut(first, "}")
-	row := []string{fmt.Sprintf("method: %q, path: %q", method, path)}
+	_, firstParameter, _ := strings.Cut(path, "{")
+	firstParameter, _, _ = strings.Cut(firstParameter, "}")
+	fields := []string{fmt.Sprintf("method: %q, path: %q", method, path)}
 	for _, field := range k.Serve {
-		row = append(row, strings.Replace(field, "FIRST", strconv.Quote(first), 1))
+		fields = append(fields, strings.Replace(field, "FIRST", strconv.Quote(firstParameter), 1))
 	}
 	if k.Open {
-		row = append(row, "open: true")
+		fields = append(fields, "open: true")
 	}
 	if r.Body != nil {
 		bodies := map[string]string{
@@ -134,26 +134,26 @@ func (s *source) routeFields(r route, k kind) []string {
 		if r.Body.Optional {
 			bodies = map[string]string{"application/json": "optionalBody"}
 		}
-		row = append(row, "body: "+bodies[cmp.Or(r.Body.Content.MediaType, k.MediaType)])
+		fields = append(fields, "body: "+bodies[cmp.Or(r.Body.Content.MediaType, k.MediaType)])
 	}
 	var query []string
-	for _, p := range k.Parameters {
-		if name, named := p.(string); named {
-			p = get(s.Parameters, name)
+	for _, parameter := range k.Parameters {
+		if name, named := parameter.(string); named {
+			parameter = get(s.Parameters, name)
 		}
-		switch name := as[string](get(as[object](p), "name")); {
-		case get(as[object](p), "in") == "query":
+		switch name := as[string](get(as[object](parameter), "name")); {
+		case get(as[object](parameter), "in") == "query":
 			query = append(query, name)
 		case name == "If-Match":
-			row = append(row, "takesIfMatch: true")
+			fields = append(fields, "takesIfMatch: true")
 		case name == "Licet-Prove":
-			row = append(row, "proves: true")
+			fields = append(fields, "proves: true")
 		}
 	}
 	if query != nil {
-		row = append(row, fmt.Sprintf("params: %#v", query))
+		fields = append(fields, fmt.Sprintf("params: %#v", query))
 	}
-	return append(row, "handle: "+cmp.Or(r.Handler, "(*service)."+r.OperationID))
+	return append(fields, "handle: "+cmp.Or(r.Handler, "(*service)."+r.OperationID))
 }
 
 // resolveKinds merges the included kinds into k. If several set a media type or refusal, the later one
@@ -191,11 +191,11 @@ func (s *source) buildOperation(r route) (object, error) {
 	if r.Body != nil {
 		r.Own.Kinds = append([]string{"body"}, r.Own.Kinds...)
 	}
-	k, err := s.resolveKinds(r.Own)
+	routeKind, err := s.resolveKinds(r.Own)
 	if err != nil {
 		return nil, err
 	}
-	problems, refusals, err := s.buildProblems(k)
+	problems, refusals, err := s.buildProblems(routeKind)
 	if err != nil {
 		return nil, err
 	}
@@ -203,24 +203,24 @@ func (s *source) buildOperation(r route) (object, error) {
 	if r.Description != "" {
 		o = append(o, entry("description", r.Description))
 	}
-	if k.Open {
+	if routeKind.Open {
 		o = append(o, entry("security", []any{}))
 	}
 	o = append(o, entry("x-problems", problems))
 	var parameters []any
-	for _, p := range k.Parameters {
+	for _, p := range routeKind.Parameters {
 		parameters = append(parameters, expandParameter(p))
 	}
 	if parameters != nil {
 		o = append(o, entry("parameters", parameters))
 	}
 	if r.Body != nil {
-		body := object{entry("required", !r.Body.Optional), entry("content", r.Body.Content.expand(k.MediaType))}
+		body := object{entry("required", !r.Body.Optional), entry("content", r.Body.Content.expand(routeKind.MediaType))}
 		o = append(o, entry("requestBody", body))
 	}
 	var responses object
 	for _, status := range slices.Sorted(maps.Keys(r.Responses)) {
-		expanded := s.expandResponse(r.Responses[status], k.Headers, k.MediaType)
+		expanded := s.expandResponse(r.Responses[status], routeKind.Headers, routeKind.MediaType)
 		responses = append(responses, entry(strconv.Itoa(status), expanded))
 	}
 	return append(o, entry("responses", append(responses, refusals...))), nil

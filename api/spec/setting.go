@@ -75,11 +75,11 @@ func (s *source) poolSettings() ([]setting, error) {
 		if keys == "custom" || !needsSetting {
 			continue
 		}
-		x, err := readSetting(as[string](e.Key), property)
+		parsed, err := readSetting(as[string](e.Key), property)
 		if err != nil {
 			return nil, fmt.Errorf("PoolDefinition.%s: %w; see \"Add a pool setting\" in CONTRIBUTING.md", e.Key, err)
 		}
-		all = append(all, x)
+		all = append(all, parsed)
 	}
 	return all, nil
 }
@@ -96,7 +96,7 @@ func readSetting(name string, property object) (setting, error) {
 		result.goType = "bool"
 		result.maximum = 1
 	}
-	if err := cmp.Or(requireKeys(property, "words", "setting"), result.findField()); err != nil {
+	if err := cmp.Or(requireKeys(property, "words", "setting"), result.resolveGoName()); err != nil {
 		return result, err
 	}
 	keys := as[object](get(property, "setting"))
@@ -124,10 +124,10 @@ func requireKeys(o object, keys ...string) error {
 	return nil
 }
 
-// findField checks that the protobuf message has the setting's field, and sets s.goName. The compiler can't check
+// resolveGoName checks that the protobuf message has the setting's field, and sets s.goName. The compiler can't check
 // this, because the generated table names fields in strings. The table does so in order that this program still
 // compiles when the table is out of date.
-func (s *setting) findField() error {
+func (s *setting) resolveGoName() error {
 	if !slices.Contains([]string{"bool", "uint32", "uint64"}, s.goType) {
 		return errors.New("a plain setting is a boolean, or an integer with the format uint32 or uint64")
 	}
@@ -169,7 +169,7 @@ func (s *setting) checkShow() error {
 }
 
 func (s *setting) checkDraw() error {
-	isSet := false
+	turnsOn := false
 	for _, value := range s.Draw {
 		n, valid := value.(uint64)
 		valid = valid && s.minimum <= n && n <= s.maximum
@@ -179,9 +179,9 @@ func (s *setting) checkDraw() error {
 		if !valid {
 			return fmt.Errorf("`draw` has %v, which is not a value of the setting", value)
 		}
-		isSet = isSet || n != 0 || as[bool](value)
+		turnsOn = turnsOn || n != 0 || as[bool](value)
 	}
-	if s.Draw != nil && !isSet {
+	if s.Draw != nil && !turnsOn {
 		return errors.New("`draw` needs a value that turns the setting on")
 	}
 	return nil

@@ -93,15 +93,15 @@ func showLines(settings []setting) string {
 // exampleFile puts a line for each setting into the template of the example pool file.
 func exampleFile(template string, settings []setting) string {
 	const commentColumn = 32
-	for _, x := range settings {
-		line := fmt.Sprintf("%s: %v", x.name, x.Example.Value)
-		if !x.Example.Enabled {
+	for _, item := range settings {
+		line := fmt.Sprintf("%s: %v", item.name, item.Example.Value)
+		if !item.Example.Enabled {
 			line = "#" + line
 		}
-		comment := strings.ReplaceAll(x.Example.Comment, "\n", "\n"+strings.Repeat(" ", commentColumn)+"# ")
+		comment := strings.ReplaceAll(item.Example.Comment, "\n", "\n"+strings.Repeat(" ", commentColumn)+"# ")
 		line = fmt.Sprintf("%-*s # %s\n", commentColumn-1, line, comment)
 		// If the template doesn't name the setting, before is all of it.
-		before, after, _ := strings.Cut(template, "{{"+x.name+"}}\n")
+		before, after, _ := strings.Cut(template, "{{"+item.name+"}}\n")
 		template = before + line + after
 	}
 	return template
@@ -128,14 +128,14 @@ func (s setting) literal(n uint64) string {
 // replayFunctions generates the functions with which reports adapt a pool for a replay.
 func replayFunctions(settings []setting) string {
 	var overrides, conditions []string
-	for _, x := range settings {
-		switch x.Replay {
+	for _, item := range settings {
+		switch item.Replay {
 		case "":
-			conditions = append(conditions, x.isSet())
+			conditions = append(conditions, item.isSet())
 		case replayZero:
-			overrides = append(overrides, "p."+x.goName+" = "+x.literal(0))
+			overrides = append(overrides, "p."+item.goName+" = "+item.literal(0))
 		case replayMaximum:
-			overrides = append(overrides, "p."+x.goName+" = "+x.literal(x.maximum))
+			overrides = append(overrides, "p."+item.goName+" = "+item.literal(item.maximum))
 		}
 	}
 	return "package replay\n\n" + importMessages +
@@ -155,16 +155,16 @@ func workloadSettings(settings []setting) string {
 	text.WriteString("package seatmix\n\n" + importMessages)
 	text.WriteString("// plainSettings are the settings that are drawn from a list of values.\n")
 	text.WriteString("var plainSettings = []Setting{\n")
-	for _, x := range settings {
-		if x.Draw == nil {
+	for _, item := range settings {
+		if item.Draw == nil {
 			continue
 		}
 		var values []string
-		for _, value := range x.Draw {
+		for _, value := range item.Draw {
 			values = append(values, fmt.Sprint(value))
 		}
-		name := strings.ReplaceAll(x.name, "_", " ")
-		fmt.Fprintf(&text, row, name, x.goName, x.goType, strings.Join(values, ", "), x.isSet())
+		name := strings.ReplaceAll(item.name, "_", " ")
+		fmt.Fprintf(&text, row, name, item.goName, item.goType, strings.Join(values, ", "), item.isSet())
 	}
 	return text.String() + "}\n"
 }

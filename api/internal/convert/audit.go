@@ -86,8 +86,8 @@ func addEffects(row *apiv1.AuditRow, entry *trail.Write) error {
 	if mainOutcome.ActorName != "" {
 		row.ActorName = mainOutcome.ActorName
 	}
-	for _, c := range subject.Changes(mainOutcome) {
-		row.Changes = append(row.Changes, apiv1.AuditChange{Field: c.Field, Before: c.Before, After: c.After})
+	for _, change := range subject.Changes(mainOutcome) {
+		row.Changes = append(row.Changes, apiv1.AuditChange{Field: change.Field, Before: change.Before, After: change.After})
 	}
 	for _, decision := range decisions {
 		// A command about several pools has an outcome for each.
@@ -100,17 +100,17 @@ func addEffects(row *apiv1.AuditRow, entry *trail.Write) error {
 				}
 				row.Changes = append(row.Changes, created)
 			}
-			for _, c := range subject.Changes(decision.Outcome) {
+			for _, change := range subject.Changes(decision.Outcome) {
 				row.Changes = append(row.Changes, apiv1.AuditChange{
-					Field:  "pools." + pool.Name + "." + c.Field,
-					Before: c.Before,
-					After:  c.After,
+					Field:  "pools." + pool.Name + "." + change.Field,
+					Before: change.Before,
+					After:  change.After,
 				})
 			}
 		}
 		row.SeatsOmitted += decision.Outcome.SeatChangesOmitted
-		for _, c := range seats.SeatChanges(decision.Outcome) {
-			row.Seats = append(row.Seats, auditSeatOf(c))
+		for _, change := range seats.SeatChanges(decision.Outcome) {
+			row.Seats = append(row.Seats, auditSeatOf(change))
 		}
 		checkout := seats.AskOf(decision.Body, decision.Outcome)
 		if checkout != nil && decision.Outcome.Refusal != nil {
@@ -121,11 +121,11 @@ func addEffects(row *apiv1.AuditRow, entry *trail.Write) error {
 }
 
 // deniedSeat describes a denied checkout as a seat event.
-func deniedSeat(d subject.Decision, checkout *fsmpb.Checkout) apiv1.AuditSeat {
+func deniedSeat(decision subject.Decision, checkout *fsmpb.Checkout) apiv1.AuditSeat {
 	return apiv1.AuditSeat{
 		Event:      "refused",
-		Cause:      d.Outcome.Refusal.Code,
-		Ticket:     d.Body.GetClaimOffer().GetTicket(),
+		Cause:      decision.Outcome.Refusal.Code,
+		Ticket:     decision.Body.GetClaimOffer().GetTicket(),
 		Pool:       checkout.Pool,
 		Product:    checkout.Product,
 		User:       checkout.User,

@@ -64,16 +64,16 @@ func Contract(v *fsm.View, contract accounts.ContractStatus, withDocument bool) 
 	for area, maximum := range doc.Users {
 		out.Areas[area] = apiv1.ContractArea{Max: maximum, Free: maximum, Overdraft: doc.UserOverdraft[area]}
 	}
-	for _, used := range contract.Allocated {
-		maximum := doc.Users[used.Name]
+	for _, allocated := range contract.Allocated {
+		maximum := doc.Users[allocated.Name]
 		area := apiv1.ContractArea{
 			Max:       maximum,
-			Overdraft: doc.UserOverdraft[used.Name],
-			Allocated: used.N,
-			Free:      maximum - min(maximum, used.N),
-			Over:      used.N - min(maximum, used.N),
+			Overdraft: doc.UserOverdraft[allocated.Name],
+			Allocated: allocated.N,
+			Free:      maximum - min(maximum, allocated.N),
+			Over:      allocated.N - min(maximum, allocated.N),
 		}
-		out.Areas[used.Name] = area
+		out.Areas[allocated.Name] = area
 		out.OverAllocated = out.OverAllocated || area.Over > 0
 	}
 	for _, p := range v.Products(contract.Contract) {
@@ -88,30 +88,30 @@ func Contract(v *fsm.View, contract accounts.ContractStatus, withDocument bool) 
 }
 
 // contractProductOf converts one product of a contract for the API.
-func contractProductOf(doc *signed.Contract, p seats.ProductStatus) apiv1.Product {
-	line := apiv1.Product{
-		Model:     apiv1.Model(p.Model),
-		Quantity:  p.Quantity,
-		Overdraft: p.Overdraft,
-		Promised:  p.Promised,
-		Used:      p.Used,
-		Over:      p.Over,
-		Overdrawn: p.Overdrawn,
-		Terms:     noun.TermsOf(doc.Terms[p.Name]),
+func contractProductOf(doc *signed.Contract, product seats.ProductStatus) apiv1.Product {
+	out := apiv1.Product{
+		Model:     apiv1.Model(product.Model),
+		Quantity:  product.Quantity,
+		Overdraft: product.Overdraft,
+		Promised:  product.Promised,
+		Used:      product.Used,
+		Over:      product.Over,
+		Overdrawn: product.Overdrawn,
+		Terms:     noun.TermsOf(doc.Terms[product.Name]),
 	}
-	if until, limited := doc.Updates[p.Name]; limited {
-		line.UpdatesUntil = &until
+	if until, limited := doc.Updates[product.Name]; limited {
+		out.UpdatesUntil = &until
 	}
 	var extra []apiv1.ExtraSeats
-	for _, more := range doc.Extra {
-		if more.Product == p.Name {
-			extra = append(extra, apiv1.ExtraSeats{Quantity: more.Quantity, Start: more.Start, Expiry: more.Expiry})
+	for _, grant := range doc.Extra {
+		if grant.Product == product.Name {
+			extra = append(extra, apiv1.ExtraSeats{Quantity: grant.Quantity, Start: grant.Start, Expiry: grant.Expiry})
 		}
 	}
 	if extra != nil {
-		line.Extra = &extra
+		out.Extra = &extra
 	}
-	return line
+	return out
 }
 
 // SiteQuota converts a site's quota of a contract (a share, in the API), and adds how much of it is used.
@@ -122,16 +122,16 @@ func SiteQuota(v *fsm.View, quota *contracts.Share) apiv1.Share {
 		Lines:    []apiv1.ShareLine{},
 		Revision: quota.Revision(),
 	}
-	areas, products := v.UsedOfQuota(quota)
-	for _, q := range quota.Areas {
-		out.Lines = append(out.Lines, apiv1.ShareLine{Of: "area", Name: q.Name, Share: q.N, Taken: areas.Get(q.Name)})
+	usedAreas, usedProducts := v.UsedOfQuota(quota)
+	for _, limit := range quota.Areas {
+		out.Lines = append(out.Lines, apiv1.ShareLine{Of: "area", Name: limit.Name, Share: limit.N, Taken: usedAreas.Get(limit.Name)})
 	}
-	for _, q := range quota.Products {
+	for _, limit := range quota.Products {
 		out.Lines = append(out.Lines, apiv1.ShareLine{
 			Of:    "product",
-			Name:  q.Name,
-			Share: q.N,
-			Taken: products.Get(q.Name),
+			Name:  limit.Name,
+			Share: limit.N,
+			Taken: usedProducts.Get(limit.Name),
 		})
 	}
 	return out

@@ -31,11 +31,11 @@ func converterOf(field *noun.Field, from, to reflect.Type) converter {
 			toAPI(from, to.Elem())
 		}
 	case from == reflect.TypeFor[fsmpb.Quantity]():
-		n := fieldNamed(from, "n").Index[0]
-		return func(from, to reflect.Value) { to.SetUint(from.Field(n).Uint()) }
+		numberIndex := fieldNamed(from, "n").Index[0]
+		return func(from, to reflect.Value) { to.SetUint(from.Field(numberIndex).Uint()) }
 	case from == reflect.TypeFor[fsmpb.SeatValue]():
-		value := fieldNamed(from, "value").Index[0]
-		return func(from, to reflect.Value) { to.SetString(from.Field(value).String()) }
+		valueIndex := fieldNamed(from, "value").Index[0]
+		return func(from, to reflect.Value) { to.SetString(from.Field(valueIndex).String()) }
 	}
 	switch field.Kind {
 	case noun.KindObject:
@@ -77,9 +77,9 @@ func objectConverter(fields noun.Fields, from, to reflect.Type) converter {
 		}
 	}
 	return func(from, to reflect.Value) {
-		for _, p := range fieldPairs {
-			if value := from.Field(p.from); p.always || !value.IsZero() {
-				p.convert(value, to.Field(p.to))
+		for _, pair := range fieldPairs {
+			if value := from.Field(pair.from); pair.always || !value.IsZero() {
+				pair.convert(value, to.Field(pair.to))
 			}
 		}
 	}
@@ -96,24 +96,24 @@ func listConverter(toAPI converter) converter {
 }
 
 // mapConverter converts a list to a map. keyIndex is the index of the field that holds an item's key.
-func mapConverter(toAPI converter, name int) converter {
+func mapConverter(toAPI converter, keyIndex int) converter {
 	return func(from, to reflect.Value) {
 		to.Set(reflect.MakeMapWithSize(to.Type(), from.Len()))
 		for i := range from.Len() {
 			item := reflect.New(to.Type().Elem()).Elem()
 			toAPI(from.Index(i), item)
-			to.SetMapIndex(from.Index(i).Elem().Field(name), item)
+			to.SetMapIndex(from.Index(i).Elem().Field(keyIndex), item)
 		}
 	}
 }
 
 // fieldNamed finds a struct field by its JSON name, which in a message equals its protobuf name. It
 // panics if there is no such field.
-func fieldNamed(of reflect.Type, name string) reflect.StructField {
-	for field := range of.Fields() {
-		if tagged, _, _ := strings.Cut(field.Tag.Get("json"), ","); tagged == name {
+func fieldNamed(structType reflect.Type, name string) reflect.StructField {
+	for field := range structType.Fields() {
+		if jsonName, _, _ := strings.Cut(field.Tag.Get("json"), ","); jsonName == name {
 			return field
 		}
 	}
-	panic(of.String() + " has no field " + name)
+	panic(structType.String() + " has no field " + name)
 }

@@ -30,40 +30,40 @@ func Instance(instance accounts.InstanceStatus) apiv1.Instance {
 		Ends:            instance.LicenseKey("").Ends(),
 		Created:         time.UnixMilli(instance.CreatedMs).UTC(),
 	}
-	for _, r := range instance.Senders {
+	for _, report := range instance.Senders {
 		out.Senders = append(out.Senders, apiv1.SenderReport{
-			Sender:   r.Sender,
-			Active:   base.QuantitiesFromProto(r.Active).Map(),
-			Reported: time.UnixMilli(r.ReportedMs).UTC(),
+			Sender:   report.Sender,
+			Active:   base.QuantitiesFromProto(report.Active).Map(),
+			Reported: time.UnixMilli(report.ReportedMs).UTC(),
 		})
 	}
-	for _, q := range instance.Allocation {
-		out.Areas[q.Name] = apiv1.InstanceArea{Allocation: q.N}
+	for _, quantity := range instance.Allocation {
+		out.Areas[quantity.Name] = apiv1.InstanceArea{Allocation: quantity.N}
 	}
-	for _, q := range instance.Active {
-		out.Areas[q.Name] = apiv1.InstanceArea{
-			Allocation: instance.Allocation.Get(q.Name),
-			Active:     &q.N,
-			MustRemove: excess.Get(q.Name),
+	for _, quantity := range instance.Active {
+		out.Areas[quantity.Name] = apiv1.InstanceArea{
+			Allocation: instance.Allocation.Get(quantity.Name),
+			Active:     &quantity.N,
+			MustRemove: excess.Get(quantity.Name),
 		}
 	}
-	for _, q := range instance.Blocked {
-		area := out.Areas[q.Name]
+	for _, quantity := range instance.Blocked {
+		area := out.Areas[quantity.Name]
 		if area.Active == nil {
 			area.Active = new(uint64)
 		}
-		area.Blocked = q.N
-		out.Areas[q.Name] = area
+		area.Blocked = quantity.N
+		out.Areas[quantity.Name] = area
 	}
 	// Adjusted has the areas whose effective limit is below or above their allocation.
-	for _, q := range instance.Adjusted {
-		area := out.Areas[q.Name]
-		if q.N < area.Allocation {
-			area.Limit = &q.N
+	for _, quantity := range instance.Adjusted {
+		area := out.Areas[quantity.Name]
+		if quantity.N < area.Allocation {
+			area.Limit = &quantity.N
 		} else {
-			area.Overdraft = q.N - area.Allocation
+			area.Overdraft = quantity.N - area.Allocation
 		}
-		out.Areas[q.Name] = area
+		out.Areas[quantity.Name] = area
 	}
 	if instance.ActivatedMs != 0 {
 		at := time.UnixMilli(instance.ActivatedMs).UTC()

@@ -63,9 +63,9 @@ func Delivery(delivery *notices.Delivery, v *fsm.View) apiv1.Delivery {
 		Reason:   notices.HostsOnly(delivery.Reason),
 	}
 	// Look up the notification: it is the first one after the preceding id.
-	if n := v.Notices(delivery.Notice-1, 1); len(n) == 1 {
-		out.Kind = string(n[0].Kind)
-		out.Subject = notify.Compose(n[0]).Subject
+	if found := v.Notices(delivery.Notice-1, 1); len(found) == 1 {
+		out.Kind = string(found[0].Kind)
+		out.Subject = notify.Compose(found[0]).Subject
 	}
 	if delivery.State == notices.DeliveryWaiting {
 		out.Next = OptionalTime(delivery.NextMs)

@@ -75,13 +75,13 @@ func Pool(record *fsmpb.PoolRecord, use *fsmpb.PoolUse) apiv1.Pool {
 	out.Units = record.GetStock().GetUnits()
 	out.Watch = watchOf(record.GetWatch())
 	costs := base.QuantitiesFromProto(record.GetStock().GetCosts())
-	for _, p := range use.GetProducts() {
-		out.Use.Products[p.Name] = apiv1.ProductUse{
-			Used:     p.Used,
-			Offered:  p.Offered,
-			Borrowed: p.Borrowed,
-			Cost:     costs.Get(p.Name),
-			Waiting:  p.Waiting + queued,
+	for _, product := range use.GetProducts() {
+		out.Use.Products[product.Name] = apiv1.ProductUse{
+			Used:     product.Used,
+			Offered:  product.Offered,
+			Borrowed: product.Borrowed,
+			Cost:     costs.Get(product.Name),
+			Waiting:  product.Waiting + queued,
 		}
 	}
 	switch {
@@ -102,25 +102,25 @@ func supplyOf(status seats.PoolStatus) *apiv1.PoolSupply {
 		return nil
 	}
 	out := &apiv1.PoolSupply{Now: status.Has}
-	for _, c := range status.Supplies {
+	for _, supply := range status.Supplies {
 		out.Contracts = append(out.Contracts, apiv1.PoolContract{
-			Contract: c.Contract,
-			Start:    time.UnixMilli(c.StartMs).UTC(),
-			Expiry:   &c.Expiry,
-			Ends:     time.UnixMilli(c.EndsMs).UTC(),
-			Proven:   c.Proven,
-			Allotted: c.Allotted.Map(),
-			Used:     c.Used.Map(),
-			Unlike:   c.Unlike,
+			Contract: supply.Contract,
+			Start:    time.UnixMilli(supply.StartMs).UTC(),
+			Expiry:   &supply.Expiry,
+			Ends:     time.UnixMilli(supply.EndsMs).UTC(),
+			Proven:   supply.Proven,
+			Allotted: supply.Allotted.Map(),
+			Used:     supply.Used.Map(),
+			Unlike:   supply.Unlike,
 		})
 	}
-	if s := status.Shrinks; s != nil {
+	if reduction := status.Shrinks; reduction != nil {
 		out.Shrinks = &apiv1.PoolShrinking{
-			Contract: s.Contract,
-			Product:  s.Line,
-			At:       time.UnixMilli(s.AtMs).UTC(),
-			From:     s.From,
-			To:       s.To,
+			Contract: reduction.Contract,
+			Product:  reduction.Line,
+			At:       time.UnixMilli(reduction.AtMs).UTC(),
+			From:     reduction.From,
+			To:       reduction.To,
 		}
 	}
 	return out

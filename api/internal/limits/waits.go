@@ -61,17 +61,17 @@ func (w *WaitCounter) Acquire(r WaitRequest) (release func(), p *problems.Proble
 // for the address.
 func (w *WaitCounter) checkLimits(r WaitRequest) *problems.Problem {
 	var p *problems.Problem
-	each := w.MaxEach
+	senderLimit := w.MaxEach
 	if r.Hosted {
 		// A customer's quota shrinks as other callers use up the total limit.
 		usedByOthers := w.total - w.principals[r.Sender]
-		each = contracts.ScaledQuota(each, w.Max, usedByOthers)
+		senderLimit = contracts.ScaledQuota(senderLimit, w.Max, usedByOthers)
 	}
 	switch {
 	case w.total >= w.Max:
 		p = problems.Newf(apiv1.CodeOverloaded,
 			"%d requests are already waiting on node %s, which is the maximum.", w.Max, r.Node)
-	case w.principals[r.Sender] >= each:
+	case w.principals[r.Sender] >= senderLimit:
 		p = problems.Newf(apiv1.CodeOverloaded,
 			"%d requests from %s are already waiting on node %s, which is the maximum.",
 			w.principals[r.Sender], r.Sender, r.Node)

@@ -25,8 +25,8 @@ type NodeError interface {
 // AsUnknownOutcome turns the timeout or cancellation of a write into an outcome_unknown problem
 // (rule E2). It returns other errors unchanged.
 func AsUnknownOutcome(err error, next string) error {
-	var known NodeError
-	if errors.As(err, &known) {
+	var nodeErr NodeError
+	if errors.As(err, &nodeErr) {
 		return err
 	}
 	if !errors.Is(err, context.DeadlineExceeded) && !errors.Is(err, context.Canceled) {
@@ -51,15 +51,15 @@ func IsUnreachable(err error) bool {
 
 // IsIsolated reports whether a request was not sent to any leader, because the node knows that it is isolated.
 func IsIsolated(err error) bool {
-	_, since := isolationOf(err)
-	return since > 0 && From(err).Code == apiv1.CodeNoLeader
+	_, duration := isolationOf(err)
+	return duration > 0 && From(err).Code == apiv1.CodeNoLeader
 }
 
 // withIsolation adds facts to the error of an isolated node, so that clients can tell a network
 // partition from a leader election.
 func withIsolation(p *Problem, err error) *Problem {
-	if site, since := isolationOf(err); since > 0 {
-		return p.WithFact("site", apiv1.Text(site)).WithFact("alone_seconds", apiv1.Number(int64(since/time.Second)))
+	if site, duration := isolationOf(err); duration > 0 {
+		return p.WithFact("site", apiv1.Text(site)).WithFact("alone_seconds", apiv1.Number(int64(duration/time.Second)))
 	}
 	return p
 }

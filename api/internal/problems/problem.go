@@ -79,16 +79,16 @@ func FromRefusal(r *fsmpb.Refusal) *Problem {
 // text goes only to the log.
 func From(err error) *Problem {
 	var p *Problem
-	var known NodeError
+	var nodeErr NodeError
 	switch {
 	case errors.As(err, &p):
 		return p
-	case errors.As(err, &known):
+	case errors.As(err, &nodeErr):
 		return withIsolation(&Problem{
-			Code:       apiv1.Code(known.Code()),
-			Detail:     Sentence(known.Error()),
-			Next:       known.Next(),
-			RetryAfter: known.RetryAfter(),
+			Code:       apiv1.Code(nodeErr.Code()),
+			Detail:     Sentence(nodeErr.Error()),
+			Next:       nodeErr.Next(),
+			RetryAfter: nodeErr.RetryAfter(),
 			Cause:      err,
 		}, err)
 	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, context.Canceled):

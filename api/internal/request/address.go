@@ -13,12 +13,12 @@ import (
 // Earlier entries could be forged.
 func ClientAddress(r *http.Request, proxies []netip.Prefix) string {
 	ip := ParseAddress(r.RemoteAddr)
-	trusted := func(network netip.Prefix) bool { return network.Contains(ip) }
+	containsIP := func(network netip.Prefix) bool { return network.Contains(ip) }
 	if header := r.Header["X-Forwarded-For"]; len(header) > 0 && len(proxies) > 0 {
 		hops := strings.Split(strings.Join(header, ","), ",")
 		for _, hop := range slices.Backward(hops) {
 			// ip is the address that reported this hop.
-			if !slices.ContainsFunc(proxies, trusted) {
+			if !slices.ContainsFunc(proxies, containsIP) {
 				break
 			}
 			ip = ParseAddress(strings.TrimSpace(hop))
@@ -32,8 +32,8 @@ func ClientAddress(r *http.Request, proxies []netip.Prefix) string {
 
 // ParseAddress reads an IP address with or without a port. The result is invalid if it is neither.
 func ParseAddress(text string) netip.Addr {
-	at, err := netip.ParseAddrPort(text)
-	ip := at.Addr()
+	addrPort, err := netip.ParseAddrPort(text)
+	ip := addrPort.Addr()
 	if err != nil {
 		ip, _ = netip.ParseAddr(strings.Trim(text, "[]"))
 	}

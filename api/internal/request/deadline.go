@@ -9,8 +9,8 @@ import (
 // DeadlineContext is like the context of context.WithDeadline, but starts its timer only on first use. A stale
 // read never waits, so it needs no timer.
 type DeadlineContext struct {
-	parent context.Context
-	at     time.Time
+	parent   context.Context
+	deadline time.Time
 
 	once   sync.Once
 	inner  context.Context
@@ -19,11 +19,11 @@ type DeadlineContext struct {
 
 // WithDeadline returns a context that ends at the given time, or with its parent. The caller must call Stop.
 func WithDeadline(parent context.Context, at time.Time) *DeadlineContext {
-	return &DeadlineContext{parent: parent, at: at}
+	return &DeadlineContext{parent: parent, deadline: at}
 }
 
 func (d *DeadlineContext) startTimer() context.Context {
-	d.once.Do(func() { d.inner, d.cancel = context.WithDeadline(d.parent, d.at) })
+	d.once.Do(func() { d.inner, d.cancel = context.WithDeadline(d.parent, d.deadline) })
 	return d.inner
 }
 
@@ -35,10 +35,10 @@ func (d *DeadlineContext) Stop() {
 
 // Deadline implements context.Context.
 func (d *DeadlineContext) Deadline() (time.Time, bool) {
-	if at, ends := d.parent.Deadline(); ends && at.Before(d.at) {
-		return at, true
+	if parentDeadline, ok := d.parent.Deadline(); ok && parentDeadline.Before(d.deadline) {
+		return parentDeadline, true
 	}
-	return d.at, true
+	return d.deadline, true
 }
 
 // Done implements context.Context.
@@ -53,9 +53,9 @@ func (d *DeadlineContext) Value(key any) any { return d.startTimer().Value(key) 
 // WithinDeadline shortens wait so that there is time to respond before the context's deadline.
 func WithinDeadline(ctx context.Context, wait time.Duration) time.Duration {
 	if deadline, ok := ctx.Deadline(); ok {
-		left := time.Until(deadline)
-		timeToRespond := min(left/4, time.Second)
-		return min(wait, left-timeToRespond)
+		remaining := time.Until(deadline)
+		timeToRespond := min(remaining/4, time.Second)
+		return min(wait, remaining-timeToRespond)
 	}
 	return wait
 }

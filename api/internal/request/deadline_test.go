@@ -22,7 +22,7 @@ func TestDeadlineEndsHoweverLateItIsAsked(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				parent, hangUp := context.WithCancel(t.Context())
 				defer hangUp()
-				d := &DeadlineContext{parent: parent, at: time.Now().Add(time.Second)}
+				d := &DeadlineContext{parent: parent, deadline: time.Now().Add(time.Second)}
 				defer d.Stop()
 				ctx := context.Context(d)
 				if early {

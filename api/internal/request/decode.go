@@ -35,8 +35,8 @@ type bodyDecoder struct {
 }
 
 // ReadBody reads at most limit bytes of a body, and converts them to UTF-8.
-func ReadBody(w http.ResponseWriter, arriving io.ReadCloser, limit int64) ([]byte, error) {
-	body, err := io.ReadAll(http.MaxBytesReader(w, arriving, limit))
+func ReadBody(w http.ResponseWriter, reader io.ReadCloser, limit int64) ([]byte, error) {
+	body, err := io.ReadAll(http.MaxBytesReader(w, reader, limit))
 	var tooLarge *http.MaxBytesError
 	switch {
 	case errors.As(err, &tooLarge):
@@ -119,11 +119,11 @@ func DecodeBody(body []byte) (Object, error) {
 	case err != nil:
 		return nil, err
 	}
-	o, ok := value.(Object)
+	object, ok := value.(Object)
 	if !ok {
 		return nil, fmt.Errorf("the body is %s instead of an object", TypeName(value))
 	}
-	return o, nil
+	return object, nil
 }
 
 // decodeEnd rejects any data after the top-level value.
@@ -186,22 +186,22 @@ func decodeArray(d *bodyDecoder, depth int) (any, error) {
 }
 
 func decodeObject(d *bodyDecoder, depth int) (any, error) {
-	o := Object{}
+	object := Object{}
 	for d.PeekKind() != '}' {
 		token, err := d.ReadToken()
 		if err != nil {
 			return nil, err
 		}
 		name := token.String()
-		if _, duplicate := o[name]; duplicate {
+		if _, duplicate := object[name]; duplicate {
 			return nil, fmt.Errorf("field %.80q appears twice", name)
 		}
-		if o[name], err = decodeValue(d, depth+1); err != nil {
+		if object[name], err = decodeValue(d, depth+1); err != nil {
 			return nil, err
 		}
 	}
 	_, err := d.ReadToken()
-	return o, err
+	return object, err
 }
 
 // TypeName names the JSON type of a decoded value for a message, such as "an array".

@@ -68,9 +68,9 @@ func (f *Form) TextUpTo(name string, maximum int) string {
 // Document reads a signed document of one of the given kinds. It tolerates the reformatting that
 // e-mail adds.
 func (f *Form) Document(name string, kinds ...string) string {
-	before := len(f.Faults)
+	earlierFaults := len(f.Faults)
 	given := f.TextUpTo(name, signed.MaxDocument)
-	if len(f.Faults) > before {
+	if len(f.Faults) > earlierFaults {
 		return ""
 	}
 	document, err := signed.Received(given, kinds...)
@@ -95,9 +95,9 @@ func (f *Form) AttachedDocument(name, kind string) string {
 
 // Text reads a required string and validates it with check.
 func (f *Form) Text(name string, check func(field, text string) error) string {
-	before := len(f.Faults)
+	earlierFaults := len(f.Faults)
 	text := f.TextUpTo(name, signed.MaxDocument)
-	if len(f.Faults) > before {
+	if len(f.Faults) > earlierFaults {
 		return ""
 	}
 	if err := check(name, text); err != nil {

@@ -12,16 +12,16 @@ import (
 
 // ParseObject reads a nested object with a form of its own, and adds that form's faults to f.
 func (f *Form) ParseObject(field, path string, value any, read func(*Form)) {
-	o, isObject := value.(Object)
+	object, isObject := value.(Object)
 	if !isObject {
 		f.Rejectf(field, "%s: it is %s instead of an object", path, TypeName(value))
 		return
 	}
-	inner := NewForm(o)
+	inner := NewForm(object)
 	read(inner)
 	inner.rejectUnknown()
-	for _, x := range inner.Faults {
-		f.Rejectf(field, "%s: %s", path, x.Message)
+	for _, fault := range inner.Faults {
+		f.Rejectf(field, "%s: %s", path, fault.Message)
 	}
 }
 
@@ -36,7 +36,7 @@ func (f *Form) Object(name string, read func(*Form)) {
 // requests have equal fingerprints.
 func (f *Form) readObjectMap(name string, maximum int, read func(key string, inner *Form)) {
 	value, ok := f.Value(name)
-	all, isObject := value.(Object)
+	entries, isObject := value.(Object)
 	switch {
 	case !ok:
 		f.Rejectf(name, "%s: the value is missing", name)
@@ -44,18 +44,18 @@ func (f *Form) readObjectMap(name string, maximum int, read func(key string, inn
 	case !isObject:
 		f.Rejectf(name, "%s: it is %s instead of an object", name, TypeName(value))
 		return
-	case len(all) == 0:
+	case len(entries) == 0:
 		f.Rejectf(name, "%s: it is empty", name)
-	case len(all) > maximum:
-		f.Rejectf(name, "%s: %d entries exceed the limit of %d", name, len(all), maximum)
+	case len(entries) > maximum:
+		f.Rejectf(name, "%s: %d entries exceed the limit of %d", name, len(entries), maximum)
 		return
 	}
-	for _, key := range slices.Sorted(maps.Keys(all)) {
+	for _, key := range slices.Sorted(maps.Keys(entries)) {
 		if err := signed.CheckName(name, key); err != nil {
 			f.Rejectf(name, "%.200s", err.Error())
 			continue
 		}
-		f.ParseObject(name, name+"."+key, all[key], func(inner *Form) { read(key, inner) })
+		f.ParseObject(name, name+"."+key, entries[key], func(inner *Form) { read(key, inner) })
 	}
 }
 

@@ -25,30 +25,30 @@ func AccountName(v *fsm.View, serial uint64, name string) string {
 // AreaMatcher returns a function that maps a typed area name to the contract's spelling. If contract is
 // empty, it uses the instance's contract. Case is ignored, unless two areas differ only in case.
 func AreaMatcher(v *fsm.View, contract string, serial uint64) func(typed string) string {
-	if i, refusal := v.Instance(serial); contract == "" && refusal == nil {
-		contract = i.Contract
+	if instance, refusal := v.Instance(serial); contract == "" && refusal == nil {
+		contract = instance.Contract
 	}
 	group := v.GroupOf(contract)
 	if group == nil {
 		return func(typed string) string { return typed }
 	}
-	users := group.Users(v.Clock())
+	areas := group.Users(v.Clock())
 	return func(typed string) string {
-		intended := typed
-		for _, area := range users {
+		match := typed
+		for _, area := range areas {
 			switch {
 			case area.Name == typed:
 				return typed
 			case !strings.EqualFold(area.Name, typed):
 				continue
-			case intended != typed:
+			case match != typed:
 				// This is the second area that matches, so the name is ambiguous.
 				return typed
 			default:
-				intended = area.Name
+				match = area.Name
 			}
 		}
-		return intended
+		return match
 	}
 }
 

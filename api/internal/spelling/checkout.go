@@ -31,10 +31,10 @@ func NormaliseCheckout(v *fsm.View, checkout *fsmpb.Checkout) {
 		// yet.
 		checkout.Groups = slices.DeleteFunc(checkout.Groups, func(name string) bool { return !v.AcceptsGroup(name) })
 	}
-	machine := names.Machine(checkout.Client)
-	respelled := v.Follows(rules.MachinesHaveOneSpelling) && machine != names.LowerASCII(checkout.Client)
-	if respelled && plain.CheckLine("client", machine) == nil {
-		checkout.Machine = machine
+	host := names.Machine(checkout.Client)
+	respelled := v.Follows(rules.MachinesHaveOneSpelling) && host != names.LowerASCII(checkout.Client)
+	if respelled && plain.CheckLine("client", host) == nil {
+		checkout.Machine = host
 	}
 	if !checkout.Queue {
 		return
@@ -78,11 +78,11 @@ func (n SentNames) HostName(client string) string {
 
 // BorrowToken builds the content of a borrow token. It uses the names that were sent, because the
 // offline verifier knows only those.
-func (n SentNames) BorrowToken(cluster string, x *fsmpb.LeaseStatus) *signed.Borrow {
-	b := seats.BorrowToken(cluster, x)
-	b.Client = n.HostName(b.Client)
-	if names.Key(b.User) == names.Key(n.user) && plain.CheckLine("user", n.user) == nil {
-		b.User = names.LowerASCII(n.user)
+func (n SentNames) BorrowToken(cluster string, lease *fsmpb.LeaseStatus) *signed.Borrow {
+	borrow := seats.BorrowToken(cluster, lease)
+	borrow.Client = n.HostName(borrow.Client)
+	if names.Key(borrow.User) == names.Key(n.user) && plain.CheckLine("user", n.user) == nil {
+		borrow.User = names.LowerASCII(n.user)
 	}
-	return b
+	return borrow
 }

@@ -21,7 +21,7 @@ func ParsePeopleLists(v *fsm.View, body *fsmpb.Body) error {
 		if old, refusal := v.Pool(put.Pool.GetName()); refusal == nil {
 			before = old.Pool.Pool
 		}
-		faults = append(faults, readPeopleLists(put.Pool, before)...)
+		faults = append(faults, rewritePeopleLists(put.Pool, before)...)
 	}
 	switch k := body.GetKind().(type) {
 	case *fsmpb.Body_ChangeGroup:
@@ -29,7 +29,7 @@ func ParsePeopleLists(v *fsm.View, body *fsmpb.Body) error {
 		if old, refusal := v.ForCustomer(k.ChangeGroup.Customer).Group(k.ChangeGroup.Group); refusal == nil {
 			before = old.Members
 		}
-		faults = readPeopleLists(k.ChangeGroup, before)
+		faults = rewritePeopleLists(k.ChangeGroup, before)
 	case *fsmpb.Body_CreateAccount:
 		faults = request.FaultsOf("name", accountlist.CheckPasted(k.CreateAccount.Name))
 	case *fsmpb.Body_RenameAccount:
@@ -38,9 +38,9 @@ func ParsePeopleLists(v *fsm.View, body *fsmpb.Body) error {
 	return request.Malformed(faults)
 }
 
-// readPeopleLists does the work of ParsePeopleLists for one pool or group, and changes given in place. before is
+// rewritePeopleLists does the work of ParsePeopleLists for one pool or group, and changes given in place. before is
 // the stored pool or group, or nil for a new one.
-func readPeopleLists(given, before proto.Message) []request.Fault {
+func rewritePeopleLists(given, before proto.Message) []request.Fault {
 	known := map[string]bool{}
 	eachPeopleList(before, func(_ string, list protoreflect.List) {
 		for i := range list.Len() {
@@ -69,21 +69,21 @@ func eachPeopleList(message proto.Message, visit func(field string, list protore
 	if message == nil {
 		return
 	}
-	m := message.ProtoReflect()
-	fields := m.Descriptor().Fields()
+	reflected := message.ProtoReflect()
+	fields := reflected.Descriptor().Fields()
 	for i := range fields.Len() {
-		d := fields.Get(i)
+		field := fields.Get(i)
 		switch {
-		case !m.Has(d) || d.IsMap():
-		case d.Message() != nil && d.IsList():
-			list := m.Get(d).List()
+		case !reflected.Has(field) || field.IsMap():
+		case field.Message() != nil && field.IsList():
+			list := reflected.Get(field).List()
 			for n := range list.Len() {
 				eachPeopleList(list.Get(n).Message().Interface(), visit)
 			}
-		case d.Message() != nil:
-			eachPeopleList(m.Get(d).Message().Interface(), visit)
-		case d.IsList() && accountlist.HoldsPeople(string(d.Name())):
-			visit(string(d.Name()), m.Get(d).List())
+		case field.Message() != nil:
+			eachPeopleList(reflected.Get(field).Message().Interface(), visit)
+		case field.IsList() && accountlist.HoldsPeople(string(field.Name())):
+			visit(string(field.Name()), reflected.Get(field).List())
 		}
 	}
 }

@@ -82,25 +82,25 @@ func (s speller) rewriteAccountCommand(body *fsmpb.Body) {
 		s.rewriteAccountList(k.ImportAccounts.Serial, k.ImportAccounts.Accounts)
 	case *fsmpb.Body_SyncAccounts:
 		s.rewriteAccountList(k.SyncAccounts.Serial, k.SyncAccounts.Accounts)
-		find := s.areas("", k.SyncAccounts.Serial)
+		spellArea := s.areas("", k.SyncAccounts.Serial)
 		for i, area := range k.SyncAccounts.Areas {
-			k.SyncAccounts.Areas[i] = find(area)
+			k.SyncAccounts.Areas[i] = spellArea(area)
 		}
 	}
 }
 
 func (s speller) rewriteAccountList(serial uint64, list []*fsmpb.ListedAccount) {
-	find := s.areas("", serial)
+	spellArea := s.areas("", serial)
 	for _, a := range list {
 		a.Name = s.account(serial, a.Name)
-		a.Area = find(a.Area)
+		a.Area = spellArea(a.Area)
 	}
 }
 
 func (s speller) rewriteAllocation(contract string, serial uint64, list []*fsmpb.Quantity) {
-	find := s.areas(contract, serial)
+	spellArea := s.areas(contract, serial)
 	for _, q := range list {
-		q.Name = find(q.Name)
+		q.Name = spellArea(q.Name)
 	}
 }
 

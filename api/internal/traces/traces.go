@@ -59,7 +59,7 @@ func (s *Search) Run(dir string, spellings []string, keepGoing func() bool) erro
 	}
 	last, _, _ := v.Chain()
 	for {
-		known := len(s.Spellings)
+		spellingsBefore := len(s.Spellings)
 		running := true
 		err := auditdir.Walk(dir, 0, func(entry *trail.Write, _ *auditfile.Hash) bool {
 			s.examineEntry(entry)
@@ -71,7 +71,7 @@ func (s *Search) Run(dir string, spellings []string, keepGoing func() bool) erro
 			s.LastSeq = last
 		}
 		// If this pass found another former name, search again, because earlier entries may have that name.
-		if err != nil || !running || len(s.Spellings) == known {
+		if err != nil || !running || len(s.Spellings) == spellingsBefore {
 			return err
 		}
 		clear(s.hostCounts)
@@ -114,13 +114,13 @@ func (s *Search) MayMention(entry *trail.Write) bool {
 			s.buffer[i] = c + 'a' - 'A'
 		}
 	}
-	has := func(text string) bool { return bytes.Contains(s.buffer, []byte(text)) }
-	for machine := range s.hostCounts {
-		if has(machine) {
+	contains := func(text string) bool { return bytes.Contains(s.buffer, []byte(text)) }
+	for host := range s.hostCounts {
+		if contains(host) {
 			return true
 		}
 	}
-	return slices.ContainsFunc(s.Spellings, has)
+	return slices.ContainsFunc(s.Spellings, contains)
 }
 
 // examineEntry collects the sign-ins, revoked leases, former names and hosts in an audit entry.
@@ -136,8 +136,8 @@ func (s *Search) examineEntry(entry *trail.Write) {
 		return
 	}
 	certificate, certified := strings.CutPrefix(entry.Actor(), "cert-")
-	list, _ := subject.Decisions(entry) // an entry that can't be read tells nothing
-	for _, decision := range list {
+	decisions, _ := subject.Decisions(entry) // an entry that can't be read tells nothing
+	for _, decision := range decisions {
 		byCertificate := certified && s.IsPerson(certificate)
 		if s.IsPerson(decision.Outcome.ActorName) || byCertificate {
 			s.actors = addTrace(s.actors, entry.Actor(), maxTraces)
@@ -180,31 +180,31 @@ func (s *Search) CompleteBelongings(belongings *fsmpb.Belongings) *fsmpb.Belongi
 }
 
 // countHost counts a request from a host: plus one if the person sent it, and minus one if somebody else did.
-func (s *Search) countHost(machine string, own bool) {
-	_, known := s.hostCounts[machine]
+func (s *Search) countHost(host string, byPerson bool) {
+	_, known := s.hostCounts[host]
 	hasRoom := known || len(s.hostCounts) < maxTraces
 	switch {
-	case own && hasRoom:
-		s.hostCounts[machine]++
+	case byPerson && hasRoom:
+		s.hostCounts[host]++
 	case known:
-		s.hostCounts[machine]--
+		s.hostCounts[host]--
 	}
 }
 
 // Hosts returns the person's hosts. It leaves out a host that others have used more, such as a terminal server.
 func (s *Search) Hosts() (list []string) {
-	for _, machine := range slices.Sorted(maps.Keys(s.hostCounts)) {
-		if s.hostCounts[machine] < 0 {
+	for _, fullName := range slices.Sorted(maps.Keys(s.hostCounts)) {
+		if s.hostCounts[fullName] < 0 {
 			continue
 		}
-		list = append(list, machine)
+		list = append(list, fullName)
 		// People write a host's name without its domain.
-		host, _, dotted := strings.Cut(machine, ".")
+		shortName, _, dotted := strings.Cut(fullName, ".")
 		const minShortName = 3
-		_, err := netip.ParseAddr(machine)
+		_, err := netip.ParseAddr(fullName)
 		isIPAddress := err == nil
-		if dotted && !isIPAddress && len(host) >= minShortName {
-			list = append(list, host)
+		if dotted && !isIPAddress && len(shortName) >= minShortName {
+			list = append(list, shortName)
 		}
 	}
 	return list

@@ -25,8 +25,8 @@ type Set struct {
 	// ReadView returns the node's own state, once the node has applied the log up to minIndex.
 	ReadView func(ctx context.Context, minIndex uint64) (*fsm.View, error)
 
-	mu  sync.Mutex
-	all map[*waiter]struct{}
+	mu      sync.Mutex
+	waiters map[*waiter]struct{}
 	// stop ends the goroutine. It is nil while there are no waiters.
 	stop context.CancelFunc
 }
@@ -42,10 +42,10 @@ func (w *Set) Subscribe(condition func(*fsm.View) bool) (done <-chan struct{}, l
 	entry := &waiter{condition: condition, done: make(chan struct{})}
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if w.all == nil {
-		w.all = make(map[*waiter]struct{})
+	if w.waiters == nil {
+		w.waiters = make(map[*waiter]struct{})
 	}
-	w.all[entry] = struct{}{}
+	w.waiters[entry] = struct{}{}
 	if w.stop == nil {
 		ctx, cancel := context.WithCancel(context.Background())
 		w.stop = cancel
@@ -57,8 +57,8 @@ func (w *Set) Subscribe(condition func(*fsm.View) bool) (done <-chan struct{}, l
 func (w *Set) remove(entry *waiter) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	delete(w.all, entry)
-	if len(w.all) == 0 && w.stop != nil {
+	delete(w.waiters, entry)
+	if len(w.waiters) == 0 && w.stop != nil {
 		w.stop()
 		w.stop = nil
 	}
@@ -66,16 +66,16 @@ func (w *Set) remove(entry *waiter) {
 
 // watchViews checks new views until ctx ends. It skips the views that appear during a check.
 func (w *Set) watchViews(ctx context.Context) {
-	next := uint64(0)
+	nextIndex := uint64(0)
 	for ctx.Err() == nil {
-		v, err := w.ReadView(ctx, next)
+		v, err := w.ReadView(ctx, nextIndex)
 		if err != nil {
 			// Usually the read timed out because nothing was applied. Pause in case it failed at
 			// once, to avoid a busy loop.
 			pace.Sleep(ctx, readRetryDelay)
 			continue
 		}
-		next = v.Index() + 1
+		nextIndex = v.Index() + 1
 		w.wakeSatisfied(v)
 		pace.Sleep(ctx, CheckInterval)
 	}
@@ -85,10 +85,10 @@ func (w *Set) watchViews(ctx context.Context) {
 func (w *Set) wakeSatisfied(v *fsm.View) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	for x := range w.all {
-		if x.condition(v) {
-			delete(w.all, x)
-			close(x.done)
+	for entry := range w.waiters {
+		if entry.condition(v) {
+			delete(w.waiters, entry)
+			close(entry.done)
 		}
 	}
 }

@@ -33,10 +33,10 @@ func poolsWhere(v *fsm.View, passes func(*seats.Pool) bool) (list []string) {
 
 // OfflineAccess says what keeps working in spite of a block.
 func OfflineAccess(v *fsm.View, change *fsmpb.BlockChanged, out apiv1.BlockChange, now time.Time) (list sentences) {
-	const minute = "2006-01-02 15:04 MST"
+	const timeLayout = "2006-01-02 15:04 MST"
 	for _, l := range out.KeptLeases {
 		list.addIf(l.Borrow, "The borrowed seat of %s on %s keeps working offline until %s, and stays counted (lease %d).",
-			l.Product, l.Client, l.Ends.UTC().Format(minute), l.ID)
+			l.Product, l.Client, l.Ends.UTC().Format(timeLayout), l.ID)
 		list.addIf(!l.Borrow, "Only the monitored server can end their seat of %s on %s.", l.Product, l.Client)
 	}
 	list.addIf(change.GetWithdrawn() > 0, "The seats of %s stay in use until the program has stopped. At an isolated site, "+
@@ -45,19 +45,19 @@ func OfflineAccess(v *fsm.View, change *fsmpb.BlockChanged, out apiv1.BlockChang
 	// Round up, because the console asks for a new confirmation whenever the text changes.
 	permitsEnd := now.Add(offline + time.Hour).Truncate(time.Hour)
 	list.addIf(len(out.Instances) > 0, "An application accepts their login until it renews its offline permit: "+
-		"normally within five minutes, and by %s if it can't reach licet.", permitsEnd.UTC().Format(minute))
-	var elsewhere []string
+		"normally within five minutes, and by %s if it can't reach licet.", permitsEnd.UTC().Format(timeLayout))
+	var unmanaged []string
 	for _, p := range v.PoolDefinitions() {
 		if p.Watch != nil {
-			elsewhere = append(elsewhere, "monitored server "+p.Watch.Server)
+			unmanaged = append(unmanaged, "monitored server "+p.Watch.Server)
 		}
 	}
-	for _, i := range v.ListedInstances() {
-		if i.KeepsOwnAccounts { // the instance manages its own users
-			elsewhere = append(elsewhere, "instance "+i.Name)
+	for _, instance := range v.ListedInstances() {
+		if instance.KeepsOwnAccounts { // the instance manages its own users
+			unmanaged = append(unmanaged, "instance "+instance.Name)
 		}
 	}
-	list.addList(elsewhere, "licet doesn't decide who can use %s. Block the person there too.")
+	list.addList(unmanaged, "licet doesn't decide who can use %s. Block the person there too.")
 	return list
 }
 
@@ -72,10 +72,10 @@ func AfterBlock(v *fsm.View, change *fsmpb.BlockChanged, name string) (list sent
 			"reservation at present. If you expected one, check the spelling.")
 	list.addIf(v.Customer() == "" && !v.IsOnePerson(name),
 		"This login may be a different person's at each hosted customer. Use --customer to block it for only one.")
-	covered := func(other string) bool {
+	isAlsoBlocked := func(other string) bool {
 		return other == seats.LoginOf(name) || seats.LoginOf(other) == name || v.BlockedAt(v.Customer(), other)
 	}
-	list.addList(slices.DeleteFunc(v.OtherNames(spellings), covered),
+	list.addList(slices.DeleteFunc(v.OtherNames(spellings), isAlsoBlocked),
 		"Their user records also have these names, which you may want to block too: %s.")
 	list.addList(related, "These tokens keep working, but are named after the person or "+
 		"were created by them: %s. Revoke any whose secret they know.")
@@ -128,9 +128,9 @@ func AfterUnblock(change *fsmpb.BlockChanged, out apiv1.BlockChange) (list sente
 }
 
 // BlockedReservations names the blocked people in the reservations of a definition, which may be nil.
-func BlockedReservations(v *fsm.View, given *fsmpb.Pool) (list sentences) {
-	stays := func(user string) bool { return !v.BlockedIn(given, user) }
-	blocked := slices.DeleteFunc(seats.Reserved(given).Users, stays)
+func BlockedReservations(v *fsm.View, pool *fsmpb.Pool) (list sentences) {
+	isNotBlocked := func(user string) bool { return !v.BlockedIn(pool, user) }
+	blocked := slices.DeleteFunc(seats.Reserved(pool).Users, isNotBlocked)
 	list.addList(blocked, "No seats are reserved for blocked people, so licet leaves out the reservation for %s.")
 	return list
 }
@@ -166,10 +166,10 @@ func AfterErasure(v *fsm.View, spellings []string) (list sentences) {
 	}
 	list.addList(poolsWhere(v, endsExclusion), "Erasing the name ends their exclusion from pool %s."+blockFirst)
 	var instances []string
-	for _, i := range v.ListedInstances() {
-		for _, a := range spelling.AccountsOf(v, i.Serial, name) {
-			if a.Blocked == accounts.BlockedByAdmin && !v.BlockedAt(v.CustomerOf(i.Contract), name) {
-				instances = append(instances, i.Name)
+	for _, instance := range v.ListedInstances() {
+		for _, account := range spelling.AccountsOf(v, instance.Serial, name) {
+			if account.Blocked == accounts.BlockedByAdmin && !v.BlockedAt(v.CustomerOf(instance.Contract), name) {
+				instances = append(instances, instance.Name)
 			}
 		}
 	}

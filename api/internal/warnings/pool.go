@@ -25,10 +25,10 @@ func FollowingEnded(given *fsmpb.Pool, outcome *fsmpb.Outcome) []string {
 // DomainAsUser names the first user in a pool's rules who looks like a domain, and so would match nobody.
 func DomainAsUser(p *fsmpb.Pool) []string {
 	users := restrictedUsers(p.GetRestriction())
-	for _, x := range p.GetProducts() {
-		users = append(users, restrictedUsers(x.Restriction)...)
-		users = append(users, restrictedUsers(x.BorrowRestriction)...)
-		for _, r := range x.Reservations {
+	for _, product := range p.GetProducts() {
+		users = append(users, restrictedUsers(product.Restriction)...)
+		users = append(users, restrictedUsers(product.BorrowRestriction)...)
+		for _, r := range product.Reservations {
 			users = append(users, r.Users...)
 		}
 	}
@@ -52,8 +52,8 @@ func CapsBelowSize(outcome *fsmpb.Outcome) []string {
 	p := outcome.GetPool().GetPool().GetPool()
 	before := outcome.GetBefore().GetPool().GetPool()
 	var caps uint64
-	for _, x := range p.GetProducts() {
-		caps += cmp.Or(x.Cap, p.Size)
+	for _, product := range p.GetProducts() {
+		caps += cmp.Or(product.Cap, p.Size)
 	}
 	// The outcome records the pool's previous size only if the command has changed the size.
 	if before.GetSize() == 0 || p.GetSize() <= max(caps, before.Size) {
@@ -64,18 +64,18 @@ func CapsBelowSize(outcome *fsmpb.Outcome) []string {
 }
 
 // StandbyShortfall warns if the standby seats and the reservations of some products exceed their common limit.
-func StandbyShortfall(name string, limit uint64, products ...*fsmpb.PoolProduct) (list sentences) {
-	var wanted, reserved uint64
-	for _, x := range products {
-		for _, site := range x.Standby {
-			wanted += site.N
+func StandbyShortfall(limitName string, limit uint64, products ...*fsmpb.PoolProduct) (list sentences) {
+	var standby, reserved uint64
+	for _, product := range products {
+		for _, site := range product.Standby {
+			standby += site.N
 		}
-		for _, r := range x.Reservations {
+		for _, r := range product.Reservations {
 			reserved += r.Seats
 		}
 	}
-	list.addIf(wanted > 0 && wanted+reserved > limit,
+	list.addIf(standby > 0 && standby+reserved > limit,
 		"A site will lack standby seats: the pool asks for %d in total, but %s is %d, with %d reserved. "+
-			"Ask for fewer standby seats, or make room for them.", wanted, name, limit, reserved)
+			"Ask for fewer standby seats, or make room for them.", standby, limitName, limit, reserved)
 	return list
 }
