@@ -88,8 +88,11 @@ func (s *service) waitForTicket(c *call, ticket *fsmpb.TicketStatus, wait time.D
 	movesCountFrom := time.Now().Add(minPositionWait)
 	hasChanged := func(v *fsm.View) bool {
 		current, refusal := v.Ticket(ticket.Ticket.Id)
+		if refusal != nil {
+			return true // the ticket is gone
+		}
 		movedUp := current.Ahead != ticket.Ahead && !time.Now().Before(movesCountFrom)
-		return refusal != nil || current.Ticket.Offered || movedUp
+		return current.Ticket.Offered || movedUp
 	}
 	release, err := s.beginWait(c)
 	if err != nil {
