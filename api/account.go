@@ -270,7 +270,11 @@ func totalsResponse(list []accounts.Totals, refusal *fsmpb.Refusal) (*response, 
 	}
 	out := apiv1.Totals{Areas: make(map[string]apiv1.AreaTotals, len(list))}
 	for _, totals := range list {
-		out.Areas[totals.Area] = apiv1.AreaTotals{Maximum: totals.Maximum, Active: totals.Active, Blocked: totals.Blocked}
+		out.Areas[totals.Area] = apiv1.AreaTotals{
+			Maximum: totals.Maximum,
+			Active:  totals.Active,
+			Blocked: totals.Blocked,
+		}
 	}
 	return okResponse(out), nil
 }

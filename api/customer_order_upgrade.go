@@ -100,7 +100,8 @@ func (o *order) changePool(step string, current *seats.Pool, wanted *fsmpb.Pool)
 	if proto.Equal(wanted, current.Pool) {
 		return nil
 	}
-	return o.putPool(o.stepID(step, current.Name, current.Revision), &fsmpb.PutPool{Pool: wanted, Expected: current.Revision})
+	command := &fsmpb.PutPool{Pool: wanted, Expected: current.Revision}
+	return o.putPool(o.stepID(step, current.Name, current.Revision), command)
 }
 
 // activatePools activates the pools that were created in steps, also by an interrupted request.

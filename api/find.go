@@ -90,7 +90,8 @@ func (s *service) find(c *call) (*response, error) {
 		Machines: []apiv1.FoundMachine{},
 		Pools:    search.pools.names(),
 		Products: search.products.names(),
-		More:     search.people.truncated || search.hosts.truncated || search.pools.truncated || search.products.truncated,
+		More: search.people.truncated || search.hosts.truncated ||
+			search.pools.truncated || search.products.truncated,
 	}
 	for _, m := range search.people.list {
 		m.value.Name = m.name
@@ -187,7 +188,9 @@ func (s *nameSearch) searchHistory() {
 	for _, entry := range s.view.WritesAfter(max(indexedSeq, scanLimitSeq), maxScannedEntries) {
 		if !fold.IsHeartbeat(entry) {
 			outcome, _ := entry.DecodeOutcome() // an entry that can't be read names nobody
-			auditindex.VisitRequesters(entry, outcome, func(requester auditindex.Requester) { visit(requester, entry.WallMs) })
+			auditindex.VisitRequesters(entry, outcome, func(requester auditindex.Requester) {
+				visit(requester, entry.WallMs)
+			})
 		}
 	}
 }
@@ -253,7 +256,8 @@ func (s *nameSearch) searchPools() {
 			s.matchListedUsers(pool.People())
 		}
 		seesAllUse := covered && (s.seesOthers || s.hasRight(roles.MayReport))
-		seesPool := seesAllUse || s.view.MayReach(s.call.principal, fsm.Reach{Right: roles.MayReadPool, Pool: pool.Name})
+		target := fsm.Reach{Right: roles.MayReadPool, Pool: pool.Name}
+		seesPool := seesAllUse || s.view.MayReach(s.call.principal, target)
 		for _, product := range pool.Products {
 			if !s.pattern.Matches(pool.Name) && !s.pattern.Matches(product.Name) {
 				continue

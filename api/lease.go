@@ -48,7 +48,8 @@ func (s *service) listLeases(c *call) (*response, error) {
 		filter.InPool = func(pool string) bool { return v.CoversPool(c.principal, pool) }
 	}
 	var page apiv1.LeaseList
-	page.Leases, page.Next = buildPage(v.Leases(filter), limit, convert.Lease, func(x apiv1.Lease) uint64 { return x.ID })
+	cursorOf := func(lease apiv1.Lease) uint64 { return lease.ID }
+	page.Leases, page.Next = buildPage(v.Leases(filter), limit, convert.Lease, cursorOf)
 	return okResponse(page), nil
 }
 

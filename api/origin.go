@@ -36,7 +36,8 @@ func (c *call) vouchedGroups(v *fsm.View, checkouts ...*fsmpb.Checkout) []string
 		return caller.Groups
 	}
 	// A user may be in hundreds of groups. Keep those that no rule refers to out of the log.
-	referenced := slices.DeleteFunc(slices.Clone(caller.Groups), func(name string) bool { return !v.GroupIsNamed(name) })
+	isUnused := func(name string) bool { return !v.GroupIsNamed(name) }
+	referenced := slices.DeleteFunc(slices.Clone(caller.Groups), isUnused)
 	return referenced[:min(len(referenced), seats.MaxVouched)]
 }
 

@@ -71,7 +71,8 @@ func pendingRevisionsSignedBy(v *fsm.View, p roles.Principal, key string) (list 
 	for _, contract := range v.Contracts("", math.MaxInt) {
 		for next := contract.Next; next != nil; next = next.Next {
 			if next.Signer == key {
-				list = append(list, apiv1.DroppedRevision{Contract: nameOf(contract.Key()), Revision: next.Doc.Revision})
+				dropped := apiv1.DroppedRevision{Contract: nameOf(contract.Key()), Revision: next.Doc.Revision}
+				list = append(list, dropped)
 			}
 		}
 	}

@@ -40,7 +40,8 @@ func (s *source) resolveLike() error {
 			likeProperties := as[object](get(likeSchema, "properties"))
 			inherited := as[object](get(likeProperties, property.Key))
 			if inherited == nil || get(inherited, "like") != nil {
-				return fmt.Errorf("%s.%s: the schema %s does not spell out such a property", schema.Key, property.Key, like)
+				return fmt.Errorf("%s.%s: the schema %s does not spell out such a property",
+					schema.Key, property.Key, like)
 			}
 			removeKey(&inherited, "pointer")
 			inherited = slices.DeleteFunc(inherited, func(e yaml.MapItem) bool { return get(own, e.Key) != nil })
@@ -65,7 +66,8 @@ func (s *source) generateNouns() ([]byte, error) {
 				return nil, fmt.Errorf("%s.%s: %w", named.Key, property.Key, err)
 			}
 			required := slices.Contains(as[[]any](get(schema, "required")), property.Key)
-			text += fmt.Sprintf("{Name: %q, %s%s},\n", property.Key, value, displayFields(as[object](property.Value), required))
+			display := displayFields(as[object](property.Value), required)
+			text += fmt.Sprintf("{Name: %q, %s%s},\n", property.Key, value, display)
 		}
 		text += "}\n"
 	}
@@ -112,7 +114,8 @@ func (s *source) byFieldName(key string) (object, error) {
 			switch {
 			case value == "" || value == known:
 			case known != "":
-				return nil, fmt.Errorf("%s.%s: another field of this name has `%s: %s`", schema.Key, property.Key, key, known)
+				return nil, fmt.Errorf("%s.%s: another field of this name has `%s: %s`",
+					schema.Key, property.Key, key, known)
 			default:
 				values = append(values, entry(as[string](property.Key), value))
 			}

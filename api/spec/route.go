@@ -215,7 +215,8 @@ func (s *source) buildOperation(r route) (object, error) {
 		o = append(o, entry("parameters", parameters))
 	}
 	if r.Body != nil {
-		body := object{entry("required", !r.Body.Optional), entry("content", r.Body.Content.expand(routeKind.MediaType))}
+		bodyContent := r.Body.Content.expand(routeKind.MediaType)
+		body := object{entry("required", !r.Body.Optional), entry("content", bodyContent)}
 		o = append(o, entry("requestBody", body))
 	}
 	var responses object

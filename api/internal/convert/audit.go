@@ -87,7 +87,11 @@ func addEffects(row *apiv1.AuditRow, entry *trail.Write) error {
 		row.ActorName = mainOutcome.ActorName
 	}
 	for _, change := range subject.Changes(mainOutcome) {
-		row.Changes = append(row.Changes, apiv1.AuditChange{Field: change.Field, Before: change.Before, After: change.After})
+		row.Changes = append(row.Changes, apiv1.AuditChange{
+			Field:  change.Field,
+			Before: change.Before,
+			After:  change.After,
+		})
 	}
 	for _, decision := range decisions {
 		// A command about several pools has an outcome for each.

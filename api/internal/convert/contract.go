@@ -124,7 +124,12 @@ func SiteQuota(v *fsm.View, quota *contracts.Share) apiv1.Share {
 	}
 	usedAreas, usedProducts := v.UsedOfQuota(quota)
 	for _, limit := range quota.Areas {
-		out.Lines = append(out.Lines, apiv1.ShareLine{Of: "area", Name: limit.Name, Share: limit.N, Taken: usedAreas.Get(limit.Name)})
+		out.Lines = append(out.Lines, apiv1.ShareLine{
+			Of:    "area",
+			Name:  limit.Name,
+			Share: limit.N,
+			Taken: usedAreas.Get(limit.Name),
+		})
 	}
 	for _, limit := range quota.Products {
 		out.Lines = append(out.Lines, apiv1.ShareLine{

@@ -59,9 +59,10 @@ func Lease(status *fsmpb.LeaseStatus) apiv1.Lease {
 
 // isRevoked reports whether a lease was revoked, but keeps its seats until its holder or its home node confirms.
 func isRevoked(status *fsmpb.LeaseStatus) bool {
-	revocation := status.GetLease().GetAnchorage()
-	awaitsHomeNode := status.GetAnchor() != nil && revocation != nil
-	return awaitsHomeNode || revocation.GetAwaitsHolder()
+	// Anchorage says whose confirmation a revoked lease waits for.
+	anchorage := status.GetLease().GetAnchorage()
+	awaitsHomeNode := status.GetAnchor() != nil && anchorage != nil
+	return awaitsHomeNode || anchorage.GetAwaitsHolder()
 }
 
 // namedSeats returns a lease's shared resources with their names, or nil if the pool doesn't list any.
