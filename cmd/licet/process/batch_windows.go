@@ -56,12 +56,14 @@ func batchLine(path string, args []string, ownCommandLine string) (string, error
 	return strings.ReplaceAll(strings.Join(words, " "), "%", "%"+percentVariable+"%"), nil
 }
 
-// quoteBatchArg doubles the quotes in an argument, which keeps cmd.exe between quotes. It also doubles the
-// backslashes before a quote, for the program that the batch file hands the argument to.
+// quoteBatchArg encloses an argument in quotes. It doubles each quote inside, so that cmd.exe treats the whole argument
+// as quoted. It also doubles backslashes before a quote, as expected by a program that the batch file passes the
+// argument to.
 func quoteBatchArg(arg string) string {
 	parts := strings.Split(arg, `"`)
 	for i, part := range parts {
-		parts[i] += part[len(strings.TrimRight(part, `\`)):]
+		trailingBackslashes := part[len(strings.TrimRight(part, `\`)):]
+		parts[i] += trailingBackslashes
 	}
 	return `"` + strings.Join(parts, `""`) + `"`
 }

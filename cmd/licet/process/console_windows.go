@@ -66,6 +66,7 @@ func (c *console) detachIfJobHasWindow(members []uint32) {
 	_, _, _ = freeConsole.Call() // it fails only without a console
 }
 
+// attach attaches licet to the console through any process that still uses it, and reports whether that worked.
 func (c *console) attach() bool {
 	return slices.ContainsFunc(c.otherPIDs, func(pid uint32) bool {
 		ok, _, _ := attachConsole.Call(uintptr(pid))
@@ -77,22 +78,31 @@ func (c *console) attach() bool {
 func (c *console) reattach() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.detached = c.detached && !c.attach()
+	if c.detached {
+		attached := c.attach()
+		c.detached = !attached
+	}
 }
 
-// mayBeShownBy reports whether a window may be the one that shows the console. Windows Terminal gives a console
-// a hidden window, which its own window owns. Other terminals leave that without an owner.
+// mayBeShownBy reports whether a window may be the terminal that shows the console. In a modern terminal, the console's
+// own window is hidden. Windows Terminal makes itself the owner of the hidden window. Other terminals don't, and then
+// any window may be the terminal.
 func (c *console) mayBeShownBy(window windows.HWND) bool {
 	if c.window == 0 {
 		return false
 	}
-	const rootOwner = 3
+	const rootOwner = 3 // GA_ROOTOWNER
 	root, _, _ := ancestor.Call(uintptr(c.window), rootOwner)
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	isOurConsole := !c.detached && windows.HWND(root) == c.window
-	unknown := isOurConsole && (!windows.IsWindowVisible(c.window) || classOf(c.window) == "PseudoConsoleWindow")
-	return unknown || root != 0 && windows.HWND(root) == window
+	if root != 0 && windows.HWND(root) == window {
+		return true
+	}
+	hasNoOwner := windows.HWND(root) == c.window
+	if c.detached || !hasNoOwner {
+		return false
+	}
+	return !windows.IsWindowVisible(c.window) || classOf(c.window) == "PseudoConsoleWindow"
 }
 
 func classOf(window windows.HWND) string {
@@ -125,7 +135,9 @@ func (n noteWriter) Write(text []byte) (int, error) {
 		defer func() { _, _, _ = freeConsole.Call() }() // it has just been attached
 		return n.w.Write(text)
 	}
-	if message, err := windows.UTF16PtrFromString(string(text)); err == nil && !n.showingMessage.Swap(true) {
+	message, err := windows.UTF16PtrFromString(string(text))
+	// Only one box is open at a time. Further messages are dropped meanwhile.
+	if err == nil && n.showingMessage.CompareAndSwap(false, true) {
 		go func() {
 			defer n.showingMessage.Store(false)
 			// If this fails, there is nowhere left to report it.
@@ -140,7 +152,7 @@ var collectWindow = syscall.NewCallback(func(window windows.HWND, list *[]window
 	if windows.IsWindowVisible(window) {
 		*list = append(*list, window)
 	}
-	return 1
+	return 1 // continue with the next window
 })
 
 // windowList is global, because Go may move a stack while Windows has the list's address.

@@ -34,6 +34,7 @@ type controlMessage struct {
 
 // report is a message from the guard to licet. The guard sends one when the program starts, and one when it exits.
 type report struct {
+	// Witness is the pid of the witness process; see guard.witness.
 	Witness int
 	Ended   bool
 	Errno   syscall.Errno
@@ -78,9 +79,12 @@ type guard struct {
 	enforcer
 	pauser
 	reports *json.Encoder
+	// witness is a process that stays in licet's process group, and records the signals sent to the whole group.
 	witness *witness
-	// group is licet's process group, and program the program's id while it runs.
-	group, program int
+	// group is the id of licet's process group.
+	group int
+	// program is the program's pid, or 0 once the program has exited.
+	program int
 	// pending are the signals that licet has received, and that are not forwarded yet.
 	pending []syscall.Signal
 	// early are the signals that the group got while the program was being started.
@@ -122,7 +126,7 @@ func (g *guard) serve(socket *json.Decoder) {
 	}()
 	g.witness = startWitness()
 	defer g.witness.close()
-	// If licet was stopped for a while, the seat may be somebody else's by now.
+	// If licet was stopped for a while, the seat may be somebody else's by now. Wait for a new deadline.
 	for g.isPastDeadline(time.Now()) {
 		message, open := <-control
 		if !open || message.End {
@@ -131,14 +135,15 @@ func (g *guard) serve(socket *json.Decoder) {
 		}
 		g.handleMessage(message)
 	}
-	if g.start(launch, early) {
+	started := g.start(launch, early)
+	if started {
 		g.watch(control)
 	}
 }
 
 func (g *guard) sendReport(r report) {
 	r.Witness = g.witness.pid
-	_ = g.reports.Encode(r) // watch notices a licet that is gone
+	_ = g.reports.Encode(r) // if licet has exited, watch sees the socket close
 }
 
 // start starts the program, and moves the guard to a new session. If the guard only changed its process group, Ctrl-Z
@@ -156,7 +161,9 @@ func (g *guard) start(launch startMessage, early chan os.Signal) bool {
 	}
 	var err error
 	//nolint:gosec // G204: the user has chosen the program.
-	if g.program, err = syscall.ForkExec(path, args, attr); errors.Is(err, syscall.ENOEXEC) {
+	g.program, err = syscall.ForkExec(path, args, attr)
+	if errors.Is(err, syscall.ENOEXEC) {
+		// Run a script without a #! line through the shell.
 		g.program, err = syscall.ForkExec(shell, append([]string{shell, path}, args[1:]...), attr)
 	}
 	if err != nil {
@@ -187,6 +194,7 @@ func (g *guard) watch(control <-chan controlMessage) {
 		}
 		select {
 		case message, open := <-control:
+			// A closed channel means that licet has exited. A job that is tied to licet must then end too.
 			if !open && !g.Tied {
 				return
 			}
@@ -199,8 +207,12 @@ func (g *guard) watch(control <-chan controlMessage) {
 		case <-forwardTimer:
 			forwardTimer = nil
 			g.forwardPending()
-		case e, open := <-exits:
-			if !open || g.handleExit(e, len(exits) > 0) {
+		case exit, open := <-exits:
+			if !open {
+				return
+			}
+			finished := g.handleExit(exit, len(exits) > 0)
+			if finished {
 				return
 			}
 		case <-enforceTimer.C:
@@ -225,7 +237,8 @@ func reapChildren(exits chan<- childExit) {
 	defer close(exits)
 	for {
 		var wait syscall.WaitStatus
-		switch pid, err := syscall.Wait4(-1, &wait, 0, nil); {
+		pid, err := syscall.Wait4(-1, &wait, 0, nil)
+		switch {
 		case errors.Is(err, syscall.EINTR):
 		case err != nil:
 			return
@@ -251,11 +264,13 @@ func (g *guard) handleExit(e childExit, more bool) bool {
 		// Forward the cancel signal to the remaining processes, unless the program handled Ctrl-C and exited
 		// normally.
 		fromKeyboard := g.sentToGroup && (g.cancelSignal == syscall.SIGINT || g.cancelSignal == syscall.SIGQUIT)
-		if g.cancelSignal != 0 && !g.isTerminating() && (!fromKeyboard || e.wait.Signal() > 0) {
+		handledByProgram := fromKeyboard && e.wait.Signal() <= 0
+		if g.cancelSignal != 0 && !g.isTerminating() && !handledByProgram {
 			g.signalMembers(g.cancelSignal, g.sentToGroup)
 		}
 	}
 	if g.program == 0 && !more && len(g.members()) == 0 {
+		// The witness is the last child. Its exit ends reapChildren, and thus watch.
 		g.witness.stop()
 	}
 	return false
@@ -264,21 +279,22 @@ func (g *guard) handleExit(e childExit, more bool) bool {
 // forwardPending forwards the pending signals to the program or, if it has exited, to the remaining processes. It
 // skips processes that already received a signal through their process group.
 func (g *guard) forwardPending() {
-	seen := g.witness.receivedSignals()
+	groupSignals := g.witness.receivedSignals()
 	for _, sig := range g.pending {
-		sentToGroup := seen[sig] && !g.early[sig]
+		sentToGroup := groupSignals[sig] && !g.early[sig]
 		if IsCancelSignal(sig) {
 			g.cancelSignal = sig
 			g.sentToGroup = sentToGroup
 		}
-		switch group, err := unix.Getpgid(g.program); {
+		switch programGroup, err := unix.Getpgid(g.program); {
 		case g.program == 0:
 			g.signalMembers(sig, sentToGroup)
 		case !sentToGroup:
 			_ = unix.Kill(g.program, sig) // it may have ended meanwhile
-		case err == nil && group != g.group:
-			// Without licet, the program would have led the group that the signal was for.
-			_ = unix.Kill(-group, sig) // it may have ended meanwhile
+		case err == nil && programGroup != g.group:
+			// The program has moved to a process group of its own, and so missed the signal. Without licet, the signal
+			// would have gone to that group.
+			_ = unix.Kill(-programGroup, sig) // it may have ended meanwhile
 		}
 	}
 	g.pending = nil
@@ -296,7 +312,8 @@ func (g *guard) signalMembers(sig syscall.Signal, sentToGroup bool) {
 
 // members returns the job's processes. It includes the program even if the system can't list processes.
 func (g *guard) members() map[int]processInfo {
-	all := descendants(os.Getpid(), map[int]processInfo{g.witness.pid: {}})
+	excluded := map[int]processInfo{g.witness.pid: {}}
+	all := descendants(os.Getpid(), excluded)
 	if g.program != 0 {
 		all[g.program] = processInfo{}
 	}

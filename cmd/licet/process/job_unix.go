@@ -40,22 +40,24 @@ type Job struct {
 	jobState
 	guard   *exec.Cmd
 	control *json.Encoder
+	// witness is the pid of the guard's process for detecting signals, which is not part of the job.
 	witness atomic.Int64
 }
 
 // Start starts a job. Whether its program could be started is in its Status.
 func Start(p Program, signals Signals) (*Job, error) {
-	// The guard's end is inherited under its own number. ExtraFiles would put it in the place of
-	// a descriptor that is meant for the program, such as make's.
+	// The guard inherits its end of the socket under the same descriptor number. exec.Cmd.ExtraFiles would move it to
+	// number 3, and overwrite a descriptor that is meant for the program, such as make's jobserver pipe.
 	ends, err := unix.Socketpair(unix.AF_UNIX, unix.SOCK_STREAM, 0)
 	if err != nil {
 		return nil, os.NewSyscallError("socketpair", err)
 	}
-	unix.CloseOnExec(ends[0])
-	socket := os.NewFile(uintptr(ends[0]), "guard")
+	ownEnd, guardEnd := ends[0], ends[1]
+	unix.CloseOnExec(ownEnd)
+	socket := os.NewFile(uintptr(ownEnd), "guard")
 	j := &Job{jobState: newJobState(p), control: json.NewEncoder(socket)}
 	j.guard = exec.CommandContext(context.Background(), ownExecutable()) //nolint:gosec // G204: it is this program.
-	j.guard.Args = []string{guardName, strconv.Itoa(ends[1])}
+	j.guard.Args = []string{guardName, strconv.Itoa(guardEnd)}
 	j.guard.Env = p.Env
 	j.guard.Stdin = p.In
 	j.guard.Stdout = p.Out
@@ -64,19 +66,19 @@ func Start(p Program, signals Signals) (*Job, error) {
 	unrelated := descendants(os.Getpid(), nil)
 	adoptOrphans()
 	err = j.guard.Start()
-	_ = unix.Close(ends[1]) // the guard has its own copy
+	_ = unix.Close(guardEnd) // the guard has its own copy
 	if err != nil {
 		_ = socket.Close() // nothing was written
-		// The error is not wrapped, because it is not the program that is missing.
+		// Don't wrap the error, or the caller would take "not found" to mean the user's program.
 		return nil, fmt.Errorf("its supervisor process (seat-guard) failed to start: %s", err.Error())
 	}
 	// Forward ignored signals too. The program inherits them as ignored, but may install a handler.
 	signal.Notify(signals.C, forwardedSignals...)
-	first := startMessage{Terms: p.Terms, Path: []byte(p.Path)}
+	launch := startMessage{Terms: p.Terms, Path: []byte(p.Path)}
 	for _, arg := range p.Args {
-		first.Args = append(first.Args, []byte(arg))
+		launch.Args = append(launch.Args, []byte(arg))
 	}
-	j.sendToGuard(first)
+	j.sendToGuard(launch)
 	go j.readReports(socket, p.Tied, unrelated)
 	return j, nil
 }
@@ -89,8 +91,8 @@ func (j *Job) sendToGuard(message any) {
 	_ = j.control.Encode(message)
 }
 
-// readReports reads the guard's reports until it ends. If it was killed, the job's processes have become
-// licet's children, and licet kills them.
+// readReports reads the guard's reports until the guard exits. If the guard was killed, the job's processes have become
+// licet's children. readReports then waits for them, and kills them if the job is tied to licet.
 func (j *Job) readReports(socket *os.File, tied bool, unrelated map[int]processInfo) {
 	defer close(j.allExited)
 	endReported := false
@@ -183,9 +185,11 @@ func descendants(root int, excluded map[int]processInfo) map[int]processInfo {
 		}
 	}
 	found := map[int]processInfo{}
-	for next := children[root]; len(next) > 0; next = next[1:] {
-		found[next[0]] = all[next[0]]
-		next = append(next, children[next[0]]...)
+	queue := children[root]
+	for len(queue) > 0 {
+		pid := queue[0]
+		found[pid] = all[pid]
+		queue = append(queue[1:], children[pid]...)
 	}
 	return found
 }

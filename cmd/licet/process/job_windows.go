@@ -110,17 +110,20 @@ func (j *Job) setKillOnClose(tied bool) error {
 func (j *Job) watch() {
 	defer close(j.allExited)
 	defer j.console.reattach()
-	for ended := j.ended; ; {
+	ended := j.ended
+	for {
+		programExited := ended == nil
 		j.mu.Lock()
 		wait := j.enforce(time.Now())
-		leave := ended == nil && j.Leave && !j.isTerminating()
-		if leave {
+		leaveRunning := programExited && j.Leave && !j.isTerminating()
+		if leaveRunning {
 			j.resume()
 			_ = j.setKillOnClose(false) // it worked before
 		}
 		j.mu.Unlock()
 		members := j.members()
-		if leave || ended == nil && len(members) == 0 {
+		allExited := programExited && len(members) == 0
+		if leaveRunning || allExited {
 			return
 		}
 		j.console.detachIfJobHasWindow(members)
@@ -164,6 +167,7 @@ func callJobInformation[T any](j *Job, call *windows.LazyProc, class uintptr, in
 
 // members lists the job's other processes, or the first thousand of them.
 func (j *Job) members() (others []uint32) {
+	// JOBOBJECT_BASIC_PROCESS_ID_LIST
 	var list struct {
 		_, count uint32
 		ids      [1024]uintptr
@@ -211,6 +215,7 @@ func (j *Job) signal(sig syscall.Signal) {
 	}
 }
 
+// pause suspends the job's processes, and reports whether any of them was still running.
 func (j *Job) pause() (found bool) {
 	for _, pid := range j.members() {
 		if _, paused := j.paused[pid]; paused {
@@ -225,6 +230,7 @@ func (j *Job) pause() (found bool) {
 	return found
 }
 
+// resume resumes the suspended processes. It returns false, because it never needs a second attempt.
 func (j *Job) resume() bool {
 	for _, process := range j.paused {
 		_, _, _ = resumeProcess.Call(uintptr(process)) // it may have ended meanwhile
@@ -238,18 +244,20 @@ func (j *Job) resume() bool {
 // console is in front, it adds when the keyboard or mouse was last used.
 func (j *Job) Activity() (activity Activity, known bool) {
 	// JOBOBJECT_BASIC_ACCOUNTING_INFORMATION, with times in units of 100 ns.
-	var all struct {
+	var accounting struct {
 		user, kernel, _, _ int64
 		_                  [4]uint32
 	}
 	var created, ended, kernel, user windows.Filetime
-	if callJobInformation(j, queryJob, windows.JobObjectBasicAccountingInformation, &all) != nil ||
+	if callJobInformation(j, queryJob, windows.JobObjectBasicAccountingInformation, &accounting) != nil ||
 		windows.GetProcessTimes(windows.CurrentProcess(), &created, &ended, &kernel, &user) != nil {
 		return activity, false
 	}
 	units := func(t windows.Filetime) int64 { return int64(t.HighDateTime)<<32 | int64(t.LowDateTime) }
-	activity.CPUTime = time.Duration(all.user+all.kernel-units(user)-units(kernel)) * 100
-	input := struct{ size, tick uint32 }{size: 8}
+	jobTime := accounting.user + accounting.kernel
+	ownTime := units(user) + units(kernel)
+	activity.CPUTime = time.Duration(jobTime-ownTime) * 100 * time.Nanosecond
+	input := struct{ size, tick uint32 }{size: 8} // LASTINPUTINFO, which begins with its own size
 	if front := windows.GetForegroundWindow(); belongsTo(front, j.members()) || j.console.mayBeShownBy(front) {
 		// If the call fails, the tick stays 0, as when the program is not in front.
 		_, _, _ = lastInputInfo.Call(uintptr(unsafe.Pointer(&input))) //nolint:gosec // G103: the call takes a pointer.

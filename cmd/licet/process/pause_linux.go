@@ -16,7 +16,8 @@ func seizeThreads(pid int, seized map[int]bool) bool {
 		if seized[thread] {
 			continue
 		}
-		switch err := unix.PtraceSeize(thread); {
+		err := unix.PtraceSeize(thread)
+		switch {
 		case err == nil:
 			seized[thread] = true
 			_ = unix.PtraceInterrupt(thread) // it may have ended meanwhile
@@ -35,10 +36,11 @@ func detachThread(thread int) bool {
 	_, _, errno := unix.Syscall6(
 		unix.SYS_PTRACE, unix.PTRACE_GETSIGINFO, uintptr(thread), 0, uintptr(unsafe.Pointer(&info)), 0, 0)
 	if errno != 0 {
+		// The thread is either still running or gone. Signal 0 tests whether it exists.
 		return errors.Is(unix.Kill(thread, 0), unix.ESRCH)
 	}
 	// If the thread stopped while receiving a signal, detaching delivers that signal. Our own interrupt has none.
-	if info.Code>>8 == unix.PTRACE_EVENT_STOP {
+	if ptraceEvent := info.Code >> 8; ptraceEvent == unix.PTRACE_EVENT_STOP {
 		info.Signo = 0
 	}
 	//nolint:gosec // G115: neither is negative.

@@ -12,14 +12,18 @@ type pauser struct {
 	seized, stopped map[int]bool
 }
 
-// pauseAll pauses processes, and reports whether any of them was new.
+// pauseAll pauses processes, and reports whether it found a process or thread that it had not paused before.
 func (p *pauser) pauseAll(members map[int]processInfo) (found bool) {
 	if p.seized == nil {
 		p.seized, p.stopped = map[int]bool{}, map[int]bool{}
 	}
 	before := len(p.seized) + len(p.stopped)
 	for pid := range members {
-		if !seizeThreads(pid, p.seized) && syscall.Kill(pid, syscall.SIGSTOP) == nil {
+		traced := seizeThreads(pid, p.seized)
+		if traced {
+			continue
+		}
+		if err := syscall.Kill(pid, syscall.SIGSTOP); err == nil {
 			p.stopped[pid] = true
 		}
 	}

@@ -31,9 +31,10 @@ type Program struct {
 
 // Terms say when a job is paused or terminated.
 type Terms struct {
-	// Tied jobs end if licet is killed.
+	// Tied is true if the job must end when licet is killed.
 	Tied bool
-	// Exclusive jobs never run past Until, not even to clean up.
+	// Exclusive is true if the job uses a resource, such as a test rig, that another job may get after Until. Such a
+	// job never runs past Until, not even to clean up.
 	Exclusive bool
 	// Leave ends supervision when the program exits. The processes that it started keep running.
 	Leave bool

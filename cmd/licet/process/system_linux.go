@@ -38,7 +38,7 @@ func killWithParent() *syscall.SysProcAttr { return &syscall.SysProcAttr{Pdeaths
 
 // adoptOrphans makes this process a subreaper: it becomes the parent of descendants whose own parent exits.
 func adoptOrphans() {
-	_ = unix.Prctl(unix.PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0) // only emulators refuse, and the job is then as on macOS
+	_ = unix.Prctl(unix.PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0) // only emulators refuse; orphans then leave the job
 }
 
 // numericEntries returns the entries of a directory whose names are numbers.
@@ -58,11 +58,20 @@ func listProcesses() map[int]processInfo {
 	for _, pid := range numericEntries("/proc") {
 		text, _ := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/stat") // it may have ended meanwhile
 		// The format is "PID (NAME) STATE PARENT …", and NAME may contain spaces and brackets. See proc(5).
-		from := bytes.IndexByte(text, '(')
-		to := bytes.LastIndexByte(text, ')')
-		fields := bytes.Fields(text[to+1:])
-		const state, parent, times, threads = 0, 1, 11, 17
-		if from < 0 || to < from || len(fields) <= threads {
+		nameStart := bytes.IndexByte(text, '(')
+		nameEnd := bytes.LastIndexByte(text, ')')
+		fields := bytes.Fields(text[nameEnd+1:])
+		// These are the indexes of the fields after NAME.
+		const (
+			state   = 0
+			parent  = 1
+			utime   = 11
+			stime   = 12
+			cutime  = 13
+			cstime  = 14
+			threads = 17
+		)
+		if nameStart < 0 || nameEnd < nameStart || len(fields) <= threads {
 			continue
 		}
 		field := func(i int) int {
@@ -72,10 +81,10 @@ func listProcesses() map[int]processInfo {
 		// A process whose first thread has ended looks like a zombie, although its others run.
 		if string(fields[state]) != "Z" || field(threads) > 1 {
 			// Add utime, stime, cutime and cstime: the process's own time and that of its reaped children.
-			ticks := field(times) + field(times+1) + field(times+2) + field(times+3)
+			ticks := field(utime) + field(stime) + field(cutime) + field(cstime)
 			all[pid] = processInfo{
 				parent:  field(parent),
-				name:    string(text[from+1 : to]),
+				name:    string(text[nameStart+1 : nameEnd]),
 				cpuTime: time.Duration(ticks) * clockTick,
 			}
 		}
@@ -87,7 +96,7 @@ func listProcesses() map[int]processInfo {
 func raiseSignal(sig syscall.Signal) {
 	runtime.LockOSThread()
 	// If a call fails, the exit code stands for the signal.
-	_ = unix.Prctl(unix.PR_SET_DUMPABLE, 0, 0, 0, 0) // a core of licet would replace the program's
+	_ = unix.Prctl(unix.PR_SET_DUMPABLE, 0, 0, 0, 0) // licet's core dump would overwrite the program's
 	// Package signal can't restore a signal's default action. A zeroed sigaction does (SIG_DFL).
 	var action [8]uint64
 	const maskSize = 8

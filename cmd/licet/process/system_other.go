@@ -37,18 +37,22 @@ func listProcesses() map[int]processInfo {
 	defer cancel()
 	ps := exec.CommandContext(ctx, "/bin/ps",
 		"-A", "-o", "pid=", "-o", "ppid=", "-o", "state=", "-o", "time=", "-o", "comm=")
-	list, _ := ps.Output() // the guard collects all its children, so it may take this one's status away
+	list, _ := ps.Output() // waiting for ps can fail, because the guard reaps all of its children
 	all := map[int]processInfo{}
 	for line := range strings.Lines(string(list)) {
-		f := strings.Fields(line)
-		if len(f) < 5 || f[2][0] == 'Z' {
+		const pidColumn, parentColumn, stateColumn, timeColumn, nameColumn = 0, 1, 2, 3, 4
+		const zombie = 'Z'
+		fields := strings.Fields(line)
+		if len(fields) <= nameColumn || fields[stateColumn][0] == zombie {
 			continue
 		}
-		pid, _ := strconv.Atoi(f[0])
-		parent, _ := strconv.Atoi(f[1])
-		cpuTime, _ := time.ParseDuration(strings.Replace(f[3], ":", "m", 1) + "s") // MINUTES:SECONDS.HUNDREDTHS
+		pid, _ := strconv.Atoi(fields[pidColumn])
+		parent, _ := strconv.Atoi(fields[parentColumn])
+		// ps prints a time such as 1:02.50, which becomes 1m02.50s.
+		cpuTime, _ := time.ParseDuration(strings.Replace(fields[timeColumn], ":", "m", 1) + "s")
 		if pid != ps.Process.Pid {
-			all[pid] = processInfo{parent: parent, name: filepath.Base(strings.Join(f[4:], " ")), cpuTime: cpuTime}
+			name := filepath.Base(strings.Join(fields[nameColumn:], " "))
+			all[pid] = processInfo{parent: parent, name: name, cpuTime: cpuTime}
 		}
 	}
 	return all

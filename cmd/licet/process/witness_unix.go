@@ -16,9 +16,10 @@ const (
 	shell = "/bin/sh"
 	// witnessTimeout is how long the witness may take to answer.
 	witnessTimeout = 5 * time.Second
-	// witnessScript answers each line with the numbers of the signals that came since the last one.
-	// A signal makes read fail, just as the end of the input does. Traps run between commands, so one
-	// command must take the list and empty it.
+	// witnessScript traps the signals whose numbers are its arguments, and collects them in $seen. For each line of
+	// input, it prints and empties that list. A signal makes `read` fail just as the end of the input does, so the
+	// traps set $woken to tell the two apart. Traps run between commands, so a single command copies the list to $told
+	// and empties it. Otherwise a signal could get lost.
 	witnessScript = `trap '' TSTP TTIN TTOU; for n; do trap "seen=\"\$seen $n\" woken=1" $n; done
 while :; do woken=; if read -r line; then told=$seen seen=; echo "$told"; elif [ -z "$woken" ]; then exit; fi; done`
 )
@@ -28,11 +29,10 @@ while :; do woken=; if read -r line; then told=$seen seen=; echo "$told"; elif [
 // licet must not forward it again. The witness is a shell, so that signalling licet by name misses it.
 //
 // Without a shell there is no witness, and every signal is forwarded.
-//
-// Without a shell there is no witness, and every signal is passed on.
 type witness struct {
-	// pid is 0 if there is none.
-	pid                int
+	// pid is 0 if no witness is running.
+	pid int
+	// questions is the shell's input, and answers is its output, which is read through lines.
 	questions, answers *os.File
 	lines              *bufio.Reader
 }
@@ -59,7 +59,7 @@ func startWitness() *witness {
 	w.questions = questions
 	w.answers = answers
 	w.lines = bufio.NewReader(answers)
-	w.receivedSignals() // its traps are set once it answers
+	w.receivedSignals() // wait for a first answer, which shows that the traps are set
 	return w
 }
 

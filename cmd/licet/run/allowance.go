@@ -7,9 +7,9 @@ const (
 	pollInterval = 500 * time.Millisecond
 	// regainTimeout is how long a paused job that was told to end waits for its seat, so that it can clean up.
 	regainTimeout = 3 * time.Second
-	// overtimeDivisor gives the job a fraction of its seat's time as extra time to exit. The client gives up a seat
-	// after nine tenths of its TTL. An eighteenth of that is half of the last tenth, after which the cluster may grant
-	// the seat again (rule K2).
+	// overtimeDivisor sets how long a job may run past the end of its seat, in order to exit. With a lease time (TTL)
+	// of 100 s, the client gives up the seat after 90 s, and the cluster may grant it again after 100 s (rule K2). The
+	// job gets 90 s / 18 = 5 s, which is half of that margin.
 	overtimeDivisor = 18
 	// endTolerance is how far two readings of a seat's end may differ and still count as the same.
 	endTolerance = 100 * time.Millisecond
@@ -51,12 +51,15 @@ func (a *allowance) update(now time.Time, left time.Duration) bool {
 	before := a.deadline
 	switch end := now.Add(left); {
 	case !a.enforced:
+		// The job never gets a deadline.
 	case a.exclusive && left > 0:
+		// The job has its shared resource. Each renewal of the lease moves the deadline.
 		if end.Sub(a.seatEnd).Abs() > endTolerance {
 			a.seatEnd = end
 			a.deadline = end.Add(left / overtimeDivisor)
 		}
 	case left == 0 && a.waiting && now.Before(a.graceUntil):
+		// No seat is free, but the job may still handle a signal.
 		a.deadline = a.graceUntil
 	case left == 0 && a.waiting:
 		// No seat is free: pause the job.

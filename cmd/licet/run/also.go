@@ -75,8 +75,8 @@ func parseAlso(text string, checkout apiv1.Checkout) (_ apiv1.Checkout, err erro
 	return checkout, cmp.Or(suffixErr, poolErr, signed.CheckName("PRODUCT", text))
 }
 
-// sharedPools is the group of all shared pools, which can draw on the same seats of a contract. It sorts after the
-// name of any pool.
+// sharedPools names the group of all shared pools. A group is a set of requests that can compete for the same seats,
+// and shared pools compete for the seats of their contracts. The ~ sorts the group after the name of any pool.
 const sharedPools = "~shared"
 
 // orderRequests sorts requests into the order in which all jobs check out seats, which prevents deadlocks. Each pool
@@ -107,22 +107,25 @@ func resolveRequest(
 	ctx context.Context, s *command.Session, c *client.Client, checkout apiv1.Checkout,
 ) (*productRequest, error) {
 	if pool := borrowedFrom(s, c, checkout); pool != "" {
-		// A job may have to wait for a borrowed rig, too. Only the cluster knows which vendor a pool belongs to.
+		// Another job may be using the borrowed seat, so this request needs a group too. A request that names a vendor
+		// stays unchanged, because only the cluster knows whether the pool is that vendor's.
 		if checkout.Vendor == "" {
 			checkout.Pool = pool
 		}
 		return &productRequest{checkout: checkout, group: pool}, nil
 	}
-	dry := checkout
-	dry.Job = ""
-	a, err := c.Checkout(client.WithDryRun(ctx), dry)
+	dryRun := checkout
+	dryRun.Job = ""
+	answer, err := c.Checkout(client.WithDryRun(ctx), dryRun)
 	switch {
 	case err != nil:
 		return nil, err
-	case a.Value.Lease != nil:
-		checkout.Pool, checkout.Vendor = a.Value.Lease.Pool, ""
-	case a.Value.Ticket != nil:
-		checkout.Pool, checkout.Vendor = a.Value.Ticket.Pool, ""
+	case answer.Value.Lease != nil:
+		checkout.Pool = answer.Value.Lease.Pool
+		checkout.Vendor = ""
+	case answer.Value.Ticket != nil:
+		checkout.Pool = answer.Value.Ticket.Pool
+		checkout.Vendor = ""
 	}
 	req := &productRequest{checkout: checkout, group: checkout.Pool}
 	if !checkout.Queue {

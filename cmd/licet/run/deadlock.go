@@ -33,14 +33,21 @@ type outerSeat struct {
 	pid           int
 	lease         uint64
 	pool, product string
-	// weight is the number of seats or units. names has the numbers and names of shared resources, between slashes.
+	// weight is the number of seats or units. names has the numbers and names of shared resources, as in "/2/rig-b/".
 	weight uint64
 	names  string
 }
 
 func newOuterSeat(l apiv1.Lease) outerSeat {
 	names := strings.ReplaceAll(noun.SeatNumbers(l)+","+noun.SeatNames(l), ",", "/")
-	return outerSeat{os.Getpid(), l.ID, l.Pool, l.Product, max(l.Count, l.Units, 1), "/" + names + "/"}
+	return outerSeat{
+		pid:     os.Getpid(),
+		lease:   l.ID,
+		pool:    l.Pool,
+		product: l.Product,
+		weight:  max(l.Count, l.Units, 1),
+		names:   "/" + names + "/",
+	}
 }
 
 func (o outerSeat) String() string {
@@ -65,14 +72,15 @@ func parseOuterSeats(s *command.Session) (list []outerSeat) {
 	return list
 }
 
-// isHeld rules out the seats of another cluster, and of a job that has ended and left a helper behind.
+// isHeld reports whether the enclosing job still holds the seat in this cluster. The environment can also name a seat
+// of another cluster, or of a job that has ended and left a background process behind.
 func (o outerSeat) isHeld(ctx context.Context, c *client.Client) bool {
-	a, err := c.Lease(ctx, o.lease)
+	lease, err := c.Lease(ctx, o.lease)
 	switch client.CodeOf(err) {
 	case "":
-		return err == nil && a.Value.Pool == o.pool && a.Value.Product == o.product
+		return err == nil && lease.Value.Pool == o.pool && lease.Value.Product == o.product
 	case apiv1.CodeLeaseEnded:
-		// After a suspension, the job has its seat under another lease.
+		// A job that was suspended gets a new lease, so it holds the seat as long as its process exists.
 		return processExists(o.pid)
 	}
 	// A client token is forbidden to read a lease only if the lease exists.
@@ -105,17 +113,18 @@ func checkSelfDeadlock(
 	if len(check.outer) == 0 && check.ownWeight == 0 && !holdsUnits {
 		return nil
 	}
-	a, err := explainCheckout(ctx, c, checkout)
+	explanation, err := explainCheckout(ctx, c, checkout)
 	if err != nil {
 		return nil // the check runs again with the ticket's next update
 	}
-	answers := a.Value.Pools
+	answers := explanation.Value.Pools
 	if len(answers) == 0 {
-		answers = []apiv1.PoolAnswer{{Pool: checkout.Pool, Conditions: a.Value.Conditions}}
+		answers = []apiv1.PoolAnswer{{Pool: checkout.Pool, Conditions: explanation.Value.Conditions}}
 	}
+	// The request is deadlocked only if every pool that could serve it has a condition that will never be met.
 	causesWait := []string{"limit", "seats", "queue"}
 	deniesOutright := func(condition apiv1.Condition) bool { return !slices.Contains(causesWait, condition.Name) }
-	pool := ""
+	blockedPool := ""
 	for _, answer := range answers {
 		failed := failedConditions(answer.Conditions)
 		if slices.ContainsFunc(failed, deniesOutright) {
@@ -125,9 +134,9 @@ func checkSelfDeadlock(
 		if !slices.ContainsFunc(failed, isPermanent) {
 			return nil
 		}
-		pool = answer.Pool
+		blockedPool = answer.Pool
 	}
-	return check.errorFor(pool)
+	return check.errorFor(blockedPool)
 }
 
 // deadlockCheck checks a request against the seats that can't be released while the request waits.
@@ -155,7 +164,9 @@ func (check deadlockCheck) outerWeight(pool, product string) (sum uint64) {
 func (check deadlockCheck) failsForever(
 	ctx context.Context, c *client.Client, pool string, condition apiv1.Condition,
 ) bool {
-	if check.checkout.Seat != "" && condition.Code != apiv1.CodePoolFull && condition.Code != apiv1.CodeLimitReached {
+	lacksCapacity := condition.Code == apiv1.CodePoolFull || condition.Code == apiv1.CodeLimitReached
+	if check.checkout.Seat != "" && !lacksCapacity {
+		// The request waits for one particular resource, which an enclosing job may hold.
 		return slices.ContainsFunc(check.outer, func(o outerSeat) bool {
 			return o.pool == pool && strings.Contains(o.names, "/"+check.checkout.Seat+"/")
 		})
@@ -183,10 +194,11 @@ func (check deadlockCheck) failsForever(
 	if heldWeight == 0 {
 		return false
 	}
-	a, err := c.Pool(ctx, pool)
-	return err == nil && a.Value.Use.Used <= heldWeight
+	current, err := c.Pool(ctx, pool)
+	return err == nil && current.Value.Use.Used <= heldWeight
 }
 
+// numericFact returns one of the numbers with which the cluster explains a condition, such as "limit".
 func numericFact(condition apiv1.Condition, name string) uint64 {
 	n, _ := condition.Facts[name].Int() // a missing fact counts as 0
 	return uint64(max(n, 0))
@@ -205,27 +217,28 @@ func (check deadlockCheck) blockedByOwnSeats(
 	if len(check.leases) == 0 {
 		return false
 	}
-	a, err := c.Pool(ctx, pool)
+	current, err := c.Pool(ctx, pool)
 	if err != nil {
 		return false // the check runs again with the ticket's next update
 	}
 	switch condition.Code {
 	case apiv1.CodeLimitReached:
-		allProducts := slices.ContainsFunc(a.Value.Definition.Limits, func(l apiv1.SeatLimit) bool {
+		limitsAllProducts := slices.ContainsFunc(current.Value.Definition.Limits, func(l apiv1.SeatLimit) bool {
 			return l.Name == condition.Facts["name"].String() && l.Product == ""
 		})
-		return allProducts && check.ownWeight > 0 &&
+		return limitsAllProducts && check.ownWeight > 0 &&
 			check.ownWeight+check.requestedWeight(condition) > numericFact(condition, "max")
 	case apiv1.CodeSeatsReserved:
-		return check.ownWeight > 0 && a.Value.Use.Used <= check.ownWeight
+		return check.ownWeight > 0 && current.Value.Use.Used <= check.ownWeight
 	case apiv1.CodeQuantityReached:
-		units := check.unitsIn(ctx, c, a.Value)
+		units := check.unitsIn(ctx, c, current.Value)
 		return units > 0 && units+check.requestedWeight(condition) > numericFact(condition, "limit")
 	}
 	return false
 }
 
-// unitsIn adds up the job's units that surely come from the same supply as those of a pool.
+// unitsIn adds up the units that the job holds from the same contract and supply as the given pool. If the source of a
+// lease's units is uncertain, as in a pool with several contracts, the lease doesn't count.
 func (check deadlockCheck) unitsIn(ctx context.Context, c *client.Client, pool apiv1.Pool) (sum uint64) {
 	definition := pool.Definition
 	for _, l := range check.leases {
@@ -236,7 +249,8 @@ func (check deadlockCheck) unitsIn(ctx context.Context, c *client.Client, pool a
 		if err != nil {
 			continue // the job then keeps waiting, and asks again later
 		}
-		sameSupply := l.Pool == definition.Name || definition.Shared && other.Value.Definition.Shared
+		bothShared := definition.Shared && other.Value.Definition.Shared
+		sameSupply := l.Pool == definition.Name || bothShared
 		if other.Value.Units == pool.Units && sameSupply {
 			sum += l.Units
 		}

@@ -19,51 +19,55 @@ import (
 // explainDenial adds to a denial what only `licet run` knows, or what the cluster has left out. For example, "the
 // queue is full" doesn't say why the request had to wait.
 func explainDenial(s *command.Session, c *client.Client, checkout apiv1.Checkout, err error) error {
-	var e *client.Error
-	if !errors.As(err, &e) {
+	var denial *client.Error
+	if !errors.As(err, &denial) {
 		return err
 	}
-	// A user who passes --seat or --priority knows licet, so advice that names its commands is kept.
-	next := e.Next
-	simplified := errors.As(seatrequest.ForEndUser(err), &e)
-	if simplified && (e.Code == apiv1.CodeSeatNotFound || e.Code == apiv1.CodeHeadStartTooLong) {
-		e.Next = next
+	// ForEndUser replaces advice that names licet's commands. The original advice is restored for errors about --seat
+	// and --priority, because a user of those flags knows licet.
+	originalAdvice := denial.Next
+	endUserErr := seatrequest.ForEndUser(err)
+	simplified := errors.As(endUserErr, &denial)
+	if simplified && (denial.Code == apiv1.CodeSeatNotFound || denial.Code == apiv1.CodeHeadStartTooLong) {
+		denial.Next = originalAdvice
 	}
 	ctx, cancel := context.WithTimeout(s.Ctx(), queryTimeout)
 	defer cancel()
-	if e.Status == http.StatusConflict {
+	if denial.Status == http.StatusConflict {
 		var deadlock *command.Failure
 		if errors.As(checkSelfDeadlock(ctx, s, c, checkout, nil), &deadlock) {
-			e.Detail += "\n" + deadlock.Detail
-			e.Next = deadlock.Next
+			denial.Detail += "\n" + deadlock.Detail
+			denial.Next = deadlock.Next
 			return err
 		}
 	}
-	improveDenial(ctx, s, c, checkout, e)
+	improveDenial(ctx, s, c, checkout, denial)
 	return seatrequest.ExplainOlderNode(err)
 }
 
 // improveDenial adds the cause or a better next step to the denials that users misread.
 func improveDenial(
-	ctx context.Context, s *command.Session, c *client.Client, checkout apiv1.Checkout, e *client.Error,
+	ctx context.Context, s *command.Session, c *client.Client, checkout apiv1.Checkout, denial *client.Error,
 ) {
 	switch {
-	case e.Code == apiv1.CodeQueueFull, e.Code == apiv1.CodeUserQueueFull:
+	case denial.Code == apiv1.CodeQueueFull, denial.Code == apiv1.CodeUserQueueFull:
 		if cause, _ := whyNoSeat(ctx, c, checkout); cause != "" {
-			e.Detail = strings.ToUpper(cause[:1]) + cause[1:] + ". " + e.Detail
+			denial.Detail = strings.ToUpper(cause[:1]) + cause[1:] + ". " + denial.Detail
 		}
-	case e.Code == apiv1.CodeProductNotInPool && isExecutable(checkout.Product):
-		e.Next = "If " + checkout.Product + " is the program, write -- before it."
-	case e.Code == apiv1.CodeNoPool && !s.Program.Desktop && seatrequest.PoolExists(s, checkout.Product):
-		e.Next = "If you mean the pool " + checkout.Product + ", name the product after it: " +
+	case denial.Code == apiv1.CodeProductNotInPool && isExecutable(checkout.Product):
+		denial.Next = "If " + checkout.Product + " is the program, write -- before it."
+	case denial.Code == apiv1.CodeNoPool && !s.Program.Desktop && seatrequest.PoolExists(s, checkout.Product):
+		denial.Next = "If you mean the pool " + checkout.Product + ", name the product after it: " +
 			"`licet run " + checkout.Product + " PRODUCT -- PROGRAM`."
-	case e.Code == apiv1.CodeUserBarred && strings.Contains(e.Detail, "is not an e-mail address"):
-		e.Next = "Pass your e-mail address with --user, or ask the operator to set the pool's login_domain."
-	case e.Code == apiv1.CodeForbidden:
-		explainToken(ctx, c, checkout, e)
+	case denial.Code == apiv1.CodeUserBarred && strings.Contains(denial.Detail, "is not an e-mail address"):
+		denial.Next = "Pass your e-mail address with --user, or ask the operator to set the pool's login_domain."
+	case denial.Code == apiv1.CodeForbidden:
+		explainToken(ctx, c, checkout, denial)
 	}
 }
 
+// describeEndedPool says which of the job's pools was deleted or has expired, if that may be why the job has no seat.
+// Otherwise it returns "".
 func (set *seatSet) describeEndedPool() string {
 	code := client.CodeOf(set.Err())
 	if code != apiv1.CodeLeaseEnded && code != apiv1.CodeNoPool && code != apiv1.CodePoolNotFound {
@@ -79,10 +83,12 @@ func (set *seatSet) describeEndedPool() string {
 		if pool == "" {
 			continue
 		}
-		switch a, err := set.client.Pool(ctx, pool); {
-		case client.CodeOf(err) == apiv1.CodePoolNotFound, err == nil && a.Value.State == apiv1.PoolStateDeleting:
+		answer, err := set.client.Pool(ctx, pool)
+		deleting := err == nil && answer.Value.State == apiv1.PoolStateDeleting
+		switch {
+		case deleting || client.CodeOf(err) == apiv1.CodePoolNotFound:
 			return "pool " + pool + " was deleted"
-		case err == nil && a.Value.State == apiv1.PoolStateEnded:
+		case err == nil && answer.Value.State == apiv1.PoolStateEnded:
 			return "pool " + pool + " has expired"
 		}
 	}
@@ -90,20 +96,20 @@ func (set *seatSet) describeEndedPool() string {
 }
 
 // explainToken says what a client's token is for, if the request is for something else.
-func explainToken(ctx context.Context, c *client.Client, checkout apiv1.Checkout, e *client.Error) {
-	a, err := c.Principal(ctx)
+func explainToken(ctx context.Context, c *client.Client, checkout apiv1.Checkout, denial *client.Error) {
+	answer, err := c.Principal(ctx)
 	if err != nil {
 		return
 	}
-	switch principal := a.Value; {
+	switch principal := answer.Value; {
 	case checkout.Pool != "" && len(principal.Pools) > 0 && !slices.Contains(principal.Pools, checkout.Pool):
-		e.Detail = fmt.Sprintf("The token is not valid for pool %s, only for %s.",
+		denial.Detail = fmt.Sprintf("The token is not valid for pool %s, only for %s.",
 			checkout.Pool, humanize.AbbreviateList(principal.Pools))
-		e.Next = "Check the pool's name, or ask the operator for a token for that pool."
+		denial.Next = "Check the pool's name, or ask the operator for a token for that pool."
 	case principal.User != "" && !strings.EqualFold(principal.User, checkout.User):
-		e.Detail = fmt.Sprintf("The token is for the user %s, but the seat was requested for %s.",
+		denial.Detail = fmt.Sprintf("The token is for the user %s, but the seat was requested for %s.",
 			principal.User, checkout.User)
-		e.Next = "If the token is yours, add --user " + principal.User + "."
+		denial.Next = "If the token is yours, add --user " + principal.User + "."
 	}
 }
 
@@ -116,7 +122,9 @@ func (set *seatSet) timeoutError(waitLimit time.Duration) error {
 		var err error
 		cause, err = whyNoSeat(ctx, set.client, req.checkout)
 		code := client.CodeOf(err)
-		if req.queuedPool.Load() == nil && (code == client.CodeUnreachable || code == apiv1.CodeNoLeader) {
+		neverQueued := req.queuedPool.Load() == nil
+		clusterDown := code == client.CodeUnreachable || code == apiv1.CodeNoLeader
+		if neverQueued && clusterDown {
 			return seatrequest.ForEndUser(err)
 		}
 	}
@@ -133,20 +141,22 @@ func explainCheckout(
 	return c.Explain(ctx, checkout)
 }
 
-// whyNoSeat says why a request gets no seat now, without a capital or a full stop. It is empty if it would get one.
+// whyNoSeat returns the reason why a request gets no seat now, as a clause without a capital or a full stop. The reason
+// is empty if a seat is available.
 func whyNoSeat(ctx context.Context, c *client.Client, checkout apiv1.Checkout) (string, error) {
-	a, err := explainCheckout(ctx, c, checkout)
+	explanation, err := explainCheckout(ctx, c, checkout)
 	if err != nil {
 		return "", err
 	}
-	failed := failedConditions(a.Value.Conditions)
+	failed := failedConditions(explanation.Value.Conditions)
 	if len(failed) == 0 || failed[0].Detail == "" {
 		return "", nil
 	}
-	// The cluster's own sentences would count the job's ticket among those that are ahead of it.
+	// Build the reason from the facts, because the cluster's sentence would count the job's own ticket as an earlier
+	// request.
 	facts := failed[0].Facts
 	unit := "seats"
-	if _, units := facts["cost"]; units {
+	if _, hasCost := facts["cost"]; hasCost {
 		unit = "units"
 	}
 	switch failed[0].Code {

@@ -27,6 +27,7 @@ func (set *seatSet) environ(inherited []string) []string {
 		if req.checkout.Product == set.mainProduct {
 			environ = seatrequest.WithLease(environ, "LICET_", lease)
 		}
+		// Of the borrowed seats, only shared resources (which have seat numbers) can block a nested job.
 		if !lease.Borrow || lease.SeatNumbers != nil {
 			held = humanize.JoinNonEmpty(",", held, newOuterSeat(lease).String())
 		}

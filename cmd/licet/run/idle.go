@@ -32,20 +32,24 @@ func (u usageSample) usedSince(before usageSample) bool {
 // the system can't measure activity, the program counts as used.
 func (r *runningJob) reportUse() {
 	sample := usageSample{at: time.Now()}
-	known := false
+	// Allow half a poll of slack, so that a tick which comes slightly early is not skipped.
 	if sample.at.Sub(r.lastUsage.at) < usageInterval-pollInterval/2 {
 		return
 	}
+	measured := false
 	if r.seat.IdleAfter() > 0 {
-		sample.Activity, known = r.processes.Activity()
+		sample.Activity, measured = r.processes.Activity()
 	}
-	if !known || r.allowance.waiting || r.allowance.paused || r.lastUsage.at.IsZero() || sample.usedSince(r.lastUsage) {
+	canCompare := measured && !r.lastUsage.at.IsZero()
+	blocked := r.allowance.waiting || r.allowance.paused
+	if !canCompare || blocked || sample.usedSince(r.lastUsage) {
 		r.seat.Active()
 	}
 	r.lastUsage = sample
 }
 
-// handleEvent tells the user what happened to the seat (rule L2).
+// handleEvent records whether the job is idle or waits for a seat, and tells the user what happened to the seat (rule
+// L2).
 func (r *runningJob) handleEvent(e client.SeatEvent) {
 	switch e.Kind {
 	case client.SeatWarned:

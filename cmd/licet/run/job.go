@@ -100,10 +100,11 @@ func newJob(s *command.Session, args []string) (*job, error) {
 	return j, nil
 }
 
-// catchSignals catches the signals that would end licet. Until the job runs, they are the caller's to read.
+// catchSignals catches the signals that would end licet. The caller reads the returned channel until the job starts.
 func (j *job) catchSignals() <-chan os.Signal {
 	j.signals = process.Listen()
-	// An earlier signal has only cancelled the session's context, so put it into the channel.
+	// A signal that arrived before Listen has cancelled the session's context instead. Recover the signal from the
+	// context's cause, and deliver it through the channel.
 	if cause := context.Cause(j.session.Ctx()); cause != nil {
 		sig := syscall.SIGTERM
 		if strings.HasPrefix(cause.Error(), syscall.SIGINT.String()) {
@@ -135,6 +136,7 @@ type runningJob struct {
 	*job
 	seat      heldSeats
 	processes *process.Job
+	// allowance tracks until when the job may run before it is paused.
 	allowance allowance
 	lastUsage usageSample
 	// lost is true if the job was told to end because the seat was lost.
@@ -170,18 +172,20 @@ func (j *job) run(seat heldSeats) error {
 	}
 	j.session.Err = r.processes.Notes()
 	r.watch()
-	switch status := r.processes.Status(); {
+	status := r.processes.Status()
+	switch {
 	case r.lost:
-		if gone := seat.describeEndedPool(); gone != "" {
+		if poolProblem := seat.describeEndedPool(); poolProblem != "" {
 			next := cmp.Or(desktop.LicenseAdvice(r.seat.Err()), "Ask the operator which pool to use now.")
 			return command.Failf(command.ExitSeatLost, next, "%s, and %s; the program was terminated",
-				r.lossReason(), gone)
+				r.lossReason(), poolProblem)
 		}
 		return command.Failf(command.ExitSeatLost, r.adviceAfterLoss(), "%s; the program was terminated",
 			r.lossReason())
 	case status.Err != nil:
 		return startError(j.args[0], status.Err)
 	case r.cancelSignal != nil && r.killTimer == nil:
+		// The timer has fired, so licet has killed the paused job on behalf of this signal.
 		return exitBySignal(r.cancelSignal)
 	case status.Signal != 0:
 		return exitBySignal(status.Signal)
@@ -260,6 +264,7 @@ func (r *runningJob) updateDeadline() {
 	case r.allowance.paused && !wasPaused && r.seat.Err() == nil:
 		r.session.Note("the program is paused until it has a seat")
 	case !r.allowance.paused && r.killTimer != nil:
+		// The seat is back in time, so the program can handle the signal itself.
 		r.cancelSignal = nil
 		r.killTimer = nil
 	}
@@ -271,6 +276,7 @@ func (r *runningJob) forwardSignal(sig os.Signal) {
 	r.processes.Forward(sig)
 	switch now := wallClock(); {
 	case !process.IsCancelSignal(sig):
+		// The signal doesn't ask the job to end, so the job needs no time to clean up.
 	case !r.allowance.exclusive:
 		r.allowance.graceUntil = now.Add(process.Grace)
 	case r.allowance.isExpired(now) && r.cancelSignal == nil:

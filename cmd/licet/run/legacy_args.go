@@ -28,20 +28,25 @@ func findPoolBeforeDashes(s *command.Session) error {
 		return err
 	}
 	defer c.Close()
-	// Only one node is asked, so that a job at an isolated site doesn't wait for the others. That node may be behind.
-	a, err := c.Pool(s.Ctx(), pool, client.Stale())
+	// Read one node's local state first, so that a job at an isolated site doesn't wait for the other nodes. The local
+	// state may lack a new pool, so confirm "not found" with an up-to-date read.
+	answer, err := c.Pool(s.Ctx(), pool, client.Stale())
 	if e, ok := errors.AsType[*client.Error](err); ok && e.Code == apiv1.CodePoolNotFound {
 		node, _ := c.At(e.Meta.Endpoint) // it has just responded
-		a, err = node.Pool(s.Ctx(), pool, client.FailIfIsolated())
+		answer, err = node.Pool(s.Ctx(), pool, client.FailIfIsolated())
 	}
 	switch code := client.CodeOf(err); {
 	case code == client.CodeUnreachable, code == client.CodeUntrusted:
 		return seatrequest.ForEndUser(err)
 	case err == nil:
-		_, hasProduct := a.Value.Definition.Products[product]
+		_, hasProduct := answer.Value.Definition.Products[product]
 		// In `licet run cad -- cad test`, pool, product and program may all have one name.
-		_, isProduct := a.Value.Definition.Products[pool]
-		if hasProduct && (!isProduct || !isExecutable(product)) {
+		_, poolIsAlsoProduct := answer.Value.Definition.Products[pool]
+		if !hasProduct {
+			return nil
+		}
+		fitsCurrentForm := poolIsAlsoProduct && isExecutable(product)
+		if !fitsCurrentForm {
 			s.Args = s.Args[1:]
 		}
 	}

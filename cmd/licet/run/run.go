@@ -90,6 +90,7 @@ func runProgram(s *command.Session) error {
 	requests, err := orderRequests(ctx, s, c, checkouts)
 	signals := j.catchSignals()
 	if err != nil {
+		// If a signal has interrupted the requests, exit by that signal instead of reporting their error.
 		select {
 		case signal := <-signals:
 			return exitBySignal(signal)
@@ -105,8 +106,8 @@ func runProgram(s *command.Session) error {
 	return j.run(seats)
 }
 
-// jobClient returns the client for a job. A desktop that was activated by file has no connection file, and needs none
-// while its borrow lasts. Its client gets the addresses that came with the borrow.
+// jobClient returns the client for a job. A desktop that has borrowed its seat offline, by exchanging files, has no
+// connection file. Such a desktop uses the addresses that were saved with the borrowed seat.
 func jobClient(s *command.Session, checkout apiv1.Checkout) (*client.Client, error) {
 	if !isOffline(s) {
 		return s.Client()

@@ -144,15 +144,23 @@ func (set *seatSet) eventLoop(ctx context.Context) {
 	set.release(set.requests...)
 }
 
-// advance takes the first seat that is missing, or else lets the job run.
+// advance requests the first seat that is missing. If the job has all its seats, advance lets the job start or resume.
 func (set *seatSet) advance(ctx context.Context) {
-	switch i := slices.IndexFunc(set.requests, (*productRequest).lacksSeat); {
-	case i >= 0:
+	if i := slices.IndexFunc(set.requests, (*productRequest).lacksSeat); i >= 0 {
 		set.requestNext(ctx, set.requests[i])
-	case set.awaited != nil && !set.confirmSeats(ctx):
-		if set.lost.Err() == nil && ctx.Err() == nil {
-			set.advance(ctx)
+		return
+	}
+	if set.awaited != nil {
+		confirmed := set.confirmSeats(ctx)
+		if !confirmed {
+			// A seat was lost during the wait. Request it again, unless the job has failed.
+			if set.lost.Err() == nil && ctx.Err() == nil {
+				set.advance(ctx)
+			}
+			return
 		}
+	}
+	switch {
 	case !set.started:
 		for _, req := range set.requests {
 			req.initialLease = req.seat.Load().Lease()
@@ -167,7 +175,7 @@ func (set *seatSet) advance(ctx context.Context) {
 	}
 }
 
-// endWait forgets the wait that is over, so that one after a suspension starts afresh.
+// endWait resets the state of a finished wait. The job may have to wait again after a suspension.
 func (set *seatSet) endWait() {
 	set.awaited = nil
 	set.waitState = waitState{}
@@ -176,9 +184,9 @@ func (set *seatSet) endWait() {
 	}
 }
 
-// confirmSeats starts the leases of a job with several products, which gives them their home nodes. It reports
-// whether the job still has them all. A seat that was revoked during the wait would otherwise count until its next
-// renewal.
+// confirmSeats starts the leases of a job with several products, and reports whether the job still has them all.
+// Without this check, a seat that was revoked during the wait would seem valid until its next renewal. Starting a lease
+// also gives it a home node, which keeps the lease alive during a network partition.
 func (set *seatSet) confirmSeats(ctx context.Context) bool {
 	if len(set.requests) == 1 {
 		return true
@@ -196,7 +204,8 @@ func (set *seatSet) confirmSeats(ctx context.Context) bool {
 			set.handleUpdate(ctx, seatUpdate{request: req, err: err})
 		}
 		if !set.started {
-			// The earlier seats have home nodes by now, so a partition during the next wait would strand them.
+			// The earlier leases have home nodes now. If the job kept them, and a partition began while it waits, their
+			// seats would stay taken without being used.
 			set.release(set.requests[:i]...)
 		}
 		return false
@@ -222,8 +231,10 @@ func (set *seatSet) handleUpdate(ctx context.Context, update seatUpdate) {
 	case req.seat.Load() == nil && set.mayRetry(req, update.err):
 		set.retryLater(req)
 	case req.seat.Load() == nil && set.started:
+		// The running job could not get its seat back.
 		set.fail(fmt.Errorf("%w: %w", client.ErrLost, update.err))
 	case req.seat.Load() == nil, set.started:
+		// Either the checkout was denied before the start, or the running job has lost its seat.
 		set.awaited = req
 		set.fail(update.err)
 	default:
@@ -250,7 +261,8 @@ func (set *seatSet) handleSeatEvent(ctx context.Context, req *productRequest, e 
 	}
 	// The job gets the event first, so that it is paused before its other seats are released.
 	set.forwardEvent(ctx, e)
-	// During an outage, other jobs couldn't get the seats either.
+	// Waiting can make the job release its other seats. That is pointless during an outage, because no other job could
+	// check them out.
 	if e.Kind == client.SeatWaiting && !desktop.Unanswered(e.Err) {
 		set.markWaiting(req, e.Ticket != nil && e.Ticket.OutOfService != "")
 	}
@@ -281,8 +293,8 @@ func (set *seatSet) Left() time.Duration {
 	return left
 }
 
-// singleSeat returns the seat of a job with one product, or nil. A job with several is never idle: it would have to
-// give up its rig to wait for its license again.
+// singleSeat returns the seat of a job with one product, or nil. Only such a job can be idle. A job with a license and
+// a test rig, for example, would have to give up the rig while it waits to get the license back.
 func (set *seatSet) singleSeat() *desktop.Seat {
 	if len(set.requests) > 1 {
 		return nil

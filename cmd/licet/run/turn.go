@@ -10,7 +10,8 @@ import (
 	"github.com/licet/licet/client"
 )
 
-// This file decides what a job with several products asks for and keeps while it waits.
+// This file decides what a job with several products asks for and keeps while it waits. A ticket is a
+// request's place in a queue. To yield is to release the job's seats while keeping its tickets.
 //
 //   - Products that can compete for the same seats form a group (see orderRequests). A job takes its groups in order,
 //     and never waits for one while it holds a later one.
@@ -20,10 +21,12 @@ import (
 //     them, keeps its tickets, and asks for the rest again when a ticket is served. So the time at least doubles with
 //     each round, until the job outlasts the queues.
 //   - Two jobs whose tickets of one group are interleaved can each hold what the other needs, however long they have
-//     waited. So a part of a group is kept for a shorter time, the turn, which grows each time that it runs out.
+//     waited. So a job that has only some seats of a group keeps them for a shorter time, called a turn. Each
+//     turn that runs out makes the next one longer.
 const (
-	firstTurn, longestTurn = 4 * time.Second, 24 * time.Hour
-	turnGrowth             = 4
+	firstTurn   = 4 * time.Second
+	longestTurn = 24 * time.Hour
+	turnGrowth  = 4
 	// requeueJitter spreads out the jobs that queue for a group again, so that their tickets don't interleave.
 	requeueJitter = 2 * time.Second
 	// fullQueuePause is the time between two requests to a pool whose queue has no room.
@@ -49,10 +52,10 @@ func (req *productRequest) isWaiting() bool { return req.waiting }
 
 // splitAtGroup returns the requests in the same group as req, and those in later groups.
 func (set *seatSet) splitAtGroup(req *productRequest) (group, later []*productRequest) {
-	same := func(other *productRequest) bool { return other.group == req.group }
-	from := slices.IndexFunc(set.requests, same)
+	inGroup := func(other *productRequest) bool { return other.group == req.group }
+	from := slices.IndexFunc(set.requests, inGroup)
 	to := from + 1
-	for to < len(set.requests) && same(set.requests[to]) {
+	for to < len(set.requests) && inGroup(set.requests[to]) {
 		to++
 	}
 	return set.requests[from:to], set.requests[to:]
@@ -64,9 +67,10 @@ func (set *seatSet) requestNext(ctx context.Context, first *productRequest) {
 	set.awaited = first
 	group, _ := set.splitAtGroup(first)
 	next := slices.IndexFunc(group, func(req *productRequest) bool { return req.lacksSeat() && !req.waiting })
-	if next >= 0 && !set.yielded && set.pauseTimer == nil {
+	mayRequest := !set.yielded && set.pauseTimer == nil
+	if next >= 0 && mayRequest {
 		set.awaited = group[next]
-		if set.awaited.stop == nil {
+		if running := set.awaited.stop != nil; !running {
 			set.startRequest(ctx, set.awaited)
 		}
 		return
@@ -79,11 +83,11 @@ func (set *seatSet) requestNext(ctx context.Context, first *productRequest) {
 	}
 }
 
-// limitHolding sets how long the job keeps its seats while it waits for a group.
+// limitHolding starts yieldTimer, which limits how long the job keeps its seats while it waits for a group.
 func (set *seatSet) limitHolding(group []*productRequest) {
 	limit := time.Since(set.waitingSince)
 	if slices.ContainsFunc(group, func(req *productRequest) bool { return req.outOfService }) {
-		limit = 0
+		limit = 0 // a repair can take long, so yield at once
 	}
 	turn := firstTurn
 	for range set.expiredTurns {
@@ -128,6 +132,7 @@ func (set *seatSet) markWaiting(req *productRequest, outOfService bool) {
 		return
 	}
 	if outOfService && !req.outOfService {
+		// Make requestNext set the timer again, with the limit for a resource that is out of service.
 		set.yieldTimer = nil
 	}
 	req.outOfService = outOfService
@@ -141,7 +146,7 @@ func (set *seatSet) markWaiting(req *productRequest, outOfService bool) {
 	group, later := set.splitAtGroup(req)
 	set.release(later...)
 	if slices.ContainsFunc(group, func(other *productRequest) bool { return other.keptTicket }) {
-		// The group's tickets are no longer next to each other.
+		// The group's tickets are no longer next to each other, so leave the queues and join them again together.
 		set.release(group...)
 		set.yielded = false
 		set.pauseTimer = time.After(randomDuration(requeueJitter))
@@ -161,17 +166,17 @@ func (set *seatSet) markGranted(req *productRequest) {
 	}
 }
 
-// mayRetry reports whether a request found no room in a queue only because of this job's own doing: it has released
-// that seat, or has other tickets. Such a denial doesn't fail the job.
+// mayRetry reports whether a denial for a full queue or a host's limit should be retried instead of failing the job.
+// That is so if the job may have caused the denial itself, by yielding the seat or by queuing for other products.
 func (set *seatSet) mayRetry(req *productRequest, err error) bool {
-	queued := slices.ContainsFunc(set.requests, func(other *productRequest) bool {
+	hasOtherTickets := slices.ContainsFunc(set.requests, func(other *productRequest) bool {
 		return other != req && other.waiting
 	})
 	switch client.CodeOf(err) {
 	case apiv1.CodeQueueFull, apiv1.CodeUserQueueFull:
-		return req.checkout.Queue && (req.hadSeat || queued)
+		return req.checkout.Queue && (req.hadSeat || hasOtherTickets)
 	case apiv1.CodeClientLimitReached:
-		return queued
+		return hasOtherTickets
 	}
 	return false
 }

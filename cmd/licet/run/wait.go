@@ -34,9 +34,9 @@ func (set *seatSet) awaitSeats(signals <-chan os.Signal, start time.Time, waitLi
 			return command.Failf(command.ExitSeatLost, next, "%s; the program was not started",
 				trimFullStop(set.Err().Error()))
 		}
-		if gone := set.describeEndedPool(); gone != "" {
+		if poolProblem := set.describeEndedPool(); poolProblem != "" {
 			if e, ok := errors.AsType[*client.Error](set.Err()); ok {
-				e.Detail = "While the job was waiting, " + gone + "."
+				e.Detail = "While the job was waiting, " + poolProblem + "."
 				e.Next = "Ask the operator which pool to use now."
 			}
 		}
@@ -54,7 +54,10 @@ func (set *seatSet) startRequest(ctx context.Context, req *productRequest) {
 	checkout := rig.RequestSame(req.checkout, req.initialLease)
 	ctx, cancel := context.WithCancel(ctx)
 	done := make(chan struct{})
-	req.stop = func() { cancel(); <-done }
+	req.stop = func() {
+		cancel()
+		<-done
+	}
 	send := func(update seatUpdate) {
 		select {
 		case set.updates <- update:
@@ -74,7 +77,11 @@ func (set *seatSet) startRequest(ctx context.Context, req *productRequest) {
 			send(seatUpdate{request: req, err: err})
 			return
 		}
-		for set.watchSeat(ctx, req, seat, log, send) {
+		for {
+			borrowEnded := set.watchSeat(ctx, req, seat, log, send)
+			if !borrowEnded {
+				return
+			}
 			if seat, err = set.replaceBorrowedSeat(ctx, seat, checkout, log, send); err != nil {
 				send(seatUpdate{request: req, err: err})
 				return
@@ -83,8 +90,8 @@ func (set *seatSet) startRequest(ctx context.Context, req *productRequest) {
 	}()
 }
 
-// replaceBorrowedSeat gets an ordinary seat after a borrowed one. A user who returns that seat, or lets it expire
-// within reach of the cluster, doesn't mean to end the program.
+// replaceBorrowedSeat checks out an ordinary seat after a borrowed seat was returned or has expired, so that the
+// program can keep running.
 func (set *seatSet) replaceBorrowedSeat(
 	ctx context.Context, old *desktop.Seat, checkout apiv1.Checkout, log *waitLog, send func(seatUpdate),
 ) (*desktop.Seat, error) {
@@ -96,7 +103,8 @@ func (set *seatSet) replaceBorrowedSeat(
 		}
 		return seat, nil
 	}
-	// The new seat lasts as long as its context, so that can't have a deadline.
+	// The borrowed seat has expired. Limit the retries with a timer that can be stopped, because a deadline on the
+	// context would also end the new seat.
 	ctx, giveUp := context.WithCancelCause(ctx)
 	timer := time.AfterFunc(regainTimeout, func() { giveUp(old.Err()) })
 	defer timer.Stop()
@@ -109,8 +117,8 @@ func (set *seatSet) replaceBorrowedSeat(
 	return nil, old.Err()
 }
 
-// watchSeat forwards a seat's updates until it is stopped, and then releases the seat. It ends earlier, with true, if
-// the seat was borrowed, and was returned or has expired.
+// watchSeat forwards a seat's updates until ctx ends, and then releases the seat. If a borrowed seat is returned or
+// expires, watchSeat returns true at once, and the caller replaces the seat.
 func (set *seatSet) watchSeat(
 	ctx context.Context, req *productRequest, seat *desktop.Seat, log *waitLog, send func(seatUpdate),
 ) bool {
@@ -164,6 +172,8 @@ func (set *seatSet) acquireSeat(
 	ctx context.Context, checkout apiv1.Checkout, log *waitLog, send func(seatUpdate),
 ) (*desktop.Seat, error) {
 	ctx, abort := context.WithCancelCause(client.WithOutageHandler(ctx, set.onOutage))
+	// If licet is killed, a later job on this host may take over the lease, but only once this program has ended. With
+	// --on-loss warn, the program is never ended.
 	ctx = resume.WithDelay(ctx, desktop.KillGrace)
 	if set.session.String("on-loss") == lossWarn {
 		ctx = resume.WithDelay(ctx, resume.Never)
@@ -198,7 +208,8 @@ func (set *seatSet) acquireSeat(
 	}
 	code := client.CodeOf(err)
 	rejected := code == apiv1.CodeUnsupported || code == apiv1.CodeBadRequest
-	if rejected && (compatible.Job != checkout.Job || compatible.Seat != checkout.Seat) {
+	differs := compatible.Job != checkout.Job || compatible.Seat != checkout.Seat
+	if rejected && differs {
 		seat, err = holdSeat(ctx, set.session, set.client, compatible, onTicket, onBorrowBusy)
 	}
 	if deadlock != nil {
@@ -232,13 +243,13 @@ func holdSeat(
 		}
 		return &desktop.Seat{Seat: seat}, nil
 	}
-	r := desktop.Request{Checkout: checkout, Endpoints: c.Endpoints(), Offline: isOffline(s)}
+	request := desktop.Request{Checkout: checkout, Endpoints: c.Endpoints(), Offline: isOffline(s)}
 	// An enclosing job would never free the borrowed seat, so don't wait for it.
 	holdsProduct := func(o outerSeat) bool { return o.product == checkout.Product && processExists(o.pid) }
 	if !slices.ContainsFunc(parseOuterSeats(s), holdsProduct) {
-		r.OnWait = onBorrowBusy
+		request.OnWait = onBorrowBusy
 	}
-	return desktop.Open(s.Getenv).Take(ctx, c, r, onTicket)
+	return desktop.Open(s.Getenv).Take(ctx, c, request, onTicket)
 }
 
 // borrowedFrom returns the pool from which this desktop has borrowed the seat, or "". It needs no cluster for that.
@@ -265,6 +276,7 @@ func (set *seatSet) checkIn(seat *desktop.Seat) error {
 	switch lease := seat.Lease(); {
 	case err == nil:
 	case lease.Anchor == "" && seat.CutUntil().IsZero():
+		// The lease has no home node (Anchor) and no partition grace period, so it simply expires.
 		set.session.Note(
 			"the seat could not be released (%s); it becomes free when the cluster lets its lease expire, "+
 				"at the earliest one lease time (TTL) after the last renewal",

@@ -19,8 +19,9 @@ const (
 	queryTimeout = 5 * time.Second
 	// holdersInterval is the minimum time between two queries for who holds the seats.
 	holdersInterval = 30 * time.Second
-	// holdersShown is how many leases the log names, of the holdersRead that it looks at.
-	holdersShown, holdersRead = 5, 100
+	// holdersRead is how many leases are fetched, and holdersShown is how many of them are printed.
+	holdersRead  = 100
+	holdersShown = 5
 )
 
 // waitLog tells the user about the wait for one product: the queue position, the cause, and who holds the seats.
@@ -76,7 +77,8 @@ func (w *waitLog) noteTicket(ctx context.Context, t apiv1.Ticket) {
 	w.noteHolders(blockingLeases(ctx, w.set.client, checkout))
 }
 
-// noteBorrowBusy says once that the job waits for a borrowed seat.
+// noteBorrowBusy says once that the job waits for a borrowed seat. There is no queue for such a seat, so position only
+// records that the note was printed.
 func (w *waitLog) noteBorrowBusy() {
 	if w.position == 0 {
 		w.position = 1
@@ -85,6 +87,7 @@ func (w *waitLog) noteBorrowBusy() {
 	}
 }
 
+// noteHolders prints who holds the first few leases, unless the same leases were printed last time.
 func (w *waitLog) noteHolders(leases []apiv1.Lease) {
 	shown := leases[:min(len(leases), holdersShown)]
 	var ids []uint64
@@ -96,8 +99,9 @@ func (w *waitLog) noteHolders(leases []apiv1.Lease) {
 	}
 	w.holders = ids
 	for _, l := range shown {
+		heldFor := humanize.FormatElapsed(time.Since(l.Since))
 		w.set.session.Note("%s on %s has had %s for %s%s",
-			l.User, l.Client, describeSeats(l), humanize.FormatElapsed(time.Since(l.Since)), seatrequest.CommaClause(l.Job))
+			l.User, l.Client, describeSeats(l), heldFor, seatrequest.CommaClause(l.Job))
 	}
 	if len(leases) > len(shown) {
 		w.set.session.Note("more seats are in use than are listed here")
@@ -108,8 +112,10 @@ func (w *waitLog) noteHolders(leases []apiv1.Lease) {
 // requested product come first.
 func blockingLeases(ctx context.Context, c *client.Client, checkout apiv1.Checkout) (leases []apiv1.Lease) {
 	// Check the role first. Otherwise every waiting job would put a forbidden request into the node's log.
-	switch principal, err := c.Principal(ctx); {
+	principal, err := c.Principal(ctx)
+	switch {
 	case err != nil:
+		return nil
 	case principal.Value.Role != "client":
 		if a, err := c.Leases(ctx, client.LeasePage{Pool: checkout.Pool, Limit: holdersRead}); err == nil {
 			leases = a.Value.Leases
@@ -119,15 +125,19 @@ func blockingLeases(ctx context.Context, c *client.Client, checkout apiv1.Checko
 			leases = a.Value.Leases
 		}
 	}
-	var others []apiv1.Lease
-	leases = slices.DeleteFunc(leases, func(l apiv1.Lease) bool {
-		if l.Pool == checkout.Pool && l.Product != checkout.Product {
-			others = append(others, l)
-			return true
+	sameProduct := leases[:0]
+	var otherProducts []apiv1.Lease
+	for _, l := range leases {
+		switch {
+		case l.Pool != checkout.Pool:
+			continue
+		case l.Product != checkout.Product:
+			otherProducts = append(otherProducts, l)
+		case checkout.Seat == "" || hasSeat(l, checkout.Seat):
+			sameProduct = append(sameProduct, l)
 		}
-		return l.Pool != checkout.Pool || checkout.Seat != "" && !hasSeat(l, checkout.Seat)
-	})
-	return append(leases, others...)
+	}
+	return append(sameProduct, otherProducts...)
 }
 
 // hasSeat reports whether a lease has a shared resource, given its name or number.
@@ -161,6 +171,7 @@ func (set *seatSet) noteGranted(l apiv1.Lease) {
 func (w *waitLog) handleEvent(ctx context.Context, e client.SeatEvent) {
 	switch {
 	case e.Kind == client.SeatLapsed, e.Kind == client.SeatReleased:
+		// A new wait begins, so forget what was printed during the last one.
 		*w = waitLog{set: w.set, request: w.request}
 	case e.Kind != client.SeatWaiting:
 	case e.Ticket != nil:
