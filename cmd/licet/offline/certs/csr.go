@@ -101,7 +101,7 @@ func runCheck(s *command.Session) error {
 	case err != nil:
 		return s.Usagef("%v", command.ShortenPathError(err))
 	}
-	e := certificateSummary{
+	summary := certificateSummary{
 		Role:       string(details.Identity.Role),
 		ID:         details.Identity.Name,
 		Site:       details.Identity.Site,
@@ -112,15 +112,16 @@ func runCheck(s *command.Session) error {
 		ValidUntil: details.NotAfter.UTC(),
 		Hosts:      details.Hosts,
 	}
-	return s.PrintValue(e, func(p *command.Page) {
-		p.Line("%s %s", e.Role, e.ID)
-		p.Line("site      %s", cmp.Or(e.Site, "any"))
-		if e.Access != "" {
-			p.Line("at the API %s", command.Sanitise(e.Access))
+	return s.PrintValue(summary, func(p *command.Page) {
+		p.Line("%s %s", summary.Role, summary.ID)
+		p.Line("site      %s", cmp.Or(summary.Site, "any"))
+		if summary.Access != "" {
+			p.Line("at the API %s", command.Sanitise(summary.Access))
 		}
-		p.Line("subject   %s", command.Sanitise(e.Subject))
-		p.Line("issuer    %s", command.Sanitise(e.Issuer))
-		p.Line("valid     %s to %s", e.ValidFrom.Format(time.RFC3339), e.ValidUntil.Format(time.RFC3339))
-		p.Line("hosts     %s", cmp.Or(command.Sanitise(strings.Join(e.Hosts, ", ")), "none, so it can't serve the API"))
+		p.Line("subject   %s", command.Sanitise(summary.Subject))
+		p.Line("issuer    %s", command.Sanitise(summary.Issuer))
+		p.Line("valid     %s to %s", summary.ValidFrom.Format(time.RFC3339), summary.ValidUntil.Format(time.RFC3339))
+		hosts := command.Sanitise(strings.Join(summary.Hosts, ", "))
+		p.Line("hosts     %s", cmp.Or(hosts, "none, so it can't serve the API"))
 	})
 }

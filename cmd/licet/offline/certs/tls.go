@@ -133,8 +133,8 @@ func clientFlag() cli.Flag {
 }
 
 // parseIdentity reads ID or ID@SITE of a node, or the name of a client.
-func parseIdentity(s *command.Session, text string, client bool) (transport.Identity, error) {
-	if client {
+func parseIdentity(s *command.Session, text string, isClient bool) (transport.Identity, error) {
+	if isClient {
 		return transport.Identity{Role: transport.RoleClient, Name: text}, nil
 	}
 	id, site, hasSite := strings.Cut(text, "@")
@@ -172,11 +172,14 @@ func runInit(s *command.Session) error {
 	}
 	var identities []transport.Identity
 	for i, text := range slices.Concat(nodes, clients) {
-		identity, err := parseIdentity(s, text, i >= len(nodes))
+		isClient := i >= len(nodes)
+		identity, err := parseIdentity(s, text, isClient)
 		if err != nil {
 			return err
 		}
-		sameName := func(w transport.Identity) bool { return w.Role == identity.Role && w.Name == identity.Name }
+		sameName := func(other transport.Identity) bool {
+			return other.Role == identity.Role && other.Name == identity.Name
+		}
 		if slices.ContainsFunc(identities, sameName) {
 			return s.Usagef("--nodes: %s is given twice", identity.Name)
 		}
@@ -204,16 +207,16 @@ func runInit(s *command.Session) error {
 	})
 }
 
-func runIssue(s *command.Session, client bool) error {
+func runIssue(s *command.Session, isClient bool) error {
 	authority, err := readAuthority(s)
 	if err != nil {
 		return err
 	}
-	identity, err := parseIdentity(s, s.Args[0], client)
+	identity, err := parseIdentity(s, s.Args[0], isClient)
 	if err != nil {
 		return err
 	}
-	if client && slices.ContainsFunc([]string{"role", "site", "instance", "pools", "user"}, s.IsSet) {
+	if isClient && slices.ContainsFunc([]string{"role", "site", "instance", "pools", "user"}, s.IsSet) {
 		accessRole, scope, err := role.FromFlags(s)
 		if err != nil {
 			return err
@@ -244,8 +247,9 @@ func parseValidity(s *command.Session) (transport.Validity, error) {
 	return transport.Validity{For: time.Duration(days) * 24 * time.Hour}, nil
 }
 
-// issueCertificates issues and writes a certificate for each identity. It writes nothing until all are issued. It
-// then calls writeCA, with which `tls init` saves its new CA, and which returns further files to list in the output.
+// issueCertificates issues and writes a certificate for each identity. It writes nothing until all are issued. Before
+// writing them, it calls writeCA, so that `tls init` can save its new CA. writeCA returns the files to add to the
+// output.
 func issueCertificates(
 	s *command.Session,
 	authority *transport.Authority,
@@ -253,7 +257,8 @@ func issueCertificates(
 	writeCA func() ([]string, error),
 ) error {
 	var hosts []string
-	if slices.ContainsFunc(s.Command.Flags, func(f cli.Flag) bool { return f.Names()[0] == "hosts" }) {
+	hasHostsFlag := slices.ContainsFunc(s.Command.Flags, func(f cli.Flag) bool { return f.Names()[0] == "hosts" })
+	if hasHostsFlag {
 		var err error
 		if hosts, err = s.ListFlag("hosts"); err != nil {
 			return err

@@ -79,6 +79,7 @@ func runDebugBackup(s *command.Session) error {
 
 func showCounts(p *command.Page, counts []fsm.Count) {
 	p.Line("")
+	// A label "old|new" has the released wording, which scripts may parse, and the current wording for people.
 	renamed := map[string]string{
 		"accounts":   "|named users",
 		"notices":    "|notifications",
@@ -205,14 +206,14 @@ func summariseData(dir string, info *cluster.Inspection) dataSummary {
 
 func summariseEntries(entries []cluster.InspectedEntry) (list []entrySummary) {
 	for _, e := range entries {
-		x := entrySummary{Index: e.Index, Term: e.Term, Type: e.Type}
+		summary := entrySummary{Index: e.Index, Term: e.Term, Type: e.Type}
 		if !e.Stamp.IsZero() {
-			x.Time = &e.Stamp
+			summary.Time = &e.Stamp
 		}
 		for _, c := range e.Commands {
-			x.Commands = append(x.Commands, commandSummary(c))
+			summary.Commands = append(summary.Commands, commandSummary(c))
 		}
-		list = append(list, x)
+		list = append(list, summary)
 	}
 	return list
 }
@@ -224,57 +225,63 @@ func memberRoleOf(voter bool) string {
 	return "non-voter"
 }
 
-func showData(p *command.Page, d dataSummary) {
+func showData(p *command.Page, data dataSummary) {
 	left := ""
-	if d.Left {
+	if data.Left {
 		left = "the node left its cluster"
 	}
 	voted := ""
-	if d.VotedFor != "" {
-		voted = fmt.Sprintf("in term %d for %s", d.VotedTerm, d.VotedFor)
+	if data.VotedFor != "" {
+		voted = fmt.Sprintf("in term %d for %s", data.VotedTerm, data.VotedFor)
 	}
 	p.Fields(
-		"node", d.Node,
-		"cluster", d.Cluster,
+		"node", data.Node,
+		"cluster", data.Cluster,
 		"left", left,
-		"term", humanize.FormatUint(d.Term),
+		"term", humanize.FormatUint(data.Term),
 		"voted", voted,
-		"log", fmt.Sprintf("entries %d to %d", d.First, d.Last),
-		"state", fmt.Sprintf("at index %d", d.Index),
-		"digest", d.Digest,
-		"state's clock", humanize.FormatTime(d.Clock),
+		"log", fmt.Sprintf("entries %d to %d", data.First, data.Last),
+		"state", fmt.Sprintf("at index %d", data.Index),
+		"digest", data.Digest,
+		"state's clock", humanize.FormatTime(data.Clock),
 	)
 	var rows [][]string
-	for _, m := range d.Members {
+	for _, m := range data.Members {
 		rows = append(rows, []string{m.ID, m.Role, m.Address})
 	}
 	p.Line("")
 	p.Table([]string{"MEMBER", "ROLE", "ADDRESS"}, rows)
 	rows = nil
-	for _, f := range d.Snapshots {
+	for _, snapshot := range data.Snapshots {
 		state := p.ChooseWording("whole|intact")
-		if f.Fault != "" {
-			state = f.Fault
+		if snapshot.Fault != "" {
+			state = snapshot.Fault
 		}
-		rows = append(rows, []string{f.ID, humanize.FormatUint(f.Index), command.FormatMebibytes(f.Bytes), state})
+		size := command.FormatMebibytes(snapshot.Bytes)
+		rows = append(rows, []string{snapshot.ID, humanize.FormatUint(snapshot.Index), size, state})
 	}
 	p.Line("")
 	p.Table([]string{"SNAPSHOT", "INDEX", "SIZE", "STATE"}, rows)
-	showCounts(p, d.Counts)
-	showTokens(p, d.Tokens)
+	showCounts(p, data.Counts)
+	showTokens(p, data.Tokens)
 	rows = nil
-	for _, e := range d.Entries {
+	for _, entry := range data.Entries {
 		at := ""
-		if e.Time != nil {
-			at = humanize.FormatTime(*e.Time)
+		if entry.Time != nil {
+			at = humanize.FormatTime(*entry.Time)
 		}
-		rows = append(rows, []string{humanize.FormatUint(e.Index), humanize.FormatUint(e.Term), at, describeEntry(e)})
+		rows = append(rows, []string{
+			humanize.FormatUint(entry.Index), humanize.FormatUint(entry.Term), at, describeEntry(entry),
+		})
 	}
 	p.Line("")
 	p.Table([]string{"ENTRY", "TERM", "TIME", "WHAT"}, rows)
-	showBrokenEntries(p, d, "Entry %d (%s) triggers a bug in this version of licet. `licet cluster recover` skips it.")
+	showBrokenEntries(p, data,
+		"Entry %d (%s) triggers a bug in this version of licet. `licet cluster recover` skips it.")
 }
 
+// showBrokenEntries prints a line for each log entry that this version fails to apply. format takes the entry's index
+// and description.
 func showBrokenEntries(p *command.Page, d dataSummary, format string) {
 	for _, e := range d.Broken {
 		p.Line(format, e.Index, describeEntry(e))

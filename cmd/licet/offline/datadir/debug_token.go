@@ -28,7 +28,7 @@ const maxShownTokens = 100
 func summariseTokens(v *fsm.View) []tokenSummary {
 	var list []tokenSummary
 	for _, token := range v.Tokens(0, maxShownTokens) {
-		t := tokenSummary{
+		summary := tokenSummary{
 			ID:   token.ID,
 			Name: token.Name,
 			Role: token.Role,
@@ -43,9 +43,9 @@ func summariseTokens(v *fsm.View) []tokenSummary {
 		}
 		if token.ExpiryMs != 0 {
 			at := time.UnixMilli(token.ExpiryMs).UTC()
-			t.Expires = &at
+			summary.Expires = &at
 		}
-		list = append(list, t)
+		list = append(list, summary)
 	}
 	return list
 }
@@ -55,14 +55,14 @@ func showTokens(p *command.Page, list []tokenSummary) {
 		return
 	}
 	var rows [][]string
-	for _, x := range list {
+	for _, token := range list {
 		rows = append(rows, []string{
-			humanize.FormatUint(x.ID),
-			x.Name,
-			string(x.Role),
-			x.Scope,
-			humanize.FormatTime(x.Created),
-			humanize.FormatTimeOr(x.Expires, "never"),
+			humanize.FormatUint(token.ID),
+			token.Name,
+			string(token.Role),
+			token.Scope,
+			humanize.FormatTime(token.Created),
+			humanize.FormatTimeOr(token.Expires, "never"),
 		})
 	}
 	p.Line("")

@@ -18,7 +18,7 @@ func becomeOwner(dir string) error {
 	if !ok || os.Geteuid() != 0 || owner.Uid == 0 {
 		return nil
 	}
-	// The service has this umask, and Raft relies on one for its snapshots.
+	// Use the service's umask. Raft would otherwise create snapshots that other users can read.
 	syscall.Umask(0o077)
 	if err := syscall.Setgroups(nil); err != nil {
 		return err

@@ -58,9 +58,9 @@ func runRecover(s *command.Session) error {
 			leader,
 		)
 	}
-	d := summariseData(c.Node.DataDir, info)
+	summary := summariseData(c.Node.DataDir, info)
 	if !s.Bool("accept-loss") {
-		if err := s.PrintValue(d, func(p *command.Page) { showPossibleLoss(p, d) }); err != nil {
+		if err := s.PrintValue(summary, func(p *command.Page) { showPossibleLoss(p, summary) }); err != nil {
 			return err
 		}
 		return command.Failf(command.ExitRefused,
@@ -77,11 +77,12 @@ func runRecover(s *command.Session) error {
 		return command.Failf(command.ExitInternal, "Fix the cause, and run the command again.",
 			"the node could not be recovered: %v", err)
 	}
-	return s.PrintValue(map[string]any{"node": d.Node, "cluster": d.Cluster, "dropped": dropped}, func(p *command.Page) {
-		showBrokenEntries(p, d,
+	result := map[string]any{"node": summary.Node, "cluster": summary.Cluster, "dropped": dropped}
+	return s.PrintValue(result, func(p *command.Page) {
+		showBrokenEntries(p, summary,
 			"Entry %d (%s) triggers a bug in this version of licet and was skipped. "+
 				"Make sure that its sender doesn't repeat the request.")
-		p.Line("Node %s is now the only member of cluster %s. Start it.", d.Node, d.Cluster)
+		p.Line("Node %s is now the only member of cluster %s. Start it.", summary.Node, summary.Cluster)
 		for _, id := range dropped {
 			p.Line("Node %s is no longer a member. Empty its data directory before you start it again, "+
 				"then run `licet cluster replace %s`.", id, id)
@@ -97,7 +98,7 @@ const leaderSearchTimeout = 2 * time.Second
 func findRunningLeader(ctx context.Context, c config.Config, info *cluster.Inspection) string {
 	certificates, err := transport.LoadCertificates(server.CertificateFiles(c))
 	if err != nil {
-		return "" // a recovery must work without them
+		return "" // a recovery must work without certificates
 	}
 	addresses := server.Addresses(c.Cluster.Peers)
 	for _, m := range info.Members {

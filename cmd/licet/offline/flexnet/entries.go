@@ -87,12 +87,15 @@ type groupMember struct {
 
 // parseGroup parses the options that define groups, and ignores all others. A repeated definition adds members.
 func (c *converter) parseGroup(l optionLine) {
-	switch keyword := strings.TrimPrefix(l.keyword(), "USER_"); {
-	case keyword != "GROUP" && keyword != "HOST_GROUP":
-		if keyword == "GROUPCASEINSENSITIVE" && len(l.words) == 2 && strings.EqualFold(l.words[1], "ON") {
+	keyword := strings.TrimPrefix(l.keyword(), "USER_")
+	switch {
+	case keyword == "GROUPCASEINSENSITIVE":
+		if len(l.words) == 2 && strings.EqualFold(l.words[1], "ON") {
 			c.ignoresCase = true
 		}
-	case len(l.words) < 3:
+	case keyword != "GROUP" && keyword != "HOST_GROUP":
+		return
+	case len(l.words) < 3: // GROUP NAME MEMBER...
 		c.warnf(l.number, "the group has no members")
 	default:
 		key := groupKey{keyword, l.words[1]}
@@ -114,6 +117,7 @@ func (c *converter) resolveEntries(line int, kind, name string) []entry {
 	kind = strings.ToUpper(kind)
 	switch {
 	case c.bytesLeft < 0:
+		// The output is already too long, so the conversion will fail.
 	case name == "ALL_USERS" || name == "ALL_GROUPS":
 		c.warnf(line, "FlexNet allows %s only in MAX, after USER or GROUP", name)
 	case name == "ALL_HOSTS":
@@ -137,8 +141,9 @@ func (c *converter) resolveEntries(line int, kind, name string) []entry {
 
 // resolveHost converts an IP address to networks. If allowName is true, it also accepts a host name.
 func (c *converter) resolveHost(line int, name string, allowName bool) (list []entry) {
-	numeric := strings.Contains(name, ":") || strings.Trim(name, "0123456789.*-") == "" && strings.Contains(name, ".")
-	if allowName && !numeric && name != "*" {
+	looksLikeIPv4 := strings.Trim(name, "0123456789.*-") == "" && strings.Contains(name, ".")
+	looksLikeIPv6 := strings.Contains(name, ":")
+	if allowName && !looksLikeIPv4 && !looksLikeIPv6 && name != "*" {
 		if seats.CheckMachine("", name) == nil {
 			c.usedKinds[hostEntry] = true
 			return []entry{{hostEntry, strings.ToLower(name)}}
@@ -155,7 +160,7 @@ func (c *converter) resolveHost(line int, name string, allowName bool) (list []e
 		return nil
 	}
 	c.usedKinds[networkEntry] = true
-	c.spendBytes(list[1:])
+	c.spendBytes(list[1:]) // count the networks that the expansion has added towards the output's size limit
 	return list
 }
 
@@ -173,9 +178,12 @@ func (c *converter) resolveGroup(line int, key groupKey) []entry {
 		return nil
 	}
 	if g.clusterName == "" {
+		// This is the group's first use. Choose a valid, unique name for the cluster, and convert the members.
 		g.clusterName = g.name
 		if signed.CheckName("group", g.name) != nil || c.usedGroups[names.Key(g.name)] != nil {
-			g.clusterName = fmt.Sprint(c.poolName[:min(len(c.poolName), 40)], "-line-", g.members[0].line)
+			const maxPrefix = 40
+			prefix := c.poolName[:min(len(c.poolName), maxPrefix)]
+			g.clusterName = fmt.Sprint(prefix, "-line-", g.members[0].line)
 		}
 		c.usedGroups[names.Key(g.clusterName)] = g
 		memberType := "USER"
@@ -220,11 +228,11 @@ func (c *converter) findCommonMember(a, b *entrySet) string {
 }
 
 // groupOf returns the group that a reservation names, or nil if it lists its members.
-func (c *converter) groupOf(w *entrySet) *group {
-	if w.entries[0].kind != groupEntry {
+func (c *converter) groupOf(set *entrySet) *group {
+	if set.entries[0].kind != groupEntry {
 		return nil
 	}
-	return c.usedGroups[names.Key(w.entries[0].name)]
+	return c.usedGroups[names.Key(set.entries[0].name)]
 }
 
 // splitWindowsDomain splits DOMAIN\login. The domain is optional.
@@ -247,17 +255,17 @@ func (c *converter) resolveUser(line int, user string) string {
 		c.windowsExample = user + " is " + email
 	}
 	email = names.Key(email)
-	first, known := c.spellings[email]
+	firstSpelling, known := c.spellings[email]
 	if !known || c.ignoresCase {
 		c.spellings[email] = user
 		return email
 	}
 	// Warn of different spellings, unless one of them merely omits the Windows domain.
-	firstDomain, firstLogin := splitWindowsDomain(first)
+	firstDomain, firstLogin := splitWindowsDomain(firstSpelling)
 	_, login := splitWindowsDomain(user)
 	domainsDiffer := firstDomain != "" && windowsDomain != "" && !strings.EqualFold(firstDomain, windowsDomain)
 	if login != firstLogin || domainsDiffer {
-		c.warnf(line, "FlexNet has two users %.80s and %.80s, but licet treats them as one", first, user)
+		c.warnf(line, "FlexNet has two users %.80s and %.80s, but licet treats them as one", firstSpelling, user)
 		c.spellings[email] = user
 	}
 	return email
@@ -266,7 +274,9 @@ func (c *converter) resolveUser(line int, user string) string {
 // checkUser reports whether a name identifies exactly one person, and adds a warning if not. user is the name in the
 // file, and email is the converted name.
 func (c *converter) checkUser(line int, user, email string) bool {
-	switch people, err := accountlist.ParseEntry(email); {
+	people, err := accountlist.ParseEntry(email)
+	isOneName := err == nil && len(people) == 1 && email != ""
+	switch {
 	case strings.ContainsAny(user, "*?"):
 		c.warnf(line,
 			"%.80s matches several users, but licet needs each name; a restriction can name a whole domain instead",
@@ -274,10 +284,7 @@ func (c *converter) checkUser(line int, user, email string) bool {
 	case strings.ContainsAny(user, ",;"):
 		c.warnf(line, "FlexNet reads %.80s as a single name, which can't match any user; separate names with spaces",
 			user)
-	case err != nil,
-		len(people) != 1,
-		email == "",
-		strings.Contains(email, "@") && signed.CheckEmail("user", email) != nil:
+	case !isOneName, strings.Contains(email, "@") && signed.CheckEmail("user", email) != nil:
 		c.warnf(line, "%.80q is not a login or an e-mail address", email)
 	default:
 		return true

@@ -41,26 +41,28 @@ func splitFeature(word string) (name, qualifier string) {
 // registerFeature records an option's feature before any option is applied. A feature whose name is a valid product
 // name thus keeps that name, whatever the other features are called.
 func (c *converter) registerFeature(l optionLine) {
-	k, known := featureKeywords[l.keyword()]
-	at := slices.Index(strings.Fields(k.form), "FEATURE")
-	if !known || at < 0 || at >= len(l.words) {
+	syntax, known := featureKeywords[l.keyword()]
+	featureIndex := slices.Index(strings.Fields(syntax.form), "FEATURE")
+	if !known || featureIndex < 0 || featureIndex >= len(l.words) {
 		return
 	}
-	name, qualifier := splitFeature(l.words[at])
+	name, qualifier := splitFeature(l.words[featureIndex])
 	if signed.CheckName("feature", name) == nil {
-		c.productFor(l.number, name)
+		c.productFor(l.number, name) // claims the name
 	}
 	folded := names.Key(name)
 	if c.qualifiers[folded] == nil {
 		c.qualifiers[folded] = map[string]bool{}
 	}
-	// Only these options count. The others apply to all of a feature's licenses by default.
+	// Record the qualifiers of these options only. Other options apply to all of a feature's licenses by default, so
+	// their lack of a qualifier is no conflict.
 	if slices.Contains([]string{"INCLUDE", "EXCLUDE", "MAX", "RESERVE"}, l.keyword()) {
 		c.qualifiers[folded][names.Key(qualifier)] = true
 	}
 }
 
-// productFor returns the product name for a feature. It keeps the feature's name if that is valid.
+// productFor returns the product name for a feature, and records the name on first use. It keeps the feature's name if
+// that is valid.
 func (c *converter) productFor(line int, name string) string {
 	if product, known := c.products.byFeature[name]; known {
 		return product
@@ -91,6 +93,7 @@ func (p *productNames) substituteName(line int, name string) string {
 	var unused []string
 	for _, replacement := range "_-." {
 		candidate := strings.Map(func(r rune) rune {
+			// Check the character after a letter, because stricter rules apply at the start of a name.
 			if signed.CheckName("", "x"+string(r)) != nil {
 				return replacement
 			}

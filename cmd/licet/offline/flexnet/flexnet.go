@@ -81,7 +81,8 @@ func runImport(s *command.Session) error {
 		return nil
 	}
 	return command.Failf(command.ExitIncomplete,
-		"Review these lines before you create the pool. See docs/reference/flexnet-options.md for what licet offers instead.",
+		"Review these lines before you create the pool. "+
+			"See docs/reference/flexnet-options.md for what licet offers instead.",
 		"%s: licet has no exact equivalent for some lines:\n%v",
 		s.Args[0], c.joinWarnings())
 }
@@ -148,8 +149,8 @@ func (c *converter) noteDifferences(base, d *apiv1.PoolDefinition) {
 	products := slices.Sorted(maps.Keys(d.Products))
 	c.notef("the pool has only %s; FlexNet also serves the other features of the license file, "+
 		"so add them with --product", strings.Join(products, ", "))
-	if len(products) > 1 &&
-		slices.ContainsFunc(products, func(name string) bool { return base.Products[name].Cap == 0 }) {
+	usesDefaultSize := func(name string) bool { return base.Products[name].Cap == 0 }
+	if len(products) > 1 && slices.ContainsFunc(products, usesDefaultSize) {
 		c.notef("each feature has its own %s; to give a feature a different count, use --product NAME=SEATS",
 			humanize.Plural(base.Size, "seat"))
 	}
@@ -162,13 +163,16 @@ func (c *converter) noteDifferences(base, d *apiv1.PoolDefinition) {
 		c.notef("licet uses the IP address that the node sees, " +
 			"which is not the host's own address behind a proxy or NAT")
 	}
-	const lenient = "licet ignores case in host names, and treats ws1 and ws1.example.com as the same host"
-	switch words := c.fqdnMatching.words; {
-	case !c.usedKinds[hostEntry] || len(words) == 2 && strings.EqualFold(words[1], "lenient"):
+	const hostMatchingNote = "licet ignores case in host names, and treats ws1 and ws1.example.com as the same host"
+	words := c.fqdnMatching.words
+	fileIsLenient := len(words) == 2 && strings.EqualFold(words[1], "lenient")
+	switch {
+	case !c.usedKinds[hostEntry] || fileIsLenient:
+		// No rule names a host, or FlexNet matches host names as licet does.
 	case len(words) > 0:
-		c.warnf(c.fqdnMatching.number, "FQDN_MATCHING: "+lenient)
+		c.warnf(c.fqdnMatching.number, "FQDN_MATCHING: "+hostMatchingNote)
 	default:
-		c.notef(lenient)
+		c.notef(hostMatchingNote)
 	}
 }
 
@@ -177,7 +181,8 @@ func (c *converter) tooLongError() error {
 	if c.exportsGroups {
 		advice = "split the options file"
 	}
-	return fmt.Errorf("the pool file would be longer than the %d bytes that licet allows; %s", command.MaxYAMLSize, advice)
+	return fmt.Errorf("the pool file would be longer than the %d bytes that licet allows; %s",
+		command.MaxYAMLSize, advice)
 }
 
 func tooManyProducts(n int) error {
@@ -215,15 +220,15 @@ func (c *converter) checkLengths(d *apiv1.PoolDefinition) error {
 }
 
 func (rules *featureRules) checkLength(what string) error {
-	all := []entrySet{rules.use.include, rules.use.exclude, rules.borrow.include, rules.borrow.exclude}
+	sets := []entrySet{rules.use.include, rules.use.exclude, rules.borrow.include, rules.borrow.exclude}
 	for _, rule := range slices.Concat(rules.reservations, rules.limits) {
-		all = append(all, rule.entrySet)
+		sets = append(sets, rule.entrySet)
 	}
-	for _, w := range all {
-		n := max(len(w.namesOf(userEntry)), len(w.namesOf(hostEntry)), len(w.namesOf(networkEntry)))
-		if n > maxPoolList {
+	for _, set := range sets {
+		longest := max(len(set.namesOf(userEntry)), len(set.namesOf(hostEntry)), len(set.namesOf(networkEntry)))
+		if longest > maxPoolList {
 			return fmt.Errorf("%s: the list has %d entries, but licet allows at most %d; put them into a GROUP, "+
-				"and store it in the cluster with --groups FILE", what, n, maxPoolList)
+				"and store it in the cluster with --groups FILE", what, longest, maxPoolList)
 		}
 	}
 	return nil

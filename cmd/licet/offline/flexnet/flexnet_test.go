@@ -122,7 +122,8 @@ func TestFlexnetOptions(t *testing.T) {
 		},
 		// Without its restriction f1 would be open to all.
 		"displays alone": {
-			"INCLUDE f1 DISPLAY h\nLINGER f2 0", "products:\n  f2: {}\n", "line 1: f1 is left out", command.ExitIncomplete,
+			"INCLUDE f1 DISPLAY h\nLINGER f2 0", "products:\n  f2: {}\n",
+			"line 1: f1 is left out", command.ExitIncomplete,
 		},
 		"all are excluded": {
 			"INCLUDE f1 USER a\nEXCLUDE f1 USER a\nLINGER f2 0", "products:\n  f2: {}\n", "line 1: f1 is left out",
@@ -404,7 +405,8 @@ func TestFlexnetSaysWhatDiffers(t *testing.T) {
 			"GROUP g ann bob\nGROUP h cid\nRESERVE 1 cad GROUP g\nRESERVE 1 cad GROUP h\nRESERVE 1 fem GROUP g\nRESERVE 1 fem GROUP h",
 		},
 		{
-			"MAX 1 cad USER ann\nMAX 5 cad USER ann", "line 2: line 1 already has a limit for ann", command.ExitIncomplete,
+			"MAX 1 cad USER ann\nMAX 5 cad USER ann",
+			"line 2: line 1 already has a limit for ann", command.ExitIncomplete,
 			"MAX 1 cad USER ann\nMAX 5 fem USER ann",
 		},
 		{"MAX 1 cad HOST ALL_HOSTS", "line 1: ALL_HOSTS is left out", command.ExitIncomplete, "MAX 1 cad HOST ws1"},

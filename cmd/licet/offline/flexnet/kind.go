@@ -43,12 +43,13 @@ func checkFileKind(lines []optionLine) error {
 	beginsWith := func(keywords []string) func(optionLine) bool {
 		return func(l optionLine) bool { return slices.Contains(keywords, l.keyword()) }
 	}
-	options, _ := count(func(l optionLine) bool { return beginsOption(l.words) })
-	if n, line := count(beginsWith(rlmLicenseKeywords)); n > options {
+	// A file counts as a license file if it has more license lines than options.
+	optionCount, _ := count(func(l optionLine) bool { return beginsOption(l.words) })
+	if n, line := count(beginsWith(rlmLicenseKeywords)); n > optionCount {
 		return fmt.Errorf("line %d: this is an RLM license file, but this command reads only FlexNet options files; "+
 			"in licet, seat counts come from a contract that the vendor signs", line)
 	}
-	if n, line := count(beginsWith(licenseKeywords)); n > options {
+	if n, line := count(beginsWith(licenseKeywords)); n > optionCount {
 		return fmt.Errorf("line %d: this is a FlexNet license file; pass the options file instead, "+
 			"which is named on the VENDOR line or is in the same directory as VENDOR.opt", line)
 	}

@@ -40,20 +40,22 @@ const maxLineLength = 4000
 // splitOptions splits a file into options. A backslash at the end of a line continues the option on the next line.
 func (c *converter) splitOptions(text string) (lines []optionLine) {
 	var current optionLine
-	for n, line := range strings.Split(text, "\n") {
+	for i, line := range strings.Split(text, "\n") {
+		number := i + 1
 		words, continues := splitWords(line)
 		if len(words) > 0 && utf8.RuneCountInString(line) > maxLineLength {
 			c.notef("line %d is longer than the %d characters that FlexNet allows; licet reads all of it",
-				n+1, maxLineLength)
+				number, maxLineLength)
 		}
 		if len(current.words) > 0 && beginsOption(words) {
-			c.warnf(n, "the line ends with a backslash, so FlexNet reads line %d as part of it; "+
-				"licet reads it as a separate option", n+1)
+			previousLine := number - 1
+			c.warnf(previousLine, "the line ends with a backslash, so FlexNet reads line %d as part of it; "+
+				"licet reads it as a separate option", number)
 			lines = append(lines, current)
 			current = optionLine{}
 		}
 		if len(current.words) == 0 {
-			current.number = n + 1
+			current.number = number
 		}
 		current.words = append(current.words, words...)
 		if !continues && len(current.words) > 0 {
@@ -84,18 +86,12 @@ func beginsOption(words []string) bool {
 
 // straightQuotes undoes the typographic quotes of word processors.
 var straightQuotes = strings.NewReplacer(
-	"\u201c",
-	`"`,
-	"\u201d",
-	`"`,
-	"\u201e",
-	`"`,
-	"\u201f",
-	`"`,
-	"\u00ab",
-	`"`,
-	"\u00bb",
-	`"`,
+	"\u201c", `"`,
+	"\u201d", `"`,
+	"\u201e", `"`,
+	"\u201f", `"`,
+	"\u00ab", `"`,
+	"\u00bb", `"`,
 )
 
 // splitWords splits a line at spaces outside quotes, and drops a trailing comment. continues is true if the line ends
@@ -105,19 +101,23 @@ func splitWords(line string) (words []string, continues bool) {
 	parts := strings.Split(line, `"`)
 	for i := range parts {
 		// Protect quoted spaces from splitting by turning them into NUL. An unmatched quote encloses nothing.
-		if closed := i < len(parts)-1; i%2 == 1 && closed {
+		afterOpeningQuote := i%2 == 1
+		hasClosingQuote := i < len(parts)-1
+		if afterOpeningQuote && hasClosingQuote {
 			parts[i] = strings.Join(strings.Fields(parts[i]), "\x00")
 		}
 	}
 	words = strings.Fields(strings.Join(parts, ""))
-	comment := slices.IndexFunc(words, func(word string) bool { return strings.HasPrefix(word, "#") })
-	if comment >= 0 {
-		words = words[:comment]
-		if comment > 0 && strings.HasSuffix(words[comment-1], `\`) {
-			words[comment-1] = strings.TrimSuffix(words[comment-1], `\`)
+	commentStart := slices.IndexFunc(words, func(word string) bool { return strings.HasPrefix(word, "#") })
+	if commentStart >= 0 {
+		words = words[:commentStart]
+		// A backslash just before the comment also continues the line.
+		if commentStart > 0 && strings.HasSuffix(words[commentStart-1], `\`) {
+			words[commentStart-1] = strings.TrimSuffix(words[commentStart-1], `\`)
 			continues = true
 		}
 	}
+	// Restore the quoted spaces, normalise each word as a name, and remove enclosing single quotes.
 	for i, word := range words {
 		word = names.Person(strings.ReplaceAll(word, "\x00", " "))
 		if inner, quoted := strings.CutPrefix(word, "'"); quoted && strings.HasSuffix(inner, "'") {

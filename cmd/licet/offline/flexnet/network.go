@@ -23,12 +23,14 @@ func expandAddress(text string) []string {
 		return expandIPv6(text)
 	}
 	octets := strings.Split(text, ".")
+	// 10.* is short for 10.*.*.*.
 	for len(octets) < 4 && octets[len(octets)-1] == "*" {
 		octets = append(octets, "*")
 	}
 	if len(octets) != 4 {
 		return nil
 	}
+	// Drop the trailing wildcards, which the network mask will cover.
 	for len(octets) > 1 && octets[len(octets)-1] == "*" {
 		octets = octets[:len(octets)-1]
 	}
@@ -88,13 +90,18 @@ func coverRange(prefix string, position int, from, to uint64) (list []string) {
 // expandIPv6 converts an IPv6 address whose last groups are wildcards to one network. It returns nil for any other
 // text.
 func expandIPv6(text string) []string {
+	const groups, groupBits = 8, 16
 	head := strings.TrimRight(text, ":*")
 	wildGroups := strings.Count(text[len(head):], "*")
 	if !strings.Contains(text, "::") {
-		wildGroups = 7 - strings.Count(head, ":")
+		// Without "::", all groups after the fixed ones are wildcards, as in 2001:db8:*.
+		fixedGroups := strings.Count(head, ":") + 1
+		wildGroups = groups - fixedGroups
 		text = head + strings.Repeat(":*", max(wildGroups, 0))
 	}
-	network, err := netip.ParsePrefix(fmt.Sprint(strings.ReplaceAll(text, "*", "0"), "/", 128-16*wildGroups))
+	address := strings.ReplaceAll(text, "*", "0")
+	maskBits := (groups - wildGroups) * groupBits
+	network, err := netip.ParsePrefix(fmt.Sprint(address, "/", maskBits))
 	if err != nil || strings.Contains(head, "*") || !strings.HasSuffix(text, ":*") {
 		return nil
 	}

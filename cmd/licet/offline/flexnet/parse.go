@@ -74,9 +74,10 @@ type accessLists struct{ include, exclude entrySet }
 // seatRule is a reservation (RESERVE) or a limit (MAX). Without entries, it applies to everybody.
 type seatRule struct {
 	entrySet
+	name string
 	// each is set for a limit that applies to each person separately.
-	name, each string
-	seats      uint64
+	each  string
+	seats uint64
 	// byLocation is true if the rule names hosts or networks.
 	byLocation bool
 }
@@ -173,20 +174,21 @@ func (c *converter) spendBytes(entries []entry, lines ...int) bool {
 
 func (c *converter) parseOption(l optionLine) {
 	keyword := l.keyword()
-	k, known := featureKeywords[keyword]
+	syntax, known := featureKeywords[keyword]
 	switch {
 	case keyword == "FQDN_MATCHING":
 		c.fqdnMatching = l
 	case slices.Contains(groupKeywords, keyword):
+		// The first pass has handled these options.
 	case slices.Contains(serverKeywords, keyword):
 		c.serverOptions = append(c.serverOptions, fmt.Sprintf("%s (line %d)", keyword, l.number))
 	case strings.HasSuffix(keyword, "_ENTITLEMENT"), strings.HasPrefix(keyword, "ACTIVATION_"):
 		c.warnf(l.number, "%s: licet has no trusted storage; users borrow seats instead", keyword)
 	case !known:
 		c.warnf(l.number, "FlexNet options files have no keyword %.40q", l.words[0])
-	case len(l.words) != len(strings.Fields(k.form)):
+	case len(l.words) != len(strings.Fields(syntax.form)):
 		c.warnf(l.number, "the line has %d words, but this option needs %d: %s", len(l.words),
-			len(strings.Fields(k.form)), k.form)
+			len(strings.Fields(syntax.form)), syntax.form)
 		// Even a malformed INCLUDE restricts access, so the feature must not become open to everybody.
 		if keyword == "INCLUDEALL" {
 			c.global.use.include.lines = append(c.global.use.include.lines, l.number)
@@ -196,7 +198,7 @@ func (c *converter) parseOption(l optionLine) {
 			list.lines = append(list.lines, l.number)
 		}
 	default:
-		k.parse(c, l)
+		syntax.parse(c, l)
 	}
 }
 
@@ -209,7 +211,7 @@ func (c *converter) notef(format string, args ...any) {
 }
 
 func (c *converter) parseOverdraft(l optionLine) {
-	c.rulesFor(l, l.words[1])
+	c.rulesFor(l, l.words[1]) // adds the feature to the pool
 	c.warnf(l.number, "MAX_OVERDRAFT: in licet, only the vendor can allow overdraft, in the signed contract")
 }
 
@@ -229,19 +231,21 @@ func (rules *featureRules) accessList(keyword string) *entrySet {
 func (c *converter) parseAccess(l optionLine) {
 	rules := &c.global
 	convertible := true
-	if len(l.words) == 4 {
+	if namesFeature := len(l.words) == 4; namesFeature {
 		rules, convertible = c.rulesFor(l, l.words[1])
 	}
 	list := rules.accessList(l.keyword())
 	list.lines = append(list.lines, l.number)
 	if convertible {
-		rest := l.words[len(l.words)-2:]
-		list.add(c.resolveEntries(l.number, rest[0], rest[1]))
+		last := len(l.words) - 1
+		kind := l.words[last-1]
+		name := l.words[last]
+		list.add(c.resolveEntries(l.number, kind, name))
 	}
 }
 
-// parseSeatRule parses the parts that RESERVE and MAX have in common. The feature's rules are nil if the line can't
-// be converted.
+// parseSeatRule parses RESERVE and MAX, whose words are KEYWORD NUMBER FEATURE TYPE NAME. The feature's rules are nil
+// if the line can't be converted.
 func (c *converter) parseSeatRule(l optionLine, minSeats uint64) (*featureRules, seatRule) {
 	seats, err := humanize.ParseUint(l.words[1], minSeats, signed.MaxQuantity)
 	if err != nil {
@@ -304,10 +308,11 @@ func (c *converter) parseMax(l optionLine) {
 	if kind == "USER" {
 		limit.each = seats.EachPerson
 	}
+	forAllUsers := kind == "USER" && name == "ALL_USERS"
 	switch {
 	case kind == "GROUP" && name == "ALL_GROUPS":
 		c.limitEachGroup(rules, limit)
-	case kind != "USER" || name != "ALL_USERS":
+	case !forAllUsers:
 		rules.addLimit(limit, c.resolveEntries(l.number, kind, name))
 	case limit.seats > 0:
 		limit.name = "each-person"
@@ -315,9 +320,10 @@ func (c *converter) parseMax(l optionLine) {
 	default:
 		c.warnf(l.number, "a limit of 0 for everybody becomes a restriction: check who is included")
 		rules.use.include.lines = append(rules.use.include.lines, l.number)
-		for _, m := range rules.limits {
-			if m.each != "" {
-				rules.use.include.add(m.entries)
+		// Only users with an earlier limit of their own keep access.
+		for _, earlier := range rules.limits {
+			if earlier.each != "" {
+				rules.use.include.add(earlier.entries)
 			}
 		}
 	}
@@ -327,7 +333,11 @@ func (c *converter) parseMax(l optionLine) {
 // limitEachGroup gives a limit to each group of users that has none yet.
 func (c *converter) limitEachGroup(rules *featureRules, limit seatRule) {
 	for _, g := range c.allGroups {
-		if g.keyword == "GROUP" && rules.limitLines[g.groupKey] == 0 && c.spendBytes(nil, limit.lines...) {
+		if g.keyword != "GROUP" || rules.limitLines[g.groupKey] != 0 {
+			continue
+		}
+		fits := c.spendBytes(nil, limit.lines...)
+		if fits {
 			limit.name = g.name
 			rules.addLimit(limit, c.resolveGroup(limit.lines[0], g.groupKey))
 		}
@@ -349,30 +359,30 @@ func (rules *featureRules) addLimit(limit seatRule, entries []entry) {
 
 // parseNumber parses an option with one numeric value. If the option is repeated, the last value wins.
 func (c *converter) parseNumber(l optionLine) {
-	n, err := humanize.ParseUint(l.words[len(l.words)-1], 0, signed.MaxQuantity)
+	value, err := humanize.ParseUint(l.words[len(l.words)-1], 0, signed.MaxQuantity)
 	if err != nil {
 		c.warnf(l.number, "%v", err)
 		return
 	}
 	rules := &c.global
 	convertible := true
-	if len(l.words) == 3 {
+	if namesFeature := len(l.words) == 3; namesFeature {
 		rules, convertible = c.rulesFor(l, l.words[1])
 	}
 	if !convertible {
 		return
 	}
-	number := map[string]*numericOption{
+	option := map[string]*numericOption{
 		"LINGER":           &rules.linger,
 		"MAX_BORROW_HOURS": &rules.borrowHours,
 		"BORROW_LOWWATER":  &rules.lowWater,
 		"TIMEOUT":          &rules.timeout,
 		"TIMEOUTALL":       &rules.timeout,
 	}[l.keyword()]
-	if number.line != 0 {
-		c.warnf(number.line, "line %d sets the same option again and overrides this value", l.number)
+	if option.line != 0 {
+		c.warnf(option.line, "line %d sets the same option again and overrides this value", l.number)
 	}
-	*number = numericOption{n, l.number}
+	*option = numericOption{value, l.number}
 }
 
 // lineWarning explains why a line has no exact equivalent in licet.

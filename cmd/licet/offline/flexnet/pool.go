@@ -15,7 +15,7 @@ import (
 // buildDefinition builds the pool from the parsed options. As in FlexNet, each feature has its own seat count. That
 // count becomes the product's cap, and the pool's size is the sum of the caps.
 func (c *converter) buildDefinition(base *apiv1.PoolDefinition) *apiv1.PoolDefinition {
-	d := &apiv1.PoolDefinition{
+	pool := &apiv1.PoolDefinition{
 		Name:        base.Name,
 		Contract:    base.Contract,
 		LoginDomain: c.domain,
@@ -27,15 +27,15 @@ func (c *converter) buildDefinition(base *apiv1.PoolDefinition) *apiv1.PoolDefin
 		}
 	}
 	c.mergeIncludeAll()
-	if c.bytesLeft < 0 {
-		return d
+	if outputTooLong := c.bytesLeft < 0; outputTooLong {
+		return pool
 	}
 	var usable bool
-	d.Restriction, usable = c.convertAccess(&c.global.use, "the pool")
+	pool.Restriction, usable = c.convertAccess(&c.global.use, "the pool")
 	if !usable {
-		return d
+		return pool
 	}
-	d.IdleAfter = c.convertTimeout(&c.global, "TIMEOUTALL")
+	pool.IdleAfter = c.convertTimeout(&c.global, "TIMEOUTALL")
 	for _, name := range slices.Sorted(maps.Keys(c.features)) {
 		rules := c.features[name]
 		restriction, usable := c.convertAccess(&rules.use, name)
@@ -48,33 +48,36 @@ func (c *converter) buildDefinition(base *apiv1.PoolDefinition) *apiv1.PoolDefin
 			IdleAfter:   c.convertTimeout(rules, "TIMEOUT"),
 		}
 		c.convertReservations(rules, &product)
-		c.convertLimits(rules, d, name)
+		c.convertLimits(rules, pool, name)
 		c.convertBorrowing(rules, &product, name)
-		d.Products[name] = product
-		d.Size += product.Cap
-		d.IdleAlways = d.IdleAlways || d.IdleAfter+product.IdleAfter > 0
+		pool.Products[name] = product
+		pool.Size += product.Cap
+		if pool.IdleAfter > 0 || product.IdleAfter > 0 {
+			pool.IdleAlways = true
+		}
 	}
-	d.Linger = c.convertLinger(d)
-	return d
+	pool.Linger = c.convertLinger(pool)
+	return pool
 }
 
 // mergeIncludeAll copies the INCLUDEALL entries to each feature, because FlexNet allows anybody who is named by
 // either INCLUDE or INCLUDEALL. If no feature has an INCLUDE, the entries stay in one restriction for the whole pool.
 func (c *converter) mergeIncludeAll() {
 	global := c.global.use.include
-	hasInclude := func(x *featureRules) bool { return len(x.use.include.lines) > 0 }
+	hasInclude := func(rules *featureRules) bool { return len(rules.use.include.lines) > 0 }
 	if len(global.lines) == 0 || !slices.ContainsFunc(slices.Collect(maps.Values(c.features)), hasInclude) {
 		return
 	}
-	for _, x := range c.features {
-		if !c.spendBytes(global.entries, global.lines...) {
+	for _, rules := range c.features {
+		fits := c.spendBytes(global.entries, global.lines...)
+		if !fits {
 			return
 		}
-		merged := entrySet{lines: slices.Concat(global.lines, x.use.include.lines)}
+		merged := entrySet{lines: slices.Concat(global.lines, rules.use.include.lines)}
 		slices.Sort(merged.lines)
 		merged.add(global.entries)
-		merged.add(x.use.include.entries)
-		x.use.include = merged
+		merged.add(rules.use.include.entries)
+		rules.use.include = merged
 	}
 	c.global.use.include = entrySet{}
 }
@@ -98,14 +101,10 @@ func (c *converter) convertAccess(access *accessLists, what string) (r *apiv1.Re
 		return nil, true
 	}
 	r = &apiv1.Restriction{
-		IncludeGroups: include.namesOf(
-			groupEntry,
-		),
+		IncludeGroups:   include.namesOf(groupEntry),
 		IncludeMachines: include.namesOf(hostEntry),
 		IncludeNetworks: include.namesOf(networkEntry),
-		ExcludeGroups: exclude.namesOf(
-			groupEntry,
-		),
+		ExcludeGroups:   exclude.namesOf(groupEntry),
 		ExcludeMachines: exclude.namesOf(hostEntry),
 		ExcludeNetworks: exclude.namesOf(networkEntry),
 	}
@@ -118,64 +117,62 @@ func (c *converter) convertAccess(access *accessLists, what string) (r *apiv1.Re
 func (c *converter) convertReservations(rules *featureRules, product *apiv1.PoolProduct) {
 	var accepted []seatRule
 	remaining := product.Cap
-	for _, r := range rules.reservations {
+	for _, rule := range rules.reservations {
 		switch {
 		case remaining == 0 || len(product.Reservations) == seats.MaxReservations:
-			c.warnf(r.lines[0],
+			c.warnf(rule.lines[0],
 				"the reservation is left out: earlier reservations already take all seats, "+
 					"or reach the limit of %d per product", seats.MaxReservations)
 			continue
-		case r.seats > remaining:
-			c.warnf(r.lines[0], "only %d seats are left to reserve, so the reservation is reduced to that number",
+		case rule.seats > remaining:
+			c.warnf(rule.lines[0], "only %d seats are left to reserve, so the reservation is reduced to that number",
 				remaining)
 		}
 		// licet uses only the first reservation that matches a request, so warn of overlaps.
 		for _, earlier := range accepted {
-			if name := c.findCommonMember(&r.entrySet, &earlier.entrySet); name != "" {
-				c.warnf(r.lines[0], "%s already belongs to the reservation %s; "+
+			if name := c.findCommonMember(&rule.entrySet, &earlier.entrySet); name != "" {
+				c.warnf(rule.lines[0], "%s already belongs to the reservation %s; "+
 					"licet uses only the first reservation of a user", name, earlier.name)
 				break
 			}
 		}
-		accepted = append(accepted, r)
-		seats := min(r.seats, remaining)
+		accepted = append(accepted, rule)
+		seats := min(rule.seats, remaining)
 		remaining -= seats
 		product.Reservations = append(product.Reservations, apiv1.Reservation{
-			Name:     r.name,
+			Name:     rule.name,
 			Seats:    seats,
-			Users:    r.namesOf(userEntry),
-			Groups:   r.namesOf(groupEntry),
-			Machines: r.namesOf(hostEntry),
-			Networks: r.namesOf(networkEntry),
+			Users:    rule.namesOf(userEntry),
+			Groups:   rule.namesOf(groupEntry),
+			Machines: rule.namesOf(hostEntry),
+			Networks: rule.namesOf(networkEntry),
 		})
 	}
 	rules.reservations = accepted
-	at := slices.IndexFunc(accepted, func(r seatRule) bool { return r.byLocation })
-	if at >= 0 && len(accepted) > 1 {
+	firstByLocation := slices.IndexFunc(accepted, func(rule seatRule) bool { return rule.byLocation })
+	if firstByLocation >= 0 && len(accepted) > 1 {
 		c.notef("RESERVE (line %d): a user on a host can match several reservations, "+
-			"and licet uses only the first of them", accepted[at].lines[0])
+			"and licet uses only the first of them", accepted[firstByLocation].lines[0])
 	}
 }
 
 // convertLimits adds a feature's limits to the pool.
-func (c *converter) convertLimits(rules *featureRules, d *apiv1.PoolDefinition, product string) {
-	for _, m := range rules.limits {
-		name := product + "-" + m.name
+func (c *converter) convertLimits(rules *featureRules, pool *apiv1.PoolDefinition, product string) {
+	for _, limit := range rules.limits {
+		name := product + "-" + limit.name
 		if signed.CheckName("limit", name) != nil || c.limitLines[name] != 0 {
-			name = fmt.Sprint("limit-", len(d.Limits)+1)
+			name = fmt.Sprint("limit-", len(pool.Limits)+1)
 		}
-		c.limitLines[name] = m.lines[0]
-		d.Limits = append(d.Limits, apiv1.SeatLimit{
-			Name:    name,
-			Seats:   m.seats,
-			Product: product,
-			Each:    m.each,
-			Users: m.namesOf(
-				userEntry,
-			),
-			Groups:   m.namesOf(groupEntry),
-			Machines: m.namesOf(hostEntry),
-			Networks: m.namesOf(networkEntry),
+		c.limitLines[name] = limit.lines[0]
+		pool.Limits = append(pool.Limits, apiv1.SeatLimit{
+			Name:     name,
+			Seats:    limit.seats,
+			Product:  product,
+			Each:     limit.each,
+			Users:    limit.namesOf(userEntry),
+			Groups:   limit.namesOf(groupEntry),
+			Machines: limit.namesOf(hostEntry),
+			Networks: limit.namesOf(networkEntry),
 		})
 	}
 }
@@ -185,26 +182,26 @@ const usualMinTimeout = 900
 
 // convertTimeout returns after how many seconds an idle seat is released, or 0 for never.
 func (c *converter) convertTimeout(rules *featureRules, keyword string) uint32 {
-	t := rules.timeout
-	if t.line == 0 {
+	timeout := rules.timeout
+	if timeout.line == 0 {
 		return 0
 	}
-	seconds := max(t.value, usualMinTimeout)
+	seconds := max(timeout.value, usualMinTimeout)
 	seconds = min(seconds, seats.MaxIdle)
 	switch {
-	case t.value == 0:
-		c.warnf(t.line, "%s: a time of 0 is left out", keyword)
+	case timeout.value == 0:
+		c.warnf(timeout.line, "%s: a time of 0 is left out", keyword)
 		return 0
-	case seconds > t.value:
-		c.warnf(t.line,
+	case seconds > timeout.value:
+		c.warnf(timeout.line,
 			"%s: FlexNet raises %d seconds to the vendor's minimum, which is usually %d or more, "+
-				"so the pool uses %[3]d; lower idle_after for a shorter time", keyword, t.value, seconds)
-	case seconds < t.value:
-		c.warnf(t.line, "%s: the pool turns %d seconds into %d, the nearest value that licet allows", keyword, t.value,
-			seconds)
+				"so the pool uses %[3]d; lower idle_after for a shorter time", keyword, timeout.value, seconds)
+	case seconds < timeout.value:
+		c.warnf(timeout.line, "%s: the pool turns %d seconds into %d, the nearest value that licet allows",
+			keyword, timeout.value, seconds)
 	}
 	c.notef("%s (line %d): licet releases a seat only if its program, or `licet run`, reports that it is idle; "+
-		"FlexNet waited longer if the vendor's minimum is higher", keyword, t.line)
+		"FlexNet waited longer if the vendor's minimum is higher", keyword, timeout.line)
 	return uint32(seconds)
 }
 
@@ -220,12 +217,12 @@ func (c *converter) convertBorrowing(rules *featureRules, product *apiv1.PoolPro
 		return
 	}
 	product.LowWater = rules.lowWater.value
-	switch h := rules.borrowHours; {
-	case h.line != 0:
-		days := min(h.value/24, seats.MaxCheckoutDays)
-		if h.value%24 != 0 || h.value/24 > seats.MaxCheckoutDays {
-			c.warnf(h.line, "licet counts whole days, up to %[2]d; the pool turns %[1]d hours into %[3]s",
-				h.value, seats.MaxCheckoutDays, humanize.Plural(days, "day"))
+	switch hours := rules.borrowHours; {
+	case hours.line != 0:
+		days := min(hours.value/24, seats.MaxCheckoutDays)
+		if hours.value%24 != 0 || hours.value/24 > seats.MaxCheckoutDays {
+			c.warnf(hours.line, "licet counts whole days, up to %[2]d; the pool turns %[1]d hours into %[3]s",
+				hours.value, seats.MaxCheckoutDays, humanize.Plural(days, "day"))
 		}
 		product.MaxCheckoutDays = uint32(days)
 	case product.BorrowRestriction != nil || rules.lowWater.line != 0:
@@ -259,7 +256,7 @@ func (c *converter) convertLinger(d *apiv1.PoolDefinition) uint32 {
 			c.warnf(option.line, "the file sets different linger times, but a pool has one for all products; "+
 				"create a separate pool for products that differ")
 		}
-		option.line = 0
+		option.line = 0 // don't quote the option in the pool file
 	}
 	return 0
 }

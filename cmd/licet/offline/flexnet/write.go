@@ -58,12 +58,12 @@ func (c *converter) writePool(name string, d *apiv1.PoolDefinition) []byte {
 	if d.LoginDomain != "" {
 		fmt.Fprintf(w, "login_domain: %s\n", yamlString(d.LoginDomain))
 	}
-	var lines []int
+	var lingerLines []int
 	for name := range d.Products {
-		lines = append(lines, c.features[name].linger.line)
+		lingerLines = append(lingerLines, c.features[name].linger.line)
 	}
-	slices.Sort(lines)
-	w.writeNumber("", "linger", uint64(d.Linger), lines...)
+	slices.Sort(lingerLines)
+	w.writeNumber("", "linger", uint64(d.Linger), lingerLines...)
 	w.writeNumber("", "idle_after", uint64(d.IdleAfter), c.global.timeout.line)
 	if d.IdleAlways {
 		fmt.Fprintln(w, "idle_always: true")
@@ -76,23 +76,15 @@ func (c *converter) writePool(name string, d *apiv1.PoolDefinition) []byte {
 	if len(d.Limits) > 0 {
 		fmt.Fprintln(w, "limits:")
 	}
-	for _, x := range d.Limits {
-		w.writeSources("  ", c.limitLines[x.Name])
+	for _, limit := range d.Limits {
+		w.writeSources("  ", c.limitLines[limit.Name])
 		each := ""
-		if x.Each != "" {
-			each = ", each: " + x.Each
+		if limit.Each != "" {
+			each = ", each: " + limit.Each
 		}
-		fmt.Fprintf(
-			w,
-			"  - {name: %s, seats: %d, product: %s%s%s}\n",
-			yamlString(
-				x.Name,
-			),
-			x.Seats,
-			yamlString(x.Product),
-			each,
-			formatMembers(x.Users, x.Groups, x.Machines, x.Networks),
-		)
+		members := formatMembers(limit.Users, limit.Groups, limit.Machines, limit.Networks)
+		fmt.Fprintf(w, "  - {name: %s, seats: %d, product: %s%s%s}\n",
+			yamlString(limit.Name), limit.Seats, yamlString(limit.Product), each, members)
 	}
 	return []byte(w.String())
 }
@@ -120,13 +112,14 @@ func (w *yamlWriter) writeRestriction(indent, field string, access *accessLists,
 		return
 	}
 	fmt.Fprintf(w, "%s%s:\n", indent, field)
+	// writeLists takes one list for each of these kinds, in the same order.
+	kinds := []string{"emails", "users", "groups", "machines", "networks"}
 	writeLists := func(verb string, lines []int, all ...[]string) {
 		for i, list := range all {
 			if len(list) > 0 {
 				w.writeSources(indent+"  ", lines...)
-				kind := []string{"emails", "users", "groups", "machines", "networks"}[i]
-				fmt.Fprintf(w, "%s  %s_%s: %s\n", indent, verb, kind, yamlList(list))
-				lines = nil
+				fmt.Fprintf(w, "%s  %s_%s: %s\n", indent, verb, kinds[i], yamlList(list))
+				lines = nil // quote the source lines only above the first list
 			}
 		}
 	}

@@ -84,7 +84,7 @@ func run(s *command.Session) error {
 			return err
 		}
 	}
-	// These lines can name users, so they stay out of the page.
+	// Add the examples of unreadable lines only after saving the HTML page, because they can contain user names.
 	for _, line := range log.Unreadable.Examples {
 		result.Notes = append(result.Notes, "unreadable: "+line)
 	}
@@ -94,8 +94,8 @@ func run(s *command.Session) error {
 func noteUnusedPatterns(s *command.Session, result *logreport.Report) {
 	patterns, _ := s.Features() // parseOptions has checked them
 	for _, pattern := range patterns {
-		matches := func(x *logreport.FeatureUsage) bool {
-			return serverstatus.Matches([]string{pattern}, strings.TrimPrefix(x.Feature, x.Daemon+"."))
+		matches := func(usage *logreport.FeatureUsage) bool {
+			return serverstatus.Matches([]string{pattern}, strings.TrimPrefix(usage.Feature, usage.Daemon+"."))
 		}
 		if !slices.ContainsFunc(result.Features, matches) {
 			result.Notes = append(result.Notes,

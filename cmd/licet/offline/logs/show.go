@@ -42,27 +42,29 @@ func printReport(s *command.Session, result *logreport.Report) error {
 // printRecommendations gives the reasons for the most urgent features, and says what would improve the report.
 func printRecommendations(p *command.Page, result *logreport.Report) {
 	explained := 0
-	for _, x := range result.Features {
-		minor := x.Package != "" || !x.NeedsDecision() && len(result.Features) > maxExplained
-		if minor || x.Advice == recommend.TooEarly || explained == maxExplained {
+	for _, usage := range result.Features {
+		// Skip the parts of a package and, in a long report, the features that need no decision.
+		skipForBrevity := !usage.NeedsDecision() && len(result.Features) > maxExplained
+		minor := usage.Package != "" || skipForBrevity
+		if minor || usage.Advice == recommend.TooEarly || explained == maxExplained {
 			continue
 		}
 		explained++
-		p.Line("\n%s: %s", command.Sanitise(x.Feature), x.Sentence)
-		if x.Why != "" {
-			p.Line("  %s\n  Certainty: %s.", strings.ReplaceAll(x.Why, ". ", ".\n  "), x.Certainty)
+		p.Line("\n%s: %s", command.Sanitise(usage.Feature), usage.Sentence)
+		if usage.Why != "" {
+			p.Line("  %s\n  Certainty: %s.", strings.ReplaceAll(usage.Why, ". ", ".\n  "), usage.Certainty)
 		}
 	}
-	lacksHistory := func(x *logreport.FeatureUsage) bool { return x.Advice == recommend.TooEarly }
+	lacksHistory := func(usage *logreport.FeatureUsage) bool { return usage.Advice == recommend.TooEarly }
 	if i := slices.IndexFunc(result.Features, lacksHistory); i >= 0 {
 		p.Line("\n%s: %s Add the older log files.",
 			command.Sanitise(result.Features[i].Feature), result.Features[i].Sentence)
 	}
-	if !slices.ContainsFunc(result.Features, func(x *logreport.FeatureUsage) bool { return x.Needed != nil }) {
+	if !slices.ContainsFunc(result.Features, func(usage *logreport.FeatureUsage) bool { return usage.Needed != nil }) {
 		return
 	}
 	p.Line("\n%s", reportnoun.DescribeLogTarget(result.Target))
-	if !slices.ContainsFunc(result.Features, func(x *logreport.FeatureUsage) bool { return x.Seats > 0 }) {
+	if !slices.ContainsFunc(result.Features, func(usage *logreport.FeatureUsage) bool { return usage.Seats > 0 }) {
 		p.Line("To compare that with the seats that you have, add --status with the output of lmstat -a, or --seats.")
 	}
 }

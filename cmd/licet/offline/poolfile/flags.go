@@ -97,8 +97,9 @@ func applyProductFlags(s *command.Session, d *apiv1.PoolDefinition) error {
 		}
 		products[name] = product
 	}
-	replaces := s.Bool("replace-products") || s.Command.Name == "create"
-	if d.Products == nil || replaces && len(products) > 0 {
+	mayReplace := s.Bool("replace-products") || s.Command.Name == "create"
+	replacesAll := mayReplace && len(products) > 0
+	if d.Products == nil || replacesAll {
 		d.Products = products
 	}
 	maps.Copy(d.Products, products)

@@ -44,8 +44,8 @@ func Read(s *command.Session, name string, defaults apiv1.PoolDefinition) (*apiv
 	return d, nil
 }
 
-// Print writes the file of a pool. It leaves out which seats are out of service, as it leaves out
-// whether the pool is active: applying a file must not put a broken rig back into service.
+// Print returns the YAML file for a pool. The file omits which seats are out of service, so that applying an old file
+// can't put a broken resource back into service.
 func Print(d apiv1.PoolDefinition) []byte {
 	d.TrustCallerGroups = new(noun.TrustsClientGroups(d))
 	d.Seats = slices.Clone(d.Seats)

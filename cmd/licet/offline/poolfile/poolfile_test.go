@@ -125,7 +125,8 @@ func TestLargePools(t *testing.T) {
 		}
 	}
 	d, err := Format.Read("p.yaml", []byte(text.String()))
-	if err != nil || text.Len() > command.MaxYAMLSize || len(d.Products) != 256 || len(d.Products["p7"].Restriction.IncludeEmails) != 1000 {
+	if err != nil || text.Len() > command.MaxYAMLSize || len(d.Products) != 256 ||
+		len(d.Products["p7"].Restriction.IncludeEmails) != 1000 {
 		t.Errorf("%d bytes: %v", text.Len(), err)
 	}
 }

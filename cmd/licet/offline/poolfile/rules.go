@@ -83,9 +83,14 @@ func applyRuleFlags(s *command.Session, d *apiv1.PoolDefinition) error {
 	return cmp.Or(applyBorrowDaysFlag(s, d), applyStandbyFlag(s, d))
 }
 
+// isSelectedProduct reports whether the flags apply to a product. Without --for-product, they apply to all.
+func isSelectedProduct(s *command.Session, name string) bool {
+	return !s.IsSet("for-product") || name == s.String("for-product")
+}
+
 func applyStandbyFlag(s *command.Session, d *apiv1.PoolDefinition) error {
 	for name, product := range d.Products {
-		if !s.IsSet("standby") || s.IsSet("for-product") && name != s.String("for-product") {
+		if !s.IsSet("standby") || !isSelectedProduct(s, name) {
 			continue
 		}
 		product.Standby = maps.Clone(product.Standby)
@@ -106,7 +111,7 @@ func applyBorrowDaysFlag(s *command.Session, d *apiv1.PoolDefinition) error {
 		return s.Usagef("--borrow-days: %v", err)
 	}
 	for name, product := range d.Products {
-		if !s.IsSet("for-product") || name == s.String("for-product") {
+		if isSelectedProduct(s, name) {
 			product.MaxCheckoutDays = uint32(days) //nolint:gosec // G115: the field's maximum fits.
 			d.Products[name] = product
 		}
@@ -137,9 +142,9 @@ func applyRule(d *apiv1.PoolDefinition, product, action, kind, text string) erro
 	case product == "":
 		return updateRestriction(&d.Restriction, action, subject)
 	}
-	x := d.Products[product]
-	err := updateRestriction(&x.Restriction, action, subject)
-	d.Products[product] = x
+	settings := d.Products[product]
+	err := updateRestriction(&settings.Restriction, action, subject)
+	d.Products[product] = settings
 	return err
 }
 
@@ -158,33 +163,39 @@ func (s ruleSubject) accessLists(r *apiv1.Restriction) (allowed, denied []*[]str
 // updateRestriction removes the subject from the allow and deny lists. Unless the action is "clear", it then adds the
 // subject to the action's list.
 func updateRestriction(restriction **apiv1.Restriction, action string, subject ruleSubject) error {
-	r := *cmp.Or(*restriction, new(apiv1.Restriction))
-	hadAllowList := len(noun.Included(&r)) > 0
-	allowed, denied := subject.accessLists(&r)
-	target := map[string][]*[]string{"allow": allowed, "deny": denied}[action]
+	updated := *cmp.Or(*restriction, new(apiv1.Restriction))
+	hadAllowList := len(noun.Included(&updated)) > 0
+	allowed, denied := subject.accessLists(&updated)
+	var targetLists []*[]string // stays nil for "clear"
+	switch action {
+	case "allow":
+		targetLists = allowed
+	case "deny":
+		targetLists = denied
+	}
 	hasSubject := func(list *[]string) bool { return slices.ContainsFunc(*list, subject.matches) }
-	if slices.ContainsFunc(target, hasSubject) {
+	if slices.ContainsFunc(targetLists, hasSubject) {
 		return nil
 	}
-	if target == nil && !slices.ContainsFunc(slices.Concat(allowed, denied), hasSubject) {
+	if targetLists == nil && !slices.ContainsFunc(slices.Concat(allowed, denied), hasSubject) {
 		return fmt.Errorf("%.80s is on neither the allow list nor the deny list; to change a product's lists, "+
 			"add --for-product", subject.name)
 	}
 	for _, list := range slices.Concat(allowed, denied) {
 		*list = slices.DeleteFunc(slices.Clone(*list), subject.matches)
 	}
-	if action == "deny" && hadAllowList && len(noun.Included(&r)) == 0 {
+	if action == "deny" && hadAllowList && len(noun.Included(&updated)) == 0 {
 		return fmt.Errorf("%.80s is the allow list's only entry, and removing it would let everybody else get seats; "+
 			"allow somebody else too", subject.name)
 	}
-	if target != nil {
-		list := target[0]
+	if targetLists != nil {
+		list := targetLists[0]
 		if strings.Contains(subject.name, "@") {
-			list = target[len(target)-1]
+			list = targetLists[len(targetLists)-1] // for a user, the list of e-mail addresses
 		}
 		*list = append(*list, subject.name)
 	}
-	*restriction = &r
+	*restriction = &updated
 	return nil
 }
 
@@ -198,8 +209,8 @@ func setReservation(d *apiv1.PoolDefinition, product string, subject ruleSubject
 		return fmt.Errorf("the pool has the products %s; choose one with --for-product", productNames(d))
 	}
 	product = cmp.Or(product, slices.Collect(maps.Keys(d.Products))[0])
-	x := d.Products[product]
-	list := slices.Clone(x.Reservations)
+	settings := d.Products[product]
+	list := slices.Clone(settings.Reservations)
 	switch i := slices.IndexFunc(list, subject.isSoleMember); {
 	case i >= 0 && seats == 0:
 		list = slices.Delete(list, i, i+1)
@@ -215,8 +226,8 @@ func setReservation(d *apiv1.PoolDefinition, product string, subject ruleSubject
 		list = append(list,
 			apiv1.Reservation{Name: reservationName(subject, list), Seats: seats, Users: []string{subject.name}})
 	}
-	x.Reservations = list
-	d.Products[product] = x
+	settings.Reservations = list
+	d.Products[product] = settings
 	return nil
 }
 
@@ -229,8 +240,8 @@ func (s ruleSubject) isSoleMember(r apiv1.Reservation) bool {
 		slices.ContainsFunc(members, s.matches)
 }
 
-// reservationName is a group's name if that is valid for a reservation, or else a numbered one. A
-// user's name would stay behind when `licet person forget` erases it elsewhere.
+// reservationName returns an unused name for a new reservation: the group's name if possible, or else a numbered one.
+// It never uses a user's name, because `licet person forget` would not erase that.
 func reservationName(subject ruleSubject, existing []apiv1.Reservation) string {
 	name := strings.ReplaceAll(subject.name, " ", "-")
 	for n := 1; ; n++ {

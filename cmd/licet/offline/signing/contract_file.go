@@ -64,8 +64,8 @@ type contractFile struct {
 	ClusterKey string `yaml:"cluster_key,omitempty"`
 }
 
-// productFile is a product with its terms. Units are always floating, and a product that uses them
-// needs no quantity.
+// productFile is a product with its terms. A product can draw on another product's units (Terms.Uses). Both may then
+// omit the model, which defaults to floating, and the one that uses the units may omit its quantity.
 type productFile struct {
 	Model     *signed.Model `yaml:"model,omitempty"`
 	Quantity  *uint64       `yaml:"quantity,omitempty"`
@@ -77,9 +77,9 @@ type productFile struct {
 func (f *contractFile) copyProducts() error {
 	f.Contract.Products = map[string]signed.Product{}
 	f.Terms = map[string]signed.Terms{}
-	units := map[string]bool{}
+	suppliesUnits := map[string]bool{}
 	for _, entry := range f.Products {
-		units[entry.Uses] = true
+		suppliesUnits[entry.Uses] = true
 	}
 	var errs []error
 	for _, name := range slices.Sorted(maps.Keys(f.Products)) {
@@ -87,7 +87,7 @@ func (f *contractFile) copyProducts() error {
 		product := signed.Product{Model: signed.Floating, Overdraft: entry.Overdraft}
 		if entry.Model != nil {
 			product.Model = *entry.Model
-		} else if entry.Uses == "" && !units[name] {
+		} else if entry.Uses == "" && !suppliesUnits[name] {
 			errs = append(errs, fmt.Errorf("products.%.64s.model: the value is missing", name))
 		}
 		if entry.Quantity != nil {
@@ -129,14 +129,14 @@ func (f *contractFile) parseClusterKey() (ed25519.PublicKey, error) {
 
 // parseContract reads a contract's file, and the key of the only cluster that it is for, if there is one.
 func parseContract(name string, text []byte) (*signed.Contract, ed25519.PublicKey, error) {
-	var cluster ed25519.PublicKey
+	var clusterKey ed25519.PublicKey
 	validate := func(f *contractFile) (err error) {
-		cluster, err = f.parseClusterKey()
+		clusterKey, err = f.parseClusterKey()
 		return errors.Join(f.copyProducts(), f.Validate(), err)
 	}
 	f, err := command.YAMLFormat[contractFile]{Description: "a contract", Validate: validate}.Read(name, text)
 	if err != nil {
 		return nil, nil, err
 	}
-	return &f.Contract, cluster, nil
+	return &f.Contract, clusterKey, nil
 }

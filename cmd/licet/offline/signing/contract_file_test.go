@@ -154,7 +154,8 @@ func TestLargestContract(t *testing.T) {
 		fmt.Fprintf(&text, "  product-%055d: {model: floating, quantity: 10, overdraft: 1}\n", i)
 	}
 	c, _, err := parseContract("c.yaml", []byte(text.String()))
-	if err != nil || text.Len() > command.MaxYAMLSize || len(c.Products) != signed.MaxProducts || len(c.Users) != signed.MaxAreas {
+	if err != nil || text.Len() > command.MaxYAMLSize ||
+		len(c.Products) != signed.MaxProducts || len(c.Users) != signed.MaxAreas {
 		t.Errorf("%d bytes: %v", text.Len(), err)
 	}
 }

@@ -63,14 +63,14 @@ func readLimits(s *command.Session, name string) (*signed.Limits, error) {
 		return nil, err
 	}
 	// A forgotten value must not lift a limit.
-	l, err := command.YAMLFormat[signed.Limits]{Description: "a key", RejectBlanks: true}.Read(name, text)
+	limits, err := command.YAMLFormat[signed.Limits]{Description: "a key", RejectBlanks: true}.Read(name, text)
 	if err != nil {
 		return nil, &command.Failure{
 			Exit: command.ExitUsage, Code: "usage", Detail: err.Error(),
 			Next: "Fix the limits file; `licet help vendor endorse` shows the format.",
 		}
 	}
-	return l, nil
+	return limits, nil
 }
 
 func runEndorse(s *command.Session) error {
@@ -126,12 +126,14 @@ func limitKey(s *command.Session, record *signed.Statement) (err error) {
 			return err
 		}
 	}
-	switch older := s.Bool("older-programs"); {
-	case older && (record.Adds == "" || record.Revokes != "" || record.Limits != nil):
+	if !s.Bool("older-programs") {
+		return nil
+	}
+	if record.Adds == "" || record.Revokes != "" || record.Limits != nil {
 		return s.Usagef("--older-programs needs --adds, and can't be combined with --revokes or --limits: " +
 			"add the key first, then revoke the old one with a second record")
-	case older:
-		record.Limits = signed.NominalLimits()
 	}
+	// The 0.2.0 client library accepts an added key only if the record has limits.
+	record.Limits = signed.NominalLimits()
 	return nil
 }

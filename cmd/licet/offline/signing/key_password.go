@@ -99,6 +99,7 @@ func encryptKey(key []byte, password string) ([]byte, error) {
 		return nil, err
 	}
 	k.Ciphertext = append([]byte(nil), block.Bytes...)
+	// PKCS #7 padding fills the last block with bytes whose value is the padding's length.
 	padding := aes.BlockSize - len(k.Ciphertext)%aes.BlockSize
 	for range padding {
 		k.Ciphertext = append(k.Ciphertext, byte(padding))

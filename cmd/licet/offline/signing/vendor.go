@@ -83,16 +83,16 @@ func Vendor() *cli.Command {
 
 func runKeygen(s *command.Session) error {
 	dir := s.String("dir")
-	secret := filepath.Join(dir, "vendor.key")
-	public := filepath.Join(dir, "vendor.pub")
-	if err := s.CheckFilesAbsent(secret, public); err != nil {
+	privateFile := filepath.Join(dir, "vendor.key")
+	publicFile := filepath.Join(dir, "vendor.pub")
+	if err := s.CheckFilesAbsent(privateFile, publicFile); err != nil {
 		return err
 	}
-	pub, key, err := ed25519.GenerateKey(rand.Reader)
+	publicKey, privateKey, err := ed25519.GenerateKey(rand.Reader)
 	if err != nil {
 		return err
 	}
-	secretText, err := signed.EncodePrivateKey(key)
+	privatePEM, err := signed.EncodePrivateKey(privateKey)
 	if err != nil {
 		return err
 	}
@@ -101,33 +101,33 @@ func runKeygen(s *command.Session) error {
 		if err != nil {
 			return err
 		}
-		if secretText, err = encryptKey(secretText, password); err != nil {
+		if privatePEM, err = encryptKey(privatePEM, password); err != nil {
 			return err
 		}
 	}
-	publicText, err := signed.EncodePublicKey(pub)
+	publicPEM, err := signed.EncodePublicKey(publicKey)
 	if err != nil {
 		return err
 	}
 	if err := command.MakePrivateDirectory(dir); err != nil {
 		return err
 	}
-	if err := createNewFile(secret, secretText, 0o600); err != nil {
+	if err := createNewFile(privateFile, privatePEM, 0o600); err != nil {
 		return err
 	}
-	if err := createNewFile(public, publicText, 0o644); err != nil {
-		return errors.Join(err, os.Remove(secret))
+	if err := createNewFile(publicFile, publicPEM, 0o644); err != nil {
+		return errors.Join(err, os.Remove(privateFile))
 	}
 	result := struct {
 		ID      string `json:"id"`
 		Private string `json:"private_key_file"`
 		Public  string `json:"public_key_file"`
-	}{signed.KeyID(pub), secret, public}
+	}{signed.KeyID(publicKey), privateFile, publicFile}
 	return s.PrintValue(result, func(p *command.Page) {
 		p.Fields(
 			"key id", result.ID,
-			"private key", secret+" (keep it secret, and keep a copy)",
-			"public key", public+" (for your customers)",
+			"private key", privateFile+" (keep it secret, and keep a copy)",
+			"public key", publicFile+" (for your customers)",
 		)
 	})
 }
@@ -140,7 +140,8 @@ func createNewFile(name string, text []byte, mode fs.FileMode) error {
 	}
 	_, err = f.Write(text)
 	if err := errors.Join(err, f.Sync(), f.Close()); err != nil {
-		return errors.Join(command.Failf(command.ExitInternal, "", "%v", command.ShortenPathError(err)), os.Remove(name))
+		failure := command.Failf(command.ExitInternal, "", "%v", command.ShortenPathError(err))
+		return errors.Join(failure, os.Remove(name))
 	}
 	return nil
 }
@@ -153,7 +154,7 @@ func runSign(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	contract, cluster, parseErr := parseContract(s.Args[0], text)
+	contract, clusterKey, parseErr := parseContract(s.Args[0], text)
 	if parseErr != nil {
 		return &command.Failure{
 			Exit: command.ExitUsage, Code: "usage", Detail: parseErr.Error(),
@@ -164,7 +165,7 @@ func runSign(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	document, err := signAndBind(contract, cluster, key)
+	document, err := signAndBind(contract, clusterKey, key)
 	if err != nil {
 		return s.Usagef("%v", err)
 	}
@@ -180,10 +181,11 @@ func runSign(s *command.Session) error {
 		return err
 	}
 	noteTerms(s, contract)
+	// The remaining messages are for people. Scripts don't get the short output format.
 	if !s.Short() {
 		return nil
 	}
-	if cluster == nil {
+	if clusterKey == nil {
 		s.Note("contract %s has no cluster_key, so applications that check your vendor key will reject its seats",
 			contract.ID)
 	}
@@ -205,12 +207,12 @@ func noteTerms(s *command.Session, c *signed.Contract) {
 		if len(c.Terms[name].Values) > 0 {
 			s.Note("programs built with the 0.2.0 client library get seats of %s, but not its custom values", name)
 		}
-		switch b := c.Terms[name].Borrow; {
-		case b == nil:
-		case b.Moves != nil:
+		switch borrow := c.Terms[name].Borrow; {
+		case borrow == nil:
+		case borrow.Moves != nil:
 			s.Note("%s has `moves`, so it can't be borrowed with a cluster or licet-seat of release 0.4.0 or earlier",
 				name)
-		case b.Days > 0 && !b.EarlyReturn:
+		case borrow.Days > 0 && !borrow.EarlyReturn:
 			s.Note("borrowed seats of %s can't be returned early or revoked; set `early_return: true` to allow that",
 				name)
 		}
@@ -241,24 +243,24 @@ func runVerifyContract(s *command.Session) error {
 		return command.Failf(command.ExitRefused, "Ask the vendor to send the document again.", "%s is empty",
 			s.Args[0])
 	}
-	c, id, err := signed.VerifyContract(document, []ed25519.PublicKey{key})
+	contract, keyID, err := signed.VerifyContract(document, []ed25519.PublicKey{key})
 	if err != nil {
 		return command.Failf(command.ExitRefused, "Ask the vendor for the document, and for the matching public key.",
 			"%s is not genuine: %s", s.Args[0], signed.Explain(err.Error()))
 	}
 	cluster := "any"
 	if binding != "" {
-		b, _, err := signed.VerifyBinding(binding, []ed25519.PublicKey{key})
-		if err == nil && b.Contract != c.ID {
-			err = fmt.Errorf("it is for contract %s", b.Contract)
+		verifiedBinding, _, err := signed.VerifyBinding(binding, []ed25519.PublicKey{key})
+		if err == nil && verifiedBinding.Contract != contract.ID {
+			err = fmt.Errorf("it is for contract %s", verifiedBinding.Contract)
 		}
 		if err != nil {
 			return command.Failf(command.ExitRefused, "Ask the vendor to sign the contract again.",
 				"%s: its binding to a cluster is not genuine: %v", s.Args[0], err)
 		}
-		cluster = "with key " + signed.KeyID(b.PublicKey())
+		cluster = "with key " + signed.KeyID(verifiedBinding.PublicKey())
 	}
-	return s.PrintValue(c.Content(), func(p *command.Page) { showContract(p, c, id, cluster) })
+	return s.PrintValue(contract.Content(), func(p *command.Page) { showContract(p, contract, keyID, cluster) })
 }
 
 func showContract(p *command.Page, c *signed.Contract, keyID, cluster string) {
@@ -289,15 +291,15 @@ func showContract(p *command.Page, c *signed.Contract, keyID, cluster string) {
 	if len(c.Products) > 0 {
 		var rows [][]string
 		for _, name := range slices.Sorted(maps.Keys(c.Products)) {
-			x := c.Products[name]
-			rows = append(rows,
-				[]string{name, string(x.Model), humanize.FormatUint(x.Quantity), humanize.FormatUint(x.Overdraft)})
+			product := c.Products[name]
+			quantity := humanize.FormatUint(product.Quantity)
+			rows = append(rows, []string{name, string(product.Model), quantity, humanize.FormatUint(product.Overdraft)})
 		}
 		p.Line("")
 		p.Table([]string{"PRODUCT", "MODEL", "QUANTITY", "OVERDRAFT"}, rows)
 	}
-	for _, x := range c.Extra {
-		p.Line("%s", noun.DescribeExtraSeats(x.Product, x.Quantity, x.Start, x.Expiry))
+	for _, extra := range c.Extra {
+		p.Line("%s", noun.DescribeExtraSeats(extra.Product, extra.Quantity, extra.Start, extra.Expiry))
 	}
 	for _, name := range slices.Sorted(maps.Keys(c.Updates)) {
 		p.Line("%s", noun.DescribeUpdates(name, c.Updates[name]))

@@ -41,7 +41,8 @@ func (src contractSource) signedFile() string {
 // signAndBind. The contract is nil if the file is missing or contains something else.
 func readSignedFile(name string) (*signed.Contract, string, error) {
 	info, err := os.Stat(name)
-	if errors.Is(err, fs.ErrNotExist) || err == nil && !info.Mode().IsRegular() {
+	notRegular := err == nil && !info.Mode().IsRegular()
+	if errors.Is(err, fs.ErrNotExist) || notRegular {
 		return nil, "", nil
 	}
 	var saved []byte
@@ -85,8 +86,8 @@ func checkOverwrite(s *command.Session, name string, c *signed.Contract, documen
 	return nil
 }
 
-// saveSigned writes a signed contract. If the file has a future renewal that will still follow the new revision (rule
-// C3), the renewal is first moved to its own file.
+// saveSigned writes a signed contract. The file may hold a renewal that has not begun yet, such as next year's revision
+// while this year's is being amended. Such a renewal stays valid (rule C3), so it is first moved to a file of its own.
 func saveSigned(s *command.Session, name string, c *signed.Contract, document string) error {
 	existing, text, err := readSignedFile(name)
 	if err != nil {
@@ -94,7 +95,8 @@ func saveSigned(s *command.Session, name string, c *signed.Contract, document st
 	}
 	stem, hasSuffix := strings.CutSuffix(name, signedSuffix)
 	sameContract := existing != nil && existing.ID == c.ID
-	if hasSuffix && sameContract && time.Now().Before(existing.Start) && outlasts(existing, c) {
+	isFutureRenewal := sameContract && time.Now().Before(existing.Start) && outlasts(existing, c)
+	if hasSuffix && isFutureRenewal {
 		renewalFile := fmt.Sprintf("%s.revision-%d%s", stem, existing.Revision, signedSuffix)
 		if err := checkOverwrite(s, renewalFile, existing, text); err != nil {
 			return err
@@ -116,10 +118,10 @@ func outlasts(later, c *signed.Contract) bool {
 
 // hasSameContent reports whether two signed contracts are equal, except that after may add a binding to a cluster.
 func hasSameContent(before, after string) bool {
-	contract, binding, bound := strings.Cut(before, "\n")
-	next, nextBinding, _ := strings.Cut(after, "\n")
-	return signed.Payload(next) == signed.Payload(contract) &&
-		(!bound || signed.Payload(nextBinding) == signed.Payload(binding))
+	oldContract, oldBinding, wasBound := strings.Cut(before, "\n")
+	newContract, newBinding, _ := strings.Cut(after, "\n")
+	return signed.Payload(newContract) == signed.Payload(oldContract) &&
+		(!wasBound || signed.Payload(newBinding) == signed.Payload(oldBinding))
 }
 
 // filesWithSuffix returns the paths of the files in dir whose names end with suffix.
@@ -129,9 +131,9 @@ func filesWithSuffix(s *command.Session, dir, suffix string) ([]string, error) {
 		return nil, s.Usagef("%v", command.ShortenPathError(err))
 	}
 	var names []string
-	for _, x := range entries {
-		if strings.HasSuffix(x.Name(), suffix) && !x.IsDir() {
-			names = append(names, filepath.Join(dir, x.Name()))
+	for _, entry := range entries {
+		if strings.HasSuffix(entry.Name(), suffix) && !entry.IsDir() {
+			names = append(names, filepath.Join(dir, entry.Name()))
 		}
 	}
 	return names, nil

@@ -26,15 +26,15 @@ type listEntry struct {
 	due time.Time
 }
 
-func (x listEntry) state() string {
+func (entry listEntry) state() string {
 	var states []string
-	if x.TrialDays > 0 {
-		states = append(states, "trial of "+humanize.Plural(x.TrialDays, "day"))
+	if entry.TrialDays > 0 {
+		states = append(states, "trial of "+humanize.Plural(entry.TrialDays, "day"))
 	}
 	switch {
-	case x.FollowedBy != 0:
-		states = append(states, fmt.Sprintf("followed by revision %d", x.FollowedBy))
-	case x.NotBegun:
+	case entry.FollowedBy != 0:
+		states = append(states, fmt.Sprintf("followed by revision %d", entry.FollowedBy))
+	case entry.NotBegun:
 		states = append(states, "not begun")
 	}
 	return cmp.Or(strings.Join(states, ", "), "-")
@@ -66,11 +66,11 @@ func runList(s *command.Session) error {
 		})
 		revisions[c.ID] = append(revisions[c.ID], c)
 	}
-	for i, x := range list {
-		next := findSuccessor(x.Contract, revisions[x.ID])
-		list[i].due = earliestEnd(next)
-		if next != x.Contract {
-			list[i].FollowedBy = next.Revision
+	for i, entry := range list {
+		successor := findSuccessor(entry.Contract, revisions[entry.ID])
+		list[i].due = earliestEnd(successor)
+		if successor != entry.Contract {
+			list[i].FollowedBy = successor.Revision
 		}
 	}
 	slices.SortStableFunc(list, func(a, b listEntry) int {
@@ -78,17 +78,17 @@ func runList(s *command.Session) error {
 	})
 	return s.PrintValue(map[string]any{"contracts": list}, func(p *command.Page) {
 		var rows [][]string
-		for _, x := range list {
+		for _, entry := range list {
 			rows = append(rows, []string{
-				x.ID,
-				humanize.FormatUint(x.Revision),
-				x.Customer,
-				humanize.FormatTime(x.Start),
-				humanize.FormatTime(x.Expiry),
-				humanize.FormatTime(x.Ends()),
-				updatesCell(x.Contract),
-				x.File,
-				x.state(),
+				entry.ID,
+				humanize.FormatUint(entry.Revision),
+				entry.Customer,
+				humanize.FormatTime(entry.Start),
+				humanize.FormatTime(entry.Expiry),
+				humanize.FormatTime(entry.Ends()),
+				updatesCell(entry.Contract),
+				entry.File,
+				entry.state(),
 			})
 		}
 		p.Table([]string{"ID", "REVISION", "CUSTOMER", "START", "EXPIRY", "ENDS", "UPDATES", "FILE", "STATE"}, rows)
@@ -98,16 +98,20 @@ func runList(s *command.Session) error {
 // findSuccessor returns the highest revision that replaces c or continues it without a gap. It returns c if there is
 // none.
 func findSuccessor(c *signed.Contract, revisions []*signed.Contract) *signed.Contract {
-	next := c
-	for _, x := range revisions {
-		covers := x.Start.Equal(c.Start) || x.Start.Before(c.Start) && !x.Expiry.Before(c.Expiry)
-		replaces := x.Revision > c.Revision && covers
-		continues := outlasts(x, c) && !x.Start.After(c.Ends())
-		if (replaces || continues) && (next == c || x.Revision > next.Revision) {
-			next = x
+	successor := c
+	for _, other := range revisions {
+		encloses := other.Start.Before(c.Start) && !other.Expiry.Before(c.Expiry)
+		covers := other.Start.Equal(c.Start) || encloses
+		replaces := other.Revision > c.Revision && covers
+		continues := outlasts(other, c) && !other.Start.After(c.Ends())
+		if !replaces && !continues {
+			continue
+		}
+		if successor == c || other.Revision > successor.Revision {
+			successor = other
 		}
 	}
-	return next
+	return successor
 }
 
 // earliestEnd returns when the contract or the updates of one of its products end, whichever is first.

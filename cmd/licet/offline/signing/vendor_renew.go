@@ -47,15 +47,8 @@ func runRenew(s *command.Session) error {
 	for _, request := range renewals {
 		old, ok := sources[request.id]
 		if !ok {
-			problems = append(
-				problems,
-				fmt.Sprintf(
-					"%s:%d: no file in the directory defines contract %.80s",
-					s.Args[0],
-					request.line,
-					request.id,
-				),
-			)
+			problems = append(problems, fmt.Sprintf("%s:%d: no file in the directory defines contract %.80s",
+				s.Args[0], request.line, request.id))
 			continue
 		}
 		next, document, err := old.renew(request, key)
@@ -70,20 +63,20 @@ func runRenew(s *command.Session) error {
 		return command.Usagef("Nothing was signed. Fix the list or the contracts, and run the command again.", "%s",
 			strings.Join(problems, "\n"))
 	}
-	for i, x := range renewed {
-		if err := saveSigned(s, x.signedFile(), x.contract, documents[i]); err != nil {
+	for i, src := range renewed {
+		if err := saveSigned(s, src.signedFile(), src.contract, documents[i]); err != nil {
 			return err
 		}
-		if err := s.Save(x.file, x.text, command.PublicMode); err != nil {
+		if err := s.Save(src.file, src.text, command.PublicMode); err != nil {
 			return err
 		}
 	}
 	return s.PrintValue(map[string]any{"renewed": len(renewed)}, func(p *command.Page) {
 		var rows [][]string
-		for _, x := range renewed {
-			c := x.contract
+		for _, src := range renewed {
+			c := src.contract
 			rows = append(rows, []string{
-				c.ID, humanize.FormatUint(c.Revision), humanize.FormatTime(c.Expiry), updatesCell(c), x.signedFile(),
+				c.ID, humanize.FormatUint(c.Revision), humanize.FormatTime(c.Expiry), updatesCell(c), src.signedFile(),
 			})
 		}
 		p.Table([]string{"ID", "REVISION", "EXPIRY", "UPDATES", "FILE"}, rows)
@@ -104,19 +97,23 @@ func readRenewals(s *command.Session, name string) (list []renewal, err error) {
 	if err != nil {
 		return nil, err
 	}
-	seen := map[string]int{}
+	lineOf := map[string]int{}
 	for i, line := range strings.Split(string(saved), "\n") {
 		cells := strings.FieldsFunc(line, func(r rune) bool { return strings.ContainsRune(",; \t\r\"", r) })
+		number := i + 1
+		isHeader := number == 1 && len(cells) > 0 && strings.EqualFold(cells[0], "id")
 		switch {
-		case len(cells) == 0, i == 0 && strings.EqualFold(cells[0], "id"):
+		case len(cells) == 0, isHeader:
 			continue
 		case len(cells) < 2:
-			return nil, s.Usagef("%s:%d: each line needs an id and a date, such as acme-2026,2027-12-31", name, i+1)
-		case seen[cells[0]] != 0:
-			return nil, s.Usagef("%s:%d: contract %.80s is already on line %d", name, i+1, cells[0], seen[cells[0]])
+			return nil, s.Usagef("%s:%d: each line needs an id and a date, such as acme-2026,2027-12-31", name, number)
 		}
-		seen[cells[0]] = i + 1
-		list = append(list, renewal{i + 1, cells[0], cells[1], cells[2:]})
+		id := cells[0]
+		if lineOf[id] != 0 {
+			return nil, s.Usagef("%s:%d: contract %.80s is already on line %d", name, number, id, lineOf[id])
+		}
+		lineOf[id] = number
+		list = append(list, renewal{line: number, id: id, until: cells[1], products: cells[2:]})
 	}
 	if len(list) == 0 {
 		return nil, s.Usagef("%s: the list contains no contracts", name)
@@ -127,10 +124,12 @@ func readRenewals(s *command.Session, name string) (list []renewal, err error) {
 // renew returns the source and the signed document of the contract's next revision, with the extended dates.
 func (src contractSource) renew(request renewal, key crypto.Signer) (next contractSource, document string, err error) {
 	revision := src.contract.Revision
-	if before, _, err := readSignedFile(src.signedFile()); err != nil {
+	lastSigned, _, err := readSignedFile(src.signedFile())
+	if err != nil {
 		return next, "", err
-	} else if before != nil && before.ID == src.contract.ID {
-		revision = max(revision, before.Revision)
+	}
+	if lastSigned != nil && lastSigned.ID == src.contract.ID {
+		revision = max(revision, lastSigned.Revision)
 	}
 	extendsExpiry, products, err := request.datesToExtend(src.contract)
 	if err != nil {
@@ -148,7 +147,7 @@ func (src contractSource) renew(request renewal, key crypto.Signer) (next contra
 	for _, name := range products {
 		text = replaceUpdatesDate(text, name, request.until)
 	}
-	c, cluster, parseErr := parseContract(src.file, text)
+	c, clusterKey, parseErr := parseContract(src.file, text)
 	if parseErr != nil {
 		return next, "", parseErr
 	}
@@ -162,8 +161,8 @@ func (src contractSource) renew(request renewal, key crypto.Signer) (next contra
 				c.ID, name, humanize.FormatTime(previous))
 		}
 	}
-	document, err = signAndBind(c, cluster, key)
-	return contractSource{src.file, text, c, cluster}, document, err
+	document, err = signAndBind(c, clusterKey, key)
+	return contractSource{src.file, text, c, clusterKey}, document, err
 }
 
 // datesToExtend returns whether the renewal extends the contract's expiry, and the products whose updates it extends.
@@ -187,6 +186,7 @@ func (r renewal) datesToExtend(c *signed.Contract) (expiry bool, products []stri
 	case c.Expiry.Before(signed.Never) || len(updatable) == 0:
 		return true, endingAt(c.Expiry), nil
 	case len(endingAt(c.Updates[updatable[0]])) < len(updatable):
+		// The contract never expires, and its products' updates don't all end on the same date.
 		return false, nil, fmt.Errorf("the updates of contract %s expire on different dates; "+
 			"list the products after the date, such as %s,%s,%s", c.ID, c.ID, r.until, updatable[0])
 	}
@@ -198,6 +198,7 @@ var updatesField = regexp.MustCompile(`(?m)^updates:.*(?:\n(?:[ \t#}].*|\r)?$)*`
 
 // replaceUpdatesDate replaces the end of a product's updates in YAML text. Comments and formatting are kept.
 func replaceUpdatesDate(text []byte, product, until string) []byte {
+	// Match "PRODUCT: DATE" in block or flow style. Group 1 is everything before the date.
 	entry := regexp.MustCompile(`([\s{,]["']?` + regexp.QuoteMeta(product) + `["']?:\s+)[^\s,}#]+`)
 	return updatesField.ReplaceAllFunc(
 		text,
@@ -207,6 +208,7 @@ func replaceUpdatesDate(text []byte, product, until string) []byte {
 
 // replaceField replaces the value of a top-level field in YAML text. Comments and formatting are kept.
 func replaceField(text []byte, field, value string) []byte {
+	// Group 1 is "FIELD: ", and group 2 is any space or comment after the value.
 	line := regexp.MustCompile(`(?m)^(` + field + `:[ \t]*)[^ \t#\r\n][^#\r\n]*?([ \t]*(?:#.*)?\r?)$`)
 	return line.ReplaceAll(bytes.Clone(text), []byte("${1}"+value+"${2}"))
 }

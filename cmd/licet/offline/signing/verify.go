@@ -71,7 +71,7 @@ type borrowResult struct {
 }
 
 func runVerify(s *command.Session) error {
-	v, at, err := newVerifier(s)
+	verifier, at, err := newVerifier(s)
 	if err != nil {
 		return err
 	}
@@ -79,23 +79,23 @@ func runVerify(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	key, err := s.ExtractDocument("KEY", text, signed.LicenseKeyKind, signed.BorrowKind, signed.UsageKind)
+	document, err := s.ExtractDocument("KEY", text, signed.LicenseKeyKind, signed.BorrowKind, signed.UsageKind)
 	if err != nil {
 		return err
 	}
-	switch borrow := strings.HasPrefix(key, signed.BorrowKind+"."); {
-	case borrow && (v.User == "" || v.Client == ""):
+	switch isBorrowToken := strings.HasPrefix(document, signed.BorrowKind+"."); {
+	case isBorrowToken && (verifier.User == "" || verifier.Client == ""):
 		return s.Usagef("--user and --client are missing: a borrow token is for one user on one host or device")
-	case borrow:
-		return verifyBorrow(s, text, v, at)
+	case isBorrowToken:
+		return verifyBorrow(s, text, verifier, at)
 	case s.IsSet("user") || s.IsSet("client"):
 		return s.Usagef("--user and --client are only for borrow tokens")
-	case strings.HasPrefix(key, signed.UsageKind+"."):
-		return verifyUsage(s, text, v)
-	case key == "":
+	case strings.HasPrefix(document, signed.UsageKind+"."):
+		return verifyUsage(s, text, verifier)
+	case document == "":
 		return command.Failf(command.ExitRefused, "Ask the sender for a new copy.", "%s is empty", s.Args[0])
 	}
-	return verifyKey(s, text, v, at)
+	return verifyKey(s, text, verifier, at)
 }
 
 // newVerifier creates a verifier from the flags, and returns the time as of which it verifies.
@@ -146,58 +146,58 @@ func (noMark) Load() ([]byte, error) { return nil, nil }
 func (noMark) Store([]byte) error { return nil }
 
 func verifyBorrow(s *command.Session, token string, v *client.Verifier, at time.Time) error {
-	b, verifyErr := v.VerifyBorrow(token)
-	if b == nil {
+	borrow, verifyErr := v.VerifyBorrow(token)
+	if borrow == nil {
 		return command.Failf(command.ExitRefused, "Fetch the public keys with `licet cluster keys --out FILE`.",
 			"the borrow token is not genuine: %v", verifyErr)
 	}
-	result := borrowResult{Valid: verifyErr == nil, At: at, Borrow: b}
-	if g := b.Grant; g != nil {
-		result.UpdatesUntil = g.UpdatesUntil
-		result.Values = g.Values
+	result := borrowResult{Valid: verifyErr == nil, At: at, Borrow: borrow}
+	if grant := borrow.Grant; grant != nil {
+		result.UpdatesUntil = grant.UpdatesUntil
+		result.Values = grant.Values
 	}
 	err := s.PrintValue(result, func(p *command.Page) {
 		p.Fields(
 			"valid", fmt.Sprint(result.Valid),
-			"lease", humanize.FormatUint(b.Lease),
-			"pool", b.Pool,
-			"product", b.Product,
-			"user", b.User,
-			"client", b.Client,
-			"count", humanize.FormatUint(b.Count),
-			"cluster", b.Cluster,
-			"issued", humanize.FormatTime(b.Issued),
-			"expiry", humanize.FormatTime(b.Expiry),
+			"lease", humanize.FormatUint(borrow.Lease),
+			"pool", borrow.Pool,
+			"product", borrow.Product,
+			"user", borrow.User,
+			"client", borrow.Client,
+			"count", humanize.FormatUint(borrow.Count),
+			"cluster", borrow.Cluster,
+			"issued", humanize.FormatTime(borrow.Issued),
+			"expiry", humanize.FormatTime(borrow.Expiry),
 		)
 		if result.UpdatesUntil != nil {
-			p.Line("%s", noun.DescribeUpdates(b.Product, *result.UpdatesUntil))
+			p.Line("%s", noun.DescribeUpdates(borrow.Product, *result.UpdatesUntil))
 		}
-		for _, line := range noun.DescribeTerms(b.Product, &apiv1.Terms{Values: result.Values}) {
+		for _, line := range noun.DescribeTerms(borrow.Product, &apiv1.Terms{Values: result.Values}) {
 			p.Line("%s", line)
 		}
 	})
 	if err == nil && verifyErr != nil {
 		return command.Failf(command.ExitRefused, nextStep(verifyErr, "Borrow the seat again."), "lease %d: %s",
-			b.Lease, singleLine(verifyErr))
+			borrow.Lease, singleLine(verifyErr))
 	}
 	return err
 }
 
 func verifyKey(s *command.Session, key string, v *client.Verifier, at time.Time) error {
-	k, phase, verifyErr := v.VerifyLicenseKey(key)
-	if k == nil {
+	license, phase, verifyErr := v.VerifyLicenseKey(key)
+	if license == nil {
 		const next = "Fetch the instance's key with `licet instance key`, " +
 			"and the public keys with `licet cluster keys --out FILE`."
 		reason := signed.Explain(verifyErr.Error())
 		return command.Failf(command.ExitRefused, next, "the license key is not genuine: %s", reason)
 	}
-	result := licenseKeyResult{phase, at, k.Ends(), k}
+	result := licenseKeyResult{phase, at, license.Ends(), license}
 	if err := s.PrintValue(result, func(p *command.Page) { showLicenseKey(p, result) }); err != nil {
 		return err
 	}
 	if verifyErr != nil {
 		next := nextStep(verifyErr, "Ask the vendor for a contract revision with a later expiry.")
-		return command.Failf(command.ExitRefused, next, "instance %d: %s", k.Serial, singleLine(verifyErr))
+		return command.Failf(command.ExitRefused, next, "instance %d: %s", license.Serial, singleLine(verifyErr))
 	}
 	return nil
 }
@@ -224,20 +224,20 @@ func verificationTime(s *command.Session) (time.Time, error) {
 	return s.TimeFlag("at", false)
 }
 
-func showLicenseKey(p *command.Page, v licenseKeyResult) {
+func showLicenseKey(p *command.Page, key licenseKeyResult) {
 	p.Fields(
-		"state", string(v.State),
-		"instance", humanize.FormatUint(v.Serial),
-		"contract", v.Contract,
-		"cluster", v.Cluster,
-		"key revision", humanize.FormatUint(v.Revision),
-		"expiry", humanize.FormatTime(v.Expiry),
-		"grace", fmt.Sprintf("%d days", v.GraceDays),
-		"ends", humanize.FormatTime(v.Ends),
+		"state", string(key.State),
+		"instance", humanize.FormatUint(key.Serial),
+		"contract", key.Contract,
+		"cluster", key.Cluster,
+		"key revision", humanize.FormatUint(key.Revision),
+		"expiry", humanize.FormatTime(key.Expiry),
+		"grace", fmt.Sprintf("%d days", key.GraceDays),
+		"ends", humanize.FormatTime(key.Ends),
 	)
 	var rows [][]string
-	for _, area := range slices.Sorted(maps.Keys(v.Allocation)) {
-		rows = append(rows, []string{area, humanize.FormatUint(v.Allocation[area])})
+	for _, area := range slices.Sorted(maps.Keys(key.Allocation)) {
+		rows = append(rows, []string{area, humanize.FormatUint(key.Allocation[area])})
 	}
 	p.Line("")
 	p.Table([]string{"AREA", "ALLOCATION"}, rows)
