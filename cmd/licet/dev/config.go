@@ -91,16 +91,17 @@ func (d *localCluster) writeConfig(ctx context.Context, file string, defaults co
 // relocationReplacer replaces the directory and the ports in the text of an old configuration with the current ones.
 func (d *localCluster) relocationReplacer(old config.Config, dir string) *strings.Replacer {
 	var pairs []string
-	if before := filepath.Dir(old.TLS.CA); before == filepath.Dir(old.Node.DataDir) {
-		pairs = append(pairs, before+"/", dir+"/")
+	if oldDir := filepath.Dir(old.TLS.CA); oldDir == filepath.Dir(old.Node.DataDir) {
+		pairs = append(pairs, oldDir+"/", dir+"/")
 	}
 	if peers := old.Cluster.Peers; len(peers) > 0 {
-		before := &localCluster{basePort: d.basePort + peers[0].Port() - d.nodeAddress(0).Port()}
+		portShift := peers[0].Port() - d.nodeAddress(0).Port()
+		oldCluster := &localCluster{basePort: d.basePort + portShift}
 		for i := range devSites {
 			pairs = append(pairs,
-				before.httpAddress(i).String(), d.httpAddress(i).String(),
-				before.nodeAddress(i).String(), d.nodeAddress(i).String(),
-				before.gossipAddress(i).String(), d.gossipAddress(i).String())
+				oldCluster.httpAddress(i).String(), d.httpAddress(i).String(),
+				oldCluster.nodeAddress(i).String(), d.nodeAddress(i).String(),
+				oldCluster.gossipAddress(i).String(), d.gossipAddress(i).String())
 		}
 	}
 	return strings.NewReplacer(pairs...)

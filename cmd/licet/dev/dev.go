@@ -53,7 +53,7 @@ const (
 const (
 	nodePortOffset   = 100
 	gossipPortOffset = 200
-	maxBasePort      = 65535 - gossipPortOffset - 2
+	maxBasePort      = 65535 - gossipPortOffset - 2 // the third node's gossip port must be valid
 )
 
 // localCluster is a cluster of three nodes on this machine: real processes with data
@@ -117,10 +117,11 @@ func runDev(ctx context.Context, dir string, basePort int, out io.Writer) error 
 		return err
 	}
 	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
 	var running sync.WaitGroup
-	defer running.Wait()
-	defer cancel()
+	defer func() {
+		cancel() // stops the nodes
+		running.Wait()
+	}()
 	for i, site := range devSites {
 		process, err := d.startNode(ctx, site)
 		if err != nil {
@@ -255,23 +256,23 @@ func (d *localCluster) startNode(ctx context.Context, site string) (*exec.Cmd, e
 	}
 	defer func() { _ = logs.Close() }() // the node has a descriptor of its own
 	//nolint:gosec // G204: the program is this one itself.
-	c := exec.CommandContext(ctx, d.program, "server", "--config", d.path(site+".yaml"))
-	c.Stdout, c.Stderr = logs, logs
-	c.Cancel = func() error { return c.Process.Signal(os.Interrupt) }
-	c.WaitDelay = devStopTimeout
-	c.SysProcAttr = nodeProcessAttributes()
-	if err := c.Start(); err != nil {
+	cmd := exec.CommandContext(ctx, d.program, "server", "--config", d.path(site+".yaml"))
+	cmd.Stdout, cmd.Stderr = logs, logs
+	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) }
+	cmd.WaitDelay = devStopTimeout
+	cmd.SysProcAttr = nodeProcessAttributes()
+	if err := cmd.Start(); err != nil {
 		return nil, err
 	}
 	// The file only helps a user who wants to kill the node, so an error is ignored.
-	_ = command.Save(ctx, d.path(site+".pid"), fmt.Appendln(nil, c.Process.Pid), command.PublicMode)
-	return c, nil
+	_ = command.Save(ctx, d.path(site+".pid"), fmt.Appendln(nil, cmd.Process.Pid), command.PublicMode)
+	return cmd, nil
 }
 
 // reportExit waits for a node's process, and tells the user if it exits unexpectedly.
 func (d *localCluster) reportExit(ctx context.Context, site string, c *exec.Cmd) {
 	err := c.Wait()
-	_ = os.Remove(d.path(site + ".pid")) // a new process has written another by then, or none has
+	_ = os.Remove(d.path(site + ".pid")) // the file is only a convenience
 	if ctx.Err() != nil {
 		return
 	}
@@ -316,8 +317,8 @@ func (d *localCluster) waitReady(ctx context.Context) error {
 	return nil
 }
 
-// checkReady returns an error if a node is not ready, or doesn't know yet that the others are healthy. The first
-// commands that people try would show that.
+// checkReady returns an error if node i is not ready, or doesn't know yet that the other nodes are healthy. Without the
+// second check, the user's first `licet status` could show unhealthy nodes.
 func (d *localCluster) checkReady(ctx context.Context, i int) error {
 	node := d.configs[i]
 	c, err := client.New(client.Options{
@@ -331,9 +332,9 @@ func (d *localCluster) checkReady(ctx context.Context, i int) error {
 	if _, err := c.Ready(ctx); err != nil {
 		return err
 	}
-	a, err := c.Members(ctx)
+	answer, err := c.Members(ctx)
 	unhealthy := func(m apiv1.Member) bool { return !m.Healthy && slices.Contains(devSites, m.ID) }
-	if err == nil && slices.ContainsFunc(a.Value.Members, unhealthy) {
+	if err == nil && slices.ContainsFunc(answer.Value.Members, unhealthy) {
 		err = errors.New("not all nodes are healthy")
 	}
 	return err

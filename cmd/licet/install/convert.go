@@ -51,55 +51,57 @@ func runConvert(s *command.Session) error {
 	}
 	inst.isMember = true
 	// Load without environment variables, which must not end up in the new file.
-	former, err := loadAndCheckConfig(inst.configPath())
+	oldConfig, err := loadAndCheckConfig(inst.configPath())
 	if err != nil {
 		return command.Usagef("Run the command as root on a node, or specify its directory with --dir.",
 			"convert: %v", command.ShortenPathError(err))
 	}
-	contents, err := recovery.Collect(former)
+	contents, err := recovery.Collect(oldConfig)
 	if err != nil {
 		return command.Failf(command.ExitRefused, "Use `licet join` for a machine that is not a member.",
 			"convert: %v", command.ShortenPathError(err))
 	}
-	if err := inst.addCAKey(former, contents.Shared); err != nil {
+	if err := inst.addCAKey(oldConfig, contents.Shared); err != nil {
 		return err
 	}
 	// The recovery file is written before any change, so that a wrong name or password leaves nothing half done.
-	file := s.String("recovery-file")
-	c, err := inst.install(contents.Shared, func(c config.Config) error { return inst.saveRecoveryFile(c, file) })
+	recoveryFile := s.String("recovery-file")
+	saveRecoveryFile := func(staged config.Config) error { return inst.saveRecoveryFile(staged, recoveryFile) }
+	newConfig, err := inst.install(contents.Shared, saveRecoveryFile)
 	if err != nil {
 		return err
 	}
-	members, err := inst.startService(c)
+	members, err := inst.startService(newConfig)
 	if err != nil {
 		return err
 	}
+	started := members != nil
 	return s.PrintValue(map[string]any{
 		"cluster": contents.Cluster,
-		"node":    c.Node.ID,
+		"node":    newConfig.Node.ID,
 		"config":  inst.configPath(),
-		"started": members != nil,
+		"started": started,
 	}, func(p *command.Page) {
-		if members == nil {
+		if !started {
 			p.Line(
 				"Node %s is converted. Restart it, and wait for `licet cluster ready` before you convert the next node.",
-				c.Node.ID)
+				newConfig.Node.ID)
 		} else {
-			p.Line("Node %s is converted and ready again. Convert the next node, if there is one.", c.Node.ID)
+			p.Line("Node %s is converted and ready again. Convert the next node, if there is one.", newConfig.Node.ID)
 		}
-		printBackupHint(p, c)
-		if c.BackupDir() != former.BackupDir() {
-			p.Line("Any earlier backups stay in %s until you delete them.", former.BackupDir())
+		printBackupHint(p, newConfig)
+		if newConfig.BackupDir() != oldConfig.BackupDir() {
+			p.Line("Any earlier backups stay in %s until you delete them.", oldConfig.BackupDir())
 		}
-		if file != "" {
-			printRecoveryFileHint(p, file, contents.Cluster)
+		if recoveryFile != "" {
+			printRecoveryFileHint(p, recoveryFile, contents.Cluster)
 		}
 	})
 }
 
 // addCAKey adds the CA key to the shared files. The node keeps its peers, and all the names under
 // which clients reach it.
-func (inst *installer) addCAKey(former config.Config, shared config.Shared) error {
+func (inst *installer) addCAKey(oldConfig config.Config, shared config.Shared) error {
 	key, err := inst.ReadPEM("CA-KEY", inst.Args[0])
 	if err != nil {
 		return err
@@ -107,22 +109,23 @@ func (inst *installer) addCAKey(former config.Config, shared config.Shared) erro
 	if !transport.HasKey(shared.Files[server.AuthorityFile], key) {
 		return command.Usagef("Use the ca-key.pem that belongs to the nodes' ca.pem. "+
 			"If it is lost, first switch to a new CA, as described in docs/tls.md.",
-			"convert: CA-KEY is not the private key of the CA in %s. Nothing was changed.", former.TLS.CA)
+			"convert: CA-KEY is not the private key of the CA in %s. Nothing was changed.", oldConfig.TLS.CA)
 	}
-	if former.TLS.CaKey == "" {
+	if oldConfig.TLS.CaKey == "" {
 		shared.Files[server.AuthorityKeyFile] = key
 	}
 	if inst.settings["cluster.peers"] == nil {
-		inst.settings["cluster.peers"] = server.Addresses(former.Cluster.Peers)
+		inst.settings["cluster.peers"] = server.Addresses(oldConfig.Cluster.Peers)
 	}
-	if former.HTTP.Cert == "" && !former.APIUsesOwnCertificate() {
+	if oldConfig.HTTP.Cert == "" && !oldConfig.APIUsesOwnCertificate() {
 		// The node's clients, or a proxy in front of it, use plain HTTP.
 		inst.settings["http.insecure"] = []string{"true"}
 	}
-	if former.TLS.CaKey == "" && former.HTTP.Cert == former.TLS.Cert {
-		own := server.CertificateHosts(former)
-		shared.Settings["tls.hosts"] = slices.DeleteFunc(server.APIHosts(former.HTTP), func(host string) bool {
-			return slices.Contains(own, host)
+	if oldConfig.TLS.CaKey == "" && oldConfig.HTTP.Cert == oldConfig.TLS.Cert {
+		// The node will issue its own certificate, so tls.hosts must keep the additional hosts of the old one.
+		defaultHosts := server.CertificateHosts(oldConfig)
+		shared.Settings["tls.hosts"] = slices.DeleteFunc(server.APIHosts(oldConfig.HTTP), func(host string) bool {
+			return slices.Contains(defaultHosts, host)
 		})
 	}
 	return nil

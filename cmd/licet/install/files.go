@@ -46,7 +46,9 @@ func (inst *installer) install(shared config.Shared, prepare func(config.Config)
 	if err := prepare(c); err != nil {
 		return c, err
 	}
-	if err := errors.Join(inst.moveIntoPlace(stagingDir, files), inst.chownToServiceUser(inst.dir)); err != nil {
+	moveErr := inst.moveIntoPlace(stagingDir, files)
+	chownErr := inst.chownToServiceUser(inst.dir)
+	if err := errors.Join(moveErr, chownErr); err != nil {
 		return c, inst.writeFailure(err)
 	}
 	if !inst.isMember {
@@ -86,14 +88,16 @@ func (inst *installer) initDataDir(prepare func() error) error {
 	return err
 }
 
-// moveIntoPlace moves the files to their place. The configuration comes last, because the service starts
-// once it is there. A file with other contents is kept under another name: it may be the only copy
-// of a key.
+// moveIntoPlace moves the files from the staging directory to the node's directory. The configuration comes last,
+// because the service starts as soon as that file exists. An existing file with different contents is kept under
+// another name, because it may be the only copy of a key.
 func (inst *installer) moveIntoPlace(stagingDir string, files map[string][]byte) error {
 	names := slices.DeleteFunc(slices.Sorted(maps.Keys(files)), func(name string) bool { return name == configFile })
 	for _, name := range append(names, configFile) {
 		path := filepath.Join(inst.dir, name)
-		if old, err := os.ReadFile(path); err == nil && !bytes.Equal(old, files[name]) && name != joinTokenFile {
+		old, err := os.ReadFile(path)
+		differs := err == nil && !bytes.Equal(old, files[name])
+		if differs && name != joinTokenFile {
 			backup := path + time.Now().UTC().Format(".before-20060102T150405Z")
 			if err := os.Rename(path, backup); err != nil {
 				return err

@@ -10,8 +10,9 @@ import (
 
 const gossipPort = "7201"
 
-// chooseGossip opens the gossip port wherever the node port is open, provided that gossip is encrypted. Otherwise
-// gossip stays on the loopback address, which is the default.
+// chooseGossip sets the addresses for gossip, the protocol with which nodes discover each other. If gossip is
+// encrypted, it listens on the same interfaces as the node port. Otherwise it stays on the loopback address, which is
+// the default.
 func (inst *installer) chooseGossip(shared config.Shared) {
 	nodeListen := config.HostPort(inst.settings.Get("node.listen")).Host()
 	listen := config.HostPort(inst.settings.Get("gossip.listen"))
@@ -29,9 +30,11 @@ func (inst *installer) chooseGossip(shared config.Shared) {
 	if err != nil || isLoopback(host) {
 		return // loading the configuration reports a wrong address
 	}
-	// A former configuration may have the default, or an address from before --host.
+	// Keep the advertised address of an existing configuration, unless it is the loopback default or --host overrides
+	// it.
 	advertise := config.HostPort(inst.settings.Get("gossip.advertise"))
-	if advertise == "" || isLoopback(advertise.Host()) || inst.hasConfig && inst.IsSet("host") {
+	hostOverridden := inst.hasConfig && inst.IsSet("host")
+	if advertise == "" || isLoopback(advertise.Host()) || hostOverridden {
 		ip := inst.advertisedIP()
 		if ip == "" {
 			return
@@ -48,7 +51,7 @@ func (inst *installer) advertisedIP() string {
 	if isLoopback(host) {
 		return ""
 	}
-	// The name may not be registered yet, and Debian maps a machine's own name to 127.0.1.1.
+	// Fall back to a local address, because the name may not be in DNS yet, or may resolve to 127.0.1.1 as on Debian.
 	found, _ := net.DefaultResolver.LookupHost(inst.Ctx(), host)
 	return cmp.Or(preferIPv4(slices.DeleteFunc(found, isLoopback)), preferIPv4(localAddresses()))
 }

@@ -64,10 +64,10 @@ func runInit(s *command.Session) error {
 	if err := inst.stopService(); err != nil {
 		return err
 	}
-	var id string
+	var clusterID string
 	c, err := inst.install(shared, func(c config.Config) error {
 		return inst.initDataDir(func() (err error) {
-			id, err = createCluster(s, c, recovered)
+			clusterID, err = createCluster(s, c, recovered)
 			return err
 		})
 	})
@@ -82,7 +82,7 @@ func runInit(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	return inst.printCreated(c, id, join, members != nil)
+	return inst.printCreated(c, clusterID, join, members != nil)
 }
 
 func (inst *installer) printCreated(c config.Config, id string, join joinCommand, started bool) error {
@@ -120,7 +120,7 @@ func (inst *installer) printCreated(c config.Config, id string, join joinCommand
 }
 
 func printBackupHint(p *command.Page, c config.Config) {
-	if c.Backup.CopyDir+c.Backup.CopyCommand == "" {
+	if c.Backup.CopyDir == "" && c.Backup.CopyCommand == "" {
 		p.Line("Backups are written to %s. To copy them off the machine, set "+
 			"backup.copy_dir or backup.copy_command on a node.", c.BackupDir())
 	} else {
@@ -133,6 +133,7 @@ func authorityValidity() transport.Validity {
 	return transport.Validity{From: time.Now().Add(-transport.Leeway), For: caLifetime}
 }
 
+// newKey returns a random 256-bit key.
 func newKey() []byte {
 	key := make([]byte, 32)
 	_, _ = rand.Read(key) // it never fails

@@ -122,6 +122,7 @@ func (inst *installer) keepFormerSettings() error {
 	}
 	inst.settings = former.NodeSettings()
 	inst.hasConfig = true
+	// Drop the settings that the installation determines again.
 	for _, key := range []string{"tls.cert", "tls.key", "cluster.expect", "cluster.peers", "cluster.join_token_file"} {
 		delete(inst.settings, key)
 	}
@@ -216,7 +217,8 @@ func (inst *installer) setAddresses(section, scheme, host, defaultPort string) {
 		port = defaultPort
 	}
 	advertiseKey := section + ".advertise"
-	if inst.settings.Get(advertiseKey) == "" || inst.hasConfig && inst.IsSet("host") {
+	hostOverridden := inst.hasConfig && inst.IsSet("host")
+	if inst.settings.Get(advertiseKey) == "" || hostOverridden {
 		inst.settings[advertiseKey] = []string{scheme + net.JoinHostPort(host, port)}
 	}
 }
@@ -229,7 +231,7 @@ func (inst *installer) detectHost() (string, error) {
 		return "", inst.Usagef("this machine has no address that other machines could reach; specify one with --host")
 	}
 	if name, err := os.Hostname(); err == nil && strings.Contains(name, ".") {
-		found, _ := net.DefaultResolver.LookupHost(inst.Ctx(), name) // then the address will do
+		found, _ := net.DefaultResolver.LookupHost(inst.Ctx(), name) // after an error, an IP address is used
 		if slices.ContainsFunc(found, func(ip string) bool { return slices.Contains(addresses, ip) }) {
 			return strings.ToLower(name), nil
 		}
@@ -276,7 +278,7 @@ func (inst *installer) renderFiles(shared config.Shared) (map[string][]byte, err
 		}
 	}
 	if inst.settings.Get(server.MetricsTokenFile) != "" {
-		// The operator's own file may have the name that the cluster's token would get.
+		// This node has its own metrics token. Don't write the cluster's token, which could overwrite that file.
 		delete(shared.Files, server.MetricsTokenFile)
 	}
 	settings, files, err := shared.Unpack()

@@ -106,9 +106,10 @@ func withdrawInvitations(s *command.Session, c config.Config) error {
 	if s.IsSet("ttl") || s.IsSet("machines") {
 		return s.Usagef("--withdraw creates no join command, so it can't be combined with --ttl or --machines")
 	}
-	n, err := server.InvitationsOf(c).Withdraw(0)
+	n, err := server.InvitationsOf(c).Withdraw(0) // of any age
 	if err != nil {
-		return command.Failf(command.ExitInternal, "Run the command as root.", "invite: %v", command.ShortenPathError(err))
+		return command.Failf(command.ExitInternal, "Run the command as root.",
+			"invite: %v", command.ShortenPathError(err))
 	}
 	return s.PrintValue(map[string]int{"withdrawn": n}, func(p *command.Page) {
 		p.Line("Node %s has withdrawn %s. A join command that ends with another node's "+
@@ -132,8 +133,11 @@ func createJoinCommand(c config.Config, ttl time.Duration, machines uint64) (joi
 				"See docs/upgrade.md and docs/tls.md.",
 			"node %s can't invite other machines, because it does not have the CA key", c.Node.ID)
 	}
-	if list := server.InvitationsOf(c); err == nil {
-		err = errors.Join(list.Add(issued.ID(), machines), chownLike(c.Node.DataDir, string(list)))
+	if err == nil {
+		dir := server.InvitationsOf(c)
+		addErr := dir.Add(issued.ID(), machines)
+		chownErr := chownLike(c.Node.DataDir, string(dir))
+		err = errors.Join(addErr, chownErr)
 	}
 	return joinCommand{issued.Token(), expiry, machines}, err
 }

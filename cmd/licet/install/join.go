@@ -89,8 +89,8 @@ func runJoin(s *command.Session) error {
 			return
 		}
 		var names []string
-		for _, x := range members {
-			names = append(names, x.ID)
+		for _, member := range members {
+			names = append(names, member.ID)
 		}
 		p.Line("Node %s has joined cluster %s, which has %s: %s.",
 			c.Node.ID, welcome.Cluster, humanize.Plural(len(members), "member"), strings.Join(names, ", "))
@@ -104,8 +104,8 @@ func runJoin(s *command.Session) error {
 	})
 }
 
-// forgetAdmission resets an earlier join after which the other nodes never reached this one, so that it can join
-// again from its new address.
+// forgetAdmission undoes an earlier `licet join` that used an address which the other nodes could not reach. The node
+// can then join again with the correct address.
 func (inst *installer) forgetAdmission(config.Config) error {
 	if !inst.neverReached {
 		return nil
@@ -151,10 +151,10 @@ func fetchWelcome(ctx context.Context, invitation transport.Invitation, name str
 			"Check that the node is running, and that no firewall blocks its port. If the node is gone, "+inviteHint,
 			"no node responds at %s: %v. Nothing was changed.", address, err)
 	}
-	w := new(server.Welcome)
-	if err := json.Unmarshal(answer, w); err != nil || w.Files == nil {
+	welcome := new(server.Welcome)
+	if err := json.Unmarshal(answer, welcome); err != nil || welcome.Files == nil {
 		return nil, command.Failf(command.ExitInternal, "Install the cluster's version of licet on this machine.",
 			"the response from the node at %s can't be read", invitation.Address)
 	}
-	return w, nil
+	return welcome, nil
 }

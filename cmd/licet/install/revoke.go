@@ -95,13 +95,13 @@ func runRevokeNode(s *command.Session) error {
 	return r.begin()
 }
 
-// begin is the first phase of a revocation. It removes the node, and replaces every secret that can be replaced
-// without stopping programs.
+// begin is the first phase of a revocation. It removes the node, and replaces every secret that can be replaced without
+// stopping programs. Its progress is recorded in markers, which are API tokens with special names.
 func (r *revocation) begin() error {
-	// After an interruption, the secrets have to be replaced anyway.
-	resumes := r.lastMarker.Name == health.RevocationBegun && !r.isMember
-	if earlier := r.revokedAt(); !earlier.IsZero() && !resumes && !r.Bool("force") {
-		return r.reportAlreadyRevoked(earlier)
+	// An interrupted run must be completed, even if a node of this name was revoked before.
+	wasInterrupted := r.lastMarker.Name == health.RevocationBegun && !r.isMember
+	if revokedAt := r.revokedAt(); !revokedAt.IsZero() && !wasInterrupted && !r.Bool("force") {
+		return r.reportAlreadyRevoked(revokedAt)
 	}
 	// The order matters. Until the CA is replaced, an attacker can pose as a member and fetch keys. Until the tokens
 	// are replaced, they can export the signing key. So the signing key is rotated last.
@@ -113,7 +113,7 @@ func (r *revocation) begin() error {
 		r.removeNode,
 		r.replaceAuthority,
 		r.replaceTokenFiles,
-		markBegun,
+		markBegun, // again, to revoke any tokens that an attacker has created meanwhile
 		r.rotateKeys,
 		markDone,
 	)
@@ -141,7 +141,7 @@ func (r *revocation) reportAlreadyRevoked(at time.Time) error {
 	}
 	var p plan
 	if r.lastMarker.Name != health.RevocationFinished {
-		p = r.planToBegin(filter(r.tokens, r.isCompromised), r.signingKeys[1:])
+		p = r.planToBegin(filter(r.tokens, r.isCompromised), r.oldSigningKeys())
 	}
 	message := fmt.Sprintf("Node %s was already revoked at %s, so nothing was changed. %s",
 		r.node, humanize.FormatTime(at), forceHint)
@@ -159,10 +159,10 @@ func (r *revocation) runSteps(p plan, steps ...func() error) error {
 	if !p.DryRun {
 		for _, step := range steps {
 			if err := step(); err != nil {
-				f, _ := command.AsFailure(err)
+				failure, _ := command.AsFailure(err)
 				return &command.Failure{
 					Exit: command.ExitInternal, Code: string(apiv1.CodeRotationIncomplete), Cause: err,
-					Detail: "The command was interrupted, so some of the stolen secrets still work: " + f.Detail,
+					Detail: "The command was interrupted, so some of the stolen secrets still work: " + failure.Detail,
 					Next: "Run the same command again when `licet status --all` shows " +
 						"that the other members are healthy.",
 				}
@@ -188,8 +188,8 @@ func (r *revocation) removeNode() error {
 		return nil
 	}
 	return r.retryChange(func() error {
-		a, err := r.api.Status(r.Ctx())
-		if err == nil && a.Value.Leader == r.node {
+		status, err := r.api.Status(r.Ctx())
+		if err == nil && status.Value.Leader == r.node {
 			_, err = r.api.TransferLeadership(r.Ctx(), "")
 		}
 		if err == nil {
@@ -215,20 +215,20 @@ func (r *revocation) replaceAuthority() error {
 	}
 	// Clients look up a CA by its name, so the name must be unique.
 	name := "licet " + humanize.FormatTime(time.Now()) + " " + rand.Text()[:6]
-	next, err := certificates.Successor(name, authorityValidity())
+	newCA, err := certificates.Successor(name, authorityValidity())
 	if err != nil {
 		return err
 	}
 	for _, m := range r.members {
-		trusted := slices.Concat(r.authorities[m.ID], []byte("\n"), next.Certificate)
+		trusted := slices.Concat(r.authorities[m.ID], []byte("\n"), newCA.Certificate)
 		if _, err := r.sendSecrets(m, fileRequest(server.AuthorityFile, trusted)); err != nil {
 			return err
 		}
 	}
-	if err := r.broadcastSecrets(fileRequest(server.AuthorityKeyFile, next.Key)); err != nil {
+	if err := r.broadcastSecrets(fileRequest(server.AuthorityKeyFile, newCA.Key)); err != nil {
 		return err
 	}
-	return r.broadcastSecrets(fileRequest(server.AuthorityFile, next.Certificate))
+	return r.broadcastSecrets(fileRequest(server.AuthorityFile, newCA.Certificate))
 }
 
 func fileRequest(setting string, content []byte) *clusterpb.PutSecretsRequest {
@@ -358,7 +358,7 @@ func (r *revocation) finish() error {
 }
 
 func (r *revocation) retireKeys() error {
-	for _, key := range r.signingKeys[1:] {
+	for _, key := range r.oldSigningKeys() {
 		if _, err := r.api.RetireSigningKey(r.Ctx(), key); err != nil {
 			return err
 		}

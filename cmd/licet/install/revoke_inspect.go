@@ -37,6 +37,10 @@ type revocation struct {
 	hasInstances, hasWebhooks bool
 }
 
+// oldSigningKeys returns the signing keys that were replaced, but are not retired yet.
+func (r *revocation) oldSigningKeys() []string { return r.signingKeys[1:] }
+
+// replacesAuthority reports whether this run replaces the cluster's CA.
 func (r *revocation) replacesAuthority() bool {
 	return r.config.TLS.CaKey != "" && !r.Bool("keep-files")
 }
@@ -77,15 +81,18 @@ func (r *revocation) inspectCluster() (err error) {
 // findMembers lists the remaining members. It rejects an unknown node name, because after a typo the stolen node
 // would get the new secrets.
 func (r *revocation) findMembers() error {
-	a, err := r.api.Members(r.Ctx())
+	answer, err := r.api.Members(r.Ctx())
 	if err != nil {
 		return err
 	}
-	r.members = filter(a.Value.Members, func(m apiv1.Member) bool { return m.ID != r.node })
-	r.isMember = len(r.members) < len(a.Value.Members)
+	r.members = filter(answer.Value.Members, func(m apiv1.Member) bool { return m.ID != r.node })
+	r.isMember = len(r.members) < len(answer.Value.Members)
 	identity, err := cluster.DirectoryOf(r.config.Node.DataDir)
-	if err != nil || r.node == "" || r.isMember || slices.Contains(identity.Former, r.node) {
+	if err != nil {
 		return err
+	}
+	if r.node == "" || r.isMember || slices.Contains(identity.Former, r.node) {
+		return nil
 	}
 	return command.Failf(command.ExitRefused,
 		"Correct the name. If the machine is not one of these members, use --no-member instead of a name.",
@@ -98,13 +105,16 @@ func (r *revocation) findMembers() error {
 func (r *revocation) checkMembers() error {
 	r.authorities = map[string][]byte{}
 	for _, m := range r.members {
-		switch reply, err := r.sendSecrets(m, new(clusterpb.PutSecretsRequest)); {
+		// An empty request changes nothing, and only asks whether the member could replace its files.
+		reply, err := r.sendSecrets(m, new(clusterpb.PutSecretsRequest))
+		switch {
 		case err != nil:
 			return command.Failf(command.ExitRefused,
 				"Start that member with this version of licet. "+
 					"If you can't, run `licet cluster remove "+m.ID+"`, and let it join again afterwards.",
 				"%v. Nothing was changed.", strings.TrimSuffix(err.Error(), "."))
 		case r.Bool("keep-files"):
+			// No files will be replaced, so the member only has to respond.
 		case reply.Obstacle != "":
 			return command.Failf(command.ExitRefused,
 				"Fix this, or replace the files yourself and add --keep-files, as described in docs/stolen-node.md.",

@@ -33,25 +33,25 @@ func (list *sentences) addIf(applies bool, format string, args ...any) {
 	}
 }
 
-func (x plan) show(p *command.Page) {
-	first := "These changes were made:"
-	if x.DryRun {
-		first = "This is a dry run, and nothing was changed. Without --dry-run:"
+func (p plan) show(page *command.Page) {
+	changesTitle := "These changes were made:"
+	if p.DryRun {
+		changesTitle = "This is a dry run, and nothing was changed. Without --dry-run:"
 	}
 	for _, part := range []struct {
 		title string
 		lines sentences
 	}{
-		{first, x.Changes},
-		{"\nThese keep working until you run --finish, both for your programs and for an attacker:", x.StillValid},
-		{"\nPrograms may stop for these reasons:", x.Risks},
-		{"\nWhat you must do afterwards:", x.ToDo},
+		{changesTitle, p.Changes},
+		{"\nThese keep working until you run --finish, both for your programs and for an attacker:", p.StillValid},
+		{"\nPrograms may stop for these reasons:", p.Risks},
+		{"\nWhat you must do afterwards:", p.ToDo},
 	} {
 		if len(part.lines) > 0 {
-			p.Line("%s", part.title)
+			page.Line("%s", part.title)
 		}
 		for _, line := range part.lines {
-			p.Line("- %s", command.Sanitise(line))
+			page.Line("- %s", command.Sanitise(line))
 		}
 	}
 }
@@ -61,10 +61,10 @@ func (x plan) show(p *command.Page) {
 func (r *revocation) planToBegin(tokens []apiv1.Token, keys []string) (p plan) {
 	c := r.config
 	replacesFiles := !r.Bool("keep-files")
-	people := tokenList(
+	staffTokens := tokenList(
 		filter(tokens, func(t apiv1.Token) bool { return isStaffToken(t) && !health.IsRevocationMarker(t) }),
 	)
-	programs := tokenList(filter(tokens, func(t apiv1.Token) bool { return t.Person == "" && isProgramToken(t) }))
+	programTokens := tokenList(filter(tokens, func(t apiv1.Token) bool { return t.Person == "" && isProgramToken(t) }))
 	contracts := r.contractsBoundTo(keys)
 	clientsTrustCA := r.replacesAuthority() && c.APIUsesOwnCertificate()
 
@@ -73,11 +73,11 @@ func (r *revocation) planToBegin(tokens []apiv1.Token, keys []string) (p plan) {
 	p.Changes.addIf(r.replacesAuthority(),
 		"The members have a new CA, in %s. They reject certificates and join commands from the old CA.", c.TLS.CA)
 	p.Changes.addIf(replacesFiles, "The members have a new operator token, in %s.", c.Auth.OperatorTokenFile)
-	p.Changes.addIf(people != "",
-		"These tokens are revoked, because their secrets can be derived from a node's data: %s.", people)
+	p.Changes.addIf(staffTokens != "",
+		"These tokens are revoked, because their secrets can be derived from a node's data: %s.", staffTokens)
 	p.Changes.addIf(true, "Everybody is signed out of the console.")
 
-	p.StillValid.addIf(programs != "", "These tokens of desktops, jobs and applications: %s.", programs)
+	p.StillValid.addIf(programTokens != "", "These tokens of desktops, jobs and applications: %s.", programTokens)
 	p.StillValid.addIf(clientsTrustCA,
 		"The old CA, for clients that still trust it. An attacker can impersonate a server to those clients.")
 	p.StillValid.addIf(true,
@@ -88,8 +88,8 @@ func (r *revocation) planToBegin(tokens []apiv1.Token, keys []string) (p plan) {
 	p.ToDo.addIf(r.node != "" && len(r.members)%2 == 0,
 		"Install another node, because the cluster now has only %d. "+
 			"Do this first, so that new connection files include it.", len(r.members))
-	p.ToDo.addIf(people != "", "Give the owners of the revoked tokens new ones: `licet token create`.")
-	p.ToDo.addIf(programs != "", "Give the programs new tokens, and desktops a new connection file: "+
+	p.ToDo.addIf(staffTokens != "", "Give the owners of the revoked tokens new ones: `licet token create`.")
+	p.ToDo.addIf(programTokens != "", "Give the programs new tokens, and desktops a new connection file: "+
 		"`licet token create NAME --role client --pools LIST --connection FILE`, on a node.")
 	p.ToDo.addIf(clientsTrustCA,
 		"Replace every other copy of %s. Remove the old CA from any browser or operating system that trusts it.",
@@ -120,13 +120,13 @@ func (r *revocation) planToFinish(stolen []apiv1.Token) (p plan) {
 	used := joinNames(r.stillInUse(stolen), func(t apiv1.Token) string {
 		return fmt.Sprintf("%s (id %d, last used at about %s)", t.Name, t.ID, humanize.FormatTime(*t.Used))
 	})
-	contracts := r.contractsBoundTo(r.signingKeys[1:])
+	contracts := r.contractsBoundTo(r.oldSigningKeys())
 	p.Changes.addIf(len(stolen) > 0, "These tokens are revoked: %s.", tokenList(stolen))
 	p.Changes.addIf(len(r.signingKeys) > 1,
 		"The previous signing keys are retired: %s. "+
 			"The cluster rejects license keys and backups signed with them, and seats "+
 			"borrowed under them can't be returned early.",
-		strings.Join(r.signingKeys[1:], ", "))
+		strings.Join(r.oldSigningKeys(), ", "))
 	p.Changes.addIf(r.replacesAuthority() && r.config.APIUsesOwnCertificate(),
 		"Clients that trust only the old CA can no longer connect.")
 	p.Risks.addIf(used != "", "These old tokens may still be in use: %s.", used)
@@ -142,14 +142,14 @@ func (r *revocation) planToFinish(stolen []apiv1.Token) (p plan) {
 // stillInUse returns the old tokens that programs may depend on. As long as no program has used a new token, an old
 // one counts however long ago it was used, because the company may be closed for the holidays.
 func (r *revocation) stillInUse(stolen []apiv1.Token) []apiv1.Token {
-	replaced := slices.ContainsFunc(r.tokens, func(t apiv1.Token) bool {
+	newTokenWasUsed := slices.ContainsFunc(r.tokens, func(t apiv1.Token) bool {
 		return t.ID > r.lastMarker.ID && isProgramToken(t) && t.Used != nil
 	})
 	return filter(stolen, func(t apiv1.Token) bool {
 		if t.Used == nil || t.State != apiv1.TokenStateActive {
 			return false
 		}
-		return !replaced || t.Leases > 0 || time.Since(*t.Used) < recentUsePeriod
+		return !newTokenWasUsed || t.Leases > 0 || time.Since(*t.Used) < recentUsePeriod
 	})
 }
 

@@ -21,6 +21,8 @@ import (
 const (
 	startTimeout      = 2 * time.Minute
 	startPollInterval = 250 * time.Millisecond
+	// slowStartAfter is when the user is told that the start takes longer than usual.
+	slowStartAfter = 15 * time.Second
 )
 
 // systemctl runs a command on the package's service.
@@ -65,7 +67,7 @@ func (inst *installer) startService(c config.Config) ([]apiv1.Member, error) {
 	defer node.Close()
 	ctx, cancel := context.WithTimeout(inst.Ctx(), startTimeout)
 	defer cancel()
-	slowWarning := time.After(startTimeout / 8)
+	slowWarning := time.After(slowStartAfter)
 	reason := errors.New("it is not responding")
 	for {
 		members, err := checkFullMember(ctx, node, c)
@@ -95,7 +97,7 @@ func (inst *installer) startService(c config.Config) ([]apiv1.Member, error) {
 func newLocalClient(s *command.Session, local connection.File, timeout time.Duration) (*client.Client, error) {
 	s.IgnoreLogin()
 	fromFlags, _ := s.ClientOptions() // a connection file need not exist yet
-	o := client.Options{
+	options := client.Options{
 		Endpoints:   local.Endpoints,
 		CA:          local.Authority(),
 		Token:       local.Token,
@@ -103,10 +105,10 @@ func newLocalClient(s *command.Session, local connection.File, timeout time.Dura
 		Key:         fromFlags.Key,
 		Timeout:     timeout,
 	}
-	if o.CA == nil {
-		o.CA = fromFlags.CA
+	if options.CA == nil {
+		options.CA = fromFlags.CA
 	}
-	return client.New(o)
+	return client.New(options)
 }
 
 // checkFullMember returns the members if the node is ready and is a voter or a replica. Otherwise the error says what
@@ -115,15 +117,15 @@ func checkFullMember(ctx context.Context, node *client.Client, c config.Config) 
 	if _, err := node.Ready(ctx); err != nil {
 		return nil, err
 	}
-	a, err := node.Members(ctx)
+	answer, err := node.Members(ctx)
 	if err != nil {
 		return nil, err
 	}
-	isFullMember := func(x apiv1.Member) bool { return x.ID == c.Node.ID && (x.Voter || x.Replica) }
-	if !slices.ContainsFunc(a.Value.Members, isFullMember) {
+	isFullMember := func(m apiv1.Member) bool { return m.ID == c.Node.ID && (m.Voter || m.Replica) }
+	if !slices.ContainsFunc(answer.Value.Members, isFullMember) {
 		return nil, errors.New("it is not a voter yet")
 	}
-	return a.Value.Members, nil
+	return answer.Value.Members, nil
 }
 
 // writeConnectionFile writes a connection file with the operator's token beside the configuration, so that

@@ -157,7 +157,8 @@ func (s *site) start() {
 	ended := make(chan error)
 	go func() {
 		ended <- server.Process{
-			ReadConfig: read, Logs: s.t.Output(), Version: "test", Clock: s.clock, FirstBackupDelay: 100 * time.Millisecond,
+			ReadConfig: read, Logs: s.t.Output(), Version: "test", Clock: s.clock,
+			FirstBackupDelay: 100 * time.Millisecond,
 		}.Run(ctx, c)
 	}()
 	s.stop = func() {

@@ -52,7 +52,8 @@ func (s *screen) waitForQuitKey(stop context.CancelFunc) {
 	key := make([]byte, 1)
 	for {
 		n, err := s.keyboard.Read(key)
-		if err != nil || n == 1 && (key[0] == 'q' || key[0] == ctrlC) {
+		isQuitKey := n == 1 && (key[0] == 'q' || key[0] == ctrlC)
+		if err != nil || isQuitKey {
 			stop()
 			return
 		}
@@ -70,8 +71,10 @@ func (s *screen) close() {
 func (s *screen) draw(view, notes string, _ bool) error {
 	lines := strings.Split(strings.TrimRight(notes+view, "\n"), "\n")
 	rows := s.TerminalHeight()
-	if more := len(lines) - rows; more > 0 {
-		lines = append(lines[:rows-1:rows-1], fmt.Sprintf("... and %d more lines: the window is too small", more+1))
+	if len(lines) > rows {
+		shown := rows - 1 // the last row says how many lines are missing
+		notice := fmt.Sprintf("... and %d more lines: the window is too small", len(lines)-shown)
+		lines = append(lines[:shown], notice)
 	}
 	_, err := s.file.WriteString(screenHome + strings.Join(lines, clearLineEnd+"\r\n") + clearLineEnd + clearScreenEnd)
 	return err

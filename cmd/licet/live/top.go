@@ -78,7 +78,7 @@ func showOverview(s *command.Session) error {
 // readOverview fetches as much as fits into the given rows. Nodes and tickets get up to a quarter each, and pools get
 // the rest.
 func readOverview(s *command.Session, c *client.Client, rows int) (*overview, error) {
-	a, err := command.FetchAllPages(func(after string) (*client.Answer[apiv1.PoolList], error) {
+	answer, err := command.FetchAllPages(func(after string) (*client.Answer[apiv1.PoolList], error) {
 		return c.Pools(s.Ctx(), client.PoolPage{After: after, Limit: 1000}, client.Stale())
 	}, func(l *apiv1.PoolList) string { return l.Next })
 	if err != nil {
@@ -86,10 +86,10 @@ func readOverview(s *command.Session, c *client.Client, rows int) (*overview, er
 	}
 	o := &overview{
 		Members:    []apiv1.Member{},
-		Pools:      a.Value.Pools,
+		Pools:      answer.Value.Pools,
 		Tickets:    []apiv1.Ticket{},
-		totalPools: len(a.Value.Pools),
-		meta:       a.Meta,
+		totalPools: len(answer.Value.Pools),
+		meta:       answer.Meta,
 	}
 	slices.SortStableFunc(o.Pools, func(a, b apiv1.Pool) int {
 		return cmp.Or(
@@ -102,20 +102,20 @@ func readOverview(s *command.Session, c *client.Client, rows int) (*overview, er
 	if members, err := c.Members(s.Ctx()); err == nil {
 		o.Members = members.Value.Members
 	}
-	sideRows := rows / 4
+	smallTableRows := rows / 4
 	if rows < minRowsForAllTables {
-		sideRows = 0
+		smallTableRows = 0
 	}
 	for _, pool := range o.Pools {
 		o.totalWaiting += pool.Use.Waiting
-		if room := sideRows - len(o.Tickets); pool.Use.Waiting > 0 && room > 0 {
+		if room := smallTableRows - len(o.Tickets); pool.Use.Waiting > 0 && room > 0 {
 			if tickets, err := c.Tickets(s.Ctx(), pool.Definition.Name, 0, room, client.Stale()); err == nil {
 				o.addTickets(tickets.Value.Tickets)
 			}
 		}
 	}
 	poolRows := rows - headlineRows - tableOverhead
-	o.shownNodes = min(len(o.Members), sideRows)
+	o.shownNodes = min(len(o.Members), smallTableRows)
 	if o.shownNodes > 0 {
 		poolRows -= o.shownNodes + tableOverhead
 	}
@@ -127,7 +127,8 @@ func readOverview(s *command.Session, c *client.Client, rows int) (*overview, er
 	return o, nil
 }
 
-// addTickets shows and counts a ticket once, although one that named no pool is in several lists.
+// addTickets adds a pool's queued requests (tickets) to the overview. A request that named no pool waits in several
+// pools, so a duplicate is skipped and subtracted from the total.
 func (o *overview) addTickets(list []apiv1.Ticket) {
 	for _, t := range list {
 		if !slices.ContainsFunc(o.Tickets, func(shown apiv1.Ticket) bool { return shown.ID == t.ID }) {

@@ -43,7 +43,8 @@ type scrollingDisplay struct {
 
 func (d *scrollingDisplay) draw(view, notes string, failed bool) error {
 	changed := view != d.last
-	if notes != "" && (changed || failed && notes != d.lastFailure) {
+	newFailure := failed && notes != d.lastFailure
+	if notes != "" && (changed || newFailure) {
 		_, _ = io.WriteString(d.Err, notes) // a lost note is no reason to stop
 	}
 	d.lastFailure = ""
@@ -82,8 +83,8 @@ func RunOrWatch(s *command.Session, run func(*command.Session) error) error {
 // watch runs a verb repeatedly, until the context ends or somebody presses q, and returns the last view. If the
 // cluster stops responding, watch reports the error and keeps trying.
 //
-// It polls instead of waiting for a higher index, because a node counts a wait that times out as a failure (504),
-// which can alert its operators.
+// watch polls instead of using the API's blocking reads, because a node counts a blocking read that times out as a
+// failure (504), which can alert its operators.
 func watch(s *command.Session, interval time.Duration, run func(*command.Session) error) (last string, err error) {
 	ctx, stop := context.WithCancel(s.Ctx())
 	defer stop()

@@ -70,7 +70,8 @@ func runFlows(ctx context.Context, s *command.Session, c *oidc.Client) (oidc.Tok
 	if s.Bool("device") || browserCommand(s) == "" {
 		flow = deviceFlow
 	}
-	for attempt := (oidc.Attempt{}); ; {
+	var attempt oidc.Attempt
+	for {
 		attempt.Randomise()
 		tokens, err := flow(ctx, s, c, attempt)
 		next, retry := c.Retry(attempt, oidc.OAuthCode(err))

@@ -113,12 +113,13 @@ func loginFromArgs(s *command.Session) (*savedLogin, error) {
 	}
 	cert, _ := s.FlagOrEnv("client-cert", "LICET_CLIENT_CERT")
 	key, _ := s.FlagOrEnv("client-key", "LICET_CLIENT_KEY")
-	if cert != "" && key != "" {
-		login.ClientCert, err = filepath.Abs(cert)
+	if cert == "" || key == "" {
+		return login, nil
 	}
-	if cert != "" && key != "" && err == nil {
-		login.ClientKey, err = filepath.Abs(key)
+	if login.ClientCert, err = filepath.Abs(cert); err != nil {
+		return login, err
 	}
+	login.ClientKey, err = filepath.Abs(key)
 	return login, err
 }
 
@@ -158,9 +159,11 @@ func parseClusterArg(s *command.Session, argument string) (*savedLogin, error) {
 	return login, nil
 }
 
+// isFile reports whether an argument names an existing file, or has the extension of a connection file.
 func isFile(name string) bool {
 	info, err := os.Stat(name)
-	return err == nil && !info.IsDir() || strings.HasSuffix(name, ".licet")
+	exists := err == nil && !info.IsDir()
+	return exists || strings.HasSuffix(name, ".licet")
 }
 
 // findCredentials gets a token, unless a client certificate stands in for it.
@@ -195,7 +198,7 @@ func (login *savedLogin) findCredentials(s *command.Session) error {
 	return err
 }
 
-// fetchProvider returns a provider without an issuer if the cluster names none.
+// fetchProvider asks the cluster for its OpenID Connect provider. The issuer is empty if the cluster has none.
 func (login *savedLogin) fetchProvider(s *command.Session) (config apiv1.LoginProvider, err error) {
 	c, err := login.connect(s)
 	if err != nil {
@@ -219,18 +222,18 @@ func (login *savedLogin) connect(s *command.Session) (*client.Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	o := client.Options{Endpoints: login.Endpoints, Token: login.Token, CA: login.Authority(), Timeout: timeout}
-	o.Discover = true
-	o.MembersDir = connection.MembersDirectory(s.Getenv)
+	options := client.Options{Endpoints: login.Endpoints, Token: login.Token, CA: login.Authority(), Timeout: timeout}
+	options.Discover = true
+	options.MembersDir = connection.MembersDirectory(s.Getenv)
 	if login.ClientCert != "" {
 		var certErr, keyErr error
-		o.Certificate, certErr = s.ReadPEM("--client-cert", login.ClientCert)
-		o.Key, keyErr = s.ReadPEM("--client-key", login.ClientKey)
+		options.Certificate, certErr = s.ReadPEM("--client-cert", login.ClientCert)
+		options.Key, keyErr = s.ReadPEM("--client-key", login.ClientKey)
 		if err := cmp.Or(certErr, keyErr); err != nil {
 			return nil, err
 		}
 	}
-	c, err := client.New(o)
+	c, err := client.New(options)
 	if err != nil {
 		return nil, s.Usagef("%v", err)
 	}
@@ -244,16 +247,16 @@ func (login *savedLogin) fetchPrincipal(s *command.Session) (*apiv1.Principal, e
 		return nil, err
 	}
 	defer c.Close()
-	a, err := c.Principal(s.Ctx())
+	answer, err := c.Principal(s.Ctx())
 	if err == nil {
-		return &a.Value, nil
+		return &answer.Value, nil
 	}
 	if e, ok := errors.AsType[*client.Error](err); ok && e.Code == apiv1.CodeUnauthorized {
 		return nil, command.Usagef("Check that the credentials are for this cluster, or ask an operator for a token.",
 			"Nothing was saved. %s", e.Detail)
 	}
 	if client.CodeOf(err) == apiv1.CodeForbidden {
-		if _, denied := c.MySeats(s.Ctx()); denied == nil {
+		if _, seatsErr := c.MySeats(s.Ctx()); seatsErr == nil {
 			return nil, nil //nolint:nilnil // A person can manage their own seats without a role.
 		}
 	}
@@ -269,12 +272,13 @@ func runLogout(s *command.Session) error {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return command.ShortenPathError(err)
 	}
+	wasLoggedIn := err == nil
 	if err := login.revoke(s); err != nil {
 		s.Note("the refresh token was deleted, but not revoked. If somebody may have a copy, "+
 			"end your sessions at %s. Cause: %.300v", login.Provider.Issuer, err)
 	}
-	return s.PrintValue(map[string]bool{"logged_out": err == nil}, func(p *command.Page) {
-		if err == nil {
+	return s.PrintValue(map[string]bool{"logged_out": wasLoggedIn}, func(p *command.Page) {
+		if wasLoggedIn {
 			p.Line("Logged out.")
 		} else {
 			p.Line("You were not logged in.")

@@ -78,17 +78,17 @@ func (login *savedLogin) exchangeToken(ctx context.Context, s *command.Session, 
 	defer c.Close()
 	ctx, cancel := context.WithTimeout(ctx, refreshTimeout)
 	defer cancel()
-	a, err := c.CompleteLogin(ctx, apiv1.ProviderTokens{IDToken: tokens.ID, AccessToken: tokens.Access})
+	answer, err := c.CompleteLogin(ctx, apiv1.ProviderTokens{IDToken: tokens.ID, AccessToken: tokens.Access})
 	switch code := client.CodeOf(err); {
 	case code == apiv1.CodeRouteNotFound, code == apiv1.CodeUnauthorized:
-		// Earlier releases don't have the route. The next request reports a token that is invalid.
+		// Earlier releases don't have the route. If the token is invalid, the next request reports that.
 		return tokens.ID, nil
 	case err != nil:
 		return tokens.ID, err
-	case a.Value.Warning != "":
-		return a.Value.Token, errors.New(a.Value.Warning)
+	case answer.Value.Warning != "":
+		return answer.Value.Token, errors.New(answer.Value.Warning)
 	}
-	return a.Value.Token, nil
+	return answer.Value.Token, nil
 }
 
 func (login *savedLogin) checkIDToken(t oidc.Tokens) error {
@@ -120,13 +120,14 @@ func (login *savedLogin) refresh(ctx context.Context, s *command.Session) error 
 	}
 	// The old refresh token is used up, whatever happens next.
 	login.Provider.RefreshToken = tokens.Refresh
-	_ = login.save(ctx, login.Path) // the new token is of use to this command anyway
+	_ = login.save(ctx, login.Path) // if saving fails, this command can still use the new token
 	if err := login.checkIDToken(tokens); err != nil {
 		return err
 	}
 	token, err := login.exchangeToken(ctx, s, tokens)
 	if err != nil && oidc.IsLoginToken(login.Token) && !oidc.IsLoginToken(token) {
-		// The ID token alone would cost the user their role until it expires.
+		// The user had a token from the cluster, but the exchange returned only the provider's ID token. With the ID
+		// token, they would lack their role until the next refresh.
 		return command.Failf(command.ExitUnreachable, "Try again later.",
 			"your token has expired, and the cluster can't look up your role. %v", err)
 	}

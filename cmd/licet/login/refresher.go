@@ -86,9 +86,13 @@ func (r *refresher) startRefresh() <-chan struct{} {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	// The pause ends early if the user has just logged in again.
-	wanted := r.attemptDone == nil && (r.pauseIsOver() || r.hasNewerLogin())
+	mayStart := r.attemptDone == nil && (r.pauseIsOver() || r.hasNewerLogin())
+	if !mayStart {
+		return r.attemptDone
+	}
 	// The command waits for background tasks. If it exited during the attempt, it would lose the new refresh token.
-	if wanted && r.session.RunInBackground(r.attemptRefresh) {
+	started := r.session.RunInBackground(r.attemptRefresh)
+	if started {
 		r.attemptDone = make(chan struct{})
 	}
 	return r.attemptDone
@@ -110,6 +114,7 @@ func (r *refresher) attemptRefresh() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if next != nil {
+		// The new token works, even if it could not be saved.
 		r.login = next
 		err = nil
 	}
@@ -126,14 +131,14 @@ func (login *savedLogin) loadOrRefresh(s *command.Session) (*savedLogin, error) 
 	ctx := context.WithoutCancel(s.Ctx())
 	lockCtx, cancel := context.WithTimeout(ctx, refreshTimeout)
 	defer cancel()
-	l, err := lockLogin(lockCtx, login.Path)
+	lock, err := lockLogin(lockCtx, login.Path)
 	if errors.Is(err, context.DeadlineExceeded) {
 		return nil, login.unreachableError(err)
 	}
 	if err != nil {
 		return nil, loginNeededError("the saved login can't be refreshed: %v", err)
 	}
-	defer func() { _ = l.Close() }() // the lock ends with the process anyway
+	defer func() { _ = lock.Close() }() // the lock ends with the process anyway
 	stored, _ := loadLogin(s)
 	switch {
 	case !login.isSameAccount(stored):
@@ -155,9 +160,11 @@ func (login *savedLogin) isSameAccount(other *savedLogin) bool {
 		return false
 	}
 	a, b := login.Provider, other.Provider
+	if a.Session == b.Session {
+		return true
+	}
 	sameClient := a.Issuer == b.Issuer && a.ClientID == b.ClientID
-	return a.Session == b.Session ||
-		sameClient && unverifiedClaims(login.Token).Subject == unverifiedClaims(other.Token).Subject
+	return sameClient && unverifiedClaims(login.Token).Subject == unverifiedClaims(other.Token).Subject
 }
 
 // isReplacedBy reports whether other has a different, unexpired token for the same account.

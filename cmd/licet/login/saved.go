@@ -41,8 +41,8 @@ func loadLogin(s *command.Session) (*savedLogin, error) {
 	path, pathErr := loginPath(s)
 	text, err := os.ReadFile(path)
 	// sudo can leave HOME at a directory that this user can't enter.
-	if pathErr != nil || errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrPermission) ||
-		errors.Is(err, syscall.ENOTDIR) {
+	inaccessible := errors.Is(err, fs.ErrPermission) || errors.Is(err, syscall.ENOTDIR)
+	if pathErr != nil || errors.Is(err, fs.ErrNotExist) || inaccessible {
 		return nil, nil //nolint:nilnil,nilerr // There is no login.
 	}
 	login := new(savedLogin)
@@ -87,7 +87,7 @@ func removeLogin(s *command.Session, path string) (*savedLogin, error) {
 	if _, err := os.Lstat(path); err != nil {
 		return nil, err
 	}
-	// A refresh that is under way would save the login again, with another refresh token.
+	// Wait for a refresh in progress, which would otherwise save the login again after its removal.
 	if l, err := lockLogin(s.Ctx(), path); err == nil {
 		defer func() { _ = l.Close() }() // the lock ends with the process anyway
 	}

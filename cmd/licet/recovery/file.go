@@ -27,6 +27,7 @@ import (
 const (
 	blockType    = "LICET RECOVERY FILE V1"
 	saltBytes    = 16
+	keyBytes     = 32
 	pbkdf2Rounds = 600_000
 	maxBytes     = 16 << 20
 )
@@ -67,7 +68,7 @@ func (c *Contents) SigningKey(public ed25519.PublicKey) ed25519.PrivateKey {
 }
 
 func newCipher(password string, salt []byte) (cipher.AEAD, error) {
-	key, err := pbkdf2.Key(sha256.New, password, salt, pbkdf2Rounds, 32)
+	key, err := pbkdf2.Key(sha256.New, password, salt, pbkdf2Rounds, keyBytes)
 	if err != nil {
 		return nil, err
 	}

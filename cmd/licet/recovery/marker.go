@@ -41,8 +41,8 @@ func (c *Contents) WriteMarker(s *command.Session, dataDir string, at time.Time)
 	return s.Save(MarkerFile(dataDir), text, command.SecretMode)
 }
 
-// LastWritten returns when a recovery file was last written on this node, or zero. The file is outdated if the signing key,
-// the CA or the operator token has changed since.
+// LastWritten returns when a recovery file was last written on this node, or zero. The file is outdated if the signing
+// key, the CA or the operator token has changed since.
 func LastWritten(c config.Config) (written time.Time, outdated bool) {
 	var m marker
 	if text, err := os.ReadFile(MarkerFile(c.Node.DataDir)); err != nil || json.Unmarshal(text, &m) != nil {

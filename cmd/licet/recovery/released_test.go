@@ -73,7 +73,8 @@ func openReleased(t *testing.T, dir string, written time.Time) *Contents {
 		},
 	}
 	environ := []string{command.PasswordVariable + "=secret"}
-	if got := commandtest.CommandRunner(open.Command)(t, environ, "open", "--recovery-file", dir+"/recovery"); got.Code != 0 {
+	runOpen := commandtest.CommandRunner(open.Command)
+	if got := runOpen(t, environ, "open", "--recovery-file", dir+"/recovery"); got.Code != 0 {
 		t.Fatalf("opening the released recovery file: got %+v, want success", got)
 	}
 	then, _ := os.ReadFile(MarkerFile(dir))

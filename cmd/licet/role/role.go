@@ -72,10 +72,8 @@ func FromFlags(s *command.Session) (role roles.Role, scope roles.Scope, err erro
 	if err := roles.CheckRole(role, scope); err != nil {
 		// Each line of the error begins with a field's name. Turn those names into flags.
 		asFlags := strings.NewReplacer(
-			"\n",
-			"; --",
-			"site-operator needs one",
-			"site-operator needs one, or --customer",
+			"\n", "; --",
+			"site-operator needs one", "site-operator needs one, or --customer",
 		)
 		return "", scope, s.Usagef("--%s", asFlags.Replace(err.Error()))
 	}
@@ -85,10 +83,10 @@ func FromFlags(s *command.Session) (role roles.Role, scope roles.Scope, err erro
 // Encode encodes a role and its scope, such as "client?pool=cad". A client certificate carries this after
 // "licet-role:".
 func Encode(role roles.Role, scope roles.Scope) string {
-	q := url.Values{}
+	params := url.Values{}
 	set := func(name, value string) {
 		if value != "" {
-			q.Add(name, value)
+			params.Add(name, value)
 		}
 	}
 	set("site", scope.Site)
@@ -105,30 +103,30 @@ func Encode(role roles.Role, scope roles.Scope) string {
 	if scope.Instance != 0 {
 		set("instance", strconv.FormatUint(scope.Instance, 10))
 	}
-	if len(q) == 0 {
+	if len(params) == 0 {
 		return string(role)
 	}
-	return string(role) + "?" + q.Encode()
+	return string(role) + "?" + params.Encode()
 }
 
 // Parse is the inverse of Encode. It accepts only the exact form that Encode writes.
 func Parse(text string) (role roles.Role, scope roles.Scope, err error) {
 	name, query, _ := strings.Cut(text, "?")
-	q, err := url.ParseQuery(query)
+	params, err := url.ParseQuery(query)
 	if err != nil {
 		return "", scope, errors.New("its role is malformed")
 	}
 	scope = roles.Scope{
-		Site:     q.Get("site"),
-		User:     q.Get("user"),
-		Pools:    q["pool"],
-		Customer: q.Get("customer"),
-		Only:     q.Get("only"),
-		Names:    q.Has("names"),
-		Vendor:   q.Get("vendor"),
+		Site:     params.Get("site"),
+		User:     params.Get("user"),
+		Pools:    params["pool"],
+		Customer: params.Get("customer"),
+		Only:     params.Get("only"),
+		Names:    params.Has("names"),
+		Vendor:   params.Get("vendor"),
 	}
-	if q.Has("instance") {
-		if scope.Instance, err = strconv.ParseUint(q.Get("instance"), 10, 64); err != nil {
+	if params.Has("instance") {
+		if scope.Instance, err = strconv.ParseUint(params.Get("instance"), 10, 64); err != nil {
 			return "", scope, errors.New("its role is malformed")
 		}
 	}

@@ -22,9 +22,9 @@ func apiAuthority(c config.Config) []byte {
 	topmost := pair.Leaf
 	intermediates := x509.NewCertPool()
 	for _, der := range pair.Certificate[1:] {
-		if x, err := x509.ParseCertificate(der); err == nil {
-			topmost = x
-			intermediates.AddCert(x)
+		if issuer, err := x509.ParseCertificate(der); err == nil {
+			topmost = issuer
+			intermediates.AddCert(issuer)
 		}
 	}
 	chainsTo := func(roots *x509.CertPool) bool {
@@ -39,7 +39,10 @@ func apiAuthority(c config.Config) []byte {
 	}
 	// Don't pin a public CA's chain, which can change, or a leaf that an unknown CA has issued, which would be valid
 	// for this node only.
-	if chainsTo(nil) || topmost == pair.Leaf && !isSelfSigned(topmost) {
+	if trustedBySystem := chainsTo(nil); trustedBySystem {
+		return nil
+	}
+	if topmost == pair.Leaf && !isSelfSigned(topmost) {
 		return nil
 	}
 	return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: topmost.Raw})

@@ -13,20 +13,24 @@ import (
 
 // APICertificateExpiry returns the earliest expiry of the certificates in http.cert. It returns zero if the setting is
 // empty or the files can't be read; opening the API's port reports that error.
-func APICertificateExpiry(c config.HTTP) (ends time.Time) {
+func APICertificateExpiry(c config.HTTP) (earliest time.Time) {
 	if c.Cert == "" {
-		return ends
+		return earliest
 	}
 	pair, err := readKeyPair(c)
 	if err != nil {
-		return ends
+		return earliest
 	}
 	for _, der := range pair.Certificate {
-		if x, err := x509.ParseCertificate(der); err == nil && (ends.IsZero() || x.NotAfter.Before(ends)) {
-			ends = x.NotAfter
+		certificate, err := x509.ParseCertificate(der)
+		if err != nil {
+			continue
+		}
+		if earliest.IsZero() || certificate.NotAfter.Before(earliest) {
+			earliest = certificate.NotAfter
 		}
 	}
-	return ends
+	return earliest
 }
 
 // CheckAPIHost returns an error if clients would reject the API's certificate at the advertised or the public

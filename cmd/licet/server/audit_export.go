@@ -24,27 +24,28 @@ func startAuditExports(
 	ctx context.Context,
 	c config.Config,
 	log hclog.Logger,
-) (copies map[string]*export.Copier, stop func(), err error) {
-	copies = make(map[string]*export.Copier)
+) (copiers map[string]*export.Copier, stop func(), err error) {
+	copiers = make(map[string]*export.Copier)
 	if c.Audit.CopyFile != "" {
 		target := &export.FileTarget{Path: c.Audit.CopyFile, Node: c.Node.ID}
-		copies["file"] = newAuditCopier(c, "file", c.Audit.CopyFile, target, log)
+		copiers["file"] = newAuditCopier(c, "file", c.Audit.CopyFile, target, log)
 	}
 	if c.Audit.CopySyslog != "" {
 		receiver, err := newSyslog(c)
 		if err != nil {
 			return nil, nil, err
 		}
-		copies["syslog"] = newAuditCopier(c, "syslog", c.Audit.CopySyslog, receiver, log)
-		copies["syslog"].Folds = !c.Audit.CopySyslogHeartbeats
+		copiers["syslog"] = newAuditCopier(c, "syslog", c.Audit.CopySyslog, receiver, log)
+		// Leave out lease renewals (heartbeats) and repeated denials, unless the configuration asks for them.
+		copiers["syslog"].Folds = !c.Audit.CopySyslogHeartbeats
 	}
 	// The copiers must outlive ctx, because the node writes its last entries during shutdown.
 	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	var running sync.WaitGroup
-	for _, copier := range copies {
+	for _, copier := range copiers {
 		running.Go(func() { copier.Run(ctx) })
 	}
-	return copies, func() {
+	return copiers, func() {
 		cancel()
 		if !awaitCopies(&running) {
 			log.Warn("copying the audit trail did not finish before shutdown; it resumes at the next start")

@@ -43,7 +43,8 @@ type backupCopier struct {
 type lastCopy struct {
 	At time.Time `json:"at"`
 	// Job is a hash of the backup's identity and its destinations.
-	Job                string `json:"job"`
+	Job string `json:"job"`
+	// failure is the error of the last attempt, or "". failedJob is that attempt's hash.
 	failure, failedJob string
 	failedAt           time.Time
 }
@@ -72,14 +73,16 @@ func (c *backupCopier) copyIfDue(ctx context.Context, stored backup.Stored, now 
 	if stored.Path == "" || settings.CopyDir+settings.CopyCommand == "" {
 		return
 	}
-	job := fmt.Sprintf("%x",
-		sha256.Sum256(fmt.Appendln(nil, stored.Path, stored.Index, settings.CopyDir, settings.CopyCommand)))
+	identity := fmt.Appendln(nil, stored.Path, stored.Index, settings.CopyDir, settings.CopyCommand)
+	job := fmt.Sprintf("%x", sha256.Sum256(identity))
 	alreadyCopied := job == last.Job && last.failure == ""
 	failedRecently := job == last.failedJob && now().Sub(last.failedAt).Abs() < copyRetry
 	if alreadyCopied || failedRecently {
 		return
 	}
-	err := errors.Join(copyToDirectory(settings.CopyDir, stored), runCopyCommand(ctx, settings.CopyCommand, stored))
+	dirErr := copyToDirectory(settings.CopyDir, stored)
+	commandErr := runCopyCommand(ctx, settings.CopyCommand, stored)
+	err := errors.Join(dirErr, commandErr)
 	switch {
 	case ctx.Err() != nil:
 		return
@@ -104,21 +107,21 @@ func (c *backupCopier) copyIfDue(ctx context.Context, stored backup.Stored, now 
 
 // copyToDirectory copies a backup into dir, unless dir is empty. It verifies the copy under a temporary name before
 // it renames the copy and prunes older ones.
-func copyToDirectory(dir string, s backup.Stored) error {
+func copyToDirectory(dir string, stored backup.Stored) error {
 	if dir == "" {
 		return nil
 	}
-	temporary := filepath.Join(dir, "."+s.Cluster+"-"+s.Node+".copy")
+	temporary := filepath.Join(dir, "."+stored.Cluster+"-"+stored.Node+".copy")
 	defer func() { _ = os.Remove(temporary) }() // after the rename there is nothing to remove
 	_, err := os.Stat(dir)
 	if err == nil {
-		err = copyAndVerify(temporary, s.Path)
+		err = copyAndVerify(temporary, stored.Path)
 	}
 	if err == nil {
-		err = atomicfile.Rename(temporary, filepath.Join(dir, filepath.Base(s.Path)))
+		err = atomicfile.Rename(temporary, filepath.Join(dir, filepath.Base(stored.Path)))
 	}
 	if err == nil {
-		err = backup.Prune(dir, s.SameWriter)
+		err = backup.Prune(dir, stored.SameWriter)
 	}
 	if err != nil {
 		return fmt.Errorf("backup.copy_dir: %w", err)
@@ -128,23 +131,23 @@ func copyToDirectory(dir string, s backup.Stored) error {
 
 // copyAndVerify copies a file, and reads the copy back.
 func copyAndVerify(path, original string) (err error) {
-	from, err := os.Open(original)
+	source, err := os.Open(original)
 	if err != nil {
 		return err
 	}
-	defer func() { _ = from.Close() }() // it was only read
-	to, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE|os.O_TRUNC, 0o600)
+	defer func() { _ = source.Close() }() // it was only read
+	target, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE|os.O_TRUNC, 0o600)
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, to.Close()) }()
-	sent, arrived := sha256.New(), sha256.New()
-	size, err := io.Copy(io.MultiWriter(to, sent), from)
-	if err := errors.Join(err, to.Sync()); err != nil {
+	defer func() { err = errors.Join(err, target.Close()) }()
+	sourceHash, targetHash := sha256.New(), sha256.New()
+	size, err := io.Copy(io.MultiWriter(target, sourceHash), source)
+	if err := errors.Join(err, target.Sync()); err != nil {
 		return err
 	}
-	_, err = io.Copy(arrived, io.NewSectionReader(to, 0, size))
-	if err == nil && !bytes.Equal(sent.Sum(nil), arrived.Sum(nil)) {
+	_, err = io.Copy(targetHash, io.NewSectionReader(target, 0, size))
+	if err == nil && !bytes.Equal(sourceHash.Sum(nil), targetHash.Sum(nil)) {
 		return errors.New("the copy differs from the backup")
 	}
 	return err

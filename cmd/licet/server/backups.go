@@ -90,8 +90,10 @@ func (b *backupScheduler) start(ctx context.Context, node *cluster.Node, initial
 // stateGeneration changes with each event that makes earlier backups outdated: a restore, and a new or retired
 // signing key. Catching up from a snapshot counts too, because the node can't tell whether it has missed a restore.
 type stateGeneration struct {
+	// countedAt is the log index at which the state was last recounted, or loaded from a snapshot or a backup.
 	countedAt uint64
-	keys      string
+	// keys has the public signing keys, concatenated.
+	keys string
 }
 
 // run writes backups until ctx ends.
@@ -102,13 +104,13 @@ func (b *backupScheduler) run(ctx context.Context, node *cluster.Node, initialDe
 		if node.Ready() != nil {
 			continue
 		}
-		v := node.View()
+		view := node.View()
 		now := node.Wall()
 		last := *b.last.Load()
-		current := stateGeneration{v.CountedAt(), string(slices.Concat(v.SigningKeys()...))}
+		current := stateGeneration{view.CountedAt(), string(slices.Concat(view.SigningKeys()...))}
 		backedUp.keys = cmp.Or(backedUp.keys, current.keys)
 		if current.countedAt <= last.Index {
-			// The node has only replayed its log.
+			// The last backup already includes the loaded state, as when the node replays its log after a restart.
 			backedUp.countedAt = current.countedAt
 		}
 		// A time in the future comes from a clock that was wrong, and must not stop the backups.
@@ -116,11 +118,12 @@ func (b *backupScheduler) run(ctx context.Context, node *cluster.Node, initialDe
 		if last.failure != nil {
 			due = now.Sub(last.failedAt).Abs() >= min(backupRetry, b.config.Backup.Every)
 		}
-		if !due && current == backedUp || !canSign(node, v) {
+		needed := due || current != backedUp
+		if !needed || !canSign(node, view) {
 			continue
 		}
 		backedUp = current
-		stored, err := b.writeBackup(node, v, last.Bytes)
+		stored, err := b.writeBackup(node, view, last.Bytes)
 		if err != nil {
 			b.log.Error("no backup was written", "dir", b.config.BackupDir(), "reason", err)
 			last.failure = err
@@ -133,7 +136,8 @@ func (b *backupScheduler) run(ctx context.Context, node *cluster.Node, initialDe
 	}
 }
 
-// canSign is false for a moment on a node that has missed a rotation of the signing key.
+// canSign reports whether the node has the current signing key. A node that has missed a rotation lacks the key for a
+// moment.
 func canSign(node *cluster.Node, v *fsm.View) bool {
 	_, err := node.Sign(v, func(crypto.Signer) (string, error) { return "", nil })
 	return err == nil
@@ -144,31 +148,32 @@ func (b *backupScheduler) writeBackup(
 	node *cluster.Node,
 	v *fsm.View,
 	expectedBytes int64,
-) (s backup.Stored, err error) {
+) (stored backup.Stored, err error) {
 	dir := b.config.BackupDir()
 	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return s, err
+		return stored, err
 	}
-	if disk, err := cluster.DiskOf(dir); err == nil && disk.Free < uint64(max(0, expectedBytes))+minFreeBytes {
-		return s, fmt.Errorf("the disk has only %d MiB free", disk.Free>>20)
+	neededBytes := uint64(max(0, expectedBytes)) + minFreeBytes
+	if disk, err := cluster.DiskOf(dir); err == nil && disk.Free < neededBytes {
+		return stored, fmt.Errorf("the disk has only %d MiB free", disk.Free>>20)
 	}
 	// The name is fixed, so that crashes can't pile up half-written files.
 	temporary := filepath.Join(dir, "."+v.ClusterID()+"-"+node.ID())
 	defer func() { _ = os.Remove(temporary) }() // after the rename there is nothing to remove
 	if err := writeAndVerify(temporary, node, v); err != nil {
-		return s, err
+		return stored, err
 	}
-	if s, err = backup.Describe(temporary); err != nil {
-		return s, err
+	if stored, err = backup.Describe(temporary); err != nil {
+		return stored, err
 	}
-	s.Path = filepath.Join(dir, backup.Name(s.BackupHeader))
-	if err := atomicfile.Rename(temporary, s.Path); err != nil {
-		return s, err
+	stored.Path = filepath.Join(dir, backup.Name(stored.BackupHeader))
+	if err := atomicfile.Rename(temporary, stored.Path); err != nil {
+		return stored, err
 	}
-	if err := backup.Prune(dir, s.SameWriter); err != nil {
+	if err := backup.Prune(dir, stored.SameWriter); err != nil {
 		b.log.Warn("old backups were not deleted", "reason", err)
 	}
-	return s, nil
+	return stored, nil
 }
 
 func writeAndVerify(path string, node *cluster.Node, v *fsm.View) (err error) {

@@ -12,15 +12,15 @@ import (
 
 // newCourier creates the sender of this node's notifications. It doesn't connect to anything yet.
 func newCourier(c config.Config, version string) (*notify.Courier, error) {
-	o := notify.Options{Encode: api.EncodeNotice, Agent: "licet/" + version}
+	options := notify.Options{Encode: api.EncodeNotice, Agent: "licet/" + version}
 	var err error
-	if o.Authorities, err = readCertPool("webhooks.ca", c.Webhooks.CA); err != nil {
+	if options.Authorities, err = readCertPool("webhooks.ca", c.Webhooks.CA); err != nil {
 		return nil, err
 	}
 	if c.Mail.Server == "" {
-		return notify.New(o), nil
+		return notify.New(options), nil
 	}
-	m := &notify.Mail{
+	mail := &notify.Mail{
 		Host:     c.Mail.Server.Host(),
 		Port:     c.Mail.Server.Port(),
 		Security: c.Mail.Security,
@@ -28,29 +28,29 @@ func newCourier(c config.Config, version string) (*notify.Courier, error) {
 		From:     c.Mail.From,
 		Hello:    c.Mail.Hello,
 	}
-	if m.Authorities, err = readCertPool("mail.ca", c.Mail.CA); err != nil {
+	if mail.Authorities, err = readCertPool("mail.ca", c.Mail.CA); err != nil {
 		return nil, err
 	}
 	if c.Mail.OAuthTokenURL != "" {
-		m.OAuth = &notify.OAuth{
+		mail.OAuth = &notify.OAuth{
 			TokenURL: c.Mail.OAuthTokenURL,
 			ClientID: c.Mail.OAuthClientID,
 			Scope:    c.Mail.OAuthScope,
 		}
-		if m.OAuth.Secret, err = ReadSecret("mail.oauth_secret_file", c.Mail.OAuthSecretFile, 1); err != nil {
+		if mail.OAuth.Secret, err = ReadSecret("mail.oauth_secret_file", c.Mail.OAuthSecretFile, 1); err != nil {
 			return nil, err
 		}
 	}
 	if c.Mail.PasswordFile != "" {
-		if m.Password, err = readPassword("mail.password_file", c.Mail.PasswordFile); err != nil {
+		if mail.Password, err = readPassword("mail.password_file", c.Mail.PasswordFile); err != nil {
 			return nil, err
 		}
 	}
-	if err := m.Check(); err != nil {
+	if err := mail.Check(); err != nil {
 		return nil, fmt.Errorf("mail: %w", err)
 	}
-	o.Mail = m
-	return notify.New(o), nil
+	options.Mail = mail
+	return notify.New(options), nil
 }
 
 // readPassword reads a password file, and keeps trailing spaces, which may be part of the password. Errors name the

@@ -18,9 +18,11 @@ const (
 	createPollInterval = 50 * time.Millisecond
 )
 
-// CreateCluster runs the configured node just long enough to create a one-node cluster, and returns the cluster's id. The
-// node first spends discoveryTime looking for an existing cluster. `licet init` calls it.
-func (p Process) CreateCluster(ctx context.Context, c config.Config, discoveryTime time.Duration) (id string, err error) {
+// CreateCluster runs the configured node just long enough to create a one-node cluster, and returns the cluster's id.
+// The node first spends discoveryTime looking for an existing cluster. `licet init` calls it.
+func (p Process) CreateCluster(
+	ctx context.Context, c config.Config, discoveryTime time.Duration,
+) (id string, err error) {
 	log := hclog.NewNullLogger()
 	// Opening the API's port reveals a port conflict now, instead of when the service first starts.
 	listener, _, certificates, err := p.openAPI(ctx, c, metrics.New(), log)
@@ -37,7 +39,8 @@ func (p Process) CreateCluster(ctx context.Context, c config.Config, discoveryTi
 		return "", err
 	}
 	defer func() { err = errors.Join(err, node.Stop(context.WithoutCancel(ctx))) }()
-	for deadline := time.After(createTimeout); node.Ready() != nil; {
+	deadline := time.After(createTimeout)
+	for node.Ready() != nil {
 		select {
 		case <-time.After(createPollInterval):
 		case err := <-node.Failed():

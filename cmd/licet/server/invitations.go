@@ -69,12 +69,12 @@ func (dir Invitations) redeem(id, name string, welcome func() error) error {
 	}
 	limit, _ := strconv.Atoi(lines[0]) // a damaged file lets no new machine join
 	machines := lines[1:]
-	known := slices.Contains(machines, name)
-	if !known && len(machines) >= limit {
+	isRetry := slices.Contains(machines, name)
+	if !isRetry && len(machines) >= limit {
 		return fmt.Errorf("the token was already used by the maximum number of machines: %s",
 			strings.Join(machines, ", "))
 	}
-	if err := welcome(); err != nil || known {
+	if err := welcome(); err != nil || isRetry {
 		return err
 	}
 	// Without O_CREATE, an invitation that was withdrawn meanwhile stays withdrawn.

@@ -34,24 +34,26 @@ func listenHTTP(
 		return nil, nil, fmt.Errorf("http.listen: %w", err)
 	}
 	listener = limits.Listen(listener)
-	s := &apiTLS{files: c, nodeCerts: nodeCerts}
-	if s.isPlainHTTP() {
+	httpTLS := &apiTLS{files: c, nodeCerts: nodeCerts}
+	if httpTLS.isPlainHTTP() {
 		if c.Insecure {
 			log.Warn("the API uses plain HTTP: others on the network can read tokens and license keys", "listen",
 				c.Listen)
 		}
-		return listener, s, nil
+		return listener, httpTLS, nil
 	}
-	config, notAfter, err := s.loadConfig()
+	config, notAfter, err := httpTLS.loadConfig()
 	if err != nil {
 		return nil, nil, errors.Join(err, listener.Close())
 	}
 	// Start even with an expired certificate: clients will reject it, but the cluster still needs this node.
-	s.current.Store(&loadedTLS{config, notAfter})
+	httpTLS.current.Store(&loadedTLS{config, notAfter})
 	return tls.NewListener(listener, &tls.Config{
-		MinVersion:         tls.VersionTLS12,
-		GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) { return s.current.Load().config, nil },
-	}), s, nil
+		MinVersion: tls.VersionTLS12,
+		GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) {
+			return httpTLS.current.Load().config, nil
+		},
+	}), httpTLS, nil
 }
 
 // apiTLS holds the API's reloadable TLS configuration: its certificate, and the CAs for client certificates. A reload
@@ -89,13 +91,16 @@ func (s *apiTLS) Reload() error {
 	return nil
 }
 
-// NotAfter is when the certificate expires; zero if there is none.
+// NotAfter returns when the first of the API's certificates expires, or zero for plain HTTP.
 func (s *apiTLS) NotAfter() time.Time {
 	var notAfter time.Time
 	if current := s.current.Load(); current != nil {
 		notAfter = current.notAfter
 	}
-	if s.nodeCerts != nil && (notAfter.IsZero() || s.nodeCerts.NotAfter().Before(notAfter)) {
+	if s.nodeCerts == nil {
+		return notAfter
+	}
+	if notAfter.IsZero() || s.nodeCerts.NotAfter().Before(notAfter) {
 		return s.nodeCerts.NotAfter()
 	}
 	return notAfter

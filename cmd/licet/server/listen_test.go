@@ -25,7 +25,9 @@ import (
 // TestCertificateOfTheAPIReloads: connections in use go on with what they began with, new
 // ones get the new certificate, and a file that is broken changes nothing.
 // manyConnections is more than a test has.
-var manyConnections = api.Connections{MaxTotal: 1000, MaxPerAddress: 1000, Meter: metrics.New(), Log: hclog.NewNullLogger()}
+var manyConnections = api.Connections{
+	MaxTotal: 1000, MaxPerAddress: 1000, Meter: metrics.New(), Log: hclog.NewNullLogger(),
+}
 
 func TestCertificateOfTheAPIReloads(t *testing.T) {
 	t.Chdir(t.TempDir())
@@ -96,9 +98,13 @@ func TestCertificateOfTheAPIReloads(t *testing.T) {
 	}
 	expect("new")
 	for name, wreck := range map[string]func(){
-		"expired":       func() { install("late", transport.Validity{From: time.Now().Add(-2 * time.Hour), For: time.Hour}) },
-		"not valid yet": func() { install("early", transport.Validity{From: time.Now().Add(time.Hour), For: time.Hour}) },
-		"damaged":       func() { commandtest.WriteFile(t, "web.pem", "-----BEGIN") },
+		"expired": func() {
+			install("late", transport.Validity{From: time.Now().Add(-2 * time.Hour), For: time.Hour})
+		},
+		"not valid yet": func() {
+			install("early", transport.Validity{From: time.Now().Add(time.Hour), For: time.Hour})
+		},
+		"damaged": func() { commandtest.WriteFile(t, "web.pem", "-----BEGIN") },
 		"another's key": func() {
 			install("other", transport.Validity{For: time.Hour})
 			commandtest.WriteFile(t, "web-key.pem", "")

@@ -42,7 +42,7 @@ const (
 // limitMemory makes Go collect garbage before the process reaches the memory limit of its container or service. If the
 // operator has set GOMEMLIMIT, that value stays.
 func limitMemory(ctx context.Context, log hclog.Logger) {
-	// This comes first, because its blocks would count against the limit.
+	// askForHugePages briefly allocates a lot of memory, so it must run before the limit is set.
 	askForHugePages()
 	limit, err := memlimit.Set(memlimit.WithRatio(heapShare), memlimit.WithRefreshInterval(ctx, time.Minute))
 	if err != nil {

@@ -11,9 +11,13 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// The first hugeHeap bytes of the heap get huge pages, but no more than a quarter of the machine. They are advised in
-// small blocks, because Go clears all of a block that begins in memory which it has used before.
-const hugeHeap, hugeBlock = 1 << 30, 4 << 20
+const (
+	// hugeHeap is how many bytes of the heap get huge pages, up to a quarter of the machine's memory.
+	hugeHeap = 1 << 30
+	// hugeBlock is the size of each allocation in adviseHeap. It is small, because Go zeroes a whole allocation that
+	// begins in previously used memory, which would make the kernel commit all of its pages.
+	hugeBlock = 4 << 20
+)
 
 // askForHugePages requests transparent huge pages for the heap if the kernel grants them only through madvise, which
 // Go doesn't call. Huge pages save a busy node a tenth of its processor time or more.

@@ -89,9 +89,9 @@ func (n Node) SigningKeys(ctx context.Context) (apiv1.SigningKeyList, error) {
 	}
 	holders, err := n.SigningKeyHolders(ctx)
 	for _, h := range holders {
-		list.Members = append(list.Members, apiv1.SigningKeyHolder{
-			ID: h.ID, Answers: h.Answered, Current: len(list.Keys) > 0 && slices.Contains(h.Keys, list.Keys[0].ID),
-		})
+		hasCurrentKey := len(list.Keys) > 0 && slices.Contains(h.Keys, list.Keys[0].ID)
+		holder := apiv1.SigningKeyHolder{ID: h.ID, Answers: h.Answered, Current: hasCurrentKey}
+		list.Members = append(list.Members, holder)
 	}
 	return list, err
 }
@@ -99,10 +99,10 @@ func (n Node) SigningKeys(ctx context.Context) (apiv1.SigningKeyList, error) {
 // RotateSigningKey implements api.Node.
 func (n Node) RotateSigningKey(
 	ctx context.Context,
-	p roles.Principal,
+	caller roles.Principal,
 	requestID string,
 ) (apiv1.SigningKeyRotation, error) {
-	r, err := n.Node.RotateSigningKey(ctx, p, requestID)
+	r, err := n.Node.RotateSigningKey(ctx, caller, requestID)
 	return apiv1.SigningKeyRotation{Key: r.ID, Reached: r.Reached, Missed: missedMembers(r.Missed)}, err
 }
 
@@ -115,8 +115,8 @@ func missedMembers(missed map[string]string) (list []apiv1.MissedMember) {
 }
 
 // SignJoinToken implements api.Node.
-func (n Node) SignJoinToken(_ context.Context, id string, lasts time.Duration) (string, time.Time, error) {
-	return n.Node.SignJoinToken(id, lasts)
+func (n Node) SignJoinToken(_ context.Context, id string, ttl time.Duration) (string, time.Time, error) {
+	return n.Node.SignJoinToken(id, ttl)
 }
 
 // Leave implements api.Node.

@@ -61,23 +61,24 @@ func (n Node) Status(context.Context) apiv1.NodeStatus {
 	return status
 }
 
-// gracePeriodSites lists the sites that are in their partition grace period. It is nil if there are none.
+// gracePeriodSites lists the sites that are in their partition grace period. It is nil if there are none. In that
+// period, an isolated site keeps its seats. The API calls such a site "riding".
 func (n Node) gracePeriodSites() *[]apiv1.RidingSite {
 	sites, here := n.SitesInGracePeriod()
 	if len(sites) == 0 {
 		return nil
 	}
 	list := make([]apiv1.RidingSite, len(sites))
-	for i, x := range sites {
+	for i, site := range sites {
 		list[i] = apiv1.RidingSite{
-			Site:    x.Site,
-			Seats:   x.Seats,
-			Leases:  x.Leases,
-			Revoked: x.Revoked,
-			Until:   time.UnixMilli(x.UntilMs).UTC(),
+			Site:    site.Site,
+			Seats:   site.Seats,
+			Leases:  site.Leases,
+			Revoked: site.Revoked,
+			Until:   time.UnixMilli(site.UntilMs).UTC(),
 			Here:    here,
-			Gone:    x.Gone,
-			Running: x.Running,
+			Gone:    site.Gone,
+			Running: site.Running,
 		}
 	}
 	return &list
@@ -85,24 +86,24 @@ func (n Node) gracePeriodSites() *[]apiv1.RidingSite {
 
 // addVitals adds the disk space, the retention of the audit trail and the certificates' expiry.
 func (n Node) addVitals(status *apiv1.NodeStatus) {
-	v := n.Node.Vitals()
-	if v.Disk.Size > 0 {
-		status.Disk = &apiv1.DiskSpace{FreeBytes: v.Disk.Free, SizeBytes: v.Disk.Size}
+	vitals := n.Node.Vitals()
+	if vitals.Disk.Size > 0 {
+		status.Disk = &apiv1.DiskSpace{FreeBytes: vitals.Disk.Free, SizeBytes: vitals.Disk.Size}
 	}
-	if r := v.Reach; r != nil {
+	if retention := vitals.Reach; retention != nil {
 		status.History = &apiv1.HistoryReach{
-			ReachDays:  uint64(r.Expected.Hours() / 24),
-			WantedDays: uint64(r.Wanted.Hours() / 24),
+			ReachDays:  uint64(retention.Expected.Hours() / 24),
+			WantedDays: uint64(retention.Wanted.Hours() / 24),
 		}
-		status.History.KeepsRenewals = !r.Folds
-		if !r.Since.IsZero() {
-			status.History.Since = &r.Since
+		status.History.KeepsRenewals = !retention.Folds
+		if !retention.Since.IsZero() {
+			status.History.Since = &retention.Since
 		}
 	}
-	ends := v.CertificateEnds.UTC()
-	status.CertificateEnds = &ends
-	if ends := n.apiCertificateExpiry().UTC(); !ends.IsZero() {
-		status.HTTPCertificateEnds = &ends
+	expiry := vitals.CertificateEnds.UTC()
+	status.CertificateEnds = &expiry
+	if expiry := n.apiCertificateExpiry().UTC(); !expiry.IsZero() {
+		status.HTTPCertificateEnds = &expiry
 	}
 }
 
@@ -111,13 +112,13 @@ func clockStatus(s cluster.ClockStatus) *apiv1.ClockStatus {
 	if s.Others == nil {
 		return nil
 	}
-	node, ahead := s.Worst()
+	worstNode, worstOffset := s.Worst()
 	c := &apiv1.ClockStatus{
 		Believed: s.Fault == nil,
 		LimitMs:  s.Limit.Milliseconds(),
 		AgeMs:    s.Age.Milliseconds(),
-		Worst:    node,
-		WorstMs:  ahead.Milliseconds(),
+		Worst:    worstNode,
+		WorstMs:  worstOffset.Milliseconds(),
 	}
 	if s.Fault != nil {
 		c.Reason = s.Fault.Error()
@@ -150,7 +151,9 @@ func (n Node) Members(ctx context.Context) (apiv1.MemberList, error) {
 	}
 	list := apiv1.MemberList{Members: []apiv1.Member{}}
 	for _, m := range members {
-		keepsUp := m.Leader || m.Contact >= 0 && m.Contact < unhealthyAfter
+		recentContact := m.Contact >= 0 && m.Contact < unhealthyAfter
+		keepsUp := m.Leader || recentContact
+		healthyFromHere := m.Reachable && !m.Differs && keepsUp
 		member := apiv1.Member{
 			ID:         m.ID,
 			Address:    m.Address,
@@ -160,7 +163,7 @@ func (n Node) Members(ctx context.Context) (apiv1.MemberList, error) {
 			Voter:      m.Voter,
 			Replica:    m.Replica,
 			Leader:     m.Leader,
-			Healthy:    m.Reachable && !m.Differs && keepsUp || m.HealthyElsewhere,
+			Healthy:    healthyFromHere || m.HealthyElsewhere,
 			Miscounted: strings.Join(m.Miscounted, ", "),
 		}
 		if m.Leader {
@@ -191,21 +194,19 @@ func addMaintenanceStatus(member *apiv1.Member, m cluster.Member) {
 	member.CertificateEnds = optional(m.CertificateEnds)
 	if s := m.Safeguards; s != nil {
 		member.Safeguards = &apiv1.Safeguards{
-			Backup:             optional(s.Backup),
-			BackupEverySeconds: uint64(s.BackupEvery.Seconds()),
-			BackupFault:        s.BackupFault,
-			Copies:             s.Copies,
-			Copy:               optional(s.Copy),
-			CopyFault:          s.CopyFault,
-			RecoveryFile: optional(
-				s.RecoveryFile,
-			),
+			Backup:               optional(s.Backup),
+			BackupEverySeconds:   uint64(s.BackupEvery.Seconds()),
+			BackupFault:          s.BackupFault,
+			Copies:               s.Copies,
+			Copy:                 optional(s.Copy),
+			CopyFault:            s.CopyFault,
+			RecoveryFile:         optional(s.RecoveryFile),
 			RecoveryFileOutdated: s.RecoveryFileOutdated,
 			HasAuthority:         s.HasAuthority,
 		}
 	}
-	if row := m.Links; row != nil {
-		member.Links = &apiv1.MemberLinks{Reaches: row.Reaches, Unreachable: row.Unreachable}
+	if links := m.Links; links != nil {
+		member.Links = &apiv1.MemberLinks{Reaches: links.Reaches, Unreachable: links.Unreachable}
 	}
 	if g := m.Gossip; g != nil {
 		member.Gossip = &apiv1.MemberGossip{Address: g.Address, NoTCP: g.NoTcp, NoUDP: g.NoUdp}

@@ -43,7 +43,7 @@ func withIssuer(o api.Options, i *oidc.Issuer) api.Options {
 
 // issuerOptions converts the oidc settings. It reads the files that they refer to, and parses the role mappings.
 func issuerOptions(c config.OIDC) (oidc.Options, error) {
-	o := oidc.Options{
+	options := oidc.Options{
 		Name:        c.Issuer,
 		Audience:    c.Audience,
 		LoginClient: c.LoginClientID,
@@ -52,21 +52,21 @@ func issuerOptions(c config.OIDC) (oidc.Options, error) {
 	}
 	var err error
 	if c.ClientSecretFile != "" {
-		if o.Secret, err = ReadSecret("oidc.client_secret_file", c.ClientSecretFile, 1); err != nil {
-			return o, err
+		if options.Secret, err = ReadSecret("oidc.client_secret_file", c.ClientSecretFile, 1); err != nil {
+			return options, err
 		}
 	}
-	if o.Authorities, err = readCertPool("oidc.ca", c.CA); err != nil {
-		return o, err
+	if options.Authorities, err = readCertPool("oidc.ca", c.CA); err != nil {
+		return options, err
 	}
 	for _, text := range c.Roles {
-		r, err := parseRoleMapping(text)
+		mapping, err := parseRoleMapping(text)
 		if err != nil {
-			return o, fmt.Errorf("oidc.roles: %q: %w", text, err)
+			return options, fmt.Errorf("oidc.roles: %q: %w", text, err)
 		}
-		o.Roles = append(o.Roles, r)
+		options.Roles = append(options.Roles, mapping)
 	}
-	return o, nil
+	return options, nil
 }
 
 // parseRoleMapping parses an entry of oidc.roles, which has the form "ROLE[?SCOPE] GROUP". SCOPE is a URL query as in
@@ -74,21 +74,23 @@ func issuerOptions(c config.OIDC) (oidc.Options, error) {
 func parseRoleMapping(text string) (oidc.Role, error) {
 	access, group, _ := strings.Cut(text, " ")
 	name, query, _ := strings.Cut(access, "?")
-	q, err := url.ParseQuery(query)
+	params, err := url.ParseQuery(query)
 	if err != nil {
 		return oidc.Role{}, errors.New("the scope is malformed; join site=, instance=, pool=, " +
 			"user= and user_claim= with &")
 	}
-	claims := q["user_claim"]
-	q.Del("user_claim")
-	if len(q) > 0 {
-		name += "?" + q.Encode()
+	claims := params["user_claim"]
+	params.Del("user_claim")
+	if len(params) > 0 {
+		name += "?" + params.Encode()
 	}
 	role, scope, err := role.Parse(name)
-	switch {
-	case err != nil:
+	if err != nil {
 		return oidc.Role{}, err
-	case len(claims) > 1, len(claims) == 1 && (claims[0] == "" || role != roles.Client || scope.User != ""):
+	}
+	hasOneClaim := len(claims) == 1 && claims[0] != ""
+	claimIsValid := hasOneClaim && role == roles.Client && scope.User == ""
+	if len(claims) > 0 && !claimIsValid {
 		return oidc.Role{}, errors.New("user_claim= takes exactly one claim, is only for the role client, and can't " +
 			"be combined with user=")
 	}

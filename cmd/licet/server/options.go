@@ -17,7 +17,7 @@ import (
 
 // nodeOptions converts the configuration to the cluster's options, and reads the keys and tokens that it refers to.
 func nodeOptions(c config.Config, log hclog.Logger) (cluster.Options, error) {
-	o := cluster.Options{
+	options := cluster.Options{
 		ID:                c.Node.ID,
 		Site:              c.Node.Site,
 		DataDir:           c.Node.DataDir,
@@ -50,32 +50,32 @@ func nodeOptions(c config.Config, log hclog.Logger) (cluster.Options, error) {
 	for _, file := range c.Cluster.VendorKeys {
 		key, err := readPublicKey(file)
 		if err != nil {
-			return o, fmt.Errorf("cluster.vendor_keys: %w", err)
+			return options, fmt.Errorf("cluster.vendor_keys: %w", err)
 		}
-		o.VendorKeys = append(o.VendorKeys, key)
+		options.VendorKeys = append(options.VendorKeys, key)
 	}
 	if c.Cluster.JoinTokenFile != "" {
 		var err error
-		if o.JoinToken, err = ReadSecret("cluster.join_token_file", c.Cluster.JoinTokenFile, 1); err != nil {
-			return o, err
+		if options.JoinToken, err = ReadSecret("cluster.join_token_file", c.Cluster.JoinTokenFile, 1); err != nil {
+			return options, err
 		}
-		if o.JoinToken, err = signed.Received(o.JoinToken, signed.JoinTokenKind); err != nil {
-			return o, fmt.Errorf("cluster.join_token_file: %w", err)
+		if options.JoinToken, err = signed.Received(options.JoinToken, signed.JoinTokenKind); err != nil {
+			return options, fmt.Errorf("cluster.join_token_file: %w", err)
 		}
 	}
 	if c.Gossip.KeyFile != "" {
 		encoded, err := ReadSecret("gossip.key_file", c.Gossip.KeyFile, 1)
 		if err != nil {
-			return o, err
+			return options, err
 		}
-		if o.Gossip.Key, err = base64.StdEncoding.DecodeString(encoded); err != nil {
-			return o, fmt.Errorf("gossip.key_file: the file is not valid base64")
+		if options.Gossip.Key, err = base64.StdEncoding.DecodeString(encoded); err != nil {
+			return options, fmt.Errorf("gossip.key_file: the file is not valid base64")
 		}
-		if n := len(o.Gossip.Key); n != 16 && n != 24 && n != 32 {
-			return o, fmt.Errorf("gossip.key_file: the key has %d bytes, but must have 16, 24 or 32", n)
+		if n := len(options.Gossip.Key); n != 16 && n != 24 && n != 32 {
+			return options, fmt.Errorf("gossip.key_file: the key has %d bytes, but must have 16, 24 or 32", n)
 		}
 	}
-	return o, nil
+	return options, nil
 }
 
 // Addresses converts configured addresses to strings.

@@ -51,7 +51,7 @@ func (p Process) wallClock() func() time.Time {
 
 // Run runs a node until ctx ends, the node leaves its cluster, or it fails.
 func (p Process) Run(ctx context.Context, c config.Config) error {
-	recordExit(c, nil)
+	recordExit(c, nil) // clear the failure of an earlier run
 	err := p.run(ctx, c)
 	recordExit(c, err)
 	return err
@@ -170,8 +170,8 @@ func serveUntilStopped(
 	return err
 }
 
-// acceptConnections serves a listener until it is closed, and then closes the connections that have brought no request.
-// Shutdown would wait five seconds for those, although it answers nothing that they send.
+// acceptConnections serves a listener until it is closed, and then closes the connections that have not sent a request
+// yet. http.Server.Shutdown would wait five seconds for such connections, without serving them.
 func acceptConnections(server *http.Server, listener net.Listener) error {
 	var mu sync.Mutex
 	unused := map[net.Conn]bool{}
@@ -211,6 +211,7 @@ func (p Process) startNode(
 	if err != nil {
 		return nil, fmt.Errorf("node.listen: open node port: %w", err)
 	}
+	// Under `licet dev`, traffic between nodes goes through a link that can simulate a partition.
 	logPartition := func(state string) {
 		event := "simulated network partition ended"
 		if state == line.Cut {
@@ -218,9 +219,9 @@ func (p Process) startNode(
 		}
 		log.Warn(event, "file", line.File(c.Node.DataDir))
 	}
-	if l := line.Watch(ctx, c.Node.DataDir, logPartition); l != nil {
-		listener = l.Listener(listener)
-		options.Dial = l.Dial
+	if link := line.Watch(ctx, c.Node.DataDir, logPartition); link != nil {
+		listener = link.Listener(listener)
+		options.Dial = link.Dial
 	}
 	var started atomic.Pointer[cluster.Node]
 	port := transport.NewPort(listener, transport.Options{
@@ -264,8 +265,12 @@ func (p Process) openAPI(
 // earliestExpiry returns when the first of the certificates expires.
 func earliestExpiry(certificates []reloadable) (first time.Time) {
 	for _, r := range certificates {
-		if ends := r.source.NotAfter(); first.IsZero() || !ends.IsZero() && ends.Before(first) {
-			first = ends
+		expiry := r.source.NotAfter()
+		if expiry.IsZero() {
+			continue
+		}
+		if first.IsZero() || expiry.Before(first) {
+			first = expiry
 		}
 	}
 	return first

@@ -50,31 +50,31 @@ func watchedFiles(c config.Config) []string {
 func startReloading(
 	log hclog.Logger,
 	files []string,
-	certificates []reloadable,
+	credentials []reloadable,
 	configuration reloadable,
 ) (stop func()) {
 	hangups := make(chan os.Signal, 1)
 	signal.Notify(hangups, syscall.SIGHUP)
 	done := make(chan struct{})
-	loaded := fingerprint(files)
-	load := func(all []reloadable) {
-		loaded = fingerprint(files)
-		for _, r := range all {
+	loadedHash := fingerprint(files)
+	load := func(sources []reloadable) {
+		loadedHash = fingerprint(files)
+		for _, r := range sources {
 			r.reloadAndLog(log)
 		}
 	}
 	go func() {
-		seen := loaded
+		currentHash := loadedHash
 		for {
 			select {
 			case <-hangups:
-				load(append(slices.Clone(certificates), configuration))
+				load(append(slices.Clone(credentials), configuration))
 			case <-time.After(filePollInterval):
 				// A certificate and its key are replaced one after the other, so wait until two polls agree.
-				before := seen
-				seen = fingerprint(files)
-				if seen == before && seen != loaded {
-					load(certificates)
+				previousHash := currentHash
+				currentHash = fingerprint(files)
+				if currentHash == previousHash && currentHash != loadedHash {
+					load(credentials)
 				}
 			case <-done:
 				return
@@ -98,7 +98,8 @@ func fingerprint(files []string) string {
 }
 
 func (r reloadable) reloadAndLog(log hclog.Logger) {
-	switch err := r.source.Reload(); {
+	err := r.source.Reload()
+	switch {
 	case err != nil:
 		log.Error("reload failed; the previous version stays in use", "what", r.name, "reason", err)
 	case !r.source.NotAfter().IsZero():
@@ -132,12 +133,12 @@ func watchExpiry(ctx context.Context, log hclog.Logger, certificates ...reloadab
 func (r reloadable) warnIfExpiring(log hclog.Logger, now time.Time) {
 	expiry := r.source.NotAfter()
 	remaining := expiry.Sub(now)
-	switch valid := expiry.UTC().Format(time.RFC3339); {
+	switch validUntil := expiry.UTC().Format(time.RFC3339); {
 	case expiry.IsZero() || remaining > expiryWarningPeriod:
 	case remaining > 0:
-		log.Warn("expires soon; replace it", "what", r.name, "valid_until", valid, "days",
+		log.Warn("expires soon; replace it", "what", r.name, "valid_until", validUntil, "days",
 			int(remaining/(24*time.Hour)))
 	default:
-		log.Error("has expired; replace it", "what", r.name, "valid_until", valid)
+		log.Error("has expired; replace it", "what", r.name, "valid_until", validUntil)
 	}
 }

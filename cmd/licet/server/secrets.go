@@ -71,23 +71,23 @@ func (s *secretFiles) paths() map[string]string {
 func (s *secretFiles) Replace(files map[string][]byte) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for key, path := range s.paths() {
-		if files[key] == nil {
+	for setting, path := range s.paths() {
+		if files[setting] == nil {
 			continue
 		}
-		before, err := os.ReadFile(path)
+		oldContent, err := os.ReadFile(path)
 		if err == nil {
-			err = atomicfile.WriteDurably(path, files[key])
+			err = atomicfile.WriteDurably(path, files[setting])
 		}
 		if err != nil {
-			return fmt.Errorf("%s: %w", key, err)
+			return fmt.Errorf("%s: %w", setting, err)
 		}
 		err = s.certificates.Reload()
 		if err == nil {
 			err = s.reloadTokens()
 		}
 		if err != nil {
-			return errors.Join(err, atomicfile.WriteDurably(path, before))
+			return errors.Join(err, atomicfile.WriteDurably(path, oldContent))
 		}
 	}
 	return nil
@@ -105,9 +105,9 @@ func (s *secretFiles) Describe() (authorities []byte, obstacle error) {
 				errors.Unwrap(err))
 		}
 	}
-	clients, _ := readCertPool("http.client_ca", s.config.HTTP.ClientCA)
-	if clients != nil && s.config.TLS.CaKey != "" {
-		if _, err := s.certificates.APICertificate().Leaf.Verify(x509.VerifyOptions{Roots: clients}); err == nil {
+	clientCAs, _ := readCertPool("http.client_ca", s.config.HTTP.ClientCA)
+	if clientCAs != nil && s.config.TLS.CaKey != "" {
+		if _, err := s.certificates.APICertificate().Leaf.Verify(x509.VerifyOptions{Roots: clientCAs}); err == nil {
 			return nil, errors.New("its http.client_ca contains the cluster's CA, so each client first needs a " +
 				"certificate from a different CA")
 		}
@@ -146,15 +146,16 @@ func (s *secretFiles) reloadTokens() error {
 func refreshConnection(c config.Config) error {
 	path := filepath.Join(filepath.Dir(c.Auth.OperatorTokenFile), connection.DefaultName)
 	info, statErr := os.Stat(path)
-	existing, _ := connection.Read(path) // without endpoints, it is left alone
+	existing, _ := connection.Read(path) // an unreadable file has no endpoints, and is skipped below
 	updated, err := LocalConnection(c)
 	if err != nil || statErr != nil {
 		return err
 	}
 	_, _, hasRole := connection.ParseToken(existing.Token)
 	hasPlainToken := existing.Token != "" && !hasRole
-	if info.Mode().Perm() != command.SecretMode || !hasPlainToken ||
-		!slices.Equal(existing.Endpoints, updated.Endpoints) {
+	isPrivate := info.Mode().Perm() == command.SecretMode
+	sameEndpoints := slices.Equal(existing.Endpoints, updated.Endpoints)
+	if !isPrivate || !hasPlainToken || !sameEndpoints {
 		return nil
 	}
 	updated.CA = cmp.Or(updated.CA, existing.CA)

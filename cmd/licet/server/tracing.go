@@ -44,9 +44,7 @@ func startTracing(ctx context.Context, c config.Config, version string, log hclo
 		ctx,
 		otlptracehttp.WithEndpointURL(c.Tracing.Endpoint),
 		otlptracehttp.WithTimeout(traceTimeout),
-		otlptracehttp.WithCompression(
-			otlptracehttp.GzipCompression,
-		),
+		otlptracehttp.WithCompression(otlptracehttp.GzipCompression),
 		otlptracehttp.WithRetry(otlptracehttp.RetryConfig{}),
 	)
 	if err != nil {
@@ -61,9 +59,7 @@ func startTracing(ctx context.Context, c config.Config, version string, log hclo
 		sdk.WithBatcher(
 			&spanSender{SpanExporter: sender, endpoint: c.Tracing.Endpoint, log: log},
 			sdk.WithMaxQueueSize(traceQueue),
-			sdk.WithMaxExportBatchSize(
-				traceBatch,
-			),
+			sdk.WithMaxExportBatchSize(traceBatch),
 			sdk.WithBatchTimeout(traceInterval),
 			sdk.WithExportTimeout(traceTimeout),
 		),

@@ -17,7 +17,9 @@ func checkVendorKeys(ctx context.Context, node Node, files []string, log hclog.L
 	tick := time.NewTicker(time.Second)
 	defer tick.Stop()
 	for len(unknownKeys(node.View(), files)) > 0 {
-		if v, _, err := node.Read(ctx, api.Read{}); err == nil && v.ClusterID() != "" {
+		// The local view may be behind, so confirm with an up-to-date read.
+		v, _, err := node.Read(ctx, api.Read{})
+		if err == nil && v.ClusterID() != "" {
 			for _, file := range unknownKeys(v, files) {
 				const next = "add a new vendor with `licet vendors add`, " +
 					"or a vendor's new key with `licet vendors key apply`"

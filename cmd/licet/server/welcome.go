@@ -67,7 +67,8 @@ func (w *Welcome) fill(ctx context.Context, c config.Config, node *cluster.Node,
 		return err
 	}
 	for _, m := range members {
-		if m.ID == name && m.LastIndex > 0 {
+		runsWithData := m.LastIndex > 0
+		if m.ID == name && runsWithData {
 			return fmt.Errorf("the cluster has a running member %s at %s; choose another name with --name",
 				name, m.Address)
 		}
@@ -99,15 +100,15 @@ func awaitReady(ctx context.Context, node *cluster.Node) error {
 // auditJoin records that a machine fetches the cluster's secrets. They must not be sent without this audit entry
 // (rule R2).
 func auditJoin(ctx context.Context, node *cluster.Node, name string) error {
-	c, err := fsm.NewCommand("invitation", rand.Text(), &fsmpb.Body{
+	cmd, err := fsm.NewCommand("invitation", rand.Text(), &fsmpb.Body{
 		Kind: &fsmpb.Body_NoteAccess{NoteAccess: &fsmpb.NoteAccess{What: trail.AccessJoin, Of: name}},
 	})
 	if err != nil {
 		return err
 	}
-	o, err := node.Propose(ctx, c)
-	if err == nil && o.Refusal != nil {
-		return errors.New(refusals.Detail(o.Refusal))
+	outcome, err := node.Propose(ctx, cmd)
+	if err == nil && outcome.Refusal != nil {
+		return errors.New(refusals.Detail(outcome.Refusal))
 	}
 	return err
 }

@@ -41,7 +41,7 @@ func Watch(ctx context.Context, dataDir string, onChange func(state string)) *Li
 		return nil
 	}
 	l := new(Line)
-	heal := context.CancelFunc(nil)
+	var heal context.CancelFunc // ends the current partition; nil while the node is connected
 	poll := func() {
 		text, _ := os.ReadFile(File(dataDir)) // a missing file means Up
 		switch cut := strings.TrimSpace(string(text)) == Cut; {
@@ -98,14 +98,15 @@ func (l listener) Accept() (net.Conn, error) {
 	return &conn{Conn: c, line: l.line}, nil
 }
 
+// conn is a connection over the simulated link. Once it is broken, it silently discards all data.
 type conn struct {
 	net.Conn
 	line   *Line
 	broken atomic.Bool
 }
 
-// dropsData reports whether the connection has been used during a partition. A stream with a gap is useless, so such
-// a connection is closed when the partition ends.
+// dropsData reports whether the connection is broken, and marks it as broken if a partition is in progress. A stream
+// with a gap is useless, so a broken connection is closed when the partition ends.
 func (c *conn) dropsData() bool {
 	if outage := c.line.outage.Load(); outage != nil && !c.broken.Swap(true) {
 		context.AfterFunc(*outage, func() { _ = c.Close() })
