@@ -12,6 +12,10 @@ import (
 	"github.com/licet/licet/api/apiv1"
 )
 
+// The API calls a named user an account. Accounts belong to an instance, which is one installation of an
+// application and is identified by its serial number. A list that is too long for one request is first staged:
+// uploaded in parts, and then referred to by name.
+
 // The size limits for one part of a staged list. They are well below what a node accepts.
 const (
 	maxPartAccounts = 5000
@@ -151,7 +155,8 @@ func partLength(list []apiv1.StagedAccount) int {
 	bytes := 0
 	for n, a := range list {
 		bytes += len(a.Name) + len(a.Area) + len(a.ExternalID) + jsonOverhead
-		if n == maxPartAccounts || bytes > maxPartBytes && n > 0 {
+		tooLarge := bytes > maxPartBytes && n > 0 // a part has at least one account
+		if n == maxPartAccounts || tooLarge {
 			return n
 		}
 	}

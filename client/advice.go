@@ -19,12 +19,15 @@ func adviseNoQueue(err error) {
 	}
 }
 
-// isUnknownCA reports whether a connection failed because no trusted authority issued the
-// node's certificate. macOS has no type for that error, so this rules out the other reasons.
+// isUnknownCA reports whether a connection failed because no trusted CA issued the node's certificate.
 func isUnknownCA(err error) bool {
+	if errors.As(err, new(x509.UnknownAuthorityError)) {
+		return true
+	}
+	// macOS has no error type for an unknown CA, so accept any failed verification that has no other known reason.
 	var verifyErr *tls.CertificateVerificationError
 	otherReason := errors.As(err, new(x509.HostnameError)) || errors.As(err, new(x509.CertificateInvalidError))
-	return errors.As(err, new(x509.UnknownAuthorityError)) || errors.As(err, &verifyErr) && !otherReason
+	return errors.As(err, &verifyErr) && !otherReason
 }
 
 // connectionAdvice returns advice for a call that no node answered, based on the connection error.

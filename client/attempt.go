@@ -36,7 +36,7 @@ type reply struct {
 // attemptFailure describes why one attempt of a call failed, and whether the call may be retried.
 type attemptFailure struct {
 	*Error
-	// outcomeUnknownError is true if the request may have been carried out.
+	// outcomeUnknown is true if the request may have been carried out. The request is then said to be in doubt.
 	outcomeUnknown bool
 	// retryable is true if another attempt may succeed.
 	retryable bool
@@ -134,11 +134,11 @@ func (c *Client) newHTTPRequest(ctx context.Context, endpoint string, r *request
 	if r.body != nil || r.source != nil {
 		httpRequest.Header.Set("Content-Type", cmp.Or(r.contentType, jsonType))
 	}
-	for _, h := range [][2]string{
+	for _, header := range []struct{ name, value string }{
 		{"Idempotency-Key", r.id}, {"If-Match", r.ifMatch}, {"Licet-Handle", r.handle}, {"Licet-Sender", r.sender},
 	} {
-		if h[1] != "" {
-			httpRequest.Header.Set(h[0], h[1])
+		if header.value != "" {
+			httpRequest.Header.Set(header.name, header.value)
 		}
 	}
 	c.setClusterHeader(httpRequest.Header, endpoint, r)
@@ -147,14 +147,21 @@ func (c *Client) newHTTPRequest(ctx context.Context, endpoint string, r *request
 	if r.mayBatch {
 		httpRequest.Header.Set("Licet-May-Wait", "true")
 	}
-	if deadline, ok := ctx.Deadline(); ok && (!r.nodeLocal || r.mutates) {
-		// Make the node time out before the client does, because its error says more.
-		left := time.Until(deadline)
-		left -= min(left/10, 250*time.Millisecond)
-		milliseconds := min(max(left.Milliseconds(), 1), time.Hour.Milliseconds())
-		httpRequest.Header.Set("Licet-Timeout-Ms", strconv.FormatInt(milliseconds, 10))
+	isLocalRead := r.nodeLocal && !r.mutates
+	if deadline, ok := ctx.Deadline(); ok && !isLocalRead {
+		httpRequest.Header.Set("Licet-Timeout-Ms", strconv.FormatInt(nodeTimeoutMillis(deadline), 10))
 	}
 	return httpRequest, nil
+}
+
+// nodeTimeoutMillis returns how long the node may work on a request. The node should time out slightly before the
+// client does, because the node's error is more informative.
+func nodeTimeoutMillis(deadline time.Time) int64 {
+	const maxMargin = 250 * time.Millisecond
+	left := time.Until(deadline)
+	margin := min(left/10, maxMargin)
+	timeout := max(left-margin, time.Millisecond)
+	return min(timeout, time.Hour).Milliseconds()
 }
 
 // connectionFailure describes an attempt that got no response. Its Detail holds only the bare reason.
@@ -168,8 +175,9 @@ func connectionFailure(endpoint string, r *request, err error, nothingSent bool)
 
 // describeNetworkError returns a short text for a network error, without the method, address and system call.
 func describeNetworkError(err error) string {
-	var timeout net.Error
-	if errors.Is(err, context.DeadlineExceeded) || errors.As(err, &timeout) && timeout.Timeout() {
+	var netErr net.Error
+	networkTimeout := errors.As(err, &netErr) && netErr.Timeout()
+	if networkTimeout || errors.Is(err, context.DeadlineExceeded) {
 		return "timed out"
 	}
 	var request *url.Error
@@ -216,6 +224,7 @@ func readResponse(endpoint string, r *request, response *http.Response) (*reply,
 	return &reply{meta: meta, body: body}, nil
 }
 
+// errTooLong is the start of a message, which readBody completes with the limit.
 var errTooLong = errors.New("a body longer")
 
 func readBody(body io.Reader, limit int64) ([]byte, error) {
@@ -308,7 +317,8 @@ func (c *Client) setHomeNodeHeaders(ctx context.Context, header http.Header, r *
 	}
 }
 
-// setProofHeaders sets the headers with which the client checks the cluster.
+// setProofHeaders asks the node for a proof, which is a chain of signatures from the vendor's key to the response.
+// It also sends the highest log index that the client has seen, so that a rollback of the cluster is detected.
 func (c *Client) setProofHeaders(header http.Header, r *request) {
 	if r.checkResponse != nil && (len(c.vendorKeys) > 0 || c.provable) {
 		header.Set("Licet-Prove", "true")

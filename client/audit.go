@@ -72,36 +72,50 @@ func (c *Client) SearchAudit(
 	ctx context.Context, page AuditPage, options ...ReadOption,
 ) (*Answer[apiv1.AuditList], error) {
 	a, err := c.Audit(ctx, page, options...)
-	want := cmp.Or(page.Limit, 100)
+	const defaultLimit = 100
+	want := cmp.Or(page.Limit, defaultLimit)
 	forward := page.After != nil || !page.From.IsZero()
-	for err == nil && len(a.Value.Rows) < want && page.advance(&a.Value, forward) {
+	for err == nil && len(a.Value.Rows) < want {
+		if hasMore := page.advance(&a.Value, forward); !hasMore {
+			break
+		}
 		page.Limit = want - len(a.Value.Rows)
 		var more *Answer[apiv1.AuditList]
 		if more, err = c.Audit(ctx, page, options...); err != nil {
 			return nil, err
 		}
-		older, newer := more.Value, a.Value
 		if forward {
-			older, newer = newer, older
+			a.Value = joinAuditPages(a.Value, more.Value)
+		} else {
+			a.Value = joinAuditPages(more.Value, a.Value)
 		}
-		newer.Rows = append(older.Rows, newer.Rows...)
-		newer.Missing = append(older.Missing, newer.Missing...)
-		newer.Previous = older.Previous
-		newer.Searched = older.Searched + newer.Searched
-		a.Value = newer
-		a.Raw, err = json.Marshal(newer)
+		a.Raw, err = json.Marshal(a.Value)
 	}
 	return a, err
+}
+
+// joinAuditPages combines two adjacent pages into one. The API calls the entries of a page rows.
+func joinAuditPages(older, newer apiv1.AuditList) apiv1.AuditList {
+	newer.Rows = append(older.Rows, newer.Rows...)
+	newer.Missing = append(older.Missing, newer.Missing...)
+	newer.Previous = older.Previous
+	newer.Searched += older.Searched
+	return newer
 }
 
 // advance moves p to the page after list, or before it if forward is false. It reports whether that
 // page exists.
 func (p *AuditPage) advance(list *apiv1.AuditList, forward bool) (more bool) {
 	if forward {
-		more = list.Next > *cmp.Or(p.After, new(uint64))
+		var start uint64
+		if p.After != nil {
+			start = *p.After
+		}
+		more = list.Next > start
 		p.After = new(list.Next)
 	} else {
-		more = list.Previous != 0 && (p.Before == 0 || list.Previous < p.Before)
+		movesBack := p.Before == 0 || list.Previous < p.Before
+		more = list.Previous != 0 && movesBack
 		p.Before = list.Previous
 	}
 	return more

@@ -50,7 +50,8 @@ func (c *Client) Restore(ctx context.Context, o RestoreOf) (*Answer[apiv1.Restor
 	}
 	r := routeRestoreBackup.change(ctx)
 	r.setID(ctx)
-	r.noRetryInDoubt, r.nodeLocal = true, true
+	r.noRetryInDoubt = true
+	r.nodeLocal = true
 	r.query.Set("into", o.Into)
 	r.set("from", o.From)
 	r.contentType = backupType

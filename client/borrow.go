@@ -53,15 +53,21 @@ func (v *Verifier) checkBorrow(b *signed.Borrow, now time.Time) error {
 	if names.Key(v.User) != names.Key(b.User) {
 		errs = append(errs, fmt.Errorf("%w: %s", ErrOtherUser, b.User))
 	}
-	switch locked := b.Lock != nil && v.Fingerprint != ""; {
+	// A seat that is locked to a machine is matched by its fingerprint, and any other seat by its host name.
+	locked := b.Lock != nil && v.Fingerprint != ""
+	switch {
 	case locked && b.Lock.Fingerprint != v.Fingerprint:
 		errs = append(errs, fmt.Errorf("%w: it is locked to a different computer named %s", ErrOtherClient, b.Client))
 	case !locked && names.Machine(v.Client) != names.Machine(b.Client):
 		errs = append(errs, fmt.Errorf("%w: %s", ErrOtherClient, b.Client))
 	}
-	switch at := b.Expiry.Format(time.RFC3339); {
+	at := b.Expiry.Format(time.RFC3339)
+	licenseExpires := b.Validity != nil && b.Validity.Ends != nil
+	endsWithLicense := licenseExpires && !b.Expiry.Before(*b.Validity.Ends)
+	switch {
 	case now.Before(b.Expiry):
-	case b.Validity != nil && b.Validity.Ends != nil && !b.Expiry.Before(*b.Validity.Ends):
+	// The borrowing period is still running.
+	case endsWithLicense:
 		errs = append(errs, fmt.Errorf("%w at %s, when the %w", ErrBorrowEnded, at, ErrLicenseEnded))
 	default:
 		errs = append(errs, fmt.Errorf("%w at %s", ErrBorrowEnded, at))

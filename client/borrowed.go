@@ -75,7 +75,9 @@ func (v *Verifier) leaseFor(checkout apiv1.Checkout, token string) (*apiv1.Lease
 	}
 	lease.Validity = validityOf(b)
 	lease.Locked = b.Lock != nil
-	switch g := b.Grant; {
+	// The grant is the signed part that says which releases the contract covers, and has its custom values.
+	g := b.Grant
+	switch {
 	case g == nil && checkout.Released != nil && proven:
 		return nil, fmt.Errorf("%w: the borrowed seat does not say which versions it covers; "+
 			"borrow again once the license server is upgraded", signed.ErrUnproven)
@@ -158,7 +160,8 @@ func (s *Seat) switchToBorrow() borrowedLease {
 
 // keepBorrow verifies the borrow token periodically, until the seat ends.
 func (s *Seat) keepBorrow(b borrowedLease) {
-	// A running program can measure the time that is left, so a wrong clock or a full disk needn't stop it.
+	// The deadline is on the monotonic clock. If a later verification fails only because the wall clock is wrong or
+	// the disk is full, the program may keep running until that deadline.
 	deadline := time.Now().Add(b.timeLeft())
 	for s.ctx.Err() == nil {
 		s.lease.Store(b.lease)
@@ -173,11 +176,12 @@ func (s *Seat) keepBorrow(b borrowedLease) {
 			s.cancel(fmt.Errorf("%w: %w, and %w", ErrLost, ErrBorrowEnded, err))
 			return
 		}
+		timeLeft := max(time.Until(deadline), time.Second)
 		s.warnOfLicense(b.now())
 		select {
 		case b = <-s.borrows:
 			deadline = time.Now().Add(b.timeLeft())
-		case <-time.After(min(borrowCheckInterval, max(time.Until(deadline), time.Second))):
+		case <-time.After(min(borrowCheckInterval, timeLeft)):
 		case <-s.ctx.Done():
 		}
 	}

@@ -99,7 +99,9 @@ func (h *callHistory) add(endpoint string, f *attemptFailure) {
 		return
 	}
 	h.otherCluster = h.otherCluster || errors.Is(f.cause, errOtherCluster)
-	if h.connectionErr == nil || !f.skipEndpoint && !errors.Is(f.cause, context.DeadlineExceeded) {
+	timedOut := errors.Is(f.cause, context.DeadlineExceeded)
+	informative := !f.skipEndpoint && !timedOut
+	if h.connectionErr == nil || informative {
 		h.connectionErr = f.cause
 	}
 	if h.unreachable == nil {
@@ -109,7 +111,7 @@ func (h *callHistory) add(endpoint string, f *attemptFailure) {
 	if isUnknownCA(f.cause) {
 		h.unknownCA[endpoint] = true
 	}
-	if _, known := h.unreachable[endpoint]; known && errors.Is(f.cause, context.DeadlineExceeded) {
+	if _, known := h.unreachable[endpoint]; known && timedOut {
 		// Keep the endpoint's earlier error, which says more than a timeout.
 		return
 	}
@@ -130,7 +132,7 @@ func (c *Client) sendWithRetries(parent context.Context, r *request) (*reply, *E
 	for {
 		now := time.Now()
 		node, wait := order.next(now)
-		exhausted := node == nil || r.nodeLocal && node.failures > 0 || history.isHopeless(c)
+		exhausted := node == nil || !r.mayTry(node) || history.isHopeless(c)
 		outOfTime := !now.Add(wait + history.minAttemptTime(r, c)).Before(deadline)
 		if exhausted || outOfTime || !sleep(ctx, wait) {
 			return nil, history.giveUpError(parent, r, c)
@@ -154,6 +156,11 @@ func (c *Client) sendWithRetries(parent context.Context, r *request) (*reply, *E
 		c, order = c.startOver(order, history)
 		c.reportDelay(history, deadline)
 	}
+}
+
+// mayTry reports whether the request may go to an endpoint. A request about the node itself tries each only once.
+func (r *request) mayTry(node *endpointState) bool {
+	return !r.nodeLocal || node.failures == 0
 }
 
 // recordFailure notes a failed attempt. A response without a valid proof may still come from a write that was applied.
@@ -185,6 +192,7 @@ func (c *Client) scheduleRetry(
 	var unresponsive unresponsiveError
 	switch {
 	case errors.As(f.cause, &unresponsive):
+		// Continue with the node that has responded to a health check.
 		if i := slices.Index(c.endpoints, unresponsive.alternative); !order.endpoints[i].excluded {
 			order.nextIndex = i
 		}
@@ -330,5 +338,9 @@ func sleep(ctx context.Context, d time.Duration) bool {
 
 // isHopeless reports whether further attempts can only fail in the same way.
 func (h *callHistory) isHopeless(c *Client) bool {
-	return h.internalErrors > 2*len(c.endpoints) || h.lacksCA(c) && len(h.unreachable) == len(c.endpoints)
+	const internalErrorsPerEndpoint = 2
+	if h.internalErrors > internalErrorsPerEndpoint*len(c.endpoints) {
+		return true
+	}
+	return h.lacksCA(c) && len(h.unreachable) == len(c.endpoints)
 }

@@ -24,7 +24,7 @@ import (
 func (c *Client) Checkout(ctx context.Context, checkout apiv1.Checkout) (*Answer[apiv1.CheckoutDone], error) {
 	_, hasRequestID := ctx.Value(requestIDKey{}).(string)
 	waits := checkout.Queue && outageHandler(ctx) != nil && !isDryRun(ctx)
-	for ; ; ctx = withoutRequestID(ctx) {
+	for {
 		isAbandoned := c.abandonedCheck(ctx)
 		a, sent, err := c.checkOutThroughOutage(ctx, checkout)
 		if !hasRequestID && (waits || isAbandoned()) {
@@ -33,10 +33,14 @@ func (c *Client) Checkout(ctx context.Context, checkout apiv1.Checkout) (*Answer
 		if err != nil || !waits || a.Value.Lease == nil {
 			return a, err
 		}
-		switch _, err := c.renewIfOld(ctx, a.Value.Lease, sent); {
+		_, err = c.renewIfOld(ctx, a.Value.Lease, sent)
+		switch {
 		case err == nil:
 			return a, nil
-		case !isLeaseGone(err):
+		case isLeaseGone(err):
+			// The lease expired during an outage, so check out again with a new request id.
+			ctx = withoutRequestID(ctx)
+		default:
 			return nil, err
 		}
 	}
@@ -45,9 +49,9 @@ func (c *Client) Checkout(ctx context.Context, checkout apiv1.Checkout) (*Answer
 // abandonedCheck returns a function that reports whether ctx, and not the client's Timeout, ended a call.
 // It can't rely on ctx.Err alone, because nodes give up a few milliseconds before the deadline.
 func (c *Client) abandonedCheck(ctx context.Context) func() bool {
-	deadline, limited := ctx.Deadline()
-	limited = limited && deadline.Before(time.Now().Add(c.timeout))
-	return func() bool { return limited || ctx.Err() != nil }
+	deadline, hasDeadline := ctx.Deadline()
+	contextEndsFirst := hasDeadline && deadline.Before(time.Now().Add(c.timeout))
+	return func() bool { return contextEndsFirst || ctx.Err() != nil }
 }
 
 // undoCheckout releases the seats of an abandoned checkout whose outcome is unknown. It repeats the request to
@@ -68,8 +72,8 @@ func (c *Client) undoCheckout(ctx context.Context, checkout apiv1.Checkout, err 
 func (c *Client) releaseCheckout(ctx context.Context, done apiv1.CheckoutDone) {
 	switch {
 	case done.Lease != nil && done.Lease.Replaced != 0:
-		// Keep a borrowed seat that replaced one the user already had. The machine gets it by borrowing again
-		// (rule K11).
+		// This borrowed seat has replaced the user's earlier one, so returning it would leave them with none. The
+		// machine receives the new seat when it borrows again (rule K11).
 	case done.Lease != nil && done.Lease.Token != "":
 		_, _ = c.ReturnBorrow(ctx, done.Lease.Token)
 	case done.Lease != nil:
@@ -112,6 +116,7 @@ func (c *Client) checkOutOnce(ctx context.Context, checkout apiv1.Checkout) (*An
 		adviseNoQueue(err)
 	}
 	if err == nil && r.mutates && a.Value.Ticket != nil && a.Value.Asked == "" {
+		// Only an older node omits Asked. Remember that this ticket came without a proof.
 		c.olderTickets.add(a.Value.Ticket.ID)
 	}
 	return a, err
@@ -136,9 +141,11 @@ func (c *Client) Bulk(ctx context.Context, items []apiv1.BulkItem) (*Answer[apiv
 	r := routeBulk.write(ctx).with(apiv1.Bulk{Items: items})
 	isBorrow := func(x apiv1.BulkItem) bool { return x.Checkout != nil && x.Checkout.BorrowDays > 0 }
 	r.borrows = slices.ContainsFunc(items, isBorrow)
+	// Check-ins and checkouts may end leases that are recorded on disk, and no later program may resume such a lease.
 	for _, x := range items {
 		switch {
 		case !r.mutates:
+			// A dry run ends no lease.
 		case x.CheckIn != nil:
 			c.marks.BeforeCheckIn(x.CheckIn.Handle).Finish(true)
 		case x.Checkout != nil:

@@ -27,9 +27,9 @@ const (
 	DefaultAttempt = 5 * time.Second
 )
 
-// idleConnTimeout is how long an idle connection stays open. That outlasts the 100 s between a desktop's
-// renewals, which saves a TLS handshake for each; resuming a session saves next to nothing. It is
-// less than a node's two minutes, so that the node never closes one just as a request begins.
+// idleConnTimeout is how long an idle connection stays open. It is longer than the 100 s between a desktop's
+// renewals, so that a renewal needs no TLS handshake (TLS session resumption would save very little). It is shorter
+// than a node's idle timeout of two minutes, so that the node never closes a connection just as a request begins.
 const idleConnTimeout = 110 * time.Second
 
 // Options configures a Client.
@@ -238,8 +238,9 @@ func checkEndpoints(list []string) ([]string, error) {
 	clean := make([]string, 0, len(list))
 	for _, text := range list {
 		u, err := url.Parse(text)
+		isHTTP := err == nil && (u.Scheme == "http" || u.Scheme == "https")
 		switch {
-		case err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Hostname() == "":
+		case !isHTTP || u.Hostname() == "":
 			errs = append(errs, fmt.Errorf("endpoints: %.100q is neither http://host:port nor https://host:port", text))
 			continue
 		case u.User != nil || u.RawQuery != "" || u.Fragment != "" || strings.Trim(u.Path, "/") != "":

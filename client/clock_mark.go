@@ -48,7 +48,7 @@ func (f fileMark) Load() ([]byte, error) {
 	defer func() { _ = file.Close() }() // the file was only read
 	text, err := io.ReadAll(io.LimitReader(file, maxMarkBytes+1))
 	if err == nil && text == nil {
-		text = []byte{}
+		text = []byte{} // an empty file is a damaged mark, whereas nil would mean a first run
 	}
 	return text, err
 }
@@ -67,6 +67,8 @@ func encodeMark(t time.Time) []byte {
 	return fmt.Appendf(text, " %08x\n", crc32.ChecksumIEEE(text))
 }
 
+// decodeMark parses the three fields of a mark: version, time and checksum. It checks the version and the checksum by
+// encoding the time again.
 func decodeMark(mark []byte) (time.Time, error) {
 	fields := bytes.Fields(mark)
 	if len(fields) == 3 {

@@ -64,7 +64,8 @@ func (c *Client) Leave(ctx context.Context) (*Answer[struct{}], error) {
 			len(c.endpoints)))
 	}
 	r := routeLeaveCluster.change(ctx)
-	r.noRetryInDoubt, r.nodeLocal = true, true
+	r.noRetryInDoubt = true
+	r.nodeLocal = true
 	return call[struct{}](ctx, c.withEndpoints(c.endpoints), r)
 }
 
@@ -119,8 +120,9 @@ func checkNodeID(id string) error {
 	if id == "" {
 		return errors.New("node id: the value is missing")
 	}
-	bad := func(r rune) bool { return !('a' <= r && r <= 'z' || '0' <= r && r <= '9' || r == '-') }
-	if len(id) > 63 || id[0] == '-' || strings.ContainsFunc(id, bad) {
+	const maxLength = 63
+	isForbidden := func(r rune) bool { return !strings.ContainsRune("abcdefghijklmnopqrstuvwxyz0123456789-", r) }
+	if len(id) > maxLength || id[0] == '-' || strings.ContainsFunc(id, isForbidden) {
 		return fmt.Errorf("node id: %.80q is not valid (a-z, 0-9, then also -)", id)
 	}
 	return nil

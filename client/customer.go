@@ -32,8 +32,8 @@ func (c *Client) ResumeCustomer(ctx context.Context, name string) (*Answer[apiv1
 	return call[apiv1.Customer](ctx, c, routeResumeCustomer.write(ctx, name))
 }
 
-// ResumeCustomerAt is ResumeCustomer for an event that happened at the given time, such as a payment. If a later event
-// has overtaken it, nothing changes, and the answer has EventIgnored.
+// ResumeCustomerAt is like ResumeCustomer, for an event that happened at the given time, such as a payment. If the
+// cluster has already processed a later event, nothing changes, and the response has EventIgnored set.
 func (c *Client) ResumeCustomerAt(ctx context.Context, name string, event time.Time) (*Answer[apiv1.Customer], error) {
 	r := routeResumeCustomer.write(ctx, name).with(apiv1.CustomerResumption{EventTime: &event})
 	return call[apiv1.Customer](ctx, c, r)

@@ -32,7 +32,7 @@ type membership struct {
 	connection.Members
 	// version is the value for connection.ClusterHeader.
 	version string
-	// endpoints are the addresses to try, and changed is closed when others replace them.
+	// endpoints are the addresses to try. changed is closed when a newer snapshot has different endpoints.
 	endpoints []string
 	changed   chan struct{}
 }
@@ -48,7 +48,7 @@ func newDiscovery(o Options, given []string) *discovery {
 		m.Members = connection.ReadMembers(d.file, given)
 	}
 	if m.Cluster != "" {
-		m.version = m.Cluster + "/"
+		m.version = m.Cluster + "/" // the digest of the members' addresses, which follows the slash, is not stored
 	}
 	m.endpoints = m.InOrder(given)
 	d.latest.Store(m)
@@ -103,7 +103,8 @@ func (c *Client) startOver(order *rotation, history *callHistory) (*Client, *rot
 	if c.members == nil || c.startedOver || c.oneRound {
 		return c, order
 	}
-	if len(history.unreachable) < len(c.endpoints) || history.lastProblem != nil || history.inDoubt != nil {
+	allUnreachable := len(history.unreachable) >= len(c.endpoints)
+	if !allUnreachable || history.lastProblem != nil || history.inDoubt != nil {
 		return c, order
 	}
 	if len(c.members.Former) == 0 && !history.otherCluster {
@@ -139,14 +140,17 @@ func (c *Client) ignoreNonMember(endpoint string, f *attemptFailure) *attemptFai
 		return f
 	}
 	_, otherCluster := f.Facts[connection.OtherClusterFact]
-	rejected := f.Code == apiv1.CodeUnauthorized
+	tokenRejected := f.Code == apiv1.CodeUnauthorized
+	// After starting over, the client names no cluster, so another cluster shows only by rejecting the token.
+	rejectedAfterStartOver := tokenRejected && c.startedOver && c.hasResponse.Load()
+	noNodeResponded := f.Raw == nil && f.Code != CodeUnproven
 	var cause error
 	switch {
-	case otherCluster, rejected && c.startedOver && c.hasResponse.Load():
+	case otherCluster, rejectedAfterStartOver:
 		cause = errOtherCluster
 	case !slices.Contains(c.members.Former, endpoint):
 		return f
-	case rejected, f.Raw == nil && f.Code != CodeUnproven:
+	case tokenRejected, noNodeResponded:
 		cause = errFormerMember
 	default:
 		return f
@@ -166,6 +170,7 @@ func newDial(o Options, members *discovery) func(context.Context, string, string
 		return d.DialContext
 	}
 	return func(ctx context.Context, network, address string) (net.Conn, error) {
+		// Resolve the other members' names now, because DNS may be unreachable by the time they are needed.
 		for _, endpoint := range members.latest.Load().endpoints {
 			if u, err := url.Parse(endpoint); err == nil && u.Host != address {
 				d.Prepare(ctx, u.Hostname())

@@ -84,11 +84,13 @@ func (e *eventReader) follow(ctx context.Context) error {
 	var missingEntries *attemptFailure
 	for {
 		node, wait := order.next(time.Now())
-		timedOut := (!hasStreamed || missingEntries != nil) && time.Since(start)+wait >= e.client.timeout
+		timeoutApplies := !hasStreamed || missingEntries != nil
+		timedOut := timeoutApplies && time.Since(start)+wait >= e.client.timeout
+		giveUp := node == nil || timedOut
 		switch {
-		case (node == nil || timedOut) && missingEntries != nil:
+		case giveUp && missingEntries != nil:
 			return missingEntries.Error
-		case node == nil || timedOut:
+		case giveUp:
 			return history.giveUpError(ctx, e.request, c)
 		case !sleep(ctx, wait):
 			return nil
@@ -115,7 +117,7 @@ func (e *eventReader) follow(ctx context.Context) error {
 		node.recordFailure(time.Now(), failure.retryAfter)
 		node.excluded = failure.skipEndpoint
 		if failure.Code == apiv1.CodeAuditRowNotFound {
-			// Each node keeps old rows in its own files, so another node may have them.
+			// Each node keeps old entries in its own files, so another node may have them.
 			node.excluded = true
 			missingEntries = failure
 		} else if !failure.retryable {
@@ -170,6 +172,7 @@ func (e *eventReader) yieldEvents(body io.Reader) error {
 		case "data":
 			data = value
 		}
+		// In server-sent events, an empty line completes an event.
 		if lines.Text() != "" {
 			continue
 		}

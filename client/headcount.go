@@ -54,11 +54,13 @@ func (h *Headcount) MayLogIn() error {
 // gets it and the others get an *Error with apiv1.CodeSeatLimitReached. If create fails, Add
 // returns its error and the seat is free again after a minute.
 func (h *Headcount) Add(ctx context.Context, area string, create func() error) error {
-	if a, err := h.instanceClient().AddReported(ctx, h.Serial(), area); err != nil || a.DryRun {
+	answer, err := h.instanceClient().AddReported(ctx, h.Serial(), area)
+	if err != nil || answer.DryRun {
 		return err
 	}
-	err := create()
-	_ = h.renew(ctx, true) // if this fails, the next renewal reports the account
+	err = create()
+	const forceReport = true
+	_ = h.renew(ctx, forceReport) // if this fails, the next renewal reports the new user
 	return err
 }
 

@@ -89,10 +89,11 @@ func (c *Client) probeHealth(ctx context.Context, endpoint string) (reachable, s
 	if err != nil {
 		return false, false
 	}
-	body, _ := readBody(response.Body, maxProblemBytes) // any answer shows that it is there
+	body, _ := readBody(response.Body, maxProblemBytes) // even an unreadable response shows that the node is reachable
 	_ = response.Body.Close()
 	var health apiv1.Health
-	return true, json.Unmarshal(body, &health) == nil && health.Home
+	sameSite = json.Unmarshal(body, &health) == nil && health.Home
+	return true, sameSite
 }
 
 // unresponsiveCause returns the unresponsiveError if cancelIfUnresponsive has cancelled the attempt, and err

@@ -53,7 +53,8 @@ type Installation struct {
 	// sender names this copy of a Headcount in its reports.
 	sender string
 	// byToken is true if the client's token is the only credential.
-	byToken    bool
+	byToken bool
+	// initialKey is the license key with which the installation was opened, and instance is that key's content.
 	initialKey string
 	instance   *signed.LicenseKey
 	file       string
@@ -137,7 +138,9 @@ func (inst *Installation) loadPermit() error {
 		err = inst.useKey(saved.Key)
 	}
 	if saved.Given != inst.initialKey {
-		saved.Given, saved.Key = inst.initialKey, inst.initialKey
+		// The application was given another license key since the permit was stored.
+		saved.Given = inst.initialKey
+		saved.Key = inst.initialKey
 	}
 	var p *permit
 	if err == nil && saved.Document != "" { // a removed instance has no permit
@@ -175,10 +178,15 @@ func (inst *Installation) currentDenial(p *permit) signed.Denial {
 	if errors.Is(err, ErrClockTurnedBack) || errors.Is(err, ErrMarkUnreadable) {
 		return signed.DeniedClock
 	}
-	if denial := p.Denies(now); denial != "" || p.Reports == (inst.count != nil) {
+	if denial := p.Denies(now); denial != "" {
 		return denial
 	}
-	return signed.DeniedNotActivated // activated as a Roster but opened as a Headcount, or the reverse
+	activatedAsHeadcount := p.Reports
+	openedAsHeadcount := inst.count != nil
+	if activatedAsHeadcount != openedAsHeadcount {
+		return signed.DeniedNotActivated
+	}
+	return ""
 }
 
 // Purchase says whether the license is a trial, and has the vendor's custom values, such as the edition (rule I11).
@@ -256,7 +264,8 @@ func (inst *Installation) fetchLicenseKey(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if token := self.Value.Token; self.Value.Instance == 0 || token != nil && token.ReadOnly {
+	readOnly := self.Value.Token != nil && self.Value.Token.ReadOnly
+	if self.Value.Instance == 0 || readOnly {
 		return &Error{
 			Code:   apiv1.CodeForbidden,
 			Detail: "The installation needs a token that has the role instance and isn't read-only.",

@@ -63,7 +63,7 @@ func (inst *Installation) renewSoon() {
 // Renew after you have blocked or deleted users. If Renew fails, the last permit stays in use.
 func (inst *Installation) Renew(ctx context.Context) error { return inst.renew(ctx, false) }
 
-// renew renews the permit. With report, it sends the counts even if they have not changed.
+// renew renews the permit. With forceReport, it sends the user counts even if they have not changed.
 func (inst *Installation) renew(ctx context.Context, report bool) error {
 	select {
 	case inst.renewing <- struct{}{}:
@@ -74,6 +74,7 @@ func (inst *Installation) renew(ctx context.Context, report bool) error {
 	before := inst.permit.Load()
 	err := inst.syncWithCluster(withoutWriteOptions(ctx), report)
 	if before != nil && CodeOf(err) == apiv1.CodeInstanceRemoved {
+		// The cluster issues no permit for a removed instance, so install one that denies every login.
 		gone := *before.Permit
 		gone.Denial = signed.DeniedRemoved
 		gone.Areas = nil
@@ -81,12 +82,14 @@ func (inst *Installation) renew(ctx context.Context, report bool) error {
 	}
 	// Don't store the permit after a failed first start, so that the next start fails in the same
 	// way.
-	if p := inst.permit.Load(); p != before && (before != nil || err == nil) {
+	firstStartFailed := before == nil && err != nil
+	if p := inst.permit.Load(); p != before && !firstStartFailed {
 		err = errors.Join(err, inst.storePermit(p))
 	}
 	last := inst.renewal.Swap(&permitRenewal{inst.verifier.Now(), err})
-	changed := (err == nil) != (last.err == nil)
-	if changed && before != nil && inst.onProblem != nil {
+	failing := err != nil
+	wasFailing := last.err != nil
+	if failing != wasFailing && before != nil && inst.onProblem != nil {
 		inst.onProblem(err)
 	}
 	return err
@@ -140,7 +143,8 @@ func (inst *Installation) fetchPermit(ctx context.Context, key string) (p *permi
 	return p, a.Value.Activate, nil
 }
 
-// verify calls verifyPermit, and adds the successor documents from earlier permits.
+// verify calls verifyPermit. It first adds the previous permit's key rotation records (Successors), which link the
+// application's trusted keys to the cluster's current signing key.
 func (inst *Installation) verify(saved savedPermit) (*permit, error) {
 	if before := inst.permit.Load(); before != nil {
 		saved.Successors += " " + before.saved.Successors
@@ -158,8 +162,9 @@ func (inst *Installation) verify(saved savedPermit) (*permit, error) {
 func (inst *Installation) countUsers(
 	ctx context.Context, p *permit,
 ) (counts apiv1.Quantities, changed bool, err error) {
+	reportsOwnCounts := p.Reports
 	if inst.count == nil {
-		if p.Reports {
+		if reportsOwnCounts {
 			err = fmt.Errorf("instance %d reports its own user counts, so the license server stores no users for it; "+
 				"ask an operator to run `licet instance forget-report`, or use another license key", p.Serial)
 		}
@@ -167,7 +172,7 @@ func (inst *Installation) countUsers(
 	}
 	active, err := inst.count(ctx)
 	switch unknown := errors.Is(err, ErrCountUnknown); {
-	case unknown && p.Reports:
+	case unknown && reportsOwnCounts:
 		return nil, false, nil
 	case err != nil && !unknown:
 		return nil, false, fmt.Errorf("counting users: %w", err)
@@ -180,7 +185,7 @@ func (inst *Installation) countUsers(
 	for area, n := range counts {
 		changed = changed || n != p.Areas[area].Active
 	}
-	return counts, changed || !p.Reports, nil
+	return counts, changed || !reportsOwnCounts, nil
 }
 
 // storePermit saves a permit for the next start. The cluster has just answered, so it also resets the

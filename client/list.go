@@ -19,8 +19,9 @@ func paginate[T, L any, K comparable](
 	return func(yield func(T, error) bool) {
 		var none T
 		var end K
-		for after := after; ; {
-			a, err := fetch(after)
+		cursor := after
+		for {
+			a, err := fetch(cursor)
 			if err != nil {
 				yield(none, err)
 				return
@@ -34,11 +35,11 @@ func paginate[T, L any, K comparable](
 			switch {
 			case next == end:
 				return
-			case compare(next, after) <= 0:
+			case compare(next, cursor) <= 0:
 				yield(none, repeatedPageError(a.Meta))
 				return
 			}
-			after = next
+			cursor = next
 		}
 	}
 }

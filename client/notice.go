@@ -33,6 +33,12 @@ func (c *Client) Deliveries(
 	return call[apiv1.DeliveryList](ctx, c, r)
 }
 
+const deliveryPollInterval = 250 * time.Millisecond
+
+func wasAttempted(delivery apiv1.Delivery) bool {
+	return delivery.State != "waiting" || delivery.Attempts > 0
+}
+
 // AwaitDelivery waits until a test notification is delivered or an attempt has failed, and returns a list with its
 // one delivery. If ctx ends first, it returns an error.
 func (c *Client) AwaitDelivery(ctx context.Context, notice uint64) (*Answer[apiv1.DeliveryList], error) {
@@ -41,13 +47,13 @@ func (c *Client) AwaitDelivery(ctx context.Context, notice uint64) (*Answer[apiv
 		if err != nil {
 			return nil, err
 		}
-		if list := a.Value.Deliveries; len(list) == 1 && (list[0].State != "waiting" || list[0].Attempts > 0) {
+		if list := a.Value.Deliveries; len(list) == 1 && wasAttempted(list[0]) {
 			return a, nil
 		}
 		select {
 		case <-ctx.Done():
 			return nil, ctx.Err()
-		case <-time.After(250 * time.Millisecond):
+		case <-time.After(deliveryPollInterval):
 		}
 	}
 }

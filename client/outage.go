@@ -26,7 +26,7 @@ func outageHandler(ctx context.Context) func(error) bool {
 	return handle
 }
 
-// withOutageLog gives a context without a handler one that always waits, and logs the reason once.
+// withOutageLog adds the default handler to a context that has none. It always waits, and logs the reason once.
 func withOutageLog(ctx context.Context) context.Context {
 	if outageHandler(ctx) != nil {
 		return ctx
@@ -56,8 +56,8 @@ func (c *Client) RetryInOutage(ctx context.Context, try func() error) error {
 	}
 }
 
-// checkOutThroughOutage is like take, but a request that may queue waits for an outage to end. It also
-// returns when the checkout that the response belongs to was first sent, on the client's clock.
+// checkOutThroughOutage is like checkOutOnce, but a request that may queue waits for an outage to end. The second
+// result is the time, on the client's clock, at which the successful request was first sent.
 func (c *Client) checkOutThroughOutage(
 	ctx context.Context, checkout apiv1.Checkout,
 ) (*Answer[apiv1.CheckoutDone], time.Duration, error) {
@@ -89,13 +89,14 @@ func (c *Client) checkOutThroughOutage(
 	return a, sent, err
 }
 
-// renewIfOld renews a lease that was granted long before its response arrived, because an outage came
-// in between. It returns when the request was sent from which the lease time now counts.
+// renewIfOld renews a new lease if an outage has delayed its response by more than half of the lease time. sent is
+// when the checkout was sent. The result is the start of the lease time: either sent, or when the renewal was sent.
 func (c *Client) renewIfOld(ctx context.Context, lease *apiv1.Lease, sent time.Duration) (time.Duration, error) {
 	if lease.Borrow || c.clock()-sent <= seconds(lease.TTL)/2 {
 		return sent, nil
 	}
-	// An extension may be shorter than the lease time, so it will do only for a lease that began with one.
+	// An isolated node can only grant an extension, which may be shorter than the lease time. Accept an extension
+	// only if the lease itself came from an isolated node (Riding).
 	renewer := *c
 	renewer.wantsHomeNode = lease.Riding
 	err := c.RetryInOutage(ctx, func() error {

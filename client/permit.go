@@ -61,7 +61,7 @@ func verifyPermit(saved savedPermit, keys []ed25519.PublicKey, licenseKey *signe
 	return p, p.indexAccounts(saved.Accounts)
 }
 
-// indexAccounts fills p.accounts.
+// indexAccounts fills p.accounts. The list is grouped by area, and the permit says how many accounts each area has.
 func (p *permit) indexAccounts(accounts []string) error {
 	// An older node's permit doesn't say who is in which area.
 	areas := []signed.PermitUsers{{Count: uint64(len(accounts)), Ends: p.Ends}}
@@ -88,11 +88,13 @@ func (p *permit) areaOf(key string) *signed.PermitUsers {
 	return area
 }
 
-// withSuccessors returns keys and all their successors, and the documents that prove them. The
-// caller should keep these documents, because a cluster drops them when it retires a key.
+// withSuccessors returns the trusted keys together with all keys that have replaced them. successors holds key
+// rotation records, separated by spaces, in each of which an old key signs a new one. used holds the records that
+// were needed. The caller should keep them, because a cluster drops a record when it retires the old key.
 func withSuccessors(keys []ed25519.PublicKey, successors string) (all []ed25519.PublicKey, used string) {
 	all = slices.Clone(keys)
 	var kept []string
+	// The list grows during the loop, so the successors of each new key are found too.
 	for i := 0; i < len(all); i++ {
 		for document := range strings.FieldsSeq(successors) {
 			next, _, err := signed.VerifySuccessor(document, all[i:i+1])

@@ -141,20 +141,26 @@ func (c *Client) verifyResponse(r *request, h http.Header, got *reply) *attemptF
 func (c *Client) checkProof(r *request, proof string, body []byte) error {
 	// Asked identifies the request that the node received. Older nodes omit it; see proof_older.go.
 	var answer struct{ Asked string }
-	needed, err := r.checkResponse(body)
-	if err == nil {
-		err = json.Unmarshal(body, &answer)
-	}
-	if err == nil && answer.Asked == "" {
-		err = checkOlderNodeFields(r)
-	}
-	if err == nil && (needed || answer.Asked != "") {
-		err = verifyVendorProof(c.vendorKeys, proof, r.id, body, time.Now())
-	}
-	switch {
-	case err != nil || answer.Asked == "":
+	needsProof, err := r.checkResponse(body)
+	if err != nil {
 		return err
-	case answer.Asked != signed.Question(r.method, r.url(""), r.body):
+	}
+	if err := json.Unmarshal(body, &answer); err != nil {
+		return err
+	}
+	fromOlderNode := answer.Asked == ""
+	if fromOlderNode {
+		if err := checkOlderNodeFields(r); err != nil || !needsProof {
+			return err
+		}
+	}
+	if err := verifyVendorProof(c.vendorKeys, proof, r.id, body, time.Now()); err != nil {
+		return err
+	}
+	if fromOlderNode {
+		return nil
+	}
+	if answer.Asked != signed.Question(r.method, r.url(""), r.body) {
 		return fmt.Errorf("%w: %w", signed.ErrUnproven, errRequestModified)
 	}
 	return c.olderTickets.checkClaim(r.claimedTicket)

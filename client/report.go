@@ -40,6 +40,7 @@ func (c *Client) Report(
 	r.sink = w
 	r.setTime("from", q.From)
 	r.setTime("to", q.To)
+	// Turn "[10 20 30]" into "10,20,30".
 	seats := strings.ReplaceAll(strings.Trim(fmt.Sprint(q.Seats), "[]"), " ", ",")
 	r.set("pool", q.Pool)
 	r.set("product", q.Product)

@@ -58,7 +58,9 @@ func (r *Roster) LogIn(ctx context.Context, name string) (area string, err error
 	login := r.decideOffline(r.permit.Load(), key)
 	switch {
 	case r.offline.Load():
+		// The cluster is unreachable, so the permit decides.
 	case login.denial == "" && r.renewalAge() < 2*permitRenewalInterval:
+		// A recent permit allows the login, so the user needn't wait for the cluster.
 		r.reportLogin(key)
 	default:
 		if answer, err := r.askCluster(ctx, key); err == nil {
@@ -89,7 +91,8 @@ func (r *Roster) decideOffline(p *permit, key string) loginResult {
 	return loginResult{area: area.Area}
 }
 
-// askCluster asks the cluster about a login, and caches the answer until the next permit.
+// askCluster asks the cluster about a login, and caches the answer until the next permit. If the answer disagrees
+// with the current permit, it also schedules a renewal. key is the user's normalised name (names.Key).
 func (r *Roster) askCluster(ctx context.Context, key string) (loginResult, error) {
 	p := r.permit.Load()
 	requestCtx, cancel := context.WithTimeout(ctx, onlineCheckTimeout)
@@ -141,7 +144,8 @@ func (r *Roster) Add(ctx context.Context, name, area string) error {
 	return err
 }
 
-// checkExisting returns nil if a user is active in the area. Otherwise it adds the user's state to exists.
+// checkExisting returns nil if an existing user is active in the area. Otherwise it returns existsErr, extended with
+// the user's state and what to do about it.
 func (r *Roster) checkExisting(ctx context.Context, name, area string, exists *Error) error {
 	a, err := r.client.Account(ctx, r.Serial(), name)
 	switch {
@@ -162,7 +166,8 @@ func (r *Roster) checkExisting(ctx context.Context, name, area string, exists *E
 	return exists
 }
 
-// Remove deletes a user, if there is one, and frees their license (rule A4). It needs the same as Add.
+// Remove deletes a user, if there is one, and frees their license (rule A4). Like Add, it needs the cluster and a
+// token that isn't read-only.
 func (r *Roster) Remove(ctx context.Context, name string) error {
 	_, err := r.client.DeleteAccount(ctx, r.Serial(), name)
 	if err != nil && CodeOf(err) != apiv1.CodeAccountNotFound {
@@ -175,7 +180,8 @@ func (r *Roster) Remove(ctx context.Context, name string) error {
 
 // reportLogin reports an account's first login of the day to the cluster, in the background.
 func (r *Roster) reportLogin(key string) {
-	if r.setReported(key, true) {
+	alreadyReported := r.setReported(key, true)
+	if alreadyReported {
 		return
 	}
 	select {

@@ -46,7 +46,8 @@ func (r *rotation) next(now time.Time) (best *endpointState, wait time.Duration)
 		n := (r.nextIndex + i) % len(r.endpoints)
 		candidate := &r.endpoints[n]
 		left := max(0, candidate.retryAt.Sub(now))
-		if !candidate.excluded && (best == nil || left < wait) {
+		isSooner := best == nil || left < wait
+		if isSooner && !candidate.excluded {
 			best = candidate
 			wait = left
 			bestIndex = n
@@ -70,7 +71,8 @@ func (s *endpointState) recordFailure(now time.Time, after time.Duration) {
 // backOff returns an exponential wait with jitter. failed counts the failures before the latest
 // one.
 func backOff(failed int) time.Duration {
-	wait := min(maxBackOff, minBackOff<<min(failed, 10))
+	const maxDoublings = 10 // keeps the shift from overflowing
+	wait := min(maxBackOff, minBackOff<<min(failed, maxDoublings))
 	return wait/2 + jitter(wait/2)
 }
 

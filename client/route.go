@@ -75,6 +75,7 @@ func (rt route) read(options []ReadOption, ids ...any) *request {
 	// Move the secret out of the URL, because proxies log URLs.
 	r.handle = r.query.Get("handle")
 	r.query.Del("handle")
+	// The option FailIfIsolated sets "hurried", which is meant for the client and is not sent.
 	r.failIfIsolated = r.query.Has("hurried")
 	r.query.Del("hurried")
 	return r

@@ -133,6 +133,7 @@ func (c *Client) obtainLease(
 	if checkout.Queue {
 		ctx = withOutageLog(ctx)
 	}
+	// A queued request starts again, with a new request id, if its ticket or lease is gone before it can be used.
 	for attemptCtx := ctx; ; attemptCtx = withoutRequestID(ctx) {
 		a, sent, err := c.checkOutOrWait(attemptCtx, checkout, onTicket)
 		switch {
@@ -160,7 +161,8 @@ func (c *Client) checkOutOrWait(
 ) (*Answer[apiv1.CheckoutDone], time.Duration, error) {
 	isAbandoned := c.abandonedCheck(ctx)
 	a, sent, err := c.checkOutThroughOutage(ctx, checkout)
-	if isAbandoned() || checkout.Queue && c.hasResponse.Load() {
+	waitedForOutage := checkout.Queue && c.hasResponse.Load()
+	if isAbandoned() || waitedForOutage {
 		c.undoCheckout(ctx, checkout, err)
 	}
 	ctx = withoutRequestID(ctx)
@@ -172,7 +174,10 @@ func (c *Client) checkOutOrWait(
 		}
 		sent = w.claimSentAt
 	}
-	if err == nil && a.Value.Lease != nil && (checkout.Queue || isFromIsolatedNode(a)) {
+	if err != nil || a.Value.Lease == nil {
+		return a, sent, err
+	}
+	if checkout.Queue || isFromIsolatedNode(a) {
 		sent, err = c.renewIfOld(ctx, a.Value.Lease, sent)
 	}
 	return a, sent, err
@@ -227,7 +232,7 @@ func (c *Client) newSeat(ctx context.Context, checkout apiv1.Checkout, lease *ap
 	seatClient := *c
 	seatClient.wantsHomeNode = true
 	seatClient.attemptTimeout = min(c.attemptTimeout, seconds(lease.TTL)/attemptsPerTTL)
-	// The seat stays with its node, whichever the client's other calls use.
+	// The Seat has its own preferred node, so that the client's other calls don't redirect its renewals.
 	seatClient.preferred = new(atomic.Pointer[string])
 	seatClient.preferred.Store(c.preferred.Load())
 	s := newOfflineSeat(ctx, checkout, lease)
@@ -262,12 +267,14 @@ func (s *Seat) adoptLease(sent time.Duration, lease *apiv1.Lease) {
 	s.extendDeadline(sent, seconds(lease.TTL))
 	s.clusterClock = clusterClock{}
 	s.limitDeadline(lease.Ends, lease.Since, seconds(lease.TTL))
-	if lease.Riding {
+	fromIsolatedNode := lease.Riding
+	if fromIsolatedNode {
 		s.adoptIsolatedLease(sent, lease)
 	} else {
 		s.clearOutage()
 	}
-	s.prepareForPartition(lease.Anchor != "" || awaitsStart(s.ctx))
+	hasHomeNode := lease.Anchor != ""
+	s.prepareForPartition(hasHomeNode || awaitsStart(s.ctx))
 }
 
 func seconds(n uint32) time.Duration { return time.Duration(n) * time.Second }
@@ -356,15 +363,19 @@ func (s *Seat) Confirm(ctx context.Context) error {
 		return s.Err()
 	}
 	idle := uint32(min(s.idleTime(), maxIdle) / time.Second) //nolint:gosec // G115: at most maxIdle
-	// If the lease has expired meanwhile, the Seat checks out again, so that is not a loss.
 	_, err := s.client.RenewWith(ctx, lease.ID, apiv1.Renewal{Handle: lease.Handle, Idle: idle})
+	// Reset the count of renewals, so that the extra one isn't mistaken for another program's.
 	s.resume.renewals.Store(0)
 	if IsForgotten(err) {
 		s.partition.renewNow.Store(true)
 		s.wake()
 		return nil
 	}
-	if isLeaseGone(err) && !s.survivesLeaseEnd(err) && s.Left() > 0 && s.Lease().ID == lease.ID {
+	if !isLeaseGone(err) || s.survivesLeaseEnd(err) {
+		return nil
+	}
+	// A lease that has expired or was replaced during the call is not a loss, because the Seat checks out again.
+	if s.Left() > 0 && s.Lease().ID == lease.ID {
 		return fmt.Errorf("%w: %w", ErrLost, err)
 	}
 	return nil

@@ -24,10 +24,14 @@ func (s *Seat) limitDeadline(leaseEnd, since time.Time, ttl time.Duration) {
 	if !leaseEnd.Equal(estimate.leaseEnd) {
 		estimate.leaseEnd = leaseEnd
 		estimate.previousEpoch = estimate.epoch
-		estimate.epoch = later(since, leaseEnd.Add(-ttl)).Add(-now)
+		// A lease lasts at most ttl, so the cluster's clock has passed both leaseEnd-ttl and since.
+		earliestClusterTime := later(since, leaseEnd.Add(-ttl))
+		estimate.epoch = earliestClusterTime.Add(-now)
 	}
+	bestEpoch := later(estimate.epoch, estimate.previousEpoch)
+	localEnd := leaseEnd.Sub(bestEpoch)
 	// Ignore an expiry that seems to be in the past: it means that the cluster's clock was set back.
-	if localEnd := leaseEnd.Sub(later(estimate.epoch, estimate.previousEpoch)); localEnd > now {
+	if localEnd > now {
 		s.renewAt = min(s.renewAt, localEnd)
 		s.deadline = min(s.deadline, localEnd+expiryLeeway)
 		s.sharedDeadline.Store(int64(s.deadline))

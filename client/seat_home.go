@@ -33,13 +33,16 @@ func (s *Seat) prepareForPartition(hasGracePeriod bool) {
 // connection file can't name that node, because all sites get the same file.
 func (s *Seat) trackHomeNode() {
 	defer close(s.partition.trackerDone)
-	for held := sleep(s.ctx, homeSearchDelay); held; {
+	held := sleep(s.ctx, homeSearchDelay)
+	for held {
 		c := s.client.withCurrentMembers()
-		held = s.awaitSearch(c, s.findHomeNode(c))
+		missing := s.findHomeNode(c)
+		held = s.awaitSearch(c, missing)
 	}
 }
 
-// findHomeNode moves the renewals to the nearest of c's endpoints. It returns those that didn't respond.
+// findHomeNode moves the renewals to the nearest of c's endpoints. It returns the indexes of the endpoints that didn't
+// respond, and may turn out to be nearer.
 func (s *Seat) findHomeNode(c *Client) (missing []int) {
 	if len(c.endpoints) == 1 {
 		return nil
@@ -62,7 +65,8 @@ func (s *Seat) findHomeNode(c *Client) (missing []int) {
 func (s *Seat) awaitSearch(c *Client, missing []int) bool {
 	pause := homeSearchInterval
 	if len(missing) > 0 {
-		pause = min(missingNodeInterval, max(homeSearchDelay, seconds(s.Lease().TTL)/renewalsPerTTL))
+		renewalInterval := seconds(s.Lease().TTL) / renewalsPerTTL
+		pause = min(missingNodeInterval, max(homeSearchDelay, renewalInterval))
 	}
 	isBack := func(i int) bool {
 		ctx, cancel := context.WithTimeout(s.ctx, c.attemptTimeout)

@@ -160,8 +160,8 @@ func (s *Seat) idleTime() time.Duration {
 	return s.client.clock() - *used
 }
 
-// inUse reports whether the program was used within the pool's idle time.
-func (s *Seat) inUse() bool { return s.idleTime() < max(s.IdleAfter(), 1) }
+// inUse reports whether the program was used within the pool's idle timeout. Without a timeout, it is always in use.
+func (s *Seat) inUse() bool { return s.idleTime() < max(s.IdleAfter(), time.Nanosecond) }
 
 // usedSinceWarning reports whether the program was used since the pool's idle warning, which calls for an
 // immediate renewal. It is false after a failed renewal, so that the back-off applies.
@@ -189,6 +189,7 @@ func (s *Seat) applyRenewal(sent time.Duration, renewal apiv1.Renewed) {
 	s.lease.Store(&lease)
 	s.extendDeadline(sent, seconds(renewal.TTL))
 	if renewal.CutOff != "" {
+		// The node is isolated by a network partition, and has only granted a short extension.
 		s.applyExtension(sent, renewal)
 		return
 	}
@@ -196,11 +197,13 @@ func (s *Seat) applyRenewal(sent time.Duration, renewal apiv1.Renewed) {
 		s.limitDeadline(renewal.Ends, time.Time{}, seconds(renewal.TTL))
 	}
 	s.clearOutage()
-	s.prepareForPartition(renewal.Anchor != "")
+	hasHomeNode := renewal.Anchor != ""
+	s.prepareForPartition(hasHomeNode)
 	s.idle.limit.Store(renewal.IdleAfter)
 	s.idle.warned = renewal.Warned
 	switch {
 	case renewal.Warned && wasWarned:
+		// A repeated idle warning must not postpone the deadline that the user was given.
 		s.deadline = min(s.deadline, oldDeadline)
 		s.sharedDeadline.Store(int64(s.deadline))
 	case renewal.Warned:
@@ -231,10 +234,12 @@ func (s *Seat) markReleased() {
 // regainAfterIdle checks in the idle lease, waits until the program is used, and checks out again. A lease of
 // shared resources is left to expire, because the program needs time to stop using them.
 func (s *Seat) regainAfterIdle() {
-	if lease := s.Lease(); lease.SeatNumbers == nil {
-		// If this fails, the lease runs out in a moment.
+	lease := s.Lease()
+	hasResources := lease.SeatNumbers != nil
+	if !hasResources {
+		// If the check-in fails, the lease expires in a moment.
 		_, _ = s.client.Return(s.leaseCtx, lease.ID, lease.Handle)
-	} else if s.renewIdle() {
+	} else if finished := s.renewIdle(); finished {
 		return
 	}
 	s.waitForSeat(s.awaitUse)
@@ -245,7 +250,8 @@ func (s *Seat) regainAfterIdle() {
 func (s *Seat) waitForSeat(wantsSeat func() bool) {
 	var last apiv1.Ticket
 	reportPosition := func(t apiv1.Ticket) {
-		if t.State == apiv1.TicketStateWaiting && (t.Position != last.Position || t.OutOfService != last.OutOfService) {
+		changed := t.Position != last.Position || t.OutOfService != last.OutOfService
+		if t.State == apiv1.TicketStateWaiting && changed {
 			last = t
 			s.emit(SeatEvent{Kind: SeatWaiting, Ticket: &t})
 		}
@@ -258,17 +264,21 @@ func (s *Seat) waitForSeat(wantsSeat func() bool) {
 		}
 		return true
 	}
-	for ctx := WithOutageHandler(s.leaseCtx, reportDelay); wantsSeat(); sleep(s.leaseCtx, checkoutRetryInterval) {
-		switch err := s.acquireNewLease(ctx, reportPosition); {
+	ctx := WithOutageHandler(s.leaseCtx, reportDelay)
+	for wantsSeat() {
+		err := s.acquireNewLease(ctx, reportPosition)
+		switch {
 		case err == nil:
 			s.markRegained()
 			return
 		case s.leaseCtx.Err() != nil:
+			// The Seat no longer needs a lease, so wantsSeat ends the loop.
 		case !s.isWorthWaiting(err):
 			s.markLost(err)
 		default:
 			reportDelay(err)
 		}
+		sleep(s.leaseCtx, checkoutRetryInterval)
 	}
 }
 
@@ -290,7 +300,7 @@ func (s *Seat) isWorthWaiting(err error) bool {
 // markRegained tells a program that had to stop that it may work again.
 func (s *Seat) markRegained() {
 	if s.Left() == 0 {
-		return // it has slept again
+		return // the machine has slept again, and the new lease has expired too
 	}
 	released := s.idle.released.Swap(false)
 	lapsed := s.sleep.lapsed.Swap(false)

@@ -33,7 +33,8 @@ func (s *Seat) warnOfLicense(now time.Time) {
 	for due < len(licenseWarnings) && left <= licenseWarnings[due] {
 		due++
 	}
-	if due == 0 || ends.Equal(s.license.ends) && due <= s.license.warnings {
+	alreadyWarned := ends.Equal(s.license.ends) && due <= s.license.warnings
+	if due == 0 || alreadyWarned {
 		return
 	}
 	s.license.ends = ends

@@ -63,15 +63,17 @@ func (s *Seat) CutUntil() time.Time {
 // applyExtension records an extension (rule S2). The user is notified only once the partition has lasted a
 // while, because nodes also extend leases during an election.
 func (s *Seat) applyExtension(sent time.Duration, extension apiv1.Renewed) {
-	// RideFor, the rest of the grace period, counts from the response. After retries, that can be much later
-	// than sent.
+	// In the API, CutOff names the isolated site, and RideFor is the rest of the grace period. RideFor counts from
+	// the response, which after retries can be much later than the first attempt.
 	answered := max(sent, s.client.clock()-s.client.attemptTimeout)
 	margin := min(seconds(s.Lease().TTL)/marginDivisor, maxGraceMargin)
 	end := max(answered+seconds(extension.RideFor)-margin, s.deadline)
 	if s.partition.since == nil {
 		s.partition.since = &sent
 	}
-	if announceAt := *s.partition.since + maxElectionTime; sent < announceAt && end-sent > 4*maxElectionTime {
+	announceAt := *s.partition.since + maxElectionTime
+	hasTimeToWait := end-sent > 4*maxElectionTime
+	if sent < announceAt && hasTimeToWait {
 		// This may be only an election. Renew again when it should be over, before alarming the user.
 		s.renewAt = min(s.renewAt, announceAt)
 		return
@@ -85,7 +87,8 @@ func (s *Seat) applyExtension(sent time.Duration, extension apiv1.Renewed) {
 	}
 	s.partition.graceEnd.Store(int64(end))
 	s.partition.site = extension.CutOff
-	s.partition.warnAt = end - min(finalWarningTime, (end-s.client.clock())/4)
+	graceLeft := end - s.client.clock()
+	s.partition.warnAt = end - min(finalWarningTime, graceLeft/4)
 	s.announceDeadline(SeatCutOff, end, "A network outage has disconnected site "+extension.CutOff+
 		" from the other license servers. Keep the program open: you can work until ")
 }
@@ -108,15 +111,22 @@ func (s *Seat) warnIfDue(now time.Duration) {
 	left := s.deadline - now
 	switch {
 	case s.partition.announced == SeatEnding || s.idle.warned:
+		// The user already knows that the seat will end.
 	case end != 0 && now >= s.partition.warnAt:
 		s.announceDeadline(SeatEnding, end, "The network outage at site "+s.partition.site+" is not over yet. "+
 			"Save your work: you can work only until ")
-	case s.failures > 0 && left >= minWarningTime && left < min(seconds(s.Lease().TTL), proofLifetime)/4:
+	case s.failures > 0 && s.isTimeToWarn(left):
 		// Reset graceEnd, so that the user is notified again if an extension still arrives.
 		s.partition.graceEnd.Store(0)
 		s.announceDeadline(SeatEnding, s.deadline,
 			"Your seat can't be renewed by any license server. Save your work: you can work only until ")
 	}
+}
+
+// isTimeToWarn reports whether the seat is in the last quarter of its lease time, but the user can still react.
+func (s *Seat) isTimeToWarn(left time.Duration) bool {
+	leaseTime := min(seconds(s.Lease().TTL), proofLifetime)
+	return left >= minWarningTime && left < leaseTime/4
 }
 
 // announceDeadline tells the user until when they can work. end is on the client's clock.
@@ -165,7 +175,8 @@ func (s *Seat) preferCluster(ctx context.Context, extended renewalResult, renewa
 	ctx, cancel := context.WithTimeout(ctx, min(s.client.attemptTimeout, s.Left()/2))
 	defer cancel()
 	a, err := others.RenewWith(ctx, s.Lease().ID, renewal)
-	if isLeaseGone(err) || err == nil && a.Value.CutOff == "" {
+	renewedByQuorum := err == nil && a.Value.CutOff == ""
+	if renewedByQuorum || isLeaseGone(err) {
 		s.client.preferred.Store(&others.endpoints[others.preferredIndex()])
 		return renewalResult{answer: a, err: err}
 	}

@@ -26,10 +26,12 @@ type renewalResult struct {
 func (s *Seat) run() {
 	defer close(s.done)
 	defer close(s.idle.events)
-	// The holder of a lost seat may still renew its lease with Resume, so no other program gets it.
+	// Finally remove the record with which another program could take over the lease. The holder of a lost seat
+	// may still renew that lease with Resume.
 	defer s.resume.forget()
 	s.keepLease()
 	if s.ctx.Err() == nil {
+		// The Seat is still held, so keepLease has returned because UseBorrow was called.
 		s.keepBorrow(s.switchToBorrow())
 	}
 	if s.partition.trackerDone != nil {
@@ -37,6 +39,7 @@ func (s *Seat) run() {
 	}
 	switch lease := s.Lease(); {
 	case errors.Is(s.Err(), ErrLost) || lease.Borrow || s.leaseGone:
+		// There is no lease to check in.
 	case s.idle.released.Load():
 		s.returnAtClose()
 	default:
@@ -97,8 +100,13 @@ func (s *Seat) keepLease() {
 	}
 }
 
+// renewalDue reports whether to send a renewal now. It clears any request for an immediate renewal.
 func (s *Seat) renewalDue(now time.Duration) bool {
-	return !s.leaseGone && (s.partition.renewNow.Swap(false) || now >= s.renewAt || s.usedSinceWarning())
+	if s.leaseGone {
+		return false
+	}
+	requested := s.partition.renewNow.Swap(false)
+	return requested || now >= s.renewAt || s.usedSinceWarning()
 }
 
 // timeToNextCheck returns how long keepLease may sleep. pending is true while a renewal is in flight.
@@ -131,8 +139,10 @@ func (s *Seat) prepareRenewal(now time.Duration) {
 // mayBatchRenewal reports whether the node may delay the renewal to batch it with others. The seat must be
 // healthy, the delay a small part of the attempt timeout, and three attempts must fit before the deadline.
 func (s *Seat) mayBatchRenewal(now time.Duration) bool {
-	return s.failures == 0 && s.partition.since == nil && !s.idle.warned &&
-		s.client.attemptTimeout >= 3*renewalBatchDelay && s.deadline-now >= 3*s.client.attemptTimeout
+	healthy := s.failures == 0 && s.partition.since == nil && !s.idle.warned
+	delayIsSmall := s.client.attemptTimeout >= 3*renewalBatchDelay
+	hasTimeToRetry := s.deadline-now >= 3*s.client.attemptTimeout
+	return healthy && delayIsSmall && hasTimeToRetry
 }
 
 // renew sends one renewal, to the home node first. It replaces the lease if the failure allows that.
@@ -146,6 +156,7 @@ func (s *Seat) renew(ctx context.Context, mayBatch bool) renewalResult {
 	a, err := s.client.renew(ctx, lease.ID, renewal, mayBatch)
 	r := renewalResult{answer: a, err: err}
 	if err == nil && a.Value.CutOff != "" {
+		// An isolated node has only extended the lease. Another node may still reach a quorum.
 		r = s.preferCluster(ctx, r, renewal)
 	}
 	if s.mayReplace(r.err) {
@@ -180,7 +191,9 @@ func (s *Seat) handleRenewal(r renewalResult) {
 		s.leaseGone = true
 		return
 	}
-	if now, slept := s.justWoke(); isLeaseGone(r.err) && (now < s.deadline || !slept) {
+	now, slept := s.justWoke()
+	expiredDuringSleep := slept && now >= s.deadline // keepLease then checks out again
+	if isLeaseGone(r.err) && !expiredDuringSleep {
 		s.awaitBorrow(s.deadline - now)
 		s.markLost(r.err)
 		return
@@ -204,13 +217,16 @@ func (s *Seat) extendDeadline(sent, ttl time.Duration) {
 	s.deadline = sent + ttl - ttl/marginDivisor
 	s.sharedDeadline.Store(int64(s.deadline))
 	// Add jitter, so that programs that start together don't renew together.
-	s.renewAt = sent + ttl/renewalsPerTTL - jitter(ttl/renewalsPerTTL/4)
+	interval := ttl / renewalsPerTTL
+	s.renewAt = sent + interval - jitter(interval/4)
 }
 
 // notRenewedError returns the error for a seat that was not renewed in time. It includes the last renewal
 // error, if there is one.
 func (s *Seat) notRenewedError() error {
-	if end := time.Duration(s.partition.graceEnd.Load()); end != 0 && s.deadline >= end-maxElectionTime {
+	graceEnd := time.Duration(s.partition.graceEnd.Load())
+	gracePeriodOver := graceEnd != 0 && s.deadline >= graceEnd-maxElectionTime
+	if gracePeriodOver {
 		return &Error{
 			Code: apiv1.CodeNoLeader, Status: http.StatusServiceUnavailable, cause: s.lastErr,
 			Detail: "The network outage at site " + s.partition.site + " has lasted too long, " +

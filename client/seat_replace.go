@@ -36,11 +36,13 @@ const maxReplacedLeases = 8
 
 func (x *replacementState) remember(old apiv1.Lease) {
 	x.replaced = append(x.replaced, old)
-	x.replaced = x.replaced[max(len(x.replaced)-maxReplacedLeases, 0):]
+	if excess := len(x.replaced) - maxReplacedLeases; excess > 0 {
+		x.replaced = x.replaced[excess:]
+	}
 }
 
 // mayReplace reports whether a renewal has failed for a reason that needn't cost the program its seat. If a license
-// has ended, another pool may have its successor.
+// has ended, the customer may have bought a new one that is in another pool.
 func (s *Seat) mayReplace(err error) bool {
 	mayChangePool := leaseEndCause(err) == "license_ended" && s.checkout.Pool == ""
 	return !s.survivesLeaseEnd(err) && (IsForgotten(err) || mayChangePool)
@@ -54,11 +56,12 @@ func (s *Seat) replaceLease(ctx context.Context, renewalErr error) renewalResult
 	for _, earlier := range state.replaced {
 		sent := s.client.clock()
 		a, err := s.client.Renew(withoutRequestID(ctx), earlier.ID, earlier.Handle, 0)
-		if err == nil && a.Value.CutOff == "" {
+		renewedByQuorum := err == nil && a.Value.CutOff == ""
+		if renewedByQuorum {
 			state.remember(old)
 			earlier.TTL = a.Value.TTL
 			earlier.Ends = a.Value.Ends
-			earlier.Riding = false
+			earlier.Riding = false // the lease no longer depends on an isolated node
 			return renewalResult{lease: &earlier, sent: sent}
 		}
 	}
@@ -70,7 +73,8 @@ func (s *Seat) replaceLease(ctx context.Context, renewalErr error) renewalResult
 			replaced:  state.replaced,
 		}
 	}
-	lease, _, err := s.checkOutAgain(WithRequestID(ctx, state.requestID), leaseEndCause(renewalErr) == "forgotten", nil)
+	forgotten := leaseEndCause(renewalErr) == "forgotten"
+	lease, _, err := s.checkOutAgain(WithRequestID(ctx, state.requestID), forgotten, nil)
 	if !isTemporary(err) {
 		// The outcome is known, so a further attempt is a new request (rule E2).
 		state.leaseID = 0
@@ -127,7 +131,10 @@ func (s *Seat) mayPause() bool { return s.sleep.waitForSeat.Load() && s.Lease().
 
 // recoversAfterDeadline reports whether the Seat asks for another seat when its time is up, instead of being lost.
 func (s *Seat) recoversAfterDeadline(slept bool) bool {
-	return slept || s.idle.warned || s.mayPause() && errors.Is(s.lastErr, errNotRegranted)
+	if slept || s.idle.warned {
+		return true
+	}
+	return s.mayPause() && errors.Is(s.lastErr, errNotRegranted)
 }
 
 func (s *Seat) isLeased() bool { return s.leaseCtx.Err() == nil }
@@ -159,14 +166,16 @@ func (s *Seat) checkOutAgain(
 	named := rig.RequestSame(checkout, old)
 	plain := named
 	plain.Seat = checkout.Seat
-	// Older clusters reject seat numbers, so a single resource is requested by name, unless the cluster is known
-	// to be newer.
-	numbered := len(rig.Of(old)) > 1 || forgotten && old.SeatNumbers != nil
+	// Older clusters reject seat numbers, so a single resource is normally requested by name. Only a newer cluster
+	// reports a lease as forgotten, so numbers are safe in that case.
+	hasForgottenResources := forgotten && old.SeatNumbers != nil
+	numbered := len(rig.Of(old)) > 1 || hasForgottenResources
 	if numbered {
 		named.Replaces = &apiv1.Replaced{Lease: old.ID, Handle: old.Handle, SeatNumbers: old.SeatNumbers}
 	}
 	lease, sent, err := s.client.obtainLease(ctx, named, onTicket)
-	if (numbered || named.Seat != checkout.Seat) && rig.IsUnsupported(CodeOf(err)) {
+	selectsResources := numbered || named.Seat != checkout.Seat
+	if selectsResources && rig.IsUnsupported(CodeOf(err)) {
 		lease, sent, err = s.client.obtainLease(withoutRequestID(ctx), plain, onTicket)
 	}
 	if err != nil {

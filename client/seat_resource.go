@@ -10,7 +10,7 @@ import (
 
 // pendingCheckIns maps the handle of each lost lease of shared resources to the Seat that checks the lease in
 // when it is closed. Resume removes the entry, because closing the lost Seat would otherwise free the resources
-// under the resumed one. The map is not part of a Client, because another Client may resume the lease.
+// that the new Seat is using. The map is not part of a Client, because another Client may resume the lease.
 var pendingCheckIns sync.Map
 
 // Resources returns the shared resources that the seat has, such as test rigs, with their names, numbers and values
@@ -36,7 +36,9 @@ func (s *Seat) returnAtClose() {
 
 // returnResources checks in a lease that returnAtClose has noted, unless another Seat has resumed it.
 func (s *Seat) returnResources() {
-	if lease := s.Lease(); pendingCheckIns.CompareAndDelete(lease.Handle, s.done) {
+	lease := s.Lease()
+	wasPending := pendingCheckIns.CompareAndDelete(lease.Handle, s.done)
+	if wasPending {
 		s.releaseLease(lease)
 	}
 }

@@ -15,6 +15,9 @@ import (
 // During a network partition, an isolated site can't grant ordinary new leases. So a Seat records its lease in a
 // local file, called a mark, and the user's next program can resume that lease (rule S7). Package resume decides
 // when that is safe.
+//
+// In the API, a lease from an isolated node has Riding set. RideUntil and RideFor give the end of the partition grace
+// period, Anchor is the site of the lease's home node, and CutOff is the isolated site.
 
 // resumeState is the part of a Seat that maintains the mark, and detects other programs that use the same lease.
 type resumeState struct {
@@ -49,7 +52,8 @@ func (c *Client) resumeOrCheckOut(
 	}
 	search.Forget()
 	freed := c.finishCheckIn(ctx, r.resumeMark)
-	// A caller's own request id would only bring the same denial again (rule E1).
+	// The check-in has freed a seat, so repeat a denied checkout. That is pointless if the caller has set the request
+	// id, because the same id gets the same denial (rule E1).
 	if err != nil && freed && ctx.Value(requestIDKey{}) == nil {
 		return c.checkOutOnce(ctx, checkout)
 	}
@@ -64,8 +68,8 @@ func decidedByQuorum(a *Answer[apiv1.CheckoutDone], err error) bool {
 	return err == nil && !isFromIsolatedNode(a)
 }
 
-// finishCheckIn releases the lease of a program that was closed during a partition, so that the lease doesn't keep its
-// own user waiting once the link is back. It reports whether it has done so. m may be nil.
+// finishCheckIn releases the lease of a program that was closed during a partition. Otherwise the user could have to
+// wait for their own unused seat after the partition. It reports whether it has released a lease. m may be nil.
 func (c *Client) finishCheckIn(ctx context.Context, m *resume.Mark) bool {
 	if m == nil || !m.Stopped || isDryRun(ctx) {
 		return false
@@ -82,19 +86,24 @@ func (c *Client) tryResumableLeases(
 	ctx context.Context, checkout apiv1.Checkout, r *request, search *resume.Search,
 ) (*Answer[apiv1.CheckoutDone], error) {
 	var failure error
-	for r.resumeMark = search.Next(); ; {
+	r.resumeMark = search.Next()
+	for {
 		offered := r.resumeMark
 		r.isolated = nil
 		a, err := c.sendCheckout(ctx, checkout, r)
 		switch {
 		case isTemporary(err):
+		// Try the next lease below.
 		case err != nil || offered == nil || !isFromIsolatedNode(a):
 			return a, err
-		case search.Start(offered, resume.DelayOf(ctx)):
-			c.resumed.mark = offered
-			c.resumed.handle = offered.Handle
-			return a, nil
 		default:
+			// An isolated node has agreed to resume the offered lease.
+			started := search.Start(offered, resume.DelayOf(ctx))
+			if started {
+				c.resumed.mark = offered
+				c.resumed.handle = offered.Handle
+				return a, nil
+			}
 			// An earlier attempt may have replaced the lease on the other side of the partition.
 			r.isolated = []string{a.Endpoint}
 		}
@@ -103,7 +112,8 @@ func (c *Client) tryResumableLeases(
 		}
 		// Look again even if there was no lease, because a program that was just closed may have left one by now.
 		r.resumeMark = search.Next()
-		if r.isolated == nil || r.resumeMark == nil && offered == nil {
+		triedEverything := r.resumeMark == nil && offered == nil
+		if r.isolated == nil || triedEverything {
 			return nil, failure
 		}
 		isolatedClient := c.withEndpoints(r.isolated)
@@ -125,7 +135,10 @@ func (w *ticketWaiter) waitOrResume(ctx context.Context, checkout apiv1.Checkout
 			sent = w.client.clock()
 			resumed, _ = w.client.checkOutOnce(ctx, checkout) // else the ticket keeps waiting
 		}
-		return resumed == nil && (handle == nil || handle(outage))
+		if resumed != nil {
+			return false // stop waiting
+		}
+		return handle == nil || handle(outage)
 	}))
 	if resumed == nil {
 		return a, err
@@ -143,7 +156,8 @@ func (c *Client) sendCheckout(
 		r.ending = c.marks.BeforeCheckout(checkout)
 	}
 	a, err := sendWithVendorKeys[apiv1.CheckoutDone](ctx, c, checkout, r)
-	r.ending.Finish(r.inDoubt || err == nil && !isFromIsolatedNode(a))
+	grantedByQuorum := err == nil && !isFromIsolatedNode(a)
+	r.ending.Finish(r.inDoubt || grantedByQuorum)
 	return a, err
 }
 
@@ -206,7 +220,9 @@ func (s *Seat) checkSoleHolder(renewed apiv1.Renewed) {
 	if !s.Lease().Riding || renewed.CutOff != "" {
 		return
 	}
-	if before := state.renewals.Swap(renewed.Renewals); before == 0 || renewed.Renewals <= before+1 {
+	previousCount := state.renewals.Swap(renewed.Renewals)
+	hasGap := previousCount != 0 && renewed.Renewals > previousCount+1
+	if !hasGap {
 		state.gaps = 0
 		return
 	}

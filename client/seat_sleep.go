@@ -86,6 +86,7 @@ func (s *Seat) regainAfterSleep() {
 		case err == nil:
 			s.applyRenewal(sent, renewed.Value)
 		case !isLeaseGone(err):
+			// The lease may still exist. A temporary failure is retried below.
 		case lease.SeatNumbers != nil && leaseEndCause(err) == "revoked":
 			// An operator has revoked the shared resource, so don't check it out again.
 		case s.sleep.lapsed.Load():
@@ -99,7 +100,8 @@ func (s *Seat) regainAfterSleep() {
 			return
 		}
 		// The timeout counts from the latest wake-up, because a laptop may wake briefly and sleep again.
-		if now, woke := s.sleep.readClock(s.client.clock); !isTemporary(err) || now-woke >= reconnectTimeout {
+		now, woke := s.sleep.readClock(s.client.clock)
+		if !isTemporary(err) || now-woke >= reconnectTimeout {
 			s.markLost(fmt.Errorf("lease %d ended while the program was suspended or the computer was asleep: %w",
 				lease.ID, err))
 		}

@@ -6,11 +6,13 @@ import (
 	"sync/atomic"
 )
 
+// deferredKey is the context key for an *atomic.Bool, which becomes true when Seat.Start has succeeded.
 type deferredKey struct{}
 
 // WithDeferredStart returns a context for one call of Hold, by a job that can't start at once because it needs other
-// seats too. The lease gets no home node until you call Seat.Start. So a network partition keeps the seat from other
-// sites for one lease time, instead of the whole partition grace period (rule S1).
+// seats too. Until you call Seat.Start, the lease gets no home node, which is the node that extends it during a network
+// partition. If a partition begins before then, other sites can use the seat after one lease time, instead of after
+// the whole partition grace period (rule S1).
 func WithDeferredStart(ctx context.Context) context.Context {
 	return context.WithValue(ctx, deferredKey{}, new(atomic.Bool))
 }
@@ -32,17 +34,21 @@ func (s *Seat) Start(ctx context.Context) error {
 	if home := s.partition.home.Load(); home != nil {
 		s.client.preferred.Store(home)
 	}
+	// A renewal without deferredKey asks the node to become the home node.
 	ctx = context.WithValue(withoutRequestID(ctx), deferredKey{}, nil)
-	switch a, err := s.client.Renew(ctx, lease.ID, lease.Handle, 0); {
+	a, err := s.client.Renew(ctx, lease.ID, lease.Handle, 0)
+	switch {
 	case err == nil:
 		s.recordHomeSite(lease.ID, a.Value.Anchor)
 	case s.survivesLeaseEnd(err):
+		// In a monitored pool, another license server grants the seat, so the job can start anyway.
 	case isLeaseGone(err):
 		return fmt.Errorf("%w: %w", ErrLost, err)
 	default:
 		return err
 	}
-	s.ctx.Value(deferredKey{}).(*atomic.Bool).Store(true)
+	started := s.ctx.Value(deferredKey{}).(*atomic.Bool)
+	started.Store(true)
 	return s.Err()
 }
 

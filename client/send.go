@@ -15,7 +15,8 @@ import (
 const staleIdleTime = 10 * time.Second
 
 // send sends one HTTP request. If its connection has gone silent, the next request gets a new one.
-// nothingSent is true if the request certainly never left, which only a transport with tracing can tell.
+// nothingSent is true if the transport asked for a connection but never got one. It is always false with a custom
+// transport that doesn't support httptrace.
 func (c *Client) send(httpRequest *http.Request) (_ *http.Response, nothingSent bool, _ error) {
 	var connRequested atomic.Bool
 	var connInfo atomic.Pointer[httptrace.GotConnInfo]

@@ -60,7 +60,8 @@ func (w *ticketWaiter) wait(ctx context.Context) (*Answer[apiv1.CheckoutDone], e
 	w.lastKeepAlive = w.client.clock()
 	w.reportTicket()
 	handle := outageHandler(ctx)
-	for failed := 0; ; {
+	failed := 0
+	for {
 		err := w.step(ctx)
 		switch {
 		case err == nil && w.result != nil:
@@ -68,9 +69,13 @@ func (w *ticketWaiter) wait(ctx context.Context) (*Answer[apiv1.CheckoutDone], e
 		case err == nil:
 			failed = 0
 			w.reportTicket()
-		case !isTemporary(err), ctx.Err() != nil, handle != nil && !handle(err), !sleep(ctx, backOff(failed)):
+		case !isTemporary(err), ctx.Err() != nil:
 			return nil, err
 		default:
+			keepWaiting := handle == nil || handle(err)
+			if !keepWaiting || !sleep(ctx, backOff(failed)) {
+				return nil, err
+			}
 			failed++
 		}
 	}
@@ -94,7 +99,9 @@ func (w *ticketWaiter) step(ctx context.Context) error {
 	if w.ticket.State == apiv1.TicketStateOffered {
 		return w.claimOffer(ctx)
 	}
-	if left := min(w.keepAliveInterval-(w.client.clock()-w.lastKeepAlive), longestPoll); left >= time.Second {
+	sinceKeepAlive := w.client.clock() - w.lastKeepAlive
+	left := min(w.keepAliveInterval-sinceKeepAlive, longestPoll)
+	if left >= time.Second {
 		// Time out early, so that a hung node can't make us miss the keep-alive.
 		ctx, cancel := context.WithTimeout(ctx, left+w.keepAliveInterval/2)
 		defer cancel()
@@ -116,7 +123,8 @@ func (w *ticketWaiter) step(ctx context.Context) error {
 func (w *ticketWaiter) readPoolTimes(ctx context.Context) error {
 	pool, err := w.client.Pool(ctx, w.ticket.Pool)
 	if e, ok := errors.AsType[*Error](err); ok && e.Meta.Endpoint != "" && isTemporary(err) {
-		// Reading the pool needs a valid sign-in, but keeping the ticket doesn't (rule K6).
+		// The user's sign-in may have expired. Reading the pool needs one, but a keep-alive doesn't (rule K6), so
+		// keep the ticket's place meanwhile.
 		_, _ = w.client.KeepTicket(ctx, w.ticket.ID, w.ticket.Handle)
 	}
 	if err != nil {
@@ -190,8 +198,9 @@ func (w *ticketWaiter) letHoldersGoFirst(ctx context.Context, err error) {
 		longest   = 20 * time.Minute
 	)
 	if e, ok := errors.AsType[*Error](err); ok && e.Facts["cause"] == apiv1.Text("forgotten") {
-		ahead := time.Duration(min(w.ticket.Ahead, maxAhead)) * perTicket
-		sleep(ctx, min(w.leaseTime/renewalsPerTTL, longest)+maxElectionTime+ahead)
+		renewalInterval := min(w.leaseTime/renewalsPerTTL, longest)
+		queueDelay := time.Duration(min(w.ticket.Ahead, maxAhead)) * perTicket
+		sleep(ctx, renewalInterval+maxElectionTime+queueDelay)
 	}
 }
 

@@ -19,6 +19,7 @@ var (
 	// operatorSyntax matches a sentence with a command, an option or a header.
 	operatorSyntax = regexp.MustCompile("`|--|LICET_|Options\\.|Licet-|/v1/")
 	// vendorAdvice matches the advice to talk to the vendor, which is not for a user to do.
+	// The pattern and its replacement omit the first letter, so that they work for both "Ask" and "ask".
 	vendorAdvice = regexp.MustCompile(`sk the vendor [^.]*`)
 )
 
@@ -35,8 +36,8 @@ func (e *Error) Advice() string {
 	if advice := e.serverProblemAdvice(); advice != "" {
 		return advice
 	}
-	if e.Facts["movable"] != (apiv1.Fact{}) || e.Code == apiv1.CodeCustomerSuspended {
-		return e.Next // it is written for users
+	if e.hasFact("movable") || e.Code == apiv1.CodeCustomerSuspended {
+		return e.Next // the node writes the advice for these errors for end users
 	}
 	var sentences []string
 	withoutRemarks := commandRemark.ReplaceAllString(e.Next, "")
@@ -58,6 +59,8 @@ func (e *Error) Advice() string {
 	return cmp.Or(strings.Join(sentences, " "), "Tell your license administrator.")
 }
 
+func (e *Error) hasFact(name string) bool { return e.Facts[name] != (apiv1.Fact{}) }
+
 // serverProblemAdvice returns advice for end users in place of a Next that mentions nodes, logs or request ids.
 // It returns "" for all other errors.
 func (e *Error) serverProblemAdvice() string {
@@ -74,13 +77,14 @@ func (e *Error) serverProblemAdvice() string {
 	if leaseEndCause(e) == "license_ended" {
 		return "Save your work, and ask your license administrator to renew the license."
 	}
-	if e.Status != 0 && isLeaseGone(e) && e.Facts["user_blocked"] == (apiv1.Fact{}) {
+	if e.Status != 0 && isLeaseGone(e) && !e.hasFact("user_blocked") {
 		return "Save your work, and start the program again."
 	}
 	if e.Code == apiv1.CodeUnsupported || e.Isolated() || e.Next == waitForNetwork {
 		return ""
 	}
-	if e.Code.Valid() && (e.Status >= 500 || e.Status == http.StatusTooManyRequests) {
+	serverFailed := e.Status >= http.StatusInternalServerError || e.Status == http.StatusTooManyRequests
+	if e.Code.Valid() && serverFailed {
 		return "Try again in a few minutes." + escalationAdvice
 	}
 	return ""

@@ -86,7 +86,10 @@ func (v *Verifier) VerifyBorrow(text string) (*signed.Borrow, error) {
 	return b, err
 }
 
-// verifyBorrow also reports whether the token was verified through its proof.
+// verifyBorrow is like VerifyBorrow, and also reports whether the token was verified through its proof.
+//
+// Besides the token, text may hold three signed documents: the grant (covered releases and custom values), the
+// validity (trial status and the contract's end), and the lock (the machine's fingerprint).
 func (v *Verifier) verifyBorrow(text string) (b *signed.Borrow, proven bool, err error) {
 	if err := errors.Join(v.checkRequiredFields(), v.checkUserAndClient()); err != nil {
 		return nil, false, err
@@ -106,7 +109,8 @@ func (v *Verifier) verifyBorrow(text string) (b *signed.Borrow, proven bool, err
 	if err != nil {
 		return nil, false, err
 	}
-	if !b.Attach(grant) && trusted.proof != nil {
+	grantAccepted := b.Attach(grant)
+	if !grantAccepted && trusted.proof != nil {
 		return nil, false, fmt.Errorf("%w: the part of the proof with the contract's custom values is missing",
 			signed.ErrUnproven)
 	}
@@ -117,7 +121,8 @@ func (v *Verifier) verifyBorrow(text string) (b *signed.Borrow, proven bool, err
 	if err != nil {
 		return nil, false, err
 	}
-	if !b.AttachLock(lock) && v.Fingerprint != "" {
+	lockAccepted := b.AttachLock(lock)
+	if !lockAccepted && v.Fingerprint != "" {
 		return nil, false, fmt.Errorf("%w: the part that locks the borrowed seat to a computer is missing",
 			signed.ErrMalformed)
 	}
@@ -243,7 +248,7 @@ func (s signers) verifyLock(text, token string) (*signed.Lock, error) {
 
 // findSigners returns the cluster key that the proof in text establishes. It returns the Verifier's own
 // keys if there is no proof or an unknown key signed it, because a program that trusts the
-// cluster's keys needs none.
+// cluster's keys needs no proof.
 func (v *Verifier) findSigners(text, document string) (signers, error) {
 	proof := signed.ReceivedProof(text)
 	if proof == "" {

@@ -71,7 +71,9 @@ func parseReachable(text string) (HostPort, bool) {
 	}
 	// An IPv6 zone is valid on one machine only, and a multicast address can't be dialled.
 	ip, err := netip.ParseAddr(h.Host())
-	return h, err != nil || (ip.Zone() == "" && !ip.IsMulticast())
+	isName := err != nil
+	isDialableIP := ip.Zone() == "" && !ip.IsMulticast()
+	return h, isName || isDialableIP
 }
 
 // onlyIP wraps a parser so that it rejects host names.
@@ -91,13 +93,14 @@ func onlyIP(parse func(string) (HostPort, bool)) func(string) (HostPort, bool) {
 func isHostName(host string) bool {
 	labels := strings.Split(host, ".")
 	for _, label := range labels {
-		if label == "" || len(label) > 63 || strings.Trim(label, "abcdefghijklmnopqrstuvwxyz0123456789-_") != "" ||
-			label[0] == '-' {
+		validChars := consistsOf(label, lowerCaseLetters+decimalDigits+"-_")
+		if label == "" || len(label) > maxLabelBytes || !validChars || label[0] == '-' {
 			return false
 		}
 	}
 	last := labels[len(labels)-1]
-	return len(host) <= 253 && strings.Trim(last, "0123456789") != "" && !strings.HasPrefix(last, "0x")
+	endsInNumber := consistsOf(last, decimalDigits) || strings.HasPrefix(last, "0x")
+	return len(host) <= maxHostNameBytes && !endsInNumber
 }
 
 // isUnspecified reports whether the address stands for all of a machine's addresses.
@@ -123,7 +126,8 @@ func (h HostPort) overlaps(o HostPort) bool {
 		}
 		return h.Host()
 	}
-	return h.Port() == o.Port() && (local(h) == local(o) || h.isUnspecified() || o.isUnspecified())
+	shareHost := local(h) == local(o) || h.isUnspecified() || o.isUnspecified()
+	return h.Port() == o.Port() && shareHost
 }
 
 func isIP(h HostPort) bool {

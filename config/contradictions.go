@@ -34,8 +34,9 @@ func (l *loader) checkContradictions() {
 		"the first must be at least twice the second, or each new file would replace all older ones")
 	l.rejectIf(c.Audit.CopySyslogCA != "" && !strings.HasPrefix(c.Audit.CopySyslog, "tls://"),
 		[]string{"audit.copy_syslog_ca", "audit.copy_syslog"}, "a CA file is only used with a tls:// address")
-	within, _ := filepath.Rel(c.Node.DataDir, c.Backup.CopyDir) // an error leaves it empty, which is not local
-	l.rejectIf(c.Backup.CopyDir != "" && filepath.IsLocal(within), []string{"backup.copy_dir", "node.data_dir"},
+	relativeCopyDir, err := filepath.Rel(c.Node.DataDir, c.Backup.CopyDir)
+	insideDataDir := err == nil && filepath.IsLocal(relativeCopyDir)
+	l.rejectIf(c.Backup.CopyDir != "" && insideDataDir, []string{"backup.copy_dir", "node.data_dir"},
 		"a copy inside the data directory would be lost with the node; use a directory on a network share")
 }
 
@@ -79,10 +80,12 @@ func (l *loader) describeSetting(name string) string {
 	}
 	texts := k.get(&l.config)
 	value := strings.Join(texts, ", ")
-	if k.file != notAFile && value != "" || k.displayValue(value) == hiddenValue {
+	namesFile := k.file != notAFile && value != ""
+	if namesFile || k.displayValue(value) == hiddenValue {
 		value = "given" // somebody may have pasted the contents instead of the file name
 	}
-	if len(value) > 200 {
+	const maxShownBytes = 200
+	if len(value) > maxShownBytes {
 		value = fmt.Sprintf("%d items", len(texts))
 	}
 	if value == "" {
@@ -103,17 +106,20 @@ func (l *loader) checkOIDC() {
 		"these settings need an identity provider; set oidc.issuer, or remove them")
 }
 
+// onlyOneSet reports whether exactly one of two values is empty.
+func onlyOneSet(a, b string) bool { return (a == "") != (b == "") }
+
 func (l *loader) checkMail() {
 	m := &l.config.Mail
 	l.rejectIf(m.Server != "" && m.From == "", []string{"mail.server", "mail.from"},
 		"a mail server needs a sender address")
-	oauth := m.OAuthTokenURL+m.OAuthClientID+m.OAuthSecretFile != ""
+	oauth := m.OAuthTokenURL != "" || m.OAuthClientID != "" || m.OAuthSecretFile != ""
 	oauthKeys := []string{"mail.oauth_token_url", "mail.oauth_client_id", "mail.oauth_secret_file", "mail.user"}
-	l.rejectIf(oauth && (m.OAuthTokenURL == "" || m.OAuthClientID == "" || m.OAuthSecretFile == "" || m.User == ""),
-		oauthKeys, "OAuth needs all four settings")
+	oauthComplete := m.OAuthTokenURL != "" && m.OAuthClientID != "" && m.OAuthSecretFile != "" && m.User != ""
+	l.rejectIf(oauth && !oauthComplete, oauthKeys, "OAuth needs all four settings")
 	l.rejectIf(m.OAuthTokenURL != "" && m.PasswordFile != "", []string{"mail.password_file", "mail.oauth_token_url"},
 		"use either a password or OAuth, not both")
-	l.rejectIf(!oauth && (m.User == "") != (m.PasswordFile == ""), []string{"mail.user", "mail.password_file"},
+	l.rejectIf(!oauth && onlyOneSet(m.User, m.PasswordFile), []string{"mail.user", "mail.password_file"},
 		"set both or neither")
 	l.rejectIf(m.User != "" && m.Security == "none" && !m.Server.isLoopback(),
 		[]string{"mail.security", "mail.user", "mail.server"},
@@ -127,8 +133,8 @@ func (l *loader) checkCertificates() {
 		"a node with the CA's key issues its own certificate; remove tls.cert and tls.key")
 	l.rejectIf(nodeTLS.CaKey == "" && len(nodeTLS.Hosts) > 0, []string{"tls.hosts", "tls.ca_key"},
 		"tls.hosts only applies to a certificate that the node issues itself, which needs tls.ca_key")
-	l.rejectIf((api.Cert == "") != (api.Key == ""), []string{"http.cert", "http.key"}, "set both or neither")
-	l.rejectIf((api.ConsoleCert == "") != (api.ConsoleKey == ""), []string{"http.console_cert", "http.console_key"},
+	l.rejectIf(onlyOneSet(api.Cert, api.Key), []string{"http.cert", "http.key"}, "set both or neither")
+	l.rejectIf(onlyOneSet(api.ConsoleCert, api.ConsoleKey), []string{"http.console_cert", "http.console_key"},
 		"set both or neither")
 	l.rejectIf(api.ConsoleCert != "" && !l.config.APIUsesOwnCertificate(),
 		[]string{"http.console_cert", "tls.ca_key", "http.cert"},
@@ -155,9 +161,9 @@ func (l *loader) checkEncryption() {
 	l.rejectIf(!c.Gossip.Listen.isLoopback() && c.Gossip.KeyFile == "" && !c.Gossip.Insecure, gossipKeys,
 		"gossip must be encrypted on an address that other machines can reach; "+
 			"set gossip.key_file, or set gossip.insecure to true")
-	l.rejectIf(c.HTTP.Cert != "" && c.HTTP.Insecure, httpKeys[1:],
+	l.rejectIf(c.HTTP.Cert != "" && c.HTTP.Insecure, []string{"http.cert", "http.insecure"},
 		"a certificate and http.insecure contradict each other; remove one of the two")
-	l.rejectIf(c.Gossip.KeyFile != "" && c.Gossip.Insecure, gossipKeys[1:],
+	l.rejectIf(c.Gossip.KeyFile != "" && c.Gossip.Insecure, []string{"gossip.key_file", "gossip.insecure"},
 		"a key and gossip.insecure contradict each other; remove one of the two")
 }
 

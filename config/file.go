@@ -14,13 +14,15 @@ func (l *loader) loadFile(data []byte) bool {
 		l.addProblem(l.fileLabel(), "", "the file has more than %d bytes", maxFileBytes)
 		return false
 	}
-	switch root, fault := yamlfile.Parse(data); {
+	root, fault := yamlfile.Parse(data)
+	switch {
 	case fault != nil:
 		// Drop the part of the message that quotes the file, because it may contain a password.
 		message, _, _ := strings.Cut(fault.Text, `"`)
 		l.addProblem(l.originAt(fault.Line).source, "", "%s", strings.TrimSpace(message))
 		return false
 	case root == nil:
+		// The file is empty.
 	case root.Kind != yamlfile.Mapping:
 		l.addProblem(l.originAt(root.Line).source, "",
 			"found %s; allowed: sections (%s)", describeNode(root), sectionNames())

@@ -97,7 +97,11 @@ func knownOrNone(name string) string {
 
 // isRequired reports whether the key must have a value in this configuration.
 func (k *key) isRequired(c *Config) bool {
-	return k.mandatory && (k.unless == "" || keyNamed(k.unless).get(c)[0] == "")
+	if !k.mandatory || k.unless == "" {
+		return k.mandatory
+	}
+	alternative := keyNamed(k.unless).get(c)[0]
+	return alternative == ""
 }
 
 func (k *key) section() string {

@@ -19,7 +19,7 @@ import (
 //
 // The constructors in this file take a function, field, that returns a pointer to the key's field in a Config.
 type kind struct {
-	allowed   string
+	allowed   string // describes the valid values, for errors and the manual
 	list      bool
 	maxItems  int // for a list
 	file      fileKind
@@ -37,6 +37,23 @@ const (
 	secretFile          // a file that only its owner may read
 	directory           // a directory, which is created if it is missing
 )
+
+// Length limits for values.
+const (
+	maxLabelBytes       = 63 // a node's name, or one label of a host name
+	maxHostNameBytes    = 253
+	maxMailAddressBytes = 254
+)
+
+// Sets of characters for consistsOf.
+const (
+	decimalDigits    = "0123456789"
+	lowerCaseLetters = "abcdefghijklmnopqrstuvwxyz"
+	alphanumerics    = lowerCaseLetters + "ABCDEFGHIJKLMNOPQRSTUVWXYZ" + decimalDigits
+)
+
+// consistsOf reports whether text has only characters from the set.
+func consistsOf(text, set string) bool { return strings.Trim(text, set) == "" }
 
 // scalar returns the kind of a single value of type T.
 func scalar[T any](field func(*Config) *T, parse func(string) (T, bool), format func(T) string, allowed string) kind {
@@ -174,8 +191,9 @@ func parseSize(text string) (ByteSize, bool) {
 		}
 	}
 	n, err := strconv.ParseUint(text, 10, 63)
-	//nolint:gosec // G115: n has at most 63 bits
-	return ByteSize(n) * unit, err == nil && n <= uint64(math.MaxInt64/unit) && (len(text) == 1 || text[0] != '0')
+	overflows := n > uint64(math.MaxInt64/unit) //nolint:gosec // G115: unit is positive
+	leadingZero := len(text) > 1 && text[0] == '0'
+	return ByteSize(n) * unit, err == nil && !overflows && !leadingZero //nolint:gosec // G115: n has at most 63 bits
 }
 
 func size(field func(*Config) *ByteSize, minimum, maximum ByteSize) kind {
@@ -195,7 +213,8 @@ func size(field func(*Config) *ByteSize, minimum, maximum ByteSize) kind {
 func durationOrNever(field func(*Config) *time.Duration, minimum, maximum time.Duration) kind {
 	parse := func(text string) (time.Duration, bool) {
 		d, err := time.ParseDuration(text)
-		return d, err == nil && (d == 0 || d >= minimum && d <= maximum)
+		inRange := d >= minimum && d <= maximum
+		return d, err == nil && (d == 0 || inRange)
 	}
 	return scalar(field, parse, formatDuration,
 		fmt.Sprintf("0s, or a duration with a unit (ms, s, m, h), from %s to %s",
@@ -216,9 +235,8 @@ func boolean(field func(*Config) *bool) kind {
 const nameAllowed = "1 to 63 characters from a-z, 0-9 and -, not starting with -"
 
 func parseName(text string) (string, bool) {
-	inner := func(r rune) bool { return r >= 'a' && r <= 'z' || r >= '0' && r <= '9' || r == '-' }
-	bad := func(r rune) bool { return !inner(r) }
-	return text, len(text) >= 1 && len(text) <= 63 && text[0] != '-' && !strings.ContainsFunc(text, bad)
+	validLength := text != "" && len(text) <= maxLabelBytes
+	return text, validLength && text[0] != '-' && consistsOf(text, lowerCaseLetters+decimalDigits+"-")
 }
 
 func nodeName(field func(*Config) *string, allowEmpty bool) kind {
@@ -326,9 +344,10 @@ func syslogURL(field func(*Config) *string) kind {
 
 func ratio(field func(*Config) *float64) kind {
 	parse := func(text string) (float64, bool) {
-		digits := strings.Trim(text, "0123456789.") == "" && text != "" && len(text) <= 12
-		x, err := strconv.ParseFloat(text, 64)
-		return x, digits && text[0] != '.' && err == nil && x <= 1
+		const maxLength = 12
+		isPlainDecimal := text != "" && text[0] != '.' && consistsOf(text, decimalDigits+".")
+		value, err := strconv.ParseFloat(text, 64)
+		return value, err == nil && isPlainDecimal && len(text) <= maxLength && value <= 1
 	}
 	format := func(x float64) string { return strconv.FormatFloat(x, 'f', -1, 64) }
 	return scalar(field, parse, format, "a number from 0 to 1, such as 0.05")
@@ -365,7 +384,9 @@ func mailAddress(field func(*Config) *string) kind {
 	parse := func(text string) (string, bool) {
 		local, domain, _ := strings.Cut(text, "@")
 		isForbidden := func(r rune) bool { return r <= ' ' || r > '~' || strings.ContainsRune(`@",;:<>()[]\`, r) }
-		return text, len(text) <= 254 && local != "" && domain != "" && !strings.ContainsFunc(local+domain, isForbidden)
+		hasBothParts := local != "" && domain != ""
+		validChars := !strings.ContainsFunc(local+domain, isForbidden)
+		return text, hasBothParts && validChars && len(text) <= maxMailAddressBytes
 	}
 	return scalar(field, optional(parse), formatString,
 		"an e-mail address without a display name, such as licet@example.com")
@@ -381,7 +402,7 @@ func mailHello(field func(*Config) *string) kind {
 			return text, closed && err == nil && ip.Is6() == isIPv6 && ip.Zone() == ""
 		}
 		labels := strings.Split(text, ".")
-		return text, strings.Contains(text, ".") && len(text) <= 253 && !slices.ContainsFunc(labels, isInvalidLabel)
+		return text, len(labels) > 1 && len(text) <= maxHostNameBytes && !slices.ContainsFunc(labels, isInvalidLabel)
 	}
 	return scalar(field, optional(parse), formatString,
 		"a fully qualified domain name, such as node1.example.com, or an address in brackets, such as [192.0.2.1]")
@@ -393,20 +414,22 @@ func parseHost(text string) (string, bool) {
 		return ip.String(), ip.Zone() == ""
 	}
 	labels := strings.Split(strings.TrimPrefix(text, "*."), ".")
-	return text, len(text) <= 253 && !slices.ContainsFunc(labels, isInvalidLabel)
+	return text, len(text) <= maxHostNameBytes && !slices.ContainsFunc(labels, isInvalidLabel)
 }
 
 // isInvalidLabel reports whether text is not a valid label of a domain name.
 func isInvalidLabel(text string) bool {
-	const letters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789"
-	return text == "" || len(text) > 63 || strings.Trim(text, letters+"-") != "" || strings.Trim(text, "-") != text
+	hasOuterHyphen := strings.Trim(text, "-") != text
+	return text == "" || len(text) > maxLabelBytes || !consistsOf(text, alphanumerics+"-") || hasOuterHyphen
 }
 
 const roleMappingAllowed = "a role, a space and a group (" + shortTextAllowed + "), such as `operator licet-admins`"
 
 func parseRoleMapping(text string) (string, bool) {
 	role, group, _ := strings.Cut(text, " ")
-	_, ok := parseShortText(group)
-	const allowed = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-?=&_.+%~"
-	return text, ok && role != "" && len(role) <= 4096 && strings.Trim(role, allowed) == ""
+	_, validGroup := parseShortText(group)
+	// A role may be followed by a scope in the form of a URL query.
+	const maxRoleBytes = 4096
+	validRole := role != "" && len(role) <= maxRoleBytes && consistsOf(role, alphanumerics+"-?=&_.+%~")
+	return text, validRole && validGroup
 }

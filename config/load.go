@@ -40,7 +40,8 @@ func readBounded(path string) ([]byte, error) {
 		return nil, fmt.Errorf("configuration: %w", err)
 	}
 	// The file may be in UTF-16, with a byte order mark. loadFile checks the size after decoding.
-	data, err := io.ReadAll(io.LimitReader(f, 2*maxFileBytes+4))
+	const maxEncodedBytes = 2*maxFileBytes + 4
+	data, err := io.ReadAll(io.LimitReader(f, maxEncodedBytes))
 	if err := errors.Join(err, f.Close()); err != nil {
 		return nil, fmt.Errorf("configuration %s: %w", path, err)
 	}
@@ -127,8 +128,10 @@ func (l *loader) checkMandatory() {
 	for i := range keys {
 		k := &keys[i]
 		empty := strings.Join(k.get(&l.config), "") == ""
-		alreadyReported := k.unless != "" && l.invalid[k.unless] || l.invalid[k.name]
-		if !k.isRequired(&l.config) || alreadyReported || (l.isSet(k.name) && !empty) {
+		hasValue := l.isSet(k.name) && !empty
+		alternativeInvalid := k.unless != "" && l.invalid[k.unless]
+		alreadyReported := l.invalid[k.name] || alternativeInvalid
+		if !k.isRequired(&l.config) || alreadyReported || hasValue {
 			continue
 		}
 		place := l.fileLabel() + ": " + k.name

@@ -14,7 +14,7 @@ import (
 // the configuration for another user.
 func mounted(info fs.FileInfo) bool {
 	owner, ok := info.Sys().(*syscall.Stat_t)
-	groups, _ := os.Getgroups() // without them, the process's own group counts
+	groups, _ := os.Getgroups() // after an error, only the effective group is checked
 	if !ok || owner.Uid != 0 || info.Mode().Perm() != 0o440 {
 		return false
 	}

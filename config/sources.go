@@ -104,10 +104,8 @@ func (l *loader) assignText(k *key, text string, from origin) {
 // quoteIfNeeded formats a name for an error message. It quotes the name only if it is empty, long or has unusual
 // characters.
 func quoteIfNeeded(name string) string {
-	needsQuotes := func(r rune) bool {
-		return !(r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || strings.ContainsRune("._-", r))
-	}
-	if name == "" || len(name) > 64 || strings.ContainsFunc(name, needsQuotes) {
+	const maxPlainBytes = 64
+	if name == "" || len(name) > maxPlainBytes || !consistsOf(name, alphanumerics+"._-") {
 		return quoteTruncated(name)
 	}
 	return name

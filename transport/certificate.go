@@ -35,7 +35,7 @@ type Files struct {
 type Certificates struct {
 	files     Files
 	reloadMu  sync.Mutex
-	site      string // guarded by reload; empty until Bind
+	site      string // guarded by reloadMu; empty until Bind
 	current   atomic.Pointer[certState]
 	openConns sync.Map // of *nodeConn
 }
@@ -46,7 +46,7 @@ type certState struct {
 	authorities []*x509.Certificate
 	roots       *x509.CertPool
 	own         tls.Certificate
-	presented   []*x509.Certificate // own, parsed
+	presented   []*x509.Certificate // the node's own certificate chain, parsed
 	identity    Identity
 	notAfter    time.Time
 	clock       func() time.Time

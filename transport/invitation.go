@@ -23,8 +23,8 @@ import (
 // ProtocolInvited is the ALPN name for a machine that has an invitation and no certificate yet.
 const ProtocolInvited = "licet-invited/1"
 
-// Errors about invitations. `licet join`, also of earlier releases, recognises the last two by their
-// first words, "the token".
+// Errors about invitations. The texts of ErrInvitationForged and ErrInvitationExpired must begin with "the token",
+// because current and earlier releases of `licet join` recognise them by these words.
 var (
 	ErrNoAuthorityKey    = errors.New("the node does not have the CA's private key")
 	ErrInvitationText    = errors.New("it is incomplete, or is not a token from `licet init` or `licet cluster invite`")
@@ -37,8 +37,10 @@ var (
 // parts as the third.
 const (
 	pinBytes    = 16
-	signedBytes = pinBytes + 8
-	secretBytes = signedBytes + 16
+	expiryBytes = 8
+	randomBytes = 16
+	signedBytes = pinBytes + expiryBytes // the part that the MAC covers
+	secretBytes = signedBytes + randomBytes
 	// Size limits for the request, which comes from an unauthenticated machine, and for the response.
 	maxJoinRequestBytes  = 1 << 10
 	maxJoinResponseBytes = 16 << 20
@@ -82,7 +84,7 @@ func (a *Authority) invitationMAC(signed []byte) ([]byte, error) {
 	mac := hmac.New(sha256.New, key)
 	mac.Write([]byte(ProtocolInvited))
 	mac.Write(signed)
-	return mac.Sum(nil)[:secretBytes-signedBytes], err
+	return mac.Sum(nil)[:randomBytes], err
 }
 
 // Token is the invitation as one word: SECRET@HOST:PORT.

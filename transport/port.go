@@ -36,7 +36,7 @@ type Port struct {
 	options  Options
 	raft     *backlog
 	rpc      *backlog
-	slots    chan struct{}
+	slots    chan struct{} // a semaphore with one element for each running handshake
 
 	ctx       context.Context // ends when the port closes
 	cancel    context.CancelFunc

@@ -86,9 +86,11 @@ func (l *RaftLayer[Address]) Dial(address Address, timeout time.Duration) (net.C
 	ctx, cancel := context.WithTimeout(l.ctx, timeout)
 	defer cancel()
 	dialer := l.dialer
+	// The address is either "node@address" (see NodeAddress), or a plain address at which any node is accepted.
 	node, place, named := strings.Cut(string(address), "@")
 	if !named {
-		node, place = "", node
+		node = ""
+		place = string(address)
 	}
 	where, hello := l.greet(place)
 	dialer.hello = hello

@@ -19,6 +19,7 @@ const requestType = "CERTIFICATE REQUEST"
 var (
 	errNoRequest = errors.New("contains no PEM certificate request")
 
+	// The object identifiers of the extended key usage extension and its values (RFC 5280, 4.2.1.12).
 	usageExtension = asn1.ObjectIdentifier{2, 5, 29, 37}
 	usageOIDs      = map[x509.ExtKeyUsage]asn1.ObjectIdentifier{
 		x509.ExtKeyUsageServerAuth: {1, 3, 6, 1, 5, 5, 7, 3, 1},
@@ -71,7 +72,10 @@ func (a *Authority) Sign(request []byte, identity Identity, validity Validity) (
 		return nil, fmt.Errorf("the request is not signed with its own key: %w", err)
 	}
 	claimed := &x509.Certificate{URIs: csr.URIs}
-	if requested, err := IdentityOf(claimed); !errors.Is(err, ErrNoRole) && (err != nil || requested != identity) {
+	requested, err := IdentityOf(claimed)
+	hasIdentity := !errors.Is(err, ErrNoRole)
+	matches := err == nil && requested == identity
+	if hasIdentity && !matches {
 		roles := slices.Concat(urisOf(claimed, roleScheme), urisOf(claimed, siteScheme), urisOf(claimed, accessScheme))
 		return nil, fmt.Errorf("the request is for %s, not for %s", describeRoles(roles), identity)
 	}

@@ -121,7 +121,8 @@ func (i Identity) withAccess(roles []string) (Identity, error) {
 func parseIdentity(uri string) (Identity, error) {
 	kind, name, _ := strings.Cut(strings.TrimPrefix(uri, roleScheme+":"), ":")
 	identity := Identity{Role: Role(kind), Name: name}
-	if identity.Role != RoleNode && identity.Role != RoleClient || !nameGrammar().MatchString(name) {
+	knownRole := identity.Role == RoleNode || identity.Role == RoleClient
+	if !knownRole || !nameGrammar().MatchString(name) {
 		return Identity{}, ErrUnknownRole
 	}
 	return identity, nil

@@ -41,7 +41,11 @@ func (c *Certificates) renewedState() *certState {
 		return state
 	}
 	next := *state
-	if next.issue() != nil || next.loadIdentity() != nil {
+	err := next.issue()
+	if err == nil {
+		err = next.loadIdentity()
+	}
+	if err != nil {
 		// The CA has expired, or the clock is far off. Keep the old certificate, whose dates show the
 		// problem.
 		next = *state

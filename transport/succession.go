@@ -37,7 +37,8 @@ func (c *Certificates) Successor(name string, validity Validity) (Pair, error) {
 	case len(state.former) >= MaxFormer:
 		return Pair{}, ErrManyFormer
 	}
-	next, err := makeAuthority(name, validity, 1)
+	const maxPathLen = 1 // a bridge counts as an intermediate CA
+	next, err := makeAuthority(name, validity, maxPathLen)
 	if err != nil {
 		return Pair{}, err
 	}
@@ -83,6 +84,7 @@ func (s *certState) issueForClients() (tls.Certificate, error) {
 	if len(former) == 0 {
 		return s.own, nil
 	}
+	// The oldest CA issues the certificate, and each later CA adds a bridge to the oldest.
 	chain, err := s.issueBy(former[0])
 	if err != nil {
 		return chain, err
@@ -117,7 +119,7 @@ func isBridge(c *x509.Certificate) bool {
 func (c *Certificates) trackConn(conn *nodeConn) {
 	conn.tracker = c
 	c.openConns.Store(conn, nil)
-	c.closeIfUntrusted(conn) // a reload may have overtaken the handshake
+	c.closeIfUntrusted(conn) // the trusted CAs may have changed during the handshake
 }
 
 // closeIfUntrusted closes a connection unless the node still trusts the peer's CA. It compares public keys, so a
@@ -128,6 +130,6 @@ func (c *Certificates) closeIfUntrusted(conn *nodeConn) {
 		return bytes.Equal(ca.RawSubjectPublicKeyInfo, peerCA.RawSubjectPublicKeyInfo)
 	}
 	if !slices.ContainsFunc(c.current.Load().authorities, sameKey) {
-		_ = conn.abort() // its user closes it, too
+		_ = conn.abort() // the code that uses the connection closes it as well
 	}
 }

@@ -131,6 +131,7 @@ func (s *certState) verifyChain(presented []*x509.Certificate, usage x509.ExtKey
 	now := s.now()
 	intermediates := x509.NewCertPool()
 	for _, certificate := range presented[1:] {
+		// A bridge links a former CA to the current one for API clients. It must not authenticate a node.
 		if !isBridge(certificate) {
 			intermediates.AddCert(certificate)
 		}

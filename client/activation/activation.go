@@ -34,7 +34,7 @@ type Request struct {
 // or revoked.
 type Seat struct {
 	*client.Seat
-	// released is closed once err is the result of releasing the seat.
+	// released is closed when the seat has been released. err then holds the result.
 	released chan struct{}
 	err      error
 }
@@ -62,6 +62,7 @@ func Activate(ctx context.Context, r Request) (*Seat, error) {
 	watcher := store.Follow(held, request)
 	stopExtending := store.Extend(held, request, r.connect)
 	seat := &Seat{Seat: held.Seat, released: make(chan struct{})}
+	// Release the seat when it is closed or lost, or when another process returns it.
 	go func() {
 		defer close(seat.released)
 		select {

@@ -51,7 +51,8 @@ func readWith(path string, readFile reader) (File, error) {
 		f.Path = path
 		return f, err
 	}
-	switch err := json.Unmarshal(saved, &f); {
+	err = json.Unmarshal(saved, &f)
+	switch {
 	case err != nil || len(f.Endpoints) == 0:
 		return f, fmt.Errorf("%s is not a connection file: it must be JSON with a list of endpoints", path)
 	case f.CA != "" && extractCertificates([]byte(f.CA)) == "":

@@ -17,7 +17,7 @@ import (
 // connection string.
 const Variable = "LICET_CONNECTION"
 
-// DefaultName is the file for all programs whose vendor has none of its own.
+// DefaultName is the connection file that a program uses if there is no file named after its vendor.
 const DefaultName = "default.licet"
 
 // Find reads the connection file for a vendor's programs. vendor may be empty. hasEndpoints says that the caller

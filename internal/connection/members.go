@@ -45,6 +45,7 @@ func (m Members) Update(given []string, from, cluster string, listed []string) M
 		m = Members{}
 	}
 	if slices.Contains(listed, Unknown) {
+		// The node's list is incomplete, so keep the members that are already known.
 		listed = slices.Concat(listed, m.Endpoints)
 	}
 	next := Members{Cluster: cluster, Endpoints: usableEndpoints(given, listed)}
@@ -79,6 +80,7 @@ func usableEndpoints(given, listed []string) []string {
 		case i >= 0:
 			kept = append(kept, given[i])
 		case !isOrigin(endpoint), isDowngrade(given, endpoint):
+			// The address is malformed, or would expose the token.
 		case !isLocal(endpoint), slices.ContainsFunc(given, isLocal):
 			kept = append(kept, endpoint)
 		}
@@ -87,6 +89,7 @@ func usableEndpoints(given, listed []string) []string {
 	return slices.Compact(kept)
 }
 
+// isOrigin reports whether an endpoint consists only of an HTTP scheme, a host and an optional port.
 func isOrigin(endpoint string) bool {
 	u, err := url.Parse(endpoint)
 	return err == nil && u.Hostname() != "" && (endpoint == "http://"+u.Host || endpoint == "https://"+u.Host)
@@ -144,6 +147,7 @@ func ReadMembers(path string, given []string) Members {
 	if err != nil || json.Unmarshal(saved, &m) != nil || !isClusterID(m.Cluster) {
 		return Members{}
 	}
+	// Filter the stored addresses in the same way as those in a node's response.
 	listed := m.Endpoints
 	m.Endpoints = nil
 	next := m.Update(given, "", m.Cluster, listed)

@@ -91,8 +91,9 @@ func (d *Dialer) resolve(ctx context.Context, host string) ([]string, error) {
 	select {
 	case found := <-d.startLookup(ctx, host):
 		e, ok := errors.AsType[*net.DNSError](found.err)
-		retired := ok && e.IsNotFound && !d.Verified
-		if found.err == nil || len(known) == 0 || retired {
+		// Without TLS, nothing would detect that the address of a deleted name now belongs to another machine.
+		cacheIsUnsafe := ok && e.IsNotFound && !d.Verified
+		if found.err == nil || len(known) == 0 || cacheIsUnsafe {
 			return found.value, found.err
 		}
 	case <-slow:
@@ -117,6 +118,7 @@ func connectToAny(ctx context.Context, network string, addresses []string, port 
 			}
 		}
 	}
+	// Start with one address, and add the next whenever an attempt fails or fallbackDelay passes.
 	for next, failed := 0, 0; failed < len(addresses); next++ {
 		if next < len(addresses) {
 			go try(addresses[next])
