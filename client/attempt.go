@@ -90,18 +90,18 @@ func (c *Client) tryEndpoint(ctx context.Context, endpoint string, r *request) (
 // trackIndex records the highest Raft log index that the client has seen. A new write always gets a higher index
 // than an earlier one. A lower index means that the cluster was rolled back to older data, so trackIndex calls
 // Options.SetBack.
-func (c *Client) trackIndex(r *request, sent *http.Request, m Meta) {
-	if r.id == "" || m.Index == 0 || m.Repeated || m.DryRun {
+func (c *Client) trackIndex(r *request, sent *http.Request, meta Meta) {
+	if r.id == "" || meta.Index == 0 || meta.Repeated || meta.DryRun {
 		return
 	}
-	before, _ := strconv.ParseUint(sent.Header.Get("Licet-Seen"), 10, 64) // 0 if the header is absent
-	if m.Index < before {
-		if c.highestIndex.CompareAndSwap(before, m.Index) && c.onRollback != nil {
-			c.onRollback(before, m.Index)
+	seenIndex, _ := strconv.ParseUint(sent.Header.Get("Licet-Seen"), 10, 64) // 0 if the header is absent
+	if meta.Index < seenIndex {
+		if c.highestIndex.CompareAndSwap(seenIndex, meta.Index) && c.onRollback != nil {
+			c.onRollback(seenIndex, meta.Index)
 		}
 		return
 	}
-	storeMax(c.highestIndex, m.Index)
+	storeMax(c.highestIndex, meta.Index)
 }
 
 // storeMax atomically raises highest to n, unless it is at least n already.
@@ -252,7 +252,7 @@ func readProblem(r *request, response *http.Response, meta Meta) *attemptFailure
 		return badResponse(r, response, meta, "an unreadable error document")
 	}
 	meta.RequestID = r.id
-	f := &attemptFailure{Error: &Error{
+	failure := &attemptFailure{Error: &Error{
 		Code:      problem.Code,
 		Status:    response.StatusCode,
 		Detail:    problem.Detail,
@@ -263,38 +263,38 @@ func readProblem(r *request, response *http.Response, meta Meta) *attemptFailure
 		Meta:      meta,
 		Raw:       body,
 	}}
-	f.retryAfter = retryAfter(response.Header)
+	failure.retryAfter = retryAfter(response.Header)
 	switch {
 	case problem.Code == apiv1.CodeOutcomeUnknown, problem.Code == apiv1.CodeInternal:
-		f.outcomeUnknown = r.mutates
-		f.retryable = !f.outcomeUnknown || !r.noRetryInDoubt
+		failure.outcomeUnknown = r.mutates
+		failure.retryable = !failure.outcomeUnknown || !r.noRetryInDoubt
 	case response.StatusCode == http.StatusServiceUnavailable, response.StatusCode == http.StatusTooManyRequests,
 		problem.Code == apiv1.CodeTimeout, problem.Code == apiv1.CodeIndexTimeout:
-		f.retryable = true
+		failure.retryable = true
 	case response.StatusCode >= 500 && problem.Code != apiv1.CodeUnsupported:
 		// This may be a newer node's code, so assume that the write may have happened.
-		f.outcomeUnknown = r.mutates
+		failure.outcomeUnknown = r.mutates
 	default:
-		f.decided = r.id != "" && response.Header.Get("Idempotency-Key") == r.id
+		failure.decided = r.id != "" && response.Header.Get("Idempotency-Key") == r.id
 	}
-	return f
+	return failure
 }
 
 // badResponse returns the failure for a response that no licet node would send, such as a proxy's error page.
 func badResponse(r *request, response *http.Response, meta Meta, description string) *attemptFailure {
-	f := &attemptFailure{Error: &Error{
+	failure := &attemptFailure{Error: &Error{
 		Code: CodeBadAnswer, Status: response.StatusCode, RequestID: r.id, Meta: meta,
 		Detail: fmt.Sprintf("%s responded with status %d and %s.", meta.Endpoint, response.StatusCode, description),
 		Next:   "Check that the endpoint is a licet node, and that no proxy modifies its responses.",
 	}}
 	if strings.HasPrefix(meta.Endpoint, "http://") {
-		f.Next += " If the node uses TLS, use https://."
+		failure.Next += " If the node uses TLS, use https://."
 	}
 	mayHaveReachedNode := response.StatusCode < 300 || response.StatusCode >= 500
-	f.outcomeUnknown = r.mutates && mayHaveReachedNode
-	f.retryable = !f.outcomeUnknown || !r.noRetryInDoubt
-	f.skipEndpoint = !mayHaveReachedNode
-	return f
+	failure.outcomeUnknown = r.mutates && mayHaveReachedNode
+	failure.retryable = !failure.outcomeUnknown || !r.noRetryInDoubt
+	failure.skipEndpoint = !mayHaveReachedNode
+	return failure
 }
 
 // retryAfter returns the wait in the Retry-After header, or 0 if there is none.
@@ -323,7 +323,7 @@ func (c *Client) setProofHeaders(header http.Header, r *request) {
 	if r.checkResponse != nil && (len(c.vendorKeys) > 0 || c.provable) {
 		header.Set("Licet-Prove", "true")
 	}
-	if len(c.vendorKeys) > 0 || r.borrows || r.method == http.MethodGet || strings.HasSuffix(r.path, "/logins") {
+	if len(c.vendorKeys) > 0 || r.mayBorrow || r.method == http.MethodGet || strings.HasSuffix(r.path, "/logins") {
 		// Only these responses can contain a proof, so other requests omit the header.
 		header.Set("Licet-Proof-Version", "3")
 	}

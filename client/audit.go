@@ -71,27 +71,27 @@ func (c *Client) Audit(ctx context.Context, page AuditPage, options ...ReadOptio
 func (c *Client) SearchAudit(
 	ctx context.Context, page AuditPage, options ...ReadOption,
 ) (*Answer[apiv1.AuditList], error) {
-	a, err := c.Audit(ctx, page, options...)
+	answer, err := c.Audit(ctx, page, options...)
 	const defaultLimit = 100
 	want := cmp.Or(page.Limit, defaultLimit)
 	forward := page.After != nil || !page.From.IsZero()
-	for err == nil && len(a.Value.Rows) < want {
-		if hasMore := page.advance(&a.Value, forward); !hasMore {
+	for err == nil && len(answer.Value.Rows) < want {
+		if hasMore := page.advance(&answer.Value, forward); !hasMore {
 			break
 		}
-		page.Limit = want - len(a.Value.Rows)
+		page.Limit = want - len(answer.Value.Rows)
 		var more *Answer[apiv1.AuditList]
 		if more, err = c.Audit(ctx, page, options...); err != nil {
 			return nil, err
 		}
 		if forward {
-			a.Value = joinAuditPages(a.Value, more.Value)
+			answer.Value = joinAuditPages(answer.Value, more.Value)
 		} else {
-			a.Value = joinAuditPages(more.Value, a.Value)
+			answer.Value = joinAuditPages(more.Value, answer.Value)
 		}
-		a.Raw, err = json.Marshal(a.Value)
+		answer.Raw, err = json.Marshal(answer.Value)
 	}
-	return a, err
+	return answer, err
 }
 
 // joinAuditPages combines two adjacent pages into one. The API calls the entries of a page rows.

@@ -43,7 +43,7 @@ type RestoreOf struct {
 // Restore replaces a cluster's contents with a backup. The client must have only the leader's
 // endpoint; see At. Restore makes a single attempt. If the response is lost, call Restore on the
 // current leader with the same request id. The backup is restored at most once.
-func (c *Client) Restore(ctx context.Context, o RestoreOf) (*Answer[apiv1.Restored], error) {
+func (c *Client) Restore(ctx context.Context, options RestoreOf) (*Answer[apiv1.Restored], error) {
 	if len(c.endpoints) != 1 {
 		return nil, invalidRequest(fmt.Errorf("a restore needs only the leader's endpoint, but %d endpoints are set",
 			len(c.endpoints)))
@@ -52,11 +52,11 @@ func (c *Client) Restore(ctx context.Context, o RestoreOf) (*Answer[apiv1.Restor
 	r.setID(ctx)
 	r.noRetryInDoubt = true
 	r.nodeLocal = true
-	r.query.Set("into", o.Into)
-	r.set("from", o.From)
+	r.query.Set("into", options.Into)
+	r.set("from", options.From)
 	r.contentType = backupType
-	r.source = o.Backup
-	r.length = o.Bytes
+	r.source = options.Backup
+	r.length = options.Bytes
 	return call[apiv1.Restored](ctx, c.withEndpoints(c.endpoints), r)
 }
 
@@ -71,8 +71,8 @@ type stallTimer struct {
 }
 
 // newStallTimer starts the timer, which ends the attempt with a timeout.
-func newStallTimer(first time.Duration, end context.CancelCauseFunc) *stallTimer {
-	return &stallTimer{timer: time.AfterFunc(first, func() { end(context.DeadlineExceeded) })}
+func newStallTimer(firstTimeout time.Duration, end context.CancelCauseFunc) *stallTimer {
+	return &stallTimer{timer: time.AfterFunc(firstTimeout, func() { end(context.DeadlineExceeded) })}
 }
 
 // tryStream is like tryEndpoint, but for a streamed body. It times out only if the stream stalls.
@@ -109,12 +109,12 @@ func (c *Client) tryStream(parent context.Context, endpoint string, r *request) 
 		return nil, badResponse(r, response, meta, fmt.Sprintf("%.60q instead of %s", kind, r.accept))
 	}
 	if _, err := io.Copy(r.sink, &progressReader{stall, response.Body, stallTimeout}); err != nil {
-		f := connectionFailure(endpoint, r, timeoutIfStalled(parent, ctx, err), false)
+		failure := connectionFailure(endpoint, r, timeoutIfStalled(parent, ctx, err), false)
 		// Retry only if the sink is still empty. Another attempt would append to a partial body.
-		f.retryable = stall.bytes == 0
-		f.Detail = fmt.Sprintf("The response from %s was interrupted after %d bytes (%s).",
-			endpoint, stall.bytes, f.Detail)
-		return nil, f
+		failure.retryable = stall.bytes == 0
+		failure.Detail = fmt.Sprintf("The response from %s was interrupted after %d bytes (%s).",
+			endpoint, stall.bytes, failure.Detail)
+		return nil, failure
 	}
 	return &reply{meta: meta}, nil
 }
@@ -135,12 +135,12 @@ type progressReader struct {
 	finalTimeout time.Duration
 }
 
-func (m *progressReader) Read(b []byte) (int, error) {
-	m.stall.timer.Reset(stallTimeout)
-	n, err := m.reader.Read(b)
-	m.stall.bytes += int64(n)
+func (p *progressReader) Read(b []byte) (int, error) {
+	p.stall.timer.Reset(stallTimeout)
+	n, err := p.reader.Read(b)
+	p.stall.bytes += int64(n)
 	if err != nil {
-		m.stall.timer.Reset(m.finalTimeout)
+		p.stall.timer.Reset(p.finalTimeout)
 	}
 	return n, err
 }

@@ -48,29 +48,30 @@ var (
 
 // checkBorrow checks a verified borrow against the user, client and time. It returns all
 // mismatches.
-func (v *Verifier) checkBorrow(b *signed.Borrow, now time.Time) error {
+func (v *Verifier) checkBorrow(borrow *signed.Borrow, now time.Time) error {
 	var errs []error
-	if names.Key(v.User) != names.Key(b.User) {
-		errs = append(errs, fmt.Errorf("%w: %s", ErrOtherUser, b.User))
+	if names.Key(v.User) != names.Key(borrow.User) {
+		errs = append(errs, fmt.Errorf("%w: %s", ErrOtherUser, borrow.User))
 	}
 	// A seat that is locked to a machine is matched by its fingerprint, and any other seat by its host name.
-	locked := b.Lock != nil && v.Fingerprint != ""
+	locked := borrow.Lock != nil && v.Fingerprint != ""
 	switch {
-	case locked && b.Lock.Fingerprint != v.Fingerprint:
-		errs = append(errs, fmt.Errorf("%w: it is locked to a different computer named %s", ErrOtherClient, b.Client))
-	case !locked && names.Machine(v.Client) != names.Machine(b.Client):
-		errs = append(errs, fmt.Errorf("%w: %s", ErrOtherClient, b.Client))
+	case locked && borrow.Lock.Fingerprint != v.Fingerprint:
+		errs = append(errs, fmt.Errorf("%w: it is locked to a different computer named %s",
+			ErrOtherClient, borrow.Client))
+	case !locked && names.Machine(v.Client) != names.Machine(borrow.Client):
+		errs = append(errs, fmt.Errorf("%w: %s", ErrOtherClient, borrow.Client))
 	}
-	at := b.Expiry.Format(time.RFC3339)
-	licenseExpires := b.Validity != nil && b.Validity.Ends != nil
-	endsWithLicense := licenseExpires && !b.Expiry.Before(*b.Validity.Ends)
+	expiry := borrow.Expiry.Format(time.RFC3339)
+	licenseExpires := borrow.Validity != nil && borrow.Validity.Ends != nil
+	endsWithLicense := licenseExpires && !borrow.Expiry.Before(*borrow.Validity.Ends)
 	switch {
-	case now.Before(b.Expiry):
+	case now.Before(borrow.Expiry):
 	// The borrowing period is still running.
 	case endsWithLicense:
-		errs = append(errs, fmt.Errorf("%w at %s, when the %w", ErrBorrowEnded, at, ErrLicenseEnded))
+		errs = append(errs, fmt.Errorf("%w at %s, when the %w", ErrBorrowEnded, expiry, ErrLicenseEnded))
 	default:
-		errs = append(errs, fmt.Errorf("%w at %s", ErrBorrowEnded, at))
+		errs = append(errs, fmt.Errorf("%w at %s", ErrBorrowEnded, expiry))
 	}
 	return errors.Join(errs...)
 }

@@ -76,17 +76,17 @@ func (v *Verifier) leaseFor(checkout apiv1.Checkout, token string) (*apiv1.Lease
 	lease.Validity = validityOf(b)
 	lease.Locked = b.Lock != nil
 	// The grant is the signed part that says which releases the contract covers, and has its custom values.
-	g := b.Grant
+	grant := b.Grant
 	switch {
-	case g == nil && checkout.Released != nil && proven:
+	case grant == nil && checkout.Released != nil && proven:
 		return nil, fmt.Errorf("%w: the borrowed seat does not say which versions it covers; "+
 			"borrow again once the license server is upgraded", signed.ErrUnproven)
-	case g == nil:
-	case checkout.Released != nil && !g.Covers(*checkout.Released):
+	case grant == nil:
+	case checkout.Released != nil && !grant.Covers(*checkout.Released):
 		return nil, fmt.Errorf("%w: the borrowed seat covers versions released before %s",
-			ErrReleaseNotCovered, g.UpdatesUntil.Format(time.RFC3339))
-	case len(g.Values) > 0:
-		lease.Values = &g.Values
+			ErrReleaseNotCovered, grant.UpdatesUntil.Format(time.RFC3339))
+	case len(grant.Values) > 0:
+		lease.Values = &grant.Values
 	}
 	return lease, nil
 }
@@ -146,8 +146,8 @@ func (s *Seat) awaitBorrow(within time.Duration) {
 // switchToBorrow replaces the Seat's lease with the borrowed one that UseBorrow has sent, and checks the old
 // lease in.
 func (s *Seat) switchToBorrow() borrowedLease {
-	b := <-s.borrows
-	old := s.lease.Swap(b.lease)
+	borrowed := <-s.borrows
+	old := s.lease.Swap(borrowed.lease)
 	s.idle.limit.Store(0)
 	s.partition.graceEnd.Store(0)
 	if s.idle.warned {
@@ -155,20 +155,20 @@ func (s *Seat) switchToBorrow() borrowedLease {
 	}
 	s.markRegained()
 	s.releaseLease(*old)
-	return b
+	return borrowed
 }
 
 // keepBorrow verifies the borrow token periodically, until the seat ends.
-func (s *Seat) keepBorrow(b borrowedLease) {
+func (s *Seat) keepBorrow(borrowed borrowedLease) {
 	// The deadline is on the monotonic clock. If a later verification fails only because the wall clock is wrong or
 	// the disk is full, the program may keep running until that deadline.
-	deadline := time.Now().Add(b.timeLeft())
+	deadline := time.Now().Add(borrowed.timeLeft())
 	for s.ctx.Err() == nil {
-		s.lease.Store(b.lease)
-		content, err := b.verifier.VerifyBorrow(b.lease.Token)
+		s.lease.Store(borrowed.lease)
+		content, err := borrowed.verifier.VerifyBorrow(borrowed.lease.Token)
 		switch {
 		case err == nil:
-			deadline = time.Now().Add(b.timeLeft())
+			deadline = time.Now().Add(borrowed.timeLeft())
 		case content == nil || errors.Is(err, ErrBorrowEnded):
 			s.cancel(fmt.Errorf("%w: %w", ErrLost, err))
 			return
@@ -177,10 +177,10 @@ func (s *Seat) keepBorrow(b borrowedLease) {
 			return
 		}
 		timeLeft := max(time.Until(deadline), time.Second)
-		s.warnOfLicense(b.now())
+		s.warnOfLicense(borrowed.now())
 		select {
-		case b = <-s.borrows:
-			deadline = time.Now().Add(b.timeLeft())
+		case borrowed = <-s.borrows:
+			deadline = time.Now().Add(borrowed.timeLeft())
 		case <-time.After(min(borrowCheckInterval, timeLeft)):
 		case <-s.ctx.Done():
 		}

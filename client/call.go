@@ -27,23 +27,23 @@ func (c *Client) callInto(ctx context.Context, r *request, meta *Meta, value any
 	if r.argumentErr != nil {
 		return nil, r.argumentErr
 	}
-	got, failed := c.sendWithRetries(ctx, r)
+	response, failed := c.sendWithRetries(ctx, r)
 	if failed != nil {
 		return nil, failed
 	}
-	*meta = got.meta
-	if len(got.body) == 0 {
-		return got.body, nil
+	*meta = response.meta
+	if len(response.body) == 0 {
+		return response.body, nil
 	}
 	if text, ok := value.(*[]byte); ok {
-		*text = got.body
+		*text = response.body
 		return nil, nil
 	}
-	if err := json.Unmarshal(got.body, value); err != nil {
+	if err := json.Unmarshal(response.body, value); err != nil {
 		r.inDoubt = true
-		return nil, decodeError(r, got.meta, err)
+		return nil, decodeError(r, response.meta, err)
 	}
-	return got.body, nil
+	return response.body, nil
 }
 
 // decodeError returns the error for a successful answer that the client can't decode. For a write,
@@ -86,36 +86,36 @@ type callHistory struct {
 }
 
 // add records a failed attempt at an endpoint.
-func (h *callHistory) add(endpoint string, f *attemptFailure) {
-	h.last = f
-	if f.outcomeUnknown {
-		h.inDoubt = f
+func (h *callHistory) add(endpoint string, failure *attemptFailure) {
+	h.last = failure
+	if failure.outcomeUnknown {
+		h.inDoubt = failure
 	}
-	if f.Code == apiv1.CodeInternal {
+	if failure.Code == apiv1.CodeInternal {
 		h.internalErrors++
 	}
-	if f.Code != CodeUnreachable {
-		h.lastProblem = f
+	if failure.Code != CodeUnreachable {
+		h.lastProblem = failure
 		return
 	}
-	h.otherCluster = h.otherCluster || errors.Is(f.cause, errOtherCluster)
-	timedOut := errors.Is(f.cause, context.DeadlineExceeded)
-	informative := !f.skipEndpoint && !timedOut
+	h.otherCluster = h.otherCluster || errors.Is(failure.cause, errOtherCluster)
+	timedOut := errors.Is(failure.cause, context.DeadlineExceeded)
+	informative := !failure.skipEndpoint && !timedOut
 	if h.connectionErr == nil || informative {
-		h.connectionErr = f.cause
+		h.connectionErr = failure.cause
 	}
 	if h.unreachable == nil {
 		h.unreachable = make(map[string]string)
 		h.unknownCA = make(map[string]bool)
 	}
-	if isUnknownCA(f.cause) {
+	if isUnknownCA(failure.cause) {
 		h.unknownCA[endpoint] = true
 	}
 	if _, known := h.unreachable[endpoint]; known && timedOut {
 		// Keep the endpoint's earlier error, which says more than a timeout.
 		return
 	}
-	h.unreachable[endpoint] = f.Detail
+	h.unreachable[endpoint] = failure.Detail
 }
 
 // sendWithRetries tries the endpoints in turn until the request has a final answer or times out.
@@ -181,24 +181,24 @@ func (c *Client) reportDelay(h *callHistory, deadline time.Time) {
 func (c *Client) scheduleRetry(
 	ctx context.Context, order *rotation, node *endpointState, r *request, history *callHistory,
 ) {
-	f := history.last
-	node.recordFailure(time.Now(), f.retryAfter)
-	node.excluded = f.skipEndpoint || c.oneRound
-	if len(r.ending) > 0 {
+	failure := history.last
+	node.recordFailure(time.Now(), failure.retryAfter)
+	node.excluded = failure.skipEndpoint || c.oneRound
+	if len(r.endingLeases) > 0 {
 		// The request may end leases, so its outcome must be known. Sending it into a dead connection would
 		// leave the outcome in doubt, whereas a failure to open a new connection doesn't.
 		c.http.CloseIdleConnections()
 	}
 	var unresponsive unresponsiveError
 	switch {
-	case errors.As(f.cause, &unresponsive):
+	case errors.As(failure.cause, &unresponsive):
 		// Continue with the node that has responded to a health check.
 		if i := slices.Index(c.endpoints, unresponsive.alternative); !order.endpoints[i].excluded {
 			order.nextIndex = i
 		}
-	case r.failIfIsolated && f.Isolated():
+	case r.failIfIsolated && failure.Isolated():
 		node.excluded = true
-		r.isolated = append(r.isolated, node.endpoint)
+		r.isolatedEndpoints = append(r.isolatedEndpoints, node.endpoint)
 		c.skipUnreachable(ctx, order, history)
 	}
 }
@@ -223,13 +223,13 @@ const reportDelayAfter = 2 * time.Second
 
 // finalResult returns the result of a call whose last failure is not retryable.
 func (h *callHistory) finalResult(r *request) (*reply, *Error) {
-	f := h.last
-	f.Meta.Attempts = h.attempts
+	failure := h.last
+	failure.Meta.Attempts = h.attempts
 	switch {
-	case h.inDoubt == nil || f.decided:
-		return nil, f.Error
-	case r.isMemberRemoved(f):
-		return &reply{meta: f.Meta}, nil
+	case h.inDoubt == nil || failure.decided:
+		return nil, failure.Error
+	case r.isMemberRemoved(failure):
+		return &reply{meta: failure.Meta}, nil
 	default:
 		return nil, h.outcomeUnknownError(r)
 	}

@@ -23,20 +23,20 @@ import (
 // then sends the request again if the lease of an earlier attempt has expired meanwhile.
 func (c *Client) Checkout(ctx context.Context, checkout apiv1.Checkout) (*Answer[apiv1.CheckoutDone], error) {
 	_, hasRequestID := ctx.Value(requestIDKey{}).(string)
-	waits := checkout.Queue && outageHandler(ctx) != nil && !isDryRun(ctx)
+	waitsInOutage := checkout.Queue && outageHandler(ctx) != nil && !isDryRun(ctx)
 	for {
 		isAbandoned := c.abandonedCheck(ctx)
-		a, sent, err := c.checkOutThroughOutage(ctx, checkout)
-		if !hasRequestID && (waits || isAbandoned()) {
+		answer, sent, err := c.checkOutThroughOutage(ctx, checkout)
+		if !hasRequestID && (waitsInOutage || isAbandoned()) {
 			c.undoCheckout(ctx, checkout, err)
 		}
-		if err != nil || !waits || a.Value.Lease == nil {
-			return a, err
+		if err != nil || !waitsInOutage || answer.Value.Lease == nil {
+			return answer, err
 		}
-		_, err = c.renewIfOld(ctx, a.Value.Lease, sent)
+		_, err = c.renewIfOld(ctx, answer.Value.Lease, sent)
 		switch {
 		case err == nil:
-			return a, nil
+			return answer, nil
 		case isLeaseGone(err):
 			// The lease expired during an outage, so check out again with a new request id.
 			ctx = withoutRequestID(ctx)
@@ -63,8 +63,8 @@ func (c *Client) undoCheckout(ctx context.Context, checkout apiv1.Checkout, err 
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
 	defer cancel()
-	if a, err := c.checkOutOnce(WithRequestID(ctx, e.RequestID), checkout); err == nil {
-		c.releaseCheckout(withoutRequestID(ctx), a.Value)
+	if answer, err := c.checkOutOnce(WithRequestID(ctx, e.RequestID), checkout); err == nil {
+		c.releaseCheckout(withoutRequestID(ctx), answer.Value)
 	}
 }
 
@@ -95,31 +95,31 @@ func sendWithVendorKeys[T any](
 			withKeys.VendorKeys = append(withKeys.VendorKeys, signed.KeyID(key))
 		}
 	}
-	a, err := call[T](ctx, c, r.with(withKeys))
+	answer, err := call[T](ctx, c, r.with(withKeys))
 	var e *Error
 	keysRejected := errors.As(err, &e) && e.Facts["field"] == apiv1.Text("vendor_keys")
 	if keysRejected && checkout.Pool != "" && checkout.VendorKeys == nil {
 		return call[T](ctx, c, r.with(checkout))
 	}
-	return a, err
+	return answer, err
 }
 
 // checkOutOnce sends one checkout, without waiting for an outage to end or for a ticket's offer.
 func (c *Client) checkOutOnce(ctx context.Context, checkout apiv1.Checkout) (*Answer[apiv1.CheckoutDone], error) {
 	r := routeCheckout.write(ctx)
 	r.checkResponse = specOfCheckout(checkout).checkResponse
-	r.borrows = checkout.BorrowDays > 0
+	r.mayBorrow = checkout.BorrowDays > 0
 	r.failIfIsolated = true
-	a, err := c.resumeOrCheckOut(ctx, checkout, r)
+	answer, err := c.resumeOrCheckOut(ctx, checkout, r)
 	c.releaseUnproven(ctx, err)
 	if checkout.BorrowDays > 0 {
 		adviseNoQueue(err)
 	}
-	if err == nil && r.mutates && a.Value.Ticket != nil && a.Value.Asked == "" {
+	if err == nil && r.mutates && answer.Value.Ticket != nil && answer.Value.Asked == "" {
 		// Only an older node omits Asked. Remember that this ticket came without a proof.
-		c.olderTickets.add(a.Value.Ticket.ID)
+		c.olderTickets.add(answer.Value.Ticket.ID)
 	}
-	return a, err
+	return answer, err
 }
 
 // Explain evaluates a checkout without performing it, and reports which of its conditions pass and
@@ -134,22 +134,23 @@ func (c *Client) Explain(
 // fails on its own, and the response has a result or an error for each, in order. The response
 // carries no proof, so a client with VendorKeys can use Bulk only for check-ins.
 func (c *Client) Bulk(ctx context.Context, items []apiv1.BulkItem) (*Answer[apiv1.BulkDone], error) {
-	if len(c.vendorKeys) > 0 && slices.ContainsFunc(items, func(x apiv1.BulkItem) bool { return x.CheckIn == nil }) {
+	needsProof := func(item apiv1.BulkItem) bool { return item.CheckIn == nil }
+	if len(c.vendorKeys) > 0 && slices.ContainsFunc(items, needsProof) {
 		return nil, invalidRequest(errors.New("a bulk response has no proof for a client with vendor keys; " +
 			"check out and renew seats one at a time"))
 	}
 	r := routeBulk.write(ctx).with(apiv1.Bulk{Items: items})
-	isBorrow := func(x apiv1.BulkItem) bool { return x.Checkout != nil && x.Checkout.BorrowDays > 0 }
-	r.borrows = slices.ContainsFunc(items, isBorrow)
+	isBorrow := func(item apiv1.BulkItem) bool { return item.Checkout != nil && item.Checkout.BorrowDays > 0 }
+	r.mayBorrow = slices.ContainsFunc(items, isBorrow)
 	// Check-ins and checkouts may end leases that are recorded on disk, and no later program may resume such a lease.
-	for _, x := range items {
+	for _, item := range items {
 		switch {
 		case !r.mutates:
 			// A dry run ends no lease.
-		case x.CheckIn != nil:
-			c.marks.BeforeCheckIn(x.CheckIn.Handle).Finish(true)
-		case x.Checkout != nil:
-			c.marks.BeforeCheckout(*x.Checkout).Finish(true)
+		case item.CheckIn != nil:
+			c.marks.BeforeCheckIn(item.CheckIn.Handle).Finish(true)
+		case item.Checkout != nil:
+			c.marks.BeforeCheckout(*item.Checkout).Finish(true)
 		}
 	}
 	return call[apiv1.BulkDone](ctx, c, r)

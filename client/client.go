@@ -147,49 +147,49 @@ type Client struct {
 
 // New validates the options and returns a Client. It contacts no node. The error lists every
 // invalid option.
-func New(o Options) (*Client, error) {
-	endpoints, err := checkEndpoints(o.Endpoints)
-	errs := []error{err, checkToken(o.Token)}
-	if o.Timeout < 0 || o.Attempt < 0 {
+func New(options Options) (*Client, error) {
+	endpoints, err := checkEndpoints(options.Endpoints)
+	errs := []error{err, checkToken(options.Token)}
+	if options.Timeout < 0 || options.Attempt < 0 {
 		errs = append(errs, errors.New("timeout, attempt: must not be negative"))
 	}
-	if o.HTTPClient != nil && (o.CA != nil || o.Certificate != nil || o.Key != nil) {
+	if options.HTTPClient != nil && (options.CA != nil || options.Certificate != nil || options.Key != nil) {
 		errs = append(errs, errors.New("ca, certificate, key: can't be combined with a custom HTTP client; "+
 			"set them on that client"))
 	}
 	var vendors []ed25519.PublicKey
-	if o.VendorKeys != nil {
-		if vendors, err = ParsePublicKeys(o.VendorKeys); err != nil {
+	if options.VendorKeys != nil {
+		if vendors, err = ParsePublicKeys(options.VendorKeys); err != nil {
 			errs = append(errs, fmt.Errorf("vendor keys: %w", err))
 		}
 	}
-	members := newDiscovery(o, endpoints)
-	hc, err := newHTTPClient(o, members)
+	members := newDiscovery(options, endpoints)
+	httpClient, err := newHTTPClient(options, members)
 	if err := errors.Join(append(errs, err)...); err != nil {
 		return nil, err
 	}
-	timeout := cmp.Or(o.Timeout, DefaultTimeout)
-	token, currentToken := o.tokens()
-	dir := cmp.Or(o.ResumeDir, connection.UserDirectory(os.Getenv))
+	timeout := cmp.Or(options.Timeout, DefaultTimeout)
+	token, currentToken := options.tokens()
+	dir := cmp.Or(options.ResumeDir, connection.UserDirectory(os.Getenv))
 	marks := resume.Store{Dir: dir, Boot: resume.Boot(), Now: newClock()}
 	return &Client{
 		endpoints:      endpoints,
 		token:          token,
 		timeout:        timeout,
-		attemptTimeout: min(cmp.Or(o.Attempt, DefaultAttempt), timeout),
-		http:           hc,
-		onDelay:        o.Waiting,
+		attemptTimeout: min(cmp.Or(options.Attempt, DefaultAttempt), timeout),
+		http:           httpClient,
+		onDelay:        options.Waiting,
 		clock:          newClock(),
 		vendorKeys:     vendors,
-		provable:       o.ProvableSeats,
+		provable:       options.ProvableSeats,
 		highestIndex:   new(atomic.Uint64),
-		onRollback:     o.SetBack,
+		onRollback:     options.SetBack,
 		olderTickets:   new(olderTickets),
 		currentToken:   currentToken,
 		hasResponse:    new(atomic.Bool),
 		preferred:      new(atomic.Pointer[string]),
 		discovery:      members,
-		reauthenticate: o.Reauthenticate,
+		reauthenticate: options.Reauthenticate,
 		marks:          marks,
 	}, nil
 }
@@ -265,44 +265,44 @@ func checkToken(token string) error {
 	return nil
 }
 
-func newHTTPClient(o Options, members *discovery) (*http.Client, error) {
+func newHTTPClient(options Options, members *discovery) (*http.Client, error) {
 	// Never follow redirects: they could send the token or a write to the wrong server.
 	noRedirect := func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
-	if o.HTTPClient != nil {
-		custom := *o.HTTPClient
+	if options.HTTPClient != nil {
+		custom := *options.HTTPClient
 		custom.CheckRedirect = noRedirect
 		return &custom, nil
 	}
 	t := &http.Transport{
 		Proxy:               http.ProxyFromEnvironment,
-		DialContext:         newDial(o, members),
+		DialContext:         newDial(options, members),
 		TLSHandshakeTimeout: 5 * time.Second,
 		ForceAttemptHTTP2:   true,
 		MaxIdleConnsPerHost: 256,
 		IdleConnTimeout:     idleConnTimeout,
 	}
-	if o.Certificate != nil {
+	if options.Certificate != nil {
 		// A node checks a client certificate only during the handshake, so make each renewal open a new
 		// connection.
 		t.IdleConnTimeout = 10 * time.Second
 	}
 	var err error
-	if t.TLSClientConfig, err = newTLSConfig(o); err != nil {
+	if t.TLSClientConfig, err = newTLSConfig(options); err != nil {
 		return nil, err
 	}
 	return &http.Client{Transport: t, CheckRedirect: noRedirect}, nil
 }
 
-func newTLSConfig(o Options) (*tls.Config, error) {
+func newTLSConfig(options Options) (*tls.Config, error) {
 	config := &tls.Config{MinVersion: tls.VersionTLS12}
-	if o.CA != nil {
+	if options.CA != nil {
 		config.RootCAs = x509.NewCertPool()
-		if !config.RootCAs.AppendCertsFromPEM(text.PEM(o.CA)) {
+		if !config.RootCAs.AppendCertsFromPEM(text.PEM(options.CA)) {
 			return nil, errors.New("ca: no certificate found")
 		}
 	}
-	if o.Certificate != nil || o.Key != nil {
-		pair, err := tls.X509KeyPair(text.PEM(o.Certificate), text.PEM(o.Key))
+	if options.Certificate != nil || options.Key != nil {
+		pair, err := tls.X509KeyPair(text.PEM(options.Certificate), text.PEM(options.Key))
 		if err != nil {
 			return nil, fmt.Errorf("certificate, key: %w", err)
 		}

@@ -17,10 +17,10 @@ type ContractPage struct {
 	Limit int
 }
 
-func withLimit(n int) ReadOption {
+func withLimit(pageSize int) ReadOption {
 	return func(q url.Values) {
-		if n != 0 {
-			q.Set("limit", strconv.Itoa(n))
+		if pageSize != 0 {
+			q.Set("limit", strconv.Itoa(pageSize))
 		}
 	}
 }

@@ -38,19 +38,19 @@ type membership struct {
 }
 
 // newDiscovery returns nil for a client that stays with its one endpoint.
-func newDiscovery(o Options, given []string) *discovery {
-	if len(given) == 1 && !o.Discover {
+func newDiscovery(options Options, configured []string) *discovery {
+	if len(configured) == 1 && !options.Discover {
 		return nil
 	}
-	d := &discovery{configured: given, file: connection.MembersFile(o.MembersDir, given, o.CA)}
+	d := &discovery{configured: configured, file: connection.MembersFile(options.MembersDir, configured, options.CA)}
 	m := &membership{version: connection.Unknown, changed: make(chan struct{})}
 	if d.file != "" {
-		m.Members = connection.ReadMembers(d.file, given)
+		m.Members = connection.ReadMembers(d.file, configured)
 	}
 	if m.Cluster != "" {
 		m.version = m.Cluster + "/" // the digest of the members' addresses, which follows the slash, is not stored
 	}
-	m.endpoints = m.InOrder(given)
+	m.endpoints = m.InOrder(configured)
 	d.latest.Store(m)
 	return d
 }
@@ -68,16 +68,16 @@ func (d *discovery) updateMembers(target *url.URL, h http.Header) {
 	defer d.updateMu.Unlock()
 	old := d.latest.Load()
 	members := old.Update(d.configured, target.Scheme+"://"+target.Host, cluster, listed)
-	m := &membership{Members: members, version: version, changed: old.changed}
-	m.endpoints = m.InOrder(d.configured)
-	if !slices.Equal(m.endpoints, old.endpoints) {
-		m.changed = make(chan struct{})
+	updated := &membership{Members: members, version: version, changed: old.changed}
+	updated.endpoints = updated.InOrder(d.configured)
+	if !slices.Equal(updated.endpoints, old.endpoints) {
+		updated.changed = make(chan struct{})
 		defer close(old.changed)
 	}
-	d.latest.Store(m)
-	if d.file != "" && !m.Equal(old.Members) {
+	d.latest.Store(updated)
+	if d.file != "" && !updated.Equal(old.Members) {
 		// Without a writable directory, only this process knows the members.
-		_ = m.Save(d.file)
+		_ = updated.Save(d.file)
 	}
 }
 
@@ -135,25 +135,25 @@ var (
 
 // ignoreNonMember treats an error from a former member or from another cluster like no response. The call then
 // continues with the other nodes, whatever the new owner of the address has said.
-func (c *Client) ignoreNonMember(endpoint string, f *attemptFailure) *attemptFailure {
-	if f == nil || c.members == nil || f.outcomeUnknown {
-		return f
+func (c *Client) ignoreNonMember(endpoint string, failure *attemptFailure) *attemptFailure {
+	if failure == nil || c.members == nil || failure.outcomeUnknown {
+		return failure
 	}
-	_, otherCluster := f.Facts[connection.OtherClusterFact]
-	tokenRejected := f.Code == apiv1.CodeUnauthorized
+	_, otherCluster := failure.Facts[connection.OtherClusterFact]
+	tokenRejected := failure.Code == apiv1.CodeUnauthorized
 	// After starting over, the client names no cluster, so another cluster shows only by rejecting the token.
 	rejectedAfterStartOver := tokenRejected && c.startedOver && c.hasResponse.Load()
-	noNodeResponded := f.Raw == nil && f.Code != CodeUnproven
+	noNodeResponded := failure.Raw == nil && failure.Code != CodeUnproven
 	var cause error
 	switch {
 	case otherCluster, rejectedAfterStartOver:
 		cause = errOtherCluster
 	case !slices.Contains(c.members.Former, endpoint):
-		return f
+		return failure
 	case tokenRejected, noNodeResponded:
 		cause = errFormerMember
 	default:
-		return f
+		return failure
 	}
 	e := &Error{Code: CodeUnreachable, Detail: cause.Error(), Meta: Meta{Endpoint: endpoint}, cause: cause}
 	return &attemptFailure{Error: e, retryable: true, skipEndpoint: true}
@@ -163,9 +163,10 @@ func (c *Client) ignoreNonMember(endpoint string, f *attemptFailure) *attemptFai
 var lookupHost = net.DefaultResolver.LookupHost
 
 // newDial returns the function that opens a client's connections. members may be nil.
-func newDial(o Options, members *discovery) func(context.Context, string, string) (net.Conn, error) {
-	plain := slices.ContainsFunc(o.Endpoints, func(e string) bool { return !strings.HasPrefix(e, "https:") })
-	d := &dial.Dialer{Dir: o.MembersDir, Lookup: lookupHost, Verified: !plain}
+func newDial(options Options, members *discovery) func(context.Context, string, string) (net.Conn, error) {
+	lacksTLS := func(endpoint string) bool { return !strings.HasPrefix(endpoint, "https:") }
+	hasPlainHTTP := slices.ContainsFunc(options.Endpoints, lacksTLS)
+	d := &dial.Dialer{Dir: options.MembersDir, Lookup: lookupHost, Verified: !hasPlainHTTP}
 	if members == nil {
 		return d.DialContext
 	}

@@ -25,34 +25,34 @@ func FromEnvironment() (Options, error) { return ForVendor("") }
 // ForVendor is like FromEnvironment, but prefers the connection file NAME.licet to default.licet.
 // This lets the programs of two vendors use different clusters on the same desktop.
 func ForVendor(name string) (Options, error) {
-	var e environment
-	var o Options
+	var env environment
+	var options Options
 	for endpoint := range strings.SplitSeq(trimmedEnv("LICET_ENDPOINTS"), ",") {
 		endpoint = strings.TrimSpace(endpoint)
 		if endpoint != "" {
-			o.Endpoints = append(o.Endpoints, endpoint)
+			options.Endpoints = append(options.Endpoints, endpoint)
 		}
 	}
-	file, err := connection.Find(os.Getenv, name, o.Endpoints != nil)
+	file, err := connection.Find(os.Getenv, name, options.Endpoints != nil)
 	if errors.Is(err, connection.ErrNone) {
 		err = fmt.Errorf("%w, and LICET_ENDPOINTS is not set", err)
 	}
-	e.errs = append(e.errs, err)
-	if o.Endpoints == nil {
-		o.Endpoints = file.Endpoints
-		o.Discover = true
+	env.errs = append(env.errs, err)
+	if options.Endpoints == nil {
+		options.Endpoints = file.Endpoints
+		options.Discover = true
 	}
-	o.Token = text.Word([]byte(trimmedEnv("LICET_TOKEN")))
-	if o.Token == "" {
-		o.Token = text.Word(e.readFile("LICET_TOKEN_FILE"))
-		o.FollowTokenFile(trimmedEnv("LICET_TOKEN_FILE"))
+	options.Token = text.Word([]byte(trimmedEnv("LICET_TOKEN")))
+	if options.Token == "" {
+		options.Token = text.Word(env.readFile("LICET_TOKEN_FILE"))
+		options.FollowTokenFile(trimmedEnv("LICET_TOKEN_FILE"))
 	}
-	o.Token = cmp.Or(o.Token, file.Token)
-	o.CA = e.readFile("LICET_CA")
-	if o.CA == nil {
-		o.CA = file.Authority()
+	options.Token = cmp.Or(options.Token, file.Token)
+	options.CA = env.readFile("LICET_CA")
+	if options.CA == nil {
+		options.CA = file.Authority()
 	}
-	return e.completeOptions(o)
+	return env.completeOptions(options)
 }
 
 // FromFile builds Options from a connection file. It reads only the client certificate and the
@@ -84,15 +84,15 @@ func (e *environment) readFile(name string) []byte {
 }
 
 // completeOptions adds the options that a connection file can't contain, and returns all collected errors.
-func (e *environment) completeOptions(o Options) (Options, error) {
-	o.MembersDir = connection.MembersDirectory(os.Getenv)
-	o.Certificate = e.readFile("LICET_CLIENT_CERT")
-	o.Key = e.readFile("LICET_CLIENT_KEY")
+func (e *environment) completeOptions(options Options) (Options, error) {
+	options.MembersDir = connection.MembersDirectory(os.Getenv)
+	options.Certificate = e.readFile("LICET_CLIENT_CERT")
+	options.Key = e.readFile("LICET_CLIENT_KEY")
 	if given := trimmedEnv("LICET_TIMEOUT"); given != "" {
 		var err error
-		if o.Timeout, err = time.ParseDuration(given); err != nil || o.Timeout <= 0 {
+		if options.Timeout, err = time.ParseDuration(given); err != nil || options.Timeout <= 0 {
 			e.errs = append(e.errs, fmt.Errorf("LICET_TIMEOUT: %q is not a duration such as 15s", given))
 		}
 	}
-	return o, errors.Join(e.errs...)
+	return options, errors.Join(e.errs...)
 }

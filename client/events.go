@@ -42,17 +42,17 @@ type EventFilter struct {
 // node, however long an outage lasts. The iteration ends without an error when ctx is done, or else
 // after the first error. apiv1.CodeAuditRowNotFound means that no node still has the entries that
 // follow the last event. Breaking out of the loop stops all background work.
-func (c *Client) Events(ctx context.Context, f EventFilter) iter.Seq2[apiv1.AuditRow, error] {
+func (c *Client) Events(ctx context.Context, filter EventFilter) iter.Seq2[apiv1.AuditRow, error] {
 	return func(yield func(apiv1.AuditRow, error) bool) {
 		r := routeFollowEvents.read(nil)
-		r.set("pool", f.Pool)
-		r.set("user", f.User)
-		r.set("actor", f.Actor)
-		r.set("kind", f.Kind)
-		r.set("outcome", f.Outcome)
-		r.setNumber("ticket", f.Ticket)
-		if f.After != nil {
-			r.query.Set("after", strconv.FormatUint(*f.After, 10))
+		r.set("pool", filter.Pool)
+		r.set("user", filter.User)
+		r.set("actor", filter.Actor)
+		r.set("kind", filter.Kind)
+		r.set("outcome", filter.Outcome)
+		r.setNumber("ticket", filter.Ticket)
+		if filter.After != nil {
+			r.query.Set("after", strconv.FormatUint(*filter.After, 10))
 		}
 		e := &eventReader{client: c, request: r, yield: yield}
 		if err := e.follow(ctx); err != nil && ctx.Err() == nil {

@@ -27,13 +27,13 @@ type Headcount struct{ Installation }
 // count must return the number of active users in the whole instance, by area. Every renewal calls
 // it, but never concurrently.
 func (c *Client) OpenHeadcount(
-	ctx context.Context, o InstallationOptions, count func(context.Context) (apiv1.Quantities, error),
+	ctx context.Context, options InstallationOptions, count func(context.Context) (apiv1.Quantities, error),
 ) (*Headcount, error) {
 	if count == nil {
 		return nil, errors.New("count: the value is missing")
 	}
-	h := &Headcount{Installation{client: c, count: count, sender: senderName(o.Dir)}}
-	if err := h.open(ctx, o); err != nil {
+	h := &Headcount{Installation{client: c, countActive: count, sender: senderName(options.Dir)}}
+	if err := h.open(ctx, options); err != nil {
 		return nil, err
 	}
 	h.start(h.keepRenewing)

@@ -48,8 +48,8 @@ type InstallationOptions struct {
 // use.
 type Installation struct {
 	client *Client
-	// count is nil for a Roster, whose accounts the cluster manages.
-	count func(context.Context) (apiv1.Quantities, error)
+	// countActive is nil for a Roster, whose accounts the cluster manages.
+	countActive func(context.Context) (apiv1.Quantities, error)
 	// sender names this copy of a Headcount in its reports.
 	sender string
 	// byToken is true if the client's token is the only credential.
@@ -57,7 +57,7 @@ type Installation struct {
 	// initialKey is the license key with which the installation was opened, and instance is that key's content.
 	initialKey string
 	instance   *signed.LicenseKey
-	file       string
+	permitFile string
 	verifier   *Verifier
 	onProblem  func(error)
 
@@ -65,18 +65,18 @@ type Installation struct {
 	renewal atomic.Pointer[permitRenewal]
 	// offline is true if the last request failed. Logins then don't wait for the cluster.
 	offline atomic.Bool
-	// renewing serialises renewals, so that an older answer never replaces a newer one. Logins
+	// renewalLock serialises renewals, so that an older answer never replaces a newer one. Logins
 	// don't wait for it.
-	renewing chan struct{}
-	// outdated asks for an early renewal.
-	outdated chan struct{}
-	stop     context.CancelFunc
-	running  sync.WaitGroup
+	renewalLock chan struct{}
+	// renewalRequests asks for an early renewal.
+	renewalRequests chan struct{}
+	stop            context.CancelFunc
+	running         sync.WaitGroup
 }
 
 // open loads the stored permit and tries to renew it. It fails only if neither yields a permit.
-func (inst *Installation) open(ctx context.Context, o InstallationOptions) error {
-	if err := inst.configure(o); err != nil {
+func (inst *Installation) open(ctx context.Context, options InstallationOptions) error {
+	if err := inst.configure(options); err != nil {
 		return err
 	}
 	loadErr := inst.loadPermit()
@@ -96,37 +96,41 @@ func (inst *Installation) open(ctx context.Context, o InstallationOptions) error
 	return nil
 }
 
-func (inst *Installation) configure(o InstallationOptions) (err error) {
-	inst.byToken = o.LicenseKey == nil
-	inst.onProblem = o.OnProblem
+func (inst *Installation) configure(options InstallationOptions) (err error) {
+	inst.byToken = options.LicenseKey == nil
+	inst.onProblem = options.OnProblem
 	if !inst.byToken {
-		if err := inst.useKey(string(text.Decode(o.LicenseKey))); err != nil {
+		if err := inst.useKey(string(text.Decode(options.LicenseKey))); err != nil {
 			return err
 		}
 	}
-	inst.verifier = &Verifier{Keys: inst.client.vendorKeys, Mark: FileMark(filepath.Join(o.Dir, "clock")), Now: o.Now}
-	if o.Now == nil {
+	inst.verifier = &Verifier{
+		Keys: inst.client.vendorKeys,
+		Mark: FileMark(filepath.Join(options.Dir, "clock")),
+		Now:  options.Now,
+	}
+	if options.Now == nil {
 		// Strip the monotonic reading, which would hide a clock that was turned back.
 		inst.verifier.Now = func() time.Time { return time.Now().Round(0) }
 	}
-	if o.Keys != nil || inst.verifier.Keys == nil {
-		if inst.verifier.Keys, err = ParsePublicKeys(o.Keys); err != nil {
+	if options.Keys != nil || inst.verifier.Keys == nil {
+		if inst.verifier.Keys, err = ParsePublicKeys(options.Keys); err != nil {
 			return err
 		}
 	}
-	if o.Dir == "" {
+	if options.Dir == "" {
 		return errors.New("dir: the value is missing; set a directory for the offline permit")
 	}
-	inst.file = filepath.Join(o.Dir, "permit.json")
-	inst.renewing = make(chan struct{}, 1)
-	inst.outdated = make(chan struct{}, 1)
+	inst.permitFile = filepath.Join(options.Dir, "permit.json")
+	inst.renewalLock = make(chan struct{}, 1)
+	inst.renewalRequests = make(chan struct{}, 1)
 	inst.renewal.Store(new(permitRenewal))
-	return os.MkdirAll(o.Dir, 0o700)
+	return os.MkdirAll(options.Dir, 0o700)
 }
 
 // loadPermit reads and verifies the permit from an earlier run, if there is one.
 func (inst *Installation) loadPermit() error {
-	content, err := text.ReadFile(inst.file)
+	content, err := text.ReadFile(inst.permitFile)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
@@ -147,7 +151,7 @@ func (inst *Installation) loadPermit() error {
 		p, err = verifyPermit(saved, inst.verifier.Keys, inst.instance)
 	}
 	if err != nil {
-		return fmt.Errorf("the offline permit in %s can't be used: %w", inst.file, err)
+		return fmt.Errorf("the offline permit in %s can't be used: %w", inst.permitFile, err)
 	}
 	inst.permit.Store(p)
 	return nil
@@ -182,7 +186,7 @@ func (inst *Installation) currentDenial(p *permit) signed.Denial {
 		return denial
 	}
 	activatedAsHeadcount := p.Reports
-	openedAsHeadcount := inst.count != nil
+	openedAsHeadcount := inst.countActive != nil
 	if activatedAsHeadcount != openedAsHeadcount {
 		return signed.DeniedNotActivated
 	}

@@ -39,7 +39,7 @@ func (inst *Installation) keepRenewing(ctx context.Context) {
 	for sleep(ctx, permitPause) {
 		due := true
 		select {
-		case <-inst.outdated:
+		case <-inst.renewalRequests:
 		case <-time.After(permitRetryInterval - permitPause):
 			due = inst.offline.Load() || inst.renewal.Load().err != nil || inst.renewalAge() >= permitRenewalInterval
 		case <-ctx.Done():
@@ -54,7 +54,7 @@ func (inst *Installation) keepRenewing(ctx context.Context) {
 // renewSoon renews the permit in the background, so that what the cluster has just said survives a restart.
 func (inst *Installation) renewSoon() {
 	select {
-	case inst.outdated <- struct{}{}:
+	case inst.renewalRequests <- struct{}{}:
 	default:
 	}
 }
@@ -64,21 +64,21 @@ func (inst *Installation) renewSoon() {
 func (inst *Installation) Renew(ctx context.Context) error { return inst.renew(ctx, false) }
 
 // renew renews the permit. With forceReport, it sends the user counts even if they have not changed.
-func (inst *Installation) renew(ctx context.Context, report bool) error {
+func (inst *Installation) renew(ctx context.Context, forceReport bool) error {
 	select {
-	case inst.renewing <- struct{}{}:
-		defer func() { <-inst.renewing }()
+	case inst.renewalLock <- struct{}{}:
+		defer func() { <-inst.renewalLock }()
 	case <-ctx.Done():
 		return ctx.Err()
 	}
 	before := inst.permit.Load()
-	err := inst.syncWithCluster(withoutWriteOptions(ctx), report)
+	err := inst.syncWithCluster(withoutWriteOptions(ctx), forceReport)
 	if before != nil && CodeOf(err) == apiv1.CodeInstanceRemoved {
 		// The cluster issues no permit for a removed instance, so install one that denies every login.
-		gone := *before.Permit
-		gone.Denial = signed.DeniedRemoved
-		gone.Areas = nil
-		inst.permit.Store(&permit{Permit: &gone, saved: savedPermit{Key: before.saved.Key}})
+		denyAll := *before.Permit
+		denyAll.Denial = signed.DeniedRemoved
+		denyAll.Areas = nil
+		inst.permit.Store(&permit{Permit: &denyAll, saved: savedPermit{Key: before.saved.Key}})
 	}
 	// Don't store the permit after a failed first start, so that the next start fails in the same
 	// way.
@@ -97,9 +97,9 @@ func (inst *Installation) renew(ctx context.Context, report bool) error {
 
 // syncWithCluster fetches a permit. If the license key or the counts have changed, it activates the
 // instance again and fetches another permit.
-func (inst *Installation) syncWithCluster(ctx context.Context, report bool) error {
+func (inst *Installation) syncWithCluster(ctx context.Context, forceReport bool) error {
 	licensee := inst.instanceClient()
-	p, activate, err := inst.fetchPermit(ctx, inst.currentKey())
+	p, mustActivate, err := inst.fetchPermit(ctx, inst.currentKey())
 	if err != nil || p.Denial == signed.DeniedEnded || p.Denial == signed.DeniedNotStarted {
 		return err
 	}
@@ -110,7 +110,7 @@ func (inst *Installation) syncWithCluster(ctx context.Context, report bool) erro
 	// Also fetch a new license key if the signing key has changed, because the old signing key may
 	// be retired.
 	_, signer, _ := signed.ReadLicenseKey(inst.currentKey())
-	if !activate && !changed && !report && signer == p.signer {
+	if !mustActivate && !changed && !forceReport && signer == p.signer {
 		return nil
 	}
 	current, err := licensee.InstanceKey(ctx, p.Serial)
@@ -126,21 +126,21 @@ func (inst *Installation) syncWithCluster(ctx context.Context, report bool) erro
 
 // fetchPermit gets a new permit and installs it together with the license key. It reports whether the
 // instance must activate with its current key.
-func (inst *Installation) fetchPermit(ctx context.Context, key string) (p *permit, activate bool, err error) {
+func (inst *Installation) fetchPermit(ctx context.Context, key string) (p *permit, mustActivate bool, err error) {
 	defer func() { inst.offline.Store(err != nil) }()
 	c := inst.client
-	if inst.count != nil {
+	if inst.countActive != nil {
 		c = inst.instanceClient()
 	}
-	a, err := c.Permit(ctx, inst.Serial())
+	answer, err := c.Permit(ctx, inst.Serial())
 	if err != nil {
 		return nil, false, err
 	}
-	if p, err = inst.verify(savedPermit{a.Value.Permit, a.Value.Accounts, inst.initialKey, key}); err != nil {
+	if p, err = inst.verify(savedPermit{answer.Value.Permit, answer.Value.Accounts, inst.initialKey, key}); err != nil {
 		return nil, false, err
 	}
 	inst.permit.Store(p)
-	return p, a.Value.Activate, nil
+	return p, answer.Value.Activate, nil
 }
 
 // verify calls verifyPermit. It first adds the previous permit's key rotation records (Successors), which link the
@@ -163,14 +163,14 @@ func (inst *Installation) countUsers(
 	ctx context.Context, p *permit,
 ) (counts apiv1.Quantities, changed bool, err error) {
 	reportsOwnCounts := p.Reports
-	if inst.count == nil {
+	if inst.countActive == nil {
 		if reportsOwnCounts {
 			err = fmt.Errorf("instance %d reports its own user counts, so the license server stores no users for it; "+
 				"ask an operator to run `licet instance forget-report`, or use another license key", p.Serial)
 		}
 		return nil, false, err
 	}
-	active, err := inst.count(ctx)
+	active, err := inst.countActive(ctx)
 	switch unknown := errors.Is(err, ErrCountUnknown); {
 	case unknown && reportsOwnCounts:
 		return nil, false, nil
@@ -193,7 +193,7 @@ func (inst *Installation) countUsers(
 func (inst *Installation) storePermit(p *permit) error {
 	content, err := json.Marshal(p.saved)
 	if err == nil {
-		err = fileMark(inst.file).Store(content)
+		err = fileMark(inst.permitFile).Store(content)
 	}
 	return errors.Join(err, inst.verifier.Trust(inst.verifier.Now()))
 }

@@ -56,14 +56,15 @@ func (c *Client) activate(
 func (c *Client) InstanceKey(
 	ctx context.Context, serial uint64, options ...ReadOption,
 ) (*Answer[apiv1.LicenseKey], error) {
-	a, err := call[apiv1.LicenseKey](ctx, c, routeGetInstanceKey.read(options, serial))
+	answer, err := call[apiv1.LicenseKey](ctx, c, routeGetInstanceKey.read(options, serial))
 	if err != nil || len(c.vendorKeys) == 0 {
-		return a, err
+		return answer, err
 	}
-	if err := verifyVendorProof(c.vendorKeys, a.Value.Proof, "", []byte(a.Value.Key), time.Now()); err != nil {
-		return nil, unprovenError("", a.Meta, nil, err)
+	err = verifyVendorProof(c.vendorKeys, answer.Value.Proof, "", []byte(answer.Value.Key), time.Now())
+	if err != nil {
+		return nil, unprovenError("", answer.Meta, nil, err)
 	}
-	return a, nil
+	return answer, nil
 }
 
 // Instances lists one page of instances, without their keys.

@@ -53,10 +53,10 @@ func (c *Client) Return(ctx context.Context, id uint64, handle string) (*Answer[
 	r := routeReturnLease.write(ctx, id).with(apiv1.Held{Handle: handle})
 	r.failIfIsolated = true
 	if r.mutates {
-		r.ending = c.marks.BeforeCheckIn(handle)
+		r.endingLeases = c.marks.BeforeCheckIn(handle)
 	}
 	a, err := call[apiv1.LeaseEnded](ctx, c, r)
-	r.ending.Finish(err == nil || r.inDoubt)
+	r.endingLeases.Finish(err == nil || r.inDoubt)
 	return a, err
 }
 

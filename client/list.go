@@ -14,19 +14,19 @@ import (
 // one page. split returns a page's items and the next cursor, which is zero on the last page.
 // compare orders cursors, to detect a list that does not advance.
 func paginate[T, L any, K comparable](
-	after K, fetch func(K) (*Answer[L], error), split func(*L) ([]T, K), compare func(a, b K) int,
+	after K, fetch func(K) (*Answer[L], error), split func(*L) ([]T, K), compare func(answer, b K) int,
 ) iter.Seq2[T, error] {
 	return func(yield func(T, error) bool) {
 		var none T
 		var end K
 		cursor := after
 		for {
-			a, err := fetch(cursor)
+			answer, err := fetch(cursor)
 			if err != nil {
 				yield(none, err)
 				return
 			}
-			list, next := split(&a.Value)
+			list, next := split(&answer.Value)
 			for _, x := range list {
 				if !yield(x, nil) {
 					return
@@ -36,7 +36,7 @@ func paginate[T, L any, K comparable](
 			case next == end:
 				return
 			case compare(next, cursor) <= 0:
-				yield(none, repeatedPageError(a.Meta))
+				yield(none, repeatedPageError(answer.Meta))
 				return
 			}
 			cursor = next

@@ -43,12 +43,12 @@ func wasAttempted(delivery apiv1.Delivery) bool {
 // one delivery. If ctx ends first, it returns an error.
 func (c *Client) AwaitDelivery(ctx context.Context, notice uint64) (*Answer[apiv1.DeliveryList], error) {
 	for {
-		a, err := c.Deliveries(ctx, DeliveryPage{Notice: notice})
+		answer, err := c.Deliveries(ctx, DeliveryPage{Notice: notice})
 		if err != nil {
 			return nil, err
 		}
-		if list := a.Value.Deliveries; len(list) == 1 && wasAttempted(list[0]) {
-			return a, nil
+		if list := answer.Value.Deliveries; len(list) == 1 && wasAttempted(list[0]) {
+			return answer, nil
 		}
 		select {
 		case <-ctx.Done():

@@ -44,13 +44,13 @@ func withOutageLog(ctx context.Context) context.Context {
 // If no node has ever responded to this client, the endpoints may be wrong, so RetryInOutage doesn't
 // retry. Unless ctx comes from WithOutageHandler, the reason for the wait goes to the standard logger.
 func (c *Client) RetryInOutage(ctx context.Context, try func() error) error {
-	handle := outageHandler(withOutageLog(ctx))
-	for failed := 0; ; failed++ {
+	onOutage := outageHandler(withOutageLog(ctx))
+	for failures := 0; ; failures++ {
 		err := try()
 		if !isTemporary(err) || !c.hasResponse.Load() || ctx.Err() != nil {
 			return err
 		}
-		if !handle(err) || !sleep(ctx, backOff(failed)) {
+		if !onOutage(err) || !sleep(ctx, backOff(failures)) {
 			return err
 		}
 	}
@@ -61,17 +61,17 @@ func (c *Client) RetryInOutage(ctx context.Context, try func() error) error {
 func (c *Client) checkOutThroughOutage(
 	ctx context.Context, checkout apiv1.Checkout,
 ) (*Answer[apiv1.CheckoutDone], time.Duration, error) {
-	var a *Answer[apiv1.CheckoutDone]
+	var answer *Answer[apiv1.CheckoutDone]
 	var sent time.Duration
 	// inDoubt is the error of an attempt that may have been applied. Later attempts repeat its request id (rule E2).
 	var inDoubt *Error
 	try := func() (err error) {
 		if inDoubt != nil {
-			a, err = c.checkOutOnce(WithRequestID(ctx, inDoubt.RequestID), checkout)
+			answer, err = c.checkOutOnce(WithRequestID(ctx, inDoubt.RequestID), checkout)
 			return err
 		}
 		sent = c.clock()
-		a, err = c.checkOutOnce(ctx, checkout)
+		answer, err = c.checkOutOnce(ctx, checkout)
 		if CodeOf(err) == apiv1.CodeOutcomeUnknown {
 			inDoubt, _ = errors.AsType[*Error](err)
 		}
@@ -86,7 +86,7 @@ func (c *Client) checkOutThroughOutage(
 	if inDoubt != nil && isTemporary(err) {
 		err = inDoubt
 	}
-	return a, sent, err
+	return answer, sent, err
 }
 
 // renewIfOld renews a new lease if an outage has delayed its response by more than half of the lease time. sent is
@@ -101,10 +101,10 @@ func (c *Client) renewIfOld(ctx context.Context, lease *apiv1.Lease, sent time.D
 	renewer.wantsHomeNode = lease.Riding
 	err := c.RetryInOutage(ctx, func() error {
 		sent = c.clock()
-		a, err := renewer.Renew(withoutRequestID(ctx), lease.ID, lease.Handle, 0)
+		answer, err := renewer.Renew(withoutRequestID(ctx), lease.ID, lease.Handle, 0)
 		if err == nil && lease.Riding {
-			lease.TTL = a.Value.TTL
-			lease.Ends = a.Value.Ends
+			lease.TTL = answer.Value.TTL
+			lease.Ends = answer.Value.Ends
 		}
 		return err
 	})

@@ -71,10 +71,10 @@ type UsageOf struct {
 }
 
 // Usage returns the peak usage (high-water mark) and the denials for each hour.
-func (c *Client) Usage(ctx context.Context, of UsageOf, options ...ReadOption) (*Answer[apiv1.Usage], error) {
-	r := routeGetUsage.read(options, of.Pool)
-	r.set("product", of.Product)
-	for name, at := range map[string]time.Time{"from": of.From, "to": of.To} {
+func (c *Client) Usage(ctx context.Context, query UsageOf, options ...ReadOption) (*Answer[apiv1.Usage], error) {
+	r := routeGetUsage.read(options, query.Pool)
+	r.set("product", query.Product)
+	for name, at := range map[string]time.Time{"from": query.From, "to": query.To} {
 		if !at.IsZero() {
 			r.set(name, at.UTC().Format(time.RFC3339))
 		}

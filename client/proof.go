@@ -171,15 +171,15 @@ var errRequestModified = errors.New("the request was modified in transit")
 
 // verifyVendorProof checks that a proof covers the content, and comes from an unexpired contract of the vendor.
 func verifyVendorProof(vendors []ed25519.PublicKey, proof, request string, content []byte, now time.Time) error {
-	from, err := signed.VerifyProof(proof, vendors, request, content)
-	if err == nil && !now.Before(from.Expiry) {
+	origin, err := signed.VerifyProof(proof, vendors, request, content)
+	if err == nil && !now.Before(origin.Expiry) {
 		err = fmt.Errorf("%w: contract %s expired on %s",
-			signed.ErrUnproven, from.Contract, from.Expiry.Format(time.RFC3339))
+			signed.ErrUnproven, origin.Contract, origin.Expiry.Format(time.RFC3339))
 	}
 	return err
 }
 
-func unprovenError(key string, meta Meta, body []byte, err error) *Error {
+func unprovenError(requestID string, meta Meta, body []byte, err error) *Error {
 	next := "Ask the vendor to sign the contract for this cluster: " +
 		"`licet cluster keys` shows the key that the vendor needs."
 	switch {
@@ -189,7 +189,7 @@ func unprovenError(key string, meta Meta, body []byte, err error) *Error {
 		next = "Ask your license administrator to check that no proxy modifies requests or responses."
 	}
 	return &Error{
-		Code: CodeUnproven, RequestID: key, Meta: meta, unprovenBody: body, cause: err,
+		Code: CodeUnproven, RequestID: requestID, Meta: meta, unprovenBody: body, cause: err,
 		Detail: fmt.Sprintf("The response from %s is %v.", meta.Endpoint, err), Next: next,
 	}
 }

@@ -50,7 +50,7 @@ func (c *Client) claim(
 	if wanted != nil {
 		r.checkResponse = wanted.checkResponse
 	}
-	a, err := call[apiv1.CheckoutDone](ctx, c, r)
+	answer, err := call[apiv1.CheckoutDone](ctx, c, r)
 	c.releaseUnproven(ctx, err)
-	return a, err
+	return answer, err
 }

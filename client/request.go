@@ -51,23 +51,23 @@ type request struct {
 	checkResponse responseCheck
 	// claimedTicket is the ticket whose offer the request claims, or 0.
 	claimedTicket uint64
-	// borrows is true if the answer may have a borrow token.
-	borrows bool
+	// mayBorrow is true if the answer may have a borrow token.
+	mayBorrow bool
 	// sink receives a streamed answer. source supplies a streamed request body of length bytes.
 	sink   io.Writer
 	source io.Reader
 	length int64
 	// argumentErr is the error for the first invalid argument. If it is set, nothing is sent.
 	argumentErr *Error
-	// resumeMark is the stored lease that a checkout offers to resume. ending has the stored leases that the
+	// resumeMark is the stored lease that a checkout offers to resume. endingLeases has the stored leases that the
 	// request may end.
-	resumeMark *resume.Mark
-	ending     resume.Ending
+	resumeMark   *resume.Mark
+	endingLeases resume.Ending
 
-	// inDoubt is set once a failed attempt may have been applied. isolated collects the endpoints that have
+	// inDoubt is set once a failed attempt may have been applied. isolatedEndpoints collects the endpoints that have
 	// rejected a failIfIsolated request because they can't reach a quorum.
-	inDoubt  bool
-	isolated []string
+	inDoubt           bool
+	isolatedEndpoints []string
 }
 
 const (
@@ -111,11 +111,11 @@ func (r *request) url(endpoint string) string {
 
 // CheckRequestID validates a request id. It must have 1 to 64 characters from A-Z a-z 0-9 . _ : -.
 func CheckRequestID(id string) error {
-	bad := func(r rune) bool {
+	isForbidden := func(r rune) bool {
 		alphanumeric := 'a' <= r && r <= 'z' || 'A' <= r && r <= 'Z' || '0' <= r && r <= '9'
 		return !alphanumeric && !strings.ContainsRune("._:-", r)
 	}
-	if len(id) < 1 || len(id) > 64 || strings.ContainsFunc(id, bad) {
+	if len(id) < 1 || len(id) > 64 || strings.ContainsFunc(id, isForbidden) {
 		return fmt.Errorf("%.80q is not a request id (1 to 64 letters, digits and . _ : -)", id)
 	}
 	return nil

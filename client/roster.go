@@ -97,7 +97,7 @@ func (r *Roster) askCluster(ctx context.Context, key string) (loginResult, error
 	p := r.permit.Load()
 	requestCtx, cancel := context.WithTimeout(ctx, onlineCheckTimeout)
 	defer cancel()
-	a, err := r.client.LogIn(requestCtx, r.Serial(), key)
+	answer, err := r.client.LogIn(requestCtx, r.Serial(), key)
 	switch code := CodeOf(err); {
 	case code == apiv1.CodeBadRequest, code == apiv1.CodeBodyTooLarge:
 		return loginResult{denial: signed.DeniedNoAccount}, nil // no account can have that name
@@ -106,16 +106,17 @@ func (r *Roster) askCluster(ctx context.Context, key string) (loginResult, error
 			r.offline.Store(true)
 		}
 		return loginResult{}, err
-	case !a.Value.Allowed:
+	case !answer.Value.Allowed:
 		if r.decideOffline(p, key).denial == "" {
 			r.renewSoon()
 		}
 		p.accounts.Delete(key)
-		return loginResult{denial: cmp.Or(signed.Denial(a.Value.Reason), signed.DeniedUnconfirmed)}, nil
-	case a.Value.Permit == nil || names.Key(a.Value.Account) != key:
+		return loginResult{denial: cmp.Or(signed.Denial(answer.Value.Reason), signed.DeniedUnconfirmed)}, nil
+	case answer.Value.Permit == nil || names.Key(answer.Value.Account) != key:
 		return loginResult{}, errors.New("the license server allowed the login, but sent no offline permit for it")
 	}
-	userPermit, err := r.verify(savedPermit{SignedPermit: *a.Value.Permit, Accounts: []string{a.Value.Account}})
+	received := savedPermit{SignedPermit: *answer.Value.Permit, Accounts: []string{answer.Value.Account}}
+	userPermit, err := r.verify(received)
 	if err != nil {
 		return loginResult{}, err
 	}
@@ -146,24 +147,24 @@ func (r *Roster) Add(ctx context.Context, name, area string) error {
 
 // checkExisting returns nil if an existing user is active in the area. Otherwise it returns existsErr, extended with
 // the user's state and what to do about it.
-func (r *Roster) checkExisting(ctx context.Context, name, area string, exists *Error) error {
-	a, err := r.client.Account(ctx, r.Serial(), name)
+func (r *Roster) checkExisting(ctx context.Context, name, area string, existsErr *Error) error {
+	answer, err := r.client.Account(ctx, r.Serial(), name)
 	switch {
 	case err != nil:
 		return err
-	case a.Value.Reason == "limit":
-		exists.Detail += " They are waiting for a free license."
-		exists.Next = "Remove another user, or ask your license administrator for more licenses."
-	case a.Value.State != apiv1.AccountStateActive:
-		exists.Detail += " They are blocked."
-		exists.Next = "Ask your license administrator to unblock them."
-	case !strings.EqualFold(a.Value.Area, area):
-		exists.Detail += " They are in area " + a.Value.Area + "."
-		exists.Next = "Ask your license administrator to move them."
+	case answer.Value.Reason == "limit":
+		existsErr.Detail += " They are waiting for a free license."
+		existsErr.Next = "Remove another user, or ask your license administrator for more licenses."
+	case answer.Value.State != apiv1.AccountStateActive:
+		existsErr.Detail += " They are blocked."
+		existsErr.Next = "Ask your license administrator to unblock them."
+	case !strings.EqualFold(answer.Value.Area, area):
+		existsErr.Detail += " They are in area " + answer.Value.Area + "."
+		existsErr.Next = "Ask your license administrator to move them."
 	default:
 		return nil
 	}
-	return exists
+	return existsErr
 }
 
 // Remove deletes a user, if there is one, and frees their license (rule A4). Like Add, it needs the cluster and a

@@ -31,11 +31,11 @@ type endpointState struct {
 }
 
 func newRotation(endpoints []string, first int) *rotation {
-	t := &rotation{endpoints: make([]endpointState, len(endpoints)), nextIndex: first % len(endpoints)}
+	order := &rotation{endpoints: make([]endpointState, len(endpoints)), nextIndex: first % len(endpoints)}
 	for i, endpoint := range endpoints {
-		t.endpoints[i].endpoint = endpoint
+		order.endpoints[i].endpoint = endpoint
 	}
-	return t
+	return order
 }
 
 // next returns the endpoint that is available soonest, and how long to wait for it. Available endpoints take
@@ -59,11 +59,11 @@ func (r *rotation) next(now time.Time) (best *endpointState, wait time.Duration)
 
 // recordFailure pauses an endpoint for the time that its node asked for, or else for a growing back-off. Jitter
 // keeps clients from all returning to a recovered node at once.
-func (s *endpointState) recordFailure(now time.Time, after time.Duration) {
+func (s *endpointState) recordFailure(now time.Time, requestedWait time.Duration) {
 	wait := backOff(s.failures)
 	s.failures++
-	if after > 0 {
-		wait = after + jitter(after/8)
+	if requestedWait > 0 {
+		wait = requestedWait + jitter(requestedWait/8)
 	}
 	s.retryAt = now.Add(wait)
 }

@@ -135,15 +135,15 @@ func (c *Client) obtainLease(
 	}
 	// A queued request starts again, with a new request id, if its ticket or lease is gone before it can be used.
 	for attemptCtx := ctx; ; attemptCtx = withoutRequestID(ctx) {
-		a, sent, err := c.checkOutOrWait(attemptCtx, checkout, onTicket)
+		answer, sent, err := c.checkOutOrWait(attemptCtx, checkout, onTicket)
 		switch {
-		case err == nil && a.Value.Lease == nil:
+		case err == nil && answer.Value.Lease == nil:
 			return nil, 0, &Error{
 				Code: CodeBadAnswer, Detail: "The license server's response to the checkout contains no seat.",
-				Next: "Check that the client and the nodes have compatible versions.", Meta: a.Meta,
+				Next: "Check that the client and the nodes have compatible versions.", Meta: answer.Meta,
 			}
 		case err == nil:
-			return a.Value.Lease, sent, nil
+			return answer.Value.Lease, sent, nil
 		case ctx.Err() != nil && !errors.Is(err, ctx.Err()):
 			return nil, 0, errors.Join(context.Cause(ctx), err)
 		case errors.Is(err, errOlderTicket) && !requeued:
@@ -160,27 +160,32 @@ func (c *Client) checkOutOrWait(
 	ctx context.Context, checkout apiv1.Checkout, onTicket []func(apiv1.Ticket),
 ) (*Answer[apiv1.CheckoutDone], time.Duration, error) {
 	isAbandoned := c.abandonedCheck(ctx)
-	a, sent, err := c.checkOutThroughOutage(ctx, checkout)
+	answer, sent, err := c.checkOutThroughOutage(ctx, checkout)
 	waitedForOutage := checkout.Queue && c.hasResponse.Load()
 	if isAbandoned() || waitedForOutage {
 		c.undoCheckout(ctx, checkout, err)
 	}
 	ctx = withoutRequestID(ctx)
-	if err == nil && a.Value.Ticket != nil {
-		w := ticketWaiter{client: c, ticket: *a.Value.Ticket, spec: specOfCheckout(checkout), onTicket: onTicket}
-		if a, err = w.waitOrResume(ctx, checkout); err != nil {
-			w.leaveQueue(ctx)
-			w.letHoldersGoFirst(ctx, err)
+	if err == nil && answer.Value.Ticket != nil {
+		waiter := ticketWaiter{
+			client:   c,
+			ticket:   *answer.Value.Ticket,
+			spec:     specOfCheckout(checkout),
+			onTicket: onTicket,
 		}
-		sent = w.claimSentAt
+		if answer, err = waiter.waitOrResume(ctx, checkout); err != nil {
+			waiter.leaveQueue(ctx)
+			waiter.letHoldersGoFirst(ctx, err)
+		}
+		sent = waiter.claimSentAt
 	}
-	if err != nil || a.Value.Lease == nil {
-		return a, sent, err
+	if err != nil || answer.Value.Lease == nil {
+		return answer, sent, err
 	}
-	if checkout.Queue || isFromIsolatedNode(a) {
-		sent, err = c.renewIfOld(ctx, a.Value.Lease, sent)
+	if checkout.Queue || isFromIsolatedNode(answer) {
+		sent, err = c.renewIfOld(ctx, answer.Value.Lease, sent)
 	}
-	return a, sent, err
+	return answer, sent, err
 }
 
 // isLeaseOrTicketGone reports whether a ticket or a lease was gone before the caller could use it.
@@ -208,7 +213,7 @@ func (c *Client) Resume(ctx context.Context, checkout apiv1.Checkout, lease apiv
 	}
 	s := c.newSeat(ctx, checkout, &lease)
 	sent := c.clock()
-	a, err := s.client.Renew(s.ctx, lease.ID, lease.Handle, 0)
+	answer, err := s.client.Renew(s.ctx, lease.ID, lease.Handle, 0)
 	if err != nil {
 		s.cancel(err)
 		return nil, err
@@ -218,7 +223,7 @@ func (c *Client) Resume(ctx context.Context, checkout apiv1.Checkout, lease apiv
 	// start on the same lease.
 	c.marks.BeforeCheckIn(lease.Handle).Finish(true)
 	s.sleep.lastReading = sent
-	s.applyRenewal(sent, a.Value)
+	s.applyRenewal(sent, answer.Value)
 	go s.run()
 	return s, nil
 }

@@ -65,9 +65,9 @@ func (s *Seat) CutUntil() time.Time {
 func (s *Seat) applyExtension(sent time.Duration, extension apiv1.Renewed) {
 	// In the API, CutOff names the isolated site, and RideFor is the rest of the grace period. RideFor counts from
 	// the response, which after retries can be much later than the first attempt.
-	answered := max(sent, s.client.clock()-s.client.attemptTimeout)
+	answeredAt := max(sent, s.client.clock()-s.client.attemptTimeout)
 	margin := min(seconds(s.Lease().TTL)/marginDivisor, maxGraceMargin)
-	end := max(answered+seconds(extension.RideFor)-margin, s.deadline)
+	end := max(answeredAt+seconds(extension.RideFor)-margin, s.deadline)
 	if s.partition.since == nil {
 		s.partition.since = &sent
 	}
@@ -78,11 +78,11 @@ func (s *Seat) applyExtension(sent time.Duration, extension apiv1.Renewed) {
 		s.renewAt = min(s.renewAt, announceAt)
 		return
 	}
-	if before := time.Duration(s.partition.graceEnd.Load()); before != 0 {
+	if previousEnd := time.Duration(s.partition.graceEnd.Load()); previousEnd != 0 {
 		// The user already knows of the partition. If the grace period now ends earlier, move the warning by as
 		// much.
-		s.partition.graceEnd.Store(int64(min(end, before)))
-		s.partition.warnAt -= max(before-end, 0)
+		s.partition.graceEnd.Store(int64(min(end, previousEnd)))
+		s.partition.warnAt -= max(previousEnd-end, 0)
 		return
 	}
 	s.partition.graceEnd.Store(int64(end))
@@ -174,11 +174,11 @@ func (s *Seat) preferCluster(ctx context.Context, extended renewalResult, renewa
 	// Leave enough time to apply the extension before the seat's deadline.
 	ctx, cancel := context.WithTimeout(ctx, min(s.client.attemptTimeout, s.Left()/2))
 	defer cancel()
-	a, err := others.RenewWith(ctx, s.Lease().ID, renewal)
-	renewedByQuorum := err == nil && a.Value.CutOff == ""
+	answer, err := others.RenewWith(ctx, s.Lease().ID, renewal)
+	renewedByQuorum := err == nil && answer.Value.CutOff == ""
 	if renewedByQuorum || isLeaseGone(err) {
 		s.client.preferred.Store(&others.endpoints[others.preferredIndex()])
-		return renewalResult{answer: a, err: err}
+		return renewalResult{answer: answer, err: err}
 	}
 	return extended
 }

@@ -153,56 +153,56 @@ func (s *Seat) renew(ctx context.Context, mayBatch bool) renewalResult {
 		s.client.preferred.Store(home)
 	}
 	renewal := apiv1.Renewal{Handle: lease.Handle, Idle: idle}
-	a, err := s.client.renew(ctx, lease.ID, renewal, mayBatch)
-	r := renewalResult{answer: a, err: err}
-	if err == nil && a.Value.CutOff != "" {
+	answer, err := s.client.renew(ctx, lease.ID, renewal, mayBatch)
+	result := renewalResult{answer: answer, err: err}
+	if err == nil && answer.Value.CutOff != "" {
 		// An isolated node has only extended the lease. Another node may still reach a quorum.
-		r = s.preferCluster(ctx, r, renewal)
+		result = s.preferCluster(ctx, result, renewal)
 	}
-	if s.mayReplace(r.err) {
-		return s.replaceLease(ctx, r.err)
+	if s.mayReplace(result.err) {
+		return s.replaceLease(ctx, result.err)
 	}
-	return r
+	return result
 }
 
 // handleRenewal updates the seat with the result of a renewal.
-func (s *Seat) handleRenewal(r renewalResult) {
-	defer s.reportSuspension(r.err)
-	if r.lease != nil {
-		s.adoptLease(r.sent, r.lease)
+func (s *Seat) handleRenewal(result renewalResult) {
+	defer s.reportSuspension(result.err)
+	if result.lease != nil {
+		s.adoptLease(result.sent, result.lease)
 		return
 	}
-	if r.denied {
-		s.pauseOrLose(r.err)
+	if result.denied {
+		s.pauseOrLose(result.err)
 		return
 	}
-	if r.err == nil {
-		s.applyRenewal(s.renewalSentAt, r.answer.Value)
-		s.checkSoleHolder(r.answer.Value)
+	if result.err == nil {
+		s.applyRenewal(s.renewalSentAt, result.answer.Value)
+		s.checkSoleHolder(result.answer.Value)
 		return
 	}
-	if leaseEndCause(r.err) == "idle" {
+	if leaseEndCause(result.err) == "idle" {
 		// The pool has reclaimed the idle seat. keepLease handles that once the deadline has passed.
 		s.idle.warned = true
 		s.deadline = 0
 		return
 	}
-	if isLeaseGone(r.err) && s.survivesLeaseEnd(r.err) {
+	if isLeaseGone(result.err) && s.survivesLeaseEnd(result.err) {
 		s.leaseGone = true
 		return
 	}
 	now, slept := s.justWoke()
 	expiredDuringSleep := slept && now >= s.deadline // keepLease then checks out again
-	if isLeaseGone(r.err) && !expiredDuringSleep {
+	if isLeaseGone(result.err) && !expiredDuringSleep {
 		s.awaitBorrow(s.deadline - now)
-		s.markLost(r.err)
+		s.markLost(result.err)
 		return
 	}
-	if CodeOf(r.err) != apiv1.CodeOutcomeUnknown {
+	if CodeOf(result.err) != apiv1.CodeOutcomeUnknown {
 		// The renewal certainly failed, so the next one gets a new request id.
 		s.renewalID = ""
 	}
-	s.lastErr = r.err
+	s.lastErr = result.err
 	s.renewAt = s.client.clock() + backOff(s.failures)
 	s.failures++
 }

@@ -34,10 +34,10 @@ type replacementState struct {
 // maxReplacedLeases is how many replaced leases a Seat remembers.
 const maxReplacedLeases = 8
 
-func (x *replacementState) remember(old apiv1.Lease) {
-	x.replaced = append(x.replaced, old)
-	if excess := len(x.replaced) - maxReplacedLeases; excess > 0 {
-		x.replaced = x.replaced[excess:]
+func (state *replacementState) remember(old apiv1.Lease) {
+	state.replaced = append(state.replaced, old)
+	if excess := len(state.replaced) - maxReplacedLeases; excess > 0 {
+		state.replaced = state.replaced[excess:]
 	}
 }
 
@@ -55,12 +55,12 @@ func (s *Seat) replaceLease(ctx context.Context, renewalErr error) renewalResult
 	state := &s.replacement
 	for _, earlier := range state.replaced {
 		sent := s.client.clock()
-		a, err := s.client.Renew(withoutRequestID(ctx), earlier.ID, earlier.Handle, 0)
-		renewedByQuorum := err == nil && a.Value.CutOff == ""
+		answer, err := s.client.Renew(withoutRequestID(ctx), earlier.ID, earlier.Handle, 0)
+		renewedByQuorum := err == nil && answer.Value.CutOff == ""
 		if renewedByQuorum {
 			state.remember(old)
-			earlier.TTL = a.Value.TTL
-			earlier.Ends = a.Value.Ends
+			earlier.TTL = answer.Value.TTL
+			earlier.Ends = answer.Value.Ends
 			earlier.Riding = false // the lease no longer depends on an isolated node
 			return renewalResult{lease: &earlier, sent: sent}
 		}
@@ -123,7 +123,7 @@ func (s *Seat) pauseOrLose(denial error) {
 	}
 	s.sharedDeadline.Store(0)
 	s.markLapsed()
-	s.runWatchingClock(func() { s.waitForSeat(s.isLeased) })
+	s.runWatchingClock(func() { s.waitForSeat(s.needsLease) })
 }
 
 // mayPause reports whether the program has called WaitAfterSleep, and holds no shared resource.
@@ -137,7 +137,7 @@ func (s *Seat) recoversAfterDeadline(slept bool) bool {
 	return s.mayPause() && errors.Is(s.lastErr, errNotRegranted)
 }
 
-func (s *Seat) isLeased() bool { return s.leaseCtx.Err() == nil }
+func (s *Seat) needsLease() bool { return s.leaseCtx.Err() == nil }
 
 // discardResult releases the new lease of a renewal that came too late.
 func (s *Seat) discardResult(r renewalResult) {
@@ -163,20 +163,20 @@ func (s *Seat) checkOutAgain(
 	checkout := s.checkout
 	old := s.Lease()
 	checkout.Queue = len(onTicket) > 0
-	named := rig.RequestSame(checkout, old)
-	plain := named
-	plain.Seat = checkout.Seat
+	sameResources := rig.RequestSame(checkout, old)
+	fallback := sameResources
+	fallback.Seat = checkout.Seat
 	// Older clusters reject seat numbers, so a single resource is normally requested by name. Only a newer cluster
 	// reports a lease as forgotten, so numbers are safe in that case.
 	hasForgottenResources := forgotten && old.SeatNumbers != nil
-	numbered := len(rig.Of(old)) > 1 || hasForgottenResources
-	if numbered {
-		named.Replaces = &apiv1.Replaced{Lease: old.ID, Handle: old.Handle, SeatNumbers: old.SeatNumbers}
+	byNumber := len(rig.Of(old)) > 1 || hasForgottenResources
+	if byNumber {
+		sameResources.Replaces = &apiv1.Replaced{Lease: old.ID, Handle: old.Handle, SeatNumbers: old.SeatNumbers}
 	}
-	lease, sent, err := s.client.obtainLease(ctx, named, onTicket)
-	selectsResources := numbered || named.Seat != checkout.Seat
+	lease, sent, err := s.client.obtainLease(ctx, sameResources, onTicket)
+	selectsResources := byNumber || sameResources.Seat != checkout.Seat
 	if selectsResources && rig.IsUnsupported(CodeOf(err)) {
-		lease, sent, err = s.client.obtainLease(withoutRequestID(ctx), plain, onTicket)
+		lease, sent, err = s.client.obtainLease(withoutRequestID(ctx), fallback, onTicket)
 	}
 	if err != nil {
 		return nil, 0, err

@@ -19,8 +19,12 @@ var pendingCheckIns sync.Map
 //
 // The result is nil for a vendor's seat. It is also nil for a borrowed seat, whose token doesn't name its resources.
 func (s *Seat) Resources() (resources []apiv1.LentSeat) {
-	for _, x := range rig.Of(s.Lease()) {
-		resources = append(resources, apiv1.LentSeat{Number: x.Number, Name: rig.Name(x), Values: maps.Clone(x.Values)})
+	for _, resource := range rig.Of(s.Lease()) {
+		resources = append(resources, apiv1.LentSeat{
+			Number: resource.Number,
+			Name:   rig.Name(resource),
+			Values: maps.Clone(resource.Values),
+		})
 	}
 	return resources
 }
@@ -51,10 +55,10 @@ func (s *Seat) renewIdle() bool {
 	}
 	lease := s.Lease()
 	sent := s.client.clock()
-	a, err := s.client.Renew(s.leaseCtx, lease.ID, lease.Handle, 0)
+	answer, err := s.client.Renew(s.leaseCtx, lease.ID, lease.Handle, 0)
 	switch {
 	case err == nil:
-		s.applyRenewal(sent, a.Value)
+		s.applyRenewal(sent, answer.Value)
 		s.markRegained()
 	case leaseEndCause(err) == "revoked":
 		s.markLost(err)

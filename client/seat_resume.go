@@ -46,9 +46,9 @@ func (c *Client) resumeOrCheckOut(
 		return nil, invalidRequest(err)
 	}
 	defer search.Close()
-	a, err := c.tryResumableLeases(ctx, checkout, r, search)
-	if !decidedByQuorum(a, err) {
-		return a, err
+	answer, err := c.tryResumableLeases(ctx, checkout, r, search)
+	if !decidedByQuorum(answer, err) {
+		return answer, err
 	}
 	search.Forget()
 	freed := c.finishCheckIn(ctx, r.resumeMark)
@@ -57,7 +57,7 @@ func (c *Client) resumeOrCheckOut(
 	if err != nil && freed && ctx.Value(requestIDKey{}) == nil {
 		return c.checkOutOnce(ctx, checkout)
 	}
-	return a, err
+	return answer, err
 }
 
 // decidedByQuorum reports whether the cluster itself has granted or denied a checkout, and not an isolated node.
@@ -89,23 +89,23 @@ func (c *Client) tryResumableLeases(
 	r.resumeMark = search.Next()
 	for {
 		offered := r.resumeMark
-		r.isolated = nil
-		a, err := c.sendCheckout(ctx, checkout, r)
+		r.isolatedEndpoints = nil
+		answer, err := c.sendCheckout(ctx, checkout, r)
 		switch {
 		case isTemporary(err):
 		// Try the next lease below.
-		case err != nil || offered == nil || !isFromIsolatedNode(a):
-			return a, err
+		case err != nil || offered == nil || !isFromIsolatedNode(answer):
+			return answer, err
 		default:
 			// An isolated node has agreed to resume the offered lease.
 			started := search.Start(offered, resume.DelayOf(ctx))
 			if started {
 				c.resumed.mark = offered
 				c.resumed.handle = offered.Handle
-				return a, nil
+				return answer, nil
 			}
 			// An earlier attempt may have replaced the lease on the other side of the partition.
-			r.isolated = []string{a.Endpoint}
+			r.isolatedEndpoints = []string{answer.Endpoint}
 		}
 		if CodeOf(failure) != apiv1.CodeOutcomeUnknown {
 			failure = err
@@ -113,10 +113,10 @@ func (c *Client) tryResumableLeases(
 		// Look again even if there was no lease, because a program that was just closed may have left one by now.
 		r.resumeMark = search.Next()
 		triedEverything := r.resumeMark == nil && offered == nil
-		if r.isolated == nil || triedEverything {
+		if r.isolatedEndpoints == nil || triedEverything {
 			return nil, failure
 		}
-		isolatedClient := c.withEndpoints(r.isolated)
+		isolatedClient := c.withEndpoints(r.isolatedEndpoints)
 		isolatedClient.preferred = c.preferred
 		c = isolatedClient
 	}
@@ -127,10 +127,10 @@ func (c *Client) tryResumableLeases(
 func (w *ticketWaiter) waitOrResume(ctx context.Context, checkout apiv1.Checkout) (*Answer[apiv1.CheckoutDone], error) {
 	checkout.Queue = false
 	checkout.Replaces = nil
-	handle := outageHandler(ctx)
+	onOutage := outageHandler(ctx)
 	var resumed *Answer[apiv1.CheckoutDone]
 	var sent time.Duration
-	a, err := w.wait(WithOutageHandler(ctx, func(outage error) bool {
+	answer, err := w.wait(WithOutageHandler(ctx, func(outage error) bool {
 		if w.client.resumed != nil && w.client.marks.Has(checkout, w.client.Nodes()) {
 			sent = w.client.clock()
 			resumed, _ = w.client.checkOutOnce(ctx, checkout) // else the ticket keeps waiting
@@ -138,10 +138,10 @@ func (w *ticketWaiter) waitOrResume(ctx context.Context, checkout apiv1.Checkout
 		if resumed != nil {
 			return false // stop waiting
 		}
-		return handle == nil || handle(outage)
+		return onOutage == nil || onOutage(outage)
 	}))
 	if resumed == nil {
-		return a, err
+		return answer, err
 	}
 	go w.leaveQueue(ctx) // this is likely to time out, and the ticket then expires
 	w.claimSentAt = sent
@@ -153,12 +153,12 @@ func (c *Client) sendCheckout(
 	ctx context.Context, checkout apiv1.Checkout, r *request,
 ) (*Answer[apiv1.CheckoutDone], error) {
 	if r.mutates {
-		r.ending = c.marks.BeforeCheckout(checkout)
+		r.endingLeases = c.marks.BeforeCheckout(checkout)
 	}
-	a, err := sendWithVendorKeys[apiv1.CheckoutDone](ctx, c, checkout, r)
-	grantedByQuorum := err == nil && !isFromIsolatedNode(a)
-	r.ending.Finish(r.inDoubt || grantedByQuorum)
-	return a, err
+	answer, err := sendWithVendorKeys[apiv1.CheckoutDone](ctx, c, checkout, r)
+	grantedByQuorum := err == nil && !isFromIsolatedNode(answer)
+	r.endingLeases.Finish(r.inDoubt || grantedByQuorum)
+	return answer, err
 }
 
 // isFromIsolatedNode reports whether an isolated node has served a checkout by extending a lease.
@@ -192,10 +192,10 @@ func (s *Seat) markLease(hasHome bool) {
 	}
 }
 
-func (x *resumeState) forget() {
-	x.mark.Forget()
-	x.mark = nil
-	x.handle = ""
+func (state *resumeState) forget() {
+	state.mark.Forget()
+	state.mark = nil
+	state.handle = ""
 }
 
 // checkIn releases the lease of a program that has stopped. If that certainly fails, the next program can resume it.

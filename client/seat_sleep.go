@@ -25,15 +25,15 @@ type sleepState struct {
 }
 
 // readClock reads the clock, and also returns when the last sleep ended. It must be called every clockCheckInterval.
-func (x *sleepState) readClock(c clock) (now, woke time.Duration) {
-	x.mu.Lock()
-	defer x.mu.Unlock()
+func (state *sleepState) readClock(c clock) (now, woke time.Duration) {
+	state.mu.Lock()
+	defer state.mu.Unlock()
 	now = c()
-	if now-x.lastReading > sleepThreshold {
-		x.wokeAt = now
+	if now-state.lastReading > sleepThreshold {
+		state.wokeAt = now
 	}
-	x.lastReading = now
-	return now, x.wokeAt
+	state.lastReading = now
+	return now, state.wokeAt
 }
 
 // justWoke reads the clock, and reports whether the seat has yet to reach the cluster after a sleep.
@@ -76,7 +76,7 @@ func (s *Seat) runWatchingClock(f func()) {
 // still exists, and otherwise checks out a new one.
 func (s *Seat) regainAfterSleep() {
 	lease := s.Lease()
-	for failed := 0; s.leaseCtx.Err() == nil; failed++ {
+	for failures := 0; s.leaseCtx.Err() == nil; failures++ {
 		sent := s.client.clock()
 		renewed, err := s.client.Renew(s.leaseCtx, lease.ID, lease.Handle, 0)
 		if isLeaseGone(err) {
@@ -90,7 +90,7 @@ func (s *Seat) regainAfterSleep() {
 		case lease.SeatNumbers != nil && leaseEndCause(err) == "revoked":
 			// An operator has revoked the shared resource, so don't check it out again.
 		case s.sleep.lapsed.Load():
-			s.waitForSeat(s.isLeased)
+			s.waitForSeat(s.needsLease)
 			return
 		default:
 			err = s.acquireNewLease(s.leaseCtx)
@@ -105,6 +105,6 @@ func (s *Seat) regainAfterSleep() {
 			s.markLost(fmt.Errorf("lease %d ended while the program was suspended or the computer was asleep: %w",
 				lease.ID, err))
 		}
-		sleep(s.leaseCtx, backOff(failed))
+		sleep(s.leaseCtx, backOff(failures))
 	}
 }

@@ -36,10 +36,10 @@ func (s *Seat) Start(ctx context.Context) error {
 	}
 	// A renewal without deferredKey asks the node to become the home node.
 	ctx = context.WithValue(withoutRequestID(ctx), deferredKey{}, nil)
-	a, err := s.client.Renew(ctx, lease.ID, lease.Handle, 0)
+	answer, err := s.client.Renew(ctx, lease.ID, lease.Handle, 0)
 	switch {
 	case err == nil:
-		s.recordHomeSite(lease.ID, a.Value.Anchor)
+		s.recordHomeSite(lease.ID, answer.Value.Anchor)
 	case s.survivesLeaseEnd(err):
 		// In a monitored pool, another license server grants the seat, so the job can start anyway.
 	case isLeaseGone(err):

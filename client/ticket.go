@@ -59,24 +59,24 @@ func (w *ticketWaiter) wait(ctx context.Context) (*Answer[apiv1.CheckoutDone], e
 	}
 	w.lastKeepAlive = w.client.clock()
 	w.reportTicket()
-	handle := outageHandler(ctx)
-	failed := 0
+	onOutage := outageHandler(ctx)
+	failures := 0
 	for {
 		err := w.step(ctx)
 		switch {
 		case err == nil && w.result != nil:
 			return w.result, nil
 		case err == nil:
-			failed = 0
+			failures = 0
 			w.reportTicket()
 		case !isTemporary(err), ctx.Err() != nil:
 			return nil, err
 		default:
-			keepWaiting := handle == nil || handle(err)
-			if !keepWaiting || !sleep(ctx, backOff(failed)) {
+			keepWaiting := onOutage == nil || onOutage(err)
+			if !keepWaiting || !sleep(ctx, backOff(failures)) {
 				return nil, err
 			}
-			failed++
+			failures++
 		}
 	}
 }
@@ -100,13 +100,13 @@ func (w *ticketWaiter) step(ctx context.Context) error {
 		return w.claimOffer(ctx)
 	}
 	sinceKeepAlive := w.client.clock() - w.lastKeepAlive
-	left := min(w.keepAliveInterval-sinceKeepAlive, longestPoll)
-	if left >= time.Second {
+	pollTime := min(w.keepAliveInterval-sinceKeepAlive, longestPoll)
+	if pollTime >= time.Second {
 		// Time out early, so that a hung node can't make us miss the keep-alive.
-		ctx, cancel := context.WithTimeout(ctx, left+w.keepAliveInterval/2)
+		ctx, cancel := context.WithTimeout(ctx, pollTime+w.keepAliveInterval/2)
 		defer cancel()
-		a, err := w.client.WaitTicket(ctx, w.ticket.ID, left, WithHandle(w.ticket.Handle), FailIfIsolated())
-		return w.updateTicket(a, err)
+		answer, err := w.client.WaitTicket(ctx, w.ticket.ID, pollTime, WithHandle(w.ticket.Handle), FailIfIsolated())
+		return w.updateTicket(answer, err)
 	}
 	sent := w.client.clock()
 	keep := routeKeepTicket.write(ctx, w.ticket.ID).with(apiv1.Held{Handle: w.ticket.Handle})
@@ -158,10 +158,10 @@ func (w *ticketWaiter) claimOffer(ctx context.Context) error {
 		w.claimID = newRequestID()
 		w.claimSentAt = w.client.clock()
 	}
-	a, err := w.client.claim(WithRequestID(ctx, w.claimID), w.ticket.ID, w.ticket.Handle, &w.spec)
+	answer, err := w.client.claim(WithRequestID(ctx, w.claimID), w.ticket.ID, w.ticket.Handle, &w.spec)
 	switch {
 	case err == nil:
-		w.result = a
+		w.result = answer
 	case CodeOf(err) == apiv1.CodeNotOffered:
 		// The pool was deactivated or changed. The offer is withdrawn, but the ticket keeps its
 		// place.
@@ -178,8 +178,9 @@ func (w *ticketWaiter) leaveQueue(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
 	defer cancel()
 	if w.claimID != "" {
-		if a, err := w.client.claim(WithRequestID(ctx, w.claimID), w.ticket.ID, w.ticket.Handle, &w.spec); err == nil {
-			w.client.releaseCheckout(ctx, a.Value)
+		answer, err := w.client.claim(WithRequestID(ctx, w.claimID), w.ticket.ID, w.ticket.Handle, &w.spec)
+		if err == nil {
+			w.client.releaseCheckout(ctx, answer.Value)
 			return
 		}
 	}
@@ -193,12 +194,12 @@ func (w *ticketWaiter) leaveQueue(ctx context.Context) {
 // little longer, so that the queue keeps its order.
 func (w *ticketWaiter) letHoldersGoFirst(ctx context.Context, err error) {
 	const (
-		perTicket = 200 * time.Millisecond
-		maxAhead  = 300
-		longest   = 20 * time.Minute
+		perTicket          = 200 * time.Millisecond
+		maxAhead           = 300
+		maxRenewalInterval = 20 * time.Minute
 	)
 	if e, ok := errors.AsType[*Error](err); ok && e.Facts["cause"] == apiv1.Text("forgotten") {
-		renewalInterval := min(w.leaseTime/renewalsPerTTL, longest)
+		renewalInterval := min(w.leaseTime/renewalsPerTTL, maxRenewalInterval)
 		queueDelay := time.Duration(min(w.ticket.Ahead, maxAhead)) * perTicket
 		sleep(ctx, renewalInterval+maxElectionTime+queueDelay)
 	}

@@ -9,10 +9,10 @@ import (
 
 // tryRefreshing is like tryEndpoint, but calls Options.Reauthenticate if the node rejects the token.
 func (c *Client) tryRefreshing(ctx context.Context, endpoint string, r *request) (*reply, *attemptFailure) {
-	got, f := c.tryEndpoint(ctx, endpoint, r)
-	f = c.ignoreNonMember(endpoint, f)
-	if f == nil || f.Code != apiv1.CodeUnauthorized || c.reauthenticate == nil {
-		return got, f
+	response, failure := c.tryEndpoint(ctx, endpoint, r)
+	failure = c.ignoreNonMember(endpoint, failure)
+	if failure == nil || failure.Code != apiv1.CodeUnauthorized || c.reauthenticate == nil {
+		return response, failure
 	}
 	c.hasResponse.Store(true)
 	if err := c.reauthenticate(ctx); err != nil {
@@ -21,14 +21,14 @@ func (c *Client) tryRefreshing(ctx context.Context, endpoint string, r *request)
 			e = *given
 		}
 		e.RequestID = r.id
-		e.Meta = f.Meta
+		e.Meta = failure.Meta
 		e.cause = err
 		return nil, &attemptFailure{Error: &e}
 	}
 	if r.source != nil {
 		// A stream can't be sent twice.
-		return nil, f
+		return nil, failure
 	}
-	got, f = c.tryEndpoint(ctx, endpoint, r)
-	return got, c.ignoreNonMember(endpoint, f)
+	response, failure = c.tryEndpoint(ctx, endpoint, r)
+	return response, c.ignoreNonMember(endpoint, failure)
 }

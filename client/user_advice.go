@@ -42,16 +42,16 @@ func (e *Error) Advice() string {
 	var sentences []string
 	withoutRemarks := commandRemark.ReplaceAllString(e.Next, "")
 	onePerLine := sentenceEnd.ReplaceAllString(withoutRemarks, "$0\n")
-	for s := range strings.SplitSeq(onePerLine, "\n") {
-		if s == "" || operatorSyntax.MatchString(s) {
+	for sentence := range strings.SplitSeq(onePerLine, "\n") {
+		if sentence == "" || operatorSyntax.MatchString(sentence) {
 			continue
 		}
 		// At the user limit, the advice stays: an application's administrator can ask the vendor from within the
 		// application.
 		if e.Code != apiv1.CodeSeatLimitReached {
-			s = vendorAdvice.ReplaceAllString(s, "sk your license administrator to talk to the vendor")
+			sentence = vendorAdvice.ReplaceAllString(sentence, "sk your license administrator to talk to the vendor")
 		}
-		sentences = append(sentences, strings.TrimSpace(s))
+		sentences = append(sentences, strings.TrimSpace(sentence))
 	}
 	if sentences == nil && (e.Code == apiv1.CodeUnauthorized || e.Code == apiv1.CodeForbidden) {
 		return newConnectionAdvice

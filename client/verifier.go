@@ -90,7 +90,7 @@ func (v *Verifier) VerifyBorrow(text string) (*signed.Borrow, error) {
 //
 // Besides the token, text may hold three signed documents: the grant (covered releases and custom values), the
 // validity (trial status and the contract's end), and the lock (the machine's fingerprint).
-func (v *Verifier) verifyBorrow(text string) (b *signed.Borrow, proven bool, err error) {
+func (v *Verifier) verifyBorrow(text string) (borrow *signed.Borrow, proven bool, err error) {
 	if err := errors.Join(v.checkRequiredFields(), v.checkUserAndClient()); err != nil {
 		return nil, false, err
 	}
@@ -102,33 +102,33 @@ func (v *Verifier) verifyBorrow(text string) (b *signed.Borrow, proven bool, err
 	if err != nil {
 		return nil, false, err
 	}
-	if b, err = signed.VerifyBorrow(token, trusted.keys); err != nil {
+	if borrow, err = signed.VerifyBorrow(token, trusted.keys); err != nil {
 		return nil, false, err
 	}
 	grant, err := trusted.verifyGrant(text, token)
 	if err != nil {
 		return nil, false, err
 	}
-	grantAccepted := b.Attach(grant)
+	grantAccepted := borrow.Attach(grant)
 	if !grantAccepted && trusted.proof != nil {
 		return nil, false, fmt.Errorf("%w: the part of the proof with the contract's custom values is missing",
 			signed.ErrUnproven)
 	}
-	if b.Validity, err = trusted.verifyValidity(text, token); err != nil {
+	if borrow.Validity, err = trusted.verifyValidity(text, token); err != nil {
 		return nil, false, err
 	}
 	lock, err := trusted.verifyLock(text, token)
 	if err != nil {
 		return nil, false, err
 	}
-	lockAccepted := b.AttachLock(lock)
+	lockAccepted := borrow.AttachLock(lock)
 	if !lockAccepted && v.Fingerprint != "" {
 		return nil, false, fmt.Errorf("%w: the part that locks the borrowed seat to a computer is missing",
 			signed.ErrMalformed)
 	}
-	now, clockErr := v.checkClock(b.Issued)
+	now, clockErr := v.checkClock(borrow.Issued)
 	contractErr := trusted.checkExpiry(ErrBorrowEnded, now)
-	return b, trusted.proof != nil, errors.Join(v.checkBorrow(b, now), contractErr, clockErr)
+	return borrow, trusted.proof != nil, errors.Join(v.checkBorrow(borrow, now), contractErr, clockErr)
 }
 
 // VerifyLicenseKey verifies a license key, and returns its content and current phase. It can't tell
@@ -151,13 +151,13 @@ func (v *Verifier) VerifyLicenseKey(text string) (*signed.LicenseKey, Phase, err
 	if err != nil {
 		return nil, PhaseEnded, err
 	}
-	k, err := signed.VerifyLicenseKey(key, trusted.keys)
+	license, err := signed.VerifyLicenseKey(key, trusted.keys)
 	if err != nil {
 		return nil, PhaseEnded, err
 	}
 	now, clockErr := v.checkClock(time.Time{})
 	contractErr := trusted.checkExpiry(ErrLicenseEnded, now)
-	return k, PhaseOf(k, now), errors.Join(checkLicenseEnded(k, now), contractErr, clockErr)
+	return license, PhaseOf(license, now), errors.Join(checkLicenseEnded(license, now), contractErr, clockErr)
 }
 
 // VerifyUsage verifies a signed usage report from Client.ContractUsage and returns its content, for
@@ -176,15 +176,15 @@ func (v *Verifier) VerifyUsage(text string) (*signed.Usage, error) {
 	if err != nil {
 		return nil, err
 	}
-	u, err := signed.VerifyUsage(report, trusted.keys)
+	usage, err := signed.VerifyUsage(report, trusted.keys)
 	if err != nil {
 		return nil, err
 	}
-	if trusted.proof != nil && trusted.proof.Contract != u.Contract {
+	if trusted.proof != nil && trusted.proof.Contract != usage.Contract {
 		return nil, fmt.Errorf("%w: the proof is for contract %s, but the usage report is for %s",
-			signed.ErrUnproven, trusted.proof.Contract, u.Contract)
+			signed.ErrUnproven, trusted.proof.Contract, usage.Contract)
 	}
-	return fullUsage(text, u, trusted.keys)
+	return fullUsage(text, usage, trusted.keys)
 }
 
 // fullUsage returns the detailed usage report in text, or plain if there is none. The two must agree.
@@ -254,14 +254,14 @@ func (v *Verifier) findSigners(text, document string) (signers, error) {
 	if proof == "" {
 		return signers{keys: v.Keys}, nil
 	}
-	from, err := signed.VerifyProof(proof, v.Keys, "", []byte(document))
+	origin, err := signed.VerifyProof(proof, v.Keys, "", []byte(document))
 	switch {
 	case errors.Is(err, signed.ErrUnknownKey):
 		return signers{keys: v.Keys}, nil
 	case err != nil:
 		return signers{}, err
 	}
-	return signers{[]ed25519.PublicKey{from.Key}, from}, nil
+	return signers{[]ed25519.PublicKey{origin.Key}, origin}, nil
 }
 
 // Trust sets the mark to a time from a trusted source, such as the cluster. It works even if that
@@ -315,20 +315,20 @@ func (v *Verifier) checkClock(signedAt time.Time) (time.Time, error) {
 	}
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	at := now()
+	clockTime := now()
 	if err := v.loadMark(); err != nil {
-		return at, err
+		return clockTime, err
 	}
 	if signedAt.After(v.latest) {
 		v.latest = signedAt
 	}
 	var clockErr error
-	if back := v.latest.Sub(at); back > tolerance {
+	if back := v.latest.Sub(clockTime); back > tolerance {
 		clockErr = fmt.Errorf("%w: it shows %s, which is %s before the last known time, %s", ErrClockTurnedBack,
-			at.UTC().Format(time.RFC3339), back.Round(time.Second), v.latest.UTC().Format(time.RFC3339))
+			clockTime.UTC().Format(time.RFC3339), back.Round(time.Second), v.latest.UTC().Format(time.RFC3339))
 	}
-	if at.After(v.latest) {
-		v.latest = at
+	if clockTime.After(v.latest) {
+		v.latest = clockTime
 	}
 	return v.latest, errors.Join(clockErr, v.storeMark())
 }

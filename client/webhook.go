@@ -45,8 +45,8 @@ func VerifyWebhook(r *http.Request, keys []ed25519.PublicKey) (*Notification, er
 		return nil, fmt.Errorf("read the request: %w", err)
 	}
 	id := r.Header.Get("Webhook-Id")
-	at := r.Header.Get("Webhook-Timestamp")
-	seconds, err := strconv.ParseInt(at, 10, 64)
+	timestamp := r.Header.Get("Webhook-Timestamp")
+	seconds, err := strconv.ParseInt(timestamp, 10, 64)
 	switch age := time.Since(time.Unix(seconds, 0)).Abs(); {
 	case len(body) > maxWebhookBody:
 		return nil, fmt.Errorf("%w: it is longer than %d bytes", ErrWebhook, maxWebhookBody)
@@ -55,7 +55,7 @@ func VerifyWebhook(r *http.Request, keys []ed25519.PublicKey) (*Notification, er
 	case age > webhookTolerance:
 		return nil, fmt.Errorf("%w: its timestamp differs from this machine's clock by %s; check both clocks",
 			ErrWebhook, age.Round(time.Second))
-	case !signedByAny(keys, r.Header.Get("Webhook-Signature"), append([]byte(id+"."+at+"."), body...)):
+	case !signedByAny(keys, r.Header.Get("Webhook-Signature"), append([]byte(id+"."+timestamp+"."), body...)):
 		return nil, fmt.Errorf("%w: its signature matches none of the %d keys", ErrWebhook, len(keys))
 	}
 	n := &Notification{ID: id}
@@ -68,9 +68,9 @@ func VerifyWebhook(r *http.Request, keys []ed25519.PublicKey) (*Notification, er
 // signedByAny reports whether one of the keys made one of the signatures in the header.
 func signedByAny(keys []ed25519.PublicKey, header string, content []byte) bool {
 	for text := range strings.FieldsSeq(header) {
-		encoded, ours := strings.CutPrefix(text, "v1a,")
+		encoded, isEd25519 := strings.CutPrefix(text, "v1a,")
 		signature, err := base64.StdEncoding.DecodeString(encoded)
-		if !ours || err != nil {
+		if !isEd25519 || err != nil {
 			continue
 		}
 		for _, key := range keys {

@@ -119,15 +119,15 @@ func (h HostPort) isLoopback() bool {
 }
 
 // overlaps reports whether listeners on the two addresses would conflict.
-func (h HostPort) overlaps(o HostPort) bool {
-	local := func(h HostPort) string {
+func (h HostPort) overlaps(other HostPort) bool {
+	resolveLocalhost := func(h HostPort) string {
 		if h.Host() == "localhost" {
 			return "127.0.0.1"
 		}
 		return h.Host()
 	}
-	shareHost := local(h) == local(o) || h.isUnspecified() || o.isUnspecified()
-	return h.Port() == o.Port() && shareHost
+	shareHost := resolveLocalhost(h) == resolveLocalhost(other) || h.isUnspecified() || other.isUnspecified()
+	return h.Port() == other.Port() && shareHost
 }
 
 func isIP(h HostPort) bool {

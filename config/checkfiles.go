@@ -47,7 +47,7 @@ func checkFile(kind fileKind, name string) error {
 		return nil
 	case !info.Mode().IsRegular():
 		return fmt.Errorf("%s: not a regular file", name)
-	case kind == secretFile && info.Mode().Perm()&0o077 != 0 && !mounted(info):
+	case kind == secretFile && info.Mode().Perm()&0o077 != 0 && !isKubernetesSecret(info):
 		return fmt.Errorf("%s: mode %04o lets other users access the secret; allowed: "+
 			"0600 or stricter (chmod 600), or 0440 if the file belongs to root and to one of this process's groups",
 			name, info.Mode().Perm())

@@ -113,13 +113,13 @@ func (l *loader) checkMail() {
 	m := &l.config.Mail
 	l.rejectIf(m.Server != "" && m.From == "", []string{"mail.server", "mail.from"},
 		"a mail server needs a sender address")
-	oauth := m.OAuthTokenURL != "" || m.OAuthClientID != "" || m.OAuthSecretFile != ""
+	usesOAuth := m.OAuthTokenURL != "" || m.OAuthClientID != "" || m.OAuthSecretFile != ""
 	oauthKeys := []string{"mail.oauth_token_url", "mail.oauth_client_id", "mail.oauth_secret_file", "mail.user"}
 	oauthComplete := m.OAuthTokenURL != "" && m.OAuthClientID != "" && m.OAuthSecretFile != "" && m.User != ""
-	l.rejectIf(oauth && !oauthComplete, oauthKeys, "OAuth needs all four settings")
+	l.rejectIf(usesOAuth && !oauthComplete, oauthKeys, "OAuth needs all four settings")
 	l.rejectIf(m.OAuthTokenURL != "" && m.PasswordFile != "", []string{"mail.password_file", "mail.oauth_token_url"},
 		"use either a password or OAuth, not both")
-	l.rejectIf(!oauth && onlyOneSet(m.User, m.PasswordFile), []string{"mail.user", "mail.password_file"},
+	l.rejectIf(!usesOAuth && onlyOneSet(m.User, m.PasswordFile), []string{"mail.user", "mail.password_file"},
 		"set both or neither")
 	l.rejectIf(m.User != "" && m.Security == "none" && !m.Server.isLoopback(),
 		[]string{"mail.security", "mail.user", "mail.server"},

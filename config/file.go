@@ -42,8 +42,12 @@ func (l *loader) originAt(line int) origin {
 
 // eachPair calls f for each key of a mapping, and reports malformed and duplicate keys. section is empty at the
 // top level.
-func (l *loader) eachPair(m *yamlfile.Node, section string, f func(name string, from origin, value *yamlfile.Node)) {
-	for _, pair := range m.Pairs {
+func (l *loader) eachPair(
+	mapping *yamlfile.Node,
+	section string,
+	f func(name string, from origin, value *yamlfile.Node),
+) {
+	for _, pair := range mapping.Pairs {
 		from := l.originAt(pair.Key.Line)
 		name := pair.Key.Text
 		if pair.Key.Kind != yamlfile.Text {

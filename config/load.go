@@ -107,13 +107,14 @@ func (l *loader) assign(k *key, items []item, from origin) {
 		return
 	}
 	texts := make([]string, 0, len(items))
-	for _, it := range items {
-		canonical, ok := k.canonical(it.text)
+	for _, value := range items {
+		canonical, ok := k.canonical(value.text)
 		switch {
 		case !ok:
-			l.addProblem(it.from.place(k.name), k.name, "found %s; allowed: %s", k.displayValue(it.text), k.allowed)
+			shown := k.displayValue(value.text)
+			l.addProblem(value.from.place(k.name), k.name, "found %s; allowed: %s", shown, k.allowed)
 		case slices.Contains(texts, canonical):
-			l.addProblem(it.from.place(k.name), k.name, "found %s twice", k.displayValue(it.text))
+			l.addProblem(value.from.place(k.name), k.name, "found %s twice", k.displayValue(value.text))
 		default:
 			texts = append(texts, canonical)
 		}

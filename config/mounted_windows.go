@@ -2,5 +2,5 @@ package config
 
 import "io/fs"
 
-// mounted is always false, because no node runs on Windows.
-func mounted(fs.FileInfo) bool { return false }
+// isKubernetesSecret is always false, because no node runs on Windows.
+func isKubernetesSecret(fs.FileInfo) bool { return false }

@@ -56,10 +56,10 @@ func unknownVariableMessage(variable string) string {
 // serviceLinkHint returns a hint if the variable looks like one that Kubernetes sets in every pod for a Service
 // named licet. Such variables are still rejected, because LICET_HTTP_PORT could also be a mistake.
 func serviceLinkHint(variable string) string {
-	linked := strings.HasSuffix(variable, "_PORT") || strings.HasSuffix(variable, "_SERVICE_HOST") ||
+	isServiceLink := strings.HasSuffix(variable, "_PORT") || strings.HasSuffix(variable, "_SERVICE_HOST") ||
 		strings.Contains(variable, "_SERVICE_PORT") ||
 		strings.Contains(variable, "_TCP") || strings.Contains(variable, "_UDP")
-	if !linked {
+	if !isServiceLink {
 		return ""
 	}
 	return " (Kubernetes sets such variables for a Service; turn that off with enableServiceLinks: " +

@@ -36,7 +36,7 @@ func Examine(files Files) (CertificateInfo, error) {
 	if identity.Role == RoleNode {
 		usages = append(usages, x509.ExtKeyUsageServerAuth)
 	}
-	found := CertificateInfo{
+	info := CertificateInfo{
 		Identity: identity, Subject: leaf.Subject.String(), Issuer: leaf.Issuer.String(),
 		NotBefore: leaf.NotBefore, Hosts: append([]string(nil), leaf.DNSNames...),
 	}
@@ -45,12 +45,12 @@ func Examine(files Files) (CertificateInfo, error) {
 		if err != nil {
 			return CertificateInfo{}, fmt.Errorf("%s: %w", files.Certificate, err)
 		}
-		found.NotAfter = firstExpiry(chain)
+		info.NotAfter = firstExpiry(chain)
 	}
 	for _, ip := range leaf.IPAddresses {
-		found.Hosts = append(found.Hosts, ip.String())
+		info.Hosts = append(info.Hosts, ip.String())
 	}
-	return found, nil
+	return info, nil
 }
 
 // readCertState reads the files without verifying the certificate. It reads the key only if Files.Key is set.

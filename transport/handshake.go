@@ -99,9 +99,13 @@ type Dial func(ctx context.Context, address string) (net.Conn, error)
 
 // handshake performs the client's side of the handshake on raw, and reports rejections to onRefused. It closes
 // raw on error.
-func (d dialer) handshake(ctx context.Context, raw net.Conn, address, protocol, want string) (*nodeConn, error) {
+func (d dialer) handshake(
+	ctx context.Context,
+	raw net.Conn,
+	address, protocol, expectedNode string,
+) (*nodeConn, error) {
 	current := d.certificates.renewedState()
-	connected, err := current.connect(ctx, raw, protocol, want, d.hello)
+	connected, err := current.connect(ctx, raw, protocol, expectedNode, d.hello)
 	if err != nil {
 		d.reportRefusal(address, err)
 		return nil, errors.Join(err, ignoreClosed(raw.Close()))
@@ -189,7 +193,7 @@ func (s *certState) tlsConfig(verify func([]*x509.Certificate) error, protocols 
 }
 
 // dial opens a connection and does the client's half of the handshake on it.
-func (d dialer) dial(ctx context.Context, address, protocol, want string) (*nodeConn, error) {
+func (d dialer) dial(ctx context.Context, address, protocol, expectedNode string) (*nodeConn, error) {
 	open := d.open
 	if open == nil {
 		open = func(ctx context.Context, address string) (net.Conn, error) {
@@ -200,7 +204,7 @@ func (d dialer) dial(ctx context.Context, address, protocol, want string) (*node
 	if err != nil {
 		return nil, err
 	}
-	return d.handshake(ctx, raw, address, protocol, want)
+	return d.handshake(ctx, raw, address, protocol, expectedNode)
 }
 
 // ignoreClosed drops net.ErrClosed, which is expected because a cancelled handshake has already closed its

@@ -35,9 +35,9 @@ type RaftLayer[Address ~string] struct {
 	greet     func(string) (string, string)
 	detour    func(string) string
 
-	ctx    context.Context // ends when the layer closes
-	cancel context.CancelFunc
-	open   connSet
+	ctx       context.Context // ends when the layer closes
+	cancel    context.CancelFunc
+	openConns connSet
 }
 
 // NewRaftLayer returns Raft's side of a port. Create only one for each port, because two layers would compete
@@ -67,7 +67,7 @@ func (l *RaftLayer[Address]) Accept() (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	return l.open.add(conn)
+	return l.openConns.add(conn)
 }
 
 // NodeAddress returns "node@address", which makes Dial accept only that node at the address.
@@ -87,24 +87,24 @@ func (l *RaftLayer[Address]) Dial(address Address, timeout time.Duration) (net.C
 	defer cancel()
 	dialer := l.dialer
 	// The address is either "node@address" (see NodeAddress), or a plain address at which any node is accepted.
-	node, place, named := strings.Cut(string(address), "@")
-	if !named {
+	node, raftAddress, hasNodeID := strings.Cut(string(address), "@")
+	if !hasNodeID {
 		node = ""
-		place = string(address)
+		raftAddress = string(address)
 	}
-	where, hello := l.greet(place)
+	networkAddress, hello := l.greet(raftAddress)
 	dialer.hello = hello
 	if l.detour != nil {
-		where = l.detour(where)
+		networkAddress = l.detour(networkAddress)
 	}
-	conn, err := dialer.dial(ctx, where, ProtocolRaft, node)
+	conn, err := dialer.dial(ctx, networkAddress, ProtocolRaft, node)
 	if l.ctx.Err() != nil && err != nil {
 		err = net.ErrClosed
 	}
 	if err != nil {
-		return nil, fmt.Errorf("dial Raft at %s: %w", where, err)
+		return nil, fmt.Errorf("dial Raft at %s: %w", networkAddress, err)
 	}
-	return l.open.add(conn)
+	return l.openConns.add(conn)
 }
 
 // Addr returns the address that this node advertises.
@@ -114,12 +114,12 @@ func (l *RaftLayer[Address]) Addr() net.Addr { return l.advertise }
 // leave them open, and a stopped node must not keep responding. The port stays open for RPCs.
 func (l *RaftLayer[Address]) Close() error {
 	l.cancel()
-	return errors.Join(l.backlog.Close(), l.open.close())
+	return errors.Join(l.backlog.Close(), l.openConns.close())
 }
 
 // Drop closes the connections to nodes that are not wanted any more, in either direction.
 func (l *RaftLayer[Address]) Drop(unwanted func(node string) bool) {
-	l.open.drop(func(conn *trackedConn) bool {
+	l.openConns.drop(func(conn *trackedConn) bool {
 		identity, err := IdentityOf(conn.chain[0])
 		return err != nil || unwanted(identity.Name)
 	})

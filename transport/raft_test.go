@@ -187,7 +187,7 @@ func TestClosingTheLayerEndsEverythingOfIt(t *testing.T) {
 		}
 		_ = conn.Close()
 	}
-	if left := len(paris.open.conns); left != 0 {
+	if left := len(paris.openConns.conns); left != 0 {
 		t.Errorf("%d closed connections are still remembered", left)
 	}
 }

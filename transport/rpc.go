@@ -27,7 +27,7 @@ func ServerCredentials() credentials.TransportCredentials { return serverCredent
 // a refusal is in the text of the call's error, and is passed to refused, if that is not nil. Safe for
 // concurrent use.
 func (c *Certificates) ClientCredentials(want string, refused Refused) credentials.TransportCredentials {
-	return clientCredentials{dialer: dialer{certificates: c, onRefused: refused}, want: want}
+	return clientCredentials{dialer: dialer{certificates: c, onRefused: refused}, expectedNode: want}
 }
 
 // PeerNode returns the id of the node that makes the call a gRPC handler is
@@ -96,14 +96,14 @@ func (s serverCredentials) Clone() credentials.TransportCredentials { return s }
 
 type clientCredentials struct {
 	baseCredentials
-	dialer dialer
-	want   string
+	dialer       dialer
+	expectedNode string
 }
 
 func (c clientCredentials) ClientHandshake(
 	ctx context.Context, authority string, raw net.Conn,
 ) (net.Conn, credentials.AuthInfo, error) {
-	conn, err := c.dialer.handshake(ctx, raw, authority, ProtocolRPC, c.want)
+	conn, err := c.dialer.handshake(ctx, raw, authority, ProtocolRPC, c.expectedNode)
 	if err != nil {
 		return nil, nil, fmt.Errorf("connect to node at %s: %w", authority, err)
 	}

@@ -90,7 +90,7 @@ func (s *certState) issueForClients() (tls.Certificate, error) {
 		return chain, err
 	}
 	oldest := former[0].certificate
-	for _, later := range append(former[1:], s.authority) {
+	for _, laterCA := range append(former[1:], s.authority) {
 		bridge, err := x509.CreateCertificate(rand.Reader, &x509.Certificate{
 			RawSubject:            oldest.RawSubject,
 			SubjectKeyId:          oldest.SubjectKeyId,
@@ -101,7 +101,7 @@ func (s *certState) issueForClients() (tls.Certificate, error) {
 			BasicConstraintsValid: true,
 			IsCA:                  true,
 			MaxPathLenZero:        true,
-		}, later.certificate, oldest.PublicKey, later.key)
+		}, laterCA.certificate, oldest.PublicKey, laterCA.key)
 		if err != nil {
 			return chain, err
 		}

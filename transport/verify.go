@@ -150,16 +150,16 @@ func (s *certState) verifyChain(presented []*x509.Certificate, usage x509.ExtKey
 	return chains[0], nil
 }
 
-func checkNode(leaf *x509.Certificate, want string) error {
+func checkNode(leaf *x509.Certificate, expectedNode string) error {
 	identity, err := IdentityOf(leaf)
 	switch {
 	case err != nil:
 		return newCertificateError(leaf, err)
 	case identity.Role != RoleNode:
 		return newCertificateError(leaf, ErrWrongRole)
-	case want != "" && identity.Name != want:
+	case expectedNode != "" && identity.Name != expectedNode:
 		refusal := newCertificateError(leaf, ErrWrongNode)
-		refusal.Want = want
+		refusal.Want = expectedNode
 		return refusal
 	}
 	return nil

@@ -53,10 +53,10 @@ func Activate(ctx context.Context, r Request) (*Seat, error) {
 	if err != nil {
 		return nil, err
 	}
-	ctx, end := context.WithCancelCause(ctx)
+	ctx, cancel := context.WithCancelCause(ctx)
 	held, err := r.holdSeat(ctx, store, &request)
 	if err != nil {
-		end(err)
+		cancel(err)
 		return nil, err
 	}
 	watcher := store.Follow(held, request)
@@ -67,9 +67,9 @@ func Activate(ctx context.Context, r Request) (*Seat, error) {
 		defer close(seat.released)
 		select {
 		case <-watcher.Gone():
-			end(fmt.Errorf("%w: %w", client.ErrLost, desktop.BorrowEnded(desktop.ErrReturned)))
+			cancel(fmt.Errorf("%w: %w", client.ErrLost, desktop.BorrowEnded(desktop.ErrReturned)))
 		case <-held.Lost():
-			end(held.Err())
+			cancel(held.Err())
 		}
 		seat.err = held.Close()
 		if errors.Is(held.Err(), client.ErrLost) {

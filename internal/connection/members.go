@@ -49,20 +49,20 @@ func (m Members) Update(given []string, from, cluster string, listed []string) M
 		listed = slices.Concat(listed, m.Endpoints)
 	}
 	next := Members{Cluster: cluster, Endpoints: usableEndpoints(given, listed)}
-	direct := false
+	knowsMemberAddress := false
 	for _, endpoint := range given {
 		switch {
 		case slices.Contains(next.Endpoints, endpoint):
-			direct = true
+			knowsMemberAddress = true
 		case endpoint == from:
 			// This address has just responded, so keep it even though its node now advertises another.
 		case slices.Contains(m.Endpoints, endpoint), slices.Contains(m.Former, endpoint):
-			direct = true
+			knowsMemberAddress = true
 			next.Former = append(next.Former, endpoint)
 		}
 	}
 	switch {
-	case !direct:
+	case !knowsMemberAddress:
 		return Members{}
 	case next.Endpoints == nil:
 		return m

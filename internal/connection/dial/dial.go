@@ -83,24 +83,24 @@ func (d *Dialer) startLookup(ctx context.Context, host string) <-chan result[[]s
 
 // resolve returns the host's current addresses, or else the remembered ones.
 func (d *Dialer) resolve(ctx context.Context, host string) ([]string, error) {
-	known := d.cachedAddresses(host)
-	var slow <-chan time.Time
-	if len(known) > 0 {
-		slow = time.After(fallbackDelay)
+	cached := d.cachedAddresses(host)
+	var fallbackTimer <-chan time.Time
+	if len(cached) > 0 {
+		fallbackTimer = time.After(fallbackDelay)
 	}
 	select {
 	case found := <-d.startLookup(ctx, host):
 		e, ok := errors.AsType[*net.DNSError](found.err)
 		// Without TLS, nothing would detect that the address of a deleted name now belongs to another machine.
 		cacheIsUnsafe := ok && e.IsNotFound && !d.Verified
-		if found.err == nil || len(known) == 0 || cacheIsUnsafe {
+		if found.err == nil || len(cached) == 0 || cacheIsUnsafe {
 			return found.value, found.err
 		}
-	case <-slow:
+	case <-fallbackTimer:
 	case <-ctx.Done():
 		return nil, &net.DNSError{Name: host, Err: "no response from the DNS server"}
 	}
-	return known, nil
+	return cached, nil
 }
 
 var tcp = net.Dialer{KeepAlive: 30 * time.Second}
