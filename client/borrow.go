@@ -67,7 +67,7 @@ func (v *Verifier) checkBorrow(borrow *signed.Borrow, now time.Time) error {
 	endsWithLicense := licenseExpires && !borrow.Expiry.Before(*borrow.Validity.Ends)
 	switch {
 	case now.Before(borrow.Expiry):
-	// The borrowing period is still running.
+		// The borrowing period is still running.
 	case endsWithLicense:
 		errs = append(errs, fmt.Errorf("%w at %s, when the %w", ErrBorrowEnded, expiry, ErrLicenseEnded))
 	default:

@@ -93,7 +93,7 @@ func (c *Client) tryResumableLeases(
 		answer, err := c.sendCheckout(ctx, checkout, r)
 		switch {
 		case isTemporary(err):
-		// Try the next lease below.
+			// Try the next lease below.
 		case err != nil || offered == nil || !isFromIsolatedNode(answer):
 			return answer, err
 		default:
