@@ -25,7 +25,7 @@ const accessTimeout = 2 * time.Second
 // because a backup is needed most when nothing can be written. No entry is written until the upgrade
 // is finalised, so that an upgrade can still be rolled back.
 func (s *service) recordAccess(c *call, kind, object string) {
-	if s.Node.View().Rules() < rules.OfPrivacy {
+	if s.Node.View().Rules() < rules.Revision3 {
 		return
 	}
 	if err := s.writeAccess(c, kind, object); err != nil {

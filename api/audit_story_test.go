@@ -139,7 +139,7 @@ func (f *fixture) trailText(t *testing.T) (text string) {
 
 // R4: somebody who signed in appears by name, and can be forgotten by it.
 func TestWhoSignedInAppearsByName(t *testing.T) {
-	for rules, name := range map[uint32]string{rules.OfPrivacy: "", rules.Newest: "zoe@acme.example"} {
+	for rules, name := range map[uint32]string{rules.Revision3: "", rules.Newest: "zoe@acme.example"} {
 		f := newStoryFixture(t, rules)
 		zoe := f.signIn("zoe@acme.example")
 		f.do(bearer(request{method: "POST", path: "/v1/tokens", body: `{"name":"ci","role":"auditor"}`}, zoe)).want(201)
@@ -159,7 +159,7 @@ func TestWhoSignedInAppearsByName(t *testing.T) {
 
 // Nodes of earlier versions can't read a cost centre.
 func TestCostCentreWaitsForTheRules(t *testing.T) {
-	f := newStoryFixture(t, rules.OfPrivacy)
+	f := newStoryFixture(t, rules.Revision3)
 	last := f.audit("").Last
 	f.take("lab", "cad", "ann", `,"cost_centre":"4711"`).refused(apiv1.CodeUnsupported)
 	f.do(request{

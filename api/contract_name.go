@@ -89,7 +89,7 @@ func (s *service) resolvePool(c *call, command *fsmpb.PutPool) (err error) {
 	v := s.Node.View()
 	if contracts.IsOwn(pool.Contract) {
 		// A pool of shared resources has no vendor's contract to resolve, but needs this revision of the rules.
-		command.Rules = rules.OfYears
+		command.Rules = rules.Revision4
 		return nil
 	}
 	sibling := ""

@@ -27,7 +27,7 @@ func TestAnOvertakenSuspensionIsIgnored(t *testing.T) {
 }
 
 func TestEventTimesWaitForTheRules(t *testing.T) {
-	operator := visitor{f: newStoryFixture(t, rules.OfActivation), token: token}
+	operator := visitor{f: newStoryFixture(t, rules.Revision6), token: token}
 	for _, verb := range []string{"suspend", "resume"} {
 		a := operator.ask("POST", "customers/alder/"+verb, `{"event_time":"2020-01-01T00:00:00Z"}`)
 		a.refused(apiv1.CodeUnsupported)

@@ -18,7 +18,7 @@ func (o *order) pools() []seats.PoolStatus { return o.state.Pools(o.contract.Key
 func (o *order) checkPoolOptions() error {
 	const sizeAdvice = "Leave out the size. You can change a pool afterwards with `licet pool update`."
 	products := pooling.Products(o.contract.Doc)
-	neededPools := pooling.Lots(o.contract.Doc, products)
+	neededPools := pooling.GroupProducts(o.contract.Doc, products)
 	granted := pooling.Peak(o.contract.Doc, products)
 	options := o.poolOptions
 	switch {

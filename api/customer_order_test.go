@@ -63,7 +63,7 @@ func (f *fixture) wantSetUp(x apiv1.CustomerSetup) {
 }
 
 // orderSteps is how many commands a new customer takes, before and after an upgrade is finalised.
-var orderSteps = map[uint32]int{rules.OfActivation: 7, rules.Newest: 4}
+var orderSteps = map[uint32]int{rules.Revision6: 7, rules.Newest: 4}
 
 func (f *fixture) atStep(step int, do func()) {
 	f.node.before = func(*fsmpb.Body) {

@@ -132,12 +132,12 @@ func TestNamedUsersAcrossAnUpgrade(t *testing.T) {
 		}, "3/3", "3/13"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			f := newFixtureWith(t, rules.OfActivation)
+			f := newFixtureWith(t, rules.Revision6)
 			f.orderUsers("first", 1, 3, fortnightTrial)
 			f.create("first", "portal", 3).want(201)
 			f.do(request{method: "POST", path: "/v1/instances/1/imports", body: threeUsers}).want(200)
 			x.before(f)
-			adopt := &fsmpb.AdoptRules{Rules: rules.OfEntitlements}
+			adopt := &fsmpb.AdoptRules{Rules: rules.Revision7}
 			f.node.mustApply(t, &fsmpb.Body{Kind: &fsmpb.Body_AdoptRules{AdoptRules: adopt}})
 			f.daysPass(0)
 			f.wantInstances(x.upgraded)

@@ -56,7 +56,7 @@ func TestReplacingALease(t *testing.T) {
 
 // A client must not be able to close the way back to the last release.
 func TestNewFieldsOfACheckoutAwaitTheRules(t *testing.T) {
-	f := newFixtureWith(t, rules.OfYears)
+	f := newFixtureWith(t, rules.Revision4)
 	for _, ask := range []apiv1.Checkout{{HeadStart: 1}, {Replaces: &apiv1.Replaced{Lease: 1, Handle: "any"}}} {
 		ask.Pool, ask.Product, ask.User, ask.Client = "rigs", "rigs", "ann", "ws"
 		f.send("POST", "/v1/checkouts", ask).refused(apiv1.CodeUnsupported)

@@ -52,7 +52,7 @@ func TestSeatOfAMachine(t *testing.T) {
 
 // During an upgrade, commands have no new fields until a pool takes idle seats back.
 func TestIdleSeatsDuringAnUpgrade(t *testing.T) {
-	f := newFixtureWith(t, rules.OfPrivacy)
+	f := newFixtureWith(t, rules.Revision3)
 	f.sell(t, signed.Terms{})
 	f.pool(`{"name":"desk","contract":"sold","size":2,"products":{"cad":{}}}`)
 	const ask = `{"pool":"desk","product":"cad","user":"ann","client":"WS.local"}`
@@ -67,7 +67,7 @@ func TestIdleSeatsDuringAnUpgrade(t *testing.T) {
 		method: "PUT", path: "/v1/pools/desk",
 		body: `{"name":"desk","contract":"sold","size":2,"idle_after":60,"products":{"cad":{}}}`,
 	}).want(200)
-	if revision := f.node.View().Rules(); revision != rules.OfYears {
+	if revision := f.node.View().Rules(); revision != rules.Revision4 {
 		t.Errorf("the cluster decides by rules %d", revision)
 	}
 }

@@ -32,10 +32,10 @@ func (s *service) setHomeNode(c *call, command *fsmpb.Command) {
 	if !c.acceptsExtension {
 		return
 	}
-	if v := s.Node.View(); v.Follows(rules.LeasesRideOutCuts) {
+	if v := s.Node.View(); v.Follows(rules.LeasesSurvivePartitions) {
 		atCallerSite, siteKnown := s.isAtCallerSite(c)
 		command.Anchor = s.Node.HomeNodeName()
-		command.Away = siteKnown && !atCallerSite && v.Follows(rules.AnchorsKnowSites)
+		command.Away = siteKnown && !atCallerSite && v.Follows(rules.HomeNodesKnowSites)
 	}
 }
 

@@ -79,7 +79,7 @@ func TestRidingOutACut(t *testing.T) {
 
 // S1: nodes of the last release would stop at a command with an anchor.
 func TestNoAnchorsDuringAnUpgrade(t *testing.T) {
-	f := newFixtureWith(t, rules.OfPrivacy)
+	f := newFixtureWith(t, rules.Revision3)
 	f.sell(t, signed.Terms{})
 	f.pool(`{"name":"far","contract":"sold","size":2,"products":{"cad":{}}}`)
 	f.takeAnchored("far", "cad", "ann", "")
@@ -91,7 +91,7 @@ func TestNoAnchorsDuringAnUpgrade(t *testing.T) {
 		body: `{"name":"far","contract":"sold","size":2,"ride_out":60,"products":{"cad":{}}}`,
 	}).want(200)
 	f.takeAnchored("far", "cad", "bob", "")
-	if !f.node.anchored || f.node.View().Rules() != rules.OfYears {
+	if !f.node.anchored || f.node.View().Rules() != rules.Revision4 {
 		t.Error("ride_out has not adopted the rules")
 	}
 }

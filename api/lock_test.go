@@ -102,7 +102,7 @@ func TestWhoMovesABorrow(t *testing.T) {
 
 // A node of the previous release couldn't read a fingerprint in the log.
 func TestFingerprintAwaitsTheRules(t *testing.T) {
-	f := newFixtureWith(t, rules.OfCounts)
+	f := newFixtureWith(t, rules.Revision5)
 	f.borrowOn("", "one", "").refused(apiv1.CodeUnsupported)
 }
 

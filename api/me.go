@@ -171,7 +171,7 @@ func (s *service) returnMyLease(c *call) (*response, error) {
 	if err := c.actAsOwner(v, id, 0); err != nil {
 		return nil, err
 	}
-	command := &fsmpb.CheckIn{Lease: id, Holder: v.HandleHash(id, 0), ByPerson: v.Follows(rules.LeasesRideOutCuts)}
+	command := &fsmpb.CheckIn{Lease: id, Holder: v.HandleHash(id, 0), ByPerson: v.Follows(rules.LeasesSurvivePartitions)}
 	return s.endLease(c, &fsmpb.Body{Kind: &fsmpb.Body_CheckIn{CheckIn: command}})
 }
 

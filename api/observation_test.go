@@ -68,9 +68,9 @@ func TestLimitOfWatchedPools(t *testing.T) {
 		}
 		return `,"features":[` + strings.Join(list, ",") + "]"
 	}
-	for from := 0; from < monitoring.MaxWatchedPools; from += monitoring.MaxObservedFeatures {
+	for from := 0; from < monitoring.MaxMonitoredPools; from += monitoring.MaxObservedFeatures {
 		f.observe(features(from, monitoring.MaxObservedFeatures)).want(200)
 	}
-	f.observe(features(monitoring.MaxWatchedPools-1, 2)).refused(apiv1.CodeTooManyWatched)
-	f.observe(features(monitoring.MaxWatchedPools-1, 1)).want(200)
+	f.observe(features(monitoring.MaxMonitoredPools-1, 2)).refused(apiv1.CodeTooManyWatched)
+	f.observe(features(monitoring.MaxMonitoredPools-1, 1)).want(200)
 }

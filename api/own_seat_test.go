@@ -63,7 +63,7 @@ func TestNamedSeats(t *testing.T) {
 
 // During an upgrade, no command has a field that the earlier version can't read.
 func TestNamedSeatsDuringAnUpgrade(t *testing.T) {
-	f := newFixtureWith(t, rules.OfYears)
+	f := newFixtureWith(t, rules.Revision4)
 	f.do(request{method: "POST", path: "/v1/pools", body: fmt.Sprintf(labPool, 2, "")}).want(201)
 	f.askRig(`,"seat":"1"`).refused(apiv1.CodeUnsupported)
 	f.askRig(`,"job":"nightly"`).refused(apiv1.CodeUnsupported)
@@ -74,7 +74,7 @@ func TestNamedSeatsDuringAnUpgrade(t *testing.T) {
 			t.Errorf("an earlier version can't read %v", body)
 		}
 	}
-	if revision := f.node.View().Rules(); revision != rules.OfYears {
+	if revision := f.node.View().Rules(); revision != rules.Revision4 {
 		t.Errorf("the cluster decides by rules %d", revision)
 	}
 }

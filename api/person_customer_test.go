@@ -186,7 +186,7 @@ func checkErasedRows(t *testing.T, v *fsm.View, hers uint64) {
 // R4, M2: before customers were kept apart, a pool's name could pass from one to another.
 func TestForgettingInAPoolThatWasAnothers(t *testing.T) {
 	for _, asker := range []string{"rose", "tulip"} {
-		f := newFixtureWith(t, rules.OfYears)
+		f := newFixtureWith(t, rules.Revision4)
 		for _, customer := range []string{"rose", "tulip"} {
 			f.contractFor(customer)
 			f.pool(`{"name":"lab","contract":"` + customer + `","size":1,"products":{"cad":{}}}`)
@@ -218,7 +218,7 @@ func TestWhoMayForgetForACustomer(t *testing.T) {
 	if a := f.do(bearer(showJdoe, admin)).want(403); !bytes.Contains(a.body, []byte("--names")) {
 		t.Errorf("response = %s, want it to mention --names", a.body)
 	}
-	for range trail.CustomerForgets {
+	for range trail.MaxCustomerErasures {
 		f.do(bearer(forgetJdoe, admin)).want(200)
 	}
 	f.do(bearer(forgetJdoe, admin)).refused(apiv1.CodeCustomerLimitReached)

@@ -159,7 +159,7 @@ func (s *service) replacePool(c *call) (*response, error) {
 	}
 	if current, refusal := s.Node.View().Pool(name); refusal == nil && current.Contract != command.Pool.Contract {
 		// Moving a pool to another contract needs at least this revision of the rules.
-		command.Rules = rules.OfTerms
+		command.Rules = rules.Revision1
 	}
 	return s.changePool(c, &fsmpb.Body{Kind: &fsmpb.Body_PutPool{PutPool: command}})
 }

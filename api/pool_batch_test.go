@@ -95,7 +95,7 @@ func TestApplyPools(t *testing.T) {
 }
 
 func TestApplyPoolsWaitsForTheRules(t *testing.T) {
-	operator := visitor{newStoryFixture(t, rules.OfActivation), token, "acme"}
+	operator := visitor{newStoryFixture(t, rules.Revision6), token, "acme"}
 	operator.apply("", operator.item("new", 1, true)).refused(apiv1.CodeUnsupported)
 }
 

@@ -82,7 +82,7 @@ func TestTrailKnowsTheChosenPool(t *testing.T) {
 
 // Nodes of earlier versions can't read a choice.
 func TestChoiceWaitsForTheRules(t *testing.T) {
-	f := newStoryFixture(t, rules.OfPrivacy)
+	f := newStoryFixture(t, rules.Revision3)
 	last := f.audit("").Last
 	f.do(anyPool("/v1/checkouts", "")).refused(apiv1.CodeUnsupported)
 	f.do(anyPool("/v1/checkouts/explain", "")).refused(apiv1.CodeUnsupported)

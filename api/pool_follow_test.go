@@ -162,7 +162,7 @@ func TestRefundOvertakesTheFirstOrder(t *testing.T) {
 
 // M11, P11: orders don't finalise an upgrade, and the pools follow afterwards.
 func TestOrdersAcrossAnUpgrade(t *testing.T) {
-	f := newFixtureWith(t, rules.OfActivation)
+	f := newFixtureWith(t, rules.Revision6)
 	admin, desktops := f.hostBolt(1)
 	f.onboard(shopOrder{Document: purchase(t, "part", 1, "Part", 5), Size: 2})
 	revised := shopOrder{Document: purchase(t, "bolt", 2, "Bolt", 2)}
@@ -175,7 +175,7 @@ func TestOrdersAcrossAnUpgrade(t *testing.T) {
 	desktops.wantSeats(8)
 
 	admin.define("POST", "bolt", 0, `,"follow":true`).refused(apiv1.CodePoolExists)
-	if v := f.node.view(); v.Rules() != rules.OfActivation || v.PoolDefinition("bolt").Follow != nil {
+	if v := f.node.view(); v.Rules() != rules.Revision6 || v.PoolDefinition("bolt").Follow != nil {
 		t.Fatalf("orders or a refused command have migrated the cluster, which has the rules %d", v.Rules())
 	}
 	admin.define("POST", "lab", 1, `,"shared":true,"follow":false`).want(201)

@@ -83,7 +83,7 @@ func TestEveryReplacementCanNameItsRevision(t *testing.T) {
 
 // E4, E1: also before the cluster has adopted the rules, when older nodes must read every command.
 func TestRevisionOfAnInstanceDuringAnUpgrade(t *testing.T) {
-	for _, rules := range []uint32{rules.OfPrivacy, rules.Newest} {
+	for _, rules := range []uint32{rules.Revision3, rules.Newest} {
 		f := newFixtureWith(t, rules)
 		f.putContract("acme", 1, map[string]uint64{"primary": 30})
 		was := into[apiv1.Instance](f.create("acme", "portal", 5).want(201))

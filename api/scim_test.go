@@ -192,7 +192,7 @@ func TestScimSeatsWhoWaits(t *testing.T) {
 // Another request may change the state between a node's read and its command.
 // Until the upgrade is finalised, creating a waiting user takes two commands.
 func TestScimRaces(t *testing.T) {
-	f := newFixtureWith(t, rules.OfActivation)
+	f := newFixtureWith(t, rules.Revision6)
 	f.putContract("acme", 1, map[string]uint64{"primary": 30}, sampleProducts)
 	f.create("acme", "bordeaux", 15).want(201)
 	f.create("acme", "lyon", 3).want(201)

@@ -25,7 +25,7 @@ func (x fakeSignIns) LoginToken(ctx context.Context, _ oidc.Tokens, _ func(strin
 // Nodes of earlier releases accept only the ID token.
 func TestLoginTokenAwaitsUpgrade(t *testing.T) {
 	_, all := newSampleFixture(t)
-	for revision, want := range map[uint32]string{rules.OfActivation: "an.id.token", rules.Newest: "a.login.token"} {
+	for revision, want := range map[uint32]string{rules.Revision6: "an.id.token", rules.Newest: "a.login.token"} {
 		got := into[apiv1.CompletedLogin](newFixtureWith(t, revision).do(all["completeLogin"]).want(200))
 		if got.Token != want {
 			t.Errorf("revision %d: got %+v, want the token %s", revision, got, want)

@@ -43,7 +43,7 @@ func TestContractsWithMoreTerms(t *testing.T) {
 				path, x)
 		}
 	}
-	if revision := f.node.View().Rules(); revision != rules.OfTerms {
+	if revision := f.node.View().Rules(); revision != rules.Revision1 {
 		t.Errorf("the cluster decides by rules %d", revision)
 	}
 	f.pool(`{"name":"desk","contract":"trial","size":2,"products":{"cad":{}}}`)

@@ -37,9 +37,9 @@ func (s *service) changeVendorKeys(c *call) (*response, error) {
 	command := &fsmpb.ChangeVendorKeys{Statement: statement}
 	if strings.HasPrefix(statement, signed.LimitedKind+".") {
 		// A key with signing limits needs a later revision of the rules, which depends on the kind of limits.
-		command.Rules = rules.OfTerms
+		command.Rules = rules.Revision1
 		if parsed, err := signed.ReadStatement(statement); err == nil && parsed.Limits.Nominal() {
-			command.Rules = rules.OfYears
+			command.Rules = rules.Revision4
 		}
 	}
 	viewBefore := s.latestView(c)

@@ -90,13 +90,13 @@ func TestGroupsOfALogin(t *testing.T) {
 
 // W2: during an upgrade, a definition that was read goes back without adopting the new rules.
 func TestPoolsGoOnBelieving(t *testing.T) {
-	f := newFixtureWith(t, rules.OfPrivacy)
+	f := newFixtureWith(t, rules.Revision3)
 	f.putContract("acme", 1, map[string]uint64{"primary": 30}, sampleProducts)
 	const old = `{"name":"p","contract":"acme","size":1,"products":{"cad":{"reservations":[{"name":"r","seats":1,"groups":["managers"]}]}}}`
 	f.pool(old)
 	d := into[apiv1.Pool](f.get("/v1/pools/p").want(200)).Definition
 	f.send("PUT", "/v1/pools/p", d).want(200)
-	if !*d.TrustCallerGroups || f.node.View().Rules() != rules.OfPrivacy {
+	if !*d.TrustCallerGroups || f.node.View().Rules() != rules.Revision3 {
 		t.Fatalf("%+v under rules %d", d, f.node.View().Rules())
 	}
 	f.send("PUT", "/v1/groups/g", apiv1.GroupMembers{}).want(200)

@@ -87,7 +87,7 @@ func awaitRecount(t *testing.T, list []*site) {
 	t.Helper()
 	eventually(t, "recount completed", func() error {
 		for _, s := range list {
-			if v := s.node.View(); v.Rules() < rules.OfCounts {
+			if v := s.node.View(); v.Rules() < rules.Revision5 {
 				return errors.New(s.options.ID + " has not")
 			}
 		}

@@ -34,7 +34,7 @@ func TestRollingUpgradeAndRollback(t *testing.T) {
 	_, terms, _ := runBy(t, *older, nil, "help", "vendor", "sign")
 	lacksRevision6 := !strings.Contains(terms, "moves:")
 	// No release has a revision after 6.
-	lacksNewest := lacksRevision6 || rules.Newest > rules.OfActivation
+	lacksNewest := lacksRevision6 || rules.Newest > rules.Revision6
 	closed := "You can't roll back to version " + before.version
 	// The certificates end soon. A reminder of that must not prevent the rollback.
 	c := seatsClusterOf(t, setup{edition: before, set: snapshots, tlsFlags: []string{"--days", "50"}})

@@ -127,7 +127,7 @@ func (s *State) execute(c *fsmpb.Command, body *fsmpb.Body) *fsmpb.Outcome {
 	revision := RulesFor(body)
 	// Adopting a recent revision also migrates rows. Keep the old tables, in case the command is refused.
 	var beforeMigration *View
-	if revision > s.Meta.Rules && revision >= rules.OfEntitlements {
+	if revision > s.Meta.Rules && revision >= rules.Revision7 {
 		beforeMigration = s.View()
 	}
 	s.adoptRules(revision)

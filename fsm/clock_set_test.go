@@ -192,7 +192,7 @@ func TestBackupLeavesItsDateBehind(t *testing.T) {
 
 	earlier := func() *Replica {
 		x, first := &Replica{T: t, State: fsm.New(), Now: Epoch}, InitialiseBody()
-		first.GetInitialise().Rules = rules.OfPrivacy
+		first.GetInitialise().Rules = rules.Revision3
 		x.Must(first)
 		return x
 	}

@@ -200,7 +200,7 @@ func TestInitialise(t *testing.T) {
 	for name, change := range map[string]func(*fsmpb.Initialise){
 		"no cluster id":    func(i *fsmpb.Initialise) { i.ClusterId = "" },
 		"hostile id":       func(i *fsmpb.Initialise) { i.ClusterId = "a b" },
-		"no vendor key":    func(i *fsmpb.Initialise) { i.VendorKeys, i.Rules = nil, rules.OfPrivacy },
+		"no vendor key":    func(i *fsmpb.Initialise) { i.VendorKeys, i.Rules = nil, rules.Revision3 },
 		"too many keys":    func(i *fsmpb.Initialise) { i.VendorKeys = make([][]byte, 17) },
 		"short vendor key": func(i *fsmpb.Initialise) { i.VendorKeys[0] = i.VendorKeys[0][:31] },
 		"no signing key":   func(i *fsmpb.Initialise) { i.SigningKey = nil },

@@ -35,7 +35,7 @@ func init() {
 	register((*body).GetConvertProject, (*seats.State).ConvertProject).requires(roles.MayHaveSeats, projectTarget)
 	register((*body).GetReturnBorrow, (*seats.State).ReturnBorrow).requires(roles.MayHaveSeats, borrowTarget)
 	register((*body).GetConfirmBorrow, (*seats.State).ConfirmBorrow).
-		requires(roles.MayHaveSeats, borrowTarget).minRules(rules.OfEntitlements)
+		requires(roles.MayHaveSeats, borrowTarget).minRules(rules.Revision7)
 	register((*body).GetRevoke, (*seats.State).Revoke).requires(roles.MayEndSeats, leaseTarget)
 
 	// Accounts.
@@ -60,11 +60,11 @@ func init() {
 	register((*body).GetSyncAccounts, (*accounts.State).SyncAccounts).
 		requires(roles.MayKeepAccounts, instanceTarget).checksRevision(replacedAccounts)
 	register((*body).GetBlockDormant, (*accounts.State).BlockDormant).
-		requires(roles.MayKeepAccounts, instanceTarget).minRules(rules.OfYears)
+		requires(roles.MayKeepAccounts, instanceTarget).minRules(rules.Revision4)
 	register((*body).GetExemptAccount, (*accounts.State).ExemptAccount).
-		requires(roles.MayKeepAccounts, instanceTarget).minRules(rules.OfCounts).checksRevision(replacedAccount)
+		requires(roles.MayKeepAccounts, instanceTarget).minRules(rules.Revision5).checksRevision(replacedAccount)
 	register((*body).GetPutDormancyRule, (*accounts.State).PutDormancyRule).
-		requires(roles.MayKeepAccounts, instanceTarget).minRules(rules.OfYears).
+		requires(roles.MayKeepAccounts, instanceTarget).minRules(rules.Revision4).
 		checksRevision(replacedInstance).recordsDiff(instanceVersion)
 
 	// Instances.
@@ -91,13 +91,13 @@ func init() {
 		requires(roles.MayObserve, nil).minRulesFunc(monitoring.RulesForObserve)
 	// View.Judge authorises each pool of a PutPools or MoveSeats separately.
 	register((*body).GetPutPools, (*seats.State).PutPools).minRulesFunc(rulesForPutPools)
-	register((*body).GetMoveSeats, (*seats.State).MoveSeats).minRules(rules.OfYears)
+	register((*body).GetMoveSeats, (*seats.State).MoveSeats).minRules(rules.Revision4)
 	register((*body).GetChangeGroup, (*seats.State).ChangeGroup).
 		requires(roles.MayKeepGroups, groupTarget).minRulesFunc(rulesForGroup).checksRevision(replacedGroup)
 	register((*body).GetPutShare, (*State).putShare).requires(roles.MayAdminister, nil).
-		minRules(rules.OfPrivacy).checksRevision(replacedShare).recordsDiff(shareVersion)
+		minRules(rules.Revision3).checksRevision(replacedShare).recordsDiff(shareVersion)
 	register((*body).GetDeclareDark, (*seats.State).DeclareDark).
-		requires(roles.MayAdminister, nil).minRules(rules.OfYears)
+		requires(roles.MayAdminister, nil).minRules(rules.Revision4)
 
 	// Contracts and vendors.
 	registerRaw((*body).GetPutContract, (*State).putContractOrOrder).
@@ -111,11 +111,11 @@ func init() {
 	register((*body).GetChangeVendorKeys, (*contracts.State).ChangeVendorKeys).
 		requires(roles.MayChangeVendorKeys, keyRotationTarget).minRulesFunc((*fsmpb.ChangeVendorKeys).GetRules)
 	register((*body).GetAdmitVendor, (*contracts.State).AdmitVendor).
-		requires(roles.MayAdminister, nil).minRules(rules.OfYears)
+		requires(roles.MayAdminister, nil).minRules(rules.Revision4)
 	register((*body).GetRenameVendor, (*contracts.State).RenameVendor).
-		requires(roles.MayAdminister, nil).minRules(rules.OfYears).checksRevision(replacedVendor)
+		requires(roles.MayAdminister, nil).minRules(rules.Revision4).checksRevision(replacedVendor)
 	register((*body).GetRemoveVendor, (*State).removeVendor).
-		requires(roles.MayAdminister, nil).minRules(rules.OfYears)
+		requires(roles.MayAdminister, nil).minRules(rules.Revision4)
 
 	// Hosted customers.
 	register((*body).GetChangeCustomer, (*State).changeCustomer).
@@ -132,11 +132,11 @@ func init() {
 	// ExportSigningKey exists only to leave an audit row.
 	registerRaw[State]((*body).GetExportSigningKey, nil).requires(roles.MayAdminister, nil)
 	// Judge lets every role send a NoteAccess.
-	registerRaw((*body).GetNoteAccess, (*trail.State).NoteAccess).minRules(rules.OfPrivacy)
+	registerRaw((*body).GetNoteAccess, (*trail.State).NoteAccess).minRules(rules.Revision3)
 	register((*body).GetForgetPerson, (*State).forgetPerson).
 		requires(roles.MayForget, personTarget).minRulesFunc(rulesForForgetting)
 	register((*body).GetBlockPerson, (*State).blockPerson).
-		requires(roles.MayBlockPeople, blockTarget).minRules(rules.OfEntitlements)
+		requires(roles.MayBlockPeople, blockTarget).minRules(rules.Revision7)
 
 	// Notifications.
 	register((*body).GetPutWebhook, (*notices.State).PutWebhook).minRulesFunc(notices.RulesForWebhook).
@@ -157,9 +157,9 @@ func init() {
 
 	// What nodes propose by themselves.
 	register((*body).GetExpire, (*State).expire).fromLeader()
-	register((*body).GetKeepStandby, (*seats.State).KeepStandby).fromLeader().minRules(rules.OfEntitlements)
+	register((*body).GetKeepStandby, (*seats.State).KeepStandby).fromLeader().minRules(rules.Revision7)
 	// A report has a request id, so that a retry counts nothing twice.
-	register((*body).GetReportOutage, (*seats.State).ReportOutage).minRules(rules.OfEntitlements)
+	register((*body).GetReportOutage, (*seats.State).ReportOutage).minRules(rules.Revision7)
 	registerRaw((*body).GetInitialise, func(s *State, o *fsmpb.Outcome, cmd *fsmpb.Initialise) {
 		o.Refusal = s.initialise(cmd)
 	}).fromLeader().minRulesFunc((*fsmpb.Initialise).GetRules)
@@ -169,7 +169,7 @@ func init() {
 		s.seats().MarkContractsChanged(s.ContractTable.Rows.Keys()...)
 	}).fromLeader().minRulesFunc((*fsmpb.AdoptRules).GetRules)
 	registerRaw((*body).GetRecount, func(s *State, o *fsmpb.Outcome, _ *fsmpb.Recount) { s.recountAll(o) }).
-		fromLeader().minRules(rules.OfCounts)
+		fromLeader().minRules(rules.Revision5)
 	registerRaw((*body).GetNoteTokenUses, (*tokens.State).NoteTokenUses).fromLeader()
 	registerRaw((*body).GetNoteLogin, (*accounts.State).NoteLogin).fromLeader()
 	registerRaw((*body).GetPostNotices, (*State).postNotices).fromLeader()

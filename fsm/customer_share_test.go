@@ -44,7 +44,7 @@ func TestShareIsOfHostedCustomers(t *testing.T) {
 	Equal(t, "the only customer", CustomersReplica(t, "a").State.View().CallerQuotaCustomer(roles.Scope{Customer: "a"}),
 		"")
 	earlier := store.Edit(r.State.Meta)
-	earlier.Rules = rules.OfYears
+	earlier.Rules = rules.Revision4
 	r.State.SetMetaAndRules(earlier)
 	Equal(t, "under earlier rules", r.State.View().CallerQuotaCustomer(roles.Scope{Customer: "a"}), "")
 }

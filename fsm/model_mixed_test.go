@@ -340,7 +340,7 @@ func (m *mixedRun) wait(t *rapid.T) {
 			body.GetExpire().Confirmed = &fsmpb.Confirmation{
 				Node: DefaultHomeNode, Index: m.State.LastIndex, EndedMs: m.Now.UnixMilli(),
 			}
-			if m.State.Meta.Rules >= rules.OfCounts && OneIn(t, 4, "the anchor leaves") {
+			if m.State.Meta.Rules >= rules.Revision5 && OneIn(t, 4, "the anchor leaves") {
 				body.GetExpire().Confirmed.EndedMs, body.GetExpire().Confirmed.Left = m.Now.AddDate(1, 0,
 					0).UnixMilli(), true
 			}
@@ -354,7 +354,7 @@ func (m *mixedRun) stepFrom(t *rapid.T, body *fsmpb.Body) {
 	c := MustCommand(t, "", body)
 	c.Ip, c.Anchor = Pick(t, "address", "10.1.2.3", "192.0.2.1"), Pick(t, "anchor", DefaultHomeNode, "")
 	c.MayRecall = m.State.StandbyCount() > 0 && fsm.MayNeedStandby(body) && OneIn(t, 2, "may recall")
-	c.Proof = m.State.Meta.Rules >= rules.OfCounts && OneIn(t, 5, "proof")
+	c.Proof = m.State.Meta.Rules >= rules.Revision5 && OneIn(t, 5, "proof")
 	m.command(c)
 }
 
@@ -425,7 +425,7 @@ func (m *mixedRun) meet(p *seats.Pool) {
 
 func playMixed(t *rapid.T, met map[[2]string]bool) {
 	m := &mixedRun{Replica: NewReplica(t), docs: map[string]*signed.Contract{}, met: met}
-	m.SetRules(Pick[uint32](t, "rules", rules.Newest, rules.Newest, rules.Newest, rules.Newest, rules.OfYears))
+	m.SetRules(Pick[uint32](t, "rules", rules.Newest, rules.Newest, rules.Newest, rules.Newest, rules.Revision4))
 	m.twin = m.State.View().Fork()
 	if m.State.Meta.Rules == rules.Newest {
 		m.asks = map[uint64]*fsmpb.Checkout{}

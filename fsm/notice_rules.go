@@ -95,7 +95,7 @@ func (t *tables) checkContractExpiry(id string) noticeCheck {
 // Each notification goes out once for each end date.
 func (t *tables) checkContractGrace(id string, kind notices.NoticeKind) noticeCheck {
 	c, ok := t.ContractTable.Get(id)
-	if !ok || t.Meta.Rules < rules.OfApplications {
+	if !ok || t.Meta.Rules < rules.Revision2 {
 		return noticeCheck{}
 	}
 	endMs := c.Ends().UnixMilli()
@@ -226,7 +226,7 @@ func (t *tables) checkAreaUsage(serial uint64, area string) noticeCheck {
 		return t.checkUsage(subject, 0, 0, notices.Notice{})
 	}
 	notice := t.AreaNotice(notices.AreaFilling, i, area)
-	if notice.Active > notice.Allocation && t.Meta.Rules >= rules.OfApplications {
+	if notice.Active > notice.Allocation && t.Meta.Rules >= rules.Revision2 {
 		return noticeCheck{} // checkAreaExcess reports this case
 	}
 	// Warn before the overdraft is used, because the vendor bills it.
@@ -240,7 +240,7 @@ func (t *tables) checkAreaExcess(serial uint64, area string) noticeCheck {
 	sent, wasSent := t.lastSent(&sentNotice{Kind: notices.AreaOver, Serial: serial, Area: area})
 	instance, ok := t.InstanceTable.Get(serial)
 	counts, _ := t.AccountCounts.Get(serial)
-	if !ok || counts.Active.Get(area) <= t.Limits(instance).Get(area) || t.Meta.Rules < rules.OfApplications {
+	if !ok || counts.Active.Get(area) <= t.Limits(instance).Get(area) || t.Meta.Rules < rules.Revision2 {
 		return noticeCheck{sent: sent, obsolete: wasSent}
 	}
 	allocation := t.Limits(instance).Get(area)
@@ -308,7 +308,7 @@ func (t *tables) checkOffer(id uint64) noticeCheck {
 // checkTokenExpiry checks for a reminder that a token is about to expire.
 func (t *tables) checkTokenExpiry(id uint64) noticeCheck {
 	subject := &sentNotice{Kind: notices.TokenExpires, Serial: id}
-	if token, ok := t.TokenTable.Get(id); ok && t.Meta.Rules >= rules.OfPrivacy {
+	if token, ok := t.TokenTable.Get(id); ok && t.Meta.Rules >= rules.Revision3 {
 		if from, warns := token.WarnsFrom(); warns && t.Now.WallMs >= from {
 			return t.checkReminder(subject, token.ExpiryMs, t.tokenNotice(token))
 		}

@@ -81,12 +81,12 @@ func (s *State) forgetRefusal(next *trail.Forgotten) *fsmpb.Refusal {
 			continue
 		}
 		ageMs := s.Now.WallMs - s.Meta.ClockSetbacks.CorrectedMs(row, record.AskedMs)
-		if ageMs < trail.ForgetsWithinMs {
+		if ageMs < trail.ErasureWindowMs {
 			used += record.QuotaWeight()
 		}
 	}
 	needed := used + next.QuotaWeight()
-	return s.contracts().CustomerQuotaRefusal("names forgotten in five weeks", used, needed, trail.CustomerForgets)
+	return s.contracts().CustomerQuotaRefusal("names forgotten in five weeks", used, needed, trail.MaxCustomerErasures)
 }
 
 // keepForgotten stores the record of a forgotten person. Each customer has a limit on such records, and the operators
@@ -95,7 +95,7 @@ func (s *State) keepForgotten(next *trail.Forgotten) {
 	s.ForgottenTable.Set(&s.Checksum, next.Row, next)
 	room := maxForgotten
 	if next.RequestedBy() != "" {
-		room = trail.CustomerForgotten
+		room = trail.MaxCustomerRecords
 	} else if s.ForgottenTable.Len() <= room {
 		return
 	}

@@ -210,7 +210,7 @@ func TestForgottenMarksOfACustomer(t *testing.T) {
 	}
 	keep(1, "rose", 0)
 	keep(2, "tulip", 1)
-	for i := range uint64(trail.CustomerForgotten + 2) {
+	for i := range uint64(trail.MaxCustomerRecords + 2) {
 		keep(3+i, "rose", 1)
 	}
 	Equal(t, "the oldest rows", s.ForgottenTable.Rows.Keys()[:3], []uint64{1, 2, 5})

@@ -159,7 +159,7 @@ func TestLimitOnABusyPool(t *testing.T) {
 func TestRecountServesTheQueue(t *testing.T) {
 	m := TwoPurchases(t, Unchanged)
 	m.Must(m.Redefine(func(p *fsmpb.Pool) { p.Limits = limitEach(2) }))
-	m.SetRules(rules.OfYears)
+	m.SetRules(rules.Revision4)
 	m.State.Tallies.Set("both\x00each\x00ann", 2)
 	ask := BriefCheckout("ann", 1)
 	ask.GetCheckout().Queue = true
@@ -170,20 +170,20 @@ func TestRecountServesTheQueue(t *testing.T) {
 	m.WantOffered(1, true)
 	Equal(t, "what the row tells", []any{
 		len(o.SeatChanges), o.Rules, m.State.View().CountedAt(),
-	}, []any{1, uint32(rules.OfCounts), o.Index})
+	}, []any{1, uint32(rules.Revision5), o.Index})
 }
 
 func TestWouldMiscount(t *testing.T) {
 	m := TwoPurchases(t, Unchanged)
 	limit := func(p *fsmpb.Pool) { p.Limits = limitEach(2) }
 	would := func(body *fsmpb.Body) bool { return m.State.View().WouldMiscount(MustCommand(t, "x", body)) }
-	m.SetRules(rules.OfYears)
+	m.SetRules(rules.Revision4)
 	Equal(t, "a pool that nobody uses", would(m.Redefine(limit)), false)
 	m.Must(BriefCheckout("ann", 1))
 	Equal(t, "a limit", would(m.Redefine(limit)), true)
 	Equal(t, "another size", would(m.Redefine(func(p *fsmpb.Pool) { p.Size = 4 })), false)
 	Equal(t, "no pool at all", would(PoolBody(nil, false)), false)
-	m.SetRules(rules.OfCounts)
+	m.SetRules(rules.Revision5)
 	Equal(t, "a limit under the newer rules", would(m.Redefine(limit)), false)
 }
 

@@ -41,7 +41,7 @@ func TestRevisionsStayTheSame(t *testing.T) {
 // E4: of two changes in one entry that are based on the same revision, only the first counts.
 func TestTwoChangesOfOneRevision(t *testing.T) {
 	r := NewBareReplica(t)
-	r.Do(&fsmpb.Body{Kind: &fsmpb.Body_AdoptRules{AdoptRules: &fsmpb.AdoptRules{Rules: rules.OfYears}}})
+	r.Do(&fsmpb.Body{Kind: &fsmpb.Body_AdoptRules{AdoptRules: &fsmpb.AdoptRules{Rules: rules.Revision4}}})
 	warnAt := func(percent uint64) *fsmpb.Command {
 		c := MustCommand(t, fmt.Sprint("warn-", percent), &fsmpb.Body{
 			Kind: &fsmpb.Body_PutSettings{
@@ -63,7 +63,7 @@ func TestTwoChangesOfOneRevision(t *testing.T) {
 // Earlier releases reject the task slurm, so a cluster must not create such a token while one of them is a member.
 func TestSlurmTokenNeedsNewRules(t *testing.T) {
 	create := TokenBody("slurm", roles.Auditor, &fsmpb.TokenScope{Only: roles.OnlySlurm})
-	Equal(t, "the rules that it needs", fsm.RulesFor(create), rules.OfEntitlements)
+	Equal(t, "the rules that it needs", fsm.RulesFor(create), rules.Revision7)
 	Equal(t, "refusal", NewBareReplica(t).Do(create).GetRefusal().GetCode(), "")
 }
 
@@ -76,7 +76,7 @@ func TestRoleOfAPerson(t *testing.T) {
 		},
 	}
 	Equal(t, "refusal", r.Do(give).GetRefusal().GetCode(), "")
-	Equal(t, "the rules that it needs", fsm.RulesFor(give), rules.OfYears)
+	Equal(t, "the rules that it needs", fsm.RulesFor(give), rules.Revision4)
 	r.State = MustRestore(t, SnapshotBytes(t, r.State.View()))
 	Equal(t, "role", r.State.TokenOfPerson("ann@ACME.example").Role, roles.Auditor)
 	Equal(t, "second role", r.Do(give).GetRefusal().GetCode(), string(refusals.PersonHasRole))

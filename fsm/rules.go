@@ -10,7 +10,7 @@ import (
 )
 
 // The state machine's rules have numbered revisions, so that nodes of different versions decide alike. A command that
-// uses a newer feature needs the revision that introduced it. Constants such as rules.OfPrivacy name those revisions.
+// uses a newer feature needs the revision that introduced it. Constants such as rules.Revision3 name those revisions.
 
 // RulesFor returns the revision of the rules that a command needs, or 0 if any will do. DecodeBody
 // refuses a command that needs a newer revision than this build has.
@@ -26,9 +26,9 @@ func rulesForSettings(cmd *fsmpb.PutSettings) uint32 {
 	case settings == nil:
 	case settings.MissedPerThousand != nil || settings.JobWaitMinutes != nil || settings.Currency != nil ||
 		len(settings.Prices) > 0:
-		return rules.OfCounts
+		return rules.Revision5
 	case settings.RetentionDays != nil || settings.PseudonymDays != nil:
-		return rules.OfPrivacy
+		return rules.Revision3
 	}
 	return 0
 }
@@ -55,28 +55,28 @@ func rulesForCustomer(cmd *fsmpb.ChangeCustomer) uint32 {
 	if cmd.GetEventMs() != 0 {
 		return uint32(rules.SuspensionsHaveTimes)
 	}
-	return rules.OfActivation
+	return rules.Revision6
 }
 
 func rulesForGroup(cmd *fsmpb.ChangeGroup) uint32 {
-	revision := uint32(rules.OfYears)
+	revision := uint32(rules.Revision4)
 	if cmd.GetCustomer() != "" {
-		revision = rules.OfCounts
+		revision = rules.Revision5
 	}
 	return max(revision, seats.RulesForGroupNames(cmd.GetGroup()))
 }
 
 func rulesForLimits(cmd *fsmpb.LimitToken) uint32 {
 	if cmd.GetMaxHeadStart() != 0 || len(cmd.GetPools()) > 0 {
-		return rules.OfCounts
+		return rules.Revision5
 	}
-	return rules.OfPrivacy
+	return rules.Revision3
 }
 
 func rulesForToken(cmd *fsmpb.CreateToken) uint32 {
 	scope := cmd.GetScope()
 	if scope.GetOnly() == roles.OnlySlurm {
-		return rules.OfEntitlements
+		return rules.Revision7
 	}
 	if revision := seats.RulesForGroupNames(scope.GetGroups()...); revision != 0 {
 		return revision
@@ -84,22 +84,22 @@ func rulesForToken(cmd *fsmpb.CreateToken) uint32 {
 	role := roles.Role(cmd.GetRole())
 	switch {
 	case scope.GetOnly() == roles.OnlyShop:
-		return rules.OfActivation
+		return rules.Revision6
 	case cmd.GetMaxHeadStart() != 0, roles.HasWildcard(scope.GetPools()), scope.GetOnly() == roles.OnlyObserve:
-		return rules.OfCounts
+		return rules.Revision5
 	case scope.GetCustomer() != "" && (role == roles.Client || role == roles.Instance):
-		return rules.OfCounts
+		return rules.Revision5
 	case len(scope.GetGroups()) > 0, cmd.GetPerson() != "":
-		return rules.OfYears
+		return rules.Revision4
 	}
 	return 0
 }
 
 func rulesForForgetting(cmd *fsmpb.ForgetPerson) uint32 {
 	if cmd.GetWithin() != nil {
-		return rules.OfCounts
+		return rules.Revision5
 	}
-	return rules.OfPrivacy
+	return rules.Revision3
 }
 
 // adoptRules raises the cluster's revision of the rules for this command and all later ones. This is

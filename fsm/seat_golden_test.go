@@ -28,7 +28,7 @@ func goldenSeats(t TB) []goldenEntry {
 			Borrow: &signed.BorrowTerms{Days: 7, EarlyReturn: true}, Values: map[string]string{"edition": "pro"},
 		}}
 		body := ContractBody(MustSign(t, c, key))
-		body.GetPutContract().Rules, body.GetPutContract().Waits = rules.OfYears, true
+		body.GetPutContract().Rules, body.GetPutContract().Waits = rules.Revision4, true
 		return body
 	}
 	pool := &fsmpb.Pool{

@@ -56,7 +56,7 @@ func (s *State) createToken(cmd *fsmpb.CreateToken) (fsmpb.Result, *fsmpb.Refusa
 		MaxHeadStart: cmd.MaxHeadStart,
 	}
 	copy(token.Hash[:], cmd.Hash)
-	if s.Meta.Rules >= rules.OfPrivacy {
+	if s.Meta.Rules >= rules.Revision3 {
 		token.Maker = s.Actor
 	}
 	s.tokens().SetToken(token)

@@ -33,7 +33,7 @@ func stateWithGroups(t *testing.T, rules uint32, members map[string]string) *fsm
 // W2: case is ignored from revision 6 on, except between two groups that an earlier revision has stored.
 func TestGroupNamesIgnoreCase(t *testing.T) {
 	t.Parallel()
-	s := stateWithGroups(t, rules.OfCounts, map[string]string{"Sales": "ann", "sales": "bob", "Staff": "cid"})
+	s := stateWithGroups(t, rules.Revision5, map[string]string{"Sales": "ann", "sales": "bob", "Staff": "cid"})
 	in := func(group, user string, vouched ...string) bool {
 		return s.RequesterOf(&seats.Pool{Pool: new(fsmpb.Pool)}, &fsmpb.Checkout{User: user, VouchedGroups: vouched}).InGroup(group)
 	}
@@ -44,7 +44,7 @@ func TestGroupNamesIgnoreCase(t *testing.T) {
 		Equal(t, "a name with a space", s.AcceptsGroup("CAD Users"), folds)
 		Equal(t, "each twin", in("Sales", "ann") && in("sales", "bob"), true)
 		Equal(t, "the other twin", in("Sales", "bob") || in("sales", "ann") || in("Sales", "dan", "sales"), false)
-		s.AdoptRules(rules.OfActivation)
+		s.AdoptRules(rules.Revision6)
 	}
 	for _, cmd := range []*fsmpb.ChangeGroup{{Group: "STAFF", Replace: true}, {Group: "Sales", Delete: true}} {
 		if _, refusal := s.Seats().ChangeGroup(cmd); refusal != nil {
@@ -68,7 +68,7 @@ func TestDirectoryNamesNeedNewRules(t *testing.T) {
 			PoolBody(&fsmpb.Pool{Limits: []*fsmpb.Limit{{Groups: list}}}, true),
 			{Kind: &fsmpb.Body_CreateToken{CreateToken: &fsmpb.CreateToken{Scope: &fsmpb.TokenScope{Groups: list}}}},
 		} {
-			Equal(t, body.String(), fsm.RulesFor(body) == rules.OfActivation, needs)
+			Equal(t, body.String(), fsm.RulesFor(body) == rules.Revision6, needs)
 		}
 	}
 }
@@ -82,7 +82,7 @@ func TestLimitsFollowTheRulesForGroupNames(t *testing.T) {
 	p.Limits = []*fsmpb.Limit{{Name: "team", Seats: 1, Groups: []string{"ENG"}}}
 	s := m.s
 	earlier := store.Edit(s.Meta)
-	earlier.Rules = rules.OfCounts
+	earlier.Rules = rules.Revision5
 	s.SetMetaAndRules(earlier)
 	send := func(body *fsmpb.Body, refused refusals.Code, counted uint64) {
 		t.Helper()

@@ -22,7 +22,7 @@ import (
 func TestWhoUnderEarlierRules(t *testing.T) {
 	t.Parallel()
 	s := fsm.New()
-	s.SetMetaAndRules(&base.Meta{ClusterID: ClusterID, Rules: rules.OfPrivacy, Settings: base.DefaultSettings})
+	s.SetMetaAndRules(&base.Meta{ClusterID: ClusterID, Rules: rules.Revision3, Settings: base.DefaultSettings})
 	spec := &fsmpb.Pool{Restriction: &fsmpb.Restriction{ExcludeEmails: []string{"ann@x.org"}}}
 	s.ResolveTrust(spec, nil)
 	old := &seats.Pool{Pool: spec}
@@ -34,7 +34,7 @@ func TestWhoUnderEarlierRules(t *testing.T) {
 	if spec.TrustCallerGroups != nil || barred() != "" || fsm.RulesFor(PoolBody(spec, true)) != 0 {
 		t.Fatalf("the earlier rules have changed: %v", spec)
 	}
-	s.AdoptRules(rules.OfYears)
+	s.AdoptRules(rules.Revision4)
 	again, fresh := &seats.Pool{Pool: new(fsmpb.Pool)}, &seats.Pool{Pool: new(fsmpb.Pool)}
 	s.ResolveTrust(again.Pool, old)
 	s.ResolveTrust(fresh.Pool, nil)
@@ -49,7 +49,7 @@ func TestWhoUnderEarlierRules(t *testing.T) {
 		{Products: []*fsmpb.PoolProduct{{BorrowRestriction: spec.Restriction}}},
 		{Products: []*fsmpb.PoolProduct{{Reservations: []*fsmpb.Reservation{{Machines: []string{"h"}}}}}},
 	} {
-		if fsm.RulesFor(PoolBody(p, true)) != rules.OfYears {
+		if fsm.RulesFor(PoolBody(p, true)) != rules.Revision4 {
 			t.Errorf("a node of an earlier version would be sent %v", p)
 		}
 	}

@@ -39,7 +39,7 @@ func (t *Tables) belongsToPredecessor(a *Account, entry *fsmpb.ListedAccount) bo
 }
 
 // findRenamed uses permanent ids to find the accounts that are listed under a new name (rule A3).
-// Before rules.OfYears, it ignores an id that two entries or two accounts share.
+// Before rules.Revision4, it ignores an id that two entries or two accounts share.
 func (r *syncRun) findRenamed() {
 	// Use these maps for lookups only. Their iteration order is not deterministic (rule D1).
 	entriesWithID := map[string]int{}

@@ -202,7 +202,7 @@ func (s *State) ActivateInstance(cmd *fsmpb.ActivateInstance) (fsmpb.Result, *fs
 }
 
 // checkActivation refuses an activation if the contract is not in force or the key is stale. Before
-// rules.OfApplications, it also refuses a count that grows above the allocation.
+// rules.Revision2, it also refuses a count that grows above the allocation.
 func (s *State) checkActivation(i *Instance, key *signed.LicenseKey, active base.Quantities) *fsmpb.Refusal {
 	_, refusal := s.contracts().StartedContract(s.leadingContract(i.Contract))
 	if refusal != nil {
@@ -211,7 +211,7 @@ func (s *State) checkActivation(i *Instance, key *signed.LicenseKey, active base
 	if current := i.keyRevision(s.ContractNamed(i.Contract)); key.Revision != current {
 		return refusals.New(refusals.KeyStale, "serial", i.Serial, "revision", key.Revision, "current", current)
 	}
-	if !i.KeepsOwnAccounts || s.Meta.Rules >= rules.OfApplications {
+	if !i.KeepsOwnAccounts || s.Meta.Rules >= rules.Revision2 {
 		// Record the report as it is. Earlier rules do that only for an instance's first report.
 		return nil
 	}

@@ -29,7 +29,7 @@ func (s *State) applyReport(next *Instance, sender string, active base.Quantitie
 	next.KeepsOwnAccounts = true
 	// If several copies of the application (senders) report, the highest count of each area applies.
 	next.Active = before.With(active).With(highestCounts(next.Senders))
-	if s.Meta.Rules >= rules.OfApplications {
+	if s.Meta.Rules >= rules.Revision2 {
 		// Drop empty areas without an allocation: callers could invent any number of them.
 		unused := func(x base.Quantity) bool { return x.N == 0 && !next.Allocation.Has(x.Name) }
 		next.Active = slices.DeleteFunc(next.Active, unused)

@@ -66,7 +66,7 @@ func (s *State) checkAccountQuota(i *Instance, renamed []renaming, list ...*fsmp
 	if total <= quota {
 		return nil
 	}
-	return refusals.New(refusals.CustomerLimitReached, "what", refusals.AccountsShared, "asked", total, "max", quota)
+	return refusals.New(refusals.CustomerLimitReached, "what", refusals.AccountsQuota, "asked", total, "max", quota)
 }
 
 // siteQuotas returns a site's quotas of the current contracts in a contract's group. If those have none, the quota

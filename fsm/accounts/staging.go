@@ -24,7 +24,7 @@ import (
 const (
 	// MaxListed is the maximum number of accounts in one import or sync.
 	MaxListed = 250_000
-	// MaxInline is the maximum number of accounts in one command. Before rules.OfPrivacy, it also
+	// MaxInline is the maximum number of accounts in one command. Before rules.Revision3, it also
 	// limits the whole list.
 	MaxInline = 50_000
 	// MaxParts is the maximum number of parts in a staged list.
@@ -332,7 +332,7 @@ func (s *State) commitStaging(serial uint64, staged *fsmpb.StagedList) {
 }
 
 func (t *Tables) maxListed() int {
-	if t.Meta.Rules < rules.OfPrivacy {
+	if t.Meta.Rules < rules.Revision3 {
 		return MaxInline
 	}
 	return MaxListed

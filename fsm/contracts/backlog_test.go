@@ -147,7 +147,7 @@ func TestRestoreKeepsLaterContracts(t *testing.T) {
 
 func TestEarlierRulesKeepNoLateContracts(t *testing.T) {
 	r := NewReplica(t)
-	r.SetRules(rules.OfActivation)
+	r.SetRules(rules.Revision6)
 	backup := SnapshotBytes(t, r.State.View())
 	r.Must(Term{2, 10, 20}.Body(t))
 	r.MustFail(refusals.RevisionStale, Term{1, 0, 10}.Body(t))

@@ -23,7 +23,7 @@ func customerState(r *Replica, id string) fsmpb.CustomerState {
 func TestUpgradeRecordsCustomers(t *testing.T) {
 	r := CustomersReplica(t, "stays", "left", "revoked", "plain")
 	earlier := store.Edit(r.State.Meta)
-	earlier.Rules = rules.OfCounts
+	earlier.Rules = rules.Revision5
 	r.State.SetMetaAndRules(earlier)
 	for _, token := range []uint64{2, 3} {
 		r.Must(&fsmpb.Body{Kind: &fsmpb.Body_RevokeToken{RevokeToken: &fsmpb.RevokeToken{Token: token}}})
@@ -35,7 +35,7 @@ func TestUpgradeRecordsCustomers(t *testing.T) {
 		Customer: "plain", State: uint32(contracts.Suspended),
 	}))
 	Equal(t, "records after a refused command", r.State.CustomerTable.Len(), 0)
-	r.Must(&fsmpb.Body{Kind: &fsmpb.Body_AdoptRules{AdoptRules: &fsmpb.AdoptRules{Rules: rules.OfActivation}}})
+	r.Must(&fsmpb.Body{Kind: &fsmpb.Body_AdoptRules{AdoptRules: &fsmpb.AdoptRules{Rules: rules.Revision6}}})
 	for id, want := range map[string]fsmpb.CustomerState{
 		"stays": contracts.Active, "left": contracts.Removed, "revoked": contracts.Active, "plain": 0,
 	} {

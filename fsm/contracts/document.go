@@ -17,13 +17,13 @@ import (
 func RulesForContract(document string) uint32 {
 	switch signed.Kind(document) {
 	case signed.ApplicationContractKind:
-		return rules.OfEntitlements
+		return rules.Revision7
 	case signed.MovesContractKind:
-		return rules.OfActivation
+		return rules.Revision6
 	case signed.TermsContractKind:
-		return rules.OfYears
+		return rules.Revision4
 	case signed.FullContractKind:
-		return rules.OfTerms
+		return rules.Revision1
 	}
 	return 0
 }

@@ -21,9 +21,9 @@ func RulesForObserve(cmd *fsmpb.Observe) uint32 {
 		return f.Queued > 0 || f.Dated || len(f.Expiries) > 0 || f.Logged || f.Ignored
 	}
 	if cmd.GetPartial() || cmd.GetLog() != nil || slices.ContainsFunc(cmd.GetFeatures(), hasNewerFields) {
-		return rules.OfActivation
+		return rules.Revision6
 	}
-	return rules.OfCounts
+	return rules.Revision5
 }
 
 // checkObserve validates an observation: the status of another license server, such as FlexNet. The status lists the
@@ -59,7 +59,7 @@ func checkFeature(server string, f *fsmpb.ObservedFeature) error {
 	poolName := seats.MonitoredPoolName(server, f.Name)
 	err := cmp.Or(
 		signed.CheckName("features", f.Name),
-		plain.CheckRange("length of the pool's name", uint64(len(poolName)), 1, uint64(MaxWatchedName)),
+		plain.CheckRange("length of the pool's name", uint64(len(poolName)), 1, uint64(MaxMonitoredName)),
 		plain.CheckRange("issued", f.Issued, 1, signed.MaxQuantity),
 		plain.CheckRange("in_use", f.InUse, 0, signed.MaxQuantity),
 		plain.CheckRange("reserved", f.Reserved, 0, signed.MaxQuantity),

@@ -21,10 +21,10 @@ import (
 
 // Limits and defaults for observations.
 const (
-	// MaxWatchedPools is the maximum number of monitored pools in a cluster.
-	MaxWatchedPools = 5000
-	// MaxWatchedName is the maximum length of a monitored pool's name, so that the name of its contract fits.
-	MaxWatchedName = signed.MaxName - len(contracts.OwnVendor+":")
+	// MaxMonitoredPools is the maximum number of monitored pools in a cluster.
+	MaxMonitoredPools = 5000
+	// MaxMonitoredName is the maximum length of a monitored pool's name, so that the name of its contract fits.
+	MaxMonitoredName = signed.MaxName - len(contracts.OwnVendor+":")
 	// MaxObservedFeatures and MaxObservedLines are for one command.
 	MaxObservedFeatures, MaxObservedLines = 1000, 10_000
 	// MaxExpiries is how many expiry dates a feature can have.
@@ -55,7 +55,7 @@ func (s *State) Observe(cmd *fsmpb.Observe) (fsmpb.Result, *fsmpb.Refusal) {
 	return &fsmpb.Outcome_Observed{Observed: result}, nil
 }
 
-// poolLimitRefusal refuses an observation after which there would be more than MaxWatchedPools monitored pools.
+// poolLimitRefusal refuses an observation after which there would be more than MaxMonitoredPools monitored pools.
 func (s *State) poolLimitRefusal(cmd *fsmpb.Observe) *fsmpb.Refusal {
 	total := uint64(s.SightingTable.Len()) //nolint:gosec // G115: a count is not negative
 	for _, f := range cmd.Features {
@@ -63,8 +63,8 @@ func (s *State) poolLimitRefusal(cmd *fsmpb.Observe) *fsmpb.Refusal {
 			total++
 		}
 	}
-	if total > MaxWatchedPools {
-		return refusals.New(refusals.TooManyWatched, "pools", total, "max", uint64(MaxWatchedPools))
+	if total > MaxMonitoredPools {
+		return refusals.New(refusals.TooManyWatched, "pools", total, "max", uint64(MaxMonitoredPools))
 	}
 	return nil
 }

@@ -195,7 +195,7 @@ func (w *Webhook) Withheld() bool { return strings.HasSuffix(w.URL, WithheldPath
 // of the audit trail.
 func (s *State) webhookResult(w *Webhook) *fsmpb.Outcome_Webhook {
 	shown := w.Proto()
-	if s.Meta.Rules >= rules.OfPrivacy {
+	if s.Meta.Rules >= rules.Revision3 {
 		shown.Url = HostsOnly(shown.Url)
 	}
 	return &fsmpb.Outcome_Webhook{Webhook: shown}

@@ -27,7 +27,7 @@ func (pl *placement) createPools(products []string) *fsmpb.Refusal {
 		byTemplate[template] = append(byTemplate[template], product)
 	}
 	for _, template := range slices.Sorted(maps.Keys(byTemplate)) {
-		for _, group := range Lots(pl.contract.Doc, byTemplate[template]) {
+		for _, group := range GroupProducts(pl.contract.Doc, byTemplate[template]) {
 			if refusal := pl.createNumberedPool(group); refusal != nil {
 				return refusal
 			}

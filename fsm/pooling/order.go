@@ -198,7 +198,7 @@ func (pl *placement) joinNamedPool(products []string) (refusal *fsmpb.Refusal) {
 	}
 	p, exists := pl.PoolTable.Get(pl.order.Pool)
 	if !exists || p.Deleting || pl.CustomerOf(p.Contract) != pl.contract.Customer() {
-		return pl.createPool(pl.order.Pool, Lots(pl.contract.Doc, products)[0])
+		return pl.createPool(pl.order.Pool, GroupProducts(pl.contract.Doc, products)[0])
 	}
 	if contracts.VendorOf(p.Contract) != pl.contract.Vendor {
 		return refusals.New(refusals.VendorDiffers, "pool", p.Name, "contract", pl.contract.Key())

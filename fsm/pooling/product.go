@@ -28,9 +28,9 @@ func Unpooled(t *seats.Tables, c *contracts.Contract) []string {
 	})
 }
 
-// Lots divides products of a contract into groups that fit into one pool each. The products of a pool must all be paid
+// GroupProducts divides products of a contract into groups that fit into one pool each. The products of a pool must all be paid
 // for with the same units, or with none (rule U2).
-func Lots(doc *signed.Contract, products []string) (groups [][]string) {
+func GroupProducts(doc *signed.Contract, products []string) (groups [][]string) {
 	byUnits := map[string][]string{}
 	for _, name := range products {
 		units := doc.Terms[name].Uses

@@ -237,22 +237,22 @@ var (
 		"Pool {pool} can grant at most {max} seat{max:s} of {product}, but you asked for {asked}."+seatCost,
 		"Ask for at most {max} seat{max:s}.")
 
-	PoolFull = newDenial("pool_full", 409, NotNow|Queues|Weighed|Scarce|Bursts|SeeHolders,
+	PoolFull = newDenial("pool_full", 409, NotNow|Queues|CountsUnits|Scarce|Bursts|SeeHolders,
 		noSeatFree+" in pool {pool} "+seatsInUse+"."+aheadOfYou+youAsked,
 		queueOrRetry)
-	CapReached = newDenial("cap_reached", 409, NotNow|Queues|Weighed|Scarce|Bursts|SeeHolders,
+	CapReached = newDenial("cap_reached", 409, NotNow|Queues|CountsUnits|Scarce|Bursts|SeeHolders,
 		noSeatFree+" for product {product} in pool {pool} ({used} in use, capped at {limit})."+
 			offeredInPool+aheadOfYou+youAsked,
 		queueOrRetry)
-	SeatsReserved = newDenial("seats_reserved", 409, NotNow|Queues|Weighed|Scarce|Bursts|SeeAccess,
+	SeatsReserved = newDenial("seats_reserved", 409, NotNow|Queues|CountsUnits|Scarce|Bursts|SeeAccess,
 		noSeatFree+" for product {product} in pool {pool} ({used} of {limit} in use or reserved for others)."+
 			offeredInPool+aheadOfYou+youAsked,
 		queueOrRetry)
-	QuantityReached = newDenial("quantity_reached", 409, NotNow|Queues|Weighed|Scarce|Bursts|SeeHolders,
+	QuantityReached = newDenial("quantity_reached", 409, NotNow|Queues|CountsUnits|Scarce|Bursts|SeeHolders,
 		noSeatFree+" for product {product} in pool {pool} ({used} of the contract's {limit} in use)."+
 			offeredInPool+aheadOfYou+youAsked,
 		queueOrRetry)
-	QueueAhead = newDenial("queue_ahead", 409, NotNow|Queues|Weighed|Scarce|Bursts|SeeHolders,
+	QueueAhead = newDenial("queue_ahead", 409, NotNow|Queues|CountsUnits|Scarce|Bursts|SeeHolders,
 		"Pool {pool} is holding its free seats of {product} for earlier requests "+seatsInUse+"."+
 			aheadOfYou+youAsked,
 		"Wait in the queue (`licet checkout` with --queue). Seats are granted in queue order.")
@@ -284,12 +284,12 @@ var (
 		"Take it out of service with `licet pool seat disable {pool} {seat}`, "+
 			"and repeat the change when its job has finished.")
 
-	LimitReached = newDenial("limit_reached", 409, NotNow|Queues|Weighed|Bursts|SeeAccess,
+	LimitReached = newDenial("limit_reached", 409, NotNow|Queues|CountsUnits|Bursts|SeeAccess,
 		"Pool {pool} allows at most {max} [cost?unit|seat]{max:s} for {whose} (limit \"{name}\"), "+
 			"with {used} already in use or offered."+youAsked,
 		"Check in some seats, or wait in the queue (`licet checkout` with --queue). "+
 			"`licet pool show {pool}` shows the limits.")
-	LimitTooSmall = newDenial("limit_too_small", 409, Weighed|Bursts,
+	LimitTooSmall = newDenial("limit_too_small", 409, CountsUnits|Bursts,
 		"Pool {pool} allows at most {max} [cost?unit|seat]{max:s} for {whose} (limit \"{name}\")."+youAsked,
 		"Ask for fewer seats, or ask an operator to raise the limit.")
 	BorrowBarred = newDenial("borrow_barred", 403, SeeAccess,
@@ -322,7 +322,7 @@ var (
 		"Lease {lease} is borrowed until {until}, and contract {contract} does not allow returning "+
 			"{product} early.",
 		"Wait until the borrowed seat expires, or ask the vendor for different terms.")
-	BorrowLowWater = newDenial("borrow_low_water", 409, NotNow|Weighed|Scarce,
+	BorrowLowWater = newDenial("borrow_low_water", 409, NotNow|CountsUnits|Scarce,
 		"Pool {pool} has too few seats of {product} left to borrow ({borrowed} of {limit} borrowable "+
 			"[cost?unit|seat]{limit:s} taken[low_water?, and {low_water} kept for online use])."+youAsked,
 		"Check it out without borrowing, or wait until a borrowed seat is returned.")

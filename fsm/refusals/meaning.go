@@ -13,8 +13,8 @@ import (
 
 // The values of the fact "what" for the quotas of a hosted customer that no operator can raise.
 const (
-	AccountsShared = "accounts"
-	SessionsShared = "sessions on one seat"
+	AccountsQuota = "accounts"
+	SessionsQuota = "sessions on one seat"
 )
 
 // afterBlock is the next step for a user who is blocked.
@@ -70,9 +70,9 @@ func (def definition) forQuota(r *fsmpb.Refusal) definition {
 	code := Code(r.Code)
 	what := Fact(r, "what").GetText()
 	switch {
-	case code == CustomerLimitReached && what == AccountsShared:
+	case code == CustomerLimitReached && what == AccountsQuota:
 		def.Next = "Delete blocked users that you no longer need, shorten the list, or ask the vendor for more users."
-	case code == CustomerLimitReached && what == SessionsShared:
+	case code == CustomerLimitReached && what == SessionsQuota:
 		def.Next = "Close some of the programs that share this seat."
 	case code == QueueFull && Fact(r, "of") != nil:
 		def.Detail = "No seat is free for product {product} in pool {pool}, and your company's queues are full " +

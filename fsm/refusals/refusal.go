@@ -33,8 +33,8 @@ const (
 	SeeHolders
 	// Queues lets the request wait in the queue (rule Q1).
 	Queues
-	// Weighed means that the denial counts in units if the product costs units (rule U2).
-	Weighed
+	// CountsUnits means that the denial counts in units if the product costs units (rule U2).
+	CountsUnits
 
 	// The remaining classes rank the pools' denials when licet chooses the pool (rule K8). A code has at most one
 	// of them. If it has none, the caller could avoid the denial by changing the request.

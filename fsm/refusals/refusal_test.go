@@ -28,8 +28,8 @@ func TestClassesThatDecide(t *testing.T) {
 		SeatsReserved,
 	}
 	for class, want := range map[Class][]Code{
-		Queues:  append([]Code{"seat_in_use", "seat_out_of_service", "pool_stale"}, waiting...),
-		Weighed: append([]Code{BorrowLowWater, LimitTooSmall}, waiting...),
+		Queues:      append([]Code{"seat_in_use", "seat_out_of_service", "pool_stale"}, waiting...),
+		CountsUnits: append([]Code{BorrowLowWater, LimitTooSmall}, waiting...),
 		NotNow: append([]Code{
 			BorrowLowWater, "seat_in_use", "seat_out_of_service", "pool_stale",
 		}, waiting...),

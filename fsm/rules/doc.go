@@ -8,7 +8,7 @@
 //		// the new behaviour
 //	}
 //
-// A revision is a number, such as [OfCounts], and [Newest] is the highest one that this build knows. A [Change]
+// A revision is a number, such as [Revision5], and [Newest] is the highest one that this build knows. A [Change]
 // names one difference in behaviour, and its value is the revision that introduced it. Once a revision has been
 // released, a further change needs a new revision.
 //

@@ -3,98 +3,98 @@ package rules
 // Newest is the newest revision of the rules that this build knows. If builds would decide a command
 // differently, they all follow the revision that the cluster has adopted. A mixed cluster therefore
 // reaches the same state on every node, and a rollback works until a newer revision is adopted.
-const Newest = OfEntitlements
+const Newest = Revision7
 
 // The revisions of the rules. Codes in parentheses, such as (Q5), refer to docs/internals/rules.md.
 const (
-	// OfTerms gives each request its own ticket (Q5) and lets a pool move to another contract (P1). It accepts
+	// Revision1 gives each request its own ticket (Q5) and lets a pool move to another contract (P1). It accepts
 	// full contracts and limited vendor keys (C1, C2), and records monthly peaks for billing.
-	OfTerms = 1
-	// OfApplications records user counts that an instance reports above its allocation (I5), and adds permanent
+	Revision1 = 1
+	// Revision2 records user counts that an instance reports above its allocation (I5), and adds permanent
 	// ids to lists of named users (A3). It sends notifications about excess users, and about a contract's grace
 	// period and end (A6).
-	OfApplications = 2
-	// OfPrivacy records who created a token, remembers revoked tokens (R1) and audits reads (R2). It keeps webhook
+	Revision2 = 2
+	// Revision3 records who created a token, remembers revoked tokens (R1) and audits reads (R2). It keeps webhook
 	// URLs out of the audit trail, allows longer lists of named users, and tracks which usage rows were dropped.
-	OfPrivacy = 3
-	// OfYears adds pools with several contracts (U1), units (U2), moving seats between pools (P10), overtaking in
+	Revision3 = 3
+	// Revision4 adds pools with several contracts (U1), units (U2), moving seats between pools (P10), overtaking in
 	// the queue (Q6), tokens for people (R1), and the changes below that have this value.
-	OfYears = 4
-	// OfCounts adds the command Recount (D6), and the changes below that have this value.
-	OfCounts = 5
-	// OfActivation adds the changes below that have this value.
-	OfActivation = 6
-	// OfEntitlements adds the changes below that have this value.
-	OfEntitlements = 7
+	Revision4 = 4
+	// Revision5 adds the command Recount (D6), and the changes below that have this value.
+	Revision5 = 5
+	// Revision6 adds the changes below that have this value.
+	Revision6 = 6
+	// Revision7 adds the changes below that have this value.
+	Revision7 = 7
 )
 
 // Change names one decision that a revision has changed. Its value is that revision.
 type Change uint32
 
-// These changes came with the revision OfYears.
+// These changes came with Revision4.
 const (
 	// PoolChangesCheckAllTickets checks every ticket of a pool again when the pool or its contract changes.
-	PoolChangesCheckAllTickets Change = OfYears
+	PoolChangesCheckAllTickets Change = Revision4
 	// IdsTellPeopleApart treats a permanent id as one person, who is one named user even if their name changes
 	// (A3).
-	IdsTellPeopleApart Change = OfYears
+	IdsTellPeopleApart Change = Revision4
 	// ReturningPeopleWait records when a named user got their license, and makes a user who returns wait behind
 	// the users who are already waiting (A3, A9).
-	ReturningPeopleWait Change = OfYears
+	ReturningPeopleWait Change = Revision4
 	// VendorsAreMany lets a cluster have any number of vendors, or none, and pools of shared resources (V1 to V5).
-	VendorsAreMany Change = OfYears
+	VendorsAreMany Change = Revision4
 	// BackupsKeepTheClock stops a restored backup from moving the clock ahead. A contract also keeps its previous
 	// revision, in case the clock is set back (D5).
-	BackupsKeepTheClock Change = OfYears
+	BackupsKeepTheClock Change = Revision4
 	// BackupsBringRevokedContracts restores a contract whose vendor key is revoked in the backup, but not in the
 	// running cluster (C2).
-	BackupsBringRevokedContracts Change = OfYears
+	BackupsBringRevokedContracts Change = Revision4
 	// OutcomesOutlastOutages remembers the outcomes of requests across a clock jump or an outage (E1).
-	OutcomesOutlastOutages Change = OfYears
+	OutcomesOutlastOutages Change = Revision4
 	// LicetChoosesPools lets a checkout name no pool, so that licet chooses one (K8, Q7).
-	LicetChoosesPools Change = OfYears
+	LicetChoosesPools Change = Revision4
 	// EmptyPoolsSayWhy adds the reason to the denial of a pool that can grant no seats at all (P9).
-	EmptyPoolsSayWhy Change = OfYears
+	EmptyPoolsSayWhy Change = Revision4
 	// PoolsKnowWhoAsks matches login names with e-mail addresses, and records where a request came from. New pools
 	// ignore the groups that clients send (W1, W2).
-	PoolsKnowWhoAsks Change = OfYears
+	PoolsKnowWhoAsks Change = Revision4
 	// MachinesHaveOneSpelling treats all spellings of a host's name as the same host (N1).
-	MachinesHaveOneSpelling Change = OfYears
+	MachinesHaveOneSpelling Change = Revision4
 	// LeasesKeepTheirOrigin stores in each lease its groups, its cost centre and the time of its holder's last
 	// contact.
-	LeasesKeepTheirOrigin Change = OfYears
-	// LeasesRideOutCuts gives leases home nodes, which keep them alive through a network partition. If somebody
+	LeasesKeepTheirOrigin Change = Revision4
+	// LeasesSurvivePartitions gives leases home nodes, which keep them alive through a network partition. If somebody
 	// checks in a lease without its handle, the home nodes must learn of it (S1 to S5).
-	LeasesRideOutCuts Change = OfYears
+	LeasesSurvivePartitions Change = Revision4
 	// IdleSeatsGoBack lets a renewal report how long its program has been idle, so that the seat can be reclaimed
 	// (L1).
-	IdleSeatsGoBack Change = OfYears
+	IdleSeatsGoBack Change = Revision4
 	// MetersHaveDetails records seat hours, early returns and the peak numbers of named users.
-	MetersHaveDetails Change = OfYears
+	MetersHaveDetails Change = Revision4
 	// ContractsHaveTerms enforces the vendor's terms for borrowing seats and converting projects (C7, C8).
-	ContractsHaveTerms Change = OfYears
+	ContractsHaveTerms Change = Revision4
 	// RenewalsSurviveRevisions keeps a contract's revision that has yet to start when a later revision is loaded
 	// (C3).
-	RenewalsSurviveRevisions Change = OfYears
+	RenewalsSurviveRevisions Change = Revision4
 	// KeysKeepEndorsements keeps the key rotation records that add a vendor key, even those that a revoked key
 	// signed (C9).
-	KeysKeepEndorsements Change = OfYears
-	// TicketsJoinHoldings lets waiting tickets join a shared seat as soon as it is checked out (H3).
-	TicketsJoinHoldings Change = OfYears
+	KeysKeepEndorsements Change = Revision4
+	// TicketsJoinSharedSeats lets waiting tickets join a shared seat as soon as it is checked out (H3).
+	TicketsJoinSharedSeats Change = Revision4
 	// HoldersLearnWhy tells a holder why its lease was revoked (K6).
-	HoldersLearnWhy Change = OfYears
+	HoldersLearnWhy Change = Revision4
 	// ReplacementsNameRevisions lets every command that replaces an object name the revision that it expects (E4).
-	ReplacementsNameRevisions Change = OfYears
+	ReplacementsNameRevisions Change = Revision4
 	// ForgettingErasesWords erases further words together with a person's name, and more spellings of the name
 	// (R4).
-	ForgettingErasesWords Change = OfYears
+	ForgettingErasesWords Change = Revision4
 	// OutcomesTellMore records in outcomes what happened to seats, who signed in, and what a change replaced (R2).
-	OutcomesTellMore Change = OfYears
+	OutcomesTellMore Change = Revision4
 	// HistoryIsPacked lets nodes compact and compress the audit trail, and store each day's usage beside it.
-	HistoryIsPacked Change = OfYears
+	HistoryIsPacked Change = Revision4
 	// NoticesSayMore names the product in the notification about a license request, and warns of expiring
 	// certificates.
-	NoticesSayMore Change = OfYears
+	NoticesSayMore Change = Revision4
 )
 
 // These changes correct counts that earlier revisions got wrong. Commands were decided by the wrong counts, so
@@ -102,205 +102,205 @@ const (
 const (
 	// StockRecountsLimits counts the seats in use towards a new limit, even in a pool with several contracts or
 	// with units (W3).
-	StockRecountsLimits Change = OfCounts
+	StockRecountsLimits Change = Revision5
 	// EndingFollowsWithdrawals checks whether an ended pool still needs cleaning up each time that one of its
 	// leases is withdrawn or removed (S4).
-	EndingFollowsWithdrawals Change = OfCounts
+	EndingFollowsWithdrawals Change = Revision5
 	// MetersFollowContracts measures overdraft against what a contract granted at the time, even while use is
 	// below the month's peak. It also keeps counting the named users of an area that a revision has dropped (C4).
-	MetersFollowContracts Change = OfCounts
+	MetersFollowContracts Change = Revision5
 )
 
 // These changes mostly settle cases in which several rules about seats interact.
 const (
 	// SeatsMoveAsRequests moves a lease only to a contract that would grant its request, and charges that
 	// contract's cost (U1).
-	SeatsMoveAsRequests Change = OfCounts
+	SeatsMoveAsRequests Change = Revision5
 	// SessionsFitTheirSeats lets a session share a seat only if the seat's contract would grant the session's
 	// request (H1).
-	SessionsFitTheirSeats Change = OfCounts
+	SessionsFitTheirSeats Change = Revision5
 	// LoginIsThePerson treats a login name and its e-mail address as one user for seats, lingering and the queue
 	// limit (W1).
-	LoginIsThePerson Change = OfCounts
+	LoginIsThePerson Change = Revision5
 	// AllCostsAreWeighed tries purchased seats, whatever they cost in units, before overdraft. Limits count a seat
 	// at its cost in the contract that it is charged to (U2, W3).
-	AllCostsAreWeighed Change = OfCounts
+	AllCostsAreWeighed Change = Revision5
 	// RidingSeatsBlockNothing reserves no room in other contracts for an ended contract's seats that can't move,
 	// because they are waiting for their home nodes (S4).
-	RidingSeatsBlockNothing Change = OfCounts
-	// SharedSeatsAwaitAnchors keeps a shared seat taken until the home nodes of its sessions know that the
+	RidingSeatsBlockNothing Change = Revision5
+	// SharedSeatsAwaitHomeNodes keeps a shared seat taken until the home nodes of its sessions know that the
 	// contract has ended (S4).
-	SharedSeatsAwaitAnchors Change = OfCounts
-	// AnchorsKnowSites records whether a lease's home node is at a different site from its holder (S6).
-	AnchorsKnowSites Change = OfCounts
+	SharedSeatsAwaitHomeNodes Change = Revision5
+	// HomeNodesKnowSites records whether a lease's home node is at a different site from its holder (S6).
+	HomeNodesKnowSites Change = Revision5
 	// ExcessIsShared handles a reduced pool that still uses more than its allocation: the excess is taken from the
 	// seats of the shared pools (P1).
-	ExcessIsShared Change = OfCounts
+	ExcessIsShared Change = Revision5
 	// ProofsGetBoundSeats grants a program that asks for a proof only seats for which a proof exists (C6).
-	ProofsGetBoundSeats Change = OfCounts
+	ProofsGetBoundSeats Change = Revision5
 	// QueuesAreServedLast serves the queues once, at the end of a command. A ticket blocks later requests only
 	// from the contracts that it could use itself, and takes its user's lingering seat (Q1, Q2).
-	QueuesAreServedLast Change = OfCounts
+	QueuesAreServedLast Change = Revision5
 	// ConversionsTellUnits records the conversion of a project in units, if its tokens cost units (R2).
-	ConversionsTellUnits Change = OfCounts
+	ConversionsTellUnits Change = Revision5
 	// ChangesAddUp means that the seat changes in the outcomes add up to the seats in use (R2).
 	ChangesAddUp = ConversionsTellUnits
 	// TicketsSayWhy records what a new ticket is waiting for (R2).
-	TicketsSayWhy Change = OfCounts
-	// TicketsHaveHeadStarts orders the queue by arrival time minus priority (Q8).
-	TicketsHaveHeadStarts Change = OfCounts
+	TicketsSayWhy Change = Revision5
+	// TicketsHavePriorities orders the queue by arrival time minus priority (Q8).
+	TicketsHavePriorities Change = Revision5
 	// CheckoutsReplaceLeases lets a checkout replace a lease of the same user (K9).
-	CheckoutsReplaceLeases Change = OfCounts
+	CheckoutsReplaceLeases Change = Revision5
 	// BorrowsGetLastingSeats borrows seats preferably from the pool and the contracts that last for the whole
 	// period (K4).
-	BorrowsGetLastingSeats Change = OfCounts
+	BorrowsGetLastingSeats Change = Revision5
 	// BorrowsLastAsAllowed treats a request for the maximum number of days as one for as many days as are allowed.
 	// A borrowed seat also ends with its trial if that trial has yet to begin (K4).
-	BorrowsLastAsAllowed Change = OfCounts
+	BorrowsLastAsAllowed Change = Revision5
 	// PoolsDrainByAge ends the leases of an ended pool oldest first. The earlier order needed an index by user,
 	// which slowed down every checkout.
-	PoolsDrainByAge Change = OfCounts
+	PoolsDrainByAge Change = Revision5
 	// ScopesHaveWildcards lets a client token cover all pools, or all pools of one vendor (R1).
-	ScopesHaveWildcards Change = OfCounts
+	ScopesHaveWildcards Change = Revision5
 	// DormancyNeedsLogins applies an instance's standing rule for dormant users only after the instance has
 	// reported a login (A9).
-	DormancyNeedsLogins Change = OfCounts
+	DormancyNeedsLogins Change = Revision5
 )
 
 // These changes keep two jobs from having the same shared resource.
 const (
 	// OwnSeatsHaveNames lets a resource pool list its seats, and lets a request name a seat and its job. A
 	// lingering seat keeps its number, and a pool withdraws the offers for which it no longer has a seat (V6, V7).
-	OwnSeatsHaveNames Change = OfCounts
+	OwnSeatsHaveNames Change = Revision5
 	// OwnSeatsAwaitHolders keeps shared resources taken after the cluster has ended their lease, until the job has
 	// stopped (V8).
-	OwnSeatsAwaitHolders Change = OfCounts
+	OwnSeatsAwaitHolders Change = Revision5
 )
 
 // CustomersAreApart gives each hosted customer their own names, groups and tokens, and quotas of the cluster's
 // limits (M1 to M6).
-const CustomersAreApart Change = OfCounts
+const CustomersAreApart Change = Revision5
 
 // These changes keep a borrowed seat from being duplicated or lost.
 const (
 	// BorrowsCountUntilTheyEnd keeps counting a borrowed seat after its pool or contract has ended. A newly
 	// borrowed seat expires before its contract would have too few seats (K10).
-	BorrowsCountUntilTheyEnd Change = OfActivation
+	BorrowsCountUntilTheyEnd Change = Revision6
 	// BorrowsHaveLocks lets a borrowed seat be locked to a host's fingerprint, and be moved to another host (K11
 	// to K13).
-	BorrowsHaveLocks Change = OfActivation
+	BorrowsHaveLocks Change = Revision6
 	// HoldersLearnOfTheEnd tells a holder that its lease has ended with its pool or contract (C5).
-	HoldersLearnOfTheEnd Change = OfActivation
+	HoldersLearnOfTheEnd Change = Revision6
 	// ReplacementsCrossPools frees a replaced lease's seats for a checkout in another pool (K9).
-	ReplacementsCrossPools Change = OfActivation
+	ReplacementsCrossPools Change = Revision6
 )
 
 // These changes give every ticket its turn.
 const (
 	// TicketsKeepTheirRoom reserves room for a waiting ticket in the limits that apply to it. If the ticket waits
 	// for a particular shared resource, it also reserves room in the pool (Q1, V6, W3).
-	TicketsKeepTheirRoom Change = OfActivation
+	TicketsKeepTheirRoom Change = Revision6
 	// LingeringYieldsToOldTickets frees a checked-in seat without lingering if the first ticket has waited for a
 	// long time (K3, Q9).
-	LingeringYieldsToOldTickets Change = OfActivation
+	LingeringYieldsToOldTickets Change = Revision6
 	// ReservationsGiveWay grants a request within its reservation even if that leaves too few seats for the other
 	// reservations (P7).
-	ReservationsGiveWay Change = OfActivation
+	ReservationsGiveWay Change = Revision6
 	// FaultsStayWithNames stops a new shared resource from being out of service just because the previous resource
 	// with its number was (V7).
-	FaultsStayWithNames Change = OfActivation
+	FaultsStayWithNames Change = Revision6
 	// NewTermsCheckAllInvitations withdraws every offer to join a shared seat that a ticket can no longer join,
 	// after a contract or pool has changed who shares a seat (H3).
-	NewTermsCheckAllInvitations Change = OfActivation
+	NewTermsCheckAllInvitations Change = Revision6
 )
 
 // OvertakenInvitationsEnd withdraws the offer of the last place on a shared seat when a ticket ahead of it gets that
 // place. Both had an offer before, and only one could claim it (H3).
-const OvertakenInvitationsEnd Change = OfEntitlements
+const OvertakenInvitationsEnd Change = Revision7
 
-// ForceOverridesAnchors lets a forced revocation free shared resources without waiting for the lease's home
+// ForceOverridesHomeNodes lets a forced revocation free shared resources without waiting for the lease's home
 // nodes (S4, V8).
-const ForceOverridesAnchors Change = OfActivation
+const ForceOverridesHomeNodes Change = Revision6
 
 // GroupsHaveDirectoryNames allows spaces and accents in the names of groups, and ignores their case (W2).
-const GroupsHaveDirectoryNames Change = OfActivation
+const GroupsHaveDirectoryNames Change = Revision6
 
 // ObservationsSayMore lets an observation include the server's log, queue and expiry dates, and ignore features.
 // It also sends notifications about monitored servers, and leaves their pools out when licet chooses a pool (K8,
 // O3, O8 to O10).
-const ObservationsSayMore Change = OfActivation
+const ObservationsSayMore Change = Revision6
 
 // These changes correct the counts of monitored pools.
 const (
 	// OldLinesFillNoNewJobs keeps a status line that outlasts its job from being matched with the next job (O3).
-	OldLinesFillNoNewJobs Change = OfEntitlements
+	OldLinesFillNoNewJobs Change = Revision7
 	// LoggedSessionsShareSeats counts a user's sessions on one host once, unless the server counts each (O8).
-	LoggedSessionsShareSeats Change = OfEntitlements
+	LoggedSessionsShareSeats Change = Revision7
 )
 
 // CustomersHaveRecords gives each hosted customer a name, a contact address and a state, and lets a token be
 // limited to a shop's tasks (M1, M8 to M10).
-const CustomersHaveRecords Change = OfActivation
+const CustomersHaveRecords Change = Revision6
 
 // RestoresKeepTokens keeps a cluster's tokens when its own backup is restored, even if its operators use only the token
 // in the nodes' configuration (R1).
-const RestoresKeepTokens Change = OfActivation
+const RestoresKeepTokens Change = Revision6
 
 // PurchasesTakeOver prefers purchased seats to those of a trial, and moves running programs to them (U3).
-const PurchasesTakeOver Change = OfActivation
+const PurchasesTakeOver Change = Revision6
 
 // These changes let a customer use exactly what their current contracts grant.
 const (
 	// PoolsFollowContracts derives a following pool from its contracts, and gives the seats of an order their pools
 	// in the command that loads its contract (M11, P11).
-	PoolsFollowContracts Change = OfEntitlements
+	PoolsFollowContracts Change = Revision7
 	// InstancesFollowContracts adds up the named users of an application's contracts, and enforces that sum (C4, I1).
-	InstancesFollowContracts Change = OfEntitlements
+	InstancesFollowContracts Change = Revision7
 	// RevisionsMayArriveLate accepts a revision that a higher one has overtaken, unless it would undo a reduction (C3).
-	RevisionsMayArriveLate Change = OfEntitlements
+	RevisionsMayArriveLate Change = Revision7
 	// RestoresKeepContracts keeps the contracts that were loaded after a restored backup was taken (C3).
-	RestoresKeepContracts Change = OfEntitlements
+	RestoresKeepContracts Change = Revision7
 	// BorrowsSurviveReductions lets as many borrowed seats be extended as a reduced contract still grants (C4).
-	BorrowsSurviveReductions Change = OfEntitlements
+	BorrowsSurviveReductions Change = Revision7
 	// HandlesOutlastSignIns gives the seats of a company sign-in a handle that is enough to keep them (K6).
-	HandlesOutlastSignIns Change = OfEntitlements
+	HandlesOutlastSignIns Change = Revision7
 	// LoginsUseUserInfo gives `licet login` a token of the cluster's own, if the ID token lacks claims.
-	LoginsUseUserInfo Change = OfEntitlements
+	LoginsUseUserInfo Change = Revision7
 	// MovesNameMachines lets a move say which machine gives up its seat (K13).
-	MovesNameMachines Change = OfEntitlements
+	MovesNameMachines Change = Revision7
 	// LoginsShareBorrows lets all logins of a machine use its borrow, if the contract counts machines (K11).
-	LoginsShareBorrows Change = OfEntitlements
+	LoginsShareBorrows Change = Revision7
 	// BorrowsSurviveRestores records the early ends of borrows, and adds the command ConfirmBorrow (K15).
-	BorrowsSurviveRestores Change = OfEntitlements
+	BorrowsSurviveRestores Change = Revision7
 	// PoolsChangeTogether adds the command PutPools (P12).
-	PoolsChangeTogether Change = OfEntitlements
+	PoolsChangeTogether Change = Revision7
 	// SuspensionsHaveTimes ignores a suspension or resumption that a later one has overtaken (M8).
-	SuspensionsHaveTimes Change = OfEntitlements
+	SuspensionsHaveTimes Change = Revision7
 )
 
 // These changes keep the named users of an instance right.
 const (
 	// ProvidersAssignAreas records where SCIM has enabled a user, and gives free licenses to such users (A10, A11).
-	ProvidersAssignAreas Change = OfEntitlements
+	ProvidersAssignAreas Change = Revision7
 	// ReportsNameSenders counts the highest report among the copies of an application (I13).
-	ReportsNameSenders Change = OfEntitlements
+	ReportsNameSenders Change = Revision7
 	// KeysCanBeReplaced adds the command ReplaceLicenseKey, and keeps a restore from lowering a key's revision (I14).
-	KeysCanBeReplaced Change = OfEntitlements
+	KeysCanBeReplaced Change = Revision7
 )
 
 // DenialsAreListed keeps a list of recent denials, and sends notifications about shortages of seats (K16, K17).
-const DenialsAreListed Change = OfEntitlements
+const DenialsAreListed Change = Revision7
 
 // HoldersLearnOfRestores distinguishes a lease that was lost in a restore or a recovery from a lease that has ended,
 // and keeps a backup from bringing ended leases back. The holder of a lost lease can ask for the same shared resources
 // again (K14).
-const HoldersLearnOfRestores Change = OfEntitlements
+const HoldersLearnOfRestores Change = Revision7
 
 // SitesKeepStandbySeats adds the pool setting standby, and the commands KeepStandby and ReportOutage (S8 to S10).
-const SitesKeepStandbySeats Change = OfEntitlements
+const SitesKeepStandbySeats Change = Revision7
 
 // LeaversLoseReservations frees the reservations of a person whose name is erased (R4).
-const LeaversLoseReservations Change = OfEntitlements
+const LeaversLoseReservations Change = Revision7
 
 // In reports whether a revision of the rules includes the change.
 func (c Change) In(revision uint32) bool { return revision >= uint32(c) }

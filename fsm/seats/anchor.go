@@ -147,7 +147,7 @@ func (s *State) dropAnchors(l *Lease, drops func(*fsmpb.Anchor) bool) *Lease {
 // updated lease (rule S4). A vendor's seats keep their anchors: freeing those seats needs an operator's rights, and
 // must appear in the signed usage report (rule S5).
 func (s *State) overrideAnchors(l *Lease) *Lease {
-	if l.Anchorage == nil || !s.Follows(rules.ForceOverridesAnchors) {
+	if l.Anchorage == nil || !s.Follows(rules.ForceOverridesHomeNodes) {
 		return l
 	}
 	if !contracts.IsOwn(s.PoolByID(l.PoolID).Contract) {

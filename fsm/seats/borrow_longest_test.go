@@ -52,7 +52,7 @@ func TestLongestBorrow(t *testing.T) {
 // D1: the logs of earlier releases replay as they were decided.
 func TestLongestBorrowUnderEarlierRules(t *testing.T) {
 	m := TwoPurchases(t, Unchanged)
-	m.SetRules(rules.OfYears)
+	m.SetRules(rules.Revision4)
 	m.MustFail(refusals.BorrowTooLong, longestBorrow("ann", 1))
 }
 

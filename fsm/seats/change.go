@@ -202,7 +202,7 @@ func (s *State) recordRequest(ask *fsmpb.Checkout) {
 }
 
 // SeatChanges returns what one command, or one item of a bulk command, did to leases, offers and tickets,
-// in order. Revisions before rules.OfYears recorded nothing of this. The changes must not be modified.
+// in order. Revisions before rules.Revision4 recorded nothing of this. The changes must not be modified.
 func SeatChanges(o *fsmpb.Outcome) []*fsmpb.SeatChange {
 	for i, c := range o.GetSeatChanges() {
 		if c.Pool != "" {

@@ -47,7 +47,7 @@ func TestLastHeardAcrossAnUpgrade(t *testing.T) {
 	r.Take("p", 1, 1)
 	r.Now = r.Now.Add(time.Minute)
 	renewed := r.Now.UnixMilli()
-	for i, revision := range []uint32{rules.OfPrivacy, rules.Newest} {
+	for i, revision := range []uint32{rules.Revision3, rules.Newest} {
 		m := store.Edit(r.State.Meta)
 		m.Rules = revision
 		r.State.SetMetaAndRules(m)
@@ -115,7 +115,7 @@ func TestSeatChangesAreBounded(t *testing.T) {
 
 // A7: the notice about a request for a product names the product.
 func TestNoticeNamesTheRequestedProduct(t *testing.T) {
-	for revision, want := range map[uint32]string{rules.OfPrivacy: "", rules.Newest: "f"} {
+	for revision, want := range map[uint32]string{rules.Revision3: "", rules.Newest: "f"} {
 		r := SmallReplica(t)
 		m := store.Edit(r.State.Meta)
 		m.Rules = revision

@@ -121,7 +121,7 @@ func (r *Request) restateInUnits(refusal *fsmpb.Refusal) *fsmpb.Refusal {
 		return refusal
 	case code == refusals.CountAboveLimit:
 		// This denial stays in seats, and only gains the cost.
-	case code.Is(refusals.Weighed):
+	case code.Is(refusals.CountsUnits):
 		units := int64(r.Ask.Count * cost) //nolint:gosec // G115: at most 10^18
 		refusals.Fact(refusal, "asked").Value = &fsmpb.Fact_Number{Number: units}
 	default:

@@ -284,7 +284,7 @@ func TestTogetherLingerServesOwnTicket(t *testing.T) {
 // Q2: the new rules serve the tickets that the former ones left waiting.
 func TestTogetherAdoptionServesTheQueue(t *testing.T) {
 	m := NewPurchases(t, Sale{Quantity: 1})
-	m.SetRules(rules.OfYears)
+	m.SetRules(rules.Revision4)
 	m.Open(&fsmpb.Pool{Size: 1, Linger: 600}, "a")
 	m.WantLease("ann", nil)
 	wantTicket(m, "ann", new(fsmpb.Checkout))

@@ -527,7 +527,7 @@ func (r *Request) checkSessions() *fsmpb.Refusal {
 	if slices.ContainsFunc(r.replaced, makesWay) || !r.Tables.QuotasApplyTo(r.contract.Customer(), roles.Scope{}) {
 		return nil
 	}
-	return refusals.New(refusals.CustomerLimitReached, "what", refusals.SessionsShared,
+	return refusals.New(refusals.CustomerLimitReached, "what", refusals.SessionsQuota,
 		"asked", r.holding.Connections+1, "max", uint64(contracts.CustomerSessions))
 }
 

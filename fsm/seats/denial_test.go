@@ -149,10 +149,10 @@ func TestListOfDenialsIsBounded(t *testing.T) {
 // D1: older nodes must reach the same state, until somebody subscribes to denials.
 func TestEarlierRulesListNoDenials(t *testing.T) {
 	r := CustomersReplica(t, "a")
-	r.SetRules(rules.OfActivation)
+	r.SetRules(rules.Revision6)
 	r.Must(askFor("a", "owner"))
 	deny(r, "a", "ann")
 	Equal(t, "rows", r.State.DenialTable.Len()+r.State.ShortageTable.Len(), 0)
 	r.Must(WebhookBody("chat", "https://a.example.com/x", notices.SeatsDenied))
-	Equal(t, "rules", r.State.Meta.Rules, rules.OfEntitlements)
+	Equal(t, "rules", r.State.Meta.Rules, rules.Revision7)
 }

@@ -127,7 +127,7 @@ func TestRecoveriesForgetLeases(t *testing.T) {
 	wantCause(r, lost, 2, "")
 
 	old := NewReplica(t)
-	old.SetRules(rules.OfActivation)
+	old.SetRules(rules.Revision6)
 	old.State.PrepareRecovery(old.Now.UnixMilli())
 	wantCause(old, 1, 1, "")
 }

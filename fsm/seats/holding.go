@@ -314,7 +314,7 @@ func (s *State) connect(r *Request, held SeatCount) *Lease {
 	}
 	// A session that takes no seat can still move its holding into or out of a limit (rule W3).
 	affectsTickets := r.holding == nil || r.holdingRef.sessions != 0 || len(r.pool.Limits) > 0
-	if s.Follows(rules.TicketsJoinHoldings) && affectsTickets {
+	if s.Follows(rules.TicketsJoinSharedSeats) && affectsTickets {
 		s.markHolding(r.pool, r.Ask)
 		s.WakePool(r.pool)
 	}

@@ -59,7 +59,7 @@ func (s *State) updateInvitations(p *Pool, ask *fsmpb.Checkout) { s.inviteInOrde
 // inviteInOrder implements updateInvitations. Invited tickets normally come first, so it stops at the first ticket for
 // which there is no room, unless readAll is set.
 func (s *State) inviteInOrder(p *Pool, ask *fsmpb.Checkout, readAll bool) {
-	if !s.Follows(rules.TicketsJoinHoldings) || !s.HasTickets(p) || !p.Active || s.PoolHasEnded(p) {
+	if !s.Follows(rules.TicketsJoinSharedSeats) || !s.HasTickets(p) || !p.Active || s.PoolHasEnded(p) {
 		return
 	}
 	if ref := s.holdingRefOf(p, ask); ref.key != "" {
@@ -127,7 +127,7 @@ func (s *State) markHoldingOf(p *Pool, l *Lease, freed uint64) {
 
 // updatePoolInvitations brings a pool's invitations up to date after a change of the pool or its contract.
 func (s *State) updatePoolInvitations(p *Pool) {
-	if !s.Follows(rules.TicketsJoinHoldings) || s.HoldingTable.Len() == 0 {
+	if !s.Follows(rules.TicketsJoinSharedSeats) || s.HoldingTable.Len() == 0 {
 		return
 	}
 	seen := map[string]bool{}

@@ -35,7 +35,7 @@ type Lease struct {
 	Borrow, Lingering bool
 	Renewals          uint64
 	// HeardMs is the wall time of the last renewal, or of the check-in if the lease lingers. It is 0
-	// if there was neither since the revision rules.OfYears.
+	// if there was neither since rules.Revision4.
 	HeardMs int64
 	// Details is nil if the checkout had no cost centre, job, groups or address that matters, and the
 	// seats have no numbers.

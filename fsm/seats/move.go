@@ -29,7 +29,7 @@ type occupant struct {
 // isMovable reports whether an occupant may continue under another contract that has room for it. Borrows,
 // lingering leases and withdrawn leases may not.
 func (t *Tables) isMovable(occ occupant) bool {
-	if occ.holding != nil && t.Follows(rules.SharedSeatsAwaitAnchors) {
+	if occ.holding != nil && t.Follows(rules.SharedSeatsAwaitHomeNodes) {
 		return slices.ContainsFunc(t.leasesOf(occ), func(l *Lease) bool { return !l.Withdrawn() })
 	}
 	if occ.lease == nil {
@@ -375,7 +375,7 @@ func (s *State) leaveEndedContracts(p *Pool, occ occupant, ended func(*contracts
 		done.Moved++
 	case occ.lease != nil:
 		s.recallLease(p, occ.lease, done)
-	case occ.holding != nil && s.Follows(rules.SharedSeatsAwaitAnchors):
+	case occ.holding != nil && s.Follows(rules.SharedSeatsAwaitHomeNodes):
 		s.recallSessions(p, occ.holding.Key(), done)
 	case occ.holding != nil:
 		s.closeHolding(p, occ, done)
@@ -415,7 +415,7 @@ func (t *Tables) HoldingLapsed(p *Pool, x *Holding) bool {
 // if lapsed is true, and of a running contract otherwise. It does nothing if the key has no such seats. Only the
 // last holding can close, and its contract also decides until when the sessions may run.
 func (s *State) orderHoldings(p *Pool, key string, lapsed bool) {
-	if key == "" || len(p.MoreContracts) == 0 || !s.Follows(rules.SharedSeatsAwaitAnchors) {
+	if key == "" || len(p.MoreContracts) == 0 || !s.Follows(rules.SharedSeatsAwaitHomeNodes) {
 		return
 	}
 	all := s.HoldingsOf(key)

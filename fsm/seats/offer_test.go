@@ -188,7 +188,7 @@ func TestSeatsOfASharedPoolAreOffered(t *testing.T) {
 
 // Q1: offers come on top of queue_limit, and a pool change must reach the tickets behind them too.
 func TestPoolChangeReachesTheWholeQueue(t *testing.T) {
-	for revision, left := range map[uint32]int{rules.OfPrivacy: 1, rules.Newest: 0} {
+	for revision, left := range map[uint32]int{rules.Revision3: 1, rules.Newest: 0} {
 		r := NewReplica(t)
 		m := store.Edit(r.State.Meta)
 		m.Rules = revision

@@ -55,7 +55,7 @@ func TestListOfSeatsIsChecked(t *testing.T) {
 
 // V8, D1: a cluster that still has nodes of an earlier version frees a revoked seat at once, as they do.
 func TestRevokedOwnSeatUnderEarlierRules(t *testing.T) {
-	for revision, want := range map[uint32]uint64{rules.OfYears: 0, rules.Newest: 1} {
+	for revision, want := range map[uint32]uint64{rules.Revision4: 0, rules.Newest: 1} {
 		r := NewReplica(t)
 		r.SetRules(revision)
 		r.Must(OwnPoolBody("rigs", 1, true))

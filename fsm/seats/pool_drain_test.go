@@ -12,7 +12,7 @@ import (
 
 // D1: the order in which a pool's leases end is part of the outcome, so earlier rules keep theirs.
 func TestDrainOrder(t *testing.T) {
-	for revision, want := range map[uint32][]uint64{rules.OfYears: {4, 3, 2, 1}, rules.Newest: {1, 2, 3, 4}} {
+	for revision, want := range map[uint32][]uint64{rules.Revision4: {4, 3, 2, 1}, rules.Newest: {1, 2, 3, 4}} {
 		m := TwoPurchases(t, Unchanged)
 		m.SetRules(revision)
 		for i := range 4 {

@@ -202,18 +202,18 @@ func RulesForPool(p *fsmpb.Pool) uint32 {
 	revision := rulesForPoolFields(p)
 	setsFollow := p != nil && p.Follow != nil
 	if setsFollow || slices.ContainsFunc(p.GetProducts(), hasStandby) {
-		return max(revision, rules.OfEntitlements)
+		return max(revision, rules.Revision7)
 	}
 	setsFixed := p != nil && p.Fixed != nil
 	if len(p.GetSeats()) > 0 || setsFixed {
-		return max(revision, rules.OfCounts)
+		return max(revision, rules.Revision5)
 	}
 	hasTerms := func(product *fsmpb.PoolProduct) bool {
 		return product.GetSeat() != "" || max(product.GetIdleAfter(), product.GetSessions()) != 0
 	}
 	if needsRulesOfWho(p) || p.GetIdleAfter() != 0 || len(p.GetMoreContracts()) > 0 ||
 		slices.ContainsFunc(p.GetProducts(), hasTerms) {
-		return max(revision, rules.OfYears)
+		return max(revision, rules.Revision4)
 	}
 	return revision
 }

@@ -174,7 +174,7 @@ func TestListOfContracts(t *testing.T) {
 	m.MustFail(refusals.Invalid, with("a"))
 	m.MustFail(refusals.Invalid, with("other:b"))
 	m.MustFail(refusals.ContractNotFound, with("nobody"))
-	Equal(t, "the rules that it needs", fsm.RulesFor(with("b")), rules.OfYears)
+	Equal(t, "the rules that it needs", fsm.RulesFor(with("b")), rules.Revision4)
 	m.Must(with(more[1:]...))
 	m.Must(BriefCheckout("ann", 5))
 }

@@ -89,7 +89,7 @@ func (s *State) conversionRefusal(r *Request, project *Holding) *fsmpb.Refusal {
 
 // countJoiningTickets counts the waiting tickets that a conversion would serve (rule H3).
 func (t *Tables) countJoiningTickets(r *Request) (n uint64) {
-	if !t.Follows(rules.TicketsJoinHoldings) || r.model != signed.Team {
+	if !t.Follows(rules.TicketsJoinSharedSeats) || r.model != signed.Team {
 		return 0
 	}
 	for ticket := range t.holdingTickets(r.pool, t.holdingRefOf(r.pool, r.Ask), r.Ask.Project) {

@@ -188,7 +188,7 @@ func (q *queueScan) next() (*Ticket, SeatCount, *Pool) {
 	for _, head := range q.heads {
 		queue := head.holdback
 		if queue.pool.Product(head.product) == nil {
-			continue // Before rules.OfYears, a ticket can outlive its product.
+			continue // Before rules.Revision4, a ticket can outlive its product.
 		}
 		ticket, _ := q.tables.TicketTable.Get(head.id)
 		claimant := q.tables.ClaimantOf(queue.pool, ticket.Ask, head.lane)

@@ -207,7 +207,7 @@ func (s *State) pruneUsage() {
 		}
 		row, _ := s.UsageTable.Get(oldest.key)
 		s.dropUsageRow(row)
-		if s.Meta.Rules >= rules.OfPrivacy {
+		if s.Meta.Rules >= rules.Revision3 {
 			s.Counters.UsageFrom = max(s.Counters.UsageFrom, oldest.hour+1)
 		}
 	}

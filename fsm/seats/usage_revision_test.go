@@ -90,7 +90,7 @@ func pages(s *fsm.State, line string) (list [][2]uint64) {
 // C4: a page keeps the products, units and areas that a later revision drops, under any rules. Later
 // pages have them only while they are in use.
 func TestPageKeepsDroppedLines(t *testing.T) {
-	for _, revision := range []uint32{rules.OfYears, rules.Newest} {
+	for _, revision := range []uint32{rules.Revision4, rules.Newest} {
 		b := newBilled(t)
 		b.SetRules(revision)
 		b.Must(InstanceBody("acme", "lyon", Areas(map[string]uint64{"extranet": 2})))
@@ -175,7 +175,7 @@ func TestOverdraftOfItsTime(t *testing.T) {
 
 // P7: overdraft counts below the month's peak too, but logs of revision 4 replay without it.
 func TestOverdraftBelowThePeak(t *testing.T) {
-	for revision, want := range map[uint32]uint64{rules.OfYears: 0, rules.Newest: 2} {
+	for revision, want := range map[uint32]uint64{rules.Revision4: 0, rules.Newest: 2} {
 		b := newBilled(t)
 		b.SetRules(revision)
 		b.Must(CheckInBody(b.take("cad", 5), Holder(1)))

@@ -103,7 +103,7 @@ type Requester struct {
 	// ip and vouchedGroups come from the node. ip is empty if the address is unknown.
 	ip            string
 	vouchedGroups []string
-	// Logins is true if a login can match an e-mail address. It is false before rules.OfYears.
+	// Logins is true if a login can match an e-mail address. It is false before rules.Revision4.
 	Logins bool
 }
 
@@ -311,7 +311,7 @@ func namesOfPool(p *fsmpb.Pool) (n poolNames) {
 	return n
 }
 
-// needsRulesOfWho reports whether a pool has access rules that need rules.OfYears.
+// needsRulesOfWho reports whether a pool has access rules that need rules.Revision4.
 func needsRulesOfWho(p *fsmpb.Pool) bool {
 	if p == nil {
 		return false

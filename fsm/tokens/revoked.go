@@ -34,7 +34,7 @@ func (s *State) RevokeToken(cmd *fsmpb.RevokeToken) (fsmpb.Result, *fsmpb.Refusa
 // the audit trail can still identify them (rule R1).
 func (s *State) DropToken(token *Token) {
 	s.removeToken(token.ID)
-	if s.Meta.Rules < rules.OfPrivacy {
+	if s.Meta.Rules < rules.Revision3 {
 		return
 	}
 	revoked := store.Edit(token)

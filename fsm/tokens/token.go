@@ -47,7 +47,7 @@ type Token struct {
 	// less (rule Q8).
 	MaxHeadStart uint32
 	// Maker is the actor who created the token (rule R1). It is empty for tokens created before
-	// rules.OfPrivacy.
+	// rules.Revision3.
 	Maker string
 	// RevokedMs is when the token was revoked, or 0.
 	RevokedMs int64

@@ -28,12 +28,12 @@ func (x *Forgotten) Message(*store.Encoder) (store.RecordKind, store.Message) {
 // Each forgotten name makes all nodes search their history, and its marks take up space. So the requests of a
 // customer's own administrators have a quota (rules M6, R4).
 const (
-	// CustomerForgets is how many names a customer can have erased within ForgetsWithinMs.
-	CustomerForgets = 100
-	// ForgetsWithinMs is five weeks, which is how long scheduled backups last.
-	ForgetsWithinMs = 35 * base.DayMs
-	// CustomerForgotten is how many of a customer's records the state keeps, in addition to fsm.MaxForgotten.
-	CustomerForgotten = 1000
+	// MaxCustomerErasures is how many names a customer can have erased within ErasureWindowMs.
+	MaxCustomerErasures = 100
+	// ErasureWindowMs is five weeks, which is how long scheduled backups last.
+	ErasureWindowMs = 35 * base.DayMs
+	// MaxCustomerRecords is how many of a customer's records the state keeps, in addition to fsm.MaxForgotten.
+	MaxCustomerRecords = 1000
 	// bytesPerQuotaUnit makes large records count more: each full multiple of this size counts as a further record. A
 	// record can be large, because it lists every pool that the customer has had.
 	bytesPerQuotaUnit = 16 << 10

@@ -60,7 +60,7 @@ func withoutHint(o *fsmpb.Outcome) *fsmpb.Outcome {
 
 // holdsSecretURL reports whether a body contains a webhook's secret URL.
 func (s *State) holdsSecretURL(kind protowire.Number, body []byte) bool {
-	return slices.Contains(addressKinds(), kind) && s.Meta.Rules >= rules.OfPrivacy && base.URLWithPath.Match(body)
+	return slices.Contains(addressKinds(), kind) && s.Meta.Rules >= rules.Revision3 && base.URLWithPath.Match(body)
 }
 
 // AddWrite stores a row whose Chain is already set. The digest uses Chain as the row's hash.

@@ -112,7 +112,7 @@ func TestABurstOfHeartbeatsPushesNothingOut(t *testing.T) {
 
 // Until the rules are adopted, an earlier release must be able to take over the directory.
 func TestNothingIsPackedUnderEarlierRules(t *testing.T) {
-	o, options := audittest.NewOffice(t, rules.OfPrivacy), audittest.PackOptions(t, 64<<10)
+	o, options := audittest.NewOffice(t, rules.Revision3), audittest.PackOptions(t, 64<<10)
 	o.Work(200)
 	o.PackAll(options)
 	for _, name := range audittest.FileNames(t, options.Dir) {
@@ -121,7 +121,7 @@ func TestNothingIsPackedUnderEarlierRules(t *testing.T) {
 			t.Fatalf("%s begins with %.40s, want a plain file of version 1", name, text)
 		}
 	}
-	o.MustApply(&fsmpb.Body{Kind: &fsmpb.Body_AdoptRules{AdoptRules: &fsmpb.AdoptRules{Rules: rules.OfYears}}})
+	o.MustApply(&fsmpb.Body{Kind: &fsmpb.Body_AdoptRules{AdoptRules: &fsmpb.AdoptRules{Rules: rules.Revision4}}})
 	o.Work(130)
 	o.PackAll(options)
 	// Of the later renewals, only one at the end of a file can stay.

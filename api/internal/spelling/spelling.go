@@ -20,7 +20,7 @@ func NormaliseCommand(v *fsm.View, body *fsmpb.Body) {
 		spellRename(v, cmd)
 		return
 	}
-	if v.Rules() < rules.OfApplications {
+	if v.Rules() < rules.Revision2 {
 		// An older version may still take over, and it can't read external ids. Drop them, so that
 		// nightly syncs keep working during an upgrade.
 		accounts := slices.Concat(

@@ -34,9 +34,9 @@ func (m *Members) PreviousVersion() *PreviousVersion { return m.previous.Load() 
 // MissingFeature returns a feature that a command needs and the previous version lacks, or "".
 func (p *PreviousVersion) MissingFeature(c *fsmpb.Command, body *fsmpb.Body) string {
 	name := unknownFeature(body, p.missing)
-	if name == "" && c.ActorName != "" && p.LacksRules(rules.OfYears) {
+	if name == "" && c.ActorName != "" && p.LacksRules(rules.Revision4) {
 		// ActorName is outside the command's body, so it is no feature itself. It needs this revision of the rules.
-		name = rulesName(rules.OfYears)
+		name = rulesName(rules.Revision4)
 	}
 	return strings.TrimPrefix(name, "licet.fsm.v1.")
 }

@@ -111,7 +111,7 @@ func (g *Guard) checkDivergence(servers []raft.Server, results map[string]compar
 	fault := failure.Errorf(failure.NotReady, "The state of node %s has diverged from node %s at index %d.",
 		g.core.Options.ID, differingNode, results[differingNode].index)
 	fault.Advice = divergenceAdvice(g.core.Options.ID)
-	if g.core.View().Rules() == rules.OfYears {
+	if g.core.View().Rules() == rules.Revision4 {
 		// A replaced node would replay the log as this one did, and differ again.
 		fault.Advice = "If you are upgrading from 0.3.0, first force a recount, as docs/upgrade.md describes. " +
 			fault.Advice

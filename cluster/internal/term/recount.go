@@ -24,7 +24,7 @@ func (ld *Leader) fixCounts(term uint64, answers map[string]peers.ProbeResult) {
 	if len(recount.Wrong) == 0 {
 		return
 	}
-	allSupportRecount := view.Rules() >= rules.OfCounts || ld.upgrade.AwaitsRules(view)
+	allSupportRecount := view.Rules() >= rules.Revision5 || ld.upgrade.AwaitsRules(view)
 	if !allSupportRecount {
 		return
 	}

@@ -125,7 +125,7 @@ func (ld *Leader) openTerm(ctx context.Context, term uint64) bool {
 		ld.core.Log.Warn("elected leader, but can't start serving yet; will retry", "term", term, "reason", err)
 		return false
 	}
-	if v := ld.core.View(); v.Rules() < rules.OfCounts && ld.upgrade.AwaitsRules(v) {
+	if v := ld.core.View(); v.Rules() < rules.Revision5 && ld.upgrade.AwaitsRules(v) {
 		// The log of an older version may have left wrong counts. Fix them before the first request.
 		ld.core.Replica.Counts.CheckIfDue(ctx, v)
 		ld.fixCounts(term, answers)

@@ -84,8 +84,8 @@ func (u *Upgrade) findRollbackBlocker(previous *feature.PreviousVersion) (reason
 		return adoptionReason(view.Rules()), view.Clock().WallMs
 	case !previous.Admissions && slices.ContainsFunc(u.core.Members(), hasAdmission):
 		return "a node joined or was replaced", u.core.Clock.Wall().UnixMilli()
-	case previous.LacksRules(rules.OfCounts) && u.core.Options.Certificates.HasFormerAuthority():
-		// Only versions that know rules.OfCounts also support a replaced CA.
+	case previous.LacksRules(rules.Revision5) && u.core.Options.Certificates.HasFormerAuthority():
+		// Only versions that know rules.Revision5 also support a replaced CA.
 		return "`licet cluster revoke-node` replaced the CA, and that version would lock out the clients that " +
 			"trust the old one", u.core.Clock.Wall().UnixMilli()
 	}

@@ -13,7 +13,7 @@ const inRaft = "github.com/hashicorp/raft "
 
 // without takes a named change out of today's rules.
 func without(change string) []edit {
-	return []edit{{"fsm/rules/rules.go", change + " Change = OfCounts", change + " Change = Newest + 1"}}
+	return []edit{{"fsm/rules/rules.go", change + " Change = Revision5", change + " Change = Newest + 1"}}
 }
 
 var mutations = []mutation{

@@ -31,7 +31,7 @@ func TestRowsOfALongFile(t *testing.T) {
 
 // Follow gives each row once, whether the view has it, has forgotten it, or doesn't have it yet.
 func TestFollowJoinsViewAndFiles(t *testing.T) {
-	o, options := audittest.NewOffice(t, rules.OfYears), audittest.PackOptions(t, 1<<20)
+	o, options := audittest.NewOffice(t, rules.Revision4), audittest.PackOptions(t, 1<<20)
 	early := o.Work(300)
 	audittest.WriteView(t, options, early)
 	for o.State.View().WriteCount() > 1 {

@@ -19,7 +19,7 @@ import (
 const Version = FoldingVersion
 
 const (
-	// FirstVersion is the version of exported files, and of a node's files until the cluster adopts rules.OfYears.
+	// FirstVersion is the version of exported files, and of a node's files until the cluster adopts rules.Revision4.
 	FirstVersion = 1
 	// FoldingVersion has the same line format. It says that heartbeats and repeated denials may be dropped ("folded")
 	// from the file, and that older files may be packed. Earlier releases refuse this version, because they would

@@ -448,7 +448,7 @@ func TestDatagramsToNobody(t *testing.T) {
 }
 
 func TestSyslogGetsNoHeartbeats(t *testing.T) {
-	for rules, want := range map[uint32][2]int{rules.OfPrivacy: {300, 300}, rules.Newest: {0, 1}} {
+	for rules, want := range map[uint32][2]int{rules.Revision3: {300, 300}, rules.Newest: {0, 1}} {
 		o, options, r := audittest.NewOffice(t, rules), audittest.PackOptions(
 			t,
 			64<<10,

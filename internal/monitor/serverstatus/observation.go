@@ -99,7 +99,7 @@ func (s Status) Parts(o Options) (parts []apiv1.Observation, skipped []Skipped) 
 func productName(server, feature string) string {
 	const hashLength = 6
 	name := invalidNameChars().ReplaceAllString(feature, "_")
-	bytesLeft := monitoring.MaxWatchedName - len(seats.MonitoredPoolName(server, ""))
+	bytesLeft := monitoring.MaxMonitoredName - len(seats.MonitoredPoolName(server, ""))
 	if len(name) > bytesLeft && bytesLeft > 2*hashLength {
 		hash := hashOf(feature) >> (64 - 4*hashLength) // the first hexadecimal digits
 		return fmt.Sprintf("%s-%0*x", name[:bytesLeft-hashLength-1], hashLength, hash)
@@ -146,9 +146,9 @@ func (s Status) nameFeatures(o Options) (list []namedFeature, skipped []Skipped)
 // name, including itself.
 func (f namedFeature) whySkipped(server string, sameName int) string {
 	switch {
-	case len(seats.MonitoredPoolName(server, f.product)) > monitoring.MaxWatchedName:
+	case len(seats.MonitoredPoolName(server, f.product)) > monitoring.MaxMonitoredName:
 		return fmt.Sprintf("its pool name would be longer than %d characters; use a shorter NAME",
-			monitoring.MaxWatchedName)
+			monitoring.MaxMonitoredName)
 	case signed.CheckName("name", f.product) != nil:
 		return "its name doesn't start with a letter or a digit"
 	case sameName > 1 && (f.product != f.Name || f.Qualified):

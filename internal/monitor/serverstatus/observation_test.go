@@ -13,7 +13,7 @@ import (
 
 func TestNamesOfFeatures(t *testing.T) {
 	var status serverstatus.Status
-	longest := strings.Repeat("x", monitoring.MaxWatchedName-len("cae."))
+	longest := strings.Repeat("x", monitoring.MaxMonitoredName-len("cae."))
 	for _, name := range []string{"map/edit", "a/b", "a_b", "c/d", "c+d", "_e", longest, longest + "y"} {
 		status.Features = append(status.Features, serverstatus.Feature{Name: name, Issued: 1})
 	}

@@ -19,7 +19,7 @@ import (
 // entries.
 func TestALimitIsNoShortage(t *testing.T) {
 	t.Parallel()
-	for _, rules := range []uint32{rules.OfYears, rules.Newest} {
+	for _, rules := range []uint32{rules.Revision4, rules.Newest} {
 		d := &replay.Demand{Span: core.Span{Pool: "lab"}, Within: time.Minute}
 		c, _ := reporttest.NewOfficeWith(t, rules, 1, d.Add)
 		c.PutPool(&fsmpb.Pool{

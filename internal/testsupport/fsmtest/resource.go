@@ -14,7 +14,7 @@ func OwnPoolBody(name string, seats uint64, create bool) *fsmpb.Body {
 		Name: name, Contract: contracts.OwnContract(name), Size: seats, Products: []*fsmpb.PoolProduct{{Name: name}},
 	}
 	return &fsmpb.Body{Kind: &fsmpb.Body_PutPool{PutPool: &fsmpb.PutPool{
-		Pool: p, Create: create, Rules: rules.OfYears,
+		Pool: p, Create: create, Rules: rules.Revision4,
 	}}}
 }
 
