@@ -20,8 +20,8 @@ import (
 	"github.com/licet/licet/cmd/licet/offline/poolfile"
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/display/pooldef"
 	"github.com/licet/licet/internal/humanize"
-	"github.com/licet/licet/internal/input/pooldef"
 )
 
 func applyVerb() *cli.Command {

@@ -15,8 +15,8 @@ import (
 	"github.com/licet/licet/internal/console/ui"
 	"github.com/licet/licet/internal/console/web"
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/display/pooldef"
 	"github.com/licet/licet/internal/humanize"
-	"github.com/licet/licet/internal/input/pooldef"
 )
 
 // poolInputs builds and validates the fields of the forms that create and edit a pool. The fields write into its

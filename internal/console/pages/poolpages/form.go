@@ -13,8 +13,8 @@ import (
 	"github.com/licet/licet/internal/console/ui"
 	"github.com/licet/licet/internal/console/web"
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/display/pooldef"
 	"github.com/licet/licet/internal/humanize"
-	"github.com/licet/licet/internal/input/pooldef"
 )
 
 // CreateForm creates a pool from a contract.
