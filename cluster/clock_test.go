@@ -360,3 +360,15 @@ func TestD2SmallJumpsCostNoLeaseTime(t *testing.T) {
 		}
 	})
 }
+
+func TestVitalsFollowAReloadedClockLimit(t *testing.T) {
+	t.Parallel()
+	virtually(t, func(t *testing.T) {
+		s := sites(t, 1)[0]
+		s.start()
+		s.node.SetMaxClockSkew(7 * time.Second)
+		if got := s.node.Vitals().ClockLimit; got != 7*time.Second {
+			t.Errorf("the clock limit is %v, want 7s", got)
+		}
+	})
+}

@@ -46,7 +46,7 @@ type Vitals struct {
 func (n *Node) Vitals() Vitals {
 	v := Vitals{
 		Leads:           n.core.LeaderTerm.Load() != 0,
-		ClockLimit:      n.core.Options.MaxClockSkew,
+		ClockLimit:      n.core.Clock.Status().Limit,
 		Proposals:       n.writer.WaitingProposals(),
 		Forwards:        n.writer.WaitingForwards(),
 		Reads:           n.reader.Waiting(),

@@ -399,6 +399,11 @@ func TestGroupImport(t *testing.T) {
 	if got.Code != command.ExitOK || !slices.Equal(f.Requests, []string{"PUT /v1/groups/lab", "PUT /v1/groups/staff"}) {
 		t.Errorf("%+v, asked %v", got, f.Requests)
 	}
+	got = run(t, commandtest.EnvironFor(f.Server), "group", "import", file, "-o", "json")
+	var changes []any
+	if err := json.Unmarshal([]byte(got.Out), &changes); err != nil || len(changes) != 2 {
+		t.Errorf("with -o json, the output is %q, want a list of two changes", got.Out)
+	}
 }
 
 const suspendedCustomer = `{"id":"Bolt","name":"Bolt Group","state":"suspended","state_since":"2026-07-01T12:00:00Z",` +

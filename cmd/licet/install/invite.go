@@ -129,7 +129,7 @@ func createJoinCommand(c config.Config, ttl time.Duration, machines uint64) (joi
 	issued, err := certificates.Invite(c.Node.Advertise.String(), expiry)
 	if errors.Is(err, transport.ErrNoAuthorityKey) {
 		err = command.Failf(command.ExitRefused,
-			"Run `licet cluster convert`, or issue the new node's certificate manually; "+
+			"Run `licet cluster convert`, or issue the new node's certificate manually. "+
 				"See docs/upgrade.md and docs/tls.md.",
 			"node %s can't invite other machines, because it does not have the CA key", c.Node.ID)
 	}

@@ -216,7 +216,8 @@ func runIssue(s *command.Session, isClient bool) error {
 	if err != nil {
 		return err
 	}
-	if isClient && slices.ContainsFunc([]string{"role", "site", "instance", "pools", "user"}, s.IsSet) {
+	isSet := func(flag cli.Flag) bool { return s.IsSet(flag.Names()[0]) }
+	if isClient && slices.ContainsFunc(role.Flags(), isSet) {
 		accessRole, scope, err := role.FromFlags(s)
 		if err != nil {
 			return err

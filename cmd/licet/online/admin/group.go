@@ -3,6 +3,7 @@ package admin
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"maps"
 	"slices"
@@ -340,6 +341,9 @@ func groupImport(s *command.Session) error {
 		}
 		all.Meta = answer.Meta
 		all.Value = append(all.Value, answer.Value)
+	}
+	if all.Raw, err = json.Marshal(all.Value); err != nil {
+		return err
 	}
 	return command.PrintAnswer(s, all, func(p *command.Page, list []apiv1.GroupChange) {
 		for _, x := range list {
