@@ -136,7 +136,7 @@ var routes = []route{
 	{path: "/people/{name}/forget", right: roles.MayForget, form: peoplepages.EraseForm},
 	{path: "/cluster/webhooks", right: roles.MayRead, page: clusterpages.WebhooksPage},
 	{path: "/cluster/webhooks/{webhook}/change", right: roles.MayAdminister, form: clusterpages.EditWebhookForm},
-	{path: "/cluster/webhooks/{webhook}/test", right: roles.MayAdminister, form: clusterpages.TestWebhookForm},
+	{path: "/cluster/webhooks/{webhook}/test", right: roles.MayAdminister, form: clusterpages.WebhookTestForm},
 	{path: "/cluster/webhooks/{webhook}/remove", right: roles.MayAdminister, form: clusterpages.RemoveWebhookForm},
 	{path: "/new/webhook", right: roles.MayAdminister, form: clusterpages.AddWebhookForm},
 	{path: "/cluster/keys", right: roles.MayReadVendorKeys, page: clusterpages.KeysPage},

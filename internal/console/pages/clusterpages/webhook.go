@@ -134,8 +134,8 @@ func webhookForm(req *web.Request, form *ui.Form, webhook *apiv1.Webhook, addres
 	return form
 }
 
-// TestWebhookForm sends a test notification.
-func TestWebhookForm(req *web.Request) (*ui.Form, error) {
+// WebhookTestForm sends a test notification.
+func WebhookTestForm(req *web.Request) (*ui.Form, error) {
 	webhook, err := webhookInPath(req)
 	return &ui.Form{
 		Title: "Test webhook " + webhook.Name + "?", Lead: "licet will send a test notification to this webhook.",
