@@ -68,7 +68,10 @@ func TestPermitEnds(t *testing.T) {
 	f.send("PATCH", "/v1/settings", apiv1.SettingsChange{WarnPercent: new(uint64(70))}).want(200)
 	for now, want := range map[time.Time]time.Time{epoch: epoch.AddDate(0, 0, 2), epoch.AddDate(1, 0, 13): epoch.AddDate(1, 0, 14)} {
 		f.node.setNow(now)
-		p, _, err := signed.VerifyPermit(into[apiv1.Permit](f.do(all["getPermit"])).Permit.Document, f.node.view().SigningKeys())
+		p, _, err := signed.VerifyPermit(
+			into[apiv1.Permit](f.do(all["getPermit"])).Permit.Document,
+			f.node.view().SigningKeys(),
+		)
 		if err != nil || !p.Until.Equal(want) {
 			t.Errorf("on %s: %+v, %v", now, p, err)
 		}
@@ -78,7 +81,16 @@ func TestPermitEnds(t *testing.T) {
 // This test tries every route with a license key and a read-only token, from the right instance and
 // from an instance of another contract.
 func TestLicenseKeysAndReadOnlyTokens(t *testing.T) {
-	byKey := []string{"activate", "addReported", "forgetReport", "getInstanceKey", "getPermit", "openRequest", "listRequests", "getRequest"}
+	byKey := []string{
+		"activate",
+		"addReported",
+		"forgetReport",
+		"getInstanceKey",
+		"getPermit",
+		"openRequest",
+		"listRequests",
+		"getRequest",
+	}
 	eachSample(t, func(t *testing.T, f *fixture, op operation, sample request) {
 		id, serial := op.OperationID, 1
 		if op.open() {
@@ -107,9 +119,13 @@ func TestLicenseKeyReachesNoNames(t *testing.T) {
 	}
 	f.do(bearer(all["getPermit"], key[:len(key)-9])).refused(apiv1.CodeUnauthorized)
 	f.putContract("strange", 1, map[string]uint64{"primary": 1})
-	f.send("POST", "/v1/requests", apiv1.LicenseRequestOpening{Contract: "strange", Area: "primary", Seats: 5}).want(201)
+	f.send("POST", "/v1/requests", apiv1.LicenseRequestOpening{Contract: "strange", Area: "primary", Seats: 5}).
+		want(201)
 	list := bearer(request{method: "GET", path: "/v1/requests"}, key)
-	if got := into[apiv1.LicenseRequestList](f.do(list).want(200)).Requests; len(got) != 1 || got[0].Contract != "acme" {
+	if got := into[apiv1.LicenseRequestList](
+		f.do(list).want(200),
+	).Requests; len(got) != 1 ||
+		got[0].Contract != "acme" {
 		t.Errorf("license requests = %+v, want one, for acme", got)
 	}
 	f.do(request{method: "DELETE", path: "/v1/instances/2"}).want(200)
@@ -158,9 +174,14 @@ func TestApplicationsDuringAnUpgrade(t *testing.T) {
 		f.activate(f.keyOf(1), 10).want(200)
 		f.activate(f.keyOf(1), 12).want(want.status)
 		f.create("acme", "portal", 10).want(201)
-		f.do(request{method: "POST", path: "/v1/instances/2/imports", body: "External ID,name,area\n7,ann,primary\n"}).want(200)
+		f.do(request{method: "POST", path: "/v1/instances/2/imports", body: "External ID,name,area\n7,ann,primary\n"}).
+			want(200)
 		list := apiv1.SyncList{Accounts: []apiv1.ListedAccount{{Name: "anna", Area: "primary", ExternalID: "7"}}}
-		if got := into[apiv1.Synced](f.send("POST", "/v1/instances/2/syncs", list).want(200)); len(got.Renamed) != want.renamed {
+		if got := into[apiv1.Synced](
+			f.send("POST", "/v1/instances/2/syncs", list).want(200),
+		); len(
+			got.Renamed,
+		) != want.renamed {
 			t.Errorf("rules %d: %+v", rules, got)
 		}
 		f.get(scimBase + "/Users/" + scimID("ann")).want(200)

@@ -48,7 +48,8 @@ func (c *call) ownsSeatsIn(v *fsm.View, pool string) bool {
 	case p.Scope.Customer != "":
 		return v.CustomerOf(v.ContractOfPool(pool)) == p.Scope.Customer
 	default:
-		return v.MayReach(p, fsm.Reach{Right: roles.MayReadPool, Pool: pool}) || v.KnowsOf(names.Spellings(p.Person), pool)
+		return v.MayReach(p, fsm.Reach{Right: roles.MayReadPool, Pool: pool}) ||
+			v.KnowsOf(names.Spellings(p.Person), pool)
 	}
 }
 
@@ -171,7 +172,11 @@ func (s *service) returnMyLease(c *call) (*response, error) {
 	if err := c.actAsOwner(v, id, 0); err != nil {
 		return nil, err
 	}
-	command := &fsmpb.CheckIn{Lease: id, Holder: v.HandleHash(id, 0), ByPerson: v.Follows(rules.LeasesSurvivePartitions)}
+	command := &fsmpb.CheckIn{
+		Lease:    id,
+		Holder:   v.HandleHash(id, 0),
+		ByPerson: v.Follows(rules.LeasesSurvivePartitions),
+	}
 	return s.endLease(c, &fsmpb.Body{Kind: &fsmpb.Body_CheckIn{CheckIn: command}})
 }
 

@@ -27,7 +27,13 @@ var (
 )
 
 func (f *fixture) contractFor(customer string) {
-	f.putContract(customer, 1, map[string]uint64{"primary": 9}, sampleProducts, func(c *signed.Contract) { c.Customer = customer })
+	f.putContract(
+		customer,
+		1,
+		map[string]uint64{"primary": 9},
+		sampleProducts,
+		func(c *signed.Contract) { c.Customer = customer },
+	)
 }
 
 // employJdoe gives a customer somebody of that name wherever a name can stand, and returns her administrator's token.
@@ -42,7 +48,11 @@ func (f *fixture) employJdoe(customer string) string {
 	}
 	f.contractFor(customer)
 	for _, name := range []string{"OWN", "OWN-old"} {
-		f.pool(fill(`{"name":"` + name + `","contract":"OWN","size":10,"shared":true,"note":"ask JDOE","products":{"cad":{}}}`))
+		f.pool(
+			fill(
+				`{"name":"` + name + `","contract":"OWN","size":10,"shared":true,"note":"ask JDOE","products":{"cad":{}}}`,
+			),
+		)
 	}
 	for _, name := range []string{"kept", "gone"} {
 		path := fmt.Sprint("/v1/instances/", into[apiv1.Instance](f.create(customer, name, 2).want(201)).Serial)
@@ -64,13 +74,21 @@ func (f *fixture) employJdoe(customer string) string {
 	for _, scope := range []string{`"pools":["OWN"]`, `"pools":["*"],"customer":"OWN"`} {
 		desk := f.token(fill(`"name":"OWN-desk","role":"client","user":"JDOE",` + scope)).Token
 		as(desk, "POST /v1/checkouts "+ask+`"none"}`, 404)
-		as(desk, `POST /v1/bulk {"items":[`+strings.Join(slices.Repeat([]string{`{"checkout":` + ask + `"none"}}`}, 20), ",")+"]}", 200)
+		as(
+			desk,
+			`POST /v1/bulk {"items":[`+strings.Join(
+				slices.Repeat([]string{`{"checkout":` + ask + `"none"}}`}, 20),
+				",",
+			)+"]}",
+			200,
+		)
 	}
 	as(f.signedIn(jdoe, roles.SiteOperator, roles.Scope{Customer: customer}),
 		`POST /v1/tokens {"name":"t","role":"client","pools":["*"],"customer":"OWN"}`, 201)
 	lease := into[apiv1.CheckoutDone](f.take(customer+"-old", "cad", "jdoe", "").want(201)).Lease
 	as(token, fmt.Sprintf("DELETE /v1/leases/%d?reason=JDOE+left", lease.ID), 200)
-	f.send("POST", fmt.Sprintf("/v1/leases/%d/renew", lease.ID), apiv1.Held{Handle: lease.Handle}).refused(apiv1.CodeLeaseEnded)
+	f.send("POST", fmt.Sprintf("/v1/leases/%d/renew", lease.ID), apiv1.Held{Handle: lease.Handle}).
+		refused(apiv1.CodeLeaseEnded)
 	as(token, "DELETE /v1/pools/OWN-old", 200)
 	as(token, `PUT /v1/contracts/OWN/responsible {"address":"JDOE"}`, 200)
 	as(token, `POST /v1/checkouts `+ask+`"cad","pool":"OWN","ttl":60}`, 201)
@@ -145,7 +163,10 @@ func TestACustomerForgetsOnlyHerOwn(t *testing.T) {
 	f.do(bearer(forgetJdoe.with("Idempotency-Key", "once"), admin)).want(200)
 
 	left := f.recordsWithJdoe()
-	changed := slices.ContainsFunc(left, func(x string) bool { return !slices.Contains(before, x) || strings.Contains(x, "rose") })
+	changed := slices.ContainsFunc(
+		left,
+		func(x string) bool { return !slices.Contains(before, x) || strings.Contains(x, "rose") },
+	)
 	// Tulip has what rose had and a lease, and the vendor a group and an address.
 	if changed || len(left) != (len(before)+3)/2 {
 		t.Errorf("of %d records, these are left: %q", len(before), left)
@@ -154,7 +175,9 @@ func TestACustomerForgetsOnlyHerOwn(t *testing.T) {
 	if err := backup.TakeOverFrom(f.node.view(), fsm.Restoration{Actor: "operator", RequestID: "r"}); err != nil {
 		t.Fatal(err)
 	}
-	if got := backup.View().RecordsAbout(trail.EraserOf([]string{jdoe}, nil)); len(got) != len(left) || strings.Contains(fmt.Sprint(got), "rose") {
+	if got := backup.View().
+		RecordsAbout(trail.EraserOf([]string{jdoe}, nil)); len(got) != len(left) ||
+		strings.Contains(fmt.Sprint(got), "rose") {
 		t.Errorf("a restored backup has %v", got)
 	}
 }
@@ -166,7 +189,8 @@ func checkErasedRows(t *testing.T, v *fsm.View, hers uint64) {
 	for _, w := range v.WritesAfter(0, 1000) {
 		switch text := rowText(w); {
 		case w.Seq <= hers:
-			if strings.Contains(text+w.Actor(), "oidc-") || strings.Contains(text, "jdoe") || strings.Contains(text, "maiden") {
+			if strings.Contains(text+w.Actor(), "oidc-") || strings.Contains(text, "jdoe") ||
+				strings.Contains(text, "maiden") {
 				t.Errorf("row %d, %s, has the name: %q", w.Seq, w.KindName(), text)
 			}
 		case w.KindName() == "activate_pool" && strings.Contains(text, "rose"):

@@ -62,7 +62,8 @@ func refusedAs(t *testing.T, w *httptest.ResponseRecorder, words ...string) int 
 // clientToken creates a client token for the pool "design".
 func (f *fixture) clientToken(name string) string {
 	f.t.Helper()
-	a := f.send("POST", "/v1/tokens", map[string]any{"name": name, "role": "client", "pools": []string{"design"}}).want(201)
+	a := f.send("POST", "/v1/tokens", map[string]any{"name": name, "role": "client", "pools": []string{"design"}}).
+		want(201)
 	return into[apiv1.Token](a).Token
 }
 
@@ -87,7 +88,14 @@ func TestPrincipalsAreRated(t *testing.T) {
 			t.Fatalf("response within the limit = %d %s, want 200", w.Code, w.Body)
 		}
 	}
-	if after := refusedAs(t, self(one, "192.0.2.9:1"), "token-", "1 requests per second", "bursts of up to 3", "again in 1 s"); after != 1 {
+	if after := refusedAs(
+		t,
+		self(one, "192.0.2.9:1"),
+		"token-",
+		"1 requests per second",
+		"bursts of up to 3",
+		"again in 1 s",
+	); after != 1 {
 		t.Errorf("Retry-After %d", after)
 	}
 	if w := self(two, "192.0.2.9:1"); w.Code != 200 {
@@ -256,7 +264,9 @@ func TestConnectionsAreBounded(t *testing.T) {
 	server := api.Server(f.handler, api.Timeouts{Header: time.Hour}, nil)
 	defer server.Close()
 	go func() {
-		_ = server.Serve(api.Connections{MaxTotal: 16, MaxPerAddress: 4, Meter: meter, Log: hclog.NewNullLogger()}.Listen(inner))
+		_ = server.Serve(
+			api.Connections{MaxTotal: 16, MaxPerAddress: 4, Meter: meter, Log: hclog.NewNullLogger()}.Listen(inner),
+		)
 	}()
 	dial := func() net.Conn {
 		conn, err := net.Dial("tcp", inner.Addr().String())

@@ -103,7 +103,11 @@ func TestChangesOfMembersAreLogged(t *testing.T) {
 		}
 		once("member removed", "cert-ann", map[string]any{"node": fourth.options.ID, "voter": true})
 		next := another(list[:3], leaderOf(t, list[:3]))
-		err = next.node.TransferLeadership(t.Context(), next.options.ID, roles.Principal{Kind: roles.ByCertificate, ID: "bob", Role: roles.Operator})
+		err = next.node.TransferLeadership(
+			t.Context(),
+			next.options.ID,
+			roles.Principal{Kind: roles.ByCertificate, ID: "bob", Role: roles.Operator},
+		)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -116,7 +120,10 @@ func TestChangesOfMembersAreLogged(t *testing.T) {
 		})
 		for _, id := range slices.Sorted(maps.Keys(logs)) {
 			for _, line := range logs[id].lines(t) {
-				if text := fmt.Sprint(line["@message"]); strings.Contains(text, "Promoting") || strings.Contains(text, "Transferring") {
+				if text := fmt.Sprint(
+					line["@message"],
+				); strings.Contains(text, "Promoting") ||
+					strings.Contains(text, "Transferring") {
 					t.Errorf("%s tells it again: %v", id, line)
 				}
 			}

@@ -64,7 +64,13 @@ func TestDeadMemberIsRemovedAndTheQuorumKept(t *testing.T) {
 		for _, asked := range []*site{leader, other} {
 			err := asked.node.RemoveMember(t.Context(), other.options.ID, byOperator)
 			if codeOf(err) != cluster.MemberRefused || !strings.Contains(err.Error(), "2 are needed") {
-				t.Fatalf("with %s down, %s was removed through %s: %v", dead.options.ID, other.options.ID, asked.options.ID, err)
+				t.Fatalf(
+					"with %s down, %s was removed through %s: %v",
+					dead.options.ID,
+					other.options.ID,
+					asked.options.ID,
+					err,
+				)
 			}
 		}
 		if err := other.node.Leave(t.Context(), byOperator); codeOf(err) != cluster.MemberRefused {
@@ -134,7 +140,13 @@ func TestReplicaNeverVotes(t *testing.T) {
 			}
 			replica.moveTo(freeAddress(t), list[0])
 		}
-		if err := list[0].node.TransferLeadership(t.Context(), replica.options.ID, byOperator); codeOf(err) != cluster.MemberRefused {
+		if err := list[0].node.TransferLeadership(
+			t.Context(),
+			replica.options.ID,
+			byOperator,
+		); codeOf(
+			err,
+		) != cluster.MemberRefused {
 			t.Errorf("leadership went to a replica: %v", err)
 		}
 		sameDigests(t, append(list, replica, ordinary))
@@ -285,7 +297,9 @@ func TestSilentMemberIsRemovedDownToAFloor(t *testing.T) {
 		for i, s := range list {
 			s.options.Expect, s.options.Peers = 3, []string{list[0].listen, list[1].listen, list[2].listen}
 			s.options.Policy.RemoveDeadAfter = 3 * time.Second
-			s.options.Log = hclog.New(&hclog.LoggerOptions{Name: s.options.ID, Level: hclog.Debug, Output: log, IndependentLevels: true})
+			s.options.Log = hclog.New(
+				&hclog.LoggerOptions{Name: s.options.ID, Level: hclog.Debug, Output: log, IndependentLevels: true},
+			)
 			if i < 3 {
 				s.start()
 			}
@@ -409,7 +423,8 @@ func TestD3FollowersWrongClockIsSeen(t *testing.T) {
 				return fmt.Errorf("the follower says %w, the leader %w", own.Fault, leaders.Fault)
 			}
 			node, ahead := leaders.Worst()
-			if node != list[2].options.ID || (ahead-time.Minute).Abs() > 5*time.Second || leaders.Limit != 5*time.Second {
+			if node != list[2].options.ID || (ahead-time.Minute).Abs() > 5*time.Second ||
+				leaders.Limit != 5*time.Second {
 				return fmt.Errorf("the leader compared %+v", leaders)
 			}
 			return nil

@@ -92,14 +92,20 @@ func TestCopyAndOriginalNeverBothVote(t *testing.T) {
 
 		original.stop()
 		moved.start()
-		if files, err := filepath.Glob(filepath.Join(moved.options.DataDir, "audit", "*.jsonl")); err != nil || len(files) == 0 {
+		if files, err := filepath.Glob(
+			filepath.Join(moved.options.DataDir, "audit", "*.jsonl"),
+		); err != nil ||
+			len(files) == 0 {
 			t.Errorf("the audit trail is gone: %v", err)
 		}
 		eventually(t, "the operator has it back", func() error {
 			if moved.node.Ready() == nil {
 				return nil
 			}
-			return errors.Join(errors.New("not yet"), list[0].node.ReplaceMember(t.Context(), moved.options.ID, byOperator))
+			return errors.Join(
+				errors.New("not yet"),
+				list[0].node.ReplaceMember(t.Context(), moved.options.ID, byOperator),
+			)
 		})
 		list[2] = moved
 		allVote(t, list)

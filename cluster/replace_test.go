@@ -26,7 +26,8 @@ func (s *site) wipe() (disk string) {
 // saysLost returns nil once a node reports that it has lost its data, and says what to do.
 func (s *site) saysLost() error {
 	var fault *cluster.Error
-	if err := s.node.Ready(); !errors.As(err, &fault) || !strings.Contains(fault.Next(), "licet cluster replace "+s.options.ID) {
+	if err := s.node.Ready(); !errors.As(err, &fault) ||
+		!strings.Contains(fault.Next(), "licet cluster replace "+s.options.ID) {
 		return fmt.Errorf("it says %w", err)
 	}
 	return nil
@@ -52,7 +53,12 @@ func TestLostDiskIsReplacedInOneStep(t *testing.T) {
 		if _, _, err := lyon.node.Read(t.Context(), cluster.Read{Stale: true}); codeOf(err) != cluster.NotReady {
 			t.Errorf("a read through it: %v", err)
 		}
-		if _, err := lyon.node.Handle("ann", "r", 0); err == nil || !strings.Contains(err.Error(), "has lost its data") {
+		if _, err := lyon.node.Handle(
+			"ann",
+			"r",
+			0,
+		); err == nil ||
+			!strings.Contains(err.Error(), "has lost its data") {
 			t.Errorf("a checkout through it: %v", err)
 		}
 		if err := other.node.ReplaceMember(t.Context(), lyon.options.ID, byOperator); err != nil {
@@ -81,7 +87,8 @@ func TestLostDiskIsReplacedInOneStep(t *testing.T) {
 
 		lyon.stop()
 		later := lyon.insert(former)
-		if _, err := lyon.open(); !errors.Is(err, cluster.ErrNotMember) || !strings.Contains(err.Error(), "was replaced") {
+		if _, err := lyon.open(); !errors.Is(err, cluster.ErrNotMember) ||
+			!strings.Contains(err.Error(), "was replaced") {
 			t.Errorf("with the former disk: %v", err)
 		}
 		if err := os.RemoveAll(lyon.options.DataDir); err != nil {
@@ -151,7 +158,8 @@ func TestFormerDiskIsNotHeard(t *testing.T) {
 			return nil
 		})
 		alone.Store(false)
-		if err := lyon.failed(); !errors.Is(err, cluster.ErrNotMember) || !strings.Contains(err.Error(), "was replaced") {
+		if err := lyon.failed(); !errors.Is(err, cluster.ErrNotMember) ||
+			!strings.Contains(err.Error(), "was replaced") {
 			t.Error(err)
 		}
 		lyon.stop()
@@ -267,7 +275,11 @@ func TestNobodyComesBackDuringAnUpgrade(t *testing.T) {
 		})
 		old.stop()
 		old.start()
-		eventually(t, "then it is taken in", func() error { return leader.node.ReplaceMember(t.Context(), lyon.options.ID, byOperator) })
+		eventually(
+			t,
+			"then it is taken in",
+			func() error { return leader.node.ReplaceMember(t.Context(), lyon.options.ID, byOperator) },
+		)
 		eventually(t, "it votes again", lyon.voter)
 		if err := leader.node.ReplaceMember(t.Context(), "nobody", byOperator); codeOf(err) != cluster.MemberNotFound {
 			t.Errorf("a name that nobody had: %v", err)

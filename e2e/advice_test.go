@@ -20,7 +20,12 @@ import (
 var companies = flag.Uint64("companies", 1, "for how many seeds TestAdviceComesTrue plays a year")
 
 // withAdvice plays a year again with the seats that the verdicts advise, less so many in each pool that can spare them.
-func withAdvice(t *testing.T, year *company.History, verdicts []recommend.Recommendation, less int64) map[string]*company.Pool {
+func withAdvice(
+	t *testing.T,
+	year *company.History,
+	verdicts []recommend.Recommendation,
+	less int64,
+) map[string]*company.Pool {
 	t.Helper()
 	sizes, pools := map[string]uint64{}, map[string]*company.Pool{}
 	for _, v := range verdicts {
@@ -143,7 +148,15 @@ func TestFiguresAgree(t *testing.T) {
 	if v.Buy == 0 || v.Cost != 1000.5*float64(v.Buy) || v.Target.MissedPerThousand != 20 {
 		t.Fatalf("recommendation = %+v, want seats to buy at 1000.5 each, and a target of 20 per thousand", v)
 	}
-	says(fmt.Sprintf("render,buy,%d,%d,%d,", v.Seats, v.Peak, v.Buy), "report", "verdict", "--vendor", "first", "-o", "csv")
+	says(
+		fmt.Sprintf("render,buy,%d,%d,%d,", v.Seats, v.Peak, v.Buy),
+		"report",
+		"verdict",
+		"--vendor",
+		"first",
+		"-o",
+		"csv",
+	)
 	says(v.Sentence, "report", "verdict")
 	for _, path := range []string{"/products", "/", "/reports/renewal"} {
 		page.reads(path, "costs "+recommend.Money(v.Cost, "CHF"))
@@ -181,7 +194,10 @@ func (a audited) totalsAgree(page *visitor, says func(string, ...string)) {
 
 // cellsOf returns the cells of a page's tables, with bars between them.
 func cellsOf(page string) string {
-	return anyTag.ReplaceAllString(strings.Join(regexp.MustCompile(`<td.*?</td>`).FindAllString(page, -1), "|"), "") + "|"
+	return anyTag.ReplaceAllString(
+		strings.Join(regexp.MustCompile(`<td.*?</td>`).FindAllString(page, -1), "|"),
+		"",
+	) + "|"
 }
 
 func (a audited) poolAgrees(p recommend.PoolResult, page *visitor, says func(string, ...string)) {
@@ -201,7 +217,15 @@ func (a audited) poolAgrees(p recommend.PoolResult, page *visitor, says func(str
 		line := fmt.Sprintf("%+d,%d,%d,%d,%d,", x.SeatChange, x.Size, x.RequestCount, x.Unserved, x.Denials)
 		csv(line, "what-if", "--seats", fmt.Sprint(x.SeatChange))
 		says(line, "report", "verdict", "--curve", "-o", "csv")
-		shows(fmt.Sprintf("/reports/what-if?seats=%d&", x.Size), "%d|%d|%d|%d|%d|", x.Size, x.SeatChange, x.RequestCount, x.Unserved, x.Denials)
+		shows(
+			fmt.Sprintf("/reports/what-if?seats=%d&", x.Size),
+			"%d|%d|%d|%d|%d|",
+			x.Size,
+			x.SeatChange,
+			x.RequestCount,
+			x.Unserved,
+			x.Denials,
+		)
 		shows("/products/render?", "|%d|%d|%.1f|", x.Size, x.Unserved, x.PeopleWait/3600)
 	}
 	csv(fmt.Sprintf("pool_full,%d,%d,", today.Denials, today.Unserved), "denials")

@@ -242,7 +242,13 @@ func (a audited) verdict() map[string]recommend.Recommendation {
 		a.t.Logf("%s (%s: %s)", v.Sentence, v.Certainty, v.Why)
 		verdicts[v.Product], peaks[v.Product] = v, float64(v.Peak)
 		for _, p := range v.Pools {
-			peaks[p.Pool], refusals[p.Pool], fullDays[p.Pool] = float64(p.Peak), float64(p.ShortageDenials), float64(p.FullDays)
+			peaks[p.Pool], refusals[p.Pool], fullDays[p.Pool] = float64(
+				p.Peak,
+			), float64(
+				p.ShortageDenials,
+			), float64(
+				p.FullDays,
+			)
 		}
 	}
 	wantPeaks, _ := a.use(keys["product"])

@@ -36,7 +36,10 @@ type clientHistory struct {
 func startHistory(c *Cluster, clients int) *clientHistory {
 	c.t.Helper()
 	began := time.Now()
-	h := &clientHistory{c: c, recorder: history.New(history.Default(), func() time.Duration { return time.Since(began) })}
+	h := &clientHistory{
+		c:        c,
+		recorder: history.New(history.Default(), func() time.Duration { return time.Since(began) }),
+	}
 	h.prepare()
 	ctx, cancel := context.WithCancel(context.Background())
 	h.cancel = cancel
@@ -61,8 +64,16 @@ func (h *clientHistory) prepare() {
 	var yaml strings.Builder
 	yaml.WriteString(contractYAML(s.Contract, 1, int(s.Users)) + "products:\n")
 	pool := apiv1.PoolDefinition{
-		Name: s.Pool, Contract: s.Contract, Size: s.Size, QueueLimit: s.QueueLimit, Products: map[string]apiv1.PoolProduct{},
-		TTLMin: history.TTL, TTLMax: history.TTL, TTLDefault: history.TTL, OfferTTL: history.TTL, TicketTTL: history.TTL,
+		Name:       s.Pool,
+		Contract:   s.Contract,
+		Size:       s.Size,
+		QueueLimit: s.QueueLimit,
+		Products:   map[string]apiv1.PoolProduct{},
+		TTLMin:     history.TTL,
+		TTLMax:     history.TTL,
+		TTLDefault: history.TTL,
+		OfferTTL:   history.TTL,
+		TicketTTL:  history.TTL,
 	}
 	for _, p := range s.Products {
 		fmt.Fprintf(&yaml, "  %s: {model: floating, quantity: %d}\n", p.Name, p.Quantity)
@@ -106,8 +117,12 @@ func (h *clientHistory) check() {
 	}
 	began := time.Now()
 	err := h.recorder.Check(history.Limits{Timeout: patience, HTMLDir: os.TempDir()})
-	t.Logf("%d operations, %d of them of unknown outcome, looked through in %s", h.recorder.Done(), h.recorder.Unknown(),
-		time.Since(began).Round(time.Millisecond))
+	t.Logf(
+		"%d operations, %d of them of unknown outcome, looked through in %s",
+		h.recorder.Done(),
+		h.recorder.Unknown(),
+		time.Since(began).Round(time.Millisecond),
+	)
 	if err != nil {
 		t.Error(err)
 	}
@@ -171,13 +186,32 @@ type done func(context.Context) (history.Output, error)
 
 // decided are the codes that are an answer of the state machine; others say that nothing was done, or that nobody knows.
 var decided = []apiv1.Code{
-	apiv1.CodePoolFull, apiv1.CodeCapReached, apiv1.CodeQueueAhead, apiv1.CodeQueueFull, apiv1.CodeCountAboveLimit, apiv1.CodeBorrowTooLong,
-	apiv1.CodeBorrowNotAllowed, apiv1.CodeBorrowLowWater, apiv1.CodeBorrowNotRenewable, apiv1.CodeBorrowTokenNeeded,
+	apiv1.CodePoolFull,
+	apiv1.CodeCapReached,
+	apiv1.CodeQueueAhead,
+	apiv1.CodeQueueFull,
+	apiv1.CodeCountAboveLimit,
+	apiv1.CodeBorrowTooLong,
+	apiv1.CodeBorrowNotAllowed,
+	apiv1.CodeBorrowLowWater,
+	apiv1.CodeBorrowNotRenewable,
+	apiv1.CodeBorrowTokenNeeded,
 	apiv1.CodeContractExhausted,
-	apiv1.CodeLeaseEnded, apiv1.CodeLeaseNotFound, apiv1.CodeNotHolder, apiv1.CodeTicketGone, apiv1.CodeTicketNotFound,
+	apiv1.CodeLeaseEnded,
+	apiv1.CodeLeaseNotFound,
+	apiv1.CodeNotHolder,
+	apiv1.CodeTicketGone,
+	apiv1.CodeTicketNotFound,
 	apiv1.CodeNotTicketHolder,
-	apiv1.CodeNotOffered, apiv1.CodeInstanceExists, apiv1.CodeInstanceRemoved, apiv1.CodeInstanceNotFound, apiv1.CodeProductNotInPool,
-	apiv1.CodePoolNotFound, apiv1.CodeContractNotFound, apiv1.CodeIdempotencyMismatch, apiv1.CodeInvalid,
+	apiv1.CodeNotOffered,
+	apiv1.CodeInstanceExists,
+	apiv1.CodeInstanceRemoved,
+	apiv1.CodeInstanceNotFound,
+	apiv1.CodeProductNotInPool,
+	apiv1.CodePoolNotFound,
+	apiv1.CodeContractNotFound,
+	apiv1.CodeIdempotencyMismatch,
+	apiv1.CodeInvalid,
 }
 
 // ask asks until the outcome is known, except for a few times, and notes it. It returns the answer, and whether there is one.
@@ -273,7 +307,10 @@ func (p *player) checkout() {
 }
 
 // granted has a checkout or a claim done, and keeps what it brings.
-func (p *player) granted(in history.Input, do func(context.Context) (*client.Answer[apiv1.CheckoutDone], error)) (history.Output, bool) {
+func (p *player) granted(
+	in history.Input,
+	do func(context.Context) (*client.Answer[apiv1.CheckoutDone], error),
+) (history.Output, bool) {
 	// A repeat may tell of it, too.
 	got := owned{holder: in.Holder}
 	out, told := p.ask(in, func(ctx context.Context) (history.Output, error) {
@@ -330,7 +367,10 @@ func (p *player) endLease() {
 	}
 }
 
-func (p *player) ended(in history.Input, do func(context.Context) (*client.Answer[apiv1.LeaseEnded], error)) (history.Output, bool) {
+func (p *player) ended(
+	in history.Input,
+	do func(context.Context) (*client.Answer[apiv1.LeaseEnded], error),
+) (history.Output, bool) {
 	return p.ask(in, func(ctx context.Context) (history.Output, error) {
 		a, err := do(ctx)
 		if err != nil {
@@ -342,9 +382,12 @@ func (p *player) ended(in history.Input, do func(context.Context) (*client.Answe
 
 func (p *player) revoke(id uint64) {
 	p.asked++
-	p.ended(history.Input{Kind: history.Revoke, Lease: id}, func(ctx context.Context) (*client.Answer[apiv1.LeaseEnded], error) {
-		return p.cl.Revoke(ctx, id, "")
-	})
+	p.ended(
+		history.Input{Kind: history.Revoke, Lease: id},
+		func(ctx context.Context) (*client.Answer[apiv1.LeaseEnded], error) {
+			return p.cl.Revoke(ctx, id, "")
+		},
+	)
 }
 
 // renew renews a lease, or tries to with another's.
@@ -357,13 +400,16 @@ func (p *player) renew() {
 		return
 	}
 	p.asked++
-	p.ask(history.Input{Kind: history.Renew, Lease: x.id, Holder: x.holder}, func(ctx context.Context) (history.Output, error) {
-		a, err := p.cl.Renew(ctx, x.id, x.handle, 0)
-		if err != nil {
-			return history.Output{}, err
-		}
-		return history.Output{N: a.Value.Renewals}, nil
-	})
+	p.ask(
+		history.Input{Kind: history.Renew, Lease: x.id, Holder: x.holder},
+		func(ctx context.Context) (history.Output, error) {
+			a, err := p.cl.Renew(ctx, x.id, x.handle, 0)
+			if err != nil {
+				return history.Output{}, err
+			}
+			return history.Output{N: a.Value.Renewals}, nil
+		},
+	)
 }
 
 // ticket claims, keeps or leaves.
@@ -533,7 +579,10 @@ func (p *player) readInstances(ctx context.Context, in history.Input) (out histo
 			return out, err
 		}
 		for _, x := range a.Value.Instances {
-			out.Rows = append(out.Rows, history.Row{ID: x.Serial, Text: history.InstanceText(x.Name, x.Areas[history.Area].Allocation)})
+			out.Rows = append(
+				out.Rows,
+				history.Row{ID: x.Serial, Text: history.InstanceText(x.Name, x.Areas[history.Area].Allocation)},
+			)
 		}
 	case history.ReadTotal:
 		a, err := p.cl.Contract(ctx, s.Contract)
@@ -558,7 +607,12 @@ func (p *player) instance() {
 		var a *client.Answer[apiv1.Instance]
 		switch in.Kind {
 		case history.Create:
-			a, err = p.cl.CreateInstance(ctx, p.h.recorder.Setup().Contract, in.Name, apiv1.Quantities{history.Area: in.N})
+			a, err = p.cl.CreateInstance(
+				ctx,
+				p.h.recorder.Setup().Contract,
+				in.Name,
+				apiv1.Quantities{history.Area: in.N},
+			)
 		case history.Resize:
 			a, err = p.cl.ResizeInstance(ctx, in.Serial, apiv1.Quantities{history.Area: in.N})
 		case history.Remove:

@@ -186,7 +186,7 @@ func TestLDAP(t *testing.T) {
 		code, out, errs := sync(d.secure(), "--area", "primary", "--dry-run")
 		if code != 0 || !strings.Contains(out, fmt.Sprintf("created_active   %d", seats)) ||
 			!strings.Contains(out, person(7)) || !strings.Contains(errs, "nothing was changed") {
-			t.Errorf("%d\n%.500s\n%s", code, out, errs)
+			t.Errorf("exit status %d, want 0 and a preview of the new users\n%.500s\n%s", code, out, errs)
 		}
 		insecure := []string{
 			"account", "sync", fmt.Sprint(serial), "--ldap", d.plain(), "--ldap-insecure", "--base",
@@ -194,7 +194,7 @@ func TestLDAP(t *testing.T) {
 		}
 		// Whoever does not log in may see nothing.
 		if code, _, errs := runLicet(t, env, insecure...); code != 2 || !strings.Contains(errs, "No Such Object") {
-			t.Errorf("%d\n%s", code, errs)
+			t.Errorf("exit status %d, want 2 and No Such Object\n%s", code, errs)
 		}
 		if all, err := c.http.Accounts(t.Context(), serial, client.AccountPage{}); err != nil || len(all.Value.Accounts) != 0 {
 			t.Errorf("it created accounts: %v, %v", all, err)
@@ -216,7 +216,7 @@ func TestLDAP(t *testing.T) {
 		code, out, errs := sync(d.secure(), "--area", "primary")
 		if code != 0 || !strings.Contains(out, "created_blocked  10") ||
 			!strings.Contains(errs, "cn=printer,ou=people,dc=acme,dc=example: the entry has no mail") {
-			t.Fatalf("%d\n%.500s\n%s", code, out, errs)
+			t.Fatalf("exit status %d, want 0, 10 blocked users and a note on the printer\n%.500s\n%s", code, out, errs)
 		}
 		account(seats-1, "active", "")
 		account(seats, "blocked", "limit")
@@ -233,7 +233,7 @@ func TestLDAP(t *testing.T) {
 		}
 		// StartTLS.
 		if code, out, errs := sync(d.plain(), "--area", "primary"); code != 0 || !strings.Contains(out, "activated      2") {
-			t.Fatalf("%d\n%.500s\n%s", code, out, errs)
+			t.Fatalf("exit status %d, want 0 and 2 activated users\n%.500s\n%s", code, out, errs)
 		}
 		for _, n := range []int{3, 4, seats} {
 			account(n, "blocked", "admin")
@@ -252,10 +252,10 @@ func TestLDAP(t *testing.T) {
 		})
 		code, out, errs := sync(d.secure(), "--area", "extranet=(memberOf=cn=partners,ou=groups,dc=acme,dc=example)", "--area", "primary")
 		if code != 0 || !strings.Contains(out, "moved          2") {
-			t.Fatalf("%d\n%.500s\n%s", code, out, errs)
+			t.Fatalf("exit status %d, want 0 and 2 moved users\n%.500s\n%s", code, out, errs)
 		}
 		if a, err := c.http.Account(t.Context(), serial, person(11)); err != nil || a.Value.Area != "extranet" {
-			t.Errorf("%+v, %v", a, err)
+			t.Errorf("the moved user is %+v, %v, want area extranet", a, err)
 		}
 	})
 
@@ -273,13 +273,13 @@ func TestLDAP(t *testing.T) {
 		}
 		if code, out := paste("ldap://ldap.acme.example", "ldap://ldap.acme.example", d.plain()); code != 0 ||
 			!strings.Contains(out, "nothing was changed") || strings.Contains(out, "moved") {
-			t.Errorf("%d\n%.1000s", code, out)
+			t.Errorf("exit status %d, want 0 and a preview without moves\n%.1000s", code, out)
 		}
 		// OpenLDAP takes the filters of Active Directory, and has no such group.
 		code, out := paste("ldaps://dc1.acme.example", "ldaps://dc1.acme.example", d.secure(), "DC=acme,DC=example' ",
 			"dc=acme,dc=example' ", "licet@acme.example", "cn=licet,dc=acme,dc=example")
 		if code != 3 || !strings.Contains(out, "neither that group nor any member") {
-			t.Errorf("%d\n%.1000s", code, out)
+			t.Errorf("exit status %d, want 3 for an unknown group\n%.1000s", code, out)
 		}
 	})
 
@@ -294,13 +294,13 @@ func TestLDAP(t *testing.T) {
 		})
 		code, out, errs := sync(d.secure(), "--area", "primary", "--filter", "(uid=p00*)", "--block-missing", "20")
 		if code != 3 || !strings.Contains(errs, "this sync may block at most 20") {
-			t.Errorf("%d\n%.500s\n%s", code, out, errs)
+			t.Errorf("exit status %d, want 3 for blocking more than 20\n%.500s\n%s", code, out, errs)
 		}
 		account(20, "active", "")
 		code, out, errs = sync(d.secure(), "--area", "extranet=(memberOf=cn=partners,ou=groups,dc=acme,dc=example)",
 			"--area", "primary", "--block-missing", "20")
 		if code != 0 || !strings.Contains(out, "blocked, not listed  3") || !strings.Contains(out, "activated            3") {
-			t.Errorf("%d\n%.500s\n%s", code, out, errs)
+			t.Errorf("exit status %d, want 0, 3 blocked and 3 activated users\n%.500s\n%s", code, out, errs)
 		}
 		account(20, "blocked", "directory")
 		account(3, "blocked", "admin")
@@ -314,7 +314,7 @@ func TestLDAP(t *testing.T) {
 		})
 		code, out, errs := sync(d.secure(), "--area", "primary", "--block-missing", "20")
 		if code != 0 || !strings.Contains(out, "renamed") {
-			t.Errorf("%d\n%.500s\n%s", code, out, errs)
+			t.Errorf("exit status %d, want 0 and a renamed user\n%.500s\n%s", code, out, errs)
 		}
 		account(people+1, "active", "")
 	})
@@ -337,7 +337,7 @@ func TestLDAP(t *testing.T) {
 			return conn.Modify(disabled)
 		})
 		if code, out, errs := sync(d.secure(), "--area", "primary", "--block-missing", "1"); code != 0 {
-			t.Errorf("%d\n%.500s\n%s", code, out, errs)
+			t.Errorf("exit status %d, want 0\n%.500s\n%s", code, out, errs)
 		}
 		account(3, "blocked", "limit")
 		account(40, "blocked", "directory")

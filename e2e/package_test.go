@@ -119,7 +119,7 @@ func (m *machines) must(args ...string) string {
 	m.t.Helper()
 	out, err := m.run(args...)
 	if err != nil {
-		m.t.Fatalf("%s: %v\n%s", strings.Join(args, " "), err, out)
+		m.t.Fatalf("%s failed: %v\n%s", strings.Join(args, " "), err, out)
 	}
 	return out
 }
@@ -374,7 +374,7 @@ func (m *machines) upgrade(t *testing.T, blocks []string) {
 	command := exec.Command("../deploy/package", filepath.Join(m.source, "next"), "99.0.0+next")
 	command.Env = append(cleanEnvironment(), "NFPM="+*nfpm)
 	if out, err := command.CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, out)
+		t.Fatalf("building the package: %v\n%s", err, out)
 	}
 	if len(blocks) != 2 {
 		t.Fatalf("the page has %d blocks of commands on upgrading", len(blocks))

@@ -42,7 +42,14 @@ type transition struct {
 }
 
 func (m *modelRun) checkInvariants(was, now *fsm.View, ops []op, outcomes []*fsmpb.Outcome) {
-	x := &transition{was: was, now: now, outcomes: outcomes, kinds: map[string]bool{}, named: map[uint64]bool{}, ended: m.ended}
+	x := &transition{
+		was:      was,
+		now:      now,
+		outcomes: outcomes,
+		kinds:    map[string]bool{},
+		named:    map[uint64]bool{},
+		ended:    m.ended,
+	}
 	for _, o := range ops {
 		for _, body := range append([]*fsmpb.Body{o.body}, o.body.GetBulk().GetItems()...) {
 			x.kinds[kindOf(body)] = true
@@ -86,7 +93,10 @@ func (x *transition) refusals() string {
 
 func (x *transition) allocations() string {
 	for _, now := range x.now.Contracts("", 100) {
-		if was, ok := x.was.Contract(now.Doc.ID); ok && was.Doc.Revision == now.Doc.Revision && len(now.Over.Above(was.Over)) > 0 {
+		if was, ok := x.was.Contract(
+			now.Doc.ID,
+		); ok && was.Doc.Revision == now.Doc.Revision &&
+			len(now.Over.Above(was.Over)) > 0 {
 			return "contract " + now.Doc.ID
 		}
 	}
@@ -97,7 +107,8 @@ func (x *transition) accounts() string {
 	for _, now := range x.now.Instances("", 0, 1000) {
 		was, _ := x.was.Instance(now.Serial)
 		for _, over := range now.Excess() {
-			if !now.KeepsOwnAccounts && !x.kinds["resize_instance"] && now.Active.Get(over.Name) > was.Active.Get(over.Name) {
+			if !now.KeepsOwnAccounts && !x.kinds["resize_instance"] &&
+				now.Active.Get(over.Name) > was.Active.Get(over.Name) {
 				return "area " + over.Name + " of " + now.Name
 			}
 		}
@@ -144,7 +155,10 @@ func (x *transition) seats() string {
 		limits := map[string]uint64{p.Name: p.Size}
 		for _, product := range p.Products {
 			line, _ := c.ProductLine(product.Name)
-			limits[p.Name+"/"+product.Name], limits[p.Contract+"/"+product.Name] = cmp.Or(product.Cap, p.Size), line.Quantity+line.Overdraft
+			limits[p.Name+"/"+product.Name], limits[p.Contract+"/"+product.Name] = cmp.Or(
+				product.Cap,
+				p.Size,
+			), line.Quantity+line.Overdraft
 		}
 		for key, limit := range limits {
 			if now[key] > max(limit, was[key]) {

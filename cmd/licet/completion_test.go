@@ -54,13 +54,32 @@ func TestCompletion(t *testing.T) {
 		{"pool list --nonsense=", ""},
 		{"pool list --help ", ""},
 	} {
-		got := run(t, commandtest.EnvironFor(f.Server), append([]string{"completion", "bash", "--"}, strings.Split(tt.typed, " ")...)...)
-		if words := strings.Join(strings.Fields(got.Out), " "); words != tt.want || got.Err != "" || got.Code != command.ExitOK {
+		got := run(
+			t,
+			commandtest.EnvironFor(f.Server),
+			append([]string{"completion", "bash", "--"}, strings.Split(tt.typed, " ")...)...)
+		if words := strings.Join(
+			strings.Fields(got.Out),
+			" ",
+		); words != tt.want || got.Err != "" ||
+			got.Code != command.ExitOK {
 			t.Errorf("%q: %+v, want %s", tt.typed, got, tt.want)
 		}
 	}
 	for shell, want := range map[string]string{"fish": "--stale\taccept data", "zsh": "--stale:accept data"} {
-		if got := run(t, commandtest.EnvironFor(f.Server), "completion", shell, "--", "pool", "list", "--st"); !strings.HasPrefix(got.Out, want) {
+		if got := run(
+			t,
+			commandtest.EnvironFor(f.Server),
+			"completion",
+			shell,
+			"--",
+			"pool",
+			"list",
+			"--st",
+		); !strings.HasPrefix(
+			got.Out,
+			want,
+		) {
 			t.Errorf("%s completion of --st: got %+v, want the prefix %q", shell, got, want)
 		}
 	}

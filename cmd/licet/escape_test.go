@@ -21,7 +21,10 @@ func TestNoCommandPrintsControlCharacters(t *testing.T) {
 	check := func(args []string, status int, answer string) commandtest.Result {
 		t.Helper()
 		// A few commands find the answer malformed, and ask again until their time is up.
-		got := run(t, append(commandtest.EnvironFor(commandtest.NewFake(t, status, answer).Server), "LICET_TIMEOUT=1s"), args...)
+		got := run(
+			t,
+			append(commandtest.EnvironFor(commandtest.NewFake(t, status, answer).Server), "LICET_TIMEOUT=1s"),
+			args...)
 		if strings.ContainsAny(got.Out+got.Err, "\u009b\x7f\u202e\x1b") {
 			t.Errorf("licet %s printed control characters: %q", args, got.Out+got.Err)
 		}

@@ -33,7 +33,8 @@ func TestExitCodes(t *testing.T) {
 			f.Header = map[string]string{"Retry-After": "60"}
 			environ := append(commandtest.EnvironFor(f.Server), "LICET_TIMEOUT=300ms")
 			got := run(t, environ, "instance", "remove", "7", "--request-id", "one")
-			if got.Code != exit || got.Out != "" || !strings.HasPrefix(got.Err, "licet: ") || !strings.Contains(got.Err, "Because of it") {
+			if got.Code != exit || got.Out != "" || !strings.HasPrefix(got.Err, "licet: ") ||
+				!strings.Contains(got.Err, "Because of it") {
 				t.Errorf("exit %d, %q, want %d", got.Code, got.Err, exit)
 			}
 			hint := "Run the same command again with --request-id one"
@@ -68,11 +69,18 @@ func TestOutcomeUnknown(t *testing.T) {
 	f.Config.Handler = http.HandlerFunc(func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) })
 	environ := append(commandtest.EnvironFor(f.Server), "LICET_TIMEOUT=300ms")
 	got := run(t, environ, "instance", "remove", "7")
-	if got.Code != command.ExitOutcomeUnknown || !strings.Contains(got.Err, "The request may or may not have been applied") ||
+	if got.Code != command.ExitOutcomeUnknown ||
+		!strings.Contains(got.Err, "The request may or may not have been applied") ||
 		!strings.Contains(got.Err, "with --request-id 01") {
 		t.Errorf("unanswered write: got %+v, want exit 5 and a request id to retry with", got)
 	}
-	if got := run(t, environ, "cluster", "leave"); got.Code != command.ExitOutcomeUnknown || strings.Contains(got.Err, "--request-id") {
+	if got := run(
+		t,
+		environ,
+		"cluster",
+		"leave",
+	); got.Code != command.ExitOutcomeUnknown ||
+		strings.Contains(got.Err, "--request-id") {
 		t.Errorf("unanswered cluster leave: got %+v, want exit 5 without a request id", got)
 	}
 	if got := run(t, environ, "instance", "remove", "7", "--dry-run"); got.Code != command.ExitUnreachable {

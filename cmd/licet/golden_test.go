@@ -47,15 +47,30 @@ var goldens = []golden{
 		answer:  `{"members":{"machines":["lab-*"],"users":["ann"]},"name":"staff","pools":["design"],"size":2}`,
 		request: "GET /v1/groups/staff",
 	},
-	{name: "group-set", args: "group set staff --user ann --machine lab-*", answer: groupAnswer, request: "PUT /v1/groups/staff"},
+	{
+		name:    "group-set",
+		args:    "group set staff --user ann --machine lab-*",
+		answer:  groupAnswer,
+		request: "PUT /v1/groups/staff",
+	},
 	{name: "group-add", args: "group add staff --user ann", answer: groupAnswer, request: "PATCH /v1/groups/staff"},
-	{name: "group-remove", args: "group remove staff --user bob", answer: groupAnswer, request: "PATCH /v1/groups/staff"},
+	{
+		name:    "group-remove",
+		args:    "group remove staff --user bob",
+		answer:  groupAnswer,
+		request: "PATCH /v1/groups/staff",
+	},
 	{name: "group-delete", args: "group delete staff", answer: groupAnswer, request: "DELETE /v1/groups/staff"},
 	{
 		name: "contract-list", args: "contract list", answer: `{"contracts":[` + commandtest.ContractAnswer + `]}`,
 		request: "GET /v1/contracts",
 	},
-	{name: "contract-show", args: "contract show themis", answer: commandtest.ContractAnswer, request: "GET /v1/contracts/themis"},
+	{
+		name:    "contract-show",
+		args:    "contract show themis",
+		answer:  commandtest.ContractAnswer,
+		request: "GET /v1/contracts/themis",
+	},
 	{
 		name: "contract-list-stale", args: "contract list --stale --min-index 7", answer: `{"contracts":[]}`,
 		request: "GET /v1/contracts?consistency=stale&min_index=7",
@@ -65,7 +80,12 @@ var goldens = []golden{
 		name: "instance-list", args: "instance list --contract themis",
 		answer: `{"instances":[` + commandtest.InstanceAnswer + `]}`, request: "GET /v1/instances?contract=themis",
 	},
-	{name: "instance-show", args: "instance show 1", answer: commandtest.InstanceAnswer, request: "GET /v1/instances/1"},
+	{
+		name:    "instance-show",
+		args:    "instance show 1",
+		answer:  commandtest.InstanceAnswer,
+		request: "GET /v1/instances/1",
+	},
 	{
 		name: "instance-create", args: "instance create themis bordeaux --allocate primary=10,extranet=5",
 		answer: commandtest.InstanceAnswer, status: 201, request: "POST /v1/instances",
@@ -101,24 +121,33 @@ var goldens = []golden{
 		name: "instance-activate", args: "instance activate --key licet-key-v1.a.b.c --active primary=12",
 		answer: commandtest.InstanceAnswer, request: "POST /v1/activations",
 	},
-	{name: "cluster-members", args: "cluster members", answer: commandtest.MembersAnswer, request: "GET /v1/cluster/members"},
 	{
-		name: "gossip-key-show", args: "gossip key show",
+		name:    "cluster-members",
+		args:    "cluster members",
+		answer:  commandtest.MembersAnswer,
+		request: "GET /v1/cluster/members",
+	},
+	{
+		name:    "gossip-key-show",
+		args:    "gossip key show",
 		answer:  `{"members":[{"id":"bordeaux","answers":true,"key":"5f70bf18a086","other":"9f86d081884c","generation":4},{"id":"lyon","answers":true,"key":"5f70bf18a086","generation":3},{"id":"paris","answers":false}]}`,
 		request: "GET /v1/cluster/gossip-key",
 	},
 	{
-		name: "gossip-key-rotate", args: "gossip key rotate",
+		name:    "gossip-key-rotate",
+		args:    "gossip key rotate",
 		answer:  `{"key":"9f86d081884c","generation":6,"reached":["bordeaux","lyon"],"missed":[{"id":"paris","reason":"connection refused"}]}`,
 		request: "POST /v1/cluster/gossip-key/rotate",
 	},
 	{
-		name: "signing-key-show", args: "cluster signing-key show",
+		name:    "signing-key-show",
+		args:    "cluster signing-key show",
 		answer:  `{"keys":[{"id":"6a3803d5f059902a","state":"current"},{"id":"881c57196f63382c","state":"former"}],"members":[{"id":"lyon","answers":true,"current":true},{"id":"nice","answers":true,"current":false},{"id":"paris","answers":false,"current":false}]}`,
 		request: "GET /v1/cluster/signing-key",
 	},
 	{
-		name: "signing-key-rotate", args: "cluster signing-key rotate",
+		name:    "signing-key-rotate",
+		args:    "cluster signing-key rotate",
 		answer:  `{"key":"6a3803d5f059902a","reached":["lyon"],"missed":[{"id":"paris","reason":"connection refused"}]}`,
 		request: "POST /v1/cluster/signing-key/rotate",
 	},
@@ -128,12 +157,24 @@ var goldens = []golden{
 		request: "DELETE /v1/cluster/signing-key/881c57196f63382c",
 	},
 	{
-		name: "vendors-list", args: "vendors list", request: "GET /v1/vendors",
-		answer: `{"vendors":[{"name":"first","keys":["9f86d081884c7d65"]},{"name":"north","keys":["6a3803d5f059902a"],"admitted":"2026-06-01T12:00:00Z","removed":"2026-07-01T12:00:00Z"}]}`,
+		name:    "vendors-list",
+		args:    "vendors list",
+		request: "GET /v1/vendors",
+		answer:  `{"vendors":[{"name":"first","keys":["9f86d081884c7d65"]},{"name":"north","keys":["6a3803d5f059902a"],"admitted":"2026-06-01T12:00:00Z","removed":"2026-07-01T12:00:00Z"}]}`,
 	},
 	{name: "customer-show", args: "customer show Bolt", request: "GET /v1/customers/Bolt", answer: suspendedCustomer},
-	{name: "customer-suspend", args: "customer suspend Bolt", request: "POST /v1/customers/Bolt/suspend", answer: suspendedCustomer},
-	{name: "customer-resume", args: "customer resume Bolt", request: "POST /v1/customers/Bolt/resume", answer: `{"name":"Bolt Group"}`},
+	{
+		name:    "customer-suspend",
+		args:    "customer suspend Bolt",
+		request: "POST /v1/customers/Bolt/suspend",
+		answer:  suspendedCustomer,
+	},
+	{
+		name:    "customer-resume",
+		args:    "customer resume Bolt",
+		request: "POST /v1/customers/Bolt/resume",
+		answer:  `{"name":"Bolt Group"}`,
+	},
 	{
 		name: "customer-resume-late", args: "customer resume Bolt --event-time 2026-03-01T08:00:00Z",
 		request: "POST /v1/customers/Bolt/resume",
@@ -149,11 +190,14 @@ var goldens = []golden{
 		answer: `{"name":"themis","keys":["9f86d081884c7d65"]}`,
 	},
 	{
-		name: "vendors-remove", args: "vendors remove north", request: "DELETE /v1/vendors/north",
-		answer: `{"name":"north","keys":["6a3803d5f059902a"],"removed":"2026-07-01T12:00:00Z","contracts":2,"tokens":1}`,
+		name:    "vendors-remove",
+		args:    "vendors remove north",
+		request: "DELETE /v1/vendors/north",
+		answer:  `{"name":"north","keys":["6a3803d5f059902a"],"removed":"2026-07-01T12:00:00Z","contracts":2,"tokens":1}`,
 	},
 	{
-		name: "vendor-key-list", args: "vendor-key list",
+		name:    "vendor-key-list",
+		args:    "vendor-key list",
 		answer:  `{"vendor_keys":[{"id":"9f86d081884c7d65","pem":"-----BEGIN PUBLIC KEY-----\nVVVV\n-----END PUBLIC KEY-----\n","state":"revoked","revoked":"2026-09-02T08:00:00Z","revoked_by":"token-7","revoked_with":"9f86d081884c7d65"},{"id":"881c57196f63382c","pem":"-----BEGIN PUBLIC KEY-----\nAAAA\n-----END PUBLIC KEY-----\n","state":"in_force","name":"desk","added":"2026-09-01T08:00:00Z","added_by":"token-7","added_with":"9f86d081884c7d65"}]}`,
 		request: "GET /v1/vendor-keys",
 	},
@@ -162,11 +206,14 @@ var goldens = []golden{
 		request: "POST /v1/sites/lyon/dark",
 	},
 	{
-		name: "lease-revoke-cut-off", args: "lease revoke 7",
-		answer: `{"lease":7,"already":false,"waits_for":"lyon","ends_by":"2026-09-01T14:00:00Z"}`, request: "DELETE /v1/leases/7",
+		name:    "lease-revoke-cut-off",
+		args:    "lease revoke 7",
+		answer:  `{"lease":7,"already":false,"waits_for":"lyon","ends_by":"2026-09-01T14:00:00Z"}`,
+		request: "DELETE /v1/leases/7",
 	},
 	{
-		name: "set-clock", args: "cluster set-clock",
+		name:    "set-clock",
+		args:    "cluster set-clock",
 		answer:  `{"from":"2027-09-01T08:00:00Z","to":"2026-09-01T08:00:00Z","contracts":["acme","globex"],"borrows":2}`,
 		request: "POST /v1/cluster/clock",
 	},
@@ -205,9 +252,11 @@ var goldens = []golden{
 		header: map[string]string{"Licet-Dry-Run": "true"},
 	},
 	{
-		name: "token-list", args: "token list",
+		name: "token-list",
+		args: "token list",
 		answer: `{"tokens":[{"id":1,"name":"first","role":"operator","created":"2026-09-01T08:00:00Z","used":"2026-09-02T08:00:00Z","state":"active"},` +
-			tokenAnswer + `]}`, request: "GET /v1/tokens",
+			tokenAnswer + `]}`,
+		request: "GET /v1/tokens",
 	},
 	{name: "token-show", args: "token show 7", answer: tokenAnswer, request: "GET /v1/tokens/7"},
 	{
@@ -217,12 +266,14 @@ var goldens = []golden{
 	},
 	{name: "token-revoke", args: "token revoke 7", answer: tokenAnswer, request: "DELETE /v1/tokens/7"},
 	{
-		name: "settings-show", args: "settings show",
+		name:    "settings-show",
+		args:    "settings show",
 		answer:  `{"request_ttl_seconds":3600,"request_limit":250000,"request_bytes":268435456,"usage_hours":744,"usage_limit":250000,"warn_percent":80,"alarm_percent":95,"offline_hours":168,"operator_address":"ops@acme.example"}`,
 		request: "GET /v1/settings",
 	},
 	{
-		name: "settings-set", args: "settings set request_limit=5000",
+		name:    "settings-set",
+		args:    "settings set request_limit=5000",
 		answer:  `{"request_ttl_seconds":3600,"request_limit":5000,"request_bytes":268435456,"usage_hours":744,"usage_limit":250000,"warn_percent":80,"alarm_percent":95,"offline_hours":168,"operator_address":"ops@acme.example"}`,
 		request: "PATCH /v1/settings",
 	},
@@ -242,14 +293,20 @@ var goldens = []golden{
 		name: "pool-change-dry-run", args: "pool change testdata/pool.yaml --dry-run", answer: poolAndChange,
 		request: "PUT /v1/pools/design?dry_run=true", header: map[string]string{"Licet-Dry-Run": "true"},
 	},
-	{name: "pool-activate", args: "pool activate design", answer: commandtest.ChangeAnswer, request: "POST /v1/pools/design/activate"},
+	{
+		name:    "pool-activate",
+		args:    "pool activate design",
+		answer:  commandtest.ChangeAnswer,
+		request: "POST /v1/pools/design/activate",
+	},
 	{
 		name: "pool-delete", args: "pool delete design --force",
 		answer:  strings.Replace(commandtest.ChangeAnswer, `"deleted":false`, `"deleted":true`, 1),
 		request: "DELETE /v1/pools/design?force=true",
 	},
 	{
-		name: "pool-usage", args: "pool usage design --product cad --from 2026-09-01",
+		name:    "pool-usage",
+		args:    "pool usage design --product cad --from 2026-09-01",
 		answer:  `{"pool":"design","product":"cad","hours":[{"hour":"2026-09-01T08:00:00Z","high_water":9,"denials":{}},{"hour":"2026-09-01T09:00:00Z","high_water":10,"denials":{"pool_full":4,"cap_reached":1}}]}`,
 		request: "GET /v1/pools/design/usage?from=2026-09-01T00%3A00%3A00Z&product=cad",
 	},
@@ -273,7 +330,12 @@ var goldens = []golden{
 		answer:  `{"lease":42,"ttl":600,"renewals":3,"ends":"2026-09-01T08:10:00Z"}`,
 		request: "POST /v1/leases/42/renew",
 	},
-	{name: "lease-return", args: "lease return 42", answer: `{"lease":42,"already":false}`, request: "POST /v1/leases/42/return"},
+	{
+		name:    "lease-return",
+		args:    "lease return 42",
+		answer:  `{"lease":42,"already":false}`,
+		request: "POST /v1/leases/42/return",
+	},
 	{
 		name: "lease-revoke", args: "lease revoke 42 --reason left", answer: `{"lease":42,"already":true}`,
 		request: "DELETE /v1/leases/42?reason=left",
@@ -295,19 +357,30 @@ var goldens = []golden{
 		request: "GET /v1/pools/design/tickets",
 	},
 	{
-		name: "denials", args: "denials --pool design --unserved",
+		name:    "denials",
+		args:    "denials --pool design --unserved",
 		answer:  `{"total":1,"denials":[{"user":"ann","client":"ws","product":"cad","pool":"design","code":"pool_full","times":3,"last":"2026-09-01T08:00:00Z"}]}`,
 		request: "GET /v1/denials?limit=1000&pool=design&unserved=true",
 	},
 	{name: "queue-show", args: "queue show 7", answer: commandtest.TicketAnswer, request: "GET /v1/tickets/7"},
-	{name: "queue-wait", args: "queue wait 7 --for 2s", answer: commandtest.TicketAnswer, request: "GET /v1/tickets/7?wait=2"},
+	{
+		name:    "queue-wait",
+		args:    "queue wait 7 --for 2s",
+		answer:  commandtest.TicketAnswer,
+		request: "GET /v1/tickets/7?wait=2",
+	},
 	{name: "queue-keep", args: "queue keep 7", answer: commandtest.TicketAnswer, request: "POST /v1/tickets/7/keep"},
 	{
 		name: "queue-claim", args: "queue claim 7",
 		answer: `{"lease":` + strings.TrimSuffix(commandtest.LeaseAnswer, "}") + `,"handle":"secret"}}`, status: 201,
 		request: "POST /v1/tickets/7/claim",
 	},
-	{name: "queue-leave", args: "queue leave 7", answer: `{"ticket":7,"already":false}`, request: "POST /v1/tickets/7/leave"},
+	{
+		name:    "queue-leave",
+		args:    "queue leave 7",
+		answer:  `{"ticket":7,"already":false}`,
+		request: "POST /v1/tickets/7/leave",
+	},
 	{
 		name: "queue-leave-dry-run", args: "queue leave 7 --dry-run", answer: `{"ticket":7,"already":false}`,
 		request: "POST /v1/tickets/7/leave?dry_run=true", header: map[string]string{"Licet-Dry-Run": "true"},
@@ -336,7 +409,10 @@ func TestTables(t *testing.T) {
 			if err != nil || text != string(want) || got.Code != command.ExitOK {
 				t.Errorf("exit %d, %v\n%s\nwant\n%s", got.Code, err, text, want)
 			}
-			asJSON := run(t, append(commandtest.EnvironFor(f.Server), handleVariable), append(strings.Fields(tt.args), "-o", "json")...)
+			asJSON := run(
+				t,
+				append(commandtest.EnvironFor(f.Server), handleVariable),
+				append(strings.Fields(tt.args), "-o", "json")...)
 			if _, columns, read := strings.Cut(got.Err, "note: testdata/accounts.csv: "); read {
 				columns, _, _ = strings.Cut(columns, "\n")
 				tt.answer = withField(t, tt.answer, "columns", columns)
@@ -391,7 +467,11 @@ func TestPages(t *testing.T) {
 
 func TestGroupImport(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "groups.yaml")
-	if err := os.WriteFile(file, []byte("groups: {staff: {users: [ann]}, lab: {machines: [lab-*]}}"), 0o600); err != nil {
+	if err := os.WriteFile(
+		file,
+		[]byte("groups: {staff: {users: [ann]}, lab: {machines: [lab-*]}}"),
+		0o600,
+	); err != nil {
 		t.Fatal(err)
 	}
 	f := commandtest.NewFake(t, 200, groupAnswer)

@@ -35,7 +35,20 @@ func TestGossipKeyMake(t *testing.T) {
 		t.Fatal(err)
 	}
 	commandtest.WriteFile(t, "own/gossip.key", keys[0])
-	if got := run.Want(t, command.ExitOK, "", "tls", "init", "--nodes", "a", "--dir", "own"); strings.Contains(got.Out, "gossip") {
+	if got := run.Want(
+		t,
+		command.ExitOK,
+		"",
+		"tls",
+		"init",
+		"--nodes",
+		"a",
+		"--dir",
+		"own",
+	); strings.Contains(
+		got.Out,
+		"gossip",
+	) {
 		t.Errorf("tls init with an existing gossip key: got %+v, want no new gossip key", got)
 	}
 	if text, _ := os.ReadFile("own/gossip.key"); string(text) != keys[0] {
@@ -83,11 +96,25 @@ func TestKeysAreSaved(t *testing.T) {
 		if got.Code != command.ExitOK || strings.Contains(got.Out, "licet-key-v1") {
 			t.Errorf("saving a license key: got %+v, want success without the key in the output", got)
 		}
-		if text, err := os.ReadFile("l.key"); string(text) != "licet-key-v1.a.b.c\n" || commandtest.FileMode(t, "l.key") != 0o600 {
+		if text, err := os.ReadFile(
+			"l.key",
+		); string(text) != "licet-key-v1.a.b.c\n" ||
+			commandtest.FileMode(t, "l.key") != 0o600 {
 			t.Errorf("l.key contains %q (%v), want the license key, with mode 0600", text, err)
 		}
 	}
-	got := run(t, commandtest.EnvironFor(i.Server), "instance", "create", "themis", "b", "--allocate", "primary=1", "--out", "no/l.key")
+	got := run(
+		t,
+		commandtest.EnvironFor(i.Server),
+		"instance",
+		"create",
+		"themis",
+		"b",
+		"--allocate",
+		"primary=1",
+		"--out",
+		"no/l.key",
+	)
 	if got.Code != command.ExitInternal ||
 		!strings.Contains(got.Err, "The change itself succeeded. Get the key with `licet instance key 1`") {
 		t.Errorf("--out in a missing directory: got %+v, want exit 1 and advice on getting the key", got)

@@ -38,7 +38,8 @@ func TestListsAsCSV(t *testing.T) {
 	}
 	f = commandtest.NewFake(t, 200, commandtest.LeaseAnswer)
 	got := run(t, commandtest.EnvironFor(f.Server), "lease", "show", "42", "-o", "csv")
-	if got.Code != command.ExitUsage || !strings.Contains(got.Err, "only lists can be printed as csv") || len(f.Requests) > 0 {
+	if got.Code != command.ExitUsage || !strings.Contains(got.Err, "only lists can be printed as csv") ||
+		len(f.Requests) > 0 {
 		t.Errorf("lease show -o csv: got %+v, want a usage error before any request", got)
 	}
 	got = run(t, append(commandtest.EnvironFor(f.Server), "LICET_OUTPUT=csv"), "lease", "show", "42")

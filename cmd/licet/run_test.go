@@ -51,7 +51,10 @@ func TestEveryVerbRefusesWhatItDoesNotKnow(t *testing.T) {
 			"a negative time":      {"--timeout", "-1s"},
 			"a long time":          {"--timeout", "2h"},
 		} {
-			got := run(t, commandtest.EnvironFor(f.Server), append(append(append([]string{}, words...), arguments...), more...)...)
+			got := run(
+				t,
+				commandtest.EnvironFor(f.Server),
+				append(append(append([]string{}, words...), arguments...), more...)...)
 			if got.Code != command.ExitUsage || got.Out != "" ||
 				!strings.Contains(got.Err, name) && !strings.Contains(got.Err, `"detail":"`+name) {
 				t.Errorf("%s with %s: exit %d, %q, %q", name, what, got.Code, got.Out, got.Err)
@@ -67,13 +70,17 @@ func TestEveryVerbRefusesWhatItDoesNotKnow(t *testing.T) {
 			for _, short := range [][]string{arguments[:i], append(append([]string{}, arguments[:i]...), "")} {
 				got := run(t, commandtest.EnvironFor(f.Server), append(append([]string{}, words...), short...)...)
 				want := name + ": " + arguments[i] + " is missing\n"
-				if got.Code != command.ExitUsage || !strings.Contains(got.Err, want) && !strings.Contains(got.Err, "is missing") {
+				if got.Code != command.ExitUsage ||
+					!strings.Contains(got.Err, want) && !strings.Contains(got.Err, "is missing") {
 					t.Errorf("%s %q: exit %d, %q, want %q", name, short, got.Code, got.Err, want)
 				}
 			}
 		}
 		if !open && find(t, words).Flags == nil {
-			got := run(t, commandtest.EnvironFor(f.Server), append(append(append([]string{}, words...), arguments...), "extra")...)
+			got := run(
+				t,
+				commandtest.EnvironFor(f.Server),
+				append(append(append([]string{}, words...), arguments...), "extra")...)
 			if got.Code != command.ExitUsage || !strings.Contains(got.Err, `"extra" is one argument too many`) {
 				t.Errorf("%s with one too many: exit %d, %q", name, got.Code, got.Err)
 			}
@@ -134,7 +141,10 @@ var misuse = []struct {
 	{"instance create themis bordeaux nice --allocate primary=1", `"nice" is one argument too many`},
 	{"instance create themis bordeaux --allocate primary", `--allocate: "primary" is not of the form AREA=NUMBER`},
 	{"instance create themis bordeaux --allocate primary=", `primary: "" is not a whole number`},
-	{"instance create themis bordeaux --allocate primary=-1", `primary: "-1" is not a whole number from 0 to 1000000000`},
+	{
+		"instance create themis bordeaux --allocate primary=-1",
+		`primary: "-1" is not a whole number from 0 to 1000000000`,
+	},
 	{"instance create themis bordeaux --allocate primary=1.5", `primary: "1.5" is not a whole number`},
 	{"instance create themis bordeaux --allocate primary=99999999999999999999", "is not a whole number"},
 	{"instance create themis bordeaux --allocate primary=1000000001", "is not a whole number from 0 to 1000000000"},
@@ -145,7 +155,10 @@ var misuse = []struct {
 	{"instance create themis bordeaux --allocate primary=1,", `"" is not of the form`},
 	{"instance create themis ../x --allocate primary=1", `NAME: "../x" is not a valid name`},
 	{"instance create themis bordeaux --allocate primary=1 --request-id=", "--request-id: \"\" is not a request id"},
-	{"instance create themis bordeaux --allocate primary=1 --request-id a/b", `--request-id: "a/b" is not a request id`},
+	{
+		"instance create themis bordeaux --allocate primary=1 --request-id a/b",
+		`--request-id: "a/b" is not a request id`,
+	},
 	{"instance list --contract", "--contract needs a value"},
 	{"instance list --contract=", "--contract: the value is missing"},
 	{"instance show 0", `INSTANCE: "0" is neither a name nor a serial number`},
@@ -171,7 +184,10 @@ var misuse = []struct {
 	{"cluster remove ../../instances/7", "is not a valid node id"},
 	{"cluster transfer --to=", `--to: "" is not a valid node id`},
 	{"cluster transfer lyon", `"lyon" is one argument too many`},
-	{"cluster leave --endpoints http://a:1,http://b:1", "there are 2 endpoints, so it is unclear which node should leave"},
+	{
+		"cluster leave --endpoints http://a:1,http://b:1",
+		"there are 2 endpoints, so it is unclear which node should leave",
+	},
 	{"token create", "token create: NAME is missing"},
 	{"token create farm", "token create: --role is missing"},
 	{"token create ../farm --role auditor", `NAME: "../farm" is not a valid name`},
@@ -240,7 +256,10 @@ var misuse = []struct {
 	{"config check", "FILE is missing"},
 	{"config check no-such-file", "no-such-file: no such file"},
 	{"server", "server: --config is missing"},
-	{"server --config no-such-file", "no-such-file: no such file or directory\nnext: Specify a configuration file that licet can read"},
+	{
+		"server --config no-such-file",
+		"no-such-file: no such file or directory\nnext: Specify a configuration file that licet can read",
+	},
 	{"help frobnicate", `licet has no command "frobnicate"`},
 	{"pool get design", `did you mean "show"?`},
 	{"quota", `did you mean "contract quota"?`},

@@ -70,7 +70,14 @@ func inputs(t *testing.T) map[string]input {
 	statement := &signed.Statement{Revokes: "34750f98bd59fcfc", Issued: now, Expiry: now.AddDate(0, 0, 30)}
 	statementText, err := statement.Sign(key)
 	statementText = signing(statement, statementText, err)
-	checkpoint := &signed.Checkpoint{Cluster: "c1", Node: "paris", Issued: now, Index: 6, Row: 6, Chain: strings.Repeat("00", 32)}
+	checkpoint := &signed.Checkpoint{
+		Cluster: "c1",
+		Node:    "paris",
+		Issued:  now,
+		Index:   6,
+		Row:     6,
+		Chain:   strings.Repeat("00", 32),
+	}
 	checkpointText, err := checkpoint.Sign(key)
 	checkpointText = signing(checkpoint, checkpointText, err)
 
@@ -86,7 +93,16 @@ func inputs(t *testing.T) map[string]input {
 	run.Want(t, command.ExitOK, "", "vendor", "sign", "contract.yaml", "--key", "vendor.key", "--out", "contract")
 	run.Want(t, command.ExitOK, "", "tls", "init", "--nodes", "paris", "--clients", "app", "--hosts", "localhost")
 	run.Want(t, command.ExitOK, "", "tls", "request", "lyon")
-	got := run(t, commandtest.EnvironFor(exportFake(t, true).Server), "audit", "export", "--after", "4", "--out", "trail")
+	got := run(
+		t,
+		commandtest.EnvironFor(exportFake(t, true).Server),
+		"audit",
+		"export",
+		"--after",
+		"4",
+		"--out",
+		"trail",
+	)
 	if got.Code != command.ExitOK {
 		t.Fatalf("audit export: got %+v, want success", got)
 	}
@@ -113,14 +129,25 @@ func inputs(t *testing.T) map[string]input {
 			args: "contract list --client-cert client-app.pem --client-key {}", clean: has("client-app-key.pem"),
 			mailed: true,
 		},
-		"--handle-file":              {args: "lease return 7 --handle-file {}", clean: "made-up-handle\n"},
-		"contract apply FILE":        {args: "contract apply {}", clean: has("contract"), mailed: true},
-		"vendor verify FILE":         {args: "vendor verify {} --public-key vendor.pub", clean: has("contract"), mailed: true},
+		"--handle-file":       {args: "lease return 7 --handle-file {}", clean: "made-up-handle\n"},
+		"contract apply FILE": {args: "contract apply {}", clean: has("contract"), mailed: true},
+		"vendor verify FILE": {
+			args:   "vendor verify {} --public-key vendor.pub",
+			clean:  has("contract"),
+			mailed: true,
+		},
 		"vendor verify --public-key": {args: "vendor verify contract --public-key {}", clean: public, mailed: true},
 		"vendor sign CONTRACT.yaml":  {args: "vendor sign {} --key vendor.key", clean: commandtest.ContractYAML},
-		"vendor sign --key":          {args: "vendor sign contract.yaml --key {}", clean: string(private), mailed: true},
-		"vendor renew LIST":          {args: "vendor renew {} --key vendor.key", clean: "id,expiry\nthemis,2026-06-30\n"},
-		"vendor renew --key":         {args: "vendor renew renewals --key {}", clean: string(private), mailed: true},
+		"vendor sign --key": {
+			args:   "vendor sign contract.yaml --key {}",
+			clean:  string(private),
+			mailed: true,
+		},
+		"vendor renew LIST": {
+			args:  "vendor renew {} --key vendor.key",
+			clean: "id,expiry\nthemis,2026-06-30\n",
+		},
+		"vendor renew --key": {args: "vendor renew renewals --key {}", clean: string(private), mailed: true},
 		"vendor endorse --key": {
 			args: "vendor endorse --key {} --revokes 34750f98bd59fcfc --out endorsed", clean: string(private),
 			mailed: true,
@@ -132,11 +159,23 @@ func inputs(t *testing.T) map[string]input {
 			args:  "vendor endorse --key vendor.key --adds vendor.pub --name shop --limits {} --out endorsed",
 			clean: "customers: [Café SA]\nusers: {primary: 5}\nuntil: 2027-12-31\n",
 		},
-		"vendors key apply FILE":    {args: "vendor-key apply {}", clean: statementText, mailed: true},
-		"instance activate --key":   {args: "instance activate --key {} --active primary=1", clean: licenseText, mailed: true},
-		"borrow return TOKEN":       {args: "borrow return {}", clean: borrowText, mailed: true},
-		"verify KEY":                {args: "verify {} --public-key vendor.pub --at 2026-01-01", clean: licenseText, mailed: true},
-		"verify --public-key":       {args: "verify license --public-key {} --at 2026-01-01", clean: public + public, mailed: true},
+		"vendors key apply FILE": {args: "vendor-key apply {}", clean: statementText, mailed: true},
+		"instance activate --key": {
+			args:   "instance activate --key {} --active primary=1",
+			clean:  licenseText,
+			mailed: true,
+		},
+		"borrow return TOKEN": {args: "borrow return {}", clean: borrowText, mailed: true},
+		"verify KEY": {
+			args:   "verify {} --public-key vendor.pub --at 2026-01-01",
+			clean:  licenseText,
+			mailed: true,
+		},
+		"verify --public-key": {
+			args:   "verify license --public-key {} --at 2026-01-01",
+			clean:  public + public,
+			mailed: true,
+		},
 		"audit verify --file":       {args: "audit verify --file {}", clean: has("trail")},
 		"audit verify --public-key": {args: "audit verify --file trail --public-key {}", clean: public, mailed: true},
 		"audit verify --checkpoints": {
@@ -153,18 +192,32 @@ func inputs(t *testing.T) map[string]input {
 			args:  "import flexnet-options {} --name desk --contract themis --size 5",
 			clean: "INCLUDE cad USER ann\nMAX 3 cad USER bob\n",
 		},
-		"observe FILE":                  {args: "observe cae {}", clean: serverStatus},
-		"report logs FILE...":           {args: "report logs {}", clean: serverLog},
-		"report logs --status":          {args: "report logs lmgrd.log --status {}", clean: serverStatus},
-		"group --users-from":            {args: "group set staff --users-from {}", clean: "ann\nchloé\n"},
-		"group import FILE":             {args: "group import {}", clean: "groups:\n  staff: {users: [chloé]}\n"},
-		"vendors add FILE...":           {args: "vendors admit north {}", clean: public, mailed: true},
-		"cluster tls sign FILE":         {args: "tls sign lyon {}", clean: has("lyon.csr"), mailed: true, made: "lyon.pem"},
-		"cluster tls check FILE":        {args: "tls check {}", clean: has("paris.pem"), mailed: true},
-		"cluster tls check --authority": {args: "tls check paris.pem --authority {}", clean: has("ca.pem"), mailed: true},
-		"cluster tls check --key":       {args: "tls check paris.pem --key {}", clean: has("paris-key.pem"), mailed: true},
+		"observe FILE":         {args: "observe cae {}", clean: serverStatus},
+		"report logs FILE...":  {args: "report logs {}", clean: serverLog},
+		"report logs --status": {args: "report logs lmgrd.log --status {}", clean: serverStatus},
+		"group --users-from":   {args: "group set staff --users-from {}", clean: "ann\nchloé\n"},
+		"group import FILE":    {args: "group import {}", clean: "groups:\n  staff: {users: [chloé]}\n"},
+		"vendors add FILE...":  {args: "vendors admit north {}", clean: public, mailed: true},
+		"cluster tls sign FILE": {
+			args:   "tls sign lyon {}",
+			clean:  has("lyon.csr"),
+			mailed: true,
+			made:   "lyon.pem",
+		},
+		"cluster tls check FILE": {args: "tls check {}", clean: has("paris.pem"), mailed: true},
+		"cluster tls check --authority": {
+			args:   "tls check paris.pem --authority {}",
+			clean:  has("ca.pem"),
+			mailed: true,
+		},
+		"cluster tls check --key": {
+			args:   "tls check paris.pem --key {}",
+			clean:  has("paris-key.pem"),
+			mailed: true,
+		},
 		"cluster config check FILE": {
-			args: "config check {}", clean: "node: {id: paris, data_dir: data, listen: \"127.0.0.1:1\"}\n# é\nnothing: here\n",
+			args:  "config check {}",
+			clean: "node: {id: paris, data_dir: data, listen: \"127.0.0.1:1\"}\n# é\nnothing: here\n",
 		},
 	}
 }
@@ -236,9 +289,17 @@ func TestMailsThatCantBeRead(t *testing.T) {
 	t.Chdir(t.TempDir())
 	all := inputs(t)
 	older := all["contract apply FILE"].clean
-	commandtest.WriteFile(t, "contract.yaml", strings.Replace(commandtest.ContractYAML, "revision: 2", "revision: 3", 1))
+	commandtest.WriteFile(
+		t,
+		"contract.yaml",
+		strings.Replace(commandtest.ContractYAML, "revision: 2", "revision: 3", 1),
+	)
 	newer := run.Want(t, command.ExitOK, "", "vendor", "sign", "contract.yaml", "--key", "vendor.key").Out
-	commandtest.WriteFile(t, "mail", commandtest.WrapLines(newer)+"\nAnn wrote:\n"+commandtest.PrefixLines(commandtest.WrapLines(older), "> "))
+	commandtest.WriteFile(
+		t,
+		"mail",
+		commandtest.WrapLines(newer)+"\nAnn wrote:\n"+commandtest.PrefixLines(commandtest.WrapLines(older), "> "),
+	)
 	run.Want(t, command.ExitRefused, "revision 3 of contract themis and revision 2 of contract themis", "vendor",
 		"verify", "mail", "--public-key", "vendor.pub")
 	commandtest.WriteFile(t, "mail", "\r\n")
@@ -263,5 +324,14 @@ func (in input) try(t *testing.T, text string) string {
 		t.Fatal(err)
 	}
 	bodies := strings.TrimRight(strings.Join(f.Bodies, ""), "\n")
-	return fmt.Sprintf("exit %d, %s%s, asked for %v %s with %s; files: %v", got.Code, got.Out, got.Err, f.Requests, bodies, f.Token, files)
+	return fmt.Sprintf(
+		"exit %d, %s%s, asked for %v %s with %s; files: %v",
+		got.Code,
+		got.Out,
+		got.Err,
+		f.Requests,
+		bodies,
+		f.Token,
+		files,
+	)
 }

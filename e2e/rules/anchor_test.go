@@ -30,7 +30,11 @@ func (p *player) cmdConfirm(ts *testscript.TestScript, _ []string) {
 		return
 	}
 	m := p.machine(ts)
-	confirmed := &fsmpb.Confirmation{Node: m.HomeNodeName(), EndedMs: m.View().Clock().LeaseMs(), Index: m.View().Index()}
+	confirmed := &fsmpb.Confirmation{
+		Node:    m.HomeNodeName(),
+		EndedMs: m.View().Clock().LeaseMs(),
+		Index:   m.View().Index(),
+	}
 	_, err := m.proposeOwn(&fsmpb.Body{Kind: &fsmpb.Body_Expire{Expire: &fsmpb.Expire{Confirmed: confirmed}}})
 	ts.Check(err)
 }

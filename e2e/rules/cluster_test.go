@@ -100,20 +100,38 @@ func startSites(t testing.TB, telling bool, edits ...func(*cluster.Options)) *si
 	for i, id := range []string{"bordeaux", "lyon", "paris"} {
 		pair, err := authority.IssueNode(id, transport.Validity{For: time.Hour}, "127.0.0.1")
 		check(t, err)
-		files := transport.Files{CA: ca, Certificate: filepath.Join(dir, id+".pem"), Key: filepath.Join(dir, id+"-key.pem")}
+		files := transport.Files{
+			CA:          ca,
+			Certificate: filepath.Join(dir, id+".pem"),
+			Key:         filepath.Join(dir, id+"-key.pem"),
+		}
 		check(t, pair.Write(files.Certificate, files.Key))
 		x, address := &site{files: files, network: s.network}, fmt.Sprint("127.0.0.1:", 7101+i)
 		x.options = cluster.Options{
-			ID: id, Site: id, Version: "test", DataDir: filepath.Join(dir, id), Advertise: address,
-			HTTPAdvertise: fmt.Sprint("http://127.0.0.1:", 7001+i), Expect: 3,
+			ID:               id,
+			Site:             id,
+			Version:          "test",
+			DataDir:          filepath.Join(dir, id),
+			Advertise:        address,
+			HTTPAdvertise:    fmt.Sprint("http://127.0.0.1:", 7001+i),
+			Expect:           3,
 			Dial:             func(ctx context.Context, to string) (net.Conn, error) { return s.network.Dial(ctx, address, to) },
 			VendorKeys:       []ed25519.PublicKey{vendorKey.Public().(ed25519.PublicKey)},
-			HeartbeatTimeout: raftTimeout, ElectionTimeout: raftTimeout,
+			HeartbeatTimeout: raftTimeout,
+			ElectionTimeout:  raftTimeout,
 			// Snapshots all the time, and hardly any log behind them: who starts again goes on from one.
-			SnapshotThreshold: 8, SnapshotInterval: 200 * time.Millisecond, TrailingLogs: 4,
-			TrailFileBytes: 1 << 20, TrailTotalBytes: 16 << 20,
-			Queue: 4096, BatchCommands: 512, BatchBytes: 1 << 20, RequestTimeout: 10 * time.Second, MaxClockSkew: 5 * time.Second,
-			Clock: s.clock, Log: quietLog(id),
+			SnapshotThreshold: 8,
+			SnapshotInterval:  200 * time.Millisecond,
+			TrailingLogs:      4,
+			TrailFileBytes:    1 << 20,
+			TrailTotalBytes:   16 << 20,
+			Queue:             4096,
+			BatchCommands:     512,
+			BatchBytes:        1 << 20,
+			RequestTimeout:    10 * time.Second,
+			MaxClockSkew:      5 * time.Second,
+			Clock:             s.clock,
+			Log:               quietLog(id),
 		}
 		if telling {
 			x.options.Deliver = func(context.Context, *notices.Letter, ed25519.PrivateKey) notices.Attempt {
@@ -180,7 +198,10 @@ func (x *site) start() error {
 		return err
 	}
 	o := x.options
-	o.Certificates, o.Port = certificates, transport.NewPort(x.network.Listen(o.Advertise), transport.Options{Certificates: certificates})
+	o.Certificates, o.Port = certificates, transport.NewPort(
+		x.network.Listen(o.Advertise),
+		transport.Options{Certificates: certificates},
+	)
 	if x.node, err = cluster.Start(o); err != nil {
 		return err
 	}
@@ -189,7 +210,13 @@ func (x *site) start() error {
 		tokens = append(tokens, api.NewToken(actor, tokenOf(actor)))
 	}
 	handler, err := api.New(api.Options{
-		Node: server.Node{Node: x.node, OnLeave: func() {}}, Tokens: tokens, Log: o.Log, RequestTimeout: o.RequestTimeout,
+		Node: server.Node{
+			Node:    x.node,
+			OnLeave: func() {},
+		},
+		Tokens:         tokens,
+		Log:            o.Log,
+		RequestTimeout: o.RequestTimeout,
 		TrustedProxies: proxies,
 	})
 	if err != nil {
@@ -263,7 +290,13 @@ func (s *sites) settled(index uint64) (view *fsm.View) {
 			view = x.node.Status().View
 			now := max(s.clock.now().UnixMilli(), view.Clock().WallMs)
 			if due, ok := view.NextDue(); view.Index() < index || ok && due <= now {
-				return fmt.Errorf("%s is at index %d of %d, and something is due since %d ms", x.options.ID, view.Index(), index, now-due)
+				return fmt.Errorf(
+					"%s is at index %d of %d, and something is due since %d ms",
+					x.options.ID,
+					view.Index(),
+					index,
+					now-due,
+				)
 			}
 		}
 		return nil
@@ -279,7 +312,13 @@ func (s *sites) agree() {
 		for _, x := range s.list[1:] {
 			switch other := x.node.Status().View; {
 			case other.Index() != first.Index():
-				return fmt.Errorf("%s is at index %d, %s at %d", x.options.ID, other.Index(), s.list[0].options.ID, first.Index())
+				return fmt.Errorf(
+					"%s is at index %d, %s at %d",
+					x.options.ID,
+					other.Index(),
+					s.list[0].options.ID,
+					first.Index(),
+				)
 			case other.Digest() != first.Digest():
 				s.fatalf("%s and %s differ at index %d", x.options.ID, s.list[0].options.ID, first.Index())
 			}

@@ -43,7 +43,14 @@ func (p *player) cmdOwnSeats(ts *testscript.TestScript, args []string) {
 	var got []string
 	for _, x := range noun.ResourcesOf(pool.Value.Definition, leases.Value.Leases) {
 		user, _, _ := strings.Cut(x.Lease.User, "@")
-		got = append(got, humanize.JoinNonEmpty("!", humanize.JoinNonEmpty("=", humanize.JoinNonEmpty(":", fmt.Sprint(x.Number), x.Name), user), x.Reason()))
+		got = append(
+			got,
+			humanize.JoinNonEmpty(
+				"!",
+				humanize.JoinNonEmpty("=", humanize.JoinNonEmpty(":", fmt.Sprint(x.Number), x.Name), user),
+				x.Reason(),
+			),
+		)
 	}
 	rules.Expect(ts, "seats of "+args[0], strings.Join(got, " "), strings.Join(args[1:], " "))
 }

@@ -40,7 +40,11 @@ func (h *chronicle) bodies() ([]*fsmpb.Body, error) {
 	s := h.recorder.Setup()
 	document, err := s.Document().Sign(vendor)
 	return []*fsmpb.Body{
-		{Kind: &fsmpb.Body_PutContract{PutContract: &fsmpb.PutContract{Document: document}}}, s.PutPool(s.Size, true), s.ActivatePool(),
+		{
+			Kind: &fsmpb.Body_PutContract{PutContract: &fsmpb.PutContract{Document: document}},
+		},
+		s.PutPool(s.Size, true),
+		s.ActivatePool(),
 	}, err
 }
 
@@ -235,8 +239,12 @@ func (c *chronicler) know(list *[]uint64, id uint64) {
 func (c *chronicler) checkout() {
 	products := c.h.recorder.Setup().Products
 	in := history.Input{
-		Kind: history.Checkout, User: c.user, Product: products[c.rng.IntN(len(products))].Name, Count: 1, Queue: c.rng.IntN(3) > 0,
-		Holder: fmt.Sprint(c.name, "-", c.asked+1),
+		Kind:    history.Checkout,
+		User:    c.user,
+		Product: products[c.rng.IntN(len(products))].Name,
+		Count:   1,
+		Queue:   c.rng.IntN(3) > 0,
+		Holder:  fmt.Sprint(c.name, "-", c.asked+1),
 	}
 	switch c.rng.IntN(8) {
 	case 0:
@@ -277,7 +285,10 @@ func (c *chronicler) checkIn() {
 	case c.rng.IntN(10) == 0:
 		in = history.Input{Kind: history.Revoke, Lease: x.id}
 	}
-	if out, o := c.ask(in); o != nil && (out.Code == "" || out.Code == string(refusals.LeaseEnded)) && c.rng.IntN(4) > 0 {
+	if out, o := c.ask(
+		in,
+	); o != nil && (out.Code == "" || out.Code == string(refusals.LeaseEnded)) &&
+		c.rng.IntN(4) > 0 {
 		c.leases = slices.DeleteFunc(c.leases, func(y owned) bool { return y.id == x.id })
 	}
 }

@@ -33,7 +33,11 @@ func TestSecondWindowIsNoSecondSeat(t *testing.T) {
 		t.Errorf("%d leases are listed with %d seats", len(list), seats)
 	}
 	for more, unmet := range map[int64]uint64{-1: 2, 0: 1, 1: 0} {
-		if got, err := d.WhatIf(more, c.Now.Add(time.Second)); err != nil || got.RequestCount != 5 || got.Unserved != unmet {
+		if got, err := d.WhatIf(
+			more,
+			c.Now.Add(time.Second),
+		); err != nil || got.RequestCount != 5 ||
+			got.Unserved != unmet {
 			t.Errorf("%+d seats: %+v, %v; want %d unmet", more, got, err, unmet)
 		}
 	}

@@ -172,7 +172,13 @@ func releasedHour(h *stats.Hour) string {
 	text := fmt.Sprintf("%s/%s/%s/%s %s to %s: %d of %d, %g hours", h.Pool, h.Product, h.Site, h.Contract,
 		h.From.Sub(releasedDay), h.To.Sub(releasedDay), h.Peak, h.Size, h.SeatHours())
 	if h.Denials+h.ShortageDenials+h.Queued+h.WaitMs > 0 {
-		text += fmt.Sprintf(", %d denials, %d scarce, %d queued for %d ms", h.Denials, h.ShortageDenials, h.Queued, h.WaitMs)
+		text += fmt.Sprintf(
+			", %d denials, %d scarce, %d queued for %d ms",
+			h.Denials,
+			h.ShortageDenials,
+			h.Queued,
+			h.WaitMs,
+		)
 	}
 	if stale, full, source := report.Observed(h); source != "granted" || stale+full > 0 {
 		text += fmt.Sprintf(", %s, stale %s, full %s", source, stale, full)

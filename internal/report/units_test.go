@@ -84,7 +84,9 @@ func TestReportsOfUnits(t *testing.T) {
 		}
 	}
 	a = r.Answer(report.Question{
-		Kind: "what-if", SeatChanges: replay.DefaultChanges(), Span: core.Span{Pool: "cae", From: r.Now.Add(-24 * time.Hour)},
+		Kind:        "what-if",
+		SeatChanges: replay.DefaultChanges(),
+		Span:        core.Span{Pool: "cae", From: r.Now.Add(-24 * time.Hour)},
 	}, r.Files.Last())
 	if last := a.Scenarios[len(a.Scenarios)-1]; last.SeatChange != 420 {
 		t.Errorf("what-if does not try whole seats: %+v", a.Scenarios)

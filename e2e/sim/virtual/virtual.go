@@ -24,7 +24,9 @@ func Prepare(root string) error {
 		date := time.Date(2026, 3, 3, 0, 0, 0, 0, time.UTC)
 		s := report.Source{Path: dir, Last: 24, Now: date.Add(49 * time.Hour), Yield: func(int) error { return nil }}
 		kept := report.UpdateDayRecords(s)
-		_, err = s.Answer(report.Question{Kind: "seat-hours", By: "user", Span: core.Span{From: date, To: date.AddDate(0, 0, 1)}})
+		_, err = s.Answer(
+			report.Question{Kind: "seat-hours", By: "user", Span: core.Span{From: date, To: date.AddDate(0, 0, 1)}},
+		)
 		err = errors.Join(kept, err)
 	}
 	return errors.Join(err, os.RemoveAll(dir))

@@ -23,7 +23,11 @@ func TestPictureLeavesAGapEmpty(t *testing.T) {
 
 // A group has a row for each reason, and one bar.
 func TestDenialsAddUpTheirGroups(t *testing.T) {
-	counts := []*replay.DenialCount{{Group: "ann", Attempts: 1}, {Group: "ann", Attempts: 2}, {Group: "bob", Attempts: 4}}
+	counts := []*replay.DenialCount{
+		{Group: "ann", Attempts: 1},
+		{Group: "ann", Attempts: 2},
+		{Group: "bob", Attempts: 4},
+	}
 	if got, want := Denials(counts,
 		"user").Bars, []Bar{{Name: "bob", Value: 4}, {Name: "ann", Value: 3}}; !slices.Equal(
 		got, want) {

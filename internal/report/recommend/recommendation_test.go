@@ -175,7 +175,10 @@ func TestTradeOff(t *testing.T) {
 	farm := shrunk(
 		replay.Scenario{RequestCount: 50, Jobs: 50, JobWait: 960},
 		replay.Scenario{RequestCount: 50, Jobs: 50, JobWait: 2400, JobsLost: 1})
-	office := shrunk(replay.Scenario{RequestCount: 1000, BlockedByRules: 4}, replay.Scenario{RequestCount: 1000, Unserved: 5, BlockedByRules: 6})
+	office := shrunk(
+		replay.Scenario{RequestCount: 1000, BlockedByRules: 4},
+		replay.Scenario{RequestCount: 1000, Unserved: 5, BlockedByRules: 6},
+	)
 	for want, pools := range map[string][]recommend.PoolResult{
 		"In return, jobs would wait 40.0 minutes on average instead of 16.0, and 1 more job would never run.": {farm},
 		"In the pools that lose seats, 0.7 % of requests would wait for more than 10 minutes (today: none).": {
@@ -199,7 +202,8 @@ func TestRecommendationOfOneSite(t *testing.T) {
 	source.Covers = func(p *fsmpb.Pool, _ time.Time) bool { return p.Name == "lyon" }
 	a, err := source.Answer(report.Question{Kind: "verdict"})
 	text := fmt.Sprint(a)
-	if err != nil || a.Recommendations[0].Buy != 3 || a.Recommendations[0].Peak != 4 || strings.Contains(text, "paris") ||
+	if err != nil || a.Recommendations[0].Buy != 3 || a.Recommendations[0].Peak != 4 ||
+		strings.Contains(text, "paris") ||
 		!strings.Contains(text, "only your pools") {
 		t.Errorf("got %s, %v; want to buy 3 at a peak of 4, with a note and without the pool paris", text, err)
 	}

@@ -35,7 +35,11 @@ func TestReplaysAgree(t *testing.T) {
 				refused += x.Attempts
 			}
 		}
-		if x, err := d.WhatIf(0, c.Now); err != nil || x.Unserved != missed[true] || x.BlockedByRules != missed[false] ||
+		if x, err := d.WhatIf(
+			0,
+			c.Now,
+		); err != nil || x.Unserved != missed[true] ||
+			x.BlockedByRules != missed[false] ||
 			x.Denials != refused {
 			rt.Fatalf("missed %v, refused %d; replayed %+v, %v", missed, refused, x, err)
 		}

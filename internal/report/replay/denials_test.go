@@ -29,7 +29,9 @@ func TestALimitIsNoShortage(t *testing.T) {
 		for range 4 {
 			c.Do(reporttest.Checkout(&fsmpb.Checkout{Pool: "lab", Product: "cad", User: "ann", Queue: true}))
 		}
-		want := []*replay.DenialCount{{Reason: replay.Queueing, Setting: "limits", Attempts: 3, TrueDenials: 1, Users: 1}}
+		want := []*replay.DenialCount{
+			{Reason: replay.Queueing, Setting: "limits", Attempts: 3, TrueDenials: 1, Users: 1},
+		}
 		if diff := cmp.Diff(want, countDenials(t, d, c.Now.Add(time.Hour)),
 			cmpopts.IgnoreUnexported(replay.DenialCount{})); diff != "" {
 			t.Errorf("denials under the rules %d (-want +got):\n%s", rules, diff)

@@ -27,7 +27,11 @@ func TestWhatIfKnowsOwnSeats(t *testing.T) {
 		c.Wait(time.Second)
 	}
 	for more, unmet := range map[int64]uint64{-2: 3, 0: 2, 1: 1, 2: 1} {
-		if got, err := d.WhatIf(more, c.Now); err != nil || got.RequestCount != 4 || got.Unserved+got.BlockedByRules != unmet {
+		if got, err := d.WhatIf(
+			more,
+			c.Now,
+		); err != nil || got.RequestCount != 4 ||
+			got.Unserved+got.BlockedByRules != unmet {
 			t.Errorf("WhatIf(%+d) = %+v, %v; want 4 requests, %d unserved or blocked", more, got, err, unmet)
 		}
 	}

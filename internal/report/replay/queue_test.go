@@ -131,7 +131,11 @@ func TestWhatIfFollowsReplacedLeases(t *testing.T) {
 		Replaces: &fsmpb.Replaced{Lease: ann, Holder: first.Holder},
 	}))
 	c.Wait(time.Minute)
-	if got, err := d.WhatIf(0, c.Now); err != nil || got.RequestCount != 2 || got.Unserved != 1 || got.ServedFromQueue != 0 {
+	if got, err := d.WhatIf(
+		0,
+		c.Now,
+	); err != nil || got.RequestCount != 2 || got.Unserved != 1 ||
+		got.ServedFromQueue != 0 {
 		t.Errorf("WhatIf(0) = %+v, %v; want 2 requests, 1 unserved and none served from the queue", got, err)
 	}
 }

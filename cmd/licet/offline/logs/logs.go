@@ -16,7 +16,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/licet/licet/cmd/licet/command"
-	"github.com/licet/licet/internal/console"
+	"github.com/licet/licet/internal/console/pages/reportpages"
 	"github.com/licet/licet/internal/monitor/serverlog"
 	"github.com/licet/licet/internal/monitor/serverstatus"
 	"github.com/licet/licet/internal/report"
@@ -76,7 +76,7 @@ func run(s *command.Session) error {
 	}
 	noteUnusedPatterns(s, result)
 	if s.IsSet("html") {
-		page, err := console.LogReport(result)
+		page, err := reportpages.LogReport(result)
 		if err != nil {
 			return err
 		}

@@ -11,7 +11,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/licet/licet/cmd/licet/command"
-	"github.com/licet/licet/internal/console"
+	"github.com/licet/licet/internal/console/pages/reportpages"
 	"github.com/licet/licet/internal/display/reportnoun"
 	"github.com/licet/licet/internal/humanize"
 	reports "github.com/licet/licet/internal/report"
@@ -61,9 +61,9 @@ func reportRenewal(s *command.Session) error {
 		return err
 	}
 	defer c.Close()
-	scope := console.RenewalOf{Vendor: s.String("vendor"), Contract: s.String("contract"), Server: s.String("server")}
-	page, err := console.Renewal(s.Ctx(), c, scope)
-	if errors.Is(err, console.ErrNoProducts) {
+	scope := reportpages.RenewalOf{Vendor: s.String("vendor"), Contract: s.String("contract"), Server: s.String("server")}
+	page, err := reportpages.Renewal(s.Ctx(), c, scope)
+	if errors.Is(err, reportpages.ErrNoProducts) {
 		next := "`licet contract list` shows the contracts and their vendors."
 		if scope.Server != "" {
 			next = "`licet pool list` shows the monitored pools, whose names begin with their server's."
