@@ -167,7 +167,8 @@ func TestRefusalsOfApplications(t *testing.T) {
 // Until a cluster adopts the new rules, it handles instance reports and account lists as earlier
 // versions do.
 func TestApplicationsDuringAnUpgrade(t *testing.T) {
-	for rules, want := range map[uint32]struct{ status, renamed int }{rules.Revision1: {409, 0}, rules.Newest: {200, 1}} {
+	wanted := map[uint32]struct{ status, renamed int }{rules.Revision1: {409, 0}, rules.Newest: {200, 1}}
+	for rules, want := range wanted {
 		f := newFixtureWith(t, rules)
 		f.putContract("acme", 1, map[string]uint64{"primary": 30})
 		f.create("acme", "reports", 10).want(201)

@@ -323,7 +323,8 @@ func TestReportsOfACompany(t *testing.T) {
 	whole.forecast()
 	pool.whatIf()
 	verdicts := whole.verdict()
-	for product, want := range map[string]recommend.Advice{"cad": "move", "render": "buy", "mesh": "drop", "plotter": "hardly_used"} {
+	wanted := map[string]recommend.Advice{"cad": "move", "render": "buy", "mesh": "drop", "plotter": "hardly_used"}
+	for product, want := range wanted {
 		if v := verdicts[product]; v.Advice != want {
 			t.Errorf("the advice for %s is %s instead of %s: %s", product, v.Advice, want, v.Sentence)
 		}

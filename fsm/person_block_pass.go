@@ -75,7 +75,8 @@ func (b *blockPass) enforce() {
 		}
 	}
 	// Scan all leases. The index by user is no help, because the login jdoe matches jdoe@ at any domain.
-	for _, status := range b.View().ForCustomer(b.customer).Leases(seats.LeaseFilter{Named: b.mayCover, Limit: math.MaxInt}) {
+	filter := seats.LeaseFilter{Named: b.mayCover, Limit: math.MaxInt}
+	for _, status := range b.View().ForCustomer(b.customer).Leases(filter) {
 		if l, ok := b.LeaseTable.Get(status.Lease.Id); ok && b.coversIn(b.PoolByID(l.PoolID), l.User) {
 			b.endLease(l)
 		}

@@ -131,8 +131,8 @@ func (t *tables) MarkLimit() int {
 	return maxMarks
 }
 
-// EarlierForgetCommand returns the ForgetPerson that an earlier request with this id sent, or nil. A retry must send the same
-// marks (rule E1), but can't compute them again, because the person's records have been erased.
+// EarlierForgetCommand returns the ForgetPerson that an earlier request with this id sent, or nil. A retry must send
+// the same marks (rule E1), but can't compute them again, because the person's records have been erased.
 func (v *View) EarlierForgetCommand(actor, requestID string) *fsmpb.ForgetPerson {
 	seq, _ := v.RequestIndex.Get(trail.RequestKey(actor, requestID))
 	if x, ok := v.ForgottenTable.Get(seq); ok {

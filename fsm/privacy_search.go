@@ -16,8 +16,8 @@ import (
 	"github.com/licet/licet/fsm/trail"
 )
 
-// RecordsAbout returns copies of the records that name a person. It finds them by forgetting the person on a copy of the
-// state, so they are exactly the records that forgetting would change.
+// RecordsAbout returns copies of the records that name a person. It finds them by forgetting the person on a copy of
+// the state, so they are exactly the records that forgetting would change.
 func (v *View) RecordsAbout(person *trail.Eraser) []proto.Message {
 	pass := &erasurePass{State: v.Fork(), eraser: person, onlyCustomer: v.OnlyCustomer}
 	pass.endSeats()

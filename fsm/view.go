@@ -97,8 +97,9 @@ func (v *View) At(nowMs int64) *View {
 	return &View{tables: s.tables}
 }
 
-// ForCustomer returns a view whose lists have only what belongs to a customer, without a scan of the other customers' rows. An
-// empty customer stands for all. Lookups by name or number still find everything, so rights have to be checked.
+// ForCustomer returns a view whose lists have only what belongs to a customer, without a scan of the other customers'
+// rows. An empty customer stands for all. Lookups by name or number still find everything, so rights have to be
+// checked.
 func (v *View) ForCustomer(customer string) *View {
 	switch customer {
 	case v.OnlyCustomer:

@@ -342,7 +342,8 @@ func TestFlagsStandAnywhere(t *testing.T) {
 		f := commandtest.NewFake(t, 201, body)
 		got := run(t, commandtest.EnvironFor(f.Server), strings.Fields(args)...)
 		if got.Code != command.ExitOK || got.Out != body+"\n" || got.Err != "" || f.RequestIDs[0] != "one" ||
-			f.Requests[0] != "POST /v1/instances" || f.Bodies[0] != `{"allocation":{"primary":15},"contract":"themis","name":"bordeaux"}` {
+			f.Requests[0] != "POST /v1/instances" ||
+			f.Bodies[0] != `{"allocation":{"primary":15},"contract":"themis","name":"bordeaux"}` {
 			t.Errorf("%s: %+v, asked %v %v", args, got, f.Requests, f.Bodies)
 		}
 	}

@@ -152,7 +152,8 @@ func (c *chronicler) ask(in history.Input) (history.Output, *fsmpb.Outcome) {
 	if c.rng.IntN(10) == 0 {
 		patience = 500 * time.Millisecond
 	}
-	for until := time.Now().Add(patience); (time.Now().Before(until) || doubt && !call.MayGiveUp()) && !c.world.over(); {
+	until := time.Now().Add(patience)
+	for (time.Now().Before(until) || doubt && !call.MayGiveUp()) && !c.world.over() {
 		s, o, err := c.attempt(command)
 		switch fault, _ := errors.AsType[*cluster.Error](err); {
 		case o != nil:

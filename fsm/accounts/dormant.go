@@ -16,8 +16,8 @@ import (
 
 // An active account is idle while its user doesn't log in. After enough idle days it can be blocked as dormant, which
 // frees its license until the next login (rule A9). An administrator does this once with BlockDormant, or sets a
-// standing rule (Instance.DormantDays). Accounts are blocked in batches, and Instance.IdleCutoffMs holds the cutoff time
-// until the last batch is done.
+// standing rule (Instance.DormantDays). Accounts are blocked in batches, and Instance.IdleCutoffMs holds the cutoff
+// time until the last batch is done.
 
 // MaxDormantDays is the longest period without a login that a command can specify (rule A9).
 const MaxDormantDays = 3650

@@ -28,8 +28,8 @@ func Unpooled(t *seats.Tables, c *contracts.Contract) []string {
 	})
 }
 
-// GroupProducts divides products of a contract into groups that fit into one pool each. The products of a pool must all be paid
-// for with the same units, or with none (rule U2).
+// GroupProducts divides products of a contract into groups that fit into one pool each. The products of a pool must
+// all be paid for with the same units, or with none (rule U2).
 func GroupProducts(doc *signed.Contract, products []string) (groups [][]string) {
 	byUnits := map[string][]string{}
 	for _, name := range products {
@@ -42,8 +42,8 @@ func GroupProducts(doc *signed.Contract, products []string) (groups [][]string) 
 	return groups
 }
 
-// chargedLines returns the keys of doc.Products to which the seats of some products are charged: the product that provides
-// the units, or else the product itself.
+// chargedLines returns the keys of doc.Products to which the seats of some products are charged: the product that
+// provides the units, or else the product itself.
 func chargedLines(doc *signed.Contract, products []string) []string {
 	chargedLine := func(name string) string { return cmp.Or(doc.Terms[name].Uses, name) }
 	return lists.SortedSet(lists.Map(products, chargedLine))

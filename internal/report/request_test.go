@@ -29,7 +29,8 @@ func TestWhatIfAcrossAResize(t *testing.T) {
 	r.RunWorkdays(2, 3, 0)
 	r.AddSite("lyon", 3)
 	r.RunWorkdays(1, 3, 0)
-	for i, x := range r.Answer(report.Question{Kind: "what-if", SeatChanges: []int64{-2, -1}, Span: core.Span{Pool: "lyon"}},
+	fewerSeats := report.Question{Kind: "what-if", SeatChanges: []int64{-2, -1}, Span: core.Span{Pool: "lyon"}}
+	for i, x := range r.Answer(fewerSeats,
 		r.Files.Last()).Scenarios {
 		if x.Size != uint64(i+1) || x.Unserved != 3*(3-x.Size) {
 			t.Errorf("the scenario is %+v, want size %d with %d unserved requests", x, i+1, 3*(2-i))

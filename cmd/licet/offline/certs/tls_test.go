@@ -105,3 +105,17 @@ func TestTLSFromElsewhere(t *testing.T) {
 	run.Want(t, command.ExitOK, "pki/client-printer.pem", "tls", "client", "printer", "--dir", "pki")
 	check(command.ExitOK, "client printer", "pki/client-printer.pem")
 }
+
+func TestTaskAloneGivesAClientItsRole(t *testing.T) {
+	t.Chdir(t.TempDir())
+	run.Want(t, command.ExitOK, "", "tls", "init", "--nodes", "lyon", "--dir", "tls")
+	run.Want(t, command.ExitOK, "", "tls", "client", "finance", "--only", "reports", "--dir", "tls")
+	text, err := os.ReadFile("tls/client-finance.pem")
+	if err != nil {
+		t.Fatal(err)
+	}
+	block, _ := pem.Decode(text)
+	if want := "licet-role:auditor?only=reports"; !strings.Contains(string(block.Bytes), want) {
+		t.Errorf("the certificate lacks %s", want)
+	}
+}

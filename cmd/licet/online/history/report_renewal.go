@@ -61,7 +61,11 @@ func reportRenewal(s *command.Session) error {
 		return err
 	}
 	defer c.Close()
-	scope := reportpages.RenewalOf{Vendor: s.String("vendor"), Contract: s.String("contract"), Server: s.String("server")}
+	scope := reportpages.RenewalOf{
+		Vendor:   s.String("vendor"),
+		Contract: s.String("contract"),
+		Server:   s.String("server"),
+	}
 	page, err := reportpages.Renewal(s.Ctx(), c, scope)
 	if errors.Is(err, reportpages.ErrNoProducts) {
 		next := "`licet contract list` shows the contracts and their vendors."
