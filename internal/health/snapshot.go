@@ -73,6 +73,9 @@ func (s *Snapshot) QueryOtherMembers(ctx context.Context, c *client.Client) {
 // ExcuseIndirect removes the members in Indirect from Nodes, so that their silence doesn't count as a failure.
 func (s *Snapshot) ExcuseIndirect() {
 	s.Nodes = slices.DeleteFunc(s.Nodes, func(node Node) bool { return slices.Contains(s.Indirect, node.Endpoint) })
+	if len(s.Indirect) > 0 {
+		s.Expected = max(len(s.Nodes), len(s.Members))
+	}
 }
 
 // Statuses returns the status of each node that has responded.
