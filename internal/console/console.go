@@ -59,13 +59,15 @@ type router struct {
 }
 
 func (c *router) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	switch first, _, _ := strings.Cut(strings.TrimPrefix(r.URL.Path, "/"), "/"); first {
+	firstSegment, _, _ := strings.Cut(strings.TrimPrefix(r.URL.Path, "/"), "/")
+	switch firstSegment {
 	case "v1", "scim", "debug", "metrics", "healthz", "readyz":
 		c.server.API.ServeHTTP(w, r)
 		return
 	}
 	var handler http.Handler = c.mux
 	if _, pattern := c.mux.Handler(r); pattern == "" {
+		// No page has this path. A browser gets the console's error page, and a program gets the API's error.
 		if !strings.Contains(r.Header.Get("Accept"), "text/html") {
 			c.server.API.ServeHTTP(w, r)
 			return

@@ -92,9 +92,11 @@ func WantPage(t testing.TB, w *httptest.ResponseRecorder, status int, parts ...s
 	}
 }
 
+// TagPattern matches an HTML tag.
 var TagPattern = regexp.MustCompile(`<[^>]*>`)
 
-// WantWords fails the test unless the page's visible text contains all the texts.
+// WantWords fails the test unless the page's visible text contains all the texts. If a text starts with "not ", the
+// rest of that text must be absent instead.
 func WantWords(t *testing.T, w *httptest.ResponseRecorder, texts ...string) {
 	t.Helper()
 	words := html.UnescapeString(TagPattern.ReplaceAllString(w.Body.String(), ""))
@@ -127,6 +129,7 @@ func ReportOf(lists string) http.HandlerFunc {
 	}
 }
 
+// inputPattern captures the name and the value of an input (groups 1 and 2) or a textarea (groups 3 and 4).
 var inputPattern = regexp.MustCompile(
 	`<input [^>]*name="([^"]+)"[^>]* value="([^"]*)"|<textarea [^>]*name="([^"]+)"[^>]*>([^<]*)`,
 )
@@ -135,7 +138,9 @@ var inputPattern = regexp.MustCompile(
 func FilledIn(w *httptest.ResponseRecorder, typed ...string) string {
 	sent := url.Values{}
 	for _, x := range inputPattern.FindAllStringSubmatch(w.Body.String(), -1) {
-		sent.Set(x[1]+x[3], strings.ReplaceAll(html.UnescapeString(x[2]+x[4]), "\n", "\r\n"))
+		name := x[1] + x[3]
+		value := x[2] + x[4]
+		sent.Set(name, strings.ReplaceAll(html.UnescapeString(value), "\n", "\r\n"))
 	}
 	for pair := range slices.Chunk(typed, 2) {
 		sent.Set(pair[0], pair[1])

@@ -27,7 +27,7 @@ type Page struct {
 	Body        template.HTML
 }
 
-// Part is a group of pages, which have no bodies.
+// Part is a section of the table of contents. Its pages have only a name and a title.
 type Part struct {
 	Title string
 	Pages []Page
@@ -40,7 +40,8 @@ var (
 	imageTypes = map[string]string{".png": "image/png", ".svg": "image/svg+xml"}
 )
 
-// markdown is unsafe only in that it allows an SVG image as data. Read drops all raw HTML.
+// markdown returns the parser and renderer. It needs WithUnsafe to embed SVG images as data URLs. That option would
+// also let raw HTML through, so Read removes all raw HTML first.
 var markdown = sync.OnceValue(func() goldmark.Markdown {
 	// The console's policy forbids style attributes.
 	tables := extension.NewTable(extension.WithTableCellAlignMethod(extension.TableCellAlignAttribute))
@@ -51,11 +52,13 @@ var markdown = sync.OnceValue(func() goldmark.Markdown {
 func Contents() (parts []Part) {
 	site, _ := licet.Manual.ReadFile("mkdocs.yml") // it is embedded
 	for _, line := range navLine().FindAllStringSubmatch(string(site), -1) {
-		if line[1] != "" {
-			parts = append(parts, Part{Title: line[1]})
-		} else if title, _, err := readSource(line[2]); err == nil && parts != nil {
+		partTitle := line[1]
+		pageName := line[2]
+		if partTitle != "" {
+			parts = append(parts, Part{Title: partTitle})
+		} else if title, _, err := readSource(pageName); err == nil && parts != nil {
 			last := &parts[len(parts)-1]
-			last.Pages = append(last.Pages, Page{Name: line[2], Title: title})
+			last.Pages = append(last.Pages, Page{Name: pageName, Title: title})
 		}
 	}
 	return parts

@@ -27,11 +27,15 @@ func (c Cell) AsBadge() Cell {
 	if c.Badges != nil || c.Text == "" {
 		return c
 	}
-	state, rest := c.Text, ""
+	// The state is the first word if that is a known state, or else the text before a colon or a comma.
+	state := c.Text
+	rest := ""
 	if first, more, _ := strings.Cut(state, " "); stateLevels[first] != "" {
-		state, rest = first, more
+		state = first
+		rest = more
 	} else if i := strings.IndexAny(state, ":,"); i > 0 {
-		state, rest = state[:i], strings.TrimSpace(state[i+1:])
+		state = c.Text[:i]
+		rest = strings.TrimSpace(c.Text[i+1:])
 	}
 	return Cell{Badges: []Badge{{capitalise(state), cmp.Or(c.Level, stateLevels[state])}}, Text: rest}
 }

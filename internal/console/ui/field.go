@@ -30,7 +30,8 @@ type Field struct {
 	FileName string
 	// Parse stores the input in the caller's variable, or returns an error message.
 	Parse func(input string) (message string)
-	File  *[]byte
+	// File receives the content of an upload.
+	File *[]byte
 	// FileField is the upload field that adds to this list of people.
 	FileField *Field
 	// Notes explain how a list of people was interpreted.
@@ -64,7 +65,9 @@ func (f *Field) ShowErrors(codes ...apiv1.Code) *Field {
 // include_domains[2]: ". It returns 0 if the path doesn't name this field.
 func (f *Field) pathLength(message string) int {
 	name := strings.ReplaceAll(regexp.QuoteMeta(f.Name), `\.`, `(\.|: )`)
-	return len(regexp.MustCompile(`(?i)^([^;"]*(: |\.))?` + name + `(\[\d+\])?: `).FindString(message))
+	// The name may follow the names of enclosing fields, and may have a list index.
+	pathPattern := regexp.MustCompile(`(?i)^([^;"]*(: |\.))?` + name + `(\[\d+\])?: `)
+	return len(pathPattern.FindString(message))
 }
 
 func (f *Field) matchesError(apiErr *client.Error) bool {
@@ -121,8 +124,8 @@ func (f *Form) AddSelect(name, label string, into *string, options ...string) *F
 	return field
 }
 
-// AddList adds a text area with one entry per line. New lines are also split at commas and semicolons, which mail
-// programs put between addresses.
+// AddList adds a text area with one entry per line. Lines that the user adds are also split at commas and semicolons,
+// which mail programs put between addresses.
 func (f *Form) AddList(name, label string, into *[]string) *Field {
 	return f.AddField("lines", name, label, strings.Join(*into, "\n"), func(input string) string {
 		before := *into
@@ -179,6 +182,7 @@ func AddNumber[N uint32 | uint64](form *Form, name, label string, into *N) *Fiel
 func (f *Form) AddLastDay(name, label string, zone *time.Location, into **time.Time) *Field {
 	shown := ""
 	if *into != nil {
+		// The stored time is the midnight after the last day, so step back into that day.
 		shown = (*into).Add(-time.Millisecond).In(zone).Format(time.DateOnly)
 	}
 	return f.AddField("date", name, label, shown, func(input string) string {

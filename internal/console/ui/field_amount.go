@@ -18,8 +18,12 @@ func AddAmount[N uint32 | uint64](form *Form, spec *noun.Field, into *N) (field 
 	}
 	field = form.AddField("text", spec.Name, spec.Label, shown, func(input string) string {
 		n, ok := scale.ParseWithUnit(input, spec.Max)
-		ok = ok || input == "0" || input == "" && !scale.Never
-		if ok && n <= spec.Max && (n >= spec.Min || n == 0 && !field.Required) {
+		// Zero needs no unit. An empty input means zero too, except in a field that accepts "never".
+		emptyMeansZero := input == "" && !scale.Never
+		wellFormed := ok || input == "0" || emptyMeansZero
+		optionalZero := n == 0 && !field.Required
+		inRange := n >= spec.Min && n <= spec.Max
+		if wellFormed && (inRange || optionalZero) {
 			*into = N(n)
 			return ""
 		}
@@ -33,8 +37,9 @@ func AddAmount[N uint32 | uint64](form *Form, spec *noun.Field, into *N) (field 
 func describeRange(scale noun.Scale, spec *noun.Field) string {
 	maximum := scale.Format(spec.Max, spec.Max)
 	if scale.Never {
-		// The maximum itself means "never", so name a year less.
-		maximum = scale.Format(spec.Max-365, spec.Max) + ", or never"
+		// spec.Max stands for "never", so the message gives a year less as the longest duration.
+		const daysPerYear = 365
+		maximum = scale.Format(spec.Max-daysPerYear, spec.Max) + ", or never"
 	}
 	return fmt.Sprintf("Enter a number and a unit, from %s to %s.", scale.Format(spec.Min, spec.Max), maximum)
 }

@@ -30,11 +30,12 @@ func (f *Field) ReceiveFile(r *http.Request, limit int64) {
 		content, err = io.ReadAll(file)
 	}
 	switch {
-	case err != nil || len(content) == 0 && f.Required:
+	case err != nil, len(content) == 0 && f.Required:
 		f.Error = "Choose a file that is not empty."
 	case int64(len(content)) > limit:
 		f.Error = fmt.Sprintf("This file is larger than the limit of %d MB.", limit>>20)
 	case len(content) <= MaxFileSize:
+		// The file is small enough for a copy in the hidden fields.
 		f.FileName = fmt.Sprintf("%.255s", name)
 		f.Value = base64.RawURLEncoding.EncodeToString(content)
 	}

@@ -20,9 +20,12 @@ var (
 	otherLetters = lazy.Regexp(`[^\PLa-z]`)
 )
 
-// suggestName returns the valid name that is closest to the input, or "" if there is none.
+// suggestName returns the valid name that is closest to the input, or "" if there is none. For example, "Café Rigs"
+// becomes "cafe-rigs".
 func suggestName(input string) string {
-	name := plainLetters.Replace(strings.ToLower(accents().ReplaceAllString(norm.NFKD.String(input), "")))
+	// NFKD separates accents from their letters, so that the accents can be removed.
+	unaccented := accents().ReplaceAllString(norm.NFKD.String(input), "")
+	name := plainLetters.Replace(strings.ToLower(unaccented))
 	if otherLetters().MatchString(name) {
 		return ""
 	}

@@ -32,7 +32,8 @@ const (
 const (
 	// RequestIDField holds Form.ID.
 	RequestIDField = "_id"
-	// DigestField holds Form.PreviewDigest. After an unknown outcome, it holds the request ID instead.
+	// DigestField holds Form.PreviewDigest. If the cluster couldn't tell whether the change was applied, it holds
+	// the request ID instead, which marks the next submission as a retry.
 	DigestField = "_confirms"
 	// FileContentField and FileNameField keep an uploaded file until the user confirms the form.
 	FileContentField = "_kept"
@@ -68,8 +69,9 @@ type Form struct {
 	Revision uint64
 
 	// ID is the request id: a form that is sent twice is applied once.
-	ID      string
-	Error   string
+	ID    string
+	Error string
+	// Outcome and Edits are the results of Preview and Compare.
 	Outcome []string
 	Edits   []Edit
 	// ConcurrentChanges is what somebody else has changed since the form was opened.
@@ -173,7 +175,8 @@ func (f *Form) RunPreview(ctx context.Context) (err error) {
 		if field.File != nil {
 			sum.Write(*field.File)
 		}
-		// Hash a list's names but not its notes: the confirming request has plain names, which yield no notes.
+		// For a list of people, hash the names but not the notes on how they were parsed. The confirmation submits
+		// the parsed names, which yield no notes, and must have the same digest.
 		if field.FileField != nil {
 			fmt.Fprintf(sum, "%q", field.Value)
 		}
@@ -196,11 +199,14 @@ func (f *Form) ShowError(err error) {
 	}
 	apiErr := AsAPIError(err)
 	text := ErrorMessage(err)
+	// Prefer the field whose path, such as "products.cad.cap: ", matches the most of the message's start.
+	// Otherwise take the first field that is set up for this error.
 	var target *Field
 	prefixLength := 0
 	for _, field := range f.Fields {
 		switch end := field.pathLength(text); {
 		case field.Label == "" || field.Name == "":
+			// Headings and hidden fields can't show an error.
 		case end > prefixLength:
 			target = field
 			prefixLength = end

@@ -49,7 +49,8 @@ func (f *Form) UpdateRevision(values url.Values) {
 func (f *Form) Merge(values url.Values) (merged url.Values, saved bool) {
 	initialValues, _ := url.ParseQuery(values.Get(initialField)) // a malformed value counts as empty
 	merged = maps.Clone(values)
-	touched, differs := false, false
+	touched := false
+	differs := false
 	for _, field := range f.Fields {
 		if field.Parse == nil || field.Kind == "hidden" {
 			continue
@@ -59,6 +60,7 @@ func (f *Form) Merge(values url.Values) (merged url.Values, saved bool) {
 		value := input
 		switch {
 		case initial == field.Value:
+			// field.Value is the stored value, so the colleague hasn't changed this field.
 		case field.Kind == "lines":
 			value = mergeLines(initial, field.Value, input)
 			f.ConcurrentChanges = append(f.ConcurrentChanges, field.describeListChange(initial))
@@ -116,8 +118,10 @@ func (f *Field) describeListChange(initial string) string {
 
 // mergeLines adds to the present lines those that the user added, and drops those they removed.
 func mergeLines(initial, current, input string) string {
-	kept := subtractLines(current, strings.Join(subtractLines(initial, input), "\n"))
-	return strings.Join(slices.Concat(kept, subtractLines(input, initial+"\n"+current)), "\n")
+	removed := subtractLines(initial, input)
+	kept := subtractLines(current, strings.Join(removed, "\n"))
+	added := subtractLines(input, initial+"\n"+current)
+	return strings.Join(slices.Concat(kept, added), "\n")
 }
 
 // subtractLines returns the lines of a text that another does not have.

@@ -27,7 +27,9 @@ func (p Phrase) String() string { return p.Cell().PlainText() }
 func (p Phrase) Append(text string) Phrase { return append(p, PlainPhrase(text)...) }
 
 var (
-	clausePattern      = lazy.Regexp(`\[[^\]]*\]|[^\[]+`)
+	// clausePattern matches a [clause], or the text between clauses.
+	clausePattern = lazy.Regexp(`\[[^\]]*\]|[^\[]+`)
+	// placeholderPattern matches a {placeholder}, or the text between placeholders.
 	placeholderPattern = lazy.Regexp(`\{[^}]*\}|[^{]+`)
 )
 
@@ -44,7 +46,8 @@ func ExpandTemplate(template string, fill func(placeholder string) Phrase) (out 
 			parts = append(parts, filled...)
 			complete = complete && len(filled) > 0
 		}
-		if complete || clause[0] != '[' {
+		optional := clause[0] == '['
+		if complete || !optional {
 			out = append(out, parts...)
 		}
 	}

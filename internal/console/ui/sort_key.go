@@ -10,7 +10,8 @@ import (
 )
 
 var (
-	datePattern     = lazy.Regexp(`\b\d{1,2} [A-Z][a-z]{2,8} \d{4}\b`)
+	datePattern = lazy.Regexp(`\b\d{1,2} [A-Z][a-z]{2,8} \d{4}\b`)
+	// durationPattern captures a number, its unit and optional minutes, as in "2 h 30 min".
 	durationPattern = lazy.Regexp(`\b(\d+) (days?|h|min|s)\b(?: (\d+) min\b)?`)
 	numberPattern   = lazy.Regexp(`(^-)?\d+(,\d{3})*(\.\d+)?`)
 	unitSeconds     = map[string]int{"day": 86400, "days": 86400, "h": 3600, "min": 60, "s": 1}
@@ -34,8 +35,9 @@ func SortKey(text string) string {
 		return strconv.Itoa(n*unitSeconds[found[2]] + minutes*60)
 	})
 	return numberPattern().ReplaceAllStringFunc(strings.ToLower(text), func(digits string) string {
-		// The offset puts negative numbers in order.
+		// The offset makes negative numbers positive, and padding with zeros makes numbers sort as text.
+		const offset = 1e12
 		n, _ := strconv.ParseFloat(strings.ReplaceAll(digits, ",", ""), 64)
-		return fmt.Sprintf("%024.2f", n+1e12)
+		return fmt.Sprintf("%024.2f", n+offset)
 	})
 }

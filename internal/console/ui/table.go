@@ -57,7 +57,7 @@ type Cell struct {
 	// Level is warn or fail for what needs attention.
 	Level  string
 	Number bool
-	// Used of Size is rendered as a bar.
+	// Used and Size are rendered as a bar that is filled to Used/Size.
 	Used, Size uint64
 	Actions    []Link
 }
@@ -65,7 +65,11 @@ type Cell struct {
 // Class returns the CSS classes of the cell. They keep a date or a short name on one line, and give a sentence the
 // full width of a narrow screen.
 func (c Cell) Class() string {
-	const maxShortText, maxShortParts, maxName = 45, 3, 30
+	const (
+		maxShortText  = 45
+		maxShortParts = 3
+		maxName       = 30
+	)
 	kind := ""
 	text := c.PlainText()
 	switch {

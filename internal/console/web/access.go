@@ -20,11 +20,13 @@ func (req *Request) ServeSignedIn(route string, right roles.Right, serve func() 
 	if !ok {
 		return req.redirectToSignIn("", false)
 	}
-	// Even the page that says why the user can't be identified is worded for a customer.
+	// Set the customer now, so that the error page hides the cluster from a hosted customer even if identify fails.
 	req.User.Customer = sess.Customer
-	switch err := req.identify(req.currentSession(sess)); {
+	err := req.identify(req.currentSession(sess))
+	switch {
 	case client.CodeOf(err) == apiv1.CodeUnauthorized && req.isRenewable(sess):
-		// The cookie stays, because a page's script may get here first, and then loads the page again.
+		// Keep the cookie. This may be a background refresh, after which the script reloads the page, and that
+		// request needs the cookie to find out that the session can be renewed.
 		return req.redirectToSignIn("Your session has ended. Sign in again.", true)
 	case client.CodeOf(err) == apiv1.CodeUnauthorized:
 		req.deleteCookie(sessionCookie)
@@ -54,15 +56,23 @@ func (req *Request) identify(sess session) (err error) {
 			"This isn't a valid token: it contains spaces or other invalid characters.")
 	}
 	err = req.loadUser()
-	var apiErr *client.Error
-	if errors.As(err, &apiErr) && (apiErr.Status == 0 || apiErr.Status >= http.StatusInternalServerError) &&
-		apiErr.Code != apiv1.CodeShuttingDown {
+	if isClusterUnavailable(err) {
 		err = req.loadUser(LocalRead)
 		req.Isolated = err == nil
 	}
 	return err
 }
 
+// isClusterUnavailable reports whether a call got no response or a server error, although the node keeps running.
+func isClusterUnavailable(err error) bool {
+	apiErr, ok := errors.AsType[*client.Error](err)
+	if !ok || apiErr.Code == apiv1.CodeShuttingDown {
+		return false
+	}
+	return apiErr.Status == 0 || apiErr.Status >= http.StatusInternalServerError
+}
+
+// loadUser asks the API who the user is, and sets req.User and req.Meta.
 func (req *Request) loadUser(options ...client.ReadOption) error {
 	ctx, cancel := context.WithTimeout(req.Ctx, CatchUpTime)
 	defer cancel()

@@ -25,7 +25,7 @@ const (
 	quickComputation = 200 * time.Millisecond
 	// computeTimeout limits one computation.
 	computeTimeout = 30 * time.Minute
-	// overviewWait is how long the overview waits for a computation that may be that quick.
+	// overviewWait is how long the overview waits for a computation, if the previous one took less time.
 	overviewWait = time.Second
 )
 
@@ -33,7 +33,7 @@ const (
 // take seconds, which is too slow for the overview.
 type cacheEntry struct {
 	mu sync.Mutex
-	// basis is the value of Options.Basis for which they were computed.
+	// basis is the version of the settings, prices, pools and contracts that were used. See Options.Basis.
 	basis           uint64
 	recommendations []recommend.Recommendation
 	err             error
@@ -55,19 +55,19 @@ func (req *Request) CachedRecommendations(page *ui.Page, name string, wait bool)
 	entry.mu.Lock()
 	defer entry.mu.Unlock()
 	if wait {
-		// The recommendations that are being computed may already be out of date.
+		// Let a running computation finish first. Its inputs may be old, in which case another starts below.
 		req.ExtendDeadline(3 * ReportTimeout)
 		entry.await(req.Ctx, ReportTimeout)
 	}
-	if entry.done == nil && (entry.basis != basis || !time.Now().Before(entry.expires)) {
+	inputsChanged := entry.basis != basis
+	outdated := inputsChanged || !time.Now().Before(entry.expires)
+	if entry.done == nil && outdated {
 		entry.done = make(chan struct{})
 		go entry.recompute(req, name, basis)
-		if wait || entry.basis != basis && entry.duration < overviewWait {
-			timeout := overviewWait
-			if wait {
-				timeout = ReportTimeout
-			}
-			entry.await(req.Ctx, timeout)
+		if wait {
+			entry.await(req.Ctx, ReportTimeout)
+		} else if inputsChanged && entry.duration < overviewWait {
+			entry.await(req.Ctx, overviewWait)
 		}
 	}
 	switch {
@@ -97,8 +97,9 @@ func (e *cacheEntry) await(ctx context.Context, limit time.Duration) {
 	}
 }
 
-// recompute runs in the background, even after the request has ended. A node makes one report on all products at a
-// time. Customers bypass that queue, because a customer whose quota of reports is in use would block it.
+// recompute computes the recommendations (the report "verdict") in the background, even after the request has ended.
+// Reports on all products take turns through recommendMu. Hosted customers skip that lock: a customer may have to wait
+// for their own quota of reports, and would hold up everybody else meanwhile.
 func (e *cacheEntry) recompute(req *Request, name string, basis uint64) {
 	if name == "" && req.User.Customer == "" {
 		req.recommendMu.Lock()

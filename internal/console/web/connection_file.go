@@ -44,6 +44,7 @@ func (req *Request) desktopEndpoints(ctx context.Context) []string {
 			return []string{status.Value.PublicURL}
 		}
 		if req.OnlyBrowsers != nil && req.OnlyBrowsers(here.Hostname()) {
+			// This host name's certificate isn't from the CA in the file, so use the node's own address.
 			endpoints = []string{status.Value.HTTP}
 		}
 	}

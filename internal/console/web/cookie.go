@@ -19,9 +19,10 @@ const (
 	flashCookie   = "licet-done"
 	// signedOutCookie makes the identity provider ask for credentials at the next sign-in.
 	signedOutCookie = "licet-signed-out"
-	// A browser keeps about 4 KB in a cookie, and sessions of earlier releases can be longer.
-	// Three parts fit into the headers that a node reads.
-	partBytes, maxParts = 3800, 3
+	// partBytes is the size of the parts into which a long value is split. A browser keeps about 4 KB per cookie.
+	partBytes = 3800
+	// maxParts is how many parts fit into the headers that a node reads. Sessions of earlier releases can need several.
+	maxParts = 3
 )
 
 // sealedValue is the content of an encrypted cookie. Ends is its expiry in Unix seconds.
@@ -101,6 +102,7 @@ func (req *Request) setCookieParts(name, rest string) {
 		}
 		rest = rest[n:]
 		if n == 0 {
+			// The value needs no further part. Delete this one if the browser has it.
 			if _, err := req.HTTP.Cookie(cookie.Name); err != nil {
 				continue
 			}
@@ -114,11 +116,11 @@ func (req *Request) setCookieParts(name, rest string) {
 // session may.
 func (req *Request) markSignedOut(out bool) {
 	const month = 30 * 24 * 60 * 60
-	//nolint:gosec // G124: without TLS a browser would not keep a secure cookie
-	maxAge := -1
+	maxAge := -1 // deletes the cookie
 	if out {
 		maxAge = month
 	}
+	//nolint:gosec // G124: without TLS a browser would not keep a secure cookie
 	http.SetCookie(req.Writer, &http.Cookie{
 		Name: signedOutCookie, Value: "1", Path: "/", MaxAge: maxAge,
 		HttpOnly: true, Secure: req.usesTLS(), SameSite: http.SameSiteLaxMode,

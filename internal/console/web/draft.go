@@ -30,9 +30,8 @@ type draft struct {
 func (req *Request) redirectToSignIn(reason string, renew bool) (*ui.Page, error) {
 	saved := draft{req.HTTP.URL.RequestURI(), req.submittedValues()}
 	if len(saved.Typed) > 0 {
-		encoded, err := json.Marshal(saved)
-		if err != nil || len(encoded) > maxDraftBytes || req.setSealedCookie(draftCookie, saved, draftLifetime) != nil {
-			return longDraftPage(saved), nil //nolint:nilerr // the page holds the draft instead of a cookie
+		if stored := req.storeDraft(saved); !stored {
+			return longDraftPage(saved), nil
 		}
 		reason = "Your session has ended. Your input has been kept. Sign in to continue."
 	}
@@ -46,14 +45,23 @@ func (req *Request) redirectToSignIn(reason string, renew bool) (*ui.Page, error
 	return req.Redirect(target)
 }
 
+// storeDraft puts a draft into a cookie, and reports whether that was possible.
+func (req *Request) storeDraft(saved draft) bool {
+	encoded, err := json.Marshal(saved)
+	if err != nil || len(encoded) > maxDraftBytes {
+		return false
+	}
+	return req.setSealedCookie(draftCookie, saved, draftLifetime) == nil
+}
+
 // submittedValues returns the values of a posted form, without its file.
 func (req *Request) submittedValues() url.Values {
 	if req.HTTP.Method != http.MethodPost {
 		return nil
 	}
 	var release func()
-	req.HTTP.Body,
-		release = req.uploadBudget.Count("", http.MaxBytesReader(req.Writer, req.HTTP.Body, 2*ui.MaxTextSize))
+	limitedBody := http.MaxBytesReader(req.Writer, req.HTTP.Body, 2*ui.MaxTextSize)
+	req.HTTP.Body, release = req.uploadBudget.Count("", limitedBody)
 	defer release()
 	// This parses URL-encoded forms too. After an error, keep whatever has arrived.
 	_ = req.HTTP.ParseMultipartForm(2 * ui.MaxTextSize)

@@ -11,9 +11,9 @@ import (
 
 // ShowsField reports whether the user's forms have a field. Somebody who manages one site can't choose another.
 func (req *Request) ShowsField(spec *noun.Field) bool {
-	hidden := spec.Name == "site" && req.User.Site != "" ||
-		req.IsHostedCustomer() && slices.Contains(clusterFields, spec.Name)
-	return spec.Label != "" && !hidden
+	siteIsFixed := spec.Name == "site" && req.User.Site != ""
+	hiddenFromCustomer := req.IsHostedCustomer() && slices.Contains(clusterFields, spec.Name)
+	return spec.Label != "" && !siteIsFixed && !hiddenFromCustomer
 }
 
 // AddInput adds the input for a field that package noun describes. into points to the apiv1 struct that holds the

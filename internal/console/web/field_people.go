@@ -51,6 +51,8 @@ func (req *Request) addPeopleList(form *ui.Form, name, label string, into *[]str
 	return field
 }
 
+// readPeopleFile returns the names in an uploaded file, with notes on how it was read. It also clears the upload
+// field, so that the file isn't imported again when the user confirms.
 func (req *Request) readPeopleFile(field *ui.Field) (people, notes []string, err error) {
 	file := *field.File
 	*field.File = nil

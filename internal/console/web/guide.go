@@ -17,9 +17,7 @@ const (
 	customersGuide = "hosted-licenses"
 )
 
-// Guides name the part of the manual that explains a route, and the routes below it that have no entry.
-//
-//nolint:gosec // G101: these are addresses, and no credentials
+// Guides maps a route to the part of the manual that explains it. A route without an entry uses its parent's.
 var Guides = map[string]string{
 	"/":          "console",
 	"/{$}":       "console#the-overview",

@@ -52,7 +52,8 @@ func hideClusterDetails(page *ui.Page) {
 	}
 }
 
-// VisibleLease hides network partitions from a hosted customer, to whom a lease in its grace period just ends later.
+// VisibleLease hides network partitions from a hosted customer. It removes the partition grace period (Riding and
+// RideUntil) from a lease. A revoked lease that lasts until the end of that period simply appears to end then.
 func (req *Request) VisibleLease(lease apiv1.Lease) apiv1.Lease {
 	if req.IsHostedCustomer() && lease.RideUntil != nil {
 		if lease.Revoked && !lease.Borrow {

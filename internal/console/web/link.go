@@ -25,7 +25,8 @@ func (req *Request) LinkCellIf(right roles.Right, name, target string) ui.Cell {
 
 // PersonLink returns a person's name, linked to their page if the user may open it.
 func (req *Request) PersonLink(name string) ui.Link {
-	if name == "" || !req.HasRight(roles.MayListSeats) && !req.IsSelf(name) {
+	mayOpen := req.HasRight(roles.MayListSeats) || req.IsSelf(name)
+	if name == "" || !mayOpen {
 		return ui.Link{Text: name}
 	}
 	return ui.Link{Text: name, URL: ui.PersonPath(name)}

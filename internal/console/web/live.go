@@ -11,19 +11,25 @@ import (
 )
 
 const (
-	// refreshInterval is how often a live page refreshes without an event. Elapsed times and lost sites cause none.
+	// refreshInterval is how often a live page refreshes without an event. Some changes cause no event,
+	// such as the passing of time or the loss of a site.
 	refreshInterval = 15 * time.Second
 	// pollInterval is the refresh interval for users who may not read the event stream.
 	pollInterval = 5 * time.Second
 )
 
-// AwaitChange sends one server-sent event when a page that shows the state at an index is out of date.
-// It follows the API's event stream only until then, so an open page costs little on a busy cluster.
+// AwaitChange tells an open page when to refresh itself, with one server-sent event. The parameter "index" is the log
+// index of the state that the page shows. The request ends at the first later change, so an open page costs little on
+// a busy cluster.
 func AwaitChange(req *Request) (*ui.Page, error) {
 	req.ExtendDeadline(2 * refreshInterval)
 	ctx, cancel := req.WithTimeoutOrStop(req.Ctx, refreshInterval)
 	defer cancel()
-	if !req.HasRight(roles.MayRead) || req.Isolated || !req.awaitEvent(ctx) {
+	changed := false
+	if req.HasRight(roles.MayRead) && !req.Isolated {
+		changed = req.awaitEvent(ctx)
+	}
+	if !changed {
 		select {
 		case <-ctx.Done():
 		case <-time.After(pollInterval):
@@ -34,6 +40,7 @@ func AwaitChange(req *Request) (*ui.Page, error) {
 	return nil, nil
 }
 
+// awaitEvent waits until the state is newer than the page's index. It returns false after an error or a timeout.
 func (req *Request) awaitEvent(ctx context.Context) bool {
 	resp, err := req.Client.Audit(ctx, client.AuditPage{Limit: 1}, LocalRead)
 	if err != nil {

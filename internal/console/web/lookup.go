@@ -57,30 +57,40 @@ func (req *Request) ChooseContract() (*apiv1.Contract, error) {
 
 // AllContracts returns the contracts that the user may read.
 func (req *Request) AllContracts() (all []apiv1.Contract, err error) {
+	if !req.HasRight(roles.MayReadContracts) {
+		return nil, nil
+	}
 	page := client.ContractPage{Limit: MaxListLimit}
-	for more := req.HasRight(roles.MayReadContracts); more; more = page.After != "" {
+	for {
 		resp, err := req.Client.Contracts(req.Ctx, page, LocalRead)
 		if err != nil {
 			return nil, err
 		}
 		all = append(all, resp.Value.Contracts...)
 		page.After = resp.Value.Next
+		if page.After == "" {
+			return all, nil
+		}
 	}
-	return all, nil
 }
 
 // AllPools returns the pools that the user may list.
 func (req *Request) AllPools() (all []apiv1.Pool, err error) {
+	if !req.HasRight(roles.MayList) {
+		return nil, nil
+	}
 	page := client.PoolPage{Limit: MaxListLimit}
-	for more := req.HasRight(roles.MayList); more; more = page.After != "" {
+	for {
 		resp, err := req.Client.Pools(req.Ctx, page, LocalRead)
 		if err != nil {
 			return nil, err
 		}
 		all = append(all, resp.Value.Pools...)
 		page.After = resp.Value.Next
+		if page.After == "" {
+			return all, nil
+		}
 	}
-	return all, nil
 }
 
 // MaxListLimit is the largest number of items that the API returns at once.

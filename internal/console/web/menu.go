@@ -71,7 +71,8 @@ func (req *Request) allowedMenu() (allowed []menuEntry) {
 	return allowed
 }
 
-// listPathFor maps a form below /new to the list that it adds to. It returns other paths unchanged.
+// listPathFor maps a form below /new to the list that it adds to: /new/pool and /new/own-pool to /pools, and
+// /new/token to /cluster/tokens. It returns other paths unchanged.
 func (req *Request) listPathFor(path string) string {
 	kind, ok := strings.CutPrefix(path, "/new/")
 	if !ok {
@@ -84,8 +85,8 @@ func (req *Request) listPathFor(path string) string {
 	return "/cluster" + path
 }
 
-// isUnusedFeature reports whether a link leads to something that the cluster doesn't use. A contract's page leads to
-// the first instance and the first request.
+// isUnusedFeature reports whether the menu hides a link because the cluster doesn't use that feature yet. Users can
+// still create their first instance or license request from a contract's page.
 func (req *Request) isUnusedFeature(link ui.Link) bool {
 	switch {
 	case link.Current:

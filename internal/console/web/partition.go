@@ -7,7 +7,8 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
-// IsolatedSites returns the sites whose seats are in their partition grace period.
+// IsolatedSites returns the sites that a network partition has isolated, and whose seats stay valid for the partition
+// grace period. The API calls these sites riding.
 func IsolatedSites(status apiv1.NodeStatus) []apiv1.RidingSite {
 	if status.Riding == nil {
 		return nil

@@ -32,8 +32,8 @@ func (req *Request) RenderFile(page *ui.Page) ([]byte, error) {
 	charts, chartsErr := ui.Files.ReadFile("chart.css")
 	saved := ui.Frame{
 		Page:  page,
-		Style: template.CSS(append(style, charts...)),
-	} //nolint:gosec // G203: they are our own files
+		Style: template.CSS(append(style, charts...)), //nolint:gosec // G203: they are our own files
+	}
 	var out bytes.Buffer
 	err = cmp.Or(err, chartsErr, ui.Templates().ExecuteTemplate(&out, "page.html", saved))
 	return out.Bytes(), err

@@ -55,6 +55,7 @@ func SecretPage(req *Request) (*ui.Page, error) {
 		Copy:    &ui.Field{Label: secret.Label, Value: secret.Value},
 	}
 	if secret.Back == "/" {
+		// The user came from the overview's getting-started steps.
 		page.Lead = "Download the connection file now. You won't be able to download it again."
 		page.Actions = nil
 		next := page.AddTable("Then run a job", "The overview page shows the command.")

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
-	"github.com/hashicorp/golang-lru/v2"
+	lru "github.com/hashicorp/golang-lru/v2"
 	"golang.org/x/sync/singleflight"
 
 	"github.com/licet/licet/api/apiv1"
@@ -31,7 +31,7 @@ type Options struct {
 	OnlyBrowsers func(host string) bool
 	// Issuer is the identity provider for single sign-on. If it is nil, users can sign in only with tokens.
 	Issuer *oidc.Issuer
-	// IsNamed reports whether the rules of any pool name a group. It is required with an Issuer.
+	// IsNamed reports whether any pool's access rules refer to the group. It is required with an Issuer.
 	IsNamed func(group string) bool
 	// Basis returns a version number for the inputs of recommendations: the settings, prices, pools and contracts of
 	// one customer, or of all. It is never 0.

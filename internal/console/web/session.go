@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/hashicorp/golang-lru/v2"
+	lru "github.com/hashicorp/golang-lru/v2"
 
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/internal/oidc"
@@ -41,8 +41,8 @@ type session struct {
 	ID, Token string
 	// Customer selects the cache that remembers the session's sign-out.
 	Customer string `json:",omitempty"`
-	// Identity is set if the token came from the issuer, and is used instead of it. The token is then needed only for
-	// signing out, and by nodes of earlier releases.
+	// Identity is set if Token came from the issuer. The API then authenticates the user by Identity, and Token is
+	// needed only for signing out, and by nodes of earlier releases.
 	Identity *oidc.Identity `json:",omitempty"`
 	// Until is the latest end of a session that began at the issuer. Due is when its Refresh token is next used.
 	// Both are Unix times in seconds.
@@ -66,6 +66,7 @@ func (s *Server) signOutsOf(customer string) *lru.Cache[string, struct{}] {
 	return cmp.Or(kept, created)
 }
 
+// startSession checks the session's token with the API, gives the session an ID, and writes its cookie.
 func (req *Request) startSession(sess session) error {
 	if err := req.identify(sess); err != nil {
 		return err
@@ -74,7 +75,8 @@ func (req *Request) startSession(sess session) error {
 		// A pasted JWT may be an ID token of the issuer. If it isn't, Identity stays nil.
 		sess.Identity, _ = req.Issuer.Identify(req.Ctx, sess.Token)
 	}
-	sess.ID, sess.Customer = rand.Text(), req.User.Customer
+	sess.ID = rand.Text()
+	sess.Customer = req.User.Customer
 	return req.saveSession(sess)
 }
 

@@ -44,10 +44,10 @@ func (req *Request) currentSession(sess session) session {
 	if !req.isRenewable(sess) {
 		return sess
 	}
-	// Browsers often drop the request for /live, and would lose the new refresh token with it.
+	// Don't renew during the long poll /live. Browsers often cancel it, and would then miss the new cookie.
 	if req.isRenewalDue(sess) && req.HTTP.URL.Path != "/live" {
 		sess = req.renewOnce(sess)
-		_ = req.saveSession(sess) // with the old cookie, the next request gets the same renewal
+		_ = req.saveSession(sess) // if this fails, renewOnce gives the next request the same result
 	}
 	identity := *sess.Identity
 	identity.Ends += int64(graceTime / time.Second)
@@ -59,6 +59,8 @@ func (req *Request) isRenewalDue(s session) bool {
 	return s.Refresh != "" && req.Issuer.Now().Unix() >= s.Due
 }
 
+// renewOnce renews a session at the issuer, unless another request has already done so. In that case it returns that
+// request's result.
 func (req *Request) renewOnce(sess session) session {
 	renewal := new(sessionRenewal)
 	kept, found, _ := req.renewals.PeekOrAdd(sess.ID, renewal)

@@ -1,7 +1,6 @@
 package web
 
 import (
-	"cmp"
 	"context"
 	"net/http"
 	"net/netip"
@@ -27,7 +26,8 @@ var localURLPattern = lazy.Regexp(`^/[a-z][\w%+&=?/.~-]*$`)
 
 // nextURL is the page that the user wanted before signing in.
 func (req *Request) nextURL() string {
-	if next := req.Query.Get("next"); len(next) <= 1000 && localURLPattern().MatchString(next) {
+	const maxLength = 1000
+	if next := req.Query.Get("next"); len(next) <= maxLength && localURLPattern().MatchString(next) {
 		return next
 	}
 	return "/"
@@ -68,8 +68,8 @@ func SignIn(req *Request) (*ui.Page, error) {
 				Main: true,
 			},
 		}
-		// The issuer's own session usually signs the person in again unasked. Browsers would block a
-		// redirect after a form, because forms may go only to this site.
+		// Continue to the issuer, which usually signs the user in again without a prompt. Use Refresh, because the
+		// content security policy blocks a redirect to another site after a form was submitted.
 		if req.Query.Has("renew") && req.HTTP.Method == http.MethodGet {
 			req.Writer.Header().Set("Refresh", "0; url="+page.Actions[0].URL)
 		}
@@ -80,7 +80,10 @@ func SignIn(req *Request) (*ui.Page, error) {
 // signInByLink accepts a token in the URL, for `licet dev`. URLs end up in histories and logs, so this works only on
 // the node's own machine. Links from other sites are rejected, so that they can't choose the user's identity.
 func signInByLink(req *Request) (*ui.Page, error) {
-	if !fromThisMachine(req.HTTP) || cmp.Or(req.HTTP.Header.Get("Sec-Fetch-Site"), "none") != "none" {
+	// Browsers send "none" for an address that the user has typed or pasted.
+	fetchSite := req.HTTP.Header.Get("Sec-Fetch-Site")
+	followedLink := fetchSite != "" && fetchSite != "none"
+	if !fromThisMachine(req.HTTP) || followedLink {
 		req.setFlash("A link signs you in only if you paste it into a browser on the server's own machine. " +
 			"Enter the token here instead.")
 		return req.Redirect("/sign-in")
@@ -91,8 +94,8 @@ func signInByLink(req *Request) (*ui.Page, error) {
 	return req.Redirect("/")
 }
 
-// fromThisMachine reports whether a browser on the node's machine sent the request. A proxy there
-// connects from a loopback address too, but it shows in the host, in its headers, or in HTTP/1.0.
+// fromThisMachine reports whether a browser on the node's machine sent the request. A local proxy also connects from a
+// loopback address, so requests with signs of a proxy don't count: forwarding headers, another host name, or HTTP/1.0.
 func fromThisMachine(r *http.Request) bool {
 	for name := range r.Header {
 		if strings.HasPrefix(name, "X-Forwarded-") || name == "Forwarded" || name == "X-Real-Ip" || name == "Via" {

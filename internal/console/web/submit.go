@@ -23,6 +23,7 @@ func (req *Request) ServeForm(form *ui.Form) (*ui.Page, error) {
 	if req.HTTP.Method != http.MethodPost {
 		return page, req.openForm(page, form)
 	}
+	// Limit the memory in use: large uploads run one at a time, and other forms count against a shared budget.
 	if form.MaxBytes > ui.MaxFileSize {
 		release, err := req.AcquireWorkSlot()
 		if err != nil {
@@ -82,16 +83,22 @@ func (req *Request) submitForm(form *ui.Form) (done bool, err error) {
 		return false, err
 	}
 	id := cmp.Or(values.Get(ui.RequestIDField), form.ID)
-	// If the first attempt was applied after all, a dry run would fail on its result.
-	if form.Preview != nil && values.Get(ui.DigestField) != id {
-		err := form.RunPreview(req.Ctx)
-		if err != nil || form.NeedsConfirmation() && form.PreviewDigest != values.Get(ui.DigestField) {
+	// After an unknown outcome, the digest field holds the request ID (see below). Such a retry skips the dry run,
+	// which could fail if the first attempt was applied after all.
+	confirmedDigest := values.Get(ui.DigestField)
+	isRetry := confirmedDigest == id
+	if form.Preview != nil && !isRetry {
+		if err := form.RunPreview(req.Ctx); err != nil {
 			return false, err
+		}
+		if form.NeedsConfirmation() && form.PreviewDigest != confirmedDigest {
+			return false, nil
 		}
 	}
 	confirmation, err := form.Apply(client.WithRequestID(req.Ctx, id))
 	if client.CodeOf(err) == apiv1.CodeOutcomeUnknown {
-		form.ID, form.PreviewDigest = id, id
+		form.ID = id
+		form.PreviewDigest = id
 	}
 	if err == nil && confirmation != "" {
 		req.setFlash(confirmation)
@@ -101,6 +108,7 @@ func (req *Request) submitForm(form *ui.Form) (done bool, err error) {
 
 // receiveForm reads the request's body, all in memory: a node may have no place for temporary files.
 func (req *Request) receiveForm(form *ui.Form) error {
+	// The default leaves room for a new file, the encoded copy of the previous file, and the other fields.
 	limit := cmp.Or(form.MaxBytes, 3*ui.MaxFileSize)
 	req.HTTP.Body = http.MaxBytesReader(req.Writer, req.HTTP.Body, limit)
 	err := req.HTTP.ParseForm()
@@ -143,7 +151,8 @@ func (req *Request) checkRevision(form *ui.Form, values url.Values) (saved bool,
 		form.UpdateRevision(values)
 		return false, nil
 	case values.Has(ui.RequestIDField) && values.Get(ui.DigestField) == values.Get(ui.RequestIDField):
-		// The change may be the user's own, whose outcome is unknown. The cluster can tell.
+		// This is a retry after an unknown outcome, so the first attempt may have caused the new revision.
+		// The cluster recognises the request ID if it did.
 		return false, nil
 	case form.Revision == client.AbsentRevision:
 		form.UpdateRevision(values)

@@ -40,7 +40,8 @@ func FillTable[K string | uint64](
 	if req.sortColumn(table) >= 0 {
 		for len(table.Rows) < maxSortedRows {
 			var err error
-			if after, err = read(after, MaxListLimit); table.ShowError(err) {
+			after, err = read(after, MaxListLimit)
+			if table.ShowError(err) {
 				table.Rows = nil
 				return
 			}
@@ -49,6 +50,7 @@ func FillTable[K string | uint64](
 				return
 			}
 		}
+		// The list is too long to sort, so start again and read only one page.
 		table.Rows = nil
 		table.FixedOrder = true
 		after = none

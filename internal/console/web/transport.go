@@ -39,7 +39,7 @@ func (t inProcessTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 			if recover() != nil {
 				err = errInterrupted
 			}
-			w.WriteHeader(http.StatusInternalServerError)
+			w.WriteHeader(http.StatusInternalServerError) // has no effect if the handler has sent its headers
 			out.CloseWithError(err)
 		}()
 		t.api.ServeHTTP(w, in)

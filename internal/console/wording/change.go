@@ -113,10 +113,10 @@ var otherFieldLabels = map[string]string{
 }
 
 var (
-	// listField matches the lists. Their change has the removed and the added entries.
+	// listField matches the fields that hold lists. A change to a list records the removed and the added entries.
 	listField = lazy.Regexp(`^((in|ex)clude_.*|users|domains|groups|machines|networks|` +
 		`products|reservations|limits|more_contracts|kinds|values)$`)
-	// movedField matches a field of one of the pools in a move of seats or an observation.
+	// movedField captures the pool and the field in an entry that changes several pools, such as "pools.lab.size".
 	movedField = lazy.Regexp(`^pools\.(.+?)\.(size|observed|products\..+)$`)
 	// secondsField matches the fields that count seconds and have no entry in [noun.Scales].
 	secondsField = lazy.Regexp(`^(ttl.*|.*_ttl)$`)
@@ -126,7 +126,7 @@ var (
 // Names may contain dots, so the longest pattern comes first.
 var fieldPaths = []struct {
 	pattern func() *regexp.Regexp
-	of      string
+	suffix  string
 }{
 	{
 		lazy.Regexp(`^products\.(?P<product>.+)\.reservations\.(?P<name>.+)\.(?P<field>\w+)$`),
@@ -160,7 +160,7 @@ func describeField(path string, quantities bool) (label, field string) {
 	for _, candidate := range fieldPaths {
 		if match := candidate.pattern().FindStringSubmatchIndex(path); match != nil {
 			field = string(candidate.pattern().ExpandString(nil, "$field", path, match))
-			suffix = string(candidate.pattern().ExpandString(nil, candidate.of, path, match))
+			suffix = string(candidate.pattern().ExpandString(nil, candidate.suffix, path, match))
 			break
 		}
 	}

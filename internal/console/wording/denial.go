@@ -135,19 +135,19 @@ func RewordDetail(req *web.Request, denial Denial) string {
 	if denial.Detail == "" {
 		return cmp.Or(shortDenials[denial.Code], ui.Sentence(humanize.CodeToWords(denial.Code)))
 	}
-	return ui.TimestampPattern().ReplaceAllStringFunc(codePattern().ReplaceAllString(denial.Detail, ""),
-		func(stamp string) string {
-			t, err := time.Parse(time.RFC3339, stamp)
-			switch {
-			case err != nil:
-				return stamp
-			case denial.Code == apiv1.CodeContractEnded:
-				return humanize.LastDay(t)
-			case strings.HasPrefix(string(denial.Code), "contract_"), denial.Code == apiv1.CodeReleaseNotCovered:
-				return humanize.FirstDay(t)
-			}
-			return req.FormatTime(t)
-		})
+	detail := codePattern().ReplaceAllString(denial.Detail, "")
+	return ui.TimestampPattern().ReplaceAllStringFunc(detail, func(stamp string) string {
+		t, err := time.Parse(time.RFC3339, stamp)
+		switch {
+		case err != nil:
+			return stamp
+		case denial.Code == apiv1.CodeContractEnded:
+			return humanize.LastDay(t)
+		case strings.HasPrefix(string(denial.Code), "contract_"), denial.Code == apiv1.CodeReleaseNotCovered:
+			return humanize.FirstDay(t)
+		}
+		return req.FormatTime(t)
+	})
 }
 
 // BlockReasons say why a user is blocked.

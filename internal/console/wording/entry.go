@@ -20,6 +20,7 @@ const maxSentences = 3
 // Entry turns one entry of the audit trail into sentences and tables.
 type Entry struct {
 	*Narrator
+	// row is the entry as the API returns it.
 	row apiv1.AuditRow
 	// values has the fields of the request, and those of the result below "result".
 	values map[string]any
@@ -71,6 +72,7 @@ func formatJSON(value any) string {
 		}
 		return humanize.AbbreviateList(list)
 	case map[string]any:
+		// An object is a move of seats, a quantity (name and n), or the members of a group.
 		if seats, move := x["seats"]; move && x["to"] != nil {
 			source := "from pool " + formatJSON(x["from"])
 			if x["from"] == nil {
@@ -86,9 +88,11 @@ func formatJSON(value any) string {
 	return fmt.Sprint(value)
 }
 
-// IsRoutine reports whether an entry is only bookkeeping, although other entries of its kind matter.
+// IsRoutine reports whether an entry is only bookkeeping: a run of the scheduled tasks ("expire") that did nothing
+// noteworthy, or the record that somebody read entries of the audit trail.
 func IsRoutine(row apiv1.AuditRow) bool {
-	if row.Kind != "expire" && row.Kind != "note_access" || len(row.Seats) > 0 {
+	mayBeRoutine := row.Kind == "expire" || row.Kind == "note_access"
+	if !mayBeRoutine || len(row.Seats) > 0 {
 		return false
 	}
 	entry := Entry{values: decodeValues(row)}
@@ -200,8 +204,13 @@ func (e *Entry) describeSeat(seat apiv1.AuditSeat) ui.Phrase {
 // isOnlyAboutSeats reports whether the entry's seat events describe it completely.
 func (e *Entry) isOnlyAboutSeats() bool {
 	kind := e.row.Kind
-	return len(e.row.Seats) > 0 && (kind == "revoke" || slices.Contains(strings.Split(SeatKinds, ","), kind)) &&
-		(kind != "expire" || e.value(expiryBeyondSeats) == nil)
+	if len(e.row.Seats) == 0 {
+		return false
+	}
+	if kind == "expire" && e.value(expiryBeyondSeats) != nil {
+		return false
+	}
+	return kind == "revoke" || slices.Contains(strings.Split(SeatKinds, ","), kind)
 }
 
 // Summary describes the entry in a few sentences.

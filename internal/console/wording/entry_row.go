@@ -74,7 +74,8 @@ func (e *Entry) TableRow() []any {
 
 // singleSeatEvent returns the entry's seat event if the entry consists of just that one, or else nil.
 func (e *Entry) singleSeatEvent() *apiv1.AuditSeat {
-	if !e.isOnlyAboutSeats() && e.row.Kind != "observe" || len(e.row.Seats) != 1 || e.row.SeatsOmitted > 0 {
+	aboutSeats := e.isOnlyAboutSeats() || e.row.Kind == "observe"
+	if !aboutSeats || len(e.row.Seats) != 1 || e.row.SeatsOmitted > 0 {
 		return nil
 	}
 	return &e.row.Seats[0]

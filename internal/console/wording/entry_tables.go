@@ -67,6 +67,8 @@ func (e *Entry) AddRequestTable(page *ui.Page) {
 			}
 			return
 		}
+		// Each named object in a list, such as a product, gets its own rows, and the list then gets none.
+		// A list of quantities (objects with "n") stays in one row.
 		items, _ := value.([]any)
 		for _, item := range items {
 			if inner, ok := item.(map[string]any); ok && inner["name"] != nil && inner["n"] == nil {
@@ -76,7 +78,9 @@ func (e *Entry) AddRequestTable(page *ui.Page) {
 		}
 		path = strings.TrimSuffix(path, "_ms")
 		label, field := describeField(strings.TrimPrefix(path, "pool."), false)
-		if fieldLabels[field] != "" && value != nil && (field != "name" || strings.Count(path, ".") < 2) {
+		// A nested object's name is already part of the labels of its other fields.
+		isNestedName := field == "name" && strings.Count(path, ".") >= 2
+		if fieldLabels[field] != "" && value != nil && !isNestedName {
 			table.AddFact(strings.TrimSuffix(ui.Sentence(label), "."), e.formatValue(field, formatJSON(value)))
 		}
 	}
@@ -91,7 +95,7 @@ func (e *Entry) AddRequestTable(page *ui.Page) {
 // SpreadsheetRows describes the whole entry, as rows for a spreadsheet.
 func (e *Entry) SpreadsheetRows() (lines [][]string) {
 	add := func(text ui.Phrase, seat apiv1.AuditSeat, refused bool) {
-		// Excel takes 32,767 characters in a cell.
+		// Truncate the text, because a cell in Excel holds at most 32,767 UTF-16 units.
 		lines = append(lines, []string{
 			e.row.Time.In(e.Zone).Format(time.DateTime), e.Actor().String(), fmt.Sprintf("%.16000s", text), seat.User,
 			seat.Pool, seat.Product, humanize.YesNo(refused), humanize.FormatUint(e.row.Seq),

@@ -3,9 +3,14 @@ package wording
 // entryTemplate is the sentence for one kind of audit entry. The first template whose kind and condition match is
 // used.
 type entryTemplate struct {
+	// condition is empty (always true), a PATH that must have a value in the entry, PATH=VALUE, or "changes" for an
+	// entry that changed some fields.
 	kind, condition string
 	// verb is "past/infinitive". A rejected request uses the infinitive: "tried to create". object is the rest of the
 	// sentence, in the syntax of [ui.ExpandTemplate].
+	//   - {a|result.b} is field a of the request, or else field b of the result.
+	//   - {pool:a} formats field a as a pool. Other prefixes work likewise.
+	//   - A [clause] is omitted if one of its placeholders is empty.
 	verb, object string
 	// omitChanges is true if listing the entry's changes would only repeat the sentence.
 	omitChanges bool

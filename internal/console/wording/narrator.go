@@ -72,6 +72,7 @@ func (n *Narrator) describeObject(kind, key string) ui.Phrase {
 
 // LinkPoolIn links the name after "pool" or "Pool" in a sentence to the pool's page.
 func (n *Narrator) LinkPoolIn(text, pool string) ui.Phrase {
+	// Leave out the first letter, to match both "pool" and "Pool".
 	before, after, found := strings.Cut(text, "ool "+pool)
 	if !found || pool == "" {
 		return ui.PlainPhrase(text)

@@ -59,6 +59,7 @@ func (n *Narrator) DescribeSeatEvent(event apiv1.PersonEvent, actor ui.Phrase, w
 		template = "{whose} {seat} on {machine} was revoked"
 	}
 	if !withName {
+		// "{user} was denied" becomes "You were denied" on the user's own page, and "Was denied" on another's.
 		isSelf := n.IsSelf(seat.User)
 		if rest, startsWithUser := strings.CutPrefix(template, "{user} "); startsWithUser && isSelf {
 			template = "You " + strings.Replace(rest, "was ", "were ", 1)
@@ -82,6 +83,7 @@ func (n *Narrator) DescribeSeatEvent(event apiv1.PersonEvent, actor ui.Phrase, w
 	return out
 }
 
+// fillSeatPlaceholder returns the text for a placeholder of seatEventTemplates.
 func (n *Narrator) fillSeatPlaceholder(placeholder string, event apiv1.PersonEvent, actor ui.Phrase) ui.Phrase {
 	seat := event.Seat
 	switch placeholder {
@@ -98,6 +100,7 @@ func (n *Narrator) fillSeatPlaceholder(placeholder string, event apiv1.PersonEve
 	case "heard":
 		return ui.PlainPhrase(n.FormatTimeOr(seat.LastHeard, ""))
 	}
+	// Converting a project releases one token (a negative number of seats) and checks out another.
 	swapped := "checked out"
 	if seat.Seats < 0 {
 		swapped = "released"
@@ -106,10 +109,8 @@ func (n *Narrator) fillSeatPlaceholder(placeholder string, event apiv1.PersonEve
 	if event.Times > 1 {
 		times = " " + humanize.Plural(event.Times, "time")
 	}
-	return ui.PlainPhrase(map[string]string{
-		"machine": seat.Client, "note": event.Note, "swapped": swapped,
-		"times": times,
-	}[placeholder])
+	texts := map[string]string{"machine": seat.Client, "note": event.Note, "swapped": swapped, "times": times}
+	return ui.PlainPhrase(texts[placeholder])
 }
 
 // describeSeats returns a phrase such as "cad", "seat of cad" or "4 seats of cad".

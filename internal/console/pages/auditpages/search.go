@@ -95,7 +95,7 @@ func (s *search) entryRange(req *web.Request) (first, before uint64, err error) 
 	return first, before, err
 }
 
-// searchProgress says how far a search got. previous is the entry at which it would continue, or 0.
+// searchProgress says how far a search got. resumeBefore is the entry before which it would continue, or 0.
 type searchProgress struct {
 	previous uint64
 	// incomplete is true if this node lacks some entries of the period.
@@ -116,19 +116,26 @@ func (s *search) scan(
 		if resp, err = req.Client.Audit(req.Ctx, page, web.LocalRead); err != nil {
 			break
 		}
-		page.Whole = false
+		page.Whole = false // Whole records a download in the audit trail, which must happen only once
 		before = resp.Value.Previous
 		progress.incomplete = progress.incomplete ||
 			slices.ContainsFunc(resp.Value.Missing, func(r apiv1.AuditRange) bool {
 				return r.To >= first
 			})
 		for _, row := range slices.Backward(resp.Value.Rows) {
-			if row.Seq >= first && (s.includeInternal || !wording.IsRoutine(row)) && visit(row) {
+			if row.Seq < first {
+				continue
+			}
+			if !s.includeInternal && wording.IsRoutine(row) {
+				continue
+			}
+			if enough := visit(row); enough {
 				before = row.Seq
 				requests = 0
 				break
 			}
 		}
+		// Entries are numbered from 1. The search is complete once it has reached the start of the period.
 		if before <= max(first, 1) {
 			return progress, nil
 		}

@@ -68,6 +68,7 @@ func RestoreForm(req *web.Request) (*ui.Form, error) {
 	return form, nil
 }
 
+// describeBackup checks that a backup belongs to this cluster, and says what restoring it would do.
 func describeBackup(req *web.Request, file []byte, into string) ([]string, error) {
 	contents, err := backup.Read(bytes.NewReader(file))
 	switch {

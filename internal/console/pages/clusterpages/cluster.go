@@ -48,7 +48,9 @@ func ClusterPage(req *web.Request) (*ui.Page, error) {
 	}
 
 	table = page.AddTable("Settings", "")
-	if form, err := SettingsForm(req); !table.ShowError(err) {
+	// List the settings with the labels and values of the form that edits them.
+	form, err := SettingsForm(req)
+	if !table.ShowError(err) {
 		for _, field := range form.Fields {
 			if field.Kind != "group" {
 				value := field.Value
@@ -108,7 +110,7 @@ func HealthPage(req *web.Request) (*ui.Page, error) {
 		table.AddRow(state, ui.Cell{Parts: ui.MarkCommands(finding)}, ui.Cell{Parts: fix})
 		if check.Result != health.Passed {
 			page.Title = "The cluster needs attention"
-			page.Level = string(checks[0].Result)
+			page.Level = string(checks[0].Result) // the worst result is sorted first
 		}
 	}
 	return page, nil

@@ -36,7 +36,8 @@ func DeliveriesPage(req *web.Request) (*ui.Page, error) {
 						Subject: fmt.Sprint("notification ", delivery.ID),
 					})))
 				if row := table.Rows[len(table.Rows)-1]; delivery.Reason != "" {
-					row[len(row)-2] = ui.Cell{Parts: ui.MarkCommands(delivery.Reason)}
+					reasonColumn := len(row) - 2 // the last column has the link
+					row[reasonColumn] = ui.Cell{Parts: ui.MarkCommands(delivery.Reason)}
 				}
 			}
 			return resp.Value.Next, nil

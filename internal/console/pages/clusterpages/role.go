@@ -16,8 +16,8 @@ import (
 
 const rolesPath = "/cluster/roles"
 
-// colleagueRole is a role that can be assigned to a company account. The API stores an assignment as a token, whose
-// name is key.
+// colleagueRole is a role that can be assigned to a company account. The API stores an assignment as a token, which is
+// named after the key field. task, if set, limits the role to one task, such as the help desk.
 type colleagueRole struct {
 	key, name, permissions string
 	role                   roles.Role
@@ -59,6 +59,7 @@ var colleagueRoles = []colleagueRole{
 	},
 }
 
+// roleOf returns the role that a token assigns.
 func roleOf(token apiv1.Token) colleagueRole {
 	i := slices.IndexFunc(colleagueRoles, func(r colleagueRole) bool {
 		return string(r.role) == string(token.Role) && r.task == token.Only
@@ -176,7 +177,8 @@ func AssignRoleForm(req *web.Request) (*ui.Form, error) {
 	return form, nil
 }
 
-// resolveRole fills in the role whose key is the token's name.
+// resolveRole sets the token's role and task from the key that the form has put into creation.Name. It also checks
+// that the site suits the role.
 func resolveRole(creation *apiv1.TokenCreation) error {
 	i := slices.IndexFunc(colleagueRoles, func(r colleagueRole) bool { return r.key == creation.Name })
 	if i < 0 {
@@ -205,7 +207,8 @@ func ownRoleWarning(req *web.Request, token apiv1.Token) []string {
 // RemoveRoleForm removes a role assignment.
 func RemoveRoleForm(req *web.Request) (*ui.Form, error) {
 	resp, err := req.Client.Token(req.Ctx, req.PathID(), web.LocalRead)
-	if client.CodeOf(err) == apiv1.CodeTokenNotFound || err == nil && resp.Value.Person == "" {
+	isOrdinaryToken := err == nil && resp.Value.Person == ""
+	if client.CodeOf(err) == apiv1.CodeTokenNotFound || isOrdinaryToken {
 		return nil, ui.Errorf(http.StatusNotFound, "This role assignment no longer exists.")
 	}
 	if err != nil {

@@ -72,7 +72,7 @@ func NoteIsolatedSites(req *web.Request, page *ui.Page, status apiv1.NodeStatus)
 	}
 }
 
-// MarkSiteDownForm frees the seats of a site that has lost power (rule S5).
+// MarkSiteDownForm frees the seats of a site that has lost power (rule S5). The API calls such a site dark.
 func MarkSiteDownForm(req *web.Request) (*ui.Form, error) {
 	site := req.HTTP.PathValue("site")
 	return &ui.Form{

@@ -110,6 +110,7 @@ func CreateTokenForm(req *web.Request) (*ui.Form, error) {
 	}
 
 	form.Apply = func(ctx context.Context) (string, error) {
+		// The Role field also offers tasks. The API expects a task as a role that is limited by Only.
 		if role := roles.RoleOfTask(string(creation.Role)); role != "" {
 			creation.Only = string(creation.Role)
 			creation.Role = apiv1.AccessRole(role)

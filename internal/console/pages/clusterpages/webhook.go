@@ -91,7 +91,8 @@ func AddWebhookForm(req *web.Request) (*ui.Form, error) {
 func EditWebhookForm(req *web.Request) (*ui.Form, error) {
 	webhook, err := webhookInPath(req)
 	// A submitted form continues even if the webhook was removed, so that the user's input isn't lost.
-	if err != nil && (!errors.Is(err, errNoWebhook) || req.HTTP.Method != http.MethodPost) {
+	removedWhileEditing := errors.Is(err, errNoWebhook) && req.HTTP.Method == http.MethodPost
+	if err != nil && !removedWhileEditing {
 		return nil, err
 	}
 	form := &ui.Form{Title: "Edit webhook " + webhook.Name, Button: "Save"}
@@ -104,6 +105,7 @@ func EditWebhookForm(req *web.Request) (*ui.Form, error) {
 			currentURL)), nil
 }
 
+// webhookForm completes a form with the fields and the action that adding and editing a webhook share.
 func webhookForm(req *web.Request, form *ui.Form, webhook *apiv1.Webhook, addressHint string) *ui.Form {
 	var wanted apiv1.WebhookDefinition
 	form.Back = webhooksPath
@@ -141,8 +143,8 @@ func WebhookTestForm(req *web.Request) (*ui.Form, error) {
 		Title: "Test webhook " + webhook.Name + "?", Lead: "licet will send a test notification to this webhook.",
 		Button: "Send the test", Back: webhooksPath,
 		Apply: func(ctx context.Context) (string, error) {
-			return "The test notification was delivered to webhook " + webhook.Name +
-				".", sendTest(ctx, req, webhook.Name)
+			err := sendTest(ctx, req, webhook.Name)
+			return "The test notification was delivered to webhook " + webhook.Name + ".", err
 		},
 	}, err
 }

@@ -42,11 +42,16 @@ func ContractsPage(req *web.Request) (*ui.Page, error) {
 	return page, nil
 }
 
+// renewsWithoutGap reports whether the contract's next revision starts by the end of its grace period.
+func renewsWithoutGap(contract apiv1.Contract) bool {
+	return contract.Next != nil && !contract.Next.Start.After(contract.Ends)
+}
+
 // contractState returns a badge for the contract's most urgent state.
 func contractState(req *web.Request, contract apiv1.Contract) ui.Cell {
 	state := "active"
 	left := contract.Expiry.Sub(req.Now)
-	renewed := contract.Replaced || contract.Next != nil && !contract.Next.Start.After(contract.Ends)
+	renewed := contract.Replaced || renewsWithoutGap(contract)
 	switch {
 	case contract.Ended:
 		state = "expired"
@@ -69,7 +74,9 @@ func NoteContracts(req *web.Request, page *ui.Page, contracts ...apiv1.Contract)
 	var expiring []apiv1.Contract
 	for _, contract := range contracts {
 		left := contract.Expiry.Sub(req.Now)
-		if !contract.Ended && !contract.Replaced && contract.Next == nil && left >= 0 && left < web.ExpiryWarning {
+		hasSuccessor := contract.Replaced || contract.Next != nil
+		expiresSoon := left >= 0 && left < web.ExpiryWarning
+		if !contract.Ended && !hasSuccessor && expiresSoon {
 			expiring = append(expiring, contract)
 		}
 		noteContract(req, page, contract)
@@ -88,6 +95,7 @@ func gracePeriodClause(contract apiv1.Contract) string {
 	return ""
 }
 
+// noteExpiring adds one note for contracts that expire on the same day.
 func noteExpiring(req *web.Request, page *ui.Page, expiring []apiv1.Contract) {
 	var ids []string
 	for _, contract := range expiring {
@@ -113,12 +121,15 @@ func NoteExpired(req *web.Request, page *ui.Page, level string, contract apiv1.C
 		contract.ID, humanize.LastDay(contract.Expiry), gracePeriodClause(contract))
 }
 
+// noteContract adds notes if a contract has expired, is renewed too late, is over-allocated or needs a new copy.
 func noteContract(req *web.Request, page *ui.Page, contract apiv1.Contract) {
 	switch left := contract.Expiry.Sub(req.Now); {
 	case contract.Replaced:
+		// Another contract has taken over, so the expiry doesn't matter.
 	case contract.Ended:
 		NoteExpired(req, page, "fail", contract)
-	case contract.Next != nil && !contract.Next.Start.After(contract.Ends), left >= web.ExpiryWarning:
+	case renewsWithoutGap(contract), left >= web.ExpiryWarning:
+		// Nothing is due yet.
 	case contract.Next != nil:
 		page.AddNote("warn", req.LoadContractLink(), "Contract %s runs until %s%s. Its renewal doesn't start until %s.",
 			contract.ID, humanize.LastDay(contract.Expiry), gracePeriodClause(contract),

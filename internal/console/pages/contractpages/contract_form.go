@@ -62,7 +62,8 @@ func LoadContractForm(req *web.Request) (*ui.Form, error) {
 	return form, nil
 }
 
-// compareQuantities compares the quantities of two revisions.
+// compareQuantities returns a sentence for each area and product, with its quantity in the new and the old revision.
+// before is empty if the contract is new.
 func compareQuantities(before, after apiv1.Contract) (list []string) {
 	describe := func(what, unit string, old, current, over uint64) {
 		previous := ""

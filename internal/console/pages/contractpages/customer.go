@@ -53,8 +53,8 @@ func CustomersPage(req *web.Request) (*ui.Page, error) {
 
 // overviewSections are the sections of a hosting vendor's overview. Each has the customers of one of the API's filters.
 var overviewSections = []struct {
-	only, title, head string
-	value             func(*web.Request, apiv1.Customer) any
+	filter, title, valueHeading string
+	value                       func(*web.Request, apiv1.Customer) any
 }{
 	{"renewals", "Next renewals", "Valid until", dueDate},
 	{"trials", "Trials that expire", "Valid until", dueDate},
@@ -70,17 +70,19 @@ var overviewSections = []struct {
 func AddDueCustomers(req *web.Request, page *ui.Page) error {
 	for _, section := range overviewSections {
 		resp, err := req.Client.Customers(req.Ctx, "", maxOverviewCustomers,
-			client.OnlyCustomers(section.only), web.LocalRead)
+			client.OnlyCustomers(section.filter), web.LocalRead)
 		if err != nil {
 			return err
 		}
-		first := section.only == overviewSections[0].only
+		// The first section has the general links, so it appears even if it is empty.
+		first := section.filter == overviewSections[0].filter
 		if len(resp.Value.Customers) == 0 && !first {
 			continue
 		}
 		table := page.AddTable(section.title, "No customer has a paid contract to renew.",
-			"Customer", section.head, "Seats in use")
-		table.FixedOrder, table.HalfWidth = true, true
+			"Customer", section.valueHeading, "Seats in use")
+		table.FixedOrder = true
+		table.HalfWidth = true
 		for _, customer := range resp.Value.Customers {
 			name := ui.Cell{Text: customer.Name, URL: ui.Path("customers", customer.ID)}
 			table.AddRow(name, section.value(req, customer),
@@ -171,7 +173,8 @@ func addCustomerTables(req *web.Request, page *ui.Page, customer apiv1.Customer)
 
 	table := page.AddTable("Contracts", "The customer has no contract.", "Contract", "Valid until", "Pools")
 	var contracts []string
-	for after, more := "", true; more; more = after != "" {
+	after := ""
+	for {
 		query := client.ContractPage{After: after, Limit: web.MaxListLimit}
 		resp, err := req.Client.Contracts(req.Ctx, query, web.LocalRead)
 		if err != nil {
@@ -190,6 +193,9 @@ func addCustomerTables(req *web.Request, page *ui.Page, customer apiv1.Customer)
 			table.AddRow(name, humanize.LastDay(contract.Expiry), poolLinks(pools, contract.ID))
 		}
 		after = resp.Value.Next
+		if after == "" {
+			break
+		}
 	}
 	return addOpenRequests(req, page, contracts)
 }

@@ -65,7 +65,8 @@ func AddCustomerForm(req *web.Request) (*ui.Form, error) {
 			Value:    secretOf(setup.Administrator),
 			Desktops: secretOf(setup.Desktops),
 		}
-		if shown.Value+shown.Desktops == "" {
+		if shown.Value == "" && shown.Desktops == "" {
+			// No token was created, so the first sentence of the preview is enough.
 			return noun.DescribeSetup(setup, order, req.Now)[0], nil
 		}
 		shown.Lead = "Send this to the customer. If you lose it, add the same contract again."

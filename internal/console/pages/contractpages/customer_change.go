@@ -30,7 +30,7 @@ func EditCustomerForm(req *web.Request) (*ui.Form, error) {
 		&customer.RecommendFewerSeats)
 	form.Apply = func(ctx context.Context) (string, error) {
 		change := apiv1.CustomerUpdate{Name: &customer.Name, RecommendFewerSeats: &customer.RecommendFewerSeats}
-		// Send the address only if it was edited, so that one taken from the contracts keeps following them.
+		// Send the address only if it was edited, because a saved address overrides the contracts' addresses.
 		if customer.ContactAddress != initial.ContactAddress {
 			change.ContactAddress = &customer.ContactAddress
 		}

@@ -98,7 +98,12 @@ func OpenRequestForm(req *web.Request) (*ui.Form, error) {
 	if contract == nil {
 		return nil, err
 	}
-	const users, seats, buy = "users in ", "seats of ", "no, buy more"
+	// One list offers both areas and products. An option's prefix says which of the two it is.
+	const (
+		users = "users in "
+		seats = "seats of "
+		buy   = "no, buy more"
+	)
 	var options []string
 	for _, name := range ui.SortedKeys(contract.Areas) {
 		options = append(options, users+name)
@@ -144,7 +149,7 @@ func OpenRequestForm(req *web.Request) (*ui.Form, error) {
 		} else {
 			opening.Product = strings.TrimPrefix(selected, seats)
 		}
-		opening.From = strings.TrimPrefix(opening.From, buy)
+		opening.From = strings.TrimPrefix(opening.From, buy) // the API expects "" for a purchase
 		resp, err := req.Client.OpenRequest(ctx, opening)
 		if err != nil {
 			return "", err

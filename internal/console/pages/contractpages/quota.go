@@ -156,14 +156,17 @@ type quotaLines map[string]*uint64
 // lines.
 func (lines quotaLines) quantities(includeEmpty bool) apiv1.Quantities {
 	quantities := apiv1.Quantities{}
+	includeZeros := includeEmpty && len(lines) <= signed.MaxAreas
 	for name, n := range lines {
-		if *n > 0 || includeEmpty && len(lines) <= signed.MaxAreas {
+		if *n > 0 || includeZeros {
 			quantities[name] = *n
 		}
 	}
 	return quantities
 }
 
+// addQuotaFields adds a number field for each area and product of the contract or the quota. It returns the numbers
+// that the fields write into.
 func addQuotaFields(form *ui.Form, contract *apiv1.Contract, quota apiv1.Share) (areas, products quotaLines) {
 	add := func(lines quotaLines, kind, name, label string, purchased uint64) {
 		lines[name] = new(uint64)

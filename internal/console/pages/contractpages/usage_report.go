@@ -91,7 +91,10 @@ func addUsageNotes(page *ui.Page, usage apiv1.ContractUsage, month time.Time) {
 }
 
 func addUsageTables(page *ui.Page, usage apiv1.ContractUsage, month time.Time) {
-	hours := func(seconds uint64) float64 { return math.Round(float64(seconds)/360) / 10 }
+	hours := func(seconds uint64) float64 {
+		const secondsPerTenthOfHour = 360
+		return math.Round(float64(seconds)/secondsPerTenthOfHour) / 10
+	}
 	period := " in " + month.Format("January 2006")
 	if len(usage.Products) > 0 || len(usage.Areas) == 0 {
 		table := page.AddTable("Seats"+period, "No seat was in use.", "Product", "Peak",

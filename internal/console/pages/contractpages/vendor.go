@@ -29,13 +29,14 @@ func VendorsPage(req *web.Request) (*ui.Page, error) {
 	page.Actions = req.LinksIf(roles.MayAdminister, ui.Link{Text: "Add a vendor", URL: "/new/vendor", Main: true})
 	table := page.AddTable("All vendors", "No vendor has been added yet.", noun.VendorColumns.Titles("")...)
 	for _, vendor := range resp.Value.Vendors {
-		req.AddRow(table, noun.VendorColumns.Values(vendor, vendorLinks(req, vendor))).URL = ui.Path("vendors",
-			vendor.Name)
+		nameCell := req.AddRow(table, noun.VendorColumns.Values(vendor, vendorLinks(req, vendor)))
+		nameCell.URL = ui.Path("vendors", vendor.Name)
 	}
 	return page, nil
 }
 
-// isFirstVendor reports whether the cluster was created with this vendor. Only that one can be renamed.
+// isFirstVendor reports whether the cluster was created with this vendor. Only the first vendor can be renamed, and
+// until then it has the placeholder name contracts.FirstVendor.
 func isFirstVendor(x apiv1.Vendor) bool { return x.Name == contracts.FirstVendor || x.Admitted == nil }
 
 func vendorLinks(req *web.Request, vendor apiv1.Vendor) (links []ui.Link) {
@@ -66,7 +67,8 @@ func vendorInPath(req *web.Request) (apiv1.Vendor, error) {
 	}
 	name := req.HTTP.PathValue("vendor")
 	for _, vendor := range resp.Value.Vendors {
-		if vendor.Name == name || name == contracts.FirstVendor && isFirstVendor(vendor) {
+		matchesAsFirst := name == contracts.FirstVendor && isFirstVendor(vendor)
+		if vendor.Name == name || matchesAsFirst {
 			return vendor, nil
 		}
 	}
@@ -110,7 +112,9 @@ func VendorPage(req *web.Request) (*ui.Page, error) {
 			return nil, err
 		}
 		for _, contract := range resp.Value.Contracts {
-			if contract.Vendor == vendor.Name || contract.Vendor == "" && isFirstVendor(vendor) {
+			// A contract without a vendor belongs to the first vendor.
+			matchesAsFirst := contract.Vendor == "" && isFirstVendor(vendor)
+			if contract.Vendor == vendor.Name || matchesAsFirst {
 				table.AddRow(ui.Cell{Text: contract.ID, URL: ui.Path("contracts", contract.ID)},
 					contract.Customer, contractLinks(req, contract.ID))
 			}

@@ -89,7 +89,7 @@ func ImportAccountsForm(req *web.Request) (*ui.Form, error) {
 		if err != nil {
 			return "", err
 		}
-		// The user has already confirmed the other sentences, which may not fit into a cookie.
+		// The confirmation travels in a cookie, so keep only the first line. The preview has shown the others.
 		return "The file was imported. " + lines[0], nil
 	}
 	return form, nil
@@ -165,7 +165,7 @@ func syncList(
 	}
 	options := []client.SyncOption{client.BlockMissing(maxLeavers)}
 	if maxLeavers > 0 {
-		// An area counts even if everybody in it has left.
+		// Name every area of the file, so that leavers are also blocked in an area with no active user left.
 		areas := map[string]bool{}
 		for _, account := range list {
 			areas[account.Area] = true

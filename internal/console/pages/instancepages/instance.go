@@ -95,7 +95,8 @@ func InstancePage(req *web.Request) (*ui.Page, error) {
 	contracts := map[string]*apiv1.Contract{}
 	for _, area := range noun.AreasOf(instance) {
 		req.AddRow(table, noun.InstanceAreaColumns.Values(area))
-		if area.Waiting > 0 || area.Allocation > 0 && area.ActiveUsers() == area.AllowedUsers() {
+		isFull := area.Allocation > 0 && area.ActiveUsers() == area.AllowedUsers()
+		if area.Waiting > 0 || isFull {
 			noteArea(req, page, instance, area, contracts)
 		}
 	}
@@ -126,8 +127,8 @@ func describeContracts(req *web.Request, instance apiv1.Instance) string {
 	return humanize.PluralWord(len(ids), "contract ", "contracts ") + humanize.AbbreviateList(ids)
 }
 
-// combinedContracts returns the contracts in force among a contract and those whose named users add up with it. It
-// returns nil for a contract that stands alone.
+// combinedContracts handles contracts whose named-user licenses are added together. It returns the members of the
+// given contract's group that have started and not ended, or nil if the contract is in no such group.
 func combinedContracts(req *web.Request, contract *apiv1.Contract) (list []*apiv1.Contract) {
 	if len(contract.AddsUpWith) == 0 {
 		return nil
@@ -161,8 +162,8 @@ func KeyPage(req *web.Request) (*ui.Page, error) {
 	}, nil
 }
 
-// withSharedUsers returns a copy of a contract that includes the named users of all contracts in force that add up
-// with it (rule I8). If there are none, it returns the contract itself.
+// withSharedUsers returns a contract whose areas have the summed licenses of combinedContracts (rule I8). If there is
+// nothing to sum, it returns the given contract.
 func withSharedUsers(req *web.Request, contract *apiv1.Contract) *apiv1.Contract {
 	sum := &apiv1.Contract{ID: contract.ID, Revision: contract.Revision, Areas: map[string]apiv1.ContractArea{}}
 	for _, other := range combinedContracts(req, contract) {

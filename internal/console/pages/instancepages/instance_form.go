@@ -81,7 +81,7 @@ func CreateForm(req *web.Request) (*ui.Form, error) {
 		if len(creation.Allocation) == 0 {
 			fieldName := "area"
 			if len(contract.Areas) > 0 {
-				fieldName = form.Fields[1].Name
+				fieldName = form.Fields[1].Name // the first area's field, which follows the name
 			}
 			return "", ui.FieldError(fieldName, "Allocate at least one of the contract's users to the instance.")
 		}

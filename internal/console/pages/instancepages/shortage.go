@@ -23,8 +23,9 @@ func NoteShortages(req *web.Request, page *ui.Page, instance apiv1.Instance, con
 			"Copies of %s keep reporting different numbers of users.", instance.Name)
 	}
 	for _, area := range noun.AreasOf(instance) {
-		if instance.State != apiv1.InstanceStateEnded &&
-			(area.Waiting > 0 || area.ShortSince != nil && freeLicenses(area) == 0) {
+		deniesUsers := area.ShortSince != nil && freeLicenses(area) == 0
+		isShort := area.Waiting > 0 || deniesUsers
+		if instance.State != apiv1.InstanceStateEnded && isShort {
 			noteArea(req, page, instance, area, contracts)
 		}
 	}
@@ -49,6 +50,7 @@ func noteArea(
 	}
 	contracts[instance.Contract] = withSharedUsers(req, contracts[instance.Contract])
 	contract := contracts[instance.Contract]
+	contractHidden := contract.Revision == 0 // the user may not read the contract
 	of := instance.Name + ", " + area.Name
 	free := contract.Areas[area.Name].Free
 	button := ui.Link{
@@ -68,14 +70,14 @@ func noteArea(
 		if area.Waiting > 0 {
 			button.Text = "Allocate more and activate waiting users"
 		}
-	case contract.Revision == 0:
+	case contractHidden:
 		button.Text = "Allocate more users"
 	}
 	var actions []ui.Link
 	if button.Text != "" {
 		actions = req.LinksIf(roles.MayManageInstances, button)
 	}
-	if len(actions) == 0 || contract.Revision == 0 {
+	if len(actions) == 0 || contractHidden {
 		actions = append(actions, req.LinksIf(roles.MayOpenRequests, ui.Link{
 			Text: "Request more", URL: "/new/request" +
 				ui.QueryString("contract", instance.Contract, "area", area.Name), Subject: area.Name,
@@ -131,6 +133,7 @@ func AllocateMoreForm(req *web.Request) (*ui.Form, error) {
 	}
 	contract = withSharedUsers(req, contract)
 	increase := &areaIncrease{Request: req, instance: instance, area: noun.InstanceArea{InstanceArea: area, Name: name}}
+	// Suggest enough licenses for all waiting users, or for one more user if nobody is waiting.
 	increase.newAllocation = max(area.Allocation, increase.area.ActiveUsers()+max(area.Waiting, 1))
 	hint := fmt.Sprintf("Currently allocated: %d. Active: %d.", area.Allocation, increase.area.ActiveUsers())
 	if contract.Revision != 0 {
@@ -150,7 +153,7 @@ func AllocateMoreForm(req *web.Request) (*ui.Form, error) {
 	}
 	form.Preview = increase.preview
 	form.Apply = increase.apply
-	// The suggested number may exceed a contract that the user can't read, or a site's quota.
+	// Preview at once only if the suggestion is known to fit: the contract is readable, and no site quota applies.
 	form.PreviewOnOpen = contract.Revision != 0 && instance.Site == ""
 	ui.AddNumber(form, "users", "Users in "+name, &increase.newAllocation).Require().
 		ShowErrors(apiv1.CodeContractExhausted, apiv1.CodeShareExceeded).SetHint(hint)
@@ -172,7 +175,8 @@ func (a *areaIncrease) resize(ctx context.Context) error {
 
 // usersToActivate returns the waiting users who will get a license, up to the limit of one API call.
 func (a *areaIncrease) usersToActivate() (list []apiv1.ListedAccount, names []string, err error) {
-	free := a.newAllocation + a.area.Overdraft - min(a.newAllocation+a.area.Overdraft, a.area.ActiveUsers())
+	capacity := a.newAllocation + a.area.Overdraft
+	free := capacity - min(capacity, a.area.ActiveUsers())
 	limit := min(free, a.area.Waiting, web.MaxListLimit)
 	if limit == 0 {
 		return nil, nil, nil

@@ -36,8 +36,11 @@ func (b *builder) checkContracts() error {
 		hosted := contract.CustomerID != "" && b.HasRight(roles.MayRead)
 		b.ownContracts[contract.ID] = !hosted
 		b.hosting = b.hosting || hosted
+		superseded := contract.Ended && contract.Replaced
+		endedLongAgo := b.Now.Sub(contract.Ends) >= web.RecentExpiry
 		switch {
-		case hosted || contract.Ended && contract.Replaced || b.Now.Sub(contract.Ends) >= web.RecentExpiry:
+		case hosted || superseded || endedLongAgo:
+			// These contracts need no note.
 		case contract.Ended:
 			// The contract may have been left to expire on purpose.
 			contractpages.NoteExpired(b.Request, &ended, "warn", contract)
@@ -55,6 +58,7 @@ func (b *builder) checkContracts() error {
 	return nil
 }
 
+// checkPools loads the pools, and notes those that are stale, expired, full or about to expire.
 func (b *builder) checkPools() (err error) {
 	if b.pools, err = b.AllPools(); err != nil {
 		return err
@@ -83,11 +87,14 @@ func (b *builder) checkPools() (err error) {
 	return nil
 }
 
-// fullPools returns the pools that deny checkouts, the worst first (rule P9). Stale pools are reported by server.
+// fullPools returns the pools that deny checkouts, the worst first (rule P9). It leaves out monitored pools (those
+// with a Watch) whose data is stale, because checkPools adds one note for each of their servers.
 func fullPools(pools []apiv1.Pool) []apiv1.Pool {
 	byLevel := map[string][]apiv1.Pool{}
 	for _, pool := range pools {
-		if level := poolpages.AlertLevel(pool); level != "" && (pool.Watch == nil || !pool.Watch.Stale) {
+		level := poolpages.AlertLevel(pool)
+		isStale := pool.Watch != nil && pool.Watch.Stale
+		if level != "" && !isStale {
 			byLevel[level] = append(byLevel[level], pool)
 		}
 	}
@@ -142,6 +149,7 @@ func firstWaiting(req *web.Request, pool apiv1.Pool) ui.Cell {
 	return ui.Cell{}
 }
 
+// checkInstances notes the instances that are short of named-user licenses, or have more users than allowed.
 func (b *builder) checkInstances() error {
 	resp, err := b.Client.Instances(b.Ctx, client.InstancePage{Limit: web.MaxListLimit}, web.LocalRead)
 	if err != nil {
@@ -237,6 +245,7 @@ func (b *builder) noteHealth(snapshot *health.Snapshot) {
 	}
 }
 
+// checkDeliveries adds a note if a notification couldn't be delivered.
 func (b *builder) checkDeliveries() error {
 	for _, state := range []string{"dead", "waiting"} {
 		first := client.DeliveryPage{State: state, NumberPage: client.NumberPage{Limit: web.RowsPerPage}}

@@ -16,13 +16,14 @@ import (
 // firstSeatAnnouncement is how long the overview announces the first seat, if the seat is held that long.
 const firstSeatAnnouncement = 5 * time.Minute
 
-// addFirstSeatGuide adds the steps towards the first seat to the overview of a cluster without contracts. Leases
-// are numbered from 1, and the API distinguishes an ended lease from one that never existed, so a cluster
-// in use needs only one look-up. It reports whether the page now lists the steps.
+// addFirstSeatGuide guides the user of a new cluster that has no contracts. It lists the steps towards the first
+// checkout, or announces that checkout if it has just happened. It reports whether it listed the steps.
 func addFirstSeatGuide(req *web.Request, page *ui.Page) (guides bool) {
 	if req.Isolated || !req.HasRight(roles.MayRead) {
 		return false
 	}
+	// Leases are numbered from 1, and an ended lease has its own error code. So "not found" for lease 1 means
+	// that nobody has ever checked out a seat.
 	first, err := req.Client.Lease(req.Ctx, 1, web.LocalRead)
 	held := err == nil && !first.Value.Outside && req.Now.Sub(first.Value.Since) < firstSeatAnnouncement
 	if !held && client.CodeOf(err) != apiv1.CodeLeaseNotFound {

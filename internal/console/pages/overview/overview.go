@@ -20,8 +20,12 @@ import (
 // which are then combined in the order of their urgency.
 type builder struct {
 	*web.Request
-	// alarms has the cluster's faults, blocked the problems that deny users now, and due those that can wait.
-	alarms, blocked, due ui.Page
+	// alarms has the cluster's faults.
+	alarms ui.Page
+	// blocked has the problems that deny users now.
+	blocked ui.Page
+	// dueSoon has the problems that can wait.
+	due ui.Page
 	// unusable has the purchased seats that no pool can grant.
 	unusable ui.Page
 	// customers has the sections about hosted customers.
@@ -65,7 +69,8 @@ func Page(req *web.Request) (*ui.Page, error) {
 		page.Notes = append(page.Notes, overview.blocked.Notes...)
 		page.Sections = overview.blocked.Sections
 	}
-	if addFirstSeatGuide(req, page) {
+	showsSteps := addFirstSeatGuide(req, page)
+	if showsSteps {
 		page.AddGroup("Before you go into production", &overview.due)
 		return page, nil
 	}
@@ -108,7 +113,9 @@ func (b *builder) headline() (title, level string) {
 
 // routineHeadline is the headline when nothing is urgent.
 func (b *builder) routineHeadline() (title, level string) {
-	switch waiting, full := countWaiting(b.ownPools), fullPools(b.ownPools); {
+	waiting := countWaiting(b.ownPools)
+	full := fullPools(b.ownPools)
+	switch {
 	case waiting > 0:
 		return countAre(waiting, "request") + " waiting for a seat", "warn"
 	case b.denials.PeopleUnserved > 0:
@@ -127,6 +134,7 @@ func (b *builder) denialHeadline() string {
 	return noun.PeopleWere(b.denials.PeopleUnserved) + " denied, and got no seat"
 }
 
+// countAre returns a phrase such as "1 pool is" or "3 pools are".
 func countAre(n uint64, thing string) string {
 	return humanize.Plural(n, thing) + humanize.PluralWord(n, " is", " are")
 }

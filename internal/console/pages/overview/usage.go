@@ -83,8 +83,9 @@ func addUsageCharts(req *web.Request, page *ui.Page, pools []apiv1.Pool) {
 	}
 }
 
-// cachedCharts keeps the overview fast with thousands of pools. A slow report continues in the background, and the
-// page shows the previous result meanwhile.
+// cachedCharts returns the charts for users with this user's rights, and recomputes them when they have expired. A
+// slow computation continues in the background, and the previous charts are returned meanwhile. ready is false if
+// there are none yet.
 func cachedCharts(req *web.Request, pools []apiv1.Pool) (cached web.PoolCharts, ready bool) {
 	key := fmt.Sprintf("%q", []string{req.User.Role, req.User.Site, req.User.Customer, req.User.Only})
 	cached, ready = req.Charts.Get(key)
@@ -96,6 +97,7 @@ func cachedCharts(req *web.Request, pools []apiv1.Pool) (cached web.PoolCharts, 
 		defer cancel()
 		var created web.PoolCharts
 		created.Charts, created.Err = tightestPools(ctx, req, pools)
+		// The longer the charts took to compute, the longer they are cached.
 		created.Expires = time.Now().Add(max(minChartAge, web.CacheFactor*time.Since(req.Now)))
 		req.Charts.Add(key, created)
 		return created, nil
@@ -108,6 +110,7 @@ func cachedCharts(req *web.Request, pools []apiv1.Pool) (cached web.PoolCharts, 
 	}
 }
 
+// tightestPools returns the hourly usage of the maxCharts pools that came closest to their limits.
 func tightestPools(ctx context.Context, req *web.Request, pools []apiv1.Pool) (charts []web.PoolChart, err error) {
 	uncharted := map[string]*apiv1.Pool{}
 	for i, pool := range pools {

@@ -17,8 +17,9 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
-// diagnose returns the problem that the person is most likely calling about, or nil if there is none. If the
-// user asked about a product, it returns the answer.
+// diagnose returns the problem that the person is most likely calling the help desk about, or nil if there is none. If
+// the user asked about a product, it describes the person's chance instead: the API's prediction of whether a checkout
+// would succeed now.
 func (v *personView) diagnose(asked bool) *ui.Callout {
 	if asked && len(v.Chances) > 0 {
 		chance := v.Chances[0]
@@ -70,9 +71,11 @@ func (v *personView) diagnose(asked bool) *ui.Callout {
 // isUnresolved reports whether an event of the last week left the person without a seat, and they
 // have not had one of that product since.
 func (v *personView) isUnresolved(event apiv1.PersonEvent) bool {
-	takenAway := event.Seat.Cause == "revoked" || event.Seat.Cause == "idle" || event.Seat.Cause == "pool_ended"
+	cause := event.Seat.Cause
+	takenAway := cause == "revoked" || cause == "idle" || cause == "pool_ended"
 	lost := strings.HasPrefix(event.Seat.Event, "lease_") && takenAway
-	if !lost && event.Seat.Event != "refused" || v.Now.Sub(event.Time) >= 7*web.Day {
+	leftWithoutSeat := lost || event.Seat.Event == "refused"
+	if !leftWithoutSeat || v.Now.Sub(event.Time) >= 7*web.Day {
 		return false
 	}
 	return !slices.ContainsFunc(v.Events, func(later apiv1.PersonEvent) bool {

@@ -90,11 +90,13 @@ func CreateGroupForm(req *web.Request) (*ui.Form, error) {
 // EditGroupForm edits a group's members.
 func EditGroupForm(req *web.Request) (*ui.Form, error) {
 	group := apiv1.Group{Name: req.HTTP.PathValue("group"), Revision: client.AbsentRevision}
-	switch resp, err := req.Client.Group(req.Ctx, group.Name, web.LocalRead); {
+	resp, err := req.Client.Group(req.Ctx, group.Name, web.LocalRead)
+	switch {
 	case err == nil:
 		group = resp.Value
-	case client.CodeOf(err) != apiv1.CodeGroupNotFound || req.HTTP.Method != http.MethodPost:
-		// A submitted form continues even if the group was deleted, so that the user's input isn't lost.
+	case client.CodeOf(err) == apiv1.CodeGroupNotFound && req.HTTP.Method == http.MethodPost:
+	// A submitted form continues even if the group was deleted, so that the user's input isn't lost.
+	default:
 		return nil, err
 	}
 	form := &ui.Form{

@@ -33,6 +33,7 @@ func PersonPage(req *web.Request) (*ui.Page, error) {
 	return buildPersonPage(req, req.HTTP.PathValue("name"))
 }
 
+// buildPersonPage builds the page about a person. With the parameter "before", it shows only older history.
 func buildPersonPage(req *web.Request, name string) (*ui.Page, error) {
 	isSelf := req.IsSelf(name)
 	query := client.PersonQuery{Name: name, Before: req.QueryNumber("before")}
@@ -169,7 +170,8 @@ func (v *personView) seatActions(lease apiv1.Lease) []ui.Link {
 	return ends
 }
 
-// explainChance says why a request would get no seat, or where it would get one.
+// explainChance says why a checkout would be denied, or which pool would grant it. A chance is the API's prediction
+// for one product.
 func (v *personView) explainChance(chance apiv1.PersonChance) string {
 	switch {
 	case chance.Granted:

@@ -166,7 +166,8 @@ func ReservationForm(req *web.Request) (*ui.Form, error) {
 	}
 	old := definition.Products[name]
 	i := slices.IndexFunc(old.Reservations, func(r apiv1.Reservation) bool { return r.Name == req.Query.Get("name") })
-	if i >= 0 {
+	isNew := i < 0
+	if !isNew {
 		reservation = old.Reservations[i]
 	} else {
 		form.AddSelect("product", "Product", &name, ui.SortedKeys(definition.Products)...)
@@ -177,7 +178,7 @@ func ReservationForm(req *web.Request) (*ui.Form, error) {
 		label = "Seats"
 	}
 	hint := ""
-	if i >= 0 {
+	if !isNew {
 		hint = "Enter 0 to remove the reservation."
 	}
 	ui.AddNumber(form, "seats", label, &reservation.Seats).Require().SetHint(hint)
@@ -185,7 +186,7 @@ func ReservationForm(req *web.Request) (*ui.Form, error) {
 	return saveOnSubmit(req, form, pool, func() error {
 		product := definition.Products[name]
 		switch {
-		case i < 0:
+		case isNew:
 			product.Reservations = append(product.Reservations, reservation)
 		case reservation.Seats == 0:
 			product.Reservations = slices.Delete(product.Reservations, i, i+1)

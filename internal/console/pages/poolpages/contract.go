@@ -41,7 +41,7 @@ func AddContractForm(req *web.Request) (*ui.Form, error) {
 		}
 		if size != 0 {
 			pool.Definition.Size = size
-			contract.Products = nil
+			contract.Products = nil // the entered size applies, so don't add the contract's seats to it
 		}
 		pool.Definition = noun.WithContract(*pool, *contract)
 		pool.Definition.Size = cmp.Or(size, pool.Definition.Size)

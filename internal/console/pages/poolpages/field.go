@@ -26,12 +26,13 @@ type poolInputs struct {
 	form       *ui.Form
 	contract   *apiv1.Contract
 	definition *apiv1.PoolDefinition
-	// products are the products that the form offers, by name. A user who may not read the contract
-	// types product names into others.
+	// products are the products that the form offers, sorted by name.
 	products []*productInputs
-	others   []string
-	size     *ui.Field
-	// follow is the checkbox that lets the pool follow its contracts. followed is its initial state.
+	// typedProducts are the names entered by a user who may not read the contract.
+	others []string
+	size   *ui.Field
+	// follow is the checkbox that makes the pool grow and shrink with its contracts.
+	// followedBefore is its initial state.
 	follow, followed bool
 	// sizeHasDefault is true for a new pool whose contract the user may read.
 	sizeHasDefault bool
@@ -149,10 +150,13 @@ func (in *poolInputs) addProductCheckboxes() {
 		in.products = append(in.products, &productInputs{old, name, ok})
 	}
 	for _, product := range in.products {
-		product.included = product.included ||
-			len(in.definition.Products) == 0 && (len(in.products) == 1 || product.name == in.Query.Get("product"))
+		// In a pool without products, tick the only product, or the one that the URL names.
+		if len(in.definition.Products) == 0 {
+			product.included = len(in.products) == 1 || product.name == in.Query.Get("product")
+		}
 		checkbox := in.form.AddCheckbox("products."+product.name, "Include "+product.name, &product.included)
-		if granted, known := in.contract.Products[product.name]; in.countsUnits(product.name) {
+		granted, known := in.contract.Products[product.name]
+		if in.countsUnits(product.name) {
 			line := in.contract.Products[granted.Terms.Uses]
 			checkbox.Hint = fmt.Sprintf("A seat costs %s. The contract has %d. Allocated to pools: %d.",
 				humanize.Plural(granted.Terms.Cost, "unit"), line.Quantity, line.Promised)
@@ -167,6 +171,7 @@ func (in *poolInputs) addProductCheckboxes() {
 	}
 }
 
+// countsUnits reports whether a product's seats are paid for with units that several products share.
 func (in *poolInputs) countsUnits(product string) bool {
 	terms := in.contract.Products[product].Terms
 	return terms != nil && terms.Uses != ""
@@ -219,7 +224,9 @@ func (in *poolInputs) validate() error {
 	definition := in.definition
 	idle := definition.IdleAfter != 0
 	for _, product := range in.products {
-		idle = idle || product.included && product.IdleAfter != 0
+		if product.included && product.IdleAfter != 0 {
+			idle = true
+		}
 		if product.included && product.Seat == "session" && product.Sessions != 0 {
 			errs = append(errs,
 				ui.FieldError("products."+product.name+".sessions", "Leave this empty: each session has its own seat."))

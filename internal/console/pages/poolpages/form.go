@@ -87,9 +87,11 @@ func (in *poolInputs) findAllErrors(create func(ctx context.Context, d apiv1.Poo
 	if err := in.validate(); err != nil {
 		in.form.ShowError(err)
 	}
-	for errorCount := -1; ; {
+	errorCount := -1 // no dry run yet
+	for {
 		invalid := slices.DeleteFunc(slices.Clone(in.form.Fields), func(x *ui.Field) bool { return !hasError(x) })
 		if len(invalid) == errorCount {
+			// The last dry run found no further invalid field.
 			return ui.ErrInvalidFields
 		}
 		errorCount = len(invalid)
@@ -118,7 +120,9 @@ func (in *poolInputs) findAllErrors(create func(ctx context.Context, d apiv1.Poo
 // withHarmlessValues returns the definition with valid placeholders in the given fields.
 func (in *poolInputs) withHarmlessValues(fields []*ui.Field) apiv1.PoolDefinition {
 	for _, field := range fields {
-		field.Parse(map[string]string{"name": rand.Text(), "size": "1"}[field.Name])
+		// All other fields are cleared.
+		placeholders := map[string]string{"name": rand.Text(), "size": "1"}
+		field.Parse(placeholders[field.Name])
 	}
 	in.updateDefinition()
 	definition := *in.definition
@@ -161,7 +165,7 @@ func EditForm(req *web.Request) (*ui.Form, error) {
 			"You can change the other settings."
 	}
 	return saveOnSubmit(req, form, pool, func() error {
-		// Send the field only if it changed: it needs the newest rules, and so makes an upgrade irreversible.
+		// Send Fixed only if it changed. Older nodes lack the field, so using it makes an upgrade irreversible.
 		if fixed != noun.IsFixed(pool.Definition) {
 			pool.Definition.Fixed = &fixed
 		}

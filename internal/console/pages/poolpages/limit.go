@@ -35,7 +35,8 @@ func LimitForm(req *web.Request) (*ui.Form, error) {
 	definition := &pool.Definition
 	limit := apiv1.SeatLimit{Each: seats.EachPerson}
 	i := slices.IndexFunc(definition.Limits, func(l apiv1.SeatLimit) bool { return l.Name == req.Query.Get("name") })
-	if i >= 0 {
+	isNew := i < 0
+	if !isNew {
 		limit = definition.Limits[i]
 	}
 	product := cmp.Or(limit.Product, allProducts)
@@ -47,7 +48,7 @@ func LimitForm(req *web.Request) (*ui.Form, error) {
 	}
 	form.AddName("name", "Limit name", &limit.Name)
 	hint := ""
-	if i >= 0 {
+	if !isNew {
 		hint = "Enter 0 to remove the limit."
 	}
 	ui.AddNumber(form, "seats", "Maximum "+noun.UnitName(*pool)+"s", &limit.Seats).Require().SetHint(hint)
@@ -65,8 +66,8 @@ func LimitForm(req *web.Request) (*ui.Form, error) {
 			limit.Each = each
 		}
 		switch {
-		case i < 0:
-			// The first limit that matches applies, so one for some people goes before those for all.
+		case isNew:
+			// The first limit that matches applies, so insert the new limit before any limit for everybody.
 			everybody := func(limit apiv1.SeatLimit) bool {
 				people := len(limit.Users) + len(limit.Domains) + len(limit.Groups)
 				hosts := len(limit.Machines) + len(limit.Networks)

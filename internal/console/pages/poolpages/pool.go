@@ -101,7 +101,8 @@ func describeExpiry(req *web.Request, pool *apiv1.Pool) string {
 	return req.FormatTime(*own)
 }
 
-// noteMonitoring adds the warnings about a monitored pool.
+// noteMonitoring adds the warnings about a monitored pool, which mirrors another license server. Only such a pool has
+// a Watch.
 func noteMonitoring(req *web.Request, page *ui.Page, pool *apiv1.Pool) {
 	for _, warning := range noun.StaleServerWarnings([]apiv1.Pool{*pool}) {
 		page.AddNote("fail",
@@ -124,8 +125,9 @@ func noteLimits(req *web.Request, page *ui.Page, pool *apiv1.Pool) {
 		return
 	}
 	var actions []ui.Link
-	if pool.Use.LimitedBy != "" && pool.Use.LimitedBy != "caps" ||
-		AlertLevel(*pool) == "fail" && pool.Use.Waiting == 0 {
+	limitedByContract := pool.Use.LimitedBy != "" && pool.Use.LimitedBy != "caps"
+	deniesWithoutQueue := AlertLevel(*pool) == "fail" && pool.Use.Waiting == 0
+	if limitedByContract || deniesWithoutQueue {
 		viewLink := ui.Link{
 			Text: "View the contract's pools",
 			URL:  "/pools" + ui.QueryString("contract", pool.Definition.Contract),

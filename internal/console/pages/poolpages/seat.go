@@ -94,7 +94,8 @@ func addQueueTable(req *web.Request, page *ui.Page, pool apiv1.Pool) {
 	})
 }
 
-// QueuedAtServer counts the requests in the queues of the monitored servers of some pools.
+// QueuedAtServer counts the requests that wait at other license servers, which licet monitors. A pool that mirrors
+// such a server has a Watch.
 func QueuedAtServer(pools ...apiv1.Pool) (n uint64) {
 	for _, pool := range pools {
 		if pool.Watch != nil {
@@ -104,22 +105,31 @@ func QueuedAtServer(pools ...apiv1.Pool) (n uint64) {
 	return n
 }
 
-// CountWaitingPeople counts those who wait in some pools for a product, or for any if it is empty. One person may have
-// several tickets (rule Q5).
+// CountWaitingPeople counts the people who wait for a product in the pools. An empty product means any. One person may
+// have several tickets, which are queued requests (rule Q5).
 func CountWaitingPeople(req *web.Request, product string, pools ...apiv1.Pool) (int, error) {
 	people := map[string]bool{}
 	for _, pool := range pools {
-		for after, more := uint64(0), pool.Use.Waiting > 0; more; more = after != 0 {
+		if pool.Use.Waiting == 0 {
+			continue
+		}
+		var after uint64
+		for {
 			resp, err := req.Client.Tickets(req.Ctx, pool.Definition.Name, after, web.MaxListLimit, web.LocalRead)
 			if err != nil {
 				return 0, err
 			}
 			for _, ticket := range resp.Value.Tickets {
 				if ticket.State == apiv1.TicketStateWaiting && (product == "" || ticket.Product == product) {
-					people[strings.TrimSuffix(strings.ToLower(ticket.User), "@"+pool.Definition.LoginDomain)] = true
+					// The login ann and the address ann@LoginDomain are the same person.
+					login := strings.TrimSuffix(strings.ToLower(ticket.User), "@"+pool.Definition.LoginDomain)
+					people[login] = true
 				}
 			}
 			after = resp.Value.Next
+			if after == 0 {
+				break
+			}
 		}
 	}
 	return len(people), nil
@@ -142,6 +152,7 @@ func addProjectTable(req *web.Request, page *ui.Page, pool string) {
 		}
 		return resp.Value.Next, nil
 	})
+	// Remove the table again if it has neither a project nor an error to show.
 	if len(table.Rows) == 0 && table.Empty == "" {
 		page.Sections = page.Sections[:len(page.Sections)-1]
 	}

@@ -14,13 +14,16 @@ import (
 // AlertLevel is "fail" for an active pool that denies requests although some of its seats are free. It is "warn" for a
 // pool that is merely full, or has a queue.
 func AlertLevel(pool apiv1.Pool) (level string) {
-	if pool.State != apiv1.PoolStateActive || pool.Watch != nil && pool.Watch.Ignored {
+	noLongerMonitored := pool.Watch != nil && pool.Watch.Ignored
+	if pool.State != apiv1.PoolStateActive || noLongerMonitored {
 		return ""
 	}
 	for _, product := range noun.CurrentProducts(pool) {
+		// NoneFree is the reason why the product has no free seat, or "" if it has one.
 		switch {
 		case product.NoneFree == "", product.NoneFree == "not_started",
 			product.NoneFree == "reserved" && allReserved(pool, product):
+			// A seat is free, or none is meant to be.
 		case isBusy(product):
 			level = "warn"
 		default:
@@ -47,7 +50,8 @@ func allReserved(pool apiv1.Pool, product noun.PoolProduct) bool {
 			own += reservation.Seats
 		}
 	}
-	return all >= pool.Definition.Size || product.Cap != 0 && own >= product.Cap
+	capIsReserved := product.Cap != 0 && own >= product.Cap
+	return all >= pool.Definition.Size || capIsReserved
 }
 
 // StateCell returns a pool's badges, with an explanation if they need one (rule P9).

@@ -96,7 +96,7 @@ func addSeatTables(req *web.Request, page *ui.Page, pool apiv1.Pool) {
 	addQueueTable(req, page, pool)
 	// A long list of seats must not hide who is waiting.
 	if pool.Use.Waiting > 0 {
-		slices.Reverse(page.Sections)
+		slices.Reverse(page.Sections) // puts the queue above the seats
 	}
 	addProjectTable(req, page, pool.Definition.Name)
 	addResourceTable(req, page, pool)

@@ -41,6 +41,7 @@ func (c *catalogue) addContract(contract apiv1.Contract) {
 	for name, line := range contract.Products {
 		product := c.findOrAdd(name, vendor)
 		product.contracts = append(product.contracts, contract)
+		// Terms.Uses names another product, whose units pay for this product's seats.
 		if line.Terms != nil && line.Terms.Uses != "" {
 			product.unitProduct = line.Terms.Uses
 			product.cost = line.Terms.Cost
@@ -115,7 +116,9 @@ func listProducts(
 	for _, pool := range pools {
 		products.addPool(pool)
 	}
-	if req.HasRight(roles.MayReport) && (len(products.products) > 0 || !req.HasRight(roles.MayList)) {
+	// For a user who may not list pools, the recommendations can add products that aren't known yet.
+	mayHaveProducts := len(products.products) > 0 || !req.HasRight(roles.MayList)
+	if req.HasRight(roles.MayReport) && mayHaveProducts {
 		for _, recommendation := range recommendations() {
 			products.addRecommendation(&recommendation, req.HasRight(roles.MayList))
 		}
@@ -127,9 +130,11 @@ func listProducts(
 	slices.SortFunc(list, func(a, b *productInfo) int {
 		return cmp.Or(cmp.Compare(a.name, b.name), cmp.Compare(a.vendor, b.vendor))
 	})
+	// Neighbours with the same name belong to different vendors.
 	for i := 1; i < len(list); i++ {
 		if list[i].name == list[i-1].name {
-			list[i].ambiguous, list[i-1].ambiguous = true, true
+			list[i-1].ambiguous = true
+			list[i].ambiguous = true
 		}
 	}
 	return list, nil

@@ -96,7 +96,8 @@ func addLogTable(page *ui.Page, features []*logreport.FeatureUsage) {
 		table.AddRow(append(values, feature.Certainty, ui.FormatDatesIn(feature.Expires))...)
 		row := table.Rows[len(table.Rows)-1]
 		levels := map[recommend.Advice]string{recommend.Buy: "fail", recommend.Check: "warn"}
-		row[len(values)-1].Level = levels[feature.Advice]
+		adviceColumn := len(values) - 1
+		row[adviceColumn].Level = levels[feature.Advice]
 	}
 }
 

@@ -43,11 +43,12 @@ func PriceForm(req *web.Request) (*ui.Form, error) {
 	return form, nil
 }
 
-// priceOf returns 0 if a product has no price that the user may list. The vendor may be empty.
+// priceOf returns a product's yearly price, or 0 if the user can see none. An empty vendor matches any vendor.
 func priceOf(req *web.Request, product, vendor string) float64 {
 	if resp, err := req.Client.Prices(req.Ctx, web.LocalRead); err == nil {
 		for _, price := range resp.Value.Prices {
-			if price.Product == product && price.Vendor == cmp.Or(vendor, price.Vendor) {
+			vendorMatches := vendor == "" || price.Vendor == vendor
+			if price.Product == product && vendorMatches {
 				return float64(price.Cents) / 100
 			}
 		}

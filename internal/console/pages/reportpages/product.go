@@ -49,7 +49,8 @@ func (p *productInfo) pageURL() string {
 	return ui.Path("products", p.name) + query
 }
 
-// vendorName names the vendor.
+// vendorName returns the words for the product's source. For a product of another license server, which licet monitors
+// (the pool has a Watch), that is the server.
 func (p *productInfo) vendorName() string {
 	if len(p.pools) > 0 && p.pools[0].Watch != nil {
 		return humanize.PluralWord(len(p.pools), "server "+p.pools[0].Watch.Server, "several servers")
@@ -103,6 +104,8 @@ type poolUse struct {
 	free, noneFreeReason string
 }
 
+// usageInPool returns a product's usage in a pool. If the pool doesn't list the product, as with the product that
+// grants its units, it returns the usage of the whole pool.
 func usageInPool(pool apiv1.Pool, product string) poolUse {
 	for _, p := range noun.ProductsOf(pool) {
 		if p.Name == product {

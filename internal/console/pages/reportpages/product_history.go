@@ -220,6 +220,7 @@ func (h *productHistory) countFullDays() map[string]int {
 	query := h.reportQuery
 	recommendations := []recommend.Recommendation{*cmp.Or(h.recommendation, new(recommend.Recommendation))}
 	query.Pool = ""
+	// The product's recommendation covers a year. Other periods need a new one, from the report "verdict".
 	if h.period.key != "year" {
 		result, _ := query.run(report.Question{Kind: "verdict"}) // the page then lacks the column
 		recommendations = cmp.Or(result, new(report.Answer)).Recommendations
@@ -235,8 +236,10 @@ func (h *productHistory) countFullDays() map[string]int {
 // addSimulation charts the simulated pool sizes. It adds a table for the selected pool, or else for the pool with the
 // largest shortage.
 func (h *productHistory) addSimulation() {
-	for _, pool := range h.addCurves(h.page, h.Pool) {
-		if pool.Pool != cmp.Or(h.Pool, h.poolWithLargestShortage(), pool.Pool) {
+	charted := h.addCurves(h.page, h.Pool)
+	for _, pool := range charted {
+		wanted := cmp.Or(h.Pool, h.poolWithLargestShortage())
+		if wanted != "" && pool.Pool != wanted {
 			continue
 		}
 		table := h.page.AddTable("Simulated sizes of "+pool.Pool+", in "+h.unit()+"s",
@@ -245,8 +248,10 @@ func (h *productHistory) addSimulation() {
 		table.HalfWidth = true
 		table.FixedOrder = true
 		for _, scenario := range pool.Trial.Curve {
-			if h.Pool != "" || scenario.SeatChange == 0 ||
-				max(scenario.SeatChange-pool.Change(), pool.Change()-scenario.SeatChange) <= 2 {
+			// Unless a pool is selected, list only the current size and those near the recommended size.
+			const maxDistance = 2
+			distance := max(scenario.SeatChange-pool.Change(), pool.Change()-scenario.SeatChange)
+			if h.Pool != "" || scenario.SeatChange == 0 || distance <= maxDistance {
 				var jobWait any = ""
 				if scenario.Jobs > 0 {
 					jobWait = scenario.JobWait / 60
@@ -291,7 +296,8 @@ func (h *productHistory) addDenialTable() (*ui.Section, error) {
 	if err != nil {
 		return table, err
 	}
-	// A person's most frequent reason comes first.
+	// The report has consecutive rows for each person (Group), with the most frequent reason first.
+	// Add a person's other rows to that first row.
 	var people []replay.DenialCount
 	var missed uint64
 	for _, denial := range result.Denials {

@@ -61,9 +61,11 @@ func addProductTable(req *web.Request, page *ui.Page, all []*productInfo) *ui.Se
 			"",
 		}
 		if product.recommendation != nil && product.recommendation.Product == product.name {
-			row[3] = product.recommendation.Peak
+			const peakColumn = 3
+			row[peakColumn] = product.recommendation.Peak
 		}
-		if use, waiting := product.totalUsage(req); pools {
+		if pools {
+			use, waiting := product.totalUsage(req)
 			suffix := ""
 			if product.unitProduct != "" {
 				suffix = " units"
@@ -128,7 +130,8 @@ func showProduct(req *web.Request, page *ui.Page, product *productInfo) (*ui.Pag
 		page.AddTile(fmt.Sprintf("%d of %d", use.Used, use.Size), product.unit()+"s in use now")
 		page.AddTile(fmt.Sprint(uint64(max(waiting, 0))+poolpages.QueuedAtServer(product.pools...)), "waiting now")
 	}
-	if !req.HasRight(roles.MayReport) || len(product.pools) == 0 && product.recommendation == nil {
+	hasHistory := len(product.pools) > 0 || product.recommendation != nil
+	if !req.HasRight(roles.MayReport) || !hasHistory {
 		return page, nil
 	}
 	return addProductHistory(req, page, product)

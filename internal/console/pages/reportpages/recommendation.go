@@ -108,11 +108,13 @@ func (p *productInfo) noteBusyNow(page *ui.Page, used uint64) {
 	}
 }
 
-// addCurves charts the simulated sizes of one pool, or of the first few, and returns those pools.
+// addCurves charts how pools would have fared with other sizes (their Trial), and returns the charted pools. If
+// onlyPool is empty, it charts the first few pools and every pool with a shortage.
 func (p *productInfo) addCurves(page *ui.Page, only string) (drawn []recommend.PoolResult) {
 	for _, pool := range cmp.Or(p.recommendation, new(recommend.Recommendation)).Pools {
-		if pool.Trial != nil && cmp.Or(only, pool.Pool) == pool.Pool &&
-			(len(drawn) < productTableRows || pool.Shortfall > 0) {
+		selected := only == "" || only == pool.Pool
+		deservesChart := len(drawn) < productTableRows || pool.Shortfall > 0
+		if pool.Trial != nil && selected && deservesChart {
 			table := page.AddTable("How many "+p.unit()+"s "+pool.Pool+" needs", "")
 			table.Lead = reportnoun.PoolSentence(pool)
 			table.HalfWidth = true

@@ -54,6 +54,7 @@ func RenewalPage(req *web.Request) (*ui.Page, error) {
 	if err := cmp.Or(err, usersErr); err != nil {
 		return nil, err
 	}
+	// Collect the options of the filters. The empty option means "all".
 	vendors := map[string]bool{"": true}
 	seenContracts := map[string]bool{"": true}
 	servers := map[string]bool{"": true}
@@ -84,7 +85,8 @@ func RenewalPage(req *web.Request) (*ui.Page, error) {
 		choice := page.Filter.AddSelect("server", "Monitored server", &server, ui.SortedKeys(servers)...)
 		choice.Labels = map[string]string{"": "All products"}
 	}
-	if err = fillRenewal(req, page, RenewalOf{vendor, contract, server}); errors.Is(err, ErrNoProducts) {
+	err = fillRenewal(req, page, RenewalOf{vendor, contract, server})
+	if errors.Is(err, ErrNoProducts) {
 		page.Lead = ui.Sentence(err.Error())
 		err = nil
 	}
@@ -102,15 +104,18 @@ func fillRenewal(req *web.Request, page *ui.Page, selection RenewalOf) error {
 		Request: req, serverFilter: selection.Server,
 		vendorFilter: cmp.Or(vendor, contracts.VendorOf(contract), defaultVendor),
 	}
-	result, err := query.run(report.Question{Kind: "verdict"})
+	result, err := query.run(report.Question{Kind: "verdict"}) // the report with the recommendations
 	if err != nil {
 		return err
 	}
 	products, err := listProducts(req, "", func() []recommend.Recommendation { return result.Recommendations })
 	products = slices.DeleteFunc(products, func(x *productInfo) bool { return !x.isSelectedBy(selection) })
 	areas, areasErr := namedUserRows(req, selection)
-	if err := cmp.Or(err, areasErr); err != nil || len(products)+len(areas) == 0 {
-		return cmp.Or(err, ErrNoProducts)
+	if err := cmp.Or(err, areasErr); err != nil {
+		return err
+	}
+	if len(products)+len(areas) == 0 {
+		return ErrNoProducts
 	}
 	if selection.Server != "" {
 		for _, product := range products {
@@ -121,8 +126,8 @@ func fillRenewal(req *web.Request, page *ui.Page, selection RenewalOf) error {
 		}
 	}
 	sortByUrgency(products)
-	page.Title = humanize.JoinNonEmpty(" of server ", humanize.JoinNonEmpty(" of contract ", "Renewal", contract),
-		selection.Server)
+	page.Title = humanize.JoinNonEmpty(" of contract ", "Renewal", contract)
+	page.Title = humanize.JoinNonEmpty(" of server ", page.Title, selection.Server)
 	if len(products) == 0 {
 		addNamedUserTable(page, areas)
 		return nil
@@ -153,9 +158,8 @@ func addRenewalDetails(req *web.Request, page *ui.Page, all []*productInfo, from
 		if product.recommendation == nil {
 			continue
 		}
-		if len(all) > shortListLength && !slices.ContainsFunc(product.pools, func(p apiv1.Pool) bool {
-			return p.Watch == nil
-		}) {
+		isGrantedByLicet := func(pool apiv1.Pool) bool { return pool.Watch == nil }
+		if len(all) > shortListLength && !slices.ContainsFunc(product.pools, isGrantedByLicet) {
 			monitored++
 			if monitored > maxChartedFeatures || !product.needsDecision() {
 				continue
@@ -181,7 +185,8 @@ func addRenewalDetails(req *web.Request, page *ui.Page, all []*productInfo, from
 // serverOf returns the name of a monitored pool's server, or "".
 func serverOf(x apiv1.Pool) string { return cmp.Or(x.Watch, new(apiv1.Watch)).Server }
 
-// lacksCurves reports whether a recommendation comes from a version that knew neither targets nor curves.
+// lacksCurves reports whether a recommendation comes from an older version of licet, which didn't simulate other pool
+// sizes against a target.
 func lacksCurves(recommendation recommend.Recommendation) bool {
 	return recommendation.Target == replay.Target{} && recommendation.Advice != recommend.TooEarly &&
 		recommendation.Advice != recommend.Check && len(reportnoun.PoolSentences(recommendation)) == 0

@@ -53,7 +53,8 @@ func namedUserRows(req *web.Request, selection RenewalOf) (rows [][]any, err err
 			if len(peaks) > 0 {
 				peak = peaks[area]
 			}
-			if !contract.Ended && !contract.Waits || selection.Contract != "" || active > 0 {
+			inForce := !contract.Ended && !contract.Waits
+			if inForce || selection.Contract != "" || active > 0 {
 				rows = append(rows, []any{contract.ID, area, expiry, owned, peak, active, waiting, active + waiting})
 			}
 		}
@@ -71,8 +72,11 @@ func (r RenewalOf) excludesUsersOf(contract apiv1.Contract) bool {
 // countWaitingUsers counts the users who wait for a license, by contract and area.
 func countWaitingUsers(req *web.Request, all []apiv1.Contract) (map[[2]string]uint64, error) {
 	waiting := map[[2]string]uint64{}
+	if !req.HasRight(roles.MayList) {
+		return waiting, nil
+	}
 	page := client.InstancePage{Limit: web.MaxListLimit}
-	for more := req.HasRight(roles.MayList); more; more = page.After != 0 {
+	for {
 		resp, err := req.Client.Instances(req.Ctx, page, web.LocalRead)
 		if err != nil {
 			return nil, err
@@ -83,15 +87,18 @@ func countWaitingUsers(req *web.Request, all []apiv1.Contract) (map[[2]string]ui
 			}
 		}
 		page.After = resp.Value.Next
+		if page.After == 0 {
+			return waiting, nil
+		}
 	}
-	return waiting, nil
 }
 
 // contractToCharge picks the one contract to which an area's waiting users are charged: the started one that ends last.
 func contractToCharge(all []apiv1.Contract, instance apiv1.Instance, area string) string {
 	for _, contract := range slices.Backward(all) {
-		if (contract.ID == instance.Contract || slices.Contains(contract.AddsUpWith, instance.Contract)) &&
-			!contract.Waits && contract.Areas[area].Max > 0 {
+		suppliesInstance := contract.ID == instance.Contract || slices.Contains(contract.AddsUpWith, instance.Contract)
+		hasStarted := !contract.Waits
+		if suppliesInstance && hasStarted && contract.Areas[area].Max > 0 {
 			return contract.ID
 		}
 	}

@@ -122,7 +122,8 @@ func ReportPage(req *web.Request) (*ui.Page, error) {
 		return page, nil
 	}
 
-	if err := kind.fill(query, table); client.CodeOf(err) == apiv1.CodeForbidden {
+	err = kind.fill(query, table)
+	if client.CodeOf(err) == apiv1.CodeForbidden {
 		return nil, err
 	} else if err != nil {
 		page.Filter.ShowError(err)
@@ -249,13 +250,16 @@ func (r *reportQuery) parseFilter(form *ui.Form, kind reportKind) bool {
 	if !form.ParseQuery(r.Query) {
 		return false
 	}
-	return r.setPeriod(form, kind, days, *end, tonight) && (kind.path != "what-if" || r.Pool != "")
+	validPeriod := r.setPeriod(form, kind, days, *end, tonight)
+	lacksPool := kind.path == "what-if" && r.Pool == ""
+	return validPeriod && !lacksPool
 }
 
 // setPeriod makes the report cover the days before end. It returns false if their number is invalid.
 func (r *reportQuery) setPeriod(form *ui.Form, kind reportKind, days uint32, end, tonight time.Time) bool {
 	switch {
 	case kind.days == 0:
+		// A report about the present has no period.
 	case kind.days == lastYear && days == 0:
 		r.To = end.UTC()
 		if end.Equal(tonight) {
@@ -292,6 +296,7 @@ func (r *reportQuery) run(question report.Question) (*report.Answer, error) {
 		err = ui.Errorf(http.StatusGatewayTimeout,
 			"This report takes more than two minutes. Choose fewer days, or ask an operator to run licet report.")
 	case !known:
+		// Other errors are returned unchanged.
 	case fault.Code == core.NoRows:
 		r.notes = []string{fault.Detail}
 		return new(report.Answer), nil

@@ -36,15 +36,16 @@ func fillUsageReport(query *reportQuery, table *ui.Section) error {
 	table.Head = append([]string{firstHeading}, columns.Titles()...)
 	if query.Pool == "" {
 		for _, point := range result.Points {
-			query.AddRow(table, append([]any{point.Pool}, columns.Values(point)...)).URL = query.URLWith("pool",
-				point.Pool)
+			poolCell := query.AddRow(table, append([]any{point.Pool}, columns.Values(point)...))
+			poolCell.URL = query.URLWith("pool", point.Pool)
 		}
 		table.Figure = chart.Busiest(result.Points).Figure()
 		return nil
 	}
 	// Package report counts days in UTC, so days in the user's time zone are added up from hours.
 	step := chart.Daily
-	if query.To.Sub(query.From) <= 2*web.Day+time.Hour {
+	const maxHourlyPeriod = 2*web.Day + time.Hour // a day has 25 hours when summer time ends
+	if query.To.Sub(query.From) <= maxHourlyPeriod {
 		step = chart.Hourly
 	}
 	for _, point := range step.Sum(result.Points, query.Zone) {
@@ -119,7 +120,7 @@ func addForecasts(req *web.Request, table *ui.Section, days []stats.Point) {
 	columns := reportnoun.Forecasts(stats.ByPool)
 	list := stats.Forecasts(days)
 	if req.Query.Has("download") {
-		// Spreadsheets keep their released columns.
+		// Leave out the last column, so that the spreadsheet has the same columns as in earlier releases.
 		columns = columns[:len(columns)-1]
 	}
 	table.Head = columns.Titles()
@@ -143,8 +144,8 @@ func fillWhatIfReport(query *reportQuery, table *ui.Section) error {
 	result, err := query.run(question)
 	if err == nil && query.extraSize > 0 && len(result.Scenarios) > 0 {
 		// The question takes changes in size, and only the first answer reveals the pool's size.
-		question.SeatChanges = append(question.SeatChanges,
-			int64(query.extraSize)-int64(min(result.Scenarios[0].Size, math.MaxInt32)))
+		currentSize := int64(min(result.Scenarios[0].Size, math.MaxInt32))
+		question.SeatChanges = append(question.SeatChanges, int64(query.extraSize)-currentSize)
 		result, err = query.run(question)
 	}
 	if err != nil {
