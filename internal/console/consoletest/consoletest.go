@@ -34,8 +34,8 @@ func SignIn(
 		if r.Header.Get("Authorization") != "Bearer secret" || r.RemoteAddr != "192.0.2.1:1234" {
 			t.Errorf("the API is not asked as the visitor: %s, %v", r.RemoteAddr, r.Header)
 		}
-		if own := paths[r.URL.Path]; own != nil && signedIn {
-			own(w, r)
+		if handler := paths[r.URL.Path]; handler != nil && signedIn {
+			handler(w, r)
 			return
 		}
 		if strings.HasPrefix(r.URL.Path, "/v1/reports/") {
@@ -101,8 +101,8 @@ func WantWords(t *testing.T, w *httptest.ResponseRecorder, texts ...string) {
 	t.Helper()
 	words := html.UnescapeString(TagPattern.ReplaceAllString(w.Body.String(), ""))
 	for _, text := range texts {
-		wanted, not := strings.CutPrefix(text, "not ")
-		if w.Code != http.StatusOK || strings.Contains(words, wanted) == not {
+		wanted, wantAbsent := strings.CutPrefix(text, "not ")
+		if w.Code != http.StatusOK || strings.Contains(words, wanted) == wantAbsent {
 			t.Errorf("wanted %q, got %d: %s", text, w.Code, strings.Join(strings.Fields(words), " "))
 		}
 	}
@@ -137,9 +137,9 @@ var inputPattern = regexp.MustCompile(
 // FilledIn returns the body that a browser would submit for a page's form. typed has pairs of a name and a new value.
 func FilledIn(w *httptest.ResponseRecorder, typed ...string) string {
 	sent := url.Values{}
-	for _, x := range inputPattern.FindAllStringSubmatch(w.Body.String(), -1) {
-		name := x[1] + x[3]
-		value := x[2] + x[4]
+	for _, match := range inputPattern.FindAllStringSubmatch(w.Body.String(), -1) {
+		name := match[1] + match[3]
+		value := match[2] + match[4]
 		sent.Set(name, strings.ReplaceAll(html.UnescapeString(value), "\n", "\r\n"))
 	}
 	for pair := range slices.Chunk(typed, 2) {

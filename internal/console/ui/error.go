@@ -57,18 +57,18 @@ var ErrorMessages = map[apiv1.Code]string{
 // AsAPIError converts any error to one with an HTTP status and a message.
 func AsAPIError(err error) *client.Error {
 	var (
-		apiErr  *client.Error
-		refused *oidc.Error
+		apiErr    *client.Error
+		signInErr *oidc.Error
 	)
 	switch {
 	case errors.As(err, &apiErr):
 		return apiErr
-	case errors.As(err, &refused):
+	case errors.As(err, &signInErr):
 		status := http.StatusUnauthorized
-		if refused.Code() == string(apiv1.CodeForbidden) {
+		if signInErr.Code() == string(apiv1.CodeForbidden) {
 			status = http.StatusForbidden
 		}
-		return Errorf(status, "%v %s", refused, refused.Next())
+		return Errorf(status, "%v %s", signInErr, signInErr.Next())
 	}
 	return Errorf(http.StatusInternalServerError, "%s", Sentence(err.Error()))
 }

@@ -49,8 +49,8 @@ func (f *Form) UpdateRevision(values url.Values) {
 func (f *Form) Merge(values url.Values) (merged url.Values, saved bool) {
 	initialValues, _ := url.ParseQuery(values.Get(initialField)) // a malformed value counts as empty
 	merged = maps.Clone(values)
-	touched := false
-	differs := false
+	userEdited := false
+	needsSaving := false
 	for _, field := range f.Fields {
 		if field.Parse == nil || field.Kind == "hidden" {
 			continue
@@ -72,10 +72,10 @@ func (f *Form) Merge(values url.Values) (merged url.Values, saved bool) {
 				field.describeChange(initial)+" You chose "+field.quoteValue(input)+", which would replace that.")
 		}
 		merged.Set(field.Name, value)
-		touched = touched || input != initial
-		differs = differs || value != field.Value
+		userEdited = userEdited || input != initial
+		needsSaving = needsSaving || value != field.Value
 	}
-	return merged, touched && !differs
+	return merged, userEdited && !needsSaving
 }
 
 // quoteValue formats a value of the field for use in a sentence.

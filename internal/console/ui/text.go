@@ -41,13 +41,13 @@ func Sentence(s string) string {
 
 // GroupBy puts together the items that have the same key, in the order of each key's first item.
 func GroupBy[T any, K comparable](items []T, key func(T) K) (groups [][]T) {
-	places := map[K]int{}
+	groupIndex := map[K]int{}
 	for _, item := range items {
-		i, known := places[key(item)]
+		i, known := groupIndex[key(item)]
 		if !known {
 			i = len(groups)
 			groups = append(groups, nil)
-			places[key(item)] = i
+			groupIndex[key(item)] = i
 		}
 		groups[i] = append(groups[i], item)
 	}

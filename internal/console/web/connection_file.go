@@ -34,16 +34,16 @@ func (req *Request) connectionFile(ctx context.Context, token string) *ui.Downlo
 // desktopEndpoints returns the cluster's public address. Without one, it returns the address at which the browser
 // has reached this node, followed by the members' addresses.
 func (req *Request) desktopEndpoints(ctx context.Context) []string {
-	here := url.URL{Scheme: "http", Host: req.HTTP.Host}
+	browserURL := url.URL{Scheme: "http", Host: req.HTTP.Host}
 	if req.usesTLS() {
-		here.Scheme = "https"
+		browserURL.Scheme = "https"
 	}
-	endpoints := []string{here.String()}
+	endpoints := []string{browserURL.String()}
 	if status, err := req.Client.Status(ctx); err == nil {
 		if status.Value.PublicURL != "" {
 			return []string{status.Value.PublicURL}
 		}
-		if req.OnlyBrowsers != nil && req.OnlyBrowsers(here.Hostname()) {
+		if req.OnlyBrowsers != nil && req.OnlyBrowsers(browserURL.Hostname()) {
 			// This host name's certificate isn't from the CA in the file, so use the node's own address.
 			endpoints = []string{status.Value.HTTP}
 		}

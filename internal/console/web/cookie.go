@@ -55,12 +55,12 @@ func (req *Request) setSealedCookie(name string, value any, lifetime time.Durati
 		return err
 	}
 	//nolint:gosec // G407: this cipher draws its nonce itself
-	rest := base64.RawURLEncoding.EncodeToString(aead.Seal(nil, nil, plain, []byte(name)))
-	if len(rest) > partBytes*maxParts {
+	encoded := base64.RawURLEncoding.EncodeToString(aead.Seal(nil, nil, plain, []byte(name)))
+	if len(encoded) > partBytes*maxParts {
 		return ui.Errorf(http.StatusBadRequest, "Your session is larger than the 8 KB that a browser can store. "+
 			"Ask an operator to reduce the number of entries for your groups in oidc.roles.")
 	}
-	req.setCookieParts(name, rest)
+	req.setCookieParts(name, encoded)
 	return nil
 }
 
@@ -81,8 +81,8 @@ func (req *Request) readSealedCookie(name string, into any) bool {
 		return false
 	}
 	plain, err := aead.Open(nil, nil, raw, []byte(name))
-	s := sealedValue{Value: into}
-	return err == nil && json.Unmarshal(plain, &s) == nil && req.Now.Unix() < s.Ends
+	content := sealedValue{Value: into}
+	return err == nil && json.Unmarshal(plain, &content) == nil && req.Now.Unix() < content.Ends
 }
 
 func (req *Request) deleteCookie(name string) { req.setCookieParts(name, "") }
@@ -114,11 +114,11 @@ func (req *Request) setCookieParts(name, rest string) {
 
 // markSignedOut sets or deletes signedOutCookie. The cookie survives closing the browser, as the identity provider's
 // session may.
-func (req *Request) markSignedOut(out bool) {
-	const month = 30 * 24 * 60 * 60
+func (req *Request) markSignedOut(signedOut bool) {
+	const monthSeconds = 30 * 24 * 60 * 60
 	maxAge := -1 // deletes the cookie
-	if out {
-		maxAge = month
+	if signedOut {
+		maxAge = monthSeconds
 	}
 	//nolint:gosec // G124: without TLS a browser would not keep a secure cookie
 	http.SetCookie(req.Writer, &http.Cookie{

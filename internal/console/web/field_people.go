@@ -73,12 +73,12 @@ func (req *Request) readPeopleFile(field *ui.Field) (people, notes []string, err
 }
 
 func (req *Request) peopleOptions() accountlist.Options {
-	sent := func(option accountlist.Option) string {
+	submittedValue := func(option accountlist.Option) string {
 		return strings.TrimSpace(req.HTTP.PostForm.Get(string(option)))
 	}
 	return accountlist.Options{
-		Name:        sent(accountlist.OptionName),
-		Sheet:       sent(accountlist.OptionSheet),
+		Name:        submittedValue(accountlist.OptionName),
+		Sheet:       submittedValue(accountlist.OptionSheet),
 		DisplayName: ui.DescribeImportOption,
 	}
 }

@@ -30,12 +30,12 @@ func (req *Request) RenderFile(page *ui.Page) ([]byte, error) {
 	req.prepareLayout(page)
 	style, err := ui.Files.ReadFile("console.css")
 	charts, chartsErr := ui.Files.ReadFile("chart.css")
-	saved := ui.Frame{
+	frame := ui.Frame{
 		Page:  page,
 		Style: template.CSS(append(style, charts...)), //nolint:gosec // G203: they are our own files
 	}
 	var out bytes.Buffer
-	err = cmp.Or(err, chartsErr, ui.Templates().ExecuteTemplate(&out, "page.html", saved))
+	err = cmp.Or(err, chartsErr, ui.Templates().ExecuteTemplate(&out, "page.html", frame))
 	return out.Bytes(), err
 }
 
@@ -61,9 +61,9 @@ func (req *Request) Render(page *ui.Page) {
 	}
 	req.prepareLayout(page)
 	// A page that refreshes itself must not consume the flash message that is meant for another page.
-	var done string
-	if req.HTTP.Header.Get("Licet-Refresh") == "" && req.readSealedCookie(flashCookie, &done) {
-		frame.Flash = done
+	var flash string
+	if req.HTTP.Header.Get("Licet-Refresh") == "" && req.readSealedCookie(flashCookie, &flash) {
+		frame.Flash = flash
 		req.deleteCookie(flashCookie)
 	}
 	frame.Warning = req.User.Suspension

@@ -92,7 +92,7 @@ func (req *Request) ExtendDeadline(d time.Duration) {
 // request waiting, so that others get their turn (rule M6).
 func (req *Request) AcquireWorkSlot() (release func(), err error) {
 	if customer := req.User.Customer; customer != "" {
-		if _, waits := req.waitingCustomers.LoadOrStore(customer, true); waits {
+		if _, alreadyWaiting := req.waitingCustomers.LoadOrStore(customer, true); alreadyWaiting {
 			return nil, ui.Errorf(http.StatusServiceUnavailable,
 				"Another file from your company is waiting to be processed. Try again in a minute.")
 		}

@@ -62,8 +62,8 @@ func (s *Server) signOutsOf(customer string) *lru.Cache[string, struct{}] {
 		return s.signOuts
 	}
 	created, _ := lru.New[string, struct{}](maxCustomerSignOuts) // it fails only for sizes below one
-	kept, _, _ := s.customerSignOuts.PeekOrAdd(customer, created)
-	return cmp.Or(kept, created)
+	existing, _, _ := s.customerSignOuts.PeekOrAdd(customer, created)
+	return cmp.Or(existing, created)
 }
 
 // startSession checks the session's token with the API, gives the session an ID, and writes its cookie.

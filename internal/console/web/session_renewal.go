@@ -63,9 +63,9 @@ func (req *Request) isRenewalDue(s session) bool {
 // request's result.
 func (req *Request) renewOnce(sess session) session {
 	renewal := new(sessionRenewal)
-	kept, found, _ := req.renewals.PeekOrAdd(sess.ID, renewal)
+	existing, found, _ := req.renewals.PeekOrAdd(sess.ID, renewal)
 	if found {
-		renewal = kept
+		renewal = existing
 	}
 	renewal.mu.Lock()
 	defer renewal.mu.Unlock()

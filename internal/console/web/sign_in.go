@@ -114,13 +114,13 @@ func StartIssuerSignIn(req *Request) (*ui.Page, error) {
 	if req.Issuer == nil {
 		return nil, ui.ErrNoPage
 	}
-	back := url.URL{Scheme: "http", Host: req.HTTP.Host, Path: ReturnPath}
+	returnURL := url.URL{Scheme: "http", Host: req.HTTP.Host, Path: ReturnPath}
 	if req.usesTLS() {
-		back.Scheme = "https"
+		returnURL.Scheme = "https"
 	}
 	signedOut := len(req.HTTP.CookiesNamed(signedOutCookie)) > 0
 	return req.sendToIssuer(
-		signInAttempt{Attempt: oidc.Attempt{Return: back.String(), Anew: signedOut}, Next: req.nextURL()},
+		signInAttempt{Attempt: oidc.Attempt{Return: returnURL.String(), Anew: signedOut}, Next: req.nextURL()},
 	)
 }
 

@@ -20,11 +20,11 @@ const maxSortedRows = 10_000
 
 // sortColumn is the column by which the user wants a table sorted, or -1.
 func (req *Request) sortColumn(table *ui.Section) int {
-	by := req.Query.Get("sort")
-	if table.FixedOrder || by == "" || req.Query.Get("table") != table.Name() {
+	heading := req.Query.Get("sort")
+	if table.FixedOrder || heading == "" || req.Query.Get("table") != table.Name() {
 		return -1
 	}
-	return slices.Index(table.Head, by)
+	return slices.Index(table.Head, heading)
 }
 
 // FillTable fills a table with one page of a list from the API. name is the query parameter for the cursor. read adds
@@ -33,10 +33,10 @@ func FillTable[K string | uint64](
 	req *Request,
 	table *ui.Section,
 	name string,
-	rows int,
+	pageSize int,
 	read func(after K, limit int) (next K, err error),
 ) {
-	var after, none K
+	var after, noCursor K
 	if req.sortColumn(table) >= 0 {
 		for len(table.Rows) < maxSortedRows {
 			var err error
@@ -45,25 +45,25 @@ func FillTable[K string | uint64](
 				table.Rows = nil
 				return
 			}
-			if after == none {
-				req.PaginateBy(table, rows)
+			if after == noCursor {
+				req.PaginateBy(table, pageSize)
 				return
 			}
 		}
 		// The list is too long to sort, so start again and read only one page.
 		table.Rows = nil
 		table.FixedOrder = true
-		after = none
+		after = noCursor
 		table.Lead = humanize.JoinNonEmpty(" ", table.Lead,
 			"This list is too long to sort: it has more than 10,000 rows.")
 	}
-	switch place := any(&after).(type) {
+	switch cursor := any(&after).(type) {
 	case *string:
-		*place = req.Query.Get(name)
+		*cursor = req.Query.Get(name)
 	case *uint64:
-		*place = req.QueryNumber(name)
+		*cursor = req.QueryNumber(name)
 	}
-	next, err := read(after, rows)
+	next, err := read(after, pageSize)
 	if !table.ShowError(err) {
 		table.Actions = append(pagingLinks(req, name, next), table.Actions...)
 		table.SortsAllPages = true
@@ -94,13 +94,13 @@ func (req *Request) prepareTable(table *ui.Section) {
 	if len(table.Rows) == 0 {
 		return
 	}
-	sorts := table.IsSortable() && req.HTTP.Method == http.MethodGet
-	if sorts {
+	sortable := table.IsSortable() && req.HTTP.Method == http.MethodGet
+	if sortable {
 		req.sortRows(table)
 	}
-	column := req.sortColumn(table)
+	sortedColumn := req.sortColumn(table)
 	for i, head := range table.Head {
-		if i != column && table.IsBlankColumn(i) {
+		if i != sortedColumn && table.IsBlankColumn(i) {
 			table.Columns = append(table.Columns, ui.Column{Blank: true})
 			continue
 		}
@@ -108,17 +108,17 @@ func (req *Request) prepareTable(table *ui.Section) {
 			table.ConvertToBadges(i)
 		}
 		hasNumber := func(row []ui.Cell) bool { return i < len(row) && row[i].Number }
-		c := ui.Column{Text: head, Number: slices.ContainsFunc(table.Rows, hasNumber)}
-		if sorts && head != "" {
-			if column == i {
-				c.Order = "ascending"
+		heading := ui.Column{Text: head, Number: slices.ContainsFunc(table.Rows, hasNumber)}
+		if sortable && head != "" {
+			if sortedColumn == i {
+				heading.Order = "ascending"
 				if req.Query.Has("down") {
-					c.Order = "descending"
+					heading.Order = "descending"
 				}
 			}
-			c.URL = req.sortURL(table, c)
+			heading.URL = req.sortURL(table, heading)
 		}
-		table.Columns = append(table.Columns, c)
+		table.Columns = append(table.Columns, heading)
 	}
 }
 
@@ -142,11 +142,11 @@ func (req *Request) sortRows(table *ui.Section) {
 	if column < 0 {
 		return
 	}
-	type keyed struct {
+	type keyedRow struct {
 		key string
 		row []ui.Cell
 	}
-	all := make([]keyed, len(table.Rows))
+	all := make([]keyedRow, len(table.Rows))
 	for i, row := range table.Rows {
 		all[i].row = row
 		if column < len(row) {
@@ -157,7 +157,7 @@ func (req *Request) sortRows(table *ui.Section) {
 	if req.Query.Has("down") {
 		sign = -1
 	}
-	slices.SortStableFunc(all, func(a, b keyed) int {
+	slices.SortStableFunc(all, func(a, b keyedRow) int {
 		if a.key == "" || b.key == "" {
 			return len(b.key) - len(a.key)
 		}
@@ -223,11 +223,11 @@ const MaxNotes = 5
 // caller checked only a part of the list (truncated).
 func AddFirstNotes(page *ui.Page, other *ui.Page, truncated bool, kind, target string) {
 	page.Notes = append(page.Notes, other.Notes[:min(len(other.Notes), MaxNotes)]...)
-	switch all := []ui.Link{{Text: "View all " + kind, URL: target}}; {
+	switch viewAll := []ui.Link{{Text: "View all " + kind, URL: target}}; {
 	case len(other.Notes) > MaxNotes:
-		page.AddNote(other.Notes[MaxNotes].Level, all,
+		page.AddNote(other.Notes[MaxNotes].Level, viewAll,
 			"And %d more like this. See the list of %s.", len(other.Notes)-MaxNotes, kind)
 	case truncated:
-		page.AddNote("warn", all, "This page checks only the first %d %s.", MaxListLimit, kind)
+		page.AddNote("warn", viewAll, "This page checks only the first %d %s.", MaxListLimit, kind)
 	}
 }

@@ -23,15 +23,15 @@ var errInterrupted = errors.New("the response was interrupted")
 
 // RoundTrip returns as soon as the headers are written, because events and backups are streams.
 func (t inProcessTransport) RoundTrip(r *http.Request) (*http.Response, error) {
-	in := r.Clone(oidc.WithIdentity(r.Context(), t.identity))
-	in.RemoteAddr = t.remote
-	if in.Body == nil {
-		in.Body = http.NoBody
+	request := r.Clone(oidc.WithIdentity(r.Context(), t.identity))
+	request.RemoteAddr = t.remote
+	if request.Body == nil {
+		request.Body = http.NoBody
 	}
-	body, out := io.Pipe()
-	w := &pipeResponseWriter{header: http.Header{}, body: out, started: make(chan *http.Response, 1)}
+	body, bodyWriter := io.Pipe()
+	w := &pipeResponseWriter{header: http.Header{}, body: bodyWriter, started: make(chan *http.Response, 1)}
 	go func() {
-		stop := context.AfterFunc(in.Context(), func() { out.CloseWithError(in.Context().Err()) })
+		stop := context.AfterFunc(request.Context(), func() { bodyWriter.CloseWithError(request.Context().Err()) })
 		defer stop()
 		defer func() {
 			// The API panics to abort an answer that it can't finish.
@@ -40,14 +40,14 @@ func (t inProcessTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 				err = errInterrupted
 			}
 			w.WriteHeader(http.StatusInternalServerError) // has no effect if the handler has sent its headers
-			out.CloseWithError(err)
+			bodyWriter.CloseWithError(err)
 		}()
-		t.api.ServeHTTP(w, in)
+		t.api.ServeHTTP(w, request)
 	}()
-	answer := <-w.started
-	answer.Body = body
-	answer.Request = r
-	return answer, nil
+	response := <-w.started
+	response.Body = body
+	response.Request = r
+	return response, nil
 }
 
 // pipeResponseWriter streams a handler's response to RoundTrip's caller.

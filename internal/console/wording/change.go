@@ -116,8 +116,8 @@ var (
 	// listField matches the fields that hold lists. A change to a list records the removed and the added entries.
 	listField = lazy.Regexp(`^((in|ex)clude_.*|users|domains|groups|machines|networks|` +
 		`products|reservations|limits|more_contracts|kinds|values)$`)
-	// movedField captures the pool and the field in an entry that changes several pools, such as "pools.lab.size".
-	movedField = lazy.Regexp(`^pools\.(.+?)\.(size|observed|products\..+)$`)
+	// poolField captures the pool and the field in an entry that changes several pools, such as "pools.lab.size".
+	poolField = lazy.Regexp(`^pools\.(.+?)\.(size|observed|products\..+)$`)
 	// secondsField matches the fields that count seconds and have no entry in [noun.Scales].
 	secondsField = lazy.Regexp(`^(ttl.*|.*_ttl)$`)
 )
@@ -152,7 +152,7 @@ func describeField(path string, quantities bool) (label, field string) {
 		// At the top level, "seat" is the seat that a checkout asked for, not a product's setting.
 		return "requested seat", "name"
 	}
-	if found := movedField().FindStringSubmatch(path); found != nil {
+	if found := poolField().FindStringSubmatch(path); found != nil {
 		label, field = describeField(found[2], false)
 		return label + " in pool " + found[1], field
 	}
@@ -169,24 +169,24 @@ func describeField(path string, quantities bool) (label, field string) {
 
 // fieldChange is a change in words. For a list, before has the removed entries, and after the added ones.
 type fieldChange struct {
-	what, before, after string
-	list                bool
+	label, before, after string
+	isList               bool
 }
 
 func (e *Entry) describeChange(change apiv1.AuditChange) fieldChange {
-	what, field := describeField(change.Field, e.row.Kind == "put_contract" || e.row.Kind == "put_share")
+	label, field := describeField(change.Field, e.row.Kind == "put_contract" || e.row.Kind == "put_share")
 	if listField().MatchString(field) {
-		return fieldChange{what, change.Before, change.After, true}
+		return fieldChange{label, change.Before, change.After, true}
 	}
 	return fieldChange{
-		what:   what,
+		label:  label,
 		before: e.formatValue(field, change.Before),
 		after:  e.formatValue(field, change.After),
 	}
 }
 
 func (c fieldChange) String() string {
-	if c.list {
+	if c.isList {
 		abbreviate := func(list string) string { return humanize.AbbreviateList(strings.Split(list, ", ")) }
 		added := ""
 		if c.after != "" {
@@ -196,22 +196,22 @@ func (c fieldChange) String() string {
 		if c.before != "" {
 			removed = "removed " + abbreviate(c.before)
 		}
-		return humanize.JoinNonEmpty(": ", c.what, humanize.JoinNonEmpty(" and ", added, removed))
+		return humanize.JoinNonEmpty(": ", c.label, humanize.JoinNonEmpty(" and ", added, removed))
 	}
-	return c.what + " from " + c.before + " to " + c.after
+	return c.label + " from " + c.before + " to " + c.after
 }
 
 // formatValue writes the value of a field with its unit, or in words.
 func (e *Entry) formatValue(field, value string) string {
 	n, parseErr := strconv.ParseUint(value, 10, 64)
-	scale, measured := scaleOf(field)
+	scale, hasUnit := scaleOf(field)
 	switch {
 	case value == "":
 		if scale.Never {
 			return "never"
 		}
 		return "none"
-	case measured && parseErr == nil:
+	case hasUnit && parseErr == nil:
 		if n == 0 && !scale.Never {
 			return "none"
 		}
@@ -267,12 +267,12 @@ func (e *Entry) formatDate(field, value string) string {
 		t = time.UnixMilli(ms)
 		err = nil
 	}
-	switch contract := e.row.Kind == "put_contract"; {
+	switch isContract := e.row.Kind == "put_contract"; {
 	case err != nil:
 		return value
-	case contract && field == "start":
+	case isContract && field == "start":
 		return humanize.FirstDay(t)
-	case contract:
+	case isContract:
 		return humanize.LastDay(t)
 	}
 	return e.FormatTime(t)

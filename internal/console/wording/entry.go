@@ -36,11 +36,11 @@ func decodeValues(row apiv1.AuditRow) map[string]any {
 }
 
 func decodeObject(text json.RawMessage) map[string]any {
-	out := map[string]any{}
-	in := json.NewDecoder(bytes.NewReader(text))
-	in.UseNumber()
-	_ = in.Decode(&out) // an entry may have no subject or result
-	return out
+	object := map[string]any{}
+	decoder := json.NewDecoder(bytes.NewReader(text))
+	decoder.UseNumber()
+	_ = decoder.Decode(&object) // an entry may have no subject or result
+	return object
 }
 
 // value returns the first non-empty value among alternative paths, such as "pool.name|result.pool".
@@ -73,7 +73,7 @@ func formatJSON(value any) string {
 		return humanize.AbbreviateList(list)
 	case map[string]any:
 		// An object is a move of seats, a quantity (name and n), or the members of a group.
-		if seats, move := x["seats"]; move && x["to"] != nil {
+		if seats, hasSeats := x["seats"]; hasSeats && x["to"] != nil {
 			source := "from pool " + formatJSON(x["from"])
 			if x["from"] == nil {
 				source = "unused"
@@ -145,9 +145,9 @@ func (e *Entry) describeAction(limit int) ui.Phrase {
 
 // matches reports whether a template's condition holds. A condition is empty, "changes", PATH or PATH=VALUE.
 func (e *Entry) matches(condition string) bool {
-	path, want, compares := strings.Cut(condition, "=")
+	path, want, hasValue := strings.Cut(condition, "=")
 	switch {
-	case compares:
+	case hasValue:
 		return e.text(path) == want
 	case condition == "changes":
 		return len(e.row.Changes) > 0

@@ -47,15 +47,15 @@ func (e *Entry) TableRow() []any {
 		product = e.describeSeats(*seat, false)
 		host = seat.Client
 	}
-	if plain, ok := e.simpleEventBadge(seat); ok {
-		event = plain
+	if badge, ok := e.simpleEventBadge(seat); ok {
+		event = badge
 		details = e.simpleEventDetails(*seat)
 	}
 	label := "Why?"
 	if e.row.Outcome == "ok" {
 		label = "Details"
 	}
-	more := ui.Link{
+	detailsLink := ui.Link{
 		Text:    label,
 		URL:     ui.Path("audit", e.row.Seq),
 		Subject: fmt.Sprint("entry ", e.row.Seq),
@@ -68,7 +68,7 @@ func (e *Entry) TableRow() []any {
 	return []any{
 		e.FormatTime(e.row.Time), eventCell, user.Cell(), poolCell, product.Cell(),
 		host, details.Cell(),
-		[]ui.Link{more},
+		[]ui.Link{detailsLink},
 	}
 }
 

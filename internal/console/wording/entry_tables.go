@@ -19,13 +19,13 @@ func (e *Entry) AddChangeTable(page *ui.Page) {
 	for _, change := range e.row.Changes {
 		described := e.describeChange(change)
 		before, after := described.before, described.after
-		if described.list && before != "" {
+		if described.isList && before != "" {
 			before = "with " + before
 		}
-		if described.list && after != "" {
+		if described.isList && after != "" {
 			after = "with " + after
 		}
-		table.AddRow(strings.TrimSuffix(ui.Sentence(described.what), "."), before, after)
+		table.AddRow(strings.TrimSuffix(ui.Sentence(described.label), "."), before, after)
 	}
 	e.Paginate(table)
 }

@@ -73,14 +73,14 @@ func (n *Narrator) DescribeSeatEvent(event apiv1.PersonEvent, actor ui.Phrase, w
 		template = strings.ReplaceAll(template, "{whose}", possessive)
 		template = strings.TrimSuffix(ui.Sentence(template), ".")
 	}
-	out := ui.ExpandTemplate(template, func(placeholder string) ui.Phrase {
+	sentence := ui.ExpandTemplate(template, func(placeholder string) ui.Phrase {
 		return n.fillSeatPlaceholder(placeholder, event, actor)
 	}).Append(".")
 	if seat.Event == "refused" {
 		denial := Denial{apiv1.Code(seat.Cause), event.Detail, event.Facts}
-		out = append(out.Append(" "), n.LinkPoolIn(ExplainDenial(n.Request, denial, true), seat.Pool)...)
+		sentence = append(sentence.Append(" "), n.LinkPoolIn(ExplainDenial(n.Request, denial, true), seat.Pool)...)
 	}
-	return out
+	return sentence
 }
 
 // fillSeatPlaceholder returns the text for a placeholder of seatEventTemplates.
@@ -101,15 +101,15 @@ func (n *Narrator) fillSeatPlaceholder(placeholder string, event apiv1.PersonEve
 		return ui.PlainPhrase(n.FormatTimeOr(seat.LastHeard, ""))
 	}
 	// Converting a project releases one token (a negative number of seats) and checks out another.
-	swapped := "checked out"
+	conversionVerb := "checked out"
 	if seat.Seats < 0 {
-		swapped = "released"
+		conversionVerb = "released"
 	}
 	times := ""
 	if event.Times > 1 {
 		times = " " + humanize.Plural(event.Times, "time")
 	}
-	texts := map[string]string{"machine": seat.Client, "note": event.Note, "swapped": swapped, "times": times}
+	texts := map[string]string{"machine": seat.Client, "note": event.Note, "swapped": conversionVerb, "times": times}
 	return ui.PlainPhrase(texts[placeholder])
 }
 

@@ -38,7 +38,7 @@ func ListPage(req *web.Request) (*ui.Page, error) {
 		Title: "Newest first", Empty: "No entries found.", Head: wording.EntryHeadings, FixedOrder: true,
 	}
 	// Ask for a few more than fit, because routine entries are dropped.
-	selection.page.Limit = web.RowsPerPage + web.RowsPerPage/5
+	selection.query.Limit = web.RowsPerPage + web.RowsPerPage/5
 	progress, err := selection.scan(req, maxSearchRequests, func(row apiv1.AuditRow) bool {
 		table.AddRow(narrator.NewEntry(row).TableRow()...)
 		return len(table.Rows) == web.RowsPerPage
@@ -51,9 +51,9 @@ func ListPage(req *web.Request) (*ui.Page, error) {
 	if progress.incomplete {
 		page.AddNote("warn", nil, "Some older audit entries are missing on this node, so the list may be incomplete.")
 	}
-	if progress.previous > 0 {
+	if progress.resumeBefore > 0 {
 		table.Actions = []ui.Link{
-			{Text: "Search further back", URL: req.URLWith("before", fmt.Sprint(progress.previous))},
+			{Text: "Search further back", URL: req.URLWith("before", fmt.Sprint(progress.resumeBefore))},
 		}
 	}
 	if query := maps.Clone(req.Query); len(table.Rows) > 0 {
@@ -78,8 +78,8 @@ func Download(req *web.Request) (*ui.Page, error) {
 	defer release()
 	req.ExtendDeadline(web.ReportTimeout)
 	// Setting Whole on the first request makes the API record this download in the audit trail (rule R2).
-	selection.page.Limit = web.MaxListLimit
-	selection.page.Whole = true
+	selection.query.Limit = web.MaxListLimit
+	selection.query.Whole = true
 	narrator := wording.NewNarrator(req)
 	lines := [][]string{{
 		"Time (" + req.Zone.String() + ")",
@@ -92,7 +92,7 @@ func Download(req *web.Request) (*ui.Page, error) {
 	if err != nil {
 		return nil, err
 	}
-	if progress.previous > 0 {
+	if progress.resumeBefore > 0 {
 		lines = append(lines, []string{"", "", "There are too many entries for one download. " +
 			"Choose an earlier last day to get the rest."})
 	}

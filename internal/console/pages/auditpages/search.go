@@ -23,8 +23,8 @@ const (
 
 // search is the user's selection of audit entries.
 type search struct {
-	page client.AuditPage
-	show string
+	query client.AuditPage
+	show  string
 	// firstDayEnd and lastDayEnd are the ends of the first and the last selected day.
 	firstDayEnd, lastDayEnd *time.Time
 	// includeInternal includes licet's own bookkeeping.
@@ -35,8 +35,8 @@ type search struct {
 func parseSearch(req *web.Request) (selection *search, form *ui.Form, valid bool) {
 	selection = &search{show: showDefault}
 	form = &ui.Form{Button: "Find"}
-	form.AddText("user", "User", &selection.page.User)
-	form.AddText("pool", "Pool", &selection.page.Pool)
+	form.AddText("user", "User", &selection.query.User)
+	form.AddText("pool", "Pool", &selection.query.Pool)
 	form.AddLastDay("from", "First day", req.Zone, &selection.firstDayEnd)
 	last := form.AddLastDay("to", "Last day", req.Zone, &selection.lastDayEnd)
 	show := form.AddSelect("show", "Show", &selection.show, showDefault, showChanges, ShowDenials,
@@ -46,7 +46,7 @@ func parseSearch(req *web.Request) (selection *search, form *ui.Form, valid bool
 		ShowDenials: "denials and rejections only", showAll: "all, including internal events",
 	}
 	if req.Query.Has("lease") {
-		ui.AddNumber(form, "lease", "Lease number", &selection.page.Lease)
+		ui.AddNumber(form, "lease", "Lease number", &selection.query.Lease)
 	}
 	valid = form.ParseQuery(req.Query)
 	if valid && selection.firstDayEnd != nil && selection.lastDayEnd != nil &&
@@ -55,16 +55,16 @@ func parseSearch(req *web.Request) (selection *search, form *ui.Form, valid bool
 		valid = false
 	}
 	selection.includeInternal = selection.show == showAll
-	selection.page.Before = req.QueryNumber("before")
-	selection.page.Results = true
-	selection.page.WithoutRenewals = !selection.includeInternal
+	selection.query.Before = req.QueryNumber("before")
+	selection.query.Results = true
+	selection.query.WithoutRenewals = !selection.includeInternal
 	if selection.show == ShowDenials {
-		selection.page.Outcome = "refused"
+		selection.query.Outcome = "refused"
 	}
 	if selection.show == showChanges {
-		selection.page.Without = wording.InternalKinds + "," + wording.SeatKinds
+		selection.query.Without = wording.InternalKinds + "," + wording.SeatKinds
 	} else if !selection.includeInternal {
-		selection.page.Without = wording.InternalKinds
+		selection.query.Without = wording.InternalKinds
 	}
 	return selection, form, valid
 }
@@ -89,15 +89,15 @@ func (s *search) entryRange(req *web.Request) (first, before uint64, err error) 
 	if s.lastDayEnd != nil && err == nil {
 		before, err = firstEntrySince(req, *s.lastDayEnd)
 	}
-	if s.page.Before != 0 {
-		before = min(cmp.Or(before, s.page.Before), s.page.Before)
+	if s.query.Before != 0 {
+		before = min(cmp.Or(before, s.query.Before), s.query.Before)
 	}
 	return first, before, err
 }
 
 // searchProgress says how far a search got. resumeBefore is the entry before which it would continue, or 0.
 type searchProgress struct {
-	previous uint64
+	resumeBefore uint64
 	// incomplete is true if this node lacks some entries of the period.
 	incomplete bool
 }
@@ -106,17 +106,17 @@ type searchProgress struct {
 // number of API requests.
 func (s *search) scan(
 	req *web.Request,
-	requests int,
+	requestsLeft int,
 	visit func(apiv1.AuditRow) (enough bool),
 ) (progress searchProgress, err error) {
 	first, before, err := s.entryRange(req)
-	for page := s.page; err == nil && requests > 0; requests-- {
+	for query := s.query; err == nil && requestsLeft > 0; requestsLeft-- {
 		var resp *client.Answer[apiv1.AuditList]
-		page.Before = before
-		if resp, err = req.Client.Audit(req.Ctx, page, web.LocalRead); err != nil {
+		query.Before = before
+		if resp, err = req.Client.Audit(req.Ctx, query, web.LocalRead); err != nil {
 			break
 		}
-		page.Whole = false // Whole records a download in the audit trail, which must happen only once
+		query.Whole = false // Whole records a download in the audit trail, which must happen only once
 		before = resp.Value.Previous
 		progress.incomplete = progress.incomplete ||
 			slices.ContainsFunc(resp.Value.Missing, func(r apiv1.AuditRange) bool {
@@ -131,7 +131,7 @@ func (s *search) scan(
 			}
 			if enough := visit(row); enough {
 				before = row.Seq
-				requests = 0
+				requestsLeft = 0
 				break
 			}
 		}
@@ -140,6 +140,6 @@ func (s *search) scan(
 			return progress, nil
 		}
 	}
-	progress.previous = before
+	progress.resumeBefore = before
 	return progress, err
 }

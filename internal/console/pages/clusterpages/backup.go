@@ -69,12 +69,12 @@ func RestoreForm(req *web.Request) (*ui.Form, error) {
 }
 
 // describeBackup checks that a backup belongs to this cluster, and says what restoring it would do.
-func describeBackup(req *web.Request, file []byte, into string) ([]string, error) {
+func describeBackup(req *web.Request, file []byte, clusterID string) ([]string, error) {
 	contents, err := backup.Read(bytes.NewReader(file))
 	switch {
 	case err != nil:
 		return nil, ui.FieldError("file", "%s", ui.Sentence(err.Error()))
-	case contents.Cluster != into:
+	case contents.Cluster != clusterID:
 		return nil, ui.FieldError("file", "This backup is from another cluster, %s. "+
 			"An operator can restore it here with licet cluster restore --from.", contents.Cluster)
 	}

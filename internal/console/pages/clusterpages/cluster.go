@@ -40,11 +40,11 @@ func ClusterPage(req *web.Request) (*ui.Page, error) {
 	for _, member := range members {
 		req.AddRow(table, noun.MemberColumns.Values(member)).URL = member.HTTP
 	}
-	if reach := resp.Value.History; reach != nil && reach.Since != nil {
-		what, _ := noun.AuditCoverage(resp.Value.ID, reach)
+	if history := resp.Value.History; history != nil && history.Since != nil {
+		outlook, _ := noun.AuditCoverage(resp.Value.ID, history)
 		table = page.AddTable("History", "")
-		table.AddFact("Oldest audit entry", req.FormatTime(*reach.Since))
-		table.AddFact("Outlook", what)
+		table.AddFact("Oldest audit entry", req.FormatTime(*history.Since))
+		table.AddFact("Outlook", outlook)
 	}
 
 	table = page.AddTable("Settings", "")

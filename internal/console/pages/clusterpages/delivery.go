@@ -19,12 +19,15 @@ func DeliveriesPage(req *web.Request) (*ui.Page, error) {
 			"licet retries it for a while.",
 		Live: true,
 	}
-	parts := []struct{ state, title string }{{"dead", "Failed"}, {"waiting", "Pending"}, {"delivered", "Delivered"}}
-	for _, part := range parts {
-		table := page.AddTable(part.title, "None.", noun.DeliveryColumns.Titles("")...)
-		web.FillTable(req, table, part.state, web.RowsPerPage, func(after uint64, limit int) (uint64, error) {
-			wanted := client.DeliveryPage{State: part.state, NumberPage: client.NumberPage{After: after, Limit: limit}}
-			resp, err := req.Client.Deliveries(req.Ctx, wanted, web.LocalRead)
+	sections := []struct{ state, title string }{{"dead", "Failed"}, {"waiting", "Pending"}, {"delivered", "Delivered"}}
+	for _, section := range sections {
+		table := page.AddTable(section.title, "None.", noun.DeliveryColumns.Titles("")...)
+		web.FillTable(req, table, section.state, web.RowsPerPage, func(after uint64, limit int) (uint64, error) {
+			query := client.DeliveryPage{
+				State:      section.state,
+				NumberPage: client.NumberPage{After: after, Limit: limit},
+			}
+			resp, err := req.Client.Deliveries(req.Ctx, query, web.LocalRead)
 			if err != nil {
 				return 0, err
 			}

@@ -16,16 +16,16 @@ const keysPath = "/cluster/keys"
 
 // KeysPage lists the vendors' keys and the cluster's signing keys.
 func KeysPage(req *web.Request) (*ui.Page, error) {
-	own, err := req.Client.Keys(req.Ctx, web.LocalRead)
+	clusterKeys, err := req.Client.Keys(req.Ctx, web.LocalRead)
 	if err != nil {
 		return nil, err
 	}
 	if req.Query.Has("download") {
-		var all []byte
-		for _, key := range own.Value.SigningKeys {
-			all = append(all, key.Pem...)
+		var pemFile []byte
+		for _, key := range clusterKeys.Value.SigningKeys {
+			pemFile = append(pemFile, key.Pem...)
 		}
-		return req.SendFile("cluster.pub", all)
+		return req.SendFile("cluster.pub", pemFile)
 	}
 	page := &ui.Page{
 		Title: "Keys",
@@ -56,7 +56,7 @@ func KeysPage(req *web.Request) (*ui.Page, error) {
 	table.Actions = req.LinksIf(roles.MayChangeVendorKeys, addLink)
 
 	table = page.AddTable("Signing keys of this cluster", "", "Key", "State", "")
-	for i, key := range own.Value.SigningKeys {
+	for i, key := range clusterKeys.Value.SigningKeys {
 		if i == 0 {
 			replaceLink := ui.Link{Text: "Replace", URL: keysPath + "/rotate", Subject: "the signing key"}
 			table.AddRow(key.ID, ui.BadgeCell("Current", "ok"), req.LinksIf(roles.MayAdminister, replaceLink))
@@ -77,13 +77,13 @@ func VendorKeysForm(req *web.Request) (*ui.Form, error) {
 		Button: "Apply the record",
 		Back:   keysPath,
 	}
-	document := form.AddDocument([]string{signed.StatementKind, signed.LimitedKind})
+	readDocument := form.AddDocument([]string{signed.StatementKind, signed.LimitedKind})
 	form.Preview = func(ctx context.Context) ([]string, error) {
-		statement, err := document()
+		record, err := readDocument()
 		if err != nil {
 			return nil, err
 		}
-		resp, err := req.Client.ChangeVendorKeys(ctx, statement)
+		resp, err := req.Client.ChangeVendorKeys(ctx, record)
 		if err != nil {
 			return nil, err
 		}

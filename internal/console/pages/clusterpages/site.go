@@ -33,9 +33,9 @@ func addSiteTable(req *web.Request, page *ui.Page) {
 				links = append(links, other+": "+cluster.Link(site, other))
 			}
 		}
-		effect, next := cluster.Loss(site)
+		effect, remedy := cluster.Loss(site)
 		level := ""
-		if next != "" {
+		if remedy != "" {
 			level = "warn"
 		}
 		loss := ui.Cell{Text: ui.Sentence(effect), Level: level}

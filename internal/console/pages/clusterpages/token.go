@@ -75,15 +75,15 @@ func CreateTokenForm(req *web.Request) (*ui.Form, error) {
 	}
 	form.AddName("name", "Name", &creation.Name)
 	kinds := []string{"client", "instance", roles.OnlyHelpDesk, "site-operator", roles.OnlyReports}
-	words := maps.Clone(tokenKinds)
+	labels := maps.Clone(tokenKinds)
 	if req.User.Customer == "" {
 		kinds = append(kinds, "auditor", "operator", "vendor", roles.OnlyObserve, roles.OnlySlurm, roles.OnlyShop)
 	} else {
-		words["site-operator"] = "Administrator, like you"
+		labels["site-operator"] = "Administrator, like you"
 		form.Lead = "A client token has access to all your pools unless you list specific ones. " +
 			"You can download the connection file for your desktops on the next page."
 	}
-	form.AddSelect("role", "Role", (*string)(&creation.Role), kinds...).Labels = words
+	form.AddSelect("role", "Role", (*string)(&creation.Role), kinds...).Labels = labels
 	form.AddLastDay("expires", "Valid until", req.Zone, &creation.Expires).
 		SetHint("If you leave this empty, the token doesn't expire.")
 	form.BeginGroup("For a client")

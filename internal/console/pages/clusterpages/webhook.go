@@ -107,10 +107,10 @@ func EditWebhookForm(req *web.Request) (*ui.Form, error) {
 
 // webhookForm completes a form with the fields and the action that adding and editing a webhook share.
 func webhookForm(req *web.Request, form *ui.Form, webhook *apiv1.Webhook, addressHint string) *ui.Form {
-	var wanted apiv1.WebhookDefinition
+	var definition apiv1.WebhookDefinition
 	form.Back = webhooksPath
 	form.Revision = webhook.Revision
-	form.AddText("url", "URL", &wanted.URL).Require().SetHint(addressHint)
+	form.AddText("url", "URL", &definition.URL).Require().SetHint(addressHint)
 	if len(webhook.Kinds) == 0 {
 		form.BeginGroup("Send only some notifications")
 	} else {
@@ -126,10 +126,10 @@ func webhookForm(req *web.Request, form *ui.Form, webhook *apiv1.Webhook, addres
 	form.Apply = func(ctx context.Context) (string, error) {
 		for i, kind := range kinds {
 			if ticked[i] {
-				wanted.Kinds = append(wanted.Kinds, string(kind))
+				definition.Kinds = append(definition.Kinds, string(kind))
 			}
 		}
-		_, err := req.Client.PutWebhook(ctx, webhook.Name, wanted)
+		_, err := req.Client.PutWebhook(ctx, webhook.Name, definition)
 		return "Webhook " + webhook.Name + " was saved. Test it to check that notifications arrive.",
 			ui.NameTakenError(err, "webhook", "A webhook with this name already exists.")
 	}

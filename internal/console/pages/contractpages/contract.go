@@ -50,7 +50,7 @@ func renewsWithoutGap(contract apiv1.Contract) bool {
 // contractState returns a badge for the contract's most urgent state.
 func contractState(req *web.Request, contract apiv1.Contract) ui.Cell {
 	state := "active"
-	left := contract.Expiry.Sub(req.Now)
+	timeLeft := contract.Expiry.Sub(req.Now)
 	renewed := contract.Replaced || renewsWithoutGap(contract)
 	switch {
 	case contract.Ended:
@@ -61,9 +61,9 @@ func contractState(req *web.Request, contract apiv1.Contract) ui.Cell {
 		return ui.BadgeCell("Needs a new copy", "warn")
 	case contract.Waits:
 		state = "not started"
-	case left < 0 && !renewed:
+	case timeLeft < 0 && !renewed:
 		state = "grace period"
-	case left < web.ExpiryWarning && !renewed:
+	case timeLeft < web.ExpiryWarning && !renewed:
 		state = "expires soon"
 	}
 	return ui.Cell{Text: state}.AsBadge()
@@ -73,9 +73,9 @@ func contractState(req *web.Request, contract apiv1.Contract) ui.Cell {
 func NoteContracts(req *web.Request, page *ui.Page, contracts ...apiv1.Contract) {
 	var expiring []apiv1.Contract
 	for _, contract := range contracts {
-		left := contract.Expiry.Sub(req.Now)
+		timeLeft := contract.Expiry.Sub(req.Now)
 		hasSuccessor := contract.Replaced || contract.Next != nil
-		expiresSoon := left >= 0 && left < web.ExpiryWarning
+		expiresSoon := timeLeft >= 0 && timeLeft < web.ExpiryWarning
 		if !contract.Ended && !hasSuccessor && expiresSoon {
 			expiring = append(expiring, contract)
 		}
@@ -106,9 +106,9 @@ func noteExpiring(req *web.Request, page *ui.Page, expiring []apiv1.Contract) {
 	if len(expiring) == 1 {
 		target += ui.QueryString("contract", contract.ID)
 	}
-	whatLink := ui.Link{Text: "What to order", URL: target, Subject: humanize.AbbreviateList(ids)}
-	order := req.LinksIf(roles.MayReport, whatLink)
-	page.AddNote("warn", append(order, req.LoadContractLink()...),
+	orderLink := ui.Link{Text: "What to order", URL: target, Subject: humanize.AbbreviateList(ids)}
+	actions := req.LinksIf(roles.MayReport, orderLink)
+	page.AddNote("warn", append(actions, req.LoadContractLink()...),
 		humanize.PluralWord(len(expiring), "Contract %s expires",
 			"Contracts %s expire")+" in %s, on %s%s. No renewal has been loaded.",
 		humanize.AbbreviateList(ids), humanize.FormatElapsed(contract.Expiry.Sub(req.Now)),
@@ -123,18 +123,18 @@ func NoteExpired(req *web.Request, page *ui.Page, level string, contract apiv1.C
 
 // noteContract adds notes if a contract has expired, is renewed too late, is over-allocated or needs a new copy.
 func noteContract(req *web.Request, page *ui.Page, contract apiv1.Contract) {
-	switch left := contract.Expiry.Sub(req.Now); {
+	switch timeLeft := contract.Expiry.Sub(req.Now); {
 	case contract.Replaced:
 		// Another contract has taken over, so the expiry doesn't matter.
 	case contract.Ended:
 		NoteExpired(req, page, "fail", contract)
-	case renewsWithoutGap(contract), left >= web.ExpiryWarning:
+	case renewsWithoutGap(contract), timeLeft >= web.ExpiryWarning:
 		// Nothing is due yet.
 	case contract.Next != nil:
 		page.AddNote("warn", req.LoadContractLink(), "Contract %s runs until %s%s. Its renewal doesn't start until %s.",
 			contract.ID, humanize.LastDay(contract.Expiry), gracePeriodClause(contract),
 			humanize.FirstDay(contract.Next.Start))
-	case left < 0:
+	case timeLeft < 0:
 		page.AddNote("fail", req.LoadContractLink(),
 			"Contract %s expired on %s. It keeps working until its grace period ends on %s.",
 			contract.ID, humanize.LastDay(contract.Expiry), humanize.LastDay(contract.Ends))

@@ -22,10 +22,10 @@ func LoadContractForm(req *web.Request) (*ui.Form, error) {
 		Button: "Load the contract",
 		Back:   "/contracts",
 	}
-	document := form.AddDocument(signed.ContractKinds(), apiv1.CodeRevisionStale,
+	readDocument := form.AddDocument(signed.ContractKinds(), apiv1.CodeRevisionStale,
 		apiv1.CodeRevisionConflict, apiv1.CodeContractElsewhere)
 	put := func(ctx context.Context) (*client.Answer[apiv1.Contract], error) {
-		content, err := document()
+		content, err := readDocument()
 		if err != nil {
 			return nil, err
 		}
@@ -65,14 +65,14 @@ func LoadContractForm(req *web.Request) (*ui.Form, error) {
 // compareQuantities returns a sentence for each area and product, with its quantity in the new and the old revision.
 // before is empty if the contract is new.
 func compareQuantities(before, after apiv1.Contract) (list []string) {
-	describe := func(what, unit string, old, current, over uint64) {
+	describe := func(what, unit string, old, current, overAllocated uint64) {
 		previous := ""
 		if before.ID != "" && old != current {
 			previous = fmt.Sprint(" instead of ", old)
 		}
 		excess := ""
-		if over > 0 {
-			excess = fmt.Sprintf(" You have allocated %d too many.", over)
+		if overAllocated > 0 {
+			excess = fmt.Sprintf(" You have allocated %d too many.", overAllocated)
 		}
 		list = append(list, fmt.Sprintf("%s has %s%s.%s", what, humanize.Plural(current, unit), previous, excess))
 	}
@@ -93,20 +93,20 @@ func ContactAddressForm(req *web.Request) (*ui.Form, error) {
 	if err != nil {
 		return nil, err
 	}
-	responsible := resp.Value
+	contact := resp.Value
 	form := &ui.Form{
-		Title:    "Contact address for " + responsible.Contract,
+		Title:    "Contact address for " + contact.Contract,
 		Button:   "Save",
-		Back:     ui.Path("contracts", responsible.Contract),
-		Revision: responsible.Revision,
+		Back:     ui.Path("contracts", contact.Contract),
+		Revision: contact.Revision,
 	}
-	form.AddText("address", "E-mail address", &responsible.Address).
+	form.AddText("address", "E-mail address", &contact.Address).
 		SetHint("Leave empty to use the address in the contract.")
 	form.Apply = func(ctx context.Context) (confirmation string, err error) {
-		if responsible.Address == "" {
-			_, err = req.Client.ResetResponsible(ctx, responsible.Contract)
+		if contact.Address == "" {
+			_, err = req.Client.ResetResponsible(ctx, contact.Contract)
 		} else {
-			_, err = req.Client.SetResponsible(ctx, responsible.Contract, responsible.Address)
+			_, err = req.Client.SetResponsible(ctx, contact.Contract, contact.Address)
 		}
 		return "The address was saved.", err
 	}

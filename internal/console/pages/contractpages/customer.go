@@ -75,8 +75,8 @@ func AddDueCustomers(req *web.Request, page *ui.Page) error {
 			return err
 		}
 		// The first section has the general links, so it appears even if it is empty.
-		first := section.filter == overviewSections[0].filter
-		if len(resp.Value.Customers) == 0 && !first {
+		isFirstSection := section.filter == overviewSections[0].filter
+		if len(resp.Value.Customers) == 0 && !isFirstSection {
 			continue
 		}
 		table := page.AddTable(section.title, "No customer has a paid contract to renew.",
@@ -88,10 +88,10 @@ func AddDueCustomers(req *web.Request, page *ui.Page) error {
 			table.AddRow(name, section.value(req, customer),
 				noun.Usage{Used: customer.Used + customer.Active, Size: customer.Seats + customer.Accounts})
 		}
-		if first || resp.Value.Next != "" {
+		if isFirstSection || resp.Value.Next != "" {
 			table.Actions = []ui.Link{{Text: "All customers", URL: web.CustomersPath, Subject: section.title}}
 		}
-		if first {
+		if isFirstSection {
 			table.Actions = append(table.Actions, addCustomerLink(req)...)
 		}
 	}
@@ -100,9 +100,9 @@ func AddDueCustomers(req *web.Request, page *ui.Page) error {
 
 func dueDate(req *web.Request, customer apiv1.Customer) any {
 	cell := ui.Cell{Text: humanize.LastDay(customer.Due)}
-	if left := customer.Due.Sub(req.Now); left < web.ExpiryWarning {
+	if timeLeft := customer.Due.Sub(req.Now); timeLeft < web.ExpiryWarning {
 		cell.Level = "warn"
-		if left < 0 {
+		if timeLeft < 0 {
 			cell.Level = "fail"
 		}
 	}
@@ -150,18 +150,18 @@ func CustomerPage(req *web.Request) (*ui.Page, error) {
 }
 
 func customerActions(req *web.Request, customer apiv1.Customer) []ui.Link {
-	offer := func(right roles.Right, text, verb string) []ui.Link {
+	linkIf := func(right roles.Right, text, verb string) []ui.Link {
 		return req.LinksIf(right, ui.Link{Text: text, URL: ui.Path("customers", customer.ID, verb)})
 	}
-	actions := offer(roles.MayAdminister, "Edit", "change")
-	actions = append(actions, offer(roles.MayReadPeople, "Export the data", "export")...)
+	actions := linkIf(roles.MayAdminister, "Edit", "change")
+	actions = append(actions, linkIf(roles.MayReadPeople, "Export the data", "export")...)
 	switch customer.State {
 	case apiv1.CustomerActive:
-		actions = append(actions, offer(roles.MaySell, "Suspend", "suspend")...)
+		actions = append(actions, linkIf(roles.MaySell, "Suspend", "suspend")...)
 	case apiv1.CustomerSuspended:
-		actions = append(actions, offer(roles.MaySell, "Resume", "resume")...)
+		actions = append(actions, linkIf(roles.MaySell, "Resume", "resume")...)
 	}
-	return append(actions, offer(roles.MayAdminister, "Remove", "remove")...)
+	return append(actions, linkIf(roles.MayAdminister, "Remove", "remove")...)
 }
 
 // addCustomerTables lists a customer's contracts with their pools, and its open requests.
@@ -216,12 +216,12 @@ func poolLinks(pools []apiv1.Pool, contract string) (cell ui.Cell) {
 	return cell
 }
 
-func addOpenRequests(req *web.Request, p *ui.Page, contracts []string) error {
+func addOpenRequests(req *web.Request, page *ui.Page, contracts []string) error {
 	var table *ui.Section
-	closing := closeLabel(req)
+	closeText := closeLabel(req)
 	for _, contract := range contracts {
-		page := client.NumberPage{Limit: accounts.MaxOpenRequests + accounts.MaxClosedRequests}
-		resp, err := req.Client.LicenseRequests(req.Ctx, contract, page, web.LocalRead)
+		query := client.NumberPage{Limit: accounts.MaxOpenRequests + accounts.MaxClosedRequests}
+		resp, err := req.Client.LicenseRequests(req.Ctx, contract, query, web.LocalRead)
 		if err != nil {
 			return err
 		}
@@ -230,9 +230,9 @@ func addOpenRequests(req *web.Request, p *ui.Page, contracts []string) error {
 				continue
 			}
 			if table == nil {
-				table = p.AddTable("Open requests", "", noun.RequestColumns.Titles("")...)
+				table = page.AddTable("Open requests", "", noun.RequestColumns.Titles("")...)
 			}
-			req.AddRow(table, noun.RequestColumns.Values(request, closeLink(req, request, closing)))
+			req.AddRow(table, noun.RequestColumns.Values(request, closeLink(req, request, closeText)))
 		}
 	}
 	return nil

@@ -20,7 +20,7 @@ func AddCustomerForm(req *web.Request) (*ui.Form, error) {
 		Lead: "Choose the contract that you signed, or its renewal. A new customer gets a pool, a sign-in and a " +
 			"connection file. A further order adds its seats to the customer's pool.",
 	}
-	document := form.AddDocument(signed.ContractKinds(),
+	readDocument := form.AddDocument(signed.ContractKinds(),
 		apiv1.CodeRevisionStale, apiv1.CodeRevisionConflict, apiv1.CodeContractElsewhere, apiv1.CodeCustomerDiffers)
 	form.AddCheckbox("existing", "This is an additional purchase by an existing customer", &order.Existing)
 	form.AddText("person", "Company account of the customer's administrator", &order.Person).
@@ -35,7 +35,7 @@ func AddCustomerForm(req *web.Request) (*ui.Form, error) {
 		SetHint("If you leave this empty, a new pool expires with the contract.")
 	form.AddCheckbox("fixed", "The customer can't change the pool's size or expiry date", &order.Fixed)
 	add := func(ctx context.Context) (setup apiv1.CustomerSetup, err error) {
-		if order.Document, err = document(); err != nil {
+		if order.Document, err = readDocument(); err != nil {
 			return setup, err
 		}
 		resp, err := req.Client.AddCustomer(ctx, order)
@@ -59,18 +59,18 @@ func AddCustomerForm(req *web.Request) (*ui.Form, error) {
 		if err != nil {
 			return "", err
 		}
-		shown := web.Secret{
+		secret := web.Secret{
 			Title:    setup.Name + " was added",
 			Label:    "Sign-in token for the customer's administrator",
 			Value:    secretOf(setup.Administrator),
 			Desktops: secretOf(setup.Desktops),
 		}
-		if shown.Value == "" && shown.Desktops == "" {
+		if secret.Value == "" && secret.Desktops == "" {
 			// No token was created, so the first sentence of the preview is enough.
 			return noun.DescribeSetup(setup, order, req.Now)[0], nil
 		}
-		shown.Lead = "Send this to the customer. If you lose it, add the same contract again."
-		return "", req.ShowSecretOnce(form, shown)
+		secret.Lead = "Send this to the customer. If you lose it, add the same contract again."
+		return "", req.ShowSecretOnce(form, secret)
 	}
 	return form, nil
 }

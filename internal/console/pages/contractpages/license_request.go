@@ -26,35 +26,35 @@ func RequestsPage(req *web.Request) (*ui.Page, error) {
 		page.Lead = "To grant a request, sign a revision of its contract that lists the request's number under answers."
 	}
 	page.Actions = req.LinksIf(roles.MayOpenRequests, ui.Link{Text: "Request more", URL: "/new/request"})
-	own, err := instanceContract(req)
+	contract, err := instanceContract(req)
 	if err != nil {
 		return nil, err
 	}
-	addRequestTable(req, page, own.ID)
+	addRequestTable(req, page, contract.ID)
 	return page, nil
 }
 
 // instanceContract returns the contract ID and areas of a user who signed in with an instance's token. For other
 // users, the result is empty.
 func instanceContract(req *web.Request) (*apiv1.Contract, error) {
-	own := &apiv1.Contract{Areas: map[string]apiv1.ContractArea{}}
+	contract := &apiv1.Contract{Areas: map[string]apiv1.ContractArea{}}
 	if req.User.Instance == 0 {
-		return own, nil
+		return contract, nil
 	}
 	resp, err := req.Client.Instance(req.Ctx, req.User.Instance, web.LocalRead)
 	if err != nil {
 		return nil, err
 	}
-	own.ID = resp.Value.Contract
+	contract.ID = resp.Value.Contract
 	for name := range resp.Value.Areas {
-		own.Areas[name] = apiv1.ContractArea{}
+		contract.Areas[name] = apiv1.ContractArea{}
 	}
-	return own, nil
+	return contract, nil
 }
 
 func addRequestTable(req *web.Request, page *ui.Page, contract string) {
 	table := page.AddTable("Requests", "There are no requests.", noun.RequestColumns.Titles("")...)
-	closing := closeLabel(req)
+	closeText := closeLabel(req)
 	web.FillTable(req, table, "requests", web.RowsPerPage, func(after uint64, limit int) (uint64, error) {
 		query := client.NumberPage{After: after, Limit: limit}
 		resp, err := req.Client.LicenseRequests(req.Ctx, contract, query, web.LocalRead)
@@ -64,7 +64,7 @@ func addRequestTable(req *web.Request, page *ui.Page, contract string) {
 		for _, request := range resp.Value.Requests {
 			var actions []ui.Link
 			if request.State == "open" {
-				actions = closeLink(req, request, closing)
+				actions = closeLink(req, request, closeText)
 			}
 			req.AddRow(table, noun.RequestColumns.Values(request, actions))
 		}
@@ -100,27 +100,27 @@ func OpenRequestForm(req *web.Request) (*ui.Form, error) {
 	}
 	// One list offers both areas and products. An option's prefix says which of the two it is.
 	const (
-		users = "users in "
-		seats = "seats of "
-		buy   = "no, buy more"
+		areaPrefix    = "users in "
+		productPrefix = "seats of "
+		buyMoreOption = "no, buy more"
 	)
 	var options []string
 	for _, name := range ui.SortedKeys(contract.Areas) {
-		options = append(options, users+name)
+		options = append(options, areaPrefix+name)
 	}
 	for _, name := range ui.SortedKeys(contract.Products) {
-		options = append(options, seats+name)
+		options = append(options, productPrefix+name)
 	}
 	opening := apiv1.LicenseRequestOpening{Contract: contract.ID}
-	selected := users + req.Query.Get("area")
+	selected := areaPrefix + req.Query.Get("area")
 	if req.Query.Has("product") {
-		selected = seats + req.Query.Get("product")
+		selected = productPrefix + req.Query.Get("product")
 		opening.Seats = req.QueryNumber("seats")
 	}
-	delivery := "licet doesn't send it anywhere, so order from your vendor as usual, " +
+	deliveryNote := "licet doesn't send it anywhere, so order from your vendor as usual, " +
 		"and give them the request's number."
 	if req.IsHostedCustomer() {
-		delivery = "It goes to your vendor, whose answer will appear under Requests."
+		deliveryNote = "It goes to your vendor, whose answer will appear under Requests."
 	}
 	verb := "Record the request"
 	if req.IsHostedCustomer() {
@@ -129,7 +129,7 @@ func OpenRequestForm(req *web.Request) (*ui.Form, error) {
 
 	form := &ui.Form{
 		Title:  "Request more from the vendor",
-		Lead:   "The request is for contract " + contract.ID + ". " + delivery,
+		Lead:   "The request is for contract " + contract.ID + ". " + deliveryNote,
 		Button: verb,
 		Back:   "/requests",
 	}
@@ -139,22 +139,22 @@ func OpenRequestForm(req *web.Request) (*ui.Form, error) {
 		SetHint("At least 5 users, unless you move them from another area.")
 	if len(contract.Areas) > 1 {
 		form.AddSelect("from", "Move them from another area?", &opening.From,
-			append([]string{buy}, ui.SortedKeys(contract.Areas)...)...)
+			append([]string{buyMoreOption}, ui.SortedKeys(contract.Areas)...)...)
 	}
 	form.AddText("note", "Note for the vendor", &opening.Note)
 
 	form.Apply = func(ctx context.Context) (string, error) {
-		if area, ok := strings.CutPrefix(selected, users); ok {
+		if area, ok := strings.CutPrefix(selected, areaPrefix); ok {
 			opening.Area = area
 		} else {
-			opening.Product = strings.TrimPrefix(selected, seats)
+			opening.Product = strings.TrimPrefix(selected, productPrefix)
 		}
-		opening.From = strings.TrimPrefix(opening.From, buy) // the API expects "" for a purchase
+		opening.From = strings.TrimPrefix(opening.From, buyMoreOption) // the API expects "" for a purchase
 		resp, err := req.Client.OpenRequest(ctx, opening)
 		if err != nil {
 			return "", err
 		}
-		return "Request " + humanize.FormatUint(resp.Value.ID) + " is recorded. " + delivery, nil
+		return "Request " + humanize.FormatUint(resp.Value.ID) + " is recorded. " + deliveryNote, nil
 	}
 	return form, nil
 }

@@ -74,19 +74,19 @@ func monthFilter(currentMonth, chosen time.Time) *ui.Form {
 
 // addUsageNotes points out gaps in the data. The report's months are in UTC.
 func addUsageNotes(page *ui.Page, usage apiv1.ContractUsage, month time.Time) {
-	at := func(t time.Time) string { return t.UTC().Format("2 Jan 2006, 15:04 UTC") }
+	formatUTC := func(t time.Time) string { return t.UTC().Format("2 Jan 2006, 15:04 UTC") }
 	if usage.From.After(month) {
-		page.AddNote("warn", nil, "licet started recording usage on %s.", at(usage.From))
+		page.AddNote("warn", nil, "licet started recording usage on %s.", formatUTC(usage.From))
 	}
 	if usage.Until.Before(month.AddDate(0, 1, 0)) {
-		page.AddNote("warn", nil, "The month isn't over yet. The report covers usage until %s.", at(usage.Until))
+		page.AddNote("warn", nil, "The month isn't over yet. The report covers usage until %s.", formatUTC(usage.Until))
 	}
 	if usage.DetailedFrom != nil && usage.DetailedFrom.After(usage.From) {
-		page.AddNote("warn", nil, "Seat hours and named users are counted from %s.", at(*usage.DetailedFrom))
+		page.AddNote("warn", nil, "Seat hours and named users are counted from %s.", formatUTC(*usage.DetailedFrom))
 	}
 	if usage.SetBack != nil {
 		page.AddNote("warn", nil, "On %s, the license server's time was set back, or the "+
-			"server was rolled back to an older copy of its data. More seats may have been in use.", at(*usage.SetBack))
+			"server was rolled back to an older copy of its data. More seats may have been in use.", formatUTC(*usage.SetBack))
 	}
 }
 

@@ -42,8 +42,8 @@ func addAccountTable(req *web.Request, page *ui.Page, serial uint64) {
 			actions := req.LinksIf(roles.MayKeepAccounts,
 				ui.Link{Text: verb, URL: base + "/" + strings.ToLower(verb) + query, Subject: account.Name},
 				ui.Link{Text: "Delete", URL: base + "/delete" + query, Subject: account.Name})
-			first := req.AddRow(table, noun.AccountColumns.Values(account, actions))
-			*first = req.PersonCell(account.Name)
+			nameCell := req.AddRow(table, noun.AccountColumns.Values(account, actions))
+			*nameCell = req.PersonCell(account.Name)
 		}
 		return resp.Value.Next, nil
 	})
@@ -129,7 +129,7 @@ func changeStateTo(req *web.Request, state apiv1.AccountState) accountChange {
 }
 
 // accountForm asks the user to confirm a change to the named user in the query.
-func accountForm(req *web.Request, verb, done, effect string, change accountChange) *ui.Form {
+func accountForm(req *web.Request, verb, pastTense, effect string, change accountChange) *ui.Form {
 	name := req.Query.Get("account")
 	return &ui.Form{
 		Title: verb + " " + name + "?", Button: verb, Back: ui.Path("instances", req.PathID()), PreviewOnOpen: true,
@@ -147,7 +147,7 @@ func accountForm(req *web.Request, verb, done, effect string, change accountChan
 		},
 		Apply: func(ctx context.Context) (string, error) {
 			_, err := change(ctx, req.PathID(), name)
-			return name + " was " + done + ".", err
+			return name + " was " + pastTense + ".", err
 		},
 	}
 }

@@ -24,9 +24,9 @@ const dormantEffect = "A dormant user is unblocked at their next login, if a lic
 // addDaysField adds the field for the days without a login.
 func addDaysField(form *ui.Form, into *uint32) {
 	field := ui.AddNumber(form, "days", "Days without a login", into).Require()
-	asNumber := field.Parse
+	parseNumber := field.Parse
 	field.Parse = func(input string) string {
-		if asNumber(input) != "" || *into == 0 || *into > accounts.MaxDormantDays {
+		if parseNumber(input) != "" || *into == 0 || *into > accounts.MaxDormantDays {
 			return fmt.Sprintf("Enter a whole number from 1 to %d.", accounts.MaxDormantDays)
 		}
 		return ""
@@ -84,8 +84,8 @@ func BlockDormantForm(req *web.Request) (*ui.Form, error) {
 	if err != nil {
 		return nil, err
 	}
-	chosen, _ := strconv.ParseUint(req.Query.Get("days"), 10, 16) // 0 if missing or invalid
-	days := cmp.Or(uint32(chosen), instance.DormantDays, suggestedDays)
+	queryDays, _ := strconv.ParseUint(req.Query.Get("days"), 10, 16) // 0 if missing or invalid
+	days := cmp.Or(uint32(queryDays), instance.DormantDays, suggestedDays)
 	saveAsRule := false
 	form := &ui.Form{
 		Title:    "Block dormant users of " + instance.Name,
@@ -107,7 +107,7 @@ func BlockDormantForm(req *web.Request) (*ui.Form, error) {
 		// Blocking once doesn't edit the instance, so it needs no revision check.
 		return req.Client.BlockDormant(client.WithRevision(ctx, 0), instance.Serial, days)
 	}
-	rule := func() string {
+	describeRule := func() string {
 		if saveAsRule {
 			return "From now on, users are blocked after " + humanize.Plural(days, "day") + " without a login."
 		}
@@ -120,7 +120,7 @@ func BlockDormantForm(req *web.Request) (*ui.Form, error) {
 			return nil, err
 		}
 		return []string{
-			humanize.JoinNonEmpty(" ", describeDormant(resp.Value), rule(), noun.DormancyWarning(resp.Value)),
+			humanize.JoinNonEmpty(" ", describeDormant(resp.Value), describeRule(), noun.DormancyWarning(resp.Value)),
 		}, nil
 	}
 
@@ -129,7 +129,8 @@ func BlockDormantForm(req *web.Request) (*ui.Form, error) {
 		if err != nil {
 			return "", err
 		}
-		return humanize.JoinNonEmpty(" ", "Blocked "+humanize.Plural(resp.Value.Total, "dormant user")+".", rule()), nil
+		confirmation := "Blocked " + humanize.Plural(resp.Value.Total, "dormant user") + "."
+		return humanize.JoinNonEmpty(" ", confirmation, describeRule()), nil
 	}
 	return form, nil
 }

@@ -28,12 +28,12 @@ func ImportAccountsForm(req *web.Request) (*ui.Form, error) {
 		return nil, err
 	}
 	var (
-		file       []byte
-		synced     bool
-		maxLeavers uint32
-		areas      = ui.SortedKeys(instance.Areas)
-		area       = areaFromFile
-		options    = accountlist.Options{
+		file        []byte
+		synchronise bool
+		maxLeavers  uint32
+		areas       = ui.SortedKeys(instance.Areas)
+		area        = areaFromFile
+		options     = accountlist.Options{
 			Areas:       func() ([]string, error) { return areas, nil },
 			DisplayName: ui.DescribeImportOption,
 		}
@@ -51,7 +51,7 @@ func ImportAccountsForm(req *web.Request) (*ui.Form, error) {
 	form.AddSelect("list_area", ui.ImportOptionLabels[accountlist.OptionArea], &area,
 		append([]string{areaFromFile}, areas...)...).
 		SetHint("Choose an area if the instance has several and the file has no “area” column.")
-	form.AddCheckbox("sync", "Synchronise, as with a directory", &synced).
+	form.AddCheckbox("sync", "Synchronise, as with a directory", &synchronise).
 		SetHint("The file may then include existing users, and new users are added as blocked if their area is full. " +
 			"Without this option, either all users are imported or none.")
 	ui.AddNumber(form, "block_missing", "Maximum number of leavers to block", &maxLeavers).
@@ -76,7 +76,7 @@ func ImportAccountsForm(req *web.Request) (*ui.Form, error) {
 			return nil, ui.FieldError("file", "%s", ui.Sentence(err.Error()))
 		}
 		var lines []string
-		if synced || maxLeavers > 0 {
+		if synchronise || maxLeavers > 0 {
 			lines, err = syncList(ctx, req, list.Accounts, maxLeavers)
 		} else {
 			lines, err = importList(ctx, req, list.Accounts)
@@ -186,9 +186,9 @@ func syncList(
 	return lines, err
 }
 
-func describeSync(done apiv1.Synced) []string {
+func describeSync(outcome apiv1.Synced) []string {
 	results := map[string]int{}
-	for _, result := range noun.SyncResults(done) {
+	for _, result := range noun.SyncResults(outcome) {
 		results[result]++
 	}
 	var parts []string
@@ -197,16 +197,16 @@ func describeSync(done apiv1.Synced) []string {
 			fmt.Sprint(results[result], " ", cmp.Or(syncResults[result], humanize.CodeToWords(result))))
 	}
 	counts := "Users in the file: " + strings.Join(parts, ", ") + "."
-	if done.MissingTotal == 0 {
+	if outcome.MissingTotal == 0 {
 		return []string{counts}
 	}
-	shown := done.Missing[:min(len(done.Missing), maxShownRows)]
+	shown := outcome.Missing[:min(len(outcome.Missing), maxShownRows)]
 	label := "Leavers: "
-	if len(shown) < len(done.Missing) {
+	if len(shown) < len(outcome.Missing) {
 		label = "Leavers include: "
 	}
 	return []string{
-		fmt.Sprintf("%s Blocked because they have left: %d.", counts, done.MissingTotal),
+		fmt.Sprintf("%s Blocked because they have left: %d.", counts, outcome.MissingTotal),
 		label + strings.Join(shown, ", ") + ".",
 	}
 }

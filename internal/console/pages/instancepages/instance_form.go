@@ -73,11 +73,11 @@ func CreateForm(req *web.Request) (*ui.Form, error) {
 		Back:   "/instances",
 	}
 	form.AddName("name", "Name", &creation.Name).ShowErrors(apiv1.CodeInstanceExists)
-	allocation := addAllocationFields(form, contract, nil)
+	enteredAllocation := addAllocationFields(form, contract, nil)
 	req.AddInputs(form, noun.InstanceCreationFields, &creation)
 
 	form.Apply = func(ctx context.Context) (string, error) {
-		creation.Allocation = allocation()
+		creation.Allocation = enteredAllocation()
 		if len(creation.Allocation) == 0 {
 			fieldName := "area"
 			if len(contract.Areas) > 0 {
@@ -113,17 +113,17 @@ func EditForm(req *web.Request) (*ui.Form, error) {
 		Revision: instance.Revision,
 	}
 	initial := instance
-	allocation := addAllocationFields(form, withSharedUsers(req, contract), instance.Areas)
-	shown := req.AddInputs(form, noun.InstanceChangeFields, &instance)
+	changedAllocation := addAllocationFields(form, withSharedUsers(req, contract), instance.Areas)
+	visibleFields := req.AddInputs(form, noun.InstanceChangeFields, &instance)
 	buildChange := func() (change apiv1.InstanceChange) {
-		for _, spec := range shown {
+		for _, spec := range visibleFields {
 			// Send only changed fields, because a customer's administrator may not send the site at all. Always send
 			// the note, because the API rejects an empty change.
 			if spec.Name == "note" || spec.Get(&instance) != spec.Get(&initial) {
 				spec.Set(&change, spec.Get(&instance))
 			}
 		}
-		change.Allocation = allocation()
+		change.Allocation = changedAllocation()
 		return change
 	}
 

@@ -51,11 +51,11 @@ func noteArea(
 	contracts[instance.Contract] = withSharedUsers(req, contracts[instance.Contract])
 	contract := contracts[instance.Contract]
 	contractHidden := contract.Revision == 0 // the user may not read the contract
-	of := instance.Name + ", " + area.Name
+	subject := instance.Name + ", " + area.Name
 	free := contract.Areas[area.Name].Free
 	button := ui.Link{
 		URL:     ui.Path("instances", instance.Serial, "admit") + ui.QueryString("area", area.Name),
-		Subject: of,
+		Subject: subject,
 		Main:    true,
 	}
 	text := describeShortage(req, instance, area)
@@ -230,19 +230,19 @@ func (a *areaIncrease) apply(ctx context.Context) (string, error) {
 		return confirmation, nil
 	}
 	// Synchronising the waiting users activates them in order, and is safe to repeat (rule A3).
-	done, err := a.Client.SyncAccounts(client.WithRevision(a.Ctx, 0), a.instance.Serial, list)
+	resp, err := a.Client.SyncAccounts(client.WithRevision(a.Ctx, 0), a.instance.Serial, list)
 	if err != nil {
 		return confirmation + " No waiting users have been activated yet. " + ui.ErrorMessage(err), nil
 	}
-	n := 0
-	for _, result := range done.Value.Results {
+	activated := 0
+	for _, result := range resp.Value.Results {
 		// Users from SCIM may have got their licenses a moment earlier (rule A11).
 		if result == "activated" || result == "unchanged" {
-			n++
+			activated++
 		}
 	}
-	users := fmt.Sprint(n, " users were")
-	if n == 1 {
+	users := fmt.Sprint(activated, " users were")
+	if activated == 1 {
 		users = "1 user was"
 	}
 	return fmt.Sprintf("%s %s activated.", confirmation, users), nil

@@ -51,7 +51,7 @@ func (b *builder) checkContracts() error {
 	b.checkShortfalls(resp.Value)
 	web.AddFirstNotes(&b.blocked, &ended, false, "contracts", "/contracts")
 	contractpages.NoteContracts(b.Request, &notes, current...)
-	web.AddFirstNotes(&b.due, &notes, resp.Value.Next != "" && !b.hosting, "contracts", "/contracts")
+	web.AddFirstNotes(&b.dueSoon, &notes, resp.Value.Next != "" && !b.hosting, "contracts", "/contracts")
 	if b.hosting {
 		return contractpages.AddDueCustomers(b.Request, &b.customers)
 	}
@@ -83,7 +83,7 @@ func (b *builder) checkPools() (err error) {
 			humanize.AbbreviateList(ended))
 	}
 	b.addFullPoolTable()
-	poolpages.NoteExpiringPools(b.Request, &b.due, b.ownPools)
+	poolpages.NoteExpiringPools(b.Request, &b.dueSoon, b.ownPools)
 	return nil
 }
 
@@ -155,24 +155,24 @@ func (b *builder) checkInstances() error {
 	if err != nil {
 		return err
 	}
-	var short, over ui.Page
+	var shortageNotes, excessNotes ui.Page
 	contracts := map[string]*apiv1.Contract{}
 	for _, instance := range resp.Value.Instances {
 		if b.isCustomerContract(instance.Contract) {
 			continue
 		}
 		for _, text := range instancepages.DescribeExcessUsers(instance) {
-			over.AddNote(
+			excessNotes.AddNote(
 				"fail",
 				[]ui.Link{{Text: "View users", URL: ui.Path("instances", instance.Serial), Subject: instance.Name}},
 				"%s",
 				text,
 			)
 		}
-		instancepages.NoteShortages(b.Request, &short, instance, contracts)
+		instancepages.NoteShortages(b.Request, &shortageNotes, instance, contracts)
 	}
-	web.AddFirstNotes(&b.blocked, &short, false, "instances", "/instances")
-	web.AddFirstNotes(&b.due, &over, resp.Value.Next != 0 && !b.hosting, "instances", "/instances")
+	web.AddFirstNotes(&b.blocked, &shortageNotes, false, "instances", "/instances")
+	web.AddFirstNotes(&b.dueSoon, &excessNotes, resp.Value.Next != 0 && !b.hosting, "instances", "/instances")
 	return nil
 }
 
@@ -240,7 +240,7 @@ func (b *builder) noteHealth(snapshot *health.Snapshot) {
 		case "time", "links":
 			b.alarms.AddProblem(level, text, first.Next)
 		default:
-			b.due.AddProblem(level, text, first.Next)
+			b.dueSoon.AddProblem(level, text, first.Next)
 		}
 	}
 }
@@ -248,8 +248,8 @@ func (b *builder) noteHealth(snapshot *health.Snapshot) {
 // checkDeliveries adds a note if a notification couldn't be delivered.
 func (b *builder) checkDeliveries() error {
 	for _, state := range []string{"dead", "waiting"} {
-		first := client.DeliveryPage{State: state, NumberPage: client.NumberPage{Limit: web.RowsPerPage}}
-		resp, err := b.Client.Deliveries(b.Ctx, first, web.LocalRead)
+		query := client.DeliveryPage{State: state, NumberPage: client.NumberPage{Limit: web.RowsPerPage}}
+		resp, err := b.Client.Deliveries(b.Ctx, query, web.LocalRead)
 		if err != nil {
 			return err
 		}
@@ -257,7 +257,7 @@ func (b *builder) checkDeliveries() error {
 		failed := func(x apiv1.Delivery) bool { return x.Reason != "" && x.Kind != "test" }
 		if i := slices.IndexFunc(resp.Value.Deliveries, failed); i >= 0 {
 			delivery := resp.Value.Deliveries[i]
-			b.due.AddNote("warn", []ui.Link{{Text: "View notifications", URL: "/cluster/deliveries"}},
+			b.dueSoon.AddNote("warn", []ui.Link{{Text: "View notifications", URL: "/cluster/deliveries"}},
 				"A notification to %s couldn't be delivered.", cmp.Or(delivery.Address, delivery.Webhook))
 			break
 		}

@@ -18,22 +18,22 @@ const firstSeatAnnouncement = 5 * time.Minute
 
 // addFirstSeatGuide guides the user of a new cluster that has no contracts. It lists the steps towards the first
 // checkout, or announces that checkout if it has just happened. It reports whether it listed the steps.
-func addFirstSeatGuide(req *web.Request, page *ui.Page) (guides bool) {
+func addFirstSeatGuide(req *web.Request, page *ui.Page) (listed bool) {
 	if req.Isolated || !req.HasRight(roles.MayRead) {
 		return false
 	}
 	// Leases are numbered from 1, and an ended lease has its own error code. So "not found" for lease 1 means
 	// that nobody has ever checked out a seat.
 	first, err := req.Client.Lease(req.Ctx, 1, web.LocalRead)
-	held := err == nil && !first.Value.Outside && req.Now.Sub(first.Value.Since) < firstSeatAnnouncement
-	if !held && client.CodeOf(err) != apiv1.CodeLeaseNotFound {
+	justCheckedOut := err == nil && !first.Value.Outside && req.Now.Sub(first.Value.Since) < firstSeatAnnouncement
+	if !justCheckedOut && client.CodeOf(err) != apiv1.CodeLeaseNotFound {
 		return false
 	}
 	query := client.ContractPage{Limit: 1}
 	if resp, err := req.Client.Contracts(req.Ctx, query, web.LocalRead); err != nil || len(resp.Value.Contracts) > 0 {
 		return false
 	}
-	if !held {
+	if !justCheckedOut {
 		return addFirstSteps(req, page)
 	}
 	lease := first.Value
@@ -52,43 +52,43 @@ func addFirstSteps(req *web.Request, page *ui.Page) (listed bool) {
 	if err != nil {
 		return false
 	}
-	pool := ui.Cell{Text: "For test rigs, or anything else that jobs share."}
-	file := ui.Cell{Text: "The file gives a machine the cluster's address and an access token."}
-	job := ui.Cell{Text: "One command checks out a seat, runs a program and releases the seat."}
-	create := req.LinksIf(roles.MayManagePools,
+	poolStep := ui.Cell{Text: "For test rigs, or anything else that jobs share."}
+	fileStep := ui.Cell{Text: "The file gives a machine the cluster's address and an access token."}
+	jobStep := ui.Cell{Text: "One command checks out a seat, runs a program and releases the seat."}
+	poolActions := req.LinksIf(roles.MayManagePools,
 		ui.Link{Text: "Create a resource pool", URL: "/new/own-pool?guide=1", Main: true})
-	var connect []ui.Link
+	var fileActions []ui.Link
 	if i := slices.IndexFunc(resp.Value.Pools, grantsSeats); i >= 0 {
 		definition := resp.Value.Pools[i].Definition
-		pool = ui.Cell{
+		poolStep = ui.Cell{
 			Text:  "Done: ",
 			Parts: []ui.Link{{Text: "pool " + definition.Name, URL: ui.Path("pools", definition.Name)}},
 		}
-		create = nil
-		get := ui.Link{
+		poolActions = nil
+		fileLink := ui.Link{
 			Text: "Get the connection file",
 			URL:  "/new/token" + ui.QueryString("guide", "1", "pool", definition.Name),
 			Main: true,
 		}
 		if hasClientToken(req, definition.Name) {
-			file.Text = "Done. On a Linux or macOS machine with licet installed, " +
+			fileStep.Text = "Done. On a Linux or macOS machine with licet installed, " +
 				"open a terminal in the directory that contains the file."
-			get.Text = "Get another file"
-			get.Main = false
+			fileLink.Text = "Get another file"
+			fileLink.Main = false
 			command := fmt.Sprintf("%s=%s licet run %s %s -- sleep 60",
 				connection.Variable, connection.DefaultName, definition.Name, ui.SortedKeys(definition.Products)[0])
-			job = ui.Cell{Parts: []ui.Link{{Text: command, Command: true}}}
+			jobStep = ui.Cell{Parts: []ui.Link{{Text: command, Command: true}}}
 		}
-		connect = req.LinksIf(roles.MayMakeTokens, get)
+		fileActions = req.LinksIf(roles.MayMakeTokens, fileLink)
 	} else if len(resp.Value.Pools) > 0 {
 		return false
 	}
 	var guide ui.Page
 	table := guide.AddTable("With a shared resource", "", "Step", "How", "")
 	table.FixedOrder = true
-	table.AddRow("1. Create a pool", pool, create)
-	table.AddRow("2. Get the connection file", file, connect)
-	table.AddRow("3. Run a job", job, []ui.Link(nil))
+	table.AddRow("1. Create a pool", poolStep, poolActions)
+	table.AddRow("2. Get the connection file", fileStep, fileActions)
+	table.AddRow("3. Run a job", jobStep, []ui.Link(nil))
 	table.AddRow("4. See the seat in use", "This page shows the seat as soon as the job checks it out.", []ui.Link(nil))
 	vendorTable := guide.AddTable("Or with a vendor's licenses",
 		"No contract is loaded yet. Start with the file that your vendor sent.")

@@ -25,7 +25,7 @@ type builder struct {
 	// blocked has the problems that deny users now.
 	blocked ui.Page
 	// dueSoon has the problems that can wait.
-	due ui.Page
+	dueSoon ui.Page
 	// unusable has the purchased seats that no pool can grant.
 	unusable ui.Page
 	// customers has the sections about hosted customers.
@@ -71,13 +71,13 @@ func Page(req *web.Request) (*ui.Page, error) {
 	}
 	showsSteps := addFirstSeatGuide(req, page)
 	if showsSteps {
-		page.AddGroup("Before you go into production", &overview.due)
+		page.AddGroup("Before you go into production", &overview.dueSoon)
 		return page, nil
 	}
 	overview.addTiles(page)
 	page.AddGroup("Purchased seats that nobody can use", &overview.unusable)
 	addUsageCharts(req, page, overview.pools)
-	page.AddGroup("Due soon", &overview.due)
+	page.AddGroup("Due soon", &overview.dueSoon)
 	if overview.hosting {
 		return page, nil
 	}
@@ -89,7 +89,7 @@ func Page(req *web.Request) (*ui.Page, error) {
 
 // headline answers whether anybody is blocked right now.
 func (b *builder) headline() (title, level string) {
-	blocks := slices.ContainsFunc(fullPools(b.ownPools), func(x apiv1.Pool) bool {
+	poolBlocksUsers := slices.ContainsFunc(fullPools(b.ownPools), func(x apiv1.Pool) bool {
 		return poolpages.AlertLevel(x) == "fail"
 	})
 	switch {
@@ -103,7 +103,7 @@ func (b *builder) headline() (title, level string) {
 		return "Your customers", ""
 	case b.denials.PeopleLockedOut > 0:
 		return b.denialHeadline(), "fail"
-	case blocks || b.blocked.HasFailure():
+	case poolBlocksUsers || b.blocked.HasFailure():
 		return "Some users are blocked right now", "fail"
 	case b.alarms.HasFailure():
 		return "The cluster needs attention", "fail"

@@ -66,7 +66,7 @@ func addUsageCharts(req *web.Request, page *ui.Page, pools []apiv1.Pool) {
 		return
 	}
 	// The cached hours serve all time zones, so they begin a little early.
-	first := reportpages.ChartStart(req)
+	start := reportpages.ChartStart(req)
 	for i, usage := range cached.Charts {
 		name := humanize.JoinNonEmpty(", product ", usage.Total.Pool, usage.Total.Product)
 		prefix := "Next tightest: "
@@ -75,7 +75,7 @@ func addUsageCharts(req *web.Request, page *ui.Page, pools []apiv1.Pool) {
 		}
 		table := page.AddTable(prefix+name, "No usage has been recorded yet.")
 		table.HalfWidth = true
-		shown := slices.DeleteFunc(slices.Clone(usage.Hours), func(h stats.Point) bool { return h.From.Before(first) })
+		shown := slices.DeleteFunc(slices.Clone(usage.Hours), func(h stats.Point) bool { return h.From.Before(start) })
 		table.Figure = chart.Timeline(shown, req.Zone, usage.Unit)
 		table.Actions = []ui.Link{
 			{Text: "Usage and denials", URL: ui.Path("pools", usage.Total.Pool, "usage"), Subject: name},
@@ -148,12 +148,12 @@ func tightestPools(ctx context.Context, req *web.Request, pools []apiv1.Pool) (c
 
 // tightness is a sort key. A pool that was full and denied requests is tighter than one that was only full.
 func tightness(point stats.Point) []float64 {
-	short := 0.0
+	deniedWhileFull := 0.0
 	if point.FullDays > 0 && point.Denials > 0 {
-		short = 1
+		deniedWhileFull = 1
 	}
 	load := min(1, float64(point.Peak)/float64(max(point.Size, 1)))
-	return []float64{short, float64(point.FullDays), load, float64(point.Denials)}
+	return []float64{deniedWhileFull, float64(point.FullDays), load, float64(point.Denials)}
 }
 
 // recentPoints returns a usage report for the charts' period.

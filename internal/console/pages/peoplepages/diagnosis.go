@@ -20,8 +20,8 @@ import (
 // diagnose returns the problem that the person is most likely calling the help desk about, or nil if there is none. If
 // the user asked about a product, it describes the person's chance instead: the API's prediction of whether a checkout
 // would succeed now.
-func (v *personView) diagnose(asked bool) *ui.Callout {
-	if asked && len(v.Chances) > 0 {
+func (v *personView) diagnose(askedAboutProduct bool) *ui.Callout {
+	if askedAboutProduct && len(v.Chances) > 0 {
 		chance := v.Chances[0]
 		who := v.Name
 		if v.viewingSelf {
@@ -103,26 +103,27 @@ func (v *personView) describeWaiting(ticket apiv1.Ticket) *ui.Callout {
 	if v.viewingSelf {
 		subject = "You are"
 	}
-	out := &ui.Callout{
+	callout := &ui.Callout{
 		Level: "warn",
 		Title: fmt.Sprint(subject,
 			" waiting for ", ticket.Product, ", ", ordinal(ticket.Position), " in the queue."),
 	}
 	chance, known := v.chanceOf(ticket.Product)
 	if known && !chance.Granted {
-		out.Text = v.explainChance(chance)
+		callout.Text = v.explainChance(chance)
 	}
 	if ticket.EstimatedWait > 0 {
 		wait := time.Duration(min(ticket.EstimatedWait, math.MaxInt32)) * time.Second
-		out.Text = humanize.JoinNonEmpty(" ", out.Text, "The estimated wait is "+humanize.FormatElapsed(wait)+".")
+		estimate := "The estimated wait is " + humanize.FormatElapsed(wait) + "."
+		callout.Text = humanize.JoinNonEmpty(" ", callout.Text, estimate)
 	}
-	out.Actions = v.remedyLinks(ticket.Pool, apiv1.CodePoolFull)
-	return out
+	callout.Actions = v.remedyLinks(ticket.Pool, apiv1.CodePoolFull)
+	return callout
 }
 
 func ordinal(n uint64) string {
-	if lines := []string{"next", "first", "second", "third"}; n < uint64(len(lines)) {
-		return lines[n]
+	if words := []string{"next", "first", "second", "third"}; n < uint64(len(words)) {
+		return words[n]
 	}
 	return "number " + humanize.FormatUint(n)
 }
@@ -133,11 +134,11 @@ func (v *personView) describeDenialOrLoss(event apiv1.PersonEvent) *ui.Callout {
 	if v.viewingSelf {
 		subject = "You"
 	}
-	out := &ui.Callout{
+	callout := &ui.Callout{
 		Level: "fail",
 		Title: subject + " lost a seat of " + event.Seat.Product + " on " + v.FormatTime(event.Time) + ".",
 	}
-	out.Text = v.DescribeSeatEvent(event, ui.PlainPhrase(event.By), false).String()
+	callout.Text = v.DescribeSeatEvent(event, ui.PlainPhrase(event.By), false).String()
 	if event.Seat.Event == "refused" {
 		times := ""
 		if event.Times > 1 {
@@ -147,20 +148,20 @@ func (v *personView) describeDenialOrLoss(event apiv1.PersonEvent) *ui.Callout {
 		if v.viewingSelf {
 			deniedSubject = "You were"
 		}
-		out.Title = deniedSubject + " denied " +
+		callout.Title = deniedSubject + " denied " +
 			event.Seat.Product + times + " on " + v.FormatTime(event.Time) + "."
 		denial := wording.Denial{Code: apiv1.Code(event.Seat.Cause), Detail: event.Detail, Facts: event.Facts}
-		out.Text = wording.ExplainDenial(v.Request, denial, true)
+		callout.Text = wording.ExplainDenial(v.Request, denial, true)
 	}
 	switch chance, known := v.chanceOf(event.Seat.Product); {
 	case known && chance.Granted:
-		out.Level = "ok"
-		out.Text += " A checkout would succeed now."
+		callout.Level = "ok"
+		callout.Text += " A checkout would succeed now."
 	case known:
-		out.Text += " A checkout would still be denied now."
-		out.Actions = v.remedyLinks(chance.Pool, chance.Code)
+		callout.Text += " A checkout would still be denied now."
+		callout.Actions = v.remedyLinks(chance.Pool, chance.Code)
 	}
-	return out
+	return callout
 }
 
 func (v *personView) describeFullArea(account apiv1.PersonAccount) *ui.Callout {
@@ -168,18 +169,18 @@ func (v *personView) describeFullArea(account apiv1.PersonAccount) *ui.Callout {
 	if v.viewingSelf {
 		subject = "You"
 	}
-	out := &ui.Callout{
+	callout := &ui.Callout{
 		Level: "warn",
 		Title: subject + " can't log in to " + account.Instance + ".",
 		Text:  "All named-user licenses in area " + account.Account.Area + " are in use.",
 	}
 	if v.CanOpen("/instances/{id}/admit") {
-		out.Actions = []ui.Link{{
+		callout.Actions = []ui.Link{{
 			Text: "Activate waiting users",
 			URL:  ui.Path("instances", account.Account.Serial, "admit") + ui.QueryString("area", account.Account.Area),
 		}}
 	}
-	return out
+	return callout
 }
 
 // remedyLinks returns links to the pages where the cause of a denial can be seen or changed.

@@ -92,15 +92,15 @@ func erasedPage(req *web.Request, erasure apiv1.PersonForgotten) *ui.Page {
 		Lead: "Each node erases the name from its disk as soon as it is running. " +
 			"Exports and copies of the audit trail still contain the name.",
 	}
-	also := func(name string) []ui.Link {
+	eraseLink := func(name string) []ui.Link {
 		return []ui.Link{{Text: "Erase this name too", URL: ui.Path("people", name, "forget"), Subject: name}}
 	}
 	for _, name := range erasure.OtherNames {
-		page.AddNote("warn", also(name), "Their user records also contained the name %s. "+
+		page.AddNote("warn", eraseLink(name), "Their user records also contained the name %s. "+
 			"It was kept because it may belong to somebody else.", name)
 	}
 	for _, name := range erasure.NotErased {
-		page.AddNote("warn", also(name),
+		page.AddNote("warn", eraseLink(name),
 			"%s was kept in notes and reasons because the upgrade hasn't been finalised yet.", name)
 	}
 	for _, kept := range erasure.KeptMachines {

@@ -155,19 +155,19 @@ func (v *personView) addSeatTables() {
 }
 
 func (v *personView) seatActions(lease apiv1.Lease) []ui.Link {
-	of := lease.Product + " on " + lease.Client
+	subject := lease.Product + " on " + lease.Client
 	if v.viewingSelf && !lease.Borrow && !lease.Revoked && !lease.Outside {
-		return []ui.Link{{Text: "Release", URL: ui.Path("mine", "seats", lease.ID), Subject: of}}
+		return []ui.Link{{Text: "Release", URL: ui.Path("mine", "seats", lease.ID), Subject: subject}}
 	}
 	if !v.HasRight(roles.MayListSeats) {
 		return nil
 	}
-	ends := poolpages.RevokeLink(v.Request, lease)
-	for i := range ends {
-		ends[i].URL += ui.QueryString("back", "person")
-		ends[i].Subject = of
+	revokeLinks := poolpages.RevokeLink(v.Request, lease)
+	for i := range revokeLinks {
+		revokeLinks[i].URL += ui.QueryString("back", "person")
+		revokeLinks[i].Subject = subject
 	}
-	return ends
+	return revokeLinks
 }
 
 // explainChance says why a checkout would be denied, or which pool would grant it. A chance is the API's prediction
@@ -268,9 +268,9 @@ func (v *personView) addHistoryTable() {
 }
 
 func (v *personView) addAccountsAndGroups() {
-	var about []string
+	var summary []string
 	if len(v.Groups) > 0 {
-		about = append(about,
+		summary = append(summary,
 			humanize.PluralWord(len(v.Groups), "Group: ", "Groups: ")+humanize.AbbreviateList(v.Groups))
 	}
 	if len(v.Accounts) > 0 {
@@ -279,7 +279,7 @@ func (v *personView) addAccountsAndGroups() {
 		for _, account := range v.Accounts {
 			instances = append(instances, account.Instance)
 			target := v.ObjectLink("instance", humanize.FormatUint(account.Account.Serial)).URL
-			first := v.AddRow(
+			instanceCell := v.AddRow(
 				table,
 				[]any{
 					account.Instance,
@@ -289,12 +289,12 @@ func (v *personView) addAccountsAndGroups() {
 				},
 			)
 			if target != "" {
-				first.URL = target + ui.QueryString("find", account.Account.Name)
+				instanceCell.URL = target + ui.QueryString("find", account.Account.Name)
 			}
 		}
-		about = append(about, "Named user on "+humanize.AbbreviateList(instances))
+		summary = append(summary, "Named user on "+humanize.AbbreviateList(instances))
 	}
-	v.page.Lead = strings.Join(about, " · ")
+	v.page.Lead = strings.Join(summary, " · ")
 }
 
 func describeAccountState(account apiv1.Account) string {

@@ -33,7 +33,7 @@ func AccessTab(req *web.Request, page *ui.Page, pool *apiv1.Pool) error {
 	table.Actions = slices.Concat(
 		req.LinksIf(roles.MayManagePools, ui.Link{Text: "Logins and groups", URL: base + "/trust"}),
 		req.LinksIf(roles.MayReadGroups, ui.Link{Text: "Groups", URL: "/groups"}))
-	add := func(name, product, parameter string, restriction *apiv1.Restriction) {
+	addRuleRow := func(name, product, parameter string, restriction *apiv1.Restriction) {
 		restriction = cmp.Or(restriction, new(apiv1.Restriction))
 		fallback := "same as the pool"
 		if product == "" {
@@ -48,21 +48,22 @@ func AccessTab(req *web.Request, page *ui.Page, pool *apiv1.Pool) error {
 			fallback),
 			humanize.JoinNonEmpty(", ", noun.Excluded(restriction)...), req.LinksIf(roles.MayManagePools, editLink))
 	}
-	add("the whole pool", "", "product", definition.Restriction)
+	addRuleRow("the whole pool", "", "product", definition.Restriction)
 
-	reserved := page.AddTable("Reserved seats", "No seats are reserved.", noun.ReservationColumns.Titles("")...)
-	reserved.Actions = req.LinksIf(roles.MayManagePools, ui.Link{Text: "Reserve seats", URL: base + "/reserve"})
+	reservationTable := page.AddTable("Reserved seats", "No seats are reserved.", noun.ReservationColumns.Titles("")...)
+	reservationTable.Actions = req.LinksIf(roles.MayManagePools, ui.Link{Text: "Reserve seats", URL: base + "/reserve"})
 	for _, name := range ui.SortedKeys(definition.Products) {
 		product := definition.Products[name]
-		add(name, name, "product", product.Restriction)
+		addRuleRow(name, name, "product", product.Restriction)
 		if product.MaxCheckoutDays > 0 || product.BorrowRestriction != nil {
-			add("borrowing "+name, name, "borrow", product.BorrowRestriction)
+			addRuleRow("borrowing "+name, name, "borrow", product.BorrowRestriction)
 		}
 	}
 	for _, reservation := range noun.ReservationsOf(*pool) {
 		query := ui.QueryString("product", reservation.Product, "name", reservation.Name)
 		edit := ui.Link{Text: "Edit", URL: base + "/reserve" + query, Subject: reservation.Name}
-		req.AddRow(reserved, noun.ReservationColumns.Values(reservation, req.LinksIf(roles.MayManagePools, edit)))
+		actions := req.LinksIf(roles.MayManagePools, edit)
+		req.AddRow(reservationTable, noun.ReservationColumns.Values(reservation, actions))
 	}
 	addLimitTable(req, page, *pool)
 	return nil
@@ -118,18 +119,18 @@ func AccessForm(req *web.Request) (*ui.Form, error) {
 	}
 	definition := &pool.Definition
 	name := cmp.Or(req.Query.Get("borrow"), req.Query.Get("product"))
-	product, ok := definition.Products[name]
-	lists := &definition.Restriction
+	product, forProduct := definition.Products[name]
+	target := &definition.Restriction
 	borrow := req.Query.Get("borrow") != ""
-	if ok {
-		lists = &product.Restriction
+	if forProduct {
+		target = &product.Restriction
 		if borrow {
-			lists = &product.BorrowRestriction
+			target = &product.BorrowRestriction
 		}
 	} else if name != "" {
 		return nil, ui.ErrNoPage
 	}
-	restriction := cmp.Or(*lists, new(apiv1.Restriction))
+	restriction := cmp.Or(*target, new(apiv1.Restriction))
 	titlePrefix := "Who may use "
 	if borrow {
 		titlePrefix = "Who may borrow "
@@ -142,8 +143,8 @@ func AccessForm(req *web.Request) (*ui.Form, error) {
 	}
 	req.AddInputs(form, noun.RestrictionFields, restriction)
 	return saveOnSubmit(req, form, pool, func() error {
-		*lists = restriction
-		if ok {
+		*target = restriction
+		if forProduct {
 			definition.Products[name] = product
 		}
 		return nil
@@ -157,20 +158,20 @@ func ReservationForm(req *web.Request) (*ui.Form, error) {
 		return nil, err
 	}
 	definition := &pool.Definition
-	name := req.Query.Get("product")
+	productName := req.Query.Get("product")
 	reservation := apiv1.Reservation{}
 	form := &ui.Form{
 		Title: "Reserve seats in pool " + definition.Name,
 		Lead:  "Nobody else gets these seats, even while they are free.",
 		Back:  ui.Path("pools", definition.Name, "access"),
 	}
-	old := definition.Products[name]
+	old := definition.Products[productName]
 	i := slices.IndexFunc(old.Reservations, func(r apiv1.Reservation) bool { return r.Name == req.Query.Get("name") })
 	isNew := i < 0
 	if !isNew {
 		reservation = old.Reservations[i]
 	} else {
-		form.AddSelect("product", "Product", &name, ui.SortedKeys(definition.Products)...)
+		form.AddSelect("product", "Product", &productName, ui.SortedKeys(definition.Products)...)
 	}
 	form.AddName("name", "Reservation name", &reservation.Name)
 	label := "Units"
@@ -184,7 +185,7 @@ func ReservationForm(req *web.Request) (*ui.Form, error) {
 	ui.AddNumber(form, "seats", label, &reservation.Seats).Require().SetHint(hint)
 	req.AddInputs(form, noun.ReservationFields, &reservation)
 	return saveOnSubmit(req, form, pool, func() error {
-		product := definition.Products[name]
+		product := definition.Products[productName]
 		switch {
 		case isNew:
 			product.Reservations = append(product.Reservations, reservation)
@@ -193,7 +194,7 @@ func ReservationForm(req *web.Request) (*ui.Form, error) {
 		default:
 			product.Reservations[i] = reservation
 		}
-		definition.Products[name] = product
+		definition.Products[productName] = product
 		return nil
 	}), nil
 }

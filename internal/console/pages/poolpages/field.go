@@ -29,11 +29,11 @@ type poolInputs struct {
 	// products are the products that the form offers, sorted by name.
 	products []*productInputs
 	// typedProducts are the names entered by a user who may not read the contract.
-	others []string
-	size   *ui.Field
+	typedProducts []string
+	size          *ui.Field
 	// follow is the checkbox that makes the pool grow and shrink with its contracts.
 	// followedBefore is its initial state.
-	follow, followed bool
+	follow, followedBefore bool
 	// sizeHasDefault is true for a new pool whose contract the user may read.
 	sizeHasDefault bool
 }
@@ -89,11 +89,11 @@ func (in *poolInputs) addFollowField() {
 	if contracts.IsOwn(in.definition.Contract) {
 		return
 	}
-	in.followed = noun.FollowsContracts(*in.definition)
-	in.follow = in.followed
+	in.followedBefore = noun.FollowsContracts(*in.definition)
+	in.follow = in.followedBefore
 	in.size.Required = false
 	hint := "The pool then grows and shrinks with what you buy, and licet ignores the size above."
-	if in.followed {
+	if in.followedBefore {
 		hint = "The pool grows and shrinks with what you buy. Changing its size or its products ends this."
 	}
 	in.form.AddCheckbox("follow", noun.PoolDefinitionFields.Named("follow").Label, &in.follow).SetHint(hint)
@@ -157,16 +157,17 @@ func (in *poolInputs) addProductCheckboxes() {
 		checkbox := in.form.AddCheckbox("products."+product.name, "Include "+product.name, &product.included)
 		granted, known := in.contract.Products[product.name]
 		if in.countsUnits(product.name) {
-			line := in.contract.Products[granted.Terms.Uses]
+			units := in.contract.Products[granted.Terms.Uses]
 			checkbox.Hint = fmt.Sprintf("A seat costs %s. The contract has %d. Allocated to pools: %d.",
-				humanize.Plural(granted.Terms.Cost, "unit"), line.Quantity, line.Promised)
+				humanize.Plural(granted.Terms.Cost, "unit"), units.Quantity, units.Promised)
 		} else if known {
 			checkbox.Hint = fmt.Sprintf("The contract has %d. "+
 				"Allocated to pools: %d.", granted.Quantity, granted.Promised)
 		}
 	}
 	if in.contract.Revision == 0 {
-		in.form.AddList("others", "Products to add", &in.others).SuggestNames().ShowErrors(apiv1.CodeProductNotGranted).
+		in.form.AddList("others", "Products to add", &in.typedProducts).SuggestNames().
+			ShowErrors(apiv1.CodeProductNotGranted).
 			SetHint("One per line, as named in the contract.")
 	}
 }
@@ -199,14 +200,14 @@ func (in *poolInputs) addProductFields(product *productInputs) {
 
 // updateDefinition puts the chosen products into the definition, and whether the pool follows its contracts (rule P11).
 func (in *poolInputs) updateDefinition() {
-	if in.follow != in.followed {
+	if in.follow != in.followedBefore {
 		in.definition.Follow = &in.follow
 	}
-	if in.follow && !in.followed {
+	if in.follow && !in.followedBefore {
 		in.definition.Size = 0
 	}
 	in.definition.Products = map[string]apiv1.PoolProduct{}
-	for _, name := range in.others {
+	for _, name := range in.typedProducts {
 		in.definition.Products[name] = apiv1.PoolProduct{}
 	}
 	for _, product := range in.products {
@@ -222,10 +223,10 @@ func (in *poolInputs) validate() error {
 	in.updateDefinition()
 	errs := append(validateTimes(in.definition), in.validateSize())
 	definition := in.definition
-	idle := definition.IdleAfter != 0
+	hasIdleTimeout := definition.IdleAfter != 0
 	for _, product := range in.products {
 		if product.included && product.IdleAfter != 0 {
-			idle = true
+			hasIdleTimeout = true
 		}
 		if product.included && product.Seat == "session" && product.Sessions != 0 {
 			errs = append(errs,
@@ -233,13 +234,13 @@ func (in *poolInputs) validate() error {
 		}
 	}
 	if len(definition.Products) == 0 {
-		first := "others"
+		fieldName := "others"
 		if len(in.products) > 0 {
-			first = "products." + in.products[0].name
+			fieldName = "products." + in.products[0].name
 		}
-		errs = append(errs, ui.FieldError(first, "A pool needs at least one product of the contract."))
+		errs = append(errs, ui.FieldError(fieldName, "A pool needs at least one product of the contract."))
 	}
-	if definition.IdleAlways && !idle {
+	if definition.IdleAlways && !hasIdleTimeout {
 		errs = append(errs, ui.FieldError("idle_always", "This option needs an idle timeout. Enter one above."))
 	}
 	return errors.Join(errs...)

@@ -13,7 +13,7 @@ import (
 
 // stateChangeForm asks the user to confirm activating, deactivating or deleting a pool.
 func stateChangeForm(
-	req *web.Request, verb, effect, done string,
+	req *web.Request, verb, effect, outcome string,
 	change func(context.Context, string) (*client.Answer[apiv1.PoolChange], error),
 ) *ui.Form {
 	name := req.HTTP.PathValue("pool")
@@ -29,7 +29,7 @@ func stateChangeForm(
 		},
 		Apply: func(ctx context.Context) (string, error) {
 			_, err := change(ctx, name)
-			return "Pool " + name + " " + done + ".", err
+			return "Pool " + name + " " + outcome + ".", err
 		},
 	}
 }
@@ -54,13 +54,13 @@ func ActivateForm(req *web.Request) (*ui.Form, error) {
 		return nil, err
 	}
 	effect := "Everybody who has access to the pool will be able to check out seats."
-	done := "is active"
+	outcome := "is active"
 	if noun.PoolCapacity(*pool) == 0 {
 		reason := noun.NoCapacityReason(pool.Use.LimitedBy)
 		effect = "The pool has no seats to grant yet: " + reason + "."
-		done = "is active, but has no seats to grant: " + reason
+		outcome = "is active, but has no seats to grant: " + reason
 	}
-	return stateChangeForm(req, "Activate", effect, done, req.Client.ActivatePool), nil
+	return stateChangeForm(req, "Activate", effect, outcome, req.Client.ActivatePool), nil
 }
 
 // DeactivateForm makes a pool deny new checkouts.

@@ -40,7 +40,7 @@ func LimitForm(req *web.Request) (*ui.Form, error) {
 		limit = definition.Limits[i]
 	}
 	product := cmp.Or(limit.Product, allProducts)
-	each := cmp.Or(limit.Each, together)
+	countedPer := cmp.Or(limit.Each, together)
 	form := &ui.Form{
 		Title: "Limit seats in pool " + definition.Name,
 		Lead:  "If you don't list anybody, the limit applies to everybody.",
@@ -54,7 +54,7 @@ func LimitForm(req *web.Request) (*ui.Form, error) {
 	ui.AddNumber(form, "seats", "Maximum "+noun.UnitName(*pool)+"s", &limit.Seats).Require().SetHint(hint)
 	form.AddSelect("product", "Product", &product,
 		append([]string{allProducts}, ui.SortedKeys(definition.Products)...)...)
-	form.AddSelect("each", "Counted per", &each, seats.EachPerson, seats.EachMachine, seats.EachGroup, together)
+	form.AddSelect("each", "Counted per", &countedPer, seats.EachPerson, seats.EachMachine, seats.EachGroup, together)
 	req.AddInputs(form, noun.SeatLimitFields, &limit)
 	return saveOnSubmit(req, form, pool, func() error {
 		limit.Product = ""
@@ -62,22 +62,22 @@ func LimitForm(req *web.Request) (*ui.Form, error) {
 			limit.Product = product
 		}
 		limit.Each = ""
-		if each != together {
-			limit.Each = each
+		if countedPer != together {
+			limit.Each = countedPer
 		}
 		switch {
 		case isNew:
 			// The first limit that matches applies, so insert the new limit before any limit for everybody.
-			everybody := func(limit apiv1.SeatLimit) bool {
+			appliesToEverybody := func(limit apiv1.SeatLimit) bool {
 				people := len(limit.Users) + len(limit.Domains) + len(limit.Groups)
 				hosts := len(limit.Machines) + len(limit.Networks)
 				return people+hosts == 0
 			}
-			at := slices.IndexFunc(definition.Limits, everybody)
-			if at < 0 {
-				at = len(definition.Limits)
+			position := slices.IndexFunc(definition.Limits, appliesToEverybody)
+			if position < 0 {
+				position = len(definition.Limits)
 			}
-			definition.Limits = slices.Insert(definition.Limits, at, limit)
+			definition.Limits = slices.Insert(definition.Limits, position, limit)
 		case limit.Seats == 0:
 			definition.Limits = slices.Delete(definition.Limits, i, i+1)
 		default:

@@ -34,8 +34,8 @@ func ListPage(req *web.Request) (*ui.Page, error) {
 		page.Actions = append(page.Actions,
 			req.LinksIf(roles.MayManagePools, ui.Link{Text: "Create a resource pool", URL: "/new/own-pool"})...)
 	}
-	whichLink := ui.Link{Text: "Which pool serves a product?", URL: "/choice"}
-	page.Actions = append(page.Actions, req.LinksIf(roles.MayReadSeats, whichLink)...)
+	choiceLink := ui.Link{Text: "Which pool serves a product?", URL: "/choice"}
+	page.Actions = append(page.Actions, req.LinksIf(roles.MayReadSeats, choiceLink)...)
 	title := "All pools"
 	if req.Query.Has("full") {
 		title = "Pools that are full or have a queue"
@@ -87,18 +87,18 @@ func productLinks(pool apiv1.Pool) (cell ui.Cell) {
 
 // describeExpiry says until when a pool grants seats: to its own last day, or else to its contract's.
 func describeExpiry(req *web.Request, pool *apiv1.Pool) string {
-	own := pool.Definition.ValidUntil
+	validUntil := pool.Definition.ValidUntil
 	switch {
 	case pool.Ends == nil:
 		return "it expires"
-	case own == nil || own.After(*pool.Ends):
+	case validUntil == nil || validUntil.After(*pool.Ends):
 		return humanize.LastDayWithGrace(*cmp.Or(pool.Expiry, pool.Ends), *pool.Ends)
-	case humanize.IsMidnight(own.UTC()):
-		return humanize.LastDay(*own)
-	case humanize.IsMidnight(own.In(req.Zone)):
-		return own.In(req.Zone).AddDate(0, 0, -1).Format("2 Jan 2006")
+	case humanize.IsMidnight(validUntil.UTC()):
+		return humanize.LastDay(*validUntil)
+	case humanize.IsMidnight(validUntil.In(req.Zone)):
+		return validUntil.In(req.Zone).AddDate(0, 0, -1).Format("2 Jan 2006")
 	}
-	return req.FormatTime(*own)
+	return req.FormatTime(*validUntil)
 }
 
 // noteMonitoring adds the warnings about a monitored pool, which mirrors another license server. Only such a pool has
@@ -135,12 +135,13 @@ func noteLimits(req *web.Request, page *ui.Page, pool *apiv1.Pool) {
 		actions = req.LinksIf(roles.MayList, viewLink)
 	}
 	// The note about the pool's capacity below gives this reason with numbers, so don't repeat it here.
-	suffix := ""
+	repeatedReason := ""
 	if noun.PoolCapacity(*pool) > 0 && len(pool.Definition.Products) == 1 {
-		suffix = ": " + noun.CapacityReason(pool.Use.LimitedBy)
+		repeatedReason = ": " + noun.CapacityReason(pool.Use.LimitedBy)
 	}
 	for _, text := range noun.DenialReasons(*pool) {
-		page.AddNote(cmp.Or(AlertLevel(*pool), "warn"), actions, "This pool %s.", strings.TrimSuffix(text, suffix))
+		text = strings.TrimSuffix(text, repeatedReason)
+		page.AddNote(cmp.Or(AlertLevel(*pool), "warn"), actions, "This pool %s.", text)
 		actions = nil
 	}
 	noteReducedCapacity(page, pool, actions)

@@ -42,13 +42,13 @@ func addResourceTable(req *web.Request, page *ui.Page, pool apiv1.Pool) {
 
 	table := page.AddTable("Resources", "", noun.ResourceColumns.Titles("")...)
 	web.FillTable(req, table, "own", web.RowsPerPage, func(after uint64, limit int) (next uint64, err error) {
-		all, err := listResources(req, definition)
-		all = slices.DeleteFunc(all, func(x noun.Resource) bool { return uint64(x.Number) <= after })
-		if len(all) > limit {
-			all = all[:limit]
-			next = uint64(all[limit-1].Number)
+		resources, err := listResources(req, definition)
+		resources = slices.DeleteFunc(resources, func(x noun.Resource) bool { return uint64(x.Number) <= after })
+		if len(resources) > limit {
+			resources = resources[:limit]
+			next = uint64(resources[limit-1].Number)
 		}
-		for _, resource := range all {
+		for _, resource := range resources {
 			change := ui.Link{
 				Text:    "Take out of service",
 				URL:     ui.Path("pools", definition.Name, "disable-seat"),
@@ -76,11 +76,11 @@ func serviceForm(req *web.Request, title, verb string, reason *string) (form *ui
 		return nil, seat, err
 	}
 	definition := &pool.Definition
-	all, err := listResources(req, *definition)
+	resources, err := listResources(req, *definition)
 	if err != nil {
 		return nil, seat, err
 	}
-	i := slices.IndexFunc(all, func(x noun.Resource) bool { return x.HasNameOrNumber(req.Query.Get("seat")) })
+	i := slices.IndexFunc(resources, func(x noun.Resource) bool { return x.HasNameOrNumber(req.Query.Get("seat")) })
 	if i < 0 || !noun.HasResources(*pool) {
 		return nil, seat, &client.Error{
 			Code:   apiv1.CodeSeatNotFound,
@@ -92,13 +92,13 @@ func serviceForm(req *web.Request, title, verb string, reason *string) (form *ui
 	definition.Seats = noun.DefinedResources(*definition)
 	definition.Seats[i].OutOfService = reason
 	form = &ui.Form{
-		Title:         fmt.Sprintf(title, all[i].Title()),
+		Title:         fmt.Sprintf(title, resources[i].Title()),
 		Back:          ui.Path("pools", definition.Name),
 		PreviewOnOpen: true,
 	}
 	form = saveOnSubmit(req, form, pool, func() error { return nil })
 	form.Button = verb
-	return form, all[i], nil
+	return form, resources[i], nil
 }
 
 // EnableSeatForm returns a shared resource to service.

@@ -72,8 +72,8 @@ func addQueueTable(req *web.Request, page *ui.Page, pool apiv1.Pool) {
 
 	table := page.AddTable("Queue", empty, noun.TicketColumns.Titles()...)
 	atServer := QueuedAtServer(pool)
-	if n, err := CountWaitingPeople(req, "", pool); err == nil && n > 0 {
-		table.Lead = fmt.Sprint(n, humanize.PluralWord(n, " person is waiting", " people are waiting"),
+	if people, err := CountWaitingPeople(req, "", pool); err == nil && people > 0 {
+		table.Lead = fmt.Sprint(people, humanize.PluralWord(people, " person is waiting", " people are waiting"),
 			", with ", humanize.Plural(pool.Use.Waiting-atServer, "request"), ".")
 	}
 	if atServer > 0 {
@@ -143,9 +143,9 @@ func addProjectTable(req *web.Request, page *ui.Page, pool string) {
 			return "", err
 		}
 		for _, project := range resp.Value.Projects {
-			convert := ui.Path("pools", pool, "convert") +
+			convertURL := ui.Path("pools", pool, "convert") +
 				ui.QueryString("project", project.Project, "from", project.Product)
-			convertLink := ui.Link{Text: "Convert", URL: convert, Subject: project.Project}
+			convertLink := ui.Link{Text: "Convert", URL: convertURL, Subject: project.Project}
 			actions := req.LinksIf(roles.MayManagePools, convertLink)
 			req.AddRow(table, noun.ProjectColumns.Values(project, actions))
 			req.LinkProduct(table, project.Product)
@@ -184,8 +184,8 @@ func RevokeSeatForm(req *web.Request) (*ui.Form, error) {
 		SetHint("Optional. The reason is sent to the program and recorded in the audit trail.")
 
 	form.Preview = func(ctx context.Context) ([]string, error) {
-		done, err := req.Client.Revoke(ctx, lease.ID, reason)
-		if err == nil && done.Value.Kept {
+		revocation, err := req.Client.Revoke(ctx, lease.ID, reason)
+		if err == nil && revocation.Value.Kept {
 			return []string{
 				"This program may close, and unsaved work may be lost.",
 				"Other programs share the seat, so it stays in use.",
@@ -202,7 +202,7 @@ func RevokeSeatForm(req *web.Request) (*ui.Form, error) {
 			effect,
 		}
 		if err == nil {
-			lines = append(lines, describeHeldSeat(req, lease, done.Value)...)
+			lines = append(lines, describeHeldSeat(req, lease, revocation.Value)...)
 		}
 		return lines, err
 	}
@@ -239,19 +239,19 @@ func ConvertProjectForm(req *web.Request) (*ui.Form, error) {
 		return nil, err
 	}
 	definition := pool.Definition
-	to := apiv1.Conversion{Project: req.Query.Get("project")}
+	conversion := apiv1.Conversion{Project: req.Query.Get("project")}
 	delete(definition.Products, req.Query.Get("from"))
 	form := &ui.Form{
-		Title:  "Convert project " + to.Project,
+		Title:  "Convert project " + conversion.Project,
 		Lead:   "The project exchanges its token for a token of another type. Nobody is disconnected.",
 		Button: "Convert",
 		Back:   ui.Path("pools", definition.Name),
 	}
-	form.AddSelect("product", "New token", &to.Product, ui.SortedKeys(definition.Products)...).Require().
+	form.AddSelect("product", "New token", &conversion.Product, ui.SortedKeys(definition.Products)...).Require().
 		ShowErrors(apiv1.CodeCapReached, apiv1.CodeProjectShared, apiv1.CodeQuantityReached)
 	form.Apply = func(ctx context.Context) (string, error) {
-		_, err := req.Client.ConvertProject(ctx, definition.Name, to)
-		return "Project " + to.Project + " now has a token of type " + to.Product + ".", err
+		_, err := req.Client.ConvertProject(ctx, definition.Name, conversion)
+		return "Project " + conversion.Project + " now has a token of type " + conversion.Product + ".", err
 	}
 	return form, nil
 }

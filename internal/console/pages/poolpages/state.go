@@ -43,15 +43,15 @@ func isBusy(product noun.PoolProduct) bool {
 
 // allReserved reports whether a product is meant only for those who have a reservation.
 func allReserved(pool apiv1.Pool, product noun.PoolProduct) bool {
-	var all, own uint64
+	var reservedInPool, reservedForProduct uint64
 	for _, reservation := range noun.ReservationsOf(pool) {
-		all += reservation.Seats
+		reservedInPool += reservation.Seats
 		if reservation.Product == product.Name {
-			own += reservation.Seats
+			reservedForProduct += reservation.Seats
 		}
 	}
-	capIsReserved := product.Cap != 0 && own >= product.Cap
-	return all >= pool.Definition.Size || capIsReserved
+	capIsReserved := product.Cap != 0 && reservedForProduct >= product.Cap
+	return reservedInPool >= pool.Definition.Size || capIsReserved
 }
 
 // StateCell returns a pool's badges, with an explanation if they need one (rule P9).
@@ -84,25 +84,25 @@ func stateBadge(pool apiv1.Pool) (state ui.Badge, reason string) {
 func availabilityBadge(pool apiv1.Pool) (state ui.Badge, reason string) {
 	level := AlertLevel(pool)
 	current := noun.CurrentProducts(pool)
-	denied := slices.DeleteFunc(slices.Clone(current), func(p noun.PoolProduct) bool { return p.NoneFree == "" })
+	unavailable := slices.DeleteFunc(slices.Clone(current), func(p noun.PoolProduct) bool { return p.NoneFree == "" })
 	switch {
 	case len(current) == 0 && len(pool.Definition.Products) > 0:
 		return ui.Badge{Text: "Empty"}, "its products are no longer in a contract"
-	case len(denied) == 0 && pool.Watch != nil && pool.Watch.NoRoom:
+	case len(unavailable) == 0 && pool.Watch != nil && pool.Watch.NoRoom:
 		return ui.Badge{Text: "Full", Level: cmp.Or(level, "warn")}, "its free seats are too few for a request"
-	case len(denied) == 0 && pool.Use.Waiting > 0:
+	case len(unavailable) == 0 && pool.Use.Waiting > 0:
 		advice := ""
 		if len(pool.Definition.Limits) > 0 {
 			advice = ": check its limits"
 		}
 		return ui.Badge{Text: "Queue", Level: level}, "seats are free" + advice
-	case len(denied) == 0:
+	case len(unavailable) == 0:
 		return ui.Badge{Text: "Active", Level: "ok"}, ""
-	case denied[0].NoneFree == "suspended":
+	case unavailable[0].NoneFree == "suspended":
 		return ui.Badge{Text: "Suspended", Level: "warn"}, ""
-	case slices.ContainsFunc(denied, func(p noun.PoolProduct) bool { return !isBusy(p) }):
+	case slices.ContainsFunc(unavailable, func(p noun.PoolProduct) bool { return !isBusy(p) }):
 		return ui.Badge{Text: "No seats", Level: level}, denialReasons(pool)
-	case len(denied) < len(current):
+	case len(unavailable) < len(current):
 		return ui.Badge{Text: "Partly full", Level: level}, denialReasons(pool)
 	}
 	return ui.Badge{Text: "Full", Level: level}, denialReasons(pool)

@@ -47,16 +47,16 @@ func TabPage(fill func(*web.Request, *ui.Page, *apiv1.Pool) error) func(*web.Req
 
 func describePool(req *web.Request, pool *apiv1.Pool) string {
 	definition := pool.Definition
-	from := "from contract " + strings.Join(noun.ContractsOf(definition), " and ") +
+	source := "from contract " + strings.Join(noun.ContractsOf(definition), " and ") +
 		", until " + describeExpiry(req, pool)
 	if contracts.IsOwn(definition.Contract) {
-		from = "as a shared resource"
+		source = "as a shared resource"
 	}
 	if pool.Watch != nil {
-		from = DescribeMonitoring(req, pool.Watch)
+		source = DescribeMonitoring(req, pool.Watch)
 	}
 	return fmt.Sprintf("%d of %s in use, %s. %s", pool.Use.Used,
-		humanize.Plural(noun.PoolCapacity(*pool), noun.UnitName(*pool)), from, definition.Note)
+		humanize.Plural(noun.PoolCapacity(*pool), noun.UnitName(*pool)), source, definition.Note)
 }
 
 // SeatsTab shows who holds and who waits for a pool's seats.
@@ -121,8 +121,8 @@ func SettingsTab(req *web.Request, page *ui.Page, pool *apiv1.Pool) error {
 		table := &ui.Section{Title: cmp.Or(set.Label, "Size and products"), HalfWidth: true, Empty: "Nothing is set."}
 		for _, field := range set.Fields {
 			// A pool can have hundreds of products, so only what is set for them is worth a row.
-			ofProduct := field.Name == "others" || strings.HasPrefix(field.Name, "products.")
-			if field.Parse != nil && (field.Value != "" || !ofProduct) {
+			isProductField := field.Name == "others" || strings.HasPrefix(field.Name, "products.")
+			if field.Parse != nil && (field.Value != "" || !isProductField) {
 				table.AddFact(field.Label, field.DisplayValue(field.Value))
 			}
 		}
@@ -145,22 +145,22 @@ func addClosingTable(req *web.Request, page *ui.Page, pool *apiv1.Pool) {
 	}
 	base := ui.Path("pools", pool.Definition.Name)
 	table := page.AddTable("Close the pool", "")
-	offer := func(right roles.Right, verb, path, effect string) {
+	addButton := func(right roles.Right, verb, path, effect string) {
 		if req.HasRight(right) {
 			table.AddRow(effect, []ui.Link{{Text: verb, URL: base + path}})
 		}
 	}
 	switch pool.State {
 	case apiv1.PoolStateActive:
-		offer(roles.MayManagePools, "Deactivate", "/stop", "Deny new checkouts, and keep the settings.")
+		addButton(roles.MayManagePools, "Deactivate", "/stop", "Deny new checkouts, and keep the settings.")
 	case apiv1.PoolStateInactive:
-		offer(roles.MayManagePools, "Activate", "/start", "Grant seats again.")
+		addButton(roles.MayManagePools, "Activate", "/start", "Grant seats again.")
 	}
 	deleteRight := roles.MayManagePools
 	if noun.IsFixed(pool.Definition) {
 		deleteRight = roles.MayAdminister
 	}
-	offer(deleteRight, "Delete", "/delete", "End all leases, and delete the pool permanently.")
+	addButton(deleteRight, "Delete", "/delete", "End all leases, and delete the pool permanently.")
 	if len(table.Rows) == 0 {
 		table.Empty = "Only an operator can delete this pool."
 	}

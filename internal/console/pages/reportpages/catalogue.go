@@ -99,13 +99,13 @@ func listProducts(
 	name string,
 	recommendations func() []recommend.Recommendation,
 ) ([]*productInfo, error) {
-	products := &catalogue{nameFilter: name, products: map[[2]string]*productInfo{}, vendors: map[string]string{}}
-	readable, err := req.AllContracts()
+	collected := &catalogue{nameFilter: name, products: map[[2]string]*productInfo{}, vendors: map[string]string{}}
+	readableContracts, err := req.AllContracts()
 	if err != nil {
 		return nil, err
 	}
-	for _, contract := range readable {
-		products.addContract(contract)
+	for _, contract := range readableContracts {
+		collected.addContract(contract)
 	}
 	// Read the pools first. If one changes while the recommendation is computed, its revision is then out of date,
 	// and a move of seats is rejected.
@@ -114,17 +114,17 @@ func listProducts(
 		return nil, err
 	}
 	for _, pool := range pools {
-		products.addPool(pool)
+		collected.addPool(pool)
 	}
 	// For a user who may not list pools, the recommendations can add products that aren't known yet.
-	mayHaveProducts := len(products.products) > 0 || !req.HasRight(roles.MayList)
+	mayHaveProducts := len(collected.products) > 0 || !req.HasRight(roles.MayList)
 	if req.HasRight(roles.MayReport) && mayHaveProducts {
 		for _, recommendation := range recommendations() {
-			products.addRecommendation(&recommendation, req.HasRight(roles.MayList))
+			collected.addRecommendation(&recommendation, req.HasRight(roles.MayList))
 		}
 	}
 	var list []*productInfo
-	for _, product := range products.products {
+	for _, product := range collected.products {
 		list = append(list, product)
 	}
 	slices.SortFunc(list, func(a, b *productInfo) int {

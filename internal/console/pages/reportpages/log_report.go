@@ -47,8 +47,8 @@ func LogReport(summary *logreport.Report) ([]byte, error) {
 
 // addLogWarnings points out the limits of the data, which matter before somebody orders seats.
 func addLogWarnings(page *ui.Page, summary *logreport.Report) {
-	const halfYear = 182
-	if days := int(summary.Until.Sub(summary.From) / web.Day); days < halfYear {
+	const halfYearDays = 182
+	if days := int(summary.Until.Sub(summary.From) / web.Day); days < halfYearDays {
 		page.AddNote("warn", nil, "The report covers only %s, and other months may be busier.",
 			humanize.Plural(days, "day"))
 	}
@@ -59,29 +59,29 @@ func addLogWarnings(page *ui.Page, summary *logreport.Report) {
 }
 
 func addLogTiles(page *ui.Page, features []*logreport.FeatureUsage) {
-	var checkouts, denials, trueDenials, short, spare uint64
+	var checkouts, denials, trueDenials, featuresShort, featuresWithSpare uint64
 	for _, feature := range features {
 		checkouts += feature.Checkouts
 		denials += feature.Denials
 		trueDenials += feature.TrueDenials
 		if feature.Needed != nil && feature.Seats > 0 {
 			if *feature.Needed > feature.Seats {
-				short++
+				featuresShort++
 			}
 			if *feature.Needed < feature.Seats {
-				spare++
+				featuresWithSpare++
 			}
 		}
 	}
-	figure := func(n uint64, singular, plural string) {
+	addCountTile := func(n uint64, singular, plural string) {
 		page.AddTile(ui.GroupThousands(fmt.Sprint(n)), humanize.PluralWord(n, singular, plural))
 	}
-	figure(checkouts, "checkout", "checkouts")
-	figure(denials, "denial in the log", "denials in the log")
-	figure(trueDenials, "true denial", "true denials")
-	if short+spare > 0 {
-		figure(short, "feature needs more seats", "features need more seats")
-		figure(spare, "feature has seats to spare", "features have seats to spare")
+	addCountTile(checkouts, "checkout", "checkouts")
+	addCountTile(denials, "denial in the log", "denials in the log")
+	addCountTile(trueDenials, "true denial", "true denials")
+	if featuresShort+featuresWithSpare > 0 {
+		addCountTile(featuresShort, "feature needs more seats", "features need more seats")
+		addCountTile(featuresWithSpare, "feature has seats to spare", "features have seats to spare")
 	}
 }
 
@@ -103,16 +103,16 @@ func addLogTable(page *ui.Page, features []*logreport.FeatureUsage) {
 
 func addLogCharts(page *ui.Page, feature *logreport.FeatureUsage, target replay.Target) {
 	table := page.AddTable(feature.Feature+": "+reportnoun.LogAdvice(feature), "")
-	var toCheck string
+	var uncertainty string
 	if feature.Range != nil {
-		toCheck = feature.Range.Why
+		uncertainty = feature.Range.Why
 	}
 	certainty := ""
 	if feature.Certainty != "" {
 		certainty = "Certainty: " + feature.Certainty + "."
 	}
-	table.Lead = ui.FormatDatesIn(humanize.JoinNonEmpty(" ", feature.Sentence, toCheck, certainty))
-	table.Footnote = ui.FormatDatesIn(strings.Replace(feature.Why, toCheck, "", 1))
+	table.Lead = ui.FormatDatesIn(humanize.JoinNonEmpty(" ", feature.Sentence, uncertainty, certainty))
+	table.Footnote = ui.FormatDatesIn(strings.Replace(feature.Why, uncertainty, "", 1))
 	table.Figure = chart.Timeline(feature.Points, time.UTC, "seat")
 	if table.Figure != nil && feature.Seats == 0 {
 		// The capacity is unknown, and must not look like zero.

@@ -73,24 +73,24 @@ func (p *productInfo) title() string {
 }
 
 // purchased returns the seats of the contracts that have started, and how many of them are in no pool.
-func (p *productInfo) purchased(req *web.Request) (all, unpooled uint64) {
+func (p *productInfo) purchased(req *web.Request) (total, unpooled uint64) {
 	for _, contract := range p.contracts {
 		if line := contract.Products[p.contractLine()]; !contract.Start.After(req.Now) {
-			all += line.Quantity
+			total += line.Quantity
 			unpooled += line.Quantity - min(line.Quantity, line.Promised)
 		}
 	}
-	return all, unpooled
+	return total, unpooled
 }
 
 // totalUsage adds up the product's pools. The size is capped at the purchased seats, because shared pools can
 // overlap.
 func (p *productInfo) totalUsage(req *web.Request) (use noun.Usage, waiting uint64) {
 	for _, pool := range p.pools {
-		now := usageInPool(pool, p.name)
-		use.Used += now.Used
-		use.Size += now.Size
-		waiting += now.waiting
+		inPool := usageInPool(pool, p.name)
+		use.Used += inPool.Used
+		use.Size += inPool.Size
+		waiting += inPool.waiting
 	}
 	purchased, _ := p.purchased(req)
 	use.Size = min(use.Size, cmp.Or(purchased, use.Size))
@@ -136,12 +136,12 @@ func (p *productInfo) needsDecision() bool {
 }
 
 // sortByUrgency puts the urgent products first if the list is long, as a monitored server's often is.
-func sortByUrgency(all []*productInfo) {
-	if len(all) <= shortListLength {
+func sortByUrgency(products []*productInfo) {
+	if len(products) <= shortListLength {
 		return
 	}
 	undecided := &recommend.Recommendation{Advice: recommend.TooEarly}
-	slices.SortStableFunc(all, func(a, b *productInfo) int {
+	slices.SortStableFunc(products, func(a, b *productInfo) int {
 		return recommend.ByUrgency(cmp.Or(a.recommendation, undecided), cmp.Or(b.recommendation, undecided))
 	})
 }

@@ -35,16 +35,22 @@ type period struct {
 
 func listPeriods(req *web.Request) []period {
 	year, month, today := req.Now.In(req.Zone).Date()
-	date := func(years int, month time.Month, day int) time.Time {
-		return time.Date(year+years, month, day, 0, 0, 0, 0, req.Zone)
+	date := func(yearOffset int, month time.Month, day int) time.Time {
+		return time.Date(year+yearOffset, month, day, 0, 0, 0, 0, req.Zone)
 	}
-	last := date(0, month-1, 1).Format("January 2006")
+	lastMonth := date(0, month-1, 1).Format("January 2006")
 	return []period{
 		{key: "year", option: "Last 12 months", suffix: "in the last 12 months", from: core.YearBefore(req.Now)},
 		{key: "30-days", option: "Last 30 days", suffix: "in the last 30 days", from: date(0, month, today-29)},
 		{key: "week", option: "Last 7 days", suffix: "in the last 7 days", from: date(0, month, today-6)},
 		{key: "today", option: "Today", suffix: "today", from: date(0, month, today)},
-		{key: "last-month", option: last, suffix: "in " + last, from: date(0, month-1, 1), to: date(0, month, 1)},
+		{
+			key:    "last-month",
+			option: lastMonth,
+			suffix: "in " + lastMonth,
+			from:   date(0, month-1, 1),
+			to:     date(0, month, 1),
+		},
 		{
 			key:    "last-year",
 			option: fmt.Sprint(year - 1),
@@ -109,11 +115,11 @@ func (h *productHistory) parseFilter() bool {
 	form := &ui.Form{Button: "Show"}
 	periods := listPeriods(h.Request)
 	key := periods[0].key
-	times := form.AddSelect("time", "Period", &key)
-	times.Labels = map[string]string{}
+	periodField := form.AddSelect("time", "Period", &key)
+	periodField.Labels = map[string]string{}
 	for _, period := range periods {
-		times.Options = append(times.Options, period.key)
-		times.Labels[period.key] = period.option
+		periodField.Options = append(periodField.Options, period.key)
+		periodField.Labels[period.key] = period.option
 	}
 	var pools []string
 	for _, pool := range h.pools {
@@ -216,7 +222,7 @@ func (h *productHistory) explainTimeline(table *ui.Section, first time.Time) {
 
 // countFullDays returns the number of days on which each pool was full in the selected period.
 func (h *productHistory) countFullDays() map[string]int {
-	full := map[string]int{}
+	fullDays := map[string]int{}
 	query := h.reportQuery
 	recommendations := []recommend.Recommendation{*cmp.Or(h.recommendation, new(recommend.Recommendation))}
 	query.Pool = ""
@@ -227,10 +233,10 @@ func (h *productHistory) countFullDays() map[string]int {
 	}
 	for _, recommendation := range recommendations {
 		for _, pool := range recommendation.Pools {
-			full[pool.Pool] = pool.FullDays
+			fullDays[pool.Pool] = pool.FullDays
 		}
 	}
-	return full
+	return fullDays
 }
 
 // addSimulation charts the simulated pool sizes. It adds a table for the selected pool, or else for the pool with the
@@ -299,10 +305,10 @@ func (h *productHistory) addDenialTable() (*ui.Section, error) {
 	// The report has consecutive rows for each person (Group), with the most frequent reason first.
 	// Add a person's other rows to that first row.
 	var people []replay.DenialCount
-	var missed uint64
+	var unserved uint64
 	for _, denial := range result.Denials {
 		if denial.IsShortage {
-			missed += denial.TrueDenials
+			unserved += denial.TrueDenials
 		}
 		if n := len(people); n > 0 && people[n-1].Group == denial.Group {
 			people[n-1].TrueDenials += denial.TrueDenials
@@ -327,46 +333,47 @@ func (h *productHistory) addDenialTable() (*ui.Section, error) {
 			"Jobs are expected to wait, so they don't count."
 		table.Footnote = formatNotes(result.Notes)
 	}
-	if missed == 0 && h.isPolled() {
+	if unserved == 0 && h.isPolled() {
 		return table, nil
 	}
-	h.page.AddTile(fmt.Sprint(missed), humanize.PluralWord(missed, "request", "requests")+" unserved for lack of "+
+	h.page.AddTile(fmt.Sprint(unserved), humanize.PluralWord(unserved, "request", "requests")+" unserved for lack of "+
 		h.unit()+"s "+when)
 	return table, nil
 }
 
 // addSeatHoursTable lists the seat hours for chargeback, the largest share first.
 func (h *productHistory) addSeatHoursTable() (*ui.Section, error) {
-	hours, payer := h.hoursLabel(), chargeLabels[h.chargeBy]
-	table := h.page.AddTable(hours+" "+h.period.suffix, "Nobody used this product in this period.",
-		payer, hours, "Share")
+	hoursHeading := h.hoursLabel()
+	payer := chargeLabels[h.chargeBy]
+	table := h.page.AddTable(hoursHeading+" "+h.period.suffix, "Nobody used this product in this period.",
+		payer, hoursHeading, "Share")
 	table.HalfWidth = true
 	result, err := h.run(report.Question{Kind: "seat-hours", By: h.chargeBy})
 	if err != nil {
 		return table, err
 	}
 	// If several products share units, a payer has one charge for each, so add them up.
-	sums := map[string]float64{}
-	amounts := map[string]float64{}
+	hoursByPayer := map[string]float64{}
+	costs := map[string]float64{}
 	total := 0.0
 	largest := 0.0
 	for _, charge := range result.Charges {
-		sums[charge.Payer] += charge.SeatHours
+		hoursByPayer[charge.Payer] += charge.SeatHours
 		if charge.Amount > 0 {
-			amounts[charge.Payer] += charge.Amount
+			costs[charge.Payer] += charge.Amount
 		}
 		total += charge.SeatHours
-		largest = max(largest, sums[charge.Payer])
+		largest = max(largest, hoursByPayer[charge.Payer])
 	}
-	if len(amounts) > 0 {
+	if len(costs) > 0 {
 		heading := "Cost"
 		if h.Query.Has("download") {
 			heading = result.Currency
 		}
 		table.Head = append(table.Head, heading)
 	}
-	names := ui.SortedKeys(sums)
-	slices.SortStableFunc(names, func(a, b string) int { return cmp.Compare(sums[b], sums[a]) })
+	names := ui.SortedKeys(hoursByPayer)
+	slices.SortStableFunc(names, func(a, b string) int { return cmp.Compare(hoursByPayer[b], hoursByPayer[a]) })
 	for _, name := range names {
 		payerCell := ui.Cell{Text: cmp.Or(name, "not specified")}
 		if h.chargeBy == "user" {
@@ -374,15 +381,15 @@ func (h *productHistory) addSeatHoursTable() (*ui.Section, error) {
 		}
 		// The longest bar stays short of full, which would look like a shortage.
 		share := ui.Cell{
-			Text: fmt.Sprintf("%.1f %%", 100*sums[name]/total),
-			Used: uint64(math.Round(99 * sums[name] / largest)),
+			Text: fmt.Sprintf("%.1f %%", 100*hoursByPayer[name]/total),
+			Used: uint64(math.Round(99 * hoursByPayer[name] / largest)),
 			Size: 100,
 		}
-		cost := ui.Cell{Text: recommend.Money(amounts[name], result.Currency), Number: true}
+		cost := ui.Cell{Text: recommend.Money(costs[name], result.Currency), Number: true}
 		if h.Query.Has("download") {
-			cost.Text = fmt.Sprintf("%.2f", amounts[name])
+			cost.Text = fmt.Sprintf("%.2f", costs[name])
 		}
-		row := []any{payerCell, ui.Cell{Text: h.formatHours(sums[name]), Number: true}, share, cost}
+		row := []any{payerCell, ui.Cell{Text: h.formatHours(hoursByPayer[name]), Number: true}, share, cost}
 		table.AddRow(row[:len(table.Head)]...)
 	}
 	if len(names) > 0 {

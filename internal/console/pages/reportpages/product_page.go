@@ -21,14 +21,14 @@ func ProductsPage(req *web.Request) (*ui.Page, error) {
 		Title: "Products",
 		Lead:  "The seats that you own, how many are in use, and whether they were enough over the last 12 months.",
 	}
-	all, err := listProducts(req, "",
+	products, err := listProducts(req, "",
 		func() []recommend.Recommendation { return req.CachedRecommendations(page, "", true) })
 	if err != nil {
 		return nil, err
 	}
-	sortByUrgency(all)
-	table := addProductTable(req, page, all)
-	if len(all) == 0 {
+	sortByUrgency(products)
+	table := addProductTable(req, page, products)
+	if len(products) == 0 {
 		table.Actions = req.LoadContractLink()
 	} else {
 		page.Actions = []ui.Link{web.RenewalLink}
@@ -37,18 +37,18 @@ func ProductsPage(req *web.Request) (*ui.Page, error) {
 	return page, nil
 }
 
-func addProductTable(req *web.Request, page *ui.Page, all []*productInfo) *ui.Section {
+func addProductTable(req *web.Request, page *ui.Page, products []*productInfo) *ui.Section {
 	table := page.AddTable("All products", "No contract or pool has a product yet.",
 		"Product", "Recommendation", "Per year", "Peak")
-	vendors := slices.ContainsFunc(all, func(x *productInfo) bool { return x.vendor != contracts.FirstVendor })
-	pools := req.HasRight(roles.MayList)
-	if pools {
+	showVendors := slices.ContainsFunc(products, func(x *productInfo) bool { return x.vendor != contracts.FirstVendor })
+	showPools := req.HasRight(roles.MayList)
+	if showPools {
 		table.Head = append(table.Head, "In use now", "Requests waiting", "Pools")
 	}
-	if vendors {
+	if showVendors {
 		table.Head = append(table.Head, "Vendor")
 	}
-	for _, product := range all {
+	for _, product := range products {
 		level, advice := product.summary()
 		highlight := ""
 		if level != "ok" {
@@ -64,17 +64,17 @@ func addProductTable(req *web.Request, page *ui.Page, all []*productInfo) *ui.Se
 			const peakColumn = 3
 			row[peakColumn] = product.recommendation.Peak
 		}
-		if pools {
+		if showPools {
 			use, waiting := product.totalUsage(req)
 			suffix := ""
 			if product.unitProduct != "" {
 				suffix = " units"
 			}
 			inUse := fmt.Sprintf("%d of %d%s", use.Used, use.Size, suffix)
-			now := ui.Cell{Text: inUse, Used: use.Used, Size: use.Size}
-			row = append(row, now, waiting, len(product.pools))
+			usageCell := ui.Cell{Text: inUse, Used: use.Used, Size: use.Size}
+			row = append(row, usageCell, waiting, len(product.pools))
 		}
-		if vendors {
+		if showVendors {
 			row = append(row, product.vendorName())
 		}
 		table.AddRow(row...)
@@ -89,30 +89,30 @@ func ProductPage(req *web.Request) (*ui.Page, error) {
 	page := &ui.Page{Title: name}
 	if !req.CanSeeProducts() {
 		page.Lead = "Your role doesn't allow you to see this product's usage."
-		wouldLink := ui.Link{Text: "Would somebody get a seat?", URL: "/choice" + ui.QueryString("product", name)}
-		page.Actions = req.LinksIf(roles.MayReadSeats, wouldLink)
+		choiceLink := ui.Link{Text: "Would somebody get a seat?", URL: "/choice" + ui.QueryString("product", name)}
+		page.Actions = req.LinksIf(roles.MayReadSeats, choiceLink)
 		if req.User.Person != "" {
 			page.Actions = append(page.Actions, ui.Link{Text: "Available seats", URL: "/free"})
 		}
 		return page, nil
 	}
-	all, err := listProducts(req, name,
+	products, err := listProducts(req, name,
 		func() []recommend.Recommendation { return req.CachedRecommendations(page, name, true) })
 	if err != nil {
 		return nil, err
 	}
-	if len(all) > 1 && vendor != "" {
-		all = slices.DeleteFunc(all, func(x *productInfo) bool { return x.vendor != vendor })
+	if len(products) > 1 && vendor != "" {
+		products = slices.DeleteFunc(products, func(x *productInfo) bool { return x.vendor != vendor })
 	}
-	switch len(all) {
+	switch len(products) {
 	case 0:
 		return nil, ui.Errorf(ui.ErrNoPage.Status,
 			"No contract or pool that you have access to has the product %.64s.", name)
 	case 1:
-		return showProduct(req, page, all[0])
+		return showProduct(req, page, products[0])
 	}
 	page.Lead = "Several vendors have a product with this name. Choose one."
-	addProductTable(req, page, all).Title = "Products called " + name
+	addProductTable(req, page, products).Title = "Products called " + name
 	return page, nil
 }
 
@@ -139,14 +139,14 @@ func showProduct(req *web.Request, page *ui.Page, product *productInfo) (*ui.Pag
 
 // noteUnits links a product that consumes units with the product that grants them, in both directions.
 func noteUnits(page *ui.Page, product *productInfo) {
-	to := func(name string) ui.Link {
+	productLink := func(name string) ui.Link {
 		return ui.Link{Text: name, URL: ui.Path("products", name) + ui.QueryString("vendor", product.vendor)}
 	}
 	if product.cost > 0 {
 		text := fmt.Sprintf("A seat costs %s. The recommendation covers all products that share the units of ",
 			humanize.Plural(product.cost, "unit"))
 		page.Notes = append(page.Notes,
-			ui.Note{Level: "ok", Text: text, Parts: []ui.Link{to(product.unitProduct), {Text: "."}}})
+			ui.Note{Level: "ok", Text: text, Parts: []ui.Link{productLink(product.unitProduct), {Text: "."}}})
 		return
 	}
 	costs := map[string]uint64{}
@@ -164,7 +164,7 @@ func noteUnits(page *ui.Page, product *productInfo) {
 			separator = ", "
 		}
 		parts = append(parts,
-			to(name), ui.Link{Text: fmt.Sprint(" costs ", costs[name], separator)})
+			productLink(name), ui.Link{Text: fmt.Sprint(" costs ", costs[name], separator)})
 	}
 	if len(parts) > 0 {
 		page.Notes = append(page.Notes,
@@ -197,12 +197,12 @@ func describePurchase(req *web.Request, product *productInfo) string {
 }
 
 // addProductPoolTable lists the pools as they are now, with the days on which each was full.
-func addProductPoolTable(req *web.Request, page *ui.Page, product *productInfo, full map[string]int) {
+func addProductPoolTable(req *web.Request, page *ui.Page, product *productInfo, fullDays map[string]int) {
 	table := page.AddTable("Pools", "", "Pool")
 	if len(product.pools) > 0 {
 		table.Head = append(table.Head, "In use now", "Free")
 	}
-	if len(full) > 0 {
+	if len(fullDays) > 0 {
 		table.Head = append(table.Head, "Days full")
 	}
 	for _, pool := range product.pools {
@@ -217,12 +217,12 @@ func addProductPoolTable(req *web.Request, page *ui.Page, product *productInfo, 
 			queued = humanize.Plural(usage.waiting, "request") + " waiting"
 		}
 		availability := humanize.JoinNonEmpty("; ", free, queued)
-		row := []any{ui.Cell{Text: name, URL: ui.Path("pools", name)}, usage.Usage, availability, full[name]}
+		row := []any{ui.Cell{Text: name, URL: ui.Path("pools", name)}, usage.Usage, availability, fullDays[name]}
 		table.AddRow(row[:len(table.Head)]...)
 	}
 	if len(product.pools) == 0 {
-		for _, name := range ui.SortedKeys(full) {
-			table.AddRow(name, full[name])
+		for _, name := range ui.SortedKeys(fullDays) {
+			table.AddRow(name, fullDays[name])
 		}
 	}
 	if _, unpooled := product.purchased(req); unpooled > 0 {

@@ -110,9 +110,9 @@ func (p *productInfo) noteBusyNow(page *ui.Page, used uint64) {
 
 // addCurves charts how pools would have fared with other sizes (their Trial), and returns the charted pools. If
 // onlyPool is empty, it charts the first few pools and every pool with a shortage.
-func (p *productInfo) addCurves(page *ui.Page, only string) (drawn []recommend.PoolResult) {
+func (p *productInfo) addCurves(page *ui.Page, onlyPool string) (drawn []recommend.PoolResult) {
 	for _, pool := range cmp.Or(p.recommendation, new(recommend.Recommendation)).Pools {
-		selected := only == "" || only == pool.Pool
+		selected := onlyPool == "" || onlyPool == pool.Pool
 		deservesChart := len(drawn) < productTableRows || pool.Shortfall > 0
 		if pool.Trial != nil && selected && deservesChart {
 			table := page.AddTable("How many "+p.unit()+"s "+pool.Pool+" needs", "")

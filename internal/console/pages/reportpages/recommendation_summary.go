@@ -59,7 +59,7 @@ func noteProducts(
 	page *ui.Page,
 	level, lead string,
 	list []recommend.Recommendation,
-	end string,
+	closingText string,
 	detail func(*productInfo) string,
 ) {
 	if len(list) == 0 {
@@ -88,7 +88,7 @@ func noteProducts(
 		andLink := ui.Link{Text: "and "}
 		parts = append(parts, andLink, ui.Link{Text: humanize.Plural(more, "more product"), URL: "/products"})
 	}
-	parts = append(parts, ui.Link{Text: humanize.JoinNonEmpty(" ", ".", end)})
+	parts = append(parts, ui.Link{Text: humanize.JoinNonEmpty(" ", ".", closingText)})
 	page.Notes = append(page.Notes, ui.Note{Level: level, Text: lead, Parts: parts})
 }
 
@@ -105,19 +105,19 @@ func totalCallout(total reportnoun.Total, tooFew, tooMany int) *ui.Callout {
 	counts := "You have " + humanize.JoinNonEmpty(", and ",
 		shortage,
 		surplus) + "."
-	out := &ui.Callout{Title: counts, Text: total.Parts(), Actions: []ui.Link{web.RenewalLink}}
+	callout := &ui.Callout{Title: counts, Text: total.Parts(), Actions: []ui.Link{web.RenewalLink}}
 	switch {
 	case total.Saving > total.Cost:
-		out.Title = "You could save " + total.Net() + " a year."
+		callout.Title = "You could save " + total.Net() + " a year."
 	case total.Saving < total.Cost:
-		out.Title = "You need to spend " + total.Net() + " more a year."
+		callout.Title = "You need to spend " + total.Net() + " more a year."
 	default:
-		return out
+		return callout
 	}
 	unpriced := ""
 	if total.Unpriced {
 		unpriced = "Some products have no price yet, so these amounts leave them out."
 	}
-	out.Text = humanize.JoinNonEmpty(" ", cmp.Or(out.Text, counts), unpriced)
-	return out
+	callout.Text = humanize.JoinNonEmpty(" ", cmp.Or(callout.Text, counts), unpriced)
+	return callout
 }

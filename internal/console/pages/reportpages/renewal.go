@@ -34,11 +34,11 @@ type RenewalOf struct{ Vendor, Contract, Server string }
 
 // Renewal returns the page for a renewal as one file of HTML.
 func Renewal(ctx context.Context, c *client.Client, selection RenewalOf) ([]byte, error) {
-	who, err := c.Principal(ctx)
+	principal, err := c.Principal(ctx)
 	if err != nil {
 		return nil, err
 	}
-	req := &web.Request{Ctx: ctx, Client: c, User: who.Value, Zone: time.UTC, Now: time.Now().UTC()}
+	req := &web.Request{Ctx: ctx, Client: c, User: principal.Value, Zone: time.UTC, Now: time.Now().UTC()}
 	page := new(ui.Page)
 	if err := fillRenewal(req, page, selection); err != nil {
 		return nil, err
@@ -49,8 +49,8 @@ func Renewal(ctx context.Context, c *client.Client, selection RenewalOf) ([]byte
 // RenewalPage shows how many seats and named users to order at the next renewal.
 func RenewalPage(req *web.Request) (*ui.Page, error) {
 	page := &ui.Page{Title: "Renewal", Filter: &ui.Form{Button: "Show"}}
-	all, err := listProducts(req, "", func() []recommend.Recommendation { return nil })
-	withUsers, usersErr := namedUserContracts(req)
+	products, err := listProducts(req, "", func() []recommend.Recommendation { return nil })
+	userContracts, usersErr := namedUserContracts(req)
 	if err := cmp.Or(err, usersErr); err != nil {
 		return nil, err
 	}
@@ -58,7 +58,7 @@ func RenewalPage(req *web.Request) (*ui.Page, error) {
 	vendors := map[string]bool{"": true}
 	seenContracts := map[string]bool{"": true}
 	servers := map[string]bool{"": true}
-	for _, product := range all {
+	for _, product := range products {
 		vendors[product.vendor] = true
 		for _, contract := range product.contracts {
 			seenContracts[contract.ID] = true
@@ -67,7 +67,7 @@ func RenewalPage(req *web.Request) (*ui.Page, error) {
 			servers[serverOf(pool)] = true
 		}
 	}
-	for _, contract := range withUsers {
+	for _, contract := range userContracts {
 		vendors[cmp.Or(contract.Vendor, contracts.FirstVendor)] = true
 		seenContracts[contract.ID] = true
 	}
@@ -141,9 +141,10 @@ func fillRenewal(req *web.Request, page *ui.Page, selection RenewalOf) error {
 		page.Lead = "This report came from a node with an earlier version, which doesn't recommend seats to drop. " +
 			"Generate it again after the upgrade."
 	} else if len(result.Recommendations) > 0 {
+		target := reportnoun.DescribeTarget(result.Recommendations[0].Target)
 		page.Lead = fmt.Sprintf("These recommendations are based on usage from %s to %s. %s",
 			humanize.FirstDay(result.From.Truncate(web.Day)),
-			humanize.FirstDay(result.Until.Truncate(web.Day)), reportnoun.DescribeTarget(result.Recommendations[0].Target))
+			humanize.FirstDay(result.Until.Truncate(web.Day)), target)
 	}
 	addOrderTable(req, page, products, result.Currency).Footnote = formatNotes(query.notes)
 	addNamedUserTable(page, areas)
@@ -152,14 +153,14 @@ func fillRenewal(req *web.Request, page *ui.Page, selection RenewalOf) error {
 }
 
 // addRenewalDetails adds each product's reasons and charts. Of many monitored features, only the most urgent get them.
-func addRenewalDetails(req *web.Request, page *ui.Page, all []*productInfo, from time.Time, server string) {
+func addRenewalDetails(req *web.Request, page *ui.Page, products []*productInfo, from time.Time, server string) {
 	monitored := 0
-	for _, product := range all {
+	for _, product := range products {
 		if product.recommendation == nil {
 			continue
 		}
 		isGrantedByLicet := func(pool apiv1.Pool) bool { return pool.Watch == nil }
-		if len(all) > shortListLength && !slices.ContainsFunc(product.pools, isGrantedByLicet) {
+		if len(products) > shortListLength && !slices.ContainsFunc(product.pools, isGrantedByLicet) {
 			monitored++
 			if monitored > maxChartedFeatures || !product.needsDecision() {
 				continue

@@ -24,21 +24,21 @@ func namedUserContracts(req *web.Request) ([]apiv1.Contract, error) {
 // namedUserRows returns a table row for each area of each selected contract, with the users that are charged to it
 // (rule I8). A contract that isn't in force appears only if it was selected by ID or has users.
 func namedUserRows(req *web.Request, selection RenewalOf) (rows [][]any, err error) {
-	all, err := namedUserContracts(req)
-	if err != nil || len(all) == 0 {
+	userContracts, err := namedUserContracts(req)
+	if err != nil || len(userContracts) == 0 {
 		return nil, err
 	}
-	waitingIn, err := countWaitingUsers(req, all)
+	waitingIn, err := countWaitingUsers(req, userContracts)
 	if err != nil {
 		return nil, err
 	}
-	all = slices.DeleteFunc(all, selection.excludesUsersOf)
+	userContracts = slices.DeleteFunc(userContracts, selection.excludesUsersOf)
 	// Peaks take one API call for each month of each contract, so a long list goes without them.
 	var months time.Month
-	if len(all) <= web.RowsPerPage {
+	if len(userContracts) <= web.RowsPerPage {
 		months = 12
 	}
-	for _, contract := range all {
+	for _, contract := range userContracts {
 		totals, totalsErr := req.Client.ContractTotals(req.Ctx, contract.ID, web.LocalRead)
 		peaks, peaksErr := userPeaks(req, contract.ID, months)
 		if err := cmp.Or(totalsErr, peaksErr); err != nil {
@@ -70,7 +70,7 @@ func (r RenewalOf) excludesUsersOf(contract apiv1.Contract) bool {
 }
 
 // countWaitingUsers counts the users who wait for a license, by contract and area.
-func countWaitingUsers(req *web.Request, all []apiv1.Contract) (map[[2]string]uint64, error) {
+func countWaitingUsers(req *web.Request, userContracts []apiv1.Contract) (map[[2]string]uint64, error) {
 	waiting := map[[2]string]uint64{}
 	if !req.HasRight(roles.MayList) {
 		return waiting, nil
@@ -83,7 +83,7 @@ func countWaitingUsers(req *web.Request, all []apiv1.Contract) (map[[2]string]ui
 		}
 		for _, instance := range resp.Value.Instances {
 			for name, area := range instance.Areas {
-				waiting[[2]string{contractToCharge(all, instance, name), name}] += area.Waiting
+				waiting[[2]string{contractToCharge(userContracts, instance, name), name}] += area.Waiting
 			}
 		}
 		page.After = resp.Value.Next
@@ -109,9 +109,9 @@ func contractToCharge(all []apiv1.Contract, instance apiv1.Instance, area string
 func userPeaks(req *web.Request, contract string, months time.Month) (map[string]uint64, error) {
 	peaks := map[string]uint64{}
 	year, month, _ := req.Now.UTC().Date()
-	for back := range months {
+	for monthsAgo := range months {
 		resp, err := req.Client.ContractUsage(req.Ctx, contract,
-			time.Date(year, month-back, 1, 0, 0, 0, 0, time.UTC), web.LocalRead)
+			time.Date(year, month-monthsAgo, 1, 0, 0, 0, 0, time.UTC), web.LocalRead)
 		if client.CodeOf(err) == apiv1.CodeBadRequest {
 			continue // The cluster recorded no usage in that month.
 		}

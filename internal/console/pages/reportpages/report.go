@@ -167,8 +167,8 @@ func reportedPersonCell(req *web.Request, name string) ui.Cell {
 // pools that occur in the last week's reports.
 func (r *reportQuery) poolNames() (names []string, err error) {
 	if !r.HasRight(roles.MayList) {
-		lately := &reportQuery{Request: r.Request, Span: core.Span{From: r.Now.Add(-7 * web.Day).Truncate(web.Day)}}
-		result, err := lately.run(report.Question{Kind: "usage", By: "all"})
+		lastWeek := &reportQuery{Request: r.Request, Span: core.Span{From: r.Now.Add(-7 * web.Day).Truncate(web.Day)}}
+		result, err := lastWeek.run(report.Question{Kind: "usage", By: "all"})
 		if err != nil {
 			return nil, err
 		}
@@ -187,9 +187,9 @@ func (r *reportQuery) poolNames() (names []string, err error) {
 }
 
 // addPoolSelect offers the given pools and the one in the query, because reports also cover deleted pools.
-func (r *reportQuery) addPoolSelect(form *ui.Form, names []string, none string) {
+func (r *reportQuery) addPoolSelect(form *ui.Form, names []string, emptyLabel string) {
 	names = slices.Compact(slices.Sorted(slices.Values(append(names, "", r.Query.Get("pool")))))
-	form.AddSelect("pool", "Pool", &r.Pool, names...).Labels = map[string]string{"": none}
+	form.AddSelect("pool", "Pool", &r.Pool, names...).Labels = map[string]string{"": emptyLabel}
 }
 
 // releasedHeadings maps the headings on a report's page to those in its spreadsheet, where the two differ.
@@ -289,13 +289,13 @@ func (r *reportQuery) run(question report.Question) (*report.Answer, error) {
 	question.Vendor = r.vendorFilter
 	question.Server = r.serverFilter
 	result, err := remote.Ask(ctx, r.Client, question, func(int) {}, web.LocalRead)
-	switch fault, known := errors.AsType[*core.Fault](err); {
+	switch fault, isFault := errors.AsType[*core.Fault](err); {
 	case err == nil:
 		r.notes = result.Notes
 	case ctx.Err() != nil:
 		err = ui.Errorf(http.StatusGatewayTimeout,
 			"This report takes more than two minutes. Choose fewer days, or ask an operator to run licet report.")
-	case !known:
+	case !isFault:
 		// Other errors are returned unchanged.
 	case fault.Code == core.NoRows:
 		r.notes = []string{fault.Detail}
