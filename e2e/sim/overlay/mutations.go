@@ -25,7 +25,7 @@ var mutations = []mutation{
 		},
 	}},
 	{name: "a read waits for no index", edits: []edit{
-		{"cluster/internal/reader/read.go", "index := rd.committed()", "index := uint64(0)"},
+		{"cluster/internal/reader/read.go", "index := rd.lastCommittedCommand()", "index := uint64(0)"},
 	}},
 	{name: "a follower asks no leader for a read", edits: []edit{
 		{
@@ -52,14 +52,19 @@ var mutations = []mutation{
 	}},
 	{name: "an entry's outcomes go to each other's callers", edits: []edit{
 		{
-			"cluster/internal/writer/proposer.go", "p.done <- answer{outcome: done.Outcomes[i]}",
-			"p.done <- answer{outcome: done.Outcomes[len(done.Outcomes)-1-i]}",
+			"cluster/internal/writer/proposer.go",
+			"p.done <- answer{outcome: applied.Outcomes[i]}",
+			"p.done <- answer{outcome: applied.Outcomes[len(applied.Outcomes)-1-i]}",
 		},
 	}},
 	{name: "an entry is not waited for", edits: []edit{
 		{
-			"cluster/internal/writer/proposer.go", "done, err := replica.AppliedOf(future)\n",
-			"done, err := &replica.Applied{Outcomes: make([]*fsmpb.Outcome, len(entry.Commands))}, error(nil)\n\tfor i := range done.Outcomes {\n\t\tdone.Outcomes[i] = &fsmpb.Outcome{Index: w.core.View().Index()}\n\t}\n",
+			"cluster/internal/writer/proposer.go",
+			"applied, err := replica.AppliedOf(future)\n",
+			"applied, err := &replica.Applied{Outcomes: make([]*fsmpb.Outcome, len(entry.Commands))}, error(nil)\n" +
+				"\tfor i := range applied.Outcomes {\n" +
+				"\t\tapplied.Outcomes[i] = &fsmpb.Outcome{Index: w.core.View().Index()}\n" +
+				"\t}\n",
 		},
 	}},
 	// The state machine.
@@ -76,31 +81,36 @@ var mutations = []mutation{
 		{"fsm/base/clock.go", "PauseMs: c.PauseMs + pause}", "PauseMs: c.PauseMs + 0*pause}"},
 	}},
 	{name: "a jump of the leader's clock is time that leases had", edits: []edit{
-		{"cluster/internal/clock/clock.go", "jumped, c.unreported = jumped+c.unreported, 0", "jumped, c.unreported = 0, 0"},
+		{"cluster/internal/clock/clock.go", "jumpMs += c.unreportedJumpMs", "jumpMs = 0"},
 	}},
 	{name: "a jump of most clocks that ends contracts is believed at once", edits: []edit{
-		{"cluster/internal/timekeeper/cluster_time.go", "Doubted < believedAfter", "Doubted < 0"},
+		{"cluster/internal/timekeeper/cluster_time.go", "JumpHeld < acceptJumpAfter", "JumpHeld < 0"},
 	}},
 	{name: "after a jump of most clocks, leases stand still", edits: []edit{
 		{
-			"cluster/internal/clock/clock.go", "even = Later(now, even.Add(-passed/Slew))",
-			"even = Later(now, even.Add(-passed/Slew))\n\t\tif even.Sub(now) > c.most {\n\t\t\teven = now.Add(c.most)\n\t\t}",
+			"cluster/internal/clock/clock.go",
+			"smoothed = Later(now, smoothed.Add(-elapsed/Slew))",
+			"smoothed = Later(now, smoothed.Add(-elapsed/Slew))\n" +
+				"\t\tif smoothed.Sub(now) > c.maxSkew {\n" +
+				"\t\t\tsmoothed = now.Add(c.maxSkew)\n" +
+				"\t\t}",
 		},
 	}},
 	{name: "a new leader takes a jump of most clocks for time that leases had", edits: []edit{
 		{
-			"cluster/internal/clock/clock.go", "c.unreported = 0\n\tif ms != 0 {",
-			"c.unreported = 0\n\tif ms > c.even.Add(-time.Minute).UnixMilli() {",
+			"cluster/internal/clock/clock.go",
+			"c.unreportedJumpMs = 0\n\tif ms != 0 {",
+			"c.unreportedJumpMs = 0\n\tif ms > c.smoothed.Add(-time.Minute).UnixMilli() {",
 		},
 	}},
 	{name: "a jump of most clocks has requests forgotten", edits: []edit{
 		{"fsm/trail/record.go", "until != 0 && t.Now.LeaseMs() < until", "until < 0"},
 	}},
 	{name: "the leader's next stamp undoes a setback", edits: []edit{
-		{"cluster/internal/writer/set_clock.go", "\tw.core.Clock.Begin(done.View.Clock().WallMs)\n", ""},
+		{"cluster/internal/writer/set_clock.go", "\tw.core.Clock.ContinueFrom(applied.View.Clock().WallMs)\n", ""},
 	}},
 	{name: "a setback takes the lease clock along", edits: []edit{
-		{"fsm/clock_set.go", "PauseMs: toMs - from.LeaseMs()", "PauseMs: from.PauseMs"},
+		{"fsm/clock_set.go", "PauseMs: toMs - wrongClock.LeaseMs()", "PauseMs: wrongClock.PauseMs"},
 	}},
 	{name: "a lease ends half a TTL early", edits: []edit{
 		{"fsm/seats/lease.go", "l.EndsMs = s.Now.LeaseMs() + int64(l.TTL)*1000", "l.EndsMs = s.Now.LeaseMs() + int64(l.TTL)*500"},
@@ -109,14 +119,22 @@ var mutations = []mutation{
 		{"fsm/seats/lease.go", "next.EndsMs = max(l.EndsMs, s.Now.LeaseMs()+int64(ttl)*1000)", "next.EndsMs = l.EndsMs"},
 	}},
 	{name: "a pool has a seat more than it has", edits: []edit{
-		{"fsm/seats/fit.go", "case total.Used+who.count > size:", "case total.Used+who.count > size+1:"},
-		{"fsm/seats/fit.go", "taken+who.count > size", "taken+who.count > size+1"},
-		{"fsm/seats/fit.go", "case u.Used+who.count > most:", "case u.Used+who.count > most+1:"},
-		{"fsm/seats/fit.go", "taken+who.count > most", "taken+who.count > most+1"},
+		{"fsm/seats/fit.go", "case total.Used+claimant.count > size:", "case total.Used+claimant.count > size+1:"},
+		{"fsm/seats/fit.go", "taken+claimant.count > size", "taken+claimant.count > size+1"},
+		{
+			"fsm/seats/fit.go",
+			"case counts.Used+claimant.count > productLimit:",
+			"case counts.Used+claimant.count > productLimit+1:",
+		},
+		{"fsm/seats/fit.go", "taken+claimant.count > productLimit", "taken+claimant.count > productLimit+1"},
 	}},
 	{name: "a cap is not looked at", edits: []edit{
-		{"fsm/seats/fit.go", "case u.Used+who.count > most:", "case u.Used+who.count > most+p.Size:"},
-		{"fsm/seats/fit.go", "taken+who.count > most", "taken+who.count > most+p.Size"},
+		{
+			"fsm/seats/fit.go",
+			"case counts.Used+claimant.count > productLimit:",
+			"case counts.Used+claimant.count > productLimit+p.Size:",
+		},
+		{"fsm/seats/fit.go", "taken+claimant.count > productLimit", "taken+claimant.count > productLimit+p.Size"},
 	}},
 	{name: "a lease that ends frees its seats twice", edits: []edit{
 		{
@@ -128,17 +146,18 @@ var mutations = []mutation{
 		{"fsm/seats/lease.go", "s.changeUse(p, l.Product, l.useDelta().negative())", "_ = p"},
 	}},
 	{name: "an offer holds no seat", edits: []edit{
-		{"fsm/seats/ticket.go", "by.offered = by.used\n", "by.offered, by.used = by.used, 0\n"},
+		{"fsm/seats/ticket.go", "delta.offered = delta.used\n", "delta.offered, delta.used = delta.used, 0\n"},
 	}},
 	{name: "some tickets are passed over", edits: []edit{
 		{
-			"fsm/seats/queue.go", "if lack == nil && !q.t.ticketExpired(ticket) {",
-			"if lack == nil && !q.t.ticketExpired(ticket) && ticket.ID%5 != 0 {",
+			"fsm/seats/queue.go",
+			"if shortage == nil && !q.tables.ticketExpired(ticket) {",
+			"if shortage == nil && !q.tables.ticketExpired(ticket) && ticket.ID%5 != 0 {",
 		},
 		{"fsm/seats/queue.go", "if !passable {\n\t\t\tq.skip(", "if !passable && ticket.ID%5 != 0 {\n\t\t\tq.skip("},
 	}},
 	{name: "a seat that was claimed stays on offer", edits: []edit{
-		{"fsm/seats/ticket.go", "\ts.removeTicket(p, t, causeClaimed)\n\tl := ", "\tl := "},
+		{"fsm/seats/ticket.go", "\ts.removeTicket(p, ticket, causeClaimed)\n\tl := ", "\tl := "},
 	}},
 	{name: "a fence is given twice", edits: []edit{
 		{
@@ -166,49 +185,70 @@ var mutations = []mutation{
 	}},
 	// Seats that ride out a cut: first the anchor's half, then the cluster's.
 	{name: "an anchor extends beyond the bound", edits: []edit{
-		{"cluster/internal/anchor/anchor.go", "LeaseMs: leaseMs,", "LeaseMs: leaseMs - 3000,"},
+		{"cluster/internal/homenode/homenode.go", "LeaseMs: leaseMs,", "LeaseMs: leaseMs - 3000,"},
 	}, test: "load cuts"},
 	{name: "an anchor extends beyond its pool's end", edits: []edit{
-		{"fsm/seats/anchor_extension.go", "poolEndMs-by.WallMs", "poolEndMs"},
+		{"fsm/seats/anchor_extension.go", "poolEndMs-home.WallMs", "poolEndMs"},
 	}, test: "load cuts"},
 	{name: "an anchor extends what it has confirmed", edits: []edit{
-		{"cluster/internal/anchor/anchor.go", "max(next.EndedMs, a.clock.lapsed())", "a.clock.lapsed()"},
+		{
+			"cluster/internal/homenode/homenode.go",
+			"max(next.EndedMs, h.clock.lapsedUntilMs())",
+			"h.clock.lapsedUntilMs()",
+		},
 	}, test: "load cuts"},
 	{name: "an anchor confirms an end while it extends", edits: []edit{
-		{"cluster/internal/anchor/anchor.go", "min(c.EndedMs, x.endsMs-1),", "c.EndedMs,"},
+		{"cluster/internal/homenode/homenode.go", "\t\tc.EndedMs = min(c.EndedMs, ext.endsMs-1)\n", ""},
 	}, test: "load cuts"},
 	{name: "an anchor confirms a revocation while it extends", edits: []edit{
-		{"cluster/internal/anchor/anchor.go", "min(c.Index, x.index)", "c.Index"},
+		{"cluster/internal/homenode/homenode.go", "min(c.Index, ext.index)", "c.Index"},
 	}, test: "load cuts"},
 	{name: "an anchor forgets its extensions in a restart", edits: []edit{
-		{"cluster/internal/anchor/anchor.go", "steady.Add(withDrift(a.promised.Owed))", "steady"},
+		{"cluster/internal/homenode/homenode.go", "steady.Add(withDrift(h.current.LongestExtension))", "steady"},
 	}, test: "load cuts"},
 	{name: "an anchor forgets its confirmations in a restart", edits: []edit{
 		{
-			"cluster/internal/anchor/anchor.go", "\ta.clock.resume(node, a.promised)\n",
-			"\ta.clock.resume(node, a.promised)\n\ta.promised.EndedMs = 0\n",
+			"cluster/internal/homenode/homenode.go",
+			"\th.clock.restore(options, h.current)\n",
+			"\th.clock.restore(options, h.current)\n\th.current.EndedMs = 0\n",
 		},
 	}, test: "load cuts"},
 	{name: "an anchor counts the bound from its restart", edits: []edit{
-		{"cluster/internal/anchor/clock.go", "return max(ms, c.at(wall, steady)), !c.lost", "return ms, !c.lost"},
+		{
+			"cluster/internal/homenode/clock.go",
+			"return max(ms, c.extrapolate(wall, steady)), !c.downtimeUnknown",
+			"return ms, !c.downtimeUnknown",
+		},
 	}, test: "load cuts"},
 	{name: "an anchor lacks its leases after a restart", edits: []edit{
-		{"cluster/internal/rideout/rideout.go", "r.core.Replica.ApplyAhead(r.core.Logs, e.Term, e.Index)", "_ = e"},
+		{
+			"cluster/internal/partitiongrace/partitiongrace.go",
+			"e.core.Replica.ApplyAhead(e.core.Logs, entry.Term, entry.Index)",
+			"_ = entry",
+		},
 	}, test: "load cuts"},
 	{name: "an anchor extends after its site was dark", edits: []edit{
-		{"cluster/internal/anchor/clock.go", "surely > p.Owed {", "surely < 0 && p.Owed < 0 {"},
+		{
+			"cluster/internal/homenode/clock.go",
+			"minDowntime > saved.LongestExtension {",
+			"minDowntime < 0 && saved.LongestExtension < 0 {",
+		},
 	}, test: "load cuts"},
 	{name: "an anchor's successor confirms for it", edits: []edit{
-		{"cluster/internal/rideout/rideout.go", "node == id && admission == own", "node == id && admission+own != \"\""},
+		{
+			"cluster/internal/partitiongrace/partitiongrace.go",
+			"node == ownID && admission == ownAdmission",
+			`node == ownID && admission+ownAdmission != ""`,
+		},
 	}, test: "load cuts"},
 	{name: "an anchored seat is freed without a confirmation", edits: []edit{
-		{"cluster/internal/duty/anchors.go", "\t\tconfirmed = nil\n", "\t\tconfirmed = asked\n"},
+		{"cluster/internal/leadertask/home_nodes.go", "\t\tconfirmed = nil\n", "\t\tconfirmed = request\n"},
 	}, test: "load cuts"},
 	{name: "an anchored seat is freed before the bound", edits: []edit{
-		{"fsm/seats/anchor.go", "ms = max(ms, a.UntilMs)", "ms = max(ms, a.UntilMs-3000)"},
+		{"fsm/seats/anchor.go", "ms = max(ms, anchor.UntilMs)", "ms = max(ms, anchor.UntilMs-3000)"},
 	}, test: "load cuts"},
 	{name: "an anchored seat forgets its former anchors", edits: []edit{
-		{"fsm/seats/anchor.go", "anchors = append(anchors, a)", "_ = a"},
+		{"fsm/seats/anchor.go", "anchors = append(anchors, anchor)", "_ = anchor"},
 	}, test: "load cuts"},
 	{name: "an anchored seat is freed as soon as it is taken away", edits: []edit{
 		{
@@ -217,20 +257,33 @@ var mutations = []mutation{
 		},
 	}, test: "load cuts"},
 	{name: "an anchored seat that sessions share is freed with its contract", edits: []edit{
-		{"fsm/seats/move.go", "s.recallSessions(p, h.holding.Key(), done)", "s.closeHolding(p, h, done)"},
+		{"fsm/seats/move.go", "s.recallSessions(p, occ.holding.Key(), done)", "s.closeHolding(p, occ, done)"},
 	}, test: "load cuts"},
 	{name: "an anchor must be twice as near as the others", edits: []edit{
-		{"internal/connection/nearest/nearest.go", "least+sameSite <", "2*least-elsewhere+sameSite <"},
+		{
+			"internal/connection/nearest/nearest.go",
+			"bestRank+noiseMargin <",
+			"2*bestRank-otherSitePenalty+noiseMargin <",
+		},
 	}, test: "load cuts"},
 	{name: "an anchored seat comes back late on ordinary days", edits: []edit{
-		{"cluster/internal/duty/anchors.go", "anchorTick = 100 * time.Millisecond", "anchorTick = 2 * time.Second"},
+		{
+			"cluster/internal/leadertask/home_nodes.go",
+			"confirmInterval = 100 * time.Millisecond",
+			"confirmInterval = 2 * time.Second",
+		},
 	}, test: "load cuts"},
 	// Restorations.
 	{name: "a leader shows a restored backup before it is decided", edits: []edit{
 		{
 			"cluster/internal/archive/backup.go",
-			"\tdone, fault := a.writer.Commit(term, []*fsmpb.Command{command}, nil)\n",
-			"\tearly := a.core.View().Fork()\n\tif body, err := fsm.DecodeBody(command.Body); err == nil {\n\t\tearly.Step(command, body)\n\t\ta.core.Replica.Show(early.View())\n\t}\n\tdone, fault := a.writer.Commit(term, []*fsmpb.Command{command}, nil)\n",
+			"\tcommitted, fault := a.writer.Commit(term, []*fsmpb.Command{command}, nil)\n",
+			"\tearly := a.core.View().Fork()\n" +
+				"\tif body, err := fsm.DecodeBody(command.Body); err == nil {\n" +
+				"\t\tearly.Step(command, body)\n" +
+				"\t\ta.core.Replica.Show(early.View())\n" +
+				"\t}\n" +
+				"\tcommitted, fault := a.writer.Commit(term, []*fsmpb.Command{command}, nil)\n",
 		},
 		{
 			"cluster/internal/replica/replica.go", "func (r *Replica) View() ",
@@ -238,64 +291,109 @@ var mutations = []mutation{
 		},
 	}},
 	{name: "a restored backup takes numbers back", edits: []edit{
-		{"fsm/restoration.go", "*n = max(*n, *theirs[i])", "_, _ = n, theirs[i]"},
+		{"fsm/restoration.go", "*n = max(*n, *otherCounters[i])", "_, _ = n, otherCounters[i]"},
 	}},
 	{name: "a restoration is done again when it is repeated", edits: []edit{
-		{"fsm/restoration.go", "case known != nil:\n\t\treturn known\n", "case known != nil && s.Meta == nil:\n\t\treturn known\n"},
+		{
+			"fsm/restoration.go",
+			"case earlierOutcome != nil:\n\t\treturn earlierOutcome\n",
+			"case earlierOutcome != nil && s.Meta == nil:\n\t\treturn earlierOutcome\n",
+		},
 	}, test: "./cluster TestRestorationWhoseAnswerIsLost"},
 	// The cluster.
 	{name: "time stands still where a leader's clock is behind", edits: []edit{
 		{
-			"cluster/internal/clock/clock.go", "\tif lead := now.Sub(even)",
-			"\tif even.After(now) {\n\t\teven = now\n\t}\n\tif lead := now.Sub(even)",
+			"cluster/internal/clock/clock.go",
+			"\tif lead := now.Sub(smoothed)",
+			"\tif smoothed.After(now) {\n\t\tsmoothed = now\n\t}\n\tif lead := now.Sub(smoothed)",
 		},
 	}, test: "./e2e/sim TestElectionsExtendNoLease"},
 	{name: "requests are forwarded to whoever led first", edits: []edit{
 		{
 			"cluster/internal/leaderwatch/watch.go",
-			"func (w *Watch) Address() string {\n\tw.mu.Lock()\n\tdefer w.mu.Unlock()\n\treturn w.current\n",
-			"var former = map[*Watch]string{}\n\nfunc (w *Watch) Address() string {\n\tw.mu.Lock()\n\tdefer w.mu.Unlock()\n\tif former[w] == \"\" {\n\t\tformer[w] = w.current\n\t}\n\treturn former[w]\n",
+			"func (w *Watch) Address() string {\n\tw.mu.Lock()\n\tdefer w.mu.Unlock()\n\treturn w.address\n",
+			"var former = map[*Watch]string{}\n" +
+				"\n" +
+				"func (w *Watch) Address() string {\n" +
+				"\tw.mu.Lock()\n" +
+				"\tdefer w.mu.Unlock()\n" +
+				"\tif former[w] == \"\" {\n" +
+				"\t\tformer[w] = w.address\n" +
+				"\t}\n" +
+				"\treturn former[w]\n",
 		},
 	}},
 	{name: "a node whose admission died with the leader does not ask again", edits: []edit{
-		{"cluster/internal/watch/watch.go", "default:\n\t\t\tw.joining.JoinAgain()", "default:"},
+		{"cluster/internal/watch/watch.go", "\t\t\t}\n\t\t\tw.joining.JoinAgain()", "\t\t\t}"},
 	}, test: "./cluster TestNodeJoinsAgainWhoseAdmissionWasLost"},
 	{name: "a voter that lost its data votes", edits: []edit{
-		{"cluster/internal/guard/server_id.go", "\tcase g.core.Blank():\n", "\tcase g.core.Blank() && own == 1<<62:\n"},
+		{
+			"cluster/internal/guard/server_id.go",
+			"\tcase g.core.IsBlank():\n",
+			"\tcase g.core.IsBlank() && ownAdmission == 1<<62:\n",
+		},
 	}, test: "./cluster TestVoterWithoutItsDataDoesNotVote"},
 	{name: "a node does not notice that its log was lost", edits: []edit{
-		{"cluster/internal/guard/progress.go", "if last < known || term < knownTerm {", "if last < known && term > knownTerm {"},
+		{
+			"cluster/internal/guard/progress.go",
+			"if lastIndex < knownIndex || term < knownTerm {",
+			"if lastIndex < knownIndex && term > knownTerm {",
+		},
 	}, test: "./cluster TestLostLogIsNoticed"},
 	{name: "nobody notices an older copy of a disk", edits: []edit{
-		{"cluster/internal/guard/progress.go", "r.SeenIndex <= last && r.SeenTerm <= term {", "r.SeenIndex < 1<<62 {"},
+		{
+			"cluster/internal/guard/progress.go",
+			"reply.SeenIndex > lastIndex || reply.SeenTerm > term",
+			"reply.SeenIndex >= 1<<62",
+		},
 	}},
 	{name: "a node is taken in whose removal is not decided yet", edits: []edit{
 		{"cluster/internal/members/join.go", "\tmgr.changing.Lock()\n\tdefer mgr.changing.Unlock()\n", ""},
 	}, test: "./cluster TestRemovalIsNotOvertakenByAJoin"},
 	{name: "the former disk of a replaced node votes for the present one", edits: []edit{
-		{"cluster/internal/guard/server_id.go", "\tcase to != own:\n", "\tcase to != own && own == 1<<62:\n"},
+		{
+			"cluster/internal/guard/server_id.go",
+			"\tcase expectedAdmission != ownAdmission:\n",
+			"\tcase expectedAdmission != ownAdmission && ownAdmission == 1<<62:\n",
+		},
 	}, test: "./cluster TestFormerDiskIsNotHeard"},
 	{name: "nodes vote without asking whether they would win", edits: []edit{
-		{"cluster/node.go", "\tc.NoLegacyTelemetry = true\n", "\tc.NoLegacyTelemetry, c.PreVoteDisabled = true, true\n"},
+		{
+			"cluster/node.go",
+			"\tconfig.NoLegacyTelemetry = true\n",
+			"\tconfig.NoLegacyTelemetry, config.PreVoteDisabled = true, true\n",
+		},
 	}, test: "./e2e/sim TestComebackUnseatsNobody"},
 	{name: "a message has as many entries as raft likes", edits: []edit{
-		{"cluster/internal/raftnet/transport.go", "\tfit(args)\n\treturn t.replicate(", "\treturn t.replicate("},
+		{
+			"cluster/internal/raftnet/transport.go",
+			"\ttrimToSizeLimit(args)\n\treturn t.replicate(",
+			"\treturn t.replicate(",
+		},
 	}, test: "./e2e/sim TestCatchesUpOverASlowLink"},
 	{name: "messages do not wait for a follower that is away", edits: []edit{
 		{"cluster/internal/raftnet/transport.go", "; back != nil {", "; false {"},
 	}, test: "./e2e/sim TestWritesGoOnWhenNodesAreRestarted"},
 	{name: "replication rests although heartbeats are late", edits: []edit{
-		{"cluster/internal/raftnet/transport.go", "late: 2 * o.Repeat,", "late: longestRest,"},
+		{"cluster/internal/raftnet/transport.go", "heartbeatDeadline: 2 * o.Repeat,", "heartbeatDeadline: maxPause,"},
 	}, test: "./e2e/sim TestFarLeaderKeepsLeading"},
 	{name: "a renewal waits in its lease's last second", edits: []edit{
-		{"cluster/internal/writer/gather.go", "w.timekeeper.LeaseNowMs()+leaseToSpare.Milliseconds()", "0"},
+		{
+			"cluster/internal/writer/renewals.go",
+			"w.timekeeper.LeaseNowMs() + minLeaseTimeLeft.Milliseconds()",
+			"int64(0)",
+		},
 	}, test: "./e2e/sim TestLateRenewalsDoNotWait"},
 	{name: "a node is ready as soon as it knows a leader", edits: []edit{
-		{"cluster/node.go", "\treturn n.reader.Behind()\n", "\treturn nil\n"},
+		{"cluster/node.go", "\treturn n.reader.CheckCaughtUp()\n", "\treturn nil\n"},
 	}, test: "./e2e/sim TestCatchesUpOverASlowLink"},
 	// Moves and recoveries.
 	{name: "nodes that a recovery left behind go on", edits: []edit{
-		{"cluster/internal/guard/left_behind.go", "case theirs.AtMs <= own.AtMs:", "case theirs.AtMs < 1<<62:"},
+		{
+			"cluster/internal/guard/missed_recovery.go",
+			"case theirRecovery.AtMs <= ownRecovery.AtMs:",
+			"case theirRecovery.AtMs < 1<<62:",
+		},
 	}},
 	{name: "rejoin deletes a log that has more than the recovered one", edits: []edit{
 		{
@@ -304,19 +402,27 @@ var mutations = []mutation{
 		},
 	}},
 	{name: "moved directories wait for a leader that can't come", edits: []edit{
-		{"cluster/internal/joining/resume.go", "originals > voters/2 ||", "originals >= 0 ||"},
+		{"cluster/internal/joining/resume.go", "originals > voters/2", "originals >= 0"},
 	}},
 	{name: "moved directories elect a shorter log", edits: []edit{
-		{"cluster/internal/guard/server_id.go", `case first != "" && node != first:`, `case first == "?":`},
+		{
+			"cluster/internal/guard/server_id.go",
+			`case awaitedLeader != "" && node != awaitedLeader:`,
+			`case awaitedLeader == "?":`,
+		},
 	}, test: "./cluster TestOlderCopiesDoNotCutTheLongestLog"},
 	{name: "wiped founders ignore the cluster that calls them", edits: []edit{
-		{"cluster/internal/guard/outsiders.go", "g.Outsiders.Called(caller, request.Address)", "_ = caller"},
+		{"cluster/internal/guard/outsiders.go", "g.Outsiders.Add(caller, request.Address)", "_ = caller"},
 	}, test: "./cluster TestFoundersDoNotFoundAgain"},
 	{name: "nodes of different clusters speak Raft", edits: []edit{
-		{"cluster/internal/guard/server_id.go", "case identity.OtherCluster(cluster, theirs),", `case cluster == "?",`},
+		{
+			"cluster/internal/guard/server_id.go",
+			"case identity.IsOtherCluster(cluster, senderCluster),",
+			`case cluster == "?",`,
+		},
 	}, test: "./cluster TestRaftOfAnotherClusterIsNotHeard"},
 	{name: "a node that differs from the others serves", edits: []edit{
-		{"cluster/internal/guard/divergence.go", "own != theirs, !r.Differs}", `theirs == "?", !r.Differs}`},
+		{"cluster/internal/guard/divergence.go", "ownDigest != theirDigest,", `theirDigest == "?",`},
 	}, test: "./cluster TestNodeThatDiffersDoesNotServe"},
 	// Counts.
 	{name: "a new limit overlooks the seats of a pool with two contracts", edits: []edit{
@@ -329,95 +435,136 @@ var mutations = []mutation{
 		},
 	}, test: "./fsm TestMixedSettings"},
 	{name: "wrong counts get into a snapshot", edits: []edit{
-		{"cluster/internal/replica/replica.go", "if s.counts != nil {", "if s.view == nil {"},
+		{"cluster/internal/replica/snapshot.go", "if s.counts != nil {", "if s.view == nil {"},
 	}, test: "./cluster TestWrongCountsAreMendedByTheUpgrade"},
 	{name: "the leader mends only its own counts", edits: []edit{
-		{"cluster/internal/term/recount.go", "r.AppliedIndex >= v.CountedAt()", "r == nil"},
+		{"cluster/internal/term/recount.go", "r.AppliedIndex >= view.CountedAt()", "r == nil"},
 	}, test: "./cluster TestFollowerAloneHasWrongCounts"},
 	// Rules of seats that meet.
-	{name: "seats move at their old cost and without their release", edits: without("SeatsMoveAsRequests"), test: "./fsm TestTogether.*"},
+	{
+		name: "seats move at their old cost and without their release", edits: without("SeatsMoveAsRequests"),
+		test: "./fsm/seats TestTogether.*",
+	},
 	{
 		name: "a session shares a seat that would not be granted to it", edits: without("SessionsFitTheirSeats"),
-		test: "./fsm TestTogether.*",
+		test: "./fsm/seats TestTogether.*",
 	},
-	{name: "a login and its address are two people", edits: without("LoginIsThePerson"), test: "./fsm TestTogether.*"},
-	{name: "only the first contract's cost is weighed", edits: without("AllCostsAreWeighed"), test: "./fsm TestTogether.*"},
+	{
+		name: "a login and its address are two people", edits: without("LoginIsThePerson"),
+		test: "./fsm/seats TestTogether.*",
+	},
+	{
+		name: "only the first contract's cost is weighed", edits: without("AllCostsAreWeighed"),
+		test: "./fsm/seats TestTogether.*",
+	},
 	{
 		name: "a seat that rides out its contract's end blocks the others", edits: without("RidingSeatsBlockNothing"),
-		test: "./fsm TestTogether.*",
+		test: "./fsm/seats TestTogether.*",
 	},
-	{name: "shared pools overlook the excess of a reduced pool", edits: without("ExcessIsShared"), test: "./fsm TestTogether.*"},
-	{name: "a program that needs a proof gets any seat", edits: without("ProofsGetBoundSeats"), test: "./fsm TestTogether.*"},
-	{name: "commands wake the queues that they think of", edits: without("QueuesAreServedLast"), test: "./fsm TestTogether.*"},
-	{name: "a conversion tells seats instead of units", edits: without("ConversionsTellUnits"), test: "./fsm TestTogether.*"},
+	{
+		name: "shared pools overlook the excess of a reduced pool", edits: without("ExcessIsShared"),
+		test: "./fsm/seats TestTogether.*",
+	},
+	{
+		name: "a program that needs a proof gets any seat", edits: without("ProofsGetBoundSeats"),
+		test: "./fsm/seats TestTogether.*",
+	},
+	{
+		name: "commands wake the queues that they think of", edits: without("QueuesAreServedLast"),
+		test: "./fsm/seats TestTogether.*",
+	},
+	{
+		name: "a conversion tells seats instead of units", edits: without("ConversionsTellUnits"),
+		test: "./fsm/seats TestTogether.*",
+	},
 	{name: "a revoked rig is lent while its job runs", edits: without("OwnSeatsAwaitHolders"), test: "./fsm TestMixedOwnSeats"},
 	{name: "a ticket for a busy rig holds the others back", edits: []edit{
-		{"fsm/seats/queue.go", "short := q.t.awaitedSeat(b.of, who); short != nil {", "short := new(Shortage); false {"},
+		{
+			"fsm/seats/queue.go",
+			"short := q.tables.awaitedSeat(queue.pool, claimant); short != nil {",
+			"short := new(Shortage); false {",
+		},
 	}, test: "./fsm TestMixedOwnSeats"},
 	{name: "a ticket for a reserved rig keeps no room", edits: []edit{
 		{"fsm/seats/own_seat_number.go", "if len(p.Products[0].Reservations) == 0 ||", "if true ||"},
 	}, test: "./fsm TestMixedOwnSeats"},
 	{name: "a ticket keeps no room in its limits", edits: []edit{
-		{"fsm/seats/queue_limit.go", "if len(l.p.Limits) == 0 ||", "if true ||"},
+		{"fsm/seats/queue_limit.go", "if len(l.pool.Limits) == 0 ||", "if true ||"},
 	}, test: "./fsm TestMixedOwnSeats"},
 	{name: "an offer outlives its rig", edits: []edit{
 		{"fsm/seats/pool.go", "\ts.WithdrawOffersWithoutSeat(p)\n", ""},
 	}, test: "./fsm TestMixedOwnSeats"},
 	{name: "free seats overlook the claims of tickets", edits: []edit{
 		{"fsm/seats/free.go", "return !held && r.findSeats(nil) == nil", "return (!held || count > 1) && r.findSeats(nil) == nil"},
-	}, test: "./fsm TestTogether.*"},
+	}, test: "./fsm/seats TestTogether.*"},
 	{name: "one key proves what another has signed", edits: []edit{
 		{"fsm/seats/proof.go", "return c.Signer == key ||", "return c != nil ||"},
-	}, test: "./fsm TestTogether.*"},
+	}, test: "./fsm/seats TestTogether.*"},
 	{name: "a seat moves at its old cost", edits: []edit{
-		{"fsm/seats/move.go", "held.Count = g.weight(ask)\n", "held.Count, g[0].cost = h.held.Count, h.held.Charge.GetCost()\n"},
-	}, test: "./fsm TestTogether.*"},
+		{
+			"fsm/seats/move.go",
+			"held.Count = group.weight(ask)\n",
+			"held.Count, group[0].cost = occ.held.Count, occ.held.Charge.GetCost()\n",
+		},
+	}, test: "./fsm/seats TestTogether.*"},
 	{name: "a seat moves without its release", edits: []edit{
 		{"fsm/seats/move.go", "\treturn ask\n}", "\task.ReleasedMs = 0\n\treturn ask\n}"},
-	}, test: "./fsm TestTogether.*"},
+	}, test: "./fsm/seats TestTogether.*"},
 	{name: "a session joins a seat whatever its release", edits: []edit{
 		{"fsm/seats/holding.go", "case open == nil || len(p.MoreContracts) == 0:", "case open == nil || p != nil:"},
-	}, test: "./fsm TestTogether.*"},
+	}, test: "./fsm/seats TestTogether.*"},
 	{name: "a limit overlooks a dearer contract", edits: []edit{
-		{"fsm/seats/fit.go", "!who.unlimited && t.RequesterOf(", "p == nil && t.RequesterOf("},
-	}, test: "./fsm TestTogether.*"},
+		{"fsm/seats/fit.go", "costsMore && !claimant.ignoreLimits &&", "costsMore && p == nil &&"},
+	}, test: "./fsm/seats TestTogether.*"},
 	{name: "overdraft comes before the units of another cost", edits: []edit{
-		{"fsm/seats/fit.go", "weighs && t.ranksBefore(g, best, who.ask):", "weighs && p == nil:"},
-	}, test: "./fsm TestTogether.*"},
+		{
+			"fsm/seats/fit.go",
+			"comparesCosts && t.ranksBefore(group, best, claimant.ask):",
+			"comparesCosts && p == nil:",
+		},
+	}, test: "./fsm/seats TestTogether.*"},
 	{name: "a ticket lacks its units", edits: []edit{
-		{"fsm/seats/ticket.go", "status.Units = t.unitsOf(p, x)\n", "status.Units = 0\n"},
+		{"fsm/seats/ticket.go", "status.Units = t.unitsOf(p, ticket)\n", "status.Units = 0\n"},
 	}, test: "./fsm TestMixedSettings"},
 	{name: "a checkout serves no queue", edits: []edit{
 		{
 			"fsm/seats/settle.go", "if len(s.changedPools)+len(s.changedContracts)+len(s.joinable) > 0 {",
 			"if body.GetCheckout() != nil && o.GetLease() != nil {\n\t\ts.marks = marks{}\n\t}\n\tif len(s.changedPools)+len(s.changedContracts)+len(s.joinable) > 0 {",
 		},
-	}, test: "./fsm TestTogether.*"},
+	}, test: "./fsm/seats TestTogether.*"},
 	{name: "a ticket waits beside its user's lingering seat", edits: []edit{
-		{"fsm/seats/settle.go", "return s.offerLingering(b.of)", "return false"},
-	}, test: "./fsm TestTogether.*"},
+		{
+			"fsm/seats/settle.go",
+			"offered := s.offerLingering(queue.pool)",
+			"offered := false && s.offerLingering(queue.pool)",
+		},
+	}, test: "./fsm/seats TestTogether.*"},
 	{name: "a shared pool's ticket holds back promised seats", edits: []edit{
 		{"fsm/seats/queue_claim.go", "if c.pool == p.ID || c.promised {", "if p != nil {"},
-	}, test: "./fsm TestTogether.*"},
+	}, test: "./fsm/seats TestTogether.*"},
 	{name: "a ticket holds back contracts that it can't use", edits: []edit{
-		{"fsm/seats/queue.go", "if !servedLast || len(b.of.MoreContracts) == 0 {", "if !servedLast || b.of != nil {"},
-	}, test: "./fsm TestTogether.*"},
+		{
+			"fsm/seats/queue.go",
+			"if !servedLast || len(queue.pool.MoreContracts) == 0 {",
+			"if !servedLast || queue.pool != nil {",
+		},
+	}, test: "./fsm/seats TestTogether.*"},
 	// Starting programs at an isolated site.
 	{name: "isolated: a lease is resumed although its check-in is in doubt", edits: []edit{
-		{"client/lease.go", "r.ending.Finish(err == nil || r.inDoubt)", "r.ending.Finish(err == nil)"},
+		{"client/lease.go", "r.endingLeases.Finish(err == nil || r.inDoubt)", "r.endingLeases.Finish(err == nil)"},
 	}, test: "./e2e/sim TestLostCheckInIsNotResumed"},
 	{name: "isolated: a lease to replace is taken for one to resume", edits: []edit{
 		{
 			"api/resume.go", "\tif c.resumes == nil {\n",
-			"\tif x := ask.Replaces; x != nil && c.resumes == nil {\n" +
-				"start := s.localStart(c, ask)\n" +
+			"\tif x := checkout.Replaces; x != nil && c.resumes == nil {\n" +
+				"start := s.localStart(c, checkout)\n" +
 				"start.Lease, start.Holder = x.Lease, x.Holder\n" +
 				"o, err := c.localOutcome(s.Node.View().StartLocally(start), cause)\n" +
 				"return o, \"\", err\n}\n\tif c.resumes == nil {\n",
 		},
 	}, test: "./e2e/sim TestLostCheckInIsNotResumed"},
 	{name: "isolated: a session is resumed although a borrow has ended it", edits: []edit{
-		{"internal/desktop/resume/ending.go", "if ask.BorrowDays == 0 {", "if e != nil {"},
+		{"internal/desktop/resume/ending.go", "if checkout.BorrowDays == 0 {", "if e != nil {"},
 	}, test: "./e2e/sim TestSessionEndedByBorrowIsNotResumed"},
 	{name: "isolated: standby leases share a seat", edits: []edit{
 		{
@@ -430,7 +577,7 @@ var mutations = []mutation{
 	{name: "heartbeats overtake votes", edits: []edit{
 		{
 			"cluster/internal/raftnet/heartbeat.go",
-			"(func(raft.RPC)) {\n\tt.NetworkTransport.SetHeartbeatHandler(t.heartbeat)",
+			"(func(raft.RPC)) {\n\tt.NetworkTransport.SetHeartbeatHandler(t.handleHeartbeat)",
 			"(own func(raft.RPC)) {\n\tt.NetworkTransport.SetHeartbeatHandler(own)",
 		},
 	}, test: "./cluster/internal/raftnet TestHeartbeatsOvertakeNoVote"},
@@ -438,18 +585,20 @@ var mutations = []mutation{
 		{"cluster/internal/raftnet/transport.go", "\t\t\t\tt.skipApplied(args)\n", ""},
 	}, test: "./cluster/internal/raftnet TestAppendAfterASnapshotCanBeRepeated"},
 	{name: "a follower goes back to a late snapshot", edits: []edit{
-		{"cluster/internal/raftnet/transport.go", "if t.answerApplied(message, args) {", "if args.Term == 0 {"},
+		{"cluster/internal/raftnet/transport.go", "t.skipAppliedSnapshot(message, args)", "args.Term == 0"},
 	}, test: "./cluster/internal/raftnet TestLateSnapshotTakesNobodyBack"},
 	{name: "votes are not written to disk", edits: []edit{
 		{
 			"cluster/internal/raftstore/store.go",
-			"err := s.do(\"write a vote\", func() error { return s.bolt.Set(key, value) })", "var err error",
+			`err := s.runOperation("write a vote", func() error { return s.bolt.Set(key, value) })`,
+			"var err error",
 		},
 	}, test: "./cluster/internal/raftstore TestOneVoteATerm"},
 	{name: "terms are not written to disk", edits: []edit{
 		{
 			"cluster/internal/raftstore/store.go",
-			"err := s.do(\"write a term\", func() error { return s.bolt.SetUint64(key, value) })", "var err error",
+			`err := s.runOperation("write a term", func() error { return s.bolt.SetUint64(key, value) })`,
+			"var err error",
 		},
 	}},
 	{name: "entries count as committed that one node has", edits: []edit{
