@@ -40,7 +40,8 @@ func (s *service) getBackup(c *call) (*response, error) {
 	if err != nil {
 		return nil, err
 	}
-	if c.principal.WhyNot(roles.MayAdminister) != "" {
+	isAdministrator := c.principal.WhyNot(roles.MayAdminister) == ""
+	if !isAdministrator {
 		v = v.WithoutCredentials()
 	}
 	select {
@@ -121,6 +122,7 @@ func (s *deadlineStream) Write(b []byte) (int, error) {
 func (s *deadlineStream) Read(b []byte) (int, error) {
 	now := time.Now()
 	readErr := s.connection.SetReadDeadline(now.Add(stallTimeout))
+	// The response is written only after the whole upload and the restore, so it gets a much later deadline.
 	writeErr := s.connection.SetWriteDeadline(now.Add(maxStream))
 	err := errors.Join(readErr, writeErr)
 	if err != nil && !errors.Is(err, http.ErrNotSupported) {

@@ -19,6 +19,12 @@ import (
 // This file loads and reads contracts, the signed documents in which a vendor grants seats and named users. A
 // contract may come with a binding, a second signed document that ties it to one cluster.
 
+// These values tell convert.Contract whether to include the signed document.
+const (
+	withSignedDocument    = true
+	withoutSignedDocument = false
+)
+
 // listContracts handles GET /v1/contracts. It lists contracts, sorted by id.
 func (s *service) listContracts(c *call) (*response, error) {
 	after := c.query.Text("after", signed.CheckContractName)
@@ -34,7 +40,7 @@ func (s *service) listContracts(c *call) (*response, error) {
 	found := fetchMatching(after, limit, v.Contracts, keyOf, readable)
 	shortfalls := shortfallsOf(v, c.principal, found)
 	toAPI := func(x accounts.ContractStatus) apiv1.Contract {
-		out := convert.Contract(v, x, false)
+		out := convert.Contract(v, x, withoutSignedDocument)
 		out.Shortfalls = shortfalls[x.Key()]
 		return out
 	}
@@ -63,7 +69,7 @@ func (s *service) getContract(c *call) (*response, error) {
 	if err != nil {
 		return nil, err
 	}
-	out := convert.Contract(v, contract, true)
+	out := convert.Contract(v, contract, withSignedDocument)
 	out.CustomerDiffersFrom = similarContractsOfOtherCustomers(v, c.principal, contract.Contract)
 	return okResponse(out), nil
 }
@@ -93,8 +99,8 @@ func (s *service) putContract(c *call) (*response, error) {
 	command := &fsmpb.PutContract{
 		Document:        document,
 		Binding:         binding,
-		Waits:           true,
-		ReplacesRevoked: true,
+		Waits:           true, // a revision that starts later leaves the current one in force until then
+		ReplacesRevoked: true, // any valid revision may replace one whose key is revoked
 		Rules:           contracts.RulesForContract(document),
 	}
 	body := &fsmpb.Body{Kind: &fsmpb.Body_PutContract{PutContract: command}}
@@ -103,16 +109,8 @@ func (s *service) putContract(c *call) (*response, error) {
 		return nil, s.withUnknownKeyAdvice(err)
 	}
 	result := outcome.GetContract()
-	// Use a view that includes this write if possible, so that vendor keys and product use are up
-	// to date.
-	if updatedView, err := s.viewAt(c.ctx, outcome.Index); err == nil {
-		v = updatedView
-	}
-	if dryRunCommand, err := fsm.NewCommand(c.actor, c.requestKey, body); err == nil && c.dryRun {
-		// A dry run changes nothing, so apply the command to a copy of the state. The response then shows how
-		// pools with several contracts would redistribute their seats.
-		v = v.After(dryRunCommand, body, s.Node.Wall().UnixMilli())
-	}
+	v = s.viewAfterContractImport(c, v, body, outcome.Index)
+	// The response describes the revision that was sent, which may not be in force yet, so build it from the document.
 	accepted, err := v.PreviewContract(document, binding, s.Node.Wall().UnixMilli())
 	if err != nil {
 		return nil, fmt.Errorf("the contract accepted at index %d: %w", outcome.Index, err)
@@ -120,6 +118,35 @@ func (s *service) putContract(c *call) (*response, error) {
 	if result.Revision != accepted.Doc.Revision {
 		return nil, staleRevisionProblem(v, result, accepted.Doc.Revision)
 	}
+	status := s.importedContractStatus(v, accepted, result)
+	out := convert.Contract(v, status, withSignedDocument)
+	out.Dropped = result.Dropped
+	out.Losses = s.previewLosses(c, body)
+	out.CustomerDiffersFrom = similarContractsOfOtherCustomers(v, c.principal, status.Contract)
+	if c.dryRun && c.principal.WhyNot(roles.MayList) == "" { // no reason against it: the caller has this right
+		out.MustRemove = unlicensedUsers(v, status.Contract)
+	}
+	return okResponse(out), nil
+}
+
+// viewAfterContractImport returns a view that includes the import at the given log index, so that vendor keys and
+// product use are up to date. If there is no such view, it falls back to v.
+func (s *service) viewAfterContractImport(c *call, v *fsm.View, body *fsmpb.Body, index uint64) *fsm.View {
+	if updatedView, err := s.viewAt(c.ctx, index); err == nil {
+		v = updatedView
+	}
+	if dryRunCommand, err := fsm.NewCommand(c.actor, c.requestKey, body); err == nil && c.dryRun {
+		// A dry run changes nothing, so apply the command to a copy of the state. The response then shows how
+		// pools with several contracts would redistribute their seats.
+		v = v.After(dryRunCommand, body, s.Node.Wall().UnixMilli())
+	}
+	return v
+}
+
+// importedContractStatus combines an accepted contract with the result of its import.
+func (s *service) importedContractStatus(
+	v *fsm.View, accepted *contracts.Contract, result *fsmpb.ContractStatus,
+) accounts.ContractStatus {
 	if stored, found := v.Contract(accepted.Key()); found && stored.Document == accepted.Document {
 		// The same document may have been stored earlier, with a binding.
 		accepted = stored.Contract
@@ -136,14 +163,7 @@ func (s *service) putContract(c *call) (*response, error) {
 		// from before that step, so use the stored ones.
 		status.Allocated = stored.Allocated
 	}
-	out := convert.Contract(v, status, true)
-	out.Dropped = result.Dropped
-	out.Losses = s.previewLosses(c, body)
-	out.CustomerDiffersFrom = similarContractsOfOtherCustomers(v, c.principal, accepted)
-	if c.dryRun && c.principal.WhyNot(roles.MayList) == "" {
-		out.MustRemove = unlicensedUsers(v, accepted)
-	}
-	return okResponse(out), nil
+	return status
 }
 
 func contractNotFound(id string) error {

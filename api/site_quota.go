@@ -31,7 +31,11 @@ func (s *service) listShares(c *call) (*response, error) {
 // putShare handles PUT /v1/contracts/{id}/shares/{site}. It sets a site's quota, which limits how much of a
 // contract its instances and pools can have.
 func (s *service) putShare(c *call) (*response, error) {
-	share := &fsmpb.ShareRecord{Areas: c.form.Quantities("areas", 0), Products: c.form.Quantities("products", 0)}
+	const minEntries = 0
+	share := &fsmpb.ShareRecord{
+		Areas:    c.form.Quantities("areas", minEntries),
+		Products: c.form.Quantities("products", minEntries),
+	}
 	return s.runQuotaCommand(c, &fsmpb.PutShare{Share: share})
 }
 

@@ -12,6 +12,10 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
+// This file renews an Installation's offline permit, the signed document that lets the application work while the
+// cluster is unreachable. An Installation is either a Headcount, which counts its own users and reports the counts by
+// activating its instance again, or a Roster, whose users the cluster manages.
+
 const (
 	// permitRenewalInterval is the time between permit renewals. permitRetryInterval is the time between attempts
 	// after a failure.
@@ -26,6 +30,8 @@ type permitRenewal struct {
 	at  time.Time
 	err error
 }
+
+func (inst *Installation) isHeadcount() bool { return inst.countActive != nil }
 
 // renewalAge returns the time since the last renewal. It takes the absolute value, so that a clock that
 // was turned back triggers a renewal too.
@@ -61,7 +67,10 @@ func (inst *Installation) renewSoon() {
 
 // Renew fetches a new offline permit now. A Headcount also reports any changed counts, so call
 // Renew after you have blocked or deleted users. If Renew fails, the last permit stays in use.
-func (inst *Installation) Renew(ctx context.Context) error { return inst.renew(ctx, false) }
+func (inst *Installation) Renew(ctx context.Context) error {
+	const forceReport = false
+	return inst.renew(ctx, forceReport)
+}
 
 // renew renews the permit. With forceReport, it sends the user counts even if they have not changed.
 func (inst *Installation) renew(ctx context.Context, forceReport bool) error {
@@ -72,8 +81,9 @@ func (inst *Installation) renew(ctx context.Context, forceReport bool) error {
 		return ctx.Err()
 	}
 	before := inst.permit.Load()
+	isFirstStart := before == nil
 	err := inst.syncWithCluster(withoutWriteOptions(ctx), forceReport)
-	if before != nil && CodeOf(err) == apiv1.CodeInstanceRemoved {
+	if !isFirstStart && CodeOf(err) == apiv1.CodeInstanceRemoved {
 		// The cluster issues no permit for a removed instance, so install one that denies every login.
 		denyAll := *before.Permit
 		denyAll.Denial = signed.DeniedRemoved
@@ -82,26 +92,35 @@ func (inst *Installation) renew(ctx context.Context, forceReport bool) error {
 	}
 	// Don't store the permit after a failed first start, so that the next start fails in the same
 	// way.
-	firstStartFailed := before == nil && err != nil
+	firstStartFailed := isFirstStart && err != nil
 	if p := inst.permit.Load(); p != before && !firstStartFailed {
 		err = errors.Join(err, inst.storePermit(p))
 	}
+	inst.recordRenewal(err, isFirstStart)
+	return err
+}
+
+// recordRenewal stores the result of a renewal. After the first start, it calls onProblem when renewals begin to fail,
+// and again, with nil, when they recover.
+func (inst *Installation) recordRenewal(err error, isFirstStart bool) {
 	last := inst.renewal.Swap(&permitRenewal{inst.verifier.Now(), err})
 	failing := err != nil
 	wasFailing := last.err != nil
-	if failing != wasFailing && before != nil && inst.onProblem != nil {
+	if failing != wasFailing && !isFirstStart && inst.onProblem != nil {
 		inst.onProblem(err)
 	}
-	return err
 }
 
 // syncWithCluster fetches a permit. If the license key or the counts have changed, it activates the
 // instance again and fetches another permit.
 func (inst *Installation) syncWithCluster(ctx context.Context, forceReport bool) error {
-	licensee := inst.instanceClient()
+	licensee := inst.instanceClient() // has the credentials that may activate the instance
 	p, mustActivate, err := inst.fetchPermit(ctx, inst.currentKey())
-	if err != nil || p.Denial == signed.DeniedEnded || p.Denial == signed.DeniedNotStarted {
+	if err != nil {
 		return err
+	}
+	if p.Denial == signed.DeniedEnded || p.Denial == signed.DeniedNotStarted {
+		return nil // there is nothing to activate while the contract is not in force
 	}
 	counts, changed, err := inst.countUsers(ctx, p)
 	if err != nil {
@@ -129,14 +148,17 @@ func (inst *Installation) syncWithCluster(ctx context.Context, forceReport bool)
 func (inst *Installation) fetchPermit(ctx context.Context, key string) (p *permit, mustActivate bool, err error) {
 	defer func() { inst.offline.Store(err != nil) }()
 	c := inst.client
-	if inst.countActive != nil {
+	if inst.isHeadcount() {
 		c = inst.instanceClient()
 	}
 	answer, err := c.Permit(ctx, inst.Serial())
 	if err != nil {
 		return nil, false, err
 	}
-	if p, err = inst.verify(savedPermit{answer.Value.Permit, answer.Value.Accounts, inst.initialKey, key}); err != nil {
+	received := savedPermit{
+		SignedPermit: answer.Value.Permit, Accounts: answer.Value.Accounts, Given: inst.initialKey, Key: key,
+	}
+	if p, err = inst.verify(received); err != nil {
 		return nil, false, err
 	}
 	inst.permit.Store(p)
@@ -157,14 +179,14 @@ func (inst *Installation) verify(saved savedPermit) (*permit, error) {
 	return p, nil
 }
 
-// countUsers returns the counts to report, and whether they differ from the permit's. It returns nil if
-// the cluster manages the accounts, or if the counts are unknown.
+// countUsers returns the counts to report, and whether they are news to the cluster. A Roster has no counts. If a
+// Headcount doesn't know its counts, its previous report stays valid, but a first report is sent even then.
 func (inst *Installation) countUsers(
 	ctx context.Context, p *permit,
 ) (counts apiv1.Quantities, changed bool, err error) {
-	reportsOwnCounts := p.Reports
-	if inst.countActive == nil {
-		if reportsOwnCounts {
+	hasReported := p.Reports
+	if !inst.isHeadcount() {
+		if hasReported {
 			err = fmt.Errorf("instance %d reports its own user counts, so the license server stores no users for it; "+
 				"ask an operator to run `licet instance forget-report`, or use another license key", p.Serial)
 		}
@@ -172,7 +194,7 @@ func (inst *Installation) countUsers(
 	}
 	active, err := inst.countActive(ctx)
 	switch unknown := errors.Is(err, ErrCountUnknown); {
-	case unknown && reportsOwnCounts:
+	case unknown && hasReported:
 		return nil, false, nil
 	case err != nil && !unknown:
 		return nil, false, fmt.Errorf("counting users: %w", err)
@@ -185,15 +207,15 @@ func (inst *Installation) countUsers(
 	for area, n := range counts {
 		changed = changed || n != p.Areas[area].Active
 	}
-	return counts, changed || !reportsOwnCounts, nil
+	return counts, changed || !hasReported, nil
 }
 
-// storePermit saves a permit for the next start. The cluster has just answered, so it also resets the
-// clock mark to the current time.
+// storePermit saves a permit for the next start. The cluster has just answered, so it also resets the verifier's record
+// of the latest time seen, which serves to detect a clock that was turned back.
 func (inst *Installation) storePermit(p *permit) error {
 	content, err := json.Marshal(p.saved)
 	if err == nil {
-		err = fileMark(inst.permitFile).Store(content)
+		err = fileMark(inst.permitFile).Store(content) // fileMark only serves to replace the file
 	}
 	return errors.Join(err, inst.verifier.Trust(inst.verifier.Now()))
 }

@@ -41,13 +41,14 @@ func (s *State) mergeKeys(present, backup base.VendorKeys) (base.VendorKeys, err
 func (s *State) mergeVendors(present *View) error {
 	for _, current := range present.VendorTable.Rows.Values() {
 		merged := store.Edit(current)
-		switch inBackup, known := s.VendorTable.Get(merged.ID); {
-		case known:
+		isFirstVendor := merged.ID == ""
+		if inBackup, known := s.VendorTable.Get(merged.ID); known {
 			merged.RemovedMs = inBackup.RemovedMs
-		case merged.ID == "":
+		} else if isFirstVendor {
+			// The first vendor exists even without a row, so a backup without one has not removed that vendor.
 			merged.RemovedMs = 0
 		}
-		if merged.ID != "" {
+		if !isFirstVendor { // the first vendor's keys are not in this row
 			var err error
 			if merged.Keys, err = s.mergeKeys(current.Keys, s.VendorKeysOf(merged.ID)); err != nil {
 				return fmt.Errorf("vendor %s: %w", merged.Name, err)
@@ -86,16 +87,19 @@ func (s *State) reindexVendors() error {
 	return nil
 }
 
-// mergeShelf brings the contracts of removed vendors up to date, and drops those that the present
-// keys don't verify.
+// mergeShelf drops the backup's shelved contracts that the merged keys don't verify. It then shelves the cluster's
+// present contracts of each vendor that is removed after the merge.
 func (s *State) mergeShelf(present *View) {
 	store.DeleteRows(&s.Checksum, s.ShelfTable, func(shelved *contracts.Shelved) bool {
+		// Rebuilding a contract from its stored record verifies its signature again. Key returns the contract's id
+		// with its vendor, so it changes if the signer now belongs to another vendor.
 		_, record := shelved.Contract.Message(nil)
 		c, err := s.contracts().ContractFromRecord(record.(*fsmpb.ContractRecord))
 		return err != nil || c.Key() != shelved.Contract.Key()
 	})
 	for _, c := range present.contractsAndShelved() {
-		if s.VendorRemovedRefusal(c.Vendor) != nil {
+		vendorRemoved := s.VendorRemovedRefusal(c.Vendor) != nil
+		if vendorRemoved {
 			s.contracts().ShelveContract(c)
 		}
 	}

@@ -27,7 +27,7 @@ func Examine(files Files) (CertificateInfo, error) {
 	if err != nil {
 		return CertificateInfo{}, err
 	}
-	leaf := state.presented[0]
+	leaf := state.presented[0] // the certificate itself; intermediate ones follow
 	identity, err := IdentityOf(leaf)
 	if err != nil {
 		return CertificateInfo{}, fmt.Errorf("%s: %w", files.Certificate, newCertificateError(leaf, err))
@@ -63,7 +63,8 @@ func readCertState(files Files) (*certState, error) {
 	for _, authority := range authorities {
 		state.roots.AddCert(authority)
 	}
-	if state.self != nil {
+	if files.Self != nil {
+		// The node has no certificate file. It issues its own certificate with the CA's key.
 		if err := state.readAuthorityKey(files.CA); err != nil {
 			return nil, err
 		}
@@ -74,7 +75,15 @@ func readCertState(files Files) (*certState, error) {
 			return nil, err
 		}
 	}
-	rest, err := text.ReadPEM(files.Certificate)
+	if state.presented, err = readPresentedChain(files.Certificate); err != nil {
+		return nil, err
+	}
+	return state, nil
+}
+
+// readPresentedChain parses the certificates in a PEM file, which must contain at least one.
+func readPresentedChain(path string) (chain []*x509.Certificate, err error) {
+	rest, err := text.ReadPEM(path)
 	if err != nil {
 		return nil, fmt.Errorf("read certificate: %w", err)
 	}
@@ -89,12 +98,12 @@ func readCertState(files Files) (*certState, error) {
 		}
 		certificate, err := x509.ParseCertificate(block.Bytes)
 		if err != nil {
-			return nil, fmt.Errorf("%s: %w", files.Certificate, err)
+			return nil, fmt.Errorf("%s: %w", path, err)
 		}
-		state.presented = append(state.presented, certificate)
+		chain = append(chain, certificate)
 	}
-	if len(state.presented) == 0 {
-		return nil, fmt.Errorf("%s: contains no PEM certificate", files.Certificate)
+	if len(chain) == 0 {
+		return nil, fmt.Errorf("%s: contains no PEM certificate", path)
 	}
-	return state, nil
+	return chain, nil
 }

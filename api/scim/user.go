@@ -73,9 +73,10 @@ func (s selection) buildUser(account *accounts.Account, area string, login *apiv
 		active := account.EnabledAt(area)
 		user.Active = &active
 	}
-	if s.exclude {
-		// Login is separate from "active". Otherwise providers would conclude that everyone has
-		// left when a contract ends.
+	wantsDefaultAttributes := s.exclude
+	if wantsDefaultAttributes {
+		// Login is licet's own extension, which says whether the user may log in. It is separate from "active",
+		// because identity providers would otherwise conclude that everyone has left when a contract ends.
 		user.Schemas = append(user.Schemas, loginSchema)
 		user.Login = login
 	}

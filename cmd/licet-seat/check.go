@@ -37,6 +37,7 @@ func checkCommand() *cli.Command {
 
 // checkResult is the result of one check.
 type checkResult struct {
+	// Check is "connection", "token", or the endpoint of a node.
 	Check  string `json:"check"`
 	OK     bool   `json:"ok"`
 	Detail string `json:"detail"`
@@ -64,29 +65,13 @@ func runCheck(s *command.Session) error {
 		return err
 	}
 	defer c.Close()
+	// The decisive check is the one that determines the exit status.
 	checks, decisive := checkCluster(s.Ctx(), c)
 	source := cmp.Or(file.Path, "from flags and environment variables")
 	results := append([]checkResult{newCheckResult("connection", source, nil)}, checks...)
 	err = s.PrintValue(map[string]any{"checks": results}, func(p *command.Page) {
-		var rows [][]string
-		var advice []string
-		for _, check := range results {
-			result := "FAILED"
-			if check.OK {
-				result = "ok"
-			}
-			rows = append(rows, []string{check.Check, result, check.Detail})
-			if check.Next != "" && !slices.Contains(advice, check.Next) {
-				advice = append(advice, check.Next)
-			}
-		}
-		e, ok := errors.AsType[*client.Error](decisive.err)
-		if ok && e.Code != apiv1.CodeUnauthorized && !slices.Contains(advice, e.Advice()) {
-			// The other advice may be meant for the cluster's operator, so the user's comes first.
-			advice = append([]string{e.Advice()}, advice...)
-		}
-		p.Table([]string{"CHECK", "RESULT", "DETAIL"}, rows)
-		for _, next := range advice {
+		showCheckResults(p, results)
+		for _, next := range collectAdvice(results, decisive) {
 			p.Line("next: %s", next)
 		}
 	})
@@ -97,7 +82,36 @@ func runCheck(s *command.Session) error {
 	return command.ProgramExit{Code: failure.Exit}
 }
 
-// checkCluster checks each node and the token. decisive is the result that determines the exit status.
+func showCheckResults(p *command.Page, results []checkResult) {
+	var rows [][]string
+	for _, result := range results {
+		status := "FAILED"
+		if result.OK {
+			status = "ok"
+		}
+		rows = append(rows, []string{result.Check, status, result.Detail})
+	}
+	p.Table([]string{"CHECK", "RESULT", "DETAIL"}, rows)
+}
+
+// collectAdvice returns the next steps of the failed checks, without duplicates. These steps may be meant for the
+// cluster's operator, so the list begins with what the user can do about the decisive failure.
+func collectAdvice(results []checkResult, decisive checkResult) (advice []string) {
+	for _, result := range results {
+		if result.Next != "" && !slices.Contains(advice, result.Next) {
+			advice = append(advice, result.Next)
+		}
+	}
+	e, ok := errors.AsType[*client.Error](decisive.err)
+	// For a rejected token, checkToken has already written advice for the user.
+	if ok && e.Code != apiv1.CodeUnauthorized && !slices.Contains(advice, e.Advice()) {
+		return append([]string{e.Advice()}, advice...)
+	}
+	return advice
+}
+
+// checkCluster checks each node and the token. decisive is the token's result, or the first node's if no node is
+// ready.
 func checkCluster(ctx context.Context, c *client.Client) (results []checkResult, decisive checkResult) {
 	knownNodes := c.Nodes()
 	results = checkNodes(ctx, c, knownNodes)

@@ -12,6 +12,12 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// clockAdvancedTo returns a copy of the state's clock, advanced to wall time nowMs.
+func (t *Tables) clockAdvancedTo(nowMs int64) base.Clock {
+	const pauseMs = 0
+	return t.Now.Tick(nowMs, pauseMs)
+}
+
 // instanceDenial returns why nobody may log in to an instance at wall time nowMs, or "" if logins
 // are allowed (rule A8).
 func (t *Tables) instanceDenial(serial uint64, nowMs int64) signed.Denial {
@@ -19,7 +25,8 @@ func (t *Tables) instanceDenial(serial uint64, nowMs int64) signed.Denial {
 	if !ok {
 		return signed.DeniedRemoved
 	}
-	now := t.Now.Tick(nowMs, 0)
+	now := t.clockAdvancedTo(nowMs)
+	// An instance draws on a group of contracts. It works while the leading one, which ends last, is in force.
 	c := t.GroupOf(i.Contract).Leading(now)
 	switch {
 	case c.HasEnded(now):
@@ -52,7 +59,8 @@ func (t *Tables) LoginDenial(serial uint64, a *Account, nowMs int64) signed.Deni
 	case a.Active():
 		return ""
 	case a.Dormant() && t.hasFreeLicenseFor(a):
-		// The account gets its license back when NoteLogin is applied, and may log in only after that.
+		// A dormant account has lost its license after a long time without a login. It gets the license back when
+		// NoteLogin is applied, and may log in only after that.
 		return signed.DeniedDormant
 	case a.Blocked == BlockedByLimit, a.Dormant():
 		return signed.DeniedWaiting
@@ -66,7 +74,7 @@ func (t *Tables) LoginDenial(serial uint64, a *Account, nowMs int64) signed.Deni
 func (t *Tables) endedAreas(serial uint64, nowMs int64) (areas []string) {
 	i, _ := t.InstanceTable.Get(serial)
 	group := t.GroupOf(i.Contract)
-	now := t.Now.Tick(nowMs, 0)
+	now := t.clockAdvancedTo(nowMs)
 	for _, area := range i.Allocation {
 		if group.AreaHasEnded(area.Name, now) && group.Leading(now).InForce(now) {
 			areas = append(areas, area.Name)
@@ -91,6 +99,7 @@ func (t *Tables) LoginNeedsCommand(a *Account, nowMs int64) bool {
 	if a == nil || !a.Dormant() || t.instanceDenial(a.Serial, nowMs) != "" {
 		return false
 	}
+	// An episode records that a notification about the area's shortage has been created.
 	_, notified := t.EpisodeTable.Get(InstanceKey(a.Serial, a.Area))
 	return !notified || t.hasFreeLicenseFor(a)
 }
@@ -106,12 +115,12 @@ func (s *State) NoteLogin(o *fsmpb.Outcome, cmd *fsmpb.NoteLogin) {
 	if a.Dormant() {
 		a = s.reactivateDormant(i, a)
 		if a.Dormant() {
-			return
+			return // the account can't get a license
 		}
 		o.Result = s.accountResult(i, a)
 	}
 	next := store.Edit(a)
-	next.LoginMs = s.Now.WallMs - s.Now.WallMs%base.DayMs
+	next.LoginMs = s.Now.WallMs - s.Now.WallMs%base.DayMs // the start of the day
 	if i.DormantDays != 0 && !s.dormancyRuleApplies(i) {
 		// The instance has a rule for dormant accounts, which applies only from the first recorded login on.
 		i = store.Edit(i)
@@ -124,7 +133,7 @@ func (s *State) NoteLogin(o *fsmpb.Outcome, cmd *fsmpb.NoteLogin) {
 // Permit builds the permit that lets an instance and the given accounts work offline from nowMs on
 // (rule I7).
 func (t *Tables) Permit(instance InstanceStatus, accounts []string, nowMs int64) *signed.Permit {
-	clock := t.Now.Tick(nowMs, 0)
+	clock := t.clockAdvancedTo(nowMs)
 	lastContract := t.GroupOf(instance.Contract).Last(clock)
 	now := clock.Wall().UTC().Truncate(time.Second)
 	offline := time.Duration(t.Meta.Settings.OfflineHours) * time.Hour //nolint:gosec // G115: the setting is bounded

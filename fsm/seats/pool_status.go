@@ -26,12 +26,15 @@ type PoolStatus struct {
 	// Ends is the latest time at which the pool's leases end. Over is true once the pool has ended.
 	Ends time.Time
 	Over bool
-	// Supplies, Has and Shrinks are set for a pool with several contracts: what each gives, what the
-	// pool has now, and its next loss, if any, other than the end of a converted trial (rules U1, U3).
+	// Supplies says what each contract gives to the pool. Like Has and Shrinks, it is set only for a pool with several
+	// contracts (rules U1, U3).
 	Supplies []Supply
-	Has      uint64
-	Shrinks  *Shrinking
-	// Seen is when a monitored pool was last observed.
+	// Has is the number of seats that the contracts supply now.
+	Has uint64
+	// Shrinks is the next loss of seats at the end of a contract, or nil. The end of a trial that was converted to a
+	// purchase doesn't count.
+	Shrinks *Shrinking
+	// Seen is when the other license server behind a monitored pool (one with Watch) was last observed.
 	Seen   time.Time
 	tables *Tables
 }
@@ -59,9 +62,11 @@ func (t *Tables) PoolStatus(p *Pool) PoolStatus {
 	return status
 }
 
-// hasDropped reports whether a following pool has outlived all contracts that granted a product.
+// hasDropped reports whether a pool that takes its size from its contracts (Follow) is still running, although none of
+// the contracts grants the product any more.
 func (t *Tables) hasDropped(p *Pool, product string) bool {
 	grants := func(c *contracts.Contract) bool {
+		// If the product uses the units of another product, the contract must grant those units.
 		line, _ := c.ProductLine(cmp.Or(c.Doc.Terms[product].Uses, product))
 		return line.Quantity+line.Overdraft > 0 && !c.HasEnded(t.Now)
 	}
@@ -81,10 +86,14 @@ func (x PoolStatus) UnderPressure() bool {
 	if x.Use.GetUsed() >= x.Size || x.Use.GetWaiting() > 0 {
 		return true
 	}
-	denies := func(free Free) bool {
-		return !free.Dropped && free.Why != "" && free.Why != refusals.NoneNotStarted && free.Why != refusals.NoneStale
-	}
-	return x.Active && !x.Over && slices.ContainsFunc(x.Free, denies)
+	return x.Active && !x.Over && slices.ContainsFunc(x.Free, Free.isShortage)
+}
+
+// isShortage reports whether the product lacks free seats. It is no shortage if the contracts have dropped the product
+// or have not started yet, or if the status of a monitored server is out of date.
+func (f Free) isShortage() bool {
+	noneFree := f.Why != ""
+	return noneFree && !f.Dropped && f.Why != refusals.NoneNotStarted && f.Why != refusals.NoneStale
 }
 
 // Pool looks up a pool by name. It returns a refusal if there is none.
@@ -119,8 +128,10 @@ func (t *Tables) ContractOfPool(name string) string {
 func (t *Tables) Pools(contract, after string, limit int) []PoolStatus {
 	all := func(yield func(*Pool) bool) { t.ascendPools(after, yield) }
 	if contract != "" {
-		owned := func(k store.OwnedName) (string, bool) { return k.Name, k.Owner == contract }
-		all = store.RowsBy(t.PoolTable, t.poolsOf, store.OwnedName{Owner: contract, Name: after + "\x00"}, owned)
+		// The index poolsOf is sorted by contract (Owner) and pool name. Read it while the keys belong to the contract.
+		start := store.OwnedName{Owner: contract, Name: after + "\x00"} // the lowest name greater than after
+		poolName := func(k store.OwnedName) (name string, ofContract bool) { return k.Name, k.Owner == contract }
+		all = store.RowsBy(t.PoolTable, t.poolsOf, start, poolName)
 	}
 	return lists.Map(lists.UpTo(limit, all), t.PoolStatus)
 }
@@ -150,7 +161,12 @@ func (t *Tables) VisiblePoolNames() []string {
 
 // ascendPools visits the view's pools that come after a name.
 func (t *Tables) ascendPools(after string, visit func(*Pool) bool) {
-	visitLater := func(p *Pool) bool { return p.Name <= after || visit(p) }
+	visitLater := func(p *Pool) bool {
+		if p.Name <= after {
+			return true
+		}
+		return visit(p)
+	}
 	contracts.AscendForCustomer(t.PoolTable, t.OnlyCustomer, t.CustomerPools, after, visitLater)
 }
 
@@ -169,6 +185,7 @@ type ProductStatus struct {
 // has dropped while pools still promise or use them (rule C4).
 func (t *Tables) Products(c *contracts.Contract) []ProductStatus {
 	names := slices.Sorted(maps.Keys(c.Doc.Products))
+	// A Draw counts the seats that pools promise and use of one product of one contract.
 	prefix := store.NameKey(c.Key(), "")
 	t.Draws.Ascend(prefix, func(key string, _ *Draw) bool {
 		product, ofContract := strings.CutPrefix(key, prefix)
@@ -191,8 +208,8 @@ func (t *Tables) Products(c *contracts.Contract) []ProductStatus {
 // Resources that are out of service don't count (rule V7).
 func UsableSeats(p *fsmpb.Pool, product string) uint64 {
 	size := p.Size
-	for _, x := range p.Seats {
-		if x.GetOutOfService() != "" && size > 0 {
+	for _, resource := range p.Seats {
+		if resource.GetOutOfService() != "" && size > 0 {
 			size--
 		}
 	}

@@ -66,6 +66,6 @@ func ReplaceRows[R Row](sum *Checksum, t, from Table[uint64, R]) {
 	DeleteRows(sum, t, func(R) bool { return true })
 	for k, r := range from.Rows.Scan {
 		t.Rows.Set(k, r)
-		sum.AddHashed(r)
+		sum.AddHashed(r) // unlike t.Set, this reuses the hash that the row already has
 	}
 }

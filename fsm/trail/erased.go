@@ -47,7 +47,7 @@ func (w *Write) SealedBy(keys []ed25519.PublicKey) bool {
 // itself if there is nothing to erase.
 func (e *Eraser) EraseRow(w *Write) *Write {
 	if w.Seq >= e.LastRow {
-		return w
+		return w // nobody was forgotten after this row
 	}
 	record := w.Proto()
 	body := new(fsmpb.Body)
@@ -56,36 +56,31 @@ func (e *Eraser) EraseRow(w *Write) *Write {
 	outcomeReadable := outcome.UnmarshalVT(record.Outcome) == nil
 	// A location says to which customer a name belongs, because a customer can erase only its own people.
 	location := e.locationOf(w.Seq, body, outcome)
-	senderLocation := location.senderLocation(w, outcome)
-	changed := false
+	// The actor, who sent the request, may belong elsewhere: the vendor's staff also change a customer's pools.
+	actorLocation := location.senderLocation(w, outcome)
+
 	bodyChanged := bodyReadable && e.EraseMessage(body, location)
 	if bodyChanged {
 		record.Body = store.AppendSized(nil, body, body.SizeVT())
-		changed = true
 	}
 
-	// The sender's name has a location of its own, so it is erased separately from the rest of the outcome.
-	senderName := outcome.ActorName
-	outcome.ActorName = ""
-	senderForgotten := senderName != "" && e.ForgottenAt(senderName, senderLocation) != 0
-	if senderForgotten {
-		senderName = e.eraseText(asPerson, senderName, senderLocation)
+	actorNameForgotten := outcome.ActorName != "" && e.ForgottenAt(outcome.ActorName, actorLocation) != 0
+	if actorNameForgotten {
+		outcome.ActorName = e.eraseText(asPerson, outcome.ActorName, actorLocation)
 	}
-	outcomeChanged := false
-	if outcomeReadable {
-		outcomeChanged = e.EraseMessage(outcome, location) || senderForgotten
-	}
+	othersErased := outcomeReadable && e.eraseOutcomeExceptActor(outcome, location)
+	outcomeChanged := outcomeReadable && (actorNameForgotten || othersErased)
 	if outcomeChanged {
-		outcome.ActorName = senderName
 		record.Outcome = store.AppendSized(nil, outcome, outcome.SizeVT())
-		changed = true
 	}
-	if senderForgotten || e.isForgottenActor(record.Actor, senderLocation) {
+
+	actorChanged := actorNameForgotten || e.isForgottenActor(record.Actor, actorLocation)
+	if actorChanged {
 		record.Actor = base.ErasedName
-		record.Stray = true // without its actor, the row can't answer a retry
-		changed = true
+		// A retried request is normally answered from its row. Stray turns that off, because it needs the actor.
+		record.Stray = true
 	}
-	if !changed {
+	if !bodyChanged && !outcomeChanged && !actorChanged {
 		return w
 	}
 
@@ -94,4 +89,14 @@ func (e *Eraser) EraseRow(w *Write) *Write {
 	record.Seal = nil
 	next, _ := WriteFromProto(record) // cannot fail: the hashes have the right lengths
 	return next
+}
+
+// eraseOutcomeExceptActor erases the forgotten names in an outcome, apart from the actor's name. It reports whether
+// the outcome has changed.
+func (e *Eraser) eraseOutcomeExceptActor(outcome *fsmpb.Outcome, location *Location) bool {
+	actorName := outcome.ActorName
+	outcome.ActorName = ""
+	changed := e.EraseMessage(outcome, location)
+	outcome.ActorName = actorName
+	return changed
 }

@@ -23,7 +23,7 @@ type Erasure struct {
 	// deleted entry, which is called the cut.
 	BeforeMs int64
 	SignCut  func(last *trail.Write) (string, error)
-	// Setbacks correct the times of entries.
+	// Setbacks are the occasions on which the cluster's clock was set back. They correct the times of entries.
 	Setbacks base.ClockSetbacks
 	// Names erases names from the remaining entries, and Key signs each changed entry (rule R4).
 	Names *trail.Eraser
@@ -45,17 +45,20 @@ func Erase(dir string, e Erasure) (lastDeleted uint64, err error) {
 		return 0, err
 	}
 	read := func(after uint64, limit int) ([]*trail.Write, error) { return auditdir.ReadEntries(dir, after, limit) }
-	lastClosed := list[len(list)-1].First - 1
+	lastClosed := list[len(list)-1].First - 1 // the last entry before the newest file, which is still open
 	last, err := auditdir.LastBefore(e.BeforeMs, lastClosed, e.Setbacks, read)
-	if last != nil {
-		lastDeleted = last.Seq
-		err = e.deleteUpTo(dir, list, last)
-	}
 	if err != nil {
 		return 0, err
 	}
+	if last != nil {
+		if err := e.deleteUpTo(dir, list, last); err != nil {
+			return 0, err
+		}
+		lastDeleted = last.Seq
+	}
 	for _, f := range damaged {
-		// A damaged file can't be searched for names, so it is deleted.
+		// A damaged file can't be searched for names, so it is deleted if it may hold anything to erase.
+		// Names.Last is the entry of the newest request to erase a name.
 		if f.First <= max(lastDeleted, e.Names.Last()) {
 			err = errors.Join(err, auditdir.RemoveIfExists(f.Path))
 		}
@@ -80,7 +83,9 @@ func (e Erasure) deleteUpTo(dir string, list []auditdir.File, last *trail.Write)
 	for i := 0; i+1 < len(list) && list[i].First <= last.Seq; i++ {
 		lastOfFile := list[i+1].First - 1
 		if lastOfFile > last.Seq {
-			err = e.rewriteFile(list[i], last, func(entry *trail.Write) *trail.Write { return entry })
+			// The cut is inside this file, so keep the entries after it.
+			unchanged := func(entry *trail.Write) *trail.Write { return entry }
+			err = e.rewriteFile(list[i], last, unchanged)
 		} else {
 			err = list[i].Delete()
 		}
@@ -111,7 +116,7 @@ func (e Erasure) eraseNames(entry *trail.Write) *trail.Write {
 	if !entry.Erased() || entry.SealedBy(e.Keys) {
 		erased = erased.Sealed(e.Key)
 	}
-	erased.Fold = entry.Fold
+	erased.Fold = entry.Fold // the record of the heartbeats and repeats that were dropped before this entry
 	return erased
 }
 
@@ -137,32 +142,46 @@ func (e Erasure) rewriteFile(f auditdir.File, cut *trail.Write, change func(*tra
 			return err
 		}
 		rewriter := &fileRewriter{cut: cut, change: change, yield: e.Yield, changed: cut != nil}
-		target := auditdir.File{Path: source.Name()}
-		copyEntries := rewriter.rewritePlain
-		if cut != nil {
-			target.Path = filepath.Join(filepath.Dir(f.Path), auditdir.FileName(cut.Seq+1))
-		}
-		if packed {
-			target.Path = target.PackedPath()
-			copyEntries = rewriter.rewritePacked
-		}
-		err = auditdir.Supersede(source, target.Path, auditdir.TempName, func(out io.Writer) error {
-			if err := copyEntries(source, out); err != nil || rewriter.changed {
-				return err
-			}
-			return cmp.Or(auditdir.CheckNotReplaced(source), errUnchanged)
-		})
+		err = rewriter.replaceFile(source, packed)
 		_ = source.Close() // it was only read
 		switch {
 		case errors.Is(err, errUnchanged):
 			return nil
 		case errors.Is(err, auditfile.ErrDamaged):
 			return f.Delete() // a damaged file can't be searched for names
-		case !errors.Is(err, fs.ErrNotExist):
+		case errors.Is(err, fs.ErrNotExist):
+			continue // the Writer has packed the file meanwhile, so try again with the packed file
+		default:
 			return err
 		}
-		// The Writer has packed the file meanwhile, so try again with the packed file.
 	}
+}
+
+// replaceFile replaces source with a rewritten copy in the same format: JSON lines, or packed (compressed). It returns
+// errUnchanged if the copy would be the same, and fs.ErrNotExist if source was replaced or deleted meanwhile.
+func (r *fileRewriter) replaceFile(source *os.File, packed bool) error {
+	target := auditdir.File{Path: source.Name()}
+	if r.cut != nil {
+		// A file is named after its first entry.
+		target.Path = filepath.Join(filepath.Dir(source.Name()), auditdir.FileName(r.cut.Seq+1))
+	}
+	copyEntries := r.rewritePlain
+	if packed {
+		target.Path = target.PackedPath()
+		copyEntries = r.rewritePacked
+	}
+	return auditdir.Supersede(source, target.Path, auditdir.TempName, func(out io.Writer) error {
+		if err := copyEntries(source, out); err != nil {
+			return err
+		}
+		if r.changed {
+			return nil
+		}
+		if err := auditdir.CheckNotReplaced(source); err != nil {
+			return err
+		}
+		return errUnchanged
+	})
 }
 
 // omits reports whether the line of an entry is left out.
@@ -187,7 +206,8 @@ func (r *fileRewriter) changeEntry(entry *trail.Write) *trail.Write {
 // rewritePlain copies a file of JSON lines. Unreadable lines are copied unchanged.
 func (r *fileRewriter) rewritePlain(source *os.File, out io.Writer) error {
 	var encoder auditfile.LineEncoder
-	for scanner := auditfile.NewLineScanner(source); ; {
+	scanner := auditfile.NewLineScanner(source)
+	for {
 		if err := scanner.Scan(); errors.Is(err, io.EOF) {
 			return nil
 		} else if err != nil {

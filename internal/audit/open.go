@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"github.com/licet/licet/internal/audit/auditdir"
 	"github.com/licet/licet/internal/audit/auditfile"
@@ -42,31 +43,47 @@ func Open(options auditdir.Options) (*Writer, []Recovery, error) {
 	if err := errors.Join(dropSuperseded(options.Dir, list), auditdir.RemoveIfExists(tempPath)); err != nil {
 		return nil, nil, err
 	}
-	var repairs []Recovery
-	for len(list) > 0 && w.file == nil {
-		newest := list[len(list)-1]
-		if newest.IsPacked() {
-			packed, err := auditfile.ReadContents(newest.Path)
-			if err != nil {
-				return nil, repairs, fmt.Errorf("%s: %w; move it elsewhere", newest.Path, err)
-			}
-			w.last = packed.Last
-			w.chain = packed.Chain
-			w.allowedVersion = auditfile.FoldingVersion
-			break
+	repairs, err := w.resumeNewestFile(list)
+	if err != nil {
+		return nil, repairs, err
+	}
+	// The entries of a process that was killed may not be on disk yet.
+	w.needsSync = w.file != nil
+	// Delete the snapshots of seats that were taken after the last remaining entry.
+	return w, repairs, dropSnapshots(options.Dir, func(s SeatSnapshot) bool { return s.Seq > w.last })
+}
+
+// resumeNewestFile makes the writer continue after the newest usable file of the list.
+func (w *Writer) resumeNewestFile(list []auditdir.File) (repairs []Recovery, err error) {
+	for _, f := range slices.Backward(list) {
+		if f.IsPacked() {
+			return repairs, w.resumeAfterPacked(f)
 		}
-		repair, err := w.resumeFile(newest)
+		repair, err := w.resumeFile(f)
 		if err != nil {
-			return nil, repairs, fmt.Errorf("%s: %w", newest.Path, err)
+			return repairs, fmt.Errorf("%s: %w", f.Path, err)
 		}
 		if repair.Cut > 0 {
 			repairs = append(repairs, repair)
 		}
-		list = list[:len(list)-1]
+		if w.file != nil { // otherwise resumeFile has removed f
+			break
+		}
 	}
-	// The entries of a process that was killed may not be on disk yet.
-	w.needsSync = w.file != nil
-	return w, repairs, dropSnapshots(options.Dir, func(s SeatSnapshot) bool { return s.Seq > w.last })
+	return repairs, nil
+}
+
+// resumeAfterPacked takes over the last entry and the hash chain of a packed (compressed) file. Such a file can't be
+// appended to, so the next entry starts a new file.
+func (w *Writer) resumeAfterPacked(f auditdir.File) error {
+	packed, err := auditfile.ReadContents(f.Path)
+	if err != nil {
+		return fmt.Errorf("%s: %w; move it elsewhere", f.Path, err)
+	}
+	w.last = packed.Last
+	w.chain = packed.Chain
+	w.allowedVersion = auditfile.FoldingVersion // the format that introduced packed files
+	return nil
 }
 
 // resumeFile opens the newest file for appending after its last complete entry. A file with an invalid header is
@@ -81,58 +98,70 @@ func (w *Writer) resumeFile(f auditdir.File) (repair Recovery, err error) {
 			err = errors.Join(err, source.Close())
 		}
 	}()
-	end, entriesFollow, reason, err := w.replayLines(source, f.First)
+	valid, err := w.replayLines(source, f.First)
 	if err != nil {
 		return repair, err
 	}
 	size := f.Size()
-	if end == size && end > 0 {
+	hasHeader := valid.end > 0
+	if hasHeader && valid.end == size {
 		w.file = source
-		w.size = end
+		w.size = valid.end
 		return repair, nil
 	}
-	repair = Recovery{Cut: size - end, File: f.Path, Reason: reason}
-	if entriesFollow {
+	repair = Recovery{Cut: size - valid.end, File: f.Path, Reason: valid.fault}
+	if valid.entriesFollow {
 		repair.Aside = f.Path + auditdir.DamagedSuffix
 		if err := copyFile(repair.Aside, f.Path); err != nil {
 			return repair, err
 		}
 	}
-	if end == 0 {
+	if !hasHeader {
 		return repair, os.Remove(f.Path)
 	}
 	w.file = source
-	w.size = end
-	return repair, source.Truncate(end)
+	w.size = valid.end
+	return repair, source.Truncate(valid.end)
 }
 
-// replayLines reads a file up to its first invalid line, and advances the writer's last entry and hash chain. It
-// returns the offset at which the valid lines end, and the reason why the next line is invalid. entriesFollow is set if
-// complete entries follow the invalid line, which indicates damage rather than an interrupted write.
-func (w *Writer) replayLines(source io.Reader, first uint64) (end int64, entriesFollow bool, reason, err error) {
+// validPrefix describes the valid lines with which a file begins.
+type validPrefix struct {
+	// end is the offset at which the valid lines end.
+	end int64
+	// fault says why the next line is invalid. It is nil if all lines are valid.
+	fault error
+	// entriesFollow is set if a complete entry follows the invalid line, which indicates damage rather than an
+	// interrupted write.
+	entriesFollow bool
+}
+
+// replayLines reads a file up to its first invalid line, and advances the writer's last entry and hash chain.
+func (w *Writer) replayLines(source io.Reader, first uint64) (validPrefix, error) {
+	var valid validPrefix
 	chain := &auditfile.ChainChecker{Next: first}
 	scanner := auditfile.NewLineScanner(source)
 	for {
 		switch err := scanner.Scan(); {
 		case errors.Is(err, io.EOF):
-			return end, entriesFollow, reason, nil
+			return valid, nil
 		case err != nil:
-			return end, entriesFollow, reason, err
+			return valid, err
 		}
-		record, err := auditfile.DecodeLine(scanner.Text)
-		if reason != nil {
+		record, decodeErr := auditfile.DecodeLine(scanner.Text)
+		if valid.fault != nil {
 			// The scan is past the invalid line, and only looks for a complete entry.
-			if scanner.Complete && err == nil && record.Entry != nil {
-				return end, true, reason, nil
+			if scanner.Complete && decodeErr == nil && record.Entry != nil {
+				valid.entriesFollow = true
+				return valid, nil
 			}
 			continue
 		}
-		reason = chain.CheckLine(scanner, record, err)
-		if errors.Is(reason, auditfile.ErrNewer) {
-			return end, false, reason, reason
+		valid.fault = chain.CheckLine(scanner, record, decodeErr)
+		if errors.Is(valid.fault, auditfile.ErrNewer) {
+			return valid, valid.fault // a newer version of licet wrote the file, so it must not be repaired
 		}
-		if reason == nil {
-			end = scanner.NextOffset
+		if valid.fault == nil {
+			valid.end = scanner.NextOffset
 			w.last = chain.Next - 1
 			w.chain = chain.Head
 			w.trackVersionAndDay(record)

@@ -11,13 +11,14 @@ import (
 	"github.com/licet/licet/internal/input/text"
 )
 
-// Applications activate an offline computer through these functions. They wrap the steps in file_borrow.go and
-// file_return.go, take file paths, and accept only seats of the application's own product.
+// An application activates an offline computer by borrowing a seat through files. It saves a request file, which the
+// user sends to the cluster from a connected computer, and then loads the response file. These functions wrap the steps
+// in file_borrow.go and file_return.go. They take file paths, and accept only seats of the application's own product.
 
 // SaveRequest writes the request file that activates this machine.
 func (s Store) SaveRequest(ctx context.Context, r Request, path string) error {
-	// The machine that sends the request doesn't know which vendor's seat the application accepts.
-	keys, _ := client.ParsePublicKeys(r.VendorKeys) // without keys, any vendor's will do
+	// List the vendor keys that the application trusts, because the connected computer doesn't know them.
+	keys, _ := client.ParsePublicKeys(r.VendorKeys) // without keys, a seat of any vendor is accepted
 	for _, key := range keys {
 		r.Checkout.VendorKeys = append(r.Checkout.VendorKeys, signed.KeyID(key))
 	}
@@ -28,7 +29,7 @@ func (s Store) SaveRequest(ctx context.Context, r Request, path string) error {
 	return saveFile(path, file)
 }
 
-// LoadResponse stores the borrow in a response file, unless the application could not use it.
+// LoadResponse reads a response file and stores its borrowed seat, unless the application could not use the seat.
 func (s Store) LoadResponse(ctx context.Context, r Request, path string, connect Connect) (apiv1.Lease, error) {
 	file, err := text.ReadFile(path)
 	if err != nil {
@@ -41,8 +42,9 @@ func (s Store) LoadResponse(ctx context.Context, r Request, path string, connect
 	if err := s.checkUsable(r, response.Entry); err != nil {
 		return apiv1.Lease{}, err
 	}
+	// The cluster's endpoints are optional, because an offline computer may have no connection file.
 	var endpoints []string
-	if c, err := connect(); err == nil { // the computer needs no connection file
+	if c, err := connect(); err == nil {
 		endpoints = c.Endpoints()
 		c.Close()
 	}
@@ -54,14 +56,15 @@ func (s Store) checkUsable(r Request, e Entry) error {
 	const next = "Load the response to this application's request, or write a new request."
 	e.path = s.pathOf(e.Lease)
 	v := r.verifier(e)
-	v.Mark = noMark{}
-	e.signed, _ = v.VerifyBorrow(e.borrowText())
+	v.Mark = noMark{}                            // this verification must not record the time in the store
+	e.signed, _ = v.VerifyBorrow(e.borrowText()) // nil unless a trusted key has signed the borrow
 	switch {
 	case e.Lease.Product != r.Checkout.Product:
 		return badFile(next, "The response file is for %.60s, not for %s.", e.Lease.Product, r.Checkout.Product)
 	case e.signed == nil:
 		return badFile(next, "The response file contains no seat from a contract of this application's vendor.")
 	case e.isLockedHere() && !r.matches(e):
+		// The seat is for this machine, but for another user or pool. Load reports a seat for another machine.
 		return badFile(next, "The response file is for %s in pool %s, which the application has not asked for.",
 			e.signed.User, e.signed.Pool)
 	}

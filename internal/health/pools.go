@@ -46,19 +46,19 @@ const standbyGrace = 24 * 3600
 // checkStandby checks a pool's standby seats, which a site's node keeps so that it can grant them while it is isolated
 // (rule S8). It warns if the site has no node, or if the partition grace period (RideOut) is too short.
 func (r *Report) checkStandby(pool apiv1.PoolDefinition, sites []string) {
-	seatsBySite := map[string]uint64{}
+	standbySites := map[string]uint64{} // only the keys matter
 	for _, product := range pool.Products {
-		maps.Copy(seatsBySite, product.Standby)
+		maps.Copy(standbySites, product.Standby)
 	}
 	update := "`licet pool update " + pool.Name
-	for _, site := range slices.Sorted(maps.Keys(seatsBySite)) {
+	for _, site := range slices.Sorted(maps.Keys(standbySites)) {
 		if len(sites) > 0 && !slices.Contains(sites, site) {
 			r.Warn("pools", "Add a node at that site, or run "+update+" --standby "+site+"=0`.",
 				"pool %s asks for standby seats at site %s, which has no node; the sites are: %s",
 				pool.Name, site, humanize.AbbreviateList(sites))
 		}
 	}
-	if len(seatsBySite) > 0 && pool.RideOut < standbyGrace {
+	if len(standbySites) > 0 && pool.RideOut < standbyGrace {
 		r.Warn("pools", "Run "+update+" --ride-out 24h`; docs/isolated-site.md explains the trade-off.",
 			"pool %s has standby seats, but a partition grace period of less than 24 hours, "+
 				"so they may expire overnight", pool.Name)

@@ -91,7 +91,8 @@ func (q *Query) RequiredText(name string, check func(field, text string) error) 
 	return q.Text(name, check)
 }
 
-// Time reads an optional RFC 3339 time. For "to", it treats the time `never` like an absent parameter.
+// Time reads an RFC 3339 time. It returns fallback if the parameter is absent, or if it is "to", the end of a period,
+// and has the value never, which the command line sends for 9999-12-31.
 func (q *Query) Time(name string, fallback time.Time) time.Time {
 	at := fallback
 	q.Text(name, func(field, text string) (err error) {

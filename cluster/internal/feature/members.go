@@ -80,15 +80,21 @@ var baselineAnnouncement = sync.OnceValue(func() Announcement {
 func (a Announcement) withMissingFeatures() Announcement {
 	a.missing = map[string]bool{}
 	for _, f := range ownFeatures() {
-		known := len(a.Features) == 0 || slices.Contains(a.Features, f.hash)
-		if f.kind != 0 {
-			known = slices.Contains(a.Kinds, f.kind)
-		}
-		if !known {
+		if !a.supportsFeature(f) {
 			a.missing[f.name] = true
 		}
 	}
 	return a
+}
+
+// supportsFeature reports whether the node supports one of this build's features: a kind of command, a field of a
+// command, or a revision of the rules.
+func (a Announcement) supportsFeature(f feature) bool {
+	if isCommandKind := f.kind != 0; isCommandKind {
+		return slices.Contains(a.Kinds, f.kind)
+	}
+	// A version that announces no features is judged by its command kinds alone.
+	return len(a.Features) == 0 || slices.Contains(a.Features, f.hash)
 }
 
 // Members stores the other members' announcements on disk, so that they survive restarts and
@@ -101,10 +107,11 @@ type Members struct {
 	// members is replaced, never changed in place. changing is held while it is replaced and saved.
 	members  atomic.Pointer[map[string]Announcement]
 	changing sync.Mutex
+	// previous describes the version that ran before an upgrade.
 	previous atomic.Pointer[PreviousVersion]
 }
 
-// Open reads the announcements that an earlier process saved. A damaged file counts as empty.
+// Open reads the announcements that an earlier process saved. A missing or damaged file counts as empty.
 func Open(dir, node, version string) (*Members, error) {
 	m := &Members{node: node, path: filepath.Join(dir, announcedFile)}
 	m.Announce(OwnAnnouncement(version))

@@ -87,6 +87,7 @@ func Start(
 	o auditdir.Options, log hclog.Logger, fail func(error), sign func(Checkpoint) (string, error),
 ) (*Keeper, error) {
 	if sign != nil {
+		// Seal signs a file after it has been compacted.
 		o.Seal = func(row, index uint64, chain, kept auditfile.Hash) (string, error) {
 			return sign(Checkpoint{Row: row, Index: index, Chain: chain, Kept: kept[:]})
 		}
@@ -104,13 +105,16 @@ func openKeeper(o auditdir.Options, log hclog.Logger, fail func(error)) (*Keeper
 	state.stats = report.NewHourlyStats(o.Dir)
 	state.stats.Outcomes = &state.outcomes
 	state.index.Outcomes = &state.outcomes
+	// After a gap or a restore, earlier entries no longer show who holds seats. Record that entry's number, so that
+	// maintenance saves a new snapshot of the seats.
 	o.Broken = state.saveNeededAt.Store
 	files, repairs, err := audit.Open(o)
 	if err != nil {
 		return nil, fmt.Errorf("can't open the audit trail: %w", err)
 	}
 	for _, r := range repairs {
-		if r.Aside == "" {
+		wasDamaged := r.Aside != "" // Aside is the path of a copy of the damaged file
+		if !wasDamaged {
 			log.Info("the last write to the audit trail was incomplete; writing the entry again",
 				"file", r.File, "bytes", r.Cut)
 			continue
@@ -136,8 +140,8 @@ func openKeeper(o auditdir.Options, log hclog.Logger, fail func(error)) (*Keeper
 	return k, nil
 }
 
-// Submit hands a view to the keeper, with the outcomes of its last log entry if the caller has them. It blocks if
-// only the pending view still has some unwritten entries, because replacing that view would lose them.
+// Submit hands a view to the keeper, with the outcomes of its last log entry if the caller has them. The view replaces
+// the pending one. If that would lose unwritten entries, Submit waits until the keeper has taken the pending view.
 func (k *Keeper) Submit(v *fsm.View, outcomes ...*fsmpb.Outcome) error {
 	k.maintenance.outcomes.Keep(v.Index(), outcomes)
 	k.mu.Lock()

@@ -54,7 +54,7 @@ func (i *Identity) SaveSigningKey(key ed25519.PrivateKey, v *fsm.View) error {
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	keys, changed, err := i.signing.With(key, v)
-	if !changed {
+	if err != nil || !changed {
 		return err
 	}
 	return i.writeSigningKeys(keys)

@@ -60,13 +60,13 @@ func (w *Watcher) NoLeaderError() *failure.Error {
 		return failure.LostQuorum(failure.NoLeader, lost)
 	}
 	id := w.core.Options.ID
-	rows := w.core.Links.Rows()
-	if leader := w.core.Leader.ID(); rows.Broken(id, leader) {
+	links := w.core.Links.Rows() // for each member, the members that it can and can't reach
+	if leader := w.core.Leader.ID(); links.Broken(id, leader) {
 		return failure.Errorf(failure.NoLeader,
 			"Node %s hears from leader %s, but can't connect to it to forward writes.", id, leader)
 	}
 	var missing string
-	if list := rows[id].Unreachable; list != nil {
+	if list := links[id].Unreachable; list != nil {
 		missing = " It can't reach " + strings.Join(list, ", ") + "."
 	}
 	count := w.voterCount.Load()

@@ -13,6 +13,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
+// This file has the Linux system calls for running a job: a program and all that it starts. The program's parent is
+// the guard, a second licet process that outlives the first if that one is killed.
+
 // clockTick is the unit of the times in /proc, on all processors that Go supports.
 const clockTick = 10 * time.Millisecond
 
@@ -95,7 +98,7 @@ func listProcesses() map[int]processInfo {
 // raiseSignal ends this process by a signal, unless it is a container's first process.
 func raiseSignal(sig syscall.Signal) {
 	runtime.LockOSThread()
-	// If a call fails, the exit code stands for the signal.
+	// Errors are ignored: if the process survives, the caller reports the signal through the exit status.
 	_ = unix.Prctl(unix.PR_SET_DUMPABLE, 0, 0, 0, 0) // licet's core dump would overwrite the program's
 	// Package signal can't restore a signal's default action. A zeroed sigaction does (SIG_DFL).
 	var action [8]uint64

@@ -26,8 +26,8 @@ import (
 func listenHTTP(
 	ctx context.Context, c config.HTTP, nodeCerts *transport.Certificates, limits api.Connections, log hclog.Logger,
 ) (net.Listener, *apiTLS, error) {
-	// Go's default would probe every desktop's connection every 15 s. With this period, an idle connection is closed
-	// before its first probe.
+	// By default, Go would send a TCP keep-alive probe to every desktop every 15 s. With the idle timeout as the
+	// period, an idle connection is closed before its first probe.
 	listen := net.ListenConfig{KeepAlive: api.DefaultTimeouts(0).Idle}
 	listener, err := listen.Listen(ctx, "tcp", c.Listen.String())
 	if err != nil {
@@ -124,6 +124,8 @@ func readKeyPair(files config.HTTP) (tls.Certificate, error) {
 func (s *apiTLS) loadConfig() (c *tls.Config, notAfter time.Time, err error) {
 	c = &tls.Config{MinVersion: tls.VersionTLS12, NextProtos: []string{"http/1.1"}}
 	if s.nodeCerts != nil {
+		// The node presents its own certificate, except for the host names of the optional console certificate,
+		// which the company provides for browsers.
 		console, err := consoleCertificate(s.files)
 		if err != nil {
 			return nil, time.Time{}, err

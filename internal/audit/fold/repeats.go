@@ -71,6 +71,7 @@ func (r *RepeatDetector) trackOutcome(entry *trail.Write, outcome *fsmpb.Outcome
 	key := codes + entry.Actor() + "\x00" + r.requestKey(entry)
 	existing := r.series[key]
 	if existing == nil {
+		// The first denial starts a series, but is not a repeat itself.
 		r.series[key] = new(denialSeries)
 	}
 	return existing
@@ -89,7 +90,8 @@ func (r *RepeatDetector) countGrants(outcome *fsmpb.Outcome) {
 }
 
 // requestKey returns the same key for two denials of the same request, unless the user was granted a seat between them.
-// To detect such a grant, it adds the user and product to r.grants.
+// The key is the encoded request, followed by the number of grants so far. If the request can't be read, the key is its
+// fingerprint.
 func (r *RepeatDetector) requestKey(entry *trail.Write) string {
 	body := new(fsmpb.Body)
 	if len(entry.Body()) == 0 || body.UnmarshalVT(entry.Body()) != nil {
@@ -99,10 +101,7 @@ func (r *RepeatDetector) requestKey(entry *trail.Write) string {
 	for _, item := range append([]*fsmpb.Body{body}, body.GetBulk().GetItems()...) {
 		if checkout := item.GetCheckout(); checkout != nil {
 			checkout.Holder = nil // this secret differs in each attempt
-			key := userProduct{names.Key(checkout.User), checkout.Product}
-			count := r.grants[key]
-			r.grants[key] = count // creates a missing key, because countGrants counts only existing ones
-			grants += count
+			grants += r.watchGrants(userProduct{names.Key(checkout.User), checkout.Product})
 		}
 	}
 	text, err := proto.MarshalOptions{Deterministic: true}.Marshal(body)
@@ -110,4 +109,13 @@ func (r *RepeatDetector) requestKey(entry *trail.Write) string {
 		return string(entry.Fingerprint[:])
 	}
 	return string(protowire.AppendVarint(text, grants))
+}
+
+// watchGrants makes countGrants count the grants to a user and product from now on, and returns the count so far.
+func (r *RepeatDetector) watchGrants(key userProduct) uint64 {
+	count, watched := r.grants[key]
+	if !watched {
+		r.grants[key] = 0
+	}
+	return count
 }

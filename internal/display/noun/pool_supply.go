@@ -48,8 +48,13 @@ var PoolContractColumns = Table[apiv1.PoolContract]{
 	}},
 }
 
+// contractTerm formats the last day of a contract, with its grace period if it has one.
 func contractTerm(x apiv1.PoolContract) string {
-	return humanize.LastDayWithGrace(*cmp.Or(x.Expiry, &x.Ends), x.Ends)
+	expiry := x.Ends
+	if x.Expiry != nil {
+		expiry = *x.Expiry
+	}
+	return humanize.LastDayWithGrace(expiry, x.Ends)
 }
 
 func formatCounts(counts map[string]uint64) (list []string) {
@@ -171,34 +176,50 @@ func WithContract(x apiv1.Pool, c apiv1.Contract) apiv1.PoolDefinition {
 		definition.Size = 0
 		return definition
 	}
-	if x.Ends != nil && !c.Start.Before(*x.Ends) {
-		return definition
+	startsBeforePoolEnds := x.Ends == nil || c.Start.Before(*x.Ends)
+	if startsBeforePoolEnds {
+		growByContract(&definition, x, c)
 	}
-	// The pool's size may still include the seats of contracts that have ended. So add the new seats to the seats that
-	// the contracts supply now, unless a contract that starts later will fill the gap.
-	currentSize := definition.Size
-	suppliesLater := func(y apiv1.PoolContract) bool { return y.Start.After(c.Start) && len(y.Allotted) > 0 }
-	if x.Supply != nil && !slices.ContainsFunc(x.Supply.Contracts, suppliesLater) {
-		currentSize = x.Supply.Now
-	}
+	return definition
+}
+
+// growByContract raises the size and the caps in a pool's new definition by the unallocated seats of an added contract.
+func growByContract(definition *apiv1.PoolDefinition, pool apiv1.Pool, added apiv1.Contract) {
+	baseSize := sizeBeforeAdding(pool, added)
 	unallocated := func(product string) uint64 {
-		purchased := c.Products[cmp.Or(x.Units, product)]
+		if pool.Units != "" {
+			product = pool.Units // the product that provides the units
+		}
+		purchased := added.Products[product]
 		return purchased.Quantity - min(purchased.Quantity, purchased.Promised)
 	}
 	for name := range definition.Products {
-		definition.Size = max(definition.Size, currentSize+unallocated(name))
+		definition.Size = max(definition.Size, baseSize+unallocated(name))
 	}
+	if pool.Units != "" {
+		return // all products share the new units, and keep their caps
+	}
+	hasGrown := definition.Size > pool.Definition.Size
 	for name, product := range definition.Products {
-		capacity := cmp.Or(product.Cap, currentSize) + unallocated(name)
+		seats := cmp.Or(product.Cap, baseSize) + unallocated(name)
 		// If another product has enlarged the pool beyond this product's seats, this product needs a cap too.
-		outgrown := capacity < definition.Size && definition.Size > x.Definition.Size
-		needsCap := product.Cap != 0 || outgrown
-		if x.Units == "" && needsCap {
-			product.Cap = capacity
+		outgrown := hasGrown && seats < definition.Size
+		if product.Cap != 0 || outgrown {
+			product.Cap = seats
 			definition.Products[name] = product
 		}
 	}
-	return definition
+}
+
+// sizeBeforeAdding returns the size to which the seats of a new contract are added. The defined size may still include
+// the seats of contracts that have ended. So the result is what the contracts supply now, unless a contract that starts
+// later will fill the gap.
+func sizeBeforeAdding(pool apiv1.Pool, added apiv1.Contract) uint64 {
+	suppliesLater := func(c apiv1.PoolContract) bool { return c.Start.After(added.Start) && len(c.Allotted) > 0 }
+	if pool.Supply == nil || slices.ContainsFunc(pool.Supply.Contracts, suppliesLater) {
+		return pool.Definition.Size
+	}
+	return pool.Supply.Now
 }
 
 // WithoutContract returns a pool's definition without one of its contracts. If the pool has shrunk and no
@@ -206,15 +227,15 @@ func WithContract(x apiv1.Pool, c apiv1.Contract) apiv1.PoolDefinition {
 func WithoutContract(x apiv1.Pool, contract string, now time.Time) (apiv1.PoolDefinition, error) {
 	definition := x.Definition
 	contracts := ContractsOf(definition)
-	// A pool has one vendor, so the id alone is enough.
+	// A contract's key may be "vendor:id". A pool has one vendor, so the id alone is enough.
 	rest := slices.DeleteFunc(slices.Clone(contracts), func(key string) bool {
 		return key == contract || strings.HasSuffix(key, ":"+contract)
 	})
-	switch len(rest) {
-	case len(contracts):
+	if len(rest) == len(contracts) {
 		return definition, fmt.Errorf("pool %s has no contract %.80q; it has %s",
 			definition.Name, contract, strings.Join(contracts, ", "))
-	case 0:
+	}
+	if len(rest) == 0 {
 		return definition, fmt.Errorf("%s is the only contract of pool %s; add another first, or delete the pool",
 			contract, definition.Name)
 	}
@@ -237,7 +258,12 @@ func QualifyContract(key, input string) string {
 }
 
 // PoolCapacity returns a pool's size, or less if the pool can grant less at present (rule P9).
-func PoolCapacity(x apiv1.Pool) uint64 { return *cmp.Or(x.Use.Capacity, &x.Definition.Size) }
+func PoolCapacity(x apiv1.Pool) uint64 {
+	if x.Use.Capacity != nil {
+		return *x.Use.Capacity
+	}
+	return x.Definition.Size
+}
 
 // seatsOrUnits returns the value for a column of seats, with the word "units" if n counts units instead.
 func seatsOrUnits(n uint64, countsUnits bool) any {

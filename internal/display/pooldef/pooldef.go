@@ -17,14 +17,11 @@ import (
 const QueueLimit = 1000
 
 // Defaults returns the settings of a new pool that differ from the API's defaults: a queue, and a
-// partition grace period if the cluster has several sites.
+// partition grace period (RideOut) if the cluster has several sites.
 func Defaults(ctx context.Context, c *client.Client) (apiv1.PoolDefinition, error) {
 	pool := apiv1.PoolDefinition{QueueLimit: QueueLimit}
-	members, err := c.Members(ctx)
-	switch {
-	case client.CodeOf(err) == apiv1.CodeForbidden:
-		// A site's operator is not allowed to list the members, so assume that there are several sites.
-	case err != nil || len(noun.Sites(members.Value.Members)) < 2:
+	severalSites, err := hasSeveralSites(ctx, c)
+	if err != nil || !severalSites {
 		return pool, err
 	}
 	status, err := c.Status(ctx)
@@ -32,6 +29,18 @@ func Defaults(ctx context.Context, c *client.Client) (apiv1.PoolDefinition, erro
 		pool.RideOut = noun.DefaultPartitionGrace
 	}
 	return pool, err
+}
+
+func hasSeveralSites(ctx context.Context, c *client.Client) (bool, error) {
+	members, err := c.Members(ctx)
+	if client.CodeOf(err) == apiv1.CodeForbidden {
+		// A site's operator is not allowed to list the members, so assume that there are several sites.
+		return true, nil
+	}
+	if err != nil {
+		return false, err
+	}
+	return len(noun.Sites(members.Value.Members)) > 1, nil
 }
 
 // Create creates a pool and activates it. That takes two requests, and both can be repeated.
@@ -45,6 +54,7 @@ func Create(
 		return answer, err
 	}
 	if answer.DryRun {
+		// A dry run has created no pool to activate, so report the state that the pool would have.
 		answer.Value.Pool.State = apiv1.PoolStateActive
 	} else {
 		// The creation has used the caller's request id, so the activation needs a new one.
@@ -54,10 +64,13 @@ func Create(
 		}
 		answer.Value.Pool = active.Value.Pool
 	}
+	// Raw is the response as JSON, which must show the new state too.
 	answer.Raw, err = json.Marshal(answer.Value)
 	return answer, err
 }
 
+// explainNotActivated rewrites the error of a failed activation. It clears the request id, so that the user isn't told
+// to repeat the whole command with that id, and the raw response, which has the old text.
 func explainNotActivated(pool string, err error) error {
 	if e, ok := errors.AsType[*client.Error](err); ok {
 		e.Detail = "Pool " + pool + " was created, but may not be active yet. " + e.Detail

@@ -1,7 +1,6 @@
 package accountlist
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -17,9 +16,13 @@ type columnSurvey struct {
 	decide  func() error
 }
 
+// wasFound reports whether c is a column of the table. A failed search returns the zero column.
+func (c column) wasFound() bool { return c.number > 0 }
+
 // chooseColumns decides which columns hold the name, id, state and area of the accounts.
 func (t *table) chooseColumns() error {
 	t.class = t.findClassColumn()
+	// Distinguished names suggest an export by Active Directory's csvde, which writes some values in hexadecimal.
 	t.mayHaveHexCells = t.hasColumn(distinguishedNameTitles)
 	var surveys []columnSurvey
 	needsRows := false
@@ -63,7 +66,7 @@ func (t *table) observeRows(surveys []columnSurvey) error {
 func (t *table) planName() (survey columnSurvey, err error) {
 	if t.options.Name != "" {
 		t.name, err = t.columnForOption(t.options.Name, t.options.displayName(OptionName))
-		t.nameOptional = true
+		t.nameOptional = true // rows without a name are skipped instead of rejected
 		return survey, err
 	}
 	candidates, err := t.newNameSurvey()
@@ -75,7 +78,8 @@ func (t *table) planName() (survey columnSurvey, err error) {
 	}
 	survey.decide = func() (err error) {
 		t.name, err = candidates.chooseColumn()
-		// Active Directory's built-in and older accounts have only the short login.
+		// Active Directory's built-in and older accounts have no principal name (ann@example.org), so they fall back
+		// to the short login (ann).
 		if principalTitles[t.name.key] {
 			t.fallbackName = t.firstColumn(shortLoginTitles)
 		}
@@ -103,22 +107,32 @@ func (t *table) planID() (survey columnSurvey, err error) {
 	}
 	candidates := t.filterColumns(func(c column) bool { return possibleIDTitles[c.key] })
 	t.id = t.firstColumn(permanentIDTitles)
-	if t.id.number > 0 || len(candidates) == 0 {
+	if t.id.wasFound() || len(candidates) == 0 {
 		return survey, nil
 	}
-	allMatch := make([]bool, len(candidates))
-	ruledOut := make([]bool, len(candidates))
+	return t.surveyIDCandidates(candidates), nil
+}
+
+// surveyIDCandidates returns a survey that chooses the first candidate which contains directory ids and nothing else.
+func (t *table) surveyIDCandidates(candidates []column) (survey columnSurvey) {
+	hasID := make([]bool, len(candidates))
+	hasOtherValue := make([]bool, len(candidates))
 	survey.observe = func(r row) {
 		for i, c := range candidates {
-			if value := r.cell(c); value != "" && !ruledOut[i] {
-				allMatch[i] = providerID().MatchString(value)
-				ruledOut[i] = !allMatch[i]
+			value := r.cell(c)
+			if value == "" || hasOtherValue[i] {
+				continue
+			}
+			if providerID().MatchString(value) {
+				hasID[i] = true
+			} else {
+				hasOtherValue[i] = true
 			}
 		}
 	}
 	survey.decide = func() error {
 		for i, c := range candidates {
-			if allMatch[i] {
+			if hasID[i] && !hasOtherValue[i] {
 				t.id = c
 				return nil
 			}
@@ -127,7 +141,7 @@ func (t *table) planID() (survey columnSurvey, err error) {
 			"if they never change, select it with %s", candidates[0], t.options.displayName(OptionID))
 		return nil
 	}
-	return survey, nil
+	return survey
 }
 
 // chooseArea decides where the accounts' area, which is their class of users, comes from: an option, a
@@ -161,13 +175,16 @@ func (t *table) findClassColumn() column {
 	if len(t.columnsWithKey("userlogonname"))+len(t.columnsWithKey("prewindows2000logonname")) > 0 {
 		found = append(found, t.columnsWithKey("type")...)
 	}
-	return cmp.Or(found...)
+	if len(found) == 0 {
+		return column{}
+	}
+	return found[0]
 }
 
 // isNonPerson reports whether a row describes a group, a computer or a similar object.
 func (t *table) isNonPerson(r row) bool {
 	classes := r.cell(t.class)
-	// Some tools list the parent classes first, and Microsoft Graph writes #microsoft.graph.group.
+	// The class is the last word of values such as "top;group" and "#microsoft.graph.group".
 	class := classes[strings.LastIndexAny(classes, ";.")+1:]
 	return class != "" && len(class) <= maxTitle && nonPersonClasses[titleKey(class)]
 }
@@ -190,7 +207,7 @@ func (t *table) describeColumns() string {
 	if len(t.states) > 0 {
 		state = "state from " + joinWithAnd(t.states)
 	}
-	if t.id.number > 0 {
+	if t.id.wasFound() {
 		id = "permanent id from " + t.id.String()
 	}
 	return fmt.Sprintf("name from %s, %s, %s, %s", name, area, state, id)

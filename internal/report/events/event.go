@@ -9,7 +9,7 @@ import (
 )
 
 // Event is something that happened in a pool, such as a checkout, a denial or a new definition. Its Kind decides
-// which fields are set.
+// which fields are set. Events come from the audit trail, or from day records, which store the events of one day.
 type Event struct {
 	Kind Kind
 	At   time.Time
@@ -77,14 +77,15 @@ const (
 // CodeMoved is the code of a Dequeued event whose ticket moves to another pool's queue.
 const CodeMoved refusals.Code = "moved"
 
-// AsQueued treats a ticket that has moved as having joined its new pool's queue when it arrived there.
+// AsQueued converts a Moved event to a Queued event at the time queuedAt. It returns other events unchanged.
 func (e *Event) AsQueued() *Event {
-	if e.Kind == Moved {
-		e = new(*e)
-		e.Kind = Queued
-		e.At = e.queuedAt
+	if e.Kind != Moved {
+		return e
 	}
-	return e
+	queued := *e
+	queued.Kind = Queued
+	queued.At = e.queuedAt
+	return &queued
 }
 
 // Interval returns the pause before this checkout, given the time of the user's previous audit entry. Compacted
@@ -123,7 +124,7 @@ func EssentialFields(full *fsmpb.Checkout) *fsmpb.Checkout {
 		VouchedGroups: full.VouchedGroups,
 	}
 	if full.Queue && full.Job != "" {
-		checkout.Job = "job"
+		checkout.Job = "job" // a replay needs to know that a batch job waits, but not which one
 	}
 	if full.Replaces != nil {
 		checkout.Replaces = &fsmpb.Replaced{Lease: full.Replaces.Lease}

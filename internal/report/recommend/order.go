@@ -26,7 +26,7 @@ func (p *PoolUsage) isShared() bool { return p.Definition.GetPool().GetShared() 
 // the pools belong to several customers.
 func (p *ProductUsage) CountBought(view *fsm.View) {
 	customers := map[string]bool{}
-	for contract := range p.Unallocated {
+	for contract := range p.Unallocated { // only the keys matter here: the ids of the contracts
 		if purchase, found := view.Contract(contract); found {
 			customers[purchase.Customer()] = true
 		}
@@ -35,8 +35,8 @@ func (p *ProductUsage) CountBought(view *fsm.View) {
 		return
 	}
 	for _, purchase := range view.Contracts("", math.MaxInt) {
-		if purchase.Vendor == p.VendorID && customers[purchase.Customer()] && !purchase.Ended &&
-			!purchase.Doc.Start.After(view.Clock().Wall()) {
+		inForce := !purchase.Ended && !purchase.Doc.Start.After(view.Clock().Wall())
+		if inForce && purchase.Vendor == p.VendorID && customers[purchase.Customer()] {
 			p.bought += purchase.Doc.Products[p.Name].Quantity
 			p.overdraft += purchase.Doc.Products[p.Name].Overdraft
 		}
@@ -88,18 +88,26 @@ func (b *builder) planOrder() {
 		b.Drop += source.seats
 	}
 	b.reconcileWithContracts()
+	b.adjustDropForSpecialCases()
 	b.Cost = b.PriceCents * float64(b.Buy) / 100
 	b.Saving = b.PriceCents * float64(b.Drop) / 100
 	b.UnusedCost = b.PriceCents * float64(b.Unused) / 100
 }
 
-// reconcileWithContracts corrects the order by comparing what the pools need with all the seats that were bought,
-// which may be more or fewer than the pools have.
-func (b *builder) reconcileWithContracts() {
-	var ownPoolsNeed, sharedPoolsNeed, sharedShortage, usedOrNeeded, denials uint64
+// productNeed is how many seats all pools of a product need together.
+type productNeed struct {
+	// total is the need of all pools, and ownPools that of the pools that are not shared.
+	total, ownPools uint64
+	// usedOrNeeded adds up each pool's need or its peak, whichever is higher.
+	usedOrNeeded uint64
+}
+
+func (b *builder) sumPoolNeeds() productNeed {
+	var ownPoolsNeed, sharedPoolsNeed, sharedShortage, usedOrNeeded uint64
 	for _, pool := range b.PoolUsages {
 		poolNeed := pool.Size + pool.Shortfall - pool.Spare
 		if pool.isShared() {
+			// A shared pool's size is only a limit, so count the seats that it has used.
 			poolNeed = min(pool.Size, pool.Peak) + pool.Shortfall
 			sharedShortage += pool.Shortfall
 			sharedPoolsNeed += poolNeed
@@ -107,7 +115,6 @@ func (b *builder) reconcileWithContracts() {
 			ownPoolsNeed += poolNeed
 		}
 		usedOrNeeded += max(poolNeed, pool.Peak)
-		denials += pool.Denials
 	}
 	// Shared pools have their peaks at different times, so together they need at most the product's peak, plus the
 	// seats that they lacked.
@@ -117,23 +124,39 @@ func (b *builder) reconcileWithContracts() {
 		// The product's peak includes the users of deleted pools, who still need seats.
 		needed = max(needed, b.Peak)
 	}
-	b.Unused = calc.SubOrZero(b.Owned, max(usedOrNeeded, needed))
-	if b.bought > 0 {
-		shortfall := min(b.Buy, calc.SubOrZero(needed, b.bought))
-		overallocated := calc.SubOrZero(ownPoolsNeed, b.bought+b.overdraft)
-		buy := max(shortfall, overallocated)
-		b.ownedElsewhere = calc.SubOrZero(b.Buy, buy)
-		b.Buy = buy
-		b.Drop = calc.SubOrZero(b.bought, needed)
+	return productNeed{total: needed, ownPools: ownPoolsNeed, usedOrNeeded: usedOrNeeded}
+}
+
+// reconcileWithContracts corrects the order by comparing what the pools need with all the seats that were bought,
+// which may be more or fewer than the pools have.
+func (b *builder) reconcileWithContracts() {
+	need := b.sumPoolNeeds()
+	b.Unused = calc.SubOrZero(b.Owned, max(need.usedOrNeeded, need.total))
+	if b.bought == 0 {
+		return // CountBought has found no contracts to compare with
 	}
+	// Buy the seats that the pools lack only as far as the contracts lack them too.
+	shortfall := min(b.Buy, calc.SubOrZero(need.total, b.bought))
+	// Pools that lack nothing may still need more seats than the contracts allow, even with their overdraft.
+	overallocated := calc.SubOrZero(need.ownPools, b.bought+b.overdraft)
+	buy := max(shortfall, overallocated)
+	// The company already owns the rest of the missing seats, although no move can supply them.
+	b.ownedElsewhere = calc.SubOrZero(b.Buy, buy)
+	b.Buy = buy
+	b.Drop = calc.SubOrZero(b.bought, need.total)
+}
+
+// adjustDropForSpecialCases drops all seats of a product that nobody wants. It drops none if the seats are protected,
+// or if the recorded usage may understate the demand.
+func (b *builder) adjustDropForSpecialCases() {
 	mayHideDemand := func(p *PoolUsage) bool { return p.blockedByRules || p.hasUnexplainedDenials() }
 	switch {
 	case b.hasProtectedSeats():
 		b.Drop = 0
 		b.Unused = 0
-	case b.brieflyIdle():
+	case b.brieflyIdle(): // unused, but for too short a time to be sure
 		b.Drop = 0
-	case b.Peak == 0 && denials == 0 && !slices.ContainsFunc(b.PoolUsages, (*PoolUsage).LacksLog):
+	case b.wasNeverRequested():
 		b.Drop = b.Owned
 		b.Unused = b.Owned
 	case b.Drop > 0 && slices.ContainsFunc(b.PoolUsages, mayHideDemand):
@@ -142,6 +165,13 @@ func (b *builder) reconcileWithContracts() {
 			phrase.CountOf(b.Drop, b.Measure))
 		b.Drop = 0
 	}
+}
+
+// wasNeverRequested reports whether it is certain that nobody has used the product or was denied it. For a pool that
+// monitors another license server, only that server's log can show this.
+func (b *builder) wasNeverRequested() bool {
+	mayHaveRequests := func(p *PoolUsage) bool { return p.Denials > 0 || p.LacksLog() }
+	return b.Peak == 0 && !slices.ContainsFunc(b.PoolUsages, mayHaveRequests)
 }
 
 // hasProtectedSeats reports whether the product has a hosted customer's seats, which only its vendor may suggest giving

@@ -7,7 +7,8 @@ import (
 	"github.com/licet/licet/internal/report/internal/calc"
 )
 
-// A user who keeps retrying does so each minute or at their own pace, for half an hour but at least once.
+// A replay runs a pool's recorded requests again with another number of seats. It assumes that a denied user who
+// retries does so each minute or at their own slower pace, for half an hour but at least once.
 const (
 	// usualRetryMs is the shortest pause between the retries that a replay assumes.
 	usualRetryMs = 60_000
@@ -21,50 +22,76 @@ const anyHour = 24
 // requestsByHour groups requests by the hour of the day in which they were made.
 type requestsByHour [anyHour + 1][]*Request
 
-// FillInAssumptions fills in what a replay needs and the audit trail doesn't record. A user who never got a seat
-// would have kept it as long as others who started at that time of day. A user who was not denied would have retried
-// if they do so on other occasions. Of the users who were never denied, half would have retried.
+// FillInAssumptions fills in what a replay needs and the audit trail doesn't record: how long a denied user would have
+// kept their seat, and whether a user who got a seat would have retried after a denial.
 func (d *Demand) FillInAssumptions() {
 	finished, retryPauses := d.observedBehaviour()
 	for _, request := range d.Requests {
 		for k := range len(request.laterAttempts) + 1 {
 			request.attemptAt(k).Weight = d.weightOf(request.attemptAt(k).checkout)
 		}
-		retryMs, known := retryPauses[request.checkout.User]
-		if !known {
-			// The time's last bit is a coin toss that gives the same result in every report.
-			retryMs = usualRetryMs * (request.AtMs % 2)
-		}
 		request.Counted = d.ShouldCount(request)
-		if request.grantedMs != 0 && request.checkout.BorrowDays == 0 {
-			request.retryMs = retryMs
-		}
-		// A hold time of 0 means that the lease never ends, so a lease that has ended gets at least 1 ms.
-		minHoldMs := min(request.endedMs, 1)
-		request.holdMs = max(request.endedMs-request.grantedMs, minHoldMs)
 		if request.grantedMs == 0 {
-			others := finished[request.checkout.Product]
-			borrowMs := int64(request.checkout.BorrowDays) * 24 * calc.HourMs
-			sameHourMs := sampleHoldTime(others[request.AtMs/calc.HourMs%24], request)
-			anyHourMs := sampleHoldTime(others[anyHour], request)
-			request.holdMs = cmp.Or(borrowMs, sameHourMs, anyHourMs, calc.HourMs)
+			request.holdMs = assumedHoldTime(finished[request.checkout.Product], request)
+			continue
+		}
+		request.holdMs = recordedHoldTime(request)
+		if request.checkout.BorrowDays == 0 {
+			request.retryMs = assumedRetryPause(retryPauses, request)
 		}
 	}
-	if d.Definition.GetWatch() != nil {
+	if isMonitored := d.Definition.GetWatch() != nil; isMonitored {
+		// The log of another license server may not say how many seats a denied request asked for.
 		d.assumeCounts()
 	}
 	d.RefineHoldTimes()
 }
 
+// recordedHoldTime returns how many milliseconds a granted request kept its seats. 0 means that the lease never ends.
+func recordedHoldTime(request *Request) int64 {
+	if request.endedMs == 0 {
+		return 0
+	}
+	return max(request.endedMs-request.grantedMs, 1)
+}
+
+// assumedHoldTime guesses how many milliseconds a request that got no seat would have kept one. It takes the first that
+// exists of: the time to borrow, a sample from the same hour of the day, a sample from any hour, and one hour.
+func assumedHoldTime(finished *requestsByHour, request *Request) int64 {
+	borrowMs := int64(request.checkout.BorrowDays) * 24 * calc.HourMs
+	sameHourMs := sampleHoldTime(finished[request.hourOfDay()], request)
+	anyHourMs := sampleHoldTime(finished[anyHour], request)
+	return cmp.Or(borrowMs, sameHourMs, anyHourMs, calc.HourMs)
+}
+
+// assumedRetryPause guesses after how many milliseconds the user would retry a denied request. 0 means that they would
+// give up. Users behave as they did after their latest denial. Those who were never denied retry half of the time.
+func assumedRetryPause(retryPauses map[string]int64, request *Request) int64 {
+	if pauseMs, known := retryPauses[request.checkout.User]; known {
+		return pauseMs
+	}
+	// The time's last bit is a coin toss that gives the same result in every report.
+	if request.AtMs%2 == 0 {
+		return 0
+	}
+	return usualRetryMs
+}
+
+func (r *Request) hourOfDay() int64 { return r.AtMs / calc.HourMs % 24 }
+
+// runsOneAtATime reports whether the requester rarely asks for seats while their previous request still has some.
+func (r *requester) runsOneAtATime() bool { return !r.isFrequent(r.overlaps) }
+
 // RefineHoldTimes corrects the guess of how long each failed request would have held its seats. A retry shows how
 // long the work takes. Somebody who runs one program at a time would have finished before their next request.
 func (d *Demand) RefineHoldTimes() {
+	// Go backwards, so that a hold time passes through a whole chain of retries.
 	for _, request := range slices.Backward(d.Requests) {
 		failed := request.previousFailed
 		switch {
 		case request.retryOf != nil:
 			request.retryOf.holdMs = request.holdMs
-		case failed != nil && !request.isJob && !request.requester.isFrequent(request.requester.overlaps):
+		case failed != nil && !request.isJob && request.requester.runsOneAtATime():
 			failed.holdMs = min(failed.holdMs, max(request.AtMs-failed.AtMs, 1))
 		}
 	}
@@ -84,7 +111,7 @@ func (d *Demand) observedBehaviour() (finished map[string]*requestsByHour, retry
 		}
 		if request.endedMs > request.grantedMs {
 			byHour := finished[request.checkout.Product]
-			hour := request.AtMs / calc.HourMs % 24
+			hour := request.hourOfDay()
 			byHour[hour] = append(byHour[hour], request)
 			byHour[anyHour] = append(byHour[anyHour], request)
 		}
@@ -93,7 +120,7 @@ func (d *Demand) observedBehaviour() (finished map[string]*requestsByHour, retry
 			retryPauses[request.checkout.User] = max(usualRetryMs, request.lastAttempt().intervalMs)
 		case request.retryOf != nil:
 			retryPauses[request.checkout.User] = max(usualRetryMs, request.AtMs-request.retryOf.lastAttempt().AtMs)
-		case request.code != "":
+		case request.code != "": // denied, and not retried
 			retryPauses[request.checkout.User] = 0
 		}
 	}

@@ -131,7 +131,8 @@ func dormantExempt(s *command.Session) error {
 		if s.Bool("off") {
 			return s.Usagef("--off ends the exemption now, so omit --until")
 		}
-		until, err := s.TimeFlag("until", true)
+		const endOfDay = true // a date means the end of that day
+		until, err := s.TimeFlag("until", endOfDay)
 		if err != nil {
 			return err
 		}

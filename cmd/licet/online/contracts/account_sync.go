@@ -72,6 +72,7 @@ func accountSync(s *command.Session) error {
 			client.EmptiedAreas(emptiedAreas...),
 		}
 		answer, err := sendSync(ctx, s, c, serial, list, options)
+		// Earlier versions reject the permanent ids by which renamed users are recognised, so retry without the ids.
 		rejectsIDs := client.CodeOf(err) == apiv1.CodeBadRequest && strings.Contains(err.Error(), "external_id")
 		if !rejectsIDs {
 			return answer, err
@@ -164,7 +165,8 @@ func readActiveUsers(
 }
 
 // selectActiveUsers returns the people that a file lists as active. The others have left, and count as
-// missing from the file (rule A3).
+// missing from the file (rule A3). emptiedAreas are the areas with only inactive people. The cluster must be told about
+// them, because --block-missing otherwise covers only the areas that occur in the list.
 func selectActiveUsers(
 	s *command.Session, all []accountlist.Account,
 ) (list []apiv1.StagedAccount, emptiedAreas []string, err error) {
@@ -249,6 +251,7 @@ func showSync(p *command.Page, list []apiv1.StagedAccount, x apiv1.Synced, dryRu
 	counts := map[string]int{}
 	var rows [][]string
 	for i, result := range noun.SyncResults(x) {
+		// The results are in the order of the list, and Renamed holds sorted indexes into the list.
 		if _, renamed := slices.BinarySearch(x.Renamed, uint32(i)); renamed && result == "unchanged" {
 			result = "renamed"
 		}

@@ -82,6 +82,7 @@ func (d *doctor) checkPeer(cfg config.Config, peer cluster.SurveyResult) {
 		d.Warn("peers", "Start that node, too.",
 			"%s is not responding yet: %s", peer.Address, status.Convert(peer.Err).Message())
 	case peer.Err != nil:
+		// Remember the finding's index, so that excuseFormerPeers can turn it into a warning if the node was removed.
 		d.silentPeers[peer.Address] = len(d.Findings)
 		d.Fail("peers",
 			"Start the node. If it is running, open its node port in the firewall, and check that both nodes have "+
@@ -111,6 +112,7 @@ func (d *doctor) checkIdentities(cfg config.Config, nodes []cluster.SurveyResult
 	if owner.Cluster != "" {
 		nodeByCluster[owner.Cluster] = cfg.Node.ID
 	}
+	// Formed means that a node belongs to a cluster, and Member that it lists this machine's node as a member.
 	isMember := slices.ContainsFunc(nodes, func(node cluster.SurveyResult) bool { return node.Formed && node.Member })
 	if owner.Cluster == "" && isMember {
 		d.Fail("data", lostDataAdvice(cfg.Node.ID, nodes),

@@ -88,26 +88,8 @@ func readAuditPage(s *command.Session) (page client.AuditPage, err error) {
 		User:      s.String("user"),
 		Pool:      s.String("pool"),
 	}
-	const maxLimit = 1 << 30 // keeps the conversion to int from overflowing
-	setters := map[string]func(uint64){
-		"limit":  func(n uint64) { page.Limit = int(min(n, maxLimit)) },
-		"after":  func(n uint64) { page.After = &n },
-		"before": func(n uint64) { page.Before = n },
-		"lease":  func(n uint64) { page.Lease = n },
-	}
-	for _, flag := range slices.Sorted(maps.Keys(setters)) {
-		if !s.IsSet(flag) {
-			continue
-		}
-		minimum := uint64(1)
-		if flag == "after" {
-			minimum = 0
-		}
-		n, err := humanize.ParseUint(s.String(flag), minimum, humanize.MaxSafeInteger)
-		if err != nil {
-			return page, s.Usagef("--%s: %v", flag, err)
-		}
-		setters[flag](n)
+	if err := readAuditNumbers(s, &page); err != nil {
+		return page, err
 	}
 	for _, flag := range []string{"actor", "kind", "outcome", "request-id", "user", "pool"} {
 		if s.IsSet(flag) && s.String(flag) == "" {
@@ -115,9 +97,36 @@ func readAuditPage(s *command.Session) (page client.AuditPage, err error) {
 		}
 	}
 	if s.IsSet("from") {
-		page.From, err = s.TimeFlag("from", false)
+		const endOfDay = false // a date means the start of that day
+		page.From, err = s.TimeFlag("from", endOfDay)
 	}
 	return page, err
+}
+
+// readAuditNumbers copies the numeric flags that are set into page.
+func readAuditNumbers(s *command.Session, page *client.AuditPage) error {
+	const maxLimit = 1 << 30 // keeps the conversion to int from overflowing
+	flags := []struct {
+		name    string
+		minimum uint64
+		set     func(uint64)
+	}{
+		{"after", 0, func(n uint64) { page.After = &n }},
+		{"before", 1, func(n uint64) { page.Before = n }},
+		{"lease", 1, func(n uint64) { page.Lease = n }},
+		{"limit", 1, func(n uint64) { page.Limit = int(min(n, maxLimit)) }},
+	}
+	for _, flag := range flags {
+		if !s.IsSet(flag.name) {
+			continue
+		}
+		n, err := humanize.ParseUint(s.String(flag.name), flag.minimum, humanize.MaxSafeInteger)
+		if err != nil {
+			return s.Usagef("--%s: %v", flag.name, err)
+		}
+		flag.set(n)
+	}
+	return nil
 }
 
 func describeMissingEntries(a *client.Answer[apiv1.AuditList]) (notes []string) {
@@ -158,7 +167,8 @@ const (
 	columnSummary
 )
 
-// ShowAuditList shows audit entries as a table.
+// ShowAuditList shows audit entries as a table. In a title such as "ROW|ENTRY", scripts see the left side and people
+// the right.
 func ShowAuditList(p *command.Page, list apiv1.AuditList) {
 	header := []string{"ROW|ENTRY", "TIME", "ACTOR", "KIND", "SUBJECT", "OUTCOME", "TOKEN", "WHAT HAPPENED"}
 	var rows [][]string
@@ -250,7 +260,8 @@ func showAuditEntry(p *command.Page, entry apiv1.AuditRow) {
 		"chain|chain hash", entry.Chain,
 		"source", string(entry.Source),
 	)
-	if entry.Detail == "" {
+	wasDenied := entry.Detail != ""
+	if !wasDenied {
 		showEntryEffects(p, entry)
 		return
 	}

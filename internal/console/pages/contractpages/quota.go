@@ -16,8 +16,11 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
-// areaLine marks the lines of a quota that count named users. The other lines count seats.
-const areaLine = "area"
+// The kinds of line in a quota (ShareLine.Of).
+const (
+	areaLine    = "area"    // limits the named users in an area
+	productLine = "product" // limits the seats of a product
+)
 
 // QuotasPage shows how much of a contract each site may use. The API calls a quota a share.
 func QuotasPage(req *web.Request) (*ui.Page, error) {
@@ -127,15 +130,16 @@ func EditQuotaForm(req *web.Request) (*ui.Form, error) {
 	}
 	areas, products := addQuotaFields(form, contract, quota)
 
+	// The context of Preview makes PutShare a dry run.
 	form.Preview = func(ctx context.Context) ([]string, error) {
 		// Include the empty lines, so that the response also says how much of them the site uses.
-		change := apiv1.ShareChange{Areas: areas.quantities(true), Products: products.quantities(true)}
+		change := apiv1.ShareChange{Areas: areas.withZeros(), Products: products.withZeros()}
 		resp, err := req.Client.PutShare(ctx, contract.ID, quota.Site, change)
 		if err != nil {
 			return nil, ui.NameTakenError(err, "site", "This site already has a quota. Edit it in the list of quotas.")
 		}
 		warnings := describeExcess(resp.Value)
-		if len(areas.quantities(false))+len(products.quantities(false)) == 0 {
+		if len(areas.withoutZeros())+len(products.withoutZeros()) == 0 {
 			warnings = append(warnings, "Site "+quota.Site+" won't be able to use anything from this contract.")
 		}
 		return warnings, nil
@@ -143,7 +147,7 @@ func EditQuotaForm(req *web.Request) (*ui.Form, error) {
 
 	form.Apply = func(ctx context.Context) (string, error) {
 		_, err := req.Client.PutShare(ctx, contract.ID, quota.Site,
-			apiv1.ShareChange{Areas: areas.quantities(false), Products: products.quantities(false)})
+			apiv1.ShareChange{Areas: areas.withoutZeros(), Products: products.withoutZeros()})
 		return "The quota of site " + quota.Site + " was saved.", err
 	}
 	return form, nil
@@ -152,15 +156,25 @@ func EditQuotaForm(req *web.Request) (*ui.Form, error) {
 // quotaLines holds the form's numbers for the areas or the products of a quota.
 type quotaLines map[string]*uint64
 
-// quantities returns the entered numbers. With includeEmpty it also returns zeros, unless there would be too many
-// lines.
-func (lines quotaLines) quantities(includeEmpty bool) apiv1.Quantities {
+// withoutZeros returns the entered numbers that are greater than 0.
+func (lines quotaLines) withoutZeros() apiv1.Quantities {
 	quantities := apiv1.Quantities{}
-	includeZeros := includeEmpty && len(lines) <= signed.MaxAreas
 	for name, n := range lines {
-		if *n > 0 || includeZeros {
+		if *n > 0 {
 			quantities[name] = *n
 		}
+	}
+	return quantities
+}
+
+// withZeros returns all entered numbers. It leaves out the zeros only if there are more lines than the API accepts.
+func (lines quotaLines) withZeros() apiv1.Quantities {
+	if len(lines) > signed.MaxAreas {
+		return lines.withoutZeros()
+	}
+	quantities := apiv1.Quantities{}
+	for name, n := range lines {
+		quantities[name] = *n
 	}
 	return quantities
 }
@@ -170,12 +184,12 @@ func (lines quotaLines) quantities(includeEmpty bool) apiv1.Quantities {
 func addQuotaFields(form *ui.Form, contract *apiv1.Contract, quota apiv1.Share) (areas, products quotaLines) {
 	add := func(lines quotaLines, kind, name, label string, purchased uint64) {
 		lines[name] = new(uint64)
-		if i := slices.IndexFunc(quota.Lines, func(l apiv1.ShareLine) bool {
-			return l.Of == kind && l.Name == name
-		}); i >= 0 {
+		isThisLine := func(l apiv1.ShareLine) bool { return l.Of == kind && l.Name == name }
+		if i := slices.IndexFunc(quota.Lines, isThisLine); i >= 0 {
 			*lines[name] = quota.Lines[i].Share
 		}
-		ui.AddNumber(form, kind+"s."+name, label+name, lines[name]).LimitRange(0, signed.MaxQuantity).
+		field := kind + "s." + name // such as "products.cad"
+		ui.AddNumber(form, field, label+name, lines[name]).LimitRange(0, signed.MaxQuantity).
 			SetHint(fmt.Sprintf("The contract has %d.", purchased))
 	}
 	areas, products = quotaLines{}, quotaLines{}
@@ -186,7 +200,7 @@ func addQuotaFields(form *ui.Form, contract *apiv1.Contract, quota apiv1.Share) 
 	}
 	for _, name := range ui.SortedKeys(contract.Products) {
 		if limit := contract.Products[name].Quantity; limit > 0 {
-			add(products, "product", name, "Seats of ", limit)
+			add(products, productLine, name, "Seats of ", limit)
 		}
 	}
 	// A line stays even if the contract's present revision has nothing for it.
@@ -195,7 +209,7 @@ func addQuotaFields(form *ui.Form, contract *apiv1.Contract, quota apiv1.Share) 
 		case line.Of == areaLine && areas[line.Name] == nil:
 			add(areas, areaLine, line.Name, "Users in ", 0)
 		case line.Of != areaLine && products[line.Name] == nil:
-			add(products, "product", line.Name, "Seats of ", 0)
+			add(products, productLine, line.Name, "Seats of ", 0)
 		}
 	}
 	return areas, products
