@@ -15,8 +15,8 @@ import (
 // This file builds the warnings about revisions, pools and seats for an order, the request that sets up a hosted
 // customer.
 
-// warnings says why the customer may not get all that the order's contract grants. An order doesn't undo what people
-// have done to a pool, so somebody has to look.
+// warnings says why the customer may not get all that the order's contract grants. For example, an order doesn't
+// activate a pool that an administrator has deactivated.
 func (o *order) warnings() []string {
 	if c := o.currentRevision(); c.HasEnded(o.state.Now) && c.Next == nil {
 		ended := fmt.Sprintf("Contract %s has ended, so it grants nothing.", c.Key())
@@ -97,7 +97,7 @@ func (o *order) seatWarnings() (list []string) {
 	}
 	start := max(o.contract.StartMs(), o.state.Now.WallMs)
 	for _, shortfall := range pooling.ShortfallsAt(&o.state.Tables, o.customer, start) {
-		// If nothing is usable, another warning has the reason.
+		// If nothing is usable, another warning has the reason. If the order sets a size, the limit is intended.
 		unexplained := shortfall.Usable > 0 && o.poolOptions.Size == 0
 		if unexplained && slices.Contains(shortfall.Contracts, o.contract.Key()) {
 			list = append(list, fmt.Sprintf("The pools of %s have room for only %d of the %d that were bought. "+
@@ -115,6 +115,7 @@ func (o *order) unpooledProducts() []string {
 	case current.HasEnded(o.state.Now):
 		return nil
 	case o.loadCommand.Order == nil:
+		// The upgrade is not finalised, so even the products of a future revision need their pools now.
 		return pooling.Unpooled(&o.state.Tables, o.contract)
 	default:
 		return pooling.Unpooled(&o.state.Tables, current)

@@ -22,7 +22,8 @@ const (
 
 // trailStream is a streamed response that scans much of the audit trail. It keeps its first error.
 type trailStream struct {
-	out   *deadlineStream
+	out *deadlineStream
+	// pause waits when the scan must give way to the node's writes.
 	pause func() error
 	// dir is the directory of the audit files. lastSeq is the last entry to read.
 	dir           string

@@ -15,7 +15,7 @@ const unknownCAAdvice = "Set --ca, LICET_CA or Options.CA to the certificate of 
 func adviseNoQueue(err error) {
 	if e, ok := errors.AsType[*Error](err); ok && strings.Contains(e.Next, "--queue") {
 		e.Next = "A request to borrow can't wait in the queue. Try again when a seat is free."
-		e.Raw = nil
+		e.Raw = nil // the node's response still has the wrong advice
 	}
 }
 
@@ -51,7 +51,7 @@ func connectionAdvice(err error) string {
 		return "Replace the node's certificate. `licet cluster tls check` shows what is wrong with it."
 	case errors.As(err, &notTLS), strings.Contains(err.Error(), "server gave HTTP response to HTTPS client"):
 		return "This port does not use TLS. Use http:// instead of https://, or correct the port."
-	case errors.As(err, &alert) && alert.Op == "remote error":
+	case errors.As(err, &alert) && alert.Op == "remote error": // crypto/tls reports an alert from the node this way
 		return "The node requires a valid client certificate. " +
 			"Set --client-cert and --client-key, or Options.Certificate and Options.Key."
 	}

@@ -130,7 +130,8 @@ type Client struct {
 	// hasResponse is true once any node has responded, which shows that the endpoints are right.
 	hasResponse *atomic.Bool
 	// vendorKeys holds the parsed Options.VendorKeys.
-	vendorKeys   []ed25519.PublicKey
+	vendorKeys []ed25519.PublicKey
+	// olderTickets remembers which tickets the client has accepted without a proof.
 	olderTickets *olderTickets
 	// provable is Options.ProvableSeats.
 	provable bool

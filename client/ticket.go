@@ -49,6 +49,7 @@ type ticketWaiter struct {
 
 // wait calls step until the offer is claimed, and retries temporary failures.
 func (w *ticketWaiter) wait(ctx context.Context) (*Answer[apiv1.CheckoutDone], error) {
+	// Only the host that queued the request has the ticket's secret handle.
 	if w.ticket.Handle == "" {
 		return nil, &Error{
 			Code: apiv1.CodeNotTicketHolder, Status: http.StatusForbidden,
@@ -108,6 +109,11 @@ func (w *ticketWaiter) step(ctx context.Context) error {
 		answer, err := w.client.WaitTicket(ctx, w.ticket.ID, pollTime, WithHandle(w.ticket.Handle), FailIfIsolated())
 		return w.updateTicket(answer, err)
 	}
+	return w.sendKeepAlive(ctx)
+}
+
+// sendKeepAlive keeps the ticket from expiring.
+func (w *ticketWaiter) sendKeepAlive(ctx context.Context) error {
 	sent := w.client.clock()
 	keep := routeKeepTicket.write(ctx, w.ticket.ID).with(apiv1.Held{Handle: w.ticket.Handle})
 	keep.failIfIsolated = true
@@ -122,7 +128,9 @@ func (w *ticketWaiter) step(ctx context.Context) error {
 // arrives in time.
 func (w *ticketWaiter) readPoolTimes(ctx context.Context) error {
 	pool, err := w.client.Pool(ctx, w.ticket.Pool)
-	if e, ok := errors.AsType[*Error](err); ok && e.Meta.Endpoint != "" && isTemporary(err) {
+	e, ok := errors.AsType[*Error](err)
+	nodeResponded := ok && e.Meta.Endpoint != ""
+	if nodeResponded && isTemporary(err) {
 		// The user's sign-in may have expired. Reading the pool needs one, but a keep-alive doesn't (rule K6), so
 		// keep the ticket's place meanwhile.
 		_, _ = w.client.KeepTicket(ctx, w.ticket.ID, w.ticket.Handle)
@@ -132,6 +140,7 @@ func (w *ticketWaiter) readPoolTimes(ctx context.Context) error {
 	}
 	w.keepAliveInterval = max(seconds(pool.Value.Definition.TicketTTL)/3, time.Second)
 	w.leaseTime = seconds(pool.Value.Definition.TTLDefault)
+	// Give up on a hung node in time to send the keep-alive to another. The client is shared, so change a copy.
 	clone := *w.client
 	clone.attemptTimeout = min(clone.attemptTimeout, w.keepAliveInterval/2)
 	w.client = &clone
@@ -173,11 +182,12 @@ func (w *ticketWaiter) claimOffer(ctx context.Context) error {
 }
 
 // leaveQueue tries to give up the ticket or decline its offer. If a pending claim has succeeded, it
-// returns the seats instead.
+// checks the seats in instead.
 func (w *ticketWaiter) leaveQueue(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
 	defer cancel()
 	if w.claimID != "" {
+		// The outcome of the claim is unknown. Repeat it with the same request id to find out.
 		answer, err := w.client.claim(WithRequestID(ctx, w.claimID), w.ticket.ID, w.ticket.Handle, &w.spec)
 		if err == nil {
 			w.client.releaseCheckout(ctx, answer.Value)

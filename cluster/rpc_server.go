@@ -18,6 +18,9 @@ type server struct {
 	node *Node
 }
 
+// noLegacyActor is for requests without the field Actor, which old versions send instead of a principal.
+const noLegacyActor = ""
+
 // Probe implements clusterpb.NodeServer. The reply is this node's status, to which most parts contribute.
 func (s *server) Probe(ctx context.Context, request *clusterpb.ProbeRequest) (*clusterpb.ProbeReply, error) {
 	n := s.node
@@ -55,6 +58,7 @@ func (s *server) Probe(ctx context.Context, request *clusterpb.ProbeRequest) (*c
 	reply.CertificateEndsMs = n.core.CertificateEndsMs()
 	reply.Miscounted = n.core.Replica.Counts.WrongCounts(view)
 	reply.QuorumLost = n.watch.QuorumLost()
+	// DescribeMembership has set Differs if this node's data differs from the cluster's.
 	if !reply.Differs {
 		reply.Links = n.core.Links.Rows()
 		reply.Links[reply.Node].Healthy = n.core.Leader.IsCaughtUp()
@@ -93,7 +97,7 @@ func (s *server) Transfer(_ context.Context, request *clusterpb.TransferRequest)
 
 // Replace implements clusterpb.NodeServer.
 func (s *server) Replace(_ context.Context, request *clusterpb.ReplaceRequest) (*clusterpb.ReplaceReply, error) {
-	principal := rights.ForwardedPrincipal("", request.GetPrincipal())
+	principal := rights.ForwardedPrincipal(noLegacyActor, request.GetPrincipal())
 	return &clusterpb.ReplaceReply{Fault: s.node.members.ServeReplace(principal, request.Node).Proto()}, nil
 }
 
@@ -101,7 +105,8 @@ func (s *server) Replace(_ context.Context, request *clusterpb.ReplaceRequest) (
 func (s *server) RotateKeyring(
 	ctx context.Context, request *clusterpb.RotateKeyringRequest,
 ) (*clusterpb.RotateKeyringReply, error) {
-	reply, fault := s.node.keys.RotateGossipKeyAsLeader(ctx, rights.ForwardedPrincipal("", request.GetPrincipal()))
+	principal := rights.ForwardedPrincipal(noLegacyActor, request.GetPrincipal())
+	reply, fault := s.node.keys.RotateGossipKeyAsLeader(ctx, principal)
 	if fault != nil {
 		return &clusterpb.RotateKeyringReply{Fault: fault.Proto()}, nil
 	}

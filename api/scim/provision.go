@@ -14,14 +14,16 @@ import (
 	"github.com/licet/licet/fsm/rules"
 )
 
-// This file turns a provider's changes into commands of the state machine.
+// This file turns an identity provider's changes into commands of the state machine. An account is a named user, who
+// takes a license while active. Cluster.Decide proposes the request's main command, and DecideExtra any further one.
 
 // maxActivated is how many waiting accounts one request activates. They must fit into one command.
 const maxActivated = 1000
 
-// createAccount creates an account. If no license is free, the account must be created blocked, and wait (rule A3).
-// The state machine does that itself if the command has ScimArea. During an upgrade the field is empty and the
-// command is rejected, so createAccount then uses a sync of this one account, which has the same effect.
+// currentStateIndex makes activateWaitingAfter use the current state, without waiting for a change.
+const currentStateIndex = 0
+
+// createAccount creates an account. If no license is free, the account is created blocked, and waits (rule A3).
 func (d *directory) createAccount(name string, active bool) (*accounts.Account, error) {
 	command := &fsmpb.CreateAccount{
 		Serial:   d.serial,
@@ -33,16 +35,24 @@ func (d *directory) createAccount(name string, active bool) (*accounts.Account, 
 	body := &fsmpb.Body{Kind: &fsmpb.Body_CreateAccount{CreateAccount: command}}
 	outcome, err := d.Cluster.Decide(body)
 	if hasCode(err, apiv1.CodePersonBlocked) {
+		// An administrator has blocked the person, who can therefore only have a blocked account (rule R7).
 		command.Blocked = true
 		outcome, err = d.decideStep("blocked", body)
 	}
-	if err == nil {
-		return accounts.AccountFromProto(outcome.GetAccount().GetAccount()), nil
+	if hasCode(err, apiv1.CodeSeatLimitReached) {
+		// The state machine lets the account wait only if the command has ScimArea, which is empty during an upgrade.
+		return d.createWaitingAccount(name)
 	}
-	if !hasCode(err, apiv1.CodeSeatLimitReached) {
+	if err != nil {
 		return nil, err
 	}
-	outcome, err = d.decideStep("sync", d.syncCommand([]*fsmpb.ListedAccount{{Name: name, Area: d.area}}))
+	return accounts.AccountFromProto(outcome.GetAccount().GetAccount()), nil
+}
+
+// createWaitingAccount creates an account in a full area. It sends a directory sync that lists only this account,
+// because a sync never fails for lack of licenses.
+func (d *directory) createWaitingAccount(name string) (*accounts.Account, error) {
+	outcome, err := d.decideStep("sync", d.syncCommand([]*fsmpb.ListedAccount{{Name: name, Area: d.area}}))
 	switch {
 	case err != nil:
 		return nil, err
@@ -50,6 +60,7 @@ func (d *directory) createAccount(name string, active bool) (*accounts.Account, 
 		// Somebody else created it in between.
 		return nil, newRefusal(refusals.AccountExists, d.serial, "account", name)
 	case d.DryRun:
+		// Nothing was stored, so describe the account that would have been created.
 		now := d.Cluster.Now().UnixMilli()
 		return &accounts.Account{
 			Serial:    d.serial,
@@ -113,7 +124,7 @@ func (d *directory) putProfile(account *accounts.Account, profile *fsmpb.Profile
 func (d *directory) setActive(a *accounts.Account, active *bool) (*accounts.Account, error) {
 	switch {
 	case active == nil, d.hasActiveState(a, *active):
-		d.activateWaitingAfter(0)
+		d.activateWaitingAfter(currentStateIndex)
 		return a, nil
 	case *active:
 		return d.unblockAccount(a, d.scimArea())
@@ -121,7 +132,8 @@ func (d *directory) setActive(a *accounts.Account, active *bool) (*accounts.Acco
 	return d.blockAccount(a)
 }
 
-// hasActiveState reports whether setting "active" would change neither the account's state nor its recorded areas.
+// hasActiveState reports whether setting "active" would change nothing. Besides blocking or unblocking the account, the
+// attribute records whether the identity provider has assigned the user to this area (rule A10).
 func (d *directory) hasActiveState(a *accounts.Account, active bool) bool {
 	if active {
 		areaUnchanged := a.AssignedTo(d.area) || d.scimArea() == ""
@@ -130,16 +142,16 @@ func (d *directory) hasActiveState(a *accounts.Account, active bool) bool {
 	return a.Blocked == accounts.BlockedByAdmin && !a.AssignedTo(d.area)
 }
 
-// unblockAccount activates an account. If no seat is free, the account waits for one and there is no error
+// unblockAccount activates an account. If no license is free, the account waits for one and there is no error
 // (rule A3). Providers would treat an error as a broken connection and stop provisioning. For the same reason,
 // a blocked person's account just stays blocked (rule R7).
 func (d *directory) unblockAccount(account *accounts.Account, scimArea string) (*accounts.Account, error) {
-	d.activateWaitingAfter(0)
+	d.activateWaitingAfter(currentStateIndex) // those who already wait go first
 	outcome, err := d.Cluster.Decide(&fsmpb.Body{Kind: &fsmpb.Body_UnblockAccount{UnblockAccount: &fsmpb.UnblockAccount{
+		Serial: account.Serial,
+		Name:   account.Name,
 		// Older nodes can't read Wait, so it is set only once the upgrade is finalised. Without Wait, an account
 		// that finds no free license stays blocked.
-		Serial:   account.Serial,
-		Name:     account.Name,
 		Wait:     d.view.Follows(rules.ReturningPeopleWait),
 		ScimArea: scimArea,
 	}}})
@@ -152,7 +164,7 @@ func (d *directory) unblockAccount(account *accounts.Account, scimArea string) (
 	return accountOf(outcome, account.Profile), nil
 }
 
-// blockAccount blocks an account. An account that was waiting for a seat stops waiting.
+// blockAccount blocks an account. An account that was waiting for a license stops waiting.
 func (d *directory) blockAccount(a *accounts.Account) (*accounts.Account, error) {
 	command := &fsmpb.BlockAccount{Serial: a.Serial, Name: a.Name, ScimArea: d.scimArea()}
 	outcome, err := d.Cluster.Decide(&fsmpb.Body{Kind: &fsmpb.Body_BlockAccount{BlockAccount: command}})
@@ -163,7 +175,7 @@ func (d *directory) blockAccount(a *accounts.Account) (*accounts.Account, error)
 	return accountOf(outcome, a.Profile), nil
 }
 
-// activateWaiting gives free seats to the accounts that have waited longest. The state machine does this only for
+// activateWaiting gives free licenses to the accounts that have waited longest. The state machine does this only for
 // accounts that it knows to come from SCIM (rule A11), so each SCIM change does it for the others too.
 func (d *directory) activateWaiting() error {
 	free := d.totals.Maximum - min(d.totals.Active, d.totals.Maximum)
@@ -192,23 +204,27 @@ func (d *directory) activateWaiting() error {
 }
 
 // activateWaitingAfter calls activateWaiting once the change at index is applied, in case the change freed a
-// license. An index of 0 uses the current state. The change is already committed, so errors are only logged. The
-// next change tries again.
+// license. The change is already committed, so errors are only logged. The next change tries again.
 func (d *directory) activateWaitingAfter(index uint64) {
 	if d.DryRun {
 		return
 	}
-	v, err := d.Cluster.ViewAt(index)
-	if err == nil {
-		var after *directory
-		if after, err = d.directoryIn(v, d.serial, d.area); err == nil {
-			err = after.activateWaiting()
-		}
-	}
-	if err != nil {
+	if err := d.reloadAndActivateWaiting(index); err != nil {
 		d.Log.Warn("failed to activate users who are waiting for a license; will retry on the directory's next change",
 			"instance", d.serial, "area", d.area, "error", err)
 	}
+}
+
+func (d *directory) reloadAndActivateWaiting(index uint64) error {
+	view, err := d.Cluster.ViewAt(index)
+	if err != nil {
+		return err
+	}
+	reloaded, err := d.directoryIn(view, d.serial, d.area)
+	if err != nil {
+		return err
+	}
+	return reloaded.activateWaiting()
 }
 
 // decideStep proposes an additional command for the request. Its request id is derived from the

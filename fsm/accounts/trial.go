@@ -15,44 +15,58 @@ import (
 
 // A customer may buy fewer named users than their trial had. When the trial ends, the newest users beyond the
 // purchase are blocked, and wait for a free license. Expire commands block them in batches, and list them in their
-// result (done).
+// result. The parameter expired is that result, and is nil during any other command.
+//
+// An area is a category of named users. A contracts.Group is a list of contracts whose named users add up.
 
 // trialIsOver reports whether a contract that has been a trial has ended, or has become a purchase.
 func trialIsOver(c *contracts.Contract) bool { return c.Doc.TrialDays == 0 || c.Ended }
 
 // followTrial blocks the users beyond the purchase once c's trial is over (rule I10). It returns the areas that may
 // still have users of the trial, and whether an Expire command has more of them to block now.
-func (s *State) followTrial(g contracts.Group, c *contracts.Contract, done *fsmpb.Expired) (areas []string, due bool) {
+func (s *State) followTrial(
+	g contracts.Group, c *contracts.Contract, expired *fsmpb.Expired,
+) (areas []string, moreToBlock bool) {
 	if !trialIsOver(c) {
-		areas = c.UserGrant.TrialAreas
-		if c.InForce(s.Now) {
-			// An area that a revision of the trial has dropped stays for as long as it has users.
-			active := s.countsIn(g).Active
-			areas = slices.Collect(lists.Where(slices.Values(areas), active.Has))
-			areas = lists.SortedSet(append(areas, areaNames(c.Users)...))
-		}
-		return areas, false
+		return s.areasDuringTrial(g, c), false
 	}
-	renewalDue := func(x *contracts.Contract) bool { return x.Next != nil && x.Next.StartMs() <= s.Now.WallMs }
 	for _, area := range c.UserGrant.TrialAreas {
-		if !g.Leading(s.Now).InForce(s.Now) || g.AreaHasEnded(area, s.Now) || slices.ContainsFunc(g, renewalDue) {
-			// It isn't known yet how many users can stay.
+		if !s.isGrantKnown(g, area) {
 			areas = append(areas, area)
 			continue
 		}
-		finished := s.blockBeyondGrant(g, area, done)
+		finished := s.blockBeyondGrant(g, area, expired)
 		if !finished {
 			areas = append(areas, area)
-			due = true
+			moreToBlock = true
 		}
 	}
-	return areas, due
+	return areas, moreToBlock
+}
+
+// areasDuringTrial returns the areas that may have users of a trial that is not over.
+func (s *State) areasDuringTrial(g contracts.Group, trial *contracts.Contract) []string {
+	recorded := trial.UserGrant.TrialAreas
+	if !trial.InForce(s.Now) {
+		return recorded
+	}
+	// An area that a revision of the trial has dropped stays for as long as it has users.
+	active := s.countsIn(g).Active
+	stillUsed := slices.Collect(lists.Where(slices.Values(recorded), active.Has))
+	return lists.SortedSet(append(stillUsed, areaNames(trial.Users)...))
+}
+
+// isGrantKnown reports whether it is known how many users can stay in an area. That needs a contract in force for the
+// area, and no renewal that is about to be applied.
+func (s *State) isGrantKnown(g contracts.Group, area string) bool {
+	renewalDue := func(c *contracts.Contract) bool { return c.Next != nil && c.Next.StartMs() <= s.Now.WallMs }
+	return g.Leading(s.Now).InForce(s.Now) && !g.AreaHasEnded(area, s.Now) && !slices.ContainsFunc(g, renewalDue)
 }
 
 // blockBeyondGrant blocks an area's newest users until the rest fit into what the group of contracts grants, and
-// reports whether they fit. It stops when done lists base.ExpireLimit users, and blocks nobody if done is nil. It skips
-// instances that keep their own users, because the cluster can't block those.
-func (s *State) blockBeyondGrant(g contracts.Group, area string, done *fsmpb.Expired) bool {
+// reports whether they fit. Only an Expire command blocks users, and at most base.ExpireLimit of them. Instances that
+// keep their own users are skipped, because the cluster can't block those.
+func (s *State) blockBeyondGrant(g contracts.Group, area string, expired *fsmpb.Expired) bool {
 	keepsOwnUsers := func(i *Instance) bool { return i.KeepsOwnAccounts }
 	instances := slices.DeleteFunc(s.InstancesOf(g, math.MaxInt), keepsOwnUsers)
 	granted := g.MaxUsers(area, s.Now)
@@ -60,34 +74,41 @@ func (s *State) blockBeyondGrant(g contracts.Group, area string, done *fsmpb.Exp
 		return true
 	}
 	budget := base.ExpireLimit
-	for _, listed := range done.GetWaiting() {
+	for _, listed := range expired.GetWaiting() {
 		budget -= len(listed.Names)
 	}
-	if done == nil || budget == 0 {
+	if expired == nil || budget == 0 {
 		return false
 	}
 	// Among the excess users, block the oldest first, so that they are the first to get a license again (rule A11).
 	excess := s.activeByAge(instances, area)[granted:]
 	batch := excess[:min(len(excess), budget)]
 	for _, i := range instances {
-		listed := &fsmpb.DormantAccounts{Serial: i.Serial}
-		for _, a := range batch {
-			if a.Serial == i.Serial {
-				blocked := s.changeAccount(i, a, area, BlockedByLimit)
-				next := store.Edit(blocked)
-				next.afterTrial = true
-				s.SetAccount(next)
-				listed.Names = append(listed.Names, a.Name)
-			}
-		}
-		if len(listed.Names) > 0 {
-			done.Waiting = append(done.Waiting, listed)
-			notice := s.AreaNotice(notices.AreaLimit, i, area)
-			notice.Size = uint64(len(listed.Names))
-			s.openEpisode(notice)
-		}
+		s.blockTrialUsers(i, area, batch, expired)
 	}
 	return len(batch) == len(excess)
+}
+
+// blockTrialUsers blocks those users of a batch who belong to one instance, lists them in expired, and sends a
+// notification.
+func (s *State) blockTrialUsers(instance *Instance, area string, batch []*Account, expired *fsmpb.Expired) {
+	listed := &fsmpb.DormantAccounts{Serial: instance.Serial} // despite its name, the type lists any users
+	for _, account := range batch {
+		if account.Serial != instance.Serial {
+			continue
+		}
+		blocked := store.Edit(s.changeAccount(instance, account, area, BlockedByLimit))
+		blocked.afterTrial = true
+		s.SetAccount(blocked)
+		listed.Names = append(listed.Names, account.Name)
+	}
+	if len(listed.Names) == 0 {
+		return
+	}
+	expired.Waiting = append(expired.Waiting, listed)
+	notice := s.AreaNotice(notices.AreaLimit, instance, area)
+	notice.Size = uint64(len(listed.Names))
+	s.openEpisode(notice) // sends the notification
 }
 
 // activeByAge returns the active accounts of an area in the order in which they got their licenses. It reads the
@@ -107,8 +128,9 @@ func (t *Tables) activeByAge(instances []*Instance, area string) (list []*Accoun
 // doesn't show them as an overdraft of the purchase.
 func withoutTrialUsers(g contracts.Group, active base.Quantities) base.Quantities {
 	for _, c := range g {
-		running := !trialIsOver(c) && len(c.UserGrant.GetOwn()) > 0
-		if running || len(c.UserGrant.GetTrialAreas()) == 0 {
+		// Own is what c contributes to the group, and appliedTotal is what the whole group grants.
+		trialStillGrants := !trialIsOver(c) && len(c.UserGrant.GetOwn()) > 0
+		if trialStillGrants || len(c.UserGrant.GetTrialAreas()) == 0 {
 			continue
 		}
 		for _, excess := range active.Above(appliedTotal(c)) {

@@ -26,7 +26,7 @@ func (s *State) CanWaitForStart(present, next *Contract) bool {
 	return !present.HasEnded(s.Now) && s.Now.WallMs < next.StartMs()
 }
 
-// Find returns the last revision that has a document, among c and those behind it, or nil.
+// Find returns the last revision with the given signed document, among c and those that wait behind it, or nil.
 func (c *Contract) Find(document string) (found *Contract) {
 	for ; c != nil; c = c.Next {
 		if c.Document == document {
@@ -48,6 +48,8 @@ func Schedule(present, next *Contract, now base.Clock) (first *Contract, pending
 		return store.Edit(next), false
 	}
 	pending = !present.HasEnded(now) && now.WallMs < next.StartMs()
+	// earlier and later are the revisions that stay before and after next. If next comes into force at once, none stays
+	// before it.
 	var earlier, later []*Contract
 	if pending {
 		earlier = append(earlier, present)
@@ -58,6 +60,7 @@ func Schedule(present, next *Contract, now base.Clock) (first *Contract, pending
 	for _, waiting := range present.Waiting() {
 		switch {
 		case waiting.Doc.Revision == next.Doc.Revision, waiting.StartMs() == next.StartMs():
+			// next replaces this revision.
 			predecessor = waiting
 		case waiting.StartMs() > next.StartMs() && renewalSurvives(waiting, predecessor, next):
 			later = append(later, waiting)

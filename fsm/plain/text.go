@@ -91,6 +91,7 @@ func Unprintable(r rune) bool {
 func Lower(s string) string {
 	for i := range len(s) {
 		if 'A' <= s[i] && s[i] <= 'Z' {
+			// Copy the string only now that it is known to have a capital, and convert the rest.
 			b := []byte(s)
 			for ; i < len(b); i++ {
 				if 'A' <= b[i] && b[i] <= 'Z' {

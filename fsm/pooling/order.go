@@ -19,16 +19,18 @@ import (
 // An order is a contract revision from a vendor's shop, which may also name a pool, a size and an expiry. Loading it
 // only marks the contract. At the end of the command, Settle "delivers" the order by putting its products into
 // pools. A pool "follows" its contracts if they determine its size. It is "fixed" if the customer may not change its
-// size or expiry.
+// size or expiry. Contract.Order keeps the latest order, whose Revision is the contract revision that came with it.
 
 // MarkRevision tells Settle that a new revision of a contract has come into force, and which products the revision
 // adds. old is the previous revision, or nil for a new contract.
 func MarkRevision(s *seats.State, old, next *contracts.Contract) {
 	mark := seats.FollowMark{Contract: next.Key(), Added: Products(next.Doc), Order: next.Order}
 	if old != nil {
-		mark.EndsTrial = isTrial(old) && !isTrial(next) && next.Order.GetRevision() >= next.Doc.Revision
-		// An unchanged order has been delivered already. The order differs only when a backup is restored.
-		if !mark.EndsTrial && old.Order.GetRevision() == next.Order.GetRevision() {
+		wasOrdered := next.Order.GetRevision() >= next.Doc.Revision
+		mark.EndsTrial = isTrial(old) && !isTrial(next) && wasOrdered
+		// A revision normally inherits the order of the previous one. Only a restored backup brings a different order.
+		alreadyDelivered := old.Order.GetRevision() == next.Order.GetRevision()
+		if alreadyDelivered && !mark.EndsTrial {
 			mark.Order = nil
 		}
 	}
@@ -40,14 +42,15 @@ func MarkRevision(s *seats.State, old, next *contracts.Contract) {
 }
 
 // MarkOrder records the order whose revision has just been loaded, and marks it for delivery. old is the contract as
-// it was before, or nil.
+// it was before, or nil. Orders can arrive out of sequence, so loaded need not be the revision in force.
 func MarkOrder(s *seats.State, old, loaded *contracts.Contract, given *fsmpb.Order) {
-	c := store.Edit(s.ContractNamed(loaded.Key()))
+	current := store.Edit(s.ContractNamed(loaded.Key()))
 	order := store.Clone(given)
 	order.Revision = loaded.Doc.Revision
-	if latest := c.Order; latest.GetRevision() > order.Revision {
+	if latest := current.Order; latest.GetRevision() > order.Revision {
 		// A later order has arrived before this one, so its size and expiry take precedence.
-		if isTrial(loaded) && !isTrial(c) {
+		if isTrial(loaded) && !isTrial(current) {
+			// The limits of a late trial must not apply to the purchase that has replaced it.
 			order.Size = 0
 			order.ValidUntilMs = 0
 		}
@@ -55,12 +58,13 @@ func MarkOrder(s *seats.State, old, loaded *contracts.Contract, given *fsmpb.Ord
 		order.Size = cmp.Or(latest.Size, order.Size)
 		order.ValidUntilMs = cmp.Or(latest.ValidUntilMs, order.ValidUntilMs)
 	}
-	// The name is kept for the restore of a backup that lacks the pool.
-	c.Order = store.Clone(order)
-	c.Order.Pool = cmp.Or(order.Pool, s.ContractNamed(loaded.Key()).Order.GetPool())
-	s.ContractState(s.Current).SetContract(c)
-	endsTrial := old != nil && isTrial(old) && !isTrial(c)
-	s.MarkFollowers(seats.FollowMark{Contract: c.Key(), Order: order, EndsTrial: endsTrial})
+	// The stored order remembers the last pool that any order named, in case a backup without that pool is restored.
+	lastNamedPool := cmp.Or(order.Pool, current.Order.GetPool())
+	current.Order = store.Clone(order)
+	current.Order.Pool = lastNamedPool
+	s.ContractState(s.Current).SetContract(current)
+	endsTrial := old != nil && isTrial(old) && !isTrial(current)
+	s.MarkFollowers(seats.FollowMark{Contract: current.Key(), Order: order, EndsTrial: endsTrial})
 }
 
 // CheckOrder validates the fields of an order.
@@ -74,7 +78,8 @@ func CheckOrder(order *fsmpb.Order) error {
 }
 
 // deliverOrder puts the products of an order into pools (rule M11). added lists the products that are new in the
-// order's contract.
+// order's contract. It first updates the pools that the contract already has, then lets the contract join other pools,
+// and finally creates pools for the products that are left.
 func (u *poolUpdate) deliverOrder(mark seats.FollowMark, added []string) *fsmpb.Refusal {
 	c := u.ContractNamed(mark.Contract)
 	if !u.needsPools(c) {
@@ -88,16 +93,23 @@ func (u *poolUpdate) deliverOrder(mark seats.FollowMark, added []string) *fsmpb.
 	if hasNoPool {
 		added = Products(c.Doc)
 	}
-	inherited := u.newPlacement(c).order
-	pl.order = store.Clone(mark.Order)
-	pl.order.ValidUntilMs = cmp.Or(mark.Order.ValidUntilMs, inherited.ValidUntilMs)
-	pl.order.Fixed = mark.Order.Fixed || inherited.Fixed
+	pl.order = u.orderWithInheritedSettings(c, mark.Order)
 	if pl.order.Pool == "" {
 		pl.joinPools()
 	} else if refusal := pl.joinNamedPool(pl.undeliveredProducts(added)); refusal != nil {
 		return refusal
 	}
 	return pl.createPools(pl.undeliveredProducts(added))
+}
+
+// orderWithInheritedSettings returns a copy of an order. If the order doesn't set the expiry or Fixed, the copy takes
+// them from the contract's existing pools.
+func (u *poolUpdate) orderWithInheritedSettings(c *contracts.Contract, given *fsmpb.Order) *fsmpb.Order {
+	inherited := u.newPlacement(c).order
+	order := store.Clone(given)
+	order.ValidUntilMs = cmp.Or(given.ValidUntilMs, inherited.ValidUntilMs)
+	order.Fixed = given.Fixed || inherited.Fixed
+	return order
 }
 
 // applyOrderToOwnPools applies an order's size and expiry to the pools that already have the contract's products.
@@ -133,8 +145,10 @@ func (pl *placement) ownPools() (own []*seats.Pool) {
 		foreign := func(p *seats.Pool) bool { return !pl.Serves(p, pl.contract, product) }
 		pools := slices.DeleteFunc(pl.candidatePools(product), foreign)
 		named := slices.IndexFunc(pools, func(p *seats.Pool) bool { return p.Name == pl.order.Pool })
-		if len(pools) > 0 {
-			lists.AddOnce(&own, pools[max(named, 0)])
+		if named >= 0 {
+			lists.AddOnce(&own, pools[named])
+		} else if len(pools) > 0 {
+			lists.AddOnce(&own, pools[0])
 		}
 	}
 	return own
@@ -145,6 +159,7 @@ func (pl *placement) isSizedByVendor(p *seats.Pool) bool {
 	if p.GetFixed() {
 		return true
 	}
+	// The pool has an explicit size, and there is no other pool with which it could divide the contract's seats.
 	return p.Follow == nil && len(pl.ContractPools(p.Contract)) == 1
 }
 
@@ -157,16 +172,19 @@ func (pl *placement) liftLimits(old, next *seats.Pool) {
 	}
 }
 
-// applyOrderToJoinedPool applies an order to a pool that its contract joins.
+// applyOrderToJoinedPool applies an order to a pool that its contract joins. It does nothing if the contract joins for
+// another reason than an order.
 func (pl *placement) applyOrderToJoinedPool(old, next *seats.Pool) {
 	if !pl.delivering {
 		return
 	}
 	order := store.Clone(pl.order)
+	namesPoolWithOwnSize := order.Pool != "" && !old.GetFollow()
 	switch purchases := purchasesOf(pl.Tables, old); {
 	case len(purchases) == 0:
+		// The pool has only trials and contracts that have ended.
 		pl.liftLimits(old, next)
-	case order.Size != 0, order.Pool != "" && !old.GetFollow():
+	case order.Size != 0 || namesPoolWithOwnSize:
 		// The order enlarges this pool to an explicit size. That size won't shrink when a trial ends, so it counts
 		// only the purchased seats that the pool has, plus those of the order.
 		bought := lists.Sum(purchases, func(c *contracts.Contract) uint64 { return Peak(c.Doc, productNames(old)) })
@@ -192,27 +210,30 @@ func applyOrder(p *seats.Pool, order *fsmpb.Order) {
 
 // joinNamedPool puts products into the pool that the order names, and creates it if the customer has none. It refuses
 // the order if that pool can take nothing of the contract.
-func (pl *placement) joinNamedPool(products []string) (refusal *fsmpb.Refusal) {
+func (pl *placement) joinNamedPool(products []string) *fsmpb.Refusal {
 	if len(products) == 0 {
 		return nil
 	}
 	p, exists := pl.PoolTable.Get(pl.order.Pool)
 	if !exists || p.Deleting || pl.CustomerOf(p.Contract) != pl.contract.Customer() {
-		return pl.createPool(pl.order.Pool, GroupProducts(pl.contract.Doc, products)[0])
+		// The products may not all fit into one pool. The caller creates pools for the other groups.
+		groups := GroupProducts(pl.contract.Doc, products)
+		return pl.createPool(pl.order.Pool, groups[0])
 	}
 	if contracts.VendorOf(p.Contract) != pl.contract.Vendor {
 		return refusals.New(refusals.VendorDiffers, "pool", p.Name, "contract", pl.contract.Key())
 	}
+	var lastRefusal *fsmpb.Refusal
 	for _, product := range products {
-		var next *seats.Pool
-		next, refusal = pl.poolWithContract(p, product)
+		next, refusal := pl.poolWithContract(p, product)
+		lastRefusal = refusal
 		if refusal == nil {
 			pl.replacePool(p, next)
 			p = next
 		}
 	}
 	if p.DrawsOn(pl.contract.Key()) {
-		return nil
+		return nil // the pool has at least one of the contract's products
 	}
-	return refusal
+	return lastRefusal
 }

@@ -22,6 +22,7 @@ func (r *Request) borrowEndsMs() int64 {
 	held := r.seats
 	ends := t.Now.WallMs + int64(r.Ask.BorrowDays)*base.DayMs
 	if r.continuesBorrow() {
+		// Extending a borrow never shortens it.
 		ends = max(ends, r.replaced[0].EndsMs)
 	}
 	ends = min(ends, t.heldUntilMs(r.pool, held.Charge))
@@ -57,38 +58,51 @@ func (s *State) chooseBorrowDays(ask *fsmpb.Checkout, actor string) bool {
 	if refusal != nil {
 		return false
 	}
+	ask.BorrowDays = s.bestBorrowDays(ask, actor, s.borrowDayLimits(p, ask.Product))
+	return true
+}
+
+// borrowDayLimits returns for how many days each of a pool's contracts lets a product be borrowed from the pool. The
+// list is sorted, and has no duplicates.
+func (s *State) borrowDayLimits(p *Pool, product string) []uint32 {
 	var limits []uint32
 	for _, c := range s.ContractsOfPool(p) {
-		days := p.Product(ask.Product).GetMaxCheckoutDays()
-		if terms := c.Doc.Terms[ask.Product].Borrow; terms != nil {
+		days := p.Product(product).GetMaxCheckoutDays()
+		if terms := c.Doc.Terms[product].Borrow; terms != nil {
 			days = min(days, terms.Days)
 		}
 		// If borrowing is forbidden, ask for one day to get the denial that says so.
 		limits = append(limits, max(days, 1))
 	}
+	return lists.SortedSet(limits)
+}
+
+// bestBorrowDays tries the checkout with each of the sorted limits, and returns the one with the best result. It
+// overwrites ask.BorrowDays for each try.
+func (s *State) bestBorrowDays(ask *fsmpb.Checkout, actor string, limits []uint32) uint32 {
+	chosen := limits[0]
+	if len(limits) == 1 {
+		return chosen
+	}
 	best := poolRating{merit: unrated}
-	chosen := slices.Min(limits)
-	limits = lists.SortedSet(limits)
-	if len(limits) > 1 {
-		for _, days := range limits {
-			ask.BorrowDays = days
-			r := &Request{Tables: s.Tables, Ask: ask, token: s.TokenWithLimits(actor)}
-			if rating := r.ratePool(); rating.isBetterThan(best) {
-				best = rating
-				chosen = ask.BorrowDays
-			}
+	for _, days := range limits {
+		ask.BorrowDays = days
+		r := &Request{Tables: s.Tables, Ask: ask, token: s.TokenWithLimits(actor)}
+		if rating := r.ratePool(); rating.isBetterThan(best) {
+			best = rating
+			chosen = ask.BorrowDays
 		}
 	}
-	ask.BorrowDays = chosen
-	return true
+	return chosen
 }
 
 // meterSeats calls update with the meter of each contract to which a lease's seats are charged, and with that
-// contract's number of seats. It stores the changed meters.
+// contract's number of seats. It stores the changed meters. A meter records monthly usage for billing.
 func (s *State) meterSeats(l *Lease, held SeatCount, update func(row *Meter, seats uint64)) {
 	for _, part := range s.PoolByID(l.PoolID).ChargedTo(held.Charge, held.Count) {
 		meter := &Meter{Contract: part.Name, Product: l.Product}
 		used := s.meteredUse(meter)
+		// The use is the same before and after, so updateMeter only brings this month's row up to date.
 		row := store.Edit(s.updateMeter(meter, used, used))
 		update(row, seatsIn(held.Charge, part.N))
 		s.MeterTable.Set(&s.Checksum, row.Key(), row)
@@ -134,7 +148,7 @@ func (t *Tables) borrowedAt(c *contracts.Contract, line string, ms int64, counts
 }
 
 // roomUntilMs returns until when a contract has room for a further borrow, which takes the quantities in more. The
-// result is at most untilMs. The existing borrows are read only if the seats in use now would no longer fit.
+// result is at most untilMs.
 func (t *Tables) roomUntilMs(c *contracts.Contract, more base.Quantities, untilMs int64) int64 {
 	if !t.Follows(rules.BorrowsCountUntilTheyEnd) {
 		return untilMs
@@ -146,8 +160,10 @@ func (t *Tables) roomUntilMs(c *contracts.Contract, more base.Quantities, untilM
 		}
 		for _, line := range more {
 			allowed, limited := c.LimitAt(line.Name, ms)
-			if limited && t.ContractDraw(c.Key(), line.Name).Used+line.N > allowed &&
-				t.borrowedAt(c, line.Name, ms, nil)+line.N > allowed {
+			if !limited || t.ContractDraw(c.Key(), line.Name).Used+line.N <= allowed {
+				continue // the borrow fits even if all seats that are in use now stay in use
+			}
+			if t.borrowedAt(c, line.Name, ms, nil)+line.N > allowed {
 				return ms
 			}
 		}

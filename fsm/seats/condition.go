@@ -34,7 +34,8 @@ type Request struct {
 	holding    *Holding
 	// lane is the reservation that the request may use, or "".
 	lane string
-	// ownLease is the user's lingering lease, or the first that it replaces. Its seats count as free for this request.
+	// ownLease is the user's lingering lease (checked in, but still kept for them), or else the first lease that the
+	// request replaces. Its seats count as free for this request.
 	ownLease *Lease
 	// replaced holds the leases that end when the new one begins (rule K9).
 	replaced []*Lease
@@ -45,7 +46,7 @@ type Request struct {
 	resumesBorrow, skipResume bool
 	// movesBorrow is true if the replaced borrow is on another machine, and so counts as returned (rule K13).
 	movesBorrow bool
-	// forgottenID is the id of the forgotten borrow that the request counts again, or 0 (rule K15).
+	// forgottenID is the id of a borrow that a restore has lost and that the request records again, or 0 (rule K15).
 	forgottenID uint64
 	// knownLogins are the other logins of that borrow, if a restore still knows them.
 	knownLogins []string
@@ -56,7 +57,7 @@ type Request struct {
 	regainsSeats bool
 	// seats holds the seats that checkSeats has found for the request.
 	seats SeatCount
-	// cost is the units per seat that a denial reports, if they may differ from those in the lead contract.
+	// cost is the units per seat that a denial reports, if they may differ from those in r.contract.
 	cost uint64
 	// ignoreLimits is true to ignore the pool's limits for users and groups.
 	ignoreLimits bool
@@ -95,31 +96,31 @@ const (
 // conditions lists the conditions of rule K1 in the order of checking. The first failure gives the
 // denial its code.
 var conditions = []condition{
-	{"pool", (*Request).checkPool, true, phaseQueue},
-	{"contract", (*Request).checkContract, false, phaseQueue},
-	{"valid_until", (*Request).checkEnd, false, phaseQueue},
-	{"active", (*Request).checkActive, false, phaseClaim},
-	{"product", (*Request).checkProduct, true, phaseQueue},
-	{"release", (*Request).checkRelease, false, phaseQueue},
-	{"restriction", (*Request).checkRestriction, false, phaseQueue},
-	{"model", (*Request).checkModel, true, phaseQueue},
-	{"ttl", (*Request).checkTTL, false, phaseQueue},
-	{"head_start", (*Request).checkHeadStart, false, PhaseCheckout},
-	{"borrow", (*Request).checkBorrow, false, phaseQueue},
-	{"replaces", (*Request).findReplaced, false, PhaseCheckout},
-	{"project", (*Request).checkHolding, true, phaseClaim},
-	{"count", (*Request).checkCount, false, PhaseCheckout},
-	{"client_limit", (*Request).checkClientLimit, false, phaseClaim},
-	{"limit", (*Request).checkLimits, false, phaseQueue},
-	{"seats", (*Request).checkSeats, false, PhaseCheckout},
-	{"queue", (*Request).checkQueue, false, PhaseCheckout},
+	{name: "pool", check: (*Request).checkPool, until: phaseQueue, blocksRest: true},
+	{name: "contract", check: (*Request).checkContract, until: phaseQueue},
+	{name: "valid_until", check: (*Request).checkEnd, until: phaseQueue},
+	{name: "active", check: (*Request).checkActive, until: phaseClaim},
+	{name: "product", check: (*Request).checkProduct, until: phaseQueue, blocksRest: true},
+	{name: "release", check: (*Request).checkRelease, until: phaseQueue},
+	{name: "restriction", check: (*Request).checkRestriction, until: phaseQueue},
+	{name: "model", check: (*Request).checkModel, until: phaseQueue, blocksRest: true},
+	{name: "ttl", check: (*Request).checkTTL, until: phaseQueue},
+	{name: "head_start", check: (*Request).checkHeadStart, until: PhaseCheckout},
+	{name: "borrow", check: (*Request).checkBorrow, until: phaseQueue},
+	{name: "replaces", check: (*Request).findReplaced, until: PhaseCheckout},
+	{name: "project", check: (*Request).checkHolding, until: phaseClaim, blocksRest: true},
+	{name: "count", check: (*Request).checkCount, until: PhaseCheckout},
+	{name: "client_limit", check: (*Request).checkClientLimit, until: phaseClaim},
+	{name: "limit", check: (*Request).checkLimits, until: phaseQueue},
+	{name: "seats", check: (*Request).checkSeats, until: PhaseCheckout},
+	{name: "queue", check: (*Request).checkQueue, until: PhaseCheckout},
 }
 
 // queueConditions lists the checks that a request must pass, in order, to get a ticket (rules Q1,
 // Q5).
 var queueConditions = []func(*Request) *fsmpb.Refusal{
 	(*Request).checkQueueLimit,
-	(*Request).checkQueueLimitEach,
+	(*Request).checkQueueLimitPerUser,
 	(*Request).checkClientTickets,
 	(*Request).checkCustomerTickets,
 }
@@ -339,6 +340,7 @@ func (r *Request) checkSeats() *fsmpb.Refusal {
 		return nil
 	}
 	refusal := r.checkFreeSeats()
+	// Even without free seats, a borrow may be extended if the shortage comes from a reduced contract (rule C4).
 	if refusal != nil && refusal.Code != string(refusals.LeaseNotReplaced) && r.extendAfterReduction() {
 		return nil
 	}
@@ -385,9 +387,9 @@ func (r *Request) shortageRefusal(shortage *Shortage) *fsmpb.Refusal {
 
 // findSeats stores free seats in r.seats, or returns why there are none. It skips the seats that earlier tickets
 // claim.
-func (r *Request) findSeats(behind contractClaims) (shortage *Shortage) {
+func (r *Request) findSeats(earlierClaims contractClaims) (shortage *Shortage) {
 	claimant := r.claimant()
-	claimant.earlierClaims = behind
+	claimant.earlierClaims = earlierClaims
 	claimant.ownLease = r.ownLease
 	r.countOwnSeats(store.Remove)
 	defer r.countOwnSeats(store.Add)
@@ -424,22 +426,29 @@ func (r *Request) countOwnSeats(d store.Direction) {
 // findLingering sets r.ownLease to the user's lingering lease, if there is one, and returns r.ownLease. A checkout
 // can reuse the seats of that lease, but the claim of an offer can't.
 func (r *Request) findLingering() *Lease {
-	// Project tokens don't linger, but old leases may if the product's model has changed.
-	switch {
-	case r.phase != PhaseCheckout || r.model != signed.Floating || r.replaced != nil:
-	case r.holding != nil:
+	// Project tokens don't linger. Check the model anyway, because a lease may linger from before the model changed.
+	if r.phase != PhaseCheckout || r.model != signed.Floating || r.replaced != nil {
+		return r.ownLease
+	}
+	if r.holding != nil {
 		r.ownLease = r.Tables.lingeringIn(r.holdingRef.key)
-	case r.pool.Linger > 0:
+	} else if r.pool.Linger > 0 {
 		r.ownLease = r.Tables.lingeringOf(r.pool, r.Ask)
-		if r.ownLease == nil || r.holdingRef.key == "" || r.ownLease.HoldingKey() != r.holdingRef.key {
-			break
-		}
-		if !r.Tables.Follows(rules.SessionsFitTheirSeats) ||
-			r.Tables.mayJoin(r.pool, r.Tables.Holding(r.holdingRef.key), r.Ask) {
-			r.ownLease = nil // all the room in its holding is kept for invited tickets
+		if r.ownLease != nil && r.isKeptForInvitedTickets(r.ownLease) {
+			r.ownLease = nil
 		}
 	}
 	return r.ownLease
+}
+
+// isKeptForInvitedTickets reports whether a lease lingers in the holding that the request would normally have joined.
+// The request has joined none, so all the room in that holding must be kept for tickets that were invited to it.
+func (r *Request) isKeptForInvitedTickets(lingering *Lease) bool {
+	key := r.holdingRef.key
+	if key == "" || lingering.HoldingKey() != key {
+		return false
+	}
+	return !r.Tables.Follows(rules.SessionsFitTheirSeats) || r.Tables.mayJoin(r.pool, r.Tables.Holding(key), r.Ask)
 }
 
 // checkLowWater refuses a borrow that would leave fewer seats than the low-water mark (rule K4).
@@ -461,19 +470,22 @@ func (r *Request) checkQueue() *fsmpb.Refusal {
 	if r.holding != nil || r.reusesOwnSeats() || r.changesPool() {
 		return nil
 	}
-	ahead, held := r.heldBack(r.queueAhead())
-	limits := limitQueue{tables: r.Tables, pool: r.pool}
-	if !held && limits.blocks(r.Ask, r.turn()) {
-		ahead = r.Tables.UseOf(r.pool).Waiting
-		held = true
+	if ahead, mustWait := r.heldBack(r.queueAhead()); mustWait {
+		return r.queueAheadRefusal(ahead)
 	}
-	if !held && r.Tables.Follows(rules.BorrowsCountUntilTheyEnd) {
-		// To leave the tickets their seats, the request may have switched to other contracts, so check again.
+	// Earlier tickets also keep their room in the pool's limits for users and groups.
+	limits := limitQueue{tables: r.Tables, pool: r.pool}
+	if limits.blocks(r.Ask, r.turn()) {
+		return r.queueAheadRefusal(r.Tables.UseOf(r.pool).Waiting)
+	}
+	if r.Tables.Follows(rules.BorrowsCountUntilTheyEnd) {
+		// To leave the tickets their seats, heldBack may have moved r.seats to other contracts, so check again.
 		return r.checkReplacedBorrow()
 	}
-	if !held {
-		return nil
-	}
+	return nil
+}
+
+func (r *Request) queueAheadRefusal(ahead uint64) *fsmpb.Refusal {
 	total := r.Tables.UseOf(r.pool)
 	return refusals.New(refusals.QueueAhead, "pool", r.pool.Name, "product", r.product.Name, "asked", r.Ask.Count,
 		"used", total.Used, "limit", r.pool.Size, "offered", total.Offered, "ahead", ahead)
@@ -504,7 +516,7 @@ func (r *Request) queueFull(tickets, limit uint64, more ...any) *fsmpb.Refusal {
 	}, more...)...)
 }
 
-func (r *Request) checkQueueLimitEach() *fsmpb.Refusal {
+func (r *Request) checkQueueLimitPerUser() *fsmpb.Refusal {
 	maximum := int(r.pool.QueueLimitEach)
 	if maximum == 0 {
 		return nil
@@ -517,14 +529,15 @@ func (r *Request) checkQueueLimitEach() *fsmpb.Refusal {
 		"user", r.Ask.User, "pool", r.pool.Name, "tickets", int64(maximum), "limit", int64(maximum))
 }
 
-// checkSessions limits a hosted customer's leases that take no seat of their own. The contract limits all others.
+// checkSessions limits how many of a hosted customer's leases share one holding, unless the contract has its own limit.
+// A request that replaces a lease in the same holding adds none, and passes.
 func (r *Request) checkSessions() *fsmpb.Refusal {
 	if r.holding == nil || r.holding.Connections < contracts.CustomerSessions ||
 		r.contract.Doc.Terms[r.Ask.Product].Sessions != 0 {
 		return nil
 	}
-	makesWay := func(l *Lease) bool { return l.HoldingKey() == r.holdingRef.key }
-	if slices.ContainsFunc(r.replaced, makesWay) || !r.Tables.QuotasApplyTo(r.contract.Customer(), roles.Scope{}) {
+	inSameHolding := func(l *Lease) bool { return l.HoldingKey() == r.holdingRef.key }
+	if slices.ContainsFunc(r.replaced, inSameHolding) || !r.Tables.QuotasApplyTo(r.contract.Customer(), roles.Scope{}) {
 		return nil
 	}
 	return refusals.New(refusals.CustomerLimitReached, "what", refusals.SessionsQuota,
@@ -535,8 +548,8 @@ func (r *Request) checkSessions() *fsmpb.Refusal {
 // waits. The denial is that of a full queue, so that jobs try again and reports count the request.
 func (r *Request) checkCustomerTickets() *fsmpb.Refusal {
 	customer := r.contract.Customer()
-	if r.Tables.WaitingTickets.Keys.Len() < contracts.CustomerTickets ||
-		!r.Tables.QuotasApplyTo(customer, roles.Scope{}) {
+	wholeClusterIsBelowQuota := r.Tables.WaitingTickets.Keys.Len() < contracts.CustomerTickets
+	if wholeClusterIsBelowQuota || !r.Tables.QuotasApplyTo(customer, roles.Scope{}) {
 		return nil
 	}
 	var waiting uint64
@@ -567,6 +580,6 @@ func (r *Request) checkClientTickets() *fsmpb.Refusal {
 		return nil
 	}
 	held, _ := r.Tables.tokenTickets.Get(r.token.ID)
-	return r.token.CheckLimit("tickets", held, r.staleTicket != nil && r.staleTicket.apiToken == r.token.ID,
-		r.token.MaxTickets)
+	replacesTicket := r.staleTicket != nil && r.staleTicket.apiToken == r.token.ID
+	return r.token.CheckLimit("tickets", held, replacesTicket, r.token.MaxTickets)
 }

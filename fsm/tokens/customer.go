@@ -13,24 +13,29 @@ import (
 
 // A vendor can host many customers on one cluster. This file keeps such hosted customers from affecting each other.
 
-// CheckTokenQuota refuses a new token if there are too many. Customers' tokens are counted separately, so
-// that they can't crowd out the vendor's (rule M6).
+// CheckTokenQuota refuses a new token if the cluster or the customer has too many. customer is empty for a token of
+// the vendor.
 func (s *State) CheckTokenQuota(customer string) *fsmpb.Refusal {
-	count, limit := s.TokenTable.Len(), MaxTokens
-	if s.Follows(rules.CustomersAreApart) {
-		customerTokens := s.tokensOf.Keys.Len()
-		if customer == "" {
-			count -= customerTokens
-		} else {
-			count = customerTokens
-			limit = contracts.MaxCustomers * contracts.CustomerTokens
-		}
-	}
+	count, limit := s.tokenCountAndLimit(customer)
 	if count >= limit {
 		return refusals.New(refusals.TokenLimitReached, "max", int64(limit))
 	}
 	owned := len(store.RowsOwned(s.TokenTable, s.tokensOf, []string{customer}, 0, math.MaxInt))
 	return s.contracts().CustomerQuotaRefusal("tokens", owned, owned+1, contracts.CustomerTokens)
+}
+
+// tokenCountAndLimit returns the cluster-wide limit that applies to a new token, and how many tokens count towards it.
+// The tokens of all customers share a separate limit, so that they can't crowd out the vendor's (rule M6).
+func (s *State) tokenCountAndLimit(customer string) (count, limit int) {
+	all := s.TokenTable.Len()
+	if !s.Follows(rules.CustomersAreApart) {
+		return all, MaxTokens
+	}
+	ofCustomers := s.tokensOf.Keys.Len()
+	if customer == "" {
+		return all - ofCustomers, MaxTokens
+	}
+	return ofCustomers, contracts.MaxCustomers * contracts.CustomerTokens
 }
 
 // SeparatesCustomers reports whether the current command must keep two customers apart, so that no contract

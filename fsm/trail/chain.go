@@ -50,7 +50,7 @@ func (w *Write) originalHash(e *store.Encoder) [sha256.Size]byte {
 	return sha256.Sum256(w.encodeForChain(e))
 }
 
-// encodeForChain encodes an audit row for hashing into the chain. The result is valid until the next row.
+// encodeForChain encodes an audit row for hashing into the chain. The result is valid until e is used again.
 func (w *Write) encodeForChain(e *store.Encoder) []byte {
 	return e.Marshal(w.fillRecord(&e.WriteRecord))
 }
@@ -76,7 +76,8 @@ func (s *State) LoadWrite(p *fsmpb.WriteRecord) error {
 	return nil
 }
 
-// CheckTrail verifies that the last loaded audit row matches the counters.
+// CheckTrail verifies that the last loaded audit row matches the counters. If there are no rows, the chain must end
+// with the value at which it begins.
 func (s *State) CheckTrail() error {
 	seq := s.Counters.LastWrite
 	head := s.Counters.ChainBase

@@ -20,7 +20,8 @@ import (
 type Location struct {
 	// Row is the audit row, or 0 for a name in the state's tables.
 	Row uint64
-	// The first of Customer, Contract, Serial and Pools that is set identifies the customer.
+	// The first of Customer, Contract, Serial and Pools that is set identifies the customer. Serial is the serial
+	// number of an instance.
 	Customer, Contract string
 	Serial             uint64
 	Pools              []string
@@ -73,6 +74,7 @@ func (loc *Location) setField(name string, value any) {
 	case "contract":
 		loc.Contract = text
 	case "serial", "instance":
+		// "instance" can also be a name. number is then 0, and must not overwrite a serial number.
 		loc.Serial = max(loc.Serial, number)
 	case "pool":
 		loc.Pools = []string{text}
@@ -104,7 +106,9 @@ func locationOf(row uint64, body *fsmpb.Body, o *fsmpb.Outcome) Location {
 	loc.fillFromOneof(body.ProtoReflect())
 	switch {
 	case loc.Known():
+		// No fallback is needed.
 	case len(o.SeatChanges) > 0 && (o.GetLeaseEnded() != nil || o.GetTicket() != nil):
+		// The command has only the id of its lease or ticket, but the change of seats names the pool.
 		loc.fillFrom(o.SeatChanges[0].ProtoReflect())
 	case body.GetKind() == nil:
 		// Without a body, only the facts of a refusal are left.
@@ -116,6 +120,13 @@ func locationOf(row uint64, body *fsmpb.Body, o *fsmpb.Outcome) Location {
 			}
 		}
 	}
+	loc.fillItems(body, o)
+	return loc
+}
+
+// fillItems sets loc.items if the command is a batch.
+func (loc *Location) fillItems(body *fsmpb.Body, o *fsmpb.Outcome) {
+	row := loc.Row
 	if bulk := o.GetBulk(); bulk != nil {
 		loc.items = itemLocations(row, body.GetBulk().GetItems(), bulk.Outcomes)
 	} else if items := body.GetBulk().GetItems(); items != nil {
@@ -127,7 +138,6 @@ func locationOf(row uint64, body *fsmpb.Body, o *fsmpb.Outcome) Location {
 		}
 		loc.items[put] = Location{Row: row, Customer: o.ActorCustomer, Contract: put.GetPool().GetContract()}
 	}
-	return loc
 }
 
 // itemLocations pairs the bodies and outcomes of a bulk, and returns the location of each. A long bulk has no
@@ -193,6 +203,7 @@ func (loc *Location) senderLocation(w *Write, o *fsmpb.Outcome) *Location {
 	case endsOwnLease || slices.Contains(seatKinds, w.KindName()):
 		// A user belongs to the customer whose seat they use.
 		if !sender.Known() {
+			// The seat's customer is unknown, so accept any customer whose Belongings list the actor.
 			sender.actor = w.Actor()
 			sender.anywhere = true
 		}
@@ -200,6 +211,7 @@ func (loc *Location) senderLocation(w *Write, o *fsmpb.Outcome) *Location {
 		// Under these rules the outcome would have named the customer, so the sender belongs to none.
 		return &Location{Row: loc.Row}
 	default:
+		// The sender may be one of the vendor's staff, so the customer's Belongings must list the actor too.
 		sender.actor = w.Actor()
 	}
 	return &sender
@@ -225,7 +237,7 @@ func (loc *Location) belongsTo(b *fsmpb.Belongings) bool {
 	return slices.Contains(b.Leases, loc.Lease) || slices.Contains(b.Deliveries, loc.delivery)
 }
 
-// hasActor reports whether the person has used an actor on behalf of the customer.
+// hasActor reports whether a customer's Belongings list an actor. They have only hashes (marks) of the actors' names.
 func hasActor(b *fsmpb.Belongings, actor string) bool {
 	m := markOf(actor)
 	return slices.ContainsFunc(b.Actors, func(x []byte) bool { return slices.Equal(x, m[:]) })
@@ -255,33 +267,13 @@ func (w *Write) Within(b *fsmpb.Belongings) *Write {
 	if !location.senderLocation(w, o).belongsTo(b) {
 		record.Actor, o.ActorName = "", ""
 	}
-	if bulk := body.GetBulk(); bulk != nil {
-		bulk.Items = filterParts(b, &location, bulk.Items)
-	}
-	if bulk := o.GetBulk(); bulk != nil {
-		bulk.Outcomes = filterParts(b, &location, bulk.Outcomes)
-	}
-	if puts := body.GetPutPools(); puts != nil {
-		puts.Pools = filterParts(b, &location, puts.Pools)
-		if o.Refusal != nil {
-			// The facts may be about another customer's pool.
-			o.Refusal.Facts = nil
-		}
-	}
-	o.SeatChanges = filterParts(b, &location, o.SeatChanges)
+	location.dropForeignParts(b, body, o)
 	hasOwnItems := len(o.GetBulk().GetOutcomes()) > 0 || len(body.GetPutPools().GetPools()) > 0
 	if !location.belongsTo(b) && !hasOwnItems {
 		// The command is not the customer's, so keep only its effects on the customer's seats and accounts.
-		effects := &fsmpb.Expired{
-			Dormant:   filterParts(b, &location, o.GetExpired().GetDormant()),
-			Waiting:   filterParts(b, &location, o.GetExpired().GetWaiting()),
-			Activated: filterParts(b, &location, o.GetExpired().GetActivated()),
-		}
 		body = nil
-		o = &fsmpb.Outcome{SeatChanges: o.SeatChanges}
-		if effects.SizeVT() > 0 {
-			o.Result = &fsmpb.Outcome_Expired{Expired: effects}
-		} else if len(o.SeatChanges) == 0 {
+		o = location.effectsOnCustomer(b, o)
+		if o == nil {
 			return nil
 		}
 	}
@@ -289,6 +281,43 @@ func (w *Write) Within(b *fsmpb.Belongings) *Write {
 	record.Outcome = store.AppendSized(nil, o, o.SizeVT())
 	next, _ := WriteFromProto(record) // cannot fail: the hashes have the right lengths
 	return next
+}
+
+// dropForeignParts removes the batch items and seat changes of other customers from a command and its outcome.
+func (loc *Location) dropForeignParts(b *fsmpb.Belongings, body *fsmpb.Body, o *fsmpb.Outcome) {
+	if bulk := body.GetBulk(); bulk != nil {
+		bulk.Items = filterParts(b, loc, bulk.Items)
+	}
+	if bulk := o.GetBulk(); bulk != nil {
+		bulk.Outcomes = filterParts(b, loc, bulk.Outcomes)
+	}
+	if puts := body.GetPutPools(); puts != nil {
+		puts.Pools = filterParts(b, loc, puts.Pools)
+		if o.Refusal != nil {
+			// The facts may be about another customer's pool.
+			o.Refusal.Facts = nil
+		}
+	}
+	o.SeatChanges = filterParts(b, loc, o.SeatChanges)
+}
+
+// effectsOnCustomer reduces an outcome to its changes of the customer's seats and accounts. It returns nil if there are
+// none. The caller has already filtered o.SeatChanges.
+func (loc *Location) effectsOnCustomer(b *fsmpb.Belongings, o *fsmpb.Outcome) *fsmpb.Outcome {
+	accounts := &fsmpb.Expired{
+		Dormant:   filterParts(b, loc, o.GetExpired().GetDormant()),
+		Waiting:   filterParts(b, loc, o.GetExpired().GetWaiting()),
+		Activated: filterParts(b, loc, o.GetExpired().GetActivated()),
+	}
+	changesAccounts := accounts.SizeVT() > 0 // an empty message has an encoded size of 0
+	if !changesAccounts && len(o.SeatChanges) == 0 {
+		return nil
+	}
+	effects := &fsmpb.Outcome{SeatChanges: o.SeatChanges}
+	if changesAccounts {
+		effects.Result = &fsmpb.Outcome_Expired{Expired: accounts}
+	}
+	return effects
 }
 
 // filterParts deletes the parts that don't belong to the customer, in place.

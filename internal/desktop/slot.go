@@ -20,12 +20,13 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
-// A borrow that is locked to a machine allows as many programs at once as its seats would online (rule K12). Each
-// program holds a slot: it locks a file named KEY-SEATS-RANDOM.lock. A crash releases the lock, and so frees the slot.
+// A borrow is a lease for offline use. If it is tied to one machine (Entry.isLocked, and the Lock in its signed token),
+// it allows only as many programs at once as its seats would online (rule K12). Each program holds a slot: it locks a
+// file named KEY-SEATS-RANDOM.lock, where KEY is the borrow's slot key. A crash unlocks the file, and frees the slot.
 
 // programSlot is a program's part of a borrow.
 type programSlot struct {
-	// borrowKey is the same for a borrow and its extensions.
+	// borrowKey is the slot key, which stays the same when the borrow is extended.
 	borrowKey string
 	lock      *flock.Flock
 }
@@ -61,7 +62,7 @@ func (e Entry) slotKey() string {
 	prefix := ""
 	owner := fmt.Appendln(nil, b.Cluster, b.Pool, b.Product, names.Key(b.User), b.Client)
 	if e.Lease.AllLogins && e.isLocked() {
-		prefix = "licet."
+		prefix = "licet." // these files are in machineDirectory, among those of other programs
 		owner = fmt.Appendln(nil, b.Cluster, b.Pool, b.Lock.Fingerprint)
 	}
 	sum := sha256.Sum256(owner)
@@ -89,8 +90,8 @@ func (s Store) wasReturned(e Entry) bool {
 	if _, err := os.ReadDir(s.dir); err != nil || isFileLocked(filepath.Join(s.dir, "borrow.lock")) {
 		return false
 	}
-	continues := func(x Entry) bool { return slices.Contains(x.InheritedSlotKeys, e.slotKey()) }
-	return e.signed == nil || !slices.ContainsFunc(s.All(), continues)
+	isReplacement := func(x Entry) bool { return slices.Contains(x.InheritedSlotKeys, e.slotKey()) }
+	return e.signed == nil || !slices.ContainsFunc(s.All(), isReplacement)
 }
 
 // machineDirectory returns a directory in which all logins can create files. TMPDIR may be different for each.
@@ -117,15 +118,16 @@ func (e Entry) acquireSlot(
 	slot := &programSlot{borrowKey: e.slotKey()}
 	dir := filepath.Join(e.store().dir, "programs")
 	if current != nil && slices.Contains(e.slotKeys(), current.borrowKey) {
-		return current, nil
+		return current, nil // the slot already counts for this borrow
 	}
-	_ = os.Mkdir(dir, 0o700) // all slots count as free if the file system has no locks
+	_ = os.Mkdir(dir, 0o700) // if the directory is unusable, all its slots count as free
 	// Only one program at a time counts the slots and takes one.
 	unlock := awaitLock(ctx, filepath.Join(dir, "turn.lock"), 5*time.Second)
 	defer unlock()
 	// The predecessor takes its slot before it releases its lock, so counting in this order never misses it.
 	used := e.reservedForPredecessor(previous) + countUsedSeats(dir, e.slotKeys())
 	if e.Lease.AllLogins {
+		// The slots of other logins count too, and the new slot must be where those logins can see it.
 		dir = machineDirectory()
 		used += countUsedSeats(dir, e.slotKeys())
 	}

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/licet/licet/api/apiv1"
 )
 
 // pollInterval is how often a program looks for new borrows in the store.
@@ -19,7 +21,8 @@ type Tracker struct {
 	store   Store
 	request Request
 	seat    *Seat
-	gone    chan struct{}
+	// gone is closed when the borrow that the seat uses was returned.
+	gone chan struct{}
 
 	mu sync.Mutex
 	// entry is the lease or borrow that the seat uses, and files are the store's file names at the last poll.
@@ -41,7 +44,7 @@ func (s Store) Follow(seat *Seat, r Request) *Tracker {
 	}
 	seat.BeforeLoss(t.findBorrow)
 	t.syncWithStore()
-	seat.allowBorrows()
+	seat.allowBorrows() // borrowing had to wait until the lease was in the store
 	go func() {
 		for {
 			select {
@@ -62,15 +65,16 @@ func (t *Tracker) findBorrow(ctx context.Context) {
 	unlock := t.store.lockBorrowing(ctx)
 	unlock()
 	t.mu.Lock()
-	t.files = nil // a borrow that was full may have room by now
-	follows := t.entry.SwitchesToBorrow
+	t.files = nil // look at all borrows again, because one that was full may have room by now
+	canSwitch := t.entry.SwitchesToBorrow
 	t.mu.Unlock()
 	t.syncWithStore()
 	stored := slices.DeleteFunc(t.store.borrows(t.request), Entry.hasExpired)
-	if !follows || t.seat.From == nil || len(stored) > 0 {
+	hasClient := t.seat.From != nil
+	if !canSwitch || !hasClient || len(stored) > 0 {
 		return
 	}
-	// The process that borrowed may have died, or lost the response.
+	// The process that borrowed may have died, or lost the response, so ask the cluster for the borrow.
 	if recovered, _ := t.store.recoverBorrow(ctx, t.seat.From, t.request, t.seat.Lease().ID); recovered {
 		t.syncWithStore()
 	}
@@ -100,7 +104,9 @@ func (t *Tracker) Stop(releaseErr error) {
 	defer t.mu.Unlock()
 	switch {
 	case t.stopped || t.entry.Lease.Borrow:
+		// There is nothing to remove.
 	case releaseErr != nil && !isGone(releaseErr) && t.entry.SwitchesToBorrow:
+		// Only entries that can switch have a lock file. Unlocking it marks the lease as abandoned.
 		t.entry.unlock()
 	default:
 		t.entry.Remove()
@@ -115,53 +121,68 @@ func (t *Tracker) syncWithStore() {
 	if t.stopped || t.WasReturned() {
 		return
 	}
-	// After a restore, a new lease may have the number of the old one.
+	// Compare paths rather than ids, because after a restore a new lease may have the id of the old one.
 	if lease := t.seat.Lease(); !t.entry.Lease.Borrow && t.store.pathOf(lease) != t.store.pathOf(t.entry.Lease) {
-		t.entry.Remove()
-		for _, e := range t.store.borrows(t.request) {
-			// The borrow has expired by the cluster's clock, so error messages need not mention it any more.
-			if e.Lease.Ends.Before(lease.Since) {
-				e.Remove()
-			}
-		}
-		// A job with shared resources keeps its lease, because a borrow could be returned while the job runs. The job
-		// may also outlive this process, so the next job must wait until the lease expires.
-		follows := t.request.Child || lease.SeatNumbers == nil
-		t.entry = Entry{
-			Endpoints:        t.request.Endpoints,
-			Lease:            lease,
-			Vendor:           t.request.Checkout.Vendor,
-			Machine:          t.request.machineDigest(lease.Handle),
-			SwitchesToBorrow: follows,
-			Released:         t.request.Checkout.Released,
-			Groups:           t.request.Checkout.Groups,
-			ForSelf:          true,
-		}
-		// The seat works without its entry, so errors are ignored.
-		_ = t.store.save(&t.entry, follows)
+		t.storeNewLease(lease)
 	}
-	// Check the entry before listing the files. An extension is stored before the old borrow is removed, so if the
-	// entry is gone, the list includes any replacement.
-	gone := t.entry.Lease.Borrow && !t.entry.Exists()
-	if files := t.store.fileNames(); gone || !slices.Equal(files, t.files) {
-		t.files = files
-		returned := gone && t.store.wasReturned(t.entry)
-		switched := t.switchToBestBorrow(gone)
-		if returned && !switched {
-			close(t.gone)
+	t.reactToBorrowChanges()
+}
+
+// storeNewLease replaces the tracker's entry with one for a new lease. The caller holds t.mu.
+func (t *Tracker) storeNewLease(lease apiv1.Lease) {
+	t.entry.Remove()
+	for _, e := range t.store.borrows(t.request) {
+		if e.Lease.Ends.Before(lease.Since) {
+			// The borrow has expired by the cluster's clock, so error messages need not mention it any more.
+			e.Remove()
 		}
+	}
+	// A job with shared resources, such as test rigs, never switches, because a borrow could be returned while the job
+	// runs. Child means that this process holds the seat for its parent application, and not for a job.
+	isJobWithResources := !t.request.Child && lease.SeatNumbers != nil
+	t.entry = Entry{
+		Endpoints:        t.request.Endpoints,
+		Lease:            lease,
+		Vendor:           t.request.Checkout.Vendor,
+		Machine:          t.request.machineDigest(lease.Handle),
+		SwitchesToBorrow: !isJobWithResources,
+		Released:         t.request.Checkout.Released,
+		Groups:           t.request.Checkout.Groups,
+		ForSelf:          true,
+	}
+	// A lock file lets others see that this process has died. A job with resources gets none, because it may outlive
+	// this process, so the next job must wait until the lease expires.
+	withLock := !isJobWithResources
+	_ = t.store.save(&t.entry, withLock) // the seat works without its entry
+}
+
+// reactToBorrowChanges switches to a better borrow if the store has changed. It closes t.gone if the current borrow was
+// returned, and no other can take its place. The caller holds t.mu.
+func (t *Tracker) reactToBorrowChanges() {
+	// Check the entry before listing the files. An extended borrow is stored before the old one is removed, so if the
+	// entry is gone, the list includes any replacement.
+	borrowMissing := t.entry.Lease.Borrow && !t.entry.Exists()
+	files := t.store.fileNames()
+	if !borrowMissing && slices.Equal(files, t.files) {
+		return
+	}
+	t.files = files
+	returned := borrowMissing && t.store.wasReturned(t.entry)
+	switched := t.switchToBestBorrow(borrowMissing)
+	if returned && !switched {
+		close(t.gone)
 	}
 }
 
-// switchToBestBorrow switches the seat to the newest suitable borrow, unless its current borrow lasts as long. gone
-// means that the current borrow has left the store. It reports whether it has switched.
-func (t *Tracker) switchToBestBorrow(gone bool) bool {
+// switchToBestBorrow switches the seat to the newest suitable borrow, unless its current borrow lasts as long.
+// borrowMissing means that the current borrow has left the store. It reports whether it has switched.
+func (t *Tracker) switchToBestBorrow(borrowMissing bool) bool {
 	current := t.entry.Lease
 	if !current.Borrow && !t.entry.SwitchesToBorrow {
 		return false
 	}
 	for _, e := range t.store.borrows(t.request) {
-		isBetter := !current.Borrow || gone || e.Lease.Ends.After(current.Ends)
+		isBetter := !current.Borrow || borrowMissing || e.Lease.Ends.After(current.Ends)
 		if !isBetter || !t.isCompatible(e) {
 			continue
 		}
@@ -186,10 +207,12 @@ func (t *Tracker) isCompatible(e Entry) bool {
 	if e.Lease.Pool == current.Pool {
 		return true
 	}
+	// In another pool, the same seat numbers would mean other resources.
 	return t.request.isOfVendor(e) && current.SeatNumbers == nil
 }
 
-// switchToBorrow switches the seat to a borrow, if the borrow covers the request and has room for the program.
+// switchToBorrow switches the seat to a borrow, if the borrow covers the request and has room for the program. A
+// slot is the place of one program on a borrow that limits the number of programs.
 func (t *Tracker) switchToBorrow(e Entry) bool {
 	current := t.seat.slot.Load()
 	next, err := e.acquireSlot(t.seat.Context(), t.request.Checkout.Count, t.entry, current)

@@ -73,6 +73,7 @@ func (i *Issuer) acceptTokens(ctx context.Context, tokens Tokens, matchesSignIn 
 	}
 	// The token alone may be enough, so this failure does not end the sign-in.
 	userInfoErr := i.addMissingClaims(ctx, tokens, identity)
+	// principal fails for a user without a role. If it still names the person, they may sign in to see their own seats.
 	if p, failure := i.principal(identity); failure != nil && p.Person == "" {
 		if userInfoErr != nil {
 			cause := truncateError(userInfoErr)
@@ -97,7 +98,8 @@ func FormatOAuthError(code, description string) string {
 func (i *Issuer) addMissingClaims(ctx context.Context, tokens Tokens, identity *Identity) error {
 	meta := i.cache.Load()
 	p, failure := i.principal(identity)
-	hasRoleOrGroups := failure == nil || findClaim(identity.Claims, i.options.Claim) != nil
+	hasRole := failure == nil
+	hasRoleOrGroups := hasRole || findClaim(identity.Claims, i.options.Claim) != nil
 	complete := p.Person != "" && hasRoleOrGroups
 	if complete || !strings.HasPrefix(meta.provider.UserInfoEndpoint(), "https://") {
 		return nil

@@ -92,7 +92,7 @@ func (mgr *Manager) Members(ctx context.Context) ([]Member, error) {
 	request.Thorough = true
 	answers := mgr.core.Peers.Probe(ctx, addresses, request)
 	leader := mgr.core.Leader.ID()
-	rows := mgr.core.Links.Rows()
+	links := mgr.core.Links.Rows()
 	list := make([]Member, len(servers))
 	for i, m := range servers {
 		list[i] = Member{
@@ -102,29 +102,34 @@ func (mgr *Manager) Members(ctx context.Context) ([]Member, error) {
 			Leader:  string(m.ID) == leader,
 		}
 		id := string(m.ID)
-		list[i].Site = rows[id].GetSite()
-		list[i].HealthyElsewhere = rows.Broken(mgr.core.Options.ID, id) && rows[id].GetHealthy()
-		if rows.HasReported(id) {
-			list[i].Links = rows[id]
+		list[i].Site = links[id].GetSite()
+		list[i].HealthyElsewhere = links.Broken(mgr.core.Options.ID, id) && links[id].GetHealthy()
+		if links.HasReported(id) {
+			list[i].Links = links[id]
 		}
 		if probe, ok := answers[string(m.Address)]; ok {
-			list[i].Reachable = true
-			list[i].Replica = probe.Reply.Nonvoter
-			list[i].Differs = mgr.guard.Differs(probe.Reply)
-			list[i].HTTPAddress = probe.Reply.HttpAddress
-			list[i].Site = probe.Reply.Site
-			list[i].Version = probe.Reply.Version
-			list[i].LastIndex = probe.Reply.LastIndex
-			list[i].AppliedIndex = probe.Reply.AppliedIndex
-			list[i].Digest = probe.Reply.Digest
-			list[i].Contact = time.Duration(probe.Reply.ContactMs) * time.Millisecond
-			list[i].ClockDifference = probe.ClockOffset(mgr.core.Clock)
-			list[i].Miscounted = probe.Reply.Miscounted
-			list[i].Gossip = probe.Reply.Gossip
-			list[i].setMaintenanceStatus(probe.Reply)
+			mgr.fillMemberFromProbe(&list[i], probe)
 		}
 	}
 	return list, nil
+}
+
+// fillMemberFromProbe fills in what a member has reported about itself.
+func (mgr *Manager) fillMemberFromProbe(m *Member, probe peers.ProbeResult) {
+	m.Reachable = true
+	m.Replica = probe.Reply.Nonvoter
+	m.Differs = mgr.guard.Differs(probe.Reply)
+	m.HTTPAddress = probe.Reply.HttpAddress
+	m.Site = probe.Reply.Site
+	m.Version = probe.Reply.Version
+	m.LastIndex = probe.Reply.LastIndex
+	m.AppliedIndex = probe.Reply.AppliedIndex
+	m.Digest = probe.Reply.Digest
+	m.Contact = time.Duration(probe.Reply.ContactMs) * time.Millisecond
+	m.ClockDifference = probe.ClockOffset(mgr.core.Clock)
+	m.Miscounted = probe.Reply.Miscounted
+	m.Gossip = probe.Reply.Gossip
+	m.setMaintenanceStatus(probe.Reply)
 }
 
 // Rollback says whether the cluster can go back to the version before its last upgrade.

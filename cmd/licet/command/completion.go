@@ -96,7 +96,9 @@ type completer struct {
 // complete returns the suggestions for the last word. wantsFile is true if that word is a file name.
 func (c completer) complete(words []string) (found []suggestion, wantsFile bool) {
 	last := words[len(words)-1]
-	for c.remaining = words[:len(words)-1]; len(c.remaining) > 0; {
+	c.remaining = words[:len(words)-1]
+	for len(c.remaining) > 0 {
+		// A flag that lacks its value is no error here, because the last word is that value.
 		if err := c.parseNext(); err != nil && c.flagWithoutValue == nil {
 			return nil, false
 		}
@@ -202,6 +204,7 @@ func (c completer) suggestValues(placeholder string) (found []suggestion, wantsF
 			found = append(found, suggestion{role, ""})
 		}
 	case "COMMAND":
+		// The arguments name a command themselves, as in `licet help pool create`.
 		topic := &argParser{app: c.app, remaining: c.positional}
 		for len(topic.remaining) > 0 {
 			if topic.parseNext() != nil {
@@ -248,6 +251,7 @@ func (c completer) suggestClusterNames(placeholder string) (found []suggestion) 
 		if placeholder == "POOL" {
 			found = append(found, suggestion{x.Definition.Name, string(x.State)})
 		} else if len(c.positional) > 0 && c.positional[0] == x.Definition.Name {
+			// The placeholder is PRODUCT, and the command's first argument names this pool.
 			found = suggestWords(slices.Sorted(maps.Keys(x.Definition.Products))...)
 		}
 	}

@@ -54,8 +54,13 @@ const maxResendDelay = 300 * time.Millisecond
 
 // delay returns a random travel time for a packet. The caller holds the lock.
 func (n *Network) delay(l Link) time.Duration {
-	d := 200*time.Microsecond + time.Duration(n.rng.Int64N(int64(2*time.Millisecond)))
-	if n.rng.IntN(200) == 0 && !n.lossless {
+	const (
+		minDelay       = 200 * time.Microsecond
+		maxJitter      = 2 * time.Millisecond
+		packetsPerLoss = 200
+	)
+	d := minDelay + time.Duration(n.rng.Int64N(int64(maxJitter)))
+	if n.rng.IntN(packetsPerLoss) == 0 && !n.lossless {
 		d += time.Duration(n.rng.Int64N(int64(maxResendDelay))) // it was lost, and is sent again
 	}
 	return d + n.latency[l.From] + n.latency[l.To]
@@ -71,16 +76,21 @@ func (n *Network) SetBlocked(blocked bool, links ...Link) {
 			continue
 		}
 		delete(n.blocked, l)
-		for _, c := range n.conns {
-			if c.inbound != l {
-				continue
-			}
-			at := time.Now().Add(time.Duration(n.rng.Int64N(int64(maxResendDelay))))
-			for i := range c.packets {
-				c.packets[i].arrival = Later(c.packets[i].arrival, at)
-			}
-			c.scheduleWake()
+		n.resendHeldPackets(l)
+	}
+}
+
+// resendHeldPackets lets the packets of an unblocked link arrive after a random delay. The caller holds the lock.
+func (n *Network) resendHeldPackets(l Link) {
+	for _, c := range n.conns {
+		if c.inbound != l {
+			continue
 		}
+		at := time.Now().Add(time.Duration(n.rng.Int64N(int64(maxResendDelay))))
+		for i := range c.packets {
+			c.packets[i].arrival = Later(c.packets[i].arrival, at)
+		}
+		c.scheduleWake()
 	}
 }
 
@@ -178,7 +188,7 @@ func (n *Network) CrashHost(host string, reset bool) {
 	n.dropFailedConns()
 }
 
-// dropFailedConns drops the ends that have failed. The network is locked.
+// dropFailedConns drops the ends that have failed. The caller holds the lock.
 func (n *Network) dropFailedConns() {
 	kept := n.conns[:0]
 	for _, c := range n.conns {
@@ -229,7 +239,7 @@ func (n *Network) Dial(ctx context.Context, from, to string) (net.Conn, error) {
 	}
 }
 
-// connect makes a connection's two ends. The network is locked.
+// connect makes a connection's two ends. The caller holds the lock.
 func (n *Network) connect(l Link, target *listener) (net.Conn, error) {
 	if target == nil || target.closed {
 		return nil, &net.OpError{Op: "dial", Net: "sim", Addr: address(l.To), Err: syscall.ECONNREFUSED}

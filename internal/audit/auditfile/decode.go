@@ -82,16 +82,9 @@ func decodeEntryLine(text []byte) (*trail.Write, error) {
 			Repeats: fields.Repeats,
 		}
 	}
-	encoded := new(LineEncoder).Append(nil, entry)
-	if fields.Chain != "" { // only exported lines have this field
-		encoded, err = appendExportLine(nil, entry, subject.Of, fields.Subject)
-		if err == nil && !bytes.Equal(encoded, WithNewline(text)) {
-			// Older builds exported the command as the subject of every entry.
-			encoded, err = appendExportLine(nil, entry, subject.CommandJSON, fields.Subject)
-		}
-		if err != nil {
-			return nil, err
-		}
+	encoded, err := reencodeEntryLine(entry, &fields, text)
+	if err != nil {
+		return nil, err
 	}
 	// If this build doesn't know the entry's kind, it can't reproduce the line, and so can't compare it.
 	isAltered := entry.KindName() != "" && !bytes.Equal(encoded, WithNewline(text))
@@ -99,6 +92,20 @@ func decodeEntryLine(text []byte) (*trail.Write, error) {
 		return nil, fmt.Errorf("the readable fields of entry %d don't match its encoded content", fields.Seq)
 	}
 	return entry, nil
+}
+
+// reencodeEntryLine encodes an entry in the format of the line from which it was decoded.
+func reencodeEntryLine(entry *trail.Write, fields *entryLine, original []byte) ([]byte, error) {
+	stored := new(LineEncoder).Append(nil, entry)
+	if fields.Chain == "" { // only exported lines have this field
+		return stored, nil
+	}
+	exported, err := appendExportLine(nil, entry, subject.Of, fields.Subject)
+	if err != nil || bytes.Equal(exported, WithNewline(original)) {
+		return exported, err
+	}
+	// Older builds exported the command as the subject of every entry.
+	return appendExportLine(nil, entry, subject.CommandJSON, fields.Subject)
 }
 
 // SkimLine is like DecodeLine, for callers that verify nothing. It decodes only the field "row", which holds the whole
@@ -112,12 +119,15 @@ func SkimLine(text []byte) (Record, error) {
 	defer entryDecoders.Put(decoder)
 	var err error
 	encoded := bytes.TrimSuffix(rest, []byte(`"}`))
-	if decoder.raw, err = base64.StdEncoding.AppendDecode(decoder.raw[:0], encoded); err == nil {
-		if entry, err := decoder.decode(decoder.raw); err == nil && entry.Seq != 0 && entry.Seq == PeekSeq(text) {
-			return Record{Entry: entry}, nil
-		}
+	decoder.raw, err = base64.StdEncoding.AppendDecode(decoder.raw[:0], encoded)
+	if err != nil {
+		return DecodeLine(text)
 	}
-	return DecodeLine(text)
+	entry, err := decoder.decode(decoder.raw)
+	if err != nil || entry.Seq == 0 || entry.Seq != PeekSeq(text) {
+		return DecodeLine(text)
+	}
+	return Record{Entry: entry}, nil
 }
 
 // DecodeEntry decodes the field "row" of a line. It does not check the chain.

@@ -25,7 +25,8 @@ type sessionRenewal struct {
 	latest session
 }
 
-// isRenewable reports whether the session began with a sign-in at the issuer, and not with a pasted token.
+// isRenewable reports whether the session began with a sign-in at the issuer, and not with a pasted token. Only
+// such a session has both an Identity and a latest end (Until).
 func (req *Request) isRenewable(sess session) bool {
 	return req.Issuer != nil && sess.Identity != nil && sess.Until != 0
 }
@@ -49,6 +50,7 @@ func (req *Request) currentSession(sess session) session {
 		sess = req.renewOnce(sess)
 		_ = req.saveSession(sess) // if this fails, renewOnce gives the next request the same result
 	}
+	// Add the grace time to a copy, because other requests may share the identity.
 	identity := *sess.Identity
 	identity.Ends += int64(graceTime / time.Second)
 	sess.Identity = &identity
@@ -69,6 +71,7 @@ func (req *Request) renewOnce(sess session) session {
 	}
 	renewal.mu.Lock()
 	defer renewal.mu.Unlock()
+	// Due is the time of the next renewal, so the state with the later Due is the newer one.
 	if renewal.latest.Due >= sess.Due {
 		sess = renewal.latest
 	}
@@ -87,6 +90,7 @@ func (req *Request) renewAtIssuer(sess session) session {
 	if err == nil {
 		return req.applySignIn(sess, next)
 	}
+	// Even with an error, Renew returns the refresh token to use next, which the issuer may have replaced.
 	sess.Refresh = next.Refresh
 	sess.Due = req.Issuer.Now().Add(retryTime).Unix()
 	if oidc.IsTemporary(err) {
@@ -95,7 +99,7 @@ func (req *Request) renewAtIssuer(sess session) session {
 	}
 	req.Log.Info("the identity provider did not renew a console session", "reason", err)
 	sess.Refresh = ""
-	sess.Identity = &oidc.Identity{Subject: sess.Identity.Subject}
+	sess.Identity = &oidc.Identity{Subject: sess.Identity.Subject} // its Ends is 0, so it has expired
 	return sess
 }
 

@@ -11,6 +11,10 @@ import (
 // maxBars bounds the named bars of a chart.
 const maxBars = 24
 
+// barRowHeight is the height of a horizontal bar together with its labels. In a Figure, vertical positions are in
+// pixels, and horizontal ones in per cent of the width.
+const barRowHeight = 40.0
+
 // Bars is a bar chart. The console draws its Figure above a table with the same numbers, and the command line writes
 // its Picture to a file.
 type Bars struct {
@@ -45,8 +49,7 @@ func (c *Bars) Figure() *Figure {
 	if len(c.Bars) == 0 {
 		return nil
 	}
-	const rowHeight = 40.0
-	bottom := rowHeight * float64(len(c.Bars))
+	bottom := barRowHeight * float64(len(c.Bars))
 	highest := uint64(0)
 	figure := &Figure{Kind: "bars", Label: c.Label, Height: bottom + axisHeight}
 	for _, bar := range c.Bars {
@@ -55,47 +58,65 @@ func (c *Bars) Figure() *Figure {
 			figure.Legend = []Key{{"limit", "capacity"}}
 		}
 	}
-	interval, top := axisScale(highest, 5)
-	xOf := func(n uint64) Percent { return Percent(100 * float64(n) / float64(top)) }
-	figure.Boxes = append(figure.Boxes, Box{Class: "grid", Width: 100, Y: bottom, Height: 1})
-	for n := uint64(0); n <= top; n += interval {
-		figure.Boxes = append(figure.Boxes, Box{Class: "tick", X: xOf(n), Y: bottom, Height: 5})
-		align := "middle"
-		switch n {
-		case 0:
-			align = "start"
-		case top:
-			align = "end"
-		}
-		figure.Texts = append(
-			figure.Texts,
-			Text{Class: align, Text: formatTick(n), X: xOf(n), Y: bottom + axisLabelOffset},
-		)
-	}
+	const maxTicks = 5
+	interval, axisEnd := axisScale(highest, maxTicks)
+	figure.addBarAxis(bottom, interval, axisEnd)
 	for i, bar := range c.Bars {
-		y := rowHeight * float64(i)
-		name := fmt.Sprintf("%.32s", bar.Name)
-		value := fmt.Sprint(bar.Value)
-		class := "mean"
-		if bar.Limit > 0 {
-			value += fmt.Sprint(" of ", bar.Limit)
-			figure.Lines = append(figure.Lines, Line{"limit solid", xOf(bar.Limit), xOf(bar.Limit), y + 18, y + 36})
-		}
-		if bar.Limit > 0 && bar.Value >= bar.Limit {
-			class = "refused"
-		}
-		figure.Boxes = append(figure.Boxes,
-			Box{Class: "track", Width: 100, Y: y + barOffset, Height: barHeight},
-			Box{Class: class, Width: xOf(bar.Value), Y: y + barOffset, Height: barHeight})
-		figure.Texts = append(figure.Texts, Text{Class: "name", Text: name, Y: y + barLabelOffset}, Text{
-			Class: "end",
-			Text:  value,
-			X:     100,
-			Y:     y + barLabelOffset,
-		})
-		figure.addSpot(Box{Width: 100, Y: y, Height: rowHeight}, y, name, c.Unit+": "+value)
+		figure.addBarRow(bar, c.Unit, barRowHeight*float64(i), axisEnd)
 	}
 	return figure
+}
+
+// barPosition returns the horizontal position of a value on an axis from 0 to axisEnd.
+func barPosition(value, axisEnd uint64) Percent {
+	return Percent(100 * float64(value) / float64(axisEnd))
+}
+
+// addBarAxis draws the horizontal axis at the height y, with a labelled tick at each multiple of interval.
+func (f *Figure) addBarAxis(y float64, interval, axisEnd uint64) {
+	f.Boxes = append(f.Boxes, Box{Class: "grid", Width: 100, Y: y, Height: 1})
+	for value := uint64(0); value <= axisEnd; value += interval {
+		x := barPosition(value, axisEnd)
+		f.Boxes = append(f.Boxes, Box{Class: "tick", X: x, Y: y, Height: 5})
+		align := "middle"
+		switch value {
+		case 0:
+			align = "start"
+		case axisEnd:
+			align = "end"
+		}
+		f.Texts = append(f.Texts, Text{Class: align, Text: formatTick(value), X: x, Y: y + axisLabelOffset})
+	}
+}
+
+// addBarRow draws a bar with its labels, capacity mark and tooltip, in the row that begins at the height y.
+func (f *Figure) addBarRow(bar Bar, unit string, y float64, axisEnd uint64) {
+	const (
+		// The ends of the vertical line that marks the capacity, from the top of the row.
+		markTop    = 18
+		markBottom = 36
+		// Bars use the CSS classes, and so the colours, that other charts have for averages and denials.
+		normalClass = "mean"
+		fullClass   = "refused"
+	)
+	name := fmt.Sprintf("%.32s", bar.Name)
+	value := fmt.Sprint(bar.Value)
+	class := normalClass
+	if bar.Limit > 0 {
+		value += fmt.Sprint(" of ", bar.Limit)
+		x := barPosition(bar.Limit, axisEnd)
+		f.Lines = append(f.Lines, Line{"limit solid", x, x, y + markTop, y + markBottom})
+		if bar.Value >= bar.Limit {
+			class = fullClass
+		}
+	}
+	f.Boxes = append(f.Boxes,
+		Box{Class: "track", Width: 100, Y: y + barOffset, Height: barHeight},
+		Box{Class: class, Width: barPosition(bar.Value, axisEnd), Y: y + barOffset, Height: barHeight})
+	f.Texts = append(f.Texts,
+		Text{Class: "name", Text: name, Y: y + barLabelOffset},
+		Text{Class: "end", Text: value, X: 100, Y: y + barLabelOffset})
+	f.addSpot(Box{Width: 100, Y: y, Height: barRowHeight}, y, name, unit+": "+value)
 }
 
 // Picture draws the first maxBars bars as labelled columns.
@@ -120,7 +141,8 @@ func (c *Bars) Picture() Picture {
 	}
 	ticks = append(ticks, chartdraw.Tick{Value: float64(len(bars))})
 	picture.XAxis.Ticks = ticks
-	if len(bars) > 8 {
+	const maxHorizontalLabels = 8
+	if len(bars) > maxHorizontalLabels {
 		picture.XAxis.TickStyle.TextRotationDegrees = 45
 	}
 	picture.Series = []chartdraw.Series{series}

@@ -9,7 +9,8 @@ import (
 
 // Some fields of apiv1.Lease have other names than the manual uses. Anchor is the lease's home node. Riding means that
 // this node is isolated, and the lease is in its partition grace period, which ends at RideUntil. Outside means that a
-// monitored license server has granted the seat. Warned means that an idle seat is about to be released.
+// monitored license server has granted the seat. Warned means that an idle seat is about to be released. Seat
+// is empty unless several sessions share the seat, and is then a key of sharedWith.
 
 type lease = apiv1.Lease
 
@@ -49,7 +50,7 @@ var LeaseColumns = Table[lease]{
 	{"ends|expires", inBoth | wideOnly, "", leaseExpiry},
 	{"anchored at|home node", inDetails, "", func(x lease) any { return x.Anchor }},
 	{"", inConsole, "State", leaseLabel},
-	{"", inConsole, "Ends", func(x lease) any { return showIf(leaseLabel(x) != inUse || x.Riding, leaseEnd(x)) }},
+	{"", inConsole, "Ends", leaseEndIfUnusual},
 	{"seat", inList | ifUsed, "", func(x lease) any { return SeatNames(x) }},
 	{"job", inBoth | ifUsed, "", func(x lease) any { return x.Job }},
 }
@@ -125,7 +126,8 @@ func LeaseState(x apiv1.Lease) string {
 	}
 }
 
-// leaseStateForPeople replaces the released word "outside", which scripts parse.
+// leaseStateForPeople is like LeaseState, but says "external" for "outside". LeaseState must keep the old word,
+// because scripts parse it.
 func leaseStateForPeople(x lease) any {
 	state := LeaseState(x)
 	if state == "outside" {
@@ -186,6 +188,12 @@ func leaseEnd(x lease) any {
 		return "when the last program that shares the seat closes"
 	}
 	return "when the program closes"
+}
+
+// leaseEndIfUnusual is like leaseEnd, but shows nothing for a lease that is simply in use.
+func leaseEndIfUnusual(x lease) any {
+	unusual := leaseLabel(x) != inUse || x.Riding
+	return showIf(unusual, leaseEnd(x))
 }
 
 // SeatCount is the count that a lease or a ticket shows. The API has 0 for a connection to a project, which shares

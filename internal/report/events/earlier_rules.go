@@ -10,12 +10,15 @@ import (
 )
 
 // Early revisions of the state machine's rules wrote audit entries that don't list their changes of seats. This file
-// infers those changes from each command and its outcome.
+// infers those changes from each command and its outcome. Ledger.End is the time of the latest entry, and so serves as
+// the current time. A ticket is a place in a queue, and an offer holds free seats until the ticket claims them.
 
 // The command numbers, which identify a command if the audit trail omits its body.
 const (
 	kindCheckout   = 43
 	kindClaimOffer = 50
+	// kindOtherBulkItem is not a real command number. It stands for a renewal or a check-in within a bulk command.
+	kindOtherBulkItem = 0
 )
 
 // maxExpiryDelay is the longest time that the leader takes to apply the expiry of a lease.
@@ -33,15 +36,17 @@ type inferenceState struct {
 	ticketsExamined uint64
 }
 
-// kindOfItem returns kindCheckout if an item of a bulk command is a checkout, and 0 for a renewal or a check-in.
+// kindOfItem returns kindCheckout or kindOtherBulkItem for an item of a bulk command.
 func kindOfItem(item *fsmpb.Body, outcome *fsmpb.Outcome) uint32 {
 	if item.GetCheckout() != nil {
 		return kindCheckout
 	}
-	if item.GetKind() == nil && outcome.GetRefusal() != nil && findFact(outcome.Refusal, "lease") == nil {
+	// The refusal of a renewal or a check-in names its lease, so any other refusal is that of a checkout.
+	bodyOmitted := item.GetKind() == nil
+	if bodyOmitted && outcome.GetRefusal() != nil && findFact(outcome.Refusal, "lease") == nil {
 		return kindCheckout
 	}
-	return 0
+	return kindOtherBulkItem
 }
 
 func findFact(refusal *fsmpb.Refusal, name string) *fsmpb.Fact {
@@ -59,11 +64,12 @@ func (l *Ledger) inferChanges(kind uint32, body *fsmpb.Body, outcome *fsmpb.Outc
 	case outcome.Refusal != nil:
 		l.inferRefusal(kind, body, outcome)
 		return
-	case outcome.GetLease().GetLease().GetPool() != "":
+	case outcome.GetLease().GetLease().GetPool() != "": // the outcome of a renewal has no pool
 		l.inferGrant(body, outcome)
 	case outcome.GetLeaseEnded() != nil && !outcome.GetLeaseEnded().Already:
-		// A kind of 0 marks an item of a bulk command, where only a check-in can end a lease.
-		l.inferCheckIn(outcome.GetLeaseEnded().Lease, body.GetCheckIn() != nil || kind == 0)
+		// Within a bulk command, only a check-in can end a lease.
+		checkedIn := body.GetCheckIn() != nil || kind == kindOtherBulkItem
+		l.inferCheckIn(outcome.GetLeaseEnded().Lease, checkedIn)
 	case outcome.GetTicket().GetTicket() != nil:
 		l.inferTicket(outcome.GetTicket())
 		if body.GetKeepTicket() != nil {
@@ -72,7 +78,8 @@ func (l *Ledger) inferChanges(kind uint32, body *fsmpb.Body, outcome *fsmpb.Outc
 		}
 	case outcome.GetProject().GetProject() != nil:
 		project := outcome.GetProject().Project
-		l.convertProject(SharedKey{project.Pool, project.Project}, project.Product, 1)
+		const seatsPerProject = 1
+		l.convertProject(SharedKey{project.Pool, project.Project}, project.Product, seatsPerProject)
 	case outcome.GetExpired() != nil:
 		l.inferExpiry(outcome.GetExpired())
 	case outcome.GetPool().GetPool().GetPool() != nil:
@@ -177,13 +184,14 @@ func (l *Ledger) inferTicket(status *fsmpb.TicketStatus) {
 // frees are offered before the next one ends.
 func (l *Ledger) inferExpiry(expired *fsmpb.Expired) {
 	type expiry struct {
-		lease, ticket uint64
-		at            time.Time
+		id       uint64
+		isTicket bool
+		at       time.Time
 	}
 	var expiries []expiry
 	for _, id := range expired.Leases {
 		if known := l.Leases[id]; known != nil && !known.Borrowed {
-			expiries = append(expiries, expiry{lease: id, at: known.Ends})
+			expiries = append(expiries, expiry{id: id, at: known.Ends})
 			continue
 		}
 		// Borrows end by the wall clock, before all others.
@@ -192,16 +200,18 @@ func (l *Ledger) inferExpiry(expired *fsmpb.Expired) {
 	}
 	for _, id := range slices.Concat(expired.Offers, expired.Tickets) {
 		if queued := l.findTicket(id); queued != nil {
-			expiries = append(expiries, expiry{ticket: id, at: queued.ends})
+			expiries = append(expiries, expiry{id: id, isTicket: true, at: queued.ends})
 		}
 	}
 	slices.SortFunc(expiries, func(a, b expiry) int {
-		// Only one of lease and ticket is set, so their sum is the ID.
-		return cmp.Or(a.at.Compare(b.at), cmp.Compare(a.lease+a.ticket, b.lease+b.ticket))
+		return cmp.Or(a.at.Compare(b.at), cmp.Compare(a.id, b.id))
 	})
 	for _, e := range expiries {
-		l.endLease(e.lease)
-		l.removeTicket(e.ticket)
+		if e.isTicket {
+			l.removeTicket(e.id)
+		} else {
+			l.endLease(e.id)
+		}
 		l.inferOffers()
 	}
 }
@@ -215,6 +225,7 @@ func (l *Ledger) inferPool(body *fsmpb.Body, changed *fsmpb.PoolChanged) {
 		l.removeTicket(id)
 	}
 	if body.GetActivatePool() != nil && !changed.Pool.Active {
+		// Deactivating a pool withdraws its offers.
 		for _, queued := range l.pool(changed.Pool.Pool.Name).tickets {
 			l.setOffer(queued, 0)
 		}
@@ -230,8 +241,8 @@ func (l *Ledger) inferOffers() {
 	for pool := range l.offersDue {
 		delete(l.offersDue, pool)
 		if pool.Active && !pool.Deleting && !pool.Pool.Shared && !slices.ContainsFunc(pool.Pool.Products, reserves) {
-			for offered := true; offered; {
-				offered = l.inferNextOffer(pool)
+			for l.inferNextOffer(pool) {
+				// Each call makes one offer.
 			}
 		}
 	}
@@ -246,11 +257,15 @@ func (l *Ledger) inferNextOffer(pool *poolState) bool {
 		product := queued.checkout.Product
 		switch {
 		case len(cappedProducts) == len(pool.waiting):
+			// Every product for which tickets wait has reached its cap.
 			return false
 		case queued.offered() || slices.Contains(cappedProducts, product):
+			continue
 		case uint64(max(pool.used+wanted, 0)) > pool.Pool.Size || l.hasJustExpired(queued.ends):
+			// The ticket holds up the whole queue until the pool has room for it, or its expiry is applied.
 			return false
 		case uint64(max(pool.usedByProduct[product]+wanted, 0)) > seats.UsableSeats(pool.Pool, product):
+			// The ticket holds up only the later tickets for the same product.
 			cappedProducts = append(cappedProducts, product)
 		default:
 			l.setOffer(queued, wanted)

@@ -30,8 +30,11 @@ func describeTradeOff(within time.Duration, recommendations ...Recommendation) s
 				opening = "In the pools that lose seats, "
 			default:
 				simulated = true
-				today.AddPool(pool.Trial.At(0), pool.Trial.At(0))
-				recommended.AddPool(pool.Trial.At(pool.Change()), pool.Trial.At(0))
+				// Trial has the simulated results for each change of the pool's seats. AddPool takes such a result, and
+				// the baseline to compare it with.
+				baseline := pool.Trial.At(0)
+				today.AddPool(baseline, baseline)
+				recommended.AddPool(pool.Trial.At(pool.Change()), baseline)
 			}
 		}
 	}

@@ -47,15 +47,11 @@ func showDeliveries(p *command.Page, list apiv1.DeliveryList) {
 func notificationResend(s *command.Session) error {
 	allDead := len(s.Args) == 1 && s.Args[0] == "dead"
 	var ids []uint64
-	for _, text := range s.Args {
-		if allDead {
-			break
-		}
-		id, err := humanize.ParseUint(text, 1, humanize.MaxSafeInteger)
-		if err != nil {
+	if !allDead {
+		var err error
+		if ids, err = parseDeliveryIDs(s.Args); err != nil {
 			return s.Usagef("DELIVERY: %v; to resend all dead deliveries, use the word dead as the only argument", err)
 		}
-		ids = append(ids, id)
 	}
 	if (allDead || len(ids) > 1) && s.IsSet("request-id") {
 		return s.Usagef("--request-id can only be used with a single DELIVERY")
@@ -72,6 +68,18 @@ func notificationResend(s *command.Session) error {
 		return resendDeliveries(ctx, c, ids)
 	}
 	return command.ChangeAndPrint(s, send, showDeliveries)
+}
+
+func parseDeliveryIDs(args []string) ([]uint64, error) {
+	var ids []uint64
+	for _, text := range args {
+		id, err := humanize.ParseUint(text, 1, humanize.MaxSafeInteger)
+		if err != nil {
+			return nil, err
+		}
+		ids = append(ids, id)
+	}
+	return ids, nil
 }
 
 // resendDeliveries sends deliveries again, one after the other, and joins the answers.

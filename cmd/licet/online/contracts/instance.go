@@ -20,10 +20,10 @@ import (
 // Instance is `licet instance`. An instance is one installation of an application. It is allocated a number of named
 // users in each area (category of users) of its contract.
 func Instance() *cli.Command {
-	out := func() cli.Flag {
+	outFlag := func() cli.Flag {
 		return &cli.StringFlag{Name: "out", Usage: "write the license key to `FILE`, which only you can read"}
 	}
-	allocate := func() cli.Flag {
+	allocateFlag := func() cli.Flag {
 		return &cli.StringSliceFlag{
 			Name: "allocate",
 			Usage: "`[AREA=]NUMBER` of named users; omit the area if there is only one, " +
@@ -36,7 +36,7 @@ func Instance() *cli.Command {
 			Args: []string{"CONTRACT", "NAME..."},
 			About: "To divide a contract with one area among several instances, write each as NAME=NUMBER, and\n" +
 				"omit --allocate.",
-			Flags: command.WriteFlags(command.FieldFlags(noun.InstanceCreationFields, allocate(), out())...),
+			Flags: command.WriteFlags(command.FieldFlags(noun.InstanceCreationFields, allocateFlag(), outFlag())...),
 		}.Command(),
 		command.Verb{
 			Name: "list", Usage: "list the instances", Run: instanceList,
@@ -55,13 +55,15 @@ func Instance() *cli.Command {
 			Usage:        "change an instance's allocation, site or note",
 			Args:         []string{"INSTANCE"},
 			Run:          instanceUpdate,
-			Flags:        command.ReplaceFlags(command.FieldFlags(noun.InstanceChangeFields, allocate(), out())...),
+			Flags: command.ReplaceFlags(
+				command.FieldFlags(noun.InstanceChangeFields, allocateFlag(), outFlag())...),
 			About: "Areas that you don't name keep their allocation. You can always reduce an allocation.\n" +
 				"Changing the allocation creates a new license key, and the old key becomes stale.",
 		}.Command(),
 		command.Verb{
 			Name: "delete", BriefInPipes: true, Usage: "delete an instance permanently", Args: []string{"INSTANCE"},
-			Flags: command.WriteFlags(), Run: instanceWrite("delete", "instance", (*client.Client).RemoveInstance),
+			Flags: command.WriteFlags(),
+			Run:   instanceChangeAction("delete", "instance", (*client.Client).RemoveInstance),
 			About: "The license key stops working, and the instance's allocation is immediately available to other\n" +
 				"instances.",
 		}.Command(),
@@ -69,14 +71,14 @@ func Instance() *cli.Command {
 			Name:  "key",
 			Usage: "show the current license key of an instance",
 			Args:  []string{"INSTANCE"},
-			Flags: command.ReadFlags(out(), command.ProofFlag()),
+			Flags: command.ReadFlags(outFlag(), command.ProofFlag()),
 			Run:   instanceKey,
 		}.Command(),
 		command.Verb{
 			Name: "replace-key", BriefInPipes: true, Usage: "replace a license key that has leaked",
 			Args:  []string{"INSTANCE"},
-			Flags: command.WriteFlags(out()),
-			Run:   instanceWrite("replace", "the license key of instance", (*client.Client).ReplaceInstanceKey),
+			Flags: command.WriteFlags(outFlag()),
+			Run:   instanceReplaceKey,
 			About: "All earlier keys stop working, and the instance keeps its users. Install the new key in the\n" +
 				"application before its offline permit expires. If one of the instance's tokens has leaked too,\n" +
 				"revoke it first, because it can read the new key.",
@@ -85,7 +87,7 @@ func Instance() *cli.Command {
 		command.Verb{
 			Name: "forget-report", Usage: "discard the user counts that an instance reported by mistake",
 			Args: []string{"INSTANCE"}, Flags: command.WriteFlags(),
-			Run: instanceWrite("discard", "the report of instance", (*client.Client).ForgetReport),
+			Run: instanceChangeAction("discard", "the report of instance", (*client.Client).ForgetReport),
 			About: "An instance either reports its own user counts or keeps its named users in licet. After this\n" +
 				"command, it can keep them in licet. To correct a wrong count, report it again with\n" +
 				"`licet instance activate` instead.\n\n" +
@@ -112,29 +114,30 @@ func activateVerb() command.Verb {
 	}
 }
 
-// readQuantities reads a flag of the form AREA=NUMBER.
+// readQuantities reads the NAME=NUMBER items of a flag. The names are products for --product, and areas for all other
+// flags. Only --allocate must have at least one item.
 func readQuantities(s *command.Session, flag string) (apiv1.Quantities, error) {
 	quantities := apiv1.Quantities{}
 	kind := "area"
 	if flag == "product" {
-		kind = flag
+		kind = "product"
 	}
 	for _, text := range command.SplitItems(s.StringSlice(flag)) {
-		area, count, ok := strings.Cut(text, "=")
+		name, count, ok := strings.Cut(text, "=")
 		if !ok {
 			return nil, s.Usagef("--%s: %.60q is not of the form %s=NUMBER", flag, text, strings.ToUpper(kind))
 		}
-		if err := signed.CheckName(kind, area); err != nil {
+		if err := signed.CheckName(kind, name); err != nil {
 			return nil, s.Usagef("--%s: %v", flag, err)
 		}
 		n, err := humanize.ParseUint(count, 0, signed.MaxQuantity)
 		if err != nil {
-			return nil, s.Usagef("--%s: %s: %v", flag, area, err)
+			return nil, s.Usagef("--%s: %s: %v", flag, name, err)
 		}
-		if _, duplicate := quantities[area]; duplicate {
-			return nil, s.Usagef("--%s: %s %s is given twice", flag, kind, area)
+		if _, duplicate := quantities[name]; duplicate {
+			return nil, s.Usagef("--%s: %s %s is given twice", flag, kind, name)
 		}
-		quantities[area] = n
+		quantities[name] = n
 	}
 	if len(quantities) == 0 && flag == "allocate" {
 		return nil, s.Usagef("--allocate NUMBER is missing")
@@ -142,6 +145,7 @@ func readQuantities(s *command.Session, flag string) (apiv1.Quantities, error) {
 	return quantities, nil
 }
 
+// onlyAreaOfContract returns the area that `--allocate NUMBER` means: the only one of the argument CONTRACT.
 func onlyAreaOfContract(s *command.Session) (string, error) {
 	a, err := command.Read(s, func(c *client.Client, _ []client.ReadOption) (*client.Answer[apiv1.Contract], error) {
 		return c.Contract(s.Ctx(), s.Args[0])
@@ -164,11 +168,11 @@ func instanceCreate(s *command.Session) error {
 			"and several instances as NAME=NUMBER", s.Args[2])
 	}
 	allocation, err := readAllocation(s, func() (string, error) { return onlyAreaOfContract(s) })
-	creation := apiv1.InstanceCreation{Contract: s.Args[0], Name: s.Args[1], Allocation: allocation}
-	if err == nil {
-		err = s.ReadFields(noun.InstanceCreationFields, &creation)
-	}
 	if err != nil {
+		return err
+	}
+	creation := apiv1.InstanceCreation{Contract: s.Args[0], Name: s.Args[1], Allocation: allocation}
+	if err := s.ReadFields(noun.InstanceCreationFields, &creation); err != nil {
 		return err
 	}
 	return createInstance(s, creation)
@@ -178,8 +182,7 @@ func createInstance(s *command.Session, creation apiv1.InstanceCreation) error {
 	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Instance], error) {
 		return c.CreateInstanceFor(ctx, creation)
 	}
-	a, err := command.SendChange(s, send)
-	return printInstance(s, a, err, func(p *command.Page, instance apiv1.Instance) {
+	return changeAndPrintInstance(s, send, func(p *command.Page, instance apiv1.Instance) {
 		p.Confirm("create", "instance %s with the serial number %d", instance.Name, instance.Serial)
 	})
 }
@@ -209,8 +212,7 @@ func instanceUpdate(s *command.Session) error {
 	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Instance], error) {
 		return c.ChangeInstance(ctx, serial, change)
 	}
-	answer, err := command.SendChange(s, send)
-	return printInstance(s, answer, err, func(p *command.Page, instance apiv1.Instance) {
+	return changeAndPrintInstance(s, send, func(p *command.Page, instance apiv1.Instance) {
 		p.ConfirmUpdate("instance "+instance.Name, noun.Changes(updatableFields(before), updatableFields(instance)))
 		showExcessUsers(p, instance)
 	})
@@ -234,10 +236,14 @@ func showExcessUsers(p *command.Page, instance apiv1.Instance) {
 	}
 }
 
-// printInstance prints an instance after a change. With --out, it saves the license key to that file.
-func printInstance(
-	s *command.Session, answer *client.Answer[apiv1.Instance], err error, confirm func(*command.Page, apiv1.Instance),
+// changeAndPrintInstance sends a change that may issue a license key, and prints the result. With --out, it saves the
+// key to that file.
+func changeAndPrintInstance(
+	s *command.Session,
+	send func(context.Context, *client.Client) (*client.Answer[apiv1.Instance], error),
+	confirm func(*command.Page, apiv1.Instance),
 ) error {
+	answer, err := command.SendChange(s, send)
 	if err != nil {
 		return err
 	}
@@ -253,6 +259,7 @@ func printInstance(
 		command.BriefOrDetailed(confirm, showInstance)(p, instance)
 		switch {
 		case instance.Key == "":
+			// The change has issued no new key.
 		case file != "":
 			p.Paragraph("The license key is in %s.", command.Sanitise(file))
 		case p.Brief:
@@ -263,9 +270,9 @@ func printInstance(
 	})
 }
 
-// instanceWrite returns the action of a command that needs only the instance's serial number. verb and object make
-// up the confirmation.
-func instanceWrite(
+// instanceChangeAction returns the action of a command that needs only the instance's serial number, and issues no
+// license key. verb and object make up the confirmation.
+func instanceChangeAction(
 	verb, object string, send func(*client.Client, context.Context, uint64) (*client.Answer[apiv1.Instance], error),
 ) func(*command.Session) error {
 	return func(s *command.Session) error {
@@ -277,12 +284,21 @@ func instanceWrite(
 			return send(c, ctx, serial)
 		}
 		confirm := func(p *command.Page, instance apiv1.Instance) { p.Confirm(verb, "%s %s", object, instance.Name) }
-		if verb != "replace" { // Only a replacement issues a key.
-			return command.ChangeAndPrint(s, change, command.BriefOrDetailed(confirm, showInstance))
-		}
-		answer, err := command.SendChange(s, change)
-		return printInstance(s, answer, err, confirm)
+		return command.ChangeAndPrint(s, change, command.BriefOrDetailed(confirm, showInstance))
 	}
+}
+
+func instanceReplaceKey(s *command.Session) error {
+	serial, err := readSerial(s)
+	if err != nil {
+		return err
+	}
+	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Instance], error) {
+		return c.ReplaceInstanceKey(ctx, serial)
+	}
+	return changeAndPrintInstance(s, send, func(p *command.Page, instance apiv1.Instance) {
+		p.Confirm("replace", "the license key of instance %s", instance.Name)
+	})
 }
 
 func instanceShow(s *command.Session) error {
@@ -380,6 +396,8 @@ func instanceActivate(s *command.Session) error {
 	}, showInstance))
 }
 
+// showInstance prints an instance and its areas. A brief page is meant for people rather than scripts, so it also gets
+// explanations.
 func showInstance(p *command.Page, instance apiv1.Instance) {
 	fields := noun.InstanceColumns.Details(instance)
 	if instance.DormantDays != 0 {

@@ -18,6 +18,12 @@ import (
 // defaultExtraSeats is the default of `licet report what-if --seats`.
 const defaultExtraSeats = "1,2,5,10"
 
+// The values for the parameter hasChart of reportFlags.
+const (
+	withChart    = true
+	withoutChart = false
+)
+
 // Report is `licet report`.
 func Report() *cli.Command {
 	return command.Group("report", "report on usage and denials, and recommend how many seats to buy",
@@ -25,7 +31,7 @@ func Report() *cli.Command {
 			Name:  "usage",
 			Usage: "show how many seats were in use, and how many checkouts were denied",
 			Run:   reportAction(reportUsage),
-			Flags: reportFlags(true,
+			Flags: reportFlags(withChart,
 				&cli.StringFlag{Name: "by", Usage: "one row for each `UNIT`: hour or day, in UTC (default: day)"},
 				&cli.StringFlag{
 					Name:  "per",
@@ -38,7 +44,7 @@ func Report() *cli.Command {
 			Name: "denials", Usage: "show why checkouts were denied, and how many requests went unserved",
 			Run: reportAction(reportDenials),
 			Flags: reportFlags(
-				true,
+				withChart,
 				&cli.StringFlag{Name: "user", Usage: "only the denials of `USER`; this implies --names"},
 				&cli.StringFlag{
 					Name:  "within",
@@ -62,7 +68,7 @@ func Report() *cli.Command {
 		}.Command(),
 		command.Verb{
 			Name: "holders", Usage: "show who has seats, and which seats seem idle", Run: reportAction(reportHolders),
-			Flags: reportFlags(false,
+			Flags: reportFlags(withoutChart,
 				&cli.StringFlag{
 					Name:  "idle",
 					Usage: "a seat seems idle if somebody holds it for `DURATION` without a break (default: 12h)",
@@ -79,7 +85,7 @@ func Report() *cli.Command {
 			Usage: "predict when pools run out of seats",
 			Run:   reportAction(reportForecast),
 			Flags: reportFlags(
-				true,
+				withChart,
 				&cli.StringFlag{Name: "per", Usage: "one row for each `UNIT`: pool or product (default: pool)"},
 			),
 			About: "The forecast follows the trend of daily peaks, and needs three weeks of data. RECENT PEAK and\n" +
@@ -94,7 +100,7 @@ func whatIfCommand() *cli.Command {
 		Name:  "what-if",
 		Usage: "show how many denials more or fewer seats would have caused",
 		Run:   reportAction(reportWhatIf),
-		Flags: reportFlags(true,
+		Flags: reportFlags(withChart,
 			&cli.StringFlag{
 				Name: "seats",
 				Usage: "try `N` more seats, or fewer if N is negative; " +
@@ -162,6 +168,7 @@ func reportUsage(s *command.Session, query reports.Question, report *reports.Ans
 
 func reportDenials(s *command.Session, query reports.Question, report *reports.Answer) error {
 	if user := strings.ToLower(s.String("user")); user != "" {
+		// --user implies --by user, so each Group is a user. The login "ann" also matches "ann@example.com".
 		report.Denials = slices.DeleteFunc(report.Denials, func(x *replay.DenialCount) bool {
 			return x.Group != user && !strings.HasPrefix(x.Group, user+"@")
 		})
@@ -227,16 +234,21 @@ func saveChart(s *command.Session, picture chart.Picture, notes []string) error 
 		s.Note("the report has no data for a chart")
 		return nil
 	}
-	file, err := command.OpenOutput(s.Ctx(), s.String("picture"), command.PublicMode)
-	if err == nil {
-		defer file.Discard()
-		if err = picture.Draw(file, format, notes); err == nil {
-			err = file.Commit()
-		}
-	}
-	if err != nil {
+	if err := writeChartFile(s, picture, format, notes); err != nil {
 		return command.Failf(command.ExitInternal, "Check whether the disk is full, or choose another location.",
 			"licet could not write the chart: %v", command.ShortenPathError(err))
 	}
 	return nil
+}
+
+func writeChartFile(s *command.Session, picture chart.Picture, format chart.Format, notes []string) error {
+	file, err := command.OpenOutput(s.Ctx(), s.String("picture"), command.PublicMode)
+	if err != nil {
+		return err
+	}
+	defer file.Discard()
+	if err := picture.Draw(file, format, notes); err != nil {
+		return err
+	}
+	return file.Commit()
 }

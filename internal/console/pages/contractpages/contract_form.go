@@ -32,6 +32,7 @@ func LoadContractForm(req *web.Request) (*ui.Form, error) {
 		return req.Client.PutContract(ctx, content)
 	}
 
+	// The context of a preview makes the request a dry run, which changes nothing.
 	form.Preview = func(ctx context.Context) ([]string, error) {
 		resp, err := put(ctx)
 		if err != nil {

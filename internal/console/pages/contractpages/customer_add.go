@@ -49,6 +49,7 @@ func AddCustomerForm(req *web.Request) (*ui.Form, error) {
 		return resp.Value, nil
 	}
 
+	// The context of a preview makes the request a dry run, which changes nothing.
 	form.Preview = func(ctx context.Context) ([]string, error) {
 		setup, err := add(ctx)
 		return noun.DescribeSetup(setup, order, req.Now), err

@@ -12,6 +12,9 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
+// A form's Preview sends the same request as its Apply. The context of a preview makes that request a dry run, which
+// changes nothing.
+
 // addAllocationFields adds a field for the named users in each area. The returned function gives the numbers that
 // were changed.
 func addAllocationFields(
@@ -22,7 +25,7 @@ func addAllocationFields(
 	users := map[string]*uint64{}
 	for _, name := range slices.Concat(ui.SortedKeys(contract.Areas), ui.SortedKeys(current)) {
 		if users[name] != nil {
-			continue
+			continue // the area is in both lists
 		}
 		users[name] = new(current[name].Allocation)
 		field := ui.AddNumber(form, "allocation."+name, "Users in "+name, users[name]).
@@ -62,6 +65,7 @@ func addAllocationFields(
 func CreateForm(req *web.Request) (*ui.Form, error) {
 	contract, err := req.ChooseContract()
 	if contract == nil {
+		// Unless it has failed, ChooseContract has responded with a choice of contracts or a redirect.
 		return nil, err
 	}
 	contract = withSharedUsers(req, contract)
