@@ -19,7 +19,8 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
-// This file reads, renews and ends leases. A lease is a user's right to seats for a limited time.
+// This file reads, renews and ends leases. A lease is a user's right to seats for a limited time. Its handle is
+// the secret with which the holder proves that the lease is theirs. The cluster stores only a hash of the handle.
 
 // listLeases handles GET /v1/leases. It lists leases, sorted by id.
 func (s *service) listLeases(c *call) (*response, error) {
@@ -33,11 +34,12 @@ func (s *service) listLeases(c *call) (*response, error) {
 		filter.Users = names.Spellings(user)
 	}
 	limit := c.query.PageSize()
-	filter.Limit = limit + 1
+	filter.Limit = limit + 1 // the extra lease shows whether there is another page
 	if err := c.query.Err(); err != nil {
 		return nil, err
 	}
 	if c.principal.Scoped() && filter.Pool != "" {
+		// The caller is limited to some pools, so have readView check that this pool is one of them.
 		c.scopeTarget = &fsm.Reach{Right: roles.MayListSeats, Pool: filter.Pool}
 	}
 	v, err := s.readView(c)
@@ -55,7 +57,7 @@ func (s *service) listLeases(c *call) (*response, error) {
 
 // getLease handles GET /v1/leases/{lease}. It returns a lease.
 func (s *service) getLease(c *call) (*response, error) {
-	c.checkHandle()
+	c.checkHandle() // records a malformed handle among the errors of c.query
 	id, err := pathID(c, "lease")
 	if err != nil {
 		return nil, err
@@ -66,9 +68,11 @@ func (s *service) getLease(c *call) (*response, error) {
 	}
 	lease, refusal := v.Lease(id)
 	if refusal != nil {
+		// A revoked lease may still be in use at an isolated site. The error then names that site.
 		return nil, withAwaitedSite(problems.FromRefusal(refusal), id, v.AwaitedAnchor(id))
 	}
-	if !c.maySeeOwner(v.HandleHash(id, 0)) {
+	const noTicket = 0
+	if !c.maySeeOwner(v.HandleHash(id, noTicket)) {
 		p := problems.Forbidden(c.principal,
 			"a token that isn't limited to one user needs the lease's handle to read it")
 		p.Next = "Send the handle in the header Licet-Handle, or use --handle-file."
@@ -82,7 +86,7 @@ func readHandleHash(f *request.Form) []byte {
 	return hashHandle(strings.TrimSpace(f.TextUpTo("handle", maxHandle)))
 }
 
-// readRenewal reads the handle and TTL of a renewal. The caller sets the lease id.
+// readRenewal reads the handle, TTL and idle time of a renewal. The caller sets the lease id.
 func readRenewal(f *request.Form) *fsmpb.Renew {
 	return &fsmpb.Renew{
 		Holder: readHandleHash(f),
@@ -155,7 +159,8 @@ func (s *service) returnBorrow(c *call) (*response, error) {
 	return s.endLease(c, &fsmpb.Body{Kind: &fsmpb.Body_ReturnBorrow{ReturnBorrow: command}})
 }
 
-// endLease runs a command that ends a lease, and builds the response.
+// endLease runs a command that ends a lease, and builds the response. If the seats stay in use at an isolated site,
+// the response names that site.
 func (s *service) endLease(c *call, body *fsmpb.Body) (*response, error) {
 	outcome, err := s.runCommand(c, body)
 	if err != nil {

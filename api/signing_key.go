@@ -37,8 +37,8 @@ func (s *service) retireSigningKey(c *call) (*response, error) {
 	id := c.PathValue("key")
 	// Find the contracts whose proofs depend on the key. If the read fails, use this node's own state: the
 	// write below then fails too, with a more useful error.
-	v, _, _ := s.Node.Read(c.ctx, Read{})
-	affectedContracts := cmp.Or(v, s.Node.View()).ContractsProvenBy(id)
+	view, _, _ := s.Node.Read(c.ctx, Read{})
+	affectedContracts := cmp.Or(view, s.Node.View()).ContractsProvenBy(id)
 	command := &fsmpb.RetireSigningKey{Key: id}
 	outcome, err := s.runCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_RetireSigningKey{RetireSigningKey: command}})
 	if err != nil {
@@ -46,18 +46,20 @@ func (s *service) retireSigningKey(c *call) (*response, error) {
 	}
 	retired := apiv1.SigningKey{ID: signed.KeyID(outcome.GetSigningKey().GetKey()), State: apiv1.SigningKeyStateRetired}
 	if affectedContracts != nil {
+		// The vendors' programs will reject the seats of these contracts until the vendors sign them again.
 		retired.Stops = &affectedContracts
 	}
 	return okResponse(retired), nil
 }
 
-// recordKeyExport records in the audit trail who asked for the private key. Call it before the key
-// is sent.
+// recordKeyExport records in the audit trail who asked for a backup that includes the private key. Call it before
+// the key is sent.
 func (s *service) recordKeyExport(c *call) error {
 	body := &fsmpb.Body{Kind: &fsmpb.Body_ExportSigningKey{ExportSigningKey: &fsmpb.ExportSigningKey{}}}
 	// This audit entry needs its own request id, because the entry about the backup uses c.writer.id.
 	c.requestKey = c.writer.id + "-key"
 	_, err := s.runCommand(c, body)
+	// runCommand has put that internal id in the response's headers, but it doesn't identify the caller's request.
 	c.header.Del("Idempotency-Key")
 	return err
 }

@@ -40,7 +40,8 @@ func (c *Client) ClaimOffer(ctx context.Context, id uint64, handle string) (*Ans
 	return c.claim(ctx, id, handle, nil)
 }
 
-// claim claims an offer. If wanted is set, a client with vendor keys also rejects any other seats.
+// claim claims an offer. A client that has vendor keys requires the response to carry a signed proof of the seats. If
+// wanted is set, the proof must be for those seats. Seats without a valid proof are released again.
 func (c *Client) claim(
 	ctx context.Context, id uint64, handle string, wanted *seatSpec,
 ) (*Answer[apiv1.CheckoutDone], error) {

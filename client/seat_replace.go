@@ -52,19 +52,33 @@ func (s *Seat) mayReplace(err error) bool {
 // earlier leases, and then checks out a new one.
 func (s *Seat) replaceLease(ctx context.Context, renewalErr error) renewalResult {
 	old := s.Lease()
-	state := &s.replacement
-	for _, earlier := range state.replaced {
+	if result, renewed := s.renewEarlierLease(ctx); renewed {
+		s.replacement.remember(old)
+		return result
+	}
+	return s.checkOutReplacement(ctx, old, renewalErr)
+}
+
+// renewEarlierLease tries to renew the leases that the Seat has replaced, in case a restore has brought one back.
+func (s *Seat) renewEarlierLease(ctx context.Context) (result renewalResult, renewed bool) {
+	for _, earlier := range s.replacement.replaced {
 		sent := s.client.clock()
 		answer, err := s.client.Renew(withoutRequestID(ctx), earlier.ID, earlier.Handle, 0)
 		renewedByQuorum := err == nil && answer.Value.CutOff == ""
 		if renewedByQuorum {
-			state.remember(old)
 			earlier.TTL = answer.Value.TTL
 			earlier.Ends = answer.Value.Ends
 			earlier.Riding = false // the lease no longer depends on an isolated node
-			return renewalResult{lease: &earlier, sent: sent}
+			return renewalResult{lease: &earlier, sent: sent}, true
 		}
 	}
+	return renewalResult{}, false
+}
+
+// checkOutReplacement checks out a lease in place of old. After a temporary failure, the next call reuses the request
+// id, so that the cluster doesn't grant two leases.
+func (s *Seat) checkOutReplacement(ctx context.Context, old apiv1.Lease, renewalErr error) renewalResult {
+	state := &s.replacement
 	if state.leaseID != old.ID {
 		*state = replacementState{
 			leaseID:   old.ID,
@@ -73,8 +87,8 @@ func (s *Seat) replaceLease(ctx context.Context, renewalErr error) renewalResult
 			replaced:  state.replaced,
 		}
 	}
-	forgotten := leaseEndCause(renewalErr) == "forgotten"
-	lease, _, err := s.checkOutAgain(WithRequestID(ctx, state.requestID), forgotten, nil)
+	reportedForgotten := leaseEndCause(renewalErr) == "forgotten"
+	lease, _, err := s.checkOutAgain(WithRequestID(ctx, state.requestID), reportedForgotten, nil)
 	if !isTemporary(err) {
 		// The outcome is known, so a further attempt is a new request (rule E2).
 		state.leaseID = 0
@@ -84,6 +98,7 @@ func (s *Seat) replaceLease(ctx context.Context, renewalErr error) renewalResult
 		state.remember(old)
 		return renewalResult{lease: lease, sent: state.sentAt}
 	case !IsForgotten(renewalErr):
+		// The license has ended and no other pool has granted a seat, so report the end of the license.
 		return renewalResult{err: renewalErr}
 	}
 	return renewalResult{err: notRegrantedError(old.ID, err), denied: !mayBeRepaired(err)}
@@ -117,10 +132,12 @@ func mayBeRepaired(err error) bool {
 // another seat. A shared resource is always lost, because another job may have used it meanwhile.
 func (s *Seat) pauseOrLose(denial error) {
 	if !s.mayPause() {
+		// Give the program's BeforeLoss function a last chance to borrow a seat.
 		s.awaitBorrow(min(cleanupTimeout, s.Left()))
 		s.markLost(denial)
 		return
 	}
+	// End the seat's remaining time, tell the program to pause, and queue for a new seat.
 	s.sharedDeadline.Store(0)
 	s.markLapsed()
 	s.runWatchingClock(func() { s.waitForSeat(s.needsLease) })
@@ -130,6 +147,8 @@ func (s *Seat) pauseOrLose(denial error) {
 func (s *Seat) mayPause() bool { return s.sleep.waitForSeat.Load() && s.Lease().SeatNumbers == nil }
 
 // recoversAfterDeadline reports whether the Seat asks for another seat when its time is up, instead of being lost.
+// It does so after the machine has slept, after the pool has warned that the seat is idle, and if a program that can
+// pause is still without a replacement for a forgotten lease.
 func (s *Seat) recoversAfterDeadline(slept bool) bool {
 	if slept || s.idle.warned {
 		return true
@@ -137,6 +156,7 @@ func (s *Seat) recoversAfterDeadline(slept bool) bool {
 	return s.mayPause() && errors.Is(s.lastErr, errNotRegranted)
 }
 
+// needsLease reports whether the Seat is still open, and has not switched to a borrowed lease.
 func (s *Seat) needsLease() bool { return s.leaseCtx.Err() == nil }
 
 // discardResult releases the new lease of a renewal that came too late.
@@ -148,7 +168,8 @@ func (s *Seat) discardResult(r renewalResult) {
 
 // acquireNewLease checks out a new lease, and continues with it.
 func (s *Seat) acquireNewLease(ctx context.Context, onTicket ...func(apiv1.Ticket)) error {
-	lease, sent, err := s.checkOutAgain(ctx, false, onTicket)
+	const reportedForgotten = false
+	lease, sent, err := s.checkOutAgain(ctx, reportedForgotten, onTicket)
 	if err == nil {
 		s.adoptLease(sent, lease)
 	}
@@ -157,18 +178,22 @@ func (s *Seat) acquireNewLease(ctx context.Context, onTicket ...func(apiv1.Ticke
 
 // checkOutAgain repeats the Seat's request. It queues only if the caller passes an onTicket function. A program that
 // held shared resources is using those particular ones, so no others will do.
+//
+// reportedForgotten is true if the cluster itself gave "forgotten" as the cause of the old lease's end. The results
+// are the new lease and the reading of the client's clock when its request was sent.
 func (s *Seat) checkOutAgain(
-	ctx context.Context, forgotten bool, onTicket []func(apiv1.Ticket),
+	ctx context.Context, reportedForgotten bool, onTicket []func(apiv1.Ticket),
 ) (*apiv1.Lease, time.Duration, error) {
 	checkout := s.checkout
 	old := s.Lease()
 	checkout.Queue = len(onTicket) > 0
 	sameResources := rig.RequestSame(checkout, old)
+	// The fallback is for a cluster that can't select resources. It may grant other ones, which CheckSame rejects.
 	fallback := sameResources
 	fallback.Seat = checkout.Seat
 	// Older clusters reject seat numbers, so a single resource is normally requested by name. Only a newer cluster
 	// reports a lease as forgotten, so numbers are safe in that case.
-	hasForgottenResources := forgotten && old.SeatNumbers != nil
+	hasForgottenResources := reportedForgotten && old.SeatNumbers != nil
 	byNumber := len(rig.Of(old)) > 1 || hasForgottenResources
 	if byNumber {
 		sameResources.Replaces = &apiv1.Replaced{Lease: old.ID, Handle: old.Handle, SeatNumbers: old.SeatNumbers}

@@ -16,7 +16,7 @@ import (
 )
 
 // PutSecrets sends new secrets to one member, as `licet cluster revoke-node` does after a node was stolen. It needs
-// a node's certificate, but no running node.
+// a node's certificate, but no running node. The errors call the member "it", because the caller adds its name.
 func PutSecrets(
 	ctx context.Context, certificates *transport.Certificates, id, address string, secrets *clusterpb.PutSecretsRequest,
 ) (*clusterpb.PutSecretsReply, error) {
@@ -28,13 +28,15 @@ func PutSecrets(
 		return nil, err
 	}
 	reply, err := member.PutSecrets(ctx, secrets)
+	message := status.Convert(err).Message()
+	dialFailed := strings.Contains(message, "while dial") // gRPC says "Error while dialing"
 	switch {
 	case status.Code(err) == codes.Unimplemented:
 		return nil, errors.New("it runs an older version")
-	case status.Code(err) == codes.DeadlineExceeded, strings.Contains(status.Convert(err).Message(), "while dial"):
+	case status.Code(err) == codes.DeadlineExceeded, dialFailed:
 		return nil, errors.New("it is unreachable")
 	case err != nil:
-		return nil, errors.New(status.Convert(err).Message())
+		return nil, errors.New(message)
 	}
 	return reply, nil
 }

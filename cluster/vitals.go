@@ -57,6 +57,7 @@ func (n *Node) Vitals() Vitals {
 		CertificateEnds: n.core.Options.Certificates.NotAfter(),
 		Peers:           n.term.PeerStatus(),
 	}
+	// Fault returns a pointer, and a nil pointer would become a non-nil error.
 	if fault := n.core.Clock.Fault(); fault != nil {
 		v.ClockFault = fault
 	}

@@ -14,9 +14,14 @@ import (
 	"github.com/licet/licet/fsm/trail"
 )
 
-// init registers every kind of command. A row names the getter of the command's message and its handler, and then
-// options such as the right that the sender needs; command_kind.go explains them. The rows can't initialise a variable,
-// because some handlers look up rows themselves, which would be an initialisation cycle.
+// init registers every kind of command, with the getter of its message and its handler. With register, the handler
+// returns a result. With registerRaw, it fills in the outcome itself, or is nil if there is nothing to decide.
+//
+// Options follow, which command_kind.go explains. For example, requires names the right that the sender needs, and a
+// function that finds the objects to check against the sender's scope, or nil. minRules is the revision of the state
+// machine's rules that the command needs.
+//
+// The list can't initialise a variable, because some handlers look up kinds, which would be an initialisation cycle.
 //
 //nolint:funlen // It is the whole list of what the state machine does.
 func init() {
@@ -129,7 +134,7 @@ func init() {
 		minRulesFunc(rulesForLimits).checksRevision(replacedToken).recordsDiff(tokenVersion)
 	register((*body).GetAddSigningKey, (*base.State).AddSigningKey).requires(roles.MayAdminister, nil)
 	register((*body).GetRetireSigningKey, (*base.State).RetireSigningKey).requires(roles.MayAdminister, nil)
-	// ExportSigningKey exists only to leave an audit row.
+	// ExportSigningKey exists only to leave an audit entry.
 	registerRaw[State]((*body).GetExportSigningKey, nil).requires(roles.MayAdminister, nil)
 	// Judge lets every role send a NoteAccess.
 	registerRaw((*body).GetNoteAccess, (*trail.State).NoteAccess).minRules(rules.Revision3)
@@ -151,14 +156,14 @@ func init() {
 		minRulesFunc(rulesForSettings).checksRevision(replacedSettings).recordsDiff(settingsVersion)
 	register((*body).GetSetClock, (*State).setClock).requires(roles.MayAdminister, nil)
 	registerRaw((*body).GetNoteSetback, (*base.State).NoteSetback).requires(roles.MaySelf, nil)
-	// stepRestoration decides these two, because they leave no audit rows of their own.
+	// stepRestoration decides these two, because they leave no audit entries of their own.
 	registerRaw[State]((*body).GetStageRestoration, nil)
 	registerRaw[State]((*body).GetCompleteRestoration, nil)
 
 	// What nodes propose by themselves.
 	register((*body).GetExpire, (*State).expire).fromLeader()
 	register((*body).GetKeepStandby, (*seats.State).KeepStandby).fromLeader().minRules(rules.Revision7)
-	// A report has a request id, so that a retry counts nothing twice.
+	// A ReportOutage has a request id, so that a retry counts nothing twice.
 	register((*body).GetReportOutage, (*seats.State).ReportOutage).minRules(rules.Revision7)
 	registerRaw((*body).GetInitialise, func(s *State, o *fsmpb.Outcome, cmd *fsmpb.Initialise) {
 		o.Refusal = s.initialise(cmd)

@@ -26,7 +26,12 @@ func (s *State) recordCustomers() {
 	for _, id := range s.CustomerRefs.Keys() {
 		s.contracts().EnsureCustomerRecord(id)
 	}
-	// A customer whose tokens have all been revoked was hosted too.
+	s.recordCustomersOfRevokedTokens()
+}
+
+// recordCustomersOfRevokedTokens creates the records of customers who were hosted, but whose tokens have all been
+// revoked. A token that was limited to a site doesn't count.
+func (s *State) recordCustomersOfRevokedTokens() {
 	for _, token := range s.RevokedTokenTable.Rows.Values() {
 		id := token.Scope.Customer
 		contractKeys := store.NamesIn(s.ContractsByCustomer, id)
@@ -35,7 +40,8 @@ func (s *State) recordCustomers() {
 		}
 		record := contracts.NewCustomer(id)
 		// Before there were records, vendors removed a customer by deleting their tokens, pools and instances.
-		instances := store.RowsOwned(s.InstanceTable, s.InstancesByContract, contractKeys, 0, 1)
+		const afterID, limit = 0, 1
+		instances := store.RowsOwned(s.InstanceTable, s.InstancesByContract, contractKeys, afterID, limit)
 		if len(s.CustomerPools(id)) == 0 && len(instances) == 0 {
 			record.State = contracts.Removed
 		}
@@ -59,11 +65,13 @@ func (s *State) changeCustomer(cmd *fsmpb.ChangeCustomer) (fsmpb.Result, *fsmpb.
 	next.State = cmp.Or(contracts.RequestedState(cmd), old.State)
 	switch {
 	case old.State == contracts.Removed && next.State != contracts.Removed && !cmd.Returns:
+		// A removed customer comes back only if the command says so explicitly.
 		return nil, refusals.New(refusals.CustomerRemoved)
 	case next.Name != old.Name && s.NamesOtherCustomer(next.Name, next.Customer):
 		return nil, refusals.New(refusals.CustomerNameTaken, "wanted", next.Name)
 	}
-	if cmd.State != 0 && s.Follows(rules.SuspensionsHaveTimes) {
+	setsState := cmd.State != 0
+	if setsState && s.Follows(rules.SuspensionsHaveTimes) {
 		// A shop's suspensions and resumptions can arrive out of order. Ignore one that a later event has replaced.
 		var outdated bool
 		next.EventMs, outdated = s.PlaceEvent(old, cmd)
@@ -77,7 +85,8 @@ func (s *State) changeCustomer(cmd *fsmpb.ChangeCustomer) (fsmpb.Result, *fsmpb.
 	return &fsmpb.Outcome_Customer{Customer: next}, nil
 }
 
-// storeCustomer stores a customer's changed record, and applies its state.
+// storeCustomer stores a customer's changed record, and applies its state. contact is whom the users of a suspended
+// customer should ask for help.
 //
 // Suspending a customer ends no lease at once. Leases are no longer renewed, so users have time to save their work,
 // and borrowed seats keep counting (rule M8).
@@ -92,12 +101,14 @@ func (s *State) storeCustomer(old *contracts.Customer, next *fsmpb.CustomerRecor
 	case next.State == contracts.Removed:
 		next.Address = ""
 		s.dropCorrespondence(next.Customer)
+		// Delete the customer's list of blocked people.
 		store.DeleteWithPrefix(&s.Checksum, s.BlockTable, accounts.BlockKey(next.Customer, ""))
 	case old.State == contracts.Removed:
 		next.ReturnedMs = s.Now.WallMs
 	}
 	s.contracts().SetCustomer(next)
 	if next.State != old.State {
+		// Check the pools' queues again. This drops the tickets of a suspended or removed customer.
 		s.seats().RematchGroups(s.CustomerPools(next.Customer), new(fsmpb.PoolChanged))
 	}
 }
@@ -126,6 +137,7 @@ func (v *View) Suspension(scope roles.Scope) string {
 	if len(keys) == 0 {
 		return ""
 	}
+	// CustomerRefusal finds the customer through a contract, and any of their contracts will do.
 	refusal := v.CustomerRefusal(keys[0])
 	if refusal == nil {
 		return ""
@@ -138,8 +150,8 @@ func (v *View) OwnerOfName(pool string) string {
 	if p, ok := v.PoolTable.Get(pool); ok {
 		return v.CustomerOf(p.Contract)
 	}
-	if x, ok := v.FormerPoolTable.Get(pool); ok {
-		return x.Customer
+	if former, ok := v.FormerPoolTable.Get(pool); ok {
+		return former.Customer
 	}
 	return ""
 }

@@ -13,6 +13,9 @@ import (
 )
 
 // This file parses the body of a POST, PUT or PATCH into the change that it makes to a user.
+//
+// There are two kinds of errors. One that a function returns always fails the request. One that is passed to
+// recordError lets parsing continue, and is ignored if the request turns out to deactivate the user.
 
 // maxOperations is how many operations a PATCH can have.
 const maxOperations = 100
@@ -49,7 +52,8 @@ func (c *change) result() (*change, error) {
 }
 
 // readUser reads a whole user. It ignores attributes that licet does not store. SCIM allows this,
-// because the response shows what was stored (RFC 7644, sections 3.3 and 3.5.1).
+// because the response shows what was stored (RFC 7644, sections 3.3 and 3.5.1). The unused parameter gives
+// it the signature of readPatch.
 func readUser(body object, _ *fsmpb.Profile) (*change, error) {
 	user := &change{profile: new(fsmpb.Profile)}
 	if err := user.setAttributes("replace", body); err != nil {
@@ -108,8 +112,10 @@ func (c *change) applyOperation(operation object) error {
 	case op != "remove" && !hasValue:
 		return malformedError("invalidValue", "value: the value is missing")
 	case path != "" && names.LowerASCII(path) != names.LowerASCII(userSchema):
-		return c.setAttribute(path, op, value, true)
+		const isOperationPath = true
+		return c.setAttribute(path, op, value, isOperationPath)
 	}
+	// The path is empty or names the user's schema, so the operation applies to the whole user.
 	attributes, isObject := value.(object)
 	if !isObject {
 		return malformedError("invalidValue",
@@ -124,8 +130,9 @@ func (c *change) setAttributes(op string, attributes object) error {
 	if err != nil {
 		return err
 	}
+	const isOperationPath = false
 	for _, name := range slices.Sorted(maps.Keys(attributes)) {
-		if err := c.setAttribute(name, op, attributes[name], false); err != nil {
+		if err := c.setAttribute(name, op, attributes[name], isOperationPath); err != nil {
 			return err
 		}
 	}

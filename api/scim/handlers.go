@@ -9,6 +9,9 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 )
 
+// Each area of an instance has its own SCIM address, which a directory represents. A SCIM user is an account in licet.
+// The external id is the identity provider's permanent id for a person, which survives a rename.
+
 // The default and the largest number of users on a page.
 const defaultCount, maxCount = 100, 1000
 
@@ -90,6 +93,7 @@ func CreateUser(r *Request) (*Response, error) {
 		return nil, err
 	}
 	if requested.err != nil {
+		// readUser tolerates invalid attributes in a deactivation, but a new user must be valid even if inactive.
 		return nil, requested.err
 	}
 	dir, err := r.lookUpDirectory()
@@ -97,22 +101,7 @@ func CreateUser(r *Request) (*Response, error) {
 		return nil, err
 	}
 	requested.active = new(!requested.deactivates()) // a new user is active by default
-	var account *accounts.Account
-	existing := dir.findByExternalID(requested)
-	switch {
-	case existing == nil || existing == dir.findByName(requested.name):
-		account, err = dir.addUser(requested)
-	case existing.ListedAt(dir.area):
-		account, err = dir.applyChange(existing, requested)
-	case dir.scimArea() != "" && *requested.active:
-		// The person changes both their name and their area.
-		if existing, err = dir.renameAccount(existing, requested.name); err == nil {
-			requested.name = existing.Name
-			account, err = dir.addUser(requested)
-		}
-	default:
-		err = duplicateIDError(existing)
-	}
+	account, err := dir.addOrReuseAccount(requested)
 	if err != nil {
 		return nil, err
 	}
@@ -124,6 +113,30 @@ func CreateUser(r *Request) (*Response, error) {
 		Location: userLocation(account, dir.area),
 		Body:     dir.convertUser(account),
 	}, nil
+}
+
+// addOrReuseAccount adds a user. If their external id belongs to an account with another name, it renames and reuses
+// that account where it can.
+func (d *directory) addOrReuseAccount(requested *change) (*accounts.Account, error) {
+	existing := d.findByExternalID(requested)
+	hasOtherName := existing != nil && existing != d.findByName(requested.name)
+	if !hasOtherName {
+		return d.addUser(requested)
+	}
+	if existing.ListedAt(d.area) {
+		return d.applyChange(existing, requested)
+	}
+	// The person changes both their name and their area.
+	clusterSupportsMoves := d.scimArea() != ""
+	if !clusterSupportsMoves || !*requested.active {
+		return nil, duplicateIDError(existing)
+	}
+	renamed, err := d.renameAccount(existing, requested.name)
+	if err != nil {
+		return nil, err
+	}
+	requested.name = renamed.Name // in a dry run, the account still has its old name
+	return d.addUser(requested)
 }
 
 // addUser creates the account of a new user, or takes it over from another area (rule A10).
@@ -180,16 +193,16 @@ func (r *Request) updateUser(read func(object, *fsmpb.Profile) (*change, error))
 
 // applyChange makes the requested changes to an account.
 func (d *directory) applyChange(account *accounts.Account, requested *change) (_ *accounts.Account, err error) {
-	// Deactivate a leaver before renaming them, so that a name clash can't leave them with a seat.
-	if !requested.deactivates() {
-		if err := d.freeName(requested, account); err != nil {
-			return nil, err
-		}
-		if account, err = d.renameAccount(account, requested.name); err != nil {
-			return nil, err
-		}
+	if requested.deactivates() {
+		return d.applyDeactivation(account, requested)
 	}
-	if account.Dormant() && account.BelongsToAnother(requested.externalID()) && !requested.deactivates() {
+	if err := d.freeName(requested, account); err != nil {
+		return nil, err
+	}
+	if account, err = d.renameAccount(account, requested.name); err != nil {
+		return nil, err
+	}
+	if account.Dormant() && account.BelongsToAnother(requested.externalID()) {
 		// The account passes to a new person, but licet has blocked it for lack of logins. The provider can't see
 		// that block and would never lift it, so lift it here.
 		account, err = d.unblockAccount(account, "")
@@ -199,18 +212,32 @@ func (d *directory) applyChange(account *accounts.Account, requested *change) (_
 	if err != nil {
 		return nil, err
 	}
-	if requested.deactivates() {
-		if len(account.EnabledBesides(d.area)) > 0 {
-			// The name and the profile now come from the user's new area.
-			return account, nil
-		}
-		account, _ = d.renameAccount(account, requested.name)
+	return d.finishChange(account, requested), nil
+}
+
+// applyDeactivation makes a change that deactivates a user. It deactivates them before renaming them, so that a name
+// clash can't leave them with a seat.
+func (d *directory) applyDeactivation(account *accounts.Account, requested *change) (*accounts.Account, error) {
+	account, err := d.setActive(account, requested.active)
+	if err != nil {
+		return nil, err
 	}
+	if len(account.EnabledBesides(d.area)) > 0 {
+		// The user has moved to another area, from which their name and profile now come.
+		return account, nil
+	}
+	account, _ = d.renameAccount(account, requested.name) // if this fails, the account keeps its name
+	return d.finishChange(account, requested), nil
+}
+
+// finishChange stores the requested profile, and returns the account as the response should show it.
+func (d *directory) finishChange(account *accounts.Account, requested *change) *accounts.Account {
 	account = d.putProfile(account, requested.profile)
 	if d.DryRun && requested.name != "" {
+		// A dry run has renamed nothing, so show the name that the account would get.
 		account = editedCopy(account, func(account *accounts.Account) { account.Name = requested.name })
 	}
-	return account, nil
+	return account
 }
 
 // DeleteUser answers DELETE /Users/{user}.

@@ -20,7 +20,7 @@ import (
 // desktops are programs that each have a client and a connection of their own, over TLS. Each holds one lease, which
 // its client renews by itself.
 type desktops interface {
-	// start starts desktop n at node n modulo nodes. It is safe for concurrent use.
+	// start starts desktop n and connects it to one of the nodes in turn. It is safe for concurrent use.
 	start(ctx context.Context, n int) error
 	// renewals returns the number of renewals so far. It fails if a lease was lost.
 	renewals(ctx context.Context) (int, error)
@@ -45,11 +45,13 @@ func (s settings) desktopsRound(ctx context.Context, round int, into *results) e
 	for i, name := range names {
 		all.Go(func() {
 			done := sync.OnceFunc(measuring.Done)
-			defer done()
-			errs[i] = s.withSystem(ctx, name, true, func(sys system) error {
+			defer done() // in case the system fails before it is measured
+			const overTLS = true
+			errs[i] = s.withSystem(ctx, name, overTLS, func(sys system) error {
 				// 5,000 desktops get licet's default TTL of five minutes. Fewer get a shorter one, so that the total
 				// rate of renewals stays the same.
-				ttl := time.Duration(s.desktops) * 60 * time.Millisecond
+				const ttlPerDesktop = 5 * time.Minute / 5000
+				ttl := time.Duration(s.desktops) * ttlPerDesktop
 				d, err := sys.desktops(ctx, s.desktops, uint32(ttl.Seconds()))
 				if err != nil {
 					return err

@@ -17,6 +17,11 @@ import (
 // number, and a contract that has shrunk lowers it. This file computes two values for the instances of a group of
 // contracts, whose named users add up. The ceiling decides whether an instance may add a user. The limit decides
 // whether it must remove users. They differ only while the group as a whole has too many.
+//
+// Some instances keep their own users and only report the counts. A license is "promised" if such an instance has
+// recently added a user whom no report includes yet.
+//
+// Throughout the file, contracts.Excess(a, b) is a - b, or 0 if b is larger. combine(a, b, Plus) is a + b.
 
 // InstancesOf returns up to limit instances of a group of contracts, oldest first.
 func (t *Tables) InstancesOf(g contracts.Group, limit int) []*Instance {
@@ -63,7 +68,7 @@ func (t *Tables) ceilings(i *Instance) base.Quantities {
 	group := t.GroupOf(i.Contract)
 	taken := combine(t.countsIn(group).Active, t.promisedToOthers(group, i), base.Quantities.Plus)
 	granted := group.Users(t.Now)
-	limits := i.Allocation
+	ceilings := i.Allocation
 	for _, area := range i.Allocation {
 		takenByOthers := taken.Get(area.Name) - t.activeIn(i, area.Name)
 		overdraft := group.Overdraft(area.Name, t.Now)
@@ -71,10 +76,10 @@ func (t *Tables) ceilings(i *Instance) base.Quantities {
 		withOverdraft := area.N + t.usableOverdraft(group, i, area.Name, overdraft)
 		ceiling := min(remaining, withOverdraft, signed.MaxQuantity)
 		if ceiling != area.N {
-			limits = limits.With(base.Quantities{{Name: area.Name, N: ceiling}})
+			ceilings = ceilings.With(base.Quantities{{Name: area.Name, N: ceiling}})
 		}
 	}
-	return limits
+	return ceilings
 }
 
 // usableOverdraft returns how much of an area's overdraft the other instances leave to i (rule I15). It is 0 where
@@ -83,7 +88,8 @@ func (t *Tables) usableOverdraft(g contracts.Group, i *Instance, area string, ov
 	if overdraft == 0 || i.Allocation.Get(area) == 0 {
 		return 0
 	}
-	if t.allocatedIn(g).Get(area) < g.Users(t.Now).Get(area) || t.siteQuota(i.Contract, i.Site) != nil {
+	hasUnallocated := t.allocatedIn(g).Get(area) < g.Users(t.Now).Get(area)
+	if hasUnallocated || t.siteQuota(i.Contract, i.Site) != nil {
 		return 0
 	}
 	var used uint64
@@ -102,9 +108,10 @@ func (t *Tables) Limits(i *Instance) base.Quantities {
 	limits := t.ceilings(i)
 	for _, area := range limits {
 		activeWithinAllocation := min(t.activeIn(i, area.Name), i.Allocation.Get(area.Name))
-		if activeWithinAllocation > area.N {
-			area.N = activeWithinAllocation - t.partOfReduction(i, area.Name)
-			limits = limits.With(base.Quantities{area})
+		ceiling := area.N
+		if activeWithinAllocation > ceiling {
+			limit := activeWithinAllocation - t.partOfReduction(i, area.Name)
+			limits = limits.With(base.Quantities{{Name: area.Name, N: limit}})
 		}
 	}
 	return limits
@@ -146,7 +153,8 @@ func (t *Tables) partOfReduction(i *Instance, area string) uint64 {
 			newerRemovable += removable
 		}
 	}
-	return min(ownRemovable, contracts.Excess(totalActive, granted+newerRemovable))
+	excessAfterNewer := contracts.Excess(totalActive, granted+newerRemovable)
+	return min(ownRemovable, excessAfterNewer)
 }
 
 // freeLicenses returns the number of free licenses in an area (rules A2, I6).
@@ -159,7 +167,8 @@ func (t *Tables) freeWithin(ceilings base.Quantities, i *Instance, area string) 
 	return contracts.Excess(ceilings.Get(area), t.activeIn(i, area))
 }
 
-// denyAddition refuses another user in a full area. It also begins an episode, which notifies the contact address.
+// denyAddition denies another user in a full area. The first of a series of such denials (an "episode") notifies the
+// contact address.
 func (s *State) denyAddition(i *Instance, area string, active uint64) *fsmpb.Refusal {
 	s.beginEpisode(i, area, refusals.SeatLimitReached)
 	counts, _ := s.AccountCounts.Get(i.Serial)
@@ -168,6 +177,7 @@ func (s *State) denyAddition(i *Instance, area string, active uint64) *fsmpb.Ref
 		"serial", i.Serial, "area", area, "active", active, "allocation", limit, "blocked", counts.Blocked.Get(area),
 	}
 	if limit < i.Allocation.Get(area) {
+		// The contracts have shrunk, so the denial also gives the real allocation and what they grant.
 		granted := s.GroupOf(i.Contract).Users(s.Now).Get(area)
 		facts = append(facts, "allocated", i.Allocation.Get(area), "max", granted)
 	}
@@ -191,8 +201,8 @@ func adjustedLimits(allocation, limits base.Quantities) base.Quantities {
 	return slices.DeleteFunc(slices.Clone(limits), func(x base.Quantity) bool { return x.N == allocation.Get(x.Name) })
 }
 
-// keyLimits is like loweredLimits, with a group's total as the limit. It runs for each login, so it avoids
-// converting the total to base.Quantities.
+// keyLimits returns the limits for an instance's license key: the areas in which the contracts grant less in total than
+// the allocation, each with that total. It runs for each login, so it avoids the conversion that loweredLimits needs.
 func keyLimits(allocation base.Quantities, grant *fsmpb.UserGrant) (list base.Quantities) {
 	for _, area := range allocation {
 		var granted uint64

@@ -162,6 +162,7 @@ func (r route) serve(req *web.Request) (*ui.Page, error) {
 			return r.page(req)
 		}
 		form, err := r.form(req)
+		// A handler returns no form if it has already written the response itself.
 		if err != nil || form == nil {
 			return nil, err
 		}

@@ -138,7 +138,7 @@ func (i *Issuer) Principal(ctx context.Context, token string) (roles.Principal, 
 	if failure != nil {
 		return p, failure
 	}
-	return p, nil
+	return p, nil // returning failure here would turn a nil *Error into a non-nil error
 }
 
 func (i *Issuer) verifyToken(ctx context.Context, token string) (*gooidc.IDToken, *Error) {

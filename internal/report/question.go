@@ -16,7 +16,6 @@ import (
 )
 
 const (
-
 	// DefaultIdle is how long a seat must be held without a break to count as idle.
 	DefaultIdle = 12 * time.Hour
 	// MaxScenarios bounds how often one report replays demand.
@@ -30,7 +29,7 @@ var Kinds = []string{"usage", "denials", "holders", "forecast", "what-if", "verd
 type Question struct {
 	Kind string
 	core.Span
-	// Vendor chooses the pools of one vendor, whose products may have the names of another's.
+	// Vendor chooses the pools of one vendor. Two vendors may have products with the same name.
 	Vendor string
 	// Server chooses the pools of one monitored server.
 	Server string
@@ -40,7 +39,7 @@ type Question struct {
 	Within, Idle time.Duration
 	// SeatChanges are the changes to the number of seats that the what-if report tries, in addition to 0.
 	SeatChanges []int64
-	// Zone is the time zone of the report week; nil means UTC.
+	// Zone is the time zone of the "week" report; nil means UTC.
 	Zone *time.Location
 	// Names asks a cluster for names where it would show pseudonyms.
 	Names bool
@@ -68,11 +67,12 @@ func (q Question) NamesPeople() bool {
 
 // IsPseudonym reports whether a name in an answer only stands for a person (rule R5).
 func IsPseudonym(name string) bool {
+	const hexDigits = 12
 	code, hasPrefix := strings.CutPrefix(name, "person-")
-	return hasPrefix && len(code) == 12 && strings.Trim(code, "0123456789abcdef") == ""
+	return hasPrefix && len(code) == hexDigits && strings.Trim(code, "0123456789abcdef") == ""
 }
 
-// Step is the length of time that one point of usage covers.
+// Step is the length of time that one point of usage covers. With By "all", hourly steps make up a single point.
 func (q Question) Step() time.Duration {
 	if q.By == "hour" || q.By == "all" {
 		return time.Hour

@@ -49,7 +49,7 @@ func (g *Guard) awaitedLeader() string {
 // EndWaiting lets a resumed copy accept all members again, once there is a leader.
 func (g *Guard) EndWaiting() {
 	if g.awaitedLeader() != "" {
-		// The same resumption without a deadline no longer waits.
+		// Clear only until. ServeCompareLogs still reports the other fields to copies that ask later.
 		r := g.resumed.Load()
 		g.resumed.Store(&Resumption{Copies: r.Copies, LongestLogNode: r.LongestLogNode})
 	}
@@ -65,6 +65,11 @@ func DescribeLog(
 ) *clusterpb.CompareLogsReply {
 	caller, _ := transport.PeerNode(ctx)
 	cluster, _ := own.Cluster()
+	// The admission number tells a member from earlier nodes with the same id. It is part of the Raft address.
+	isCaller := func(m raft.Server) bool {
+		_, admission := core.SplitAdmission(m.Address)
+		return string(m.ID) == caller && admission == request.Admission
+	}
 	return &clusterpb.CompareLogsReply{
 		Node:        own.Node(),
 		Cluster:     cluster,
@@ -72,10 +77,7 @@ func DescribeLog(
 		Admission:   own.Admission(),
 		Term:        end.Term,
 		Index:       end.Index,
-		Member: slices.ContainsFunc(servers, func(m raft.Server) bool {
-			_, admission := core.SplitAdmission(m.Address)
-			return string(m.ID) == caller && admission == request.Admission
-		}),
+		Member:      slices.ContainsFunc(servers, isCaller),
 	}
 }
 
@@ -88,6 +90,7 @@ func (g *Guard) ServeCompareLogs(
 	if err != nil {
 		return nil, err
 	}
+	// The log ends at the newest snapshot, unless it has a later entry.
 	var end identity.Position
 	if len(snapshots) > 0 {
 		end = identity.Position{Term: snapshots[0].Term, Index: snapshots[0].Index}
@@ -97,7 +100,7 @@ func (g *Guard) ServeCompareLogs(
 		end = identity.Position{Term: last.Term, Index: last.Index}
 	}
 	reply := DescribeLog(ctx, g.core.Identity, g.core.RaftServers(), end, request)
-	reply.Led = g.core.Leader.Address() != ""
+	reply.Led = g.core.Leader.Address() != "" // this node knows a leader
 	if r := g.resumed.Load(); r != nil {
 		reply.Resumed = r.Copies
 		reply.First = r.LongestLogNode

@@ -60,7 +60,7 @@ func (c *waitingCopy) serve(port *transport.Port) (stop func()) {
 }
 
 // compareWithOthers returns the replies of the nodes with the same cluster and history as this copy, including
-// its own.
+// its own, by node id.
 func (c *waitingCopy) compareWithOthers(
 	ctx context.Context, others *peers.Pool, addresses []string,
 ) map[string]*clusterpb.CompareLogsReply {
@@ -97,16 +97,18 @@ func (c *waitingCopy) compareWithOthers(
 }
 
 // decideResumption returns a resumption if this copy may continue as the original. Otherwise it returns the
-// voters that haven't answered, if any.
+// voters that haven't answered. Both results are nil if there is a leader, or the originals can elect one.
 func (c *waitingCopy) decideResumption(
 	answers map[string]*clusterpb.CompareLogsReply,
 ) (resumption *guard.Resumption, missing []string) {
 	if answers[c.identity.Node()].GetCopy() != c.number {
+		// Another process has answered with this node's id, and its reply has replaced this copy's own.
 		return nil, []string{c.identity.Node() + " (it is running twice)"}
 	}
 	hasLeader := false
 	for _, r := range answers {
 		if slices.Contains(r.Resumed, c.number) {
+			// Another node has already decided to resume, and has included this copy.
 			return &guard.Resumption{Copies: r.Resumed, LongestLogNode: r.First}, nil
 		}
 		hasLeader = hasLeader || r.Led
@@ -130,6 +132,8 @@ func (c *waitingCopy) decideWithoutLeader(
 		id := string(m.ID)
 		_, admission := core.SplitAdmission(m.Address)
 		reply := answers[id]
+		// A node counts if it knows this copy as a member, and isn't another node with a reused id, which would have
+		// a different admission number. reply is nil if the node hasn't answered.
 		present := reply.GetMember() && reply.Admission == admission
 		if present && reply.Copy != 0 {
 			resumption.Copies = append(resumption.Copies, reply.Copy)

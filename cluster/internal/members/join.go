@@ -61,8 +61,8 @@ func (mgr *Manager) ServeJoin(ctx context.Context, request *clusterpb.JoinReques
 	}, nil
 }
 
-// addOrReplaceMember adds a node and returns its admission number. With NumberOffered, it returns the number to ask
-// again with. The caller holds mgr.changing.
+// addOrReplaceMember adds a node and returns its admission number. If the fault is NumberOffered, the number is an
+// offer, with which the node must ask again. The caller holds mgr.changing.
 //
 // The list of members is up to date here: the lock waits for this leader's own changes, and LeaderTerm is set only
 // after those of earlier leaders are applied.
@@ -75,13 +75,14 @@ func (mgr *Manager) addOrReplaceMember(request *clusterpb.JoinRequest) (admissio
 	i := slices.IndexFunc(servers, func(m raft.Server) bool { return string(m.ID) == request.Node })
 	isMember := i >= 0
 	isVoter := isMember && servers[i].Suffrage == raft.Voter
-	var address string
+	var memberAddress string
+	var memberAdmission uint64
 	if isMember {
-		address, admission = core.SplitAdmission(servers[i].Address)
+		memberAddress, memberAdmission = core.SplitAdmission(servers[i].Address)
 	}
-	isRetry := isMember && !isVoter && address == request.Address
-	if isRetry && admission != 0 && admission == request.Admission {
-		return admission, nil // a retry after a lost reply
+	isRetry := isMember && !isVoter && memberAddress == request.Address
+	if isRetry && memberAdmission != 0 && memberAdmission == request.Admission {
+		return memberAdmission, nil // the node was already added, but the reply was lost
 	}
 	actor, fault := mgr.authoriseJoin(request, isMember, isRetry)
 	if fault != nil {
@@ -108,7 +109,8 @@ func (mgr *Manager) addOrReplaceMember(request *clusterpb.JoinRequest) (admissio
 // newAdmission accepts the admission number in the request if no earlier node can have used it, and otherwise
 // offers another. It returns 0 while the caller or a voter doesn't support admission numbers.
 func (mgr *Manager) newAdmission(request *clusterpb.JoinRequest) (uint64, *failure.Error) {
-	if !request.Admissions || len(mgr.upgrade.VotersWithoutAdmissions(request.Node)) > 0 {
+	callerSupportsNumbers := request.Admissions
+	if !callerSupportsNumbers || len(mgr.upgrade.VotersWithoutAdmissions(request.Node)) > 0 {
 		return 0, nil
 	}
 	// Every earlier admission number is below the log index of its own entry, so a number at or
@@ -163,6 +165,7 @@ func (mgr *Manager) checkJoin(
 	actor, allowed := mgr.mayReuseID(request)
 	switch {
 	case allowed && !request.Admissions:
+		// Without an admission number, nothing would tell this node from the earlier one.
 		return "", failure.Errorf(failure.MemberRefused,
 			"Node %s can't rejoin under the same id with its version of licet; upgrade the node.", request.Node)
 	case allowed:

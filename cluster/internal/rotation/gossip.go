@@ -14,30 +14,36 @@ import (
 	"github.com/licet/licet/cluster/internal/gossip"
 )
 
+// These tell Keyring.Replace where keys come from. Only the leader's keys replace other keys of the same generation.
+const (
+	fromLeader = true
+	fromMember = false
+)
+
 // RotateGossipKey takes all members that answer through the remaining steps of a rotation, and
 // logs who asked for it. The steps are: accept the new key, encrypt with it, and drop the old key.
 func (l Leader) RotateGossipKey(ctx context.Context, actor string) (*clusterpb.RotateKeyringReply, *Error) {
-	others, missed, fault := l.gatherKeyrings(ctx)
-	if fault == nil {
-		fault = l.checkQuorum("gossip", others)
-	}
+	reached, missed, fault := l.gatherKeyrings(ctx)
 	if fault != nil {
+		return nil, fault
+	}
+	if fault := l.checkQuorum("gossip", reached); fault != nil {
 		return nil, fault
 	}
 	step := l.Keyring.Current()
 	for {
 		step = gossip.NextStep(step)
-		if fault := l.applyStep(ctx, step, others); fault != nil {
+		if fault := l.applyStep(ctx, step, reached); fault != nil {
 			l.Log.Warn("rotation of the gossip key stopped", "generation", step.Generation, "reason", fault)
 			return nil, fault
 		}
 		if step.Step == clusterpb.KeyringStep_KEYRING_STEP_UNSPECIFIED {
-			break // only the new key is left
+			break // no rotation is in progress any more: only the new key is left
 		}
 	}
 	reply := &clusterpb.RotateKeyringReply{Keyring: l.keyringState(), Reached: []string{l.ID}, Missed: missed}
 	var missedIDs []string
-	for _, m := range others {
+	for _, m := range reached {
 		reply.Reached = append(reply.Reached, string(m.ID))
 	}
 	for _, m := range missed {
@@ -54,7 +60,7 @@ func (l Leader) RotateGossipKey(ctx context.Context, actor string) (*clusterpb.R
 // if a member's version can't rotate keys, because a rotation would isolate that member.
 func (l Leader) gatherKeyrings(
 	ctx context.Context,
-) (others []raft.Server, missed []*clusterpb.MissedNode, fault *Error) {
+) (reached []raft.Server, missed []*clusterpb.MissedNode, fault *Error) {
 	results := callMembers(ctx, l, func(ctx context.Context, node clusterpb.NodeClient) (*clusterpb.Keyring, error) {
 		reply, err := node.GetKeyring(ctx, &clusterpb.GetKeyringRequest{})
 		if fault := fromFault(reply.GetFault()); fault != nil {
@@ -68,21 +74,21 @@ func (l Leader) gatherKeyrings(
 				result.member.ID)
 		}
 		if result.err == nil {
-			_, result.err = l.Keyring.Replace(result.reply, false)
+			_, result.err = l.Keyring.Replace(result.reply, fromMember)
 		}
 		if result.err != nil {
 			missed = append(missed, &clusterpb.MissedNode{Node: string(result.member.ID), Reason: result.reason()})
 			continue
 		}
-		others = append(others, result.member)
+		reached = append(reached, result.member)
 	}
-	return others, missed, nil
+	return reached, missed, nil
 }
 
 // applyStep applies one rotation step to this node and then to the other members. It must succeed on
-// every member in others.
-func (l Leader) applyStep(ctx context.Context, step *clusterpb.Keyring, others []raft.Server) *Error {
-	accepted, err := l.Keyring.Replace(step, true)
+// every member in reached, which are those that answered when the rotation began.
+func (l Leader) applyStep(ctx context.Context, step *clusterpb.Keyring, reached []raft.Server) *Error {
+	accepted, err := l.Keyring.Replace(step, fromLeader)
 	switch {
 	case err != nil:
 		return errorf(Incomplete, "The gossip key was not rotated: node %s failed to install key generation %d: %v.",
@@ -96,7 +102,7 @@ func (l Leader) applyStep(ctx context.Context, step *clusterpb.Keyring, others [
 		return nil, putKeyring(ctx, node, step)
 	})
 	for _, result := range results {
-		required := slices.ContainsFunc(others, func(m raft.Server) bool { return m.ID == result.member.ID })
+		required := slices.ContainsFunc(reached, func(m raft.Server) bool { return m.ID == result.member.ID })
 		if result.err != nil && required {
 			failed = append(failed, fmt.Sprintf("%s (%s)", result.member.ID, result.reason()))
 		}
@@ -104,7 +110,7 @@ func (l Leader) applyStep(ctx context.Context, step *clusterpb.Keyring, others [
 	if len(failed) > 0 {
 		return errorf(Incomplete,
 			"The gossip key is only partly rotated: %d of %d nodes have key generation %d. It failed on %s.",
-			1+len(others)-len(failed), 1+len(others), step.Generation, strings.Join(failed, ", "))
+			1+len(reached)-len(failed), 1+len(reached), step.Generation, strings.Join(failed, ", "))
 	}
 	return nil
 }
@@ -134,15 +140,8 @@ func (l Leader) SyncGossipKey(ctx context.Context, answers map[string]*clusterpb
 		if theirs.Generation == own.Generation && theirs.Primary == own.Primary && theirs.Other == own.Other {
 			continue
 		}
-		client, err := l.Client(address)
-		switch {
-		case err != nil:
-		case theirs.Generation > own.Generation:
-			err = l.pullKeyring(ctx, client)
-		default:
-			err = putKeyring(ctx, client, l.Keyring.Current())
-		}
-		if err != nil {
+		memberIsAhead := theirs.Generation > own.Generation
+		if err := l.syncKeyringWith(ctx, address, memberIsAhead); err != nil {
 			reason := status.Convert(err).Message()
 			l.Log.Log(l.LogFilter.Level(reply.Node, reason), "gossip keys could not be synchronised",
 				"node", reply.Node, "reason", reason)
@@ -153,13 +152,25 @@ func (l Leader) SyncGossipKey(ctx context.Context, answers map[string]*clusterpb
 	}
 }
 
+// syncKeyringWith fetches a member's keys if they are newer, and otherwise sends it the leader's keys.
+func (l Leader) syncKeyringWith(ctx context.Context, address string, memberIsAhead bool) error {
+	client, err := l.Client(address)
+	if err != nil {
+		return err
+	}
+	if memberIsAhead {
+		return l.pullKeyring(ctx, client)
+	}
+	return putKeyring(ctx, client, l.Keyring.Current())
+}
+
 func (l Leader) pullKeyring(ctx context.Context, node clusterpb.NodeClient) error {
 	reply, err := node.GetKeyring(ctx, &clusterpb.GetKeyringRequest{})
 	if fault := fromFault(reply.GetFault()); fault != nil {
 		return fault
 	}
 	if err == nil {
-		_, err = l.Keyring.Replace(reply.Keyring, false)
+		_, err = l.Keyring.Replace(reply.Keyring, fromMember)
 	}
 	return err
 }

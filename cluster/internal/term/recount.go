@@ -2,6 +2,7 @@ package term
 
 import (
 	"github.com/licet/licet/cluster/internal/peers"
+	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
@@ -12,18 +13,12 @@ import (
 // upgraded.
 func (ld *Leader) fixCounts(term uint64, answers map[string]peers.ProbeResult) {
 	view := ld.core.View()
-	recount := &fsmpb.Recount{Node: ld.core.Options.ID, Wrong: ld.core.Replica.Counts.WrongCounts(view)}
-	for _, probe := range answers {
-		// Use the first report of wrong counts. Skip members that have not applied the last Recount, because their
-		// reports are outdated.
-		if r := probe.Reply; len(recount.Wrong) == 0 && r.AppliedIndex >= view.CountedAt() {
-			recount.Node = r.Node
-			recount.Wrong = r.Miscounted
-		}
-	}
+	recount := ld.firstMiscount(view, answers)
 	if len(recount.Wrong) == 0 {
 		return
 	}
+	// Recount came with revision 5. AwaitsRules means that all members support the newest revision, although the
+	// cluster doesn't use it yet.
 	allSupportRecount := view.Rules() >= rules.Revision5 || ld.upgrade.AwaitsRules(view)
 	if !allSupportRecount {
 		return
@@ -38,4 +33,21 @@ func (ld *Leader) fixCounts(term uint64, answers map[string]peers.ProbeResult) {
 	default:
 		ld.core.Log.Info("recount completed", "found_by", recount.Node, "index", outcome.Index)
 	}
+}
+
+// firstMiscount returns a Recount for the first node that reports wrong counts, beginning with this leader. Its field
+// Wrong is empty if no node does.
+func (ld *Leader) firstMiscount(view *fsm.View, answers map[string]peers.ProbeResult) *fsmpb.Recount {
+	recount := &fsmpb.Recount{Node: ld.core.Options.ID, Wrong: ld.core.Replica.Counts.WrongCounts(view)}
+	for _, probe := range answers {
+		if len(recount.Wrong) > 0 {
+			break
+		}
+		// A member's report is outdated unless the member has applied the last Recount.
+		if r := probe.Reply; r.AppliedIndex >= view.CountedAt() {
+			recount.Node = r.Node
+			recount.Wrong = r.Miscounted
+		}
+	}
+	return recount
 }

@@ -36,8 +36,8 @@ type Readings struct {
 	// WithLeader is how long there was a leader after Entry. That time counts against leases (rule D2).
 	Entry      entryID       `json:"entry"`
 	WithLeader time.Duration `json:"led_ns"`
-	// RulesKnown is how long all members have supported the revision of the state machine's rules in the field Rules,
-	// while the upgrade to it is not finalised.
+	// Rules is the newest revision of the state machine's rules that this node supports. RulesKnown is how long all
+	// members have supported that revision without the upgrade being finalised.
 	Rules      uint32        `json:"rules"`
 	RulesKnown time.Duration `json:"known_ns"`
 	// JumpHeld is how long the wall clock has shown a jump that would end a contract (rule D3).
@@ -70,6 +70,7 @@ func OpenStopwatches(dir string) *Stopwatches {
 	}
 	s.current = s.Earlier
 	if s.current.Rules != rules.Newest {
+		// The saved reading is about another revision.
 		s.current.Rules = rules.Newest
 		s.current.RulesKnown = 0
 	}
@@ -86,6 +87,7 @@ func (s *Stopwatches) recordLeader(entry entryID, after time.Duration) {
 	s.current.Entry = entry
 	s.current.WithLeader = max(0, after)
 	if entry == s.Earlier.Entry {
+		// The log hasn't grown since the restart, so the time that the previous process measured counts too.
 		s.current.WithLeader += s.Earlier.WithLeader
 	}
 }

@@ -19,18 +19,19 @@ func ExportPersonalData(s *Session, description string, download Download) error
 		return SaveError(name, err)
 	}
 	defer out.Discard()
+	// The recorder tells a failure to write the file from a failure of the node.
 	sink := &ErrorRecorder{Writer: Escaped(out)}
 	_, err = Read(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[struct{}], error) {
 		return download(c, sink, o)
 	})
-	if err == nil {
-		sink.Err = out.Commit()
-	}
-	if sink.Err != nil {
-		return SaveError(name, sink.Err)
-	}
 	if err != nil {
+		if sink.Err != nil {
+			return SaveError(name, sink.Err)
+		}
 		return err
+	}
+	if err := out.Commit(); err != nil {
+		return SaveError(name, err)
 	}
 	return s.PrintValue(map[string]string{"file": name}, func(p *Page) {
 		p.Line("Saved %s to %s.", Sanitise(description), Sanitise(name))

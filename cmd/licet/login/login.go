@@ -106,6 +106,7 @@ func loginFromArgs(s *command.Session) (*savedLogin, error) {
 		if err != nil {
 			return nil, err
 		}
+		// connection.New keeps only the certificates of the PEM text.
 		login.CA = connection.New(nil, nil, pem, "").CA
 		if login.CA == "" {
 			return nil, s.Usagef("%s: %s contains no certificate", source, name)
@@ -166,9 +167,11 @@ func isFile(name string) bool {
 	return exists || strings.HasSuffix(name, ".licet")
 }
 
-// findCredentials gets a token, unless a client certificate stands in for it.
+// findCredentials gets a token, unless a client certificate stands in for it. It tries --token-file, the connection
+// file, the environment, the identity provider and a prompt, in that order. --device always uses the provider.
 func (login *savedLogin) findCredentials(s *command.Session) error {
-	if login.Token != "" && !s.IsSet("token-file") && !s.Bool("device") {
+	connectionFileHasToken := login.Token != ""
+	if connectionFileHasToken && !s.IsSet("token-file") && !s.Bool("device") {
 		return nil
 	}
 	token, err := s.Token()
@@ -190,6 +193,10 @@ func (login *savedLogin) findCredentials(s *command.Session) error {
 	case login.ClientCert != "":
 		return nil
 	}
+	return login.promptForToken(s)
+}
+
+func (login *savedLogin) promptForToken(s *command.Session) error {
 	typed, err := s.AskSecret("Token")
 	if errors.Is(err, command.ErrNoTerminal) {
 		return s.Usagef("a token is missing; pass it with --token-file FILE, or with --token-file - on standard input")
@@ -273,6 +280,7 @@ func runLogout(s *command.Session) error {
 		return command.ShortenPathError(err)
 	}
 	wasLoggedIn := err == nil
+	// revoke does nothing if login is nil or has no refresh token.
 	if err := login.revoke(s); err != nil {
 		s.Note("the refresh token was deleted, but not revoked. If somebody may have a copy, "+
 			"end your sessions at %s. Cause: %.300v", login.Provider.Issuer, err)

@@ -67,15 +67,14 @@ func appendExportLine(
 	if fields.Folded > 0 {
 		fields.Before = (*HexHash)(&entry.Fold.Before)
 	}
-	if fields.Subject, err = subjectOf(entry); errors.Is(err, store.ErrUnknown) {
+	fields.Subject, err = subjectOf(entry)
+	if errors.Is(err, store.ErrUnknown) {
 		fields.Subject = fallback
-		err = nil
-	}
-	if err == nil && fields.Subject != nil && !json.Valid(fields.Subject) {
-		err = fmt.Errorf("entry %d: its request is not valid JSON", entry.Seq)
-	}
-	if err != nil {
+	} else if err != nil {
 		return nil, err
+	}
+	if fields.Subject != nil && !json.Valid(fields.Subject) {
+		return nil, fmt.Errorf("entry %d: its request is not valid JSON", entry.Seq)
 	}
 	return appendJSON(b, fields), nil
 }

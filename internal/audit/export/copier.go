@@ -133,7 +133,11 @@ func (c *Copier) Run(ctx context.Context) {
 		case <-time.After(wait):
 		}
 	}
-	// ctx has ended, so the remaining entries get a deadline of their own.
+	c.drainAndClose(ctx)
+}
+
+// drainAndClose copies the remaining entries and closes the target. ctx has ended, so it sets a deadline of its own.
+func (c *Copier) drainAndClose(ctx context.Context) {
 	stopCtx, cancel := context.WithTimeout(context.WithoutCancel(ctx), stopTimeout)
 	defer cancel()
 	for more := true; more && stopCtx.Err() == nil; {
@@ -149,23 +153,9 @@ func (c *Copier) Run(ctx context.Context) {
 	}
 }
 
-// copyBatch copies some entries, and says whether there may be more.
+// copyBatch copies some entries, records the success or failure, and says whether there may be more.
 func (c *Copier) copyBatch(ctx context.Context, timeout time.Duration) (more bool) {
-	if err := c.openTarget(ctx); err != nil {
-		c.handleFailure(err)
-		return false
-	}
-	entries, more, err := c.readBatch()
-	if err == nil && len(entries) > 0 {
-		c.countLost(entries[0].FirstSeq())
-		if err = c.Target.Write(entries, timeout); err == nil {
-			c.lastSent = entries[len(entries)-1].Seq
-			c.gapsCountedTo = max(c.gapsCountedTo, c.lastSent)
-		}
-	}
-	if err == nil && time.Since(c.savedAt) >= saveInterval {
-		err = c.savePosition()
-	}
+	more, err := c.sendNextBatch(ctx, timeout)
 	if err != nil {
 		c.handleFailure(err)
 		return false
@@ -175,6 +165,31 @@ func (c *Copier) copyBatch(ctx context.Context, timeout time.Duration) (more boo
 	return more
 }
 
+// sendNextBatch writes the next entries to the target, and saves the position if that is due.
+func (c *Copier) sendNextBatch(ctx context.Context, timeout time.Duration) (more bool, err error) {
+	if err := c.openTarget(ctx); err != nil {
+		return false, err
+	}
+	entries, more, err := c.readBatch()
+	if err != nil {
+		return false, err
+	}
+	if len(entries) > 0 {
+		c.countLost(entries[0].FirstSeq())
+		if err := c.Target.Write(entries, timeout); err != nil {
+			return false, err
+		}
+		c.lastSent = entries[len(entries)-1].Seq
+		c.gapsCountedTo = max(c.gapsCountedTo, c.lastSent)
+	}
+	if time.Since(c.savedAt) >= saveInterval {
+		return more, c.savePosition()
+	}
+	return more, nil
+}
+
+// openTarget opens the target unless it is open. Copying then continues after the last entry that the target holds,
+// or after lastSent if the target can't tell.
 func (c *Copier) openTarget(ctx context.Context) error {
 	if c.opened {
 		return nil
@@ -208,7 +223,9 @@ func (c *Copier) readBatch() (entries []Outgoing, more bool, err error) {
 		more = true
 		c.lastRead = entry.Seq
 		size += len(entry.Body()) + len(entry.Outcome())
-		if folding && entry.Occurrences() == 1 && c.repeats.CanSkip(entry) {
+		// An entry that carries the count of dropped repeats must be sent, or that count would be lost.
+		countsRepeats := entry.Occurrences() > 1
+		if folding && !countsRepeats && c.repeats.CanSkip(entry) {
 			c.firstSkipped = cmp.Or(c.firstSkipped, entry.FirstSeq())
 		} else {
 			entries = append(entries, c.withSkipped(entry, before))
@@ -219,25 +236,32 @@ func (c *Copier) readBatch() (entries []Outgoing, more bool, err error) {
 }
 
 // withSkipped prepares an entry for sending. It ends the current run of skipped entries, and records the run in the
-// entry's Fold.
+// entry's Fold. For example, if entries 7 to 9 were skipped, the Fold of entry 10 has 3 rows and the hash chain after
+// entry 9. before is the hash chain before entry.FirstSeq(), or nil if it is not known.
 func (c *Copier) withSkipped(entry *trail.Write, before *auditfile.Hash) Outgoing {
 	first := c.firstSkipped
 	c.firstSkipped = 0
-	if entry.FirstSeq() < entry.Seq && first != 0 {
-		// Packing has already folded entries into this one, and stored the hash that directly precedes it.
-		before = &entry.Fold.Before
+	if first == 0 {
+		return Outgoing{Write: entry, Before: before}
 	}
-	if first == 0 || before == nil {
-		return Outgoing{entry, before}
+	precedingHash := before
+	if entry.FirstSeq() < entry.Seq {
+		// The node has itself dropped the entries directly before this one, and has kept the hash after them.
+		precedingHash = &entry.Fold.Before
 	}
-	entry.Fold = &trail.Fold{Rows: entry.Seq - first, Before: *before, Repeats: entry.Occurrences() - 1}
-	return Outgoing{entry, nil}
+	if precedingHash != nil {
+		entry.Fold = &trail.Fold{Rows: entry.Seq - first, Before: *precedingHash, Repeats: entry.Occurrences() - 1}
+	}
+	// Before stays nil, because the copier hasn't kept the hash chain from before the run.
+	return Outgoing{Write: entry}
 }
 
 // countLost counts the entries before first that were deleted before they were copied. Entries from before the very
 // first copy do not count.
 func (c *Copier) countLost(first uint64) {
-	if from := max(c.lastSent, c.gapsCountedTo) + 1; c.lastSent != 0 && first > from {
+	from := max(c.lastSent, c.gapsCountedTo) + 1
+	hasCopiedBefore := c.lastSent != 0
+	if hasCopiedBefore && first > from {
 		c.Lost(from, first-1)
 		c.mu.Lock()
 		c.progress.Lost += first - from
@@ -287,12 +311,11 @@ func (c *Copier) loadPosition() (uint64, error) {
 	if errors.Is(err, fs.ErrNotExist) {
 		return 0, nil
 	}
-	var p position
-	if err == nil {
-		err = json.Unmarshal(text, &p)
-	}
 	if err != nil {
-		// Unmarshal may have read a part.
+		return 0, err
+	}
+	var p position
+	if err := json.Unmarshal(text, &p); err != nil {
 		return 0, err
 	}
 	return p.Row, nil

@@ -29,7 +29,8 @@ func Of(l apiv1.Lease) (seats []apiv1.LentSeat) {
 // Name returns a shared resource's name, or its number if it has none.
 func Name(seat apiv1.LentSeat) string { return cmp.Or(seat.Name, fmt.Sprint(seat.Number)) }
 
-// RequestSame returns the request for the seats of an earlier lease. A request can name only one seat.
+// RequestSame returns the request for the seats of an earlier lease. A request can name only one resource, so for a
+// lease with several it only selects the pool. Use CheckSame on the new lease.
 func RequestSame(checkout apiv1.Checkout, old apiv1.Lease) apiv1.Checkout {
 	seats := Of(old)
 	if len(seats) > 0 {
@@ -72,8 +73,11 @@ func CheckSame(old, next apiv1.Lease) error {
 func describeSeats(seats []apiv1.LentSeat) string {
 	var descriptions []string
 	for _, seat := range seats {
-		description := fmt.Sprintf("seat %d (%s)", seat.Number, seat.Name)
-		descriptions = append(descriptions, strings.TrimSuffix(description, " ()"))
+		if seat.Name == "" {
+			descriptions = append(descriptions, fmt.Sprintf("seat %d", seat.Number))
+		} else {
+			descriptions = append(descriptions, fmt.Sprintf("seat %d (%s)", seat.Number, seat.Name))
+		}
 	}
 	return cmp.Or(strings.Join(descriptions, " and "), "a seat without a number")
 }

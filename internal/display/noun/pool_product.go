@@ -22,6 +22,9 @@ type PoolProduct struct {
 // Title is the product's name, with the units that a seat takes.
 func (x PoolProduct) Title() string { return withCost(x.Name, x.Cost) }
 
+// costsUnits reports whether each seat takes units, so that the pool counts units instead of seats.
+func (x PoolProduct) costsUnits() bool { return x.Cost != 0 }
+
 // CurrentCapacity returns the product's cap or the pool's size, or less if the pool can grant less at present.
 func (x PoolProduct) CurrentCapacity() uint64 {
 	if x.Capacity != nil {
@@ -49,7 +52,7 @@ var PoolProductColumns = Table[PoolProduct]{
 		if reason := NoneFreeReason(x.ProductUse); reason != "" {
 			return "none: " + reason
 		}
-		return freeSeats(x.Free, x.Cost != 0)
+		return freeSeats(x.Free, x.costsUnits())
 	}},
 	{"offered", inList, "", func(x PoolProduct) any { return x.Offered }},
 	{"waiting", inList, "Requests waiting", func(x PoolProduct) any { return x.Waiting }},
@@ -69,7 +72,7 @@ var PoolProductColumns = Table[PoolProduct]{
 		borrowers := formatRestriction(x.BorrowRestriction)
 		return humanize.JoinNonEmpty("; ", formatRestriction(x.Restriction), labelled("to borrow:", borrowers))
 	}},
-	{"free", inList, "", func(x PoolProduct) any { return freeSeats(x.Free, x.Cost != 0) }},
+	{"free", inList, "", func(x PoolProduct) any { return freeSeats(x.Free, x.costsUnits()) }},
 	{"reserved", inList, "Reserved, unused", func(x PoolProduct) any { return showIf(x.Free != nil, x.Reserved) }},
 	{"why none|why none free", inList, "", func(x PoolProduct) any { return NoneFreeReason(x.ProductUse) }},
 }

@@ -61,16 +61,20 @@ func (p *dateParser) parse(cell string) (ends []time.Time) {
 	if match == nil {
 		return p.parseNumber(cell)
 	}
-	separator := match[2]
-	year := match[4]
+	return p.parseNumericDate(match[1], match[2], match[3], match[4])
+}
+
+// parseNumericDate reads the parts of a date such as 3/4/2024, in which either first or second is the day. If only one
+// order gives a valid date, it remembers that order for the column.
+func (p *dateParser) parseNumericDate(first, separator, second, year string) []time.Time {
 	if separator == "-" && len(year) == 2 {
-		return nil // the year may as well be first
+		return nil // in 24-03-25, the year could also be first
 	}
 	yearLayout := "2006"
 	if len(year) == 2 {
 		yearLayout = "06"
 	}
-	date := match[1] + " " + match[3] + " " + year
+	date := first + " " + second + " " + year
 	dayFirst, dayFirstErr := time.Parse("2 1 "+yearLayout, date)
 	monthFirst, monthFirstErr := time.Parse("1 2 "+yearLayout, date)
 	if year == "99" { // a spreadsheet has shortened 9999, which means "never"

@@ -10,8 +10,8 @@ import (
 )
 
 const (
-	// separators are the characters that may separate columns. The header decides which one is used. A line
-	// sep=; above the header is skipped like a title.
+	// separators are the characters that may separate columns. The header decides which one is used. Excel's line
+	// "sep=;" above the header is skipped like a title.
 	separators = ",;\t|"
 	// maxLine bounds a row in bytes. Active Directory's can hold a photo and certificates.
 	maxLine = 1 << 20
@@ -21,15 +21,18 @@ const (
 	maxSeparators = 50_000
 )
 
-// openText finds the header and the column separator of a CSV text.
+// openText finds the header and the column separator of a CSV text. It tries each of the first lines as the header,
+// because an export may begin with a title. With o.namesOnly, the text may also be a plain list without a header.
 func openText(text string, o Options) (*table, error) {
 	if trim(text) == "" && !o.namesOnly {
 		return nil, faultf(0, "the file is empty")
 	}
 	t := &table{
-		options:     o,
+		options: o,
+		// noHeaderError continues the sentence with "a header with ...".
 		noHeaderErr: noHeaderError(fmt.Sprintf("none of the first %d lines is", headerSearchLines), o),
 	}
+	// Until a header is found, each line is a single cell: no line contains the separator '\n'.
 	t.rows = func(visit func(row) error) error { return eachLine(text, '\n', visit) }
 	rest := text
 	afterName := false // an earlier line had a single word, which is probably a login
@@ -56,7 +59,7 @@ func openText(text string, o Options) (*table, error) {
 }
 
 // tryHeader makes the first row of fromLine the header, if it is the best candidate so far. above is the text before
-// that row.
+// that row, and line is its number. Each separator is tried in turn.
 func (t *table) tryHeader(line int, above, fromLine string, needsSeveralColumns bool) {
 	for _, separator := range separators {
 		cells, err := newBoundedCSV(fromLine, separator, maxHeaderLine).next()
@@ -92,28 +95,38 @@ func textRows(above, fromHeader string, separator rune) func(func(row) error) er
 			return err
 		}
 		linesAbove := strings.Count(above, "\n")
-		reader := newBoundedCSV(fromHeader, separator, maxLine)
-		for isHeader := true; ; isHeader = false {
-			start := reader.csv.InputOffset()
-			cells, err := reader.next()
-			var syntax *csv.ParseError
-			switch {
-			case errors.Is(err, io.EOF):
-				return nil
-			case reader.exceeded:
-				return faultf(linesAbove+1+strings.Count(fromHeader[:start], "\n"),
-					"the row has more than %d MiB or %d separators: look for an unmatched quotation mark",
-					maxLine>>20, maxSeparators)
-			case errors.As(err, &syntax):
-				return faultf(linesAbove+syntax.StartLine,
-					"an unmatched quotation mark makes the columns and lines ambiguous: remove it, or double it")
-			case err == nil && !isHeader:
-				line, _ := reader.csv.FieldPos(0)
-				err = visit(row{linesAbove + line, cells})
-			}
-			if err != nil {
-				return err
-			}
+		return eachRowBelowHeader(fromHeader, separator, linesAbove, visit)
+	}
+}
+
+// eachRowBelowHeader visits the CSV rows of a text that begins with the header. It adds linesAbove to line numbers.
+func eachRowBelowHeader(fromHeader string, separator rune, linesAbove int, visit func(row) error) error {
+	reader := newBoundedCSV(fromHeader, separator, maxLine)
+	for isHeader := true; ; isHeader = false {
+		start := reader.csv.InputOffset()
+		cells, err := reader.next()
+		if errors.Is(err, io.EOF) {
+			return nil
+		}
+		if reader.exceeded {
+			line := 1 + strings.Count(fromHeader[:start], "\n")
+			return faultf(linesAbove+line,
+				"the row has more than %d MiB or %d separators: look for an unmatched quotation mark",
+				maxLine>>20, maxSeparators)
+		}
+		if syntax, ok := errors.AsType[*csv.ParseError](err); ok {
+			return faultf(linesAbove+syntax.StartLine,
+				"an unmatched quotation mark makes the columns and lines ambiguous: remove it, or double it")
+		}
+		if err != nil {
+			return err
+		}
+		if isHeader {
+			continue
+		}
+		line, _ := reader.csv.FieldPos(0)
+		if err := visit(row{linesAbove + line, cells}); err != nil {
+			return err
 		}
 	}
 }

@@ -46,7 +46,7 @@ func (c *clock) advance(d date, second int) int64 {
 		c.advanceYearless(d)
 	case len(c.entries) == 0: // there is no earlier line to compare with
 	case step < -maxStepBack:
-		c.today++
+		c.today++ // midnight has passed
 	case step > day-minute:
 		c.today-- // two daemons wrote their lines out of order at midnight
 	}
@@ -90,7 +90,8 @@ func (c *clock) longestPause() int {
 	found := len(c.entries)
 	longest := int64(-1)
 	next := c.now()
-	for i := len(c.entries) - 1; i >= max(c.firstUnconfirmed-1, 0); i-- {
+	lastConfirmed := max(c.firstUnconfirmed-1, 0)
+	for i := len(c.entries) - 1; i >= lastConfirmed; i-- {
 		pause := next - c.entries[i].At
 		if pause < -minute {
 			pause += day // the time went back, so assume an uncounted midnight
@@ -115,7 +116,7 @@ func shiftTimes(entries []Entry, by int64) {
 func (c *clock) finish(written time.Time) {
 	switch {
 	case c.yearless:
-		c.addYears(written.Unix() + day)
+		c.addYears(written.Unix() + day) // the extra day allows for a time zone that is ahead of UTC
 	case !c.dated:
 		// Choose the day that puts the last line closest to the time of writing.
 		days := (written.Unix() - int64(c.second) + day/2) / day
@@ -127,16 +128,16 @@ func (c *clock) finish(written time.Time) {
 // don't put the last line after latest.
 func (c *clock) addYears(latest int64) {
 	firstYear := time.Unix(latest, 0).UTC().Year() - int(c.today/yearDays)
-	withYear := func(at int64) int64 {
+	withYear := func(at int64, firstYear int) int64 {
 		days := int(at / day)
 		dayOfYear := days % yearDays
 		d := date{year: firstYear + days/yearDays, month: dayOfYear/monthDays + 1, day: dayOfYear%monthDays + 1}
 		return d.unixDays()*day + at%day
 	}
-	if withYear(c.now()) > latest {
+	if withYear(c.now(), firstYear) > latest {
 		firstYear--
 	}
 	for i := range c.entries {
-		c.entries[i].At = withYear(c.entries[i].At)
+		c.entries[i].At = withYear(c.entries[i].At, firstYear)
 	}
 }

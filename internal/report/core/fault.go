@@ -7,11 +7,11 @@ import (
 
 // The codes of faults.
 const (
-	NoRows     = "no_rows"
-	NoPool     = "no_pool"
-	TooLong    = "too_long"
-	NoReplay   = "no_replay"
-	Unreadable = "unreadable"
+	NoRows     = "no_rows"    // the audit trail or log has no entries for the period
+	NoPool     = "no_pool"    // the audit trail has no record of the pool
+	TooLong    = "too_long"   // the report would have too many lines, or replay too many requests
+	NoReplay   = "no_replay"  // the demand could not be simulated
+	Unreadable = "unreadable" // the audit trail could not be read
 )
 
 // Fault says why a report could not be made.

@@ -22,8 +22,8 @@ import (
 // suite's own lines show how many seats it needs. In any other package, each component has separate seats, so the
 // busiest component decides.
 
-// ownedIn lists the seats that some licenses give to features, either directly or through a package. The last entry
-// of a feature counts.
+// ownedIn lists the seats that some licenses give to features, either directly or through a package. A feature with
+// several licenses appears several times with a running total, so its last item has all its seats.
 func ownedIn(licenses []*serverlog.License) (list []Owned) {
 	seats := map[serverlog.Feature]uint64{}
 	add := func(daemon, name string, addedSeats uint64) {
@@ -35,35 +35,20 @@ func ownedIn(licenses []*serverlog.License) (list []Owned) {
 	}
 	for _, license := range licenses {
 		add(license.Daemon, license.Name, license.Seats)
+		if license.Suite {
+			continue // its components have no separate seats
+		}
 		for _, name := range slices.Sorted(maps.Keys(license.Components)) {
-			add(license.Daemon, name, license.Seats*license.Components[name]*calc.OneIf(!license.Suite))
+			add(license.Daemon, name, license.Seats*license.Components[name])
 		}
 	}
 	return list
 }
 
-// applyLicenses gives the features their licenses, and links packages with their components.
+// applyLicenses gives the features their licenses, and attributes the use of components to their packages.
 func applyLicenses(features []*loggedFeature, licenses []*serverlog.License) {
-	byName := map[serverlog.Feature]*loggedFeature{}
-	for _, feature := range features {
-		byName[serverlog.Feature{Daemon: feature.daemon.name, Name: feature.name}.Folded()] = feature
-	}
-	for _, license := range licenses {
-		licensed := byName[license.Folded()]
-		if licensed == nil {
-			continue
-		}
-		licensed.license = *license
-		licensed.daemon.licensed = licensed.daemon.licensed || license.Seats > 0
-		licensed.license.Suite = license.Suite || len(licensed.entries) > 0
-		for _, name := range slices.Sorted(maps.Keys(license.Components)) {
-			feature := byName[serverlog.Feature{Daemon: license.Folded().Daemon, Name: name}]
-			if feature != nil && feature != licensed {
-				feature.packages = append(feature.packages, licensed)
-				licensed.components = append(licensed.components, feature)
-			}
-		}
-	}
+	linkLicensedFeatures(features, licenses)
+	// moved has, for each suite, the indexes of the log entries that it takes over from its components.
 	moved := map[*loggedFeature][]uint32{}
 	for _, feature := range features {
 		if len(feature.packages) > 0 && len(feature.components) == 0 {
@@ -75,8 +60,34 @@ func applyLicenses(features []*loggedFeature, licenses []*serverlog.License) {
 	}
 }
 
-// joinPackage decides whether a component's packages cover all its use. It adds to moved the requests that count for
-// a suite although the log has them only under the component's name.
+// linkLicensedFeatures sets each feature's license, packages and components.
+func linkLicensedFeatures(features []*loggedFeature, licenses []*serverlog.License) {
+	byName := map[serverlog.Feature]*loggedFeature{}
+	for _, feature := range features {
+		byName[serverlog.Feature{Daemon: feature.daemon.name, Name: feature.name}.Folded()] = feature
+	}
+	for _, license := range licenses {
+		licensed := byName[license.Folded()]
+		if licensed == nil {
+			continue
+		}
+		licensed.license = *license
+		licensed.daemon.licensed = licensed.daemon.licensed || license.Seats > 0
+		// Only a suite is logged under the package's own name, so a package with log entries must be one.
+		licensed.license.Suite = license.Suite || len(licensed.entries) > 0
+		for _, name := range slices.Sorted(maps.Keys(license.Components)) {
+			feature := byName[serverlog.Feature{Daemon: license.Folded().Daemon, Name: name}]
+			if feature != nil && feature != licensed {
+				feature.packages = append(feature.packages, licensed)
+				licensed.components = append(licensed.components, feature)
+			}
+		}
+	}
+}
+
+// joinPackage attributes a component to its parent, which is its package with the most log entries. A component of a
+// suite is reported as part of the suite, unless it was also bought by itself. joinPackage adds to moved the entries
+// that count for the suite although the log has them only under the component's name.
 func (f *loggedFeature) joinPackage(moved map[*loggedFeature][]uint32) {
 	parent := slices.MaxFunc(f.packages, func(a, b *loggedFeature) int { return len(a.entries) - len(b.entries) })
 	f.license.Sharing = cmp.Or(f.license.Sharing, parent.license.Sharing)
@@ -93,6 +104,7 @@ func (f *loggedFeature) joinPackage(moved map[*loggedFeature][]uint32) {
 		return
 	}
 	f.Package = parent.Feature
+	// The suite takes over the requests that got no seat, or all entries if the log never names the suite.
 	for _, i := range ownEntries {
 		// The kinds from Queued on are changes of the queue, and denials.
 		gotNoSeat := f.log.Entries[i].Kind >= serverlog.Queued
@@ -102,18 +114,21 @@ func (f *loggedFeature) joinPackage(moved map[*loggedFeature][]uint32) {
 	}
 }
 
-// inheritSeats gives a component the seats of a package, which the user may have overridden.
+// inheritSeats gives a component the seats of a package, which the user may have overridden. If the user has given
+// the seats of the component itself (seatsGiven), they stay as they are.
 func (f *loggedFeature) inheritSeats(parent *loggedFeature) {
 	if f.seatsGiven {
 		return
 	}
-	seatsPerLicense := parent.license.Components[strings.ToLower(f.name)]
-	// Replace the package's seats according to the license files with its actual seats.
+	seatsPerLicense := parent.seatsPerLicense(f)
+	// f.Seats already includes what the package gives according to the license files. Replace that part with what
+	// the package actually gives.
 	licensed := parent.license.Seats * seatsPerLicense
 	actual := parent.Seats * seatsPerLicense
 	f.Seats = min(calc.SubOrZero(f.Seats+actual, licensed), signed.MaxQuantity)
 	f.seatsGiven = parent.seatsGiven
 	if f.Seats == actual {
+		// All seats come from the package, so they are spread over the license files as the package's are.
 		f.license.PerFile = map[string]uint64{}
 		for name, licenses := range parent.license.PerFile {
 			f.license.PerFile[name] = licenses * seatsPerLicense
@@ -153,39 +168,56 @@ func (f *loggedFeature) followBusiestComponent() {
 		f.clearRecommendation("Its components also have seats from other licenses, so see their recommendations.")
 		return
 	}
-	seatsPerLicense := func(component *loggedFeature) uint64 {
-		return f.license.Components[strings.ToLower(component.name)]
-	}
-	licensesFor := func(component *loggedFeature, seats uint64) uint64 {
-		return (seats + seatsPerLicense(component) - 1) / seatsPerLicense(component)
-	}
-	licensesNeeded := func(component *loggedFeature) uint64 {
-		return licensesFor(component, *cmp.Or(component.Needed, &component.Peak))
-	}
 	busiest := slices.MaxFunc(f.components, func(a, b *loggedFeature) int {
-		return cmp.Or(cmp.Compare(licensesNeeded(a), licensesNeeded(b)), cmp.Compare(a.Checkouts, b.Checkouts))
+		return cmp.Or(cmp.Compare(f.licensesNeeded(a), f.licensesNeeded(b)), cmp.Compare(a.Checkouts, b.Checkouts))
 	})
+	f.FeatureUsage = f.usageInLicenses(busiest)
+	for _, component := range f.components {
+		component.Package = f.Feature
+	}
+}
+
+// seatsPerLicense returns how many seats of a component one license of the package f gives.
+func (f *loggedFeature) seatsPerLicense(component *loggedFeature) uint64 {
+	return f.license.Components[strings.ToLower(component.name)]
+}
+
+// licensesFor converts seats of a component to licenses of the package f, rounding up.
+func (f *loggedFeature) licensesFor(component *loggedFeature, seats uint64) uint64 {
+	perLicense := f.seatsPerLicense(component)
+	return (seats + perLicense - 1) / perLicense
+}
+
+// licensesNeeded returns how many licenses of the package f cover a component's recommended seats, or its peak if it
+// has no recommendation.
+func (f *loggedFeature) licensesNeeded(component *loggedFeature) uint64 {
+	if component.Needed == nil {
+		return f.licensesFor(component, component.Peak)
+	}
+	return f.licensesFor(component, *component.Needed)
+}
+
+// usageInLicenses converts the busiest component's usage and recommendation to licenses of the package f.
+func (f *loggedFeature) usageInLicenses(busiest *loggedFeature) FeatureUsage {
 	result := busiest.FeatureUsage
 	result.Feature = f.Feature
-	result.Seats = licensesFor(busiest, result.Seats)
-	result.Peak = licensesFor(busiest, result.Peak)
+	result.Seats = f.licensesFor(busiest, result.Seats)
+	result.Peak = f.licensesFor(busiest, result.Peak)
 	result.Sentence = fmt.Sprintf(
 		"Each license of this package has %s of %s, its busiest component. For that component: %s",
-		phrase.CountOf(seatsPerLicense(busiest), "seat"), busiest.name, result.Sentence)
+		phrase.CountOf(f.seatsPerLicense(busiest), "seat"), busiest.name, result.Sentence)
 	if result.Needed != nil {
-		result.Needed = new(licensesNeeded(busiest))
+		result.Needed = new(f.licensesNeeded(busiest))
 		if *result.Needed == result.Seats && result.Advice != recommend.Check {
+			// After rounding to whole licenses, there is nothing to buy or drop.
 			result.Advice = recommend.Keep
 		}
 	}
 	if bounds := result.Range; bounds != nil {
-		bounds.Lowest = licensesFor(busiest, bounds.Lowest)
-		bounds.Highest = licensesFor(busiest, bounds.Highest)
+		bounds.Lowest = f.licensesFor(busiest, bounds.Lowest)
+		bounds.Highest = f.licensesFor(busiest, bounds.Highest)
 	}
-	f.FeatureUsage = result
-	for _, component := range f.components {
-		component.Package = f.Feature
-	}
+	return result
 }
 
 func (f *loggedFeature) clearRecommendation(sentence string) {

@@ -22,12 +22,14 @@ func (b *builder) demandTrend() (sum stats.Trend, days int) {
 	for _, pool := range b.PoolUsages {
 		from := pool.since
 		until := b.until
-		if pool.Peak > 0 && pool.lastDenied.Sub(pool.lastUsed) > calc.Week {
+		deniesAllLately := pool.Peak > 0 && pool.lastDenied.Sub(pool.lastUsed) > calc.Week
+		if deniesAllLately {
 			until = pool.lastUsed
 			b.addReasonf(MediumCertainty, "All requests for %s after %s were denied.",
 				pool.title(), until.Format(time.DateOnly))
 		}
-		if pool.Trial != nil && pool.ShortageDenials > 0 {
+		wasSimulated := pool.Trial != nil
+		if wasSimulated && pool.ShortageDenials > 0 {
 			// The demand of denied users is known only for the simulated period.
 			from = calc.Later(from, pool.Trial.From)
 		}
@@ -48,7 +50,8 @@ func (b *builder) demandTrend() (sum stats.Trend, days int) {
 func (b *builder) explainTrend() {
 	growth, days := b.demandTrend()
 	if !growth.IsSignificant() {
-		if b.Drop+b.Buy+b.moved > 0 {
+		recommendsChange := b.Drop+b.Buy+b.moved > 0
+		if recommendsChange {
 			b.addReasonf(HighCertainty,
 				"The numbers assume that future demand will be like past demand, with no margin for growth.")
 		}
@@ -72,9 +75,13 @@ func (b *builder) explainTrend() {
 	}
 	b.addReasonf(certainty, "Demand is growing: its daily peak was %.0f %% higher %s.", growth.Percent(), when)
 	// Extrapolating needs a longer history than detecting a trend does.
-	if days < 2*stats.MinDays {
-		return
+	if days >= 2*stats.MinDays {
+		b.explainFutureGrowth(growth, days, certainty)
 	}
+}
+
+// explainFutureGrowth says how many more seats will be needed if demand keeps growing as it has for the given days.
+func (b *builder) explainFutureGrowth(growth stats.Trend, days int, certainty int) {
 	const maxWeeksAhead = 52
 	weeksAhead := min(maxWeeksAhead, stats.HorizonFactor*days/calc.DaysPerWeek)
 	// Where requests can wait, the seats cover only a part of the peak.
@@ -82,7 +89,9 @@ func (b *builder) explainTrend() {
 	extraSeats := uint64(math.Ceil(coveredShare * growth.PerWeek * float64(weeksAhead)))
 	b.addReasonf(certainty, "At that rate you will need about %s in %d weeks, which the recommendation doesn't include.",
 		phrase.CountOf(extraSeats, "more "+b.Measure), weeksAhead)
-	if b.Drop > 0 && extraSeats >= b.Drop && !b.PoolUsages[0].AssumedSize {
+	growthUndoesDrop := b.Drop > 0 && extraSeats >= b.Drop
+	// AssumedSize means that the report is on a server's log, and doesn't know how many seats there are to drop.
+	if growthUndoesDrop && !b.PoolUsages[0].AssumedSize {
 		b.addReasonf(MediumCertainty, "So drop %ss only if you can buy them back.", b.Measure)
 	}
 }

@@ -32,6 +32,7 @@ type stateAllocator struct {
 	run      *simulation
 	state    *fsm.State
 	logIndex uint64
+	// handle is the holder's secret, which all requests share. distinct is nil if the seats are interchangeable.
 	handle   []byte
 	distinct *distinctSeats
 	// leases and tickets are the active ones, by ID. renewedMs is when they were last renewed.
@@ -52,6 +53,14 @@ func newStateAllocator(run *simulation, pool *fsmpb.Pool) *stateAllocator {
 		tickets:   map[uint64]*Request{},
 		renewedMs: run.nowMs,
 	}
+	adaptPoolForReplay(pool)
+	a.distinct.listSeats(pool, run.Definition.Pool.Size)
+	a.installPool(pool)
+	return a
+}
+
+// adaptPoolForReplay removes the settings of a pool that must not deny or end a replayed request.
+func adaptPoolForReplay(pool *fsmpb.Pool) {
 	// Nothing expires in a replay, and restrictions and tokens have already allowed its requests.
 	pool.Contract = replayName
 	pool.MoreContracts = nil
@@ -61,7 +70,9 @@ func newStateAllocator(run *simulation, pool *fsmpb.Pool) *stateAllocator {
 	pool.TtlMax = base.MaxTTL
 	pool.TtlDefault = base.MaxTTL
 	overrideSettings(pool)
-	pool.TrustCallerGroups = new((&seats.Pool{Pool: pool}).TrustsCaller())
+	// An unset TrustCallerGroups means true in a stored pool, but false in a new one, so set it explicitly.
+	stored := &seats.Pool{Pool: pool}
+	pool.TrustCallerGroups = new(stored.TrustsCaller())
 	for _, product := range pool.Products {
 		// The replay's contract has the terms that were in effect, which already include the pool's stricter ones.
 		product.Seat = ""
@@ -70,11 +81,16 @@ func newStateAllocator(run *simulation, pool *fsmpb.Pool) *stateAllocator {
 		product.BorrowRestriction = nil
 		product.MaxCheckoutDays = seats.MaxCheckoutDays
 	}
-	a.distinct.listSeats(pool, run.Definition.Pool.Size)
+}
+
+// installPool initialises the state machine, loads a contract that a dummy vendor has signed, and creates and
+// activates the pool. It records a failure in a.run.err.
+func (a *stateAllocator) installPool(pool *fsmpb.Pool) {
+	run := a.run
 	vendor := ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
 	document, err := run.replayContract(calc.TimeFromMs(run.nowMs), calc.TimeFromMs(run.untilMs)).Sign(vendor)
-	public := vendor.Public().(ed25519.PublicKey)
 	run.err = err
+	public := vendor.Public().(ed25519.PublicKey)
 	initialise := &fsmpb.Initialise{
 		ClusterId:  replayName,
 		VendorKeys: [][]byte{public},
@@ -94,7 +110,6 @@ func newStateAllocator(run *simulation, pool *fsmpb.Pool) *stateAllocator {
 				run.SeatChange, refusals.Detail(refusal))
 		}
 	}
-	return a
 }
 
 // replayContract returns an unlimited contract for the pool's products, with the terms that their usage has shown.
@@ -110,6 +125,7 @@ func (d *Demand) replayContract(begin, end time.Time) *signed.Contract {
 		terms := observed.terms
 		terms.Cost = d.unitsPerSeat(listed.Name)
 		if terms.Cost != 0 {
+			// The product has no seats of its own, and consumes units of a common product instead.
 			terms.Uses = replayUnitsProduct
 			product.Quantity = 0
 			contract.Products[replayUnitsProduct] = signed.Product{Model: signed.Floating, Quantity: signed.MaxQuantity}
@@ -142,6 +158,7 @@ func (a *stateAllocator) execute(body *fsmpb.Body) *fsmpb.Outcome {
 	return a.applyAt(a.run.nowMs, body)
 }
 
+// applyAt applies a command as the next log entry, at a time in Unix milliseconds. It returns nil after an error.
 func (a *stateAllocator) applyAt(at int64, body *fsmpb.Body) *fsmpb.Outcome {
 	a.logIndex++
 	command, err := fsm.NewCommand(replayName, strconv.FormatUint(a.logIndex, 10), body)
@@ -152,13 +169,17 @@ func (a *stateAllocator) applyAt(at int64, body *fsmpb.Body) *fsmpb.Outcome {
 	// The audit trail has the groups that the pool found, so a replay needs no lists of members.
 	command.Ip = body.GetCheckout().GetIp()
 	command.Groups = body.GetCheckout().GetVouchedGroups()
-	data, err := fsm.EncodeEntry(&fsmpb.Entry{Term: 1, WallMs: at, Commands: []*fsmpb.Command{command}})
-	outcomes, applyErr := a.state.Apply(a.logIndex, 1, data)
-	a.run.err = cmp.Or(err, applyErr)
+	const term = 1 // a replay has no elections
+	data, encodeErr := fsm.EncodeEntry(&fsmpb.Entry{Term: term, WallMs: at, Commands: []*fsmpb.Command{command}})
+	outcomes, applyErr := a.state.Apply(a.logIndex, term, data)
+	a.run.err = cmp.Or(encodeErr, applyErr)
 	if a.run.err != nil {
 		return nil
 	}
-	a.queueChanged = a.state.Waits() != nil || a.queueChanged
+	// Waits has the waiting times of the tickets that got an offer in this entry.
+	if a.state.Waits() != nil {
+		a.queueChanged = true
+	}
 	return outcomes[0]
 }
 
@@ -209,9 +230,10 @@ func (a *stateAllocator) release(request *Request) {
 	switch {
 	case request == nil:
 		for more := true; more; {
-			more = a.execute(&fsmpb.Body{Kind: &fsmpb.Body_Expire{Expire: &fsmpb.Expire{}}}).GetExpired().GetMore()
+			outcome := a.execute(&fsmpb.Body{Kind: &fsmpb.Body_Expire{Expire: &fsmpb.Expire{}}})
+			more = outcome.GetExpired().GetMore()
 		}
-	case request.acquiredMs == 0:
+	case request.acquiredMs == 0: // it is still queued
 		leave := &fsmpb.LeaveQueue{Ticket: request.id, Holder: a.handle}
 		a.execute(&fsmpb.Body{Kind: &fsmpb.Body_LeaveQueue{LeaveQueue: leave}})
 		delete(a.tickets, request.id)

@@ -30,7 +30,7 @@ type RecentChanges struct {
 	lastNumber, count int
 }
 
-// numberedChange is a Change with its position among the changes of all pools.
+// numberedChange is a change with its position among the changes of all pools.
 type numberedChange struct {
 	change
 	number int
@@ -44,13 +44,14 @@ func NewRecentChanges(from time.Time, complete bool) *RecentChanges {
 // HasPool reports whether anything is known about a pool.
 func (r *RecentChanges) HasPool(name string) bool { return len(r.pools[name]) > 0 }
 
-// Add remembers a change.
+// Add remembers a change. If there are then more than maxRecent, it collapses all of them to bound the memory.
 func (r *RecentChanges) Add(c *change) {
 	r.lastNumber++
 	r.pools[c.pool] = append(r.pools[c.pool], numberedChange{*c, r.lastNumber})
 	r.count++
 	if r.count > maxRecent {
-		r.Trim(calc.Later(r.End, calc.TimeFromMs(c.atMs)).Add(time.Millisecond))
+		newest := calc.Later(r.End, calc.TimeFromMs(c.atMs))
+		r.Trim(newest.Add(time.Millisecond))
 	}
 }
 
@@ -75,7 +76,8 @@ func (r *RecentChanges) Trim(before time.Time) {
 	}
 }
 
-// collapse reduces a pool's changes to its definition and to what is in use of each product.
+// collapse reduces a pool's changes to its last definition and one sum for each product that is in use or has a
+// queue. The results have the number 0, so they sort before all other changes.
 func collapse(list []numberedChange) (collapsed []numberedChange) {
 	products := map[string]numberedChange{}
 	for _, c := range list {
@@ -104,12 +106,12 @@ func collapse(list []numberedChange) (collapsed []numberedChange) {
 	return collapsed
 }
 
-// CopyFor returns a copy with one pool, or with all of own if pool is empty.
-func (r *RecentChanges) CopyFor(pool string, own core.CustomerPools) *RecentChanges {
+// CopyFor returns a copy with one pool. If pool is empty, the copy has all of a customer's pools.
+func (r *RecentChanges) CopyFor(pool string, customerPools core.CustomerPools) *RecentChanges {
 	clone := *r
 	clone.pools = map[string][]numberedChange{pool: r.pools[pool]}
 	if pool == "" {
-		clone.pools = maps.Collect(core.OnlyPools(own, r.pools))
+		clone.pools = maps.Collect(core.OnlyPools(customerPools, r.pools))
 	}
 	return &clone
 }

@@ -47,6 +47,7 @@ func Read(s *command.Session, name string, defaults apiv1.PoolDefinition) (*apiv
 // Print returns the YAML file for a pool. The file omits which seats are out of service, so that applying an old file
 // can't put a broken resource back into service.
 func Print(d apiv1.PoolDefinition) []byte {
+	// Older nodes omit this setting and mean true, but a new pool would get false. So always write it.
 	d.TrustCallerGroups = new(noun.TrustsClientGroups(d))
 	d.Seats = slices.Clone(d.Seats)
 	for i := range d.Seats {

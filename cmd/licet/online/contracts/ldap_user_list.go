@@ -18,7 +18,7 @@ type userListBuilder struct {
 	order   []string
 	// seen has the distinguished names (DNs) of the entries that were already added.
 	seen map[string]bool
-	// byName and byID have the instance's accounts, by the key of their name and their id in lower case.
+	// byName and byID have the instance's accounts, by normalised name and by permanent id in lower case.
 	byName, byID map[string]*apiv1.Account
 
 	// accounts is the resulting user list.
@@ -155,4 +155,6 @@ func (builder *userListBuilder) choosePermanentID(
 	return entry.ID, nil
 }
 
+// blockedByAdmin reports whether an administrator has blocked the account, which may be nil. An account that is
+// blocked for lack of logins (Dormant) has the reason "admin" too, but doesn't count.
 func blockedByAdmin(a *apiv1.Account) bool { return a != nil && a.Reason == "admin" && !a.Dormant }

@@ -52,10 +52,12 @@ func showStatus(s *command.Session) error {
 	defer c.Close()
 	snapshot := takeSnapshot(s, c, s.Bool("all"))
 	if snapshot.PublicURL() != "" {
+		// Clients use the public URL, so it is no fault if a healthy member can't be reached at its own address.
 		snapshot.ExcuseIndirect()
 	}
 	diagnosis := snapshot.Diagnose()
 	output := map[string]any{"nodes": nodesAsJSON(snapshot.Nodes)}
+	// The exposure is how many of the seats in use would be lost in a network partition.
 	if exposure := snapshot.QueryExposure(s.Ctx(), c); exposure != nil {
 		output["exposure"] = exposure
 		diagnosis.Problems.CheckExposure(exposure)

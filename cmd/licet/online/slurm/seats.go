@@ -115,14 +115,14 @@ func (c *poolReader) readUsage(pool, product string) (usage, error) {
 	if err == nil {
 		return u, nil
 	}
-	f, _ := command.AsFailure(err) // the JSON is not needed
-	if f.Exit == command.ExitUnreachable {
+	failure, _ := command.AsFailure(err)
+	if failure.Exit == command.ExitUnreachable {
 		c.fatalErr = err
 	}
 	if client.CodeOf(err) == apiv1.CodeForbidden {
-		f.Next = "Use a token that can list leases: `" + createToken + "`."
+		failure.Next = "Use a token that can list leases: `" + createToken + "`."
 	}
-	return u, f
+	return u, failure
 }
 
 // readPoolAndLeases gets the pool both before and after its leases. A seat that a job checks out or releases

@@ -60,8 +60,10 @@ func ImportAccountsForm(req *web.Request) (*ui.Form, error) {
 			"who are missing from it or marked as inactive. If there are more leavers than this, nothing is changed.")
 	form.AddColumnFields(&options)
 
-	form.Preview = func(ctx context.Context) ([]string, error) {
-		// A workbook takes far more memory than its file, and so does a long list.
+	// importFile imports the file and describes the result. As the preview, it gets a context that makes the import a
+	// dry run.
+	importFile := func(ctx context.Context) ([]string, error) {
+		// Limit how many imports run at once, because a parsed list takes far more memory than its file.
 		release, err := req.AcquireWorkSlot()
 		if err != nil {
 			return nil, err
@@ -84,8 +86,9 @@ func ImportAccountsForm(req *web.Request) (*ui.Form, error) {
 		return append(lines, describeParsing(list.Columns, list.Notes)...), explainRejectedRows(err, list.Accounts)
 	}
 
+	form.Preview = importFile
 	form.Apply = func(ctx context.Context) (string, error) {
-		lines, err := form.Preview(ctx)
+		lines, err := importFile(ctx)
 		if err != nil {
 			return "", err
 		}
@@ -140,6 +143,7 @@ func withStagedList(
 	return use(staged)
 }
 
+// importList adds all users of the list to the instance, or none, and describes the result.
 func importList(ctx context.Context, req *web.Request, list []accountlist.Account) (lines []string, err error) {
 	err = withStagedList(ctx, req, list, func(staged apiv1.StagedList) error {
 		resp, err := req.Client.ImportStaged(ctx, req.PathID(), staged)
@@ -152,7 +156,7 @@ func importList(ctx context.Context, req *web.Request, list []accountlist.Accoun
 }
 
 // syncList synchronises the instance with the list's active users. It blocks the other users, unless there are more
-// of them than maxLeavers.
+// of them than maxLeavers. If maxLeavers is 0, it blocks nobody.
 func syncList(
 	ctx context.Context,
 	req *web.Request,

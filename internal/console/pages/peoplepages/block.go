@@ -9,6 +9,8 @@ import (
 	"github.com/licet/licet/internal/display/noun"
 )
 
+// In these forms, Preview and Apply send the same request. The context that Preview gets makes it a dry run.
+
 // BlockForm blocks somebody who leaves (rule R7).
 func BlockForm(req *web.Request) (*ui.Form, error) {
 	name := req.HTTP.PathValue("name")
@@ -60,13 +62,14 @@ func UnblockForm(req *web.Request) (*ui.Form, error) {
 }
 
 // blockButton offers to block or unblock the person. A block may be under their login or their address.
+// Nobody gets the button on their own page.
 func (v *personView) blockButton() []ui.Link {
+	if v.viewingSelf {
+		return nil
+	}
 	button := ui.Link{Text: "Block this person", URL: ui.PersonPath(v.Name) + "/block"}
 	if v.BlockedAs != "" {
 		button = ui.Link{Text: "Unblock this person", URL: ui.PersonPath(v.BlockedAs) + "/unblock"}
-	}
-	if v.viewingSelf {
-		return nil
 	}
 	return v.LinksIf(roles.MayBlockPeople, button)
 }
