@@ -1,7 +1,6 @@
 package api
 
 import (
-	"cmp"
 	"encoding/hex"
 	"fmt"
 	"net/http"
@@ -67,7 +66,8 @@ func (s *service) syncAccounts(c *call) (*response, error) {
 	if c.query.Values.Has("areas") {
 		minAccounts = 0 // the last users of these areas may have left
 	}
-	list := readAccountList(c.form, false, minAccounts)
+	const isStaged = false
+	list := readAccountList(c.form, isStaged, minAccounts)
 	if err := c.form.Finish(); err != nil {
 		return nil, err
 	}
@@ -119,54 +119,63 @@ func (s *service) runSync(c *call, command *fsmpb.SyncAccounts) (*response, erro
 	return okResponse(out), nil
 }
 
-// runListCommand runs an import or a sync, and then drops its staged list, because only a few lists can
-// be staged at once. It keeps the list if the caller may need it again: after a dry run, if parts
-// are missing, if the sync needs confirmation or another revision, or if the outcome is unknown.
+// runListCommand runs the import or sync in body, and then drops its staged list, because only a few lists can be
+// staged at once.
+//
+// stagedField points to the command's field Staged, which is nil if the command contains the list itself. If the state
+// spells some of the names differently, a corrected copy of the list is staged, and the field is set to that copy.
 func (s *service) runListCommand(
-	c *call, serial uint64, staged **fsmpb.StagedList, body *fsmpb.Body,
+	c *call, serial uint64, stagedField **fsmpb.StagedList, body *fsmpb.Body,
 ) (outcome *fsmpb.Outcome, err error) {
-	// staged points to a field inside body. If the spelling of some names must change, a corrected copy of the list
-	// is staged, and the command refers to that copy instead.
-	uploaded := *staged
-	*staged, err = s.restageIfRespelled(c, serial, uploaded)
+	uploaded := *stagedField
+	*stagedField, err = s.restageIfRespelled(c, serial, uploaded)
 	if err == nil {
 		outcome, err = s.runCommand(c, body)
 	}
-	if uploaded == nil || c.dryRun {
-		return outcome, err
+	if uploaded != nil && !c.dryRun {
+		s.dropUsedLists(c, serial, uploaded, err)
 	}
-	keepUploaded := false
-	if err != nil {
-		p := problems.From(err)
-		if p.Status() >= http.StatusInternalServerError || p.Code == apiv1.CodeForbidden {
-			return nil, err
+	return outcome, err
+}
+
+// dropUsedLists drops an uploaded list and its corrected copy, unless the command's error shows that the caller may
+// need them again.
+func (s *service) dropUsedLists(c *call, serial uint64, uploaded *fsmpb.StagedList, commandErr error) {
+	if commandErr != nil {
+		p := problems.From(commandErr)
+		outcomeUnknown := p.Status() >= http.StatusInternalServerError
+		if outcomeUnknown || p.Code == apiv1.CodeForbidden {
+			return
 		}
 		switch p.Code {
 		case apiv1.CodeStagingIncomplete, apiv1.CodeStagingMismatch, apiv1.CodeTooManyMissing,
 			apiv1.CodeChangedMeanwhile, apiv1.CodeIdempotencyMismatch:
-			keepUploaded = true
+			// The caller can add the missing parts, or confirm or correct the request, so drop only the copy.
+			s.dropLists(c, serial, restagedName(uploaded))
+			return
 		}
 	}
-	if keepUploaded {
-		s.dropLists(c, serial, restagedName(uploaded))
-	} else {
-		s.dropLists(c, serial, restagedName(uploaded), uploaded.Staging)
-	}
-	return outcome, err
+	s.dropLists(c, serial, restagedName(uploaded), uploaded.Staging)
 }
 
 // dropLists drops the named staged lists if they exist. It ignores errors, because staged lists
 // expire after an hour anyway.
 func (s *service) dropLists(c *call, serial uint64, lists ...string) {
 	v, _, err := s.Node.Read(c.ctx, Read{})
+	if err != nil {
+		return
+	}
 	for _, name := range lists {
-		if err == nil && len(v.StagedAccounts(serial, name)) > 0 {
-			// Each drop is a separate write, with its own request id. Its headers don't reach the response.
-			dropCall := *c
-			dropCall.requestKey = ulid.Make().String()
-			dropCall.header = &headerWriter{all: http.Header{}}
-			command := &fsmpb.DropStaged{Serial: serial, Staging: name}
-			_, err = s.runCommand(&dropCall, &fsmpb.Body{Kind: &fsmpb.Body_DropStaged{DropStaged: command}})
+		if len(v.StagedAccounts(serial, name)) == 0 {
+			continue
+		}
+		// Each drop is a separate write, with its own request id. Its headers don't reach the response.
+		dropCall := *c
+		dropCall.requestKey = ulid.Make().String()
+		dropCall.header = &headerWriter{all: http.Header{}}
+		body := &fsmpb.Body{Kind: &fsmpb.Body_DropStaged{DropStaged: &fsmpb.DropStaged{Serial: serial, Staging: name}}}
+		if _, err := s.runCommand(&dropCall, body); err != nil {
+			return
 		}
 	}
 }
@@ -178,12 +187,15 @@ func (s *service) dropStaged(c *call) (*response, error) {
 	name := c.PathValue("staging")
 	body := &fsmpb.Body{Kind: &fsmpb.Body_DropStaged{DropStaged: &fsmpb.DropStaged{Serial: serial, Staging: name}}}
 	// An import drops its list, and clients then drop it again to be safe. That must not leave a
-	// refusal in the audit trail.
+	// refusal in the audit trail, so this node gives the same response without proposing the command.
 	v, _, err := s.Node.Read(c.ctx, Read{})
 	if err == nil && isRedundantDrop(c, v, serial, name) {
 		c.setViewHeaders(v)
 		c.header.Set("Idempotency-Key", c.requestKey)
-		return nil, cmp.Or(c.authoriseCommand(v, body), error(problems.FromRefusal(accounts.NotStaged(name))))
+		if err := c.authoriseCommand(v, body); err != nil {
+			return nil, err
+		}
+		return nil, problems.FromRefusal(accounts.NotStaged(name))
 	}
 	_, err = s.runCommand(c, body)
 	return &response{status: http.StatusNoContent}, err
@@ -204,7 +216,8 @@ func (s *service) stageAccounts(c *call) (*response, error) {
 	serial := c.pathNumber("serial")
 	name := c.PathValue("staging")
 	part := uint32(c.pathNumber("part")) //nolint:gosec // G115: at most MaxParts
-	list := readAccountList(c.form, true, 1)
+	const isStaged, minAccounts = true, 1
+	list := readAccountList(c.form, isStaged, minAccounts)
 	if err := c.form.Finish(); err != nil {
 		return nil, err
 	}
@@ -212,6 +225,7 @@ func (s *service) stageAccounts(c *call) (*response, error) {
 	outcome, err := s.runCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_StageAccounts{StageAccounts: command}})
 	if err != nil {
 		if p := problems.From(err); p.Code == apiv1.CodeStagingLimitReached && !c.dryRun {
+			// The list can't be completed, so free the room that its earlier parts take.
 			s.dropLists(c, serial, name)
 		}
 		return nil, err
@@ -244,8 +258,26 @@ func readStagedList(c *call) (uint64, *fsmpb.StagedList, error) {
 	return serial, staged, c.form.Finish()
 }
 
-// readAccountList reads the field "accounts". If staged is set, each account may also have a state and
-// a line number.
+// readListedAccount reads one account of a list. In a staged list, it may also have a state and a line number.
+func readListedAccount(f *request.Form, staged bool) *fsmpb.ListedAccount {
+	check := checkAccountName
+	if staged {
+		// A staged name is stored exactly as it was sent, so check it in that form.
+		check = accounts.CheckAccountName
+	}
+	account := &fsmpb.ListedAccount{Name: f.Text("name", check), Area: f.Text("area", signed.CheckName)}
+	account.ExternalId = f.OptionalText("external_id", plain.CheckLine)
+	if !staged {
+		return account
+	}
+	if f.Has("state") {
+		account.Blocked = readBlockedState(f)
+	}
+	account.Line = f.Uint32("line", signed.MaxQuantity)
+	return account
+}
+
+// readAccountList reads the field "accounts", which must have at least minimum items. It records any faults in f.
 func readAccountList(f *request.Form, staged bool, minimum int) []*fsmpb.ListedAccount {
 	value, _ := f.Value("accounts")
 	items, isList := value.([]any)
@@ -261,19 +293,7 @@ func readAccountList(f *request.Form, staged bool, minimum int) []*fsmpb.ListedA
 			continue
 		}
 		inner := request.NewForm(fields)
-		check := checkAccountName
-		if staged {
-			// A staged name is stored exactly as it was sent, so check it in that form.
-			check = accounts.CheckAccountName
-		}
-		account := &fsmpb.ListedAccount{Name: inner.Text("name", check), Area: inner.Text("area", signed.CheckName)}
-		account.ExternalId = inner.OptionalText("external_id", plain.CheckLine)
-		if staged && inner.Has("state") {
-			account.Blocked = readBlockedState(inner)
-		}
-		if staged {
-			account.Line = inner.Uint32("line", signed.MaxQuantity)
-		}
+		account := readListedAccount(inner, staged)
 		_ = inner.Finish() // adds unknown fields to inner.Faults
 		position := fmt.Sprintf("accounts, number %d", i+1)
 		if account.Line != 0 {

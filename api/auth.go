@@ -92,7 +92,8 @@ func (s *service) identifyCaller(c *call) (roles.Principal, error) {
 		return s.verifyLicenseKey(token)
 	}
 	p, err := s.verifyConfiguredToken(token)
-	if err != nil && s.Issued != nil && isJWT(token) {
+	acceptsOIDC := s.Issued != nil
+	if err != nil && acceptsOIDC && isJWT(token) {
 		return s.verifyOIDCToken(c, token)
 	}
 	return p, err
@@ -130,6 +131,8 @@ func (s *service) verifyLicenseKey(text string) (roles.Principal, error) {
 
 // verifyOIDCToken verifies an OpenID Connect token. This may need a request to the issuer.
 func (s *service) verifyOIDCToken(c *call, token string) (roles.Principal, error) {
+	// If the token is valid but grants no role, Issued returns an error together with a principal that names the
+	// person. The two cases below let such a person in despite the error.
 	principal, err := s.Issued(c.ctx, token)
 	if assigned := s.assignedRoleToken(c, principal); assigned != nil {
 		principal.Role = assigned.Role
@@ -148,8 +151,8 @@ func (s *service) verifyOIDCToken(c *call, token string) (roles.Principal, error
 }
 
 // assignedRoleToken returns the token through which an operator has assigned a role to the person, or nil. That
-// role replaces the one from the issuer's groups. A person whom the issuer makes a client stays a
-// client where their programs need it, so that they can still check out seats.
+// role replaces the one from the issuer's groups. It also returns nil if the issuer gives the person the role
+// client and this request needs that role. For example, a person who was made an auditor can still check out seats.
 func (s *service) assignedRoleToken(c *call, principal roles.Principal) *tokens.Token {
 	token := s.Node.View().TokenOfPerson(names.Person(principal.Person))
 	if token == nil || token.Expired(s.Node.Wall().UnixMilli()) {
@@ -196,9 +199,12 @@ func (s *service) verifyConfiguredToken(token string) (roles.Principal, error) {
 // created through another node, this node catches up first. A node that has just started lacks all
 // tokens since its last snapshot, however many they are.
 func (s *service) viewForToken(c *call, id uint64) (*fsm.View, error) {
-	if v := s.Node.View(); id <= v.LastToken() || c.skipCatchUp {
-		return v, nil
-	} else if id-v.LastToken() > maxUnseenTokens {
+	local := s.Node.View()
+	if id <= local.LastToken() || c.skipCatchUp {
+		return local, nil
+	}
+	if id-local.LastToken() > maxUnseenTokens {
+		// The id is too far ahead to be real, unless the node is still starting. Ready then returns an error.
 		err := s.Node.Ready()
 		return s.Node.View(), err
 	}
@@ -245,20 +251,21 @@ var unknownTokenHash [sha256.Size]byte
 // verifyCertificate authenticates a request without a token by its client certificate, which must carry
 // a role.
 func (s *service) verifyCertificate(r *http.Request) (roles.Principal, error) {
-	if leaf := clientCertificate(r); leaf != nil && s.Certified != nil {
-		p, err := s.Certified(leaf)
-		switch {
-		case err == nil:
-			return p, nil
-		case !errors.Is(err, ErrNoRole):
-			return roles.Principal{}, problems.Unauthorized(problems.ChallengeNone,
-				"The client certificate doesn't identify the caller: %s.", err)
-		}
+	leaf := clientCertificate(r)
+	if leaf == nil || s.Certified == nil {
+		return roles.Principal{}, problems.Unauthorized(problems.ChallengeNone,
+			"The request has no Authorization header with a bearer token.")
+	}
+	principal, err := s.Certified(leaf)
+	switch {
+	case errors.Is(err, ErrNoRole):
 		return roles.Principal{}, problems.Unauthorized(problems.ChallengeNone,
 			"The request has no Authorization header with a bearer token, and the client certificate has no role.")
+	case err != nil:
+		return roles.Principal{}, problems.Unauthorized(problems.ChallengeNone,
+			"The client certificate doesn't identify the caller: %s.", err)
 	}
-	return roles.Principal{}, problems.Unauthorized(problems.ChallengeNone,
-		"The request has no Authorization header with a bearer token.")
+	return principal, nil
 }
 
 // ErrNoRole means that a certificate is valid but carries no role.
@@ -276,6 +283,7 @@ func clientCertificate(r *http.Request) *x509.Certificate {
 // sets c.scopeTarget, which is checked once there is a view.
 func (s *service) authorise(c *call, rt *route) error {
 	principal := c.principal
+	// Any person may use a personal route. Other callers may use it only if it also names a right, which they have.
 	if rt.personal && (rt.right == "" || c.person() != "") {
 		return c.requirePerson()
 	}
@@ -291,6 +299,12 @@ func (s *service) authorise(c *call, rt *route) error {
 		// For writes, the scope is checked against the command, which includes the path's values.
 		return nil
 	}
+	c.scopeTarget = c.scopeTargetInPath(rt)
+	return nil
+}
+
+// scopeTargetInPath returns the object that the request's path names, with the right that the route needs for it.
+func (c *call) scopeTargetInPath(rt *route) *fsm.Reach {
 	target := fsm.Reach{Right: rt.right}
 	id := c.PathValue(rt.scopeParam)
 	switch rt.scopeParam {
@@ -311,8 +325,7 @@ func (s *service) authorise(c *call, rt *route) error {
 			target.Ticket = number
 		}
 	}
-	c.scopeTarget = &target
-	return nil
+	return &target
 }
 
 // checkScope checks that the object named in the path is within the caller's scope.

@@ -37,7 +37,8 @@ func (s *service) exportCustomer(c *call) (*response, error) {
 // buildExport collects what the customer's view v contains. addUsage adds the usage from the audit trail.
 func (s *service) buildExport(v *fsm.View, customer *contracts.Customer) apiv1.CustomerExport {
 	const noLimit = math.MaxInt
-	convertContract := func(c accounts.ContractStatus) apiv1.Contract { return convert.Contract(v, c, true) }
+	const withDocument = true
+	convertContract := func(c accounts.ContractStatus) apiv1.Contract { return convert.Contract(v, c, withDocument) }
 	convertGroup := func(g *seats.Group) apiv1.Group {
 		out := convert.Group(v, g)
 		out.Members = convert.GroupMembers(g.Members)

@@ -150,14 +150,15 @@ func (s *service) signPermit(c *call, v *fsm.View, permit *signed.Permit) (*apiv
 	if err != nil {
 		return nil, err
 	}
-	// The proof needs the contract's key, which includes the vendor. The permit has only the contract's id, so
-	// get the key from the instance.
+	// The proof needs the contract's full name, VENDOR:ID. The permit has only the id, so look up the instance.
 	instance, refusal := v.Instance(permit.Serial)
 	if refusal != nil {
 		return nil, problems.FromRefusal(refusal)
 	}
 	contract := instance.Contract
 	if c.readsNewPermits() {
+		// Several contracts can license an instance together. Use the longest-lasting one that is bound to this
+		// cluster (rule C6).
 		contract = v.InstanceProver(contract)
 	}
 	proof, err := s.signProof(c, v, contract, "", []byte(document))

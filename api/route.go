@@ -127,10 +127,10 @@ func (s *service) newRouter(table []route) http.Handler {
 		}
 		requestPath := r.URL.Path
 		if r.URL.RawPath != "" && strings.HasPrefix(requestPath, "/v1/customers/") {
-			// Buyers choose their names, which can have any slashes and dots.
+			// A customer's name can contain slashes and dots, so check the path in its escaped form.
 			requestPath = r.URL.RawPath
 		}
-		// ServeMux would redirect to the clean path.
+		// Reject a path such as /a/../b here, because ServeMux would redirect to its clean form.
 		isClean := strings.HasPrefix(requestPath, "/") && requestPath == path.Clean(requestPath)
 		if !isClean || r.Method == http.MethodConnect {
 			s.notFound(w, r)
@@ -322,12 +322,13 @@ func (s *service) checkCaller(c *call, rt *route) (err error) {
 
 // checkLimitsAndRights checks an authenticated caller's rate limit, quota of connections and rights.
 func (s *service) checkLimitsAndRights(c *call, rt *route) error {
-	err := s.chargeRateLimit(c, 1)
-	if err == nil && c.quotaCustomer != "" {
-		err = s.acquireRequestSlot(c)
-	}
-	if err != nil {
+	if err := s.chargeRateLimit(c, 1); err != nil {
 		return err
+	}
+	if c.quotaCustomer != "" {
+		if err := s.acquireRequestSlot(c); err != nil {
+			return err
+		}
 	}
 	return s.authorise(c, rt)
 }
@@ -342,28 +343,12 @@ func (s *service) checkBody(c *call, want bodyKind) error {
 	case want == noBody, want == optionalBody && !present:
 		c.form = request.NewForm(nil)
 		return nil
-	}
-	if want == backupBody {
+	case want == backupBody:
 		c.form = request.NewForm(nil)
 		return request.CheckMediaType(c.Request, backupType)
 	}
-	mediaTypes := []string{"application/json"}
-	switch want {
-	case csvBody:
-		mediaTypes = []string{"text/csv"}
-	case scimBody:
-		mediaTypes = []string{scim.MediaType, "application/json"}
-	}
-	if err := request.CheckMediaType(c.Request, mediaTypes...); err != nil {
-		return err
-	}
-	reader, release := s.incomingBodies.Count(c.sender(), c.Body)
-	c.releaseBody = release
-	body, err := request.ReadBody(c.writer, reader, s.maxBody.Load())
+	body, err := s.readWholeBody(c, want)
 	if err != nil {
-		return err
-	}
-	if err := s.acquireBodyBudget(c, len(body)); err != nil {
 		return err
 	}
 	if want == csvBody {
@@ -380,6 +365,28 @@ func (s *service) checkBody(c *call, want bodyKind) error {
 	}
 	c.form = request.NewForm(fields)
 	return nil
+}
+
+// readWholeBody checks the body's media type and reads the body into memory. Its bytes count against the node's memory
+// budgets until checkAndHandle releases them.
+func (s *service) readWholeBody(c *call, want bodyKind) ([]byte, error) {
+	mediaTypes := []string{"application/json"}
+	switch want {
+	case csvBody:
+		mediaTypes = []string{"text/csv"}
+	case scimBody:
+		mediaTypes = []string{scim.MediaType, "application/json"}
+	}
+	if err := request.CheckMediaType(c.Request, mediaTypes...); err != nil {
+		return nil, err
+	}
+	reader, release := s.incomingBodies.Count(c.sender(), c.Body)
+	c.releaseBody = release
+	body, err := request.ReadBody(c.writer, reader, s.maxBody.Load())
+	if err != nil {
+		return nil, err
+	}
+	return body, s.acquireBodyBudget(c, len(body))
 }
 
 // extendWriteDeadline sets the write deadline to d from now. The server's own timeout only suits requests that

@@ -71,7 +71,8 @@ func senderName(dir string) string {
 	host, _ := os.Hostname()
 	machine, _ := os.ReadFile("/etc/machine-id")
 	dir, _ = filepath.Abs(dir)
-	sum := signed.Sum(fmt.Appendln(machine, host, dir))
+	identity := fmt.Appendln(machine, host, dir) // the machine's id, followed by the host and the directory
+	sum := signed.Sum(identity)
 	label, _, _ := strings.Cut(host, ".")
 	if signed.CheckName("host", label) != nil {
 		label = "host"

@@ -34,7 +34,8 @@ func (v *View) LeaseCount() int {
 	return v.LeaseTable.Len() - v.LingeringLeases.Keys.Len() - v.StandbyCount()
 }
 
-// WaitingCount returns the number of tickets that wait for an offer.
+// WaitingCount returns the number of tickets that wait for an offer. A ticket that waits in several pools has an
+// extra queue entry for each further pool, but counts once.
 func (v *View) WaitingCount() int { return v.WaitingTickets.Keys.Len() - v.ExtraQueueEntries }
 
 // ProjectCount returns the number of open projects.

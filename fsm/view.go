@@ -12,6 +12,9 @@ import (
 
 // View is the state at one log index. It is immutable and safe for concurrent use, so readers and
 // snapshots can use it while the state applies further entries.
+//
+// The methods that predict a command's outcome run it on a private copy of the state, from afterRecall. In that copy,
+// the seats that nodes keep on standby for their sites are free, as they would be once the cluster had recalled them.
 type View struct {
 	tables
 	// forkMu serialises Fork, which marks the trees as shared.
@@ -66,7 +69,7 @@ func (v *View) Fork() *State {
 	v.forkMu.Lock()
 	defer v.forkMu.Unlock()
 	s := &State{tables: v.tables}
-	s.Detach(s.Each)
+	s.Detach(s.Each) // give s its own copy-on-write tree of each table
 	s.linkSeats()
 	return s
 }
@@ -113,7 +116,7 @@ func (v *View) ForCustomer(customer string) *View {
 }
 
 // WithoutCredentials returns the view to back up for a read-only caller. Anybody with a webhook's
-// URL can post there, so it keeps only the host and disables the webhook.
+// URL can post there, so the result has only the host of each URL, and its webhooks are disabled.
 func (v *View) WithoutCredentials() *View {
 	s := v.Fork()
 	for _, old := range v.Webhooks() {

@@ -149,10 +149,10 @@ func (a *Authority) IssueNode(id string, validity Validity, hosts ...string) (Pa
 // is invalid, or that the CA has expired by the start of validity.
 func (a *Authority) Issue(identity Identity, validity Validity, hosts ...string) (Pair, error) {
 	template, err := newTemplate(identity, hosts)
-	var pair Pair
-	if err == nil {
-		pair, err = a.issueWithNewKey(template, validity)
+	if err != nil {
+		return Pair{}, fmt.Errorf("issue certificate of %s: %w", identity, err)
 	}
+	pair, err := a.issueWithNewKey(template, validity)
 	if err != nil {
 		return Pair{}, fmt.Errorf("issue certificate of %s: %w", identity, err)
 	}

@@ -54,6 +54,7 @@ func (b *backlog) next() (*nodeConn, error) { return b.nextUntil(nil) }
 
 // nextUntil is next, but gives up when stop is closed.
 func (b *backlog) nextUntil(stop <-chan struct{}) (*nodeConn, error) {
+	// Check done first, because the second select chooses at random if a connection is waiting too.
 	select {
 	case <-b.done:
 		return nil, net.ErrClosed

@@ -72,6 +72,7 @@ func Activate(ctx context.Context, r Request) (*Seat, error) {
 			cancel(held.Err())
 		}
 		seat.err = held.Close()
+		// Tell the watcher how the seat ended: why it was lost, or else the result of closing it.
 		if errors.Is(held.Err(), client.ErrLost) {
 			watcher.Stop(held.Err())
 		} else {
@@ -86,6 +87,7 @@ func Activate(ctx context.Context, r Request) (*Seat, error) {
 func (r Request) holdSeat(ctx context.Context, store desktop.Store, request *desktop.Request) (*desktop.Seat, error) {
 	c, err := r.connect()
 	if err != nil {
+		// If no stored seat is usable either, the error gives both reasons.
 		seat, borrowErr := store.Hold(ctx, *request)
 		if seat != nil {
 			return seat, nil
@@ -168,6 +170,7 @@ func (r Request) prepare() (desktop.Store, desktop.Request, error) {
 			Code: apiv1.CodeBadRequest, Detail: err.Error(), Next: "Correct the request; nothing was sent.",
 		}
 	}
+	// Child marks the request as the application's own, as opposed to one that is made for a job.
 	return desktop.Open(os.Getenv), desktop.Request{Checkout: checkout, VendorKeys: keys, Child: true}, err
 }
 

@@ -17,11 +17,13 @@ const (
 	// retryPeriod is how long a person keeps trying after a denial.
 	retryPeriod = 30 * time.Minute
 
-	// The probabilities behind the assumptions in the package comment.
-	dailyLeaveChance  = 0.005 / 30
+	// One person in 200 leaves each month.
+	dailyLeaveChance = 0.005 / 30
+	// A person who borrows seats does so on 12 of their 220 working days.
 	dailyBorrowChance = 12.0 / 220
-	overnightChance   = 0.1
-	crashChance       = 0.02
+	// These shares of the programs stay open overnight, or crash.
+	overnightChance = 0.1
+	crashChance     = 0.02
 )
 
 var groups = []string{"design", "simulation", "testing", "sales"}
@@ -58,9 +60,11 @@ func (c *company) createPeople() {
 			retries: i%2 == 0,
 			borrows: i%20 == 0,
 		}
-		// Some programs don't name a cost centre.
+		// One person in ten names no cost centre.
 		if i%10 != 9 {
-			p.costCentre = fmt.Sprint("cc-", 4100+c.random.IntN(4+c.People/100))
+			const firstCostCentre = 4100
+			costCentres := 4 + c.People/100
+			p.costCentre = fmt.Sprint("cc-", firstCostCentre+c.random.IntN(costCentres))
 		}
 		for j := range p.pools {
 			p.pools[j] = c.sitePools[p.site][c.random.IntN(len(c.sitePools[p.site]))]
@@ -96,7 +100,7 @@ func (c *company) syncDirectory() {
 
 // attendance is the share of the people who work on a day. It adds up to 220 days a year.
 func (c *company) attendance(date time.Time) float64 {
-	// A short busy history must show its shortages at any time of the year.
+	// With the option Busy, the history must end with full pools at any time of year, so a short one has no holidays.
 	holidays := !c.Busy || c.Until.Sub(c.From) > 60*day
 	_, month, dayOfMonth := date.Date()
 	isYearEnd := month == time.December && dayOfMonth > 24
@@ -114,7 +118,8 @@ func (c *company) planWorkday(attendance float64) {
 	// Two programs a day are the average over the whole history.
 	middle := c.From.Add(c.Until.Sub(c.From) / 2)
 	yearsFromMiddle := c.now.Sub(middle).Hours() / (365 * 24)
-	yearlyFactor := 1 + cmp.Or(c.Growth, 0.2)
+	const defaultGrowth = 0.2
+	yearlyFactor := 1 + cmp.Or(c.Growth, defaultGrowth)
 	programs := 2 * math.Pow(yearlyFactor, yearsFromMiddle)
 	for _, p := range c.people {
 		if !c.chance(attendance) {
@@ -147,6 +152,7 @@ func (p *person) program(pool *Pool) *program {
 // planProgram has a person open a program at a time of the day.
 func (c *company) planProgram(p *person, starts time.Duration) {
 	run := p.program(p.pools[c.random.IntN(len(p.pools))])
+	// The rarely used pools get a request every few days, whatever the company's size.
 	if c.chance(0.2 / float64(c.People)) {
 		run.Pool = c.rarePools[c.random.IntN(len(c.rarePools))]
 	}
@@ -154,6 +160,7 @@ func (c *company) planProgram(p *person, starts time.Duration) {
 	extra := time.Duration(math.Pow(c.random.Float64(), 1.364) * float64(520*time.Minute))
 	run.duration = (20*time.Minute + extra).Truncate(time.Millisecond)
 	if c.chance(overnightChance) {
+		// The person closes the program when they arrive the next morning.
 		run.duration = day + c.randomBetween(7*time.Hour, 10*time.Hour) - starts
 	}
 	run.crashes = c.chance(crashChance)
@@ -192,8 +199,8 @@ func (c *company) startForgottenProgram() {
 	)
 }
 
-// newCheckout builds a request with a new handle. Without heartbeats, its lease must last for the
-// whole run.
+// newCheckout builds a request with a new handle. While the simulation sends no renewals (heartbeats), the lease
+// must last for the whole run.
 func (c *company) newCheckout(run *program) *fsmpb.Checkout {
 	run.holder = c.randomBytes(seats.HolderSize)
 	checkout := &fsmpb.Checkout{
@@ -207,6 +214,7 @@ func (c *company) newCheckout(run *program) *fsmpb.Checkout {
 	case run.borrowDays > 0 || c.sendsHeartbeats():
 		// The default lease time is enough.
 	case c.Busy && c.now.Add(run.duration).After(c.Until):
+		// The program is still running when the history ends. It keeps its seat for a week, so that pools stay full.
 		checkout.Ttl = uint32(c.Until.Add(7*day).Sub(c.now) / time.Second)
 	default:
 		checkout.Ttl = uint32(run.duration/time.Second) + seats.DefaultTTL
@@ -214,18 +222,12 @@ func (c *company) newCheckout(run *program) *fsmpb.Checkout {
 	return checkout
 }
 
-// requestSeat asks for a program's seat.
+// requestSeat asks for a program's seat. It then holds the lease, or schedules a retry after a denial.
 func (c *company) requestSeat(run *program) {
 	outcome := c.sendAsProgram(&fsmpb.Body{Kind: &fsmpb.Body_Checkout{Checkout: c.newCheckout(run)}})
 	run.served = outcome.GetRefusal().GetCode() != string(refusals.PoolFull)
 	if run.firstRequest.IsZero() {
-		run.firstRequest = c.now
-		c.updateStats(run, func(s *Service) { s.Requests++ })
-		c.scheduleAfter(10*time.Minute+time.Millisecond, func() {
-			if !run.served {
-				c.updateStats(run, func(s *Service) { s.Unserved++ })
-			}
-		})
+		c.countFirstRequest(run)
 	}
 	if run.served {
 		c.holdLease(run, c.must(outcome).GetLease(), c.recordSeat(run.Request), func() {})
@@ -237,10 +239,22 @@ func (c *company) requestSeat(run *program) {
 	}
 }
 
+// countFirstRequest adds a program to the statistics. It counts as unserved if it has no seat after ten minutes.
+func (c *company) countFirstRequest(run *program) {
+	run.firstRequest = c.now
+	c.updateStats(run, func(s *Service) { s.Requests++ })
+	c.scheduleAfter(10*time.Minute+time.Millisecond, func() {
+		if !run.served {
+			c.updateStats(run, func(s *Service) { s.Unserved++ })
+		}
+	})
+}
+
 // holdLease holds a lease until its program ends, and then calls onEnd.
 func (c *company) holdLease(run *program, lease *fsmpb.LeaseStatus, seat *Seat, onEnd func()) {
 	id := lease.GetLease().GetId()
 	stops := c.now.Add(run.duration)
+	// Any lease time but the default was chosen by newCheckout to last without renewals.
 	renews := lease.GetLease().GetTtl() == seats.DefaultTTL
 	end := func(outcome *fsmpb.Outcome) {
 		c.must(outcome)
@@ -258,6 +272,7 @@ func (c *company) holdLease(run *program, lease *fsmpb.LeaseStatus, seat *Seat, 
 				planNextStep()
 			})
 		case run.crashes || run.borrowDays > 0:
+			// Nobody checks the seat in. The cluster expires it, with a command that has no actor or request id.
 			c.scheduleAt(time.UnixMilli(lease.GetEndsMs()), func() {
 				end(c.send("", "", &fsmpb.Body{Kind: &fsmpb.Body_Expire{Expire: &fsmpb.Expire{}}}))
 			})

@@ -67,31 +67,35 @@ func nameOf(names []string, i int) string {
 	return fmt.Sprint(names[i%len(names)], "-", i/len(names)+1)
 }
 
-// planPools spreads the products over the sites. The farm has a pool for each 1,000 people.
-func (c *company) planPools() {
-	add := func(product, nth int) *Pool {
-		p := &Pool{
-			Product:  nameOf(products, product),
-			Contract: nameOf(vendors, product%c.Vendors),
-			Site:     sites[(product+nth)%len(sites)],
-		}
-		p.Name = p.Product + "-" + p.Site
-		if nth >= len(sites) {
-			p.Name += fmt.Sprint("-", nth/len(sites)+1)
-		}
-		c.history.Pools = append(c.history.Pools, p)
-		return p
+// planPool adds the nth pool of a product, counted from 0. A product's pools go to the sites in turn.
+func (c *company) planPool(product, nth int) *Pool {
+	p := &Pool{
+		Product:  nameOf(products, product),
+		Contract: nameOf(vendors, product%c.Vendors),
+		Site:     sites[(product+nth)%len(sites)],
 	}
-	for i := range max(1, c.People/1000) {
-		p := add(farmProduct, i)
-		p.Size = 16 + uint64(min(c.People, 1000)/25)
+	p.Name = p.Product + "-" + p.Site
+	if nth >= len(sites) {
+		p.Name += fmt.Sprint("-", nth/len(sites)+1)
+	}
+	c.history.Pools = append(c.history.Pools, p)
+	return p
+}
+
+// planPools spreads the products over the sites. The first pools are for the compute farm, which runs batch jobs, and
+// the others are for people.
+func (c *company) planPools() {
+	const peoplePerFarmPool, peoplePerFarmSeat, largestJob = 1000, 25, 16
+	for i := range max(1, c.People/peoplePerFarmPool) {
+		p := c.planPool(farmProduct, i)
+		p.Size = largestJob + uint64(min(c.People, peoplePerFarmPool)/peoplePerFarmSeat)
 		c.farmPools = append(c.farmPools, p)
 	}
 	for i := range c.Size.Pools - len(c.farmPools) {
 		// Cycle through all products but the farm's. nth counts the pools that the product already has.
 		product := 1 + i%(c.Products-1)
 		nth := i / (c.Products - 1)
-		p := add(product, nth)
+		p := c.planPool(product, nth)
 		p.rarelyUsed = product == c.Products-1
 		// Further products are short at their first site, so that about one pool in five is too small.
 		alsoShort := !p.rarelyUsed && product < c.Size.Pools/5-1
@@ -121,12 +125,20 @@ func (c *company) sizePools() {
 		}
 	}
 	for _, p := range c.history.Pools {
-		p.Size = cmp.Or(c.Sizes[p.Name], p.Size)
+		p.Size = cmp.Or(c.Sizes[p.Name], p.Size) // the options can override a size
 	}
 }
 
 // setUp loads the contracts and creates the pools, the instances and a token.
 func (c *company) setUp() {
+	c.loadContracts()
+	c.createPools()
+	c.createInstances()
+	c.createAuditorToken()
+}
+
+// loadContracts loads a contract for each vendor, with exactly the seats that its pools need.
+func (c *company) loadContracts() {
 	// The contracts always end soon, so that the demo shows an upcoming renewal.
 	expiry := time.Now().UTC().AddDate(0, 0, 45).Truncate(day)
 	for i := range c.Vendors {
@@ -151,6 +163,9 @@ func (c *company) setUp() {
 			&fsmpb.Body{Kind: &fsmpb.Body_PutContract{PutContract: &fsmpb.PutContract{Document: document}}},
 		)
 	}
+}
+
+func (c *company) createPools() {
 	for _, p := range c.history.Pools {
 		c.sendAsOperator(&fsmpb.Body{Kind: &fsmpb.Body_PutPool{PutPool: &fsmpb.PutPool{Create: true, Pool: &fsmpb.Pool{
 			Name:       p.Name,
@@ -166,6 +181,10 @@ func (c *company) setUp() {
 			&fsmpb.Body{Kind: &fsmpb.Body_ActivatePool{ActivatePool: &fsmpb.ActivatePool{Pool: p.Name, Active: true}}},
 		)
 	}
+}
+
+// createInstances creates an application for each site, with named-user licenses for 40 % of the company's people.
+func (c *company) createInstances() {
 	for _, site := range sites {
 		c.sendAsOperator(&fsmpb.Body{Kind: &fsmpb.Body_CreateInstance{CreateInstance: &fsmpb.CreateInstance{
 			Contract:   vendors[0],
@@ -174,6 +193,9 @@ func (c *company) setUp() {
 			Allocation: []*fsmpb.Quantity{{Name: area, N: uint64(c.People * 2 / 5)}},
 		}}})
 	}
+}
+
+func (c *company) createAuditorToken() {
 	c.sendAsOperator(&fsmpb.Body{Kind: &fsmpb.Body_CreateToken{CreateToken: &fsmpb.CreateToken{
 		Name:     "auditors",
 		Role:     string(roles.Auditor),
@@ -185,9 +207,10 @@ func (c *company) setUp() {
 // setPrices has the administrator note what a seat costs.
 func (c *company) setPrices() {
 	prices := new(fsmpb.Settings)
+	yearlyPrices := []uint64{6000, 4200, 1800, 2500, 400, 900}
 	for i := range c.Products {
-		price := []uint64{6000, 4200, 1800, 2500, 400, 900}[i%6]
-		prices.Prices = append(prices.Prices, &fsmpb.Quantity{Name: nameOf(products, i), N: 100 * price})
+		cents := 100 * yearlyPrices[i%len(yearlyPrices)]
+		prices.Prices = append(prices.Prices, &fsmpb.Quantity{Name: nameOf(products, i), N: cents})
 	}
 	c.sendAsOperator(&fsmpb.Body{Kind: &fsmpb.Body_PutSettings{PutSettings: &fsmpb.PutSettings{Settings: prices}}})
 }

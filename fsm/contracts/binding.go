@@ -40,18 +40,20 @@ func (s *State) checkBinding(old, next *Contract) *fsmpb.Refusal {
 // signing key. These are the key rotation record that limits the signer (if any), the binding, and the
 // successors of the bound key. There are no documents unless the contract is bound to this cluster.
 func (t *Tables) Origin(contract string) (binding string, documents []string) {
-	return t.OriginUntil(contract, 0, false)
+	const untilMs, allRotations = 0, false
+	return t.OriginUntil(contract, untilMs, allRotations)
 }
 
 // OriginUntil is like Origin, for a proof that must stay valid until untilMs. A binding ends with its revision, so the
 // result may be that of a pending revision. If allRotations is true, the documents begin with all key rotation records
-// that lead to the contract's signer (rule C9). Programs built with the client of release b008f8e can't read those
-// records.
+// that lead to the contract's signer (rule C9). Programs built with the client of release b008f8e can't read such a
+// chain, and follow only one record.
 func (t *Tables) OriginUntil(contract string, untilMs int64, allRotations bool) (binding string, documents []string) {
 	c, ok := t.ContractOrShelved(contract)
 	if !ok {
 		return "", nil
 	}
+	// Advance to the revision that is in force at untilMs, as long as each one follows without a gap and is bound here.
 	for c.Binding != "" && c.Doc.Ends().UnixMilli() < untilMs {
 		if !c.continuesAfter(c.Doc.Ends()) || t.ProofChain(c.Next) == nil {
 			break
@@ -60,7 +62,9 @@ func (t *Tables) OriginUntil(contract string, untilMs int64, allRotations bool) 
 	}
 	documents = t.ProofChain(c)
 	if documents != nil && allRotations {
-		rotations := t.VendorKeysOf(c.Vendor).RotationChain(c.Signer, false)
+		// Replace the single record before the binding, if there is one, with the whole chain.
+		const forOlderPrograms = false
+		rotations := t.VendorKeysOf(c.Vendor).RotationChain(c.Signer, forOlderPrograms)
 		fromBinding := documents[slices.Index(documents, c.Binding):]
 		documents = slices.Concat(rotations, fromBinding)
 	}
@@ -77,7 +81,8 @@ func (t *Tables) ProofChain(c *Contract) []string {
 	if !boundHere {
 		return nil
 	}
-	signerLimits := t.VendorKeysOf(c.Vendor).RotationChain(c.Signer, true)
+	const forOlderPrograms = true // only the record that limits the signer
+	signerLimits := t.VendorKeysOf(c.Vendor).RotationChain(c.Signer, forOlderPrograms)
 	return slices.Concat(signerLimits, []string{c.Binding}, successors)
 }
 

@@ -20,7 +20,10 @@ const (
 	Removed   = fsmpb.CustomerState_CUSTOMER_STATE_REMOVED
 )
 
-// Customer is a hosted customer (rule M1). It is immutable.
+// Customer is a hosted customer: a company whose licenses a vendor serves from the vendor's own cluster (rule M1). Its
+// field Customer is its permanent id, while its Name can change. It is immutable.
+//
+// A cluster that doesn't follow rules.CustomersHaveRecords yet has no such records; see hasTokenOrGroup.
 type Customer struct {
 	*fsmpb.CustomerRecord
 	store.Hashed
@@ -98,8 +101,8 @@ func (t *Tables) CustomerFor(next *Contract) string {
 	return t.CustomerID(next.Doc.Customer)
 }
 
-// AssignCustomer sets the customer of next, which is about to replace old, and carries Pooled and Order over.
-// old is nil for a new contract.
+// AssignCustomer sets the customer of next, which is about to replace old, and copies the state of the
+// customer's shop order (Pooled and Order) from old. old is nil for a new contract.
 func (s *State) AssignCustomer(old, next *Contract) {
 	if !s.Follows(rules.CustomersHaveRecords) {
 		return
@@ -114,6 +117,7 @@ func (s *State) AssignCustomer(old, next *Contract) {
 	if old != nil {
 		next.Order = cmp.Or(next.Order, old.Order)
 	}
+	// The id is stored only if it differs from the name in the document.
 	next.customer = ""
 	if id != next.Doc.Customer {
 		next.customer = id
@@ -173,7 +177,8 @@ func (s *State) CarryOverCustomers(present []*Customer) {
 	}
 }
 
-// RequestedState returns the state that a command asks for, or 0 if the state is to stay as it is.
+// RequestedState returns the state that a command asks for, or 0 if the state is to stay as it is. It treats an
+// unknown state as Removed, but CheckCustomerChange rejects such a command.
 func RequestedState(cmd *fsmpb.ChangeCustomer) fsmpb.CustomerState {
 	return fsmpb.CustomerState(min(cmd.GetState(), uint32(Removed)))
 }

@@ -33,6 +33,7 @@ func RulesForContract(document string) uint32 {
 func (t *Tables) VerifyContract(document, binding string) (*Contract, error) {
 	verify := signed.VerifyContract
 	if t.Meta.Rules < RulesForContract(document) {
+		// The cluster's rules don't allow this format yet. Reject it as the earliest versions of licet do.
 		verify = signed.VerifyPlainContract
 	}
 	vendor, _ := t.VendorOfDocument(document)
@@ -48,7 +49,7 @@ func (t *Tables) VerifyContract(document, binding string) (*Contract, error) {
 		Users:    base.QuantitiesOf(doc.Users),
 		Binding:  strings.TrimSpace(binding),
 	}
-	if vendor != "" {
+	if vendor != "" { // the cluster's first vendor has no id
 		c.Vendor = vendor
 		c.StoredKey = base.ContractKey(vendor, doc.ID)
 	}

@@ -14,9 +14,20 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// This file grants, renews and ends leases. It uses these terms:
+//
+//   - The lease clock is the wall clock without the periods in which the cluster had no leader.
+//   - A borrow is a lease for offline use. It has a fixed end, and is not renewed.
+//   - A holding has the seats that several leases share, such as the sessions of one person.
+//   - A lingering lease has been checked in, but keeps its seats for the pool's linger time.
+//   - A home node (Anchor) may extend a lease during a network partition, for the pool's grace period (RideOut).
+//   - A withdrawn lease has ended for its holder. Its seats stay taken until its home nodes or its job confirm the end.
+//   - A forgotten lease was lost when the cluster was restored or recovered.
+//   - A monitored pool (Watch) mirrors another license server. A lease's lines are its entries in that server's status.
+
 // Lease holds the seats of a successful checkout (rules K2 to K6). It is immutable.
 type Lease struct {
-	// ID is also the fence: a later lease always has a higher ID (rule K6).
+	// ID also serves as a fencing token: a later lease always has a higher ID (rule K6).
 	ID                  uint64
 	Pool, Product, User string
 	// PoolID is the pool's id.
@@ -42,7 +53,7 @@ type Lease struct {
 	Details *LeaseDetails
 	// session is nil unless the lease shares a person's or machine's seat, or is idle.
 	session *session
-	// Anchorage is nil unless some node may extend the lease (rule S1), or it was withdrawn. It is immutable.
+	// Anchorage is nil unless the lease has home nodes (rule S1) or was withdrawn. It is immutable.
 	Anchorage *fsmpb.Anchorage
 	// apiToken is the id of the API token that took the lease, or 0 if that token has no limits.
 	apiToken uint64
@@ -68,10 +79,10 @@ type LeaseDetails struct {
 	// outside and lines are for leases of a monitored pool (rules O2, O3).
 	outside bool
 	lines   []*fsmpb.LineSeats
-	// fingerprint is that of the machine that asked for a borrow. A locked one works only there (rule K12).
+	// fingerprint identifies the machine that asked for a borrow. A locked borrow works only there (rule K12).
 	fingerprint string
 	locked      bool
-	// otherLogins have earlier tokens for the borrow of their machine (rule K11).
+	// otherLogins are the machine's other users who have earlier tokens for this borrow (rule K11).
 	otherLogins []string
 	// standby is set while a node holds the lease for its site, which Client then names (rule S8).
 	standby *fsmpb.Standby
@@ -172,6 +183,7 @@ func leaseFromProto(r *fsmpb.LeaseRecord, p *Pool) *Lease {
 	copy(l.Holder[:], r.Holder)
 	l.session = sessionFromProto(r)
 	if r.Seat != "" {
+		// The lease shares a person's or machine's seat, which its holding counts.
 		l.Held = SeatCount{}
 	}
 	if product := p.Product(r.Product); product != nil {
@@ -200,6 +212,7 @@ func (l *Lease) deadline() base.LeaseDeadline {
 
 // newLease builds the lease for a request without storing it.
 func (s *State) newLease(r *Request, held SeatCount) *Lease {
+	// A forgotten borrow that is counted again keeps its old id (rule K15).
 	if r.forgottenID == 0 {
 		s.Counters.LastLease++
 	}
@@ -220,9 +233,15 @@ func (s *State) newLease(r *Request, held SeatCount) *Lease {
 	if s.Follows(rules.LeasesKeepTheirOrigin) {
 		l.Details = leaseDetailsOf(r)
 	}
-	if x := &r.holdingRef; x.kind != signed.SeatSession {
-		byLogin := x.user != "" && x.user != l.User
-		l.session = &session{key: x.key, sharing: x.sharing, machine: x.machine, count: r.Ask.Count, byLogin: byLogin}
+	if sharesSeat := r.holdingRef.kind != signed.SeatSession; sharesSeat {
+		holding := &r.holdingRef
+		l.session = &session{
+			key:     holding.key,
+			sharing: holding.sharing,
+			machine: holding.machine,
+			count:   r.Ask.Count,
+			byLogin: holding.user != "" && holding.user != l.User,
+		}
 	}
 	if r.Ask.BorrowDays > 0 {
 		l.Borrow = true
@@ -245,8 +264,10 @@ func (s *State) addLease(r *Request, held SeatCount) *Lease {
 	l := s.newLease(r, held)
 	switch monitored := r.pool.Watch != nil; {
 	case monitored && r.replaced != nil:
+		// The new lease takes over the lines of the lease that it replaces.
 		l.SetLines(r.replaced[0].Lines())
 	case !monitored && r.contract.Own != nil:
+		// The seats are shared resources, such as test rigs, so choose which ones the lease gets.
 		s.assignNumbers(r, l)
 	}
 	s.storeLease(r.pool, l)
@@ -267,23 +288,28 @@ func (s *State) storeLease(p *Pool, l *Lease) {
 
 // RemoveLease deletes a lease, frees its seats and records the cause.
 func (s *State) RemoveLease(p *Pool, l *Lease, cause fsmpb.SeatCause) {
-	s.orderHoldings(p, l.HoldingKey(), true)
+	// A person's sessions can fill several holdings, of which only the last can close. Put the seats of an ended
+	// contract last, so that they are freed first. Afterwards, put those of a running contract last again, because the
+	// last holding also decides until when the sessions may run.
+	const endedContractLast, runningContractLast = true, false
+	s.orderHoldings(p, l.HoldingKey(), endedContractLast)
 	s.LeaseTable.Delete(&s.Checksum, l.ID)
 	s.indexLease(store.Remove, l)
 	s.MarkPoolChanged(p)
-	if l.Held.Count > 0 {
+	inHolding := l.Held.Count == 0
+	if !inHolding {
 		s.changeUse(p, l.Product, l.useDelta().negative())
 	}
 	if l.Borrow && cause != CauseReplaced {
 		s.meterReturn(l)
 	}
 	freed := l.Held.Count
-	if freed == 0 {
+	if inHolding {
 		freed = s.disconnect(p, l.HoldingKey())
-		s.orderHoldings(p, l.HoldingKey(), false)
+		s.orderHoldings(p, l.HoldingKey(), runningContractLast)
 	}
 	s.recordLease(LeaseEnded, cause, l, -int64(freed)) //nolint:gosec // G115: a quantity is far below 2^63
-	if l.Held.Count == 0 {
+	if inHolding {
 		s.markHoldingOf(p, l, freed)
 	}
 	if p.Watch != nil {
@@ -292,7 +318,7 @@ func (s *State) RemoveLease(p *Pool, l *Lease, cause fsmpb.SeatCause) {
 	s.recheckEndingPool(p)
 }
 
-// EndLease is like RemoveLease, and under earlier rules wakes the queue.
+// EndLease is like RemoveLease, but before rules.QueuesAreServedLast it also offers the freed seats to the queue.
 func (s *State) EndLease(l *Lease, cause fsmpb.SeatCause) {
 	p := s.PoolByID(l.PoolID)
 	s.RemoveLease(p, l, cause)
@@ -302,12 +328,13 @@ func (s *State) EndLease(l *Lease, cause fsmpb.SeatCause) {
 // FindLease finds a lease that is in force. A missing lease with an issued id has ended or was forgotten.
 func (t *Tables) FindLease(id uint64) (*Lease, *fsmpb.Refusal) {
 	l, ok := t.LeaseTable.Get(id)
+	wasIssued := id != 0 && id <= t.Counters.LastLease
 	switch {
 	case ok && !l.Lingering && !t.LeaseHasEnded(l):
 		return l, nil
 	case !ok && t.isForgotten(id):
 		return nil, refusals.New(refusals.LeaseEnded, "lease", id, "cause", "forgotten")
-	case ok, id != 0 && id <= t.Counters.LastLease:
+	case ok || wasIssued:
 		return nil, refusals.New(refusals.LeaseEnded, "lease", id)
 	}
 	return nil, refusals.New(refusals.LeaseNotFound, "lease", id)
@@ -356,6 +383,7 @@ func (s *State) Renew(cmd *fsmpb.Renew) (fsmpb.Result, *fsmpb.Refusal) {
 	if refusal != nil {
 		return nil, refusal
 	}
+	// A renewal of a standby lease shows that a program is using it, even if its node hasn't reported that.
 	l = s.useUnreported(p, l)
 	next := store.Edit(l)
 	next.TTL = ttl
@@ -375,23 +403,29 @@ func (s *State) Renew(cmd *fsmpb.Renew) (fsmpb.Result, *fsmpb.Refusal) {
 	if len(p.MoreContracts) > 0 {
 		next = s.moveOnRenewal(p, next)
 	}
-	// Keep the outcome small, because the state remembers it. The holder knows the other fields.
-	brief := &fsmpb.LeaseRecord{Id: next.ID, Ttl: next.TTL, Renewals: next.Renewals}
-	if next.Idleness().Warned {
-		brief.Warned = true
-		brief.Idle = next.session.seconds
-		brief.Ttl = s.secondsLeft(next)
-	}
 	status := &fsmpb.LeaseStatus{
-		Lease:     brief,
+		Lease:     s.briefRenewalRecord(next),
 		EndsMs:    s.leaseEndsMs(p, next),
 		IdleAfter: idleAfter,
+		// If the seats have moved to another contract, the holder needs the vendor's values from that contract.
 		HasValues: s.chargeOf(p, next).GetMoved(),
 	}
 	if anchored {
 		status.Anchor = s.anchorStatus(p, next)
 	}
 	return &fsmpb.Outcome_Lease{Lease: status}, nil
+}
+
+// briefRenewalRecord returns only the fields that a renewal changes. The outcome must be small, because the state
+// remembers it, and the holder knows the other fields.
+func (s *State) briefRenewalRecord(l *Lease) *fsmpb.LeaseRecord {
+	brief := &fsmpb.LeaseRecord{Id: l.ID, Ttl: l.TTL, Renewals: l.Renewals}
+	if l.Idleness().Warned {
+		brief.Warned = true
+		brief.Idle = l.session.seconds
+		brief.Ttl = s.secondsLeft(l)
+	}
+	return brief
 }
 
 // renewalTTL returns the lease time that a renewal gets. asked is 0 if it names none.
@@ -424,15 +458,16 @@ func (s *State) CheckIn(cmd *fsmpb.CheckIn) (fsmpb.Result, *fsmpb.Refusal) {
 		return nil, cmp.Or(s.externalLeaseRefusal(l), refusal)
 	case l.Borrow:
 		return nil, refusals.New(refusals.BorrowTokenNeeded, "lease", l.ID)
-	case cmd.ByPerson:
-		// The program may still be running, in which case the seats may have to stay taken.
-		withdrawn := s.withdrawLease(l, CauseReturned)
-		if withdrawn {
-			return s.endResult(l.ID, true), nil
-		}
 	}
-	result := s.endResult(l.ID, false)
-	s.releaseLease(l)
+	withdrawn := false
+	if cmd.ByPerson {
+		// The program may still be running, in which case the seats may have to stay taken.
+		withdrawn = s.withdrawLease(l, CauseReturned)
+	}
+	result := s.endResult(l.ID, withdrawn)
+	if !withdrawn {
+		s.releaseLease(l)
+	}
 	return result, nil
 }
 
@@ -458,7 +493,7 @@ func (s *State) releaseLease(l *Lease) {
 	s.ReplaceLease(l, next)
 	s.MarkPoolChanged(p)
 	s.recordLease(LeaseLingers, CauseReturned, next, 0)
-	if l.Held.Count == 0 {
+	if inHolding := l.Held.Count == 0; inHolding {
 		s.markHoldingOf(p, l, 0)
 		s.WakePool(p)
 	}
@@ -480,7 +515,8 @@ func (s *State) Revoke(cmd *fsmpb.Revoke) (fsmpb.Result, *fsmpb.Refusal) {
 	if cmd.Force {
 		l = s.overrideAnchors(l)
 	}
-	withdrawn := s.withdrawIfAwaited(l, CauseRevoked, !cmd.Force && s.mayStillRun(l))
+	awaitHolder := !cmd.Force && s.mayStillRun(l)
+	withdrawn := s.withdrawIfAwaited(l, CauseRevoked, awaitHolder)
 	result := s.endResult(l.ID, withdrawn)
 	if !withdrawn {
 		s.EndLease(l, CauseRevoked)
@@ -489,7 +525,8 @@ func (s *State) Revoke(cmd *fsmpb.Revoke) (fsmpb.Result, *fsmpb.Refusal) {
 	return result, nil
 }
 
-// endResult is the result for a lease that is about to end, or was just withdrawn. It says whether its seat stays.
+// endResult is the result for a lease that is about to end, or was just withdrawn. It says whether other sessions
+// keep the lease's seat in use.
 func (s *State) endResult(id uint64, withdrawn bool) fsmpb.Result {
 	l, _ := s.LeaseTable.Get(id)
 	seatStays := l.session != nil && l.session.key != "" && s.Holding(l.session.key).Connections > 1
@@ -505,8 +542,8 @@ func endedAlready(lease uint64) fsmpb.Result {
 	return &fsmpb.Outcome_LeaseEnded{LeaseEnded: &fsmpb.LeaseEnded{Lease: lease, Already: true}}
 }
 
-// grantResult is the result for the new lease of a request. It says whether the vendor may have values for it, so
-// that the API need not look for them otherwise.
+// grantResult is the result for the new lease of a request. HasValues says whether a contract may have custom
+// values for the program (rule C8). If it is false, the API saves looking them up.
 func (r *Request) grantResult(l *Lease) fsmpb.Result {
 	status := r.Tables.leaseStatus(r.pool, l)
 	status.HasValues = len(r.contract.Doc.Terms[r.Ask.Product].Values)+len(r.pool.MoreContracts) > 0

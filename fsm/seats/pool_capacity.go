@@ -12,6 +12,9 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// A pool's definition says how many seats it should have, but its contracts may supply fewer. This file computes how
+// many the pool really has, and what a change of a contract or a pool would take away.
+
 // Capacity is how much can be in use in a pool at once, while other pools keep what they have (rule
 // P9). It counts units if the pool does. An inactive pool has what it would have if it were active.
 type Capacity struct {
@@ -21,7 +24,8 @@ type Capacity struct {
 }
 
 // lineSupply counts the seats of a product that a pool's contracts supply. A line is the contract's product to
-// which the seats are charged: the product itself, or the one whose units it uses.
+// which the seats are charged: the product itself, or the one whose units it uses. For example, a seat of
+// "solver" may cost three of the line "units". The contract may also give "solver" a quantity of its own, as a limit.
 type lineSupply struct {
 	line string
 	// free counts the seats that the pool could still take.
@@ -32,42 +36,59 @@ type lineSupply struct {
 	lineCurrent, lineMaximum uint64
 	// granted is the total of the contracts, and unpromised is the part that isn't promised to other pools.
 	granted, unpromised uint64
-	// overdrawn is true if more is in use of each contract than it grants (rule C4).
+	// overdrawn is true if every one of the contracts has more seats in use than it grants (rule C4).
 	overdrawn bool
 }
 
-// lineSupplyOf adds up the sources from which a checkout of a product would take its seats.
+// lineSupplyOf adds up the sources from which a checkout of a product would take its seats. A source is what one
+// contract can give the pool.
 func (t *Tables) lineSupplyOf(p *Pool, product string) lineSupply {
 	all := t.sourcesFor(p, &fsmpb.Checkout{Product: product}, make(sources, 0, 1))
 	supply := lineSupply{line: t.lineOf(p, product), overdrawn: len(all) > 0}
-	for _, other := range t.UseOf(p).Products {
-		if other.Product == product || supply.line != product && t.lineOf(p, other.Product) == supply.line {
-			supply.current += other.Used
-		}
-	}
-	supply.lineCurrent = supply.current
+	used := t.usedOfLine(p, product, supply.line)
+	var freeOfLine uint64
 	for _, src := range all {
 		key := src.Key()
-		draw := t.ContractDraw(key, supply.line)
+		allPools := t.ContractDraw(key, supply.line)
 		granted := t.contractQuantity(key, supply.line)
-		supply.free += src.free[overdraftSeats]
-		supply.lineCurrent += src.uncapped
-		supply.maximum += src.capacity
-		supply.lineMaximum += t.newSource(p, src.Contract, supply.line, 1).capacity
 		supply.granted += granted
-		supply.unpromised += min(p.PromiseIn(key, supply.line)+contracts.Excess(granted, draw.promised), granted)
-		productQuantity := t.contractQuantity(key, product)
-		if supply.overdrawn && draw.inUse() <= granted {
-			// The line is not overdrawn, but the product's own quantity may be.
-			supply.overdrawn = productQuantity > 0 && t.ContractDraw(key, product).inUse() > productQuantity
-		}
+		supply.free += src.free[overdraftSeats] // all free seats, including the overdraft
+		supply.maximum += src.capacity
+
+		const unitCost = 1
+		freeOfLine += src.uncapped
+		supply.lineMaximum += t.newSource(p, src.Contract, supply.line, unitCost).capacity
+
+		promisedToNobody := contracts.Excess(granted, allPools.promised)
+		supply.unpromised += min(p.PromiseIn(key, supply.line)+promisedToNobody, granted)
+
+		lineOverdrawn := allPools.inUse() > granted
+		supply.overdrawn = supply.overdrawn && (lineOverdrawn || t.exceedsOwnQuantity(key, product))
 	}
-	supply.current = min(supply.current+supply.free, supply.maximum)
-	supply.lineCurrent = min(supply.lineCurrent, supply.lineMaximum)
+	supply.current = min(used+supply.free, supply.maximum)
+	supply.lineCurrent = min(used+freeOfLine, supply.lineMaximum)
 	return supply
 }
 
-// lineOf returns the product of the contract in which a pool counts a product.
+// usedOfLine returns how much of a product is in use in a pool. If the product uses units, the pool's other products
+// of the same line count too.
+func (t *Tables) usedOfLine(p *Pool, product, line string) (used uint64) {
+	usesUnits := line != product
+	for _, other := range t.UseOf(p).Products {
+		if other.Product == product || (usesUnits && t.lineOf(p, other.Product) == line) {
+			used += other.Used
+		}
+	}
+	return used
+}
+
+// exceedsOwnQuantity reports whether a contract gives a product a quantity of its own, and more than that is in use.
+func (t *Tables) exceedsOwnQuantity(contract, product string) bool {
+	quantity := t.contractQuantity(contract, product)
+	return quantity > 0 && t.ContractDraw(contract, product).inUse() > quantity
+}
+
+// lineOf returns the line to which a pool charges a product's seats.
 func (t *Tables) lineOf(p *Pool, product string) string {
 	return cmp.Or(t.contractFor(p, product).Doc.Terms[product].Uses, product)
 }
@@ -76,12 +97,16 @@ func (t *Tables) lineOf(p *Pool, product string) string {
 func (x lineSupply) limitedBy() refusals.NoneFree {
 	switch {
 	case x.current < x.maximum:
+		// Other pools are using seats that this one could have.
 		return refusals.NoneOtherPools
 	case x.maximum < x.lineMaximum, x.maximum == x.granted:
+		// The pool can have the product's whole quantity, or the whole line. The contracts grant no more.
 		return refusals.NoneNotGranted
 	case x.maximum < x.unpromised:
+		// The contracts have more seats, but the quota of the pool's site doesn't allow them.
 		return refusals.NoneShare
 	}
+	// The remaining seats are promised to other pools.
 	return refusals.NonePromised
 }
 
@@ -91,32 +116,25 @@ func (x PoolStatus) Capacities() (total Capacity, products []Capacity) {
 	return x.tables.capacities(x.Pool, x.Free)
 }
 
+// capacities implements Capacities. free has the free seats of each of the pool's products, in the same order.
 func (t *Tables) capacities(p *Pool, free []Free) (total Capacity, products []Capacity) {
-	// For each line, wanted is the demand of the products, and offered is the supply.
+	// For each line, wanted is the sum of its products' capacities, and offered is what the contracts supply.
 	var wanted, offered base.Quantities
-	hasProducts := slices.ContainsFunc(free, func(x Free) bool { return !x.Dropped })
-	for i, x := range p.Products {
-		if free[i].Dropped && hasProducts {
+	hasCurrentProducts := slices.ContainsFunc(free, func(x Free) bool { return !x.Dropped })
+	for i, product := range p.Products {
+		if free[i].Dropped && hasCurrentProducts {
+			// The pool only keeps this product's rules for a later purchase (rule P11), so it doesn't limit the total.
 			products = append(products, Capacity{LimitedBy: free[i].Why})
 			continue
 		}
 		if free[i].closed {
+			// The pool would deny every request for this product.
 			products = append(products, Capacity{LimitedBy: free[i].Why})
 			total.LimitedBy = cmp.Or(total.LimitedBy, free[i].Why)
 			continue
 		}
-		supply := t.lineSupplyOf(p, x.Name)
-		capacity := Capacity{N: p.capOf(x)}
-		if p.Watch != nil {
-			// The cap doesn't apply to users who check out from the monitored server.
-			capacity.N = p.Size
-		}
-		if supply.current < capacity.N {
-			capacity = Capacity{N: supply.current, LimitedBy: supply.limitedBy()}
-		}
-		if size := t.sizeInService(p); size < capacity.N {
-			capacity = Capacity{N: size, LimitedBy: refusals.NoneInService}
-		}
+		supply := t.lineSupplyOf(p, product.Name)
+		capacity := t.capacityOfProduct(p, product, supply)
 		products = append(products, capacity)
 		total.LimitedBy = cmp.Or(total.LimitedBy, capacity.LimitedBy)
 		wanted = wanted.Plus(base.Quantities{{Name: supply.line, N: capacity.N}})
@@ -127,7 +145,7 @@ func (t *Tables) capacities(p *Pool, free []Free) (total Capacity, products []Ca
 	for _, line := range wanted {
 		total.N += min(line.N, offered.Get(line.Name))
 	}
-	total.N += t.excessBesideRoom(p, products)
+	total.N += t.overuseAllowance(p, products)
 	if total.N >= p.Size {
 		return Capacity{N: p.Size}, products
 	}
@@ -135,9 +153,26 @@ func (t *Tables) capacities(p *Pool, free []Free) (total Capacity, products []Ca
 	return total, products
 }
 
-// excessBesideRoom returns how many seats are in use beyond the capacities of their products, or 0 if no product has
-// room. Adding them to the pool's capacity keeps one overused product from making the whole pool look full.
-func (t *Tables) excessBesideRoom(p *Pool, products []Capacity) uint64 {
+// capacityOfProduct returns the lowest of a product's cap, its supply, and the pool's seats that are in service.
+func (t *Tables) capacityOfProduct(p *Pool, product *fsmpb.PoolProduct, supply lineSupply) Capacity {
+	capacity := Capacity{N: p.capOf(product)}
+	if monitored := p.Watch != nil; monitored {
+		// The cap doesn't apply to users who check out from the monitored server.
+		capacity.N = p.Size
+	}
+	if supply.current < capacity.N {
+		capacity = Capacity{N: supply.current, LimitedBy: supply.limitedBy()}
+	}
+	if size := t.sizeInService(p); size < capacity.N {
+		capacity = Capacity{N: size, LimitedBy: refusals.NoneInService}
+	}
+	return capacity
+}
+
+// overuseAllowance returns how many seats are in use beyond the capacities of their products, or 0 if no product has
+// room. Adding them to the pool's capacity keeps one overused product from making the whole pool look full. For
+// example, with 10 of 5 and 0 of 5 seats in use, the pool shows 10 of 15 instead of 10 of 10.
+func (t *Tables) overuseAllowance(p *Pool, products []Capacity) uint64 {
 	poolUse := t.UseOf(p)
 	excess := poolUse.Used
 	hasRoom := false
@@ -163,6 +198,7 @@ type Loss struct {
 	// Stops is true if nobody gets a seat afterwards, unless seats are returned.
 	Stops bool
 	Why   refusals.NoneFree
+	// Units is true if the numbers count units instead of seats.
 	Units bool
 }
 
@@ -189,6 +225,7 @@ func (t *Tables) PendingRevisionStart(x *fsmpb.ContractStatus) int64 {
 func LossesOf(before, after PoolStatus, redefined bool) []Loss {
 	from, _ := before.Capacities()
 	to, _ := after.Capacities()
+	// If the new definition shrinks the whole pool below its current use, report one loss for all products.
 	if redefined && to.N < min(from.N, after.Use.Used) {
 		return []Loss{{
 			Pool: after.Name, From: from.N, To: to.N, Used: after.Use.Used,
@@ -198,6 +235,7 @@ func LossesOf(before, after PoolStatus, redefined bool) []Loss {
 	return lossesOfProducts(before, after, redefined)
 }
 
+// lossesOfProducts compares each product that the pool has both before and after a change.
 func lossesOfProducts(before, after PoolStatus, redefined bool) (list []Loss) {
 	units := after.Stock.GetUnits() != ""
 	_, from := before.Capacities()
@@ -211,13 +249,17 @@ func lossesOfProducts(before, after PoolStatus, redefined bool) (list []Loss) {
 			Pool: after.Name, Product: product.Name, From: from[j].N, To: to[i].N,
 			Used: before.Use.Products[j].Used, Why: to[i].LimitedBy, Units: units,
 		}
-		oldWhy, why := before.Free[j].Why, after.Free[i].Why
+		// why is the reason that no seat is free after the change, or "" if one is.
+		why := after.Free[i].Why
 		loss.Stops = why != "" && why != refusals.NoneQueue
 		// These reasons stop a pool even if its capacity stays the same.
-		stopped := !redefined && why != oldWhy && (why == refusals.NoneOverdrawn || why == refusals.NoneTooSmall)
+		blocksCheckouts := why == refusals.NoneOverdrawn || why == refusals.NoneTooSmall
+		isNewReason := why != before.Free[j].Why
+		stopped := !redefined && isNewReason && blocksCheckouts
 		if stopped || why == refusals.NoneStandby {
 			loss.Why = why
 		}
+		// A reduction through the pool's own definition counts only if it leaves fewer seats than are in use.
 		losesSeats := loss.To < loss.From && (!redefined || loss.To < loss.Used)
 		if stopped || losesSeats {
 			list = append(list, loss)

@@ -20,11 +20,11 @@ import (
 // that the operators can't be locked out.
 func (s *State) RevokeToken(cmd *fsmpb.RevokeToken) (fsmpb.Result, *fsmpb.Refusal) {
 	token, refusal := s.FindToken(cmd.Token)
-	if refusal == nil && token.isPermanentOperator() && s.PermanentOperatorTokens() == 1 {
-		refusal = refusals.New(refusals.LastOperator, "token", token.ID, "name", token.Name)
-	}
 	if refusal != nil {
 		return nil, refusal
+	}
+	if token.isPermanentOperator() && s.PermanentOperatorTokens() == 1 {
+		return nil, refusals.New(refusals.LastOperator, "token", token.ID, "name", token.Name)
 	}
 	s.DropToken(token)
 	return TokenResult(token), nil
@@ -35,7 +35,7 @@ func (s *State) RevokeToken(cmd *fsmpb.RevokeToken) (fsmpb.Result, *fsmpb.Refusa
 func (s *State) DropToken(token *Token) {
 	s.removeToken(token.ID)
 	if s.Meta.Rules < rules.Revision3 {
-		return
+		return // earlier rules don't remember revoked tokens
 	}
 	revoked := store.Edit(token)
 	revoked.RevokedMs = s.Now.WallMs
@@ -102,8 +102,9 @@ func (t *Tables) TokensCreatedBy(maker *Token) (created []*Token) {
 	slices.SortFunc(later, func(a, b *Token) int { return cmp.Compare(a.ID, b.ID) })
 	descendants := map[string]bool{maker.Principal().Actor(): true}
 	for _, token := range later {
-		descendants[token.Principal().Actor()] = descendants[token.Maker]
-		if descendants[token.Maker] && token.RevokedMs == 0 {
+		isDescendant := descendants[token.Maker] // Maker is the actor name of the token's creator
+		descendants[token.Principal().Actor()] = isDescendant
+		if isDescendant && token.RevokedMs == 0 {
 			created = append(created, token)
 		}
 	}

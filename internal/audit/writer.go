@@ -41,7 +41,7 @@ type Writer struct {
 	version, allowedVersion int
 	// day is the day of the file's last entry, counted from 1970, or 0 if the file has none.
 	day int64
-	// packer makes room when the directory's own Packer is behind.
+	// packer compacts (packs) closed files to make room when the background Packer is behind.
 	packer Packer
 }
 
@@ -62,15 +62,16 @@ func (w *Writer) Append(view *fsm.View) (gap *auditfile.Gap, err error) {
 			return gap, w.flush()
 		}
 		if entries[0].Seq != w.last+1 {
-			_, _, before := view.Chain()
-			gap = &auditfile.Gap{From: w.last + 1, To: entries[0].Seq - 1, After: &before}
+			_, _, chainAfterGap := view.Chain() // the hash chain before the view's oldest entry
+			gap = &auditfile.Gap{From: w.last + 1, To: entries[0].Seq - 1, After: &chainAfterGap}
 			w.reportDiscontinuity(gap.To)
-			if err := w.appendLine(auditfile.AppendGap(nil, *gap), gap.To, before); err != nil {
+			if err := w.appendLine(auditfile.AppendGap(nil, *gap), gap.To, chainAfterGap); err != nil {
 				return gap, err
 			}
 		}
 		for _, entry := range entries {
 			if entry.Erased() && w.Key != nil {
+				// Names were erased from the entry after it was hashed, so a signature must vouch for its content.
 				entry = entry.Sealed(w.Key(view))
 			}
 			if err := w.appendEntry(entry); err != nil {
@@ -88,7 +89,7 @@ func (w *Writer) appendEntry(entry *trail.Write) error {
 			"move them elsewhere and start the node without them", w.Dir, w.last, entry.Seq)
 	}
 	w.chainChecked = true
-	if entry.RestoredJSON() != nil {
+	if restoresBackup := entry.RestoredJSON() != nil; restoresBackup {
 		w.reportDiscontinuity(entry.Seq)
 	}
 	// Only closed files are packed, so a quiet cluster closes one each day.
@@ -134,6 +135,7 @@ func (w *Writer) hasEntries() bool {
 	return w.file.Name() != filepath.Join(w.Dir, auditdir.FileName(w.last+1))
 }
 
+// reportDiscontinuity announces that the entries up to seq no longer show who holds seats, after a gap or a restore.
 func (w *Writer) reportDiscontinuity(seq uint64) {
 	if w.Broken != nil {
 		w.Broken(seq)
@@ -156,16 +158,34 @@ func (w *Writer) startNextFile() error {
 		}
 		w.file = nil
 	}
-	list, damaged, excess, err := w.makeRoom()
+	intact, damaged, excess, err := w.makeRoom()
 	if err != nil {
 		return err
 	}
-	oldest := w.last + 1
-	// Damaged copies are deleted first.
-	deleted := max(0, excess-len(damaged))
-	if deleted < len(list) {
-		oldest = list[deleted].First
+	// Damaged copies are deleted first, and then the oldest intact files.
+	intactToDelete := max(0, excess-len(damaged))
+	oldestKept := w.last + 1
+	if intactToDelete < len(intact) {
+		oldestKept = intact[intactToDelete].First
 	}
+	// The new file's header names the oldest entry, so it must be on disk before older files are deleted.
+	if err := w.createNextFile(oldestKept); err != nil {
+		return err
+	}
+	if intactToDelete > 0 && w.Removed != nil {
+		w.Removed(oldestKept - 1)
+	}
+	for _, f := range append(damaged, intact...)[:excess] {
+		if err := f.Delete(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// createNextFile creates the file for the next entry, and syncs its header to disk. oldest is the first entry that
+// the directory keeps.
+func (w *Writer) createNextFile(oldest uint64) (err error) {
 	path := filepath.Join(w.Dir, auditdir.FileName(w.last+1))
 	if w.file, err = os.OpenFile(path, os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o600); err != nil {
 		return err
@@ -181,32 +201,22 @@ func (w *Writer) startNextFile() error {
 	w.size = int64(len(w.buffer))
 	w.version = w.allowedVersion
 	w.day = 0
-	// The new file's header names the oldest entry, so it must be on disk before older files are deleted.
-	if err := errors.Join(w.Sync(), atomicfile.SyncDir(w.Dir)); err != nil {
-		return err
-	}
-	if excess > len(damaged) && w.Removed != nil {
-		w.Removed(oldest - 1)
-	}
-	for _, f := range append(damaged, list...)[:excess] {
-		if err := f.Delete(); err != nil {
-			return err
-		}
-	}
-	return nil
+	return errors.Join(w.Sync(), atomicfile.SyncDir(w.Dir))
 }
 
-// makeRoom is like auditdir.ListExcess, but packs files first if space is short, so that a burst of heartbeats never
-// displaces other entries. All files must be closed.
-func (w *Writer) makeRoom() (list, damaged []auditdir.File, excess int, err error) {
-	list, damaged, excess, err = auditdir.ListExcess(w.Options)
+// makeRoom lists the directory's files, and returns as excess how many must be deleted so that a new one fits. If space
+// is short, it packs files first, so that a burst of heartbeats never displaces other entries. All files must be
+// closed.
+func (w *Writer) makeRoom() (intact, damaged []auditdir.File, excess int, err error) {
+	intact, damaged, excess, err = auditdir.ListExcess(w.Options)
 	if err != nil || excess == 0 || w.allowedVersion < auditfile.FoldingVersion {
-		return list, damaged, excess, err
+		return intact, damaged, excess, err
 	}
+	// Pack without pauses, and only for as long as the unpacked files take too much room.
 	noYield := func() error { return nil }
 	neverDue := func(int) bool { return false }
 	// The node must continue if this fails. The background Packer meets the same error, and reports it.
-	_ = w.packer.packWhile(list, noYield, neverDue)
+	_ = w.packer.packWhile(intact, noYield, neverDue)
 	return auditdir.ListExcess(w.Options)
 }
 

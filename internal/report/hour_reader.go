@@ -19,14 +19,17 @@ import (
 // hourReader collects the hourly statistics for a report. It takes whole hours from the stored files, and computes
 // the rest from the recent changes in memory or from the audit entries.
 type hourReader struct {
+	// reportRun is the report so far. Its From and Until are the period for which it has data.
 	*reportRun
 	// wantedLevels are the levels that the report asked for. sourceLevel maps each to the level that it is read from,
 	// and storedLevels combines those.
 	wantedLevels, storedLevels stats.Level
 	sourceLevel                [stats.PerSiteProduct + 1]stats.Level
 	visit                      func(*stats.Hour)
-	relabelled                 stats.Hour
-	recent                     *stats.RecentChanges
+	// relabelled is a buffer that relabel reuses.
+	relabelled stats.Hour
+	// recent has the latest changes, which a running node keeps in memory. It may be nil.
+	recent *stats.RecentChanges
 	// position is the time up to which the hours have been visited.
 	position time.Time
 	// entriesFrom is the time from which the audit entries show who had seats, and trailComplete is true if none has
@@ -61,7 +64,7 @@ func (r *reportRun) visitHours(from time.Time, levels stats.Level, visit func(*s
 }
 
 // sourceLevelFor returns the stored level that has a level's statistics, once they are limited to a span's pool or
-// product.
+// product. For example, the statistics by pool for one product are in the level by pool and product.
 func sourceLevelFor(level stats.Level, span core.Span) stats.Level {
 	switch {
 	case level == stats.PerPool && span.Product != "", level == stats.PerProduct && span.Pool != "":
@@ -76,6 +79,8 @@ func sourceLevelFor(level stats.Level, span core.Span) stats.Level {
 
 // usableDays lists the stored days that the report can use.
 func (r *hourReader) usableDays() (list []time.Time) {
+	// A report that starts within the recent changes needs no files. Complete changes cover any start, however early,
+	// so they don't show that the report is about recent hours.
 	if r.recent.Covers(r.position) && !r.recent.Complete {
 		return nil
 	}
@@ -90,23 +95,15 @@ func (r *hourReader) usableDays() (list []time.Time) {
 // visitDay visits the hours of a stored day. It skips a file that it can't use, and that day is then computed from
 // the audit entries if they still exist.
 func (r *hourReader) visitDay(date time.Time) error {
-	// Without a node, audit entries come first, because they can be verified.
-	if r.source.Last == 0 && r.entriesCover(date) {
+	// An offline report prefers the audit entries to the stored statistics, because entries can be verified.
+	offline := r.source.Last == 0
+	if offline && r.entriesCover(date) {
 		return nil
 	}
 	stored, err := r.readDay(date)
-	if errors.Is(err, errMixedSum) {
-		if !r.entriesCover(date) && !r.notedMixed {
-			r.notedMixed = true
-			r.notef("the report leaves out days whose audit entries were deleted%s; run it for each pool separately",
-				r.unlessCustomer(" and whose totals include pools that you may not see"))
-		}
-		return nil
-	}
 	if err != nil {
 		if !r.entriesCover(date) {
-			r.notef("the statistics of %s can't be read%s",
-				date.Format(time.DateOnly), r.unlessCustomer(": "+err.Error()))
+			r.noteOmittedDay(date, err)
 		}
 		return nil
 	}
@@ -124,26 +121,43 @@ func (r *hourReader) visitDay(date time.Time) error {
 	return nil
 }
 
+// noteOmittedDay tells the user why the report leaves out a day. err is the error of readDay.
+func (r *hourReader) noteOmittedDay(date time.Time, err error) {
+	if !errors.Is(err, errMixedSum) {
+		r.notef("the statistics of %s can't be read%s", date.Format(time.DateOnly), r.unlessCustomer(": "+err.Error()))
+		return
+	}
+	if !r.notedMixed {
+		r.notedMixed = true
+		r.notef("the report leaves out days whose audit entries were deleted%s; run it for each pool separately",
+			r.unlessCustomer(" and whose totals include pools that you may not see"))
+	}
+}
+
 // usablePeriod returns the part of a day that the report takes from its file. If the report starts or ends within an
 // hour, that hour is left to be computed, or is counted whole if that is no longer possible.
 func (r *hourReader) usablePeriod(stored *stats.StoredDay) (from, to time.Time) {
 	widenedNote := "the audit entries of %s were deleted, so the report counts that whole hour"
 	canSplit := r.canCompute
-	if r.source.ownPools != nil && r.source.State.HostsSeveralCustomers() {
+	forHostedCustomer := r.source.ownPools != nil
+	if forHostedCustomer && r.source.State.HostsSeveralCustomers() {
 		// Splitting an hour from the audit trail would make one customer read the entries of all.
 		widenedNote = "the report counts the whole hour of %s"
 		canSplit = r.recent.Covers
 	}
 	from = stored.From
 	to = stored.To
-	if r.position.After(from) && r.position.Before(to) {
+	startsThisDay := r.position.After(from) && r.position.Before(to)
+	if startsThisDay {
 		from = calc.CeilHour(r.position)
 		if from.After(r.position) && !canSplit(r.position) {
 			from = calc.Later(stored.From, r.position.Truncate(time.Hour))
 			r.notef(widenedNote, calc.FormatTime(r.position))
 		}
 	}
-	if end := r.question.To; !end.IsZero() && end.Before(to) && end.After(from) {
+	end := r.question.To
+	endsThisDay := !end.IsZero() && end.Before(to) && end.After(from)
+	if endsThisDay {
 		to = end.Truncate(time.Hour)
 		if to.Before(end) && !canSplit(to) {
 			to = calc.CeilHour(end)
@@ -151,18 +165,21 @@ func (r *hourReader) usablePeriod(stored *stats.StoredDay) (from, to time.Time) 
 		}
 	}
 	if !r.position.Before(stored.To) || r.isPastEnd(from) {
-		return to, to
+		return to, to // an empty period, because the report needs nothing from this day
 	}
 	return from, to
 }
 
 // fillUpTo computes the hours between the position and the next stored hour, or else notes a gap.
 func (r *hourReader) fillUpTo(to time.Time) error {
-	switch {
-	case !r.position.Before(to):
-	case r.canCompute(to.Add(-time.Millisecond)):
+	if !r.position.Before(to) {
+		return nil
+	}
+	if r.canCompute(to.Add(-time.Millisecond)) {
 		return r.compute(to)
-	case !r.From.IsZero():
+	}
+	// The time before the report's first data is not a gap.
+	if r.hasStarted() {
 		r.noteMissing(to)
 	}
 	return nil
@@ -181,16 +198,7 @@ func (r *hourReader) canCompute(from time.Time) bool {
 // entriesCover reports whether the audit entries show who had seats at a time.
 func (r *hourReader) entriesCover(at time.Time) bool {
 	if !r.trailChecked {
-		r.trailChecked = true
-		first, _ := r.source.firstEntry() // whoever goes on to read the audit entries reports the error
-		r.trailComplete = first != nil && first.FirstSeq() == 1
-		if first != nil && !r.trailComplete {
-			for _, snapshot := range audit.ListSeatSnapshots(r.source.Path) {
-				if snapshot.Seq+1 >= first.FirstSeq() && r.entriesFrom.IsZero() {
-					r.entriesFrom = calc.TimeFromMs(snapshot.WithCorrectedTime(r.source.Setbacks).WallMs)
-				}
-			}
-		}
+		r.findTrailStart()
 	}
 	if r.trailComplete {
 		return true
@@ -198,8 +206,29 @@ func (r *hourReader) entriesCover(at time.Time) bool {
 	return !r.entriesFrom.IsZero() && !at.Before(r.entriesFrom)
 }
 
+// findTrailStart sets trailComplete and entriesFrom. If old entries have been deleted, the trail shows who had seats
+// only from the first snapshot of the seats after which no entry is missing.
+func (r *hourReader) findTrailStart() {
+	r.trailChecked = true
+	first, _ := r.source.firstEntry() // whoever goes on to read the audit entries reports the error
+	if first == nil {
+		return
+	}
+	if first.FirstSeq() == 1 {
+		r.trailComplete = true
+		return
+	}
+	for _, snapshot := range audit.ListSeatSnapshots(r.source.Path) {
+		nextEntryExists := snapshot.Seq+1 >= first.FirstSeq()
+		if nextEntryExists && r.entriesFrom.IsZero() {
+			r.entriesFrom = calc.TimeFromMs(snapshot.WithCorrectedTime(r.source.Setbacks).WallMs)
+		}
+	}
+}
+
 // compute computes and visits the hours up to a time, or up to the report's end if to is zero.
 func (r *hourReader) compute(to time.Time) (err error) {
+	// part is the same report, limited to the period to compute.
 	part := &reportRun{source: r.source, question: r.question, percent: r.percent, unitPools: r.unitPools}
 	part.question.From = r.position
 	part.question.To = to
@@ -210,16 +239,12 @@ func (r *hourReader) compute(to time.Time) (err error) {
 		AfterHour: func(time.Time) error { return r.yield() },
 	}
 	if r.recent.Covers(r.position) && !part.isPastEnd(r.recent.From) {
-		r.noteStart(calc.Later(r.position, r.recent.From))
-		r.addRemarks(r.recent.Remarks, r.position, to)
-		aggregator.Visit = r.emit
-		r.recent.Feed(aggregator)
-		r.Until = part.endTime(calc.Later(r.source.Now, r.recent.End))
-		r.poolFound = r.poolFound || r.recent.HasPool(r.question.Pool)
+		r.computeFromRecent(part, aggregator)
 	} else {
 		err = r.computeFromEntries(part, aggregator)
-		hasStoredHours := !r.From.IsZero() || !to.Equal(r.question.To)
-		if core.IsNoEntries(err) && hasStoredHours {
+		// A period without entries is not an error if the report has stored hours before or after it.
+		storedHoursFollow := !to.Equal(r.question.To)
+		if core.IsNoEntries(err) && (r.hasStarted() || storedHoursFollow) {
 			r.Until = r.position
 			return nil
 		}
@@ -231,11 +256,22 @@ func (r *hourReader) compute(to time.Time) (err error) {
 	return err
 }
 
+// computeFromRecent feeds the recent changes to the aggregator, and extends the report to the end of part.
+func (r *hourReader) computeFromRecent(part *reportRun, aggregator *stats.Aggregator) {
+	r.noteStart(calc.Later(r.position, r.recent.From))
+	r.addRemarks(r.recent.Remarks, r.position, part.question.To)
+	aggregator.Visit = r.emit
+	r.recent.Feed(aggregator)
+	r.Until = part.endTime(calc.Later(r.source.Now, r.recent.End))
+	r.poolFound = r.poolFound || r.recent.HasPool(r.question.Pool)
+}
+
+// computeFromEntries feeds the audit entries of part to the aggregator, and extends the report to the end of part.
 func (r *hourReader) computeFromEntries(part *reportRun, aggregator *stats.Aggregator) error {
 	if err := part.seek(r.position); err != nil {
 		return err
 	}
-	if !r.From.IsZero() {
+	if r.hasStarted() {
 		// The stored statistics cover the earlier time, so drop the remarks about where the audit trail begins.
 		part.remarks = nil
 		if part.From.After(r.position) {
@@ -260,9 +296,12 @@ func (r *hourReader) computeFromEntries(part *reportRun, aggregator *stats.Aggre
 	return err
 }
 
+// hasStarted reports whether the report has found any data yet.
+func (r *hourReader) hasStarted() bool { return !r.From.IsZero() }
+
 // noteStart notes the first time that the report covers.
 func (r *hourReader) noteStart(at time.Time) {
-	if r.From.IsZero() {
+	if !r.hasStarted() {
 		r.From = at
 	}
 }
@@ -276,33 +315,36 @@ func (r *hourReader) addRemarks(list []core.Remark, from, to time.Time) {
 	}
 }
 
-// errMixedSum means that a stored sum includes both pools that the user may see and others.
+// errMixedSum means that a stored sum over several pools, such as a site's, includes both pools that the user may see
+// and others.
 var errMixedSum = errors.New("the sum includes other pools")
 
 // readDay reads a stored day's series that belong in the report. A user who may see only some pools gets a sum only
 // if they may see all pools in it.
 func (r *hourReader) readDay(date time.Time) (*stats.StoredDay, error) {
 	levels := r.storedLevels
-	covers := r.source.Covers
+	maySeePool := r.source.Covers // nil if the user may see all pools
 	customerPools := r.source.ownPools
-	if covers != nil && levels&stats.SumLevels != 0 {
+	if maySeePool != nil && levels&stats.SumLevels != 0 {
 		// The series of all single pools show which pools each sum includes.
 		levels |= stats.PerPool | stats.PerPoolProduct
 		customerPools = nil
 	}
-	scope := sumVisibility{covers, map[stats.Label]bool{}, map[stats.Label]bool{}}
+	scope := sumVisibility{maySeePool, map[stats.Label]bool{}, map[stats.Label]bool{}}
 	stored, err := r.source.Stats.readDay(r.source.Path, date, levels, customerPools, func(label *stats.Label) bool {
 		if r.question.Pool != "" && label.Pool != r.question.Pool {
 			return false
 		}
 		visible := scope.recordVisibility(label)
 		r.poolFound = r.poolFound || visible
-		return visible && label.Level&r.storedLevels != 0 &&
-			(r.question.Product == "" || label.Product == r.question.Product)
+		levelWanted := label.Level&r.storedLevels != 0
+		productWanted := r.question.Product == "" || label.Product == r.question.Product
+		return visible && levelWanted && productWanted
 	})
-	if err != nil || covers == nil {
+	if err != nil || maySeePool == nil {
 		return stored, err
 	}
+	// Drop the sums that have only hidden pools. Any remaining sum with a hidden pool is mixed.
 	stored.Series = slices.DeleteFunc(stored.Series, func(series stats.Series) bool {
 		return series.Level&stats.SumLevels != 0 && !scope.hasVisible[series.Label]
 	})
@@ -314,17 +356,18 @@ func (r *hourReader) readDay(date time.Time) (*stats.StoredDay, error) {
 
 // sumVisibility tracks which sums include pools that the user may see, and which include hidden pools.
 type sumVisibility struct {
-	covers                func(*fsmpb.Pool, time.Time) bool
+	maySeePool            func(*fsmpb.Pool, time.Time) bool
 	hasVisible, hasHidden map[stats.Label]bool
 }
 
 // recordVisibility reports whether the user may see a label's pool, and notes that for the sums that include the pool.
+// It returns true for the label of a sum, which can be judged only after all pools.
 func (s sumVisibility) recordVisibility(label *stats.Label) bool {
-	if s.covers == nil || label.Level&stats.SumLevels != 0 {
+	if s.maySeePool == nil || label.Level&stats.SumLevels != 0 {
 		return true
 	}
 	pool := &fsmpb.Pool{Name: label.Pool, Site: label.Site, Contract: label.Contract}
-	visible := s.covers(pool, calc.TimeFromMs(label.CreatedMs))
+	visible := s.maySeePool(pool, calc.TimeFromMs(label.CreatedMs))
 	sums := stats.LabelsOf(&fsmpb.PoolRecord{Pool: pool}, label.Product)[1:] // the first label is the pool's own
 	for _, sum := range sums {
 		s.hasVisible[sum] = s.hasVisible[sum] || visible
@@ -340,20 +383,24 @@ func (r *hourReader) emit(hour *stats.Hour) {
 	}
 	r.monitored.add(hour)
 	for level := range r.wantedLevels.All {
-		switch {
-		case r.sourceLevel[level] != hour.Level:
-		case level == hour.Level:
-			r.visit(hour)
-		default:
-			r.relabelled = *hour
-			r.relabelled.Level = level
-			switch level {
-			case stats.PerSite:
-				r.relabelled.Label = stats.Label{Level: level, Site: hour.Site, Product: hour.Product}
-			case stats.PerProduct:
-				r.relabelled.Label = stats.Label{Level: level, Product: hour.Product}
-			}
-			r.visit(&r.relabelled)
+		if r.sourceLevel[level] == hour.Level {
+			r.visit(r.relabel(hour, level))
 		}
 	}
+}
+
+// relabel returns an hour with the label of the given level. The result is valid until the next call.
+func (r *hourReader) relabel(hour *stats.Hour, level stats.Level) *stats.Hour {
+	if level == hour.Level {
+		return hour
+	}
+	r.relabelled = *hour
+	r.relabelled.Level = level
+	switch level {
+	case stats.PerSite:
+		r.relabelled.Label = stats.Label{Level: level, Site: hour.Site, Product: hour.Product}
+	case stats.PerProduct:
+		r.relabelled.Label = stats.Label{Level: level, Product: hour.Product}
+	}
+	return &r.relabelled
 }

@@ -10,7 +10,8 @@ import (
 	"github.com/licet/licet/fsm/base"
 )
 
-// Instance converts an instance for the API, without its license key.
+// Instance converts an instance for the API, without its license key. An instance is one installation of an
+// application with named users, whose licenses are counted by area.
 func Instance(instance accounts.InstanceStatus) apiv1.Instance {
 	excess := instance.Excess()
 	out := apiv1.Instance{
@@ -22,7 +23,7 @@ func Instance(instance accounts.InstanceStatus) apiv1.Instance {
 		DormantDays:     instance.DormantDays,
 		SendersDisagree: instance.Disputed,
 		State:           apiv1.InstanceStateActive,
-		Areas:           make(map[string]apiv1.InstanceArea, len(instance.Allocation)),
+		Areas:           instanceAreas(instance, excess),
 		KeyRevision:     instance.KeyRevision,
 		Revision:        instance.Revision(),
 		Expiry:          instance.Expiry,
@@ -36,34 +37,6 @@ func Instance(instance accounts.InstanceStatus) apiv1.Instance {
 			Active:   base.QuantitiesFromProto(report.Active).Map(),
 			Reported: time.UnixMilli(report.ReportedMs).UTC(),
 		})
-	}
-	for _, quantity := range instance.Allocation {
-		out.Areas[quantity.Name] = apiv1.InstanceArea{Allocation: quantity.N}
-	}
-	for _, quantity := range instance.Active {
-		out.Areas[quantity.Name] = apiv1.InstanceArea{
-			Allocation: instance.Allocation.Get(quantity.Name),
-			Active:     &quantity.N,
-			MustRemove: excess.Get(quantity.Name),
-		}
-	}
-	for _, quantity := range instance.Blocked {
-		area := out.Areas[quantity.Name]
-		if area.Active == nil {
-			area.Active = new(uint64)
-		}
-		area.Blocked = quantity.N
-		out.Areas[quantity.Name] = area
-	}
-	// Adjusted has the areas whose effective limit is below or above their allocation.
-	for _, quantity := range instance.Adjusted {
-		area := out.Areas[quantity.Name]
-		if quantity.N < area.Allocation {
-			area.Limit = &quantity.N
-		} else {
-			area.Overdraft = quantity.N - area.Allocation
-		}
-		out.Areas[quantity.Name] = area
 	}
 	if instance.ActivatedMs != 0 {
 		at := time.UnixMilli(instance.ActivatedMs).UTC()
@@ -79,6 +52,41 @@ func Instance(instance accounts.InstanceStatus) apiv1.Instance {
 		out.State = apiv1.InstanceStateNotActivated
 	}
 	return out
+}
+
+// instanceAreas combines an instance's lists of quantities into one entry for each area. excess has the number of users
+// that each area must remove.
+func instanceAreas(instance accounts.InstanceStatus, excess base.Quantities) map[string]apiv1.InstanceArea {
+	areas := make(map[string]apiv1.InstanceArea, len(instance.Allocation))
+	for _, quantity := range instance.Allocation {
+		areas[quantity.Name] = apiv1.InstanceArea{Allocation: quantity.N}
+	}
+	for _, quantity := range instance.Active {
+		areas[quantity.Name] = apiv1.InstanceArea{
+			Allocation: instance.Allocation.Get(quantity.Name),
+			Active:     &quantity.N,
+			MustRemove: excess.Get(quantity.Name),
+		}
+	}
+	for _, quantity := range instance.Blocked {
+		area := areas[quantity.Name]
+		if area.Active == nil {
+			area.Active = new(uint64) // an area with only blocked users shows 0 active ones
+		}
+		area.Blocked = quantity.N
+		areas[quantity.Name] = area
+	}
+	// Adjusted has the areas whose effective limit is below or above their allocation.
+	for _, quantity := range instance.Adjusted {
+		area := areas[quantity.Name]
+		if quantity.N < area.Allocation {
+			area.Limit = &quantity.N
+		} else {
+			area.Overdraft = quantity.N - area.Allocation
+		}
+		areas[quantity.Name] = area
+	}
+	return areas
 }
 
 // InstanceWithShortages is like Instance, and adds how many users wait for a license in each area.
@@ -98,7 +106,7 @@ func LicenseRequest(r *accounts.LicenseRequest) apiv1.LicenseRequest {
 	return apiv1.LicenseRequest{
 		ID:       r.ID,
 		Contract: r.Contract,
-		Area:     cmp.Or(r.Area, r.Product),
+		Area:     cmp.Or(r.Area, r.Product), // the API requires an area, so a request for seats repeats its product
 		Seats:    r.Seats,
 		From:     r.From,
 		Note:     r.Note,

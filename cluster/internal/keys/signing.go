@@ -109,9 +109,10 @@ func (ks *Keys) SigningKey(v *fsm.View) (ed25519.PrivateKey, *failure.Error) {
 
 // SigningKeyOrNil is like SigningKey, but returns nil if the node doesn't have the key.
 func (ks *Keys) SigningKeyOrNil(v *fsm.View) ed25519.PrivateKey {
-	current := v.SigningKeys()
-	if len(current) == 0 {
+	publicKeys := v.SigningKeys()
+	if len(publicKeys) == 0 {
 		return nil
 	}
-	return ks.core.Identity.SigningKeys().PrivateKeyFor(current[0])
+	current := publicKeys[0] // the others are former keys
+	return ks.core.Identity.SigningKeys().PrivateKeyFor(current)
 }

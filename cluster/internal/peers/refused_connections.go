@@ -23,7 +23,8 @@ func NewRefusals(log hclog.Logger) *Refusals {
 	return &Refusals{log: log, Filter: logfilter.NewFilter(time.Now)}
 }
 
-// Add logs a refused incoming connection. Use it as transport.Options.Rejected.
+// Add logs a refused incoming connection. Use it as transport.Options.Rejected. remote is nil if Accept itself
+// failed.
 func (r *Refusals) Add(remote net.Addr, err error) {
 	host := ""
 	if address, ok := remote.(*net.TCPAddr); ok {

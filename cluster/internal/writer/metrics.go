@@ -13,14 +13,14 @@ func (w *Writer) recordMetrics(body *fsmpb.Body, o *fsmpb.Outcome, err *failure.
 		w.core.Metrics.CountFailure(string(err.Kind))
 		return
 	case o.GetRepeated():
-		return
+		return // a retry, which only got the outcome of the first attempt
 	}
 	// A bulk command counts once itself, and once for each of its items.
 	itemOutcomes := o.GetBulk().GetOutcomes()
 	items := body.GetBulk().GetItems()
 	w.countOutcome(body, o)
 	if len(itemOutcomes) != len(items) {
-		return
+		return // the items have no outcomes of their own, as when the whole command was refused
 	}
 	for i, item := range items {
 		w.countOutcome(item, itemOutcomes[i])

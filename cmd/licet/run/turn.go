@@ -46,6 +46,7 @@ type waitState struct {
 	yielded, yieldNoted bool
 }
 
+// hasSeat reports whether the request has a seat. A seat that is getting a new lease (regaining) doesn't count.
 func (req *productRequest) hasSeat() bool   { return req.seat.Load() != nil && !req.regaining }
 func (req *productRequest) lacksSeat() bool { return !req.hasSeat() }
 func (req *productRequest) isWaiting() bool { return req.waiting }
@@ -61,8 +62,8 @@ func (set *seatSet) splitAtGroup(req *productRequest) (group, later []*productRe
 	return set.requests[from:to], set.requests[to:]
 }
 
-// requestNext sends the next request in the group of the first request without a seat. If there is none to send, the
-// job waits.
+// requestNext sends the next request in the group of first, which is the job's first request without a seat. If there
+// is none to send, the job waits. Either way, set.awaited becomes the request that the job is waiting for.
 func (set *seatSet) requestNext(ctx context.Context, first *productRequest) {
 	set.awaited = first
 	group, _ := set.splitAtGroup(first)
@@ -97,7 +98,7 @@ func (set *seatSet) limitHolding(group []*productRequest) {
 	if set.onTurn {
 		limit = turn
 	}
-	set.yieldTimer = time.After(limit + randomDuration(2*limit))
+	set.yieldTimer = time.After(limit + randomDuration(2*limit)) // one to three times the limit
 }
 
 func randomDuration(limit time.Duration) time.Duration {
@@ -129,7 +130,7 @@ func (set *seatSet) yieldSeats() {
 // markWaiting records that a request has to wait, and releases the seats that the job must not hold meanwhile.
 func (set *seatSet) markWaiting(req *productRequest, outOfService bool) {
 	if set.lost.Err() != nil {
-		return
+		return // the job has already failed to get or keep its seats
 	}
 	if outOfService && !req.outOfService {
 		// Make requestNext set the timer again, with the limit for a resource that is out of service.
@@ -161,7 +162,7 @@ func (set *seatSet) markGranted(req *productRequest) {
 	req.outOfService = false
 	set.yielded = false
 	set.yieldTimer, set.pauseTimer = nil, nil
-	if set.awaited != nil {
+	if jobIsWaiting := set.awaited != nil; jobIsWaiting {
 		set.awaited = req
 	}
 }
@@ -183,7 +184,8 @@ func (set *seatSet) mayRetry(req *productRequest, err error) bool {
 
 // retryLater makes a request wait outside the queue.
 func (set *seatSet) retryLater(req *productRequest) {
-	set.markWaiting(req, false)
+	const outOfService = false
+	set.markWaiting(req, outOfService)
 	set.release(req)
 	set.yielded = false
 	set.pauseTimer = time.After(fullQueuePause)

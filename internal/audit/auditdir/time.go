@@ -12,16 +12,19 @@ import (
 func LastBefore(
 	ms int64, upTo uint64, setbacks base.ClockSetbacks, read func(after uint64, limit int) ([]*trail.Write, error),
 ) (last *trail.Write, err error) {
+	// The entries that remain to be searched have numbers above low, up to and including high.
 	for low, high := uint64(0), upTo; low < high; {
 		middle := low + (high-low)/2
 		entries, err := read(middle, 1)
-		switch {
-		case err != nil:
+		if err != nil {
 			return nil, err
-		case len(entries) > 0 && entries[0].Seq <= high && WithCorrectedTime(entries[0], setbacks).WallMs < ms:
+		}
+		// Numbers can be missing from the trail, so the next entry after middle may lie beyond high.
+		inRange := len(entries) > 0 && entries[0].Seq <= high
+		if inRange && WithCorrectedTime(entries[0], setbacks).WallMs < ms {
 			last = entries[0]
-			low = entries[0].Seq
-		default:
+			low = last.Seq
+		} else {
 			high = middle
 		}
 	}
@@ -41,7 +44,7 @@ func FindSetbacks(path string) (list base.ClockSetbacks, err error) {
 }
 
 // WithCorrectedTime returns an entry with its corrected time, which never goes back (rule D5). An entry whose time
-// was corrected does not fit the chain, so it must not be written anywhere.
+// was corrected does not fit the trail's hash chain, so it must not be written anywhere.
 func WithCorrectedTime(entry *trail.Write, setbacks base.ClockSetbacks) *trail.Write {
 	ms := setbacks.CorrectedMs(entry.Seq, entry.WallMs)
 	if ms == entry.WallMs {

@@ -19,6 +19,9 @@ import (
 	"github.com/licet/licet/fsm/trail"
 )
 
+// A packed file is a compacted part of the audit trail. It has compressed blocks of records, a Bloom filter for each
+// block, a table of contents in JSON, and a footer. A record is an audit entry, or a gap where entries are missing.
+
 // ReadEntries returns the entries of block i that cover a range, or none if the block can't be decoded.
 func (p *PackReader) ReadEntries(i int, from, to uint64) (entries []*trail.Write, err error) {
 	records, err := p.readRange(i, from, to)
@@ -98,31 +101,40 @@ func NewPackReader(source *os.File, cache *LayoutCache) (*PackReader, error) {
 			return reader, nil
 		}
 	}
-	contentsSize := int64(binary.BigEndian.Uint32(footer))
-	contentsStart := info.Size() - footerBytes - contentsSize
-	text, err := reader.readAt(contentsStart, contentsSize)
-	if err != nil {
+	if err := reader.readLayout(footer, info.Size()); err != nil {
 		return nil, err
-	}
-	checksum := binary.BigEndian.Uint32(footer[4:])
-	if crc32.ChecksumIEEE(text) != checksum || json.Unmarshal(text, &reader.Contents) != nil {
-		return nil, ErrDamaged
-	}
-	if reader.Version > Version {
-		return nil, ErrNewer
-	}
-	for i, b := range reader.Blocks {
-		reader.starts = append(reader.starts, reader.starts[i]+int64(b.Bytes))
-		reader.filterBytes += int64(b.FilterBytes)
-	}
-	filtersEnd := reader.starts[len(reader.Blocks)] + reader.filterBytes
-	if reader.First == 0 || filtersEnd != contentsStart {
-		return nil, ErrDamaged
 	}
 	if cache != nil {
 		cache.Add(key, reader.layout)
 	}
 	return reader, nil
+}
+
+// readLayout reads the table of contents, and computes where each block starts. The footer has the table's size and
+// its checksum, in four bytes each.
+func (p *PackReader) readLayout(footer []byte, fileSize int64) error {
+	contentsSize := int64(binary.BigEndian.Uint32(footer))
+	checksum := binary.BigEndian.Uint32(footer[4:])
+	contentsStart := fileSize - footerBytes - contentsSize
+	text, err := p.readAt(contentsStart, contentsSize)
+	if err != nil {
+		return err
+	}
+	if crc32.ChecksumIEEE(text) != checksum || json.Unmarshal(text, &p.Contents) != nil {
+		return ErrDamaged
+	}
+	if p.Version > Version {
+		return ErrNewer
+	}
+	for i, b := range p.Blocks {
+		p.starts = append(p.starts, p.starts[i]+int64(b.Bytes))
+		p.filterBytes += int64(b.FilterBytes)
+	}
+	filtersEnd := p.starts[len(p.Blocks)] + p.filterBytes
+	if p.First == 0 || filtersEnd != contentsStart {
+		return ErrDamaged
+	}
+	return nil
 }
 
 // ReadContents reads the contents of the packed file at a path.
@@ -153,7 +165,7 @@ func (p *PackReader) FindBlock(seq uint64) int {
 	return sort.Search(len(p.Blocks), func(i int) bool { return p.Blocks[i].Last >= seq })
 }
 
-// BlockRange returns the range of entry numbers that block i covers.
+// BlockRange returns the range of entry numbers that block i covers. The Gap serves only as a pair of numbers.
 func (p *PackReader) BlockRange(i int) Gap {
 	if i == 0 {
 		return Gap{From: p.First, To: p.Blocks[i].Last}
@@ -180,11 +192,14 @@ func (p *PackReader) ReadFilters() (list []Filter, err error) {
 // unpackBlock decompresses block i and splits it into records, which are valid until the next call.
 func (p *PackReader) unpackBlock(i int) ([]packedRecord, error) {
 	frame, err := p.readAt(p.starts[i], int64(p.Blocks[i].Bytes))
-	if err == nil && p.decoder == nil {
-		p.decoder, err = zstd.NewReader(nil, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxMemory(2*MaxLineBytes))
-	}
 	if err != nil {
 		return nil, err
+	}
+	if p.decoder == nil {
+		p.decoder, err = zstd.NewReader(nil, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxMemory(2*MaxLineBytes))
+		if err != nil {
+			return nil, err
+		}
 	}
 	if p.buffer, err = p.decoder.DecodeAll(frame, p.buffer[:0]); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrDamaged, err)
@@ -213,7 +228,7 @@ func (p *PackReader) readRange(i int, from, to uint64) ([]Record, error) {
 	if from > p.BlockRange(i).From {
 		start := sort.Search(len(encoded), func(j int) bool {
 			record, err := encoded[j].decode()
-			return err != nil || record.LastSeq() >= from
+			return err != nil || record.LastSeq() >= from // the loop below reports the error
 		})
 		encoded = encoded[start:]
 	}
@@ -230,6 +245,7 @@ func (p *PackReader) readRange(i int, from, to uint64) ([]Record, error) {
 			return records, nil
 		}
 	}
+	// The block was read to its end, which must be the entry that the table of contents names.
 	if len(records) == 0 || records[len(records)-1].LastSeq() != p.Blocks[i].Last {
 		return nil, ErrDamaged
 	}
@@ -238,7 +254,8 @@ func (p *PackReader) readRange(i int, from, to uint64) ([]Record, error) {
 
 // packedRecord is an entry or gap that is not decoded yet.
 type packedRecord struct {
-	tag  uint64
+	tag uint64
+	// fold describes the entries that compaction dropped before this one.
 	fold trail.Fold
 	data []byte
 }
@@ -256,11 +273,13 @@ func (e packedRecord) decode() (record Record, err error) {
 			record.Entry.Fold = new(e.fold)
 		}
 		// fold.Rows counts the entries that were dropped before this one, so it must be below the entry's number.
-		if e.fold.Rows < record.Entry.Seq {
-			return record, nil
+		if e.fold.Rows >= record.Entry.Seq {
+			return record, ErrDamaged
 		}
+		return record, nil
+	default:
+		return record, ErrDamaged
 	}
-	return record, ErrDamaged
 }
 
 // recordParser splits a decompressed block into records. If the data ends early, it returns zeros and sets truncated.

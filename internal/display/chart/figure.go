@@ -88,24 +88,29 @@ const (
 
 // addSpot adds an area with a tooltip. The tooltip is at the height y, on the side that has more room.
 func (f *Figure) addSpot(area Box, y float64, tooltip ...string) {
-	tip := Tip{X: area.X + area.Width, Shift: 4, Height: float64(len(tooltip)*lineHeight + tipPadding + 2)}
+	const middle Percent = 50
+	const gap = 4 // pixels between the area and its tooltip
+	tip := Tip{Height: float64(len(tooltip)*lineHeight + tipPadding + 2)}
 	for _, line := range tooltip {
 		tip.Width = max(tip.Width, float64(utf8.RuneCountInString(line))*letterWidth+2*tipPadding)
 	}
 	switch {
-	case area.Width > 50:
-		tip.X = 50
+	case area.Width > middle: // a wide area gets its tooltip in the middle of the figure
+		tip.X = middle
 		tip.Shift = -tip.Width / 2
-	case area.X+area.Width/2 > 50:
+	case area.X+area.Width/2 > middle: // to the left of the area
 		tip.X = area.X
-		tip.Shift = -tip.Width - 4
+		tip.Shift = -tip.Width - gap
+	default: // to the right of the area
+		tip.X = area.X + area.Width
+		tip.Shift = gap
 	}
 	tip.Y = max(0, min(y, f.Height-tip.Height))
 	f.Spots = append(f.Spots, Spot{area, tooltip, tip})
 }
 
 // axisScale returns a round distance between ticks so that at most maxTicks reach the highest value, and the value of
-// the last tick.
+// the last tick. For example, axisScale(43, 5) returns 10 and 50.
 func axisScale(highest, maxTicks uint64) (interval, top uint64) {
 	interval = 1
 	intervals := func() uint64 { return (highest + interval - 1) / interval }

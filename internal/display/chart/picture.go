@@ -50,14 +50,15 @@ func (p Picture) Draw(w io.Writer, format Format, notes []string) error {
 		IsSet:  true,
 	}
 	if chart.XAxis.TickStyle.TextRotationDegrees != 0 {
-		chart.Background.Padding.Right = 100
+		chart.Background.Padding.Right = 100 // room for the last slanted label
 	}
 	chart.XAxis.Style.FontSize = 10
 	chart.YAxis.Style.FontSize = 10
 	chart.XAxis.NameStyle.FontSize = 10
+	// The library draws only a secondary axis on the left. Give the axis that type, and hide the real secondary one.
 	chart.YAxis.AxisType = chartdraw.YAxisSecondary
 	chart.YAxisSecondary.Style.Hidden = true
-	// The library would write the name across the numbers.
+	// The library would write the axis's name across its numbers, so the legend shows the name instead.
 	unit := chart.YAxis.Name
 	chart.YAxis.Name = ""
 	chart.Elements = []chartdraw.Renderable{legend(unit, chart.Series), footnotes(notes, chart.Height)}
@@ -77,27 +78,15 @@ func legend(unit string, all []chartdraw.Series) chartdraw.Renderable {
 			r.Text(text, x, y)
 			return r.MeasureText(text).Width()
 		}
-		write(unit, 8, canvas.Top-20)
-		x := canvas.Left + 50
-		y := canvas.Top - 20
+		const indent, abovePlot = 50, 20
+		x := canvas.Left + indent
+		y := canvas.Top - abovePlot
+		write(unit, textMargin, y)
 		for _, series := range all {
 			if series.GetName() == "" {
 				continue
 			}
-			seriesStyle := series.GetStyle()
-			r.ResetStyle()
-			if seriesStyle.DotWidth > 0 {
-				r.SetFillColor(seriesStyle.DotColor)
-				r.Circle(seriesStyle.DotWidth, x+12, y-4)
-				r.Fill()
-			} else {
-				r.SetStrokeColor(seriesStyle.StrokeColor)
-				r.SetStrokeWidth(seriesStyle.StrokeWidth)
-				r.SetStrokeDashArray(seriesStyle.StrokeDashArray)
-				r.MoveTo(x, y-4)
-				r.LineTo(x+25, y-4)
-				r.Stroke()
-			}
+			drawLegendSample(r, series.GetStyle(), x, y)
 			const nameOffset, spacing = 32, 25
 			nameWidth := write(series.GetName(), x+nameOffset, y)
 			x += nameOffset + nameWidth + spacing
@@ -105,7 +94,27 @@ func legend(unit string, all []chartdraw.Series) chartdraw.Renderable {
 	}
 }
 
-const noteHeight = 18
+// drawLegendSample draws a dot or a short line in the style of a series, level with text on the given baseline.
+func drawLegendSample(r chartdraw.Renderer, style chartdraw.Style, left, baseline int) {
+	const width, aboveBaseline = 25, 4
+	y := baseline - aboveBaseline
+	r.ResetStyle()
+	if style.DotWidth > 0 {
+		r.SetFillColor(style.DotColor)
+		r.Circle(style.DotWidth, left+width/2, y)
+		r.Fill()
+		return
+	}
+	r.SetStrokeColor(style.StrokeColor)
+	r.SetStrokeWidth(style.StrokeWidth)
+	r.SetStrokeDashArray(style.StrokeDashArray)
+	r.MoveTo(left, y)
+	r.LineTo(left+width, y)
+	r.Stroke()
+}
+
+// The height of a note's line, and the distance of text from the picture's left edge, in pixels.
+const noteHeight, textMargin = 18, 8
 
 // footnotes draws the report's notes, because a picture is often passed on without the terminal's output.
 func footnotes(notes []string, bottom int) chartdraw.Renderable {
@@ -114,8 +123,10 @@ func footnotes(notes []string, bottom int) chartdraw.Renderable {
 		r.SetFont(style.GetFont())
 		r.SetFontColor(drawing.ColorBlack)
 		r.SetFontSize(9)
+		const baselineOffset = 10
+		top := bottom - noteHeight*len(notes)
 		for i, note := range notes {
-			r.Text("Note: "+note, 8, bottom+10-noteHeight*(len(notes)-i))
+			r.Text("Note: "+note, textMargin, top+i*noteHeight+baselineOffset)
 		}
 	}
 }

@@ -54,19 +54,21 @@ type loggedFeature struct {
 // analyse goes through the feature's entries several times: to choose its sharing rule, for its statistics, and for
 // the recommendation.
 func (f *loggedFeature) analyse(ctx context.Context, report *Report, zone *time.Location) error {
-	periods := f.daemon.periods
+	periods := f.daemon.periods // the periods that the log covers
 	until := time.Unix(min(periods[len(periods)-1].Until, report.Until.Unix()), 0).UTC()
 	from := calc.Later(report.From, time.Unix(periods[0].From, 0)).UTC()
 	if until.Before(from) {
+		// The log has nothing about this feature's daemon in the report's period.
 		f.Seats = 0
 		return nil
 	}
-	// The last line is part of the report.
+	// From here on, until is exclusive. The extra second keeps the log's last line in the report.
 	until = until.Add(time.Second)
 	f.year = core.Span{Pool: f.Feature, From: calc.Later(from, core.YearBefore(until))}
 	f.usage = recommend.NewPoolUsage(f.Feature)
+	// If the log also fits another sharing rule, the recommendation says how many seats that rule would need.
 	otherRule := f.chooseSharing(until)
-	if otherRule != nil && f.Package == "" {
+	if otherRule != nil && !f.defersToPackage() {
 		if err := f.addSharingAlternative(ctx, *otherRule, report.Target, until); err != nil {
 			return err
 		}
@@ -75,18 +77,27 @@ func (f *loggedFeature) analyse(ctx context.Context, report *Report, zone *time.
 	if err := cmp.Or(ctx.Err(), f.computeStatistics(from, until, zone)); err != nil {
 		return err
 	}
+	f.recommendOrExplain(ctx, report.Target, until)
+	return ctx.Err()
+}
+
+// defersToPackage reports whether the feature gets no recommendation of its own, because its package has one.
+func (f *loggedFeature) defersToPackage() bool { return f.Package != "" }
+
+// recommendOrExplain gives the feature a recommendation, or a sentence that says why the log doesn't allow one.
+func (f *loggedFeature) recommendOrExplain(ctx context.Context, target replay.Target, until time.Time) {
 	f.Advice, f.Sentence = f.whyNoRecommendation()
-	if f.Sentence == "" && f.Package == "" {
+	canRecommend := f.Sentence == ""
+	if canRecommend && !f.defersToPackage() {
 		if f.Seats > 0 && f.usage.Peak > f.Seats {
 			f.usage.AddDoubtf(recommend.MediumCertainty,
 				"Up to %d seats were in use, so licet assumes that the server had more seats before.", f.usage.Peak)
 		}
-		f.makeRecommendation(ctx, report.Target, until)
+		f.makeRecommendation(ctx, target, until)
 	}
 	if f.Needed != nil && f.Peak > 0 {
 		f.Why = strings.TrimSpace(f.sharingSentence() + " " + f.Why)
 	}
-	return ctx.Err()
 }
 
 // computeStatistics counts the feature's lines, its use of seats and its true denials.
@@ -109,7 +120,8 @@ func (f *loggedFeature) computeStatistics(from, until time.Time, zone *time.Loca
 		},
 	}
 	denials := &batchedDenials{Span: core.Span{Pool: f.Feature, From: from}, until: until}
-	users := map[uint32]bool{}
+	holders := map[uint32]bool{}
+	// The player turns the log's entries into events like those of licet's own audit trail.
 	player := &logPlayer{loggedFeature: f, size: f.Seats}
 	player.visit = func(event *events.Event) {
 		aggregator.AddEvent(event)
@@ -117,7 +129,7 @@ func (f *loggedFeature) computeStatistics(from, until time.Time, zone *time.Loca
 	}
 	player.visitEntry = func(entry serverlog.Entry, _ uint64) {
 		if entry.At >= from.Unix() {
-			users[entry.Holder] = true
+			holders[entry.Holder] = true
 			f.countLine(entry)
 		}
 	}
@@ -131,7 +143,7 @@ func (f *loggedFeature) computeStatistics(from, until time.Time, zone *time.Loca
 			f.ShortageDenials += count.TrueDenials
 		}
 	}
-	f.Users = f.countUsers(users)
+	f.Users = f.countUsers(holders)
 	f.Week = hours.List()
 	if err == nil {
 		f.Points, err = usage.Points(until)
@@ -148,6 +160,7 @@ func (f *loggedFeature) countLine(entry serverlog.Entry) {
 	f.Substituted += calc.OneIf(entry.Kind == serverlog.Substituted)
 }
 
+// countUsers returns the number of different users among holders, which are indexes into the log's Holders.
 func (f *loggedFeature) countUsers(holders map[uint32]bool) int {
 	users := map[string]bool{}
 	for holder := range holders {
@@ -176,6 +189,7 @@ func (c *batchedDenials) addEvent(event *events.Event) {
 	}
 }
 
+// flush counts the denials of the current batch. The next event starts a new batch.
 func (c *batchedDenials) flush() error {
 	demand := c.demand
 	if demand == nil || c.err != nil {
@@ -206,7 +220,7 @@ func (f *loggedFeature) whyNoRecommendation() (recommend.Advice, string) {
 				"license file, which says whether sessions share seats, and any missing log files.", f.usage.Peak,
 			f.Seats)
 	case f.usage.Peak > 0:
-	// The log shows usage, so a recommendation is possible.
+		return "", "" // the log shows usage, so a recommendation is possible
 	case f.usage.Denials+f.usage.ShortageDenials > 0:
 		return "", "All requests were denied, so the log can't tell how many seats you need."
 	case f.unmatched > 0 || f.inUse:
@@ -218,36 +232,45 @@ func (f *loggedFeature) whyNoRecommendation() (recommend.Advice, string) {
 // collectDemand collects the year's requests, or the latest of them if there are more than a replay takes.
 func (f *loggedFeature) collectDemand(size uint64, until time.Time) *replay.Demand {
 	demand := &replay.Demand{Span: f.year, Within: replay.DefaultWithin}
+	demand.From = f.demandStart(until)
+	// Seats that were checked out before the start and are still in use count too. Their grants are held back, by
+	// lease, until the start is reached.
+	openGrants := map[uint64]events.Event{}
+	visit := func(event *events.Event) {
+		if !event.At.Before(demand.From) {
+			flushEvents(demand, openGrants)
+			demand.Add(event)
+			return
+		}
+		switch event.Kind {
+		case events.Granted:
+			openGrants[event.Lease] = *event
+		case events.Returned:
+			delete(openGrants, event.Lease)
+		case events.Defined: // the pool's definition still applies after the start
+			demand.Add(event)
+		}
+	}
+	player := &logPlayer{loggedFeature: f, size: size, visit: visit}
+	player.play(until.Add(-time.Second))
+	flushEvents(demand, openGrants)
+	return demand
+}
+
+// demandStart returns the start of the year, or a later time if the year has too many requests for a replay.
+func (f *loggedFeature) demandStart(until time.Time) time.Time {
+	const maxRequests = replay.MaxRequests * 3 / 4 // stay well below the number at which a replay fails
 	requests := 0
 	for _, i := range slices.Backward(f.entries) {
 		entry := f.log.Entries[i]
 		if entry.At < until.Unix() && entry.Kind != serverlog.In {
 			requests++
 		}
-		if requests > replay.MaxRequests*3/4 {
-			demand.From = calc.Later(demand.From, time.Unix(entry.At+1, 0).UTC())
-			break
+		if requests > maxRequests {
+			return calc.Later(f.year.From, time.Unix(entry.At+1, 0).UTC())
 		}
 	}
-	// What was checked out before then still takes seats.
-	earlier := map[uint64]events.Event{}
-	player := &logPlayer{loggedFeature: f, size: size, visit: func(event *events.Event) {
-		switch early := event.At.Before(demand.From); {
-		case early && event.Kind == events.Granted:
-			earlier[event.Lease] = *event
-		case early && event.Kind == events.Returned:
-			delete(earlier, event.Lease)
-		case early && event.Kind != events.Defined:
-		default:
-			if !early {
-				flushEvents(demand, earlier)
-			}
-			demand.Add(event)
-		}
-	}}
-	player.play(until.Add(-time.Second))
-	flushEvents(demand, earlier)
-	return demand
+	return f.year.From
 }
 
 // flushEvents moves events into a Demand, in the order of their leases.

@@ -44,8 +44,9 @@ func (p *PoolUsage) AddAlternative(seats uint64, why, topic string) {
 	p.alternatives = append(p.alternatives, alternative{seats, why, topic})
 }
 
-// tryAlternatives replays the other ways to interpret the denials, as retries or as separate jobs. It leaves the
-// demand changed.
+// tryAlternatives replays the other ways to interpret the denials: several denials of one user may be retries of one
+// job, or separate jobs. It adds an alternative for each interpretation that needs a different number of seats,
+// according to seatsFor. It modifies demand, and doesn't restore it.
 func (p *PoolUsage) tryAlternatives(demand *replay.Demand, seatsFor func(*replay.Demand) uint64) {
 	if p.ShortageDenials == 0 {
 		return
@@ -55,7 +56,9 @@ func (p *PoolUsage) tryAlternatives(demand *replay.Demand, seatsFor func(*replay
 		nextStep = "The job history of your scheduler or build server settles that."
 	}
 	try := func(other *replay.Demand, condition string) {
-		if seats := seatsFor(other); calc.SignedDiff(seats, p.Size) != p.bestChange {
+		seats := seatsFor(other)
+		change := calc.SignedDiff(seats, p.Size)
+		if change != p.bestChange {
 			why := fmt.Sprintf("%s, %s may need %d. %s", condition, p.title(), seats, nextStep)
 			p.AddAlternative(seats, why, "jobs")
 		}
@@ -63,6 +66,7 @@ func (p *PoolUsage) tryAlternatives(demand *replay.Demand, seatsFor func(*replay
 	if other := demand.AsParallelJobs(); other != nil {
 		try(other, "Repeated denials of one user on one host count as retries. If they were all parallel jobs")
 	}
+	// For denials on different hosts, try the opposite of what the recommendation assumed.
 	if demand.RetriesAcrossHosts {
 		demand.LinkRetries()
 		demand.FillInAssumptions()
@@ -88,8 +92,8 @@ func CertaintyBetween(a, b uint64) int {
 	return LowCertainty
 }
 
-// addRange adds the pools' doubts to the reasons, and gives the recommendation a range if their alternatives differ
-// enough from it.
+// addRange adds the pools' doubts and busy days to the recommendation. It also gives the recommendation a range if the
+// pools' alternatives differ enough from the recommended numbers.
 func (b *builder) addRange() {
 	bounds := Range{Lowest: b.Needed(), Highest: b.Needed()}
 	for _, pool := range b.PoolUsages {
@@ -99,27 +103,34 @@ func (b *builder) addRange() {
 		if pool.busyDays != nil {
 			b.BusyDays = append(b.BusyDays, *pool.busyDays)
 		}
-		var fewer, more uint64
-		for _, other := range pool.alternatives {
-			negligible := CertaintyBetween(other.seats, pool.Needed()) == HighCertainty
-			// A hosted customer gets no hint to give up seats (rule M7).
-			forbidden := pool.Protected && other.seats < pool.Size
-			if negligible || forbidden {
-				continue
-			}
-			fewer = max(fewer, calc.SubOrZero(pool.Needed(), other.seats))
-			more = max(more, calc.SubOrZero(other.seats, pool.Needed()))
-			if !strings.Contains(bounds.Why, other.why) {
-				bounds.Why = strings.TrimSpace(bounds.Why + " " + other.why)
-				bounds.Topics = slices.Compact(append(bounds.Topics, other.topic))
-			}
-		}
-		bounds.Lowest = calc.SubOrZero(bounds.Lowest, fewer)
-		bounds.Highest += more
+		bounds.widenFor(pool)
 	}
 	if bounds.Lowest < bounds.Highest {
 		b.Range = &bounds
-		b.addReasonf(max(MediumCertainty, CertaintyBetween(bounds.Lowest, bounds.Highest)), "%s", bounds.Why)
+		// A greater level means more doubt, so a recommendation with a range has medium certainty at best.
+		level := max(MediumCertainty, CertaintyBetween(bounds.Lowest, bounds.Highest))
+		b.addReasonf(level, "%s", bounds.Why)
 		b.Sentence += fmt.Sprintf(" This is uncertain: you may need from %s %ss in all.", b.Range, b.Measure)
 	}
+}
+
+// widenFor extends the range by a pool's lowest and highest alternatives, and adds the reasons for them.
+func (r *Range) widenFor(pool *PoolUsage) {
+	var fewer, more uint64
+	for _, other := range pool.alternatives {
+		negligible := CertaintyBetween(other.seats, pool.Needed()) == HighCertainty
+		// A hosted customer gets no hint to give up seats (rule M7).
+		forbidden := pool.Protected && other.seats < pool.Size
+		if negligible || forbidden {
+			continue
+		}
+		fewer = max(fewer, calc.SubOrZero(pool.Needed(), other.seats))
+		more = max(more, calc.SubOrZero(other.seats, pool.Needed()))
+		if !strings.Contains(r.Why, other.why) {
+			r.Why = strings.TrimSpace(r.Why + " " + other.why)
+			r.Topics = slices.Compact(append(r.Topics, other.topic))
+		}
+	}
+	r.Lowest = calc.SubOrZero(r.Lowest, fewer)
+	r.Highest += more
 }

@@ -45,11 +45,14 @@ func newFastAllocator(pool *fsmpb.Pool) *fastAllocator {
 // checkOut grants, queues or denies a request. It returns why the request got no seats, or "", and whether it was
 // queued.
 func (a *fastAllocator) checkOut(request *Request, checkout *fsmpb.Checkout) (refusals.Code, bool) {
-	switch {
-	case len(a.queue) == 0 && a.used+request.seatsWanted <= a.size:
+	if len(a.queue) == 0 && a.used+request.seatsWanted <= a.size {
 		a.used += request.seatsWanted
 		return "", false
-	case !checkout.Queue || checkout.BorrowDays > 0 || request.seatsWanted > a.size || len(a.queue) >= a.queueLimit:
+	}
+	willWait := checkout.Queue && checkout.BorrowDays == 0
+	fitsPool := request.seatsWanted <= a.size
+	queueHasRoom := len(a.queue) < a.queueLimit
+	if !willWait || !fitsPool || !queueHasRoom {
 		return refusals.PoolFull, false
 	}
 	a.queue = append(a.queue, request)
@@ -58,7 +61,8 @@ func (a *fastAllocator) checkOut(request *Request, checkout *fsmpb.Checkout) (re
 
 // release frees a request's seats, or takes it out of the queue if it has none. A nil request has no effect.
 func (a *fastAllocator) release(request *Request) {
-	if request != nil && request.acquiredMs != 0 {
+	hasSeats := request != nil && request.acquiredMs != 0
+	if hasSeats {
 		a.used -= request.seatsWanted
 	} else {
 		a.queue = slices.DeleteFunc(a.queue, func(other *Request) bool { return other == request })

@@ -17,6 +17,8 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
+// In the output, a label "old|new" has the released wording, which scripts may parse, and the current one for people.
+
 // Debug is `licet cluster debug`.
 func Debug() *cli.Command {
 	return command.Group("debug", "inspect a backup or a data directory offline, without changing it",
@@ -79,7 +81,6 @@ func runDebugBackup(s *command.Session) error {
 
 func showCounts(p *command.Page, counts []fsm.Count) {
 	p.Line("")
-	// A label "old|new" has the released wording, which scripts may parse, and the current wording for people.
 	renamed := map[string]string{
 		"accounts":   "|named users",
 		"notices":    "|notifications",
@@ -245,14 +246,27 @@ func showData(p *command.Page, data dataSummary) {
 		"digest", data.Digest,
 		"state's clock", humanize.FormatTime(data.Clock),
 	)
+	showStoredMembers(p, data.Members)
+	showSnapshots(p, data.Snapshots)
+	showCounts(p, data.Counts)
+	showTokens(p, data.Tokens)
+	showLogEntries(p, data.Entries)
+	showBrokenEntries(p, data,
+		"Entry %d (%s) triggers a bug in this version of licet. `licet cluster recover` skips it.")
+}
+
+func showStoredMembers(p *command.Page, members []memberSummary) {
 	var rows [][]string
-	for _, m := range data.Members {
+	for _, m := range members {
 		rows = append(rows, []string{m.ID, m.Role, m.Address})
 	}
 	p.Line("")
 	p.Table([]string{"MEMBER", "ROLE", "ADDRESS"}, rows)
-	rows = nil
-	for _, snapshot := range data.Snapshots {
+}
+
+func showSnapshots(p *command.Page, snapshots []snapshotSummary) {
+	var rows [][]string
+	for _, snapshot := range snapshots {
 		state := p.ChooseWording("whole|intact")
 		if snapshot.Fault != "" {
 			state = snapshot.Fault
@@ -262,10 +276,11 @@ func showData(p *command.Page, data dataSummary) {
 	}
 	p.Line("")
 	p.Table([]string{"SNAPSHOT", "INDEX", "SIZE", "STATE"}, rows)
-	showCounts(p, data.Counts)
-	showTokens(p, data.Tokens)
-	rows = nil
-	for _, entry := range data.Entries {
+}
+
+func showLogEntries(p *command.Page, entries []entrySummary) {
+	var rows [][]string
+	for _, entry := range entries {
 		at := ""
 		if entry.Time != nil {
 			at = humanize.FormatTime(*entry.Time)
@@ -276,8 +291,6 @@ func showData(p *command.Page, data dataSummary) {
 	}
 	p.Line("")
 	p.Table([]string{"ENTRY", "TERM", "TIME", "WHAT"}, rows)
-	showBrokenEntries(p, data,
-		"Entry %d (%s) triggers a bug in this version of licet. `licet cluster recover` skips it.")
 }
 
 // showBrokenEntries prints a line for each log entry that this version fails to apply. format takes the entry's index

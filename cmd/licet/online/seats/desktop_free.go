@@ -21,6 +21,8 @@ type freeProduct struct {
 	Waiting uint64  `json:"waiting"`
 }
 
+// desktopFree shows how many seats are free in the pools that the caller's token can use. A caller who is a person
+// gets the output of `licet lease mine --free` instead.
 func desktopFree(s *command.Session) error {
 	s.Vendor = s.String("vendor")
 	c, err := s.Client()
@@ -64,15 +66,17 @@ func desktopFree(s *command.Session) error {
 func readAccessiblePools(
 	s *command.Session, c *client.Client, principal apiv1.Principal,
 ) (pools []apiv1.Pool, err error) {
-	for _, name := range principal.Pools {
-		switch answer, err := c.Pool(s.Ctx(), name); {
-		case err == nil:
-			pools = append(pools, answer.Value)
-		case client.CodeOf(err) != apiv1.CodePoolNotFound:
-			return nil, err
-		}
-	}
 	if len(principal.Pools) > 0 {
+		for _, name := range principal.Pools {
+			answer, err := c.Pool(s.Ctx(), name)
+			if client.CodeOf(err) == apiv1.CodePoolNotFound {
+				continue
+			}
+			if err != nil {
+				return nil, err
+			}
+			pools = append(pools, answer.Value)
+		}
 		return pools, nil
 	}
 	for pool, err := range c.AllPools(s.Ctx(), "") {

@@ -39,20 +39,39 @@ func runMine(s *command.Session) error {
 		return s.Usagef("use only one of --free, --return and --leave")
 	case s.Bool("free"):
 		return mineFree(s)
-	case len(setFlags) == 0 || setFlags[0] == "free": // no flag, or --free=false
-		return mineList(s)
+	case s.IsSet("return"):
+		return mineReturn(s)
+	case s.IsSet("leave"):
+		return mineLeave(s)
 	}
-	flag := setFlags[0]
+	return mineList(s)
+}
+
+// readOwnID reads the number of a lease or ticket from a flag.
+func readOwnID(s *command.Session, flag string) (uint64, error) {
 	id, err := strconv.ParseUint(s.String(flag), 10, idBits)
 	if err != nil || id == 0 {
-		return s.Usagef("--%s: %.40q is not one of the numbers that `licet lease mine` lists", flag, s.String(flag))
+		return 0, s.Usagef("--%s: %.40q is not one of the numbers that `licet lease mine` lists", flag, s.String(flag))
 	}
-	if flag == "return" {
-		send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.LeaseEnded], error) {
-			return c.ReturnMine(ctx, id)
-		}
-		answer, err := command.SendChange(s, send)
-		return printLeaseEnded(s, answer, err)
+	return id, nil
+}
+
+func mineReturn(s *command.Session) error {
+	id, err := readOwnID(s, "return")
+	if err != nil {
+		return err
+	}
+	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.LeaseEnded], error) {
+		return c.ReturnMine(ctx, id)
+	}
+	answer, err := command.SendChange(s, send)
+	return printLeaseEnded(s, answer, err)
+}
+
+func mineLeave(s *command.Session) error {
+	id, err := readOwnID(s, "leave")
+	if err != nil {
+		return err
 	}
 	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.TicketLeft], error) {
 		return c.LeaveMine(ctx, id)
@@ -86,6 +105,7 @@ func mineList(s *command.Session) error {
 				string(x.State), noun.QueuePosition(x).Code, humanize.FormatTime(x.Since), x.Seat, x.Job,
 			})
 		}
+		// "CLIENT|HOST" has the released heading, which scripts may parse, and the current one for people.
 		header := []string{"LEASE", "TICKET", "POOL", "PRODUCT", "CLIENT|HOST", "STATE", "POSITION", "SINCE"}
 		p.Table(withSeatAndJob(header, rows))
 	})

@@ -94,6 +94,7 @@ func listSeats(s *command.Session) error {
 	if err != nil {
 		return err
 	}
+	// JSON output prints Raw, which is still empty because the answer was put together from several responses.
 	if answer.Raw, err = json.Marshal(answer.Value); err != nil {
 		return err
 	}
@@ -106,6 +107,7 @@ type seatList struct {
 	Seats []noun.Resource `json:"seats"`
 }
 
+// readSeats returns a pool's resources, each with the lease that is using it.
 func readSeats(
 	s *command.Session, c *client.Client, pool string, o ...client.ReadOption,
 ) (*client.Answer[seatList], error) {
@@ -236,7 +238,7 @@ func removeSeat(s *command.Session) error {
 
 func enableSeat(s *command.Session) error {
 	update, err := editSeat(s, func(seat *apiv1.OwnSeat) error {
-		seat.OutOfService = new("")
+		seat.OutOfService = new("") // an empty reason enables the resource, while nil would leave it as it is
 		return nil
 	})
 	return printSeats(s, update, err)

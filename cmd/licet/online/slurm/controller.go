@@ -186,7 +186,7 @@ func (c controller) jobs(license string) (jobs []job, err error) {
 		if j.requested == 0 {
 			continue
 		}
-		j.nodes, err = c.hostnames(nodeList)
+		j.nodes, err = c.expandNodeList(nodeList)
 		if err != nil {
 			return nil, err
 		}
@@ -201,6 +201,9 @@ func (c controller) addHostNames(jobs []job) error {
 		return nil
 	}
 	nodes, err := c.show("nodes", "NodeName")
+	if err != nil {
+		return err
+	}
 	for i, j := range jobs {
 		for _, name := range j.nodes {
 			if host := nodes[name]["NodeHostName"]; host != "" && host != name {
@@ -208,11 +211,11 @@ func (c controller) addHostNames(jobs []job) error {
 			}
 		}
 	}
-	return err
+	return nil
 }
 
-// hostnames expands a list of nodes such as node[1-3],gpu7.
-func (c controller) hostnames(list string) ([]string, error) {
+// expandNodeList expands a list of nodes such as node[1-3],gpu7.
+func (c controller) expandNodeList(list string) ([]string, error) {
 	if !strings.Contains(list, "[") {
 		return strings.Split(list, ","), nil
 	}

@@ -40,7 +40,11 @@ func ListPage(req *web.Request) (*ui.Page, error) {
 	if req.Query.Has("full") {
 		title = "Pools that are full or have a queue"
 	}
-	addPoolTable(req, page).Title = humanize.JoinNonEmpty(" of ", title, req.Query.Get("contract"))
+	if contract := req.Query.Get("contract"); contract != "" {
+		title += " of " + contract
+	}
+	table := addPoolTable(req, page)
+	table.Title = title
 	return page, nil
 }
 
@@ -76,8 +80,8 @@ func productLinks(pool apiv1.Pool) (cell ui.Cell) {
 		if i > 0 {
 			separator = ", "
 		}
-		link := ui.Link{Text: separator}
-		cell.Parts = append(cell.Parts, link, ui.Link{Text: product.Title(), URL: ui.Path("products", product.Name)})
+		link := ui.Link{Text: product.Title(), URL: ui.Path("products", product.Name)}
+		cell.Parts = append(cell.Parts, ui.Link{Text: separator}, link) // a part without a URL is plain text
 	}
 	if len(all) > maxProducts {
 		cell.Parts = append(cell.Parts, ui.Link{Text: fmt.Sprintf(" and %d more", len(all)-maxProducts)})
@@ -85,17 +89,20 @@ func productLinks(pool apiv1.Pool) (cell ui.Cell) {
 	return cell
 }
 
-// describeExpiry says until when a pool grants seats: to its own last day, or else to its contract's.
+// describeExpiry completes a sentence that ends with "until". It names the pool's own last day, or its contract's if
+// that is earlier.
 func describeExpiry(req *web.Request, pool *apiv1.Pool) string {
 	validUntil := pool.Definition.ValidUntil
 	switch {
 	case pool.Ends == nil:
-		return "it expires"
+		return "it expires" // the date is not known
 	case validUntil == nil || validUntil.After(*pool.Ends):
+		// The contract ends first. Ends includes its grace period, and Expiry doesn't.
 		return humanize.LastDayWithGrace(*cmp.Or(pool.Expiry, pool.Ends), *pool.Ends)
 	case humanize.IsMidnight(validUntil.UTC()):
 		return humanize.LastDay(*validUntil)
 	case humanize.IsMidnight(validUntil.In(req.Zone)):
+		// The pool ends at midnight in the user's time zone, so its last day is the day before.
 		return validUntil.In(req.Zone).AddDate(0, 0, -1).Format("2 Jan 2006")
 	}
 	return req.FormatTime(*validUntil)
@@ -124,16 +131,7 @@ func noteLimits(req *web.Request, page *ui.Page, pool *apiv1.Pool) {
 	if pool.Watch != nil && pool.Watch.Stale {
 		return
 	}
-	var actions []ui.Link
-	limitedByContract := pool.Use.LimitedBy != "" && pool.Use.LimitedBy != "caps"
-	deniesWithoutQueue := AlertLevel(*pool) == "fail" && pool.Use.Waiting == 0
-	if limitedByContract || deniesWithoutQueue {
-		viewLink := ui.Link{
-			Text: "View the contract's pools",
-			URL:  "/pools" + ui.QueryString("contract", pool.Definition.Contract),
-		}
-		actions = req.LinksIf(roles.MayList, viewLink)
-	}
+	actions := contractPoolsLinks(req, pool)
 	// The note about the pool's capacity below gives this reason with numbers, so don't repeat it here.
 	repeatedReason := ""
 	if noun.PoolCapacity(*pool) > 0 && len(pool.Definition.Products) == 1 {
@@ -142,16 +140,32 @@ func noteLimits(req *web.Request, page *ui.Page, pool *apiv1.Pool) {
 	for _, text := range noun.DenialReasons(*pool) {
 		text = strings.TrimSuffix(text, repeatedReason)
 		page.AddNote(cmp.Or(AlertLevel(*pool), "warn"), actions, "This pool %s.", text)
-		actions = nil
+		actions = nil // only the first note gets the link
 	}
 	noteReducedCapacity(page, pool, actions)
+}
+
+// contractPoolsLinks links to all pools of the same contract, if they may explain why this pool lacks seats.
+func contractPoolsLinks(req *web.Request, pool *apiv1.Pool) []ui.Link {
+	limitedByContract := pool.Use.LimitedBy != "" && pool.Use.LimitedBy != "caps" // caps are the pool's own setting
+	deniesWithoutQueue := AlertLevel(*pool) == "fail" && pool.Use.Waiting == 0
+	if !limitedByContract && !deniesWithoutQueue {
+		return nil
+	}
+	return req.LinksIf(roles.MayList, ui.Link{
+		Text: "View the contract's pools",
+		URL:  "/pools" + ui.QueryString("contract", pool.Definition.Contract),
+	})
 }
 
 // noteReducedCapacity adds a note for each product of which a pool can grant fewer seats than it defines.
 // Only the first note gets the actions.
 func noteReducedCapacity(page *ui.Page, pool *apiv1.Pool, actions []ui.Link) {
 	for _, product := range noun.ProductsOf(*pool) {
-		limit := min(product.PoolSize, cmp.Or(product.Cap, product.PoolSize))
+		limit := product.PoolSize
+		if product.Cap != 0 {
+			limit = min(limit, product.Cap)
+		}
 		if product.LimitedBy != "" && product.CurrentCapacity() > 0 {
 			page.AddNote("warn", actions, "This pool can grant only %d of its %s for %s: %s.",
 				product.CurrentCapacity(), humanize.Plural(limit, noun.UnitName(*pool)),
@@ -172,6 +186,9 @@ func poolInPath(req *web.Request) (*apiv1.Pool, error) {
 
 // DescribeMonitoring says which server a monitored pool belongs to, and how old its data is.
 func DescribeMonitoring(req *web.Request, monitor *apiv1.Watch) string {
-	words := "monitored on server " + monitor.Server + " and last seen " + req.FormatTimeOr(monitor.Seen, "just now")
-	return humanize.JoinNonEmpty(". Its licenses are valid: ", words, strings.Join(noun.LicenseExpiries(monitor), "; "))
+	text := "monitored on server " + monitor.Server + " and last seen " + req.FormatTimeOr(monitor.Seen, "just now")
+	if expiries := strings.Join(noun.LicenseExpiries(monitor), "; "); expiries != "" {
+		text += ". Its licenses are valid: " + expiries
+	}
+	return text
 }

@@ -24,7 +24,12 @@ const moveFormat = "%d %s %d %s %d"
 // moveURL encodes the recommended moves with the revisions of their pools, so that the form applies exactly what the
 // user has read, or nothing (rule E4).
 func (p *productInfo) moveURL() string {
-	revision := func(name string) uint64 { return cmp.Or(p.findPool(name), new(apiv1.Pool)).Revision }
+	revision := func(name string) uint64 {
+		if pool := p.findPool(name); pool != nil {
+			return pool.Revision
+		}
+		return 0
+	}
 	query := url.Values{}
 	for _, transfer := range p.recommendation.Moves {
 		query.Add("move", fmt.Sprintf(moveFormat, transfer.Seats, cmp.Or(transfer.From, "-"),
@@ -65,7 +70,7 @@ func MoveSeatsForm(req *web.Request) (*ui.Form, error) {
 		Back:          product.pageURL(),
 		PreviewOnOpen: true,
 	}
-	move := func(ctx context.Context) ([]string, error) {
+	sendMoves := func(ctx context.Context) ([]string, error) {
 		resp, err := req.Client.MoveSeats(ctx, product.name, moves...)
 		switch {
 		case client.CodeOf(err) == apiv1.CodePoolChanged:
@@ -78,19 +83,21 @@ func MoveSeatsForm(req *web.Request) (*ui.Form, error) {
 		return append(describeNewSizes(product.name, moves, resp.Value.Pools),
 			ui.DropCommandAdvice(resp.Value.Warnings)...), nil
 	}
-	// With the form's request ID, a second click gets the first one's response instead of an error.
+	// Preview's ctx makes the request a dry run. Preview also runs before each Apply, so it sends the form's request
+	// ID: a second click then gets the first click's response, instead of an error that the pools have changed.
 	form.Preview = func(ctx context.Context) ([]string, error) {
-		return move(client.WithRequestID(ctx, cmp.Or(req.HTTP.PostForm.Get(ui.RequestIDField), form.ID)))
+		requestID := cmp.Or(req.HTTP.PostForm.Get(ui.RequestIDField), form.ID)
+		return sendMoves(client.WithRequestID(ctx, requestID))
 	}
 
 	form.Apply = func(ctx context.Context) (string, error) {
-		_, err := move(ctx)
+		_, err := sendMoves(ctx)
 		return "The seats were moved. Waiting requests get the new seats first.", err
 	}
 	return form, nil
 }
 
-// describeNewSizes compares each pool's seats before and after the moves.
+// describeNewSizes compares each pool's seats before and after the moves. pools already have their new sizes.
 func describeNewSizes(product string, moves []apiv1.SeatMove, pools []apiv1.Pool) (lines []string) {
 	for _, pool := range pools {
 		_, after := noun.ProductUsage(pool, product)

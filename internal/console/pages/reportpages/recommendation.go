@@ -81,8 +81,8 @@ func (p *productInfo) basedOnPolling() bool {
 	return slices.ContainsFunc(p.recommendation.Pools, recommend.PoolResult.Polled)
 }
 
-// yearlyEffect says what the recommendation costs or saves in a year. Among products that share units, only the one
-// that grants them reports it.
+// yearlyEffect says what the recommendation costs or saves in a year. Products that are paid for with the same units
+// share one recommendation. Only the product that it names reports the amount.
 func (p *productInfo) yearlyEffect() string {
 	recommendation := p.recommendation
 	if recommendation == nil || recommendation.Product != p.name {
@@ -111,7 +111,10 @@ func (p *productInfo) noteBusyNow(page *ui.Page, used uint64) {
 // addCurves charts how pools would have fared with other sizes (their Trial), and returns the charted pools. If
 // onlyPool is empty, it charts the first few pools and every pool with a shortage.
 func (p *productInfo) addCurves(page *ui.Page, onlyPool string) (drawn []recommend.PoolResult) {
-	for _, pool := range cmp.Or(p.recommendation, new(recommend.Recommendation)).Pools {
+	if p.recommendation == nil {
+		return nil
+	}
+	for _, pool := range p.recommendation.Pools {
 		selected := onlyPool == "" || onlyPool == pool.Pool
 		deservesChart := len(drawn) < productTableRows || pool.Shortfall > 0
 		if pool.Trial != nil && selected && deservesChart {
@@ -135,7 +138,7 @@ func (p *productInfo) explanation() string {
 	return ui.FormatDatesIn(recommendation.Sentence+" "+recommendation.Why) + certainty
 }
 
-// describeMoves says how many seats to move, and where. A site's only pool is called by the site's name.
+// describeMoves says how many seats to move, and where.
 func (p *productInfo) describeMoves() string {
 	seats := uint64(0)
 	targets := map[string]bool{}
@@ -145,13 +148,8 @@ func (p *productInfo) describeMoves() string {
 	}
 	var names []string
 	for _, pool := range p.recommendation.Pools {
-		sharesSite := func(p recommend.PoolResult) bool { return p.Site == pool.Site && p.Pool != pool.Pool }
-		switch {
-		case !targets[pool.Pool]:
-		case pool.Site == "" || slices.ContainsFunc(p.recommendation.Pools, sharesSite):
-			names = append(names, pool.Pool)
-		default:
-			names = append(names, strings.TrimSuffix(ui.Sentence(pool.Site), "."))
+		if targets[pool.Pool] {
+			names = append(names, p.destinationName(pool))
 		}
 	}
 	destination := strings.Join(names, " and ")
@@ -161,38 +159,27 @@ func (p *productInfo) describeMoves() string {
 	return fmt.Sprintf("Move %s to %s", humanize.Plural(seats, p.unit()), destination)
 }
 
+// destinationName returns a pool's name, or its site's name if the product has no other pool there.
+func (p *productInfo) destinationName(pool recommend.PoolResult) string {
+	sharesSite := func(other recommend.PoolResult) bool { return other.Site == pool.Site && other.Pool != pool.Pool }
+	if pool.Site == "" || slices.ContainsFunc(p.recommendation.Pools, sharesSite) {
+		return pool.Pool
+	}
+	capitalisedSite := strings.TrimSuffix(ui.Sentence(pool.Site), ".")
+	return capitalisedSite
+}
+
 // addRecommendation begins a product's page with its recommendation, and with what the user may do about it.
 func addRecommendation(req *web.Request, page *ui.Page, product *productInfo) {
 	level, text := product.summary()
 	if product.recommendation == nil {
 		if len(product.pools) == 0 && len(product.contracts) > 0 && req.HasRight(roles.MayList) {
-			create := ui.Link{
-				Text: "Create a pool",
-				URL:  "/new/pool" + ui.QueryString("contract", product.contracts[0].ID, "product", product.name),
-			}
-			page.Callout = &ui.Callout{
-				Level:   "warn",
-				Title:   text + ".",
-				Text:    "Nobody can check out this product until you add it to a pool.",
-				Actions: req.LinksIf(roles.MayManagePools, create),
-			}
+			page.Callout = createPoolCallout(req, product, text+".")
 		}
 		return
 	}
 	page.Callout = &ui.Callout{Level: level, Title: text + ".", Text: product.explanation()}
-	priceLabel := "Set the price"
-	if product.recommendation.Price > 0 {
-		priceLabel = "Edit the price"
-	}
-	price := ui.Link{
-		Text: priceLabel,
-		URL:  ui.Path("products", product.contractLine(), "price") + ui.QueryString("vendor", product.vendor),
-	}
-	page.Actions = req.LinksIf(roles.MayAdminister, price)
-	if product.recommendation.Price > 0 {
-		amount := recommend.Money(product.recommendation.Price, product.recommendation.Currency)
-		page.Lead = humanize.JoinNonEmpty(" ", page.Lead, "A "+product.unit()+" costs "+amount+" a year.")
-	}
+	addSeatPrice(req, page, product)
 	if product.recommendation.Advice == recommend.Move {
 		page.Callout.Title = fmt.Sprintf("You don't need more %ss. %s.", product.unit(), text)
 	}
@@ -209,33 +196,68 @@ func addRecommendation(req *web.Request, page *ui.Page, product *productInfo) {
 	}
 }
 
+// createPoolCallout suggests creating a pool for a product that has a contract but no pool.
+func createPoolCallout(req *web.Request, product *productInfo, title string) *ui.Callout {
+	create := ui.Link{
+		Text: "Create a pool",
+		URL:  "/new/pool" + ui.QueryString("contract", product.contracts[0].ID, "product", product.name),
+	}
+	return &ui.Callout{
+		Level:   "warn",
+		Title:   title,
+		Text:    "Nobody can check out this product until you add it to a pool.",
+		Actions: req.LinksIf(roles.MayManagePools, create),
+	}
+}
+
+// addSeatPrice shows what a seat costs, if that is known, and adds a button to set the price.
+func addSeatPrice(req *web.Request, page *ui.Page, product *productInfo) {
+	link := ui.Link{
+		Text: "Set the price",
+		URL:  ui.Path("products", product.contractLine(), "price") + ui.QueryString("vendor", product.vendor),
+	}
+	if product.recommendation.Price > 0 {
+		link.Text = "Edit the price"
+		amount := recommend.Money(product.recommendation.Price, product.recommendation.Currency)
+		page.Lead = humanize.JoinNonEmpty(" ", page.Lead, "A "+product.unit()+" costs "+amount+" a year.")
+	}
+	page.Actions = req.LinksIf(roles.MayAdminister, link)
+}
+
 // requestMoreLink links to a license request for the recommended purchase. It adds a note about open requests.
 func requestMoreLink(req *web.Request, page *ui.Page, product *productInfo) []ui.Link {
 	if len(product.contracts) == 0 || !req.HasRight(roles.MayReadRequests) {
 		return nil
 	}
+	// Prefer the contract of the pool that needs seats most.
 	contract := product.contracts[0].ID
 	pool := product.findPool(product.poolWithLargestShortage())
 	isPoolsContract := func(c apiv1.Contract) bool { return c.ID == pool.Definition.Contract }
 	if pool != nil && slices.ContainsFunc(product.contracts, isPoolsContract) {
 		contract = pool.Definition.Contract
 	}
-	// Ignore an error, because the note is only a reminder.
-	firstPage := client.NumberPage{Limit: web.MaxListLimit}
-	if resp, err := req.Client.LicenseRequests(req.Ctx, contract, firstPage, web.LocalRead); err == nil {
-		for _, request := range resp.Value.Requests {
-			if request.State == "open" && request.Product == product.contractLine() {
-				page.AddNote("ok", []ui.Link{{Text: "View requests", URL: "/requests"}},
-					"You have already asked the vendor for %s.", humanize.Plural(request.Seats, "more "+product.unit()))
-			}
-		}
-	}
+	noteRequestsToVendor(req, page, product, contract)
 	seats := ""
 	if product.recommendation.Buy > 0 {
 		seats = fmt.Sprint(product.recommendation.Buy)
 	}
 	query := ui.QueryString("contract", contract, "product", product.contractLine(), "seats", seats)
 	return req.LinksIf(roles.MayOpenRequests, ui.Link{Text: "Request more", URL: "/new/request" + query})
+}
+
+// noteRequestsToVendor adds a note for each open license request for the product under a contract.
+func noteRequestsToVendor(req *web.Request, page *ui.Page, product *productInfo, contract string) {
+	firstPage := client.NumberPage{Limit: web.MaxListLimit}
+	resp, err := req.Client.LicenseRequests(req.Ctx, contract, firstPage, web.LocalRead)
+	if err != nil {
+		return // the note is only a reminder
+	}
+	for _, request := range resp.Value.Requests {
+		if request.State == "open" && request.Product == product.contractLine() {
+			page.AddNote("ok", []ui.Link{{Text: "View requests", URL: "/requests"}},
+				"You have already asked the vendor for %s.", humanize.Plural(request.Seats, "more "+product.unit()))
+		}
+	}
 }
 
 // poolWithLargestShortage returns the name of the pool with the largest shortage, or "" if none is short.
