@@ -49,7 +49,7 @@ func withPathChecks(rt *route) func(*service, *call) (*response, error) {
 	if slices.Contains(checksOwnPath, rt.name) {
 		return handle
 	}
-	// The check that is added last runs first.
+	// Each check wraps the handler so far. Wrapping from right to left makes the leftmost check run first.
 	segments := strings.Split(rt.path, "/")
 	for i, segment := range slices.Backward(segments) {
 		check := pathChecks[strings.Join(segments[:i+1], "/")]

@@ -88,7 +88,7 @@ func (c *Client) Nodes() []string { return slices.Clone(c.withCurrentMembers().e
 // withCurrentMembers returns a copy of the client for one call. Its endpoints are the nodes that are known now.
 func (c *Client) withCurrentMembers() *Client {
 	if c.discovery == nil || c.members != nil {
-		return c
+		return c // the endpoints are fixed, or c is already such a copy
 	}
 	snapshot := *c
 	snapshot.members = c.discovery.latest.Load()
@@ -96,19 +96,22 @@ func (c *Client) withCurrentMembers() *Client {
 	return &snapshot
 }
 
-// startOver returns the client and the rotation with which a call continues. If no known node has
-// responded, the learned addresses may be out of reach, or the cluster may have been rebuilt. The
-// call then tries all the given addresses as if the client had learned nothing.
+// startOver returns the client and the order of endpoints with which a call continues. Normally these are c and order.
+//
+// If no known node has responded, the learned addresses may be out of reach, or the cluster may have been rebuilt. The
+// call then starts over, once, and tries all configured addresses as if the client had learned nothing. That includes
+// members.Former, the configured addresses whose nodes have left the cluster.
 func (c *Client) startOver(order *rotation, history *callHistory) (*Client, *rotation) {
 	if c.members == nil || c.startedOver || c.oneRound {
 		return c, order
 	}
 	allUnreachable := len(history.unreachable) >= len(c.endpoints)
-	if !allUnreachable || history.lastProblem != nil || history.inDoubt != nil {
+	mayHaveReachedNode := history.lastProblem != nil || history.inDoubt != nil
+	if !allUnreachable || mayHaveReachedNode {
 		return c, order
 	}
 	if len(c.members.Former) == 0 && !history.otherCluster {
-		return c, order
+		return c, order // no address was skipped or ignored, so starting over would change nothing
 	}
 	restarted := *c
 	restarted.startedOver = true
@@ -120,6 +123,7 @@ func (c *Client) startOver(order *rotation, history *callHistory) (*Client, *rot
 func (c *Client) setClusterHeader(header http.Header, endpoint string, r *request) {
 	switch {
 	case c.members == nil, r.nodeLocal:
+		// The client doesn't follow the members, or the request is meant for one particular node.
 	case c.startedOver && slices.Contains(c.discovery.configured, endpoint):
 		header.Set(connection.ClusterHeader, connection.Unknown)
 	default:
@@ -143,14 +147,13 @@ func (c *Client) ignoreNonMember(endpoint string, failure *attemptFailure) *atte
 	tokenRejected := failure.Code == apiv1.CodeUnauthorized
 	// After starting over, the client names no cluster, so another cluster shows only by rejecting the token.
 	rejectedAfterStartOver := tokenRejected && c.startedOver && c.hasResponse.Load()
+	// Raw is nil if the client created the error. CodeUnproven is such an error, but it follows a node's response.
 	noNodeResponded := failure.Raw == nil && failure.Code != CodeUnproven
 	var cause error
 	switch {
 	case otherCluster, rejectedAfterStartOver:
 		cause = errOtherCluster
-	case !slices.Contains(c.members.Former, endpoint):
-		return failure
-	case tokenRejected, noNodeResponded:
+	case slices.Contains(c.members.Former, endpoint) && (tokenRejected || noNodeResponded):
 		cause = errFormerMember
 	default:
 		return failure

@@ -50,7 +50,7 @@ func (s *Seat) findHomeNode(c *Client) (missing []int) {
 	ctx, cancel := context.WithTimeout(s.ctx, c.attemptTimeout)
 	defer cancel()
 	current := c.preferredIndex()
-	probe := func(i int) (bool, bool) { return c.probeHealth(ctx, c.endpoints[i]) }
+	probe := func(i int) (reachable, sameSite bool) { return c.probeHealth(ctx, c.endpoints[i]) }
 	home, missing := nearest.Find(len(c.endpoints), current, probe)
 	s.partition.home.Store(&c.endpoints[home])
 	if home != current {

@@ -15,11 +15,14 @@ import (
 // This file has the notifications about other license servers that licet monitors. Each feature of such a server is a
 // pool whose Watch field is set. A server can have hundreds of features, so it gets one notification for all of them
 // (rule O9).
+//
+// A check changes nothing, but returns a noticeCheck that says what to do: send notice and store the record next, or
+// forget the record sent because it is obsolete. An empty noticeCheck means that there is nothing to do.
 
 // outageQuietMs is the least time between two notifications about a server that keeps going down.
 const outageQuietMs = base.HourMs
 
-// findServer collects a monitored server if one of its checks has work to do.
+// findServer adds a monitored server to found if one of its checks has work to do.
 func (t *tables) findServer(found *fsmpb.PostNotices, server string) {
 	if slices.ContainsFunc(t.checkServer(server), noticeCheck.hasWork) {
 		found.Servers = append(found.Servers, server)
@@ -52,6 +55,7 @@ func (t *tables) checkServerDown(server string, pools []*seats.Pool) noticeCheck
 		return noticeCheck{}
 	}
 	if len(pools) == 0 || slices.ContainsFunc(pools, func(p *seats.Pool) bool { return !p.Watch.Stale }) {
+		// The server is up, or is no longer monitored, so any reported outage is over.
 		return noticeCheck{sent: sent, obsolete: wasSent}
 	}
 	notice := t.serverNotice(notices.ServerDown, pools)
@@ -73,17 +77,20 @@ func (t *tables) checkLicenseExpiries(server string, pools []*seats.Pool) (check
 	expiring := map[int64][]*seats.Pool{}
 	for _, p := range pools {
 		for _, expiry := range p.Watch.Expiries {
-			if reminderStep(t.Now.WallMs, expiry.EndsMs) != 0 {
+			expiresSoon := reminderStep(t.Now.WallMs, expiry.EndsMs) != 0
+			if expiresSoon {
 				dates = append(dates, expiry.EndsMs)
 				expiring[expiry.EndsMs] = append(expiring[expiry.EndsMs], p)
 			}
 		}
 	}
 	for _, endMs := range lists.SortedSet(dates) {
+		// Serial holds the date, so that each date has a record of its own.
 		subject := &sentNotice{Kind: notices.LicensesExpire, Name: server, Serial: uint64(max(endMs, 0))}
 		notice := t.serverNotice(notices.LicensesExpire, expiring[endMs])
 		checks = append(checks, t.checkReminder(subject, endMs, notice))
 	}
+	// Forget the server's reminders of dates that have passed.
 	prefix := store.NameKey(string(notices.LicensesExpire), store.NameKey(server, ""))
 	for sent := range store.RowsUnder(t.sentNotices, prefix) {
 		checks = append(checks, noticeCheck{sent: sent, obsolete: sent.EndMs <= t.Now.WallMs})

@@ -47,7 +47,7 @@ func (c *Certificates) renewedState() *certState {
 	}
 	if err != nil {
 		// The CA has expired, or the clock is far off. Keep the old certificate, whose dates show the
-		// problem.
+		// problem, and try again after reissueAfter.
 		next = *state
 		next.issuedAt = state.now()
 	}
@@ -55,6 +55,8 @@ func (c *Certificates) renewedState() *certState {
 	return &next
 }
 
+// isRenewalDue reports whether the node issues its own certificate, and the clock has since moved by reissueAfter.
+// A clock that was set back counts too.
 func (s *certState) isRenewalDue() bool {
 	return s.authority != nil && s.now().Sub(s.issuedAt).Abs() >= reissueAfter
 }
@@ -73,9 +75,10 @@ func (s *certState) issue() (err error) {
 	return err
 }
 
+// issueBy returns a new certificate for this node, signed by the given CA.
 func (s *certState) issueBy(a *Authority) (tls.Certificate, error) {
 	// Never start before the CA does. If the clock is earlier than that, the certificate is not valid yet and
-	// the node waits.
+	// the node waits. Issue subtracts backdating from the start, so it is added here.
 	from := s.issuedAt.Add(-Leeway)
 	if first := a.certificate.NotBefore.Add(backdating); from.Before(first) {
 		from = first

@@ -118,14 +118,14 @@ func setContractField(ts *testscript.TestScript, c *signed.Contract, name, value
 func setSeatTerms(ts *testscript.TestScript, c *signed.Contract, name, value string) {
 	term, product, _ := strings.Cut(name, ".")
 	terms := c.Terms[product]
-	switch kind, sessions, limited := strings.Cut(value, ":"); {
-	case term == "idle":
+	if term == "idle" {
 		terms.IdleMinutes = uint32(Number(ts, value))
-	case limited:
+	} else {
+		kind, sessions, hasSessions := strings.Cut(value, ":")
 		terms.Seat = signed.SeatKind(kind)
-		terms.Sessions = uint32(Number(ts, sessions))
-	default:
-		terms.Seat = signed.SeatKind(kind)
+		if hasSessions {
+			terms.Sessions = uint32(Number(ts, sessions))
+		}
 	}
 	if c.Terms == nil {
 		c.Terms = map[string]signed.Terms{}
@@ -146,7 +146,7 @@ func addProduct(ts *testscript.TestScript, c *signed.Contract, name, value strin
 	c.Products[name] = p
 }
 
-// addCost reads N:UNITS.
+// addCost applies cost.PRODUCT=N:UNITS, which says that a seat costs N units of the product UNITS.
 func addCost(ts *testscript.TestScript, c *signed.Contract, product, value string) {
 	if c.Terms == nil {
 		c.Terms = map[string]signed.Terms{}
@@ -175,17 +175,7 @@ func setGrant(ts *testscript.TestScript, c *signed.Contract, name, value string)
 	case kind == "product" && product != "":
 		addProduct(ts, c, product, value)
 	case kind == "borrow" && product != "":
-		// The value is DAYS, DAYS:early or DAYS:MOVES.
-		days, returns, _ := strings.Cut(value, ":")
-		if c.Terms == nil {
-			c.Terms = map[string]signed.Terms{}
-		}
-		terms := c.Terms[product]
-		terms.Borrow = &signed.BorrowTerms{Days: uint32(Number(ts, days)), EarlyReturn: returns == "early"}
-		if returns != "" && returns != "early" {
-			terms.Borrow.Moves = new(uint32(Number(ts, returns)))
-		}
-		c.Terms[product] = terms
+		setBorrowTerms(ts, c, product, value)
 	case kind == "seat" || kind == "idle":
 		setSeatTerms(ts, c, name, value)
 	case kind == "updates" && product != "":
@@ -195,4 +185,18 @@ func setGrant(ts *testscript.TestScript, c *signed.Contract, name, value string)
 	default:
 		c.Users[name] = Number(ts, value)
 	}
+}
+
+// setBorrowTerms applies borrow.PRODUCT=DAYS, DAYS:early or DAYS:MOVES.
+func setBorrowTerms(ts *testscript.TestScript, c *signed.Contract, product, value string) {
+	days, returns, _ := strings.Cut(value, ":")
+	if c.Terms == nil {
+		c.Terms = map[string]signed.Terms{}
+	}
+	terms := c.Terms[product]
+	terms.Borrow = &signed.BorrowTerms{Days: uint32(Number(ts, days)), EarlyReturn: returns == "early"}
+	if returns != "" && returns != "early" {
+		terms.Borrow.Moves = new(uint32(Number(ts, returns)))
+	}
+	c.Terms[product] = terms
 }

@@ -57,13 +57,16 @@ func (t *Tables) hasInstances(g contracts.Group) bool { return len(t.InstancesOf
 
 // enterGroup moves a contract to the group that it belongs to, and returns the group's name.
 func (s *State) enterGroup(c *contracts.Contract) string {
-	if c.Order != nil && c.Joined == "" && c.Doc.Application == "" {
+	// If a hosted customer's contract names no application, licet chooses its group once, and records that in Joined.
+	orderedByHostedCustomer := c.Order != nil
+	if orderedByHostedCustomer && c.Joined == "" && c.Doc.Application == "" {
 		c = s.joinGroup(c, s.joinCandidates(c))
 	}
 	name := c.GroupName()
 	if c.UserGrant.GetGroup() == name {
 		return name
 	}
+	// The usage statistics need the counts of both groups from before the move. Any member stands for its group.
 	s.rememberActiveAccounts(c.Key())
 	others := s.GroupNamed(name)
 	if len(others) > 0 {
@@ -75,6 +78,7 @@ func (s *State) enterGroup(c *contracts.Contract) string {
 	}
 	next.UserGrant = store.Clone(next.UserGrant)
 	next.UserGrant.Group = name
+	// The contract takes the last position in its new group.
 	for _, other := range others {
 		next.UserGrant.Position = max(next.UserGrant.Position, other.UserGrant.Position+1)
 	}
@@ -96,7 +100,7 @@ func (t *Tables) firstGrant(c *contracts.Contract) *fsmpb.UserGrant {
 		Total:      c.Users.Plus(allocated.Above(c.Users)).Proto(),
 		ExpiryMs:   c.Doc.Expiry.UnixMilli(),
 		GraceDays:  c.Doc.GraceDays,
-		ValuesOnly: c.Users.Sum() == 0,
+		ValuesOnly: c.Users.Sum() == 0, // without users, the contract only sets custom values (rule I11)
 	}
 	if c.Doc.TrialDays > 0 && len(allocated) > 0 {
 		grant.TrialAreas = areaNames(c.Users)
@@ -112,6 +116,7 @@ func areaNames(areas base.Quantities) []string {
 func (s *State) followGroup(group contracts.Group, expired *fsmpb.Expired) {
 	s.rememberActiveAccounts(group[0].Key())
 	total := group.Users(s.Now)
+	// The license keys get the expiry and the grace period of the contract that ends last.
 	dates := group.Longest(s.Now).Doc
 	s.followTotal(group, total, dates)
 	current := group.Current(s.Now)
@@ -125,12 +130,12 @@ func (s *State) followGroup(group contracts.Group, expired *fsmpb.Expired) {
 			ValuesOnly: c.UserGrant.ValuesOnly && c.Users.Sum() == 0,
 		}
 		if slices.Contains(current, c) {
-			grant.Own = c.Users.Proto()
+			grant.Own = c.Users.Proto() // the contract's part of the total
 		}
 		var moreToBlock bool
 		grant.TrialAreas, moreToBlock = s.followTrial(group, c, expired)
-		// DueMs schedules the next update: now if more users of a trial must be blocked, or else at the contract's
-		// start.
+		// DueMs schedules the next update. It is due now if more users of a trial must be blocked. Otherwise it is due
+		// when the contract starts, if that can change the total of several contracts or affect a trial.
 		startMatters := len(group) > 1 || c.Doc.TrialDays > 0 || len(grant.TrialAreas) > 0
 		if moreToBlock {
 			grant.DueMs = s.Now.WallMs
@@ -154,8 +159,8 @@ func (s *State) setGrant(c *contracts.Contract, grant *fsmpb.UserGrant) {
 	s.contracts().SetContract(next)
 }
 
-// ClearGrantDeadline takes note that a contract's UsersChange deadline has come. FollowContracts does the work, after
-// the other deadlines of the same moment.
+// ClearGrantDeadline runs when the DueMs of a contract's grant has come. It only stores the contract without that
+// deadline. FollowContracts then updates the group, after the other deadlines of the same moment.
 func (s *State) ClearGrantDeadline(contract string) {
 	c := s.ContractNamed(contract)
 	grant := store.Clone(c.UserGrant)
@@ -182,10 +187,12 @@ func (s *State) followTotal(g contracts.Group, total base.Quantities, dates *sig
 		if len(instances) == 1 {
 			next.Allocation = s.followingAllocation(i, before, total)
 		}
-		sameKey := loweredLimits(i.Allocation, before).Equal(loweredLimits(i.Allocation, total))
-		if !sameKey || !next.Allocation.Equal(i.Allocation) {
-			// The license key needs a new revision. If the dates have changed too, setGrant raises the revision.
-			if c.UserGrant.ExpiryMs == dates.Expiry.UnixMilli() && c.UserGrant.GraceDays == dates.GraceDays {
+		// A total below the allocation lowers the limits in the instance's license key.
+		sameLimits := loweredLimits(i.Allocation, before).Equal(loweredLimits(i.Allocation, total))
+		if !sameLimits || !next.Allocation.Equal(i.Allocation) {
+			// Raising KeyBase gives the license key a new revision. If the dates have changed too, setGrant does that.
+			sameDates := c.UserGrant.ExpiryMs == dates.Expiry.UnixMilli() && c.UserGrant.GraceDays == dates.GraceDays
+			if sameDates {
 				next.KeyBase++
 			}
 			s.reallocate(i.Contract, i.Allocation, next.Allocation)
@@ -208,11 +215,13 @@ func (t *Tables) followingAllocation(i *Instance, before, total base.Quantities)
 		allocated := i.Allocation.Get(area)
 		mayAddArea := hadEverything && len(next) < signed.MaxAreas
 		mayHave := next.Has(area) || mayAddArea
-		if allocated != before.Get(area) || !mayHave {
+		hadWholeArea := allocated == before.Get(area)
+		if !hadWholeArea || !mayHave {
 			continue
 		}
 		users := total.Get(area)
 		if quota != nil {
+			// The site's quota limits growth, but takes nothing away that is already allocated.
 			users = min(users, max(allocated, quota.Areas.Get(area)))
 		}
 		next = next.With(base.Quantities{{Name: area, N: users}})

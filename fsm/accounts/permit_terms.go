@@ -19,7 +19,7 @@ func (t *Tables) PermitTerms(
 		byArea[a.Area] = append(byArea[a.Area], name)
 	}
 	group := t.GroupOf(instance.Contract)
-	now := t.Now.Tick(nowMs, 0)
+	now := t.Now.Tick(nowMs, 0) // a copy of the state's clock, advanced to nowMs
 	overdraft := instance.Limits().Above(instance.Allocation)
 	terms := &signed.PermitTerms{Purchase: group.Purchase(now), Overdraft: overdraft.Map()}
 	if customer := t.StoppedCustomer(instance.Contract); customer != nil {

@@ -8,31 +8,32 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// Message implements store.Row.
+// Message returns the record that stands for the contract in a snapshot. It implements store.Row.
 func (c *Contract) Message(*store.Encoder) (store.RecordKind, store.Message) {
 	r := &fsmpb.ContractRecord{
-		Document: c.Document,
-		Terms:    c.DateChanges,
-		Ended:    c.Ended,
-		Binding:  c.Binding,
-		TrialMs:  c.TrialMs,
-		LinesMs:  c.ExtrasAppliedMs,
-		Former:   c.Former,
-		Backlog:  c.Backlog,
-		Own:      c.Own,
-		Customer: c.customer,
-		Pooled:   c.Pooled,
-		Order:    c.Order,
+		Document:     c.Document,
+		Terms:        c.DateChanges,
+		Ended:        c.Ended,
+		Binding:      c.Binding,
+		TrialMs:      c.TrialMs,
+		LinesMs:      c.ExtrasAppliedMs,
+		Former:       c.Former,
+		Backlog:      c.Backlog,
+		Own:          c.Own,
+		Customer:     c.customer,
+		Pooled:       c.Pooled,
+		Order:        c.Order,
+		ReducedAfter: c.ReducedAfter.Proto(),
+		Joined:       c.Joined,
+		UserGrant:    c.UserGrant,
 	}
-	r.ReducedAfter = c.ReducedAfter.Proto()
-	r.Joined = c.Joined
-	r.UserGrant = c.UserGrant
 	c.saveWaiting(r)
 	return store.KindContract, r
 }
 
-// saveWaiting writes c.Highest and the revisions that wait for their start into a contract's record. The first waiting
-// revision has fields of its own, and the others go into Later.
+// saveWaiting writes the revisions that wait for their start date into a contract's record. The first has fields of its
+// own, and the others go into Later. It also writes c.Highest, which identifies a revision with a higher number that a
+// pending renewal has replaced.
 func (c *Contract) saveWaiting(r *fsmpb.ContractRecord) {
 	r.Highest = c.Highest.Number
 	r.HighestSigner = c.Highest.signer
@@ -47,7 +48,8 @@ func (c *Contract) saveWaiting(r *fsmpb.ContractRecord) {
 	}
 }
 
-// LoadContract reads a contract from a snapshot, and passes it to put, which stores or shelves it.
+// LoadContract reads a contract from a snapshot, and passes it to put, which stores it. The contracts of
+// removed vendors are stored apart from the others ("shelved").
 func (s *State) LoadContract(r *fsmpb.ContractRecord, put func(*Contract)) error {
 	c, err := s.ContractFromRecord(r)
 	if err != nil {
@@ -63,7 +65,7 @@ func (s *State) LoadContract(r *fsmpb.ContractRecord, put func(*Contract)) error
 // ContractFromRecord rebuilds a contract with its waiting revisions, and verifies their documents again.
 func (s *State) ContractFromRecord(r *fsmpb.ContractRecord) (*Contract, error) {
 	if r.Own != nil {
-		return NewOwnContract(r.Own), nil
+		return NewOwnContract(r.Own), nil // the company's shared resources have no signed document
 	}
 	c, err := s.VerifyContract(r.Document, r.Binding)
 	if err != nil {
@@ -96,13 +98,14 @@ func (t *Tables) loadWaiting(c *Contract, r *fsmpb.ContractRecord) error {
 		return nil
 	}
 	first := &fsmpb.ContractRecord{Document: r.NextDocument, Binding: r.NextBinding}
+	last := c // the revisions form a linked list
 	for _, waiting := range append([]*fsmpb.ContractRecord{first}, r.Later...) {
 		next, err := t.VerifyContract(waiting.GetDocument(), waiting.GetBinding())
 		if err != nil {
 			return err
 		}
-		c.Next = next
-		c = next
+		last.Next = next
+		last = next
 	}
 	return nil
 }

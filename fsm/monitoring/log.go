@@ -94,25 +94,36 @@ func (s *State) finishLog(cmd *fsmpb.Observe, logs featureLogs) {
 	if cmd.Log == nil {
 		return
 	}
-	sinceMs := s.earliestEventMs(cmd.Server)
-	if len(cmd.Log.Events) == 0 {
-		sinceMs = s.Now.WallMs
-	}
+	sinceMs := s.logReadUntilMs(cmd)
+	// Go through the events instead of the map, so that every node visits the features in the same order.
 	for _, e := range cmd.Log.Events {
-		// An observer that is catching up continues from the last event's time, not from now.
-		sinceMs = min(max(sinceMs, e.AtMs), s.Now.WallMs)
 		events := logs.take(e.Feature)
 		if len(events) == 0 {
 			continue
 		}
 		p, exists := s.PoolTable.Get(seats.MonitoredPoolName(cmd.Server, e.Feature))
 		if exists && p.Watch.GetServer() == cmd.Server && !p.Watch.Ignored && !s.PoolHasEnded(p) {
+			// There is no status for this pool, and so no list of leases that end or begin.
 			s.replayLog(p, nil, events, nil, nil)
 		}
 	}
+	// One of the server's pools stores the cursor.
 	if _, p := s.FindLogCursor(cmd.Server); p != nil {
 		s.SetLogCursor(p, &fsmpb.LogCursor{Text: strings.Clone(cmd.Log.To), SinceMs: sinceMs})
 	}
+}
+
+// logReadUntilMs returns the wall time up to which an observation has read the log. If there are events, that is the
+// time of the latest one, because the observer may still be catching up.
+func (s *State) logReadUntilMs(cmd *fsmpb.Observe) int64 {
+	if len(cmd.Log.Events) == 0 {
+		return s.Now.WallMs
+	}
+	latestMs := s.earliestEventMs(cmd.Server)
+	for _, e := range cmd.Log.Events {
+		latestMs = max(latestMs, e.AtMs)
+	}
+	return min(latestMs, s.Now.WallMs)
 }
 
 // jobLogins returns the hashed logins of the users who have run a job since the pool's last observation. A job is a
@@ -132,11 +143,13 @@ func (s *State) jobLogins(p *seats.Pool) map[uint64]bool {
 
 // replayLog ends and begins external leases in the order of a log, and records the log's denials and queue events.
 // Leases that are not in the log end first and begin last, so that a seat which changes hands causes no false peak.
-// f is nil if the observation has no status for the pool.
+//
+// f is the pool's status in the observation, or nil. ending has the leases that the status no longer shows, and
+// beginning has the holders that are new in it.
 func (s *State) replayLog(
 	p *seats.Pool, f *fsmpb.ObservedFeature, log []*fsmpb.LogEvent, ending []*seats.Lease, beginning []externalHolder,
 ) {
-	steps := make([]logStep, len(log))
+	steps := make([]logStep, len(log)) // steps[i] is the effect of log[i]
 	ending, beginning = matchLeases(log, steps, ending, beginning)
 	if len(log) > 0 {
 		pairShortCheckouts(log, steps, s.jobLogins(p))
@@ -154,7 +167,7 @@ func (s *State) replayLog(
 			isShort := step.checkInIndex != 0
 			l := sessions.begin(*step.newHolder, e.AtMs, isShort)
 			if isShort {
-				steps[step.checkInIndex].endedLease = l
+				steps[step.checkInIndex].endedLease = l // the loop ends the lease when it reaches the check-in
 			}
 		case e.Kind != LogOut && e.Kind != LogIn:
 			event, code := LoggedRequest(e.Kind)
@@ -174,7 +187,8 @@ type logStep struct {
 	checkInIndex int
 }
 
-// logHolder is the key that matches a lease with its lines in the log. A log and a status may spell hosts differently.
+// logHolder is the key that matches a lease with its lines in the log. It omits the host, because a log and a status
+// may spell hosts differently.
 type logHolder struct {
 	user  string
 	seats uint64

@@ -26,6 +26,7 @@ func definitionFor(r *fsmpb.Refusal) definition {
 	code := Code(r.Code)
 	switch {
 	case code == CountAboveLimit && factIsZero(r, "max"):
+		// The pool can grant no seats at all. The texts depend on the reason, and the key "" has the general ones.
 		why := NoneFree(Fact(r, "why").GetText())
 		def = cmp.Or(emptyPoolTexts[why], emptyPoolTexts[""])
 		def.Detail += seatCost
@@ -101,6 +102,7 @@ func (def definition) forBorrow(r *fsmpb.Refusal) definition {
 		def.Detail = "You have no borrowed seat of {product} on the machine that you named."
 		def.Next = "Check the host name. If that machine's seat has expired or was revoked, borrow without a move."
 	case Fact(r, "movable") != nil:
+		// Here and in the next case, the user was denied a seat but has borrowed one on another machine ("there").
 		def.Next = "If you no longer need it there, move it: `licet-seat borrow {product} --days longest --move`."
 	case Fact(r, "own_lease") != nil:
 		def.Next = "If the contract allows, return it there or have it revoked. Otherwise, wait until it expires."

@@ -11,6 +11,9 @@ import (
 // During a network partition, a lease's home node (its anchor) answers renewals by itself, from its last copy of the
 // state (the view). Such an answer is an extension. Extensions stop when the pool's partition grace period (RideOut)
 // is over. The committed end of a lease is the end that the replicated log has recorded.
+//
+// A home node "confirms" a time to promise the cluster that it no longer extends the leases whose committed end is at
+// or before that time. Confirming a log index promises the same for the leases withdrawn up to that index (rule S3).
 
 // maxExtension is the maximum length in seconds of an extension that goes beyond the lease's committed end. Until
 // the extension has expired, its home node confirms no later end.
@@ -24,7 +27,8 @@ type Extension struct {
 	// Node is the home node's AnchorName, and EndedMs the latest lease end that it has confirmed.
 	Node    string
 	EndedMs int64
-	// The cluster's lease clock and wall clock can't be later than LeaseMs and WallMs.
+	// LeaseMs and WallMs are the latest times that the cluster's lease clock and wall clock can show now. The lease
+	// clock stands still while the cluster has no leader.
 	LeaseMs, WallMs int64
 }
 
@@ -36,14 +40,16 @@ func (t *Tables) Extend(cmd *fsmpb.Renew, home Extension) (o *fsmpb.Outcome, end
 	l, refusal := t.leaseOfHolder(cmd.Lease, cmd.Holder)
 	if refusal != nil {
 		if refusals.Code(refusal.Code) == refusals.LeaseNotFound {
-			return nil, 0
+			return nil, 0 // the lease may be newer than the view
 		}
 		return &fsmpb.Outcome{Refusal: refusal}, 0
 	}
 	anchor := l.anchorAt(home.Node)
 	p := t.PoolByID(l.PoolID)
 	stillIdle := l.Idleness().Warned && cmd.Idle != 0
-	if anchor == nil || anchor.EndsMs <= home.EndedMs || p.RideOut == 0 || stillIdle {
+	isHomeNode := anchor != nil
+	endIsConfirmed := isHomeNode && anchor.EndsMs <= home.EndedMs
+	if !isHomeNode || endIsConfirmed || p.RideOut == 0 || stillIdle {
 		return nil, 0
 	}
 	if t.CustomerRefusal(p.Contract) != nil {
@@ -53,21 +59,23 @@ func (t *Tables) Extend(cmd *fsmpb.Renew, home Extension) (o *fsmpb.Outcome, end
 	if refusal != nil {
 		return &fsmpb.Outcome{Refusal: refusal}, 0
 	}
+	// Extensions stop at the end of the grace period, which is on the lease clock, or at the end of the pool or its
+	// contracts, which is on the wall clock.
 	graceEndMs := min(anchor.UntilMs, anchor.EndsMs+int64(p.RideOut)*1000)
 	poolEndMs := t.heldUntilMs(p, t.chargeOf(p, l))
 	secondsLeft := secondsLessDrift(min(graceEndMs-home.LeaseMs, poolEndMs-home.WallMs))
 	if secondsLeft < 1 {
 		return nil, 0
 	}
-	rideFor := uint32(min(secondsLeft, math.MaxUint32))
-	// A long lease may have more left than an extension gives.
-	committed := secondsLessDrift(anchor.EndsMs - home.LeaseMs)
-	longest := max(committed, maxExtension)
-	ttl = min(ttl, rideFor, uint32(min(longest, base.MaxTTL)))
+	graceSeconds := uint32(min(secondsLeft, math.MaxUint32))
+	// maxExtension doesn't shorten a lease whose committed end is further away.
+	committedSeconds := secondsLessDrift(anchor.EndsMs - home.LeaseMs)
+	longestTTL := uint32(min(max(committedSeconds, maxExtension), base.MaxTTL))
+	ttl = min(ttl, graceSeconds, longestTTL)
 	status := &fsmpb.LeaseStatus{
 		Lease:     &fsmpb.LeaseRecord{Id: l.ID, Ttl: ttl, Renewals: max(l.Renewals, 1)},
 		IdleAfter: t.idleAfter(p, l.Product),
-		Anchor:    &fsmpb.AnchorStatus{Node: home.Node, Riding: true, RideFor: rideFor},
+		Anchor:    &fsmpb.AnchorStatus{Node: home.Node, Riding: true, RideFor: graceSeconds},
 	}
 	return &fsmpb.Outcome{Result: &fsmpb.Outcome_Lease{Lease: status}}, anchor.EndsMs
 }
@@ -85,12 +93,12 @@ func (t *Tables) RidesOut(id uint64) bool {
 	return hasHomeNode || id > t.Counters.LastLease
 }
 
-// LeaseOutlasts reports whether an extension that ends at leaseMs no longer matters, because its lease has since been
-// renewed until then, or is gone.
-func (t *Tables) LeaseOutlasts(id uint64, leaseMs int64) bool {
+// LeaseOutlasts reports whether an extension no longer matters, because its lease has since been renewed until the
+// extension's end on the lease clock, or is gone.
+func (t *Tables) LeaseOutlasts(id uint64, extensionEndMs int64) bool {
 	l, ok := t.LeaseTable.Get(id)
 	if !ok {
-		return id <= t.Counters.LastLease
+		return id <= t.Counters.LastLease // a higher id is not gone, but newer than the view
 	}
-	return l.EndsMs >= leaseMs
+	return l.EndsMs >= extensionEndMs
 }

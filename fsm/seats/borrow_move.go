@@ -12,15 +12,18 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// A user whose machine is lost or broken moves its borrow to another machine in one step (rule K13).
+// A borrow is a lease for offline use on one machine. A user whose machine is lost or broken moves the borrow to
+// another machine in one step (rule K13). The move is part of a checkout, which is Request.Ask.
 
 // maxListedMachines is how many of a user's machines a response names.
 const maxListedMachines = 10
 
-// hostKey stands for all machines with a short host name in the index of borrowers.
+// hostKey returns the key under which the index of borrowers lists a machine. It ignores the domain, so pc1 and
+// pc1.acme.example have the same key.
 func hostKey(machine string) string { return "host " + ShortHostName(machine) }
 
 // borrowToMove returns the user's oldest borrow on the host that the request names, or on any if it names none.
+// It prefers an exact match. Otherwise, a host name without a domain matches the same name with any domain.
 func (r *Request) borrowToMove() *Lease {
 	from := plain.Lower(r.Ask.MoveFrom)
 	if from == "" {
@@ -48,7 +51,7 @@ func (r *Request) findBorrowToMove() *fsmpb.Refusal {
 		return refusals.New(refusals.BorrowNotMovable, "field", "move_from", "product", r.Ask.Product)
 	}
 	if l == nil {
-		return nil
+		return nil // there is nothing to move, so the request is an ordinary borrow
 	}
 	if refusal := r.moveRefusal(l); refusal != nil {
 		return refusal
@@ -73,7 +76,9 @@ func (r *Request) moveRefusal(l *Lease) *fsmpb.Refusal {
 // mentionOwnBorrow adds to a denial for lack of seats that the user has a borrow on another machine.
 func (r *Request) mentionOwnBorrow(refusal *fsmpb.Refusal) {
 	scarce := LacksSeats(refusal) || refusals.Code(refusal.Code) == refusals.BorrowLowWater
-	if !scarce || r.Ask.Fingerprint == "" || r.replaced != nil {
+	identifiesMachine := r.Ask.Fingerprint != ""
+	alreadyReplacesLease := r.replaced != nil
+	if !scarce || !identifiesMachine || alreadyReplacesLease {
 		return
 	}
 	if l := r.borrowOn(anyMachine); l != nil {
@@ -81,6 +86,7 @@ func (r *Request) mentionOwnBorrow(refusal *fsmpb.Refusal) {
 		if r.moveRefusal(l) == nil {
 			facts = append(facts, "movable", l.ID)
 		}
+		// refusals.New serves only to convert the names and values into facts.
 		refusal.Facts = append(refusal.Facts, refusals.New("", facts...).Facts...)
 	}
 }

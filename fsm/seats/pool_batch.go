@@ -23,10 +23,12 @@ const maxBatchBytes = 512 << 10
 // poolBatch has the pools that one command has defined, and whose queues it has yet to serve.
 type poolBatch struct {
 	outcomes []*fsmpb.Outcome
-	serve    []func()
+	// serve has, for each outcome, the function that adjusts the queues to the new definition.
+	serve []func()
 }
 
-// add defines a pool with a function such as definePool.
+// add defines one pool, and records the changes in an outcome of its own. define is a function such as definePool: it
+// stores the definition, and returns a function that serves the pool's queues later.
 func (b *poolBatch) add(
 	s *State, put *fsmpb.PutPool, define func(*fsmpb.Outcome, *fsmpb.PutPool) func(),
 ) *fsmpb.Refusal {
@@ -45,7 +47,7 @@ func (b *poolBatch) add(
 // define first runs on a copy of the state.
 func (s *State) allOrNone(define func(*State, *poolBatch) *fsmpb.Refusal) (fsmpb.Result, *fsmpb.Refusal) {
 	trial := s.fork()
-	*trial.Current = *s.Current
+	*trial.Current = *s.Current // the copy runs the same command
 	if refusal := define(trial, new(poolBatch)); refusal != nil {
 		return nil, refusal
 	}
@@ -57,7 +59,8 @@ func (s *State) allOrNone(define func(*State, *poolBatch) *fsmpb.Refusal) (fsmpb
 		s.Recorder.SwitchTo(item)
 		b.serve[i]()
 	}
-	// The offers are recorded in the last pool's outcome, because readers of a bulk look only at its items.
+	// The recorder still writes to the last pool's outcome, so the offers to waiting requests go there. They would be
+	// missed in batchOutcome, because readers of a bulk command look only at the outcomes of its items.
 	s.ServeQueues()
 	// Pools that follow their contracts are updated at the end of the command. If any are marked, keep recording
 	// in the last pool's outcome.
@@ -82,17 +85,20 @@ func (s *State) PutPools(cmd *fsmpb.PutPools) (fsmpb.Result, *fsmpb.Refusal) {
 		}
 		seen[name] = true
 	}
-	// A pool that has several contracts, or follows them, can do with the seats that the others leave.
-	rank := func(put *fsmpb.PutPool) int {
-		if takesTheRest(put.Pool) {
-			return MaxMoreContracts + 1
-		}
-		return len(put.Pool.MoreContracts)
-	}
+	// The most flexible pools come last, because they can make do with the seats that the others leave.
 	puts := slices.SortedFunc(slices.Values(cmd.Pools), func(a, b *fsmpb.PutPool) int {
-		return cmp.Or(rank(a)-rank(b), cmp.Compare(a.Pool.Name, b.Pool.Name))
+		return cmp.Or(poolFlexibility(a.Pool)-poolFlexibility(b.Pool), cmp.Compare(a.Pool.Name, b.Pool.Name))
 	})
 	return s.allOrNone(func(s *State, b *poolBatch) *fsmpb.Refusal { return s.defineTogether(b, puts) })
+}
+
+// poolFlexibility ranks a definition by the number of contracts that can supply its seats. A pool that accepts any size
+// ranks highest.
+func poolFlexibility(p *fsmpb.Pool) int {
+	if takesTheRest(p) {
+		return MaxMoreContracts + 1
+	}
+	return len(p.MoreContracts)
 }
 
 // takesTheRest reports whether a definition leaves its size to its contracts (rule P11).
@@ -102,12 +108,13 @@ func takesTheRest(p *fsmpb.Pool) bool { return p.GetFollow() && p.Size == 0 }
 // only the seats that the pool is going to keep.
 func (s *State) defineTogether(batch *poolBatch, puts []*fsmpb.PutPool) *fsmpb.Refusal {
 	standIns := lists.Map(puts, s.standIn)
+	// Store all the stand-ins, which frees the seats that change hands.
 	originals := lists.Map(standIns, s.swapPool)
-	size := 0
+	batchBytes := 0
 	for i, put := range puts {
 		if old := originals[i]; old != nil {
-			s.swapPool(old)
-			size += old.Proto().SizeVT()
+			s.swapPool(old) // the new definition is checked against the real pool
+			batchBytes += old.Proto().SizeVT()
 		}
 		if refusal := batch.add(s, put, s.defineActive); refusal != nil {
 			name := &fsmpb.Fact_Text{Text: put.Pool.Name}
@@ -115,8 +122,8 @@ func (s *State) defineTogether(batch *poolBatch, puts []*fsmpb.PutPool) *fsmpb.R
 			return refusal
 		}
 		next, _ := s.PoolTable.Get(put.Pool.Name)
-		size += next.Proto().SizeVT()
-		if size > maxBatchBytes {
+		batchBytes += next.Proto().SizeVT()
+		if batchBytes > maxBatchBytes {
 			refusal := refusals.New(refusals.Invalid, "limit", uint64(maxBatchBytes))
 			refusal.Hint = fmt.Sprintf("pools: the old and new definitions exceed %d bytes, "+
 				"so change fewer pools at a time", maxBatchBytes)
@@ -157,33 +164,44 @@ func (t *Tables) standIn(put *fsmpb.PutPool) *Pool {
 	// As a shared pool, the stand-in promises nothing, but still counts against its site's quota.
 	p.Shared = old.Shared || next.Shared || takesTheRest(put.Pool)
 	if next.Site != old.Site {
-		p.Site = ""
+		p.Site = "" // frees the quota of the site that the pool leaves
 	}
-	p.Stock = new(fsmpb.Stock)
-	sameOrder := !p.Shared && slices.Equal(old.Contracts(), next.Contracts()) && !t.stockIsDue(old)
-	covered := map[string]uint64{}
-	for key, allotted := range old.allotments {
-		keptSeats := min(allotted, contracts.Excess(t.maxDemandOn(next, key), covered[key.line]))
-		kept := &fsmpb.Allotment{Contract: key.contract, Line: key.line, N: keptSeats}
-		p.Stock.Allotments = append(p.Stock.Allotments, kept)
-		if sameOrder && t.coversPromises(key) {
-			covered[key.line] += keptSeats
-		}
-	}
+	fillsInSameOrder := !p.Shared && slices.Equal(old.Contracts(), next.Contracts()) && !t.stockIsDue(old)
+	p.Stock = t.keptStock(old, next, fillsInSameOrder)
 	return p
 }
 
+// keptStock returns the allotments of old, each reduced to the most that the definition next may need of it.
+//
+// An unshared pool takes seats from its contracts in order. fillsInSameOrder says that next will do so as old did, so a
+// later contract supplies only what the earlier ones don't. For example, a pool with 10 + 10 seats from two contracts
+// that shrinks to 12 keeps 10 + 2. Otherwise either contract may be needed in full, and the pool keeps 10 + 10.
+func (t *Tables) keptStock(old, next *Pool, fillsInSameOrder bool) *fsmpb.Stock {
+	stock := new(fsmpb.Stock)
+	fromEarlierContracts := map[string]uint64{} // seats by line
+	for key, allotted := range old.allotments {
+		stillNeeded := contracts.Excess(t.maxDemandOn(next, key), fromEarlierContracts[key.line])
+		kept := &fsmpb.Allotment{Contract: key.contract, Line: key.line, N: min(allotted, stillNeeded)}
+		stock.Allotments = append(stock.Allotments, kept)
+		if fillsInSameOrder && t.coversPromises(key) {
+			fromEarlierContracts[key.line] += kept.N
+		}
+	}
+	return stock
+}
+
 // maxDemandOn returns the most that a pool's definition can ask of a contract's line.
-func (t *Tables) maxDemandOn(p *Pool, line contractLine) (n uint64) {
-	if !p.DrawsOn(line.contract) {
+func (t *Tables) maxDemandOn(p *Pool, key contractLine) (n uint64) {
+	if !p.DrawsOn(key.contract) {
 		return 0
 	}
 	for _, product := range p.Products {
-		// All products of a pool cost the same units, even those that this contract lacks (rule U2).
-		if t.ContractNamed(line.contract).Doc.Terms[product.Name].Uses == line.line {
+		// If one product is paid for with this line's units, then all products of the pool are, even those that this
+		// contract lacks (rule U2). The whole pool can then draw on the line.
+		if t.ContractNamed(key.contract).Doc.Terms[product.Name].Uses == key.line {
 			return p.MaxInUse()
 		}
-		if product.Name == line.line {
+		if product.Name == key.line {
 			n = p.capOf(product)
 		}
 	}
@@ -197,14 +215,15 @@ func (t *Tables) coversPromises(key contractLine) bool {
 	return !c.HasEnded(t.Now) && t.ContractDraw(key.contract, key.line).promised <= line.Quantity
 }
 
-// swapPool exchanges a pool and its stand-in, and returns the one that was stored. p may be nil.
+// swapPool stores p in place of the pool with the same name, updates the counts of promised seats, and returns the
+// replaced pool. It does nothing if p is nil.
 func (s *State) swapPool(p *Pool) *Pool {
 	if p == nil {
 		return nil
 	}
 	stored, _ := s.PoolTable.Get(p.Name)
 	s.countPool(stored, -1)
-	// SetPool writes to the row, which a view may still be reading.
+	// Store a copy, because SetPool modifies its argument, and a view of the state may still be reading p.
 	s.SetPool(store.Edit(p))
 	s.countPool(p, 1)
 	return stored

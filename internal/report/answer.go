@@ -55,6 +55,7 @@ type Source struct {
 // Answer runs a report. It returns a *core.Fault, or the error of Yield.
 func (s Source) Answer(question Question) (*Answer, error) {
 	s.ownPools = core.CustomerPoolsOf(s.State)
+	// Wrap Name, so that the reports can call it even if it was nil. The placeholder for no user needs no pseudonym.
 	pseudonymise := s.Name
 	s.Name = func(what, name string, at time.Time) string {
 		if pseudonymise == nil || name == seats.UnnamedUser {
@@ -62,12 +63,7 @@ func (s Source) Answer(question Question) (*Answer, error) {
 		}
 		return pseudonymise(what, name, at)
 	}
-	question.Within = cmp.Or(question.Within, replay.DefaultWithin)
-	question.Idle = cmp.Or(question.Idle, DefaultIdle)
-	defaultsToYear := slices.Contains([]string{"verdict", "what-if", "forecast"}, question.Kind)
-	if end := cmp.Or(question.To, s.Now); defaultsToYear && question.From.IsZero() && !end.IsZero() {
-		question.From = core.YearBefore(end)
-	}
+	question = s.withQuestionDefaults(question)
 	run := &reportRun{
 		source:            s,
 		question:          question,
@@ -79,7 +75,7 @@ func (s Source) Answer(question Question) (*Answer, error) {
 	run.applyFilters()
 	build := map[string]func() error{
 		"usage":      run.answerUsage,
-		"forecast":   run.answerUsage,
+		"forecast":   run.answerUsageForecast,
 		"denials":    run.answerDenials,
 		"holders":    run.answerHolders,
 		"what-if":    run.answerWhatIf,
@@ -96,63 +92,89 @@ func (s Source) Answer(question Question) (*Answer, error) {
 	if err == nil && question.Pool != "" && !run.poolFound {
 		run.notef("there was no pool %s in this period", question.Pool)
 	}
-	if _, known := errors.AsType[*core.Fault](err); err != nil && !known {
+	if _, isFault := errors.AsType[*core.Fault](err); err != nil && !isFault {
 		err = core.Faultf(core.Unreadable, "licet could not read the audit trail: %v", err)
 	}
+	// If Yield has stopped the report, its error (stopErr) takes precedence.
 	return &run.Answer, cmp.Or(run.stopErr, run.hideOtherCustomers(err))
 }
 
-// answerUsage makes the reports "usage" and "forecast".
-func (r *reportRun) answerUsage() (err error) {
-	usage := &stats.Usage{Step: r.question.Step(), SinglePoint: r.question.By == "all", Until: r.endTime(r.source.Now)}
+// withQuestionDefaults fills in the time limits and the start of the period, if the question leaves them out.
+func (s Source) withQuestionDefaults(question Question) Question {
+	question.Within = cmp.Or(question.Within, replay.DefaultWithin)
+	question.Idle = cmp.Or(question.Idle, DefaultIdle)
+	defaultsToYear := slices.Contains([]string{"verdict", "what-if", "forecast"}, question.Kind)
+	if end := cmp.Or(question.To, s.Now); defaultsToYear && question.From.IsZero() && !end.IsZero() {
+		question.From = core.YearBefore(end)
+	}
+	return question
+}
+
+// answerUsage makes the report "usage".
+func (r *reportRun) answerUsage() error {
 	from := r.question.From
-	yield := r.source.Yield
-	if r.question.Kind == "forecast" {
-		from = from.Truncate(calc.Day)
-	}
-	r.source.Yield = func(percent int) error { return cmp.Or(usage.CheckSize(), yield(percent)) }
-	if split := cmp.Or(stats.Split(r.question.Per), stats.ByPool); split != stats.Total {
-		err = r.visitHours(from, split.Level(), usage.Add)
-	} else {
-		var sums []*stats.Hour
-		sums, err = r.sumHours()
-		for _, hour := range sums {
-			usage.Add(hour)
-		}
-	}
+	usage, err := r.collectUsageFrom(from)
 	if err != nil {
 		return err
 	}
-	if r.question.Kind == "usage" {
-		r.Points, err = usage.Points(r.Until)
+	r.Points, err = usage.Points(r.Until)
+	if !usage.SinglePoint {
+		// Leave out the hours or days for which audit entries are missing.
 		r.Points = slices.DeleteFunc(r.Points, func(point stats.Point) bool {
-			return !usage.SinglePoint && r.gaps.Overlap(calc.Later(point.From, from), point.From.Add(usage.Step))
+			return r.gaps.Overlap(calc.Later(point.From, from), point.From.Add(usage.Step))
 		})
+	}
+	return err
+}
+
+// answerUsageForecast makes the report "forecast", which is based on the usage of whole days.
+func (r *reportRun) answerUsageForecast() error {
+	usage, err := r.collectUsageFrom(r.question.From.Truncate(calc.Day))
+	if err != nil {
 		return err
 	}
 	r.Points, err = usage.WholeDays(r.Until)
+	// A trend needs consecutive days, so only the days after the last gap in the audit trail are kept.
 	for _, gap := range r.gaps {
-		// A trend needs consecutive days, so only the days after the last gap are kept.
-		r.Points = slices.DeleteFunc(r.Points, func(p stats.Point) bool { return p.From.Before(gap[1]) })
+		gapEnd := gap[1]
+		r.Points = slices.DeleteFunc(r.Points, func(p stats.Point) bool { return p.From.Before(gapEnd) })
 	}
 	r.From = calc.Later(r.From, r.question.From)
 	r.Forecasts = stats.Forecasts(r.Points)
 	return err
 }
 
+// collectUsageFrom reads the hourly statistics, either for each pool, product or site, or as one total.
+func (r *reportRun) collectUsageFrom(from time.Time) (*stats.Usage, error) {
+	usage := &stats.Usage{Step: r.question.Step(), SinglePoint: r.question.By == "all", Until: r.endTime(r.source.Now)}
+	// Check the size after every step, so that a report with too many rows stops early.
+	yield := r.source.Yield
+	r.source.Yield = func(percent int) error { return cmp.Or(usage.CheckSize(), yield(percent)) }
+	if split := cmp.Or(stats.Split(r.question.Per), stats.ByPool); split != stats.Total {
+		return usage, r.visitHours(from, split.Level(), usage.Add)
+	}
+	sums, err := r.sumHours()
+	for _, hour := range sums {
+		usage.Add(hour)
+	}
+	return usage, err
+}
+
 // answerDenials makes the report "denials".
 func (r *reportRun) answerDenials() error {
-	counts := &replay.DenialCounter{GroupOf: map[string]func(*events.Event) string{
+	groupings := map[string]func(*events.Event) string{
 		"user":    func(e *events.Event) string { return r.source.Name("person", e.User, e.At) },
 		"pool":    func(e *events.Event) string { return e.Pool },
 		"product": func(e *events.Event) string { return e.Product },
 		"site":    func(e *events.Event) string { return e.Site },
 		"hour":    func(e *events.Event) string { return calc.FormatTime(e.At.Truncate(time.Hour)) },
 		"day":     func(e *events.Event) string { return e.At.Format(time.DateOnly) },
-	}[r.question.By]}
+	}
+	counts := &replay.DenialCounter{GroupOf: groupings[r.question.By]}
+	const onlyDenied = true
 	err := r.withDayReader(dayrecord.RequestsPage, func(reader *dayReader) error {
-		return reader.eachPool(true, func(pool string) error {
-			demand, err := reader.readDemand(pool, r.question.Product, true)
+		return reader.eachPool(onlyDenied, func(pool string) error {
+			demand, err := reader.readDemand(pool, r.question.Product, onlyDenied)
 			return cmp.Or(err, counts.Add(demand, r.Until))
 		})
 	})
@@ -169,6 +191,7 @@ func (r *reportRun) answerHolders() error {
 	holders := &HolderList{Span: r.question.Span, Idle: r.question.Idle}
 	read := r.readEvents
 	if r.source.ownPools != nil && !r.isPastEnd(r.source.Now) {
+		// Read a hosted customer's present seats from the state, because the audit entries cover all customers.
 		read = r.readCustomerSeats
 	}
 	if err := read(r.onlyVisible(holders.Add)); err != nil {
@@ -191,13 +214,15 @@ func (r *reportRun) answerHolders() error {
 
 // answerWhatIf makes the report "what-if", which replays one pool's requests with other numbers of seats.
 func (r *reportRun) answerWhatIf() error {
+	const onlyDenied = false
 	var demand *replay.Demand
 	if err := r.withDayReader(dayrecord.RequestsPage, func(reader *dayReader) (err error) {
-		demand, err = reader.readDemand(r.question.Pool, r.question.Product, false)
+		demand, err = reader.readDemand(r.question.Pool, r.question.Product, onlyDenied)
 		return err
 	}); err != nil {
 		return err
 	}
+	// A change of 0 is always simulated too, because it shows how accurate the simulation is.
 	for _, change := range withZero(demand.WithWholeSeats(r.question.SeatChanges)) {
 		scenario, err := demand.WhatIf(change, r.Until)
 		switch {
@@ -231,8 +256,10 @@ func (r *reportRun) sumHours() ([]*stats.Hour, error) {
 		start := hour.From.Truncate(time.Hour).Unix()
 		sum := sums[start]
 		if sum == nil {
+			// If the user asked about a product that grants units, its name is in unitsProduct instead.
+			product := cmp.Or(r.question.Product, r.unitsProduct)
 			sum = &stats.Hour{
-				Label:   stats.Label{Level: stats.PerProduct, Product: r.question.Product + r.unitsProduct},
+				Label:   stats.Label{Level: stats.PerProduct, Product: product},
 				From:    hour.From,
 				StaleMs: hour.StaleMs,
 			}

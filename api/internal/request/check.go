@@ -99,7 +99,8 @@ func CheckAreas(field, text string) error {
 
 // CheckWord validates an identifier such as the kind of a command or a problem code.
 func CheckWord(field, text string) error {
-	if text == "" || len(text) > 64 || strings.Trim(text, "abcdefghijklmnopqrstuvwxyz_") != "" || text[0] == '_' {
+	hasOtherCharacters := strings.Trim(text, "abcdefghijklmnopqrstuvwxyz_") != ""
+	if text == "" || len(text) > 64 || hasOtherCharacters || text[0] == '_' {
 		return fmt.Errorf("%s: it must be 1 to 64 lower-case letters or underscores, starting with a letter", field)
 	}
 	return nil

@@ -11,6 +11,8 @@ import (
 // This file reads the objects and arrays within a request body.
 
 // ParseObject reads a nested object with a form of its own, and adds that form's faults to f.
+// field is the field of f that contains the object, such as "products". path names the object in messages, such as
+// "products.cad".
 func (f *Form) ParseObject(field, path string, value any, read func(*Form)) {
 	object, isObject := value.(Object)
 	if !isObject {
@@ -64,17 +66,15 @@ func (f *Form) Array(name string, maximum int, read func(path string, value any)
 	value, ok := f.Value(name)
 	list, isArray := value.([]any)
 	switch {
-	case !ok:
+	case !ok: // the array is optional
 	case !isArray:
 		f.Rejectf(name, "%s: it is %s instead of an array", name, TypeName(value))
 	case len(list) > maximum:
 		f.Rejectf(name, "%s: %d entries exceed the limit of %d", name, len(list), maximum)
-	}
-	if !isArray || len(list) > maximum {
-		return
-	}
-	for i, item := range list {
-		read(name+"["+strconv.Itoa(i)+"]", item)
+	default:
+		for i, item := range list {
+			read(name+"["+strconv.Itoa(i)+"]", item)
+		}
 	}
 }
 

@@ -32,26 +32,33 @@ func (j *Joiner) join(ctx context.Context, probe peers.ProbeResult) string {
 		return "joining: " + err.Error()
 	}
 	fault := failure.FromProto(reply.Fault)
-	switch {
-	case fault == nil:
-		// The leader has added this node.
-	case fault.Kind == failure.NotLeader, fault.Kind == failure.NumberOffered:
-		return "looking for the leader of cluster " + probe.Reply.Cluster
-	case reply.Lost:
-		fault = j.guard.RecordDataLoss(fault, "Add the node again as a new member")
-		fallthrough
-	default:
-		return "joining: " + fault.Error() + " " + fault.Next()
+	if fault == nil {
+		return j.saveJoinReply(reply)
 	}
+	if fault.Kind == failure.NotLeader || fault.Kind == failure.NumberOffered {
+		return "looking for the leader of cluster " + probe.Reply.Cluster
+	}
+	if reply.Lost {
+		// This node has the id of a current or former member, but not that member's data.
+		fault = j.guard.RecordDataLoss(fault, "Add the node again as a new member")
+	}
+	return "joining: " + fault.Error() + " " + fault.Next()
+}
+
+// saveJoinReply stores the cluster's id and signing keys after the leader has added this node. It returns a status for
+// the log, or "" after a write error, which FailToWrite reports.
+func (j *Joiner) saveJoinReply(reply *clusterpb.JoinReply) string {
 	j.guard.ClearDataLoss()
 	keys, err := signingKeysOf(reply)
 	if err != nil {
 		return "joining: " + err.Error()
 	}
-	if err = j.core.Identity.AdoptRecovery(identity.RecoveryOf(reply.Recovery)); err == nil {
-		err = j.core.Identity.Bind(reply.Cluster, "", reply.Admission, keys)
+	if err := j.core.Identity.AdoptRecovery(identity.RecoveryOf(reply.Recovery)); err != nil {
+		j.core.FailToWrite(err)
+		return ""
 	}
-	if err != nil {
+	const noFounder = ""
+	if err := j.core.Identity.Bind(reply.Cluster, noFounder, reply.Admission, keys); err != nil {
 		j.core.FailToWrite(err)
 		return ""
 	}
@@ -109,7 +116,7 @@ func (j *Joiner) askToJoin(ctx context.Context, leader clusterpb.NodeClient) (*c
 			Address:    j.core.Options.Advertise,
 			Token:      j.core.Options.JoinToken,
 			Admission:  j.core.Identity.OfferedAdmission(),
-			Admissions: true,
+			Admissions: true, // this version supports admission numbers
 		})
 	}
 	reply, err := sendRequest()

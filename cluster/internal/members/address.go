@@ -34,6 +34,7 @@ func (mgr *Manager) Move(request *clusterpb.JoinRequest) *failure.Error {
 	}
 	mgr.changing.Lock()
 	defer mgr.changing.Unlock()
+	// Look the member up again, because the members may have changed before the lock was taken.
 	m, isMember := mgr.core.FindMember(request.Node)
 	if !isMember {
 		return failure.Errorf(failure.MemberNotFound, "No member has the id %q.", request.Node)
@@ -76,7 +77,7 @@ func (mgr *Manager) setAddress(m raft.Server, address string) *failure.Error {
 }
 
 // freeAddress frees an address for the node that now answers there. Containers swap addresses, and Raft
-// allows no duplicates. The previous owner gets a dummy address until it announces its new one. The
+// allows no duplicates. The previous owner gets a placeholder until it announces its new one. The
 // caller holds mgr.changing.
 func (mgr *Manager) freeAddress(request *clusterpb.JoinRequest) *failure.Error {
 	previousOwner := mgr.core.Locate(request.Address)
@@ -89,9 +90,11 @@ func (mgr *Manager) freeAddress(request *clusterpb.JoinRequest) *failure.Error {
 	moved := peers.Peer{Address: request.Address, ID: request.Node}
 	probe := mgr.core.Peers.ProbeOne(ctx, moved, mgr.core.ProbeRequest())
 	if probe.Err != nil {
+		// The node doesn't answer at the address that it claims, so refuse to take the address from its owner.
 		return mgr.checkAddress(request)
 	}
 	placeholder := previousOwner.ID + ":moved"
+	// If this node already dials the previous owner at another address than Raft lists, keep doing so.
 	mgr.core.Redirect(previousOwner.ID, placeholder, previousOwner.Address)
 	return mgr.setAddress(m, placeholder)
 }

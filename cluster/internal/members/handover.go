@@ -50,14 +50,14 @@ func (mgr *Manager) TransferAsLeader(id string, handover Handover) *failure.Erro
 	}
 	to := id
 	var err error
-	target, fault := mgr.core.FindVoter(id)
-	switch {
-	case id != "" && fault != nil:
-		return fault
-	case id != "":
-		err = mgr.AwaitTransfer(mgr.startTransfer(target.ID))
-	default:
+	if id == "" {
 		to, err = mgr.transferToBest()
+	} else {
+		target, fault := mgr.core.FindVoter(id)
+		if fault != nil {
+			return fault
+		}
+		err = mgr.AwaitTransfer(mgr.startTransfer(target.ID))
 	}
 	if err != nil {
 		return failure.Errorf(failure.MemberRefused, "Failed to transfer leadership: %v.", err)

@@ -80,7 +80,7 @@ func RunOrWatch(s *command.Session, run func(*command.Session) error) error {
 	return err
 }
 
-// watch runs a verb repeatedly, until the context ends or somebody presses q, and returns the last view. If the
+// watch runs a command repeatedly, until the context ends or somebody presses q, and returns the last view. If the
 // cluster stops responding, watch reports the error and keeps trying.
 //
 // watch polls instead of using the API's blocking reads, because a node counts a blocking read that times out as a
@@ -104,6 +104,8 @@ func watch(s *command.Session, interval time.Duration, run func(*command.Session
 		}
 		if err != nil {
 			failure, _ := command.AsFailure(err)
+			// An error without any output ends the watch, unless the cluster has responded before and is now
+			// unreachable.
 			lostContact := last != "" && failure.Exit == command.ExitUnreachable
 			if view.Len() == 0 && !lostContact {
 				return last, err

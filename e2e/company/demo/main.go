@@ -61,28 +61,11 @@ func main() {
 }
 
 func run() error {
-	if _, err := os.Stat(*dir); err == nil {
-		if _, err := os.Stat(filepath.Join(*dir, markerFile)); err != nil {
-			return fmt.Errorf(
-				"%s is not from an earlier demo; remove it, or choose another with DEVFLAGS='--dir DIRECTORY'",
-				*dir,
-			)
-		}
-	}
-	if running, _ := filepath.Glob(filepath.Join(*dir, "*.pid")); len(running) > 0 {
-		return fmt.Errorf("a demo seems to be running; stop it, or remove %s", *dir)
-	}
-	if err := os.RemoveAll(*dir); err != nil {
+	if err := removeEarlierDemo(); err != nil {
 		return err
 	}
 	fmt.Println("Founding a cluster of three nodes…")
-	// The first run only creates the nodes' data directories, and stops as soon as the cluster is ready.
-	err := runDevCluster(func(stop func()) { stop() })
-	if err := errors.Join(
-		err,
-		os.MkdirAll(*dir, 0o700),
-		os.WriteFile(filepath.Join(*dir, markerFile), nil, 0o600),
-	); err != nil {
+	if err := createEmptyCluster(); err != nil {
 		return err
 	}
 	fmt.Println("Playing a year of a company's work…")
@@ -106,6 +89,32 @@ func run() error {
 	})
 }
 
+// removeEarlierDemo deletes the data directory, unless it belongs to something else or is in use.
+func removeEarlierDemo() error {
+	if _, err := os.Stat(*dir); err == nil {
+		if _, err := os.Stat(filepath.Join(*dir, markerFile)); err != nil {
+			return fmt.Errorf(
+				"%s is not from an earlier demo; remove it, or choose another with DEVFLAGS='--dir DIRECTORY'",
+				*dir,
+			)
+		}
+	}
+	if running, _ := filepath.Glob(filepath.Join(*dir, "*.pid")); len(running) > 0 {
+		return fmt.Errorf("a demo seems to be running; stop it, or remove %s", *dir)
+	}
+	return os.RemoveAll(*dir)
+}
+
+// createEmptyCluster runs the cluster only until it is ready, which creates the nodes' data directories. It writes
+// markerFile even after a failure, so that the next demo may delete what is left.
+func createEmptyCluster() error {
+	runErr := runDevCluster(func(stop func()) { stop() })
+	mkdirErr := os.MkdirAll(*dir, 0o700)
+	markErr := os.WriteFile(filepath.Join(*dir, markerFile), nil, 0o600)
+	return errors.Join(runErr, mkdirErr, markErr)
+}
+
+// fillCluster writes a year of history into the data directories of the three stopped nodes.
 func fillCluster() error {
 	pem, err := os.ReadFile(filepath.Join(*dir, "vendor.key"))
 	if err != nil {
@@ -135,10 +144,10 @@ func runDevCluster(ready func(stop func())) error {
 	cmd.Stderr = os.Stderr
 	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) }
 	out, err := cmd.StdoutPipe()
-	if err == nil {
-		err = cmd.Start()
-	}
 	if err != nil {
+		return err
+	}
+	if err := cmd.Start(); err != nil {
 		return err
 	}
 	lines := bufio.NewScanner(out)
@@ -150,6 +159,7 @@ func runDevCluster(ready func(stop func())) error {
 	if isReady {
 		ready(stop)
 	}
+	// Pass on the remaining output, unless the cluster is already being stopped.
 	rest := io.Writer(os.Stdout)
 	if ctx.Err() != nil {
 		rest = io.Discard
@@ -157,6 +167,7 @@ func runDevCluster(ready func(stop func())) error {
 	for lines.Scan() {
 		fmt.Fprintln(rest, lines.Text())
 	}
+	// After stop or Ctrl-C, Wait returns an error even for a clean exit, so the exit status decides.
 	if err := cmd.Wait(); !isReady || !cmd.ProcessState.Success() {
 		return fmt.Errorf("licet dev has ended: %w", err)
 	}

@@ -144,9 +144,9 @@ func ChainAt(dir string, seq uint64) (chain auditfile.Hash, known bool, err erro
 	if entry.Seq == seq {
 		return entry.Chain, true, nil
 	}
-	// If entry seq was the last of some folded entries, the entry after it has its hash.
-	isLastFolded := entry.Seq == seq+1 && entry.FirstSeq() == seq
-	if isLastFolded {
+	// If entry seq was folded on its own, the entry after it has its hash.
+	foldedAlone := entry.Seq == seq+1 && entry.FirstSeq() == seq
+	if foldedAlone {
 		return entry.Fold.Before, true, nil
 	}
 	return auditfile.Hash{}, false, nil

@@ -42,13 +42,14 @@ func (f *Form) AddName(name, label string, into *string) *Field {
 
 // SuggestNames makes the field replace invalid names with valid ones, and ask the user to submit the form again.
 func (f *Field) SuggestNames() *Field {
+	// A Parse function returns the error message for an input, or "" if it accepts the input.
 	parse := f.Parse
 	f.Parse = func(input string) string {
 		entries := []string{input}
-		message := ""
 		if f.Kind == "lines" {
 			entries = strings.FieldsFunc(input, func(r rune) bool { return strings.ContainsRune("\r\n,;", r) })
 		}
+		suggestion := "" // stays empty if all names are valid
 		for i, entry := range entries {
 			entry = strings.TrimSpace(entry)
 			if entry == "" || signed.CheckName("", entry) == nil {
@@ -58,14 +59,14 @@ func (f *Field) SuggestNames() *Field {
 			if entries[i] == "" {
 				return "Enter a name with letters from A to Z, digits, dots and dashes, such as test-rigs."
 			}
-			message = fmt.Sprintf("“%.80s” isn't a valid name. "+
+			suggestion = fmt.Sprintf("“%.80s” isn't a valid name. "+
 				"Submit the form again to use %s instead, or enter another name.", entry, entries[i])
 		}
-		if message == "" {
+		if suggestion == "" {
 			return parse(input)
 		}
 		f.Value = strings.Join(entries, "\n")
-		return message
+		return suggestion
 	}
 	return f
 }

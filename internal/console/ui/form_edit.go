@@ -22,7 +22,8 @@ func (f *Form) ChangedFields() (edits []Edit) {
 		if field.Kind == "lines" {
 			removed := subtractLines(field.initial, field.Value)
 			added := subtractLines(field.Value, field.initial)
-			kept := len(subtractLines(field.initial, "")) - len(removed)
+			initialLines := subtractLines(field.initial, "") // all lines that aren't blank
+			kept := len(initialLines) - len(removed)
 			before = field.displayLines(removed, kept)
 			after = field.displayLines(added, kept)
 		}

@@ -43,9 +43,9 @@ func extractAddress(entry string) string {
 		return entry
 	}
 	recipient := names.Person(entry)
-	// Another address before the brackets would be a second person.
 	if m := nameThenAddress().FindStringSubmatch(recipient); m != nil {
 		name, inBrackets := m[1], m[2]
+		// The name may repeat the address, but a different address there would be a second person.
 		if !isAddress(name) || strings.Contains(names.Key(name), names.Key(inBrackets)) {
 			return inBrackets
 		}
@@ -64,17 +64,12 @@ func extractAddress(entry string) string {
 // mail. It refuses a line in which somebody has only a full name, since leaving that person out would go unnoticed.
 func Recipients(line string) (people []string, err error) {
 	line = recipientLabel().ReplaceAllString(line, "")
+	// Spaces separate people only in a line that has nothing but addresses.
 	if words := strings.Fields(line); !strings.ContainsAny(line, "<,;") && allAddresses(words) {
 		line = strings.Join(words, ",")
 	}
-	if typo := commaForDot().FindString(line); typo != "" {
-		return nil, fmt.Errorf("%.80q is not a valid address: replace the comma with a dot, or add a space after it",
-			trim(typo))
-	}
-	for part := range strings.SplitSeq(line, ";") {
-		if surnameFirst().MatchString(trim(part)) {
-			return nil, noAddressError(trim(part))
-		}
+	if err := checkMisleadingCommas(line); err != nil {
+		return nil, err
 	}
 	entries := splitEntries(line)
 	fromMail := strings.Contains(line, "<") && isAddress(line)
@@ -92,11 +87,26 @@ func Recipients(line string) (people []string, err error) {
 	return people, nil
 }
 
+// checkMisleadingCommas rejects a line in which a comma would split one person in two, as in "ann@acme,example" or
+// in "Adler, Ann" without an address.
+func checkMisleadingCommas(line string) error {
+	if typo := commaForDot().FindString(line); typo != "" {
+		return fmt.Errorf("%.80q is not a valid address: replace the comma with a dot, or add a space after it",
+			trim(typo))
+	}
+	for part := range strings.SplitSeq(line, ";") {
+		if surnameFirst().MatchString(trim(part)) {
+			return noAddressError(trim(part))
+		}
+	}
+	return nil
+}
+
 // splitEntries splits a line at its separators. It drops empty entries, and the surname in "Adler, Ann <address>".
 func splitEntries(line string) (entries []string) {
-	semicolons := strings.Contains(line, ">;")
+	usesSemicolons := strings.Contains(line, ">;")
 	for _, entry := range entryPattern().FindAllString(line, -1) {
-		if last := len(entries) - 1; last >= 0 && isSurname(entries[last], entry, semicolons) {
+		if last := len(entries) - 1; last >= 0 && isSurname(entries[last], entry, usesSemicolons) {
 			entries = entries[:last]
 		}
 		if strings.Trim(names.Person(entry), `",; `) != "" {
@@ -109,17 +119,19 @@ func splitEntries(line string) (entries []string) {
 // isSurname reports whether an entry is only the surname of the person in the next entry. Outlook writes "Adler, Ann
 // <ann@acme.example>" without quotes, so the comma looks like a separator. If both sides have several words, as in "Bob
 // Baker, Ann Adler <...>", they are two people, unless the line separates people with semicolons.
-func isSurname(entry, next string, semicolons bool) bool {
+func isSurname(entry, next string, usesSemicolons bool) bool {
 	givenName, _, hasAddress := strings.Cut(next, "<")
 	if !hasAddress || trim(givenName) == "" {
 		return false
 	}
-	mayBeSurname := !isAddress(entry) && strings.HasSuffix(entry, ",") && entry != strings.ToLower(entry)
+	mayBeSurname := !isAddress(entry) && strings.HasSuffix(entry, ",") && hasCapitals(entry)
 	if !mayBeSurname {
 		return false
 	}
-	return len(strings.Fields(entry)) == 1 || len(strings.Fields(givenName)) == 1 || semicolons
+	return len(strings.Fields(entry)) == 1 || len(strings.Fields(givenName)) == 1 || usesSemicolons
 }
+
+func hasCapitals(text string) bool { return text != strings.ToLower(text) }
 
 func allAddresses(list []string) bool {
 	return len(list) > 0 && !slices.ContainsFunc(list, func(name string) bool { return !isAddress(name) })

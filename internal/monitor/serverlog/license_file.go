@@ -38,11 +38,13 @@ func ParseLicenseDate(text string) (time.Time, bool) {
 		at, err := time.Parse("2006-1-2", text)
 		return at, err == nil
 	}
-	// Vendors write the year 0 or 1900 for never, or a year that nobody will see.
-	if year := parseCount(m[2]); year < 1970 || year > 2199 {
+	date := m[0]
+	year := parseCount(m[2])
+	// For never, vendors write the year 0 or 1900, a year that nobody will see, or "permanent", which counts as year 0.
+	if year < 1970 || year > 2199 {
 		return time.Time{}, true
 	}
-	at, err := time.Parse("2-Jan-2006", m[0])
+	at, err := time.Parse("2-Jan-2006", date)
 	return at, err == nil
 }
 
@@ -77,6 +79,7 @@ func (l *Log) readLicenseFile(name, text string) (found bool) {
 		keyword := strings.ToUpper(fields[0])
 		rlm = rlm || fields[0] == "ISV" // only RLM has this keyword
 		if rlm && keyword == "FEATURE" {
+			// In an RLM file, a FEATURE line has the fields of a LICENSE line.
 			keyword = "LICENSE"
 		}
 		if !slices.Contains([]string{"FEATURE", "INCREMENT", "LICENSE", "PACKAGE"}, keyword) {
@@ -84,11 +87,14 @@ func (l *Log) readLicenseFile(name, text string) (found bool) {
 		}
 		license, ok := readLicenseLine(keyword, fields)
 		statement := strings.Join(fields, " ")
+		// An invalid line is reported only if its keyword is in capitals. Others are probably prose from an e-mail.
+		exactKeyword := keyword == fields[0]
+		filesWithStatement := l.licenseTexts[statement]
 		switch {
-		case !ok && keyword == fields[0]: // a keyword that isn't in capitals is probably prose from the vendor's e-mail
+		case !ok && exactKeyword:
 			l.Unreadable.add(name, "line", int64(number), statement)
-		case l.licenseTexts[statement] != nil: // a duplicate: only record that this file has it too
-			l.licenseTexts[statement][name] = true
+		case filesWithStatement != nil: // a duplicate: only record that this file has it too
+			filesWithStatement[name] = true
 		case ok:
 			license.files = map[string]bool{name: true}
 			l.licenseTexts[statement] = license.files
@@ -122,6 +128,7 @@ func readLicenseLine(keyword string, fields []string) (license licenseLine, ok b
 	license.start, _ = ParseLicenseDate(license.options["START"])
 	license.issued, _ = ParseLicenseDate(cmp.Or(license.options["ISSUED"], license.options["START"]))
 	if keyword == "PACKAGE" || len(fields) <= seatsField {
+		// A line without an expiry and seats is valid only if it lists the components of a package.
 		return license, license.options["COMPONENTS"] != ""
 	}
 	license.seats = uint64(parseSeats(fields[seatsField]))
@@ -139,6 +146,7 @@ func (license licenseLine) supersedes() []string {
 	if !found || license.keyword == "PACKAGE" {
 		return nil
 	}
+	// An option without a list of names refers to the line's own feature.
 	return strings.Fields(strings.ReplaceAll(cmp.Or(names, license.Name), ",", " "))
 }
 

@@ -14,42 +14,56 @@ import (
 )
 
 // AppendEvent encodes an event of a day: its time, IDs and count, and then its details as one string. Many events
-// have the same details. Marshalling their messages can't fail.
+// have the same details.
 func AppendEvent(b []byte, date time.Time, event *events.Event) []byte {
-	var message, leaseMessage []byte
+	message, leaseMessage := marshalEventMessages(event)
+	//nolint:gosec // G115: a time before midnight wraps around here, and wraps back when it is decoded
+	sinceMs := uint64(event.At.UnixMilli() - date.UnixMilli())
+	// Repeats and Seats share one number, because no event has both.
+	count := event.Repeats + uint64(max(event.Seats, 0))
+	b = varint.AppendNumbers(b, sinceMs, event.Lease, event.Ticket, count)
+	details := varint.AppendNumbers(nil, uint64(max(event.Kind, 0)), event.Cost)
+	details = varint.AppendText(details, string(event.Code))
+	details = varint.AppendText(details, message)
+	details = varint.AppendText(details, leaseMessage)
+	return varint.AppendText(b, details)
+}
+
+// marshalEventMessages returns the protobuf messages in an event's details. message is the pool's definition or the
+// checkout request. Only a grant has a leaseMessage. Marshalling these messages can't fail.
+func marshalEventMessages(event *events.Event) (message, leaseMessage []byte) {
 	switch event.Kind {
 	case events.Defined:
 		message, _ = event.Definition.MarshalVTStrict()
 	case events.SeatTimeUsed:
 		message, _ = event.Checkout.MarshalVTStrict()
 	case events.Granted:
-		lease := event.LeaseRecord
-		// A lease on an unnamed host never shares its seat. Neither does a borrow, so both are stored as Borrow.
-		unshared := lease.Borrow
-		if !unshared && lease.Seat == "" {
-			unshared = names.Machine(event.Client) == "localhost"
-		}
-		record := &fsmpb.LeaseRecord{
-			Seat:        lease.Seat,
-			Sessions:    lease.Sessions,
-			SeatNumbers: lease.SeatNumbers,
-			Borrow:      unshared,
-		}
-		leaseMessage, _ = record.MarshalVTStrict()
-		fallthrough
+		leaseMessage = marshalSeatSharing(event)
+		message, _ = events.EssentialFields(event.Checkout).MarshalVTStrict()
 	case events.Denied, events.Queued, events.ServerQueued, events.ServerDequeued:
 		message, _ = events.EssentialFields(event.Checkout).MarshalVTStrict()
 	default:
 	}
-	//nolint:gosec // G115: a time before midnight wraps around here, and wraps back when it is decoded
-	sinceMs := uint64(event.At.UnixMilli() - date.UnixMilli())
-	// Repeats and Seats share one number, because no event has both.
-	b = varint.AppendNumbers(b, sinceMs, event.Lease, event.Ticket, event.Repeats+uint64(max(event.Seats, 0)))
-	details := varint.AppendNumbers(nil, uint64(max(event.Kind, 0)), event.Cost)
-	details = varint.AppendText(details, string(event.Code))
-	details = varint.AppendText(details, message)
-	details = varint.AppendText(details, leaseMessage)
-	return varint.AppendText(b, details)
+	return message, leaseMessage
+}
+
+// marshalSeatSharing encodes the fields of a granted lease that say which seats it has, and how it shares them.
+func marshalSeatSharing(event *events.Event) []byte {
+	lease := event.LeaseRecord
+	// A lease on an unnamed host ("localhost") never shares its seat. Neither does a borrow, so both are stored as
+	// Borrow.
+	unshared := lease.Borrow
+	if !unshared && lease.Seat == "" {
+		unshared = names.Machine(event.Client) == "localhost"
+	}
+	record := &fsmpb.LeaseRecord{
+		Seat:        lease.Seat,
+		Sessions:    lease.Sessions,
+		SeatNumbers: lease.SeatNumbers,
+		Borrow:      unshared,
+	}
+	message, _ := record.MarshalVTStrict()
+	return message
 }
 
 // Decoder decodes one pool's events. It caches them by their details, so that it unmarshals equal details only once.

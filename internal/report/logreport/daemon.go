@@ -22,7 +22,8 @@ type loggedDaemon struct {
 	licensed      bool
 }
 
-// groupByFeature sorts a log's entries by feature.
+// groupByFeature assigns a log's entries to their features, and counts them for each daemon. It returns the features
+// that have entries other than daemon starts and reservations, and all daemons.
 func groupByFeature(log *serverlog.Log, until time.Time) (list []*loggedFeature, daemons []*loggedDaemon) {
 	byName := map[string]*loggedDaemon{}
 	features := make([]*loggedFeature, len(log.Features))
@@ -64,8 +65,15 @@ func (o Owned) isServedBy(daemon *loggedDaemon) bool {
 	return len(o.Daemons) == 0 || slices.ContainsFunc(o.Daemons, same)
 }
 
-// withOwned gives the features their seats and their full names, and adds the owned features that nobody used. absent
-// lists the owned features that have no lines, but whose daemon may write to another log.
+// daemonsWithCheckouts returns the daemons that serve the owned feature, and have logged a checkout of any feature.
+func (o Owned) daemonsWithCheckouts(daemons []*loggedDaemon) []*loggedDaemon {
+	irrelevant := func(d *loggedDaemon) bool { return d.checkouts == 0 || !o.isServedBy(d) }
+	return slices.DeleteFunc(slices.Clone(daemons), irrelevant)
+}
+
+// withOwned merges the features that the company owns into the list of features from the log. It sets their seats and
+// display names, and adds the owned features that nobody used. absent names the owned features whose usage is unknown,
+// because this log doesn't mention them and their daemon may write to another log.
 func withOwned(list []*loggedFeature, daemons []*loggedDaemon, owned []Owned) (_ []*loggedFeature, absent []string) {
 	byName := map[string][]*loggedFeature{}
 	for _, feature := range list {
@@ -73,28 +81,35 @@ func withOwned(list []*loggedFeature, daemons []*loggedDaemon, owned []Owned) (_
 	}
 	for _, item := range owned {
 		name := strings.ToLower(item.Name)
-		irrelevant := func(d *loggedDaemon) bool { return d.checkouts == 0 || !item.isServedBy(d) }
-		activeDaemons := slices.DeleteFunc(slices.Clone(daemons), irrelevant)
+		activeDaemons := item.daemonsWithCheckouts(daemons)
 		i := slices.IndexFunc(byName[name], func(f *loggedFeature) bool { return item.isServedBy(f.daemon) })
 		mayBeInOtherLog := len(item.Daemons) == 0 || len(activeDaemons) < len(item.Daemons)
-		if i < 0 && mayBeInOtherLog {
+		var feature *loggedFeature
+		switch {
+		case i >= 0:
+			feature = byName[name][i]
+		case mayBeInOtherLog:
 			absent = append(absent, item.Name)
 			continue
+		default:
+			// All of the feature's daemons write to this log, so nobody has used the feature.
+			feature = &loggedFeature{log: activeDaemons[0].log, name: item.Name, daemon: activeDaemons[0]}
+			byName[name] = append(byName[name], feature)
+			list = append(list, feature)
 		}
-		if i < 0 {
-			// The feature's daemons write to this log, so nobody has used the feature.
-			i = len(byName[name])
-			unused := &loggedFeature{log: activeDaemons[0].log, name: item.Name, daemon: activeDaemons[0]}
-			byName[name] = append(byName[name], unused)
-			list = append(list, unused)
-		}
-		feature := byName[name][i]
 		feature.Seats = item.Seats
 		feature.reserved = max(feature.reserved, item.Reserved)
 		feature.inUse = feature.inUse || item.InUse
 		feature.hasStatus = feature.hasStatus || item.FromStatus
 		feature.seatsGiven = !item.fromLicense
 	}
+	setFeatureDisplayNames(list, byName)
+	return list, absent
+}
+
+// setFeatureDisplayNames sets the names that the report shows. If several daemons serve features with the same name,
+// each is shown as DAEMON.FEATURE. byName has the features by their lower-case names.
+func setFeatureDisplayNames(list []*loggedFeature, byName map[string][]*loggedFeature) {
 	for _, feature := range list {
 		feature.Feature = feature.name
 		feature.Daemon = feature.daemon.name
@@ -103,5 +118,4 @@ func withOwned(list []*loggedFeature, daemons []*loggedDaemon, owned []Owned) (_
 			feature.Feature = feature.Daemon + "." + feature.name
 		}
 	}
-	return list, absent
 }

@@ -181,7 +181,7 @@ func runSign(s *command.Session) error {
 		return err
 	}
 	noteTerms(s, contract)
-	// The remaining messages are for people. Scripts don't get the short output format.
+	// The remaining messages are only for people, who get the short output format, and not for scripts.
 	if !s.Short() {
 		return nil
 	}
@@ -248,6 +248,7 @@ func runVerifyContract(s *command.Session) error {
 		return command.Failf(command.ExitRefused, "Ask the vendor for the document, and for the matching public key.",
 			"%s is not genuine: %s", s.Args[0], signed.Explain(err.Error()))
 	}
+	// A binding is a second signed document, which restricts the contract to one cluster.
 	cluster := "any"
 	if binding != "" {
 		verifiedBinding, _, err := signed.VerifyBinding(binding, []ed25519.PublicKey{key})

@@ -82,7 +82,7 @@ func restoreBackup(s *command.Session) error {
 			"the backup is from cluster %s, not from %s", chosen.Cluster, from)
 	}
 	if recoveryFile != nil {
-		publicKey := chosen.State.View().SigningKeys()[0]
+		publicKey := chosen.State.View().SigningKeys()[0] // the key that was current when the backup was written
 		key := recoveryFile.SigningKey(publicKey)
 		if content, err = withSigningKey(s, chosen, content, key); err != nil {
 			return err
@@ -122,7 +122,7 @@ func readBackup(s *command.Session, name string) (*backup.Backup, []byte, error)
 }
 
 // withSigningKey encodes a backup again with its private key, so that the restored cluster signs with that key. It
-// overwrites content.
+// reuses the memory of content. If key is nil, it warns the user and returns content unchanged.
 func withSigningKey(s *command.Session, b *backup.Backup, content []byte, key ed25519.PrivateKey) ([]byte, error) {
 	if key == nil {
 		s.Note("the recovery file does not contain signing key %s, which signed the backup. "+
@@ -131,7 +131,8 @@ func withSigningKey(s *command.Session, b *backup.Backup, content []byte, key ed
 		return content, nil
 	}
 	buffer := bytes.NewBuffer(content[:0])
-	err := backup.Write(buffer, b.State.View(), b.BackupHeader, key, true)
+	const includeKey = true
+	err := backup.Write(buffer, b.State.View(), b.BackupHeader, key, includeKey)
 	return buffer.Bytes(), err
 }
 

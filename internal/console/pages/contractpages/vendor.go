@@ -87,29 +87,42 @@ func VendorPage(req *web.Request) (*ui.Page, error) {
 	}
 	page := &ui.Page{Title: title, Actions: vendorLinks(req, vendor)}
 	if vendor.Removed != nil {
-		// The API doesn't list a removed vendor's contracts, so the user has to enter an ID.
-		if id := strings.TrimSpace(req.Query.Get("contract")); id != "" {
-			if !strings.Contains(id, ":") {
-				id = vendor.Name + ":" + id
-			}
-			return req.Redirect(ui.Path("contracts", id, "usage"))
-		}
-		page.Lead = "This vendor was removed on " + req.FormatTime(*vendor.Removed) +
-			". You can still get usage reports for its contracts, for the final invoice."
-		page.Filter = &ui.Form{Button: "Show the usage"}
-		page.Filter.AddText("contract", "Contract", new(string))
-		return page, nil
+		return removedVendorPage(req, page, vendor)
 	}
 	page.Lead = "The cluster accepts contracts that this vendor signs with key " +
 		strings.Join(vendor.Keys, " or ") + "."
 	page.Actions = append(req.LoadContractLink(), page.Actions...)
 
+	if err := addVendorContractTable(req, page, vendor); err != nil {
+		return nil, err
+	}
+	return page, nil
+}
+
+// removedVendorPage asks for a contract's ID, and then redirects to that contract's usage. The user has to enter the ID
+// because the API doesn't list a removed vendor's contracts.
+func removedVendorPage(req *web.Request, page *ui.Page, vendor apiv1.Vendor) (*ui.Page, error) {
+	if id := strings.TrimSpace(req.Query.Get("contract")); id != "" {
+		if !strings.Contains(id, ":") {
+			id = vendor.Name + ":" + id
+		}
+		return req.Redirect(ui.Path("contracts", id, "usage"))
+	}
+	page.Lead = "This vendor was removed on " + req.FormatTime(*vendor.Removed) +
+		". You can still get usage reports for its contracts, for the final invoice."
+	page.Filter = &ui.Form{Button: "Show the usage"}
+	page.Filter.AddText("contract", "Contract", new(string))
+	return page, nil
+}
+
+// addVendorContractTable reads all contracts from the API, and lists those of one vendor.
+func addVendorContractTable(req *web.Request, page *ui.Page, vendor apiv1.Vendor) error {
 	table := page.AddTable("Contracts", "No contract of this vendor is loaded yet.", "Contract", "Customer", "")
 	for after := ""; ; {
 		query := client.ContractPage{After: after, Limit: web.MaxListLimit}
 		resp, err := req.Client.Contracts(req.Ctx, query, web.LocalRead)
 		if err != nil {
-			return nil, err
+			return err
 		}
 		for _, contract := range resp.Value.Contracts {
 			// A contract without a vendor belongs to the first vendor.
@@ -122,7 +135,7 @@ func VendorPage(req *web.Request) (*ui.Page, error) {
 		after = resp.Value.Next
 		if after == "" {
 			req.Paginate(table)
-			return page, nil
+			return nil
 		}
 	}
 }
@@ -161,6 +174,7 @@ func AddVendorForm(req *web.Request) (*ui.Form, error) {
 		return nil
 	}
 
+	// Preview and Apply make the same call. The context that Preview gets turns the call into a dry run.
 	form.Preview = func(ctx context.Context) ([]string, error) {
 		resp, err := req.Client.AdmitVendor(ctx, name, keys)
 		if err != nil {
@@ -170,7 +184,7 @@ func AddVendorForm(req *web.Request) (*ui.Form, error) {
 	}
 
 	form.Apply = func(ctx context.Context) (string, error) {
-		_, err := form.Preview(ctx)
+		_, err := req.Client.AdmitVendor(ctx, name, keys)
 		return "Vendor " + name + " was added.", err
 	}
 	return form, nil
@@ -207,6 +221,7 @@ func RemoveVendorForm(req *web.Request) (*ui.Form, error) {
 		Lead:   "You can remove a vendor only if its contracts have no pools or instances.",
 		Button: "Remove the vendor", Back: vendorsPath, PreviewOnOpen: true,
 		Preview: func(ctx context.Context) ([]string, error) {
+			// This ctx turns the call into a dry run, so nothing is removed yet.
 			resp, err := req.Client.RemoveVendor(ctx, name)
 			if client.CodeOf(err) == apiv1.CodeVendorInUse {
 				return nil, ui.Errorf(http.StatusConflict, "%s Delete the vendor's pools and instances first.",

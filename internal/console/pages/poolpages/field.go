@@ -55,12 +55,12 @@ func addPoolFields(
 	inputs.addProductCheckboxes()
 	inputs.size = inputs.addField(noun.PoolDefinitionFields.Named("size"), definition).
 		ShowErrors(apiv1.CodeContractExhausted, apiv1.CodeQuantityReached, apiv1.CodeShareExceeded)
-	// A new pool's form shows only the essentials at first.
 	isNew := definition.Name == ""
-	if isNew && contract.Revision != 0 {
+	if isNew && inputs.mayReadContract() {
 		inputs.sizeHasDefault = true
 		inputs.size.SetHint("Leave this empty to get all of the contract's seats that no other pool has.")
 	}
+	// A new pool's form shows only the essentials at first, so it has this checkbox in the group "General" instead.
 	if !isNew {
 		inputs.addFollowField()
 	}
@@ -72,19 +72,29 @@ func addPoolFields(
 	if isNew {
 		inputs.addFollowField()
 	}
-	for _, spec := range noun.PoolDefinitionFields {
-		if spec.Heading != "" && req.ShowsField(&spec) {
-			form.BeginGroup(spec.Heading)
-		}
-		spec.Heading = ""
-		if spec.Name != "size" {
-			inputs.addField(&spec, definition)
-		}
-	}
+	inputs.addGroupedSettings()
 	form.EndGroup()
 	return inputs
 }
 
+// addGroupedSettings adds the pool's settings other than its size. Each heading begins a collapsed group.
+func (in *poolInputs) addGroupedSettings() {
+	for _, spec := range noun.PoolDefinitionFields {
+		if spec.Heading != "" && in.ShowsField(&spec) {
+			in.form.BeginGroup(spec.Heading)
+		}
+		spec.Heading = "" // or addField would repeat it inside the group
+		if spec.Name != "size" {
+			in.addField(&spec, in.definition)
+		}
+	}
+}
+
+// mayReadContract reports whether the user may read the pool's contract. If not, in.contract has only an ID.
+func (in *poolInputs) mayReadContract() bool { return in.contract.Revision != 0 }
+
+// addFollowField adds the checkbox that makes the pool follow its contracts. A pool of the company's own shared
+// resources doesn't get it.
 func (in *poolInputs) addFollowField() {
 	if contracts.IsOwn(in.definition.Contract) {
 		return
@@ -112,7 +122,7 @@ func (in *poolInputs) addField(spec *noun.Field, into any) *ui.Field {
 	}
 	field := in.AddInput(in.form, spec, into)
 	switch {
-	case field == nil:
+	case field == nil: // this user can't fill in the field
 	case spec.Name == "seat":
 		field.Kind = "select"
 		field.Hint = "A pool can only be stricter than its contract."
@@ -146,8 +156,8 @@ func (in *poolInputs) addProductCheckboxes() {
 	offered := pooldef.Products(*in.contract)
 	maps.Copy(offered, in.definition.Products)
 	for _, name := range ui.SortedKeys(offered) {
-		old, ok := in.definition.Products[name]
-		in.products = append(in.products, &productInputs{old, name, ok})
+		settings, included := in.definition.Products[name]
+		in.products = append(in.products, &productInputs{PoolProduct: settings, name: name, included: included})
 	}
 	for _, product := range in.products {
 		// In a pool without products, tick the only product, or the one that the URL names.
@@ -165,7 +175,7 @@ func (in *poolInputs) addProductCheckboxes() {
 				"Allocated to pools: %d.", granted.Quantity, granted.Promised)
 		}
 	}
-	if in.contract.Revision == 0 {
+	if !in.mayReadContract() {
 		in.form.AddList("others", "Products to add", &in.typedProducts).SuggestNames().
 			ShowErrors(apiv1.CodeProductNotGranted).
 			SetHint("One per line, as named in the contract.")
@@ -204,7 +214,7 @@ func (in *poolInputs) updateDefinition() {
 		in.definition.Follow = &in.follow
 	}
 	if in.follow && !in.followedBefore {
-		in.definition.Size = 0
+		in.definition.Size = 0 // leaves the size to the contracts
 	}
 	in.definition.Products = map[string]apiv1.PoolProduct{}
 	for _, name := range in.typedProducts {
@@ -277,12 +287,15 @@ func explainTermsError(err error, definition apiv1.PoolDefinition) error {
 		return err
 	}
 	facts := ui.AsAPIError(err).Facts
-	product, name := facts["product"].String(), "seat"
-	if facts["field"].String() == "idle_after" {
-		name = "idle_after"
-	}
-	if name == "seat" || definition.Products[product].IdleAfter != 0 {
-		name = "products." + product + "." + name
+	product := facts["product"].String()
+	var name string
+	switch {
+	case facts["field"].String() != "idle_after":
+		name = "products." + product + ".seat"
+	case definition.Products[product].IdleAfter != 0:
+		name = "products." + product + ".idle_after"
+	default:
+		name = "idle_after" // the product uses the pool's idle timeout
 	}
 	return ui.FieldError(name, "A pool can only be stricter than its contract. For %s, the contract allows %s.",
 		product, humanize.CodeToWords(facts["allowed"].String()))

@@ -92,8 +92,9 @@ func (p *productInfo) totalUsage(req *web.Request) (use noun.Usage, waiting uint
 		use.Size += inPool.Size
 		waiting += inPool.waiting
 	}
-	purchased, _ := p.purchased(req)
-	use.Size = min(use.Size, cmp.Or(purchased, use.Size))
+	if purchased, _ := p.purchased(req); purchased > 0 {
+		use.Size = min(use.Size, purchased)
+	}
 	return use, waiting
 }
 
@@ -109,11 +110,14 @@ type poolUse struct {
 func usageInPool(pool apiv1.Pool, product string) poolUse {
 	for _, p := range noun.ProductsOf(pool) {
 		if p.Name == product {
-			free := humanize.Plural(*cmp.Or(p.Free, new(uint64)), "seat")
+			var free uint64
+			if p.Free != nil {
+				free = *p.Free
+			}
 			return poolUse{
 				Usage:          noun.Usage{Used: p.Used, Size: p.CurrentCapacity()},
 				waiting:        p.Waiting,
-				free:           free,
+				free:           humanize.Plural(free, "seat"),
 				noneFreeReason: noun.NoneFreeReason(p.ProductUse),
 			}
 		}

@@ -69,15 +69,18 @@ type productHistory struct {
 	period period
 	// chargeBy groups the seat hours: by cost centre, site, group or user.
 	chargeBy string
-	denials  func() (*report.Answer, error)
+	// denials runs the report on denials once, and returns the same result to every caller.
+	denials func() (*report.Answer, error)
 }
 
+// addProductHistory adds the charts and tables to a product's page. If the URL asks to download one of the tables, it
+// sends that table as a spreadsheet instead.
 func addProductHistory(req *web.Request, page *ui.Page, product *productInfo) (*ui.Page, error) {
 	history := &productHistory{reportQuery: reportQuery{Request: req}, productInfo: product, page: page}
 	if !history.parseFilter() {
 		return page, nil
 	}
-	query := history.reportQuery
+	query := history.reportQuery // a copy, because this report runs concurrently with the others
 	history.denials = sync.OnceValues(func() (*report.Answer, error) {
 		return query.run(report.Question{Kind: "denials", By: "user"})
 	})
@@ -142,7 +145,7 @@ func (h *productHistory) parseFilter() bool {
 		return false
 	}
 	i := slices.IndexFunc(periods, func(x period) bool { return x.key == key })
-	h.period = periods[max(i, 0)]
+	h.period = periods[max(i, 0)] // the first period is the default
 	if chargeLabels[h.chargeBy] == "" {
 		h.chargeBy = "cost-centre"
 	}
@@ -171,6 +174,7 @@ func (h *productHistory) footnote() string {
 	}))
 }
 
+// addTimeline adds a chart of the hourly usage, and a tile with its peak. It returns the section with the chart.
 func (h *productHistory) addTimeline() *ui.Section {
 	ofPool := ""
 	if h.Pool != "" {
@@ -182,15 +186,15 @@ func (h *productHistory) addTimeline() *ui.Section {
 	if table.ShowError(err) || len(result.Points) == 0 {
 		return table
 	}
-	// Shared pools have only what the others leave, so their sizes don't add up.
+	// Shared pools can grant the same seats, so the sum of their sizes is capped at the purchased seats.
 	purchased, _ := h.purchased(h.Request)
-	shared := purchased > 0 && h.Pool == "" && slices.ContainsFunc(h.pools, func(x apiv1.Pool) bool {
+	sizesOverlap := purchased > 0 && h.Pool == "" && slices.ContainsFunc(h.pools, func(x apiv1.Pool) bool {
 		return x.Definition.Shared
 	})
 	peak := uint64(0)
 	for i, point := range result.Points {
 		peak = max(peak, point.Peak)
-		if shared {
+		if sizesOverlap {
 			result.Points[i].Size = min(point.Size, purchased)
 		}
 	}
@@ -223,15 +227,7 @@ func (h *productHistory) explainTimeline(table *ui.Section, first time.Time) {
 // countFullDays returns the number of days on which each pool was full in the selected period.
 func (h *productHistory) countFullDays() map[string]int {
 	fullDays := map[string]int{}
-	query := h.reportQuery
-	recommendations := []recommend.Recommendation{*cmp.Or(h.recommendation, new(recommend.Recommendation))}
-	query.Pool = ""
-	// The product's recommendation covers a year. Other periods need a new one, from the report "verdict".
-	if h.period.key != "year" {
-		result, _ := query.run(report.Question{Kind: "verdict"}) // the page then lacks the column
-		recommendations = cmp.Or(result, new(report.Answer)).Recommendations
-	}
-	for _, recommendation := range recommendations {
+	for _, recommendation := range h.recommendationsForPeriod() {
 		for _, pool := range recommendation.Pools {
 			fullDays[pool.Pool] = pool.FullDays
 		}
@@ -239,38 +235,61 @@ func (h *productHistory) countFullDays() map[string]int {
 	return fullDays
 }
 
+// recommendationsForPeriod returns the recommendations for all of the product's pools in the selected period.
+func (h *productHistory) recommendationsForPeriod() []recommend.Recommendation {
+	// The product's own recommendation covers a year. Other periods need a new one, from the report "verdict".
+	if h.period.key == "year" {
+		if h.recommendation == nil {
+			return nil
+		}
+		return []recommend.Recommendation{*h.recommendation}
+	}
+	query := h.reportQuery
+	query.Pool = ""
+	result, _ := query.run(report.Question{Kind: "verdict"}) // after an error, the page omits the full days
+	if result == nil {
+		return nil
+	}
+	return result.Recommendations
+}
+
 // addSimulation charts the simulated pool sizes. It adds a table for the selected pool, or else for the pool with the
-// largest shortage.
+// largest shortage, or else for the first pool.
 func (h *productHistory) addSimulation() {
 	charted := h.addCurves(h.page, h.Pool)
 	for _, pool := range charted {
 		wanted := cmp.Or(h.Pool, h.poolWithLargestShortage())
-		if wanted != "" && pool.Pool != wanted {
-			continue
+		if wanted == "" || pool.Pool == wanted {
+			h.addSimulatedSizesTable(pool)
+			return
 		}
-		table := h.page.AddTable("Simulated sizes of "+pool.Pool+", in "+h.unit()+"s",
-			"", "Size", "Unserved requests", "Hours that users wait", "Average job wait in minutes", "Note")
-		table.Lead = reportnoun.DescribeTarget(h.recommendation.Target)
-		table.HalfWidth = true
-		table.FixedOrder = true
-		for _, scenario := range pool.Trial.Curve {
-			// Unless a pool is selected, list only the current size and those near the recommended size.
-			const maxDistance = 2
-			distance := max(scenario.SeatChange-pool.Change(), pool.Change()-scenario.SeatChange)
-			if h.Pool != "" || scenario.SeatChange == 0 || distance <= maxDistance {
-				var jobWait any = ""
-				if scenario.Jobs > 0 {
-					jobWait = scenario.JobWait / 60
-				}
-				table.AddRow(scenario.Size, scenario.Unserved, scenario.PeopleWait/3600,
-					jobWait, reportnoun.Mark(pool, scenario))
+	}
+}
+
+// addSimulatedSizesTable lists how a pool would have served its requests with other numbers of seats.
+func (h *productHistory) addSimulatedSizesTable(pool recommend.PoolResult) {
+	const secondsPerMinute, secondsPerHour = 60, 3600
+	table := h.page.AddTable("Simulated sizes of "+pool.Pool+", in "+h.unit()+"s",
+		"", "Size", "Unserved requests", "Hours that users wait", "Average job wait in minutes", "Note")
+	table.Lead = reportnoun.DescribeTarget(h.recommendation.Target)
+	table.HalfWidth = true
+	table.FixedOrder = true
+	for _, scenario := range pool.Trial.Curve {
+		// Unless a pool is selected, list only the current size and those near the recommended size.
+		const maxDistance = 2
+		distance := max(scenario.SeatChange-pool.Change(), pool.Change()-scenario.SeatChange)
+		if h.Pool != "" || scenario.SeatChange == 0 || distance <= maxDistance {
+			var jobWait any = ""
+			if scenario.Jobs > 0 {
+				jobWait = scenario.JobWait / secondsPerMinute
 			}
+			table.AddRow(scenario.Size, scenario.Unserved, scenario.PeopleWait/secondsPerHour,
+				jobWait, reportnoun.Mark(pool, scenario))
 		}
-		table.Actions = h.LinksIf(roles.MayAdminister, ui.Link{Text: "Edit the target", URL: "/cluster/settings"})
-		if len(table.Rows) < len(pool.Trial.Curve) {
-			table.Actions = append(table.Actions, ui.Link{Text: "Show all sizes", URL: h.URLWith("pool", pool.Pool)})
-		}
-		return
+	}
+	table.Actions = h.LinksIf(roles.MayAdminister, ui.Link{Text: "Edit the target", URL: "/cluster/settings"})
+	if len(table.Rows) < len(pool.Trial.Curve) {
+		table.Actions = append(table.Actions, ui.Link{Text: "Show all sizes", URL: h.URLWith("pool", pool.Pool)})
 	}
 }
 
@@ -302,24 +321,7 @@ func (h *productHistory) addDenialTable() (*ui.Section, error) {
 	if err != nil {
 		return table, err
 	}
-	// The report has consecutive rows for each person (Group), with the most frequent reason first.
-	// Add a person's other rows to that first row.
-	var people []replay.DenialCount
-	var unserved uint64
-	for _, denial := range result.Denials {
-		if denial.IsShortage {
-			unserved += denial.TrueDenials
-		}
-		if n := len(people); n > 0 && people[n-1].Group == denial.Group {
-			people[n-1].TrueDenials += denial.TrueDenials
-			people[n-1].Attempts += denial.Attempts
-		} else {
-			people = append(people, *denial)
-		}
-	}
-	slices.SortStableFunc(people, func(a, b replay.DenialCount) int {
-		return cmp.Or(cmp.Compare(b.TrueDenials, a.TrueDenials), cmp.Compare(b.Attempts, a.Attempts))
-	})
+	people, unserved := sumDenialsByPerson(result.Denials)
 	for _, denial := range people {
 		reason := humanize.CodeToWords(denial.Reason)
 		if denial.Reason == replay.Queueing {
@@ -333,12 +335,35 @@ func (h *productHistory) addDenialTable() (*ui.Section, error) {
 			"Jobs are expected to wait, so they don't count."
 		table.Footnote = formatNotes(result.Notes)
 	}
+	// Without the monitored server's log, licet misses denials, so a tile with 0 would mislead.
 	if unserved == 0 && h.isPolled() {
 		return table, nil
 	}
 	h.page.AddTile(fmt.Sprint(unserved), humanize.PluralWord(unserved, "request", "requests")+" unserved for lack of "+
 		h.unit()+"s "+when)
 	return table, nil
+}
+
+// sumDenialsByPerson returns one row for each person, with their most frequent reason, ordered by true denials.
+// unserved is the total of the true denials for lack of seats.
+func sumDenialsByPerson(denials []*replay.DenialCount) (people []replay.DenialCount, unserved uint64) {
+	// The report has consecutive rows for each person (Group), with the most frequent reason first.
+	// Add a person's other rows to that first row.
+	for _, denial := range denials {
+		if denial.IsShortage {
+			unserved += denial.TrueDenials
+		}
+		if n := len(people); n > 0 && people[n-1].Group == denial.Group {
+			people[n-1].TrueDenials += denial.TrueDenials
+			people[n-1].Attempts += denial.Attempts
+		} else {
+			people = append(people, *denial)
+		}
+	}
+	slices.SortStableFunc(people, func(a, b replay.DenialCount) int {
+		return cmp.Or(cmp.Compare(b.TrueDenials, a.TrueDenials), cmp.Compare(b.Attempts, a.Attempts))
+	})
+	return people, unserved
 }
 
 // addSeatHoursTable lists the seat hours for chargeback, the largest share first.
@@ -365,7 +390,8 @@ func (h *productHistory) addSeatHoursTable() (*ui.Section, error) {
 		total += charge.SeatHours
 		largest = max(largest, hoursByPayer[charge.Payer])
 	}
-	if len(costs) > 0 {
+	hasCosts := len(costs) > 0
+	if hasCosts {
 		heading := "Cost"
 		if h.Query.Has("download") {
 			heading = result.Currency
@@ -379,18 +405,13 @@ func (h *productHistory) addSeatHoursTable() (*ui.Section, error) {
 		if h.chargeBy == "user" {
 			payerCell = reportedPersonCell(h.Request, name)
 		}
-		// The longest bar stays short of full, which would look like a shortage.
-		share := ui.Cell{
-			Text: fmt.Sprintf("%.1f %%", 100*hoursByPayer[name]/total),
-			Used: uint64(math.Round(99 * hoursByPayer[name] / largest)),
-			Size: 100,
+		hoursCell := ui.Cell{Text: h.formatHours(hoursByPayer[name]), Number: true}
+		shareCell := shareOfHoursCell(hoursByPayer[name], total, largest)
+		if hasCosts {
+			table.AddRow(payerCell, hoursCell, shareCell, h.chargebackCostCell(costs[name], result.Currency))
+		} else {
+			table.AddRow(payerCell, hoursCell, shareCell)
 		}
-		cost := ui.Cell{Text: recommend.Money(costs[name], result.Currency), Number: true}
-		if h.Query.Has("download") {
-			cost.Text = fmt.Sprintf("%.2f", costs[name])
-		}
-		row := []any{payerCell, ui.Cell{Text: h.formatHours(hoursByPayer[name]), Number: true}, share, cost}
-		table.AddRow(row[:len(table.Head)]...)
 	}
 	if len(names) > 0 {
 		table.Lead = "Total for chargeback: " + h.formatHours(total) + " hours."
@@ -399,7 +420,26 @@ func (h *productHistory) addSeatHoursTable() (*ui.Section, error) {
 	return table, nil
 }
 
-// formatHours is a number of hours: exact in a spreadsheet, and easy to read on the page.
+// shareOfHoursCell shows a payer's hours as a percentage of the total, with a bar that is scaled to the largest payer.
+func shareOfHoursCell(hours, total, largest float64) ui.Cell {
+	// The longest bar stays short of full, which would look like a shortage.
+	const longestBar, fullBar = 99, 100
+	return ui.Cell{
+		Text: fmt.Sprintf("%.1f %%", 100*hours/total),
+		Used: uint64(math.Round(longestBar * hours / largest)),
+		Size: fullBar,
+	}
+}
+
+// chargebackCostCell shows an amount with its currency on the page, and as a plain number in a spreadsheet.
+func (h *productHistory) chargebackCostCell(amount float64, currency string) ui.Cell {
+	if h.Query.Has("download") {
+		return ui.Cell{Text: fmt.Sprintf("%.2f", amount), Number: true}
+	}
+	return ui.Cell{Text: recommend.Money(amount, currency), Number: true}
+}
+
+// formatHours formats a number of hours: exact in a spreadsheet, and easy to read on the page.
 func (h *productHistory) formatHours(hours float64) string {
 	if h.Query.Has("download") || hours < 100 {
 		return fmt.Sprintf("%.2f", hours)
