@@ -54,6 +54,7 @@ func (s *service) getContractUsage(c *call) (*response, error) {
 		out.Areas[name] = apiv1.PeakUsage{Peak: used.Peak, Overdraft: used.Overdraft}
 	}
 	out.ClockSetbacks = convert.ClockSetbacks(v.ClockSetbacks().InMonth(base.MonthOf(from)))
+	// Document has only each product's peak and overdraft. FullDocument adds the details, if any were recorded.
 	out.Document, err = s.Node.Sign(v, report.Plain().Sign)
 	if err == nil {
 		out.Proof, err = s.signProof(c, v, contract.Key(), "", []byte(out.Document))
@@ -70,17 +71,7 @@ func (s *service) readMeteredMonth(c *call) (from, until time.Time) {
 	// The signed document has whole seconds. Round up, so that the period is not empty for a
 	// cluster that is less than a second old.
 	now := s.Node.Wall().UTC().Add(time.Second - 1).Truncate(time.Second)
-	month := base.MonthOf(now) - 1 // the default is last month
-	hasBegun := true
-	c.query.Text("month", func(field, text string) error {
-		at, err := time.Parse(monthLayout, text)
-		month = base.MonthOf(at)
-		hasBegun = err == nil && at.Year() >= 1970 && !at.After(now)
-		if !hasBegun {
-			return fmt.Errorf("%s: %.40q is not the current month or a past month, in the form 2026-12", field, text)
-		}
-		return nil
-	})
+	month, isValid := readUsageMonthParameter(c, now)
 	from = seats.MonthBegins(month)
 	until = seats.MonthBegins(month + 1)
 	if until.After(now) {
@@ -93,8 +84,10 @@ func (s *service) readMeteredMonth(c *call) (from, until time.Time) {
 		from = since
 	}
 	switch {
-	case v.ClusterID() == "", !hasBegun:
-		// Both errors are reported elsewhere: by the read that follows, and by the check above.
+	case v.ClusterID() == "":
+		// This node has no cluster yet. The caller reports that when it reads the state.
+	case !isValid:
+		// The parameter has already been rejected.
 	case !isMetered:
 		c.query.Reject("month",
 			"month: the cluster doesn't record usage yet; "+
@@ -106,8 +99,27 @@ func (s *service) readMeteredMonth(c *call) (from, until time.Time) {
 	return from, until
 }
 
+// readUsageMonthParameter reads the query parameter "month", whose default is last month. It rejects a month that is
+// malformed or in the future.
+func readUsageMonthParameter(c *call, now time.Time) (month int64, isValid bool) {
+	if !c.query.Values.Has("month") {
+		return base.MonthOf(now) - 1, true
+	}
+	c.query.Text("month", func(field, text string) error {
+		at, err := time.Parse(monthLayout, text)
+		month = base.MonthOf(at)
+		isValid = err == nil && at.Year() >= 1970 && !at.After(now)
+		if !isValid {
+			return fmt.Errorf("%s: %.40q is not the current month or a past month, in the form 2026-12", field, text)
+		}
+		return nil
+	})
+	return month, isValid
+}
+
 // recordSetback records that the caller has already seen a higher index than this cluster has
-// reached. That means the cluster was restarted from an older copy of its data.
+// reached. That means the cluster was restarted from an older copy of its data, which usage reports disclose
+// in SetBack.
 func (s *service) recordSetback(c *call, reached uint64) {
 	v := s.Node.View()
 	previous := v.Setback()

@@ -21,19 +21,9 @@ const unfinishedNote = "This pool is being set up. If this note stays, add the c
 
 // loadInSteps loads the contract, and defines its pools.
 func (o *order) loadInSteps() error {
-	simulation := *o.plan
-	simulation.steps = nil
-	withOrder := proto.CloneOf(o.loadCommand)
-	withOrder.Order = o.poolOptions
-	body := &fsmpb.Body{Kind: &fsmpb.Body_PutContract{PutContract: withOrder}}
-	if err := simulation.addStep(o.stepID("trial"), body); err != nil {
+	pools, err := o.simulateOrderedPools()
+	if err != nil {
 		return err
-	}
-	var pools []*fsmpb.Pool
-	if !o.alreadyLoaded || !o.previous.Pooled {
-		pools = convert.List(simulation.state.ContractPools(o.contract.Key()), func(p *seats.Pool) *fsmpb.Pool {
-			return withoutFollowing(simulation.state, p)
-		})
 	}
 	for _, p := range pools {
 		if err := o.enlargeFirst(p); err != nil {
@@ -51,6 +41,26 @@ func (o *order) loadInSteps() error {
 	return nil
 }
 
+// simulateOrderedPools runs the single command on a copy of the plan, and returns the pools that the contract then has.
+// It returns none for a repeated order, which must leave the pools alone.
+func (o *order) simulateOrderedPools() ([]*fsmpb.Pool, error) {
+	simulation := *o.plan
+	simulation.steps = nil
+	withOrder := proto.CloneOf(o.loadCommand)
+	withOrder.Order = o.poolOptions
+	body := &fsmpb.Body{Kind: &fsmpb.Body_PutContract{PutContract: withOrder}}
+	if err := simulation.addStep(o.stepID("trial"), body); err != nil {
+		return nil, err
+	}
+	// An order is a repeat if the cluster already has this revision of the contract, and the contract has had a pool.
+	if o.alreadyLoaded && o.previous.Pooled {
+		return nil, nil
+	}
+	return convert.List(simulation.state.ContractPools(o.contract.Key()), func(p *seats.Pool) *fsmpb.Pool {
+		return withoutFollowing(simulation.state, p)
+	}), nil
+}
+
 // withoutFollowing returns a pool's definition without the setting Follow, which older nodes don't know. The
 // setting lets a pool grow with its contracts, so a shared pool gets the largest size that it will need instead.
 func withoutFollowing(v *fsm.View, pool *seats.Pool) *fsmpb.Pool {
@@ -62,8 +72,9 @@ func withoutFollowing(v *fsm.View, pool *seats.Pool) *fsmpb.Pool {
 	return definition
 }
 
-// enlargeFirst enlarges a shared pool before the revision is loaded. Afterwards, a retry of an interrupted order
-// would count as a repeat and leave the pool alone.
+// enlargeFirst enlarges a shared pool of the contract before the contract's new revision is loaded. In the opposite
+// sequence, an order that is interrupted between the two steps would never enlarge the pool, because its retry would
+// count as a repeat.
 func (o *order) enlargeFirst(wanted *fsmpb.Pool) error {
 	current := o.state.PoolDefinition(wanted.Name)
 	if current == nil || !current.Shared || !current.DrawsOn(o.contract.Key()) {
@@ -75,7 +86,8 @@ func (o *order) enlargeFirst(wanted *fsmpb.Pool) error {
 	return o.changePool("enlarge", current, enlarged)
 }
 
-// definePool creates or changes a pool. A pool becomes shared if the earlier rules can't allocate its seats.
+// definePool creates or changes a pool. If the older nodes' rules can't allocate enough seats to an existing pool, the
+// pool becomes shared, because a shared pool needs no allocation.
 func (o *order) definePool(wanted *fsmpb.Pool) error {
 	current := o.state.PoolDefinition(wanted.Name)
 	if current == nil {

@@ -103,8 +103,8 @@ func (s *service) find(c *call) (*response, error) {
 	return okResponse(found), nil
 }
 
-// matchPerson returns a person's entry in the results, or nil if the name is not among the best matches. otherText
-// may match in place of the name, as the full name does.
+// matchPerson adds a person to the results and returns their entry, or nil if they are not among the best matches.
+// The person also matches if otherText does, which can be their full name, for example.
 func (s *nameSearch) matchPerson(name, otherText string) *apiv1.FoundPerson {
 	rank, found := s.pattern.Rank(name)
 	if !found && otherText != "" {
@@ -145,7 +145,7 @@ func (s *nameSearch) searchSeats() {
 		}
 	}
 	if s.self != "" {
-		s.matchPerson(s.self, "")
+		s.matchPerson(s.self, "") // callers can find themselves even if they have no seat
 	}
 	if s.seesOthers {
 		s.view.SeatUsers(visit)
@@ -166,8 +166,10 @@ func (s *nameSearch) searchHistory() {
 	if !s.seesOthers && s.self == "" {
 		return
 	}
-	othersSinceMs := s.historyStart(false).UnixMilli()
-	ownSinceMs := s.historyStart(true).UnixMilli()
+	// Callers can see their own history at least as far back as that of others.
+	const ofSelf, ofOthers = true, false
+	othersSinceMs := s.historyStart(ofOthers).UnixMilli()
+	ownSinceMs := s.historyStart(ofSelf).UnixMilli()
 	visit := func(requester auditindex.Requester, ms int64) {
 		if ms < ownSinceMs {
 			return

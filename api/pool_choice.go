@@ -31,9 +31,8 @@ func readPoolChoice(f *request.Form) *fsmpb.Choice {
 	return nil
 }
 
-// preparePoolChoice lets the state machine choose among the caller's pools, for each checkout that names
-// none (rule K8). A checkout that names its pool needs no vendor, but its keys still say which contracts can
-// prove its seats (rule C6).
+// preparePoolChoice completes the Choice of each checkout that names no pool, so that the state machine can choose
+// among the caller's pools (rule K8). It removes the Choice from the other checkouts.
 func (s *service) preparePoolChoice(c *call, checkouts ...*fsmpb.Checkout) error {
 	for _, checkout := range checkouts {
 		if checkout == nil {
@@ -42,6 +41,8 @@ func (s *service) preparePoolChoice(c *call, checkouts ...*fsmpb.Checkout) error
 		requested := checkout.Choice
 		checkout.Choice = nil
 		if checkout.Pool != "" {
+			// The vendor keys still say which contracts can prove the seats to the program (rule C6). A call has only
+			// one list of trusted keys, so they are ignored in a batch of several checkouts.
 			if len(checkouts) == 1 {
 				c.trustedKeys = requested.GetVendorKeys()
 			}
@@ -69,7 +70,7 @@ func (s *service) viewForChoice(c *call, vendor string) (*fsm.View, error) {
 	if v.Follows(rules.LicetChoosesPools) && vendor == "" {
 		return v, nil
 	}
-	// This node may be behind.
+	// This node may not have heard of the vendor or the finalised upgrade yet, so read the latest state.
 	latest, _, err := s.Node.Read(c.ctx, Read{})
 	if problems.IsIsolated(err) && v.Follows(rules.LicetChoosesPools) {
 		return v, nil // the node may still serve the request by itself (rule S7)

@@ -148,6 +148,7 @@ func (s *flexNet) submitFeatureJob(f *Feature) {
 	}
 	delay := s.randomDuration(10 * time.Second)
 	duration := s.randomDuration(2 * time.Hour)
+	// run starts the job's program, and calls done when the program has finished or was denied.
 	run := func(done func()) {
 		s.scheduleAfter(delay, func() {
 			f.Jobs++
@@ -157,10 +158,16 @@ func (s *flexNet) submitFeatureJob(f *Feature) {
 			}
 		})
 	}
-	if s.Direct {
+	if s.Direct { // jobs go straight to the FlexNet server, without queueing in licet
 		run(func() {})
 		return
 	}
+	s.queueFeatureJob(checkout, run)
+}
+
+// queueFeatureJob checks a job's seats out from licet, and waits in the queue if necessary. It then runs the job, and
+// checks the seats in when the job is done.
+func (s *flexNet) queueFeatureJob(checkout *fsmpb.Checkout, run func(done func())) {
 	onGrant := func(o *fsmpb.Outcome) {
 		checkIn := &fsmpb.CheckIn{Lease: o.GetLease().GetLease().GetId(), Holder: checkout.Holder}
 		run(func() { s.sendAndClaimOffers(&fsmpb.Body{Kind: &fsmpb.Body_CheckIn{CheckIn: checkIn}}) })
@@ -175,7 +182,7 @@ func (s *flexNet) submitFeatureJob(f *Feature) {
 	s.waiting[j.ticket] = func() {
 		claim := &fsmpb.ClaimOffer{Ticket: j.ticket, Holder: checkout.Holder}
 		delete(s.waiting, j.ticket)
-		j.ticket = 0
+		j.ticket = 0 // stops keepTicketAlive
 		onGrant(s.sendAndClaimOffers(&fsmpb.Body{Kind: &fsmpb.Body_ClaimOffer{ClaimOffer: claim}}))
 	}
 }
@@ -191,8 +198,8 @@ func (s *flexNet) sendAndClaimOffers(body *fsmpb.Body) *fsmpb.Outcome {
 	return o
 }
 
-// observe does each minute what `lmutil lmstat -a | licet observe` does. The last observation holds for a week.
-func (s *flexNet) observe() {
+// lmstatOutput returns what `lmutil lmstat -a` would print now.
+func (s *flexNet) lmstatOutput() string {
 	var text strings.Builder
 	for _, f := range s.history.Features {
 		fmt.Fprintf(&text, "Users of %s:  (Total of %d licenses issued;  Total of %d licenses in use)\n\n",
@@ -202,7 +209,13 @@ func (s *flexNet) observe() {
 		}
 		text.WriteString(strings.Join(f.lines, "") + "\n")
 	}
-	status, err := serverstatus.Read(strings.NewReader(text.String()))
+	return text.String()
+}
+
+// observe does what `lmutil lmstat -a | licet observe` does, and schedules its own next call. An observation is valid
+// for five intervals, except that those at the end of the simulation are valid for a week.
+func (s *flexNet) observe() {
+	status, err := serverstatus.Read(strings.NewReader(s.lmstatOutput()))
 	s.fail(err)
 	interval := time.Minute
 	if s.Log != "" {
@@ -212,9 +225,10 @@ func (s *flexNet) observe() {
 	if s.Until.Sub(s.now) <= 2*interval {
 		options.ValidFor = monitoring.MaxValidFor
 	}
-	for _, lines := range s.readNewLogLines(status, &options) {
-		options.Log = lines
-		parts, _ := status.Parts(options)
+	// Each batch of log lines is sent with the status. Without a log, there is one empty batch.
+	for _, batch := range s.readNewLogLines(status, &options) {
+		options.Log = batch
+		parts, _ := status.Parts(options) // such a small status has only one part
 		s.sendAndClaimOffers(serverstatus.Command(parts[0]))
 	}
 	s.scheduleAfter(interval, s.observe)

@@ -11,7 +11,9 @@ import (
 )
 
 // The named users of two contracts normally add up only if both name the same application. A hosted customer's order
-// may name none, so this file chooses the group of contracts that such an order joins.
+// may name none, so this file chooses the group of contracts that such an order joins. The choice is stored in
+// Contract.Joined, and takes effect when FollowContracts updates the groups and instances of the changed contracts.
+// That function's argument is nil except in an Expire command.
 
 // otherGroups returns the contracts for named users that have c's vendor and customer, but don't add up with c.
 func (t *Tables) otherGroups(c *contracts.Contract) []*contracts.Contract {
@@ -36,7 +38,7 @@ func (t *Tables) joinCandidates(c *contracts.Contract) []*contracts.Contract {
 // an area in common, then one with an instance, and then the one that ends last.
 func (s *State) joinGroup(c *contracts.Contract, partners []*contracts.Contract) *contracts.Contract {
 	if len(partners) == 0 {
-		return s.setJoined(c, c.Key())
+		return s.setJoined(c, c.Key()) // c starts a group of its own
 	}
 	rank := func(partner *contracts.Contract) (score int) {
 		instances := s.InstancesOf(s.GroupOf(partner.Key()), math.MaxInt)
@@ -53,6 +55,7 @@ func (s *State) joinGroup(c *contracts.Contract, partners []*contracts.Contract)
 	best := slices.MaxFunc(partners, func(a, b *contracts.Contract) int {
 		return cmp.Or(cmp.Compare(rank(a), rank(b)), a.Ends().Compare(b.Ends()))
 	})
+	// If the partner has not joined a group yet, the new group is named after the partner.
 	best = s.setJoined(best, cmp.Or(best.Joined, best.Key()))
 	return s.setJoined(c, best.Joined)
 }

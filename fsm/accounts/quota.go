@@ -35,22 +35,13 @@ func (s *State) checkInstanceQuota(contract string) *fsmpb.Refusal {
 func (s *State) checkAccountQuota(i *Instance, renamed []renaming, list ...*fsmpb.ListedAccount) *fsmpb.Refusal {
 	keys := s.contracts().QuotaContracts(i.Contract)
 	if keys == nil {
-		return nil
+		return nil // the customer has no quotas
 	}
-	// A renamed account gives up its name, and the list may give that name to somebody new.
-	freed := map[*Account]bool{}
-	for _, rename := range renamed {
-		freed[rename.account] = true
-	}
-	added := -len(renamed)
-	for _, entry := range list {
-		if a, known := s.AccountTable.Get(AccountKey(i.Serial, entry.Name)); !known || freed[a] {
-			added++
-		}
-	}
+	added := s.countAddedAccounts(i, renamed, list)
 	if added <= 0 {
 		return nil
 	}
+	// The quota is a fixed allowance, plus some accounts for each named user that the customer has bought.
 	quota := uint64(contracts.CustomerAccounts)
 	for _, key := range keys {
 		c, _ := s.ContractTable.Get(key)
@@ -69,8 +60,26 @@ func (s *State) checkAccountQuota(i *Instance, renamed []renaming, list ...*fsmp
 	return refusals.New(refusals.CustomerLimitReached, "what", refusals.AccountsQuota, "asked", total, "max", quota)
 }
 
-// siteQuotas returns a site's quotas of the current contracts in a contract's group. If those have none, the quota
-// of the contract that ends last applies, so that a further purchase doesn't lift an administrator's limit.
+// countAddedAccounts returns by how many accounts a list would enlarge an instance.
+func (s *State) countAddedAccounts(i *Instance, renamed []renaming, list []*fsmpb.ListedAccount) int {
+	// A renamed account gives up its name, and the list may give that name to somebody new.
+	freed := map[*Account]bool{}
+	for _, rename := range renamed {
+		freed[rename.account] = true
+	}
+	newNames := 0
+	for _, entry := range list {
+		if a, known := s.AccountTable.Get(AccountKey(i.Serial, entry.Name)); !known || freed[a] {
+			newNames++
+		}
+	}
+	// Each renamed account takes one of the new names, without being a new account.
+	return newNames - len(renamed)
+}
+
+// siteQuotas returns a site's quotas in a contract's group, which is the set of contracts whose named users add up.
+// Normally only the quotas of the contracts in force count. If those have none, Current falls back to a future or
+// ended contract that has a quota, so that a further purchase doesn't lift an administrator's limit.
 func (t *Tables) siteQuotas(contract, site string) []*contracts.Share {
 	if t.ShareTable.Len() == 0 {
 		return nil
@@ -101,7 +110,8 @@ func (t *Tables) siteQuota(contract, site string) *contracts.Share {
 }
 
 // QuotaUsedByInstances returns how much of a site's quota its instances use, by area (rule P8). If the site has quotas
-// of several contracts that add up, its use fills them in order, and the last quota takes any excess.
+// of several contracts that add up, its use fills them in order, and the last quota takes any excess. With
+// quotas of 10 and 5, for example, 18 users count as 10 and 8.
 func (t *Tables) QuotaUsedByInstances(quota *contracts.Share) base.Quantities {
 	used := t.usedAtSite(quota)
 	quotas := t.siteQuotas(quota.Contract, quota.Site)
@@ -112,7 +122,8 @@ func (t *Tables) QuotaUsedByInstances(quota *contracts.Share) base.Quantities {
 			used = used.Above(other.Areas)
 		case index < len(quotas)-1:
 			// A later quota takes the excess, so cap the use at this one.
-			return used.Minus(used.Above(quota.Areas))
+			excess := used.Above(quota.Areas)
+			return used.Minus(excess)
 		}
 	}
 	return used

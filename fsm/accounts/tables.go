@@ -13,10 +13,12 @@ type Tables struct {
 
 	InstanceTable store.Table[uint64, *Instance]
 	AccountTable  store.Table[string, *Account]
-	StageTable    store.Table[string, *Stage]
-	RequestTable  store.Table[uint64, *LicenseRequest]
-	EpisodeTable  store.Table[string, *Episode]
-	// BlockTable is keyed by BlockKey.
+	// StageTable holds the parts of account lists that are too long for one command, and are therefore staged.
+	StageTable   store.Table[string, *Stage]
+	RequestTable store.Table[uint64, *LicenseRequest]
+	// EpisodeTable holds the periods in which people are denied a license in an area of an instance.
+	EpisodeTable store.Table[string, *Episode]
+	// BlockTable holds the people who are blocked, by BlockKey.
 	BlockTable store.Table[string, *Block]
 
 	// The remaining fields are derived from the rows.

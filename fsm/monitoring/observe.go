@@ -17,7 +17,8 @@ import (
 
 // An observation is the status of another license server, such as FlexNet. licet mirrors each feature of that server
 // in a monitored pool. Two stored messages describe such a pool: a Watch has the feature's properties, and a
-// SightingRecord has the latest observation. A pool is stale while it has no valid observation.
+// SightingRecord has the latest observation. A pool is stale while it has no valid observation. An observation
+// has a status line for each holder of a feature.
 
 // Limits and defaults for observations.
 const (
@@ -143,36 +144,44 @@ func hasNoRoom(f *fsmpb.ObservedFeature) bool {
 }
 
 // updatePool gives a pool the size and the holders of its feature, and stores the observation, which is valid for
-// validFor seconds.
+// validFor seconds. It then removes the offers and tickets that the pool can no longer serve.
 func (s *State) updatePool(p *seats.Pool, f *fsmpb.ObservedFeature, validFor uint32, log []*fsmpb.LogEvent) {
 	old := p
 	watch := s.nextWatch(p.Watch, f)
 	if p.Size != f.Issued || !proto.Equal(p.Watch, watch) {
 		p = s.UpdateMonitoredPool(p, f.Issued, watch)
 	}
-	if old.Size != p.Size || old.Watch.Reserved != f.Reserved || old.Watch.Stale {
-		// Once the leases are up to date, drop the tickets that the pool can no longer serve.
-		defer s.DropImpossibleTickets(p, new(fsmpb.PoolChanged))
-	} else if s.PoolIsStale(p) {
-		// The last observation has expired, although no command has marked the pool. Its queue can move again.
+	capacityMayDiffer := old.Size != p.Size || old.Watch.Reserved != f.Reserved || old.Watch.Stale
+	if !capacityMayDiffer && s.PoolIsStale(p) {
+		// The previous observation has expired, which stopped the queue, although no command has set Watch.Stale yet.
+		// With this observation, the queue can be served again.
 		s.MarkPoolChanged(p)
 	}
-	lines := s.matchLines(p, f, log)
+	lineKeys := s.matchLines(p, f, log) // brings the leases up to date
+	s.storeObservation(p, f, validFor, lineKeys)
+	if s.UseOf(p).Offered > 0 {
+		s.WithdrawOffersWithoutSeat(p)
+	}
+	if capacityMayDiffer {
+		s.DropImpossibleTickets(p, new(fsmpb.PoolChanged))
+	}
+}
+
+// storeObservation replaces a pool's SightingRecord. lineKeys identify the feature's status lines.
+func (s *State) storeObservation(p *seats.Pool, f *fsmpb.ObservedFeature, validFor uint32, lineKeys []uint64) {
 	next := &fsmpb.SightingRecord{
 		Pool:    p.ID,
 		SeenMs:  s.Now.WallMs,
 		UntilMs: s.Now.LeaseMs() + int64(validFor)*1000,
-		Lines:   lines,
+		Lines:   lineKeys,
 		Cursor:  s.SightingOf(p).GetCursor(),
 	}
 	if s.Follows(rules.OldLinesFillNoNewJobs) {
+		// Remember the newest lease, because a job that starts later can't own any of these status lines.
 		next.LastLease = s.Counters.LastLease
 	}
 	next.CountsSessions = s.Follows(rules.LoggedSessionsShareSeats) && s.countsSessions(p, f)
 	s.SetSighting(p, next)
-	if s.UseOf(p).Offered > 0 {
-		s.WithdrawOffersWithoutSeat(p)
-	}
 }
 
 // ignorePool stops monitoring a pool, and keeps its settings in case the feature is monitored again (rule O10).
@@ -183,6 +192,6 @@ func (s *State) ignorePool(p *seats.Pool) {
 	// A feature without status lines ends all external leases.
 	s.matchLines(p, new(fsmpb.ObservedFeature), nil)
 	s.MarkPoolStale(p)
-	p = s.PoolByID(p.ID)
+	p = s.PoolByID(p.ID) // pools are immutable, so read the marked version
 	s.UpdateMonitoredPool(p, p.Size, &fsmpb.Watch{Server: p.Watch.Server, Stale: true, Ignored: true})
 }

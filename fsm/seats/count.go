@@ -12,10 +12,15 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// Seats are counted twice: for each pool (PoolUse), and for each product, or line, of a contract (Draw). An unshared
-// pool "promises" seats, which its contract sets aside for it. Shared pools compete for the rest. A pool with several
-// contracts or with units has a stock, and each of its seats has a charge, which names the contracts that it comes
-// from.
+// This file keeps the running totals of seats. Each seat is counted twice: in its pool (PoolUse), and in the contract
+// that it comes from (Draw). The comments use these terms:
+//
+//   - A line is a product with its quantity in a contract. Some products take units from another line: one seat of
+//     "cad" might cost 5 units of the line "credits".
+//   - A promise is the number of seats that a contract sets aside for an unshared pool. Shared pools have no promise,
+//     and compete for the rest.
+//   - A stock divides a pool's size among its contracts. A simple pool, with one contract and no units, needs none.
+//   - A charge names the contracts that a seat comes from, in a pool with a stock.
 
 // use holds the seat counts of a pool or of one of its products.
 type use struct {
@@ -141,8 +146,8 @@ type Draw struct {
 	promised, Used uint64
 	// standby is the part of Used that standby leases have.
 	standby uint64
-	// shared and excess count what pools use beyond their promises. excess is that of unshared pools without
-	// a stock, which have some only after a reduction.
+	// shared and excess count the seats that pools use beyond their promises. shared is for pools that are shared or
+	// have a stock. excess is for all other pools, which exceed their promise only after it was reduced.
 	shared, excess uint64
 	// waiting is the number of tickets without an offer in shared pools without a stock.
 	waiting uint64
@@ -176,7 +181,7 @@ func (t *Tables) unpromised(d *Draw) uint64 {
 	return d.shared
 }
 
-// beyondPromise returns the count for what a pool uses beyond its promise.
+// beyondPromise returns the field of d that counts the seats which p uses beyond its promise.
 func (d *Draw) beyondPromise(p *Pool) *uint64 {
 	if p.Shared || p.Stock != nil {
 		return &d.shared
@@ -239,13 +244,16 @@ func (t *Tables) setDraw(contract, product string, d *Draw) {
 // useDelta is a change to the seat counts. Its numbers may be negative.
 type useDelta struct {
 	used, offered, borrowed, waiting int64
-	reservation                      string
-	reserved                         int64
-	charge                           *fsmpb.Charge
-	standby                          bool
+	// reserved is the part of used that comes from the named reservation.
+	reservation string
+	reserved    int64
+	// charge names the contracts of the used seats, as in SeatCount.
+	charge *fsmpb.Charge
+	// standby is true if the used seats belong to a standby lease.
+	standby bool
 }
 
-// plus adds two changes. They must not refer to different reservations.
+// plus adds two changes. They must not refer to different reservations, or to standby leases.
 func (x useDelta) plus(y useDelta) useDelta {
 	return useDelta{
 		used:        x.used + y.used,
@@ -293,26 +301,33 @@ func (t *Tables) addUse(p *Pool, product string, delta useDelta) {
 func (t *Tables) addContractUse(p *Pool, poolUse *PoolUse, product string, delta useDelta) {
 	sign := int64(cmp.Compare(delta.used, 0))
 	line := cmp.Or(delta.charge.GetUnits(), product)
-	for _, part := range p.ChargedTo(delta.charge, uint64(delta.used*sign)) { //nolint:gosec // G115: it is not negative
-		n := sign * int64(part.N) //nolint:gosec // G115: seats are far below 2^63
-		promised := p.PromiseIn(part.Name, line)
-		previous := poolUse.drawnBy(part.Name, line)
-		updated := previous
-		store.AddSigned(&updated, n)
-		draw := store.Edit(t.ContractDraw(part.Name, line))
-		draw.add(n, delta.standby)
-		*draw.beyondPromise(p) += contracts.Excess(updated, promised) - contracts.Excess(previous, promised)
-		t.setDraw(part.Name, line, draw)
+	amount := uint64(delta.used * sign) //nolint:gosec // G115: it is not negative
+	for _, part := range p.ChargedTo(delta.charge, amount) {
+		contract := part.Name
+		change := sign * int64(part.N) //nolint:gosec // G115: seats are far below 2^63
+		promised := p.PromiseIn(contract, line)
+		before := poolUse.drawnBy(contract, line)
+		after := before
+		store.AddSigned(&after, change)
+
+		// If seats are freed, the unsigned differences below wrap around, so that adding them subtracts.
+		lineDraw := store.Edit(t.ContractDraw(contract, line))
+		lineDraw.add(change, delta.standby)
+		*lineDraw.beyondPromise(p) += contracts.Excess(after, promised) - contracts.Excess(before, promised)
+		t.setDraw(contract, line, lineDraw)
 		if delta.charge != nil {
-			poolUse.drawn = poolUse.drawn.Plus(base.Quantities{{Name: lineKey(part.Name, line), N: updated - previous}})
+			poolUse.drawn = poolUse.drawn.Plus(base.Quantities{{Name: lineKey(contract, line), N: after - before}})
 		}
+
+		// A product that takes units from another line is also counted under its own name, in units and in seats.
 		if line != product {
-			draw = store.Edit(t.ContractDraw(part.Name, product))
+			productDraw := store.Edit(t.ContractDraw(contract, product))
 			if !delta.standby {
-				store.AddSigned(&draw.units, n)
+				store.AddSigned(&productDraw.units, change)
 			}
-			draw.add(sign*int64(seatsIn(delta.charge, part.N)), delta.standby) //nolint:gosec // G115: as above
-			t.setDraw(part.Name, product, draw)
+			seatChange := sign * int64(seatsIn(delta.charge, part.N)) //nolint:gosec // G115: as above
+			productDraw.add(seatChange, delta.standby)
+			t.setDraw(contract, product, productDraw)
 		}
 	}
 }
@@ -340,7 +355,7 @@ func (t *Tables) poolsCompete(p *Pool, product string) bool {
 	return p.Shared && draw.waiting > t.UseOf(p).ofProduct(product).Waiting
 }
 
-// unusedSeats returns how many reserved seats of a product are free.
+// unusedSeats returns how many reserved seats of a product are free, including those that a monitored server reserves.
 func (p *Pool) unusedSeats(x *fsmpb.PoolProduct, inUse base.Quantities) uint64 {
 	unused := func(r *fsmpb.Reservation) uint64 { return contracts.Excess(r.Seats, inUse.Get(r.Name)) }
 	return p.Watch.GetReserved() + lists.Sum(x.GetReservations(), unused)
@@ -380,8 +395,21 @@ func (x SeatCount) freed() useDelta { return x.taken().negative() }
 
 // changeUse is like addUse, but also marks the pool's queue to be served, and updates the hourly and monthly usage.
 func (s *State) changeUse(p *Pool, product string, delta useDelta) {
+	s.markUseChange(p, product, delta)
+	if delta.used == 0 || delta.standby {
+		s.addUse(p, product, delta) // the usage stays the same
+		return
+	}
+	s.endEpisode(p, product) // a seat is or was free, so the next denial begins a new shortage
+	s.addUseAndRecordUsage(p, product, delta)
+}
+
+// markUseChange notes the work that a change leaves for the end of the command: serving the queues that it affects, and
+// shrinking a pool whose size includes seats that are no longer granted.
+func (s *State) markUseChange(p *Pool, product string, delta useDelta) {
 	if delta.offered > 0 && s.needsMarks() {
-		// An offer lets no other ticket join a holding.
+		// MarkPoolChanged would also schedule a search for tickets that can now share a seat which is already held. An
+		// offer never makes that possible, so mark only the queue.
 		lists.AddOnce(&s.changedPools, p.ID)
 	} else {
 		s.MarkPoolChanged(p)
@@ -392,36 +420,40 @@ func (s *State) changeUse(p *Pool, product string, delta useDelta) {
 			s.MarkFollowers(FollowMark{Pool: p.Name})
 		}
 	}
-	if delta.used == 0 || delta.standby {
-		s.addUse(p, product, delta)
-		return
+}
+
+// addUseAndRecordUsage calls addUse, and updates the pool's hourly usage and the contracts' monthly meters. Both need
+// the counts from before the change.
+func (s *State) addUseAndRecordUsage(p *Pool, product string, delta useDelta) {
+	poolBefore := s.UseOf(p)
+	unitLine := delta.charge.GetUnits() // empty if the product takes no units
+	type contractCounts struct {
+		contract              string
+		productDraw, unitDraw *Draw
 	}
-	s.endEpisode(p, product)
-	before := s.UseOf(p)
-	units := delta.charge.GetUnits()
-	type metered struct {
-		contract       string
-		product, units *Draw
-	}
-	previous := make([]metered, 0, 1)
-	for _, part := range p.ChargedTo(delta.charge, 0) {
-		m := metered{contract: part.Name, product: s.ContractDraw(part.Name, product)}
-		if units != "" {
-			m.units = s.ContractDraw(part.Name, units)
+	contractsBefore := make([]contractCounts, 0, 1)
+	for _, part := range p.ChargedTo(delta.charge, 0) { // only the names matter here, not the amounts
+		before := contractCounts{contract: part.Name, productDraw: s.ContractDraw(part.Name, product)}
+		if unitLine != "" {
+			before.unitDraw = s.ContractDraw(part.Name, unitLine)
 		}
-		previous = append(previous, m)
+		contractsBefore = append(contractsBefore, before)
 	}
+
 	s.addUse(p, product, delta)
-	s.noteUse(p, product, before.ofProduct(product).InUse())
+
+	s.noteUse(p, product, poolBefore.ofProduct(product).InUse())
 	if len(p.Products) > 1 {
-		s.noteUse(p, "", before.InUse())
+		const wholePool = ""
+		s.noteUse(p, wholePool, poolBefore.InUse())
 	}
-	for _, m := range previous {
-		s.meterUse(m.contract, product, m.product.inUse())
-		if units != "" {
-			s.meterUse(m.contract, units, m.units.inUse())
-			inUnits := &Meter{Contract: m.contract, Product: product + contracts.UnitsSuffix}
-			s.updateMeter(inUnits, m.product.units, s.ContractDraw(m.contract, product).units)
+	for _, before := range contractsBefore {
+		s.meterUse(before.contract, product, before.productDraw.inUse())
+		if unitLine != "" {
+			// Meter the units of the whole line, and also this product's part of them.
+			s.meterUse(before.contract, unitLine, before.unitDraw.inUse())
+			inUnits := &Meter{Contract: before.contract, Product: product + contracts.UnitsSuffix}
+			s.updateMeter(inUnits, before.productDraw.units, s.ContractDraw(before.contract, product).units)
 		}
 	}
 }

@@ -25,7 +25,8 @@ func (x *ending) Message(*store.Encoder) (store.RecordKind, store.Message) {
 	return store.KindEnding, x.EndingRecord
 }
 
-// age returns the ending's key in endingAge.
+// age returns the ending's key in the index endingAge, which lists the oldest ending first. The key uses LeaseDeadline
+// only as a pair of a time and an id, so TaggedID is the plain lease id.
 func (x *ending) age() base.LeaseDeadline {
 	return base.LeaseDeadline{Ms: x.EndedMs, TaggedID: x.Lease}
 }
@@ -73,7 +74,8 @@ func (s *State) noteEnding(l *Lease, cause fsmpb.SeatCause, reason string) {
 	if !s.Follows(rules.HoldersLearnWhy) || l.Lingering {
 		return
 	}
-	// A borrow stays stored when its license ends (rule K10).
+	// A borrow needs no ending when its license ends, because it stays stored (rule K10). Earlier rules record no
+	// endings of borrows at all.
 	if l.Borrow && (cause == CausePoolEnded || !s.Follows(rules.BorrowsSurviveRestores)) {
 		return
 	}
@@ -118,15 +120,20 @@ func (t *Tables) licenseEnded(l *Lease) bool {
 	return t.Follows(rules.HoldersLearnOfTheEnd) && !p.Deleting && t.PoolHasEnded(p)
 }
 
-// WhyEnded refuses a holder whose lease has ended. Only the right handle learns the reason.
+// WhyEnded returns the refusal for a request about a lease that has ended. The refusal includes the reason only if
+// holder shows that the caller has the lease's handle.
 func (t *Tables) WhyEnded(id uint64, holder []byte) *fsmpb.Refusal {
 	var why *fsmpb.EndingRecord
-	if x, ok := t.EndingTable.Get(id); ok {
+	if x, recorded := t.EndingTable.Get(id); recorded {
 		why = x.EndingRecord
-	} else if l, ok := t.LeaseTable.Get(id); ok && t.licenseEnded(l) {
-		why = &fsmpb.EndingRecord{Holder: l.Holder[:], LicenseEnded: true}
-	} else if ok && l.Idleness().Warned {
-		why = &fsmpb.EndingRecord{Holder: l.Holder[:], Idle: l.Idleness().seconds}
+	} else if l, stored := t.LeaseTable.Get(id); stored {
+		// No command has removed the lease yet, so derive the reason from the lease itself.
+		switch {
+		case t.licenseEnded(l):
+			why = &fsmpb.EndingRecord{Holder: l.Holder[:], LicenseEnded: true}
+		case l.Idleness().Warned: // its last renewal didn't extend it, because the program was idle
+			why = &fsmpb.EndingRecord{Holder: l.Holder[:], Idle: l.Idleness().seconds}
+		}
 	}
 	switch {
 	case why == nil || !bytes.Equal(why.Holder, holder):

@@ -1,7 +1,6 @@
 package seats
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 
@@ -27,7 +26,7 @@ func (t *Tables) FollowedSize(old, next *Pool) (granted, held uint64) {
 	var current base.Quantities
 	var upcoming uint64
 	for _, need := range t.demands(next) {
-		need.wants = signed.MaxQuantity
+		need.wants = signed.MaxQuantity // ask for all that the contracts have, whatever the pool's size
 		for _, c := range need.contracts {
 			available := t.availableFor(old, next, c, need)
 			if t.Now.WallMs < c.StartMs() {
@@ -40,7 +39,12 @@ func (t *Tables) FollowedSize(old, next *Pool) (granted, held uint64) {
 	if old != nil {
 		held = t.UseOf(old).allDrawn().Above(current).Sum()
 	}
-	return min(cmp.Or(current.Sum(), upcoming, 1), signed.MaxQuantity), held
+	granted = current.Sum()
+	if granted == 0 {
+		// No contract gives seats today, so use those that start later. A pool's size is at least 1.
+		granted = max(upcoming, 1)
+	}
+	return min(granted, signed.MaxQuantity), held
 }
 
 // countsProductsApart reports whether a pool's size is only the sum of its products' seats. A reservation then counts
@@ -67,36 +71,49 @@ func (t *Tables) withFollowedSize(given *fsmpb.Pool) *fsmpb.Pool {
 	}
 	next := &Pool{Pool: store.Clone(given)}
 	old, exists := t.PoolTable.Get(given.Name)
-	next.Size = 1
-	if slices.Contains(t.ContractsOfPool(next), nil) {
-		// poolRefusal names the missing contract.
-		return next.Pool
+	next.Size = 1 // the smallest valid size
+	if t.namesUnknownContract(next) {
+		return next.Pool // poolRefusal rejects the definition later, and names the contract
 	}
 	if exists && old.GetFollow() {
-		added := slices.DeleteFunc(next.Contracts(), func(key string) bool {
-			return old.DrawsOn(key) || t.ContractNamed(key).HasEnded(t.Now)
-		})
-		next.Contract = old.Contract
-		next.MoreContracts = slices.Concat(old.MoreContracts, added)
-		next.Size = old.Size
-		for _, product := range old.Products {
-			if next.Product(product.Name) == nil {
-				next.Products = append(next.Products, product)
-			}
-		}
+		t.keepFollowedGains(old, next)
 	}
 	granted, _ := t.FollowedSize(old, next)
 	next.Size = max(next.Size, granted)
 	return next.Pool
 }
 
-// resolveFollow fills in whether a pool follows its contracts. A definition with a size ends following if it changes
-// the size, products or contracts, even if it repeats `follow`, as scripts do that read, edit and write a pool.
+func (t *Tables) namesUnknownContract(p *Pool) bool {
+	return slices.Contains(t.ContractsOfPool(p), nil)
+}
+
+// keepFollowedGains gives a new definition the stored pool's size, contracts and products. The definition can add
+// products, and contracts that have not ended.
+func (t *Tables) keepFollowedGains(old, next *Pool) {
+	added := slices.DeleteFunc(next.Contracts(), func(key string) bool {
+		return old.DrawsOn(key) || t.ContractNamed(key).HasEnded(t.Now)
+	})
+	next.Contract = old.Contract
+	next.MoreContracts = slices.Concat(old.MoreContracts, added)
+	next.Size = old.Size
+	for _, product := range old.Products {
+		if next.Product(product.Name) == nil {
+			next.Products = append(next.Products, product)
+		}
+	}
+}
+
+// resolveFollow sets next.Follow. given is the definition as the caller sent it, old is the stored pool or nil, and
+// next is the pool to be stored. A definition that has both `follow` and a size is handled as follows:
+//
+//   - A pool that already follows stops doing so if the definition changes its size, products or contracts. Scripts
+//     that read, edit and write a pool repeat `follow` without meaning it.
+//   - Any other pool starts to follow, provided that the size is the one that its contracts give it.
 func (t *Tables) resolveFollow(given *fsmpb.Pool, old, next *Pool) *fsmpb.Refusal {
 	if old != nil && next.Follow == nil {
 		next.Follow = old.Follow
 	}
-	if !next.GetFollow() || given.Size == 0 || slices.Contains(t.ContractsOfPool(next), nil) {
+	if !next.GetFollow() || given.Size == 0 || t.namesUnknownContract(next) {
 		return nil
 	}
 	if old != nil && old.GetFollow() {
@@ -117,7 +134,8 @@ func (p *Pool) HasContractsOf(other *Pool) bool {
 	return slices.Equal(lists.SortedSet(p.Contracts()), lists.SortedSet(other.Contracts()))
 }
 
-// Serves reports whether a pool takes seats of a product from a contract, while that contract is valid.
+// Serves reports whether a pool takes seats of a product from a contract, while that contract is valid. The pool
+// takes none if its leading contract for the product counts seats in a different way.
 func (t *Tables) Serves(p *Pool, c *contracts.Contract, product string) bool {
 	_, granted := c.Doc.Products[product]
 	listed := granted && !p.Deleting && p.DrawsOn(c.Key()) && p.Product(product) != nil
@@ -135,8 +153,11 @@ func (t *Tables) UsesContract(p *Pool, key string) (found bool) {
 func (s *State) Redefine(old, next *Pool) {
 	next.Ended = next.ValidUntilMs != 0 && s.Now.WallMs >= next.ValidUntilMs
 	if s.PoolHasEnded(old) && !s.PoolHasEnded(next) {
+		// The pool is being extended after its end. Its old leases and tickets must not become valid again.
 		s.DrainFully(old, new(fsmpb.PoolChanged))
 	}
+	// A stock records how many seats each contract gives the pool. A simple pool needs none, unless it gets fewer seats
+	// than its size, or its site has a quota (a share).
 	stock, needs := s.allot(old, next)
 	next.Stock = nil
 	if s.NeedsStock(old, next) || fallsShort(next, needs) || s.HasShare(next.Contract, next.Site) {
@@ -146,8 +167,8 @@ func (s *State) Redefine(old, next *Pool) {
 	s.markPooled(next)
 }
 
-// CheckQueuesAround drops the tickets that can never be served since a pool has changed, in it and in the pools
-// that share its contracts.
+// CheckQueuesAround is called after a pool has changed. It drops the tickets that can now never be served, in that pool
+// and in the pools that share its contracts.
 func (s *State) CheckQueuesAround(p *Pool) {
 	for _, x := range append(s.sharedQueues(p), p) {
 		s.DropImpossibleTickets(x, new(fsmpb.PoolChanged))
@@ -168,12 +189,13 @@ type FollowMark struct {
 
 // MarkFollowers schedules an update of the pools that follow their contracts, for the end of the command.
 func (s *State) MarkFollowers(m FollowMark) {
-	if s.Follows(rules.PoolsFollowContracts) {
+	if s.Follows(rules.PoolsFollowContracts) { // has the cluster adopted this feature?
 		s.FollowMarks = append(s.FollowMarks, m)
 	}
 }
 
-// markNeighbours marks the following pools that get the seats which are no longer allocated to a pool.
+// markNeighbours schedules an update of the pools that follow the contracts of a changed pool, because they get any
+// seats that are no longer allocated to it. Shared pools have no allocation, so they neither give nor get seats.
 func (s *State) markNeighbours(changed *Pool) {
 	if changed.Shared {
 		return

@@ -15,7 +15,8 @@ import (
 // RulesForGroupNames returns the revision that the names need, or 0 if any will do.
 func RulesForGroupNames(names ...string) uint32 {
 	for _, name := range names {
-		if signed.CheckName("group", name) != nil && plain.CheckGroup("group", name) == nil {
+		validUnderOldRules := signed.CheckName("group", name) == nil
+		if !validUnderOldRules && plain.CheckGroup("group", name) == nil {
 			return uint32(rules.GroupsHaveDirectoryNames)
 		}
 	}
@@ -30,7 +31,8 @@ func (t *Tables) AcceptsGroup(name string) bool {
 	return signed.CheckName("group", name) == nil
 }
 
-// spelling is the group's key in the index groupSpellings.
+// spelling is the group's key in the index groupSpellings, which leads from a lower-case key (Owner) to the names as
+// they are stored (Name).
 func (g *Group) spelling() store.OwnedName {
 	return store.OwnedName{Owner: groupKey(g.Customer, plain.Lower(g.Name)), Name: g.Name}
 }
@@ -41,6 +43,7 @@ func (t *Tables) FindGroup(customer, name string) *Group {
 	if ok || !t.Follows(rules.GroupsHaveDirectoryNames) {
 		return g
 	}
+	// No group has this exact spelling, so take the first one that differs only in case.
 	folded := groupKey(customer, plain.Lower(name))
 	first, _ := t.groupSpellings.From(store.OwnedName{Owner: folded})
 	if first.Owner == folded {

@@ -12,8 +12,9 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
-// A cluster that lacks a borrow may have lost it in a restore. So the machine presents the token, and deletes it only
-// if the cluster says that the borrow has ended (rule K15).
+// This file checks the borrows on this machine against the cluster. A cluster that doesn't have a borrow may have lost
+// it when a backup was restored. So the machine presents the borrow token, and deletes the token only if the cluster
+// says that the borrow has ended (rule K15).
 
 const (
 	// stateUnknown means that the cluster didn't answer, or is not the one that granted the borrow.
@@ -35,14 +36,17 @@ func (e Entry) Confirm(ctx context.Context, c *client.Client) apiv1.BorrowState 
 	case isInconclusive(readErr):
 		return stateUnknown
 	}
-	status, err := c.ConfirmBorrow(ctx, e.confirmation())
-	switch {
-	case err == nil:
+	status, confirmErr := c.ConfirmBorrow(ctx, e.confirmation())
+	if confirmErr == nil {
 		return status.Value.State
-	// Another cluster of the vendor may have had a lease of the same number.
-	case client.CodeOf(readErr) != apiv1.CodeLeaseEnded || !e.IsFrom(c.Endpoints()):
+	}
+	// Without a confirmation, only the read can show that the lease is gone. It must come from the cluster that granted
+	// the borrow, because another cluster of the vendor may have had a lease of the same number.
+	leaseIsGone := client.CodeOf(readErr) == apiv1.CodeLeaseEnded && e.IsFrom(c.Endpoints())
+	switch {
+	case !leaseIsGone:
 		return stateUnknown
-	case lacksRoute(err):
+	case lacksRoute(confirmErr):
 		return stateMissing
 	}
 	return apiv1.BorrowStateUncounted
@@ -62,7 +66,7 @@ func (e Entry) confirmation() apiv1.BorrowConfirmation {
 		Groups:     e.Groups,
 		CostCentre: l.CostCentre,
 	}
-	if e.path != "" {
+	if isStored := e.path != ""; isStored {
 		confirmation.Fingerprint = e.store().fingerprint(l.Product)
 	}
 	confirmation.SeatNumbers = l.SeatNumbers
@@ -73,6 +77,7 @@ func (e Entry) confirmation() apiv1.BorrowConfirmation {
 // that meets the request and returns its lease, or else nil.
 func (r Request) confirmBorrows(ctx context.Context, c *client.Client, earlier []Entry) *apiv1.Lease {
 	usable := []apiv1.BorrowState{apiv1.BorrowStateCounted, stateUnknown}
+	// An uncounted borrow still works, but doesn't satisfy a user who asks to move the pool's seat to this machine.
 	if !asksToMove(r.Checkout) {
 		usable = append(usable, apiv1.BorrowStateUncounted)
 	}
@@ -92,19 +97,21 @@ func (e Entry) isMissingInCluster() bool {
 }
 
 // removeEnded is called after a request to borrow has failed, and deletes the entries that confirmBorrows found to have
-// ended. It adds the state of the newest borrow to the error.
+// ended. If the cluster doesn't have the newest borrow, earlier[0], removeEnded also changes err, to tell the user
+// whether that borrow still works.
 func removeEnded(err error, earlier []Entry) {
 	denial, ok := errors.AsType[*client.Error](err)
 	if !ok || isInconclusive(err) {
 		return // after a lost response, the earlier borrows may be the user's only working seats
 	}
-	// An older cluster records no ends, but its denial shows if the seat has gone to others or the license has ended.
-	gone := isSeatShortage(err) || slices.Contains([]apiv1.Code{
+	// A cluster of an earlier release can't say whether a missing borrow has ended. Presume so if the denial shows that
+	// the seat has gone to others, or that the license has ended.
+	seatIsGone := isSeatShortage(err) || slices.Contains([]apiv1.Code{
 		apiv1.CodeBorrowLowWater, apiv1.CodeContractEnded, apiv1.CodePoolEnded,
 	}, denial.Code)
 	for i, e := range earlier {
 		result := "still works until " + humanize.FormatTime(e.Lease.Ends)
-		presumedEnded := e.state == stateMissing && gone
+		presumedEnded := e.state == stateMissing && seatIsGone
 		if e.state == apiv1.BorrowStateEnded || presumedEnded {
 			e.Remove()
 			result = "was moved or ended, and no longer works"
@@ -115,8 +122,9 @@ func removeEnded(err error, earlier []Entry) {
 	}
 }
 
-// supersedes reports whether the new borrow e makes an old entry obsolete whose lease is missing in the cluster. An
-// uncounted borrow still works offline, so e must have at least its seats and last at least as long.
+// supersedes reports whether the new borrow e makes an old entry obsolete. That is normally so if the cluster doesn't
+// have the old lease. But an uncounted borrow still works offline, so e must have at least as many seats and last at
+// least as long.
 func (e Entry) supersedes(old Entry) bool {
 	if old.state != apiv1.BorrowStateUncounted {
 		return old.isMissingInCluster()

@@ -47,6 +47,7 @@ func (r Request) verifier(e Entry) *client.Verifier {
 		Mark:   client.FileMark(e.markPath()),
 	}
 	if r.matchesOwner(e) {
+		// The token may have another name for the same user or host, for example from before the host was renamed.
 		v.User, v.Client = e.Lease.User, e.Lease.Client
 	}
 	v.Fingerprint = e.fingerprint(r.Checkout.Product)
@@ -102,10 +103,12 @@ func (s Store) EndpointsOf(r Request) []string {
 // shared resources of a licet-seat that has died, because its application may still be using them.
 func (s Store) replaceableLeases(r Request) []Entry {
 	return slices.DeleteFunc(s.productEntries(r), func(e Entry) bool {
+		// A lease can be replaced only if its holder is able to switch over, which those of earlier releases are not.
 		if !e.SwitchesToBorrow || !r.matches(e) {
 			return true
 		}
-		return e.Lease.SeatNumbers != nil && e.isAbandoned()
+		hasSharedResources := e.Lease.SeatNumbers != nil
+		return hasSharedResources && e.isAbandoned()
 	})
 }
 
@@ -131,6 +134,7 @@ func (r Request) filterByVendor(
 	if isInconclusive(err) {
 		return entries, err
 	}
+	// Any other error means that the cluster has no pool for this request, so all doubtful entries are dropped.
 	ofOtherVendor := func(e Entry) bool { return !r.isOfVendor(e) && !slices.Contains(pools, e.Lease.Pool) }
 	return slices.DeleteFunc(entries, ofOtherVendor), nil
 }
@@ -158,12 +162,12 @@ func (s Store) defaultUser(r Request) string {
 		if expiredBorrow || unusableLease {
 			continue
 		}
-		r.Checkout.User = login
 		if r.matches(e) {
 			return login
 		}
-		r.Checkout.User = e.Lease.User
-		if e.ForSelf && r.matches(e) {
+		underOtherName := r
+		underOtherName.Checkout.User = e.Lease.User
+		if e.ForSelf && underOtherName.matches(e) {
 			otherNames[e.Lease.User] = true
 		}
 	}
@@ -200,6 +204,7 @@ func (s Store) learnVendor(ctx context.Context, c *client.Client, r Request, e E
 	if e.Vendor != "" {
 		return
 	}
+	// Ask without a vendor. If the product is ambiguous, the denial lists the vendors, and one of them has the pool.
 	var denial *client.Error
 	_, err := poolsFor(ctx, c, r.Checkout, "")
 	if !errors.As(err, &denial) || denial.Code != apiv1.CodeProductAmbiguous {
@@ -208,7 +213,8 @@ func (s Store) learnVendor(ctx context.Context, c *client.Client, r Request, e E
 	for vendor := range strings.SplitSeq(denial.Facts["vendors"].String(), ", ") {
 		e.Vendor = vendor
 		if pools, _ := poolsFor(ctx, c, r.Checkout, e.Vendor); slices.Contains(pools, e.Lease.Pool) {
-			_ = s.save(&e, false) // the borrow also works without its vendor
+			const withLock = false
+			_ = s.save(&e, withLock) // the borrow also works without its vendor
 			return
 		}
 	}

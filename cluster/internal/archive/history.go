@@ -124,20 +124,24 @@ func (a *Archive) signTrail(end history.Checkpoint) (string, error) {
 // still contain the personal data that has been erased from the state.
 func (a *Archive) eraseLog(index uint64) error {
 	snapshots, err := a.core.Snapshots.List()
-	if err == nil && (len(snapshots) == 0 || snapshots[0].Index < index) {
-		err = a.core.Raft.Snapshot().Error()
-	}
 	if err != nil {
 		return err
 	}
+	hasCleanSnapshot := len(snapshots) > 0 && snapshots[0].Index >= index // the newest comes first
+	if !hasCleanSnapshot {
+		if err := a.core.Raft.Snapshot().Error(); err != nil {
+			return err
+		}
+	}
+	var removeErr error
 	for _, snapshot := range snapshots {
 		if snapshot.Index < index {
 			path := filepath.Join(a.core.Options.DataDir, raftstore.SnapshotDir, snapshot.ID)
-			err = errors.Join(err, os.RemoveAll(path))
+			removeErr = errors.Join(removeErr, os.RemoveAll(path))
 		}
 	}
 	firstIndex, indexErr := a.core.Logs.FirstIndex()
-	if err := cmp.Or(err, indexErr); err != nil {
+	if err := cmp.Or(removeErr, indexErr); err != nil {
 		return err
 	}
 	if firstIndex != 0 && firstIndex < index {

@@ -38,8 +38,10 @@ func (l gossipLog) Write(line []byte) (int, error) {
 	text := parts[3]
 	level := hclog.Info
 	switch {
-	case kind == "DEBUG", strings.HasPrefix(text, "Conflicting address for "): // see gossipConflicts
+	case kind == "DEBUG":
 		level = hclog.Debug
+	case strings.HasPrefix(text, "Conflicting address for "):
+		level = hclog.Debug // most conflicts resolve themselves, and gossipConflicts reports the others
 	case slices.Contains([]string{"ERR", "ERROR", "Err", "WARN"}, kind):
 		level = l.filter.Level("", gossipPort().ReplaceAllString(text, ""))
 	}

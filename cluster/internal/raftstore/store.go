@@ -69,7 +69,7 @@ func Open(dir string, fail func(error)) (s Store, err error) {
 	if err := checkLength(path); err != nil {
 		return Store{}, fmt.Errorf("%s: %w: %w; %s", path, errDamaged, err, Remedy(errDamaged))
 	}
-	touchPages(path)
+	touchPages(path) // makes a damaged page panic here, where the panic can be recovered
 	bolt := &boltFile{path: path}
 	if err := bolt.open(); err != nil {
 		return Store{}, fmt.Errorf("open %s: %w; %s", path, err, Remedy(err))

@@ -21,8 +21,9 @@ const catchUpInterval = 10 * time.Millisecond
 func (rd *Reader) WatchLog() {
 	var compareOnce sync.Once
 	for rd.core.Ctx.Err() == nil {
-		leaderCtx := rd.core.Leader.Context()
+		leaderCtx := rd.core.Leader.Context() // ends when the leader changes
 		if rd.core.Leader.Address() != "" && rd.awaitCaughtUp(leaderCtx) {
+			// Before the node first reports ready, check that its state doesn't differ from the leader's.
 			compareOnce.Do(func() { rd.guard.CompareWithLeader(leaderCtx) })
 			rd.core.Leader.MarkCaughtUp(leaderCtx)
 		}
@@ -36,7 +37,7 @@ func (rd *Reader) WatchLog() {
 func (rd *Reader) awaitCaughtUp(leaderCtx context.Context) bool {
 	for pace.Sleep(leaderCtx, catchUpInterval) {
 		if rd.core.Raft.State() == raft.Leader {
-			if rd.core.LeaderTerm.Load() != 0 {
+			if acceptsWrites := rd.core.LeaderTerm.Load() != 0; acceptsWrites {
 				return true
 			}
 			continue

@@ -34,9 +34,10 @@ func (ld *Leader) deliverNotifications(ctx context.Context, term uint64) {
 // removed. It probes a silent member once more first, because all members look silent to a leader
 // whose machine was suspended.
 func (ld *Leader) memberChanges(view *fsm.View) (list []*fsmpb.NodeSubject) {
-	reported := make(map[string]bool)
+	// Begin with all nodes that were reported as lost. The loop over the members takes out those that are still lost.
+	noLongerLost := make(map[string]bool)
 	for _, id := range view.NotifiedNodes(notices.NodeLost) {
-		reported[id] = true
+		noLongerLost[id] = true
 	}
 	for _, m := range ld.core.Members() {
 		id := string(m.ID)
@@ -44,17 +45,19 @@ func (ld *Leader) memberChanges(view *fsm.View) (list []*fsmpb.NodeSubject) {
 			continue
 		}
 		reply, silence := ld.members.Pilot.LastReply(m.ID)
-		switch wasReported := reported[id]; {
-		case silence >= lostAfter && !wasReported && !ld.core.AnswersAs(string(m.Address), id):
+		if wasReported := noLongerLost[id]; wasReported {
+			if stillLost := silence >= lostAfter || reply == nil; stillLost {
+				delete(noLongerLost, id)
+			}
+			continue
+		}
+		if silence >= lostAfter && !ld.core.AnswersAs(string(m.Address), id) {
 			lostMs := ld.timekeeper.NowMs(view) - silence.Milliseconds()
 			list = append(list, &fsmpb.NodeSubject{Node: id, LostMs: lostMs})
-		case silence < lostAfter && wasReported && reply != nil:
-			continue // the member stays in reported, so the loop below lists it as back
 		}
-		delete(reported, id)
 	}
-	// The remaining nodes are back or were removed. A subject without LostMs announces that.
-	for _, id := range slices.Sorted(maps.Keys(reported)) {
+	// A subject without LostMs announces that the node is back or was removed.
+	for _, id := range slices.Sorted(maps.Keys(noLongerLost)) {
 		list = append(list, &fsmpb.NodeSubject{Node: id})
 	}
 	return list
@@ -80,7 +83,7 @@ func (ld *Leader) expiringCertificates(view *fsm.View) (list []*fsmpb.Certificat
 			// Use only a recent reply, because a node may renew its certificate when it starts.
 			expiries[id] = reply.CertificateEndsMs
 		default:
-			delete(expiries, id)
+			delete(expiries, id) // the expiry is unknown, so neither send nor withdraw a reminder
 		}
 	}
 	for _, id := range slices.Sorted(maps.Keys(expiries)) {

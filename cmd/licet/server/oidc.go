@@ -52,7 +52,8 @@ func issuerOptions(c config.OIDC) (oidc.Options, error) {
 	}
 	var err error
 	if c.ClientSecretFile != "" {
-		if options.Secret, err = ReadSecret("oidc.client_secret_file", c.ClientSecretFile, 1); err != nil {
+		const minBytes = 1
+		if options.Secret, err = ReadSecret("oidc.client_secret_file", c.ClientSecretFile, minBytes); err != nil {
 			return options, err
 		}
 	}
@@ -70,7 +71,7 @@ func issuerOptions(c config.OIDC) (oidc.Options, error) {
 }
 
 // parseRoleMapping parses an entry of oidc.roles, which has the form "ROLE[?SCOPE] GROUP". SCOPE is a URL query as in
-// client certificates, and can also have user_claim.
+// client certificates, and can also have user_claim. An example is "client?pool=lab&user_claim=email engineers".
 func parseRoleMapping(text string) (oidc.Role, error) {
 	access, group, _ := strings.Cut(text, " ")
 	name, query, _ := strings.Cut(access, "?")
@@ -79,21 +80,23 @@ func parseRoleMapping(text string) (oidc.Role, error) {
 		return oidc.Role{}, errors.New("the scope is malformed; join site=, instance=, pool=, " +
 			"user= and user_claim= with &")
 	}
+	// role.Parse doesn't know user_claim, so take that out and pass on the rest of the scope.
 	claims := params["user_claim"]
+	userClaim := params.Get("user_claim")
 	params.Del("user_claim")
 	if len(params) > 0 {
 		name += "?" + params.Encode()
 	}
-	role, scope, err := role.Parse(name)
+	parsedRole, scope, err := role.Parse(name)
 	if err != nil {
 		return oidc.Role{}, err
 	}
-	hasOneClaim := len(claims) == 1 && claims[0] != ""
-	claimIsValid := hasOneClaim && role == roles.Client && scope.User == ""
+	hasOneClaim := len(claims) == 1 && userClaim != ""
+	claimIsValid := hasOneClaim && parsedRole == roles.Client && scope.User == ""
 	if len(claims) > 0 && !claimIsValid {
 		return oidc.Role{}, errors.New("user_claim= takes exactly one claim, is only for the role client, and can't " +
 			"be combined with user=")
 	}
 	slices.Sort(scope.Pools)
-	return oidc.Role{Group: group, Role: role, Scope: scope, UserClaim: strings.Join(claims, "")}, nil
+	return oidc.Role{Group: group, Role: parsedRole, Scope: scope, UserClaim: userClaim}, nil
 }

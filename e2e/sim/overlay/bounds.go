@@ -35,7 +35,8 @@ var smallBounds = map[string]int{
 	"MaxListed": 7, "MaxInline": 5, "MaxParts": 3, "MaxStagings": 2, "MaxStagedBytes": 200,
 }
 
-// shrinkBounds gives the constants in the package at dir and in those below it their small values.
+// shrinkBounds gives the constants in the package at dir and in those below it their small values. It changes no
+// file, but stores the edited source in texts, by path. If texts already has a version of a file, that one is edited.
 func shrinkBounds(dir string, texts map[string]string) error {
 	paths, err := filepath.Glob(filepath.Join(dir, "*.go"))
 	if err != nil {
@@ -80,7 +81,7 @@ func shrinkFile(text string, bounds map[string]int) (string, error) {
 		return "", err
 	}
 	var small strings.Builder
-	copied := 0
+	copied := 0 // the offset up to which text has been copied to small
 	for node := range ast.Preorder(file) {
 		spec, ok := node.(*ast.ValueSpec)
 		if !ok {

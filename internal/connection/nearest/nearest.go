@@ -35,8 +35,9 @@ func Find(n, current int, probe Probe) (best int, missing []int) {
 	}
 	probes.Wait()
 	bestRank := slices.Min(ranks)
-	for node, r := range ranks {
-		if r == unreachableRank && bestRank >= otherSitePenalty {
+	foundOwnSite := bestRank < otherSitePenalty
+	for node, rank := range ranks {
+		if rank == unreachableRank && !foundOwnSite {
 			missing = append(missing, node)
 		}
 	}
@@ -55,9 +56,8 @@ func rankNode(node int, probe Probe) time.Duration {
 		if !reachable {
 			break
 		}
-		// Behind a load balancer, only some responses come from the caller's site, so any other response incurs
-		// the penalty.
 		roundTrip = min(roundTrip, time.Since(start))
+		// The address may be a load balancer for several sites, so one response from another site incurs the penalty.
 		if !sameSite {
 			penalty = otherSitePenalty
 		}

@@ -16,6 +16,8 @@ import (
 	"github.com/licet/licet/internal/system/lazy"
 )
 
+// This file puts the changes in an audit entry into words, such as "cap of cad from 5 to 10".
+
 // fieldLabels has a readable label for each field that an audit entry can contain.
 var fieldLabels = func() map[string]string {
 	all := maps.Clone(otherFieldLabels)
@@ -174,7 +176,8 @@ type fieldChange struct {
 }
 
 func (e *Entry) describeChange(change apiv1.AuditChange) fieldChange {
-	label, field := describeField(change.Field, e.row.Kind == "put_contract" || e.row.Kind == "put_share")
+	isContractOrQuota := e.row.Kind == "put_contract" || e.row.Kind == "put_share"
+	label, field := describeField(change.Field, isContractOrQuota)
 	if listField().MatchString(field) {
 		return fieldChange{label, change.Before, change.After, true}
 	}

@@ -94,22 +94,25 @@ func (s Store) Keep(l apiv1.Lease, nodes []string, delay time.Duration) *Mark {
 func (s Store) makeRoom() bool {
 	marks := s.listMarks()
 	if len(marks) == 0 {
-		s.removeStaleBoots()
+		s.removeStaleBoots() // this may be the first mark since the machine started
+	}
+	if len(marks) < maxMarks {
+		return true
 	}
 	for _, m := range marks {
-		if len(marks) >= maxMarks && m.tryLock(os.O_CREATE) == nil {
+		if hasNoOwner := m.tryLock(os.O_CREATE) == nil; hasNoOwner {
 			m.Forget()
 			return true
 		}
 	}
-	return len(marks) < maxMarks
+	return false
 }
 
 func (s Store) removeStaleBoots() {
 	parent := filepath.Dir(s.bootDir())
 	boots, _ := os.ReadDir(parent) // without a directory there is nothing to remove
 	for _, boot := range boots {
-		// An application may have named a directory that has other files too.
+		// Remove only names that look like a digest, because the application may keep other files in this directory.
 		if _, err := hex.DecodeString(boot.Name()); err != nil || len(boot.Name()) != len(digest("")) {
 			continue
 		}

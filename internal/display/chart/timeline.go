@@ -22,12 +22,13 @@ const (
 
 // stepFor returns the finest step whose columns are still distinguishable on a phone.
 func stepFor(length time.Duration) Step {
+	const maxColumns = 70
 	switch days := length.Hours() / 24; {
 	case days <= 3:
 		return Hourly
-	case days <= 70:
+	case days <= maxColumns:
 		return Daily
-	case days <= 70*7:
+	case days <= maxColumns*7:
 		return Weekly
 	}
 	return Monthly
@@ -71,7 +72,7 @@ func (s Step) title(start time.Time) string {
 	return start.Format(layouts[s])
 }
 
-// Sum adds hourly points up to steps in a time zone. A step has the size of its last hour.
+// Sum adds hourly points up to steps in a time zone. A step's Size, which is the capacity, is that of its last hour.
 func (s Step) Sum(hours []stats.Point, zone *time.Location) (sums []stats.Point) {
 	count := 0.0
 	for _, point := range hours {
@@ -84,7 +85,7 @@ func (s Step) Sum(hours []stats.Point, zone *time.Location) (sums []stats.Point)
 		last.Peak = max(last.Peak, point.Peak)
 		last.Size = point.Size
 		last.Denials += point.Denials
-		last.Average += (point.Average - last.Average) / count
+		last.Average += (point.Average - last.Average) / count // the running mean of the step's hours
 	}
 	return sums
 }
@@ -95,6 +96,16 @@ const (
 	stripTop, stripBottom = 202.0, 232.0
 )
 
+// Further measures, in pixels.
+const (
+	// A text's Y is its baseline. These offsets centre a label on a line, or hang it below the line.
+	centredLabelOffset, hangingLabelOffset = 4, 9
+	timeTickHeight                         = 5
+	// minDenialBarHeight keeps a single denial visible.
+	minDenialBarHeight = 2
+	timelineTooltipTop = plotTop + 12
+)
+
 // timeline builds the figure of Timeline. starts has the start time of each column.
 type timeline struct {
 	Figure
@@ -102,7 +113,8 @@ type timeline struct {
 	starts []time.Time
 	// top is the highest value of the vertical axis, and maxDenials is the most denials in one column.
 	top, maxDenials uint64
-	bottom          float64
+	// bottom is the position of the time axis, in pixels from the top.
+	bottom float64
 }
 
 // Timeline draws use against capacity from hourly points in order of time. measure is "seat" or
@@ -137,30 +149,33 @@ func Timeline(hours []stats.Point, zone *time.Location, measure string) *Figure 
 		i, _ := slices.BinarySearchFunc(t.starts, point.From, time.Time.Compare)
 		t.addColumn(i, point)
 	}
-	// The capacity lasts for the rest of the last day.
+	// The capacity lasts for the rest of the last day, so extend its line to the right edge, at 100 %.
 	t.Lines[len(t.Lines)-1].X2 = 100
 	return &t.Figure
 }
 
+// x converts a number of columns to a part of the figure's width.
 func (t *timeline) x(column float64) Percent { return Percent(100 * column / float64(len(t.starts))) }
 
+// y converts a number of seats or units to pixels from the top.
 func (t *timeline) y(n float64) float64 {
 	return rounded(plotBottom-(plotBottom-plotTop)*n/float64(t.top), 1)
 }
 
+// addCountAxis rounds t.top up to a tick, and draws the grid lines and labels of the vertical axis.
 func (t *timeline) addCountAxis() {
+	const maxTicks = 6
 	var interval uint64
-	interval, t.top = axisScale(t.top, 6)
-	tick := func(y float64, n uint64, class string) {
-		t.Boxes = append(t.Boxes, Box{Class: "grid", Width: 100, Y: y, Height: 1})
-		t.Texts = append(t.Texts, Text{Class: class, Text: formatTick(n), Y: y + 4})
-	}
+	interval, t.top = axisScale(t.top, maxTicks)
 	for n := uint64(0); n <= t.top; n += interval {
-		tick(t.y(float64(n)), n, "left")
+		y := t.y(float64(n))
+		t.Boxes = append(t.Boxes, Box{Class: "grid", Width: 100, Y: y, Height: 1})
+		t.Texts = append(t.Texts, Text{Class: "left", Text: formatTick(n), Y: y + centredLabelOffset})
 	}
 	if t.maxDenials > 0 {
 		t.Boxes = append(t.Boxes, Box{Class: "grid", Width: 100, Y: stripBottom, Height: 1})
-		t.Texts = append(t.Texts, Text{Class: "left refused", Text: formatTick(t.maxDenials), Y: stripTop + 9})
+		label := Text{Class: "left refused", Text: formatTick(t.maxDenials), Y: stripTop + hangingLabelOffset}
+		t.Texts = append(t.Texts, label)
 	}
 }
 
@@ -172,20 +187,23 @@ func (t *timeline) addTimeAxis() {
 			labels = append(labels, Text{Text: text, X: t.x(float64(i) + 0.5), Y: t.bottom + axisLabelOffset})
 		}
 	}
+	if len(labels) == 0 {
+		return
+	}
+	// Thin the labels out evenly. Of 24 labels, for example, every 2nd is drawn, and narrow screens show every 6th.
 	const maxLabels, maxMajorLabels = 14, 5
-	// Every stride-th label is drawn, and every major-th one also on narrow screens. Both divisions round up, and
-	// major is a multiple of stride.
-	stride := (len(labels) + maxLabels - 1) / maxLabels
-	major := (len(labels) + maxMajorLabels*stride - 1) / max(maxMajorLabels*stride, 1) * stride
-	for i, label := range labels {
+	divideRoundingUp := func(a, b int) int { return (a + b - 1) / b }
+	stride := divideRoundingUp(len(labels), maxLabels)
+	drawn := divideRoundingUp(len(labels), stride)
+	majorStride := stride * divideRoundingUp(drawn, maxMajorLabels)
+	for i := 0; i < len(labels); i += stride {
+		label := labels[i]
 		label.Class = "middle"
-		if i%major != 0 {
+		if i%majorStride != 0 {
 			label.Class = "middle minor"
 		}
-		if i%stride == 0 {
-			t.Texts = append(t.Texts, label)
-			t.Boxes = append(t.Boxes, Box{Class: "tick", X: label.X, Y: t.bottom, Height: 5})
-		}
+		t.Texts = append(t.Texts, label)
+		t.Boxes = append(t.Boxes, Box{Class: "tick", X: label.X, Y: t.bottom, Height: timeTickHeight})
 	}
 }
 
@@ -194,31 +212,50 @@ func (t *timeline) label(i int) string {
 	at := t.starts[i]
 	switch t.step {
 	case Hourly:
-		days := (len(t.starts) + 22) / 24 // a day has 23 to 25 hours
-		if at.Hour() == 0 {
-			return at.Format("2 Jan")
-		} else if at.Hour()%(3*days) == 0 {
-			return at.Format("15:04")
-		}
+		return hourColumnLabel(at, len(t.starts))
 	case Daily:
-		if len(t.starts) <= 14 {
+		const twoWeeks = 14
+		if len(t.starts) <= twoWeeks {
 			return at.Format("Mon 2")
-		} else if at.Weekday() == time.Monday {
+		}
+		if at.Weekday() == time.Monday {
 			return at.Format("2 Jan")
 		}
 	case Weekly:
-		// A month begins with its first Thursday, so that its label is beside its first day.
-		if middle := at.AddDate(0, 0, 3); middle.Day() <= 7 && middle.Month() == time.January {
-			return middle.Format("Jan 2006")
-		} else if middle.Day() <= 7 {
-			return middle.Format("Jan")
-		}
+		return weekColumnLabel(at)
 	case Monthly:
-		if at.Month()%3 == 1 {
+		if startsQuarter := at.Month()%3 == 1; startsQuarter {
 			return at.Format("Jan 2006")
 		}
 	}
 	return ""
+}
+
+// hourColumnLabel labels midnight with the date. It also labels every third hour in a chart of one day, every sixth in
+// a chart of two days, and so on.
+func hourColumnLabel(at time.Time, columns int) string {
+	// Round up to whole days, but ignore the one extra hour at the end of summer time.
+	hours := columns - 1
+	days := (hours + 23) / 24
+	switch {
+	case at.Hour() == 0:
+		return at.Format("2 Jan")
+	case at.Hour()%(3*days) == 0:
+		return at.Format("15:04")
+	}
+	return ""
+}
+
+// weekColumnLabel names a month in the week of its first Thursday, so that the label is beside the month's first day.
+func weekColumnLabel(monday time.Time) string {
+	thursday := monday.AddDate(0, 0, 3)
+	switch {
+	case thursday.Day() > 7:
+		return ""
+	case thursday.Month() == time.January:
+		return thursday.Format("Jan 2006")
+	}
+	return thursday.Format("Jan")
 }
 
 // addColumn adds the bars, the capacity and the tooltip of the i-th column.
@@ -227,9 +264,10 @@ func (t *timeline) addColumn(i int, point stats.Point) {
 	right := t.x(float64(i + 1))
 	addBar := func(class string, top, bottom float64) {
 		if top < bottom {
-			left := t.x(float64(i) + 0.12)
+			const margin, width = 0.12, 0.76 // as parts of the column's width
+			barLeft := t.x(float64(i) + margin)
 			height := rounded(bottom-top, 1)
-			t.Boxes = append(t.Boxes, Box{Class: class, X: left, Width: t.x(0.76), Y: top, Height: height})
+			t.Boxes = append(t.Boxes, Box{Class: class, X: barLeft, Width: t.x(width), Y: top, Height: height})
 		}
 	}
 	addBar("peak", t.y(float64(point.Peak)), plotBottom)
@@ -240,12 +278,13 @@ func (t *timeline) addColumn(i int, point stats.Point) {
 		formatDecimal(point.Average, 1) + " on average",
 	}
 	if point.Denials > 0 {
-		height := max(2, (stripBottom-stripTop)*float64(point.Denials)/float64(t.maxDenials))
+		height := max(minDenialBarHeight, (stripBottom-stripTop)*float64(point.Denials)/float64(t.maxDenials))
 		addBar("refused", rounded(stripBottom-height, 1), stripBottom)
 		tooltip = append(tooltip, humanize.Plural(point.Denials, "denial"))
 	}
 	t.extendCapacityLine(left, right, t.y(float64(point.Size)))
-	t.addSpot(Box{X: left, Width: right - left, Y: plotTop, Height: t.bottom - plotTop}, plotTop+12, tooltip...)
+	wholeColumn := Box{X: left, Width: right - left, Y: plotTop, Height: t.bottom - plotTop}
+	t.addSpot(wholeColumn, timelineTooltipTop, tooltip...)
 }
 
 // extendCapacityLine continues the capacity line across a column, with a vertical step if the capacity has changed.

@@ -99,11 +99,20 @@ func (s Scale) ParseWithUnit(input string, maximum uint64) (n uint64, ok bool) {
 		return maximum, s.Never
 	}
 	amount, ok := parseAmount(input, s.units)
-	if d, err := time.ParseDuration(input); err == nil && !ok && s.isDuration() {
-		amount = uint64(max(d, 0) / time.Second)
-		ok = d >= 0 && d%time.Second == 0
+	if !ok && s.isDuration() {
+		amount, ok = parseWholeSeconds(input)
 	}
 	return amount / s.each, ok && amount%s.each == 0
+}
+
+// parseWholeSeconds reads a duration in Go's syntax, such as 1h30m. It fails if the duration is negative or has a
+// fraction of a second.
+func parseWholeSeconds(input string) (seconds uint64, ok bool) {
+	d, err := time.ParseDuration(input)
+	if err != nil {
+		return 0, false
+	}
+	return uint64(max(d, 0) / time.Second), d >= 0 && d%time.Second == 0
 }
 
 // Parse reads a value with a unit, or a bare number, which counts the scale's own unit.

@@ -8,6 +8,8 @@ import (
 	"github.com/licet/licet/internal/system/lazy"
 )
 
+// This file has the vocabulary with which licet recognises the columns and values in exported lists of users.
+
 // wordSet splits a list at white space. An underscore stands for a space within a phrase.
 func wordSet(list string) map[string]bool {
 	words := map[string]bool{}
@@ -81,7 +83,7 @@ var (
 		dernier_jour_travaillé baja cessazione dienst einddatum`)
 	expiryWords = wordSet(`expires expire expiry expiration end ends`)
 	dateWords   = wordSet(`date time day on at of utc datum am de du d fecha data di uit`)
-	// neverWords stand for "no end date". _1 is the normalised form of -1.
+	// neverWords stand for "no end date". Hyphens are compared as spaces, so _1 matches -1.
 	neverWords = wordSet(`
 		0 _1 _ – never <never> none null n/a 0000_00_00 nie niemals jamais nunca mai nooit unlimited permanent
 		unbefristet`)
@@ -170,7 +172,8 @@ var (
 	rehireTitles  = wordSet(`rehiredate rehired rehiredon wiedereintritt`)
 	// oneLoginTitles identify an export of OneLogin, which may have numbers for its states.
 	oneLoginTitles = wordSet(`invalidloginattempts lockeduntil`)
-	oneLoginCodes  = map[string][]string{
+	// oneLoginCodes translates those numbers, which are the indexes, for each column. Status 6 has no translation.
+	oneLoginCodes = map[string][]string{
 		"status": {
 			"unactivated", "active", "suspended", "locked out", "password expired", "password reset", "6",
 			"password pending", "security questions required",

@@ -38,7 +38,8 @@ func (d *Demand) distinctSeats() *distinctSeats {
 }
 
 // listSeats rewrites the list of seats for a resized pool. If the pool has grown, the new seats have no names. If it
-// has shrunk, it keeps the seats that were requested by name first. s may be nil.
+// has shrunk, it keeps the seats that were requested by name first. realSize is the size before the resizing. If s is
+// nil, the seats are interchangeable, and the pool gets no list.
 func (s *distinctSeats) listSeats(pool *fsmpb.Pool, realSize uint64) {
 	realSeats := pool.Seats
 	pool.Seats = nil
@@ -46,34 +47,50 @@ func (s *distinctSeats) listSeats(pool *fsmpb.Pool, realSize uint64) {
 		return
 	}
 	pool.Contract = contracts.OwnContract(pool.Name)
-	if pool.Size > seats.MaxListedSeats && len(realSeats) == 0 {
-		return
-	}
 	if len(realSeats) == 0 {
+		// The real pool has no list, so its seats are simply numbered from 1.
+		if pool.Size > seats.MaxListedSeats {
+			return // there are too many to list
+		}
 		for n := uint32(1); uint64(n) <= realSize; n++ {
 			realSeats = append(realSeats, &fsmpb.OwnSeat{Number: n})
 		}
 	}
+	pool.Seats = resizeSeatList(s.replaceNamesWithNumbers(realSeats), pool.Size)
+}
+
+// replaceNamesWithNumbers returns copies of the seats without their names, and records each name's number in s.numbers.
+// The seats that somebody has requested come first.
+func (s *distinctSeats) replaceNamesWithNumbers(realSeats []*fsmpb.OwnSeat) []*fsmpb.OwnSeat {
 	s.numbers = map[string]string{}
-	var named, others []*fsmpb.OwnSeat
+	var requested, others []*fsmpb.OwnSeat
 	for _, original := range realSeats {
 		number := fmt.Sprint(original.Number)
 		seat := &fsmpb.OwnSeat{Number: original.Number, OutOfService: new(original.GetOutOfService())}
 		s.numbers[original.Name] = number
 		if s.requested[original.Name] || s.requested[number] {
-			named = append(named, seat)
+			requested = append(requested, seat)
 		} else {
 			others = append(others, seat)
 		}
 	}
-	pool.Seats = slices.Concat(named, others)
-	// Additional seats get the highest free numbers.
-	for n := uint32(seats.MaxOwnSeats); uint64(len(pool.Seats)) < min(pool.Size, seats.MaxListedSeats); n-- {
-		if !slices.ContainsFunc(realSeats, func(original *fsmpb.OwnSeat) bool { return original.Number == n }) {
-			pool.Seats = append(pool.Seats, &fsmpb.OwnSeat{Number: n})
+	return slices.Concat(requested, others)
+}
+
+// resizeSeatList drops seats from the end of a list, or adds seats with the highest free numbers, until the list has
+// the given size. It adds none beyond seats.MaxListedSeats.
+func resizeSeatList(original []*fsmpb.OwnSeat, size uint64) []*fsmpb.OwnSeat {
+	if size <= uint64(len(original)) {
+		return original[:size]
+	}
+	list := original
+	for number := uint32(seats.MaxOwnSeats); uint64(len(list)) < min(size, seats.MaxListedSeats); number-- {
+		taken := slices.ContainsFunc(original, func(seat *fsmpb.OwnSeat) bool { return seat.Number == number })
+		if !taken {
+			list = append(list, &fsmpb.OwnSeat{Number: number})
 		}
 	}
-	pool.Seats = pool.Seats[:min(pool.Size, uint64(len(pool.Seats)))]
+	return list
 }
 
 // seatOf returns the seat that a request asks for in the replay, or "". A lease from before the replay keeps its seat.

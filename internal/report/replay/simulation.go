@@ -32,14 +32,16 @@ type replayState struct {
 	progress
 }
 
-// progress is how far a request has come in the current replay.
+// progress is how far a request has come in the current replay. A request consists of attempts. Each attempt is a
+// series of 1+repeats identical checkouts, which are intervalMs apart. Its AtMs is the time of the last checkout.
 type progress struct {
 	// attemptIndex is the current attempt, and checkoutsSent is how many of its checkouts are done.
 	attemptIndex, checkoutsSent int64
 	// firstDenial is why it got no seat at first.
 	firstDenial refusals.Code
-	// acquiredMs is when the request got seats, and userServedMs is when it or another request with the same primary
-	// did. waitingSinceMs is when it got a ticket, and stoppedMs is when it gave up or checked in.
+	// acquiredMs is when the request got seats. If a user waits with several requests at once, the earliest is the
+	// primary request, and its userServedMs is when any of them first got seats. waitingSinceMs is when the request got
+	// a ticket, and stoppedMs is when it gave up or checked in. Each time is 0 until the event has happened.
 	acquiredMs, userServedMs, waitingSinceMs, stoppedMs int64
 	// id is the ID of its ticket or lease, and seatsWanted is the weight of its latest checkout.
 	id, seatsWanted uint64
@@ -74,7 +76,7 @@ type simulation struct {
 	nowMs, untilMs    int64
 	// seatsHeld is the number of seats that the requests hold now.
 	seatsHeld uint64
-	// lastShortDay is the last day that shortDays has counted.
+	// lastShortDay is the last day that was counted in shortDays, the number of days with a shortage of seats.
 	lastShortDay int64
 	err          error
 }
@@ -137,24 +139,30 @@ func (s *simulation) advanceTo(at int64) {
 
 // release ends a lease, a wait in the queue or a linger time, and gives the freed seats to the queue.
 func (s *simulation) release(entry scheduled) {
-	switch request := entry.request; {
+	request := entry.request
+	switch {
 	case request == nil:
-	// A linger time has ended.
+		// A linger time has ended, which concerns only the allocator.
 	case request.stoppedMs != 0:
-		return
-	case request.acquiredMs != 0 && !request.leaseEndsAt(entry.at):
-		return // the entry is for giving up in the queue, but the request has got its seats since
+		return // the request has already given up or checked in
+	case request.acquiredMs == 0:
+		request.stoppedMs = s.nowMs // the user gives up waiting
+	case request.leaseEndsAt(entry.at):
+		s.endLease(request)
 	default:
-		if request.acquiredMs != 0 {
-			s.seatsHeld -= request.seatsWanted
-		}
-		request.stoppedMs = s.nowMs
-		if request.acquiredMs != 0 && s.Definition.Pool.Linger > 0 {
-			s.releases.push(s.nowMs+1000*int64(s.Definition.Pool.Linger), nil)
-		}
+		return // the entry is for giving up in the queue, but the request has got its seats since
 	}
-	s.allocator.release(entry.request)
+	s.allocator.release(request)
 	s.serveQueue()
+}
+
+// endLease notes that a request has checked in its seats, and schedules the end of their linger time.
+func (s *simulation) endLease(request *Request) {
+	s.seatsHeld -= request.seatsWanted
+	request.stoppedMs = s.nowMs
+	if lingerSeconds := s.Definition.Pool.Linger; lingerSeconds > 0 {
+		s.releases.push(s.nowMs+1000*int64(lingerSeconds), nil)
+	}
 }
 
 func (s *simulation) serveQueue() {
@@ -182,15 +190,15 @@ func (r *Request) nextAttempt() (next *attempt, recorded bool) {
 	case r.attemptIndex <= last:
 		return r.attemptAt(int(r.attemptIndex)), true
 	case r.attemptIndex == last+1 && r.retryMs > 0:
-		// The count includes the last recorded checkout. Of the others, one is the new attempt, and the rest are its
-		// repeats.
-		retries := max(2, patienceMs/r.retryMs)
+		// The user retries until their patience ends, and at least once. The last recorded checkout has already used up
+		// one interval of that patience.
+		retries := max(1, patienceMs/r.retryMs-1)
 		return &attempt{
 			checkout:   r.lastAttempt().checkout,
 			Weight:     r.lastAttempt().Weight,
-			AtMs:       r.lastAttempt().AtMs + (retries-1)*r.retryMs,
+			AtMs:       r.lastAttempt().AtMs + retries*r.retryMs,
 			intervalMs: r.retryMs,
-			repeats:    retries - 2,
+			repeats:    retries - 1,
 		}, false
 	}
 	return nil, false
@@ -229,39 +237,51 @@ func (s *simulation) scheduleRetry(request *Request, needsRelease bool) {
 		earliestChance = min(s.releases.nextTime(), s.untilMs+1)
 	}
 	stoppedMs := s.nowMs
+	// Begin with the attempt that was just denied, and go on until an attempt has a checkout that is worth sending.
 	for justDenied := true; ; justDenied = false {
 		attempt, recorded := request.nextAttempt()
 		if attempt == nil {
 			request.stoppedMs = stoppedMs
 			return
 		}
-		// An attempt stands for 1+repeats checkouts. Find out how many of them are still worth sending.
-		remaining := attempt.repeats + 1 - request.checkoutsSent
-		if justDenied {
-			remaining--
-		}
+		total := 1 + attempt.repeats
+		unsent := total - request.checkoutsSent
+		// remaining is how many checkouts, counted from the end of the attempt, are worth sending.
+		var remaining int64
 		switch {
-		case !justDenied && attempt.checkout != request.attemptAt(int(request.attemptIndex-1)).checkout:
-		// A different checkout may succeed at any time.
-		case attempt.AtMs < earliestChance, justDenied && !needsRelease:
-			// The remaining checkouts all come too early, or would be denied whatever is released.
-			remaining = 0
-		case attempt.intervalMs > 0:
-			// Keep only the checkouts from earliestChance on.
-			remaining = min(remaining, (attempt.AtMs-earliestChance)/attempt.intervalMs+1)
+		case justDenied && !needsRelease:
+			remaining = 0 // the same checkout would be denied whatever is released
+		case justDenied:
+			remaining = attempt.checkoutsFrom(earliestChance, unsent-1) // unsent still includes the denied checkout
+		case attempt.checkout == request.attemptAt(int(request.attemptIndex-1)).checkout:
+			remaining = attempt.checkoutsFrom(earliestChance, unsent) // it asks for the same as the previous attempt
+		default:
+			remaining = unsent // a different checkout may succeed at any time
 		}
 		if recorded && dependsOnUsage(attempt.code) && s.includes(attempt) {
-			s.Denials += uint64(max(0, attempt.repeats+1-remaining-request.checkoutsSent))
+			s.Denials += uint64(max(0, unsent-remaining))
 		}
-		request.checkoutsSent = attempt.repeats + 1 - remaining
+		request.checkoutsSent = total - remaining
 		stoppedMs = min(attempt.AtMs, s.untilMs)
 		if remaining > 0 {
-			s.retries.push(attempt.AtMs-(remaining-1)*attempt.intervalMs, request)
+			firstRemainingMs := attempt.AtMs - (remaining-1)*attempt.intervalMs
+			s.retries.push(firstRemainingMs, request)
 			return
 		}
 		request.attemptIndex++
 		request.checkoutsSent = 0
 	}
+}
+
+// checkoutsFrom returns how many of the attempt's last n checkouts happen at or after fromMs.
+func (a *attempt) checkoutsFrom(fromMs, n int64) int64 {
+	switch {
+	case a.AtMs < fromMs:
+		return 0
+	case a.intervalMs > 0:
+		return min(n, (a.AtMs-fromMs)/a.intervalMs+1)
+	}
+	return n
 }
 
 // sumResults fills in the Scenario. It goes backwards in time, so that a retry's result reaches the request that it
@@ -288,6 +308,7 @@ func (s *simulation) sumResults() {
 			s.recent = s.ServiceLevel()
 		}
 	}
+	// So far, the waiting times are totals. Turn them into averages.
 	s.Wait /= float64(max(s.ServedFromQueue, 1))
 	s.JobWait /= float64(max(s.Jobs, 1))
 	s.recent.JobWait /= float64(max(s.recent.jobs, 1))
@@ -300,6 +321,7 @@ func (s *simulation) countDelayed(request *Request) {
 		s.lastShortDay = date
 		s.shortDays++
 	}
+	// A wait ends when the request is served, or else when it gives up, or else with the replay.
 	secondsWaited := func(servedMs int64) float64 {
 		return float64(cmp.Or(servedMs, request.stoppedMs, s.untilMs)-request.AtMs) / 1000
 	}

@@ -88,50 +88,59 @@ func personForget(s *command.Session) error {
 		return answer, err
 	}
 	return command.ChangeAndPrint(s, send, func(p *command.Page, result apiv1.PersonForgotten) {
-		nameLabel, othersLabel := "forgotten|erased", "also erased"
-		if p.DryRun {
-			nameLabel = "forgotten|would erase"
-			othersLabel = "also erased|would also erase"
-		}
-		p.Fields(nameLabel, s.Args[0], "customer", result.Customer, othersLabel, strings.Join(result.AlsoErased, ", "),
-			"records", humanize.FormatUint(result.Records)+", besides the audit trail",
-			"disks cleared|erased from nodes", strings.Join(clearedNodes, ", "))
-		p.Line("")
-		if result.Records == 0 {
-			p.Line("No named user, list or token has this name. If you expected one, check the spelling.")
-			p.Confirm("erase", "the name from the audit trail and the reports, if it appears there")
-		} else {
-			p.Confirm("erase", "the name wherever it appears in the audit trail and the reports")
-		}
-		printWarnings(p, result.Warnings)
-		if len(result.Customers) > 0 {
-			p.Line("\n%s Use --customer to erase it for only one.",
-				command.Sanitise(noun.SameNameWarning(result.Customers)))
-		}
-		if len(result.OtherNames) > 0 {
-			p.Line(
-				"\nThe person is also known by other names. Run this command for each, "+
-					"unless it is somebody else's: %s",
-				command.Sanitise(strings.Join(result.OtherNames, ", ")),
-			)
-		}
-		printLoginHint(p, s.Args[0], result)
-		if len(result.NotErased) > 0 {
-			p.Line("\nThe upgrade is not finalised yet, so these remain in free text. Run this command for each: %s",
-				command.Sanitise(strings.Join(result.NotErased, ", ")))
-		}
-		for _, kept := range result.KeptMachines {
-			p.Line("\n%s", command.Sanitise(noun.KeptHostNote(kept)))
-		}
-		if result.UnsearchedFrom > 0 {
-			p.Line(
-				"\nThe search timed out at audit entry %d. Former names and hosts that appear only in later entries "+
-					"remain, so run this command for each of them.",
-				result.UnsearchedFrom,
-			)
-		}
+		printErasedData(p, s.Args[0], result, clearedNodes)
+		printRemainingNames(p, s.Args[0], result)
 		printCopies(p, result)
 	})
+}
+
+// printErasedData says what the command has erased, or would erase.
+func printErasedData(p *command.Page, name string, result apiv1.PersonForgotten, clearedNodes []string) {
+	// Of a label such as "forgotten|erased", scripts get the left side, as in earlier releases, and people the right.
+	nameLabel, othersLabel := "forgotten|erased", "also erased"
+	if p.DryRun {
+		nameLabel = "forgotten|would erase"
+		othersLabel = "also erased|would also erase"
+	}
+	p.Fields(
+		nameLabel, name,
+		"customer", result.Customer,
+		othersLabel, strings.Join(result.AlsoErased, ", "),
+		"records", humanize.FormatUint(result.Records)+", besides the audit trail",
+		"disks cleared|erased from nodes", strings.Join(clearedNodes, ", "),
+	)
+	p.Line("")
+	if result.Records == 0 {
+		p.Line("No named user, list or token has this name. If you expected one, check the spelling.")
+		p.Confirm("erase", "the name from the audit trail and the reports, if it appears there")
+	} else {
+		p.Confirm("erase", "the name wherever it appears in the audit trail and the reports")
+	}
+	printWarnings(p, result.Warnings)
+	if len(result.Customers) > 0 {
+		p.Line("\n%s Use --customer to erase it for only one.",
+			command.Sanitise(noun.SameNameWarning(result.Customers)))
+	}
+}
+
+// printRemainingNames lists the person's other names and hosts that the command has not erased.
+func printRemainingNames(p *command.Page, name string, result apiv1.PersonForgotten) {
+	if len(result.OtherNames) > 0 {
+		p.Line("\nThe person is also known by other names. Run this command for each, "+
+			"unless it is somebody else's: %s", command.Sanitise(strings.Join(result.OtherNames, ", ")))
+	}
+	printLoginHint(p, name, result)
+	if len(result.NotErased) > 0 {
+		p.Line("\nThe upgrade is not finalised yet, so these remain in free text. Run this command for each: %s",
+			command.Sanitise(strings.Join(result.NotErased, ", ")))
+	}
+	for _, kept := range result.KeptMachines {
+		p.Line("\n%s", command.Sanitise(noun.KeptHostNote(kept)))
+	}
+	if result.UnsearchedFrom > 0 {
+		p.Line("\nThe search timed out at audit entry %d. Former names and hosts that appear only in later entries "+
+			"remain, so run this command for each of them.", result.UnsearchedFrom)
+	}
 }
 
 // printLoginHint points out that erasing an e-mail address doesn't erase the matching login, although blocking

@@ -2,7 +2,6 @@ package poolpages
 
 import (
 	"cmp"
-	"slices"
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm/roles"
@@ -58,12 +57,12 @@ func ChoicePage(req *web.Request) (*ui.Page, error) {
 	return page, nil
 }
 
-func firstFailure(req *web.Request, list []apiv1.Condition) string {
-	if i := slices.IndexFunc(list, func(c apiv1.Condition) bool {
-		return c.Outcome == apiv1.ConditionOutcomeFails
-	}); i >= 0 {
-		denial := wording.Denial{Code: list[i].Code, Detail: list[i].Detail, Facts: list[i].Facts}
-		return wording.RewordDetail(req, denial)
+// firstFailure describes the first condition that a checkout fails, or returns "" if there is none.
+func firstFailure(req *web.Request, conditions []apiv1.Condition) string {
+	for _, c := range conditions {
+		if c.Outcome == apiv1.ConditionOutcomeFails {
+			return wording.RewordDetail(req, wording.Denial{Code: c.Code, Detail: c.Detail, Facts: c.Facts})
+		}
 	}
 	return ""
 }

@@ -49,10 +49,25 @@ func Renewal(ctx context.Context, c *client.Client, selection RenewalOf) ([]byte
 // RenewalPage shows how many seats and named users to order at the next renewal.
 func RenewalPage(req *web.Request) (*ui.Page, error) {
 	page := &ui.Page{Title: "Renewal", Filter: &ui.Form{Button: "Show"}}
-	products, err := listProducts(req, "", func() []recommend.Recommendation { return nil })
+	selection, err := addRenewalFilters(req, page)
+	if err != nil {
+		return nil, err
+	}
+	err = fillRenewal(req, page, selection)
+	if errors.Is(err, ErrNoProducts) {
+		page.Lead = ui.Sentence(err.Error())
+		return page, nil
+	}
+	return page, err
+}
+
+// addRenewalFilters lets the user choose a vendor, a contract and a monitored server, and returns the current choice.
+func addRenewalFilters(req *web.Request, page *ui.Page) (RenewalOf, error) {
+	noRecommendations := func() []recommend.Recommendation { return nil }
+	products, err := listProducts(req, "", noRecommendations)
 	userContracts, usersErr := namedUserContracts(req)
 	if err := cmp.Or(err, usersErr); err != nil {
-		return nil, err
+		return RenewalOf{}, err
 	}
 	// Collect the options of the filters. The empty option means "all".
 	vendors := map[string]bool{"": true}
@@ -85,25 +100,21 @@ func RenewalPage(req *web.Request) (*ui.Page, error) {
 		choice := page.Filter.AddSelect("server", "Monitored server", &server, ui.SortedKeys(servers)...)
 		choice.Labels = map[string]string{"": "All products"}
 	}
-	err = fillRenewal(req, page, RenewalOf{vendor, contract, server})
-	if errors.Is(err, ErrNoProducts) {
-		page.Lead = ui.Sentence(err.Error())
-		err = nil
+	return RenewalOf{vendor, contract, server}, nil
+}
+
+// vendorFilter returns the selected vendor, or else the vendor of the selected contract, or "" for all vendors.
+func (r RenewalOf) vendorFilter() string {
+	if r.Vendor != "" || r.Contract == "" {
+		return r.Vendor
 	}
-	return page, err
+	// A contract whose id names no vendor belongs to the cluster's first vendor.
+	return cmp.Or(contracts.VendorOf(r.Contract), contracts.FirstVendor)
 }
 
 // fillRenewal fills the page. It has no links, because it is meant to be printed.
 func fillRenewal(req *web.Request, page *ui.Page, selection RenewalOf) error {
-	vendor, contract := selection.Vendor, selection.Contract
-	defaultVendor := ""
-	if contract != "" {
-		defaultVendor = contracts.FirstVendor
-	}
-	query := &reportQuery{
-		Request: req, serverFilter: selection.Server,
-		vendorFilter: cmp.Or(vendor, contracts.VendorOf(contract), defaultVendor),
-	}
+	query := &reportQuery{Request: req, serverFilter: selection.Server, vendorFilter: selection.vendorFilter()}
 	result, err := query.run(report.Question{Kind: "verdict"}) // the report with the recommendations
 	if err != nil {
 		return err
@@ -118,25 +129,14 @@ func fillRenewal(req *web.Request, page *ui.Page, selection RenewalOf) error {
 		return ErrNoProducts
 	}
 	if selection.Server != "" {
-		for _, product := range products {
-			product.pools = slices.DeleteFunc(product.pools, func(pool apiv1.Pool) bool {
-				return serverOf(pool) != selection.Server
-			})
-			product.contracts = nil
-		}
+		narrowProductsToServer(products, selection.Server)
 	}
 	sortByUrgency(products)
-	page.Title = humanize.JoinNonEmpty(" of contract ", "Renewal", contract)
-	page.Title = humanize.JoinNonEmpty(" of server ", page.Title, selection.Server)
+	page.Title = renewalTitle(selection, products)
 	if len(products) == 0 {
 		addNamedUserTable(page, areas)
 		return nil
 	}
-	vendorName := ""
-	if vendor != "" {
-		vendorName = products[0].vendorName()
-	}
-	page.Title = humanize.JoinNonEmpty(" with ", page.Title, vendorName)
 	if slices.ContainsFunc(result.Recommendations, lacksCurves) {
 		page.Lead = "This report came from a node with an earlier version, which doesn't recommend seats to drop. " +
 			"Generate it again after the upgrade."
@@ -150,6 +150,24 @@ func fillRenewal(req *web.Request, page *ui.Page, selection RenewalOf) error {
 	addNamedUserTable(page, areas)
 	addRenewalDetails(req, page, products, result.From, selection.Server)
 	return nil
+}
+
+// narrowProductsToServer leaves each product only its pools on one monitored server, and no contracts.
+func narrowProductsToServer(products []*productInfo, server string) {
+	for _, product := range products {
+		product.pools = slices.DeleteFunc(product.pools, func(pool apiv1.Pool) bool { return serverOf(pool) != server })
+		product.contracts = nil
+	}
+}
+
+// renewalTitle returns a title such as "Renewal of contract c-17 with Acme".
+func renewalTitle(selection RenewalOf, products []*productInfo) string {
+	title := humanize.JoinNonEmpty(" of contract ", "Renewal", selection.Contract)
+	title = humanize.JoinNonEmpty(" of server ", title, selection.Server)
+	if selection.Vendor == "" || len(products) == 0 {
+		return title
+	}
+	return humanize.JoinNonEmpty(" with ", title, products[0].vendorName())
 }
 
 // addRenewalDetails adds each product's reasons and charts. Of many monitored features, only the most urgent get them.
@@ -170,6 +188,7 @@ func addRenewalDetails(req *web.Request, page *ui.Page, products []*productInfo,
 		if product.ambiguous {
 			query.vendorFilter = product.vendor
 		}
+		// Only the timeline's figure is needed, so it is drawn on a page that is thrown away.
 		history := &productHistory{productInfo: product, page: new(ui.Page), reportQuery: query}
 		_, advice := product.summary()
 		table := page.AddTable(product.name+": "+strings.ToLower(advice[:1])+advice[1:],
@@ -184,29 +203,42 @@ func addRenewalDetails(req *web.Request, page *ui.Page, products []*productInfo,
 }
 
 // serverOf returns the name of a monitored pool's server, or "".
-func serverOf(x apiv1.Pool) string { return cmp.Or(x.Watch, new(apiv1.Watch)).Server }
+func serverOf(x apiv1.Pool) string {
+	if x.Watch == nil {
+		return ""
+	}
+	return x.Watch.Server
+}
 
 // lacksCurves reports whether a recommendation comes from an older version of licet, which didn't simulate other pool
 // sizes against a target.
 func lacksCurves(recommendation recommend.Recommendation) bool {
-	return recommendation.Target == replay.Target{} && recommendation.Advice != recommend.TooEarly &&
-		recommendation.Advice != recommend.Check && len(reportnoun.PoolSentences(recommendation)) == 0
+	if recommendation.Advice == recommend.TooEarly || recommendation.Advice == recommend.Check {
+		return false
+	}
+	hasTarget := recommendation.Target != replay.Target{}
+	return !hasTarget && len(reportnoun.PoolSentences(recommendation)) == 0
 }
 
-// isSelectedBy reports whether a renewal covers the product. Products that consume another's units are left out. A
-// product without contracts and pools comes from the report, which is already filtered by vendor.
+// isSelectedBy reports whether a renewal covers the product. A product that consumes the units of another is left
+// out. The report is already filtered by server and vendor, so what is known from the report passes those two filters.
 func (p *productInfo) isSelectedBy(selection RenewalOf) bool {
 	vendor, contract := selection.Vendor, selection.Contract
 	onServer := func(pool apiv1.Pool) bool { return serverOf(pool) == selection.Server }
-	if selection.Server != "" && p.recommendation == nil && !slices.ContainsFunc(p.pools, onServer) {
+	inReport := p.recommendation != nil
+	if selection.Server != "" && !inReport && !slices.ContainsFunc(p.pools, onServer) {
 		return false
 	}
-	vendorMatches := vendor == "" || vendor == p.vendor || len(p.pools)+len(p.contracts) == 0
+	onlyInReport := len(p.pools)+len(p.contracts) == 0
+	vendorMatches := vendor == "" || vendor == p.vendor || onlyInReport
 	isSelected := func(c apiv1.Contract) bool { return c.ID == contract }
 	contractMatches := contract == "" || slices.ContainsFunc(p.contracts, isSelected)
-	return p.contractLine() == p.name && vendorMatches && contractMatches
+	consumesOtherUnits := p.contractLine() != p.name
+	return !consumesOtherUnits && vendorMatches && contractMatches
 }
 
+// addOrderTable adds and returns the table of what to order. It also adds the total costs to the page, and names the
+// products that have no price.
 func addOrderTable(req *web.Request, page *ui.Page, products []*productInfo, currency string) *ui.Section {
 	table := page.AddTable("What to order", "", "Product",
 		"Expiry", "You have", "Peak", "You need", "Price", "Per year", "Trade-off", "Certainty")
@@ -215,13 +247,7 @@ func addOrderTable(req *web.Request, page *ui.Page, products []*productInfo, cur
 	var recommendations []recommend.Recommendation
 	var unpriced []string
 	for _, product := range products {
-		var expiries []string
-		for _, contract := range product.contracts {
-			expiries = append(expiries, contract.ID+": "+humanize.LastDay(contract.Expiry))
-		}
-		for _, pool := range product.pools {
-			expiries = append(expiries, noun.LicenseExpiries(cmp.Or(pool.Watch, new(apiv1.Watch)))...)
-		}
+		expiries := product.describeRenewalExpiries()
 		name := product.title()
 		recommendation := product.recommendation
 		if recommendation == nil {
@@ -247,20 +273,38 @@ func addOrderTable(req *web.Request, page *ui.Page, products []*productInfo, cur
 		}
 	}
 	if currentCost > 0 {
-		total := reportnoun.TotalOf(recommendations...)
-		total.Currency = currency
-		page.AddTile(recommend.Money(currentCost, currency), "per year now")
-		page.AddTile(recommend.Money(max(0, currentCost+total.Cost-total.Saving), currency), "per year as recommended")
-		direction := "saved"
-		if total.Cost > total.Saving {
-			direction = "more"
-		}
-		page.AddTile(total.Net(), direction+" per year")
+		addRenewalCostTiles(page, currentCost, recommendations, currency)
 	}
 	if len(unpriced) > 0 && req.User.Customer == "" {
 		page.Lead += " No price is set for " + humanize.AbbreviateList(unpriced) + "."
 	}
 	return table
+}
+
+// describeRenewalExpiries says when the product's contracts, and its licenses on monitored servers, expire.
+func (p *productInfo) describeRenewalExpiries() (expiries []string) {
+	for _, contract := range p.contracts {
+		expiries = append(expiries, contract.ID+": "+humanize.LastDay(contract.Expiry))
+	}
+	for _, pool := range p.pools {
+		expiries = append(expiries, noun.LicenseExpiries(cmp.Or(pool.Watch, new(apiv1.Watch)))...)
+	}
+	return expiries
+}
+
+// addRenewalCostTiles shows the yearly cost now, the cost as recommended, and the difference.
+func addRenewalCostTiles(
+	page *ui.Page, currentCost float64, recommendations []recommend.Recommendation, currency string,
+) {
+	total := reportnoun.TotalOf(recommendations...)
+	total.Currency = currency
+	page.AddTile(recommend.Money(currentCost, currency), "per year now")
+	page.AddTile(recommend.Money(max(0, currentCost+total.Cost-total.Saving), currency), "per year as recommended")
+	direction := "saved"
+	if total.Cost > total.Saving {
+		direction = "more"
+	}
+	page.AddTile(total.Net(), direction+" per year")
 }
 
 // priceCell shows a price, or nothing if none is set.
