@@ -44,6 +44,7 @@ func (s *service) confirmBorrow(c *call) (*response, error) {
 	if status := outcome.GetBorrow(); status != nil {
 		return okResponse(apiv1.BorrowStatus{Lease: status.Lease, State: apiv1.BorrowState(status.State)}), nil
 	}
+	// A restore had lost the seat, and the command has created a lease for it again.
 	lease := outcome.GetLease().GetLease().GetId()
 	return okResponse(apiv1.BorrowStatus{Lease: lease, State: apiv1.BorrowStateCounted}), nil
 }
@@ -87,12 +88,13 @@ func (s *service) withMovableHosts(c *call, checkout *fsmpb.Checkout, err error)
 	if !suggestsMove && p.Code != apiv1.CodeBorrowNotMovable {
 		return err
 	}
-	hosts := s.movableHosts(c, checkout, apiv1.Lease{})
+	hosts := s.movableHosts(c, checkout, apiv1.Lease{}) // a denial has no lease to leave out
 	if hosts == "" {
 		return err
 	}
 	p.Detail += " You can move a seat from: " + hosts + "."
-	if p.Code != apiv1.CodeBorrowNotMovable && strings.Contains(hosts, ", ") {
+	severalHosts := strings.Contains(hosts, ", ")
+	if p.Code != apiv1.CodeBorrowNotMovable && severalHosts {
 		p.Next = "Name the machine that no longer needs its seat: " +
 			"`licet-seat borrow " + checkout.Product + " --days longest --move-from HOST`."
 	}

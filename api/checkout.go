@@ -84,7 +84,8 @@ func (s *service) checkout(c *call) (*response, error) {
 	if err := s.preparePoolChoice(c, checkout); err != nil {
 		return nil, err
 	}
-	handle, err := s.newHandle(c, 0)
+	const itemIndex = 0 // only a bulk request has further items
+	handle, err := s.newHandle(c, itemIndex)
 	if err != nil {
 		return nil, err
 	}
@@ -114,7 +115,8 @@ func (s *service) checkout(c *call) (*response, error) {
 	return s.withProof(c, c.checkoutResponse(result), outcome)
 }
 
-// setMayRevoke tells the state machine whether the caller of a move could also revoke the user's borrow (rule K13).
+// setMayRevoke prepares a checkout that moves a borrowed seat to another host. It tells the state machine whether the
+// caller also has the right to revoke that seat (rule K13).
 func (c *call) setMayRevoke(checkout *fsmpb.Checkout) {
 	checkout.MayRevoke = checkout.Move && c.principal.MayRevoke()
 }
@@ -191,8 +193,8 @@ func (s *service) checkoutResult(
 		out.Lease = &lease
 	case *fsmpb.Outcome_Ticket:
 		ticket := convert.Ticket(x.Ticket)
-		// If the user was already waiting on another client, the handle stays with that client.
 		ticket.Client = sent.HostName(ticket.Client)
+		// If the user was already waiting on another client, the handle stays with that client.
 		if ticket.Client == sent.Client {
 			ticket.Handle = c.visibleHandle(handle)
 		}

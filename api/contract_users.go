@@ -33,7 +33,10 @@ func unlicensedUsers(v *fsm.View, revision *contracts.Contract) map[string]uint6
 // returns the contracts for the same vendor and application that name another customer (rule I8). It ignores
 // hosted customers, who must not learn of each other (rule M1).
 func similarContractsOfOtherCustomers(v *fsm.View, p roles.Principal, contract *contracts.Contract) (keys []string) {
-	hasInstances := func(other *contracts.Contract) bool { return len(v.InstancesUsing(other.Key(), 0, 1)) > 0 }
+	hasInstances := func(other *contracts.Contract) bool {
+		const after, limit = 0, 1
+		return len(v.InstancesUsing(other.Key(), after, limit)) > 0
+	}
 	hosted := p.Scope.Customer != "" || v.IsHosted(contract.Customer())
 	if contract.Doc.Application == "" || hosted || hasInstances(contract) {
 		return nil

@@ -39,7 +39,10 @@ func (s *service) listDenials(c *call) (*response, error) {
 		if inOtherPool || !viewer.seesDenial(denial) {
 			continue
 		}
-		unserved := people.add(denial, v.IsHosted(denial.Customer), nowMs)
+		unserved := denialNeedsAttention(denial, nowMs)
+		if unserved {
+			people.add(denial, v.IsHosted(denial.Customer), nowMs)
+		}
 		if onlyUnserved && !unserved {
 			continue
 		}
@@ -51,7 +54,9 @@ func (s *service) listDenials(c *call) (*response, error) {
 	out.PeopleUnserved = uint64(len(people.unserved))
 	out.PeopleLockedOut = uint64(len(people.lockedOut))
 	if out.Total > 0 {
-		s.recordTrailAccess(c, false)
+		// The list can reveal names, so reading it counts as reading the audit trail.
+		const isExport = false
+		s.recordTrailAccess(c, isExport)
 	}
 	return okResponse(out), nil
 }
@@ -62,26 +67,34 @@ type personKey struct{ customer, name string }
 // deniedPeople collects the people who got no seat. lockedOut has those with an unavoidable denial in the last hour.
 type deniedPeople struct{ unserved, lockedOut map[personKey]bool }
 
-// add reports whether a denial still needs attention, and if so counts the denied person.
-func (p deniedPeople) add(denial *seats.Denial, hosted bool, nowMs int64) bool {
-	code := refusals.Code(denial.Refusal.GetCode())
-	unavoidable := code.Is(unavoidableDenials) || denial.LacksSeats()
-	recent := nowMs-denial.LastMs < base.HourMs
-	if denial.ServedMs != 0 || denial.Queued || code == refusals.PersonBlocked {
-		return false
-	}
-	if !recent && !unavoidable {
-		return false
-	}
+// add counts the person of a denial that needs attention.
+func (p deniedPeople) add(denial *seats.Denial, hosted bool, nowMs int64) {
 	person := personKey{name: denial.Person()}
 	if hosted {
 		person.customer = denial.Customer
 	}
 	p.unserved[person] = true
-	if recent && unavoidable {
+	if deniedInLastHour(denial, nowMs) && isUnavoidableDenial(denial) {
 		p.lockedOut[person] = true
 	}
-	return true
+}
+
+// denialNeedsAttention reports whether a denied person counts as unserved. They don't if they have since got a seat
+// or joined a queue, or if an administrator has blocked them. A denial that they could avoid counts for only an hour.
+func denialNeedsAttention(denial *seats.Denial, nowMs int64) bool {
+	blocked := refusals.Code(denial.Refusal.GetCode()) == refusals.PersonBlocked
+	if denial.ServedMs != 0 || denial.Queued || blocked {
+		return false
+	}
+	return deniedInLastHour(denial, nowMs) || isUnavoidableDenial(denial)
+}
+
+func deniedInLastHour(denial *seats.Denial, nowMs int64) bool {
+	return nowMs-denial.LastMs < base.HourMs
+}
+
+func isUnavoidableDenial(denial *seats.Denial) bool {
+	return refusals.Code(denial.Refusal.GetCode()).Is(unavoidableDenials) || denial.LacksSeats()
 }
 
 // seesDenial reports whether a denial is in the caller's scope. A denial without a pool belongs to no site.

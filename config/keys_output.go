@@ -2,7 +2,8 @@ package config
 
 import "time"
 
-// outputKeys configure what a node writes and sends: the sections audit to tracing.
+// outputKeys configure what a node writes and sends: the sections audit, backup, mail, webhooks, log and tracing.
+// The last argument of fileName and shortText says whether the value may be empty.
 var outputKeys = []key{
 	{
 		name: "audit.file_bytes", def: "64 MiB",
@@ -21,6 +22,7 @@ var outputKeys = []key{
 		name: "audit.copy_file", perNode: true,
 		doc: "File to which this node also writes each audit entry, as a line of JSON. " +
 			"If logrotate moves the file, the node starts a new one. Check it with `licet audit verify --file`.",
+		// notAFile exempts this output file from the checks of the files that a node reads.
 		kind: fileName(func(c *Config) *string { return &c.Audit.CopyFile }, notAFile, true),
 	},
 	{

@@ -14,6 +14,9 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// An administrator can block a person in the whole cluster, or for one customer. The state has one block record for
+// each spelling of the name. A blockPass carries out the change, and takes away the person's seats and access.
+
 // Limits for blocked names. Each spelling of a name counts.
 const (
 	// maxBlocks limits the blocks that apply to the whole cluster.
@@ -43,11 +46,14 @@ func (s *State) blockPerson(cmd *fsmpb.BlockPerson) (fsmpb.Result, *fsmpb.Refusa
 	}
 	pass := &blockPass{State: s, customer: cmd.Customer, result: new(fsmpb.BlockChanged)}
 	pass.names = seats.NormalList(append([]string{cmd.User}, cmd.Users...))
-	change := pass.add
+	user := plain.Lower(cmd.User)
+	var refusal *fsmpb.Refusal
 	if cmd.Lift {
-		change = pass.lift
+		refusal = pass.lift(user)
+	} else {
+		refusal = pass.add(user)
 	}
-	if refusal := change(plain.Lower(cmd.User)); refusal != nil {
+	if refusal != nil {
 		return nil, refusal
 	}
 	return &fsmpb.Outcome_Block{Block: pass.result}, nil
@@ -57,7 +63,7 @@ func (b *blockPass) key(name string) string {
 	return accounts.BlockKey(b.customer, accounts.NameHash(name))
 }
 
-// add stores a block and enforces it.
+// add stores a block and enforces it. The checks need the stored block, so a refusal rolls the tables back.
 func (b *blockPass) add(user string) *fsmpb.Refusal {
 	before := b.View()
 	record := &fsmpb.BlockRecord{Customer: b.customer, SinceMs: b.Now.WallMs}
@@ -99,6 +105,7 @@ func (b *blockPass) checkAddedBlock(user string) *fsmpb.Refusal {
 		limit = CustomerBlocks
 	}
 	blocksOfOwner := store.RowsUnder(b.BlockTable, accounts.BlockKey(b.customer, ""))
+	// Comparing the size of the whole table first usually saves collecting the owner's blocks.
 	if b.BlockTable.Len() > limit && len(slices.Collect(blocksOfOwner)) > limit {
 		return refusals.New(refusals.BlockLimitReached, "max", int64(limit))
 	}
@@ -108,6 +115,7 @@ func (b *blockPass) checkAddedBlock(user string) *fsmpb.Refusal {
 // lift deletes a block. The person's accounts stay blocked, because the directory may have disabled them since.
 func (b *blockPass) lift(user string) *fsmpb.Refusal {
 	old, ok := b.BlockTable.Get(b.key(user))
+	// A customer can't lift an operator's block, and gets the same answer as if there were no block.
 	needsOperator := ok && old.ByOperator && !b.contracts().SentByOperator()
 	if !ok || needsOperator {
 		return refusals.New(refusals.BlockNotFound, "user", user, "customer", b.customer)
@@ -124,7 +132,10 @@ func (b *blockPass) lift(user string) *fsmpb.Refusal {
 // keepBlocks gives a restored backup the present blocks. If the present state continues the backup's history, the
 // blocks that were lifted since stay lifted.
 func (s *State) keepBlocks(present *View, sameHistory bool) {
-	store.DeleteRows(&s.Checksum, s.BlockTable, func(*accounts.Block) bool { return sameHistory })
+	if sameHistory {
+		everyBlock := func(*accounts.Block) bool { return true }
+		store.DeleteRows(&s.Checksum, s.BlockTable, everyBlock)
+	}
 	for _, b := range present.BlockTable.Rows.Values() {
 		s.accounts().SetBlock(b.BlockRecord)
 	}
@@ -133,6 +144,7 @@ func (s *State) keepBlocks(present *View, sameHistory bool) {
 // enforceBlocks takes away what a restored backup has given back to blocked people, and offers the free seats.
 func (s *State) enforceBlocks() {
 	if s.BlockTable.Len() > 0 {
+		// A pass without names enforces all blocks.
 		pass := &blockPass{State: s, result: new(fsmpb.BlockChanged)}
 		pass.enforce()
 	}

@@ -9,8 +9,11 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// state is one immutable state of the model in which porcupine searches for an order. The model's state machine assigns
-// other ids than the real cluster did, so the state also maps between the two.
+// Porcupine checks that a recorded history is linearizable: it searches for an order of the operations in which a
+// model, the machine, gives the same responses as the real cluster did.
+
+// state is one immutable state of the model. The model assigns other ids than the real cluster did, so the state also
+// maps between the two. serials has the ids of instances.
 type state struct {
 	*machine
 	leases, tickets, serials idMap
@@ -90,7 +93,7 @@ func (s *state) bindResponse(kind Kind, want, got Output) bool {
 		want.Ahead != got.Ahead || want.Already != got.Already || len(want.Rows) != len(got.Rows) {
 		return false
 	}
-	listedIDs := map[Kind]*idMap{ReadLeases: &s.leases, ReadTickets: &s.tickets, ReadInstances: &s.serials}[kind]
+	listedIDs := s.idsListedBy(kind)
 	for i := range want.Rows {
 		if want.Rows[i].Text != got.Rows[i].Text || !listedIDs.bind(want.Rows[i].ID, got.Rows[i].ID) {
 			return false
@@ -98,6 +101,20 @@ func (s *state) bindResponse(kind Kind, want, got Output) bool {
 	}
 	return s.leases.bind(want.Lease, got.Lease) && s.tickets.bind(want.Ticket, got.Ticket) &&
 		s.serials.bind(want.Serial, got.Serial)
+}
+
+// idsListedBy returns the ids of the objects that an operation lists, or nil if it lists none.
+func (s *state) idsListedBy(kind Kind) *idMap {
+	switch kind {
+	case ReadLeases:
+		return &s.leases
+	case ReadTickets:
+		return &s.tickets
+	case ReadInstances:
+		return &s.serials
+	default:
+		return nil
+	}
 }
 
 // idPair has the two ids of an existing lease, ticket or instance.
@@ -143,6 +160,7 @@ func (ids idMap) withLive(live []uint64, holder string) idMap {
 			next.ended = p.model
 		}
 	}
+	// Model ids increase, so the new ones are those above the last id that the mapping has.
 	for _, modelID := range live {
 		if len(next.live) == 0 || modelID > next.live[len(next.live)-1].model {
 			next.live = append(next.live, idPair{model: modelID, floor: ids.last, holder: holder})

@@ -117,7 +117,8 @@ func (t *Tables) Rules() uint32 { return t.Meta.Rules }
 func (t *Tables) Follows(change rules.Change) bool { return change.In(t.Meta.Rules) }
 
 // NoteSetback records a client's report that the cluster continued from an older copy of its data.
-// Seats that the cluster does not know about may then be in use.
+// Seats that the cluster does not know about may then be in use. cmd.Seen is the highest log index that the client
+// had seen, and cmd.Met is the lower index that the cluster gave it afterwards.
 func (s *State) NoteSetback(_ *fsmpb.Outcome, cmd *fsmpb.NoteSetback) {
 	if last := s.Meta.Setback; last != nil && cmd.Seen <= last.Seen {
 		return // the stored report already covers this one

@@ -18,11 +18,15 @@ const maxEventLeadMs = 5 * 60 * 1000
 
 // CheckEventTime validates the time of the event behind a suspension or resumption (rule M8).
 func (t *Tables) CheckEventTime(cmd *fsmpb.ChangeCustomer) error {
-	switch state := RequestedState(cmd); {
-	case cmd.EventMs == 0:
-	case cmd.EventMs < 0, state != Active && state != Suspended:
+	if cmd.EventMs == 0 {
+		return nil // The time is optional.
+	}
+	state := RequestedState(cmd)
+	suspendsOrResumes := state == Suspended || state == Active
+	if cmd.EventMs < 0 || !suspendsOrResumes {
 		return errors.New("event_time: it must be after 1970, and belong to a suspension or resumption")
-	case cmd.EventMs > t.Now.WallMs+maxEventLeadMs:
+	}
+	if cmd.EventMs > t.Now.WallMs+maxEventLeadMs {
 		format := func(ms int64) string { return time.UnixMilli(ms).UTC().Format(time.RFC3339) }
 		return fmt.Errorf("event_time: %s is more than 5 minutes after the cluster's time, %s; "+
 			"check the time zone, or send the request once the event has happened",

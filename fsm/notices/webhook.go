@@ -30,8 +30,8 @@ type Webhook struct {
 	Name, URL string
 	// Kinds lists the notification kinds to send, sorted. Empty means all kinds.
 	Kinds []NoticeKind
-	// ChangedMs and EndedMs are wall clock milliseconds. EndedMs is when the webhook answered that it wants
-	// no more notifications, or 0.
+	// ChangedMs and EndedMs are wall clock milliseconds. EndedMs is when licet disabled the webhook, because it
+	// answered that it wants no more notifications. It is 0 while the webhook is enabled.
 	ChangedMs, EndedMs int64
 	store.Hashed
 }
@@ -74,6 +74,7 @@ func (w *Webhook) Revision() uint64 {
 // receives reports whether the webhook should receive the notification.
 func (w *Webhook) receives(n *Notice) bool {
 	if n.Kind == NoticeTest || n.Webhook != "" {
+		// Such a notification goes only to the webhook that it names, even if that webhook is disabled.
 		return n.Webhook == w.Name
 	}
 	if w.EndedMs != 0 {
@@ -161,10 +162,12 @@ func (s *State) updateWebhookAfterAttempt(name string, cmd *fsmpb.NoteDelivery) 
 		return
 	}
 	w := store.Edit(old)
+	enabled := old.EndedMs == 0
+	unsubscribedURL := cmd.Gone
 	switch {
-	case cmd.Gone == old.URL && old.EndedMs == 0:
+	case enabled && unsubscribedURL == old.URL:
 		w.EndedMs = s.Now.WallMs
-	case cmd.Delivered && old.EndedMs != 0:
+	case !enabled && cmd.Delivered:
 		w.EndedMs = 0
 	default:
 		return

@@ -32,26 +32,32 @@ var causes = []string{
 func ObstacleOf(t *seats.Tables, shortfall Shortfall) Obstacle {
 	var candidates, certain []Obstacle
 	for _, key := range shortfall.Contracts {
-		ofContract := shortfallOf(t, []*contracts.Contract{t.ContractNamed(key)}, shortfall.Product, t.Now.WallMs)
-		if len(ofContract.Pools) == 0 {
+		onlyThisContract := []*contracts.Contract{t.ContractNamed(key)}
+		contractShortfall := shortfallOf(t, onlyThisContract, shortfall.Product, t.Now.WallMs)
+		if len(contractShortfall.Pools) == 0 {
 			return Obstacle{Cause: "no_pool", Contract: key}
 		}
 		fixed := slices.ContainsFunc(t.ContractPools(key), (*seats.Pool).GetFixed)
-		for _, p := range ofContract.Pools {
+		for _, p := range contractShortfall.Pools {
 			found := Obstacle{Cause: causeIn(t, p, shortfall.Product, fixed), Contract: key, Pool: p}
 			candidates = append(candidates, found)
-			// A pool can have room for each of its contracts, but not for all of them.
+			// A pool with several contracts may be big enough for each one alone, yet too small for their sum.
 			tooSmall := len(p.MoreContracts) > 0 &&
-				roomIn(p, shortfall.Product, false) < boughtFor(t, p, shortfall.Product)
-			if ofContract.Usable < ofContract.Bought || tooSmall {
+				presentRoomIn(p, shortfall.Product) < boughtFor(t, p, shortfall.Product)
+			if contractShortfall.Usable < contractShortfall.Bought || tooSmall {
 				certain = append(certain, found)
 			}
 		}
 	}
-	if certain == nil {
-		certain = candidates
+	if len(certain) > 0 {
+		return likeliestObstacle(certain)
 	}
-	return slices.MinFunc(certain, func(a, b Obstacle) int {
+	return likeliestObstacle(candidates)
+}
+
+// likeliestObstacle returns the obstacle whose cause comes first in causes.
+func likeliestObstacle(obstacles []Obstacle) Obstacle {
+	return slices.MinFunc(obstacles, func(a, b Obstacle) int {
 		return slices.Index(causes, a.Cause) - slices.Index(causes, b.Cause)
 	})
 }
@@ -61,7 +67,7 @@ func causeIn(t *seats.Tables, p *seats.Pool, product string, fixed bool) string 
 	switch expired := t.PoolHasEnded(p); {
 	case !expired && !p.Active:
 		return "inactive"
-	case !expired && roomIn(p, product, false) < p.Size:
+	case !expired && presentRoomIn(p, product) < p.Size:
 		return "cap"
 	case fixed:
 		return "fixed"
@@ -71,6 +77,12 @@ func causeIn(t *seats.Tables, p *seats.Pool, product string, fixed bool) string 
 		return "supply"
 	}
 	return "size"
+}
+
+// presentRoomIn returns how much of a product a pool's size and cap allow now.
+func presentRoomIn(p *seats.Pool, product string) uint64 {
+	const isFuture = false
+	return roomIn(p, product, isFuture)
 }
 
 // boughtFor returns how much of a product has been bought with a pool's contracts.

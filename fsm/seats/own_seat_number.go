@@ -11,9 +11,12 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// A pool of shared resources counts its seats like any other pool, and also numbers them. An offer holds only a
-// count, and its lease gets the numbers. Only an offer for a named resource holds that resource's number. So there
-// is always a free number for what the counts allow.
+// In a pool of shared resources, each seat is a thing such as a test rig or a phone (fsmpb.OwnSeat), and has a number.
+// Such a pool has one product, and may list its resources with their names in Pool.Seats.
+//
+// The pool decides whether to grant a request by counting seats, like any other pool. It picks the numbers only when
+// it creates the lease, and the counts guarantee that enough numbers are free. An offer to a waiting ticket therefore
+// has no number, unless the ticket asks for one particular resource.
 //
 // A claimant is a request or ticket that wants seats, and its lane is the reservation that it may use.
 
@@ -21,7 +24,7 @@ import (
 type seatNumber struct {
 	pool uint64
 	n    uint32
-	// lease is the id of the lease that has the resource, or 0 for an offer or a gap. The order ignores it.
+	// lease is the id of the lease that has the resource, or 0 if no lease has it. less ignores this field.
 	lease uint64
 }
 
@@ -63,6 +66,7 @@ func (t *Tables) assignNumbers(r *Request, l *Lease) {
 	for _, n := range r.Ask.Replaces.GetSeatNumbers() {
 		takeIfFree(p.seatNumbered(n))
 	}
+	// ownLease is the user's lingering or replaced lease, whose seats the new lease takes over.
 	if r.ownLease != nil && t.Follows(rules.OwnSeatsHaveNames) {
 		for _, n := range r.ownLease.Numbers() {
 			takeIfFree(p.seatNumbered(n))
@@ -71,6 +75,7 @@ func (t *Tables) assignNumbers(r *Request, l *Lease) {
 	for i := 0; i < len(p.Seats) && needsMore(); i++ {
 		takeIfFree(p.Seats[i])
 	}
+	// A pool that doesn't list its resources has only numbers.
 	for needsMore() {
 		takeIfFree(&fsmpb.OwnSeat{Number: t.lowestFree(p.ID)})
 	}
@@ -78,21 +83,23 @@ func (t *Tables) assignNumbers(r *Request, l *Lease) {
 	l.Details = details
 }
 
+// lowestFree returns a pool's lowest free number: 1, or else the first gap. A gap is a free number after a taken one.
 func (t *Tables) lowestFree(pool uint64) uint32 {
 	if _, taken := t.holderOfSeat(pool, 1); !taken {
 		return 1
 	}
-	// A gap follows the highest number, so the pool has one.
+	// The search always succeeds, because the number after the highest taken one is a gap.
 	gap, _ := t.SeatNumberGaps.From(seatNumber{pool: pool, n: 1})
 	return gap.n
 }
 
-// indexNumber marks a number as taken or free. Doing so twice changes nothing. It also updates the gaps, which are the
-// free numbers that follow a taken one: taking 3 closes any gap at 3, and opens one at 4 if 4 is free.
+// indexNumber marks a number as taken or free. Doing so twice changes nothing. It also updates the gaps: taking 3
+// closes any gap at 3, and opens one at 4 if 4 is free. Freeing 3 does the reverse.
 func (t *Tables) indexNumber(d store.Direction, x seatNumber) {
 	store.UpdateIndex(&t.TakenSeatNumbers, d, x)
 	if _, taken := t.holderOfSeat(x.pool, x.n-1); taken {
-		store.UpdateIndex(&t.SeatNumberGaps, -d, seatNumber{pool: x.pool, n: x.n})
+		opposite := -d
+		store.UpdateIndex(&t.SeatNumberGaps, opposite, seatNumber{pool: x.pool, n: x.n})
 	}
 	if _, taken := t.holderOfSeat(x.pool, x.n+1); !taken {
 		store.UpdateIndex(&t.SeatNumberGaps, d, seatNumber{pool: x.pool, n: x.n + 1})
@@ -130,11 +137,14 @@ func (t *Tables) outOfService(p *Pool, ask *fsmpb.Checkout, lane string) *fsmpb.
 		return seat
 	}
 	product := p.Products[0]
-	reservedForOthers := ReservedSeats(product, product, lane)
+	askedProduct := product // the pool has no other
+	reservedForOthers := ReservedSeats(product, askedProduct, lane)
 	if ask.Count <= reservationNamed(product, lane).GetSeats() && t.Follows(rules.ReservationsGiveWay) {
+		// A request that fits into its own reservation needn't leave seats for the other reservations (rule P7).
 		reservedForOthers = 0
 	}
 	if ask.Count+reservedForOthers+uint64(len(p.names.outOfService)) > p.Size {
+		// Too few resources are in service. Any repair would help, so name the first.
 		return p.names.outOfService[0]
 	}
 	return nil
@@ -169,7 +179,8 @@ func (t *Tables) isOverbooked(p *Pool) bool {
 	if len(p.names.outOfService) == 0 || !t.Follows(rules.ReservationsGiveWay) {
 		return false
 	}
-	return ReservedSeats(p.Products[0], nil, "")+uint64(len(p.names.outOfService)) > p.Size
+	allReserved := ReservedSeats(p.Products[0], nil, "")
+	return allReserved+uint64(len(p.names.outOfService)) > p.Size
 }
 
 // leaseOnSeat returns the lease that has the resource that a request names, or nil.
@@ -183,28 +194,31 @@ func (t *Tables) leaseOnSeat(p *Pool, ask *fsmpb.Checkout) *Lease {
 	return l
 }
 
-// needsRoom reports whether the seat that a claimant awaits may go back to somebody else's reservation when it
-// becomes free. The claimant then needs room from another seat (rule V6).
+// needsRoom reports whether later requests must leave one seat free for a claimant who waits for a named resource
+// (rule V6). That is necessary if the resource is in use under somebody else's reservation: its check-in then frees
+// only a reserved seat, which the claimant may not use.
 func (t *Tables) needsRoom(p *Pool, claimant Claimant) bool {
 	if len(p.Products[0].Reservations) == 0 || !t.Follows(rules.TicketsKeepTheirRoom) {
 		return false
 	}
 	holder := t.leaseOnSeat(p, claimant.ask)
 	if holder == nil {
-		return true
+		return true // An offer has the resource, possibly under another reservation.
 	}
-	return holder.Held.reserved == holder.Held.Count && holder.Held.reservation != claimant.lane
+	holdsOnlyReservedSeats := holder.Held.reserved == holder.Held.Count
+	return holdsOnlyReservedSeats && holder.Held.reservation != claimant.lane
 }
 
 // takesRoomOf reports whether serving a claimant would leave the pool no room for a ticket that waits for a named
 // resource. lanes has the reservations of such tickets.
 func (t *Tables) takesRoomOf(lanes []string, p *Pool, claimant Claimant) bool {
-	competes := func(lane string) bool {
-		reservedFree := t.freeInReservation(p, Claimant{product: claimant.product, lane: lane})
-		if lane == claimant.lane {
+	// A ticket competes with the claimant if both use the same reservation, or if both need unreserved seats.
+	competes := func(ticketLane string) bool {
+		freeForTicket := t.freeInReservation(p, Claimant{product: claimant.product, lane: ticketLane})
+		if ticketLane == claimant.lane {
 			return true
 		}
-		return reservedFree == 0 && claimant.count > t.freeInReservation(p, claimant)
+		return freeForTicket == 0 && claimant.count > t.freeInReservation(p, claimant)
 	}
 	if !slices.ContainsFunc(lanes, competes) {
 		return false
@@ -226,7 +240,8 @@ func (x *Shortage) seatRefusal(p *Pool) *fsmpb.Refusal {
 // canReuse reports whether a request can use the seats of a lingering lease (rule K3).
 func (p *Pool) canReuse(l *Lease, ask *fsmpb.Checkout) bool {
 	inLease := func(x *fsmpb.OwnSeat) bool { return slices.Contains(l.Numbers(), x.GetNumber()) }
-	return (ask.Seat == "" || inLease(p.findSeat(ask.Seat))) && !slices.ContainsFunc(p.names.outOfService, inLease)
+	hasWantedResource := ask.Seat == "" || inLease(p.findSeat(ask.Seat))
+	return hasWantedResource && !slices.ContainsFunc(p.names.outOfService, inLease)
 }
 
 // WithdrawOffersWithoutSeat withdraws the offers for which a changed pool no longer has a seat, the latest first.
@@ -241,6 +256,7 @@ func (s *State) WithdrawOffersWithoutSeat(p *Pool) {
 		}
 		seat := p.findSeat(ticket.Ask.Seat)
 		seatLost := seat.GetNumber() != ticket.Number || seat.GetOutOfService() != ""
+		// In a monitored pool, the seats that the other license server has reserved (p.Watch) are unavailable too.
 		if seatLost || s.UseOf(p).Used+p.Watch.GetReserved() > s.sizeInService(p) {
 			s.returnToQueues(p, ticket)
 		}

@@ -12,7 +12,7 @@ import (
 
 // This file keeps the derived data in step with the definitions of pools. An unshared pool "promises" seats, which its
 // contracts set aside for it. A pool with several contracts or with units has a stock, which divides its size among
-// them.
+// them. A line is a product as a contract lists it, and a Draw holds the counts of one line over all pools.
 
 // ReplacePool stores next in place of old, which may be nil. It updates the indexes and counts that
 // depend on the definition.
@@ -23,17 +23,22 @@ func (s *State) ReplacePool(old, next *Pool) {
 		return
 	}
 	s.MarkContractsChanged(old.Contracts()...)
-	stocked := old.Stock != nil || next.Stock != nil
+	firstContractChanged := old.Contract != next.Contract
+	hasStock := old.Stock != nil || next.Stock != nil
 	s.unindexPool(old)
-	if old.Contract != next.Contract && stocked {
+	if firstContractChanged && hasStock {
+		// Seats without an explicit charge count against the pool's first contract. Keep them with the old one.
 		s.chargeAll(old)
 	}
 	s.SetPool(next)
 	s.indexPool(next)
-	if old.Contract != next.Contract && !stocked {
+	if firstContractChanged && !hasStock {
+		// The pool has only one contract, so all its seats in use move to the new one.
 		s.moveUse(old.Contract, next)
 	}
-	if !CountsAlike(old, next) && (!stocked || s.Follows(rules.StockRecountsLimits)) {
+	// Earlier rules didn't recount the limits of a pool with a stock, and old logs must replay unchanged.
+	mayRecount := !hasStock || s.Follows(rules.StockRecountsLimits)
+	if !CountsAlike(old, next) && mayRecount {
 		s.RecountLimits(next)
 	}
 }
@@ -78,27 +83,46 @@ func (t *Tables) unindexPool(p *Pool) {
 	t.indexRules(store.Remove, p)
 }
 
-// countPool adds a pool to the counts that depend on its definition. A negative sign takes it out.
+// countPool adds a pool to the counts that depend on its definition if sign is 1, and takes it out if sign is -1.
+func (t *Tables) countPool(p *Pool, sign int64) {
+	t.countUnusedReservedSeats(p, sign)
+	t.countPoolInDraws(p, sign)
+	t.countPoolQueues(p, sign)
+	if dueMs := p.Stock.GetDueMs(); dueMs != 0 {
+		nextStockChange := base.Deadline{Ms: dueMs, Kind: base.StockChanges, Name: p.Name}
+		store.UpdateIndex(&t.Deadlines, store.Direction(sign), nextStockChange)
+	}
+}
+
+// countUnusedReservedSeats counts the reserved seats that are free, for each product and for the whole pool.
 //
 //nolint:gosec // G115: a quantity, or a sum of them, is far below 2^63
-func (t *Tables) countPool(p *Pool, sign int64) {
+func (t *Tables) countUnusedReservedSeats(p *Pool, sign int64) {
 	for _, product := range p.Products {
-		u, counts := t.UseOf(p).edit(product.Name)
-		unused := p.unusedSeats(product, counts.reservedInUse)
-		counts.unused = unused
+		poolUse, productUse := t.UseOf(p).edit(product.Name)
+		unused := p.unusedSeats(product, productUse.reservedInUse)
 		if sign < 0 {
-			counts.unused = 0
+			productUse.unused = 0
+		} else {
+			productUse.unused = unused
 		}
-		store.AddSigned(&u.unused, sign*int64(unused))
-		t.setUse(u, counts)
+		store.AddSigned(&poolUse.unused, sign*int64(unused))
+		t.setUse(poolUse, productUse)
 	}
-	for key, n := range p.allotments {
+}
+
+// countPoolInDraws counts, for each line of a pool's contracts, the pool's stock, the seats that the pool promises,
+// and the seats that it uses beyond its promise.
+//
+//nolint:gosec // G115: a quantity, or a sum of them, is far below 2^63
+func (t *Tables) countPoolInDraws(p *Pool, sign int64) {
+	for key, allotted := range p.allotments {
 		draw := store.Edit(t.ContractDraw(key.contract, key.line))
 		if p.Stock != nil {
 			store.AddSigned(&draw.stocks, sign)
 		}
 		if !p.Shared {
-			store.AddSigned(&draw.promised, sign*int64(n))
+			store.AddSigned(&draw.promised, sign*int64(allotted))
 		}
 		t.setDraw(key.contract, key.line, draw)
 	}
@@ -108,14 +132,17 @@ func (t *Tables) countPool(p *Pool, sign int64) {
 		store.AddSigned(draw.beyondPromise(p), sign*int64(unpromised))
 		t.setDraw(contract, line, draw)
 	})
-	for _, u := range t.UseOf(p).Products {
-		t.countSharedQueue(p, u.Product, sign*int64(u.Waiting))
+}
+
+// countPoolQueues records a pool's waiting tickets with the pool's contracts.
+//
+//nolint:gosec // G115: a number of tickets is far below 2^63
+func (t *Tables) countPoolQueues(p *Pool, sign int64) {
+	for _, productUse := range t.UseOf(p).Products {
+		t.countSharedQueue(p, productUse.Product, sign*int64(productUse.Waiting))
 	}
-	t.setQueues(p, sign > 0 && t.UseOf(p).Waiting > 0)
-	if ms := p.Stock.GetDueMs(); ms != 0 {
-		store.UpdateIndex(&t.Deadlines, store.Direction(sign),
-			base.Deadline{Ms: ms, Kind: base.StockChanges, Name: p.Name})
-	}
+	hasQueue := sign > 0 && t.UseOf(p).Waiting > 0
+	t.setQueues(p, hasQueue)
 }
 
 // ContractPools returns the pools of a contract, sorted by name.

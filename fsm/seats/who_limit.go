@@ -21,6 +21,7 @@ import (
 // A pool's limits cap the seats of a user, a host or a group (rule W3). A limit has one counter for each of its
 // subjects: "two seats for each person" has a counter for each user. Tables.Tallies stores the counters' values.
 // Leases that share a seat are called sessions, and their seat is a Holding, which counts only once in a counter.
+// A holdingRef identifies a holding. Its key is empty if the lease or request shares no seat.
 
 // MaxLimits is the maximum number of limits in a pool.
 const MaxLimits = 1000
@@ -60,10 +61,11 @@ func normaliseLimit(field string, limit *fsmpb.Limit, p *Pool) error {
 	limit.Groups = who.Groups
 	limit.Machines = who.Machines
 	limit.Networks = who.networks
+	if err != nil {
+		return err
+	}
 	namesOnlyGroups := len(who.Groups) > 0 && len(who.Groups) == who.Len()
 	switch {
-	case err != nil:
-		return err
 	case limit.Product != "" && p.Product(limit.Product) == nil:
 		return fmt.Errorf("%s.product: the pool has no product %.80q", field, limit.Product)
 	case !slices.Contains([]string{"", EachPerson, EachMachine, EachGroup}, limit.Each):
@@ -96,7 +98,7 @@ func (c LimitCounter) countsSame(x *fsmpb.Limit, subject string) bool {
 // makes an exception from a later "two seats for each person".
 func (a *Requester) LimitCounters(product string) (list []LimitCounter) {
 	add := func(limit *fsmpb.Limit, subject string) {
-		same := func(q LimitCounter) bool { return q.countsSame(limit, subject) }
+		same := func(earlier LimitCounter) bool { return earlier.countsSame(limit, subject) }
 		if limit.Each == "" || !slices.ContainsFunc(list, same) {
 			list = append(list, LimitCounter{limit, subject})
 		}
@@ -132,7 +134,8 @@ func (c LimitCounter) holdingKey(p *Pool, ref holdingRef) string {
 // needsNewSeat reports whether one more session of the holding adds a seat to a counter, given how many other sessions
 // of the holding are in that counter. With three sessions per seat, the first, fourth and seventh do.
 func (ref holdingRef) needsNewSeat(otherSessions uint64) bool {
-	seatsAreFull := ref.sessions != 0 && otherSessions%uint64(ref.sessions) == 0
+	sessionsPerSeat := uint64(ref.sessions) // 0 means any number
+	seatsAreFull := sessionsPerSeat != 0 && otherSessions%sessionsPerSeat == 0
 	return otherSessions == 0 || seatsAreFull
 }
 
@@ -153,27 +156,35 @@ func (a *Requester) tally(d store.Direction, product string, count uint64, ref h
 	}
 }
 
-// tallyLease adds a lease to the limits of its pool, or removes it. Its holding must exist.
+// tallyLease adds a lease to the limits of its pool, or removes it. A standby lease, which a node keeps in
+// reserve for a network partition, doesn't count.
 func (t *Tables) tallyLease(d store.Direction, l *Lease) {
 	p := t.PoolByID(l.PoolID)
 	if len(p.Limits) == 0 || l.Standby() != nil {
 		return
 	}
-	count := l.Held.Count
-	ref := holdingRef{key: l.HoldingKey()}
-	if ref.key != "" {
-		// The holding has the seats. If the sessions fill several holdings, read the first, which stays open longest.
-		// While a snapshot is being loaded, the holding is still missing, and RecountLimits corrects the count later.
-		rowKey := ref.key
-		if l.Project == "" {
-			rowKey = holdingRowKey(ref.key, 0)
-			ref.sharing = l.session.sharing
-		}
-		if first, ok := t.HoldingTable.Get(rowKey); ok {
-			count = first.Held.Count
-		}
-	}
+	count, ref := t.talliedSeatsOf(l)
 	t.HolderOf(p, l).tally(d, l.Product, count, ref)
+}
+
+// talliedSeatsOf returns how many seats a lease counts for, and its holding. If the lease shares its seats, the count
+// comes from the holding, which must therefore exist.
+func (t *Tables) talliedSeatsOf(l *Lease) (uint64, holdingRef) {
+	ref := holdingRef{key: l.HoldingKey()}
+	if ref.key == "" {
+		return l.Held.Count, ref
+	}
+	rowKey := ref.key
+	if l.Project == "" {
+		// A project has one holding, but other sessions can fill several. Read the first, which stays open longest.
+		rowKey = holdingRowKey(ref.key, 0)
+		ref.sharing = l.session.sharing
+	}
+	if holding, ok := t.HoldingTable.Get(rowKey); ok {
+		return holding.Held.Count, ref
+	}
+	// While a snapshot is being loaded, the holding is still missing. RecountLimits corrects the count later.
+	return l.Held.Count, ref
 }
 
 // tallyOffer adds a ticket's offer, if it has one, to the limits of its pool, or removes it.
@@ -220,19 +231,25 @@ func CountsAlike(old, next *Pool) bool {
 // checkLimits denies a request that would take a user, a host or a group beyond a limit (rule
 // W3). While a ticket waits, it only checks that the request could ever fit.
 func (r *Request) checkLimits() *fsmpb.Refusal {
+	// Limits never stop a job from regaining the seats that a monitored server still counts for it (rule O4).
 	if len(r.pool.Limits) == 0 || r.regainsSeats {
 		return nil
 	}
 	claimant := r.claimant()
 	counters := r.Tables.RequesterOf(r.pool, r.Ask).LimitCounters(r.Ask.Product)
-	for _, q := range counters {
-		if claimant.count > q.Seats {
-			return r.refuseLimit(refusals.LimitTooSmall, q, 0, claimant.count)
+	for _, counter := range counters {
+		if claimant.count > counter.Seats {
+			return r.refuseLimit(refusals.LimitTooSmall, counter, 0, claimant.count)
 		}
 	}
 	if r.phase == phaseQueue {
 		return nil
 	}
+	return r.checkRoomInCounters(claimant, counters)
+}
+
+// checkRoomInCounters denies a request if its seats, added to those in use, would exceed the limit of a counter.
+func (r *Request) checkRoomInCounters(claimant Claimant, counters []LimitCounter) *fsmpb.Refusal {
 	// The new lease takes over the seats of the user's lingering or replaced lease, or of the ticket's offer.
 	// Take those seats out of the counters until the check is done, so that they don't count twice.
 	r.findLingering()
@@ -248,8 +265,8 @@ func (r *Request) checkLimits() *fsmpb.Refusal {
 		joinedHolding = r.holdingRef
 	}
 	count := r.Tables.limitWeight(r.pool, claimant, joinedHolding, offer)
-	if q, used, full := r.Tables.fullCounter(r.pool, counters, count, joinedHolding); full {
-		return r.refuseLimit(refusals.LimitReached, q, used, count)
+	if counter, used, full := r.Tables.fullCounter(r.pool, counters, count, joinedHolding); full {
+		return r.refuseLimit(refusals.LimitReached, counter, used, count)
 	}
 	return nil
 }
@@ -266,6 +283,7 @@ func (t *Tables) limitWeight(p *Pool, claimant Claimant, joinedHolding holdingRe
 	case ticket != nil && ticket.Held.Count > 0:
 		return ticket.Held.Count
 	case t.costsMayDiffer(p):
+		// unitsOverLimit is set if a contract has free seats, but they would cost more units than a limit allows.
 		if _, shortage := t.FitSeats(p, claimant); shortage != nil {
 			return cmp.Or(shortage.unitsOverLimit, claimant.count)
 		}

@@ -31,15 +31,17 @@ func IsLoginToken(token string) bool { return strings.HasPrefix(token, loginHead
 // LoginToken returns a bearer token that has the same role as a console session with these tokens. It returns the
 // ID token itself if that has all the necessary claims.
 //
-// isNamed reports whether any pool refers to a group; other groups are dropped if the token gets too large.
-// complete is false if the UserInfo endpoint failed, so that the token may lack a role. Errors are *Error.
+// usedByPool reports whether any pool refers to a group; other groups are dropped if the token gets too large.
+// complete is false if the access token doesn't match or the UserInfo endpoint failed, so that the token may lack a
+// role. Errors are *Error.
 func (i *Issuer) LoginToken(
-	ctx context.Context, tokens Tokens, isNamed func(group string) bool,
+	ctx context.Context, tokens Tokens, usedByPool func(group string) bool,
 ) (token string, complete bool, err error) {
 	identity, failure := i.identify(ctx, tokens.ID)
 	if failure != nil {
 		return "", false, failure
 	}
+	// Limit the number of logins that wait for the provider at the same time.
 	pending := i.pendingLogins.Add(1)
 	defer i.pendingLogins.Add(-1)
 	if pending > maxWaiting {
@@ -51,20 +53,27 @@ func (i *Issuer) LoginToken(
 		complete = userInfoErr == nil
 	}
 	identity = i.trimClaims(identity)
-	if reflect.DeepEqual(identity, fromIDToken) && len(tokens.ID) <= MaxToken {
+	nothingAdded := reflect.DeepEqual(identity, fromIDToken)
+	if nothingAdded && len(tokens.ID) <= MaxToken {
 		return tokens.ID, complete, nil
 	}
-	claims := loginClaims{i.options.Name, identity.Subject, identity.Ends, *identity}
-	text, _ := json.Marshal(claims) // all of it came from JSON
-	if len(text) > maxLoginClaims {
-		claims.Identity.Groups = slices.DeleteFunc(identity.Groups, func(name string) bool { return !isNamed(name) })
-		text, _ = json.Marshal(claims)
-	}
-	token, failure = i.signLogin(base64.RawURLEncoding.EncodeToString(text))
+	token, failure = i.signLogin(i.loginPayload(identity, usedByPool))
 	if failure != nil {
 		return "", false, failure
 	}
 	return token, complete, nil
+}
+
+// loginPayload encodes the claims of a login token. If they are too large, it drops the groups that no pool uses.
+func (i *Issuer) loginPayload(identity *Identity, usedByPool func(group string) bool) string {
+	claims := loginClaims{i.options.Name, identity.Subject, identity.Ends, *identity}
+	text, _ := json.Marshal(claims) // all of it came from JSON
+	if len(text) > maxLoginClaims {
+		unused := func(group string) bool { return !usedByPool(group) }
+		claims.Identity.Groups = slices.DeleteFunc(identity.Groups, unused)
+		text, _ = json.Marshal(claims)
+	}
+	return base64.RawURLEncoding.EncodeToString(text)
 }
 
 // accessTokenMatches checks the access token against its hash in the ID token, if there is one. Without the check, a
@@ -81,6 +90,7 @@ func (i *Issuer) accessTokenMatches(ctx context.Context, t Tokens) bool {
 	return matches
 }
 
+// signLogin returns the whole login token for a payload: the header, the payload and the signature.
 func (i *Issuer) signLogin(payload string) (string, *Error) {
 	key, err := i.options.LoginKey()
 	if err != nil {

@@ -10,7 +10,7 @@ import (
 )
 
 // AccountName returns the name under which an account is stored. This is the normalised name, unless an
-// existing account has another spelling of it.
+// existing account has another spelling of it. serial identifies the account's instance.
 func AccountName(v *fsm.View, serial uint64, name string) string {
 	if spellings := names.Spellings(name); len(spellings) > 1 {
 		for _, spelled := range spellings {
@@ -34,19 +34,16 @@ func AreaMatcher(v *fsm.View, contract string, serial uint64) func(typed string)
 	}
 	areas := group.Users(v.Clock())
 	return func(typed string) string {
-		match := typed
+		match := ""
+		matchCount := 0
 		for _, area := range areas {
-			switch {
-			case area.Name == typed:
-				return typed
-			case !strings.EqualFold(area.Name, typed):
-				continue
-			case match != typed:
-				// This is the second area that matches, so the name is ambiguous.
-				return typed
-			default:
+			if strings.EqualFold(area.Name, typed) {
 				match = area.Name
+				matchCount++
 			}
+		}
+		if matchCount != 1 {
+			return typed
 		}
 		return match
 	}
@@ -63,8 +60,8 @@ func AccountsOf(v *fsm.View, serial uint64, name string) (list []*accounts.Accou
 	return list
 }
 
-// spellRename handles a rename between two spellings of the same name. It selects the account that
-// doesn't have the normalised spelling yet.
+// spellRename normalises the names of a rename, and then sets the old name to the spelling under which the account is
+// stored. It skips an account that already has the new name, because both names may be spellings of the same one.
 func spellRename(v *fsm.View, cmd *fsmpb.RenameAccount) {
 	cmd.Name = names.Person(cmd.Name)
 	cmd.NewName = names.Person(cmd.NewName)

@@ -12,14 +12,26 @@ import (
 // FollowingEnded warns that a pool no longer grows with its contracts, unless the given definition asked for that
 // (rule P11).
 func FollowingEnded(given *fsmpb.Pool, outcome *fsmpb.Outcome) []string {
-	requested := given != nil && given.Follow != nil && !given.GetFollow()
-	p := outcome.GetPool().GetPool().GetPool()
-	followedBefore := outcome.GetBefore().GetPool().GetPool().GetFollow()
-	if requested || p.GetFollow() || !followedBefore {
+	askedToStop := given != nil && given.Follow != nil && !given.GetFollow()
+	p := poolDefinitionAfter(outcome)
+	followedBefore := poolDefinitionBefore(outcome).GetFollow()
+	if askedToStop || p.GetFollow() || !followedBefore {
 		return nil
 	}
 	return []string{fmt.Sprintf("With this change of its size, contracts or products, pool %[1]s no longer follows "+
 		"its contracts, so purchases won't enlarge it. To undo that, run `licet pool update %[1]s --follow`.", p.Name)}
+}
+
+// poolDefinitionAfter returns the definition of the pool that a command has changed, or nil.
+func poolDefinitionAfter(outcome *fsmpb.Outcome) *fsmpb.Pool {
+	record := outcome.GetPool().GetPool()
+	return record.GetPool()
+}
+
+// poolDefinitionBefore returns what an outcome records of the pool's previous definition, or nil.
+func poolDefinitionBefore(outcome *fsmpb.Outcome) *fsmpb.Pool {
+	record := outcome.GetBefore().GetPool()
+	return record.GetPool()
 }
 
 // DomainAsUser names the first user in a pool's rules who looks like a domain, and so would match nobody.
@@ -49,14 +61,15 @@ func restrictedUsers(r *fsmpb.Restriction) []string {
 // CapsBelowSize says that the caps keep a pool from reaching its size, as when only the size is raised after a
 // purchase.
 func CapsBelowSize(outcome *fsmpb.Outcome) []string {
-	p := outcome.GetPool().GetPool().GetPool()
-	before := outcome.GetBefore().GetPool().GetPool()
+	p := poolDefinitionAfter(outcome)
+	before := poolDefinitionBefore(outcome)
 	var caps uint64
 	for _, product := range p.GetProducts() {
-		caps += cmp.Or(product.Cap, p.Size)
+		caps += cmp.Or(product.Cap, p.Size) // a product without a cap can fill the pool
 	}
 	// The outcome records the pool's previous size only if the command has changed the size.
-	if before.GetSize() == 0 || p.GetSize() <= max(caps, before.Size) {
+	hasGrown := before.GetSize() != 0 && p.GetSize() > before.Size
+	if !hasGrown || caps >= p.Size {
 		return nil
 	}
 	return []string{fmt.Sprintf("The caps of pool %[1]s add up to %[2]d, so it can't reach its size of %[3]d. "+

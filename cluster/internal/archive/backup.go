@@ -77,6 +77,15 @@ func (a *Archive) Restore(ctx context.Context, source io.Reader, request Restore
 		return nil, failure.Errorf(failure.WrongCluster, "This is cluster %s, not %s; nothing was changed.",
 			currentView.ClusterID(), request.Into)
 	}
+	b, err := readBackupToRestore(source, request, currentView)
+	if err != nil {
+		return nil, err
+	}
+	return a.replaceState(ctx, b, request)
+}
+
+// readBackupToRestore reads a backup, and checks that it is intact and comes from the cluster that the request names.
+func readBackupToRestore(source io.Reader, request Restore, currentView *fsm.View) (*backup.Backup, error) {
 	b, err := backup.Read(source)
 	switch {
 	case errors.Is(err, backup.ErrDamaged), errors.Is(err, backup.ErrNewer), errors.Is(err, store.ErrSnapshotVersion):
@@ -90,6 +99,7 @@ func (a *Archive) Restore(ctx context.Context, source io.Reader, request Restore
 		return nil, failure.Errorf(failure.WrongCluster,
 			"The backup is from cluster %s, not from %s. Nothing was changed.", b.Cluster, request.From)
 	}
+	// This cluster's keys can verify only the backups that it wrote itself.
 	if b.Cluster == request.Into {
 		if err := b.Verify(currentView.SigningKeys()); err != nil {
 			return nil, failure.Errorf(failure.BackupInvalid, "Nothing was changed: %v.", err)
@@ -98,7 +108,7 @@ func (a *Archive) Restore(ctx context.Context, source io.Reader, request Restore
 	if fault := refuseRetiredKey(b, currentView); fault != nil {
 		return nil, fault
 	}
-	return a.replaceState(ctx, b, request)
+	return b, nil
 }
 
 // refuseRetiredKey keeps a retired key from signing again. That could happen if the cluster was created
@@ -153,7 +163,7 @@ func (a *Archive) replaceState(ctx context.Context, b *backup.Backup, request Re
 	if err != nil {
 		return nil, failure.Errorf(failure.BackupInvalid, "Nothing was changed: %v.", err)
 	}
-	b.State = nil // Avoid holding three states in memory at once.
+	b.State = nil // Free this copy, because the current and the restored state must fit into memory too.
 	completion.BackupSha256 = b.SHA256
 	completion.SigningKey = signingKey
 	restoredView, fault := a.completeRestore(term, completion, request)
@@ -164,7 +174,8 @@ func (a *Archive) replaceState(ctx context.Context, b *backup.Backup, request Re
 	return &Restored{BackupHeader: b.BackupHeader, Now: restoredView}, nil
 }
 
-// findEarlierResult returns the result if this request was already carried out, or else nil (rule E1).
+// findEarlierResult returns the result if this request was already carried out, or else nil (rule E1). It finds out
+// with a dry run of the restore's last command, because the state machine recognises a repeated request id.
 func (a *Archive) findEarlierResult(currentView *fsm.View, b *backup.Backup, r Restore) (*Restored, *failure.Error) {
 	command, err := newRestoreCommand(r, &fsmpb.CompleteRestoration{
 		Cluster:      b.Cluster,

@@ -56,24 +56,17 @@ func OpenKeyring(dir string, initialKey []byte) (k *Keyring, superseded bool, er
 	k = &Keyring{path: filepath.Join(dir, keyringFile)}
 	keys := &clusterpb.Keyring{Primary: initialKey}
 	text, err := os.ReadFile(k.path)
-	if err == nil {
-		var document keyringDocument
-		if err = json.Unmarshal(text, &document); err == nil {
-			keys = &clusterpb.Keyring{
-				Generation: document.Generation,
-				Step:       document.Step,
-				Primary:    document.Primary,
-				Other:      document.Other,
-			}
-			err = checkKeyring(keys)
-		}
-		if err != nil {
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+	// No rotation has reached this node, so initialKey stays in use.
+	case err != nil:
+		return nil, false, err
+	default:
+		if keys, err = parseKeyringFile(text); err != nil {
 			return nil, false, fmt.Errorf(
 				"%s is damaged; delete it, and the node will get the gossip keys from the other nodes: %w", k.path, err)
 		}
 		superseded = !bytes.Equal(initialKey, keys.Primary) && !bytes.Equal(initialKey, keys.Other)
-	} else if !errors.Is(err, fs.ErrNotExist) {
-		return nil, false, err
 	}
 	if k.list, err = memberlist.NewKeyring(nil, keys.Primary); err != nil {
 		return nil, false, fmt.Errorf("gossip.key_file: %w", err)
@@ -82,12 +75,28 @@ func OpenKeyring(dir string, initialKey []byte) (k *Keyring, superseded bool, er
 	return k, superseded, k.install(keys)
 }
 
+// parseKeyringFile decodes and checks the content of gossip.keys.
+func parseKeyringFile(text []byte) (*clusterpb.Keyring, error) {
+	var document keyringDocument
+	if err := json.Unmarshal(text, &document); err != nil {
+		return nil, err
+	}
+	keys := &clusterpb.Keyring{
+		Generation: document.Generation,
+		Step:       document.Step,
+		Primary:    document.Primary,
+		Other:      document.Other,
+	}
+	return keys, checkKeyring(keys)
+}
+
 // checkKeyring rejects keys that memberlist wouldn't accept, and keyrings that are not a valid
 // rotation step.
 func checkKeyring(keys *clusterpb.Keyring) error {
 	if err := memberlist.ValidateKey(keys.GetPrimary()); err != nil {
 		return err
 	}
+	// A keyring has two keys during a rotation. At any other time it has one key, and its step is unspecified.
 	hasOneKey := len(keys.Other) == 0
 	wantsOneKey := keys.Step == clusterpb.KeyringStep_KEYRING_STEP_UNSPECIFIED
 	isKnownStep := keys.Step >= 0 && keys.Step <= clusterpb.KeyringStep_KEYRING_STEP_USED
@@ -165,13 +174,13 @@ func sameKeys(a, b *clusterpb.Keyring) bool {
 func NextStep(current *clusterpb.Keyring) *clusterpb.Keyring {
 	next := &clusterpb.Keyring{Generation: current.Generation + 1}
 	switch current.Step {
-	case clusterpb.KeyringStep_KEYRING_STEP_INSTALLED:
+	case clusterpb.KeyringStep_KEYRING_STEP_INSTALLED: // Encrypt with the new key.
 		next.Step = clusterpb.KeyringStep_KEYRING_STEP_USED
 		next.Primary = current.Other
 		next.Other = current.Primary
-	case clusterpb.KeyringStep_KEYRING_STEP_USED:
+	case clusterpb.KeyringStep_KEYRING_STEP_USED: // Drop the old key.
 		next.Primary = current.Primary
-	default:
+	default: // Start a rotation by accepting a new key.
 		next.Step = clusterpb.KeyringStep_KEYRING_STEP_INSTALLED
 		next.Primary = current.Primary
 		next.Other = make([]byte, gossipKeyBytes)

@@ -38,7 +38,7 @@ type Pool struct {
 	Dial transport.Dial
 	// locate maps an address to the address to dial and the node expected there.
 	locate func(address string) Peer
-	// steady reads the steady clock.
+	// steady reads the steady clock, which measures elapsed time and is never set.
 	steady func() time.Time
 	// OnProbe is called with the expected id and the result of each probe. Set it before the first probe.
 	OnProbe func(id string, result ProbeResult)
@@ -80,36 +80,40 @@ func (p *Pool) clientFor(key Peer) (clusterpb.NodeClient, error) {
 	defer p.mu.Unlock()
 	conn := p.conns[key]
 	if conn == nil {
-		options := []grpc.DialOption{
-			grpc.WithTransportCredentials(p.certificates.ClientCredentials(key.ID, p.refusals.AddOutgoing)),
-			grpc.WithConnectParams(grpc.ConnectParams{
-				Backoff: backoff.Config{
-					BaseDelay:  50 * time.Millisecond,
-					Multiplier: 1.6,
-					Jitter:     0.2,
-					MaxDelay:   time.Second,
-				},
-				MinConnectTimeout: 2 * time.Second,
-			}),
-			grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: 10 * time.Second, Timeout: 2 * time.Second}),
-			grpc.WithDefaultCallOptions(
-				grpc.MaxCallRecvMsgSize(MaxMessageBytes),
-				grpc.MaxCallSendMsgSize(MaxMessageBytes),
-			),
-		}
-		if p.Identity != nil {
-			options = append(options, grpc.WithUnaryInterceptor(p.addClusterHeader))
-		}
-		if p.Dial != nil {
-			options = append(options, grpc.WithContextDialer(p.Dial))
-		}
 		var err error
-		if conn, err = grpc.NewClient("passthrough:///"+key.Address, options...); err != nil {
+		if conn, err = p.newConn(key); err != nil {
 			return nil, err
 		}
 		p.conns[key] = conn
 	}
 	return clusterpb.NewNodeClient(conn), nil
+}
+
+func (p *Pool) newConn(peer Peer) (*grpc.ClientConn, error) {
+	options := []grpc.DialOption{
+		grpc.WithTransportCredentials(p.certificates.ClientCredentials(peer.ID, p.refusals.AddOutgoing)),
+		grpc.WithConnectParams(grpc.ConnectParams{
+			Backoff: backoff.Config{
+				BaseDelay:  50 * time.Millisecond,
+				Multiplier: 1.6,
+				Jitter:     0.2,
+				MaxDelay:   time.Second,
+			},
+			MinConnectTimeout: 2 * time.Second,
+		}),
+		grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: 10 * time.Second, Timeout: 2 * time.Second}),
+		grpc.WithDefaultCallOptions(
+			grpc.MaxCallRecvMsgSize(MaxMessageBytes),
+			grpc.MaxCallSendMsgSize(MaxMessageBytes),
+		),
+	}
+	if p.Identity != nil {
+		options = append(options, grpc.WithUnaryInterceptor(p.addClusterHeader))
+	}
+	if p.Dial != nil {
+		options = append(options, grpc.WithContextDialer(p.Dial))
+	}
+	return grpc.NewClient("passthrough:///"+peer.Address, options...)
 }
 
 // addClusterHeader adds ClusterHeader to a call.

@@ -36,11 +36,8 @@ func (a *argParser) guessCommand(word string, names []string) string {
 	if similar != nil && slices.Contains(visibleNames(similar.Subcommands), word) {
 		return "licet " + similar.Name + " " + word
 	}
-	for _, verbs := range synonyms {
-		i := slices.IndexFunc(verbs, func(verb string) bool { return slices.Contains(names, verb) })
-		if i >= 0 && slices.Contains(verbs, word) {
-			return verbs[i]
-		}
+	if synonym := synonymAmong(word, names); synonym != "" {
+		return synonym
 	}
 	var nestedMatches []string
 	Walk(a.nextCommands(), func(path string, c *cli.Command) {
@@ -50,9 +47,24 @@ func (a *argParser) guessCommand(word string, names []string) string {
 	})
 	const maxSuggestions = 3
 	if len(nestedMatches) > 0 && len(nestedMatches) <= maxSuggestions {
-		return strings.Join(nestedMatches, `" or "`)
+		return strings.Join(nestedMatches, `" or "`) // the caller adds the outer quotes
 	}
 	return closestName(word, names)
+}
+
+// synonymAmong returns the one of names that means the same as word, such as "delete" for "rm", or "".
+func synonymAmong(word string, names []string) string {
+	for _, verbs := range synonyms {
+		if !slices.Contains(verbs, word) {
+			continue
+		}
+		for _, verb := range verbs {
+			if slices.Contains(names, verb) {
+				return verb
+			}
+		}
+	}
+	return ""
 }
 
 // closestName returns the name that word is most likely a typo of, or "" if no name is close enough.

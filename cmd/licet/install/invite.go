@@ -128,16 +128,17 @@ func createJoinCommand(c config.Config, ttl time.Duration, machines uint64) (joi
 	expiry := time.Now().Add(ttl).UTC().Truncate(time.Second)
 	issued, err := certificates.Invite(c.Node.Advertise.String(), expiry)
 	if errors.Is(err, transport.ErrNoAuthorityKey) {
-		err = command.Failf(command.ExitRefused,
+		return joinCommand{}, command.Failf(command.ExitRefused,
 			"Run `licet cluster convert`, or issue the new node's certificate manually. "+
 				"See docs/upgrade.md and docs/tls.md.",
 			"node %s can't invite other machines, because it does not have the CA key", c.Node.ID)
 	}
-	if err == nil {
-		dir := server.InvitationsOf(c)
-		addErr := dir.Add(issued.ID(), machines)
-		chownErr := chownLike(c.Node.DataDir, string(dir))
-		err = errors.Join(addErr, chownErr)
+	if err != nil {
+		return joinCommand{}, err
 	}
-	return joinCommand{issued.Token(), expiry, machines}, err
+	dir := server.InvitationsOf(c)
+	addErr := dir.Add(issued.ID(), machines)
+	// This command runs as root, but the node's user must be able to update the files.
+	chownErr := chownLike(c.Node.DataDir, string(dir))
+	return joinCommand{issued.Token(), expiry, machines}, errors.Join(addErr, chownErr)
 }

@@ -58,6 +58,7 @@ func (login *savedLogin) signIn(s *command.Session, config apiv1.LoginProvider) 
 	}
 	token, err := login.exchangeToken(ctx, s, tokens)
 	if err != nil {
+		// The token is still usable, but has only the claims of the ID token.
 		s.Note("you may lack a role that you have in the console. %v", err)
 	}
 	login.setToken(token)
@@ -101,6 +102,7 @@ func signInError(err error, config apiv1.LoginProvider) error {
 		next = "Omit --device to sign in with a browser, " +
 			"or ask an operator to allow the device flow for the client " + config.ClientID + "."
 		if oidc.OAuthCode(err) == "" {
+			// The provider sent no error code, so it hasn't refused anything. --device just doesn't work with it.
 			exit = command.ExitUsage
 		}
 	}
@@ -112,6 +114,7 @@ func deviceFlow(ctx context.Context, s *command.Session, c *oidc.Client, attempt
 	code, err := c.StartDevice(ctx, attempt)
 	switch {
 	case oidc.IsTemporary(err), oidc.OAuthCode(err) == "invalid_scope":
+		// The device flow may still work later, or with other scopes.
 		return oidc.Tokens{}, err
 	case err != nil:
 		return oidc.Tokens{}, fmt.Errorf("%w. %w", errNoDeviceFlow, err)

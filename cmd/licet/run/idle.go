@@ -41,6 +41,7 @@ func (r *runningJob) reportUse() {
 		sample.Activity, measured = r.processes.Activity()
 	}
 	canCompare := measured && !r.lastUsage.at.IsZero()
+	// A job that waits for a seat, or that licet has paused, doesn't count as idle.
 	blocked := r.allowance.waiting || r.allowance.paused
 	if !canCompare || blocked || sample.usedSince(r.lastUsage) {
 		r.seat.Active()

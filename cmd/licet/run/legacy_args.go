@@ -16,7 +16,12 @@ import (
 // whether such a pool has such a product, and if so removes the placeholder for the omitted pool from s.Args.
 func findPoolBeforeDashes(s *command.Session) error {
 	// licet-seat never had that form, and must start a borrowed seat without the network.
-	if s.Program.Desktop || s.Args[0] != command.OmittedArg || len(s.Args) < 4 {
+	if s.Program.Desktop {
+		return nil
+	}
+	// The old form arrives in s.Args as the placeholder, POOL, PRODUCT and PROGRAM.
+	const oldFormArgs = 4
+	if s.Args[0] != command.OmittedArg || len(s.Args) < oldFormArgs {
 		return nil
 	}
 	pool, product, program := s.Args[1], s.Args[2], s.Args[3]
@@ -28,29 +33,37 @@ func findPoolBeforeDashes(s *command.Session) error {
 		return err
 	}
 	defer c.Close()
-	// Read one node's local state first, so that a job at an isolated site doesn't wait for the other nodes. The local
-	// state may lack a new pool, so confirm "not found" with an up-to-date read.
-	answer, err := c.Pool(s.Ctx(), pool, client.Stale())
-	if e, ok := errors.AsType[*client.Error](err); ok && e.Code == apiv1.CodePoolNotFound {
-		node, _ := c.At(e.Meta.Endpoint) // it has just responded
-		answer, err = node.Pool(s.Ctx(), pool, client.FailIfIsolated())
-	}
-	switch code := client.CodeOf(err); {
-	case code == client.CodeUnreachable, code == client.CodeUntrusted:
+	answer, err := readPoolLocallyFirst(s, c, pool)
+	if code := client.CodeOf(err); code == client.CodeUnreachable || code == client.CodeUntrusted {
 		return seatrequest.ForEndUser(err)
-	case err == nil:
-		_, hasProduct := answer.Value.Definition.Products[product]
-		// In `licet run cad -- cad test`, pool, product and program may all have one name.
-		_, poolIsAlsoProduct := answer.Value.Definition.Products[pool]
-		if !hasProduct {
-			return nil
-		}
-		fitsCurrentForm := poolIsAlsoProduct && isExecutable(product)
-		if !fitsCurrentForm {
-			s.Args = s.Args[1:]
-		}
+	}
+	// After any other error, such as an unknown pool, the arguments are taken to have the current form.
+	if err == nil && fitsOnlyOldForm(answer.Value.Definition, pool, product) {
+		s.Args = s.Args[1:]
 	}
 	return nil
+}
+
+// readPoolLocallyFirst reads a pool from one node's local state, so that a job at an isolated site doesn't wait for
+// the other nodes. The local state may lack a new pool, so "not found" is confirmed with an up-to-date read.
+func readPoolLocallyFirst(s *command.Session, c *client.Client, pool string) (*client.Answer[apiv1.Pool], error) {
+	answer, err := c.Pool(s.Ctx(), pool, client.Stale())
+	if e, ok := errors.AsType[*client.Error](err); ok && e.Code == apiv1.CodePoolNotFound {
+		node, _ := c.At(e.Meta.Endpoint) // the endpoint is valid, because it has just responded
+		return node.Pool(s.Ctx(), pool, client.FailIfIsolated())
+	}
+	return answer, err
+}
+
+// fitsOnlyOldForm reports whether the words on both sides of the dashes mean POOL -- PRODUCT, and can't also mean
+// PRODUCT -- PROGRAM. Both forms fit `licet run cad -- cad test` if a pool, its product and a program are named cad.
+func fitsOnlyOldForm(pool apiv1.PoolDefinition, beforeDashes, afterDashes string) bool {
+	if _, fitsOldForm := pool.Products[afterDashes]; !fitsOldForm {
+		return false
+	}
+	_, startsWithProduct := pool.Products[beforeDashes]
+	fitsCurrentForm := startsWithProduct && isExecutable(afterDashes)
+	return !fitsCurrentForm
 }
 
 func isExecutable(name string) bool {

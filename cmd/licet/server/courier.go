@@ -37,7 +37,9 @@ func newCourier(c config.Config, version string) (*notify.Courier, error) {
 			ClientID: c.Mail.OAuthClientID,
 			Scope:    c.Mail.OAuthScope,
 		}
-		if mail.OAuth.Secret, err = ReadSecret("mail.oauth_secret_file", c.Mail.OAuthSecretFile, 1); err != nil {
+		const minSecretBytes = 1
+		mail.OAuth.Secret, err = ReadSecret("mail.oauth_secret_file", c.Mail.OAuthSecretFile, minSecretBytes)
+		if err != nil {
 			return nil, err
 		}
 	}

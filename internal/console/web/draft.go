@@ -59,12 +59,15 @@ func (req *Request) submittedValues() url.Values {
 	if req.HTTP.Method != http.MethodPost {
 		return nil
 	}
+	const maxBodyBytes = 2 * ui.MaxTextSize
+	// All users who are not signed in share one budget for the memory that their uploads take.
+	const anonymousSender = ""
 	var release func()
-	limitedBody := http.MaxBytesReader(req.Writer, req.HTTP.Body, 2*ui.MaxTextSize)
-	req.HTTP.Body, release = req.uploadBudget.Count("", limitedBody)
+	limitedBody := http.MaxBytesReader(req.Writer, req.HTTP.Body, maxBodyBytes)
+	req.HTTP.Body, release = req.uploadBudget.Count(anonymousSender, limitedBody)
 	defer release()
 	// This parses URL-encoded forms too. After an error, keep whatever has arrived.
-	_ = req.HTTP.ParseMultipartForm(2 * ui.MaxTextSize)
+	_ = req.HTTP.ParseMultipartForm(maxBodyBytes)
 	typed := maps.Clone(req.HTTP.PostForm)
 	maps.DeleteFunc(typed, func(name string, values []string) bool {
 		return values[0] == "" || name == ui.FileContentField || name == ui.FileNameField || name == ui.DigestField

@@ -94,7 +94,8 @@ func (s *sheetReader) startElement(e xml.StartElement) error {
 	s.text.start(e.Name.Local)
 	switch e.Name.Local {
 	case "row":
-		line, err := strconv.Atoi(cmp.Or(attribute(e, "r"), strconv.Itoa(s.row.line+1)))
+		defaultLine := strconv.Itoa(s.row.line + 1)
+		line, err := strconv.Atoi(cmp.Or(attribute(e, "r"), defaultLine))
 		if err != nil || line <= s.row.line || line > lastRow {
 			return damagedError(fmt.Errorf("the row after row %d is out of place", s.row.line))
 		}
@@ -124,20 +125,7 @@ func (s *sheetReader) endElement(name string) error {
 	s.text.end(name)
 	switch {
 	case name == "c":
-		value, err := s.renderCell(s.text.take())
-		if err != nil || value == "" {
-			return err
-		}
-		if s.columnIndex >= maxColumns {
-			return faultf(s.row.line, "the cell %.20q is beyond the maximum of %d columns: clear it",
-				s.reference, maxColumns)
-		}
-		if s.columnIndex < len(s.row.cells) {
-			return damagedError(fmt.Errorf("the cell %.20q is out of place", s.reference))
-		}
-		emptyCells := s.columnIndex - len(s.row.cells)
-		s.row.cells = append(s.row.cells, make([]string, emptyCells)...)
-		s.row.cells = append(s.row.cells, value)
+		return s.finishCell()
 	case name == "row" && len(s.row.cells) > 0:
 		if s.rowHidden {
 			s.hidden++
@@ -146,6 +134,25 @@ func (s *sheetReader) endElement(name string) error {
 		s.row.cells = s.row.cells[:0]
 		return s.visit(finished)
 	}
+	return nil
+}
+
+// finishCell adds the current cell to its row, unless the cell is empty. It pads the row for any skipped columns.
+func (s *sheetReader) finishCell() error {
+	value, err := s.renderCell(s.text.take())
+	if err != nil || value == "" {
+		return err
+	}
+	if s.columnIndex >= maxColumns {
+		return faultf(s.row.line, "the cell %.20q is beyond the maximum of %d columns: clear it",
+			s.reference, maxColumns)
+	}
+	if s.columnIndex < len(s.row.cells) {
+		return damagedError(fmt.Errorf("the cell %.20q is out of place", s.reference))
+	}
+	emptyCells := s.columnIndex - len(s.row.cells)
+	s.row.cells = append(s.row.cells, make([]string, emptyCells)...)
+	s.row.cells = append(s.row.cells, value)
 	return nil
 }
 
@@ -177,7 +184,7 @@ func (s *sheetReader) renderCell(stored string) (string, error) {
 		return format.renderText(s.sharedStrings[n]), nil
 	case "inlineStr", "str":
 		return format.renderText(stored), nil
-	case "b":
+	case "b": // a boolean
 		return strings.ToUpper(strconv.FormatBool(stored == "1" || stored == "true")), nil
 	case "e":
 		return unreadableCell(stored, fmt.Sprintf("the cell shows the error %.20q: correct its formula", stored)), nil

@@ -42,7 +42,8 @@ func (p *debugParser) matchesFormat(l line) bool {
 func (p *debugParser) parseLine(raw string) bool {
 	l, ok := splitLine(raw)
 	if !ok || !p.matchesFormat(l) {
-		return raw == "" || strings.HasPrefix(raw, "Shut down FlexNet ")
+		ignorable := raw == "" || strings.HasPrefix(raw, "Shut down FlexNet ")
+		return ignorable
 	}
 	p.recognisedLines++
 	p.rlm = l.rlm
@@ -70,6 +71,7 @@ func (p *debugParser) parseOther(l line) {
 	}
 	p.hasTimestamps = p.hasTimestamps || strings.HasPrefix(l.text, "TIMESTAMP ")
 	p.parseComponents(l)
+	// An entry whose Kind is not set below shows only that the server was running.
 	entry := Entry{At: p.advance(l.date, l.second)}
 	var feature string
 	if m := reservation().FindStringSubmatch(l.text); m != nil && len(l.text) <= maxName {
@@ -107,30 +109,37 @@ func (p *debugParser) trackDaemonStart(l line) bool {
 // parseComponents reads the lists that FlexNet writes when it starts, as in "suite (consisting of: a b)". A list can
 // take several lines.
 func (p *debugParser) parseComponents(l line) {
-	before, text, begins := strings.Cut(l.text, " (consisting of:")
-	continues := p.currentSuite.Name != "" && p.currentSuite.Daemon == l.daemon
-	switch {
-	case p.suites == nil, !begins && !continues:
+	if p.suites == nil {
 		return
-	case begins:
-		suite := before[strings.LastIndexAny(before, " \t")+1:]
-		p.currentSuite = p.names.Features[p.names.featureIndex(l.daemon, suite)]
-	default:
-		text = l.text
 	}
+	before, list, beginsList := strings.Cut(l.text, " (consisting of:")
+	continuesList := p.currentSuite.Name != "" && p.currentSuite.Daemon == l.daemon
+	if beginsList {
+		lastWord := before[strings.LastIndexAny(before, " \t")+1:]
+		p.currentSuite = p.names.Features[p.names.featureIndex(l.daemon, lastWord)]
+		p.addComponents(l.daemon, list)
+	} else if continuesList {
+		p.addComponents(l.daemon, l.text)
+	}
+}
+
+// addComponents adds the names in one line of a list to the current suite. A closing parenthesis ends the list.
+func (p *debugParser) addComponents(daemon, list string) {
 	if p.suites[p.currentSuite] == nil {
 		p.suites[p.currentSuite] = map[string]bool{}
 	}
-	text, _, ends := strings.Cut(text, ")")
-	for name := range strings.FieldsSeq(text) {
-		component := p.names.Features[p.names.featureIndex(l.daemon, name)]
+	names, _, endsList := strings.Cut(list, ")")
+	for name := range strings.FieldsSeq(names) {
+		component := p.names.Features[p.names.featureIndex(daemon, name)]
 		p.suites[p.currentSuite][component.Folded().Name] = true
 	}
-	if ends {
+	if endsList {
 		p.currentSuite = Feature{}
 	}
 }
 
+// addRequest adds the entry for a line about a request. A line without a number of seats means one seat, unless it is
+// a denial or adds seats to an earlier checkout.
 func (p *debugParser) addRequest(l line, kind Kind, r request) {
 	if !kind.IsDenial() && kind != Added {
 		r.seats = max(r.seats, 1)

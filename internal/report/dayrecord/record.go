@@ -2,7 +2,6 @@ package dayrecord
 
 import (
 	"bytes"
-	"cmp"
 	"encoding/binary"
 	"hash/crc32"
 	"math"
@@ -19,6 +18,9 @@ import (
 	"github.com/licet/licet/internal/report/internal/varint"
 )
 
+// A record's file has a header, an index and the compressed pages. The index starts with the record's Date, StartsAfter
+// and HasRemarks. Then come its groups, which list each page's pool, products, kind, HasDenials, offset and size.
+
 // The kinds of pages. Files store these numbers.
 const (
 	// RequestsPage has a pool's checkouts, denials, tickets and check-ins.
@@ -32,18 +34,21 @@ const (
 // headerSize is the size of the two big-endian uint32 that start a file: the index's length and its CRC-32.
 const headerSize = 8
 
+// maxIndexSize bounds what a damaged header can make a reader allocate.
+const maxIndexSize = varint.MaxDataSize / 8
+
 // indexGroups is the number of groups into which a file's index is divided, by a hash of the pool's name. A reader can
 // skip the groups that have none of its pools. Each group has one bit in a GroupMask.
 const indexGroups = 64
 
 func groupOf(pool string) uint32 { return crc32.ChecksumIEEE([]byte(pool)) % indexGroups }
 
-// GroupMask returns a mask with a bit for each group of the index that lists one of the pools.
-func GroupMask(own core.CustomerPools) (groups uint64) {
-	if own == nil {
+// GroupMask returns a mask with a bit for each group of the index that lists one of the pools. nil means all pools.
+func GroupMask(pools core.CustomerPools) (groups uint64) {
+	if pools == nil {
 		return math.MaxUint64
 	}
-	for _, pool := range own {
+	for _, pool := range pools {
 		groups |= 1 << groupOf(pool)
 	}
 	return groups
@@ -52,13 +57,14 @@ func GroupMask(own core.CustomerPools) (groups uint64) {
 // Record has the events of one day of UTC, in pages by pool and kind.
 type Record struct {
 	Date time.Time
-	// StartsAfter is an audit entry before the day's first one.
+	// StartsAfter is the number of an audit entry before the day's first one.
 	StartsAfter uint64
 	// HasRemarks marks a day with a flaw in its history. A report reads such a day's audit entries instead, to get
 	// the remarks.
 	HasRemarks bool
 	Pages      map[PageKey]Page
-	// file stays open, because an erasure may replace it. It is nil if the pages are in memory.
+	// file stays open, so that the offsets remain valid even if the file is replaced to erase a name.
+	// It is nil if the pages are in memory.
 	file *os.File
 }
 
@@ -103,19 +109,23 @@ func (r *Record) Write(path string) error {
 		group := &groups[groupOf(key.Pool)]
 		*group = varint.AppendText(*group, key.Pool)
 		*group = varint.AppendText(*group, page.Products)
-		*group = varint.AppendNumbers(*group, calc.OneIf(key.Kind == SeatTimePage), calc.OneIf(page.HasDenials),
-			uint64(len(pages)), uint64(len(page.Compressed)))
+		kind := calc.OneIf(key.Kind == SeatTimePage) // RequestsPage is 0, and SeatTimePage is 1
+		offset := uint64(len(pages))
+		size := uint64(len(page.Compressed))
+		*group = varint.AppendNumbers(*group, kind, calc.OneIf(page.HasDenials), offset, size)
 		pages = append(pages, page.Compressed...)
 	}
 	for _, group := range &groups {
 		index = varint.AppendText(index, group)
 	}
-	head := binary.BigEndian.AppendUint64(nil, uint64(len(index))<<32|uint64(crc32.ChecksumIEEE(index)))
+	head := make([]byte, 0, headerSize)
+	head = binary.BigEndian.AppendUint32(head, uint32(len(index))) //nolint:gosec // G115: far below 4 GiB
+	head = binary.BigEndian.AppendUint32(head, crc32.ChecksumIEEE(index))
 	return atomicfile.Write(path, slices.Concat(head, index, pages))
 }
 
-// Open reads a file's index, using buffer as scratch space. The record has the pages in the masked groups that wanted
-// accepts. The caller must close it.
+// Open reads a file's index, using buffer as scratch space. The record gets only the pages that are in one of the
+// groups (see GroupMask), and for which wanted returns true. The caller must close the record.
 func Open(
 	path string, buffer *[]byte, groups uint64, wanted func(pool, products []byte, kind int) bool,
 ) (*Record, error) {
@@ -124,46 +134,68 @@ func Open(
 		return nil, err
 	}
 	record := &Record{file: file, Pages: map[PageKey]Page{}}
-	head := make([]byte, headerSize)
-	_, err = file.ReadAt(head, 0)
-	size := int(min(binary.BigEndian.Uint32(head), varint.MaxDataSize/8))
-	*buffer = slices.Grow((*buffer)[:0], size)[:size]
-	in := varint.Reader{Data: *buffer}
-	_, indexErr := file.ReadAt(in.Data, headerSize)
-	checksum := binary.BigEndian.Uint32(head[4:])
-	if cmp.Or(err, indexErr) != nil || len(in.Data) == 0 || crc32.ChecksumIEEE(in.Data) != checksum {
+	index, err := readCheckedIndex(file, buffer)
+	if err != nil {
 		record.Close()
+		return nil, err
+	}
+	if err := record.decodeIndex(index, groups, wanted); err != nil {
+		record.Close()
+		return nil, err
+	}
+	return record, nil
+}
+
+// readCheckedIndex reads a file's index into buffer, and verifies its checksum.
+func readCheckedIndex(file *os.File, buffer *[]byte) ([]byte, error) {
+	head := make([]byte, headerSize)
+	if _, err := file.ReadAt(head, 0); err != nil {
 		return nil, varint.ErrDamaged
 	}
-	start := int64(headerSize + len(in.Data))
-	record.Date = time.Unix(in.Int48(), 0).UTC()
-	record.StartsAfter = in.Uint64()
-	record.HasRemarks = in.Uint64() != 0
+	size := int(min(binary.BigEndian.Uint32(head[:4]), maxIndexSize))
+	checksum := binary.BigEndian.Uint32(head[4:])
+	*buffer = slices.Grow((*buffer)[:0], size)[:size]
+	index := *buffer
+	_, err := file.ReadAt(index, headerSize)
+	if err != nil || size == 0 || crc32.ChecksumIEEE(index) != checksum {
+		return nil, varint.ErrDamaged
+	}
+	return index, nil
+}
+
+// decodeIndex fills the record from its file's index. groups and wanted select the pages, as in Open.
+func (r *Record) decodeIndex(index []byte, groups uint64, wanted func(pool, products []byte, kind int) bool) error {
+	pagesStart := int64(headerSize + len(index))
+	in := varint.Reader{Data: index}
+	r.Date = time.Unix(in.Int48(), 0).UTC()
+	r.StartsAfter = in.Uint64()
+	r.HasRemarks = in.Uint64() != 0
 	for i := range indexGroups {
 		group := varint.Reader{Data: in.Bytes()}
-		inMask := groups&(1<<i) != 0
-		for inMask && len(group.Data) > 0 {
+		if groups&(1<<i) == 0 {
+			continue
+		}
+		for len(group.Data) > 0 {
 			pool := group.Bytes()
 			products := group.Bytes()
 			kind := int(group.Int48())
-			denied := group.Uint64() != 0
+			hasDenials := group.Uint64() != 0
 			offset := group.Int48()
 			size := group.Int48()
 			if wanted(pool, products, kind) {
-				record.Pages[PageKey{string(pool), kind}] = Page{
+				r.Pages[PageKey{string(pool), kind}] = Page{
 					Products:   string(products),
-					HasDenials: denied,
-					offset:     start + offset,
+					HasDenials: hasDenials,
+					offset:     pagesStart + offset,
 					size:       min(size, varint.MaxDataSize),
 				}
 			}
 		}
 	}
 	if in.Damaged || len(in.Data) > 0 {
-		record.Close()
-		return nil, varint.ErrDamaged
+		return varint.ErrDamaged
 	}
-	return record, nil
+	return nil
 }
 
 // Close closes the record's file, if it has one.
@@ -176,7 +208,7 @@ func (r *Record) Close() {
 // ReadPage decompresses a page, and appends its encoded events to a buffer.
 func (r *Record) ReadPage(key PageKey, buffer []byte) ([]byte, error) {
 	page := r.Pages[key]
-	if page.size > 0 {
+	if inFile := page.size > 0; inFile {
 		page.Compressed = make([]byte, page.size)
 		if _, err := r.file.ReadAt(page.Compressed, page.offset); err != nil {
 			return nil, err

@@ -11,31 +11,39 @@ import (
 )
 
 // This file handles what happened outside the cluster and was recorded afterwards: at another license server that
-// licet monitors, or at a node that a network partition had isolated.
+// licet monitors, or at a node that a network partition had isolated. The protobuf messages say "watch" for
+// "monitor". Ledger.End is the time of the audit entry that is being applied.
 
-// applyMonitoredPools applies either the pools that an observation of a monitored server has created, or those that
-// it has changed. The caller applies the changed pools after the seats, so that a pool that was stale doesn't briefly
-// count its former holders.
+// applyMonitoredPools applies the pools in an observation of a monitored server. The ledger calls it twice: with
+// created set, for the new pools, before it applies the seats, and afterwards for the changed pools. In that order, a
+// pool whose data was stale doesn't briefly count its former holders.
 func (l *Ledger) applyMonitoredPools(outcome *fsmpb.Outcome, created bool) {
 	for _, record := range outcome.Watched {
 		isNew := record.Id != 0 // the record of a changed pool has no ID
 		if record.Pool == nil || isNew != created {
 			continue
 		}
-		switch {
-		case created:
-			l.definePool(record, false)
-		default:
-			next := proto.CloneOf(l.pool(record.Pool.Name).PoolRecord)
-			next.Pool.Size = record.Pool.Size
-			next.Watch = record.Watch
-			l.definePool(next, l.pool(record.Pool.Name).Deleted)
+		if isNew {
+			const deleted = false
+			l.definePool(record, deleted)
+		} else {
+			l.updateMonitoredPool(record)
 		}
 	}
 }
 
+// updateMonitoredPool changes a pool's size and monitoring state, and keeps the rest of its definition.
+func (l *Ledger) updateMonitoredPool(change *fsmpb.PoolRecord) {
+	pool := l.pool(change.Pool.Name)
+	next := proto.CloneOf(pool.PoolRecord)
+	next.Pool.Size = change.Pool.Size
+	next.Watch = change.Watch
+	l.definePool(next, pool.Deleted)
+}
+
 // beginExternalLease adds a lease that a monitored server, or an isolated node, has granted.
 func (l *Ledger) beginExternalLease(change *fsmpb.SeatChange) {
+	atMonitoredServer := change.Event == fsmpb.SeatEvent_SEAT_EVENT_LEASE_SEEN
 	status := &fsmpb.LeaseStatus{EndsMs: calc.EndOfTimeMs, Lease: &fsmpb.LeaseRecord{
 		Id:         change.Lease,
 		Pool:       change.Pool,
@@ -44,11 +52,11 @@ func (l *Ledger) beginExternalLease(change *fsmpb.SeatChange) {
 		Client:     change.Client,
 		Count:      uint64(max(change.Seats, 0)),
 		SinceMs:    change.SinceMs,
-		Outside:    change.Event == fsmpb.SeatEvent_SEAT_EVENT_LEASE_SEEN,
+		Outside:    atMonitoredServer,
 		CostCentre: change.CostCentre,
 	}}
-	if !status.Lease.Outside {
-		// An isolated node granted the lease. Outside is set only for a monitored server's leases.
+	if !atMonitoredServer {
+		// An isolated node granted one of its standby seats. The change doesn't say when that lease ends.
 		status.EndsMs = l.End.UnixMilli()
 		status.Lease.Count = 1
 	}
@@ -59,7 +67,8 @@ func (l *Ledger) beginExternalLease(change *fsmpb.SeatChange) {
 		Client:  change.Client,
 		Count:   status.Lease.Count,
 	}
-	l.beginLease(status, change.Seats, checkout, 0)
+	const noTicket = 0
+	l.beginLease(status, change.Seats, checkout, noTicket)
 }
 
 // endTimeOf returns when a lease ended. A monitored server's log may give an earlier time than the audit entry.

@@ -40,8 +40,10 @@ func UsageReportPage(req *web.Request) (*ui.Page, error) {
 		Lead:   "The vendor uses this report for billing. It contains no names of people.",
 		Filter: monthFilter(currentMonth, month),
 	}
+	// The API rejects the parameter "month" if the cluster has no records of that month.
+	monthRejected := client.CodeOf(err) == apiv1.CodeBadRequest && strings.Contains(err.Error(), "month: ")
 	switch {
-	case client.CodeOf(err) == apiv1.CodeBadRequest && strings.Contains(err.Error(), "month: "):
+	case monthRejected:
 		page.AddTable(month.Format("January 2006"), "No usage was recorded in this month.")
 		return page, nil
 	case err != nil:
@@ -91,43 +93,10 @@ func addUsageNotes(page *ui.Page, usage apiv1.ContractUsage, month time.Time) {
 }
 
 func addUsageTables(page *ui.Page, usage apiv1.ContractUsage, month time.Time) {
-	hours := func(seconds uint64) float64 {
-		const secondsPerTenthOfHour = 360
-		return math.Round(float64(seconds)/secondsPerTenthOfHour) / 10
-	}
 	period := " in " + month.Format("January 2006")
-	if len(usage.Products) > 0 || len(usage.Areas) == 0 {
-		table := page.AddTable("Seats"+period, "No seat was in use.", "Product", "Peak",
-			"Overdraft", "Seat hours", "Notes")
-		for _, name := range ui.SortedKeys(usage.Products) {
-			product := usage.Products[name]
-			units := ""
-			if product.PeakUnits != 0 {
-				units = fmt.Sprintf(
-					"A peak of %s, "+
-						"and %.1f unit hours.", humanize.Plural(product.PeakUnits, "unit"), hours(product.UnitSeconds))
-			}
-			earlyReturns := ""
-			if product.EarlyReturns != 0 {
-				earlyReturns = humanize.Plural(product.EarlyReturns, "borrowed seat") + " returned early."
-			}
-			notes := humanize.JoinNonEmpty(" ",
-				units, earlyReturns)
-			var seatHours any = "not counted"
-			if usage.DetailedFrom != nil {
-				seatHours = hours(product.SeatSeconds)
-			}
-			nameCell := ui.Cell{Text: name, URL: ui.Path("products", name)}
-			table.AddRow(nameCell, product.Peak, product.Overdraft, seatHours, notes)
-		}
-		// Drop the last column if no product has a note.
-		const notesColumn = 4
-		if !slices.ContainsFunc(table.Rows, func(row []ui.Cell) bool { return row[notesColumn].Text != "" }) {
-			table.Head = table.Head[:notesColumn]
-			for i := range table.Rows {
-				table.Rows[i] = table.Rows[i][:notesColumn]
-			}
-		}
+	onlyNamedUsers := len(usage.Products) == 0 && len(usage.Areas) > 0
+	if !onlyNamedUsers {
+		addSeatUsageTable(page, "Seats"+period, usage)
 	}
 	if len(usage.Areas) > 0 {
 		table := page.AddTable("Named users"+period, "", "Area", "Peak", "Overdraft")
@@ -135,4 +104,46 @@ func addUsageTables(page *ui.Page, usage apiv1.ContractUsage, month time.Time) {
 			table.AddRow(name, usage.Areas[name].Peak, usage.Areas[name].Overdraft)
 		}
 	}
+}
+
+func addSeatUsageTable(page *ui.Page, title string, usage apiv1.ContractUsage) {
+	table := page.AddTable(title, "No seat was in use.", "Product", "Peak", "Overdraft", "Seat hours", "Notes")
+	for _, name := range ui.SortedKeys(usage.Products) {
+		product := usage.Products[name]
+		var seatHours any = "not counted"
+		if usage.DetailedFrom != nil {
+			seatHours = roundedUsageHours(product.SeatSeconds)
+		}
+		nameCell := ui.Cell{Text: name, URL: ui.Path("products", name)}
+		table.AddRow(nameCell, product.Peak, product.Overdraft, seatHours, productUsageNotes(product))
+	}
+	// Drop the last column if no product has a note.
+	const notesColumn = 4
+	hasNote := func(row []ui.Cell) bool { return row[notesColumn].Text != "" }
+	if !slices.ContainsFunc(table.Rows, hasNote) {
+		table.Head = table.Head[:notesColumn]
+		for i := range table.Rows {
+			table.Rows[i] = table.Rows[i][:notesColumn]
+		}
+	}
+}
+
+// productUsageNotes describes the units that a product used and its borrowed seats that were returned early, if any.
+func productUsageNotes(product apiv1.PeakUsage) string {
+	units := ""
+	if product.PeakUnits != 0 {
+		units = fmt.Sprintf("A peak of %s, and %.1f unit hours.",
+			humanize.Plural(product.PeakUnits, "unit"), roundedUsageHours(product.UnitSeconds))
+	}
+	earlyReturns := ""
+	if product.EarlyReturns != 0 {
+		earlyReturns = humanize.Plural(product.EarlyReturns, "borrowed seat") + " returned early."
+	}
+	return humanize.JoinNonEmpty(" ", units, earlyReturns)
+}
+
+// roundedUsageHours converts seconds to hours, with one decimal place.
+func roundedUsageHours(seconds uint64) float64 {
+	const secondsPerTenthOfHour = 360
+	return math.Round(float64(seconds)/secondsPerTenthOfHour) / 10
 }

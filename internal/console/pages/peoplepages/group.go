@@ -109,13 +109,17 @@ func EditGroupForm(req *web.Request) (*ui.Form, error) {
 }
 
 // groupForm makes a form save the members of a group. It asks for confirmation if a member would be
-// removed.
+// removed, or a waiting request would leave its queue.
 func groupForm(req *web.Request, form *ui.Form, name *string, members *apiv1.GroupMembers) *ui.Form {
 	req.AddInputs(form, noun.GroupMembersFields, members)
 	form.Preview = func(ctx context.Context) ([]string, error) {
+		// The context of a preview makes the call a dry run.
 		resp, err := req.Client.PutGroup(ctx, *name, *members)
-		if err != nil || resp.Value.RemovedTotal+resp.Value.TicketsTotal == 0 {
+		if err != nil {
 			return nil, ui.NameTakenError(err, "group", "A group with this name already exists.")
+		}
+		if resp.Value.RemovedTotal == 0 && resp.Value.TicketsTotal == 0 {
+			return nil, nil // There is nothing to confirm.
 		}
 		return noun.DescribeGroupChange(resp.Value), nil
 	}
@@ -142,6 +146,7 @@ func DeleteGroupForm(req *web.Request) (*ui.Form, error) {
 		PreviewOnOpen: true,
 		Revision:      group.Value.Revision,
 		Preview: func(ctx context.Context) ([]string, error) {
+			// The context of a preview makes the call a dry run.
 			resp, err := req.Client.DeleteGroup(ctx, name)
 			if err != nil {
 				return nil, err

@@ -14,6 +14,9 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
+// contractAreaKey identifies an area of a contract. An area is a part of an application that has its own named users.
+type contractAreaKey struct{ contract, area string }
+
 // namedUserContracts returns the contracts that grant named users, in the order of their ends.
 func namedUserContracts(req *web.Request) ([]apiv1.Contract, error) {
 	all, err := req.AllContracts()
@@ -34,13 +37,13 @@ func namedUserRows(req *web.Request, selection RenewalOf) (rows [][]any, err err
 	}
 	userContracts = slices.DeleteFunc(userContracts, selection.excludesUsersOf)
 	// Peaks take one API call for each month of each contract, so a long list goes without them.
-	var months time.Month
+	peakMonths := 0
 	if len(userContracts) <= web.RowsPerPage {
-		months = 12
+		peakMonths = 12
 	}
 	for _, contract := range userContracts {
 		totals, totalsErr := req.Client.ContractTotals(req.Ctx, contract.ID, web.LocalRead)
-		peaks, peaksErr := userPeaks(req, contract.ID, months)
+		peaks, peaksErr := userPeaks(req, contract.ID, peakMonths)
 		if err := cmp.Or(totalsErr, peaksErr); err != nil {
 			return nil, err
 		}
@@ -48,12 +51,13 @@ func namedUserRows(req *web.Request, selection RenewalOf) (rows [][]any, err err
 		for _, area := range ui.SortedKeys(contract.Areas) {
 			owned := contract.Areas[area].Max
 			active := totals.Value.Areas[area].Active
-			waiting := waitingIn[[2]string{contract.ID, area}]
+			waiting := waitingIn[contractAreaKey{contract.ID, area}]
 			var peak any = ""
 			if len(peaks) > 0 {
 				peak = peaks[area]
 			}
-			inForce := !contract.Ended && !contract.Waits
+			hasStarted := !contract.Waits
+			inForce := hasStarted && !contract.Ended
 			if inForce || selection.Contract != "" || active > 0 {
 				rows = append(rows, []any{contract.ID, area, expiry, owned, peak, active, waiting, active + waiting})
 			}
@@ -66,12 +70,13 @@ func namedUserRows(req *web.Request, selection RenewalOf) (rows [][]any, err err
 func (r RenewalOf) excludesUsersOf(contract apiv1.Contract) bool {
 	otherVendor := r.Vendor != "" && r.Vendor != cmp.Or(contract.Vendor, contracts.FirstVendor)
 	otherContract := r.Contract != "" && r.Contract != contract.ID
-	return otherVendor || otherContract || r.Server != ""
+	onlyMonitoredServer := r.Server != ""
+	return otherVendor || otherContract || onlyMonitoredServer
 }
 
 // countWaitingUsers counts the users who wait for a license, by contract and area.
-func countWaitingUsers(req *web.Request, userContracts []apiv1.Contract) (map[[2]string]uint64, error) {
-	waiting := map[[2]string]uint64{}
+func countWaitingUsers(req *web.Request, userContracts []apiv1.Contract) (map[contractAreaKey]uint64, error) {
+	waiting := map[contractAreaKey]uint64{}
 	if !req.HasRight(roles.MayList) {
 		return waiting, nil
 	}
@@ -83,7 +88,8 @@ func countWaitingUsers(req *web.Request, userContracts []apiv1.Contract) (map[[2
 		}
 		for _, instance := range resp.Value.Instances {
 			for name, area := range instance.Areas {
-				waiting[[2]string{contractToCharge(userContracts, instance, name), name}] += area.Waiting
+				contract := contractToCharge(userContracts, instance, name)
+				waiting[contractAreaKey{contract, name}] += area.Waiting
 			}
 		}
 		page.After = resp.Value.Next
@@ -94,8 +100,8 @@ func countWaitingUsers(req *web.Request, userContracts []apiv1.Contract) (map[[2
 }
 
 // contractToCharge picks the one contract to which an area's waiting users are charged: the started one that ends last.
-func contractToCharge(all []apiv1.Contract, instance apiv1.Instance, area string) string {
-	for _, contract := range slices.Backward(all) {
+func contractToCharge(sortedByEnd []apiv1.Contract, instance apiv1.Instance, area string) string {
+	for _, contract := range slices.Backward(sortedByEnd) {
 		suppliesInstance := contract.ID == instance.Contract || slices.Contains(contract.AddsUpWith, instance.Contract)
 		hasStarted := !contract.Waits
 		if suppliesInstance && hasStarted && contract.Areas[area].Max > 0 {
@@ -105,13 +111,14 @@ func contractToCharge(all []apiv1.Contract, instance apiv1.Instance, area string
 	return instance.Contract
 }
 
-// userPeaks returns the highest number of active users in each area, in some months up to the present one.
-func userPeaks(req *web.Request, contract string, months time.Month) (map[string]uint64, error) {
+// userPeaks returns the highest number of active users in each area, over the given number of months up to and
+// including the present one.
+func userPeaks(req *web.Request, contract string, months int) (map[string]uint64, error) {
 	peaks := map[string]uint64{}
 	year, month, _ := req.Now.UTC().Date()
 	for monthsAgo := range months {
 		resp, err := req.Client.ContractUsage(req.Ctx, contract,
-			time.Date(year, month-monthsAgo, 1, 0, 0, 0, 0, time.UTC), web.LocalRead)
+			time.Date(year, month-time.Month(monthsAgo), 1, 0, 0, 0, 0, time.UTC), web.LocalRead)
 		if client.CodeOf(err) == apiv1.CodeBadRequest {
 			continue // The cluster recorded no usage in that month.
 		}

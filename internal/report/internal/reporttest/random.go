@@ -14,6 +14,7 @@ import (
 func RunRandomTraffic(rt *rapid.T, c *Cluster) {
 	var leases, tickets []uint64
 	for range rapid.IntRange(10, 80).Draw(rt, "steps") {
+		// About three steps in ten check in, one leaves the queue, and the rest check out.
 		switch step := rapid.IntRange(0, 9).Draw(rt, "step"); {
 		case step < 3 && len(leases) > 0:
 			c.Do(CheckIn(rapid.SampledFrom(leases).Draw(rt, "lease")))
@@ -31,6 +32,7 @@ func RunRandomTraffic(rt *rapid.T, c *Cluster) {
 				Count: rapid.Uint64Range(1, 2).Draw(rt, "count"),
 				Queue: rapid.Bool().Draw(rt, "queue"), Job: rapid.SampledFrom([]string{"", "", "7"}).Draw(rt, "job"),
 			}))
+			// A missing lease or ticket adds the id 0, so some later commands name one that doesn't exist.
 			leases = append(leases, outcome.GetLease().GetLease().GetId())
 			tickets = append(tickets, outcome.GetTicket().GetTicket().GetId())
 		}
@@ -55,7 +57,11 @@ func RandomCommand(t *rapid.T, c *Cluster) *fsmpb.Body {
 	for _, x := range view.Tickets(pool, 0, 100) {
 		tickets = append(tickets, x.Ticket.Id)
 	}
-	drawID := func(name string, ids []uint64) uint64 { return rapid.SampledFrom(append(ids, 999)).Draw(t, name) }
+	const unknownID = 999
+	drawID := func(name string, ids []uint64) uint64 {
+		return rapid.SampledFrom(append(ids, unknownID)).Draw(t, name)
+	}
+	// The more numbers a case has, the more often it is drawn. All numbers without a case are checkouts.
 	switch rapid.IntRange(0, 19).Draw(t, "what") {
 	case 0:
 		return &fsmpb.Body{Kind: &fsmpb.Body_Renew{Renew: &fsmpb.Renew{Lease: drawID("lease", leases), Holder: Handle}}}
@@ -115,7 +121,7 @@ func randomCheckout(t *rapid.T, pool string) *fsmpb.Checkout {
 		Queue:   rapid.Bool().Draw(t, "queue"), Ttl: rapid.SampledFrom([]uint32{0, 3600}).Draw(t, "ttl"),
 	}
 	switch {
-	case checkout.Product == "reven":
+	case checkout.Product == "reven": // this product is licensed per project
 		checkout.Project = rapid.SampledFrom([]string{"atlas", "zeus"}).Draw(t, "project")
 	case rapid.IntRange(0, 9).Draw(t, "borrow") == 0:
 		checkout.BorrowDays = 1
