@@ -113,6 +113,7 @@ func (s *service) createJoinToken(c *call) (*response, error) {
 	}
 	lifetime := time.Duration(ttl) * time.Second
 	if callerExpiryMs := c.principal.ExpiryMs; callerExpiryMs != 0 {
+		// The join token must not outlive the caller's own token.
 		lifetime = min(lifetime, time.UnixMilli(callerExpiryMs).Sub(s.Node.Wall()))
 	}
 	token, expires, err := s.Node.SignJoinToken(c.ctx, node, lifetime)
@@ -139,12 +140,17 @@ func (s *service) getStatus(c *call) (*response, error) {
 	status := s.Node.Status(c.ctx)
 	status.PublicURL = s.PublicURL
 	scope := c.principal.Scope
+	// A caller acts for a customer if it is limited to that customer, or uses that customer's quota.
 	isCustomer := scope.Customer != "" && scope.Site == ""
-	if !isCustomer && s.Node.View().CallerQuotaCustomer(scope) == "" {
-		return okResponse(status), nil
+	if isCustomer || s.Node.View().CallerQuotaCustomer(scope) != "" {
+		return okResponse(nodeStatusForCustomer(status)), nil
 	}
-	// A customer sees only whether the node is ready and where the leader is. The other details are for
-	// the vendor (rule M7).
+	return okResponse(status), nil
+}
+
+// nodeStatusForCustomer reduces a status to what a customer may see: whether the node is ready, and where the leader
+// is. The other details are for the vendor that hosts the cluster (rule M7).
+func nodeStatusForCustomer(status apiv1.NodeStatus) apiv1.NodeStatus {
 	brief := apiv1.NodeStatus{
 		ID:         status.ID,
 		Version:    status.Version,
@@ -167,10 +173,11 @@ func (s *service) getStatus(c *call) (*response, error) {
 		// Clients infer from this field that the cluster has no partition grace period yet.
 		brief.History = &apiv1.HistoryReach{KeepsRenewals: true}
 	}
-	return okResponse(brief), nil
+	return brief
 }
 
-// getHealth handles GET /healthz. It checks whether the node's process is running.
+// getHealth handles GET /healthz. It checks whether the node's process is running. It also says whether the node is at
+// the caller's site, because clients prefer to renew their leases at such a node (rule S6).
 func (s *service) getHealth(c *call) (*response, error) {
 	atCallerSite, _ := s.isAtCallerSite(c)
 	return okResponse(apiv1.Health{Status: apiv1.HealthStatusOk, Home: atCallerSite}), nil

@@ -28,6 +28,7 @@ func (s *service) listRequests(c *call) (*response, error) {
 	if err != nil {
 		return nil, err
 	}
+	// For a caller that is limited to one instance, the contract defaults to that instance's.
 	if c.principal.Scoped() {
 		if instance, refusal := v.Instance(c.principal.Scope.Instance); refusal == nil {
 			contract = cmp.Or(contract, instance.Contract)
@@ -40,7 +41,8 @@ func (s *service) listRequests(c *call) (*response, error) {
 	}
 	fetch := func(after uint64, n int) []*accounts.LicenseRequest { return v.LicenseRequests(contract, after, n) }
 	readable := func(x *accounts.LicenseRequest) bool { return c.checkMayReadRequests(v, x.Contract) == nil }
-	found := fetchMatching(after, limit, fetch, func(x *accounts.LicenseRequest) uint64 { return x.ID }, readable)
+	idOf := func(x *accounts.LicenseRequest) uint64 { return x.ID }
+	found := fetchMatching(after, limit, fetch, idOf, readable)
 	cursorOf := func(x apiv1.LicenseRequest) uint64 { return x.ID }
 	var page apiv1.LicenseRequestList
 	page.Requests, page.Next = buildPage(found, limit, convert.LicenseRequest, cursorOf)
@@ -50,6 +52,7 @@ func (s *service) listRequests(c *call) (*response, error) {
 // checkMayReadRequests checks that the caller may read a contract's license requests. An instance may only
 // read those of its own contract.
 func (c *call) checkMayReadRequests(v *fsm.View, contract string) error {
+	// checkScope tests whether the caller's scope includes scopeTarget.
 	c.scopeTarget = &fsm.Reach{Right: roles.MayReadRequests, Contract: contract}
 	return c.checkScope(v)
 }
@@ -74,6 +77,21 @@ func (s *service) getRequest(c *call) (*response, error) {
 // openRequest handles POST /v1/requests. It opens a license request, which asks the vendor for more licenses or to
 // move licenses between areas.
 func (s *service) openRequest(c *call) (*response, error) {
+	command := readNewLicenseRequest(c)
+	if err := c.form.Finish(); err != nil {
+		return nil, err
+	}
+	r, err := s.runRequestCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_OpenLicenseRequest{OpenLicenseRequest: command}})
+	if err != nil || c.dryRun {
+		return okResponse(r), err
+	}
+	c.header.Set("Location", "/v1/requests/"+strconv.FormatUint(r.ID, 10))
+	return &response{http.StatusCreated, r}, nil
+}
+
+// readNewLicenseRequest reads a request for seats of a product, or for named users in an area. "from" names another
+// area to move the licenses from. c.form collects any errors.
+func readNewLicenseRequest(c *call) *fsmpb.OpenLicenseRequest {
 	command := &fsmpb.OpenLicenseRequest{
 		Contract: c.form.Text("contract", signed.CheckContractName),
 		Note:     readNote(c.form),
@@ -95,15 +113,7 @@ func (s *service) openRequest(c *call) (*response, error) {
 	if command.From != "" && command.Product == "" && command.From == command.Area {
 		c.form.Rejectf("from", "from: it must be a different area than the one that gets the licenses")
 	}
-	if err := c.form.Finish(); err != nil {
-		return nil, err
-	}
-	r, err := s.runRequestCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_OpenLicenseRequest{OpenLicenseRequest: command}})
-	if err != nil || c.dryRun {
-		return okResponse(r), err
-	}
-	c.header.Set("Location", "/v1/requests/"+strconv.FormatUint(r.ID, 10))
-	return &response{http.StatusCreated, r}, nil
+	return command
 }
 
 // closeRequest handles POST /v1/requests/{request}/close. It rejects or withdraws an open license request (rule

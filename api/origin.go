@@ -1,7 +1,6 @@
 package api
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 
@@ -17,7 +16,8 @@ import (
 // This file adds to a checkout where it came from: the caller's address and verified groups, which a pool's rules
 // can test.
 
-// vouchedGroups returns the groups of the caller's token or login (rule W2). A person's groups count only if all
+// vouchedGroups returns the caller's verified groups (rule W2). They come from the identity provider at which the
+// caller signed in (Groups), or else from the caller's API token (Scope.Groups). A person's groups count only if all
 // checkouts are for that person.
 func (c *call) vouchedGroups(v *fsm.View, checkouts ...*fsmpb.Checkout) []string {
 	caller := c.principal
@@ -35,7 +35,7 @@ func (c *call) vouchedGroups(v *fsm.View, checkouts ...*fsmpb.Checkout) []string
 	if len(caller.Groups) <= roles.MaxGroupsAsked {
 		return caller.Groups
 	}
-	// A user may be in hundreds of groups. Keep those that no rule refers to out of the log.
+	// A user may be in hundreds of groups. Keep those that no rule refers to out of the Raft log.
 	isUnused := func(name string) bool { return !v.GroupIsNamed(name) }
 	referenced := slices.DeleteFunc(slices.Clone(caller.Groups), isUnused)
 	return referenced[:min(len(referenced), seats.MaxVouched)]
@@ -44,21 +44,31 @@ func (c *call) vouchedGroups(v *fsm.View, checkouts ...*fsmpb.Checkout) []string
 // addOrigin adds the caller's address and groups to a request for seats. They stay out of the body, so
 // that a retry from another address is the same request (rule E1).
 func (s *service) addOrigin(c *call, command *fsmpb.Command, body *fsmpb.Body) {
-	var checkouts []*fsmpb.Checkout
+	checkouts := checkoutsInBody(body)
+	v := s.Node.View()
+	// Nodes of older versions can't read the fields below, so each is set only once the cluster follows its rule.
+	if len(checkouts) == 0 || !v.Follows(rules.PoolsKnowWhoAsks) {
+		return
+	}
+	command.Ip = request.ClientAddress(c.Request, s.TrustedProxies)
+	command.Groups = c.vouchedGroups(v, checkouts...)
+	if v.Follows(rules.ProofsGetBoundSeats) {
+		// A program may want a proof that its seat is genuine, which limits the contracts that can serve it.
+		command.Proof = c.wantsProof
+		command.TrustedKeys = c.trustedKeys
+	}
+}
+
+// checkoutsInBody returns the requests for seats in a command's body, including the items of a bulk command.
+func checkoutsInBody(body *fsmpb.Body) (checkouts []*fsmpb.Checkout) {
 	for _, item := range append([]*fsmpb.Body{body}, body.GetBulk().GetItems()...) {
-		if checkout := cmp.Or(item.GetCheckout(), item.GetConfirmBorrow().GetAsk()); checkout != nil {
+		if checkout := item.GetCheckout(); checkout != nil {
 			checkouts = append(checkouts, checkout)
+		} else if borrow := item.GetConfirmBorrow().GetAsk(); borrow != nil {
+			checkouts = append(checkouts, borrow)
 		}
 	}
-	// Older versions can't read these fields.
-	if v := s.Node.View(); len(checkouts) > 0 && v.Follows(rules.PoolsKnowWhoAsks) {
-		command.Ip = request.ClientAddress(c.Request, s.TrustedProxies)
-		command.Groups = c.vouchedGroups(v, checkouts...)
-		if v.Follows(rules.ProofsGetBoundSeats) {
-			command.Proof = c.wantsProof
-			command.TrustedKeys = c.trustedKeys
-		}
-	}
+	return checkouts
 }
 
 // addExplainOrigin is like addOrigin, for a request that is only explained. The query may name another

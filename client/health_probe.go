@@ -23,11 +23,11 @@ func (unresponsiveError) Error() string { return "no response, although other se
 // check. The watch stops when ctx ends.
 func (c *Client) cancelIfUnresponsive(ctx context.Context, endpoint string, r *request, abort context.CancelCauseFunc) {
 	if len(c.endpoints) == 1 || r.noRetryInDoubt || r.nodeLocal {
-		return
+		return // no other node could take this request over
 	}
 	delay := healthCheckDelay
 	if r.mayBatch {
-		delay += renewalBatchDelay
+		delay += renewalBatchDelay // a healthy node may hold a renewal back for this long
 	}
 	go func() {
 		if !sleep(ctx, delay) {
@@ -53,7 +53,7 @@ func (c *Client) findAlternative(ctx context.Context, endpoint string) (first st
 			}
 		}()
 	}
-	var timeout <-chan time.Time
+	var timeout <-chan time.Time // nil until another endpoint has responded
 	for {
 		select {
 		case e := <-responders:
@@ -61,6 +61,7 @@ func (c *Client) findAlternative(ctx context.Context, endpoint string) (first st
 				return ""
 			}
 			if timeout == nil {
+				// Give endpoint as long again as this response took, plus the usual delay.
 				first = e
 				timeout = time.After(healthCheckDelay + time.Since(start))
 			}

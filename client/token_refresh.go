@@ -14,21 +14,27 @@ func (c *Client) tryRefreshing(ctx context.Context, endpoint string, r *request)
 	if failure == nil || failure.Code != apiv1.CodeUnauthorized || c.reauthenticate == nil {
 		return response, failure
 	}
-	c.hasResponse.Store(true)
+	c.hasResponse.Store(true) // even a rejection shows that the endpoints are right
 	if err := c.reauthenticate(ctx); err != nil {
-		e := Error{Code: CodeUnreachable, Detail: err.Error(), Next: "Try again later."}
-		if given, ok := errors.AsType[*Error](err); ok {
-			e = *given
-		}
-		e.RequestID = r.id
-		e.Meta = failure.Meta
-		e.cause = err
-		return nil, &attemptFailure{Error: &e}
+		return nil, reauthenticationFailure(err, r, failure)
 	}
 	if r.source != nil {
-		// A stream can't be sent twice.
+		// The request's body is a stream, which can't be sent twice.
 		return nil, failure
 	}
 	response, failure = c.tryEndpoint(ctx, endpoint, r)
 	return response, c.ignoreNonMember(endpoint, failure)
+}
+
+// reauthenticationFailure turns an error of Options.Reauthenticate into the failure of request r. It keeps the
+// metadata of the response that rejected the token.
+func reauthenticationFailure(err error, r *request, rejection *attemptFailure) *attemptFailure {
+	e := Error{Code: CodeUnreachable, Detail: err.Error(), Next: "Try again later."}
+	if given, ok := errors.AsType[*Error](err); ok {
+		e = *given
+	}
+	e.RequestID = r.id
+	e.Meta = rejection.Meta
+	e.cause = err
+	return &attemptFailure{Error: &e}
 }

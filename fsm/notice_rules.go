@@ -11,6 +11,9 @@ import (
 
 // Each check in this file decides whether one subject, such as a contract or a pool, needs a notification ("notice" in
 // names). Checks change nothing. The leader runs them to find work, and postNotices runs them again and acts on them.
+//
+// All nodes must reach the same result, even during an upgrade. So a notification that a later revision of the rules
+// has added is sent only once the cluster follows that revision (t.Meta.Rules, t.Follows).
 
 const (
 	// quietMs is the minimum time between two usage warnings for the same subject, unless use
@@ -80,6 +83,12 @@ func (t *tables) checkReminder(subject *sentNotice, endMs int64, notice notices.
 	return check
 }
 
+// noReminderDue is the result for a subject that has no end to announce. Any earlier reminder is obsolete.
+func (t *tables) noReminderDue(subject *sentNotice) noticeCheck {
+	const noEnd = 0
+	return t.checkReminder(subject, noEnd, notices.Notice{})
+}
+
 // checkContractExpiry checks for a reminder that a contract expires.
 func (t *tables) checkContractExpiry(id string) noticeCheck {
 	subject := &sentNotice{Kind: notices.ContractExpires, Name: id}
@@ -91,8 +100,8 @@ func (t *tables) checkContractExpiry(id string) noticeCheck {
 	return t.checkReminder(subject, endMs, notice)
 }
 
-// checkContractGrace checks whether a contract's grace period has begun or ended, depending on kind.
-// Each notification goes out once for each end date.
+// checkContractGrace checks whether a contract's grace period has begun or ended, depending on kind. The grace period
+// lasts from Expires until Ends. Each notification goes out once for each end date.
 func (t *tables) checkContractGrace(id string, kind notices.NoticeKind) noticeCheck {
 	c, ok := t.ContractTable.Get(id)
 	if !ok || t.Meta.Rules < rules.Revision2 {
@@ -106,7 +115,9 @@ func (t *tables) checkContractGrace(id string, kind notices.NoticeKind) noticeCh
 	}
 	sent, wasSent := t.lastSent(&sentNotice{Kind: kind, Name: id})
 	check := noticeCheck{sent: sent, obsolete: wasSent && sent.EndMs != endMs}
-	if sent.EndMs != endMs && fromMs <= t.Now.WallMs && t.Now.WallMs < untilMs {
+	isDue := fromMs <= t.Now.WallMs && t.Now.WallMs < untilMs
+	alreadyAnnounced := sent.EndMs == endMs
+	if isDue && !alreadyAnnounced {
 		check.notice = &notices.Notice{Kind: kind, Contract: id, Address: t.ContractContact(id), EndMs: endMs}
 		check.next = &sentNotice{Kind: kind, Name: id, EndMs: endMs}
 	}
@@ -118,7 +129,7 @@ func (t *tables) checkPoolExpiry(name string) noticeCheck {
 	subject := &sentNotice{Kind: notices.PoolExpires, Name: name}
 	p, ok := t.PoolTable.Get(name)
 	if !ok {
-		return t.checkReminder(subject, 0, notices.Notice{})
+		return t.noReminderDue(subject)
 	}
 	endMs := p.ValidUntilMs
 	// An inactive pool needs no reminder, and the contract's own reminder covers a pool that lasts as long.
@@ -150,7 +161,7 @@ func (t *tables) checkUsage(subject *sentNotice, used, size uint64, notice notic
 		}
 	}
 	switch {
-	case reachedThreshold > sent.Step:
+	case reachedThreshold > sent.Step: // Step is the threshold of the previous warning, or 0
 		notice.Used = used
 		notice.Size = size
 		notice.Percent = reachedThreshold
@@ -170,15 +181,22 @@ func (t *tables) checkUsage(subject *sentNotice, used, size uint64, notice notic
 	return check
 }
 
+// noUsageWarningDue is the result for a pool or area that has ended or is gone. Any earlier warning is obsolete.
+func (t *tables) noUsageWarningDue(subject *sentNotice) noticeCheck {
+	const used, size = 0, 0
+	return t.checkUsage(subject, used, size, notices.Notice{})
+}
+
 // checkPoolUsage checks a pool's use. It takes the hour's high-water mark, so that it sees a peak
 // between two scans.
 func (t *tables) checkPoolUsage(name string) noticeCheck {
 	subject := &sentNotice{Kind: notices.PoolFilling, Name: name}
 	p, ok := t.PoolTable.Get(name)
 	if !ok || t.PoolHasEnded(p) {
-		return t.checkUsage(subject, 0, 0, notices.Notice{})
+		return t.noUsageWarningDue(subject)
 	}
 	used := t.UseOf(p).InUse()
+	// The pool's total is recorded under the empty product name, unless the pool has only one product.
 	product := ""
 	if len(p.Products) == 1 {
 		product = p.Products[0].Name
@@ -188,6 +206,7 @@ func (t *tables) checkPoolUsage(name string) noticeCheck {
 	}
 	size := p.MaxInUse()
 	if len(p.MoreContracts) > 0 {
+		// Some of the pool's contracts may not be in force now.
 		size = min(size, t.CurrentSupply(p))
 	}
 	return t.checkUsage(subject, used, size, notices.Notice{
@@ -215,7 +234,7 @@ func (t *tables) checkPoolShrinking(name string) noticeCheck {
 			})
 		}
 	}
-	return t.checkReminder(subject, 0, notices.Notice{})
+	return t.noReminderDue(subject)
 }
 
 // checkAreaUsage checks how much of an area's allocation its active accounts use.
@@ -223,7 +242,7 @@ func (t *tables) checkAreaUsage(serial uint64, area string) noticeCheck {
 	subject := &sentNotice{Kind: notices.AreaFilling, Serial: serial, Area: area}
 	i, ok := t.InstanceTable.Get(serial)
 	if !ok {
-		return t.checkUsage(subject, 0, 0, notices.Notice{})
+		return t.noUsageWarningDue(subject)
 	}
 	notice := t.AreaNotice(notices.AreaFilling, i, area)
 	if notice.Active > notice.Allocation && t.Meta.Rules >= rules.Revision2 {
@@ -243,13 +262,14 @@ func (t *tables) checkAreaExcess(serial uint64, area string) noticeCheck {
 	if !ok || counts.Active.Get(area) <= t.Limits(instance).Get(area) || t.Meta.Rules < rules.Revision2 {
 		return noticeCheck{sent: sent, obsolete: wasSent}
 	}
-	allocation := t.Limits(instance).Get(area)
-	if wasSent && allocation >= sent.Step {
+	limit := t.Limits(instance).Get(area)
+	reportedLimit := sent.Step
+	if wasSent && limit >= reportedLimit {
 		return noticeCheck{}
 	}
 	return noticeCheck{
 		notice: t.AreaNotice(notices.AreaOver, instance, area),
-		next:   &sentNotice{Kind: notices.AreaOver, Serial: serial, Area: area, Step: allocation},
+		next:   &sentNotice{Kind: notices.AreaOver, Serial: serial, Area: area, Step: limit},
 	}
 }
 
@@ -281,14 +301,17 @@ func (t *tables) checkCertificateExpiry(node string, endMs int64) noticeCheck {
 	return t.checkReminder(subject, endMs, notice)
 }
 
-// checkOffer checks for a notification to a ticket's user about an offer (rule Q2). Only pools with
-// MailOffers send it.
+// checkOffer checks for a notification that seats are now offered to a ticket, which is a queued request (rule Q2).
+// Only pools with MailOffers send it.
 func (t *tables) checkOffer(id uint64) noticeCheck {
 	sent, wasSent := t.lastSent(&sentNotice{Kind: notices.SeatsOffered, Serial: id})
 	ticket, exists := t.TicketTable.Get(id)
 	check := noticeCheck{sent: sent, obsolete: wasSent && !exists}
-	if !exists || wasSent || !ticket.Offered || signed.CheckEmail("user", ticket.Ask.User) != nil {
+	if !exists || wasSent || !ticket.Offered {
 		return check
+	}
+	if signed.CheckEmail("user", ticket.Ask.User) != nil {
+		return check // the user's name is not an address to write to
 	}
 	if p := t.PoolByID(ticket.PoolID); p.MailOffers {
 		check.notice = &notices.Notice{
@@ -298,7 +321,7 @@ func (t *tables) checkOffer(id uint64) noticeCheck {
 			Pool:     p.Name,
 			Product:  ticket.Ask.Product,
 			Ticket:   id,
-			EndMs:    ticket.EndsMs + t.Now.PauseMs,
+			EndMs:    ticket.EndsMs + t.Now.PauseMs, // converts the lease clock to the wall clock
 		}
 		check.next = sent
 	}
@@ -313,7 +336,7 @@ func (t *tables) checkTokenExpiry(id uint64) noticeCheck {
 			return t.checkReminder(subject, token.ExpiryMs, t.tokenNotice(token))
 		}
 	}
-	return t.checkReminder(subject, 0, notices.Notice{})
+	return t.noReminderDue(subject)
 }
 
 // tokenNotice addresses the reminder of a token to its hosted customer, or else to the operators.

@@ -1,7 +1,6 @@
 package fsm
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 
@@ -23,11 +22,12 @@ import (
 type erasurePass struct {
 	*State
 	eraser *trail.Eraser
-	// location identifies the owner of the current record.
+	// location identifies the customer who owns the current record. It is empty for a record of the cluster itself.
 	location *trail.Location
 	// onlyCustomer, if set, is the customer to whom all the names belong.
 	onlyCustomer string
-	// found holds copies of the records that contained a name.
+	// found holds copies of the records that contained a name. To show a person's data, licet runs the pass on a copy
+	// of the state and returns these records.
 	found []proto.Message
 }
 
@@ -54,7 +54,9 @@ func (f *erasurePass) affectedPools() []*seats.Pool {
 	return f.PoolTable.Rows.Values()
 }
 
-// erase calls put with an erased copy of the record, if the record contains one of the names.
+// erase calls put with an erased copy of the record, if the record contains one of the names. It also adds the
+// original to f.found. To search only some fields of a row, callers pass a record with just those fields. A caller
+// that deletes the row or the field ignores the copy.
 func erase[M proto.Message](f *erasurePass, record M, put func(M)) {
 	if f.belongsToOtherCustomer() {
 		return
@@ -102,6 +104,7 @@ func (f *erasurePass) endSeats() {
 // rules, because a replaced account id contains the number of records found so far.
 func (f *erasurePass) run() {
 	f.eraseInAccounts()
+	f.eraseInStagedLists()
 	f.eraseInPools()
 	f.eraseInSeatDetails()
 	f.eraseInOtherLogins()
@@ -110,6 +113,8 @@ func (f *erasurePass) run() {
 	f.eraseInTokens()
 	f.eraseInCustomers()
 	f.eraseInNotices()
+	f.eraseInTokenReminders()
+	f.eraseInDeliveries()
 	f.eraseInAddresses()
 	f.eraseInVendorKeys()
 	f.eraseInInstances()
@@ -119,7 +124,8 @@ func (f *erasurePass) run() {
 	f.eraseInBlocks()
 }
 
-// eraseInBlocks erases the names from blocks. Their hashes stay, so the people stay blocked (rule R7).
+// eraseInBlocks erases the names from the records of blocked people. The names' hashes stay, so the people stay
+// blocked (rule R7).
 func (f *erasurePass) eraseInBlocks() {
 	for _, x := range f.BlockTable.Rows.Values() {
 		f.location = &trail.Location{Customer: x.Customer}
@@ -159,19 +165,19 @@ func (f *erasurePass) eraseInBackups() {
 	}
 }
 
-// eraseInAccounts deletes the people's accounts and the staged lists that have them, and erases the names
-// from other accounts.
+// eraseInAccounts deletes the people's accounts, and erases the names from other accounts.
 func (f *erasurePass) eraseInAccounts() {
 	for _, account := range f.AccountTable.Rows.Values() {
 		f.location = f.resolveLocation(trail.Location{Serial: account.Serial})
 		switch {
 		case f.belongsToOtherCustomer():
+			continue
 		case f.isForgotten(account.Name):
 			f.found = append(f.found, store.Clone(account.Proto()))
 			f.accounts().DropAccount(account)
 			if i, ok := f.InstanceTable.Get(account.Serial); ok {
 				f.accounts().SubtractAccountCounts(i, accounts.CountsOf(account))
-				f.accounts().EndEpisode(i, account.Area)
+				f.accounts().EndEpisode(i, account.Area) // the area may no longer be full
 			}
 		case account.Profile != nil || account.FixedID != "":
 			erase(f, account.Proto(), func(r *fsmpb.AccountRecord) {
@@ -187,6 +193,10 @@ func (f *erasurePass) eraseInAccounts() {
 			})
 		}
 	}
+}
+
+// eraseInStagedLists deletes the user lists that have one of the people, and that were uploaded but not yet applied.
+func (f *erasurePass) eraseInStagedLists() {
 	for _, part := range f.StageTable.Rows.Values() {
 		f.location = f.resolveLocation(trail.Location{Serial: part.Serial})
 		i := slices.IndexFunc(part.Accounts, func(a *fsmpb.ListedAccount) bool { return f.isForgotten(a.Name) })
@@ -200,28 +210,10 @@ func (f *erasurePass) eraseInAccounts() {
 // eraseInPools replaces names in pool definitions with placeholders. Deleting them could empty an
 // include list, which would admit everybody. Reservations for the people end.
 func (f *erasurePass) eraseInPools() {
-	normalise := func(r *fsmpb.Restriction) {
-		if r != nil {
-			r.IncludeEmails = seats.NormalList(r.IncludeEmails)
-			r.ExcludeEmails = seats.NormalList(r.ExcludeEmails)
-			r.IncludeUsers = seats.NormalList(r.IncludeUsers)
-			r.ExcludeUsers = seats.NormalList(r.ExcludeUsers)
-		}
-	}
 	for _, p := range f.PoolTable.Rows.Values() {
 		f.location = f.resolveLocation(trail.Location{Contract: p.Contract})
 		erase(f, p.Pool, func(spec *fsmpb.Pool) {
-			normalise(spec.Restriction)
-			for _, x := range spec.Limits {
-				x.Users = seats.NormalList(x.Users)
-			}
-			for _, x := range spec.Products {
-				normalise(x.Restriction)
-				normalise(x.BorrowRestriction)
-				for _, r := range x.Reservations {
-					r.Users = seats.NormalList(r.Users)
-				}
-			}
+			normaliseErasedUserLists(spec)
 			next := store.Edit(p)
 			next.Pool = spec
 			next.Revision = f.Counters.LastWrite + 1
@@ -230,6 +222,30 @@ func (f *erasurePass) eraseInPools() {
 				f.freeReservations(next, base.IsErased)
 			}
 		})
+	}
+}
+
+// normaliseErasedUserLists sorts a pool's lists of users again and removes duplicates, after placeholders have
+// replaced some names.
+func normaliseErasedUserLists(spec *fsmpb.Pool) {
+	normalise := func(r *fsmpb.Restriction) {
+		if r != nil {
+			r.IncludeEmails = seats.NormalList(r.IncludeEmails)
+			r.ExcludeEmails = seats.NormalList(r.ExcludeEmails)
+			r.IncludeUsers = seats.NormalList(r.IncludeUsers)
+			r.ExcludeUsers = seats.NormalList(r.ExcludeUsers)
+		}
+	}
+	normalise(spec.Restriction)
+	for _, x := range spec.Limits {
+		x.Users = seats.NormalList(x.Users)
+	}
+	for _, x := range spec.Products {
+		normalise(x.Restriction)
+		normalise(x.BorrowRestriction)
+		for _, r := range x.Reservations {
+			r.Users = seats.NormalList(r.Users)
+		}
 	}
 }
 
@@ -244,6 +260,13 @@ func (f *erasurePass) eraseInSeatDetails() {
 		}
 		return erased[key]
 	}
+	f.eraseInLeaseDetails(eraseText)
+	f.eraseInTicketDetails(eraseText)
+}
+
+// eraseInLeaseDetails erases the names from the cost centres, jobs and groups of leases. It uses the cached eraseText
+// to skip quickly over the leases that have none of the names.
+func (f *erasurePass) eraseInLeaseDetails(eraseText func(string) string) {
 	hasName := func(text string) bool { return eraseText(text) != text }
 	isForgottenGroup := func(g string) bool { return f.eraser.IsForgottenWord(g, f.location) }
 	for _, l := range f.LeaseTable.Rows.Values() {
@@ -269,7 +292,12 @@ func (f *erasurePass) eraseInSeatDetails() {
 			f.LeaseTable.Set(&f.Checksum, l.ID, next)
 		})
 	}
-	// A ticket keeps its groups, because they decide which seats it waits for.
+}
+
+// eraseInTicketDetails erases the names from the cost centres and jobs of tickets. A ticket keeps its groups, because
+// they decide which seats it waits for.
+func (f *erasurePass) eraseInTicketDetails(eraseText func(string) string) {
+	hasName := func(text string) bool { return eraseText(text) != text }
 	for _, t := range f.TicketTable.Rows.Values() {
 		f.enterPool(t.PoolID)
 		centre, job := t.Ask.CostCentre, t.Ask.Job
@@ -352,7 +380,7 @@ func (f *erasurePass) eraseInTokens() {
 	}
 }
 
-// eraseInNotices erases the names from notifications, and drops the deliveries that contain one.
+// eraseInNotices erases the names from notifications.
 func (f *erasurePass) eraseInNotices() {
 	for _, x := range f.NoticeTable.Rows.Values() {
 		f.location = f.locationOfAddress(x)
@@ -363,12 +391,18 @@ func (f *erasurePass) eraseInNotices() {
 			f.NoticeTable.Set(&f.Checksum, x.ID, notices.NoticeFromProto(r))
 		})
 	}
-	// A token's name is its customer's, even if the reminder went to the vendor.
+}
+
+// eraseInTokenReminders erases the names from the token names that notifications quote. This is a separate step
+// because a token's name belongs to the token's customer, even if the reminder went to the vendor.
+func (f *erasurePass) eraseInTokenReminders() {
 	for _, x := range f.NoticeTable.Rows.Values() {
-		revoked, _ := f.RevokedTokenTable.Get(x.Token)
 		token, _ := f.TokenTable.Get(x.Token)
-		if token != nil || revoked != nil {
-			f.location = f.locationOfToken(cmp.Or(token, revoked))
+		if token == nil {
+			token, _ = f.RevokedTokenTable.Get(x.Token)
+		}
+		if token != nil {
+			f.location = f.locationOfToken(token)
 			erase(f, &fsmpb.NoticeRecord{Id: x.ID, TokenName: x.TokenName}, func(r *fsmpb.NoticeRecord) {
 				next := store.Edit(x)
 				next.TokenName = r.TokenName
@@ -376,6 +410,10 @@ func (f *erasurePass) eraseInNotices() {
 			})
 		}
 	}
+}
+
+// eraseInDeliveries drops the deliveries of notifications that contain a name.
+func (f *erasurePass) eraseInDeliveries() {
 	for _, x := range f.DeliveryTable.Rows.Values() {
 		f.location = new(trail.Location)
 		if n, ok := f.NoticeTable.Get(x.Notice); ok {
@@ -438,7 +476,8 @@ func (f *erasurePass) eraseInCustomers() {
 // eraseInOtherLogins erases the names from other people's borrows, which list the further logins on their machine.
 func (f *erasurePass) eraseInOtherLogins() {
 	for _, l := range f.LeaseTable.Rows.Values() {
-		// The record leaves out the others' names, because it is shown as the person's data.
+		// Search each login in a record of its own. The record is shown as the person's data, so it must not contain
+		// the other logins.
 		for _, name := range l.OtherLogins() {
 			f.enterPool(l.PoolID)
 			erase(f, &fsmpb.LeaseRecord{Id: l.ID, User: name}, func(*fsmpb.LeaseRecord) {

@@ -104,13 +104,7 @@ func Restore(r io.Reader) (*State, error) {
 	s.RecountIndex = header.Index
 	s.Now = base.Clock{WallMs: header.WallMs, PauseMs: header.PauseMs}
 	for n := range header.Records {
-		record := new(fsmpb.Record)
-		err := in.readFrame(record, recordShape())
-		if err == nil {
-			s.Checksum.Loading = in.payload
-			err = s.load(record)
-		}
-		if err != nil {
+		if err := s.loadNextRecord(&in); err != nil {
 			return nil, fmt.Errorf("record %d of %d: %w", n+1, header.Records, err)
 		}
 	}
@@ -118,6 +112,7 @@ func Restore(r io.Reader) (*State, error) {
 	if _, err := in.r.ReadByte(); err != io.EOF {
 		return nil, fmt.Errorf("%w: it has extra data after its %d records", store.ErrSnapshotDamaged, header.Records)
 	}
+	// A duplicate overwrites its twin, which leaves fewer rows than records.
 	if header.Records > s.recordCount() {
 		return nil, fmt.Errorf("%w: a record appears twice among its %d", store.ErrSnapshotDamaged, header.Records)
 	}
@@ -125,6 +120,17 @@ func Restore(r io.Reader) (*State, error) {
 		return nil, err
 	}
 	return s, nil
+}
+
+// loadNextRecord reads one record and adds it to the state.
+func (s *State) loadNextRecord(in *frameReader) error {
+	record := new(fsmpb.Record)
+	if err := in.readFrame(record, recordShape()); err != nil {
+		return err
+	}
+	// The state's checksum can hash these bytes instead of encoding the row again.
+	s.Checksum.Loading = in.payload
+	return s.load(record)
 }
 
 // finishLoading computes the derived data that needs all rows, and checks that the rows have the given digest.
@@ -264,13 +270,14 @@ func (f *frameReader) readMagic() error {
 	return nil
 }
 
-// readFrame reads and checks the next frame, and decodes it into a message that has the shape s.
+// readFrame reads and checks the next frame, and decodes it into a message. s describes that message's wire format.
 func (f *frameReader) readFrame(into fastMessage, s *shape) error {
 	var head [8]byte
 	if _, err := io.ReadFull(f.r, head[:]); err != nil {
 		return readError(err)
 	}
 	size := binary.BigEndian.Uint32(head[:4])
+	wantSum := binary.BigEndian.Uint32(head[4:])
 	if size > maxFrame {
 		return fmt.Errorf("%w: a frame of %d bytes is longer than %d", store.ErrSnapshotDamaged, size, maxFrame)
 	}
@@ -282,10 +289,11 @@ func (f *frameReader) readFrame(into fastMessage, s *shape) error {
 	if _, err := io.ReadFull(f.r, payload); err != nil {
 		return readError(err)
 	}
-	if sum := crc32.Checksum(payload, castagnoli); sum != binary.BigEndian.Uint32(head[4:]) {
+	if crc32.Checksum(payload, castagnoli) != wantSum {
 		return fmt.Errorf("%w: a checksum does not match", store.ErrSnapshotDamaged)
 	}
-	// A message takes at least 2 bytes, so only long frames need counting.
+	// Limit the nested messages that decoding would allocate. A short frame has no room for too many, so only long
+	// frames need counting.
 	if size > minMessageBytes*maxMessages && s.countMessages(payload, maxNesting) > maxMessages {
 		return fmt.Errorf("%w: a frame holds more than %d messages", store.ErrSnapshotDamaged, maxMessages)
 	}

@@ -130,17 +130,7 @@ func (i Invitation) Accept(ctx context.Context, name string) (json.RawMessage, e
 	dialer := tls.Dialer{Config: &tls.Config{
 		MinVersion: tls.VersionTLS13, NextProtos: []string{ProtocolInvited},
 		InsecureSkipVerify: true, //nolint:gosec // G402: VerifyConnection checks the pinned authority instead
-		VerifyConnection: func(state tls.ConnectionState) error {
-			pinned := &certState{roots: x509.NewCertPool()}
-			for _, certificate := range state.PeerCertificates {
-				if bytes.Equal(pinOf(certificate), i.secret[:pinBytes]) {
-					pinned.authorities = append(pinned.authorities, certificate)
-					pinned.roots.AddCert(certificate)
-				}
-			}
-			_, err := pinned.verifyNode(state.PeerCertificates, x509.ExtKeyUsageServerAuth, "")
-			return err
-		},
+		VerifyConnection:   i.verifyInvitingNode,
 	}}
 	conn, err := dialer.DialContext(ctx, "tcp", i.Address)
 	if err != nil {
@@ -163,6 +153,20 @@ func (i Invitation) Accept(ctx context.Context, name string) (json.RawMessage, e
 	return response.Answer, nil
 }
 
+// verifyInvitingNode finds the pinned CA among the certificates that the node has sent, and checks that this CA has
+// issued the node's certificate.
+func (i Invitation) verifyInvitingNode(state tls.ConnectionState) error {
+	pinned := &certState{roots: x509.NewCertPool()}
+	for _, certificate := range state.PeerCertificates {
+		if bytes.Equal(pinOf(certificate), i.secret[:pinBytes]) {
+			pinned.authorities = append(pinned.authorities, certificate)
+			pinned.roots.AddCert(certificate)
+		}
+	}
+	_, err := pinned.verifyNode(state.PeerCertificates, x509.ExtKeyUsageServerAuth, "")
+	return err
+}
+
 // invitedConfig returns the server's side for a machine that offers ProtocolInvited, and nil for
 // all others. It offers no other protocol, so a caller without a certificate reaches neither Raft
 // nor the RPC.
@@ -170,6 +174,7 @@ func (s *certState) invitedConfig(hello *tls.ClientHelloInfo) *tls.Config {
 	if s.authority == nil || !slices.Contains(hello.SupportedProtos, ProtocolInvited) {
 		return nil
 	}
+	// Send the CA's certificate too, because the invited machine has only its pin.
 	own := s.own
 	own.Certificate = append(slices.Clone(own.Certificate), s.authority.certificate.Raw)
 	return &tls.Config{
@@ -212,6 +217,7 @@ func (s *certState) checkInvitation(secret []byte) (id string, _ error) {
 	}
 	mac, err := s.authority.invitationMAC(secret[:signedBytes])
 	if err == nil && hmac.Equal(mac, secret[signedBytes:]) {
+		// This is an invitation of an older release. The MAC proves that it is genuine, and it has no ID to look up.
 		return "", nil
 	}
 	return Invitation{secret: [secretBytes]byte(secret)}.ID(), nil

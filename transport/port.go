@@ -95,8 +95,10 @@ func (p *Port) Close() error {
 	return p.closeErr
 }
 
+// acceptAll accepts connections until the port or its listener closes. Each handshake runs in its own goroutine.
 func (p *Port) acceptAll() {
 	defer p.closeBacklogs()
+	const minPause, maxPause = 5 * time.Millisecond, time.Second
 	var pause time.Duration
 	for p.takeSlot() {
 		raw, err := p.listener.Accept()
@@ -117,7 +119,7 @@ func (p *Port) acceptAll() {
 			return
 		}
 		// The process is probably out of file descriptors. That is temporary, so back off and retry.
-		pause = min(max(2*pause, 5*time.Millisecond), time.Second)
+		pause = min(max(2*pause, minPause), maxPause)
 		if !p.wait(pause) {
 			return
 		}
@@ -135,13 +137,14 @@ func (p *Port) closeBacklogs() {
 func (p *Port) handleConn(raw net.Conn) {
 	ctx, cancel := context.WithTimeout(p.ctx, p.options.HandshakeTimeout)
 	defer cancel()
-	current := p.options.Certificates.renewedState()
-	conn, err := current.accept(ctx, raw, p.options.Welcome != nil)
+	certificates := p.options.Certificates.renewedState()
+	acceptsInvitations := p.options.Welcome != nil
+	conn, err := certificates.accept(ctx, raw, acceptsInvitations)
 	switch {
 	case err != nil:
 		err = errors.Join(err, ignoreClosed(raw.Close()))
 	case conn.ConnectionState().NegotiatedProtocol == ProtocolInvited:
-		err = current.answerInvited(ctx, conn, p.options.Welcome)
+		err = certificates.answerInvited(ctx, conn, p.options.Welcome)
 		_ = conn.Close() // the machine may have closed first
 	default:
 		if err = p.dispatch(conn); err != nil {
@@ -157,6 +160,7 @@ func (p *Port) handleConn(raw net.Conn) {
 	p.options.Rejected(raw.RemoteAddr(), err)
 }
 
+// dispatch queues a node's connection for Raft or the gRPC server to accept.
 func (p *Port) dispatch(conn *nodeConn) error {
 	p.options.Certificates.trackConn(conn)
 	switch agreed := conn.ConnectionState().NegotiatedProtocol; agreed {
@@ -169,6 +173,7 @@ func (p *Port) dispatch(conn *nodeConn) error {
 	}
 }
 
+// takeSlot waits until another handshake may start. It returns false if the port closes first.
 func (p *Port) takeSlot() bool {
 	select {
 	case p.slots <- struct{}{}:
@@ -180,6 +185,7 @@ func (p *Port) takeSlot() bool {
 
 func (p *Port) freeSlot() { <-p.slots }
 
+// wait sleeps. It returns false if the port closes first.
 func (p *Port) wait(pause time.Duration) bool {
 	timer := time.NewTimer(pause)
 	defer timer.Stop()

@@ -17,8 +17,8 @@ import (
 type kind struct {
 	// Kinds names the kinds that this one includes.
 	Kinds []string `yaml:"kinds"`
-	// Parameters come before those of the included kinds. Naming an included parameter here moves
-	// it to this position.
+	// Each of Parameters is a definition, or the name of a shared one. They come before those of the included kinds.
+	// Naming an included parameter here moves it to this position.
 	Parameters []any `yaml:"parameters"`
 	// Headers are added to every successful response.
 	Headers []string `yaml:"headers"`
@@ -53,7 +53,8 @@ type route struct {
 	// parameters fill the path, and the others are the body or its fields. Comment lines may come first;
 	// without them, Summary is the comment.
 	Client string `yaml:"client"`
-	tag    string
+	// tag is the name of the route's YAML file without the extension, and its OpenAPI tag.
+	tag string
 }
 
 type content struct {
@@ -104,7 +105,8 @@ var routes = []route{
 		// buildPaths has already reported any error in the kinds.
 		k, _ := s.resolveKinds(r.Own)
 		row := strings.Join(s.routeFields(r, k), ", ")
-		if !k.Open && !strings.Contains(row, "right: ") && !strings.Contains(row, "personal: ") {
+		checksAccess := strings.Contains(row, "right: ") || strings.Contains(row, "personal: ")
+		if !k.Open && !checksAccess {
 			return nil, fmt.Errorf("%s.yaml: %s: its kinds name no right, and it is neither open nor personal", r.tag, r.Route)
 		}
 		text += "{" + row + "},\n"
@@ -125,24 +127,41 @@ func (s *source) routeFields(r route, k kind) []string {
 		fields = append(fields, "open: true")
 	}
 	if r.Body != nil {
-		bodies := map[string]string{
-			"application/json":             "requiredBody",
-			"text/csv":                     "csvBody",
-			"application/scim+json":        "scimBody",
-			"application/vnd.licet.backup": "backupBody",
-		}
-		if r.Body.Optional {
-			bodies = map[string]string{"application/json": "optionalBody"}
-		}
-		fields = append(fields, "body: "+bodies[cmp.Or(r.Body.Content.MediaType, k.MediaType)])
+		fields = append(fields, "body: "+r.Body.constantName(k.MediaType))
 	}
-	var query []string
-	for _, parameter := range k.Parameters {
-		if name, named := parameter.(string); named {
-			parameter = get(s.Parameters, name)
+	fields = s.appendParameterFields(fields, k.Parameters)
+	return append(fields, "handle: "+cmp.Or(r.Handler, "(*service)."+r.OperationID))
+}
+
+// constantName returns the constant of package api that stands for this type of body, or "" if there is none.
+func (b *body) constantName(defaultMediaType string) string {
+	mediaType := cmp.Or(b.Content.MediaType, defaultMediaType)
+	if b.Optional {
+		if mediaType == "application/json" {
+			return "optionalBody"
 		}
-		switch name := as[string](get(as[object](parameter), "name")); {
-		case get(as[object](parameter), "in") == "query":
+		return ""
+	}
+	byMediaType := map[string]string{
+		"application/json":             "requiredBody",
+		"text/csv":                     "csvBody",
+		"application/scim+json":        "scimBody",
+		"application/vnd.licet.backup": "backupBody",
+	}
+	return byMediaType[mediaType]
+}
+
+// appendParameterFields appends the fields that say which headers and query parameters a route accepts.
+func (s *source) appendParameterFields(fields []string, parameters []any) []string {
+	var query []string
+	for _, parameter := range parameters {
+		if sharedName, isShared := parameter.(string); isShared {
+			parameter = get(s.Parameters, sharedName)
+		}
+		definition := as[object](parameter)
+		name := as[string](get(definition, "name"))
+		switch {
+		case get(definition, "in") == "query":
 			query = append(query, name)
 		case name == "If-Match":
 			fields = append(fields, "takesIfMatch: true")
@@ -153,26 +172,22 @@ func (s *source) routeFields(r route, k kind) []string {
 	if query != nil {
 		fields = append(fields, fmt.Sprintf("params: %#v", query))
 	}
-	return append(fields, "handle: "+cmp.Or(r.Handler, "(*service)."+r.OperationID))
+	return fields
 }
 
 // resolveKinds merges the included kinds into k. If several set a media type or refusal, the later one
 // wins.
 func (s *source) resolveKinds(k kind) (kind, error) {
 	for _, name := range slices.Backward(k.Kinds) {
-		included, ok := s.Kinds[name]
-		if strings.HasPrefix(name, "May") {
-			// A name such as MayRead is not defined in YAML. It stands for that right of package roles.
-			included.Serve = []string{"right: roles." + name}
-		} else if !ok {
-			return k, fmt.Errorf("there is no kind %s", name)
-		}
-		included, err := s.resolveKinds(included)
+		included, err := s.resolveNamedKind(name)
 		if err != nil {
 			return k, err
 		}
 		for _, p := range included.Parameters {
-			if name, named := p.(string); !named || !slices.Contains(k.Parameters, any(name)) {
+			sharedName, isShared := p.(string)
+			alreadyListed := isShared && slices.Contains(k.Parameters, any(sharedName))
+			if !alreadyListed {
+				// Clip makes append copy the slice, which the caller's kind still uses.
 				k.Parameters = append(slices.Clip(k.Parameters), p)
 			}
 		}
@@ -184,6 +199,18 @@ func (s *source) resolveKinds(k kind) (kind, error) {
 		k.Refusal = cmp.Or(k.Refusal, included.Refusal)
 	}
 	return k, nil
+}
+
+// resolveNamedKind looks a kind up, and merges the kinds that it includes into it.
+func (s *source) resolveNamedKind(name string) (kind, error) {
+	k, defined := s.Kinds[name]
+	if strings.HasPrefix(name, "May") {
+		// A name such as MayRead is not defined in YAML. It stands for that right of package roles.
+		k.Serve = []string{"right: roles." + name}
+	} else if !defined {
+		return kind{}, fmt.Errorf("there is no kind %s", name)
+	}
+	return s.resolveKinds(k)
 }
 
 // buildOperation returns the OpenAPI operation for a route.
@@ -244,7 +271,8 @@ func (s *source) buildProblems(k kind) (codes, responses object, err error) {
 			return nil, nil, fmt.Errorf("problems.yaml has no refusal with the status %d", status)
 		}
 		codes = append(codes, entry(strconv.Itoa(status), byStatus[status]))
-		responses = append(responses, entry(strconv.Itoa(status), reference("responses", cmp.Or(k.Refusal, s.Refusals[i].Name))))
+		responseName := cmp.Or(k.Refusal, s.Refusals[i].Name)
+		responses = append(responses, entry(strconv.Itoa(status), reference("responses", responseName)))
 	}
 	return codes, responses, nil
 }

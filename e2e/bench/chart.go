@@ -9,9 +9,9 @@ import (
 
 // chartLoads are the loads in the chart. Both licet and etcd can run them.
 var chartLoads = []loadSpec{
-	{checkout, leader, 64},
+	{kind: checkout, target: leader, callers: 64},
 	checkouts,
-	{read, follower, 64},
+	{kind: read, target: follower, callers: 64},
 	staleReads,
 }
 

@@ -18,6 +18,9 @@ import (
 // keeps an anchored lease until the node confirms that it has stopped extending it, or until the partition grace period
 // is over. A confirmation only removes the anchor from the lease, which then ends like any other (rules S1 to S4).
 //
+// A lease's Anchorage lists its anchors, the newest first. An anchor's EndsMs is the end of the lease as granted
+// through that node, and UntilMs is the end of the partition grace period that follows.
+//
 // The lease clock, on which leases end, is the wall clock less Now.PauseMs. A withdrawn lease has ended for its
 // holder, for example by revocation, but keeps its seats until its home nodes confirm.
 
@@ -59,13 +62,14 @@ func (a anchorKey) less(b anchorKey) bool {
 	case a.node != b.node:
 		return a.node < b.node
 	case a.running != b.running:
-		return b.running
+		return !a.running // withdrawn leases come first
 	case a.at != b.at:
 		return a.at < b.at
 	}
 	return a.id < b.id
 }
 
+// indexAnchors adds a lease to the index of each of its home nodes, or removes it, depending on d.
 func (t *Tables) indexAnchors(d store.Direction, l *Lease) {
 	for _, anchor := range l.Anchorage.Anchors {
 		k := anchorKey{node: anchor.Node, running: true, at: anchor.EndsMs, id: l.ID}
@@ -88,6 +92,7 @@ func (l *Lease) keptUntilMs() int64 {
 // latestEndMs returns the latest time on the lease clock at which the holder may still use the seats. The lease
 // must have an Anchorage.
 func (l *Lease) latestEndMs() (ms int64) {
+	// A withdrawn lease's own end matters only if the lease waits for its holder to check it in (rule V8).
 	if !l.Withdrawn() || l.Anchorage.AwaitsHolder {
 		ms = l.EndsMs
 	}
@@ -107,14 +112,17 @@ func (l *Lease) anchorAt(node string) *fsmpb.Anchor {
 // S1), and reports whether it did. Former home nodes stay, because the holder may never get this response.
 func (s *State) addAnchor(p *Pool, l *Lease) bool {
 	node := s.Command.GetAnchor()
-	if node == "" || l.Idleness().Warned {
-		return false
+	if node == "" {
+		return false // the request asked for no home node
+	}
+	if l.Idleness().Warned {
+		return false // the lease has been idle for too long, and is no longer extended
 	}
 	anchors := []*fsmpb.Anchor{{
 		Node:    strings.Clone(node),
 		EndsMs:  l.EndsMs,
 		UntilMs: l.EndsMs + int64(p.RideOut)*1000,
-		Away:    s.Command.Away,
+		Away:    s.Command.Away, // the holder is at another site than the node
 	}}
 	for _, anchor := range l.Anchorage.GetAnchors() {
 		if anchor.Node == node {
@@ -150,7 +158,8 @@ func (s *State) overrideAnchors(l *Lease) *Lease {
 	if l.Anchorage == nil || !s.Follows(rules.ForceOverridesHomeNodes) {
 		return l
 	}
-	if !contracts.IsOwn(s.PoolByID(l.PoolID).Contract) {
+	isResourcePool := contracts.IsOwn(s.PoolByID(l.PoolID).Contract)
+	if !isResourcePool {
 		return l
 	}
 	return s.dropAnchors(l, func(*fsmpb.Anchor) bool { return true })
@@ -159,23 +168,27 @@ func (s *State) overrideAnchors(l *Lease) *Lease {
 // ApplyConfirmation removes a home node from the leases that it has stopped extending (rule S3). One call handles
 // at most base.ExpireLimit leases.
 func (s *State) ApplyConfirmation(c *fsmpb.Confirmation) {
-	var keys []anchorKey
-	collect := func(running bool, last int64) {
-		covered := func(k anchorKey) bool { return k.node == c.Node && k.running == running && k.at <= last }
-		from := anchorKey{node: c.Node, running: running, at: math.MinInt64}
-		keys = append(keys, lists.UpTo(base.ExpireLimit-len(keys), store.KeysWhile(s.anchored, from, covered))...)
+	lastIndex := int64(min(c.Index, s.LastIndex)) //nolint:gosec // G115: a log index is far below 2^63
+	lastEndMs := c.EndedMs
+	if !c.Left {
+		// Only a node that has left the cluster can confirm leases that end in the future.
+		lastEndMs = min(lastEndMs, s.Now.LeaseMs())
 	}
-	const withdrawnLeases, runningLeases = false, true
-	collect(withdrawnLeases, int64(min(c.Index, s.LastIndex))) //nolint:gosec // G115: a log index is far below 2^63
-	if c.Left {
-		collect(runningLeases, c.EndedMs)
-	} else {
-		collect(runningLeases, min(c.EndedMs, s.Now.LeaseMs()))
-	}
+	keys := s.appendAnchorKeysUpTo(nil, anchorKey{node: c.Node, running: false, at: lastIndex})
+	keys = s.appendAnchorKeysUpTo(keys, anchorKey{node: c.Node, running: true, at: lastEndMs})
 	for _, k := range keys {
 		l, _ := s.LeaseTable.Get(k.id)
 		s.dropAnchors(l, func(a *fsmpb.Anchor) bool { return a.Node == c.Node })
 	}
+}
+
+// appendAnchorKeysUpTo appends the keys that have the same node and running flag as last, up to and including last.at.
+// It stops when the list has base.ExpireLimit keys.
+func (t *Tables) appendAnchorKeysUpTo(keys []anchorKey, last anchorKey) []anchorKey {
+	first := anchorKey{node: last.node, running: last.running, at: math.MinInt64}
+	inRange := func(k anchorKey) bool { return k.node == last.node && k.running == last.running && k.at <= last.at }
+	room := base.ExpireLimit - len(keys)
+	return append(keys, lists.UpTo(room, store.KeysWhile(t.anchored, first, inRange))...)
 }
 
 // DropAllAnchors removes all home nodes from the leases of a restored backup. The nodes may belong to another
@@ -198,11 +211,12 @@ func (t *Tables) anchorStatus(p *Pool, l *Lease) *fsmpb.AnchorStatus {
 	if !l.Withdrawn() {
 		until = min(until, t.heldUntilMs(p, t.chargeOf(p, l)))
 	}
+	keptOnlyByHomeNodes := l.Withdrawn() || t.Now.LeaseMs() >= l.EndsMs
 	return &fsmpb.AnchorStatus{
 		Node:    l.Anchorage.Anchors[0].Node,
 		UntilMs: until,
 		ClockMs: t.Now.LeaseMs(),
-		Riding:  l.Withdrawn() || t.Now.LeaseMs() >= l.EndsMs,
+		Riding:  keptOnlyByHomeNodes,
 	}
 }
 

@@ -14,7 +14,13 @@ import (
 )
 
 // A pool can take its seats from several contracts. This file decides which of them can serve a request, how many
-// seats each has free, and how the request's seats are divided among them.
+// seats each has free, and how the request's seats are divided among them. It uses these terms:
+//
+//   - A line is what a contract grants of one product: a bought quantity, and an overdraft on top of it.
+//   - A product may be priced in units. Each of its seats then costs some units of another line.
+//   - A pool's promise is the part of a line that is set aside for it, so that no other pool can have it.
+//   - A pool has a Stock only if it has several contracts or counts units.
+//   - A proof shows a program that its seat comes from the cluster for which the vendor signed the contract (rule C6).
 
 // fitness says how well a contract suits a request. A higher value is better.
 type fitness int
@@ -23,7 +29,7 @@ const (
 	lacksProduct fitness = iota
 	hasEnded
 	hasNotBegun
-	lacksRelease
+	lacksRelease // the program was released after the contract's updates ended
 	lacksBorrowing
 	// A contract with lacksProof serves only if no contract of the pool does better.
 	lacksProof
@@ -50,7 +56,8 @@ func (t *Tables) fitness(c *contracts.Contract, ask *fsmpb.Checkout) fitness {
 	return serves
 }
 
-// isCloser reports whether a comes closer to serving than b, if both have this fitness.
+// isCloser breaks a tie between two contracts that both have fitness f. It reports whether a misses the request by
+// less than b: it ended later, has updates for longer, or allows longer borrows.
 func (f fitness) isCloser(a, b *contracts.Contract, product string) bool {
 	switch f {
 	case hasEnded:
@@ -68,18 +75,19 @@ func (f fitness) isCloser(a, b *contracts.Contract, product string) bool {
 // returns the one that comes closest, so that the denial names what is missing (rule U1).
 func (t *Tables) leadContract(p *Pool, ask *fsmpb.Checkout) *contracts.Contract {
 	lead := t.LastContract(p)
-	best := lacksProduct
 	if len(p.MoreContracts) == 0 {
 		return lead
 	}
-	var standard *contracts.Contract
+	// A pool counts all seats of a product in the way that one contract defines. A request's special requirements
+	// must not select a contract that counts them differently.
+	var seatDefiner *contracts.Contract
 	hasRequirements := ask.ReleasedMs != 0 || ask.BorrowDays != 0 || ask.Proof
 	if hasRequirements && t.Follows(rules.SessionsFitTheirSeats) {
-		// A pool counts all seats of a product in one way, so a contract that differs in that serves nobody.
-		standard = t.contractFor(p, ask.Product)
+		seatDefiner = t.contractFor(p, ask.Product)
 	}
+	best := lacksProduct
 	for _, c := range t.ContractsOfPool(p) {
-		if standard != nil && !SameSeat(c, standard, ask.Product) {
+		if seatDefiner != nil && !SameSeat(c, seatDefiner, ask.Product) {
 			continue
 		}
 		f := t.fitness(c, ask)
@@ -111,7 +119,9 @@ func SameSeat(a, b *contracts.Contract, product string) bool {
 // wouldGrant reports whether contract c would grant a request, given the request's lead contract in the pool. This
 // is the one rule for charging: it holds at a checkout, when seats move, and when a session joins them.
 func (t *Tables) wouldGrant(c, lead *contracts.Contract, ask *fsmpb.Checkout) bool {
-	return t.fitness(c, ask) >= max(t.fitness(lead, ask), lacksProof) && SameSeat(c, lead, ask.Product)
+	// The contract must be able to serve, and may lack a proof only if the lead contract does no better.
+	required := max(t.fitness(lead, ask), lacksProof)
+	return t.fitness(c, ask) >= required && SameSeat(c, lead, ask.Product)
 }
 
 // onlyContracts names the contracts of a pool that would grant a request, or returns "" if all would.
@@ -122,14 +132,15 @@ func (t *Tables) onlyContracts(p *Pool, ask *fsmpb.Checkout) string {
 	lead := t.leadContract(p, ask)
 	denies := func(key string) bool { return !t.wouldGrant(t.ContractNamed(key), lead, ask) }
 	keys := slices.DeleteFunc(p.Contracts(), denies)
-	if len(keys) > len(p.MoreContracts) {
+	contractCount := 1 + len(p.MoreContracts)
+	if len(keys) == contractCount {
 		return ""
 	}
 	return strings.Join(keys, " and ")
 }
 
 // chargeCovers reports whether the contracts to which some seats are charged would grant a request. In a pool with
-// one contract, the conditions have already checked that.
+// one contract, the checkout's other checks have already established that.
 func (t *Tables) chargeCovers(p *Pool, held SeatCount, ask *fsmpb.Checkout) bool {
 	if len(p.MoreContracts) == 0 {
 		return true
@@ -140,7 +151,11 @@ func (t *Tables) chargeCovers(p *Pool, held SeatCount, ask *fsmpb.Checkout) bool
 	if slices.ContainsFunc(list, denies) {
 		return false
 	}
-	return !t.provesFor(lead, ask) || t.provingContractOf(list) != nil
+	if !t.provesFor(lead, ask) {
+		return true
+	}
+	// The request gets a single proof, which must cover all of these contracts.
+	return t.provingContractOf(list) != nil
 }
 
 // The tiers of a contract's seats, in the order in which a pool takes them. Each includes those
@@ -149,7 +164,7 @@ const (
 	promisedSeats = iota
 	boughtSeats
 	overdraftSeats
-	tiers
+	tiers // the number of tiers
 )
 
 // source counts the seats or units of a product that one contract can give a pool.
@@ -182,45 +197,65 @@ func (t *Tables) newSource(p *Pool, c *contracts.Contract, product string, cost 
 	if p.Stock != nil {
 		src.units = c.Doc.Terms[product].Uses
 	}
-	key := c.Key()
-	name := cmp.Or(src.units, product)
-	line, _ := c.ProductLine(name)
-	draw := t.ContractDraw(key, name)
-	promised := p.PromiseIn(key, name)
-	used := t.UseOf(p).drawnBy(key, name)
-	// At a site with a quota, the pool has no more than it was allotted (rule P8).
-	quota := uint64(math.MaxInt64)
-	if t.HasShare(key, p.Site) {
-		quota = p.allotted(key, name)
-	}
-	withOverdraft := line.Quantity + line.Overdraft
-	src.capacity = min(promised+contracts.Excess(withOverdraft, draw.promised), withOverdraft, quota)
-	src.unusedPromise = contracts.Excess(promised, used)
-	for tier, quantity := range [tiers]uint64{line.Quantity, line.Quantity, withOverdraft} {
-		src.left = src.unusedPromise
-		if tier != promisedSeats {
-			unclaimed := contracts.Excess(quantity, draw.promised+t.unpromised(draw))
-			src.left = min(src.left+unclaimed, contracts.Excess(quota, used))
-		}
-		src.free[tier] = min(src.left, contracts.Excess(quantity, draw.Used))
-	}
+	lineName := cmp.Or(src.units, product)
+	t.countSourceLine(&src, p, lineName)
 	src.uncapped = src.free[overdraftSeats]
-	// A product that takes units may also have a quantity of its own, in seats.
-	if productLine, _ := c.ProductLine(product); name != product && productLine.Quantity > 0 {
-		bought := productLine.Quantity
-		byTier := [tiers]uint64{bought, bought, bought + productLine.Overdraft}
-		for tier, quantity := range byTier {
-			freeSeats := min(contracts.Excess(quantity, t.ContractDraw(key, product).Used), math.MaxInt32)
-			src.free[tier] = min(src.free[tier], freeSeats*cost)
-		}
-		allSeats := min(productLine.Quantity+productLine.Overdraft, math.MaxInt32)
-		src.capacity = min(src.capacity, allSeats*cost)
+	if pricedInUnits := lineName != product; pricedInUnits {
+		t.capSourceAtProductSeats(&src, product)
 	}
 	return src
 }
 
-// sources holds the contracts that serve a request. Those whose seats add up stand together as a group, in
-// the pool's order.
+// countSourceLine sets the amounts that a pool can get from one line of the source's contract.
+// contracts.Excess(a, b) is a - b, but never less than 0.
+func (t *Tables) countSourceLine(src *source, p *Pool, lineName string) {
+	key := src.Key()
+	line, _ := src.ProductLine(lineName)
+	allPools := t.ContractDraw(key, lineName)
+	promised := p.PromiseIn(key, lineName)
+	used := t.UseOf(p).drawnBy(key, lineName)
+	// At a site with a quota, the pool has no more than it was allotted (rule P8).
+	quota := uint64(math.MaxInt64)
+	if t.HasShare(key, p.Site) {
+		quota = p.allotted(key, lineName)
+	}
+	withOverdraft := line.Quantity + line.Overdraft
+	promisedToNoPool := contracts.Excess(withOverdraft, allPools.promised)
+	src.capacity = min(promised+promisedToNoPool, withOverdraft, quota)
+	src.unusedPromise = contracts.Excess(promised, used)
+
+	// Beyond its promise, the pool can have whatever is neither promised nor in use, up to its quota.
+	claimed := allPools.promised + t.unpromised(allPools)
+	unusedQuota := contracts.Excess(quota, used)
+	leftOfBought := min(src.unusedPromise+contracts.Excess(line.Quantity, claimed), unusedQuota)
+	src.left = min(src.unusedPromise+contracts.Excess(withOverdraft, claimed), unusedQuota)
+
+	// Whatever was promised, all pools together must stay within the line.
+	unusedBought := contracts.Excess(line.Quantity, allPools.Used)
+	src.free[promisedSeats] = min(src.unusedPromise, unusedBought)
+	src.free[boughtSeats] = min(leftOfBought, unusedBought)
+	src.free[overdraftSeats] = min(src.left, contracts.Excess(withOverdraft, allPools.Used))
+}
+
+// capSourceAtProductSeats lowers a source's units if the contract also limits the product's number of seats.
+func (t *Tables) capSourceAtProductSeats(src *source, product string) {
+	line, _ := src.ProductLine(product)
+	if line.Quantity == 0 {
+		return
+	}
+	const maxSeats = math.MaxInt32 // keeps the multiplication from overflowing
+	inUnits := func(seats uint64) uint64 { return min(seats, maxSeats) * src.cost }
+	used := t.ContractDraw(src.Key(), product).Used
+	withOverdraft := line.Quantity + line.Overdraft
+	byTier := [tiers]uint64{promisedSeats: line.Quantity, boughtSeats: line.Quantity, overdraftSeats: withOverdraft}
+	for tier, quantity := range byTier {
+		src.free[tier] = min(src.free[tier], inUnits(contracts.Excess(quantity, used)))
+	}
+	src.capacity = min(src.capacity, inUnits(withOverdraft))
+}
+
+// sources holds the contracts that serve a request. A group is a run of neighbouring sources whose seats add up, in
+// the pool's order. The same type holds the whole list or a single group.
 type sources []source
 
 // sourcesFor appends the sources of a request to an empty list, grouped by what a seat costs, and by what one
@@ -235,26 +270,32 @@ func (t *Tables) sourcesFor(p *Pool, ask *fsmpb.Checkout, list sources) sources 
 			continue
 		}
 		src := t.newSource(p, c, ask.Product, c.Doc.Terms[ask.Product].Cost)
-		src.startsGroup = true
 		if ask.BorrowDays > 0 {
-			g := sources{src}
-			src.roomMs = t.roomUntilMs(c, contractLinesOf(ask.Product, g.charge(nil), g.weight(ask)), c.EndsMs())
+			alone := sources{src}
+			needed := contractLinesOf(ask.Product, alone.charge(nil), alone.weight(ask))
+			src.roomMs = t.roomUntilMs(c, needed, c.EndsMs())
 		}
-		needsOtherProof := func(y source) bool {
-			return t.provesFor(lead, ask) && t.provingContractOf([]*contracts.Contract{c, y.Contract}) == nil
+		needsOtherProof := func(other source) bool {
+			return t.provesFor(lead, ask) && t.provingContractOf([]*contracts.Contract{c, other.Contract}) == nil
 		}
-		// Insert x at the end of the first group that it fits, or else as a new group.
-		position := 0
-		for g := range list.groups {
-			position += len(g)
-			if g[0].cost == src.cost && !slices.ContainsFunc(g, needsOtherProof) {
-				src.startsGroup = false
-				break
-			}
-		}
-		list = slices.Insert(list, position, src)
+		list = list.insertInGroup(src, needsOtherProof)
 	}
 	return list
+}
+
+// insertInGroup inserts src at the end of the first group that has the same cost and no conflicting source. If there
+// is no such group, src starts a new one at the end.
+func (g sources) insertInGroup(src source, conflicts func(source) bool) sources {
+	src.startsGroup = true
+	position := 0
+	for group := range g.groups {
+		position += len(group)
+		if group[0].cost == src.cost && !slices.ContainsFunc(group, conflicts) {
+			src.startsGroup = false
+			break
+		}
+	}
+	return slices.Insert(g, position, src)
 }
 
 // groups yields each group.
@@ -272,6 +313,7 @@ func (g sources) groups(yield func(sources) bool) {
 // weight returns what a request takes of a group, in seats or units.
 func (g sources) weight(ask *fsmpb.Checkout) uint64 { return ask.Count * max(g[0].cost, 1) }
 
+// charge returns the record of seats that are charged to a group. parts has each contract's amount.
 func (g sources) charge(parts base.Quantities) *fsmpb.Charge {
 	return &fsmpb.Charge{Contracts: parts.Proto(), Units: g[0].units, Cost: g[0].cost}
 }
@@ -296,15 +338,19 @@ func (g sources) split(n uint64, last int) (parts base.Quantities) {
 	if g.free(last) < n {
 		return nil
 	}
-	tier := g.tierFor(n)
-	if i := slices.IndexFunc(g, func(src source) bool { return src.free[min(tier, boughtSeats)] >= n }); i >= 0 {
+	// Never use a contract's overdraft just to keep the seats in one contract.
+	singleTier := min(g.tierFor(n), boughtSeats)
+	hasAll := func(src source) bool { return src.free[singleTier] >= n }
+	if i := slices.IndexFunc(g, hasAll); i >= 0 {
 		return base.Quantities{{Name: g[i].Key(), N: n}}
 	}
+	// Use up each tier of all contracts before the next tier.
+	missing := n
 	for tier := range tiers {
 		for _, src := range g {
-			more := min(n, src.free[tier]-parts.Get(src.Key()))
+			more := min(missing, src.free[tier]-parts.Get(src.Key()))
 			parts = parts.Plus(base.Quantities{{Name: src.Key(), N: more}})
-			n -= more
+			missing -= more
 		}
 	}
 	return parts

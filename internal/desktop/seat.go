@@ -18,9 +18,11 @@ import (
 	"github.com/licet/licet/internal/desktop/rig"
 )
 
-// A borrow can include shared resources, such as test rigs. The cluster can't stop two local jobs from using the same
-// one, so each resource has a lock file in the store. The lock belongs to the resource and not to the entry, because a
-// borrow may be extended while a job runs.
+// A borrow is a seat that this machine may use offline. It is saved as an Entry in a local directory, the store.
+//
+// A borrow can include shared resources, such as test rigs (apiv1.LentSeat). The cluster can't stop two local jobs
+// from using the same one, so each resource has a lock file in the store. The lock belongs to the resource and not to
+// the entry, because a borrow may be extended while a job runs.
 
 // KillGrace is how long a job may keep running after its `licet run` process was killed.
 const KillGrace = 11 * time.Second
@@ -99,16 +101,26 @@ func (e Entry) lockResources(
 	for _, resource := range candidates {
 		name := fmt.Sprintf("seat-%d-of-%s.lock", resource.Number, e.Lease.Pool)
 		lock := flock.New(filepath.Join(filepath.Dir(e.path), name))
-		if locked, err := lock.TryLock(); locked || err != nil {
-			resources = append(resources, resource)
-			locks = append(locks, lock)
-			if uint64(len(resources)) == count {
-				return resources, locks
-			}
+		locked, err := lock.TryLock()
+		heldByOtherJob := err == nil && !locked
+		if heldByOtherJob {
+			continue
+		}
+		resources = append(resources, resource)
+		locks = append(locks, lock)
+		if uint64(len(resources)) == count {
+			return resources, locks
 		}
 	}
 	unlockAll(locks)
 	return nil, nil
+}
+
+// hasUnlockedResources reports whether count of the candidates could be locked now.
+func (e Entry) hasUnlockedResources(candidates []apiv1.LentSeat, count uint64) bool {
+	_, locks := e.lockResources(candidates, count)
+	unlockAll(locks)
+	return locks != nil
 }
 
 // ReturnBorrow checks the entry's borrow in, unless a job is running on one of its shared resources.
@@ -128,10 +140,11 @@ func (e Entry) ReturnBorrow(ctx context.Context, c *client.Client) (*client.Answ
 
 // resourcesFor returns the shared resources of an entry that a request could use.
 func (r Request) resourcesFor(e Entry) []apiv1.LentSeat {
-	return slices.DeleteFunc(slices.Clone(rig.Of(e.Lease)), func(resource apiv1.LentSeat) bool {
-		return r.Checkout.Seat != "" && r.Checkout.Seat != resource.Name &&
-			r.Checkout.Seat != fmt.Sprint(resource.Number)
-	})
+	wanted := r.Checkout.Seat // a resource's name or number, or "" for any
+	isUnwanted := func(resource apiv1.LentSeat) bool {
+		return wanted != "" && wanted != resource.Name && wanted != fmt.Sprint(resource.Number)
+	}
+	return slices.DeleteFunc(slices.Clone(rig.Of(e.Lease)), isUnwanted)
 }
 
 // wantsOtherResource reports whether the request names a shared resource that the entry doesn't have.
@@ -143,14 +156,12 @@ func (r Request) wantsOtherResource(e Entry) bool {
 func (r Request) acquireResources(ctx context.Context, c *client.Client, e Entry, seat *Seat) error {
 	count := max(r.Checkout.Count, 1)
 	// Probe the locks first, so that a waiting job doesn't query the cluster on every attempt.
-	_, locks := e.lockResources(r.resourcesFor(e), count)
-	unlockAll(locks)
-	if locks == nil {
+	if !e.hasUnlockedResources(r.resourcesFor(e), count) {
 		return errBusy
 	}
-	usable, err := e.filterInService(ctx, c, r.resourcesFor(e))
+	usable, whyUnusable := e.filterInService(ctx, c, r.resourcesFor(e))
 	if uint64(len(usable)) < count {
-		return err
+		return whyUnusable
 	}
 	resources, locks := e.lockResources(usable, count)
 	if resources == nil {
@@ -174,13 +185,14 @@ func (r Request) acquireResources(ctx context.Context, c *client.Client, e Entry
 	return nil
 }
 
-// filterInService removes the resources that the cluster no longer allows the borrow to use, and returns the reason. If
-// the cluster doesn't respond, all of them stay. If the borrow has ended, its entry is also removed from the store.
+// filterInService returns the resources that the cluster still allows the borrow to use. reason says why others were
+// left out, so both results can be set. Without a client or a response from the cluster, all resources are usable. If
+// the borrow has ended, its entry is also removed from the store.
 func (e Entry) filterInService(
 	ctx context.Context,
 	c *client.Client,
 	resources []apiv1.LentSeat,
-) (_ []apiv1.LentSeat, reason error) {
+) (usable []apiv1.LentSeat, reason error) {
 	if c == nil {
 		return resources, nil
 	}

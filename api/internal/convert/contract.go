@@ -42,12 +42,29 @@ func Contract(v *fsm.View, contract accounts.ContractStatus, withDocument bool) 
 			out.AddsUpWith = append(out.AddsUpWith, key)
 		}
 	}
+	// A contract counts as replaced if other contracts cover its named users, or if it is a trial that led to a
+	// purchase.
 	_, usersReplaced := v.UsersAfter(out.ID)
 	out.Replaced = usersReplaced || v.IsConverted(contract.Contract)
 	if v.IsHosted(contract.Customer()) {
 		out.CustomerID = contract.Customer()
 	}
-	// Future revisions form a linked list. The API has the first in Next, and the others in Later.
+	addFutureRevisions(&out, contract)
+	addContractAreas(&out, contract)
+	for _, p := range v.Products(contract.Contract) {
+		out.Products[p.Name] = contractProductOf(doc, p)
+		out.OverAllocated = out.OverAllocated || p.Over > 0
+	}
+	if withDocument {
+		out.Document = contract.Document
+		out.SeparateFrom = v.SeparateFrom(out.ID)
+	}
+	return out
+}
+
+// addFutureRevisions converts the linked list of future revisions. The API has the first in Next, and the others in
+// Later.
+func addFutureRevisions(out *apiv1.Contract, contract accounts.ContractStatus) {
 	for pending := contract.Next; pending != nil; pending = pending.Next {
 		next := apiv1.NextRevision{
 			Revision: pending.Doc.Revision,
@@ -61,6 +78,12 @@ func Contract(v *fsm.View, contract accounts.ContractStatus, withDocument bool) 
 			out.Later = append(out.Later, next)
 		}
 	}
+}
+
+// addContractAreas adds the named users of each area, and sets OverAllocated if an area has more allocated than the
+// contract grants.
+func addContractAreas(out *apiv1.Contract, contract accounts.ContractStatus) {
+	doc := contract.Doc
 	for area, maximum := range doc.Users {
 		out.Areas[area] = apiv1.ContractArea{Max: maximum, Free: maximum, Overdraft: doc.UserOverdraft[area]}
 	}
@@ -76,15 +99,6 @@ func Contract(v *fsm.View, contract accounts.ContractStatus, withDocument bool) 
 		out.Areas[allocated.Name] = area
 		out.OverAllocated = out.OverAllocated || area.Over > 0
 	}
-	for _, p := range v.Products(contract.Contract) {
-		out.Products[p.Name] = contractProductOf(doc, p)
-		out.OverAllocated = out.OverAllocated || p.Over > 0
-	}
-	if withDocument {
-		out.Document = contract.Document
-		out.SeparateFrom = v.SeparateFrom(out.ID)
-	}
-	return out
 }
 
 // contractProductOf converts one product of a contract for the API.

@@ -12,8 +12,8 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
-// NormaliseCheckout spells a checkout's user as the pool's lists do. If the user already has a ticket on the
-// same machine, it also spells the client as that ticket does.
+// NormaliseCheckout rewrites a checkout's user, groups and host (Client) in the spellings that the cluster has stored.
+// It also removes whatever older nodes would reject during an upgrade.
 func NormaliseCheckout(v *fsm.View, checkout *fsmpb.Checkout) {
 	if v.Rules() == 0 {
 		// The cluster still has the first revision of the rules, which ignores the program's release date. A node
@@ -31,7 +31,13 @@ func NormaliseCheckout(v *fsm.View, checkout *fsmpb.Checkout) {
 		// yet.
 		checkout.Groups = slices.DeleteFunc(checkout.Groups, func(name string) bool { return !v.AcceptsGroup(name) })
 	}
+	normaliseCheckoutHost(v, checkout)
+}
+
+// normaliseCheckoutHost makes different spellings of a host's name count as one host (rule N1).
+func normaliseCheckoutHost(v *fsm.View, checkout *fsmpb.Checkout) {
 	host := names.Machine(checkout.Client)
+	// Machine holds the normalised name. It stays empty if that is simply Client in lower case.
 	respelled := v.Follows(rules.MachinesHaveOneSpelling) && host != names.LowerASCII(checkout.Client)
 	if respelled && plain.CheckLine("client", host) == nil {
 		checkout.Machine = host
@@ -39,13 +45,15 @@ func NormaliseCheckout(v *fsm.View, checkout *fsmpb.Checkout) {
 	if !checkout.Queue {
 		return
 	}
+	// If the user is already in the queue on this host, use the spelling of that ticket.
 	if client := v.WaitingClient(checkout); client != "" && names.Machine(client) == names.Machine(checkout.Client) {
 		checkout.Client = client
 	}
 }
 
-// listedSpelling returns the user's name as it is spelled in the lists of the request's pool. If the
-// request names no pool, it uses the first candidate pool that has an old spelling.
+// listedSpelling returns the user's name as it is spelled in the access lists of the request's pool. spellings[0] is
+// the normalised name, and the others are forms that older versions may have stored. If licet is to choose the pool
+// (Choice), the first candidate pool that lists one of those other forms decides.
 func listedSpelling(v *fsm.View, checkout *fsmpb.Checkout, spellings []string) string {
 	if checkout.Choice == nil {
 		return v.ListedSpelling(checkout.Pool, checkout.Product, spellings)

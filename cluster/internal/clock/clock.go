@@ -52,7 +52,7 @@ func (System) Now() (wall, steady time.Time) {
 	now := time.Now()
 	// gofail: var clockOffset int
 	// return now.Round(0).Add(time.Duration(clockOffset) * time.Millisecond), now
-	return now.Round(0), now
+	return now.Round(0), now // Round(0) strips the monotonic reading
 }
 
 // Clock supplies the timestamps for log entries, as long as the node's wall clock is trusted (rule
@@ -62,8 +62,8 @@ func (System) Now() (wall, steady time.Time) {
 // It is safe for concurrent use.
 type Clock struct {
 	Source
-	// HoldsJumpBack reports whether stamps must ignore a jump of the wall clock. It must not call the
-	// clock's methods.
+	// HoldsJumpBack reports whether stamps must not yet follow a forward jump of the wall clock, because the jump is
+	// large and would end a contract. It must not call the clock's methods.
 	HoldsJumpBack func(from, to time.Time) bool
 
 	mu             sync.Mutex
@@ -178,19 +178,16 @@ func (c *Clock) Stamp() (ms, jumpMs int64, fault *failure.Error) {
 		return 0, 0, c.fault
 	}
 	now, steady := c.Now()
-	c.skipHang(steady)
-	expected := c.comparedWall.Add(steady.Sub(c.comparedSteady))
-	if jump := now.Sub(expected); jump.Abs() > c.maxSkew {
-		return 0, 0, failure.Errorf(failure.ClockSkew,
-			"This node's clock jumped by %s, which is more than the limit of %s. "+
-				"The node accepts no writes until other nodes confirm its time.",
-			jump.Round(time.Millisecond), c.maxSkew)
+	c.skipHang(steady) // time in which the process hung counts as a jump
+	if fault := c.checkJumpSinceComparison(now, steady); fault != nil {
+		return 0, 0, fault
 	}
 	smoothed := c.smoothedTime(now, steady)
 	if c.HoldsJumpBack(smoothed, now) {
-		now = smoothed
+		now = smoothed // ignore the wall clock
 	}
 	if lead := now.Sub(smoothed); lead > time.Millisecond {
+		// The wall clock is ahead, so jump forward to it in whole milliseconds.
 		jumpMs = lead.Milliseconds()
 		smoothed = smoothed.Add(time.Duration(jumpMs) * time.Millisecond)
 	}
@@ -199,6 +196,20 @@ func (c *Clock) Stamp() (ms, jumpMs int64, fault *failure.Error) {
 	jumpMs += c.unreportedJumpMs
 	c.unreportedJumpMs = 0
 	return Later(now, smoothed).UnixMilli(), jumpMs, nil
+}
+
+// checkJumpSinceComparison returns an error if the wall clock has moved too far against the steady clock since it was
+// compared with the other nodes. The caller holds c.mu.
+func (c *Clock) checkJumpSinceComparison(wall, steady time.Time) *failure.Error {
+	expected := c.comparedWall.Add(steady.Sub(c.comparedSteady))
+	jump := wall.Sub(expected)
+	if jump.Abs() <= c.maxSkew {
+		return nil
+	}
+	return failure.Errorf(failure.ClockSkew,
+		"This node's clock jumped by %s, which is more than the limit of %s. "+
+			"The node accepts no writes until other nodes confirm its time.",
+		jump.Round(time.Millisecond), c.maxSkew)
 }
 
 // ReportJumpAgain makes the next stamp report a jump whose entry didn't reach the log.

@@ -28,23 +28,32 @@ func (k *Keeper) Entries(ctx context.Context, v *fsm.View, after uint64, limit i
 		return nil, fmt.Errorf("can't read the audit trail: %w", err)
 	}
 	// Use the files only for the entries that the view no longer holds. The view supplies the rest.
-	firstCompacted := oldestInView
-	for i, entry := range entries {
-		if entry.Seq >= oldestInView {
-			entries = entries[:i]
-			firstCompacted = entry.FirstSeq()
-			break
-		}
-	}
+	entries, compacted := cutEntriesAt(entries, oldestInView)
 	recent := k.signErased(v, v.WritesAfter(oldestInView-1, limit-len(entries)))
-	if firstCompacted < oldestInView && len(recent) > 0 {
+	if compacted > 0 && len(recent) > 0 {
 		// Compaction has removed the entries just before the view's oldest one. In the files, that entry has a Fold,
 		// which records how many were removed. The view's version lacks the Fold, so add it to a copy.
 		_, _, precedingHash := v.Chain()
-		recent[0] = new(*recent[0])
-		recent[0].Fold = &trail.Fold{Rows: oldestInView - firstCompacted, Before: precedingHash}
+		oldest := *recent[0]
+		oldest.Fold = &trail.Fold{Rows: compacted, Before: precedingHash}
+		recent[0] = &oldest
 	}
 	return append(entries, recent...), nil
+}
+
+// cutEntriesAt returns the entries whose numbers are below seq. compacted is how many entries immediately before seq
+// were removed by compaction, according to the first entry that is cut off.
+func cutEntriesAt(entries []*trail.Write, seq uint64) (before []*trail.Write, compacted uint64) {
+	for i, entry := range entries {
+		if entry.Seq < seq {
+			continue
+		}
+		if firstCovered := entry.FirstSeq(); firstCovered < seq {
+			compacted = seq - firstCovered
+		}
+		return entries[:i], compacted
+	}
+	return entries, 0
 }
 
 // signErased signs the entries whose names were erased. The state machine can't do that, because it has no private

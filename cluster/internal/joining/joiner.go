@@ -46,9 +46,9 @@ func (j *Joiner) JoinOrCreate(ctx context.Context) {
 	var allPresentSince time.Time // when all expected nodes were first present
 	logged := ""
 	for !j.core.HasClusterData() {
-		emptyNodes, status := j.tryToJoin(ctx)
+		emptyNodes, mayCreate, status := j.tryToJoin(ctx)
 		switch {
-		case status != "" || emptyNodes == nil:
+		case !mayCreate:
 			allPresentSince = time.Time{}
 		case allPresentSince.IsZero() && j.core.Options.CreateAfter > 0:
 			allPresentSince = j.core.Clock.Steady()
@@ -66,9 +66,9 @@ func (j *Joiner) JoinOrCreate(ctx context.Context) {
 	}
 }
 
-// tryToJoin makes one attempt to join a cluster, and returns a status for the log. If there is no cluster
-// and one may be created, it returns the other empty nodes instead, as a non-nil slice.
-func (j *Joiner) tryToJoin(ctx context.Context) (founders []*clusterpb.ProbeReply, state string) {
+// tryToJoin makes one attempt to join a cluster, and returns a status for the log. If there is no cluster and all
+// expected nodes are present, it sets mayCreate and returns the other empty nodes instead.
+func (j *Joiner) tryToJoin(ctx context.Context) (emptyNodes []*clusterpb.ProbeReply, mayCreate bool, status string) {
 	if j.core.Gossip != nil {
 		j.core.Gossip.Join()
 	}
@@ -81,34 +81,37 @@ func (j *Joiner) tryToJoin(ctx context.Context) (founders []*clusterpb.ProbeRepl
 	emptyNodes, clusterNode, conflict := j.classifyPeers(answers)
 	switch {
 	case conflict != "":
-		return nil, conflict
+		return nil, false, conflict
 	case clusterNode != nil:
-		return nil, j.join(ctx, *clusterNode)
+		return nil, false, j.join(ctx, *clusterNode)
 	case j.existingClusterMessage() != "":
-		return nil, j.existingClusterMessage()
+		return nil, false, j.existingClusterMessage()
 	case j.core.Options.Expect == 0:
-		return nil, "waiting for a cluster to join; this node won't create one, because cluster.expect is 0"
+		return nil, false, "waiting for a cluster to join; this node won't create one, because cluster.expect is 0"
 	case j.core.Options.Nonvoter:
-		return nil, "waiting for a cluster to join; a non-voting node can't create one"
+		return nil, false, "waiting for a cluster to join; a non-voting node can't create one"
 	}
 	if len(unreachable) > 0 {
 		// A silent peer may already belong to a cluster, so don't create one.
-		return nil, fmt.Sprintf("%d of %d peers are reachable; waiting for %s",
+		return nil, false, fmt.Sprintf("%d of %d peers are reachable; waiting for %s",
 			len(addresses)-len(unreachable), len(addresses), strings.Join(unreachable, ", "))
 	}
-	if len(emptyNodes)+1 < j.core.Options.Expect {
-		return nil, fmt.Sprintf("%d of %d expected nodes are reachable", len(emptyNodes)+1, j.core.Options.Expect)
+	present := len(emptyNodes) + 1 // including this node
+	if present < j.core.Options.Expect {
+		return nil, false, fmt.Sprintf("%d of %d expected nodes are reachable", present, j.core.Options.Expect)
 	}
-	return append([]*clusterpb.ProbeReply{}, emptyNodes...), ""
+	return emptyNodes, true, ""
 }
 
-// dropUnrelatedCallers forgets the nodes that have probed this one, if they no longer have data or their cluster
-// never knew this node. It also removes their replies, unless they are peers.
+// dropUnrelatedCallers forgets outsiders that are no reason to wait. An outsider is a node of an existing cluster that
+// has called this one, which stops this node from creating a cluster. It is forgotten if it no longer has data, or if
+// its cluster never knew this node. Its reply is then removed from answers too, unless it is a peer.
 func (j *Joiner) dropUnrelatedCallers(answers map[string]peers.ProbeResult) {
 	for address, probe := range answers {
 		r := probe.Reply
 		knowsThisNode := r.Member || r.Former
-		if !r.Formed || !knowsThisNode {
+		hasData := r.Formed
+		if !hasData || !knowsThisNode {
 			j.guard.Outsiders.Forget(r.Node)
 			if !slices.Contains(j.guard.KnownAddresses(), address) {
 				delete(answers, address)
@@ -159,12 +162,13 @@ func (j *Joiner) classifyPeers(
 		}
 	}
 	if clusterNode != nil {
-		conflict = ""
+		conflict = "" // cluster.expect matters only for creating a cluster
 	}
 	return emptyNodes, clusterNode, conflict
 }
 
-// withLaterRecovery returns a if it belongs to a later recovery than b, and otherwise b. a may be nil.
+// withLaterRecovery chooses between two nodes of one cluster. A recovery rebuilds a cluster that has lost its quorum,
+// so the node that knows the later recovery is the one to join. It returns b in a tie, or if a is nil.
 func withLaterRecovery(a, b *peers.ProbeResult) *peers.ProbeResult {
 	if a != nil && a.Reply.Recovery.GetAtMs() > b.Reply.Recovery.GetAtMs() {
 		return a

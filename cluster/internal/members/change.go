@@ -76,7 +76,10 @@ func (mgr *Manager) Leave(ctx context.Context, principal roles.Principal) error 
 		if err := mgr.rights.MayAdminister(principal); err != nil {
 			return err
 		}
-		if err := mgr.TransferAsLeader("", Handover{principal.Actor(), "it is leaving the cluster"}); err != nil {
+		// A leader can't remove itself, so it hands leadership over first.
+		const anyVoter = ""
+		handover := Handover{principal.Actor(), "it is leaving the cluster"}
+		if err := mgr.TransferAsLeader(anyVoter, handover); err != nil {
 			return err
 		}
 	}
@@ -154,7 +157,8 @@ func (mgr *Manager) checkQuorumWithout(id string) *failure.Error {
 
 // countVotersExcept counts the voters other than id, and how many of those follow this leader.
 func (mgr *Manager) countVotersExcept(id string) (voters, healthy int) {
-	answers := mgr.core.ProbeMembers(mgr.core.Ctx, 0)
+	const noTerm = 0 // don't ask about the leaders of earlier terms
+	answers := mgr.core.ProbeMembers(mgr.core.Ctx, noTerm)
 	for _, m := range mgr.core.Members() {
 		if m.Suffrage != raft.Voter || string(m.ID) == id {
 			continue

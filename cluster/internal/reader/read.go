@@ -40,9 +40,12 @@ const maxChecksInFlight = 2
 
 // Start opens the queue for reads.
 func (rd *Reader) Start() {
-	o := rd.core.Options
-	size := func(*waitingRead) int { return 1 }
-	rd.queue = batcher.New(o.Queue, maxChecksInFlight, core.SlowBatch, o.Queue, o.Queue, size, rd.serveBatch)
+	queueSize := rd.core.Options.Queue
+	// One batch may take the whole queue. The batcher also limits a batch's bytes, so each read counts as one byte.
+	maxReads := queueSize
+	maxBytes := queueSize
+	oneByte := func(*waitingRead) int { return 1 }
+	rd.queue = batcher.New(queueSize, maxChecksInFlight, core.SlowBatch, maxReads, maxBytes, oneByte, rd.serveBatch)
 }
 
 // Stop closes the queue, if it was opened.
@@ -97,16 +100,22 @@ func (rd *Reader) Read(ctx context.Context, r Read) (*fsm.View, time.Duration, e
 
 // Age returns the time since the node last heard from a leader.
 func (rd *Reader) Age(v *fsm.View) time.Duration {
-	if rd.core.LeaderTerm.Load() != 0 {
+	if rd.servesAsLeader() {
 		return 0
 	}
 	if heard := rd.core.Raft.LastContact(); !heard.IsZero() {
 		return time.Since(heard)
 	}
+	// No leader has been in contact since the node started. Use the age of the view's last entry, if it has one.
 	if v.Clock().WallMs == 0 {
 		return time.Since(rd.core.Started)
 	}
 	return max(0, rd.core.Clock.Wall().Sub(v.Clock().Wall()))
+}
+
+// servesAsLeader reports whether this node is the leader and is ready to accept writes.
+func (rd *Reader) servesAsLeader() bool {
+	return rd.core.LeaderTerm.Load() != 0
 }
 
 type waitingRead struct {
@@ -167,8 +176,9 @@ func (rd *Reader) serveBatch(batch []*waitingRead) {
 
 // confirmedIndex makes one attempt to get a read index from the leader, which may be this node.
 func (rd *Reader) confirmedIndex(ctx context.Context) (uint64, *failure.Error) {
-	if rd.core.LeaderTerm.Load() != 0 {
-		return rd.leaderIndex(ctx, "", 0)
+	if rd.servesAsLeader() {
+		const noCaller, noCallerTerm = "", 0
+		return rd.leaderIndex(ctx, noCaller, noCallerTerm)
 	}
 	address := rd.core.Leader.Address()
 	if address == "" || address == rd.core.Options.Advertise {
@@ -228,8 +238,10 @@ func (rd *Reader) ServeReadIndex(
 	ctx context.Context, request *clusterpb.ReadIndexRequest,
 ) (*clusterpb.ReadIndexReply, error) {
 	caller, _ := transport.PeerNode(ctx)
+	// The caller can count towards the quorum that confirms this leader. A node that was replaced must not count: it
+	// has the same id as its successor, but another admission number.
 	if rd.core.AdmissionOf(caller) != request.Admission {
-		caller = "" // the caller is not the current voter with this id
+		caller = ""
 	}
 	index, err := rd.leaderIndex(ctx, caller, request.Term)
 	return &clusterpb.ReadIndexReply{Index: index, Fault: err.Proto()}, nil

@@ -122,12 +122,12 @@ func runDev(ctx context.Context, dir string, basePort int, out io.Writer) error 
 		cancel() // stops the nodes
 		running.Wait()
 	}()
-	for i, site := range devSites {
+	for _, site := range devSites {
 		process, err := d.startNode(ctx, site)
 		if err != nil {
 			return err
 		}
-		running.Go(func() { d.reportExit(ctx, devSites[i], process) })
+		running.Go(func() { d.reportExit(ctx, site, process) })
 	}
 	if err := d.waitReady(ctx); err != nil {
 		return err
@@ -167,6 +167,7 @@ func (d *localCluster) prepareDirectory(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	// The token file shows that an earlier run has prepared the directory.
 	if _, err := os.Stat(filepath.Join(dir, "token")); err == nil {
 		d.printf("Resuming the cluster in %s (remove the directory to start over).\n", d.dir)
 		return d.writeConfigs(ctx, dir)
@@ -175,6 +176,7 @@ func (d *localCluster) prepareDirectory(ctx context.Context) error {
 		return command.AsUsageError(fmt.Errorf(
 			"%s already exists and contains other files; choose another directory with --dir", d.dir))
 	}
+	// An empty directory must make way for the rename below.
 	if err := os.Remove(dir); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}

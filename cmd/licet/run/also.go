@@ -37,6 +37,7 @@ func addAlsoCheckouts(s *command.Session, first apiv1.Checkout) ([]apiv1.Checkou
 		if err != nil {
 			return nil, s.Usagef("--also %.80q: %v", text, err)
 		}
+		// Two names count as one product if the job would get the same environment variables for them.
 		sameProduct := func(other apiv1.Checkout) bool {
 			return variablePrefix(other.Product) == variablePrefix(checkout.Product)
 		}
@@ -114,8 +115,9 @@ func resolveRequest(
 		}
 		return &productRequest{checkout: checkout, group: pool}, nil
 	}
+	// Let the cluster choose the pool in a dry run, and then name that pool in place of the vendor.
 	dryRun := checkout
-	dryRun.Job = ""
+	dryRun.Job = "" // older nodes reject a job's name
 	answer, err := c.Checkout(client.WithDryRun(ctx), dryRun)
 	switch {
 	case err != nil:
@@ -131,11 +133,12 @@ func resolveRequest(
 	if !checkout.Queue {
 		return req, nil // a job that doesn't wait can't deadlock
 	}
-	return req, c.RetryInOutage(ctx, func() error {
+	err = c.RetryInOutage(ctx, func() error {
 		pool, err := c.Pool(ctx, checkout.Pool)
 		if err == nil && pool.Value.Definition.Shared {
 			req.group = sharedPools
 		}
 		return err
 	})
+	return req, err
 }

@@ -70,7 +70,8 @@ func (c *backupCopier) isEnabled() bool {
 func (c *backupCopier) copyIfDue(ctx context.Context, stored backup.Stored, now func() time.Time) {
 	settings := c.settings.Load()
 	last := *c.last.Load()
-	if stored.Path == "" || settings.CopyDir+settings.CopyCommand == "" {
+	hasDestination := settings.CopyDir != "" || settings.CopyCommand != ""
+	if stored.Path == "" || !hasDestination {
 		return
 	}
 	identity := fmt.Appendln(nil, stored.Path, stored.Index, settings.CopyDir, settings.CopyCommand)
@@ -87,6 +88,7 @@ func (c *backupCopier) copyIfDue(ctx context.Context, stored backup.Stored, now 
 	case ctx.Err() != nil:
 		return
 	case err != nil:
+		// The error may include a command's output, so make it one line of valid text.
 		reason := strings.Join(strings.Fields(strings.ToValidUTF8(err.Error(), "")), " ")
 		if reason != last.failure {
 			c.log.Error("the backup was not copied off this machine", "reason", reason)
@@ -168,6 +170,7 @@ func runCopyCommand(ctx context.Context, command string, s backup.Stored) error 
 	cmd.Stderr = &output
 	cmd.WaitDelay = time.Second
 	killGroupOnCancel(cmd)
+	// ErrWaitDelay means that the command succeeded, but left a process behind that keeps its output open.
 	if err := cmd.Run(); err != nil && !errors.Is(err, exec.ErrWaitDelay) {
 		return fmt.Errorf("backup.copy_command: %w: %s", errors.Join(ctx.Err(), err), output)
 	}

@@ -1,7 +1,6 @@
 package server
 
 import (
-	"cmp"
 	"context"
 	"crypto"
 	"errors"
@@ -52,6 +51,7 @@ type lastBackup struct {
 	failedAt time.Time
 }
 
+// newBackupScheduler returns a scheduler that continues from this node's newest backup on disk, if there is one.
 func newBackupScheduler(c config.Config, log hclog.Logger) *backupScheduler {
 	b := &backupScheduler{config: c, log: log, copier: newBackupCopier(c, log)}
 	b.last.Store(new(lastBackup))
@@ -107,39 +107,53 @@ func (b *backupScheduler) run(ctx context.Context, node *cluster.Node, initialDe
 		view := node.View()
 		now := node.Wall()
 		last := *b.last.Load()
-		current := stateGeneration{view.CountedAt(), string(slices.Concat(view.SigningKeys()...))}
-		backedUp.keys = cmp.Or(backedUp.keys, current.keys)
+		current := stateGeneration{countedAt: view.CountedAt(), keys: string(slices.Concat(view.SigningKeys()...))}
+		if backedUp.keys == "" {
+			// The first keys that the node sees after its start are not a change.
+			backedUp.keys = current.keys
+		}
 		if current.countedAt <= last.Index {
 			// The last backup already includes the loaded state, as when the node replays its log after a restart.
 			backedUp.countedAt = current.countedAt
 		}
-		// A time in the future comes from a clock that was wrong, and must not stop the backups.
-		due := time.Since(started) >= initialDelay && now.Sub(last.Created).Abs() >= b.config.Backup.Every
-		if last.failure != nil {
-			due = now.Sub(last.failedAt).Abs() >= min(backupRetry, b.config.Backup.Every)
-		}
-		needed := due || current != backedUp
+		initialDelayOver := time.Since(started) >= initialDelay
+		needed := b.isBackupDue(last, now, initialDelayOver) || current != backedUp
 		if !needed || !canSign(node, view) {
 			continue
 		}
 		backedUp = current
-		stored, err := b.writeBackup(node, view, last.Bytes)
-		if err != nil {
-			b.log.Error("no backup was written", "dir", b.config.BackupDir(), "reason", err)
-			last.failure = err
-			last.failedAt = now
-		} else {
-			b.log.Info("backup written and checked", "file", stored.Path, "bytes", stored.Bytes)
-			last = lastBackup{Stored: stored}
-		}
-		b.last.Store(&last)
+		b.attemptBackup(node, view, last, now)
 	}
+}
+
+// isBackupDue reports whether it is time to retry a failed backup, or to write the next scheduled one. It compares
+// absolute differences, because a time in the future comes from a clock that was wrong and must not stop the backups.
+func (b *backupScheduler) isBackupDue(last lastBackup, now time.Time, initialDelayOver bool) bool {
+	if last.failure != nil {
+		return now.Sub(last.failedAt).Abs() >= min(backupRetry, b.config.Backup.Every)
+	}
+	return initialDelayOver && now.Sub(last.Created).Abs() >= b.config.Backup.Every
+}
+
+// attemptBackup writes a backup, and records the result in the log and in b.last.
+func (b *backupScheduler) attemptBackup(node *cluster.Node, view *fsm.View, last lastBackup, now time.Time) {
+	stored, err := b.writeBackup(node, view, last.Bytes)
+	if err != nil {
+		b.log.Error("no backup was written", "dir", b.config.BackupDir(), "reason", err)
+		last.failure = err
+		last.failedAt = now
+	} else {
+		b.log.Info("backup written and checked", "file", stored.Path, "bytes", stored.Bytes)
+		last = lastBackup{Stored: stored}
+	}
+	b.last.Store(&last)
 }
 
 // canSign reports whether the node has the current signing key. A node that has missed a rotation lacks the key for a
 // moment.
 func canSign(node *cluster.Node, v *fsm.View) bool {
-	_, err := node.Sign(v, func(crypto.Signer) (string, error) { return "", nil })
+	signNothing := func(crypto.Signer) (string, error) { return "", nil }
+	_, err := node.Sign(v, signNothing)
 	return err == nil
 }
 
@@ -182,7 +196,8 @@ func writeAndVerify(path string, node *cluster.Node, v *fsm.View) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, file.Close()) }()
-	if err := errors.Join(node.Backup(file, v, false), file.Sync()); err != nil {
+	const withPrivateKey = false
+	if err := errors.Join(node.Backup(file, v, withPrivateKey), file.Sync()); err != nil {
 		return err
 	}
 	size, err := file.Seek(0, io.SeekCurrent)

@@ -59,6 +59,7 @@ func (dir Invitations) Withdraw(minAge time.Duration) (n int, _ error) {
 // under the same name counts once. Calls must not overlap.
 func (dir Invitations) redeem(id, name string, welcome func() error) error {
 	if id == "" {
+		// An invitation from an older release has no id and no file. Package transport has verified its MAC instead.
 		return welcome()
 	}
 	path := filepath.Join(string(dir), id)
@@ -74,8 +75,11 @@ func (dir Invitations) redeem(id, name string, welcome func() error) error {
 		return fmt.Errorf("the token was already used by the maximum number of machines: %s",
 			strings.Join(machines, ", "))
 	}
-	if err := welcome(); err != nil || isRetry {
+	if err := welcome(); err != nil {
 		return err
+	}
+	if isRetry {
+		return nil
 	}
 	// Without O_CREATE, an invitation that was withdrawn meanwhile stays withdrawn.
 	file, err := os.OpenFile(path, os.O_WRONLY|os.O_APPEND, 0)

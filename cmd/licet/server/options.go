@@ -54,28 +54,49 @@ func nodeOptions(c config.Config, log hclog.Logger) (cluster.Options, error) {
 		}
 		options.VendorKeys = append(options.VendorKeys, key)
 	}
+	var err error
 	if c.Cluster.JoinTokenFile != "" {
-		var err error
-		if options.JoinToken, err = ReadSecret("cluster.join_token_file", c.Cluster.JoinTokenFile, 1); err != nil {
+		if options.JoinToken, err = readJoinTokenFile(c.Cluster.JoinTokenFile); err != nil {
 			return options, err
-		}
-		if options.JoinToken, err = signed.Received(options.JoinToken, signed.JoinTokenKind); err != nil {
-			return options, fmt.Errorf("cluster.join_token_file: %w", err)
 		}
 	}
 	if c.Gossip.KeyFile != "" {
-		encoded, err := ReadSecret("gossip.key_file", c.Gossip.KeyFile, 1)
-		if err != nil {
+		if options.Gossip.Key, err = readGossipKeyFile(c.Gossip.KeyFile); err != nil {
 			return options, err
-		}
-		if options.Gossip.Key, err = base64.StdEncoding.DecodeString(encoded); err != nil {
-			return options, fmt.Errorf("gossip.key_file: the file is not valid base64")
-		}
-		if n := len(options.Gossip.Key); n != 16 && n != 24 && n != 32 {
-			return options, fmt.Errorf("gossip.key_file: the key has %d bytes, but must have 16, 24 or 32", n)
 		}
 	}
 	return options, nil
+}
+
+// minNonEmptyBytes makes ReadSecret accept any secret that is not empty.
+const minNonEmptyBytes = 1
+
+func readJoinTokenFile(file string) (string, error) {
+	saved, err := ReadSecret("cluster.join_token_file", file, minNonEmptyBytes)
+	if err != nil {
+		return "", err
+	}
+	token, err := signed.Received(saved, signed.JoinTokenKind)
+	if err != nil {
+		return "", fmt.Errorf("cluster.join_token_file: %w", err)
+	}
+	return token, nil
+}
+
+// readGossipKeyFile reads an AES key in base64.
+func readGossipKeyFile(file string) ([]byte, error) {
+	encoded, err := ReadSecret("gossip.key_file", file, minNonEmptyBytes)
+	if err != nil {
+		return nil, err
+	}
+	key, err := base64.StdEncoding.DecodeString(encoded)
+	if err != nil {
+		return nil, errors.New("gossip.key_file: the file is not valid base64")
+	}
+	if n := len(key); n != 16 && n != 24 && n != 32 {
+		return nil, fmt.Errorf("gossip.key_file: the key has %d bytes, but must have 16, 24 or 32", n)
+	}
+	return key, nil
 }
 
 // Addresses converts configured addresses to strings.

@@ -32,13 +32,14 @@ func (s *Summary) Damaged() bool {
 
 // Incomplete reports whether entries are absent, which need not mean that anything is damaged.
 func (s *Summary) Incomplete() bool {
+	// Unfinished is the number of a partly written last entry. That entry is absent unless another directory has it.
 	unfinished := func(r *Report) bool { return r.Unfinished != 0 && r.Unfinished > s.Last }
 	return len(s.Gaps) > 0 || slices.ContainsFunc(s.Reports, unfinished)
 }
 
 // All checks the hash chain of each directory or file of copied entries, and compares them with each other. It
 // checks that one continues where another ends, and fills the gaps of one from the others. It also checks them
-// against their checkpoints and, with anchors, verifies the checkpoints' signatures.
+// against their checkpoints and, if anchors has trusted keys, verifies the checkpoints' signatures.
 func All(dirs []string, anchors *Anchors) (*Summary, error) {
 	summary := new(Summary)
 	for _, dir := range dirs {
@@ -68,12 +69,12 @@ func All(dirs []string, anchors *Anchors) (*Summary, error) {
 // checkContinuity checks that each directory continues the one before it, where they have no entries in common. It
 // returns the entries between them that neither has.
 func (s *Summary) checkContinuity() (between []auditfile.Gap, err error) {
-	var previous *Report
+	var previous *Report // of the directories so far, the one that reaches furthest
 	byFirstEntry := func(a, b *Report) int { return cmp.Compare(a.First, b.First) }
 	sorted := slices.SortedStableFunc(slices.Values(s.Reports), byFirstEntry)
 	for _, report := range sorted {
 		switch {
-		case report.First == 0:
+		case report.First == 0: // the directory has no entries
 			continue
 		case previous == nil || report.First <= previous.Last: // overlapping directories were already compared
 		case report.First > previous.Last+1:
@@ -113,16 +114,13 @@ func checkWithCheckpoints(dir string, anchors *Anchors) (*Report, error) {
 	if anchors == nil {
 		anchors = new(Anchors)
 	}
-	if info, err := os.Stat(dir); err == nil && !info.IsDir() {
-		report, err := Check(dir, anchors.Keys)
-		if err != nil {
+	info, err := os.Stat(dir)
+	isExportedFile := err == nil && !info.IsDir()
+	var own []string // only a directory has checkpoints of its own
+	if !isExportedFile {
+		if own, err = auditdir.ReadCheckpoints(dir); err != nil {
 			return nil, err
 		}
-		return report, report.checkCheckpoints(nil, anchors)
-	}
-	own, err := auditdir.ReadCheckpoints(dir)
-	if err != nil {
-		return nil, err
 	}
 	report, err := Check(dir, anchors.Keys)
 	if err != nil {

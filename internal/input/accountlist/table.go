@@ -132,6 +132,7 @@ func (t *table) isMisplacedAccount(r row) bool {
 	case strings.Contains(name, "@") && !strings.Contains(name, " "):
 		return true
 	}
+	// Otherwise, the row looks like an account if one of its state columns has a valid value.
 	return slices.ContainsFunc(t.states, func(c stateColumn) bool {
 		_, ok := c.parseCell(r.cell(c.column))
 		return ok && r.cell(c.column) != ""

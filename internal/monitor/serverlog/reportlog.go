@@ -7,6 +7,9 @@ import (
 	"time"
 )
 
+// This file reads the report log of an RLM license server. Each line begins with a keyword: OUT for a checkout, IN for
+// a check-in, INUSE for a checkout that is already open, DENY for a denial, and QUE and DEQUE for the queue.
+
 // reportLayout has the positions of a line's fields in an RLM report log, or 0 for the fields that the line lacks. The
 // host always follows the user. RLM's "detailed" format only appends fields, so it needs no layouts of its own.
 type reportLayout struct {
@@ -68,19 +71,26 @@ func newReportParser(names *Names) *reportParser {
 // parseLine reports false if a line about a request can't be read. It ignores the lines that it doesn't know.
 func (p *reportParser) parseLine(raw string) bool {
 	fields := quotedFields(raw)
-	known := false
-	for _, l := range reportLayouts {
-		if len(fields) > 0 && fields[0] == l.keyword {
-			if len(fields) >= l.minFields {
-				return p.parseRequest(l, fields)
-			}
-			known = true
-		}
+	if len(fields) == 0 {
+		return true
 	}
-	if !known && len(fields) > 1 && len(fields[1]) <= maxName {
+	tooShort := false
+	for _, layout := range reportLayouts {
+		if fields[0] != layout.keyword {
+			continue
+		}
+		if len(fields) >= layout.minFields {
+			return p.parseRequest(layout, fields)
+		}
+		tooShort = true // unless a shorter layout follows
+	}
+	if tooShort {
+		return false
+	}
+	if len(fields) > 1 && len(fields[1]) <= maxName {
 		p.parseOther(fields)
 	}
-	return !known
+	return true
 }
 
 // parseOther handles the lines about the server itself. Short ones may end in a date and a time.
@@ -122,7 +132,7 @@ func (p *reportParser) parseProduct(fields []string) {
 	reserved := fields[5]
 	e := Entry{At: p.now.Unix(), Kind: Reserved, Feature: p.names.featureIndex(p.daemon, name)}
 	e.Seats = parseSeats(reserved)
-	e.Holder = p.names.holderIndex(pool, "")
+	e.Holder = p.names.holderIndex(pool, "") // the pool counts as the holder of its reserved seats
 	p.products[p.names.Features[e.Feature]] += uint64(parseSeats(unreserved) + e.Seats)
 	if e.Seats > 0 && !p.now.IsZero() {
 		p.entries = append(p.entries, e)
@@ -132,37 +142,48 @@ func (p *reportParser) parseProduct(fields []string) {
 // advanceClock sets p.now to the first time of day among the fields, and reports whether it is valid. The field before
 // the time may have a date, with or without a year.
 func (p *reportParser) advanceClock(fields []string) bool {
-	i := slices.IndexFunc(fields, func(field string) bool { return strings.Contains(field, ":") && field[0] != '"' })
+	isTime := func(field string) bool { return strings.Contains(field, ":") && field[0] != '"' }
+	i := slices.IndexFunc(fields, isTime)
 	if i < 1 {
 		return false
 	}
-	text, _, _ := strings.Cut(fields[i], ".")
-	clock, n := parseNumbers(text, ':')
+	withoutFraction, _, _ := strings.Cut(fields[i], ".")
+	clock, count := parseNumbers(withoutFraction, ':') // hours, minutes and optional seconds
+	badTime := count < 2 || clock[0] > 23
 	var parsed line
 	dated := parsed.readDate(fields[i-1])
 	yearUnknown := p.now.IsZero() && parsed.date.year == 0
-	// Having no date is fine. An invalid date in RLM's format is not, nor is a date in FlexNet's format.
-	badDate := parsed.rlm != dated
-	if n < 2 || clock[0] > 23 || yearUnknown || badDate {
+	invalidRLMDate := parsed.rlm && !dated
+	flexNetDate := dated && !parsed.rlm
+	if badTime || yearUnknown || invalidRLMDate || flexNetDate {
 		return false
 	}
+	p.now = p.completeTime(parsed.date, dated, clock)
+	return true
+}
+
+// completeTime returns a line's time, and takes the missing parts of its date from p.now. dated is false if the line
+// has no date. clock has the hours, minutes and seconds.
+func (p *reportParser) completeTime(given date, dated bool, clock [3]int) time.Time {
 	year, month, today := p.now.Date()
-	year = cmp.Or(parsed.date.year, year)
-	month = cmp.Or(time.Month(parsed.date.month), month)
-	dayOfMonth := cmp.Or(parsed.date.day, today)
+	year = cmp.Or(given.year, year)
+	month = cmp.Or(time.Month(given.month), month)
+	dayOfMonth := cmp.Or(given.day, today)
 	at := time.Date(year, month, dayOfMonth, clock[0], clock[1], clock[2], 0, time.UTC)
 	switch secondsBack := p.now.Unix() - at.Unix(); {
 	case !dated && secondsBack > maxStepBack:
 		at = at.AddDate(0, 0, 1) // midnight has passed
-	case parsed.date.year == 0:
-		// A jump of more than half a year means that the line belongs to a neighbouring year.
+	case given.year == 0:
+		// A jump back of more than half a year means the next year, and such a jump forward the previous one.
 		const halfYear = yearDays * day / 2
-		at = at.AddDate(int(secondsBack/halfYear), 0, 0)
+		years := int(secondsBack / halfYear)
+		at = at.AddDate(years, 0, 0)
 	}
-	p.now = at
-	return true
+	return at
 }
 
+// parseRequest adds the entry for a line that has a layout, and reports whether the line is valid. A field that the
+// layout lacks has position 0, so it reads as the keyword, which is neither a number nor a known handle.
 func (p *reportParser) parseRequest(layout reportLayout, fields []string) bool {
 	product := fields[layout.product]
 	user := fields[layout.user]
@@ -192,18 +213,23 @@ func (p *reportParser) trackSession(entry Entry, layout reportLayout, fields []s
 	endsSession := layout.kind == In || layout.kind == Dequeued
 	switch {
 	case layout.kind == Denied:
-		entry.Kind = reportedDenial(fields[layout.seats+1], fields[layout.seats+2])
+		status := fields[layout.seats+1]
+		lastAttempt := fields[layout.seats+2]
+		entry.Kind = reportedDenial(status, lastAttempt)
 	case endsSession && seat != nil:
 		delete(p.handles, handle)
 		seat.endSession(&entry)
-	case layout.product == 0, layout.kind == Added && seat != nil:
-		return // the checkout is older than the file, or is listed again at the file's end
+	case layout.product == 0:
+		return // the session is older than the file, and this short line doesn't name its product
+	case layout.kind == Added && seat != nil:
+		return // a known checkout is listed again at the file's end
 	case !endsSession:
 		p.beginSession(&entry, handle, fields[layout.share])
 	case layout.kind == In: // the checkout is older than the file, so add has counted it for a holder without a name
 		entry.Holder = p.names.holderIndex("", "")
 	}
-	p.add(entry, int64(parseSeats(fields[layout.total])))
+	serverTotal := int64(parseSeats(fields[layout.total])) // 0 if the line has none
+	p.add(entry, serverTotal)
 }
 
 // add appends an entry. If the server's total is higher than the log explains, the rest was checked out before the
@@ -233,8 +259,10 @@ func (p *reportParser) beginSession(e *Entry, handle, sharedHandle string) {
 	seat := p.handles[sharedHandle]
 	switch {
 	case seat == nil, sharedHandle == handle, seat.Feature != e.Feature, seat.Kind == Queued:
+		// There is no other checkout of this feature to share, so the session has its own seats.
 		seat = &reportedSeat{Entry: *e}
 	case e.Seats > seat.Seats:
+		// The session needs more seats than the checkout that it shares, which grows by the difference.
 		e.Holder = seat.Holder
 		e.Seats -= seat.Seats
 		seat.Seats += e.Seats
@@ -259,6 +287,7 @@ func (s *reportedSeat) endSession(e *Entry) {
 	}
 }
 
+// reportedDenial classifies a DENY line by RLM's status code. lastAttempt is "0" if the program makes another attempt.
 func reportedDenial(status, lastAttempt string) Kind {
 	const allInUse = "-22"
 	switch {

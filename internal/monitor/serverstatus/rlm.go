@@ -34,8 +34,8 @@ type rlm struct {
 	previous string
 }
 
-// unnamed is the key of an ISV server whose first heading is missing.
-const unnamed = " "
+// headlessVendorKey is the key "NAME HOST" of an ISV server whose first heading is missing, so both parts are empty.
+const headlessVendorKey = " "
 
 // vendor is an ISV server. It lists its pools, and later, unless it is idle, its holders.
 type vendor struct {
@@ -60,7 +60,10 @@ type product struct {
 // output ends in the middle of this line.
 func (p *parser) parseRLMLine(line string, truncated bool) bool {
 	if m := rlmHeading().FindStringSubmatch(line); m != nil {
-		p.beginSection(m[1], strings.ToLower(m[3]), m[2] == "usage")
+		name := m[1]
+		isUsageSection := m[2] == "usage"
+		host := strings.ToLower(m[3])
+		p.beginSection(name, host, isUsageSection)
 		return true
 	}
 	switch v := p.vendor; {
@@ -69,7 +72,7 @@ func (p *parser) parseRLMLine(line string, truncated bool) bool {
 	case line == "" && !truncated:
 		v.holdersComplete = v.hasHolders
 	case strings.HasPrefix(line, "---"), strings.HasPrefix(line, "rlmutil v"), strings.HasPrefix(line, "rlmstat v"):
-		p.vendor = nil
+		p.vendor = nil // a separator or a new banner ends the section
 	case v.inUsageSection:
 		return v.parseHolderLine(line, truncated)
 	case truncated:
@@ -80,14 +83,16 @@ func (p *parser) parseRLMLine(line string, truncated bool) bool {
 	return false
 }
 
-// beginWithoutHeading opens a section if a text begins with a pool.
+// beginWithoutHeading handles output whose first heading is missing. If the previous line names a product and this one
+// has its counts, it opens a pool section and reads both lines. It reports whether it has consumed the line.
 func (p *parser) beginWithoutHeading(line string, truncated bool) bool {
 	previous := p.previous
 	p.previous = line
 	if len(p.vendors) > 0 || !rlmCounts().MatchString(line) || !rlmProduct().MatchString(previous) {
 		return false
 	}
-	p.beginSection("", "", false)
+	const noName, noHost, isUsageSection = "", "", false
+	p.beginSection(noName, noHost, isUsageSection)
 	p.parsePoolLine(p.vendor, previous)
 	return p.parseRLMLine(line, truncated)
 }
@@ -98,10 +103,10 @@ func (p *parser) beginSection(name, host string, usage bool) {
 	p.endSection()
 	p.isStatus = true
 	// If the pools came without a heading, the first usage section of an unknown server belongs to them.
-	headless := p.vendors[unnamed]
+	headless := p.vendors[headlessVendorKey]
 	headlessAwaitsUsage := headless != nil && !headless.inUsageSection
 	if usage && p.vendors[key] == nil && headlessAwaitsUsage {
-		key = unnamed
+		key = headlessVendorKey
 	}
 	if earlier := p.vendors[key]; earlier != nil {
 		if usage && !earlier.inUsageSection {
@@ -115,6 +120,8 @@ func (p *parser) beginSection(name, host string, usage bool) {
 	p.vendors[key] = p.vendor
 }
 
+// parsePoolLine reads either of a pool's two lines: first the product's name, then its counts. It reports whether the
+// line was one of those.
 func (p *parser) parsePoolLine(v *vendor, line string) bool {
 	if m := rlmProduct().FindStringSubmatch(line); m != nil {
 		v.pendingProduct = v.products[m[1]]
@@ -139,7 +146,7 @@ func (p *parser) parsePoolLine(v *vendor, line string) bool {
 func (p *product) addPool(line string) bool {
 	m := rlmCounts().FindStringSubmatch(line)
 	if m == nil {
-		return rlmNoCount().MatchString(line)
+		return rlmNoCount().MatchString(line) // an uncounted pool has nothing to add
 	}
 	count := parseSeats(m[1])
 	used := parseSeats(m[2])
@@ -158,6 +165,7 @@ func (p *product) addPool(line string) bool {
 	return true
 }
 
+// parseHolderLine reads a line of the usage section, and reports whether it names a holder or a queued request.
 func (v *vendor) parseHolderLine(line string, truncated bool) bool {
 	match := rlmHolder().FindStringSubmatch(line)
 	if match == nil {
@@ -176,7 +184,7 @@ func (v *vendor) parseHolderLine(line string, truncated bool) bool {
 	handle := oldStyleHandle + rlmHandle().FindString(rest)
 	v.hasHolders = true
 	v.holdersComplete = false
-	v.truncated = truncated && handle == ""
+	v.truncated = truncated && handle == "" // a line that has its handle counts as complete
 	switch totals := v.products[name]; {
 	case totals == nil: // no pool was listed for this product
 	case strings.Contains(strings.ToLower(rest), "queued"):
@@ -195,17 +203,22 @@ func (v *vendor) parseHolderLine(line string, truncated bool) bool {
 // lacksPools reports whether the output was cut off before the usage section, so that any product may have more pools
 // than were read. Seats in use are a sign of that, because a usage section would have had to follow.
 func (v *vendor) lacksPools() bool {
-	truncated := v.truncated || v.pendingProduct != nil
-	for _, e := range v.products {
-		truncated = truncated || e.InUse > 0
+	if v.inUsageSection {
+		return false
 	}
-	return truncated && !v.inUsageSection
+	for _, totals := range v.products {
+		if totals.InUse > 0 {
+			return true
+		}
+	}
+	return v.truncated || v.pendingProduct != nil
 }
 
 // finish computes the final counts of the server's products, and marks those that must be skipped.
 func (v *vendor) finish() {
 	lacksPools := v.lacksPools()
 	for _, totals := range v.products {
+		// unlistedSeats is the seats in use less those of the holders that were read.
 		lacksHolders := totals.unlistedSeats > 0 && !v.holdersComplete
 		mayLackHolders := v.truncated && totals.InUse+totals.Reserved > 0
 		switch {

@@ -74,6 +74,7 @@ type Hour struct {
 
 // StaleTime is the time for which the usage of monitored pools is unknown.
 func (h *Hour) StaleTime() time.Duration {
+	// The mask changes no real value. It only makes the conversion to a signed number safe.
 	return time.Duration(h.StaleMs&calc.Mask48) * time.Millisecond
 }
 

@@ -77,7 +77,8 @@ func beginsOption(words []string) bool {
 	}
 	switch keyword := strings.ToUpper(words[0]); keyword {
 	case "MAX", "RESERVE":
-		return strings.IndexFunc(words[1], func(r rune) bool { return !unicode.IsDigit(r) }) < 0
+		isNotDigit := func(r rune) bool { return !unicode.IsDigit(r) }
+		return !strings.ContainsFunc(words[1], isNotDigit)
 	default:
 		_, known := featureKeywords[keyword]
 		return known || slices.Contains(groupKeywords, keyword) || slices.Contains(serverKeywords, keyword)
@@ -94,20 +95,14 @@ var straightQuotes = strings.NewReplacer(
 	"\u00bb", `"`,
 )
 
+// quotedSpace stands in for a space inside quotes while a line is split into words.
+const quotedSpace = "\x00"
+
 // splitWords splits a line at spaces outside quotes, and drops a trailing comment. continues is true if the line ends
 // with a backslash.
 func splitWords(line string) (words []string, continues bool) {
 	line, continues = strings.CutSuffix(strings.TrimSpace(straightQuotes.Replace(line)), `\`)
-	parts := strings.Split(line, `"`)
-	for i := range parts {
-		// Protect quoted spaces from splitting by turning them into NUL. An unmatched quote encloses nothing.
-		afterOpeningQuote := i%2 == 1
-		hasClosingQuote := i < len(parts)-1
-		if afterOpeningQuote && hasClosingQuote {
-			parts[i] = strings.Join(strings.Fields(parts[i]), "\x00")
-		}
-	}
-	words = strings.Fields(strings.Join(parts, ""))
+	words = strings.Fields(protectQuotedSpaces(line))
 	commentStart := slices.IndexFunc(words, func(word string) bool { return strings.HasPrefix(word, "#") })
 	if commentStart >= 0 {
 		words = words[:commentStart]
@@ -119,11 +114,25 @@ func splitWords(line string) (words []string, continues bool) {
 	}
 	// Restore the quoted spaces, normalise each word as a name, and remove enclosing single quotes.
 	for i, word := range words {
-		word = names.Person(strings.ReplaceAll(word, "\x00", " "))
+		word = names.Person(strings.ReplaceAll(word, quotedSpace, " "))
 		if inner, quoted := strings.CutPrefix(word, "'"); quoted && strings.HasSuffix(inner, "'") {
 			word = strings.TrimSuffix(inner, "'")
 		}
 		words[i] = word
 	}
 	return slices.DeleteFunc(words, func(word string) bool { return word == "" }), continues
+}
+
+// protectQuotedSpaces removes the double quotes from a line, and replaces the spaces between quoted words with
+// quotedSpace. An unmatched quote encloses nothing.
+func protectQuotedSpaces(line string) string {
+	parts := strings.Split(line, `"`)
+	for i := range parts {
+		afterOpeningQuote := i%2 == 1
+		hasClosingQuote := i < len(parts)-1
+		if afterOpeningQuote && hasClosingQuote {
+			parts[i] = strings.Join(strings.Fields(parts[i]), quotedSpace)
+		}
+	}
+	return strings.Join(parts, "")
 }

@@ -12,8 +12,9 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
-// buildDefinition builds the pool from the parsed options. As in FlexNet, each feature has its own seat count. That
-// count becomes the product's cap, and the pool's size is the sum of the caps.
+// buildDefinition builds the pool from the parsed options. base supplies its name, contract and seat counts. As in
+// FlexNet, each feature has its own seat count. That count becomes the product's cap, and the pool's size is the sum
+// of the caps.
 func (c *converter) buildDefinition(base *apiv1.PoolDefinition) *apiv1.PoolDefinition {
 	pool := &apiv1.PoolDefinition{
 		Name:        base.Name,
@@ -69,6 +70,7 @@ func (c *converter) mergeIncludeAll() {
 		return
 	}
 	for _, rules := range c.features {
+		// Each copy counts against the size limit of the output.
 		fits := c.spendBytes(global.entries, global.lines...)
 		if !fits {
 			return
@@ -137,11 +139,11 @@ func (c *converter) convertReservations(rules *featureRules, product *apiv1.Pool
 			}
 		}
 		accepted = append(accepted, rule)
-		seats := min(rule.seats, remaining)
-		remaining -= seats
+		reserved := min(rule.seats, remaining)
+		remaining -= reserved
 		product.Reservations = append(product.Reservations, apiv1.Reservation{
 			Name:     rule.name,
-			Seats:    seats,
+			Seats:    reserved,
 			Users:    rule.namesOf(userEntry),
 			Groups:   rule.namesOf(groupEntry),
 			Machines: rule.namesOf(hostEntry),
@@ -160,7 +162,8 @@ func (c *converter) convertReservations(rules *featureRules, product *apiv1.Pool
 func (c *converter) convertLimits(rules *featureRules, pool *apiv1.PoolDefinition, product string) {
 	for _, limit := range rules.limits {
 		name := product + "-" + limit.name
-		if signed.CheckName("limit", name) != nil || c.limitLines[name] != 0 {
+		nameTaken := c.limitLines[name] != 0
+		if signed.CheckName("limit", name) != nil || nameTaken {
 			name = fmt.Sprint("limit-", len(pool.Limits)+1)
 		}
 		c.limitLines[name] = limit.lines[0]
@@ -183,7 +186,7 @@ const usualMinTimeout = 900
 // convertTimeout returns after how many seconds an idle seat is released, or 0 for never.
 func (c *converter) convertTimeout(rules *featureRules, keyword string) uint32 {
 	timeout := rules.timeout
-	if timeout.line == 0 {
+	if timeout.line == 0 { // the file doesn't have this option
 		return 0
 	}
 	seconds := max(timeout.value, usualMinTimeout)
@@ -218,14 +221,14 @@ func (c *converter) convertBorrowing(rules *featureRules, product *apiv1.PoolPro
 	}
 	product.LowWater = rules.lowWater.value
 	switch hours := rules.borrowHours; {
-	case hours.line != 0:
+	case hours.line != 0: // the file sets the longest borrow
 		days := min(hours.value/24, seats.MaxCheckoutDays)
 		if hours.value%24 != 0 || hours.value/24 > seats.MaxCheckoutDays {
 			c.warnf(hours.line, "licet counts whole days, up to %[2]d; the pool turns %[1]d hours into %[3]s",
 				hours.value, seats.MaxCheckoutDays, humanize.Plural(days, "day"))
 		}
 		product.MaxCheckoutDays = uint32(days)
-	case product.BorrowRestriction != nil || rules.lowWater.line != 0:
+	case product.BorrowRestriction != nil || rules.lowWater.line != 0: // the file has only other borrowing options
 		product.MaxCheckoutDays = usualBorrowDays
 		c.notef("%s can be borrowed for %d days, as is usual in FlexNet; compare that with BORROW in the license file",
 			name, usualBorrowDays)

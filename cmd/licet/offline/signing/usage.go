@@ -66,7 +66,13 @@ func ShowUsage(p *command.Page, usage apiv1.ContractUsage, extraFields ...string
 		titles = append(titles, "SEAT HOURS")
 	}
 	showPeaks(p, titles, usage.Products)
+	// Scripts get the title to the left of the |, and people the one to the right.
 	showPeaks(p, []string{"AREA", "MOST ACCOUNTS|PEAK USERS", "OVERDRAFT"}, usage.Areas)
+	showUsageCaveats(p, usage)
+}
+
+// showUsageCaveats says what the report leaves out, and why more seats may have been in use than it shows.
+func showUsageCaveats(p *command.Page, usage apiv1.ContractUsage) {
 	for _, name := range slices.Sorted(maps.Keys(usage.Products)) {
 		if product := usage.Products[name]; product.EarlyReturns > 0 {
 			p.Line("Early returns of %s: %s with %.1f days left in total. "+

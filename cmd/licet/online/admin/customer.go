@@ -118,9 +118,11 @@ func customerShow(s *command.Session) error {
 	}
 	return command.ReadAndPrint(s, read, func(p *command.Page, customer apiv1.Customer) {
 		pairs := noun.CustomerColumns().Details(customer)
-		// Always use the terminal's labels. Only the list keeps older column names for scripts.
+		// pairs alternates between labels and values. A label can have an older form for scripts, but only the list
+		// uses that form.
+		const forPeople = true
 		for i := 0; i < len(pairs); i += 2 {
-			pairs[i] = noun.NameFor(pairs[i], true)
+			pairs[i] = noun.NameFor(pairs[i], forPeople)
 		}
 		p.Fields(pairs...)
 	})

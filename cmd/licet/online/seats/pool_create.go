@@ -126,12 +126,13 @@ func resourcesHint(pool string) string {
 func completeDefinition(
 	s *command.Session, c *client.Client, definition apiv1.PoolDefinition,
 ) (apiv1.PoolDefinition, error) {
-	// Bad flags are reported before the cluster is asked. The rules need a product, so they come later.
+	// The flags are applied twice. This first pass reports bad flags before the cluster is asked. It leaves out the
+	// access rules, which need the pool's products.
 	if err := poolfile.FromSettingFlags(s, &definition); err != nil {
 		return definition, err
 	}
 	if definition.Contract == "" || len(definition.Products) == 0 {
-		if err := findContract(s, c, &definition); err != nil {
+		if err := completeContractAndProducts(s, c, &definition); err != nil {
 			return definition, err
 		}
 	}
@@ -141,6 +142,7 @@ func completeDefinition(
 	}
 	definition.QueueLimit = defaults.QueueLimit
 	definition.RideOut = defaults.RideOut
+	// The second pass overrides the defaults, and adds the access rules.
 	if err := poolfile.FromFlags(s, &definition); err != nil {
 		return definition, err
 	}
@@ -151,24 +153,11 @@ func completeDefinition(
 	return definition, err
 }
 
-// findContract fills in the products if the definition names a contract. Otherwise it looks for the contract that
-// grants the products.
-func findContract(s *command.Session, c *client.Client, definition *apiv1.PoolDefinition) error {
+// completeContractAndProducts fills in the products if the definition names a contract. Otherwise it looks for the
+// contract that grants the products. The default product has the name of the pool.
+func completeContractAndProducts(s *command.Session, c *client.Client, definition *apiv1.PoolDefinition) error {
 	if definition.Contract != "" {
-		answer, err := c.Contract(s.Ctx(), definition.Contract)
-		if err != nil {
-			return err
-		}
-		definition.Products = pooldef.Products(answer.Value)
-		// A pool that is named after one of the contract's products gets only that product.
-		if _, has := answer.Value.Products[definition.Name]; has {
-			definition.Products = map[string]apiv1.PoolProduct{definition.Name: {}}
-		}
-		if len(definition.Products) == 0 {
-			return command.Usagef("For named users, use `licet instance create`.",
-				"%s: contract %s has no products", s.Name(), definition.Contract)
-		}
-		return nil
+		return fillProductsFromContract(s, c, definition)
 	}
 	all, err := command.FetchAllPages(func(after string) (*client.Answer[apiv1.ContractList], error) {
 		return c.Contracts(s.Ctx(), client.ContractPage{After: after})
@@ -183,6 +172,24 @@ func findContract(s *command.Session, c *client.Client, definition *apiv1.PoolDe
 		definition.Products = map[string]apiv1.PoolProduct{definition.Name: {}}
 	}
 	return chooseContract(s, all.Value.Contracts, definition)
+}
+
+// fillProductsFromContract gives a pool the products of its contract.
+func fillProductsFromContract(s *command.Session, c *client.Client, definition *apiv1.PoolDefinition) error {
+	answer, err := c.Contract(s.Ctx(), definition.Contract)
+	if err != nil {
+		return err
+	}
+	definition.Products = pooldef.Products(answer.Value)
+	// A pool that is named after one of the contract's products gets only that product.
+	if _, has := answer.Value.Products[definition.Name]; has {
+		definition.Products = map[string]apiv1.PoolProduct{definition.Name: {}}
+	}
+	if len(definition.Products) == 0 {
+		return command.Usagef("For named users, use `licet instance create`.",
+			"%s: contract %s has no products", s.Name(), definition.Contract)
+	}
+	return nil
 }
 
 // chooseContract selects the only current contract that grants all of the pool's products. It fails if there are
@@ -222,11 +229,12 @@ func readResources(s *command.Session, definition *apiv1.PoolDefinition) (err er
 	if s.IsSet("contract") || s.IsSet("size") {
 		return s.Usagef("--resources sets the pool's size and needs no contract; omit --size and --contract")
 	}
-	*definition = client.OwnPool(definition.Name, 0)
+	*definition = client.OwnPool(definition.Name, 0) // a resource pool, whose size is set below
 	value := s.String("resources")
 	firstLetter := strings.IndexFunc(value, unicode.IsLetter)
 	isMistypedNumber := firstLetter > 0 && !strings.Contains(value, ",")
-	if firstLetter < 0 || isMistypedNumber {
+	hasNoLetters := firstLetter < 0
+	if hasNoLetters || isMistypedNumber {
 		if definition.Size, err = humanize.ParseUint(value, 1, plain.MaxOwnSeats); err != nil {
 			return s.Usagef("--resources: %v", err)
 		}
@@ -246,7 +254,8 @@ func readResources(s *command.Session, definition *apiv1.PoolDefinition) (err er
 // pool is inactive and has no queue by default. A pool from a file has no default partition grace period either.
 func createInactive(s *command.Session) (err error) {
 	definition := new(apiv1.PoolDefinition)
-	if len(s.Args) > 0 {
+	fromFile := len(s.Args) > 0
+	if fromFile {
 		if definition, err = poolfile.Read(s, s.Args[0], *definition); err != nil {
 			return err
 		}
@@ -261,7 +270,7 @@ func createInactive(s *command.Session) (err error) {
 		)
 	}
 	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.PoolChange], error) {
-		if len(s.Args) == 0 && !s.IsSet("ride-out") {
+		if !fromFile && !s.IsSet("ride-out") {
 			defaults, err := pooldef.Defaults(s.Ctx(), c)
 			if err != nil {
 				return nil, err
@@ -269,7 +278,7 @@ func createInactive(s *command.Session) (err error) {
 			definition.RideOut = defaults.RideOut
 		}
 		answer, err := c.CreatePool(ctx, *definition)
-		if err == nil && len(s.Args) > 0 {
+		if err == nil && fromFile {
 			noteGracePeriod(s, c, definition)
 		}
 		return answer, err

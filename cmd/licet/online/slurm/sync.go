@@ -127,7 +127,8 @@ func syncRepeatedly(s *command.Session, pools *poolReader, licenses []license, i
 			}
 		}
 		if failure != nil && failure.Error() != lastFailure {
-			command.PrintError(failure, s.JSON(), false, s.Err)
+			const coloured = false
+			command.PrintError(failure, s.JSON(), coloured, s.Err)
 		}
 		lastSynced = synced
 		lastFailure = fmt.Sprint(failure)

@@ -80,6 +80,7 @@ func MarkSiteDownForm(req *web.Request) (*ui.Form, error) {
 		Lead: "Do this only if no programs are running at the site, for example after a power failure. " +
 			"If only its network connection is down, people there are still using their seats.",
 		Preview: func(ctx context.Context) ([]string, error) {
+			// The form marks ctx as a dry run, so this call changes nothing.
 			resp, err := req.Client.DeclareDark(ctx, site)
 			if err != nil {
 				return nil, err

@@ -42,7 +42,8 @@ func ContractsPage(req *web.Request) (*ui.Page, error) {
 	return page, nil
 }
 
-// renewsWithoutGap reports whether the contract's next revision starts by the end of its grace period.
+// renewsWithoutGap reports whether the contract's next revision starts by the end of its grace period, which lasts
+// from Expiry until Ends.
 func renewsWithoutGap(contract apiv1.Contract) bool {
 	return contract.Next != nil && !contract.Next.Start.After(contract.Ends)
 }
@@ -108,9 +109,9 @@ func noteExpiring(req *web.Request, page *ui.Page, expiring []apiv1.Contract) {
 	}
 	orderLink := ui.Link{Text: "What to order", URL: target, Subject: humanize.AbbreviateList(ids)}
 	actions := req.LinksIf(roles.MayReport, orderLink)
+	opening := humanize.PluralWord(len(expiring), "Contract %s expires", "Contracts %s expire")
 	page.AddNote("warn", append(actions, req.LoadContractLink()...),
-		humanize.PluralWord(len(expiring), "Contract %s expires",
-			"Contracts %s expire")+" in %s, on %s%s. No renewal has been loaded.",
+		opening+" in %s, on %s%s. No renewal has been loaded.",
 		humanize.AbbreviateList(ids), humanize.FormatElapsed(contract.Expiry.Sub(req.Now)),
 		humanize.LastDay(contract.Expiry), gracePeriodClause(contract))
 }
@@ -140,13 +141,9 @@ func noteContract(req *web.Request, page *ui.Page, contract apiv1.Contract) {
 			contract.ID, humanize.LastDay(contract.Expiry), humanize.LastDay(contract.Ends))
 	}
 	if contract.OverAllocated {
-		page.AddNote(
-			"fail",
-			[]ui.Link{{Text: "View totals", URL: ui.Path("contracts", contract.ID), Subject: contract.ID}},
-			"More is allocated "+
-				"than contract %s allows. Reduce the allocations of its instances or the sizes of its pools.",
-			contract.ID,
-		)
+		totalsLink := ui.Link{Text: "View totals", URL: ui.Path("contracts", contract.ID), Subject: contract.ID}
+		page.AddNote("fail", []ui.Link{totalsLink}, "More is allocated than contract %s allows. "+
+			"Reduce the allocations of its instances or the sizes of its pools.", contract.ID)
 	}
 	if contract.VendorKeyRevoked || contract.Unproven {
 		fault := "is signed with a revoked key"
@@ -179,28 +176,10 @@ func ContractPage(req *web.Request) (*ui.Page, error) {
 	page.Actions = slices.Concat(req.LoadContractLink(),
 		req.LinksIf(roles.MayOpenRequests, requestLink), contractLinks(req, contract.ID))
 	if len(contract.Areas) > 0 {
-		table := page.AddTable("Users", "", noun.ContractAreaColumns.Titles()...)
-		if totals, err := req.Client.ContractTotals(req.Ctx, contract.ID, web.LocalRead); !table.ShowError(err) {
-			for _, area := range noun.ContractAreasOf(contract, totals.Value.Areas) {
-				if contract.Ended {
-					area.Free = 0
-				}
-				req.AddRow(table, noun.ContractAreaColumns.Values(area))
-			}
-		}
-		table.Actions = req.LinksIf(roles.MayList, ui.Link{Text: "View instances", URL: "/instances" + query})
-		if !contract.Ended {
-			create := ui.Link{Text: "Create an instance", URL: "/new/instance" + query}
-			table.Actions = append(table.Actions, req.LinksIf(roles.MayManageInstances, create)...)
-		}
+		addContractUserTable(req, page, contract, query)
 	}
 	if len(contract.Products) > 0 {
-		table := page.AddTable("Products", "", noun.ContractProductColumns.Titles()...)
-		for _, product := range noun.ContractProductsOf(contract) {
-			req.AddRow(table, noun.ContractProductColumns.Values(product)).URL = ui.Path("products", product.Name)
-		}
-		table.Actions = slices.Concat(req.LinksIf(roles.MayList, ui.Link{Text: "View pools", URL: "/pools" + query}),
-			req.LinksIf(roles.MayManagePools, ui.Link{Text: "Create a pool", URL: "/new/pool" + query}))
+		addContractProductTable(req, page, contract, query)
 	}
 	if lines := noun.ContractTerms(contract); len(lines) > 0 {
 		table := page.AddTable("Terms", "", "Signed by the vendor")
@@ -208,15 +187,47 @@ func ContractPage(req *web.Request) (*ui.Page, error) {
 			req.AddRow(table, []any{line})
 		}
 	}
+	addContractContactTable(req, page, contract)
+	addRequestTable(req, page, contract.ID)
+	return page, nil
+}
 
+// addContractUserTable lists the named-user licenses by area. query selects the contract in the table's links.
+func addContractUserTable(req *web.Request, page *ui.Page, contract apiv1.Contract, query string) {
+	table := page.AddTable("Users", "", noun.ContractAreaColumns.Titles()...)
+	if totals, err := req.Client.ContractTotals(req.Ctx, contract.ID, web.LocalRead); !table.ShowError(err) {
+		for _, area := range noun.ContractAreasOf(contract, totals.Value.Areas) {
+			if contract.Ended {
+				area.Free = 0
+			}
+			req.AddRow(table, noun.ContractAreaColumns.Values(area))
+		}
+	}
+	table.Actions = req.LinksIf(roles.MayList, ui.Link{Text: "View instances", URL: "/instances" + query})
+	if !contract.Ended {
+		create := ui.Link{Text: "Create an instance", URL: "/new/instance" + query}
+		table.Actions = append(table.Actions, req.LinksIf(roles.MayManageInstances, create)...)
+	}
+}
+
+// addContractProductTable lists the contract's products. query selects the contract in the table's links.
+func addContractProductTable(req *web.Request, page *ui.Page, contract apiv1.Contract, query string) {
+	table := page.AddTable("Products", "", noun.ContractProductColumns.Titles()...)
+	for _, product := range noun.ContractProductsOf(contract) {
+		req.AddRow(table, noun.ContractProductColumns.Values(product)).URL = ui.Path("products", product.Name)
+	}
+	table.Actions = slices.Concat(req.LinksIf(roles.MayList, ui.Link{Text: "View pools", URL: "/pools" + query}),
+		req.LinksIf(roles.MayManagePools, ui.Link{Text: "Create a pool", URL: "/new/pool" + query}))
+}
+
+// addContractContactTable shows where the contract's notifications go.
+func addContractContactTable(req *web.Request, page *ui.Page, contract apiv1.Contract) {
 	table := page.AddTable("Contact address", "")
 	if contact, err := req.Client.Responsible(req.Ctx, contract.ID, web.LocalRead); !table.ShowError(err) {
 		table.AddFact("Notifications go to", contact.Value.Address)
 	}
 	editLink := ui.Link{Text: "Edit the address", URL: ui.Path("contracts", contract.ID, "responsible")}
 	table.Actions = req.LinksIf(roles.MayAdminister, editLink)
-	addRequestTable(req, page, contract.ID)
-	return page, nil
 }
 
 // describeTerm gives the first and last days of a contract and its future revisions, regardless of the user's time
@@ -242,11 +253,12 @@ func noteWaitingUsers(req *web.Request, page *ui.Page, contract *apiv1.Contract)
 	if err != nil {
 		return
 	}
-	var notes ui.Page
+	var notes ui.Page // only collects the notes, of which the real page shows the first few
 	for _, instance := range resp.Value.Instances {
 		instancepages.NoteShortages(req, &notes, instance, map[string]*apiv1.Contract{contract.ID: contract})
 	}
-	web.AddFirstNotes(page, &notes, false, "instances", "/instances"+ui.QueryString("contract", contract.ID))
+	const truncated = false
+	web.AddFirstNotes(page, &notes, truncated, "instances", "/instances"+ui.QueryString("contract", contract.ID))
 }
 
 // contractLinks lead from a contract to its quotas and its usage report.

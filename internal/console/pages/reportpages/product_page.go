@@ -21,8 +21,8 @@ func ProductsPage(req *web.Request) (*ui.Page, error) {
 		Title: "Products",
 		Lead:  "The seats that you own, how many are in use, and whether they were enough over the last 12 months.",
 	}
-	products, err := listProducts(req, "",
-		func() []recommend.Recommendation { return req.CachedRecommendations(page, "", true) })
+	const allProducts = ""
+	products, err := listProductsWithRecommendations(req, page, allProducts)
 	if err != nil {
 		return nil, err
 	}
@@ -35,6 +35,14 @@ func ProductsPage(req *web.Request) (*ui.Page, error) {
 	}
 	req.Paginate(page.Sections[0])
 	return page, nil
+}
+
+// listProductsWithRecommendations lists the products of a name, and waits until their recommendations are up to date.
+func listProductsWithRecommendations(req *web.Request, page *ui.Page, name string) ([]*productInfo, error) {
+	const wait = true
+	return listProducts(req, name, func() []recommend.Recommendation {
+		return req.CachedRecommendations(page, name, wait)
+	})
 }
 
 func addProductTable(req *web.Request, page *ui.Page, products []*productInfo) *ui.Section {
@@ -58,11 +66,7 @@ func addProductTable(req *web.Request, page *ui.Page, products []*productInfo) *
 			ui.Cell{Text: product.name, URL: product.pageURL()},
 			ui.Cell{Text: humanize.JoinNonEmpty(". ", advice, product.tradeOff()), Level: highlight},
 			ui.Cell{Text: product.yearlyEffect(), Number: true},
-			"",
-		}
-		if product.recommendation != nil && product.recommendation.Product == product.name {
-			const peakColumn = 3
-			row[peakColumn] = product.recommendation.Peak
+			product.peakOrBlank(),
 		}
 		if showPools {
 			use, waiting := product.totalUsage(req)
@@ -82,6 +86,15 @@ func addProductTable(req *web.Request, page *ui.Page, products []*productInfo) *
 	return table
 }
 
+// peakOrBlank returns the value for the Peak column. A product that is priced in units has no peak of its own, because
+// its recommendation is about the product that grants the units.
+func (p *productInfo) peakOrBlank() any {
+	if p.recommendation == nil || p.recommendation.Product != p.name {
+		return ""
+	}
+	return p.recommendation.Peak
+}
+
 // ProductPage shows a product's recommendation and usage.
 func ProductPage(req *web.Request) (*ui.Page, error) {
 	name := req.HTTP.PathValue("product")
@@ -96,8 +109,7 @@ func ProductPage(req *web.Request) (*ui.Page, error) {
 		}
 		return page, nil
 	}
-	products, err := listProducts(req, name,
-		func() []recommend.Recommendation { return req.CachedRecommendations(page, name, true) })
+	products, err := listProductsWithRecommendations(req, page, name)
 	if err != nil {
 		return nil, err
 	}
@@ -128,7 +140,8 @@ func showProduct(req *web.Request, page *ui.Page, product *productInfo) (*ui.Pag
 		}
 		product.noteBusyNow(page, use.Used)
 		page.AddTile(fmt.Sprintf("%d of %d", use.Used, use.Size), product.unit()+"s in use now")
-		page.AddTile(fmt.Sprint(uint64(max(waiting, 0))+poolpages.QueuedAtServer(product.pools...)), "waiting now")
+		waitingAtMonitoredServers := poolpages.QueuedAtServer(product.pools...)
+		page.AddTile(fmt.Sprint(uint64(max(waiting, 0))+waitingAtMonitoredServers), "waiting now")
 	}
 	hasHistory := len(product.pools) > 0 || product.recommendation != nil
 	if !req.HasRight(roles.MayReport) || !hasHistory {
@@ -137,7 +150,8 @@ func showProduct(req *web.Request, page *ui.Page, product *productInfo) (*ui.Pag
 	return addProductHistory(req, page, product)
 }
 
-// noteUnits links a product that consumes units with the product that grants them, in both directions.
+// noteUnits explains pricing in units. If a seat of this product costs units, the note links to the product that
+// grants them. If this product grants units, the note lists what a seat of each other product costs.
 func noteUnits(page *ui.Page, product *productInfo) {
 	productLink := func(name string) ui.Link {
 		return ui.Link{Text: name, URL: ui.Path("products", name) + ui.QueryString("vendor", product.vendor)}
@@ -150,7 +164,6 @@ func noteUnits(page *ui.Page, product *productInfo) {
 		return
 	}
 	costs := map[string]uint64{}
-	parts := []ui.Link{}
 	for _, pool := range product.pools {
 		for name, use := range pool.Use.Products {
 			if use.Cost > 0 {
@@ -158,6 +171,7 @@ func noteUnits(page *ui.Page, product *productInfo) {
 			}
 		}
 	}
+	parts := []ui.Link{} // a part without a URL is plain text
 	for i, name := range ui.SortedKeys(costs) {
 		separator := "."
 		if i+1 < len(costs) {
@@ -218,9 +232,10 @@ func addProductPoolTable(req *web.Request, page *ui.Page, product *productInfo, 
 		}
 		availability := humanize.JoinNonEmpty("; ", free, queued)
 		row := []any{ui.Cell{Text: name, URL: ui.Path("pools", name)}, usage.Usage, availability, fullDays[name]}
-		table.AddRow(row[:len(table.Head)]...)
+		table.AddRow(row[:len(table.Head)]...) // without "Days full" if the table lacks that column
 	}
 	if len(product.pools) == 0 {
+		// The user sees no current pools, so list those that the history names.
 		for _, name := range ui.SortedKeys(fullDays) {
 			table.AddRow(name, fullDays[name])
 		}

@@ -18,7 +18,8 @@ func SummariseRecommendations(req *web.Request, page *ui.Page) {
 	if !req.HasRight(roles.MayReport) {
 		return
 	}
-	all := slices.Clone(req.CachedRecommendations(page, "", false))
+	const allProducts, waitForCurrent = "", false
+	all := slices.Clone(req.CachedRecommendations(page, allProducts, waitForCurrent))
 	slices.SortStableFunc(all, func(a, b recommend.Recommendation) int { return recommend.ByUrgency(&a, &b) })
 	filter := func(matches func(recommend.Recommendation) bool) []recommend.Recommendation {
 		return slices.DeleteFunc(slices.Clone(all), func(x recommend.Recommendation) bool { return !matches(x) })
@@ -65,7 +66,7 @@ func noteProducts(
 	if len(list) == 0 {
 		return
 	}
-	var parts []ui.Link
+	var parts []ui.Link // a part without a URL is plain text
 	for i, recommendation := range list[:min(len(list), web.MaxNotes)] {
 		product := &productInfo{
 			name:           recommendation.Product,
@@ -92,7 +93,8 @@ func noteProducts(
 	page.Notes = append(page.Notes, ui.Note{Level: level, Text: lead, Parts: parts})
 }
 
-// totalCallout states the net yearly saving or cost, which matches the renewal page.
+// totalCallout states the net yearly saving or cost, which matches the renewal page. If there is neither, its title
+// says how many products have too few or too many seats.
 func totalCallout(total reportnoun.Total, tooFew, tooMany int) *ui.Callout {
 	shortage := ""
 	if tooFew > 0 {
@@ -102,9 +104,7 @@ func totalCallout(total reportnoun.Total, tooFew, tooMany int) *ui.Callout {
 	if tooMany > 0 {
 		surplus = "too many seats of " + humanize.Plural(tooMany, "product")
 	}
-	counts := "You have " + humanize.JoinNonEmpty(", and ",
-		shortage,
-		surplus) + "."
+	counts := "You have " + humanize.JoinNonEmpty(", and ", shortage, surplus) + "."
 	callout := &ui.Callout{Title: counts, Text: total.Parts(), Actions: []ui.Link{web.RenewalLink}}
 	switch {
 	case total.Saving > total.Cost:
