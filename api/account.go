@@ -37,7 +37,7 @@ func (s *service) listAccounts(c *call) (*response, error) {
 		return nil, err
 	}
 	if waitingArea != "" {
-		// Together, waiting_in and dormant_days match nobody.
+		// dormant_days selects only active accounts, so it matches none of those that wait for a license.
 		wanted := func(x *accounts.Account) bool { return matches(x.Name) && dormantDays == 0 }
 		return s.listWaiting(v, serial, waitingArea, limit, wanted)
 	}
@@ -153,7 +153,7 @@ func (s *service) changeAccount(c *call) (*response, error) {
 			Name:    name,
 			NewName: c.form.Text("name", checkAccountName),
 			Merge:   c.form.Bool("merge"),
-			KeepId:  true,
+			KeepId:  true, // the account keeps its id in the user directory
 		}}
 	case present[0] == "area":
 		body.Kind = &fsmpb.Body_MoveAccount{MoveAccount: &fsmpb.MoveAccount{
@@ -232,7 +232,8 @@ func (s *service) accountOf(account *accounts.Account) apiv1.Account {
 		out.Deactivated = account.Deactivated()
 	}
 	if account.Dormant() {
-		// Released programs may rely on the fixed list of reasons, so don't add one.
+		// Released programs may rely on the fixed list of reasons, so "dormant" is a separate field, and the reason
+		// says that an administrator has blocked the account.
 		out.Reason = "admin"
 		out.Dormant = true
 	}

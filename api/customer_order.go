@@ -32,6 +32,7 @@ import (
 // commands create the tokens. The state shows which steps are still needed, so an order can be repeated even after
 // the cluster has forgotten its request id.
 type order struct {
+	// plan collects the commands as steps. It tries each step on o.state, a copy of the state, and commits them last.
 	*plan
 	loadCommand *fsmpb.PutContract
 	// poolOptions has the name, size and expiry that the request asks of the pool, and whether it is fixed.
@@ -61,7 +62,8 @@ func (s *service) addCustomer(c *call) (resp *response, err error) {
 			Binding:         form.AttachedDocument("document", signed.BindingKind),
 			Waits:           true,
 			ReplacesRevoked: true,
-			// With these rules, a cluster that has older nodes refuses the first step instead of the last.
+			// Rules is the revision of the state machine's rules that the command requires. Later steps need this
+			// revision, so a cluster with older nodes refuses the first step instead of failing halfway.
 			Rules: uint32(rules.CustomersAreApart),
 		},
 		poolOptions: &fsmpb.Order{
@@ -83,7 +85,9 @@ func (s *service) addCustomer(c *call) (resp *response, err error) {
 	}
 	o.initialState = o.state
 	o.loadCommand.Rules = max(o.loadCommand.Rules, contracts.RulesForContract(o.loadCommand.Document))
-	if rules.PoolsFollowContracts.In(max(o.loadCommand.Rules, o.state.Rules())) {
+	rulesAfterLoad := max(o.loadCommand.Rules, o.state.Rules())
+	if rules.PoolsFollowContracts.In(rulesAfterLoad) {
+		// The cluster is new enough to create the pools in the command that loads the contract.
 		o.loadCommand.Order = o.poolOptions
 	}
 	if err := o.readContract(); err != nil {
@@ -148,7 +152,8 @@ func (o *order) loadAs(requestKey string) error {
 	if err == nil || problems.From(err).Code != apiv1.CodeRevisionStale {
 		return err
 	}
-	if o.customerRecord() == nil && o.currentRevision().Order != nil && !o.hasEnded() {
+	isOvertakenFirstOrder := o.customerRecord() == nil && cameWithOrder(o.currentRevision()) && !o.hasEnded()
+	if isOvertakenFirstOrder {
 		return nil
 	}
 	stale := problems.From(err)
@@ -157,6 +162,11 @@ func (o *order) loadAs(requestKey string) error {
 	return stale
 }
 
+// cameWithOrder reports whether an order has loaded some revision of a contract.
+func cameWithOrder(contract *contracts.Contract) bool { return contract.Order != nil }
+
+// loadContractAndPools adds one step that loads the contract and creates its pools. A cluster with older nodes needs
+// separate steps for the pools.
 func (o *order) loadContractAndPools() error {
 	if o.loadCommand.Order == nil {
 		return o.loadInSteps()
@@ -192,6 +202,7 @@ func (o *order) readContract() (err error) {
 			"or rename the customer first with `licet customer update`."
 		return p
 	}
+	// Next leads to the revisions that are loaded, but wait for their start date.
 	for revision := o.previous; revision != nil; revision = revision.Next {
 		o.alreadyLoaded = o.alreadyLoaded || revision.Doc.Revision >= o.contract.Doc.Revision
 	}
@@ -217,18 +228,17 @@ func (o *order) claimName() error {
 	// Any token with this customer name reserves the name. A token for one site doesn't make a customer
 	// hosted, but it would give access to the new customer's pools.
 	hosted := o.customerRecord() != nil || len(customerView.Tokens(0, 1)) > 0
-	// A refund that arrived before the first order doesn't reserve the name.
-	isRefund := func(c accounts.ContractStatus) bool { return c.Ended && c.Order != nil && !c.Pooled }
-	contractCount := len(slices.DeleteFunc(customerView.Contracts("", math.MaxInt), isRefund))
-	current := o.currentRevision()
-	isRenewal := false
-	if current != nil {
-		isRenewal = hosted || contractCount == 1 || current.Order != nil
-	}
-	switch {
-	case contractCount == 0 && !hosted:
+	// A refund that arrived before the first order, and so never had a pool, doesn't reserve the name.
+	isEarlyRefund := func(c accounts.ContractStatus) bool { return c.Ended && cameWithOrder(c.Contract) && !c.Pooled }
+	contractCount := len(slices.DeleteFunc(customerView.Contracts("", math.MaxInt), isEarlyRefund))
+	if contractCount == 0 && !hosted {
 		return o.claimFreeName()
-	case o.forExistingCustomer, isRenewal, o.hasCreatedCustomer():
+	}
+	// The name is in use, so the order must come from the same buyer. A renewal of a known contract does. The exception
+	// is a contract that was loaded by hand and shares the name with others, while no such customer is hosted.
+	current := o.currentRevision()
+	isRenewal := current != nil && (hosted || contractCount == 1 || cameWithOrder(current))
+	if o.forExistingCustomer || isRenewal || o.hasCreatedCustomer() {
 		return nil
 	}
 	return o.nameTakenProblem()
@@ -294,8 +304,11 @@ func (o *order) createTokens() error {
 		return nil
 	}
 	administrator, desktops := o.tokenCommands()
-	if err := o.ensureToken(administrator); err != nil || len(o.contract.Doc.Products) == 0 {
+	if err := o.ensureToken(administrator); err != nil {
 		return err
+	}
+	if len(o.contract.Doc.Products) == 0 {
+		return nil
 	}
 	return o.ensureToken(desktops)
 }
@@ -306,7 +319,8 @@ func (o *order) ensureToken(command *fsmpb.CreateToken) error {
 	customerView := o.state.ForCustomer(o.customer)
 	now := o.Node.Wall().UnixMilli()
 	isEquivalent := func(token *tokens.Token) bool {
-		if string(token.Role) != command.Role || token.Scope.Site != "" || token.Scope.Only != "" {
+		isRestricted := token.Scope.Site != "" || token.Scope.Only != ""
+		if string(token.Role) != command.Role || isRestricted {
 			return false
 		}
 		if token.RevokedMs == 0 {
@@ -323,15 +337,16 @@ func (o *order) ensureToken(command *fsmpb.CreateToken) error {
 	if err != nil {
 		return err
 	}
-	if hash := sha256.Sum256(secret); command.Person == "" {
+	if signsInWithSecret := command.Person == ""; signsInWithSecret {
+		hash := sha256.Sum256(secret)
 		command.Hash = hash[:]
 	}
 	return o.addStep(o.stepID(command.Name), &fsmpb.Body{Kind: &fsmpb.Body_CreateToken{CreateToken: command}})
 }
 
 // deriveSecret derives a token's secret, which is the same on every node. It depends on the hour, so that a leaked
-// secret can't come back once the cluster has forgotten its revocation. No request id has a space, so no other
-// token has this secret.
+// secret can't come back once the cluster has forgotten its revocation. Other tokens derive their secrets from request
+// ids, which can't contain a space, so the prefix "order " rules out a collision.
 func (o *order) deriveSecret(command *fsmpb.CreateToken, ms int64) ([]byte, error) {
 	return o.Node.TokenSecret(o.call.actor, "order "+o.stepID(command.Name, ms/hourMs))
 }
@@ -365,11 +380,16 @@ func (o *order) createdToken(command *fsmpb.CreateToken) (out *apiv1.Token, err 
 // commitOrder commits the planned steps, and explains the errors that concurrent orders cause.
 func (o *order) commitOrder() error {
 	err := o.commit()
+	if err == nil {
+		return nil
+	}
+	code := problems.From(err).Code
 	claimedName := len(o.steps) > 0 && o.steps[0].requestKey == hashRequestID(o.customer)
-	if err != nil && claimedName && problems.From(err).Code == apiv1.CodeIdempotencyMismatch {
+	if claimedName && code == apiv1.CodeIdempotencyMismatch {
+		// Another buyer was the first to use the request id from claimFreeName.
 		return o.nameTakenProblem()
 	}
-	if err != nil && !o.initialState.IsHosted(o.customer) && problems.From(err).Code == apiv1.CodeRevisionStale {
+	if !o.initialState.IsHosted(o.customer) && code == apiv1.CodeRevisionStale {
 		// A shop treats revision_stale as success, but the customer is not set up until the order is repeated.
 		p := problems.Newf(apiv1.CodeOutcomeUnknown,
 			"A later revision has interrupted the order. %s", o.unfinishedMessage)
@@ -381,9 +401,15 @@ func (o *order) commitOrder() error {
 
 // isRepeat reports whether the order has changed nothing.
 func (o *order) isRepeat() bool {
-	known := o.previous.HasRevision(o.contract.Doc.Revision) && o.previous.Pooled == o.currentRevision().Pooled
-	onlyReloaded := known && len(o.steps) == 1
-	return len(o.steps) == 0 || onlyReloaded
+	if len(o.steps) == 0 {
+		return true
+	}
+	// Even a repeated order has one step, which loads the contract again.
+	if len(o.steps) > 1 || !o.previous.HasRevision(o.contract.Doc.Revision) {
+		return false
+	}
+	gotFirstPool := o.previous.Pooled != o.currentRevision().Pooled
+	return !gotFirstPool
 }
 
 // buildResponse describes the customer's pools and tokens after the order.
@@ -401,7 +427,8 @@ func (o *order) buildResponse() (resp *response, err error) {
 		return okResponse(out), nil
 	}
 	for _, p := range o.pools() {
-		if o.call.principal.WhyNot(roles.MayReadPool) != "" {
+		mayReadPool := o.call.principal.WhyNot(roles.MayReadPool) == ""
+		if !mayReadPool {
 			p = hideUsers(p)
 		}
 		out.Pools = append(out.Pools, convert.PoolStatus(p))

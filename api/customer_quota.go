@@ -77,7 +77,7 @@ func (s *service) proposeWithinQuota(c *call, command *fsmpb.Command, body *fsmp
 	minTokens := 1
 	if isRenewal || isCheckIn {
 		// Programs can still renew and check in after another of the customer's programs has used up
-		// the quota.
+		// the quota: these writes may overdraw the bucket by one burst.
 		minTokens = -burst
 	}
 	switch {
@@ -88,9 +88,8 @@ func (s *service) proposeWithinQuota(c *call, command *fsmpb.Command, body *fsmp
 		return nil, s.writeQuotaProblem(c, "renewals", daily*renewalsPerWrite, burst, wait)
 	}
 	outcome, err := s.proposeCommand(c, command)
-	isRefused := func(x *fsmpb.Outcome) bool { return x.GetRefusal() != nil }
 	chargedBucket := writes
-	if isRenewal && !isRefused(outcome) && !slices.ContainsFunc(outcome.GetBulk().GetOutcomes(), isRefused) {
+	if isRenewal && !outcomeHasRefusal(outcome) {
 		chargedBucket = renewals
 	}
 	mayBeApplied := err == nil || problems.From(err).Code == apiv1.CodeOutcomeUnknown
@@ -101,15 +100,28 @@ func (s *service) proposeWithinQuota(c *call, command *fsmpb.Command, body *fsmp
 	return outcome, err
 }
 
+// outcomeHasRefusal reports whether a command, or any item of a bulk command, was refused.
+func outcomeHasRefusal(outcome *fsmpb.Outcome) bool {
+	isRefused := func(x *fsmpb.Outcome) bool { return x.GetRefusal() != nil }
+	return isRefused(outcome) || slices.ContainsFunc(outcome.GetBulk().GetOutcomes(), isRefused)
+}
+
 // classifyWrite reports whether a command only keeps leases and tickets alive, or only checks seats in.
 func classifyWrite(body *fsmpb.Body) (isRenewal, isCheckIn bool) {
 	items := body.GetBulk().GetItems()
 	if items == nil {
 		items = []*fsmpb.Body{body}
 	}
-	notRenewal := func(x *fsmpb.Body) bool { return x.GetRenew() == nil && x.GetKeepTicket() == nil }
-	notCheckIn := func(x *fsmpb.Body) bool { return x.GetCheckIn() == nil }
-	return !slices.ContainsFunc(items, notRenewal), !slices.ContainsFunc(items, notCheckIn)
+	var renewals, checkIns int
+	for _, item := range items {
+		switch {
+		case item.GetRenew() != nil, item.GetKeepTicket() != nil:
+			renewals++
+		case item.GetCheckIn() != nil:
+			checkIns++
+		}
+	}
+	return renewals == len(items), checkIns == len(items)
 }
 
 // writeQuotaProblem counts a write that exceeds the customer's quota, and returns its problem.

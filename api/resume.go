@@ -11,7 +11,8 @@ import (
 )
 
 // This file serves checkouts while a network partition isolates this node, with an earlier lease or a standby
-// seat.
+// seat. Standby seats are set aside for a node in advance. Only a caller that accepts lease extensions from an
+// isolated node (acceptsExtension) can be served in this way.
 
 const resumeHeader = "Licet-Resume"
 

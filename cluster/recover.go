@@ -53,7 +53,8 @@ func Recover(o Options) (dropped []string, err error) {
 	}
 	defer func() { err = errors.Join(err, directory.Close()) }()
 	if left, superseded := directory.HasLeft(); left && !superseded {
-		// A removed member can't be recovered. CheckMayVote returns the error that explains this.
+		// A removed member can't be recovered, unlike one that only gave way to another cluster (superseded).
+		// CheckMayVote returns the error that explains this.
 		return nil, directory.CheckMayVote()
 	}
 	now, _ := o.Clock.Now()
@@ -69,11 +70,12 @@ func Recover(o Options) (dropped []string, err error) {
 		return dropped, err
 	}
 	directory.ClearLeft()
+	// The directory may be a copy of the node's own. From now on, it counts as the original.
 	return dropped, directory.MarkAsOriginal()
 }
 
 // recoverAsOnlyMember replays the log without the broken entries, and writes a snapshot in which this node is the
-// only member.
+// only member. The log store, the audit trail and the state machine report their failures by calling fail.
 func recoverAsOnlyMember(o Options, admission uint64, broken []InspectedEntry, fail func(error)) (err error) {
 	store, err := core.OpenStore(o, fail)
 	if err != nil {

@@ -99,6 +99,7 @@ func (m *machine) borrowToken(in Input) string {
 	if in.Kind != ReturnBorrow {
 		return ""
 	}
+	// The state no longer has the details of a borrow that has ended, so its token gets placeholders.
 	content := &signed.Borrow{
 		Cluster: m.view.ClusterID(),
 		Lease:   in.Lease,
@@ -227,6 +228,7 @@ func OutputOf(in Input, o *fsmpb.Outcome) Output {
 	case Keep:
 		return Output{Offered: o.GetTicket().GetTicket().GetOffered(), Ahead: o.GetTicket().GetAhead()}
 	case Leave:
+		// The outcome lacks the ticket's request if the ticket had already left the queue.
 		return Output{Already: o.GetTicket().GetTicket().GetAsk() == nil}
 	case Create:
 		i := o.GetInstance().GetInstance()

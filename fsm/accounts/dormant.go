@@ -163,6 +163,7 @@ func (s *State) PutDormancyRule(cmd *fsmpb.PutDormancyRule) (fsmpb.Result, *fsmp
 func (s *State) beginDormancy(next *Instance, days uint32, limit int) *fsmpb.DormantAccounts {
 	cutoffMs := s.Now.WallMs - int64(days)*base.DayMs
 	next.IdleCutoffMs = max(next.IdleCutoffMs, cutoffMs)
+	// Count the accounts that have been idle since the cutoff or longer.
 	total := s.termsBetween(idleTerm(next.Serial, 0), idleTerm(next.Serial, next.IdleCutoffMs+1))
 	if total > 0 {
 		s.notices().AddNotice(&notices.Notice{
@@ -217,7 +218,7 @@ func (s *State) ExpireDormant(done *fsmpb.Expired) {
 			batch = s.continueDormancy(store.Edit(i), budget)
 		}
 		done.Dormant = append(done.Dormant, batch)
-		budget -= max(len(batch.Names), 1)
+		budget -= max(len(batch.Names), 1) // an empty batch counts too, so that the loop is bounded
 	}
 }
 
@@ -238,21 +239,28 @@ func (t *Tables) ScheduleDormancy(serial uint64) {
 	if !ok {
 		return
 	}
-	if i.IdleCutoffMs == 0 && !t.dormancyRuleApplies(i) {
-		return
+	if dueMs, ok := t.nextDormantBatchMs(i); ok {
+		t.Dormancies.Set(serial, dueMs)
+		t.dormancyDue.Keys.Set(base.Deadline{Ms: dueMs, ID: serial})
 	}
-	// An instance that is in the middle of blocking accounts is due at once.
-	due := base.Deadline{ID: serial}
-	if i.IdleCutoffMs == 0 {
-		a := t.longestIdleAccount(serial)
-		if a == nil || a.ExemptUntilMs == base.MaxDateMs {
-			return
-		}
-		dormantMs := a.idleFromMs() + int64(i.DormantDays)*base.DayMs
-		due.Ms = max(dormantMs, i.dormancyRuleStartMs())
+}
+
+// nextDormantBatchMs returns the wall time at which an instance next has an account to block, or false if it has none.
+func (t *Tables) nextDormantBatchMs(i *Instance) (dueMs int64, ok bool) {
+	if i.IdleCutoffMs != 0 {
+		// The instance is in the middle of blocking accounts, so the next batch is due at once.
+		return 0, true
 	}
-	t.Dormancies.Set(serial, due.Ms)
-	t.dormancyDue.Keys.Set(due)
+	if !t.dormancyRuleApplies(i) {
+		return 0, false
+	}
+	a := t.longestIdleAccount(i.Serial)
+	// Permanently exempt accounts sort last. If the first account is one of them, they all are.
+	if a == nil || a.ExemptUntilMs == base.MaxDateMs {
+		return 0, false
+	}
+	dormantMs := a.idleFromMs() + int64(i.DormantDays)*base.DayMs
+	return max(dormantMs, i.dormancyRuleStartMs()), true
 }
 
 // NextDormancy returns the wall time at which ExpireDormant next has an account to block, or false if there is none.

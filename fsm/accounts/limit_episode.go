@@ -63,11 +63,13 @@ func (s *State) EndSharedEpisodes() {
 	if s.EpisodeTable.Len() == 0 || !s.Follows(rules.InstancesFollowContracts) {
 		return
 	}
+	// RecountedContracts has the earlier counts of each contract whose named users the command has changed.
 	for _, before := range s.RecountedContracts {
 		c := s.ContractNamed(before.Contract)
 		freed := before.Active.Above(s.ActiveAccounts(before.Contract))
 		overdrafts := base.QuantitiesOf(c.Doc.UserOverdraft)
-		for _, area := range areaNames(freed.Plus(overdrafts)) {
+		freedOrOverdraftAreas := areaNames(freed.Plus(overdrafts))
+		for _, area := range freedOrOverdraftAreas {
 			wasUsedUp := before.Active.Get(area) >= c.Users.Get(area)
 			if !wasUsedUp && c.Doc.UserOverdraft[area] == 0 {
 				continue
@@ -113,7 +115,8 @@ func (t *Tables) AreaNotice(kind notices.NoticeKind, i *Instance, area string) *
 // address of the contract that keeps the instance working, unless an administrator has set an address for the ended
 // contract.
 func (t *Tables) instanceContact(i *Instance) string {
-	if _, set := t.ResponsibleTable.Get(i.Contract); set || !t.ContractNamed(i.Contract).HasEnded(t.Now) {
+	_, setByAdministrator := t.ResponsibleTable.Get(i.Contract)
+	if setByAdministrator || !t.ContractNamed(i.Contract).HasEnded(t.Now) {
 		return t.ContractContact(i.Contract)
 	}
 	return t.ContractContact(t.leadingContract(i.Contract))

@@ -12,7 +12,8 @@ import (
 
 // A vendor adds, limits and revokes keys with key rotation records, whose type is signed.Statement. In this
 // file, signer is the id of the key that signed such a record. A key outranks the keys that come after it in
-// VendorKeys. An endorsement is a record in which one key adds another without limits.
+// VendorKeys. An endorsement is a record in which one key adds another without limits. A limited key keeps the
+// record that limits it, as text in VendorKey.Limits and parsed in VendorKey.Limited.
 
 // MaxEndorsements is the maximum number of key rotation records that are kept for one vendor key.
 const MaxEndorsements = 4
@@ -82,7 +83,8 @@ func (keys VendorKeys) CheckCount(statement *signed.Statement, added, revoked in
 }
 
 // AddEndorsement keeps the key rotation record in which another key adds k, so that programs that trust the other
-// key accept k (rule C9). It keeps each signer's latest record. k must not be stored yet.
+// key accept k (rule C9). It keeps each signer's latest record. It changes k, which must be a copy that is not
+// stored yet.
 func (k *VendorKey) AddEndorsement(document string, statement *signed.Statement, signer string) {
 	if k.Limited != nil || statement.Limits != nil || signer == k.ID() {
 		return
@@ -124,34 +126,53 @@ func (keys VendorKeys) OnlyEndorses(statement *signed.Statement) bool {
 }
 
 // RotationChain returns the key rotation records that lead a program from the key that it trusts to the key with
-// the given id, in the order of a proof. With olderProgram, the result suits programs that follow only one record,
-// which must be of signed.LimitedKind.
-func (keys VendorKeys) RotationChain(id string, olderProgram bool) (list []string) {
+// the given id. The records that add this key itself come last. With olderProgram, the result suits programs that
+// follow only one record, which must be of signed.LimitedKind.
+func (keys VendorKeys) RotationChain(id string, olderProgram bool) (chain []string) {
+	if olderProgram {
+		return keys.chainForOlderProgram(id)
+	}
 	// Search breadth first, from the key to the keys that have signed it.
-	seen := []string{id}
-	for n := 0; n < len(seen); n++ {
-		i := keys.IndexOf(seen[n])
+	queue := []string{id}
+	for n := 0; n < len(queue); n++ {
+		i := keys.IndexOf(queue[n])
 		if i < 0 {
 			continue
 		}
 		if isSigner := n > 0; isSigner && keys[i].Limited != nil {
 			continue // a limited key can't endorse other keys
 		}
-		statements := keys[i].Endorsements
-		if keys[i].Limits != "" {
-			statements = []string{keys[i].Limits}
-		}
-		for _, document := range slices.Backward(statements) {
+		for _, document := range slices.Backward(keys[i].addingRecords()) {
 			signer := signed.SignerOf(document)
-			switch {
-			case olderProgram && signed.Kind(document) == signed.LimitedKind:
-				return []string{document}
-			case !olderProgram && len(list) < signed.MaxStatements && !slices.Contains(seen, signer):
-				list = append(list, document)
-				seen = append(seen, signer)
+			if len(chain) < signed.MaxStatements && !slices.Contains(queue, signer) {
+				chain = append(chain, document)
+				queue = append(queue, signer)
 			}
 		}
 	}
-	slices.Reverse(list)
-	return list
+	slices.Reverse(chain)
+	return chain
+}
+
+// chainForOlderProgram returns only the newest record of signed.LimitedKind that adds a key, or nil if there is none.
+func (keys VendorKeys) chainForOlderProgram(id string) []string {
+	i := keys.IndexOf(id)
+	if i < 0 {
+		return nil
+	}
+	for _, document := range slices.Backward(keys[i].addingRecords()) {
+		if signed.Kind(document) == signed.LimitedKind {
+			return []string{document}
+		}
+	}
+	return nil
+}
+
+// addingRecords returns the key rotation records in which other keys add k, oldest first. For a limited key, only the
+// record with its limits counts.
+func (k VendorKey) addingRecords() []string {
+	if k.Limits != "" {
+		return []string{k.Limits}
+	}
+	return k.Endorsements
 }

@@ -34,14 +34,10 @@ func (l *Letter) quotaCustomer() string {
 // which count towards limit. Each receiver without a letter in flight gets its oldest waiting delivery, unless that
 // delivery is waiting for a retry.
 func (t *Tables) DueLetters(nowMs int64, limit int, inFlight ...*Letter) []*Letter {
-	letters := slices.Clip(inFlight)
+	letters := slices.Clip(inFlight) // so that append doesn't write to the caller's array
 	var cursor store.OwnedID
 	for len(letters) < limit {
-		var first *Delivery
-		t.Outbox.Keys.Ascend(cursor, func(row store.OwnedID) bool {
-			first, _ = t.DeliveryTable.Get(row.ID)
-			return false
-		})
+		first := t.firstInOutbox(cursor)
 		if first == nil {
 			break
 		}
@@ -53,10 +49,20 @@ func (t *Tables) DueLetters(nowMs int64, limit int, inFlight ...*Letter) []*Lett
 				letters = append(letters, letter)
 			}
 		}
-		// Skip to the next receiver. No receiver's name contains a NUL.
+		// Skip to the next receiver. A name with a NUL appended sorts directly after the name itself.
 		cursor = store.OwnedID{Owner: first.Receiver() + "\x00"}
 	}
 	return letters[len(inFlight):]
+}
+
+// firstInOutbox returns the first delivery at or after a position in the outbox, or nil. The outbox is sorted by
+// receiver (Owner), and then by age.
+func (t *Tables) firstInOutbox(from store.OwnedID) (first *Delivery) {
+	t.Outbox.Keys.Ascend(from, func(row store.OwnedID) bool {
+		first, _ = t.DeliveryTable.Get(row.ID)
+		return false
+	})
+	return first
 }
 
 // canSendWith reports whether l may be in flight at the same time as the others. Each receiver gets one
@@ -72,7 +78,11 @@ func (l *Letter) canSendWith(others []*Letter, limit int) bool {
 			sameCustomer++
 		}
 	}
-	return customer == "" || sameCustomer < contracts.ScaledQuota(limit/4, limit, len(others)-sameCustomer)
+	if customer == "" {
+		return true
+	}
+	usedByOthers := len(others) - sameCustomer
+	return sameCustomer < contracts.ScaledQuota(limit/4, limit, usedByOthers)
 }
 
 // Attempt is the result of one attempt to send a delivery.

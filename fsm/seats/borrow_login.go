@@ -9,13 +9,16 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// If a contract counts machines, all logins of a machine share its borrow (rule K11). Each of them gets a token by
-// extending the borrow, which never ends before the tokens of the others.
+// A borrow is a lease for offline use, which a program proves with a signed token. A locked borrow is tied to one
+// machine. If a contract counts machines, all logins (users) of a machine share its borrow (rule K11). A further login
+// gets a token by extending the borrow: a new lease replaces the old one, and remembers the earlier logins. The new
+// lease never ends before their tokens do.
 
 // anyLogin stands for all users of a machine in the index of borrowers.
 const anyLogin = ""
 
-// maxOtherLogins is how many logins a borrow remembers beside its user. Further ones can use it, but not move it.
+// maxOtherLogins is how many logins a borrow remembers beside its user. Further logins can use the borrow, but can't
+// move it to another machine.
 const maxOtherLogins = 16
 
 // LoginsShare reports whether the locked borrows of a product serve all logins of their machines.
@@ -49,6 +52,7 @@ func (l *Lease) logins() []string { return append(slices.Clone(l.OtherLogins()),
 // extends.
 func (r *Request) otherLogins() (others []string) {
 	if r.knownLogins != nil {
+		// The request brings back a borrow after a restore, with the logins that it had before (rule K15).
 		return r.knownLogins
 	}
 	t := r.Tables

@@ -15,7 +15,10 @@ import (
 
 // A checkout (ask) gets a lease, a ticket in the pool's queue, or a denial (Refusal). Leases that share a seat, such
 // as those of one project, belong to a holding. A lingering lease was checked in, but still keeps its seats for its
-// user.
+// user. To record a request is to add it to the command's audit entry, from which reports are made.
+//
+// The rules have revisions, so that old log entries keep their outcomes. Current rules offer free seats to the queues
+// at the end of each command. Earlier rules do so at each call of WakePool, which otherwise does nothing.
 
 // HolderSize is the number of bytes that the state keeps from the SHA-256 of a secret handle (rule
 // K6).
@@ -85,37 +88,58 @@ func (s *State) Checkout(o *fsmpb.Outcome, cmd *fsmpb.Checkout) {
 	}
 	s.resolveAndRecordDays(ask)
 	r := &Request{Tables: s.Tables, Ask: ask, token: s.TokenWithLimits(s.Actor)}
+	// Decide may replace r.Ask with an adjusted copy. ask remains the request as it was made.
 	refusal := r.Decide(PhaseCheckout)
 	s.recordOrigin(r.pool, ask)
 	existing := s.existingTicket(ask)
 	alreadyWaits := ask.Queue && s.ticketAlive(existing)
+	joinsHolding := r.holding != nil
+	// A request that already has a ticket gets its seats by claiming the offer, unless it needs no seats of its own.
+	mustClaimOffer := alreadyWaits && !joinsHolding
 	switch {
-	// A request that already has a ticket gets its seats by claiming the offer, unless it shares an open holding.
-	case refusal == nil && (r.holding != nil || !alreadyWaits):
-		s.recordLongRequest(ask, true)
-		o.Result = r.grantResult(s.grant(r))
-		if r.holding != nil && existing != nil && existing.Ask.Project == ask.Project {
-			// The project is open now, so the user's ticket for its token is not needed.
-			s.DropTicket(r.pool, existing, causeClaimed)
-		}
-		return
+	case refusal == nil && !mustClaimOffer:
+		s.answerWithLease(o, r, ask, existing)
 	case alreadyWaits:
 		o.Result = s.askAgain(existing, ask)
-		return
 	case r.mayWait(refusal):
-		// A ticket replaces nothing, so the lease that the request has named stays.
-		ask.Replaces = nil
 		r.staleTicket = existing
-		if s.Follows(rules.TicketsSayWhy) {
-			s.Recorder.queueReason = refusal.Code
-		}
-		o.Result, refusal = s.enqueue(r)
-		if refusal == nil {
-			s.noteQueued(r.pool, ask.Product, ask.User)
-			return
-		}
+		s.answerWithTicket(o, r, ask, refusal)
+	default:
+		s.answerWithDenial(o, r, ask, refusal)
 	}
-	s.recordLongRequest(ask, false)
+}
+
+// answerWithLease grants a checkout. existing is the user's ticket, or nil.
+func (s *State) answerWithLease(o *fsmpb.Outcome, r *Request, ask *fsmpb.Checkout, existing *Ticket) {
+	const granted = true
+	s.recordLongRequest(ask, granted)
+	o.Result = r.grantResult(s.grant(r))
+	if r.holding != nil && existing != nil && existing.Ask.Project == ask.Project {
+		// The user was waiting for a seat for this project, and now shares the seat that the project has.
+		s.DropTicket(r.pool, existing, causeClaimed)
+	}
+}
+
+// answerWithTicket queues a checkout that lacks seats, or denies it if the queue doesn't accept it.
+func (s *State) answerWithTicket(o *fsmpb.Outcome, r *Request, ask *fsmpb.Checkout, shortage *fsmpb.Refusal) {
+	// Only a new lease can replace an old one. A user who has to wait keeps the lease that they wanted to replace.
+	ask.Replaces = nil
+	if s.Follows(rules.TicketsSayWhy) {
+		s.Recorder.queueReason = shortage.Code
+	}
+	var refusal *fsmpb.Refusal
+	o.Result, refusal = s.enqueue(r)
+	if refusal != nil {
+		s.answerWithDenial(o, r, ask, refusal)
+		return
+	}
+	s.noteQueued(r.pool, ask.Product, ask.User)
+}
+
+// answerWithDenial denies a checkout, and counts the denial.
+func (s *State) answerWithDenial(o *fsmpb.Outcome, r *Request, ask *fsmpb.Checkout, refusal *fsmpb.Refusal) {
+	const granted = false
+	s.recordLongRequest(ask, granted)
 	r.mentionOwnBorrow(refusal)
 	o.Refusal = refusal
 	s.noteDenial(r.pool, ask, refusal, s.Now.WallMs)
@@ -126,12 +150,14 @@ func (r *Request) mayWait(refusal *fsmpb.Refusal) bool {
 	return LacksSeats(refusal) && r.Ask.Queue && r.Ask.BorrowDays == 0
 }
 
-// resolveAndRecordDays works out the days of a request for the longest possible borrow, and records the request
-// with those days.
+// resolveAndRecordDays handles a request to borrow for as long as possible, which asks for MaxCheckoutDays (ten years).
+// It lowers ask.BorrowDays to what is allowed, and records the changed request. Otherwise reports would count a
+// denial as ten years of demand.
 func (s *State) resolveAndRecordDays(ask *fsmpb.Checkout) {
-	if s.chooseBorrowDays(ask, s.Actor) && ask.Replaces == nil {
-		// Otherwise reports would count a denial as ten years of demand. A request that replaces a lease is not
-		// recorded, because reports find the replaced lease only in the command's body.
+	daysChosen := s.chooseBorrowDays(ask, s.Actor)
+	// A request that replaces a lease is not recorded, because reports find the replaced lease only in the
+	// original command.
+	if daysChosen && ask.Replaces == nil {
 		s.recordRequest(ask)
 	}
 }
@@ -146,33 +172,37 @@ func (s *State) existingTicket(ask *fsmpb.Checkout) *Ticket {
 	return s.ticketOf(ask)
 }
 
-// grant takes the seats that the conditions found, and creates the lease.
+// grant takes the seats that Decide has found, and creates the lease.
 func (s *State) grant(r *Request) *Lease {
 	if r.replaced != nil {
 		return s.grantReplacing(r)
 	}
-	if r.ownLease == nil || r.holding != nil {
+	takesOverLingeringLease := r.ownLease != nil && r.holding == nil
+	if !takesOverLingeringLease {
 		return s.createLease(r, r.seats)
 	}
 	s.RemoveLease(r.pool, r.ownLease, causeLingered)
 	l := s.createLease(r, r.seats)
-	// The lingering lease may have held more seats than the new one. Earlier rules offer the rest at once.
+	// The lingering lease may have held more seats than the new one, so offer the rest to the queue.
 	s.WakePool(r.pool)
 	return l
 }
 
 // createLease creates a lease with the given seats, or connects it to its holding.
 func (s *State) createLease(r *Request, held SeatCount) *Lease {
-	if r.holdingRef.key != "" && r.holding == nil {
+	sharesSeats := func() bool { return r.holdingRef.key != "" }
+	if sharesSeats() && r.holding == nil {
+		// This may choose a holding to join, or decide that the lease can't share its seats after all.
 		s.placeSession(r, held)
 	}
-	if r.holdingRef.key != "" {
+	if sharesSeats() {
 		return s.connect(r, held)
 	}
 	l := s.addLease(r, held)
-	if len(r.pool.Limits) > 0 && r.TicketID == 0 {
-		// A ticket that this lease brings to its limit stops holding others back (rule W3). Earlier rules serve
-		// the others at once.
+	fromQueue := r.TicketID != 0
+	if len(r.pool.Limits) > 0 && !fromQueue {
+		// The lease may bring a user or group to their limit. Their tickets then no longer hold up the tickets
+		// behind them (rule W3).
 		s.WakePool(r.pool)
 	}
 	return l
@@ -208,7 +238,7 @@ func (s *State) explain(ask *fsmpb.Checkout, actor string) []Condition {
 		if !checkable {
 			continue
 		}
-		r.cost = 0
+		r.cost = 0 // a check may set the units per seat, which apply only to its own denial
 		list[i].Refusal = r.restateInUnits(c.check(r))
 		checkable = list[i].Refusal == nil || !c.blocksRest
 	}

@@ -19,30 +19,41 @@ func borrowDeadline(l *Lease) base.Deadline {
 // ExpireLeaseOrTicket applies one entry of LeaseDue. It reclaims a lease that was not renewed (rule K2),
 // passes an offer on to the next ticket (rule Q2), or drops an abandoned ticket (rule Q3).
 func (s *State) ExpireLeaseOrTicket(next base.LeaseDeadline, done *fsmpb.Expired) {
-	if !next.IsTicket() {
-		l, _ := s.LeaseTable.Get(next.ID())
-		switch {
-		case l.Withdrawn():
-			s.endWithdrawn(l)
-		case l.Lingering:
-			s.EndLease(l, causeLingered)
-		case l.Idleness().Warned:
-			s.reclaimIdle(l)
-		default:
-			s.EndLease(l, CauseRanOut)
-		}
-		if l.Standby() == nil {
-			done.Leases = append(done.Leases, next.ID())
-		}
-		return
+	if next.IsTicket() {
+		s.expireDueTicket(next.ID(), done)
+	} else {
+		s.expireDueLease(next.ID(), done)
 	}
-	ticket, _ := s.TicketTable.Get(next.ID())
+}
+
+// expireDueLease ends a lease whose time is up, and lists it in done. It doesn't list a standby lease, which has no
+// user and only sets a seat aside for a network partition.
+func (s *State) expireDueLease(id uint64, done *fsmpb.Expired) {
+	l, _ := s.LeaseTable.Get(id)
+	switch {
+	case l.Withdrawn():
+		s.endWithdrawn(l)
+	case l.Lingering:
+		s.EndLease(l, causeLingered)
+	case l.Idleness().Warned:
+		s.reclaimIdle(l)
+	default:
+		s.EndLease(l, CauseRanOut)
+	}
+	if l.Standby() == nil {
+		done.Leases = append(done.Leases, id)
+	}
+}
+
+// expireDueTicket drops a ticket whose time is up, and lists it in done.
+func (s *State) expireDueTicket(id uint64, done *fsmpb.Expired) {
+	ticket, _ := s.TicketTable.Get(id)
 	p := s.PoolByID(ticket.PoolID)
 	s.DropTicket(p, ticket, CauseRanOut)
 	if ticket.Offered {
-		done.Offers = append(done.Offers, next.ID())
+		done.Offers = append(done.Offers, id)
 	} else {
-		done.Tickets = append(done.Tickets, next.ID())
+		done.Tickets = append(done.Tickets, id)
 	}
 }
 
@@ -60,7 +71,8 @@ func (t *Tables) UpdateEndingPools(p *Pool) {
 
 // recheckEndingPool updates EndingPools after a pool has lost a lease or ticket.
 func (t *Tables) recheckEndingPool(p *Pool) {
-	// A deleted pool comes back into the set when its last withdrawn lease goes.
+	// Normally the pool can only leave the set, so an empty set needs no update. The exception is a pool that is being
+	// deleted: it comes back into the set when its last withdrawn lease is gone.
 	mayReturnToSet := p.Deleting && t.Follows(rules.EndingFollowsWithdrawals)
 	if t.EndingPools.Len() > 0 || mayReturnToSet {
 		t.UpdateEndingPools(p)

@@ -24,6 +24,8 @@ type LeaseFilter struct {
 	Limit int
 }
 
+// matches reports whether the filter selects a lease. It never selects a standby lease, which has no user and only
+// sets a seat aside for a network partition.
 func (f *LeaseFilter) matches(l *Lease) bool {
 	return (f.InPool == nil || f.InPool(l.Pool)) &&
 		l.ID > f.After && l.Standby() == nil &&
@@ -37,26 +39,40 @@ func (f *LeaseFilter) matches(l *Lease) bool {
 // of all leases fills a page quickly.
 const FewLeases = 10_000
 
-// ascendLeases visits in id order the view's leases that match the filter.
-func (t *Tables) ascendLeases(f *LeaseFilter, visit func(*Lease) bool) {
+// indexedLeaseIDs returns the unsorted ids of a pool's leases, or else of all leases of the customer to whom the view
+// is limited (OnlyCustomer). ok is false if the caller should scan all leases instead.
+func (t *Tables) indexedLeaseIDs(pool string) (ids []uint64, ok bool) {
+	if pool == "" && t.OnlyCustomer == "" {
+		return nil, false
+	}
 	var pools []*Pool
-	maxSorted := FewLeases
-	if p, ok := t.PoolTable.Get(f.Pool); ok {
+	maxIDs := FewLeases
+	if p, found := t.PoolTable.Get(pool); found {
 		pools = []*Pool{p}
 	} else if t.OnlyCustomer != "" {
+		// A scan would include other customers' leases, so use the index however many leases there are.
 		pools = t.PoolDefinitions()
-		maxSorted = math.MaxInt
+		maxIDs = math.MaxInt
 	}
-	var ids []uint64
 	for _, p := range pools {
-		more := func(k PoolKey) bool { return k.Pool == p.ID && len(ids) <= maxSorted }
+		more := func(k PoolKey) bool { return k.Pool == p.ID && len(ids) <= maxIDs }
 		for k := range store.KeysWhile(t.leasesByPool, PoolKey{Pool: p.ID}, more) {
 			ids = append(ids, k.ID)
 		}
 	}
-	allPools := f.Pool == "" && t.OnlyCustomer == ""
-	if allPools || len(ids) > maxSorted {
-		t.LeaseTable.Rows.Ascend(f.After+1, func(_ uint64, l *Lease) bool { return !f.matches(l) || visit(l) })
+	return ids, len(ids) <= maxIDs
+}
+
+// ascendLeases visits in id order the view's leases that match the filter, until visit returns false.
+func (t *Tables) ascendLeases(f *LeaseFilter, visit func(*Lease) bool) {
+	ids, indexed := t.indexedLeaseIDs(f.Pool)
+	if !indexed {
+		t.LeaseTable.Rows.Ascend(f.After+1, func(_ uint64, l *Lease) bool {
+			if !f.matches(l) {
+				return true
+			}
+			return visit(l)
+		})
 		return
 	}
 	slices.Sort(ids)
@@ -90,11 +106,13 @@ func (t *Tables) ascendTickets(visit func(*Ticket) bool) {
 // Leases returns the leases that match the filter in id order, including lingering ones.
 func (t *Tables) Leases(f LeaseFilter) []*fsmpb.LeaseStatus {
 	f.Users = NormalList(f.Users)
+	// Leases are indexed by user and by project. terms are the names to look up in that index.
 	terms := f.Users
 	if len(terms) == 0 && f.Project != "" {
 		terms = []string{f.Project}
 	}
-	// Customers may share logins and project names, so it is faster to read one customer's own leases.
+	// Many customers may use the same logins and project names, so reading one customer's leases is faster than
+	// using the index.
 	if t.OnlyCustomer != "" || len(terms) == 0 {
 		matching := func(yield func(*Lease) bool) { t.ascendLeases(&f, yield) }
 		return lists.Map(lists.UpTo(f.Limit, matching), t.StatusOfLease)
@@ -134,10 +152,11 @@ func (t *Tables) SeatsOf(users []string, inPool func(pool string) bool, limit in
 	leases []*fsmpb.LeaseStatus, tickets []*fsmpb.TicketStatus,
 ) {
 	f := LeaseFilter{Users: NormalList(users), InPool: inPool, Limit: limit}
-	leases = slices.DeleteFunc(t.Leases(f), func(x *fsmpb.LeaseStatus) bool {
-		_, refusal := t.FindLease(x.Lease.Id)
+	endedOrLingering := func(status *fsmpb.LeaseStatus) bool {
+		_, refusal := t.FindLease(status.Lease.Id)
 		return refusal != nil
-	})
+	}
+	leases = slices.DeleteFunc(t.Leases(f), endedOrLingering)
 	pools := slices.DeleteFunc(t.PoolDefinitions(), func(p *Pool) bool { return !inPool(p.Name) })
 	for _, p := range pools {
 		for _, user := range f.Users {

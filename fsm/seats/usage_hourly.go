@@ -87,22 +87,23 @@ func (s *State) CurrentHour() int64 { return s.Now.WallMs / base.HourMs }
 // change.
 func (s *State) noteUse(p *Pool, product string, before uint64) {
 	counts := s.UseOf(p).countsOf(product)
-	if counts.hour == s.CurrentHour() && counts.InUse() <= counts.highWater {
+	withinCachedMark := counts.hour == s.CurrentHour() && counts.InUse() <= counts.highWater
+	if withinCachedMark {
 		return
 	}
 	key := UsageKey(p.Name, product, s.CurrentHour())
-	row, ok := s.UsageTable.Get(key)
-	if !ok {
-		row = s.newUsage(p, product, before)
-	}
-	if !ok || counts.InUse() > row.HighWater {
-		row = store.Edit(row)
-		row.HighWater = max(row.HighWater, counts.InUse())
-		// A mark that has just risen is likely to rise again, so caching it would not pay.
-		s.UsageTable.Set(&s.Checksum, key, row)
+	row, exists := s.UsageTable.Get(key)
+	if exists && counts.InUse() <= row.HighWater {
+		// Cache the mark only once it has stopped rising. A mark that has just risen is likely to rise again.
+		s.CacheHighWater(p, product, row.Hour, row.HighWater)
 		return
 	}
-	s.CacheHighWater(p, product, row.Hour, row.HighWater)
+	if !exists {
+		row = s.newUsage(p, product, before)
+	}
+	row = store.Edit(row)
+	row.HighWater = max(row.HighWater, counts.InUse())
+	s.UsageTable.Set(&s.Checksum, key, row)
 }
 
 // CacheHighWater copies the hour's high-water mark into the seat counts, to save the next change a
@@ -115,14 +116,14 @@ func (t *Tables) CacheHighWater(p *Pool, product string, hour int64, highWater u
 		t.PoolUses.Set(p.ID, u)
 		return
 	}
-	u, own := t.UseOf(p).edit(product)
-	own.hour = hour
-	own.highWater = highWater
-	t.setUse(u, own)
+	poolUse, productUse := t.UseOf(p).edit(product)
+	productUse.hour = hour
+	productUse.highWater = highWater
+	t.setUse(poolUse, productUse)
 }
 
 // newUsage returns a new row for this hour, starting with the given number of seats in use. The
-// caller stores it.
+// caller stores it in UsageTable. newUsage drops old rows to make room, and adds the new row to the indexes.
 func (s *State) newUsage(p *Pool, product string, used uint64) *Usage {
 	if customer := s.contracts().QuotaCustomer(p.Contract); customer != "" {
 		s.pruneCustomerUsage(customer)
@@ -164,19 +165,26 @@ func (s *State) pruneCustomerUsage(customer string) {
 			largest = name
 		}
 	}
-	if totalRows < s.Meta.Settings.UsageLimit/contracts.CustomersInUsage {
+	quota := s.Meta.Settings.UsageLimit / contracts.CustomersInUsage
+	if totalRows < quota {
 		return
 	}
 	oldest := slices.MinFunc(s.firstUsage(largest), func(a, b *Usage) int { return cmp.Compare(a.Hour, b.Hour) })
 	s.dropUsageRow(oldest)
-	s.DeleteUsage(s.prunedMarker(largest)...)
-	marker := &Usage{Product: largest, Hour: oldest.Hour}
+	s.setPrunedMarker(largest, oldest.Hour)
+}
+
+// setPrunedMarker records the last hour that pruneCustomerUsage has dropped from a pool, so that UsageFrom knows
+// where the pool's complete rows begin. The marker is a special usage row, with no Pool and with the pool's name as
+// its Product. It expires like any other row.
+func (s *State) setPrunedMarker(pool string, hour int64) {
+	s.DeleteUsage(s.prunedMarker(pool)...)
+	marker := &Usage{Product: pool, Hour: hour}
 	s.UsageTable.Set(&s.Checksum, marker.Key(), marker)
 	s.IndexUsage(store.Add, marker)
 }
 
-// prunedMarker returns the row, if there is one, that marks the last hour which pruneCustomerUsage dropped from a
-// pool. Such a row has no Pool, and the pool's name as its Product. It ages like any other.
+// prunedMarker returns a list with the row that setPrunedMarker has stored for a pool, or an empty list.
 func (t *Tables) prunedMarker(pool string) []*Usage { return t.Usage("", pool, 0, math.MaxInt64, 1) }
 
 // countDenial counts a denied checkout in this hour's row. An unknown product counts for the whole pool.
@@ -259,7 +267,7 @@ func (t *Tables) firstUsage(pool string) (rows []*Usage) {
 			return rows
 		}
 		rows = append(rows, next)
-		from = UsageKey(pool, next.Product, math.MaxInt64)
+		from = UsageKey(pool, next.Product, math.MaxInt64) // skip this product's other rows
 	}
 }
 

@@ -17,12 +17,20 @@ import (
 func (r *Report) checkPartitions(s *Snapshot, exposure *apiv1.Exposure) {
 	var problems Problems
 	problems.checkOngoingPartitions(s)
-	missing := topology.Cluster(s.Members).Where(func(m apiv1.Member) bool { return !m.Healthy && m.Index == nil })
-	if exposure != nil && len(missing) > 0 && len(problems) == 0 {
+	if exposure == nil {
+		r.addProblems(Warning, partitionCheck, problems)
+		return
+	}
+	missing := topology.Cluster(s.Members).Where(func(m apiv1.Member) bool {
+		responded := m.Index != nil // a member that responds reports the index of its Raft log
+		return !m.Healthy && !responded
+	})
+	// An ongoing partition already explains why members are missing.
+	if len(missing) > 0 && len(problems) == 0 {
 		problems.add("Start the missing nodes, or restore the network connection to them.",
 			"these nodes are down, or isolated by a network partition: %s", strings.Join(missing.IDs(), ", "))
 	}
-	if len(problems) > 0 || exposure == nil {
+	if len(problems) > 0 {
 		// The sites of missing members are unknown, so the sites' networks can't be checked.
 		problems.CheckExposure(exposure)
 		r.addProblems(Warning, partitionCheck, problems)
@@ -37,35 +45,36 @@ func (p *Problems) checkOngoingPartitions(s *Snapshot) {
 	for _, site := range slices.Sorted(maps.Keys(sites)) {
 		report := sites[site]
 		markDown := "`licet cluster mark-down " + site + "` frees the seats."
-		var next string
 		switch {
 		case report.Gone:
 			p.add("If the programs that used the old node have stopped, "+markDown,
 				"a node at site %s was removed or replaced: its leases block %s until %s",
 				site, humanize.Plural(report.Seats, "seat"), humanize.FormatTime(report.Until))
-			continue
 		case QuorumLost(s.Nodes) != nil:
 			p.add("Recover the cluster before then. Tell users to keep their programs open.",
 				"programs at site %s keep %s without a quorum, until %s",
 				site, humanize.Plural(report.Seats, "seat"), humanize.FormatTime(report.Until))
-			continue
 		case alive[site]:
-			next = "Restore the network connection, or start the other nodes. " +
-				"Tell users at the site to keep their programs open."
+			p.addUnreachableSite(report, "Restore the network connection, or start the other nodes. "+
+				"Tell users at the site to keep their programs open.")
 		default:
-			next = "Restore the network connection. If the site has lost power and no program is running there, " +
-				markDown
+			p.addUnreachableSite(report,
+				"Restore the network connection. If the site has lost power and no program is running there, "+markDown)
 		}
-		verb := humanize.PluralWord(report.Seats, "stays", "stay")
-		revoked := ""
-		if report.Revoked > 0 {
-			revoked = fmt.Sprintf("; %s will end when the site reconnects",
-				humanize.Plural(report.Revoked, "revoked lease"))
-		}
-		p.add(next,
-			"site %s is unreachable: %s %s in use for the partition grace period, until %s at the latest%s", site,
-			humanize.Plural(report.Seats, "seat"), verb, humanize.FormatTime(report.Until), revoked)
 	}
+}
+
+// addUnreachableSite reports an isolated site and the seats that it keeps. next tells the operator what to do.
+func (p *Problems) addUnreachableSite(report apiv1.RidingSite, next string) {
+	verb := humanize.PluralWord(report.Seats, "stays", "stay")
+	revoked := ""
+	if report.Revoked > 0 {
+		revoked = fmt.Sprintf("; %s will end when the site reconnects",
+			humanize.Plural(report.Revoked, "revoked lease"))
+	}
+	p.add(next,
+		"site %s is unreachable: %s %s in use for the partition grace period, until %s at the latest%s", report.Site,
+		humanize.Plural(report.Seats, "seat"), verb, humanize.FormatTime(report.Until), revoked)
 }
 
 // unreachableSites merges the nodes' reports of isolated sites, which the API calls "riding" sites. alive says which

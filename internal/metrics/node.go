@@ -10,7 +10,8 @@ import (
 	"github.com/licet/licet/fsm"
 )
 
-// nodeFamilies are the metrics about a node's health, which are read at each scrape.
+// nodeFamilies are the metrics about a node's health, which are read at each scrape. Each has a name, a type, labels,
+// a unit and a help text.
 var nodeFamilies = []Family{
 	{
 		"licet_build_info", gauge,
@@ -285,6 +286,8 @@ func (c *nodeCollector) Collect(out chan<- prometheus.Metric) {
 	e := emitter{c.descs, out}
 	e.gauge("licet_build_info", 1, sample.Version, runtime.Version())
 	e.emitMembership(&sample)
+	e.emitClockAndPartitions(&sample)
+	e.emitRequestQueues(&sample)
 	e.emitRaft(&sample)
 	e.emitStorage(&sample)
 	if sample.View != nil {
@@ -341,6 +344,9 @@ func (e emitter) emitMembership(s *Sample) {
 	if s.IsLeader && reachabilityKnown {
 		e.gauge("licet_voters_reachable", float64(reachableVoters))
 	}
+}
+
+func (e emitter) emitClockAndPartitions(s *Sample) {
 	e.gauge("licet_clock_believed", boolToFloat(s.ClockTrusted))
 	e.gauge("licet_clock_limit_seconds", s.ClockLimit.Seconds())
 	e.gauge("licet_riding_seats", float64(s.IsolatedSeats))
@@ -348,6 +354,9 @@ func (e emitter) emitMembership(s *Sample) {
 		e.gauge("licet_grace_period_left_seconds", left.Seconds(), site)
 	}
 	e.gauge("licet_time_ahead_seconds", s.TimeAhead.Seconds())
+}
+
+func (e emitter) emitRequestQueues(s *Sample) {
 	e.gauge("licet_queue_commands", float64(s.Proposals), "proposals")
 	e.gauge("licet_queue_commands", float64(s.Forwards), "forwards")
 	e.gauge("licet_queue_commands", float64(s.Reads), "reads")

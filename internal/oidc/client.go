@@ -68,6 +68,7 @@ func (c *Client) optionalScopes() (list []string) {
 	return append(list, "profile", "email")
 }
 
+// scopesOf returns the scopes that an attempt requests: openid, and the optional scopes that it hasn't dropped.
 func (c *Client) scopesOf(a Attempt) []string {
 	list := []string{gooidc.ScopeOpenID}
 	for bit, scope := range slices.Backward(c.optionalScopes()) {
@@ -85,17 +86,19 @@ func (c *Client) scopesOf(a Attempt) []string {
 // only the refused scopes. Keycloak also refuses offline_access, with not_allowed, to a user who lacks that role.
 func (c *Client) Retry(a Attempt, code string) (Attempt, bool) {
 	offlineRefused := code == "not_allowed" && slices.Contains(c.scopesOf(a), gooidc.ScopeOfflineAccess)
+	scopeRefused := offlineRefused || code == "invalid_scope"
 	combinations := 1 << len(c.optionalScopes())
 	a.Dropped++
 	// email and profile are the last two optional scopes, so they have the highest bits.
 	emailBit := combinations >> 1
 	profileBit := combinations >> 2
 	if a.Dropped >= emailBit {
-		// Browsers follow only 16 to 20 redirects, so an attempt without email goes without profile too.
+		// Each attempt takes redirects, and browsers follow only 16 to 20 of them. To save attempts, skip the
+		// combinations that omit email but keep profile.
 		a.Dropped |= profileBit
 	}
-	scopeRefused := offlineRefused || code == "invalid_scope"
-	return a, scopeRefused && a.Dropped < combinations
+	triedAll := a.Dropped >= combinations
+	return a, scopeRefused && !triedAll
 }
 
 // SignInURL is where a browser signs in.

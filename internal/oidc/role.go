@@ -61,21 +61,18 @@ func (i *Issuer) principal(identity *Identity) (roles.Principal, *Error) {
 			"identifies them."
 	}
 	name, err := roles.IssuedID(i.options.Name, identity.Subject)
-	if person := personOf(identity.Claims, i.options.UserClaim); err == nil && person != "" {
-		return roles.Principal{Kind: roles.ByIssuer, ID: name, Person: person, Groups: i.groupsOf(identity)}, failure
+	person := personOf(identity.Claims, i.options.UserClaim)
+	if err != nil || person == "" {
+		return roles.Principal{}, failure
 	}
-	return roles.Principal{}, failure
+	return roles.Principal{Kind: roles.ByIssuer, ID: name, Person: person, Groups: i.groupsOf(identity)}, failure
 }
 
-// principalWithRole returns a principal with the identity's first role and the pools of all roles from rolesOf.
-func (i *Issuer) principalWithRole(identity *Identity) (roles.Principal, *Error) {
-	claims := identity.Claims
-	granted := i.rolesOf(claims)
+// explainMissingRole returns the error that says why none of the configured roles matches a token's claims.
+func (i *Issuer) explainMissingRole(claims map[string]any) *Error {
 	switch {
-	case len(granted) > 0:
-		// The user has a role. The other cases explain why there is none.
 	case claimOverflowed(claims, i.options.Claim):
-		return roles.Principal{}, &Error{
+		return &Error{
 			code: "forbidden",
 			text: "The token grants no role: " +
 				"the user is in more groups than fit into a token, so the identity provider left all groups out.",
@@ -87,9 +84,18 @@ func (i *Issuer) principalWithRole(identity *Identity) (roles.Principal, *Error)
 		failure := noRoleError("the identity provider sent no %s claim", i.options.Claim)
 		failure.next = "Configure the identity provider to send groups, " +
 			"or set oidc.group_claim to the claim that contains them."
-		return roles.Principal{}, failure
+		return failure
 	default:
-		return roles.Principal{}, noRoleError("none of the groups in its %s claim has a role", i.options.Claim)
+		return noRoleError("none of the groups in its %s claim has a role", i.options.Claim)
+	}
+}
+
+// principalWithRole returns a principal with the identity's first role and the pools of all roles from rolesOf.
+func (i *Issuer) principalWithRole(identity *Identity) (roles.Principal, *Error) {
+	claims := identity.Claims
+	granted := i.rolesOf(claims)
+	if len(granted) == 0 {
+		return roles.Principal{}, i.explainMissingRole(claims)
 	}
 	firstRole := granted[0]
 	scope := firstRole.Scope

@@ -75,7 +75,8 @@ func (h *HolderList) List(ledger *events.Ledger, at time.Time) []Holder {
 	for _, lease := range leases {
 		newest[lease.UserKey()] = lease
 	}
-	// Sessions can share seats. Only the first sessions show them, so that the list adds up to the seats in use.
+	// A session is a lease that shares its seats with others. The list shows shared seats with the first sessions and
+	// 0 with the rest, so that it adds up to the seats in use.
 	seatsShown := map[events.SharedKey]int64{}
 	for _, lease := range leases {
 		if !h.Matches(lease.Pool, lease.Product) {
@@ -116,9 +117,11 @@ func (r *reportRun) readCustomerSeats(visit func(*events.Event)) error {
 	}
 	r.poolFound = r.ledger.Pools[r.question.Pool] != nil
 	span := core.Span{Pool: r.question.Pool, Product: r.question.Product, From: r.Until.Add(-r.question.Idle)}
-	return r.runPart(span, 100, func(part *reportRun) error {
+	const donePercent = 100 // the report's progress after this part
+	const onlyDenied = false
+	return r.runPart(span, donePercent, func(part *reportRun) error {
 		return part.withDayReader(dayrecord.RequestsPage, func(reader *dayReader) error {
-			return reader.eachPool(false, func(pool string) error { return reader.visitEvents(pool, visit) })
+			return reader.eachPool(onlyDenied, func(pool string) error { return reader.visitEvents(pool, visit) })
 		})
 	})
 }
@@ -130,7 +133,8 @@ func (r *reportRun) updateRenewals() {
 	for _, lease := range r.ledger.Leases {
 		renews := !lease.Borrowed && !lease.Lingering && !lease.External
 		otherPool := r.question.Pool != "" && r.question.Pool != lease.Pool
-		if !renews || !lease.Renewed.Before(r.lastCompacted) || otherPool || !r.isVisible(lease.Pool, lease.Since) {
+		mayLackRenewals := renews && lease.Renewed.Before(r.lastCompacted)
+		if !mayLackRenewals || otherPool || !r.isVisible(lease.Pool, lease.Since) {
 			continue
 		}
 		if renewed, known := r.lastRenewal(lease.ID); known && !renewed.After(r.Until) {
@@ -151,8 +155,10 @@ func (r *reportRun) markIdleLeases() {
 	}
 	for _, lease := range r.ledger.Leases {
 		status, _ := r.source.State.Lease(lease.ID)
-		lease.ReportedIdle = status.GetLease().GetOverdue() &&
-			(r.question.To.IsZero() || !calc.TimeFromMs(status.Lease.HeardMs).After(r.question.To))
+		idleTooLong := status.GetLease().GetOverdue()
+		renewed := calc.TimeFromMs(status.GetLease().GetHeardMs())
+		renewedAfterPeriod := !r.question.To.IsZero() && renewed.After(r.question.To)
+		lease.ReportedIdle = idleTooLong && !renewedAfterPeriod
 	}
 }
 
@@ -170,15 +176,17 @@ func (h *HolderList) setIdleness(holder *Holder, lease, newest *events.Lease, at
 	sharesWithNewest := lease.IsSession() && newest.SharedKey == lease.SharedKey
 	last := h.lastCheckout[lease.UserKey()]
 	if last == nil || at.Sub(last.At) > h.Idle {
-		// A seat snapshot lists older leases only if they are still active.
+		// The report may start from a snapshot of the seats, which lacks the leases that had ended. So a checkout
+		// that is older than h.Idle counts only if its lease is still active.
 		last = &events.Event{At: newest.Since, Client: newest.Client}
 	}
+	movedToOtherHost := last.Client != lease.Client && last.At.After(lease.Since)
 	switch {
 	case lease.Lingering:
 		holder.Idle = Lingers
 	case lease.ReportedIdle:
 		holder.Idle = Unused
-	case last.Client != lease.Client && last.At.After(lease.Since) && !sharesWithNewest:
+	case movedToOtherHost && !sharesWithNewest:
 		holder.Idle = Elsewhere
 		holder.Elsewhere = last.Client
 	case !lease.Borrowed && at.Sub(lease.Since) >= h.Idle:

@@ -26,7 +26,7 @@ const (
 
 // Connections limits the number of open connections on a listener.
 type Connections struct {
-	// MaxTotal is the total limit. Each is the limit per address (see PrefixOf).
+	// MaxTotal is the total limit. MaxPerAddress is the limit per address (see PrefixOf).
 	MaxTotal, MaxPerAddress int
 	// Meter counts refused connections.
 	Meter interface{ Refused(kind string) }

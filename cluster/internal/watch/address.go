@@ -45,7 +45,7 @@ func (w *Watcher) reportNewAddress() {
 		return
 	}
 	var fault *failure.Error
-	if w.core.LeaderTerm.Load() != 0 {
+	if isLeader := w.core.LeaderTerm.Load() != 0; isLeader {
 		fault = w.members.Move(w.moveRequest())
 	} else {
 		replies, _ := w.probeLeader()
@@ -57,6 +57,7 @@ func (w *Watcher) reportNewAddress() {
 	}
 }
 
+// moveRequest returns the request that changes this node's address. A member moves by joining again.
 func (w *Watcher) moveRequest() *clusterpb.JoinRequest {
 	cluster, _ := w.core.Identity.Cluster()
 	return &clusterpb.JoinRequest{

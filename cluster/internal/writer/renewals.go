@@ -9,9 +9,9 @@ import (
 	"github.com/licet/licet/fsm/roles"
 )
 
-// Renewals are nearly all of a cluster's writes, and each entry costs every disk two syncs. So those that may wait
-// are gathered for up to a second (rule K2). The leader does most of the waiting, because only there can the
-// renewals of all nodes share one entry.
+// Renewals are nearly all of a cluster's writes, and each Raft log entry costs every disk two syncs. So renewals
+// that may wait are gathered for up to a second (rule K2). The leader does most of the waiting, because only there
+// can the renewals of all nodes share one entry.
 const (
 	renewalDelayAtFollower = 250 * time.Millisecond
 	renewalDelayAtLeader   = 750 * time.Millisecond
@@ -25,7 +25,8 @@ const (
 // ProposePatiently is like ProposeFor, but a renewal may wait up to a second to share its entry with
 // others. Any other command goes at once, and so does a renewal whose time is short.
 func (w *Writer) ProposePatiently(ctx context.Context, p roles.Principal, c *fsmpb.Command) (*fsmpb.Outcome, error) {
-	return w.proposeFor(ctx, p, c, true)
+	const mayWait = true
+	return w.proposeFor(ctx, p, c, mayWait)
 }
 
 // canWait reports whether a command is a renewal with time to spare.

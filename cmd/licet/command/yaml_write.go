@@ -35,7 +35,8 @@ func objectLines(pointer reflect.Value, fields noun.Fields, always []string) (li
 	return lines
 }
 
-// pairLines writes a key with its value, on the same line or indented below it.
+// pairLines writes a key with its value, on the same line or indented below it. For a map or a list, field.Of
+// describes the elements.
 func pairLines(key string, value reflect.Value, field *noun.Field) []string {
 	const maxLineWidth = 80
 	var nested []string
@@ -108,8 +109,9 @@ func quoteIfNeeded(text string) string {
 	const letters = "abcdefghijklmnopqrstuvwxyz"
 	lower := strings.ToLower(text)
 	startsWithLetter := strings.IndexAny(lower, letters) == 0
-	isWord := startsWithLetter && strings.Trim(lower, letters+"0123456789._@/-") == ""
-	if isWord && !slices.Contains([]string{"true", "false", "null", "yes", "no", "on", "off", "y", "n"}, lower) {
+	onlySafeCharacters := strings.Trim(lower, letters+"0123456789._@/-") == ""
+	keywords := []string{"true", "false", "null", "yes", "no", "on", "off", "y", "n"}
+	if startsWithLetter && onlySafeCharacters && !slices.Contains(keywords, lower) {
 		return text
 	}
 	return strconv.Quote(text)

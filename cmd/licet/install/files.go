@@ -51,6 +51,7 @@ func (inst *installer) install(shared config.Shared, prepare func(config.Config)
 	if err := errors.Join(moveErr, chownErr); err != nil {
 		return c, inst.writeFailure(err)
 	}
+	// An existing member already has its data directory, and may be using it.
 	if !inst.isMember {
 		if err := inst.chownToServiceUser(inst.dataDir()); err != nil {
 			return c, inst.writeFailure(err)
@@ -90,7 +91,7 @@ func (inst *installer) initDataDir(prepare func() error) error {
 
 // moveIntoPlace moves the files from the staging directory to the node's directory. The configuration comes last,
 // because the service starts as soon as that file exists. An existing file with different contents is kept under
-// another name, because it may be the only copy of a key.
+// another name, because it may be the only copy of a key. Only an old join token is overwritten.
 func (inst *installer) moveIntoPlace(stagingDir string, files map[string][]byte) error {
 	names := slices.DeleteFunc(slices.Sorted(maps.Keys(files)), func(name string) bool { return name == configFile })
 	for _, name := range append(names, configFile) {

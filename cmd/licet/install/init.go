@@ -41,7 +41,8 @@ func runInit(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	inst, err := newInstaller(s, false)
+	const joining = false
+	inst, err := newInstaller(s, joining)
 	if err != nil {
 		return err
 	}
@@ -82,7 +83,8 @@ func runInit(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	return inst.printCreated(c, clusterID, join, members != nil)
+	started := members != nil // without a system service, the operator has to start the node
+	return inst.printCreated(c, clusterID, join, started)
 }
 
 func (inst *installer) printCreated(c config.Config, id string, join joinCommand, started bool) error {

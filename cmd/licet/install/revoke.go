@@ -72,9 +72,14 @@ func RevokeNode() *cli.Command {
 func runRevokeNode(s *command.Session) error {
 	r := &revocation{Session: s}
 	hasNode := len(s.Args) > 0
-	hasMode := s.Bool("no-member") || s.Bool("finish")
+	modes := 0
+	for _, given := range []bool{hasNode, s.Bool("no-member"), s.Bool("finish")} {
+		if given {
+			modes++
+		}
+	}
 	switch {
-	case hasNode == hasMode, s.Bool("no-member") && s.Bool("finish"):
+	case modes != 1:
 		return s.Usagef("specify exactly one of NODE, --no-member and --finish")
 	case s.Bool("force") && s.Bool("no-member"):
 		return s.Usagef("--force requires NODE or --finish")
@@ -148,7 +153,7 @@ func (r *revocation) reportAlreadyRevoked(at time.Time) error {
 	p.Changes = sentences{message}
 	return r.PrintValue(p, func(page *command.Page) {
 		page.Line("%s", message)
-		p.Changes = nil
+		p.Changes = nil // only the JSON output has the message in this field
 		p.show(page)
 	})
 }
@@ -248,6 +253,7 @@ func (r *revocation) replaceTokenFiles() error {
 	return r.connect()
 }
 
+// rotateKeys replaces the gossip key, unless gossip is unencrypted, and then the signing key.
 func (r *revocation) rotateKeys() error {
 	return r.retryChange(func() error {
 		_, err := r.api.RotateGossipKey(r.Ctx())
@@ -263,7 +269,8 @@ func isProgramToken(t apiv1.Token) bool {
 	return roles.Role(t.Role) == roles.Client || t.Instance != 0
 }
 
-// isStaffToken reports whether a token has a secret, and is used by people rather than by programs.
+// isStaffToken reports whether a token has a secret, and is used by people rather than by programs. A token
+// with a Person has no secret, because that person signs in with OpenID Connect.
 func isStaffToken(t apiv1.Token) bool { return t.Person == "" && !isProgramToken(t) }
 
 // markAndRevoke creates a marker, which is a token whose name records the revocation's progress in the cluster. It
@@ -323,7 +330,8 @@ func (r *revocation) sendSecrets(
 	return reply, nil
 }
 
-// isCompromised reports whether a token has a secret that is older than the last revocation.
+// isCompromised reports whether a token has a secret that is older than the last revocation. Token ids grow
+// over time.
 func (r *revocation) isCompromised(t apiv1.Token) bool {
 	return t.ID < r.lastMarker.ID && t.Person == "" && !health.IsRevocationMarker(t)
 }
@@ -378,6 +386,7 @@ func (r *revocation) dropFormerAuthorities() error {
 	}
 	secrets := &clusterpb.PutSecretsRequest{HandleKey: newKey()}
 	if r.replacesAuthority() {
+		// The key file also holds the former CAs. Overwrite it with only the current CA's key.
 		secrets.Files = map[string][]byte{server.AuthorityKeyFile: certificates.AuthorityKey()}
 	}
 	return r.broadcastSecrets(secrets)

@@ -165,21 +165,26 @@ func (o *overview) show(p *command.Page) {
 		p.Line("")
 		o.showMembers(p)
 	}
+	if len(o.Pools) > 0 {
+		p.Line("")
+		o.showPools(p)
+	}
+	if len(o.Tickets) > 0 {
+		p.Line("")
+		o.showTickets(p)
+	}
+}
+
+func (o *overview) showPools(p *command.Page) {
 	var rows [][]string
 	var dataFrom *time.Time
 	for i, pool := range o.Pools {
 		peak, denied := "", ""
-		if hours := o.Usage[i].Hours; hours != nil {
-			highWater, denials := uint64(0), uint64(0)
-			for _, h := range hours {
-				highWater = max(highWater, h.HighWater)
-				for _, n := range h.Denials {
-					denials += n
-				}
-			}
+		if usage := o.Usage[i]; usage.Hours != nil {
+			highWater, denials := peakAndDenials(usage)
 			peak = humanize.FormatUint(highWater)
 			denied = humanize.FormatUint(denials)
-			dataFrom = cmp.Or(dataFrom, o.Usage[i].KeptFrom)
+			dataFrom = cmp.Or(dataFrom, usage.KeptFrom)
 		}
 		rows = append(rows, []string{
 			pool.Definition.Name,
@@ -194,21 +199,26 @@ func (o *overview) show(p *command.Page) {
 			noun.PoolNoneFreeReason(pool),
 		})
 	}
-	if len(rows) > 0 {
-		p.Line("")
-		header := []string{
-			"POOL", "FULL", "USED", "SIZE", "PEAK", "WAITING", "DENIED", "STATE", "FREE", "WHY NONE|WHY NONE FREE",
-		}
-		p.Table(header, rows)
+	// If a heading has a "|", scripts see its left side and people its right.
+	header := []string{
+		"POOL", "FULL", "USED", "SIZE", "PEAK", "WAITING", "DENIED", "STATE", "FREE", "WHY NONE|WHY NONE FREE",
 	}
+	p.Table(header, rows)
 	if dataFrom != nil {
 		p.Line("PEAK and DENIED start at %s: the cluster no longer has data for earlier hours.",
 			humanize.FormatTime(*dataFrom))
 	}
-	if len(o.Tickets) > 0 {
-		p.Line("")
-		o.showTickets(p)
+}
+
+// peakAndDenials returns the most seats in use and the total denials, over all hours of a pool's usage.
+func peakAndDenials(usage apiv1.Usage) (peak, denials uint64) {
+	for _, hour := range usage.Hours {
+		peak = max(peak, hour.HighWater)
+		for _, n := range hour.Denials {
+			denials += n
+		}
 	}
+	return peak, denials
 }
 
 func (o *overview) headline() string {
@@ -233,6 +243,7 @@ func (o *overview) headline() string {
 	return command.Sanitise(text)
 }
 
+// showMembers prints the nodes. BEHIND counts Raft log entries, and is empty if a node's log index is unknown.
 func (o *overview) showMembers(p *command.Page) {
 	newest := uint64(0)
 	for _, m := range o.Members {

@@ -79,7 +79,8 @@ type Form struct {
 	// PreviewDigest identifies the dry run's outcome that the user has read. If the outcome has changed by
 	// the time they confirm, they are asked again.
 	PreviewDigest string
-	Upload        bool
+	// Upload is true if the form can send files.
+	Upload bool
 	// SearchAsYouType submits a filter after each keystroke.
 	SearchAsYouType bool
 }
@@ -177,7 +178,8 @@ func (f *Form) RunPreview(ctx context.Context) (err error) {
 		}
 		// For a list of people, hash the names but not the notes on how they were parsed. The confirmation submits
 		// the parsed names, which yield no notes, and must have the same digest.
-		if field.FileField != nil {
+		isPeopleList := field.FileField != nil
+		if isPeopleList {
 			fmt.Fprintf(sum, "%q", field.Value)
 		}
 		for _, note := range field.Notes {

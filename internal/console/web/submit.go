@@ -23,22 +23,11 @@ func (req *Request) ServeForm(form *ui.Form) (*ui.Page, error) {
 	if req.HTTP.Method != http.MethodPost {
 		return page, req.openForm(page, form)
 	}
-	// Limit the memory in use: large uploads run one at a time, and other forms count against a shared budget.
-	if form.MaxBytes > ui.MaxFileSize {
-		release, err := req.AcquireWorkSlot()
-		if err != nil {
-			return nil, err
-		}
-		defer release()
-	} else {
-		var release func()
-		sender := "customer " + req.User.Customer
-		if req.User.Customer == "" {
-			sender = req.User.Actor
-		}
-		req.HTTP.Body, release = req.uploadBudget.Count(sender, req.HTTP.Body)
-		defer release()
+	release, err := req.limitFormMemory(form)
+	if err != nil {
+		return nil, err
 	}
+	defer release()
 	done, err := req.submitForm(form)
 	switch {
 	case err != nil:
@@ -51,6 +40,20 @@ func (req *Request) ServeForm(form *ui.Form) (*ui.Page, error) {
 		return form.Result, nil
 	}
 	return req.Redirect(cmp.Or(form.Next, form.Back))
+}
+
+// limitFormMemory limits the memory that submitted forms use: large uploads run one at a time, and other forms count
+// against a shared budget. Call release when the form has been handled.
+func (req *Request) limitFormMemory(form *ui.Form) (release func(), err error) {
+	if form.MaxBytes > ui.MaxFileSize {
+		return req.AcquireWorkSlot()
+	}
+	sender := "customer " + req.User.Customer
+	if req.User.Customer == "" {
+		sender = req.User.Actor
+	}
+	req.HTTP.Body, release = req.uploadBudget.Count(sender, req.HTTP.Body)
+	return release, nil
 }
 
 // openForm restores the form's draft, if there is one, and runs an initial preview.
@@ -97,6 +100,7 @@ func (req *Request) submitForm(form *ui.Form) (done bool, err error) {
 	}
 	confirmation, err := form.Apply(client.WithRequestID(req.Ctx, id))
 	if client.CodeOf(err) == apiv1.CodeOutcomeUnknown {
+		// Show the form again with the same request ID, and mark its next submission as a retry.
 		form.ID = id
 		form.PreviewDigest = id
 	}
@@ -142,7 +146,8 @@ func (req *Request) checkRevision(form *ui.Form, values url.Values) (saved bool,
 	if form.Revision == 0 {
 		return false, nil
 	}
-	// A form of an older node has no revision.
+	// form.Revision is the object's current revision, and baseRevision is the one that the user has edited. A form
+	// that an older node rendered submits no revision, and counts as up to date.
 	baseRevision, _ := strconv.ParseUint(values.Get(ui.RevisionField), 10, 64)
 	baseRevision = cmp.Or(baseRevision, form.Revision)
 	req.Ctx = client.WithRevision(req.Ctx, baseRevision)
@@ -159,6 +164,12 @@ func (req *Request) checkRevision(form *ui.Form, values url.Values) (saved bool,
 		form.Parse(values)
 		return false, errDeleted
 	}
+	return req.mergeConcurrentChange(form, values)
+}
+
+// mergeConcurrentChange fills the form with both the user's changes and somebody else's, and returns an error that
+// asks the user to check them. If the user's changes are already stored, it reports saved instead.
+func (req *Request) mergeConcurrentChange(form *ui.Form, values url.Values) (saved bool, err error) {
 	merged, saved := form.Merge(values)
 	if saved {
 		req.setFlash("Your changes have already been saved.")
@@ -170,9 +181,11 @@ func (req *Request) checkRevision(form *ui.Form, values url.Values) (saved bool,
 		form.ConcurrentChanges = []string{"They changed something that this form does not show."}
 	}
 	if form.PreviewOnOpen {
-		err = form.RunPreview(client.WithRevision(req.Ctx, form.Revision))
+		if err := form.RunPreview(client.WithRevision(req.Ctx, form.Revision)); err != nil {
+			return false, err
+		}
 	}
-	return false, cmp.Or(err, error(errConcurrentChange))
+	return false, errConcurrentChange
 }
 
 var (

@@ -51,28 +51,34 @@ func badRequest(err error) error {
 	}
 }
 
+// readRequest parses and checks a request, and fills in its defaults. An unknown verb takes precedence over any other
+// error.
 func readRequest(text string) (request, error) {
-	l, err := parseLine(text)
+	l, syntaxErr := parseLine(text)
 	r := request{verb: l.verb()}
 	if !slices.Contains(requestVerbs, r.verb) {
 		// The libraries recognise a licet-seat that is too old by the beginning of this text.
 		return r, fmt.Errorf("%.40q is not %s", r.verb, strings.Join(requestVerbs, " or "))
 	}
-	for i := 1; i < len(l) && err == nil; i += 2 {
+	if syntaxErr != nil {
+		return r, syntaxErr
+	}
+	// After the verb, names and values alternate.
+	for i := 1; i < len(l); i += 2 {
 		name := l[i]
 		value := l[i+1]
-		if err = r.setField(name, value); err != nil {
-			err = fmt.Errorf("%.40s: %w", name, err)
+		if err := r.setField(name, value); err != nil {
+			return r, fmt.Errorf("%.40s: %w", name, err)
 		}
 	}
-	if err := cmp.Or(err, r.checkFields()); err != nil {
+	if err := r.checkFields(); err != nil {
 		return r, err
 	}
 	if r.Checkout.User == "" {
 		r.Checkout.User = desktop.Login()
 	}
 	r.Checkout.Client = cmp.Or(r.Checkout.Client, desktop.Host())
-	r.Child = true
+	r.Child = true // the keeper runs as a child process of the application
 	return r, signed.CheckName("product", r.Checkout.Product)
 }
 
@@ -167,7 +173,8 @@ func (r *request) addVendorKey(key string) error {
 	return nil
 }
 
-// connect is like newClient, and narrows the request to that cluster's seats.
+// connect is like newClient, and also stores the endpoints in the request, so that it applies only to the seats of
+// that cluster.
 func (r *request) connect() (*client.Client, error) {
 	c, err := r.newClient()
 	if err == nil {
@@ -186,11 +193,11 @@ func (r *request) newClient() (*client.Client, error) {
 	} else {
 		options, err = client.ForVendor(r.vendor)
 	}
-	var c *client.Client
-	options.VendorKeys = r.VendorKeys
-	if err == nil {
-		c, err = client.New(options)
+	if err != nil {
+		return nil, desktop.NoConnection(err)
 	}
+	options.VendorKeys = r.VendorKeys
+	c, err := client.New(options)
 	if err != nil {
 		return nil, desktop.NoConnection(err)
 	}

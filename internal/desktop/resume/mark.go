@@ -37,11 +37,11 @@ type Mark struct {
 type record struct {
 	apiv1.Lease `json:"lease"`
 	Nodes       []string `json:"nodes"`
-	// Boot and LockID distinguish the mark from its copies.
+	// Boot identifies the machine's current boot, and LockID the lock file. They distinguish the mark from its copies.
 	Boot   string `json:"boot"`
 	LockID string `json:"lock_id"`
 	// Stopped is true if the program is known to have stopped. Otherwise it may outlive the mark's owner by Delay.
-	// Abandoned is when a process first found that the owner had died.
+	// Abandoned is when a process first found that the owner had died, as a reading of the clock Store.Now.
 	Stopped   bool           `json:"stopped,omitempty"`
 	Delay     time.Duration  `json:"delay_ns,omitempty"`
 	Abandoned *time.Duration `json:"abandoned_ns,omitempty"`
@@ -77,7 +77,7 @@ func (m *Mark) write(flag int) bool {
 }
 
 // isValid reloads the mark. It reports whether the mark is the original and not a copy of the directory, and no request
-// can have ended its lease.
+// can have ended its lease. A request that may end the lease first suspends the mark, by creating an ending-* file.
 func (m *Mark) isValid() bool {
 	files, err := os.ReadDir(m.dir)
 	suspends := func(file os.DirEntry) bool { return strings.HasPrefix(file.Name(), endingPrefix) }
@@ -90,9 +90,12 @@ func (m *Mark) isValid() bool {
 // hasStopped reports whether the last program can't be running any more. The caller has the lock. If the mark's owner
 // has died, the first call records the time, and the program counts as stopped Delay later.
 func (m *Mark) hasStopped() bool {
-	if m.Stopped || m.SeatNumbers != nil {
-		// Work that a job has started on a shared resource may continue after the job has died.
-		return m.Stopped
+	if m.Stopped {
+		return true
+	}
+	if isSharedResource := m.SeatNumbers != nil; isSharedResource {
+		// Work that a job has started on a shared resource, such as a test rig, may continue after the job has died.
+		return false
 	}
 	if m.Abandoned == nil {
 		m.Abandoned = new(m.store.Now())

@@ -39,7 +39,8 @@ func Future(days []stats.Point, forecasts []stats.Forecast) *Figure {
 	if len(forecasts) > maxBars {
 		f.Label += fmt.Sprintf(", in the first %d of %d pools", maxBars, len(forecasts))
 	}
-	forecasts = slices.SortedStableFunc(slices.Values(forecasts), f.byUrgency)[:min(len(forecasts), maxBars)]
+	forecasts = slices.SortedStableFunc(slices.Values(forecasts), f.byUrgency)
+	forecasts = forecasts[:min(len(forecasts), maxBars)]
 	for _, forecast := range forecasts {
 		f.length = max(f.length, forecast.Horizon())
 	}
@@ -59,15 +60,35 @@ func (f *forecastFigure) milestones(forecast stats.Forecast) (maybeFull, full, e
 	case stats.Unknown:
 		return f.from, f.from, f.from
 	}
-	return *cmp.Or(forecast.Earliest, forecast.Exhausted, &end), *cmp.Or(forecast.Exhausted, &end), end
+	// Exhausted is when the seats run out at the expected growth, and Earliest at the fastest growth. A date after the
+	// end of the forecast is nil.
+	full = end
+	if forecast.Exhausted != nil {
+		full = *forecast.Exhausted
+	}
+	maybeFull = full
+	if forecast.Earliest != nil {
+		maybeFull = *forecast.Earliest
+	}
+	return maybeFull, full, end
 }
 
+// byUrgency orders forecasts by their outlook, and then by when their seats run out.
 func (f *forecastFigure) byUrgency(a, b stats.Forecast) int {
 	order := []stats.Outlook{stats.Full, stats.Grows, stats.Enough, stats.Unknown}
 	never := f.from.AddDate(100, 0, 0)
+	runsOut := func(forecast stats.Forecast) time.Time {
+		switch {
+		case forecast.Exhausted != nil:
+			return *forecast.Exhausted
+		case forecast.Earliest != nil:
+			return *forecast.Earliest
+		}
+		return never
+	}
 	return cmp.Or(
 		cmp.Compare(slices.Index(order, a.Outlook), slices.Index(order, b.Outlook)),
-		cmp.Or(a.Exhausted, a.Earliest, &never).Compare(*cmp.Or(b.Exhausted, b.Earliest, &never)))
+		runsOut(a).Compare(runsOut(b)))
 }
 
 // x returns the horizontal position of a time.
@@ -106,7 +127,7 @@ func (f *forecastFigure) addRow(forecast stats.Forecast) {
 	}
 	class := "end"
 	if len(name) > maxShortName {
-		class = "end minor"
+		class = "end minor" // narrow screens hide texts with the CSS class "minor"
 	}
 	f.Texts = append(f.Texts,
 		Text{Class: "name", Text: name, Y: y + barLabelOffset},
@@ -137,7 +158,7 @@ func (f *forecastFigure) addTimeAxis() {
 	f.Boxes = append(f.Boxes, Box{Class: "grid", Width: 100, Y: bottom, Height: 1})
 	for i := 0; i < len(starts); i += stride {
 		class := "middle"
-		if i/stride%2 == 1 {
+		if labelNumber := i / stride; labelNumber%2 == 1 {
 			class = "middle minor"
 		}
 		x := f.x(starts[i])

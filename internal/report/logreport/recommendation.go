@@ -23,7 +23,7 @@ import (
 // the search starts from the peak.
 func (f *loggedFeature) makeRecommendation(ctx context.Context, target replay.Target, until time.Time) {
 	usage := f.usage
-	reserved := f.assumeReservations(until)
+	reservedInLog := f.assumeReservations(until)
 	usage.Size = cmp.Or(f.Seats, usage.Peak+f.reserved, 1)
 	usage.IsFeature = true
 	usage.AssumedSize = f.Seats == 0
@@ -33,7 +33,7 @@ func (f *loggedFeature) makeRecommendation(ctx context.Context, target replay.Ta
 		usage.Simulate(demand, target, until)
 	}
 	f.checkMissingLines()
-	f.checkReservations(reserved)
+	f.checkReservations(reservedInLog)
 	f.checkPrerequisite()
 	product := &recommend.ProductUsage{
 		ProductKey:  recommend.ProductKey{Name: f.Feature},
@@ -42,10 +42,15 @@ func (f *loggedFeature) makeRecommendation(ctx context.Context, target replay.Ta
 		DailyUsage:  usage.DailyUsage,
 		Unallocated: map[string]uint64{},
 	}
-	result := product.Recommend(recommend.Recommendation{Target: target}, until)
+	f.storeRecommendation(product.Recommend(recommend.Recommendation{Target: target}, until))
+}
+
+// storeRecommendation copies a recommendation into the feature's part of the report. It includes numbers only if
+// there was enough history for a simulation (Trial).
+func (f *loggedFeature) storeRecommendation(result recommend.Recommendation) {
 	f.Advice = result.Advice
 	f.Sentence = result.Sentence
-	if result.Advice == recommend.TooEarly || usage.Trial == nil {
+	if result.Advice == recommend.TooEarly || f.usage.Trial == nil {
 		return
 	}
 	f.Pool = result.Pools[0]
@@ -55,10 +60,13 @@ func (f *loggedFeature) makeRecommendation(ctx context.Context, target replay.Ta
 	f.Certainty = result.Certainty
 	f.Why = strings.TrimSpace(f.Pool.Why + " " + result.Why)
 	if result.Range != nil {
-		// The open question comes first, because the reader has to settle it.
-		f.Why = result.Range.Why + " " + strings.Replace(f.Why, " "+result.Range.Why, "", 1)
+		// The result is a range of seats. Move the sentence that says why to the front, because the reader has to
+		// settle that question.
+		otherReasons := strings.Replace(f.Why, " "+result.Range.Why, "", 1)
+		f.Why = result.Range.Why + " " + otherReasons
 	}
 	if f.Seats == 0 {
+		// The current seats are unknown, so licet can't say whether to buy or drop any.
 		f.Advice = ""
 		f.Pool.Size = 0
 	}
@@ -111,51 +119,73 @@ func (f *loggedFeature) checkLicenseFiles(until time.Time) {
 	// sizes[i] is the smallest file that covers the peak by itself.
 	i, _ := slices.BinarySearch(sizes, evidence.peak)
 	recentlyDenied := until.Sub(time.Unix(evidence.lastDenial, 0)) < core.RecentWeeks*calc.Week
+	oneFileCoversPeak := i < len(sizes)
+	smallestFileUnneeded := evidence.peak <= f.Seats-sizes[0]
 	switch {
-	case i < len(sizes) && recentlyDenied:
+	case oneFileCoversPeak && recentlyDenied:
 		f.usage.AddDoubtf(recommend.MediumCertainty,
 			"The license files add up to %d seats, but users were denied with at most %d in use, "+
 				"so licet counts only the file with %d. If that is wrong, add --seats.", f.Seats, evidence.peak,
 			sizes[i])
 		f.Seats = sizes[i]
-	case evidence.peak <= f.Seats-sizes[0]:
+	case smallestFileUnneeded:
 		f.usage.AddDoubtf(recommend.MediumCertainty, "The %d seats are the sum of %d license files. "+
 			"If one file replaces another, you have fewer, so leave out the older file.", f.Seats, len(sizes))
 	}
 }
 
-// assumeReservations returns the reserved seats that the daemon listed last, unless it has restarted since or the
-// server's status is known. They count as idle, as far as the peak leaves room for that.
-func (f *loggedFeature) assumeReservations(until time.Time) (seats uint64) {
-	const listSeconds = 60 // the lines of one list of reservations are at most this far apart
+// assumeReservations estimates f.reserved, the seats that are reserved but idle, unless the server's status has
+// supplied that number. It assumes that the log's reserved seats were idle, as far as the peak leaves room for that.
+// It returns all reserved seats that it has found in the log.
+func (f *loggedFeature) assumeReservations(until time.Time) (reservedInLog uint64) {
 	if f.hasStatus || len(f.reservations) == 0 {
 		return 0
 	}
-	var last int64
-	seen := map[uint32]bool{}
+	reservedInLog = f.lastListedReservations(until)
+	f.reserved = reservedInLog
+	if f.Seats != 0 {
+		unusedAtPeak := calc.SubOrZero(f.Seats, f.usage.Peak)
+		f.reserved = min(reservedInLog, unusedAtPeak)
+	}
+	return reservedInLog
+}
+
+// lastListedReservations adds up the seats in the last list of reservations that the vendor daemon logged before
+// until. A start of the daemon counts as an empty list, so a restart cancels the earlier reservations.
+func (f *loggedFeature) lastListedReservations(until time.Time) (seats uint64) {
+	const listSeconds = 60 // the lines of one list of reservations are at most this far apart
+	var listEnd int64
+	seenHolders := map[uint32]bool{}
 	indexes := slices.Concat(f.reservations, f.daemon.starts)
 	slices.Sort(indexes)
 	for _, i := range slices.Backward(indexes) {
-		if entry := f.log.Entries[i]; entry.At < until.Unix() {
-			last = max(last, entry.At)
-			if entry.Kind == serverlog.Reserved && last-entry.At <= listSeconds && !seen[entry.Holder] {
-				seats += uint64(entry.Seats)
-				seen[entry.Holder] = true
-			}
+		entry := f.log.Entries[i]
+		if entry.At >= until.Unix() {
+			continue
+		}
+		listEnd = max(listEnd, entry.At)
+		inLastList := entry.Kind == serverlog.Reserved && listEnd-entry.At <= listSeconds
+		if inLastList && !seenHolders[entry.Holder] {
+			seats += uint64(entry.Seats)
+			seenHolders[entry.Holder] = true
 		}
 	}
-	f.reserved = min(seats, calc.SubOrZero(cmp.Or(f.Seats, f.usage.Peak+seats), f.usage.Peak))
 	return seats
 }
 
 // checkReservations says how reserved seats affect the recommended number.
 func (f *loggedFeature) checkReservations(reservedInLog uint64) {
-	switch usage := f.usage; {
-	case usage.Peak == 0:
-	case reservedInLog+f.reserved > 0:
+	usage := f.usage
+	if usage.Peak == 0 {
+		return
+	}
+	switch {
+	case reservedInLog > 0 || f.reserved > 0:
 		usage.AddDoubtf(recommend.HighCertainty, "The number includes %s.",
 			phrase.CountOf(max(reservedInLog, f.reserved), "reserved seat"))
-		if seats := max(calc.SubOrZero(usage.Needed(), f.reserved), reservedInLog); reservedInLog > 0 {
+		if reservedInLog > 0 {
+			// licet has only assumed that these seats are idle. If they are in use, the demand already includes them.
+			seats := max(calc.SubOrZero(usage.Needed(), f.reserved), reservedInLog)
 			why := fmt.Sprintf("If the reserved seats are in use at busy times, you need %d. "+
 				"To settle that, add --status with the server's status at such a time.", seats)
 			usage.AddAlternative(seats, why, "reservations")
@@ -179,24 +209,27 @@ func findPrerequisites(log *serverlog.Log, features []*loggedFeature, until time
 		checkouts[entry.Feature] += calc.OneIf(entry.Kind == serverlog.Out)
 		denials[entry.Feature] += calc.OneIf(entry.Kind == serverlog.NoSeat)
 	}
-	// For each holder, remember the often denied feature that they have checked out, and count what they add to it.
-	held := make([]*loggedFeature, len(log.Holders)+1)
-	jointCheckouts := map[[2]*loggedFeature]uint64{}
+	// candidates has, for each holder, the often denied feature that they currently have checked out, or nil.
+	candidates := make([]*loggedFeature, len(log.Holders)+1)
+	type featurePair struct{ first, second *loggedFeature }
+	jointCheckouts := map[featurePair]uint64{}
 	for _, entry := range recent {
-		switch feature, candidate := features[entry.Feature], held[entry.Holder]; {
-		case entry.Kind == serverlog.In && candidate == feature:
-			held[entry.Holder] = nil
-		case entry.Kind != serverlog.Out || candidate == feature:
-		case candidate != nil:
-			pair := [2]*loggedFeature{candidate, feature}
+		feature := features[entry.Feature]
+		candidate := candidates[entry.Holder]
+		checksOutOther := entry.Kind == serverlog.Out && feature != candidate
+		oftenDenied := 100*denials[entry.Feature] > checkouts[entry.Feature] // more than once in 100 checkouts
+		switch {
+		case entry.Kind == serverlog.In && feature == candidate:
+			candidates[entry.Holder] = nil
+		case checksOutOther && candidate == nil && oftenDenied:
+			candidates[entry.Holder] = feature
+		case checksOutOther && candidate != nil:
+			pair := featurePair{first: candidate, second: feature}
 			jointCheckouts[pair]++
 			mostlyTogether := 2*jointCheckouts[pair] > checkouts[entry.Feature]
 			if mostlyTogether && jointCheckouts[pair] > minEvidence {
 				feature.prerequisite = candidate
 			}
-		case 100*denials[entry.Feature] > checkouts[entry.Feature]:
-			// The feature is often denied: more than once in 100 checkouts.
-			held[entry.Holder] = feature
 		}
 	}
 }
@@ -210,13 +243,26 @@ func (f *loggedFeature) checkPrerequisite() {
 	}
 	why := "This feature is mostly used together with " + prerequisite.Feature + ", which users were denied. " +
 		"If you buy more of that, you may need "
-	if prerequisite.prerequisite != nil || prerequisite.analyseOnce() != nil || prerequisite.Needed == nil {
+	prerequisiteNeeds, known := prerequisite.analyseAsPrerequisite()
+	if !known {
 		usage.AddDoubtf(recommend.MediumCertainty, "%smore of this feature too.", why)
 		return
 	}
 	// Assume that this feature grows by the same factor as its prerequisite.
-	seats := min(usage.Needed(), usage.Peak) * *prerequisite.Needed / max(prerequisite.usage.Peak, 1)
+	seats := min(usage.Needed(), usage.Peak) * prerequisiteNeeds / max(prerequisite.usage.Peak, 1)
 	if seats > usage.Needed() {
 		usage.AddAlternative(seats, fmt.Sprint(why, seats, " of this one."), prerequisite.Feature)
 	}
+}
+
+// analyseAsPrerequisite analyses the feature, if that has yet to be done, and returns the seats that it needs.
+func (f *loggedFeature) analyseAsPrerequisite() (needed uint64, known bool) {
+	if f.prerequisite != nil {
+		// Don't follow a chain of prerequisites. In a cycle, the analyses would wait for each other forever.
+		return 0, false
+	}
+	if err := f.analyseOnce(); err != nil || f.Needed == nil {
+		return 0, false
+	}
+	return *f.Needed, true
 }

@@ -16,6 +16,9 @@ import (
 )
 
 // This file writes the sentences that explain a recommendation. Each reason can also lower its certainty.
+//
+// A pool's Trial is its simulation with various numbers of seats. Trial.At(n) is the scenario with n seats more than
+// today.
 
 // explainHistory says how much history the recommendation is based on.
 func (b *builder) explainHistory() {
@@ -42,7 +45,7 @@ func (b *builder) explain() {
 			b.explainSimulation(pool)
 		case pool.hasUnexplainedDenials():
 			b.addReasonf(LowCertainty, "Pool %s could not be simulated, because %s.", pool.Pool, pool.whyNotSimulated)
-		case !pool.LacksLog():
+		case !pool.LacksLog(): // a monitored pool without its server's log is not expected to have a simulation
 			b.addReasonf(MediumCertainty, "Pool %s could not be simulated, because %s.",
 				pool.Pool, pool.whyNotSimulated)
 		}
@@ -87,8 +90,9 @@ func (b *builder) explainOwned() {
 // explainSimulation adds the reasons to doubt a pool's simulation, and hints at other ways to fix its shortage.
 func (b *builder) explainSimulation(pool *PoolUsage) {
 	simulation := pool.Trial
-	definition := pool.Definition.Pool
-	if simulation.Until.Sub(simulation.From) < pool.Covered-2*calc.Day {
+	const tolerance = 2 * calc.Day
+	omitsEarlyHistory := simulation.Until.Sub(simulation.From) < pool.Covered-tolerance
+	if omitsEarlyHistory {
 		b.addReasonf(MediumCertainty, "The simulation of %s only starts on %s, so it keeps enough seats for its peak.",
 			pool.title(), simulation.From.Format(time.DateOnly))
 	}
@@ -98,8 +102,6 @@ func (b *builder) explainSimulation(pool *PoolUsage) {
 		b.addReasonf(MediumCertainty, "So many requests for %s went unserved that some users may have stopped trying.",
 			pool.title())
 	}
-	const minSignificantUnserved = 10
-	productsShareSeats := len(definition.Products) > 1 && b.Measure == "seat"
 	switch {
 	case pool.sufficientSize > 0:
 		b.addReasonf(HighCertainty, "The products in pool %s compete for its seats. "+
@@ -107,15 +109,24 @@ func (b *builder) explainSimulation(pool *PoolUsage) {
 			pool.sufficientSize)
 	case pool.Covered < highCertaintyDays*calc.Day && b.Days >= highCertaintyDays:
 		b.addReasonf(MediumCertainty, "Pool %s is only %d days old.", pool.Pool, pool.Covered/calc.Day)
-	case pool.Shortfall == 0:
-	// The remaining hints are for pools that need more seats.
+	case pool.Shortfall != 0:
+		b.explainShortfall(pool, today)
+	}
+}
+
+// explainShortfall adds a reason why a pool that lacks seats might do without buying more, if there is one.
+func (b *builder) explainShortfall(pool *PoolUsage, today replay.Scenario) {
+	const minSignificantUnserved = 10
+	definition := pool.Definition.Pool
+	productsShareSeats := len(definition.Products) > 1 && b.Measure == "seat"
+	switch {
 	case definition.Linger > 0:
 		b.addReasonf(MediumCertainty, "Seats in pool %s linger after check-in, so a shorter linger time may also help.",
 			pool.Pool)
 	case definition.Shared || productsShareSeats:
 		b.addReasonf(MediumCertainty, "Pool %s shares its seats with other pools or products, "+
 			"so more seats for them may also help.", pool.Pool)
-	case simulation.Unserved < minSignificantUnserved && today.Jobs == 0:
+	case pool.Trial.Unserved < minSignificantUnserved && today.Jobs == 0:
 		b.addReasonf(MediumCertainty, "So few requests for %s went unserved that this may be chance.", pool.title())
 	}
 }
@@ -138,26 +149,33 @@ func (b *builder) compareScenarios(pool *PoolUsage) string {
 		size := phrase.CountOf(recommended.Size, b.Measure)
 		sentences = append(sentences, fmt.Sprintf("With %s, %s.", size, b.describeWaiting(pool, recommended)))
 	}
-	text := strings.Join(sentences, " ")
+	return strings.Join(sentences, " ") + b.whyNotOneFewer(recommended, fewer)
+}
+
+// whyNotOneFewer says why one seat fewer than recommended is not enough. It returns a sentence with a leading space,
+// or "".
+func (b *builder) whyNotOneFewer(recommended, fewer replay.Scenario) string {
+	if fewer.Size == 0 {
+		// One seat fewer was not simulated, because it is below the pool's minimum.
+		if recommended.Size <= 1 {
+			return ""
+		}
+		return " That many are needed for the largest request, or for seats that are reserved or requested by name."
+	}
 	oneFewer := fmt.Sprintf(" One %s fewer than that would %s", b.Measure, b.withPrice("save %s a year, but ", b.Price))
 	countUnserved := func(s replay.Scenario) uint64 { return s.Unserved + s.BlockedByReservation() + s.JobsLost }
 	moreUnserved := calc.SignedDiff(countUnserved(fewer), countUnserved(recommended))
 	switch {
-	// A Size of 0 means that one seat fewer was not simulated, because it is below the pool's minimum.
-	case fewer.Size == 0 && recommended.Size > 1:
-		text += " That many are needed for the largest request, or for seats that are reserved or requested by name."
-	case fewer.Size == 0:
-	// A pool can't have less than one seat.
 	case b.Target.Accepts(fewer.ServiceLevel()) && !b.Target.Accepts(fewer.RecentService()):
-		text += oneFewer + fmt.Sprintf("miss the target in the last %d weeks.", core.RecentWeeks)
+		return oneFewer + fmt.Sprintf("miss the target in the last %d weeks.", core.RecentWeeks)
 	case b.Target.MetBy(fewer) && !b.Target.SafelyMetBy(fewer):
-		text += oneFewer + "only just meet the target."
+		return oneFewer + "only just meet the target."
 	case moreUnserved > 0:
-		text += oneFewer + fmt.Sprintf("leave %s unserved.", phrase.CountOf(int(moreUnserved), "more request"))
+		return oneFewer + fmt.Sprintf("leave %s unserved.", phrase.CountOf(int(moreUnserved), "more request"))
 	case fewer.JobWait > recommended.JobWait:
-		text += oneFewer + fmt.Sprintf("make jobs wait %.1f minutes longer.", (fewer.JobWait-recommended.JobWait)/60)
+		return oneFewer + fmt.Sprintf("make jobs wait %.1f minutes longer.", (fewer.JobWait-recommended.JobWait)/60)
 	}
-	return text
+	return ""
 }
 
 // describeWaiting says how users and jobs would wait in one of a pool's scenarios.

@@ -15,10 +15,12 @@ import (
 
 // This file works out the numbers of seats that replays start from: today's, the lowest possible, and the peaks.
 
-// resizedProduct returns the product whose seats a replay changes, or nil if it changes the whole pool.
+// resizedProduct returns the product whose seats a replay changes, or nil if it changes the whole pool. In a pool
+// that counts units instead of seats, only a product with a cap has a number of its own to change.
 func (d *Demand) resizedProduct() *fsmpb.PoolProduct {
+	countsSeats := d.Definition.Stock.GetUnits() == ""
 	for _, product := range d.Definition.Pool.Products {
-		if product.Name == d.Product && (product.Cap != 0 || d.Definition.Stock.GetUnits() == "") {
+		if product.Name == d.Product && (product.Cap != 0 || countsSeats) {
 			return product
 		}
 	}
@@ -37,12 +39,15 @@ func (d *Demand) CurrentSeats() uint64 {
 // reserves. For one product, the size and the caps change as they do when seats are moved.
 func (d *Demand) resizedPool(size uint64) *fsmpb.Pool {
 	current := d.Definition.Pool
-	size -= min(size-1, d.Definition.Watch.GetReserved())
+	reserved := min(d.Definition.Watch.GetReserved(), size-1) // leave at least one seat
+	size -= reserved
 	if d.resizedProduct() != nil {
-		return seats.Resized(current, d.Product, d.CurrentSeats(), size, false)
+		const inUnits = false
+		return seats.Resized(current, d.Product, d.CurrentSeats(), size, inUnits)
 	}
 	pool := proto.CloneOf(current)
 	for _, product := range pool.Products {
+		// A cap that covers the whole pool, at its old or its new size, is no real limit, so remove it.
 		if product.Cap >= min(current.Size, size) {
 			product.Cap = 0
 		}
@@ -55,10 +60,12 @@ func (d *Demand) resizedPool(size uint64) *fsmpb.Pool {
 // was full, and otherwise 0. That happens when a contract ends, or when other pools leave too little for a shared
 // pool.
 func (d *Demand) findContractLimit() uint64 {
+	// exhaustedMs is when a checkout last found the contracts used up.
 	if d.exhaustedMs == 0 {
 		return 0
 	}
 	if d.Definition.GetPool().GetShared() {
+		// What the other pools leave varies over time, so take the peak of the whole period.
 		return d.peakSince(0)
 	}
 	return d.peakSince(d.exhaustedMs)
@@ -79,39 +86,46 @@ func (d *Demand) peakSince(since int64) (peak uint64) {
 }
 
 // dailyPeaks returns the most seats that the requests hold at once, keyed by the midnight of each day on which usage
-// changes. period returns when a request holds its seats, or 0 if it never does. That must not be before its first
-// attempt.
+// changes. period returns when a request holds its seats, or zeros if it never does. A period must not begin before
+// the request's first attempt (AtMs).
 func (d *Demand) dailyPeaks(period func(*Request) (from, to int64)) map[int64]uint64 {
-	// The schedule has the start of a lease under 2*time+1, and its end under 2*time. At the same moment, ends thus
-	// come before starts.
 	var changes schedule
 	var used uint64
 	peaks := map[int64]uint64{}
-	advance := func(to int64) {
-		for changes.nextTime() < 2*to {
+	applyChangesBefore := func(untilMs int64) {
+		for changes.nextTime() < periodEndKey(untilMs) {
 			change := changes.pop()
-			at := change.at / 2
-			isStart := change.at%2 == 1
+			atMs, isStart := splitPeriodKey(change.at)
+			midnight := atMs - atMs%calc.Day.Milliseconds()
+			seatCount := change.request.lastAttempt().Weight
 			if isStart {
-				used += change.request.lastAttempt().Weight
-			}
-			date := at - at%calc.Day.Milliseconds()
-			peaks[date] = max(peaks[date], used)
-			if !isStart {
-				used -= change.request.lastAttempt().Weight
+				used += seatCount
+				peaks[midnight] = max(peaks[midnight], used)
+			} else {
+				// The seats still count for the day on which they are released.
+				peaks[midnight] = max(peaks[midnight], used)
+				used -= seatCount
 			}
 		}
 	}
 	for _, request := range d.Requests {
 		if from, to := period(request); from > 0 && d.includesProduct(request.checkout.Product) {
-			advance(request.AtMs)
-			changes.push(2*from+1, request)
-			changes.push(2*max(to, from+1), request)
+			applyChangesBefore(request.AtMs)
+			changes.push(periodStartKey(from), request)
+			changes.push(periodEndKey(max(to, from+1)), request) // a period lasts at least 1 ms
 		}
 	}
-	advance(calc.EndOfTimeMs)
+	applyChangesBefore(calc.EndOfTimeMs)
 	return peaks
 }
+
+// periodEndKey and periodStartKey return the sort keys for the schedule of dailyPeaks. Within one millisecond, ends
+// sort before starts, so that a seat that changes hands doesn't count twice.
+func periodEndKey(ms int64) int64   { return 2 * ms }
+func periodStartKey(ms int64) int64 { return 2*ms + 1 }
+
+// splitPeriodKey is the inverse of periodEndKey and periodStartKey.
+func splitPeriodKey(key int64) (ms int64, isStart bool) { return key / 2, key%2 == 1 }
 
 // ReservedSeats is how many seats the pool's own rules reserve.
 func (d *Demand) ReservedSeats() (seats uint64) {
@@ -144,30 +158,37 @@ func (d *Demand) MinimumSeats() (seats uint64) {
 
 // KeepLatest drops old requests, and keeps the whole days that contain the latest limit requests.
 func (d *Demand) KeepLatest(limit int) {
-	if len(d.Requests) > limit {
-		d.From = calc.Later(d.From, calc.TimeFromMs(d.Requests[len(d.Requests)-limit].AtMs).Truncate(calc.Day))
-		// Keep one more day, so that the replay has seats in use when the period begins.
-		start := d.From.Add(-calc.Day).UnixMilli()
-		d.Requests = slices.DeleteFunc(d.Requests, func(request *Request) bool {
-			endedEarlier := request.endedMs != 0 && request.endedMs < start
-			holdsNoSeats := request.grantedMs == 0 || endedEarlier
-			return request.AtMs < start && holdsNoSeats
-		})
-		d.finalised = false
+	if len(d.Requests) <= limit {
+		return
 	}
+	oldestKept := d.Requests[len(d.Requests)-limit]
+	d.From = calc.Later(d.From, calc.TimeFromMs(oldestKept.AtMs).Truncate(calc.Day))
+	// Keep one more day, so that the replay has seats in use when the period begins.
+	start := d.From.Add(-calc.Day).UnixMilli()
+	d.Requests = slices.DeleteFunc(d.Requests, func(request *Request) bool {
+		endedEarlier := request.endedMs != 0 && request.endedMs < start
+		holdsNoSeats := request.grantedMs == 0 || endedEarlier
+		return request.AtMs < start && holdsNoSeats
+	})
+	d.finalised = false
 }
 
 // HiddenDemand returns by how much each day's peak would have been higher if nobody had lacked a seat.
 func (d *Demand) HiddenDemand() map[int64]uint64 {
-	peaks := d.dailyPeaks(func(request *Request) (from, to int64) {
-		blockedByRule := request.grantedMs == 0 && !events.IsShortage(request.code)
-		if request.retryOf != nil || blockedByRule {
-			return 0, 0
-		}
-		return request.AtMs, min(request.AtMs+cmp.Or(request.holdMs, calc.EndOfTimeMs), calc.EndOfTimeMs)
-	})
+	peaks := d.dailyPeaks((*Request).periodWithoutShortage)
 	for date, used := range d.dailyPeaks((*Request).leasePeriod) {
 		peaks[date] = calc.SubOrZero(peaks[date], used)
 	}
 	return peaks
+}
+
+// periodWithoutShortage returns when a request would have held its seats if enough had been free. It returns zeros for
+// a retry, which would not have been needed, and for a request that more seats would not have helped.
+func (r *Request) periodWithoutShortage() (from, to int64) {
+	blockedByRule := r.grantedMs == 0 && !events.IsShortage(r.code)
+	if r.retryOf != nil || blockedByRule {
+		return 0, 0
+	}
+	holdMs := cmp.Or(r.holdMs, calc.EndOfTimeMs) // 0 means that the request never releases its seats
+	return r.AtMs, min(r.AtMs+holdMs, calc.EndOfTimeMs)
 }

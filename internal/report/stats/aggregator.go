@@ -17,11 +17,14 @@ type change struct {
 	pool, product string
 	atMs          int64
 	// seats and tickets are the changes in seats in use and in the length of the queue.
-	seats, tickets         int64
+	seats, tickets int64
+	// earlierSeatMs is seat time from a network partition that has only now become known.
 	denials, earlierSeatMs uint64
-	definition             *fsmpb.PoolRecord
-	shortage, queued       bool
-	deleted                bool
+	// definition is set if the change defines or deletes the pool.
+	definition *fsmpb.PoolRecord
+	// shortage is true if the denials were for lack of seats. queued is true if a request had to wait for that reason.
+	shortage, queued bool
+	deleted          bool
 }
 
 // ChangeOf converts an event. ok is false if the event doesn't affect the statistics.
@@ -88,6 +91,10 @@ type hourCounter struct {
 	watch *fsmpb.Watch
 }
 
+// isSum reports whether the counter adds up several pools.
+func (c *hourCounter) isSum() bool { return c.Level&SumLevels != 0 }
+
+// trackedPool is what the aggregator knows about a pool. A hidden pool is one that Aggregator.Covers excludes.
 type trackedPool struct {
 	// definition has only a name if no audit entry has defined the pool.
 	definition      *fsmpb.PoolRecord
@@ -96,10 +103,13 @@ type trackedPool struct {
 	contributions map[string]*contribution
 }
 
+// isUndefined reports whether only the pool's name is known. Every real definition has a contract.
+func (p *trackedPool) isUndefined() bool { return p.definition.Pool.Contract == "" }
+
 // isConfirmedBy reports whether a change proves the existence of a pool that only denials have mentioned so far. Such
-// a pool has no contract, and is tracked as deleted.
+// a pool is tracked as deleted.
 func (p *trackedPool) isConfirmedBy(c *change) bool {
-	return p.deleted && p.definition.Pool.Contract == "" && c.denials == 0
+	return p.deleted && p.isUndefined() && c.denials == 0
 }
 
 // contribution is what a pool, or one of its products, adds to its counters.
@@ -130,20 +140,24 @@ func (a *Aggregator) AddChange(c *change) {
 	if a.ignores(c) {
 		return
 	}
-	// A ticket from a seat snapshot was queued earlier, and doesn't count again.
-	queued := c.queued && (c.atMs >= a.nowMs || c.tickets == 0)
+	// A ticket with a time in the past comes from a snapshot of the seats. It lengthens the queue, but doesn't count
+	// as a newly queued request.
+	isOldTicket := c.tickets != 0 && c.atMs < a.nowMs
+	queued := c.queued && !isOldTicket
 	a.Advance(c.atMs)
 	if c.definition != nil {
 		a.definePool(c.pool, c.definition, c.deleted, c.atMs)
 		return
 	}
-	// The audit trail may begin after the pool was defined. A denial alone doesn't prove that it exists.
+	// The audit trail may begin after the pool was defined. A denial may name a pool or product that doesn't exist.
+	mayNotExist := c.denials > 0
 	if pool := a.pools[c.pool]; pool == nil || pool.isConfirmedBy(c) {
-		a.definePool(c.pool, &fsmpb.PoolRecord{Pool: &fsmpb.Pool{Name: c.pool}}, c.denials > 0, c.atMs)
+		nameOnly := &fsmpb.PoolRecord{Pool: &fsmpb.Pool{Name: c.pool}}
+		a.definePool(c.pool, nameOnly, mayNotExist, c.atMs)
 	}
 	pool := a.pools[c.pool]
 	a.addToCounters(pool.contributions[""], c, queued)
-	if pool.contributions[c.product] == nil && c.denials == 0 {
+	if pool.contributions[c.product] == nil && !mayNotExist {
 		pool.contributions[c.product] = new(contribution)
 		a.attach(pool, c.product)
 	}
@@ -188,7 +202,9 @@ func (c *hourCounter) accumulate(until int64) {
 	c.countedUntilMs = until
 }
 
-// accumulateMonitored adds time in which at least one of the counter's pools was monitored.
+// accumulateMonitored adds time in which at least one of the counter's pools was monitored, which means that
+// another license server grants its seats. The hour gets the highest Origin of its pools. The time counts as stale
+// only if the data of all pools is stale, and as logged only if licet reads the logs of all monitored pools.
 func (c *hourCounter) accumulateMonitored(ms uint64) {
 	c.Origin = max(c.Origin, OriginMonitored)
 	if c.byOrigin[OriginStale] > 0 && ms > 0 {
@@ -203,7 +219,7 @@ func (c *hourCounter) accumulateMonitored(ms uint64) {
 		c.LoggedMs += ms
 	}
 	allInUse := c.seats > 0 && uint64(c.seats)+c.watch.GetReserved() >= c.Size
-	if c.Level&SumLevels == 0 && (allInUse || c.watch.GetNoRoom()) {
+	if !c.isSum() && (allInUse || c.watch.GetNoRoom()) {
 		c.FullMs += ms
 	}
 }
@@ -240,7 +256,7 @@ func (a *Aggregator) attach(pool *trackedPool, product string) {
 	definition := pool.definition.Pool
 	part := pool.contributions[product]
 	isProduct := func(p *fsmpb.PoolProduct) bool { return p.Name == product }
-	inPool := product == "" || definition.Contract == "" || slices.ContainsFunc(definition.Products, isProduct)
+	inPool := product == "" || pool.isUndefined() || slices.ContainsFunc(definition.Products, isProduct)
 	part.size = seats.UsableSeats(definition, product)
 	if pool.definition.Watch != nil {
 		// The product's cap doesn't apply to the users of a monitored server.
@@ -259,7 +275,8 @@ func (a *Aggregator) attach(pool *trackedPool, product string) {
 		counter.adjust(a.nowMs, part.seats, part.tickets)
 		counter.attached++
 		switch {
-		case label.Level&SumLevels == 0 && inPool:
+		case !counter.isSum() && inPool:
+			// A pool's own counter shows its size even after the pool was deleted. Sums include only what exists.
 			counter.Size = part.size
 		case part.exists:
 			counter.Size += part.size
@@ -291,7 +308,7 @@ func (a *Aggregator) detach(part *contribution) {
 		if part.exists {
 			counter.countExisting(part, -1)
 		}
-		if part.exists && counter.Level&SumLevels != 0 {
+		if part.exists && counter.isSum() {
 			counter.Size -= part.size
 		}
 	}
@@ -327,16 +344,20 @@ func (a *Aggregator) counterFor(label Label) *hourCounter {
 	return counter
 }
 
-// Advance closes the hours that end at or before a time.
+// hasStarted reports whether the first hour has been opened.
+func (a *Aggregator) hasStarted() bool { return a.hourEndMs != 0 }
+
+// Advance closes the hours that end at or before a time. It opens the first hour once the time has reached From.
 func (a *Aggregator) Advance(ms int64) {
-	if from := a.From.UnixMilli(); a.hourEndMs == 0 && ms >= from {
+	if from := a.From.UnixMilli(); !a.hasStarted() && ms >= from {
 		if a.pools == nil {
+			// No pool is known yet, so the hours since From have nothing to report.
 			from = ms
 		}
 		a.prune()
 		a.openHour(max(from, a.nowMs))
 	}
-	for a.hourEndMs != 0 && a.hourEndMs <= ms && a.Err == nil {
+	for a.hasStarted() && a.hourEndMs <= ms && a.Err == nil {
 		end := a.hourEndMs
 		a.closeHour(end)
 		if a.AfterHour != nil {
@@ -348,10 +369,12 @@ func (a *Aggregator) Advance(ms int64) {
 
 // SkipSilence jumps to the hour of a time without reporting the hours in between, if it is more than limit ahead.
 func (a *Aggregator) SkipSilence(to time.Time, limit time.Duration) {
-	if a.hourEndMs != 0 && to.Sub(calc.TimeFromMs(a.nowMs)) > limit {
-		a.Advance(a.hourEndMs)
+	switch {
+	case a.hasStarted() && to.Sub(calc.TimeFromMs(a.nowMs)) > limit:
+		a.Advance(a.hourEndMs) // close the current hour
 		a.openHour(to.Truncate(time.Hour).UnixMilli())
-	} else if a.hourEndMs == 0 && a.pools != nil && to.Sub(a.From) > limit {
+	case !a.hasStarted() && a.pools != nil && to.Sub(a.From) > limit:
+		// Advance would report the known pools for every hour since From.
 		a.From = to.Truncate(time.Hour)
 	}
 }
@@ -359,7 +382,7 @@ func (a *Aggregator) SkipSilence(to time.Time, limit time.Duration) {
 // Finish closes the last hour, which may be incomplete.
 func (a *Aggregator) Finish(until time.Time) error {
 	a.Advance(until.UnixMilli())
-	if a.hourEndMs != 0 && a.Err == nil {
+	if a.hasStarted() && a.Err == nil {
 		a.closeHour(a.nowMs)
 	}
 	return a.Err
@@ -398,7 +421,7 @@ func (a *Aggregator) openHour(at int64) {
 
 // prune forgets deleted pools and products once their last seat is free.
 func (a *Aggregator) prune() {
-	needsPruning := func(c *hourCounter) bool { return c.existing < max(c.attached, 1) }
+	needsPruning := func(c *hourCounter) bool { return c.existing == 0 || c.existing < c.attached }
 	if !slices.ContainsFunc(a.order, needsPruning) {
 		return
 	}
@@ -409,7 +432,7 @@ func (a *Aggregator) prune() {
 				delete(pool.contributions, product)
 			}
 		}
-		if pool.contributions[""] == nil {
+		if wholePoolGone := pool.contributions[""] == nil; wholePoolGone {
 			for _, part := range pool.contributions {
 				a.detach(part)
 			}

@@ -158,32 +158,41 @@ func pairFiles(dir string, identity transport.Identity) (cert, key string) {
 	return filepath.Join(dir, name+".pem"), filepath.Join(dir, name+"-key.pem")
 }
 
-func runInit(s *command.Session) error {
+// parseIdentityFlags returns the identities in --nodes and --clients.
+func parseIdentityFlags(s *command.Session) ([]transport.Identity, error) {
 	nodes, err := s.ListFlag("nodes")
 	if err != nil {
-		return err
+		return nil, err
 	}
 	if len(nodes) == 0 {
-		return s.Usagef("--nodes is missing")
+		return nil, s.Usagef("--nodes is missing")
 	}
 	clients, err := s.ListFlag("clients")
 	if err != nil {
-		return err
+		return nil, err
 	}
 	var identities []transport.Identity
 	for i, text := range slices.Concat(nodes, clients) {
 		isClient := i >= len(nodes)
 		identity, err := parseIdentity(s, text, isClient)
 		if err != nil {
-			return err
+			return nil, err
 		}
 		sameName := func(other transport.Identity) bool {
 			return other.Role == identity.Role && other.Name == identity.Name
 		}
 		if slices.ContainsFunc(identities, sameName) {
-			return s.Usagef("--nodes: %s is given twice", identity.Name)
+			return nil, s.Usagef("--nodes: %s is given twice", identity.Name)
 		}
 		identities = append(identities, identity)
+	}
+	return identities, nil
+}
+
+func runInit(s *command.Session) error {
+	identities, err := parseIdentityFlags(s)
+	if err != nil {
+		return err
 	}
 	dir := s.String("dir")
 	ca := filepath.Join(dir, caFile)
@@ -201,7 +210,7 @@ func runInit(s *command.Session) error {
 		}
 		gossip := filepath.Join(dir, gossipKeyFile)
 		if _, err := os.Lstat(gossip); err == nil {
-			return []string{ca}, nil
+			return []string{ca}, nil // keep the existing gossip key
 		}
 		return []string{ca, gossip}, MakeGossipKey(gossip)
 	})
@@ -224,7 +233,8 @@ func runIssue(s *command.Session, isClient bool) error {
 		}
 		identity.Access = role.Encode(accessRole, scope)
 	}
-	return issueCertificates(s, authority, []transport.Identity{identity}, func() ([]string, error) { return nil, nil })
+	keepCA := func() ([]string, error) { return nil, nil }
+	return issueCertificates(s, authority, []transport.Identity{identity}, keepCA)
 }
 
 func readAuthority(s *command.Session) (*transport.Authority, error) {

@@ -23,8 +23,8 @@ const (
 	defaultReplaceWait = 10 * time.Minute
 	// memberPollInterval is the pause between two reads of the member list.
 	memberPollInterval = 500 * time.Millisecond
-	// unknownNodePolls is how many polls the command waits for a node that the leader doesn't know. Such a node joins
-	// by itself.
+	// unknownNodePolls is how many polls the command waits before it reports that the leader doesn't know a node. A
+	// node that was never a member needs no replacement, and may join by itself in that time.
 	unknownNodePolls = 10
 )
 
@@ -55,7 +55,7 @@ func clusterReplace(s *command.Session) error {
 		}
 	}
 	oldID := s.Args[0]
-	newID := s.Args[len(s.Args)-1]
+	newID := s.Args[len(s.Args)-1] // without NEW, this is oldID
 	if len(s.Args) == 2 && oldID == newID {
 		return s.Usagef("ID and NEW are both %s; to bring that node back with an empty data directory, leave out NEW",
 			oldID)
@@ -189,7 +189,8 @@ func (r *replacement) awaitNewNode(ctx context.Context) (*apiv1.Member, error) {
 					"neither %s nor %s is a member", r.oldID, r.newID)
 			}
 			r.recordMembers(list)
-			if state, err = describeReplacementWait(old, successor, r.newID); err != nil || state == "" {
+			state, err = describeReplacementWait(old, successor, r.newID)
+			if ready := state == ""; ready || err != nil {
 				return old, err
 			}
 			r.reportProgress(state)
@@ -219,17 +220,20 @@ func (r *replacement) recordMembers(list apiv1.MemberList) {
 }
 
 // describeReplacementWait says why the successor can't take over yet. It returns "" once the successor is ready.
+// old and successor are nil if they are not members, and id is the successor's id. A replica never votes, and any other
+// new member becomes a voter once it has caught up.
 func describeReplacementWait(old, successor *apiv1.Member, id string) (string, error) {
-	needsVoter := old == nil || old.Voter
+	replacesVoter := old != nil && old.Voter
+	mayReplaceVoter := old == nil || old.Voter
 	switch {
 	case successor == nil:
 		return "waiting for " + id + " to join", nil
-	case needsVoter && successor.Replica && !successor.Voter && old != nil:
+	case replacesVoter && successor.Replica && !successor.Voter:
 		return "", command.Failf(command.ExitRefused, "Set node.voter to true on "+id+" and restart it.",
 			"%s is a replica and never votes, but %s is a voter", id, old.ID)
 	case !successor.Healthy:
 		return fmt.Sprintf("waiting for %s to catch up", id), nil
-	case needsVoter && !successor.Voter && !successor.Replica:
+	case mayReplaceVoter && !successor.Voter && !successor.Replica:
 		return fmt.Sprintf("waiting for %s to become a voter", id), nil
 	}
 	return "", nil
@@ -271,8 +275,9 @@ func (r *replacement) rejoinNode(wait time.Duration) error {
 			}
 			r.reportProgress(state)
 			confirmation = id + " has rejoined the cluster."
-			// If the node's data differs from the cluster's, the leader rejects this request and says what to do.
-			if member == nil || member.Index == nil || health.LostData(*member) || !member.Healthy {
+			// ReplaceMember lets the node join for only a short time, so repeat it on each poll. If the node's data
+			// differs from the cluster's, the leader rejects the request and says what to do.
+			if !isRespondingMember(member) || health.LostData(*member) || !member.Healthy {
 				_, err = r.client.ReplaceMember(ctx, id)
 			}
 		}
@@ -285,10 +290,13 @@ func (r *replacement) rejoinNode(wait time.Duration) error {
 	}
 }
 
+// isRespondingMember reports whether a node is a member, and has responded with the index of its Raft log.
+func isRespondingMember(m *apiv1.Member) bool { return m != nil && m.Index != nil }
+
 // describeRejoinWait says why a node has not rejoined yet. It returns "" once the node is a healthy member.
 func describeRejoinWait(m *apiv1.Member, id string) string {
 	switch {
-	case m == nil || m.Index == nil:
+	case !isRespondingMember(m):
 		return "waiting for " + id + " to start with an empty data directory"
 	case health.LostData(*m):
 		return "waiting for " + id + " to be added to the cluster"

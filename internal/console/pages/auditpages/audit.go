@@ -39,7 +39,7 @@ func ListPage(req *web.Request) (*ui.Page, error) {
 	}
 	// Ask for a few more than fit, because routine entries are dropped.
 	selection.query.Limit = web.RowsPerPage + web.RowsPerPage/5
-	progress, err := selection.scan(req, maxSearchRequests, func(row apiv1.AuditRow) bool {
+	progress, err := selection.scan(req, maxSearchRequests, func(row apiv1.AuditRow) (enough bool) {
 		table.AddRow(narrator.NewEntry(row).TableRow()...)
 		return len(table.Rows) == web.RowsPerPage
 	})
@@ -56,7 +56,8 @@ func ListPage(req *web.Request) (*ui.Page, error) {
 			{Text: "Search further back", URL: req.URLWith("before", fmt.Sprint(progress.resumeBefore))},
 		}
 	}
-	if query := maps.Clone(req.Query); len(table.Rows) > 0 {
+	if len(table.Rows) > 0 {
+		query := maps.Clone(req.Query)
 		query.Del("before")
 		page.Actions = []ui.Link{
 			{Text: "Download as a spreadsheet", URL: strings.TrimSuffix("/audit.xlsx?"+query.Encode(), "?")},
@@ -85,7 +86,8 @@ func Download(req *web.Request) (*ui.Page, error) {
 		"Time (" + req.Zone.String() + ")",
 		"Asked by", "What happened", "Person", "Pool", "Product", "Refused", "Decision",
 	}}
-	progress, err := selection.scan(req, maxSheetLines, func(row apiv1.AuditRow) bool {
+	const maxRequests = maxSheetLines // enough even if each API call finds only one line
+	progress, err := selection.scan(req, maxRequests, func(row apiv1.AuditRow) (enough bool) {
 		lines = append(lines, narrator.NewEntry(row).SpreadsheetRows()...)
 		return len(lines) > maxSheetLines
 	})
@@ -110,7 +112,8 @@ func EntryPage(req *web.Request) (*ui.Page, error) {
 		return nil, err
 	}
 	row := resp.Value
-	// Only the list route returns the command's result, which has the names that a long request omits.
+	// Only the list route returns the command's result, which has the names that the entry of a long request
+	// omits. So also fetch the entry as a list of one.
 	query := client.AuditPage{Before: row.Seq + 1, Limit: 1, Results: true}
 	listed, err := req.Client.Audit(req.Ctx, query, web.LocalRead)
 	if err == nil && len(listed.Value.Rows) == 1 {

@@ -43,8 +43,9 @@ func AddDenialTable(req *web.Request, page *ui.Page, title string, list apiv1.De
 		if denial.Pool != "" {
 			row[poolColumn] = ui.Cell{Text: denial.Pool, URL: req.PoolPath(denial.Pool)}
 		}
+		const pastTense = true
 		row[reasonColumn] = wording.ExplainDenial(req,
-			wording.Denial{Code: apiv1.Code(denial.Code), Detail: denial.Detail, Facts: denial.Facts}, true)
+			wording.Denial{Code: apiv1.Code(denial.Code), Detail: denial.Detail, Facts: denial.Facts}, pastTense)
 		req.AddRow(table, row)
 	}
 	return table
