@@ -11,7 +11,8 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
-// This file serves groups: named lists of users, hosts and networks to which the rules of pools refer.
+// This file serves groups: named lists of users, hosts and networks to which the rules of pools refer. A group's name
+// is normalised like a person's, with names.Person.
 
 // listGroups handles GET /v1/groups. It lists the groups of the cluster or of one customer, sorted by name and
 // without their members.

@@ -44,8 +44,9 @@ func (s *service) changeBlock(c *call, lift bool) (*response, error) {
 	}
 	// Look for other people with this login first, because the block ends the leases that reveal them.
 	namesakes := warnings.Namesakes(s.Node.View().ForCustomer(c.customer), name)
-	spellings := names.Spellings(name)
-	cmd := &fsmpb.BlockPerson{User: name, Users: spellings[1:], Customer: c.customer, Lift: lift}
+	// Older versions stored names without normalising them. The first spelling is name itself.
+	otherSpellings := names.Spellings(name)[1:]
+	cmd := &fsmpb.BlockPerson{User: name, Users: otherSpellings, Customer: c.customer, Lift: lift}
 	outcome, err := s.runCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_BlockPerson{BlockPerson: cmd}})
 	if err != nil {
 		return nil, err

@@ -44,7 +44,7 @@ func (s *service) restageIfRespelled(c *call, serial uint64, uploaded *fsmpb.Sta
 	list := v.StagedAccounts(serial, uploaded.Staging)
 	if !isComplete(list) {
 		// Some parts may have gone to other nodes and not be applied here yet.
-		newest, _, err := s.Node.Read(c.ctx, Read{})
+		newest, _, err := s.Node.Read(c.ctx, Read{Stale: false})
 		if err != nil {
 			return nil, err
 		}
@@ -52,20 +52,11 @@ func (s *service) restageIfRespelled(c *call, serial uint64, uploaded *fsmpb.Sta
 		list = newest.StagedAccounts(serial, uploaded.Staging)
 	}
 	if !isComplete(list) {
-		return uploaded, nil // the state machine reports the fault or the earlier outcome
+		// Either the upload is faulty, or this is a retry and the list has been used up. The state machine then
+		// responds with the error, or with the outcome of the first attempt.
+		return uploaded, nil
 	}
-	changed := false
-	matchArea := spelling.AreaMatcher(v, "", serial)
-	for i, account := range list {
-		name := spelling.AccountName(v, serial, account.Name)
-		area := matchArea(account.Area)
-		if name != account.Name || area != account.Area {
-			list[i] = proto.CloneOf(account)
-			list[i].Name = name
-			list[i].Area = area
-			changed = true
-		}
-	}
+	changed := respellListedAccounts(v, serial, list)
 	if !changed {
 		return uploaded, nil
 	}
@@ -80,6 +71,24 @@ func (s *service) restageIfRespelled(c *call, serial uint64, uploaded *fsmpb.Sta
 		}
 	}
 	return staged, nil
+}
+
+// respellListedAccounts gives the names and areas in list the spelling that the instance uses, and reports whether any
+// changed. It replaces entries with copies, because the originals belong to the state.
+func respellListedAccounts(v *fsm.View, serial uint64, list []*fsmpb.ListedAccount) bool {
+	changed := false
+	matchArea := spelling.AreaMatcher(v, "", serial)
+	for i, account := range list {
+		name := spelling.AccountName(v, serial, account.Name)
+		area := matchArea(account.Area)
+		if name != account.Name || area != account.Area {
+			list[i] = proto.CloneOf(account)
+			list[i].Name = name
+			list[i].Area = area
+			changed = true
+		}
+	}
+	return changed
 }
 
 // recordedBody returns the command recorded for this request id if it is the same request as body
@@ -102,7 +111,7 @@ func (s *service) recordedBody(c *call, index uint64, body *fsmpb.Body) []byte {
 	for _, command := range []*fsmpb.Body{recorded, current} {
 		spelling.Canonicalise(command)
 		for _, put := range request.PoolsPutBy(command) {
-			put.Rules = 0
+			put.Rules = 0 // the revision of the rules comes from the API, not from the request
 		}
 	}
 	matchRestagedList(recorded.GetSyncAccounts().GetStaged(), current.GetSyncAccounts().GetStaged())

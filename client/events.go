@@ -92,23 +92,23 @@ func (e *eventReader) follow(ctx context.Context) error {
 			return missingEntries.Error
 		case giveUp:
 			return history.giveUpError(ctx, e.request, c)
-		case !sleep(ctx, wait):
-			return nil
+		}
+		if !sleep(ctx, wait) {
+			return nil // ctx is done
 		}
 		history.attempts++
-		failure := c.ignoreNonMember(node.endpoint, e.streamFrom(ctx, c, node.endpoint))
+		failure := e.streamFrom(ctx, c, node.endpoint)
+		failure = c.ignoreNonMember(node.endpoint, failure)
 		if e.stopped {
 			return nil
 		}
 		if failure == nil {
-			// The stream worked and then ended. Try the other nodes first.
+			// The stream worked and then ended. Reconnect, with a new timeout and no record of earlier failures.
 			c = e.client.withCurrentMembers()
 			c.preferred.Store(&node.endpoint)
-			index := c.preferredIndex()
-			order = newRotation(c.endpoints, index+1)
 			history = new(callHistory)
 			start = time.Now()
-			order.endpoints[index].recordFailure(start, 0)
+			order = c.rotationAfterStream(start)
 			hasStreamed = true
 			missingEntries = nil
 			continue
@@ -123,8 +123,18 @@ func (e *eventReader) follow(ctx context.Context) error {
 		} else if !failure.retryable {
 			return failure.Error
 		}
+		// If none of the known members is reachable, fall back on the addresses that the client was given.
 		c, order = c.startOver(order, history)
 	}
+}
+
+// rotationAfterStream returns the order in which to try the nodes once the preferred node's stream has ended. That node
+// comes last, and only after a back-off, as if it had failed.
+func (c *Client) rotationAfterStream(now time.Time) *rotation {
+	index := c.preferredIndex()
+	order := newRotation(c.endpoints, index+1)
+	order.endpoints[index].recordFailure(now, 0)
+	return order
 }
 
 // streamFrom reads one node's stream until it ends or breaks. It returns a failure if the stream did not start
@@ -140,7 +150,8 @@ func (e *eventReader) streamFrom(parent context.Context, c *Client, endpoint str
 	}
 	response, _, err := c.send(httpRequest)
 	if err != nil {
-		return connectionFailure(endpoint, e.request, timeoutIfStalled(parent, ctx, err), false)
+		const nothingSent = false
+		return connectionFailure(endpoint, e.request, timeoutIfStalled(parent, ctx, err), nothingSent)
 	}
 	defer func() { _ = response.Body.Close() }() // the rest of the body is not needed
 	meta := parseMeta(response.Header)

@@ -52,6 +52,9 @@ func (c *Client) renew(
 func (c *Client) Return(ctx context.Context, id uint64, handle string) (*Answer[apiv1.LeaseEnded], error) {
 	r := routeReturnLease.write(ctx, id).with(apiv1.Held{Handle: handle})
 	r.failIfIsolated = true
+	// The client records leases on disk, so that the user's next program can resume them (rule S7). Unless this is a
+	// dry run, suspend this lease's record. Finish deletes the record if the check-in may have succeeded, and otherwise
+	// makes it usable again.
 	if r.mutates {
 		r.endingLeases = c.marks.BeforeCheckIn(handle)
 	}
@@ -64,20 +67,22 @@ func (c *Client) Return(ctx context.Context, id uint64, handle string) (*Answer[
 // empty. A shared resource stays in use until its holder releases it or the lease expires
 // (rule V8).
 func (c *Client) Revoke(ctx context.Context, id uint64, reason string) (*Answer[apiv1.LeaseEnded], error) {
-	return c.revoke(ctx, id, reason, "")
+	return c.revoke(ctx, id, reason, false)
 }
 
 // RevokeByForce is like Revoke, but frees a shared resource immediately, even though its job may
 // still be running, and even if a network partition has isolated the lease's home node (rule S4).
 // A vendor's seat still waits for its home node; the response then has WaitsFor set.
 func (c *Client) RevokeByForce(ctx context.Context, id uint64, reason string) (*Answer[apiv1.LeaseEnded], error) {
-	return c.revoke(ctx, id, reason, "true")
+	return c.revoke(ctx, id, reason, true)
 }
 
-func (c *Client) revoke(ctx context.Context, id uint64, reason, force string) (*Answer[apiv1.LeaseEnded], error) {
+func (c *Client) revoke(ctx context.Context, id uint64, reason string, force bool) (*Answer[apiv1.LeaseEnded], error) {
 	r := routeRevokeLease.write(ctx, id)
 	r.set("reason", reason)
-	r.set("force", force)
+	if force {
+		r.set("force", "true")
+	}
 	return call[apiv1.LeaseEnded](ctx, c, r)
 }
 

@@ -14,11 +14,11 @@ import (
 // one page. split returns a page's items and the next cursor, which is zero on the last page.
 // compare orders cursors, to detect a list that does not advance.
 func paginate[T, L any, K comparable](
-	after K, fetch func(K) (*Answer[L], error), split func(*L) ([]T, K), compare func(answer, b K) int,
+	after K, fetch func(K) (*Answer[L], error), split func(*L) ([]T, K), compare func(a, b K) int,
 ) iter.Seq2[T, error] {
 	return func(yield func(T, error) bool) {
 		var none T
-		var end K
+		var noMorePages K
 		cursor := after
 		for {
 			answer, err := fetch(cursor)
@@ -33,7 +33,7 @@ func paginate[T, L any, K comparable](
 				}
 			}
 			switch {
-			case next == end:
+			case next == noMorePages:
 				return
 			case compare(next, cursor) <= 0:
 				yield(none, repeatedPageError(answer.Meta))

@@ -49,7 +49,8 @@ type Seat struct {
 	sharedDeadline atomic.Int64
 	ctx            context.Context
 	cancel         context.CancelCauseFunc
-	// leaseCtx ends with ctx, or when UseBorrow has sent a borrowed lease to borrows and called cancelLease.
+	// leaseCtx lasts while the lease needs renewing. It ends with ctx, or when UseBorrow switches the Seat to a
+	// borrowed lease, which it passes through the channel borrows.
 	leaseCtx    context.Context
 	cancelLease context.CancelFunc
 	borrows     chan borrowedLease
@@ -108,12 +109,13 @@ func (c *Client) Hold(ctx context.Context, checkout apiv1.Checkout, onTicket ...
 	case isDryRun(ctx):
 		return nil, errDryHold()
 	}
+	// Use a copy of the client, which asks for a home node and collects the state for resuming the lease.
 	holder := *c
 	holder.wantsHomeNode = true
 	holder.resumed = new(resumeState)
 	lease, sent, err := holder.obtainLease(ctx, checkout, onTicket)
 	if err != nil {
-		holder.resumed.mark.Stop()
+		holder.resumed.mark.Stop() // leave any resumable lease to the next program
 		return nil, err
 	}
 	s := c.newSeat(ctx, checkout, lease)
@@ -129,12 +131,13 @@ func (c *Client) Hold(ctx context.Context, checkout apiv1.Checkout, onTicket ...
 func (c *Client) obtainLease(
 	ctx context.Context, checkout apiv1.Checkout, onTicket []func(apiv1.Ticket),
 ) (*apiv1.Lease, time.Duration, error) {
-	requeued := false
+	requeuedForProof := false
 	if checkout.Queue {
 		ctx = withOutageLog(ctx)
 	}
 	// A queued request starts again, with a new request id, if its ticket or lease is gone before it can be used.
-	for attemptCtx := ctx; ; attemptCtx = withoutRequestID(ctx) {
+	attemptCtx := ctx
+	for {
 		answer, sent, err := c.checkOutOrWait(attemptCtx, checkout, onTicket)
 		switch {
 		case err == nil && answer.Value.Lease == nil:
@@ -146,23 +149,28 @@ func (c *Client) obtainLease(
 			return answer.Value.Lease, sent, nil
 		case ctx.Err() != nil && !errors.Is(err, ctx.Err()):
 			return nil, 0, errors.Join(context.Cause(ctx), err)
-		case errors.Is(err, errOlderTicket) && !requeued:
-			// The cluster may have been upgraded during the wait. A new ticket will have its proof.
-			requeued = true
+		case errors.Is(err, errOlderTicket) && !requeuedForProof:
+			// The ticket came without a signed proof, perhaps because the cluster was upgraded during the wait. Queue
+			// once more, to get a ticket with a proof.
+			requeuedForProof = true
 		case !checkout.Queue || !isLeaseOrTicketGone(err):
 			return nil, 0, err
 		}
+		attemptCtx = withoutRequestID(ctx)
 	}
 }
 
-// checkOutOrWait makes one checkout, and follows its ticket if it gets one.
+// checkOutOrWait makes one checkout. If the request is queued, it waits for an offer and claims it. The duration is the
+// reading of the client's clock from which the lease time counts.
 func (c *Client) checkOutOrWait(
 	ctx context.Context, checkout apiv1.Checkout, onTicket []func(apiv1.Ticket),
 ) (*Answer[apiv1.CheckoutDone], time.Duration, error) {
-	isAbandoned := c.abandonedCheck(ctx)
+	callerGaveUp := c.abandonedCheck(ctx)
 	answer, sent, err := c.checkOutThroughOutage(ctx, checkout)
-	waitedForOutage := checkout.Queue && c.hasResponse.Load()
-	if isAbandoned() || waitedForOutage {
+	retriesInOutage := checkout.Queue && c.hasResponse.Load()
+	if callerGaveUp() || retriesInOutage {
+		// Nobody will retry this checkout. If err says that its outcome is unknown, release any seats that it got. For
+		// any other result, undoCheckout does nothing.
 		c.undoCheckout(ctx, checkout, err)
 	}
 	ctx = withoutRequestID(ctx)
@@ -183,6 +191,7 @@ func (c *Client) checkOutOrWait(
 		return answer, sent, err
 	}
 	if checkout.Queue || isFromIsolatedNode(answer) {
+		// An outage may have delayed the response for much of the lease time.
 		sent, err = c.renewIfOld(ctx, answer.Value.Lease, sent)
 	}
 	return answer, sent, err
@@ -218,10 +227,11 @@ func (c *Client) Resume(ctx context.Context, checkout apiv1.Checkout, lease apiv
 		s.cancel(err)
 		return nil, err
 	}
-	pendingCheckIns.Delete(lease.Handle)
+	pendingCheckIns.Delete(lease.Handle) // closing the lost Seat must no longer check in the lease
 	// A crashed process may have recorded the lease as resumable. Remove that record, or a second program could
 	// start on the same lease.
-	c.marks.BeforeCheckIn(lease.Handle).Finish(true)
+	const removeRecord = true
+	c.marks.BeforeCheckIn(lease.Handle).Finish(removeRecord)
 	s.sleep.lastReading = sent
 	s.applyRenewal(sent, answer.Value)
 	go s.run()
@@ -279,7 +289,8 @@ func (s *Seat) adoptLease(sent time.Duration, lease *apiv1.Lease) {
 		s.clearOutage()
 	}
 	hasHomeNode := lease.Anchor != ""
-	s.prepareForPartition(hasHomeNode || awaitsStart(s.ctx))
+	mayHaveGracePeriod := hasHomeNode || awaitsStart(s.ctx) // a job may get its grace period when it starts
+	s.prepareForPartition(mayHaveGracePeriod)
 }
 
 func seconds(n uint32) time.Duration { return time.Duration(n) * time.Second }
@@ -372,6 +383,7 @@ func (s *Seat) Confirm(ctx context.Context) error {
 	// Reset the count of renewals, so that the extra one isn't mistaken for another program's.
 	s.resume.renewals.Store(0)
 	if IsForgotten(err) {
+		// A restore or a recovery has lost the lease. Make the Seat's goroutine renew now, which replaces the lease.
 		s.partition.renewNow.Store(true)
 		s.wake()
 		return nil

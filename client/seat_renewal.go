@@ -10,6 +10,9 @@ import (
 	"github.com/licet/licet/api/apiv1"
 )
 
+// This file keeps a Seat's lease alive. Points in time, such as now, sent and the deadline, are readings of the
+// client's clock, and have the type time.Duration.
+
 // renewalResult is the result of one renewal request.
 type renewalResult struct {
 	answer *Answer[apiv1.Renewed]
@@ -41,6 +44,7 @@ func (s *Seat) run() {
 	case errors.Is(s.Err(), ErrLost) || lease.Borrow || s.leaseGone:
 		// There is no lease to check in.
 	case s.idle.released.Load():
+		// The seat was released as idle. Only a shared resource still needs a check-in, which Close makes.
 		s.returnAtClose()
 	default:
 		s.checkInErr = s.checkIn(lease)
@@ -51,25 +55,15 @@ func (s *Seat) run() {
 // own goroutine, so that a slow node can't make the Seat miss its deadline.
 func (s *Seat) keepLease() {
 	results := make(chan renewalResult, 1)
-	pending := false
+	renewalInFlight := false
 	timer := time.NewTimer(clockCheckInterval)
 	defer timer.Stop()
 	for s.leaseCtx.Err() == nil {
 		now, slept := s.justWoke()
 		s.extendIfMonitored(now)
 		if now >= s.deadline && s.recoversAfterDeadline(slept) {
-			regain := s.regainAfterSleep
-			if s.idle.warned {
-				s.markReleased()
-				regain = s.regainAfterIdle
-			} else {
-				s.markLapsed()
-			}
-			if pending {
-				s.runWatchingClock(func() { s.discardResult(<-results) })
-				pending = false
-			}
-			s.runWatchingClock(regain)
+			s.regainExpiredSeat(results, renewalInFlight)
+			renewalInFlight = false
 			continue
 		}
 		if now >= s.deadline {
@@ -78,26 +72,42 @@ func (s *Seat) keepLease() {
 		}
 		s.warnIfDue(now)
 		s.warnOfLicense(time.Now())
-		if !pending && s.renewalDue(now) {
-			pending = true
+		if !renewalInFlight && s.renewalDue(now) {
+			renewalInFlight = true
 			s.prepareRenewal(now)
 			ctx := WithRequestID(s.leaseCtx, s.renewalID)
 			mayBatch := s.mayBatchRenewal(now)
 			go func() { results <- s.renew(ctx, mayBatch) }()
 		}
-		timer.Reset(s.timeToNextCheck(now, pending))
+		timer.Reset(s.timeToNextCheck(now, renewalInFlight))
 		select {
 		case <-timer.C:
 		case <-s.idle.wakeUp:
 		case <-s.leaseCtx.Done():
 		case r := <-results:
-			pending = false
+			renewalInFlight = false
 			s.handleRenewal(r)
 		}
 	}
-	if pending {
+	if renewalInFlight {
 		s.discardResult(<-results)
 	}
+}
+
+// regainExpiredSeat gets a seat again after the deadline has passed, usually because the program was idle or the
+// machine slept. If a renewal is still in flight, it first waits for the result and discards it.
+func (s *Seat) regainExpiredSeat(results <-chan renewalResult, renewalInFlight bool) {
+	regain := s.regainAfterSleep
+	if s.idle.warned {
+		s.markReleased()
+		regain = s.regainAfterIdle
+	} else {
+		s.markLapsed()
+	}
+	if renewalInFlight {
+		s.runWatchingClock(func() { s.discardResult(<-results) })
+	}
+	s.runWatchingClock(regain)
 }
 
 // renewalDue reports whether to send a renewal now. It clears any request for an immediate renewal.
@@ -109,9 +119,9 @@ func (s *Seat) renewalDue(now time.Duration) bool {
 	return requested || now >= s.renewAt || s.usedSinceWarning()
 }
 
-// timeToNextCheck returns how long keepLease may sleep. pending is true while a renewal is in flight.
-func (s *Seat) timeToNextCheck(now time.Duration, pending bool) time.Duration {
-	if pending || s.leaseGone {
+// timeToNextCheck returns how long keepLease may sleep.
+func (s *Seat) timeToNextCheck(now time.Duration, renewalInFlight bool) time.Duration {
+	if renewalInFlight || s.leaseGone {
 		return min(clockCheckInterval, s.deadline-now)
 	}
 	return min(clockCheckInterval, s.deadline-now, s.renewAt-now)
@@ -145,7 +155,8 @@ func (s *Seat) mayBatchRenewal(now time.Duration) bool {
 	return healthy && delayIsSmall && hasTimeToRetry
 }
 
-// renew sends one renewal, to the home node first. It replaces the lease if the failure allows that.
+// renew sends one renewal. It tries the lease's home node first, which can extend the lease even during a network
+// partition. If the cluster has lost the lease or its license has ended, renew may check out a replacement.
 func (s *Seat) renew(ctx context.Context, mayBatch bool) renewalResult {
 	lease := s.Lease()
 	idle := uint32(s.idle.reported / time.Second) //nolint:gosec // G115: at most maxIdle
@@ -182,27 +193,35 @@ func (s *Seat) handleRenewal(result renewalResult) {
 		return
 	}
 	if leaseEndCause(result.err) == "idle" {
-		// The pool has reclaimed the idle seat. keepLease handles that once the deadline has passed.
+		// The pool has reclaimed the idle seat. Move the deadline into the past, so that keepLease calls
+		// regainExpiredSeat next.
 		s.idle.warned = true
 		s.deadline = 0
 		return
 	}
 	if isLeaseGone(result.err) && s.survivesLeaseEnd(result.err) {
+		// The pool only monitors another license server, so the program may continue without a lease.
 		s.leaseGone = true
 		return
 	}
 	now, slept := s.justWoke()
 	expiredDuringSleep := slept && now >= s.deadline // keepLease then checks out again
 	if isLeaseGone(result.err) && !expiredDuringSleep {
+		// Give the BeforeLoss callback time to switch to a borrowed seat. If it does, markLost has no effect.
 		s.awaitBorrow(s.deadline - now)
 		s.markLost(result.err)
 		return
 	}
-	if CodeOf(result.err) != apiv1.CodeOutcomeUnknown {
+	s.scheduleRenewalRetry(result.err)
+}
+
+// scheduleRenewalRetry records a failed renewal, and schedules the next one after a back-off.
+func (s *Seat) scheduleRenewalRetry(err error) {
+	if CodeOf(err) != apiv1.CodeOutcomeUnknown {
 		// The renewal certainly failed, so the next one gets a new request id.
 		s.renewalID = ""
 	}
-	s.lastErr = result.err
+	s.lastErr = err
 	s.renewAt = s.client.clock() + backOff(s.failures)
 	s.failures++
 }
@@ -211,6 +230,7 @@ func (s *Seat) handleRenewal(result renewalResult) {
 // have started the TTL earlier.
 func (s *Seat) extendDeadline(sent, ttl time.Duration) {
 	if len(s.client.vendorKeys) > 0 {
+		// A client with vendor keys relies on a response only for as long as its proof is valid.
 		ttl = min(ttl, proofLifetime)
 	}
 	s.confirmedAt = sent
@@ -224,7 +244,7 @@ func (s *Seat) extendDeadline(sent, ttl time.Duration) {
 // notRenewedError returns the error for a seat that was not renewed in time. It includes the last renewal
 // error, if there is one.
 func (s *Seat) notRenewedError() error {
-	graceEnd := time.Duration(s.partition.graceEnd.Load())
+	graceEnd := time.Duration(s.partition.graceEnd.Load()) // the end of the partition grace period, or 0
 	gracePeriodOver := graceEnd != 0 && s.deadline >= graceEnd-maxElectionTime
 	if gracePeriodOver {
 		return &Error{

@@ -121,7 +121,7 @@ func number[T int | uint64](field func(*Config) *T, minimum, maximum T, unit str
 		if len(text) > 1 && text[0] == '0' {
 			return 0, false
 		}
-		n, err := strconv.ParseUint(text, 10, 31)
+		n, err := strconv.ParseUint(text, 10, 31) // 31 bits fit into an int on every platform
 		return T(n), err == nil && T(n) >= minimum && T(n) <= maximum
 	}
 	format := func(n T) string { return fmt.Sprint(n) }
@@ -253,7 +253,7 @@ func parsePath(text string) (string, bool) {
 	name := filepath.Clean(text) // this can expose a trailing space, as in "a /"
 	printable := utf8.ValidString(text) && !strings.ContainsFunc(text, unicode.IsControl)
 	trimmed := strings.TrimSpace(text) == text && strings.TrimSpace(name) == name
-	isPEM := strings.Contains(text, "-----BEGIN")
+	isPEM := strings.Contains(text, "-----BEGIN") // a key or certificate in place of its path
 	ok := text != "" && len(text) <= 4096 && printable && trimmed && name[0] != '~' && !isPEM
 	return name, ok
 }

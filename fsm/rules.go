@@ -24,6 +24,7 @@ func RulesFor(body *fsmpb.Body) uint32 {
 func rulesForSettings(cmd *fsmpb.PutSettings) uint32 {
 	switch settings := cmd.GetSettings(); {
 	case settings == nil:
+		return 0
 	case settings.MissedPerThousand != nil || settings.JobWaitMinutes != nil || settings.Currency != nil ||
 		len(settings.Prices) > 0:
 		return rules.Revision5
@@ -109,6 +110,8 @@ func (s *State) adoptRules(revision uint32) {
 		return
 	}
 	meta := store.Edit(s.Meta)
+	// Note when the cluster begins to record monthly peaks (MeteredMs), and when it begins to record seat hours and the
+	// peaks of named users (DetailedMs).
 	if meta.Rules == 0 {
 		meta.MeteredMs = s.Now.WallMs
 	}
@@ -117,6 +120,7 @@ func (s *State) adoptRules(revision uint32) {
 	}
 	meta.Rules = revision
 	s.SetMetaAndRules(meta)
+	// Work out under the new rules when each instance next has a dormant user to block.
 	for _, serial := range s.Dormancies.Keys() {
 		s.ScheduleDormancy(serial)
 	}
@@ -127,7 +131,8 @@ func (s *State) adoptRules(revision uint32) {
 func (s *State) SetMetaAndRules(m *base.Meta) {
 	oldRevision := s.Meta.Rules
 	s.base().SetMeta(m)
-	// The first two updates also run when the revision goes down again, after a refused command.
+	// s.Follows(change) tests the new revision, and change.In(oldRevision) the old one. The first two updates also run
+	// when the revision goes down again, after a refused command.
 	if s.Follows(rules.GroupsHaveDirectoryNames) != rules.GroupsHaveDirectoryNames.In(oldRevision) {
 		s.ReindexGroups()
 	}

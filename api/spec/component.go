@@ -9,9 +9,12 @@ import (
 )
 
 // This file builds the components of the OpenAPI document, and expands the shortcuts that main.go describes.
+//
+// An object is a YAML mapping that keeps its order. as[T] is a type assertion that gives the zero value if it fails.
+// removeKey returns the value that it has removed.
 
-// refusal is the shared response for all problems with one HTTP status. A refusal without a status
-// is only used by kinds that name it.
+// refusal is the shared error response for all problems with one HTTP status. A refusal without a status applies only
+// to those kinds of routes that list it by name.
 type refusal struct {
 	Name   string `yaml:"name"`
 	Status int    `yaml:"status"`
@@ -38,7 +41,8 @@ func (s *source) buildComponents() object {
 	var responses object
 	for _, r := range s.Refusals {
 		r.Response.Content.Schema = cmp.Or(r.Response.Content.Schema, "Problem")
-		expanded := s.expandResponse(r.Response, s.Kinds["any"].Headers, "application/problem+json")
+		commonHeaders := s.Kinds["any"].Headers
+		expanded := s.expandResponse(r.Response, commonHeaders, "application/problem+json")
 		responses = append(responses, entry(r.Name, expanded))
 	}
 	return object{
@@ -58,7 +62,9 @@ func (s *source) buildComponents() object {
 	}
 }
 
-// applyExtends adds the keys and properties that a schema inherits with `extends`.
+// applyExtends resolves `extends: PARENT`. The result is a copy of the parent schema, in which the child's keys replace
+// those of the same name. Properties are replaced one by one, and the child can't add any. A schema without `extends`
+// has an empty parent, and so stays as it is.
 func (s *source) applyExtends(child object) object {
 	parentName := removeKey(&child, "extends")
 	parent := as[object](get(s.Schemas, parentName))
@@ -71,7 +77,7 @@ func (s *source) applyExtends(child object) object {
 			return cmp.Or(get(as[object](override), name), p)
 		})
 	})
-	return append(inherited, child...)
+	return append(inherited, child...) // child now has only the keys that the parent lacks
 }
 
 func reference(section, name string) object {
@@ -95,7 +101,7 @@ func withSchema(o object) object {
 	})
 }
 
-// expandSchema expands a schema and those inside it.
+// expandSchema converts a schema and those inside it to plain OpenAPI. A bare name, or `is: NAME`, becomes a reference.
 func expandSchema(shorthand any) any {
 	if name, ok := shorthand.(string); ok {
 		return reference("schemas", name)
@@ -107,6 +113,7 @@ func expandSchema(shorthand any) any {
 	if name, ok := get(schema, "is").(string); ok {
 		return reference("schemas", name)
 	}
+	// Drop the keys that only licet's own generators read.
 	for _, key := range append([]string{"noun", "setting"}, nounKeys...) {
 		removeKey(&schema, key)
 	}
@@ -114,7 +121,12 @@ func expandSchema(shorthand any) any {
 	if get(schema, "properties") != nil && get(schema, "type") == nil {
 		defaults = object{entry("type", "object"), entry("additionalProperties", false)}
 	}
-	return append(defaults, mapValues(schema, func(key string, value any) any {
+	return append(defaults, expandNestedSchemas(schema)...)
+}
+
+// expandNestedSchemas expands the values of those keys of a schema that hold further schemas.
+func expandNestedSchemas(schema object) object {
+	return mapValues(schema, func(key string, value any) any {
 		switch key {
 		case "items", "additionalProperties":
 			return expandSchema(value)
@@ -131,7 +143,7 @@ func expandSchema(shorthand any) any {
 			})
 		}
 		return value
-	})...)
+	})
 }
 
 // expandProperty expands a property's schema, and marks an optional property as a plain Go value unless it needs a

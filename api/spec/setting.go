@@ -171,18 +171,23 @@ func (s *setting) checkShow() error {
 func (s *setting) checkDraw() error {
 	turnsOn := false
 	for _, value := range s.Draw {
-		n, valid := value.(uint64)
-		valid = valid && s.minimum <= n && n <= s.maximum
-		if s.goType == "bool" {
-			_, valid = value.(bool)
-		}
-		if !valid {
+		if !s.allowsValue(value) {
 			return fmt.Errorf("`draw` has %v, which is not a value of the setting", value)
 		}
-		turnsOn = turnsOn || n != 0 || as[bool](value)
+		turnsOn = turnsOn || as[uint64](value) != 0 || as[bool](value)
 	}
 	if s.Draw != nil && !turnsOn {
 		return errors.New("`draw` needs a value that turns the setting on")
 	}
 	return nil
+}
+
+// allowsValue reports whether a YAML value has the setting's type and is within its bounds.
+func (s *setting) allowsValue(value any) bool {
+	if s.goType == "bool" {
+		_, isBool := value.(bool)
+		return isBool
+	}
+	n, isNumber := value.(uint64)
+	return isNumber && s.minimum <= n && n <= s.maximum
 }

@@ -14,6 +14,10 @@ import (
 // Replicas, replaced containers and staging copies all report with the same license key, and the highest count applies
 // (rule I13). Applications report only when their counts change, so an old report may still be right. A report
 // therefore expires only if another sender contradicts it, and its own sender doesn't repeat it in time.
+//
+// A report has one count for each area, which is a category of named users. Its ExpiresMs is 0 until it is
+// contradicted, and its DiffersMs is when its dispute timer started. Both are readings of Now.LeaseMs, a clock that
+// stands still while the cluster has no leader. An instance keeps its reports from oldest to newest.
 const (
 	// maxSenders is the number of senders whose reports an instance keeps.
 	maxSenders = 16
@@ -90,7 +94,8 @@ func (s *State) recordSender(next *Instance, sender string, active base.Quantiti
 	next.Senders = limitSenders(append(reports, ownReport))
 }
 
-// updatedCounts is like before.With(changes), but keeps a count of 0 for each area that the instance has.
+// updatedCounts returns the counts in before, overwritten by those in changes. It keeps a count of 0 only for an area
+// in which the instance has an allocation or active users.
 func (i *Instance) updatedCounts(before, changes base.Quantities) base.Quantities {
 	counts := before.Map()
 	for _, area := range changes {
@@ -120,6 +125,7 @@ func limitSenders(reports []*fsmpb.SenderReport) []*fsmpb.SenderReport {
 func (s *State) trackDispute(next *Instance) {
 	if !next.sendersDiffer() {
 		next.Disputed = false
+		// Copy the reports without their timers, ExpiresMs and DiffersMs.
 		next.Senders = slices.Clone(next.Senders)
 		for index, report := range next.Senders {
 			next.Senders[index] = &fsmpb.SenderReport{

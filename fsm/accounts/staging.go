@@ -143,24 +143,26 @@ func (s *State) checkStagingLimits(i *Instance, part *Stage) *fsmpb.Refusal {
 	accounts := totals.Accounts + len(part.Accounts)
 	addedBytes := part.size
 	if old, ok := s.StageTable.Get(part.key()); ok {
+		// The part replaces an earlier upload with the same number.
 		accounts -= len(old.Accounts)
 		addedBytes -= old.size
 	}
 
 	// Add up the lists of everybody, and those of the instance's customer.
-	ownContracts := s.contracts().QuotaContracts(i.Contract)
+	customerContracts := s.contracts().QuotaContracts(i.Contract) // nil if the customer has no quotas
 	allLists, allBytes := s.Stagings.Len(), addedBytes
-	ownLists, ownBytes := 0, addedBytes
+	customerLists, customerBytes := 0, addedBytes
 	for key, other := range s.Stagings.Scan {
 		allBytes += other.Bytes
 		owner, ok := s.InstanceTable.Get(serialOfStaging(key))
-		if ok && slices.Contains(ownContracts, owner.Contract) {
-			ownLists++
-			ownBytes += other.Bytes
+		if ok && slices.Contains(customerContracts, owner.Contract) {
+			customerLists++
+			customerBytes += other.Bytes
 		}
 	}
-	listQuota := contracts.ScaledQuota(contracts.CustomerStagings, MaxStagings, allLists-ownLists)
-	byteQuota := contracts.ScaledQuota(contracts.CustomerStagedBytes, MaxStagedBytes, allBytes-ownBytes)
+	// A customer's quota shrinks in proportion to how much of the total the others use.
+	listQuota := contracts.ScaledQuota(contracts.CustomerStagings, MaxStagings, allLists-customerLists)
+	byteQuota := contracts.ScaledQuota(contracts.CustomerStagedBytes, MaxStagedBytes, allBytes-customerBytes)
 
 	refuse := func(what string, asked, limit any) *fsmpb.Refusal {
 		return refusals.New(refusals.StagingLimitReached, "what", what, "asked", asked, "max", limit)
@@ -172,10 +174,10 @@ func (s *State) checkStagingLimits(i *Instance, part *Stage) *fsmpb.Refusal {
 		return refuse("lists", uint64(allLists+1), uint64(MaxStagings))
 	case allBytes > MaxStagedBytes:
 		return refuse("bytes", uint64(allBytes), uint64(MaxStagedBytes))
-	case !listExists && ownLists >= listQuota:
-		return refuse("lists of one customer", int64(ownLists+1), int64(listQuota))
-	case ownContracts != nil && ownBytes > byteQuota:
-		return refuse("bytes of one customer", int64(ownBytes), int64(byteQuota))
+	case !listExists && customerLists >= listQuota:
+		return refuse("lists of one customer", int64(customerLists+1), int64(listQuota))
+	case customerContracts != nil && customerBytes > byteQuota:
+		return refuse("bytes of one customer", int64(customerBytes), int64(byteQuota))
 	}
 	return nil
 }

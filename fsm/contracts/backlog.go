@@ -21,6 +21,9 @@ import (
 // backlog's Floor is then 2, its Base is the contract as it was after revision 2, and Loaded holds revision 4. Revision
 // 3 is missing, and is overtaken when it arrives. If the backlog has to be given up, Abandoned keeps the highest
 // missing number.
+//
+// In this file, present is the stored contract, and next is the revision that has just arrived. To schedule a revision
+// is to put it in force, or to make it wait for its start date in the chain of Contract.Next.
 
 // maxBacklog is the maximum number of revisions above a backlog's floor. maxBacklogBytes limits their total size.
 const (
@@ -57,7 +60,9 @@ func (t *Tables) IsOvertaken(present, next *Contract) bool {
 	return !found && higherIsLoaded && next.Doc.Revision > backlog.Floor && !t.hasRevokedBacklog(present)
 }
 
-// CheckOvertaken checks the binding of an overtaken revision, which may be from before the contract was bound.
+// CheckOvertaken checks the binding of an overtaken revision, which is the document that ties it to one cluster. The
+// revision may date from before the contract was bound, so the error is that of a lower revision, and not that of a
+// wrong binding.
 func (s *State) CheckOvertaken(present, next *Contract) *fsmpb.Refusal {
 	if s.checkBinding(present, next) != nil {
 		return s.RefuseLower(present, next)
@@ -72,7 +77,7 @@ func (t *Tables) hasRevokedBacklog(c *Contract) bool {
 	return slices.ContainsFunc(slices.Concat(c.Backlog.GetBase(), c.Backlog.GetLoaded()), revoked)
 }
 
-// BacklogWith returns the backlog of present, which is nil for a new contract, with next added.
+// BacklogWith returns a copy of the contract's backlog that includes next. present is nil for a new contract.
 func (t *Tables) BacklogWith(present, next *Contract) *fsmpb.Backlog {
 	if !t.Follows(rules.RevisionsMayArriveLate) {
 		return nil
@@ -100,7 +105,7 @@ func (t *Tables) openBacklog(c *Contract) *fsmpb.Backlog {
 	if c.MissingRevisions() > 0 && !t.hasRevokedBacklog(c) {
 		return store.Clone(c.Backlog)
 	}
-	b := &fsmpb.Backlog{Floor: t.TopRevision(c), Abandoned: lastUnseen(c.Backlog), TrialMs: c.TrialMs}
+	b := &fsmpb.Backlog{Floor: t.TopRevision(c), Abandoned: highestMissingRevision(c.Backlog), TrialMs: c.TrialMs}
 	for x := c; x != nil; x = x.Next {
 		b.Base = append(b.Base, x.asLoaded())
 	}
@@ -111,27 +116,29 @@ func (c *Contract) asLoaded() *fsmpb.LoadedRevision {
 	return &fsmpb.LoadedRevision{Revision: c.Doc.Revision, Document: c.Document, Binding: c.Binding}
 }
 
-// lastUnseen returns the highest revision number that was skipped and has not arrived since, or 0.
-func lastUnseen(b *fsmpb.Backlog) uint64 {
-	unseen, previous := b.GetAbandoned(), b.GetFloor()
+// highestMissingRevision returns the highest revision number that was skipped and has not arrived since, or 0.
+func highestMissingRevision(b *fsmpb.Backlog) uint64 {
+	missing, previous := b.GetAbandoned(), b.GetFloor()
 	for _, loaded := range b.GetLoaded() {
-		if loaded.Revision-1 > previous {
-			unseen = loaded.Revision - 1
+		followsGap := loaded.Revision-1 > previous
+		if followsGap {
+			missing = loaded.Revision - 1
 		}
 		previous = loaded.Revision
 	}
-	return unseen
+	return missing
 }
 
 // SetBacklog stores a contract's backlog, which may be nil. It drops the documents once no revision is missing, or
 // if there are too many.
 func (s *State) SetBacklog(key string, b *fsmpb.Backlog) {
 	size := lists.Sum(b.GetLoaded(), func(x *fsmpb.LoadedRevision) uint64 { return uint64(len(x.Document)) })
-	switch unseen := lastUnseen(b); {
-	case unseen == 0:
+	switch missing := highestMissingRevision(b); {
+	case missing == 0:
 		b = nil
 	case countMissing(b) == 0, len(b.Loaded) > maxBacklog, size > maxBacklogBytes:
-		b = &fsmpb.Backlog{Abandoned: unseen}
+		// Either the only gaps are those of an abandoned backlog, or this backlog is too large and is abandoned now.
+		b = &fsmpb.Backlog{Abandoned: missing}
 	}
 	if old := s.ContractNamed(key); old.Backlog != b {
 		c := store.Edit(old)
@@ -149,21 +156,23 @@ func (s *State) RescheduleBacklog(present, next *Contract, b *fsmpb.Backlog) (*C
 		return nil, s.conflictRefusal(present, next)
 	}
 	loaded := revisions[len(b.Base):]
-	successor := loaded[index+1]
+	successor := loaded[index+1] // it exists, because next was overtaken
 	if successor.restates(next) {
 		return nil, s.staleRefusal(present, next)
 	}
+	// Start from the contract as it was before the gap. It is nil if the very first revision was missing.
 	result := linkRevisions(revisions[:len(b.Base)])
 	if result != nil {
-		result.BeginTrial(min(b.TrialMs, max(s.Now.WallMs, result.StartMs())))
+		latestTrialStartMs := max(s.Now.WallMs, result.StartMs())
+		result.BeginTrial(min(b.TrialMs, latestTrialStartMs))
 	}
 	for i, revision := range loaded {
 		// Replay each revision at the time when it arrived, or now if the clock has been set back since.
-		now := base.Clock{WallMs: min(b.Loaded[i].LoadedMs, s.Now.WallMs)}
-		old := s.advanceRevision(result, now.WallMs)
-		result, _ = Schedule(old, revision, now)
-		result.InheritTrial(old, now.WallMs)
-		nextWasInForce := old != nil && old.Document == next.Document && next.StartMs() <= now.WallMs
+		arrival := base.Clock{WallMs: min(b.Loaded[i].LoadedMs, s.Now.WallMs)}
+		old := s.advanceRevision(result, arrival.WallMs)
+		result, _ = Schedule(old, revision, arrival)
+		result.InheritTrial(old, arrival.WallMs)
+		nextWasInForce := old != nil && old.Document == next.Document && next.StartMs() <= arrival.WallMs
 		if nextWasInForce && result.Precedes(old, s.Now) {
 			// This revision ends before next starts. It may be a refund of next, or a late order for the period before
 			// next. The cluster can't tell which, so it refuses next.
@@ -210,22 +219,26 @@ func (s *State) advanceRevision(c *Contract, ms int64) *Contract {
 	return c
 }
 
-// RefuseLower returns the error for a lower revision that can't be scheduled. A shop treats revision_stale as
-// success. So if the cluster may never have seen the document, and it would grant something, the error is
-// revision_conflict.
+// RefuseLower returns the error for a revision that is lower than the contract's highest and can't be scheduled. The
+// error is normally revision_stale, which a vendor's shop treats as success. It is revision_conflict if the cluster may
+// never have seen the document, and the document would still grant something.
 func (t *Tables) RefuseLower(present, next *Contract) *fsmpb.Refusal {
-	backlog := present.Backlog
-	revision := next.Doc.Revision
-	index, found := findInBacklog(backlog, revision)
-	inGap := revision > backlog.GetFloor() && index < len(backlog.GetLoaded())
-	neverSeen := revision <= backlog.GetAbandoned() || inGap
-	if found {
-		neverSeen = signed.Payload(backlog.Loaded[index].Document) != signed.Payload(next.Document)
-	}
-	if neverSeen && !next.HasEnded(t.Now) && !present.covers(next, t.Now) {
+	if mayBeUnseenRevision(present.Backlog, next) && !next.HasEnded(t.Now) && !present.covers(next, t.Now) {
 		return t.conflictRefusal(present, next)
 	}
 	return t.staleRefusal(present, next)
+}
+
+// mayBeUnseenRevision reports whether the cluster may never have loaded the document of a lower revision.
+func mayBeUnseenRevision(backlog *fsmpb.Backlog, next *Contract) bool {
+	revision := next.Doc.Revision
+	index, found := findInBacklog(backlog, revision)
+	if found {
+		// The number is known, but the content may differ.
+		return signed.Payload(backlog.Loaded[index].Document) != signed.Payload(next.Document)
+	}
+	inGap := revision > backlog.GetFloor() && index < len(backlog.GetLoaded())
+	return revision <= backlog.GetAbandoned() || inGap
 }
 
 // covers reports whether c or one of its pending revisions makes x irrelevant: it has a higher number, and either

@@ -15,6 +15,9 @@ import (
 // A contract "joins" a pool when it is added to the contracts from which the pool takes its seats. A pool "follows"
 // its contracts if they determine its size and products. An order is a contract revision from a vendor's shop, and is
 // "delivered" by putting its products into pools.
+//
+// A hosted customer is one for whom the vendor runs the cluster. Only operators may change the size and expiry of a
+// pool with the setting Fixed.
 
 // placement finds pools for the products of one contract. It prefers the customer's existing pools, so that their
 // access rules also apply to the new seats, and creates a pool only if none fits.
@@ -43,6 +46,7 @@ func (u *poolUpdate) newPlacement(c *contracts.Contract) *placement {
 // placeContracts finds pools for those products of a customer that have none. It creates new pools only for a hosted
 // customer. added lists the new products of each contract.
 func (u *poolUpdate) placeContracts(customer string, added map[string][]string) {
+	// For a customer who isn't hosted, products can only join a pool that follows.
 	if !u.IsHosted(customer) && !slices.ContainsFunc(u.CustomerPools(customer), isFollowing) {
 		return
 	}
@@ -52,29 +56,33 @@ func (u *poolUpdate) placeContracts(customer string, added map[string][]string) 
 		}
 		pl := u.newPlacement(c)
 		pl.joinPools()
-		if u.IsHosted(customer) && (c.Pooled || c.Order != nil) {
-			// There is no caller to return an error to. Shortfalls reports the seats instead.
+		wasPooledOrOrdered := c.Pooled || c.Order != nil
+		if u.IsHosted(customer) && wasPooledOrOrdered {
+			// There is no caller to return an error to. The function Shortfalls reports seats that got no pool.
 			_ = pl.createPools(pl.undeliveredProducts(added[c.Key()]))
 		}
 	}
 }
 
 func (u *poolUpdate) needsPools(c *contracts.Contract) bool {
-	return c.Own == nil && !c.HasEnded(u.Now) && !isRemoved(u.Tables, c)
+	isFromVendor := c.Own == nil // Own is set for the company's shared resources
+	return isFromVendor && !c.HasEnded(u.Now) && !isRemoved(u.Tables, c)
 }
 
+// isRemoved reports whether the contract's customer has been removed.
 func isRemoved(t *seats.Tables, c *contracts.Contract) bool {
 	stopped := t.StoppedCustomer(c.Key())
 	return stopped != nil && stopped.State == contracts.Removed
 }
 
-// undeliveredProducts returns the contract's products that need a pool: the added ones, and those that their pool
-// can no longer count together with its other contracts (rule U1). It omits products that an administrator has
-// removed from their pool.
+// undeliveredProducts returns the contract's products that need a new pool. Such a product was either just added, or is
+// still listed by a pool that now counts its seats differently from this contract (rule U1). Any other product without
+// a pool was removed from its pool by an administrator, and is left out.
 func (pl *placement) undeliveredProducts(added []string) []string {
 	pools := pl.ContractPools(pl.contract.Key())
 	return slices.DeleteFunc(Unpooled(pl.Tables, pl.contract), func(product string) bool {
-		return !slices.Contains(added, product) && len(poolsWithProduct(pools, product)) == 0
+		isNeeded := slices.Contains(added, product) || len(poolsWithProduct(pools, product)) > 0
+		return !isNeeded
 	})
 }
 
@@ -93,40 +101,53 @@ func (pl *placement) candidatePools(product string) []*seats.Pool {
 	if withProduct := poolsWithProduct(pools, product); len(withProduct) > 0 {
 		pools = withProduct
 	}
-	rank := func(p *seats.Pool) (n int) {
-		// The criteria are in order of importance. Each one that a pool misses sets a bit of its rank.
-		for _, good := range []bool{p.Active, p.DrawsOn(pl.contract.Key()), p.GetFollow(), p.Site == "", p.Shared} {
-			n *= 2
-			if !good {
-				n++
-			}
-		}
-		return n
-	}
-	slices.SortFunc(pools, func(a, b *seats.Pool) int { return cmp.Or(rank(a)-rank(b), cmp.Compare(a.ID, b.ID)) })
+	slices.SortFunc(pools, pl.compareCandidates)
 	return pools
+}
+
+// compareCandidates sorts the better pool for the contract first. The criteria are in order of importance (rule P11).
+func (pl *placement) compareCandidates(a, b *seats.Pool) int {
+	trueFirst := func(x, y bool) int {
+		switch {
+		case x == y:
+			return 0
+		case x:
+			return -1
+		}
+		return 1
+	}
+	return cmp.Or(
+		trueFirst(a.Active, b.Active),
+		trueFirst(a.DrawsOn(pl.contract.Key()), b.DrawsOn(pl.contract.Key())),
+		trueFirst(a.GetFollow(), b.GetFollow()),
+		trueFirst(a.Site == "", b.Site == ""),
+		trueFirst(a.Shared, b.Shared),
+		cmp.Compare(a.ID, b.ID),
+	)
 }
 
 // joinPools puts the contract's products into existing pools where it can. The first pass places the products that
 // some pool already lists. The second pass places the others, which then prefer the pools of the first pass.
 func (pl *placement) joinPools() {
-	for _, firstPass := range []bool{true, false} {
+	for _, wantListed := range []bool{true, false} {
 		for _, product := range Unpooled(pl.Tables, pl.contract) {
 			pools := pl.candidatePools(product)
 			listed := len(poolsWithProduct(pools, product)) > 0
-			if listed == firstPass && !pl.isPooled(pl.contract, product) {
+			// Placing an earlier product may have given this one a pool too.
+			if listed == wantListed && !pl.isPooled(pl.contract, product) {
 				pl.joinBest(pools, product)
 			}
 		}
 	}
 }
 
+// isPooled reports whether any pool takes seats of a product from contract c.
 func (pl *placement) isPooled(c *contracts.Contract, product string) bool {
 	return slices.ContainsFunc(pl.ContractPools(c.Key()), func(p *seats.Pool) bool { return pl.Serves(p, c, product) })
 }
 
 // joinBest adds the contract to the first pool that can take the product. It also adds the contract to that pool's
-// siblings, which would otherwise end with their old contracts.
+// siblings, which take the product from the same contracts and would otherwise end with them.
 func (pl *placement) joinBest(pools []*seats.Pool, product string) {
 	var chosen, results []*seats.Pool
 	for _, p := range pools {
@@ -156,27 +177,34 @@ func (pl *placement) joinsAsSibling(p, first *seats.Pool, product string) bool {
 // mayJoin reports whether the contract may join a pool for a product. The pool's size and expiry must leave the
 // customer with exactly the seats that were sold.
 func (pl *placement) mayJoin(p *seats.Pool, product string) bool {
-	sameLimits := pl.order.Size == 0 && pl.order.ValidUntilMs == p.ValidUntilMs
+	orderHasSize := pl.order.Size != 0
+	sameExpiry := pl.order.ValidUntilMs == p.ValidUntilMs
+	keepsLimits := !orderHasSize && sameExpiry
 	switch {
 	case p.DrawsOn(pl.contract.Key()):
-		return p.GetFollow() || pl.order.Size != 0
+		// The pool has the contract already. It gains the product if its contracts or the order set its size.
+		return p.GetFollow() || orderHasSize
 	case !p.Active && pl.contract.Order != nil:
+		// Nobody could check out the ordered seats.
 		return false
-	case p.GetFollow() && sameLimits:
+	case p.GetFollow() && keepsLimits:
+		// The pool grows by the contract's seats automatically.
 		return true
 	case !pl.delivering || p.Product(product) == nil:
+		// The remaining cases are only for delivering an order to a pool that lists the product.
 		return false
-	case pl.order.Size != 0 && pl.order.ValidUntilMs == p.ValidUntilMs:
+	case orderHasSize && sameExpiry:
+		// The pool grows by the order's size.
 		return true
 	}
 	// The pool won't grow, so the contract may join only as a successor to the pool's purchased contracts.
 	purchases := purchasesOf(pl.Tables, p)
+	if len(purchases) == 0 {
+		return true // the pool has only trials and contracts that have ended
+	}
 	startMs := max(pl.contract.StartMs(), pl.Now.WallMs)
 	overlaps := func(c *contracts.Contract) bool { return c.Expires().UnixMilli() > startMs }
-	if len(purchases) == 0 {
-		return true
-	}
-	return sameLimits && !pl.isSizedByVendor(p) && !slices.ContainsFunc(purchases, overlaps)
+	return keepsLimits && !pl.isSizedByVendor(p) && !slices.ContainsFunc(purchases, overlaps)
 }
 
 // poolWithContract returns a pool with the contract and a product, or a refusal if they don't fit.

@@ -17,6 +17,13 @@ import (
 //
 // A source is what one contract can give the pool. Sources whose seats can be added up form a group, and a request
 // takes all its seats from one group. A source's seats come in tiers: promised to the pool, bought, and overdraft.
+//
+// Some contracts sell units. A seat's cost is the number of units that it takes. The cost is 0 for plain seats. A
+// request's weight is what it takes from a group, in units or else in seats. A line of a contract is one product that
+// it grants. A pool has a Stock only if it has several contracts or counts units.
+//
+// contracts.Excess(a, b) is a-b, but never below 0. t.Follows reports whether the cluster has adopted a change of the
+// rules.
 
 // Claimant holds the parts of a new request or ticket that matter for counting seats.
 type Claimant struct {
@@ -55,8 +62,8 @@ type Shortage struct {
 	seat *fsmpb.OwnSeat
 }
 
-// ClaimantOf returns the claimant for a request or ticket in a pool. Its count is the least that the seats
-// can take.
+// ClaimantOf returns the claimant for a request or ticket in a pool. If the pool's contracts have different costs, its
+// count assumes the lowest one.
 func (t *Tables) ClaimantOf(p *Pool, ask *fsmpb.Checkout, lane string) Claimant {
 	claimant := Claimant{product: ask.Product, count: ask.Count, lane: lane, ask: ask}
 	if p.Stock != nil {
@@ -98,18 +105,20 @@ func (t *Tables) usableSources(p *Pool, claimant Claimant, list sources) sources
 func (t *Tables) FitSeats(p *Pool, claimant Claimant) (seats SeatCount, firstShortage *Shortage) {
 	all := t.usableSources(p, claimant, make(sources, 0, 1))
 	minCount := claimant.count
+	// Take the seats that earlier tickets are waiting for out of the sources.
 	rivals, behind := claimant.earlierClaims.deductFrom(t, p, claimant, all)
 	var best sources
-	var overLimit uint64
+	var unitsOverLimit uint64
 	for group := range all.groups {
 		// From here on, the count is in units, whose number depends on the contracts.
 		claimant.count = group.weight(claimant.ask)
-		free, shortage := t.fitPool(p, claimant)
+		fitted, shortage := t.fitPool(p, claimant)
 		if shortage == nil {
 			shortage = t.contractShortage(p, group, claimant)
 		}
 		comparesCosts := t.Follows(rules.AllCostsAreWeighed)
-		// The earlier conditions checked the limits and the low-water mark only at the lowest cost.
+		// The request was checked against the user's limits and the low-water mark only at the lowest cost, so a more
+		// expensive group needs both checks again.
 		costsMore := comparesCosts && claimant.count > minCount
 		switch {
 		case shortage != nil:
@@ -117,12 +126,12 @@ func (t *Tables) FitSeats(p *Pool, claimant Claimant) (seats SeatCount, firstSho
 			firstShortage = cmp.Or(firstShortage, shortage)
 		case costsMore && !claimant.ignoreLimits &&
 			t.RequesterOf(p, claimant.ask).wouldExceedLimit(claimant.product, claimant.count):
-			overLimit = claimant.count
+			unitsOverLimit = claimant.count
 		case costsMore && t.belowLowWater(p, claimant):
 			// At this group's cost, the borrow would go below the low-water mark.
 		case best == nil, comparesCosts && t.ranksBefore(group, best, claimant.ask):
 			best = group
-			seats = free
+			seats = fitted
 		}
 	}
 	if best != nil {
@@ -130,7 +139,7 @@ func (t *Tables) FitSeats(p *Pool, claimant Claimant) (seats SeatCount, firstSho
 		return seats, nil
 	}
 	firstShortage = cmp.Or(firstShortage, &Shortage{Code: refusals.QuantityReached, shared: true})
-	firstShortage.unitsOverLimit = overLimit
+	firstShortage.unitsOverLimit = unitsOverLimit
 	firstShortage.rivals = rivals
 	firstShortage.behind = behind
 	return SeatCount{}, firstShortage
@@ -140,12 +149,14 @@ func (t *Tables) FitSeats(p *Pool, claimant Claimant) (seats SeatCount, firstSho
 // last longer is better, because a borrow can't outlast its contract. Otherwise the group that needs the lower tier
 // is.
 func (t *Tables) ranksBefore(a, b sources, ask *fsmpb.Checkout) bool {
-	reachA := t.borrowableUntilMs(a, ask)
-	reachB := t.borrowableUntilMs(b, ask)
-	if reachA != reachB {
-		return reachA > reachB
+	untilA := t.borrowableUntilMs(a, ask)
+	untilB := t.borrowableUntilMs(b, ask)
+	if untilA != untilB {
+		return untilA > untilB
 	}
-	return a.lastingUntil(reachA).tierFor(a.weight(ask)) < b.lastingUntil(reachB).tierFor(b.weight(ask))
+	tierA := a.lastingUntil(untilA).tierFor(a.weight(ask))
+	tierB := b.lastingUntil(untilB).tierFor(b.weight(ask))
+	return tierA < tierB
 }
 
 // borrowableUntilMs returns until when a borrow can last on a group's bought seats. It is 0 if those are too few, and
@@ -178,7 +189,8 @@ func (t *Tables) chargeFor(p *Pool, group sources, ask *fsmpb.Checkout) *fsmpb.C
 	return charge
 }
 
-// belowLowWater reports whether a claimant would borrow seats that must stay (rule K4).
+// belowLowWater reports whether a borrow would go below the low-water mark, which is the number of seats that can't be
+// borrowed (rule K4).
 func (t *Tables) belowLowWater(p *Pool, claimant Claimant) bool {
 	if claimant.ask.BorrowDays == 0 {
 		return false
@@ -206,7 +218,8 @@ func (t *Tables) fitPool(p *Pool, claimant Claimant) (SeatCount, *Shortage) {
 		seats.reservation = claimant.lane
 	}
 	size := p.Size
-	if len(p.Seats) > 0 || claimant.ask.GetSeat() != "" {
+	wantsSharedResource := len(p.Seats) > 0 || claimant.ask.GetSeat() != ""
+	if wantsSharedResource {
 		if shortage := t.awaitedSeat(p, claimant); shortage != nil {
 			return seats, shortage
 		}
@@ -224,27 +237,30 @@ func (t *Tables) fitPool(p *Pool, claimant Claimant) (SeatCount, *Shortage) {
 	case counts.Used+claimant.count > productLimit:
 		return seats, &Shortage{Code: refusals.CapReached, used: counts.Used, limit: productLimit}
 	case claimant.count <= freeReserved && t.Follows(rules.ReservationsGiveWay):
-		// If other reservations counted here, a pool with too few seats for them all would serve none.
+		// The claimant's own reservation covers the request. Ignore the other reservations, or a pool with too few
+		// seats for all of them would serve none.
 	case total.unused > freeReserved:
+		// total.unused counts all free reserved seats, so some of them are reserved for others.
 		return seats, t.reservedShortage(p, claimant, freeReserved, size, productLimit)
 	}
 	return seats, nil
 }
 
-// reservedShortage returns the shortage if a claimant would take seats that are reserved for others, or else nil. own
-// counts the free seats of their reservation, and productLimit the seats that their product may use.
-func (t *Tables) reservedShortage(p *Pool, claimant Claimant, own, size, productLimit uint64) *Shortage {
+// reservedShortage returns the shortage if a claimant would take seats that are reserved for others, or else nil.
+// ownReserved counts the free seats of the claimant's reservation, and productLimit the seats that the product may use.
+func (t *Tables) reservedShortage(p *Pool, claimant Claimant, ownReserved, size, productLimit uint64) *Shortage {
 	total := t.UseOf(p)
 	counts := total.ofProduct(claimant.product)
-	apart := p.countsProductsApart()
-	if taken := total.Used + total.unused - own; !apart && taken+claimant.count > size {
+	// If the pool's size is only the sum of its products' seats, a reservation counts against its own product alone.
+	perProduct := p.countsProductsApart()
+	if taken := total.Used + total.unused - ownReserved; !perProduct && taken+claimant.count > size {
 		return &Shortage{Code: refusals.SeatsReserved, used: taken, limit: size, wholePool: true}
 	}
-	if apart && counts.unused > own {
+	if perProduct && counts.unused > ownReserved {
 		_, left := t.productRoom(p, claimant.product)
 		productLimit = min(productLimit, counts.Used+left)
 	}
-	if taken := counts.Used + counts.unused - own; taken+claimant.count > productLimit {
+	if taken := counts.Used + counts.unused - ownReserved; taken+claimant.count > productLimit {
 		return &Shortage{Code: refusals.SeatsReserved, used: taken, limit: productLimit}
 	}
 	return nil
@@ -253,18 +269,22 @@ func (t *Tables) reservedShortage(p *Pool, claimant Claimant, own, size, product
 // contractShortage returns the shortage if a claimant needs more than the sources have, and otherwise nil.
 func (t *Tables) contractShortage(p *Pool, group sources, claimant Claimant) *Shortage {
 	line := cmp.Or(group[0].units, claimant.product)
-	need := claimant.count + t.aboutToMove(p, line)
-	free := group.free(overdraftSeats)
+	// Seats in use that must move here from an ended contract come before the claimant.
+	moving := t.aboutToMove(p, line)
+	need := claimant.count + moving
+	free := group.free(overdraftSeats) // in all tiers, up to the overdraft
 	if need <= free {
 		return nil
 	}
-	used := contracts.Excess(group.capacity()+need-claimant.count, free)
+	used := contracts.Excess(group.capacity()+moving, free)
 	shortage := &Shortage{Code: refusals.QuantityReached, used: used, limit: group.capacity()}
-	if need > lists.Sum(group, func(x source) uint64 { return x.uncapped }) {
-		// All products of the pool take the same units.
+	freeInLine := lists.Sum(group, func(x source) uint64 { return x.uncapped })
+	if need > freeInLine {
+		// The line itself is short, and not just a quantity that limits the product in addition to its units.
 		shortage.line = line
-		shortage.wholePool = line != claimant.product
-		shortage.shared = need > lists.Sum(group, func(x source) uint64 { return x.left })
+		shortage.wholePool = line != claimant.product // all products of a pool take the same units
+		leftByOtherPools := lists.Sum(group, func(x source) uint64 { return x.left })
+		shortage.shared = need > leftByOtherPools
 	}
 	if p.Stock == nil {
 		// With one contract, its own counts are more informative.
@@ -288,28 +308,30 @@ func (t *Tables) maxSeats(p *Pool, claimant Claimant) (n uint64) {
 	return n
 }
 
-// poolLimitFor returns the most that a pool's own limits leave a claimant.
+// poolLimitFor returns the most that a claimant could get if the pool were empty: the pool's size or the product's cap,
+// without the seats that are reserved for others.
 func (t *Tables) poolLimitFor(p *Pool, claimant Claimant) uint64 {
 	product := p.Product(claimant.product)
-	limit := contracts.Excess(p.Size, p.Watch.GetReserved())
-	apart := p.countsProductsApart()
-	if apart && len(product.Reservations) > 0 {
+	reservedByServer := p.Watch.GetReserved() // 0 unless the pool monitors another license server
+	limit := contracts.Excess(p.Size, reservedByServer)
+	perProduct := p.countsProductsApart()
+	if perProduct && len(product.Reservations) > 0 {
 		limit, _ = t.productRoom(p, claimant.product)
 	}
 	for _, other := range p.Products {
-		if !apart || other == product {
+		if !perProduct || other == product {
 			limit = contracts.Excess(limit, ReservedSeats(other, product, claimant.lane))
 		}
 	}
 	if product.Cap != 0 {
-		reserved := ReservedSeats(product, product, claimant.lane) + p.Watch.GetReserved()
+		reserved := ReservedSeats(product, product, claimant.lane) + reservedByServer
 		limit = min(limit, contracts.Excess(product.Cap, reserved))
 	}
 	return limit
 }
 
-// ReservedSeats returns how many seats of a product are reserved for others than a claimant, who asks for the
-// product asked and may use the reservation lane.
+// ReservedSeats adds up the reservations of a product, except for the claimant's own. asked is the product that the
+// claimant wants, and lane is the name of their reservation.
 func ReservedSeats(product, asked *fsmpb.PoolProduct, lane string) (n uint64) {
 	for _, r := range product.Reservations {
 		if product != asked || r.Name != lane {

@@ -94,6 +94,7 @@ func (t *Tables) poolsOfMove(m *fsmpb.SeatMove) (from, to *Pool, refusal *fsmpb.
 	from, refusal = t.poolAt(m.From, m.FromRevision)
 	switch {
 	case refusal != nil:
+		return from, to, refusal
 	case from == to:
 		refusal = refusals.BadInput(errors.New("to: seats can't be moved from a pool to itself"))
 	case from.Shared:
@@ -115,9 +116,9 @@ func (t *Tables) poolAt(name string, expected uint64) (*Pool, *fsmpb.Refusal) {
 	return p, refusal
 }
 
-// definition returns the pool with its new number of seats of a product.
+// definition returns the pool's definition after it has gained and lost its seats of a product.
 func (x *poolShift) definition(product string) (*fsmpb.Pool, *fsmpb.Refusal) {
-	units := x.Stock.GetUnits()
+	units := x.Stock.GetUnits() // the product whose units the pool counts, or "" if it counts seats
 	current := x.Size
 	switch line := x.Product(product); {
 	case units == product:
@@ -128,36 +129,44 @@ func (x *poolShift) definition(product string) (*fsmpb.Pool, *fsmpb.Refusal) {
 		return nil,
 			refusals.BadInput(fmt.Errorf("product: pool %s counts units of %s, so move units instead", x.Name, units))
 	case x.GetFollow() && !x.Shared:
-		// Its size is the sum of all its products.
+		// The pool follows its contracts, so its size is the sum of all its products. Count only what the contracts
+		// allocate to it of this product.
 		current = lists.Sum(x.Contracts(), func(key string) uint64 { return x.PromiseIn(key, product) })
-	default:
-		current = min(current, cmp.Or(line.Cap, current))
+	case line.Cap != 0:
+		current = min(current, line.Cap)
 	}
 	if current+x.gains <= x.loses {
 		return nil,
 			refusals.BadInput(fmt.Errorf("seats: pool %s has %d of %s and must keep at least one, so you can't move %d",
 				x.Name, current, product, x.loses-x.gains))
 	}
-	return Resized(x.Pool.Pool, product, current, current+x.gains-x.loses, units != ""), nil
+	next := current + x.gains - x.loses
+	inUnits := units != ""
+	return Resized(x.Pool.Pool, product, current, next, inUnits), nil
 }
 
 // Resized returns a copy of a pool in which a product has next seats instead of current. If units is true, both
 // numbers are the pool's units. What the pool promises of its other products stays as it is.
+//
+// For example, a pool of size 10 has the products A and B, without caps. Raising A to 12 gives the size 12, and the
+// caps 12 and 10. Lowering A to 8 only caps A, because B still needs the size 10.
 func Resized(x *fsmpb.Pool, product string, current, next uint64, units bool) *fsmpb.Pool {
 	spec := store.Clone(x)
-	wholePool := units || len(spec.Products) == 1
-	if wholePool {
+	sizeIsProductLimit := units || len(spec.Products) == 1
+	if sizeIsProductLimit {
 		spec.Size = next
 	} else if next > current {
 		spec.Size += next - current
 	}
 	for _, line := range spec.Products {
 		switch {
-		case line.Name == product && (line.Cap != 0 || !wholePool):
+		case line.Name == product && (line.Cap != 0 || !sizeIsProductLimit):
 			line.Cap = next
-		case !wholePool && next > current:
+		case !sizeIsProductLimit && next > current:
 			// The other products must not grow with the pool.
-			line.Cap = min(x.Size, cmp.Or(line.Cap, x.Size))
+			if line.Cap == 0 || line.Cap > x.Size {
+				line.Cap = x.Size
+			}
 		}
 	}
 	return spec

@@ -17,6 +17,12 @@ import (
 
 // A ticket is a place in a pool's queue. When seats are kept for the ticket, it has an offer, which its holder claims
 // to get a lease. An invitation is an offer to join a holding, which is a seat that several leases share.
+//
+// A request (Ask) that names no pool has a "choice": its ticket waits in the queues of several pools at once. Tickets
+// expire by the lease clock, Now.LeaseMs, which stands still while the cluster has no leader.
+
+// The current rules serve the queues at the end of each command. The calls of WakePool matter only under earlier
+// revisions of the rules, which offer free seats at once.
 
 // Ticket is a checkout that waits for seats or has an offer (rules Q1 to Q5). It is immutable.
 type Ticket struct {
@@ -96,6 +102,7 @@ func ticketFromProto(r *fsmpb.TicketRecord, p *Pool) *Ticket {
 // IsWaiting reports whether the ticket is still waiting for an offer. It returns false for nil.
 func (t *Ticket) IsWaiting() bool { return t != nil && !t.Offered }
 
+// useDelta returns what the ticket adds to its pool's counts. The seats of an offer count as both used and offered.
 func (t *Ticket) useDelta() useDelta {
 	if !t.Offered {
 		return useDelta{waiting: 1}
@@ -114,6 +121,7 @@ func (s *State) setTicket(p *Pool, old, next *Ticket) {
 	s.TicketTable.Set(&s.Checksum, next.ID, next)
 	s.reindexTicket(p, old, next)
 	if delta.waiting > 0 && s.UseOf(p).Waiting == 0 {
+		// The queue was empty. Start timing its progress, from which waits are estimated.
 		s.beginPace(p)
 	}
 	s.changeUse(p, next.Ask.Product, delta)
@@ -123,6 +131,8 @@ func (s *State) setTicket(p *Pool, old, next *Ticket) {
 // removeTicket deletes a ticket. It does not offer any freed seats to the queue.
 func (s *State) removeTicket(p *Pool, ticket *Ticket, cause fsmpb.SeatCause) {
 	if ticket.choice != nil {
+		// p may be any pool in which the ticket waits. Use the one that counts the ticket, and afterwards have the
+		// other queues looked at again, because the ticket may have held requests back there.
 		p = s.PoolByID(ticket.PoolID)
 		defer s.markLeftQueues(ticket.choice.others)
 	}
@@ -157,14 +167,16 @@ func (s *State) enqueue(r *Request) (fsmpb.Result, *fsmpb.Refusal) {
 		apiToken: r.token.IDOrZero(),
 	}
 	if r.staleTicket != nil {
+		// The new ticket replaces the user's expired one.
 		s.removeTicket(r.pool, r.staleTicket, CauseRanOut)
 	}
 	s.setTicket(r.pool, nil, ticket)
-	if r.Ask.HeadStart > 0 {
+	hasPriority := r.Ask.HeadStart > 0
+	if hasPriority {
 		// The new ticket may be ahead of one that is invited to the same holding.
 		s.markHolding(r.pool, r.Ask)
 	}
-	if r.staleTicket != nil || r.Ask.HeadStart > 0 {
+	if r.staleTicket != nil || hasPriority {
 		s.WakePool(r.pool)
 		return s.ticketResult(ticket), nil
 	}
@@ -172,6 +184,7 @@ func (s *State) enqueue(r *Request) (fsmpb.Result, *fsmpb.Refusal) {
 	return &fsmpb.Outcome_Ticket{Ticket: s.statusBehind(r.pool, ticket, useBefore.Waiting)}, nil
 }
 
+// ticketEnd returns when a waiting ticket expires if it is created or extended now, on the lease clock.
 func (s *State) ticketEnd(p *Pool) int64 { return s.Now.LeaseMs() + int64(p.TicketTtl)*1000 }
 
 // askAgain answers a user who already has a ticket, under revision 0 of the rules. On the same
@@ -201,9 +214,9 @@ func (t *Tables) ticketOf(ask *fsmpb.Checkout) *Ticket {
 }
 
 // ticketsUnder yields in queue order the tickets of a pool that an index keeps under the hash of a name.
-func (t *Tables) ticketsUnder(x store.Index[ticketKey], p *Pool, name uint64) iter.Seq[*Ticket] {
-	ticketID := func(k ticketKey) (uint64, bool) { return k.id, k.pool == p.ID && k.nameHash == name }
-	return store.RowsBy(t.TicketTable, x, ticketKey{pool: p.ID, nameHash: name}, ticketID)
+func (t *Tables) ticketsUnder(x store.Index[ticketKey], p *Pool, nameHash uint64) iter.Seq[*Ticket] {
+	ticketID := func(k ticketKey) (uint64, bool) { return k.id, k.pool == p.ID && k.nameHash == nameHash }
+	return store.RowsBy(t.TicketTable, x, ticketKey{pool: p.ID, nameHash: nameHash}, ticketID)
 }
 
 // ticketsOfUser yields a person's tickets in a pool, in queue order.
@@ -218,6 +231,7 @@ func (s *State) withdrawOffers(p *Pool, changed *fsmpb.PoolChanged) {
 	for _, ticket := range s.PoolTickets(p, math.MaxInt) {
 		switch {
 		case !ticket.Offered:
+			// The ticket is waiting already.
 		case s.ticketExpired(ticket):
 			s.removeTicket(p, ticket, CauseRanOut)
 			reportID(&changed.Tickets, &changed.TicketsTotal, ticket.ID)
@@ -281,6 +295,7 @@ func (t *Tables) FindTicket(id uint64) (*Ticket, *fsmpb.Refusal) {
 		return ticket, nil
 	}
 	if !ok && id != 0 && id <= t.Meta.Forgotten.GetLastTicket() {
+		// A restore or a recovery has lost the ticket (rule K14).
 		return nil, refusals.New(refusals.TicketGone, "ticket", id, "cause", "forgotten")
 	}
 	if id != 0 && id <= t.Counters.LastTicket {
@@ -314,6 +329,7 @@ func (s *State) ClaimOffer(cmd *fsmpb.ClaimOffer) (fsmpb.Result, *fsmpb.Refusal)
 		return nil, refusal
 	}
 	if ticket.choice != nil && !ticket.IsInvited() {
+		// If a holding that the request can join has opened in another pool, use it instead of a second seat.
 		ticket, p = s.followHolding(ticket, p)
 	}
 	r := &Request{Tables: s.Tables, Ask: ticket.Ask, token: s.TokenWithLimits(s.Actor), TicketID: ticket.ID}
@@ -324,12 +340,13 @@ func (s *State) ClaimOffer(cmd *fsmpb.ClaimOffer) (fsmpb.Result, *fsmpb.Refusal)
 		return nil, refusal
 	}
 	if ticket.IsInvited() && r.holding == nil {
+		// The request can no longer join the holding, and an invitation has no seats of its own.
 		return nil, refusals.New(refusals.NotOffered, "ticket", ticket.ID, "ahead", uint64(0))
 	}
 	s.removeTicket(p, ticket, causeClaimed)
 	l := s.createLease(r, ticket.Held)
 	if r.holding != nil {
-		// The holding already has its seats, so the offered ones are free. Earlier rules pass them on at once.
+		// The holding already has its seats, so the offered ones are free.
 		s.WakePool(p)
 	}
 	return r.grantResult(l), nil
@@ -399,7 +416,8 @@ func (t *Tables) TicketStatus(x *Ticket) *fsmpb.TicketStatus {
 // statusBehind returns a ticket's status when the number of tickets ahead of it in a pool is known.
 func (t *Tables) statusBehind(queuePool *Pool, ticket *Ticket, ahead uint64) *fsmpb.TicketStatus {
 	p := t.PoolByID(ticket.PoolID)
-	endsMs := min(ticket.EndsMs+t.Now.PauseMs, p.endsMs(t.LastContract(p)))
+	wallEndsMs := ticket.EndsMs + t.Now.PauseMs // from the lease clock to the wall clock
+	endsMs := min(wallEndsMs, p.endsMs(t.LastContract(p)))
 	status := &fsmpb.TicketStatus{Ticket: publicTicket(ticket), Ahead: ahead, EndsMs: endsMs}
 	status.Units = t.unitsOf(p, ticket)
 	if !ticket.Offered {

@@ -8,6 +8,9 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
+// A borrow is a seat that works offline, and is usually locked to one machine. The Store keeps an Entry with a signed
+// token for each of the user's borrows.
+//
 // The cluster may have a borrow for this machine that the store lacks, because a response was lost or the user's
 // directory was deleted. Borrowing again gets its token back, and takes no second seat (rule K11).
 
@@ -38,10 +41,11 @@ func (s Store) recoverBorrow(ctx context.Context, c *client.Client, r Request, k
 	return err == nil, err
 }
 
-// recoverSuccessor handles an entry whose borrow was extended, which replaces it with a new borrow. If the store lacks
-// the new borrow, recoverSuccessor restores it and returns true.
+// recoverSuccessor restores the borrow that has replaced an entry's borrow, and reports whether there was one.
+// Extending a borrow replaces it, so the store lacks the successor if the response to the extension was lost.
 func (s Store) recoverSuccessor(ctx context.Context, c *client.Client, r Request, e Entry) (bool, error) {
-	if e.Confirm(ctx, c) == apiv1.BorrowStateCounted || !e.isLockedHere() {
+	stillHoldsSeat := e.Confirm(ctx, c) == apiv1.BorrowStateCounted
+	if stillHoldsSeat || !e.isLockedHere() {
 		return false, nil
 	}
 	return s.recoverBorrow(ctx, c, r.forEntry(e), e.Lease.ID)
@@ -67,7 +71,8 @@ func (s Store) takeOrRecover(
 			recovered, _ = s.recoverBorrow(ctx, c, r, 0) // on failure, the request waits or is denied as usual
 		}
 	}
-	seat, err := s.acquireSeat(queueCtx, c, r, func(t apiv1.Ticket) {
+	// If the request has to wait, look for a missing borrow, and stop waiting if there is one.
+	recoverWhileQueued := func(t apiv1.Ticket) {
 		if t.State == apiv1.TicketStateWaiting {
 			recoverOnce()
 		}
@@ -78,25 +83,27 @@ func (s Store) takeOrRecover(
 		for _, f := range onTicket {
 			f(t)
 		}
-	})
+	}
+	seat, err := s.acquireSeat(queueCtx, c, r, recoverWhileQueued)
 	if err == nil && !recovered {
 		lease := seat.Lease()
 		inPartition := lease.Riding
 		if lease.Seat == string(signed.SeatMachine) && !inPartition {
 			// The product is licensed per machine, and another login may have borrowed this machine's seat.
 			// Recover that borrow, so that the machine doesn't occupy two seats.
-			seat.allowBorrows()
+			seat.allowBorrows() // release the product's lock
 			r.Checkout.Pool = lease.Pool
-			recoverOnce() // Follow then switches to the borrow
+			recoverOnce() // Follow later switches the running program to the borrow
 		}
 		return seat, nil // don't call leaveQueue: ending queueCtx would release the seat
 	}
+	// Either the request has failed, or a borrow was recovered while it waited.
 	leaveQueue()
 	if isSeatShortage(err) {
 		recoverOnce()
 	}
 	if recovered {
-		return s.acquireSeat(ctx, c, r, onTicket...)
+		return s.acquireSeat(ctx, c, r, onTicket...) // this time, it finds the borrow in the store
 	}
 	return nil, err
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/contracts"
+	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/internal/report/core"
 	"github.com/licet/licet/internal/report/dayrecord"
 	"github.com/licet/licet/internal/report/internal/calc"
@@ -19,40 +20,8 @@ import (
 	"github.com/licet/licet/internal/report/stats"
 )
 
-// readUnitUsage reads the hourly statistics of the pools that count units, and adds each pool as a whole to
-// the product that grants them.
-func (r *reportRun) readUnitUsage(productOf func(*recommend.PoolUsage) *recommend.ProductUsage) error {
-	pools := map[string]*recommend.PoolUsage{}
-	span := core.Span{From: r.question.From, To: r.question.To}
-	return r.runPart(span, statisticsPercent, func(part *reportRun) error {
-		err := part.visitHours(r.question.From, stats.PerPool, func(hour *stats.Hour) {
-			stock := r.unitPools[hour.Pool]
-			if stock == nil {
-				return
-			}
-			product := r.question.Product
-			if product != "" && product != stock.Units && base.QuantitiesFromProto(stock.Costs).Get(product) == 0 {
-				return
-			}
-			if pools[hour.Pool] == nil {
-				pools[hour.Pool] = recommend.NewPoolUsage(stock.Units)
-			}
-			pools[hour.Pool].AddHour(hour)
-		})
-		for _, pool := range pools {
-			product := productOf(pool)
-			if !pool.Gone && pool.Size > 0 {
-				product.PoolUsages = append(product.PoolUsages, pool)
-				product.Measure = "unit"
-				product.HasGaps = part.gaps.Overlap(part.From, part.Until)
-				product.AddPool(pool.DailyUsage)
-			} else {
-				product.DeletedPoolsPeak += pool.Peak
-			}
-		}
-		return err
-	})
-}
+// This file gathers the data for recommendations. Most pools count seats. Others count units: their contract grants the
+// units as a product of its own, and each seat of the pool's products costs some of them.
 
 // statisticsPercent is the progress of a recommendation once it has read the statistics. The replays take the rest.
 const statisticsPercent = 20
@@ -71,7 +40,7 @@ func (r *reportRun) answerRecommendations() error {
 	if err := r.simulateDemand(products); err != nil {
 		return err
 	}
-	if err := r.countSharedDays(products); err != nil {
+	if err := r.countDaysFilledTogether(products); err != nil {
 		return err
 	}
 	prices := r.prices()
@@ -92,24 +61,25 @@ func (r *reportRun) answerRecommendations() error {
 	return nil
 }
 
-// countSharedDays adds the days on which a pool's products filled it together.
-func (r *reportRun) countSharedDays(products []*recommend.ProductUsage) error {
-	shared := map[string][]*recommend.PoolUsage{}
+// countDaysFilledTogether adds to the full days of pools with several products. Such a pool can be full although no
+// single product fills it, which only the statistics of the whole pool show.
+func (r *reportRun) countDaysFilledTogether(products []*recommend.ProductUsage) error {
+	usagesByPool := map[string][]*recommend.PoolUsage{}
 	for _, product := range products {
 		for _, pool := range product.PoolUsages {
 			productsUnknown := pool.Definition == nil && !pool.Monitored
 			if productsUnknown || len(pool.Definition.GetPool().GetProducts()) > 1 {
-				shared[pool.Pool] = append(shared[pool.Pool], pool)
+				usagesByPool[pool.Pool] = append(usagesByPool[pool.Pool], pool)
 			}
 		}
 	}
-	if len(shared) == 0 {
+	if len(usagesByPool) == 0 {
 		return nil
 	}
 	span := core.Span{From: r.question.From, To: r.question.To}
 	scan := &reportRun{source: r.source, question: Question{Span: span}, percent: r.percent}
 	return scan.visitHours(r.question.From, stats.PerPool, func(hour *stats.Hour) {
-		for _, pool := range shared[hour.Pool] {
+		for _, pool := range usagesByPool[hour.Pool] {
 			pool.CountFullDay(hour)
 		}
 	})
@@ -126,8 +96,13 @@ func (r *reportRun) readProductUsage() ([]*recommend.ProductUsage, error) {
 		return products[key]
 	}
 	pools, totals, gaps, err := r.readPoolUsage()
-	if err == nil && len(r.unitPools) > 0 {
-		err = r.readUnitUsage(productOf)
+	if err != nil {
+		return nil, err
+	}
+	if len(r.unitPools) > 0 {
+		if err := r.readUnitUsage(productOf); err != nil {
+			return nil, err
+		}
 	}
 	for _, pool := range pools {
 		product := productOf(pool)
@@ -142,8 +117,19 @@ func (r *reportRun) readProductUsage() ([]*recommend.ProductUsage, error) {
 	list := slices.SortedFunc(maps.Values(products), func(a, b *recommend.ProductUsage) int {
 		return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.VendorID, b.VendorID))
 	})
+	completeProductUsage(list, totals)
+	return slices.DeleteFunc(list, func(product *recommend.ProductUsage) bool {
+		otherVendor := r.question.Vendor != "" && product.VendorID != r.vendorID(r.question.Vendor)
+		return len(product.PoolUsages) == 0 || otherVendor
+	}), nil
+}
+
+// completeProductUsage runs once all pools have been added to their products. It corrects each product's peaks, tells
+// its pools the peak of the deleted ones, and sorts them. totals has the statistics over all pools, by product name.
+func completeProductUsage(list []*recommend.ProductUsage, totals map[string]*recommend.DailyUsage) {
 	for _, product := range list {
-		// A product's stored peaks are exact, unless they are mixed with another vendor's product of the same name.
+		// Pools peak at different times, so the stored total is more exact than their sum. It can't be used if it
+		// includes another vendor's product of the same name.
 		total := totals[product.Name]
 		if total != nil && product.Measure == "seat" && !slices.ContainsFunc(list, product.HasSameName) {
 			product.DailyUsage = *total
@@ -153,10 +139,6 @@ func (r *reportRun) readProductUsage() ([]*recommend.ProductUsage, error) {
 		}
 		slices.SortFunc(product.PoolUsages, func(a, b *recommend.PoolUsage) int { return cmp.Compare(a.Pool, b.Pool) })
 	}
-	return slices.DeleteFunc(list, func(product *recommend.ProductUsage) bool {
-		otherVendor := r.question.Vendor != "" && product.VendorID != r.vendorID(r.question.Vendor)
-		return len(product.PoolUsages) == 0 || otherVendor
-	}), err
 }
 
 // readPoolUsage reads the hourly statistics of each product in each pool of seats, and in all pools
@@ -173,13 +155,15 @@ func (r *reportRun) readPoolUsage() (
 		r.notef("the recommendations cover only your pools, and a product's peak is the sum of those pools' peaks")
 	}
 	if r.question.Server != "" {
-		// Other servers may have features of the same names.
+		// The question is about one monitored server, but a product's statistics may include other servers.
 		levels = stats.PerPoolProduct
 	}
 	span := core.Span{Product: r.question.Product, From: r.question.From, To: r.question.To}
 	err = r.runPart(span, statisticsPercent, func(part *reportRun) error {
-		if !r.seesOnlySomePools && r.question.Vendor != "" && r.question.Server == "" {
-			// The vendor's products are picked afterwards, so that their peaks stay exact.
+		filtersOnlyByVendor := !r.seesOnlySomePools && r.question.Vendor != "" && r.question.Server == ""
+		if filtersOnlyByVendor {
+			// Turn off the filters on pools, so that the products' peaks stay exact. readProductUsage drops the other
+			// vendors' products afterwards.
 			part.source.Covers = nil
 			part.monitored = nil
 		}
@@ -208,10 +192,49 @@ func (r *reportRun) readPoolUsage() (
 	return pools, totals, gaps, err
 }
 
+// readUnitUsage reads the hourly statistics of the pools that count units, and adds each pool as a whole to
+// the product that grants them.
+func (r *reportRun) readUnitUsage(productOf func(*recommend.PoolUsage) *recommend.ProductUsage) error {
+	pools := map[string]*recommend.PoolUsage{}
+	span := core.Span{From: r.question.From, To: r.question.To}
+	return r.runPart(span, statisticsPercent, func(part *reportRun) error {
+		err := part.visitHours(r.question.From, stats.PerPool, func(hour *stats.Hour) {
+			stock := r.unitPools[hour.Pool]
+			if stock == nil || !r.asksAboutUnitsOf(stock) {
+				return
+			}
+			if pools[hour.Pool] == nil {
+				pools[hour.Pool] = recommend.NewPoolUsage(stock.Units)
+			}
+			pools[hour.Pool].AddHour(hour)
+		})
+		for _, pool := range pools {
+			product := productOf(pool)
+			if !pool.Gone && pool.Size > 0 {
+				product.PoolUsages = append(product.PoolUsages, pool)
+				product.Measure = "unit"
+				product.HasGaps = part.gaps.Overlap(part.From, part.Until)
+				product.AddPool(pool.DailyUsage)
+			} else {
+				product.DeletedPoolsPeak += pool.Peak
+			}
+		}
+		return err
+	})
+}
+
+// asksAboutUnitsOf reports whether the question covers a pool's units: it names no product, the units themselves, or a
+// product that costs some of them.
+func (r *reportRun) asksAboutUnitsOf(stock *fsmpb.Stock) bool {
+	product := r.question.Product
+	return product == "" || product == stock.Units || base.QuantitiesFromProto(stock.Costs).Get(product) != 0
+}
+
 // simulateDemand replays the demand of each pool, and finds the seats that meet the target.
 func (r *reportRun) simulateDemand(products []*recommend.ProductUsage) error {
 	span := core.Span{Product: r.question.Product, From: r.From, To: r.question.To}
-	err := r.runPart(span, 100, func(part *reportRun) error {
+	const donePercent = 100
+	err := r.runPart(span, donePercent, func(part *reportRun) error {
 		return part.withDayReader(dayrecord.RequestsPage, func(reader *dayReader) error {
 			return reader.simulatePools(products)
 		})
@@ -230,6 +253,7 @@ func (r *dayReader) simulatePools(products []*recommend.ProductUsage) error {
 	yield := r.source.Yield
 	target := r.target()
 	until := r.Until
+	// Yield reports progress, and blocks while the report is paused. The reader and the replays share it.
 	lockedYield := func(percent int) error {
 		mu.Lock()
 		defer mu.Unlock()
@@ -240,16 +264,19 @@ func (r *dayReader) simulatePools(products []*recommend.ProductUsage) error {
 	for i, product := range products {
 		r.percent = max(r.percent, 100*i/len(products))
 		for _, pool := range product.PoolUsages {
-			// A replay of a polled pool would lack everybody whom its server denied.
+			// Skip a monitored pool without its server's log, because only the log shows who was denied. Also skip a
+			// product with too few days of data.
 			if pool.LacksLog() || product.Covered < stats.MinDays*calc.Day {
 				continue
 			}
-			demand, err := r.readDemand(pool.Pool, pool.Product, false)
+			const onlyDenied = false
+			demand, err := r.readDemand(pool.Pool, pool.Product, onlyDenied)
 			if err != nil {
-				return cmp.Or(err, replays.Wait())
+				_ = replays.Wait() // the error from reading comes first
+				return err
 			}
 			pool.AdaptToServer(demand)
-			demand.Yield = func() error { return lockedYield(0) }
+			demand.Yield = func() error { return lockedYield(0) } // 0 leaves the progress as it is
 			replays.Go(func() (failure error) {
 				defer func() {
 					// The API recovers only from panics in its own goroutine, and a report must not stop the node.
@@ -300,7 +327,7 @@ func (r *reportRun) countOwnedSeats(product *recommend.ProductUsage) {
 			product.Unallocated[contract] = r.source.Unpooled(contract, product.Name)
 		}
 	}
-	// The state knows only the present.
+	// The state has only today's contracts, so don't use it for a period that ended a day or more ago.
 	if view := r.source.State; view != nil && !r.isPastEnd(r.source.Now.Add(-calc.Day)) {
 		product.CountBought(view)
 	}

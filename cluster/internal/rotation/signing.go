@@ -16,8 +16,9 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
-// ShareSigningKey stores a private key on this node and on all reachable members. It fails unless they are a
-// quorum.
+// ShareSigningKey stores a private key on this node and on all reachable members. It returns the nodes that have stored
+// the key, and those that it couldn't reach. It fails if a member rejects the key, or if the nodes with the key are not
+// a quorum.
 func (l Leader) ShareSigningKey(
 	ctx context.Context, key ed25519.PrivateKey, v *fsm.View,
 ) (reached []string, missed []*clusterpb.MissedNode, fault *Error) {
@@ -29,7 +30,7 @@ func (l Leader) ShareSigningKey(
 	if err != nil {
 		return nil, nil, errorf(StorageFailed, "%v.", err)
 	}
-	var others []raft.Server
+	var followersWithKey []raft.Server
 	var failed []string
 	reached = []string{l.ID}
 	results := callMembers(ctx, l, func(ctx context.Context, node clusterpb.NodeClient) (struct{}, error) {
@@ -46,7 +47,7 @@ func (l Leader) ShareSigningKey(
 		case result.err != nil:
 			missed = append(missed, &clusterpb.MissedNode{Node: string(result.member.ID), Reason: result.reason()})
 		default:
-			others = append(others, result.member)
+			followersWithKey = append(followersWithKey, result.member)
 			reached = append(reached, string(result.member.ID))
 		}
 	}
@@ -55,7 +56,7 @@ func (l Leader) ShareSigningKey(
 			strings.Join(failed, ", "))
 	}
 	slices.Sort(reached)
-	return reached, missed, l.checkQuorum("signing", others)
+	return reached, missed, l.checkQuorum("signing", followersWithKey)
 }
 
 func putSigningKey(ctx context.Context, node clusterpb.NodeClient, key []byte) error {
@@ -80,8 +81,9 @@ func (l Leader) SyncSigningKey(ctx context.Context, answers map[string]*clusterp
 	for address, reply := range answers {
 		leaderHasKey := ownKey != nil
 		memberHasKey := slices.Contains(reply.SigningKeys, id)
-		// Versions that can't rotate keys report none.
-		if len(reply.SigningKeys) == 0 || memberHasKey == leaderHasKey {
+		memberCanRotate := len(reply.SigningKeys) > 0 // older versions report no keys
+		onlyOneHasKey := memberHasKey != leaderHasKey
+		if !memberCanRotate || !onlyOneHasKey {
 			continue
 		}
 		client, err := l.Client(address)
@@ -94,17 +96,17 @@ func (l Leader) SyncSigningKey(ctx context.Context, answers map[string]*clusterp
 				"node", reply.Node, "reason", reason)
 			continue
 		}
-		ownKey = l.SigningKeys().PrivateKeyFor(current)
+		ownKey = l.SigningKeys().PrivateKeyFor(current) // the leader may just have fetched it
 		l.Log.Info("signing keys synchronised", "node", reply.Node, "key", id)
 	}
 }
 
-// exchangeSigningKey sends own to a member. If own is nil, it fetches the key from that member instead.
+// exchangeSigningKey sends ownKey to a member. If ownKey is nil, it fetches the key from that member instead.
 func (l Leader) exchangeSigningKey(
-	ctx context.Context, node clusterpb.NodeClient, own ed25519.PrivateKey, id string, v *fsm.View,
+	ctx context.Context, node clusterpb.NodeClient, ownKey ed25519.PrivateKey, id string, v *fsm.View,
 ) error {
-	if own != nil {
-		text, err := signed.EncodePrivateKey(own)
+	if ownKey != nil {
+		text, err := signed.EncodePrivateKey(ownKey)
 		if err != nil {
 			return err
 		}

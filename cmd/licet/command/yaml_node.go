@@ -49,7 +49,8 @@ func (d *yamlDecoder) expectKind(path string, value *yamlfile.Node, wanted strin
 	}
 	hint := invisibleCharacterHint(value.Text)
 	needsQuotes := value.Kind == yamlfile.Bool || value.Kind == yamlfile.Reference
-	if kinds[0] == yamlfile.Text && needsQuotes {
+	wantsText := kinds[0] == yamlfile.Text
+	if wantsText && needsQuotes {
 		hint = "; put the text in quotes"
 	}
 	d.addProblem(value.Line, "%.80s: expected %s, but found %s%s", path, wanted, value.Kind, hint)
@@ -91,7 +92,10 @@ func (d *yamlDecoder) decodeString(path string, value *yamlfile.Node) string {
 // error messages name.
 func (d *yamlDecoder) decodeNumber(path string, value *yamlfile.Node, field *noun.Field) uint64 {
 	input := value.Text
-	fieldName := cmp.Or(field, new(noun.Field)).Name
+	fieldName := ""
+	if field != nil {
+		fieldName = field.Name
+	}
 	if scale, hasUnit := noun.Scales[fieldName]; hasUnit && value.Kind == yamlfile.Text {
 		n, err := scale.Parse(input, field.Min, field.Max)
 		if err != nil {
@@ -100,6 +104,7 @@ func (d *yamlDecoder) decodeNumber(path string, value *yamlfile.Node, field *nou
 		return n
 	}
 	n, err := humanize.ParseUint(input, 0, humanize.MaxSafeInteger)
+	// ParseUint accepts thousands separators, so such a number is valid although YAML reads it as text.
 	hasSeparators := humanize.StripSeparators(input) != input
 	switch {
 	// YAML reads 1.000 as the fraction 1.0, although the user may mean a thousand.

@@ -23,7 +23,7 @@ func (req *Request) addPeopleList(form *ui.Form, name, label string, into *[]str
 		Label: "Add a file to “" + label + "”",
 		File:  new([]byte),
 	}
-	field.Parse = func(input string) string {
+	field.Parse = func(input string) (errorMessage string) {
 		// Keep the existing names unchanged, and parse only what was added, which may be a pasted table.
 		var people []string
 		lines := strings.Split(input, "\n")
@@ -41,7 +41,7 @@ func (req *Request) addPeopleList(form *ui.Form, name, label string, into *[]str
 		imported, fileNotes, err := req.readPeopleFile(field.FileField)
 		if err != nil {
 			field.FileField.Error = humanize.JoinNonEmpty(" ", ui.ErrorMessage(err), "Then choose the file again.")
-			return ""
+			return "" // the error appears beside the file field instead
 		}
 		*into = slices.Concat(people, pasted, imported)
 		field.Notes = slices.Concat(notes, fileNotes)
@@ -60,7 +60,7 @@ func (req *Request) readPeopleFile(field *ui.Field) (people, notes []string, err
 	if len(file) == 0 || field.Error != "" {
 		return nil, nil, nil
 	}
-	// A workbook takes far more memory than its file.
+	// Limit how many files are parsed at once, because a workbook takes far more memory than its file.
 	release, err := req.AcquireWorkSlot()
 	if err != nil {
 		return nil, nil, err

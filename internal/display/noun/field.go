@@ -101,7 +101,8 @@ func (f *Field) Parse(label, input string) (value any, err error) {
 	case f.Kind == KindNumber:
 		value, err = humanize.ParseUint(input, f.Min, f.Max)
 	case f.Kind == KindTime:
-		value, err = humanize.ParseTime(input, true)
+		const endOfDay = true // for a date without a time
+		value, err = humanize.ParseTime(input, endOfDay)
 	case f.Kind == KindNote && text.NormaliseSpaces(input) != input:
 		return f.Parse(label, text.NormaliseSpaces(input))
 	case input == "" && !f.Required:

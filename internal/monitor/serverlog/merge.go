@@ -9,6 +9,8 @@ import (
 
 // Log files can overlap, have gaps and come in any order. So each file is split into pieces, which are continuous
 // runs of entries, and the pieces are then merged by time without their duplicates.
+//
+// The logs come from FlexNet or RLM license servers, which run one daemon for each vendor. Times are in seconds.
 
 // maxSilence is the longest pause between two files, or before a restart, during which the server is assumed to have
 // been idle. It allows for a long weekend. A longer pause is a gap in the log.
@@ -21,7 +23,7 @@ const maxTimestampGap = day / 2
 // several if the server was down for long, or if somebody joined files that overlap or are out of order.
 func splitAtGaps(entries []Entry) (pieces [][]Entry) {
 	start := 0        // of the current piece
-	afterSilence := 0 // the entry after a long silence that no request has followed yet, or 0
+	afterSilence := 0 // the index of the first entry after a long silence; 0 again once a request follows
 	cut := func(at int) {
 		pieces = append(pieces, entries[start:at])
 		start = at
@@ -30,7 +32,11 @@ func splitAtGaps(entries []Entry) (pieces [][]Entry) {
 	for i := 1; i < len(entries); i++ {
 		step := entries[i].At - entries[i-1].At
 		switch {
-		case step < -maxStepBack, step < -minute && overlapsEarlier(entries[start:i], entries[i:]):
+		case step < -maxStepBack:
+			// The files were joined out of order.
+			cut(i)
+		case step < -minute && overlapsEarlier(entries[start:i], entries[i:]):
+			// The next file repeats the end of the previous one.
 			cut(i)
 		case step > maxSilence:
 			afterSilence = i
@@ -85,7 +91,8 @@ func (r *Reader) periods() map[string][]Period {
 	for _, piece := range r.pieces {
 		next := Period{piece[0].At, piece[len(piece)-1].At}
 		seen := map[uint32]bool{}
-		fileIsMissing := r.hasTimestamps && !r.rlm && next.From-end > maxTimestampGap
+		writesTimestamps := r.hasTimestamps && !r.rlm // only FlexNet's logs have regular TIMESTAMP lines
+		fileIsMissing := writesTimestamps && next.From-end > maxTimestampGap
 		if fileIsMissing {
 			resumed = next.From
 		}
@@ -95,17 +102,24 @@ func (r *Reader) periods() map[string][]Period {
 		}
 		for feature := range seen {
 			daemon := r.log.Features[feature].Daemon
-			list := periods[daemon]
-			last := len(list) - 1
-			continuesLast := last >= 0 && next.From-list[last].Until <= maxSilence && list[last].Until >= resumed
-			if continuesLast {
-				list[last].Until = max(list[last].Until, next.Until)
-			} else {
-				periods[daemon] = append(list, next)
-			}
+			periods[daemon] = extendOrAppendPeriod(periods[daemon], next, resumed)
 		}
 	}
 	return periods
+}
+
+// extendOrAppendPeriod extends the last period to include next. It appends next instead if a long silence or a missing
+// file lies between them. resumed is when the log continued after the latest missing file.
+func extendOrAppendPeriod(list []Period, next Period, resumed int64) []Period {
+	if len(list) == 0 {
+		return append(list, next)
+	}
+	last := &list[len(list)-1]
+	if next.From-last.Until > maxSilence || last.Until < resumed {
+		return append(list, next)
+	}
+	last.Until = max(last.Until, next.Until)
+	return list
 }
 
 // merge combines pieces, which are sorted by their start, in order of time. It drops the lines without an event,
@@ -124,7 +138,7 @@ func merge(pieces [][]Entry, features []Feature) (entries []Entry, repeated int)
 		source := uint16(0)
 		sameSpanAsPrevious := i > 0 && byStart(piece, pieces[i-1]) == 0
 		if piece[0].At < end || sameSpanAsPrevious {
-			source = uint16(overlaps%math.MaxUint16 + 1)
+			source = uint16(overlaps%math.MaxUint16 + 1) // counts from 1, and skips 0 when it wraps around
 			overlaps++
 		}
 		end = max(end, piece[len(piece)-1].At)
@@ -191,7 +205,7 @@ func withoutRepeats(entries []Entry) []Entry {
 		}
 		inSource[e]++
 		occurrences := inSource[e]
-		e.source = 0
+		e.source = 0 // so that equal entries of all sources have the same key in kept
 		if occurrences > kept[e] {
 			kept[e]++
 			list = append(list, e)

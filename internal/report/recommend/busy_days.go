@@ -52,27 +52,12 @@ func (p *PoolUsage) exceptionalDays(
 	days = append(days, stats.Point{})
 	// seatsWithout returns the seats for the highest peak that remains without the n busiest days.
 	seatsWithout := func(n int) uint64 {
-		return max(days[n].Peak+demand.ReservedSeats()+demand.Definition.Watch.GetReserved(), floor)
+		reserved := demand.ReservedSeats() + demand.Definition.Watch.GetReserved() // by licet or a monitored server
+		return max(days[n].Peak+reserved, floor)
 	}
-	// count is the number of exceptional days. Peaks above ceiling are treated as equal to it.
-	count := 0
-	ceiling := seatsWithout(0)
-	if farAbove(min(ceiling, wanted), seatsWithout(maxCount)) {
-		// The busiest days decide how many seats are wanted, so look for a drop below that number of seats.
-		count = maxCount
-		ceiling = wanted
-	}
-	// The steepest drop between two neighbouring peaks separates the exceptional days from the ordinary ones.
-	var steepest float64
-	for n := maxCount; n > 0; n-- {
-		seatsWith := min(seatsWithout(n-1), ceiling)
-		step := float64(seatsWith) / float64(seatsWithout(n))
-		if step > steepest && farAbove(seatsWith, seatsWithout(n)) {
-			count = n
-			steepest = step
-		}
-	}
+	count := countExceptionalDays(seatsWithout, maxCount, wanted)
 	for _, point := range days[:count] {
+		// A day that only equals the busiest ordinary day is not exceptional.
 		if point.Peak > days[count].Peak {
 			dates = append(dates, point.From)
 		}
@@ -81,10 +66,38 @@ func (p *PoolUsage) exceptionalDays(
 	return dates, seatsWithout(count)
 }
 
+// countExceptionalDays returns how many of the busiest days are exceptional, at most maxCount. They end at the steepest
+// drop from one day to the next: if the days need 40, 38, 20, 19 and 18 seats, the result is 2. seatsWithout(n) is the
+// number of seats that are needed without the n busiest days.
+func countExceptionalDays(seatsWithout func(n int) uint64, maxCount int, wanted uint64) int {
+	// Normally, no day is exceptional unless the loop finds a steep drop.
+	count := 0
+	ceiling := seatsWithout(0)
+	busiestDaysDecide := farAbove(min(ceiling, wanted), seatsWithout(maxCount))
+	if busiestDaysDecide {
+		// Far fewer seats would do without these days, so all are exceptional even if the demand falls gradually.
+		// Drops above the wanted number of seats don't matter then.
+		count = maxCount
+		ceiling = wanted
+	}
+	var steepestDrop float64
+	for n := maxCount; n > 0; n-- {
+		higher := min(seatsWithout(n-1), ceiling)
+		lower := seatsWithout(n)
+		drop := float64(higher) / float64(lower)
+		if drop > steepestDrop && farAbove(higher, lower) {
+			count = n
+			steepestDrop = drop
+		}
+	}
+	return count
+}
+
 // findBusyDays adds a warning about exceptional days to the recommendation. Either the recommended seats are needed
 // only on those days, or they are too few for those days. seatsFor returns the seats that a demand needs.
 func (p *PoolUsage) findBusyDays(demand *replay.Demand, seatsFor func(*replay.Demand) uint64) {
-	wanted := max(p.Needed(), p.Trial.At(p.bestChange).Size)
+	sizeThatMeetsTarget := p.Trial.At(p.bestChange).Size
+	wanted := max(p.Needed(), sizeThatMeetsTarget)
 	floor := demand.MinimumSeats()
 	if !p.mayShrink() {
 		floor = p.Size
@@ -93,22 +106,14 @@ func (p *PoolUsage) findBusyDays(demand *replay.Demand, seatsFor func(*replay.De
 	if len(dates) == 0 {
 		return
 	}
-	// Replay without counting the requests of the exceptional days, and then count them again.
-	for _, request := range demand.Requests {
-		date := calc.TimeFromMs(request.AtMs).Truncate(calc.Day)
-		if slices.ContainsFunc(dates, date.Equal) {
-			request.Counted = false
-		}
-	}
-	busy := &BusyDays{Pool: p.Pool, Enough: max(min(seatsFor(demand), otherDaysSeats), floor)}
-	for _, request := range demand.Requests {
-		request.Counted = demand.ShouldCount(request)
-	}
+	replayedSeats := seatsIgnoringDates(demand, dates, seatsFor)
+	busy := &BusyDays{Pool: p.Pool, Enough: max(min(replayedSeats, otherDaysSeats), floor)}
 	for _, date := range dates {
 		busy.Days = append(busy.Days, date.Format(time.DateOnly))
 	}
 	daysPhrase := phrase.CountOf(len(dates), "day") + ": " + phrase.JoinAnd(busy.Days)
 	if !farAbove(wanted, busy.Enough) {
+		// The exceptional days hardly raise the recommendation, so only say what they would need.
 		p.AddDoubtf(MediumCertainty,
 			"The demand for %s was far higher than usual on %s. To serve everybody on such a day, "+
 				"you would need %d.", p.title(), daysPhrase, nthPeak(p.dailyDemand(), 1))
@@ -120,4 +125,20 @@ func (p *PoolUsage) findBusyDays(demand *replay.Demand, seatsFor func(*replay.De
 	p.busyDays = busy
 	p.AddAlternative(busy.Enough, why, "busy days")
 	p.AddAlternative(wanted, why, "busy days")
+}
+
+// seatsIgnoringDates returns the seats that a demand needs if the requests on the given dates don't count towards the
+// target. It changes the requests for the replay, and resets them afterwards.
+func seatsIgnoringDates(demand *replay.Demand, dates []time.Time, seatsFor func(*replay.Demand) uint64) uint64 {
+	for _, request := range demand.Requests {
+		date := calc.TimeFromMs(request.AtMs).Truncate(calc.Day)
+		if slices.ContainsFunc(dates, date.Equal) {
+			request.Counted = false
+		}
+	}
+	seats := seatsFor(demand)
+	for _, request := range demand.Requests {
+		request.Counted = demand.ShouldCount(request)
+	}
+	return seats
 }

@@ -147,7 +147,10 @@ func tokenBootstrap(s *command.Session) error {
 	a, err := command.SendChange(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Token], error) {
 		return c.BootstrapTokens(ctx, s.String("name"))
 	})
-	return printToken(s, a, err)
+	if err != nil {
+		return err
+	}
+	return printToken(s, a)
 }
 
 func tokenCreate(s *command.Session) error {
@@ -169,16 +172,17 @@ func tokenCreate(s *command.Session) error {
 		return c.CreateToken(ctx, request)
 	}
 	answer, err := command.SendChange(s, send)
-	if err == nil {
-		noteEarlierExpiry(s, request.Expires, answer.Value.Expires)
+	if err != nil {
+		return err
 	}
-	if err == nil && request.Customer != "" {
+	noteEarlierExpiry(s, request.Expires, answer.Value.Expires)
+	if request.Customer != "" {
 		noteUnknownCustomer(s, request.Customer)
 	}
-	if err == nil && file != nil && answer.Value.Token != "" {
+	if file != nil && answer.Value.Token != "" {
 		return file.saveAndPrint(s, answer.Value)
 	}
-	return printToken(s, answer, err)
+	return printToken(s, answer)
 }
 
 // readTokenCreation reads the token to create from the command line.
@@ -186,6 +190,7 @@ func readTokenCreation(s *command.Session) (request apiv1.TokenCreation, err err
 	if err := signed.CheckName("NAME", s.Args[0]); err != nil {
 		return request, s.Usagef("%v", err)
 	}
+	// --only limits the token to one task, which implies a role.
 	if !s.IsSet("role") && roles.RoleOfTask(s.String("only")) == "" {
 		return request, s.Usagef("--role is missing")
 	}
@@ -264,10 +269,7 @@ func noteUnknownCustomer(s *command.Session, name string) {
 }
 
 // printToken prints a new token. The secret goes to the file of --out, or else to the output.
-func printToken(s *command.Session, answer *client.Answer[apiv1.Token], err error) error {
-	if err != nil {
-		return err
-	}
+func printToken(s *command.Session, answer *client.Answer[apiv1.Token]) error {
 	file := s.String("out")
 	if file != "" && answer.Value.Token != "" {
 		if err := s.Save(file, []byte(answer.Value.Token+"\n"), command.SecretMode); err != nil {
@@ -450,9 +452,11 @@ func tokenUpdate(s *command.Session) error {
 	if limits.MaxHeadStart, err = readMaxPriority(s); err != nil {
 		return err
 	}
-	if pools, err := s.ListFlag("pools"); err != nil {
+	pools, err := s.ListFlag("pools")
+	if err != nil {
 		return err
-	} else if s.IsSet("pools") {
+	}
+	if s.IsSet("pools") {
 		limits.Pools = &pools
 	}
 	if limits == (apiv1.TokenLimits{}) {
@@ -545,7 +549,8 @@ func readTokenLimits(s *command.Session, request *apiv1.TokenCreation) error {
 		request.MaxHeadStart = *headStart
 	}
 	if s.IsSet("expires") {
-		until, err := s.TimeFlag("expires", true)
+		const endOfDay = true
+		until, err := s.TimeFlag("expires", endOfDay)
 		if err != nil {
 			return err
 		}

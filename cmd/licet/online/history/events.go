@@ -95,6 +95,7 @@ func summariseEvent(entry apiv1.AuditRow) string {
 		// If a later version's result can't be decoded, the summary has only the request.
 		_ = json.Unmarshal(entry.Result, &result)
 	}
+	// Detail is the reason for a denial, and Subject is the request as JSON.
 	switch {
 	case entry.Detail != "":
 		return entry.Detail

@@ -20,6 +20,10 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
+// Each check in this file adds notes to the parts of the overview: alarms, blocked, dueSoon and customers. A check that
+// may find many notes collects them on a scratch page, from which web.AddFirstNotes copies the first few. Hosted
+// customers are those for whom a vendor runs this cluster.
+
 // checkContracts notes contracts that need attention, and records which ones belong to hosted customers.
 func (b *builder) checkContracts() error {
 	if !b.HasRight(roles.MayReadContracts) {
@@ -32,7 +36,8 @@ func (b *builder) checkContracts() error {
 	var current []apiv1.Contract
 	var notes, ended ui.Page
 	for _, contract := range resp.Value.Contracts {
-		// A hosted customer sees a customer ID on their own contracts too, but lacks the right to read everything.
+		// A contract counts as hosted only for the vendor's staff, who may read everything. To the customer, it is
+		// their own contract.
 		hosted := contract.CustomerID != "" && b.HasRight(roles.MayRead)
 		b.ownContracts[contract.ID] = !hosted
 		b.hosting = b.hosting || hosted
@@ -51,7 +56,8 @@ func (b *builder) checkContracts() error {
 	b.checkShortfalls(resp.Value)
 	web.AddFirstNotes(&b.blocked, &ended, false, "contracts", "/contracts")
 	contractpages.NoteContracts(b.Request, &notes, current...)
-	web.AddFirstNotes(&b.dueSoon, &notes, resp.Value.Next != "" && !b.hosting, "contracts", "/contracts")
+	warnOfUnchecked := resp.Value.Next != "" && !b.hosting
+	web.AddFirstNotes(&b.dueSoon, &notes, warnOfUnchecked, "contracts", "/contracts")
 	if b.hosting {
 		return contractpages.AddDueCustomers(b.Request, &b.customers)
 	}
@@ -107,7 +113,9 @@ func fullPools(pools []apiv1.Pool) []apiv1.Pool {
 // countWaiting counts queued requests. One person may have several (rule Q5).
 func countWaiting(pools []apiv1.Pool) (n uint64) {
 	for _, pool := range pools {
-		if noun.IsMonitored(pool) || pool.Watch == nil {
+		// A pool that mirrors another license server counts only while it is active and not ignored.
+		mirrorsServer := pool.Watch != nil
+		if !mirrorsServer || noun.IsMonitored(pool) {
 			n += pool.Use.Waiting
 		}
 	}
@@ -132,6 +140,8 @@ func (b *builder) addFullPoolTable() {
 	}
 }
 
+// firstWaiting says who is first in a pool's queue, and for how long they have waited. The cell is empty if the queue
+// can't be read.
 func firstWaiting(req *web.Request, pool apiv1.Pool) ui.Cell {
 	if pool.Use.Waiting == 0 {
 		return ui.Cell{}
@@ -156,7 +166,7 @@ func (b *builder) checkInstances() error {
 		return err
 	}
 	var shortageNotes, excessNotes ui.Page
-	contracts := map[string]*apiv1.Contract{}
+	contractCache := map[string]*apiv1.Contract{}
 	for _, instance := range resp.Value.Instances {
 		if b.isCustomerContract(instance.Contract) {
 			continue
@@ -169,10 +179,11 @@ func (b *builder) checkInstances() error {
 				text,
 			)
 		}
-		instancepages.NoteShortages(b.Request, &shortageNotes, instance, contracts)
+		instancepages.NoteShortages(b.Request, &shortageNotes, instance, contractCache)
 	}
 	web.AddFirstNotes(&b.blocked, &shortageNotes, false, "instances", "/instances")
-	web.AddFirstNotes(&b.dueSoon, &excessNotes, resp.Value.Next != 0 && !b.hosting, "instances", "/instances")
+	warnOfUnchecked := resp.Value.Next != 0 && !b.hosting
+	web.AddFirstNotes(&b.dueSoon, &excessNotes, warnOfUnchecked, "instances", "/instances")
 	return nil
 }
 

@@ -37,6 +37,7 @@ func PersonPage(req *web.Request) (*ui.Page, error) {
 func buildPersonPage(req *web.Request, name string) (*ui.Page, error) {
 	isSelf := req.IsSelf(name)
 	query := client.PersonQuery{Name: name, Before: req.QueryNumber("before")}
+	showsPresent := query.Before == 0
 	question := "Would they get a seat?"
 	if isSelf {
 		question = "Would I get a seat?"
@@ -47,6 +48,7 @@ func buildPersonPage(req *web.Request, name string) (*ui.Page, error) {
 	form.ParseQuery(req.Query)
 	resp, err := req.Client.PersonSummary(req.Ctx, query, web.LocalRead)
 	if err != nil && query.Product != "" {
+		// Assume that the product caused the error, and show the page without it.
 		product.Error = "This isn't a valid product name."
 		query.Product = ""
 		resp, err = req.Client.PersonSummary(req.Ctx, query, web.LocalRead)
@@ -57,21 +59,22 @@ func buildPersonPage(req *web.Request, name string) (*ui.Page, error) {
 	view := &personView{
 		Narrator:      wording.NewNarrator(req),
 		PersonSummary: resp.Value,
-		page:          &ui.Page{Title: resp.Value.Name, Live: query.Before == 0},
+		page:          &ui.Page{Title: resp.Value.Name, Live: showsPresent},
 		viewingSelf:   isSelf,
 	}
 	if view.DisplayName != "" {
 		view.page.Title = view.DisplayName + " (" + view.Name + ")"
 	}
-	if query.Before == 0 {
+	if showsPresent {
 		product.Options = view.Products
 		view.page.Filter = form
-		view.page.Callout = view.diagnose(query.Product != "")
+		askedAboutProduct := query.Product != ""
+		view.page.Callout = view.diagnose(askedAboutProduct)
 		view.addSeatTables()
 		view.addChanceTable()
 	}
 	view.addHistoryTable()
-	if query.Before == 0 {
+	if showsPresent {
 		view.addAccountsAndGroups()
 	}
 	view.page.Actions = view.blockButton()
@@ -106,7 +109,8 @@ func (v *personView) seatsTitle() string {
 	if seats == 0 {
 		amount = "no seats"
 	}
-	if len(v.Leases) > 1 && slices.ContainsFunc(v.Leases, func(l apiv1.Lease) bool { return l.Seat != "" }) {
+	mayShareSeat := func(l apiv1.Lease) bool { return l.Seat != "" }
+	if len(v.Leases) > 1 && slices.ContainsFunc(v.Leases, mayShareSeat) {
 		amount = humanize.Plural(len(v.Leases), "session")
 	}
 	prefix := "Holds "
@@ -131,6 +135,10 @@ func (v *personView) addSeatTables() {
 		v.LinkProduct(table, lease.Product)
 	}
 	v.Paginate(table)
+	v.addQueuedRequestTable()
+}
+
+func (v *personView) addQueuedRequestTable() {
 	if !v.viewingSelf && len(v.Tickets) == 0 {
 		return
 	}
@@ -138,7 +146,7 @@ func (v *personView) addSeatTables() {
 	if v.viewingSelf {
 		title = "Your queued requests"
 	}
-	table = v.page.AddTable(title, "You aren't waiting for a seat.", noun.MyTicketColumns.Titles("")...)
+	table := v.page.AddTable(title, "You aren't waiting for a seat.", noun.MyTicketColumns.Titles("")...)
 	if !v.viewingSelf {
 		table.Head = []string{"Program", "Position", "Estimated wait", ""}
 	}
@@ -156,7 +164,9 @@ func (v *personView) addSeatTables() {
 
 func (v *personView) seatActions(lease apiv1.Lease) []ui.Link {
 	subject := lease.Product + " on " + lease.Client
-	if v.viewingSelf && !lease.Borrow && !lease.Revoked && !lease.Outside {
+	// Outside marks a checkout on another license server, which licet only monitors.
+	releasable := !lease.Borrow && !lease.Revoked && !lease.Outside
+	if v.viewingSelf && releasable {
 		return []ui.Link{{Text: "Release", URL: ui.Path("mine", "seats", lease.ID), Subject: subject}}
 	}
 	if !v.HasRight(roles.MayListSeats) {
@@ -188,7 +198,8 @@ func (v *personView) explainChance(chance apiv1.PersonChance) string {
 		otherPool = " Pool " + chance.OtherPool + " has a free seat, but the program doesn't use that pool."
 	}
 	denial := wording.Denial{Code: chance.Code, Detail: chance.Detail, Facts: chance.Facts}
-	return wording.ExplainDenial(v.Request, denial, false) + otherPool
+	const pastTense = false
+	return wording.ExplainDenial(v.Request, denial, pastTense) + otherPool
 }
 
 // addChanceTable shows for each product whether a checkout would succeed now.
@@ -199,10 +210,10 @@ func (v *personView) addChanceTable() {
 	}
 	table := v.page.AddTable(title, "Enter a product above to find out.", "Product", "Answer", "Why", "Last request")
 	for _, chance := range v.Chances {
-		unlinked := chance.Pool == "" || chance.Code == apiv1.CodeProductNotInPool ||
+		notInPool := chance.Pool == "" || chance.Code == apiv1.CodeProductNotInPool ||
 			chance.Code == apiv1.CodePoolNotFound
 		target := ""
-		if !unlinked {
+		if !notInPool {
 			target = v.ProductLink(chance.Product).URL
 		}
 		product := ui.Cell{Text: chance.Product, URL: target}
@@ -210,9 +221,8 @@ func (v *personView) addChanceTable() {
 		if chance.Granted {
 			answer = ui.BadgeCell("Yes", "ok")
 		}
-		if !chance.Granted && slices.ContainsFunc(v.Leases, func(l apiv1.Lease) bool {
-			return l.Product == chance.Product
-		}) {
+		sameProduct := func(l apiv1.Lease) bool { return l.Product == chance.Product }
+		if !chance.Granted && slices.ContainsFunc(v.Leases, sameProduct) {
 			answer = ui.BadgeCell("No additional seat", "")
 		}
 		table.AddRow(product, answer, v.LinkPoolIn(v.explainChance(chance), chance.Pool).Cell(),
@@ -256,7 +266,8 @@ func (v *personView) addHistoryTable() {
 		if strings.Contains(event.By, "@") {
 			actor = ui.Phrase{v.PersonLink(event.By)}
 		}
-		table.AddRow(when, v.DescribeSeatEvent(event, actor, false).Cell())
+		const withName = false
+		table.AddRow(when, v.DescribeSeatEvent(event, actor, withName).Cell())
 	}
 	if v.Query.Has("before") {
 		table.Actions = []ui.Link{{Text: "Back to today", URL: v.URLWith("before", "")}}

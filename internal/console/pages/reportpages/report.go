@@ -30,7 +30,8 @@ type reportKind struct {
 	fill                  func(*reportQuery, *ui.Section) error
 }
 
-// lastYear as a number of days selects the node's default period of one year, as the command line does.
+// lastYear is a special value of reportKind.days. The form's number of days is then optional, and without it the node
+// uses its default period of one year, as it does for the command line.
 const lastYear = math.MaxUint32
 
 var reportKinds = []reportKind{
@@ -148,7 +149,7 @@ func formatNotes(notes []string) string {
 	for _, note := range notes {
 		text := ui.Sentence(note)
 		if strings.HasPrefix(note, "licet ") {
-			text = note + "."
+			text = note + "." // the name licet is never capitalised
 		}
 		sentences = append(sentences, text)
 	}
@@ -188,8 +189,10 @@ func (r *reportQuery) poolNames() (names []string, err error) {
 
 // addPoolSelect offers the given pools and the one in the query, because reports also cover deleted pools.
 func (r *reportQuery) addPoolSelect(form *ui.Form, names []string, emptyLabel string) {
-	names = slices.Compact(slices.Sorted(slices.Values(append(names, "", r.Query.Get("pool")))))
-	form.AddSelect("pool", "Pool", &r.Pool, names...).Labels = map[string]string{"": emptyLabel}
+	const noPool = ""
+	names = append(names, noPool, r.Query.Get("pool"))
+	names = slices.Compact(slices.Sorted(slices.Values(names)))
+	form.AddSelect("pool", "Pool", &r.Pool, names...).Labels = map[string]string{noPool: emptyLabel}
 }
 
 // releasedHeadings maps the headings on a report's page to those in its spreadsheet, where the two differ.
@@ -228,17 +231,9 @@ func (r *reportQuery) parseFilter(form *ui.Form, kind reportKind) bool {
 	year, month, today := r.Now.In(r.Zone).Date()
 	tonight := time.Date(year, month, today+1, 0, 0, 0, 0, r.Zone)
 	end := &tonight
-	days := kind.days
+	var days uint32
 	if kind.days > 0 {
-		if days == lastYear {
-			days = 0
-		}
-		label := "Days"
-		if days == 0 {
-			label = "Days (default: one year)"
-		}
-		field := ui.AddNumber(form, "days", label, &days)
-		field.Required = days > 0
+		kind.addDaysField(form, &days)
 		form.AddLastDay("to", "Up to", r.Zone, &end).Require()
 	}
 	if kind.path == "what-if" {
@@ -255,12 +250,26 @@ func (r *reportQuery) parseFilter(form *ui.Form, kind reportKind) bool {
 	return validPeriod && !lacksPool
 }
 
+// addDaysField adds the field for the length of the period. It sets days to the report's default, unless the node
+// chooses the period.
+func (kind reportKind) addDaysField(form *ui.Form, days *uint32) {
+	label := "Days (default: one year)"
+	required := kind.days != lastYear
+	if required {
+		label = "Days"
+		*days = kind.days
+	}
+	field := ui.AddNumber(form, "days", label, days)
+	field.Required = required
+}
+
 // setPeriod makes the report cover the days before end. It returns false if their number is invalid.
 func (r *reportQuery) setPeriod(form *ui.Form, kind reportKind, days uint32, end, tonight time.Time) bool {
 	switch {
 	case kind.days == 0:
 		// A report about the present has no period.
 	case kind.days == lastYear && days == 0:
+		// Leave the start to the node, and also the end unless the user chose another day than today.
 		r.To = end.UTC()
 		if end.Equal(tonight) {
 			r.To = time.Time{}
@@ -288,7 +297,8 @@ func (r *reportQuery) run(question report.Question) (*report.Answer, error) {
 	question.Names = r.showNames
 	question.Vendor = r.vendorFilter
 	question.Server = r.serverFilter
-	result, err := remote.Ask(ctx, r.Client, question, func(int) {}, web.LocalRead)
+	ignoreProgress := func(int) {}
+	result, err := remote.Ask(ctx, r.Client, question, ignoreProgress, web.LocalRead)
 	switch fault, isFault := errors.AsType[*core.Fault](err); {
 	case err == nil:
 		r.notes = result.Notes
