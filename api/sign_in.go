@@ -77,17 +77,20 @@ func (s *service) completeLogin(c *call) (*response, error) {
 		return nil, err
 	}
 	v := s.Node.View()
-	token, complete, err := s.SignIns.LoginToken(c.ctx, tokens, v.GroupIsNamed)
+	// LoginToken returns the provider's ID token if that is sufficient. Otherwise licet signs a token of its own, which
+	// also has the claims from the provider's UserInfo endpoint.
+	token, hasAllClaims, err := s.SignIns.LoginToken(c.ctx, tokens, v.GroupIsNamed)
 	if err != nil {
 		return nil, problems.WithChallenge(err)
 	}
 	out := apiv1.CompletedLogin{Token: token}
+	signedByLicet := token != tokens.ID
 	switch {
-	case token != tokens.ID && !v.Follows(rules.LoginsUseUserInfo):
+	case signedByLicet && !v.Follows(rules.LoginsUseUserInfo):
 		// Nodes of earlier releases would reject the token.
 		out.Token = tokens.ID
 		out.Warning = "Only the claims in the ID token count until the cluster's upgrade is finalised."
-	case !complete:
+	case !hasAllClaims:
 		out.Warning = "Node " + s.Node.ID() + " can't use the identity provider's UserInfo endpoint. Its log says why."
 	}
 	return okResponse(out), nil

@@ -57,7 +57,8 @@ func (c *Client) Restore(ctx context.Context, options RestoreOf) (*Answer[apiv1.
 	r.contentType = backupType
 	r.source = options.Backup
 	r.length = options.Bytes
-	return call[apiv1.Restored](ctx, c.withEndpoints(c.endpoints), r)
+	leaderOnly := c.withEndpoints(c.endpoints) // this copy of the client doesn't discover other nodes
+	return call[apiv1.Restored](ctx, leaderOnly, r)
 }
 
 // isStreamed reports whether the request or its answer has a streamed body.
@@ -81,6 +82,7 @@ func (c *Client) tryStream(parent context.Context, endpoint string, r *request) 
 	defer abort(nil)
 	stall := newStallTimer(c.timeout, abort)
 	defer stall.timer.Stop()
+	// Until the response begins, a health check in the background can abort the attempt if the node is dead.
 	watchCtx, stopWatching := context.WithCancel(ctx)
 	defer stopWatching()
 	c.cancelIfUnresponsive(watchCtx, endpoint, r, abort)
@@ -89,7 +91,7 @@ func (c *Client) tryStream(parent context.Context, endpoint string, r *request) 
 		return nil, &attemptFailure{Error: invalidRequest(err)}
 	}
 	if r.source != nil {
-		httpRequest.Body = io.NopCloser(&progressReader{stall, r.source, restoreTimeout})
+		httpRequest.Body = io.NopCloser(&progressReader{stall: stall, reader: r.source, finalTimeout: restoreTimeout})
 		httpRequest.ContentLength = r.length
 	}
 	response, nothingSent, err := c.send(httpRequest)
@@ -100,6 +102,7 @@ func (c *Client) tryStream(parent context.Context, endpoint string, r *request) 
 	}
 	defer func() { _ = response.Body.Close() }() // the rest of the body is not needed
 	if r.sink == nil || response.StatusCode != http.StatusOK {
+		// An error, or the reply to an upload, is an ordinary response and not a stream.
 		stall.timer.Reset(stallTimeout)
 		return readResponse(endpoint, r, response)
 	}
@@ -108,8 +111,10 @@ func (c *Client) tryStream(parent context.Context, endpoint string, r *request) 
 	if kind := mediaType(response.Header); kind != r.accept {
 		return nil, badResponse(r, response, meta, fmt.Sprintf("%.60q instead of %s", kind, r.accept))
 	}
-	if _, err := io.Copy(r.sink, &progressReader{stall, response.Body, stallTimeout}); err != nil {
-		failure := connectionFailure(endpoint, r, timeoutIfStalled(parent, ctx, err), false)
+	download := &progressReader{stall: stall, reader: response.Body, finalTimeout: stallTimeout}
+	if _, err := io.Copy(r.sink, download); err != nil {
+		const nothingSent = false // the node has responded, so it has received the request
+		failure := connectionFailure(endpoint, r, timeoutIfStalled(parent, ctx, err), nothingSent)
 		// Retry only if the sink is still empty. Another attempt would append to a partial body.
 		failure.retryable = stall.bytes == 0
 		failure.Detail = fmt.Sprintf("The response from %s was interrupted after %d bytes (%s).",

@@ -44,18 +44,21 @@ func VerifyWebhook(r *http.Request, keys []ed25519.PublicKey) (*Notification, er
 	if err != nil {
 		return nil, fmt.Errorf("read the request: %w", err)
 	}
+	if len(body) > maxWebhookBody {
+		return nil, fmt.Errorf("%w: it is longer than %d bytes", ErrWebhook, maxWebhookBody)
+	}
 	id := r.Header.Get("Webhook-Id")
 	timestamp := r.Header.Get("Webhook-Timestamp")
 	seconds, err := strconv.ParseInt(timestamp, 10, 64)
-	switch age := time.Since(time.Unix(seconds, 0)).Abs(); {
-	case len(body) > maxWebhookBody:
-		return nil, fmt.Errorf("%w: it is longer than %d bytes", ErrWebhook, maxWebhookBody)
-	case id == "" || err != nil:
+	if id == "" || err != nil {
 		return nil, fmt.Errorf("%w: the webhook-id or webhook-timestamp header is missing or invalid", ErrWebhook)
-	case age > webhookTolerance:
+	}
+	if age := time.Since(time.Unix(seconds, 0)).Abs(); age > webhookTolerance {
 		return nil, fmt.Errorf("%w: its timestamp differs from this machine's clock by %s; check both clocks",
 			ErrWebhook, age.Round(time.Second))
-	case !signedByAny(keys, r.Header.Get("Webhook-Signature"), append([]byte(id+"."+timestamp+"."), body...)):
+	}
+	signedContent := append([]byte(id+"."+timestamp+"."), body...)
+	if !signedByAny(keys, r.Header.Get("Webhook-Signature"), signedContent) {
 		return nil, fmt.Errorf("%w: its signature matches none of the %d keys", ErrWebhook, len(keys))
 	}
 	n := &Notification{ID: id}

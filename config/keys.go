@@ -97,11 +97,14 @@ func knownOrNone(name string) string {
 
 // isRequired reports whether the key must have a value in this configuration.
 func (k *key) isRequired(c *Config) bool {
-	if !k.mandatory || k.unless == "" {
-		return k.mandatory
+	if !k.mandatory {
+		return false
 	}
-	alternative := keyNamed(k.unless).get(c)[0]
-	return alternative == ""
+	if k.unless == "" {
+		return true
+	}
+	alternativeValue := keyNamed(k.unless).get(c)[0] // a value that is not a list has exactly one item
+	return alternativeValue == ""
 }
 
 func (k *key) section() string {
@@ -161,6 +164,7 @@ func unknownKeyMessage(section string) string {
 	return "unknown section; allowed: " + sectionNames()
 }
 
+// parseNetwork reads a network such as 10.0.0.0/8, or a single address. It rejects an IPv4 network in IPv6 notation.
 func parseNetwork(text string) (netip.Prefix, bool) {
 	if ip, err := netip.ParseAddr(text); err == nil {
 		return netip.PrefixFrom(ip.Unmap(), ip.Unmap().BitLen()), true

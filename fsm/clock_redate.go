@@ -18,6 +18,20 @@ import (
 // redateRows moves all future dates back to the present. Otherwise a delivery or the next erasure
 // would wait until the wrong date comes.
 func (s *State) redateRows() {
+	s.redateTables()
+	s.cancelDormantBlocking()
+	s.redatePersonBlocks()
+	s.redateSentNotices()
+	s.dropFutureDenials()
+	// Discard unfinished uploads: lists of accounts with a future date, and the parts of a backup.
+	s.accounts().DropStagings(func(_ string, staging accounts.Staging) bool { return staging.LastMs > s.Now.WallMs })
+	s.dropRestoration()
+	s.redateMeta()
+}
+
+// redateTables handles the tables whose rows only need new dates. Each call of redate names a table, the function that
+// stores a row (nil for a plain update), and the row's dates.
+func (s *State) redateTables() {
 	redate(s, s.InstanceTable, s.accounts().SetInstanceAndDormancy, func(x *accounts.Instance) []*int64 {
 		return []*int64{&x.CreatedMs, &x.ActivatedMs, &x.PromisedMs, &x.FirstLoginMs}
 	})
@@ -26,7 +40,7 @@ func (s *State) redateRows() {
 	redate(s, s.TicketTable, nil, func(x *seats.Ticket) []*int64 { return []*int64{&x.SinceMs} })
 	redate(s, s.LeaseTable, nil, func(x *seats.Lease) []*int64 {
 		if x.Borrow {
-			return nil
+			return nil // a borrow's start is part of its signed token
 		}
 		return []*int64{&x.SinceMs, &x.HeardMs}
 	})
@@ -50,30 +64,43 @@ func (s *State) redateRows() {
 	for _, list := range []store.Table[uint64, *tokens.Token]{s.TokenTable, s.RevokedTokenTable} {
 		redate(s, list, nil, func(x *tokens.Token) []*int64 { return []*int64{&x.CreatedMs, &x.UsedMs, &x.RevokedMs} })
 	}
-	now := s.Now.WallMs
+}
+
+// cancelDormantBlocking cancels any unfinished blocking of dormant accounts, because the wrong time selected them.
+func (s *State) cancelDormantBlocking() {
 	for _, i := range s.InstanceTable.Rows.Values() {
-		// Cancel unfinished blocking of dormant accounts, because the wrong time selected them.
 		if i.IdleCutoffMs != 0 {
 			i = store.Edit(i)
 			i.IdleCutoffMs = 0
 			s.accounts().SetInstanceAndDormancy(i)
 		}
 	}
+}
+
+func (s *State) redatePersonBlocks() {
+	now := s.Now.WallMs
 	for _, b := range s.BlockTable.Rows.Values() {
 		next := store.Clone(b.BlockRecord)
 		next.SinceMs = min(next.SinceMs, now)
 		s.accounts().SetBlock(next)
 	}
-	// Forget the expiry notifications that the wrong clock has triggered, so that they go out again when due.
+}
+
+// redateSentNotices forgets the expiry notifications (those with an EndMs) that the wrong clock has triggered, so that
+// they go out again when due. It moves the dates of the other notifications to the present.
+func (s *State) redateSentNotices() {
+	now := s.Now.WallMs
 	store.DeleteRows(&s.Checksum, s.sentNotices, func(x *sentNotice) bool { return x.SentMs > now && x.EndMs != 0 })
 	redate(s, s.sentNotices, nil, func(x *sentNotice) []*int64 { return []*int64{&x.SentMs} })
+}
+
+// dropFutureDenials deletes the denials and the shortages of seats that have a future date.
+func (s *State) dropFutureDenials() {
+	now := s.Now.WallMs
 	s.seats().DropDenials(func(d *seats.Denial) bool { return max(d.LastMs, d.ServedMs) > now })
 	store.DeleteRows(&s.Checksum, s.ShortageTable, func(x *seats.ProductShortage) bool {
 		return max(x.LastMs, x.NotifiedMs) > now
 	})
-	s.accounts().DropStagings(func(_ string, sum accounts.Staging) bool { return sum.LastMs > now })
-	s.dropRestoration()
-	s.redateMeta()
 }
 
 // redateMeta moves the future dates in the meta row back to the present.
@@ -137,7 +164,11 @@ func (s *State) mergeFutureUsage() {
 		s.IndexUsage(store.Add, merged)
 	}
 	s.Counters.UsageFrom = min(s.Counters.UsageFrom, hour)
-	// Clear the cached high-water marks.
+	s.clearCachedHighWater()
+}
+
+// clearCachedHighWater clears the cached hourly peak of each pool as a whole, and of each of its products.
+func (s *State) clearCachedHighWater() {
 	for _, poolUse := range s.PoolUses.Values() {
 		s.CacheHighWater(poolUse.Pool, "", 0, 0)
 		for _, usage := range poolUse.Products {
@@ -146,7 +177,8 @@ func (s *State) mergeFutureUsage() {
 	}
 }
 
-// mergeFutureMeters merges the peaks of future months into the current month, and returns those months.
+// mergeFutureMeters merges the peaks of future months into the current month, and returns those months. A meter
+// records one month's usage of a contract's product or area, for billing.
 func (s *State) mergeFutureMeters() (months []int64) {
 	month := base.MonthOf(s.Now.Wall())
 	for _, meter := range s.MeterTable.Rows.Values() {
@@ -174,7 +206,12 @@ func (s *State) mergeFutureMeters() (months []int64) {
 		s.CountSeatTime(merged, meter.Open, s.Now.WallMs)
 		s.MeterTable.Set(&s.Checksum, merged.Key(), merged)
 	}
-	// Clear the cached monthly peaks.
+	s.clearCachedMonthlyPeaks()
+	slices.Sort(months)
+	return slices.Compact(months)
+}
+
+func (s *State) clearCachedMonthlyPeaks() {
 	for _, key := range s.Draws.Keys() {
 		draw, _ := s.Draws.Get(key)
 		draw = store.Edit(draw)
@@ -182,6 +219,4 @@ func (s *State) mergeFutureMeters() (months []int64) {
 		draw.Peak = 0
 		s.Draws.Set(key, draw)
 	}
-	slices.Sort(months)
-	return slices.Compact(months)
 }

@@ -30,7 +30,7 @@ func (r *Request) lookUpDirectory() (*directory, error) {
 
 // directoryIn looks up an instance's area in a view.
 func (r *Request) directoryIn(v *fsm.View, serial uint64, area string) (*directory, error) {
-	// An instance that reports its own counts has no accounts in licet.
+	// An instance that reports its own counts has no accounts in licet. Trying to list one account detects that.
 	if _, refusal := v.Accounts(serial, "", 1); refusal != nil {
 		return nil, &Error{Refusal: refusal}
 	}
@@ -55,7 +55,8 @@ func (d *directory) scimArea() string {
 	return d.area
 }
 
-// lookUpAccount looks up the account named in the path.
+// lookUpAccount looks up the account named in the path. It also finds an account that the area doesn't list, as long as
+// the account's id is valid there (KnownAt).
 func (r *Request) lookUpAccount() (*directory, *accounts.Account, error) {
 	d, err := r.lookUpDirectory()
 	if err != nil {
@@ -74,6 +75,7 @@ func (r *Request) lookUpAccount() (*directory, *accounts.Account, error) {
 // all.
 func (d *directory) findPage(f filter, skip, count int) (found []*accounts.Account, total int, err error) {
 	if f.match == nil {
+		// Without a filter, the area's index supplies both the page and the total.
 		for account := range d.view.FindAccounts(d.serial, accounts.ListedIn, d.area, skip) {
 			if len(found) == count {
 				break
@@ -97,17 +99,25 @@ func (d *directory) findPage(f filter, skip, count int) (found []*accounts.Accou
 
 // visitCandidates visits the accounts of the area that may match a filter, in the order of their names.
 func (d *directory) visitCandidates(f filter, visit func(*accounts.Account)) error {
-	name, id := f.equal["username"], f.equal["id"]
-	if name != "" || id != "" {
-		account, refusal := d.view.Account(d.serial, d.Cluster.StoredName(d.view, d.serial, name))
-		if id != "" {
-			account, refusal = d.view.AccountByID(d.serial, id)
-		}
-		if refusal == nil && account.ListedAt(d.area) {
+	// f.equal has the attributes for which the filter requires an exact value. An id or a name leaves one candidate.
+	if id := f.equal["id"]; id != "" {
+		if account, refusal := d.view.AccountByID(d.serial, id); refusal == nil && account.ListedAt(d.area) {
 			visit(account)
 		}
 		return nil
 	}
+	if name := f.equal["username"]; name != "" {
+		storedName := d.Cluster.StoredName(d.view, d.serial, name)
+		if account, refusal := d.view.Account(d.serial, storedName); refusal == nil && account.ListedAt(d.area) {
+			visit(account)
+		}
+		return nil
+	}
+	return d.visitIndexedCandidates(f, visit)
+}
+
+// visitIndexedCandidates visits the accounts of the area that the best index has for a filter.
+func (d *directory) visitIndexedCandidates(f filter, visit func(*accounts.Account)) error {
 	term, text := bestIndex(f, d.area)
 	for account := range d.view.FindAccounts(d.serial, term, text, 0) {
 		if err := d.Context.Err(); err != nil {

@@ -12,13 +12,14 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
-// Grant returns the end of updates and the vendor's values for a lease (rules C7, C8), without the
-// hash of a token. Seats from several contracts get the earliest end, and the values that all have.
+// Grant returns the contract terms that a program gets with its lease: the date up to which releases are covered, and
+// the vendor's custom values (rules C7, C8). If the seats are charged to several contracts, it returns the earliest
+// date and the values that all of them share. The field SHA256, which ties the result to a borrow token, stays empty.
 func (t *Tables) Grant(l *fsmpb.LeaseRecord) *signed.Grant {
 	grant := new(signed.Grant)
 	for i, c := range t.chargedContracts(l.GetPool(), l.GetCharge()) {
 		if until, limited := c.Doc.Updates[l.Product]; limited && grant.Covers(until) {
-			grant.UpdatesUntil = &until
+			grant.UpdatesUntil = &until // this contract's updates end earlier than any so far
 		}
 		values := c.Doc.Terms[l.Product].Values
 		if i == 0 {
@@ -31,12 +32,12 @@ func (t *Tables) Grant(l *fsmpb.LeaseRecord) *signed.Grant {
 }
 
 // Validity returns whether any of a lease's seats come from a trial, and when the first of their contracts or their
-// pool ends (rule C10), without the hash of a token. It returns nil if the pool or a contract no longer exists.
+// pool ends (rule C10). It returns nil if the pool or a contract no longer exists. As in Grant, SHA256 stays empty.
 func (t *Tables) Validity(l *fsmpb.LeaseRecord) *signed.Validity {
 	pool := l.GetPool()
 	charge := l.GetCharge()
 	if stored, ok := t.LeaseTable.Get(l.GetId()); ok && pool == "" {
-		// The outcome of a renewal has little but the id.
+		// The outcome of a renewal omits the pool and the contracts, so take them from the stored lease.
 		pool = stored.Pool
 		charge = t.chargeOf(t.PoolByID(stored.PoolID), stored)
 	}

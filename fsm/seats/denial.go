@@ -30,7 +30,8 @@ func (d *Denial) Message(*store.Encoder) (store.RecordKind, store.Message) {
 	return store.KindDenial, d.DenialRecord
 }
 
-// Person returns one name for the user's login and their address at the pool's login domain (rule W1).
+// Person returns the name under which the denial is listed. If the pool's login domain is example.com, then "ann" and
+// "ann@example.com" are both the person "ann" (rule W1).
 func (d *Denial) Person() string {
 	if d.AtLoginDomain {
 		return LoginOf(d.User)
@@ -104,8 +105,9 @@ func (s *State) noteDenial(p *Pool, ask *fsmpb.Checkout, refusal *fsmpb.Refusal,
 	if p != nil {
 		s.countDenial(p, ask.Product, refusal.Code)
 	}
-	code := refusals.Code(refusal.Code)
-	if !s.Follows(rules.DenialsAreListed) || code == Substituted || s.Now.WallMs-atMs >= denialsListedMs {
+	gotOtherFeature := refusals.Code(refusal.Code) == Substituted
+	tooOld := s.Now.WallMs-atMs >= denialsListedMs // possible for a line of a monitored server's log
+	if !s.Follows(rules.DenialsAreListed) || gotOtherFeature || tooOld {
 		return
 	}
 	d := &Denial{DenialRecord: &fsmpb.DenialRecord{
@@ -114,11 +116,11 @@ func (s *State) noteDenial(p *Pool, ask *fsmpb.Checkout, refusal *fsmpb.Refusal,
 		Refusal: &fsmpb.Refusal{Code: refusal.Code, Facts: slices.Clone(refusal.Facts)},
 	}}
 	if p != nil {
-		d.Pool, d.Customer = p.Name, s.CustomerOf(p.Contract)
+		d.Pool = p.Name
+		d.Customer = s.CustomerOf(p.Contract)
 		d.AtLoginDomain = s.personIn(p, ask.User) != ask.User
 	} else {
-		ofToken := s.CustomerOfScope(roles.Scope{Pools: ask.Choice.GetPools()})
-		d.Customer = cmp.Or(s.Command.GetCustomer(), ask.Choice.GetCustomer(), s.CustomerOfPool(ask.Pool), ofToken)
+		d.Customer = s.customerOfRequestWithoutPool(ask)
 	}
 	if old, ok := s.DenialTable.Get(d.key()); ok {
 		d.continueFrom(old)
@@ -126,14 +128,20 @@ func (s *State) noteDenial(p *Pool, ask *fsmpb.Checkout, refusal *fsmpb.Refusal,
 		s.makeRoomForDenial(d.Customer)
 	}
 	if p != nil && d.LacksSeats() {
-		s.joinShortage(d.DenialRecord)
+		s.joinShortage(d.DenialRecord) // counts the person for the next notification about the lack of seats
 	}
 	s.SetDenial(d.DenialRecord)
 }
 
+// customerOfRequestWithoutPool returns the customer under whom a denial is listed if the request found no pool, or "".
+func (s *State) customerOfRequestWithoutPool(ask *fsmpb.Checkout) string {
+	ownerOfTokenPools := s.CustomerOfScope(roles.Scope{Pools: ask.Choice.GetPools()})
+	return cmp.Or(s.Command.GetCustomer(), ask.Choice.GetCustomer(), s.CustomerOfPool(ask.Pool), ownerOfTokenPools)
+}
+
 // continueFrom adds a person's earlier denials to a new entry, unless they got a seat in between.
 func (d *Denial) continueFrom(old *Denial) {
-	d.EpisodeMs = old.EpisodeMs
+	d.EpisodeMs = old.EpisodeMs // identifies the shortage in which the person has already been counted
 	if old.ServedMs == 0 && d.LastMs-old.LastMs < denialsListedMs {
 		d.FirstMs = min(d.FirstMs, old.FirstMs)
 		d.LastMs = max(d.LastMs, old.LastMs)
@@ -146,12 +154,12 @@ func (d *Denial) continueFrom(old *Denial) {
 func (s *State) makeRoomForDenial(customer string) {
 	if s.IsHosted(customer) {
 		from := denialAge{customer: customer}
-		to := denialAge{customer: customer + "\x00"}
+		to := denialAge{customer: customer + "\x00"} // sorts directly after all of the customer's keys
 		if own, full := contracts.OldestBetween(s.denialAge, from, to, contracts.CustomerDenials); full {
 			s.dropDenial(own.key)
 		}
 	}
-	for range base.ForgetAtOnce {
+	for range base.ForgetAtOnce { // limits the work of one command
 		oldest, ok := s.denialAge.Keys.Min()
 		mayStay := s.Now.WallMs-oldest.ms < denialsListedMs && s.DenialTable.Len() < maxDenials
 		if !ok || mayStay {
@@ -178,7 +186,7 @@ func (t *Tables) openDenials(p *Pool, product, user string) (list []*fsmpb.Denia
 }
 
 // isOfOtherCompany reports whether an entry and a pool belong to different companies, whose users may have the
-// same name.
+// same name. Each hosted customer is a separate company, and all other customers together count as one.
 func (t *Tables) isOfOtherCompany(d *Denial, p *Pool) bool {
 	customer := t.CustomerOf(p.Contract)
 	switch {
@@ -186,8 +194,10 @@ func (t *Tables) isOfOtherCompany(d *Denial, p *Pool) bool {
 		return false
 	case t.IsHosted(d.Customer):
 		return true
+	case d.Pool == "":
+		return false // the request found no pool, so it may have come from any company
 	}
-	return d.Pool != "" && t.IsHosted(customer)
+	return t.IsHosted(customer)
 }
 
 // noteServed records in the list of denials that a person has got a seat.

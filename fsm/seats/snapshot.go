@@ -25,6 +25,7 @@ func (s *State) LoadPool(r *fsmpb.PoolRecord) error {
 	if _, ok := s.ContractTable.Get(p.GetContract()); !ok {
 		return store.Damaged(fmt.Errorf("pool %q of an unknown contract %q", p.GetName(), p.GetContract()))
 	}
+	// A pool with several contracts needs a stock, which divides its size among them.
 	for _, key := range p.MoreContracts {
 		if _, ok := s.ContractTable.Get(key); !ok || p.Stock == nil {
 			return store.Damaged(fmt.Errorf("pool %q of an unknown contract %q, or without a stock", p.Name, key))
@@ -33,7 +34,8 @@ func (s *State) LoadPool(r *fsmpb.PoolRecord) error {
 	if _, ok := s.PoolTable.Get(p.Name); ok {
 		return store.Damaged(fmt.Errorf("pool %s appears twice", p.Name))
 	}
-	if s.UseOf(p) != nil || p.ID == 0 || p.ID > s.Counters.LastPool {
+	idTaken := s.UseOf(p) != nil // every stored pool has seat counts under its id
+	if idTaken || p.ID == 0 || p.ID > s.Counters.LastPool {
 		return store.Damaged(fmt.Errorf("pool %s has the number %d, which is 0 or already in use", p.Name, p.ID))
 	}
 	s.SetPool(p)
@@ -76,7 +78,8 @@ func (t *Tables) CountLease(p *Pool, l *Lease) {
 	}
 }
 
-// LoadHolding adds a holding from a snapshot. Its pool must be loaded already.
+// LoadHolding adds a holding from a snapshot. A holding has the seats that several leases share, such as a project's
+// token. Its pool must be loaded already.
 func (s *State) LoadHolding(r *fsmpb.ProjectRecord) error {
 	p, err := s.PoolOfRecord("project", r.Project, r.Pool)
 	if err != nil {
@@ -94,6 +97,7 @@ func (s *State) LoadTicket(r *fsmpb.TicketRecord) error {
 	if err != nil {
 		return err
 	}
+	// Until it is offered a seat, a ticket can also wait in the queues of other pools, whose ids it lists in order.
 	for i, id := range r.OtherPools {
 		_, exists := s.PoolUses.Get(id)
 		ascending := i == 0 || id > r.OtherPools[i-1]

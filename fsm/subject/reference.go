@@ -27,7 +27,7 @@ func References(w *trail.Write) ([]Reference, error) {
 		return nil, err
 	}
 	refs := SeatReferences(decisions)
-	command := decisions[0]
+	command := decisions[0] // any further decisions are for the items of a bulk command
 	people := append(accountsOf(command), command.Outcome.ActorName, command.Body.GetBlockPerson().GetUser())
 	for _, name := range people {
 		if name != "" {
@@ -37,41 +37,51 @@ func References(w *trail.Write) ([]Reference, error) {
 	return refs, nil
 }
 
-// SeatReferences returns the pools, leases and tickets that a row's decisions are about. Before revision 4 of the
-// rules, a row has only the number of a lease or ticket that ended.
+// SeatReferences returns the pools, leases and tickets that a row's decisions are about. A decision is a command with
+// its outcome.
 func SeatReferences(decisions []Decision) (refs []Reference) {
 	for _, d := range decisions {
 		changes := seats.SeatChanges(d.Outcome)
 		for _, c := range changes {
 			refs = append(refs, Reference{Pool: c.Pool, User: c.User, Lease: c.Lease, Ticket: c.Ticket, Done: true})
 		}
-		for _, x := range slices.Concat(d.Outcome.GetWatched(), d.Outcome.GetFollowed()) {
-			refs = append(refs, Reference{Pool: x.Pool.GetName(), Done: true})
+		for _, changedPool := range slices.Concat(d.Outcome.GetWatched(), d.Outcome.GetFollowed()) {
+			refs = append(refs, Reference{Pool: changedPool.Pool.GetName(), Done: true})
 		}
 		expired := d.Outcome.GetExpired()
 		switch {
 		case d.Outcome.GetBulk() != nil:
 			// Each item of the bulk is a decision of its own.
-		case expired == nil:
+		case expired != nil:
+			if len(changes) == 0 {
+				refs = appendExpiredReferences(refs, expired)
+			}
+		default:
 			// The seat changes, if there are any, already cover the command's lease or ticket.
 			ref := referenceOf(d)
 			hasLeaseOrTicket := ref.Lease != 0 || ref.Ticket != 0
 			if len(changes) == 0 || !hasLeaseOrTicket {
 				refs = append(refs, ref)
 			}
-		case len(changes) == 0:
-			for _, id := range expired.Leases {
-				refs = append(refs, Reference{Lease: id, Done: true})
-			}
-			for _, id := range slices.Concat(expired.Offers, expired.Tickets) {
-				refs = append(refs, Reference{Ticket: id, Done: true})
-			}
 		}
 	}
 	return refs
 }
 
-// referenceOf combines what a command names with what its outcome names.
+// appendExpiredReferences appends the ids of the expired leases and tickets. Rows from before revision 4 of the rules
+// have only these ids, and no seat changes.
+func appendExpiredReferences(refs []Reference, expired *fsmpb.Expired) []Reference {
+	for _, id := range expired.Leases {
+		refs = append(refs, Reference{Lease: id, Done: true})
+	}
+	for _, id := range slices.Concat(expired.Offers, expired.Tickets) {
+		refs = append(refs, Reference{Ticket: id, Done: true})
+	}
+	return refs
+}
+
+// referenceOf combines what a command names with what its outcome names. Where both name a pool, a lease or a ticket,
+// the outcome takes precedence.
 func referenceOf(d Decision) Reference {
 	ref := commandReference(d.Body)
 	o := d.Outcome
@@ -80,7 +90,8 @@ func referenceOf(d Decision) Reference {
 	// A request for which no pool was found still has a user.
 	ref.User = request.GetUser()
 	ref.setPoolAndUser(request.GetPool(), request.GetUser())
-	ref.setPoolAndUser(o.GetPool().GetPool().GetPool().GetName(), "")
+	changedPool := o.GetPool().GetPool()
+	ref.setPoolAndUser(changedPool.GetPool().GetName(), "")
 	if x := o.GetLease().GetLease(); x != nil {
 		ref.Lease = x.Id
 		ref.setPoolAndUser(x.Pool, x.User)
@@ -92,6 +103,7 @@ func referenceOf(d Decision) Reference {
 	if x := o.GetLeaseEnded(); x != nil {
 		ref.Lease = x.Lease
 	}
+	// A refusal names its pool in one of two facts.
 	for _, f := range o.GetRefusal().GetFacts() {
 		if f.Name == "pool" || f.Name == "definition" {
 			ref.setPoolAndUser(f.GetText(), ref.User)

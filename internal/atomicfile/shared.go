@@ -30,8 +30,9 @@ func Rename(from, to string) error {
 func Remove(path string) error { return retryWhileBusy(func() error { return os.Remove(path) }) }
 
 func retryWhileBusy(call func() error) error {
-	// The pauses grow, and only they count, so that a laptop's sleep doesn't use up the time.
-	for pause, waited := time.Millisecond, time.Duration(0); ; pause += time.Millisecond {
+	// Add up the pauses instead of reading the clock, so that a laptop's sleep doesn't use up the timeout.
+	var waited time.Duration
+	for pause := time.Millisecond; ; pause += time.Millisecond {
 		if err := call(); !isBusy(err) || waited >= busyTimeout {
 			return err
 		}
@@ -40,7 +41,8 @@ func retryWhileBusy(call func() error) error {
 	}
 }
 
-// isBusy can't tell a file that is being replaced from one that the user may not touch.
+// isBusy reports whether an error may mean that another program is using the file. Windows reports "access denied" for
+// a file that is being replaced, so a real lack of permission also counts as busy.
 func isBusy(err error) bool {
 	const accessDenied, sharingViolation syscall.Errno = 5, 32
 	return runtime.GOOS == "windows" && (errors.Is(err, accessDenied) || errors.Is(err, sharingViolation))

@@ -34,6 +34,7 @@ func (s Store) Borrow(ctx context.Context, c *client.Client, r Request) (apiv1.L
 		return apiv1.Lease{}, storageError(err)
 	}
 	defer discardTemp(file)
+	// Take two locks: one against checkouts of the product on this computer, and one against other calls of Borrow.
 	allowCheckouts := s.awaitCheckouts(ctx, r)
 	defer allowCheckouts()
 	unlock := s.lockBorrowing(ctx)
@@ -47,6 +48,7 @@ func (s Store) Borrow(ctx context.Context, c *client.Client, r Request) (apiv1.L
 	if err != nil {
 		return apiv1.Lease{}, err
 	}
+	// A borrow can be locked to one computer. Those that are locked to another computer don't work here.
 	localBorrows := slices.DeleteFunc(slices.Clone(storedBorrows), Entry.isLockedElsewhere)
 	if len(localBorrows) > 0 {
 		r.Checkout.Count = cmp.Or(r.Checkout.Count, s.largestRunningCount(r))
@@ -55,10 +57,11 @@ func (s Store) Borrow(ctx context.Context, c *client.Client, r Request) (apiv1.L
 		return *existing, nil
 	}
 	runningLeases, err := r.filterByVendor(ctx, c, s.replaceableLeases(r))
-	if err == nil {
-		err = r.checkSingleVendor(ctx, c, slices.Concat(localBorrows, runningLeases))
-	}
 	if err != nil {
+		return apiv1.Lease{}, err
+	}
+	replaceable := slices.Concat(localBorrows, runningLeases)
+	if err := r.checkSingleVendor(ctx, c, replaceable); err != nil {
 		return apiv1.Lease{}, err
 	}
 	keys, err := c.Keys(ctx)
@@ -66,7 +69,7 @@ func (s Store) Borrow(ctx context.Context, c *client.Client, r Request) (apiv1.L
 		return apiv1.Lease{}, err
 	}
 	// Cancelling the checkout would release the new seats, and with them the replaced ones.
-	lease, old, err := r.borrowReplacing(context.WithoutCancel(ctx), c, slices.Concat(localBorrows, runningLeases))
+	lease, old, err := r.borrowReplacing(context.WithoutCancel(ctx), c, replaceable)
 	if err != nil {
 		removeEnded(err, localBorrows)
 		return apiv1.Lease{}, err
@@ -76,7 +79,7 @@ func (s Store) Borrow(ctx context.Context, c *client.Client, r Request) (apiv1.L
 	entry := r.newBorrowEntry(*lease, old, c.Endpoints(), keys.Value.SigningKeys)
 	stillNeeded := func(other Entry) bool { return !entry.supersedes(other) }
 	superseded := slices.DeleteFunc(slices.Clone(localBorrows), stillNeeded)
-	entry.inheritSlots(append(superseded, old))
+	entry.inheritSlots(append(superseded, old)) // their running programs now count against the new borrow
 	if err := s.commitEntry(file, &entry); err != nil {
 		if len(localBorrows) == 0 && lease.Replaced == 0 {
 			// Undo only a first borrow. After a replacement, the earlier token still works and needs the seat.
@@ -110,7 +113,7 @@ func (e Entry) removeReplaced(ctx context.Context, c *client.Client, old Entry, 
 		case other.path == old.path || other.Lease.Pool != e.Lease.Pool || other.isMissingInCluster():
 			// There is nothing to return for this entry.
 		case other.Lease.ID == e.Lease.Replaced && other.IsFrom(e.Endpoints):
-			other.Remove()
+			other.Remove() // the cluster has already ended this lease by replacing it
 		case !other.isLockedElsewhere():
 			_ = returnAndRemove(ctx, c, other) // on failure, the borrow expires
 		}
@@ -124,6 +127,7 @@ func (r Request) newBorrowEntry(lease apiv1.Lease, old Entry, endpoints []string
 		Groups: r.replacementFor(old).Groups, ForSelf: r.Child || r.UserOmitted || old.ForSelf,
 	}
 	if lock := old.siblingPath(".lock"); old.SwitchesToBorrow && isFileLocked(lock) {
+		// The program with the replaced lease is still running. Reserve its seats until it switches to the borrow.
 		e.Predecessor = &Predecessor{filepath.Base(lock), old.Lease.Count}
 	}
 	if r.Checkout.Pool == "" { // the cluster doesn't check the vendor of a request that names a pool
@@ -135,10 +139,10 @@ func (r Request) newBorrowEntry(lease apiv1.Lease, old Entry, endpoints []string
 	return e
 }
 
-// findClusterBorrows returns the request's borrows, including those that its cluster granted under other addresses.
-// If the request names no user, it fills one in.
-func (s Store) findClusterBorrows(ctx context.Context, c *client.Client, r *Request) ([]Entry, error) {
-	anyCluster := *r
+// updateBorrowEndpoints finds the stored borrows that c's cluster granted under other addresses, and saves them with
+// the present addresses. It recognises the cluster by its signing keys.
+func (s Store) updateBorrowEndpoints(ctx context.Context, c *client.Client, r Request) {
+	anyCluster := r
 	anyCluster.Endpoints = nil
 	for _, e := range s.productEntries(anyCluster) {
 		if !e.Lease.Borrow || e.IsFrom(c.Endpoints()) || time.Now().After(e.Lease.Ends) {
@@ -150,9 +154,16 @@ func (s Store) findClusterBorrows(ctx context.Context, c *client.Client, r *Requ
 		isKnown := func(k apiv1.PublicKey) bool { return strings.Contains(e.Keys, k.Pem) }
 		if err == nil && slices.ContainsFunc(keys.Value.SigningKeys, isKnown) {
 			e.Endpoints = c.Endpoints()
-			_ = s.save(&e, false) // on failure, the borrow still looks like another cluster's
+			const withLock = false
+			_ = s.save(&e, withLock) // on failure, the borrow still looks like another cluster's
 		}
 	}
+}
+
+// findClusterBorrows returns the request's borrows, including those that its cluster granted under other addresses.
+// If the request names no user, it fills one in.
+func (s Store) findClusterBorrows(ctx context.Context, c *client.Client, r *Request) ([]Entry, error) {
+	s.updateBorrowEndpoints(ctx, c, *r)
 	if r.UserOmitted {
 		r.Checkout.User = s.defaultUser(*r)
 	}
@@ -221,6 +232,7 @@ func (r Request) borrowReplacing(ctx context.Context, c *client.Client, entries 
 			return lease, old, err
 		}
 	}
+	// No entry could be replaced, so borrow additional seats.
 	lease, err := requestBorrow(ctx, c, r.plainCheckout(entries))
 	if at := slices.IndexFunc(entries, r.isTooSmallFor); at >= 0 && isSeatShortage(err) {
 		err = withNextStep(err, fmt.Sprintf("Your program is using %d seats on this computer. "+
@@ -230,7 +242,7 @@ func (r Request) borrowReplacing(ctx context.Context, c *client.Client, entries 
 }
 
 // plainCheckout returns the request for a borrow that names no lease to replace. A borrow whose response was lost
-// may have taken the place of the newest entry, and the cluster finds it only under that entry's names.
+// may have taken the place of the newest entry, and the cluster finds it only under that entry's user and host.
 func (r Request) plainCheckout(entries []Entry) apiv1.Checkout {
 	if len(entries) > 0 && entries[0].isLocked() && !entries[0].hasExpired() {
 		return withNamesOf(r.Checkout, entries[0])
@@ -348,6 +360,7 @@ func requestBorrow(ctx context.Context, c *client.Client, checkout apiv1.Checkou
 	case !isTooOld(err):
 		return lease, err
 	case asksToMove(checkout):
+		// A move from another computer has no such fallback.
 		return nil, explainTooOld(err)
 	}
 	checkout.Fingerprint = ""

@@ -19,7 +19,7 @@ func (r *Report) CheckCluster(ctx context.Context, c *client.Client, s *Snapshot
 	r.checkHistory(s)
 	r.checkTime(s)
 	if s.Members == nil {
-		r.checkPartitions(s, nil)
+		r.checkPartitions(s, nil) // only ongoing partitions, without the exposure to future ones
 		r.Warn("members", "Fix the problem above first.",
 			"licet reached no leader, so it could not check the members, their versions and their clocks")
 		return

@@ -16,6 +16,8 @@ import (
 // monitoredSummary collects what a report has seen of monitored pools, for its notes. All parts of a report share
 // one, which may be nil.
 type monitoredSummary struct {
+	// worstOrigin is the least reliable source of any hour so far. From best to worst, the sources are licet itself, a
+	// monitored server, and a monitored server whose data was stale.
 	worstOrigin stats.Origin
 	// inEntries is true if the audit entries have mentioned a monitored pool.
 	inEntries bool
@@ -42,13 +44,10 @@ func (m *monitoredSummary) add(hour *stats.Hour) {
 // noteMonitored adds notes on which of the report's pools are monitored, and on what licet therefore doesn't know.
 func (r *reportRun) noteMonitored() {
 	lastUpdates := r.monitoredServers()
-	if r.monitored.worstOrigin == stats.OriginLicet && (len(lastUpdates) > 0 || r.monitored.inEntries) {
-		// The report has not read any hourly statistics, which say when a pool was stale. It is valid without them.
-		scan := &reportRun{source: r.source, question: r.question, percent: r.percent, monitored: r.monitored}
-		if err := scan.visitHours(r.From, stats.PerPoolProduct, func(*stats.Hour) {}); err != nil {
-			r.notef("licet could not tell whether a monitored pool was stale in this period%s",
-				r.unlessCustomer(": "+err.Error()))
-		}
+	hasMonitoredPools := len(lastUpdates) > 0 || r.monitored.inEntries
+	hasReadTheirHours := r.monitored.worstOrigin != stats.OriginLicet
+	if hasMonitoredPools && !hasReadTheirHours {
+		r.scanMonitoredHours()
 	}
 	for _, server := range slices.Sorted(maps.Keys(lastUpdates)) {
 		r.notef("the pools of server %s are monitored, and were last updated at %s",
@@ -61,6 +60,18 @@ func (r *reportRun) noteMonitored() {
 	if r.monitored.worstOrigin == stats.OriginStale {
 		r.notef("a monitored pool was stale at times between %s and %s; its usage then is unknown, and is left out",
 			calc.FormatTime(r.monitored.staleFrom), calc.FormatTime(r.monitored.staleTo))
+	}
+}
+
+// scanMonitoredHours reads the hourly statistics, which say when a pool was stale. The report is valid without them, so
+// a failure only adds a note.
+func (r *reportRun) scanMonitoredHours() {
+	// A separate run leaves the report's period and progress unchanged. visitHours itself adds each hour to the shared
+	// summary, so the visitor has nothing to do.
+	scan := &reportRun{source: r.source, question: r.question, percent: r.percent, monitored: r.monitored}
+	if err := scan.visitHours(r.From, stats.PerPoolProduct, func(*stats.Hour) {}); err != nil {
+		r.notef("licet could not tell whether a monitored pool was stale in this period%s",
+			r.unlessCustomer(": "+err.Error()))
 	}
 }
 

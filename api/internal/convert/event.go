@@ -13,26 +13,26 @@ import (
 // Event names that differ from the kind of their command. Clients rely on them, so they must not
 // change.
 const (
-	eventGranted = "checkout_granted"
-	eventQueued  = "checkout_queued"
-	eventDenied  = "checkout_denied"
-	eventReturn  = "seat_returned"
-	eventRevoked = "seat_revoked"
-	eventExpired = "expired"
-	eventLimit   = "limit_reached"
-	eventRefused = "refused"
-	eventLoaded  = "contract_replaced"
+	eventGranted          = "checkout_granted"
+	eventQueued           = "checkout_queued"
+	eventDenied           = "checkout_denied"
+	eventReturned         = "seat_returned"
+	eventRevoked          = "seat_revoked"
+	eventExpired          = "expired"
+	eventLimitReached     = "limit_reached"
+	eventRefused          = "refused"
+	eventContractReplaced = "contract_replaced"
 )
 
 // eventNames maps the kind of a successful command to its event name.
 var eventNames = map[string]string{
 	"checkout":      eventGranted,
 	"claim_offer":   eventGranted,
-	"check_in":      eventReturn,
-	"return_borrow": eventReturn,
+	"check_in":      eventReturned,
+	"return_borrow": eventReturned,
 	"revoke":        eventRevoked,
 	"expire":        eventExpired,
-	"put_contract":  eventLoaded,
+	"put_contract":  eventContractReplaced,
 }
 
 // limitCodes are the refusal codes that mean a limit was reached.
@@ -45,7 +45,7 @@ func eventName(kind string, outcome *fsmpb.Outcome) string {
 	case denied && name == eventGranted:
 		return eventDenied
 	case denied && slices.Contains(limitCodes, apiv1.Code(outcome.Refusal.Code)):
-		return eventLimit
+		return eventLimitReached
 	case denied:
 		return eventRefused
 	case name == eventGranted && outcome.GetTicket() != nil:

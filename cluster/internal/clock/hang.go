@@ -21,16 +21,20 @@ func (c *Clock) Pulse() (resumedAt time.Time) {
 	return c.resumedAt
 }
 
-// skipHang leaves a gap between two pulses out of the smoothed time, so that the next stamp reports it as a jump.
-// The caller holds c.mu.
+// skipHang records a pulse, and treats a long gap since the previous pulse as a hang. The caller holds c.mu.
+//
+// The timestamps of log entries advance by the steady (monotonic) time that has passed since c.smoothedAt. Moving
+// c.smoothedAt forward leaves the hang out of that time. To Stamp, the hang then looks like a jump of the wall clock,
+// and such jumps don't count against leases.
 func (c *Clock) skipHang(steady time.Time) {
 	if c.lastPulse.IsZero() {
-		return
+		return // hangs are only detected after the first call of Pulse
 	}
 	gap := time.Since(c.lastPulse)
-	c.lastPulse = c.lastPulse.Add(gap)
+	c.lastPulse = c.lastPulse.Add(gap) // the present, without a second reading of the clock
 	if gap >= minHang {
-		c.smoothedAt = c.smoothedAt.Add(min(gap, steady.Sub(c.smoothedAt)))
+		skipped := min(gap, steady.Sub(c.smoothedAt)) // c.smoothedAt must not move into the future
+		c.smoothedAt = c.smoothedAt.Add(skipped)
 		c.resumedAt = steady
 	}
 }

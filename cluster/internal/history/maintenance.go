@@ -76,12 +76,7 @@ type Node struct {
 // Maintain updates the statistics and the index, saves the seats, compacts files and carries out erasures, until
 // the node stops. The node can serve without this work, so a failure is only logged and retried.
 func (k *Keeper) Maintain(ctx context.Context, node Node) {
-	if saves := audit.ListSeatSnapshots(k.dir); len(saves) > 0 {
-		k.maintenance.saved.Store(saves[len(saves)-1].Seq)
-		k.maintenance.savedMs = saves[len(saves)-1].WallMs
-	}
-	k.maintenance.erased.Store(k.readErasureProgress().Index)
-	_ = k.estimateReach(node.View()) // the next round reports what fails
+	k.loadMaintenanceProgress(node)
 	var lastFullRound, lastBusyRound time.Time
 	for pause := maintenanceInterval; pace.Beat(ctx, pause); {
 		state := k.maintenance
@@ -93,6 +88,7 @@ func (k *Keeper) Maintain(ctx context.Context, node Node) {
 		}
 		// Update the statistics first, because the later steps may delete entries.
 		err := state.stats.Update(view, lastEntry, view.ClockSetbacks(), yield)
+		// A busy node adds short rounds between the full ones. They update only the statistics and the index.
 		isShortRound := pause == busyInterval && time.Since(lastFullRound) < maintenanceInterval
 		if isShortRound {
 			err = errors.Join(err, state.index.Update(k.dir, view, lastEntry, yield))
@@ -102,9 +98,10 @@ func (k *Keeper) Maintain(ctx context.Context, node Node) {
 				k.eraseFromDisk(ctx, node, view, yield),
 				k.saveSeats(view, yield),
 				k.compactAndIndex(view, yield),
-				state.index.Recall(k.dir, view.Clock().WallMs, yield),
+				state.index.Recall(k.dir, view.Clock().WallMs, yield), // indexes the requesters that Update skipped
 				k.saveDailyRecords(node, view, yield))
 		}
+		// Drop the cached outcomes that this round has handled. Their number shows how busy the node is.
 		newOutcomes := state.outcomes.Forget(view.Index())
 		if newOutcomes >= busyOutcomes {
 			lastBusyRound = time.Now()
@@ -121,6 +118,17 @@ func (k *Keeper) Maintain(ctx context.Context, node Node) {
 	}
 }
 
+// loadMaintenanceProgress reads from disk how far the maintenance had got when the node last stopped.
+func (k *Keeper) loadMaintenanceProgress(node Node) {
+	if saves := audit.ListSeatSnapshots(k.dir); len(saves) > 0 {
+		newest := saves[len(saves)-1]
+		k.maintenance.saved.Store(newest.Seq)
+		k.maintenance.savedMs = newest.WallMs
+	}
+	k.maintenance.erased.Store(k.readErasureProgress().Index)
+	_ = k.estimateReach(node.View()) // the next round reports what fails
+}
+
 // needsSave reports whether the entries since the newest save can't reproduce the seats.
 func (state *maintenanceState) needsSave() bool {
 	return max(state.saveNeededAt.Load(), state.stats.NeededSnapshot()) > state.saved.Load()
@@ -135,8 +143,12 @@ func (k *Keeper) compactAndIndex(v *fsm.View, yield func() error) error {
 		return nil
 	}
 	err := errors.Join(state.packer.Pack(v.Clock().WallMs, yield), state.index.Update(k.dir, v, last, yield))
-	if err != nil || time.Since(state.estimatedAt) < estimateInterval {
+	if err != nil {
 		return err
+	}
+	if time.Since(state.estimatedAt) < estimateInterval {
+		// Leave compactedUpTo unchanged, so that a later round updates the estimate even if no more entries arrive.
+		return nil
 	}
 	state.compactedUpTo = last
 	return k.estimateReach(v)

@@ -63,11 +63,12 @@ func confirmEndedLeases(ctx context.Context, leader Leader, homeNodes HomeNodes,
 		leader.Log.Debug("a home node has not confirmed that its leases have expired",
 			"anchor", request.Node, "reason", err)
 	}
-	if err != nil || confirmed.GetNode() != request.Node || !leader.View().ConfirmationHasEffect(confirmed) {
+	usable := err == nil && confirmed.GetNode() == request.Node && leader.View().ConfirmationHasEffect(confirmed)
+	if !usable {
 		confirmed = nil
 	}
-	// Without a confirmation the entry only moves the clock, so that readers see which leases are in the partition
-	// grace period.
+	// An Expire command without a confirmation only advances the lease clock. That is still worthwhile if one of the
+	// node's leases passes its end as a result, because readers then see that it is in the partition grace period.
 	if confirmed == nil && !leader.View().AnchoredLeaseExpires(request.Node, request.EndedMs) {
 		return false
 	}

@@ -3,7 +3,6 @@
 package links
 
 import (
-	"cmp"
 	"maps"
 	"slices"
 	"sync"
@@ -73,11 +72,17 @@ func (t *Table) Merge(reply *clusterpb.ProbeReply, sent time.Time) {
 func (t *Table) Record(id string, reached bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	var f failures
-	if now := t.steady(); !reached {
-		f = failures{cmp.Or(t.probed[id].first, now), now}
+	now := t.steady()
+	if reached {
+		t.probed[id] = failures{}
+		return
 	}
-	t.probed[id] = f
+	series := t.probed[id]
+	if series.first.IsZero() {
+		series.first = now
+	}
+	series.last = now
+	t.probed[id] = series
 }
 
 // KeepOnly forgets all nodes except these.
@@ -113,6 +118,12 @@ func (t *Table) Rows() Rows {
 		}
 		rows[id] = row
 	}
+	rows[t.id] = t.rowFromProbes()
+	return rows
+}
+
+// rowFromProbes builds this node's own row. The caller holds t.mu.
+func (t *Table) rowFromProbes() *clusterpb.LinkRow {
 	ownRow := &clusterpb.LinkRow{Site: t.site, HttpAddress: t.url}
 	for _, id := range slices.Sorted(maps.Keys(t.probed)) {
 		switch f := t.probed[id]; {
@@ -122,8 +133,7 @@ func (t *Table) Rows() Rows {
 			ownRow.Unreachable = append(ownRow.Unreachable, id)
 		}
 	}
-	rows[t.id] = ownRow
-	return rows
+	return ownRow
 }
 
 // Rows has the row of each member, by its id.

@@ -139,8 +139,8 @@ type runningJob struct {
 	// allowance tracks until when the job may run before it is paused.
 	allowance allowance
 	lastUsage usageSample
-	// lost is true if the job was told to end because the seat was lost.
-	lost bool
+	// terminatedForLoss is true if the job was told to end because the seat was lost.
+	terminatedForLoss bool
 	// cancelSignal is a signal that told the job to end while it was paused. The job is killed when killTimer fires,
 	// unless its seat is back by then.
 	cancelSignal os.Signal
@@ -150,6 +150,7 @@ type runningJob struct {
 // run starts the program, and returns when all of the job has ended.
 func (j *job) run(seat heldSeats) error {
 	r := &runningJob{job: j, seat: seat}
+	// A seat with a shared resource, such as a test rig, is exclusive: the job must stop before another job gets it.
 	r.allowance = allowance{enforced: j.onLoss == lossTerminate, exclusive: seat.hasResource()}
 	r.allowance.update(wallClock(), seat.Left())
 	var err error
@@ -172,10 +173,15 @@ func (j *job) run(seat heldSeats) error {
 	}
 	j.session.Err = r.processes.Notes()
 	r.watch()
+	return r.exitAfterJob()
+}
+
+// exitAfterJob returns the error that gives licet its exit status, once all of the job has ended.
+func (r *runningJob) exitAfterJob() error {
 	status := r.processes.Status()
 	switch {
-	case r.lost:
-		if poolProblem := seat.describeEndedPool(); poolProblem != "" {
+	case r.terminatedForLoss:
+		if poolProblem := r.seat.describeEndedPool(); poolProblem != "" {
 			next := cmp.Or(desktop.LicenseAdvice(r.seat.Err()), "Ask the operator which pool to use now.")
 			return command.Failf(command.ExitSeatLost, next, "%s, and %s; the program was terminated",
 				r.lossReason(), poolProblem)
@@ -183,7 +189,7 @@ func (j *job) run(seat heldSeats) error {
 		return command.Failf(command.ExitSeatLost, r.adviceAfterLoss(), "%s; the program was terminated",
 			r.lossReason())
 	case status.Err != nil:
-		return startError(j.args[0], status.Err)
+		return startError(r.args[0], status.Err)
 	case r.cancelSignal != nil && r.killTimer == nil:
 		// The timer has fired, so licet has killed the paused job on behalf of this signal.
 		return exitBySignal(r.cancelSignal)
@@ -207,7 +213,8 @@ func (r *runningJob) adviceAfterLoss() string {
 	return cmp.Or(desktop.LicenseAdvice(r.seat.Err()), "Start the program again.")
 }
 
-// watch passes signals on, and keeps the job within its seat's time.
+// watch forwards signals, and pauses or terminates the job when it has no seat. It returns when all processes have
+// exited.
 func (r *runningJob) watch() {
 	lost := r.seat.Lost()
 	events := r.seat.Events()
@@ -251,7 +258,7 @@ func (r *runningJob) watch() {
 
 // updateDeadline tells the job for how long it may run.
 func (r *runningJob) updateDeadline() {
-	if r.lost {
+	if r.terminatedForLoss {
 		return
 	}
 	now := wallClock()
@@ -280,6 +287,7 @@ func (r *runningJob) forwardSignal(sig os.Signal) {
 	case !r.allowance.exclusive:
 		r.allowance.graceUntil = now.Add(process.Grace)
 	case r.allowance.isExpired(now) && r.cancelSignal == nil:
+		// The job is paused and must stay so. Wait a while for its seat to come back, and otherwise kill it.
 		r.cancelSignal = sig
 		r.killTimer = time.After(regainTimeout)
 	}
@@ -291,7 +299,7 @@ func (r *runningJob) handleLoss() {
 		r.session.Note("%s; the program keeps running", r.lossReason())
 		return
 	}
-	r.lost = true
+	r.terminatedForLoss = true
 	r.processes.Terminate()
 	grace := process.Grace
 	if r.allowance.exclusive && !r.allowance.deadline.IsZero() {
@@ -307,7 +315,7 @@ func (r *runningJob) handleLoss() {
 // noteLeftovers names the processes that are still running after the program has exited.
 func (r *runningJob) noteLeftovers() {
 	leftovers := r.processes.Names()
-	if len(leftovers) == 0 || r.lost || r.leftovers != leftoversWait {
+	if len(leftovers) == 0 || r.terminatedForLoss || r.leftovers != leftoversWait {
 		return
 	}
 	const maxShown = 5

@@ -48,8 +48,11 @@ func Supersede(old *os.File, path, tempName string, write func(io.Writer) error)
 	if err := CheckNotReplaced(old); err != nil {
 		return errors.Join(err, RemoveIfExists(tempPath))
 	}
-	if err := atomicfile.RenameDurably(tempPath, path); err != nil || old.Name() == path {
+	if err := atomicfile.RenameDurably(tempPath, path); err != nil {
 		return err
+	}
+	if old.Name() == path {
+		return nil // the new file has overwritten the old one
 	}
 	return RemoveIfExists(old.Name())
 }

@@ -1,7 +1,6 @@
 package web
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"sync"
@@ -46,17 +45,13 @@ type cacheEntry struct {
 // CachedRecommendations returns the recommendations for a product name, or for all products if it is empty. Unless
 // wait is true, they may be slightly old or not ready. If there are none, it explains why on the page.
 func (req *Request) CachedRecommendations(page *ui.Page, name string, wait bool) []recommend.Recommendation {
-	key := fmt.Sprintln(req.User.Role, req.User.Site, "/", req.User.Customer, "/",
-		req.User.Only, "/", req.User.Vendor, "/", name)
 	basis := req.Basis(req.User.Customer)
-	created := new(cacheEntry)
-	cached, _, _ := req.recommendations.PeekOrAdd(key, created)
-	entry := cmp.Or(cached, created)
+	entry := req.recommendationCacheEntry(name)
 	entry.mu.Lock()
 	defer entry.mu.Unlock()
 	if wait {
 		// Let a running computation finish first. Its inputs may be old, in which case another starts below.
-		req.ExtendDeadline(3 * ReportTimeout)
+		req.ExtendDeadline(3 * ReportTimeout) // enough for both waits and the rest of the page
 		entry.await(req.Ctx, ReportTimeout)
 	}
 	inputsChanged := entry.basis != basis
@@ -84,6 +79,17 @@ func (req *Request) CachedRecommendations(page *ui.Page, name string, wait bool)
 	return nil
 }
 
+// recommendationCacheEntry returns the entry for a product and the user's scope. It adds an empty one if there is none.
+func (req *Request) recommendationCacheEntry(product string) *cacheEntry {
+	key := fmt.Sprintln(req.User.Role, req.User.Site, "/", req.User.Customer, "/",
+		req.User.Only, "/", req.User.Vendor, "/", product)
+	created := new(cacheEntry)
+	if existing, found, _ := req.recommendations.PeekOrAdd(key, created); found {
+		return existing
+	}
+	return created
+}
+
 // await waits for a running computation. The caller holds the lock, which is released during the wait.
 func (e *cacheEntry) await(ctx context.Context, limit time.Duration) {
 	if done := e.done; done != nil {
@@ -101,25 +107,31 @@ func (e *cacheEntry) await(ctx context.Context, limit time.Duration) {
 // Reports on all products take turns through recommendMu. Hosted customers skip that lock: a customer may have to wait
 // for their own quota of reports, and would hold up everybody else meanwhile.
 func (e *cacheEntry) recompute(req *Request, name string, basis uint64) {
-	if name == "" && req.User.Customer == "" {
+	allProducts := name == ""
+	if allProducts && req.User.Customer == "" {
 		req.recommendMu.Lock()
 		defer req.recommendMu.Unlock()
 	}
 	ctx, cancel := req.WithTimeoutOrStop(context.WithoutCancel(req.Ctx), computeTimeout)
 	defer cancel()
 	began := time.Now()
-	result, err := remote.Ask(ctx, req.Client, report.Question{Kind: "verdict", Span: core.Span{Product: name}},
-		func(int) {}, LocalRead)
+	question := report.Question{Kind: "verdict", Span: core.Span{Product: name}}
+	ignoreProgress := func(int) {}
+	result, err := remote.Ask(ctx, req.Client, question, ignoreProgress, LocalRead)
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	close(e.done)
-	e.recommendations = cmp.Or(result, new(report.Answer)).Recommendations
+	e.recommendations = nil
+	if result != nil {
+		e.recommendations = result.Recommendations
+	}
 	e.basis = basis
 	e.err = err
 	e.done = nil
 	e.duration = time.Since(began)
 	e.expires = time.Now()
-	if err == nil && (name == "" || e.duration > quickComputation) {
+	worthCaching := err == nil && (allProducts || e.duration > quickComputation)
+	if worthCaching {
 		e.expires = e.expires.Add(min(CacheFactor*e.duration, Day))
 	}
 }

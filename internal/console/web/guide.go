@@ -89,6 +89,7 @@ func (req *Request) GuideURL() string {
 	}
 	route := req.Route
 	if Guides[req.Route] == "" {
+		// A form such as /new/pool uses the guide of the list that it adds to, /pools. Other routes stay unchanged.
 		route = req.listPathFor(req.Route)
 	}
 	for Guides[route] == "" {

@@ -60,21 +60,22 @@ func SignIn(req *Request) (*ui.Page, error) {
 	}
 	page, err := req.ServeForm(form)
 	if page != nil && req.Issuer != nil {
-		page.Lead = "Use your company account, or a token from your license administrator."
-		page.Actions = []ui.Link{
-			{
-				Text: "Sign in with your company account",
-				URL:  "/sign-in/issuer" + ui.QueryString("next", req.nextURL()),
-				Main: true,
-			},
-		}
-		// Continue to the issuer, which usually signs the user in again without a prompt. Use Refresh, because the
-		// content security policy blocks a redirect to another site after a form was submitted.
-		if req.Query.Has("renew") && req.HTTP.Method == http.MethodGet {
-			req.Writer.Header().Set("Refresh", "0; url="+page.Actions[0].URL)
-		}
+		req.offerIssuerSignIn(page)
 	}
 	return page, err
+}
+
+// offerIssuerSignIn adds the link to the identity provider to the sign-in page.
+func (req *Request) offerIssuerSignIn(page *ui.Page) {
+	target := "/sign-in/issuer" + ui.QueryString("next", req.nextURL())
+	page.Lead = "Use your company account, or a token from your license administrator."
+	page.Actions = []ui.Link{{Text: "Sign in with your company account", URL: target, Main: true}}
+	// The console adds "renew" to the URL to replace a session that has ended. The browser then continues to the
+	// issuer, which usually signs the user in again without a prompt. Use Refresh, because the content security policy
+	// blocks a redirect to another site after a form was submitted.
+	if req.Query.Has("renew") && req.HTTP.Method == http.MethodGet {
+		req.Writer.Header().Set("Refresh", "0; url="+target)
+	}
 }
 
 // signInByLink accepts a token in the URL, for `licet dev`. URLs end up in histories and logs, so this works only on
@@ -118,6 +119,7 @@ func StartIssuerSignIn(req *Request) (*ui.Page, error) {
 	if req.usesTLS() {
 		returnURL.Scheme = "https"
 	}
+	// After a sign-out, Anew makes the provider ask for credentials even if the browser still has a session there.
 	signedOut := len(req.HTTP.CookiesNamed(signedOutCookie)) > 0
 	return req.sendToIssuer(
 		signInAttempt{Attempt: oidc.Attempt{Return: returnURL.String(), Anew: signedOut}, Next: req.nextURL()},
@@ -146,6 +148,7 @@ func FinishIssuerSignIn(req *Request) (*ui.Page, error) {
 		return req.signInFailed(ui.Errorf(http.StatusUnauthorized, "This sign-in "+
 			"wasn't started in this browser at this address, or took more than 15 minutes. Sign in again."))
 	}
+	// If the provider has rejected an optional scope, try again without it.
 	if retry, ok := req.Issuer.Retry(req.Ctx, attempt.Attempt, req.Query.Get("error")); ok {
 		return req.sendToIssuer(signInAttempt{retry, attempt.Next})
 	}
@@ -156,14 +159,15 @@ func FinishIssuerSignIn(req *Request) (*ui.Page, error) {
 			oidc.FormatOAuthError(req.Query.Get("error"), req.Query.Get("error_description"))))
 	}
 	result, err := req.Issuer.Redeem(req.Ctx, attempt.Attempt, req.Query.Get("code"))
-	if err == nil {
-		err = req.startSession(req.applySignIn(session{Until: req.Now.Add(sessionLifetime).Unix()}, result))
-	}
 	if err != nil {
 		return req.signInFailed(err)
 	}
+	sess := req.applySignIn(session{Until: req.Now.Add(sessionLifetime).Unix()}, result)
+	if err := req.startSession(sess); err != nil {
+		return req.signInFailed(err)
+	}
 	if attempt.Anew {
-		req.markSignedOut(false)
+		req.markSignedOut(false) // the user has entered their credentials again
 	}
 	return req.Redirect(attempt.Next)
 }
@@ -179,6 +183,7 @@ func (req *Request) signInFailed(err error) (*ui.Page, error) {
 func SignOut(req *Request) (*ui.Page, error) {
 	sess, ok := req.readSession()
 	if ok {
+		// Remember the sign-out, so that this node also rejects copies of the cookie.
 		req.signOutsOf(sess.Customer).Add(sess.ID, struct{}{})
 	}
 	req.deleteCookie(sessionCookie)

@@ -40,8 +40,11 @@ type keeper struct {
 	retryRequested chan struct{}
 	// firstLease is the application's first lease if that had shared resources, and otherwise nil.
 	firstLease atomic.Pointer[apiv1.Lease]
-	// activates is true while the keeper borrows and extends its seat. started is true once it has had a seat.
-	activates, started bool
+	// activates is true while the application wants an activated seat: one that the keeper borrows for offline use, and
+	// keeps extending in the background.
+	activates bool
+	// started is true once the keeper has had a seat.
+	started bool
 
 	mu sync.Mutex
 	// state builds the line that describes the current state. It is nil before the first report.
@@ -92,12 +95,14 @@ type heldSeat struct {
 func (k *keeper) keepSeat(ctx context.Context) error {
 	k.activates = k.verb == "activate"
 	held, err := k.acquireSeat(ctx, k.nextRequest(), &heldSeat{})
-	if err == nil {
-		k.started = true
-		k.recordFirstLease(held.Lease())
+	if err != nil {
+		return err
 	}
+	k.started = true
+	k.recordFirstLease(held.Lease())
 	for err == nil {
 		cause := k.watchSeat(ctx, held)
+		// The client gives up a lease that it can't renew in time, but the cluster may still have that lease.
 		held.mayStillExist = !held.Lease().Borrow && errors.Is(held.Err(), client.ErrLost) && !endedOnPurpose(cause)
 		if ctx.Err() != nil {
 			held.release(context.WithoutCancel(ctx))
@@ -132,7 +137,7 @@ func (k *keeper) replaceBorrow(ctx context.Context, old *heldSeat, cause error) 
 	r.Checkout.Queue = false
 	h, err := k.acquireSeat(ctx, r, old)
 	if !reportTimer.Stop() {
-		<-reported
+		<-reported // the loss is being reported, and that line must precede the next state
 	}
 	if err != nil {
 		return k.regainSeat(ctx, old, cause)
@@ -140,15 +145,17 @@ func (k *keeper) replaceBorrow(ctx context.Context, old *heldSeat, cause error) 
 	return h, nil
 }
 
-// acquireSeat uses a borrowed seat if there is one, and otherwise asks the cluster. old is the seat that was
-// lost, if any.
+// acquireSeat tries three sources in turn: a seat that is borrowed on this computer, the lease of the lost seat old,
+// and a new checkout. In the first attempt, old is empty.
 func (k *keeper) acquireSeat(ctx context.Context, r desktop.Request, old *heldSeat) (*heldSeat, error) {
+	// A borrowed seat works without a connection, so this error only rules out the other two sources.
 	c, err := k.connect()
 	seat, borrowErr := k.requireSameResources(k.store.Hold(ctx, r))
 	if seat == nil && err == nil && old.mayStillExist {
 		seat, err = k.resumeLease(ctx, c, old)
 	}
 	if old.forgotten {
+		// Ask for the shared resources, such as test rigs, that the application was using.
 		r.Checkout.Replaces = sameResources(old.Lease())
 	}
 	if seat == nil && err == nil {
@@ -170,7 +177,8 @@ func (k *keeper) acquireSeat(ctx context.Context, r desktop.Request, old *heldSe
 func (k *keeper) resumeLease(ctx context.Context, c *client.Client, old *heldSeat) (*desktop.Seat, error) {
 	resumed, err := c.Resume(ctx, k.Checkout, old.Lease())
 	old.forgotten = client.IsForgotten(err)
-	// Other errors may be temporary: a node that has just started knows no tokens yet.
+	// Only a lease that was ended or forgotten is certainly gone. Even a rejected token may be temporary, because a
+	// node that has just started knows no tokens yet.
 	old.mayStillExist = err != nil && !endedOnPurpose(err) && !old.forgotten
 	if !old.mayStillExist {
 		old.tracker.Stop(nil)
@@ -224,7 +232,7 @@ func (k *keeper) reportHeld(h *heldSeat) {
 // deadline returns how long the application may rely on the seat, and until when on the wall clock.
 func (h *heldSeat) deadline() (time.Duration, time.Time) {
 	// The wall clock comes first: a sleep between the two readings then shortens the deadline.
-	now := time.Now().Round(0)
+	now := time.Now().Round(0) // without the monotonic reading
 	left := h.Left()
 	if h.Lease().Borrow {
 		// Advance the deadline in steps, so that the application doesn't get a new one at every poll.
@@ -243,6 +251,7 @@ func (h *heldSeat) heldLine() line {
 	}
 	l = append(l, leaseFields(h.Lease())...)
 	if end := h.CutUntil(); !end.IsZero() {
+		// During a network partition, this field has the end of the grace period.
 		l = append(l, "cut_until", end.UTC().Format(time.RFC3339))
 	}
 	values := h.Values()
@@ -276,13 +285,14 @@ func (k *keeper) watchSeat(ctx context.Context, held *heldSeat) error {
 			return held.Err()
 		case e := <-held.Events():
 			k.reportEvent(held, e)
-			if e.Message == "" && e.Kind != client.SeatWarned && e.Kind != client.SeatKept {
+			onlyNotifies := e.Message != "" || e.Kind == client.SeatWarned || e.Kind == client.SeatKept
+			if !onlyNotifies {
 				// The event may have changed the reported state, so force a new "held" line.
 				reportedEnd = time.Time{}
 			}
 		case <-k.retryRequested:
 			if !held.Held() {
-				k.recordActivity()
+				k.recordActivity() // activity makes the client regain a seat that was released as idle
 			}
 		case <-held.tracker.Gone():
 			return desktop.ErrReturned
@@ -306,7 +316,8 @@ func (h *heldSeat) release(ctx context.Context) {
 	}
 }
 
-// regainSeat reports a loss and gets a seat again. It fails only when ctx ends.
+// regainSeat reports a loss and gets a seat again. It fails only when ctx ends. It normally retries by itself,
+// with growing pauses. After a final loss, such as a revocation, it tries only when the application asks.
 func (k *keeper) regainSeat(ctx context.Context, old *heldSeat, cause error) (*heldSeat, error) {
 	lossIsFinal := endedOnPurpose(cause) || k.resourcesGone(cause)
 	retry := old.Lease().Borrow || !lossIsFinal
@@ -328,7 +339,7 @@ func (k *keeper) regainSeat(ctx context.Context, old *heldSeat, cause error) (*h
 		select {
 		case <-retryDue:
 		case <-k.retryRequested:
-			lastCode = ""
+			lastCode = "" // the application expects a reply, even if the error stays the same
 		case <-ctx.Done():
 			old.release(context.WithoutCancel(ctx))
 			return nil, ctx.Err()
@@ -341,10 +352,10 @@ func (k *keeper) regainSeat(ctx context.Context, old *heldSeat, cause error) (*h
 		cause = err
 		if k.resourcesGone(cause) {
 			retry = false
-			lastCode = ""
+			lastCode = "" // the application must learn that the retries have stopped
 		}
 		if k.isWaiting() {
-			lastCode = ""
+			lastCode = "" // the application must learn that it is no longer in the queue
 		}
 		if client.CodeOf(err) == client.CodeUnreachable {
 			pause = 0 // the client has paused between its own attempts

@@ -85,7 +85,8 @@ func (a *archive) parsePart(name string, handler xmlHandler) error {
 	defer func() { _ = content.Close() }() // it was only read
 	in := &boundedReader{archive: a, source: content}
 	decoder := xml.NewDecoder(in)
-	for depth := 0; ; {
+	depth := 0 // the number of open elements; a part that ends inside an element is damaged
+	for {
 		in.tokenBytes = 0
 		token, err := decoder.RawToken()
 		var faults Faults
@@ -93,7 +94,7 @@ func (a *archive) parsePart(name string, handler xmlHandler) error {
 		case errors.Is(err, io.EOF) && depth == 0:
 			return nil
 		case errors.As(err, &faults):
-			return faults
+			return faults // boundedReader has already worded this error for the user
 		case err != nil:
 			return damagedError(err)
 		}

@@ -49,29 +49,37 @@ func parseHeader(r row, o Options) *header {
 	if len(r.cells) > maxColumns && r.hasValuesFrom(maxColumns) {
 		return nil
 	}
-	h := &header{row: row{r.line, slices.Clone(r.cells)}}
-	for i := range r.cells {
-		if title := trim(r.cells[i]); title != "" && len(title) <= maxTitle && !isUnreadable(title) {
-			h.columns = append(h.columns, column{i + 1, title, titleKey(title)})
-		}
-	}
-	chosen := len(h.columnsWithTitle(o.Name)) > 0
+	h := &header{row: row{r.line, slices.Clone(r.cells)}, columns: titledColumnsOf(r)}
+	hasChosenColumn := len(h.columnsWithTitle(o.Name)) > 0
 	nameColumns := h.filterColumns(func(c column) bool { return c.key == "name" || loginRank(c) >= 0 })
 	switch {
-	case !chosen && len(nameColumns) == 0:
+	case !hasChosenColumn && len(nameColumns) == 0:
 		return nil
 	case len(h.columnsWithKey("area")) > 0:
 		h.rank = rankNameAndArea
-	case chosen:
+	case hasChosenColumn:
 		h.rank = rankChosen + len(h.columns)
-	case strings.HasSuffix(nameColumns[0].title, ":"),
-		slices.ContainsFunc(h.columns, func(c column) bool { return strings.LastIndex(c.title, "@") > 0 }):
-		return nil // a remark such as "User: ann", or an account whose role is "user"
+	case strings.HasSuffix(nameColumns[0].title, ":"):
+		return nil // a remark above the table, such as "User: ann"
+	case slices.ContainsFunc(h.columns, column.titleIsMailAddress):
+		return nil // an account such as "ann@example.com,user", whose role only looks like a title
 	default:
 		h.rank = len(h.columns)
 	}
 	return h
 }
+
+// titledColumnsOf returns a column for each cell of a row that could be a title.
+func titledColumnsOf(r row) (columns []column) {
+	for i, cell := range r.cells {
+		if title := trim(cell); title != "" && len(title) <= maxTitle && !isUnreadable(title) {
+			columns = append(columns, column{number: i + 1, title: title, key: titleKey(title)})
+		}
+	}
+	return columns
+}
+
+func (c column) titleIsMailAddress() bool { return strings.LastIndex(c.title, "@") > 0 }
 
 // outranks reports whether h is a better header than one found before. Either may be nil.
 func (h *header) outranks(other *header) bool {

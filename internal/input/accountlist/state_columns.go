@@ -5,6 +5,10 @@ import (
 	"strings"
 )
 
+// A list of users may have columns that say whether each account is active, such as "Enabled" or "Leaving date". This
+// file chooses those columns by their titles. Where a title is not enough, it returns a columnSurvey, which the caller
+// runs over all rows to decide by the column's values.
+
 // classifyTitle reports whether a column's title refers to the account's state, and in which way.
 func classifyTitle(c column) (kind stateKind, aboutState bool) {
 	if kind, known := stateTitles[c.key]; known {
@@ -15,10 +19,12 @@ func classifyTitle(c column) (kind stateKind, aboutState bool) {
 	negative := containsAny(words, inactiveWords)
 	switch {
 	case containsAny(titleWords(c.title), otherTopicWords), lockOutTitles[c.key]:
+		// The title is about something else, such as a password, or a lockout after mistyping one.
 		return kindUnclear, false
 	case isEndTitle(c.title):
 		return kindEndDate, true
 	case containsAny(words, blockWords):
+		// Translations of Microsoft 365's "Block credential" are clear. Other titles may block something else.
 		if len(words) == 1 || containsAny(words, signInWords) {
 			return kindYesIsInactive, true
 		}
@@ -52,33 +58,36 @@ func (t *table) planStates() (survey columnSurvey, err error) {
 			t.states = append(t.states, t.newStateColumn(c))
 		}
 	}
-	return t.dropVagueStates(), nil
+	hasCertain := slices.ContainsFunc(t.states, stateColumn.certainlyHasState)
+	if hasCertain {
+		t.states = slices.DeleteFunc(t.states, stateColumn.yieldsToCertainColumn)
+	}
+	return t.planDoubtful(hasCertain), nil
 }
 
-// dropVagueStates drops the columns with unclear titles if another one certainly has the state. A "doubtful" title,
-// such as "State", may also be part of a postal address. The returned survey decides about such columns by their
-// values.
-func (t *table) dropVagueStates() (survey columnSurvey) {
-	certain := slices.ContainsFunc(t.states, func(c stateColumn) bool {
-		return c.kind != kindUnclear && !c.kind.holdsTimes() && !doubtfulTitles[c.key] && !c.isLock()
-	})
-	if certain {
-		t.states = slices.DeleteFunc(t.states, func(c stateColumn) bool {
-			isVague := c.kind == kindUnclear && !containsAny(titleWords(c.title), employmentWords)
-			return c.isLock() || isVague
-		})
-	}
-	doubtful := slices.DeleteFunc(slices.Clone(t.states), func(c stateColumn) bool { return !doubtfulTitles[c.key] })
-	mayHaveAddresses := t.hasColumn(postalTitles) || t.hasColumn(principalTitles) || t.hasColumn(shortLoginTitles)
-	if len(doubtful) > 0 && (certain || mayHaveAddresses) {
-		survey = t.planDoubtful(doubtful, certain)
-	}
-	return survey
+// certainlyHasState reports whether the title alone shows that the column says if an account is active.
+func (c stateColumn) certainlyHasState() bool {
+	return c.kind != kindUnclear && !c.kind.holdsTimes() && !doubtfulTitles[c.key] && !c.isLock()
+}
+
+// yieldsToCertainColumn reports whether the column is ignored if another one certainly has the state. A column such as
+// "Employee status" stays, because it counts in addition to the account's own state.
+func (c stateColumn) yieldsToCertainColumn() bool {
+	isVague := c.kind == kindUnclear && !containsAny(titleWords(c.title), employmentWords)
+	return c.isLock() || isVague
 }
 
 // planDoubtful returns a survey that drops each doubtful column from t.states, unless one of its values is an account's
-// state. besideCertain is set if another column certainly has the state.
-func (t *table) planDoubtful(doubtful []stateColumn, besideCertain bool) columnSurvey {
+// state. A column is doubtful if its title has a second meaning: "State" may be part of a postal address. besideCertain
+// is set if another column certainly has the state.
+func (t *table) planDoubtful(besideCertain bool) columnSurvey {
+	doubtful := slices.DeleteFunc(slices.Clone(t.states), func(c stateColumn) bool { return !doubtfulTitles[c.key] })
+	// Titles such as userPrincipalName and sAMAccountName indicate a directory's export, which may include addresses.
+	mayHaveAddresses := t.hasColumn(postalTitles) || t.hasColumn(principalTitles) || t.hasColumn(shortLoginTitles)
+	needsEvidence := besideCertain || mayHaveAddresses
+	if len(doubtful) == 0 || !needsEvidence {
+		return columnSurvey{}
+	}
 	for i, c := range doubtful {
 		// A postal column may contain "No", so accept only explicit words such as "inactive" as evidence.
 		if besideCertain && t.hasColumn(postalTitles) && stateWords[c.key] {
@@ -114,7 +123,11 @@ func (t *table) useStateOption() error {
 	}
 	title, values, hasValues := strings.Cut(t.options.State, "=")
 	c, err := t.columnForOption(trim(title), t.options.displayName(OptionState))
+	if err != nil {
+		return err
+	}
 	chosen := t.newStateColumn(c)
+	// A title with a word such as "exit", but none such as "status", is taken to mean a leaving date.
 	if chosen.kind == kindUnclear && hintsAtLeaving(c) && !containsAny(titleWords(c.title), stateWords) {
 		chosen.kind = kindEndDate
 	}
@@ -125,5 +138,5 @@ func (t *table) useStateOption() error {
 		}
 	}
 	t.states = []stateColumn{chosen}
-	return err
+	return nil
 }

@@ -52,20 +52,25 @@ func (p *parser) parseFlexNetLine(line string, truncated bool) bool {
 	p.blankLines = 0
 	if seats, ok := p.parseUsageLine(line); ok {
 		p.feature.unlistedSeats -= seats
+		// A truncated line may have lost its number of seats. It counts as complete only if the seats now add up.
 		p.awaitsHolder = truncated && p.feature.unlistedSeats != 0
 		return true
 	}
+	// A license block begins with the feature's name in quotes, and lists the holders of one license.
 	beginsLicenseBlock := strings.HasPrefix(line, `"`)
 	if beginsLicenseBlock && !truncated {
-		p.feature.parseExpiry("expiry: ", line, 0)
+		const unknownSeats = 0 // the line doesn't say how many seats expire
+		p.feature.parseExpiry("expiry: ", line, unknownSeats)
 	}
 	mayBePartialHolder := truncated && line != ""
 	p.awaitsHolder = p.awaitsHolder || beginsLicenseBlock || mayBePartialHolder
-	return strings.HasPrefix(line, "vendor_string:") // the vendor's own words, even if they look like an error
+	// The caller looks for error messages in unconsumed lines, and the vendor's free text could be mistaken for one.
+	return strings.HasPrefix(line, "vendor_string:")
 }
 
+// beginFeature starts a feature at its heading. rest is the text after the name, which normally has the totals.
 func (p *parser) beginFeature(name, rest string, truncated bool) {
-	p.endFeature(false)
+	p.endFeature(false) // a heading follows the previous feature, so that feature is not truncated
 	e := &entry{Feature: Feature{Name: name, Daemons: p.daemons}, host: p.host}
 	p.daemonList.complete = true
 	p.entries = append(p.entries, e)
@@ -92,25 +97,9 @@ func (p *parser) beginFeature(name, rest string, truncated bool) {
 
 // parseUsageLine reads a holder, a reservation or a queued request, and returns the seats that it accounts for.
 func (f *flexNet) parseUsageLine(line string) (seats int64, ok bool) {
-	if match := flexHolder().FindStringSubmatch(line); len(match) > 4 && !strings.Contains(match[4], "queued for") {
-		holder := match[1]
-		handle := match[2]
-		start := match[3]
-		rest := match[4]
-		version := ""
-		if i := strings.LastIndex(holder, " (v"); i >= 0 && strings.HasSuffix(holder, ")") {
-			version = holder[i+len(" (") : len(holder)-len(")")]
-			holder = holder[:i]
-		}
-		user, machine := userAndMachine(holder)
-		seats = 1
-		if count := flexSeats().FindStringSubmatch(rest); count != nil {
-			seats = parseSeats(count[1])
-		}
-		f.feature.Lines = append(f.feature.Lines, HolderLine{
-			User: user, Machine: machine, RawHolder: holder, Mark: version + " " + handle + " " + start, Seats: seats,
-		})
-		return seats, true
+	if holder, ok := parseFlexNetHolder(line); ok {
+		f.feature.Lines = append(f.feature.Lines, holder)
+		return holder.Seats, true
 	}
 	if match := flexReserved().FindStringSubmatch(line); match != nil {
 		seats = parseSeats(match[1] + match[2]) // one of the two groups is empty
@@ -124,6 +113,35 @@ func (f *flexNet) parseUsageLine(line string) (seats int64, ok bool) {
 	return 0, false
 }
 
+// parseFlexNetHolder reads the line of somebody who has seats, such as ann's in the example above. It returns false for
+// any other line, including a queued request in the same format.
+func parseFlexNetHolder(line string) (HolderLine, bool) {
+	match := flexHolder().FindStringSubmatch(line)
+	if match == nil {
+		return HolderLine{}, false
+	}
+	holder := match[1]
+	handle := match[2]
+	start := match[3]
+	rest := match[4]
+	if strings.Contains(rest, "queued for") {
+		return HolderLine{}, false
+	}
+	version := ""
+	if i := strings.LastIndex(holder, " (v"); i >= 0 && strings.HasSuffix(holder, ")") {
+		version = holder[i+len(" (") : len(holder)-len(")")]
+		holder = holder[:i]
+	}
+	user, machine := userAndMachine(holder)
+	seats := int64(1)
+	if count := flexSeats().FindStringSubmatch(rest); count != nil {
+		seats = parseSeats(count[1])
+	}
+	return HolderLine{
+		User: user, Machine: machine, RawHolder: holder, Mark: version + " " + handle + " " + start, Seats: seats,
+	}, true
+}
+
 // maxNameWords is how many words a user's name can have.
 const maxNameWords = 5
 
@@ -132,9 +150,10 @@ const maxNameWords = 5
 func userAndMachine(holder string) (user, machine string) {
 	words := strings.SplitN(holder, " ", maxNameWords+3) // the name, then the machine, the display and the rest
 	for i := 1; i <= maxNameWords && i+1 < len(words); i++ {
-		machine := strings.ToLower(shortHostName(words[i]))
+		candidate := strings.ToLower(shortHostName(words[i]))
 		next := strings.ToLower(words[i+1])
-		if shortHostName(next) == machine || next == machine+"0.0" || display().MatchString(next) {
+		repeatsMachine := shortHostName(next) == candidate || next == candidate+"0.0" // "desk desk" or "desk desk0.0"
+		if repeatsMachine || display().MatchString(next) {
 			return strings.Join(words[:i], " "), words[i]
 		}
 	}
@@ -169,6 +188,7 @@ func (f *flexNet) endFeature(truncated bool) {
 	case truncated:
 		e.skipReason = reasonTruncated
 	case e != nil && !f.excludesReserved:
+		// The server's total includes the reserved seats, which licet counts separately.
 		e.Reserved = min(e.Reserved, e.InUse)
 		e.InUse -= e.Reserved
 	}

@@ -17,19 +17,25 @@ import (
 // who has seats, to match check-ins with checkouts.
 type logPlayer struct {
 	*loggedFeature
+	// size is the number of seats in the pool that stands for the feature.
 	size uint64
 	// visit is nil if only the entries are wanted.
 	visit func(*events.Event)
 	// visitEntry, if set, is called after an entry's events, with the seats in use.
 	visitEntry func(e serverlog.Entry, used uint64)
 
-	held      map[uint32]loggedHolding
-	groups    map[serverlog.Holder]sessionGroup
-	used      uint64
+	// held has the current checkouts of each holder. A holder is a user on a host, given as an index into log.Holders.
+	held map[uint32]loggedHolding
+	// groups has the sessions that share their seats. See applySharing.
+	groups map[serverlog.Holder]sessionGroup
+	used   uint64
+	// lastLease is the id that was made up for the latest checkout.
 	lastLease uint64
+	// unmatched counts the check-ins for which the log has no checkout.
 	unmatched int
 	// stuck is the most checkouts that had lasted for stuckAfter when the daemon restarted or the log ended.
-	stuck    uint64
+	stuck uint64
+	// messages is the cache of checkoutFor.
 	messages map[checkoutKey]*fsmpb.Checkout
 	// event is reused, because there can be millions.
 	event events.Event
@@ -56,31 +62,40 @@ type checkoutKey struct {
 
 var noLeaseDetails = new(fsmpb.LeaseRecord)
 
-// play visits the events up to a time. The feature is stale during the gaps in its daemon's log.
+// play visits the events up to a time. The log covers some periods of the daemon, the process that serves the feature.
+// In the gaps between them the usage is unknown, so all seats are released and the pool is marked as stale.
 func (p *logPlayer) play(until time.Time) {
 	p.held = map[uint32]loggedHolding{}
 	p.messages = map[checkoutKey]*fsmpb.Checkout{}
 	p.groups = map[serverlog.Holder]sessionGroup{}
-	indexes := p.entries
-	if len(indexes) > 0 && len(p.daemon.starts) > 0 {
-		indexes = slices.Concat(indexes, p.daemon.starts)
-		slices.Sort(indexes)
-	}
+	pending := p.entriesWithRestarts()
 	for i, period := range p.daemon.periods {
 		if period.From > until.Unix() {
 			return
 		}
-		p.emitDefinition(period.From, false)
-		for len(indexes) > 0 && p.log.Entries[indexes[0]].At <= min(period.Until, until.Unix()) {
-			p.playEntry(p.log.Entries[indexes[0]])
-			indexes = indexes[1:]
+		p.emitDefinition(period.From, poolUpToDate)
+		end := min(period.Until, until.Unix())
+		for len(pending) > 0 && p.log.Entries[pending[0]].At <= end {
+			p.playEntry(p.log.Entries[pending[0]])
+			pending = pending[1:]
 		}
-		p.countStuck(min(period.Until, until.Unix()))
-		if i+1 < len(p.daemon.periods) && period.Until < until.Unix() {
+		p.countStuck(end)
+		gapFollows := i+1 < len(p.daemon.periods) && period.Until < until.Unix()
+		if gapFollows {
 			p.releaseAll(period.Until)
-			p.emitDefinition(period.Until, true)
+			p.emitDefinition(period.Until, poolStale)
 		}
 	}
+}
+
+// entriesWithRestarts returns the sorted indexes in log.Entries of the feature's entries and of its daemon's starts.
+func (p *logPlayer) entriesWithRestarts() []uint32 {
+	if len(p.entries) == 0 || len(p.daemon.starts) == 0 {
+		return p.entries
+	}
+	indexes := slices.Concat(p.entries, p.daemon.starts)
+	slices.Sort(indexes)
+	return indexes
 }
 
 func (p *logPlayer) emit(at int64, event events.Event) {
@@ -98,6 +113,13 @@ func (p *logPlayer) emit(at int64, event events.Event) {
 	p.visit(&p.event)
 }
 
+// The values for the argument stale of emitDefinition.
+const (
+	poolUpToDate = false
+	poolStale    = true
+)
+
+// emitDefinition emits the event that defines the feature as a monitored pool.
 func (p *logPlayer) emitDefinition(at int64, stale bool) {
 	watch := &fsmpb.Watch{Reserved: p.reserved, Logged: true, Stale: stale}
 	p.emit(at, events.Event{
@@ -131,7 +153,7 @@ func (p *logPlayer) playEntry(entry serverlog.Entry) {
 		p.releaseAll(entry.At)
 		return
 	}
-	switch count := uint64(entry.Seats); entry.Kind {
+	switch entry.Kind {
 	case serverlog.Out, serverlog.Added:
 		holder, seats := p.applySharing(entry)
 		p.checkOut(entry.At, holder, seats)
@@ -139,12 +161,14 @@ func (p *logPlayer) playEntry(entry serverlog.Entry) {
 		holder, seats := p.applySharing(entry)
 		p.checkIn(entry.At, holder, seats)
 	default:
+		// The request got no seat: it was denied, or it joined or left the queue.
 		seatEvent, code := monitoring.LoggedRequest(entry.Kind.Name())
 		kind := events.LoggedKinds[seatEvent]
+		queued := kind != events.Denied
 		p.emit(entry.At, events.Event{
 			Kind:     kind,
 			Code:     code,
-			Checkout: p.checkoutFor(entry.Holder, count, kind != events.Denied),
+			Checkout: p.checkoutFor(entry.Holder, uint64(entry.Seats), queued),
 		})
 	}
 	if p.visitEntry != nil {
@@ -159,8 +183,10 @@ func (p *logPlayer) checkOut(at int64, holder uint32, seats uint64) {
 	p.lastLease++
 	p.used += seats
 	holding := p.held[holder]
-	p.held[holder] = loggedHolding{append(holding.checkouts, heldSeats{p.lastLease, seats}), append(holding.since, at)}
-	p.emit(at, events.Event{Kind: events.UsageChanged, Seats: int64(seats & math.MaxUint32)})
+	holding.checkouts = append(holding.checkouts, heldSeats{p.lastLease, seats})
+	holding.since = append(holding.since, at)
+	p.held[holder] = holding
+	p.emit(at, events.Event{Kind: events.UsageChanged, Seats: signedSeatCount(seats)})
 	p.emit(at, events.Event{
 		Kind:        events.Granted,
 		Lease:       p.lastLease,
@@ -171,16 +197,9 @@ func (p *logPlayer) checkOut(at int64, holder uint32, seats uint64) {
 
 // checkIn frees at most as many seats as the holder has. It prefers a checkout of that size, and else the oldest.
 func (p *logPlayer) checkIn(at int64, holder uint32, seats uint64) {
-	const searchLimit = 64
 	held := p.held[holder].checkouts
 	since := p.held[holder].since
-	sameSize := func(c heldSeats) bool { return c.seats == seats }
-	if i := slices.IndexFunc(held[:min(len(held), searchLimit)], sameSize); i > 0 {
-		// Move that checkout to the front, so that it is released first.
-		found := held[i]
-		copy(held[1:], held[:i])
-		held[0] = found
-	}
+	moveSameSizeToFront(held, seats)
 	var remainder uint64
 	for ; seats > 0 && len(held) > 0; held = held[1:] {
 		p.release(at, held[0])
@@ -198,9 +217,24 @@ func (p *logPlayer) checkIn(at int64, holder uint32, seats uint64) {
 	p.checkOut(at, holder, remainder)
 }
 
+// moveSameSizeToFront moves the oldest checkout with exactly this many seats to the front, and keeps the order of the
+// others. It searches only the start of a long list.
+func moveSameSizeToFront(checkouts []heldSeats, seats uint64) {
+	const searchLimit = 64
+	sameSize := func(c heldSeats) bool { return c.seats == seats }
+	if i := slices.IndexFunc(checkouts[:min(len(checkouts), searchLimit)], sameSize); i > 0 {
+		found := checkouts[i]
+		copy(checkouts[1:], checkouts[:i])
+		checkouts[0] = found
+	}
+}
+
+// signedSeatCount converts a number of seats for an event. The mask rules out an overflow.
+func signedSeatCount(seats uint64) int64 { return int64(seats & math.MaxUint32) }
+
 func (p *logPlayer) release(at int64, checkout heldSeats) {
 	p.used -= checkout.seats
-	p.emit(at, events.Event{Kind: events.UsageChanged, Seats: -int64(checkout.seats & math.MaxUint32)})
+	p.emit(at, events.Event{Kind: events.UsageChanged, Seats: -signedSeatCount(checkout.seats)})
 	p.emit(at, events.Event{Kind: events.Returned, Lease: checkout.lease})
 }
 
@@ -217,7 +251,7 @@ func (p *logPlayer) releaseAll(at int64) {
 // countStuck counts the checkouts that have lasted suspiciously long by a time.
 func (p *logPlayer) countStuck(at int64) {
 	if at < p.year.From.Unix() {
-		return
+		return // only the year on which the recommendation is based matters
 	}
 	var stuck uint64
 	for _, held := range p.held {

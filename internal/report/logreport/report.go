@@ -97,53 +97,75 @@ type FeatureUsage struct {
 
 // Analyse makes a report on a log. It returns a *core.Fault, or the error of ctx.
 func Analyse(ctx context.Context, log *serverlog.Log, options Options) (*Report, error) {
+	zone := cmp.Or(options.Zone, time.UTC)
+	report, err := newEmptyReport(log, options, zone)
+	if err != nil {
+		return nil, err
+	}
+	features, daemons := groupByFeature(log, report.Until)
+	licenses := log.Licenses(report.Until)
+	// absent names the owned features that have no lines here, but may have some in another log.
+	features, absent := withOwned(features, daemons, append(ownedIn(licenses), options.Owned...))
+	applyLicenses(features, licenses)
+	// The analysis of one feature may need that of another, even of an unwanted one, so prepare all before selecting.
+	for _, feature := range features {
+		feature.analyseOnce = sync.OnceValue(func() error { return feature.analyse(ctx, report, zone) })
+	}
+	features = selectFeatures(features, options.Wanted)
+	if err := analyseInParallel(features, options.Progress); err != nil {
+		return nil, err
+	}
+	report.addAnalysedFeatures(features)
+	absent = slices.DeleteFunc(absent, func(name string) bool { return !options.Wanted(name) })
+	report.Notes = logNotes(log, features, absent)
+	return report, nil
+}
+
+// newEmptyReport returns a report without features, for the part of the requested period that the log covers.
+func newEmptyReport(log *serverlog.Log, options Options, zone *time.Location) (*Report, error) {
 	from, until := log.Span()
 	report := &Report{
 		From: calc.Later(from, options.From), Until: until, Lines: log.Lines, Unreadable: log.Unreadable.Lines,
 		Target: replay.DefaultTarget(), Features: []*FeatureUsage{},
 	}
 	if !options.To.IsZero() && !options.To.After(until) {
-		report.Until = options.To.Add(-time.Second)
+		report.Until = options.To.Add(-time.Second) // To is exclusive, and Until is inclusive
 	}
 	if report.Until.Before(report.From) {
 		return nil, core.Faultf(core.NoRows, "the log has no lines in this period; it covers %s to %s",
 			from.Format(time.DateOnly), until.Format(time.DateOnly))
 	}
-	zone := cmp.Or(options.Zone, time.UTC)
 	report.From = report.From.In(zone)
 	report.Until = report.Until.In(zone)
-	features, daemons := groupByFeature(log, report.Until)
-	licenses := log.Licenses(report.Until)
-	features, absent := withOwned(features, daemons, append(ownedIn(licenses), options.Owned...))
-	applyLicenses(features, licenses)
-	for _, feature := range features {
-		feature.analyseOnce = sync.OnceValue(func() error { return feature.analyse(ctx, report, zone) })
-	}
-	features = selectFeatures(features, options.Wanted)
+	return report, nil
+}
+
+func analyseInParallel(features []*loggedFeature, progress func(entries int)) error {
+	const maxWorkers = 4
 	var group errgroup.Group
-	group.SetLimit(min(runtime.GOMAXPROCS(0), 4))
+	group.SetLimit(min(runtime.GOMAXPROCS(0), maxWorkers))
 	for _, feature := range features {
 		group.Go(func() error {
-			defer options.Progress(len(feature.entries))
+			defer progress(len(feature.entries))
 			return feature.analyseOnce()
 		})
 	}
-	if err := group.Wait(); err != nil {
-		return nil, err
-	}
+	return group.Wait()
+}
+
+// addAnalysedFeatures completes the features' results, and lists those that have lines or seats in order of urgency.
+func (r *Report) addAnalysedFeatures(features []*loggedFeature) {
+	// A package is a license for several features, its components. It can take its recommendation from one of them.
 	for _, feature := range features {
 		feature.followBusiestComponent()
 	}
 	for _, feature := range features {
 		feature.describeLicense()
 		if !feature.First.IsZero() || feature.Seats > 0 {
-			report.Features = append(report.Features, &feature.FeatureUsage)
+			r.Features = append(r.Features, &feature.FeatureUsage)
 		}
 	}
-	slices.SortFunc(report.Features, compareFeatures)
-	absent = slices.DeleteFunc(absent, func(name string) bool { return !options.Wanted(name) })
-	report.Notes = logNotes(log, features, absent)
-	return report, nil
+	slices.SortFunc(r.Features, compareFeatures)
 }
 
 // selectFeatures returns the wanted features, together with their packages and the components of those.
@@ -166,21 +188,31 @@ func (f *FeatureUsage) NeedsDecision() bool {
 
 // compareFeatures orders features as recommend.ByUrgency orders products. The components of packages come last.
 func compareFeatures(a, b *FeatureUsage) int {
-	asRecommendation := func(feature *FeatureUsage) *recommend.Recommendation {
-		result := &recommend.Recommendation{Advice: cmp.Or(feature.Advice, recommend.Keep)}
-		switch {
-		case !result.NeedsDecision() && feature.ShortageDenials > 0 && feature.Seats == 0:
-			result.Advice = recommend.Check
-		case result.NeedsDecision() && feature.Needed != nil:
-			result.Buy = calc.SubOrZero(*feature.Needed, feature.Seats)
-			result.Drop = calc.SubOrZero(feature.Seats, *feature.Needed)
-		}
-		if result.Drop > 0 {
-			result.Advice = recommend.Drop
-		}
-		return result
-	}
-	return cmp.Or(cmp.Compare(a.Package, b.Package), recommend.ByUrgency(asRecommendation(a), asRecommendation(b)),
+	forA := a.recommendationForSorting()
+	forB := b.recommendationForSorting()
+	return cmp.Or(
+		cmp.Compare(a.Package, b.Package),
+		recommend.ByUrgency(&forA, &forB),
 		cmp.Compare(b.ShortageDenials, a.ShortageDenials),
-		cmp.Compare(b.Peak, a.Peak), cmp.Compare(a.Feature, b.Feature))
+		cmp.Compare(b.Peak, a.Peak),
+		cmp.Compare(a.Feature, b.Feature),
+	)
+}
+
+// recommendationForSorting returns what recommend.ByUrgency compares: the kind of recommendation, and the number of
+// seats to buy or drop.
+func (f *FeatureUsage) recommendationForSorting() recommend.Recommendation {
+	result := recommend.Recommendation{Advice: cmp.Or(f.Advice, recommend.Keep)}
+	switch {
+	case !result.NeedsDecision() && f.ShortageDenials > 0 && f.Seats == 0:
+		// Seats were lacking, but licet doesn't know how many the server has.
+		result.Advice = recommend.Check
+	case result.NeedsDecision() && f.Needed != nil:
+		result.Buy = calc.SubOrZero(*f.Needed, f.Seats)
+		result.Drop = calc.SubOrZero(f.Seats, *f.Needed)
+	}
+	if result.Drop > 0 {
+		result.Advice = recommend.Drop // all features with spare seats sort together
+	}
+	return result
 }

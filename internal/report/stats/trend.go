@@ -13,10 +13,10 @@ const significantStdErrs = 2.5
 
 // Trend is how the peak of a working day has changed. The forecast and the recommendation both use it.
 type Trend struct {
-	// First and Last are the typical peaks at the start and at the end of the period, each taken over this many
-	// weeks.
+	// First and Last are the typical peaks at the start and at the end of the period, in seats.
 	First, Last float64
-	Weeks       int
+	// Weeks is the number of weeks over which each of the two is taken.
+	Weeks int
 	// PerWeek is the growth in seats, and stdErr its standard error.
 	PerWeek, stdErr float64
 }
@@ -29,20 +29,27 @@ func TrendOf(days []Point) Trend {
 	trend.First = typicalPeak(peaks[weeksApart:])
 	trend.Last = typicalPeak(peaks[:trend.Weeks])
 	trend.PerWeek = (trend.Last - trend.First) / float64(weeksApart)
-	// Estimate the weekly standard deviation from the changes between weeks that the growth doesn't explain.
+	// Last - First is a difference of two averages, each of which has the variance deviation² / Weeks.
+	deviation := weeklyPeakDeviation(peaks, trend)
+	trend.stdErr = deviation * math.Sqrt(2/float64(trend.Weeks)) / float64(weeksApart)
+	return trend
+}
+
+// weeklyPeakDeviation estimates the standard deviation of a week's peak, from the changes between consecutive weeks
+// that the trend's growth doesn't explain.
+func weeklyPeakDeviation(peaks []float64, trend Trend) float64 {
 	var jumps []float64
 	for i := 1; i < len(peaks); i++ {
 		jumps = append(jumps, math.Abs(peaks[i-1]-peaks[i]-trend.PerWeek))
 	}
 	slices.Sort(jumps)
-	// The upper quartile ignores odd weeks, and errs on the side of no trend.
+	// The upper quartile ignores unusual weeks, and errs on the side of no trend.
 	upperQuartile := jumps[3*len(jumps)/4]
 	const deviationPerQuartile = 0.85
 	deviation := deviationPerQuartile * upperQuartile
 	// A few weeks can be alike by chance, but the peaks of independent users vary by at least this much.
-	deviation = max(deviation, math.Sqrt(trend.Last)/4, 1)
-	trend.stdErr = deviation * math.Sqrt(2/float64(trend.Weeks)) / float64(weeksApart)
-	return trend
+	minDeviation := max(math.Sqrt(trend.Last)/4, 1)
+	return max(deviation, minDeviation)
 }
 
 // Plus returns the trend of two pools together, which must cover the same weeks.
@@ -65,7 +72,8 @@ func weeklyPeaks(days []Point, perWeek float64) []float64 {
 	peaks := make([]float64, len(days)/calc.DaysPerWeek)
 	for age := range calc.DaysPerWeek * len(peaks) {
 		peak := float64(days[len(days)-1-age].Peak) + perWeek*float64(age)/calc.DaysPerWeek
-		peaks[age/calc.DaysPerWeek] = max(peaks[age/calc.DaysPerWeek], peak)
+		week := age / calc.DaysPerWeek
+		peaks[week] = max(peaks[week], peak)
 	}
 	return peaks
 }

@@ -27,11 +27,7 @@ func BlockedAccountBody(serial uint64, name, area string) *fsmpb.Body {
 
 // PersonBody creates a blocked account in the primary area.
 func PersonBody(serial uint64, name string) *fsmpb.Body {
-	return &fsmpb.Body{
-		Kind: &fsmpb.Body_CreateAccount{
-			CreateAccount: &fsmpb.CreateAccount{Serial: serial, Name: name, Area: "primary", Blocked: true},
-		},
-	}
+	return BlockedAccountBody(serial, name, "primary")
 }
 
 // ProvisionBody creates an account in the primary area, as an identity provider does through SCIM.

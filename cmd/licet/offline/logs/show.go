@@ -28,6 +28,8 @@ func printReport(s *command.Session, result *logreport.Report) error {
 		} else {
 			command.PrintList(p, reportnoun.LoggedFeatures, result.Features)
 			printRecommendations(p, result)
+			printShortHistoryHint(p, result)
+			printRecommendationTarget(p, result)
 		}
 		if s.IsSet("html") {
 			p.Line("\nSaved the report with its charts to %s.", command.Sanitise(s.String("html")))
@@ -39,7 +41,7 @@ func printReport(s *command.Session, result *logreport.Report) error {
 	return err
 }
 
-// printRecommendations gives the reasons for the most urgent features, and says what would improve the report.
+// printRecommendations gives the reasons for the most urgent features.
 func printRecommendations(p *command.Page, result *logreport.Report) {
 	explained := 0
 	for _, usage := range result.Features {
@@ -55,16 +57,26 @@ func printRecommendations(p *command.Page, result *logreport.Report) {
 			p.Line("  %s\n  Certainty: %s.", strings.ReplaceAll(usage.Why, ". ", ".\n  "), usage.Certainty)
 		}
 	}
+}
+
+// printShortHistoryHint asks for older logs if a feature has too little history. It names only the first such feature.
+func printShortHistoryHint(p *command.Page, result *logreport.Report) {
 	lacksHistory := func(usage *logreport.FeatureUsage) bool { return usage.Advice == recommend.TooEarly }
 	if i := slices.IndexFunc(result.Features, lacksHistory); i >= 0 {
 		p.Line("\n%s: %s Add the older log files.",
 			command.Sanitise(result.Features[i].Feature), result.Features[i].Sentence)
 	}
-	if !slices.ContainsFunc(result.Features, func(usage *logreport.FeatureUsage) bool { return usage.Needed != nil }) {
+}
+
+// printRecommendationTarget says which target the recommended numbers of seats meet, if the report has any.
+func printRecommendationTarget(p *command.Page, result *logreport.Report) {
+	hasRecommendation := func(usage *logreport.FeatureUsage) bool { return usage.Needed != nil }
+	if !slices.ContainsFunc(result.Features, hasRecommendation) {
 		return
 	}
 	p.Line("\n%s", reportnoun.DescribeLogTarget(result.Target))
-	if !slices.ContainsFunc(result.Features, func(usage *logreport.FeatureUsage) bool { return usage.Seats > 0 }) {
+	hasKnownSeats := func(usage *logreport.FeatureUsage) bool { return usage.Seats > 0 }
+	if !slices.ContainsFunc(result.Features, hasKnownSeats) {
 		p.Line("To compare that with the seats that you have, add --status with the output of lmstat -a, or --seats.")
 	}
 }

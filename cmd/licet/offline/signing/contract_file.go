@@ -96,7 +96,7 @@ func (f *contractFile) copyProducts() error {
 			errs = append(errs, fmt.Errorf("products.%.64s.quantity: the value is missing", name))
 		}
 		if entry.Seat == "session" {
-			entry.Seat = signed.SeatSession
+			entry.Seat = signed.SeatSession // a signed contract stores this default as ""
 		}
 		f.Contract.Products[name] = product
 		if !entry.IsZero() {

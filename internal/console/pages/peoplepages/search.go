@@ -12,6 +12,14 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
+// searchScope says which kinds of results a page shows.
+type searchScope int
+
+const (
+	searchPeopleAndHosts searchScope = iota
+	searchEverything                 // also pools and products
+)
+
 // SearchPage shows the results for the search box in the page header.
 func SearchPage(req *web.Request) (*ui.Page, error) {
 	page := &ui.Page{
@@ -20,7 +28,7 @@ func SearchPage(req *web.Request) (*ui.Page, error) {
 	if term := strings.TrimSpace(req.Query.Get("q")); term != "" {
 		page.Title = "Results for “" + term + "”"
 		page.Lead = ""
-		return page, addSearchResults(req, page, term, true)
+		return page, addSearchResults(req, page, term, searchEverything)
 	}
 	return page, nil
 }
@@ -33,15 +41,15 @@ func PeoplePage(req *web.Request) (*ui.Page, error) {
 		Filter: req.SearchFilter("Part of a user or host name"),
 	}
 	if term := strings.TrimSpace(req.Query.Get("find")); term != "" {
-		return page, addSearchResults(req, page, term, false)
+		return page, addSearchResults(req, page, term, searchPeopleAndHosts)
 	}
 	err := AddRecentDenials(req, page, "")
 	addBlockedTable(req, page)
 	return page, err
 }
 
-// addSearchResults adds tables of matching people and hosts. If all is true, it also adds pools and products.
-func addSearchResults(req *web.Request, page *ui.Page, term string, all bool) error {
+// addSearchResults adds a table for each kind of result in the scope, or explains why there are no results.
+func addSearchResults(req *web.Request, page *ui.Page, term string, scope searchScope) error {
 	resp, err := req.Client.Find(req.Ctx, term, web.LocalRead)
 	if client.CodeOf(err) == apiv1.CodeBadRequest {
 		page.Title = "Search"
@@ -53,7 +61,7 @@ func addSearchResults(req *web.Request, page *ui.Page, term string, all bool) er
 	found := resp.Value
 	addPeopleResults(req, page, found.People)
 	addHostResults(req, page, found.Machines)
-	if all {
+	if scope == searchEverything {
 		addProductAndPoolResults(req, page, found)
 	}
 	if found.More && len(page.Sections) > 0 {
@@ -79,6 +87,7 @@ func addPeopleResults(req *web.Request, page *ui.Page, people []apiv1.FoundPerso
 	for _, person := range people {
 		name := req.PersonCell(person.Name)
 		if name.URL == "" && req.User.Instance != 0 {
+			// The viewer is limited to one instance and has no link to the person's page, so link to the instance.
 			name.URL = ui.Path("instances", req.User.Instance) + ui.QueryString("find", person.Name)
 		}
 		name.Text = person.DisplayName + " (" + person.Name + ")"
