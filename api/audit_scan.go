@@ -93,27 +93,35 @@ func (s *auditScan) scanForward(after uint64) error {
 			s.end = part.To
 			continue
 		}
-		entries, err := s.readPart(part, s.end+1, part.To)
-		if err != nil {
+		if err := s.scanPartForward(part); err != nil {
 			return err
 		}
-		for _, entry := range entries {
-			if entry.Seq > s.end && !s.isFull() {
-				s.recordGap(s.end+1, entry.FirstSeq()-1)
-				s.end = entry.Seq
-				s.examineEntry(entry)
-			}
+	}
+	return nil
+}
+
+// scanPartForward examines the next entries of a part, and moves s.end past them and past any gaps.
+func (s *auditScan) scanPartForward(part auditindex.Part) error {
+	entries, err := s.readPart(part, s.end+1, part.To)
+	if err != nil {
+		return err
+	}
+	for _, entry := range entries {
+		if entry.Seq > s.end && !s.isFull() {
+			s.recordGap(s.end+1, entry.FirstSeq()-1)
+			s.end = entry.Seq
+			s.examineEntry(entry)
 		}
-		// A part that has its own reader is read in one call. Other parts are read in batches.
-		hasOwnReader := part.ReadEntries != nil
-		if len(entries) == 0 && !hasOwnReader {
-			part.To = s.last // this node has no later entries
-		}
-		partFinished := len(entries) == 0 || hasOwnReader
-		if partFinished && !s.isFull() {
-			s.recordGap(s.end+1, part.To)
-			s.end = part.To
-		}
+	}
+	// A block of a compacted file has its own reader, and is read in one call. Other parts are read in batches.
+	hasOwnReader := part.ReadEntries != nil
+	if len(entries) == 0 && !hasOwnReader {
+		part.To = s.last // this node has no later entries
+	}
+	partFinished := len(entries) == 0 || hasOwnReader
+	if partFinished && !s.isFull() {
+		s.recordGap(s.end+1, part.To)
+		s.end = part.To
 	}
 	return nil
 }
@@ -129,25 +137,8 @@ func (s *auditScan) scanBackward(before uint64) error {
 			s.begin = part.From
 			continue
 		}
-		entries, err := s.readPart(part, part.From, s.begin-1)
-		if err != nil {
+		if err := s.scanPartBackward(part); err != nil {
 			return err
-		}
-		entries = slices.DeleteFunc(entries, func(entry *trail.Write) bool { return entry.FirstSeq() >= s.begin })
-		if len(entries) == 0 {
-			part.From = s.lastBefore(part.From) + 1
-		}
-		for i := len(entries) - 1; i >= 0 && !s.isFull(); i-- {
-			entry := entries[i]
-			s.recordGap(entry.Seq+1, s.begin-1)
-			if entry.Seq < s.begin {
-				s.examineEntry(entry)
-			}
-			s.begin = entry.FirstSeq()
-		}
-		if !s.isFull() {
-			s.recordGap(part.From, s.begin-1)
-			s.begin = min(s.begin, part.From)
 		}
 	}
 	slices.Reverse(s.entries)
@@ -155,12 +146,41 @@ func (s *auditScan) scanBackward(before uint64) error {
 	return nil
 }
 
+// scanPartBackward examines a part's entries before s.begin, the newest first, and moves s.begin back past them and
+// past any gaps.
+func (s *auditScan) scanPartBackward(part auditindex.Part) error {
+	entries, err := s.readPart(part, part.From, s.begin-1)
+	if err != nil {
+		return err
+	}
+	// readPart may also return entries that the scan has already covered.
+	entries = slices.DeleteFunc(entries, func(entry *trail.Write) bool { return entry.FirstSeq() >= s.begin })
+	if len(entries) == 0 {
+		// The part lies in a gap, so extend it back to where the gap begins.
+		part.From = s.lastBefore(part.From) + 1
+	}
+	for i := len(entries) - 1; i >= 0 && !s.isFull(); i-- {
+		entry := entries[i]
+		s.recordGap(entry.Seq+1, s.begin-1)
+		// A compacted entry can begin before s.begin but end after it. It belongs to the range that contains its Seq.
+		if entry.Seq < s.begin {
+			s.examineEntry(entry)
+		}
+		s.begin = entry.FirstSeq()
+	}
+	if !s.isFull() {
+		s.recordGap(part.From, s.begin-1)
+		s.begin = min(s.begin, part.From)
+	}
+	return nil
+}
+
 func (s *auditScan) shouldContinue() bool {
 	return s.scanned < maxScannedEntries && s.skipped < maxSkippedEntries && !s.isFull()
 }
 
-// indexTerms returns the terms to look up in the index. The index doesn't hold the outcome group
-// "refused".
+// indexTerms returns the terms to look up in the index. The outcome "refused" stands for every error code and is not in
+// the index, so it becomes an empty term, like a filter that is not set.
 func (s *auditScan) indexTerms() []string {
 	outcome := strings.TrimPrefix(s.filter.outcome, "refused")
 	terms := []string{s.filter.requestID, s.filter.kind, s.filter.actor, outcome, s.subject.pool, s.subject.user}
@@ -201,7 +221,8 @@ func (s *auditScan) readPart(part auditindex.Part, from, to uint64) ([]*trail.Wr
 // lastBefore returns the number of the last entry that this node has before the given one. It lets a
 // scan jump over a gap, which may be millions of entries long.
 func (s *auditScan) lastBefore(seq uint64) uint64 {
-	entry, err := auditdir.LastBefore(math.MaxInt64, seq-1, nil, s.read)
+	const anyTime = math.MaxInt64
+	entry, err := auditdir.LastBefore(anyTime, seq-1, nil, s.read)
 	switch {
 	case err != nil:
 		return seq - 1 // the next read will report the error
@@ -234,7 +255,7 @@ func (s *auditScan) isFull() bool {
 }
 
 // recordGap records a range of missing entries, unless it is empty. It merges the range with the previous
-// one if they touch.
+// one if it ends just before that one, as happens in a backward scan.
 func (s *auditScan) recordGap(from, to uint64) {
 	if from > to {
 		return

@@ -73,24 +73,28 @@ func (s *service) isFromOperator(r *http.Request) bool {
 // bad client can't lock out its whole site.
 func (s *service) authenticateWithLimit(c *call) (roles.Principal, error) {
 	limiter := s.limits.Load()
-	if limiter.Unknown.PerSecond == 0 {
+	if limiter.Unknown.PerSecond == 0 { // requests without a valid token have no rate limit
 		return s.authenticate(c)
 	}
 	address := limits.PrefixOf(c.RemoteAddr)
 	now := time.Now()
+	// Each failed attempt is taken from the address's bucket. wait is how long the bucket will stay empty.
 	wait := limiter.Unauthenticated.EmptyFor(address, now)
-	if wait > 0 && !c.hasUnguessableCredential() {
-		sender := "Address " + address.String()
-		return roles.Principal{}, s.rateLimitProblem(limits.KindUnknownRate, sender, limiter.Unknown, wait)
+	isOverLimit := wait > 0
+	overLimitError := func() error {
+		return s.rateLimitProblem(limits.KindUnknownRate, "Address "+address.String(), limiter.Unknown, wait)
 	}
-	c.skipCatchUp = wait > 0
+	if isOverLimit && !c.hasUnguessableCredential() {
+		return roles.Principal{}, overLimitError()
+	}
+	// A node normally catches up with the leader before it rejects an unknown token, but not for such an address.
+	c.skipCatchUp = isOverLimit
 	p, err := s.authenticate(c)
 	if err == nil {
 		return p, nil
 	}
-	if wait > 0 {
-		sender := "Address " + address.String()
-		return roles.Principal{}, s.rateLimitProblem(limits.KindUnknownRate, sender, limiter.Unknown, wait)
+	if isOverLimit {
+		return roles.Principal{}, overLimitError()
 	}
 	limiter.Unauthenticated.Take(address, 1, now)
 	return p, err

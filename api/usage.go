@@ -96,16 +96,14 @@ func hourlyUsage(v *fsm.View, pool seats.PoolStatus, product string, from, to in
 	}
 	products := []string{product}
 	if product == "" {
-		// A pool has rows of its own only while it has several products, so add up those of its
-		// products. Include the products that it had earlier.
-		products = v.ProductsWithUsage(pool.Name)
-		for _, x := range pool.Use.Products {
-			products = append(products, x.Name)
-		}
-		products = slices.Compact(slices.Sorted(slices.Values(products)))
+		// A pool has rows of its own only while it has several products, so add up those of its products.
+		products = pastAndPresentProducts(v, pool)
 	}
+	// usedAtStart sums the products' use at the start of each hour. The hour's peak is at least that sum.
 	usedAtStart := make([]uint64, len(hours))
 	for _, name := range products {
+		// Read beyond the range, because its last hours may need the next row. In the loop, rows[0] is always the row
+		// of the hour or the next one after it.
 		rows := v.Usage(pool.Name, name, from, endOfTime, maxUsageHours+1)
 		currentUse := usedNow(pool, name)
 		for i := range hours {
@@ -125,6 +123,16 @@ func hourlyUsage(v *fsm.View, pool seats.PoolStatus, product string, from, to in
 		}
 	}
 	return hours
+}
+
+// pastAndPresentProducts returns the sorted names of a pool's products, and of all others that have usage rows there.
+// It includes the name "" if there are rows with the pool's own totals.
+func pastAndPresentProducts(v *fsm.View, pool seats.PoolStatus) []string {
+	products := v.ProductsWithUsage(pool.Name)
+	for _, x := range pool.Use.Products {
+		products = append(products, x.Name)
+	}
+	return slices.Compact(slices.Sorted(slices.Values(products)))
 }
 
 func addUsage(hour *apiv1.UsageHour, row *seats.Usage) {

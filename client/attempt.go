@@ -49,6 +49,12 @@ type attemptFailure struct {
 	retryAfter time.Duration
 }
 
+// allowRetryIfSafe makes the failure retryable, unless its outcome is unknown and the request forbids a retry then.
+func (f *attemptFailure) allowRetryIfSafe(r *request) {
+	isUnsafe := f.outcomeUnknown && r.noRetryInDoubt
+	f.retryable = !isUnsafe
+}
+
 // tryEndpoint makes one attempt at one endpoint.
 func (c *Client) tryEndpoint(ctx context.Context, endpoint string, r *request) (*reply, *attemptFailure) {
 	if r.isStreamed() {
@@ -56,7 +62,7 @@ func (c *Client) tryEndpoint(ctx context.Context, endpoint string, r *request) (
 	}
 	limit := c.attemptTimeout
 	if r.noRetryInDoubt {
-		limit = c.timeout
+		limit = c.timeout // an attempt that times out can't be retried, so it gets the time of the whole call
 	}
 	ctx, cancel := context.WithTimeout(ctx, limit+r.wait)
 	defer cancel()
@@ -89,11 +95,13 @@ func (c *Client) tryEndpoint(ctx context.Context, endpoint string, r *request) (
 
 // trackIndex records the highest Raft log index that the client has seen. A new write always gets a higher index
 // than an earlier one. A lower index means that the cluster was rolled back to older data, so trackIndex calls
-// Options.SetBack.
+// onRollback, which is Options.SetBack.
 func (c *Client) trackIndex(r *request, sent *http.Request, meta Meta) {
-	if r.id == "" || meta.Index == 0 || meta.Repeated || meta.DryRun {
+	isNewWrite := r.id != "" && !meta.Repeated && !meta.DryRun
+	if !isNewWrite || meta.Index == 0 {
 		return
 	}
+	// Compare with the highest index at the time of sending, because concurrent calls may have raised it since.
 	seenIndex, _ := strconv.ParseUint(sent.Header.Get("Licet-Seen"), 10, 64) // 0 if the header is absent
 	if meta.Index < seenIndex {
 		if c.highestIndex.CompareAndSwap(seenIndex, meta.Index) && c.onRollback != nil {
@@ -169,7 +177,7 @@ func connectionFailure(endpoint string, r *request, err error, nothingSent bool)
 	e := &Error{Code: CodeUnreachable, Detail: describeNetworkError(err), Meta: Meta{Endpoint: endpoint}, cause: err}
 	f := &attemptFailure{Error: e}
 	f.outcomeUnknown = r.mutates && !nothingSent
-	f.retryable = !f.outcomeUnknown || !r.noRetryInDoubt
+	f.allowRetryIfSafe(r)
 	return f
 }
 
@@ -207,7 +215,8 @@ func readResponse(endpoint string, r *request, response *http.Response) (*reply,
 	case errors.Is(err, errTooLong):
 		return nil, badResponse(r, response, meta, err.Error())
 	case err != nil:
-		return nil, connectionFailure(endpoint, r, err, false)
+		const nothingSent = false
+		return nil, connectionFailure(endpoint, r, err, nothingSent)
 	case response.StatusCode == http.StatusNoContent && len(body) == 0:
 		return &reply{meta: meta}, nil
 	}
@@ -267,7 +276,7 @@ func readProblem(r *request, response *http.Response, meta Meta) *attemptFailure
 	switch {
 	case problem.Code == apiv1.CodeOutcomeUnknown, problem.Code == apiv1.CodeInternal:
 		failure.outcomeUnknown = r.mutates
-		failure.retryable = !failure.outcomeUnknown || !r.noRetryInDoubt
+		failure.allowRetryIfSafe(r)
 	case response.StatusCode == http.StatusServiceUnavailable, response.StatusCode == http.StatusTooManyRequests,
 		problem.Code == apiv1.CodeTimeout, problem.Code == apiv1.CodeIndexTimeout:
 		failure.retryable = true
@@ -292,7 +301,7 @@ func badResponse(r *request, response *http.Response, meta Meta, description str
 	}
 	mayHaveReachedNode := response.StatusCode < 300 || response.StatusCode >= 500
 	failure.outcomeUnknown = r.mutates && mayHaveReachedNode
-	failure.retryable = !failure.outcomeUnknown || !r.noRetryInDoubt
+	failure.allowRetryIfSafe(r)
 	failure.skipEndpoint = !mayHaveReachedNode
 	return failure
 }
@@ -306,10 +315,15 @@ func retryAfter(h http.Header) time.Duration {
 	return time.Duration(seconds) * time.Second
 }
 
+// acquiresOrRenewsSeats reports whether the request is a checkout, a claim of an offer, a renewal or a project
+// conversion. Only these requests have a check for their response.
+func (r *request) acquiresOrRenewsSeats() bool { return r.checkResponse != nil }
+
 // setHomeNodeHeaders asks the node to become the home node of a Seat's lease: the node that can extend the lease
-// during a network partition (rule S1). It also names the lease that a checkout wants to resume.
+// during a network partition (rule S1). It doesn't ask while the seat's job has yet to start. It also names the lease
+// that a checkout wants to resume.
 func (c *Client) setHomeNodeHeaders(ctx context.Context, header http.Header, r *request) {
-	if c.wantsHomeNode && r.checkResponse != nil && !awaitsStart(ctx) {
+	if c.wantsHomeNode && r.acquiresOrRenewsSeats() && !awaitsStart(ctx) {
 		header.Set("Licet-Ride-Out", "true")
 	}
 	if m := r.resumeMark; m != nil {
@@ -320,14 +334,14 @@ func (c *Client) setHomeNodeHeaders(ctx context.Context, header http.Header, r *
 // setProofHeaders asks the node for a proof, which is a chain of signatures from the vendor's key to the response.
 // It also sends the highest log index that the client has seen, so that a rollback of the cluster is detected.
 func (c *Client) setProofHeaders(header http.Header, r *request) {
-	if r.checkResponse != nil && (len(c.vendorKeys) > 0 || c.provable) {
+	if r.acquiresOrRenewsSeats() && (len(c.vendorKeys) > 0 || c.provable) {
 		header.Set("Licet-Prove", "true")
 	}
 	if len(c.vendorKeys) > 0 || r.mayBorrow || r.method == http.MethodGet || strings.HasSuffix(r.path, "/logins") {
 		// Only these responses can contain a proof, so other requests omit the header.
 		header.Set("Licet-Proof-Version", "3")
 	}
-	if seen := c.highestIndex.Load(); r.checkResponse != nil && seen > 0 {
+	if seen := c.highestIndex.Load(); r.acquiresOrRenewsSeats() && seen > 0 {
 		header.Set("Licet-Seen", strconv.FormatUint(seen, 10))
 	}
 }

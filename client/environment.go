@@ -26,22 +26,18 @@ func FromEnvironment() (Options, error) { return ForVendor("") }
 // This lets the programs of two vendors use different clusters on the same desktop.
 func ForVendor(name string) (Options, error) {
 	var env environment
-	var options Options
-	for endpoint := range strings.SplitSeq(trimmedEnv("LICET_ENDPOINTS"), ",") {
-		endpoint = strings.TrimSpace(endpoint)
-		if endpoint != "" {
-			options.Endpoints = append(options.Endpoints, endpoint)
-		}
-	}
-	file, err := connection.Find(os.Getenv, name, options.Endpoints != nil)
+	options := Options{Endpoints: endpointsFromEnv()}
+	hasEndpoints := options.Endpoints != nil
+	file, err := connection.Find(os.Getenv, name, hasEndpoints)
 	if errors.Is(err, connection.ErrNone) {
 		err = fmt.Errorf("%w, and LICET_ENDPOINTS is not set", err)
 	}
 	env.errs = append(env.errs, err)
-	if options.Endpoints == nil {
+	if !hasEndpoints {
 		options.Endpoints = file.Endpoints
 		options.Discover = true
 	}
+	// text.Word trims white space and invisible characters.
 	options.Token = text.Word([]byte(trimmedEnv("LICET_TOKEN")))
 	if options.Token == "" {
 		options.Token = text.Word(env.readFile("LICET_TOKEN_FILE"))
@@ -69,6 +65,17 @@ func FromFile(path string) (Options, error) {
 type environment struct{ errs []error }
 
 func trimmedEnv(name string) string { return strings.TrimSpace(os.Getenv(name)) }
+
+// endpointsFromEnv splits LICET_ENDPOINTS at its commas. It returns nil if the variable has no endpoints.
+func endpointsFromEnv() (endpoints []string) {
+	for endpoint := range strings.SplitSeq(trimmedEnv("LICET_ENDPOINTS"), ",") {
+		endpoint = strings.TrimSpace(endpoint)
+		if endpoint != "" {
+			endpoints = append(endpoints, endpoint)
+		}
+	}
+	return endpoints
+}
 
 // readFile reads the file that a variable names. It returns nil if the variable is not set.
 func (e *environment) readFile(name string) []byte {

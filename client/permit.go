@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"time"
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm/signed"
@@ -56,7 +55,9 @@ func verifyPermit(saved savedPermit, keys []ed25519.PublicKey, licenseKey *signe
 	if trusted.proof != nil {
 		// The permit must not outlast the vendor's contract in its proof. That contract may be a later purchase,
 		// because an instance outlives its first contract (rule I8).
-		p.Until = slices.MinFunc([]time.Time{p.Until, trusted.proof.Expiry}, time.Time.Compare)
+		if trusted.proof.Expiry.Before(p.Until) {
+			p.Until = trusted.proof.Expiry
+		}
 	}
 	return p, p.indexAccounts(saved.Accounts)
 }
@@ -98,8 +99,11 @@ func withSuccessors(keys []ed25519.PublicKey, successors string) (all []ed25519.
 	for i := 0; i < len(all); i++ {
 		for document := range strings.FieldsSeq(successors) {
 			next, _, err := signed.VerifySuccessor(document, all[i:i+1])
+			if err != nil {
+				continue // the record is invalid, or another key signed it
+			}
 			isNext := func(k ed25519.PublicKey) bool { return k.Equal(next.PublicKey()) }
-			if err == nil && !slices.ContainsFunc(all, isNext) {
+			if !slices.ContainsFunc(all, isNext) {
 				all = append(all, next.PublicKey())
 				kept = append(kept, document)
 			}

@@ -28,6 +28,7 @@ func (h HostPort) Port() int {
 	return n
 }
 
+// These texts tell the user which values a setting allows.
 const (
 	listenAllowed = "host:port, where host is a name or an IP address (IPv6 in brackets) and port is from 1 to " +
 		"65535; an empty host means all addresses"
@@ -35,12 +36,15 @@ const (
 		"and port is from 1 to 65535"
 )
 
+// address returns the kind of a setting with one address. A kind says how a setting is parsed, stored and printed.
 func address(field func(*Config) *HostPort, parse func(string) (HostPort, bool), allowed string) kind {
 	return scalar(field, parse, HostPort.String, allowed)
 }
 
+// addresses returns the kind of a setting with a list of addresses that other machines can dial.
 func addresses(field func(*Config) *[]HostPort) kind {
-	return listOf(field, parseReachable, HostPort.String, reachableAllowed, 64)
+	const maxItems = 64
+	return listOf(field, parseReachable, HostPort.String, reachableAllowed, maxItems)
 }
 
 // parseListen reads an address to listen on.
@@ -49,7 +53,7 @@ func parseListen(text string) (HostPort, bool) {
 	if err != nil {
 		return "", false
 	}
-	// This also rejects port 0, because other nodes can't know which port the system would choose.
+	// A leading zero is rejected. So is port 0, because other nodes can't know which port the system would choose.
 	if _, err := strconv.ParseUint(port, 10, 16); err != nil || port[0] == '0' {
 		return "", false
 	}

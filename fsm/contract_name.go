@@ -17,7 +17,8 @@ import (
 // id. For other vendors it also has the vendor's id. This file converts between keys and the names that callers use.
 
 // ContractKey returns the key of the contract that a principal means by ID or VENDOR:ID (rule V2).
-// It refuses a bare id that several vendors use. The contract need not exist.
+// It refuses a bare id that several vendors use. The contract need not exist: a name that matches
+// nothing is returned unchanged.
 func (v *View) ContractKey(p roles.Principal, name string) (string, *fsmpb.Refusal) {
 	if vendor, id, qualified := strings.Cut(name, ":"); qualified {
 		if row, ok := v.FindVendor(vendor); ok {
@@ -59,21 +60,29 @@ func (v *View) ContractNames(p roles.Principal) func(key string) string {
 	names := map[string]string{}
 	return func(key string) string {
 		if key == "" || contracts.VendorOf(key) != "" {
-			return key
+			return key // only the first vendor's keys lack a vendor, and so can be ambiguous
 		}
 		if name, ok := names[key]; ok {
 			return name
 		}
-		name := key
-		if resolved, _ := v.ContractKey(p, key); resolved != key {
-			name = v.VendorName("") + ":" + key
-		}
-		if len(name) > signed.MaxName {
-			name = contracts.FirstVendor + ":" + key
-		}
+		name := v.nameOfFirstVendorContract(p, key)
 		names[key] = name
 		return name
 	}
+}
+
+// nameOfFirstVendorContract returns the contract's bare id if ContractKey resolves it to this contract, and otherwise
+// VENDOR:ID. If that is too long, VENDOR is the short alias that always names the first vendor.
+func (v *View) nameOfFirstVendorContract(p roles.Principal, id string) string {
+	const firstVendorID = ""
+	name := id
+	if resolved, _ := v.ContractKey(p, id); resolved != id {
+		name = v.VendorName(firstVendorID) + ":" + id
+	}
+	if len(name) > signed.MaxName {
+		name = contracts.FirstVendor + ":" + id
+	}
+	return name
 }
 
 // soleVendor returns the vendor of all the contracts that a principal deals with, if there is one.

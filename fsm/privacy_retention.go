@@ -56,20 +56,29 @@ func (s *State) continueErasure() {
 		s.base().BeginErasure(lastSearchedRow)
 		return
 	}
-	rows := store.RowsAfter(s.WriteTable, lastSearchedRow, erasureBatch)
-	if len(rows) > 0 {
-		eraser := s.Eraser(rows[0].Seq)
-		for _, row := range rows {
-			s.replaceWrite(row, eraser.EraseRow(row))
-		}
-		lastSearchedRow = rows[len(rows)-1].Seq
-		if lastSearchedRow < eraser.LastRow {
-			s.base().BeginErasure(lastSearchedRow)
-			return
-		}
+	lastSearchedRow, moreToErase := s.eraseNamesAfterRow(lastSearchedRow)
+	if moreToErase {
+		s.base().BeginErasure(lastSearchedRow)
+		return
 	}
 	s.dropOldRecords()
 	s.base().SetErasure(&fsmpb.Erasure{Searched: lastSearchedRow, Index: s.LastIndex, WallMs: s.Now.WallMs})
+}
+
+// eraseNamesAfterRow erases the names of forgotten people from the next batch of audit rows. It returns the last row
+// that has been searched, and whether more rows must be searched.
+func (s *State) eraseNamesAfterRow(after uint64) (lastSearched uint64, more bool) {
+	rows := store.RowsAfter(s.WriteTable, after, erasureBatch)
+	if len(rows) == 0 {
+		return after, false
+	}
+	eraser := s.Eraser(rows[0].Seq)
+	for _, row := range rows {
+		s.replaceWrite(row, eraser.EraseRow(row))
+	}
+	lastSearched = rows[len(rows)-1].Seq
+	// The search ends at eraser.LastRow, the row of the latest command that forgot somebody.
+	return lastSearched, lastSearched < eraser.LastRow
 }
 
 // dropOldWrites drops a batch of audit rows that are past the retention period, and reports whether more may be left.
@@ -92,6 +101,7 @@ func (s *State) replaceWrite(old, next *trail.Write) {
 	}
 	s.WriteTable.Rows.Set(next.Seq, next)
 	s.WriteBytes += next.MemoryBytes() - old.MemoryBytes()
+	// RequestIndex finds the row that answers a retried request. The erased copy may no longer be able to answer.
 	if seq, ok := s.RequestIndex.Get(old.Key); ok && seq == old.Seq && !next.CanAnswerRetry() {
 		s.RequestIndex.Delete(old.Key)
 	}

@@ -30,6 +30,7 @@ func (t *Tables) pricesWith(changes []*fsmpb.Quantity) (Quantities, error) {
 		if len(prices) > maxPrices {
 			return nil, fmt.Errorf("prices: the limit of %d products with a price has been reached", maxPrices)
 		}
+		// A product's key has the same form as a contract's name: NAME or VENDOR:NAME.
 		err := cmp.Or(
 			signed.CheckContractName("product", product),
 			plain.CheckRange("cents", cents, 0, MaxPrice),

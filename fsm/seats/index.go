@@ -10,12 +10,16 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// This file maintains the indexes over leases and tickets. A ticket is a queued request, and its Ask is the checkout
+// that waits. A function with a store.Direction either adds entries or removes them.
+//
 // To add an index over leases or tickets, add a field to Tables, list it in Each, and fill it in indexLease or
 // indexTicket. Loading, copying and checking then need no further code.
 
 // indexLease adds a lease to the indexes or removes it. It does not change the seat counts.
 func (t *Tables) indexLease(d store.Direction, l *Lease) {
 	store.UpdateIndex(&t.leasesByPool, d, l.poolKey())
+	// leaseTerms finds leases by a search term: the name of their user or project.
 	store.UpdateIndex(&t.leaseTerms, d, termOf(l.User, l.ID))
 	if l.Project != "" {
 		store.UpdateIndex(&t.leaseTerms, d, termOf(l.Project, l.ID))
@@ -38,7 +42,7 @@ func (t *Tables) indexLease(d store.Direction, l *Lease) {
 }
 
 // indexLeaseEnd updates the indexes for the fields that change during a lease: its end, its
-// home nodes and whether it lingers.
+// home nodes (Anchorage), whether it lingers, and whether it is a standby seat for a network partition.
 func (t *Tables) indexLeaseEnd(d store.Direction, l *Lease) {
 	if l.Borrow {
 		store.UpdateIndex(&t.Deadlines, d, borrowDeadline(l))
@@ -103,20 +107,28 @@ func (t *Tables) reindexTicket(p *Pool, old, next *Ticket) {
 		store.UpdateIndex(&t.LeaseDue, store.Remove, old.deadline())
 		store.UpdateIndex(&t.LeaseDue, store.Add, next.deadline())
 	}
+	// A ticket that is nil or has an offer is not waiting.
 	if old.IsWaiting() != next.IsWaiting() {
-		t.indexWaiting(store.AddIf(next.IsWaiting()), p, cmp.Or(next, old))
+		ticket := next
+		if ticket == nil {
+			ticket = old
+		}
+		t.indexWaiting(store.AddIf(next.IsWaiting()), p, ticket)
 	}
 }
 
+// indexWaiting adds or removes the entries that a ticket has only while it waits for an offer.
 func (t *Tables) indexWaiting(d store.Direction, p *Pool, x *Ticket) {
 	t.indexLane(d, p, x)
 	store.UpdateIndex(&t.WaitingTickets, d, ticketKey{pool: p.ID, turn: x.turn()})
 }
 
+// indexLane adds a ticket to its lane, or removes it. A lane has the tickets that compete for the same seats.
 func (t *Tables) indexLane(d store.Direction, p *Pool, ticket *Ticket) {
 	w := t.waiter(p, ticket)
 	store.UpdateIndex(&t.waiters, d, w)
 	if p.PassFor > 0 {
+		// The pool lets smaller requests pass a ticket that doesn't fit (rule Q6), so order the lane by size too.
 		w.count = ticket.Ask.Count
 		store.UpdateIndex(&t.WaiterCounts, d, w)
 	}
@@ -139,7 +151,7 @@ func rowsIn[R store.Row](t store.Table[uint64, R], x store.Index[PoolKey], from 
 }
 
 // ticketKey orders the tickets of a pool by their turns. An index that keeps those of each user, project or
-// machine together sets user to the hash of that name.
+// machine together sets nameHash to the hash of that name.
 type ticketKey struct {
 	pool, nameHash uint64
 	turn
@@ -196,9 +208,12 @@ type askKind struct {
 // kindOfAsk returns what separates a request's lane from others for the same product and reservation. It is empty if
 // the pool can serve all such requests from the same seats.
 func kindOfAsk(p *Pool, ask *fsmpb.Checkout) askKind {
+	// If the request names a shared resource, or some are out of service, the resources are not interchangeable.
 	if ask.Seat != "" || len(p.names.outOfService) > 0 {
 		return askKind{count: ask.Count, seat: ask.Seat}
 	}
+	// In a pool with several contracts, a ticket waits apart from those that other contracts would serve (rule Q1).
+	// Tickets from before revision 5 of the rules don't have Apart set.
 	if len(p.MoreContracts) == 0 || !ask.Apart {
 		return askKind{}
 	}
@@ -209,6 +224,7 @@ func kindOfAsk(p *Pool, ask *fsmpb.Checkout) askKind {
 	return kind
 }
 
+// waiter returns a ticket's key in the index of lanes.
 func (t *Tables) waiter(p *Pool, ticket *Ticket) waiter {
 	w := waiter{pool: p.ID, product: ticket.Ask.Product, kind: kindOfAsk(p, ticket.Ask), turn: ticket.turn()}
 	if product := p.Product(ticket.Ask.Product); product != nil {

@@ -163,7 +163,7 @@ func VerifyProof(proof string, vendors []ed25519.PublicKey, request string, cont
 	if bindingIndex < 0 || bindingIndex == proofIndex {
 		return nil, fmt.Errorf("%w: there is no proof", ErrUnproven)
 	}
-	binding, err := verifyEndorsed(documents[:bindingIndex], documents[bindingIndex], vendors)
+	binding, err := verifyBindingAfterRotations(documents[:bindingIndex], documents[bindingIndex], vendors)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrUnproven, err)
 	}
@@ -190,10 +190,10 @@ func VerifyProof(proof string, vendors []ed25519.PublicKey, request string, cont
 	return &Origin{Contract: binding.Contract, Key: key, Expiry: binding.Expiry}, nil
 }
 
-// verifyEndorsed verifies a binding with the trusted keys, and with the keys that the key rotation records
-// (statements) add. It skips a record whose signer is unknown, because the records may go back to keys that are older
-// than the trusted ones. A key with limits can sign the binding, but can't add further keys.
-func verifyEndorsed(statements []string, binding string, trusted []ed25519.PublicKey) (*Binding, error) {
+// verifyBindingAfterRotations verifies a binding with the trusted keys, and with the keys that the key rotation records
+// (statements) add. A record may put limits on the key that it adds. Such a key can't add further keys. It must be the
+// key that signed the binding, and the binding must not outlast its limits.
+func verifyBindingAfterRotations(statements []string, binding string, trusted []ed25519.PublicKey) (*Binding, error) {
 	if len(statements) > MaxStatements {
 		return nil, fmt.Errorf("it has %d key rotation records, but the limit is %d", len(statements), MaxStatements)
 	}
@@ -203,9 +203,10 @@ func verifyEndorsed(statements []string, binding string, trusted []ed25519.Publi
 		s, _, err := VerifyStatement(document, trusted)
 		switch {
 		case errors.Is(err, ErrUnknownKey):
+			// Skip the record. The records may go back to keys that are older than the trusted ones.
 		case err != nil:
 			return nil, fmt.Errorf("the vendor's key rotation record: %w", err)
-		case s.Limits != nil && !s.Limits.Nominal():
+		case s.Limits != nil && !s.Limits.Nominal(): // nominal limits are a placeholder that restricts nothing
 			limited = s
 		case s.Adds != "":
 			trusted = append(trusted, s.AddedKey())

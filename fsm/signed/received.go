@@ -152,24 +152,26 @@ func cutDocument(kind, text string) (document, name string, err error) {
 	if len(parts) < 4 || len(parts[3]) < encodedSignatureLen {
 		return "", "", errors.New("its end is missing")
 	}
-	parts[3] = parts[3][:encodedSignatureLen]
-	if raw, err := hex.DecodeString(parts[1]); err != nil || len(raw) != keyIDBytes {
+	keyID := parts[1]
+	payload := parts[2]
+	signature := parts[3][:encodedSignatureLen]
+	if raw, err := hex.DecodeString(keyID); err != nil || len(raw) != keyIDBytes {
 		return "", "", errors.New("its second part is not a key id")
 	}
-	if len(parts[2]) > MaxDocument {
+	if len(payload) > MaxDocument {
 		return "", "", fmt.Errorf("it is longer than %d bytes", MaxDocument)
 	}
-	content, err := encoding.DecodeString(parts[2])
+	content, err := encoding.DecodeString(payload)
 	if err != nil {
 		return "", "", errors.New("characters are missing or were added")
 	}
 	if name, err = describeDocument(kind, content); err != nil {
 		return "", "", errors.New("some characters were altered")
 	}
-	if _, err := encoding.DecodeString(parts[3]); err != nil {
+	if _, err := encoding.DecodeString(signature); err != nil {
 		return "", "", errors.New("its signature was altered")
 	}
-	return strings.Join(parts, "."), name, nil
+	return kind + "." + keyID + "." + payload + "." + signature, name, nil
 }
 
 // describeDocument describes a document for an error message, so that the reader can tell it from others of

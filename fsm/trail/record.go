@@ -12,11 +12,11 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// RecordWrite appends a row (a Write) with a command and its outcome to the audit trail. key is the RequestKey.
-// reusedID is true if a different request has used the same request id. The row leaves out the hints of refusals,
-// which are free text whose wording differs between builds.
+// RecordWrite appends a row (a Write) with a command and its outcome to the audit trail. key is the RequestKey, which
+// begins with the actor. reusedID is true if a different request has used the same request id. The row leaves out the
+// hints of refusals, which are free text whose wording differs between builds.
 func (s *State) RecordWrite(key, actor string, body []byte, o *fsmpb.Outcome, reusedID bool) {
-	kind, _, _ := protowire.ConsumeTag(body)
+	kind, _, _ := protowire.ConsumeTag(body) // the number of the body's first field is the kind of command
 	s.Counters.LastWrite++
 	w := &Write{
 		Seq:         s.Counters.LastWrite,
@@ -29,10 +29,13 @@ func (s *State) RecordWrite(key, actor string, body []byte, o *fsmpb.Outcome, re
 		actorLen:    uint32(len(actor)), //nolint:gosec // G115: a name is short
 		Stray:       reusedID,
 	}
+	// The row keeps only the fingerprint of a body that is long, or that readers of the audit trail must not see.
+	// The commands in documentKinds contain license keys, tokens or personal data.
 	if len(body) > MaxKeptBody || slices.Contains(documentKinds(), kind) || s.holdsSecretURL(kind, body) {
 		body = nil
 	}
 	o = withoutHint(o)
+	// Text holds the body followed by the outcome, and bodyLen says where the body ends.
 	outcomeSize := o.SizeVT()
 	text := make([]byte, 0, len(body)+outcomeSize)
 	text = append(text, body...)
@@ -105,7 +108,8 @@ func (s *State) DropWrite(w *Write) {
 }
 
 // retentionCutoffMs returns the wall time before which outcomes are dropped. It returns 0 for a while after a
-// clock jump or an outage.
+// clock jump or an outage, so that retries still find their outcomes. RememberUntil is the end of that time on the
+// lease clock, which LeaseMs reads.
 func (t *Tables) retentionCutoffMs() int64 {
 	if until := t.Counters.RememberUntil; until != 0 && t.Now.LeaseMs() < until {
 		return 0

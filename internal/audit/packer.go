@@ -18,8 +18,8 @@ import (
 	"github.com/licet/licet/internal/audit/fold"
 )
 
-// heartbeatRetention is how long a closed file keeps its heartbeats, so that exports and readers of events can
-// catch up.
+// heartbeatRetention is how long a closed file keeps its heartbeats (the entries of renewals and ticket keep-alives),
+// so that exports and readers of events can catch up.
 const heartbeatRetention = time.Hour
 
 // errNoSigningKey says that the node has no signing key yet.
@@ -45,7 +45,9 @@ func (p *Packer) Pack(nowMs int64, yield func() error) error {
 	if err != nil || len(list) < 2 || !auditdir.AllowsFolding(list) {
 		return err
 	}
-	return p.packWhile(list[:len(list)-1], yield, func(i int) bool {
+	closed := list[:len(list)-1] // the Writer still appends to the last file
+	return p.packWhile(closed, yield, func(i int) bool {
+		// A file was closed when the next one began. The time is 0 if it is unknown.
 		_, closedMs := list[i+1].ReadStart(nil)
 		// After the clock was set back, the file seems to be closed in the future.
 		ageMs := max(nowMs-closedMs, closedMs-nowMs)
@@ -55,6 +57,9 @@ func (p *Packer) Pack(nowMs int64, yield func() error) error {
 
 // packWhile packs closed files, the oldest first, while they are due or take too much room.
 func (p *Packer) packWhile(closed []auditdir.File, yield func() error, due func(i int) bool) error {
+	if p.Seal == nil {
+		return nil // packed files can't be signed
+	}
 	needsPacking := func(f auditdir.File) bool { return !f.IsPacked() && !p.damaged[f.First] }
 	var plainBytes int64
 	for _, f := range closed {
@@ -65,9 +70,6 @@ func (p *Packer) packWhile(closed []auditdir.File, yield func() error, due func(
 	for i, f := range closed {
 		if !needsPacking(f) {
 			continue
-		}
-		if p.Seal == nil {
-			break
 		}
 		if plainBytes <= p.MaxUnpackedBytes() && !due(i) {
 			break
@@ -109,6 +111,8 @@ func (p *Packer) packFile(f auditdir.File, previous auditfile.Contents, yield fu
 		return err
 	}
 	write := func(out io.Writer) (err error) {
+		// Two values carry over from the previous file: Kept, the running hash of the entries that were not folded, and
+		// Broken, the number of the last entry at which the trail has a gap or a restored backup.
 		start := auditfile.Contents{KeptBefore: previous.Kept, Kept: previous.Kept, Broken: previous.Broken}
 		if job.out, err = auditfile.NewPackWriter(out, start); err != nil {
 			return err
@@ -151,24 +155,30 @@ type packJob struct {
 	held   *trail.Write
 	before auditfile.Hash
 	// index is the Raft index of the last entry.
-	index   uint64
+	index uint64
+	// encoder and text are buffers that decodeLine reuses.
 	encoder auditfile.LineEncoder
 	text    []byte
 }
 
+// readPlainFile verifies each line of a plain file, and passes its entries and gaps to the folder.
 func (j *packJob) readPlainFile(source io.Reader) error {
-	for scanner := auditfile.NewLineScanner(source); ; {
-		if err := scanner.Scan(); errors.Is(err, io.EOF) {
-			return cmp.Or(j.releaseHeld(true), j.folder.Flush())
-		} else if err != nil {
+	scanner := auditfile.NewLineScanner(source)
+	for {
+		err := scanner.Scan()
+		if errors.Is(err, io.EOF) {
+			const mustKeepHeld = true // no entry follows that could record it
+			return cmp.Or(j.releaseHeld(mustKeepHeld), j.folder.Flush())
+		}
+		if err != nil {
 			return err
 		}
 		before := j.checker.Head
-		record, err := j.decodeLine(scanner.Text)
-		if err = j.checker.CheckLine(scanner, record, err); err != nil {
+		record, decodeErr := j.decodeLine(scanner.Text)
+		if err := j.checker.CheckLine(scanner, record, decodeErr); err != nil {
 			return fmt.Errorf("%w on line %d: %w", auditfile.ErrDamaged, scanner.Number, err)
 		}
-		mustKeepHeld := record.Entry == nil
+		mustKeepHeld := record.Entry == nil // a header or a gap can't record a folded entry
 		if err := cmp.Or(j.releaseHeld(mustKeepHeld), j.yield()); err != nil {
 			return err
 		}
@@ -188,11 +198,13 @@ func (j *packJob) readPlainFile(source io.Reader) error {
 	}
 }
 
-// decodeLine is like auditfile.DecodeLine, but much faster for an entry in the form that this build writes.
+// decodeLine is like auditfile.DecodeLine, but much faster for an entry in the form that this build writes. SkimLine
+// doesn't detect edits, so its result is used only if encoding the entry again gives the same line.
 func (j *packJob) decodeLine(text []byte) (auditfile.Record, error) {
 	if record, err := auditfile.SkimLine(text); err == nil && record.Entry != nil {
 		j.text = j.encoder.Append(j.text[:0], record.Entry)
-		if bytes.Equal(j.text[:len(j.text)-1], text) {
+		withoutNewline := j.text[:len(j.text)-1]
+		if bytes.Equal(withoutNewline, text) {
 			return record, nil
 		}
 	}

@@ -10,6 +10,9 @@ import (
 	"github.com/licet/licet/internal/atomicfile"
 )
 
+// A standby seat is a lease that a node checks out in advance, to grant it during a network partition. Its handle is
+// the secret that lets a client use the lease, and its field Holder is the hash of the handle.
+//
 // A node that stops without a quorum can't release its unused standby seats. It saves the hashes of their secret
 // handles in a file, so that it can release them after its next start. The handles themselves are destroyed, so
 // even an old copy of the file is safe. Without the file, the leases simply expire.

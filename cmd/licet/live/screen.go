@@ -67,7 +67,8 @@ func (s *screen) close() {
 	}
 }
 
-// draw shows as many lines as there is room for, notes first.
+// draw shows as many lines as there is room for, notes first. It implements display, and ignores whether the refresh
+// failed (the last argument), because notes already has the error.
 func (s *screen) draw(view, notes string, _ bool) error {
 	lines := strings.Split(strings.TrimRight(notes+view, "\n"), "\n")
 	rows := s.TerminalHeight()

@@ -38,12 +38,15 @@ func loginPath(s *command.Session) (string, error) {
 
 // loadLogin reads the saved login. It returns nil if the user has not logged in.
 func loadLogin(s *command.Session) (*savedLogin, error) {
-	path, pathErr := loginPath(s)
+	path, err := loginPath(s)
+	if err != nil {
+		return nil, nil //nolint:nilnil,nilerr // Without a configuration directory, there is no login.
+	}
 	text, err := os.ReadFile(path)
 	// sudo can leave HOME at a directory that this user can't enter.
 	inaccessible := errors.Is(err, fs.ErrPermission) || errors.Is(err, syscall.ENOTDIR)
-	if pathErr != nil || errors.Is(err, fs.ErrNotExist) || inaccessible {
-		return nil, nil //nolint:nilnil,nilerr // There is no login.
+	if errors.Is(err, fs.ErrNotExist) || inaccessible {
+		return nil, nil //nolint:nilnil // There is no login.
 	}
 	login := new(savedLogin)
 	if err != nil || json.Unmarshal(text, login) != nil || len(login.Endpoints) == 0 {

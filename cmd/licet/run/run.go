@@ -73,8 +73,10 @@ func runProgram(s *command.Session) error {
 	if err != nil {
 		return err
 	}
+	// s.Args always begins with POOL and PRODUCT, because an omitted POOL has a placeholder.
+	programAndArgs := s.Args[2:]
 	// Report a mistyped program or flag before waiting for a seat.
-	j, err := newJob(s, s.Args[2:])
+	j, err := newJob(s, programAndArgs)
 	if err != nil {
 		return err
 	}
@@ -88,6 +90,7 @@ func runProgram(s *command.Session) error {
 	onOutage := seatrequest.OutageNote(s)
 	ctx := client.WithOutageHandler(s.Ctx(), seatrequest.GiveUpAfter(waitLimit, onOutage))
 	requests, err := orderRequests(ctx, s, c, checkouts)
+	// Up to here, a signal cancels ctx. The channel delivers such an earlier signal too, as well as all later ones.
 	signals := j.catchSignals()
 	if err != nil {
 		// If a signal has interrupted the requests, exit by that signal instead of reporting their error.
@@ -124,6 +127,7 @@ func isOffline(s *command.Session) bool {
 	if !s.Program.Desktop || s.IsSet("endpoints") || s.Getenv("LICET_ENDPOINTS") != "" {
 		return false
 	}
-	_, err := connection.Find(s.Getenv, s.Vendor, false)
+	const hasEndpoints = false
+	_, err := connection.Find(s.Getenv, s.Vendor, hasEndpoints)
 	return errors.Is(err, connection.ErrNone)
 }

@@ -1,5 +1,7 @@
 // Package auditindex speeds up searches of a node's audit trail. It knows which blocks of entries a search can skip and
 // who requested seats recently, and estimates how much history fits on disk.
+//
+// A node writes new entries to plain files, and later compacts each of them into a packed file.
 package auditindex
 
 import (
@@ -37,8 +39,10 @@ type Index struct {
 	entries int
 	// packedBytes estimates what each plain file will take once it is packed, by its first entry.
 	packedBytes map[uint64]int64
-	repeats     fold.RepeatDetector
-	requesters  recentRequesters
+	// repeats recognises the denials that repeat an earlier one.
+	repeats fold.RepeatDetector
+	// requesters remembers who requested seats recently.
+	requesters recentRequesters
 }
 
 // Update indexes a directory's entries up to last, and forgets the packed and deleted ones. view may be nil; it saves
@@ -51,36 +55,46 @@ func (x *Index) Update(dir string, view *fsm.View, last uint64, yield func() err
 	if err != nil || len(plain) == 0 {
 		return err
 	}
-	if lastPacked := plain[0].First - 1; lastPacked > x.last {
+	lastPacked := plain[0].First - 1
+	if lastPacked > x.last {
+		// Update reads only plain files. Recall reads the requesters of the skipped entries later.
 		x.requesters.setUnread(lastPacked)
 	}
 	var owners func(pool string) (customer string)
 	if view != nil {
 		owners = view.OwnerOfName
 	}
+	// The first call supplies the current owners of pools. The deferred call records how far x.last has advanced.
 	x.requesters.setProgress(x.last, owners)
 	defer func() { x.requesters.setProgress(x.last, owners) }()
 	var yieldErr error
-	after := max(x.last, plain[0].First-1)
+	after := max(x.last, lastPacked)
 	err = auditdir.Follow(dir, view, after, func(entry *trail.Write) bool {
-		x.requesters.recordGap(max(after, x.last), entry)
+		previousSeq := max(after, x.last)
+		x.requesters.recordGap(previousSeq, entry)
 		// Keep the file that holds this entry at plain[0].
 		for len(plain) > 1 && plain[1].First <= entry.Seq {
 			plain = plain[1:]
 		}
-		// Packing drops heartbeats and repeated denials, so they add nothing to a file's packed size.
-		if !fold.IsHeartbeatCached(entry, x.Outcomes) {
-			outcome, _ := x.Outcomes.Of(entry) // an entry that can't be read is not a repeat, and names nobody
-			x.requesters.addEntry(entry, outcome)
-			if !x.repeats.IsRepeat(entry, outcome) {
-				x.packedBytes[plain[0].First] += estimatePackedBytes(entry)
-			}
-		}
+		x.addRequesterAndSize(entry, plain[0])
 		x.addTerms(entry)
 		yieldErr = yield()
 		return yieldErr == nil && entry.Seq < last
 	})
 	return errors.Join(err, yieldErr)
+}
+
+// addRequesterAndSize records who requested seats in an entry, and adds the entry to the estimate of its file's packed
+// size. Packing drops heartbeats (renewals and ticket keep-alives) and repeated denials, so they add nothing.
+func (x *Index) addRequesterAndSize(entry *trail.Write, file auditdir.File) {
+	if fold.IsHeartbeatCached(entry, x.Outcomes) {
+		return
+	}
+	outcome, _ := x.Outcomes.Of(entry) // an entry that can't be read is not a repeat, and names nobody
+	x.requesters.addEntry(entry, outcome)
+	if !x.repeats.IsRepeat(entry, outcome) {
+		x.packedBytes[file.First] += estimatePackedBytes(entry)
+	}
 }
 
 // addTerms adds an entry's terms to the current block, and publishes the block's filter once the block is complete.
@@ -108,7 +122,8 @@ func (x *Index) Trim(dir string) error {
 	return err
 }
 
-// trimToPlainFiles returns the files after the last packed one, and forgets all others.
+// trimToPlainFiles returns the files after the last packed one, and forgets all others. The first call also
+// initialises the index.
 func (x *Index) trimToPlainFiles(dir string) (plain []auditdir.File, err error) {
 	if plain, _, err = auditdir.ListFiles(dir); err != nil {
 		return nil, err

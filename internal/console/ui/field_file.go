@@ -57,23 +57,29 @@ func (f *Form) AddDocument(kinds []string, codes ...apiv1.Code) func() (string, 
 		if pasted != "" {
 			source = textField
 			file = []byte(pasted)
-			fileField.Value = ""
+			fileField.Value = "" // drop the hidden copy of an earlier upload
 		}
 		source.ShowErrors(append(codes, apiv1.CodeDocumentInvalid)...)
-		content := string(text.Decode(file))
-		document, err := signed.Received(content, kinds...)
-		binding := ""
-		if err == nil && signed.IsContract(document) {
-			binding, err = signed.ReceivedBeside(content, signed.BindingKind)
-		}
-		if err != nil {
-			return "", FieldError(source.Name, "%s", Sentence(err.Error()))
-		}
-		if !strings.HasPrefix(document, "licet-") {
-			return "", FieldError(source.Name,
-				"Choose the signed document that the vendor sent, or paste its text. "+
-					"It has a line that begins with %s.", kinds[0])
-		}
-		return strings.TrimSpace(document + "\n" + binding), nil
+		return extractSubmittedDocument(string(text.Decode(file)), kinds, source)
 	}
+}
+
+// extractSubmittedDocument finds a signed document in content, which may be a whole e-mail. A contract's binding, if
+// there is one, follows on a second line. Errors are shown at the field source.
+func extractSubmittedDocument(content string, kinds []string, source *Field) (string, error) {
+	document, err := signed.Received(content, kinds...)
+	binding := ""
+	if err == nil && signed.IsContract(document) {
+		binding, err = signed.ReceivedBeside(content, signed.BindingKind)
+	}
+	if err != nil {
+		return "", FieldError(source.Name, "%s", Sentence(err.Error()))
+	}
+	// If signed.Received finds no document, it returns the text itself.
+	if !strings.HasPrefix(document, "licet-") {
+		return "", FieldError(source.Name,
+			"Choose the signed document that the vendor sent, or paste its text. "+
+				"It has a line that begins with %s.", kinds[0])
+	}
+	return strings.TrimSpace(document + "\n" + binding), nil
 }

@@ -121,7 +121,8 @@ func (s *nameSurvey) chooseColumn() (column, error) {
 	case s.name == nil || s.name.filled == 0: // only the logins are left to choose from
 	case s.nameHasSurnames():
 		// The surnames might be logins, unless the list has given names or a column that is clearly titled as logins.
-		if !s.table.hasColumn(givenNameTitles) && loginRank(best.column) > plainLoginRank {
+		hasClearLoginTitle := loginRank(best.column) <= plainLoginRank
+		if !s.table.hasColumn(givenNameTitles) && !hasClearLoginTitle {
 			return column{}, s.ambiguityError(s.name, best)
 		}
 	default:
@@ -129,6 +130,7 @@ func (s *nameSurvey) chooseColumn() (column, error) {
 			return s.name.column, err
 		}
 	}
+	// The user must choose between two columns with equally good titles but different values.
 	for _, c := range usable[1:] {
 		if loginRank(c.column) == loginRank(best.column) && c.differs {
 			return column{}, s.ambiguityError(best, c)
@@ -139,29 +141,45 @@ func (s *nameSurvey) chooseColumn() (column, error) {
 
 // nameHasSurnames reports whether the column "name" looks like the surnames of a German or French staff list.
 func (s *nameSurvey) nameHasSurnames() bool {
-	otherFormat := !s.name.hasLicetTitle() && !s.table.hasNameAndArea() && !s.name.hasMostlyFullNames()
 	mostlySurnames := 2*s.name.surnames > s.name.filled
-	return mostlySurnames && (otherFormat || s.table.hasColumn(givenNameTitles))
+	if !mostlySurnames {
+		return false
+	}
+	if s.table.hasColumn(givenNameTitles) {
+		return true
+	}
+	writtenForLicet := s.name.hasLicetTitle() || s.table.hasNameAndArea()
+	return !writtenForLicet && !s.name.hasMostlyFullNames()
 }
 
 // prefersNameColumn decides between the column "name" and the best column of logins. A few odd values must
 // not switch a list from one column to the other: a sync would then replace all its accounts.
 func (s *nameSurvey) prefersNameColumn(login *candidate) (bool, error) {
-	licetTitle := s.name.hasLicetTitle()
-	fullNames := s.name.hasMostlyFullNames()
-	directoryLogin := principalTitles[login.key] || shortLoginTitles[login.key]
+	hasLicetTitle := s.name.hasLicetTitle()
+	mostlyFullNames := s.name.hasMostlyFullNames()
+	// A directory's columns of logins have titles such as userPrincipalName and sAMAccountName.
+	isDirectoryLogin := principalTitles[login.key] || shortLoginTitles[login.key]
 	looksLikeExport := !s.table.hasNameAndArea() || s.table.hasColumn(distinguishedNameTitles)
-	nameIsDoubtful := fullNames || !licetTitle || s.shortLogin.number > 0
-	switch {
-	case directoryLogin && !licetTitle && looksLikeExport:
+	if isDirectoryLogin && !hasLicetTitle && looksLikeExport {
 		return false, nil // a directory has full names in "name", even if none has a space yet
-	case s.name.fullNames == 0:
-		return true, nil
-	case directoryLogin && nameIsDoubtful, fullNames && !licetTitle:
-		return false, nil
-	case licetTitle && !fullNames:
+	}
+	if s.name.fullNames == 0 {
 		return true, nil
 	}
+
+	// Some values in "name" look like full names.
+	isActiveDirectoryExport := s.shortLogin.number > 0
+	switch {
+	case isDirectoryLogin && isActiveDirectoryExport:
+		return false, nil
+	case hasLicetTitle && !mostlyFullNames:
+		return true, nil // a list for licet with a few odd values
+	case isDirectoryLogin:
+		return false, nil
+	case !hasLicetTitle && mostlyFullNames:
+		return false, nil
+	}
+	// The title of "name" suggests one column, and its values suggest the other.
 	return false, s.ambiguityError(s.name, login)
 }
 

@@ -24,6 +24,10 @@ const (
 	markDigit    = '\x01' // 0: a digit, or else a zero
 	markOptional = '\x02' // # and ?: a digit, or else nothing
 	markValue    = '\x03' // General and @
+	markSection  = '\x00' // a semicolon: the end of a section
+)
+
+const (
 	// maxFormat is Excel's limit on the length of a format.
 	maxFormat = 255
 	// exactBelow is the size from which a spreadsheet drops digits of a whole number.
@@ -56,6 +60,7 @@ func builtInFormat(id int) *numberFormat {
 // formatToken matches quoted text, an escape, padding, a part in brackets, General, or a character.
 var formatToken = lazy.Regexp(`(?is)"[^"]*"|[\\_*].|\[[^\]]*\]|general|.`)
 
+// parseFormat translates a format code, such as "E-"0000, into sections of marks and fixed text.
 func parseFormat(code string) *numberFormat {
 	if len(code) > maxFormat {
 		return unsupportedFormat
@@ -78,17 +83,17 @@ func parseFormat(code string) *numberFormat {
 	if marked.Len() == 0 {
 		return generalFormat
 	}
-	return &numberFormat{strings.SplitN(marked.String(), "\x00", maxSections), forText}
+	return &numberFormat{strings.SplitN(marked.String(), string(markSection), maxSections), forText}
 }
 
-// formatMarks maps tokens to marks. A NUL separates the sections.
+// formatMarks maps tokens to marks.
 var formatMarks = map[string]rune{
 	"0":       markDigit,
 	"#":       markOptional,
 	"?":       markOptional,
 	"@":       markValue,
 	"general": markValue,
-	";":       0,
+	";":       markSection,
 }
 
 // translateToken returns the mark or the fixed text for a token of a format. ok is false if the token is unsupported.
@@ -109,6 +114,7 @@ func translateToken(token string) (text string, ok bool) {
 	case first == '[':
 		// A colour or a language changes no character; a condition, a currency or a time does.
 		isLanguage := strings.HasPrefix(token, "[$-")
+		// The shortest colour, [Red], is longer than any time, such as [hh].
 		isColour := len(token) > len("[hh]") && !strings.ContainsAny(token, "<=>$")
 		return "", isLanguage || isColour
 	}
@@ -130,18 +136,13 @@ func (f *numberFormat) renderNumber(stored string) string {
 		return stored
 	}
 	digits := significantDigits(stored, n)
-	var section string
-	switch {
-	case len(f.sections) == 0, n < 0 && f != generalFormat:
+	section, ok := f.sectionFor(n)
+	if !ok {
 		return unreadableCell(digits,
 			"the cell is formatted as a date, or with decimals or thousands: format the column as text")
-	case n == 0 && len(f.sections) > zeroSection:
-		section = f.sections[zeroSection]
-	default:
-		section = f.sections[positiveSection]
 	}
 	switch {
-	case strings.Contains(digits, "E"):
+	case strings.Contains(digits, "E"): // keep the exponent; see significantDigits
 		return digits
 	case strings.ContainsRune(section, markValue):
 		return strings.Replace(section, string(markValue), digits, 1)
@@ -153,11 +154,26 @@ func (f *numberFormat) renderNumber(stored string) string {
 	return fillDigits(section, digits)
 }
 
+// sectionFor returns the template for a number. ok is false if the format is unsupported. Only the format General
+// supports negative numbers.
+func (f *numberFormat) sectionFor(n float64) (section string, ok bool) {
+	switch {
+	case len(f.sections) == 0:
+		return "", false
+	case n < 0 && f != generalFormat:
+		return "", false
+	case n == 0 && len(f.sections) > zeroSection:
+		return f.sections[zeroSection], true
+	}
+	return f.sections[positiveSection], true
+}
+
 // significantDigits formats a number with the 15 digits that spreadsheets keep. A number that has lost digits keeps its
 // exponent, so that it is later rejected as a name.
 func significantDigits(stored string, n float64) string {
+	isPlainInteger := strings.Trim(stored, "0123456789") == "" && stored[0] != '0'
 	switch {
-	case strings.Trim(stored, "0123456789") == "" && stored[0] != '0':
+	case isPlainInteger:
 		return stored
 	case math.Abs(n) >= exactBelow:
 		return strconv.FormatFloat(n, 'E', 5, 64)
@@ -165,7 +181,8 @@ func significantDigits(stored string, n float64) string {
 	return strconv.FormatFloat(n, 'G', 15, 64)
 }
 
-// fillDigits replaces the digit marks of a section, from the right. The leftmost mark takes all remaining digits.
+// fillDigits replaces the digit marks of a section, from the right. The leftmost mark takes all remaining digits. For
+// example, the format 00-00 turns 123 into 01-23, and 12345 into 123-45.
 func fillDigits(section, digits string) string {
 	first := strings.IndexAny(section, string(markDigit)+string(markOptional))
 	result := make([]byte, len(section)+len(digits))

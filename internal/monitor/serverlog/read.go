@@ -92,7 +92,8 @@ func (r *Reader) Read(name string, file io.Reader, written time.Time) error {
 	f.debug = debugParser{names: &r.log.Names, suites: r.log.suites, listedAfter: map[uint32]int{}}
 	allowedBytes := r.limit.bytes - r.consumed.bytes + 1 // one extra byte reveals that the limit is exceeded
 	limited := &io.LimitedReader{R: content, N: allowedBytes}
-	err = eachLine(text.NewReader(limited), true, f.parseLine)
+	const isComplete = true // so a last line without a line end is read too
+	err = eachLine(text.NewReader(limited), isComplete, f.parseLine)
 	r.consumed.bytes += allowedBytes - limited.N
 	err = cmp.Or(r.checkSize(), err)
 	switch {
@@ -126,13 +127,16 @@ type inputFile struct {
 	*Reader
 	name, firstLine string
 	lines           int
-	unreadable      UnreadableLines
-	debug           debugParser
-	report          *reportParser
+	// unreadable is a copy of Log.Unreadable, with this file's lines added. finish discards the copy for a license
+	// file, whose lines the log parsers can't read.
+	unreadable UnreadableLines
+	debug      debugParser
+	report     *reportParser
 	// licenseText has the text for as long as the file may be a license file.
 	licenseText strings.Builder
 }
 
+// parseLine passes a line to the parser of debug logs, or to that of report logs once such a log has begun.
 func (f *inputFile) parseLine(raw string, _ int64) error {
 	f.lines++
 	f.consumed.lines++
@@ -157,47 +161,62 @@ func (f *inputFile) parseLine(raw string, _ int64) error {
 
 // finish adds the file's content to the Reader, according to the kind of file that it turned out to be.
 func (f *inputFile) finish(written time.Time) error {
-	debug := &f.debug
 	switch {
 	case f.report != nil:
-		f.reportPieces = append(f.reportPieces, splitAtGaps(f.report.entries)...)
-		f.report.entries = nil
-		daemon := toPrintable(f.report.daemon)
-		if last := cmp.Or(f.log.reportLogs[daemon], new(reportParser)); last.now.Before(f.report.now) {
-			f.log.reportLogs[daemon] = f.report
-		}
-	case debug.recognisedLines == 0 && f.firstLine != "": // not a log, so it must be a license file
+		f.addReportLog()
+	case f.debug.recognisedLines == 0 && f.firstLine != "": // not a log, so it must be a license file
 		if !f.log.readLicenseFile(f.name, f.licenseText.String()) {
 			return notALogError(f.name, f.firstLine)
 		}
 		f.consumed.licenseBytes += f.licenseText.Len()
 		return f.checkSize()
 	default: // a debug log, or an empty file
-		if !debug.dated && len(debug.entries) > 0 {
-			f.log.Guessed = append(f.log.Guessed, f.name)
-		}
-		debug.finish(written)
-		f.hasTimestamps = f.hasTimestamps || debug.hasTimestamps
-		f.rlm = f.rlm || debug.rlm
-		f.pieces = append(f.pieces, splitAtGaps(debug.entries)...)
+		f.addDebugLog(written)
 	}
 	f.log.Lines += f.lines
 	f.log.Unreadable = f.unreadable
 	return nil
 }
 
+// addReportLog adds the entries of a report log, and remembers the log if it is its daemon's latest.
+func (f *inputFile) addReportLog() {
+	f.reportPieces = append(f.reportPieces, splitAtGaps(f.report.entries)...)
+	f.report.entries = nil
+	daemon := toPrintable(f.report.daemon)
+	var latestEnd time.Time
+	if latest := f.log.reportLogs[daemon]; latest != nil {
+		latestEnd = latest.now
+	}
+	if f.report.now.After(latestEnd) {
+		f.log.reportLogs[daemon] = f.report
+	}
+}
+
+// addDebugLog adds the entries of a debug log. If the log has no dates, they are guessed from written.
+func (f *inputFile) addDebugLog(written time.Time) {
+	debug := &f.debug
+	if !debug.dated && len(debug.entries) > 0 {
+		f.log.Guessed = append(f.log.Guessed, f.name)
+	}
+	debug.finish(written)
+	f.hasTimestamps = f.hasTimestamps || debug.hasTimestamps
+	f.rlm = f.rlm || debug.rlm
+	f.pieces = append(f.pieces, splitAtGaps(debug.entries)...)
+}
+
 // preferReportLogs combines the pieces of both kinds of log in r.pieces. It leaves out the debug log of a daemon that
 // has a report log, because both have the same requests.
 func (r *Reader) preferReportLogs() {
 	reported := func(e Entry) bool { return r.log.CountsSeats(r.log.Features[e.Feature].Daemon) }
+	combined := r.reportPieces
 	for _, piece := range r.pieces {
 		kept := slices.DeleteFunc(piece, reported)
 		r.log.Replaced += len(piece) - len(kept)
 		if len(kept) > 0 {
-			r.reportPieces = append(r.reportPieces, kept)
+			combined = append(combined, kept)
 		}
 	}
-	r.pieces = r.reportPieces
+	r.pieces = combined
 	r.reportPieces = nil
 }
 

@@ -33,6 +33,8 @@ func (d *Demand) AsParallelJobs() *Demand {
 	}
 	parallel := *d
 	parallel.Requests = nil
+	// addJob adds a job that makes the request's last checkout once, at the given time. The job counts in the results
+	// if the original request does.
 	addJob := func(request *Request, at int64) {
 		job := &Request{attempt: *request.lastAttempt(), replayState: request.replayState, isJob: request.isJob}
 		job.AtMs = at
@@ -41,13 +43,15 @@ func (d *Demand) AsParallelJobs() *Demand {
 		parallel.Requests = append(parallel.Requests, job)
 	}
 	for _, request := range d.Requests {
-		switch stream := streams[request.requester]; {
-		case stream == nil || len(parallel.Requests) > len(d.Requests)+maxParallel:
+		stream := streams[request.requester]
+		limitReached := len(parallel.Requests) > len(d.Requests)+maxParallel
+		switch {
+		case stream == nil || limitReached:
 			parallel.Requests = append(parallel.Requests, request)
 		case stream.pollsForSeats() && !request.gaveUp():
 			// The jobs poll for a seat, so this one may have waited since the shortage began.
 			at := stream.trackShortage(request)
-			if !request.retried {
+			if !request.retried { // a chain of retries is one job, which its last request adds
 				addJob(request, at)
 			}
 		default:
@@ -67,17 +71,22 @@ func (d *Demand) AsParallelJobs() *Demand {
 func (d *Demand) jobStreams() map[*requester]*jobStream {
 	streams := map[*requester]*jobStream{}
 	for _, request := range d.Requests {
-		history := request.requester
+		who := request.requester
 		isRepeated := len(request.laterAttempts) > 0 || request.retryOf != nil
-		if !isRepeated || !history.isFrequent(history.bursts) {
+		// bursts counts how often the requester started several programs at once.
+		if !isRepeated || !who.isFrequent(who.bursts) {
 			continue
 		}
-		streams[history] = cmp.Or(streams[history], new(jobStream))
+		stream := streams[who]
+		if stream == nil {
+			stream = new(jobStream)
+			streams[who] = stream
+		}
 		if !request.gaveUp() {
-			streams[history].denials += request.countCheckouts() - 1
+			stream.denials += request.countCheckouts() - 1 // every checkout before the last was denied
 		}
 		if request.grantedMs != 0 {
-			streams[history].waits++
+			stream.waits++
 		}
 	}
 	return streams
@@ -86,10 +95,13 @@ func (d *Demand) jobStreams() map[*requester]*jobStream {
 // trackShortage updates the current shortage with a request. It returns when that shortage began, or the request's own
 // time if there was none. Call it in order of time.
 func (s *jobStream) trackShortage(request *Request) int64 {
-	if request.retryOf == nil && request.AtMs > s.until+promptRetry.Milliseconds() {
+	isRetry := request.retryOf != nil
+	wasDenied := request.code != ""
+	lastShortageIsOver := request.AtMs > s.until+promptRetry.Milliseconds()
+	if !isRetry && lastShortageIsOver {
 		s.from = request.AtMs
 	}
-	if request.code != "" || request.retryOf != nil {
+	if wasDenied || isRetry {
 		s.until = request.lastAttempt().AtMs
 	}
 	return s.from

@@ -79,7 +79,7 @@ const (
 	fieldPeak = iota
 	fieldSeatMs
 	fieldDenials
-	fieldScarce
+	fieldShortageDenials
 	fieldQueued
 	fieldWaitMs
 	fieldSize
@@ -96,7 +96,8 @@ const (
 	fieldCount
 )
 
-// skippedHoursMask keeps a damaged fieldSkippedHours small.
+// skippedHoursMask bounds fieldSkippedHours, so that a damaged file can't make a time overflow. calc.Mask48 does the
+// same for milliseconds. Neither mask changes a valid value.
 const skippedHoursMask = 31
 
 // Series has the encoded hours of one Label in one day.
@@ -122,39 +123,49 @@ type DayWriter struct {
 	current map[Label]*openSeries
 }
 
+// seriesFor returns the series that an hour continues. It starts a new one if there is none, if the label has changed,
+// or if the series is already past that hour of the day.
+func (w *DayWriter) seriesFor(label Label, hourOfDay int64) *openSeries {
+	key := label
+	isSumOfPools := label.Level&SumLevels != 0
+	if !isSumOfPools {
+		// A pool keeps its key when its site or contract changes.
+		key = Label{Level: label.Level, Pool: label.Pool, Product: label.Product}
+	}
+	series := w.current[key]
+	if series != nil && series.Label == label && hourOfDay >= series.nextHour {
+		return series
+	}
+	if w.current == nil {
+		w.current = map[Label]*openSeries{}
+	}
+	series = &openSeries{Series: Series{Label: label}}
+	w.current[key] = series
+	w.series = append(w.series, series)
+	return series
+}
+
 // Add encodes an hour, and appends it to its series.
 func (w *DayWriter) Add(hour *Hour) {
-	key := hour.Label
-	if hour.Level&SumLevels == 0 {
-		key = Label{Level: hour.Level, Pool: hour.Pool, Product: hour.Product}
-	}
 	start := hour.From.Truncate(time.Hour)
-	series := w.current[key]
 	hourOfDay := int64(start.Hour())
-	if series == nil || series.Label != hour.Label || hourOfDay < series.nextHour {
-		if w.current == nil {
-			w.current = map[Label]*openSeries{}
-		}
-		series = &openSeries{Series: Series{Label: hour.Label}}
-		w.current[key] = series
-		w.series = append(w.series, series)
-	}
+	series := w.seriesFor(hour.Label, hourOfDay)
 	values := hourFields{
-		fieldPeak:         hour.Peak,
-		fieldSeatMs:       hour.SeatMs,
-		fieldDenials:      hour.Denials,
-		fieldScarce:       hour.ShortageDenials,
-		fieldQueued:       hour.Queued,
-		fieldWaitMs:       hour.WaitMs,
-		fieldSize:         hour.Size,
-		fieldGone:         calc.OneIf(hour.Gone),
-		fieldSkippedHours: uint64(max(hourOfDay-series.nextHour, 0)),
-		fieldLateStartMs:  uint64(max(hour.From.Sub(start).Milliseconds(), 0)),
-		fieldEarlyEndMs:   uint64(max(calc.HourMs-hour.To.Sub(start).Milliseconds(), 0)),
-		fieldStaleMs:      hour.StaleMs,
-		fieldFullMs:       hour.FullMs,
-		fieldOrigin:       uint64(hour.Origin),
-		fieldLoggedMs:     hour.LoggedMs,
+		fieldPeak:            hour.Peak,
+		fieldSeatMs:          hour.SeatMs,
+		fieldDenials:         hour.Denials,
+		fieldShortageDenials: hour.ShortageDenials,
+		fieldQueued:          hour.Queued,
+		fieldWaitMs:          hour.WaitMs,
+		fieldSize:            hour.Size,
+		fieldGone:            calc.OneIf(hour.Gone),
+		fieldSkippedHours:    uint64(max(hourOfDay-series.nextHour, 0)),
+		fieldLateStartMs:     uint64(max(hour.From.Sub(start).Milliseconds(), 0)),
+		fieldEarlyEndMs:      uint64(max(calc.HourMs-hour.To.Sub(start).Milliseconds(), 0)),
+		fieldStaleMs:         hour.StaleMs,
+		fieldFullMs:          hour.FullMs,
+		fieldOrigin:          uint64(hour.Origin),
+		fieldLoggedMs:        hour.LoggedMs,
 	}
 	var mask uint64
 	var changed []byte
@@ -230,13 +241,15 @@ func ReadLevel(dir string, date time.Time, level Level) (*StoredDay, error) {
 		return nil, err
 	case stored.Format != dayFormat:
 		return nil, fmt.Errorf("the file has format %d, and this version reads %d", stored.Format, dayFormat)
-	case !stored.From.Truncate(calc.Day).Equal(date) || !stored.From.Before(stored.To) ||
-		stored.To.After(date.Add(calc.Day)):
+	case !stored.coversPartOf(date):
 		return nil, varint.ErrDamaged
 	}
 	data, err := readMember(archive, levelMember(level))
+	if err != nil {
+		return stored, err
+	}
 	in := varint.Reader{Data: data}
-	for len(in.Data) > 0 && err == nil {
+	for len(in.Data) > 0 {
 		label := Label{
 			Level:     level,
 			Pool:      string(in.Bytes()),
@@ -251,7 +264,12 @@ func ReadLevel(dir string, date time.Time, level Level) (*StoredDay, error) {
 		return nil, varint.ErrDamaged
 	}
 	slices.SortStableFunc(stored.Series, func(a, b Series) int { return strings.Compare(a.Pool, b.Pool) })
-	return stored, err
+	return stored, nil
+}
+
+// coversPartOf reports whether the header's period is not empty, and lies within the day that begins at date.
+func (h *DayHeader) coversPartOf(date time.Time) bool {
+	return h.From.Truncate(calc.Day).Equal(date) && h.From.Before(h.To) && !h.To.After(date.Add(calc.Day))
 }
 
 // readMember unpacks a member and checks its checksum.
@@ -310,7 +328,7 @@ func (f *hourFields) copyCountsTo(hour *Hour) {
 	hour.Peak = f[fieldPeak]
 	hour.SeatMs = f[fieldSeatMs]
 	hour.Denials = f[fieldDenials]
-	hour.ShortageDenials = f[fieldScarce]
+	hour.ShortageDenials = f[fieldShortageDenials]
 	hour.Queued = f[fieldQueued]
 	hour.WaitMs = f[fieldWaitMs]
 	hour.Size = f[fieldSize]
@@ -321,7 +339,8 @@ func (f *hourFields) copyCountsTo(hour *Hour) {
 	hour.LoggedMs = f[fieldLoggedMs]
 }
 
-// CustomerSeries returns the series of a customer's pools, from a list that is sorted by pool.
+// CustomerSeries returns the series of a customer's pools, from a list that is sorted by pool. If own is nil, it
+// returns all series.
 func CustomerSeries(own core.CustomerPools, all []Series) (list []Series) {
 	if own == nil {
 		return all

@@ -40,7 +40,7 @@ func MustSign(t TB, c *signed.Contract, key ed25519.PrivateKey) string {
 	return document
 }
 
-// ContractBody loads a signed contract.
+// ContractBody returns a command that loads a signed contract.
 func ContractBody(document string) *fsmpb.Body {
 	return &fsmpb.Body{Kind: &fsmpb.Body_PutContract{PutContract: &fsmpb.PutContract{Document: document}}}
 }
@@ -99,7 +99,8 @@ func CustomersReplica(t TB, customers ...string) *Replica {
 			r.Must(TokenBody("admin", roles.SiteOperator, &fsmpb.TokenScope{Customer: name}))
 		}
 	}
-	// These tests apply many commands. Pad the log, so that the replica skips most of its slow checks of the counts.
+	// A replica checks its counts after every command until its log has checkedSteps entries. That is slow, and the
+	// callers apply many commands, so make the log that long now.
 	r.Log = make([][]byte, checkedSteps)
 	return r
 }

@@ -50,6 +50,7 @@ func notificationList(s *command.Session) error {
 				humanize.FormatUint(n.ID), humanize.FormatTime(n.Time), n.Kind, n.Contract, n.Address, n.Subject,
 			})
 		}
+		// In a heading with two spellings, scripts get the first and people the second.
 		p.Table([]string{"NOTICE|NOTIFICATION", "TIME", "KIND", "CONTRACT", "MAILED TO", "SUBJECT"}, rows)
 	})
 }

@@ -21,7 +21,11 @@ import (
 	"github.com/licet/licet/internal/report/replay"
 )
 
-const maxFlagDuration = 366 * 24 * time.Hour
+// The bounds of --within and --idle.
+const (
+	minFlagDuration = time.Nanosecond
+	maxFlagDuration = 366 * 24 * time.Hour
+)
 
 // readQuery builds the query of a report from the command's name and flags.
 func readQuery(s *command.Session) (query reports.Question, err error) {
@@ -34,44 +38,66 @@ func readQuery(s *command.Session) (query reports.Question, err error) {
 	if query.Kind == "recommend" {
 		query.Kind = "verdict" // the API's name
 	}
-	byChoices, perChoices := reports.Choices(query.Kind)
-	var spanErr, byErr, perErr, withinErr, idleErr, chartErr, zoneErr error
+	var spanErr, groupingErr, withinErr, idleErr, chartErr, zoneErr error
 	query.Span, spanErr = readSpan(s)
-	if byChoices != nil {
-		byChoices = slices.DeleteFunc(byChoices, func(word string) bool { return word == "all" })
-		query.By, byErr = readChoice(s, "by", byChoices...)
-	}
-	if perChoices != nil {
-		query.Per, perErr = readChoice(s, "per", perChoices...)
-	}
-	query.Within, withinErr = s.Duration("within", replay.DefaultWithin, 1, maxFlagDuration)
-	query.Idle, idleErr = s.Duration("idle", reports.DefaultIdle, 1, maxFlagDuration)
+	query.By, query.Per, groupingErr = readReportGrouping(s, query.Kind)
+	query.Within, withinErr = s.Duration("within", replay.DefaultWithin, minFlagDuration, maxFlagDuration)
+	query.Idle, idleErr = s.Duration("idle", reports.DefaultIdle, minFlagDuration, maxFlagDuration)
 	// Check --picture now, so that a bad file name fails before the report is computed.
 	_, chartErr = readChartFormat(s)
 	query.Zone, zoneErr = readZone(s)
-	if s.IsSet("user") {
-		conflictsWithBy := s.IsSet("by") && query.By != "user"
-		if s.String("user") == "" || conflictsWithBy {
-			return query, s.Usagef("--user needs a name, and can only be combined with --by user")
-		}
-		query.By = "user"
-		query.Names = true
-	}
-	err = cmp.Or(spanErr, byErr, perErr, withinErr, idleErr, chartErr, zoneErr)
-	if err != nil || query.Kind != "what-if" {
+	userErr := applyReportUserFlag(s, &query)
+	if err := cmp.Or(userErr, spanErr, groupingErr, withinErr, idleErr, chartErr, zoneErr); err != nil {
 		return query, err
 	}
+	if query.Kind == "what-if" {
+		err = applyWhatIfFlags(s, &query)
+	}
+	return query, err
+}
+
+// readReportGrouping reads --by and --per. A result is empty if this kind of report doesn't have the flag.
+func readReportGrouping(s *command.Session, kind string) (by, per string, err error) {
+	byChoices, perChoices := reports.Choices(kind)
+	var byErr, perErr error
+	if byChoices != nil {
+		// The console uses "all" to get one value for the whole period. The command line doesn't offer it.
+		byChoices = slices.DeleteFunc(byChoices, func(word string) bool { return word == "all" })
+		by, byErr = readChoice(s, "by", byChoices...)
+	}
+	if perChoices != nil {
+		per, perErr = readChoice(s, "per", perChoices...)
+	}
+	return by, per, cmp.Or(byErr, perErr)
+}
+
+// applyReportUserFlag checks --user, which implies --by user and --names.
+func applyReportUserFlag(s *command.Session, query *reports.Question) error {
+	if !s.IsSet("user") {
+		return nil
+	}
+	conflictsWithBy := s.IsSet("by") && query.By != "user"
+	if s.String("user") == "" || conflictsWithBy {
+		return s.Usagef("--user needs a name, and can only be combined with --by user")
+	}
+	query.By = "user"
+	query.Names = true
+	return nil
+}
+
+// applyWhatIfFlags checks that a what-if query names a pool, and adds the changes of --seats to the query.
+func applyWhatIfFlags(s *command.Session, query *reports.Question) (err error) {
 	if query.Pool == "" {
-		return query, s.Usagef("--pool is missing")
+		return s.Usagef("--pool is missing")
 	}
 	text := defaultExtraSeats
 	if s.IsSet("seats") {
 		text = s.String("seats")
 	}
 	if query.SeatChanges, err = reports.ParseChanges(text); err != nil {
-		return query, s.Usagef("--seats: %v", err)
+		return s.Usagef("--seats: %v", err)
 	}
-	return query, nil
+	return nil
 }
 
 // readZone returns the time zone of --zone, or nil without that flag.
@@ -136,36 +162,49 @@ func reportAction(show func(*command.Session, reports.Question, *reports.Answer)
 }
 
 // runQuery computes a report from the files of --dir or --file, or else requests it from the cluster.
-func runQuery(s *command.Session, query reports.Question) (report *reports.Answer, err error) {
+func runQuery(s *command.Session, query reports.Question) (*reports.Answer, error) {
 	path, err := readTrailPath(s)
 	if err != nil {
 		return nil, err
 	}
 	if path != "" {
-		// The check can't be cancelled, so it runs in a goroutine, and Ctrl-C still ends the command at once.
-		verified := make(chan error, 1)
-		go func() { verified <- checkTrailIntact(path) }()
-		select {
-		case err = <-verified:
-		case <-s.Ctx().Done():
-			err = s.Ctx().Err()
-		}
-		if err != nil {
-			return nil, err
-		}
-		return reports.Source{Path: path, Yield: func(int) error { return s.Ctx().Err() }}.Answer(query)
+		return runQueryOnFiles(s, query, path)
 	}
+	return runQueryOnCluster(s, query)
+}
+
+// runQueryOnFiles checks the audit files at path, and computes the report from them.
+func runQueryOnFiles(s *command.Session, query reports.Question, path string) (report *reports.Answer, err error) {
+	// The check can't be cancelled, so it runs in a goroutine, and Ctrl-C still ends the command at once.
+	verified := make(chan error, 1)
+	go func() { verified <- checkTrailIntact(path) }()
+	select {
+	case err = <-verified:
+	case <-s.Ctx().Done():
+		err = s.Ctx().Err()
+	}
+	if err != nil {
+		return nil, err
+	}
+	stopIfInterrupted := func(int) error { return s.Ctx().Err() }
+	return reports.Source{Path: path, Yield: stopIfInterrupted}.Answer(query)
+}
+
+// runQueryOnCluster requests the report from a node, and shows a progress bar while the node computes it.
+func runQueryOnCluster(s *command.Session, query reports.Question) (report *reports.Answer, err error) {
 	progress := s.NewProgress("reading history", 0, func(n int64) string { return fmt.Sprint(n, " %") })
 	percentShown := 0
+	showProgress := func(percent int) {
+		// A report that is ready at once needs no progress bar.
+		readyAtOnce := percent >= 100 && percentShown == 0
+		if percent > percentShown && !readyAtOnce {
+			progress.Add(int64(percent - percentShown))
+			percentShown = percent
+		}
+	}
+	// command.Read supplies the client. A report is not a client.Answer, so the callback stores it in report instead.
 	_, err = command.Read(s, func(c *client.Client, o []client.ReadOption) (_ *client.Answer[struct{}], err error) {
-		report, err = remote.Ask(s.Ctx(), c, query, func(percent int) {
-			// A report that is ready at once needs no progress bar.
-			readyAtOnce := percent >= 100 && percentShown == 0
-			if percent > percentShown && !readyAtOnce {
-				progress.Add(int64(percent - percentShown))
-				percentShown = percent
-			}
-		}, o...)
+		report, err = remote.Ask(s.Ctx(), c, query, showProgress, o...)
 		return nil, err
 	})
 	if percentShown > 0 {

@@ -31,7 +31,8 @@ func (s *sender) send(ctx context.Context, c *client.Client) (*client.Answer[sum
 		return nil, err
 	}
 	if len(s.logs) > 0 {
-		// If the log can't be sent, go on to send the status alone, because queued jobs depend on it.
+		// sendWithLog sets s.logError if the log can't be sent. In that case, go on to send the status alone, because
+		// queued jobs depend on it.
 		sum, err := s.sendWithLog(ctx, c)
 		if s.logError == nil {
 			return &client.Answer[summary]{Value: sum}, err
@@ -52,10 +53,11 @@ func (s *sender) checkFeatures() error {
 		}
 		ignored += len(part.Features)
 	}
-	unreadable := func(f serverstatus.Skipped) bool {
+	// The flag is also correct if it matches a feature whose seat counts could not be read this time.
+	matchesUnreadable := func(f serverstatus.Skipped) bool {
 		return f.Unreadable && serverstatus.Matches(s.options.Features, f.Name)
 	}
-	if ignored == 0 || slices.ContainsFunc(s.status.Skipped, unreadable) {
+	if ignored == 0 || slices.ContainsFunc(s.status.Skipped, matchesUnreadable) {
 		return nil
 	}
 	return command.Failf(command.ExitRefused, "Check the spelling. Nothing has changed.",
@@ -83,15 +85,7 @@ func (s *sender) sendParts(ctx context.Context, c *client.Client, options server
 func (s *sender) sendPart(
 	ctx context.Context, c *client.Client, part apiv1.Observation, log *apiv1.ObservedLog,
 ) (apiv1.Observed, error) {
-	// Each request needs an id of its own. Derive it from --request-id and from where the part and the log begin.
-	partKey := part.From
-	needsOwnID := partKey != "" || log != nil
-	if s.requestID != "" && needsOwnID {
-		if log != nil {
-			partKey += " " + log.From
-		}
-		ctx = client.WithRequestID(ctx, fmt.Sprintf("%x", sha256.Sum256([]byte(s.requestID+" "+partKey))))
-	}
+	ctx = s.withPartRequestID(ctx, part, log)
 	answer, err := c.Observe(ctx, part)
 	if client.CodeOf(err) == apiv1.CodeBadRequest && log == nil {
 		// A node of an earlier release rejects the fields that it doesn't know.
@@ -105,6 +99,22 @@ func (s *sender) sendPart(
 		return apiv1.Observed{}, err
 	}
 	return answer.Value, nil
+}
+
+// withPartRequestID gives each request an id of its own if --request-id is set. The id is derived from that flag, and
+// from where the part and the log begin. The first part of a status without a log uses the flag's value unchanged.
+func (s *sender) withPartRequestID(
+	ctx context.Context, part apiv1.Observation, log *apiv1.ObservedLog,
+) context.Context {
+	isFirstWithoutLog := part.From == "" && log == nil
+	if s.requestID == "" || isFirstWithoutLog {
+		return ctx
+	}
+	partKey := part.From
+	if log != nil {
+		partKey += " " + log.From
+	}
+	return client.WithRequestID(ctx, fmt.Sprintf("%x", sha256.Sum256([]byte(s.requestID+" "+partKey))))
 }
 
 // add counts one part's features. It leaves out foreign pools, which were not created by monitoring this server.

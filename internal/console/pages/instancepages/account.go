@@ -108,16 +108,14 @@ func BlockAccountForm(req *web.Request) (*ui.Form, error) {
 
 // UnblockAccountForm unblocks a named user.
 func UnblockAccountForm(req *web.Request) (*ui.Form, error) {
-	return accountForm(req, "Unblock", "unblocked", "will be able to log in again",
-			changeStateTo(req, apiv1.AccountStateActive)),
-		nil
+	unblock := changeStateTo(req, apiv1.AccountStateActive)
+	return accountForm(req, "Unblock", "unblocked", "will be able to log in again", unblock), nil
 }
 
 // DeleteAccountForm deletes a named user.
 func DeleteAccountForm(req *web.Request) (*ui.Form, error) {
-	return accountForm(req, "Delete", "deleted", "will be permanently deleted from this instance",
-			req.Client.DeleteAccount),
-		nil
+	const effect = "will be permanently deleted from this instance"
+	return accountForm(req, "Delete", "deleted", effect, req.Client.DeleteAccount), nil
 }
 
 type accountChange func(ctx context.Context, serial uint64, name string) (*client.Answer[apiv1.AccountChanged], error)
@@ -134,6 +132,7 @@ func accountForm(req *web.Request, verb, pastTense, effect string, change accoun
 	return &ui.Form{
 		Title: verb + " " + name + "?", Button: verb, Back: ui.Path("instances", req.PathID()), PreviewOnOpen: true,
 		Preview: func(ctx context.Context) ([]string, error) {
+			// A preview's ctx marks requests as dry runs, so this call changes nothing.
 			resp, err := change(ctx, req.PathID(), name)
 			if err != nil {
 				return nil, err

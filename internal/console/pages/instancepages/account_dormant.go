@@ -25,7 +25,7 @@ const dormantEffect = "A dormant user is unblocked at their next login, if a lic
 func addDaysField(form *ui.Form, into *uint32) {
 	field := ui.AddNumber(form, "days", "Days without a login", into).Require()
 	parseNumber := field.Parse
-	field.Parse = func(input string) string {
+	field.Parse = func(input string) (problem string) {
 		if parseNumber(input) != "" || *into == 0 || *into > accounts.MaxDormantDays {
 			return fmt.Sprintf("Enter a whole number from 1 to %d.", accounts.MaxDormantDays)
 		}
@@ -115,6 +115,7 @@ func BlockDormantForm(req *web.Request) (*ui.Form, error) {
 	}
 
 	form.Preview = func(ctx context.Context) ([]string, error) {
+		// A preview's ctx marks requests as dry runs, so this call changes nothing.
 		resp, err := send(ctx)
 		if err != nil {
 			return nil, err
@@ -138,7 +139,7 @@ func BlockDormantForm(req *web.Request) (*ui.Form, error) {
 // describeDormant says whom a dry run would block.
 func describeDormant(dormant apiv1.DormantAccounts) string {
 	const maxNames = 20
-	if dormant.Waits {
+	if dormant.Waits { // the rule takes effect only when the instance has reported a login
 		return "This blocks nobody today."
 	}
 	if dormant.Total == 0 {

@@ -14,8 +14,12 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
+// An instance is one installation of an application. A contract grants named-user licenses for each area of the
+// application, and an instance has an allocation of them. This file reports full areas, and raises their allocations.
+
 // NoteShortages adds a note for each area of an instance that has too few named-user licenses (rules A3, A6).
-// contracts is a cache that calls can share.
+// It also warns if the running copies of the application (the senders) report different numbers of users. contracts is
+// a cache that calls can share.
 func NoteShortages(req *web.Request, page *ui.Page, instance apiv1.Instance, contracts map[string]*apiv1.Contract) {
 	if instance.SendersDisagree {
 		page.AddNote("warn",
@@ -43,29 +47,23 @@ func noteArea(
 	area noun.InstanceArea,
 	contracts map[string]*apiv1.Contract,
 ) {
-	if contracts[instance.Contract] == nil {
-		// Ignore an error: the linked form finds out how many licenses are free.
-		contract, _ := req.ReadContract(instance.Contract)
-		contracts[instance.Contract] = cmp.Or(contract, new(apiv1.Contract))
-	}
-	contracts[instance.Contract] = withSharedUsers(req, contracts[instance.Contract])
-	contract := contracts[instance.Contract]
-	contractHidden := contract.Revision == 0 // the user may not read the contract
-	subject := instance.Name + ", " + area.Name
-	free := contract.Areas[area.Name].Free
+	contract := cachedContractWithSharedUsers(req, instance.Contract, contracts)
+	contractHidden := !hasContractDetails(contract)
+	unallocated := contract.Areas[area.Name].Free
+	cappedByContracts := area.Limit != nil // the contracts leave the instance less than its allocation
 	button := ui.Link{
 		URL:     ui.Path("instances", instance.Serial, "admit") + ui.QueryString("area", area.Name),
-		Subject: subject,
+		Subject: instance.Name + ", " + area.Name,
 		Main:    true,
 	}
 	text := describeShortage(req, instance, area)
 	switch {
 	case freeLicenses(area) > 0:
 		button.Text = "Activate waiting users"
-	case area.Limit != nil:
+	case cappedByContracts:
 		text += " All licenses of the contract are in use, here or in other instances."
-	case free > 0 && !contract.Ended:
-		text += " The contract has " + humanize.Plural(free, "unallocated user") + "."
+	case unallocated > 0 && !contract.Ended:
+		text += " The contract has " + humanize.Plural(unallocated, "unallocated user") + "."
 		button.Text = "Allocate more users"
 		if area.Waiting > 0 {
 			button.Text = "Allocate more and activate waiting users"
@@ -78,10 +76,9 @@ func noteArea(
 		actions = req.LinksIf(roles.MayManageInstances, button)
 	}
 	if len(actions) == 0 || contractHidden {
-		actions = append(actions, req.LinksIf(roles.MayOpenRequests, ui.Link{
-			Text: "Request more", URL: "/new/request" +
-				ui.QueryString("contract", instance.Contract, "area", area.Name), Subject: area.Name,
-		})...)
+		requestURL := "/new/request" + ui.QueryString("contract", instance.Contract, "area", area.Name)
+		requestLink := ui.Link{Text: "Request more", URL: requestURL, Subject: area.Name}
+		actions = append(actions, req.LinksIf(roles.MayOpenRequests, requestLink)...)
 	}
 	level := "warn"
 	if area.Waiting > 0 {
@@ -89,6 +86,21 @@ func noteArea(
 	}
 	page.AddNote(level, actions, "%s", text)
 }
+
+// cachedContractWithSharedUsers returns a contract whose areas also count the licenses of the contracts that are
+// combined with it (rule I8). If reading the contract fails, the result is empty.
+func cachedContractWithSharedUsers(req *web.Request, id string, cache map[string]*apiv1.Contract) *apiv1.Contract {
+	if cache[id] == nil {
+		// Ignore an error: the form that the note links to finds out how many licenses are free.
+		contract, _ := req.ReadContract(id)
+		cache[id] = cmp.Or(contract, new(apiv1.Contract))
+	}
+	cache[id] = withSharedUsers(req, cache[id])
+	return cache[id]
+}
+
+// hasContractDetails reports whether a contract was read in full. A user who may not read contracts gets only the ID.
+func hasContractDetails(contract *apiv1.Contract) bool { return contract.Revision != 0 }
 
 // describeShortage says how much room an area has, and who is affected.
 func describeShortage(req *web.Request, instance apiv1.Instance, area noun.InstanceArea) string {
@@ -136,7 +148,7 @@ func AllocateMoreForm(req *web.Request) (*ui.Form, error) {
 	// Suggest enough licenses for all waiting users, or for one more user if nobody is waiting.
 	increase.newAllocation = max(area.Allocation, increase.area.ActiveUsers()+max(area.Waiting, 1))
 	hint := fmt.Sprintf("Currently allocated: %d. Active: %d.", area.Allocation, increase.area.ActiveUsers())
-	if contract.Revision != 0 {
+	if hasContractDetails(contract) {
 		increase.newAllocation = min(increase.newAllocation, area.Allocation+contract.Areas[name].Free)
 		hint += fmt.Sprintf(" Unallocated in the contract: %d.", contract.Areas[name].Free)
 	}
@@ -154,12 +166,13 @@ func AllocateMoreForm(req *web.Request) (*ui.Form, error) {
 	form.Preview = increase.preview
 	form.Apply = increase.apply
 	// Preview at once only if the suggestion is known to fit: the contract is readable, and no site quota applies.
-	form.PreviewOnOpen = contract.Revision != 0 && instance.Site == ""
+	form.PreviewOnOpen = hasContractDetails(contract) && instance.Site == ""
 	ui.AddNumber(form, "users", "Users in "+name, &increase.newAllocation).Require().
 		ShowErrors(apiv1.CodeContractExhausted, apiv1.CodeShareExceeded).SetHint(hint)
 	return form, nil
 }
 
+// resize raises the allocation to the number that the user entered.
 func (a *areaIncrease) resize(ctx context.Context) error {
 	switch {
 	case a.newAllocation < a.area.Allocation:
@@ -193,6 +206,7 @@ func (a *areaIncrease) usersToActivate() (list []apiv1.ListedAccount, names []st
 	return list, names, nil
 }
 
+// preview says what apply would do. Its ctx marks requests as dry runs, so resize changes nothing here.
 func (a *areaIncrease) preview(ctx context.Context) (lines []string, err error) {
 	if err := a.resize(ctx); err != nil {
 		return nil, err
@@ -213,12 +227,13 @@ func (a *areaIncrease) preview(ctx context.Context) (lines []string, err error) 
 	return lines, err
 }
 
+// apply raises the allocation, activates the waiting users who now fit, and returns a confirmation.
 func (a *areaIncrease) apply(ctx context.Context) (string, error) {
 	list, _, err := a.usersToActivate()
-	if err == nil {
-		err = a.resize(ctx)
-	}
 	if err != nil {
+		return "", err
+	}
+	if err := a.resize(ctx); err != nil {
 		return "", err
 	}
 	newKey := ""
@@ -229,10 +244,17 @@ func (a *areaIncrease) apply(ctx context.Context) (string, error) {
 	if len(list) == 0 {
 		return confirmation, nil
 	}
+	return confirmation + " " + a.activateUsers(list), nil
+}
+
+// activateUsers activates waiting users, and describes the result. It describes a failure too, instead of returning an
+// error, because the allocation has already been saved.
+func (a *areaIncrease) activateUsers(list []apiv1.ListedAccount) string {
+	const anyRevision = 0
 	// Synchronising the waiting users activates them in order, and is safe to repeat (rule A3).
-	resp, err := a.Client.SyncAccounts(client.WithRevision(a.Ctx, 0), a.instance.Serial, list)
+	resp, err := a.Client.SyncAccounts(client.WithRevision(a.Ctx, anyRevision), a.instance.Serial, list)
 	if err != nil {
-		return confirmation + " No waiting users have been activated yet. " + ui.ErrorMessage(err), nil
+		return "No waiting users have been activated yet. " + ui.ErrorMessage(err)
 	}
 	activated := 0
 	for _, result := range resp.Value.Results {
@@ -241,9 +263,8 @@ func (a *areaIncrease) apply(ctx context.Context) (string, error) {
 			activated++
 		}
 	}
-	users := fmt.Sprint(activated, " users were")
 	if activated == 1 {
-		users = "1 user was"
+		return "1 user was activated."
 	}
-	return fmt.Sprintf("%s %s activated.", confirmation, users), nil
+	return fmt.Sprint(activated, " users were activated.")
 }

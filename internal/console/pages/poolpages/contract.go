@@ -39,12 +39,16 @@ func AddContractForm(req *web.Request) (*ui.Form, error) {
 		if err != nil {
 			return err
 		}
-		if size != 0 {
-			pool.Definition.Size = size
-			contract.Products = nil // the entered size applies, so don't add the contract's seats to it
+		if size == 0 {
+			// WithContract enlarges the pool by the contract's unallocated seats.
+			pool.Definition = noun.WithContract(*pool, *contract)
+			return nil
 		}
+		pool.Definition.Size = size
+		contract.Products = nil // the entered size applies, so don't add the contract's seats to it
 		pool.Definition = noun.WithContract(*pool, *contract)
-		pool.Definition.Size = cmp.Or(size, pool.Definition.Size)
+		// Set the size again, because WithContract clears it for a pool whose size follows its contracts.
+		pool.Definition.Size = size
 		return nil
 	}), nil
 }
@@ -110,17 +114,17 @@ func addSizeField(form *ui.Form, pool *apiv1.Pool, size *uint64) *ui.Field {
 func addContractTable(req *web.Request, page *ui.Page, pool *apiv1.Pool) {
 	base := ui.Path("pools", pool.Definition.Name)
 	if contracts.IsOwn(pool.Definition.Contract) {
-		return
+		return // a pool of shared resources has no vendor's contract
 	}
 	table := page.AddTable("Contracts", "All seats are charged to contract "+pool.Definition.Contract+".",
 		noun.PoolContractColumns.Titles()...)
 	right := roles.MayManagePools
 	if noun.IsFixed(pool.Definition) {
-		right = roles.MayAdminister
+		right = roles.MayAdminister // only operators may change this pool's size (rule M5)
 	}
 	table.Actions = req.LinksIf(right,
 		ui.Link{Text: "Add a contract", URL: base + "/add-contract"})
-	if pool.Supply == nil {
+	if pool.Supply == nil { // the pool has only one contract
 		table.HalfWidth = true
 		return
 	}
@@ -134,7 +138,7 @@ func addContractTable(req *web.Request, page *ui.Page, pool *apiv1.Pool) {
 
 // NoteExpiringPools warns of pools that will soon shrink or end.
 func NoteExpiringPools(req *web.Request, page *ui.Page, pools []apiv1.Pool) {
-	var notes ui.Page
+	var notes ui.Page // collects all warnings, of which the page shows only the first few
 	for _, warning := range noun.LicenseExpiryWarnings(pools, req.Now) {
 		notes.AddNote("warn", []ui.Link{{Text: "View pools", URL: "/pools"}}, "%s %s",
 			ui.Sentence(warning.What), warning.Next)
@@ -147,18 +151,12 @@ func NoteExpiringPools(req *web.Request, page *ui.Page, pools []apiv1.Pool) {
 				definition.Name, humanize.LastDay(*definition.ValidUntil))
 		}
 		for _, warning := range noun.PoolWarnings(pool, time.Now()) {
-			notes.AddNote(
-				"warn",
-				[]ui.Link{
-					{Text: "View the pool", URL: ui.Path("pools", pool.Definition.Name), Subject: pool.Definition.Name},
-				},
-				"%s %s",
-				ui.Sentence(warning.What),
-				warning.Next,
-			)
+			link := ui.Link{Text: "View the pool", URL: ui.Path("pools", definition.Name), Subject: definition.Name}
+			notes.AddNote("warn", []ui.Link{link}, "%s %s", ui.Sentence(warning.What), warning.Next)
 		}
 	}
-	web.AddFirstNotes(page, &notes, false, "pools", "/pools")
+	const truncated = false // all the pools were checked
+	web.AddFirstNotes(page, &notes, truncated, "pools", "/pools")
 }
 
 // mergedContract returns a pool's first contract, with the products of its further contracts added.

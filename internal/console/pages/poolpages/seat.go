@@ -184,27 +184,18 @@ func RevokeSeatForm(req *web.Request) (*ui.Form, error) {
 		SetHint("Optional. The reason is sent to the program and recorded in the audit trail.")
 
 	form.Preview = func(ctx context.Context) ([]string, error) {
+		// A preview's ctx marks requests as dry runs, so this call changes nothing.
 		revocation, err := req.Client.Revoke(ctx, lease.ID, reason)
-		if err == nil && revocation.Value.Kept {
+		if err != nil {
+			return describeSeatLoss(req, lease), err
+		}
+		if revocation.Value.Kept {
 			return []string{
 				"This program may close, and unsaved work may be lost.",
 				"Other programs share the seat, so it stays in use.",
 			}, nil
 		}
-		effect := "The program may close, and unsaved work may be lost."
-		if lease.Borrow {
-			effect = "The seat is borrowed: the program on that host may still run until " +
-				req.FormatTime(lease.Ends) + ". Another host can borrow the seat immediately."
-		}
-		lines := []string{
-			fmt.Sprintf("%s will lose %s on %s.", lease.User,
-				noun.DescribeSeats(lease.Product, lease.Project, lease.Count), lease.Client),
-			effect,
-		}
-		if err == nil {
-			lines = append(lines, describeHeldSeat(req, lease, revocation.Value)...)
-		}
-		return lines, err
+		return append(describeSeatLoss(req, lease), describeHeldSeat(req, lease, revocation.Value)...), nil
 	}
 
 	form.Apply = func(ctx context.Context) (string, error) {
@@ -212,10 +203,21 @@ func RevokeSeatForm(req *web.Request) (*ui.Form, error) {
 		if err != nil {
 			return "", err
 		}
-		return "The seat of " + lease.User + " " + cmp.Or(req.DescribeDelayedRelease(resp.Value), "was revoked") +
-			".", nil
+		result := cmp.Or(req.DescribeDelayedRelease(resp.Value), "was revoked")
+		return "The seat of " + lease.User + " " + result + ".", nil
 	}
 	return form, nil
+}
+
+// describeSeatLoss says what revoking a lease means for its user.
+func describeSeatLoss(req *web.Request, lease apiv1.Lease) []string {
+	effect := "The program may close, and unsaved work may be lost."
+	if lease.Borrow {
+		effect = "The seat is borrowed: the program on that host may still run until " +
+			req.FormatTime(lease.Ends) + ". Another host can borrow the seat immediately."
+	}
+	seats := noun.DescribeSeats(lease.Product, lease.Project, lease.Count)
+	return []string{fmt.Sprintf("%s will lose %s on %s.", lease.User, seats, lease.Client), effect}
 }
 
 // describeHeldSeat says until when a revoked seat stays taken, and how to free a shared resource earlier.
@@ -240,6 +242,7 @@ func ConvertProjectForm(req *web.Request) (*ui.Form, error) {
 	}
 	definition := pool.Definition
 	conversion := apiv1.Conversion{Project: req.Query.Get("project")}
+	// Each product of the pool is a type of token. Don't offer the type that the project already has.
 	delete(definition.Products, req.Query.Get("from"))
 	form := &ui.Form{
 		Title:  "Convert project " + conversion.Project,
