@@ -89,11 +89,11 @@ func (s seatSpec) String() string {
 }
 
 // responseCheck validates an answer for a client with vendor keys. It reports whether the answer needs a
-// proof.
+// proof even from an older node. An answer that grants or renews seats does, and a ticket for the queue doesn't.
 type responseCheck func(body []byte) (needsProof bool, err error)
 
 // checkResponse is the responseCheck for a checkout or a claim of these seats.
-func (s seatSpec) checkResponse(body []byte) (bool, error) {
+func (s seatSpec) checkResponse(body []byte) (needsProof bool, err error) {
 	var done apiv1.CheckoutDone
 	if err := json.Unmarshal(body, &done); err != nil {
 		return false, err
@@ -148,17 +148,18 @@ func (c *Client) checkProof(r *request, proof string, body []byte) error {
 	if err := json.Unmarshal(body, &answer); err != nil {
 		return err
 	}
-	fromOlderNode := answer.Asked == ""
-	if fromOlderNode {
-		if err := checkOlderNodeFields(r); err != nil || !needsProof {
+	if fromOlderNode := answer.Asked == ""; fromOlderNode {
+		if err := checkOlderNodeFields(r); err != nil {
 			return err
 		}
+		if !needsProof {
+			return nil
+		}
+		return verifyVendorProof(c.vendorKeys, proof, r.id, body, time.Now())
 	}
+	// An answer with Asked always needs a proof, because Asked could otherwise be forged.
 	if err := verifyVendorProof(c.vendorKeys, proof, r.id, body, time.Now()); err != nil {
 		return err
-	}
-	if fromOlderNode {
-		return nil
 	}
 	if answer.Asked != signed.Question(r.method, r.url(""), r.body) {
 		return fmt.Errorf("%w: %w", signed.ErrUnproven, errRequestModified)

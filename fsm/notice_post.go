@@ -25,6 +25,12 @@ func (s *State) postNotices(o *fsmpb.Outcome, cmd *fsmpb.PostNotices) {
 		return
 	}
 	s.notifyAll(cmd)
+	s.postNewNotices()
+}
+
+// postNewNotices creates the deliveries for up to PostedAtOnce new notifications. A notification gets none if it is
+// already older than DeliveryTime, the time for which deliveries are retried.
+func (s *State) postNewNotices() {
 	for range notices.PostedAtOnce {
 		notice := s.NextUnpostedNotice()
 		if notice == nil {
@@ -76,7 +82,8 @@ func (s *State) notifyAll(cmd *fsmpb.PostNotices) {
 	}
 }
 
-// notify acts on the result of a check. It deletes an obsolete record, and creates a notification that is due.
+// notify acts on the result of a check. It deletes the record of the previous notification (check.sent) if that no
+// longer applies. If a notification is due, it creates the notification and stores its record (check.next).
 func (s *State) notify(check noticeCheck) {
 	if check.obsolete {
 		s.sentNotices.Delete(&s.Checksum, check.sent.key())

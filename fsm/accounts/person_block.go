@@ -75,19 +75,24 @@ func (t *Tables) Blocks(after string, limit int) []*Block {
 // BlocksOn returns the blocks that match a NameHash at a customer, who may be "". As in an access rule, a login
 // stands for its address at loginDomain, or at any domain if that is empty (rule W1).
 func (t *Tables) BlocksOn(customer, loginDomain, hash string) (list []*Block) {
-	login := hash[:min(len(hash), hashLen)]
+	loginHash := hash[:min(len(hash), hashLen)]
+	// Look at the blocks for the whole cluster, whose owner is "", and then at the customer's.
 	for _, owner := range slices.Compact([]string{"", customer}) {
-		for b := range store.RowsUnder(t.BlockTable, BlockKey(owner, login)) {
-			// A hosted customer's jdoe is not the vendor's jdoe@vendor.example (rule M7).
+		for b := range store.RowsUnder(t.BlockTable, BlockKey(owner, loginHash)) {
+			// At a hosted customer, to whom quotas apply, a block for the whole cluster doesn't match across domains:
+			// the customer's jdoe is not the vendor's jdoe@vendor.example (rule M7).
 			anyDomain := loginDomain == "" && (owner == customer || !t.QuotasApplyTo(customer, roles.Scope{}))
-			// Both hashes begin with the login's hash, so a bare login sorts before an address.
-			short, long := min(hash, b.Hash), max(hash, b.Hash)
-			if short == long {
-				list = append(list, b)
-				continue
+			// The logins are equal, so only the domains can differ.
+			matches := false
+			switch {
+			case b.Hash == hash:
+				matches = true
+			case hash == loginHash: // the name is a bare login, and the block is on an address
+				matches = anyDomain || b.Hash == loginHash+hashOf(loginDomain)
+			case b.Hash == loginHash: // the name is an address, and the block is on a bare login
+				matches = anyDomain || hash == loginHash+hashOf(loginDomain)
 			}
-			oneIsBareLogin := short == login
-			if oneIsBareLogin && (anyDomain || long == login+hashOf(loginDomain)) {
+			if matches {
 				list = append(list, b)
 			}
 		}
@@ -163,7 +168,8 @@ func (t *Tables) blockRefusal(i *Instance, a *Account) *fsmpb.Refusal {
 	return refusals.New(refusals.PersonBlocked, "serial", i.Serial, "user", a.Name)
 }
 
-// ApplyBlock blocks the account of a person who is blocked.
+// ApplyBlock blocks the account of a person who is blocked. It only has to store the account again, because
+// putAccount looks for a matching block and then marks the account as BlockedByAdmin.
 func (s *State) ApplyBlock(i *Instance, a *Account) {
 	next := store.Edit(a)
 	if a.Blocked != BlockedByAdmin {

@@ -14,57 +14,68 @@ func (s *State) RenameAccount(cmd *fsmpb.RenameAccount) (fsmpb.Result, *fsmpb.Re
 	if err := CheckAccountName("new name", cmd.NewName); err != nil {
 		return nil, refusals.BadInput(err)
 	}
-	i, a, refusal := s.findInstanceAndAccount(cmd.Serial, cmd.Name)
-	if refusal == nil && s.blockRefusal(i, a) == nil {
-		// Refuse the name of a blocked person. The account would become blocked, and renaming it back wouldn't undo
-		// that.
-		refusal = s.blockRefusal(i, &Account{Name: cmd.NewName})
-	}
+	instance, account, refusal := s.findInstanceAndAccount(cmd.Serial, cmd.Name)
 	if refusal != nil {
 		return nil, refusal
 	}
-	next := store.Edit(a)
-	next.Name = cmd.NewName
-	other, _ := s.AccountTable.Get(next.key())
-	if other == a {
-		// The new name differs at most in case.
-		other = nil
+	if refusal := s.blockedNewNameRefusal(instance, account, cmd.NewName); refusal != nil {
+		return nil, refusal
 	}
+	next := store.Edit(account)
+	next.Name = cmd.NewName
+	// namesake is the other account that already has the new name, or nil.
+	namesake, _ := s.AccountTable.Get(next.key())
+	if namesake == account {
+		// The new name differs at most in case.
+		namesake = nil
+	}
+	merging := namesake != nil
 	switch {
-	case other != nil && !cmd.Merge:
-		return nil, refusals.New(refusals.AccountExists, "serial", cmd.Serial, "account", other.Name)
-	case other != nil:
-		next = mergeAccounts(other, a)
+	case merging && !cmd.Merge:
+		return nil, refusals.New(refusals.AccountExists, "serial", cmd.Serial, "account", namesake.Name)
+	case merging:
+		next = mergeAccounts(namesake, account)
 		next.Name = cmd.NewName
-	case a.Name == cmd.NewName:
-		return s.accountResult(i, a), nil
+	case account.Name == cmd.NewName:
+		return s.accountResult(instance, account), nil
 	}
 	next.ChangedMs = s.Now.WallMs
 	if cmd.KeepId {
-		next.FixedID = directoryAccount(a, other).DirectoryID()
+		// Unless it is fixed, the id by which a directory knows an account is derived from the account's name.
+		next.FixedID = directoryAccount(account, namesake).DirectoryID()
 	}
-	s.removeAccount(i, a)
-	if other != nil {
-		s.DropAccount(other) // putAccount subtracts it from the totals
+	s.removeAccount(instance, account)
+	if merging {
+		// Unlike removeAccount, DropAccount leaves the instance's totals alone. putAccount subtracts the namesake.
+		s.DropAccount(namesake)
 	}
-	s.putAccount(i, other, next)
-	if other != nil && a.Active() && other.Active() {
-		// Merging two active accounts has freed a license.
-		s.EndEpisode(i, a.Area)
+	s.putAccount(instance, namesake, next)
+	if merging && account.Active() && namesake.Active() {
+		// The merge has freed a license, which may end an episode in which the area was full.
+		s.EndEpisode(instance, account.Area)
 	}
-	return s.accountResult(i, next), nil
+	return s.accountResult(instance, next), nil
 }
 
-// directoryAccount guesses which of two accounts the directory knows. It picks other, unless other
-// is nil or only a has a profile.
-func directoryAccount(a, other *Account) *Account {
-	if other == nil {
-		return a
+// blockedNewNameRefusal refuses to give an account the name of a blocked person, unless its own person is blocked
+// too. The account would become blocked, and renaming it back wouldn't undo that.
+func (s *State) blockedNewNameRefusal(instance *Instance, account *Account, newName string) *fsmpb.Refusal {
+	if alreadyBlocked := s.blockRefusal(instance, account) != nil; alreadyBlocked {
+		return nil
 	}
-	if a.Profile != nil && other.Profile == nil {
-		return a
+	return s.blockRefusal(instance, &Account{Name: newName})
+}
+
+// directoryAccount guesses which of two accounts the company's user directory knows. It picks namesake, unless
+// namesake is nil or only renamed has a profile.
+func directoryAccount(renamed, namesake *Account) *Account {
+	if namesake == nil {
+		return renamed
 	}
-	return other
+	if renamed.Profile != nil && namesake.Profile == nil {
+		return renamed
+	}
+	return namesake
 }
 
 // mergeAccounts combines two accounts of the same person. If either is active, the result is active in
@@ -72,14 +83,15 @@ func directoryAccount(a, other *Account) *Account {
 // and the stronger reason: admin, then limit, directory and dormant (rule A3).
 func mergeAccounts(into, from *Account) *Account {
 	next := store.Edit(into)
-	next.Profile = directoryAccount(from, into).Profile
+	inDirectory := directoryAccount(from, into)
+	next.Profile = inDirectory.Profile
 	next.CreatedMs = min(into.CreatedMs, from.CreatedMs)
 	next.LoginMs = max(into.LoginMs, from.LoginMs)
 	next.ActivatedMs = max(into.ActivatedMs, from.ActivatedMs)
 	next.ExemptUntilMs = max(into.ExemptUntilMs, from.ExemptUntilMs)
 	next.blockedAs = cmp.Or(into.blockedAs, from.blockedAs)
-	next.scimAreas = directoryAccount(from, into).scimAreas
-	next.enabledIn = directoryAccount(from, into).enabledIn
+	next.scimAreas = inDirectory.scimAreas
+	next.enabledIn = inDirectory.enabledIn
 	switch {
 	case into.Active():
 		// The result is already active in the right area.

@@ -203,6 +203,7 @@ func (s *State) PutSettings(cmd *fsmpb.PutSettings) (fsmpb.Result, *fsmpb.Refusa
 	m.Prices = prices
 	s.SetMeta(m)
 	if given.RetentionDays != nil {
+		// Apply the new retention period. The search for names to erase continues where it last stopped.
 		s.BeginErasure(s.Meta.Erasure.GetSearched())
 	}
 	return &fsmpb.Outcome_Settings{Settings: next.Proto()}, nil

@@ -78,7 +78,9 @@ func (t *Tables) vendorByID(id string) (*VendorRow, bool) {
 func (t *Tables) AllVendors() []*VendorRow {
 	list := t.VendorTable.Rows.Values()
 	first, hasFirst := t.vendorByID("")
-	if hasFirst && (len(list) == 0 || list[0] != first) {
+	// If the first vendor has a row, its empty id sorts before all others.
+	firstIsListed := len(list) > 0 && list[0] == first
+	if hasFirst && !firstIsListed {
 		return append([]*VendorRow{first}, list...)
 	}
 	return list
@@ -89,6 +91,7 @@ func (t *Tables) FindVendor(name string) (*VendorRow, bool) {
 	if first, ok := t.vendorByID(""); ok && (name == FirstVendor || name == first.Name) {
 		return first, true
 	}
+	// The other vendors' names are their ids. An empty name must not match the first vendor's empty id.
 	x, ok := t.VendorTable.Get(name)
 	return x, ok && name != ""
 }

@@ -10,10 +10,13 @@ import (
 
 // A vendor can reduce a contract below the number of seats that are borrowed. No seat is free then, so the ordinary
 // checks would deny every extension. This file lets as many borrows be extended as the reduced contract grants.
+//
+// r.ownLease is the borrow to extend. Its charge says which contracts its seats come from, and a line is one product
+// of a contract.
 
-// extendAfterReduction lets a borrow keep its seats for longer although its contract has more in use than it grants,
-// and reports whether it may (rule C4). Borrows from before the reduction don't count, because otherwise each laptop
-// would keep all the others from the seats that the customer still pays for.
+// extendAfterReduction reports whether a borrow may be extended although its contract has more in use than it grants
+// (rule C4). If so, it sets the request's seats and end. Borrows from before the reduction don't count against the
+// contract. Otherwise they would all block each other, and nobody could use the seats that the customer still pays for.
 func (r *Request) extendAfterReduction() bool {
 	t := r.Tables
 	old := r.ownLease
@@ -21,26 +24,26 @@ func (r *Request) extendAfterReduction() bool {
 		return false
 	}
 	held := old.Held
-	ends := max(t.Now.WallMs+int64(r.Ask.BorrowDays)*base.DayMs, old.EndsMs)
-	ends = min(ends, t.heldUntilMs(r.pool, held.Charge))
-	reduced := false
+	endsMs := max(t.Now.WallMs+int64(r.Ask.BorrowDays)*base.DayMs, old.EndsMs)
+	endsMs = min(endsMs, t.heldUntilMs(r.pool, held.Charge))
+	overdrawn := false
 	for _, part := range r.pool.ChargedTo(held.Charge, held.Count) {
 		c := t.ContractNamed(part.Name)
 		_, contractEnds := c.ProjectedEnd()
-		ends = min(ends, contractEnds)
+		endsMs = min(endsMs, contractEnds)
 		for _, line := range contractLinesOf(old.Product, held.Charge, part.N) {
 			allowed, limited := c.LimitAt(line.Name, t.Now.WallMs)
-			if !reduced && limited {
-				reduced = t.ContractDraw(part.Name, line.Name).Used > allowed
+			if !overdrawn && limited {
+				overdrawn = t.ContractDraw(part.Name, line.Name).Used > allowed
 			}
-			ends = r.extensionEndsMs(c, line, ends)
+			endsMs = r.extensionEndsMs(c, line, endsMs)
 		}
 	}
-	if !reduced || ends < old.EndsMs {
+	if !overdrawn || endsMs < old.EndsMs {
 		return false
 	}
 	r.seats = held
-	r.endsMs = ends
+	r.endsMs = endsMs
 	return true
 }
 
@@ -51,14 +54,16 @@ func (r *Request) onlyExtends() bool {
 	if old == nil || !old.Borrow || old.Withdrawn() {
 		return false
 	}
-	if r.movesBorrow || r.Ask.Count != old.Count() || r.pool.Watch != nil {
+	monitored := r.pool.Watch != nil
+	if r.movesBorrow || r.Ask.Count != old.Count() || monitored {
 		return false
 	}
-	differs := func(c *contracts.Contract) bool {
-		return c.Own != nil || c.Doc.Terms[old.Product].Cost != old.Held.Charge.GetCost()
+	preventsExtension := func(c *contracts.Contract) bool {
+		isSharedResources := c.Own != nil
+		return isSharedResources || c.Doc.Terms[old.Product].Cost != old.Held.Charge.GetCost()
 	}
 	return t.chargeCovers(r.pool, old.Held, r.Ask) &&
-		!slices.ContainsFunc(t.contractsOf(r.pool, old.Held.Charge), differs)
+		!slices.ContainsFunc(t.contractsOf(r.pool, old.Held.Charge), preventsExtension)
 }
 
 // extensionEndsMs returns the latest time, up to untilMs, to which the request's borrow can be extended. Only the
@@ -67,22 +72,24 @@ func (r *Request) onlyExtends() bool {
 func (r *Request) extensionEndsMs(c *contracts.Contract, line base.Quantity, untilMs int64) int64 {
 	t := r.Tables
 	old := r.ownLease
-	reducedAfter := max(c.ReducedAfter.Get(old.Product), c.ReducedAfter.Get(old.Held.Charge.GetUnits()))
-	extended := func(l *Lease) bool { return l.ID > reducedAfter && l.ID != old.ID }
-	lastMs := old.EndsMs - 1
-	inPool := old.Held.Count
+	// ReducedAfter has the id of the last lease that was granted before a line was reduced. Lease ids only grow.
+	lastIDBeforeReduction := max(c.ReducedAfter.Get(old.Product), c.ReducedAfter.Get(old.Held.Charge.GetUnits()))
+	competes := func(l *Lease) bool { return l.ID > lastIDBeforeReduction && l.ID != old.ID }
+	lastMs := old.EndsMs - 1 // the last moment of the present borrow
+	borrowedInPool := old.Held.Count
 	for l := range t.borrowsAfter(r.pool, lastMs) {
-		if l.Product == old.Product && extended(l) {
-			inPool += l.Held.Count
+		if l.Product == old.Product && competes(l) {
+			borrowedInPool += l.Held.Count
 		}
 	}
-	if inPool > r.pool.borrowable(old.Product) {
+	if borrowedInPool > r.pool.borrowable(old.Product) {
 		return 0
 	}
+	// The line must have room when the extension begins, and whenever the contract shrinks during the extension.
 	for _, ms := range append([]int64{lastMs}, c.ReductionTimes()...) {
 		allowed, limited := c.LimitAt(line.Name, ms)
 		duringExtension := lastMs <= ms && ms < untilMs
-		if limited && duringExtension && t.borrowedAt(c, line.Name, ms, extended)+line.N > allowed {
+		if limited && duringExtension && t.borrowedAt(c, line.Name, ms, competes)+line.N > allowed {
 			return ms
 		}
 	}

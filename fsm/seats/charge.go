@@ -35,7 +35,8 @@ func (p *Pool) ChargedTo(charge *fsmpb.Charge, n uint64) []*fsmpb.Quantity {
 // terms differ, the strictest apply (rule U1).
 func (t *Tables) contractsOf(p *Pool, charge *fsmpb.Charge) []*contracts.Contract {
 	contractOf := func(x *fsmpb.Quantity) *contracts.Contract { return t.ContractNamed(x.Name) }
-	return lists.Map(p.ChargedTo(charge, 0), contractOf)
+	const anyCount = 0 // only the names of the contracts matter
+	return lists.Map(p.ChargedTo(charge, anyCount), contractOf)
 }
 
 // heldUntilMs returns the latest end of seats with this charge, unless they move (rules C5, P3).
@@ -63,7 +64,8 @@ func (t *Tables) chargedContracts(pool string, charge *fsmpb.Charge) []*contract
 // lineKey names a line of a contract in PoolUse.drawn.
 func lineKey(contract, line string) string { return contract + " " + line }
 
-// drawnBy returns how much of a contract's line is in use in a pool.
+// drawnBy returns how much of a contract's line is in use in a pool. u.drawn counts only the seats that have a
+// charge, so the seats without one are added for the pool's first contract.
 func (u *PoolUse) drawnBy(contract, line string) (n uint64) {
 	if len(u.drawn) > 0 {
 		n = u.drawn.Get(lineKey(contract, line))
@@ -110,7 +112,8 @@ func seatsIn(charge *fsmpb.Charge, n uint64) uint64 {
 	return (n + cost - 1) / cost
 }
 
-// restateInUnits restates a denial for lack of seats in units, if the request takes some (rule U2).
+// restateInUnits restates a denial for lack of seats in units, if the product is priced in units (rule U2). Only a
+// pool with a Stock can have such products.
 func (r *Request) restateInUnits(refusal *fsmpb.Refusal) *fsmpb.Refusal {
 	if refusal == nil || r.pool == nil || r.pool.Stock == nil {
 		return refusal
@@ -127,7 +130,8 @@ func (r *Request) restateInUnits(refusal *fsmpb.Refusal) *fsmpb.Refusal {
 	default:
 		return refusal
 	}
-	refusal.Facts = append(refusal.Facts, refusals.New("", "cost", cost).Facts...)
+	costFacts := refusals.New("", "cost", cost).Facts // New serves only to encode the fact
+	refusal.Facts = append(refusal.Facts, costFacts...)
 	return refusal
 }
 
@@ -142,7 +146,7 @@ func (t *Tables) unitsOf(p *Pool, ticket *Ticket) uint64 {
 	return ticket.Ask.Count * t.leadContract(p, ticket.Ask).Doc.Terms[ticket.Ask.Product].Cost
 }
 
-// UnitsOf reports whether the row counts the units that a product's seats take, and returns that product.
+// UnitsOf reports whether the meter counts a product's units instead of its seats, and returns that product.
 func (m *Meter) UnitsOf() (product string, ok bool) {
 	return strings.CutSuffix(m.Product, contracts.UnitsSuffix)
 }

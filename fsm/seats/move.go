@@ -14,8 +14,18 @@ import (
 )
 
 // Seats that are in use can move to another contract of their pool, for example when their contract ends (rule U1).
-// Their charge says which contracts they come from. A holding is a seat that several leases (sessions) share, and the
-// holdings of one person, machine or project have the same key.
+// The terms are:
+//
+//   - The charge of some seats says which contracts they come from. A line is one product of a contract.
+//   - A pool's stock divides the pool's size among its contracts.
+//   - A contract's seats come in tiers, which a pool uses in order: the seats promised to the pool, all bought seats,
+//     and the overdraft.
+//   - A holding is a seat that several leases (sessions) share. The holdings of one person, machine or project have the
+//     same key, and only the newest of them gains and loses sessions.
+//   - A withdrawn lease has been ended, but keeps its seats because its program may still be running.
+//
+// Follows reports whether the cluster has adopted a change of the rules. The earlier behaviour stays, because old log
+// entries must give the same results when they are replayed.
 
 // occupant is a lease, a holding or an offer that has seats. Exactly one of the three is set.
 type occupant struct {
@@ -27,7 +37,7 @@ type occupant struct {
 }
 
 // isMovable reports whether an occupant may continue under another contract that has room for it. Borrows,
-// lingering leases and withdrawn leases may not.
+// lingering leases and withdrawn leases may not. A holding may, unless all its sessions are withdrawn.
 func (t *Tables) isMovable(occ occupant) bool {
 	if occ.holding != nil && t.Follows(rules.SharedSeatsAwaitHomeNodes) {
 		return slices.ContainsFunc(t.leasesOf(occ), func(l *Lease) bool { return !l.Withdrawn() })
@@ -83,9 +93,10 @@ func (t *Tables) requestOf(occ occupant) *fsmpb.Checkout {
 	return ask
 }
 
-// endsBy reports whether an occupant can be made to stop by a wall time. A borrow's token can't.
-func (h occupant) endsBy(ms int64) bool {
-	return h.lease == nil || !h.lease.Borrow || h.lease.EndsMs <= ms
+// endsBy reports whether an occupant can be made to stop by a wall time. A borrow works offline, and so can't be
+// stopped before its own end.
+func (occ occupant) endsBy(ms int64) bool {
+	return occ.lease == nil || !occ.lease.Borrow || occ.lease.EndsMs <= ms
 }
 
 // chargeOf returns the charge of the seats that a lease uses.
@@ -105,20 +116,26 @@ func (t *Tables) occupants(p *Pool, matches func(*contracts.Contract) bool) (lis
 		}
 	}
 	leases := t.LeasesByAge(p)
-	seen := map[string]bool{}
-	for _, lingering := range []bool{false, true} {
-		for _, l := range leases {
-			key := l.HoldingKey()
-			switch {
-			case l.Lingering != lingering:
-			case key == "":
-				add(t.occupantOf(l))
-			case !seen[key]:
-				seen[key] = true
-				for _, x := range t.HoldingsOf(key) {
-					add(holdingOccupant(x))
-				}
+	seenKeys := map[string]bool{}
+	addOccupantsOf := func(l *Lease) {
+		key := l.HoldingKey()
+		if key == "" {
+			add(t.occupantOf(l))
+		} else if !seenKeys[key] {
+			seenKeys[key] = true
+			for _, x := range t.HoldingsOf(key) {
+				add(holdingOccupant(x))
 			}
+		}
+	}
+	for _, l := range leases {
+		if !l.Lingering {
+			addOccupantsOf(l)
+		}
+	}
+	for _, l := range leases {
+		if l.Lingering {
+			addOccupantsOf(l)
 		}
 	}
 	for _, x := range t.PoolTickets(p, math.MaxInt) {
@@ -147,31 +164,23 @@ func (s *State) setHeld(occ occupant, held SeatCount) occupant {
 	return occ
 }
 
-// moveSeats charges an occupant's seats to other contracts than those for which leaves returns true, using the
+// moveSeats charges an occupant's seats to other contracts than those for which mustLeave returns true, using the
 // tiers up to lastTier. It asks for the seats as a new request would (rule U1). It returns false, and changes
 // nothing, if there is no room.
-func (s *State) moveSeats(p *Pool, occ occupant, leaves func(*contracts.Contract) bool, lastTier int) bool {
+func (s *State) moveSeats(p *Pool, occ occupant, mustLeave func(*contracts.Contract) bool, lastTier int) bool {
 	from := s.contractsOf(p, occ.held.Charge)
-	i := slices.IndexFunc(from, leaves)
+	i := slices.IndexFunc(from, mustLeave)
 	if i < 0 {
 		return false
 	}
 	if !s.Follows(rules.SeatsMoveAsRequests) {
-		return s.moveAtOldCost(p, occ, leaves, lastTier)
+		return s.moveAtOldCost(p, occ, mustLeave, lastTier)
 	}
 	ask := s.requestOf(occ)
-	// Look at the contracts as if the occupant's seats were free.
-	s.addUse(p, occ.product, occ.held.freed())
-	all := s.sourcesFor(p, ask, nil)
-	s.addUse(p, occ.product, occ.held.taken())
-	for j, src := range all {
-		if leaves(src.Contract) || !occ.endsBy(src.lastsMs()) ||
-			!canTakeOver(src.Contract, from[i], occ.product, occ.held.Charge.GetUnits()) {
-			all[j].free = [tiers]uint64{}
-		}
-	}
+	targets := s.sourcesForMove(p, occ, ask, from[i], mustLeave)
 	for tier := range lastTier + 1 {
-		for group := range all.groups {
+		// The contracts of a group have the same cost per seat, so the seats can be split among them.
+		for group := range targets.groups {
 			held := occ.held
 			held.Count = group.weight(ask)
 			parts := group.split(held.Count, tier)
@@ -188,9 +197,28 @@ func (s *State) moveSeats(p *Pool, occ occupant, leaves func(*contracts.Contract
 	return false
 }
 
+// sourcesForMove returns what each of the pool's contracts can give to an occupant that leaves the contract from. A
+// contract that can't take the occupant stays in the list, but with no free seats in any tier.
+func (s *State) sourcesForMove(
+	p *Pool, occ occupant, ask *fsmpb.Checkout, from *contracts.Contract, mustLeave func(*contracts.Contract) bool,
+) sources {
+	// Look at the contracts as if the occupant's seats were free.
+	s.addUse(p, occ.product, occ.held.freed())
+	all := s.sourcesFor(p, ask, nil)
+	s.addUse(p, occ.product, occ.held.taken())
+	for i, src := range all {
+		suitable := !mustLeave(src.Contract) && occ.endsBy(src.lastsMs()) &&
+			canTakeOver(src.Contract, from, occ.product, occ.held.Charge.GetUnits())
+		if !suitable {
+			all[i].free = [tiers]uint64{}
+		}
+	}
+	return all
+}
+
 // moveAtOldCost is moveSeats under earlier rules. Only the part of the charge that is on the contracts to leave
 // moves, and each seat costs what it did before.
-func (s *State) moveAtOldCost(p *Pool, occ occupant, leaves func(*contracts.Contract) bool, lastTier int) bool {
+func (s *State) moveAtOldCost(p *Pool, occ occupant, mustLeave func(*contracts.Contract) bool, lastTier int) bool {
 	old := occ.held.Charge
 	ask := store.Clone(s.requestOf(occ))
 	ask.ReleasedMs = old.GetReleasedMs()
@@ -198,7 +226,7 @@ func (s *State) moveAtOldCost(p *Pool, occ occupant, leaves func(*contracts.Cont
 	var moving uint64
 	var staying base.Quantities
 	for _, part := range p.ChargedTo(old, occ.held.Count) {
-		if c, _ := s.ContractTable.Get(part.Name); leaves(c) {
+		if c, _ := s.ContractTable.Get(part.Name); mustLeave(c) {
 			from = c
 			moving += part.N
 		} else {
@@ -207,7 +235,7 @@ func (s *State) moveAtOldCost(p *Pool, occ occupant, leaves func(*contracts.Cont
 	}
 	var to sources
 	for _, c := range s.ContractsOfPool(p) {
-		if !leaves(c) && s.fitness(c, ask) == serves && canTakeOver(c, from, occ.product, old.GetUnits()) {
+		if !mustLeave(c) && s.fitness(c, ask) == serves && canTakeOver(c, from, occ.product, old.GetUnits()) {
 			to = append(to, s.newSource(p, c, occ.product, old.GetCost()))
 		}
 	}
@@ -223,7 +251,7 @@ func (s *State) moveAtOldCost(p *Pool, occ occupant, leaves func(*contracts.Cont
 }
 
 // recharge gives an occupant other seats. If they cost more, the pool and its limits must have room for the
-// difference. If they don't, recharge returns false and changes nothing.
+// difference. Without that room, recharge returns false and changes nothing.
 func (s *State) recharge(p *Pool, occ occupant, held SeatCount) bool {
 	next := occ
 	if s.Follows(rules.SeatsMoveAsRequests) {
@@ -239,7 +267,7 @@ func (s *State) recharge(p *Pool, occ occupant, held SeatCount) bool {
 	s.changeUse(p, occ.product, occ.useDelta().negative())
 	s.changeUse(p, occ.product, next.useDelta())
 	if occ.holding != nil && s.needsMarks() {
-		// The holding's new contracts may allow other tickets to join than its former ones.
+		// Under its new contracts, waiting tickets may be able to join the holding. Mark the pool to have them checked.
 		lists.AddOnce(&s.joinable, holdingMark{pool: p.ID})
 	}
 	if costChange == 0 {
@@ -247,7 +275,8 @@ func (s *State) recharge(p *Pool, occ occupant, held SeatCount) bool {
 		return true
 	}
 	s.tallyOccupant(store.Remove, occ)
-	s.tallyOccupant(store.Add, s.setHeld(occ, held))
+	updated := s.setHeld(occ, held)
+	s.tallyOccupant(store.Add, updated)
 	if occ.offer != nil {
 		s.recordTicket(CostChanged, NoCause, occ.offer, costChange)
 	} else {
@@ -258,22 +287,23 @@ func (s *State) recharge(p *Pool, occ occupant, held SeatCount) bool {
 
 // canChangeCost reports whether the cost of an occupant's seats can change to count units.
 func (t *Tables) canChangeCost(p *Pool, occ occupant, count uint64) bool {
-	more := Claimant{product: occ.product, count: contracts.Excess(count, occ.held.Count)}
+	increase := Claimant{product: occ.product, count: contracts.Excess(count, occ.held.Count)}
 	switch {
 	case occ.holding != nil && t.Holding(occ.holding.Key()).Number > 0:
-		// The holdings of a key cost the same.
+		// The key has several holdings, which must all cost the same.
 		return false
-	case more.count == 0:
+	case increase.count == 0:
 		return true
 	case p.Product(occ.product) == nil,
-		occ.offer != nil && t.RequesterOf(p, occ.offer.Ask).wouldExceedLimit(occ.product, more.count):
+		occ.offer != nil && t.RequesterOf(p, occ.offer.Ask).wouldExceedLimit(occ.product, increase.count):
 		return false
 	}
-	_, shortage := t.fitPool(p, more)
-	atLimit := func(l *Lease) bool { return t.HolderOf(p, l).wouldExceedLimit(occ.product, more.count) }
+	_, shortage := t.fitPool(p, increase)
+	atLimit := func(l *Lease) bool { return t.HolderOf(p, l).wouldExceedLimit(occ.product, increase.count) }
 	return shortage == nil && !slices.ContainsFunc(t.leasesOf(occ), atLimit)
 }
 
+// tallyOccupant adds an occupant's seats to the counts for the pool's limits on users and groups, or removes them.
 func (t *Tables) tallyOccupant(d store.Direction, occ occupant) {
 	t.tallyOffer(d, occ.offer)
 	for _, l := range t.leasesOf(occ) {
@@ -282,19 +312,19 @@ func (t *Tables) tallyOccupant(d store.Direction, occ occupant) {
 }
 
 // useDelta returns the change that an occupant makes to the seat counts.
-func (h occupant) useDelta() useDelta {
-	delta := h.held.taken()
-	if h.offer != nil {
+func (occ occupant) useDelta() useDelta {
+	delta := occ.held.taken()
+	if occ.offer != nil {
 		delta.offered = delta.used
-	} else if h.lease != nil && h.lease.Borrow {
+	} else if occ.lease != nil && occ.lease.Borrow {
 		delta.borrowed = delta.used
 	}
-	delta.standby = h.lease != nil && h.lease.Standby() != nil
+	delta.standby = occ.lease != nil && occ.lease.Standby() != nil
 	return delta
 }
 
-// canTakeOver reports whether seats that the contract from has granted can be charged to c instead. A revision may
-// have dropped their product from the first contract.
+// canTakeOver reports whether seats can move from one contract to the contract c. Both must count the product in the
+// same way. If a revision has dropped the product from the old contract, only the units are compared.
 func canTakeOver(c, from *contracts.Contract, product, units string) bool {
 	_, granted := from.Doc.Products[product]
 	return c.Doc.Terms[product].Uses == units && (!granted || SameSeat(c, from, product))
@@ -307,16 +337,20 @@ func (s *State) moveOnRenewal(p *Pool, l *Lease) *Lease {
 	occ := s.occupantOf(l)
 	line := cmp.Or(occ.held.Charge.GetUnits(), occ.product)
 	ask := s.requestOf(occupant{product: occ.product, held: occ.held, lease: l})
-	leaves := func(c *contracts.Contract) bool {
+	mustLeave := func(c *contracts.Contract) bool {
+		inForce := !c.HasEnded(s.Now) && c.StartMs() <= s.Now.WallMs
+		leaseEndWallMs := l.EndsMs + s.Now.PauseMs // EndsMs is on the lease clock, which pauses without a leader
+		if !inForce || c.EndsMs() < leaseEndWallMs {
+			return true
+		}
 		bought, _ := c.ProductLine(line)
-		return c.HasEnded(s.Now) ||
-			c.StartMs() > s.Now.WallMs ||
-			c.EndsMs() < l.EndsMs+s.Now.PauseMs ||
-			s.ContractDraw(c.Key(), line).Used > bought.Quantity ||
-			s.Follows(rules.SeatsMoveAsRequests) && s.fitness(c, ask) < serves ||
-			s.yieldsToPurchases(c)
+		if overdrawn := s.ContractDraw(c.Key(), line).Used > bought.Quantity; overdrawn {
+			return true
+		}
+		wouldDeny := s.Follows(rules.SeatsMoveAsRequests) && s.fitness(c, ask) != serves
+		return wouldDeny || s.yieldsToPurchases(c)
 	}
-	moved := s.moveSeats(p, occ, leaves, boughtSeats)
+	moved := s.moveSeats(p, occ, mustLeave, boughtSeats)
 	// Under earlier rules, a renewal's outcome can't report offers, so Expire offers the freed seats.
 	if moved && s.queues.Keys.Len() > 0 && !s.Follows(rules.QueuesAreServedLast) {
 		s.setStockDue(p, s.Now.WallMs)
@@ -339,7 +373,9 @@ func (t *Tables) usesEndedContract(p *Pool) (found bool) {
 // SettleStock brings a pool up to date after one of its contracts has begun or ended. Seats of an ended contract
 // move to the others, or end (rule U1). Work beyond base.ExpireLimit waits for the next Expire.
 func (s *State) SettleStock(p *Pool, done *fsmpb.Expired) {
-	p = s.Restock(s.setStockDue(p, 0))
+	// setStockDue sets the time at which the Expire command next calls this function for the pool.
+	const notDue = 0
+	p = s.Restock(s.setStockDue(p, notDue))
 	if s.usesEndedContract(p) {
 		ended := func(c *contracts.Contract) bool { return c.HasEnded(s.Now) }
 		for _, occ := range s.occupants(p, ended) {
@@ -349,9 +385,10 @@ func (s *State) SettleStock(p *Pool, done *fsmpb.Expired) {
 			}
 			s.leaveEndedContracts(p, occ, ended, done)
 		}
-		p = s.Restock(s.setStockDue(p, 0))
+		p = s.Restock(s.setStockDue(p, notDue))
 		if s.usesEndedContract(p) && s.Follows(rules.RidingSeatsBlockNothing) {
-			// The remaining seats wait for their home nodes, and are freed when those confirm.
+			// The remaining seats are freed when their leases' home nodes confirm the end. Nothing is left to do here
+			// until the pool's next contract begins.
 			p = s.setStockDue(p, s.nextStart(p))
 		}
 	}
@@ -392,7 +429,7 @@ func (s *State) leaveEndedContracts(p *Pool, occ occupant, ended func(*contracts
 func (s *State) recallSessions(p *Pool, key string, done *fsmpb.Expired) {
 	all := s.HoldingsOf(key)
 	lasting := slices.DeleteFunc(slices.Clone(all), func(holding *Holding) bool { return s.HoldingLapsed(p, holding) })
-	// Holdings close from the front of the list, so the ones at its end determine how many sessions can stay.
+	// As many holdings stay open as have lasting contracts. The oldest stay, and HoldingsOf lists those last.
 	var room uint64
 	for _, holding := range all[len(all)-len(lasting):] {
 		room += holding.Connections
@@ -402,7 +439,8 @@ func (s *State) recallSessions(p *Pool, key string, done *fsmpb.Expired) {
 	for _, l := range running[kept:] {
 		s.recallLease(p, l, done)
 	}
-	s.orderHoldings(p, key, false)
+	const lapsed = false // the remaining sessions run under a contract that continues
+	s.orderHoldings(p, key, lapsed)
 }
 
 // HoldingLapsed reports whether a holding has seats of a contract that has ended.
@@ -411,16 +449,17 @@ func (t *Tables) HoldingLapsed(p *Pool, x *Holding) bool {
 	return slices.ContainsFunc(t.contractsOf(p, x.Held.Charge), ended)
 }
 
-// orderHoldings swaps seats between the holdings of a key, so that the last holding has seats of an ended contract
+// orderHoldings swaps seats between the holdings of a key, so that the newest holding has seats of an ended contract
 // if lapsed is true, and of a running contract otherwise. It does nothing if the key has no such seats. Only the
-// last holding can close, and its contract also decides until when the sessions may run.
+// newest holding can close, and its contract also decides until when the sessions may run.
 func (s *State) orderHoldings(p *Pool, key string, lapsed bool) {
 	if key == "" || len(p.MoreContracts) == 0 || !s.Follows(rules.SharedSeatsAwaitHomeNodes) {
 		return
 	}
 	all := s.HoldingsOf(key)
 	if i := slices.IndexFunc(all, func(x *Holding) bool { return s.HoldingLapsed(p, x) == lapsed }); i > 0 {
-		s.swapSeats(p, all[i], all[0])
+		newest := all[0]
+		s.swapSeats(p, all[i], newest)
 	}
 }
 
@@ -428,17 +467,18 @@ func (s *State) swapSeats(p *Pool, a, b *Holding) {
 	s.setHeld(occupant{holding: a}, b.Held)
 	s.setHeld(occupant{holding: b}, a.Held)
 	if a.Held.Count != b.Held.Count {
-		// Limits count a key's sessions with the cost of its first holding.
+		// Limits count a key's sessions with the cost of its oldest holding.
 		s.RecountLimits(p)
 	}
 }
 
-// closeHolding is recallSessions under earlier rules, which didn't wait for home nodes.
+// closeHolding is recallSessions under earlier rules, which didn't wait for home nodes. It swaps the occupant's
+// seats into the key's newest holding, and closes that holding by ending as many sessions as it has.
 func (s *State) closeHolding(p *Pool, occ occupant, done *fsmpb.Expired) {
-	last := s.Holding(occ.holding.Key())
+	newest := s.Holding(occ.holding.Key())
 	sessions := s.leasesOf(occ)
-	s.swapSeats(p, occ.holding, last)
-	for _, l := range sessions[uint64(len(sessions))-last.Connections:] {
+	s.swapSeats(p, occ.holding, newest)
+	for _, l := range sessions[uint64(len(sessions))-newest.Connections:] {
 		s.RemoveLease(p, l, CausePoolEnded)
 		done.Leases = append(done.Leases, l.ID)
 	}
@@ -451,9 +491,13 @@ func (t *Tables) aboutToMove(p *Pool, line string) (n uint64) {
 		return 0
 	}
 	for _, c := range t.ContractsOfPool(p) {
-		// Expire moves the seats. If they are many, it continues a millisecond later.
-		due := !c.Ended || p.Stock.DueMs != 0 && p.Stock.DueMs <= t.Now.WallMs+1
-		if c.HasEnded(t.Now) && (due || !t.Follows(rules.RidingSeatsBlockNothing)) {
+		if !c.HasEnded(t.Now) {
+			continue
+		}
+		// The Expire command sets c.Ended and moves the seats. If they are many, it continues a millisecond later.
+		// Seats that remain after that will never move, and count only under earlier rules.
+		movePending := !c.Ended || (p.Stock.DueMs != 0 && p.Stock.DueMs <= t.Now.WallMs+1)
+		if movePending || !t.Follows(rules.RidingSeatsBlockNothing) {
 			n += t.UseOf(p).drawnBy(c.Key(), line)
 		}
 	}

@@ -15,9 +15,13 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// This file checks and applies a new definition of a pool with a stock, which divides the pool's size among its
-// contracts. A line is one product of a contract, and a demand is what the pool wants of a line. The charge of a seat
-// in use says which contracts it comes from.
+// This file checks and applies a new definition of a pool that has a stock. In all functions, next is the new
+// definition, and old is the stored one, or nil for a new pool. The terms are:
+//
+//   - A pool's stock divides the pool's size among the contracts that the pool draws on.
+//   - A line is one product of a contract, and a demand is what the pool wants of a line.
+//   - A pool's promise is the part of a line that is set aside for that pool. A shared pool has no promise.
+//   - The charge of a seat in use says which contracts the seat comes from.
 
 // checkMoreContracts validates the list of a pool's further contracts.
 func checkMoreContracts(p *fsmpb.Pool) error {
@@ -40,7 +44,7 @@ func checkMoreContracts(p *fsmpb.Pool) error {
 }
 
 // stockRefusal checks the definition of a pool that has or had a stock, and gives next its stock
-// (rules P1, P8, U1, U2). old is nil for a new pool.
+// (rules P1, P8, U1, U2).
 func (s *State) stockRefusal(old, next *Pool) *fsmpb.Refusal {
 	if refusal := s.contractsRefusal(old, next); refusal != nil {
 		return refusal
@@ -48,33 +52,47 @@ func (s *State) stockRefusal(old, next *Pool) *fsmpb.Refusal {
 	if refusal := s.CountingRefusal(old, next); refusal != nil {
 		return refusal
 	}
-	stock, needs := s.allot(old, next)
-	var before []*demand
-	if old != nil && slices.ContainsFunc(old.Contracts(), next.DrawsOn) && old.Shared == next.Shared {
-		before = s.demands(old)
+	stock, demands := s.allot(old, next)
+	// The old demands are comparable only if the pool keeps a contract, and stays shared or unshared.
+	var oldDemands []*demand
+	if keepsAnyContract(old, next) && old.Shared == next.Shared {
+		oldDemands = s.demands(old)
 	}
-	for _, need := range needs {
-		if refusal := s.demandRefusal(old, next, need, before); refusal != nil {
+	for _, newDemand := range demands {
+		if refusal := s.demandRefusal(old, next, newDemand, oldDemands); refusal != nil {
 			return refusal
 		}
 	}
-	// A new pool gets here only if it needs a stock, so old is not nil when this is called.
-	movesSeatsInUse := func() bool { return old.Contract != next.Contract && s.UseOf(old).Used > 0 }
-	if s.NeedsStock(old, next) || fallsShort(next, needs) || movesSeatsInUse() {
+	if s.NeedsStock(old, next) || fallsShort(next, demands) || s.changesFirstContractInUse(old, next) {
 		next.Stock = stock
 	}
 	if refusal := s.poolQuotaRefusal(old, next); refusal != nil {
 		return refusal
 	}
+	return s.droppedContractsRefusal(old, next)
+}
+
+// keepsAnyContract reports whether an existing pool still draws on at least one of its contracts.
+func keepsAnyContract(old, next *Pool) bool {
+	return old != nil && slices.ContainsFunc(old.Contracts(), next.DrawsOn)
+}
+
+// changesFirstContractInUse reports whether a pool gets another first contract while it has seats in use.
+func (s *State) changesFirstContractInUse(old, next *Pool) bool {
+	return old != nil && old.Contract != next.Contract && s.UseOf(old).Used > 0
+}
+
+// droppedContractsRefusal checks that all seats in use can move off the contracts that a pool gives up. It finds out
+// by moving them in a copy of the state.
+func (s *State) droppedContractsRefusal(old, next *Pool) *fsmpb.Refusal {
 	dropped := func(key string) bool { return !next.DrawsOn(key) }
 	if old == nil || !slices.ContainsFunc(old.Contracts(), dropped) {
 		return nil
 	}
-	// Only moving the seats on a copy shows whether each of them finds another contract.
-	trial := s.fork()
-	tried := store.Edit(next)
-	trial.ReplacePool(old, tried)
-	return trial.leaveContracts(old, tried)
+	stateCopy := s.fork()
+	poolCopy := store.Edit(next)
+	stateCopy.ReplacePool(old, poolCopy)
+	return stateCopy.leaveContracts(old, poolCopy)
 }
 
 // contractsRefusal checks that a pool's contracts exist, and that those which it gains have not ended.
@@ -96,21 +114,22 @@ func (s *State) CountingRefusal(old, next *Pool) *fsmpb.Refusal {
 	var units []string
 	gainsProduct := old == nil
 	for _, product := range next.Products {
+		// The lead contract defines what a seat of the product is, and the pool's other contracts must agree.
 		lead := s.contractFor(next, product.Name)
-		known := old != nil && old.Product(product.Name) != nil && slices.ContainsFunc(old.Contracts(), next.DrawsOn)
-		if _, granted := lead.Doc.Products[product.Name]; !granted && !known {
+		hadProduct := keepsAnyContract(old, next) && old.Product(product.Name) != nil
+		if _, granted := lead.Doc.Products[product.Name]; !granted && !hadProduct {
 			return refusals.New(refusals.ProductNotGranted, "contract", strings.Join(next.Contracts(), " or "),
 				"product", product.Name)
 		}
 		for _, c := range s.ContractsOfPool(next) {
-			if s.conflictingLead(next, c, product.Name) != nil &&
-				(!known || !old.DrawsOn(c.Key()) || !old.DrawsOn(lead.Key())) {
+			alreadyCombined := hadProduct && old.DrawsOn(c.Key()) && old.DrawsOn(lead.Key())
+			if s.conflictingLead(next, c, product.Name) != nil && !alreadyCombined {
 				return refusals.BadInput(fmt.Errorf("more_contracts: product %s has a different model, seat, sessions or units "+
 					"in %s and %s; give each contract its own pool", product.Name, lead.Key(), c.Key()))
 			}
 		}
 		units = append(units, lead.Doc.Terms[product.Name].Uses)
-		gainsProduct = gainsProduct || !known
+		gainsProduct = gainsProduct || !hadProduct
 	}
 	if gainsProduct {
 		if refusal := mixedUnitsRefusal(next, units); refusal != nil {
@@ -122,62 +141,72 @@ func (s *State) CountingRefusal(old, next *Pool) *fsmpb.Refusal {
 
 // demandRefusal refuses a pool that wants more of a line than its contracts have, or that gives up a
 // contract without which it can't keep its promise. A reduction always passes.
-func (s *State) demandRefusal(old, next *Pool, need *demand, before []*demand) *fsmpb.Refusal {
+func (s *State) demandRefusal(old, next *Pool, d *demand, oldDemands []*demand) *fsmpb.Refusal {
 	if next.GetFollow() {
-		// Such a pool takes what there is.
+		// The pool's size follows its contracts, so it can't want too much.
 		return nil
 	}
-	oldDemand, oldPromise := uint64(0), uint64(0)
-	if i := slices.IndexFunc(before, func(x *demand) bool { return x.line == need.line }); i >= 0 {
-		oldDemand = before[i].wants
-		promiseIn := func(c *contracts.Contract) uint64 { return old.PromiseIn(c.Key(), need.line) }
-		oldPromise = lists.Sum(before[i].contracts, promiseIn)
+	var oldWanted, oldPromise uint64
+	if i := slices.IndexFunc(oldDemands, func(x *demand) bool { return x.line == d.line }); i >= 0 {
+		oldWanted = oldDemands[i].wants
+		promiseIn := func(c *contracts.Contract) uint64 { return old.PromiseIn(c.Key(), d.line) }
+		oldPromise = lists.Sum(oldDemands[i].contracts, promiseIn)
 	}
-	onlyKeepsOrShrinks := need.wants <= oldDemand && need.kept >= min(need.wants, oldPromise)
-	if need.covered >= need.wants || onlyKeepsOrShrinks {
+	// d.covered is what the contracts can give. d.kept adds earlier promises that they no longer cover.
+	onlyKeepsOrShrinks := d.wants <= oldWanted && d.kept >= min(d.wants, oldPromise)
+	if d.covered >= d.wants || onlyKeepsOrShrinks {
 		return nil
 	}
-	if quota := need.quota; quota != nil {
+	return s.uncoveredDemandRefusal(next, d)
+}
+
+// uncoveredDemandRefusal says what is too small for a demand: the site's quota or the contracts. A shared pool
+// promises nothing, so it may want more than its contracts have.
+func (s *State) uncoveredDemandRefusal(next *Pool, d *demand) *fsmpb.Refusal {
+	// d.quota is set only if the quota is too small.
+	if quota := d.quota; quota != nil {
 		_, taken := s.UsedOfQuota(quota)
-		limit := quota.Products.Get(need.line)
-		asked := max(taken.Get(need.line), limit) + need.wants - need.covered
+		limit := quota.Products.Get(d.line)
+		asked := max(taken.Get(d.line), limit) + d.wants - d.covered
 		return refusals.New(refusals.ShareExceeded, "contract", quota.Contract, "site", quota.Site,
-			"line", need.line, "asked", asked, "max", limit)
+			"line", d.line, "asked", asked, "max", limit)
 	}
 	if next.Shared {
 		return nil
 	}
 	var promised, quantity uint64
-	for _, c := range need.contracts {
-		line, _ := c.ProductLine(need.line)
-		promised += s.ContractDraw(c.Key(), need.line).promised
+	for _, c := range d.contracts {
+		line, _ := c.ProductLine(d.line)
+		promised += s.ContractDraw(c.Key(), d.line).promised
 		quantity += line.Quantity
 	}
 	return refusals.New(refusals.ContractExhausted, "contract", strings.Join(next.Contracts(), " + "),
-		"of", "product", "line", need.line, "product", need.line,
-		"asked", need.wants, "free", need.covered, "allocated", promised, "max", quantity)
+		"of", "product", "line", d.line, "product", d.line,
+		"asked", d.wants, "free", d.covered, "allocated", promised, "max", quantity)
 }
 
 // leaveContracts moves the seats of the contracts that a pool has just given up. It stops with a refusal if
-// some find no room (rule P1). old is nil for a new pool.
+// some find no room (rule P1).
 func (s *State) leaveContracts(old, next *Pool) *fsmpb.Refusal {
-	gone := func(c *contracts.Contract) bool { return !next.DrawsOn(c.Key()) }
-	if old == nil || !slices.ContainsFunc(s.ContractsOfPool(old), gone) {
+	dropped := func(c *contracts.Contract) bool { return !next.DrawsOn(c.Key()) }
+	if old == nil || !slices.ContainsFunc(s.ContractsOfPool(old), dropped) {
 		return nil
 	}
-	for _, occ := range s.occupants(next, gone) {
+	for _, occ := range s.occupants(next, dropped) {
 		if occ.lease != nil {
-			// The borrow's token would go on working beside the next holder of its seats (rule C8).
-			if refusal := s.earlyEndRefusal(occ.lease, true); refusal != nil {
+			// Moving a borrow counts as ending it early, because its token keeps working offline while somebody else
+			// gets its seats. The contract must allow that (rule C8).
+			const withPool = true
+			if refusal := s.earlyEndRefusal(occ.lease, withPool); refusal != nil {
 				return refusal
 			}
 		}
-		moved := s.moveSeats(next, occ, gone, overdraftSeats)
+		moved := s.moveSeats(next, occ, dropped, overdraftSeats)
 		if moved {
 			continue
 		}
 		from := s.contractsOf(next, occ.held.Charge)
-		key := from[slices.IndexFunc(from, gone)].Key()
+		key := from[slices.IndexFunc(from, dropped)].Key()
 		line := cmp.Or(occ.held.Charge.GetUnits(), occ.product)
 		used := s.UseOf(next).drawnBy(key, line)
 		return refusals.New(refusals.ContractInUse, "pool", next.Name, "contract", key, "line", line, "used", used)
@@ -185,7 +214,8 @@ func (s *State) leaveContracts(old, next *Pool) *fsmpb.Refusal {
 	return nil
 }
 
-// chargeAll gives a charge to all seats that have none, before the pool's first contract changes.
+// chargeAll gives a charge to all seats that have none, before the pool's first contract changes. Seats
+// without a charge count as the first contract's, and would otherwise change their contract unnoticed.
 func (s *State) chargeAll(p *Pool) {
 	for _, occ := range s.occupants(p, func(c *contracts.Contract) bool { return c.Key() == p.Contract }) {
 		if held := occ.held; held.Charge == nil {
@@ -193,6 +223,7 @@ func (s *State) chargeAll(p *Pool) {
 			s.setHeld(occ, held)
 		}
 	}
+	// Update the pool's counts to match: every seat in use now has a charge.
 	u := store.Edit(s.UseOf(p))
 	u.drawn = u.allDrawn()
 	u.Products = slices.Clone(u.Products)
@@ -203,20 +234,25 @@ func (s *State) chargeAll(p *Pool) {
 	s.PoolUses.Set(p.ID, u)
 }
 
-// mixedUnitsRefusal refuses a pool whose products don't all count in the same units. units has each
-// product's, or "".
+// mixedUnitsRefusal refuses a pool whose products don't all count in the same units. units[i] names the units that
+// next.Products[i] costs, or is "". The units are themselves a product, which may be in the pool too.
 func mixedUnitsRefusal(next *Pool, units []string) *fsmpb.Refusal {
-	i := slices.IndexFunc(units, func(name string) bool { return name != "" })
-	for j, product := range next.Products {
-		if i >= 0 && units[j] != units[i] && product.Name != units[i] {
-			return refusals.BadInput(fmt.Errorf("products: %s costs units of %s and %s does not, so they can't share a pool size; "+
-				"give each its own pool", next.Products[i].Name, units[i], product.Name))
+	firstWithUnits := slices.IndexFunc(units, func(name string) bool { return name != "" })
+	if firstWithUnits < 0 {
+		return nil
+	}
+	poolUnits := units[firstWithUnits]
+	for i, product := range next.Products {
+		if units[i] != poolUnits && product.Name != poolUnits {
+			return refusals.BadInput(fmt.Errorf(
+				"products: %s costs units of %s and %s does not, so they can't share a pool size; "+
+					"give each its own pool", next.Products[firstWithUnits].Name, poolUnits, product.Name))
 		}
 	}
 	return nil
 }
 
-// uselessContractRefusal refuses a new contract of a pool that grants none of its products.
+// uselessContractRefusal refuses to add a contract that grants none of the pool's products.
 func (s *State) uselessContractRefusal(old, next *Pool) *fsmpb.Refusal {
 	for _, c := range s.ContractsOfPool(next) {
 		grants := func(x *fsmpb.PoolProduct) bool { _, ok := c.Doc.Products[x.Name]; return ok }

@@ -12,6 +12,9 @@ import (
 
 // A checkout can take the place of a lease in one step, so that the queue doesn't get the seats in between (rule
 // K9). That turns a running seat into a borrow, prolongs a borrow, and gives a program that has crashed its seat back.
+//
+// A borrow is a lease for offline use. Leases that share a seat are called sessions, and their seat is a holding. In a
+// monitored pool, which mirrors another license server, a lease's Lines are its entries in that server's status.
 
 // maxReplaced is how many sessions that share a seat can make way for one borrow.
 const maxReplaced = 64
@@ -25,31 +28,46 @@ func (r *Request) findReplaced() *fsmpb.Refusal {
 		return r.findOwnBorrow()
 	}
 	l, refusal := t.leaseOfHolder(named.Lease, named.Holder)
-	if code := refusals.Code(refusal.GetCode()); code == refusals.LeaseEnded || code == refusals.LeaseNotFound {
-		if stale := r.supersededLease(); stale != nil {
-			r.replaced = []*Lease{stale}
-			r.ownLease = stale
-			return nil
-		}
-		l = r.leaseWithExpiredLines()
-		if l == nil {
-			return r.findOwnBorrow()
-		}
-		r.regainsSeats = true
-		// Change a copy, because the same request may yet be tried in other pools.
-		r.Ask = store.Clone(r.Ask)
-		r.Ask.Count = l.Count()
-	} else if refusal != nil {
-		return notReplaced(named.Lease, "the handle is not that lease's")
+	if refusal == nil {
+		return r.replaceLeaseOrOwnBorrow(l)
 	}
+	if code := refusals.Code(refusal.Code); code == refusals.LeaseEnded || code == refusals.LeaseNotFound {
+		return r.findInPlaceOfEndedLease()
+	}
+	return notReplaced(named.Lease, "the handle is not that lease's")
+}
+
+// findInPlaceOfEndedLease finds what a request replaces if the lease that it names no longer exists.
+func (r *Request) findInPlaceOfEndedLease() *fsmpb.Refusal {
+	// A restored backup may have brought back an earlier lease of the requester's shared resource.
+	if stale := r.supersededLease(); stale != nil {
+		r.replaced = []*Lease{stale}
+		r.ownLease = stale
+		return nil
+	}
+	// A monitored server may still count the seats of the expired lease. Another lease then stands for those seats.
+	standIn := r.leaseWithExpiredLines()
+	if standIn == nil {
+		return r.findOwnBorrow()
+	}
+	r.regainsSeats = true
+	// Change a copy, because the same request may yet be tried in other pools.
+	r.Ask = store.Clone(r.Ask)
+	r.Ask.Count = standIn.Count()
+	return r.replaceLeaseOrOwnBorrow(standIn)
+}
+
+// replaceLeaseOrOwnBorrow plans to replace l. But if l is an ordinary lease, and the request moves a borrow here or the
+// machine already has one, it replaces that borrow instead. The program will switch to the borrow, and check l in.
+func (r *Request) replaceLeaseOrOwnBorrow(l *Lease) *fsmpb.Refusal {
 	if !l.Borrow && (r.Ask.MoveFrom != "" || r.machineBorrow() != nil) {
-		// The program will switch to the borrow, and check its lease in.
 		return r.findOwnBorrow()
 	}
 	return r.planReplacement(l)
 }
 
-// planReplacement notes that the request replaces a lease, together with the sessions that share its seat.
+// planReplacement notes that the request replaces a lease, together with the sessions that share its seat. If that
+// frees the seat for the request, it also sets r.ownLease (in the same pool) or r.vacatedLease (in another pool).
 func (r *Request) planReplacement(l *Lease) *fsmpb.Refusal {
 	t := r.Tables
 	if len(l.Lines()) > 0 && (l.PoolID != r.pool.ID || r.Ask.Count < l.Count()) {
@@ -61,13 +79,12 @@ func (r *Request) planReplacement(l *Lease) *fsmpb.Refusal {
 	r.replaced = []*Lease{l}
 	key := l.HoldingKey()
 	if t.sharesWithOthers(l) {
-		// A shared seat is free only when all its sessions have ended. A borrow serves all on its machine.
-		all := t.sessions(key, maxReplaced+1)
-		if r.Ask.BorrowDays == 0 || len(all) > maxReplaced || t.Holding(key).Number > 0 ||
-			slices.ContainsFunc(all, r.isForeign) {
-			return nil
+		// A shared seat is free only when all its sessions have ended.
+		sessions := t.sessions(key, maxReplaced+1)
+		if !r.canReplaceAllSessions(key, sessions) {
+			return nil // the request replaces only l, and the seat stays taken
 		}
-		r.replaced = all
+		r.replaced = sessions
 	}
 	if l.PoolID == r.pool.ID {
 		r.ownLease = l
@@ -75,6 +92,16 @@ func (r *Request) planReplacement(l *Lease) *fsmpb.Refusal {
 		r.vacatedLease = l
 	}
 	return nil
+}
+
+// canReplaceAllSessions reports whether the request can take the place of all sessions with a holding key. Only a
+// borrow can, because it serves all of the user's programs on its machine.
+func (r *Request) canReplaceAllSessions(key string, sessions []*Lease) bool {
+	if r.Ask.BorrowDays == 0 || len(sessions) > maxReplaced {
+		return false
+	}
+	shareOneSeat := r.Tables.Holding(key).Number == 0 // the number of the key's last holding, counted from 0
+	return shareOneSeat && !slices.ContainsFunc(sessions, r.isForeign)
 }
 
 // changesPool reports whether the request only moves its seats to another pool, in which nobody waits, and keeps their
@@ -96,7 +123,7 @@ func (r *Request) isForeign(l *Lease) bool {
 	t := r.Tables
 	p := t.PoolByID(l.PoolID)
 	if l.User == UnnamedUser && p.Watch == nil && t.Follows(rules.SitesKeepStandbySeats) {
-		// Only the handle says whose standby seat this is.
+		// A standby seat, which is set aside for network partitions, names no user. Having its handle is enough.
 		return false
 	}
 	return t.personIn(p, l.User) != t.personIn(p, r.Ask.User) ||
@@ -118,7 +145,7 @@ func (r *Request) whyNotReplace(l *Lease) string {
 	case l.Borrow && r.Ask.BorrowDays == 0:
 		return "only a borrow can replace a borrow"
 	case len(l.Numbers()) > 0 && (p.ID != r.pool.ID || !p.stillOffers(l, r.Ask)):
-		// Its job may still be using the seat.
+		// The lease has numbered shared resources. Its job may still be using them, so it can't be given others.
 		return "its seat is out of service, has left the pool, or is not the one that was asked for"
 	}
 	return ""
@@ -131,7 +158,8 @@ func (p *Pool) stillOffers(l *Lease, ask *fsmpb.Checkout) bool {
 }
 
 // checkReplacedBorrow refuses a borrow that would free the seats of the borrow that it replaces any sooner, because
-// a copy of the old token goes on working.
+// a copy of the old token goes on working. If the request continues the same borrow, it first raises r.endsMs to that
+// borrow's end.
 func (r *Request) checkReplacedBorrow() *fsmpb.Refusal {
 	if len(r.replaced) == 0 || !r.replaced[0].Borrow || r.movesBorrow {
 		return nil
@@ -151,6 +179,7 @@ func (r *Request) checkReplacedBorrow() *fsmpb.Refusal {
 		r.Tables.returnPolicyOf(next) != contracts.ReturnsNever:
 		return notReplaced(old.ID, "its contract allows no early return, and the new one's does")
 	case r.Tables.returnPolicyOf(old) > r.Tables.returnPolicyOf(next):
+		// A higher policy is stricter.
 		return notReplaced(old.ID, "its contract limits moves, and the new one's does not")
 	}
 	return nil
@@ -160,25 +189,29 @@ func notReplaced(lease uint64, why string) *fsmpb.Refusal {
 	return refusals.New(refusals.LeaseNotReplaced, "lease", lease, "why", why)
 }
 
-// grantReplacing creates the lease of a request, and ends those that it replaces. They end first only if the request
-// needs their seats, because otherwise it may be about to join their holding.
+// grantReplacing creates the lease of a request, and ends the leases that it replaces.
 func (s *State) grantReplacing(r *Request) *Lease {
+	if needsTheirSeats := r.ownLease != nil || r.vacatedLease != nil; needsTheirSeats {
+		s.endReplacedLeases(r)
+		return s.createLease(r, r.seats)
+	}
+	// The new lease may join the holding of the replaced ones, so that holding must still be open.
+	lease := s.createLease(r, r.seats)
+	s.endReplacedLeases(r)
+	return lease
+}
+
+// endReplacedLeases ends the leases that a request replaces. A borrow that moves to another machine or pool is
+// remembered as returned, so that the holder of its old token can learn why it has ended.
+func (s *State) endReplacedLeases(r *Request) {
 	cause := CauseReplaced
 	if r.movesBorrow {
 		cause = CauseReturned
 	}
-	end := func() {
-		for _, l := range r.replaced {
-			if l.Borrow && (r.movesBorrow || l.PoolID != r.pool.ID) {
-				s.noteEnding(l, CauseReturned, "")
-			}
-			s.EndLease(l, cause)
+	for _, l := range r.replaced {
+		if l.Borrow && (r.movesBorrow || l.PoolID != r.pool.ID) {
+			s.noteEnding(l, CauseReturned, "")
 		}
+		s.EndLease(l, cause)
 	}
-	if r.ownLease == nil && r.vacatedLease == nil {
-		defer end()
-	} else {
-		end()
-	}
-	return s.createLease(r, r.seats)
 }

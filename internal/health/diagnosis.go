@@ -77,6 +77,7 @@ func (s *Snapshot) Diagnose() Diagnosis {
 	diagnosis := s.summarise(inconsistent)
 	diagnosis.Problems = problems
 	if s.IsBrief() {
+		// The nodes tell a hosted customer only whether they are ready.
 		diagnosis.Summary = fmt.Sprintf("The license server is ready at %d of its %d addresses. "+
 			"Only its operators can see more details.", len(readyNodes(s.Nodes)), len(s.Nodes))
 		diagnosis.Next = "Try again in a minute. If the problem persists, contact the vendor."
@@ -128,7 +129,9 @@ func (s *Snapshot) leader() (id string) {
 			id = status.ID
 			newestTerm = status.Consensus.Term
 		}
-		id = cmp.Or(id, status.Leader)
+		if id == "" {
+			id = status.Leader
+		}
 	}
 	return id
 }

@@ -30,13 +30,15 @@ func FormatTimeOr(t *time.Time, fallback string) string {
 // result is at most [signed.Never], because people write 9999-12-31 for something that doesn't expire.
 func ParseTime(input string, end bool) (time.Time, error) {
 	parsed, err := time.Parse(time.DateOnly, input)
-	if err != nil {
+	isDate := err == nil
+	if !isDate {
 		parsed, err = time.Parse(time.RFC3339, input)
-	} else if end {
-		parsed = parsed.AddDate(0, 0, 1)
 	}
 	if err != nil {
 		return parsed, fmt.Errorf("%.40q is neither a date (2026-12-31) nor a time (2026-12-31T18:00:00Z)", input)
+	}
+	if end && isDate {
+		parsed = parsed.AddDate(0, 0, 1)
 	}
 	if end && parsed.After(signed.Never) {
 		return signed.Never, nil

@@ -1,7 +1,6 @@
 package metrics
 
 import (
-	"cmp"
 	"time"
 
 	"github.com/licet/licet/fsm"
@@ -160,11 +159,29 @@ func (e emitter) emitSeats(v *fsm.View) {
 	readPage := func(after string) []seats.PoolStatus { return v.Pools("", after, pageSize) }
 	pools := readAllPages(readPage, func(p seats.PoolStatus) string { return p.Name })
 	e.emitContracts(v)
-	overflow := productSeats{pool: otherLabel, product: otherLabel}
-	omitted := 0
+	overflow, omitted := e.emitPoolsWithinLimits(v, pools)
+	e.gauge("licet_token_end_timestamp_seconds", float64(nextTokenEnd(v, time.Now().UnixMilli()))/1000)
+	e.gauge("licet_pools", float64(len(pools)))
+	e.gauge("licet_leases", float64(v.LeaseCount()))
+	e.gauge("licet_tickets_waiting", float64(v.WaitingCount()))
+	waiting, dead := v.DeliveryCounts()
+	e.gauge("licet_notice_deliveries", float64(waiting), "waiting")
+	e.gauge("licet_notice_deliveries", float64(dead), "dead")
+	e.gauge("licet_projects_open", float64(v.ProjectCount()))
+	e.gauge("licet_pool_series_omitted", float64(omitted))
+	if omitted > 0 {
+		e.emitProduct(overflow)
+	}
+}
+
+// emitPoolsWithinLimits emits the metrics of each pool that fits within the limits on series. It returns the summed
+// seats of the other pools, and the number of their products.
+func (e emitter) emitPoolsWithinLimits(v *fsm.View, pools []seats.PoolStatus) (overflow productSeats, omitted int) {
+	overflow = productSeats{pool: otherLabel, product: otherLabel}
 	exported := 0
 	exportedByCustomer := map[string]int{}
 	for _, p := range pools {
+		// customer is the hosted customer whose quota applies to the pool, or "".
 		customer := v.CallerQuotaCustomer(roles.Scope{Pools: []string{p.Name}})
 		withinQuota := customer == "" || exportedByCustomer[customer]+len(p.Products) <= maxCustomerProducts
 		hasOwnSeries := withinQuota && exported+len(p.Products) <= maxPoolProducts
@@ -183,18 +200,7 @@ func (e emitter) emitSeats(v *fsm.View) {
 			exportedByCustomer[customer] += len(p.Products)
 		}
 	}
-	e.gauge("licet_token_end_timestamp_seconds", float64(nextTokenEnd(v, time.Now().UnixMilli()))/1000)
-	e.gauge("licet_pools", float64(len(pools)))
-	e.gauge("licet_leases", float64(v.LeaseCount()))
-	e.gauge("licet_tickets_waiting", float64(v.WaitingCount()))
-	waiting, dead := v.DeliveryCounts()
-	e.gauge("licet_notice_deliveries", float64(waiting), "waiting")
-	e.gauge("licet_notice_deliveries", float64(dead), "dead")
-	e.gauge("licet_projects_open", float64(v.ProjectCount()))
-	e.gauge("licet_pool_series_omitted", float64(omitted))
-	if omitted > 0 {
-		e.emitProduct(overflow)
-	}
+	return overflow, omitted
 }
 
 // readAllPages collects a paginated list. Each page starts after the name of the previous page's last row.
@@ -299,8 +305,12 @@ func (e emitter) emitPool(v *fsm.View, p seats.PoolStatus) {
 func nextTokenEnd(v *fsm.View, nowMs int64) (endMs int64) {
 	const allTokens = tokens.MaxTokens + contracts.MaxCustomers*contracts.CustomerTokens
 	for _, token := range v.Tokens(0, allTokens) {
-		if from, warns := token.WarnsFrom(); warns && nowMs >= from && !token.Expired(nowMs) {
-			endMs = min(cmp.Or(endMs, token.ExpiryMs), token.ExpiryMs)
+		warnFromMs, warns := token.WarnsFrom()
+		if !warns || nowMs < warnFromMs || token.Expired(nowMs) {
+			continue
+		}
+		if endMs == 0 || token.ExpiryMs < endMs {
+			endMs = token.ExpiryMs
 		}
 	}
 	return endMs

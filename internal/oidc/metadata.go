@@ -79,14 +79,14 @@ func (i *Issuer) fetchMetadata(ctx context.Context) (*metadata, error) {
 	if len(document.Algorithms) == 0 {
 		document.Algorithms = []jose.SignatureAlgorithm{jose.RS256}
 	}
-	unusable := func(a jose.SignatureAlgorithm) bool { return !slices.Contains(document.Algorithms, a) }
-	meta := &metadata{fetchedAt: started, algorithms: slices.DeleteFunc(slices.Clone(algorithms), unusable)}
+	notOffered := func(a jose.SignatureAlgorithm) bool { return !slices.Contains(document.Algorithms, a) }
+	meta := &metadata{fetchedAt: started, algorithms: slices.DeleteFunc(slices.Clone(algorithms), notOffered)}
 	if len(meta.algorithms) == 0 {
 		return nil, fmt.Errorf("the identity provider supports none of the signing algorithms %v", algorithms)
 	}
 	meta.provider = provider
 	meta.discovery = discoveryOf(provider)
-	meta.signOutURL, _ = document.SignOut.(string)
+	meta.signOutURL, _ = document.SignOut.(string) // optional, so a value of another type is ignored
 	meta.keys, err = i.fetchKeys(ctx, document.Keys)
 	return meta, err
 }
@@ -176,6 +176,7 @@ func (meta *metadata) verify(ctx context.Context, token string, o *Options) (*go
 // a wrong signature, and would trust a key that the issuer has withdrawn until a restart.
 type keySet struct {
 	*metadata
+	// unknownKey is set by VerifySignature if the token may be signed with a key that is missing from the metadata.
 	unknownKey bool
 }
 
@@ -189,14 +190,16 @@ func (k *keySet) VerifySignature(_ context.Context, token string) ([]byte, error
 	if !isAcceptedType(header.ExtraHeaders[jose.HeaderType]) {
 		return nil, errors.New("the token is not an ID token or access token")
 	}
-	// The key is unknown if no listed key has the token's key id or, for a token without a key id, if none verifies it.
-	k.unknownKey = true
+	namesKey := header.KeyID != ""
+	namedKeyIsListed := false
 	for n := range k.keys {
 		key := &k.keys[n]
-		if header.KeyID != "" && key.KeyID != header.KeyID {
-			continue
+		if namesKey {
+			if key.KeyID != header.KeyID {
+				continue
+			}
+			namedKeyIsListed = true
 		}
-		k.unknownKey = header.KeyID == ""
 		if key.Algorithm != "" && key.Algorithm != header.Algorithm {
 			continue
 		}
@@ -205,6 +208,8 @@ func (k *keySet) VerifySignature(_ context.Context, token string) ([]byte, error
 			return payload, nil
 		}
 	}
+	// No key verifies the token. Unless the token names one of the listed keys, it may be signed with a new one.
+	k.unknownKey = !namedKeyIsListed
 	return nil, errors.New("the token's signature is invalid")
 }
 

@@ -35,15 +35,18 @@ type reportRun struct {
 	pendingSnapshot *audit.SeatSnapshot
 	// startAfter is the audit entry after which reading starts.
 	startAfter uint64
-	percent    int
-	// remarks become the answer's first notes. gaps are the periods that they tell the report to leave out.
+	// percent is the report's progress.
+	percent int
+	// remarks describe flaws in the history, such as a restored backup, and become the answer's first notes. gaps are
+	// the periods that the report leaves out because of such flaws.
 	remarks []core.Remark
 	gaps    core.Gaps
 	// poolFound is true if the question's pool existed. lastCompacted is the time of the last audit entry that
 	// follows compacted entries.
 	poolFound     bool
 	lastCompacted time.Time
-	stopErr       error
+	// stopErr is the first error that source.Yield returned.
+	stopErr error
 }
 
 // endTime returns where the report ends, if the history reaches up to now.
@@ -72,7 +75,8 @@ func (r *reportRun) notef(format string, args ...any) {
 	r.Notes = append(r.Notes, fmt.Sprintf(format, args...))
 }
 
-// remarkf adds a remark. Its text is stored, so change the wording in remarkWording instead.
+// remarkf adds a remark about a period. The files of statistics store remarks and recognise them by their text, so
+// callers must never change their format strings. To reword a remark for users, edit remarkWording.
 func (r *reportRun) remarkf(from, to time.Time, format string, args ...any) {
 	r.addRemark(core.Remark{From: from, To: to, Text: fmt.Sprintf(format, args...)})
 }
@@ -93,11 +97,13 @@ func (r *reportRun) addRemark(added core.Remark) {
 	}
 }
 
-// noteRemarks puts the remarks about the report's time before its other notes.
+// noteRemarks puts the remarks about the report's time before its other notes. One sentence replaces all
+// remarks beyond core.MaxNotes.
 func (r *reportRun) noteRemarks() {
 	var notes []string
+	var noEnd time.Time
 	for _, remark := range r.remarks {
-		if remark.Overlaps(r.From.Truncate(r.question.Step()), time.Time{}) {
+		if remark.Overlaps(r.From.Truncate(r.question.Step()), noEnd) {
 			notes = append(notes, r.remarkText(remark))
 		}
 	}
@@ -119,10 +125,10 @@ func (r *reportRun) runPart(span core.Span, donePercent int, read func(*reportRu
 		unitPools:    r.unitPools,
 		monitored:    r.monitored,
 	}
-	before := r.percent
+	startPercent := r.percent
 	part.question.Span = span
 	part.source.Yield = func(percent int) error {
-		r.percent = max(r.percent, before+(donePercent-before)*percent/100)
+		r.percent = max(r.percent, startPercent+(donePercent-startPercent)*percent/100)
 		return r.yield()
 	}
 	err := read(part)

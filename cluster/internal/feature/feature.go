@@ -70,9 +70,9 @@ func fieldFeatures(message protoreflect.MessageDescriptor) []feature {
 	return features
 }
 
-// unknownFeature returns a feature in lacks that the command needs, or "". It also checks the
-// revision of the rules, because a node that knows the field `rules` would still stop at an unknown
-// revision.
+// unknownFeature returns the name of a feature that the command needs and that is in lacks, the set of features that
+// another node doesn't support. It returns "" if there is none. It also checks the revision of the rules, because a
+// node that knows the field `rules` would still stop at an unknown revision.
 func unknownFeature(body *fsmpb.Body, lacks map[string]bool) string {
 	if name := unknownField(body.ProtoReflect(), lacks); name != "" {
 		return name

@@ -43,6 +43,7 @@ func (g *Guard) compareState(reply *clusterpb.ProbeReply) {
 	index := reply.AppliedIndex
 	theirDigest := reply.Digest
 	if reply.EarlierDigest != "" {
+		// The member is ahead, and has also sent the digest that it had at this node's index.
 		index = reply.EarlierIndex
 		theirDigest = reply.EarlierDigest
 	}
@@ -54,6 +55,7 @@ func (g *Guard) compareState(reply *clusterpb.ProbeReply) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	servers := g.core.RaftServers()
+	// Rebuild the results, to drop those of nodes that have been removed or replaced.
 	results := map[string]comparison{}
 	for _, m := range servers {
 		id := string(m.ID)
@@ -102,11 +104,14 @@ func (g *Guard) checkDivergence(servers []raft.Server, results map[string]compar
 		}
 	}
 	_, leader := g.core.Raft.LeaderWithID()
-	switch {
-	case results[string(leader)].differs && matchingVoters <= voters/2:
-		differingNode = string(leader)
-	case differingVoters <= voters/2:
+	mostVotersMatch := matchingVoters > voters/2
+	mostVotersDiffer := differingVoters > voters/2
+	overruledByLeader := results[string(leader)].differs && !mostVotersMatch
+	if !overruledByLeader && !mostVotersDiffer {
 		return nil
+	}
+	if overruledByLeader {
+		differingNode = string(leader)
 	}
 	fault := failure.Errorf(failure.NotReady, "The state of node %s has diverged from node %s at index %d.",
 		g.core.Options.ID, differingNode, results[differingNode].index)
@@ -132,7 +137,8 @@ func (g *Guard) Differs(reply *clusterpb.ProbeReply) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	last := c.byMember[reply.GetNode()]
-	// The last comparison counts only if it was with the same node, and this node's own state is not suspect.
+	// The last comparison counts only if it was with the same node, that node still has data (Formed), and this node's
+	// own state is not suspect.
 	knownToDiffer := last.differs && reply.Formed && last.admission == reply.Admission && !g.HasDiverged()
 	return knownToDiffer || reply.GetDiffers() || identity.IsOtherCluster(ownCluster, reply.GetCluster())
 }
@@ -164,6 +170,7 @@ func (g *Guard) CompareWithLeader(leaderCtx context.Context) {
 	ctx, cancel := context.WithTimeout(leaderCtx, peers.ProbeTimeout)
 	defer cancel()
 	if address := g.core.Leader.Address(); address != g.core.Options.Advertise {
+		// The result is not needed here, because the replies to all probes are passed to compareState.
 		g.core.Peers.Probe(ctx, []string{address}, g.core.ProbeRequest())
 	}
 }

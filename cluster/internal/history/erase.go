@@ -34,12 +34,21 @@ func (k *Keeper) readErasureProgress() (done erasureProgress) {
 	return done
 }
 
+func (k *Keeper) writeErasureProgress(done erasureProgress) error {
+	text, err := json.Marshal(done)
+	if err != nil {
+		return err
+	}
+	return atomicfile.Write(filepath.Join(k.dir, erasedFile), text)
+}
+
 // eraseFromDisk removes the data that the state has erased from the audit files, the snapshots and Raft's
-// log (rules R3, R4).
+// log (rules R3, R4). The changed files must be signed, so it does nothing while this node lacks the signing key.
 func (k *Keeper) eraseFromDisk(ctx context.Context, node Node, view *fsm.View, yield func() error) error {
-	index := view.Erased()
-	key := k.key(view)
-	if index == 0 || index == k.Erased() || key == nil {
+	index := view.Erased() // the Raft log index of the state's last erasure, or 0
+	signingKey := k.key(view)
+	upToDate := index == 0 || index == k.Erased()
+	if upToDate || signingKey == nil {
 		return nil
 	}
 	lastEntry, _, _ := view.Chain()
@@ -49,22 +58,22 @@ func (k *Keeper) eraseFromDisk(ctx context.Context, node Node, view *fsm.View, y
 	k.maintenance.index.ForgetRequesters()
 	progress := k.readErasureProgress()
 	nameEraser := view.Eraser(progress.Row)
-	lastDeleted, err := audit.Erase(k.dir, audit.Erasure{
+	// Each of the next four steps runs, even if an earlier one has failed.
+	lastDeleted, auditErr := audit.Erase(k.dir, audit.Erasure{
 		BeforeMs: view.RetainedFrom(),
 		Setbacks: view.ClockSetbacks(),
 		Names:    nameEraser,
-		Key:      key,
+		Key:      signingKey,
 		Keys:     view.SigningKeys(),
 		Yield:    yield,
 		SignCut: func(w *trail.Write) (string, error) {
 			return k.sign(Checkpoint{Row: w.Seq, Index: w.Index, Chain: w.Chain, Cut: true})
 		},
 	})
-	// Every step runs, even if an earlier one has failed.
 	dayRecordsErr := report.EraseDayRecords(k.dir, nameEraser, view.RetainedFrom(), yield)
 	indexErr := k.maintenance.index.Trim(k.dir)
 	logErr := node.EraseLog(index)
-	if err := cmp.Or(err, dayRecordsErr, indexErr, logErr); err != nil {
+	if err := cmp.Or(auditErr, dayRecordsErr, indexErr, logErr); err != nil {
 		return err
 	}
 	k.maintenance.stats.ClearCaches()
@@ -73,11 +82,8 @@ func (k *Keeper) eraseFromDisk(ctx context.Context, node Node, view *fsm.View, y
 		// ask for a new one.
 		k.maintenance.saveNeededAt.Store(lastEntry)
 	}
-	text, err := json.Marshal(erasureProgress{index, max(progress.Row, nameEraser.Last())})
-	if err == nil {
-		err = atomicfile.Write(filepath.Join(k.dir, erasedFile), text)
-	}
-	if err != nil {
+	done := erasureProgress{Index: index, Row: max(progress.Row, nameEraser.Last())}
+	if err := k.writeErasureProgress(done); err != nil {
 		return err
 	}
 	k.maintenance.erased.Store(index)

@@ -18,7 +18,7 @@ const expiryTick = 200 * time.Millisecond
 // ExpireWhenDue proposes an Expire command whenever a deadline in the state, such as a lease's end, has passed, and
 // nothing otherwise (rule D4).
 func ExpireWhenDue(ctx context.Context, leader Leader) {
-	logged := ""
+	lastLoggedError := ""
 	for pace.Sleep(ctx, timeUntilNextCheck(leader)) {
 		view := leader.View()
 		if due, ok := view.NextDue(); !ok || due > leader.NowMs(view) {
@@ -26,11 +26,11 @@ func ExpireWhenDue(ctx context.Context, leader Leader) {
 		}
 		err := leader.Propose(&fsmpb.Body{Kind: &fsmpb.Body_Expire{Expire: &fsmpb.Expire{}}})
 		if err == nil {
-			logged = ""
+			lastLoggedError = ""
 			continue
 		}
-		if err.Error() != logged {
-			logged = err.Error()
+		if err.Error() != lastLoggedError {
+			lastLoggedError = err.Error()
 			leader.Log.Warn("failed to commit expirations; will retry", "reason", err)
 		}
 		if !pace.Sleep(ctx, RetryDelay) {

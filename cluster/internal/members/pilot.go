@@ -51,7 +51,8 @@ func (mgr *Manager) ConnectPilot() {
 
 // probeRound probes the members for the pilot, and passes the answers to ProbeRounds too.
 func (mgr *Manager) probeRound(ctx context.Context) (list []pilot.Answer) {
-	answers := mgr.core.ProbeMembers(ctx, 0)
+	const noTerm = 0 // don't ask the members about the leaders of earlier terms
+	answers := mgr.core.ProbeMembers(ctx, noTerm)
 	select {
 	case mgr.rounds <- answers:
 	default: // the reader of ProbeRounds is still busy with the previous round

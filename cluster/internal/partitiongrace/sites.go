@@ -11,6 +11,9 @@ import (
 // During a network partition, an isolated site keeps its seats for the partition grace period, because the leases'
 // home nodes extend them. This file works out which sites are in that state, for the status and the metrics. Package
 // seats calls a home node an "anchor", and such a site a RidingSite.
+//
+// A home node's name consists of its site, its id and its admission number. The number distinguishes the node from a
+// replacement with the same id.
 
 // Site counts the seats that are kept for a site during its partition grace period.
 type Site struct {
@@ -27,23 +30,26 @@ type Site struct {
 // selfIsolated is true if this node is isolated itself, and then it knows only the leases whose home node it is. It
 // is safe for concurrent use.
 func (e *Extender) SitesInGracePeriod() (sites []Site, selfIsolated bool) {
-	var leaseMs int64
-	var inGracePeriod func(name string, overdue bool) bool
+	var leaseClockMs int64 // the present time on the clock by which leases expire
+	var isNodeIsolated func(name string, overdue bool) bool
 	selfIsolated = e.isSelfIsolated()
 	switch {
 	case selfIsolated:
-		leaseMs = e.HomeNode.MaxLeaseClockMs()
-		inGracePeriod = func(name string, _ bool) bool { return e.isThisNode(name) }
+		leaseClockMs = e.HomeNode.MaxLeaseClockMs()
+		isNodeIsolated = func(name string, _ bool) bool { return e.isThisNode(name) }
 	case e.core.Leader.Address() == "":
+		// Other nodes are judged by their link with the leader, and there is no leader just now.
 		return nil, false
 	default:
-		leaseMs = e.timekeeper.LeaseNowMs()
-		inGracePeriod = e.isIsolated
+		leaseClockMs = e.timekeeper.LeaseNowMs()
+		isNodeIsolated = e.isIsolated
 	}
 	view := e.core.View()
+	// IsolatedSites asks about each home node, but returns only totals. The callback therefore also collects the names
+	// of the isolated home nodes that are still members.
 	homeNodesBySite := map[string][]string{}
-	list := view.IsolatedSites(leaseMs, func(name string, overdue bool) bool {
-		if !inGracePeriod(name, overdue) {
+	checkAndCollect := func(name string, overdue bool) bool {
+		if !isNodeIsolated(name, overdue) {
 			return false
 		}
 		if selfIsolated || e.isMember(name) {
@@ -51,15 +57,15 @@ func (e *Extender) SitesInGracePeriod() (sites []Site, selfIsolated bool) {
 			homeNodesBySite[site] = append(homeNodesBySite[site], name)
 		}
 		return true
-	})
-	for _, counts := range list {
+	}
+	for _, counts := range view.IsolatedSites(leaseClockMs, checkAndCollect) {
 		homeNodes := homeNodesBySite[counts.Site]
 		running := slices.ContainsFunc(homeNodes, e.isRunning)
 		sites = append(sites, Site{
 			RidingSite:  counts,
 			Gone:        len(homeNodes) == 0,
 			Running:     running,
-			FirstLossMs: firstLossMs(view, homeNodes, leaseMs),
+			FirstLossMs: firstLossMs(view, homeNodes, leaseClockMs),
 		})
 	}
 	return sites, selfIsolated
@@ -75,9 +81,9 @@ func (e *Extender) isSelfIsolated() bool {
 }
 
 // firstLossMs returns the earliest time at which a lease of these home nodes loses its seat, or 0 if none will.
-func firstLossMs(view *fsm.View, homeNodes []string, leaseMs int64) (first int64) {
+func firstLossMs(view *fsm.View, homeNodes []string, leaseClockMs int64) (first int64) {
 	for _, name := range homeNodes {
-		ms := view.FirstLossMs(name, leaseMs)
+		ms := view.FirstLossMs(name, leaseClockMs)
 		if ms == 0 {
 			continue
 		}
@@ -94,18 +100,23 @@ func firstLossMs(view *fsm.View, homeNodes []string, leaseMs int64) (first int64
 func (e *Extender) isIsolated(name string, overdue bool) bool {
 	_, id, _ := seats.SplitAnchor(name)
 	if !e.isMember(name) {
-		_, replaced := e.core.FindMember(id)
-		return overdue || !replaced
+		if _, idIsReused := e.core.FindMember(id); idIsReused {
+			// The node was replaced. It counts once a seat is waiting for its confirmation, which the replacement
+			// can't give (rule S3).
+			return overdue
+		}
+		return true // the node was removed
 	}
-	rows := e.core.Links.Rows()
-	from := e.core.Leader.ID()
-	if !rows.HasReported(from) {
-		from = e.core.Options.ID // the leader runs an older release
+	linkReports := e.core.Links.Rows()
+	observer := e.core.Leader.ID()
+	if !linkReports.HasReported(observer) {
+		// A leader that runs an older release doesn't report its links, so use this node's links instead.
+		observer = e.core.Options.ID
 	}
-	if rows.Broken(from, id) || rows.Broken(id, from) {
+	if linkReports.Broken(observer, id) || linkReports.Broken(id, observer) {
 		return true
 	}
-	return overdue && !rows.Works(from, id)
+	return overdue && !linkReports.Works(observer, id)
 }
 
 // isRunning reports whether the table of links has recent news from a home node.

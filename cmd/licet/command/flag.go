@@ -21,6 +21,7 @@ func FieldFlags(fields noun.Fields, more ...cli.Flag) (flags []cli.Flag) {
 }
 
 // FieldFlag returns the flag of a field, or nil if it has none. topic is the help topic that lists the flag, or "".
+// f.Flag is the help text of the flag.
 func FieldFlag(f noun.Field, topic string) []cli.Flag {
 	switch {
 	case f.Flag == "":
@@ -39,6 +40,7 @@ func (s *Session) ReadFields(fields noun.Fields, into any) error {
 	for _, f := range fields {
 		switch flag := FieldFlagName(&f); {
 		case f.Flag == "" || !s.IsSet(flag):
+			// The field keeps its value.
 		case f.Kind == noun.KindBool:
 			f.Set(into, s.Bool(flag))
 		default:
@@ -63,16 +65,21 @@ func (s *Session) TimeFlag(flag string, endOfDay bool) (time.Time, error) {
 
 // Period reads --from and --to. Each is zero without its flag.
 func (s *Session) Period() (from, to time.Time, err error) {
+	const startOfDay, endOfDay = false, true
 	if s.IsSet("from") {
-		from, err = s.TimeFlag("from", false)
+		if from, err = s.TimeFlag("from", startOfDay); err != nil {
+			return from, to, err
+		}
 	}
-	if s.IsSet("to") && err == nil {
-		to, err = s.TimeFlag("to", true)
+	if s.IsSet("to") {
+		if to, err = s.TimeFlag("to", endOfDay); err != nil {
+			return from, to, err
+		}
+		if !from.Before(to) {
+			return from, to, s.Usagef("--from must be before --to")
+		}
 	}
-	if s.IsSet("to") && err == nil && !from.Before(to) {
-		err = s.Usagef("--from must be before --to")
-	}
-	return from, to, err
+	return from, to, nil
 }
 
 // FeaturesFlag returns --features, which selects features of a FlexNet or RLM server.
@@ -83,12 +90,15 @@ func FeaturesFlag() cli.Flag {
 // Features returns the patterns given with --features.
 func (s *Session) Features() ([]string, error) {
 	patterns, err := s.ListFlag("features")
+	if err != nil {
+		return nil, err
+	}
 	for _, pattern := range patterns {
 		if _, err := path.Match(pattern, ""); err != nil {
 			return nil, s.Usagef("--features: %.80q is not a name or a pattern such as mesh_*", pattern)
 		}
 	}
-	return patterns, err
+	return patterns, nil
 }
 
 // LongestDuration bounds the durations that have no limit of their own.

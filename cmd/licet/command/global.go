@@ -55,11 +55,12 @@ func (s *Session) FlagOrEnv(flag, variable string) (value, source string) {
 	return s.Getenv(variable), variable
 }
 
-// OutputFormat returns the command's output format: table, json, csv or yaml.
+// OutputFormat returns the command's output format: table, json, csv or yaml. The short and wide forms count as
+// table. LICET_OUTPUT applies to all commands, so its csv affects only lists, and only the flag can select yaml.
 func (s *Session) OutputFormat() string {
 	form, _ := s.FlagOrEnv("output", "LICET_OUTPUT")
 	if IsWorkbook(form) {
-		return outputCSV // the rows are the same
+		return outputCSV // an Excel workbook gets the same rows as CSV
 	}
 	switch {
 	case form == OutputJSON,
@@ -91,7 +92,7 @@ func (s *Session) Brief() bool {
 
 // printsList reports whether the command prints a list, which can be written as CSV.
 func (s *Session) printsList() bool {
-	name := s.Spelling
+	name := s.Spelling // such as "pool list"
 	return strings.HasSuffix(name, " list") || name == "cluster members" || name == "pool usage" ||
 		name == "denials" || strings.HasPrefix(name, "report ")
 }
@@ -111,27 +112,36 @@ func (s *Session) Timeout() (time.Duration, error) {
 
 // checkGlobalFlags validates --output and --timeout, even for commands that don't use them.
 func (s *Session) checkGlobalFlags() error {
-	form, source := s.FlagOrEnv("output", "LICET_OUTPUT")
-	namesWorkbook := IsWorkbook(form) && s.IsSet("output")
-	switch {
-	case form == "" && !s.IsSet("output"),
-		form == OutputTable,
-		form == outputShort,
-		form == outputWide,
-		form == OutputJSON:
-		// Every command supports these forms.
-	case form == OutputYAML && s.IsSet("output"):
-		if s.Name() != "pool show" {
-			return s.Usagef("--output: only `licet pool show` prints yaml; use json")
-		}
-	case form != outputCSV && !namesWorkbook:
-		return s.Usagef("%s: %.40q is not table, short, wide, json, csv or a file that ends in "+workbookExtension,
-			source, form)
-	case s.IsSet("output") && !s.printsList():
-		return s.Usagef("--output: only lists can be printed as csv")
+	if err := s.checkOutputForm(); err != nil {
+		return err
 	}
 	_, err := s.Timeout()
 	return err
+}
+
+// checkOutputForm validates --output, or else LICET_OUTPUT. Only the flag can ask for yaml or a workbook.
+func (s *Session) checkOutputForm() error {
+	form, source := s.FlagOrEnv("output", "LICET_OUTPUT")
+	fromFlag := s.IsSet("output")
+	switch {
+	case form == "" && !fromFlag:
+	// The user has not chosen a form.
+	case form == OutputTable, form == outputShort, form == outputWide, form == OutputJSON:
+	// Every command supports these forms.
+	case form == OutputYAML && fromFlag:
+		if s.Name() != "pool show" {
+			return s.Usagef("--output: only `licet pool show` prints yaml; use json")
+		}
+	case form == outputCSV, IsWorkbook(form) && fromFlag:
+		// With LICET_OUTPUT=csv, a command that has no list prints a table instead.
+		if fromFlag && !s.printsList() {
+			return s.Usagef("--output: only lists can be printed as csv")
+		}
+	default:
+		return s.Usagef("%s: %.40q is not table, short, wide, json, csv or a file that ends in "+workbookExtension,
+			source, form)
+	}
+	return nil
 }
 
 // ReadFlags adds the flags of commands that read the cluster's state: --stale and --min-index.
@@ -215,6 +225,7 @@ func Read[T any](
 	}
 	defer c.Close()
 	if s.isReadOnly() && !s.Bool("stale") {
+		// During a network partition, a command that only displays data may show the last known state.
 		return readOrLastKnown(s, c, options, read)
 	}
 	return read(c, options)

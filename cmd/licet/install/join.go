@@ -56,7 +56,8 @@ func runJoin(s *command.Session) error {
 		return command.Usagef("Copy the whole join command again, or run "+
 			"`licet cluster invite` on a node to get a new one.", "join: TOKEN: %v", err)
 	}
-	inst, err := newInstaller(s, true)
+	const joining = true
+	inst, err := newInstaller(s, joining)
 	if err != nil {
 		return err
 	}
@@ -77,13 +78,14 @@ func runJoin(s *command.Session) error {
 	if err != nil {
 		return err
 	}
+	started := members != nil // otherwise the operator has to start the node
 	return s.PrintValue(map[string]any{
 		"cluster": welcome.Cluster,
 		"node":    c.Node.ID,
 		"config":  inst.configPath(),
-		"started": members != nil,
+		"started": started,
 	}, func(p *command.Page) {
-		if members == nil {
+		if !started {
 			p.Line("Node %s is ready to join cluster %s, as %s.", c.Node.ID, welcome.Cluster, c.Node.Advertise)
 			inst.printStartHint(p)
 			return
@@ -128,6 +130,7 @@ func fetchWelcome(ctx context.Context, invitation transport.Invitation, name str
 	declined, isDeclined := errors.AsType[transport.Declined](err)
 	switch address := invitation.Address; {
 	case isDeclined && strings.HasPrefix(string(declined), "the token"):
+		// The node gives its reason only as text. If the token is at fault, the user needs a new one.
 		return nil, command.Failf(command.ExitRefused, inviteHint,
 			"the node at %s rejected the request: %s. Nothing was changed.", address, declined)
 	case isDeclined:

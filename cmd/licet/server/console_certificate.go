@@ -30,13 +30,14 @@ func usesConsoleCertificate(host string, console, own *tls.Certificate) bool {
 // ConsoleURL returns where people open the console. It fails if the console's certificate would never be shown.
 func ConsoleURL(c config.Config) (string, error) {
 	console, err := consoleCertificate(c.HTTP)
-	if console == nil {
+	if err != nil || console == nil {
 		return c.HTTP.Advertise + "/", err
 	}
 	nodeHosts := CertificateHosts(c)
 	for _, name := range console.Leaf.DNSNames {
 		if !slices.Contains(nodeHosts, name) {
-			return fmt.Sprintf("https://%s:%d/", strings.Replace(name, "*", "NAME", 1), c.HTTP.Listen.Port()), nil
+			host := strings.Replace(name, "*", "NAME", 1) // show a wildcard as a placeholder
+			return fmt.Sprintf("https://%s:%d/", host, c.HTTP.Listen.Port()), nil
 		}
 	}
 	return "", fmt.Errorf("http.console_cert: the certificate needs a separate host name, such as "+

@@ -33,7 +33,7 @@ var ErrDamaged = errors.New("it is damaged")
 type Contents struct {
 	// Header is the header of the original plain file.
 	Header
-	// Last is the last entry, and Chain the chain after it.
+	// Last is the number of the last entry, and Chain is the value of the hash chain after that entry.
 	Last  uint64  `json:"last"`
 	Chain HexHash `json:"chain"`
 	// KeptBefore and Kept are the hash of kept entries before and after the file; see NextKeptHash.
@@ -62,7 +62,8 @@ func NextKeptHash(kept HexHash, record Record) HexHash {
 	if record.Gap != nil {
 		return sha256.Sum256(AppendGap(kept[:], *record.Gap))
 	}
-	b := make([]byte, 0, 80)
+	const uint64Bytes = 8
+	b := make([]byte, 0, 2*sha256.Size+2*uint64Bytes)
 	b = append(b, kept[:]...)
 	b = append(b, record.Entry.Chain[:]...)
 	b = binary.BigEndian.AppendUint64(b, record.Entry.FirstSeq())

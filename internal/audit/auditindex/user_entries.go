@@ -19,6 +19,7 @@ func (x *Index) EntriesOfUser(pools []string, user string) UserEntries {
 	recent := &x.requesters
 	recent.mu.RLock()
 	defer recent.mu.RUnlock()
+	// The list is complete only after the last entry that the index has not read, has read in part, or has evicted.
 	found := UserEntries{after: max(recent.unreadUpTo, recent.incompleteUpTo), last: recent.last}
 	for _, pool := range pools {
 		found.after = max(found.after, recent.evictedUpTo[recent.ownerOf(pool)])
@@ -42,22 +43,29 @@ func (x *Index) EntriesOfUser(pools []string, user string) UserEntries {
 func (s *Search) Expect(known UserEntries) { s.expected = known.seqs }
 
 // Part returns the range of entries that a search, going from newer to older entries, handles next when it has reached
-// seq. If the list shows that seq is not the user's entry, the range reaches back to the user's previous entry, and can
-// be skipped. Otherwise the range comes from partOf, without the older entries for which the list is complete.
+// seq. partOf returns the range that the search would handle without the list.
 func (u UserEntries) Part(seq uint64, partOf func(uint64) Part) Part {
-	i, listed := slices.BinarySearch(u.seqs, seq)
-	listCoversSeq := u.after < seq && seq <= u.last
-	if listCoversSeq && !listed {
-		part := Part{From: u.after + 1, To: seq, CanSkip: true}
-		if i > 0 {
-			part.From = max(part.From, u.seqs[i-1]+1)
-		}
+	if seq <= u.after {
+		// The list knows nothing about entries this old.
+		return partOf(seq)
+	}
+	if seq > u.last {
+		// The entry is newer than the list. Go back only to where the list takes over.
+		part := partOf(seq)
+		part.From = max(part.From, u.last+1)
 		return part
 	}
-	part := partOf(seq)
-	if seq > u.after {
-		firstUnindexed := u.last + 1
-		part.From = max(part.From, min(seq, firstUnindexed))
+	i, belongsToUser := slices.BinarySearch(u.seqs, seq)
+	if belongsToUser {
+		// Read this entry, but no older ones.
+		part := partOf(seq)
+		part.From = max(part.From, seq)
+		return part
+	}
+	// Skip back to the user's previous entry, as far as the list is complete.
+	part := Part{From: u.after + 1, To: seq, CanSkip: true}
+	if i > 0 {
+		part.From = max(part.From, u.seqs[i-1]+1)
 	}
 	return part
 }

@@ -38,13 +38,14 @@ func (e *Entry) TableRow() []any {
 	event := e.kindBadge()
 	details := e.Summary()
 	user := e.Actor()
-	pool := e.text("pool.name|result.pool.pool.name|pool")
+	pool := e.text("pool.name|result.pool.pool.name|pool") // the first of these JSON paths that has a value
 	var product ui.Phrase
 	var host string
 	if seat != nil {
 		user = ui.Phrase{e.PersonLink(seat.User)}
 		pool = seat.Pool
-		product = e.describeSeats(*seat, false)
+		const asSeat = false // "cad" instead of "seat of cad"
+		product = e.describeSeats(*seat, asSeat)
 		host = seat.Client
 	}
 	if badge, ok := e.simpleEventBadge(seat); ok {
@@ -96,7 +97,8 @@ func (e *Entry) simpleEventBadge(seat *apiv1.AuditSeat) (event ui.Badge, ok bool
 func (e *Entry) simpleEventDetails(seat apiv1.AuditSeat) (out ui.Phrase) {
 	if seat.Event == "refused" {
 		denial := Denial{apiv1.Code(seat.Cause), e.row.Detail, e.row.Facts}
-		out = e.LinkPoolIn(ExplainDenial(e.Request, denial, true), seat.Pool)
+		const pastTense = true
+		out = e.LinkPoolIn(ExplainDenial(e.Request, denial, pastTense), seat.Pool)
 	}
 	if e.row.Repeats > 0 {
 		out = out.Append(" This happened " + humanize.Plural(e.row.Repeats+1, "time") + ".")

@@ -22,7 +22,8 @@ type (
 	charge         = report.Charge
 )
 
-// Recommendations are the columns of the recommendation.
+// Recommendations are the columns of the recommendation. Each column has a name for the command line, its visibility
+// there, a title for the console, and a value. If a name has a "|", scripts see its left side and people its right.
 var Recommendations = newTable([]column[recommendation]{
 	{"product", inList, "", func(x recommendation) any { return ProductName(x) }},
 	{"advice|action", inList, "", func(x recommendation) any { return x.Advice }},
@@ -81,7 +82,7 @@ func ParseCents(text string) (uint64, error) {
 		return 0, fmt.Errorf(
 			"%.40q is not a price such as 4200 or 4200.50, without a currency or a thousands separator", text)
 	}
-	cents := (match[2] + "00")[:2]
+	cents := (match[2] + "00")[:2] // pad to two digits: 4200.5 has 50 cents
 	return strconv.ParseUint(match[1]+cents, 10, 64)
 }
 
@@ -143,7 +144,7 @@ func WeekGrid(week []stats.WeekHour) (header []string, rows [][]string) {
 	return header, rows
 }
 
-// Charges has the columns of the report seat-hours.
+// Charges has the columns of the report seat-hours. by says what the payers are, and names the first column.
 func Charges(by string) noun.Table[charge] {
 	return newTable([]column[charge]{
 		{strings.ReplaceAll(by, "-", " "), inList, "", func(x charge) any { return x.Payer }},
@@ -156,24 +157,27 @@ func Charges(by string) noun.Table[charge] {
 
 // Curves lists the simulated scenarios of some recommendations, with the columns of the what-if report.
 func Curves(list []recommend.Recommendation) (header []string, rows [][]string) {
-	var points []replay.Scenario
-	var subjects [][]string
+	var scenarios []replay.Scenario
+	var leadingCells [][]string
 	for _, product := range list {
 		for _, pool := range product.Pools {
-			for _, point := range cmp.Or(pool.Trial, new(recommend.Trial)).Curve {
-				points = append(points, point)
-				subjects = append(subjects, []string{
+			if pool.Trial == nil {
+				continue // the pool was not simulated
+			}
+			for _, scenario := range pool.Trial.Curve {
+				scenarios = append(scenarios, scenario)
+				leadingCells = append(leadingCells, []string{
 					ProductName(product),
 					pool.Pool,
-					scenarioLabel(pool, point, "advised"),
-					Mark(pool, point),
+					scenarioLabel(pool, scenario, "advised"), // POINT, which only scripts see
+					Mark(pool, scenario),                     // SCENARIO, which only people see
 				})
 			}
 		}
 	}
-	header, rows = Scenarios.List(points)
+	header, rows = Scenarios.List(scenarios)
 	for i := range rows {
-		rows[i] = append(subjects[i], rows[i]...)
+		rows[i] = append(leadingCells[i], rows[i]...)
 	}
 	return append([]string{"PRODUCT", "POOL", "POINT|", "|SCENARIO"}, header...), rows
 }

@@ -7,6 +7,9 @@ import (
 	"time"
 )
 
+// This file recognises leavers, the people who have left the organisation, in an imported list of accounts. A state
+// column says whether an account is active, either directly or with an end date.
+
 // permanentLockTime is the time of a lock that only an administrator lifts, in LDAP's password policy.
 const permanentLockTime = "000001010000Z"
 
@@ -33,10 +36,11 @@ func HasLeft(attribute, value string, now time.Time) bool {
 	return ok && !enabled
 }
 
+// newStateColumn prepares to read a column as a state column. A date that is a plain number counts days from epoch.
 func newStateColumn(c column, now, epoch time.Time) stateColumn {
 	kind, _ := classifyTitle(c)
 	if c.key == "shadowexpire" {
-		epoch = unixEpoch
+		epoch = unixEpoch // LDAP's shadowExpire counts days since 1970
 	}
 	return stateColumn{column: c, kind: kind, dates: &dateParser{now: now, epoch: epoch}}
 }
@@ -55,6 +59,7 @@ func (t *table) isOneLogin() bool {
 		return true
 	}
 	hasStatusAndState := len(t.columnsWithKey("status")) > 0 && len(t.columnsWithKey("state")) > 0
+	// Next to postal columns, "state" is more likely a part of the address.
 	return hasStatusAndState && !t.hasColumn(postalTitles)
 }
 
@@ -67,19 +72,23 @@ func isEndTitle(title string) bool {
 
 // planDates returns a survey that parses all end dates, from which each column's parser learns whether the day or the
 // month comes first. If the user chose a state column of unclear kind, a date in it makes it a column of end dates.
-func (t *table) planDates() (survey columnSurvey, err error) {
-	chosenByUser := t.options.State != "" && len(t.states) == 1 && t.states[0].kind == kindUnclear
-	if chosenByUser || slices.ContainsFunc(t.states, stateColumn.isEndDate) {
-		survey.observe = func(r row) {
-			for i, c := range t.states {
-				mayHaveDates := chosenByUser || c.isEndDate()
-				if mayHaveDates && c.dates.parse(r.cell(c.column)) != nil {
-					t.states[i].kind = kindEndDate
-				}
+// It never fails, but has the same signature as the other plan methods.
+func (t *table) planDates() (columnSurvey, error) {
+	userChoseUnclearColumn := t.options.State != "" && len(t.states) == 1 && t.states[0].kind == kindUnclear
+	if !userChoseUnclearColumn && !slices.ContainsFunc(t.states, stateColumn.isEndDate) {
+		return columnSurvey{}, nil
+	}
+	parseDates := func(r row) {
+		for i, c := range t.states {
+			if !userChoseUnclearColumn && !c.isEndDate() {
+				continue
+			}
+			if date := c.dates.parse(r.cell(c.column)); date != nil {
+				t.states[i].kind = kindEndDate
 			}
 		}
 	}
-	return survey, nil
+	return columnSurvey{observe: parseDates}, nil
 }
 
 // ignoredStateColumns returns the columns that are not read, although their titles suggest that they mark people who
@@ -102,11 +111,11 @@ func (t *table) ignoredStateColumns() (ignored []stateColumn) {
 // hintsAtLeaving reports whether a column's title has a word such as "exit" or "disabled", and is not about another
 // topic, such as passwords.
 func hintsAtLeaving(c column) bool {
-	words := titleWords(c.title)
-	hints := containsAny(words, leavingWords) || containsAny(words, inactiveWords) || leavingStem().MatchString(c.key)
 	if lockOutTitles[c.key] {
 		return true
 	}
+	words := titleWords(c.title)
+	hints := containsAny(words, leavingWords) || containsAny(words, inactiveWords) || leavingStem().MatchString(c.key)
 	return hints && !containsAny(words, otherTopicWords) && !strings.Contains(c.key, "passw")
 }
 
@@ -162,7 +171,9 @@ func (b *listBuilder) resolveLocked() {
 	}
 	meaning := "stay active, because the list marks people who have left in another way"
 	first := b.accounts[b.locked[0]].Line
-	if !b.isOneLogin() && !slices.ContainsFunc(b.accounts, func(a Account) bool { return a.Blocked }) {
+	isBlocked := func(a Account) bool { return a.Blocked }
+	marksLeaversOtherwise := b.isOneLogin() || slices.ContainsFunc(b.accounts, isBlocked)
+	if !marksLeaversOtherwise {
 		meaning = "count as inactive"
 		for _, i := range b.locked {
 			b.accounts[i].Blocked = true

@@ -9,13 +9,15 @@ import (
 	"github.com/licet/licet/internal/report/internal/calc"
 	"github.com/licet/licet/internal/report/internal/phrase"
 	"github.com/licet/licet/internal/report/replay"
+	"github.com/licet/licet/internal/report/stats"
 )
 
 // This file checks a simulation's result against the recorded true denials: the requests whose users got no seat in
-// time.
+// time. The simulation replays the recorded requests with other numbers of seats. PoolUsage.IsFeature means that the
+// requests come from another license server's log file.
 
-// keepSeatsIfDenied prevents dropping seats while users are really being denied for lack of them, whatever the replay
-// says.
+// keepSeatsIfDenied prevents dropping seats while users are really being denied for lack of them, whatever the
+// simulation says.
 func (p *PoolUsage) keepSeatsIfDenied(demand *replay.Demand, until time.Time) {
 	denied := p.currentDenials(demand, until)
 	var times []time.Time
@@ -29,56 +31,69 @@ func (p *PoolUsage) keepSeatsIfDenied(demand *replay.Demand, until time.Time) {
 	current := p.Size
 	if p.AssumedSize {
 		// The real size is unknown, so use the highest usage since the first denial.
-		current = nthPeak(p.days[p.dayIndex(times[0]):], 1)
+		current = highestDailyPeak(p.days[p.dayIndex(times[0]):])
 	}
 	if simulated < current {
 		p.Spare = calc.SubOrZero(p.Size, current)
 		p.AddDoubtf(HighCertainty, "Users of %s were denied for lack of seats on %d days in the last %d weeks, "+
 			"so it keeps its seats.", p.title(), countDays(times), core.RecentWeeks)
 	}
-	if !p.IsFeature {
-		return
+	if p.IsFeature {
+		if unusable := medianUnusableSeats(demand, denied, current); unusable > 0 {
+			p.noteUnusableSeats(simulated, unusable)
+		}
 	}
-	// If the log shows free seats at the median denial, some of the seats were not available to everybody.
-	var free []uint64
+}
+
+// highestDailyPeak returns the highest usage on any of the days.
+func highestDailyPeak(days []stats.Point) uint64 { return nthPeak(days, 1) }
+
+// medianUnusableSeats estimates how many of a pool's seats were not available to the users who were denied. For
+// example, if a request for 1 seat was denied while 7 of 10 were in use, its user couldn't use 3 seats.
+func medianUnusableSeats(demand *replay.Demand, denied []*replay.Request, size uint64) uint64 {
+	var unusable []uint64
 	for _, request := range denied {
 		required := request.InUse + demand.Definition.Watch.GetReserved() + max(demand.LargestLease, request.Weight)
-		// The request would have fitted into required seats, so at most required-1 were available to its user.
-		free = append(free, calc.SubOrZero(current+1, required))
+		// The request would have fitted into required seats, so at most required-1 were available to its user. That
+		// leaves size-(required-1) unusable seats.
+		unusable = append(unusable, calc.SubOrZero(size+1, required))
 	}
-	slices.Sort(free)
-	median := (len(free) - 1) / 2
-	if unusable := free[median]; unusable > 0 {
-		p.AddDoubtf(LowCertainty, "Users were denied while the log shows %s free.", phrase.CountOf(unusable, "seat"))
-		why := fmt.Sprintf("If all seats are open to everybody, you need %d. "+
-			"If the free ones are reserved or of another version, you need %d. "+
-			"The server's options file and license file settle that.", simulated, simulated+unusable)
-		p.AddAlternative(simulated, why, "reservations")
-		p.AddAlternative(simulated+unusable, why, "reservations")
-	}
+	slices.Sort(unusable)
+	return unusable[(len(unusable)-1)/2]
+}
+
+// noteUnusableSeats lowers the certainty, and offers two results: the simulated number of seats, and that number plus
+// the seats that the denied users couldn't use.
+func (p *PoolUsage) noteUnusableSeats(simulated, unusable uint64) {
+	p.AddDoubtf(LowCertainty, "Users were denied while the log shows %s free.", phrase.CountOf(unusable, "seat"))
+	why := fmt.Sprintf("If all seats are open to everybody, you need %d. "+
+		"If the free ones are reserved or of another version, you need %d. "+
+		"The server's options file and license file settle that.", simulated, simulated+unusable)
+	p.AddAlternative(simulated, why, "reservations")
+	p.AddAlternative(simulated+unusable, why, "reservations")
 }
 
 // currentDenials returns the recent true denials for lack of seats, without those from before seats were added.
 func (p *PoolUsage) currentDenials(demand *replay.Demand, until time.Time) (denied []*replay.Request) {
 	from := until.Add(-core.RecentWeeks * calc.Week)
+	// These variables describe the day of the denial at hand, and are computed once for each day.
 	dayIndex := -1
-	// ceiling is the highest usage up to the current denial's day. surpassed is true if several later days exceeded
-	// the ceiling.
-	ceiling := uint64(0)
-	surpassed := false
+	var peakSoFar uint64    // the highest recent usage up to that day
+	var usageRoseLater bool // whether at least minShortageDays later days exceeded peakSoFar
 	for _, request := range demand.Requests {
 		if !demand.IsTrueDenial(request, until) || request.AtMs < from.UnixMilli() || len(p.days) == 0 {
 			continue
 		}
 		if i := p.dayIndex(calc.TimeFromMs(request.AtMs)); i != dayIndex {
 			dayIndex = i
-			ceiling = nthPeak(p.days[p.dayIndex(from):i+1], 1)
-			surpassed = nthPeak(p.days[i:], minShortageDays) > ceiling
+			peakSoFar = highestDailyPeak(p.days[p.dayIndex(from) : i+1])
+			usageRoseLater = nthPeak(p.days[i:], minShortageDays) > peakSoFar
 		}
 		seatsAdded := p.days[dayIndex].Size < p.Size
 		if p.IsFeature {
 			// A log doesn't say when seats were added, but usage then rises above the level at which users were denied.
-			seatsAdded = surpassed && request.InUse+max(demand.LargestLease, 1) > ceiling
+			deniedAtPeak := request.InUse+max(demand.LargestLease, 1) > peakSoFar
+			seatsAdded = deniedAtPeak && usageRoseLater
 		}
 		if !seatsAdded {
 			denied = append(denied, request)

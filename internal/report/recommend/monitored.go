@@ -54,7 +54,7 @@ func (c *logCoverage) addHour(hour *stats.Hour) {
 }
 
 // LacksLog reports whether the pool counts as polled: it is monitored, and licet has read its server's log for too
-// short a time or not at all. A pool in a report on a log file never counts as polled.
+// short a time or not at all. A pool in a report on a log file (IsFeature) never counts as polled.
 func (p *PoolUsage) LacksLog() bool {
 	return p.Monitored && !p.IsFeature && p.logCoverage.length < stats.MinDays*calc.Day
 }

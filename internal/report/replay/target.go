@@ -14,11 +14,13 @@ type Target struct {
 
 // ServiceLevel is how well some requests were served, as far as the number of seats decides that.
 type ServiceLevel struct {
-	// Requests counts people's requests that no rule blocked, and Unserved is a part of them. reserved counts the
-	// requests that a reservation blocked.
-	Requests, Unserved, reserved uint64
-	jobs, JobsLost               uint64
-	// JobWait is the average, in seconds.
+	// Requests counts people's requests that no rule blocked, and Unserved counts those that got no seat in time.
+	Requests, Unserved uint64
+	// reserved counts the requests that a reservation blocked.
+	reserved uint64
+	// jobs counts the requests of batch jobs, and JobsLost counts those that never ran.
+	jobs, JobsLost uint64
+	// JobWait is the average wait of a job, in seconds.
 	JobWait float64
 }
 
@@ -47,11 +49,11 @@ func DefaultTarget() Target {
 	return Target{base.DefaultSettings.MissedPerThousand, base.DefaultSettings.JobWaitMinutes}
 }
 
-// AddPool adds a pool's scenario. It uses only fields that the API has, so that the console gets the same result as
-// the node.
+// AddPool adds the results of a pool's scenario to the service level. today is the scenario with the pool's present
+// size. AddPool uses only fields that the API has, so that the console gets the same result as the node.
 func (s *ServiceLevel) AddPool(scenario, today Scenario) {
 	s.Requests += scenario.RequestCount - scenario.Jobs
-	// In a smaller pool, reservations block more requests.
+	// In a smaller pool, reservations block more requests than today. The additional ones count as unserved.
 	s.Unserved += scenario.Unserved + calc.SubOrZero(scenario.BlockedByRules, today.BlockedByRules)
 	totalJobWait := s.JobWait*float64(s.jobs) + scenario.JobWait*float64(scenario.Jobs)
 	s.JobWait = totalJobWait / float64(max(s.jobs+scenario.Jobs, 1))

@@ -120,6 +120,7 @@ func (f Forecast) exhaustionDate(days []Point, growth Trend, perWeek float64) *t
 	if perWeek <= 0 {
 		return nil
 	}
+	// weeklyPeaks projects each week's peak to today, the latest week first. Use as many weeks as the trend does.
 	currentPeak := typicalPeak(weeklyPeaks(days, perWeek)[:growth.Weeks])
 	daysAhead := math.Ceil(max(0, calc.DaysPerWeek*(float64(f.Size)-currentPeak)/perWeek))
 	if daysAhead > float64(HorizonFactor*len(days)) {

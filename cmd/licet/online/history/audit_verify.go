@@ -91,23 +91,9 @@ func auditVerify(s *command.Session) error {
 	if len(s.StringSlice("dir"))+len(s.StringSlice("file")) == 0 && !s.Bool("server") {
 		return s.Usagef("--dir, --file or --server is missing")
 	}
-	var paths []string
-	for _, dir := range s.StringSlice("dir") {
-		found, err := findAuditDirectory(dir)
-		if err != nil {
-			return s.Usagef("--dir: %v", command.ShortenPathError(err))
-		}
-		paths = append(paths, found)
-	}
-	for _, file := range s.StringSlice("file") {
-		info, err := os.Stat(file)
-		if err == nil && !info.Mode().IsRegular() {
-			err = fmt.Errorf("%s is not a regular file", file)
-		}
-		if err != nil {
-			return s.Usagef("--file: %v", command.ShortenPathError(err))
-		}
-		paths = append(paths, file)
+	paths, err := pathsToVerify(s)
+	if err != nil {
+		return err
 	}
 	anchors, err := readAnchors(s)
 	if err != nil {
@@ -130,6 +116,29 @@ func auditVerify(s *command.Session) error {
 		}
 	}
 	return reportVerification(s, &result)
+}
+
+// pathsToVerify returns the audit directories of --dir, followed by the files of --file.
+func pathsToVerify(s *command.Session) ([]string, error) {
+	var paths []string
+	for _, dir := range s.StringSlice("dir") {
+		found, err := findAuditDirectory(dir)
+		if err != nil {
+			return nil, s.Usagef("--dir: %v", command.ShortenPathError(err))
+		}
+		paths = append(paths, found)
+	}
+	for _, file := range s.StringSlice("file") {
+		info, err := os.Stat(file)
+		if err == nil && !info.Mode().IsRegular() {
+			err = fmt.Errorf("%s is not a regular file", file)
+		}
+		if err != nil {
+			return nil, s.Usagef("--file: %v", command.ShortenPathError(err))
+		}
+		paths = append(paths, file)
+	}
+	return paths, nil
 }
 
 // readAnchors reads the public keys and the checkpoints to verify the files against. It returns nil without
@@ -177,13 +186,17 @@ func findAuditDirectory(dir string) (string, error) {
 		return "", err
 	}
 	found, err := auditdir.HasFiles(dir)
+	// HasFiles returns no clear error if dir is a file instead of a directory, so the error of ReadDir comes first.
 	if _, readErr := os.ReadDir(dir); readErr != nil {
-		err = readErr
+		return dir, readErr
 	}
-	if err == nil && !found {
-		err = fmt.Errorf("%s contains no audit trail files", dir)
+	if err != nil {
+		return dir, err
 	}
-	return dir, err
+	if !found {
+		return dir, fmt.Errorf("%s contains no audit trail files", dir)
+	}
+	return dir, nil
 }
 
 // readNodeChains asks each node for the end of its own audit trail. It fails if no node responds.
@@ -235,14 +248,19 @@ func (n *nodeChain) chainAt(s *command.Session, seq uint64) (string, bool) {
 	return answer.Value.Chain, true
 }
 
-// lastUncompacted returns the number of the last entry up to seq that the node has not removed by compaction.
+// lastUncompacted returns the number of the last entry up to seq that the node has not removed by compaction, which
+// drops heartbeats and repeated denials from its files. If the node can't tell, the result is seq.
 func (n *nodeChain) lastUncompacted(s *command.Session, seq uint64) uint64 {
 	if seq == 0 || seq >= n.Oldest {
 		return seq
 	}
 	// Ask for the entry itself. If a later one comes back and none is reported missing, the entry was compacted.
 	answer, err := n.client.Audit(s.Ctx(), client.AuditPage{After: new(seq - 1), Limit: 1}, client.Stale())
-	if err != nil || len(answer.Value.Rows) == 0 || answer.Value.Rows[0].Seq == seq || len(answer.Value.Missing) > 0 {
+	if err != nil || len(answer.Value.Rows) == 0 {
+		return seq
+	}
+	compacted := answer.Value.Rows[0].Seq != seq && len(answer.Value.Missing) == 0
+	if !compacted {
 		return seq
 	}
 	answer, err = n.client.Audit(s.Ctx(), client.AuditPage{Before: seq, Limit: 1}, client.Stale())
@@ -260,6 +278,7 @@ func (v *verification) compareChains(s *command.Session) error {
 		n := &v.Nodes[i]
 		switch {
 		case n.Problem != "":
+			// The node did not respond.
 		case first == nil:
 			first = n
 		default:
@@ -370,6 +389,8 @@ func reportVerification(s *command.Session, v *verification) error {
 	return nil
 }
 
+// showVerification prints the result as text. In a wording such as "ROWS|ENTRIES", scripts get the left side and
+// people the right.
 func showVerification(p *command.Page, v *verification) {
 	var rows [][]string
 	for _, report := range v.Reports {

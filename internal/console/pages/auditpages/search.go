@@ -1,7 +1,6 @@
 package auditpages
 
 import (
-	"cmp"
 	"slices"
 	"time"
 
@@ -81,18 +80,25 @@ func firstEntrySince(req *web.Request, t time.Time) (uint64, error) {
 	return resp.Value.Rows[0].Seq, nil
 }
 
-// entryRange converts the selected days to entry numbers. before is exclusive, and 0 means no limit.
+// entryRange converts the selected days to entry numbers. before is exclusive, and 0 means no limit. If the
+// user has paged back to older entries, s.query.Before limits the range too.
 func (s *search) entryRange(req *web.Request) (first, before uint64, err error) {
 	if s.firstDayEnd != nil {
-		first, err = firstEntrySince(req, s.firstDayEnd.In(req.Zone).AddDate(0, 0, -1))
+		firstDayStart := s.firstDayEnd.In(req.Zone).AddDate(0, 0, -1)
+		if first, err = firstEntrySince(req, firstDayStart); err != nil {
+			return first, s.query.Before, err
+		}
 	}
-	if s.lastDayEnd != nil && err == nil {
-		before, err = firstEntrySince(req, *s.lastDayEnd)
+	if s.lastDayEnd == nil {
+		return first, s.query.Before, nil
+	}
+	if before, err = firstEntrySince(req, *s.lastDayEnd); err != nil {
+		return first, s.query.Before, err
 	}
 	if s.query.Before != 0 {
-		before = min(cmp.Or(before, s.query.Before), s.query.Before)
+		before = min(before, s.query.Before)
 	}
-	return first, before, err
+	return first, before, nil
 }
 
 // searchProgress says how far a search got. resumeBefore is the entry before which it would continue, or 0.
@@ -106,40 +112,55 @@ type searchProgress struct {
 // number of API requests.
 func (s *search) scan(
 	req *web.Request,
-	requestsLeft int,
+	maxRequests int,
 	visit func(apiv1.AuditRow) (enough bool),
 ) (progress searchProgress, err error) {
 	first, before, err := s.entryRange(req)
-	for query := s.query; err == nil && requestsLeft > 0; requestsLeft-- {
-		var resp *client.Answer[apiv1.AuditList]
+	if err != nil {
+		return searchProgress{resumeBefore: before}, err
+	}
+	reachesPeriod := func(missing apiv1.AuditRange) bool { return missing.To >= first }
+	query := s.query
+	for range maxRequests {
 		query.Before = before
-		if resp, err = req.Client.Audit(req.Ctx, query, web.LocalRead); err != nil {
-			break
+		resp, err := req.Client.Audit(req.Ctx, query, web.LocalRead)
+		if err != nil {
+			progress.resumeBefore = before
+			return progress, err
 		}
 		query.Whole = false // Whole records a download in the audit trail, which must happen only once
-		before = resp.Value.Previous
-		progress.incomplete = progress.incomplete ||
-			slices.ContainsFunc(resp.Value.Missing, func(r apiv1.AuditRange) bool {
-				return r.To >= first
-			})
-		for _, row := range slices.Backward(resp.Value.Rows) {
-			if row.Seq < first {
-				continue
-			}
-			if !s.includeInternal && wording.IsRoutine(row) {
-				continue
-			}
-			if enough := visit(row); enough {
-				before = row.Seq
-				requestsLeft = 0
-				break
-			}
+		if slices.ContainsFunc(resp.Value.Missing, reachesPeriod) {
+			progress.incomplete = true
 		}
+		var enough bool
+		before, enough = s.visitPage(&resp.Value, first, visit)
 		// Entries are numbered from 1. The search is complete once it has reached the start of the period.
 		if before <= max(first, 1) {
 			return progress, nil
 		}
+		if enough {
+			break
+		}
 	}
 	progress.resumeBefore = before
-	return progress, err
+	return progress, nil
+}
+
+// visitPage passes one page's matching entries to visit, from the newest back to the entry numbered first, until
+// visit has had enough. It returns the entry before which the search would continue.
+func (s *search) visitPage(
+	page *apiv1.AuditList, first uint64, visit func(apiv1.AuditRow) (enough bool),
+) (resumeBefore uint64, enough bool) {
+	for _, row := range slices.Backward(page.Rows) {
+		if row.Seq < first {
+			continue
+		}
+		if !s.includeInternal && wording.IsRoutine(row) {
+			continue
+		}
+		if visit(row) {
+			return row.Seq, true
+		}
+	}
+	return page.Previous, false
 }

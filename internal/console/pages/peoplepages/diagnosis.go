@@ -22,24 +22,7 @@ import (
 // would succeed now.
 func (v *personView) diagnose(askedAboutProduct bool) *ui.Callout {
 	if askedAboutProduct && len(v.Chances) > 0 {
-		chance := v.Chances[0]
-		who := v.Name
-		if v.viewingSelf {
-			who = "you"
-		}
-		if chance.Granted {
-			return &ui.Callout{
-				Level: "ok",
-				Title: "Yes, " + who + " would get a seat of " + chance.Product + ".",
-				Text:  v.explainChance(chance),
-			}
-		}
-		return &ui.Callout{
-			Level:   "fail",
-			Title:   "No, " + who + " wouldn't get a seat of " + chance.Product + ".",
-			Text:    v.explainChance(chance),
-			Actions: v.remedyLinks(chance.Pool, chance.Code),
-		}
+		return v.describeChanceOfSeat(v.Chances[0])
 	}
 	if v.BlockedAs != "" {
 		return &ui.Callout{
@@ -54,9 +37,8 @@ func (v *personView) diagnose(askedAboutProduct bool) *ui.Callout {
 	if i := slices.IndexFunc(v.Events, v.isUnresolved); i >= 0 {
 		return v.describeDenialOrLoss(v.Events[i])
 	}
-	if i := slices.IndexFunc(v.Accounts, func(a apiv1.PersonAccount) bool {
-		return a.Account.Reason == "limit"
-	}); i >= 0 {
+	waitsForLicense := func(a apiv1.PersonAccount) bool { return a.Account.Reason == "limit" }
+	if i := slices.IndexFunc(v.Accounts, waitsForLicense); i >= 0 {
 		return v.describeFullArea(v.Accounts[i])
 	}
 	if len(v.Leases)+len(v.Events)+len(v.Accounts)+len(v.Groups) == 0 && !v.viewingSelf {
@@ -66,6 +48,27 @@ func (v *personView) diagnose(askedAboutProduct bool) *ui.Callout {
 		}
 	}
 	return nil
+}
+
+// describeChanceOfSeat says whether a checkout would succeed now, and why.
+func (v *personView) describeChanceOfSeat(chance apiv1.PersonChance) *ui.Callout {
+	who := v.Name
+	if v.viewingSelf {
+		who = "you"
+	}
+	if chance.Granted {
+		return &ui.Callout{
+			Level: "ok",
+			Title: "Yes, " + who + " would get a seat of " + chance.Product + ".",
+			Text:  v.explainChance(chance),
+		}
+	}
+	return &ui.Callout{
+		Level:   "fail",
+		Title:   "No, " + who + " wouldn't get a seat of " + chance.Product + ".",
+		Text:    v.explainChance(chance),
+		Actions: v.remedyLinks(chance.Pool, chance.Code),
+	}
 }
 
 // isUnresolved reports whether an event of the last week left the person without a seat, and they
@@ -121,6 +124,7 @@ func (v *personView) describeWaiting(ticket apiv1.Ticket) *ui.Callout {
 	return callout
 }
 
+// ordinal words a position in the queue. Positions start at 1, and a ticket with an offer has position 0.
 func ordinal(n uint64) string {
 	if words := []string{"next", "first", "second", "third"}; n < uint64(len(words)) {
 		return words[n]
@@ -138,7 +142,8 @@ func (v *personView) describeDenialOrLoss(event apiv1.PersonEvent) *ui.Callout {
 		Level: "fail",
 		Title: subject + " lost a seat of " + event.Seat.Product + " on " + v.FormatTime(event.Time) + ".",
 	}
-	callout.Text = v.DescribeSeatEvent(event, ui.PlainPhrase(event.By), false).String()
+	const withName = false // the title has the name
+	callout.Text = v.DescribeSeatEvent(event, ui.PlainPhrase(event.By), withName).String()
 	if event.Seat.Event == "refused" {
 		times := ""
 		if event.Times > 1 {
@@ -151,7 +156,8 @@ func (v *personView) describeDenialOrLoss(event apiv1.PersonEvent) *ui.Callout {
 		callout.Title = deniedSubject + " denied " +
 			event.Seat.Product + times + " on " + v.FormatTime(event.Time) + "."
 		denial := wording.Denial{Code: apiv1.Code(event.Seat.Cause), Detail: event.Detail, Facts: event.Facts}
-		callout.Text = wording.ExplainDenial(v.Request, denial, true)
+		const pastTense = true
+		callout.Text = wording.ExplainDenial(v.Request, denial, pastTense)
 	}
 	switch chance, known := v.chanceOf(event.Seat.Product); {
 	case known && chance.Granted:
@@ -189,18 +195,18 @@ func (v *personView) remedyLinks(pool string, code apiv1.Code) []ui.Link {
 		!v.HasRight(roles.MayListSeats) {
 		return nil
 	}
-	target := v.ObjectLink("pool", pool).URL
+	poolURL := v.ObjectLink("pool", pool).URL
 	switch {
 	case refusals.Code(code).Is(refusals.SeeAccess):
-		if target == "" {
+		if poolURL == "" {
 			return nil
 		}
-		return []ui.Link{{Text: "View access rules", URL: target + "/access"}}
+		return []ui.Link{{Text: "View access rules", URL: poolURL + "/access"}}
 	case refusals.Code(code).Is(refusals.SeeHolders):
-		return []ui.Link{{Text: "View seats in use", URL: cmp.Or(target, "/seats"+ui.QueryString("pool", pool))}}
+		return []ui.Link{{Text: "View seats in use", URL: cmp.Or(poolURL, "/seats"+ui.QueryString("pool", pool))}}
 	}
-	if target == "" {
+	if poolURL == "" {
 		return nil
 	}
-	return []ui.Link{{Text: "View the pool", URL: target}}
+	return []ui.Link{{Text: "View the pool", URL: poolURL}}
 }

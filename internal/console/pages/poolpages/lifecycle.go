@@ -11,7 +11,8 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
-// stateChangeForm asks the user to confirm activating, deactivating or deleting a pool.
+// stateChangeForm asks the user to confirm activating, deactivating or deleting a pool. effect is the sentence
+// that the user confirms, and outcome completes the message "Pool NAME ..." afterwards.
 func stateChangeForm(
 	req *web.Request, verb, effect, outcome string,
 	change func(context.Context, string) (*client.Answer[apiv1.PoolChange], error),
@@ -21,6 +22,7 @@ func stateChangeForm(
 		Title: verb + " pool " + name + "?", Button: verb, PreviewOnOpen: true,
 		Back: ui.Path("pools", name, "settings"), Next: ui.Path("pools", name),
 		Preview: func(ctx context.Context) ([]string, error) {
+			// The context of a preview makes this call a dry run.
 			resp, err := change(ctx, name)
 			if err != nil {
 				return nil, err
@@ -72,14 +74,15 @@ func DeactivateForm(req *web.Request) (*ui.Form, error) {
 // DeleteForm deletes a pool and ends its leases.
 func DeleteForm(req *web.Request) (*ui.Form, error) {
 	effect := "The pool will be permanently deleted, and all its leases will end."
-	// If the pool can't be read, the form says why.
+	// Watch is set for a monitored pool. An error is ignored here, because the form's preview reports it.
 	if pool, err := poolInPath(req); err == nil && pool.Watch != nil {
 		effect = "The pool's settings will be lost, and its jobs will end. " +
 			"The pool is recreated if the monitored server reports its feature again."
 	}
 	form := stateChangeForm(req, "Delete", effect, "was deleted",
 		func(ctx context.Context, name string) (*client.Answer[apiv1.PoolChange], error) {
-			return req.Client.DeletePool(ctx, name, true)
+			const force = true // even if seats are in use
+			return req.Client.DeletePool(ctx, name, force)
 		})
 	form.Next = "/pools"
 	return form, nil

@@ -102,6 +102,7 @@ func addLogTable(page *ui.Page, features []*logreport.FeatureUsage) {
 }
 
 func addLogCharts(page *ui.Page, feature *logreport.FeatureUsage, target replay.Target) {
+	// A table without columns is a section that shows only its text and its chart.
 	table := page.AddTable(feature.Feature+": "+reportnoun.LogAdvice(feature), "")
 	var uncertainty string
 	if feature.Range != nil {
@@ -112,6 +113,7 @@ func addLogCharts(page *ui.Page, feature *logreport.FeatureUsage, target replay.
 		certainty = "Certainty: " + feature.Certainty + "."
 	}
 	table.Lead = ui.FormatDatesIn(humanize.JoinNonEmpty(" ", feature.Sentence, uncertainty, certainty))
+	// The lead already explains the uncertainty, so the footnote leaves that sentence out.
 	table.Footnote = ui.FormatDatesIn(strings.Replace(feature.Why, uncertainty, "", 1))
 	table.Figure = chart.Timeline(feature.Points, time.UTC, "seat")
 	if table.Figure != nil && feature.Seats == 0 {

@@ -132,15 +132,17 @@ func (c *Cluster) PutPool(pool *fsmpb.Pool) {
 	if pool.Contract == "" {
 		pool.Contract = "acme"
 	}
-	_, missing := c.State.View().Pool(pool.Name)
-	put := &fsmpb.PutPool{Pool: pool, Create: missing != nil}
+	_, refusal := c.State.View().Pool(pool.Name)
+	isNew := refusal != nil
+	put := &fsmpb.PutPool{Pool: pool, Create: isNew}
 	if outcome := c.Do(&fsmpb.Body{Kind: &fsmpb.Body_PutPool{PutPool: put}}); outcome.Refusal != nil {
 		c.T.Fatalf("the pool was rejected: %s", refusals.Detail(outcome.Refusal))
 	}
 	c.Do(Activate(pool.Name, true))
 }
 
-// SeatsInUse returns the seats in use according to the state machine.
+// SeatsInUse returns the seats in use according to the state machine: those of a product, or those of the whole pool
+// if the pool doesn't list the product.
 func (c *Cluster) SeatsInUse(pool, product string) uint64 {
 	p, _ := c.State.View().Pool(pool)
 	for _, x := range p.Use.GetProducts() {
@@ -154,14 +156,16 @@ func (c *Cluster) SeatsInUse(pool, product string) uint64 {
 // UsageInState returns the state machine's own count for the hour of a point.
 func (c *Cluster) UsageInState(point stats.Point) *seats.Usage {
 	if point.Pool == "lab" {
-		// The pool's usage is that of its only product.
+		// The state counts usage by product, and the tests' pool "lab" has only this one.
 		point.Product = "cad"
 	}
 	hour := point.From.Unix() / 3600
-	for _, row := range c.State.View().Usage(point.Pool, point.Product, hour, hour+1, 1) {
-		return row
+	const limit = 1
+	rows := c.State.View().Usage(point.Pool, point.Product, hour, hour+1, limit)
+	if len(rows) == 0 {
+		return nil
 	}
-	return nil
+	return rows[0]
 }
 
 // Request checks out a seat of the pool "design". It returns the lease's ID, or 0 after a denial.
