@@ -36,7 +36,8 @@ func (s *service) changeVendorKeys(c *call) (*response, error) {
 	}
 	command := &fsmpb.ChangeVendorKeys{Statement: statement}
 	if strings.HasPrefix(statement, signed.LimitedKind+".") {
-		// A key with signing limits needs a later revision of the rules, which depends on the kind of limits.
+		// The record limits what the new key may sign, which needs revision 1 of the cluster's rules. Nominal limits,
+		// which are placeholders that restrict nothing, need revision 4. An unreadable record is refused later.
 		command.Rules = rules.Revision1
 		if parsed, err := signed.ReadStatement(statement); err == nil && parsed.Limits.Nominal() {
 			command.Rules = rules.Revision4

@@ -8,9 +8,12 @@ import (
 	"github.com/licet/licet/internal/desktop/rig"
 )
 
-// pendingCheckIns maps the handle of each lost lease of shared resources to the Seat that checks the lease in
-// when it is closed. Resume removes the entry, because closing the lost Seat would otherwise free the resources
-// that the new Seat is using. The map is not part of a Client, because another Client may resume the lease.
+// pendingCheckIns holds the leases of shared resources that a lost Seat will check in when it is closed. The key is the
+// lease's handle. The value identifies the Seat by its done channel, so that a Seat that is never closed can still be
+// garbage collected.
+//
+// Resume removes the entry, because closing the lost Seat would otherwise free the resources that the new Seat is
+// using. The map is not part of a Client, because another Client may resume the lease.
 var pendingCheckIns sync.Map
 
 // Resources returns the shared resources that the seat has, such as test rigs, with their names, numbers and values
@@ -30,8 +33,7 @@ func (s *Seat) Resources() (resources []apiv1.LentSeat) {
 }
 
 // returnAtClose defers the check-in of shared resources until Close, because the program may still be using them
-// although the Seat has stopped renewing (rule V8). The map holds the Seat's done channel instead of the Seat,
-// so that a Seat that is never closed can be garbage collected.
+// although the Seat has stopped renewing (rule V8).
 func (s *Seat) returnAtClose() {
 	if lease := s.Lease(); lease.SeatNumbers != nil {
 		pendingCheckIns.Store(lease.Handle, s.done)
@@ -47,11 +49,11 @@ func (s *Seat) returnResources() {
 	}
 }
 
-// renewIdle waits until somebody uses the program again, and renews the idle lease of its shared resources if that
-// lease still exists. It reports whether the Seat needs no new lease, because it is held again or has ended.
-func (s *Seat) renewIdle() bool {
-	if !s.awaitUse() {
-		return true
+// renewIdle waits until somebody uses the program again, and then tries to renew the idle lease of its shared
+// resources. finished is true if the Seat is held again or has ended. Otherwise the caller must check out a new lease.
+func (s *Seat) renewIdle() (finished bool) {
+	if usedAgain := s.awaitUse(); !usedAgain {
+		return true // the Seat has ended
 	}
 	lease := s.Lease()
 	sent := s.client.clock()

@@ -37,7 +37,7 @@ func (state *sleepState) readClock(c clock) (now, woke time.Duration) {
 }
 
 // justWoke reads the clock, and reports whether the seat has yet to reach the cluster after a sleep.
-func (s *Seat) justWoke() (now time.Duration, _ bool) {
+func (s *Seat) justWoke() (now time.Duration, reconnecting bool) {
 	now, woke := s.sleep.readClock(s.client.clock)
 	return now, woke > s.confirmedAt && now-woke < reconnectTimeout
 }
@@ -45,12 +45,16 @@ func (s *Seat) justWoke() (now time.Duration, _ bool) {
 // WaitAfterSleep makes the Seat wait in the queue if its lease expired while the process was asleep
 // or suspended, and no seat is free. By default, the seat is lost in that case. The program must
 // read Events or check Held. It receives SeatLapsed, possibly SeatWaiting, and then SeatRegained.
-// The same applies if a restore has lost the lease of a vendor's seat, and no seat is free.
+// The same applies if the cluster was restored from a backup that lacks the lease, unless the seat
+// is a shared resource.
 func (s *Seat) WaitAfterSleep() { s.sleep.waitForSeat.Store(true) }
 
-// markLapsed tells a program that has called WaitAfterSleep to pause.
+// markLapsed sends SeatLapsed, once, so that the program pauses. It does nothing unless WaitAfterSleep was called.
 func (s *Seat) markLapsed() {
-	if s.sleep.waitForSeat.Load() && !s.sleep.lapsed.Swap(true) {
+	if !s.sleep.waitForSeat.Load() {
+		return
+	}
+	if alreadyLapsed := s.sleep.lapsed.Swap(true); !alreadyLapsed {
 		s.emit(SeatEvent{Kind: SeatLapsed})
 	}
 }
@@ -79,21 +83,22 @@ func (s *Seat) regainAfterSleep() {
 	for failures := 0; s.leaseCtx.Err() == nil; failures++ {
 		sent := s.client.clock()
 		renewed, err := s.client.Renew(s.leaseCtx, lease.ID, lease.Handle, 0)
-		if isLeaseGone(err) {
-			s.awaitBorrow(cleanupTimeout)
-		}
-		switch {
-		case err == nil:
+		if err == nil {
 			s.applyRenewal(sent, renewed.Value)
-		case !isLeaseGone(err):
-			// The lease may still exist. A temporary failure is retried below.
-		case lease.SeatNumbers != nil && leaseEndCause(err) == "revoked":
-			// An operator has revoked the shared resource, so don't check it out again.
-		case s.sleep.lapsed.Load():
-			s.waitForSeat(s.needsLease)
-			return
-		default:
-			err = s.acquireNewLease(s.leaseCtx)
+		} else if isLeaseGone(err) {
+			// Give the program's BeforeLoss function a chance to switch to a borrowed seat.
+			s.awaitBorrow(cleanupTimeout)
+			isSharedResource := lease.SeatNumbers != nil
+			switch {
+			case isSharedResource && leaseEndCause(err) == "revoked":
+			// Don't check out again what an operator has revoked. The seat is marked as lost below.
+			case s.sleep.lapsed.Load():
+				// The program was told to pause, so it can wait in the queue.
+				s.waitForSeat(s.needsLease)
+				return
+			default:
+				err = s.acquireNewLease(s.leaseCtx)
+			}
 		}
 		if err == nil {
 			s.markRegained()
@@ -102,6 +107,7 @@ func (s *Seat) regainAfterSleep() {
 		// The timeout counts from the latest wake-up, because a laptop may wake briefly and sleep again.
 		now, woke := s.sleep.readClock(s.client.clock)
 		if !isTemporary(err) || now-woke >= reconnectTimeout {
+			// This cancels leaseCtx, which ends the loop.
 			s.markLost(fmt.Errorf("lease %d ended while the program was suspended or the computer was asleep: %w",
 				lease.ID, err))
 		}

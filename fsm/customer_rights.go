@@ -13,17 +13,18 @@ import (
 	"github.com/licet/licet/fsm/seats"
 )
 
-// judgeCustomerAdmin limits a customer's administrator to their own groups and tokens (rules M3, M4).
+// judgeCustomerAdmin limits a customer's administrator to their own groups and tokens (rules M3, M4). It returns the
+// verdict and its reason. Unseen means that this view may be too old to decide; on the leader it counts as Denied.
 func (v *View) judgeCustomerAdmin(p roles.Principal, t target) (Verdict, string) {
 	const foreignReason = "the object does not exist, or belongs to a different customer"
 	switch {
 	case !v.Follows(rules.CustomersAreApart):
 		return Unseen, "the upgrade to this version is not finalised yet"
-	case t.token > v.Counters.LastToken:
+	case t.token > v.Counters.LastToken: // the token is newer than this view, if it exists at all
 		return Unseen, foreignReason
 	case t.customer != p.Scope.Customer:
 		return Denied, foreignReason
-	case t.newToken == nil:
+	case t.newToken == nil: // the command defines no token, so there is no scope to check
 		return Granted, ""
 	case t.newToken.Person != "":
 		// A person has only one role, so the new role could replace one that they have at another customer.
@@ -80,18 +81,16 @@ func (v *View) IsOnePerson(name string) bool {
 	return strings.Contains(name, "@") || !v.HostsSeveralCustomers()
 }
 
-// KnowsOf reports whether somebody who has signed in may know of a pool without a role for it. users holds the
-// spellings of their name. In a cluster with hosted customers, the pool must name them, or they must have a seat or
-// ticket there (rule M7).
+// KnowsOf reports whether a signed-in person who has no role for a pool may learn that it exists. users holds the
+// spellings of their name. Normally everybody may. But if the cluster hosts several customers, or the pool is a hosted
+// customer's, then the pool must name the person, or they must have a seat or ticket there (rule M7).
 func (v *View) KnowsOf(users []string, pool string) bool {
-	p, ok := v.PoolTable.Get(pool)
-	if !v.HostsSeveralCustomers() {
-		poolIsHosted := ok && v.IsHosted(v.CustomerOf(p.Contract))
-		if !poolIsHosted {
-			return true
-		}
+	p, exists := v.PoolTable.Get(pool)
+	isPrivate := v.HostsSeveralCustomers() || (exists && v.IsHosted(v.CustomerOf(p.Contract)))
+	if !isPrivate {
+		return true
 	}
-	return ok && slices.ContainsFunc(seats.NormalList(users), func(user string) bool {
+	return exists && slices.ContainsFunc(seats.NormalList(users), func(user string) bool {
 		return v.IsOnePerson(user) && (v.poolNamesUser(p, user) || v.userHoldsOrWaits(p, user))
 	})
 }

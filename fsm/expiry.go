@@ -12,6 +12,7 @@ import (
 func (s *State) expire(cmd *fsmpb.Expire) (fsmpb.Result, *fsmpb.Refusal) {
 	result := new(fsmpb.Expired)
 	if c := cmd.GetConfirmed(); c != nil {
+		// A home node confirms that it has stopped extending some leases (rule S3).
 		s.seats().ApplyConfirmation(c)
 	}
 	s.accounts().SweepAccounts()
@@ -19,8 +20,21 @@ func (s *State) expire(cmd *fsmpb.Expire) (fsmpb.Result, *fsmpb.Refusal) {
 	s.accounts().DropOldStagings()
 	s.dropOldRestoration()
 	s.continueErasure()
-	s.seats().ExpireSightings(s.Now.LeaseMs())
-	// Deadlines on the wall clock.
+	s.seats().ExpireSightings(s.Now.LeaseMs()) // marks monitored pools without a recent observation as stale
+	s.applyDueDeadlines(result)
+	s.accounts().FollowContracts(result)
+	s.accounts().ScheduleReviews()
+	s.accounts().ReviewInstances(result)
+	s.drainEndedPools(result)
+	s.expireLeasesAndTickets(result)
+	due, ok := s.nextDue()
+	result.More = ok && due <= s.Now.WallMs
+	return &fsmpb.Outcome_Expired{Expired: result}, nil
+}
+
+// applyDueDeadlines applies the wall clock deadlines that have passed. Like the next two functions, it stops after
+// base.ExpireLimit items, or when the command's audit entry is nearly full. The next Expire command does the rest.
+func (s *State) applyDueDeadlines(result *fsmpb.Expired) {
 	for n := 0; n < base.ExpireLimit && !s.seats().Recorder.NearlyFull(); n++ {
 		next, ok := s.Deadlines.Keys.Min()
 		if !ok || next.Ms > s.Now.WallMs {
@@ -29,10 +43,10 @@ func (s *State) expire(cmd *fsmpb.Expire) (fsmpb.Result, *fsmpb.Refusal) {
 		s.Deadlines.Keys.PopMin()
 		s.applyDeadline(next, result)
 	}
-	s.accounts().FollowContracts(result)
-	s.accounts().ScheduleReviews()
-	s.accounts().ReviewInstances(result)
-	// The leases and tickets of pools that have ended.
+}
+
+// drainEndedPools ends the leases and tickets of pools that have ended.
+func (s *State) drainEndedPools(result *fsmpb.Expired) {
 	for budget := base.ExpireLimit; budget > 0 && !s.seats().Recorder.NearlyFull(); {
 		name, _, ok := s.EndingPools.Min()
 		if !ok {
@@ -44,7 +58,11 @@ func (s *State) expire(cmd *fsmpb.Expire) (fsmpb.Result, *fsmpb.Refusal) {
 		endedAfter := len(result.Leases) + len(result.Offers) + len(result.Tickets)
 		budget -= len(withdrawn) + endedAfter - endedBefore
 	}
-	// Deadlines on the lease clock, which stands still while the cluster is down.
+}
+
+// expireLeasesAndTickets applies the deadlines that have passed on the lease clock, which stands still while the
+// cluster is down.
+func (s *State) expireLeasesAndTickets(result *fsmpb.Expired) {
 	for n := 0; n < base.ExpireLimit && !s.seats().Recorder.NearlyFull(); n++ {
 		next, ok := s.LeaseDue.Keys.Min()
 		if !ok || next.Ms > s.Now.LeaseMs() {
@@ -52,9 +70,6 @@ func (s *State) expire(cmd *fsmpb.Expire) (fsmpb.Result, *fsmpb.Refusal) {
 		}
 		s.seats().ExpireLeaseOrTicket(next, result)
 	}
-	due, ok := s.nextDue()
-	result.More = ok && due <= s.Now.WallMs
-	return &fsmpb.Outcome_Expired{Expired: result}, nil
 }
 
 // applyDeadline applies one wall clock deadline.
@@ -74,14 +89,14 @@ func (s *State) applyDeadline(deadline base.Deadline, result *fsmpb.Expired) {
 		}
 		s.seats().MarkFollowers(seats.FollowMark{Contract: deadline.Name})
 		result.Contracts++
-	case base.LineChanges:
+	case base.LineChanges: // a contract's temporary extra seats start or end
 		old, _ := s.ContractTable.Get(deadline.Name)
 		c := store.Edit(old)
 		c.ApplyExtras(deadline.Ms)
 		s.contracts().SetContract(c)
 		s.revisePools(c)
 		result.Lines = append(result.Lines, deadline.Name)
-	case base.StockChanges:
+	case base.StockChanges: // one of a pool's contracts starts or ends
 		p, _ := s.PoolTable.Get(deadline.Name)
 		s.seats().SettleStock(p, result)
 		s.seats().MarkFollowers(seats.FollowMark{Contract: p.Contract})
@@ -92,9 +107,9 @@ func (s *State) applyDeadline(deadline base.Deadline, result *fsmpb.Expired) {
 		s.seats().SetPool(p)
 		s.UpdateEndingPools(p)
 		result.Pools++
-	case base.UsersChange:
+	case base.UsersChange: // a contract's named users start, or those of an ended trial are blocked
 		s.accounts().ClearGrantDeadline(deadline.Name)
-	case base.TicketWakes:
+	case base.TicketWakes: // a queued request that names no pool searches for one again
 		t, _ := s.TicketTable.Get(deadline.ID)
 		s.seats().UpdateTicketQueues(t)
 		s.seats().WakeChangedPools()
@@ -107,6 +122,7 @@ func (s *State) applyDeadline(deadline base.Deadline, result *fsmpb.Expired) {
 
 // nextDue returns the wall time at which an Expire command next has work to do.
 func (t *tables) nextDue() (earliestMs int64, found bool) {
+	// Unfinished work is due at once. Orphans are removed instances whose accounts have yet to be deleted.
 	if t.EndingPools.Len() > 0 || t.Orphans.Len() > 0 || t.Meta.Erasure.GetRunning() {
 		return t.Now.WallMs, true
 	}
@@ -122,8 +138,7 @@ func (t *tables) nextDue() (earliestMs int64, found bool) {
 	}
 	for _, due := range []store.Index[base.LeaseDeadline]{t.LeaseDue, t.StaleDue} {
 		first, pending := due.Keys.Min()
-		// This is the earliest possible wall time. An outage would stop the lease clock and make it
-		// later.
+		// Convert from the lease clock to the wall clock. A future outage would make the deadline later.
 		dueMs := first.Ms + t.Now.PauseMs
 		if pending && (!found || dueMs < earliestMs) {
 			earliestMs = dueMs

@@ -34,6 +34,7 @@ const (
 
 // Account is a named user of an instance whose accounts the cluster manages (rule A1). It is immutable.
 type Account struct {
+	// Serial identifies the account's instance.
 	Serial uint64
 	// Name keeps the spelling that it was given; see CheckAccountName.
 	Name, Area string
@@ -230,7 +231,7 @@ func (t *Tables) InstanceAccounts(serial uint64) iter.Seq[*Account] {
 	return store.RowsUnder(t.AccountTable, AccountKey(serial, ""))
 }
 
-// AddressesOfLogin yields the accounts of an instance whose name is a login's address at any domain.
+// AddressesOfLogin yields the accounts of an instance that are named "login@DOMAIN", with any domain.
 func (t *Tables) AddressesOfLogin(serial uint64, login string) iter.Seq[*Account] {
 	return store.RowsUnder(t.AccountTable, AccountKey(serial, login+"@"))
 }
@@ -239,8 +240,8 @@ func (t *Tables) AddressesOfLogin(serial uint64, login string) iter.Seq[*Account
 func (s *State) NewAccount(i *Instance, name, area string, blocked fsmpb.BlockReason) *Account {
 	a := &Account{Serial: i.Serial, Name: name, Area: area, CreatedMs: s.Now.WallMs, ChangedMs: s.Now.WallMs}
 	for s.directoryIDTaken(a) {
-		// A renamed account already has this id: it was created under this name in the same
-		// millisecond.
+		// The directory id depends on the name and the time of creation. It is taken if another account was created
+		// under this name in the same millisecond, and then renamed.
 		a.CreatedMs++
 	}
 	s.setBlockReason(a, blocked)
@@ -265,18 +266,23 @@ func (s *State) changeAccount(i *Instance, a *Account, area string, blocked fsmp
 // blocked keeps its position in the waiting order, unless it only now starts to wait for a license. It then
 // goes to the end (rule A3).
 func (s *State) setBlockReason(a *Account, reason fsmpb.BlockReason) {
-	changed := a.Blocked != reason && s.Follows(rules.ReturningPeopleWait)
+	// Earlier revisions of the rules neither record the activation nor move an account to the end.
+	tracksChanges := s.Follows(rules.ReturningPeopleWait)
+	changed := a.Blocked != reason
+	newlyBlocked := reason != NotBlocked && a.BlockedSeq == 0
+	startsWaiting := changed && reason == BlockedByLimit
 	switch {
 	case reason == NotBlocked:
 		a.BlockedSeq = 0
-		if changed {
+		if changed && tracksChanges {
 			a.ActivatedMs = s.Now.WallMs
 		}
-	case a.BlockedSeq == 0, reason == BlockedByLimit && changed:
+	case newlyBlocked, startsWaiting && tracksChanges:
 		s.Counters.LastBlock++
 		a.BlockedSeq = s.Counters.LastBlock
 	}
 	a.Blocked = reason
+	// Each of these flags belongs to one reason, and is cleared with it.
 	a.blockedByHand = a.blockedByHand && reason == BlockedByAdmin
 	a.afterTrial = a.afterTrial && reason == BlockedByLimit
 }
@@ -287,7 +293,8 @@ func (s *State) putAccount(i *Instance, old, next *Account) {
 	next.blockedAs = s.BlockedAs(i, next, anyBlock)
 	if next.blockedAs != "" {
 		s.setBlockReason(next, BlockedByAdmin)
-		// The block may free a license, which shows only after the totals have been updated below.
+		// The block may free a license, and so end the area's period of denials (its episode). That can only be checked
+		// after the totals have been updated below.
 		defer s.EndEpisode(i, next.Area)
 	}
 	s.rememberActiveAccounts(i.Contract)

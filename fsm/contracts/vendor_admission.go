@@ -13,13 +13,17 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// The first vendor is the one with whose keys the cluster was created. Its id is empty. Every vendor that is added
+// later has its name as its id.
+
 // AdmitVendor adds a vendor (rule V1). Adding it again changes nothing, unless it was removed.
 func (s *State) AdmitVendor(cmd *fsmpb.AdmitVendor) (fsmpb.Result, *fsmpb.Refusal) {
-	keys, err := parseVendorKeys(cmd.Keys)
-	if old, known := s.FindVendor(cmd.Name); known && err == nil {
+	keys, keysErr := parseVendorKeys(cmd.Keys)
+	if old, known := s.FindVendor(cmd.Name); known && keysErr == nil {
 		return s.readmitVendor(old, keys)
 	}
-	if err = errors.Join(checkNewVendorName("name", cmd.Name), err); err != nil {
+	nameErr := checkNewVendorName("name", cmd.Name)
+	if err := errors.Join(nameErr, keysErr); err != nil {
 		return nil, refusals.BadInput(err)
 	}
 	vendor := &VendorRow{ID: cmd.Name, Name: cmd.Name, Keys: keys, admittedMs: s.Now.WallMs}
@@ -85,8 +89,9 @@ func (t *Tables) VendorNameRefusal(name string, except *VendorRow) *fsmpb.Refusa
 	return nil
 }
 
-// readmitVendor brings a removed vendor back with the keys that it had. It accepts no new key, and revives no
-// revoked one, because only the vendor changes its keys (rule C2).
+// readmitVendor handles a vendor that is added again. If the vendor was removed, it comes back with the keys and
+// contracts that it had. readmitVendor accepts no new key, and revives no revoked one, because only the vendor changes
+// its keys (rule C2).
 func (s *State) readmitVendor(old *VendorRow, keys base.VendorKeys) (fsmpb.Result, *fsmpb.Refusal) {
 	isNew := func(k base.VendorKey) bool { return s.VendorKeysOf(old.ID).IndexOf(k.ID()) < 0 }
 	if slices.ContainsFunc(keys, isNew) {
@@ -116,7 +121,7 @@ func (s *State) RenameVendor(cmd *fsmpb.RenameVendor) (fsmpb.Result, *fsmpb.Refu
 	if refusal != nil {
 		return nil, refusal
 	}
-	if old.ID != "" {
+	if isFirstVendor := old.ID == ""; !isFirstVendor {
 		return nil, refusals.New(refusals.VendorNameFixed, "vendor", old.Name)
 	}
 	if refusal := s.VendorNameRefusal(cmd.To, old); refusal != nil {

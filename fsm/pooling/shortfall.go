@@ -31,13 +31,15 @@ func Shortfalls(t *seats.Tables, customer string) []Shortfall {
 
 // ShortfallsAt is like Shortfalls, with the quantities that today's products will have at a later wall time.
 func ShortfallsAt(t *seats.Tables, customer string, ms int64) (list []Shortfall) {
+	// purchases lists the contracts by "VENDOR PRODUCT". Built-in contracts (Own) are not purchases.
 	purchases := map[string][]*contracts.Contract{}
 	for _, c := range t.CustomerContracts(customer) {
 		if c.Own != nil || isRemoved(t, c) || c.HasEnded(t.Now) {
 			continue
 		}
 		for _, product := range Products(c.Doc) {
-			if key := c.Vendor + " " + product; boughtAt(c, product, ms) > 0 {
+			if boughtAt(c, product, ms) > 0 {
+				key := c.Vendor + " " + product
 				purchases[key] = append(purchases[key], c)
 			}
 		}
@@ -59,23 +61,26 @@ func boughtAt(c *contracts.Contract, product string, ms int64) uint64 {
 	if isTrial(c) || ms < c.StartMs() || ms >= c.Doc.Expiry.UnixMilli() {
 		return 0
 	}
+	// If the product is priced in units, count the product that provides them.
 	line := cmp.Or(c.Doc.Terms[product].Uses, product)
 	return c.Doc.Products[line].Quantity + c.Doc.ExtraAt(time.UnixMilli(ms))[line]
 }
 
-// shortfallOf compares the bought and the usable seats of a product. It estimates the usable seats once by contract
-// and once by pool, and takes the lower sum. Neither estimate is ever too low, so there are no false alarms.
+// shortfallOf compares the bought and the usable seats of a product. There are two upper bounds on the usable seats:
+// a contract can't supply more than its pools have room for, and a pool can't grant more than its contracts supply.
+// shortfallOf takes the lower one. The result is never too low, so there are no false alarms.
 func shortfallOf(t *seats.Tables, purchases []*contracts.Contract, product string, ms int64) Shortfall {
 	shortfall := Shortfall{Vendor: purchases[0].Vendor, Product: product}
 	isOpen := func(p *seats.Pool) bool { return p.Active && (p.ValidUntilMs == 0 || ms < p.ValidUntilMs) }
 	isFuture := ms > t.Now.WallMs
+	var usableByContract uint64
 	supply := map[*seats.Pool]uint64{}
 	for _, c := range purchases {
 		bought := boughtAt(c, product, ms)
 		shortfall.Bought += bought
 		shortfall.Contracts = append(shortfall.Contracts, c.Key())
-		foreign := func(p *seats.Pool) bool { return !t.Serves(p, c, product) }
-		pools := slices.DeleteFunc(t.ContractPools(c.Key()), foreign)
+		unrelated := func(p *seats.Pool) bool { return !t.Serves(p, c, product) }
+		pools := slices.DeleteFunc(t.ContractPools(c.Key()), unrelated)
 		if len(pools) == 0 {
 			shortfall.Unpooled = append(shortfall.Unpooled, c.Key())
 		}
@@ -87,10 +92,11 @@ func shortfallOf(t *seats.Tables, purchases []*contracts.Contract, product strin
 				room += roomIn(p, product, isFuture)
 			}
 		}
-		shortfall.Usable += min(bought, room)
+		usableByContract += min(bought, room)
 	}
-	byPool := func(p *seats.Pool) uint64 { return min(supply[p], roomIn(p, product, isFuture)) }
-	shortfall.Usable = min(shortfall.Usable, lists.Sum(shortfall.Pools, byPool))
+	usableIn := func(p *seats.Pool) uint64 { return min(supply[p], roomIn(p, product, isFuture)) }
+	usableByPool := lists.Sum(shortfall.Pools, usableIn)
+	shortfall.Usable = min(usableByContract, usableByPool)
 	return shortfall
 }
 

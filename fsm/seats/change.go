@@ -8,6 +8,10 @@ import (
 	"github.com/licet/licet/fsm/rules"
 )
 
+// This file records seat changes in a command's outcome, and reads them back. A change says what happened to a lease or
+// ticket, and has its names: the pool, product, user, host and so on. To keep the audit entry small, the change for a
+// new lease or ticket is abbreviated. It has no names, because the outcome's result is that very lease or ticket.
+
 // Short names for the events of a seat change, and for their causes.
 const (
 	LeaseBegan       = fsmpb.SeatEvent_SEAT_EVENT_LEASE_BEGAN
@@ -41,7 +45,7 @@ const (
 	// snapshot. Further changes are only counted.
 	maxChangeBytes = 2 << 20
 	// nearlyFullBytes is the size at which an Expire command leaves the rest to the next one. That leaves room
-	// for base.ExpireLimit ends with the longest names.
+	// to end another base.ExpireLimit leases, even if they have the longest possible names.
 	nearlyFullBytes = maxChangeBytes / 4
 )
 
@@ -71,10 +75,11 @@ func (x *ChangeRecorder) SwitchTo(item *fsmpb.Outcome) {
 func (x *ChangeRecorder) NearlyFull() bool { return x.Bytes >= nearlyFullBytes }
 
 // add appends a change that is still empty. Its caller fills it in, and calls addSize if a command
-// can have many of its kind.
+// can have many of its kind. If the audit entry is full, the change is only counted, and what the
+// caller fills in is discarded.
 func (x *ChangeRecorder) add() *fsmpb.SeatChange {
 	// Most commands have one change, so it shares an allocation with the list.
-	first := new(struct {
+	storage := new(struct {
 		change fsmpb.SeatChange
 		list   [1]*fsmpb.SeatChange
 	})
@@ -82,17 +87,17 @@ func (x *ChangeRecorder) add() *fsmpb.SeatChange {
 	case x.Bytes >= maxChangeBytes:
 		x.Out.SeatChangesOmitted++
 	case x.Out.SeatChanges == nil:
-		x.Out.SeatChanges = append(first.list[:0], &first.change)
+		x.Out.SeatChanges = append(storage.list[:0], &storage.change)
 	default:
-		x.Out.SeatChanges = append(x.Out.SeatChanges, &first.change)
+		x.Out.SeatChanges = append(x.Out.SeatChanges, &storage.change)
 	}
-	return &first.change
+	return &storage.change
 }
 
 // AddFollowed records a pool that was changed automatically to match its contracts, if recording is on.
 func (x *ChangeRecorder) AddFollowed(p *fsmpb.PoolRecord) {
 	switch size := p.SizeVT(); {
-	case x.Out == nil:
+	case x.Out == nil: // recording is off
 	case x.Bytes+size > maxChangeBytes:
 		x.Out.SeatChangesOmitted++
 	default:
@@ -117,13 +122,15 @@ func (s *State) recordGrant(r *Request, l *Lease) {
 	c.Event = LeaseBegan
 	c.Seats = l.useDelta().used
 	c.Ticket = r.TicketID
+	// Seats that several leases share belong to a holding. They are recorded with the lease that creates the holding.
 	opensSharedSeat := r.holdingRef.key != "" && r.holding == nil
 	if opensSharedSeat {
 		c.Seats = s.occupantOf(l).useDelta().used
 	}
 }
 
-// recordLease records what happens to a lease after its grant. taken is negative if seats are freed.
+// recordLease records what happens to a lease after its grant. taken is negative if seats are freed. It skips
+// standby leases, which don't count as usage.
 func (s *State) recordLease(event fsmpb.SeatEvent, cause fsmpb.SeatCause, l *Lease, taken int64) {
 	if s.Recorder.Out == nil || l.Standby() != nil {
 		return
@@ -135,6 +142,7 @@ func (s *State) recordLease(event fsmpb.SeatEvent, cause fsmpb.SeatCause, l *Lea
 		SinceMs: l.SinceMs, HeardMs: cmp.Or(s.Recorder.checkedInMs, s.Now.WallMs),
 	}
 	if cause != CauseReturned && cause != CauseReplaced {
+		// The holder didn't cause this change, so they were last heard from at some earlier time.
 		c.HeardMs = s.lastHeard(l)
 	}
 	if l.Details != nil {
@@ -146,7 +154,7 @@ func (s *State) recordLease(event fsmpb.SeatEvent, cause fsmpb.SeatCause, l *Lea
 // recordTicketChange records a new ticket, or an offer that was made or withdrawn.
 func (s *State) recordTicketChange(old, next *Ticket, taken int64) {
 	switch {
-	case s.Recorder.Out == nil:
+	case s.Recorder.Out == nil: // recording is off
 	case old == nil:
 		// The ticket's names are in the command's result.
 		*s.Recorder.add() = fsmpb.SeatChange{Event: TicketBegan, Lacks: s.Recorder.queueReason}
@@ -171,7 +179,7 @@ func (s *State) recordTicket(event fsmpb.SeatEvent, cause fsmpb.SeatCause, ticke
 // recordTicketMove records that a ticket belongs to another pool from now on.
 func (s *State) recordTicketMove(ticket *Ticket) {
 	if o := s.Recorder.Out; o.GetTicket() != nil && s.Follows(rules.QueuesAreServedLast) {
-		// If the ticket is new, the result will no longer say where it began.
+		// The result is about to name the new pool. Complete an abbreviated change while it still names the old one.
 		o.SeatChanges = SeatChanges(o)
 	}
 	s.recordTicket(TicketMoved, NoCause, ticket, 0)
@@ -182,15 +190,19 @@ func (s *State) recordConversion(r *Request, from *Holding) {
 	if s.Recorder.Out == nil {
 		return
 	}
-	seats := []int64{-1, 1}
-	if s.Follows(rules.ConversionsTellUnits) {
-		seats = []int64{from.Held.freed().used, r.seats.taken().used}
-	}
-	for i, product := range []string{from.Product, r.product.Name} {
+	record := func(product string, taken int64) {
 		*s.Recorder.add() = fsmpb.SeatChange{
-			Event: ProjectConverted, Seats: seats[i],
+			Event: ProjectConverted, Seats: taken,
 			Pool: r.pool.Name, Product: product, User: r.Ask.User, Client: r.Ask.Client, Project: r.Ask.Project,
 		}
+	}
+	if s.Follows(rules.ConversionsTellUnits) {
+		record(from.Product, from.Held.freed().used)
+		record(r.product.Name, r.seats.taken().used)
+	} else {
+		// Earlier rules record one token each, even if a token costs several units.
+		record(from.Product, -1)
+		record(r.product.Name, 1)
 	}
 }
 
@@ -204,29 +216,33 @@ func (s *State) recordRequest(ask *fsmpb.Checkout) {
 // SeatChanges returns what one command, or one item of a bulk command, did to leases, offers and tickets,
 // in order. Revisions before rules.Revision4 recorded nothing of this. The changes must not be modified.
 func SeatChanges(o *fsmpb.Outcome) []*fsmpb.SeatChange {
-	for i, c := range o.GetSeatChanges() {
-		if c.Pool != "" {
-			continue
-		}
-		// To keep the audit entry small, a change leaves out what the result says.
-		full := &fsmpb.SeatChange{Event: c.Event, Seats: c.Seats, Ticket: c.Ticket, Lacks: c.Lacks}
-		if l := o.GetLease().GetLease(); l != nil {
-			full.Lease = l.Id
-			full.Pool = l.Pool
-			full.Product = l.Product
-			full.User = l.User
-			full.Client = l.Client
-			full.Project = l.Project
-			full.CostCentre = l.CostCentre
-			full.SinceMs = l.SinceMs
-		} else if t := o.GetTicket().GetTicket(); t.GetAsk() != nil {
-			describeTicket(full, t.Id, t.Ask, t.SinceMs)
-		}
-		list := slices.Clone(o.SeatChanges)
-		list[i] = full
-		return list
+	// An outcome has one result, and so at most one abbreviated change.
+	isAbbreviated := func(c *fsmpb.SeatChange) bool { return c.Pool == "" }
+	i := slices.IndexFunc(o.GetSeatChanges(), isAbbreviated)
+	if i < 0 {
+		return o.GetSeatChanges()
 	}
-	return o.GetSeatChanges()
+	list := slices.Clone(o.SeatChanges)
+	list[i] = completeSeatChange(list[i], o)
+	return list
+}
+
+// completeSeatChange returns a copy of an abbreviated change, with the names of the lease or ticket in o's result.
+func completeSeatChange(c *fsmpb.SeatChange, o *fsmpb.Outcome) *fsmpb.SeatChange {
+	full := &fsmpb.SeatChange{Event: c.Event, Seats: c.Seats, Ticket: c.Ticket, Lacks: c.Lacks}
+	if l := o.GetLease().GetLease(); l != nil {
+		full.Lease = l.Id
+		full.Pool = l.Pool
+		full.Product = l.Product
+		full.User = l.User
+		full.Client = l.Client
+		full.Project = l.Project
+		full.CostCentre = l.CostCentre
+		full.SinceMs = l.SinceMs
+	} else if t := o.GetTicket().GetTicket(); t.GetAsk() != nil {
+		describeTicket(full, t.Id, t.Ask, t.SinceMs)
+	}
+	return full
 }
 
 // SeatNames says whose seat a change is about.
@@ -240,7 +256,7 @@ type SeatNames interface {
 // NamesOf returns the names of one of o.SeatChanges. Unlike SeatChanges, it copies nothing.
 func NamesOf(c *fsmpb.SeatChange, o *fsmpb.Outcome) SeatNames {
 	switch l := o.GetLease().GetLease(); {
-	case c.Pool != "":
+	case c.Pool != "": // the change is not abbreviated
 		return c
 	case l != nil:
 		return l
@@ -266,16 +282,18 @@ func AskOf(body *fsmpb.Body, o *fsmpb.Outcome) *fsmpb.Checkout {
 	l := o.GetLease().GetLease()
 	switch {
 	case o.GetAsk() != nil:
-		// This one has the pool that licet chose.
+		// Prefer the request from recordRequest to the body, because it has the pool that licet chose.
 		return o.Ask
 	case body.GetCheckout() != nil:
 		return body.GetCheckout()
 	case l.GetPool() != "":
+		// Rebuild the request from the lease that it got.
 		return &fsmpb.Checkout{
 			Pool: l.Pool, Product: l.Product, User: l.User, Client: l.Client, Count: l.Count, Ttl: l.Ttl,
 			Project: l.Project, Groups: l.Groups, CostCentre: l.CostCentre, Machine: l.Machine,
 		}
 	case body.GetKind() == nil:
+		// The body was not kept, but if the request was queued, its ticket has a copy.
 		return o.GetTicket().GetTicket().GetAsk()
 	}
 	return nil
@@ -284,7 +302,8 @@ func AskOf(body *fsmpb.Body, o *fsmpb.Outcome) *fsmpb.Checkout {
 // recordLongRequest records a checkout whose body is too long for the audit entry. A granted one is left out if
 // its lease says all that it asked for.
 func (s *State) recordLongRequest(ask *fsmpb.Checkout, granted bool) {
-	if s.Recorder.BodyLost && (!granted || ask.Queue || ask.BorrowDays > 0) {
+	leaseShowsRequest := granted && !ask.GetQueue() && ask.GetBorrowDays() == 0
+	if s.Recorder.BodyLost && !leaseShowsRequest {
 		s.recordRequest(ask)
 	}
 }

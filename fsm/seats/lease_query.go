@@ -58,6 +58,7 @@ func (t *Tables) leaseStatus(p *Pool, l *Lease) *fsmpb.LeaseStatus {
 		status.IdleAfter = t.idleAfter(p, l.Product)
 	}
 	if l.Anchorage != nil {
+		// Anchorage lists the lease's home nodes. The caller gets only a summary, and the facts about a withdrawal.
 		status.Anchor = t.anchorStatus(p, l)
 		status.lease.Anchorage = nil
 		if l.Withdrawn() {
@@ -89,6 +90,7 @@ func (t *Tables) wallEndMs(l *Lease) int64 {
 	if l.Borrow {
 		return l.EndsMs
 	}
+	// Except for a borrow, EndsMs is on the lease clock, which is PauseMs behind the wall clock.
 	return l.EndsMs + t.Now.PauseMs
 }
 
@@ -102,7 +104,10 @@ func (t *Tables) leasesByUser(p *Pool) []*Lease {
 	var keys []PoolKey
 	for _, l := range t.PoolLeases(p, math.MaxInt) {
 		k := l.poolKey()
-		k.group = cmp.Or(k.group, store.Hash64(l.User))
+		// A withdrawn lease keeps its group, which sorts last.
+		if !l.Withdrawn() {
+			k.group = store.Hash64(l.User)
+		}
 		keys = append(keys, k)
 	}
 	slices.SortFunc(keys, func(a, b PoolKey) int {
@@ -125,6 +130,7 @@ func (t *Tables) hasLeases(p *Pool) bool { return len(t.PoolLeases(p, 1)) > 0 }
 
 // needsDraining reports whether a pool has tickets, or leases that were not withdrawn.
 func (t *Tables) needsDraining(p *Pool) bool {
+	// Drained leases sort last, so it is enough to look at the first lease.
 	first := t.PoolLeases(p, 1)
 	hasLeasesToEnd := len(first) > 0 && !first[0].isDrained(p)
 	return hasLeasesToEnd || t.HasTickets(p)
@@ -145,12 +151,14 @@ func termOf(name string, id uint64) leaseTerm {
 	return leaseTerm{hash.Sum64(), id}
 }
 
-// termRun is how many consecutive lease ids are sorted together by their hashes. New leases thus change only a few
-// nodes of the index, which stay in the processor's cache. A search looks once into each run that still has a lease.
+// termRun is the length of a run, which is a block of consecutive lease ids. The index is sorted by run, then by hash,
+// then by id. All new leases thus go into the last run, whose part of the index stays in the processor's cache. In
+// return, a search needs one look-up for each run that still has a lease.
 const termRun = 2048
 
 func (a leaseTerm) less(b leaseTerm) bool {
-	if a.hash != b.hash && a.id/termRun == b.id/termRun {
+	sameRun := a.id/termRun == b.id/termRun
+	if sameRun && a.hash != b.hash {
 		return a.hash < b.hash
 	}
 	return a.id < b.id
@@ -160,9 +168,10 @@ func (a leaseTerm) less(b leaseTerm) bool {
 // starting after the given id.
 func (t *Tables) leasesWith(term string, after uint64) iter.Seq[*Lease] {
 	return func(yield func(*Lease) bool) {
-		for want := termOf(term, after+1); ; {
-			k, found := t.leaseTerms.From(want)
-			switch run := k.id - k.id%termRun; {
+		want := termOf(term, after+1)
+		for {
+			k, found := t.leaseTerms.From(want) // the first key at or after want
+			switch runStart := k.id - k.id%termRun; {
 			case !found:
 				return
 			case k.hash == want.hash:
@@ -171,11 +180,11 @@ func (t *Tables) leasesWith(term string, after uint64) iter.Seq[*Lease] {
 				}
 				want.id = k.id + 1
 			case k.hash < want.hash:
-				// k is in a later run, so look for the term in that run.
-				want.id = run
+				// A lower hash can only follow want in a later run. Look for the term in that run.
+				want.id = runStart
 			default:
 				// This run has no further match.
-				want.id = run + termRun
+				want.id = runStart + termRun
 			}
 		}
 	}

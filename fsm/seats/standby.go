@@ -18,7 +18,8 @@ import (
 )
 
 // A standby seat is a one-seat lease that a node holds, so that it can give the handle to a user while it is isolated
-// (rule S8). The lease takes its seat like any other, but is not usage until it has a user.
+// (rule S8). The lease takes its seat like any other, but is not usage until it has a user. Its Client is the node's
+// site, its Holder is the hash of the handle, and its home node (anchor) is the node that holds it.
 
 const (
 	// maxStandby is the maximum number of standby seats in a cluster.
@@ -54,12 +55,13 @@ func (t *Tables) StandbyCount() int { return t.standby.Keys.Len() }
 // WantsStandby reports whether any pool is configured to have standby seats.
 func (t *Tables) WantsStandby() bool { return t.standbyPools.Keys.Len() > 0 }
 
-// StandbySeats counts a site's standby seats of a product: those that its node renews, and those that are only kept
-// because the node may have granted them. granted has the leases that the caller knows to be granted.
+// StandbySeats counts a site's standby seats of a product. A seat is ready if its node still renews it and would
+// release it on request. The others are unconfirmed: they may have a user whom the node has not reported yet. granted
+// lists the leases that the caller knows to have such a user.
 func (t *Tables) StandbySeats(p *Pool, product, site string, granted []uint64) (ready, unconfirmed uint64) {
 	for l := range rowsIn(t.LeaseTable, t.standby, PoolKey{Pool: p.ID}) {
 		switch {
-		case l.Product != product || l.Client != site:
+		case l.Product != product || l.Client != site: // not counted
 		case t.isRecallable(l) && !slices.Contains(granted, l.ID):
 			ready++
 		default:
@@ -69,7 +71,8 @@ func (t *Tables) StandbySeats(p *Pool, product, site string, granted []uint64) (
 	return ready, unconfirmed
 }
 
-// standbyOn returns how much of a contract's line the standby leases of a pool have.
+// standbyOn returns how many seats or units the standby leases of a pool charge to a line of a contract. A lease's line
+// is the product whose units it costs, or else its own product.
 func (t *Tables) standbyOn(p *Pool, contract, line string) (n uint64) {
 	for l := range rowsIn(t.LeaseTable, t.standby, PoolKey{Pool: p.ID}) {
 		if cmp.Or(l.Held.Charge.GetUnits(), l.Product) == line {
@@ -122,33 +125,42 @@ func (s *State) KeepStandby(cmd *fsmpb.KeepStandby) (fsmpb.Result, *fsmpb.Refusa
 	if err != nil {
 		return nil, refusals.BadInput(err)
 	}
-	listed, released := map[string]bool{}, map[string]bool{}
+	// pending has the holders in cmd.Keep that have not been handled yet.
+	pending := map[string]bool{}
 	for _, seat := range cmd.Keep {
-		listed[string(seat.GetHolder())] = true
+		pending[string(seat.GetHolder())] = true
 	}
-	for _, holder := range cmd.Release {
+	s.renewOrReleaseStandby(node, pending, cmd.Release)
+	// Waiting requests get the released seats before any new standby lease does.
+	s.ServeQueues()
+	for _, seat := range cmd.Keep {
+		if pending[string(seat.GetHolder())] && len(seat.GetHolder()) == HolderSize {
+			s.takeStandby(node, seat)
+			delete(pending, string(seat.Holder))
+		}
+	}
+	return &fsmpb.Outcome_StandbyKept{StandbyKept: &fsmpb.AnchorStatus{ClockMs: s.Now.LeaseMs()}}, nil
+}
+
+// renewOrReleaseStandby goes through a node's existing standby leases. It ends those whose holders are in release, and
+// renews those in pending. Afterwards, pending has only the holders without a lease.
+func (s *State) renewOrReleaseStandby(node string, pending map[string]bool, release [][]byte) {
+	released := map[string]bool{}
+	for _, holder := range release {
 		released[string(holder)] = true
 	}
 	for _, l := range s.StandbyAt(node) {
 		holder := string(l.Holder[:])
 		switch {
 		case l.Withdrawn():
-			// It ends when the node has confirmed that (rule S4).
+			// The lease ends when the node confirms that it has stopped extending it (rule S4).
 		case released[holder]:
 			s.EndLease(l, CauseReturned)
 		case !s.LeaseHasEnded(l):
-			s.renewStandby(l, listed[holder])
+			s.renewStandby(l, pending[holder])
 		}
-		delete(listed, holder)
+		delete(pending, holder)
 	}
-	s.ServeQueues()
-	for _, seat := range cmd.Keep {
-		if listed[string(seat.GetHolder())] && len(seat.GetHolder()) == HolderSize {
-			s.takeStandby(node, seat)
-			delete(listed, string(seat.Holder))
-		}
-	}
-	return &fsmpb.Outcome_StandbyKept{StandbyKept: &fsmpb.AnchorStatus{ClockMs: s.Now.LeaseMs()}}, nil
 }
 
 // renewStandby renews a lease if its node still has the handle. Otherwise the lease is left to expire, because a user
@@ -194,6 +206,7 @@ func (s *State) takeStandby(node string, seat *fsmpb.StandbySeat) bool {
 // there is none, or if the site needs no further standby seat.
 func (t *Tables) spareSeat(site, pool, product string) *Request {
 	p := t.PoolDefinition(pool)
+	// Without a partition grace period (RideOut), an isolated node could not keep the lease alive.
 	if p == nil || p.RideOut == 0 || t.expectsMoves(p) {
 		return nil
 	}
@@ -202,20 +215,37 @@ func (t *Tables) spareSeat(site, pool, product string) *Request {
 	if r == nil || r.model != signed.Floating || count >= standbyFor(r.product, site) {
 		return nil
 	}
-	// Prefer a contract that serves every program: first ask for today's release with a proof, then for any seat.
-	for _, releasedMs := range []int64{t.Now.WallMs, 0} {
-		r.Ask.ReleasedMs = releasedMs
-		r.Ask.Proof = releasedMs != 0
-		if r.findSeats(nil) == nil && r.checkQueue() == nil && t.isPurchased(p, product, r.seats) {
-			return r
-		}
+	// The seat's future user is unknown, so prefer a contract that serves the most demanding program: one that was
+	// released today and needs a signed proof of its seat.
+	r.Ask.ReleasedMs = t.Now.WallMs
+	r.Ask.Proof = true
+	if t.findSpareSeat(r, p, product) {
+		return r
+	}
+	r.Ask.ReleasedMs = 0
+	r.Ask.Proof = false
+	if t.findSpareSeat(r, p, product) {
+		return r
 	}
 	return nil
 }
 
+// findSpareSeat stores a free seat in r.seats. It reports whether there is one that no ticket is waiting for, and that
+// needs no overdraft.
+func (t *Tables) findSpareSeat(r *Request, p *Pool, product string) bool {
+	if shortage := r.findSeats(nil); shortage != nil {
+		return false
+	}
+	if refusal := r.checkQueue(); refusal != nil {
+		return false
+	}
+	return t.isPurchased(p, product, r.seats)
+}
+
 func standbyKey(pool, product, site string) string { return pool + "\x00" + product + "\x00" + site }
 
-// expectsMoves reports whether leases will soon need room, because one of a pool's contracts ends (rule U1).
+// expectsMoves reports whether one of a pool's contracts is about to end, so that its leases will need free seats in
+// the pool's other contracts (rule U1).
 func (t *Tables) expectsMoves(p *Pool) bool {
 	return len(p.MoreContracts) > 0 && slices.ContainsFunc(t.ContractsOfPool(p), func(c *contracts.Contract) bool {
 		return !c.Ended && c.EndsMs() < t.Now.WallMs+beforeMoveMs
@@ -235,18 +265,21 @@ func (s *State) PlanStandby(node string) (keep []*Lease, take []*fsmpb.StandbySe
 	site, _, _ := SplitAnchor(node)
 	unusable := func(l *Lease) bool { return l.Standby().Abandoned || s.LeaseHasEnded(l) }
 	own := slices.DeleteFunc(s.StandbyAt(node), unusable)
-	// A seat stays only if the node could take it again now.
+	// A seat stays only if the node could take it again now. To find out, release all of them, serve the waiting
+	// requests, and put back each lease for which a seat is still spare.
 	for _, l := range own {
 		s.EndLease(l, CauseReturned)
 	}
 	s.ServeQueues()
 	for _, l := range own {
 		r := s.spareSeat(site, l.Pool, l.Product)
-		if r != nil && l.Standby().RecalledMs == 0 && s.isPurchased(r.pool, l.Product, l.Held) {
+		recalled := l.Standby().RecalledMs != 0 // the cluster has asked for the seat back (rule S9)
+		if r != nil && !recalled && s.isPurchased(r.pool, l.Product, l.Held) {
 			s.storeLease(r.pool, l)
 			keep = append(keep, l)
 		}
 	}
+	// Take further seats until the site has enough, or none is spare.
 	for _, p := range s.poolsIn(s.standbyPools, site) {
 		for _, product := range p.Products {
 			for s.takeStandby(node, &fsmpb.StandbySeat{Pool: p.Name, Product: product.Name}) {

@@ -13,102 +13,127 @@ import (
 
 // A Meter row records one month's use of a line of a contract: a product, or an area of named users. Use beyond what
 // the contract grants is overdraft. This file keeps the recorded overdraft correct when a contract is revised.
+//
+// A month in which the use didn't change has no row. Its overdraft is computed from the contract when it is read.
+// A Meter without a month and counts, called line below, only identifies a line.
 
 // grantedBy reports whether a contract has m's product, units or area.
 func (m *Meter) grantedBy(c *contracts.Contract) bool {
 	if m.Area {
 		return c.Users.Has(m.Product)
 	}
-	product, units := m.UnitsOf()
+	product, countsUnits := m.UnitsOf()
 	_, granted := c.Doc.Products[product]
-	return granted && (!units || c.Doc.Terms[product].Uses != "")
+	return granted && (!countsUnits || c.Doc.Terms[product].Uses != "")
 }
 
-// meteredLines names the products and areas of a contract, and then those that only have rows because
-// an earlier revision had them.
+// meteredLines returns the lines that a contract grants, followed by the lines that a revision has dropped but that
+// still have rows.
 func (t *Tables) meteredLines(c *contracts.Contract) []*Meter {
 	lines := grantedLines(c)
-	for from := store.NameKey(c.Key(), ""); ; {
-		row := lists.First(store.RowsWhile(t.MeterTable, from,
-			func(row *Meter) bool { return row.Contract == c.Key() }))
+	inContract := func(row *Meter) bool { return row.Contract == c.Key() }
+	// The rows are sorted by contract, line and month. Read only the first row of each line.
+	from := store.NameKey(c.Key(), "")
+	for {
+		row := lists.First(store.RowsWhile(t.MeterTable, from, inContract))
 		if row == nil {
 			return lines
 		}
-		meter := &Meter{Contract: row.Contract, Product: row.Product, Area: row.Area}
-		from = meter.keyOf(lastMonth)
-		if !meter.grantedBy(c) {
-			lines = append(lines, meter)
+		line := &Meter{Contract: row.Contract, Product: row.Product, Area: row.Area}
+		from = line.keyOf(lastMonth)
+		if !line.grantedBy(c) {
+			lines = append(lines, line)
 		}
 	}
 }
 
-// openingExcess returns the overdraft with which a month begins. It goes by the contract's dates,
-// because Expire applies a renewal or extra seats for the first of a month a moment too late.
-func (t *Tables) openingExcess(c *contracts.Contract, meter *Meter, month int64, used uint64) uint64 {
+// openingExcess returns a line's overdraft at the start of a month, given its use at that time.
+//
+// It works out from the contract's dates what was granted then. The stored contract may be out of date: if a renewal or
+// extra seats start with the month, the Expire command applies them only a moment later.
+func (t *Tables) openingExcess(c *contracts.Contract, line *Meter, month int64, used uint64) uint64 {
 	if used == 0 {
 		return 0
 	}
-	ms := max(MonthBegins(month).UnixMilli(), t.Meta.MeteredMs)
-	for c.Next != nil && c.Next.StartMs() <= ms {
-		c = c.Next
+	meteringBeganMs := t.Meta.MeteredMs
+	startMs := max(MonthBegins(month).UnixMilli(), meteringBeganMs)
+	revision := c
+	for revision.Next != nil && revision.Next.StartMs() <= startMs {
+		revision = revision.Next
 	}
-	if !meter.grantedBy(c) {
-		// The month may be from before the line was dropped. Its use was then no overdraft, unless
-		// the row before it says so.
-		if rows := t.monthsBefore(meter, month); rows != nil {
+	if !line.grantedBy(revision) {
+		// The line was dropped, but perhaps only after this month. So don't count all of its use as overdraft, but at
+		// most the overdraft of the previous row.
+		if rows := t.monthsBefore(line, month); rows != nil {
 			return min(used, rows[len(rows)-1].Overdraft)
 		}
 		return 0
 	}
-	// Extra seats that last as long as their contract never leave an overdraft.
-	c = store.Edit(c)
-	c.ApplyExtras(min(ms, c.Doc.Ends().UnixMilli()-1))
-	return meter.excess(c, used)
+	// Look no further than the contract's last moment, so that extra seats which end with it leave no overdraft.
+	lastValidMs := revision.Doc.Ends().UnixMilli() - 1
+	withExtras := store.Edit(revision)
+	withExtras.ApplyExtras(min(startMs, lastValidMs))
+	return line.excess(withExtras, used)
 }
 
-// CloseMonths keeps a new revision of a contract from changing past overdrafts. A month without a row takes its
-// overdraft from the contract in force, so CloseMonths stores a row for each month that next would change.
-// It must be called before next replaces old.
+// CloseMonths keeps a new revision of a contract from changing past overdrafts, and notes the contract for
+// MeterRevised. It must be called before next replaces old.
 func (s *State) CloseMonths(old, next *contracts.Contract) {
 	if !s.Follows(rules.MetersFollowContracts) {
 		return
 	}
 	s.RevisedContracts = append(s.RevisedContracts, next.Key())
-	now := base.MonthOf(s.Now.Wall())
-	first := max(now-base.MeteredMonths+1, base.MonthOf(time.UnixMilli(s.Meta.MeteredMs)))
-	for _, meter := range s.meteredLines(old) {
-		for month := first; month <= now; month++ {
-			row, _ := s.meterOfMonth(old, meter, month)
-			// A dropped line stays in the usage report only if it has a row, and its use may be older than the meters.
-			dropped := month == now && row.Peak > 0 && !meter.grantedBy(next)
-			revised, _ := s.meterOfMonth(next, meter, month)
-			if dropped || revised.Overdraft != row.Overdraft {
+	thisMonth := base.MonthOf(s.Now.Wall())
+	s.storeAffectedMonths(old, next, thisMonth)
+	s.startMeteringNewAreas(old, next, thisMonth)
+}
+
+// storeAffectedMonths stores a row, as computed from old, for each month that would be reported differently under next.
+func (s *State) storeAffectedMonths(old, next *contracts.Contract, thisMonth int64) {
+	oldestKeptMonth := thisMonth - base.MeteredMonths + 1
+	firstMeteredMonth := base.MonthOf(time.UnixMilli(s.Meta.MeteredMs))
+	for _, line := range s.meteredLines(old) {
+		for month := max(oldestKeptMonth, firstMeteredMonth); month <= thisMonth; month++ {
+			row, _ := s.meterOfMonth(old, line, month)
+			// A dropped line stays in the usage report only if it has a row. It has none yet if its use hasn't changed
+			// since metering began.
+			droppedInUse := month == thisMonth && row.Peak > 0 && !line.grantedBy(next)
+			revised, _ := s.meterOfMonth(next, line, month)
+			if droppedInUse || revised.Overdraft != row.Overdraft {
 				s.pruneMeters(row)
 				s.MeterTable.Set(&s.Checksum, row.Key(), row)
 			}
 		}
 	}
+}
+
+// startMeteringNewAreas stores a first row for each area that next adds, if instances have already reported users in
+// it. The row makes those users count from this month on, and not in earlier months.
+func (s *State) startMeteringNewAreas(old, next *contracts.Contract, thisMonth int64) {
 	for _, area := range next.Users {
-		// Instances can report an area before the contract has it. It then counts from now on.
-		row := &Meter{Contract: next.Key(), Product: area.Name, Area: true, Month: now}
+		row := &Meter{Contract: next.Key(), Product: area.Name, Area: true, Month: thisMonth}
 		row.Peak = s.meteredUse(row)
-		if row.Peak > 0 && !row.grantedBy(old) && s.monthsBefore(row, lastMonth) == nil {
+		if row.Peak == 0 || row.grantedBy(old) {
+			continue
+		}
+		if hasRows := s.monthsBefore(row, lastMonth) != nil; !hasRows {
 			s.MeterTable.Set(&s.Checksum, row.Key(), row)
 		}
 	}
 }
 
-// MeterRevised records the overdraft that a command leaves by replacing contracts, or by ending the
-// extra seats of those in extras (rule C4). Seats that have moved away meanwhile don't count.
-func (s *State) MeterRevised(extras []string) {
-	if len(s.RevisedContracts)+len(extras) == 0 || !s.Follows(rules.MetersFollowContracts) {
+// MeterRevised records any overdraft that remains after a command has changed what contracts grant (rule C4). It checks
+// the contracts that CloseMonths has noted, and those in extrasChanged, whose extra seats have begun or ended. Seats
+// that the command has moved to other contracts don't count.
+func (s *State) MeterRevised(extrasChanged []string) {
+	if len(s.RevisedContracts)+len(extrasChanged) == 0 || !s.Follows(rules.MetersFollowContracts) {
 		return
 	}
-	for _, key := range slices.Concat(s.RevisedContracts, extras) {
+	for _, key := range slices.Concat(s.RevisedContracts, extrasChanged) {
 		c, _ := s.ContractTable.Get(key)
-		for _, meter := range s.meteredLines(c) {
-			if used := s.meteredUse(meter); meter.excess(c, used) > 0 {
-				s.updateMeter(meter, used, used)
+		for _, line := range s.meteredLines(c) {
+			if used := s.meteredUse(line); line.excess(c, used) > 0 {
+				s.updateMeter(line, used, used)
 			}
 		}
 	}

@@ -11,6 +11,9 @@ import (
 
 // A withdrawn lease has ended for its holder, but keeps its seats while somebody may still use them: until its home
 // nodes confirm (rule S4), its job has stopped (rule V8), or its borrow token has expired (rule K10).
+//
+// A home node is a node that may extend the lease during a network partition. Lease.Anchorage lists these nodes
+// (Anchors), and has the log index of the withdrawal (Withdrawn).
 
 // Withdrawn reports whether a lease has ended for its holder, but still keeps its seats (rule S4).
 func (l *Lease) Withdrawn() bool { return l.Anchorage != nil && l.Anchorage.Withdrawn != 0 }
@@ -30,6 +33,7 @@ func (s *State) withdrawIfAwaited(l *Lease, cause fsmpb.SeatCause, awaitHolder b
 	next := store.Edit(l)
 	switch {
 	case l.Anchorage.GetAwaitsHolder() && !awaitHolder:
+		// The lease was withdrawn earlier. From now on it waits only for its home nodes.
 		next.Anchorage = store.Clone(l.Anchorage)
 		next.Anchorage.AwaitsHolder = false
 		s.ReplaceLease(l, next)
@@ -54,11 +58,13 @@ func (s *State) withdrawIfAwaited(l *Lease, cause fsmpb.SeatCause, awaitHolder b
 // recallLease ends a lease whose pool or contract has ended, and reports whether its seats are free at once.
 func (s *State) recallLease(p *Pool, l *Lease, done *fsmpb.Expired) bool {
 	if s.licenseEnded(l) {
+		// Remember the cause, so that the holder can be told why the lease is gone.
 		s.noteEnding(l, CausePoolEnded, "")
 	}
-	// Deleting a pool revokes its borrows, which the vendor's terms must allow.
+	// A borrowed seat keeps working offline, so it stays taken. Only deleting the pool revokes it.
 	worksOffline := s.Follows(rules.BorrowsCountUntilTheyEnd) && s.isLiveBorrow(l) && !p.Deleting
-	if s.withdrawIfAwaited(l, CausePoolEnded, worksOffline || s.mayStillRun(l)) {
+	awaitHolder := worksOffline || s.mayStillRun(l)
+	if withdrawn := s.withdrawIfAwaited(l, CausePoolEnded, awaitHolder); withdrawn {
 		return false
 	}
 	s.RemoveLease(p, l, CausePoolEnded)
@@ -68,10 +74,12 @@ func (s *State) recallLease(p *Pool, l *Lease, done *fsmpb.Expired) bool {
 
 // mayStillRun reports whether a job may still be using a lease's shared resources, and will check them in.
 func (t *Tables) mayStillRun(l *Lease) bool {
-	if len(l.Numbers()) == 0 || !t.Follows(rules.OwnSeatsAwaitHolders) || l.Borrow || l.Lingering {
+	hasResources := len(l.Numbers()) > 0
+	if !hasResources || !t.Follows(rules.OwnSeatsAwaitHolders) || l.Borrow || l.Lingering {
 		return false
 	}
-	return t.Now.LeaseMs() < l.EndsMs && (!l.Withdrawn() || l.Anchorage.AwaitsHolder)
+	awaitsOnlyHomeNodes := l.Withdrawn() && !l.Anchorage.AwaitsHolder
+	return t.Now.LeaseMs() < l.EndsMs && !awaitsOnlyHomeNodes
 }
 
 // awaitedUntilMs returns the wall time until which a withdrawn lease waits for its holder, or 0.
@@ -96,7 +104,7 @@ func (s *State) endWithdrawn(l *Lease) {
 	p := s.PoolByID(l.PoolID)
 	s.RemoveLease(p, l, fsmpb.SeatCause(l.Anchorage.Cause))
 	if p.Deleting {
-		// The pool may have waited for this lease.
+		// With a limit of 0, DrainPool ends nothing, but removes the pool if this was its last lease.
 		s.DrainPool(p, new(fsmpb.Expired), 0)
 	} else {
 		s.WakeContracts(p.Contracts()...)
@@ -121,7 +129,13 @@ func (l *Lease) poolKey() PoolKey {
 }
 
 // isDrained reports whether draining the pool has nothing more to do for this lease.
-func (l *Lease) isDrained(p *Pool) bool { return l.Withdrawn() && (!l.Borrow || !p.Deleting) }
+func (l *Lease) isDrained(p *Pool) bool {
+	if !l.Withdrawn() {
+		return false
+	}
+	mustBeRevoked := l.Borrow && p.Deleting
+	return !mustBeRevoked
+}
 
 // AwaitedAnchor describes the home node that a withdrawn lease is waiting for (rule S4). It returns nil for any other
 // lease.

@@ -41,6 +41,7 @@ func (s Store) WriteReturn(ctx context.Context, r Request, write func([]byte) er
 	unlock := s.lockBorrowing(ctx)
 	defer unlock()
 	borrows := s.unexpiredBorrows(&r)
+	// The token of a borrow that is locked to a machine says whether the contract forbids an early return (Final).
 	forbidsEarlyReturn := func(e Entry) bool { return e.isLocked() && e.signed.Lock.Final }
 	if at := slices.IndexFunc(borrows, forbidsEarlyReturn); at >= 0 {
 		l := borrows[at].Lease
@@ -87,6 +88,7 @@ func SendReturn(ctx context.Context, c *client.Client, file []byte) (returned, e
 		return nil, nil, err
 	}
 	for _, l := range content.Leases {
+		// Ask the cluster what has become of the borrow since the file was written.
 		state := Entry{Lease: l}.Confirm(ctx, c)
 		if state == apiv1.BorrowStateExtended {
 			// A newer borrow has replaced this one, and keeps the seat.

@@ -28,16 +28,19 @@ const (
 	// maxSilence is the longest time without audit entries that gets statistics. A clock that jumps years ahead must
 	// not fill the directory with empty days.
 	maxSilence = 35 * calc.Day
-	// MaxDays is how many days of statistics a node keeps: five years, and room for one such jump.
+	// MaxDays is how many days of statistics a node keeps: five years with two leap days, and room for one such jump.
 	MaxDays = 5*365 + 2 + int(maxSilence/calc.Day)
-	// maxLag is the most audit entries by which a report brings a cache up to date itself, rather than doing without
-	// it.
+	// maxLag is how many audit entries a cache may be behind for a report to update and use it. A report does without a
+	// cache that is further behind.
 	maxLag = 20_000
 )
 
 // HourlyStats follows a node's audit trail, and stores its hourly statistics in one file for each day. It also holds
 // the caches that the node's reports share. Everything in memory can be rebuilt from the files. It is safe for
 // concurrent use.
+//
+// Counting starts at the cluster's first audit entry, or at a seat snapshot, which has all pools, leases and tickets as
+// of a later entry.
 type HourlyStats struct {
 	// Outcomes caches decoded outcomes. It may be set before the first update.
 	Outcomes *fold.OutcomeCache
@@ -46,8 +49,10 @@ type HourlyStats struct {
 	// lastSeq is the last audit entry that was counted. snapshotWanted is the entry for which a seat snapshot is
 	// missing.
 	lastSeq, snapshotWanted atomic.Uint64
-	currentDays             atomic.Pointer[currentDays]
-	levelCache              *lru.Cache[levelKey, *stats.StoredDay]
+
+	// The caches that reports share.
+	currentDays atomic.Pointer[currentDays]
+	levelCache  *lru.Cache[levelKey, *stats.StoredDay]
 	// cachedSeries counts the series in levelCache.
 	cachedSeries atomic.Int64
 	periodCache  atomic.Pointer[lru.Cache[periodKey, *cachedPeriod]]
@@ -59,8 +64,10 @@ type HourlyStats struct {
 	run        *reportRun
 	aggregator *stats.Aggregator
 	recent     *stats.RecentChanges
-	today      *stats.DayWriter
-	unsaved    bool
+	// today is the day that is being counted. unsaved is true if it differs from its file.
+	today   *stats.DayWriter
+	unsaved bool
+	// setbackSeq is the newestSetback at the time when run started. Another setback makes the run start again.
 	setbackSeq uint64
 }
 
@@ -78,7 +85,8 @@ func NewHourlyStats(dir string) *HourlyStats {
 func (h *HourlyStats) NeededSnapshot() uint64 { return h.snapshotWanted.Load() }
 
 // Update counts the audit entries up to last, and stores the hours that are complete. setbacks must include all clock
-// setbacks up to that entry. view is as for auditdir.Follow.
+// setbacks up to that entry. view may be nil; it saves reading recent entries from the files. yield is called
+// regularly, and can pause the work or stop it with an error.
 func (h *HourlyStats) Update(view *fsm.View, last uint64, setbacks base.ClockSetbacks, yield func() error) error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -126,22 +134,34 @@ func (h *HourlyStats) start(source Source) error {
 	} else if err != nil {
 		return err
 	}
-	if run.pendingSnapshot == nil && run.startAfter > 0 {
+	hasSnapshot := run.pendingSnapshot != nil
+	startsAtFirstEntry := run.startAfter == 0
+	if !hasSnapshot && !startsAtFirstEntry {
+		// The oldest entries are gone, so only a snapshot can say which seats were in use.
 		h.snapshotWanted.Store(run.startAfter)
 		return nil
 	}
-	h.recent = stats.NewRecentChanges(run.From, run.pendingSnapshot == nil)
-	if run.pendingSnapshot != nil {
+	coversWholeHistory := !hasSnapshot
+	h.recent = stats.NewRecentChanges(run.From, coversWholeHistory)
+	if hasSnapshot {
 		h.recent.From = calc.TimeFromMs(run.pendingSnapshot.WallMs).Add(time.Millisecond)
 	}
-	if !resume.IsZero() {
+	if hasStoredDays := !resume.IsZero(); hasStoredDays {
+		// The files cover the time before resume, so only a gap after that deserves a remark.
 		run.remarks = nil
-		if run.From.After(resume) && run.startAfter > 0 {
+		if run.From.After(resume) && !startsAtFirstEntry {
 			run.addGapf(resume, run.From,
 				"this node has no rows from %s to %s; the report leaves that time out. Another node may have them",
 				calc.FormatTime(resume), calc.FormatTime(run.From))
 		}
 	}
+	h.attachRun(run, resume)
+	return run.loadDueSnapshot(run.startAfter)
+}
+
+// attachRun makes run the source of the statistics from the time resume on. Its ledger turns audit entries into
+// events, which the aggregator sums up by the hour.
+func (h *HourlyStats) attachRun(run *reportRun, resume time.Time) {
 	h.aggregator = &stats.Aggregator{
 		Span:      core.Span{From: resume},
 		Levels:    stats.AllLevels,
@@ -158,7 +178,6 @@ func (h *HourlyStats) start(source Source) error {
 	h.run = run
 	run.ledger.Outcomes = h.Outcomes
 	h.lastSeq.Store(run.startAfter)
-	return run.loadDueSnapshot(run.startAfter)
 }
 
 // loadNewestDay reads the newest day's file. It first removes the hours that a clock setback has made wrong.
@@ -176,6 +195,7 @@ func (h *HourlyStats) loadNewestDay(setbacks base.ClockSetbacks) error {
 		if err != nil {
 			continue // the day is counted again if its audit entries are still there
 		}
+		// If the clock was set back after the file was written, the file is valid only up to the time that was set.
 		end := calc.TimeFromMs(setbacks.CorrectedMs(stored.Setback, stored.To.UnixMilli())).Truncate(time.Hour)
 		if !end.After(stored.From) {
 			if err := os.Remove(stats.DayPath(h.dir, date)); err != nil {
@@ -206,8 +226,8 @@ func (h *HourlyStats) readNewEntries(source Source, view *fsm.View) error {
 		if seq := run.snapshotNeeded(entry); seq > 0 {
 			if !snapshotsListed {
 				run.listSnapshots()
+				snapshotsListed = true
 			}
-			snapshotsListed = true
 			if run.snapshotFrom(seq) == nil {
 				h.snapshotWanted.Store(seq)
 				return false
@@ -227,11 +247,13 @@ func (h *HourlyStats) readNewEntries(source Source, view *fsm.View) error {
 	}
 	run.ledger.Flush()
 	if run.ledger.CanSwitchToTotals(view) {
+		// The ledger has caught up. From now on it needs only the totals, and can forget the single leases.
 		run.ledger.SwitchToTotals(view)
 	}
 	return h.save()
 }
 
+// advance moves the statistics forward to a time, which completes the hours before it.
 func (h *HourlyStats) advance(to time.Time) {
 	h.aggregator.SkipSilence(to, maxSilence)
 	h.aggregator.Advance(to.UnixMilli())
@@ -263,9 +285,9 @@ func (h *HourlyStats) finishHour(end time.Time) error {
 			h.today.Remarks = append(h.today.Remarks, note)
 		}
 	}
-	before := end.Add(-stats.RecentTime)
-	h.recent.Trim(before)
-	h.run.remarks = slices.DeleteFunc(h.run.remarks, func(r core.Remark) bool { return r.To.Before(before) })
+	recentFrom := end.Add(-stats.RecentTime)
+	h.recent.Trim(recentFrom)
+	h.run.remarks = slices.DeleteFunc(h.run.remarks, func(r core.Remark) bool { return r.To.Before(recentFrom) })
 	h.run.gaps = nil
 	h.run.ledger.ForgetDeletedPools()
 	return cmp.Or(h.aggregator.Err, h.run.source.Yield(0))

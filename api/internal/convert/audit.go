@@ -94,23 +94,8 @@ func addEffects(row *apiv1.AuditRow, entry *trail.Write) error {
 		})
 	}
 	for _, decision := range decisions {
-		// A command about several pools has an outcome for each.
-		if pool := decision.Outcome.GetPool().GetPool().GetPool(); pool != nil && decision.Outcome != mainOutcome {
-			isNewPool := decision.Outcome.Before == nil && decision.Outcome.GetPool().Pool.CreatedMs == entry.WallMs
-			if isNewPool {
-				created := apiv1.AuditChange{
-					Field: "pools." + pool.Name + ".size",
-					After: humanize.FormatUint(pool.Size),
-				}
-				row.Changes = append(row.Changes, created)
-			}
-			for _, change := range subject.Changes(decision.Outcome) {
-				row.Changes = append(row.Changes, apiv1.AuditChange{
-					Field:  "pools." + pool.Name + "." + change.Field,
-					Before: change.Before,
-					After:  change.After,
-				})
-			}
+		if decision.Outcome != mainOutcome {
+			addPoolItemChanges(row, decision.Outcome, entry.WallMs)
 		}
 		row.SeatsOmitted += decision.Outcome.SeatChangesOmitted
 		for _, change := range seats.SeatChanges(decision.Outcome) {
@@ -122,6 +107,29 @@ func addEffects(row *apiv1.AuditRow, entry *trail.Write) error {
 		}
 	}
 	return nil
+}
+
+// addPoolItemChanges adds the changes from one item of a command about several pools, as fields "pools.NAME.FIELD".
+// For a pool that the command created, it adds the size. It ignores an item that is not about a pool.
+func addPoolItemChanges(row *apiv1.AuditRow, item *fsmpb.Outcome, commandMs int64) {
+	record := item.GetPool().GetPool()
+	pool := record.GetPool()
+	if pool == nil {
+		return
+	}
+	if isNewPool := item.Before == nil && record.CreatedMs == commandMs; isNewPool {
+		row.Changes = append(row.Changes, apiv1.AuditChange{
+			Field: "pools." + pool.Name + ".size",
+			After: humanize.FormatUint(pool.Size),
+		})
+	}
+	for _, change := range subject.Changes(item) {
+		row.Changes = append(row.Changes, apiv1.AuditChange{
+			Field:  "pools." + pool.Name + "." + change.Field,
+			Before: change.Before,
+			After:  change.After,
+		})
+	}
 }
 
 // deniedSeat describes a denied checkout as a seat event.
@@ -157,7 +165,7 @@ func auditSeatOf(change *fsmpb.SeatChange) apiv1.AuditSeat {
 	}
 	switch change.Event {
 	case fsmpb.SeatEvent_SEAT_EVENT_DENIAL_SEEN, fsmpb.SeatEvent_SEAT_EVENT_OUTAGE_DENIAL:
-		out.Cause = change.Lacks
+		out.Cause = change.Lacks // the code of the denial
 	}
 	if change.Cause != fsmpb.SeatCause_SEAT_CAUSE_UNSPECIFIED {
 		out.Cause = strings.ToLower(strings.TrimPrefix(change.Cause.String(), "SEAT_CAUSE_"))
@@ -165,18 +173,18 @@ func auditSeatOf(change *fsmpb.SeatChange) apiv1.AuditSeat {
 	return out
 }
 
-// AuditSeats returns what a decision did to seats. Under earlier rules, outcomes record only checkouts and
-// denials.
+// AuditSeats returns what a decision did to seats.
 func AuditSeats(decision subject.Decision) (list []apiv1.AuditSeat) {
 	for _, c := range seats.SeatChanges(decision.Outcome) {
 		list = append(list, auditSeatOf(c))
 	}
 	checkout := seats.AskOf(decision.Body, decision.Outcome)
 	switch {
-	case checkout == nil:
+	case checkout == nil: // the command requested no seats
 	case decision.Outcome.Refusal != nil:
 		list = append(list, deniedSeat(decision, checkout))
 	case len(list) == 0 && decision.Body.GetCheckout() != nil && decision.Outcome.GetLease() != nil:
+		// Older versions recorded no seat changes, so derive the event from the granted checkout.
 		list = append(list, apiv1.AuditSeat{
 			Event:   "lease_began",
 			Lease:   decision.Outcome.GetLease().GetLease().GetId(),

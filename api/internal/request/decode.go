@@ -95,7 +95,7 @@ type Object = map[string]any
 
 // DecodeBody decodes a body that holds one JSON object. It is stricter than encoding/json: field
 // names are case-sensitive, and it rejects duplicate fields, invalid UTF-8, trailing data and deep
-// nesting. Values are object, []any, string, json.Number, bool or nil.
+// nesting. Values are Object, []any, string, json.Number, bool or nil.
 func DecodeBody(body []byte) (Object, error) {
 	if len(bytes.TrimSpace(body)) == 0 {
 		return nil, errors.New("the body is empty; a JSON object is expected")

@@ -62,17 +62,19 @@ func (g *Guard) acceptsRaftFrom(conn net.Conn) bool {
 	// the cluster.
 	_, _ = fmt.Sscanf(greeting, "%d.%d.%s", &expectedAdmission, &senderAdmission, &senderCluster)
 	cluster, _ := g.core.Identity.Cluster()
+	// awaitedLeader is empty unless this node has just been resumed from a copy of its data directory.
 	awaitedLeader := g.awaitedLeader()
 	switch ownAdmission := g.core.Identity.Admission(); {
 	case g.core.IsBlank():
 		g.core.Log.Debug("ignoring Raft messages until this node belongs to a cluster", "from", node)
-		g.Outsiders.Add(node, "")
+		g.Outsiders.Add(node, "") // call the sender back later; its address is not known here
 	case identity.IsOtherCluster(cluster, senderCluster), senderCluster == "" && g.Outsiders.isForeign(node):
 		g.core.Log.Debug("ignoring Raft messages from another cluster", "from", node, "its_cluster", senderCluster)
 	case awaitedLeader != "" && node != awaitedLeader:
 		g.core.Log.Debug("ignoring Raft messages until the node with the longest log is the leader",
 			"from", node, "longest_log", awaitedLeader)
 	case g.core.Identity.IsExcluded(node), senderAdmission < g.core.AdmissionOf(node):
+		// The sender was removed from the cluster, or a newer node has taken over its id.
 		g.logRejection(node)
 	case expectedAdmission != ownAdmission:
 		g.core.Log.Debug("ignoring Raft messages meant for another node with this node's id",
@@ -87,7 +89,9 @@ func (g *Guard) acceptsRaftFrom(conn net.Conn) bool {
 // with this node's id.
 func (g *Guard) checkReplaced(reply *clusterpb.ProbeReply) error {
 	cluster, _ := g.core.Identity.Cluster()
-	if own := g.core.Identity.Admission(); cluster == "" || reply.Cluster != cluster || reply.CallerAdmission <= own {
+	ownAdmission := g.core.Identity.Admission()
+	sameCluster := cluster != "" && reply.Cluster == cluster
+	if !sameCluster || reply.CallerAdmission <= ownAdmission {
 		return nil
 	}
 	return fmt.Errorf("node %s was replaced, according to node %s: a node with another data directory now has its "+
@@ -103,7 +107,7 @@ func (g *Guard) checkMembership(reply *clusterpb.ProbeReply) {
 		g.core.Fail(errors.Join(err, g.core.Identity.MarkLeft()))
 		return
 	}
-	// This repeats the check from start-up, when no other node may have been reachable.
+	// Check that this node's data was not rolled back. It checked that at start-up, but may have reached nobody then.
 	lastIndex := max(g.core.Raft.LastIndex(), g.core.View().Index())
 	if err := g.checkProgress(reply, lastIndex, g.core.Raft.CurrentTerm()); err != nil {
 		g.core.Fail(err)

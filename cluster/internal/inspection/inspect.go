@@ -21,7 +21,7 @@ import (
 	"github.com/licet/licet/fsm/trail"
 )
 
-// Errors of Inspect and Recover. They are wrapped with what was found.
+// Errors of Read, which cluster.Inspect and cluster.Recover pass on. They are wrapped with what was found.
 var (
 	// ErrNoData means that the directory is not a node's data directory.
 	ErrNoData = errors.New("it is not the data directory of a node")
@@ -167,20 +167,14 @@ func (i *Inspection) readLog(dir string, store raft.LogStore, entriesToList int)
 		entry := new(raft.Log)
 		err := store.GetLog(index, entry)
 		if errors.Is(err, raft.ErrLogNotFound) && index <= snapshotIndex {
-			continue
+			continue // the snapshot covers this entry, which was only wanted for the list
 		}
 		if err != nil {
 			return fmt.Errorf("entry %d: %w", index, err)
 		}
 		if index > snapshotIndex {
-			i.End = identity.Position{Term: entry.Term, Index: entry.Index}
-			if entry.Type == raft.LogCommand {
-				if state, err = i.apply(state, entry); err != nil {
-					return err
-				}
-			}
-			if entry.Type == raft.LogConfiguration {
-				i.setMembers(raft.DecodeConfiguration(entry.Data))
+			if state, err = i.apply(state, entry); err != nil {
+				return err
 			}
 		}
 		if index > listAfter {
@@ -191,12 +185,21 @@ func (i *Inspection) readLog(dir string, store raft.LogStore, entriesToList int)
 	return nil
 }
 
-// apply returns the state after an entry, or the state before it if the entry is broken.
+// apply returns the state after an entry, or the state before it if the entry is broken. It also updates i.End,
+// i.Members and i.Broken.
 func (i *Inspection) apply(state *fsm.State, entry *raft.Log) (*fsm.State, error) {
+	i.End = identity.Position{Term: entry.Term, Index: entry.Index}
+	if entry.Type == raft.LogConfiguration {
+		i.setMembers(raft.DecodeConfiguration(entry.Data))
+	}
+	if entry.Type != raft.LogCommand {
+		return state, nil
+	}
 	before := state.View()
 	_, err := replica.ApplyEntry(state, entry)
 	if _, broken := errors.AsType[*replica.BrokenEntryError](err); broken {
 		i.Broken = append(i.Broken, inspectEntry(entry))
+		// The entry may be half applied, so continue with a copy of the earlier state.
 		return before.Fork(), nil
 	}
 	return state, err

@@ -78,7 +78,8 @@ func (w *Watch) refresh(ctx context.Context) {
 	}
 }
 
-// update reads the current leader from Raft. changed reports whether the leader has changed or was lost.
+// update reads the current leader from Raft. changed reports whether the leader has changed or was lost. It is
+// false if the same leader only has a new address. outage is how long there was no leader before.
 func (w *Watch) update(ctx context.Context) (leader string, outage time.Duration, changed bool) {
 	address, id := w.raft.LeaderWithID()
 	w.mu.Lock()
@@ -161,7 +162,9 @@ func (w *Watch) Context() context.Context {
 func (w *Watch) MarkCaughtUp(leaderCtx context.Context) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.caughtUp = w.caughtUp || w.leaderCtx == leaderCtx
+	if w.leaderCtx == leaderCtx {
+		w.caughtUp = true
+	}
 }
 
 // IsCaughtUp reports whether the node has caught up with the current leader.
@@ -196,6 +199,7 @@ func (w *Watch) Changed() <-chan struct{} {
 // been no leader for longer than an election takes.
 func (w *Watch) Wait(ctx context.Context, changed <-chan struct{}) *failure.Error {
 	outage := w.Outage()
+	// A node with an empty log has yet to join a cluster, so it doesn't count as isolated.
 	if outage >= IsolatedAfter && w.raft.LastIndex() > 0 {
 		return failure.Isolated(w.Site, outage)
 	}

@@ -12,8 +12,8 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
-// derivationBlock is the type of the PEM block in signing.key that holds the derivation. It is only
-// written once the key has been rotated.
+// derivationBlock is the type of the PEM block in signing.key that holds Set.derivation. The block is only written
+// once the signing key has been rotated. Until then, the derivation keys can be computed from the signing key.
 const derivationBlock = "LICET DERIVATION KEY"
 
 // Set is an immutable set of a node's private signing keys. The state says which key is current, so
@@ -105,8 +105,8 @@ func Decode(text []byte) (Set, error) {
 	return k, err
 }
 
-// With returns a set with the new key and the key that is current in v. It reports no change if the
-// set already has the key, or v lists it as a former one.
+// With returns the set for a rotation to key: it holds the key that is current in v, and the new one. If v names no
+// current key, all existing keys are kept. Nothing changes if the set already has key, or v lists it as a former one.
 func (k Set) With(key ed25519.PrivateKey, v *fsm.View) (next Set, changed bool, err error) {
 	if k.PrivateKeyFor(PublicOf(key)) != nil || isFormer(PublicOf(key), v) {
 		return k, false, nil
@@ -114,10 +114,10 @@ func (k Set) With(key ed25519.PrivateKey, v *fsm.View) (next Set, changed bool, 
 	if len(k.Private) == 0 {
 		return k, false, errors.New("the node does not belong to a cluster yet; it gets its keys when it joins")
 	}
-	current := v.SigningKeys()
+	publicKeys := v.SigningKeys() // the current key comes first
 	next = Set{derivation: k.derivation}
 	for _, existing := range k.Private {
-		if len(current) == 0 || current[0].Equal(PublicOf(existing)) {
+		if len(publicKeys) == 0 || publicKeys[0].Equal(PublicOf(existing)) {
 			next.Private = append(next.Private, existing)
 		}
 	}
@@ -128,14 +128,14 @@ func (k Set) With(key ed25519.PrivateKey, v *fsm.View) (next Set, changed bool, 
 // WithoutObsolete returns the set without its obsolete keys, and the ids of those keys. It drops
 // nothing until the set has the current key.
 func (k Set) WithoutObsolete(v *fsm.View) (next Set, removed []string) {
-	current := v.SigningKeys()
-	if len(k.Private) < 2 || len(current) == 0 || k.PrivateKeyFor(current[0]) == nil {
+	publicKeys := v.SigningKeys() // the current key comes first
+	if len(k.Private) < 2 || len(publicKeys) == 0 || k.PrivateKeyFor(publicKeys[0]) == nil {
 		return k, nil
 	}
 	next = Set{derivation: k.derivation}
 	for _, key := range k.Private {
 		// The keys are in order of age, and the current one is the first to be kept.
-		olderThanCurrent := len(next.Private) == 0 && !current[0].Equal(PublicOf(key))
+		olderThanCurrent := len(next.Private) == 0 && !publicKeys[0].Equal(PublicOf(key))
 		if olderThanCurrent || isFormer(PublicOf(key), v) {
 			removed = append(removed, signed.KeyID(PublicOf(key)))
 		} else {

@@ -45,6 +45,7 @@ func (k *Keeper) Grant(origin *fsmpb.Command, cmd *fsmpb.Checkout) (outcome *fsm
 		}
 		granted = append(granted, earlier.OutageRequest)
 	}
+	// Check the request against the last known state. The result has a checkout for each pool that could serve it.
 	checkouts, refusal := view.StandbyRequests(k.grace.HomeNodeName(), origin, cmd, granted)
 	if refusal != nil {
 		return &fsmpb.Outcome{Refusal: refusal}, ""
@@ -66,6 +67,7 @@ func (k *Keeper) Grant(origin *fsmpb.Command, cmd *fsmpb.Checkout) (outcome *fsm
 func (k *Keeper) grantUnusedSeat(view *fsm.View, start seats.LocalStart, checkout *fsmpb.Checkout, requestKey string) (
 	outcome *fsmpb.Outcome, handle string,
 ) {
+	// A Holder is the hash of a handle. It links the node's unused handles to their leases in the state.
 	leases := byHolder(view.StandbyAt(k.grace.HomeNodeName()))
 	for i, spare := range k.unused {
 		lease := leases[string(spare.Holder)]
@@ -74,18 +76,22 @@ func (k *Keeper) grantUnusedSeat(view *fsm.View, start seats.LocalStart, checkou
 		}
 		start.Lease = lease.ID
 		start.Holder = spare.Holder
-		if outcome := view.StartLocally(start); outcome.GetLease() != nil {
-			k.unused = slices.Delete(k.unused, i, i+1)
-			now := k.timekeeper.Wall().UnixMilli()
-			outcome.GetLease().Lease.SinceMs = now
-			checkout.Holder = spare.Holder
-			entry := &fsmpb.OutageRequest{Ask: checkout, Actor: start.Origin.Actor, Lease: lease.ID, AtMs: now}
-			entry.Charge = lease.Held.Charge
-			k.unreported = append(k.unreported, entry)
-			k.grants = append(k.grants, grant{entry, requestKey, spare.handle})
-			k.core.Log.Info("granted a standby seat", "pool", lease.Pool, "product", lease.Product, "lease", lease.ID)
-			return outcome, spare.handle
+		outcome = view.StartLocally(start)
+		if outcome.GetLease() == nil {
+			continue
 		}
+		k.unused = slices.Delete(k.unused, i, i+1)
+		now := k.timekeeper.Wall().UnixMilli()
+		outcome.GetLease().Lease.SinceMs = now
+
+		// Remember the grant, for the report after the partition and for retries.
+		checkout.Holder = spare.Holder
+		entry := &fsmpb.OutageRequest{Ask: checkout, Actor: start.Origin.Actor, Lease: lease.ID, AtMs: now}
+		entry.Charge = lease.Held.Charge
+		k.unreported = append(k.unreported, entry)
+		k.grants = append(k.grants, grant{entry, requestKey, spare.handle})
+		k.core.Log.Info("granted a standby seat", "pool", lease.Pool, "product", lease.Product, "lease", lease.ID)
+		return outcome, spare.handle
 	}
 	return nil, ""
 }
@@ -133,8 +139,11 @@ func (k *Keeper) Extend(renewal *fsmpb.Renew) *fsmpb.Outcome {
 // k.updating.
 func (k *Keeper) reportOutage(ctx context.Context) error {
 	for {
-		if err := k.prepareReport(); err != nil || k.pendingReport == nil {
+		if err := k.prepareReport(); err != nil {
 			return err
+		}
+		if k.pendingReport == nil {
+			return nil // nothing is left to report
 		}
 		outcome, err := k.writer.Propose(ctx, k.pendingReport)
 		if err != nil {
@@ -145,7 +154,8 @@ func (k *Keeper) reportOutage(ctx context.Context) error {
 	}
 }
 
-// prepareReport moves the oldest unreported requests into a command, unless the previous command has to be retried.
+// prepareReport moves the oldest unreported requests into the command k.pendingReport, unless the previous command
+// is still there and has to be retried.
 func (k *Keeper) prepareReport() (err error) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -153,6 +163,7 @@ func (k *Keeper) prepareReport() (err error) {
 		return nil
 	}
 	if len(k.unreported) == 0 {
+		// Everything has been reported, so forget the partition.
 		k.unreported = nil
 		k.grants = nil
 		clear(k.denied)

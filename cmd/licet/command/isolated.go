@@ -29,24 +29,24 @@ func readOrLastKnown[T any](
 	s *Session, c *client.Client, options []client.ReadOption,
 	read func(*client.Client, []client.ReadOption) (*client.Answer[T], error),
 ) (*client.Answer[T], error) {
-	if s.isolatedClient == nil {
-		answer, err := read(c, append(options, client.FailIfIsolated()))
-		clientErr, failed := errors.AsType[*client.Error](err)
-		if !failed || !clientErr.Isolated() {
-			return answer, err
-		}
-		fellBack := false
-		if s.mayShowLastKnown() {
-			switchErr := s.useIsolatedNode(c, clientErr)
-			fellBack = switchErr == nil
-		}
-		if !fellBack {
-			clientErr.Next = "Add --stale to get the last known state. " + clientErr.Next
-			clientErr.Raw = nil
-			return nil, err
+	if s.isolatedClient != nil {
+		// An earlier read of this command has already fallen back to the last known state.
+		return read(s.isolatedClient, append(options, client.Stale()))
+	}
+	answer, err := read(c, append(options, client.FailIfIsolated()))
+	clientErr, failed := errors.AsType[*client.Error](err)
+	if !failed || !clientErr.Isolated() {
+		return answer, err
+	}
+	if s.mayShowLastKnown() {
+		if switchErr := s.useIsolatedNode(c, clientErr); switchErr == nil {
+			return read(s.isolatedClient, append(options, client.Stale()))
 		}
 	}
-	return read(s.isolatedClient, append(options, client.Stale()))
+	// Add advice to clientErr, which is part of err, and drop the node's original JSON, which lacks that advice.
+	clientErr.Next = "Add --stale to get the last known state. " + clientErr.Next
+	clientErr.Raw = nil
+	return nil, err
 }
 
 // useIsolatedNode directs the command's reads to the node that sent the error, and prints the age of its state.
@@ -56,7 +56,7 @@ func (s *Session) useIsolatedNode(c *client.Client, e *client.Error) error {
 	if err != nil {
 		return err
 	}
-	answer, err := local.Keys(s.Ctx(), client.Stale())
+	answer, err := local.Keys(s.Ctx(), client.Stale()) // only the age of the answer is used
 	if err != nil {
 		return err
 	}

@@ -35,15 +35,15 @@ type heldSeats interface {
 
 // seatSet checks out and holds all seats of a job. Each request has a goroutine (wait.go), which sends updates to
 // eventLoop. That loop decides what to request and what to release next (turn.go), both before the job starts and
-// after a suspension.
+// after a suspension. A job that waits too long for one product yields: it releases its other seats for the time being.
 type seatSet struct {
 	session *command.Session
 	client  *client.Client
 	// requests are in checkout order. mainProduct is the PRODUCT argument, as opposed to those of --also.
 	requests    []*productRequest
 	mainProduct string
-	// onOutage is called with the reason why the job waits for the cluster. requestedAt is when it first asked for a
-	// seat.
+	// onOutage is called with the reason why the cluster is unavailable, and reports whether to keep waiting.
+	// requestedAt is when the job first asked for a seat.
 	onOutage    func(error) bool
 	requestedAt time.Time
 	// ready is closed when the job may start, and done when all seats have been released.
@@ -55,7 +55,8 @@ type seatSet struct {
 	updates  chan seatUpdate
 	events   chan client.SeatEvent
 
-	// Only eventLoop uses the fields below, until done is closed. awaited is nil while the job has all its seats.
+	// Only eventLoop uses the fields below, until done is closed. awaited is the request that the job is waiting for,
+	// or nil while the job has all its seats.
 	started bool
 	awaited *productRequest
 	waitState
@@ -138,7 +139,7 @@ func (set *seatSet) eventLoop(ctx context.Context) {
 		case <-set.yieldTimer:
 			set.yieldSeats()
 		case <-set.pauseTimer:
-			set.pauseTimer = nil
+			set.pauseTimer = nil // advance may send requests again
 		}
 	}
 	set.release(set.requests...)
@@ -213,11 +214,11 @@ func (set *seatSet) confirmSeats(ctx context.Context) bool {
 	return true
 }
 
-// handleUpdate applies an update from a request. An error fails the job, unless the request may be retried, or it has
-// lost its seat before the job started.
+// handleUpdate applies an update from a request.
 func (set *seatSet) handleUpdate(ctx context.Context, update seatUpdate) {
 	switch req := update.request; {
 	case update.seat != nil:
+		// A job that resumes must get back the shared resources with which it started.
 		if err := rig.CheckSame(req.initialLease, update.seat.Lease()); err != nil {
 			set.fail(fmt.Errorf("%w: %w", client.ErrLost, err))
 			return
@@ -226,21 +227,32 @@ func (set *seatSet) handleUpdate(ctx context.Context, update seatUpdate) {
 		set.markGranted(req)
 	case update.ticket != nil:
 		set.markWaiting(req, update.ticket.OutOfService != "")
-	case update.err == nil:
+	case update.err != nil:
+		set.handleRequestError(req, update.err)
+	default:
 		set.handleSeatEvent(ctx, req, update.event)
-	case req.seat.Load() == nil && set.mayRetry(req, update.err):
+	}
+}
+
+// handleRequestError handles a failed checkout or the loss of a seat. The job fails, unless the checkout may be
+// retried, or the seat was lost before the job started.
+func (set *seatSet) handleRequestError(req *productRequest, err error) {
+	checkoutFailed := req.seat.Load() == nil
+	seatLost := !checkoutFailed
+	switch {
+	case checkoutFailed && set.mayRetry(req, err):
 		set.retryLater(req)
-	case req.seat.Load() == nil && set.started:
+	case checkoutFailed && set.started:
 		// The running job could not get its seat back.
-		set.fail(fmt.Errorf("%w: %w", client.ErrLost, update.err))
-	case req.seat.Load() == nil, set.started:
+		set.fail(fmt.Errorf("%w: %w", client.ErrLost, err))
+	case seatLost && !set.started:
+		set.session.Note("%s: %v; the job has not started yet, and is queuing again",
+			req.checkout.Product, trimFullStop(err.Error()))
+		set.release(req)
+	default:
 		// Either the checkout was denied before the start, or the running job has lost its seat.
 		set.awaited = req
-		set.fail(update.err)
-	default:
-		set.session.Note("%s: %v; the job has not started yet, and is queuing again",
-			req.checkout.Product, trimFullStop(update.err.Error()))
-		set.release(req)
+		set.fail(err)
 	}
 }
 

@@ -12,7 +12,8 @@ import (
 // connection files. If the result is nil, clients use their system's trust store.
 func apiAuthority(c config.Config) []byte {
 	if c.APIUsesOwnCertificate() {
-		bundle, _ := text.ReadPEM(c.TLS.CA) // it was read at the start
+		// The API uses the node's certificate, which the cluster's CA has issued.
+		bundle, _ := text.ReadPEM(c.TLS.CA) // the node has already read this file when it started
 		return bundle
 	}
 	pair, err := readKeyPair(c.HTTP)
@@ -31,17 +32,18 @@ func apiAuthority(c config.Config) []byte {
 		_, err := pair.Leaf.Verify(x509.VerifyOptions{Roots: roots, Intermediates: intermediates})
 		return err == nil
 	}
+	// Prefer a configured CA that has issued the API's certificate. Otherwise clients pin the top of its chain.
 	for _, name := range []string{c.TLS.CA, c.HTTP.ClientCA} {
 		roots := x509.NewCertPool()
 		if bundle, err := text.ReadPEM(name); err == nil && roots.AppendCertsFromPEM(bundle) && chainsTo(roots) {
 			return bundle
 		}
 	}
-	// Don't pin a public CA's chain, which can change, or a leaf that an unknown CA has issued, which would be valid
-	// for this node only.
+	// Don't pin a public CA's chain, which can change. With nil roots, Verify uses the system's trust store.
 	if trustedBySystem := chainsTo(nil); trustedBySystem {
 		return nil
 	}
+	// Don't pin a leaf that an unknown CA has issued, because it is valid for this node only.
 	if topmost == pair.Leaf && !isSelfSigned(topmost) {
 		return nil
 	}

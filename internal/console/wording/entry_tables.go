@@ -19,6 +19,7 @@ func (e *Entry) AddChangeTable(page *ui.Page) {
 	for _, change := range e.row.Changes {
 		described := e.describeChange(change)
 		before, after := described.before, described.after
+		// For a list, before has only the removed names and after only the added ones, so they read "with ann".
 		if described.isList && before != "" {
 			before = "with " + before
 		}
@@ -59,36 +60,46 @@ func (e *Entry) AddSeatTable(page *ui.Page) {
 // AddRequestTable lists the request's fields that have a label. The others are hashes, keys and the like.
 func (e *Entry) AddRequestTable(page *ui.Page) {
 	table := page.AddTable("Request details", "The audit trail has no further details.")
-	var walk func(path string, value any)
-	walk = func(path string, value any) {
-		if inner, ok := value.(map[string]any); ok {
-			for _, name := range ui.SortedKeys(inner) {
-				walk(humanize.JoinNonEmpty(".", path, name), inner[name])
-			}
-			return
-		}
-		// Each named object in a list, such as a product, gets its own rows, and the list then gets none.
-		// A list of quantities (objects with "n") stays in one row.
-		items, _ := value.([]any)
-		for _, item := range items {
-			if inner, ok := item.(map[string]any); ok && inner["name"] != nil && inner["n"] == nil {
-				walk(path+"."+formatJSON(inner["name"]), inner)
-				value = nil
-			}
-		}
-		path = strings.TrimSuffix(path, "_ms")
-		label, field := describeField(strings.TrimPrefix(path, "pool."), false)
-		// A nested object's name is already part of the labels of its other fields.
-		isNestedName := field == "name" && strings.Count(path, ".") >= 2
-		if fieldLabels[field] != "" && value != nil && !isNestedName {
-			table.AddFact(strings.TrimSuffix(ui.Sentence(label), "."), e.formatValue(field, formatJSON(value)))
-		}
-	}
 	request := decodeObject(e.row.Subject)
 	if settings, ok := request["settings"]; ok {
-		walk("", settings)
+		e.addRequestField(table, "", settings)
 	} else {
-		walk("", request)
+		e.addRequestField(table, "", request)
+	}
+}
+
+// addRequestField adds the rows for a decoded JSON value, whose path is such as "pool.products.cad.cap".
+func (e *Entry) addRequestField(table *ui.Section, path string, value any) {
+	if object, ok := value.(map[string]any); ok {
+		for _, name := range ui.SortedKeys(object) {
+			e.addRequestField(table, humanize.JoinNonEmpty(".", path, name), object[name])
+		}
+		return
+	}
+	// Each named object in a list, such as a product, gets its own rows, and the list then gets none.
+	// A list of quantities (objects with "n") stays in one row.
+	itemsHaveRows := false
+	items, _ := value.([]any)
+	for _, item := range items {
+		if object, ok := item.(map[string]any); ok && object["name"] != nil && object["n"] == nil {
+			e.addRequestField(table, path+"."+formatJSON(object["name"]), object)
+			itemsHaveRows = true
+		}
+	}
+	if value != nil && !itemsHaveRows {
+		e.addRequestRow(table, path, value)
+	}
+}
+
+// addRequestRow adds one row for a value, if its field has a label.
+func (e *Entry) addRequestRow(table *ui.Section, path string, value any) {
+	const productsAreQuantities = false
+	path = strings.TrimSuffix(path, "_ms")
+	label, field := describeField(strings.TrimPrefix(path, "pool."), productsAreQuantities)
+	// A nested object's name is already part of the labels of its other fields.
+	isNestedName := field == "name" && strings.Count(path, ".") >= 2
+	if fieldLabels[field] != "" && !isNestedName {
+		table.AddFact(strings.TrimSuffix(ui.Sentence(label), "."), e.formatValue(field, formatJSON(value)))
 	}
 }
 
@@ -102,8 +113,9 @@ func (e *Entry) SpreadsheetRows() (lines [][]string) {
 		})
 	}
 	if !e.isOnlyAboutSeats() {
-		add(e.describeAction(len(e.row.Changes)), apiv1.AuditSeat{Pool: e.text("pool.name|result.pool.pool.name")},
-			e.row.Outcome != "ok")
+		action := e.describeAction(len(e.row.Changes))    // with all of its changes
+		pool := e.text("pool.name|result.pool.pool.name") // the first of these fields that is set
+		add(action, apiv1.AuditSeat{Pool: pool}, e.row.Outcome != "ok")
 	}
 	for _, seat := range e.row.Seats {
 		add(e.describeSeat(seat), seat, seat.Event == "refused")

@@ -25,6 +25,7 @@ type UnreadableLines struct {
 	Examples []string
 }
 
+// add counts an unreadable line. unit says what the position is: "line" or "at byte".
 func (d *UnreadableLines) add(file, unit string, position int64, raw string) {
 	d.Lines++
 	if len(d.Examples) < MaxExamples {
@@ -52,19 +53,21 @@ func eachLine(r io.Reader, complete bool, visit func(raw string, end int64) erro
 	for {
 		raw, err := buffered.ReadSlice('\n')
 		end += int64(len(raw))
+		atEOF := errors.Is(err, io.EOF)
+		isWholeLine := err == nil || (atEOF && complete && len(raw) > 0)
 		switch {
 		case errors.Is(err, bufio.ErrBufferFull):
 			// Skip the start of an overlong line. A log that was truncated while the server had it open begins with a
 			// long run of NULs, which its first line follows.
 			continue
-		case err != nil && !errors.Is(err, io.EOF):
+		case err != nil && !atEOF:
 			return err
-		case err == nil, complete && len(raw) > 0:
+		case isWholeLine:
 			if err := visit(strings.Trim(string(raw), "\x00 \t\r\n"), end); err != nil {
 				return err
 			}
 		}
-		if errors.Is(err, io.EOF) {
+		if atEOF {
 			return nil
 		}
 	}

@@ -24,6 +24,7 @@ type daemonList struct {
 	complete bool
 }
 
+// parseDaemonLine updates the list if a line is a heading or gives the state of a daemon. It ignores other lines.
 func (d *daemonList) parseDaemonLine(line string) {
 	if m := daemonsHeading().FindStringSubmatch(line); m != nil {
 		*d = daemonList{host: strings.ToLower(m[1])}
@@ -39,6 +40,8 @@ func (d *daemonList) parseDaemonLine(line string) {
 	}
 }
 
+// unreadable reports whether the entry is skipped because its counts are unknown. Uncounted features and repeated
+// entries are skipped too, but no seats are missed without them.
 func (e *entry) unreadable() bool {
 	return e.skipReason != "" && e.skipReason != reasonUncounted && e.skipReason != reasonRepeated
 }
@@ -76,27 +79,35 @@ func (p *parser) mergeEntries() (list []*entry) {
 	byName := map[string][]*entry{}
 	counted := map[source]bool{}
 	for _, e := range p.entries {
+		if e.skipReason == reasonUncounted {
+			list = append(list, e) // it has no seats to add up
+			continue
+		}
+		// sameName has one entry for each daemon. target is the one that e belongs to, if any.
 		sameName := byName[e.Name]
-		// sameName has one entry for each daemon. Find the one that this entry would be merged into.
-		i := slices.IndexFunc(sameName, func(first *entry) bool { return !e.ofOtherDaemon(first) })
+		var target *entry
+		if i := slices.IndexFunc(sameName, func(first *entry) bool { return !e.ofOtherDaemon(first) }); i >= 0 {
+			target = sameName[i]
+		}
+		isFromFurtherServer := target != nil && e.host != "" && target.host != "" && !counted[source{target, e.host}]
 		switch {
-		case e.skipReason == reasonUncounted: // it has no seats to add up
-		case i < 0 && len(sameName) < maxDaemons: // the first entry of this daemon
+		case isFromFurtherServer:
+			counted[source{target, e.host}] = true
+			target.add(e)
+		case target == nil && len(sameName) < maxDaemons: // the first entry of this daemon
 			byName[e.Name] = append(sameName, e)
 			counted[source{e, e.host}] = true
 			if len(sameName) > 0 {
+				// Several daemons have this name, so FullName must tell them apart.
 				e.Qualified = true
 				sameName[0].Qualified = true
 			}
-		case i < 0 || e.host == "" || sameName[i].host == "" || counted[source{sameName[i], e.host}]:
-			// There are too many daemons, or this server is unnamed or already counted. Never count seats twice.
+			list = append(list, e)
+		default:
+			// There are too many daemons, or a server is unnamed or already counted. Never count seats twice.
 			e.skipReason = reasonRepeated
-		default: // the same feature on another server
-			counted[source{sameName[i], e.host}] = true
-			sameName[i].add(e)
-			continue
+			list = append(list, e)
 		}
-		list = append(list, e)
 	}
 	return list
 }
