@@ -10,11 +10,15 @@ import (
 )
 
 // shortfallsOf returns the seats that the customers of the listed contracts have bought, but that no pool can
-// grant. The map's key is that of the contract.
+// grant. The result is keyed by contract, and leaves out pools that the caller may not see.
 func shortfallsOf(v *fsm.View, caller roles.Principal, list []accounts.ContractStatus) map[string][]apiv1.Shortfall {
+	mayListAllSites := caller.WhyNot(roles.MayList) == "" && caller.Scope.Site == ""
+	if !mayListAllSites {
+		return nil
+	}
 	// Report nothing until the upgrade is finalised. The usual fix is to let a pool grow with its contracts,
 	// and that setting would prevent a rollback.
-	if caller.WhyNot(roles.MayList) != "" || caller.Scope.Site != "" || !v.Follows(rules.PoolsFollowContracts) {
+	if !v.Follows(rules.PoolsFollowContracts) {
 		return nil
 	}
 	byContract := map[string][]apiv1.Shortfall{}
@@ -26,12 +30,13 @@ func shortfallsOf(v *fsm.View, caller roles.Principal, list []accounts.ContractS
 		seenCustomers[contract.Customer()] = true
 		for _, shortfall := range pooling.Shortfalls(&v.Tables, contract.Customer()) {
 			obstacle := pooling.ObstacleOf(&v.Tables, shortfall)
+			consumesUnits := v.ContractNamed(obstacle.Contract).Doc.Terms[shortfall.Product].Uses != ""
 			out := apiv1.Shortfall{
 				Product: shortfall.Product,
 				Bought:  shortfall.Bought,
 				Usable:  shortfall.Usable,
 				Cause:   obstacle.Cause,
-				Units:   v.ContractNamed(obstacle.Contract).Doc.Terms[shortfall.Product].Uses != "",
+				Units:   consumesUnits,
 			}
 			if obstacle.Pool != nil {
 				out.Pool = obstacle.Pool.Name

@@ -45,25 +45,7 @@ func (s *service) showPerson(c *call) (*response, error) {
 	}
 	return s.streamFromTrail(c, v, "application/json", func(stream *trailStream) {
 		s.recordAccess(c, trail.AccessPerson, "")
-		spellings := names.Spellings(name)
-		search := &traces.Search{View: v}
-		// Spaces, which JSON ignores, keep the connection alive during the search.
-		yield := func() error { return stream.yield(func() { stream.writeText(" ") }) }
-		if c.customer != "" {
-			owners := &ownerHistory{Owners: fsm.NewOwners()}
-			stream.err = s.readOwnerHistory(c, v, owners, yield)
-			search.Belongings = owners.Belongings(c.customer)
-		}
-		allNames := append(spellings, v.OtherNames(spellings)...)
-		err := search.Run(stream.dir, allNames, func() bool { return yield() == nil })
-		stream.err = cmp.Or(stream.err, err)
-		file := &personFile{
-			trailStream: stream,
-			belongings:  search.CompleteBelongings(search.Belongings),
-			spellings:   search.Spellings,
-			ownSeats:    map[subject.Reference]bool{},
-		}
-		file.eraser = trail.EraserWithin(file.belongings, search.Spellings, search.Words())
+		file := s.preparePersonFile(c, v, stream, name)
 		now := s.Node.Wall().UTC().Format(time.RFC3339)
 		file.writeText(fmt.Sprintf(`{"node":%q,"made":%q,"name":`, s.Node.ID(), now))
 		file.writeLine(names.Person(name))
@@ -79,17 +61,45 @@ func (s *service) showPerson(c *call) (*response, error) {
 	})
 }
 
+// preparePersonFile searches the audit trail for the names under which a person appears, and returns a personFile that
+// recognises them. If the caller is a hosted customer, only that customer's data counts. Errors go to stream.err.
+func (s *service) preparePersonFile(c *call, v *fsm.View, stream *trailStream, name string) *personFile {
+	spellings := names.Spellings(name)
+	search := &traces.Search{View: v}
+	// yield gives way to the node's writes. It also keeps the connection alive with spaces, which JSON ignores.
+	yield := func() error { return stream.yield(func() { stream.writeText(" ") }) }
+	if c.customer != "" {
+		owners := &ownerHistory{Owners: fsm.NewOwners()}
+		stream.err = s.readOwnerHistory(c, v, owners, yield)
+		search.Belongings = owners.Belongings(c.customer)
+	}
+	allNames := append(spellings, v.OtherNames(spellings)...)
+	keepSearching := func() bool { return yield() == nil }
+	err := search.Run(stream.dir, allNames, keepSearching)
+	stream.err = cmp.Or(stream.err, err)
+	file := &personFile{
+		trailStream: stream,
+		belongings:  search.CompleteBelongings(search.Belongings),
+		spellings:   search.Spellings,
+		ownSeats:    map[subject.Reference]bool{},
+	}
+	file.eraser = trail.EraserWithin(file.belongings, search.Spellings, search.Words())
+	return file
+}
+
 // personFile writes the JSON of an apiv1.PersonFile piece by piece, because a history can be long.
 type personFile struct {
 	*trailStream
 	// eraser recognises the person's data. The export uses it to find and redact records, and erases nothing stored.
 	eraser *trail.Eraser
-	// belongings is nil unless the person belongs to one hosted customer.
+	// belongings says which parts of the audit trail are the calling customer's. It is nil for other callers.
 	belongings *fsmpb.Belongings
 	spellings  []string
 	// ownSeats holds the person's leases and tickets, because later entries refer to them by id only.
-	ownSeats  map[subject.Reference]bool
-	actors    []string
+	ownSeats map[subject.Reference]bool
+	// actors has the names under which the person's tokens appear in the audit trail.
+	actors []string
+	// separator precedes the next record of the current list.
 	separator string
 }
 
@@ -109,18 +119,24 @@ func (f *personFile) encodeRedacted(m proto.Message) json.RawMessage {
 	f.eraser.HideOthers(m)
 	if f.belongings != nil {
 		// If a checkout used a token of the vendor, its candidate pools may include those of other customers.
-		_ = protorange.Range(m.ProtoReflect(), func(path protopath.Values) error { // the callback never fails
-			if part, ok := path.Index(-1).Value.Interface().(protoreflect.Message); ok {
-				if choice, ok := part.Interface().(*fsmpb.Choice); ok {
-					choice.Pools = nil
-				}
-			}
-			return nil
-		})
+		clearCandidatePools(m)
 	}
 	text, err := subject.MessageJSON(m)
 	f.err = cmp.Or(f.err, err)
-	return json.RawMessage(notices.HostsOnly(string(text)))
+	return json.RawMessage(notices.HostsOnly(string(text))) // the path of a webhook's URL is secret
+}
+
+// clearCandidatePools removes the list of pools from each Choice in a message, at any depth.
+func clearCandidatePools(m proto.Message) {
+	_ = protorange.Range(m.ProtoReflect(), func(path protopath.Values) error { // the callback never fails
+		visited := path.Index(-1).Value.Interface()
+		if part, ok := visited.(protoreflect.Message); ok {
+			if choice, ok := part.Interface().(*fsmpb.Choice); ok {
+				choice.Pools = nil
+			}
+		}
+		return nil
+	})
 }
 
 // writeStored writes a record of the state, and remembers the actor names of the person's tokens.
@@ -146,9 +162,8 @@ func (f *personFile) writeHistory() []apiv1.AuditRange {
 			missing = append(missing, apiv1.AuditRange{From: last + 1, To: entry.FirstSeq() - 1})
 		}
 		last = entry.Seq
-		entry = f.customerPart(entry)
-		if entry != nil && f.concernsPerson(entry) {
-			f.writeEntry(entry)
+		if part := f.customerPart(entry); part != nil {
+			f.writeIfAboutPerson(part)
 		}
 		return f.yield(func() { f.writeText(" ") }) == nil && last < f.lastSeq
 	})
@@ -156,21 +171,33 @@ func (f *personFile) writeHistory() []apiv1.AuditRange {
 	return missing
 }
 
-// customerPart returns the customer's part of an entry, or nil.
+// customerPart returns the part of an entry that the calling customer may see, or nil. Other callers see all of it.
 func (f *personFile) customerPart(entry *trail.Write) *trail.Write {
 	if part := entry.Within(f.belongings); part != nil {
 		return part
 	}
-	// A renewal knows only the number of its lease.
-	if body, _ := fsm.DecodeBody(entry.Body()); f.ownSeats[subject.Reference{Lease: body.GetRenew().GetLease()}] {
+	// A renewal has only the number of its lease, so Within can't tell whose it is.
+	body, _ := fsm.DecodeBody(entry.Body())
+	renewedLease := subject.Reference{Lease: body.GetRenew().GetLease()}
+	if f.ownSeats[renewedLease] {
 		return entry
 	}
 	return nil
 }
 
-// concernsPerson reports whether the person sent an entry, is named in it, or owns one of its leases or tickets.
-func (f *personFile) concernsPerson(entry *trail.Write) bool {
-	found := slices.Contains(f.actors, entry.Actor())
+// writeIfAboutPerson writes an entry if the person sent it, owns one of its leases or tickets, or is named in it.
+func (f *personFile) writeIfAboutPerson(entry *trail.Write) {
+	sentByPerson := slices.Contains(f.actors, entry.Actor())
+	hasOwnSeat := f.trackOwnSeats(entry)
+	// EraseRow returns a changed copy if the entry names the person, and otherwise the entry itself.
+	if sentByPerson || hasOwnSeat || f.eraser.EraseRow(entry) != entry {
+		f.writeEntry(entry)
+	}
+}
+
+// trackOwnSeats adds the person's leases and tickets in an entry to ownSeats. It reports whether the entry refers to
+// any of ownSeats.
+func (f *personFile) trackOwnSeats(entry *trail.Write) (found bool) {
 	decisions, err := subject.Decisions(entry)
 	f.err = cmp.Or(f.err, err)
 	for _, ref := range subject.SeatReferences(decisions) {
@@ -181,8 +208,7 @@ func (f *personFile) concernsPerson(entry *trail.Write) bool {
 			found = found || f.ownSeats[seat]
 		}
 	}
-	// EraseRow returns a changed copy if the entry mentions the person, and otherwise the entry itself.
-	return found || f.eraser.EraseRow(entry) != entry
+	return found
 }
 
 // writeEntry writes an audit entry with its command and outcome.

@@ -42,7 +42,7 @@ func (s *service) listTokens(c *call) (*response, error) {
 		return nil, err
 	}
 	var page apiv1.TokenList
-	found := fetch(v, after, limit+1)
+	found := fetch(v, after, limit+1) // the extra token shows whether there is another page
 	toAPI := func(x *tokens.Token) apiv1.Token { return s.tokenWithCounts(v, x) }
 	page.Tokens, page.Next = buildPage(found, limit, toAPI, func(x apiv1.Token) uint64 { return x.ID })
 	return okResponse(page), nil
@@ -56,6 +56,7 @@ func (s *service) getToken(c *call) (*response, error) {
 		return nil, err
 	}
 	token, refusal := v.FindToken(id)
+	// This check comes first, so that a customer can't tell another customer's token from a missing one.
 	belongsToCustomer := token != nil && token.Scope.Customer == c.customer
 	if c.customer != "" && !belongsToCustomer {
 		return nil, problems.Forbidden(c.principal, "the object does not exist, or belongs to a different customer")
@@ -129,7 +130,10 @@ func (s *service) createToken(c *call) (*response, error) {
 	}
 	if callerExpiryMs := c.principal.ExpiryMs; callerExpiryMs != 0 {
 		// A token must not outlive the token that created it (rule R1).
-		command.ExpiryMs = min(cmp.Or(command.ExpiryMs, callerExpiryMs), callerExpiryMs)
+		neverExpires := command.ExpiryMs == 0
+		if neverExpires || command.ExpiryMs > callerExpiryMs {
+			command.ExpiryMs = callerExpiryMs
+		}
 	}
 	command.MaxLeases = readTokenLimit(c.form, roles.Role(command.Role), "max_leases", tokens.DefaultMaxLeases)
 	command.MaxTickets = readTokenLimit(c.form, roles.Role(command.Role), "max_tickets", tokens.DefaultMaxTickets)
@@ -137,7 +141,7 @@ func (s *service) createToken(c *call) (*response, error) {
 	if command.MaxHeadStart != 0 && roles.Role(command.Role) != roles.Client {
 		c.form.Rejectf("max_head_start", "max_head_start: this field doesn't apply to the role %.40q", command.Role)
 	}
-	if err := c.checkTokenScope(command); err != nil {
+	if err := c.completeAndCheckTokenScope(command); err != nil {
 		return nil, err
 	}
 	if command.Scope.GetCustomer() != "" {
@@ -149,9 +153,9 @@ func (s *service) createToken(c *call) (*response, error) {
 	return s.makeToken(c, command)
 }
 
-// checkTokenScope checks that a new token's scope suits its role. A customer's administrator can create
-// tokens only for that customer (rule M4).
-func (c *call) checkTokenScope(command *fsmpb.CreateToken) error {
+// completeAndCheckTokenScope checks that a new token's scope suits its role, and returns all faults of the form. The
+// scope's customer defaults to the caller's, whose administrator can create tokens only for that customer (rule M4).
+func (c *call) completeAndCheckTokenScope(command *fsmpb.CreateToken) error {
 	role := roles.Role(command.Role)
 	scope := roles.ScopeFromProto(command.Scope)
 	scope.Customer = cmp.Or(scope.Customer, c.customer)
@@ -184,7 +188,7 @@ func (s *service) bootstrapTokens(c *call) (*response, error) {
 }
 
 // makeToken creates a token. Only the caller learns the secret, and the state stores its hash. The
-// secret is derived like a lease's handle, so that a retry through any node returns the same one
+// secret is derived from the caller and the request id, so that a retry through any node returns the same one
 // (rule E1).
 func (s *service) makeToken(c *call, command *fsmpb.CreateToken) (*response, error) {
 	secret, err := s.Node.TokenSecret(c.actor, c.requestKey)

@@ -10,6 +10,9 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
+// A client with vendor keys accepts seats only with a proof: signed evidence in the response that they come from a
+// contract of that vendor.
+
 // Checkout checks out seats (rules K1 to K6). The response has a lease, or a ticket if no seats are
 // free and the request may queue. Keep the secret handle: it is the only proof that you hold the
 // lease or ticket. If checkout.Pool is empty, the cluster chooses a pool (rule K8). For a client with
@@ -27,12 +30,18 @@ func (c *Client) Checkout(ctx context.Context, checkout apiv1.Checkout) (*Answer
 	for {
 		isAbandoned := c.abandonedCheck(ctx)
 		answer, sent, err := c.checkOutThroughOutage(ctx, checkout)
-		if !hasRequestID && (waitsInOutage || isAbandoned()) {
-			c.undoCheckout(ctx, checkout, err)
-		}
-		if err != nil || !waitsInOutage || answer.Value.Lease == nil {
+		if err != nil {
+			// The cluster may have granted seats all the same. Release them if the caller has stopped waiting, and
+			// has no request id with which to get them later.
+			if !hasRequestID && (waitsInOutage || isAbandoned()) {
+				c.undoCheckout(ctx, checkout, err)
+			}
 			return answer, err
 		}
+		if !waitsInOutage || answer.Value.Lease == nil {
+			return answer, nil
+		}
+		// An outage may have delayed the response for most of the lease time, or longer.
 		_, err = c.renewIfOld(ctx, answer.Value.Lease, sent)
 		switch {
 		case err == nil:
@@ -46,8 +55,9 @@ func (c *Client) Checkout(ctx context.Context, checkout apiv1.Checkout) (*Answer
 	}
 }
 
-// abandonedCheck returns a function that reports whether ctx, and not the client's Timeout, ended a call.
-// It can't rely on ctx.Err alone, because nodes give up a few milliseconds before the deadline.
+// abandonedCheck is called before a request. If the request times out, the returned function reports whether the
+// caller abandoned it through ctx, as opposed to the client's own Timeout. ctx.Err alone can't tell, because nodes give
+// up a few milliseconds before the deadline. So it also counts if ctx has the earlier of the two deadlines.
 func (c *Client) abandonedCheck(ctx context.Context) func() bool {
 	deadline, hasDeadline := ctx.Deadline()
 	contextEndsFirst := hasDeadline && deadline.Before(time.Now().Add(c.timeout))
@@ -116,7 +126,8 @@ func (c *Client) checkOutOnce(ctx context.Context, checkout apiv1.Checkout) (*An
 		adviseNoQueue(err)
 	}
 	if err == nil && r.mutates && answer.Value.Ticket != nil && answer.Value.Asked == "" {
-		// Only an older node omits Asked. Remember that this ticket came without a proof.
+		// Asked ties a proof to its request, and only an older node omits it. Remember that this ticket came without
+		// a proof. A dry run (r.mutates is false) gets no real ticket.
 		c.olderTickets.add(answer.Value.Ticket.ID)
 	}
 	return answer, err
@@ -142,16 +153,22 @@ func (c *Client) Bulk(ctx context.Context, items []apiv1.BulkItem) (*Answer[apiv
 	r := routeBulk.write(ctx).with(apiv1.Bulk{Items: items})
 	isBorrow := func(item apiv1.BulkItem) bool { return item.Checkout != nil && item.Checkout.BorrowDays > 0 }
 	r.mayBorrow = slices.ContainsFunc(items, isBorrow)
-	// Check-ins and checkouts may end leases that are recorded on disk, and no later program may resume such a lease.
-	for _, item := range items {
-		switch {
-		case !r.mutates:
-			// A dry run ends no lease.
-		case item.CheckIn != nil:
-			c.marks.BeforeCheckIn(item.CheckIn.Handle).Finish(true)
-		case item.Checkout != nil:
-			c.marks.BeforeCheckout(*item.Checkout).Finish(true)
-		}
+	if r.mutates { // a dry run ends no lease
+		c.markBulkLeasesAsEnded(items)
 	}
 	return call[apiv1.BulkDone](ctx, c, r)
+}
+
+// markBulkLeasesAsEnded updates the records on disk (c.marks) from which a later program could resume a lease. A
+// check-in or a checkout may end such a lease, which must then not be resumed.
+func (c *Client) markBulkLeasesAsEnded(items []apiv1.BulkItem) {
+	const mayHaveEnded = true
+	for _, item := range items {
+		switch {
+		case item.CheckIn != nil:
+			c.marks.BeforeCheckIn(item.CheckIn.Handle).Finish(mayHaveEnded)
+		case item.Checkout != nil:
+			c.marks.BeforeCheckout(*item.Checkout).Finish(mayHaveEnded)
+		}
+	}
 }

@@ -76,7 +76,8 @@ const (
 // unused. The pool may respond with a warning and then reclaim the seat, and the Seat checks out again when the
 // user is back.
 type idleState struct {
-	// lastUse is the time of the last use, on the client's clock. It is nil until the program reports.
+	// lastUse is the time of the last use, on the client's clock, whose readings are Durations. It is nil until
+	// the program first calls Active or IdleFor.
 	lastUse  atomic.Pointer[time.Duration]
 	released atomic.Bool
 	// limit is the pool's idle timeout in seconds, or 0 if the pool doesn't reclaim idle seats.
@@ -101,7 +102,7 @@ func (s *Seat) Active() { s.IdleFor(0) }
 // IdleFor is like Active, but records that the program was last used d ago.
 func (s *Seat) IdleFor(d time.Duration) {
 	if s.client == nil {
-		return // a borrow is never idle
+		return // a borrowed seat has no client, and is never idle
 	}
 	used := s.client.clock() - min(max(d, 0), maxIdle)
 	s.idle.lastUse.Store(&used)
@@ -161,7 +162,10 @@ func (s *Seat) idleTime() time.Duration {
 }
 
 // inUse reports whether the program was used within the pool's idle timeout. Without a timeout, it is always in use.
-func (s *Seat) inUse() bool { return s.idleTime() < max(s.IdleAfter(), time.Nanosecond) }
+func (s *Seat) inUse() bool {
+	idle := s.idleTime()
+	return idle <= 0 || idle < s.IdleAfter()
+}
 
 // usedSinceWarning reports whether the program was used since the pool's idle warning, which calls for an
 // immediate renewal. It is false after a failed renewal, so that the back-off applies.
@@ -176,17 +180,7 @@ func (s *Seat) applyRenewal(sent time.Duration, renewal apiv1.Renewed) {
 	s.lastErr = nil
 	oldDeadline := s.deadline
 	wasWarned := s.idle.warned
-	lease := s.Lease()
-	if renewal.Values != nil {
-		lease.Values = renewal.Values
-		if len(*renewal.Values) == 0 {
-			lease.Values = nil
-		}
-	}
-	if renewal.Validity != nil {
-		lease.Validity = renewal.Validity
-	}
-	s.lease.Store(&lease)
+	s.storeRenewedLease(renewal)
 	s.extendDeadline(sent, seconds(renewal.TTL))
 	if renewal.CutOff != "" {
 		// The node is isolated by a network partition, and has only granted a short extension.
@@ -194,6 +188,7 @@ func (s *Seat) applyRenewal(sent time.Duration, renewal apiv1.Renewed) {
 		return
 	}
 	if !renewal.Warned {
+		// The pool or the contract may expire within the TTL.
 		s.limitDeadline(renewal.Ends, time.Time{}, seconds(renewal.TTL))
 	}
 	s.clearOutage()
@@ -211,6 +206,22 @@ func (s *Seat) applyRenewal(sent time.Duration, renewal apiv1.Renewed) {
 	case wasWarned:
 		s.emit(SeatEvent{Kind: SeatKept})
 	}
+}
+
+// storeRenewedLease updates the lease's values and validity. A field that the renewal omits stays as it is, and an
+// empty set of values removes them.
+func (s *Seat) storeRenewedLease(renewal apiv1.Renewed) {
+	lease := s.Lease()
+	if renewal.Values != nil {
+		lease.Values = renewal.Values
+		if len(*renewal.Values) == 0 {
+			lease.Values = nil
+		}
+	}
+	if renewal.Validity != nil {
+		lease.Validity = renewal.Validity
+	}
+	s.lease.Store(&lease)
 }
 
 // leaseEndCause returns why the cluster ended a lease against its holder's will, or "".
@@ -236,11 +247,14 @@ func (s *Seat) markReleased() {
 func (s *Seat) regainAfterIdle() {
 	lease := s.Lease()
 	hasResources := lease.SeatNumbers != nil
-	if !hasResources {
+	if hasResources {
+		// renewIdle waits for the user, and renews the old lease if it has not expired by then.
+		if heldOrEnded := s.renewIdle(); heldOrEnded {
+			return
+		}
+	} else {
 		// If the check-in fails, the lease expires in a moment.
 		_, _ = s.client.Return(s.leaseCtx, lease.ID, lease.Handle)
-	} else if finished := s.renewIdle(); finished {
-		return
 	}
 	s.waitForSeat(s.awaitUse)
 }
@@ -257,7 +271,7 @@ func (s *Seat) waitForSeat(wantsSeat func() bool) {
 		}
 	}
 	var lastCode apiv1.Code
-	reportDelay := func(err error) bool {
+	reportDelay := func(err error) (keepWaiting bool) {
 		if CodeOf(err) != lastCode {
 			lastCode = CodeOf(err)
 			s.emit(SeatEvent{Kind: SeatWaiting, Err: err})
@@ -274,7 +288,7 @@ func (s *Seat) waitForSeat(wantsSeat func() bool) {
 		case s.leaseCtx.Err() != nil:
 			// The Seat no longer needs a lease, so wantsSeat ends the loop.
 		case !s.isWorthWaiting(err):
-			s.markLost(err)
+			s.markLost(err) // this ends the Seat, and so the loop
 		default:
 			reportDelay(err)
 		}

@@ -19,8 +19,8 @@ var (
 	// operatorSyntax matches a sentence with a command, an option or a header.
 	operatorSyntax = regexp.MustCompile("`|--|LICET_|Options\\.|Licet-|/v1/")
 	// vendorAdvice matches the advice to talk to the vendor, which is not for a user to do.
-	// The pattern and its replacement omit the first letter, so that they work for both "Ask" and "ask".
-	vendorAdvice = regexp.MustCompile(`sk the vendor [^.]*`)
+	// Its group captures "Ask" or "ask".
+	vendorAdvice = regexp.MustCompile(`([Aa]sk) the vendor [^.]*`)
 )
 
 const (
@@ -36,10 +36,19 @@ func (e *Error) Advice() string {
 	if advice := e.serverProblemAdvice(); advice != "" {
 		return advice
 	}
-	if e.hasFact("movable") || e.Code == apiv1.CodeCustomerSuspended {
+	canMoveBorrow := e.hasFact("movable") // the user could move their borrowed seat here from another machine
+	if canMoveBorrow || e.Code == apiv1.CodeCustomerSuspended {
 		return e.Next // the node writes the advice for these errors for end users
 	}
-	var sentences []string
+	sentences := e.sentencesForEndUsers()
+	if len(sentences) == 0 && (e.Code == apiv1.CodeUnauthorized || e.Code == apiv1.CodeForbidden) {
+		return newConnectionAdvice
+	}
+	return cmp.Or(strings.Join(sentences, " "), "Tell your license administrator.")
+}
+
+// sentencesForEndUsers returns the sentences of Next that an end user can act on.
+func (e *Error) sentencesForEndUsers() (sentences []string) {
 	withoutRemarks := commandRemark.ReplaceAllString(e.Next, "")
 	onePerLine := sentenceEnd.ReplaceAllString(withoutRemarks, "$0\n")
 	for sentence := range strings.SplitSeq(onePerLine, "\n") {
@@ -49,14 +58,11 @@ func (e *Error) Advice() string {
 		// At the user limit, the advice stays: an application's administrator can ask the vendor from within the
 		// application.
 		if e.Code != apiv1.CodeSeatLimitReached {
-			sentence = vendorAdvice.ReplaceAllString(sentence, "sk your license administrator to talk to the vendor")
+			sentence = vendorAdvice.ReplaceAllString(sentence, "$1 your license administrator to talk to the vendor")
 		}
 		sentences = append(sentences, strings.TrimSpace(sentence))
 	}
-	if sentences == nil && (e.Code == apiv1.CodeUnauthorized || e.Code == apiv1.CodeForbidden) {
-		return newConnectionAdvice
-	}
-	return cmp.Or(strings.Join(sentences, " "), "Tell your license administrator.")
+	return sentences
 }
 
 func (e *Error) hasFact(name string) bool { return e.Facts[name] != (apiv1.Fact{}) }
@@ -77,11 +83,12 @@ func (e *Error) serverProblemAdvice() string {
 	if leaseEndCause(e) == "license_ended" {
 		return "Save your work, and ask your license administrator to renew the license."
 	}
-	if e.Status != 0 && isLeaseGone(e) && !e.hasFact("user_blocked") {
+	nodeResponded := e.Status != 0
+	if nodeResponded && isLeaseGone(e) && !e.hasFact("user_blocked") {
 		return "Save your work, and start the program again."
 	}
 	if e.Code == apiv1.CodeUnsupported || e.Isolated() || e.Next == waitForNetwork {
-		return ""
+		return "" // Next is more specific than the general advice below
 	}
 	serverFailed := e.Status >= http.StatusInternalServerError || e.Status == http.StatusTooManyRequests
 	if e.Code.Valid() && serverFailed {

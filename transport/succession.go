@@ -17,10 +17,10 @@ import (
 // connection file only once. A bridge is valid only for server authentication, so it can't authenticate a node.
 
 const (
-	// formerBlock is the type of the PEM blocks that follow the authority's key in its file. Each holds the
-	// certificate and the key of a former authority, in PEM.
+	// formerBlock is the type of the PEM blocks that follow the CA's key in its file. Each holds the
+	// certificate and the key of a former CA, in PEM.
 	formerBlock = "LICET FORMER AUTHORITY"
-	// MaxFormer bounds the former authorities, since each adds a certificate to every handshake.
+	// MaxFormer bounds the former CAs, since each adds a certificate to every handshake.
 	MaxFormer = 16
 )
 
@@ -59,7 +59,7 @@ func (c *Certificates) AuthorityKey() []byte {
 	return nil
 }
 
-// HasFormerAuthority reports whether the node still serves clients that trust only a former authority.
+// HasFormerAuthority reports whether the node still serves clients that trust only a former CA.
 func (c *Certificates) HasFormerAuthority() bool { return len(c.current.Load().former) > 0 }
 
 func parseFormerCAs(keyFile []byte) (list []*Authority, _ error) {
@@ -67,7 +67,7 @@ func parseFormerCAs(keyFile []byte) (list []*Authority, _ error) {
 		if block.Type != formerBlock {
 			continue
 		}
-		a, err := authorityFromPEM(block.Bytes, block.Bytes)
+		a, err := authorityFromPEM(block.Bytes, block.Bytes) // the block has both the certificate and the key
 		if err != nil {
 			return nil, fmt.Errorf("a previous CA is damaged: %w", err)
 		}
@@ -79,10 +79,11 @@ func parseFormerCAs(keyFile []byte) (list []*Authority, _ error) {
 // issueForClients returns a certificate that chains to the current CA, and to each former CA that has not
 // expired.
 func (s *certState) issueForClients() (tls.Certificate, error) {
+	// Leeway is how far a desktop's clock may be off. Leave out the CAs that expire within that time.
 	expiresSoon := func(a *Authority) bool { return s.issuedAt.Add(Leeway).After(a.certificate.NotAfter) }
 	former := slices.DeleteFunc(slices.Clone(s.former), expiresSoon)
 	if len(former) == 0 {
-		return s.own, nil
+		return s.own, nil // the node's ordinary certificate, from the current CA
 	}
 	// The oldest CA issues the certificate, and each later CA adds a bridge to the oldest.
 	chain, err := s.issueBy(former[0])

@@ -31,9 +31,10 @@ func (r *Recorder) Check(limits Limits) error {
 	if err != nil {
 		return err
 	}
+	const onPool, onInstances = false, true
 	return errors.Join(
-		checkPart(first, r.operations(false), "pool "+r.setup.Pool, limits),
-		checkPart(first, r.operations(true), "instances of "+r.setup.Contract, limits),
+		checkPart(first, r.operations(onPool), "pool "+r.setup.Pool, limits),
+		checkPart(first, r.operations(onInstances), "instances of "+r.setup.Contract, limits),
 	)
 }
 
@@ -85,6 +86,7 @@ func describeFailure(first *state, operations, order []porcupine.Operation) stri
 		fmt.Fprintf(&text, "  client %d, %s: %s: %s", op.ClientId, op.Metadata, op.Input.(Input), op.Output.(Output))
 	}
 	current := first
+	// placed has the operations of the order, by their Call, which is a unique sequence number.
 	placed := map[int64]bool{}
 	fmt.Fprintf(&text, "%d operations have an order, which ends with\n", len(order))
 	for i, op := range order {
@@ -110,6 +112,7 @@ func describeFailure(first *state, operations, order []porcupine.Operation) stri
 			continue
 		}
 		writeOperation(op)
+		// The model numbers its objects itself. translate fails for an id that the order has not granted yet.
 		if modelInput, known := current.translate(op.Input.(Input)); known {
 			_, want := current.machine.step(modelInput)
 			fmt.Fprintf(&text, ", where the model says, by ids of its own: %s\n", want)

@@ -11,6 +11,9 @@ import (
 	"github.com/licet/licet/fsm/plain"
 )
 
+// An account is a named user of an instance, which is an installation of an application and has a serial number. One
+// sorted index serves all searches for accounts. The matches of a search are adjacent in it.
+
 // Term is the attribute by which FindAccounts searches.
 type Term uint8
 
@@ -34,6 +37,7 @@ const (
 
 // accountTerm is an entry in the search index for accounts.
 type accountTerm struct {
+	// serial identifies the account's instance.
 	serial uint64
 	term   Term
 	// text is the area, e-mail address or external id, if the term has one.
@@ -103,9 +107,12 @@ func (t *Tables) indexAccount(key string, old, next *Account) {
 			t.accountTerms.Keys.Set(entry)
 		}
 	}
-	t.ScheduleDormancy(cmp.Or(next, old).Serial)
+	// Two things depend on the index: when the instance next blocks a dormant account, and whether it has queued
+	// accounts to review.
+	serial := cmp.Or(next, old).Serial
+	t.ScheduleDormancy(serial)
 	if old.isQueued() != next.isQueued() {
-		if i, ok := t.InstanceTable.Get(cmp.Or(next, old).Serial); ok {
+		if i, ok := t.InstanceTable.Get(serial); ok {
 			t.indexReviewCandidate(i)
 		}
 	}
@@ -148,12 +155,15 @@ func (t *Tables) FindAccounts(serial uint64, term Term, text string, skip int) i
 	from := accountTerm{serial: serial, term: term, text: text}
 	inRange := true
 	if skip != 0 {
-		start := t.termsBefore(from) + min(skip, entries.Len())
+		start := t.termsBefore(from) + min(skip, entries.Len()) // min prevents an overflow
 		from, inRange = entries.GetAt(start)
 	}
 	return func(yield func(*Account) bool) {
+		if !inRange {
+			return // skip leads past the end of the index
+		}
 		entries.Ascend(from, func(entry accountTerm) bool {
-			if !inRange || entry.serial != serial || entry.term != term || entry.text != text {
+			if entry.serial != serial || entry.term != term || entry.text != text {
 				return false
 			}
 			a, _ := t.AccountTable.Get(entry.key)
@@ -183,7 +193,9 @@ func (t *Tables) OnlyAccountWithEmail(serial uint64, email string) *Account {
 // AccountsOfPerson returns a person's accounts, at most one in each instance. An account matches if one of
 // the spellings is its name, or is an e-mail address that no other account of the instance has.
 func (t *Tables) AccountsOfPerson(spellings []string) (list []*Account) {
-	for _, i := range rowsOfContract(t, t.InstanceTable, t.InstancesByContract, "", 0, math.MaxInt) {
+	const allContracts = ""
+	instances := rowsOfContract(t, t.InstanceTable, t.InstancesByContract, allContracts, 0, math.MaxInt)
+	for _, i := range instances {
 		for _, name := range spellings {
 			a, ok := t.AccountTable.Get(AccountKey(i.Serial, name))
 			if !ok {

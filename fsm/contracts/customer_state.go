@@ -41,27 +41,30 @@ func (t *Tables) VendorContact(x *Customer) string {
 	return cmp.Or(x.Contact, t.Meta.Settings.OperatorAddress)
 }
 
+// isPurchased reports whether the contract was bought, as opposed to being a trial.
+func (c *Contract) isPurchased() bool { return c.Doc.TrialDays == 0 }
+
 // IsSuperseded reports whether a contract is a trial that a purchase has replaced (rule U3).
 func (t *Tables) IsSuperseded(c *Contract) bool {
-	if c.Doc.TrialDays == 0 || !t.IsHosted(c.Customer()) {
+	if c.isPurchased() || !t.IsHosted(c.Customer()) {
 		return false
 	}
 	return slices.ContainsFunc(t.CustomerContracts(c.Customer()), func(other *Contract) bool {
 		followsWithoutGap := other.StartMs() <= c.EndsMs() && other.EndsMs() > c.EndsMs()
-		return other.Doc.TrialDays == 0 && followsWithoutGap && grantsOverlap(other, c)
+		return other.isPurchased() && followsWithoutGap && grantsOverlap(other, c)
 	})
 }
 
 // IsConverted is like IsSuperseded, and also counts a current purchase that started after the trial had ended.
 func (t *Tables) IsConverted(c *Contract) bool {
-	if c.Doc.TrialDays == 0 || !t.IsHosted(c.Customer()) {
+	if c.isPurchased() || !t.IsHosted(c.Customer()) {
 		return false
 	}
-	isPurchase := func(x *Contract) bool { return x.Doc.TrialDays == 0 && x.InForce(t.Now) && grantsOverlap(x, c) }
 	if t.IsSuperseded(c) {
 		return true
 	}
-	return c.HasEnded(t.Now) && slices.ContainsFunc(t.CustomerContracts(c.Customer()), isPurchase)
+	replacesTrial := func(x *Contract) bool { return x.isPurchased() && x.InForce(t.Now) && grantsOverlap(x, c) }
+	return c.HasEnded(t.Now) && slices.ContainsFunc(t.CustomerContracts(c.Customer()), replacesTrial)
 }
 
 // grantsOverlap reports whether two contracts are from the same vendor, and either have a product in common

@@ -8,6 +8,13 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// A vendor changes a contract by signing a new revision with a higher number (rule C3). A Contract is one revision. The
+// stored one is in effect, and its Next field chains the pending ones in the order of their start dates. That need not
+// be the order of their numbers, so a revision can replace a higher one, which the field Highest then remembers.
+// A binding is a signed document that ties a contract to one cluster.
+//
+// Follows reports whether the cluster has adopted a change of the rules. Until it has, the old behaviour must stay.
+
 // signedRevision is a revision's number and the id of the key that signed it.
 type signedRevision struct {
 	Number uint64
@@ -19,58 +26,61 @@ type signedRevision struct {
 
 func (c *Contract) contentHash() uint64 { return store.Hash64(signed.Payload(c.Document)) }
 
-// PriorRevision returns the revision against which next is checked, or nil for a new contract. A revision that the
-// cluster already has is checked against itself, so it can always be loaded or bound again. PriorRevision refuses
-// a revision that doesn't exceed present.Highest, unless the key that signed that one is revoked.
-func (s *State) PriorRevision(present, next *Contract) (*Contract, *fsmpb.Refusal) {
+// PriorRevision returns the revision with which CheckRevision should compare an incoming one. present is the stored
+// contract. For a new contract, present and the result are nil. PriorRevision refuses a revision that doesn't exceed
+// present.Highest, unless the key that signed that one is revoked.
+func (s *State) PriorRevision(present, incoming *Contract) (*Contract, *fsmpb.Refusal) {
 	if present == nil || !s.Follows(rules.RenewalsSurviveRevisions) {
 		return present.lastRevision(), nil
 	}
+	// A revision that the cluster already has is compared with itself, so it can always be loaded or bound again.
 	for stored := present; stored != nil; stored = stored.Next {
-		if signed.Payload(stored.Document) == signed.Payload(next.Document) {
+		if signed.Payload(stored.Document) == signed.Payload(incoming.Document) {
 			return stored, nil
 		}
 	}
-	revision := next.Doc.Revision
+	revision := incoming.Doc.Revision
 	highest := present.Highest
-	if revision > highest.Number || s.VendorKeysOf(next.Vendor).Revoked(highest.signer) {
+	if revision > highest.Number || s.VendorKeysOf(incoming.Vendor).Revoked(highest.signer) {
 		return s.revisionToExceed(present), nil
 	}
-	if revision == highest.Number && highest.content != next.contentHash() {
-		top := s.TopRevision(present)
-		return nil, refusals.New(refusals.RevisionConflict, "contract", next.Key(), "revision", revision, "next", top+1)
+	if revision == highest.Number && highest.content != incoming.contentHash() {
+		nextFree := s.TopRevision(present) + 1
+		return nil, refusals.New(refusals.RevisionConflict,
+			"contract", incoming.Key(), "revision", revision, "next", nextFree)
 	}
-	return nil, s.staleRefusal(present, next)
+	return nil, s.staleRefusal(present, incoming)
 }
 
-// CheckRevision checks that next may follow last, which is nil for a new contract (rule C3). With
+// CheckRevision checks that incoming may follow prior, which is nil for a new contract (rule C3). With
 // replacesRevoked, any revision may replace one whose key was revoked: a thief could have signed the
 // highest possible revision.
-func (s *State) CheckRevision(last, next *Contract, replacesRevoked bool) *fsmpb.Refusal {
-	startsAfresh := last == nil || (replacesRevoked && s.SignerRevoked(last))
+func (s *State) CheckRevision(prior, incoming *Contract, replacesRevoked bool) *fsmpb.Refusal {
+	startsAfresh := prior == nil || (replacesRevoked && s.SignerRevoked(prior))
 	if startsAfresh {
-		return s.checkBinding(last, next)
+		return s.checkBinding(prior, incoming)
 	}
-	id := next.Key()
-	revision, current := next.Doc.Revision, last.Doc.Revision
+	id := incoming.Key()
+	revision := incoming.Doc.Revision
+	current := prior.Doc.Revision
 	switch {
 	case revision < current:
 		return refusals.New(refusals.RevisionStale, "contract", id, "revision", revision, "current", current)
-	case revision == current && signed.Payload(next.Document) != signed.Payload(last.Document):
+	case revision == current && signed.Payload(incoming.Document) != signed.Payload(prior.Document):
 		return refusals.New(refusals.RevisionConflict, "contract", id, "revision", revision, "next", revision+1)
-	case s.RepeatsRevision(last, next):
+	case s.RepeatsRevision(prior, incoming):
 		return nil
 	}
-	return s.checkBinding(last, next)
+	return s.checkBinding(prior, incoming)
 }
 
-// RepeatsRevision reports whether importing next would change nothing. The same revision is still a change if it
+// RepeatsRevision reports whether importing incoming would change nothing. The same revision is still a change if it
 // brings a new binding or replaces a revoked signature.
-func (s *State) RepeatsRevision(last, next *Contract) bool {
-	if next.Doc.Revision != last.Doc.Revision || s.SignerRevoked(last) {
+func (s *State) RepeatsRevision(prior, incoming *Contract) bool {
+	if incoming.Doc.Revision != prior.Doc.Revision || s.SignerRevoked(prior) {
 		return false
 	}
-	return next.Binding == "" || next.Binding == last.Binding
+	return incoming.Binding == "" || incoming.Binding == prior.Binding
 }
 
 // lastRevision returns the revision that starts last, which may still be waiting. It returns nil for a nil
@@ -85,16 +95,16 @@ func (c *Contract) lastRevision() *Contract {
 // revisionToExceed returns the revision that a new one must exceed, or nil for a nil contract. That is the
 // revision that starts last, unless a key in force has signed one with a higher number.
 func (t *Tables) revisionToExceed(c *Contract) *Contract {
-	last := c.lastRevision()
+	toExceed := c.lastRevision()
 	if !t.Follows(rules.RenewalsSurviveRevisions) {
-		return last
+		return toExceed
 	}
 	for revision := c; revision != nil; revision = revision.Next {
-		if revision.Doc.Revision > last.Doc.Revision && !t.SignerRevoked(revision) {
-			last = revision
+		if revision.Doc.Revision > toExceed.Doc.Revision && !t.SignerRevoked(revision) {
+			toExceed = revision
 		}
 	}
-	return last
+	return toExceed
 }
 
 // TopRevision returns the highest revision number that a contract has had.
@@ -102,10 +112,10 @@ func (t *Tables) TopRevision(c *Contract) uint64 {
 	return max(t.revisionToExceed(c).Doc.Revision, c.Highest.Number)
 }
 
-// RememberHighestRevision sets next.Highest if next replaces a revision with a higher number. For example, revision 2
-// is next year's renewal, and revision 3 adds seats for this year. Once revision 2 has started, revision 3 must not be
-// loaded again, because it would end the renewal.
-func (s *State) RememberHighestRevision(old, next *Contract) {
+// RememberHighestRevision sets incoming.Highest if incoming replaces a revision with a higher number. For example,
+// revision 2 is next year's renewal, and revision 3 adds seats for this year. Once revision 2 has started, revision 3
+// must not be loaded again, because it would end the renewal.
+func (s *State) RememberHighestRevision(old, incoming *Contract) {
 	if !s.Follows(rules.RenewalsSurviveRevisions) {
 		return
 	}
@@ -114,8 +124,8 @@ func (s *State) RememberHighestRevision(old, next *Contract) {
 		replaced.content = old.contentHash()
 	}
 	for _, candidate := range []signedRevision{old.Highest, replaced} {
-		if candidate.Number > s.TopRevision(next) && !s.VendorKeysOf(next.Vendor).Revoked(candidate.signer) {
-			next.Highest = candidate
+		if candidate.Number > s.TopRevision(incoming) && !s.VendorKeysOf(incoming.Vendor).Revoked(candidate.signer) {
+			incoming.Highest = candidate
 		}
 	}
 }

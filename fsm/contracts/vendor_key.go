@@ -2,6 +2,7 @@ package contracts
 
 import (
 	"cmp"
+	"crypto/ed25519"
 	"slices"
 	"strings"
 
@@ -16,6 +17,8 @@ import (
 // A vendor's keys are ranked from senior to junior, and a key can't revoke one that is senior to it. The vendor changes
 // its keys with signed key rotation records, which identifiers call statements. A key's endorsements are the records in
 // which other keys have signed it. They let a program that knows only an older key trust the new one.
+//
+// The cluster's first vendor has the id "", and its keys are in Meta. All other vendors are in VendorTable.
 
 // VendorKeysOf returns the keys of the vendor with this id, most senior first.
 func (t *Tables) VendorKeysOf(vendor string) base.VendorKeys {
@@ -76,16 +79,16 @@ func (t *Tables) KeyTakenRefusal(vendor, id string) *fsmpb.Refusal {
 func (s *State) ChangeVendorKeys(cmd *fsmpb.ChangeVendorKeys) (fsmpb.Result, *fsmpb.Refusal) {
 	verify := signed.VerifyStatement
 	if s.Meta.Rules == 0 {
-		verify = signed.VerifyPlainStatement
+		verify = signed.VerifyPlainStatement // the earliest rules reject records with limits
 	}
-	vendor, _ := s.VendorOfDocument(cmd.Statement)
+	vendor, _ := s.VendorOfDocument(cmd.Statement) // verify rejects an unknown key
 	keys := slices.Clone(s.VendorKeysOf(vendor))
 	statement, signer, err := verify(cmd.Statement, keys.PublicKeys())
 	if err != nil {
 		return nil, RefuseDocument(refusals.DocumentInvalid, err)
 	}
-	keepsEndorsements := s.Follows(rules.KeysKeepEndorsements)
-	if keepsEndorsements && statement.Limits.Nominal() {
+	// Nominal limits restrict nothing. They are there only for old programs, which ignore records without limits.
+	if s.Follows(rules.KeysKeepEndorsements) && statement.Limits.Nominal() {
 		statement.Limits = nil
 	}
 	refusal := cmp.Or(
@@ -95,43 +98,29 @@ func (s *State) ChangeVendorKeys(cmd *fsmpb.ChangeVendorKeys) (fsmpb.Result, *fs
 	if refusal != nil {
 		return nil, refusal
 	}
+	// changed is the outcome. It shows the affected keys without their endorsements.
 	changed := new(fsmpb.VendorKeysChanged)
 	// A new key is the most junior one, unless it takes the rank of the key that it replaces.
 	rank := len(keys)
 	if id := statement.Revokes; id != "" {
 		rank = keys.IndexOf(id)
-		revoked := &keys[rank]
-		if !revoked.Revoked() {
-			revoked.RevokedMs = s.Now.WallMs
-			revoked.RevokedBy = s.Actor
-			revoked.RevokedWith = signer
-		}
-		changed.Revoked = revoked.Proto()
+		s.markVendorKeyRevoked(&keys[rank], signer)
+		changed.Revoked = keys[rank].Proto()
 		changed.Revoked.Endorsements = nil
 	}
 	if key := statement.AddedKey(); key != nil {
-		added := base.VendorKey{
-			Key:       key,
-			Name:      statement.Name,
-			AddedMs:   s.Now.WallMs,
-			AddedBy:   s.Actor,
-			AddedWith: signer,
-		}
-		if statement.Limits != nil {
-			added.Limits = strings.TrimSpace(cmd.Statement)
-			added.Limited = statement
-		}
+		added := s.newVendorKeyEntry(key, cmd.Statement, statement, signer)
 		i := keys.IndexOf(signed.KeyID(key))
 		switch {
-		case i < 0:
+		case i < 0: // the key is new
 			i = rank
 			keys = slices.Insert(keys, i, added)
-		case keys[i].SupersededBy(statement):
+		case keys[i].SupersededBy(statement): // the record changes the limits of a known key
 			keys[i] = added
 		}
 		changed.Added = keys[i].Proto()
 		changed.Added.Endorsements = nil
-		if keepsEndorsements {
+		if s.Follows(rules.KeysKeepEndorsements) {
 			keys[i].AddEndorsement(cmd.Statement, statement, signer)
 		}
 	}
@@ -141,6 +130,28 @@ func (s *State) ChangeVendorKeys(cmd *fsmpb.ChangeVendorKeys) (fsmpb.Result, *fs
 	s.SetVendorKeys(vendor, keys)
 	s.dropRevokedRevisions()
 	return &fsmpb.Outcome_VendorKeys{VendorKeys: changed}, nil
+}
+
+// markVendorKeyRevoked records when and by whom a key was revoked, unless it is already revoked.
+func (s *State) markVendorKeyRevoked(key *base.VendorKey, signer string) {
+	if !key.Revoked() {
+		key.RevokedMs = s.Now.WallMs
+		key.RevokedBy = s.Actor
+		key.RevokedWith = signer
+	}
+}
+
+// newVendorKeyEntry describes the key that a key rotation record adds. document is the record's signed text, and
+// statement is its parsed form. If the record limits what the key may sign, the entry keeps both.
+func (s *State) newVendorKeyEntry(
+	key ed25519.PublicKey, document string, statement *signed.Statement, signer string,
+) base.VendorKey {
+	entry := base.VendorKey{Key: key, Name: statement.Name, AddedMs: s.Now.WallMs, AddedBy: s.Actor, AddedWith: signer}
+	if statement.Limits != nil {
+		entry.Limits = strings.TrimSpace(document)
+		entry.Limited = statement
+	}
+	return entry
 }
 
 // statementRefusal checks whether a correctly signed key rotation record may be applied.
@@ -157,6 +168,7 @@ func (s *State) statementRefusal(vendor string, statement *signed.Statement, sig
 	onlyRevokesItself := statement.Adds == "" && statement.Revokes == signer
 	switch {
 	case signerKey.Limited != nil && !onlyRevokesItself:
+		// A key with limits may sign contracts, but must not change other keys.
 		return refusals.New(refusals.VendorKeyLimited, "key", signer, "name", signerKey.Name,
 			"what", "the document", "asked", "a statement", "allowed", "contracts")
 	case statement.Cluster != "" && statement.Cluster != s.Meta.ClusterID:
@@ -164,16 +176,18 @@ func (s *State) statementRefusal(vendor string, statement *signed.Statement, sig
 	case s.Now.WallMs >= statement.Expiry.UnixMilli():
 		return refusals.New(refusals.DocumentInvalid, "reason", "expired")
 	}
-	added, refusal := keys.CheckAddition(statement, signer)
-	if added > 0 {
-		refusal = s.KeyTakenRefusal(vendor, signed.KeyID(statement.AddedKey()))
-	}
+	addedCount, refusal := keys.CheckAddition(statement, signer)
 	if refusal != nil {
 		return refusal
 	}
-	revoked, refusal := keys.CheckRevocation(statement, signer)
+	if addedCount > 0 {
+		if refusal := s.KeyTakenRefusal(vendor, signed.KeyID(statement.AddedKey())); refusal != nil {
+			return refusal
+		}
+	}
+	revokedCount, refusal := keys.CheckRevocation(statement, signer)
 	if refusal != nil {
 		return refusal
 	}
-	return keys.CheckCount(statement, added, revoked)
+	return keys.CheckCount(statement, addedCount, revokedCount)
 }

@@ -51,7 +51,7 @@ func (s *State) retirePoolName(p *Pool) {
 	}
 	s.SetFormerPool(&fsmpb.FormerPoolRecord{
 		Name: p.Name, Customer: customer, Site: p.Site, Vendor: contracts.VendorOf(p.Contract),
-		Row: s.Counters.LastWrite + 1,
+		Row: s.Counters.LastWrite + 1, // the audit entry that the current command will get
 	})
 }
 
@@ -90,17 +90,19 @@ func PoolNameTaken(pool string) *fsmpb.Refusal {
 // or history would then apply to the new pool.
 func (s *State) nameIsTaken(p *Pool) bool {
 	customer := s.CustomerOf(p.Contract)
-	site := s.Command.GetSite()
+	callerSite := s.Command.GetSite() // "" unless the caller is restricted to one site
 	former, known := s.FormerPoolTable.Get(p.Name)
-	switch {
-	case !known:
-		// An earlier version may have deleted such a pool, or a restored backup may lack it. Only an operator can
-		// know whose it was.
-		callerIsRestricted := s.Command.GetCustomer() != "" || site != ""
+	if !known {
+		// A token may still list a pool that an earlier version deleted, or that a restored backup lacks. Only an
+		// operator can know whose pool that was.
+		callerIsRestricted := s.Command.GetCustomer() != "" || callerSite != ""
 		return callerIsRestricted && s.tokenListsPool(p.Name)
-	case s.tokens().SeparatesCustomers(former.Customer, customer), site != "" && site != former.Site:
+	}
+	// A name never passes to or from a hosted customer, or to a caller who is restricted to another site.
+	if s.tokens().SeparatesCustomers(former.Customer, customer) || (callerSite != "" && callerSite != former.Site) {
 		return true
 	}
+	// Otherwise it may pass to another site, or to another customer of the same vendor, once no token lists it.
 	otherSite := former.Site != p.Site && former.Site != "" && p.Site != ""
 	otherCustomer := former.Customer != customer && former.Vendor == contracts.VendorOf(p.Contract)
 	return (otherSite || otherCustomer) && s.tokenListsPool(p.Name)
@@ -112,11 +114,13 @@ func (t *Tables) tokenListsPool(pool string) bool {
 	return slices.ContainsFunc(listing, func(x *tokens.Token) bool { return !x.Expired(t.Now.WallMs) })
 }
 
-// ownerRefusal keeps a pool with its customer, and a customer within what the vendor allows. old is nil for a new pool.
+// ownerRefusal checks a pool's new definition: it must not take another customer's contract or pool name, or exceed the
+// customer's quota. It also fills in next.Fixed and next.privateGroups. old is nil for a new pool.
 func (s *State) ownerRefusal(old, next *Pool) *fsmpb.Refusal {
 	customer := s.CustomerOf(cmp.Or(old, next).Contract)
 	for i, key := range next.Contracts() {
-		// Earlier versions let a pool have the contracts of several customers.
+		// Earlier versions let a pool have the contracts of several customers. It may keep them, but not as its
+		// first contract, which decides who owns the pool.
 		alreadyUsed := i > 0 && old != nil && old.DrawsOn(key)
 		if other := s.CustomerOf(key); other != "" && !alreadyUsed && s.tokens().SeparatesCustomers(customer, other) {
 			return refusals.New(refusals.CustomerDiffers, "what", "Pool "+next.Name)
@@ -135,18 +139,23 @@ func (s *State) ownerRefusal(old, next *Pool) *fsmpb.Refusal {
 	return cmp.Or(s.resolveFixed(old, next), s.resolvePrivateGroups(old, next))
 }
 
-// resolvePrivateGroups notes which of a pool's groups its customer has named. It refuses a group of the cluster,
-// because the customer could find out who is in it (rule M3).
+// resolvePrivateGroups fills in next.privateGroups: the group names that the customer, and not an operator, has added
+// to the pool. A customer can't add a cluster-wide group, because they could find out who is in it (rule M3).
 func (s *State) resolvePrivateGroups(old, next *Pool) *fsmpb.Refusal {
-	customer := s.Command.GetCustomer()
+	sentByCustomer := s.Command.GetCustomer() != ""
 	for _, name := range namesOfPool(next.Pool).groups {
-		private := customer != ""
-		if old != nil && contains(old.names.groups, name) {
-			private = contains(old.privateGroups, name)
-		} else if g := s.GroupIn(next, name); private && g != nil && g.Customer == "" {
-			return refusals.New(refusals.GroupNotFound, "group", name)
-		}
-		if private {
+		alreadyInPool := old != nil && contains(old.names.groups, name)
+		switch {
+		case alreadyInPool:
+			if contains(old.privateGroups, name) {
+				next.privateGroups = append(next.privateGroups, name)
+			}
+		case sentByCustomer:
+			group := s.GroupIn(next, name)
+			isClusterWide := group != nil && group.Customer == ""
+			if isClusterWide {
+				return refusals.New(refusals.GroupNotFound, "group", name)
+			}
 			next.privateGroups = append(next.privateGroups, name)
 		}
 	}
@@ -166,39 +175,53 @@ func (s *State) RematchForNewCustomer(old, next *contracts.Contract) {
 func (s *State) resolveFixed(old, next *Pool) *fsmpb.Refusal {
 	wasFixed := old != nil && old.GetFixed()
 	fixed := lists.ValueOr(next.Fixed, wasFixed)
-	next.Fixed = nil
+	next.Fixed = nil // false is stored as nil
 	if fixed {
 		next.Fixed = &fixed
 	}
-	switch {
-	case s.contracts().SentByOperator():
-	case fixed != wasFixed, fixed && (hasMoreThan(next, old) || hasMoreThan(old, next)):
+	if s.contracts().SentByOperator() {
+		return nil
+	}
+	if fixed != wasFixed {
 		return refusals.New(refusals.PoolFixed, "pool", next.Name)
-	case s.Command.GetCustomer() != "" && (old == nil || hasMoreThan(next, old)):
-		// Another pool would give the customer the seats and the time that the fixed one lacks.
-		for _, key := range next.Contracts() {
-			pools := s.ContractPools(key)
-			if i := slices.IndexFunc(pools, (*Pool).GetFixed); i >= 0 {
-				return refusals.New(refusals.PoolFixed, "pool", pools[i].Name)
-			}
+	}
+	if wasFixed && (hasMoreThan(next, old) || hasMoreThan(old, next)) {
+		return refusals.New(refusals.PoolFixed, "pool", next.Name)
+	}
+	sentByCustomer := s.Command.GetCustomer() != ""
+	if sentByCustomer && (old == nil || hasMoreThan(next, old)) {
+		return s.fixedSiblingRefusal(next)
+	}
+	return nil
+}
+
+// fixedSiblingRefusal refuses a new or enlarged pool that shares a contract with a fixed pool. It would give the
+// customer the seats and the time that the fixed pool lacks.
+func (s *State) fixedSiblingRefusal(p *Pool) *fsmpb.Refusal {
+	for _, key := range p.Contracts() {
+		pools := s.ContractPools(key)
+		if i := slices.IndexFunc(pools, (*Pool).GetFixed); i >= 0 {
+			return refusals.New(refusals.PoolFixed, "pool", pools[i].Name)
 		}
 	}
 	return nil
 }
 
-// hasMoreThan reports whether pool a has seats, time or a contract that b lacks. That includes the case that only a
-// follows its contracts, and so grows with each purchase.
+// hasMoreThan reports whether pool a has seats, time or a contract that b lacks.
 func hasMoreThan(a, b *Pool) bool {
 	if a.GetFollow() && !b.GetFollow() {
-		return true
+		return true // a pool that follows its contracts grows with each purchase
 	}
-	return a.Size > b.Size || cmp.Or(a.ValidUntilMs, math.MaxInt64) > cmp.Or(b.ValidUntilMs, math.MaxInt64) ||
-		slices.ContainsFunc(a.Contracts(), func(key string) bool { return !b.DrawsOn(key) })
+	const never = math.MaxInt64
+	endsLater := cmp.Or(a.ValidUntilMs, never) > cmp.Or(b.ValidUntilMs, never)
+	missingInB := func(contract string) bool { return !b.DrawsOn(contract) }
+	return a.Size > b.Size || endsLater || slices.ContainsFunc(a.Contracts(), missingInB)
 }
 
 // CustomerPools returns a customer's pools, sorted by name.
 func (t *Tables) CustomerPools(customer string) (list []*Pool) {
 	for _, key := range store.NamesIn(t.ContractsByCustomer, customer) {
+		// A pool can have several contracts. List it only under its first, p.Contract.
 		list = append(list, slices.DeleteFunc(t.ContractPools(key), func(p *Pool) bool { return p.Contract != key })...)
 	}
 	slices.SortFunc(list, func(a, b *Pool) int { return strings.Compare(a.Name, b.Name) })
@@ -232,13 +255,18 @@ func (t *Tables) customerOfPools(names []string) (customer string) {
 // CallerQuotaCustomer returns the customer whose quota a caller uses, or "" if there is none (rule M6).
 func (t *Tables) CallerQuotaCustomer(scope roles.Scope) string {
 	customer := scope.Customer
-	if customer == "" && t.CustomerRefs.Len()+t.CustomerTable.Len() > 0 {
+	if customer == "" && t.hostsAnyCustomer() {
 		customer = t.CustomerOfScope(scope)
 	}
 	if !t.QuotasApplyTo(customer, scope) {
 		return ""
 	}
 	return customer
+}
+
+// hostsAnyCustomer reports whether any customer has a token, a group or a customer record.
+func (t *Tables) hostsAnyCustomer() bool {
+	return t.CustomerRefs.Len() > 0 || t.CustomerTable.Len() > 0
 }
 
 // TokensForCustomer returns a customer's tokens, and other tokens that give access only to the customer's pools
@@ -255,12 +283,18 @@ func (t *Tables) CustomerOfScope(scope roles.Scope) (customer string) {
 		return t.CustomerOf(i.Contract)
 	}
 	for _, name := range scope.Pools {
-		switch p, ok := t.PoolTable.Get(name); {
-		case roles.IsWildcard(name), ok && customer != "" && t.CustomerOf(p.Contract) != customer:
-			return ""
-		case ok && customer == "":
-			customer = t.CustomerOf(p.Contract)
+		if roles.IsWildcard(name) {
+			return "" // it could match anybody's pools
 		}
+		p, exists := t.PoolTable.Get(name)
+		if !exists {
+			continue
+		}
+		owner := t.CustomerOf(p.Contract)
+		if customer != "" && owner != customer {
+			return ""
+		}
+		customer = owner
 	}
 	return customer
 }

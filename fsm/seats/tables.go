@@ -8,9 +8,9 @@ import (
 	"github.com/licet/licet/fsm/tokens"
 )
 
-// The package comment introduces the main terms, such as holding, ticket and lane. An ending records why a lease
-// ended, a meter is a month's usage, a sighting is the last observation of a monitored pool, and a pace is the speed
-// of a queue.
+// A lease is a grant of seats, and a ticket is a request that waits in a queue. A holding is a seat that several leases
+// share. An ending records why a lease ended, a meter is a month's usage, a sighting is the last observation of a
+// monitored pool, and a pace is the speed of a queue. The package comment introduces the other terms.
 
 // Tables holds pools, leases, queues and usage, on top of the tables of package accounts. Its methods answer queries.
 type Tables struct {
@@ -39,7 +39,8 @@ type Tables struct {
 	PoolUses store.Ordered[uint64, *PoolUse]
 	// Draws counts the seats that are charged to each contract and product, by their NameKey.
 	Draws store.Ordered[string, *Draw]
-	// Tallies counts the seats that are in use under each limit, and the leases by which a holding is under it.
+	// Tallies counts the seats in use under each limit, such as "two seats for each person". It also counts each
+	// holding's leases under a limit, so that the seat which they share is counted only once.
 	Tallies store.Ordered[string, uint64]
 	// LimitCount counts the limits of all pools.
 	LimitCount int
@@ -66,7 +67,7 @@ type Tables struct {
 
 	// OpenProjects counts the holdings of projects.
 	OpenProjects int
-	// ExtraQueueEntries counts the entries of WaitingTickets that are for a ticket's other pools.
+	// A ticket can wait in several pools. ExtraQueueEntries counts the additional entries in WaitingTickets.
 	ExtraQueueEntries int
 	// endingsOf orders the endings of each customer by their time.
 	endingsOf store.Index[customerEnding]

@@ -13,8 +13,9 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// An external lease stands for seats that the server of a monitored pool has granted (rules O2, O4). A job is a
-// program that checks out from licet first, and then from that server.
+// A monitored pool mirrors a feature of a FlexNet or RLM server, and has its Watch field set. An external lease stands
+// for seats that this server has granted (rules O2, O4). A job is a program that checks out from licet first, and then
+// from the server. A lease's Holder field identifies its handle, the secret with which a job renews the lease.
 //
 // A status line is an entry in the server's own list of checkouts. A sighting is the last observation of the server.
 
@@ -38,6 +39,7 @@ func (l *Lease) Lines() []*fsmpb.LineSeats {
 
 // EndExternalLease removes an external lease that was checked in at the given wall time.
 func (s *State) EndExternalLease(p *Pool, l *Lease, atMs int64) {
+	// While checkedInMs is set, RemoveLease records that time in the audit trail instead of the current one.
 	s.Recorder.checkedInMs = max(atMs, l.SinceMs)
 	s.RemoveLease(p, l, CauseReturned)
 	s.Recorder.checkedInMs = 0
@@ -47,7 +49,7 @@ func (s *State) EndExternalLease(p *Pool, l *Lease, atMs int64) {
 // caller sets the user and client of l, and may set its Holder and SinceMs. The rest is filled in here.
 func (s *State) AddExternalLease(p *Pool, l *Lease, lines ...*fsmpb.LineSeats) {
 	s.Counters.LastLease++
-	product := p.Products[0]
+	product := p.Products[0] // a monitored pool has only one
 	l.ID = s.Counters.LastLease
 	l.Pool = p.Name
 	l.PoolID = p.ID
@@ -63,18 +65,22 @@ func (s *State) AddExternalLease(p *Pool, l *Lease, lines ...*fsmpb.LineSeats) {
 }
 
 // keepLinesAsExternal turns the status lines of a lease that was not checked in into external leases, because its
-// program may still run (rule O4). If the lease only expired, its handle stays with the lines: a suspended job
-// would otherwise wait for the seats that it has itself.
+// program may still run (rule O4). It also remembers the user of each job that ends.
 func (s *State) keepLinesAsExternal(p *Pool, l *Lease, cause fsmpb.SeatCause) {
 	s.rememberJob(p, l)
-	switch {
-	case len(l.Lines()) == 0 || l.IsExternal() || s.PoolHasEnded(p), cause == CauseReturned, cause == CauseReplaced:
-		// There are no lines to keep.
-	case cause == CauseRanOut:
+	if len(l.Lines()) == 0 || l.IsExternal() || s.PoolHasEnded(p) {
+		return
+	}
+	switch cause {
+	case CauseReturned, CauseReplaced:
+	// The job itself has given up the lease.
+	case CauseRanOut:
+		// The lease has only expired, so its handle stays with the lines. A suspended job can then take them back
+		// when it wakes, instead of waiting for seats that it occupies itself.
 		s.AddExternalLease(p, &Lease{User: l.User, Client: l.Client, Holder: l.Holder}, l.Lines()...)
 	default:
-		for _, x := range l.Lines() {
-			s.AddExternalLease(p, &Lease{User: l.User, Client: l.Client}, x)
+		for _, line := range l.Lines() {
+			s.AddExternalLease(p, &Lease{User: l.User, Client: l.Client}, line)
 		}
 	}
 }
@@ -82,20 +88,26 @@ func (s *State) keepLinesAsExternal(p *Pool, l *Lease, cause fsmpb.SeatCause) {
 // leaseWithExpiredLines returns the lease that now has the status lines of the expired lease that a request replaces,
 // or nil.
 func (r *Request) leaseWithExpiredLines() *Lease {
-	named := r.Ask.Replaces
-	if r.pool.Watch == nil || named.Lease == 0 {
+	expired := r.Ask.Replaces
+	if r.pool.Watch == nil || expired.Lease == 0 {
 		return nil
 	}
-	return lists.First(lists.Where(r.Tables.leasesWith(r.Ask.User, named.Lease-1), func(l *Lease) bool {
-		return l.PoolID == r.pool.ID && len(l.Lines()) > 0 && !l.Withdrawn() && bytes.Equal(l.Holder[:], named.Holder)
-	}))
+	hasItsLines := func(l *Lease) bool {
+		return l.PoolID == r.pool.ID && len(l.Lines()) > 0 && !l.Withdrawn() && bytes.Equal(l.Holder[:], expired.Holder)
+	}
+	// Search the user's leases from the expired one on. leasesWith starts after the id that it is given.
+	afterID := expired.Lease - 1
+	return lists.First(lists.Where(r.Tables.leasesWith(r.Ask.User, afterID), hasItsLines))
 }
 
 // SetLines replaces a lease's status lines. The lease must be new, or a copy.
 func (l *Lease) SetLines(lines []*fsmpb.LineSeats) {
-	x := *cmp.Or(l.Details, new(LeaseDetails))
-	x.lines = lines
-	l.Details = NewLeaseDetails(x)
+	var details LeaseDetails
+	if l.Details != nil {
+		details = *l.Details
+	}
+	details.lines = lines
+	l.Details = NewLeaseDetails(details)
 }
 
 // externalLeaseRefusal refuses to end a lease that only the monitored server can end. l may be nil.
@@ -135,7 +147,7 @@ func (s *State) RecordLoggedRequest(p *Pool, e *fsmpb.LogEvent, event fsmpb.Seat
 		s.noteQueued(p, ask.Product, ask.User)
 	}
 	if s.Recorder.Out == nil {
-		return
+		return // seat changes are not being recorded
 	}
 	c := s.Recorder.add()
 	*c = fsmpb.SeatChange{

@@ -39,13 +39,14 @@ func (r Request) forActivation() Request {
 	return r
 }
 
-// Activate is like Take, but first borrows for the longest period if no stored borrow covers the request.
+// Activate returns a seat from a stored borrow. If none covers the request, it first borrows for the longest period.
 func (s Store) Activate(ctx context.Context, c *client.Client, r Request) (*Seat, error) {
-	seat, borrowErr := s.Hold(ctx, r)
+	seat, storedErr := s.Hold(ctx, r) // tries only the stored borrows
 	switch {
 	case seat != nil:
 		return seat, nil
-	case errors.Is(borrowErr, errBusy):
+	case errors.Is(storedErr, errBusy):
+		// The machine is activated, but another job is using the borrow. Take falls back to an ordinary checkout.
 		return s.Take(ctx, c, r)
 	}
 	if _, err := s.Borrow(ctx, c, r.forActivation()); err != nil {
@@ -54,7 +55,7 @@ func (s Store) Activate(ctx context.Context, c *client.Client, r Request) (*Seat
 			// would run without the application's user name and connection.
 			e.Next = "If you no longer need the seat there, return it, or move it to this computer."
 		}
-		return nil, WithBorrow(err, borrowErr)
+		return nil, WithBorrow(err, storedErr) // adds why the stored borrow was unusable
 	}
 	seat, err := s.Take(ctx, c, r)
 	if err == nil {
@@ -90,6 +91,7 @@ type extender struct {
 	seat    *Seat
 	connect Connect
 	// activationDecided is true once the cluster has granted or denied the program's own request for activation.
+	// All later attempts are automatic extensions, which must not bring back a borrow that was revoked or moved.
 	activationDecided bool
 	// reached is true while an attempt is under way to which the cluster has responded.
 	reached atomic.Bool
@@ -106,6 +108,7 @@ func (s Store) Extend(seat *Seat, r Request, connect Connect) (stop func()) {
 	}
 	worker.request.onlyExtend = true
 	worker.request.Checkout.Count = max(r.Checkout.Count, 1) // the user's other programs must not enlarge the borrow
+	// The two contexts let stop work in two stages, so that an attempt that is under way can finish.
 	// Ending loopCtx prevents further attempts, and ending attemptCtx aborts the current one.
 	attemptCtx, abortAttempt := context.WithCancel(context.WithoutCancel(seat.Context()))
 	loopCtx, stopLoop := context.WithCancel(seat.Context())
@@ -119,6 +122,7 @@ func (s Store) Extend(seat *Seat, r Request, connect Connect) (stop func()) {
 	return func() {
 		defer abortAttempt()
 		stopLoop()
+		// pause sleeps, and returns false if its context ends first.
 		stillRunning := pause(goroutineCtx, reachTimeout-time.Since(started))
 		if stillRunning && worker.reached.Load() {
 			pause(goroutineCtx, finishTimeout)
@@ -132,10 +136,12 @@ func (x *extender) run(ctx, loopCtx context.Context) {
 	if !x.activationDecided {
 		err = x.attempt(ctx)
 	}
-	// Timers stop while a laptop sleeps, so this reads the wall clock.
+	// Timers stop while a laptop sleeps, so poll the wall clock. Round(0) strips the monotonic reading, and Abs
+	// allows for a clock that was set back.
 	lastAttempt := time.Now().Round(0)
 	for pause(loopCtx, time.Second) {
-		if time.Since(lastAttempt).Abs() >= extensionDelay(x.seat.Lease(), lastAttempt, err != nil) {
+		failed := err != nil
+		if time.Since(lastAttempt).Abs() >= extensionDelay(x.seat.Lease(), lastAttempt, failed) {
 			err = x.attempt(ctx)
 			lastAttempt = time.Now().Round(0)
 		}
@@ -158,14 +164,14 @@ func extensionDelay(l apiv1.Lease, attempt time.Time, failed bool) time.Duration
 // attempt tries once to extend the borrow.
 func (x *extender) attempt(ctx context.Context) error {
 	if !x.seat.Lease().Borrow {
-		return nil // another program uses the borrow
+		return nil // this program has an ordinary lease, because another one uses the borrow
 	}
 	c, err := x.connect()
 	if err != nil {
 		return err
 	}
 	defer c.Close()
-	// Borrow holds up the user's other requests, so it begins only if the cluster responds.
+	// Borrow holds up the user's other requests, so first test with a cheap read whether the cluster responds.
 	if _, err := c.Keys(ctx); err != nil {
 		return err
 	}
@@ -179,19 +185,23 @@ func (x *extender) attempt(ctx context.Context) error {
 		}
 	}
 	_, err = x.store.Borrow(ctx, c, r)
-	x.activationDecided = x.activationDecided || !isInconclusive(err)
+	if !isInconclusive(err) {
+		x.activationDecided = true
+	}
 	return err
 }
 
 // dropEnded removes the borrows that were revoked or moved, because an automatic extension would bring them back.
 func (s Store) dropEnded(ctx context.Context, c *client.Client, r Request) error {
 	for _, e := range slices.DeleteFunc(s.unexpiredBorrows(&r), Entry.isLockedElsewhere) {
+		// stateMissing means that the cluster lacks the borrow, but its version can't say whether it has ended.
 		state := e.Confirm(ctx, c)
 		if state != apiv1.BorrowStateEnded && state != stateMissing {
 			continue
 		}
-		// The cluster still has a seat for this machine if a response was lost, or the license was restored.
-		// Recovery considers only leases above the given number, so subtracting 1 includes the entry's own lease.
+		// The cluster may still have a seat for this machine, if a response was lost or the license was restored.
+		// recoverBorrow stores such a seat. It considers only leases above the given number, so subtracting 1
+		// includes the entry's own lease.
 		recovered, err := s.recoverBorrow(ctx, c, r.forEntry(e), e.Lease.ID-1)
 		switch {
 		case err != nil:

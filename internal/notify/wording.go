@@ -33,7 +33,8 @@ func Compose(n *notices.Notice) Wording {
 	case notices.PoolShrinks:
 		return shrinkText(n)
 	case notices.ContractExpires, notices.GraceBegun, notices.ContractOver:
-		if n.Size > 0 { // the named users that other contracts still grant
+		usersOfOtherContracts := n.Size
+		if usersOfOtherContracts > 0 {
 			return partialEndText(n)
 		}
 		return contractText(n)
@@ -96,7 +97,7 @@ func contractText(n *notices.Notice) Wording {
 				n.Contract, formatTime(n.EndMs)),
 			"Ask the vendor to renew the contract. After the grace period, nobody can log in or get a seat under it.",
 		}
-	default:
+	default: // ContractOver
 		return Wording{
 			fmt.Sprintf("Contract %s has ended", n.Contract),
 			fmt.Sprintf("Contract %s ended on %s. Nobody can log in or get a seat under it.",
@@ -166,6 +167,7 @@ func areaText(n *notices.Notice) Wording {
 		}
 	case notices.AreaOver:
 		if n.Active > n.Allocation {
+			// This prints as, for example, "2 users must be blocked (12 active, 10 allowed)".
 			excess := signed.PermitArea{Allocation: n.Allocation, Active: n.Active}
 			return Wording{
 				fmt.Sprintf("Instance %s, area %s: %s", n.Instance, n.Area, excess),
@@ -282,6 +284,7 @@ func deniedText(n *notices.Notice) Wording {
 	}
 }
 
+// shrinkText is about a pool that will lose one of its contracts. Size is its capacity now, and Allocation afterwards.
 func shrinkText(n *notices.Notice) Wording {
 	return Wording{
 		fmt.Sprintf("Pool %s will shrink in %s", n.Pool, formatDays(n.Days)),

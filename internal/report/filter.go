@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"strings"
 	"time"
 
@@ -15,21 +16,37 @@ import (
 // pools that the user may not see. The history knows a product only by name, so these filters have to select pools.
 func (r *reportRun) applyFilters() {
 	if r.question.Vendor != "" {
-		id := r.vendorID(r.question.Vendor)
-		r.restrictTo(func(p *fsmpb.Pool) bool { return contracts.VendorOf(p.Contract) == id })
-		if view := r.source.State; view != nil && !r.seesOnlySomePools {
-			if _, known := view.VendorNamed(r.question.Vendor); !known {
-				r.notef("there is no vendor %s", r.question.Vendor)
-			}
-		}
+		r.restrictToVendor(r.question.Vendor)
 	}
 	if r.question.Server != "" {
-		prefix := seats.MonitoredPoolName(r.question.Server, "")
-		r.restrictTo(func(p *fsmpb.Pool) bool { return strings.HasPrefix(p.Name, prefix) })
-		if view := r.source.State; view != nil && !r.seesOnlySomePools && !isMonitored(view, r.question.Server) {
-			r.notef("no server is monitored under the name %s", r.question.Server)
+		r.restrictToServer(r.question.Server)
+	}
+	r.restrictToUnitPools()
+}
+
+// restrictToVendor hides the pools of other vendors. Only a user who sees all pools is told if the vendor is unknown.
+func (r *reportRun) restrictToVendor(vendor string) {
+	id := r.vendorID(vendor)
+	r.restrictTo(func(p *fsmpb.Pool) bool { return contracts.VendorOf(p.Contract) == id })
+	if view := r.source.State; view != nil && !r.seesOnlySomePools {
+		if _, known := view.VendorNamed(vendor); !known {
+			r.notef("there is no vendor %s", vendor)
 		}
 	}
+}
+
+// restrictToServer is like restrictToVendor, for the pools of a monitored license server.
+func (r *reportRun) restrictToServer(server string) {
+	prefix := seats.MonitoredPoolName(server, "")
+	r.restrictTo(func(p *fsmpb.Pool) bool { return strings.HasPrefix(p.Name, prefix) })
+	if view := r.source.State; view != nil && !r.seesOnlySomePools && !isMonitored(view, server) {
+		r.notef("no server is monitored under the name %s", server)
+	}
+}
+
+// restrictToUnitPools handles a question about a product that only grants units, which other products consume. Nobody
+// checks out such a product, so a usage report shows the pools that count its units instead.
+func (r *reportRun) restrictToUnitPools() {
 	units := r.question.Product
 	pools := map[string]bool{}
 	for name, stock := range r.unitPools {
@@ -37,9 +54,8 @@ func (r *reportRun) applyFilters() {
 			pools[name] = true
 		}
 	}
-	// Some products only grant units, which other products consume. Nobody checks out such a product, so report the
-	// usage of the pools that count its units.
-	if len(pools) > 0 && r.question.Kind != "verdict" && r.question.Kind != "what-if" {
+	isRecommendationOrWhatIf := r.question.Kind == "verdict" || r.question.Kind == "what-if"
+	if len(pools) > 0 && !isRecommendationOrWhatIf {
 		r.question.Product = ""
 		r.unitsProduct = units
 		r.restrictTo(func(p *fsmpb.Pool) bool { return pools[p.Name] })
@@ -63,35 +79,38 @@ func (r *reportRun) matchesVendor(pool string) bool {
 		(r.question.Vendor == "" || contracts.VendorOf(definition.Contract) == r.vendorID(r.question.Vendor))
 }
 
-// restrictTo hides all pools that wanted rejects.
+// restrictTo hides all pools that wanted rejects. source.Covers decides which pools are visible, and nil means all.
 func (r *reportRun) restrictTo(wanted func(*fsmpb.Pool) bool) {
 	covers := r.source.Covers
 	r.source.Covers = func(p *fsmpb.Pool, at time.Time) bool { return wanted(p) && (covers == nil || covers(p, at)) }
 }
 
-// vendorID returns the prefix of a vendor's contract IDs (rule V2).
+// vendorID returns the prefix of a vendor's contract IDs (rule V2). The ID of the cluster's first vendor is "", and
+// that of any other vendor is its name.
 func (r *reportRun) vendorID(name string) string {
 	if name == contracts.FirstVendor {
 		return ""
 	}
-	if r.source.State != nil {
-		name, _ = r.source.State.VendorNamed(name)
+	if r.source.State == nil {
+		return name
 	}
-	return name
+	id, _ := r.source.State.VendorNamed(name) // an unknown name comes back unchanged
+	return id
 }
 
 // vendorName is the reverse of vendorID.
 func (r *reportRun) vendorName(id string) string {
-	if r.source.State != nil && id == "" {
-		id = r.source.State.VendorName(id)
+	if id != "" {
+		return id
 	}
-	if id == "" {
+	if r.source.State == nil {
 		return contracts.FirstVendor
 	}
-	return id
+	return cmp.Or(r.source.State.VendorName(id), contracts.FirstVendor)
 }
 
-// isVisible reports whether the user may see a pool.
+// isVisible reports whether the user may see a pool. The answer is cached, and is based on the name alone until
+// onlyVisible has seen the pool's definition.
 func (r *reportRun) isVisible(pool string, at time.Time) bool {
 	if r.source.Covers == nil {
 		return true

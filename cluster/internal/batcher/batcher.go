@@ -28,10 +28,11 @@ const (
 type Batcher[T any] struct {
 	// queue holds the waiting items. Offer fails when it is full.
 	queue chan T
-	// slots and inFlight are semaphores, and a batch needs a place in both to start. It keeps its place in inFlight
-	// until it is flushed. When the latency is high, it gives up its place in slots early, so that the next batch can
-	// start.
-	slots, inFlight chan struct{}
+	// A batch needs a place in two semaphores to start. slots is the normal limit on concurrent batches. When the
+	// latency is high, a batch gives up its slot after slowAfter, so that the next one can start.
+	slots chan struct{}
+	// inFlight is the hard limit, maxBatchesInFlight. A batch keeps this place until flush returns.
+	inFlight chan struct{}
 	// slowAfter is how long a batch holds back the next one when the latency is high. A batch that
 	// takes longer counts as slow.
 	slowAfter time.Duration
@@ -113,15 +114,17 @@ func (b *Batcher[T]) Close() {
 // run builds one batch after another, and flushes each in its own goroutine, until the batcher stops.
 func (b *Batcher[T]) run() {
 	defer b.running.Done()
+	// leftover has the item that did not fit into the previous batch, if any. It begins the next batch.
 	var leftover []T
 	for {
 		if !b.acquire(b.inFlight) || !b.acquire(b.slots) {
 			return
 		}
-		if len(leftover) == 0 {
+		batch := leftover
+		if len(batch) == 0 {
 			select {
 			case item := <-b.queue:
-				leftover = append(leftover, item)
+				batch = append(batch, item)
 			case <-b.stop:
 				return
 			}
@@ -129,8 +132,7 @@ func (b *Batcher[T]) run() {
 				return
 			}
 		}
-		var batch []T
-		batch, leftover = b.fillBatch(leftover)
+		batch, leftover = b.fillBatch(batch)
 		b.running.Add(1)
 		go func() {
 			defer b.running.Done()
@@ -161,7 +163,8 @@ func (b *Batcher[T]) flushBatch(batch []T) {
 	began := time.Now()
 	releaseSlot := sync.OnceFunc(func() { <-b.slots })
 	slowCount := b.slowBatches.Load()
-	if slowCount == highLatencyAfter {
+	latencyIsHigh := slowCount == highLatencyAfter
+	if latencyIsHigh {
 		earlyRelease := time.AfterFunc(b.slowAfter, releaseSlot)
 		defer earlyRelease.Stop()
 	}

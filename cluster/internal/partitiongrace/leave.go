@@ -20,6 +20,7 @@ const handOverTimeout = 2 * time.Second
 // lease's seat only after its home node confirms that it no longer extends the lease (rule S3). Nobody can ask this
 // node later, so it confirms all its leases now.
 func (e *Extender) HandOverSeats(ctx context.Context) {
+	// A superseded node has not left in the ordinary way: it gave way to a recovered or older cluster.
 	if left, superseded := e.core.Identity.HasLeft(); !left || superseded {
 		return
 	}
@@ -72,8 +73,11 @@ func TakeOverSeats(
 	}
 	for {
 		v, err := readState()
-		if err != nil || !v.ConfirmationHasEffect(confirmation) {
+		if err != nil {
 			return err
+		}
+		if !v.ConfirmationHasEffect(confirmation) {
+			return nil // all leases are handed over
 		}
 		expire := &fsmpb.Body{Kind: &fsmpb.Body_Expire{Expire: &fsmpb.Expire{Confirmed: confirmation}}}
 		if err := propose(ctx, expire); err != nil {

@@ -10,8 +10,9 @@ import (
 	"github.com/licet/licet/internal/system/pace"
 )
 
-// HandleProbe passes the result of a probe to the guard, and to the table of which members reach which. id is the
-// expected member, if any. A node without this cluster's data doesn't count as that member.
+// HandleProbe receives the result of every probe of another node. It passes the result to the guard, which checks that
+// this node may stay in the cluster, and to Links, the table of which members reach which. id is the member that was
+// expected to reply, or "".
 func (w *Watcher) HandleProbe(id string, result peers.ProbeResult) {
 	if result.Err == nil {
 		w.guard.HandleProbeReply(result.Reply)
@@ -22,7 +23,9 @@ func (w *Watcher) HandleProbe(id string, result peers.ProbeResult) {
 		w.core.Links.Merge(result.Reply, result.SentAt)
 	}
 	if id != "" && id != w.core.Options.ID {
-		w.core.Links.Record(id, sameCluster && result.Reply.Formed)
+		// A node without this cluster's data doesn't count as the expected member.
+		reachedMember := sameCluster && result.Reply.Formed
+		w.core.Links.Record(id, reachedMember)
 	}
 }
 
@@ -37,13 +40,14 @@ func (w *Watcher) WatchLinks() {
 				addresses = append(addresses, string(m.Address))
 			}
 		}
-		if w.core.Leader.ID() != "" {
-			w.core.Links.KeepOnly(ids)
+		hasLeader := w.core.Leader.ID() != ""
+		if hasLeader {
+			w.core.Links.KeepOnly(ids) // forget former members
 		}
 		reached := w.core.Links.Rows()[w.core.Options.ID].Reaches
 		if len(reached) < len(ids) {
 			ctx, cancel := context.WithTimeout(w.core.Ctx, links.BrokenAfter/2)
-			w.core.Peers.Probe(ctx, addresses, w.core.ProbeRequest())
+			w.core.Peers.Probe(ctx, addresses, w.core.ProbeRequest()) // the results go to HandleProbe
 			cancel()
 		}
 	}

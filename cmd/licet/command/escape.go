@@ -29,8 +29,8 @@ func sanitiseExcept(text, kept string) string {
 	}, text)
 }
 
-// Escaped returns a writer that writes control characters as \u009b, except tabs and line ends.
-// JSON keeps its meaning. A character may be split between two writes.
+// Escaped returns a writer that replaces control characters, except tabs and line ends, with escapes such as \u009b.
+// JSON has the same escapes, so it keeps its meaning. A character may be split between two writes.
 func Escaped(w io.Writer) io.Writer { return &escaper{w: w} }
 
 // EscapeIfTerminal wraps w to escape control characters if w is a terminal. Files and pipes get the exact bytes.
@@ -80,7 +80,14 @@ func (e *escaper) mustEscape(r rune, text []byte) bool {
 	if r == '\n' || r == '\t' || !isControl(r) || bytes.HasPrefix(text, []byte("\r\n")) {
 		return false
 	}
+	if e.coloured && startsWithOwnColour(text) {
+		return false
+	}
+	return true
+}
+
+// startsWithOwnColour reports whether text begins with one of licet's colour sequences, which all have the same length.
+func startsWithOwnColour(text []byte) bool {
 	sequence := string(text[:min(len(text), len(defaultColour))])
-	isOwnColour := sequence == defaultColour || sequence == red || sequence == yellow
-	return !e.coloured || !isOwnColour
+	return sequence == defaultColour || sequence == red || sequence == yellow
 }

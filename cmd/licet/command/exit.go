@@ -131,6 +131,7 @@ func AsFailure(err error) (*Failure, []byte) {
 			failure.Next = "Run the same command again with --request-id " + clientErr.RequestID + retryFlags(err) +
 				". The cluster applies it only once."
 		case clientErr.Code == apiv1.CodeUnauthorized && !strings.HasPrefix(clientErr.Detail, "The license key"):
+			// A rejected license key has the same code as a rejected token, but keeps the node's own advice.
 			failure.Next = adviceOnToken
 		}
 		return failure, clientErr.JSON()

@@ -33,13 +33,13 @@ func (s *Session) Revision() (uint64, error) {
 	return revision, nil
 }
 
-// SendIfUnchanged sends a write that fails if its object no longer has the revision that the verb has
+// SendIfUnchanged sends a write that fails if its object no longer has the revision that the command has
 // read. --if-revision overrides that revision.
 func SendIfUnchanged[T any](
 	ctx context.Context, s *Session, revision uint64, send func(context.Context) (T, error),
 ) (T, error) {
 	if s.IsSet("if-revision") {
-		return send(ctx)
+		return send(ctx) // the context of a write already carries the flag's revision
 	}
 	answer, err := send(client.WithRevision(ctx, revision))
 	if client.CodeOf(err) == apiv1.CodeOutcomeUnknown && revision != 0 {

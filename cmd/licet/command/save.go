@@ -94,6 +94,9 @@ func resolveTarget(ctx context.Context, name string) (path string, special *os.F
 	if err == nil && info.IsDir() {
 		return "", nil, &fs.PathError{Op: "open", Path: name, Err: syscall.EISDIR}
 	}
+	isDeviceOrPipe := err == nil && !info.Mode().IsRegular()
+	// Follow the links one at a time, because the last may point to a file that doesn't exist yet, or lead to one of
+	// this process's descriptors, as /dev/stdout does.
 	path = name
 	for range maxLinks {
 		dir, err := filepath.EvalSymlinks(filepath.Dir(path))
@@ -108,7 +111,7 @@ func resolveTarget(ctx context.Context, name string) (path string, special *os.F
 		}
 		next, err := os.Readlink(path)
 		if err != nil { // the path is not a link, or doesn't exist
-			if info == nil || info.Mode().IsRegular() {
+			if !isDeviceOrPipe {
 				return path, nil, nil
 			}
 			special, err := openSpecial(ctx, path)

@@ -88,7 +88,7 @@ func (r *refresher) startRefresh() <-chan struct{} {
 	// The pause ends early if the user has just logged in again.
 	mayStart := r.attemptDone == nil && (r.pauseIsOver() || r.hasNewerLogin())
 	if !mayStart {
-		return r.attemptDone
+		return r.attemptDone // the running attempt, or nil
 	}
 	// The command waits for background tasks. If it exited during the attempt, it would lose the new refresh token.
 	started := r.session.RunInBackground(r.attemptRefresh)
@@ -98,6 +98,8 @@ func (r *refresher) startRefresh() <-chan struct{} {
 	return r.attemptDone
 }
 
+// pauseIsOver reports whether refreshPause has passed since the last attempt, or the token has expired since then.
+// The caller holds r.mu.
 func (r *refresher) pauseIsOver() bool {
 	expires := r.login.Provider.Expires
 	expiredMeanwhile := r.lastAttempt.Before(expires) && time.Now().After(expires)
@@ -139,7 +141,7 @@ func (login *savedLogin) loadOrRefresh(s *command.Session) (*savedLogin, error) 
 		return nil, loginNeededError("the saved login can't be refreshed: %v", err)
 	}
 	defer func() { _ = lock.Close() }() // the lock ends with the process anyway
-	stored, _ := loadLogin(s)
+	stored, _ := loadLogin(s)           // a login that can't be read counts as logged out
 	switch {
 	case !login.isSameAccount(stored):
 		return nil, loginNeededError(

@@ -21,14 +21,9 @@ type cachedEntry struct {
 // Entry returns the directory's first entry, or nil if there is none. Only its fields Seq, WallMs and Fold are set. The
 // caller must not change it.
 func (c *FirstEntryCache) Entry(dir string) (*trail.Write, error) {
-	var current cachedEntry
-	if list, _, _ := ListFiles(dir); len(list) > 0 { // ReadEntries reports the error below
-		current.file, _ = os.Stat(list[0].Path)
-		cached := c.cached.Load()
-		if cached != nil && os.SameFile(cached.file, current.file) &&
-			cached.file.ModTime().Equal(current.file.ModTime()) {
-			return cached.entry, nil
-		}
+	current := cachedEntry{file: statFirstFile(dir)}
+	if cached := c.cached.Load(); cached != nil && cached.isValidFor(current.file) {
+		return cached.entry, nil
 	}
 	entries, err := ReadEntries(dir, 0, 1)
 	if err != nil || len(entries) == 0 {
@@ -39,4 +34,20 @@ func (c *FirstEntryCache) Entry(dir string) (*trail.Write, error) {
 		c.cached.Store(&current)
 	}
 	return current.entry, nil
+}
+
+// isValidFor reports whether the entry was read from this file, and the file is unchanged. file may be nil.
+func (e *cachedEntry) isValidFor(file fs.FileInfo) bool {
+	return os.SameFile(e.file, file) && e.file.ModTime().Equal(file.ModTime())
+}
+
+// statFirstFile describes the first file of an audit directory, or returns nil. It ignores errors, because they only
+// bypass the cache, and ReadEntries then reports them.
+func statFirstFile(dir string) fs.FileInfo {
+	files, _, _ := ListFiles(dir)
+	if len(files) == 0 {
+		return nil
+	}
+	info, _ := os.Stat(files[0].Path)
+	return info
 }

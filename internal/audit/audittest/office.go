@@ -84,7 +84,8 @@ func (o *Office) Request(after time.Duration, body *fsmpb.Body) (uint64, *fsmpb.
 	o.t.Helper()
 	o.lastRequestID += 2 // Apply cycles through three actors, so skipping two ids keeps the actor
 	o.Apply(after, body)
-	entries := o.State.View().WritesAfter(uint64(len(o.Entries)), 10)
+	const maxNewEntries = 10
+	entries := o.State.View().WritesAfter(uint64(len(o.Entries)), maxNewEntries)
 	o.Entries = append(o.Entries, entries...)
 	outcome, err := entries[0].DecodeOutcome()
 	if err != nil {
@@ -194,8 +195,10 @@ func (o *Office) PackAll(options auditdir.Options) {
 // many occurrences the kept denials stand for.
 func (o *Office) WantAllDecisions(path string) (renewals, denials int, occurrences uint64) {
 	o.t.Helper()
+	// Compaction folds omitted entries into the following kept one, which then covers the numbers FirstSeq to Seq.
+	// next is the first number that no entry has covered yet.
 	next := uint64(1)
-	entries, err := auditdir.ReadEntries(path, 0, len(o.Entries))
+	entries, err := auditdir.ReadEntries(path, 0, len(o.Entries)) // err is reported below, with the position
 	for _, entry := range entries {
 		if entry.FirstSeq() != next || entry.Chain != o.Entries[entry.Seq-1].Chain {
 			o.t.Fatalf("entry %d starts at %d, want %d and the original chain", entry.Seq, entry.FirstSeq(), next)

@@ -3,6 +3,7 @@
 package consoletest
 
 import (
+	"cmp"
 	"fmt"
 	"html"
 	"net/http"
@@ -20,6 +21,9 @@ import (
 	"github.com/licet/licet/internal/console/web"
 )
 
+// visitorAddress is the remote address that package httptest gives to each request.
+const visitorAddress = "192.0.2.1:1234"
+
 // SignIn starts a console in front of a fake API with handlers for some paths, and signs in as an operator. It
 // returns a function that sends a request.
 func SignIn(
@@ -31,7 +35,7 @@ func SignIn(
 	site := &url.URL{Scheme: "http", Host: "example.com"}
 	signedIn := false
 	api := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if r.Header.Get("Authorization") != "Bearer secret" || r.RemoteAddr != "192.0.2.1:1234" {
+		if r.Header.Get("Authorization") != "Bearer secret" || r.RemoteAddr != visitorAddress {
 			t.Errorf("the API is not asked as the visitor: %s, %v", r.RemoteAddr, r.Header)
 		}
 		if handler := paths[r.URL.Path]; handler != nil && signedIn {
@@ -39,14 +43,15 @@ func SignIn(
 			return
 		}
 		if strings.HasPrefix(r.URL.Path, "/v1/reports/") {
-			Respond(404, `{"code":"not_found"}`)(w, r) // the client would repeat the question after a wrong answer
+			// The default response below is not a valid report, so the client would retry.
+			Respond(404, `{"code":"not_found"}`)(w, r)
 			return
 		}
 		Respond(200, `{"role":"operator"}`)(w, r)
 	})
 	h := console.New(web.Options{
 		API:   api,
-		Basis: func(string) uint64 { return 1 },
+		Basis: func(string) uint64 { return 1 }, // the version of the inputs of recommendations
 		Key:   func() ([]byte, error) { return make([]byte, 32), nil },
 		Log:   hclog.NewNullLogger(),
 	})
@@ -101,8 +106,9 @@ func WantWords(t *testing.T, w *httptest.ResponseRecorder, texts ...string) {
 	t.Helper()
 	words := html.UnescapeString(TagPattern.ReplaceAllString(w.Body.String(), ""))
 	for _, text := range texts {
-		wanted, wantAbsent := strings.CutPrefix(text, "not ")
-		if w.Code != http.StatusOK || strings.Contains(words, wanted) == wantAbsent {
+		phrase, negated := strings.CutPrefix(text, "not ")
+		wantPresent := !negated
+		if w.Code != http.StatusOK || strings.Contains(words, phrase) != wantPresent {
 			t.Errorf("wanted %q, got %d: %s", text, w.Code, strings.Join(strings.Fields(words), " "))
 		}
 	}
@@ -138,8 +144,8 @@ var inputPattern = regexp.MustCompile(
 func FilledIn(w *httptest.ResponseRecorder, typed ...string) string {
 	sent := url.Values{}
 	for _, match := range inputPattern.FindAllStringSubmatch(w.Body.String(), -1) {
-		name := match[1] + match[3]
-		value := match[2] + match[4]
+		name := cmp.Or(match[1], match[3])
+		value := cmp.Or(match[2], match[4])
 		sent.Set(name, strings.ReplaceAll(html.UnescapeString(value), "\n", "\r\n"))
 	}
 	for pair := range slices.Chunk(typed, 2) {

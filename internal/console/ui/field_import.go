@@ -46,6 +46,7 @@ func (f *Form) AddPeopleUploads(fields []*Field) {
 		f.Fields = append(f.Fields, field.FileField)
 		f.Upload = true
 	}
+	// These two fields need no variable, because the code that reads the files takes their values from the request.
 	f.addImportOption(accountlist.OptionName, new("")).
 		SetHint("Only needed if licet asks for it. Enter the column's heading, or its number (the first column is 1).")
 	f.addImportOption(accountlist.OptionSheet, new("")).SetHint("The sheet's name, if the workbook has several lists.")

@@ -12,13 +12,19 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
+// These values tell redirectToSignIn whether the browser continues to the identity provider by itself.
+const (
+	signInAutomatically = true
+	signInManually      = false
+)
+
 // ServeSignedIn identifies the user, and calls serve if they have the right that a route requires. It sends
 // users without a valid session to the sign-in page.
 func (req *Request) ServeSignedIn(route string, right roles.Right, serve func() (*ui.Page, error)) (*ui.Page, error) {
 	req.Route = route
 	sess, ok := req.readSession()
 	if !ok {
-		return req.redirectToSignIn("", false)
+		return req.redirectToSignIn("", signInManually)
 	}
 	// Set the customer now, so that the error page hides the cluster from a hosted customer even if identify fails.
 	req.User.Customer = sess.Customer
@@ -27,25 +33,25 @@ func (req *Request) ServeSignedIn(route string, right roles.Right, serve func() 
 	case client.CodeOf(err) == apiv1.CodeUnauthorized && req.isRenewable(sess):
 		// Keep the cookie. This may be a background refresh, after which the script reloads the page, and that
 		// request needs the cookie to find out that the session can be renewed.
-		return req.redirectToSignIn("Your session has ended. Sign in again.", true)
+		return req.redirectToSignIn("Your session has ended. Sign in again.", signInAutomatically)
 	case client.CodeOf(err) == apiv1.CodeUnauthorized:
 		req.deleteCookie(sessionCookie)
-		return req.redirectToSignIn("Your token has expired or was revoked. Sign in again.", false)
+		return req.redirectToSignIn("Your token has expired or was revoked. Sign in again.", signInManually)
 	case err != nil:
 		return nil, err
 	case right != "" && !req.HasRight(right):
 		return nil, ui.Errorf(http.StatusForbidden, "Your role does not allow this. Ask your license administrator.")
 	case req.HTTP.PathValue("id") != "" && req.PathID() == 0:
-		return nil, ui.ErrNoPage
+		return nil, ui.ErrNoPage // the path's id is not a valid number
 	}
 	return serve()
 }
 
-// identify creates the API client for a session, and loads its user. The call makes the node catch up with the
-// cluster. If that fails, the request continues with the node's own state.
+// identify creates the API client for a session, and loads its user. Loading the user makes the node catch up with
+// the cluster. If the cluster is unavailable, the request continues with the node's own state, and is marked Isolated.
 func (req *Request) identify(sess session) (err error) {
 	req.Client, err = client.New(client.Options{
-		Endpoints: []string{"http://this-node"},
+		Endpoints: []string{"http://this-node"}, // a placeholder, because the transport calls the API directly
 		Token:     sess.Token,
 		HTTPClient: &http.Client{
 			Transport: inProcessTransport{api: req.API, remote: req.HTTP.RemoteAddr, identity: sess.Identity},
@@ -80,20 +86,22 @@ func (req *Request) loadUser(options ...client.ReadOption) error {
 	if err == nil {
 		req.User = resp.Value
 		req.Meta = resp.Meta
+		return nil
 	}
 	if client.CodeOf(err) != apiv1.CodeForbidden {
 		return err
 	}
 	// Users without a role can still see the seats that they hold.
 	seats, seatsErr := req.Client.MySeats(ctx, options...)
-	switch {
-	case client.CodeOf(seatsErr) == apiv1.CodeForbidden:
-		return err
-	case seatsErr == nil:
-		req.User = apiv1.Principal{Person: seats.Value.User}
-		req.Meta = seats.Meta
+	if client.CodeOf(seatsErr) == apiv1.CodeForbidden {
+		return err // both calls are forbidden, so report the first
 	}
-	return seatsErr
+	if seatsErr != nil {
+		return seatsErr
+	}
+	req.User = apiv1.Principal{Person: seats.Value.User}
+	req.Meta = seats.Meta
+	return nil
 }
 
 // HasRight reports whether the user's role and scope include a right.

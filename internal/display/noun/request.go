@@ -10,7 +10,8 @@ import (
 type request = apiv1.LicenseRequest
 
 // RequestColumns defines how a customer's requests to the vendor for more licenses are displayed. Each [Column]
-// has a name for the command line, its visibility there, a title for the console, and a value.
+// has a name for the command line, its visibility there, a title for the console, and a value. inBoth means both
+// the list and the details. "product" appears twice, because its position differs between the two.
 var RequestColumns = Table[request]{
 	{"request", inBoth, "Number", func(x request) any { return humanize.FormatUint(x.ID) }},
 	{"", inConsole, "Requested", func(x request) any { return DescribeRequest(x) }},
@@ -26,10 +27,12 @@ var RequestColumns = Table[request]{
 	{"closed", inDetails, "", func(x request) any { return valueOr(x.Closed, nil) }},
 	{"answered by revision", inDetails, "", func(x request) any { return showIf(x.Revision != 0, x.Revision) }},
 	{"answer", inDetails, "Answer", func(x request) any {
+		// The command line shows Code. The console shows Words, which also name the contract's new revision.
 		if x.Revision == 0 {
-			return Code{x.Answer, x.Answer}
+			return Code{Code: x.Answer, Words: x.Answer}
 		}
-		return Code{x.Answer, humanize.JoinNonEmpty(": ", fmt.Sprint("by revision ", x.Revision), x.Answer)}
+		words := humanize.JoinNonEmpty(": ", fmt.Sprint("by revision ", x.Revision), x.Answer)
+		return Code{Code: x.Answer, Words: words}
 	}},
 }
 

@@ -8,8 +8,8 @@ import (
 	"github.com/licet/licet/internal/system/lazy"
 )
 
-// The lines of the two formats look like this. They are split by hand, because regular expressions would take most of
-// a report's time.
+// The debug logs of FlexNet (the first two lines) and RLM (the others) look like this. The lines are split by hand,
+// because regular expressions would take most of a report's time.
 //
 //	 9:05:01 (daemon) OUT: "solver" ann@ws-1  (4 licenses)
 //	2026-03-02 09:05:01 (daemon) DENIED: "solver" bob@ws-2  (Licensed number of users already reached. (-4,342))
@@ -37,7 +37,8 @@ type line struct {
 	// second counts from midnight.
 	second       int
 	daemon, text string
-	rlm          bool
+	// rlm is true if the line has the format of RLM.
+	rlm bool
 }
 
 // parseNumbers reads up to three numbers of up to four digits, as in "9:05:01" or "2026-03-02". n is how many it found,
@@ -74,18 +75,26 @@ func splitLine(raw string) (l line, ok bool) {
 	}
 	l.daemon = daemon
 	l.text = strings.TrimSpace(text)
+	// The stamp is a time of day, which may follow a date: "9:05:01", "03/02 09:05" or "2026-03-02T09:05:01Z".
+	timeOfDay := stamp
 	if i := strings.IndexAny(stamp, " T"); i >= 0 {
 		if !l.readDate(stamp[:i]) {
 			return l, false
 		}
-		stamp = strings.TrimSuffix(strings.TrimSpace(stamp[i+1:]), "Z")
+		timeOfDay = strings.TrimSuffix(strings.TrimSpace(stamp[i+1:]), "Z")
 	}
-	clock, n := parseNumbers(stamp, ':')
+	ok = l.readTimeOfDay(timeOfDay)
+	return l, ok
+}
+
+// readTimeOfDay sets l.second from hours:minutes:seconds, and reports whether the time is valid.
+func (l *line) readTimeOfDay(text string) bool {
+	clock, n := parseNumbers(text, ':')
 	hours, minutes, seconds := clock[0], clock[1], clock[2]
 	l.second = hour*hours + minute*minutes + seconds
 	omitsSeconds := n == 2 && l.rlm // only RLM may do so
 	complete := n == 3 || omitsSeconds
-	return l, complete && hours < 24 && minutes < 60 && seconds <= 60
+	return complete && hours < 24 && minutes < 60 && seconds <= 60
 }
 
 // readDate sets l.date from FlexNet's year-month-day or RLM's month/day[/year], and sets l.rlm for the latter. It
@@ -164,29 +173,34 @@ type request struct {
 
 // readRequest reads the text after a line's keyword.
 func (l *line) readRequest(text string) (r request, ok bool) {
-	text = strings.TrimSpace(text)
-	// A denial can begin with its count, and RLM's check-in with a reason.
-	if inner, found := strings.CutPrefix(text, "("); found {
-		inner, text, _ = strings.Cut(inner, ") ")
-		r.seats = parseCount(inner)
-	} else if first, rest, _ := strings.Cut(text, " "); !l.rlm && parseCount(first) > 0 {
-		r.seats = parseCount(first)
-		text = rest
-	}
+	r.seats, text = l.cutLeadingCount(strings.TrimSpace(text))
 	r.feature, text = l.cutFeature(text)
 	firstAtSign := strings.IndexByte(text, '@')
 	if firstAtSign < 0 || strings.Contains(r.feature, "@") {
 		return r, false
 	}
 	// A user name can contain spaces and an @, but a host name can't. So the host follows the last @ of this word.
-	host, tail, _ := strings.Cut(text[firstAtSign:], " ")
-	lastAtSign := strings.LastIndexByte(host, '@')
+	wordEnd, tail, _ := strings.Cut(text[firstAtSign:], " ") // such as "@acme.example@ws-1"
+	lastAtSign := strings.LastIndexByte(wordEnd, '@')
 	r.user = strings.TrimSpace(text[:firstAtSign+lastAtSign])
-	r.host = host[lastAtSign+1:]
+	r.host = wordEnd[lastAtSign+1:]
 	if seats := seatsIn(tail); seats > 0 {
 		r.seats = seats
 	}
 	return r, r.feature != "" && max(len(r.feature), len(r.user), len(r.host)) <= maxName
+}
+
+// cutLeadingCount removes what may precede the feature: a denial's count, as in "(1) solver" or FlexNet's "1 solver",
+// or the reason for an RLM check-in, in brackets. seats is 0 if there is no count.
+func (l *line) cutLeadingCount(text string) (seats int, rest string) {
+	if afterBracket, found := strings.CutPrefix(text, "("); found {
+		inBrackets, rest, _ := strings.Cut(afterBracket, ") ")
+		return parseCount(inBrackets), rest
+	}
+	if firstWord, rest, _ := strings.Cut(text, " "); !l.rlm && parseCount(firstWord) > 0 {
+		return parseCount(firstWord), rest
+	}
+	return 0, text
 }
 
 // cutFeature returns the feature at the start of a text, and what follows from the user on.
@@ -236,10 +250,11 @@ func parseSeats(text string) uint32 { return uint32(parseCount(text)) } //nolint
 
 // quotedFields splits a text at the spaces outside double quotes. The fields keep their quotes.
 func quotedFields(text string) []string {
-	fields := make([]string, 0, 24)
+	const expectedFields = 24
+	fields := make([]string, 0, expectedFields)
 	start := 0
 	quoted := false
-	for i := range len(text) + 1 {
+	for i := range len(text) + 1 { // one step past the end, which finishes the last field
 		switch {
 		case i == len(text), text[i] == ' ' && !quoted:
 			if i > start {

@@ -111,21 +111,16 @@ func productName(server, feature string) string {
 type namedFeature struct {
 	Feature
 	product string
+	// ignored is true if Options.Features excludes the feature. Only its name and its total seats are sent.
 	ignored bool
 }
 
 // nameFeatures returns the features that can have a pool, sorted by the names of their products.
 func (s Status) nameFeatures(o Options) (list []namedFeature, skipped []Skipped) {
-	nameCounts := map[string]int{}
-	for _, f := range s.Features {
-		nameCounts[productName(o.Server, f.FullName())]++
-	}
-	for _, candidate := range s.Skipped {
-		if candidate.Unreadable {
-			nameCounts[productName(o.Server, candidate.Name)]++
-		}
-		if Matches(o.Features, candidate.Name) {
-			skipped = append(skipped, candidate)
+	nameCounts := s.countProductNames(o.Server)
+	for _, unusable := range s.Skipped {
+		if Matches(o.Features, unusable.Name) {
+			skipped = append(skipped, unusable)
 		}
 	}
 	for _, f := range s.Features {
@@ -142,16 +137,32 @@ func (s Status) nameFeatures(o Options) (list []namedFeature, skipped []Skipped)
 	return list, skipped
 }
 
+// countProductNames counts the features that would get each product name, including the unreadable ones.
+func (s Status) countProductNames(server string) map[string]int {
+	counts := map[string]int{}
+	for _, f := range s.Features {
+		counts[productName(server, f.FullName())]++
+	}
+	for _, skipped := range s.Skipped {
+		if skipped.Unreadable {
+			counts[productName(server, skipped.Name)]++
+		}
+	}
+	return counts
+}
+
 // whySkipped says why a feature can't have a pool, or returns "". sameName counts the features with its product
 // name, including itself.
 func (f namedFeature) whySkipped(server string, sameName int) string {
+	// If names collide, a feature whose name licet did not have to change keeps it.
+	renamed := f.product != f.Name || f.Qualified
 	switch {
 	case len(seats.MonitoredPoolName(server, f.product)) > monitoring.MaxMonitoredName:
 		return fmt.Sprintf("its pool name would be longer than %d characters; use a shorter NAME",
 			monitoring.MaxMonitoredName)
 	case signed.CheckName("name", f.product) != nil:
 		return "its name doesn't start with a letter or a digit"
-	case sameName > 1 && (f.product != f.Name || f.Qualified):
+	case sameName > 1 && renamed:
 		return "another feature would also be called " + f.product
 	case f.Issued == 0:
 		return "no seats are issued"
@@ -206,15 +217,8 @@ func (f namedFeature) toObserved(o Options) (observed apiv1.ObservedFeature, siz
 	}
 	size = featureBytes + len(observed.Expiries)*holderBytes
 	for i, line := range f.linesWithRepeatsLast() {
-		h := apiv1.ObservedHolder{
-			User: userName(line.User), Client: machineName(line.Machine),
-			Rest:  truncateName(strings.TrimPrefix(line.RawHolder, line.User+" "+line.Machine)),
-			Seats: quantity(line.Seats),
-			Mark:  strconv.FormatUint(hashOf(line.RawHolder, line.Mark), 36),
-		}
-		text, _ := json.Marshal(h) // texts and a number can always be encoded
-		// The limit for JSON is twice that for protobuf, so the JSON counts with half its length.
-		holderSize := max(holderToProto(h).SizeVT()+frameBytes, len(text)/2+1, holderBytes)
+		h := line.toObservedHolder()
+		holderSize := holderSizeInPart(h)
 		if size+holderSize > partBytes-logBytes {
 			return observed, size, len(f.Lines) - i
 		}
@@ -226,8 +230,28 @@ func (f namedFeature) toObserved(o Options) (observed apiv1.ObservedFeature, siz
 	return observed, size, 0
 }
 
+// toObservedHolder converts a line of the status. Rest has the words after the host, where a user name with spaces may
+// continue. Mark is a short hash that tells this checkout from others.
+func (l HolderLine) toObservedHolder() apiv1.ObservedHolder {
+	return apiv1.ObservedHolder{
+		User:   userName(l.User),
+		Client: machineName(l.Machine),
+		Rest:   truncateName(strings.TrimPrefix(l.RawHolder, l.User+" "+l.Machine)),
+		Seats:  quantity(l.Seats),
+		Mark:   strconv.FormatUint(hashOf(l.RawHolder, l.Mark), 36),
+	}
+}
+
+// holderSizeInPart returns how many bytes a holder counts towards partBytes.
+func holderSizeInPart(h apiv1.ObservedHolder) int {
+	text, _ := json.Marshal(h) // texts and a number can always be encoded
+	// The limit for JSON is twice that for protobuf, so the JSON counts with half its length.
+	return max(holderToProto(h).SizeVT()+frameBytes, len(text)/2+1, holderBytes)
+}
+
 func quantity(n int64) uint64 { return uint64(max(n, 0)) }
 
+// userName normalises a user's name. It truncates again afterwards, because normalising can change the length.
 func userName(text string) string {
 	return cmp.Or(truncateName(names.Person(truncateName(text))), seats.UnnamedUser)
 }

@@ -13,8 +13,9 @@ import (
 	"github.com/licet/licet/internal/report/replay"
 )
 
-// A debug log has a line for each session, even if several sessions share a seat. The license file has the rule.
-// Without that file, the log itself may prove or disprove sharing, and otherwise the recommendation is a range.
+// A debug log has a line for each session, even if several sessions share a seat. The license file says which sessions
+// share (the sharing rule). Without that file, licet replays the log with and without sharing, to see which fits. If
+// both do, the recommendation is a range. A holder is a user on a host, given as an index into the log's Holders.
 
 // usualSharing is the rule that licet tries if it knows of none.
 var usualSharing = serverlog.Sharing{Shared: true, User: true, Host: true}
@@ -29,36 +30,56 @@ type sessionGroup struct {
 // seats returns the seats that the group takes: those of its largest session, once for every rule.Limit sessions.
 func (g *sessionGroup) seats(rule serverlog.Sharing) uint64 {
 	sessions := uint64(len(g.sizes))
-	switch {
-	case sessions == 0:
+	if sessions == 0 {
 		return 0
-	case rule.Limit == 0:
-		return g.sizes[sessions-1]
 	}
-	return g.sizes[sessions-1] * ((sessions-1)/rule.Limit + 1)
+	largest := g.sizes[sessions-1]
+	if rule.Limit == 0 {
+		return largest
+	}
+	copies := (sessions-1)/rule.Limit + 1 // sessions / rule.Limit, rounded up
+	return largest * copies
 }
 
-// apply adds a session, or changes the session whose size is closest to the entry's.
+// apply records a log entry in the group. A checkout adds a session. Other entries shrink or enlarge a session, and
+// since they don't say which, apply picks one by its size.
 func (g *sessionGroup) apply(entry serverlog.Entry) {
-	size := uint64(entry.Seats)
-	if entry.Kind != serverlog.Out && len(g.sizes) > 0 {
-		// Pick the largest session that is no larger than the entry, or else the smallest.
-		i, _ := slices.BinarySearch(g.sizes, size+1)
-		i = max(i-1, 0)
-		if entry.Kind == serverlog.In {
-			size = calc.SubOrZero(g.sizes[i], size)
-		} else {
-			size += g.sizes[i]
-		}
-		g.sizes = slices.Delete(g.sizes, i, i+1)
-	}
-	if size > 0 {
-		i, _ := slices.BinarySearch(g.sizes, size+1)
-		g.sizes = slices.Insert(g.sizes, i, size)
+	seats := uint64(entry.Seats)
+	switch {
+	case entry.Kind == serverlog.Out || len(g.sizes) == 0:
+		g.addSession(seats)
+	case entry.Kind == serverlog.In:
+		oldSize := g.removeClosestSession(seats)
+		g.addSession(calc.SubOrZero(oldSize, seats))
+	default:
+		oldSize := g.removeClosestSession(seats)
+		g.addSession(oldSize + seats)
 	}
 }
 
-// applySharing turns a session's checkout or check-in into the change of its group's seats.
+// addSession adds a session, unless it has no seats.
+func (g *sessionGroup) addSession(size uint64) {
+	if size > 0 {
+		g.sizes = slices.Insert(g.sizes, g.firstLargerThan(size), size)
+	}
+}
+
+// removeClosestSession removes the largest session of at most the given size, or else the smallest session.
+func (g *sessionGroup) removeClosestSession(size uint64) (removedSize uint64) {
+	i := max(g.firstLargerThan(size)-1, 0)
+	removedSize = g.sizes[i]
+	g.sizes = slices.Delete(g.sizes, i, i+1)
+	return removedSize
+}
+
+// firstLargerThan returns the index of the first session above a size, or len(g.sizes).
+func (g *sessionGroup) firstLargerThan(size uint64) int {
+	i, _ := slices.BinarySearch(g.sizes, size+1)
+	return i
+}
+
+// applySharing records a session's checkout or check-in in its group. It returns the group's holder, and by how many
+// seats the group has grown or shrunk.
 func (p *logPlayer) applySharing(entry serverlog.Entry) (holder uint32, seats uint64) {
 	if !p.sharing.Shared {
 		return entry.Holder, uint64(entry.Seats)
@@ -73,7 +94,7 @@ func (p *logPlayer) applySharing(entry serverlog.Entry) (holder uint32, seats ui
 	group := p.groups[key]
 	if len(group.sizes) == 0 {
 		if entry.Kind == serverlog.In {
-			return entry.Holder, uint64(entry.Seats)
+			return entry.Holder, uint64(entry.Seats) // the log lacks the checkout, so there is no group to change
 		}
 		group.holder = entry.Holder
 	}
@@ -106,10 +127,13 @@ func (f *loggedFeature) gatherEvidence(rule serverlog.Sharing, until time.Time) 
 	player.visitEntry = func(entry serverlog.Entry, used uint64) {
 		switch {
 		case entry.At < f.year.From.Unix():
+			// The entry is older than 12 months.
 		case entry.Kind == serverlog.NoSeat:
 			evidence.lastDenial = entry.At
 			evidence.denialsByUsage[used]++
-			evidence.holdersDenied += min(len(player.held[entry.Holder].checkouts), 1)
+			if len(player.held[entry.Holder].checkouts) > 0 {
+				evidence.holdersDenied++
+			}
 		case entry.Kind == serverlog.Out:
 			evidence.peak = max(evidence.peak, used)
 			evidence.multiSeat = evidence.multiSeat || entry.Seats > 1
@@ -127,10 +151,14 @@ func (f *loggedFeature) gatherEvidence(rule serverlog.Sharing, until time.Time) 
 // because the server may have had more seats in the past.
 func (e sharingEvidence) impossible(until time.Time) bool {
 	excess := time.Unix(e.lastExcess, 0)
-	return until.Sub(excess) < 2*calc.Week && time.Unix(e.lastDenial, 0).Sub(excess) < calc.Day
+	isRecent := until.Sub(excess) < 2*calc.Week
+	// If denials went on after the last excess, the server may have lost seats in between.
+	deniedLater := time.Unix(e.lastDenial, 0).Sub(excess) >= calc.Day
+	return isRecent && !deniedLater
 }
 
 // explainsDenials reports whether the denials happened at the peak far more often than under the other rule.
+// A server denies seats only when it is full, so that speaks for this rule.
 func (e sharingEvidence) explainsDenials(other sharingEvidence) bool {
 	const factor, margin = 3, 10
 	return e.denialsByUsage[e.peak] >= factor*other.denialsByUsage[other.peak]+margin
@@ -138,22 +166,30 @@ func (e sharingEvidence) explainsDenials(other sharingEvidence) bool {
 
 // chooseSharing sets the likeliest rule. It returns another rule that the log allows too, or nil.
 func (f *loggedFeature) chooseSharing(until time.Time) (other *serverlog.Sharing) {
-	var noSharing serverlog.Sharing
 	rule := f.license.Sharing
 	switch {
 	case f.log.CountsSeats(f.daemon.name):
-		return nil
+		return nil // this kind of log already allows for shared seats
 	case rule != nil && rule.Shared:
 		f.sharing = *rule
+		var noSharing serverlog.Sharing
+		// The log doesn't show displays. If the rule depends on them, each session may have had its own display
+		// and seat, provided that the server has enough seats for that.
 		if rule.Display && f.gatherEvidence(noSharing, until).lastExcess == 0 {
 			return &noSharing
 		}
 		return nil
 	}
-	// A program can ask for sharing even if its license doesn't mention it.
+	return f.inferSharingFromLog(until)
+}
+
+// inferSharingFromLog is chooseSharing for a feature whose license is unknown or doesn't mention sharing. A program
+// can ask for sharing all the same.
+func (f *loggedFeature) inferSharingFromLog(until time.Time) (other *serverlog.Sharing) {
+	var noSharing serverlog.Sharing
 	unshared := f.gatherEvidence(noSharing, until)
 	f.exceedsSeats = unshared.impossible(until)
-	licenseFitsLog := rule != nil && !f.exceedsSeats
+	licenseFitsLog := f.license.Sharing != nil && !f.exceedsSeats
 	if !unshared.parallel || licenseFitsLog {
 		return nil
 	}
@@ -177,20 +213,26 @@ func (f *loggedFeature) compareSharing(unshared, shared sharingEvidence, until t
 	switch {
 	case unshared.impossible(until), shared.explainsDenials(unshared):
 		return true, true
-	case unshared.holdersDenied >= minEvidence && !unshared.multiSeat, unshared.explainsDenials(shared),
-		unshared.peak == shared.peak:
+	case unshared.holdersDenied >= minEvidence && !unshared.multiSeat:
+		// With sharing, a holder who has a seat would not have been denied another session.
+		return false, true
+	case unshared.explainsDenials(shared), unshared.peak == shared.peak:
+		// Sharing fits the denials worse, or makes no difference.
 		return false, true
 	case f.Seats > 0:
+		// The server's seats are known, so prefer the rule that has kept within them for longer.
 		return unshared.lastExcess > shared.lastExcess, false
 	}
-	return len(f.daemon.parallelUsers) >= minEvidence && !unshared.multiSeat, false
+	usersOpenSeveralWindows := len(f.daemon.parallelUsers) >= minEvidence && !unshared.multiSeat
+	return usersOpenSeveralWindows, false
 }
 
 // minEvidence is how many users or denials it takes to rule out coincidence.
 const minEvidence = 3
 
-// findParallelUsers looks for users with parallel sessions. Many people open several windows, whereas parallel jobs
-// come from a few accounts. A vendor's features usually have the same rule, so the result is for the whole daemon.
+// findParallelUsers adds users with parallel sessions to the daemon's parallelUsers, up to minEvidence. If there are
+// that many, they are probably people with several windows, which suggests sharing. Parallel batch jobs come from
+// fewer accounts. A vendor's features usually have the same rule, so the list is for the whole daemon.
 func (f *loggedFeature) findParallelUsers() {
 	open := map[uint32]uint64{}
 	for _, i := range f.entries {

@@ -50,7 +50,8 @@ func RemoveInstanceBody(serial uint64) *fsmpb.Body {
 	return &fsmpb.Body{Kind: &fsmpb.Body_RemoveInstance{RemoveInstance: &fsmpb.RemoveInstance{Serial: serial}}}
 }
 
-// ActivateBody activates the instance that has the license key.
+// ActivateBody activates the instance that has the license key. reports is true if the instance keeps its own
+// accounts, and active is the number of users that it reports.
 func ActivateBody(key string, reports bool, active []*fsmpb.Quantity) *fsmpb.Body {
 	return &fsmpb.Body{
 		Kind: &fsmpb.Body_ActivateInstance{

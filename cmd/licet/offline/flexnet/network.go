@@ -17,7 +17,7 @@ const maxNetworks = 256
 // address is invalid or needs more than maxNetworks.
 func expandAddress(text string) []string {
 	if seats.CheckNetwork("", text) == nil {
-		return []string{text}
+		return []string{text} // licet accepts it as it is
 	}
 	if strings.Contains(text, ":") {
 		return expandIPv6(text)
@@ -34,27 +34,40 @@ func expandAddress(text string) []string {
 	for len(octets) > 1 && octets[len(octets)-1] == "*" {
 		octets = octets[:len(octets)-1]
 	}
-	// Enumerate the values of each octet but the last, whose range becomes network masks.
+	last := len(octets) - 1
+	from, to, ok := octetRange(octets[last])
+	if !ok {
+		return nil
+	}
+	var networks []string
+	for _, prefix := range enumerateOctets(octets[:last]) {
+		networks = append(networks, coverRange(prefix, last, from, to)...)
+	}
+	if len(networks) > maxNetworks {
+		return nil
+	}
+	return networks
+}
+
+// enumerateOctets lists all values of the leading octets of an address. For example, 10 and 1-2 give "10.1." and
+// "10.2.". It returns nil if an octet is invalid, or if there are more than maxNetworks values.
+func enumerateOctets(octets []string) []string {
 	prefixes := []string{""}
-	for i, octet := range octets {
+	for _, octet := range octets {
 		from, to, ok := octetRange(octet)
 		if !ok {
 			return nil
 		}
-		var next []string
+		var longer []string
 		for _, prefix := range prefixes {
-			if i == len(octets)-1 {
-				next = append(next, coverRange(prefix, i, from, to)...)
-				continue
-			}
 			for n := from; n <= to; n++ {
-				next = append(next, fmt.Sprint(prefix, n, "."))
+				longer = append(longer, fmt.Sprint(prefix, n, "."))
 			}
 		}
-		prefixes = next
-		if len(prefixes) > maxNetworks {
+		if len(longer) > maxNetworks {
 			return nil
 		}
+		prefixes = longer
 	}
 	return prefixes
 }
@@ -78,7 +91,9 @@ func octetRange(octet string) (from, to uint64, ok bool) {
 func coverRange(prefix string, position int, from, to uint64) (list []string) {
 	for from <= to {
 		// Take the largest aligned block that begins at from and fits into the range.
-		hostBits := min(bits.TrailingZeros64(from), bits.Len64(to-from+1)-1)
+		alignedBits := bits.TrailingZeros64(from)
+		fittingBits := bits.Len64(to-from+1) - 1
+		hostBits := min(alignedBits, fittingBits)
 		zeros := strings.Repeat(".0", 3-position)
 		maskBits := 8*(position+1) - hostBits
 		list = append(list, fmt.Sprintf("%s%d%s/%d", prefix, from, zeros, maskBits))
@@ -99,13 +114,15 @@ func expandIPv6(text string) []string {
 		wildGroups = groups - fixedGroups
 		text = head + strings.Repeat(":*", max(wildGroups, 0))
 	}
+	// The wildcards must all be at the end, without a "::" between them.
+	wildcards := strings.TrimLeft(text[len(head):], ":")
+	if strings.Contains(head, "*") || !strings.HasSuffix(text, ":*") || strings.Contains(wildcards, "::") {
+		return nil
+	}
 	address := strings.ReplaceAll(text, "*", "0")
 	maskBits := (groups - wildGroups) * groupBits
 	network, err := netip.ParsePrefix(fmt.Sprint(address, "/", maskBits))
-	if err != nil || strings.Contains(head, "*") || !strings.HasSuffix(text, ":*") {
-		return nil
-	}
-	if wildcards := strings.TrimLeft(text[len(head):], ":"); strings.Contains(wildcards, "::") {
+	if err != nil {
 		return nil
 	}
 	return []string{network.String()}

@@ -65,6 +65,9 @@ func runObserve(s *command.Session) error {
 	if err != nil {
 		return err
 	}
+	if len(s.Args) == 1 && inputIsTerminal(s) {
+		return s.Usagef("FILE is missing; name one, or use a pipe: lmutil lmstat -a | licet observe %s", s.Args[0])
+	}
 	source := s.In
 	if len(s.Args) > 1 && s.Args[1] != "-" {
 		f, err := os.Open(s.Args[1])
@@ -73,10 +76,9 @@ func runObserve(s *command.Session) error {
 		}
 		defer func() { _ = f.Close() }() // it was only read
 		source = f
-	} else if f, ok := source.(*os.File); ok && len(s.Args) == 1 && term.IsTerminal(int(f.Fd())) {
-		return s.Usagef("FILE is missing; name one, or use a pipe: lmutil lmstat -a | licet observe %s", s.Args[0])
 	}
-	// A status that can't be read has no features, and so makes the pools stale (rule O6).
+	// A status that can't be read is sent all the same: it has no features, and so makes the pools stale (rule O6).
+	// readErr is reported afterwards.
 	status, readErr := serverstatus.Read(source)
 	upload := &sender{status: status, options: o, requestID: s.String("request-id"), dryRun: s.Bool("dry-run")}
 	if len(status.Features) > 0 {
@@ -90,6 +92,11 @@ func runObserve(s *command.Session) error {
 		return command.Failf(command.ExitRefused, answer.Value.describeEffect(s), "%v", readErr)
 	}
 	return cmp.Or(printSummary(s, answer.Value), upload.logError)
+}
+
+func inputIsTerminal(s *command.Session) bool {
+	f, ok := s.In.(*os.File)
+	return ok && term.IsTerminal(int(f.Fd()))
 }
 
 func parseOptions(s *command.Session) (options serverstatus.Options, err error) {
@@ -119,7 +126,7 @@ func (sum *summary) describeEffect(s *command.Session) string {
 // printSummary prints the result. Skipped features are part of it, instead of warnings that cron would mail every
 // minute.
 func printSummary(s *command.Session, sum summary) error {
-	if sum.Pools+len(sum.Foreign) == 0 {
+	if sum.Pools == 0 && len(sum.Foreign) == 0 {
 		return command.Failf(command.ExitRefused, sum.describeEffect(s),
 			"the status output has no feature that licet can monitor (%s)", humanize.AbbreviateList(sum.Skipped))
 	}

@@ -22,51 +22,52 @@ const accessRuleHelp = "An exclusion overrides an allow rule, but a rule for an 
 // AccessTab shows a pool's access rules, reservations and limits.
 func AccessTab(req *web.Request, page *ui.Page, pool *apiv1.Pool) error {
 	definition := pool.Definition
-	base := ui.Path("pools", pool.Definition.Name)
 	if noun.TrustsClientGroups(definition) && len(noun.GroupsOf(definition)) > 0 {
 		page.AddNote("warn", nil, "This pool trusts the groups sent by clients, so anybody can claim to be in a group.")
 	}
 	addCheckoutTest(req, page, definition)
+	addAccessRuleTable(req, page, definition)
+	addReservedSeatsTable(req, page, pool)
+	addLimitTable(req, page, *pool)
+	return nil
+}
 
+// addAccessRuleTable shows who may use the pool, who may use each product, and who may borrow it.
+func addAccessRuleTable(req *web.Request, page *ui.Page, definition apiv1.PoolDefinition) {
+	base := ui.Path("pools", definition.Name)
 	table := page.AddTable("Allow and exclude lists", "", "Applies to", "Allowed", "Excluded", "")
 	table.Lead = accessRuleHelp
 	table.Actions = slices.Concat(
 		req.LinksIf(roles.MayManagePools, ui.Link{Text: "Logins and groups", URL: base + "/trust"}),
 		req.LinksIf(roles.MayReadGroups, ui.Link{Text: "Groups", URL: "/groups"}))
-	addRuleRow := func(name, product, parameter string, restriction *apiv1.Restriction) {
+	// editQuery tells AccessForm which rule to edit. defaultAllowed is shown if the rule has no allow list.
+	addRuleRow := func(label, editQuery, defaultAllowed string, restriction *apiv1.Restriction) {
 		restriction = cmp.Or(restriction, new(apiv1.Restriction))
-		fallback := "same as the pool"
-		if product == "" {
-			fallback = "everybody"
-		}
-		editLink := ui.Link{
-			Text:    "Edit",
-			URL:     base + "/access/change" + ui.QueryString(parameter, product),
-			Subject: name,
-		}
-		table.AddRow(name, cmp.Or(humanize.JoinNonEmpty(", ", noun.Included(restriction)...),
-			fallback),
-			humanize.JoinNonEmpty(", ", noun.Excluded(restriction)...), req.LinksIf(roles.MayManagePools, editLink))
+		edit := ui.Link{Text: "Edit", URL: base + "/access/change" + editQuery, Subject: label}
+		allowed := cmp.Or(humanize.JoinNonEmpty(", ", noun.Included(restriction)...), defaultAllowed)
+		excluded := humanize.JoinNonEmpty(", ", noun.Excluded(restriction)...)
+		table.AddRow(label, allowed, excluded, req.LinksIf(roles.MayManagePools, edit))
 	}
-	addRuleRow("the whole pool", "", "product", definition.Restriction)
-
-	reservationTable := page.AddTable("Reserved seats", "No seats are reserved.", noun.ReservationColumns.Titles("")...)
-	reservationTable.Actions = req.LinksIf(roles.MayManagePools, ui.Link{Text: "Reserve seats", URL: base + "/reserve"})
+	addRuleRow("the whole pool", ui.QueryString("product", ""), "everybody", definition.Restriction)
 	for _, name := range ui.SortedKeys(definition.Products) {
 		product := definition.Products[name]
-		addRuleRow(name, name, "product", product.Restriction)
+		addRuleRow(name, ui.QueryString("product", name), "same as the pool", product.Restriction)
 		if product.MaxCheckoutDays > 0 || product.BorrowRestriction != nil {
-			addRuleRow("borrowing "+name, name, "borrow", product.BorrowRestriction)
+			addRuleRow("borrowing "+name, ui.QueryString("borrow", name), "same as the pool", product.BorrowRestriction)
 		}
 	}
+}
+
+func addReservedSeatsTable(req *web.Request, page *ui.Page, pool *apiv1.Pool) {
+	base := ui.Path("pools", pool.Definition.Name)
+	table := page.AddTable("Reserved seats", "No seats are reserved.", noun.ReservationColumns.Titles("")...)
+	table.Actions = req.LinksIf(roles.MayManagePools, ui.Link{Text: "Reserve seats", URL: base + "/reserve"})
 	for _, reservation := range noun.ReservationsOf(*pool) {
 		query := ui.QueryString("product", reservation.Product, "name", reservation.Name)
 		edit := ui.Link{Text: "Edit", URL: base + "/reserve" + query, Subject: reservation.Name}
 		actions := req.LinksIf(roles.MayManagePools, edit)
-		req.AddRow(reservationTable, noun.ReservationColumns.Values(reservation, actions))
+		req.AddRow(table, noun.ReservationColumns.Values(reservation, actions))
 	}
-	addLimitTable(req, page, *pool)
-	return nil
 }
 
 // addCheckoutTest adds a filter that tests whether somebody would get a seat, without checking one out.
@@ -111,7 +112,8 @@ func addCheckoutTest(req *web.Request, page *ui.Page, definition apiv1.PoolDefin
 	}
 }
 
-// AccessForm edits who may use a pool, or use or borrow one of its products.
+// AccessForm edits who may use a pool. With the query ?product=NAME it edits who may use that product instead, and
+// with ?borrow=NAME who may borrow it.
 func AccessForm(req *web.Request) (*ui.Form, error) {
 	pool, err := poolInPath(req)
 	if err != nil {
@@ -120,15 +122,17 @@ func AccessForm(req *web.Request) (*ui.Form, error) {
 	definition := &pool.Definition
 	name := cmp.Or(req.Query.Get("borrow"), req.Query.Get("product"))
 	product, forProduct := definition.Products[name]
-	target := &definition.Restriction
-	borrow := req.Query.Get("borrow") != ""
-	if forProduct {
-		target = &product.Restriction
-		if borrow {
-			target = &product.BorrowRestriction
-		}
-	} else if name != "" {
+	if name != "" && !forProduct {
 		return nil, ui.ErrNoPage
+	}
+	borrow := req.Query.Get("borrow") != ""
+	// target points to the field that the form edits.
+	target := &definition.Restriction
+	switch {
+	case borrow:
+		target = &product.BorrowRestriction
+	case forProduct:
+		target = &product.Restriction
 	}
 	restriction := cmp.Or(*target, new(apiv1.Restriction))
 	titlePrefix := "Who may use "
@@ -145,7 +149,7 @@ func AccessForm(req *web.Request) (*ui.Form, error) {
 	return saveOnSubmit(req, form, pool, func() error {
 		*target = restriction
 		if forProduct {
-			definition.Products[name] = product
+			definition.Products[name] = product // target points into this copy of the map's entry
 		}
 		return nil
 	}), nil
@@ -165,13 +169,13 @@ func ReservationForm(req *web.Request) (*ui.Form, error) {
 		Lead:  "Nobody else gets these seats, even while they are free.",
 		Back:  ui.Path("pools", definition.Name, "access"),
 	}
-	old := definition.Products[productName]
-	i := slices.IndexFunc(old.Reservations, func(r apiv1.Reservation) bool { return r.Name == req.Query.Get("name") })
+	existing := definition.Products[productName].Reservations
+	i := slices.IndexFunc(existing, func(r apiv1.Reservation) bool { return r.Name == req.Query.Get("name") })
 	isNew := i < 0
-	if !isNew {
-		reservation = old.Reservations[i]
-	} else {
+	if isNew {
 		form.AddSelect("product", "Product", &productName, ui.SortedKeys(definition.Products)...)
+	} else {
+		reservation = existing[i]
 	}
 	form.AddName("name", "Reservation name", &reservation.Name)
 	label := "Units"
