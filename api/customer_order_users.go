@@ -39,10 +39,12 @@ func (o *order) userWarnings() (warnings []string) {
 		warn("The named users of %s add up with those of %s. If they are for different applications, "+
 			"sign revisions that set application.", contract.Key(), humanize.AbbreviateList(others))
 	}
+	// An application that verifies the vendor's key relies on the binding of its instance's contract. Warn if such a
+	// binding ends before the ordered contract does.
 	for _, other := range group {
 		end := bindingEnd(other)
 		bindingEndsEarlier := other.Binding != "" && end.Before(contract.Ends())
-		if !bindingEndsEarlier || len(o.state.Instances(other.Key(), 0, 1)) == 0 {
+		if !bindingEndsEarlier || !o.contractHasInstance(other) {
 			continue
 		}
 		if contract.Binding == "" {
@@ -57,6 +59,11 @@ func (o *order) userWarnings() (warnings []string) {
 	return warnings
 }
 
+func (o *order) contractHasInstance(c *contracts.Contract) bool {
+	const after, limit = 0, 1
+	return len(o.state.Instances(c.Key(), after, limit)) > 0
+}
+
 // bindingEnd returns until when a contract's binding is valid. A trial's binding has the signed expiry, which can be
 // after the trial's last day.
 func bindingEnd(c *contracts.Contract) time.Time {
@@ -66,18 +73,19 @@ func bindingEnd(c *contracts.Contract) time.Time {
 	return c.Ends()
 }
 
-// waitingWarnings names the instances in which users from lists wait although licenses are free. licet can't know
-// whether the directory still lists those users, so an order doesn't activate them (rule A3).
+// waitingWarnings names the instances in which users from a directory sync wait although licenses are free. licet
+// can't know whether the directory still lists those users, so an order doesn't activate them (rule A3).
 func (o *order) waitingWarnings() (warnings []string) {
 	for _, instance := range o.state.InstancesOf(o.state.GroupOf(o.contract.Key()), math.MaxInt) {
 		status, _ := o.state.Instance(instance.Serial)
 		for _, free := range o.state.Limits(instance).Above(status.Active) {
 			licensable := min(free.N, o.state.Shortage(instance.Serial, free.Name).Waiting)
+			// Queued accounts get their licenses without a sync (rule A11), so they need no warning.
 			queued := o.state.CountAccounts(instance.Serial, accounts.QueuedIn, free.Name)
-			if fromLists := contracts.Excess(licensable, queued); fromLists > 0 {
+			if needSync := contracts.Excess(licensable, queued); needSync > 0 {
 				warnings = append(warnings, fmt.Sprintf("In area %s of instance %s, %s can now get a license, "+
 					"with the next sync or with \"Activate waiting users\" in the console.",
-					free.Name, instance.Name, humanize.Plural(fromLists, "waiting user")))
+					free.Name, instance.Name, humanize.Plural(needSync, "waiting user")))
 			}
 		}
 	}

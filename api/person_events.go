@@ -2,7 +2,6 @@ package api
 
 import (
 	"bytes"
-	"cmp"
 	"slices"
 	"time"
 
@@ -32,13 +31,14 @@ type eventCollector struct {
 	*summary
 	traces     traces.Search
 	entryCount int
-	// pools are the pools of the caller's customer, or nil.
+	// pools are the pools of the caller's customer. It is nil if the caller isn't limited to a customer.
 	pools []string
-	// reachedOldest is set once an entry was too old. seriesStart is the index at which the current series of denials
-	// begins. earliest has the time of each event's first occurrence.
+	// reachedOldest is set once an entry predates the period that the summary covers.
 	reachedOldest bool
-	seriesStart   int
-	earliest      []time.Time
+	// seriesStart is the index in Events at which the current series of denials begins. Any other event ends a series.
+	seriesStart int
+	// earliest[i] is the time of the oldest occurrence that was merged into Events[i].
+	earliest []time.Time
 }
 
 // addEvents adds the person's events from the audit entries before the given one. It reads only the blocks of the
@@ -57,12 +57,14 @@ func (s *summary) addEvents(before uint64) error {
 	s.beginScan(s.call, s.view, scan, s.call.ctx.Err)
 	defer scan.search.Close()
 	scan.search.Expect(scan.userEntries)
+	// The scan goes back in time, and stops at the last entry before the summary's period.
 	scan.floor = scan.search.SeqBefore(s.Since.UnixMilli())
 	if err := scan.scanBackward(before); err != nil {
 		return err
 	}
 	oldestWanted := scan.floor + 1
 	if !collector.reachedOldest && scan.begin > oldestWanted {
+		// The scan has stopped early, so tell the caller where to continue.
 		s.Previous = scan.begin
 	}
 	// Entries before the node's oldest one don't count as missing, because they may have been deleted by
@@ -76,10 +78,11 @@ func (c *eventCollector) isFull() bool {
 }
 
 // examineEntry adds the events of an audit entry that concern the person.
+// It also remembers the person's checkouts, so that the summary can predict whether they would succeed now.
 func (c *eventCollector) examineEntry(entry *trail.Write) {
 	at := time.UnixMilli(c.view.ClockSetbacks().CorrectedMs(entry.Seq, entry.WallMs)).UTC()
 	c.reachedOldest = at.Before(c.Since)
-	if c.reachedOldest || c.isOtherCustomers(entry) || !c.traces.MayMention(entry) {
+	if c.reachedOldest || c.isOutsideCustomer(entry) || !c.traces.MayMention(entry) {
 		return
 	}
 	c.entryCount++
@@ -99,8 +102,8 @@ func (c *eventCollector) examineEntry(entry *trail.Write) {
 	}
 }
 
-// isOtherCustomers reports, without decoding an entry, that it names no pool of the caller's customer.
-func (c *eventCollector) isOtherCustomers(entry *trail.Write) bool {
+// isOutsideCustomer reports, without decoding an entry, that it names no pool of the caller's customer.
+func (c *eventCollector) isOutsideCustomer(entry *trail.Write) bool {
 	return c.pools != nil && !slices.ContainsFunc(c.pools, func(pool string) bool {
 		return bytes.Contains(entry.Body(), []byte(pool)) || bytes.Contains(entry.Outcome(), []byte(pool))
 	})
@@ -126,11 +129,19 @@ func (c *eventCollector) addExplanation(event *apiv1.PersonEvent, entry *trail.W
 	if slices.Contains([]string{"expire", "checkout", "check_in", "renew", "bulk"}, entry.KindName()) {
 		return
 	}
-	event.By = cmp.Or(decision.Outcome.ActorName, entry.Actor())
+	event.By = c.actorName(entry, decision)
 	event.Note = decision.Body.GetRevoke().GetReason()
-	if token := c.view.TokenOfActor(entry.Actor()); token != nil && decision.Outcome.ActorName == "" {
-		event.By = token.Name
+}
+
+// actorName returns the most readable name for the sender of a command: their own, their token's, or the actor's id.
+func (c *eventCollector) actorName(entry *trail.Write, decision subject.Decision) string {
+	if name := decision.Outcome.ActorName; name != "" {
+		return name
 	}
+	if token := c.view.TokenOfActor(entry.Actor()); token != nil {
+		return token.Name
+	}
+	return entry.Actor()
 }
 
 // addEvent adds an event, unless it only completes one that is already listed.

@@ -39,7 +39,7 @@ type summary struct {
 	checkouts []pastCheckout
 }
 
-// pastCheckout is a request that can be explained again.
+// pastCheckout is an earlier request of the person, which a prediction tries again without granting a seat.
 type pastCheckout struct {
 	*fsmpb.Checkout
 	// choice is set if the request named no pool.
@@ -66,15 +66,11 @@ func (s *service) getPerson(c *call) (*response, error) {
 		return nil, p
 	}
 	person.Name = names.Key(name)
-	for _, b := range v.BlocksOn(c.customer, "", accounts.NameHash(person.Name)) {
-		person.BlockedAs = b.User
-	}
-	if base.IsErased(person.BlockedAs) {
-		person.BlockedAs = person.Name
-	}
+	person.addBlockedName()
 	person.Since = person.historyStart(person.isCaller)
 	if !person.isCaller {
-		s.recordTrailAccess(c, false)
+		const isExport = false
+		s.recordTrailAccess(c, isExport)
 	}
 	if err := person.addEvents(before); err != nil {
 		return nil, err
@@ -82,7 +78,22 @@ func (s *service) getPerson(c *call) (*response, error) {
 	person.addSeats()
 	person.addAccounts()
 	person.addPredictions(product)
+	if person.seesOthers {
+		person.addProductNames()
+	}
 	return okResponse(person.PersonSummary), nil
+}
+
+// addBlockedName adds the login or address under which an administrator has blocked the person, if any.
+func (s *summary) addBlockedName() {
+	const anyLoginDomain = ""
+	for _, block := range s.view.BlocksOn(s.call.customer, anyLoginDomain, accounts.NameHash(s.Name)) {
+		s.BlockedAs = block.User
+	}
+	// A block whose name was erased still matches by its hash.
+	if base.IsErased(s.BlockedAs) {
+		s.BlockedAs = s.Name
+	}
 }
 
 func (s *summary) seesPool(pool string) bool { return s.seesSeats(s.isCaller, pool) }
@@ -124,6 +135,7 @@ func (s *summary) addAccounts() {
 	isOwnSignIn := s.isCaller && s.call.principal.Person != ""
 	seesOwnData := false
 	if isOwnSignIn {
+		// People at different customers can have the same name, and must not see each other's data.
 		seesOwnData = s.call.customer != "" || s.call.ownsNameEverywhere(s.view)
 	}
 	if seesOwnData || s.hasRight(roles.MayReadGroups) {
@@ -160,9 +172,10 @@ func (s *summary) addPredictions(product string) {
 			s.Chances = append(s.Chances, s.predictCheckout(checkout))
 		}
 	}
-	if !s.seesOthers {
-		return
-	}
+}
+
+// addProductNames lists the products in the caller's pools, for which the caller can request a prediction.
+func (s *summary) addProductNames() {
 	products := map[string]bool{}
 	for _, p := range s.view.PoolDefinitions() {
 		for _, poolProduct := range p.Products {
@@ -174,8 +187,8 @@ func (s *summary) addPredictions(product string) {
 	s.Products = slices.Sorted(maps.Keys(products))
 }
 
-// predictCheckout finds out whether a past checkout would succeed now. It tries the original pool first, and then
-// the other pools that the caller sees.
+// predictCheckout finds out whether a past checkout would succeed now. If no pool would grant it, the result has
+// the reason of the first pool.
 func (s *summary) predictCheckout(past pastCheckout) apiv1.PersonChance {
 	out := apiv1.PersonChance{
 		Product:    past.Product,
@@ -184,23 +197,18 @@ func (s *summary) predictCheckout(past pastCheckout) apiv1.PersonChance {
 		Count:      past.Count,
 		BorrowDays: past.BorrowDays,
 	}
-	choice := proto.CloneOf(cmp.Or(past.choice, new(fsmpb.Choice)))
-	choice.Customer = cmp.Or(s.call.customer, choice.Customer)
-	pools := s.view.CandidatePoolNames(&fsmpb.Checkout{Product: past.Product, Choice: choice})
-	if past.Pool != "" {
-		others := slices.DeleteFunc(pools, func(name string) bool { return name == past.Pool })
-		pools = slices.Insert(others, 0, past.Pool)
-	}
 	namesPool := past.choice == nil && past.Pool != ""
-	for _, pool := range slices.DeleteFunc(pools, func(name string) bool { return !s.seesPool(name) }) {
+	for _, pool := range s.poolsToTry(past) {
 		failure := s.explainInPool(pool, past)
+		granted := failure.Code == ""
 		// A full pool is a more useful reason than a pool from which the user is excluded.
 		wantsBetterReason := !namesPool && out.Code == apiv1.CodeUserBarred
 		switch {
-		case failure.Code == "" && namesPool && pool != past.Pool:
+		case granted && namesPool && pool != past.Pool:
+			// The request insists on its own pool, so the denial stands. Suggest this pool instead.
 			out.OtherPool = pool
 			return out
-		case failure.Code == "":
+		case granted:
 			out.Pool = pool
 			out.Granted = true
 			out.Code = ""
@@ -217,13 +225,25 @@ func (s *summary) predictCheckout(past pastCheckout) apiv1.PersonChance {
 	return out
 }
 
-// explainInPool returns the first condition that a request fails in a pool, or one without a code.
+// poolsToTry returns the pools that the caller sees and that could serve a past checkout, its original pool first.
+func (s *summary) poolsToTry(past pastCheckout) []string {
+	choice := proto.CloneOf(cmp.Or(past.choice, new(fsmpb.Choice)))
+	choice.Customer = cmp.Or(s.call.customer, choice.Customer)
+	pools := s.view.CandidatePoolNames(&fsmpb.Checkout{Product: past.Product, Choice: choice})
+	if past.Pool != "" {
+		others := slices.DeleteFunc(pools, func(name string) bool { return name == past.Pool })
+		pools = slices.Insert(others, 0, past.Pool)
+	}
+	return slices.DeleteFunc(pools, func(name string) bool { return !s.seesPool(name) })
+}
+
+// explainInPool returns the first condition that a request fails in a pool. Its Code is empty if none fails.
 func (s *summary) explainInPool(pool string, past pastCheckout) apiv1.Condition {
 	checkout := proto.CloneOf(past.Checkout)
 	checkout.Pool = pool
 	checkout.Choice = nil
 	checkout.Queue = false
-	checkout.Holder = make([]byte, seats.HolderSize)
+	checkout.Holder = make([]byte, seats.HolderSize) // a placeholder for the handle's hash
 	checkout.User = s.Name
 	checkout.Client = cmp.Or(checkout.Client, "any")
 	spelling.NormaliseCheckout(s.view, checkout)
@@ -234,7 +254,8 @@ func (s *summary) explainInPool(pool string, past pastCheckout) apiv1.Condition 
 	}
 	checkout.Ip = cmp.Or(past.Ip, checkout.Ip)
 	for _, name := range past.VouchedGroups {
-		// An entry also records the cluster's own groups, whose members may have changed since.
+		// Reuse the groups that the person's credentials vouched for. Skip the groups that the cluster itself
+		// manages, because their members may have changed since.
 		if p := s.view.PoolDefinition(pool); p == nil || s.view.GroupIn(p, name) == nil {
 			checkout.VouchedGroups = append(slices.Clip(checkout.VouchedGroups), name)
 		}

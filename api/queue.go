@@ -61,7 +61,8 @@ func (s *service) getTicket(c *call) (*response, error) {
 		return nil, problems.FromRefusal(refusal)
 	}
 	ticket := convert.Ticket(status)
-	if !c.maySeeOwner(v.HandleHash(0, id)) {
+	const noLease = 0
+	if !c.maySeeOwner(v.HandleHash(noLease, id)) {
 		// Older clients poll without the handle, so hide the owner but still return the position.
 		ticket.User = "withheld"
 		ticket.Client = "withheld"
@@ -111,7 +112,7 @@ func (s *service) waitForTicket(c *call, ticket *fsmpb.TicketStatus, wait time.D
 		}
 		select {
 		case <-recheck.C:
-			// The ticket may have moved before the timer fired, with no new view since.
+			// Moves count from now on. Look once more, because an earlier move will not be signalled again.
 			continue
 		case <-changed:
 		case <-ctx.Done():

@@ -45,14 +45,17 @@ func (s *service) proposeAfterRecall(c *call, command *fsmpb.Command, body *fsmp
 		if recalled == nil {
 			return outcome, err
 		}
-		s.awaitHomeNodes(c, outcome, func(v *fsm.View) bool {
+		isRecallPending := func(v *fsm.View) bool {
+			// Standby seats are held as leases. With time 0, LeaseLastsUntil only checks that the lease exists.
 			stillHeld := func(id uint64) bool { return v.LeaseLastsUntil(id, 0) }
 			return slices.ContainsFunc(recalled.Leases, stillHeld)
-		})
+		}
+		s.awaitHomeNodes(c, outcome, isRecallPending)
 	}
 }
 
-// grantStandby serves a checkout at an isolated node with a standby seat, or returns cause (rule S10).
+// grantStandby serves a checkout at an isolated node with a standby seat (rule S10). cause is the error that kept
+// the checkout from reaching the leader. It is returned if no standby seat can serve the caller.
 func (s *service) grantStandby(
 	c *call, checkout *fsmpb.Checkout, cause error,
 ) (_ *fsmpb.Outcome, handle string, _ error) {
@@ -72,14 +75,15 @@ func (s *service) grantStandby(
 		return nil, "", p
 	}
 	outcome, err := c.localOutcome(outcome, cause)
-	if err == nil && c.principal.Kind == roles.ByIssuer {
+	usesCompanySignIn := c.principal.Kind == roles.ByIssuer
+	if err == nil && usesCompanySignIn {
 		handle, err = s.newSignInHandle(c, standbyPrefix, handle)
 	}
 	return outcome, handle, err
 }
 
 // standbyWarnings says why pool p will have fewer standby seats than it asks for. It returns nil if put is nil,
-// because the command has then not defined the pool.
+// because the command has then not defined the pool. Hosted customers get no such warnings.
 func (s *service) standbyWarnings(c *call, put *fsmpb.PutPool, p *fsmpb.Pool) (list []string) {
 	if put == nil || c.customer != "" {
 		return nil

@@ -35,6 +35,7 @@ func (c *Client) callInto(ctx context.Context, r *request, meta *Meta, value any
 	if len(response.body) == 0 {
 		return response.body, nil
 	}
+	// A caller that asks for bytes gets the body as its value, without decoding.
 	if text, ok := value.(*[]byte); ok {
 		*text = response.body
 		return nil, nil
@@ -98,6 +99,11 @@ func (h *callHistory) add(endpoint string, failure *attemptFailure) {
 		h.lastProblem = failure
 		return
 	}
+	h.addUnreachable(endpoint, failure)
+}
+
+// addUnreachable records why an endpoint could not be reached.
+func (h *callHistory) addUnreachable(endpoint string, failure *attemptFailure) {
 	h.otherCluster = h.otherCluster || errors.Is(failure.cause, errOtherCluster)
 	timedOut := errors.Is(failure.cause, context.DeadlineExceeded)
 	informative := !failure.skipEndpoint && !timedOut
@@ -124,6 +130,7 @@ func (c *Client) sendWithRetries(parent context.Context, r *request) (*reply, *E
 	defer cancel()
 	deadline, _ := ctx.Deadline()
 	if r.isStreamed() {
+		// A stream may take as long as it makes progress, so the deadline only limits the start of new attempts.
 		ctx = parent
 	}
 	c = c.withCurrentMembers()
@@ -139,7 +146,8 @@ func (c *Client) sendWithRetries(parent context.Context, r *request) (*reply, *E
 		}
 		history.attempts++
 		result, failure := c.tryRefreshing(ctx, node.endpoint, r)
-		if failure == nil || failure.Raw != nil {
+		nodeResponded := failure == nil || failure.Raw != nil // Raw is the node's error document
+		if nodeResponded {
 			c.hasResponse.Store(true)
 		}
 		if failure == nil {
@@ -153,6 +161,7 @@ func (c *Client) sendWithRetries(parent context.Context, r *request) (*reply, *E
 			return history.finalResult(r)
 		}
 		c.scheduleRetry(ctx, order, node, r, history)
+		// If none of the discovered members responds, this goes back to the configured addresses.
 		c, order = c.startOver(order, history)
 		c.reportDelay(history, deadline)
 	}
@@ -165,7 +174,7 @@ func (r *request) mayTry(node *endpointState) bool {
 
 // recordFailure notes a failed attempt. A response without a valid proof may still come from a write that was applied.
 func (r *request) recordFailure(f *attemptFailure) {
-	r.mayBatch = false
+	r.mayBatch = false // only a first attempt may wait to be batched with other renewals
 	r.inDoubt = r.inDoubt || f.outcomeUnknown || f.Code == CodeUnproven
 }
 
@@ -227,6 +236,7 @@ func (h *callHistory) finalResult(r *request) (*reply, *Error) {
 	failure.Meta.Attempts = h.attempts
 	switch {
 	case h.inDoubt == nil || failure.decided:
+		// No earlier attempt is in doubt, or the cluster's decision on this request id shows that none was applied.
 		return nil, failure.Error
 	case r.isMemberRemoved(failure):
 		return &reply{meta: failure.Meta}, nil
@@ -236,7 +246,7 @@ func (h *callHistory) finalResult(r *request) (*reply, *Error) {
 }
 
 // isMemberRemoved reports whether the retry of a member's removal found the member gone, so that the earlier
-// attempt must have worked.
+// attempt must have worked. Changes of membership have no request id by which the cluster could recognise a retry.
 func (r *request) isMemberRemoved(f *attemptFailure) bool {
 	return r.method == "DELETE" && r.id == "" && f.Code == apiv1.CodeMemberNotFound
 }
@@ -314,6 +324,7 @@ func (h *callHistory) outcomeUnknownError(r *request) *Error {
 		e.Detail += " " + h.lastIsolated.Detail
 	}
 	if r.id == "" {
+		// A write without a request id is a change of membership.
 		e.Next = "Check the cluster's members, and send the request again if it is still needed."
 	}
 	e.Meta.RequestID = r.id

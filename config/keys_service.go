@@ -2,7 +2,8 @@ package config
 
 import "time"
 
-// serviceKeys configure how a node serves requests: the sections auth to limits.
+// serviceKeys configure how a node serves requests: the sections auth, oidc, raft and limits. In a key's kind, two
+// numbers are the minimum and the maximum, and a final boolean says whether the value may be empty.
 var serviceKeys = []key{
 	{
 		name: "auth.operator_token_file", mandatory: true, example: "token",

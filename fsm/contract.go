@@ -18,7 +18,8 @@ import (
 
 // A vendor changes a contract by signing a new revision of it. One revision is in force, and others may be pending
 // until their start dates. A revision is overtaken if it arrives after one with a higher number. The contract's backlog
-// keeps the revisions that are needed to put such a late arrival in its proper place.
+// keeps the revisions that are needed to put such a late arrival in its proper place. In this file, present is the
+// revision in force, and next is the one that arrives.
 
 // putContract imports a contract or its next revision (rules C2, C3, C4).
 func (s *State) putContract(o *fsmpb.Outcome, cmd *fsmpb.PutContract) {
@@ -34,29 +35,34 @@ func (s *State) putContract(o *fsmpb.Outcome, cmd *fsmpb.PutContract) {
 		return
 	}
 	backlog := s.BacklogWith(present, next)
+	mayWaitForStart := cmd.Waits && exists
+	reported := next // the revision that the result describes
 	var dropped []uint64
 	switch {
 	case exists && s.contracts().RepeatsRevision(previous, next):
+		// Importing the same revision again changes nothing.
 		o.Result = s.accounts().ContractResult(previous)
 		return
-	case s.IsOvertaken(present, next), cmd.Waits && exists && s.Follows(rules.RenewalsSurviveRevisions):
+	case s.IsOvertaken(present, next), mayWaitForStart && s.Follows(rules.RenewalsSurviveRevisions):
 		dropped, o.Refusal = s.placeRevision(present, next, backlog)
 		if o.Refusal != nil {
 			return
 		}
 		// If higher revisions have replaced an overtaken one, the result is the revision in force.
 		stored := s.ContractNamed(next.Key())
-		next = cmp.Or(stored.Find(next.Document), stored)
-	case cmd.Waits && exists && s.contracts().CanWaitForStart(present, next):
+		reported = cmp.Or(stored.Find(next.Document), stored)
+	case mayWaitForStart && s.contracts().CanWaitForStart(present, next):
+		// Older rules keep only one pending revision.
 		s.contracts().SetNextRevision(present, next)
 	default:
 		s.replaceContract(present, next)
 	}
 	s.contracts().SetBacklog(next.Key(), backlog)
-	if exists && s.seats().Recorder.Out != nil {
-		o.Before, o.After = store.Difference(previous.Version(), next.Version())
+	outcomeListsChanges := s.seats().Recorder.Out != nil
+	if exists && outcomeListsChanges {
+		o.Before, o.After = store.Difference(previous.Version(), reported.Version())
 	}
-	o.Result = s.accounts().ContractResult(next)
+	o.Result = s.accounts().ContractResult(reported)
 	o.GetContract().Dropped = dropped
 }
 
@@ -79,11 +85,14 @@ func (s *State) checkNewRevision(
 	if refusal == nil {
 		refusal = s.contracts().CheckRevision(previous, next, replacesRevoked)
 	}
+	// The checks above refuse a number that is too low. The two cases below replace that result.
 	switch {
 	case s.IsOvertaken(present, next):
+		// The revision has only arrived late, so its number is acceptable.
 		previous = present
 		refusal = s.contracts().CheckOvertaken(present, next)
 	case refusal.GetCode() == string(refusals.RevisionStale) && s.Follows(rules.RevisionsMayArriveLate):
+		// A vendor's shop treats revision_stale as success, so report a conflict if a purchase would be lost.
 		refusal = s.RefuseLower(present, next)
 	}
 	// A revision for another customer would take the pools, people and history along (rule M2).
@@ -111,11 +120,13 @@ func (s *State) placeRevision(
 		return nil, refusals.BadInput(fmt.Errorf("contract %s has reached its limit of %d pending revisions; "+
 			"apply this one after the first of them has started", next.Key(), contracts.MaxWaiting))
 	}
+	// Note the renewals before the change, to see afterwards which ones are gone. present counts as a renewal too
+	// if it starts only after first has expired.
 	renewals := present.Waiting()
 	if s.Follows(rules.RevisionsMayArriveLate) && first.Precedes(present, s.Now) {
 		renewals = slices.Insert(renewals, 0, present)
 	}
-	kept := first
+	kept := first // heads the list that has the surviving renewals
 	if presentStays {
 		kept = first.Next
 		s.contracts().SetNextRevision(present, kept)
@@ -172,22 +183,13 @@ func (s *State) replaceContract(old, next *contracts.Contract) {
 	s.contracts().AssignCustomer(old, next)
 	contracts.InheritGroup(old, next)
 	if old != nil {
-		s.contracts().RememberHighestRevision(old, next)
-		s.keepFormer(old, next)
-		s.contracts().NoteReductions(old, next)
-		s.seats().CloseMonths(old, next)
-		next.Backlog = old.Backlog
-		next.DateChanges = old.DateChanges
-		// New dates make the contract's license keys outdated. That doesn't apply to a contract that shares its named
-		// users with a group of contracts (UserGrant), because its keys have the group's dates.
-		datesChanged := !next.Doc.Expiry.Equal(old.Doc.Expiry) || next.Doc.GraceDays != old.Doc.GraceDays
-		if datesChanged && next.UserGrant == nil {
-			next.DateChanges++
-		}
+		s.carryOverContractHistory(old, next)
 		s.IndexContract(store.Remove, old)
 	}
 	next.Ended = s.Now.WallMs >= next.EndsMs()
-	if old != nil && old.HasEnded(s.Now) && !next.Ended {
+	revivesContract := old != nil && old.HasEnded(s.Now) && !next.Ended
+	if revivesContract {
+		// End the leases and tickets that are left in ended pools, or they would become valid again (rule K2).
 		for _, p := range s.ContractPools(next.Key()) {
 			if s.PoolHasEnded(p) {
 				s.seats().DrainFully(p, new(fsmpb.PoolChanged))
@@ -199,6 +201,22 @@ func (s *State) replaceContract(old, next *contracts.Contract) {
 	s.revisePools(next)
 	pooling.MarkRevision(s.seats(), old, next)
 	s.accounts().AnswerLicenseRequests(next)
+}
+
+// carryOverContractHistory records what must be remembered of the revision old when next replaces it.
+func (s *State) carryOverContractHistory(old, next *contracts.Contract) {
+	s.contracts().RememberHighestRevision(old, next)
+	s.keepFormer(old, next)
+	s.contracts().NoteReductions(old, next)
+	s.seats().CloseMonths(old, next)
+	next.Backlog = old.Backlog
+	next.DateChanges = old.DateChanges
+	// New dates make the contract's license keys outdated. That doesn't apply to a contract that shares its named
+	// users with a group of contracts (UserGrant), because its keys have the group's dates.
+	datesChanged := !next.Doc.Expiry.Equal(old.Doc.Expiry) || next.Doc.GraceDays != old.Doc.GraceDays
+	if datesChanged && next.UserGrant == nil {
+		next.DateChanges++
+	}
 }
 
 // revisePools applies a contract change to its pools. It marks ended pools, drops tickets that can

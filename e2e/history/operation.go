@@ -51,9 +51,10 @@ func (k Kind) OfInstances() bool {
 // Input is a client's request. Its ids come from earlier responses of the cluster.
 type Input struct {
 	Kind Kind
-	// Holder names the secret of a lease or ticket, from the last checkout that asked for it (rules K6, Q5).
+	// Holder stands for the secret handle of a lease or ticket. If several checkouts have asked for the same lease
+	// or ticket, the last one's handle is valid (rules K6, Q5).
 	Holder string
-	// User asks for Count seats of Product, or borrows them for Days; users have one client each.
+	// User asks for Count seats of Product, or borrows them for Days. There is no host, as each user has only one.
 	Product, User string
 	Count         uint64
 	Days          uint32

@@ -39,6 +39,7 @@ func (s *State) CreateAccount(cmd *fsmpb.CreateAccount) (fsmpb.Result, *fsmpb.Re
 		return s.enableInArea(i, created, cmd.Area)
 	}
 	if !cmd.Blocked {
+		// An administrator may have blocked the person before they had an account.
 		if refusal := s.blockRefusal(i, &Account{Name: cmd.Name}); refusal != nil {
 			return nil, refusal
 		}
@@ -62,6 +63,7 @@ func (s *State) BlockAccount(cmd *fsmpb.BlockAccount) (fsmpb.Result, *fsmpb.Refu
 	}
 	a = s.changeAndVacate(i, a, a.Area, BlockedByAdmin)
 	next := store.Edit(a)
+	// Newer rules distinguish an administrator's block from a deactivation by the identity provider.
 	next.blockedByHand = s.Follows(rules.ProvidersAssignAreas)
 	s.SetAccount(next)
 	return s.accountResult(i, next), nil
@@ -71,13 +73,17 @@ func (s *State) BlockAccount(cmd *fsmpb.BlockAccount) (fsmpb.Result, *fsmpb.Refu
 // the account waits for one.
 func (s *State) UnblockAccount(cmd *fsmpb.UnblockAccount) (fsmpb.Result, *fsmpb.Refusal) {
 	i, a, refusal := s.findInstanceAndAccount(cmd.Serial, cmd.Name)
-	if refusal == nil && cmd.ScimArea != "" {
+	if refusal != nil {
+		return nil, refusal
+	}
+	if cmd.ScimArea != "" {
 		return s.enableInArea(i, a, cmd.ScimArea)
 	}
-	if refusal == nil {
-		refusal = s.blockRefusal(i, a)
+	// A block on the person is separate from the account's own block, and this command doesn't lift it.
+	if refusal := s.blockRefusal(i, a); refusal != nil {
+		return nil, refusal
 	}
-	if refusal == nil && !a.Active() {
+	if !a.Active() {
 		refusal = s.checkCanActivate(i, a.Area)
 	}
 	switch {
@@ -113,7 +119,8 @@ func (s *State) MoveAccount(cmd *fsmpb.MoveAccount) (fsmpb.Result, *fsmpb.Refusa
 // changeAndVacate is like changeAccount, and ends the episode of an area in which the change frees a license.
 func (s *State) changeAndVacate(i *Instance, a *Account, area string, blocked fsmpb.BlockReason) *Account {
 	next := s.changeAccount(i, a, area, blocked)
-	if a.Active() && next != a {
+	changed := next != a
+	if a.Active() && changed {
 		s.EndEpisode(i, a.Area)
 	}
 	return next

@@ -28,8 +28,11 @@ type renaming struct {
 // then different people, even if they have the same name (rule A3).
 func (a *Account) BelongsToAnother(id string) bool {
 	storedID := a.Profile.GetExternalId()
+	if id == "" || storedID == "" || storedID == base.ErasedName {
+		return false // one of the ids is unknown
+	}
 	// Ignore case, because tools write the same GUID in different ways.
-	return id != "" && storedID != "" && storedID != base.ErasedName && plain.Lower(storedID) != plain.Lower(id)
+	return plain.Lower(storedID) != plain.Lower(id)
 }
 
 // belongsToPredecessor reports whether the account belongs to a different person who had the entry's name
@@ -39,9 +42,9 @@ func (t *Tables) belongsToPredecessor(a *Account, entry *fsmpb.ListedAccount) bo
 }
 
 // findRenamed uses permanent ids to find the accounts that are listed under a new name (rule A3).
-// Before rules.Revision4, it ignores an id that two entries or two accounts share.
+// It ignores an id that two entries share. Before rules.IdsTellPeopleApart, it also ignores one that accounts share.
 func (r *syncRun) findRenamed() {
-	// Use these maps for lookups only. Their iteration order is not deterministic (rule D1).
+	// Use this map for lookups only. Its iteration order is not deterministic (rule D1).
 	entriesWithID := map[string]int{}
 	for _, entry := range r.list {
 		entriesWithID[entry.ExternalId]++
@@ -81,10 +84,12 @@ func (r *syncRun) applyRenames() (indexes []uint32) {
 		}
 		next.Name = entry.Name
 		next.ChangedMs = r.state.Now.WallMs
+		// The account's id in licet is derived from its name, and must survive the rename.
 		next.FixedID = rename.account.DirectoryID()
 		r.state.putAccount(r.instance, nil, next)
 		indexes = append(indexes, uint32(rename.index)) //nolint:gosec // G115: the index is below MaxListed
 	}
+	// An index repeats if several accounts had the same permanent id.
 	return slices.Compact(indexes)
 }
 
@@ -115,7 +120,9 @@ func (r *syncRun) reassignNames() {
 // identities holds the names and permanent ids seen so far in a list. Use its maps for lookups
 // only, because their iteration order is not deterministic (rule D1).
 type identities struct {
-	names, ids map[string]bool
+	names map[string]bool
+	// ids is nil under older rules, which allow a list to repeat an id.
+	ids map[string]bool
 }
 
 func (t *Tables) newIdentities(entries int) identities {

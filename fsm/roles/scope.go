@@ -23,7 +23,7 @@ type Scope struct {
 	// Site and Customer limit the instances and pools that a site-operator or report reader can
 	// access. Empty means any. Clients and instances can have a customer, too.
 	Site, Customer string
-	// Only limits the role to one task. It may be empty.
+	// Only limits the role to one task, such as OnlyReports. It may be empty.
 	Only string
 	// Names adds the right MaySeeNames.
 	Names bool
@@ -95,25 +95,29 @@ func CheckRole(r Role, s Scope) error {
 		return fmt.Errorf("role: %.40q is not one of operator, site-operator, auditor, instance, client, vendor", r)
 	}
 	var errs []error
-	checkField := func(field string, isSet, allowed, required bool) {
-		switch {
-		case isSet && !allowed:
+	allowOnlyIf := func(allowed bool, field string, isSet bool) {
+		if isSet && !allowed {
 			errs = append(errs, fmt.Errorf("%s: the role %s does not support it", field, r))
-		case !isSet && required:
+		}
+	}
+	requireIf := func(required bool, field string, isSet bool) {
+		if required && !isSet {
 			errs = append(errs, fmt.Errorf("%s: the role %s needs one", field, r))
 		}
 	}
 	mayHaveSite := r == SiteOperator || s.Only == OnlyReports
 	needsSite := r == SiteOperator && s.Customer == "" && s.Only == ""
-	const optional = false
-	checkField("site", s.Site != "", mayHaveSite, needsSite)
-	checkField("customer", s.Customer != "", s.FitsCustomer(r), optional)
-	checkField("names", s.Names, mayHaveSite && s.Only != OnlyHelpDesk, optional)
-	checkField("instance", s.Instance != 0, r == Instance, r == Instance)
-	checkField("pools", len(s.Pools) > 0, r == Client, r == Client)
-	checkField("groups", len(s.Groups) > 0, r == Client, optional)
-	checkField("vendor", s.Vendor != "", r == Vendor, optional)
-	checkField("user", s.User != "", r == Client, optional)
+	allowOnlyIf(mayHaveSite, "site", s.Site != "")
+	requireIf(needsSite, "site", s.Site != "")
+	allowOnlyIf(s.FitsCustomer(r), "customer", s.Customer != "")
+	allowOnlyIf(mayHaveSite && s.Only != OnlyHelpDesk, "names", s.Names)
+	allowOnlyIf(r == Instance, "instance", s.Instance != 0)
+	requireIf(r == Instance, "instance", s.Instance != 0)
+	allowOnlyIf(r == Client, "pools", len(s.Pools) > 0)
+	requireIf(r == Client, "pools", len(s.Pools) > 0)
+	allowOnlyIf(r == Client, "groups", len(s.Groups) > 0)
+	allowOnlyIf(r == Vendor, "vendor", s.Vendor != "")
+	allowOnlyIf(r == Client, "user", s.User != "")
 	return errors.Join(
 		errors.Join(errs...),
 		plain.ErrorIf(s.ReadOnly && r != Instance, "read_only: only the role instance supports it"),

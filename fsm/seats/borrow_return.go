@@ -26,15 +26,19 @@ func (s *State) ReturnBorrow(cmd *fsmpb.ReturnBorrow) (fsmpb.Result, *fsmpb.Refu
 	if err != nil {
 		return nil, contracts.RefuseDocument(refusals.TokenInvalid, err)
 	}
-	_, refusal := s.FindLease(token.Lease)
 	l, stored := s.LeaseTable.Get(token.Lease)
-	switch {
-	case !stored && s.isForgotten(token.Lease):
+	if !stored && s.isForgotten(token.Lease) {
+		// The lease was lost when a backup was restored or the cluster was recovered.
 		return s.returnForgotten(token)
-	case stored && s.Follows(rules.BorrowsSurviveRestores) && !s.isLeaseOf(token, l):
+	}
+	if stored && s.Follows(rules.BorrowsSurviveRestores) && !s.isLeaseOf(token, l) {
+		// The token is from another cluster, and an unrelated lease happens to have the same id.
 		return endedAlready(token.Lease), nil
-	case refusal == nil, stored && s.isLiveBorrow(l):
-		// The token still works, even if its pool has ended, so the vendor's terms decide.
+	}
+	_, refusal := s.FindLease(token.Lease)
+	inForce := refusal == nil
+	// A token works until it expires, even if its pool has ended. As long as it works, the vendor's terms decide.
+	if inForce || (stored && s.isLiveBorrow(l)) {
 		refusal = s.returnRefusal(l)
 	}
 	switch {
@@ -60,7 +64,8 @@ func (t *Tables) returnPolicyOf(l *Lease) contracts.ReturnPolicy {
 
 // movesUsed returns how many borrowed seats of a product were returned early in the last moveMonths months.
 func (t *Tables) movesUsed(c *contracts.Contract, product string) (n uint64) {
-	for _, row := range t.monthsBefore(&Meter{Contract: c.Key(), Product: product}, lastMonth) {
+	allMonths := t.monthsBefore(&Meter{Contract: c.Key(), Product: product}, lastMonth)
+	for _, row := range allMonths {
 		if row.Month > base.MonthOf(t.Now.Wall())-moveMonths {
 			n += row.EarlyReturns
 		}
@@ -78,26 +83,35 @@ func (t *Tables) earlyEndRefusal(l *Lease, withPool bool) *fsmpb.Refusal {
 		return nil
 	}
 	for _, part := range t.PoolByID(l.PoolID).ChargedTo(l.Held.Charge, l.Held.Count) {
-		c := t.ContractNamed(part.Name)
-		facts := []any{"lease", l.ID, "until", l.endText(), "contract", c.Key(), "product", l.Product}
-		switch c.ReturnPolicy(l.Product) {
-		case contracts.ReturnsFree:
-			continue
-		case contracts.ReturnsCounted:
-			allowed := uint64(*c.Doc.Terms[l.Product].Borrow.Moves)
-			used := t.movesUsed(c, l.Product)
-			seats := seatsIn(l.Held.Charge, part.N)
-			facts = append(facts, "moves", allowed)
-			if used+seats > allowed {
-				facts = append(facts, "used", used, "seats", seats)
-			} else if !withPool {
-				continue
-			}
-		case contracts.ReturnsNever:
+		if refusal := t.returnTermsRefusal(l, t.ContractNamed(part.Name), part.N, withPool); refusal != nil {
+			return refusal
 		}
-		return refusals.New(refusals.BorrowNotReturnable, facts...)
 	}
 	return nil
+}
+
+// returnTermsRefusal checks an early end against one of the borrow's contracts. charged is the amount that the borrow
+// takes from that contract, and withPool is as in earlyEndRefusal.
+func (t *Tables) returnTermsRefusal(l *Lease, c *contracts.Contract, charged uint64, withPool bool) *fsmpb.Refusal {
+	facts := []any{"lease", l.ID, "until", l.endText(), "contract", c.Key(), "product", l.Product}
+	policy := c.ReturnPolicy(l.Product)
+	if policy == contracts.ReturnsFree {
+		return nil
+	}
+	if policy == contracts.ReturnsCounted {
+		allowed := uint64(*c.Doc.Terms[l.Product].Borrow.Moves)
+		used := t.movesUsed(c, l.Product)
+		seats := seatsIn(l.Held.Charge, charged)
+		withinLimit := used+seats <= allowed
+		if withinLimit && !withPool {
+			return nil
+		}
+		facts = append(facts, "moves", allowed)
+		if !withinLimit {
+			facts = append(facts, "used", used, "seats", seats)
+		}
+	}
+	return refusals.New(refusals.BorrowNotReturnable, facts...)
 }
 
 // borrowsRefusal refuses to end a pool at wall time ms if that would cut a borrow short which can't
@@ -106,8 +120,9 @@ func (t *Tables) borrowsRefusal(p *Pool, ms int64) *fsmpb.Refusal {
 	if !t.Follows(rules.ContractsHaveTerms) || t.UseOf(p).borrowed == 0 {
 		return nil
 	}
+	const withPool = true
 	for _, l := range t.LeasesByAge(p) {
-		if refusal := t.earlyEndRefusal(l, true); refusal != nil && ms < l.EndsMs {
+		if refusal := t.earlyEndRefusal(l, withPool); refusal != nil && ms < l.EndsMs {
 			return refusal
 		}
 	}
@@ -115,13 +130,18 @@ func (t *Tables) borrowsRefusal(p *Pool, ms int64) *fsmpb.Refusal {
 }
 
 // poolChangeBorrowRefusal refuses a change of a pool that would cut short a borrow which can't be returned early:
-// an earlier end of the pool, or a move to another contract. old is nil for a new pool.
+// an earlier end of the pool, or a switch to another contract. old is nil for a new pool.
 func (t *Tables) poolChangeBorrowRefusal(old *Pool, next *fsmpb.Pool) *fsmpb.Refusal {
-	switch {
-	case old == nil:
-	case old.Contract != next.Contract && !slices.Contains(next.MoreContracts, old.Contract) && old.Stock == nil:
-		return t.borrowsRefusal(old, 0)
-	case next.ValidUntilMs != 0 && next.ValidUntilMs != old.ValidUntilMs:
+	if old == nil {
+		return nil
+	}
+	dropsContract := old.Contract != next.Contract && !slices.Contains(next.MoreContracts, old.Contract)
+	// A pool without a Stock has only one contract, so all of its borrows would lose theirs.
+	if dropsContract && old.Stock == nil {
+		const immediately = 0
+		return t.borrowsRefusal(old, immediately)
+	}
+	if next.ValidUntilMs != 0 && next.ValidUntilMs != old.ValidUntilMs {
 		return t.borrowsRefusal(old, next.ValidUntilMs)
 	}
 	return nil

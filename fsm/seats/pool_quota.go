@@ -7,7 +7,8 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// A quota (contracts.Share) limits how much of a contract one site may use.
+// A quota (contracts.Share) limits how much of a contract one site may use. A line is one product of a contract, and
+// a pool's allotment is the most that the pool could grant of a line.
 
 // UsedOfQuota returns how much of a site's quota its instances and pools use. It includes named users and
 // seats above an allocation or pool size. Otherwise a site could fill a pool, shrink it, and open
@@ -20,7 +21,7 @@ func (t *Tables) UsedOfQuota(quota *contracts.Share) (areas, products base.Quant
 }
 
 // usedOfQuotaByPool returns the most seats that a pool could grant, or its current use if that is higher.
-// This applies to shared pools too, although they promise nothing. p may be nil.
+// This applies to shared pools too, although the contract sets no seats aside for them. p may be nil.
 func (t *Tables) usedOfQuotaByPool(quota *contracts.Share, p *Pool) (total base.Quantities) {
 	if p == nil || !p.DrawsOn(quota.Contract) || p.Site != quota.Site {
 		return nil
@@ -30,15 +31,20 @@ func (t *Tables) usedOfQuotaByPool(quota *contracts.Share, p *Pool) (total base.
 			total = total.Plus(base.Quantities{{Name: key.line, N: n}})
 		}
 	}
-	if stored, ok := t.PoolTable.Get(p.Name); ok {
-		t.UseOf(stored).eachDrawn(func(contract, line string, used uint64) {
-			// Without a stock, the seats follow the pool to its new contract.
-			if contract == quota.Contract || p.Stock == nil {
-				beyondAllotment := base.Quantities{{Name: line, N: used}}.Above(total)
-				total = total.Plus(beyondAllotment)
-			}
-		})
+	stored, exists := t.PoolTable.Get(p.Name)
+	if !exists {
+		return total // a new pool has no seats in use
 	}
+	// p may be a proposed definition that changes the contract. Without a Stock, which divides a pool among contracts,
+	// all seats in use would move to p's contract. So they count even if they are charged to another one now.
+	allSeatsCount := p.Stock == nil
+	t.UseOf(stored).eachDrawn(func(contract, line string, used uint64) {
+		if contract == quota.Contract || allSeatsCount {
+			inUse := base.Quantities{{Name: line, N: used}}
+			beyondAllotment := inUse.Above(total)
+			total = total.Plus(beyondAllotment)
+		}
+	})
 	return total
 }
 

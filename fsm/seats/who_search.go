@@ -41,13 +41,13 @@ func (p *Pool) People() (list []string) {
 	return list
 }
 
-// GroupsOf returns the names of the groups that list a person, who has these spellings (rule N1). A
-// login stands for its address, as in a pool without a login domain (rule W1).
+// GroupsOf returns the names of the groups that list any spelling of a person's name (rule N1). The login "ann"
+// matches the address ann@ at any domain, as it does in a pool without a login domain (rule W1).
 func (t *Tables) GroupsOf(spellings []string) (list []string) {
-	anywhere := &Pool{Pool: new(fsmpb.Pool)}
+	poolWithoutDomain := &Pool{Pool: new(fsmpb.Pool)}
 	for _, g := range t.Groups("", math.MaxInt) {
 		isMember := func(user string) bool {
-			requester := &Requester{Pool: anywhere, User: user, Logins: true}
+			requester := &Requester{Pool: poolWithoutDomain, User: user, Logins: true}
 			return requester.IsOneOf(g.Members.GetUsers())
 		}
 		if slices.ContainsFunc(spellings, isMember) {
@@ -58,7 +58,7 @@ func (t *Tables) GroupsOf(spellings []string) (list []string) {
 }
 
 // Older builds stored names as they were typed. To find such rows, a node computes the possible
-// spellings of a name and uses the two lookups below. The state machine can't do that itself,
+// spellings of a name and uses ListedSpelling and WaitingClient. The state machine can't compute spellings itself,
 // because it must not depend on Unicode tables (rules D1, N1).
 
 // ListedSpelling picks the spelling of a user's name that matches the pool's lists. It prefers an excluded
@@ -81,8 +81,8 @@ func (t *Tables) ListedSpelling(pool, product string, spellings []string) string
 			contains(poolProduct.GetRestriction().GetExcludeEmails(), user):
 			return user
 		case requester.ExcludedBy(p.Restriction) != "", requester.ExcludedBy(poolProduct.GetRestriction()) != "":
-			// This spelling is neither allowed nor excluded by its address, so skip it.
-		case rank < reserved && requester.lane(poolProduct) != "":
+			// Another rule denies this spelling, such as an allow list that lacks it. A later spelling may be allowed.
+		case rank < reserved && requester.lane(poolProduct) != "": // lane names the matching reservation
 			best = user
 			rank = reserved
 		case rank < allowed:

@@ -88,20 +88,26 @@ func (s SeatSnapshot) write(produce func(put func(*fsmpb.Outcome) error) error) 
 		if err != nil {
 			return err
 		}
-		var b []byte
+		var buffer []byte
 		err = produce(func(outcome *fsmpb.Outcome) (err error) {
-			size := outcome.SizeVT()
-			b = protowire.AppendVarint(b[:0], uint64(size)) //nolint:gosec // G115: a length is not negative
-			b = slices.Grow(b, size)
-			prefixSize := len(b)
-			b = b[:prefixSize+size]
-			if _, err = outcome.MarshalToSizedBufferVTStrict(b[prefixSize:]); err == nil {
-				_, err = compressor.Write(b)
+			if buffer, err = encodeWithLength(buffer, outcome); err != nil {
+				return err
 			}
+			_, err = compressor.Write(buffer)
 			return err
 		})
 		return errors.Join(err, compressor.Close())
 	})
+}
+
+// encodeWithLength encodes an outcome after its length, as protodelim does. It overwrites and reuses buffer.
+func encodeWithLength(buffer []byte, outcome *fsmpb.Outcome) ([]byte, error) {
+	size := outcome.SizeVT()
+	buffer = protowire.AppendVarint(buffer[:0], uint64(size)) //nolint:gosec // G115: a length is not negative
+	prefixSize := len(buffer)
+	buffer = slices.Grow(buffer, size)[:prefixSize+size]
+	_, err := outcome.MarshalToSizedBufferVTStrict(buffer[prefixSize:])
+	return buffer, err
 }
 
 // Read visits the snapshot's pools, leases and tickets, in the form that fsm.View.Seats yields.
@@ -138,7 +144,7 @@ func dropOldSnapshots(dir string) error {
 }
 
 // thinSnapshots keeps one snapshot a day within the range of a packed file, and the snapshots that follow a gap or a
-// restored backup. Without heartbeats, the entries of a day are quick to read.
+// restored backup. Packing drops the lease renewals from an audit file, so a whole day's entries are quick to read.
 func thinSnapshots(dir string, packed *auditfile.Contents) (err error) {
 	var kept SeatSnapshot
 	for _, snapshot := range ListSeatSnapshots(dir) {
@@ -171,12 +177,13 @@ func (e Erasure) eraseNamesInSnapshots(dir string) error {
 		if snapshot.Seq >= e.Names.Last() {
 			break
 		}
-		if err := snapshot.write(func(put func(*fsmpb.Outcome) error) error {
+		copyWithoutNames := func(put func(*fsmpb.Outcome) error) error {
 			return snapshot.Read(func(outcome *fsmpb.Outcome) error {
 				e.Names.EraseOutcome(outcome, snapshot.Seq)
 				return cmp.Or(put(outcome), e.Yield())
 			})
-		}); err != nil {
+		}
+		if err := snapshot.write(copyWithoutNames); err != nil {
 			return err
 		}
 	}

@@ -24,7 +24,9 @@ const checkoutRetryInterval = 30 * time.Second
 // Take gives a job or an application a borrowed seat if there is one, and otherwise asks the cluster.
 // The caller passes the seat to Follow at once.
 func (s Store) Take(ctx context.Context, c *client.Client, r Request, onTicket ...func(apiv1.Ticket)) (*Seat, error) {
-	if len(slices.DeleteFunc(s.borrows(r), Entry.hasExpired)) == 0 {
+	validBorrows := slices.DeleteFunc(s.borrows(r), Entry.hasExpired)
+	if len(validBorrows) == 0 {
+		// The cluster may still have a borrow whose file was lost. takeOrRecover fetches it if no seat is free.
 		return s.takeOrRecover(ctx, c, r, onTicket...)
 	}
 	return s.acquireSeat(ctx, c, r, onTicket...)
@@ -40,6 +42,7 @@ func (s Store) acquireSeat(
 ) (*Seat, error) {
 	var lastAttempt time.Time
 	for {
+		// If the user borrows a seat after this moment, checkoutWithLock sees its new file and returns errNewBorrow.
 		knownFiles := s.fileNames()
 		borrowed, borrowErr := s.holdStoredBorrow(ctx, c, r)
 		if s.resetClockMarks(ctx, c, r, borrowErr) {
@@ -89,9 +92,11 @@ func (s Store) resetClockMarks(ctx context.Context, c *client.Client, r Request,
 	ctx, cancel := context.WithTimeout(ctx, briefTimeout)
 	defer cancel()
 	for _, e := range s.borrows(r) {
-		if slices.Contains([]apiv1.BorrowState{stateUnknown, stateMissing, apiv1.BorrowStateEnded}, e.Confirm(ctx, c)) {
+		state := e.Confirm(ctx, c)
+		if state == stateUnknown || state == stateMissing || state == apiv1.BorrowStateEnded {
 			continue
 		}
+		// The keys are not needed. The response's Date has the cluster's time, and Trust writes it to the mark.
 		response, err := c.Keys(ctx)
 		if err == nil && !response.Date.IsZero() && r.verifier(e).Trust(response.Date) == nil {
 			anyReset = true
@@ -102,7 +107,7 @@ func (s Store) resetClockMarks(ctx context.Context, c *client.Client, r Request,
 
 // holdStoredBorrow is like Hold. If the request is a job's, it also asks the cluster briefly about the borrow.
 func (s Store) holdStoredBorrow(ctx context.Context, c *client.Client, r Request) (*Seat, error) {
-	if r.Child {
+	if r.Child { // the request is an application's
 		return s.Hold(ctx, r)
 	}
 	briefCtx, cancel := context.WithTimeout(ctx, briefTimeout)
@@ -128,6 +133,7 @@ func (s Store) BorrowedFrom(ctx context.Context, r Request) string {
 	return ""
 }
 
+// isCoveredBy reports whether a stored borrow is valid for the request. It finds out by holding it for a moment.
 func (r Request) isCoveredBy(ctx context.Context, e Entry) bool {
 	seat, err := r.verifier(e).Hold(ctx, r.Checkout, e.borrowText())
 	if err == nil {
@@ -170,6 +176,7 @@ func (r Request) attachToBorrow(ctx context.Context, c *client.Client, e Entry, 
 			return err
 		}
 	}
+	// Slots limit how many programs share a borrow. This program is new, so it has no previous entry or slot.
 	slot, err := e.acquireSlot(ctx, r.Checkout.Count, Entry{}, nil)
 	seat.slot.Store(slot)
 	return err
@@ -227,17 +234,21 @@ func NoConnection(cause error) error {
 	}
 }
 
-// LicenseAdvice returns the advice for a seat that has ended with its license or by its user's block, or else "".
+// LicenseAdvice says what to do if a seat has ended because the license has ended, the customer is suspended or the
+// user is blocked. It returns "" for other errors.
 func LicenseAdvice(err error) string {
-	var e *client.Error
-	switch {
-	case errors.Is(err, client.ErrLicenseEnded):
+	if errors.Is(err, client.ErrLicenseEnded) {
 		return "Ask your license administrator to renew the license, and then borrow again."
-	case errors.As(err, &e) && e.Facts["cause"] == apiv1.Text("license_ended"):
+	}
+	var e *client.Error
+	if !errors.As(err, &e) {
+		return ""
+	}
+	if e.Facts["cause"] == apiv1.Text("license_ended") {
 		return "Ask your license administrator to renew the license."
-	case e == nil:
-	case e.Code == apiv1.CodeCustomerSuspended, e.Code == apiv1.CodePersonBlocked,
-		e.Facts["user_blocked"] != apiv1.Fact{}:
+	}
+	userBlocked := e.Code == apiv1.CodePersonBlocked || e.Facts["user_blocked"] != apiv1.Fact{}
+	if userBlocked || e.Code == apiv1.CodeCustomerSuspended {
 		return e.Advice()
 	}
 	return ""
@@ -310,13 +321,10 @@ func (s Store) replaceAbandoned(ctx context.Context, c *client.Client, r Request
 		seat, err := c.Hold(ctx, checkout)
 		if errors.Is(err, resume.ErrInUse) {
 			e.unlock()
-			continue
+			continue // another program has resumed the lease
 		}
-		if mayNeedRoom(err) {
-			_, err = c.Return(ctx, e.Lease.ID, e.Lease.Handle)
-			if !isInconclusive(err) {
-				err = nil
-			}
+		if shouldCheckInFirst(err) {
+			err = checkInAbandoned(ctx, c, e)
 		}
 		if err != nil {
 			e.unlock()
@@ -330,10 +338,18 @@ func (s Store) replaceAbandoned(ctx context.Context, c *client.Client, r Request
 	return nil, nil
 }
 
-// mayNeedRoom reports whether, after a failed replacement, it is worth checking the old lease in and trying an ordinary
+// checkInAbandoned frees the seat of an abandoned lease. Any definite response counts as success, even a rejection.
+func checkInAbandoned(ctx context.Context, c *client.Client, e Entry) error {
+	if _, err := c.Return(ctx, e.Lease.ID, e.Lease.Handle); isInconclusive(err) {
+		return err
+	}
+	return nil
+}
+
+// shouldCheckInFirst reports whether a failed replacement calls for checking the old lease in and trying an ordinary
 // checkout. That is so if the cluster is too old to replace leases, or if the quorum has denied the replacement. A
 // denial by the quorum has a log index, whereas an isolated node's denial has none.
-func mayNeedRoom(err error) bool {
+func shouldCheckInFirst(err error) bool {
 	e, failed := errors.AsType[*client.Error](err)
 	return failed && !isInconclusive(err) && (isTooOld(err) || e.Meta.Index != 0)
 }

@@ -29,6 +29,28 @@ func (r *reportRun) centsPerSeatMs() (map[poolProduct]float64, error) {
 	if len(r.prices()) == 0 {
 		return nil, nil
 	}
+	costs, err := r.sumPoolCosts()
+	rates := map[poolProduct]float64{}
+	for key, total := range costs {
+		if r.isShared(key.Pool) {
+			// A shared pool has no seats of its own, so it pays for its peak.
+			total.ownedSeatHours = float64(total.peak) * total.hours
+		}
+		const hoursPerYear = 365 * 24
+		periodCents := float64(total.centsPerSeatYear) * total.ownedSeatHours / hoursPerYear
+		rates[key] = periodCents / max(total.usedSeatMs, 1)
+	}
+	return rates, err
+}
+
+// poolCost has the totals from which the cost of a pool's product is computed.
+type poolCost struct {
+	hours, ownedSeatHours, usedSeatMs float64
+	peak, centsPerSeatYear            uint64
+}
+
+// sumPoolCosts adds up the seats that each pool owned and used in the report's period.
+func (r *reportRun) sumPoolCosts() (map[poolProduct]*poolCost, error) {
 	span := core.Span{Pool: r.question.Pool, Product: r.question.Product, From: r.From, To: r.question.To}
 	levels := stats.PerPoolProduct
 	if len(r.unitPools) > 0 {
@@ -36,11 +58,7 @@ func (r *reportRun) centsPerSeatMs() (map[poolProduct]float64, error) {
 		span.Product = ""
 		levels = stats.PerPool | stats.PerPoolProduct
 	}
-	type cost struct {
-		hours, ownedSeatHours, usedSeatMs float64
-		peak, cents                       uint64
-	}
-	costs := map[poolProduct]*cost{}
+	costs := map[poolProduct]*poolCost{}
 	scan := &reportRun{source: r.source, question: Question{Span: span}, percent: r.percent}
 	err := scan.visitHours(span.From, levels, func(hour *stats.Hour) {
 		// A pool of units is priced as a whole, and any other pool by product.
@@ -53,7 +71,8 @@ func (r *reportRun) centsPerSeatMs() (map[poolProduct]float64, error) {
 		total := costs[key]
 		hours := hour.CoveredTime().Hours()
 		if total == nil {
-			total = &cost{cents: r.source.Prices.Get(base.ProductKey(contracts.VendorOf(hour.Contract), key.Product))}
+			product := base.ProductKey(contracts.VendorOf(hour.Contract), key.Product)
+			total = &poolCost{centsPerSeatYear: r.source.Prices.Get(product)}
 			costs[key] = total
 		}
 		total.hours += hours
@@ -61,17 +80,7 @@ func (r *reportRun) centsPerSeatMs() (map[poolProduct]float64, error) {
 		total.usedSeatMs += float64(hour.SeatMs)
 		total.peak = max(total.peak, hour.Peak)
 	})
-	rates := map[poolProduct]float64{}
-	for key, total := range costs {
-		if r.isShared(key.Pool) {
-			// A shared pool has no seats of its own, so it pays for its peak.
-			total.ownedSeatHours = float64(total.peak) * total.hours
-		}
-		const hoursPerYear = 365 * 24
-		periodCents := float64(total.cents) * total.ownedSeatHours / hoursPerYear
-		rates[key] = periodCents / max(total.usedSeatMs, 1)
-	}
-	return rates, err
+	return costs, err
 }
 
 func (r *reportRun) isShared(pool string) bool {

@@ -20,8 +20,8 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
-// maxTraces bounds the former names, the machines and the sign-ins that are collected of a person.
-// All of them must fit into one command.
+// maxTraces bounds the former names, the hosts and the sign-ins that are collected of a person.
+// All of them must fit into the one command that erases the person.
 const maxTraces = 64
 
 // Search collects a person's former names, hosts, tokens and sign-ins. Set View, and then call Run.
@@ -31,7 +31,8 @@ type Search struct {
 	Spellings []string
 	// FormerNames are the former names that Spellings includes.
 	FormerNames []string
-	// ReusedNames are former names that an account has today. It may be somebody else's.
+	// ReusedNames are former names that an account has today, and so may be somebody else's. It also has the former
+	// names that don't fit into the command.
 	ReusedNames []string
 	// hostCounts counts the person's requests from each host, minus other people's later requests.
 	hostCounts map[string]int
@@ -41,7 +42,7 @@ type Search struct {
 	// leases whose reason may name the person.
 	Belongings *fsmpb.Belongings
 	leases     []uint64
-	// Observer, if set, is shown each entry that may have the name.
+	// Observer, if set, is shown each entry that may have the name, to find out at which customers the name occurs.
 	Observer *trail.Eraser
 	// LastSeq is the last entry that was looked at. buffer holds an entry in lower case.
 	LastSeq uint64
@@ -89,6 +90,7 @@ func (s *Search) addFormerName(name string) {
 	name = names.LowerASCII(name)
 	switch {
 	case s.IsPerson(name), slices.Contains(s.ReusedNames, name), base.IsErased(name):
+		// The name is already known, or has been erased.
 	case s.View.HasAccount(name) || !s.hasRoomFor(name):
 		s.ReusedNames = append(s.ReusedNames, name)
 	default:
@@ -105,7 +107,7 @@ func (s *Search) hasRoomFor(name string) bool {
 	return marksPerSpelling*spellingCount <= s.View.MarkLimit()
 }
 
-// MayMention reports whether an entry has a name or machine among its bytes. That is much faster than
+// MayMention reports whether an entry has one of the person's names or hosts in its bytes. That is much faster than
 // decoding the entry.
 func (s *Search) MayMention(entry *trail.Write) bool {
 	s.buffer = append(append(s.buffer[:0], entry.Body()...), entry.Outcome()...)
@@ -129,7 +131,7 @@ func (s *Search) examineEntry(entry *trail.Write) {
 		return
 	}
 	if s.Observer != nil {
-		s.Observer.EraseRow(entry)
+		s.Observer.EraseRow(entry) // this only shows it the entry; the erased copy is discarded
 	}
 	entry = entry.Within(s.Belongings)
 	if entry == nil {
@@ -156,6 +158,7 @@ func (s *Search) examineEntry(entry *trail.Write) {
 	}
 }
 
+// addTrace appends x, unless the list is full or already has it.
 func addTrace[T comparable](list []T, x T, maximum int) []T {
 	if len(list) >= maximum || slices.Contains(list, x) {
 		return list

@@ -65,6 +65,7 @@ func (g *Guard) AuthoriseCall(
 	}
 	ownCluster, _ := g.core.Identity.Cluster()
 	callerCluster := metadata.ValueFromIncomingContext(ctx, peers.ClusterHeader)
+	// Promise is called while a cluster is being created, before the nodes are its members.
 	membersOnly := !openToAll && method != clusterpb.Node_Promise_FullMethodName
 	if membersOnly && len(callerCluster) > 0 && identity.IsOtherCluster(ownCluster, callerCluster[0]) {
 		return nil, status.Errorf(codes.PermissionDenied,

@@ -34,6 +34,7 @@ type Recovery struct {
 }
 
 // legacyRecovery stands for a recovery by an older version, which only recorded the dropped members.
+// Its time is unknown, so it gets the earliest one that doesn't mean "no recovery".
 var legacyRecovery = Recovery{AtMs: 1}
 
 // Proto converts the recovery to its form between nodes. That is nil if there was none.
@@ -67,8 +68,9 @@ func (i *Identity) AdoptRecovery(r Recovery) error {
 	return i.save()
 }
 
-// MarkSuperseded marks the directory so that the node can't start again, and returns reason. Unlike a removed
-// member's directory, it can still be recovered, in case the operator chose the wrong survivor.
+// MarkSuperseded records that a later recovery has won over this node's history, so that the node can't start again.
+// It returns reason, joined with any error from saving. Unlike a removed member's data directory, this one can still
+// be recovered, in case the operator chose the wrong survivor.
 func (i *Identity) MarkSuperseded(reason error) error {
 	i.mu.Lock()
 	defer i.mu.Unlock()
@@ -100,13 +102,13 @@ func (i *Identity) DroppedAddresses() (list []string) {
 }
 
 // SaveRecovery saves a recovery and the members that it leaves behind.
-func (i *Identity) SaveRecovery(r Recovery, others []Member) error {
+func (i *Identity) SaveRecovery(r Recovery, dropped []Member) error {
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	if i.doc.DroppedAt == nil {
 		i.doc.DroppedAt = map[string]string{}
 	}
-	for _, m := range others {
+	for _, m := range dropped {
 		if !slices.Contains(i.doc.Dropped, m.ID) {
 			i.doc.Dropped = append(i.doc.Dropped, m.ID)
 		}

@@ -24,7 +24,7 @@ func (r *Replica) Snapshot() (raft.FSMSnapshot, error) {
 		return nil, r.failed
 	}
 	if r.appliedAhead != 0 {
-		// Raft would label the snapshot with an earlier index.
+		// The state includes entries that Raft has yet to deliver, so Raft would give the snapshot too low an index.
 		return nil, raft.ErrNothingNewToSnapshot
 	}
 	// gofail: var snapshotBegun struct{}
@@ -64,9 +64,10 @@ type snapshot struct {
 	counts  *recount.Checker
 }
 
-// Persist implements raft.FSMSnapshot. It syncs the audit entries first, because a replay starts at the snapshot
-// and can't recreate earlier ones.
+// Persist implements raft.FSMSnapshot.
 func (s snapshot) Persist(sink raft.SnapshotSink) error {
+	// Postpone the snapshot while the state's derived counts are wrong. A node that started from it would recompute
+	// them, and then decide differently from its peers.
 	if s.counts != nil {
 		if err := s.counts.AllowSnapshot(s.view); err != nil {
 			return errors.Join(err, sink.Cancel())
@@ -74,16 +75,19 @@ func (s snapshot) Persist(sink raft.SnapshotSink) error {
 	}
 	began := time.Now()
 	err := s.write(sink)
-	switch {
-	case s.metrics == nil:
-	case err != nil:
-		s.metrics.SnapshotFaults.Inc()
-	default:
-		s.metrics.Snapshot.Observe(time.Since(began).Seconds())
+	if s.metrics == nil {
+		return err
 	}
-	return err
+	if err != nil {
+		s.metrics.SnapshotFaults.Inc()
+		return err
+	}
+	s.metrics.Snapshot.Observe(time.Since(began).Seconds())
+	return nil
 }
 
+// write stores the view, and closes or cancels the sink. It syncs the audit entries first, because a replay starts
+// at the snapshot and can't recreate earlier ones.
 func (s snapshot) write(sink raft.SnapshotSink) error {
 	if s.trail != nil {
 		if err := s.trail.AwaitSync(s.view); err != nil {

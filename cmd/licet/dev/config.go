@@ -22,39 +22,8 @@ func (d *localCluster) writeConfigs(ctx context.Context, dir string) error {
 		seeds = append(seeds, d.gossipAddress(i))
 	}
 	for i, site := range devSites {
-		c := config.Defaults()
-		c.Node = config.Node{
-			Voter:     true,
-			ID:        site,
-			Site:      site,
-			DataDir:   filepath.Join(dir, site),
-			Listen:    d.nodeAddress(i),
-			Advertise: d.nodeAddress(i),
-		}
-		c.HTTP.Listen = d.httpAddress(i)
-		c.HTTP.Advertise = "http://" + d.httpAddress(i).String()
-		c.Gossip = config.Gossip{
-			Listen:    d.gossipAddress(i),
-			Advertise: d.gossipAddress(i),
-			KeyFile:   filepath.Join(dir, "gossip.key"),
-		}
-		c.TLS = config.TLS{
-			CA:   filepath.Join(dir, "ca.pem"),
-			Cert: filepath.Join(dir, site+".pem"),
-			Key:  filepath.Join(dir, site+"-key.pem"),
-		}
-		c.Cluster = config.Cluster{
-			Expect:      len(devSites),
-			Peers:       peers,
-			GossipSeeds: seeds,
-			VendorKeys:  []string{filepath.Join(dir, "vendor.pub")},
-		}
-		c.Auth.OperatorTokenFile = filepath.Join(dir, "token")
-		// A directory from an earlier version has no metrics token.
-		if file := filepath.Join(dir, "metrics.token"); exists(file) {
-			c.Auth.MetricsTokenFile = file
-		}
-		effective, err := d.writeConfig(ctx, filepath.Join(dir, site+".yaml"), c)
+		defaults := d.defaultNodeConfig(dir, i, peers, seeds)
+		effective, err := d.writeConfig(ctx, filepath.Join(dir, site+".yaml"), defaults)
 		if err != nil {
 			return command.AsUsageError(
 				fmt.Errorf("%w\nCorrect %s, or remove it to get a new one", err, d.path(site+".yaml")))
@@ -62,6 +31,44 @@ func (d *localCluster) writeConfigs(ctx context.Context, dir string) error {
 		d.configs = append(d.configs, effective)
 	}
 	return nil
+}
+
+// defaultNodeConfig returns the initial configuration of the node at devSites[i].
+func (d *localCluster) defaultNodeConfig(dir string, i int, peers, seeds []config.HostPort) config.Config {
+	site := devSites[i]
+	c := config.Defaults()
+	c.Node = config.Node{
+		Voter:     true,
+		ID:        site,
+		Site:      site,
+		DataDir:   filepath.Join(dir, site),
+		Listen:    d.nodeAddress(i),
+		Advertise: d.nodeAddress(i),
+	}
+	c.HTTP.Listen = d.httpAddress(i)
+	c.HTTP.Advertise = "http://" + d.httpAddress(i).String()
+	c.Gossip = config.Gossip{
+		Listen:    d.gossipAddress(i),
+		Advertise: d.gossipAddress(i),
+		KeyFile:   filepath.Join(dir, "gossip.key"),
+	}
+	c.TLS = config.TLS{
+		CA:   filepath.Join(dir, "ca.pem"),
+		Cert: filepath.Join(dir, site+".pem"),
+		Key:  filepath.Join(dir, site+"-key.pem"),
+	}
+	c.Cluster = config.Cluster{
+		Expect:      len(devSites),
+		Peers:       peers,
+		GossipSeeds: seeds,
+		VendorKeys:  []string{filepath.Join(dir, "vendor.pub")},
+	}
+	c.Auth.OperatorTokenFile = filepath.Join(dir, "token")
+	// A directory from an earlier version has no metrics token.
+	if file := filepath.Join(dir, "metrics.token"); exists(file) {
+		c.Auth.MetricsTokenFile = file
+	}
+	return c
 }
 
 // writeConfig creates one node's file from defaults, or adjusts the existing file. It returns the resulting
@@ -91,9 +98,11 @@ func (d *localCluster) writeConfig(ctx context.Context, file string, defaults co
 // relocationReplacer replaces the directory and the ports in the text of an old configuration with the current ones.
 func (d *localCluster) relocationReplacer(old config.Config, dir string) *strings.Replacer {
 	var pairs []string
+	// The CA file and the data show the old directory, unless the user has moved one of them elsewhere.
 	if oldDir := filepath.Dir(old.TLS.CA); oldDir == filepath.Dir(old.Node.DataDir) {
 		pairs = append(pairs, oldDir+"/", dir+"/")
 	}
+	// All ports are at fixed distances from the base port, so the first peer's port reveals the old base port.
 	if peers := old.Cluster.Peers; len(peers) > 0 {
 		portShift := peers[0].Port() - d.nodeAddress(0).Port()
 		oldCluster := &localCluster{basePort: d.basePort + portShift}

@@ -95,7 +95,7 @@ func (n Node) addVitals(status *apiv1.NodeStatus) {
 			ReachDays:  uint64(retention.Expected.Hours() / 24),
 			WantedDays: uint64(retention.Wanted.Hours() / 24),
 		}
-		status.History.KeepsRenewals = !retention.Folds
+		status.History.KeepsRenewals = !retention.Folds // folding drops renewals from old audit files
 		if !retention.Since.IsZero() {
 			status.History.Since = &retention.Since
 		}
@@ -151,9 +151,10 @@ func (n Node) Members(ctx context.Context) (apiv1.MemberList, error) {
 	}
 	list := apiv1.MemberList{Members: []apiv1.Member{}}
 	for _, m := range members {
-		recentContact := m.Contact >= 0 && m.Contact < unhealthyAfter
+		recentContact := m.Contact >= 0 && m.Contact < unhealthyAfter // negative means never
 		keepsUp := m.Leader || recentContact
-		healthyFromHere := m.Reachable && !m.Differs && keepsUp
+		hasSameState := !m.Differs
+		healthyFromHere := m.Reachable && hasSameState && keepsUp
 		member := apiv1.Member{
 			ID:         m.ID,
 			Address:    m.Address,
@@ -216,7 +217,7 @@ func addMaintenanceStatus(member *apiv1.Member, m cluster.Member) {
 	}
 }
 
-// Sample returns the node's own statistics, and those of the copies, the backups and the API's certificate.
+// Sample returns the node's own statistics, and those of the audit exporters, the backups and the API's certificate.
 func (n Node) Sample() metrics.Sample {
 	sample := n.Node.Sample()
 	if b := n.backups; b != nil {

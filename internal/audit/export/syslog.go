@@ -57,7 +57,7 @@ type sentMark struct {
 
 var _ Target = (*Syslog)(nil)
 
-// Open implements Target.
+// Open implements Target. It always returns entry 0, because syslog can't tell which entries the receiver has.
 func (s *Syslog) Open(ctx context.Context) (uint64, error) {
 	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
 	defer cancel()
@@ -107,6 +107,7 @@ func (s *Syslog) Write(entries []Outgoing, timeout time.Duration) error {
 			return err
 		}
 		if s.isStream() {
+			// Octet counting: each message follows its length and a space.
 			frames = append(strconv.AppendInt(frames, int64(len(message)), 10), ' ')
 			frames = append(frames, message...)
 		} else if _, err := s.conn.Write(message); err != nil {
@@ -142,7 +143,7 @@ func (s *Syslog) formatMessage(entry *trail.Write) ([]byte, error) {
 	return append(head, text...), nil
 }
 
-// Durable implements Target.
+// Durable implements Target. It returns the last entry that is no longer in flight.
 func (s *Syslog) Durable() (uint64, error) {
 	for len(s.marks) > 0 && time.Since(s.marks[0].at) >= inFlightFor {
 		s.durable = s.marks[0].seq

@@ -70,7 +70,7 @@ func (r *Report) checkCheckpoint(document string, own bool, keys []ed25519.Publi
 			rangeWithVerb(missing), checkpoint.Issued.Format(time.RFC3339), checkpoint.Row)})
 		return nil
 	case checkpoint.Row > r.Last || checkpoint.Row < r.First:
-		return nil
+		return nil // there is no entry to compare with
 	}
 	return r.compareWithEntry(checkpoint, keys != nil)
 }
@@ -78,6 +78,7 @@ func (r *Report) checkCheckpoint(document string, own bool, keys []ed25519.Publi
 // compareWithEntry compares a checkpoint with the entry that it names. It records a mismatch as a fault, and a match in
 // r.Signed if the signature was verified.
 func (r *Report) compareWithEntry(checkpoint *signed.Checkpoint, signatureVerified bool) error {
+	// A seal is a checkpoint that also signs the entries that remain in a compacted file.
 	if r.contradictsSeal(checkpoint) {
 		r.addFault(Fault{Row: checkpoint.Row, Text: fmt.Sprintf(
 			"the compacted entries up to entry %d differ from those that the node signed at %s",
@@ -89,14 +90,10 @@ func (r *Report) compareWithEntry(checkpoint *signed.Checkpoint, signatureVerifi
 		return err
 	}
 	if hex.EncodeToString(chain[:]) != checkpoint.Chain {
-		r.addFault(
-			Fault{
-				Row: checkpoint.Row,
-				Text: fmt.Sprintf("the entries up to entry %d don't match the checkpoint of %s: "+
-					"an entry was altered, and the hash chain after it was recomputed",
-					checkpoint.Row, checkpoint.Issued.Format(time.RFC3339)),
-			},
-		)
+		r.addFault(Fault{Row: checkpoint.Row, Text: fmt.Sprintf(
+			"the entries up to entry %d don't match the checkpoint of %s: "+
+				"an entry was altered, and the hash chain after it was recomputed",
+			checkpoint.Row, checkpoint.Issued.Format(time.RFC3339))})
 		return nil
 	}
 	if !signatureVerified {

@@ -30,6 +30,7 @@ func AwaitChange(req *Request) (*ui.Page, error) {
 		changed = req.awaitEvent(ctx)
 	}
 	if !changed {
+		// Without an event, the page refreshes anyway: after pollInterval, or at once if refreshInterval is over.
 		select {
 		case <-ctx.Done():
 		case <-time.After(pollInterval):
@@ -42,6 +43,7 @@ func AwaitChange(req *Request) (*ui.Page, error) {
 
 // awaitEvent waits until the state is newer than the page's index. It returns false after an error or a timeout.
 func (req *Request) awaitEvent(ctx context.Context) bool {
+	// The newest audit entry shows whether the state has already changed.
 	resp, err := req.Client.Audit(ctx, client.AuditPage{Limit: 1}, LocalRead)
 	if err != nil {
 		return false
@@ -49,6 +51,7 @@ func (req *Request) awaitEvent(ctx context.Context) bool {
 	if rows := resp.Value.Rows; len(rows) > 0 && rows[0].Index > req.QueryNumber("index") {
 		return true
 	}
+	// Wait for the first event after that entry.
 	for _, err := range req.Client.Events(ctx, client.EventFilter{After: &resp.Value.Last}) {
 		return err == nil
 	}

@@ -15,6 +15,9 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
+// This file sorts tables and divides them into pages. In the URL's query, "table" and "sort" name the sorted table and
+// column, "down" reverses the order, and "row-TABLE" is the first row to show.
+
 // maxSortedRows is the most rows that a page reads in order to sort them.
 const maxSortedRows = 10_000
 
@@ -36,38 +39,54 @@ func FillTable[K string | uint64](
 	pageSize int,
 	read func(after K, limit int) (next K, err error),
 ) {
-	var after, noCursor K
 	if req.sortColumn(table) >= 0 {
-		for len(table.Rows) < maxSortedRows {
-			var err error
-			after, err = read(after, MaxListLimit)
-			if table.ShowError(err) {
-				table.Rows = nil
-				return
-			}
-			if after == noCursor {
-				req.PaginateBy(table, pageSize)
-				return
-			}
+		complete, err := readAllTableRows(table, read)
+		if table.ShowError(err) {
+			table.Rows = nil
+			return
+		}
+		if complete {
+			req.PaginateBy(table, pageSize)
+			return
 		}
 		// The list is too long to sort, so start again and read only one page.
 		table.Rows = nil
 		table.FixedOrder = true
-		after = noCursor
 		table.Lead = humanize.JoinNonEmpty(" ", table.Lead,
 			"This list is too long to sort: it has more than 10,000 rows.")
 	}
+	after := cursorInQuery[K](req, name)
+	next, err := read(after, pageSize)
+	if !table.ShowError(err) {
+		table.Actions = append(pagingLinks(req, name, next), table.Actions...)
+		table.SortsAllPages = true
+	}
+}
+
+// readAllTableRows calls read, which adds rows to the table, until the list is complete or has maxSortedRows.
+func readAllTableRows[K comparable](table *ui.Section, read func(K, int) (K, error)) (complete bool, err error) {
+	var after, noCursor K
+	for len(table.Rows) < maxSortedRows {
+		after, err = read(after, MaxListLimit)
+		if err != nil {
+			return false, err
+		}
+		if after == noCursor {
+			return true, nil
+		}
+	}
+	return false, nil
+}
+
+// cursorInQuery reads a query parameter as a text or as a number, depending on K.
+func cursorInQuery[K string | uint64](req *Request, name string) (after K) {
 	switch cursor := any(&after).(type) {
 	case *string:
 		*cursor = req.Query.Get(name)
 	case *uint64:
 		*cursor = req.QueryNumber(name)
 	}
-	next, err := read(after, pageSize)
-	if !table.ShowError(err) {
-		table.Actions = append(pagingLinks(req, name, next), table.Actions...)
-		table.SortsAllPages = true
-	}
+	return after
 }
 
 // Paginate sorts a complete table, and keeps only the rows of the requested page.
@@ -158,8 +177,13 @@ func (req *Request) sortRows(table *ui.Section) {
 		sign = -1
 	}
 	slices.SortStableFunc(all, func(a, b keyedRow) int {
-		if a.key == "" || b.key == "" {
-			return len(b.key) - len(a.key)
+		switch {
+		case a.key == b.key:
+			return 0
+		case a.key == "":
+			return 1
+		case b.key == "":
+			return -1
 		}
 		return sign * strings.Compare(a.key, b.key)
 	})
@@ -223,7 +247,8 @@ const MaxNotes = 5
 // caller checked only a part of the list (truncated).
 func AddFirstNotes(page *ui.Page, other *ui.Page, truncated bool, kind, target string) {
 	page.Notes = append(page.Notes, other.Notes[:min(len(other.Notes), MaxNotes)]...)
-	switch viewAll := []ui.Link{{Text: "View all " + kind, URL: target}}; {
+	viewAll := []ui.Link{{Text: "View all " + kind, URL: target}}
+	switch {
 	case len(other.Notes) > MaxNotes:
 		page.AddNote(other.Notes[MaxNotes].Level, viewAll,
 			"And %d more like this. See the list of %s.", len(other.Notes)-MaxNotes, kind)

@@ -136,6 +136,7 @@ func RewordDetail(req *web.Request, denial Denial) string {
 		return cmp.Or(shortDenials[denial.Code], ui.Sentence(humanize.CodeToWords(denial.Code)))
 	}
 	detail := codePattern().ReplaceAllString(denial.Detail, "")
+	// A contract's dates are shown as calendar days, and other times in the user's time zone.
 	return ui.TimestampPattern().ReplaceAllStringFunc(detail, func(stamp string) string {
 		t, err := time.Parse(time.RFC3339, stamp)
 		switch {

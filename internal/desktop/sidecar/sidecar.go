@@ -116,6 +116,7 @@ func (s *Service) status() status {
 	}
 	terms := cmp.Or(current.Terms, new(signed.PermitTerms))
 	for name, area := range current.Areas {
+		// The permit's allocation includes the overdraft, whereas the response lists the two separately.
 		area.Allocation -= terms.Overdraft[name]
 		out.Areas[name] = areaStatus{area, terms.Overdraft[name]}
 	}
@@ -145,6 +146,7 @@ func OpenHeadcount(ctx context.Context, c *client.Client, o client.InstallationO
 				return nil, err
 			}
 			lastCounts.raise(r.active)
+			// Renew sends lastCounts to the cluster.
 			if err := headcount.Renew(ctx); err != nil {
 				return nil, err
 			}
@@ -169,8 +171,11 @@ func checkAreas(active apiv1.Quantities, areas map[string]signed.PermitArea) err
 		_, known := areas[name]
 		return known || active[name] == 0
 	})
+	if len(unknown) == 0 {
+		return nil
+	}
 	for _, name := range slices.Sorted(maps.Keys(areas)) {
-		if _, counted := active[name]; len(unknown) > 0 && !counted && areas[name].Allocation > 0 {
+		if _, counted := active[name]; !counted && areas[name].Allocation > 0 {
 			return &client.Error{
 				Code:   apiv1.CodeBadRequest,
 				Detail: fmt.Sprintf("The instance has no area %s, and its area %s has no count.", unknown[0], name),
@@ -204,7 +209,8 @@ func (c *counts) set(active apiv1.Quantities) {
 	c.updated = time.Now()
 }
 
-// raise is like set, but lowers no recent count: a worker may have counted just before another took the last license.
+// raise is like set, but keeps a recent count that is higher. One of the application's workers may have counted its
+// users just before another worker took the last license.
 func (c *counts) raise(active apiv1.Quantities) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -212,7 +218,7 @@ func (c *counts) raise(active apiv1.Quantities) {
 	for area, n := range c.active {
 		if n > active[area] && time.Since(c.updated) < maxCountAge {
 			active[area] = n
-			updated = c.updated
+			updated = c.updated // keeping a count must not extend its life
 		}
 	}
 	c.active = active

@@ -51,13 +51,17 @@ func keepBase64(c rune) rune {
 	return -1
 }
 
+// normaliseBlock rewrites a match of pemBlock in the standard form.
 func normaliseBlock(block []byte) []byte {
 	parts := pemBlock().FindSubmatch(block)
-	body := bytes.Map(keepBase64, escapes().ReplaceAll(parts[2], nil))
+	rawLabel := parts[1]
+	rawBody := parts[2]
+	body := bytes.Map(keepBase64, escapes().ReplaceAll(rawBody, nil))
+	// Restore the padding, which keepBase64 has dropped.
 	for len(body)%4 != 0 {
 		body = append(body, '=')
 	}
-	words := bytes.FieldsFunc(parts[1], func(c rune) bool { return c == ' ' || c == '\u00a0' })
+	words := bytes.FieldsFunc(rawLabel, func(c rune) bool { return c == ' ' || c == '\u00a0' })
 	label := bytes.Join(words, []byte(" "))
 	begin := slices.Concat([]byte("\n-----BEGIN "), label, []byte("-----\n"))
 	end := slices.Concat([]byte("\n-----END "), label, []byte("-----\n"))

@@ -42,7 +42,9 @@ type Ledger struct {
 	First, Last, Missing uint64
 	Begin, End           time.Time
 	// lastGap is the end of the last gap in the entries, or zero if a snapshot has been loaded since.
-	lastGap, lastSweep time.Time
+	lastGap time.Time
+	// lastSweep is when endOverdueLeases last ran.
+	lastSweep time.Time
 	// Incomplete is true if the last audit entry changed more seats than it lists.
 	Incomplete bool
 	// repeats counts the denials that were compacted into the current entry.
@@ -76,10 +78,12 @@ func (l *Ledger) Apply(entry *trail.Write) error {
 		l.resetAfterRestore()
 		return nil
 	}
+	// Under newer rules, an outcome lists its changes of seats. For older entries, the ledger has to infer them.
 	l.changesListed = l.changesListed || rules.OutcomesTellMore.In(outcome.Rules)
 	bulk := outcome.GetBulk()
 	var body *fsmpb.Body
-	if !l.totalsOnly || isRefusal(outcome) || slices.ContainsFunc(bulk.GetOutcomes(), isRefusal) {
+	needsBody := l.needsRequest(outcome) || slices.ContainsFunc(bulk.GetOutcomes(), isRefusal)
+	if needsBody {
 		// If this build doesn't know the command, or the audit trail omits its body, the outcome has to suffice.
 		body, _ = fsm.DecodeBody(entry.Body())
 	}
@@ -99,6 +103,9 @@ func (l *Ledger) Apply(entry *trail.Write) error {
 	return nil
 }
 
+// needsRequest reports whether the ledger must know who asked for what. For totals, that matters only in a denial.
+func (l *Ledger) needsRequest(o *fsmpb.Outcome) bool { return !l.totalsOnly || isRefusal(o) }
+
 func isRefusal(o *fsmpb.Outcome) bool { return o.Refusal != nil }
 
 // advanceTo moves the ledger to an audit entry's number and time.
@@ -107,12 +114,17 @@ func (l *Ledger) advanceTo(entry *trail.Write) {
 		l.Flush()
 	}
 	l.End = calc.TimeFromMs(entry.WallMs)
-	if l.First == 0 {
+	expectedSeq := l.Last + 1
+	switch {
+	case l.First == 0:
 		l.First = entry.Seq
 		l.Begin = l.End
 		l.lastSweep = l.End
-	} else if entry.FirstSeq() > l.Last+1 || l.Incomplete {
-		l.Missing += max(entry.FirstSeq(), l.Last+1) - l.Last - 1
+	case entry.FirstSeq() > expectedSeq:
+		l.Missing += entry.FirstSeq() - expectedSeq
+		l.lastGap = l.End
+	case l.Incomplete:
+		// The changes that the previous entry omitted are a gap too.
 		l.lastGap = l.End
 	}
 	l.Last = entry.Seq
@@ -125,25 +137,38 @@ func (l *Ledger) advanceTo(entry *trail.Write) {
 
 // applyOutcome applies the outcome of one command.
 func (l *Ledger) applyOutcome(kind uint32, body *fsmpb.Body, outcome *fsmpb.Outcome) {
-	// The outcome of a renewal has a lease without its pool.
-	if status := outcome.GetLease(); status.GetLease() != nil && status.Lease.Pool == "" {
-		if known := l.Leases[status.Lease.Id]; known != nil {
-			known.Renewed = l.End
-			known.Ends = calc.TimeFromMs(status.EndsMs)
-		}
-	}
-	if !l.changesListed {
+	l.applyLeaseRenewal(outcome.GetLease())
+	if l.changesListed {
+		l.applyListedChanges(body, outcome)
+	} else {
 		l.inferChanges(kind, body, outcome)
+	}
+}
+
+// applyLeaseRenewal extends a lease if status is the result of a renewal, which is recognised by its missing pool.
+func (l *Ledger) applyLeaseRenewal(status *fsmpb.LeaseStatus) {
+	if status.GetLease() == nil || status.Lease.Pool != "" {
 		return
 	}
+	if known := l.Leases[status.Lease.Id]; known != nil {
+		known.Renewed = l.End
+		known.Ends = calc.TimeFromMs(status.EndsMs)
+	}
+}
+
+// applyListedChanges applies an outcome that lists its changes of seats and pools, and emits its denial, if any.
+func (l *Ledger) applyListedChanges(body *fsmpb.Body, outcome *fsmpb.Outcome) {
 	changes := outcome.SeatChanges
 	var checkout *fsmpb.Checkout
-	if !l.totalsOnly || isRefusal(outcome) {
-		changes = seats.SeatChanges(outcome)
+	if l.needsRequest(outcome) {
+		changes = seats.SeatChanges(outcome) // the same changes, with their names filled in
 		checkout = l.checkoutOf(body, outcome)
 	}
-	l.applyMonitoredPools(outcome, true)
-	l.applyFollowedPools(outcome)
+	// A new monitored pool must exist before its seats. A changed one comes after its seats, so that a pool that was
+	// stale doesn't briefly count its former users.
+	const newPools, changedPools = true, false
+	l.applyMonitoredPools(outcome, newPools)
+	l.applyFollowedPools(outcome) // the pools that have changed along with their contracts
 	for _, change := range changes {
 		addedToTotal := l.addToTotal(change, outcome)
 		if !addedToTotal {
@@ -152,7 +177,7 @@ func (l *Ledger) applyOutcome(kind uint32, body *fsmpb.Body, outcome *fsmpb.Outc
 		}
 		l.addEarlierUse(change)
 	}
-	l.applyMonitoredPools(outcome, false)
+	l.applyMonitoredPools(outcome, changedPools)
 	l.Incomplete = l.Incomplete || outcome.SeatChangesOmitted > 0
 	if changed := outcome.GetPool(); changed.GetPool().GetPool() != nil {
 		l.definePool(changed.Pool, changed.Deleted)

@@ -14,12 +14,16 @@ import (
 	"github.com/licet/licet/internal/report/replay"
 )
 
+// This file finds out how many seats a pool needs, by replaying its recorded requests with other numbers of seats. A
+// "change" is a number of seats relative to today's, such as +3 or -2. A fast replay only counts seats. A pool with
+// further rules, such as reservations, also needs slow replays through the state machine.
+
 const (
 	// minShortageDays is the number of days on which people must have lacked seats before licet recommends more.
 	minShortageDays = 3
 	// maxCurvePoints bounds the points of a curve, apart from the points around the recommended number.
 	maxCurvePoints = 100
-	// fastBudget and stateMachineBudget bound the requests that all points replay together, for each kind of allocator.
+	// fastBudget and stateMachineBudget bound the requests that all points replay together, for each kind of replay.
 	fastBudget, stateMachineBudget = 250_000, 40_000
 	// maxStateMachineRequests is how many of the latest requests are replayed if the pool needs the slow state
 	// machine.
@@ -61,14 +65,53 @@ func (p *PoolUsage) Simulate(demand *replay.Demand, target replay.Target, until 
 
 // findSeats searches for the number of seats that meets the target, and then checks how reliable that number is.
 func (p *PoolUsage) findSeats(demand *replay.Demand, target replay.Target, until time.Time) error {
+	if err := p.readRecordedDemand(demand, until); err != nil {
+		return err
+	}
+	minChange := calc.SignedDiff(demand.MinimumSeats(), demand.CurrentSeats())
+	needsStateMachine := !demand.AllowsFastReplay()
+	if needsStateMachine {
+		demand.KeepLatest(maxStateMachineRequests)
+	}
+
+	search := newSeatSearch(demand, until, minChange)
+	servesEverybody := replay.Target{}.MetBy // an empty target tolerates no unserved request
+	// The peak with unlimited seats is a good first guess at the seats that serve everybody.
+	const practicallyUnlimited = signed.MaxQuantity / 2
+	changeForPeak := calc.SignedDiff(search.scenario(practicallyUnlimited).PeakSeats(), demand.CurrentSeats())
+	changeForAll := search.smallestChange(servesEverybody, changeForPeak)
+	fastBest := search.recommendedChange(target, min(0, changeForAll))
+	bestChange := fastBest
+	if needsStateMachine {
+		// Search again with the state machine, starting from the results of the fast replays.
+		search.fast = false
+		search.scenarios = map[int64]replay.Scenario{}
+		bestChange = search.recommendedChange(target, fastBest)
+		changeForAll = search.smallestChange(servesEverybody, changeForAll)
+	}
+
+	p.chooseChange(search.scenario(0), bestChange, target, until.Sub(demand.From))
+	p.tryLargerPool(*demand, target, until)
+	p.keepSeatsIfDenied(demand, until)
+	p.Trial = p.buildTrial(search, bestChange, changeForAll)
+	if search.err != nil || p.blockedByRules || p.isShared() {
+		return search.err
+	}
+	return p.checkReliability(search, target, bestChange, fastBest)
+}
+
+// readRecordedDemand notes what is known without a replay: the pool's definition, and the denials that really happened.
+func (p *PoolUsage) readRecordedDemand(demand *replay.Demand, until time.Time) error {
 	var recorded replay.DenialCounter
-	if err := recorded.Add(demand, until); err != nil || demand.Definition == nil {
-		return cmp.Or(err, replay.ErrNoPool)
+	if err := recorded.Add(demand, until); err != nil {
+		return err
+	}
+	if demand.Definition == nil {
+		return replay.ErrNoPool
 	}
 	p.Definition = demand.Definition
 	p.Size = min(p.Size, demand.CurrentSeats())
 	p.allowedWait = demand.Within
-	minChange := calc.SignedDiff(demand.MinimumSeats(), demand.CurrentSeats())
 	for _, count := range recorded.Counts() {
 		if count.Setting != "" && count.TrueDenials+count.Jobs > 0 {
 			p.BlockedBySetting[count.Setting] += count.TrueDenials + count.Jobs
@@ -77,49 +120,46 @@ func (p *PoolUsage) findSeats(demand *replay.Demand, target replay.Target, until
 	if p.ShortageDenials > 0 {
 		p.hiddenDemand = demand.HiddenDemand()
 	}
-	fast := demand.AllowsFastReplay()
-	budget := fastBudget
-	if !fast {
-		demand.KeepLatest(maxStateMachineRequests)
+	return nil
+}
+
+// buildTrial replays as many points of the curve as the budget allows, and compares the chosen seats with today's.
+func (p *PoolUsage) buildTrial(search *seatSearch, bestChange, changeForAll int64) *Trial {
+	budget := stateMachineBudget
+	if search.fast {
+		budget = fastBudget
 	}
-	search := newSeatSearch(demand, until, minChange)
-	// Find the change that serves everybody, which is what an empty Target demands. The peak with unlimited seats is a
-	// good first guess.
-	unlimited := search.scenario(signed.MaxQuantity / 2)
-	changeForAll := search.smallestChange(replay.Target{}.MetBy,
-		calc.SignedDiff(unlimited.PeakSeats(), demand.CurrentSeats()))
-	bestChange := search.recommendedChange(target, min(0, changeForAll))
-	fastBest := bestChange
-	if !fast {
-		// Search again with the state machine, starting from the results of the fast replays.
-		search.fast = false
-		search.scenarios = map[int64]replay.Scenario{}
-		budget = stateMachineBudget
-		bestChange = search.recommendedChange(target, bestChange)
-		changeForAll = search.smallestChange(replay.Target{}.MetBy, changeForAll)
-	}
-	p.chooseChange(search.scenario(0), bestChange, target, until.Sub(demand.From))
-	p.tryLargerPool(*demand, target, until)
-	p.keepSeatsIfDenied(demand, until)
 	chosenChange := p.Change()
-	affordablePoints := budget / max(len(demand.Requests), 1)
+	affordablePoints := budget / max(len(search.Requests), 1)
 	points := search.curve(chosenChange, bestChange, changeForAll, min(maxCurvePoints, affordablePoints))
-	p.Trial = &Trial{From: demand.From, Until: until, Shortfall: p.Shortfall, Curve: points}
-	p.Trial.Unserved = int(calc.SignedDiff(search.scenario(0).Unserved, 0))
-	p.Trial.Served = int(max(0, calc.SignedDiff(search.scenario(0).Unserved, search.scenario(chosenChange).Unserved)))
-	if search.err != nil || p.blockedByRules || p.isShared() {
-		return search.err
+	unservedToday := signedCount(search.scenario(0).Unserved)
+	unservedAfterChange := signedCount(search.scenario(chosenChange).Unserved)
+	return &Trial{
+		From:      search.From,
+		Until:     search.until,
+		Shortfall: p.Shortfall,
+		Unserved:  int(unservedToday),
+		Served:    int(max(0, unservedToday-unservedAfterChange)),
+		Curve:     points,
 	}
+}
+
+// signedCount converts a count to int64 without overflow.
+func signedCount(n uint64) int64 { return calc.SignedDiff(n, 0) }
+
+// checkReliability finds out how much the result depends on a few busy days, and on assumptions about the demand.
+// bestChange is the exact result of the search, and fastBest is the result of its fast replays.
+func (p *PoolUsage) checkReliability(search *seatSearch, target replay.Target, bestChange, fastBest int64) error {
 	// seatsFor returns the seats that another interpretation of the demand needs. It uses fast replays, which ignore
 	// the pool's rules, and so applies only the difference between two fast results to the exact result.
 	seatsFor := func(demand *replay.Demand) uint64 {
-		variant := newSeatSearch(demand, until, minChange)
-		change := variant.recommendedChange(target, fastBest) - fastBest
+		variant := newSeatSearch(demand, search.until, search.minChange)
+		difference := variant.recommendedChange(target, fastBest) - fastBest
 		search.err = cmp.Or(search.err, variant.err)
-		return uint64(max(1, calc.SignedDiff(p.Size, 0)+bestChange+change))
+		return uint64(max(1, signedCount(p.Size)+bestChange+difference))
 	}
-	p.findBusyDays(demand, seatsFor)
-	p.tryAlternatives(demand, seatsFor)
+	p.findBusyDays(search.Demand, seatsFor)
+	p.tryAlternatives(search.Demand, seatsFor)
 	return search.err
 }
 
@@ -150,7 +190,8 @@ func (p *PoolUsage) tryLargerPool(demand replay.Demand, target replay.Target, un
 func (p *PoolUsage) chooseChange(today replay.Scenario, best int64, target replay.Target, length time.Duration) {
 	blocked := today.BlockedByReservation() + today.BlockedByLimit()
 	p.bestChange = best
-	partial := length < p.Covered-2*calc.Day
+	const tolerance = 2 * calc.Day
+	partial := length < p.Covered-tolerance // Covered is the period of the statistics
 	oftenShort := today.DaysWithShortage() >= minShortageDays
 	if !oftenShort && partial {
 		// A partial replay may miss the days with a shortage, so consult the statistics.
@@ -159,12 +200,15 @@ func (p *PoolUsage) chooseChange(today replay.Scenario, best int64, target repla
 	short := best > 0 && oftenShort
 	switch {
 	case short && !target.MetBy(today.IgnoringReservations()):
+		// The pool misses the target even apart from the requests that reservations have blocked.
 		p.Shortfall = uint64(best) //nolint:gosec // G115: a pool is short only if best is positive.
 	case !target.Allows(blocked, today.RequestCount-today.Jobs), short:
+		// Reservations and limits block too many people, or reservations are the only reason for the shortage.
 		p.blockedByRules = true
 	case best > 0 || !p.mayShrink():
-		// The pool keeps its size.
+		// The shortage is rare, or the pool must not shrink, so it keeps its size.
 	case partial || p.InheritedPeak > 0:
+		// The replay lacks older requests, or those of the product's deleted pools, so keep seats for the peak.
 		p.Spare = min(uint64(-best), p.seatsAbovePeak())
 	default:
 		p.Spare = min(uint64(-best), p.Size-1)

@@ -85,31 +85,41 @@ type pointSeries struct {
 	lastFullDay time.Time
 }
 
-// Add adds an hour.
+// Add adds an hour to its series, and starts a new point if necessary. The hours of a series must come in order.
 func (u *Usage) Add(hour *Hour) {
 	series := u.seriesOf(hour)
 	if series.gone && hour.From.After(series.lastHourEnd) {
-		series.existsSince = hour.From
+		series.existsSince = hour.From // it was deleted, and later created again
 	}
 	pastLastPoint := !u.SinglePoint && !hour.From.Before(series.pointEnd)
 	if len(series.points) == 0 || pastLastPoint {
 		u.pointCount++
 		if u.pointCount > MaxPoints {
-			return
+			return // CheckSize reports this
 		}
 		u.finishPoint(series, series.pointEnd)
-		from := hour.From.Truncate(u.Step)
-		series.points = append(series.points, Point{
-			Pool:    series.pool,
-			Product: series.product,
-			Site:    series.site,
-			From:    from,
-		})
-		series.pointStart = hour.From
-		series.pointEnd = from.Add(u.Step)
-		series.seatMs = 0
-		series.stale = 0
+		series.startPoint(hour, u.Step)
 	}
+	u.addToLastPoint(series, hour)
+}
+
+// startPoint appends an empty point for the hour or day (step) that contains hour.
+func (series *pointSeries) startPoint(hour *Hour, step time.Duration) {
+	from := hour.From.Truncate(step)
+	series.points = append(series.points, Point{
+		Pool:    series.pool,
+		Product: series.product,
+		Site:    series.site,
+		From:    from,
+	})
+	series.pointStart = hour.From
+	series.pointEnd = from.Add(step)
+	series.seatMs = 0
+	series.stale = 0
+}
+
+// addToLastPoint adds the statistics of an hour to the point that is being summed up.
+func (u *Usage) addToLastPoint(series *pointSeries, hour *Hour) {
 	point := &series.points[len(series.points)-1]
 	point.Peak = max(point.Peak, hour.Peak)
 	point.Denials += hour.Denials
@@ -121,6 +131,7 @@ func (u *Usage) Add(hour *Hour) {
 		series.lastFullDay = hour.From.Truncate(calc.Day)
 	}
 	if u.SinglePoint {
+		// Don't count time twice if the hour overlaps the previous one.
 		fromMs := max(hour.From.UnixMilli(), series.lastHourEnd.UnixMilli())
 		series.length += time.Duration(hour.To.UnixMilli()-fromMs) * time.Millisecond
 	}
@@ -130,6 +141,7 @@ func (u *Usage) Add(hour *Hour) {
 	series.stale += hour.StaleTime()
 }
 
+// seriesOf returns the series of an hour. If it has to create one, it adds the expected points to expectedCount.
 func (u *Usage) seriesOf(hour *Hour) *pointSeries {
 	key := seriesKey{pool: hour.Pool, product: hour.Product}
 	if hour.Level == PerSite {
@@ -154,13 +166,15 @@ func (u *Usage) seriesOf(hour *Hour) *pointSeries {
 
 // finishPoint computes the average of the last point of a series.
 func (u *Usage) finishPoint(series *pointSeries, end time.Time) {
+	if len(series.points) == 0 {
+		return
+	}
 	length := series.length
 	if !u.SinglePoint {
 		length = end.Sub(series.pointStart)
 	}
 	length -= series.stale
 	switch {
-	case len(series.points) == 0:
 	case series.stale > 0 && length.Milliseconds() <= 0:
 		// The pool was stale throughout. The point would suggest that nobody worked, so drop it. A trend can't
 		// reach across the hole either.
@@ -202,9 +216,13 @@ func (u *Usage) Points(until time.Time) ([]Point, error) {
 // that still exist. Step must be a day.
 func (u *Usage) WholeDays(until time.Time) ([]Point, error) {
 	points, err := u.Points(until)
-	// The last day is incomplete and will be dropped, so note a size that changed then on the day before.
+	if err != nil {
+		return nil, err
+	}
+	isUnfinished := func(point Point) bool { return point.From.Add(u.Step).After(until) }
+	// The unfinished last day will be dropped. If the size changed on that day, keep it in the previous day's SizeNow.
 	for i, point := range points {
-		if i == 0 || !point.From.Add(u.Step).After(until) {
+		if i == 0 || !isUnfinished(point) {
 			continue
 		}
 		previous := &points[i-1]
@@ -214,6 +232,6 @@ func (u *Usage) WholeDays(until time.Time) ([]Point, error) {
 	}
 	return slices.DeleteFunc(points, func(point Point) bool {
 		series := u.series[seriesKey{point.Pool, point.Product, point.Site}]
-		return series.gone || point.From.Before(series.existsSince) || point.From.Add(u.Step).After(until)
-	}), err
+		return series.gone || point.From.Before(series.existsSince) || isUnfinished(point)
+	}), nil
 }

@@ -82,14 +82,15 @@ func showPoolChange(p *command.Page, change apiv1.PoolChange) {
 
 // showEffects says what a change does to tickets, leases and other pools.
 func showEffects(p *command.Page, change apiv1.PoolChange) {
-	verb := "ended"
+	leaseEffect := "ended"
 	if p.DryRun && !change.Deleted {
-		verb = "would not be granted again"
+		leaseEffect = "would not be granted again"
 	}
 	showWarnings(p, change.Warnings)
 	showDroppedTickets(p, change)
 	if change.LeasesTotal > 0 {
-		p.Paragraph("%s %s: %s", humanize.Plural(change.LeasesTotal, "lease"), verb, joinNumbers(change.Leases))
+		p.Paragraph("%s %s: %s", humanize.Plural(change.LeasesTotal, "lease"), leaseEffect,
+			joinNumbers(change.Leases))
 	}
 	if change.UsersTotal > 0 {
 		p.Line("Held by %s: %s", humanize.Plural(change.UsersTotal, "user"),

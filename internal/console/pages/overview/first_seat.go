@@ -52,43 +52,24 @@ func addFirstSteps(req *web.Request, page *ui.Page) (listed bool) {
 	if err != nil {
 		return false
 	}
-	poolStep := ui.Cell{Text: "For test rigs, or anything else that jobs share."}
-	fileStep := ui.Cell{Text: "The file gives a machine the cluster's address and an access token."}
-	jobStep := ui.Cell{Text: "One command checks out a seat, runs a program and releases the seat."}
-	poolActions := req.LinksIf(roles.MayManagePools,
-		ui.Link{Text: "Create a resource pool", URL: "/new/own-pool?guide=1", Main: true})
-	var fileActions []ui.Link
+	steps := firstSeatSteps{
+		pool: ui.Cell{Text: "For test rigs, or anything else that jobs share."},
+		file: ui.Cell{Text: "The file gives a machine the cluster's address and an access token."},
+		job:  ui.Cell{Text: "One command checks out a seat, runs a program and releases the seat."},
+		poolActions: req.LinksIf(roles.MayManagePools,
+			ui.Link{Text: "Create a resource pool", URL: "/new/own-pool?guide=1", Main: true}),
+	}
 	if i := slices.IndexFunc(resp.Value.Pools, grantsSeats); i >= 0 {
-		definition := resp.Value.Pools[i].Definition
-		poolStep = ui.Cell{
-			Text:  "Done: ",
-			Parts: []ui.Link{{Text: "pool " + definition.Name, URL: ui.Path("pools", definition.Name)}},
-		}
-		poolActions = nil
-		fileLink := ui.Link{
-			Text: "Get the connection file",
-			URL:  "/new/token" + ui.QueryString("guide", "1", "pool", definition.Name),
-			Main: true,
-		}
-		if hasClientToken(req, definition.Name) {
-			fileStep.Text = "Done. On a Linux or macOS machine with licet installed, " +
-				"open a terminal in the directory that contains the file."
-			fileLink.Text = "Get another file"
-			fileLink.Main = false
-			command := fmt.Sprintf("%s=%s licet run %s %s -- sleep 60",
-				connection.Variable, connection.DefaultName, definition.Name, ui.SortedKeys(definition.Products)[0])
-			jobStep = ui.Cell{Parts: []ui.Link{{Text: command, Command: true}}}
-		}
-		fileActions = req.LinksIf(roles.MayMakeTokens, fileLink)
+		steps.continueWithPool(req, resp.Value.Pools[i])
 	} else if len(resp.Value.Pools) > 0 {
 		return false
 	}
 	var guide ui.Page
 	table := guide.AddTable("With a shared resource", "", "Step", "How", "")
 	table.FixedOrder = true
-	table.AddRow("1. Create a pool", poolStep, poolActions)
-	table.AddRow("2. Get the connection file", fileStep, fileActions)
-	table.AddRow("3. Run a job", jobStep, []ui.Link(nil))
+	table.AddRow("1. Create a pool", steps.pool, steps.poolActions)
+	table.AddRow("2. Get the connection file", steps.file, steps.fileActions)
+	table.AddRow("3. Run a job", steps.job, []ui.Link(nil))
 	table.AddRow("4. See the seat in use", "This page shows the seat as soon as the job checks it out.", []ui.Link(nil))
 	vendorTable := guide.AddTable("Or with a vendor's licenses",
 		"No contract is loaded yet. Start with the file that your vendor sent.")
@@ -100,8 +81,41 @@ func addFirstSteps(req *web.Request, page *ui.Page) (listed bool) {
 	return true
 }
 
+// firstSeatSteps has the texts and buttons of the steps that change as the user makes progress.
+type firstSeatSteps struct {
+	pool, file, job          ui.Cell
+	poolActions, fileActions []ui.Link
+}
+
+// continueWithPool marks the pool as created, and offers its connection file. If the user already has such a file,
+// it also shows the command that runs a job.
+func (steps *firstSeatSteps) continueWithPool(req *web.Request, pool apiv1.Pool) {
+	definition := pool.Definition
+	steps.pool = ui.Cell{
+		Text:  "Done: ",
+		Parts: []ui.Link{{Text: "pool " + definition.Name, URL: ui.Path("pools", definition.Name)}},
+	}
+	steps.poolActions = nil
+	fileLink := ui.Link{
+		Text: "Get the connection file",
+		URL:  "/new/token" + ui.QueryString("guide", "1", "pool", definition.Name),
+		Main: true,
+	}
+	if hasClientToken(req, definition.Name) {
+		steps.file.Text = "Done. On a Linux or macOS machine with licet installed, " +
+			"open a terminal in the directory that contains the file."
+		fileLink.Text = "Get another file"
+		fileLink.Main = false
+		command := fmt.Sprintf("%s=%s licet run %s %s -- sleep 60",
+			connection.Variable, connection.DefaultName, definition.Name, ui.SortedKeys(definition.Products)[0])
+		steps.job = ui.Cell{Parts: []ui.Link{{Text: command, Command: true}}}
+	}
+	steps.fileActions = req.LinksIf(roles.MayMakeTokens, fileLink)
+}
+
 func grantsSeats(pool apiv1.Pool) bool {
-	return pool.Watch == nil && pool.State == apiv1.PoolStateActive && len(pool.Definition.Products) > 0
+	monitored := pool.Watch != nil
+	return !monitored && pool.State == apiv1.PoolStateActive && len(pool.Definition.Products) > 0
 }
 
 // hasClientToken reports whether there is a token with which anybody's job can use a pool.

@@ -26,11 +26,12 @@ func (b *builder) checkShortfalls(list apiv1.ContractList) {
 				ui.Sentence(customer+noun.ShortfallWarning(contract, shortfall).What))
 		}
 	}
-	// The health checks have the whole list.
+	// Show the first few notes. For the rest, link to the health checks if the user may read them.
+	const truncated = false
 	if b.HasRight(roles.MayRead) {
-		web.AddFirstNotes(&b.unusable, &notes, false, "health checks", "/cluster/checks")
+		web.AddFirstNotes(&b.unusable, &notes, truncated, "health checks", "/cluster/checks")
 	} else {
-		web.AddFirstNotes(&b.unusable, &notes, false, "pools", "/pools")
+		web.AddFirstNotes(&b.unusable, &notes, truncated, "pools", "/pools")
 	}
 }
 

@@ -67,17 +67,7 @@ func LimitForm(req *web.Request) (*ui.Form, error) {
 		}
 		switch {
 		case isNew:
-			// The first limit that matches applies, so insert the new limit before any limit for everybody.
-			appliesToEverybody := func(limit apiv1.SeatLimit) bool {
-				people := len(limit.Users) + len(limit.Domains) + len(limit.Groups)
-				hosts := len(limit.Machines) + len(limit.Networks)
-				return people+hosts == 0
-			}
-			position := slices.IndexFunc(definition.Limits, appliesToEverybody)
-			if position < 0 {
-				position = len(definition.Limits)
-			}
-			definition.Limits = slices.Insert(definition.Limits, position, limit)
+			definition.Limits = insertSeatLimit(definition.Limits, limit)
 		case limit.Seats == 0:
 			definition.Limits = slices.Delete(definition.Limits, i, i+1)
 		default:
@@ -85,6 +75,20 @@ func LimitForm(req *web.Request) (*ui.Form, error) {
 		}
 		return nil
 	}), nil
+}
+
+// insertSeatLimit adds a limit before any limit for everybody, because the first limit that matches applies.
+func insertSeatLimit(limits []apiv1.SeatLimit, added apiv1.SeatLimit) []apiv1.SeatLimit {
+	appliesToEverybody := func(limit apiv1.SeatLimit) bool {
+		people := len(limit.Users) + len(limit.Domains) + len(limit.Groups)
+		hosts := len(limit.Machines) + len(limit.Networks)
+		return people+hosts == 0
+	}
+	position := slices.IndexFunc(limits, appliesToEverybody)
+	if position < 0 {
+		position = len(limits)
+	}
+	return slices.Insert(limits, position, added)
 }
 
 // TrustForm edits how a pool matches logins, and whether it trusts the groups that clients send (rules W1, W2).

@@ -1,7 +1,6 @@
 package reporttest
 
 import (
-	"context"
 	"fmt"
 	"testing"
 	"time"
@@ -25,7 +24,8 @@ type Recorder struct {
 // NewRecorder returns a cluster with the pool "design", whose audit trail is limited to totalBytes.
 func NewRecorder(t *testing.T, totalBytes int64) Recorder {
 	t.Helper()
-	c, _ := NewOffice(t, 90)
+	const poolSize = 90
+	c, _ := NewOffice(t, poolSize)
 	files, _, err := audit.Open(auditdir.Options{
 		Dir:        t.TempDir(),
 		Node:       "lyon",
@@ -58,9 +58,10 @@ func (r Recorder) RunHours(n int, flush bool) {
 // Flush writes the new audit entries and a seat snapshot.
 func (r Recorder) Flush() {
 	_, appendErr := r.Files.Append(r.State.View())
-	if _, err := audit.SaveSeats(r.Files.Dir, r.State.View(), context.Background().Err); err != nil ||
-		appendErr != nil {
-		r.T.Fatalf("saving the seats: %v; appending the entries: %v", err, appendErr)
+	neverPause := func() error { return nil }
+	_, saveErr := audit.SaveSeats(r.Files.Dir, r.State.View(), neverPause)
+	if saveErr != nil || appendErr != nil {
+		r.T.Fatalf("saving the seats: %v; appending the entries: %v", saveErr, appendErr)
 	}
 }
 
@@ -97,7 +98,7 @@ func (r Recorder) Answer(q report.Question, last uint64) *report.Answer {
 	if err != nil {
 		r.T.Fatal(err)
 	}
-	a.Rows = 0
+	a.Rows = 0 // so that answers can be compared, however many entries were read for them
 	return a
 }
 
