@@ -24,6 +24,15 @@ import (
 // maxPerPerson limits the listed leases of one person, and also their listed tickets.
 const maxPerPerson = 1000
 
+// madeUpProject is the project of a simulated checkout, which finds out whether a new project would get a seat.
+const madeUpProject = "a project that is not open"
+
+// Some functions take the id of either a lease or a ticket. One of these constants stands for the other id.
+const (
+	noLeaseID  = 0
+	noTicketID = 0
+)
+
 // person returns the caller's user name, or "" if the caller is not a person.
 func (c *call) person() string { return cmp.Or(c.principal.Person, c.principal.Scope.User) }
 
@@ -43,7 +52,7 @@ func (c *call) ownsSeatsIn(v *fsm.View, pool string) bool {
 	switch p := c.principal; {
 	case v.ScopeCoversPool(p.Scope, pool):
 		return true
-	case p.Person == "":
+	case p.Person == "": // an API token
 		return false
 	case p.Scope.Customer != "":
 		return v.CustomerOf(v.ContractOfPool(pool)) == p.Scope.Customer
@@ -116,8 +125,8 @@ func (s *service) poolFor(c *call, v *fsm.View, pool apiv1.Pool) apiv1.MyPool {
 	return out
 }
 
-// ownDenial returns the code with which the caller would be refused a seat, or "" if they would get
-// one.
+// ownDenial returns the code with which the caller would be denied a seat, or "" if they would get one. It only
+// simulates a checkout, with placeholders for the host and for the hash of the handle.
 func (s *service) ownDenial(c *call, v *fsm.View, pool, product string) apiv1.Code {
 	checkout := &fsmpb.Checkout{
 		Pool:    pool,
@@ -129,7 +138,8 @@ func (s *service) ownDenial(c *call, v *fsm.View, pool, product string) apiv1.Co
 	}
 	spelling.NormaliseCheckout(v, checkout)
 	s.addExplainOrigin(c, v, checkout)
-	return s.firstFailure(v, checkout, c.actor, true).Code
+	const anyProject = true
+	return s.firstFailure(v, checkout, c.actor, anyProject).Code
 }
 
 // firstFailure returns the first condition that would deny a checkout, or a condition without a code. If
@@ -142,7 +152,7 @@ func (s *service) firstFailure(v *fsm.View, checkout *fsmpb.Checkout, actor stri
 	for _, condition := range conditions {
 		switch failure := convert.Condition(condition); {
 		case failure.Code == apiv1.CodeProjectRequired && anyProject:
-			checkout.Project = "a project that is not open"
+			checkout.Project = madeUpProject
 			return s.firstFailure(v, checkout, actor, false)
 		case failure.Code != "":
 			return failure
@@ -164,17 +174,19 @@ func (s *service) returnMyLease(c *call) (*response, error) {
 	}
 	switch _, refusal := v.Lease(id); {
 	case refusal.GetCode() == string(refusals.LeaseEnded):
-		c.header.Set("Idempotency-Key", c.requestKey)
+		c.header.Set("Idempotency-Key", c.requestKey) // as in the response to a command that has run
 		return okResponse(apiv1.LeaseEnded{Lease: id, Already: true}), nil
 	case refusal != nil:
 		return nil, problems.FromRefusal(refusal)
 	}
-	if err := c.actAsOwner(v, id, 0); err != nil {
+	if err := c.actAsOwner(v, id, noTicketID); err != nil {
 		return nil, err
 	}
+	// The stored hash stands in for the handle. ByPerson says that the program may still be using the seat (rule S4).
+	// The field is set only once the cluster has adopted the rules that know it.
 	command := &fsmpb.CheckIn{
 		Lease:    id,
-		Holder:   v.HandleHash(id, 0),
+		Holder:   v.HandleHash(id, noTicketID),
 		ByPerson: v.Follows(rules.LeasesSurvivePartitions),
 	}
 	return s.endLease(c, &fsmpb.Body{Kind: &fsmpb.Body_CheckIn{CheckIn: command}})
@@ -193,15 +205,15 @@ func (s *service) leaveMyTicket(c *call) (*response, error) {
 	}
 	switch _, refusal := v.Ticket(id); {
 	case refusal.GetCode() == string(refusals.TicketGone):
-		c.header.Set("Idempotency-Key", c.requestKey)
+		c.header.Set("Idempotency-Key", c.requestKey) // as in the response to a command that has run
 		return okResponse(apiv1.TicketLeft{Ticket: id, Already: true}), nil
 	case refusal != nil:
 		return nil, problems.FromRefusal(refusal)
 	}
-	if err := c.actAsOwner(v, 0, id); err != nil {
+	if err := c.actAsOwner(v, noLeaseID, id); err != nil {
 		return nil, err
 	}
-	command := &fsmpb.LeaveQueue{Ticket: id, Holder: v.HandleHash(0, id)}
+	command := &fsmpb.LeaveQueue{Ticket: id, Holder: v.HandleHash(noLeaseID, id)}
 	outcome, err := s.runCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_LeaveQueue{LeaveQueue: command}})
 	if err != nil {
 		return nil, err

@@ -20,9 +20,9 @@ type ownerHistory struct {
 	lastSeq uint64
 }
 
-// readOwnerHistory continues reading up to a view's last entry. Unlike the search for traces it must not
-// stop early, or the name would stay in the entries of a removed instance. To be fast enough, it reads
-// only the blocks that have relevant entries.
+// readOwnerHistory brings history up to a view's last audit entry, and calls yield after each block of entries. It
+// must not stop early: with an incomplete history, an erasure would miss the person's name in the entries of a removed
+// instance. To be fast enough, it reads only the blocks that have relevant entries.
 func (s *service) readOwnerHistory(c *call, v *fsm.View, history *ownerHistory, yield func() error) error {
 	history.SetView(v)
 	kinds := history.Kinds()
@@ -65,8 +65,8 @@ func (s *service) readOwnerHistory(c *call, v *fsm.View, history *ownerHistory, 
 	return nil
 }
 
-// beginPersonSearch limits a customer to one search for a person at a time, because a dry run
-// doesn't use up their quota.
+// beginPersonSearch limits a customer to one search for a person at a time, because their quota of erasures
+// doesn't limit dry runs, which search too. Callers who are not customers have no such limit.
 func (s *service) beginPersonSearch(c *call) (done func(), err error) {
 	customer := c.principal.Scope.Customer
 	_, busy := s.personSearches.LoadOrStore(customer, true)

@@ -43,6 +43,7 @@ func (s *service) getReport(c *call) (*response, error) {
 		}
 		source.Covers = poolHistoryFilter(v, c.principal)
 	}
+	// A caller who is limited to a site doesn't see the seats outside pools. Customers and vendors don't see prices.
 	if c.principal.Scope.Site == "" {
 		source.Unpooled = unpooledSeats(v)
 	}
@@ -55,6 +56,7 @@ func (s *service) getReport(c *call) (*response, error) {
 	return s.streamFromTrail(c, v, "application/x-ndjson", func(stream *trailStream) {
 		source.Path = stream.dir
 		source.Last = stream.lastSeq
+		// The calculation calls Yield regularly, so that the stream can report progress.
 		source.Yield = func(percent int) error {
 			return stream.yield(func() { stream.writeLine(report.Line{Percent: percent}) })
 		}
@@ -63,24 +65,29 @@ func (s *service) getReport(c *call) (*response, error) {
 			stream.writeLine(report.Line{Fault: fault})
 			return
 		}
-		for part := range slices.Chunk(result.Points, reportChunkSize) {
-			stream.writeLine(report.Line{Percent: 100, Points: part})
-		}
-		for part := range slices.Chunk(result.Holders, reportChunkSize) {
-			stream.writeLine(report.Line{Percent: 100, Holders: part})
-		}
-		for part := range slices.Chunk(result.Recommendations, reportChunkSize) {
-			stream.writeLine(report.Line{Percent: 100, Recommendations: part})
-		}
-		for part := range slices.Chunk(result.Charges, reportChunkSize) {
-			stream.writeLine(report.Line{Percent: 100, Charges: part})
-		}
-		result.Points = nil
-		result.Holders = nil
-		result.Recommendations = nil
-		result.Charges = nil
-		stream.writeLine(report.Line{Percent: 100, Answer: result})
+		streamReportAnswer(stream, result)
 	})
+}
+
+// streamReportAnswer writes the long lists of a finished report in chunks, and then the report without those lists.
+func streamReportAnswer(stream *trailStream, result *report.Answer) {
+	for part := range slices.Chunk(result.Points, reportChunkSize) {
+		stream.writeLine(report.Line{Percent: 100, Points: part})
+	}
+	for part := range slices.Chunk(result.Holders, reportChunkSize) {
+		stream.writeLine(report.Line{Percent: 100, Holders: part})
+	}
+	for part := range slices.Chunk(result.Recommendations, reportChunkSize) {
+		stream.writeLine(report.Line{Percent: 100, Recommendations: part})
+	}
+	for part := range slices.Chunk(result.Charges, reportChunkSize) {
+		stream.writeLine(report.Line{Percent: 100, Charges: part})
+	}
+	result.Points = nil
+	result.Holders = nil
+	result.Recommendations = nil
+	result.Charges = nil
+	stream.writeLine(report.Line{Percent: 100, Answer: result})
 }
 
 func (s *service) reportSource(v *fsm.View) report.Source {
@@ -115,6 +122,7 @@ func (c *call) readReportQuestion() report.Question {
 		Vendor: query.Text("vendor", signed.CheckName),
 		Server: query.Text("server", signed.CheckName),
 	}
+	// These two validators also store the values that they parse.
 	query.Text("seats", func(field, text string) (err error) {
 		if question.SeatChanges, err = report.ParseChanges(text); err != nil {
 			return fmt.Errorf("%s: %w", field, err)
@@ -127,19 +135,24 @@ func (c *call) readReportQuestion() report.Question {
 		}
 		return nil
 	})
-	if kind == "verdict" && question.Pool != "" {
-		query.Reject("pool", "pool: a recommendation covers all pools of a product, so you can't choose one")
+	c.rejectConflictingReportOptions(question)
+	return question
+}
+
+// rejectConflictingReportOptions rejects the options that don't suit each other or the kind of report.
+func (c *call) rejectConflictingReportOptions(question report.Question) {
+	if question.Kind == "verdict" && question.Pool != "" {
+		c.query.Reject("pool", "pool: a recommendation covers all pools of a product, so you can't choose one")
 	}
-	if question.Zone != nil && kind != "week" {
-		query.Reject("zone", "zone: only the week report accepts a time zone")
+	if question.Zone != nil && question.Kind != "week" {
+		c.query.Reject("zone", "zone: only the week report accepts a time zone")
 	}
 	if !question.To.IsZero() && !question.From.Before(question.To) {
-		query.Reject("from", "from: it must be earlier than to")
+		c.query.Reject("from", "from: it must be earlier than to")
 	}
-	if kind == "what-if" && question.Pool == "" {
-		query.Reject("pool", "pool: the value is missing")
+	if question.Kind == "what-if" && question.Pool == "" {
+		c.query.Reject("pool", "pool: the value is missing")
 	}
-	return question
 }
 
 // poolHistoryFilter returns a function that reports whether a principal may see a pool's history at a given
@@ -179,19 +192,23 @@ func unpooledSeats(v *fsm.View) func(contract, product string) uint64 {
 }
 
 // newReportNamer returns the function that gives a person or machine its name in a report: the real name or
-// a pseudonym (rule R5).
+// a pseudonym (rule R5). what is "person" or "machine", and at is the time of the event.
+//
+// A caller with the right to see names sees those of the last PseudonymDays, or all names if they explicitly ask
+// (question.Names). newReportNamer records either kind of access in the audit trail.
 func (s *service) newReportNamer(
 	c *call, v *fsm.View, question report.Question,
 ) (func(what, name string, at time.Time) string, error) {
-	missingRight := c.principal.WhyNot(roles.MaySeeNames)
+	maySeeNames := c.principal.WhyNot(roles.MaySeeNames) == ""
 	days := v.Settings().PseudonymDays
-	seesRecentNames := missingRight == "" && days > 0
+	seesRecentNames := maySeeNames && days > 0
 	switch {
-	case question.Names && missingRight != "":
+	case question.Names && !maySeeNames:
 		return nil, problems.Forbidden(c.principal, `it lacks the permission "`+string(roles.MaySeeNames)+`"`)
 	case !question.NamesPeople():
 		// The report has no names, so there is no access to record.
 	case question.Names && days != base.ForEver:
+		// The caller asks for names that are normally hidden, so the report needs its audit entry first.
 		if err := s.writeAccess(c, trail.AccessNames, question.Kind+", at any age"); err != nil {
 			p := problems.Newf(apiv1.CodeNotReady,
 				"Access to real names must be recorded in the audit trail, but the audit entry could not be written.")
@@ -201,8 +218,12 @@ func (s *service) newReportNamer(
 	case seesRecentNames:
 		s.recordAccess(c, trail.AccessNames, question.Kind)
 	}
-	// This key can't equal a token's secret, because actor names contain no spaces.
+	// The key for pseudonyms is derived like a token's secret, with a made-up actor. It can't equal a real token's
+	// secret, because real actor names contain no spaces.
 	key, err := s.Node.TokenSecret("report pseudonyms", "v1")
+	if err != nil {
+		return nil, err
+	}
 	scope := pseudonymScope(c.principal, question, s.Node.Wall())
 	realNamesSince := s.Node.Wall().AddDate(0, 0, -int(min(days, base.ForEver)))
 	return func(what, name string, at time.Time) string {
@@ -213,12 +234,13 @@ func (s *service) newReportNamer(
 		mac := hmac.New(sha256.New, key)
 		mac.Write([]byte(scope + what + " " + names.Key(name)))
 		return fmt.Sprintf("%s-%.6x", what, mac.Sum(nil))
-	}, err
+	}, nil
 }
 
 // pseudonymScope returns what a report's pseudonyms depend on besides the name. A caller could compare a report
 // about the present with the list of current seats, and so learn who is behind each pseudonym. Such a report
-// therefore gets its own pseudonyms, which match those of no other report.
+// therefore gets its own pseudonyms, which match those of no other report. So does every report for a caller who may
+// list the current seats, but may not see names in reports.
 func pseudonymScope(p roles.Principal, q report.Question, now time.Time) string {
 	seesOnlyThePresent := p.WhyNot(roles.MaySeeNames) != "" && p.WhyNot(roles.MayReadSeats) == ""
 	if q.Kind != "holders" && !seesOnlyThePresent {

@@ -82,6 +82,7 @@ func (v *Verifier) leaseFor(checkout apiv1.Checkout, token string) (*apiv1.Lease
 		return nil, fmt.Errorf("%w: the borrowed seat does not say which versions it covers; "+
 			"borrow again once the license server is upgraded", signed.ErrUnproven)
 	case grant == nil:
+		// Either the program names no release, or the token was verified without a proof.
 	case checkout.Released != nil && !grant.Covers(*checkout.Released):
 		return nil, fmt.Errorf("%w: the borrowed seat covers versions released before %s",
 			ErrReleaseNotCovered, grant.UpdatesUntil.Format(time.RFC3339))
@@ -148,6 +149,7 @@ func (s *Seat) awaitBorrow(within time.Duration) {
 func (s *Seat) switchToBorrow() borrowedLease {
 	borrowed := <-s.borrows
 	old := s.lease.Swap(borrowed.lease)
+	// A borrowed seat has no idle limit and no partition grace period. SeatKept withdraws an earlier idle warning.
 	s.idle.limit.Store(0)
 	s.partition.graceEnd.Store(0)
 	if s.idle.warned {
@@ -169,7 +171,7 @@ func (s *Seat) keepBorrow(borrowed borrowedLease) {
 		switch {
 		case err == nil:
 			deadline = time.Now().Add(borrowed.timeLeft())
-		case content == nil || errors.Is(err, ErrBorrowEnded):
+		case content == nil || errors.Is(err, ErrBorrowEnded): // there is no content unless the token is genuine
 			s.cancel(fmt.Errorf("%w: %w", ErrLost, err))
 			return
 		case !time.Now().Before(deadline):
@@ -179,7 +181,7 @@ func (s *Seat) keepBorrow(borrowed borrowedLease) {
 		timeLeft := max(time.Until(deadline), time.Second)
 		s.warnOfLicense(borrowed.now())
 		select {
-		case borrowed = <-s.borrows:
+		case borrowed = <-s.borrows: // UseBorrow has sent another token
 			deadline = time.Now().Add(borrowed.timeLeft())
 		case <-time.After(min(borrowCheckInterval, timeLeft)):
 		case <-s.ctx.Done():

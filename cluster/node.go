@@ -200,6 +200,23 @@ func (n *Node) openRaft() error {
 		DialAddress: transport.NodeAddress[raft.ServerID, raft.ServerAddress],
 	})
 	storage.Logs = n.core.Transport.Logs()
+	config := newRaftConfig(o, log)
+	if n.core.Raft, err = storage.NewRaft(config, n.core.Replica, n.core.Transport); err != nil {
+		select {
+		case reason := <-n.core.Failed:
+			// The store has reported a cause, such as an unwritable disk. Return that cause, because Raft's own error
+			// would wrongly suggest that the data is damaged.
+			return reason
+		default:
+		}
+		return fmt.Errorf("raft in %s: %w; %s", o.DataDir, err, raftstore.Remedy(err))
+	}
+	n.core.Transport.Attach(n.core.Raft)
+	n.core.RunningRaft.Store(n.core.Raft)
+	return nil
+}
+
+func newRaftConfig(o Options, log hclog.Logger) *raft.Config {
 	config := raft.DefaultConfig()
 	config.LocalID = raft.ServerID(o.ID)
 	config.HeartbeatTimeout = o.HeartbeatTimeout
@@ -211,19 +228,7 @@ func (n *Node) openRaft() error {
 	config.TrailingLogs = o.TrailingLogs
 	config.Logger = log
 	config.NoLegacyTelemetry = true
-	if n.core.Raft, err = storage.NewRaft(config, n.core.Replica, n.core.Transport); err != nil {
-		select {
-		case reason := <-n.core.Failed:
-			// Raft also panics on an unwritable disk. Report that cause, because nothing is damaged
-			// then.
-			return reason
-		default:
-		}
-		return fmt.Errorf("raft in %s: %w; %s", o.DataDir, err, raftstore.Remedy(err))
-	}
-	n.core.Transport.Attach(n.core.Raft)
-	n.core.RunningRaft.Store(n.core.Raft)
-	return nil
+	return config
 }
 
 // run starts the node's background goroutines.

@@ -44,6 +44,8 @@ func (s *State) Apply(index, term uint64, data []byte) ([]*fsmpb.Outcome, error)
 		s.Position = uint32(i)
 		outcomes[i] = s.Step(entry.Commands[i], body)
 		if s.unreadable != nil {
+			// The command restores a backup that this build can't read. A restore is always the first command of
+			// its entry, so no other command needs to be undone.
 			s.LastIndex = indexBefore
 			s.LastTerm = termBefore
 			s.Now = clockBefore
@@ -71,17 +73,23 @@ func (s *State) Step(c *fsmpb.Command, body *fsmpb.Body) *fsmpb.Outcome {
 		return outcome
 	}
 	if kindFor(body).leaderOnly {
-		s.trail().DropOldWrites()
-		outcome := s.execute(c, body)
-		// Nodes renew their standby seats every few seconds. The audit trail leaves out a renewal that has changed no
-		// other seats and no pools.
-		hasSideEffects := len(outcome.SeatChanges) > 0 || len(outcome.Followed) > 0
-		if outcome.GetStandbyKept() == nil || hasSideEffects {
-			s.trail().RecordWrite(trail.RequestKey("", ""), "", c.Body, outcome, false)
-		}
-		return outcome
+		return s.stepInternalCommand(c, body)
 	}
 	return s.stepRequest(c, body)
+}
+
+// stepInternalCommand applies a command that the cluster has issued itself, without a caller or a request id.
+func (s *State) stepInternalCommand(c *fsmpb.Command, body *fsmpb.Body) *fsmpb.Outcome {
+	s.trail().DropOldWrites()
+	outcome := s.execute(c, body)
+	// Nodes renew their standby seats every few seconds. The audit trail leaves out a renewal that has changed no
+	// other seats and no pools.
+	hasSideEffects := len(outcome.SeatChanges) > 0 || len(outcome.Followed) > 0
+	if outcome.GetStandbyKept() == nil || hasSideEffects {
+		const noActor, noRequestID, idReused = "", "", false
+		s.trail().RecordWrite(trail.RequestKey(noActor, noRequestID), noActor, c.Body, outcome, idReused)
+	}
+	return outcome
 }
 
 // stepRequest applies a command that has a caller and a request id.
@@ -101,6 +109,8 @@ func (s *State) stepRequest(c *fsmpb.Command, body *fsmpb.Body) *fsmpb.Outcome {
 	}
 	s.trail().DropOldWrites()
 	if outcome == nil {
+		// If the command needs seats that nodes hold on standby, the nodes are first asked to release them. The command
+		// is then not recorded, so that it can be sent again with the same request id (rule S9).
 		recalled := s.recallStandby(c, body)
 		if recalled != nil {
 			return recalled
@@ -118,8 +128,10 @@ func (s *State) stepRequest(c *fsmpb.Command, body *fsmpb.Body) *fsmpb.Outcome {
 }
 
 // execute runs a command that is not a retry, under the rules revision that it needs, and meters its effects.
+// The rules revision is the version of the state machine's behaviour, and Follows tells whether it includes a change.
 func (s *State) execute(c *fsmpb.Command, body *fsmpb.Body) *fsmpb.Outcome {
 	o := &fsmpb.Outcome{Index: s.LastIndex, Term: s.LastTerm}
+	// Clear the lists that the previous command has collected.
 	s.seats().FreedContracts = nil
 	s.StoredContracts = nil
 	s.RecountedContracts = s.RecountedContracts[:0]
@@ -140,22 +152,28 @@ func (s *State) execute(c *fsmpb.Command, body *fsmpb.Body) *fsmpb.Outcome {
 		bodyLost := len(c.Body) > trail.MaxKeptBody
 		s.decideAndRecordChanges(o, body, bodyLost)
 	}
-	s.accounts().FollowContracts(nil)
-	s.accounts().EndSharedEpisodes()
-	s.seats().MeterAccounts()
-	s.seats().MeterRevised(o.GetExpired().GetLines())
-	// A refused command must not raise the rules revision.
+	s.updateAccountsAndMeters(o)
+	// A refused command must not raise the rules revision, so a refusal undoes adoptRules.
 	switch {
 	case o.Refusal == nil:
 		s.accounts().ScheduleReviews()
 	case beforeMigration != nil:
 		s.tables = beforeMigration.tables
+		// The migration's changes to seats and pools are undone too, so the outcome must not report them.
 		o.SeatChanges = nil
 		o.Followed = nil
 	case s.Meta != metaBefore:
 		s.SetMetaAndRules(metaBefore)
 	}
 	return o
+}
+
+// updateAccountsAndMeters brings named users and usage statistics up to date with what a command has changed.
+func (s *State) updateAccountsAndMeters(o *fsmpb.Outcome) {
+	s.accounts().FollowContracts(nil)
+	s.accounts().EndSharedEpisodes()
+	s.seats().MeterAccounts()
+	s.seats().MeterRevised(o.GetExpired().GetLines())
 }
 
 // decide applies one command and fills in its outcome.
@@ -173,8 +191,9 @@ func (s *State) decide(o *fsmpb.Outcome, body *fsmpb.Body) {
 	}
 }
 
-// decideAndRecordChanges checks the revision that a command expects (rule E4), decides the command, and adds what it
-// changed to its outcome. bodyLost says that the body is too long for the audit trail.
+// decideAndRecordChanges decides a command, and adds what it changed to its outcome. It refuses the command if the
+// object to change is no longer at the revision that the caller expects (rule E4). bodyLost says that the body is too
+// long for the audit trail.
 func (s *State) decideAndRecordChanges(o *fsmpb.Outcome, body *fsmpb.Body, bodyLost bool) {
 	o.Rules = s.Meta.Rules
 	s.seats().Recorder = seats.ChangeRecorder{Out: o, BodyLost: bodyLost}
@@ -210,7 +229,8 @@ func (s *State) decideHeartbeat(o *fsmpb.Outcome, body *fsmpb.Body) {
 		s.seats().Recorder = seats.ChangeRecorder{Out: o}
 	}
 	s.decide(o, body)
-	if s.seats().Recorder.Bytes > 0 {
+	hasRecordedChanges := s.seats().Recorder.Bytes > 0
+	if hasRecordedChanges {
 		o.Rules = s.Meta.Rules
 	}
 	s.seats().Recorder = seats.ChangeRecorder{}

@@ -13,7 +13,8 @@ import (
 
 // Forgetting a person erases their name from the state and the audit trail (rule R4). The command must not contain the
 // name, so it has hashes instead, which are called marks. Its Marks stand for the spellings of the name. Its Words
-// stand for the names of the person's machines and tokens, which are erased from free text.
+// stand for the names of the person's machines and tokens, which are erased from free text. Its Within, if set, limits
+// the erasure to one hosted customer. A row is an entry of the audit trail, identified by its number.
 
 const (
 	// maxForgotten is the maximum number of forgotten people whose marks the state keeps for operators.
@@ -22,6 +23,8 @@ const (
 	maxMarks = 256
 	// formerMaxMarks is the bound before rules.ForgettingErasesWords.
 	formerMaxMarks = 64
+	// noRowsSearched makes an erasure search the audit trail from its beginning.
+	noRowsSearched = 0
 )
 
 // forgetPerson erases a name from the state at once, and starts erasing it from the audit trail
@@ -37,6 +40,7 @@ func (s *State) forgetPerson(cmd *fsmpb.ForgetPerson) (fsmpb.Result, *fsmpb.Refu
 		Within: cmd.Within,
 	}}
 	if s.Command.GetCustomer() != "" {
+		// Only a customer's own request gets a time, which makes it count against their quota.
 		person.AskedMs = s.Now.WallMs
 	}
 	if refusal := s.forgetRefusal(person); refusal != nil {
@@ -50,7 +54,7 @@ func (s *State) forgetPerson(cmd *fsmpb.ForgetPerson) (fsmpb.Result, *fsmpb.Refu
 	}
 	pass.run()
 	s.keepForgotten(person)
-	s.base().BeginErasure(0)
+	s.base().BeginErasure(noRowsSearched)
 	result := &fsmpb.PersonForgotten{Records: uint64(len(pass.found)), Row: person.Row, Customer: pass.onlyCustomer}
 	return &fsmpb.Outcome_Forgotten{Forgotten: result}, nil
 }
@@ -93,12 +97,15 @@ func (s *State) forgetRefusal(next *trail.Forgotten) *fsmpb.Refusal {
 // share another. Above the limit, the requester's oldest records are deleted.
 func (s *State) keepForgotten(next *trail.Forgotten) {
 	s.ForgottenTable.Set(&s.Checksum, next.Row, next)
-	room := maxForgotten
-	if next.RequestedBy() != "" {
-		room = trail.MaxCustomerRecords
-	} else if s.ForgottenTable.Len() <= room {
+	byCustomer := next.RequestedBy() != ""
+	if !byCustomer && s.ForgottenTable.Len() <= maxForgotten {
 		return
 	}
+	room := maxForgotten
+	if byCustomer {
+		room = trail.MaxCustomerRecords
+	}
+	// Keep the requester's records from the newest backwards, until there is no room left.
 	for _, record := range slices.Backward(s.ForgottenTable.Rows.Values()) {
 		if record.RequestedBy() != next.RequestedBy() {
 			continue
@@ -111,15 +118,16 @@ func (s *State) keepForgotten(next *trail.Forgotten) {
 }
 
 // forgetAgain erases from a restored backup the people who were forgotten after the backup's last
-// row.
+// row. s is the backup, and present is the state that it replaces.
 func (s *State) forgetAgain(present *View, backupRow uint64) {
 	store.ReplaceRows(&s.Checksum, s.ForgottenTable, present.ForgottenTable)
 	store.ReplaceRows(&s.Checksum, s.BackupTable, present.BackupTable)
 	pass := &erasurePass{State: s, eraser: s.Eraser(backupRow)}
-	if pass.eraser.LastRow != 0 {
+	anybodyForgottenSince := pass.eraser.LastRow != 0
+	if anybodyForgottenSince {
 		pass.endSeats()
 		pass.run()
-		s.base().BeginErasure(0)
+		s.base().BeginErasure(noRowsSearched)
 	}
 }
 

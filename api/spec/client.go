@@ -9,7 +9,7 @@ import (
 	"strings"
 )
 
-// generateClient generates the routes of package client, and the methods that only map to one.
+// generateClient generates the routes of package client, and a method for each route that has the key `client`.
 func (s *source) generateClient() ([]byte, error) {
 	var constants, methods string
 	for _, r := range s.Routes {
@@ -42,25 +42,18 @@ const (
 
 // generateMethod generates the method that r.Client describes.
 func (s *source) generateMethod(r route) (string, error) {
-	lines := strings.Split(strings.TrimSpace(r.Client), "\n")
-	// The last line is a signature such as "GetPool(name string)". Any earlier lines are its comment.
-	signature := lines[len(lines)-1]
-	name, parameterList, _ := strings.Cut(strings.TrimSuffix(signature, ")"), "(")
-	comment := lines[:len(lines)-1]
-	if len(comment) == 0 {
-		comment = []string{"// " + name + " " + mapFirstLetter(strings.ToLower, r.Summary)}
-	}
-	declared := strings.FieldsFunc(parameterList, func(c rune) bool { return c == ',' })
+	name, declared, comment := parseClientSignature(r)
 	pathParams := strings.Count(r.Route, "{")
 	declaresBody := len(declared) > pathParams
 	takesBody := r.Body != nil
 	if len(declared) < pathParams || declaresBody != takesBody || len(r.Responses) == 0 {
 		return "", errors.New("the parameters must be those of the path and then the body, and the route needs a response")
 	}
-	// buildPaths has already reported any error in the kinds.
+	// A kind is a set of properties that routes share. buildPaths has already reported any error in the kinds.
 	routeKind, _ := s.resolveKinds(r.Own)
 	parameters := append([]string{"ctx context.Context"}, declared...)
-	// The generated method builds its request with the route's method read, write or change.
+	// The generated method builds its request with the route's method read, write or change, as in
+	// routeGetPool.read(options, name).
 	builder := "change"
 	firstArgument := "ctx"
 	switch {
@@ -72,7 +65,7 @@ func (s *source) generateMethod(r route) (string, error) {
 		builder = "write"
 	case strings.HasPrefix(r.Route, "GET "):
 		builder = "read"
-		firstArgument = "nil"
+		firstArgument = "nil" // the route takes no read options
 	}
 	arguments := append([]string{firstArgument}, parameterNames(declared[:pathParams])...)
 	constant := "route" + mapFirstLetter(strings.ToUpper, r.OperationID)
@@ -83,13 +76,32 @@ func (s *source) generateMethod(r route) (string, error) {
 	if slices.Contains(routeKind.Parameters, any("OfCustomer")) {
 		request += ".ofCustomer(ctx)"
 	}
-	resultType := "struct{}"
-	lowestStatus := slices.Min(slices.Collect(maps.Keys(r.Responses)))
-	if schema := r.Responses[lowestStatus].Content.Schema; schema != nil {
-		resultType = "apiv1." + as[string](schema)
-	}
+	resultType := clientResultType(r)
 	return fmt.Sprintf("\n%s\nfunc (c *Client) %s(%s) (*Answer[%s], error) {\nreturn call[%[4]s](ctx, c, %s)\n}\n",
 		strings.Join(comment, "\n"), name, strings.Join(parameters, ","), resultType, request), nil
+}
+
+// parseClientSignature splits r.Client into the method's name, its declared parameters and the lines of its comment.
+func parseClientSignature(r route) (name string, declared, comment []string) {
+	lines := strings.Split(strings.TrimSpace(r.Client), "\n")
+	// The last line is a signature such as "GetPool(name string)". Any earlier lines are its comment.
+	signature := lines[len(lines)-1]
+	name, parameterList, _ := strings.Cut(strings.TrimSuffix(signature, ")"), "(")
+	comment = lines[:len(lines)-1]
+	if len(comment) == 0 {
+		comment = []string{"// " + name + " " + mapFirstLetter(strings.ToLower, r.Summary)}
+	}
+	declared = strings.FieldsFunc(parameterList, func(c rune) bool { return c == ',' })
+	return name, declared, comment
+}
+
+// clientResultType returns the Go type of a route's successful response, which is the one with the lowest status.
+func clientResultType(r route) string {
+	lowestStatus := slices.Min(slices.Collect(maps.Keys(r.Responses)))
+	if schema := r.Responses[lowestStatus].Content.Schema; schema != nil {
+		return "apiv1." + as[string](schema)
+	}
+	return "struct{}"
 }
 
 // bodyExpression returns the expression for a body of a type: the one parameter that has the type, or else a

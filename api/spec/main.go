@@ -64,7 +64,7 @@ func main() {
 // documentFile is the file with the beginning of the document.
 const documentFile = "document.yaml"
 
-// loadSources reads all other files.
+// loadSources reads and merges all YAML files except documentFile.
 func loadSources(files fs.FS) (*source, error) {
 	names, err := fs.Glob(files, "*.yaml")
 	if err != nil {

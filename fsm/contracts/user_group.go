@@ -11,7 +11,8 @@ import (
 )
 
 // Group is a list of contracts whose named users add up (rule I8). Purchases come before trials, and the contracts
-// are otherwise sorted by key.
+// are otherwise sorted by key. Users are counted by area (a class of users), and are allocated to instances
+// (installations of the application). A contract's Next is its pending revision, which waits for its start date.
 type Group []*Contract
 
 // GroupName returns the name of the group to which the contract belongs. Only the vendor's signature or order can
@@ -21,6 +22,7 @@ func (c *Contract) GroupName() string {
 	if c.Doc.Application != "" {
 		return store.NameKey(owner, "application "+c.Doc.Application)
 	}
+	// Joined links a hosted customer's contracts that name no application. Without it, the contract is alone.
 	return store.NameKey(owner, cmp.Or(c.Joined, c.Key()))
 }
 
@@ -34,7 +36,7 @@ func (t *Tables) appendGroupOf(g Group, contract string) Group {
 	switch c := t.ContractNamed(contract); {
 	case c == nil:
 		return nil
-	case c.UserGrant == nil:
+	case c.UserGrant == nil: // the contract has not been entered into a group
 		return append(g, c)
 	default:
 		return t.appendGroup(g, c.UserGrant.Group)
@@ -69,6 +71,7 @@ type groupKeys []string
 // Equal lets a node compare its index with a rebuilt one (rule D6).
 func (k groupKeys) Equal(other groupKeys) bool { return slices.Equal(k, other) }
 
+// indexGroup adds a contract to the index of groups, or removes it.
 func (t *Tables) indexGroup(d store.Direction, c *Contract) {
 	keys, _ := t.contractsByGroup.Get(c.UserGrant.Group)
 	keys = slices.DeleteFunc(slices.Clone(keys), func(key string) bool { return key == c.Key() })
@@ -104,12 +107,15 @@ func (c *Contract) hasUsers() bool { return c.Users.Sum() > 0 }
 func (g Group) Current(now base.Clock) Group {
 	g = g.filterOrAll((*Contract).hasUsers)
 	g = g.filterOrAll(func(c *Contract) bool { return !c.HasEnded(now) })
-	if g[0].HasEnded(now) {
+	allHaveEnded := g[0].HasEnded(now) // otherwise the filter has removed the ended contracts
+	if allHaveEnded {
 		last := slices.MaxFunc(g, byEnd)
 		return g.filterOrAll(func(c *Contract) bool { return c.EndsMs() == last.EndsMs() })
 	}
 	first := slices.MinFunc(g, func(a, b *Contract) int { return a.Doc.Start.Compare(b.Doc.Start) })
-	return g.filterOrAll(func(c *Contract) bool { return c.StartMs() <= max(first.StartMs(), now.WallMs) })
+	// If no contract has started yet, look ahead to the first start.
+	atMs := max(first.StartMs(), now.WallMs)
+	return g.filterOrAll(func(c *Contract) bool { return c.StartMs() <= atMs })
 }
 
 func byEnd(a, b *Contract) int { return a.Ends().Compare(b.Ends()) }
@@ -210,31 +216,39 @@ func (g Group) Charge(contract string, total base.Quantities) (part base.Quantit
 		return total
 	}
 	for _, area := range total {
-		payers := g.filterOrAll(func(c *Contract) bool { return c.contribution().Has(area.Name) })
-		payers = payers.filterOrAll(func(c *Contract) bool { return c.Users.Has(area.Name) })
-		var charged uint64
-		remaining := area.N
-		fill := func(c *Contract, room uint64) {
-			n := min(remaining, room)
-			remaining -= n
-			if c.Key() == contract {
-				charged += n
-			}
-		}
-		for _, c := range payers {
-			fill(c, c.contribution().Get(area.Name))
-		}
-		for _, c := range payers {
-			fill(c, c.Doc.UserOverdraft[area.Name])
-		}
-		if payers[0].Key() == contract {
-			charged += remaining
-		}
+		charged := g.chargeInArea(contract, area)
 		if charged > 0 {
 			part = append(part, base.Quantity{Name: area.Name, N: charged})
 		}
 	}
 	return part
+}
+
+// chargeInArea is Charge for the total of one area.
+func (g Group) chargeInArea(contract string, area base.Quantity) uint64 {
+	// The payers are the contracts that contribute users to the area now. If there are none, they are the contracts
+	// that list the area, or else all contracts.
+	payers := g.filterOrAll(func(c *Contract) bool { return c.contribution().Has(area.Name) })
+	payers = payers.filterOrAll(func(c *Contract) bool { return c.Users.Has(area.Name) })
+	var charged uint64
+	remaining := area.N
+	fill := func(c *Contract, room uint64) {
+		n := min(remaining, room)
+		remaining -= n
+		if c.Key() == contract {
+			charged += n
+		}
+	}
+	for _, c := range payers {
+		fill(c, c.contribution().Get(area.Name))
+	}
+	for _, c := range payers {
+		fill(c, c.Doc.UserOverdraft[area.Name])
+	}
+	if payers[0].Key() == contract {
+		charged += remaining
+	}
+	return charged
 }
 
 // contribution returns the named users that the contract currently adds to its group.

@@ -20,9 +20,9 @@ func holderAt(user, client string) userOnHost {
 	return userOnHost{plain.Lower(user), seats.ShortHostName(plain.Lower(client))}
 }
 
-// countsSessions reports whether the server gives each session its own seat. A status reveals this only if it has
-// several lines for the same user and host: the server counts each session if its total includes the seats of all
-// lines. For any other status, the previous answer stays.
+// countsSessions reports whether the server gives each session its own seat. f is the server's status report for the
+// pool. A status reveals the answer only if it has several lines for the same user and host: the server counts each
+// session if its total includes the seats of all lines. For any other status, the previous answer stays.
 func (s *State) countsSessions(p *seats.Pool, f *fsmpb.ObservedFeature) bool {
 	holders := map[userOnHost]bool{}
 	total := uint64(0)
@@ -50,6 +50,11 @@ type sessionReplay struct {
 	endsInLog map[uint64]bool
 }
 
+// alreadyEnded is the value of extraSessions for a lease that ended before its sessions did. No number of check-ins
+// brings it down to zero, so the lease can't end twice.
+const alreadyEnded = math.MaxInt
+
+// newSessionReplay prepares the replay of a log. It returns nil if the log has no steps to replay.
 func (s *State) newSessionReplay(p *seats.Pool, f *fsmpb.ObservedFeature, steps []logStep) *sessionReplay {
 	if len(steps) == 0 {
 		return nil
@@ -69,7 +74,8 @@ func (s *State) newSessionReplay(p *seats.Pool, f *fsmpb.ObservedFeature, steps 
 	return replay
 }
 
-// begin starts a session, and returns the new or shared lease that it uses.
+// begin starts a session, and returns the new or shared lease that it uses. short is true if the log also has the
+// session's check-in.
 func (r *sessionReplay) begin(holder externalHolder, atMs int64, short bool) *seats.Lease {
 	key := holderAt(holder.user, holder.client)
 	l := r.newestLease[key]
@@ -79,12 +85,13 @@ func (r *sessionReplay) begin(holder externalHolder, atMs int64, short bool) *se
 	case r.seatPerSession && r.UseOf(r.pool).Used+holder.seats <= r.pool.Size:
 		// The session takes a seat of its own.
 	case short && holder.seats <= l.Held.Count:
+		// The session joins the existing lease.
 		r.extraSessions[l.ID]++
 		return l
 	case !short && r.endsInLog[l.ID]:
-		// The new lease takes over the seat, so the check-ins of the earlier sessions end nothing.
+		// The session outlasts the existing lease, so its new lease takes over the seat now.
 		r.EndExternalLease(r.pool, l, atMs)
-		r.extraSessions[l.ID] = math.MaxInt
+		r.extraSessions[l.ID] = alreadyEnded
 	}
 	l = r.beginExternalLease(r.pool, holder, atMs)
 	r.newestLease[key] = l

@@ -34,8 +34,10 @@ func Settle(s *seats.State) (refusal *fsmpb.Refusal) {
 	update := &poolUpdate{State: s, before: map[string]*seats.Pool{}}
 	marks := s.FollowMarks
 	var customers, pools []string
-	added := map[string][]string{}
+	added := map[string][]string{} // the newly granted products of each contract
 	for _, mark := range marks {
+		// A mark names either a contract or a pool. A contract with Own set stands for shared resources, which
+		// nobody has bought.
 		if c := s.ContractNamed(mark.Contract); c != nil && c.Own == nil {
 			customers = append(customers, c.Customer())
 			added[mark.Contract] = append(added[mark.Contract], mark.Added...)
@@ -53,11 +55,7 @@ func Settle(s *seats.State) (refusal *fsmpb.Refusal) {
 			pools = append(pools, p.Name)
 		}
 	}
-	for _, name := range lists.SortedSet(pools) {
-		if p, ok := s.PoolTable.Get(name); ok && isFollowing(p) {
-			update.resize(p)
-		}
-	}
+	update.resizeFollowing(pools)
 	for _, name := range update.changed {
 		p, _ := s.PoolTable.Get(name)
 		s.CheckQueuesAround(p)
@@ -65,6 +63,15 @@ func Settle(s *seats.State) (refusal *fsmpb.Refusal) {
 	}
 	s.FollowMarks = nil
 	return refusal
+}
+
+// resizeFollowing resizes those of the named pools that exist and follow their contracts.
+func (u *poolUpdate) resizeFollowing(pools []string) {
+	for _, name := range lists.SortedSet(pools) {
+		if p, ok := u.PoolTable.Get(name); ok && isFollowing(p) {
+			u.resize(p)
+		}
+	}
 }
 
 // isFollowing reports whether a pool follows its contracts, which means that they determine its size and products.
@@ -87,9 +94,9 @@ func (u *poolUpdate) resize(p *seats.Pool) {
 	next := editPool(p)
 	u.pruneContracts(next)
 	// The pool stays larger than its contracts grant while additional seats are still held.
-	granted, held := u.FollowedSize(p, next)
-	next.Oversized = held > 0
-	next.Size = min(granted+held, signed.MaxQuantity)
+	granted, excessInUse := u.FollowedSize(p, next)
+	next.Oversized = excessInUse > 0
+	next.Size = min(granted+excessInUse, signed.MaxQuantity)
 	// A pool that is smaller than its reservations is invalid, and the administrator couldn't save changes to it.
 	next.Size = max(next.Size, lists.Sum(p.Products, reservedSeats))
 	if next.Size != p.Size || next.Oversized != p.Oversized || !slices.Equal(next.Contracts(), p.Contracts()) {
@@ -107,7 +114,7 @@ func (u *poolUpdate) pruneContracts(next *seats.Pool) {
 	var purchases, trials []string
 	for _, c := range u.ContractsOfPool(next) {
 		// A new revision may count a product's seats in a way that this pool can't serve. The contract then stays in
-		// this pool until the product has another one.
+		// this pool until the product has another pool. Unpooled lists the products that have none.
 		unpooled := Unpooled(u.Tables, c)
 		needed := func(product string) bool { return u.Serves(next, c, product) || slices.Contains(unpooled, product) }
 		supplies := !c.HasEnded(u.Now) && slices.ContainsFunc(productNames(next), needed)
@@ -128,7 +135,7 @@ func (u *poolUpdate) pruneContracts(next *seats.Pool) {
 
 func (u *poolUpdate) replacePool(old, next *seats.Pool) {
 	u.noteChange(old.Name, old)
-	next.Revision = u.Counters.LastWrite + 1
+	next.Revision = u.Counters.LastWrite + 1 // the number of this command's audit entry
 	u.Redefine(old, next)
 }
 
@@ -158,14 +165,15 @@ func (u *poolUpdate) recordChange(p *seats.Pool) {
 	}})
 }
 
-// StartFollowing makes a hosted customer's pools follow their contracts if they have all seats of those contracts.
-// It skips a pool whose setting an administrator has chosen. Call it before the contracts change.
+// StartFollowing makes each pool of a hosted customer follow its contracts if it already has all their seats. It skips
+// a pool for which an administrator has set Follow to either value. Call it before the contracts change.
 func StartFollowing(s *seats.State, customer string) {
 	for _, p := range s.CustomerPools(customer) {
 		if p.Follow == nil && !p.Deleting && !contracts.IsOwn(p.Contract) && hasAllSeats(s.Tables, p) {
 			next := editPool(p)
 			next.Follow = new(true)
-			// The revision stays, because the command that finalises an upgrade may expect it (rule E4).
+			// Keep the pool's revision. This can run as part of the command that finalises an upgrade, which would be
+			// rejected if it expected the old revision (rule E4).
 			s.Redefine(p, next)
 			s.MarkFollowers(seats.FollowMark{Pool: p.Name})
 		}

@@ -16,6 +16,12 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// This file meters the monthly use of each line of a contract. A line is either a product, whose seats are counted, or
+// an area, whose named users (accounts) are counted. A variable called row holds the statistics of one month. A
+// variable called meter only identifies a line, through its Contract, Product and Area.
+//
+// Follows reports whether the cluster has adopted a change of the rules. Until it has, the older behaviour applies.
+
 // lastMonth comes after the month of every row.
 const lastMonth = 1 << 40
 
@@ -64,7 +70,8 @@ func MeterFromProto(r *fsmpb.MeterRecord) *Meter {
 // Key returns the row's key in MeterTable. The rows of one product or area sort by month.
 func (m *Meter) Key() string { return m.keyOf(m.Month) }
 
-// keyOf returns the key of the same product's or area's row for a month.
+// keyOf returns the key of the same product's or area's row for a month. A zero byte ends each name, and
+// another one before an area's name keeps it apart from a product of the same name.
 func (m *Meter) keyOf(month int64) string {
 	b := make([]byte, 0, keyCapacity)
 	b = append(append(b, m.Contract...), 0)
@@ -83,41 +90,33 @@ func MonthBegins(month int64) time.Time {
 // meterUse updates the month's row after a product's use has changed. before is the number of seats in
 // use before the change.
 func (s *State) meterUse(contract, product string, before uint64) {
-	draw := s.ContractDraw(contract, product)
-	cached := !s.Follows(rules.MetersHaveDetails)
-	withinCachedPeak := cached && s.Now.WallMs < draw.MonthEnds && draw.inUse() <= draw.Peak
-	if s.Meta.Rules == 0 || withinCachedPeak {
+	counts := s.ContractDraw(contract, product)
+	meteringHasBegun := s.Meta.Rules != 0
+	// Without seat hours, only a new month or a new peak changes the row. counts caches both, to save a lookup.
+	usesCache := !s.Follows(rules.MetersHaveDetails)
+	withinCachedPeak := usesCache && s.Now.WallMs < counts.MonthEnds && counts.inUse() <= counts.Peak
+	if !meteringHasBegun || withinCachedPeak {
 		return
 	}
-	row := s.updateMeter(&Meter{Contract: contract, Product: product}, before, draw.inUse())
-	if cached && !draw.isZero() {
-		draw = store.Edit(draw)
-		draw.MonthEnds = MonthBegins(row.Month + 1).UnixMilli()
-		draw.Peak = row.Peak
-		s.setDraw(contract, product, draw)
+	row := s.updateMeter(&Meter{Contract: contract, Product: product}, before, counts.inUse())
+	if usesCache && !counts.isZero() {
+		counts = store.Edit(counts)
+		counts.MonthEnds = MonthBegins(row.Month + 1).UnixMilli()
+		counts.Peak = row.Peak
+		s.setDraw(contract, product, counts)
 	}
 }
 
-// updateMeter records a change of use in this month's row, and returns the row. meter only names the product or area.
+// updateMeter records in this month's row that a line's use has changed from before to after, and returns the row.
 func (s *State) updateMeter(meter *Meter, before, after uint64) *Meter {
 	month := base.MonthOf(s.Now.Wall())
 	key := meter.keyOf(month)
 	row, hasRow := s.MeterTable.Get(key)
+	// The contract can be missing after a restore, if the backup doesn't have it.
 	c, hasContract := s.ContractTable.Get(meter.Contract)
 	var overdraft uint64
-	switch {
-	case !hasContract:
-	case s.Follows(rules.MetersFollowContracts):
-		if !hasRow {
-			overdraft = s.openingExcess(c, meter, month, before)
-		}
-		if after >= before {
-			overdraft = max(overdraft, meter.excess(c, after))
-		}
-	case !hasRow:
-		overdraft = meter.excess(c, max(before, after))
-	case after > row.Peak:
-		overdraft = meter.excess(c, after)
+	if hasContract {
+		overdraft = s.overdraftAtChange(c, meter, row, month, before, after)
 	}
 	switch {
 	case !hasRow:
@@ -126,8 +125,7 @@ func (s *State) updateMeter(meter *Meter, before, after uint64) *Meter {
 			Peak: before, Open: before,
 		}
 		s.pruneMeters(row)
-	case after <= row.Peak && overdraft <= row.Overdraft &&
-		(!s.Follows(rules.MetersHaveDetails) || row.CountedMs == s.Now.WallMs):
+	case after <= row.Peak && overdraft <= row.Overdraft && !s.hasUncountedSeatTime(row):
 		return row // It is up to date.
 	default:
 		row = store.Edit(row)
@@ -141,6 +139,34 @@ func (s *State) updateMeter(meter *Meter, before, after uint64) *Meter {
 	return row
 }
 
+// overdraftAtChange measures a line's overdraft when its use changes. row is the month's row, or nil at the month's
+// first change, which also measures the use with which the month began.
+func (s *State) overdraftAtChange(c *contracts.Contract, meter, row *Meter, month int64, before, after uint64) uint64 {
+	isFirstChange := row == nil
+	if !s.Follows(rules.MetersFollowContracts) {
+		// The older rules measure the overdraft only at a new peak.
+		switch {
+		case isFirstChange:
+			return meter.excess(c, max(before, after))
+		case after > row.Peak:
+			return meter.excess(c, after)
+		}
+		return 0
+	}
+	var overdraft uint64
+	if isFirstChange {
+		overdraft = s.openingExcess(c, meter, month, before)
+	}
+	if after >= before {
+		overdraft = max(overdraft, meter.excess(c, after))
+	}
+	return overdraft
+}
+
+func (s *State) hasUncountedSeatTime(row *Meter) bool {
+	return s.Follows(rules.MetersHaveDetails) && row.CountedMs != s.Now.WallMs
+}
+
 // excess returns how far a use exceeds what the contract grants of m's product or area.
 func (m *Meter) excess(c *contracts.Contract, used uint64) uint64 {
 	if m.Area {
@@ -150,7 +176,7 @@ func (m *Meter) excess(c *contracts.Contract, used uint64) uint64 {
 }
 
 // CountSeatTime adds the time from a row's last change until ms to its seat hours. used is the number of seats
-// in use during that time. The caller must own the row.
+// in use during that time. It changes the row, which must therefore be new or a copy.
 func (t *Tables) CountSeatTime(row *Meter, used uint64, ms int64) {
 	if !t.Follows(rules.MetersHaveDetails) {
 		return
@@ -227,11 +253,12 @@ func (t *Tables) monthsBefore(meter *Meter, month int64) []*Meter {
 	return slices.Collect(store.RowsWhile(t.MeterTable, meter.keyOf(0), isEarlier))
 }
 
-// MergeMeters merges the present meters into a restored backup, because the use since the backup
-// must still be billed. backupMs is when the backup was taken.
+// MergeMeters merges the meters of present, the state that a restore replaces, into the restored backup s, because
+// the use since the backup must still be billed. backupMs is when the backup was taken.
 func (s *State) MergeMeters(present *Tables, backupMs int64) {
 	if s.Follows(rules.MetersFollowContracts) {
-		// A later revision has closed these months as if the backup's use had gone on.
+		// The restore has applied newer contract revisions, for which CloseMonths may have added rows for the months
+		// since the backup. Those rows wrongly assume that the backup's use went on.
 		backupMonth := base.MonthOf(time.UnixMilli(backupMs))
 		store.DeleteRows(&s.Checksum, s.MeterTable, func(row *Meter) bool { return row.Month > backupMonth })
 	}
@@ -248,10 +275,14 @@ func (s *State) MergeMeters(present *Tables, backupMs int64) {
 		}
 		s.MeterTable.Set(&s.Checksum, next.Key(), next)
 	}
-	if !s.Follows(rules.MetersHaveDetails) {
-		return
+	if s.Follows(rules.MetersHaveDetails) {
+		s.meterSwitchToBackup(present)
 	}
-	// The present use lasted until now, and the backup's use begins.
+}
+
+// meterSwitchToBackup records the restore itself as a change of each line's use, from the use in present to the use
+// in the backup.
+func (s *State) meterSwitchToBackup(present *Tables) {
 	for _, c := range slices.Concat(present.ContractTable.Rows.Values(), s.ContractTable.Rows.Values()) {
 		lines := grantedLines(c)
 		if s.Follows(rules.MetersFollowContracts) {
@@ -266,7 +297,8 @@ func (s *State) MergeMeters(present *Tables, backupMs int64) {
 	s.MeterRevised(nil)
 }
 
-// grantedLines returns an empty row for each product and area of a contract, which serves as its name.
+// grantedLines returns a meter for each product and area of a contract. A product that uses another product's units
+// has a second meter for those units.
 func grantedLines(c *contracts.Contract) (lines []*Meter) {
 	for _, product := range slices.Sorted(maps.Keys(c.Doc.Products)) {
 		lines = append(lines, &Meter{Contract: c.Key(), Product: product})
@@ -301,9 +333,9 @@ func (s *State) EarlierTime(a, b int64) int64 {
 // are counted up to the month's end, or up to until if that is earlier.
 func (t *Tables) Metered(c *contracts.Contract, month int64, until time.Time) (rows []*Meter) {
 	for _, meter := range t.meteredLines(c) {
-		row, last := t.meterOfMonth(c, meter, month)
+		row, closingUse := t.meterOfMonth(c, meter, month)
 		if row.Peak > 0 || meter.grantedBy(c) {
-			t.CountSeatTime(row, last, min(until.UnixMilli(), MonthBegins(month+1).UnixMilli()))
+			t.CountSeatTime(row, closingUse, min(until.UnixMilli(), MonthBegins(month+1).UnixMilli()))
 			rows = append(rows, row)
 		}
 	}
@@ -311,22 +343,22 @@ func (t *Tables) Metered(c *contracts.Contract, month int64, until time.Time) (r
 }
 
 // meterOfMonth returns a copy of a month's row, or makes one up if the use did not change in that month.
-// last is the use after the month's last change.
-func (t *Tables) meterOfMonth(c *contracts.Contract, meter *Meter, month int64) (row *Meter, last uint64) {
-	last = t.meteredUse(meter)
+// closingUse is the use after the month's last change.
+func (t *Tables) meterOfMonth(c *contracts.Contract, meter *Meter, month int64) (row *Meter, closingUse uint64) {
+	closingUse = t.meteredUse(meter)
 	end := meter.keyOf(lastMonth)
 	later := store.RowsWhile(t.MeterTable, meter.keyOf(month+1), func(row *Meter) bool { return row.Key() < end })
 	if next := lists.First(later); next != nil {
-		last = next.Open
+		closingUse = next.Open
 	}
 	if stored, ok := t.MeterTable.Get(meter.keyOf(month)); ok {
-		return store.Edit(stored), last
+		return store.Edit(stored), closingUse
 	}
 	row = &Meter{Contract: meter.Contract, Product: meter.Product, Area: meter.Area, Month: month}
-	row.Peak = last
-	row.Open = last
-	row.Overdraft = t.openingExcess(c, meter, month, last)
-	return row, last
+	row.Peak = closingUse
+	row.Open = closingUse
+	row.Overdraft = t.openingExcess(c, meter, month, closingUse)
+	return row, closingUse
 }
 
 // MeteredSince returns when the cluster began to record peaks, or false if it has not begun.

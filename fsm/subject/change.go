@@ -80,21 +80,21 @@ func compareNamed(path string, before, after protoreflect.List) (list []Change) 
 	for _, name := range names {
 		old, next := pairs[name][0], pairs[name][1]
 		_, isQuantity := old.Interface().(*fsmpb.Quantity)
-		_, isSeat := old.Interface().(*fsmpb.OwnSeat)
+		_, isResource := old.Interface().(*fsmpb.OwnSeat)
 		itemPath := path + "." + name
 		// The field by which items are paired differs only if the item was added or removed.
 		keyField := itemPath + ".name"
-		if isSeat {
+		if isResource {
 			keyField = itemPath + ".number"
 		}
 		for _, c := range compare(itemPath+".", old, next) {
 			switch {
-			case c.Field == keyField && (isQuantity || isSeat):
-				continue
+			case c.Field == keyField && (isQuantity || isResource):
+				continue // the item's other fields already show the addition or removal
 			case c.Field == keyField:
-				c.Field = path
+				c.Field = path // such as "products", with the added or removed name as the value
 			case isQuantity:
-				c.Field = itemPath
+				c.Field = itemPath // a quantity has only one value, so that field's name adds nothing
 			}
 			list = append(list, c)
 		}
@@ -105,6 +105,7 @@ func compareNamed(path string, before, after protoreflect.List) (list []Change) 
 // pairByName pairs the items of two lists, and returns their names in the order of first appearance. An item that
 // one list lacks is paired with an empty message. Shared resources need no names, so they go by their numbers.
 func pairByName(before, after protoreflect.List) (names []string, pairs map[string][2]protoreflect.Message) {
+	// In each pair, the item from before has index 0, and the item from after has index 1.
 	pairs = map[string][2]protoreflect.Message{}
 	for side, items := range []protoreflect.List{before, after} {
 		for i := range items.Len() {

@@ -41,7 +41,8 @@ func (e *Extender) HomeNodeName() string {
 	return seats.AnchorName(e.core.Options.Site, e.core.Options.ID, e.core.Identity.Admission())
 }
 
-// isThisNode reports whether a name stands for this node. Its site may have been renamed since.
+// isThisNode reports whether a name stands for this node. Its site may have been renamed since, so the
+// site is ignored. The admission tells apart nodes that joined the cluster under the same id at different times.
 func (e *Extender) isThisNode(name string) bool {
 	_, node, admission := seats.SplitAnchor(name)
 	_, ownID, ownAdmission := seats.SplitAnchor(e.HomeNodeName())
@@ -95,13 +96,14 @@ func (e *Extender) applyCommitted() {
 
 // SavePeriodically saves what the node needs to go on extending leases after a restart.
 func (e *Extender) SavePeriodically() {
+	const whenDue, immediately = false, true
 	for pace.Beat(e.core.Ctx, timekeeper.ContactEvery) {
 		if e.core.Leader.Address() == "" {
 			e.applyCommitted()
 		}
-		e.failOnError(e.HomeNode.Save(false))
+		e.failOnError(e.HomeNode.Save(whenDue))
 	}
-	e.failOnError(e.HomeNode.Save(true))
+	e.failOnError(e.HomeNode.Save(immediately)) // the node is stopping
 }
 
 // failOnError stops the node if the home node's record could not be written.
@@ -124,6 +126,7 @@ func (e *Extender) ServeConfirm(
 
 // confirmLocally confirms as much of the leader's request as this node's running extensions allow (rule S3).
 func (e *Extender) confirmLocally(ctx context.Context, request *fsmpb.Confirmation) (*fsmpb.Confirmation, error) {
+	// A blank node may have lost its disk, and with it the record of the leases that it has extended.
 	if !e.isThisNode(request.GetNode()) || e.core.IsBlank() {
 		return nil, fmt.Errorf("node %s is not the home node %q", e.core.Options.ID, request.GetNode())
 	}
@@ -163,6 +166,7 @@ func (e *Extender) IsReachable(ctx context.Context, name string) bool {
 		return true
 	}
 	_, id, _ := seats.SplitAnchor(name)
+	// Only the link between the two nodes may be broken, while other nodes still pass on news from the home node.
 	return e.core.Links.Rows().Broken(e.core.Options.ID, id) && e.isRunning(name)
 }
 

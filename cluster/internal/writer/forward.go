@@ -30,7 +30,8 @@ func (w *Writer) Propose(ctx context.Context, c *fsmpb.Command) (*fsmpb.Outcome,
 // Errors are *Error. OutcomeUnknown means that the command may have been committed, and any other
 // code means that it was not. ProposeFor is safe for concurrent use.
 func (w *Writer) ProposeFor(ctx context.Context, p roles.Principal, c *fsmpb.Command) (*fsmpb.Outcome, error) {
-	return w.proposeFor(ctx, p, c, false)
+	const mayWait = false
+	return w.proposeFor(ctx, p, c, mayWait)
 }
 
 // proposeFor implements ProposeFor. If mayWait is set, a renewal may be delayed so that it shares a log entry with
@@ -57,7 +58,7 @@ func (w *Writer) proposeFor(
 	if c.Anchor != "" {
 		w.grace.HomeNode.RecordOutcome(outcome, wall, steady)
 	}
-	if !mayWait {
+	if !mayWait { // a deliberate delay would distort the latency metric
 		w.core.Metrics.Propose.Observe(time.Since(began).Seconds())
 	}
 	w.recordMetrics(body, outcome, fault)
@@ -78,23 +79,27 @@ func (w *Writer) sendWithRetries(
 		result := w.sendOnce(ctx, principal, c, body, mayWait)
 		mayWait = false
 		switch {
-		case result.err == nil && refusals.Code(result.outcome.Refusal.GetCode()) != refusals.Superseded:
-			return result.outcome, nil
-		case result.err != nil && result.err.Kind == failure.OutcomeUnknown:
+		case result.err == nil:
+			// A superseded command had no effect, because the term changed before it reached the log.
+			superseded := refusals.Code(result.outcome.Refusal.GetCode()) == refusals.Superseded
+			if !superseded {
+				return result.outcome, nil
+			}
+		case result.err.Kind == failure.OutcomeUnknown:
 			unknownOutcome = result.err
-		case result.err != nil && result.err.Kind != failure.NotLeader:
-			return nil, firstError(unknownOutcome, result.err)
+		case result.err.Kind != failure.NotLeader:
+			return nil, preferUnknownOutcome(unknownOutcome, result.err)
 		}
 		// The leader has changed or didn't answer, so wait and try again.
 		if err := w.core.Leader.Wait(ctx, changed); err != nil {
-			return nil, firstError(unknownOutcome, err)
+			return nil, preferUnknownOutcome(unknownOutcome, err)
 		}
 	}
 }
 
-// firstError prefers an earlier unknown outcome to a later error. The earlier attempt may have
+// preferUnknownOutcome prefers an earlier unknown outcome to a later error. The earlier attempt may have
 // succeeded even though the later one did nothing.
-func firstError(unknown, err *failure.Error) *failure.Error {
+func preferUnknownOutcome(unknown, err *failure.Error) *failure.Error {
 	if unknown != nil {
 		return unknown
 	}
@@ -123,6 +128,7 @@ func (w *Writer) sendOnce(
 		return w.awaitAnswer(ctx, p)
 	}
 	address := w.core.Leader.Address()
+	// This node is not the leader, so the address is out of date if it is the node's own.
 	if address == "" || address == w.core.Options.Advertise || w.grace.IsolatedFor() > 0 {
 		return answer{err: failure.Errorf(failure.NotLeader, "No leader is known.")}
 	}
@@ -228,7 +234,7 @@ func (w *Writer) sendForward(
 	// gofail: var beforeForward struct{}
 	reply, err := client.Forward(ctx, request)
 	// gofail: var afterForward struct{}
-	if !request.Commands[0].MayWait {
+	if !request.Commands[0].MayWait { // all commands of a batch have the same value
 		w.core.Metrics.Forward.Observe(time.Since(began).Seconds())
 	}
 	if err != nil {

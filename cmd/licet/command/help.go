@@ -163,6 +163,7 @@ func listOwnFlags(p *Page, flags []cli.Flag) {
 		case "":
 			common = append(common, f)
 		case SharedFlags:
+			// This topic is always named, at the end.
 		default:
 			topics = append(topics, "`licet help "+topic+"`")
 		}

@@ -64,6 +64,7 @@ func runConvert(s *command.Session) error {
 	if err := inst.addCAKey(oldConfig, contents.Shared); err != nil {
 		return err
 	}
+	inst.keepNetworkSettings(oldConfig, contents.Shared)
 	// The recovery file is written before any change, so that a wrong name or password leaves nothing half done.
 	recoveryFile := s.String("recovery-file")
 	saveRecoveryFile := func(staged config.Config) error { return inst.saveRecoveryFile(staged, recoveryFile) }
@@ -75,7 +76,7 @@ func runConvert(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	started := members != nil
+	started := members != nil // without a system service, the operator has to restart the node
 	return s.PrintValue(map[string]any{
 		"cluster": contents.Cluster,
 		"node":    newConfig.Node.ID,
@@ -99,8 +100,7 @@ func runConvert(s *command.Session) error {
 	})
 }
 
-// addCAKey adds the CA key to the shared files. The node keeps its peers, and all the names under
-// which clients reach it.
+// addCAKey checks the argument CA-KEY, and adds it to the files that all nodes share, unless the node has a CA key.
 func (inst *installer) addCAKey(oldConfig config.Config, shared config.Shared) error {
 	key, err := inst.ReadPEM("CA-KEY", inst.Args[0])
 	if err != nil {
@@ -114,6 +114,12 @@ func (inst *installer) addCAKey(oldConfig config.Config, shared config.Shared) e
 	if oldConfig.TLS.CaKey == "" {
 		shared.Files[server.AuthorityKeyFile] = key
 	}
+	return nil
+}
+
+// keepNetworkSettings makes the node keep its peers, its use of plain HTTP, and all the names under which clients
+// reach it.
+func (inst *installer) keepNetworkSettings(oldConfig config.Config, shared config.Shared) {
 	if inst.settings["cluster.peers"] == nil {
 		inst.settings["cluster.peers"] = server.Addresses(oldConfig.Cluster.Peers)
 	}
@@ -128,7 +134,6 @@ func (inst *installer) addCAKey(oldConfig config.Config, shared config.Shared) e
 			return slices.Contains(defaultHosts, host)
 		})
 	}
-	return nil
 }
 
 func (inst *installer) saveRecoveryFile(c config.Config, name string) error {

@@ -35,7 +35,8 @@ func Find(args []string) (string, error) {
 	return path, err
 }
 
-// Job controls a running job through a socket to its guard process (guard_unix.go). Only one goroutine may use it.
+// Job controls a running job through a socket to its guard process (guard_unix.go). The guard is a second copy
+// of licet, which starts and supervises the user's program. Only one goroutine may use a Job.
 type Job struct {
 	jobState
 	guard   *exec.Cmd
@@ -96,7 +97,8 @@ func (j *Job) sendToGuard(message any) {
 func (j *Job) readReports(socket *os.File, tied bool, unrelated map[int]processInfo) {
 	defer close(j.allExited)
 	endReported := false
-	for reports := json.NewDecoder(socket); ; {
+	reports := json.NewDecoder(socket)
+	for {
 		var r report
 		if reports.Decode(&r) != nil {
 			break
@@ -113,22 +115,28 @@ func (j *Job) readReports(socket *os.File, tied bool, unrelated map[int]processI
 	if j.guard.ProcessState.Success() && endReported {
 		return
 	}
+	awaitOrphanedJob(tied, unrelated)
+	if !endReported {
+		// The program's exit status is lost, so use the guard's.
+		wait, _ := j.guard.ProcessState.Sys().(syscall.WaitStatus)
+		j.status = report{Wait: wait}.status()
+		close(j.ended)
+	}
+}
+
+// awaitOrphanedJob waits until licet has no descendants besides the unrelated ones. If kill is set, it kills them.
+func awaitOrphanedJob(kill bool, unrelated map[int]processInfo) {
 	for {
 		orphans := descendants(os.Getpid(), unrelated)
 		if len(orphans) == 0 {
-			break
+			return
 		}
 		for pid := range orphans {
-			if tied {
+			if kill {
 				_ = unix.Kill(pid, unix.SIGKILL) // it may have ended meanwhile
 			}
 		}
 		<-time.After(longInterval)
-	}
-	if !endReported {
-		wait, _ := j.guard.ProcessState.Sys().(syscall.WaitStatus)
-		j.status = report{Wait: wait}.status()
-		close(j.ended)
 	}
 }
 
@@ -141,8 +149,10 @@ func (j *Job) SetDeadline(until time.Time) { j.sendToGuard(controlMessage{Until:
 // Terminate asks all of the job to end, and kills it after Grace.
 func (j *Job) Terminate() { j.sendToGuard(controlMessage{End: true}) }
 
+// members returns the job's processes by pid.
 func (j *Job) members() map[int]processInfo {
-	return descendants(j.guard.Process.Pid, map[int]processInfo{int(j.witness.Load()): {}})
+	excluded := map[int]processInfo{int(j.witness.Load()): {}}
+	return descendants(j.guard.Process.Pid, excluded)
 }
 
 // Names returns the names of the job's processes, by their ids.
@@ -154,11 +164,13 @@ func (j *Job) Names() map[int]string {
 	return names
 }
 
-// Activity returns the job's processor time, and when its terminal was last read.
+// Activity returns the job's processor time, and when its terminal was last read. known is false if no process of the
+// job was found.
 func (j *Job) Activity() (activity Activity, known bool) {
 	var stat unix.Stat_t
 	in, isFile := j.guard.Stdin.(*os.File)
 	if isFile && unix.Fstat(int(in.Fd()), &stat) == nil && stat.Mode&unix.S_IFMT == unix.S_IFCHR {
+		// A terminal is a character device, and reading from it updates its access time.
 		activity.Input = stat.Atim.Nano()
 	}
 	for _, member := range j.members() {

@@ -66,6 +66,7 @@ func (w *waitLog) noteTicket(ctx context.Context, t apiv1.Ticket) {
 	w.outOfService = t.OutOfService
 	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
 	defer cancel()
+	// Ask about the pool and the seat that the ticket waits for, which the original request may have left open.
 	checkout := w.request.checkout
 	checkout.Pool = t.Pool
 	checkout.Vendor = ""
@@ -110,22 +111,9 @@ func (w *waitLog) noteHolders(leases []apiv1.Lease) {
 
 // blockingLeases returns the leases that a request waits for, as far as the token may read them. Leases of the
 // requested product come first.
-func blockingLeases(ctx context.Context, c *client.Client, checkout apiv1.Checkout) (leases []apiv1.Lease) {
-	// Check the role first. Otherwise every waiting job would put a forbidden request into the node's log.
-	principal, err := c.Principal(ctx)
-	switch {
-	case err != nil:
-		return nil
-	case principal.Value.Role != "client":
-		if a, err := c.Leases(ctx, client.LeasePage{Pool: checkout.Pool, Limit: holdersRead}); err == nil {
-			leases = a.Value.Leases
-		}
-	case seatrequest.IsPerson(principal.Value):
-		if a, err := c.MySeats(ctx); err == nil {
-			leases = a.Value.Leases
-		}
-	}
-	sameProduct := leases[:0]
+func blockingLeases(ctx context.Context, c *client.Client, checkout apiv1.Checkout) []apiv1.Lease {
+	leases := readableLeases(ctx, c, checkout.Pool)
+	sameProduct := leases[:0] // filters in place
 	var otherProducts []apiv1.Lease
 	for _, l := range leases {
 		switch {
@@ -138,6 +126,26 @@ func blockingLeases(ctx context.Context, c *client.Client, checkout apiv1.Checko
 		}
 	}
 	return append(sameProduct, otherProducts...)
+}
+
+// readableLeases returns a pool's leases. A person with the role client may read only their own leases, and gets those
+// of all pools. Errors are ignored, because the leases are only needed for a message.
+func readableLeases(ctx context.Context, c *client.Client, pool string) (leases []apiv1.Lease) {
+	// Check the role first. Otherwise every waiting job would put a forbidden request into the node's log.
+	principal, err := c.Principal(ctx)
+	switch {
+	case err != nil:
+		return nil
+	case principal.Value.Role != "client":
+		if a, err := c.Leases(ctx, client.LeasePage{Pool: pool, Limit: holdersRead}); err == nil {
+			leases = a.Value.Leases
+		}
+	case seatrequest.IsPerson(principal.Value):
+		if a, err := c.MySeats(ctx); err == nil {
+			leases = a.Value.Leases
+		}
+	}
+	return leases
 }
 
 // hasSeat reports whether a lease has a shared resource, given its name or number.
@@ -162,7 +170,7 @@ func (set *seatSet) noteGranted(l apiv1.Lease) {
 	case !set.waitingSince.IsZero():
 		set.session.Note("got %s after %s (lease %d)",
 			describeSeats(l), humanize.FormatElapsed(time.Since(set.requestedAt)), l.ID)
-	case noun.SeatNames(l) != noun.SeatNumbers(l):
+	case noun.SeatNames(l) != noun.SeatNumbers(l): // a seat without a name goes by its number
 		set.session.Note("got %s immediately (lease %d)", describeSeats(l), l.ID)
 	}
 }
@@ -174,6 +182,7 @@ func (w *waitLog) handleEvent(ctx context.Context, e client.SeatEvent) {
 		// A new wait begins, so forget what was printed during the last one.
 		*w = waitLog{set: w.set, request: w.request}
 	case e.Kind != client.SeatWaiting:
+		// The event is not about a wait.
 	case e.Ticket != nil:
 		w.request.queuedPool.Store(&e.Ticket.Pool)
 		w.noteTicket(ctx, *e.Ticket)

@@ -15,7 +15,8 @@ import (
 	"strings"
 )
 
-// edit replaces a text that occurs exactly once in a file.
+// edit replaces a text that occurs exactly once in a file. file is a path in the repository, or "MODULE PATH" for a
+// file of a dependency.
 type edit struct{ file, old, next string }
 
 func main() {
@@ -30,7 +31,8 @@ func main() {
 		}
 		return
 	}
-	if *mutation == "" && !*small || flag.NArg() != 1 {
+	nothingToChange := *mutation == "" && !*small
+	if nothingToChange || flag.NArg() != 1 {
 		fmt.Fprintln(os.Stderr, "usage: overlay -mutations | overlay [-small] [-mutation NAME] DIRECTORY")
 		os.Exit(2)
 	}
@@ -89,8 +91,7 @@ func (e edit) apply(texts map[string]string, path string) error {
 	return nil
 }
 
-// mutate applies a mutation to the repository's files. An overlay can't replace a module's files, so mutate changes
-// a copy of the module, and writes a go.mod for -modfile that names the copy.
+// mutate applies the edits of the named mutation. Changed files of the repository go into texts.
 func mutate(dir, root string, texts map[string]string, name string) error {
 	i := slices.IndexFunc(mutations, func(m mutation) bool { return m.name == name })
 	if i < 0 {
@@ -111,6 +112,7 @@ func mutate(dir, root string, texts map[string]string, name string) error {
 	return nil
 }
 
+// mutateModule edits a file of a dependency. An overlay can't replace such a file, so it edits a copy of the module.
 func mutateModule(dir, module string, e edit) error {
 	copied := filepath.Join(dir, "module")
 	if _, err := os.Stat(copied); err != nil {
@@ -126,6 +128,7 @@ func mutateModule(dir, module string, e edit) error {
 	return os.WriteFile(path, []byte(texts[path]), 0o600)
 }
 
+// copyModule copies a dependency, and writes a go.mod and go.sum into dir with which `go build -modfile` uses the copy.
 func copyModule(dir, module, copied string) error {
 	root, err := runGo("list", "-m", "-f", "{{.Dir}}", module)
 	if err != nil {

@@ -37,17 +37,8 @@ func NewPackWriter(out io.Writer, c Contents) (*PackWriter, error) {
 
 // Add appends an entry or a gap, and writes the current block if it is full.
 func (p *PackWriter) Add(record Record) error {
-	if entry := record.Entry; entry != nil {
-		droppedBefore := entry.Seq - entry.FirstSeq()
-		repeats := entry.Occurrences() - 1
-		p.records = append(p.records, tagEntry)
-		p.records = protowire.AppendVarint(p.records, droppedBefore)
-		p.records = protowire.AppendVarint(p.records, repeats)
-		if entry.FirstSeq() < entry.Seq {
-			p.records = append(p.records, entry.Fold.Before[:]...)
-		}
-		p.records = protowire.AppendBytes(p.records, p.entryEncoder.Encode(entry))
-		p.terms.add(entry)
+	if record.Entry != nil {
+		p.appendEntry(record.Entry)
 	} else {
 		text := AppendGap(nil, *record.Gap)
 		p.hasGap = true
@@ -63,6 +54,23 @@ func (p *PackWriter) Add(record Record) error {
 	return p.endBlock()
 }
 
+// appendEntry adds an entry to the current block. A node drops heartbeats and repeated denials from its files, so the
+// record also says how many entries were dropped directly before this one, and how many repeats of it.
+func (p *PackWriter) appendEntry(entry *trail.Write) {
+	droppedBefore := entry.Seq - entry.FirstSeq()
+	repeats := entry.Occurrences() - 1
+	p.records = append(p.records, tagEntry)
+	p.records = protowire.AppendVarint(p.records, droppedBefore)
+	p.records = protowire.AppendVarint(p.records, repeats)
+	if entry.FirstSeq() < entry.Seq {
+		// Store the value of the hash chain after the last dropped entry.
+		p.records = append(p.records, entry.Fold.Before[:]...)
+	}
+	p.records = protowire.AppendBytes(p.records, p.entryEncoder.Encode(entry))
+	p.terms.add(entry)
+}
+
+// endBlock compresses and writes the current block, and keeps its Bloom filter for Close.
 func (p *PackWriter) endBlock() error {
 	if p.count == 0 {
 		return nil

@@ -64,6 +64,7 @@ func (f *Field) ShowErrors(codes ...apiv1.Code) *Field {
 // pathLength returns the length of the field path that starts an API error message, such as "restriction:
 // include_domains[2]: ". It returns 0 if the path doesn't name this field.
 func (f *Field) pathLength(message string) int {
+	// A nested name such as "a.b" may appear in the message as "a: b".
 	name := strings.ReplaceAll(regexp.QuoteMeta(f.Name), `\.`, `(\.|: )`)
 	// The name may follow the names of enclosing fields, and may have a list index.
 	pathPattern := regexp.MustCompile(`(?i)^([^;"]*(: |\.))?` + name + `(\[\d+\])?: `)
@@ -166,8 +167,9 @@ func AddNumber[N uint32 | uint64](form *Form, name, label string, into *N) *Fiel
 	}
 	return form.AddField("number", name, label, value, func(input string) string {
 		n, err := strconv.ParseUint(cmp.Or(input, "0"), 10, 64)
+		fitsType := uint64(N(n)) == n
 		switch {
-		case errors.Is(err, strconv.ErrRange) || uint64(N(n)) != n:
+		case errors.Is(err, strconv.ErrRange) || !fitsType:
 			return "This number is too big."
 		case err != nil:
 			return "Enter a whole number with digits only, such as 15."
@@ -189,6 +191,7 @@ func (f *Form) AddLastDay(name, label string, zone *time.Location, into **time.T
 		begin, err := time.ParseInLocation(time.DateOnly, input, zone)
 		switch {
 		case input == shown:
+			// Keep the stored time.
 		case input == "":
 			*into = nil
 		case err != nil || begin.Year() < 1970 || begin.Year() > 9998:
@@ -205,6 +208,7 @@ func (f *Field) ValidateAs(spec *noun.Field) *Field {
 	parse := f.Parse
 	f.Parse = func(input string) string {
 		if _, err := spec.Parse("", input); err != nil {
+			// The error has the form "NAME: reason", and the name is empty here.
 			return Sentence(strings.TrimPrefix(err.Error(), ": "))
 		}
 		return parse(input)

@@ -71,7 +71,8 @@ func (req *Request) startSession(sess session) error {
 	if err := req.identify(sess); err != nil {
 		return err
 	}
-	if sess.Identity == nil && req.Issuer != nil && strings.Count(sess.Token, ".") == 2 {
+	looksLikeJWT := strings.Count(sess.Token, ".") == 2
+	if sess.Identity == nil && req.Issuer != nil && looksLikeJWT {
 		// A pasted JWT may be an ID token of the issuer. If it isn't, Identity stays nil.
 		sess.Identity, _ = req.Issuer.Identify(req.Ctx, sess.Token)
 	}
@@ -80,8 +81,8 @@ func (req *Request) startSession(sess session) error {
 	return req.saveSession(sess)
 }
 
-// saveSession writes a session's cookie. To make it fit, it drops unused groups, then the ID token, then the refresh
-// token.
+// saveSession writes a session's cookie. To make it fit, it drops the groups that no pool's access rules name, then the
+// ID token, then the refresh token. A session without an Identity is never shortened, because it needs its token.
 func (req *Request) saveSession(sess session) error {
 	tooLong := func() bool {
 		encoded, err := json.Marshal(sess)

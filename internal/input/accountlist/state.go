@@ -14,7 +14,7 @@ type stateColumn struct {
 	kind stateKind
 	// activeValues are the values of active accounts, if the user named them.
 	activeValues map[string]bool
-	// codes are the words that numbers stand for, from 0.
+	// codes translates numeric states: the digit n stands for the word codes[n].
 	codes []string
 	dates *dateParser
 }
@@ -43,6 +43,12 @@ const (
 func (k stateKind) holdsTimes() bool {
 	return k == kindDeletionTime || k == kindEndDate || k == kindLockTime
 }
+
+// isFlag reports whether the column says directly if an account is active. A deletion time does so by its presence.
+func (k stateKind) isFlag() bool { return k != kindEndDate && k != kindLockTime }
+
+// mayBeEmpty reports whether an empty cell is normal, as it is under "Disabled" or "End date" but not under "Enabled".
+func (k stateKind) mayBeEmpty() bool { return k == kindYesIsInactive || k.holdsTimes() }
 
 // accountState is the state of one account. If a row's columns disagree, the greatest value wins.
 type accountState int
@@ -82,9 +88,11 @@ func (c stateColumn) parseCell(cell string) (enabled, ok bool) {
 	case c.activeValues != nil:
 		return c.activeValues[normaliseState(cell)], true
 	case c.kind == kindDeletionTime:
+		return false, true // rowState skips empty cells, so the account has been deleted
+	case cell == permanentLockTime:
 		return false, true
-	case c.kind == kindLockTime || cell == permanentLockTime:
-		return cell != permanentLockTime, true
+	case c.kind == kindLockTime:
+		return true, true // any other lock is temporary
 	case len(storedValue(cell)) > maxStateBytes:
 		return false, false
 	}
@@ -110,7 +118,8 @@ func (c stateColumn) parseCell(cell string) (enabled, ok bool) {
 // cellWord normalises a cell, and translates a numeric code to its word.
 func (c stateColumn) cellWord(cell string) string {
 	word := normaliseState(cell)
-	if len(word) != 1 {
+	isDigit := len(word) == 1 && '0' <= word[0] && word[0] <= '9'
+	if !isDigit {
 		return word
 	}
 	if code := int(word[0] - '0'); code < len(c.codes) {
@@ -119,6 +128,7 @@ func (c stateColumn) cellWord(cell string) string {
 	return word
 }
 
+// parseWord is parseCell for a word such as "disabled", or for Yes and No, whose meaning depends on the column.
 func (c stateColumn) parseWord(word string) (enabled, ok bool) {
 	withoutReason, _, _ := strings.Cut(word, " (") // as in "blocked (limit)"
 	switch {
@@ -136,16 +146,14 @@ func (c stateColumn) parseWord(word string) (enabled, ok bool) {
 
 // rowState combines the state columns of a row. It fails if the row leaves the state unclear.
 func (t *table) rowState(r row) (state accountState, err error) {
-	var emptyColumn column
+	var emptyColumn column // a column that needs a value but has none; its number is 0 if there is no such column
 	var hasFlagValue, hasFlagColumn bool
 	for _, c := range t.states {
 		cell := r.cell(c.column)
-		// A deletion time acts as a flag too: only its presence matters.
-		isFlag := c.kind != kindEndDate && c.kind != kindLockTime
+		isFlag := c.kind.isFlag()
 		hasFlagColumn = hasFlagColumn || isFlag
 		if cell == "" && c.activeValues == nil {
-			// An empty cell is normal under a title such as "Disabled" or "End date", but unclear under "Enabled".
-			if c.kind != kindYesIsInactive && !c.kind.holdsTimes() {
+			if !c.kind.mayBeEmpty() {
 				emptyColumn = c.column
 			}
 			continue
@@ -168,6 +176,7 @@ func (t *table) rowState(r row) (state accountState, err error) {
 	return state, err
 }
 
+// cellState returns the state that one cell stands for, or an error with advice if the cell is not understood.
 func (t *table) cellState(c stateColumn, cell string) (accountState, error) {
 	enabled, ok := c.parseCell(cell)
 	switch {
@@ -184,14 +193,22 @@ func (t *table) cellState(c stateColumn, cell string) (accountState, error) {
 			c.title, storedValue(cell), t.stateOptionAdvice(c.column))
 	case enabled:
 		return stateActive, nil
-	case c.activeValues != nil:
-		return stateInactive, nil
-	case c.isEndDate() && c.dates.parse(cell) != nil:
-		return stateEnded, nil
-	case c.cellWord(cell) == "locked", c.isLock() && t.options.State == "":
-		return stateLocked, nil
 	}
-	return stateInactive, nil
+	return t.disabledState(c, cell), nil
+}
+
+// disabledState returns the exact state for a cell which says that an account is not active.
+func (t *table) disabledState(c stateColumn, cell string) accountState {
+	userChoseColumn := t.options.State != ""
+	switch {
+	case c.activeValues != nil:
+		return stateInactive
+	case c.isEndDate() && c.dates.parse(cell) != nil:
+		return stateEnded
+	case c.cellWord(cell) == "locked", c.isLock() && !userChoseColumn:
+		return stateLocked
+	}
+	return stateInactive
 }
 
 // checkOtherColumns fails if an unrecognised column has a word such as "disabled", so that somebody who has left

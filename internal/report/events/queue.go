@@ -66,11 +66,13 @@ func (l *Ledger) enqueue(status *fsmpb.TicketStatus, reason refusals.Code) {
 // rule of the pool must be the cause.
 func (p *poolState) guessQueueReason(queued *ticket) refusals.Code {
 	product := queued.checkout.Product
-	weight := max(queued.checkout.Count, 1) * max(base.QuantitiesFromProto(p.Stock.GetCosts()).Get(product), 1)
-	poolFull := p.used > calc.SignedDiff(p.Pool.Size, weight)
-	capReached := p.usedByProduct[product] > calc.SignedDiff(seats.UsableSeats(p.Pool, product), weight)
+	// In a pool that is counted in units, a seat can cost several of them.
+	costPerSeat := max(base.QuantitiesFromProto(p.Stock.GetCosts()).Get(product), 1)
+	needed := max(queued.checkout.Count, 1) * costPerSeat
+	poolFull := p.used > calc.SignedDiff(p.Pool.Size, needed)
+	capReached := p.usedByProduct[product] > calc.SignedDiff(seats.UsableSeats(p.Pool, product), needed)
 	switch {
-	case p.Watch.GetStale():
+	case p.Watch.GetStale(): // the pool mirrors a monitored server, whose status is out of date
 		return refusals.PoolStale
 	case poolFull || capReached:
 		return refusals.PoolFull
@@ -98,10 +100,16 @@ func (p *poolState) queueIndex(id uint64) int {
 
 // setOffer sets how many seats are held for a ticket. With 0 it has no offer.
 func (l *Ledger) setOffer(queued *ticket, seats int64) {
-	if pool := l.tickets[queued.id]; queued.offered() != (seats > 0) {
+	pool := l.tickets[queued.id]
+	hasOffer := seats > 0
+	if hasOffer != queued.offered() {
 		queued.ends = l.End.Add(time.Duration(pool.Pool.OfferTtl) * time.Second)
-		// The ticket stops waiting (-1) if it gets an offer, and waits again (+1) if it loses one.
-		l.countWaiting(pool, queued, cmp.Compare(queued.offer.seats, seats))
+		// Only a ticket without an offer counts as waiting.
+		if hasOffer {
+			l.countWaiting(pool, queued, -1)
+		} else {
+			l.countWaiting(pool, queued, 1)
+		}
 	}
 	l.setSeats(&queued.offer, seats)
 }
@@ -115,7 +123,7 @@ func (l *Ledger) dequeue(id uint64, reason refusals.Code) {
 	if queued == nil {
 		return
 	}
-	l.setOffer(queued, 0)
+	l.setOffer(queued, 0) // releases any offered seats, so that the ticket counts as waiting
 	delete(l.tickets, id)
 	pool.tickets = slices.Delete(pool.tickets, pool.queueIndex(id), pool.queueIndex(id)+1)
 	l.countWaiting(pool, queued, -1)

@@ -11,8 +11,9 @@ import (
 	"github.com/licet/licet/internal/report/replay"
 )
 
-// seatSearch replays a demand with different numbers of seats, each at most once. Numbers are changes from today's
-// seats. It stops replaying after its first error.
+// seatSearch replays a demand with different numbers of seats, each at most once. Each number is given as a change
+// from today's seats: -2 means two seats fewer. The search stops replaying after its first error, which it keeps in err
+// for the caller to check.
 type seatSearch struct {
 	*replay.Demand
 	until     time.Time
@@ -48,6 +49,7 @@ var errNoNumber = errors.New("no number of seats meets the target")
 func (s *seatSearch) smallestChange(meets func(replay.Scenario) bool, guess int64) int64 {
 	low := max(guess, s.minChange) - 1
 	high := max(guess, s.minChange)
+	// If the guess is too small, move up in growing steps.
 	for step := int64(1); !meets(s.scenario(high)) && s.err == nil; step *= 2 {
 		low = high
 		high += step
@@ -55,6 +57,7 @@ func (s *seatSearch) smallestChange(meets func(replay.Scenario) bool, guess int6
 			s.err = errNoNumber
 		}
 	}
+	// If the guess is too large, move down. minChange-1 is never replayed, and counts as failing the condition.
 	for step := int64(1); low >= s.minChange && meets(s.scenario(low)); step *= 2 {
 		high = low
 		low = max(low-step, s.minChange-1)
@@ -69,7 +72,8 @@ func (s *seatSearch) smallestChange(meets func(replay.Scenario) bool, guess int6
 	return high
 }
 
-// recommendedChange returns the change that meets a target with a margin. Seats that meet it today need no margin.
+// recommendedChange returns the change that meets a target with a margin. If today's seats meet the target without
+// the margin, it recommends no increase.
 func (s *seatSearch) recommendedChange(target replay.Target, guess int64) int64 {
 	change := s.smallestChange(target.SafelyMetBy, guess)
 	if target.MetBy(s.scenario(0)) {
@@ -83,7 +87,8 @@ func (s *seatSearch) recommendedChange(target replay.Target, guess int64) int64 
 // and enough is the smallest that serves everybody.
 func (s *seatSearch) curve(advised, best, enough int64, extraPoints int) (list []replay.Scenario) {
 	// The curve starts 5 % of today's seats, and at least two seats, below the lowest number of interest.
-	margin := max(2, int64(s.CurrentSeats()&calc.Mask48)/20)
+	currentSeats := int64(s.CurrentSeats() & calc.Mask48) // the mask only makes the conversion safe
+	margin := max(2, currentSeats/20)
 	from := max(s.minChange, min(0, best)-margin)
 	to := max(enough, best)
 	wanted := map[int64]bool{

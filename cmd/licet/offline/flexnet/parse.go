@@ -68,7 +68,8 @@ type featureRules struct {
 	qualifierReported bool
 }
 
-// accessLists has the entries of INCLUDE and EXCLUDE options.
+// accessLists has the entries of INCLUDE and EXCLUDE options, and their line numbers. As soon as include has a line
+// number, access is restricted to its entries, even if there are none.
 type accessLists struct{ include, exclude entrySet }
 
 // seatRule is a reservation (RESERVE) or a limit (MAX). Without entries, it applies to everybody.
@@ -189,16 +190,21 @@ func (c *converter) parseOption(l optionLine) {
 	case len(l.words) != len(strings.Fields(syntax.form)):
 		c.warnf(l.number, "the line has %d words, but this option needs %d: %s", len(l.words),
 			len(strings.Fields(syntax.form)), syntax.form)
-		// Even a malformed INCLUDE restricts access, so the feature must not become open to everybody.
-		if keyword == "INCLUDEALL" {
-			c.global.use.include.lines = append(c.global.use.include.lines, l.number)
-		} else if strings.HasPrefix(keyword, "INCLUDE") && len(l.words) > 1 {
-			rules, _ := c.rulesFor(l, l.words[1])
-			list := rules.accessList(keyword)
-			list.lines = append(list.lines, l.number)
-		}
+		c.restrictIfInclude(l, keyword)
 	default:
 		syntax.parse(c, l)
+	}
+}
+
+// restrictIfInclude restricts access if a malformed line is an INCLUDE of any kind. Dropping such a line could open the
+// feature to everybody.
+func (c *converter) restrictIfInclude(l optionLine, keyword string) {
+	if keyword == "INCLUDEALL" {
+		c.global.use.include.lines = append(c.global.use.include.lines, l.number)
+	} else if strings.HasPrefix(keyword, "INCLUDE") && len(l.words) > 1 {
+		rules, _ := c.rulesFor(l, l.words[1])
+		list := rules.accessList(keyword)
+		list.lines = append(list.lines, l.number)
 	}
 }
 
@@ -271,7 +277,8 @@ func (c *converter) parseReserve(l optionLine) {
 	if rules == nil {
 		return
 	}
-	reservation.add(c.resolveEntries(l.number, l.words[3], l.words[4]))
+	kind, name := l.words[3], l.words[4]
+	reservation.add(c.resolveEntries(l.number, kind, name))
 	if len(reservation.entries) == 0 {
 		return
 	}
@@ -295,7 +302,8 @@ func (c *converter) parseMax(l optionLine) {
 		return
 	}
 	kind, name := strings.ToUpper(l.words[3]), l.words[4]
-	if line := rules.limitLines[groupKey{kind, "ALL_" + kind + "S"}]; line != 0 {
+	everybody := groupKey{kind, "ALL_" + kind + "S"} // such as ALL_USERS or ALL_GROUPS
+	if line := rules.limitLines[everybody]; line != 0 {
 		c.warnf(l.number,
 			"FlexNet ignores this limit because it comes after the limit for everybody on line %d, so it is left out",
 			line)
@@ -312,22 +320,26 @@ func (c *converter) parseMax(l optionLine) {
 	switch {
 	case kind == "GROUP" && name == "ALL_GROUPS":
 		c.limitEachGroup(rules, limit)
-	case !forAllUsers:
-		rules.addLimit(limit, c.resolveEntries(l.number, kind, name))
-	case limit.seats > 0:
+	case forAllUsers && limit.seats > 0:
 		limit.name = "each-person"
 		rules.limits = append(rules.limits, limit)
-	default:
+	case forAllUsers:
 		c.warnf(l.number, "a limit of 0 for everybody becomes a restriction: check who is included")
-		rules.use.include.lines = append(rules.use.include.lines, l.number)
-		// Only users with an earlier limit of their own keep access.
-		for _, earlier := range rules.limits {
-			if earlier.each != "" {
-				rules.use.include.add(earlier.entries)
-			}
-		}
+		rules.includeOnlyLimitedUsers(l.number)
+	default:
+		rules.addLimit(limit, c.resolveEntries(l.number, kind, name))
 	}
 	rules.limitLines[groupKey{kind, name}] = l.number
+}
+
+// includeOnlyLimitedUsers restricts a feature to the users who already have a limit of their own.
+func (rules *featureRules) includeOnlyLimitedUsers(line int) {
+	rules.use.include.lines = append(rules.use.include.lines, line)
+	for _, earlier := range rules.limits {
+		if earlier.each != "" {
+			rules.use.include.add(earlier.entries)
+		}
+	}
 }
 
 // limitEachGroup gives a limit to each group of users that has none yet.
@@ -349,6 +361,7 @@ func (rules *featureRules) addLimit(limit seatRule, entries []entry) {
 	limit.add(entries)
 	switch {
 	case len(entries) == 0:
+		// Drop the limit, because without entries it would apply to everybody.
 	case limit.seats == 0:
 		rules.use.exclude.lines = append(rules.use.exclude.lines, limit.lines...)
 		rules.use.exclude.add(entries)

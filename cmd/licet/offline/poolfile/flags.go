@@ -101,8 +101,9 @@ func applyProductFlags(s *command.Session, d *apiv1.PoolDefinition) error {
 	replacesAll := mayReplace && len(products) > 0
 	if d.Products == nil || replacesAll {
 		d.Products = products
+	} else {
+		maps.Copy(d.Products, products)
 	}
-	maps.Copy(d.Products, products)
 	for _, name := range command.SplitItems(s.StringSlice("remove-product")) {
 		if err := checkProduct(s, "--remove-product", d, name); err != nil {
 			return err

@@ -128,10 +128,11 @@ func decryptKey(block *pem.Block, password string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	cipher.NewCBCDecrypter(aesCipher, k.Scheme.Details.Cipher.IV).CryptBlocks(k.Ciphertext, k.Ciphertext)
+	plaintext := k.Ciphertext // it is decrypted in place
+	cipher.NewCBCDecrypter(aesCipher, k.Scheme.Details.Cipher.IV).CryptBlocks(plaintext, k.Ciphertext)
 	// CBC has no authentication, so a wrong password shows only as invalid ASN.1 or padding.
 	var key asn1.RawValue
-	padding, err := asn1.Unmarshal(k.Ciphertext, &key)
+	padding, err := asn1.Unmarshal(plaintext, &key) // the bytes after the key are the padding
 	if err != nil || len(padding) == 0 || len(padding) > aes.BlockSize || int(padding[0]) != len(padding) {
 		return nil, errPassword
 	}

@@ -83,7 +83,7 @@ func webhookPut(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	var before apiv1.Webhook
+	var before apiv1.Webhook // send fills it in; its name stays empty if the webhook is new
 	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Webhook], error) {
 		if before, err = findWebhook(s, c, name); err != nil {
 			return nil, err
@@ -102,6 +102,7 @@ func webhookPut(s *command.Session) error {
 		case s.Bool("replace"):
 			return put(ctx)
 		}
+		// Create the webhook only if it doesn't exist.
 		answer, err := command.SendIfUnchanged(ctx, s, client.AbsentRevision, put)
 		return answer, explainAlreadyExists(err, "Webhook "+name, "`licet settings webhook update` changes it.")
 	}

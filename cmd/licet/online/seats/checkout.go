@@ -113,18 +113,19 @@ func waitAndClaim(
 	ctx context.Context, s *command.Session, c *client.Client, request apiv1.Checkout, waitLimit time.Duration,
 ) (*client.Answer[apiv1.CheckoutDone], error) {
 	note := seatrequest.OutageNote(s)
-	onOutage := seatrequest.GiveUpAfter(waitLimit, note)
-	// Only the first checkout has the user's request id.
-	retryCtx := client.WithOutageHandler(s.Ctx(), onOutage)
+	noteUntilLimit := seatrequest.GiveUpAfter(waitLimit, note)
+	// ctx carries the user's request id, which only the first checkout may use: a second one with the same id would
+	// get the same ticket again. The other contexts therefore derive from the session's.
+	checkoutCtx := client.WithOutageHandler(ctx, noteUntilLimit)
+	retryCtx := client.WithOutageHandler(s.Ctx(), noteUntilLimit)
 	waitCtx, cancel := context.WithTimeout(client.WithOutageHandler(s.Ctx(), note), waitLimit)
 	defer cancel()
-	ctx = client.WithOutageHandler(ctx, onOutage)
 	for {
-		answer, err := c.Checkout(ctx, request)
+		answer, err := c.Checkout(checkoutCtx, request)
 		if err != nil || answer.Value.Ticket == nil {
 			return answer, err
 		}
-		// A pipeline that is cancelled during the wait needs the ticket to leave the queue.
+		// Save the ticket's handle now, so that a CI pipeline that is cancelled during the wait can leave the queue.
 		if err := savePipelineFiles(s, answer); err != nil {
 			return nil, err
 		}
@@ -132,7 +133,7 @@ func waitAndClaim(
 		switch code := client.CodeOf(err); {
 		case code == apiv1.CodeTicketGone, code == apiv1.CodeTicketNotFound:
 			// The ticket expired during an outage, so queue again.
-			ctx = retryCtx
+			checkoutCtx = retryCtx
 		case err != nil && waitCtx.Err() != nil && s.Ctx().Err() == nil:
 			return answer, nil // the wait has timed out, but the ticket is still in the queue
 		default:
@@ -193,23 +194,23 @@ func showCheckout(p *command.Page, result apiv1.CheckoutDone) {
 // showSecret prints the handle or the token, or says where it is.
 func showSecret(s *command.Session, p *command.Page, result apiv1.CheckoutDone) {
 	secret, kind := checkoutSecret(s, result)
-	// A user who claims an offer already has the handle, possibly in a file.
 	outFile := command.Sanitise(s.String("out"))
 	handleFile := command.Sanitise(s.String("handle-file"))
 	isNumbered := peekHandleFile(s).kind != kindBare // the file also has the lease's or the ticket's number
-	showsCheckin := p.Brief && result.Lease != nil && !result.Lease.Borrow
+	printsCheckinCommand := p.Brief && result.Lease != nil && !result.Lease.Borrow
 	switch {
-	case showsCheckin && isNumbered:
+	case printsCheckinCommand && isNumbered:
 		p.Line("Check it in with: licet checkin --handle-file %s", handleFile)
-	case showsCheckin && cmp.Or(outFile, handleFile) != "":
+	case printsCheckinCommand && cmp.Or(outFile, handleFile) != "":
 		p.Line("Check it in with: licet checkin %d --handle-file %s", result.Lease.ID, cmp.Or(outFile, handleFile))
-	case showsCheckin:
+	case printsCheckinCommand:
 		p.Line("Check it in with: LICET_HANDLE=%s licet checkin %d", secret, result.Lease.ID)
 	case outFile != "":
 		p.Paragraph("The %s is in %s.", kind, outFile)
 	case isNumbered:
 		p.Paragraph("The %s is in %s.", kind, handleFile)
 	case handleFile != "":
+		// The user has claimed an offer with the handle in this file.
 		p.Paragraph("The %s is in %s, as before.", kind, handleFile)
 	default:
 		p.Paragraph("%s\n%s", kind, secret)

@@ -155,6 +155,8 @@ func readBorrowRequest(s *command.Session) (desktop.Request, error) {
 	return request, nil
 }
 
+// desktopBorrow borrows a seat. A computer without a network does so in three runs: it writes a request file
+// (--request), a connected computer sends that file (--for), and the first computer loads the response (--load).
 func desktopBorrow(s *command.Session) error {
 	switch {
 	case s.IsSet("for"):
@@ -317,24 +319,32 @@ func desktopMine(s *command.Session) error {
 		defer c.Close()
 		principal, err = c.Principal(ctx)
 	}
+	online := err == nil
 	entries := desktop.Open(s.Getenv).All()
-	if err == nil {
+	if online {
 		confirmBorrows(ctx, s, c, entries)
 	}
-	needsCluster := len(entries) == 0 || s.IsSet("return")
+	isPerson := online && seatrequest.IsPerson(principal.Value)
 	switch {
-	case err == nil && seatrequest.IsPerson(principal.Value), s.IsSet("leave"):
+	case isPerson || s.IsSet("leave"): // only the cluster can cancel a queued request
 		return seatrequest.ForEndUser(runMine(s))
-	case err != nil && needsCluster:
-		return seatrequest.ForEndUser(err)
+	case !online:
+		return desktopMineOffline(ctx, s, entries, err)
 	case s.IsSet("return"):
 		return returnLocalSeat(s, c, entries)
-	case err != nil:
-		s.Note("couldn't check with the license server, so some of these seats may have expired. " +
-			"Run `licet-seat check` to find out why")
-		c = nil
 	}
 	return listLocalSeats(ctx, s, c, entries)
+}
+
+// desktopMineOffline lists the seats stored on this host when the cluster can't be asked. It fails with connectErr if
+// there is nothing to list, or if the user wants to check a seat in.
+func desktopMineOffline(ctx context.Context, s *command.Session, entries []desktop.Entry, connectErr error) error {
+	if len(entries) == 0 || s.IsSet("return") {
+		return seatrequest.ForEndUser(connectErr)
+	}
+	s.Note("couldn't check with the license server, so some of these seats may have expired. " +
+		"Run `licet-seat check` to find out why")
+	return listLocalSeats(ctx, s, nil, entries)
 }
 
 // confirmBorrows presents this host's borrowed seats to the cluster, which counts them again if it has lost their

@@ -146,7 +146,8 @@ func poolUsage(s *command.Session) error {
 	query := client.UsageOf{Pool: pool, Product: s.String("product")}
 	for flag, at := range map[string]*time.Time{"from": &query.From, "to": &query.To} {
 		if s.IsSet(flag) {
-			if *at, err = s.TimeFlag(flag, flag == "to"); err != nil {
+			dateMeansEndOfDay := flag == "to"
+			if *at, err = s.TimeFlag(flag, dateMeansEndOfDay); err != nil {
 				return err
 			}
 		}
@@ -165,6 +166,7 @@ func poolUsage(s *command.Session) error {
 				humanize.FormatTime(hour.Hour), humanize.FormatUint(hour.HighWater), strings.Join(denials, ", "),
 			})
 		}
+		// Scripts see the title to the left of the "|", and people the one to its right.
 		p.Table([]string{"HOUR", "HIGH WATER|PEAK", "DENIALS"}, rows)
 		if usage.KeptFrom != nil {
 			s.PrintCaveats(p, "hours before "+humanize.FormatTime(*usage.KeptFrom)+" are no longer kept "+

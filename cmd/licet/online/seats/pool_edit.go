@@ -54,17 +54,25 @@ func poolEdit(s *command.Session) error {
 	if err == nil {
 		err = applyDraft(s, c, file, &current.Value)
 	}
+	removeOrKeepDraft(s, pool, file, original, err)
+	return err
+}
+
+// removeOrKeepDraft removes the draft, unless it has changes that were not applied. It then tells the user where they
+// are. editErr is the error from editing or applying the draft.
+func removeOrKeepDraft(s *command.Session, pool, file string, original []byte, editErr error) {
 	edited, _ := os.ReadFile(file) // a file that is gone has nothing to keep
+	applied := editErr == nil && !s.Bool("dry-run")
+	hasChanges := len(edited) > 0 && !bytes.Equal(edited, original)
 	switch {
-	case err == nil && !s.Bool("dry-run"), len(edited) == 0, bytes.Equal(edited, original):
+	case applied || !hasChanges:
 		_ = os.Remove(file) // it is a temporary file
-	case client.CodeOf(err) == apiv1.CodePoolChanged:
-		// Applying the file would undo the other change.
+	case client.CodeOf(editErr) == apiv1.CodePoolChanged:
+		// Applying the file would undo the change that somebody else has made meanwhile.
 		s.Note("your changes are in %s. Run `licet pool edit %s` again, and copy them from there", file, pool)
 	default:
 		s.Note("your changes are in %s. To apply them later, run `licet pool apply -f %[1]s`", file)
 	}
-	return err
 }
 
 func writeDraft(pool string, text []byte) (string, error) {
@@ -90,7 +98,8 @@ func runEditor(s *command.Session, file string) error {
 	return nil
 }
 
-// applyDraft applies the edited file, unless somebody else has changed the pool meanwhile.
+// applyDraft applies the edited file, unless somebody else has changed the pool meanwhile. opened is the pool as it
+// was when the editor started.
 func applyDraft(s *command.Session, c *client.Client, file string, opened *apiv1.Pool) error {
 	steps, err := readSteps(s, c, []string{file})
 	if err != nil {
@@ -103,7 +112,8 @@ func applyDraft(s *command.Session, c *client.Client, file string, opened *apiv1
 	step.current = opened
 	if noun.FollowsContracts(opened.Definition) {
 		// The pool takes its size from its contracts. `licet pool apply` would ignore the size in a file, which may be
-		// outdated. This draft is current, so a changed size or a deleted `follow` line is deliberate.
+		// outdated. This draft is current, so a changed size or a deleted `follow` line is deliberate. A missing
+		// line must become an explicit false, or the cluster would keep the old setting.
 		step.desired.Follow = new(noun.FollowsContracts(step.desired))
 	} else {
 		step.leaveSizeToContracts(s)

@@ -20,7 +20,8 @@ import (
 // listResources returns the seats of a resource pool, with their leases.
 func listResources(req *web.Request, definition apiv1.PoolDefinition) ([]noun.Resource, error) {
 	var leases []apiv1.Lease
-	for page := (client.LeasePage{Pool: definition.Name, Limit: seats.MaxListedSeats}); ; {
+	page := client.LeasePage{Pool: definition.Name, Limit: seats.MaxListedSeats}
+	for {
 		resp, err := req.Client.Leases(req.Ctx, page, web.LocalRead)
 		if err != nil {
 			return nil, err
@@ -41,35 +42,46 @@ func addResourceTable(req *web.Request, page *ui.Page, pool apiv1.Pool) {
 	}
 
 	table := page.AddTable("Resources", "", noun.ResourceColumns.Titles("")...)
-	web.FillTable(req, table, "own", web.RowsPerPage, func(after uint64, limit int) (next uint64, err error) {
+	const cursorParam = "own"
+	web.FillTable(req, table, cursorParam, web.RowsPerPage, func(after uint64, limit int) (next uint64, err error) {
 		resources, err := listResources(req, definition)
+		if err != nil {
+			return 0, err
+		}
 		resources = slices.DeleteFunc(resources, func(x noun.Resource) bool { return uint64(x.Number) <= after })
 		if len(resources) > limit {
 			resources = resources[:limit]
 			next = uint64(resources[limit-1].Number)
 		}
 		for _, resource := range resources {
-			change := ui.Link{
-				Text:    "Take out of service",
-				URL:     ui.Path("pools", definition.Name, "disable-seat"),
-				Subject: "seat " + resource.Title(),
-			}
-			if resource.Reason() != "" {
-				change.Text = "Return to service"
-				change.URL = ui.Path("pools", definition.Name, "enable-seat")
-			}
-			change.URL += ui.QueryString("seat", fmt.Sprint(resource.Number))
-			links := req.LinksIf(roles.MayManagePools, change)
+			links := req.LinksIf(roles.MayManagePools, serviceFormLink(definition.Name, resource))
 			if resource.Removed {
 				links = nil
 			}
 			req.AddRow(table, noun.ResourceColumns.Values(resource, links))
 		}
-		return next, err
+		return next, nil
 	})
 }
 
-// serviceForm sets the out-of-service reason of the seat in the query. An empty reason returns the seat to service.
+// serviceFormLink links to the form that takes a resource out of service, or returns it to service.
+func serviceFormLink(pool string, resource noun.Resource) ui.Link {
+	link := ui.Link{
+		Text:    "Take out of service",
+		URL:     ui.Path("pools", pool, "disable-seat"),
+		Subject: "seat " + resource.Title(),
+	}
+	if resource.Reason() != "" {
+		link.Text = "Return to service"
+		link.URL = ui.Path("pools", pool, "enable-seat")
+	}
+	link.URL += ui.QueryString("seat", fmt.Sprint(resource.Number))
+	return link
+}
+
+// serviceForm returns a form that sets the out-of-service reason of the seat in the query. The form reads *reason only
+// when it is submitted, so an input field can fill it in. An empty reason returns the seat to service. title has a %s
+// for the seat, and verb labels the button.
 func serviceForm(req *web.Request, title, verb string, reason *string) (form *ui.Form, seat noun.Resource, err error) {
 	pool, err := poolInPath(req)
 	if err != nil {

@@ -22,7 +22,8 @@ type catalogue struct {
 	vendors map[string]string
 }
 
-// findOrAdd returns a product. A product that doesn't match the filter isn't stored.
+// findOrAdd returns a product's entry, and adds it if it is new. For a product that doesn't match the filter, it
+// returns a throwaway entry, so that callers needn't check the filter.
 func (c *catalogue) findOrAdd(name, vendor string) *productInfo {
 	key := [2]string{name, vendor}
 	product := cmp.Or(c.products[key], &productInfo{name: name, vendor: vendor})
@@ -45,13 +46,14 @@ func (c *catalogue) addContract(contract apiv1.Contract) {
 		if line.Terms != nil && line.Terms.Uses != "" {
 			product.unitProduct = line.Terms.Uses
 			product.cost = line.Terms.Cost
+			// The product that grants the units is counted in them too.
 			c.findOrAdd(line.Terms.Uses, vendor).unitProduct = line.Terms.Uses
 		}
 	}
 }
 
 func (c *catalogue) addPool(pool apiv1.Pool) {
-	if pool.Watch != nil && pool.Watch.Ignored {
+	if pool.Watch != nil && pool.Watch.Ignored { // an ignored feature of a monitored server
 		return
 	}
 	contract := pool.Definition.Contract
@@ -107,8 +109,8 @@ func listProducts(
 	for _, contract := range readableContracts {
 		collected.addContract(contract)
 	}
-	// Read the pools first. If one changes while the recommendation is computed, its revision is then out of date,
-	// and a move of seats is rejected.
+	// Read the pools before the recommendations. If a pool changes in between, the page has its old revision, so the
+	// API rejects a move of seats that is based on the outdated data.
 	pools, err := req.AllPools()
 	if err != nil {
 		return nil, err
@@ -123,8 +125,13 @@ func listProducts(
 			collected.addRecommendation(&recommendation, req.HasRight(roles.MayList))
 		}
 	}
+	return collected.sortedProducts(), nil
+}
+
+// sortedProducts returns the products by name and vendor, and marks the names that several vendors use as ambiguous.
+func (c *catalogue) sortedProducts() []*productInfo {
 	var list []*productInfo
-	for _, product := range collected.products {
+	for _, product := range c.products {
 		list = append(list, product)
 	}
 	slices.SortFunc(list, func(a, b *productInfo) int {
@@ -137,5 +144,5 @@ func listProducts(
 			list[i].ambiguous = true
 		}
 	}
-	return list, nil
+	return list
 }
