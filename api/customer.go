@@ -143,6 +143,7 @@ func (s *service) changeCustomer(c *call, command *fsmpb.ChangeCustomer) (*respo
 	}
 	v := s.viewAfter(c, outcome)
 	if c.dryRun {
+		// A dry run has changed nothing, so apply the command to a copy of the view to describe its result.
 		v = v.After(&fsmpb.Command{Actor: c.actor, RequestId: c.requestKey}, body, s.Node.Wall().UnixMilli())
 	}
 	return okResponse(s.customerOf(v, &contracts.Customer{CustomerRecord: outcome.GetCustomer()})), nil

@@ -120,6 +120,7 @@ func (s *service) addAwaitedSite(c *call, outcome *fsmpb.Outcome, out *apiv1.Lea
 	if confirmed {
 		return
 	}
+	// A dry run gets no confirmation. Assume that the home node would confirm, unless its site is isolated.
 	if c.dryRun && !s.isIsolated(c, convert.HomeSite(home)) {
 		return
 	}

@@ -65,7 +65,7 @@ func (e *Error) JSON() []byte {
 		Status:    e.Status,
 		Detail:    e.Detail,
 		Code:      e.Code,
-		RequestID: e.Meta.ExchangeID,
+		RequestID: e.Meta.ExchangeID, // in a problem document, this is the attempt's id in the node's log
 		Next:      e.Next,
 		Facts:     e.Facts,
 		Rows:      e.Rows,

@@ -88,7 +88,7 @@ func (inst *Installation) open(ctx context.Context, options InstallationOptions)
 	if err := inst.fetchLicenseKey(ctx); err != nil && inst.permit.Load() == nil {
 		return errors.Join(err, loadErr)
 	}
-	stored := inst.permit.Load() != nil
+	stored := inst.permit.Load() != nil // fetchLicenseKey may have dropped the permit
 	// With a stored permit, Status reports the error.
 	if err := inst.Renew(ctx); err != nil && !stored {
 		return errors.Join(err, loadErr)
@@ -134,27 +134,39 @@ func (inst *Installation) loadPermit() error {
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
-	var saved savedPermit
-	if err == nil {
-		err = json.Unmarshal(content, &saved)
-	}
-	if err == nil && inst.byToken {
-		err = inst.useKey(saved.Key)
-	}
-	if saved.Given != inst.initialKey {
-		// The application was given another license key since the permit was stored.
-		saved.Given = inst.initialKey
-		saved.Key = inst.initialKey
-	}
 	var p *permit
-	if err == nil && saved.Document != "" { // a removed instance has no permit
-		p, err = verifyPermit(saved, inst.verifier.Keys, inst.instance)
+	if err == nil {
+		p, err = inst.decodePermitFile(content)
 	}
 	if err != nil {
 		return fmt.Errorf("the offline permit in %s can't be used: %w", inst.permitFile, err)
 	}
 	inst.permit.Store(p)
 	return nil
+}
+
+// decodePermitFile returns the verified permit in a file's content, or nil if the instance was removed. An installation
+// that has only a token also adopts the file's license key.
+func (inst *Installation) decodePermitFile(content []byte) (*permit, error) {
+	var saved savedPermit
+	if err := json.Unmarshal(content, &saved); err != nil {
+		return nil, err
+	}
+	if inst.byToken {
+		if err := inst.useKey(saved.Key); err != nil {
+			return nil, err
+		}
+	}
+	// Given is the license key that the application supplied last time, and Key is the newest one known since. If the
+	// application now supplies another key, it replaces both.
+	if saved.Given != inst.initialKey {
+		saved.Given = inst.initialKey
+		saved.Key = inst.initialKey
+	}
+	if saved.Document == "" {
+		return nil, nil
+	}
+	return verifyPermit(saved, inst.verifier.Keys, inst.instance)
 }
 
 // start runs each job in its own goroutine until Close.

@@ -16,6 +16,8 @@ import (
 // Their ids arguments fill the path's parameters in order.
 type route string
 
+// request creates a request, and replaces each {name} in the path with the next id. It records invalid ids in the
+// request, which then fails without being sent.
 func (rt route) request(ids []any) *request {
 	method, rest, _ := strings.Cut(string(rt), " ")
 	r := &request{method: method, query: url.Values{}}

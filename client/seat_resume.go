@@ -38,7 +38,8 @@ const maxGaps = 3
 func (c *Client) resumeOrCheckOut(
 	ctx context.Context, checkout apiv1.Checkout, r *request,
 ) (*Answer[apiv1.CheckoutDone], error) {
-	if c.resumed == nil {
+	isForNewSeat := c.resumed != nil // only Hold sets the field, to learn which lease was resumed
+	if !isForNewSeat {
 		return c.sendCheckout(ctx, checkout, r)
 	}
 	search, err := c.marks.Search(checkout, c.Nodes())
@@ -50,6 +51,7 @@ func (c *Client) resumeOrCheckOut(
 	if !decidedByQuorum(answer, err) {
 		return answer, err
 	}
+	// The cluster is reachable, so the leases that the search has found needn't be resumed.
 	search.Forget()
 	freed := c.finishCheckIn(ctx, r.resumeMark)
 	// The check-in has freed a seat, so repeat a denied checkout. That is pointless if the caller has set the request
@@ -63,7 +65,8 @@ func (c *Client) resumeOrCheckOut(
 // decidedByQuorum reports whether the cluster itself has granted or denied a checkout, and not an isolated node.
 func decidedByQuorum(a *Answer[apiv1.CheckoutDone], err error) bool {
 	if e, ok := errors.AsType[*Error](err); ok {
-		return e.Meta.Index != 0 && e.Code != CodeUnproven && !isTemporary(err)
+		hasLogIndex := e.Meta.Index != 0 // an isolated node's own decision has none
+		return hasLogIndex && e.Code != CodeUnproven && !isTemporary(err)
 	}
 	return err == nil && !isFromIsolatedNode(a)
 }
@@ -89,13 +92,15 @@ func (c *Client) tryResumableLeases(
 	r.resumeMark = search.Next()
 	for {
 		offered := r.resumeMark
-		r.isolatedEndpoints = nil
+		r.isolatedEndpoints = nil // sendCheckout adds each isolated node that rejects the request
 		answer, err := c.sendCheckout(ctx, checkout, r)
 		switch {
 		case isTemporary(err):
 			// Try the next lease below.
-		case err != nil || offered == nil || !isFromIsolatedNode(answer):
+		case err != nil:
 			return answer, err
+		case offered == nil || !isFromIsolatedNode(answer):
+			return answer, nil // the checkout has succeeded without resuming a lease
 		default:
 			// An isolated node has agreed to resume the offered lease.
 			started := search.Start(offered, resume.DelayOf(ctx))
@@ -104,9 +109,11 @@ func (c *Client) tryResumableLeases(
 				c.resumed.handle = offered.Handle
 				return answer, nil
 			}
-			// An earlier attempt may have replaced the lease on the other side of the partition.
+			// The mark is no longer usable, for example because an earlier attempt may have replaced its lease on the
+			// other side of the partition. Offer the next lease to the same node.
 			r.isolatedEndpoints = []string{answer.Endpoint}
 		}
+		// Report the latest error, unless that would hide an attempt that may have succeeded.
 		if CodeOf(failure) != apiv1.CodeOutcomeUnknown {
 			failure = err
 		}
@@ -116,6 +123,7 @@ func (c *Client) tryResumableLeases(
 		if r.isolatedEndpoints == nil || triedEverything {
 			return nil, failure
 		}
+		// Send the next attempt only to the isolated nodes that have responded.
 		isolatedClient := c.withEndpoints(r.isolatedEndpoints)
 		isolatedClient.preferred = c.preferred
 		c = isolatedClient
@@ -133,7 +141,7 @@ func (w *ticketWaiter) waitOrResume(ctx context.Context, checkout apiv1.Checkout
 	answer, err := w.wait(WithOutageHandler(ctx, func(outage error) bool {
 		if w.client.resumed != nil && w.client.marks.Has(checkout, w.client.Nodes()) {
 			sent = w.client.clock()
-			resumed, _ = w.client.checkOutOnce(ctx, checkout) // else the ticket keeps waiting
+			resumed, _ = w.client.checkOutOnce(ctx, checkout) // after an error, the ticket keeps waiting
 		}
 		if resumed != nil {
 			return false // stop waiting
@@ -157,7 +165,8 @@ func (c *Client) sendCheckout(
 	}
 	answer, err := sendWithVendorKeys[apiv1.CheckoutDone](ctx, c, checkout, r)
 	grantedByQuorum := err == nil && !isFromIsolatedNode(answer)
-	r.endingLeases.Finish(r.inDoubt || grantedByQuorum)
+	mayHaveEnded := r.inDoubt || grantedByQuorum
+	r.endingLeases.Finish(mayHaveEnded)
 	return answer, err
 }
 
@@ -172,7 +181,7 @@ func (s *Seat) adoptIsolatedLease(sent time.Duration, lease *apiv1.Lease) {
 	if lease.RideUntil != nil {
 		left += max(lease.RideUntil.Sub(lease.Ends), 0)
 	}
-	// The node has been isolated for longer than an election takes, so the user hears of it at once.
+	// The user is told of an outage once it has lasted longer than an election. This one already has, so backdate it.
 	s.partition.since = new(sent - maxElectionTime)
 	rideFor := uint32(left / time.Second) //nolint:gosec // G115: a grace period is at most seven days
 	s.applyExtension(sent, apiv1.Renewed{CutOff: lease.Anchor, RideFor: rideFor})

@@ -34,10 +34,11 @@ func (s *State) createToken(cmd *fsmpb.CreateToken) (fsmpb.Result, *fsmpb.Refusa
 	if err != nil {
 		return nil, refusals.BadInput(err)
 	}
+	// foreignRefusal rejects pools and instances that don't belong to the scope's customer.
 	if refusal := cmp.Or(s.tokenRefusal(cmd), s.foreignRefusal(scope)); refusal != nil {
 		return nil, refusal
 	}
-	scope.Pools, _ = s.ResolveTokenPools(scope.Pools)
+	scope.Pools, _ = s.ResolveTokenPools(scope.Pools) // tokenRefusal has checked the pools
 	// tokenRefusal has checked that the person has no role in force, so any token of theirs has expired.
 	if expired := s.TokenOfPerson(cmd.Person); expired != nil {
 		s.tokens().DropToken(expired)

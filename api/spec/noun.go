@@ -25,8 +25,8 @@ var nounKeys = []string{"flag", "label", "hint", "heading", "about", "kind", "wo
 // timeUnits has the number of seconds in each unit.
 var timeUnits = map[string]int{"seconds": 1, "minutes": 60, "hours": 3600, "days": 86400}
 
-// resolveLike resolves `like`. It copies the missing keys from the property of the same name in the
-// other schema.
+// resolveLike expands each property that says `like: SCHEMA`. It inherits the keys that it lacks from the property of
+// the same name in SCHEMA, except for `pointer`, which makes the Go field a pointer.
 func (s *source) resolveLike() error {
 	for _, schema := range s.Schemas {
 		properties := as[object](get(as[object](schema.Value), "properties"))
@@ -144,8 +144,8 @@ func displayFields(p object, required bool) (text string) {
 	return text
 }
 
-// resolveReference resolves a schema that only refers to another, and returns that schema and its name. It
-// returns any other schema unchanged, with an empty name.
+// resolveReference returns the schema that a reference names, and that name. A reference is written as `NAME`, `is:
+// NAME` or `allOf: [NAME]`. Any other schema is returned unchanged, with an empty name.
 func (s *source) resolveReference(shorthand any) (name string, schema object) {
 	schema = as[object](shorthand)
 	target := cmp.Or(as[string](shorthand), as[string](get(schema, "is")))
@@ -162,9 +162,9 @@ func (s *source) resolveReference(shorthand any) (name string, schema object) {
 // strings.
 func (s *source) kindAndLimits(shorthand any, kind string) (string, error) {
 	name, schema := s.resolveReference(shorthand)
-	bounded := func(kind, minimum, maximum string) string {
+	bounded := func(kind, minKey, maxKey string) string {
 		return fmt.Sprintf("Kind: Kind%s, Min: %d, Max: %d",
-			kind, as[uint64](get(schema, minimum)), as[uint64](get(schema, maximum)))
+			kind, as[uint64](get(schema, minKey)), as[uint64](get(schema, maxKey)))
 	}
 	limitKeys := map[any]string{
 		"integer": "maximum", "string": "maxLength", "array": "maxItems", "object": "maxProperties",

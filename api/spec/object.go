@@ -46,34 +46,39 @@ func mapValues(o object, f func(key string, value any) any) object {
 
 // compact marks each list or mapping of simple values to be written on one line.
 func compact(value any) any {
-	nested := false
-	visit := func(_ string, child any) any {
-		switch c := child.(type) {
-		case object, []any:
-			nested = true
-		case string:
-			nested = nested || strings.Contains(c, "\n")
-		}
-		return compact(child)
-	}
+	var allSimple bool
 	switch v := value.(type) {
 	case object:
-		value = mapValues(v, visit)
+		allSimple = !slices.ContainsFunc(v, func(e yaml.MapItem) bool { return needsOwnLine(e.Value) })
+		value = mapValues(v, func(_ string, child any) any { return compact(child) })
 	case []any:
+		allSimple = !slices.ContainsFunc(v, needsOwnLine)
 		list := make([]any, len(v))
 		for i, child := range v {
-			list[i] = visit("", child)
+			list[i] = compact(child)
 		}
 		value = list
 	default:
 		return value
 	}
-	if nested {
-		return value
+	if allSimple {
+		return oneLine{value}
 	}
-	return oneLine{value}
+	return value
 }
 
+// needsOwnLine reports whether a value is a mapping, a list or a text of several lines.
+func needsOwnLine(value any) bool {
+	switch v := value.(type) {
+	case object, []any:
+		return true
+	case string:
+		return strings.Contains(v, "\n")
+	}
+	return false
+}
+
+// oneLine is a list or mapping that is written in YAML's flow style, such as [a, b].
 type oneLine struct{ value any }
 
 func (o oneLine) MarshalYAML() ([]byte, error) {

@@ -32,7 +32,7 @@ type company struct {
 	random, secrets *rand.Rand
 	now             time.Time
 	events          eventQueue
-	planned         int
+	planned         int // counts the scheduled events, to order those with the same time
 	err             error
 
 	state       *fsm.State
@@ -72,21 +72,13 @@ func simulate(o Options, template *fsm.View, publish func(*fsm.View) error) (*Hi
 	c.must(c.send("", "", &fsmpb.Body{Kind: &fsmpb.Body_Initialise{Initialise: initialise}}))
 	switch {
 	case c.Customers > 0:
-		c.setUpCustomers()
+		c.setUpCustomers() // a vendor who hosts customers
 	case c.People == 0:
-		c.startFlexNet()
+		c.startFlexNet() // nothing but a monitored FlexNet server
 	default:
 		c.setUpCompany()
 	}
-	for published := c.now; c.err == nil && len(c.events) > 0; {
-		e := heap.Pop(&c.events).(event)
-		c.now = time.UnixMilli(e.ms).UTC()
-		if c.now.Sub(published) > publishInterval {
-			c.fail(publish(c.state.View()))
-			published = c.now
-		}
-		e.do()
-	}
+	c.runScheduledEvents(publish)
 	if c.err == nil {
 		c.now = c.Until
 		if c.Customers == 0 && c.People > 0 {
@@ -98,6 +90,19 @@ func simulate(o Options, template *fsm.View, publish func(*fsm.View) error) (*Hi
 	c.history.template = template
 	c.history.options = o
 	return new(c.history), c.err
+}
+
+// runScheduledEvents runs events until none is left or one fails, and publishes a view after each publishInterval.
+func (c *company) runScheduledEvents(publish func(*fsm.View) error) {
+	for published := c.now; c.err == nil && len(c.events) > 0; {
+		e := heap.Pop(&c.events).(event)
+		c.now = time.UnixMilli(e.ms).UTC()
+		if c.now.Sub(published) > publishInterval {
+			c.fail(publish(c.state.View()))
+			published = c.now
+		}
+		e.do()
+	}
 }
 
 func (c *company) setUpCompany() {
@@ -130,7 +135,8 @@ func (c *company) planDays() {
 	regularDaysEnd := c.Until
 	if c.Busy {
 		lastDayStart := c.Until.Add(-14 * time.Hour)
-		c.scheduleAt(lastDayStart, func() { c.planWorkday(1) })
+		const fullAttendance = 1
+		c.scheduleAt(lastDayStart, func() { c.planWorkday(fullAttendance) })
 		c.scheduleAt(c.Until.Add(-10*time.Minute), c.overloadFarm)
 		c.scheduleAt(c.Until.Add(-6*day), c.startForgottenProgram)
 		regularDaysEnd = lastDayStart.Add(-10 * time.Hour)

@@ -25,10 +25,10 @@ import (
 
 // The states of a borrow whose token is presented.
 const (
-	borrowCounted   = "counted"
-	borrowUncounted = "uncounted"
-	borrowExtended  = "extended"
-	borrowEnded     = "ended"
+	borrowCounted   = "counted"   // the state has its lease
+	borrowUncounted = "uncounted" // the token is valid, but the state has no lease for it
+	borrowExtended  = "extended"  // a later borrow of the same machine has replaced it
+	borrowEnded     = "ended"     // it has expired, or was ended early
 )
 
 // hashBorrower hashes the fields that stay the same when a borrow is extended. An ending is indexed by this hash, and
@@ -43,6 +43,7 @@ func (l *Lease) borrower() uint64 {
 	case machine == "":
 		return 0
 	case len(l.OtherLogins()) > 0:
+		// The borrow has several logins, so its ending must match whichever one a token names.
 		return hashBorrower(l.Pool, l.Product, anyLogin, machine)
 	default:
 		return hashBorrower(l.Pool, l.Product, l.User, machine)
@@ -56,10 +57,9 @@ func (t *Tables) endIsRecorded(l *Lease) bool {
 		// The index is sorted by borrower and lease id. So the first key from here on belongs to the same borrower
 		// only if this lease or a later one has ended.
 		from := PoolKey{group: hashBorrower(l.Pool, l.Product, user, l.machineKey()), ID: l.ID}
-		t.endedBorrows.Keys.Ascend(from, func(k PoolKey) bool {
-			recorded = recorded || k.group == from.group
-			return false
-		})
+		if next, ok := t.endedBorrows.From(from); ok && next.group == from.group {
+			recorded = true
+		}
 	}
 	return recorded
 }
@@ -172,6 +172,7 @@ func (r *Request) borrowState(token *signed.Borrow) string {
 			return unlessEnded(l, borrowExtended)
 		}
 	}
+	// A missing lease has ended, unless the state has lost it or has never known it.
 	if t.isForgotten(token.Lease) || token.Lease > t.Counters.LastLease || !t.issuedHere(token) {
 		return borrowUncounted
 	}
@@ -193,6 +194,7 @@ func (r *Request) findSeatsAgain(token *signed.Borrow) bool {
 		(*Request).checkModel,
 		(*Request).findOwnBorrow,
 		(*Request).checkCount)
+	// A pool with Watch only monitors another license server, and grants no seats.
 	if refusal != nil || r.pool.Watch != nil {
 		return false
 	}

@@ -7,12 +7,10 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// A lingering lease keeps its seats for its user: for a ticket of theirs that waits, or else for their next
-// checkout (rule K3).
-//
-// A lease lingers for a while after its check-in, if the pool has a linger time.
+// If a pool has a linger time, a lease lingers for that long after its check-in. It keeps its seats for the same user:
+// for one of their queued requests (tickets), or else for their next checkout (rule K3).
 
-// lingerKey is the index key for a person's lingering leases.
+// lingerKey is the index key for a person's lingering leases. user is the loginHash of their name.
 type lingerKey struct {
 	pool, user uint64
 	product    string
@@ -20,19 +18,27 @@ type lingerKey struct {
 }
 
 func (a lingerKey) less(b lingerKey) bool {
-	if a.pool != b.pool || a.user != b.user {
-		return PoolKey{a.pool, a.user, 0}.less(PoolKey{b.pool, b.user, 0})
+	switch {
+	case a.pool != b.pool:
+		return a.pool < b.pool
+	case a.user != b.user:
+		return a.user < b.user
+	case a.product != b.product:
+		return a.product < b.product
 	}
-	return store.OwnedID{Owner: a.product, ID: a.id}.Less(store.OwnedID{Owner: b.product, ID: b.id})
+	return a.id < b.id
 }
 
 // lingeringOf returns a lingering lease of the request's user that the request can use, or nil. It skips expired
 // ones, because their seats belong to the queue.
 func (t *Tables) lingeringOf(p *Pool, ask *fsmpb.Checkout) *Lease {
 	from := lingerKey{p.ID, loginHash(ask.User), ask.Product, 0}
-	matchingID := func(k lingerKey) (uint64, bool) { return k.id, from == lingerKey{k.pool, k.user, k.product, 0} }
+	matchingID := func(k lingerKey) (id uint64, matches bool) {
+		return k.id, k.pool == from.pool && k.user == from.user && k.product == from.product
+	}
 	leases := store.RowsBy(t.LeaseTable, t.LingeringLeases, from, matchingID)
 	return lists.First(lists.Where(leases, func(l *Lease) bool {
+		// Different people can have the same hash, so compare the users too.
 		return t.Now.LeaseMs() < l.EndsMs && t.personIn(p, l.User) == t.personIn(p, ask.User) && p.canReuse(l, ask)
 	}))
 }
@@ -42,6 +48,7 @@ func (t *Tables) updateLingerWaits(pool, user uint64) {
 	if t.LingeringLeases.Keys.Len()+t.lingerWaits.Keys.Len() == 0 {
 		return
 	}
+	// From returns the first key at or after the given one, which may belong to somebody else.
 	lease, _ := t.LingeringLeases.From(lingerKey{pool: pool, user: user})
 	ticket, _ := t.ticketUsers.From(ticketKey{pool: pool, nameHash: user})
 	hasBoth := lease.pool == pool && lease.user == user && ticket.pool == pool && ticket.nameHash == user
@@ -52,27 +59,36 @@ func (t *Tables) updateLingerWaits(pool, user uint64) {
 // or replaced lease. It may not if an earlier ticket of the same user could use the lingering seats.
 func (r *Request) reusesOwnSeats() bool {
 	t := r.Tables
-	p := r.pool
 	if r.ownLease == nil || r.ownLease.Count() < r.Ask.Count {
 		return false
 	}
 	if !t.Follows(rules.QueuesAreServedLast) || r.replaced != nil {
 		return true
 	}
+	// Check the tickets against the pool's limits as if the lingering seats were free.
 	r.countOwnSeats(store.Remove)
 	defer r.countOwnSeats(store.Add)
-	for ticket := range t.ticketsOfUser(p, r.Ask.User) {
-		switch {
-		case ticket.turn().compare(r.turn()) >= 0:
-			return true
-		case ticket.Offered, t.ticketExpired(ticket), ticket.Ask.Product != r.Ask.Product, t.MayBePassed(p, ticket),
-			t.atLimit(p, ticket, holdingRef{}):
-			// This ticket doesn't compete for the lingering seats.
-		case p.canReuse(r.ownLease, ticket.Ask) && t.awaitedRepair(p, ticket) == nil:
+	for ticket := range t.ticketsOfUser(r.pool, r.Ask.User) {
+		if ticket.turn().compare(r.turn()) >= 0 {
+			break // the remaining tickets are not ahead of the request
+		}
+		if r.yieldsLingeringSeatsTo(ticket) {
 			return false
 		}
 	}
 	return true
+}
+
+// yieldsLingeringSeatsTo reports whether an earlier ticket of the same user gets the seats of r.ownLease first.
+func (r *Request) yieldsLingeringSeatsTo(ticket *Ticket) bool {
+	t := r.Tables
+	p := r.pool
+	waitsForProduct := !ticket.Offered && !t.ticketExpired(ticket) && ticket.Ask.Product == r.Ask.Product
+	if !waitsForProduct || t.MayBePassed(p, ticket) || t.atLimit(p, ticket, holdingRef{}) {
+		return false
+	}
+	// The seats don't help a ticket that waits for a resource that is out of service.
+	return p.canReuse(r.ownLease, ticket.Ask) && t.awaitedRepair(p, ticket) == nil
 }
 
 // offerLingering ends a lingering lease for a ticket of its user, if the same request would be granted now. It
@@ -81,18 +97,21 @@ func (s *State) offerLingering(p *Pool) bool {
 	suited := func(ticket *Ticket) bool {
 		return ticket.IsWaiting() && !s.ticketExpired(ticket) && s.lingeringOf(p, ticket.Ask) != nil
 	}
+	// lingerWaits has one key for each person, in which group is the hash of their name and ID is 0.
 	k, ok := s.lingerWaits.From(PoolKey{Pool: p.ID})
 	for ok && k.Pool == p.ID {
 		tickets := lists.Where(s.ticketsUnder(s.ticketUsers, p, k.group), suited)
 		for _, ticket := range lists.UpTo(MaxPassing, tickets) {
 			r := &Request{Tables: s.Tables, Ask: ticket.AskIn(p), TicketID: ticket.ID}
-			if r.Decide(PhaseCheckout) == nil && r.ownLease != nil && r.holding == nil {
+			denial := r.Decide(PhaseCheckout)
+			// Decide sets ownLease to the lease that the request takes over, and holding to a seat that it would share.
+			if denial == nil && r.ownLease != nil && r.holding == nil {
 				s.RemoveLease(p, r.ownLease, causeLingered)
 				s.makeOffer(p, ticket, r.seats)
 				return true
 			}
 		}
-		k, ok = s.lingerWaits.From(PoolKey{k.Pool, k.group, 1}) // the next person
+		k, ok = s.lingerWaits.From(PoolKey{Pool: k.Pool, group: k.group, ID: 1}) // the next person
 	}
 	return false
 }

@@ -15,6 +15,10 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// This file creates, changes and deletes pools. A pool "promises" its seats, which keeps them from the contract's other
+// pools, unless it is a shared pool. A "following" pool adjusts its size to what the customer has bought. The method
+// Follows is unrelated: it reports whether the cluster has adopted a change to the state machine's rules.
+
 // Limits and defaults for a pool. Times are in seconds.
 const (
 	MaxPoolProducts  = 256
@@ -126,14 +130,14 @@ func (t *Tables) PoolHasEnded(p *Pool) bool {
 
 // putPool creates or changes a pool (rules P1 to P7).
 func (s *State) putPool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) {
-	if serve := s.definePool(o, cmd); serve != nil {
-		serve()
+	if serveQueues := s.definePool(o, cmd); serveQueues != nil {
+		serveQueues()
 	}
 }
 
-// definePool stores a pool's definition, or refuses it and returns nil. The function that it returns
-// adjusts the queues to the definition, and completes the outcome.
-func (s *State) definePool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) (serve func()) {
+// definePool stores a pool's definition, or refuses it and returns nil. serveQueues adjusts the queues and completes
+// the outcome. It is a separate step so that a batch can define all its pools before any of them offers seats.
+func (s *State) definePool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) (serveQueues func()) {
 	spec, err := NormalPool(s.withFollowedSize(cmd.Pool))
 	if err != nil {
 		o.Refusal = refusals.BadInput(err)
@@ -165,19 +169,7 @@ func (s *State) definePool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) (serve func()) 
 	}
 	next.Ended = next.ValidUntilMs != 0 && s.Now.WallMs >= next.ValidUntilMs
 	changed := new(fsmpb.PoolChanged)
-	if exists && s.PoolHasEnded(old) && !s.PoolHasEnded(next) {
-		s.DrainFully(old, changed)
-	}
-	s.ReplacePool(old, next)
-	// This can't fail, because stockRefusal has already done it on a copy.
-	_ = s.leaveContracts(old, next)
-	s.markPooled(next)
-	if exists {
-		s.markNeighbours(old)
-	}
-	if next.GetFollow() {
-		s.MarkFollowers(FollowMark{Contract: next.Contract})
-	}
+	s.storeCheckedPool(old, next, changed)
 	return func() {
 		s.DropImpossibleTickets(next, changed)
 		for _, p := range s.sharedQueues(next) {
@@ -189,6 +181,23 @@ func (s *State) definePool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) (serve func()) 
 			s.WakeContracts(old.Contracts()...)
 		}
 		o.Result = s.poolResult(next, changed)
+	}
+}
+
+// storeCheckedPool replaces old, which is nil for a new pool, and marks the following pools that may need resizing.
+func (s *State) storeCheckedPool(old, next *Pool, changed *fsmpb.PoolChanged) {
+	if old != nil && s.PoolHasEnded(old) && !s.PoolHasEnded(next) {
+		s.DrainFully(old, changed)
+	}
+	s.ReplacePool(old, next)
+	// This can't fail, because stockRefusal has already done it on a copy.
+	_ = s.leaveContracts(old, next)
+	s.markPooled(next)
+	if old != nil {
+		s.markNeighbours(old)
+	}
+	if next.GetFollow() {
+		s.MarkFollowers(FollowMark{Contract: next.Contract})
 	}
 }
 
@@ -214,6 +223,7 @@ func (s *State) moveUse(from string, p *Pool) {
 		target.standby += counts.standby
 		s.setDraw(from, counts.Product, source)
 		s.setDraw(p.Contract, counts.Product, target)
+		// The last argument of meterUse is the number of seats that were in use before the move.
 		s.meterUse(p.Contract, counts.Product, target.inUse()-counts.InUse())
 		if s.Follows(rules.MetersHaveDetails) {
 			s.meterUse(from, counts.Product, source.inUse()+counts.InUse())
@@ -258,7 +268,10 @@ func (s *State) supplyRefusal(c *contracts.Contract, old, next *Pool) *fsmpb.Ref
 	case old != nil && contracts.VendorOf(old.Contract) != c.Vendor:
 		// Another vendor's products are different ones, even if their names are the same (rule V2).
 		return refusals.New(refusals.VendorDiffers, "pool", old.Name, "contract", c.Key())
-	case old != nil && (old.Stock != nil || s.changesValues(old, c)), s.NeedsStock(old, next):
+	case old != nil && (old.Stock != nil || s.changesValues(old, c)):
+		// Seats in use may have to move one by one, for example to get the new contract's custom values.
+		return s.stockRefusal(old, next)
+	case s.NeedsStock(old, next):
 		return s.stockRefusal(old, next)
 	case old != nil && old.Contract != next.Contract:
 		return cmp.Or(s.moveRefusal(c, old, next), s.poolQuotaRefusal(old, next))
@@ -272,6 +285,7 @@ func (s *State) supplyRefusal(c *contracts.Contract, old, next *Pool) *fsmpb.Ref
 // nobody loses a seat (rule P1).
 func (s *State) moveRefusal(to *contracts.Contract, old, next *Pool) *fsmpb.Refusal {
 	if s.Meta.Rules == 0 {
+		// Under the original rules, a pool can't change its contract.
 		return refusals.New(refusals.PoolExists, "pool", old.Name, "contract", old.Contract)
 	}
 	if _, refusal := s.contracts().StartedContract(to.Key()); refusal != nil {
@@ -312,7 +326,8 @@ func (t *Tables) takeoverRefusal(to, from *contracts.Contract, p *Pool) *fsmpb.R
 		return refusals.New(refusals.ContractInUse, "pool", p.Name, "contract", from.Key(), "line", product,
 			"used", used)
 	}
-	for _, occ := range t.occupants(p, func(*contracts.Contract) bool { return true }) {
+	anyContract := func(*contracts.Contract) bool { return true }
+	for _, occ := range t.occupants(p, anyContract) {
 		granted := t.wouldGrant(to, to, t.requestOf(occ))
 		if !granted || !occ.endsBy(to.EndsMs()) || !canTakeOver(to, from, occ.product, "") {
 			return inUse(occ.product)
@@ -391,13 +406,17 @@ func (s *State) DeletePool(cmd *fsmpb.DeletePool) (fsmpb.Result, *fsmpb.Refusal)
 	}
 	if (s.hasLeases(p) || s.HasTickets(p)) && !cmd.Force {
 		total := s.UseOf(p)
-		used := cmp.Or(total.InUse(), total.Used)
+		used := total.InUse()
+		if used == 0 {
+			used = total.Used // this includes standby seats
+		}
 		facts := []any{"pool", p.Name, "used", used, "offered", total.Offered, "waiting", total.Waiting}
 		if p.Watch != nil {
 			facts = append(facts, "server", p.Watch.Server)
 		}
 		return nil, refusals.New(refusals.PoolInUse, facts...)
 	}
+	// Even Force can't end a borrow that may not be returned early. The end time 0 is before that of every borrow.
 	if refusal := s.borrowsRefusal(p, 0); refusal != nil {
 		return nil, refusal
 	}
@@ -413,8 +432,9 @@ func (s *State) DeletePool(cmd *fsmpb.DeletePool) (fsmpb.Result, *fsmpb.Refusal)
 	}}, nil
 }
 
-// DrainPool ends up to limit tickets and leases of an ended pool. It removes a Deleting pool once that
-// is empty. Some leases are only withdrawn; it returns their ids (rules S4, V8).
+// DrainPool ends up to limit tickets and leases of an ended pool. It removes a Deleting pool once that is empty. A
+// lease whose program may still be running is only withdrawn, and keeps its seats for now. DrainPool returns the ids of
+// those leases (rules S4, V8).
 func (s *State) DrainPool(p *Pool, done *fsmpb.Expired, limit int) (withdrawn []uint64) {
 	for _, ticket := range s.PoolTickets(p, limit) {
 		limit--
@@ -430,6 +450,7 @@ func (s *State) DrainPool(p *Pool, done *fsmpb.Expired, limit int) (withdrawn []
 	}
 	leases := s.PoolLeases(p, limit)
 	if !s.Follows(rules.PoolsDrainByAge) {
+		// Earlier rules end the same number of leases, but in the order of their users.
 		leases = s.leasesByUser(p)[:len(leases)]
 	}
 	for _, l := range leases {
@@ -444,19 +465,24 @@ func (s *State) DrainPool(p *Pool, done *fsmpb.Expired, limit int) (withdrawn []
 	if !s.needsDraining(p) {
 		s.EndingPools.Delete(p.Name)
 		if p.Deleting && !s.hasLeases(p) {
-			s.MarkContractsChanged(p.Contracts()...)
-			s.unindexPool(p)
-			s.markNeighbours(p)
-			s.retirePoolName(p)
-			s.PoolTable.Delete(&s.Checksum, p.Name)
-			s.PoolUses.Delete(p.ID)
-			s.PaceTable.Delete(&s.Checksum, p.ID)
-			s.SetSighting(p, nil)
+			s.removeDrainedPool(p)
 		}
 	}
 	s.WakeContracts(p.Contracts()...)
 	s.dropOwnContract(p)
 	return withdrawn
+}
+
+// removeDrainedPool removes an empty pool from all tables and indexes.
+func (s *State) removeDrainedPool(p *Pool) {
+	s.MarkContractsChanged(p.Contracts()...)
+	s.unindexPool(p)
+	s.markNeighbours(p)
+	s.retirePoolName(p)
+	s.PoolTable.Delete(&s.Checksum, p.Name)
+	s.PoolUses.Delete(p.ID)
+	s.PaceTable.Delete(&s.Checksum, p.ID)
+	s.SetSighting(p, nil)
 }
 
 // sharedQueues returns the other pools of the same contracts that have waiting tickets, and can use

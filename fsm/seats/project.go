@@ -30,16 +30,7 @@ func (s *State) ConvertProject(cmd *fsmpb.ConvertProject) (fsmpb.Result, *fsmpb.
 		User: l.User, Client: l.Client, Holder: cmd.Holder,
 	}}
 	if s.Follows(rules.PoolsKnowWhoAsks) {
-		holder := s.HolderOf(s.PoolByID(l.PoolID), l)
-		r.Ask.Groups = holder.claimedGroups
-		r.Ask.Ip = holder.ip
-		r.Ask.VouchedGroups = holder.vouchedGroups
-		r.Ask.Logins = true
-		if details := l.Details; details != nil {
-			r.Ask.ReleasedMs = details.releasedMs
-			r.Ask.Proof = details.proof
-			r.Ask.TrustedKeys = details.trusted
-		}
+		s.copyLeaseOriginTo(r.Ask, l)
 	}
 	if cmd.Product != project.Product {
 		if refusal := s.conversionRefusal(r, project); refusal != nil {
@@ -49,6 +40,21 @@ func (s *State) ConvertProject(cmd *fsmpb.ConvertProject) (fsmpb.Result, *fsmpb.
 		s.noteServed(r.pool, cmd.Product, l.User, s.Now.WallMs)
 	}
 	return &fsmpb.Outcome_Project{Project: &fsmpb.ProjectStatus{Project: project.Proto()}}, nil
+}
+
+// copyLeaseOriginTo adds to a request what a lease knows of its holder and their program, so that the request is
+// checked in the same way as the lease's checkout.
+func (s *State) copyLeaseOriginTo(ask *fsmpb.Checkout, l *Lease) {
+	holder := s.HolderOf(s.PoolByID(l.PoolID), l)
+	ask.Groups = holder.claimedGroups
+	ask.Ip = holder.ip
+	ask.VouchedGroups = holder.vouchedGroups
+	ask.Logins = true // a login can match the e-mail addresses in the pool's rules
+	if details := l.Details; details != nil {
+		ask.ReleasedMs = details.releasedMs
+		ask.Proof = details.proof
+		ask.TrustedKeys = details.trusted
+	}
 }
 
 // conversionRefusal checks the conditions for a conversion, as if the current token had been checked in first.
@@ -67,13 +73,19 @@ func (s *State) conversionRefusal(r *Request, project *Holding) *fsmpb.Refusal {
 	if r.model == signed.Mono && project.Connections > 1 {
 		return refusals.New(refusals.ProjectShared, "project", project.Project, "connections", project.Connections)
 	}
+	return s.conversionCapacityRefusal(r, project)
+}
+
+// conversionCapacityRefusal checks that a token of the new product is free, and that nobody is waiting for it. It takes
+// the current token and its connection out of the counts, and puts them back before it returns.
+func (s *State) conversionCapacityRefusal(r *Request, project *Holding) *fsmpb.Refusal {
 	s.addUse(r.pool, project.Product, project.Held.freed())
 	defer s.addUse(r.pool, project.Product, project.Held.taken())
 	// Either the old or the new token is mono, so there is only one connection.
 	connection := s.sessions(project.Key(), 1)[0]
 	s.tallyLease(store.Remove, connection)
 	defer s.tallyLease(store.Add, connection)
-	refusal = cmp.Or(r.checkCount(), r.checkLimits())
+	refusal := cmp.Or(r.checkCount(), r.checkLimits())
 	if refusal == nil {
 		refusal = r.checkSeats()
 	}
@@ -87,7 +99,8 @@ func (s *State) conversionRefusal(r *Request, project *Holding) *fsmpb.Refusal {
 	return refusal
 }
 
-// countJoiningTickets counts the waiting tickets that a conversion would serve (rule H3).
+// countJoiningTickets counts the tickets that wait to connect to the same project. They would share its new team token,
+// so they don't compete with the conversion (rule H3).
 func (t *Tables) countJoiningTickets(r *Request) (n uint64) {
 	if !t.Follows(rules.TicketsJoinSharedSeats) || r.model != signed.Team {
 		return 0
@@ -125,5 +138,6 @@ func (s *State) convertToken(r *Request, project *Holding) *Holding {
 // Projects returns up to limit open projects of a pool whose names come after the given one.
 func (t *Tables) Projects(pool, after string, limit int) []*Holding {
 	ofPool := func(x *Holding) bool { return x.Pool == pool && x.Project != "" }
-	return lists.UpTo(limit, store.RowsWhile(t.HoldingTable, projectKey(pool, after)+"\x00", ofPool))
+	from := projectKey(pool, after) + "\x00" // the smallest key after that project's
+	return lists.UpTo(limit, store.RowsWhile(t.HoldingTable, from, ofPool))
 }

@@ -66,8 +66,8 @@ func (t *Tables) headStartRefusal(p *Pool, ticket *Ticket) *fsmpb.Refusal {
 	return r.checkHeadStart()
 }
 
-// MaxPassing is how many different seat counts are tried behind the first ticket of a lane. The smallest counts are
-// tried, so no seat stays free that a ticket could use.
+// MaxPassing limits the search for tickets that may overtake the first one of a lane (see appendPassers). The search
+// starts with the smallest requests, so no seat stays free that a ticket could use.
 const MaxPassing = 64
 
 // MayBePassed reports whether later requests may still overtake a ticket that gets no seats (rule Q6). The time
@@ -86,6 +86,8 @@ func (t *Tables) appendPassers(list []head, first head) []head {
 	if !t.MayBePassed(first.holdback.pool, ticket) {
 		return list
 	}
+	// Within a lane, WaiterCounts is sorted by the number of seats requested, and then by turn. from is the position in
+	// that index at which the search continues.
 	from := waiter{pool: first.pool, product: first.product, lane: first.lane, kind: first.kind}
 	for range MaxPassing {
 		candidate := first.holdback.limits.nextWaiter(t.WaiterCounts, from)
@@ -98,9 +100,9 @@ func (t *Tables) appendPassers(list []head, first head) []head {
 		other, _ := t.TicketTable.Get(candidate.id)
 		switch {
 		case t.ticketExpired(other):
-			from.id++
+			from.id++ // Go on with the next ticket.
 		case other == ticket:
-			return list
+			return list // All remaining tickets need at least as many seats as the first one.
 		default:
 			list = append(list, head{candidate, first.holdback})
 			from.turn = lastTurn // Go on with the next higher count.
@@ -134,9 +136,10 @@ func (s *State) beginPace(p *Pool) {
 func (s *State) updatePace(p *Pool) {
 	old := s.paceOf(p.ID)
 	now := s.Now.LeaseMs()
-	mean := now - old.SinceMs
+	interval := now - old.SinceMs
+	mean := interval
 	if old.Offers > 0 {
-		mean = old.MeanMs + (mean-old.MeanMs)/paceWeight
+		mean = old.MeanMs + (interval-old.MeanMs)/paceWeight
 	}
 	s.setPace(&fsmpb.PaceRecord{Pool: p.ID, SinceMs: now, MeanMs: mean, Offers: old.Offers + 1})
 }

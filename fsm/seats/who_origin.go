@@ -9,6 +9,9 @@ import (
 	"github.com/licet/licet/fsm/rules"
 )
 
+// A request's "origin" is what the receiving node knows about the caller: their IP address, and the groups that the
+// node has verified ("vouched" groups), as opposed to those that the client merely claims.
+
 // MaxVouched bounds the groups that a node vouches for in one command.
 const MaxVouched = plain.MaxEntries
 
@@ -21,16 +24,20 @@ func (s *State) AddObservedOrigin(ask *fsmpb.Checkout) {
 	}
 	const longestIP = len("ffff:ffff:ffff:ffff:ffff:ffff:ffff:ffff")
 	c := s.Command
+	// Let a login match the e-mail addresses in a pool's rules. Queued requests (tickets) from earlier rules lack this
+	// flag, and so keep their behaviour.
 	ask.Logins = true
 	if len(c.GetIp()) <= longestIP {
 		ask.Ip = c.GetIp()
 	}
 	if s.Follows(rules.ProofsGetBoundSeats) {
+		// A proof is a signed response. A caller who names the keys that they trust wants one too (rule C6).
 		ask.TrustedKeys = s.knownKeys(slices.Concat(ask.Choice.GetVendorKeys(), c.GetTrustedKeys()))
 		ask.Proof = c.GetProof() || len(ask.TrustedKeys) > 0
 	}
+	// Queue the request separately from those that other contracts would serve (rule Q1).
 	ask.Apart = s.Follows(rules.QueuesAreServedLast) && ask.Queue
-	// The strings of a command share the memory of its whole entry, which a ticket must not hold.
+	// A command's strings point into its whole log entry. Copy them, so that a ticket doesn't keep the entry in memory.
 	if ask.Queue {
 		ask.Ip = strings.Clone(ask.Ip)
 	}
@@ -41,7 +48,8 @@ func (s *State) AddObservedOrigin(ask *fsmpb.Checkout) {
 	}
 }
 
-// prepareExplain sets a fork's clock, and adds the address and the vouched groups of cmd to a request.
+// prepareExplain prepares s, a temporary copy of the state, to explain whether a checkout would succeed at nowMs. cmd
+// is the checkout as it was received, and ask is its normalised form, which gets the origin from cmd.
 func (s *State) prepareExplain(ask, cmd *fsmpb.Checkout, nowMs int64) {
 	s.Now = s.Now.Tick(nowMs, 0)
 	s.Command = &fsmpb.Command{Ip: cmd.Ip, Groups: cmd.VouchedGroups, TrustedKeys: cmd.TrustedKeys}
@@ -76,11 +84,14 @@ func leaseDetailsOf(r *Request) *LeaseDetails {
 	if r.pool.names.needsOrigin {
 		details.ip = strings.Clone(r.Ask.Ip)
 	}
+	// Machine is the normalised spelling of Client. Store it only if it differs by more than the domain and the case.
 	if r.Ask.Machine != "" && ShortHostName(r.Ask.Machine) != ShortHostName(plain.Lower(r.Ask.Client)) {
 		details.machine = r.Ask.Machine
 	}
 	details.proof = r.Ask.Proof
 	details.trusted = r.Ask.TrustedKeys
+	// The program's release date limits the contracts to which the lease can move. Earlier rules keep it only for
+	// projects.
 	if r.Ask.Project != "" || r.Tables.Follows(rules.SeatsMoveAsRequests) {
 		details.releasedMs = r.Ask.ReleasedMs
 	}

@@ -44,6 +44,7 @@ func (s Store) WriteRequest(ctx context.Context, r Request) ([]byte, error) {
 	}
 	// Lock the borrow to this machine, even if the request has another host name.
 	r.Checkout.Portable = false
+	// Child means that the application itself has started this process, so the seat is for its own user.
 	request := requestFile{Checkout: r.Checkout, ForSelf: r.Child || r.UserOmitted}
 	if borrows := slices.DeleteFunc(s.unexpiredBorrows(&r), Entry.isLockedElsewhere); len(borrows) > 0 {
 		request.Checkout = r.replacementFor(borrows[0])
@@ -116,8 +117,9 @@ func (s Store) Load(ctx context.Context, file []byte, endpoints []string) (apiv1
 	if err != nil {
 		return apiv1.Lease{}, err
 	}
-	e.inheritSlots(replaced)
-	if err := s.save(&e, false); err != nil {
+	e.inheritSlots(replaced) // programs that run on the replaced borrows now count towards this one
+	const withLock = false   // the borrow doesn't depend on this process staying alive
+	if err := s.save(&e, withLock); err != nil {
 		return apiv1.Lease{}, storageError(err)
 	}
 	removeAll(replaced)

@@ -37,7 +37,7 @@ type poolDay struct {
 	leases, tickets map[uint64]*events.Event
 	accounts        map[account]*balance
 	pages           [dayrecord.PageKinds][]byte
-	// products are the products that occur in the events. denied is true if a request got no seat at once.
+	// products are the products that occur in the events. hasDenials is true if a request got no seat at once.
 	products   map[string]bool
 	hasDenials bool
 }
@@ -74,8 +74,9 @@ func (b *dayBuilder) addEvent(event *events.Event) {
 	if event.Pool == "" || otherPool || !b.source.ownPools.Contains([]byte(event.Pool)) {
 		return
 	}
+	// ledger.End and ledger.Last are the time and the number of the audit entry that was read last.
 	b.advance(b.ledger.End)
-	b.lastSeq = max(b.ledger.Last, 1) - 1
+	b.lastSeq = max(b.ledger.Last, 1) - 1 // the entry before it, or 0
 	pool := b.pools[event.Pool]
 	if pool == nil {
 		pool = &poolDay{
@@ -171,7 +172,7 @@ func (b *dayBuilder) encodeSeatTime(pool *poolDay, until time.Time) []byte {
 			encoded = dayrecord.AppendEvent(encoded, b.date, &events.Event{
 				Kind:     events.SeatTimeUsed,
 				At:       b.date,
-				Seats:    total.seatMs,
+				Seats:    total.seatMs, // this kind of event counts seat-milliseconds
 				Checkout: checkout,
 			})
 			pool.products[key.product] = true
@@ -190,12 +191,15 @@ func (p *poolDay) clearAccounts() {
 	}
 }
 
-// advance closes the days that end by a moment.
+// advance opens the first day once the report's period has begun, and passes each day that has ended by now to onDay.
 func (b *dayBuilder) advance(now time.Time) {
 	if b.date.IsZero() && !now.Before(b.From) {
 		b.openDay(b.From)
 	}
-	for end := b.date.Add(calc.Day); !b.date.IsZero() && !now.Before(end) && b.err == nil; end = end.Add(calc.Day) {
+	if b.date.IsZero() {
+		return // the period has not begun
+	}
+	for end := b.date.Add(calc.Day); !now.Before(end) && b.err == nil; end = end.Add(calc.Day) {
 		// Yield after each day, because years can lie between two audit entries.
 		b.err = cmp.Or(b.onDay(b.record(end, nil)), b.yield())
 		b.openDay(end)

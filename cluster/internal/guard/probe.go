@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/hashicorp/raft"
+
 	"github.com/licet/licet/cluster/clusterpb"
 	"github.com/licet/licet/cluster/internal/feature"
 	"github.com/licet/licet/cluster/internal/identity"
@@ -73,7 +75,7 @@ func (g *Guard) checkSuperseded(reply *clusterpb.ProbeReply) error {
 // Cluster ids start with a timestamp, so the smaller id is the older cluster.
 //
 // A cluster with contracts may be the intended replacement for a lost one. A node of such a cluster stops only if the
-// older cluster's leader has not removed it, and its data directory stays usable.
+// older cluster's leader has not removed it. Even then, its data directory is not marked as superseded.
 func (g *Guard) checkDuplicateCluster(ownCluster string, reply *clusterpb.ProbeReply) error {
 	theirsIsNewer := reply.Cluster > ownCluster
 	knowsThisNode := reply.Member || reply.Former
@@ -102,10 +104,7 @@ func (g *Guard) DescribeMembership(
 	ctx context.Context, request *clusterpb.ProbeRequest, reply *clusterpb.ProbeReply, view *fsm.View,
 ) {
 	members := g.core.RaftServers()
-	committed := false
-	if len(members) > 0 {
-		committed = g.isCommitted(members)
-	}
+	committed := len(members) > 0 && g.isCommitted(members)
 	for _, m := range members {
 		reply.Member = reply.Member || string(m.ID) == request.Node
 		if committed {
@@ -116,26 +115,37 @@ func (g *Guard) DescribeMembership(
 		reply.MembersIndex = g.core.Identity.MembersIndex()
 	}
 	if caller, ok := transport.PeerNode(ctx); ok {
-		g.recordCaller(caller, request)
-		reply.Former = g.core.Identity.IsExcluded(caller)
-		reply.Removed = g.core.Identity.WasRemoved(caller)
-		if !identity.IsOtherCluster(reply.Cluster, request.Cluster) {
-			g.Progress.record(caller, MemberProgress{request.Admission, request.Term, request.AppliedIndex}, members)
-		}
-		seen := g.Progress.Of(caller, request.Admission)
-		reply.SeenIndex = seen.Index
-		reply.SeenTerm = seen.term
-		// This may come from an uncommitted configuration. That is safe, because the old member's
-		// removal is committed before a new admission starts.
-		reply.CallerAdmission = g.core.AdmissionOf(caller)
+		g.recordAndDescribeCaller(caller, request, reply, members)
 	}
 	reply.Recovery = g.core.Identity.Recovery().Proto()
+	// Say whether this node has stopped serving because its state differs from that of the others.
 	reply.Differs = g.comparisons.fault.Load() != nil
 	if request.AppliedIndex < view.Index() {
+		// The caller is behind, so it can compare its state only with the one that this node had at the same index.
 		reply.EarlierIndex = request.AppliedIndex
 		reply.EarlierDigest = g.core.Replica.Digests.At(request.AppliedIndex)
 	}
 	reply.Leads = committed && g.core.LeaderTerm.Load() != 0
+}
+
+// recordAndDescribeCaller records how far a caller's log has got. It tells the caller whether it is a former member,
+// and the furthest progress that this node has seen from it. Admission numbers distinguish members that have had the
+// same node id.
+func (g *Guard) recordAndDescribeCaller(
+	caller string, request *clusterpb.ProbeRequest, reply *clusterpb.ProbeReply, members []raft.Server,
+) {
+	g.recordCaller(caller, request)
+	reply.Former = g.core.Identity.IsExcluded(caller)
+	reply.Removed = g.core.Identity.WasRemoved(caller)
+	if !identity.IsOtherCluster(reply.Cluster, request.Cluster) {
+		g.Progress.record(caller, MemberProgress{request.Admission, request.Term, request.AppliedIndex}, members)
+	}
+	seen := g.Progress.Of(caller, request.Admission)
+	reply.SeenIndex = seen.Index
+	reply.SeenTerm = seen.term
+	// This may come from an uncommitted configuration. That is safe, because the old member's
+	// removal is committed before a new admission starts.
+	reply.CallerAdmission = g.core.AdmissionOf(caller)
 }
 
 // recordReply records what a member reports in its answer to a probe.

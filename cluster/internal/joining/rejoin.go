@@ -26,6 +26,9 @@ import (
 	"github.com/licet/licet/internal/system/pace"
 )
 
+// A data directory is a "copy" if it was copied or moved from where the node last ran, and the "original" otherwise. An
+// admission number distinguishes members that have had the same node id.
+
 // rejoinTimeout is how long a rejoining node looks for the others before it gives up.
 const rejoinTimeout = 15 * time.Second
 
@@ -50,6 +53,7 @@ func (j *Joiner) Rejoin() (err error) {
 	needsOthers := len(log.Members) == 0 || slices.ContainsFunc(log.Members, isOtherVoter)
 	isAlone := directory.Cluster == "" || !needsOthers
 	if !directory.Left && isAlone {
+		// There is no other voter to ask, so the copy simply takes the original's place.
 		return ownIdentity.MarkAsOriginal()
 	}
 	resumed, err := j.resumeOrLeave(ownIdentity, log)
@@ -63,17 +67,24 @@ func (j *Joiner) Rejoin() (err error) {
 		return ownIdentity.MarkAsOriginal()
 	}
 	j.core.Log.Info("rejoining as a new member; the audit trail is kept", "copy", directory.Copy)
-	// Delete the identity last, so that an interrupted start repeats this step.
-	err = ownIdentity.MarkLeft()
+	if err := ownIdentity.MarkLeft(); err != nil {
+		return err
+	}
+	return deleteFormerMemberFiles(o.DataDir)
+}
+
+// deleteFormerMemberFiles deletes the log and the other files of the old membership. It deletes the identity last, so
+// that an interrupted start repeats this step.
+func deleteFormerMemberFiles(dataDir string) error {
 	files := []string{
 		raftstore.File, raftstore.SnapshotDir, guard.ProgressFile, timekeeper.ContactFile, homenode.File, identity.File,
 	}
 	for _, name := range files {
-		if err == nil {
-			err = os.RemoveAll(filepath.Join(o.DataDir, name))
+		if err := os.RemoveAll(filepath.Join(dataDir, name)); err != nil {
+			return err
 		}
 	}
-	return err
+	return nil
 }
 
 // unreadableLogEnd stands for the end of a log that exists but can't be read.
@@ -114,12 +125,13 @@ func (j *Joiner) resumeOrLeave(
 	left, _ := own.HasLeft()
 	mayResume := !left && len(log.Members) > 0
 	if mayResume {
+		// Let other copies compare their logs with this one.
 		stop := waiting.serve(j.core.Options.Port)
 		defer stop()
 	}
 	ctx, cancel := context.WithTimeout(j.core.Ctx, rejoinTimeout)
 	defer cancel()
-	var missing []string
+	var missing []string // the nodes that have not responded to the comparison
 	var lastErr error
 	for pace.Sleep(ctx, retryInterval) {
 		leader, err := j.findLeader(others, own, &addresses)
@@ -142,8 +154,11 @@ func (j *Joiner) resumeOrLeave(
 		if lastErr == nil {
 			lastErr = j.requestOwnRemoval(ctx, others, leader, own.Admission())
 		}
-		if lastErr == nil || errors.Is(lastErr, identity.ErrNotMember) {
-			return nil, lastErr
+		if lastErr == nil {
+			return nil, nil // the cluster no longer has the old member
+		}
+		if errors.Is(lastErr, identity.ErrNotMember) {
+			return nil, lastErr // trying again would not help
 		}
 	}
 	return nil, cmp.Or(lastErr, noLeaderError(missing))
@@ -201,8 +216,9 @@ func (j *Joiner) checkLogCanBeDeleted(
 	forked := theirs.AtMs > ours.AtMs && !isStillMember
 	// Their ends can be compared only if this node missed exactly one recovery, and both ends are known.
 	incomparable := theirs.AfterMs != ours.AtMs || theirs.End.Index == 0 || end == unreadableLogEnd
+	hasLog := end.Index != 0
 	switch {
-	case forked && incomparable && end.Index != 0:
+	case forked && incomparable && hasLog:
 		return fmt.Errorf("the cluster was recovered from a log that can't be compared with this node's log, which "+
 			"may contain additional writes. %s, %s: %w", advice, j.core.RejoinAdvice(), identity.ErrNotMember)
 	case forked && end.Compare(theirs.End) > 0:
@@ -210,7 +226,7 @@ func (j *Joiner) checkLogCanBeDeleted(
 			"this node's log is ahead of the cluster's: it ends at %s, but the recovered log ended at %s. %s, %s: %w",
 			end, theirs.End, advice, j.core.RejoinAdvice(), identity.ErrNotMember)
 	case !forked && end.Compare(identity.Position{Term: leader.LastTerm, Index: leader.LastIndex}) > 0:
-		// That leader may be out of date, so this error lets the node ask again.
+		// That leader may be out of date, so this error doesn't wrap ErrNotMember, and the caller tries again.
 		return fmt.Errorf(
 			"this node's log is ahead of the cluster's: it ends at %s, but leader %s is in term %d at entry %d. "+
 				"%s, %s", end, leader.Node, leader.LastTerm, leader.LastIndex, advice, j.core.RejoinAdvice())

@@ -37,7 +37,7 @@ func taggedFields(t reflect.Type) (list []structField) {
 // decodeObject reads the YAML mapping at path into a struct, and records unknown and missing fields.
 func (d *yamlDecoder) decodeObject(pairs []yamlfile.Pair, path string, into reflect.Value, limits noun.Fields) {
 	fields := taggedFields(into.Type())
-	prefix := strings.TrimPrefix(path+".", ".")
+	prefix := strings.TrimPrefix(path+".", ".") // empty at the top level
 	d.forEachField(pairs, prefix, func(fieldPath, name string, value *yamlfile.Node) {
 		i := slices.IndexFunc(fields, func(field structField) bool { return field.name == name })
 		switch {
@@ -81,7 +81,7 @@ func (d *yamlDecoder) decodeValue(
 		into.Set(reflect.New(into.Type().Elem()))
 		d.decodeValue(path, node, into.Elem(), options, field)
 		if limits.Kind == noun.KindTime && node.Text == "" {
-			into.SetZero()
+			into.SetZero() // an empty time becomes nil instead of a pointer to the zero time
 		}
 	case reflect.Struct:
 		d.decodeStruct(path, node, into, options, limits.Fields)

@@ -27,9 +27,13 @@ type plan struct {
 
 type sentences []string
 
+func (list *sentences) addf(format string, args ...any) {
+	*list = append(*list, fmt.Sprintf(format, args...))
+}
+
 func (list *sentences) addIf(applies bool, format string, args ...any) {
 	if applies {
-		*list = append(*list, fmt.Sprintf(format, args...))
+		list.addf(format, args...)
 	}
 }
 
@@ -69,22 +73,22 @@ func (r *revocation) planToBegin(tokens []apiv1.Token, keys []string) (p plan) {
 	clientsTrustCA := r.replacesAuthority() && c.APIUsesOwnCertificate()
 
 	p.Changes.addIf(r.isMember, "Member %s is removed.", r.node)
-	p.Changes.addIf(true, "These members have new signing, gossip and token keys: %s.", r.memberList())
+	p.Changes.addf("These members have new signing, gossip and token keys: %s.", r.memberList())
 	p.Changes.addIf(r.replacesAuthority(),
 		"The members have a new CA, in %s. They reject certificates and join commands from the old CA.", c.TLS.CA)
 	p.Changes.addIf(replacesFiles, "The members have a new operator token, in %s.", c.Auth.OperatorTokenFile)
 	p.Changes.addIf(staffTokens != "",
 		"These tokens are revoked, because their secrets can be derived from a node's data: %s.", staffTokens)
-	p.Changes.addIf(true, "Everybody is signed out of the console.")
+	p.Changes.addf("Everybody is signed out of the console.")
 
 	p.StillValid.addIf(programTokens != "", "These tokens of desktops, jobs and applications: %s.", programTokens)
 	p.StillValid.addIf(clientsTrustCA,
 		"The old CA, for clients that still trust it. An attacker can impersonate a server to those clients.")
-	p.StillValid.addIf(true,
+	p.StillValid.addf(
 		"Everything signed with the old signing key: proofs of seats, license keys, borrow tokens and backups.")
 
-	p.ToDo.addIf(true, "Check `licet audit list` for unauthorised changes since the loss.")
-	p.ToDo.addIf(true, "Write a new recovery file with `licet cluster recovery-file FILE`, and destroy the old one.")
+	p.ToDo.addf("Check `licet audit list` for unauthorised changes since the loss.")
+	p.ToDo.addf("Write a new recovery file with `licet cluster recovery-file FILE`, and destroy the old one.")
 	p.ToDo.addIf(r.node != "" && len(r.members)%2 == 0,
 		"Install another node, because the cluster now has only %d. "+
 			"Do this first, so that new connection files include it.", len(r.members))
@@ -98,7 +102,7 @@ func (r *revocation) planToBegin(tokens []apiv1.Token, keys []string) (p plan) {
 		"Send the vendors the new cluster_key line from `licet cluster keys`, and ask "+
 			"them to sign these contracts with it: %s.", contracts)
 	p.ToDo.addIf(r.hasInstances, "Give each instance a new license key: `licet instance key`.")
-	p.ToDo.addIf(true, "If anybody verifies offline with the cluster's public key, give them the new one now: "+
+	p.ToDo.addf("If anybody verifies offline with the cluster's public key, give them the new one now: " +
 		"`licet cluster keys --out FILE`.")
 	p.ToDo.addIf(replacesFiles && c.Auth.MetricsTokenFile != "", "Give Prometheus the new token in %s.",
 		c.Auth.MetricsTokenFile)
@@ -111,7 +115,7 @@ func (r *revocation) planToBegin(tokens []apiv1.Token, keys []string) (p plan) {
 	p.ToDo.addIf(r.node != "",
 		"If `licet status` shows seats that are kept for the node, and no program is running at its site, free them: "+
 			"`licet cluster mark-down %s`.", r.node)
-	p.ToDo.addIf(true, "Then run `licet cluster revoke-node --finish`.")
+	p.ToDo.addf("Then run `licet cluster revoke-node --finish`.")
 	return p
 }
 
@@ -133,8 +137,8 @@ func (r *revocation) planToFinish(stolen []apiv1.Token) (p plan) {
 	p.Risks.addIf(contracts != "",
 		"These contracts are still signed for an old key, so the vendors' programs will reject their seats: %s.",
 		contracts)
-	p.ToDo.addIf(true, "Write a new recovery file with `licet cluster recovery-file FILE`, and destroy the old one.")
-	p.ToDo.addIf(true, "If anybody verifies offline with the cluster's public keys, "+
+	p.ToDo.addf("Write a new recovery file with `licet cluster recovery-file FILE`, and destroy the old one.")
+	p.ToDo.addf("If anybody verifies offline with the cluster's public keys, " +
 		"give them a file without the old ones: `licet cluster keys --out FILE`.")
 	return p
 }
@@ -142,6 +146,7 @@ func (r *revocation) planToFinish(stolen []apiv1.Token) (p plan) {
 // stillInUse returns the old tokens that programs may depend on. As long as no program has used a new token, an old
 // one counts however long ago it was used, because the company may be closed for the holidays.
 func (r *revocation) stillInUse(stolen []apiv1.Token) []apiv1.Token {
+	// A revocation records its progress by creating marker tokens. Ids ascend, so a higher id means a new token.
 	newTokenWasUsed := slices.ContainsFunc(r.tokens, func(t apiv1.Token) bool {
 		return t.ID > r.lastMarker.ID && isProgramToken(t) && t.Used != nil
 	})
@@ -168,7 +173,7 @@ func (r *revocation) externalSecrets() string {
 	list.addIf(c.OIDC.ClientSecretFile != "", "oidc.client_secret_file")
 	list.addIf(c.Mail.PasswordFile != "", "mail.password_file")
 	list.addIf(c.Mail.OAuthSecretFile != "", "mail.oauth_secret_file")
-	list.addIf(c.Backup.CopyDir+c.Backup.CopyCommand != "", "the credentials for copying backups")
+	list.addIf(c.Backup.CopyDir != "" || c.Backup.CopyCommand != "", "the credentials for copying backups")
 	return strings.Join(list, ", ")
 }
 

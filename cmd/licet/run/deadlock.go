@@ -83,7 +83,7 @@ func (o outerSeat) isHeld(ctx context.Context, c *client.Client) bool {
 		// A job that was suspended gets a new lease, so it holds the seat as long as its process exists.
 		return processExists(o.pid)
 	}
-	// A client token is forbidden to read a lease only if the lease exists.
+	// The cluster responds with "forbidden" only for a lease that exists, so that error shows that the seat is held.
 	return client.CodeOf(err) == apiv1.CodeForbidden
 }
 
@@ -136,6 +136,9 @@ func checkSelfDeadlock(
 		}
 		blockedPool = answer.Pool
 	}
+	if blockedPool == "" {
+		return nil
+	}
 	return check.errorFor(blockedPool)
 }
 
@@ -149,10 +152,13 @@ type deadlockCheck struct {
 	leases    []apiv1.Lease
 }
 
-// outerWeight adds up the outer seats of a pool and a product. An empty name stands for any.
+// anyPool and anyProduct are wildcards for outerWeight.
+const anyPool, anyProduct = "", ""
+
+// outerWeight adds up the outer seats of a pool and a product.
 func (check deadlockCheck) outerWeight(pool, product string) (sum uint64) {
 	for _, o := range check.outer {
-		if (pool == "" || o.pool == pool) && (product == "" || o.product == product) {
+		if (pool == anyPool || o.pool == pool) && (product == anyProduct || o.product == product) {
 			sum += o.weight
 		}
 	}
@@ -174,23 +180,27 @@ func (check deadlockCheck) failsForever(
 	if check.blockedByOwnSeats(ctx, c, pool, condition) {
 		return true
 	}
+	// heldWeight is the part of the exhausted limit that stays taken while the request waits.
 	heldWeight := check.outerWeight(pool, check.checkout.Product)
 	limit := numericFact(condition, "limit")
 	switch condition.Code {
 	case apiv1.CodePoolFull:
-		heldWeight = check.outerWeight(pool, "") + check.ownWeight
+		heldWeight = check.outerWeight(pool, anyProduct) + check.ownWeight
 	case apiv1.CodeQuantityReached:
-		// Other pools may have the rest of the contract's seats.
-		heldWeight = check.outerWeight("", check.checkout.Product)
+		// The limit is the contract's, so the seats of all pools count.
+		heldWeight = check.outerWeight(anyPool, check.checkout.Product)
 		return heldWeight > 0 && heldWeight+check.requestedWeight(condition) > limit
 	case apiv1.CodeLimitReached:
 		limit = numericFact(condition, "max")
 	}
-	if heldWeight > 0 && limit > 0 && heldWeight+check.requestedWeight(condition) > limit {
-		return true
-	}
-	// The wait is also endless if the enclosing jobs hold all seats that are in use.
-	heldWeight = check.outerWeight(pool, "")
+	neverFits := heldWeight > 0 && limit > 0 && heldWeight+check.requestedWeight(condition) > limit
+	return neverFits || check.outerJobsHoldAll(ctx, c, pool)
+}
+
+// outerJobsHoldAll reports whether the enclosing jobs hold all of a pool's seats that are in use. Nobody else can then
+// release a seat.
+func (check deadlockCheck) outerJobsHoldAll(ctx context.Context, c *client.Client, pool string) bool {
+	heldWeight := check.outerWeight(pool, anyProduct)
 	if heldWeight == 0 {
 		return false
 	}
@@ -258,12 +268,9 @@ func (check deadlockCheck) unitsIn(ctx context.Context, c *client.Client, pool a
 	return sum
 }
 
-// errorFor returns the error for a deadlock in a pool, or nil if pool is "".
+// errorFor returns the error for a deadlock in a pool.
 func (check deadlockCheck) errorFor(pool string) error {
-	switch {
-	case pool == "":
-		return nil
-	case len(check.outer) == 0:
+	if len(check.outer) == 0 {
 		return command.Failf(command.ExitRefused,
 			"Ask for fewer seats, or ask the operator for a larger pool or a higher limit.",
 			"pool %s, or what it allows you, is too small for %s together with the job's other seats",

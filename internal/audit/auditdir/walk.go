@@ -40,6 +40,7 @@ func Walk(dir string, after uint64, visit func(w *trail.Write, before *auditfile
 	if err != nil {
 		return err
 	}
+	// Start with the last file that begins at or before the first wanted entry.
 	start := 0
 	for i, f := range list {
 		if f.First <= after+1 {
@@ -134,6 +135,8 @@ func (w *walker) walkPacked(source *os.File) error {
 // numbers from the entry's range.
 func (w *walker) visitEntry(entry *trail.Write, before *auditfile.Hash) {
 	if entry.FirstSeq() <= w.after {
+		// Fold.Rows counts the folded entries. The hash chain is stored only after the last of them (Fold.Before), so
+		// it is unknown if the shortened range still includes any.
 		entry.Fold.Rows = entry.Seq - w.after - 1
 		before = nil
 		if entry.Fold.Rows == 0 {
@@ -188,7 +191,7 @@ func (w *walker) chainBefore(entry *trail.Write) *auditfile.Hash {
 	}
 	switch {
 	case entry.FirstSeq() == 1:
-		return new(auditfile.Hash)
+		return new(auditfile.Hash) // the chain starts with zeros
 	case err != nil:
 		return nil
 	case previous.Header != nil && previous.Header.First == entry.FirstSeq():

@@ -20,10 +20,13 @@ var clusterFields = []string{"site", "ride_out", "standby"}
 // hostedMessages has pairs of an error message that mentions the cluster, and its replacement.
 var hostedMessages = []string{
 	ui.NoQuorumMessage, "The license server can't save changes at the moment, so nothing was changed. Try again later.",
+
 	ui.ErrorMessages[apiv1.CodeOutcomeUnknown],
 	"The license server didn't respond in time, so the change may or may not " +
 		"have been made. Submit the form again: the change won't be applied twice.",
+
 	ui.ErrorMessages[apiv1.CodeShuttingDown], "The license server is restarting. Try again in a moment.",
+
 	ui.ErrorMessages[apiv1.CodeUnsupported],
 	"The license server is being upgraded, so nothing was changed. Try again later.",
 }

@@ -59,28 +59,38 @@ func (n *Narrator) DescribeSeatEvent(event apiv1.PersonEvent, actor ui.Phrase, w
 		template = "{whose} {seat} on {machine} was revoked"
 	}
 	if !withName {
-		// "{user} was denied" becomes "You were denied" on the user's own page, and "Was denied" on another's.
-		isSelf := n.IsSelf(seat.User)
-		if rest, startsWithUser := strings.CutPrefix(template, "{user} "); startsWithUser && isSelf {
-			template = "You " + strings.Replace(rest, "was ", "were ", 1)
-		} else if startsWithUser && rest[0] != '{' {
-			template = strings.TrimSuffix(ui.Sentence(rest), ".")
-		}
-		possessive := "the"
-		if isSelf {
-			possessive = "your"
-		}
-		template = strings.ReplaceAll(template, "{whose}", possessive)
-		template = strings.TrimSuffix(ui.Sentence(template), ".")
+		template = seatTemplateWithoutName(template, n.IsSelf(seat.User))
 	}
 	sentence := ui.ExpandTemplate(template, func(placeholder string) ui.Phrase {
 		return n.fillSeatPlaceholder(placeholder, event, actor)
 	}).Append(".")
 	if seat.Event == "refused" {
 		denial := Denial{apiv1.Code(seat.Cause), event.Detail, event.Facts}
-		sentence = append(sentence.Append(" "), n.LinkPoolIn(ExplainDenial(n.Request, denial, true), seat.Pool)...)
+		const pastTense = true
+		reason := ExplainDenial(n.Request, denial, pastTense)
+		sentence = append(sentence.Append(" "), n.LinkPoolIn(reason, seat.Pool)...)
 	}
 	return sentence
+}
+
+// seatTemplateWithoutName rewrites a template for the page about its user. "{user} was denied" becomes "You were
+// denied" on the viewer's own page, and "Was denied" on another person's.
+func seatTemplateWithoutName(template string, isSelf bool) string {
+	rest, startsWithUser := strings.CutPrefix(template, "{user} ")
+	switch {
+	case startsWithUser && isSelf:
+		template = "You " + strings.Replace(rest, "was ", "were ", 1)
+	case startsWithUser && strings.HasPrefix(rest, "{"):
+	// Keep the name, because the placeholder after it can't be capitalised.
+	case startsWithUser:
+		template = rest
+	}
+	possessive := "the"
+	if isSelf {
+		possessive = "your"
+	}
+	capitalised := ui.Sentence(strings.ReplaceAll(template, "{whose}", possessive))
+	return strings.TrimSuffix(capitalised, ".")
 }
 
 // fillSeatPlaceholder returns the text for a placeholder of seatEventTemplates.
@@ -115,6 +125,7 @@ func (n *Narrator) fillSeatPlaceholder(placeholder string, event apiv1.PersonEve
 
 // describeSeats returns a phrase such as "cad", "seat of cad" or "4 seats of cad".
 func (n *Narrator) describeSeats(seat apiv1.AuditSeat, asSeat bool) (out ui.Phrase) {
+	// Seats is negative if the event has released them.
 	if seats := max(seat.Seats, -seat.Seats); seats > 1 {
 		out = ui.PlainPhrase(humanize.Plural(int(seats), "seat") + " of ")
 	} else if asSeat {

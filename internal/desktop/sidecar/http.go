@@ -113,12 +113,15 @@ func readRequest(body io.Reader, fields []string) (r request, err error) {
 	for _, name := range fields {
 		err = cmp.Or(err, r.readField(name, given[name]))
 	}
-	needsAreaCount := r.active != nil && r.area != ""
-	if _, counted := r.active[r.area]; err == nil && needsAreaCount && !counted {
-		// A misspelt area would report 0 users for the real one.
-		err = fmt.Errorf(`the field "active" has no count for the area %.80q`, r.area)
+	if err != nil {
+		return r, err
 	}
-	return r, err
+	needsAreaCount := r.active != nil && r.area != ""
+	if _, counted := r.active[r.area]; needsAreaCount && !counted {
+		// A misspelt area would report 0 users for the real one.
+		return r, fmt.Errorf(`the field "active" has no count for the area %.80q`, r.area)
+	}
+	return r, nil
 }
 
 func readObject(body io.Reader) (fields map[string]json.RawMessage, err error) {

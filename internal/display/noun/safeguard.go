@@ -118,6 +118,8 @@ func CheckBackupCopying(members []apiv1.Member) []Finding {
 // MissingSafeguards warns if the copying of backups or the recovery file was never set up.
 func MissingSafeguards(members []apiv1.Member) []Finding {
 	findings := CheckBackupCopying(members)
+	// CheckSafeguards reports a missing recovery file only if a member holds the key of the certificate authority (CA).
+	// Add the warning for the clusters about which it says nothing.
 	lacksCA := func(s *apiv1.Safeguards) bool { return !s.HasAuthority }
 	if checkRecoveryFile(members).What == "" && anyMember(members, lacksCA) {
 		findings = append(findings, Finding{
@@ -160,6 +162,8 @@ func checkLastCopy(members []apiv1.Member, now time.Time) Finding {
 	return finding
 }
 
+// checkRecoveryFile reports whether the newest recovery file has the current keys. The finding is empty if there is no
+// such file, and no member holds the CA's private key.
 func checkRecoveryFile(members []apiv1.Member) Finding {
 	const next = "Run `licet cluster recovery-file FILE` as root on a node, and keep the file somewhere else."
 	if m := memberWithLatest(members, func(s *apiv1.Safeguards) *time.Time { return s.RecoveryFile }); m != nil {

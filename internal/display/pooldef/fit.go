@@ -29,7 +29,7 @@ func FillSizeAndCaps(ctx context.Context, c *client.Client, pool apiv1.PoolDefin
 	case err == nil:
 		return fillFromContract(pool, contract.Value), nil
 	case pool.Size != 0 && client.CodeOf(err) == apiv1.CodeForbidden:
-		return pool, nil
+		return pool, nil // the user may not read the contract, and caps are optional
 	}
 	return pool, err
 }
@@ -61,6 +61,8 @@ func fillFromContract(pool apiv1.PoolDefinition, contract apiv1.Contract) apiv1.
 		total += n
 	}
 	pool.Size = cmp.Or(pool.Size, min(total, signed.MaxQuantity))
+	// A shared pool allocates no seats, so it needs no caps. Nor can caps help a pool that is larger than all the
+	// available seats together.
 	if pool.Shared || pool.Size > total {
 		return pool
 	}
@@ -90,6 +92,7 @@ func unitsOf(product apiv1.Product) string { return cmp.Or(product.Terms, new(ap
 func Products(contract apiv1.Contract) map[string]apiv1.PoolProduct {
 	products := map[string]apiv1.PoolProduct{}
 	for name, product := range contract.Products {
+		// The API also lists products that only pools still have. They have neither a model nor a quantity.
 		if product.Model != "" || product.Quantity > 0 {
 			products[name] = apiv1.PoolProduct{}
 		}

@@ -104,6 +104,7 @@ func (c cursor) withOffset(head fileHead, offset int64) cursor {
 	return c
 }
 
+// addDaemon adds a new name if it fits. It measures the name as JSON, because the cursor is stored in that form.
 func (c *cursor) addDaemon(name string) {
 	quoted, _ := json.Marshal(name) // a string can always be encoded
 	if len(c.Daemons) < maxDaemons && len(quoted) <= maxDaemonName && !slices.Contains(c.Daemons, name) {

@@ -150,23 +150,12 @@ func expandPatterns(args []string) (names []string) {
 
 func readFiles(s *command.Session, zone *time.Location) (*serverlog.Log, error) {
 	names := expandPatterns(s.Args)
-	total := int64(0)
-	for _, name := range names {
-		info, err := os.Stat(name)
-		switch {
-		case name == "-":
-		case err != nil:
-			return nil, s.Usagef("FILE: %v", command.ShortenPathError(err))
-		case info.IsDir():
-			return nil, s.Usagef("FILE: %s is a directory; name its logs, as in %s",
-				name, filepath.Join(name, "*.log*"))
-		default:
-			total += info.Size()
-		}
+	total, err := totalFileSize(s, names)
+	if err != nil {
+		return nil, err
 	}
 	reader := &serverlog.Reader{Zone: zone}
 	progress := s.NewByteProgress("reading", total)
-	var err error
 	for i := 0; i < len(names) && err == nil; i++ {
 		err = readFile(s, reader, names[i], progress)
 	}
@@ -179,6 +168,25 @@ func readFiles(s *command.Session, zone *time.Location) (*serverlog.Log, error) 
 		return nil, explainError(s, err)
 	}
 	return log, nil
+}
+
+// totalFileSize adds up the sizes of the files, apart from standard input. It rejects directories and missing files.
+func totalFileSize(s *command.Session, names []string) (int64, error) {
+	total := int64(0)
+	for _, name := range names {
+		info, err := os.Stat(name)
+		switch {
+		case name == "-":
+		case err != nil:
+			return 0, s.Usagef("FILE: %v", command.ShortenPathError(err))
+		case info.IsDir():
+			return 0, s.Usagef("FILE: %s is a directory; name its logs, as in %s",
+				name, filepath.Join(name, "*.log*"))
+		default:
+			total += info.Size()
+		}
+	}
+	return total, nil
 }
 
 func readFile(s *command.Session, reader *serverlog.Reader, name string, progress *command.Progress) error {

@@ -177,7 +177,7 @@ func updateRestriction(restriction **apiv1.Restriction, action string, subject r
 	if slices.ContainsFunc(targetLists, hasSubject) {
 		return nil
 	}
-	if targetLists == nil && !slices.ContainsFunc(slices.Concat(allowed, denied), hasSubject) {
+	if action == "clear" && !slices.ContainsFunc(slices.Concat(allowed, denied), hasSubject) {
 		return fmt.Errorf("%.80s is on neither the allow list nor the deny list; to change a product's lists, "+
 			"add --for-product", subject.name)
 	}
@@ -188,7 +188,7 @@ func updateRestriction(restriction **apiv1.Restriction, action string, subject r
 		return fmt.Errorf("%.80s is the allow list's only entry, and removing it would let everybody else get seats; "+
 			"allow somebody else too", subject.name)
 	}
-	if targetLists != nil {
+	if action != "clear" {
 		list := targetLists[0]
 		if strings.Contains(subject.name, "@") {
 			list = targetLists[len(targetLists)-1] // for a user, the list of e-mail addresses
@@ -208,7 +208,9 @@ func setReservation(d *apiv1.PoolDefinition, product string, subject ruleSubject
 	if product == "" && len(d.Products) != 1 {
 		return fmt.Errorf("the pool has the products %s; choose one with --for-product", productNames(d))
 	}
-	product = cmp.Or(product, slices.Collect(maps.Keys(d.Products))[0])
+	if product == "" {
+		product = slices.Collect(maps.Keys(d.Products))[0] // the only one
+	}
 	settings := d.Products[product]
 	list := slices.Clone(settings.Reservations)
 	switch i := slices.IndexFunc(list, subject.isSoleMember); {
@@ -244,12 +246,14 @@ func (s ruleSubject) isSoleMember(r apiv1.Reservation) bool {
 // It never uses a user's name, because `licet person forget` would not erase that.
 func reservationName(subject ruleSubject, existing []apiv1.Reservation) string {
 	name := strings.ReplaceAll(subject.name, " ", "-")
-	for n := 1; ; n++ {
-		if subject.kind != group || n > 1 || signed.CheckName("", name) != nil {
-			name = "reservation-" + strconv.Itoa(n)
-		}
-		if !slices.ContainsFunc(existing, func(r apiv1.Reservation) bool { return r.Name == name }) {
-			return name
-		}
+	if subject.kind != group || signed.CheckName("", name) != nil {
+		name = "reservation-1"
 	}
+	isTaken := func(name string) bool {
+		return slices.ContainsFunc(existing, func(r apiv1.Reservation) bool { return r.Name == name })
+	}
+	for n := 2; isTaken(name); n++ {
+		name = "reservation-" + strconv.Itoa(n)
+	}
+	return name
 }

@@ -221,7 +221,8 @@ func verificationTime(s *command.Session) (time.Time, error) {
 	if !s.IsSet("at") {
 		return time.Now().UTC(), nil
 	}
-	return s.TimeFlag("at", false)
+	const endOfDay = false // a plain date means the start of that day
+	return s.TimeFlag("at", endOfDay)
 }
 
 func showLicenseKey(p *command.Page, key licenseKeyResult) {

@@ -62,6 +62,7 @@ func (c *backupVerifier) finish() (*backup.Backup, error) {
 
 // saveBackup downloads a backup to a temporary file, and replaces FILE only if the backup is intact.
 func saveBackup(s *command.Session) error {
+	// Reject invalid flags before creating a file.
 	if _, err := s.ReadOptions(); err != nil {
 		return err
 	}
@@ -104,11 +105,13 @@ func saveBackup(s *command.Session) error {
 	if err := checkSameCluster(s.Args[0], verified); err != nil {
 		return err
 	}
-	if err = file.Commit(); err == nil && dir != "" {
-		name, err = addGeneration(dir, name, verified)
-	}
-	if err != nil {
+	if err := file.Commit(); err != nil {
 		return writeError(err)
+	}
+	if dir != "" {
+		if name, err = addGeneration(dir, name, verified); err != nil {
+			return writeError(err)
+		}
 	}
 	return printBackup(s, name, verified)
 }

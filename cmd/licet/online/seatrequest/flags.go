@@ -182,7 +182,8 @@ func CheckJob(name string) error { return plain.CheckLine("--job", name) }
 
 // WaitLimit returns how long to wait for a seat. It is 0 without --wait.
 func WaitLimit(s *command.Session) (time.Duration, error) {
-	return s.Duration("wait", 0, 1, maxWait)
+	const defaultWait, minWait = 0, time.Nanosecond
+	return s.Duration("wait", defaultWait, minWait, maxWait)
 }
 
 // ChooseVendor selects the connection file with --vendor. If the vendor has its own file, the request omits the

@@ -27,9 +27,8 @@ func Checkin() *cli.Command {
 	}.Command()
 }
 
-// checkin releases a seat. The argument is a lease's number, a handle or a borrow token, and can be omitted if
-// --handle-file names the lease. A handle is the secret that a checkout returns. A bare handle lacks the number of its
-// lease.
+// checkin releases a seat. The argument is a lease's number, a handle file or a borrow token, and can be omitted if
+// --handle-file names the lease. A handle is the secret that a checkout returns.
 func checkin(s *command.Session) error {
 	if len(s.Args) == 0 {
 		handle, err := readNumberedHandle(s)
@@ -45,19 +44,32 @@ func checkin(s *command.Session) error {
 	if isNumber && !isTokenFile {
 		return checkinLease(s)
 	}
-	// A read error is returned further down, unless the usage error gives better advice.
-	text, err := s.ReadInlineOrFile("TOKEN", s.Args[0])
+	return checkinFileOrToken(s)
+}
+
+// checkinFileOrToken handles an argument that is a borrow token, or a file with a token or a handle.
+func checkinFileOrToken(s *command.Session) error {
+	// readErr is checked last, because the usage error gives better advice for a mistyped argument.
+	text, readErr := s.ReadInlineOrFile("TOKEN", s.Args[0])
+	// A handle file has the form KIND:NUMBER:SECRET. Any other text parses as kindBare.
 	if handle := parseHandle([]byte(text)); handle.kind != kindBare {
 		return checkinHandle(s, handle)
 	}
-	if !s.LegacyOutput && !strings.Contains(text, "licet-") {
+	mayContainToken := strings.Contains(text, "licet-") // every token has this prefix
+	// Under its name from before 0.5.0 (LegacyOutput), the command keeps its old error messages.
+	if !s.LegacyOutput && !mayContainToken {
 		return command.Usagef("Pass the lease number from `licet lease list` and the handle: "+
 			"`licet checkin LEASE --handle-file FILE`.",
 			"%s: %.60q is neither the number of a lease nor a file with a borrow token", s.Name(), s.Args[0])
 	}
-	if err != nil {
-		return err
+	if readErr != nil {
+		return readErr
 	}
+	return checkinBorrowToken(s, text)
+}
+
+// checkinBorrowToken returns the borrowed seat whose token is in text.
+func checkinBorrowToken(s *command.Session, text string) error {
 	token, err := s.ExtractDocument("TOKEN", text, signed.BorrowKind)
 	if err != nil {
 		return err

@@ -52,7 +52,7 @@ func poolToChange(s *command.Session) (string, error) {
 }
 
 func poolUpdate(s *command.Session) error {
-	// The old spelling also took a file.
+	// LegacyOutput means that the command was called by its old name, `licet pool change`, which also takes a file.
 	if s.LegacyOutput && len(s.Args) > 0 && isPoolFile(s.Args[0]) {
 		return replaceFromFile(s)
 	}
@@ -155,6 +155,7 @@ func updatePool(
 			expected := cmp.Or(revision, current.Value.Revision)
 			answer, err := c.ReplacePool(ctx, definition, client.IfRevision(expected))
 			if client.CodeOf(err) == apiv1.CodeOutcomeUnknown && expected != 0 {
+				// Tell the user to retry with this revision, so that the change can't be applied twice.
 				return nil, command.RetryFlagsError{Err: err, Flags: "--if-revision " + humanize.FormatUint(expected)}
 			}
 			mayRetry := attempt < poolAttempts && !s.IsSet("if-revision") && !s.IsSet("request-id")

@@ -47,22 +47,29 @@ func ClusterPage(req *web.Request) (*ui.Page, error) {
 		table.AddFact("Outlook", outlook)
 	}
 
-	table = page.AddTable("Settings", "")
-	// List the settings with the labels and values of the form that edits them.
-	form, err := SettingsForm(req)
-	if !table.ShowError(err) {
-		for _, field := range form.Fields {
-			if field.Kind != "group" {
-				value := field.Value
-				if field.Kind == "number" {
-					value = ui.GroupThousands(cmp.Or(field.Value, "0"))
-				}
-				table.AddFact(field.Label, cmp.Or(value, "none"))
-			}
-		}
-	}
-	table.Actions = req.LinksIf(roles.MayAdminister, ui.Link{Text: "Edit the settings", URL: "/cluster/settings"})
+	addClusterSettingsTable(req, page)
 	return page, nil
+}
+
+// addClusterSettingsTable lists the settings, with the labels and values of the form that edits them.
+func addClusterSettingsTable(req *web.Request, page *ui.Page) {
+	table := page.AddTable("Settings", "")
+	table.Actions = req.LinksIf(roles.MayAdminister, ui.Link{Text: "Edit the settings", URL: "/cluster/settings"})
+	form, err := SettingsForm(req)
+	if err != nil {
+		table.ShowError(err)
+		return
+	}
+	for _, field := range form.Fields {
+		if field.Kind == "group" {
+			continue // a heading has no value
+		}
+		value := field.Value
+		if field.Kind == "number" {
+			value = ui.GroupThousands(cmp.Or(field.Value, "0"))
+		}
+		table.AddFact(field.Label, cmp.Or(value, "none"))
+	}
 }
 
 // ListMembers returns the cluster's nodes. It fails on an isolated node.
@@ -83,6 +90,7 @@ func HealthPage(req *web.Request) (*ui.Page, error) {
 	ctx, cancel := context.WithTimeout(req.Ctx, 5*web.CatchUpTime)
 	defer cancel()
 	if req.Isolated {
+		// The other nodes are unlikely to respond, so give up sooner.
 		ctx, cancel = context.WithTimeout(ctx, web.CatchUpTime)
 		defer cancel()
 	}

@@ -96,19 +96,7 @@ func RolesPage(req *web.Request) (*ui.Page, error) {
 		}
 		for _, token := range resp.Value.Tokens {
 			if token.Person != "" {
-				level := ""
-				if token.State == apiv1.TokenStateExpired {
-					level = "warn"
-				}
-				until := ui.Cell{Text: req.FormatTimeOr(token.Expires, "further notice"), Level: level}
-				removeLink := ui.Link{
-					Text:    "Remove",
-					URL:     ui.Path("cluster", "roles", token.ID, "remove"),
-					Subject: token.Person,
-				}
-				table.AddRow(req.PersonCell(token.Person), roleOf(token).name, humanize.JoinNonEmpty(", ",
-					token.Site, token.Customer), until, req.FormatTimeOr(token.Used, "not yet"),
-					req.LinksIf(roles.MayMakeTokens, removeLink))
+				addRoleAssignmentRow(req, table, token)
 			}
 		}
 		after = resp.Value.Next
@@ -123,6 +111,22 @@ func RolesPage(req *web.Request) (*ui.Page, error) {
 		table.AddFact(role.name, ui.Sentence(role.permissions))
 	}
 	return page, nil
+}
+
+func addRoleAssignmentRow(req *web.Request, table *ui.Section, token apiv1.Token) {
+	level := ""
+	if token.State == apiv1.TokenStateExpired {
+		level = "warn"
+	}
+	until := ui.Cell{Text: req.FormatTimeOr(token.Expires, "further notice"), Level: level}
+	removeLink := ui.Link{
+		Text:    "Remove",
+		URL:     ui.Path("cluster", "roles", token.ID, "remove"),
+		Subject: token.Person,
+	}
+	onlyFor := humanize.JoinNonEmpty(", ", token.Site, token.Customer)
+	table.AddRow(req.PersonCell(token.Person), roleOf(token).name, onlyFor, until,
+		req.FormatTimeOr(token.Used, "not yet"), req.LinksIf(roles.MayMakeTokens, removeLink))
 }
 
 // AssignRoleForm assigns a role to a company account.
@@ -151,7 +155,8 @@ func AssignRoleForm(req *web.Request) (*ui.Form, error) {
 
 	form.Validate = func() error { return resolveRole(&creation) }
 
-	form.Preview = func(ctx context.Context) ([]string, error) {
+	// Preview and Apply send the same request. The context that Preview gets makes it a dry run.
+	assign := func(ctx context.Context) ([]string, error) {
 		resp, err := req.Client.CreateToken(ctx, creation)
 		if client.CodeOf(err) == apiv1.CodePersonHasRole {
 			return nil, ui.FieldError("person",
@@ -170,8 +175,9 @@ func AssignRoleForm(req *web.Request) (*ui.Form, error) {
 		return append([]string{text}, ownRoleWarning(req, created)...), nil
 	}
 
+	form.Preview = assign
 	form.Apply = func(ctx context.Context) (string, error) {
-		_, err := form.Preview(ctx)
+		_, err := assign(ctx)
 		return "The role was assigned to " + creation.Person + ".", err
 	}
 	return form, nil
@@ -219,7 +225,7 @@ func RemoveRoleForm(req *web.Request) (*ui.Form, error) {
 		Title: "Remove the role of " + token.Person + "?", Button: "Remove the role",
 		Back: rolesPath, PreviewOnOpen: true,
 		Preview: func(ctx context.Context) ([]string, error) {
-			_, err := req.Client.RevokeToken(ctx, token.ID)
+			_, err := req.Client.RevokeToken(ctx, token.ID) // ctx makes this a dry run
 			text := token.Person + " will lose the role “" + roleOf(token).name + "” immediately. " +
 				"They keep any role that they get from their groups, and tokens that they created keep working."
 			return append([]string{text}, ownRoleWarning(req, token)...), err

@@ -21,7 +21,7 @@ import (
 func CreateForm(req *web.Request) (*ui.Form, error) {
 	contract, err := req.ChooseContract()
 	if contract == nil {
-		return nil, err
+		return nil, err // without an error, ChooseContract has already responded
 	}
 	// Ignore an error here: submitting the form reports it.
 	defaults, _ := pooldef.Defaults(req.Ctx, req.Client)
@@ -38,10 +38,12 @@ func CreateForm(req *web.Request) (*ui.Form, error) {
 		"The pool gets its seats from contract "+contract.ID+" and is active immediately.", gracePeriod)
 	form.AddName("name", "Name", &definition.Name).ShowErrors(apiv1.CodePoolExists, apiv1.CodePoolNameTaken)
 	inputs := addPoolFields(req, form, contract, definition)
+	// Validate already makes the dry run, so it saves the result's warnings about lost seats for Preview.
 	var losses []string
 
 	form.Validate = func() error {
 		if req.IsResubmission() {
+			// The first submission has an unknown outcome, and may have created the pool. Skip the dry runs.
 			inputs.updateDefinition()
 			return nil
 		}
@@ -83,38 +85,39 @@ func noClientWarning(resp *client.Answer[apiv1.PoolChange]) string {
 // findAllErrors validates a new pool with repeated dry runs. The API reports one error at a time, so each invalid
 // field gets a harmless value for the next run.
 func (in *poolInputs) findAllErrors(create func(ctx context.Context, d apiv1.PoolDefinition) error) error {
-	hasError := func(x *ui.Field) bool { return x.Error != "" }
 	if err := in.validate(); err != nil {
 		in.form.ShowError(err)
 	}
-	errorCount := -1 // no dry run yet
+	invalid := in.fieldsWithErrors()
 	for {
-		invalid := slices.DeleteFunc(slices.Clone(in.form.Fields), func(x *ui.Field) bool { return !hasError(x) })
-		if len(invalid) == errorCount {
-			// The last dry run found no further invalid field.
-			return ui.ErrInvalidFields
-		}
-		errorCount = len(invalid)
 		// Use the form's request ID for unaltered input, so that a form sent twice gets its first outcome.
 		id := rand.Text()
-		if errorCount == 0 {
+		if len(invalid) == 0 {
 			id = cmp.Or(in.HTTP.PostForm.Get(ui.RequestIDField), in.form.ID)
 		}
 		err := create(client.WithRequestID(client.WithDryRun(in.Ctx), id), in.withHarmlessValues(invalid))
-		if err == nil {
-			if errorCount == 0 {
-				return nil
-			}
-			return ui.ErrInvalidFields
+		if err == nil && len(invalid) == 0 {
+			return nil
 		}
-		if len(in.definition.Products) == 0 && client.CodeOf(err) == apiv1.CodeProductNotGranted {
+		// If the user chose no product, this error is only about the placeholder from withHarmlessValues.
+		aboutPlaceholder := len(in.definition.Products) == 0 && client.CodeOf(err) == apiv1.CodeProductNotGranted
+		if err == nil || aboutPlaceholder {
 			return ui.ErrInvalidFields
 		}
 		in.form.ShowError(err)
-		if !slices.ContainsFunc(in.form.Fields, hasError) {
-			return err
+		countBefore := len(invalid)
+		invalid = in.fieldsWithErrors()
+		if len(invalid) == 0 {
+			return err // the error is not about a field
+		}
+		if len(invalid) == countBefore {
+			return ui.ErrInvalidFields // this dry run found no further invalid field
 		}
 	}
+}
+
+func (in *poolInputs) fieldsWithErrors() []*ui.Field {
+	return slices.DeleteFunc(slices.Clone(in.form.Fields), func(x *ui.Field) bool { return x.Error == "" })
 }
 
 // withHarmlessValues returns the definition with valid placeholders in the given fields.
@@ -134,9 +137,10 @@ func (in *poolInputs) withHarmlessValues(fields []*ui.Field) apiv1.PoolDefinitio
 		// A shared pool allocates no seats, so no contract is too small for it.
 		definition.Shared = true
 	}
-	definition.MailOffers = definition.MailOffers && !slices.ContainsFunc(fields, func(x *ui.Field) bool {
-		return x.Name == "offer_ttl"
-	})
+	if slices.ContainsFunc(fields, func(x *ui.Field) bool { return x.Name == "offer_ttl" }) {
+		// The default offer time is too short for offers by e-mail.
+		definition.MailOffers = false
+	}
 	return definition
 }
 
@@ -182,7 +186,8 @@ func saveOnSubmit(req *web.Request, form *ui.Form, pool *apiv1.Pool, collect fun
 		form.Compare = form.ChangedFields
 	}
 	collect = sync.OnceValue(collect)
-	form.Preview = func(ctx context.Context) ([]string, error) {
+	// Preview and Apply send the same request. The context that Preview gets makes it a dry run.
+	replacePool := func(ctx context.Context) ([]string, error) {
 		if err := collect(); err != nil {
 			return nil, err
 		}
@@ -194,8 +199,9 @@ func saveOnSubmit(req *web.Request, form *ui.Form, pool *apiv1.Pool, collect fun
 		return slices.Concat(describeFollowing(pool.Definition, resp.Value),
 			noun.DescribeLosses(resp.Value.Losses), excluded), nil
 	}
+	form.Preview = replacePool
 	form.Apply = func(ctx context.Context) (string, error) {
-		_, err := form.Preview(ctx)
+		_, err := replacePool(ctx)
 		return "Pool " + pool.Definition.Name + " was updated.", err
 	}
 	return form
