@@ -76,6 +76,7 @@ func (s *service) useOldestConnection(c *call, command *fsmpb.ConvertProject) er
 		return p
 	}
 	command.Lease = found[0].Lease.Id
-	command.Holder = v.HandleHash(command.Lease, 0)
+	const noTicket = 0
+	command.Holder = v.HandleHash(command.Lease, noTicket)
 	return nil
 }

@@ -28,6 +28,7 @@ func (t *tables) version(body *fsmpb.Body, applied bool) *fsmpb.Version {
 func settingsVersion(t *tables, cmd *fsmpb.PutSettings, _ bool) *fsmpb.Version {
 	settings := t.Meta.Settings
 	record := settings.Proto()
+	// Proto omits a setting that has its default value, but the audit entry should show that value.
 	record.WarnPercent = settings.WarnPercent
 	record.AlarmPercent = settings.AlarmPercent
 	record.OfflineHours = settings.OfflineHours
@@ -36,6 +37,7 @@ func settingsVersion(t *tables, cmd *fsmpb.PutSettings, _ bool) *fsmpb.Version {
 	record.MissedPerThousand = &settings.MissedPerThousand
 	record.JobWaitMinutes = &settings.JobWaitMinutes
 	record.Currency = &settings.Currency
+	// Include only the prices that the command sets.
 	for _, price := range cmd.GetSettings().GetPrices() {
 		name := price.GetName()
 		record.Prices = append(record.Prices, &fsmpb.Quantity{Name: name, N: t.Meta.Prices.Get(name)})
@@ -43,6 +45,7 @@ func settingsVersion(t *tables, cmd *fsmpb.PutSettings, _ bool) *fsmpb.Version {
 	return &fsmpb.Version{Kind: &fsmpb.Version_Settings{Settings: record}}
 }
 
+// responsibleVersion returns a contract's contact address.
 func responsibleVersion(t *tables, cmd *fsmpb.SetResponsible, _ bool) *fsmpb.Version {
 	r := &fsmpb.ResponsibleStatus{Address: t.ContractContact(cmd.GetContract())}
 	return &fsmpb.Version{Kind: &fsmpb.Version_Responsible{Responsible: r}}
@@ -82,6 +85,7 @@ func accountVersion[C accountCommand](t *tables, cmd C, _ bool) *fsmpb.Version {
 	return &fsmpb.Version{Kind: &fsmpb.Version_Account{Account: r}}
 }
 
+// shareVersion returns a site's quota of a contract. It is empty if the site has none.
 func shareVersion(t *tables, cmd *fsmpb.PutShare, _ bool) *fsmpb.Version {
 	share := cmd.GetShare()
 	r := new(fsmpb.ShareRecord)

@@ -1,7 +1,6 @@
 package fsm
 
 import (
-	"cmp"
 	"slices"
 
 	"github.com/licet/licet/fsm/contracts"
@@ -49,6 +48,7 @@ func (v *View) Judge(p roles.Principal, body *fsmpb.Body) (Verdict, string) {
 	if outlivesToken(p, body) {
 		return Denied, "a token that expires can't export a private key, or create a token that outlives it"
 	}
+	// The token of a vendor's online shop may send the commands that fulfil an order (rule M10).
 	if p.Scope.Only == roles.OnlyShop && isShopWork(body) {
 		return Granted, ""
 	}
@@ -78,10 +78,14 @@ func (v *View) judgeMoves(p roles.Principal, cmd *fsmpb.MoveSeats) (Verdict, str
 		return Denied, reason
 	}
 	for _, m := range cmd.Moves {
-		for _, pool := range []string{m.GetTo(), cmp.Or(m.GetFrom(), m.GetTo())} {
-			if verdict, reason := v.judge(p, target{right: roles.MayManagePools, pool: pool}); verdict != Granted {
-				return verdict, reason
-			}
+		if verdict, reason := v.judge(p, target{right: roles.MayManagePools, pool: m.GetTo()}); verdict != Granted {
+			return verdict, reason
+		}
+		if m.GetFrom() == "" {
+			continue // the seats are in no pool yet
+		}
+		if verdict, reason := v.judge(p, target{right: roles.MayManagePools, pool: m.GetFrom()}); verdict != Granted {
+			return verdict, reason
 		}
 	}
 	return Granted, ""
@@ -136,6 +140,7 @@ func (v *View) judge(p roles.Principal, t target) (Verdict, string) {
 	if !p.Scoped() || t.right == roles.MaySelf {
 		return Granted, ""
 	}
+	// A checkout that names no pool has a choice, which describes the pools from which licet may pick one.
 	if t.choice != nil && !p.MayChoose(t.choice) {
 		return Denied, "the request could select a pool outside the caller's scope"
 	}
@@ -198,10 +203,11 @@ func (v *View) judgeVendor(p roles.Principal, t target) (Verdict, string) {
 		return Unseen, "the caller's vendor has not been added, or has been removed"
 	}
 	if t.right == roles.MayCloseRequests && t.contract == "" && v.HasVendorRecords() {
-		// The request may be another vendor's, and still on its way through the log.
+		// The contract is empty because this view doesn't have the license request. That request may be another
+		// vendor's, and still on its way through the log.
 		return Unseen, "the object does not exist, or belongs to a different vendor"
 	}
-	// The state machine refuses a document with an unknown key.
+	// A document that was signed with an unknown key may pass here, because the state machine rejects it.
 	signer, known := v.VendorOfDocument(t.document)
 	foreignDocument := known && signer != ownVendor
 	foreignContract := t.contract != "" && contracts.VendorOf(t.contract) != ownVendor
@@ -233,27 +239,39 @@ func (v *View) CoversPool(p roles.Principal, name string) bool {
 
 // judgeSite limits a principal to the objects of its site and its customer.
 func (v *View) judgeSite(p roles.Principal, t target) (Verdict, string) {
+	// The command that creates a pool can also replace one, and so move it to another site.
+	movesPool := t.creates && p.Scope.Site == "" && v.hasOtherSite(t.pool, t.site)
 	switch {
-	case t.changesSite, t.creates && p.Scope.Site == "" && v.hasOtherSite(t.pool, t.site):
+	case t.changesSite, movesPool:
 		return Denied, "only operators can assign or remove a site"
 	case t.choice != nil:
-		return Granted, ""
+		return Granted, "" // judge has already checked the choice
 	case t.rejects:
 		return Denied, "the caller can withdraw a license request, but not reject it"
 	case slices.Contains(roles.CustomerRights, t.right), t.right == roles.MayReadShares:
-		return scopeVerdict(t.contract != "", false, v.Covers(p, p.Scope.Site, t.contract))
+		// These rights concern a contract, which has no site. With the caller's own site, Covers checks only the
+		// customer.
+		inScope := v.Covers(p, p.Scope.Site, t.contract)
+		return scopeCheck{seen: t.contract != "", inScope: inScope}.verdict()
 	case t.creates && !v.coversContracts(p, t):
 		return Denied, "the request is for a different site or customer"
 	case t.serial != 0:
-		i, ok := v.InstanceTable.Get(t.serial)
-		return scopeVerdict(ok, t.needsHandle, ok && v.Covers(p, i.Site, i.Contract))
+		instance, seen := v.InstanceTable.Get(t.serial)
+		inScope := seen && v.Covers(p, instance.Site, instance.Contract)
+		return scopeCheck{seen: seen, inScope: inScope, needsHandle: t.needsHandle}.verdict()
 	}
+	return v.judgeSitePool(p, t)
+}
+
+// judgeSitePool is the last step of judgeSite. It checks the pool that the target names, or that has its lease or
+// ticket.
+func (v *View) judgeSitePool(p roles.Principal, t target) (Verdict, string) {
 	pool, _, seen := v.poolOfTarget(t)
-	_, ok := v.PoolTable.Get(pool)
-	if t.creates && !ok {
-		return Granted, ""
+	_, exists := v.PoolTable.Get(pool)
+	if t.creates && !exists {
+		return Granted, "" // judgeSite has already checked the new object's site and contracts
 	}
-	return scopeVerdict(seen && ok, t.needsHandle, v.CoversPool(p, pool))
+	return scopeCheck{seen: seen && exists, inScope: v.CoversPool(p, pool), needsHandle: t.needsHandle}.verdict()
 }
 
 // coversContracts applies Covers to the target's site and each of its contracts.
@@ -268,13 +286,19 @@ func (v *View) hasOtherSite(pool, site string) bool {
 	return ok && x.Site != site
 }
 
-// scopeVerdict returns the verdict on one object. seen says that the view has the object, and inScope that the
-// principal's scope covers it. A command that needs a handle may name an object that doesn't exist.
-func scopeVerdict(seen, needsHandle, inScope bool) (Verdict, string) {
+// scopeCheck holds the facts that decide whether a principal may use one object.
+type scopeCheck struct {
+	// seen is true if the view has the object, and inScope if the principal's scope covers it.
+	seen, inScope bool
+	// needsHandle is true if the command has no effect without a secret handle. It may then name an unseen object.
+	needsHandle bool
+}
+
+func (c scopeCheck) verdict() (Verdict, string) {
 	switch {
-	case inScope, !seen && needsHandle:
+	case c.inScope, !c.seen && c.needsHandle:
 		return Granted, ""
-	case !seen:
+	case !c.seen:
 		return Unseen, "the object does not exist, or belongs to a different site or customer"
 	}
 	return Denied, "the object belongs to a different site or customer"

@@ -32,8 +32,9 @@ func (s *State) recallStandby(c *fsmpb.Command, body *fsmpb.Body) *fsmpb.Outcome
 	}
 	checkout := body.GetCheckout()
 	if checkout != nil && !s.seats().LacksPurchasedSeats(checkout) {
-		return nil
+		return nil // free seats are not what this checkout lacks
 	}
+	// Only a checkout or the deletion of a pool narrows the search. For other commands, pool and product are empty.
 	pool := cmp.Or(checkout.GetPool(), body.GetDeletePool().GetPool())
 	leases := s.StandbyNear(pool, checkout.GetProduct())
 	if len(leases) == 0 {
@@ -57,7 +58,7 @@ func (s *State) recallStandby(c *fsmpb.Command, body *fsmpb.Body) *fsmpb.Outcome
 	return &fsmpb.Outcome{Index: s.LastIndex, Term: s.LastTerm, Result: result}
 }
 
-// forkWithout returns a fork in which some standby leases have been released.
+// forkWithout returns a fork (a scratch copy of the state) in which some standby leases have been released.
 func (v *View) forkWithout(leases []*seats.Lease) *State {
 	s := v.Fork()
 	for _, l := range leases {
@@ -73,7 +74,9 @@ func (s *State) scoreDisadvantages(c *fsmpb.Command, body *fsmpb.Body) (score in
 	s.Actor = c.Actor
 	s.Command = c
 	for _, o := range withItems(s.execute(c, store.Clone(body))) {
-		if o.Refusal != nil || o.GetTicket() != nil || o.GetBorrow() != nil {
+		queued := o.GetTicket() != nil
+		onlyBorrowStatus := o.GetBorrow() != nil // ConfirmBorrow returns a lease instead if it takes seats
+		if o.Refusal != nil || queued || onlyBorrowStatus {
 			score += 2
 		} else if s.IsOverdrawn(o.GetLease().GetLease()) {
 			score++
@@ -124,6 +127,6 @@ func (v *View) StandbyRequests(node string, c *fsmpb.Command, cmd *fsmpb.Checkou
 	}
 	s.Actor = c.Actor
 	s.Command = c
-	site, _, _ := seats.SplitAnchor(node)
+	site, _, _ := seats.SplitAnchor(node) // node includes the name of its site
 	return s.seats().StandbyRequests(cmd, site)
 }

@@ -45,6 +45,7 @@ func (p Pair) String() string { return "certificate and key" }
 // GoString keeps the key out of %#v output.
 func (p Pair) GoString() string { return p.String() }
 
+// toAuthority returns the certificate authority for a pair whose certificate is valid PEM. key is the parsed p.Key.
 func (p Pair) toAuthority(key crypto.Signer) (*Authority, error) {
 	block, _ := pem.Decode(p.Certificate)
 	certificate, err := x509.ParseCertificate(block.Bytes)

@@ -27,39 +27,40 @@ func p50(s sample) time.Duration       { return s.P50 }
 func p99(s sample) time.Duration       { return s.P99 }
 func processor(s sample) time.Duration { return s.Processor }
 
-func kibibytesOfLease(s sample) float64 { return float64(s.Heap) / 1024 / float64(s.Done*bulkItems) }
+// kibibytesPerLease divides the growth of the heap by the leases. Each operation checks out bulkItems leases.
+func kibibytesPerLease(s sample) float64 { return float64(s.Heap) / 1024 / float64(s.Done*bulkItems) }
 
-// compareWith compares licet with another system under the same load. Of the bounds atLeast and atMost, the unused one
-// is 0.
+// These stand for the bound that a ratio doesn't have.
+const (
+	noMinimum = 0
+	noMaximum = 0
+)
+
+// compareWith returns a target for licet's metric divided by another system's, under the same load.
 func compareWith(other, title string, load loadSpec, metric func(sample) float64, atLeast, atMost float64) ratio {
 	return ratio{title, series{licetName, load, metric}, series{other, load, metric}, atLeast, atMost}
 }
 
 // ratios are licet's performance targets.
 var ratios = []ratio{
-	compareWith(etcdName, "checkouts of 256 callers, against etcd", checkouts, sample.rate, 1.1, 0),
-	compareWith(etcdName, "their p99, against etcd's", checkouts, micros(p99), 0, 1),
-	compareWith(etcdName, "stale reads, against etcd", staleReads, sample.rate, 1.2, 0),
+	compareWith(etcdName, "checkouts of 256 callers, against etcd", checkouts, sample.rate, 1.1, noMaximum),
+	compareWith(etcdName, "their p99, against etcd's", checkouts, micros(p99), noMinimum, 1),
+	compareWith(etcdName, "stale reads, against etcd", staleReads, sample.rate, 1.2, noMaximum),
 	compareWith(earlierName, "processor time for a checkout and its return, against the earlier release",
-		roundTrips, perOperation(micros(processor)), 0, 1),
-	compareWith(earlierName, "the same in bulks", bulkRoundTrips, perOperation(micros(processor)), 0, 1.1),
-	compareWith(earlierName, "the same for a stale read", staleReads, perOperation(micros(processor)), 0, 1),
+		roundTrips, perOperation(micros(processor)), noMinimum, 1),
+	compareWith(earlierName, "the same in bulks", bulkRoundTrips, perOperation(micros(processor)), noMinimum, 1.1),
+	compareWith(earlierName, "the same for a stale read",
+		staleReads, perOperation(micros(processor)), noMinimum, 1),
 	{
 		title:     "KiB of a node's live heap for a lease",
-		numerator: series{licetName, heapLoad, kibibytesOfLease},
+		numerator: series{licetName, heapLoad, kibibytesPerLease},
 		atMost:    0.8,
 	},
-	compareWith(
-		etcdName,
-		"processor time for the desktops' day, against etcd",
-		desktopDay,
-		sample.processorMillis,
-		0,
-		1,
-	),
+	compareWith(etcdName, "processor time for the desktops' day, against etcd",
+		desktopDay, sample.processorMillis, noMinimum, 1),
 }
 
-// isCompared says whether a ratio needs a load of a system.
+// isCompared reports whether any ratio needs the samples of a system under a load.
 func isCompared(system string, spec loadSpec) bool {
 	matches := func(s series) bool { return s.system == system && s.load == spec }
 	return slices.ContainsFunc(ratios, func(r ratio) bool { return matches(r.numerator) || matches(r.denominator) })
@@ -88,7 +89,7 @@ func (s series) values(all results) (list []float64) {
 // printRatios writes a table of the targets and the measured values.
 func (r results) printRatios(w io.Writer) {
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
-	heading := "\nratio\twanted\tmedian\trounds\t\n"
+	headingPrinted := false
 	for _, goal := range ratios {
 		v, rounds := goal.value(r)
 		if rounds == 0 {
@@ -96,7 +97,7 @@ func (r results) printRatios(w io.Writer) {
 		}
 		wanted := fmt.Sprintf("at least %g", goal.atLeast)
 		reached := v >= goal.atLeast
-		if goal.atMost > 0 {
+		if goal.atMost != noMaximum {
 			wanted = fmt.Sprintf("at most %g", goal.atMost)
 			reached = v <= goal.atMost
 		}
@@ -104,8 +105,11 @@ func (r results) printRatios(w io.Writer) {
 		if !reached {
 			remark = "not reached"
 		}
-		fmt.Fprintf(t, "%s%s\t%s\t%.2f\t%d\t%s\n", heading, goal.title, wanted, v, rounds, remark)
-		heading = "" // only the first row is preceded by the heading
+		if !headingPrinted {
+			fmt.Fprint(t, "\nratio\twanted\tmedian\trounds\t\n")
+			headingPrinted = true
+		}
+		fmt.Fprintf(t, "%s\t%s\t%.2f\t%d\t%s\n", goal.title, wanted, v, rounds, remark)
 	}
 	_ = t.Flush()
 }

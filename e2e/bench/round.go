@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// The loads that ratios compare.
+// The loads that ratios compare. Each has a kind of operation, the node that gets it, and a number of callers.
 var (
 	checkouts      = loadSpec{checkout, leader, 256}
 	staleReads     = loadSpec{staleRead, follower, 64}
@@ -51,7 +51,8 @@ func (s settings) runRound(ctx context.Context, round int, into *results) error 
 			if len(loads) == 0 {
 				continue
 			}
-			err := s.withSystem(ctx, name, false, func(sys system) error {
+			const overTLS = false
+			err := s.withSystem(ctx, name, overTLS, func(sys system) error {
 				for _, spec := range loads {
 					got, err := measure(ctx, sys, spec, s.loadFor(spec))
 					if err != nil {
@@ -116,6 +117,7 @@ func (s settings) loadFor(spec loadSpec) load {
 		// A busy node postpones writing its audit trail. Run for long enough to include that work.
 		return load{Callers: spec.callers, Duration: 4 * s.duration}
 	case heapLoad:
+		// This load ends at a number of leases, so its duration is only an upper bound.
 		return load{Callers: spec.callers, Duration: time.Hour, MaxOperations: s.leases / bulkItems}
 	}
 	return load{Callers: spec.callers, Duration: s.duration}
@@ -137,6 +139,7 @@ func measure(ctx context.Context, sys system, spec loadSpec, l load) (sample, er
 		if err != nil || spec.kind == read || spec.kind == staleRead {
 			return got, err
 		}
+		// Nodes postpone some of the work for writes. Wait for that work, and add it to the sample.
 		deferred, err := awaitIdle(ctx, sys, min(l.Duration, resumeTime))
 		return got.withDeferredWork(deferred, runtime.NumCPU()), err
 	}
@@ -164,13 +167,14 @@ func isSteady(spec loadSpec) bool {
 // Growing the heap is a tenth of the cost of the first seconds, and happens only once. The returned operation continues
 // with unused operation numbers.
 func warmUp(ctx context.Context, sys system, l load, do operation) (operation, error) {
-	const maxRuns = 16
+	const runsPerDuration = 4
+	const maxRuns = 4 * runsPerDuration
 	const maxGrowth = 1.02
 	offset := 0
-	resident := int64(0)
+	previousResident := int64(0)
 	pause := min(l.Duration, resumeTime)
 	renumbered := func(ctx context.Context, caller, n int) error { return do(ctx, caller, offset+n) }
-	l.Duration /= 4
+	l.Duration /= runsPerDuration
 	for run := range maxRuns {
 		got, err := withUsage(sys, func() (sample, error) { return l.run(ctx, renumbered) })
 		if err != nil {
@@ -178,10 +182,10 @@ func warmUp(ctx context.Context, sys system, l load, do operation) (operation, e
 		}
 		// Each caller may have drawn a number that it didn't use.
 		offset += got.Done + l.Callers
-		if float64(got.Resident) < maxGrowth*float64(resident) {
+		if float64(got.Resident) < maxGrowth*float64(previousResident) {
 			break
 		}
-		resident = got.Resident
+		previousResident = got.Resident
 		if run == maxRuns-1 {
 			fmt.Fprintf(os.Stderr,
 				"bench: the nodes' memory still grows after %s of warming up; the next figure pays for that.\n",
@@ -254,11 +258,11 @@ func verifyCount(ctx context.Context, sys system, spec loadSpec, done int) error
 	case bulk, heapBulk:
 		want *= bulkItems
 	case queuedCheckout, roundTrip, bulkRoundTrip:
-		want = 0
+		want = 0 // each seat was checked in again
 	case read, staleRead, renewal, bulkRenewal:
 		return nil
 	case accountSync:
-		want = syncAccounts + (done-1)*syncChanges
+		want = syncAccounts + (done-1)*syncChanges // each sync after the first adds syncChanges accounts
 	}
 	got, err := sys.count(ctx, spec)
 	if err == nil && got != want {

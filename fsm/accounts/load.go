@@ -57,7 +57,8 @@ func (s *State) LoadAccount(r *fsmpb.AccountRecord) error {
 	return nil
 }
 
-// LoadStage validates and stores a part of a staged list from a snapshot.
+// LoadStage validates and stores a part of a staged list from a snapshot. A list of accounts is staged while it is
+// being uploaded in parts.
 func (s *State) LoadStage(r *fsmpb.StageRecord) error {
 	part := newStage(r)
 	err := errors.Join(signed.CheckName("staging", part.Staging), checkPart(part.Part), checkListed(part.Accounts))
@@ -78,7 +79,8 @@ func (s *State) LoadLicenseRequest(p *fsmpb.LicenseRequestRecord) error {
 	return nil
 }
 
-// LoadEpisode validates and stores an episode from a snapshot.
+// LoadEpisode validates and stores an episode from a snapshot. An episode is a period in which an area (a class of
+// named users) is short of licenses.
 func (s *State) LoadEpisode(p *fsmpb.EpisodeRecord) error {
 	if i, refusal := s.FindInstance(p.Serial); refusal != nil || !i.Allocation.Has(p.Area) {
 		return store.Damaged(fmt.Errorf("limit episode in area %q is not valid for instance %d", p.Area, p.Serial))

@@ -14,7 +14,8 @@ import (
 // A ticket that can join an open holding needs no seat of its own. It gets an invitation, which is an offer without
 // seats, for as long as the holding has room for it (rule H3).
 //
-// A holding is a seat that several leases (sessions) of one person, host or project share.
+// A holding is a seat that several leases (sessions) of one person, host or project share. Follows reports
+// whether the cluster has adopted a change of the rules; until then, the earlier behaviour applies.
 
 // IsInvited reports whether the ticket has an invitation.
 func (t *Ticket) IsInvited() bool { return t.Offered && t.Held.Count == 0 }
@@ -25,8 +26,9 @@ func projectOrHost(ask *fsmpb.Checkout) string { return cmp.Or(ask.Project, mach
 // holdingTickets yields in queue order the tickets that wait for a holding or are invited to it. project is empty
 // unless the holding is a project's.
 func (t *Tables) holdingTickets(p *Pool, ref holdingRef, project string) iter.Seq[*Ticket] {
+	// One index has the tickets by project or host, and the other by user. Both only narrow the search.
 	index := t.ticketPlaces
-	name := project + ref.machine
+	name := project + ref.machine // at most one of the two is set
 	if ref.user != "" {
 		index = t.ticketUsers
 		name = LoginOf(ref.user)
@@ -41,6 +43,7 @@ func (t *Tables) holdingTickets(p *Pool, ref holdingRef, project string) iter.Se
 // before. Like any offer, an expired invitation counts until it is dropped.
 func (t *Tables) invitationsBefore(p *Pool, ref holdingRef, before uint64) (n uint64) {
 	for ticket := range t.holdingTickets(p, ref, "") {
+		// Under the earlier rules, counting stops at the first ticket without an invitation.
 		pastInvitations := !ticket.IsInvited() && !t.Follows(rules.QueuesAreServedLast)
 		if ticket.ID == before || pastInvitations {
 			break
@@ -54,7 +57,10 @@ func (t *Tables) invitationsBefore(p *Pool, ref holdingRef, before uint64) (n ui
 
 // updateInvitations invites as many tickets as the holding of a request has room for, and withdraws the other
 // invitations.
-func (s *State) updateInvitations(p *Pool, ask *fsmpb.Checkout) { s.inviteInOrder(p, ask, false) }
+func (s *State) updateInvitations(p *Pool, ask *fsmpb.Checkout) {
+	const readAll = false
+	s.inviteInOrder(p, ask, readAll)
+}
 
 // inviteInOrder implements updateInvitations. Invited tickets normally come first, so it stops at the first ticket for
 // which there is no room, unless readAll is set.
@@ -62,13 +68,15 @@ func (s *State) inviteInOrder(p *Pool, ask *fsmpb.Checkout, readAll bool) {
 	if !s.Follows(rules.TicketsJoinSharedSeats) || !s.HasTickets(p) || !p.Active || s.PoolHasEnded(p) {
 		return
 	}
-	if ref := s.holdingRefOf(p, ask); ref.key != "" {
-		for _, ticket := range s.invitationsToChange(p, ref, ask.Project, readAll) {
-			if ticket.IsInvited() {
-				s.returnToQueues(p, ticket)
-			} else {
-				s.makeOffer(p, ticket, SeatCount{})
-			}
+	ref := s.holdingRefOf(p, ask)
+	if ref.key == "" {
+		return // the request shares no seat
+	}
+	for _, ticket := range s.invitationsToChange(p, ref, ask.Project, readAll) {
+		if ticket.IsInvited() {
+			s.returnToQueues(p, ticket)
+		} else {
+			s.makeOffer(p, ticket, SeatCount{})
 		}
 	}
 }
@@ -79,14 +87,17 @@ func (s *State) invitationsToChange(p *Pool, ref holdingRef, project string, rea
 	room := s.roomIn(p, open, ref)
 	servedLast := s.Follows(rules.QueuesAreServedLast)
 	if l := s.lingeringIn(ref.key); l != nil && servedLast {
-		// The next session replaces the lingering lease, so that lease counts towards no limit.
+		// A lingering lease keeps the seat after its check-in. The next session replaces that lease, so leave it out
+		// of the counts while the limits are checked.
 		s.tallyLease(store.Remove, l)
 		defer s.tallyLease(store.Add, l)
 	}
-	// If some tickets may be unable to join, those behind them may have invitations, so all must be read.
-	someMayNotJoin := servedLast && len(p.Limits)+len(p.MoreContracts) > 0
+	// A limit, a contract's terms or a project's product can keep one ticket out while a later one is invited. All
+	// tickets must then be read.
+	someMayNotJoin := servedLast && (len(p.Limits) > 0 || len(p.MoreContracts) > 0)
 	readAll = readAll || project != "" || someMayNotJoin
-	s.holdingTickets(p, ref, project)(func(ticket *Ticket) bool {
+	forEachTicket := s.holdingTickets(p, ref, project)
+	forEachTicket(func(ticket *Ticket) (readNext bool) {
 		fits := room > 0 && s.ticketCanJoin(p, open, ref, ticket)
 		if fits {
 			room--
@@ -96,7 +107,8 @@ func (s *State) invitationsToChange(p *Pool, ref holdingRef, project string, rea
 		}
 		// A ticket that gets the last place may have overtaken one that was invited to it.
 		mayHaveOvertaken := fits && s.Follows(rules.OvertakenInvitationsEnd)
-		return room > 0 || ticket.IsInvited() || readAll || mayHaveOvertaken
+		nextMayBeInvited := ticket.IsInvited() || mayHaveOvertaken
+		return room > 0 || nextMayBeInvited || readAll
 	})
 	return mismatched
 }
@@ -112,15 +124,18 @@ func (t *Tables) ticketCanJoin(p *Pool, open *Holding, ref holdingRef, ticket *T
 	return !t.Follows(rules.SessionsFitTheirSeats) || t.mayJoin(p, open, ticket.Ask)
 }
 
-// markHoldingOf marks the holding of a lease that was checked in or has ended. freed is the number of seats that
-// became free. If the holding takes any number of sessions, only its end changes its invitations.
+// markHoldingOf schedules an update of the invitations to the holding of a lease that was checked in or has ended.
+// freed is the number of seats that became free.
 func (s *State) markHoldingOf(p *Pool, l *Lease, freed uint64) {
 	ask := &fsmpb.Checkout{Product: l.Product, User: l.User, Client: l.Client, Project: l.Project}
 	if l.Project == "" {
 		ask.Machine = l.session.machine
 		ask.Count = l.session.count
 	}
-	if freed > 0 || l.Project == "" && s.sharingOf(p, l.Product).sessions != 0 {
+	// If the holding takes any number of sessions, only its end changes its invitations.
+	holdingEnded := freed > 0
+	limitsSessions := func() bool { return l.Project == "" && s.sharingOf(p, l.Product).sessions != 0 }
+	if holdingEnded || limitsSessions() {
 		s.markHolding(p, ask)
 	}
 }
@@ -135,11 +150,13 @@ func (s *State) updatePoolInvitations(p *Pool) {
 		key := s.holdingRefOf(p, ticket.Ask).key
 		switch {
 		case key == "" && ticket.IsInvited() && !s.ticketExpired(ticket):
+			// The request no longer shares a seat, so it has to wait for its own.
 			s.returnToQueues(p, ticket)
 		case !seen[key]:
 			seen[key] = true
 			// If the terms have changed who shares a seat, an invited ticket can be anywhere in the queue.
-			s.inviteInOrder(p, ticket.Ask, s.Follows(rules.NewTermsCheckAllInvitations))
+			readAll := s.Follows(rules.NewTermsCheckAllInvitations)
+			s.inviteInOrder(p, ticket.Ask, readAll)
 		}
 	}
 }

@@ -15,6 +15,9 @@ import (
 // allotments, each of which says how much the pool has of one product (line) of one contract. An unshared pool
 // "promises" its allotments, so no other pool can have them. For example, a pool of 30 may promise 20 seats of one
 // contract and 10 of another.
+//
+// A pool that "follows" its contracts takes its size and products from what the customer has bought (rule P11). A
+// stock is "due" when the leader's Expire command has to apply a change of the contracts, such as the start of one.
 
 // MaxMoreContracts is how many contracts a pool can have beside its first (rule U1).
 const MaxMoreContracts = 15
@@ -32,7 +35,7 @@ func (t *Tables) ContractsOfPool(p *Pool) []*contracts.Contract {
 	return lists.Map(p.Contracts(), t.ContractNamed)
 }
 
-// LastContract returns the contract with which a pool ends.
+// LastContract returns the pool's contract that ends last.
 func (t *Tables) LastContract(p *Pool) *contracts.Contract {
 	last, _ := t.ContractTable.Get(p.Contract)
 	for _, key := range p.MoreContracts {
@@ -81,7 +84,7 @@ func (p *Pool) PromiseIn(contract, line string) uint64 {
 	return p.allotted(contract, line)
 }
 
-// setQueues notes for each contract of a pool whether tickets wait in it.
+// setQueues updates the index that lists, for each contract, the pools in which tickets wait.
 func (t *Tables) setQueues(p *Pool, waits bool) {
 	for _, key := range p.Contracts() {
 		store.UpdateIndex(&t.queues, store.AddIf(waits), store.OwnedName{Owner: key, Name: p.Name})
@@ -89,17 +92,18 @@ func (t *Tables) setQueues(p *Pool, waits bool) {
 }
 
 // NeedsStock reports whether a pool needs a stock, which divides its size among its contracts. It does if it has
-// several contracts or counts units. old is the stored pool of that name, or nil. A stock stays while seats have
-// charges, because only a stock can count them.
+// several contracts or counts units. old is the stored pool of that name, or nil.
 func (t *Tables) NeedsStock(old, next *Pool) bool {
 	if len(next.MoreContracts) > 0 {
 		return true
 	}
 	if old != nil && len(t.UseOf(old).drawn) > 0 {
+		// Seats in use are still charged to particular contracts, and only a stock can count them.
 		return true
 	}
 	if next.GetFollow() && (!next.Shared || next.Site != "") {
-		// Its size is the sum of all products, which is more than it may be allotted of each.
+		// The size of a following pool is the sum over its products. Without a stock, each product would be allotted
+		// that whole sum.
 		return true
 	}
 	c, ok := t.ContractTable.Get(next.Contract)
@@ -109,8 +113,8 @@ func (t *Tables) NeedsStock(old, next *Pool) bool {
 
 // fallsShort reports whether a pool promises less than its size. Without its stock, it would promise
 // all of it.
-func fallsShort(p *Pool, needs []*demand) bool {
-	return !p.Shared && slices.ContainsFunc(needs, func(n *demand) bool { return n.kept < n.wants })
+func fallsShort(p *Pool, demands []*demand) bool {
+	return !p.Shared && slices.ContainsFunc(demands, func(d *demand) bool { return d.kept < d.wants })
 }
 
 // demand compares the seats that a pool wants of one line with those that its contracts can give.
@@ -119,8 +123,10 @@ type demand struct {
 	wants uint64
 	// contracts lists the contracts that can give some: first those in force, then those to come.
 	contracts []*contracts.Contract
-	// covered counts the contracts' free seats. kept also counts earlier promises that they no longer cover.
-	covered, kept uint64
+	// covered is how much of wants the contracts have available.
+	covered uint64
+	// kept is covered plus the pool's earlier promises that the contracts no longer cover.
+	kept uint64
 	// quota is the site's quota if that was too small, or nil.
 	quota *contracts.Share
 }
@@ -129,48 +135,51 @@ type demand struct {
 // units have one line.
 func (t *Tables) demands(p *Pool) (list []*demand) {
 	for _, product := range p.Products {
-		ask := &fsmpb.Checkout{Product: product.Name}
-		lead := t.contractFor(p, product.Name)
-		line := cmp.Or(lead.Doc.Terms[product.Name].Uses, product.Name)
-		i := slices.IndexFunc(list, func(need *demand) bool { return need.line == line })
+		defining := t.contractFor(p, product.Name)
+		units := defining.Doc.Terms[product.Name].Uses // empty unless the product is priced in units
+		line := cmp.Or(units, product.Name)
+		i := slices.IndexFunc(list, func(d *demand) bool { return d.line == line })
 		if i < 0 {
 			i = len(list)
 			list = append(list, &demand{line: line})
 		}
-		need := list[i]
-		need.wants = min(p.Size, need.wants+cmp.Or(product.Cap, p.Size))
-		for _, f := range []fitness{serves, hasNotBegun} {
-			for _, c := range t.ContractsOfPool(p) {
-				if t.fitness(c, ask) == f && SameSeat(c, lead, product.Name) && !slices.Contains(need.contracts, c) {
-					need.contracts = append(need.contracts, c)
-				}
+		d := list[i]
+		productLimit := cmp.Or(product.Cap, p.Size)
+		d.wants = min(p.Size, d.wants+productLimit)
+		t.addContractsToDemand(d, p, product.Name, defining)
+	}
+	return list
+}
+
+// addContractsToDemand adds the pool's contracts that grant a product now, and then those that will grant it later.
+// defining is the contract that says what a seat of the product is. Contracts with another kind of seat are left out.
+func (t *Tables) addContractsToDemand(d *demand, p *Pool, product string, defining *contracts.Contract) {
+	request := &fsmpb.Checkout{Product: product}
+	for _, wanted := range []fitness{serves, hasNotBegun} {
+		for _, c := range t.ContractsOfPool(p) {
+			suitable := t.fitness(c, request) == wanted && SameSeat(c, defining, product)
+			if suitable && !slices.Contains(d.contracts, c) {
+				d.contracts = append(d.contracts, c)
 			}
 		}
 	}
-	return list
 }
 
 // allot divides what a pool wants among its contracts, and returns the stock for next. The promises
 // of old, which may be nil, count as free.
 func (t *Tables) allot(old, next *Pool) (*fsmpb.Stock, []*demand) {
 	stock := new(fsmpb.Stock)
-	needs := t.demands(next)
-	for _, need := range needs {
+	demands := t.demands(next)
+	for _, d := range demands {
 		first := len(stock.Allotments)
-		for _, c := range need.contracts {
-			allotment := &fsmpb.Allotment{Contract: c.Key(), Line: need.line, N: t.availableFor(old, next, c, need)}
+		for _, c := range d.contracts {
+			allotment := &fsmpb.Allotment{Contract: c.Key(), Line: d.line, N: t.availableFor(old, next, c, d)}
 			stock.Allotments = append(stock.Allotments, allotment)
-			need.covered += allotment.N
+			d.covered += allotment.N
 		}
-		// Seats that a revision has removed stay promised, so that the contract shows its excess (rule C4).
-		need.kept = need.covered
-		for _, allotment := range stock.Allotments[first:] {
-			if !next.Shared && !next.GetFollow() {
-				uncovered := contracts.Excess(old.PromiseIn(allotment.Contract, allotment.Line), allotment.N)
-				more := min(uncovered, need.wants-need.kept)
-				allotment.N += more
-				need.kept += more
-			}
+		d.kept = d.covered
+		if !next.Shared && !next.GetFollow() {
+			d.keepEarlierPromises(old, stock.Allotments[first:])
 		}
 	}
 	for _, product := range next.Products {
@@ -181,9 +190,21 @@ func (t *Tables) allot(old, next *Pool) (*fsmpb.Stock, []*demand) {
 	}
 	stock.DueMs = t.nextStart(next)
 	if old != nil && (t.usesEndedContract(old) || t.stockIsDue(old)) {
+		// Expire still has to move seats or apply an earlier change, so the new stock is due at once.
 		stock.DueMs = t.Now.WallMs
 	}
-	return stock, needs
+	return stock, demands
+}
+
+// keepEarlierPromises raises the demand's allotments to what the old pool promised, as far as the seats are still
+// wanted. Seats that a contract's revision has removed thus stay promised, and the contract shows its excess (rule C4).
+func (d *demand) keepEarlierPromises(old *Pool, allotments []*fsmpb.Allotment) {
+	for _, allotment := range allotments {
+		uncovered := contracts.Excess(old.PromiseIn(allotment.Contract, allotment.Line), allotment.N)
+		more := min(uncovered, d.wants-d.kept)
+		allotment.N += more
+		d.kept += more
+	}
 }
 
 // nextStart returns when the next of a pool's contracts begins, or 0 if all have.
@@ -198,22 +219,24 @@ func (t *Tables) nextStart(p *Pool) (ms int64) {
 
 // availableFor returns how much a contract adds to a demand, within the quota of the pool's site (rule
 // P8). It notes in the demand if that quota is the limit.
-func (t *Tables) availableFor(old, next *Pool, c *contracts.Contract, need *demand) uint64 {
-	line, _ := c.ProductLine(need.line)
-	free := min(need.wants, line.Quantity+line.Overdraft)
+func (t *Tables) availableFor(old, next *Pool, c *contracts.Contract, d *demand) uint64 {
+	line, _ := c.ProductLine(d.line)
+	// A shared pool may use the whole line. Any other pool gets only what no other pool has promised.
+	free := min(d.wants, line.Quantity+line.Overdraft)
 	if !next.Shared {
-		promisedByOthers := t.ContractDraw(c.Key(), need.line).promised - old.PromiseIn(c.Key(), need.line)
-		free = min(need.wants-need.covered, contracts.Excess(line.Quantity, promisedByOthers))
+		promisedByOthers := t.ContractDraw(c.Key(), d.line).promised - old.PromiseIn(c.Key(), d.line)
+		free = min(d.wants-d.covered, contracts.Excess(line.Quantity, promisedByOthers))
 	}
 	quota, limited := t.ShareTable.Get(store.NameKey(c.Key(), next.Site))
 	if !limited {
 		return free
 	}
 	_, taken := t.UsedOfQuota(quota)
-	unused := contracts.Excess(quota.Products.Get(need.line), taken.Get(need.line))
-	if left := t.usedOfQuotaByPool(quota, old).Get(need.line) + unused; left < free {
-		free = left
-		need.quota = quota
+	unused := contracts.Excess(quota.Products.Get(d.line), taken.Get(d.line))
+	ownPart := t.usedOfQuotaByPool(quota, old).Get(d.line)
+	if allowed := ownPart + unused; allowed < free {
+		free = allowed
+		d.quota = quota
 	}
 	return free
 }
@@ -228,16 +251,16 @@ func (s *State) Restock(old *Pool) *Pool {
 		return old
 	}
 	next := store.Edit(old)
-	stock, needs := s.allot(old, next)
-	next.Stock = nil
-	if s.NeedsStock(old, next) || fallsShort(next, needs) {
-		next.Stock = stock
-	}
+	stock, demands := s.allot(old, next)
 	same := func(a, b *fsmpb.Allotment) bool { return a.Contract == b.Contract && a.Line == b.Line && a.N == b.N }
-	if len(old.MoreContracts) > 0 && s.queues.Keys.Len() > 0 &&
-		!slices.EqualFunc(old.Stock.Allotments, stock.Allotments, same) {
+	ticketsWait := s.queues.Keys.Len() > 0
+	if len(old.MoreContracts) > 0 && ticketsWait && !slices.EqualFunc(old.Stock.Allotments, stock.Allotments, same) {
 		// With other allotments, tickets of any of its contracts may get seats, or lose all chance of them.
 		stock.DueMs = s.Now.WallMs
+	}
+	next.Stock = nil
+	if s.NeedsStock(old, next) || fallsShort(next, demands) {
+		next.Stock = stock
 	}
 	s.ReplacePool(old, next)
 	return next

@@ -8,10 +8,9 @@ import (
 	"github.com/licet/licet/fsm/internal/lists"
 )
 
-// Only its node knows that a standby seat is unused. So the cluster never takes one back by itself, but recalls it,
-// and the node releases it (rule S9).
-//
-// A standby seat is a lease that a node takes in advance, to grant it during a network partition.
+// A standby seat is a lease that a node takes in advance, to grant it during a network partition. Only that node knows
+// whether the seat is unused. So the cluster never takes one back by itself, but recalls it, and the node releases it
+// (rule S9).
 
 // recallMs is how long commands wait for a node to release a recalled seat.
 const recallMs = 2000
@@ -27,7 +26,8 @@ func (t *Tables) isRecallable(l *Lease) bool {
 	return !l.Standby().Abandoned && !l.Withdrawn() && t.Now.LeaseMs() < l.EndsMs && !t.ignoresRecall(l)
 }
 
-// RecallableStandby returns the standby leases of the nodes that seem to be connected.
+// RecallableStandby returns the standby leases of the nodes that seem to be connected. A node that ignores one
+// recall counts as isolated, and all its leases are left out.
 func (t *Tables) RecallableStandby() []*Lease {
 	silent := map[string]bool{}
 	for l := range lists.Where(t.standbyLeases(), t.ignoresRecall) {
@@ -41,9 +41,14 @@ func (t *Tables) RecallableStandby() []*Lease {
 // Either name may be empty.
 func (t *Tables) StandbyNear(pool, product string) []*Lease {
 	p := t.PoolDefinition(pool)
-	list := slices.DeleteFunc(t.RecallableStandby(), func(l *Lease) bool {
-		return p != nil && l.Product != product && !slices.ContainsFunc(p.Contracts(), t.PoolByID(l.PoolID).DrawsOn)
-	})
+	unrelated := func(l *Lease) bool {
+		if p == nil || l.Product == product {
+			return false
+		}
+		sharesContract := slices.ContainsFunc(p.Contracts(), t.PoolByID(l.PoolID).DrawsOn)
+		return !sharesContract
+	}
+	list := slices.DeleteFunc(t.RecallableStandby(), unrelated)
 	distance := func(l *Lease) (n int) {
 		const otherProduct, otherPool, alreadyRecalled = 4, 2, 1 // Each outweighs all the later ones.
 		if l.Product != product {
@@ -62,7 +67,7 @@ func (t *Tables) StandbyNear(pool, product string) []*Lease {
 	return list
 }
 
-// Recall asks a standby lease's node to release it.
+// Recall asks a standby lease's node to release it. A repeated recall keeps the time of the first.
 func (s *State) Recall(l *Lease) {
 	next := l.editStandby()
 	next.Standby().RecalledMs = cmp.Or(l.Standby().RecalledMs, s.Now.LeaseMs())
@@ -71,6 +76,7 @@ func (s *State) Recall(l *Lease) {
 
 // LacksPurchasedSeats reports whether a checkout would find no seats, or only an overdraft. It changes nothing.
 func (s *State) LacksPurchasedSeats(cmd *fsmpb.Checkout) bool {
+	// Prepare the request as a real checkout does. If it is invalid or has no pool, more seats wouldn't help.
 	ask, err := normaliseCheckout(cmd)
 	if err != nil {
 		return false
@@ -93,6 +99,7 @@ func (s *State) LacksPurchasedSeats(cmd *fsmpb.Checkout) bool {
 
 // IsOverdrawn reports whether a lease is charged to a contract whose overdraft is in use. l may be nil.
 func (t *Tables) IsOverdrawn(l *fsmpb.LeaseRecord) bool {
+	// The lease is charged to the contract's units if its product is priced in units, and otherwise to the product.
 	line := cmp.Or(l.GetCharge().GetUnits(), l.GetProduct())
 	return slices.ContainsFunc(l.GetCharge().GetContracts(), func(part *fsmpb.Quantity) bool {
 		return t.ContractNamed(part.Name).Overdrawn(line, t.ContractDraw(part.Name, line).inUse()) > 0

@@ -14,6 +14,11 @@ import (
 	"github.com/licet/licet/fsm/tokens"
 )
 
+// An API token can be limited to a number of leases and tickets, and to a list of pools. Each entry of that list is a
+// pool's name, the wildcard "*" for all pools, or a wildcard such as "acme:*" for all pools of one vendor.
+//
+// The first vendor is the one with whose keys the cluster was created. Its id is empty.
+
 // ClearAPITokens removes the API token ids from all leases and tickets. After restoring another
 // cluster's backup, those ids would name the wrong tokens.
 func (s *State) ClearAPITokens() {
@@ -55,8 +60,8 @@ func (t *Tables) coversName(pools []string, name string) bool {
 // coversPool reports whether a client token's list of pools has a pool's name, or a wildcard that matches it.
 func (t *Tables) coversPool(pools []string, p *fsmpb.Pool) bool {
 	return slices.ContainsFunc(pools, func(entry string) bool {
-		vendor, ofVendor := strings.CutSuffix(entry, roles.AllOfVendor)
-		if !ofVendor {
+		vendor, isVendorWildcard := strings.CutSuffix(entry, roles.AllOfVendor)
+		if !isVendorWildcard {
 			return entry == roles.AllPools || entry == p.GetName()
 		}
 		if found, known := t.FindVendor(vendor); known {
@@ -83,7 +88,12 @@ func (t *Tables) PoolsListed(pools []string) []string {
 		return pools
 	}
 	return lists.UpTo(roles.MaxTokenPools, func(yield func(string) bool) {
-		t.ascendPools("", func(p *Pool) bool { return !t.coversPool(pools, p.Pool) || yield(p.Name) })
+		t.ascendPools("", func(p *Pool) bool {
+			if !t.coversPool(pools, p.Pool) {
+				return true // skip the pool, and continue
+			}
+			return yield(p.Name)
+		})
 	})
 }
 
@@ -103,26 +113,31 @@ func (t *Tables) HasClient(p *fsmpb.Pool) bool {
 func (t *Tables) ResolveTokenPools(pools []string) ([]string, *fsmpb.Refusal) {
 	pools = slices.Clone(pools)
 	for i, entry := range pools {
-		vendor, ofVendor := strings.CutSuffix(entry, roles.AllOfVendor)
-		if ofVendor && vendor != contracts.OwnVendor {
+		vendor, isVendorWildcard := strings.CutSuffix(entry, roles.AllOfVendor)
+		switch {
+		case isVendorWildcard && vendor != contracts.OwnVendor: // OwnVendor is the company itself, and needs no check
 			active, refusal := t.ActiveVendor(vendor)
 			if refusal != nil {
 				return nil, refusal
 			}
-			if active.ID == "" {
+			if isFirstVendor := active.ID == ""; isFirstVendor {
 				pools[i] = contracts.FirstVendor + roles.AllOfVendor
 			}
-		} else if _, ok := t.PoolTable.Get(entry); !ok && !roles.IsWildcard(entry) {
-			return nil, refusals.New(refusals.PoolNotFound, "pool", entry)
+		case !roles.IsWildcard(entry):
+			if _, exists := t.PoolTable.Get(entry); !exists {
+				return nil, refusals.New(refusals.PoolNotFound, "pool", entry)
+			}
 		}
 	}
 	slices.Sort(pools)
 	return slices.Compact(pools), nil
 }
 
-// ShownPools returns a token's list of pools with the first vendor's present name, if that fits into a wildcard.
+// ShownPools returns a token's list of pools for display. It replaces "first:*" with a wildcard that has the first
+// vendor's present name, unless that would be longer than a name may be.
 func (t *Tables) ShownPools(pools []string) []string {
-	shown := t.VendorName("") + roles.AllOfVendor
+	const firstVendorID = ""
+	shown := t.VendorName(firstVendorID) + roles.AllOfVendor
 	i := slices.Index(pools, contracts.FirstVendor+roles.AllOfVendor)
 	if i < 0 || len(shown) > signed.MaxName {
 		return pools

@@ -57,8 +57,8 @@ func (w Who) normalised(prefix string) (Who, error) {
 
 // CheckMachine accepts a host name, a prefix of host names (lab-*), or a domain (*.lab.example).
 func CheckMachine(field, name string) error {
-	rest, domain := strings.CutPrefix(name, "*.")
-	if !domain {
+	rest, isDomain := strings.CutPrefix(name, "*.")
+	if !isDomain {
 		rest = strings.TrimSuffix(name, "*")
 	}
 	if name != "" && (rest == "" || strings.ContainsAny(rest, "*?")) {
@@ -75,6 +75,7 @@ func CheckNetwork(field, network string) error {
 	return nil
 }
 
+// parseNetwork reads a network in CIDR notation, or a single address without an IPv6 zone.
 func parseNetwork(text string) (netip.Prefix, bool) {
 	if ip, err := netip.ParseAddr(text); err == nil {
 		return netip.PrefixFrom(ip.Unmap(), ip.Unmap().BitLen()), ip.Zone() == ""
@@ -84,6 +85,7 @@ func parseNetwork(text string) (netip.Prefix, bool) {
 	return network.Masked(), err == nil && !network.Addr().Is4In6()
 }
 
+// normalNetworks sorts networks in their canonical form. It keeps invalid entries, so that CheckNetwork reports them.
 func normalNetworks(list []string) []string {
 	return lists.SortedSet(lists.Map(list, func(text string) string {
 		if network, ok := parseNetwork(text); ok {
@@ -103,7 +105,8 @@ type Requester struct {
 	// ip and vouchedGroups come from the node. ip is empty if the address is unknown.
 	ip            string
 	vouchedGroups []string
-	// Logins is true if a login can match an e-mail address. It is false before rules.Revision4.
+	// Logins is true if a login (ann) can match an e-mail address (ann@example.org). It is false before
+	// rules.Revision4.
 	Logins bool
 }
 
@@ -138,7 +141,8 @@ func (a *Requester) Matches(w Who) bool {
 		a.onMachine(w.Machines) || a.inNetwork(w.networks)
 }
 
-// person returns the user's address if the pool knows the domain of logins, or else the user.
+// person returns the user's e-mail address. If the pool's login domain is example.org, ann becomes ann@example.org.
+// Without a login domain, a login stays as it is.
 func (a *Requester) person() string {
 	if a.Pool.LoginDomain == "" || strings.Contains(a.User, "@") {
 		return a.User
@@ -162,7 +166,7 @@ func LoginOf(user string) string {
 	return login
 }
 
-// loginHash is the key by which indexes find a person's rows under either name.
+// loginHash is the key by which indexes find a person's rows under both the login and the e-mail address.
 func loginHash(user string) uint64 { return store.Hash64(LoginOf(user)) }
 
 func (a *Requester) domain() string { return domainOf(a.person()) }
@@ -170,16 +174,20 @@ func (a *Requester) domain() string { return domainOf(a.person()) }
 // IsOneOf reports whether a list has the user. A login stands for its address at the pool's login
 // domain, or at any domain if the pool has none.
 func (a *Requester) IsOneOf(users []string) bool {
-	found := contains(users, a.User)
-	if found || len(users) == 0 || !a.Logins {
-		return found
+	if contains(users, a.User) {
+		return true
 	}
-	at := strings.LastIndexByte(a.User, '@')
-	domain := a.Pool.LoginDomain
-	switch {
-	case at >= 0:
-		return (domain == "" || domain == domainOf(a.User)) && contains(users, a.User[:at])
-	case domain != "":
+	if len(users) == 0 || !a.Logins {
+		return false
+	}
+	loginDomain := a.Pool.LoginDomain
+	if at := strings.LastIndexByte(a.User, '@'); at >= 0 {
+		// The user is an address, so look for its login.
+		domainFits := loginDomain == "" || loginDomain == domainOf(a.User)
+		return domainFits && contains(users, a.User[:at])
+	}
+	// The user is a login, so look for its address.
+	if loginDomain != "" {
 		return contains(users, a.person())
 	}
 	return anyHasPrefix(users, a.User+"@")
@@ -213,8 +221,8 @@ func ShortHostName(machine string) string {
 	return short
 }
 
-// onMachine reports whether a list has the requester's host. If either name lacks a domain, the
-// other's domain doesn't count.
+// onMachine reports whether a list has the requester's host. A name without a domain matches that name in any domain,
+// so ws-17 and ws-17.lab.example match each other.
 func (a *Requester) onMachine(machines []string) bool {
 	if len(machines) == 0 {
 		return false
@@ -226,6 +234,7 @@ func (a *Requester) onMachine(machines []string) bool {
 	if !strings.Contains(name, ".") && anyHasPrefix(machines, name+".") {
 		return true
 	}
+	// Try each wildcard that would match. For the host lab, these are l*, la* and lab*.
 	for i := range len(name) {
 		if contains(machines, name[:i+1]+"*") {
 			return true
@@ -245,8 +254,8 @@ func (a *Requester) inNetwork(networks []string) bool {
 	})
 }
 
-// lane returns the name of the product's first reservation that matches the requester, or "" if none
-// does (rule P7).
+// lane returns the requester's lane, which is the name of the product's first reservation that matches them, or "" if
+// none does (rule P7).
 func (a *Requester) lane(product *fsmpb.PoolProduct) string {
 	for _, r := range product.GetReservations() {
 		if a.Matches(WhoOf(r)) {
@@ -276,7 +285,8 @@ func RestrictionsOf(p *fsmpb.Pool) []*fsmpb.Restriction {
 	return list
 }
 
-// WhosOf returns everybody whom a pool's restrictions, reservations and limits name, apart from e-mail addresses.
+// WhosOf returns everybody whom a pool's restrictions, reservations and limits name. A restriction's separate lists of
+// e-mail addresses are not part of a Who, and are left out.
 func WhosOf(p *fsmpb.Pool) []Who {
 	list := slices.Concat(lists.Map(RestrictionsOf(p), Included), lists.Map(RestrictionsOf(p), excluded))
 	for _, x := range p.Products {
@@ -294,7 +304,8 @@ func WhosOf(p *fsmpb.Pool) []Who {
 type poolNames struct {
 	// groups is sorted.
 	groups []string
-	// needsOrigin is true if the IP address of a request can matter. A group may have networks.
+	// needsOrigin is true if the IP address of a request can matter: the pool names a network, or a group, which
+	// may contain networks.
 	needsOrigin bool
 	// seats finds a resource pool's seats by their names, and outOfService lists those that can't be used.
 	seats        map[string]*fsmpb.OwnSeat
@@ -317,14 +328,16 @@ func needsRulesOfWho(p *fsmpb.Pool) bool {
 		return false
 	}
 	// Earlier rules restrict only by domain and e-mail address, and don't reserve for hosts or networks.
-	newRestriction := func(r *fsmpb.Restriction) bool {
-		return Included(r).Len()+excluded(r).Len() > len(r.GetIncludeDomains())+len(r.GetExcludeDomains())
+	isNewerRestriction := func(r *fsmpb.Restriction) bool {
+		entries := Included(r).Len() + excluded(r).Len()
+		domains := len(r.GetIncludeDomains()) + len(r.GetExcludeDomains())
+		return entries > domains
 	}
-	newReservation := func(r *fsmpb.Reservation) bool { return len(r.GetMachines())+len(r.GetNetworks()) > 0 }
-	newInProduct := func(product *fsmpb.PoolProduct) bool {
-		return product.GetBorrowRestriction() != nil || newRestriction(product.GetRestriction()) ||
-			slices.ContainsFunc(product.GetReservations(), newReservation)
+	isNewerReservation := func(r *fsmpb.Reservation) bool { return len(r.GetMachines())+len(r.GetNetworks()) > 0 }
+	hasNewerRules := func(product *fsmpb.PoolProduct) bool {
+		return product.GetBorrowRestriction() != nil || isNewerRestriction(product.GetRestriction()) ||
+			slices.ContainsFunc(product.GetReservations(), isNewerReservation)
 	}
 	return p.TrustCallerGroups != nil || p.LoginDomain != "" || len(p.Limits) > 0 ||
-		newRestriction(p.Restriction) || slices.ContainsFunc(p.Products, newInProduct)
+		isNewerRestriction(p.Restriction) || slices.ContainsFunc(p.Products, hasNewerRules)
 }

@@ -99,7 +99,8 @@ func (p *Permit) Messages(now time.Time) []string {
 }
 
 // describeArea describes the use of an area, which is a class of named users. It counts the paid licenses and the
-// overdraft separately.
+// overdraft separately; the area's Allocation includes both. If even the overdraft is exceeded, it says only how many
+// users must be blocked.
 func (p *Permit) describeArea(name string) string {
 	a := p.Areas[name]
 	if p.Terms == nil || p.Terms.Overdraft[name] == 0 || a.Active > a.Allocation {

@@ -64,7 +64,8 @@ func (c *Courier) callWebhook(ctx context.Context, delivery *notices.Letter, key
 			"which does not contain its URL. "+
 			"Set the URL again with `licet settings webhook update`.", delivery.Webhook)
 	}
-	if delivery.To.EndedMs != 0 && delivery.Notice.Kind != notices.NoticeTest {
+	disabled := delivery.To.EndedMs != 0
+	if disabled && delivery.Notice.Kind != notices.NoticeTest {
 		return permanentFailure("The webhook %s is disabled, because it responded with HTTP 410. "+
 			"`licet settings webhook test %s` enables it again if the test succeeds.",
 			delivery.Webhook, delivery.Webhook)
@@ -98,13 +99,18 @@ func (c *Courier) callWebhook(ctx context.Context, delivery *notices.Letter, key
 	// Read the body so that the receiver can finish, but discard it, so that a webhook can't be used to
 	// read from other servers.
 	_, _ = io.CopyN(io.Discard, response.Body, maxResponseBytes)
+	return attemptFromResponse(response, delivery.To.URL)
+}
+
+// attemptFromResponse returns the result of a delivery to which the webhook at url has responded.
+func attemptFromResponse(response *http.Response, url string) notices.Attempt {
 	switch {
 	case response.StatusCode/100 == 2:
 		return delivered()
 	case response.StatusCode == http.StatusGone:
 		attempt := permanentFailure("The webhook responded with HTTP 410 (Gone), so it is now disabled. " +
 			"Set a new URL with `licet settings webhook update`.")
-		attempt.Gone = delivery.To.URL
+		attempt.Gone = url
 		return attempt
 	}
 	attempt := temporaryFailure("The webhook responded with HTTP %d.", response.StatusCode)

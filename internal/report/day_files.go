@@ -34,7 +34,7 @@ func (s Source) dayRecordPath(date time.Time) string {
 // daysWithRecord lists the days that have a stored record, the oldest first. A report without a running node uses
 // none, because only audit entries can be verified.
 func (s Source) daysWithRecord() (days []time.Time) {
-	if s.Last == 0 {
+	if s.Last == 0 { // only a running node sets Last
 		return nil
 	}
 	for _, path := range dayRecordFiles(s.Path) {
@@ -59,6 +59,7 @@ func dayRecordFiles(dir string) (paths []string) {
 // at the same time as EraseDayRecords or audit.Erase.
 func UpdateDayRecords(source Source) error {
 	today := source.Now.UTC().Truncate(calc.Day)
+	// Seeking to the zero time sets From to the earliest time that the audit trail covers.
 	trailStart := &reportRun{source: source}
 	if err := trailStart.seek(time.Time{}); core.IsNoEntries(err) {
 		return nil
@@ -67,33 +68,51 @@ func UpdateDayRecords(source Source) error {
 	}
 	firstWholeDay := trailStart.From.Add(calc.Day - 1).Truncate(calc.Day)
 	from := calc.Later(firstWholeDay, today.Add(-maxDayRecords*calc.Day))
-	keep := map[string]bool{}
-	for _, date := range source.daysWithRecord() {
-		keep[source.dayRecordPath(date)] = !date.Before(from) && date.Before(today)
+	stored, err := source.pruneDayRecords(from, today)
+	if err != nil {
+		return err
 	}
-	for _, path := range dayRecordFiles(source.Path) {
-		if keep[path] {
+	return source.writeMissingDayRecords(from, today, stored)
+}
+
+// pruneDayRecords keeps the records of the days in [from, today), and deletes all other files. stored is true for the
+// paths that remain.
+func (s Source) pruneDayRecords(from, today time.Time) (stored map[string]bool, err error) {
+	stored = map[string]bool{}
+	for _, date := range s.daysWithRecord() {
+		stored[s.dayRecordPath(date)] = !date.Before(from) && date.Before(today)
+	}
+	for _, path := range dayRecordFiles(s.Path) {
+		if stored[path] {
 			continue
 		}
 		if err := os.Remove(path); err != nil {
-			return err
+			return nil, err
 		}
 	}
-	for keep[source.dayRecordPath(from)] {
-		from = from.Add(calc.Day)
+	return stored, nil
+}
+
+// writeMissingDayRecords reads the audit entries, and writes a record for each day in [from, today) that has none.
+func (s Source) writeMissingDayRecords(from, today time.Time, stored map[string]bool) error {
+	firstMissing := from
+	for stored[s.dayRecordPath(firstMissing)] {
+		firstMissing = firstMissing.Add(calc.Day)
 	}
-	if !from.Before(today) {
+	if !firstMissing.Before(today) {
 		return nil
 	}
-	if err := os.MkdirAll(filepath.Join(source.Path, dayRecordDir), 0o700); err != nil {
+	if err := os.MkdirAll(filepath.Join(s.Path, dayRecordDir), 0o700); err != nil {
 		return err
 	}
-	run := &reportRun{source: source, question: Question{Span: core.Span{From: from}}, visiblePools: map[string]bool{}}
+	question := Question{Span: core.Span{From: firstMissing}}
+	run := &reportRun{source: s, question: question, visiblePools: map[string]bool{}}
 	builder, err := run.newDayBuilder(func(record *dayrecord.Record) error {
-		if record.Date.Before(run.From) || !record.Date.Before(today) || keep[source.dayRecordPath(record.Date)] {
+		isWholeDay := !record.Date.Before(run.From) && record.Date.Before(today)
+		if !isWholeDay || stored[s.dayRecordPath(record.Date)] {
 			return nil
 		}
-		return record.Write(source.dayRecordPath(record.Date))
+		return record.Write(s.dayRecordPath(record.Date))
 	})
 	if err != nil {
 		return err
@@ -102,10 +121,13 @@ func UpdateDayRecords(source Source) error {
 }
 
 // EraseDayRecords removes the names of forgotten users from the day records (rule R4), and deletes the records that
-// start before a time (rule R3).
-func EraseDayRecords(trail string, names *trail.Eraser, beforeMs int64, yield func() error) error {
-	for _, path := range dayRecordFiles(trail) {
-		if err := cmp.Or(eraseDayRecord(path, names, beforeMs, yield), yield()); err != nil {
+// start before a time (rule R3). dir is the audit directory. yield is called between steps; it may pause, and its
+// error ends the work.
+func EraseDayRecords(dir string, names *trail.Eraser, beforeMs int64, yield func() error) error {
+	for _, path := range dayRecordFiles(dir) {
+		eraseErr := eraseDayRecord(path, names, beforeMs, yield)
+		stopErr := yield()
+		if err := cmp.Or(eraseErr, stopErr); err != nil {
 			return err
 		}
 	}
@@ -116,7 +138,9 @@ func EraseDayRecords(trail string, names *trail.Eraser, beforeMs int64, yield fu
 // can't be erased with certainty.
 func eraseDayRecord(path string, names *trail.Eraser, beforeMs int64, yield func() error) error {
 	allPages := func(_, _ []byte, _ int) bool { return true }
-	record, err := dayrecord.Open(path, new([]byte), dayrecord.GroupMask(nil), allPages)
+	allPools := dayrecord.GroupMask(nil)
+	scratch := new([]byte)
+	record, err := dayrecord.Open(path, scratch, allPools, allPages)
 	if err != nil {
 		return os.Remove(path)
 	}
@@ -125,33 +149,44 @@ func eraseDayRecord(path string, names *trail.Eraser, beforeMs int64, yield func
 		return os.Remove(path)
 	}
 	if record.StartsAfter >= names.Last() {
-		return nil
+		return nil // nobody has been forgotten since this day began
 	}
 	changed := false
 	for key, page := range record.Pages {
-		var erased []byte
-		erase, certain := names.ForPool(key.Pool, record.StartsAfter)
-		hasName := false
-		encoded, err := record.ReadPage(key, nil)
-		decodeErr := new(dayrecord.Decoder).Decode(encoded, record.Date, func(event *events.Event) {
-			// erase changes the message, and reports whether it had a forgotten name.
-			nameErased := erase(event.Checkout) || erase(event.Definition)
-			hasName = hasName || nameErased
-			erased = dayrecord.AppendEvent(erased, record.Date, event)
-		})
-		erasureUncertain := hasName && !certain
-		if err != nil || decodeErr != nil || erasureUncertain {
+		erased, hadName, ok := eraseDayPage(record, key, names)
+		if !ok {
 			return os.Remove(path)
 		}
 		page.Compressed = dayrecord.Compress(erased)
-		changed = changed || hasName
+		changed = changed || hadName
 		record.Pages[key] = page
-		if yield() != nil {
-			return yield()
+		if err := yield(); err != nil {
+			return err
 		}
 	}
 	if !changed {
 		return nil
 	}
 	return record.Write(path)
+}
+
+// eraseDayPage returns the encoded events of one page of a record without the forgotten names, and whether it had any.
+// ok is false if the page is damaged, or if an erased name might belong to another customer's user.
+func eraseDayPage(record *dayrecord.Record, key dayrecord.PageKey, names *trail.Eraser) (
+	erased []byte, hadName, ok bool,
+) {
+	erase, customerKnown := names.ForPool(key.Pool, record.StartsAfter)
+	encoded, err := record.ReadPage(key, nil)
+	if err != nil {
+		return nil, false, false
+	}
+	err = new(dayrecord.Decoder).Decode(encoded, record.Date, func(event *events.Event) {
+		// erase changes the message, and reports whether it had a forgotten name.
+		if erase(event.Checkout) || erase(event.Definition) {
+			hadName = true
+		}
+		erased = dayrecord.AppendEvent(erased, record.Date, event)
+	})
+	uncertain := hadName && !customerKnown
+	return erased, hadName, err == nil && !uncertain
 }

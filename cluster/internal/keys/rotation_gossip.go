@@ -18,7 +18,7 @@ import (
 type GossipKey struct {
 	// ID is a prefix of the key's hash.
 	ID string
-	// Generation increases with each step of a rotation, so by three from one key to the next.
+	// Generation increases by one with each of the three steps of a rotation.
 	Generation uint64
 	// Reached lists the members that have the key. Missed maps those that didn't answer to the
 	// reason. They get the key over the node port when they are back.
@@ -33,16 +33,18 @@ func (ks *Keys) GossipKeys(ctx context.Context) ([]MemberKeys, error) {
 		return nil, failure.Errorf(failure.NotReady, "Node %s does not belong to a cluster yet.", ks.core.Options.ID)
 	}
 	own := ks.KeyringState()
-	answers := ks.core.ProbeMembers(ctx, 0)
+	const noTerm = 0 // don't ask about the leaders of earlier terms
+	answers := ks.core.ProbeMembers(ctx, noTerm)
 	var list []MemberKeys
 	for _, m := range ks.core.Members() {
 		keys := MemberKeys{ID: string(m.ID)}
 		probe := answers[string(m.Address)]
 		state := probe.Reply.GetKeyring()
-		if string(m.ID) == ks.core.Options.ID {
+		isSelf := string(m.ID) == ks.core.Options.ID
+		if isSelf {
 			state = own
 		}
-		keys.Answered = string(m.ID) == ks.core.Options.ID || probe.Reply != nil
+		keys.Answered = isSelf || probe.Reply != nil
 		keys.Generation = state.GetGeneration()
 		keys.Key = state.GetPrimary()
 		keys.Other = state.GetOther()
@@ -159,24 +161,30 @@ func (ks *Keys) ServeGetKeyring(
 func (ks *Keys) ServePutKeyring(
 	ctx context.Context, request *clusterpb.PutKeyringRequest,
 ) (*clusterpb.PutKeyringReply, error) {
-	fault := ks.checkKeyringAccess(ctx)
-	if fault == nil {
-		caller, _ := transport.PeerNode(ctx)
-		before := ks.KeyringState()
-		accepted, err := ks.Keyring.Replace(request.Keyring, caller == ks.core.Leader.ID())
-		switch {
-		case err != nil:
-			fault = failure.Errorf(failure.RotationIncomplete, "%v.", err)
-		case !accepted:
-			fault = failure.Errorf(failure.RotationIncomplete,
-				"Node %s already has key generation %d; another rotation is in progress.",
-				ks.core.Options.ID, before.Generation)
-		case before.Primary != gossip.KeyID(request.Keyring.Primary):
-			ks.core.Log.Info("gossip key changed",
-				"key", gossip.KeyID(request.Keyring.Primary), "generation", request.Keyring.Generation, "from", caller)
-		}
-	}
+	fault := ks.installSentKeyring(ctx, request)
 	return &clusterpb.PutKeyringReply{Fault: fault.Proto()}, nil
+}
+
+func (ks *Keys) installSentKeyring(ctx context.Context, request *clusterpb.PutKeyringRequest) *failure.Error {
+	if fault := ks.checkKeyringAccess(ctx); fault != nil {
+		return fault
+	}
+	caller, _ := transport.PeerNode(ctx)
+	before := ks.KeyringState()
+	fromLeader := caller == ks.core.Leader.ID()
+	accepted, err := ks.Keyring.Replace(request.Keyring, fromLeader)
+	if err != nil {
+		return failure.Errorf(failure.RotationIncomplete, "%v.", err)
+	}
+	if !accepted {
+		return failure.Errorf(failure.RotationIncomplete,
+			"Node %s already has key generation %d; another rotation is in progress.",
+			ks.core.Options.ID, before.Generation)
+	}
+	if key := gossip.KeyID(request.Keyring.Primary); key != before.Primary {
+		ks.core.Log.Info("gossip key changed", "key", key, "generation", request.Keyring.Generation, "from", caller)
+	}
+	return nil
 }
 
 func (ks *Keys) checkKeyringAccess(ctx context.Context) *failure.Error {

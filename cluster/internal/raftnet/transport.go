@@ -99,7 +99,8 @@ func wrap(network *raft.NetworkTransport, o Options) Transport {
 	return t
 }
 
-// Attach tells the transport which Raft uses it. Raft sends and receives before NewRaft returns.
+// Attach tells the transport which Raft uses it. The transport must also work before that, because Raft starts to
+// send and receive before NewRaft returns.
 func (t Transport) Attach(r *raft.Raft) { t.running.Store(r) }
 
 // servers returns Raft's latest configuration, or nil before Attach.
@@ -125,7 +126,8 @@ type Append struct {
 // LastAppend returns the latest append received, or nil.
 func (t Transport) LastAppend() *Append { return t.lastAppend.Load() }
 
-// receive passes incoming messages on to Raft.
+// receive passes incoming messages on to Raft. It skips what this node has already applied, and adjusts vote requests
+// so that Raft accepts a candidate whose promotion to voter this node has missed (candidate.go).
 func (t Transport) receive() {
 	for {
 		select {
@@ -185,19 +187,27 @@ func (t Transport) AppendEntries(
 	}
 	isHeartbeat := args.PrevLogEntry == 0 && args.LeaderCommitIndex == 0 && len(args.Entries) == 0
 	if isHeartbeat {
-		// Raft keeps sending heartbeats while replication is paused, even after this node has lost leadership. Such a
-		// heartbeat must end the pause instead of extending it.
-		t.idle.recordHeartbeat(id, t.isReplicatingTo(id, target, args.Term))
-		err := send()
-		if err == nil {
-			t.absences.end(t.options.DialAddress(id, target))
-		} else {
-			t.idle.recordHeartbeat(id, false)
-		}
-		return err
+		return t.sendAndRecordHeartbeat(id, target, args.Term, send)
 	}
 	trimToSizeLimit(args)
 	return t.replicate(id, target, args.Term, send)
+}
+
+// sendAndRecordHeartbeat sends a heartbeat. Replication to an idle follower pauses only while its heartbeats succeed
+// (idle.go). A successful heartbeat also shows that an absent follower is back.
+func (t Transport) sendAndRecordHeartbeat(
+	id raft.ServerID, target raft.ServerAddress, term uint64, send func() error,
+) error {
+	// Raft keeps sending heartbeats while replication is paused, even after this node has lost leadership. Such a
+	// heartbeat must end the pause instead of extending it.
+	stillReplicating := t.isReplicatingTo(id, target, term)
+	t.idle.recordHeartbeat(id, stillReplicating)
+	if err := send(); err != nil {
+		t.idle.recordHeartbeat(id, false) // ends the pause
+		return err
+	}
+	t.absences.end(t.options.DialAddress(id, target))
+	return nil
 }
 
 // RequestVote implements raft.Transport.

@@ -1,5 +1,5 @@
 // Package writer takes commands and returns their outcomes. A follower forwards them, and the leader puts the
-// waiting commands into one stamped Raft entry.
+// waiting commands into one Raft entry, which it stamps with its time.
 package writer
 
 import (
@@ -37,11 +37,13 @@ type Writer struct {
 	// proposals queues commands for the log, on the leader. forwards queues them for the leader, on a follower.
 	proposals *batcher.Batcher[*proposal]
 	forwards  *batcher.Batcher[*proposal]
-	// renewals and renewalForwards are like proposals and forwards, for renewals that may wait.
+	// renewals and renewalForwards are like proposals and forwards, for lease renewals that may wait a little,
+	// so that more of them share an entry.
 	renewals, renewalForwards *batcher.Batcher[*proposal]
 	// stamping is held while the leader stamps an entry and hands it to Raft.
 	stamping core.ChanMutex
-	trials   trialRuns
+	// trials records which of the leader's own commands have passed a trial run on a copy of the state.
+	trials trialRuns
 }
 
 // New returns a Writer. It takes commands between Start and Stop.
@@ -158,6 +160,7 @@ func (w *Writer) proposeBatch(batch []*proposal) {
 	if len(batch) == 0 {
 		return
 	}
+	// If the state machine's present rules would miscount one of these commands, try to adopt the newest rules first.
 	w.adoptBeforeMiscount(batch)
 	commands := make([]*fsmpb.Command, len(batch))
 	for i, p := range batch {
@@ -188,7 +191,7 @@ func (w *Writer) commitClockCommands(batch []*proposal) []*proposal {
 }
 
 // startBatch drops the expired proposals from a batch, and records the batch's size and waiting times.
-func (w *Writer) startBatch(batch []*proposal, size interface{ Observe(float64) }) []*proposal {
+func (w *Writer) startBatch(batch []*proposal, sizeMetric interface{ Observe(float64) }) []*proposal {
 	batch = dropExpired(batch)
 	if len(batch) == 0 {
 		return nil
@@ -199,7 +202,7 @@ func (w *Writer) startBatch(batch []*proposal, size interface{ Observe(float64) 
 			w.core.Metrics.QueueWait.Observe(now.Sub(p.queuedAt).Seconds())
 		}
 	}
-	size.Observe(float64(len(batch)))
+	sizeMetric.Observe(float64(len(batch)))
 	return batch
 }
 
@@ -247,6 +250,7 @@ func (w *Writer) awaitEntry(
 ) (*replica.Applied, *failure.Error) {
 	began := time.Now()
 	if err := w.core.Await(future); err != nil {
+		// The entry may be lost, so the next one must repeat the clock jump (PauseMs) that this one reported.
 		w.core.Clock.ReportJumpAgain(entry.PauseMs)
 		return nil, failure.FromRaft(err)
 	}
@@ -292,7 +296,7 @@ func (w *Writer) submitToRaft(entry *fsmpb.Entry) (raft.ApplyFuture, *failure.Er
 // enqueue hands a command to one of the leader's batchers. It never forwards.
 func (w *Writer) enqueue(p *proposal) *failure.Error {
 	if p.mayWait && w.core.LeaderTerm.Load() != 0 && w.renewals.Offer(p) {
-		return nil
+		return nil // proposeRenewals makes the checks of mayCommit later
 	}
 	if fault := w.mayCommit(p); fault != nil {
 		return fault
@@ -329,7 +333,7 @@ func (w *Writer) awaitAnswer(ctx context.Context, p *proposal) answer {
 	}
 }
 
-// dropUnreadable refuses the proposals that some voter can't read, and returns the others.
+// dropUnreadable refuses the proposals that a voter with an older release can't decode, and returns the others.
 func (w *Writer) dropUnreadable(batch []*proposal) []*proposal {
 	gate := w.upgrade.Gate()
 	if gate == nil {

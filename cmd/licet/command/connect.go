@@ -93,21 +93,31 @@ func (s *Session) ClientOptions() (options client.Options, err error) {
 	if err := s.readCertificates(&options, saved); err != nil {
 		return options, err
 	}
-	var file string
-	options.Token, file, err = s.tokenAndFile()
+	err = s.chooseClientToken(&options, saved)
+	return options, err
+}
+
+// chooseClientToken sets the client's token. It prefers one from the flags or the environment, then the session's
+// license key, and then the saved login.
+func (s *Session) chooseClientToken(options *client.Options, saved *Login) error {
+	token, file, err := s.tokenAndFile()
+	if err != nil {
+		return err
+	}
 	switch {
-	case file != "" && file != "-":
-		options.FollowTokenFile(file)
-	case err != nil, options.Token != "":
-		// The user has chosen a token, so no other source applies, even if that token can't be read.
+	case token != "":
+		options.Token = token
+		if file != "" && file != "-" { // standard input can't be read again
+			options.FollowTokenFile(file)
+		}
 	case options.Certificate == nil && strings.HasPrefix(s.LicenseKey, signed.LicenseKeyKind):
 		options.Token = s.LicenseKey
 	case saved.Attach != nil:
-		saved.Attach(&options)
+		saved.Attach(options) // the saved token expires, and Attach keeps it fresh
 	default:
 		options.Token = saved.Token
 	}
-	return options, err
+	return nil
 }
 
 // NodeEndpoints returns the addresses for a command that queries nodes one by one. Addresses from --endpoints or the
@@ -157,6 +167,7 @@ func (s *Session) readCertificates(options *client.Options, saved *Login) (err e
 		if name == "" && !s.IsSet(pem.flag) {
 			name, source = pem.saved, "the saved login"
 		}
+		// A flag with an empty value is passed on too, so that ReadPEM reports it.
 		if name != "" || s.IsSet(pem.flag) {
 			*pem.into, err = s.ReadPEM(source, name)
 			if err != nil {

@@ -67,5 +67,10 @@ func UpTo[T any](limit int, items iter.Seq[T]) (list []T) {
 	return list
 }
 
-// ValueOr returns *given, or otherwise if given is nil.
-func ValueOr[T any](given *T, otherwise T) T { return *cmp.Or(given, &otherwise) }
+// ValueOr returns *given, or fallback if given is nil.
+func ValueOr[T any](given *T, fallback T) T {
+	if given == nil {
+		return fallback
+	}
+	return *given
+}

@@ -20,7 +20,7 @@ type ChainChecker struct {
 // Advance moves past the expected entry, and reports whether the entry matches the chain.
 func (c *ChainChecker) Advance(entry *trail.Write) bool {
 	if entry.FirstSeq() < entry.Seq {
-		// Packing dropped the preceding entries, and recorded the hash that they ended with.
+		// Compaction dropped the preceding entries, and recorded in Fold the hash that they ended with.
 		c.Head = entry.Fold.Before
 		c.HeadKnown = true
 	}
@@ -31,7 +31,7 @@ func (c *ChainChecker) Advance(entry *trail.Write) bool {
 	return matches
 }
 
-// SkipGap advances past a gap.
+// SkipGap advances past a range of entries that the trail records as missing.
 func (c *ChainChecker) SkipGap(gap *Gap) {
 	c.Next = gap.To + 1
 	c.HeadKnown = gap.After != nil
@@ -43,14 +43,16 @@ func (c *ChainChecker) SkipGap(gap *Gap) {
 // CheckLine checks the scanner's current line, and advances past it. The first line of a file must be its header.
 // record and err are the results of decoding the line.
 func (c *ChainChecker) CheckLine(scanner *LineScanner, record Record, err error) error {
+	isHeader := record.Header != nil
+	isFirstLine := scanner.Number == 1
 	switch {
 	case !scanner.Complete:
 		return errors.New("the line is incomplete")
 	case err != nil:
 		return err
-	case (record.Header != nil) != (scanner.Number == 1):
+	case isHeader != isFirstLine:
 		return errors.New("the header is missing, or is not on the first line")
-	case record.Header != nil:
+	case isHeader:
 		if record.Header.First != c.Next {
 			return fmt.Errorf("the header belongs to a file that starts with entry %d", record.Header.First)
 		}
@@ -61,10 +63,20 @@ func (c *ChainChecker) CheckLine(scanner *LineScanner, record Record, err error)
 			return fmt.Errorf("found a gap starting at entry %d where entry %d was expected", record.Gap.From, c.Next)
 		}
 		c.SkipGap(record.Gap)
-	case record.Entry.Seq != c.Next:
-		return fmt.Errorf("found entry %d where entry %d was expected", record.Entry.Seq, c.Next)
-	case record.Entry.Fold != nil || !c.Advance(record.Entry):
-		return fmt.Errorf("entry %d does not match the hash chain", record.Entry.Seq)
+	default:
+		return c.checkPlainEntry(record.Entry)
+	}
+	return nil
+}
+
+// checkPlainEntry checks an entry of a file that has not been compacted, and advances past it.
+func (c *ChainChecker) checkPlainEntry(entry *trail.Write) error {
+	if entry.Seq != c.Next {
+		return fmt.Errorf("found entry %d where entry %d was expected", entry.Seq, c.Next)
+	}
+	claimsCompaction := entry.Fold != nil
+	if claimsCompaction || !c.Advance(entry) {
+		return fmt.Errorf("entry %d does not match the hash chain", entry.Seq)
 	}
 	return nil
 }

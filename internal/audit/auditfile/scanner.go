@@ -54,6 +54,7 @@ func (s *LineScanner) Scan() error {
 		case len(s.Text) > MaxLineBytes:
 			return fmt.Errorf("line %d has more than %d bytes", s.Number, MaxLineBytes)
 		}
+		// The line is longer than the buffer, so read its next part.
 	}
 }
 

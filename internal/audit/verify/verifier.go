@@ -50,7 +50,8 @@ type verifier struct {
 	auditfile.ChainChecker
 	started, oldestFileDeleted bool
 	keys                       []ed25519.PublicKey
-	// deletion certifies the deletion of entries at the end of their retention period.
+	// deletion certifies the deletion of entries at the end of their retention period. Its Cut is false if there
+	// was none, and its Row is the last deleted entry.
 	deletion signed.Checkpoint
 	// oldest is the entry with which the directory should begin, according to the newest header.
 	oldest uint64
@@ -66,6 +67,8 @@ func (v *verifier) addFaultf(seq uint64, format string, args ...any) {
 	v.Report.addFault(Fault{seq, v.fileName, v.line, fmt.Sprintf(format, args...)})
 }
 
+// checkFile checks a packed (compacted) file, or a plain one with a record on each line. The newest file may be empty
+// or end within a line, because the node may still be writing it.
 func (v *verifier) checkFile(f auditdir.File, newest bool) error {
 	source, packed, err := f.Open()
 	if err != nil {
@@ -93,11 +96,11 @@ func (v *verifier) checkFile(f auditdir.File, newest bool) error {
 			return err
 		}
 	}
+	isEmpty := scanner.NextOffset == 0
 	switch {
-	case scanner.NextOffset > 0: // the file is not empty
-	case newest:
+	case isEmpty && newest:
 		v.Unfinished = v.Next
-	default:
+	case isEmpty:
 		v.addFaultf(f.First, "the file is empty; it should start with entry %d", f.First)
 	}
 	return nil
@@ -150,6 +153,7 @@ func (v *verifier) reportUnreadable(seq uint64, err error) {
 	v.addFaultf(seq, "the line can't be read: %v", err)
 }
 
+// checkHeader checks that a header belongs to its file, and continues the hash chain of the entries before the file.
 func (v *verifier) checkHeader(h *auditfile.Header, f auditdir.File) {
 	if h.First != f.First || v.line > 1 {
 		v.addFaultf(h.First, "the header belongs to a file that starts with entry %d", h.First)
@@ -268,7 +272,8 @@ func (v *verifier) finish() {
 		v.Cut = v.deletion.Row
 		v.oldest = max(v.oldest, v.deletion.Row+1)
 	}
-	if v.oldest != 0 && v.oldest < v.first && !v.oldestFileDeleted {
+	beginsTooLate := v.oldest != 0 && v.oldest < v.first
+	if beginsTooLate && !v.oldestFileDeleted {
 		v.missing = append(v.missing, auditfile.Gap{From: v.oldest, To: v.first - 1})
 	}
 	for _, gap := range v.missing {

@@ -29,13 +29,19 @@ func (req *Request) prepareLayout(page *ui.Page) {
 func (req *Request) RenderFile(page *ui.Page) ([]byte, error) {
 	req.prepareLayout(page)
 	style, err := ui.Files.ReadFile("console.css")
-	charts, chartsErr := ui.Files.ReadFile("chart.css")
+	if err != nil {
+		return nil, err
+	}
+	charts, err := ui.Files.ReadFile("chart.css")
+	if err != nil {
+		return nil, err
+	}
 	frame := ui.Frame{
 		Page:  page,
 		Style: template.CSS(append(style, charts...)), //nolint:gosec // G203: they are our own files
 	}
 	var out bytes.Buffer
-	err = cmp.Or(err, chartsErr, ui.Templates().ExecuteTemplate(&out, "page.html", frame))
+	err = ui.Templates().ExecuteTemplate(&out, "page.html", frame)
 	return out.Bytes(), err
 }
 
@@ -51,7 +57,7 @@ func (req *Request) Render(page *ui.Page) {
 	if !req.IsHostedCustomer() {
 		frame.Node = req.Meta.Node
 	}
-	if frame.UserName != "" {
+	if signedIn := frame.UserName != ""; signedIn {
 		frame.Guide = req.GuideURL()
 	}
 	frame.Menu, frame.Tabs = req.Menu()
@@ -84,16 +90,16 @@ func (req *Request) Render(page *ui.Page) {
 
 // describeUser returns the name, role and site for the page header, or "" if nobody has signed in.
 func (req *Request) describeUser() string {
-	name := req.User.Actor
+	fallbackName := req.User.Actor
 	if req.User.Token != nil {
-		name = req.User.Token.Name
+		fallbackName = req.User.Token.Name
 	}
+	name := cmp.Or(req.User.Person, req.User.Subject, fallbackName)
 	// If the role is limited to one task, such as the help desk, show the task instead.
 	role := cmp.Or(strings.ReplaceAll(req.User.Only, "-", " "), req.RoleName(req.User.Role))
-	name = cmp.Or(req.User.Person, req.User.Subject, name)
 	label := role
 	if role == name && req.IsHostedCustomer() {
-		label = req.User.Customer
+		label = req.User.Customer // the role would only repeat the name
 	}
 	return humanize.JoinNonEmpty(" · ", name, label, req.User.Site)
 }

@@ -18,8 +18,10 @@ type Secret struct {
 	Title, Label, Value string
 	// Connects is true if the secret is a token, which comes with a connection file.
 	Connects bool
-	// Desktops is a second token, which appears only in the connection file. Lead replaces the page's introduction.
-	Desktops, Lead string
+	// Desktops is a second token, for a new customer's desktops. It appears only in the connection file.
+	Desktops string
+	// Lead replaces the page's introduction, unless it is empty.
+	Lead string
 	// Form is the request ID of the form that created the secret, and Back is the page to return to.
 	Form, Back string
 }
@@ -35,13 +37,8 @@ func (req *Request) ShowSecretOnce(form *ui.Form, secret Secret) error {
 
 // SecretPage shows the secret that a form has just created.
 func SecretPage(req *Request) (*ui.Page, error) {
-	var secret Secret
-	alreadyShown := !req.readSealedCookie(secretCookie, &secret)
-	req.deleteCookie(secretCookie)
-	if !alreadyShown {
-		alreadyShown, _ = req.shownSecrets.ContainsOrAdd(secret.Form, struct{}{})
-	}
-	if alreadyShown {
+	secret, ok := req.takeSecret()
+	if !ok {
 		return &ui.Page{
 			Title:   "A secret is shown only once",
 			Lead:    "If you didn't copy it, create a new one, and revoke or delete the old one.",
@@ -52,7 +49,6 @@ func SecretPage(req *Request) (*ui.Page, error) {
 		Title:   secret.Title,
 		Lead:    "Copy it now. It won't be shown again.",
 		Actions: []ui.Link{{Text: "Back to the list", URL: secret.Back}},
-		Copy:    &ui.Field{Label: secret.Label, Value: secret.Value},
 	}
 	if secret.Back == "/" {
 		// The user came from the overview's getting-started steps.
@@ -61,14 +57,30 @@ func SecretPage(req *Request) (*ui.Page, error) {
 		next := page.AddTable("Then run a job", "The overview page shows the command.")
 		next.Actions = []ui.Link{{Text: "Continue to the next step", URL: secret.Back}}
 	}
-	if secret.Value == "" {
-		page.Copy = nil
+	if secret.Value != "" {
+		page.Copy = &ui.Field{Label: secret.Label, Value: secret.Value}
 	}
 	page.Lead = cmp.Or(secret.Lead, page.Lead)
-	token := secret.Desktops
-	if secret.Connects {
-		token = secret.Value
-	}
-	page.Download = req.connectionFile(req.Ctx, token)
+	page.Download = req.connectionFile(req.Ctx, secret.connectionToken())
 	return page, nil
+}
+
+// takeSecret reads the secret's cookie and deletes it. ok is false if there is no cookie, or if this node has already
+// shown the secret, which happens when the same form is submitted again.
+func (req *Request) takeSecret() (secret Secret, ok bool) {
+	found := req.readSealedCookie(secretCookie, &secret)
+	req.deleteCookie(secretCookie)
+	if !found {
+		return Secret{}, false
+	}
+	alreadyShown, _ := req.shownSecrets.ContainsOrAdd(secret.Form, struct{}{})
+	return secret, !alreadyShown
+}
+
+// connectionToken returns the token for the connection file, or "" if the page offers no such file.
+func (s Secret) connectionToken() string {
+	if s.Connects {
+		return s.Value
+	}
+	return s.Desktops
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/licet/licet/internal/report/stats"
 )
 
-// timeAxis returns a picture's horizontal axis, with up to a dozen ticks at whole hours, days or weeks.
+// timeAxis returns a chart's horizontal axis, with up to a dozen ticks at whole hours, days or weeks.
 func timeAxis(points []stats.Point, step time.Duration) chartdraw.XAxis {
 	begin := points[0].From
 	end := points[0].From.Add(step)
@@ -17,16 +17,8 @@ func timeAxis(points []stats.Point, step time.Duration) chartdraw.XAxis {
 		begin = minTime(begin, point.From)
 		end = maxTime(end, point.From.Add(step))
 	}
-	interval := 365 * day
-	intervals := []time.Duration{
-		time.Hour, 3 * time.Hour, 6 * time.Hour, 12 * time.Hour, day, 2 * day, 7 * day, 14 * day, 28 * day, 91 * day,
-	}
-	for _, d := range intervals {
-		if end.Sub(begin) <= 12*d {
-			interval = d
-			break
-		}
-	}
+	interval := timeTickInterval(end.Sub(begin))
+	// A tick without a label at each end makes the axis span the whole period.
 	ticks := []chartdraw.Tick{{Value: float64(begin.Unix())}}
 	// Truncating to weeks gives Mondays, because Go's zero time is a Monday.
 	for at := begin.Truncate(interval); !at.After(end); at = at.Add(interval) {
@@ -40,6 +32,21 @@ func timeAxis(points []stats.Point, step time.Duration) chartdraw.XAxis {
 		ticks = append(ticks, chartdraw.Tick{Value: float64(at.Unix()), Label: label})
 	}
 	return chartdraw.XAxis{Name: "UTC", Ticks: append(ticks, chartdraw.Tick{Value: float64(end.Unix())})}
+}
+
+// timeTickInterval returns the shortest round interval that divides a period into a dozen parts or fewer. The longest
+// interval is a year.
+func timeTickInterval(period time.Duration) time.Duration {
+	const maxParts = 12
+	intervals := []time.Duration{
+		time.Hour, 3 * time.Hour, 6 * time.Hour, 12 * time.Hour, day, 2 * day, 7 * day, 14 * day, 28 * day, 91 * day,
+	}
+	for _, interval := range intervals {
+		if period <= maxParts*interval {
+			return interval
+		}
+	}
+	return 365 * day
 }
 
 func minTime(a, b time.Time) time.Time {
@@ -56,7 +63,7 @@ func maxTime(a, b time.Time) time.Time {
 	return b
 }
 
-// countAxis returns a picture's vertical axis, with up to ten ticks at whole numbers and room above the highest
+// countAxis returns a chart's vertical axis, with up to ten ticks at whole numbers and room above the highest
 // value.
 func countAxis(name string, highest uint64) chartdraw.YAxis {
 	interval, _ := axisScale(highest+1, 10)

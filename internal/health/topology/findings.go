@@ -32,7 +32,7 @@ func (c Cluster) BrokenLinks() (findings []noun.Finding) {
 	for i, a := range running {
 		for j, b := range running {
 			switch {
-			case !Broken(a, b):
+			case !Broken(a, b): // nothing to report for this direction
 			case !Broken(b, a):
 				add("node %s can't connect to node %s", a, b)
 			case i < j: // both directions are broken, so report the pair only once
@@ -43,6 +43,7 @@ func (c Cluster) BrokenLinks() (findings []noun.Finding) {
 	return findings
 }
 
+// describeLinks summarises the links of a cluster in which none is known to be broken.
 func (c Cluster) describeLinks() string {
 	unknown := c.Where(func(from apiv1.Member) bool {
 		return slices.ContainsFunc(c, func(to apiv1.Member) bool { return !reaches(from, to) })
@@ -59,17 +60,17 @@ func (c Cluster) siteLossFindings() (findings []noun.Finding) {
 	if len(noun.Sites(c)) < 2 {
 		return nil
 	}
-	sites := map[noun.Finding][]string{}
+	sitesByFinding := map[noun.Finding][]string{}
 	for _, site := range noun.Sites(c.Where(Running)) {
 		finding := noun.Finding{Check: "sites"}
 		finding.What, finding.Next = c.Loss(site)
-		if sites[finding] == nil {
+		if sitesByFinding[finding] == nil {
 			findings = append(findings, finding)
 		}
-		sites[finding] = append(sites[finding], site)
+		sitesByFinding[finding] = append(sitesByFinding[finding], site)
 	}
 	for i, finding := range findings {
-		findings[i].What = "if site " + strings.Join(sites[finding], " or ") + " is lost, " + finding.What
+		findings[i].What = "if site " + strings.Join(sitesByFinding[finding], " or ") + " is lost, " + finding.What
 	}
 	return findings
 }

@@ -32,7 +32,7 @@ type listBuilder struct {
 	nonPeople, nameless, aboveHeader, unlikelyLogins, guests, ended, inactive rowCounter
 	// locked has the indexes of the accounts that are locked, but otherwise active.
 	locked []int
-	// ignoredColumns might mark people who have left, and have no note yet.
+	// ignoredColumns are unused columns that might mark people who have left. The user has not been told of them yet.
 	ignoredColumns []stateColumn
 }
 
@@ -55,6 +55,7 @@ func (t *table) readList() (*List, error) {
 	return builder.finish(t.describeColumns())
 }
 
+// finish returns the list, or the faults if there are any. columns tells the user which columns were read.
 func (b *listBuilder) finish(columns string) (*List, error) {
 	if len(b.faults) > 0 {
 		return nil, b.faults
@@ -67,6 +68,7 @@ func (b *listBuilder) finish(columns string) (*List, error) {
 	return &List{Accounts: b.accounts, Columns: columns, Notes: b.notes}, nil
 }
 
+// addRow adds a row as an account or a fault, or skips it. It returns an error if reading has to stop.
 func (b *listBuilder) addRow(r row) error {
 	switch {
 	case r.line < b.header.line && b.isMisplacedAccount(r):
@@ -118,7 +120,8 @@ func (b *listBuilder) addAccount(r row, a Account, invalid error) error {
 }
 
 func (b *listBuilder) addNotes() {
-	if i := slices.IndexFunc(b.accounts, func(a Account) bool { return b.windows1252 && !isASCII(a.Name) }); i >= 0 {
+	dependsOnEncoding := func(a Account) bool { return b.windows1252 && !isASCII(a.Name) }
+	if i := slices.IndexFunc(b.accounts, dependsOnEncoding); i >= 0 {
 		b.addNote("the file is not UTF-8, and was read as Windows-1252: line %d has %q",
 			b.accounts[i].Line, b.accounts[i].Name)
 	}
@@ -126,26 +129,25 @@ func (b *listBuilder) addNotes() {
 		b.addNote("line %d has a name with #EXT#, which guests don't sign in with: list their own addresses instead",
 			b.accounts[i].Line)
 	}
-	addRemark := func(counter rowCounter, description string) {
+	addCountNote := func(counter rowCounter, description string) {
 		if counter.rows > 0 {
 			b.addNote("%s: %d, the first in line %d", description, counter.rows, counter.firstLine)
 		}
 	}
-	addRemark(b.nonPeople, "rows skipped as groups, computers or contacts")
-	addRemark(b.nameless, fmt.Sprintf("rows skipped because %v is empty", b.name))
-	addRemark(b.aboveHeader, "lines skipped because they are above the header")
-	addRemark(b.unlikelyLogins, "names that were read as logins, but look like full names or titles")
-	addRemark(b.guests, "guests who are listed under the address that they sign in with")
-	addRemark(b.ended, "people who count as inactive because their end date has passed")
-	addRemark(b.inactive, "people who were included although the list marks them as inactive")
+	addCountNote(b.nonPeople, "rows skipped as groups, computers or contacts")
+	addCountNote(b.nameless, fmt.Sprintf("rows skipped because %v is empty", b.name))
+	addCountNote(b.aboveHeader, "lines skipped because they are above the header")
+	addCountNote(b.unlikelyLogins, "names that were read as logins, but look like full names or titles")
+	addCountNote(b.guests, "guests who are listed under the address that they sign in with")
+	addCountNote(b.ended, "people who count as inactive because their end date has passed")
+	addCountNote(b.inactive, "people who were included although the list marks them as inactive")
 	if b.hiddenRows > 0 {
 		b.addNote("hidden rows were read too: %d", b.hiddenRows)
 	}
 }
 
-// parseAccount converts a row to an account and validates it. It also updates the counters for the notes, and the list
-// of locked accounts.
-func (b *listBuilder) parseAccount(r row) (Account, error) {
+// accountInRow returns the name, area and id in a row's cells, without validating them.
+func (b *listBuilder) accountInRow(r row) Account {
 	account := Account{
 		Name:       r.cell(b.name),
 		Area:       cmp.Or(b.commonArea, r.cell(b.area)),
@@ -161,17 +163,30 @@ func (b *listBuilder) parseAccount(r row) (Account, error) {
 		account.ExternalID = decodeHexGUID(account.ExternalID)
 	}
 	account.Name = extractAddress(account.Name)
-	if isGuest(account.Name) && principalTitles[b.name.key] && b.options.Name == "" {
+	// In a column of user principal names, a guest has a name with #EXT#, which they don't sign in with. Replace it
+	// with their address, unless the user has asked for this column.
+	userChoseColumn := b.options.Name != ""
+	if isGuest(account.Name) && principalTitles[b.name.key] && !userChoseColumn {
 		account.Name = b.guestAddress(r, account.Name)
 		b.guests.add(r)
 	}
+	return account
+}
+
+// parseAccount converts a row to an account and validates it. It also updates the counters for the notes, and the list
+// of locked accounts.
+func (b *listBuilder) parseAccount(r row) (Account, error) {
+	account := b.accountInRow(r)
 	if b.width > 0 && r.hasValuesFrom(b.width) {
 		return account, fmt.Errorf("the row has %d columns, but the header has %d: "+
 			"put quotes around values that contain a separator", len(r.cells), b.width)
 	}
-	if err := b.checkName(account); err != nil || b.options.namesOnly {
-		b.countInactive(r)
+	if err := b.checkName(account); err != nil {
 		return account, err
+	}
+	if b.options.namesOnly {
+		b.countInactive(r)
+		return account, nil
 	}
 	if err := checkAreaAndID(account); err != nil {
 		return account, err
@@ -213,6 +228,7 @@ func checkAreaAndID(a Account) error {
 	return cmp.Or(checkIntact("area", a.Area), checkIntact("external id", a.ExternalID), invalid)
 }
 
+// roundedNumber matches a spreadsheet's scientific notation, such as 1.23E+15.
 var roundedNumber = lazy.Regexp(`^\d([.,]\d+)?E\+\d\d$`)
 
 // checkIntact refuses a value that a spreadsheet has turned into something else.

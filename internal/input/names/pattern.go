@@ -26,21 +26,28 @@ func (p Pattern) Matches(name string) bool {
 	return found
 }
 
-// Rank orders search results: 0 is an exact match, 1 is a name that begins with the pattern, and 2 is any other.
+// The ranks of search results, the best first.
+const (
+	rankExact = iota
+	rankPrefix
+	rankOther
+)
+
+// Rank returns how well a name matches; lower is better. found is false if the name lacks a word of the pattern.
 func (p Pattern) Rank(name string) (rank int, found bool) {
 	name = foldForSearch(name)
 	for _, word := range p.words {
 		if !strings.Contains(name, word) {
-			return 2, false
+			return rankOther, false
 		}
 	}
 	switch {
 	case name == p.text:
-		return 0, true
+		return rankExact, true
 	case strings.HasPrefix(name, p.text):
-		return 1, true
+		return rankPrefix, true
 	}
-	return 2, true
+	return rankOther, true
 }
 
 // foldForSearch converts a text to lower case, and removes its accents.
@@ -50,7 +57,7 @@ func foldForSearch(text string) string {
 	}
 	folded := strings.Map(func(r rune) rune {
 		if unicode.Is(unicode.Mn, r) {
-			return -1
+			return -1 // drop an accent, which NFD has separated from its letter
 		}
 		// Converting to upper case first merges the two Greek sigmas, and the Turkish i with and without a dot.
 		return plainRune(unicode.ToLower(unicode.ToUpper(r)))

@@ -29,26 +29,37 @@ func (p *pathEstimate) add(t *token.Token, depth int) {
 		return
 	case token.MappingValueType: // a colon, so the previous token was a key
 		p.longestKey = max(p.longestKey, p.previousTokenBytes)
-		fallthrough
-	case token.SequenceEntryType, token.CollectEntryType:
+		p.bytes += depth * p.longestKey
+	case token.SequenceEntryType, token.CollectEntryType: // a dash or a comma
 		p.bytes += depth * p.longestKey
 	}
 	p.previousTokenBytes = len(t.Value)
+}
+
+// openBlocks has the indented mappings and lists that enclose the current token. It maps the column in which each
+// begins to its number of keys so far.
+type openBlocks map[int]int
+
+// enter closes the blocks that are indented further than column, and opens one at column if there is none.
+func (b openBlocks) enter(column int) {
+	maps.DeleteFunc(b, func(inner, _ int) bool { return inner > column })
+	if _, isOpen := b[column]; !isOpen {
+		b[column] = 0
+	}
+}
+
+// addKey counts a key of the mapping at column, and returns that mapping's number of keys.
+func (b openBlocks) addKey(column int) int {
+	b.enter(column)
+	b[column]++
+	return b[column]
 }
 
 // checkBounds rejects a file that would take the YAML parser minutes, or too much memory.
 func checkBounds(tokens token.Tokens) *Fault {
 	var brackets, documents int
 	var estimate pathEstimate
-	// open counts the keys of each open mapping or list, by the column in which it begins.
-	keysByColumn := map[int]int{}
-	// enter closes everything that is indented further than column, adds keys to the mapping at column, and returns
-	// that mapping's number of keys.
-	enter := func(column, keys int) int {
-		maps.DeleteFunc(keysByColumn, func(inner, _ int) bool { return inner > column })
-		keysByColumn[column] += keys
-		return keysByColumn[column]
-	}
+	blocks := openBlocks{}
 	for _, t := range tokens {
 		var keys, keyBytes int
 		switch t.Type {
@@ -58,20 +69,20 @@ func checkBounds(tokens token.Tokens) *Fault {
 			brackets = max(0, brackets-1)
 		case token.DocumentHeaderType, token.DocumentEndType:
 			documents++
-		case token.SequenceEntryType:
-			enter(t.Position.Column, 0)
-		case token.MappingKeyType:
-			keys = enter(t.Position.Column, 1)
-		case token.MappingValueType:
+		case token.SequenceEntryType: // a dash
+			blocks.enter(t.Position.Column)
+		case token.MappingKeyType: // a question mark, which introduces a key
+			keys = blocks.addKey(t.Position.Column)
+		case token.MappingValueType: // a colon, which follows a key
 			if t.Prev == nil {
 				continue
 			}
 			keyBytes = len(t.Prev.Value)
 			if brackets == 0 {
-				keys = enter(t.Prev.Position.Column, 1)
+				keys = blocks.addKey(t.Prev.Position.Column)
 			}
 		}
-		depth := brackets + len(keysByColumn)
+		depth := brackets + len(blocks)
 		if text := describeExceededLimit(depth, keys, keyBytes, documents); text != "" {
 			return &Fault{t.Position.Line, text}
 		}

@@ -15,20 +15,40 @@ import (
 // them with the state's. Codes such as A1 in the messages refer to docs/internals/rules.md.
 func checkAccounts(t TB, s *fsm.State) {
 	t.Helper()
-	// A count holds numbers of accounts by state ("active" or "blocked"), and then by area.
-	type count = map[string]map[string]uint64
-	byInstance := map[string]count{}
-	byContract := map[string]count{}
-	orphans := map[uint64]bool{}
-	add := func(all map[string]count, key, state, area string, n uint64) {
-		if n == 0 {
-			return
-		}
-		if all[key] == nil {
-			all[key] = count{"active": {}, "blocked": {}}
-		}
-		all[key][state][area] += n
+	checkAccountCounts(t, s)
+	checkStagings(t, s)
+	checkEpisodes(t, s)
+	checkOutbox(t, s)
+	checkUnnotified(t, s)
+	checkRequestIndex(t, s)
+}
+
+// accountCount holds numbers of accounts by state ("active" or "blocked"), and then by area.
+type accountCount map[string]map[string]uint64
+
+func accountCountOf(counts accounts.Counts) accountCount {
+	return accountCount{"active": counts.Active.Map(), "blocked": counts.Blocked.Map()}
+}
+
+// accountTally has an accountCount for each instance, or for each contract.
+type accountTally map[string]accountCount
+
+func (tally accountTally) add(key, state, area string, n uint64) {
+	if n == 0 {
+		return
 	}
+	if tally[key] == nil {
+		tally[key] = accountCount{"active": {}, "blocked": {}}
+	}
+	tally[key][state][area] += n
+}
+
+// recountAccounts checks each account, and counts them. orphans has the removed instances that still have accounts.
+func recountAccounts(t TB, s *fsm.State) (byInstance, byContract accountTally, orphans map[uint64]bool) {
+	t.Helper()
+	byInstance = accountTally{}
+	byContract = accountTally{}
+	orphans = map[uint64]bool{}
 	for key, a := range s.AccountTable.Rows.Scan {
 		if key != accounts.AccountKey(a.Serial, a.Name) {
 			t.Fatalf("account %s of instance %d stands under %q", a.Name, a.Serial, key)
@@ -50,36 +70,38 @@ func checkAccounts(t TB, s *fsm.State) {
 		if a.Active() != isUnnumbered || a.BlockedSeq > s.Counters.LastBlock {
 			t.Fatalf("A3: account %s is %s with place %d of %d", a.Name, state, a.BlockedSeq, s.Counters.LastBlock)
 		}
-		add(byInstance, fmt.Sprint(a.Serial), state, a.Area, 1)
-		add(byContract, instance.Contract, state, a.Area, 1)
+		byInstance.add(fmt.Sprint(a.Serial), state, a.Area, 1)
+		byContract.add(instance.Contract, state, a.Area, 1)
 	}
+	// An instance that keeps its own accounts has no rows for them. It only reports how many are active in each area.
 	for _, instance := range s.InstanceTable.Rows.Values() {
 		for _, x := range instance.Active {
-			add(byInstance, fmt.Sprint(instance.Serial), "active", x.Name, x.N)
-			add(byContract, instance.Contract, "active", x.Name, x.N)
+			byInstance.add(fmt.Sprint(instance.Serial), "active", x.Name, x.N)
+			byContract.add(instance.Contract, "active", x.Name, x.N)
 		}
 	}
-	toCount := func(u accounts.Counts) count { return count{"active": u.Active.Map(), "blocked": u.Blocked.Map()} }
-	got := map[string]count{}
+	return byInstance, byContract, orphans
+}
+
+// checkAccountCounts compares the state's counts of accounts with a recount.
+func checkAccountCounts(t TB, s *fsm.State) {
+	t.Helper()
+	byInstance, byContract, orphans := recountAccounts(t, s)
+	gotByInstance := accountTally{}
 	for serial, counts := range s.AccountCounts.Scan {
-		got[fmt.Sprint(serial)] = toCount(counts)
+		gotByInstance[fmt.Sprint(serial)] = accountCountOf(counts)
 	}
-	Equal(t, "counts of instances", got, byInstance)
-	got = map[string]count{}
+	Equal(t, "counts of instances", gotByInstance, byInstance)
+	gotByContract := accountTally{}
 	for id, counts := range s.ContractCounts.Scan {
-		got[id] = toCount(counts)
+		gotByContract[id] = accountCountOf(counts)
 	}
-	Equal(t, "counts of contracts", got, byContract)
+	Equal(t, "counts of contracts", gotByContract, byContract)
 	gotOrphans := map[uint64]bool{}
 	for serial := range s.Orphans.Scan {
 		gotOrphans[serial] = true
 	}
 	Equal(t, "instances whose accounts are still to go", gotOrphans, orphans)
-	checkStagings(t, s)
-	checkEpisodes(t, s)
-	checkOutbox(t, s)
-	checkUnnotified(t, s)
-	checkRequestIndex(t, s)
 }
 
 // checkRequestIndex checks the index of license requests by contract.
@@ -95,9 +117,11 @@ func checkRequestIndex(t TB, s *fsm.State) {
 		}
 		return 1
 	})
-	Equal(t, "index of requests", append([]store.OwnedID{}, s.RequestsByContract.Keys.Items()...),
-		append([]store.OwnedID{}, requests...))
+	Equal(t, "index of requests", nonNilCopy(s.RequestsByContract.Keys.Items()), nonNilCopy(requests))
 }
+
+// nonNilCopy copies a list. Equal is much slower if it has to compare a nil list with an empty one.
+func nonNilCopy[T any](list []T) []T { return append([]T{}, list...) }
 
 // checkStagings checks the totals and limits of the lists of accounts that are being uploaded in parts.
 func checkStagings(t TB, s *fsm.State) {
@@ -120,8 +144,8 @@ func checkStagings(t TB, s *fsm.State) {
 	}
 }
 
-// checkOutbox checks that every delivery has its notice, and that the outbox holds the waiting ones
-// in order.
+// checkOutbox checks that the deliveries are in the order of their notifications, that the outbox holds the waiting
+// ones, and that the state has counted those that failed for good (dead deliveries).
 func checkOutbox(t TB, s *fsm.State) {
 	t.Helper()
 	var waiting []uint64
@@ -165,8 +189,8 @@ func checkUnnotified(t TB, s *fsm.State) {
 			unnotified = append(unnotified, id)
 		}
 	}
-	Equal(t, "license requests that were closed without a notification", append([]uint64{}, s.Unnotified.Keys()...),
-		append([]uint64{}, unnotified...))
+	Equal(t, "license requests that were closed without a notification",
+		nonNilCopy(s.Unnotified.Keys()), nonNilCopy(unnotified))
 }
 
 // checkEpisodes checks that every episode, a period in which an area is short of licenses, belongs to an instance. It

@@ -123,13 +123,9 @@ func readRenewals(s *command.Session, name string) (list []renewal, err error) {
 
 // renew returns the source and the signed document of the contract's next revision, with the extended dates.
 func (src contractSource) renew(request renewal, key crypto.Signer) (next contractSource, document string, err error) {
-	revision := src.contract.Revision
-	lastSigned, _, err := readSignedFile(src.signedFile())
+	revision, err := src.latestRevision()
 	if err != nil {
 		return next, "", err
-	}
-	if lastSigned != nil && lastSigned.ID == src.contract.ID {
-		revision = max(revision, lastSigned.Revision)
 	}
 	extendsExpiry, products, err := request.datesToExtend(src.contract)
 	if err != nil {
@@ -147,6 +143,7 @@ func (src contractSource) renew(request renewal, key crypto.Signer) (next contra
 	for _, name := range products {
 		text = replaceUpdatesDate(text, name, request.until)
 	}
+	// Parse the edited text, and check that each changed date is later than before.
 	c, clusterKey, parseErr := parseContract(src.file, text)
 	if parseErr != nil {
 		return next, "", parseErr
@@ -163,6 +160,18 @@ func (src contractSource) renew(request renewal, key crypto.Signer) (next contra
 	}
 	document, err = signAndBind(c, clusterKey, key)
 	return contractSource{src.file, text, c, clusterKey}, document, err
+}
+
+// latestRevision returns the revision in the YAML file, or that of the signed contract next to it if that is higher.
+func (src contractSource) latestRevision() (uint64, error) {
+	lastSigned, _, err := readSignedFile(src.signedFile())
+	if err != nil {
+		return 0, err
+	}
+	if lastSigned != nil && lastSigned.ID == src.contract.ID {
+		return max(src.contract.Revision, lastSigned.Revision), nil
+	}
+	return src.contract.Revision, nil
 }
 
 // datesToExtend returns whether the renewal extends the contract's expiry, and the products whose updates it extends.
@@ -182,7 +191,7 @@ func (r renewal) datesToExtend(c *signed.Contract) (expiry bool, products []stri
 	case len(r.products) > 0:
 		return false, r.products, nil
 	case r.until == humanize.Never:
-		return true, nil, nil
+		return true, nil, nil // the contract becomes perpetual, but its updates don't
 	case c.Expiry.Before(signed.Never) || len(updatable) == 0:
 		return true, endingAt(c.Expiry), nil
 	case len(endingAt(c.Updates[updatable[0]])) < len(updatable):

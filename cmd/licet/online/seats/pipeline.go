@@ -36,15 +36,19 @@ func prepareHandleFile(s *command.Session, request *apiv1.Checkout) error {
 	}
 	previous := peekHandleFile(s)
 	switch {
-	case previous.kind == kindBare && !s.Bool("dry-run"): // the file is missing, or names no lease or ticket
-		return savedHandle{kind: kindNone}.save(s)
-	case previous.kind == kindLease && !s.IsSet("request-id"): // a retry gets the same lease again
+	case previous.kind == kindBare && !s.Bool("dry-run"):
+		// The file is missing or names no lease or ticket, so it can be overwritten.
+		placeholder := savedHandle{kind: kindNone}
+		return placeholder.save(s)
+	case previous.kind == kindLease && !s.IsSet("request-id"):
+		// With --request-id, the check is skipped, because a retry gets the same lease again.
 		return checkLeaseEnded(s, previous)
 	}
 	return nil
 }
 
-// peekHandleFile returns the content of --handle-file if that is a readable regular file, and otherwise zero.
+// peekHandleFile returns the content of --handle-file if that is a readable regular file, and otherwise the zero
+// value, whose kind is kindBare.
 func peekHandleFile(s *command.Session) savedHandle {
 	file := s.String("handle-file")
 	if info, err := os.Stat(file); file == "-" || err != nil || !info.Mode().IsRegular() {
@@ -103,7 +107,7 @@ func savePipelineFiles(s *command.Session, answer *client.Answer[apiv1.CheckoutD
 func exportVariables(lease apiv1.Lease) []byte {
 	var script []byte
 	for _, variable := range seatrequest.WithLease(nil, "LICET_", lease) {
-		// The name comes from the cluster too, so it is inside the quotes.
+		// Quote the whole NAME=value, because the name also comes from the cluster and must not run as shell code.
 		script = fmt.Appendf(script, "export '%s'\n", strings.ReplaceAll(variable, "'", `'\''`))
 	}
 	return script

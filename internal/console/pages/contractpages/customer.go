@@ -170,7 +170,17 @@ func addCustomerTables(req *web.Request, page *ui.Page, customer apiv1.Customer)
 	if err != nil {
 		return err
 	}
+	contracts, err := addCustomerContracts(req, page, customer, pools)
+	if err != nil {
+		return err
+	}
+	return addOpenRequests(req, page, contracts)
+}
 
+// addCustomerContracts adds the table of a customer's contracts, and returns their ids.
+func addCustomerContracts(
+	req *web.Request, page *ui.Page, customer apiv1.Customer, pools []apiv1.Pool,
+) ([]string, error) {
 	table := page.AddTable("Contracts", "The customer has no contract.", "Contract", "Valid until", "Pools")
 	var contracts []string
 	after := ""
@@ -178,7 +188,7 @@ func addCustomerTables(req *web.Request, page *ui.Page, customer apiv1.Customer)
 		query := client.ContractPage{After: after, Limit: web.MaxListLimit}
 		resp, err := req.Client.Contracts(req.Ctx, query, web.LocalRead)
 		if err != nil {
-			return err
+			return nil, err
 		}
 		for _, contract := range resp.Value.Contracts {
 			if contract.CustomerID != customer.ID {
@@ -194,12 +204,12 @@ func addCustomerTables(req *web.Request, page *ui.Page, customer apiv1.Customer)
 		}
 		after = resp.Value.Next
 		if after == "" {
-			break
+			return contracts, nil
 		}
 	}
-	return addOpenRequests(req, page, contracts)
 }
 
+// poolLinks returns a cell with comma-separated links to the pools that use a contract.
 func poolLinks(pools []apiv1.Pool, contract string) (cell ui.Cell) {
 	for _, pool := range pools {
 		definition := pool.Definition
@@ -208,7 +218,7 @@ func poolLinks(pools []apiv1.Pool, contract string) (cell ui.Cell) {
 			if cell.Parts != nil {
 				separator = ", "
 			}
-			comma := ui.Link{Text: separator}
+			comma := ui.Link{Text: separator} // without a URL, this is plain text
 			link := ui.Link{Text: definition.Name, URL: ui.Path("pools", definition.Name)}
 			cell.Parts = append(cell.Parts, comma, link)
 		}
@@ -216,6 +226,7 @@ func poolLinks(pools []apiv1.Pool, contract string) (cell ui.Cell) {
 	return cell
 }
 
+// addOpenRequests adds a table of the open license requests of some contracts, if there are any.
 func addOpenRequests(req *web.Request, page *ui.Page, contracts []string) error {
 	var table *ui.Section
 	closeText := closeLabel(req)

@@ -108,6 +108,7 @@ func SettingsTab(req *web.Request, page *ui.Page, pool *apiv1.Pool) error {
 	if err != nil {
 		return err
 	}
+	// The form has fields for every product of the contract, so drop the products that the pool doesn't have.
 	maps.DeleteFunc(contract.Products, func(name string, _ apiv1.Product) bool {
 		_, ok := pool.Definition.Products[name]
 		return !ok
@@ -121,8 +122,11 @@ func SettingsTab(req *web.Request, page *ui.Page, pool *apiv1.Pool) error {
 		table := &ui.Section{Title: cmp.Or(set.Label, "Size and products"), HalfWidth: true, Empty: "Nothing is set."}
 		for _, field := range set.Fields {
 			// A pool can have hundreds of products, so only what is set for them is worth a row.
-			isProductField := field.Name == "others" || strings.HasPrefix(field.Name, "products.")
-			if field.Parse != nil && (field.Value != "" || !isProductField) {
+			const productsToAddField = "others"
+			isProductField := field.Name == productsToAddField || strings.HasPrefix(field.Name, "products.")
+			isUnsetProductField := isProductField && field.Value == ""
+			isInput := field.Parse != nil
+			if isInput && !isUnsetProductField {
 				table.AddFact(field.Label, field.DisplayValue(field.Value))
 			}
 		}
