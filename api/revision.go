@@ -4,6 +4,7 @@ import (
 	"strconv"
 
 	"github.com/licet/licet/api/internal/problems"
+	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/rules"
 )
@@ -21,6 +22,7 @@ func (s *service) applyIfMatch(c *call, command *fsmpb.Command, body *fsmpb.Body
 	}
 	v := s.Node.View()
 	if !v.Follows(rules.ReplacementsNameRevisions) {
+		// This node may be behind, so get an up-to-date view.
 		var err error
 		if v, _, err = s.Node.Read(c.ctx, Read{}); err != nil {
 			return err
@@ -30,12 +32,22 @@ func (s *service) applyIfMatch(c *call, command *fsmpb.Command, body *fsmpb.Body
 		command.Expected = c.expectedRevision
 		return nil
 	}
-	// A retry finds the revision changed by its own first attempt. Let the retry through, so that it gets the
-	// outcome of that attempt (rule E1).
+	return c.compareRevisionLocally(v, body)
+}
+
+// compareRevisionLocally returns an error if the object that a command changes doesn't have the revision in If-Match.
+func (c *call) compareRevisionLocally(v *fsm.View, body *fsmpb.Body) error {
 	refusal := v.Outdated(body, c.expectedRevision)
-	if refusal == nil || v.WriteForRequest(c.actor, c.requestKey) != nil {
+	if refusal == nil {
 		return nil
 	}
+	// A retry finds the revision changed by its own first attempt. Let the retry through, so that it gets the
+	// outcome of that attempt (rule E1).
+	isRetry := v.WriteForRequest(c.actor, c.requestKey) != nil
+	if isRetry {
+		return nil
+	}
+	// Only a caller who may send the command gets to know about the object's revision.
 	if err := c.authoriseCommand(v, body); err != nil {
 		return err
 	}

@@ -29,6 +29,7 @@ func (n *Node) HandOver() { n.handOver(context.Background()) }
 // leases. Stop returns within stopTimeout, or sooner if ctx ends.
 func (n *Node) Stop(ctx context.Context) error {
 	if ctx.Err() == nil {
+		// Releasing the standby seats means waiting for the cluster, so do it only if the caller has time.
 		n.standby.Close()
 	}
 	alreadyStopping := n.core.Stopping.Swap(true)
@@ -66,7 +67,8 @@ func (n *Node) handOver(ctx context.Context) {
 	done := make(chan *Error, 1)
 	go func() {
 		handover := members.Handover{By: members.NodeActor(n.core.Options.ID), Reason: "it is shutting down"}
-		done <- n.members.TransferAsLeader("", handover)
+		const anyVoter = ""
+		done <- n.members.TransferAsLeader(anyVoter, handover)
 	}()
 	timer := time.NewTimer(stopTimeout / 2)
 	defer timer.Stop()
@@ -83,7 +85,7 @@ func (n *Node) handOver(ctx context.Context) {
 	n.core.Log.Warn("stopping without transferring leadership", "reason", reason)
 }
 
-// close releases everything that open and run acquired, in reverse order.
+// close releases everything that open and run acquired, in reverse order. After a failed start, some parts are nil.
 func (n *Node) close() error {
 	n.core.Cancel()
 	var errs []error

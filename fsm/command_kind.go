@@ -31,7 +31,8 @@ type commandKind struct {
 	inBulk bool
 	// right is the right that the sender needs. Only root may send a kind that names none.
 	right roles.Right
-	// The remaining fields may be nil. The methods of kindRow set and explain them.
+	// The remaining fields may be nil. They are set and explained by kindRow's methods requires, minRulesFunc,
+	// checksRevision and recordsDiff, in this order.
 	findTarget func(*View, *fsmpb.Body) target
 	rules      func(*fsmpb.Body) uint32
 	replaced   func(*tables, *fsmpb.Body) (what string, revision uint64)
@@ -154,8 +155,8 @@ func (r kindRow[C]) checksRevision(replaced func(*tables, *C) (string, uint64)) 
 	return r
 }
 
-// recordsDiff puts what the command changed into its outcome. version returns the present values of
-// what it can change, or nil if the object doesn't exist. done says that the command has been decided.
+// recordsDiff puts what the command changed into its outcome. version is called before the handler with done false,
+// and after it with done true. It returns the values that the command can change, or nil if the object doesn't exist.
 func (r kindRow[C]) recordsDiff(version func(t *tables, cmd *C, done bool) *fsmpb.Version) {
 	r.version = func(t *tables, body *fsmpb.Body, done bool) *fsmpb.Version { return version(t, r.get(body), done) }
 }

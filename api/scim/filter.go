@@ -42,7 +42,8 @@ func personOf(a *accounts.Account, area string) person {
 	return person{a, a.EnabledAt(area), a.Profile.GetEmails()}
 }
 
-// anyEmail returns a filter that matches if one e-mail address passes both f and valueFilter.
+// anyEmail returns a filter that matches if one e-mail address passes both f and valueFilter. valueFilter is the
+// part in square brackets, as in emails[type eq "work"].value eq "ann@example.com". It is nil if there is none.
 func (f filter) anyEmail(valueFilter *filter) filter {
 	if valueFilter == nil {
 		return f
@@ -108,22 +109,28 @@ func newFilterParser(scimType, field, text string) (*filterParser, error) {
 		return nil, p.errorf("%d bytes exceed the limit of %d", len(text), maxFilter)
 	}
 	for text = strings.TrimLeft(text, " "); text != ""; text = strings.TrimLeft(text, " ") {
-		tokenLength := strings.IndexAny(text, ` "()[]`)
-		switch {
-		case tokenLength < 0:
-			tokenLength = len(text)
-		case tokenLength == 0 && text[0] == '"':
-			tokenLength = quotedLength(text)
-			if tokenLength == 0 {
-				return nil, p.errorf("a quotation mark is not closed: %.40q", text)
-			}
-		case tokenLength == 0:
-			tokenLength = 1
+		tokenLength := firstTokenLength(text)
+		if tokenLength == 0 {
+			return nil, p.errorf("a quotation mark is not closed: %.40q", text)
 		}
 		p.tokens = append(p.tokens, text[:tokenLength])
 		text = text[tokenLength:]
 	}
 	return p, nil
+}
+
+// firstTokenLength is the length of the token at the start of a text, or 0 for a quoted string that is not closed.
+func firstTokenLength(text string) int {
+	switch text[0] {
+	case '"':
+		return quotedLength(text)
+	case '(', ')', '[', ']':
+		return 1
+	}
+	if wordEnd := strings.IndexAny(text, ` "()[]`); wordEnd >= 0 {
+		return wordEnd
+	}
+	return len(text)
 }
 
 // quotedLength is the length of the quoted string at the start of a text, or 0 if it is not closed.
@@ -223,7 +230,8 @@ func (p *filterParser) parseAttributePath() (attribute attributeName, valueFilte
 	}
 	p.tokens = p.tokens[1:]
 	attribute.name = p.attributePrefix + attribute.name
-	if p.attributePrefix != "" || !p.accept("[") {
+	insideBrackets := p.attributePrefix != "" // square brackets can't be nested
+	if insideBrackets || !p.accept("[") {
 		return attribute, nil, nil
 	}
 	p.attributePrefix = attribute.name + "."
@@ -254,10 +262,11 @@ func (p *filterParser) parseComparison() (filter, error) {
 	if err != nil {
 		return nobody, err
 	}
-	attribute, stored := userAttributes[path.name]
+	attribute, known := userAttributes[path.name]
 	// Only e-mail addresses can have a filter in square brackets.
 	filterFits := valueFilter == nil || strings.HasPrefix(path.name, "emails")
-	stored = stored && path.inUserSchema() && filterFits
+	stored := known && path.inUserSchema() && filterFits
+	// present matches the accounts that have any value for the attribute.
 	present := nobody
 	if stored {
 		hasValue := filter{match: func(user person) bool { return len(attribute.values(user)) > 0 }}
@@ -294,6 +303,7 @@ func (p *filterParser) compare(name, operator string, value any) (filter, error)
 		return filter{match: func(person) bool { return operator == "ne" }}, err
 	}
 	if name == "username" && (operator == "eq" || operator == "ne") {
+		// The value is a whole user name, so bring it into the form in which names are stored.
 		want = names.LowerASCII(names.Person(want))
 	}
 	f := filter{match: func(x person) bool {
@@ -342,6 +352,7 @@ func (p *filterParser) normalise(kind valueType, operator string, value any) (wa
 		}
 		return strconv.FormatBool(result), ok, nil
 	}
+	// The remaining type is dateTime.
 	at, err := time.Parse(time.RFC3339, text)
 	supported := slices.Contains([]string{"eq", "ne", "gt", "ge", "lt", "le"}, operator)
 	if err != nil || !supported {

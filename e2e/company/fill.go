@@ -39,6 +39,7 @@ func Fill(o Options, dirs ...string) (*History, error) {
 			n.err = n.writeHistory()
 		}()
 	}
+	// The simulation produces a series of views (immutable states), and each node's goroutine receives them all.
 	history, err := simulate(o, nodes[0].inspection.View, func(v *fsm.View) error {
 		for _, n := range nodes {
 			select {
@@ -126,7 +127,9 @@ func (n *node) writeHistory() (err error) {
 			return err
 		}
 		// Maintain the files once a day, after 02:00, because the previous day's file can't be packed before 01:00.
-		if date := n.view.Clock().Wall().Add(-2 * time.Hour).Truncate(day); date.After(lastMaintenance) {
+		const maintenanceTime = 2 * time.Hour
+		date := n.view.Clock().Wall().Add(-maintenanceTime).Truncate(day)
+		if date.After(lastMaintenance) {
 			lastMaintenance = date
 			if err := n.maintainFiles(); err != nil {
 				return err
@@ -165,7 +168,8 @@ func (n *node) maintainFiles() error {
 
 // writeSnapshot stores the state as a snapshot that is newer than the node's log.
 func (n *node) writeSnapshot() error {
-	store, err := raft.NewFileSnapshotStore(n.dir, 1, io.Discard)
+	const snapshotsToKeep = 1
+	store, err := raft.NewFileSnapshotStore(n.dir, snapshotsToKeep, io.Discard)
 	if err != nil {
 		return err
 	}
@@ -176,8 +180,10 @@ func (n *node) writeSnapshot() error {
 			raft.Server{ID: raft.ServerID(m.ID), Address: raft.ServerAddress(m.Address)},
 		)
 	}
-	_, addresses := raft.NewInmemTransport("")
-	sink, err := store.Create(raft.SnapshotVersionMax, n.view.Index(), n.view.Term(), members, 1, addresses)
+	// The store uses the transport only to encode the members' addresses.
+	_, transport := raft.NewInmemTransport("")
+	const membersIndex = 1 // the log entry that lists a new cluster's members
+	sink, err := store.Create(raft.SnapshotVersionMax, n.view.Index(), n.view.Term(), members, membersIndex, transport)
 	if err != nil {
 		return err
 	}

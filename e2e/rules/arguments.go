@@ -101,7 +101,8 @@ func ExpandNames(ts *testscript.TestScript, args []string) (names []string) {
 	return names
 }
 
-// CutMissingLimit parses the arguments of a sync: [missing=N] NAME.... N is how many unlisted accounts it may block.
+// CutMissingLimit parses the arguments of a script command that synchronises accounts with a list of names: an optional
+// missing=N, and then the names. N is how many accounts the command may block because the list lacks them.
 func CutMissingLimit(ts *testscript.TestScript, args []string) (limit uint32, names []string) {
 	text, given := strings.CutPrefix(args[0], "missing=")
 	if !given {
@@ -130,22 +131,17 @@ type AccountRow struct {
 	Line uint32
 }
 
-// ReadAccountRows reads a file of the script: lines of name,area,Yes or No after a header.
+// ReadAccountRows reads a file of the script: a header, and then lines such as "ann,sales,Yes". The third field is
+// optional, and "No" there means that the account is blocked.
 func ReadAccountRows(ts *testscript.TestScript, file string) (list []AccountRow) {
 	for n, line := range strings.Split(strings.TrimSpace(ts.ReadFile(file)), "\n") {
 		fields := strings.Split(line, ",")
 		requireArgs(ts, fields, 2, "name,area[,Yes|No]")
-		if n > 0 {
-			list = append(
-				list,
-				AccountRow{
-					Name:    fields[0],
-					Area:    fields[1],
-					Blocked: len(fields) > 2 && fields[2] == "No",
-					Line:    uint32(n + 1),
-				},
-			)
+		if n == 0 {
+			continue // the header
 		}
+		blocked := len(fields) > 2 && fields[2] == "No"
+		list = append(list, AccountRow{Name: fields[0], Area: fields[1], Blocked: blocked, Line: uint32(n + 1)})
 	}
 	return list
 }

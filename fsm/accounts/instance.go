@@ -28,8 +28,8 @@ type Instance struct {
 	CreatedMs, ActivatedMs int64
 	// ActivatedRevision is the revision of the license key used in the last activation.
 	ActivatedRevision uint64
-	// KeepsOwnAccounts is true if the instance keeps its own accounts. Active then holds its last reported
-	// counts (rule I5).
+	// KeepsOwnAccounts is true for a "reporting" instance, which manages its accounts itself and only reports how many
+	// are active. Active then holds its last reported counts (rule I5).
 	KeepsOwnAccounts bool
 	Active           base.Quantities
 	// Site is the site whose site-operators may change the instance. It may be empty.
@@ -236,6 +236,7 @@ func (t *Tables) instanceStatus(i *Instance) InstanceStatus {
 		Adjusted:    adjustedLimits(i.Allocation, t.Limits(i)),
 	}
 	if grant := c.UserGrant; grant != nil {
+		// The named users of several contracts can add up. The grant has the totals and dates of that whole group.
 		status.Expiry = time.UnixMilli(grant.ExpiryMs).UTC()
 		status.GraceDays = grant.GraceDays
 		status.keyLimits = keyLimits(i.Allocation, grant)

@@ -64,15 +64,15 @@ func (s *State) CustomerQuotaRefusal(what string, current, requested, quota int)
 
 // ScaledQuota returns how much a customer may use of a resource that is held only for a while. The quota shrinks in
 // proportion to how much of the total the others use, and is rounded up. So the last of the resource goes only to
-// customers who have none.
+// customers who have none. For example, a quota of 100 becomes 25 when the others use three quarters of the total.
 func ScaledQuota(quota, total, usedByOthers int) int {
 	unused := int64(max(total-usedByOthers, 0))
 	roundUp := int64(total) - 1
 	return int((int64(quota)*unused + roundUp) / int64(max(total, 1)))
 }
 
-// OldestBetween reports whether the range [from, to) of an index holds at least quota keys. If so, oldest is the
-// first of them.
+// OldestBetween finds the key that a new one must displace. full is true if the range [from, to) of an index already
+// holds at least quota keys. If so, oldest is the first of them.
 func OldestBetween[T any](index store.Index[T], from, to T, quota int) (oldest T, full bool) {
 	oldest, _ = index.From(from)
 	room := quota
@@ -105,11 +105,12 @@ func (t *Tables) QuotasApplyTo(customer string, sender roles.Scope) bool {
 	return (sentByCustomer || t.IsHosted(customer)) && t.hasOtherCustomer(customer)
 }
 
-// hasOtherCustomer reports whether any vendor's contract belongs to a different customer.
+// hasOtherCustomer reports whether any vendor's contract belongs to a different customer. The built-in contracts of
+// resource pools, which are listed under OwnVendor, don't count.
 func (t *Tables) hasOtherCustomer(customer string) bool {
 	k, ok := t.ContractsByCustomer.Keys.Min()
 	for ok && (k.Owner == customer || k.Owner == OwnVendor) {
-		// Skip to the next owner.
+		// Skip to the next owner: appending a zero byte gives the lowest name after this one.
 		k, ok = t.ContractsByCustomer.From(store.OwnedName{Owner: k.Owner + "\x00"})
 	}
 	return ok

@@ -11,11 +11,16 @@ import (
 	"github.com/licet/licet/fsm/seats"
 )
 
+// This file creates pools for a contract that a customer has bought. A placement holds that contract, and the vendor's
+// order, which may prescribe the name, size and expiry of the pools.
+
 const (
 	// firstQueueLimit is how many requests may wait in a customer's first pool.
 	firstQueueLimit = 100
 	// maxNameAttempts is the highest number that is appended to a new pool's name to make it unique.
 	maxNameAttempts = 999
+	// maxNameStem leaves room for ".999" in a name of 64 characters.
+	maxNameStem = 60
 )
 
 // createPools creates pools for the products of a contract that fit into no existing pool. A new pool copies its
@@ -42,7 +47,7 @@ func (pl *placement) createNumberedPool(products []string) *fsmpb.Refusal {
 	name := cmp.Or(pl.order.Pool, pl.contract.Doc.ID)
 	refusal := pl.createPool(name, products)
 	for n := 2; n <= maxNameAttempts && isNameTaken(refusal); n++ {
-		refusal = pl.createPool(fmt.Sprintf("%.60s.%d", name, n), products)
+		refusal = pl.createPool(fmt.Sprintf("%.*s.%d", maxNameStem, name, n), products)
 	}
 	return refusal
 }
@@ -61,13 +66,14 @@ func (pl *placement) templateFor(product string) *seats.Pool {
 	return &seats.Pool{Pool: &fsmpb.Pool{QueueLimit: firstQueueLimit}}
 }
 
-// createPool creates an active pool. It is shared, so that the customer can allocate seats to pools of their own.
+// createPool creates an active pool. The pool is shared, which means that it sets none of the contract's seats aside,
+// so the customer can still allocate them to other pools.
 func (pl *placement) createPool(name string, products []string) *fsmpb.Refusal {
 	p := withRulesOf(pl.templateFor(products[0]), products)
 	p.Name = name
 	p.Contract = pl.contract.Key()
 	p.Shared = true
-	p.Follow = new(true)
+	p.Follow = new(true) // its size and products follow what the customer buys (rule P11)
 	applyOrder(p, pl.order)
 	created := new(fsmpb.Outcome)
 	pl.PutAnyPool(created, &fsmpb.PutPool{Pool: p.Pool, Create: true})

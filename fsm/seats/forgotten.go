@@ -8,13 +8,13 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// A restore or a recovery loses the leases that were granted after the state that it continues from. Nobody has
-// ended them, so their holders are told to check out again (rule K14).
+// A restore or a recovery takes the cluster back to an earlier state, which lacks the leases that were granted later.
+// These leases are called forgotten. Nobody has ended them, so their holders are told to check out again (rule K14).
 //
-// Such leases are called forgotten. During a restore, the receiver is the backup's state, and the parameter present is
-// the state that it replaces.
+// During a restore, the receiver s is the backup's state, and the parameter present is the state that it replaces.
+// An ending (a row of EndingTable) records why a lease has ended, for example because it was revoked.
 
-// maxForgottenRanges is how many restores and recoveries the state tells apart.
+// maxForgottenRanges limits the ranges of forgotten lease ids that the state keeps. Each restore or recovery adds one.
 const maxForgottenRanges = 64
 
 // isForgotten reports whether a restore or a recovery has lost a lease, and the state knows of no end to it.
@@ -57,19 +57,22 @@ func (s *State) forgetStandby() (ranges []*fsmpb.LeaseRange) {
 	return ranges
 }
 
-// supersededLease returns a lease that holds a shared resource only because a restore lost its end, or nil. A lease
-// must have ended if the requester had the same resource under a later lease, and nobody has renewed the earlier one
-// since the restore.
+// supersededLease returns a restored lease that must in fact have ended, or nil. It is for a request that replaces a
+// forgotten lease on shared resources, such as test rigs.
+//
+// For example, the backup says that lease 5 has rig 1, but the requester had rig 1 under the forgotten lease 9. Lease 5
+// then counts as ended, unless it is a borrow or its holder has renewed it since the restore.
 func (r *Request) supersededLease() *Lease {
 	t := r.Tables
-	named := r.Ask.Replaces
-	if !t.isForgotten(named.Lease) || r.Ask.BorrowDays > 0 {
+	replaced := r.Ask.Replaces
+	if !t.isForgotten(replaced.Lease) || r.Ask.BorrowDays > 0 {
 		return nil
 	}
-	for _, n := range named.SeatNumbers {
-		id, _ := t.holderOfSeat(r.pool.ID, n)
+	restoredAtMs := t.Meta.Forgotten.WallMs
+	for _, number := range replaced.SeatNumbers {
+		id, _ := t.holderOfSeat(r.pool.ID, number)
 		l, taken := t.LeaseTable.Get(id)
-		if taken && id < named.Lease && !l.Borrow && t.lastHeard(l) < t.Meta.Forgotten.WallMs {
+		if taken && id < replaced.Lease && !l.Borrow && t.lastHeard(l) < restoredAtMs {
 			return l
 		}
 	}
@@ -83,13 +86,13 @@ func (s *State) CatchUpWith(present *Tables) {
 	if !s.Follows(rules.HoldersLearnOfRestores) {
 		return
 	}
-	for _, x := range present.EndingTable.Rows.Values() {
-		// The restore may bring a license back.
-		if !x.LicenseEnded {
-			r := store.Clone(x.EndingRecord)
-			r.EndedMs = min(r.EndedMs, s.Now.LeaseMs())
-			s.addEnding(r)
+	for _, ending := range present.EndingTable.Rows.Values() {
+		if ending.LicenseEnded {
+			continue // the restore may bring the license back, so this ending may no longer apply
 		}
+		record := store.Clone(ending.EndingRecord)
+		record.EndedMs = min(record.EndedMs, s.Now.LeaseMs())
+		s.addEnding(record)
 	}
 	for _, l := range s.LeaseTable.Rows.Values() {
 		if l.Borrow {
@@ -98,35 +101,39 @@ func (s *State) CatchUpWith(present *Tables) {
 			s.updateRestoredLease(l.ID, present)
 		}
 	}
-	s.dropOvertakenTickets(present)
+	s.dropOutdatedTickets(present)
 	s.keepLaterBorrows(present)
 	s.ServeQueues()
 }
 
-// updateRestoredLease ends a lease of the backup if it has ended since, and otherwise keeps the time that its holder
-// was last promised.
+// updateRestoredLease ends a lease of the backup if it has ended since, and extends it if it was renewed since.
 func (s *State) updateRestoredLease(id uint64, present *Tables) {
 	l, ok := s.LeaseTable.Get(id)
 	if !ok || l.IsExternal() {
 		return
 	}
-	current, stored := present.LeaseTable.Get(id)
-	_, recorded := s.EndingTable.Get(id)
+	current, stillExists := present.LeaseTable.Get(id)
+	_, hasEnding := s.EndingTable.Get(id)
 	switch {
-	case !recorded && (present.isForgotten(id) || !present.hasLivePool(l.PoolID)):
-		// Its program may still be running, and the restore is what saves it.
-	case !stored, current.Lingering && !l.Lingering:
+	case !hasEnding && (present.isForgotten(id) || !present.hasLivePool(l.PoolID)):
+		// Nobody ended the lease itself: it was lost in an earlier restore, or together with its pool. Keep it,
+		// because its program may still be running.
+	case !stillExists, current.Lingering && !l.Lingering:
 		// The lease has ended or was checked in since the backup.
 		s.EndLease(l, CauseReturned)
 	case current.Withdrawn() && !l.Withdrawn():
+		// A withdrawn lease has ended for its holder, but keeps its seats until its home nodes or its job confirm the
+		// end. withdrawLease returns false if there is nobody to wait for.
 		cause := fsmpb.SeatCause(current.Anchorage.Cause)
 		withdrawn := s.withdrawLease(l, cause)
 		if !withdrawn {
 			s.EndLease(l, cause)
 		}
 	case current.Renewals > l.Renewals:
+		// Each state has its own lease clock, so carry over the remaining time instead of the end.
+		remainingMs := current.EndsMs - present.Now.LeaseMs()
 		next := store.Edit(l)
-		next.EndsMs = max(l.EndsMs, s.Now.LeaseMs()+current.EndsMs-present.Now.LeaseMs())
+		next.EndsMs = max(l.EndsMs, s.Now.LeaseMs()+remainingMs)
 		s.ReplaceLease(l, next)
 	}
 }
@@ -137,9 +144,9 @@ func (t *Tables) hasLivePool(id uint64) bool {
 	return ok && !t.PoolHasEnded(u.Pool)
 }
 
-// dropOvertakenTickets drops the backup's tickets that have left the queue since. It also drops those in a pool with
+// dropOutdatedTickets drops the backup's tickets that have left the queue since. It also drops those in a pool with
 // forgotten leases, because they would be offered the seats of running programs.
-func (s *State) dropOvertakenTickets(present *Tables) {
+func (s *State) dropOutdatedTickets(present *Tables) {
 	hasForgotten := map[uint64]bool{}
 	for _, l := range present.LeaseTable.Rows.Values() {
 		if _, known := s.LeaseTable.Get(l.ID); !known && !l.Borrow {
@@ -148,7 +155,8 @@ func (s *State) dropOvertakenTickets(present *Tables) {
 	}
 	for _, ticket := range s.TicketTable.Rows.Values() {
 		_, waits := present.TicketTable.Get(ticket.ID)
-		if hasForgotten[ticket.PoolID] || !waits && present.hasLivePool(ticket.PoolID) {
+		// As with leases, a ticket that was lost only together with its pool is restored.
+		if hasForgotten[ticket.PoolID] || (!waits && present.hasLivePool(ticket.PoolID)) {
 			s.DropTicket(s.PoolByID(ticket.PoolID), ticket, CauseReturned)
 		}
 	}

@@ -1,7 +1,6 @@
 package seats
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 
@@ -25,8 +24,8 @@ func ownContractOf(p *fsmpb.Pool) *contracts.Contract {
 	return contracts.NewOwnContract(&fsmpb.OwnSeats{Pool: p.Name, Product: p.Products[0].Name, Seats: p.Size})
 }
 
-// checkOwnPool checks the definition of a pool without a vendor. watched is the stored pool if it is
-// monitored, or nil.
+// checkOwnPool checks the definition of a pool without a vendor. If p changes a monitored pool, monitored is that
+// pool as it is stored. Otherwise monitored is nil.
 func checkOwnPool(p *fsmpb.Pool, monitored *Pool) error {
 	switch {
 	case p.Contract != contracts.OwnContract(p.Name) || len(p.MoreContracts) > 0:
@@ -82,6 +81,7 @@ func (s *State) putOwnPool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) {
 	if o.Refusal != nil {
 		return
 	}
+	// putPool checks the pool against its contract. So store the contract first, and undo that if putPool refuses.
 	old, _ := s.ContractTable.Get(spec.Contract)
 	next := ownContractOf(spec)
 	s.swapContract(old, next)
@@ -92,27 +92,29 @@ func (s *State) putOwnPool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) {
 	case cmd.Create:
 		o.Result, o.Refusal = s.ActivatePool(&fsmpb.ActivatePool{Pool: spec.Name, Active: true})
 	case monitored != nil && s.PoolHasEnded(monitored):
-		// The leases that mirror the server's checkouts ended with the pool, which would now wrongly look empty.
+		// The pool had ended before this change, and so had the leases that mirror the other server's checkouts. Mark
+		// its data as out of date, or it would look as if no seats were in use there.
 		s.MarkPoolStale(s.PoolByID(monitored.ID))
 		o.GetPool().Pool = s.PoolByID(monitored.ID).Proto()
 	}
 }
 
-// swapContract replaces a contract's row without any effect on its pools. Either may be nil.
+// swapContract replaces a contract's row without any effect on its pools. old is nil to create the row, and next is
+// nil to delete it.
 func (s *State) swapContract(old, next *contracts.Contract) {
 	if old != nil {
 		s.IndexContract(store.Remove, old)
 	}
-	key := cmp.Or(next, old).Key()
 	if next == nil {
-		s.ContractTable.Delete(&s.Checksum, key)
-	} else {
-		s.ContractTable.Set(&s.Checksum, key, next)
-		s.IndexContract(store.Add, next)
+		s.ContractTable.Delete(&s.Checksum, old.Key())
+		return
 	}
+	s.ContractTable.Set(&s.Checksum, next.Key(), next)
+	s.IndexContract(store.Add, next)
 }
 
-// dropOwnContract deletes the contract of a deleted resource pool, and its meters, which nobody bills.
+// dropOwnContract deletes the contract of a deleted resource pool, and the contract's usage meters, since no vendor
+// bills for them. It does nothing if p still exists, or has a vendor's contract.
 func (s *State) dropOwnContract(p *Pool) {
 	if _, exists := s.PoolTable.Get(p.Name); !exists && contracts.IsOwn(p.Contract) {
 		c, _ := s.ContractTable.Get(p.Contract)

@@ -27,6 +27,7 @@ const (
 )
 
 // findSeat returns the seat of a resource pool that has this name or number, or nil. The caller must not change it.
+// Pools with a vendor's contract and monitored pools (Watch) have no such seats.
 func (p *Pool) findSeat(name string) *fsmpb.OwnSeat {
 	if name == "" || !contracts.IsOwn(p.Contract) || p.Watch != nil {
 		return nil
@@ -34,7 +35,7 @@ func (p *Pool) findSeat(name string) *fsmpb.OwnSeat {
 	if seat := p.names.seats[name]; seat != nil {
 		return seat
 	}
-	n, _ := strconv.ParseUint(name, 10, 32)
+	n, _ := strconv.ParseUint(name, 10, 32) // after an error, n is a number that no seat has
 	return p.seatNumbered(uint32(n))
 }
 
@@ -76,13 +77,14 @@ func indexSeats(list []*fsmpb.OwnSeat) (named map[string]*fsmpb.OwnSeat, outOfSe
 	return named, outOfService
 }
 
-// withAllSeats returns a command whose pool lists its seats as they are stored. What the command leaves out stays as
-// it is, so that a file or an older program neither renumbers seats nor puts a broken one back (rules V6, V7).
+// withAllSeats returns a copy of a command with a complete list of seats. It takes what the command leaves out from
+// the stored pool. A pool file or an older client therefore neither renumbers seats nor puts a broken one back into
+// service (rules V6, V7).
 func (t *Tables) withAllSeats(cmd *fsmpb.PutPool) (*fsmpb.PutPool, *fsmpb.Refusal) {
 	old, exists := t.PoolTable.Get(cmd.Pool.Name)
 	outdated := exists && cmd.Expected != 0 && cmd.Expected != old.Revision
 	if !exists || cmd.Create || outdated {
-		// If the pool exists, putPool refuses the command.
+		// There is nothing to inherit: either the pool is new, or putPool is going to refuse the command.
 		old = &Pool{Pool: new(fsmpb.Pool)}
 	}
 	cmd = store.Clone(cmd)
@@ -97,7 +99,8 @@ func (t *Tables) withAllSeats(cmd *fsmpb.PutPool) (*fsmpb.PutPool, *fsmpb.Refusa
 		return nil, refusals.BadInput(err)
 	}
 	for _, oldSeat := range old.Seats {
-		// The job knows its seat by name. Under another number, a second job could get it.
+		// A seat in use must keep its name and number. Its job knows it by name, but the lease holds the number, so a
+		// second job could get the same resource under a new number.
 		lease, _ := t.holderOfSeat(old.ID, oldSeat.Number)
 		if lease != 0 && oldSeat.Name != "" && next.seatNumbered(oldSeat.Number).GetName() != oldSeat.Name {
 			return nil, refusals.New(refusals.SeatNameInUse, "pool", old.Name, "seat", oldSeat.Name, "lease", lease)
@@ -106,22 +109,22 @@ func (t *Tables) withAllSeats(cmd *fsmpb.PutPool) (*fsmpb.PutPool, *fsmpb.Refusa
 	return cmd, nil
 }
 
-// normaliseSeats makes a pool's list as long as its size, and sorts it. It drops a list that says no more than the
-// size.
+// normaliseSeats validates a pool's list of seats, makes it as long as the pool's size, and sorts it by number. It
+// drops a list that consists only of the numbers from 1 to the size, because that is the default.
 func (t *Tables) normaliseSeats(p *fsmpb.Pool, old *Pool) error {
 	if err := plain.CheckRange("number of seats", uint64(len(p.Seats)), 1, MaxListedSeats); err != nil {
 		return err
 	}
 	size := int(min(p.Size, MaxOwnSeats))
-	described := false
+	hasNamesOrValues := false
 	for _, seat := range p.Seats {
 		if err := normaliseSeat(seat); err != nil {
 			return err
 		}
-		described = described || seat.Name != "" || len(seat.Values) > 0
+		hasNamesOrValues = hasNamesOrValues || seat.Name != "" || len(seat.Values) > 0
 	}
-	if described && len(p.Seats) != size {
-		// Jobs would get a seat that doesn't exist.
+	if hasNamesOrValues && len(p.Seats) != size {
+		// Such a list describes real resources. If it were padded, jobs would get a resource that doesn't exist.
 		return fmt.Errorf("size: it is %d, but the pool's list of seats has %d; "+
 			"`licet pool seat create` and `licet pool seat delete` change both", size, len(p.Seats))
 	}
@@ -134,7 +137,8 @@ func (t *Tables) normaliseSeats(p *fsmpb.Pool, old *Pool) error {
 	slices.SortFunc(p.Seats, func(a, b *fsmpb.OwnSeat) int { return cmp.Compare(a.Number, b.Number) })
 	p.Seats = p.Seats[:size]
 	_, outOfService := indexSeats(p.Seats)
-	if !described && len(outOfService) == 0 && int(p.Seats[size-1].Number) == size {
+	numbersHaveNoGaps := int(p.Seats[size-1].Number) == size
+	if !hasNamesOrValues && len(outOfService) == 0 && numbersHaveNoGaps {
 		p.Seats = nil
 		return nil
 	}
@@ -144,49 +148,62 @@ func (t *Tables) normaliseSeats(p *fsmpb.Pool, old *Pool) error {
 // inheritSeats fills in what a list leaves out: each seat's number, and whether it is out of service. A new seat
 // gets the lowest free number.
 func (t *Tables) inheritSeats(list []*fsmpb.OwnSeat, old *Pool) error {
+	// taken holds both names and numbers. They can't collide, because a name never consists only of digits.
 	taken := map[string]bool{}
 	for _, seat := range list {
 		seat.Number = cmp.Or(seat.Number, old.names.seats[seat.Name].GetNumber())
 		for _, key := range []string{seat.Name, fmt.Sprint(seat.Number)} {
+			if key == "" || key == "0" {
+				continue // the seat has no name, or no number yet
+			}
 			if taken[key] {
 				return fmt.Errorf("seats: %s appears twice", key)
 			}
-			// A missing name or number is no duplicate.
-			taken[key] = key != "" && key != "0"
+			taken[key] = true
 		}
 	}
-	last := uint32(0)
+	nextNumber := uint32(1)
 	for _, seat := range list {
-		for seat.Number == 0 {
-			last++
-			if !taken[fmt.Sprint(last)] {
-				seat.Number = last
+		if seat.Number == 0 {
+			for taken[fmt.Sprint(nextNumber)] {
+				nextNumber++
 			}
+			seat.Number = nextNumber
+			nextNumber++
 		}
-		oldSeat := cmp.Or(old.names.seats[seat.Name], old.seatNumbered(seat.Number))
-		replaced := seat.Name != "" && oldSeat.GetName() != "" && seat.Name != oldSeat.Name &&
-			t.Follows(rules.FaultsStayWithNames)
-		if seat.OutOfService == nil && oldSeat != nil && !replaced {
-			seat.OutOfService = oldSeat.OutOfService
-		}
-		if seat.GetOutOfService() == "" {
-			seat.OutOfService = nil
-		}
+		t.inheritOutOfService(seat, old)
 	}
 	return nil
 }
 
+// inheritOutOfService sets the note that says why a seat is out of service. In a command, nil keeps the stored note,
+// and an empty note puts the seat back into service.
+func (t *Tables) inheritOutOfService(seat *fsmpb.OwnSeat, old *Pool) {
+	oldSeat := cmp.Or(old.names.seats[seat.Name], old.seatNumbered(seat.Number))
+	// A resource that only takes over the number of a broken one is not broken itself.
+	nameDiffers := seat.Name != "" && oldSeat.GetName() != "" && seat.Name != oldSeat.Name
+	isOtherResource := nameDiffers && t.Follows(rules.FaultsStayWithNames)
+	if seat.OutOfService == nil && oldSeat != nil && !isOtherResource {
+		seat.OutOfService = oldSeat.OutOfService
+	}
+	if seat.GetOutOfService() == "" {
+		seat.OutOfService = nil
+	}
+}
+
 // normaliseSeat validates a seat, and sorts its values in place.
 func normaliseSeat(seat *fsmpb.OwnSeat) error {
-	const letters, digits = "abcdefghijklmnopqrstuvwxyz", "0123456789"
-	switch {
-	case seat.Name == "" && seat.Number == 0:
+	if seat.Name == "" && seat.Number == 0 {
 		return errors.New("seats: each needs a name or a number")
-	case seat.Name == "":
-	case signed.CheckName("seats", seat.Name) != nil:
-		return signed.CheckName("seats", seat.Name)
-	case strings.Trim(seat.Name, digits) == "":
-		return fmt.Errorf("seats: the name %s would be mistaken for a number; add a letter", seat.Name)
+	}
+	if seat.Name != "" {
+		if err := signed.CheckName("seats", seat.Name); err != nil {
+			return err
+		}
+		onlyDigits := strings.Trim(seat.Name, "0123456789") == ""
+		if onlyDigits {
+			return fmt.Errorf("seats: the name %s would be mistaken for a number; add a letter", seat.Name)
+		}
 	}
 	field := "seats." + seatTitle(seat)
 	err := cmp.Or(
@@ -194,12 +211,21 @@ func normaliseSeat(seat *fsmpb.OwnSeat) error {
 		plain.CheckNote(field+".out_of_service", seat.GetOutOfService()),
 		plain.CheckRange(field+": number of values", uint64(len(seat.Values)), 0, maxSeatValues),
 	)
-	// The names become those of environment variables, in capitals.
-	slices.SortStableFunc(seat.Values, func(a, b *fsmpb.SeatValue) int {
+	if err != nil {
+		return err
+	}
+	return normaliseSeatValues(field, seat.Values)
+}
+
+// normaliseSeatValues sorts a seat's values by name, and validates them. It ignores the case of the names, because they
+// become the names of environment variables, in capitals.
+func normaliseSeatValues(field string, values []*fsmpb.SeatValue) error {
+	const letters, digits = "abcdefghijklmnopqrstuvwxyz", "0123456789"
+	slices.SortStableFunc(values, func(a, b *fsmpb.SeatValue) int {
 		return strings.Compare(plain.Lower(a.Name), plain.Lower(b.Name))
 	})
-	for i, v := range seat.Values {
-		err = cmp.Or(err, signed.CheckName(field+".values", v.Name), plain.CheckNote(field+".values."+v.Name, v.Value))
+	for i, v := range values {
+		err := cmp.Or(signed.CheckName(field+".values", v.Name), plain.CheckNote(field+".values."+v.Name, v.Value))
 		if err != nil {
 			return err
 		}
@@ -209,11 +235,11 @@ func normaliseSeat(seat *fsmpb.OwnSeat) error {
 				field, v.Name)
 		case name == "name":
 			return fmt.Errorf("%s.values: a value can't be called name, which is reserved for the seat's name", field)
-		case i > 0 && name == plain.Lower(seat.Values[i-1].Name):
+		case i > 0 && name == plain.Lower(values[i-1].Name):
 			return fmt.Errorf("%s.values: %s appears twice", field, name)
 		case v.Value == "":
 			return fmt.Errorf("%s.values.%s: it is empty", field, v.Name)
 		}
 	}
-	return err
+	return nil
 }

@@ -12,28 +12,35 @@ import (
 
 // This file reports what each of a pool's contracts supplies, now and later. A line is one product of a contract, and
 // a demand is what the pool wants of a line. The lead contract of a product defines what counts as one seat.
+// Seats of a contract are "promised" if they are allocated to one pool, and so are not available to others.
 
-// supplyAt returns how much of a line a pool can count on at a time. A pending contract revision counts
-// from its start.
-func (t *Tables) supplyAt(p *Pool, need *demand, ms int64) (sum uint64) {
-	for _, c := range need.contracts {
-		key := c.Key()
-		revision := c
-		if c.Next != nil && c.Next.StartMs() <= ms {
-			revision = c.Next
-		}
-		if ms < revision.StartMs() || ms >= revision.EndsMs() {
-			continue
-		}
-		line, _ := revision.ProductLine(need.line)
-		quota := uint64(math.MaxInt64)
-		if t.HasShare(key, p.Site) {
-			quota = p.allotted(key, need.line)
-		}
-		unpromised := contracts.Excess(line.Quantity, t.ContractDraw(key, need.line).promised)
-		sum += min(p.PromiseIn(key, need.line)+unpromised, line.Quantity, quota)
+// supplyAt returns how much of a pool's demand its contracts can supply at a wall time.
+func (t *Tables) supplyAt(p *Pool, wanted *demand, atMs int64) (sum uint64) {
+	for _, c := range wanted.contracts {
+		sum += t.contractSupplyAt(p, c, wanted.line, atMs)
 	}
-	return min(sum, need.wants)
+	return min(sum, wanted.wants)
+}
+
+// contractSupplyAt returns how much of a line one contract can supply to a pool at a wall time: the seats that are
+// promised to that pool, plus those that are promised to none. A pending contract revision counts from its start.
+func (t *Tables) contractSupplyAt(p *Pool, c *contracts.Contract, line string, atMs int64) uint64 {
+	key := c.Key()
+	revision := c
+	if c.Next != nil && c.Next.StartMs() <= atMs {
+		revision = c.Next
+	}
+	if atMs < revision.StartMs() || atMs >= revision.EndsMs() {
+		return 0
+	}
+	purchased, _ := revision.ProductLine(line)
+	siteLimit := uint64(math.MaxInt64)
+	if t.HasShare(key, p.Site) {
+		// The pool's site has a quota of the contract, so count only on what the pool has been allotted already.
+		siteLimit = p.allotted(key, line)
+	}
+	unpromised := contracts.Excess(purchased.Quantity, t.ContractDraw(key, line).promised)
+	return min(p.PromiseIn(key, line)+unpromised, purchased.Quantity, siteLimit)
 }
 
 // Shrinking says that a pool loses seats or units when one of its contracts ends (rule U1).
@@ -49,20 +56,23 @@ func (t *Tables) NextShrinking(p *Pool) *Shrinking {
 	return t.nextShrinkingWithout(p, func(*contracts.Contract) bool { return false })
 }
 
+// nextShrinkingWithout is like NextShrinking, but doesn't report the end of an ignored contract.
 func (t *Tables) nextShrinkingWithout(p *Pool, ignored func(*contracts.Contract) bool) (first *Shrinking) {
 	if len(p.MoreContracts) == 0 {
 		return nil
 	}
-	last := p.endsMs(t.LastContract(p))
-	for _, need := range t.demands(p) {
-		for _, c := range need.contracts {
-			at := c.EndsMs()
-			foundEarlier := first != nil && first.AtMs <= at
-			if at >= last || foundEarlier || ignored(c) {
+	poolEndsMs := p.endsMs(t.LastContract(p))
+	for _, wanted := range t.demands(p) {
+		for _, c := range wanted.contracts {
+			endsMs := c.EndsMs()
+			foundEarlier := first != nil && first.AtMs <= endsMs
+			if endsMs >= poolEndsMs || foundEarlier || ignored(c) {
 				continue
 			}
-			if from, to := t.supplyAt(p, need, at-1), t.supplyAt(p, need, at); to < from {
-				first = &Shrinking{Contract: c.Key(), Line: need.line, AtMs: at, From: from, To: to}
+			before := t.supplyAt(p, wanted, endsMs-1)
+			after := t.supplyAt(p, wanted, endsMs)
+			if after < before {
+				first = &Shrinking{Contract: c.Key(), Line: wanted.line, AtMs: endsMs, From: before, To: after}
 			}
 		}
 	}
@@ -80,7 +90,8 @@ type Supply struct {
 	// Allotted counts the seats that the pool promises or, if it is shared, could grant. Used counts those in use.
 	// Both are by line.
 	Allotted, Used base.Quantities
-	// Unlike lists the products whose seats it does not add, because it counts them differently.
+	// Unlike lists the products for which the contract adds no seats, because it defines a seat differently from the
+	// lead contract.
 	Unlike []string
 }
 
@@ -102,7 +113,7 @@ func (t *Tables) supplies(p *Pool) (list []Supply) {
 			}
 		}
 		t.UseOf(p).eachDrawn(func(contract, line string, used uint64) {
-			used -= t.standbyOn(p, contract, line)
+			used -= t.standbyOn(p, contract, line) // seats that nodes keep ready for a partition are not in use
 			if contract == supply.Contract && used > 0 {
 				supply.Used = append(supply.Used, base.Quantity{Name: line, N: used})
 			}
@@ -121,7 +132,8 @@ func (t *Tables) supplies(p *Pool) (list []Supply) {
 func (t *Tables) conflictingLead(p *Pool, c *contracts.Contract, product string) *contracts.Contract {
 	ask := &fsmpb.Checkout{Product: product}
 	lead := t.leadContract(p, ask)
-	if t.fitness(c, ask) > hasEnded && !SameSeat(c, lead, product) {
+	fit := t.fitness(c, ask)
+	if fit != lacksProduct && fit != hasEnded && !SameSeat(c, lead, product) {
 		return lead
 	}
 	return nil

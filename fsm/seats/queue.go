@@ -10,13 +10,18 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// Waiting tickets are grouped into lanes: those of a lane have the same pool, product and reservation, so only a
-// lane's first ticket (its head) can be next. A queueScan visits the heads in order to find the ticket that gets the
-// next offer, and notes what the skipped tickets keep from later requests.
+// This file decides which ticket (a request that waits in a queue) gets the next free seats. No request may get a seat
+// that an earlier ticket could use, but a ticket must not block seats that it can't use (rule Q1).
 //
-// A claimant is a request or ticket that wants seats. A turn is a ticket's place in the queue.
+// Tickets that compete for the same seats form a lane: they have the same pool, product and reservation. Normally only
+// a lane's first ticket, its head, can be next. A queueScan visits the heads in order until one can get seats. For each
+// head that it skips, it records which later requests must wait as well: they are "held back".
+//
+// A claimant is a request or ticket that wants seats. A turn is a ticket's place in the queue, and a waiter is its key
+// in the index of lanes. A field called lane holds the name of the lane's reservation, or "". A ticket is passable
+// while its pool lets later requests overtake it (PassFor, rule Q6), and then holds nobody back.
 
-// holdback records which later requests the earlier tickets of a pool hold back (rule Q1).
+// holdback is what a scan knows about one pool's queue: which later requests the skipped tickets hold back.
 type holdback struct {
 	pool *Pool
 	// poolFull is true if a ticket waits because the pool is full. That holds back every later request.
@@ -28,7 +33,8 @@ type holdback struct {
 	reservationsCompete bool
 	// resourceLanes lists the lanes of tickets that wait for a named resource, and also need room in the pool.
 	resourceLanes []string
-	limits        limitQueue
+	// limits passes over the tickets that wait because of a limit for their user or group.
+	limits limitQueue
 }
 
 // productLane names a product and one of its reservations. reservation is empty for unreserved seats.
@@ -62,11 +68,10 @@ func (t *Tables) freeInReservation(p *Pool, claimant Claimant) uint64 {
 
 // appendHeads appends to list the first waiting ticket of each lane of a pool, and those that may overtake it.
 func (t *Tables) appendHeads(p *Pool, list []head, queue *holdback) []head {
-	// left counts the waiting tickets that may be in lanes not yet seen. A product with one
-	// vendor's contract and no reservations has only one lane, so the loop can often stop early.
-	left := t.UseOf(p).Waiting
+	// maxUnseen is an upper bound for the tickets in the remaining lanes. It often saves the last search of the index.
+	maxUnseen := t.UseOf(p).Waiting
 	from := waiter{pool: p.ID}
-	for left > 0 {
+	for maxUnseen > 0 {
 		first := queue.limits.nextWaiter(t.waiters, from)
 		if first.pool != p.ID {
 			return list
@@ -75,13 +80,20 @@ func (t *Tables) appendHeads(p *Pool, list []head, queue *holdback) []head {
 		if p.PassFor > 0 {
 			list = t.appendPassers(list, head{first, queue})
 		}
-		product := p.Product(first.product)
-		if product != nil && len(product.Reservations)+len(p.MoreContracts) == 0 && !contracts.IsOwn(p.Contract) {
-			left -= t.UseOf(p).ofProduct(first.product).Waiting
+		if p.hasSingleLane(first.product) {
+			maxUnseen -= t.UseOf(p).ofProduct(first.product).Waiting
 		}
+		// Continue after the end of this lane.
 		from = waiter{pool: p.ID, product: first.product, lane: first.lane, kind: first.kind, turn: lastTurn}
 	}
 	return list
+}
+
+// hasSingleLane reports whether all tickets for a product are sure to be in the same lane. Reservations, further
+// contracts and shared resources (an "own" contract) can each split them into several.
+func (p *Pool) hasSingleLane(productName string) bool {
+	product := p.Product(productName)
+	return product != nil && len(product.Reservations) == 0 && len(p.MoreContracts) == 0 && !contracts.IsOwn(p.Contract)
 }
 
 // head is the first ticket of a lane, with the holdback of its pool.
@@ -98,10 +110,11 @@ type queueScan struct {
 	holdbacks []*holdback
 	// contracts lists the contracts whose queues are in the scan.
 	contracts []string
-	// claims holds the seats that skipped tickets still need from contracts. Earlier rules use shortages instead.
+	// claims holds the seats that skipped tickets still need from contracts. Before rules.QueuesAreServedLast,
+	// shortages is used instead.
 	claims    contractClaims
 	shortages []scarceProduct
-	// due is true if a ticket is about to get seats.
+	// due is set by queueAhead if an earlier ticket is about to get seats, and the request must wait for that.
 	due bool
 }
 
@@ -110,19 +123,24 @@ type queueScan struct {
 func (t *Tables) scanQueues(pools ...*Pool) *queueScan {
 	scan := &queueScan{tables: t}
 	for _, p := range pools {
-		var products []string
-		for _, x := range p.Products {
-			if t.poolsCompete(p, x.Name) {
-				products = append(products, x.Name)
+		var contestedProducts []string
+		for _, product := range p.Products {
+			if t.poolsCompete(p, product.Name) {
+				contestedProducts = append(contestedProducts, product.Name)
 			}
 		}
 		scan.add(p)
-		if len(products) == 0 {
+		if len(contestedProducts) == 0 {
 			continue
 		}
 		scan.addContracts(p.Contracts(), func(other *Pool) bool {
-			return t.Follows(rules.QueuesAreServedLast) || p.Stock != nil || other.Stock != nil ||
-				slices.ContainsFunc(products, func(x string) bool { return t.UseOf(other).ofProduct(x).Waiting > 0 })
+			if t.Follows(rules.QueuesAreServedLast) {
+				return true
+			}
+			// Earlier rules include the other pool only if either pool has several contracts or units (a Stock), or
+			// if tickets wait there for a contested product.
+			isAwaited := func(product string) bool { return t.UseOf(other).ofProduct(product).Waiting > 0 }
+			return p.Stock != nil || other.Stock != nil || slices.ContainsFunc(contestedProducts, isAwaited)
 		})
 	}
 	scan.sort()
@@ -194,8 +212,8 @@ func (q *queueScan) next() (*Ticket, SeatCount, *Pool) {
 		claimant := q.tables.ClaimantOf(queue.pool, ticket.Ask, head.lane)
 		passable := q.tables.MayBePassed(queue.pool, ticket)
 		if short := q.tables.awaitedSeat(queue.pool, claimant); short != nil {
-			// The ticket can use no other resource, so it holds none back. It may still need room in the pool for
-			// the one that it awaits.
+			// The ticket waits for one particular resource, such as a test rig, so later requests may have the others.
+			// They must only leave enough room in the pool for the ticket to take its resource once that is free.
 			if short.Code == refusals.SeatInUse && !passable && q.tables.needsRoom(queue.pool, claimant) {
 				queue.resourceLanes = append(queue.resourceLanes, claimant.lane)
 			}
@@ -203,7 +221,8 @@ func (q *queueScan) next() (*Ticket, SeatCount, *Pool) {
 		}
 		if q.holdsBack(queue.pool, claimant) {
 			if !passable {
-				queue.add(claimant, false)
+				const poolFull = false // the ticket waits for earlier tickets, not for room
+				queue.add(claimant, poolFull)
 			}
 			continue
 		}
@@ -219,18 +238,23 @@ func (q *queueScan) next() (*Ticket, SeatCount, *Pool) {
 	return nil, SeatCount{}, nil
 }
 
-// skip records what a ticket that gets no seats holds back. short is nil for an expired ticket, which blocks its
+// skip records what a ticket that gets no seats holds back. shortage is nil for an expired ticket, which blocks its
 // pool until Expire removes it. Its seats then go to the tickets behind it.
 func (q *queueScan) skip(first head, claimant Claimant, shortage *Shortage) {
 	queue := first.holdback
 	servedLast := q.tables.Follows(rules.QueuesAreServedLast)
 	if q.tables.isOverbooked(queue.pool) && claimant.count <= q.tables.freeInReservation(queue.pool, claimant) {
+		// The ticket's reservation has room, but the pool has fewer seats in service than are reserved.
 		queue.reservationsCompete = true
 	}
 	if shortage == nil || shortage.Code != refusals.QuantityReached {
-		queue.add(claimant, shortage == nil || shortage.wholePool)
+		// The obstacle is within the pool, so the ticket holds back nobody in other pools.
+		poolFull := shortage == nil || shortage.wholePool
+		queue.add(claimant, poolFull)
 		return
 	}
+	// The ticket's contracts have run out of seats, so it gets first claim on them in all pools. It also blocks its
+	// product in its own pool, unless that pool has further contracts, which later requests may be able to use.
 	if !servedLast || len(queue.pool.MoreContracts) == 0 {
 		queue.add(claimant, shortage.wholePool)
 	}
@@ -251,7 +275,7 @@ func (q *queueScan) holdsBack(p *Pool, claimant Claimant) bool {
 		q.countRivals(p, claimant) > 0
 }
 
-// queueAhead returns a scan that has passed the tickets before a request, or nil if there are none.
+// queueAhead scans the tickets that are ahead of a request, and returns the finished scan, or nil if there are none.
 func (r *Request) queueAhead() *queueScan {
 	t := r.Tables
 	p := r.pool
@@ -259,18 +283,22 @@ func (r *Request) queueAhead() *queueScan {
 		return nil
 	}
 	scan := t.scanQueues(p)
-	if r.TicketID != 0 || r.Ask.HeadStart > 0 {
+	hasTicket := r.TicketID != 0
+	hasPriority := r.Ask.HeadStart > 0
+	if hasTicket || hasPriority {
+		// The request may not be last in the queue, so leave out the tickets from its own turn on.
 		ownTurn := r.turn()
 		scan.heads = slices.DeleteFunc(scan.heads, func(x head) bool { return x.compare(ownTurn) >= 0 })
 	}
 	if len(scan.heads) == 0 {
 		return nil
 	}
-	// If a contract has just begun, its seats are due to the tickets that wait.
-	first, _, firstPool := scan.next()
-	if first != nil {
-		awaitsNewContract := firstPool.ID == p.ID && t.stockIsDue(p)
-		scan.due = r.TicketID != 0 || awaitsNewContract
+	servable, _, servingPool := scan.next()
+	if servable != nil {
+		// An earlier ticket could get seats now. A later ticket always lets it go first. A new request does so if one
+		// of the pool's contracts has just begun, and its seats have not been offered to the queue yet.
+		awaitsNewContract := servingPool.ID == p.ID && t.stockIsDue(p)
+		scan.due = hasTicket || awaitsNewContract
 	}
 	return scan
 }
@@ -287,19 +315,25 @@ func (r *Request) heldBack(scan *queueScan) (ahead uint64, held bool) {
 	if len(scan.claims) == 0 {
 		return ahead, held
 	}
-	// A request that is only being explained gets here even if it found no seats.
-	foundSeats := r.seats.Count > 0
-	if shortage := r.findSeats(scan.claims); shortage != nil {
-		return ahead + shortage.rivals, held || foundSeats || shortage.behind
+	// Search for seats again, this time without those that earlier tickets claim.
+	hadSeats := r.seats.Count > 0
+	shortage := r.findSeats(scan.claims)
+	if shortage == nil {
+		return ahead, held
 	}
-	return ahead, held
+	// If the first search found seats, the claims must be the obstacle. A request that is only being explained gets
+	// here even without seats, and then the shortage says whether it is behind a ticket.
+	blockedByClaims := hadSeats || shortage.behind
+	return ahead + shortage.rivals, held || blockedByClaims
 }
 
 // makeOffer keeps seats of a pool for a waiting ticket, which leaves all other queues. An offer without seats is an
-// invitation.
+// invitation to share a seat that is already in use.
 func (s *State) makeOffer(p *Pool, ticket *Ticket, seats SeatCount) *Ticket {
 	if ticket.choice != nil {
-		ticket = s.requeue(ticket, ticket.choice.scope, []uint64{p.ID}, 0)
+		// The ticket named no pool, so it may be waiting in several.
+		const noWakeTime = 0
+		ticket = s.requeue(ticket, ticket.choice.scope, []uint64{p.ID}, noWakeTime)
 	}
 	next := store.Edit(ticket)
 	next.Offered = true
@@ -308,7 +342,7 @@ func (s *State) makeOffer(p *Pool, ticket *Ticket, seats SeatCount) *Ticket {
 	next.EndsMs = s.Now.LeaseMs() + int64(p.OfferTtl)*1000
 	s.setTicket(p, ticket, next)
 	if !next.IsInvited() {
-		s.updatePace(p)
+		s.updatePace(p) // the time between offers is the basis for estimated waits
 	}
 	s.OfferWaits = append(s.OfferWaits, max(0, s.Now.WallMs-ticket.SinceMs))
 	return next

@@ -11,7 +11,10 @@ import (
 // Commands don't serve the queues themselves. The functions that store leases, tickets, pools and contracts mark
 // what has changed, and ServeQueues makes all offers and invitations at the end of the command (rules Q1, Q2, H3).
 //
-// A holding is a seat that several leases share. An invitation is an offer to join a holding.
+// A ticket is a request that waits in a pool's queue, and an offer keeps free seats for a ticket. A holding is a seat
+// that several leases share. An invitation is an offer to join a holding.
+//
+// "Earlier rules" are those before rules.QueuesAreServedLast, under which each command serves the queues as it goes.
 
 // marks records what the current command has changed. It is empty between commands.
 type marks struct {
@@ -22,9 +25,10 @@ type marks struct {
 	FreedContracts []string
 	// changedContracts lists the contracts whose terms or pools have changed.
 	changedContracts []string
-	// joinable lists the holdings that may have room for other tickets than before.
+	// joinable lists the holdings whose invitations may be out of date.
 	joinable []holdingMark
-	// arrivals lists the queues that tickets which named no pool have just entered. A holding may be open there.
+	// arrivals lists the tickets that named no pool and have just entered another pool's queue. They may be able to
+	// join a holding in that pool.
 	arrivals []PoolKey
 }
 
@@ -46,7 +50,7 @@ func (s *State) MarkPoolChanged(p *Pool) {
 	}
 	lists.AddOnce(&s.changedPools, p.ID)
 	if len(p.Limits) > 0 {
-		// A ticket that waited for its limit may now join an open holding.
+		// A ticket whose user or group was at its limit may now be allowed to join a holding.
 		lists.AddOnce(&s.joinable, holdingMark{pool: p.ID})
 	}
 }
@@ -54,6 +58,8 @@ func (s *State) MarkPoolChanged(p *Pool) {
 // markFreedContracts marks the contracts of a pool that is about to free seats, if other pools may get them.
 func (s *State) markFreedContracts(p *Pool, product string) {
 	if !s.poolsCompete(p, product) {
+		// Freed seats then stay with the pool, unless it uses more than the part of the contract that is promised
+		// (allocated) to it.
 		exceedsPromise := !p.Shared && s.UseOf(p).ofProduct(product).Used > p.PromiseIn(p.Contract, product)
 		if !exceedsPromise {
 			return
@@ -64,6 +70,7 @@ func (s *State) markFreedContracts(p *Pool, product string) {
 			lists.AddOnce(&s.FreedContracts, key)
 		}
 	} else if p.Stock == nil && !s.Follows(rules.QueuesAreServedLast) {
+		// Earlier rules mark at most one contract, and none for a pool with several contracts or with units (Stock).
 		s.FreedContracts = []string{p.Contract}
 	}
 }
@@ -100,7 +107,7 @@ func (s *State) ServeQueues() {
 		return
 	}
 	for _, key := range lists.SortedSet(s.changedContracts) {
-		s.WidenQueues(key)
+		s.WidenQueues(key) // tickets that named no pool may now fit more of the contract's pools
 		for _, p := range s.queuesOf(key) {
 			s.joinable = append(s.joinable, holdingMark{pool: p.ID})
 		}
@@ -135,25 +142,29 @@ func (s *State) offerNext() bool {
 	}
 	s.FreedContracts = nil
 	for len(s.changedPools) > 0 {
-		// A ticket that stands in several pools gets its offer from the first (rule K8). Without such tickets,
-		// pools that don't compete can be served one after the other.
-		n := len(s.changedPools)
-		if s.choosers.Keys.Len() == 0 {
-			n = 1
+		// Pools are normally served one at a time, each with the pools that it competes with. But a ticket that named
+		// no pool (a chooser) waits in several, and must get its offer from the first in order (rule K8). While there
+		// are such tickets, all marked pools are therefore scanned together.
+		batchSize := 1
+		if s.choosers.Keys.Len() > 0 {
+			batchSize = len(s.changedPools)
 		}
-		scan := s.scanQueues(s.poolsByID(s.changedPools[:n])...)
-		for _, queue := range scan.holdbacks {
+		scan := s.scanQueues(s.poolsByID(s.changedPools[:batchSize])...)
+		// A ticket that can take over a lingering seat of its own user goes first.
+		for _, queue := range scan.holdbacks { // one for each scanned pool
 			offered := s.offerLingering(queue.pool)
 			if offered {
 				return true
 			}
 		}
-		if t, got, p := scan.next(); t != nil {
-			s.makeOffer(p, t, got)
+		if ticket, seats, p := scan.next(); ticket != nil {
+			s.makeOffer(p, ticket, seats)
 			return true
 		}
-		s.changedPools = s.changedPools[n:]
-		if len(scan.holdbacks) > 1 {
+		// The scanned pools have nothing to offer. Unmark the batch, and any competing pools that the scan included.
+		s.changedPools = s.changedPools[batchSize:]
+		scannedSeveralPools := len(scan.holdbacks) > 1
+		if scannedSeveralPools {
 			s.changedPools = slices.DeleteFunc(s.changedPools, func(id uint64) bool {
 				_, scanned := scan.find(id)
 				return scanned
@@ -181,6 +192,7 @@ func (s *State) FinishCommand(o *fsmpb.Outcome, body *fsmpb.Body) {
 	}
 	if len(s.changedPools)+len(s.changedContracts)+len(s.joinable) > 0 {
 		s.ServeQueues()
+		// If the result is a ticket, that ticket may just have moved up or received an offer.
 		status := o.GetTicket()
 		if ticket, ok := s.TicketTable.Get(status.GetTicket().GetId()); ok && !status.Gone {
 			o.Result = s.ticketResult(ticket)
@@ -188,17 +200,23 @@ func (s *State) FinishCommand(o *fsmpb.Outcome, body *fsmpb.Body) {
 	}
 	switch body.GetKind().(type) {
 	case *fsmpb.Body_PutPool, *fsmpb.Body_PutPools, *fsmpb.Body_ActivatePool, *fsmpb.Body_MoveSeats:
-		// The results of these commands show pools, whose use may have changed since.
-	default:
+		for _, item := range o.GetBulk().GetOutcomes() {
+			s.refreshPoolResult(item)
+		}
+		s.refreshPoolResult(o)
+	}
+}
+
+// refreshPoolResult updates the pool that an outcome shows, if any, because new offers may have changed its use.
+func (s *State) refreshPoolResult(o *fsmpb.Outcome) {
+	result := o.GetPool()
+	if result == nil {
 		return
 	}
-	for _, item := range append(slices.Clip(o.GetBulk().GetOutcomes()), o) {
-		if changed := item.GetPool(); changed != nil {
-			p := s.PoolByID(changed.Pool.Id)
-			changed.Use = s.poolUse(p)
-			if p.GetFollow() {
-				changed.Pool = p.Proto()
-			}
-		}
+	p := s.PoolByID(result.Pool.Id)
+	result.Use = s.poolUse(p)
+	if p.GetFollow() {
+		// The pool's size and products follow what the customer has bought, so they may have changed too (rule P11).
+		result.Pool = p.Proto()
 	}
 }

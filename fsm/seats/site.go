@@ -16,6 +16,10 @@ import (
 // A lease's home node (its anchor) keeps extending the lease while a network partition isolates the node's site. The
 // cluster keeps the seats until the node confirms that it has stopped. In names, such a site is "riding" out the
 // partition, and a "dark" site is one that an operator has marked as down.
+//
+// A holder can move to another node, so Anchorage.Anchors lists the current home node first, and then former ones. A
+// withdrawn lease has ended for its holder, but still awaits confirmation. The lease clock is the clock by which leases
+// expire, and leaseNowMs is its current reading.
 
 // overdueMs is the time after a lease's end by which its home node has confirmed the end, unless it is isolated.
 const overdueMs = 2000
@@ -29,23 +33,23 @@ type RidingSite struct {
 	UntilMs int64
 }
 
-// IsolatedSites returns the isolated sites that have leases at a time on the lease clock, sorted by name. The callback
-// decides whether a home node is isolated; its argument overdue is true if the node has failed to confirm an end.
+// IsolatedSites returns the isolated sites that still have leases, sorted by name. The callback decides whether a home
+// node is isolated; its argument overdue is true if the node has failed to confirm the end of a lease.
 // Only the leases of isolated nodes are read.
-func (t *Tables) IsolatedSites(leaseMs int64, isolated func(node string, overdue bool) bool) (list []RidingSite) {
+func (t *Tables) IsolatedSites(leaseNowMs int64, isolated func(node string, overdue bool) bool) (list []RidingSite) {
 	seen := seatCounter{}
-	for first := range t.firstAnchorKeys {
-		if !isolated(first.node, t.confirmationOverdue(first.node, leaseMs)) {
+	for key := range t.firstAnchorKeys { // one key for each home node, grouped by site
+		node := key.node
+		if !isolated(node, t.confirmationOverdue(node, leaseNowMs)) {
 			continue
 		}
-		site, _, _ := SplitAnchor(first.node)
+		site, _, _ := SplitAnchor(node)
 		if len(list) == 0 || list[len(list)-1].Site != site {
 			list = append(list, RidingSite{Site: site})
 		}
 		totals := &list[len(list)-1]
-		for _, l := range t.leasesAnchoredAt(first.node) {
-			// The holder may have moved on to another node.
-			if l.Anchorage.Anchors[0].Node != first.node || l.latestEndMs() <= leaseMs {
+		for _, l := range t.leasesAnchoredAt(node) {
+			if !l.mayBeInUseAt(node, leaseNowMs) {
 				continue
 			}
 			totals.Leases++
@@ -59,11 +63,16 @@ func (t *Tables) IsolatedSites(leaseMs int64, isolated func(node string, overdue
 	return slices.DeleteFunc(list, func(totals RidingSite) bool { return totals.Leases == 0 })
 }
 
+// mayBeInUseAt reports whether node is the lease's current home node, and the holder may still be using the seats.
+func (l *Lease) mayBeInUseAt(node string, leaseNowMs int64) bool {
+	return l.Anchorage.Anchors[0].Node == node && l.latestEndMs() > leaseNowMs
+}
+
 // FirstLossMs returns the wall time at which the first program loses its seat if its home node stays isolated, or 0
 // if no program renews at that node.
-func (t *Tables) FirstLossMs(node string, leaseMs int64) (first int64) {
+func (t *Tables) FirstLossMs(node string, leaseNowMs int64) (first int64) {
 	for _, l := range t.leasesAnchoredAt(node) {
-		if l.Anchorage.Anchors[0].Node != node || l.latestEndMs() <= leaseMs || l.Withdrawn() || l.Standby() != nil {
+		if !l.mayBeInUseAt(node, leaseNowMs) || l.Withdrawn() || l.Standby() != nil {
 			continue
 		}
 		until := t.anchorStatus(t.PoolByID(l.PoolID), l).UntilMs
@@ -75,8 +84,8 @@ func (t *Tables) FirstLossMs(node string, leaseMs int64) (first int64) {
 }
 
 // confirmationOverdue reports whether a home node should have confirmed the end of a lease by now.
-func (t *Tables) confirmationOverdue(node string, leaseMs int64) bool {
-	return t.anchorEndsBetween(node, 0, leaseMs-overdueMs)
+func (t *Tables) confirmationOverdue(node string, leaseNowMs int64) bool {
+	return t.anchorEndsBetween(node, 0, leaseNowMs-overdueMs)
 }
 
 // leasesAnchoredAt returns the leases of which a node is a current or former home node.
@@ -85,10 +94,12 @@ func (t *Tables) leasesAnchoredAt(node string) []*Lease {
 	return slices.Collect(store.RowsBy(t.LeaseTable, t.anchored, anchorKey{node: node}, leaseID))
 }
 
-// seatCounter counts the sessions of each holding, so that those which share seats count once.
+// seatCounter helps to add up the seats of leases without counting a shared seat twice. The leases that share seats
+// are the sessions of one holding. The map counts the sessions seen so far, by holding.
 type seatCounter map[string]uint32
 
-// add returns the seats that a lease adds to those of the leases before it.
+// add records a lease, and returns the seats that it adds to the total. For example, if a seat allows two sessions,
+// the first, third and fifth session of a holding each add a seat.
 func (c seatCounter) add(t *Tables, l *Lease) SeatCount {
 	if key := l.HoldingKey(); key != "" {
 		earlier := c[key]
@@ -103,7 +114,8 @@ func (c seatCounter) add(t *Tables, l *Lease) SeatCount {
 	return t.occupantOf(l).held
 }
 
-// DeclareDark marks a site as down. It removes the site's nodes from their leases, as if they had confirmed (rule S5).
+// DeclareDark marks a site as down. It removes the site's nodes from their leases, as if they had confirmed that they
+// no longer extend them (rule S5).
 func (s *State) DeclareDark(cmd *fsmpb.DeclareDark) (fsmpb.Result, *fsmpb.Refusal) {
 	if err := signed.CheckName("site", cmd.Site); err != nil {
 		return nil, refusals.BadInput(err)
@@ -119,12 +131,13 @@ func (s *State) DeclareDark(cmd *fsmpb.DeclareDark) (fsmpb.Result, *fsmpb.Refusa
 		for _, l := range s.leasesAnchoredAt(node) {
 			l = s.dropAnchors(l, func(a *fsmpb.Anchor) bool { return a.Node == node })
 			if len(l.Anchorage.GetAnchors()) > 0 {
-				continue
+				continue // another home node may still extend the lease
 			}
 			held := seen.add(s.Tables, l)
 			done.Leases++
 			done.Seats += held.number()
 			if held.Count > 0 && !contracts.IsOwn(s.PoolByID(l.PoolID).Contract) {
+				// For a vendor's contract, the usage meter records how many seats were freed in this way.
 				s.meterSeats(l, held, func(row *Meter, n uint64) { row.FreedDark += n })
 			}
 			if l.keptUntilMs() <= s.Now.LeaseMs() && len(due) < base.ExpireLimit {
@@ -141,9 +154,9 @@ func (s *State) DeclareDark(cmd *fsmpb.DeclareDark) (fsmpb.Result, *fsmpb.Refusa
 	return &fsmpb.Outcome_Dark{Dark: done}, nil
 }
 
-// DarkAnchors returns the home nodes that DeclareDark would remove for the name of a site or node. If seats wait
-// for only some of them, it leaves out the others, which are alive: a second node of the site, or one that has
-// replaced the lost node.
+// DarkAnchors returns the home nodes that DeclareDark would remove for the name of a site or node. If the cluster is
+// waiting for a confirmation from some of these nodes, it returns only those. The others are alive: a second node of
+// the site, or one that has replaced the lost node.
 func (t *Tables) DarkAnchors(name string) []string {
 	var all, awaited []string
 	for k := range t.firstAnchorKeys {
@@ -151,7 +164,8 @@ func (t *Tables) DarkAnchors(name string) []string {
 			continue
 		}
 		all = append(all, k.node)
-		if !k.running || t.confirmationOverdue(k.node, t.Now.LeaseMs()) {
+		hasWithdrawnLease := !k.running // k is the node's first key, and withdrawn leases sort before running ones
+		if hasWithdrawnLease || t.confirmationOverdue(k.node, t.Now.LeaseMs()) {
 			awaited = append(awaited, k.node)
 		}
 	}
@@ -167,8 +181,15 @@ const SiteGroup = "site-"
 // sites yields each site whose group has networks.
 func (t *Tables) sites(yield func(site string, networks []string) bool) {
 	t.GroupTable.Rows.Ascend(SiteGroup, func(name string, group *Group) bool {
-		site, ok := strings.CutPrefix(name, SiteGroup)
-		return ok && (len(group.Who().networks) == 0 || yield(site, group.Who().networks))
+		site, isSiteGroup := strings.CutPrefix(name, SiteGroup)
+		if !isSiteGroup {
+			return false // the groups are sorted by name, so no more sites follow
+		}
+		networks := group.Who().networks
+		if len(networks) == 0 {
+			return true
+		}
+		return yield(site, networks)
 	})
 }
 
@@ -190,9 +211,14 @@ func (t *Tables) SiteOf(address func() netip.Addr) (found string) {
 
 // Exposure counts the seats in use by what would happen to them if their holder's site were isolated.
 type Exposure struct {
-	// Safe seats would keep working. The others would end: because their pool has no partition grace period,
-	// because their program asks for no home node, or because the home node is at another site.
-	Safe, NoRideOut, Unanchored, Away uint64
+	// Safe seats would keep working.
+	Safe uint64
+	// NoRideOut seats would be lost because their pool has no partition grace period.
+	NoRideOut uint64
+	// Unanchored seats would be lost because their program asks for no home node.
+	Unanchored uint64
+	// Away seats would be lost because their home node is at another site.
+	Away uint64
 	// Sites are those whose networks are known.
 	Sites []string
 }

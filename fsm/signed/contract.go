@@ -65,7 +65,8 @@ type Contract struct {
 	// (rule A7).
 	Answers []uint64 `json:"answers,omitempty"`
 
-	// The remaining fields need a newer format than ContractKind.
+	// The remaining fields need a newer format than ContractKind. They are hidden from JSON here, and the payload
+	// types of the newer formats (fullContract, termsContract and applicationContract) encode them instead.
 
 	// TrialDays, if not 0, makes the contract a trial. A trial expires this many days of 24 hours
 	// after a cluster imports it, or at Expiry if that is earlier.
@@ -258,7 +259,7 @@ func VerifyContract(document string, vendors []ed25519.PublicKey) (*Contract, st
 	c := new(Contract)
 	kind := Kind(document)
 	if !slices.Contains(ContractKinds(), kind) {
-		kind = ContractKind
+		kind = ContractKind // verify then rejects the document for its prefix
 	}
 	keyID, err := verify(kind, document, vendors, c.payload(kind))
 	if err != nil {
@@ -335,7 +336,7 @@ func (c *Contract) validateUserOverdraft(area string, overdraft uint64) error {
 	)
 }
 
-// validateFull validates the fields that only a full contract has.
+// validateFull validates the fields that FullContractKind adds, and the application's name.
 func (c *Contract) validateFull() error {
 	errs := []error{
 		checkMax("trial_days", uint64(c.TrialDays), MaxTrialDays),

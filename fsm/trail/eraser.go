@@ -89,7 +89,7 @@ func EraserOf(spellings, words []string) *Eraser { return EraserWithin(nil, spel
 // everywhere.
 func EraserWithin(b *fsmpb.Belongings, spellings, words []string) *Eraser {
 	record := &fsmpb.ForgottenRecord{
-		Row:    math.MaxUint64,
+		Row:    math.MaxUint64, // as if the person were forgotten after all rows
 		Marks:  NameMarks(spellings),
 		Words:  WordMarks(words),
 		Within: b,
@@ -153,7 +153,8 @@ func (e *Eraser) isForgottenActor(actor string, at *Location) bool {
 	return strings.HasPrefix(actor, "cert-") && e.ForgottenAt(actor, at) != 0
 }
 
-// locationOf is like the function locationOf, but skips the search if the customer makes no difference.
+// locationOf returns the Location of an audit row. It works out to which customer the row belongs only if that matters:
+// if somebody was forgotten for one customer, or if OnMatch wants the location.
 func (e *Eraser) locationOf(row uint64, body *fsmpb.Body, o *fsmpb.Outcome) *Location {
 	if len(e.names.byCustomer) == 0 && e.OnMatch == nil {
 		return &Location{Row: row}
@@ -185,7 +186,9 @@ func (e *Eraser) EraseMessage(m proto.Message, at *Location) bool {
 // eraseText returns the value that a personal field has after the erasure.
 func (e *Eraser) eraseText(kind personalKind, text string, at *Location) string {
 	if kind == asActor {
-		// One of the vendor's staff may have the same name, and may have created a token for the customer.
+		// If a person was forgotten for one customer, only that customer's own actors are erased. One of the vendor's
+		// staff may have the same name, and may appear in the customer's rows, for example by creating a token. So
+		// add the actor to a copy of the location, where belongsTo checks it.
 		at = store.Edit(at)
 		at.actor = text
 	}
@@ -205,7 +208,8 @@ func (e *Eraser) eraseText(kind personalKind, text string, at *Location) string 
 	return text
 }
 
-// HideOthers removes all other people's names from a message before it is given to the person.
+// HideOthers prepares a message for the export of one person's data. It uses the Eraser the other way round: the names
+// that the Eraser matches are that person's and stay, and all other people's names are replaced.
 func (e *Eraser) HideOthers(m proto.Message) {
 	anywhere := &Location{anywhere: true}
 	rewriteFields(m.ProtoReflect(), anywhere, func(kind personalKind, text string, _ *Location) string {

@@ -22,7 +22,8 @@ const (
 	// EndpointsHeader lists the addresses. Unknown stands for members that the node has not reached.
 	EndpointsHeader = "Licet-Endpoints"
 	Unknown         = "unknown"
-	// OtherClusterFact marks the response of a node that doesn't belong to the cluster in ClusterHeader.
+	// OtherClusterFact is a key among the details ("facts") of an error response. A node sets it if it doesn't belong
+	// to the cluster that the client has named in ClusterHeader.
 	OtherClusterFact = "meant_for"
 )
 
@@ -37,9 +38,12 @@ type Members struct {
 	Former []string `json:"former,omitempty"`
 }
 
-// Update returns the members after a response. given are the client's configured addresses, from is the address
-// that responded, and cluster and listed come from the response's headers. The client learns nothing unless a
-// configured address is or was a member's own, because it may otherwise be behind a proxy.
+// Update returns what the client knows after a response. given are the addresses in the client's configuration, and
+// from is the address that responded. cluster is the id in ClusterHeader, and listed are the addresses in
+// EndpointsHeader.
+//
+// If none of the given addresses has ever belonged to a member, the client may be behind a proxy. It then learns
+// nothing, and keeps using only the given addresses.
 func (m Members) Update(given []string, from, cluster string, listed []string) Members {
 	if cluster != m.Cluster {
 		m = Members{}
@@ -55,7 +59,7 @@ func (m Members) Update(given []string, from, cluster string, listed []string) M
 		case slices.Contains(next.Endpoints, endpoint):
 			knowsMemberAddress = true
 		case endpoint == from:
-			// This address has just responded, so keep it even though its node now advertises another.
+			// The address is not listed, but it has just responded, so don't add it to Former.
 		case slices.Contains(m.Endpoints, endpoint), slices.Contains(m.Former, endpoint):
 			knowsMemberAddress = true
 			next.Former = append(next.Former, endpoint)
@@ -65,6 +69,7 @@ func (m Members) Update(given []string, from, cluster string, listed []string) M
 	case !knowsMemberAddress:
 		return Members{}
 	case next.Endpoints == nil:
+		// None of the listed addresses is usable, so keep the known ones.
 		return m
 	}
 	return next
@@ -76,12 +81,15 @@ func usableEndpoints(given, listed []string) []string {
 	var kept []string
 	for _, endpoint := range listed {
 		i := slices.IndexFunc(given, func(g string) bool { return canonicalEndpoint(g) == canonicalEndpoint(endpoint) })
-		switch {
-		case i >= 0:
+		if i >= 0 {
 			kept = append(kept, given[i])
-		case !isOrigin(endpoint), isDowngrade(given, endpoint):
-			// The address is malformed, or would expose the token.
-		case !isLocal(endpoint), slices.ContainsFunc(given, isLocal):
+			continue
+		}
+		if !isOrigin(endpoint) || isDowngrade(given, endpoint) {
+			continue // the address is malformed, or would expose the token
+		}
+		// A local address, such as 127.0.0.1, is only of use to a client that was given one too.
+		if !isLocal(endpoint) || slices.ContainsFunc(given, isLocal) {
 			kept = append(kept, endpoint)
 		}
 	}
@@ -95,6 +103,7 @@ func isOrigin(endpoint string) bool {
 	return err == nil && u.Hostname() != "" && (endpoint == "http://"+u.Host || endpoint == "https://"+u.Host)
 }
 
+// canonicalEndpoint returns an endpoint in lower case and without the default port, for comparisons.
 func canonicalEndpoint(endpoint string) string {
 	if hasTLS(endpoint) {
 		return strings.TrimSuffix(strings.ToLower(endpoint), ":443")
@@ -147,10 +156,10 @@ func ReadMembers(path string, given []string) Members {
 	if err != nil || json.Unmarshal(saved, &m) != nil || !isClusterID(m.Cluster) {
 		return Members{}
 	}
-	// Filter the stored addresses in the same way as those in a node's response.
-	listed := m.Endpoints
-	m.Endpoints = nil
-	next := m.Update(given, "", m.Cluster, listed)
+	// Treat the stored addresses as if a node had just listed them, so that they pass the same checks.
+	const noResponder = ""
+	withoutEndpoints := Members{Cluster: m.Cluster, Former: m.Former}
+	next := withoutEndpoints.Update(given, noResponder, m.Cluster, m.Endpoints)
 	if next.Endpoints == nil {
 		return Members{}
 	}

@@ -99,6 +99,7 @@ func (i *Issuer) revalidate(ctx context.Context, identity *Identity) (*Identity,
 
 // trimClaims returns a copy of an identity with only the claims that determine the role and the user's name.
 func (i *Issuer) trimClaims(identity *Identity) *Identity {
+	// options.Claim names the claim that lists the person's groups. It keeps only the groups that grant a role.
 	var groups []any
 	if findClaim(identity.Claims, i.options.Claim) != nil {
 		// Keep an empty claim distinct from a missing one, because the two get different error messages.

@@ -41,7 +41,8 @@ type bill struct {
 
 type chargeKey struct {
 	payer, product string
-	billedAs       poolProduct
+	// billedAs is the pool and product whose price applies.
+	billedAs poolProduct
 	// hidden is true if the payer is a person who must appear under a pseudonym.
 	hidden bool
 }
@@ -50,11 +51,13 @@ type chargeKey struct {
 // centres.
 func (r *reportRun) answerSeatHours() error {
 	b := &bill{reportRun: r, seatMs: map[chargeKey]float64{}, spellings: map[string]string{}}
-	read := func() error { return r.withDayReader(dayrecord.SeatTimePage, b.addFromDayRecords) }
-	if cmp.Or(r.question.By, "site") == "site" {
-		read = b.addFromStatistics
+	var err error
+	if r.question.By == "" || r.question.By == "site" {
+		err = b.addFromStatistics()
+	} else {
+		err = r.withDayReader(dayrecord.SeatTimePage, b.addFromDayRecords)
 	}
-	if err := read(); err != nil {
+	if err != nil {
 		return err
 	}
 	if len(b.seatMs) > stats.MaxPoints {
@@ -86,67 +89,77 @@ func (b *bill) addFromStatistics() error {
 
 // addFromDayRecords charges users, groups or cost centres, whose names are only in the day records.
 func (b *bill) addFromDayRecords(reader *dayReader) error {
-	type payer struct {
-		*fsmpb.Checkout
-		hidden bool
+	type usage struct {
+		checkout    *fsmpb.Checkout
+		namesHidden bool
 	}
 	// Whether names are shown depends on the time alone (rule R5). So try an empty name for each day: if a pseudonym
 	// comes back, that day's names are hidden.
-	hidden := map[int64]bool{}
+	namesHiddenOn := map[int64]bool{}
 	for _, record := range reader.records {
-		hidden[record.Date.Unix()] = b.source.Name("person", "", calc.Later(record.Date, b.From)) != ""
+		pseudonym := b.source.Name("person", "", calc.Later(record.Date, b.From))
+		namesHiddenOn[record.Date.Unix()] = pseudonym != ""
 	}
-	return reader.eachPool(false, func(pool string) error {
-		sums := map[payer]int64{}
+	const onlyWithDenials = false
+	return reader.eachPool(onlyWithDenials, func(pool string) error {
+		seatMs := map[usage]int64{}
 		err := reader.visitEvents(pool, func(event *events.Event) {
 			if event.Kind == events.SeatTimeUsed && b.question.Matches(event.Pool, event.Product) {
-				sums[payer{event.Checkout, hidden[event.At.Unix()]}] += event.Seats
+				// In this kind of event, At is the record's date, and Seats is in seat-milliseconds.
+				seatMs[usage{event.Checkout, namesHiddenOn[event.At.Unix()]}] += event.Seats
 			}
 		})
-		for account, ms := range sums {
-			key := chargeKey{product: account.Product, hidden: account.hidden}
-			key.billedAs = b.billedAs(pool, account.Product)
-			b.addSeatTime(account.Checkout, key, ms)
+		for used, ms := range seatMs {
+			b.addSeatTime(pool, used.checkout, ms, used.namesHidden)
 		}
 		return err
 	})
 }
 
-// addSeatTime splits an account's seat time evenly between its payers.
-func (b *bill) addSeatTime(account *fsmpb.Checkout, key chargeKey, ms int64) {
+// addSeatTime splits a checkout's seat time evenly between its payers.
+func (b *bill) addSeatTime(pool string, checkout *fsmpb.Checkout, ms int64, namesHidden bool) {
+	billedAs := b.billedAs(pool, checkout.Product)
 	var payers []string
 	switch b.question.By {
 	case "user":
-		payers = []string{account.User}
+		payers = []string{checkout.User}
 	case "group":
-		payers = account.Groups
+		payers = checkout.Groups
 	case "cost-centre":
-		payers = []string{account.CostCentre}
+		payers = []string{checkout.CostCentre}
 	}
-	hidden := key.hidden
-	login, _, _ := strings.Cut(account.User, "@")
+	login, _, _ := strings.Cut(checkout.User, "@")
 	for _, payer := range payers {
+		key := chargeKey{payer: payer, product: checkout.Product, billedAs: billedAs}
 		// A group or cost centre can reveal a person too. Unix, for example, names a group after each user.
-		isPerson := payer != "" && (strings.EqualFold(payer, account.User) || strings.EqualFold(payer, login))
-		if isPerson {
-			b.hasNames = b.hasNames || !hidden
-			b.hasPseudonyms = b.hasPseudonyms || hidden
+		isPerson := payer != "" && (strings.EqualFold(payer, checkout.User) || strings.EqualFold(payer, login))
+		if isPerson && namesHidden {
+			b.hasPseudonyms = true
+			key.hidden = true
+			key.payer = checkout.User // charges replaces the name with its pseudonym
+		} else if isPerson {
+			b.hasNames = true
 		}
-		key.payer = payer
-		key.hidden = isPerson && hidden
-		if key.hidden {
-			key.payer = account.User
-		} else if b.question.By == "cost-centre" {
-			key.payer = strings.ToLower(payer)
-			b.spellings[key.payer] = min(payer, cmp.Or(b.spellings[key.payer], payer))
+		if !key.hidden && b.question.By == "cost-centre" {
+			key.payer = b.recordSpelling(payer)
 		}
 		b.seatMs[key] += float64(ms) / float64(len(payers))
 	}
 }
 
+// recordSpelling adds a cost centre to b.spellings, and returns its name in lower case.
+func (b *bill) recordSpelling(costCentre string) string {
+	lower := strings.ToLower(costCentre)
+	if shown, known := b.spellings[lower]; !known || costCentre < shown {
+		b.spellings[lower] = costCentre
+	}
+	return lower
+}
+
 // charges lists the bill by payer and product.
-func (b *bill) charges(rates map[poolProduct]float64) []Charge {
-	// Pseudonyms can merge names that differ only in spelling.
+func (b *bill) charges(centsPerSeatMs map[poolProduct]float64) []Charge {
+	// Merge the keys that the report shows alike: those of different pools, and names with the same pseudonym.
+	// Amount is in cents until it is rounded at the end.
 	merged := make(map[chargeKey]Charge, len(b.seatMs))
 	for key, ms := range b.seatMs {
 		shown := chargeKey{payer: cmp.Or(b.spellings[key.payer], key.payer), product: key.product}
@@ -157,7 +170,7 @@ func (b *bill) charges(rates map[poolProduct]float64) []Charge {
 			Payer:     shown.payer,
 			Product:   shown.product,
 			SeatHours: merged[shown].SeatHours + ms/float64(calc.HourMs),
-			Amount:    merged[shown].Amount + ms*rates[key.billedAs],
+			Amount:    merged[shown].Amount + ms*centsPerSeatMs[key.billedAs],
 		}
 	}
 	list := slices.AppendSeq([]Charge{}, maps.Values(merged))

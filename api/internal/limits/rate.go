@@ -43,8 +43,8 @@ type RateLimiter struct {
 	ByPrincipal     Buckets[string]
 	ByAddress       Buckets[netip.Prefix]
 	Unauthenticated Buckets[netip.Prefix]
-	// CustomerWrites holds the customers' quotas of writes. A bucket starts full, and package api sets its
-	// rate.
+	// CustomerWrites holds the customers' quotas of writes. Package api sets a bucket's rate and burst on each use.
+	// The initial Rate is a placeholder, whose huge burst makes a new bucket start full.
 	CustomerWrites Buckets[string]
 }
 

@@ -13,12 +13,11 @@ import (
 // Earlier entries could be forged.
 func ClientAddress(r *http.Request, proxies []netip.Prefix) string {
 	ip := ParseAddress(r.RemoteAddr)
-	containsIP := func(network netip.Prefix) bool { return network.Contains(ip) }
 	if header := r.Header["X-Forwarded-For"]; len(header) > 0 && len(proxies) > 0 {
 		hops := strings.Split(strings.Join(header, ","), ",")
 		for _, hop := range slices.Backward(hops) {
 			// ip is the address that reported this hop.
-			if !slices.ContainsFunc(proxies, containsIP) {
+			if !isTrustedProxy(ip, proxies) {
 				break
 			}
 			ip = ParseAddress(strings.TrimSpace(hop))
@@ -28,6 +27,10 @@ func ClientAddress(r *http.Request, proxies []netip.Prefix) string {
 		return ""
 	}
 	return ip.String()
+}
+
+func isTrustedProxy(ip netip.Addr, proxies []netip.Prefix) bool {
+	return slices.ContainsFunc(proxies, func(network netip.Prefix) bool { return network.Contains(ip) })
 }
 
 // ParseAddress reads an IP address with or without a port. The result is invalid if it is neither.

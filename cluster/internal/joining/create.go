@@ -19,14 +19,18 @@ import (
 	"github.com/licet/licet/transport"
 )
 
-// The empty node with the lowest id, the founder, creates a new cluster. It first collects a promise from each of
-// the other nodes to join this cluster and no other, so that two founders can't both succeed.
+// Of the nodes without data ("empty" nodes), the one with the lowest id creates a new cluster. This founder first
+// collects a promise from each of the others to join its cluster and no other, so that two founders can't both succeed.
+
+// initialAdmission is the admission number of the nodes that create a cluster. A node that joins later gets another
+// number, which tells it from earlier nodes with the same id.
+const initialAdmission = 0
 
 // createIfLowestID creates the cluster if this node has the lowest id among the nodes that take part. It returns a
 // status for the log, or "" if it has created the cluster.
 func (j *Joiner) createIfLowestID(ctx context.Context, emptyNodes []*clusterpb.ProbeReply) string {
 	slices.SortFunc(emptyNodes, func(a, b *clusterpb.ProbeReply) int { return strings.Compare(a.Node, b.Node) })
-	others := emptyNodes[:j.core.Options.Expect-1]
+	others := emptyNodes[:j.core.Options.Expect-1] // the expected number of nodes includes this one
 	if len(others) > 0 && others[0].Node < j.core.Options.ID {
 		return "waiting for " + others[0].Node + " to create the cluster"
 	}
@@ -47,11 +51,12 @@ func (j *Joiner) createCluster(ctx context.Context, others []*clusterpb.ProbeRep
 	case founder != "" && founder != j.core.Options.ID:
 		return fmt.Errorf("this node has already agreed to join the cluster that %s is creating", founder)
 	case founder == "" || signing.Private == nil:
+		// There is no earlier attempt whose cluster id and key this one could continue with.
 		var err error
 		if cluster, signing, err = newCluster(signing); err != nil {
 			return err
 		}
-		if err := j.core.Identity.Bind(cluster, j.core.Options.ID, 0, signing); err != nil {
+		if err := j.core.Identity.Bind(cluster, j.core.Options.ID, initialAdmission, signing); err != nil {
 			return err
 		}
 	}
@@ -61,10 +66,10 @@ func (j *Joiner) createCluster(ctx context.Context, others []*clusterpb.ProbeRep
 			return err
 		}
 	}
-	id, address := core.RaftServer(j.core.Options.ID, j.core.Options.Advertise, 0)
+	id, address := core.RaftServer(j.core.Options.ID, j.core.Options.Advertise, initialAdmission)
 	servers := []raft.Server{{ID: id, Address: address}}
 	for _, other := range others {
-		id, address := core.RaftServer(other.Node, other.Address, 0)
+		id, address := core.RaftServer(other.Node, other.Address, initialAdmission)
 		servers = append(servers, raft.Server{ID: id, Address: address})
 	}
 	j.core.Log.Info("creating the cluster", "cluster", cluster, "nodes", len(servers))
@@ -202,7 +207,7 @@ func (j *Joiner) ServePromise(ctx context.Context, request *clusterpb.PromiseReq
 	if err != nil {
 		return nil, err
 	}
-	if err := j.core.Identity.Bind(request.Cluster, request.Founder, 0, keys); err != nil {
+	if err := j.core.Identity.Bind(request.Cluster, request.Founder, initialAdmission, keys); err != nil {
 		j.core.FailToWrite(err)
 		return nil, err
 	}

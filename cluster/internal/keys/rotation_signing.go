@@ -77,7 +77,8 @@ func (ks *Keys) SigningKeyHolders(ctx context.Context) ([]SigningKeyHolder, erro
 	if !ks.core.HasClusterData() {
 		return nil, failure.Errorf(failure.NotReady, "Node %s does not belong to a cluster yet.", ks.core.Options.ID)
 	}
-	answers := ks.core.ProbeMembers(ctx, 0)
+	const noTerm = 0 // don't ask about the leaders of earlier terms
+	answers := ks.core.ProbeMembers(ctx, noTerm)
 	var list []SigningKeyHolder
 	for _, m := range ks.core.Members() {
 		holder := SigningKeyHolder{ID: string(m.ID)}

@@ -93,7 +93,7 @@ func (c *Checker) MayAdminister(principal roles.Principal) *failure.Error {
 		fault = ForbiddenError(verified, `it lacks the permission "`+string(roles.MayAdminister)+`"`)
 	}
 	if fault != nil && c.core.LeaderTerm.Load() == 0 {
-		// A new leader may not have applied the caller's token yet, so let the caller retry.
+		// LeaderTerm is 0 until a new leader is ready. It may not know the caller's token yet, so let the caller retry.
 		return failure.Errorf(failure.NotLeader, "Node %s is not ready to act as the leader yet.", c.core.Options.ID)
 	}
 	return fault

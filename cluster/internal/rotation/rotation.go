@@ -61,7 +61,7 @@ func fromFault(f *clusterpb.Fault) *Error {
 	return &Error{Code: f.Code, Detail: f.Detail}
 }
 
-// checkQuorum refuses a key rotation unless a quorum has answered.
+// checkQuorum refuses a key rotation unless a quorum has answered. others are the other members that have answered.
 func (l Leader) checkQuorum(keyKind string, others []raft.Server) *Error {
 	countVoters := func(list []raft.Server) (count int) {
 		for _, m := range list {

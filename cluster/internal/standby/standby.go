@@ -58,14 +58,15 @@ type Keeper struct {
 	sawFreeSeats, closed bool
 	// releasing has the hashes of destroyed handles, until the cluster has released their leases.
 	releasing [][]byte
-	// pendingReport is the command that reports the oldest requests to the cluster. It stays until it is committed.
+	// pendingReport is the command that tells the cluster of the oldest requests in unreported. It is kept until it
+	// is committed.
 	pendingReport *fsmpb.Command
 
 	// mu is never held while the keeper waits for the cluster.
 	mu     sync.Mutex
 	unused []seat
-	// unreported has the requests that the cluster doesn't know of yet. grants holds the granted ones and denied the
-	// keys of the denied ones, so that retries are recognised.
+	// unreported has the requests for seats that the node answered while it was isolated, and that the cluster doesn't
+	// know of yet. grants holds the granted ones and denied the keys of the denied ones, to recognise retries.
 	unreported []*fsmpb.OutageRequest
 	grants     []grant
 	denied     map[string]bool
@@ -83,7 +84,8 @@ func New(
 // Run checks out, renews and releases seats until the node stops.
 func (k *Keeper) Run() {
 	for pause := planEvery; pace.Beat(k.core.Ctx, pause); {
-		k.update(false)
+		const closing = false
+		k.update(closing)
 		pause = planEvery
 		if k.core.View().StandbyCount() > 0 {
 			pause = recallCheckEvery
@@ -93,12 +95,13 @@ func (k *Keeper) Run() {
 
 // Close releases the unused seats before a graceful stop, and checks out no more.
 func (k *Keeper) Close() {
-	k.update(true)
+	const closing = true
+	k.update(closing)
 	k.saveUnreleased()
 }
 
 // update reports the requests from the last partition, and then adjusts the seats. It does nothing without a
-// leader.
+// leader. From the first call with closing set, updates release all unused seats.
 func (k *Keeper) update(closing bool) {
 	k.updating.Lock()
 	defer k.updating.Unlock()
@@ -129,15 +132,17 @@ func (k *Keeper) commitSeats(ctx context.Context) error {
 	}
 	// Plan every planEvery, but at once if the keeper is closing or the cluster wants a seat back.
 	isRecalled := func(lease *seats.Lease) bool { return lease.Standby().RecalledMs != 0 && !lease.Standby().Abandoned }
-	if !k.closed && time.Since(k.plannedAt) < planEvery &&
-		!slices.ContainsFunc(view.StandbyAt(k.grace.HomeNodeName()), isRecalled) {
+	planIsDue := k.closed || time.Since(k.plannedAt) >= planEvery ||
+		slices.ContainsFunc(view.StandbyAt(k.grace.HomeNodeName()), isRecalled)
+	if !planIsDue {
 		return nil
 	}
 	cmd := k.planSeats(view)
 	if cmd == nil {
 		return nil
 	}
-	c, err := fsm.NewCommand("", "", &fsmpb.Body{Kind: &fsmpb.Body_KeepStandby{KeepStandby: cmd}})
+	const noActor, noRequestID = "", "" // the node sends this command on its own behalf
+	c, err := fsm.NewCommand(noActor, noRequestID, &fsmpb.Body{Kind: &fsmpb.Body_KeepStandby{KeepStandby: cmd}})
 	if err != nil {
 		return err
 	}
@@ -155,7 +160,8 @@ func (k *Keeper) commitSeats(ctx context.Context) error {
 // needs no update.
 func (k *Keeper) planSeats(view *fsm.View) *fsmpb.KeepStandby {
 	keptLeases, newSeats := view.PlanStandby(k.grace.HomeNodeName(), k.timekeeper.NowMs(view))
-	// A seat that has just come free may have been recalled for a request, so give that request time to get it.
+	// Check out new seats only if the previous plan saw free seats too. A seat that has just come free may have been
+	// recalled for a request, which needs time to get it.
 	stayedFree := k.sawFreeSeats && time.Since(k.plannedAt) >= planEvery
 	mayCheckOut := stayedFree && !k.closed && len(k.releasing) == 0
 	k.plannedAt = time.Now()
@@ -165,15 +171,9 @@ func (k *Keeper) planSeats(view *fsm.View) *fsmpb.KeepStandby {
 	}
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	leases := byHolder(keptLeases)
-	k.unused = slices.DeleteFunc(k.unused, func(spare seat) bool {
-		surplus := k.closed || leases[string(spare.Holder)] == nil
-		if surplus {
-			k.releasing = append(k.releasing, spare.Holder)
-		}
-		return surplus
-	})
-	changed := len(newSeats)+len(k.releasing) > 0 || len(keptLeases) != len(k.unused)
+	k.destroySurplusHandles(keptLeases)
+	hasLeaseWithoutHandle := len(keptLeases) != len(k.unused)
+	changed := len(newSeats) > 0 || len(k.releasing) > 0 || hasLeaseWithoutHandle
 	renewalDue := len(keptLeases) > 0 && time.Since(k.renewedAt) >= renewEvery
 	if !changed && !renewalDue {
 		return nil
@@ -181,10 +181,24 @@ func (k *Keeper) planSeats(view *fsm.View) *fsmpb.KeepStandby {
 	return k.buildCommand(newSeats)
 }
 
-// buildCommand adds new seats to the unused ones, and lists them all. The caller holds k.mu.
+// destroySurplusHandles removes the unused seats that are not among keptLeases, or all of them if the keeper is closed.
+// It adds their hashes to k.releasing. The caller holds k.mu.
+func (k *Keeper) destroySurplusHandles(keptLeases []*seats.Lease) {
+	leases := byHolder(keptLeases)
+	isSurplus := func(spare seat) bool { return k.closed || leases[string(spare.Holder)] == nil }
+	for _, spare := range k.unused {
+		if isSurplus(spare) {
+			k.releasing = append(k.releasing, spare.Holder)
+		}
+	}
+	k.unused = slices.DeleteFunc(k.unused, isSurplus)
+}
+
+// buildCommand creates handles for new seats, and adds those seats to the unused ones. It returns the command that
+// keeps all unused seats, and releases those in k.releasing. The caller holds k.mu.
 func (k *Keeper) buildCommand(newSeats []*fsmpb.StandbySeat) *fsmpb.KeepStandby {
 	for _, spare := range newSeats {
-		handle := (rand.Text() + rand.Text())[:handleLength]
+		handle := (rand.Text() + rand.Text())[:handleLength] // one random text is too short
 		sum := sha256.Sum256([]byte(handle))
 		spare.Holder = sum[:seats.HolderSize]
 		k.unused = append(k.unused, seat{spare, handle})

@@ -46,58 +46,81 @@ const compareClocksEvery = 5 * time.Second
 func (w *Watcher) WatchMembership() {
 	var clocksComparedAt time.Time
 	var outsiders map[string]peers.ProbeResult // the last replies of nodes that are not members
-	warned := false
+	warnedOfVoterSetting := false
 	for pace.Beat(w.core.Ctx, time.Second) {
 		if w.core.Gossip != nil {
 			w.core.Gossip.Join()
 		}
-		peersToKeep := w.core.MemberPeers()
-		for address := range outsiders {
-			// Keep only the connections that answered. The others are dialled afresh, which avoids
-			// gRPC's backoff.
-			peersToKeep[peers.AnyNodeAt(address)] = true
-		}
-		if err := w.core.Peers.KeepOnly(peersToKeep); err != nil {
-			w.core.Log.Debug("closing connections", "reason", err)
-		}
+		w.closeUnusedConnections(outsiders)
 		if w.core.Removed.Load() {
 			continue
 		}
-		if w.core.Leader.Address() != "" {
+		// With or without a leader, JoinAgain completes this node's join if that was interrupted.
+		hasLeader := w.core.Leader.Address() != ""
+		if hasLeader {
 			w.voterCount.Store(nil)
-			w.guard.EndWaiting()
+			w.guard.EndWaiting() // the guard may have been waiting for a leader
 			w.joining.JoinAgain()
 			outsiders = w.guard.ProbeOutsiders()
 			w.members.ResolveDivergence()
 		} else {
-			removed := w.stopIfRemoved()
+			removed := w.searchForLeader()
 			if removed {
 				return
 			}
 			w.joining.JoinAgain()
 		}
 		w.reportNewAddress()
-		own, isMember := w.core.FindMember(w.core.Options.ID)
-		isVoter := isMember && own.Suffrage == raft.Voter
-		if w.core.Options.Nonvoter && isVoter && !warned {
+		if w.isVoterDespiteSetting() && !warnedOfVoterSetting {
 			w.core.Log.Warn("node.voter: false is ignored because this node is already a voter; " +
 				"to make it a non-voter, run `licet cluster leave`, wipe its data directory, start it and run " +
 				"`licet cluster replace`")
-			warned = true
+			warnedOfVoterSetting = true
 		}
-		if w.core.LeaderTerm.Load() == 0 && w.core.Clock.Since(clocksComparedAt) >= compareClocksEvery {
-			w.members.CheckClock(w.core.ProbeMembers(w.core.Ctx, 0))
+		isLeader := w.core.LeaderTerm.Load() != 0
+		if !isLeader && w.core.Clock.Since(clocksComparedAt) >= compareClocksEvery {
+			const noTerm = 0 // don't ask about the leaders of earlier terms
+			w.members.CheckClock(w.core.ProbeMembers(w.core.Ctx, noTerm))
 			clocksComparedAt = w.core.Clock.Steady()
 		}
 	}
 }
 
-// stopIfRemoved asks the other nodes whether this node was removed, and stops it if so. A removed node
-// never receives the entry that removes it, so it must ask when it has no leader. It only trusts a
-// leader with a committed configuration and a term at least as new as its own.
-func (w *Watcher) stopIfRemoved() bool {
+// closeUnusedConnections keeps only the connections to members, and to the outsiders that have replied. An outsider
+// that was silent is then dialled afresh, which avoids gRPC's backoff.
+func (w *Watcher) closeUnusedConnections(outsiders map[string]peers.ProbeResult) {
+	peersToKeep := w.core.MemberPeers()
+	for address := range outsiders {
+		peersToKeep[peers.AnyNodeAt(address)] = true
+	}
+	if err := w.core.Peers.KeepOnly(peersToKeep); err != nil {
+		w.core.Log.Debug("closing connections", "reason", err)
+	}
+}
+
+// isVoterDespiteSetting reports whether this node is a voter although it is configured as a non-voter.
+func (w *Watcher) isVoterDespiteSetting() bool {
+	own, isMember := w.core.FindMember(w.core.Options.ID)
+	return w.core.Options.Nonvoter && isMember && own.Suffrage == raft.Voter
+}
+
+// searchForLeader probes the other nodes to find out why this node hears from no leader. Too few voters may be
+// reachable, the node may have been removed, or the leader may not have its address. A removed node is stopped.
+func (w *Watcher) searchForLeader() (removed bool) {
 	replies, emptyNodes := w.probeLeader()
 	w.countVoters(replies, emptyNodes)
+	removed = w.stopIfRemoved(replies)
+	if !removed {
+		// The leader may be silent because it gave this node's address to another node in the meantime.
+		_ = w.announceAddress(replies)
+	}
+	return removed
+}
+
+// stopIfRemoved stops this node if a leader replies that it is not a member. A removed node never receives the log
+// entry that removes it, so it has to ask. It only trusts a leader with a committed configuration and a term at least
+// as new as its own.
+func (w *Watcher) stopIfRemoved(replies []*clusterpb.ProbeReply) (removed bool) {
 	for _, r := range replies {
 		if r.Leads && !r.Member && r.LastTerm >= w.core.Raft.CurrentTerm() {
 			if err := w.core.Identity.MarkLeft(); err != nil {
@@ -108,8 +131,6 @@ func (w *Watcher) stopIfRemoved() bool {
 			return true
 		}
 	}
-	// The leader may be silent because it gave this node's address to another node in the meantime.
-	_ = w.announceAddress(replies)
 	return false
 }
 
@@ -132,10 +153,11 @@ func (w *Watcher) probeLeader() (replies []*clusterpb.ProbeReply, emptyNodes map
 		cancel()
 		var leaderAddresses []string
 		for _, probe := range answers {
-			if probe.Reply.Cluster == "" && !probe.Reply.Formed {
+			hasData := probe.Reply.Formed
+			if probe.Reply.Cluster == "" && !hasData {
 				emptyNodes[probe.Address] = probe.Reply.Node
 			}
-			if probe.Reply.Cluster != cluster || !probe.Reply.Formed || probe.Reply.Node == w.core.Options.ID {
+			if probe.Reply.Cluster != cluster || !hasData || probe.Reply.Node == w.core.Options.ID {
 				continue
 			}
 			replies = append(replies, probe.Reply)

@@ -46,6 +46,7 @@ func runConfigCheck(s *command.Session) error {
 	if err == nil {
 		_, err = LoadCertificates(c, nil)
 	}
+	// A certificate that is not valid yet only gets a warning, because the server would wait for it.
 	notYetValid := asNotYetValid(err)
 	if err != nil && notYetValid == nil {
 		return err
@@ -187,22 +188,24 @@ func LoadCertificates(c config.Config, now func() time.Time) (*transport.Certifi
 func LoadConfig(s *command.Session, file string) (config.Config, error) {
 	c, err := config.Load(file, s.Environ, s.StringSlice("set"))
 	var configErr *config.Error
-	switch {
-	case err == nil:
-		if err = c.CheckFiles(); err != nil {
-			const next = "Put the files where the configuration expects them, or correct the configuration. " +
-				"`licet cluster tls init` creates certificates."
-			return c, command.Usagef(next, "%v", err)
-		}
-		if _, err = issuerOptions(c.OIDC); err != nil {
-			return c, command.Usagef("Correct the configuration; "+
-				"docs/sign-in.md has an example, and `licet cluster config example` shows every key.", "%v", err)
-		}
-		return c, nil
-	case errors.As(err, &configErr):
-		return c, command.Usagef("Correct the configuration; `licet cluster config example` shows every key.", "%v",
-			err)
+	if errors.As(err, &configErr) {
+		const advice = "Correct the configuration; `licet cluster config example` shows every key."
+		return c, command.Usagef(advice, "%v", err)
 	}
-	return c, command.Usagef("Specify a configuration file that licet can read. "+
-		"`licet cluster config example` prints an example.", "configuration: %v", command.ShortenPathError(err))
+	if err != nil {
+		const advice = "Specify a configuration file that licet can read. " +
+			"`licet cluster config example` prints an example."
+		return c, command.Usagef(advice, "configuration: %v", command.ShortenPathError(err))
+	}
+	if err := c.CheckFiles(); err != nil {
+		const advice = "Put the files where the configuration expects them, or correct the configuration. " +
+			"`licet cluster tls init` creates certificates."
+		return c, command.Usagef(advice, "%v", err)
+	}
+	if _, err := issuerOptions(c.OIDC); err != nil {
+		const advice = "Correct the configuration; " +
+			"docs/sign-in.md has an example, and `licet cluster config example` shows every key."
+		return c, command.Usagef(advice, "%v", err)
+	}
+	return c, nil
 }

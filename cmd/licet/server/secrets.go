@@ -93,7 +93,8 @@ func (s *secretFiles) Replace(files map[string][]byte) error {
 	return nil
 }
 
-// Describe returns the content of tls.ca, or the reason why the files can't be replaced.
+// Describe checks whether this node's files can be replaced. If so, it returns the current CA certificates, the content
+// of tls.ca. Otherwise it returns the obstacle, in whose message "it" is the node.
 func (s *secretFiles) Describe() (authorities []byte, obstacle error) {
 	for key, path := range s.paths() {
 		probe, err := os.CreateTemp(filepath.Dir(path), ".trial-")
@@ -107,6 +108,7 @@ func (s *secretFiles) Describe() (authorities []byte, obstacle error) {
 	}
 	clientCAs, _ := readCertPool("http.client_ca", s.config.HTTP.ClientCA)
 	if clientCAs != nil && s.config.TLS.CaKey != "" {
+		// The cluster's CA issued the node's own certificate. So if clientCAs accept it, they include that CA.
 		if _, err := s.certificates.APICertificate().Leaf.Verify(x509.VerifyOptions{Roots: clientCAs}); err == nil {
 			return nil, errors.New("its http.client_ca contains the cluster's CA, so each client first needs a " +
 				"certificate from a different CA")
@@ -142,20 +144,24 @@ func (s *secretFiles) reloadTokens() error {
 }
 
 // refreshConnection updates the connection file that `licet init` wrote next to the operator token. It skips a file
-// that other users can read, that has other endpoints, or whose token has a role.
+// that other users can read, that has other endpoints, or that has no token or an API token instead of the operator's.
 func refreshConnection(c config.Config) error {
 	path := filepath.Join(filepath.Dir(c.Auth.OperatorTokenFile), connection.DefaultName)
 	info, statErr := os.Stat(path)
+	exists := statErr == nil
 	existing, _ := connection.Read(path) // an unreadable file has no endpoints, and is skipped below
 	updated, err := LocalConnection(c)
-	if err != nil || statErr != nil {
+	if err != nil {
 		return err
 	}
-	_, _, hasRole := connection.ParseToken(existing.Token)
-	hasPlainToken := existing.Token != "" && !hasRole
+	if !exists {
+		return nil
+	}
+	_, _, isAPIToken := connection.ParseToken(existing.Token)
+	hasOperatorToken := existing.Token != "" && !isAPIToken
 	isPrivate := info.Mode().Perm() == command.SecretMode
 	sameEndpoints := slices.Equal(existing.Endpoints, updated.Endpoints)
-	if !isPrivate || !hasPlainToken || !sameEndpoints {
+	if !isPrivate || !hasOperatorToken || !sameEndpoints {
 		return nil
 	}
 	updated.CA = cmp.Or(updated.CA, existing.CA)

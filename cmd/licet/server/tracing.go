@@ -45,7 +45,7 @@ func startTracing(ctx context.Context, c config.Config, version string, log hclo
 		otlptracehttp.WithEndpointURL(c.Tracing.Endpoint),
 		otlptracehttp.WithTimeout(traceTimeout),
 		otlptracehttp.WithCompression(otlptracehttp.GzipCompression),
-		otlptracehttp.WithRetry(otlptracehttp.RetryConfig{}),
+		otlptracehttp.WithRetry(otlptracehttp.RetryConfig{Enabled: false}),
 	)
 	if err != nil {
 		return nil, fmt.Errorf("tracing.endpoint: %w", err)

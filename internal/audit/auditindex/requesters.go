@@ -59,7 +59,8 @@ func VisitRequesters(entry *trail.Write, outcome *fsmpb.Outcome, visit func(Requ
 	}
 }
 
-// decodeCommands returns the command of an entry, or the items of a bulk command. An entry may lack them.
+// decodeCommands returns the command of an entry, or the items of a bulk command. If the entry has no readable
+// command, the result is one empty or incomplete body.
 func decodeCommands(entry *trail.Write) []*fsmpb.Body {
 	body := new(fsmpb.Body)
 	if body.UnmarshalVT(entry.Body()) != nil || body.GetBulk() == nil {
@@ -79,11 +80,13 @@ type recentRequesters struct {
 	last uint64
 	// unreadUpTo is the last entry that Update skipped. Recall reads the skipped entries.
 	unreadUpTo uint64
-	// incompleteUpTo is the last entry that is missing, or whose requesters were dropped as too old.
+	// incompleteUpTo is the entry up to which requesters may be unknown, because the audit trail has a gap or because
+	// they were dropped as too old.
 	incompleteUpTo uint64
 	// evictedUpTo is like incompleteUpTo, for each customer whose requesters were dropped to make room.
 	evictedUpTo map[string]uint64
-	prunedMs    int64
+	// prunedMs is the wall time at which old requesters were last dropped.
+	prunedMs int64
 	// owners returns the customer who owns a pool. It may be nil.
 	owners func(pool string) string
 }
@@ -116,8 +119,8 @@ func (r *recentRequesters) makeRoom() {
 	r.evictedUpTo[largest] = max(r.evictedUpTo[largest], lastDropped)
 }
 
-// key identifies a requester within a pool. It is a hash, because a large map of names would read them all again each
-// time that it grows. The seed is secret, so in practice the 64 bits never collide.
+// key identifies a requester within a pool. It is a hash, because a map with the names as keys would have to hash
+// them all again whenever it grows. The seed is secret, so in practice the 64 bits never collide.
 func (r Requester) key() uint64 { return maphash.Comparable(termSeed, [2]string{r.User, r.Client}) }
 
 // poolRequesters holds the requesters of one pool. The map has only indexes, so that it stays in the processor's cache.
@@ -150,7 +153,9 @@ func (r *requesterRecord) addEntry(entry *trail.Write) {
 	r.lastMs = max(r.lastMs, entry.WallMs)
 	switch {
 	case entry.Seq > r.last:
-		r.insertEarlier(len(r.earlier), r.last)
+		if r.last != 0 { // a new record has no previous entry
+			r.insertEarlier(len(r.earlier), r.last)
+		}
 		r.last = entry.Seq
 	case entry.Seq < r.last:
 		if position, known := slices.BinarySearch(r.earlier, entry.Seq); !known {
@@ -161,14 +166,17 @@ func (r *requesterRecord) addEntry(entry *trail.Write) {
 
 // insertEarlier inserts an entry number into r.earlier. If the list is full, the oldest number is dropped.
 func (r *requesterRecord) insertEarlier(position int, seq uint64) {
-	switch {
-	case seq == 0: // a new record has no previous entry
-	case len(r.earlier) < maxEntriesPerRequester-1:
+	const maxEarlier = maxEntriesPerRequester - 1 // r.last counts too
+	if len(r.earlier) < maxEarlier {
 		r.earlier = slices.Insert(r.earlier, position, seq)
-	case position > 0:
-		copy(r.earlier, r.earlier[1:position])
-		r.earlier[position-1] = seq
+		return
 	}
+	if position == 0 {
+		return // seq itself is the oldest
+	}
+	// Shift the older numbers to the left, which overwrites the oldest and frees a place for seq.
+	copy(r.earlier, r.earlier[1:position])
+	r.earlier[position-1] = seq
 }
 
 // addEntry records the requesters of an entry. Once a day, it drops the requesters who are no longer recent.
@@ -228,6 +236,7 @@ func (r *recentRequesters) forEach(pools []string, visit func(Requester, request
 func (r *recentRequesters) prune(pools []string, beforeMs int64) (lastDropped uint64) {
 	for _, pool := range r.poolsOrAll(pools) {
 		requesters := r.byPool[pool]
+		// Empty the pool, and add the records that stay back into the same array.
 		records := requesters.records
 		requesters.records = records[:0]
 		clear(requesters.indexByKey)
@@ -239,7 +248,7 @@ func (r *recentRequesters) prune(pools []string, beforeMs int64) (lastDropped ui
 				lastDropped = max(lastDropped, record.last)
 			}
 		}
-		clear(records[len(requesters.records):])
+		clear(records[len(requesters.records):]) // lets the garbage collector free the dropped names
 		if len(requesters.records) == 0 {
 			delete(r.byPool, pool)
 		}
@@ -262,6 +271,7 @@ func (r *recentRequesters) setUnread(upTo uint64) {
 	r.unreadUpTo = upTo
 }
 
+// setProgress records the newest entry that was read, and who owns the pools now.
 func (r *recentRequesters) setProgress(seq uint64, owners func(string) string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -290,7 +300,8 @@ func (x *Index) ForgetRequesters() {
 }
 
 // Recall adds the requesters of the recent entries that Update did not read: the entries of packed files after a start,
-// and all entries after an erasure. Only the goroutine that calls Update may call it.
+// and all entries after an erasure. Only the goroutine that calls Update may call it. Recall calls yield after each
+// entry, and stops if yield returns an error.
 func (x *Index) Recall(dir string, nowMs int64, yield func() error) error {
 	upTo := x.requesters.unreadUpTo
 	if upTo == 0 {
@@ -301,6 +312,7 @@ func (x *Index) Recall(dir string, nowMs int64, yield func() error) error {
 		return err
 	}
 	var yieldErr error
+	// Start after the files that are too old to have recent entries.
 	last := lastSeqOfFilesBefore(list, nowMs-RecentPeriod.Milliseconds(), nil)
 	err = auditdir.Walk(dir, last, func(entry *trail.Write, _ *auditfile.Hash) bool {
 		x.requesters.recordGap(last, entry)

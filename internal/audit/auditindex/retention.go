@@ -9,6 +9,8 @@ import (
 	"github.com/licet/licet/internal/audit/auditfile"
 )
 
+// A node appends audit entries to one open file. Closed files are later packed, which compresses them.
+
 const (
 	day = 24 * time.Hour
 	// rateSpan is the time over which the growth is measured: a whole week, with its weekend.
@@ -53,6 +55,7 @@ func (x *Index) EstimateRetention(options auditdir.Options, nowMs int64) (Retent
 		// Don't extrapolate from a trail's first minutes, unless they have already filled half of the space.
 		span = max(span, day)
 	}
+	// If span produced finalBytes, then capacity lasts proportionally longer.
 	expected := float64(span) * float64(capacity) / float64(max(finalBytes, 1))
 	retention.Expected = time.Duration(min(expected, float64(maxRetention)))
 	return retention, nil
@@ -68,7 +71,7 @@ func (x *Index) measureGrowth(
 	for i, f := range slices.Backward(list) {
 		version, fromMs := f.ReadStart(nil)
 		if fromMs == 0 {
-			continue
+			continue // the file has no readable entry
 		}
 		// Files from before folding began grew faster, and would distort the estimate.
 		predatesFolding := folding && version < auditfile.FoldingVersion
@@ -80,8 +83,9 @@ func (x *Index) measureGrowth(
 			finalBytes += f.Size()
 			continue
 		}
-		finalBytes += x.packedBytes[f.First]
-		if i < len(list)-1 {
+		finalBytes += x.packedBytes[f.First] // the estimate for the file's entries
+		isClosed := i < len(list)-1
+		if isClosed {
 			unpackedBytes += f.Size()
 		}
 	}

@@ -31,6 +31,7 @@ func (w *waitReport) onOutage(err error) bool {
 		log.Print("Waiting for the license servers to be available again: ", err)
 		// Without a position, the C library wouldn't let the user cancel.
 		position := max(w.lastTicket.Position, 1)
+		// A line is a message to the application: a verb, followed by pairs of a field's name and its value.
 		l := line{
 			"waiting",
 			"position", formatNumber(position),

@@ -11,6 +11,9 @@ import (
 	"github.com/licet/licet/internal/report/stats"
 )
 
+// noBarLimit is the limit of a bar whose value is not compared with one.
+const noBarLimit = 0
+
 // Denials charts the requests that got no seat at once, with a bar for each group. counts must be sorted by group.
 func Denials(counts []*replay.DenialCount, by string) *Bars {
 	bars := &Bars{
@@ -22,8 +25,9 @@ func Denials(counts []*replay.DenialCount, by string) *Bars {
 	var requests uint64
 	for i, count := range counts {
 		requests += count.Attempts
-		if i+1 == len(counts) || name(counts[i+1]) != name(count) {
-			bars.Add(name(count), requests, 0)
+		isLastOfGroup := i+1 == len(counts) || name(counts[i+1]) != name(count)
+		if isLastOfGroup {
+			bars.Add(name(count), requests, noBarLimit)
 			requests = 0
 		}
 	}
@@ -37,7 +41,7 @@ func Denials(counts []*replay.DenialCount, by string) *Bars {
 func Denied(pool string, list []replay.Scenario) *Bars {
 	bars := &Bars{Label: pool + ": checkouts that would have been denied", Unit: "denials"}
 	for _, scenario := range list {
-		bars.Add(fmt.Sprintf("%d seats (%+d)", scenario.Size, scenario.SeatChange), scenario.Denials, 0)
+		bars.Add(fmt.Sprintf("%d seats (%+d)", scenario.Size, scenario.SeatChange), scenario.Denials, noBarLimit)
 	}
 	return bars
 }
@@ -47,7 +51,7 @@ func Denied(pool string, list []replay.Scenario) *Bars {
 func Unserved(list []replay.Scenario) *Bars {
 	bars := &Bars{Label: "Unserved requests", Unit: "requests"}
 	for _, scenario := range list {
-		bars.Add(humanize.Plural(scenario.Size, "seat"), scenario.Unserved, 0)
+		bars.Add(humanize.Plural(scenario.Size, "seat"), scenario.Unserved, noBarLimit)
 	}
 	return bars
 }
@@ -56,7 +60,7 @@ func Unserved(list []replay.Scenario) *Bars {
 func Held(list []report.Holder, at time.Time) *Bars {
 	bars := &Bars{Label: "Hours since checkout", Unit: "hours"}
 	for _, holder := range list {
-		bars.Add(holder.User, uint64(max(0, at.Sub(holder.Since).Hours())), 0)
+		bars.Add(holder.User, uint64(max(0, at.Sub(holder.Since).Hours())), noBarLimit)
 	}
 	return bars
 }

@@ -48,18 +48,22 @@ func Ask(
 	case stream.merged.Answer == nil:
 		return nil, &core.Fault{Code: core.Unreadable, Detail: "the node's report is incomplete"}
 	}
-	stream.merged.Answer.Points = append([]stats.Point{}, stream.merged.Points...)
-	stream.merged.Answer.Holders = append([]report.Holder{}, stream.merged.Holders...)
-	stream.merged.Answer.Recommendations = append([]recommend.Recommendation{}, stream.merged.Recommendations...)
-	stream.merged.Answer.Charges = append([]report.Charge{}, stream.merged.Charges...)
-	return stream.merged.Answer, nil
+	// The long lists arrive apart from the answer. Copy them into it, so that even an empty one is not nil.
+	answer := stream.merged.Answer
+	answer.Points = append([]stats.Point{}, stream.merged.Points...)
+	answer.Holders = append([]report.Holder{}, stream.merged.Holders...)
+	answer.Recommendations = append([]recommend.Recommendation{}, stream.merged.Recommendations...)
+	answer.Charges = append([]report.Charge{}, stream.merged.Charges...)
+	return answer, nil
 }
 
 // lineMerger is an io.Writer that merges the JSON lines of a streamed report as they arrive.
 type lineMerger struct {
 	progress func(percent int)
-	partial  []byte
-	merged   report.Line
+	// partial is the beginning of a line whose end has not arrived yet.
+	partial []byte
+	// merged is the latest line, with the lists of all lines so far. Only the last line has an Answer or a Fault.
+	merged report.Line
 }
 
 func (l *lineMerger) Write(b []byte) (int, error) {

@@ -76,7 +76,8 @@ func readOrder(s *command.Session) (order apiv1.CustomerOrder, err error) {
 		}
 	}
 	if s.IsSet("valid-until") {
-		until, err := s.TimeFlag("valid-until", true)
+		const endOfDay = true
+		until, err := s.TimeFlag("valid-until", endOfDay)
 		if err != nil {
 			return order, err
 		}
@@ -96,7 +97,8 @@ func customerAdd(s *command.Session) error {
 	if connectionPath == "" {
 		// Name the file after the contract. If the contract can't be parsed, the cluster will reject it and say why.
 		connectionPath = "customer.licet"
-		if doc, err := signed.ReadContract(strings.Fields(order.Document)[0]); err == nil {
+		contract := strings.Fields(order.Document)[0] // a second line may bind the contract to a cluster
+		if doc, err := signed.ReadContract(contract); err == nil {
 			connectionPath = doc.ID + ".licet"
 		}
 	}
@@ -126,50 +128,60 @@ func customerAdd(s *command.Session) error {
 	return saveSetup(s, answer.Value, summary, connectionPath, file, tokenFile)
 }
 
+// customerAddOutput is what `licet customer add` prints.
+type customerAddOutput struct {
+	apiv1.CustomerSetup
+	// ConnectionPath and TokenPath name the files that were written, if any.
+	ConnectionPath string `json:"connection,omitempty"`
+	TokenPath      string `json:"file,omitempty"`
+}
+
 // saveSetup writes the connection file and, with --out, the administrator's token. It then prints the summary of the
 // setup, without the secrets that it has saved.
 func saveSetup(
 	s *command.Session, setup apiv1.CustomerSetup, summary []string, connectionPath string, file *connectionFile,
 	tokenFile *command.OutputFile,
-) (err error) {
-	output := struct {
-		apiv1.CustomerSetup
-		Connection string `json:"connection,omitempty"`
-		File       string `json:"file,omitempty"`
-	}{CustomerSetup: setup}
-	if setup.Desktops != nil {
+) error {
+	const retryAdvice = "The customer was added. Run the command again to get the files."
+	output := customerAddOutput{CustomerSetup: setup}
+	if setup.Desktops != nil { // the token for the customer's programs
 		file.Token = setup.Desktops.Token
-		setup.Desktops.Token = ""
-		output.Connection = connectionPath
 		file.addEndpoints(setup.ConnectionString)
-		output.ConnectionString = ""
 		replaces := fileDiffers(connectionPath, file.content(s))
-		err = file.output.WriteAndCommit(connectionPath, file.content(s))
-		if err == nil && replaces {
+		if err := file.output.WriteAndCommit(connectionPath, file.content(s)); err != nil {
+			return command.Failf(command.ExitInternal, retryAdvice, "%v", err)
+		}
+		if replaces {
 			s.Note("replaced the existing file %s, which had different content", connectionPath)
 		}
+		output.ConnectionPath = connectionPath
+		output.Desktops.Token = ""
+		output.ConnectionString = ""
 	}
-	if admin := setup.Administrator; err == nil && admin != nil && tokenFile != nil {
-		output.File = s.String("out")
-		err = tokenFile.WriteAndCommit(output.File, []byte(admin.Token+"\n"))
-		admin.Token = ""
-	}
-	if err != nil {
-		return command.Failf(command.ExitInternal, "The customer was added. Run the command again to get the files.",
-			"%v", err)
+	if setup.Administrator != nil && tokenFile != nil {
+		output.TokenPath = s.String("out")
+		if err := tokenFile.WriteAndCommit(output.TokenPath, []byte(setup.Administrator.Token+"\n")); err != nil {
+			return command.Failf(command.ExitInternal, retryAdvice, "%v", err)
+		}
+		output.Administrator.Token = ""
 	}
 	return s.PrintValue(output, func(p *command.Page) {
 		showSetup(p, summary)
-		if output.Connection != "" {
-			p.Line("\nThe connection file is %s. It points to %s.", command.Sanitise(connectionPath),
-				strings.Join(file.Endpoints, ", "))
-		}
-		if admin := setup.Administrator; output.File != "" {
-			p.Line("The administrator's token is in %s.", command.Sanitise(output.File))
-		} else if admin != nil && admin.Token != "" {
-			p.Line("\nthe administrator's token\n%s", command.Sanitise(admin.Token))
-		}
+		output.showSecrets(p, file.Endpoints)
 	})
+}
+
+// showSecrets says where the secrets were saved, and prints the administrator's token if it wasn't saved.
+func (o customerAddOutput) showSecrets(p *command.Page, endpoints []string) {
+	if o.ConnectionPath != "" {
+		p.Line("\nThe connection file is %s. It points to %s.", command.Sanitise(o.ConnectionPath),
+			strings.Join(endpoints, ", "))
+	}
+	if o.TokenPath != "" {
+		p.Line("The administrator's token is in %s.", command.Sanitise(o.TokenPath))
+	} else if o.Administrator != nil && o.Administrator.Token != "" {
+		p.Line("\nthe administrator's token\n%s", command.Sanitise(o.Administrator.Token))
+	}
 }
 
 // fileDiffers reports whether a regular file exists with content other than text.

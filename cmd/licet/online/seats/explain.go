@@ -48,13 +48,14 @@ func explain(s *command.Session) error {
 	if err != nil {
 		return seatrequest.ExplainOlderNode(err)
 	}
-	// Earlier releases rejected --user without --client, so no script depends on the old table in that case.
+	// LegacyOutput keeps the table that earlier releases printed, for scripts. Those releases rejected --user without
+	// --client, so no script depends on the table in that case.
 	s.LegacyOutput = s.LegacyOutput && !guessesHost
 	return command.PrintAnswer(s, answer, func(p *command.Page, explanation apiv1.Explanation) {
 		switch {
 		case p.Brief:
 			showFailures(p, request, explanation)
-		case explanation.Pool != "":
+		case explanation.Pool != "": // set only if the request left the choice of the pool to licet
 			showPoolAnswers(p, explanation)
 		default:
 			showConditions(p, explanation)

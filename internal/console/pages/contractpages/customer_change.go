@@ -94,6 +94,7 @@ func RemoveCustomerForm(req *web.Request) (*ui.Form, error) {
 		Lead: "You can't undo this, so export the customer's data first.",
 	}
 
+	// Preview's ctx marks the request as a dry run, so this call removes nothing.
 	form.Preview = func(ctx context.Context) ([]string, error) {
 		resp, err := req.Client.RemoveCustomer(ctx, customer.ID)
 		if err != nil {

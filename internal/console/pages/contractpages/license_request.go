@@ -96,6 +96,7 @@ func OpenRequestForm(req *web.Request) (*ui.Form, error) {
 		contract, err = req.ChooseContract()
 	}
 	if contract == nil {
+		// If err is nil too, ChooseContract has already responded with a choice of contracts or a redirect.
 		return nil, err
 	}
 	// One list offers both areas and products. An option's prefix says which of the two it is.
@@ -119,18 +120,16 @@ func OpenRequestForm(req *web.Request) (*ui.Form, error) {
 	}
 	deliveryNote := "licet doesn't send it anywhere, so order from your vendor as usual, " +
 		"and give them the request's number."
+	button := "Record the request"
 	if req.IsHostedCustomer() {
 		deliveryNote = "It goes to your vendor, whose answer will appear under Requests."
-	}
-	verb := "Record the request"
-	if req.IsHostedCustomer() {
-		verb = "Send the request"
+		button = "Send the request"
 	}
 
 	form := &ui.Form{
 		Title:  "Request more from the vendor",
 		Lead:   "The request is for contract " + contract.ID + ". " + deliveryNote,
-		Button: verb,
+		Button: button,
 		Back:   "/requests",
 	}
 	form.AddSelect("area", "What do you need?", &selected, options...).Require()

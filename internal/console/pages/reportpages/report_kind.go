@@ -20,28 +20,36 @@ import (
 
 // fillUsageReport shows one row per pool, or the hours or days of the selected pool.
 func fillUsageReport(query *reportQuery, table *ui.Section) error {
-	interval := "hour"
 	if query.Pool == "" {
-		interval = "all"
+		return fillUsageByPool(query, table)
 	}
-	result, err := query.run(report.Question{Kind: "usage", By: interval})
+	return fillUsageOverTime(query, table)
+}
+
+// fillUsageByPool shows each pool's usage in the whole period.
+func fillUsageByPool(query *reportQuery, table *ui.Section) error {
+	result, err := query.run(report.Question{Kind: "usage", By: "all"})
 	if err != nil {
 		return err
 	}
 	columns := reportnoun.Usage(stats.ByPool, "hour")
-	firstHeading := "Time (" + query.Zone.String() + ")"
-	if query.Pool == "" {
-		firstHeading = "Pool"
+	table.Head = append([]string{"Pool"}, columns.Titles()...)
+	for _, point := range result.Points {
+		poolCell := query.AddRow(table, append([]any{point.Pool}, columns.Values(point)...))
+		poolCell.URL = query.URLWith("pool", point.Pool)
 	}
-	table.Head = append([]string{firstHeading}, columns.Titles()...)
-	if query.Pool == "" {
-		for _, point := range result.Points {
-			poolCell := query.AddRow(table, append([]any{point.Pool}, columns.Values(point)...))
-			poolCell.URL = query.URLWith("pool", point.Pool)
-		}
-		table.Figure = chart.Busiest(result.Points).Figure()
-		return nil
+	table.Figure = chart.Busiest(result.Points).Figure()
+	return nil
+}
+
+// fillUsageOverTime shows the selected pool's usage by hour, or by day if the period is longer than two days.
+func fillUsageOverTime(query *reportQuery, table *ui.Section) error {
+	result, err := query.run(report.Question{Kind: "usage", By: "hour"})
+	if err != nil {
+		return err
 	}
+	columns := reportnoun.Usage(stats.ByPool, "hour")
+	table.Head = append([]string{"Time (" + query.Zone.String() + ")"}, columns.Titles()...)
 	// Package report counts days in UTC, so days in the user's time zone are added up from hours.
 	step := chart.Daily
 	const maxHourlyPeriod = 2*web.Day + time.Hour // a day has 25 hours when summer time ends
@@ -86,7 +94,7 @@ func fillIdleReport(query *reportQuery, table *ui.Section) error {
 	}
 	columns := reportnoun.Holders(query.Now)
 	idle := slices.DeleteFunc(result.Holders, func(x report.Holder) bool { return x.Idle == "" })
-	table.Head = columns.Titles("")
+	table.Head = columns.Titles("") // adds an untitled column for the link that revokes a lease
 	table.Empty = "No seat seems idle."
 	table.Figure = chart.Held(idle, query.Now).Figure()
 	const userColumn, poolColumn, productColumn = 0, 2, 3
@@ -129,11 +137,11 @@ func addForecasts(req *web.Request, table *ui.Section, days []stats.Point) {
 	for _, forecast := range list {
 		values := columns.Values(forecast)
 		for i, value := range values {
-			if date, ok := value.(string); ok && !req.Query.Has("download") {
-				values[i] = ui.FormatDatesIn(date)
+			if text, ok := value.(string); ok && !req.Query.Has("download") {
+				values[i] = ui.FormatDatesIn(text)
 			}
 		}
-		poolCell := req.AddRow(table, values)
+		poolCell := req.AddRow(table, values) // the row's first cell
 		*poolCell = req.LinkCellIf(roles.MayReadPool, forecast.Pool, ui.Path("pools", forecast.Pool))
 	}
 }
@@ -143,7 +151,8 @@ func fillWhatIfReport(query *reportQuery, table *ui.Section) error {
 	question := report.Question{Kind: "what-if", SeatChanges: replay.DefaultChanges()}
 	result, err := query.run(question)
 	if err == nil && query.extraSize > 0 && len(result.Scenarios) > 0 {
-		// The question takes changes in size, and only the first answer reveals the pool's size.
+		// The user wants to try a further size, extraSize. A question can only name differences from the pool's current
+		// size, which the first answer has just revealed, so ask again.
 		currentSize := int64(min(result.Scenarios[0].Size, math.MaxInt32))
 		question.SeatChanges = append(question.SeatChanges, int64(query.extraSize)-currentSize)
 		result, err = query.run(question)
