@@ -46,7 +46,9 @@ type eventStream struct {
 	service *service
 	call    *call
 	filter  eventFilter
-	// owners finds the pool and user for entries that have only the id of a lease or ticket.
+	// owners finds the pool and user for entries that have only the id of a lease or ticket. It looks in two views:
+	// owners.before is from before the current batch of entries, and still has the leases that the batch ends.
+	// owners.after is from after the batch, and is set only while the batch is being sent.
 	owners seatOwners
 	// position is the number of the last entry examined.
 	position uint64
@@ -72,7 +74,8 @@ func (s *service) followEvents(c *call) (*response, error) {
 	if err != nil {
 		return nil, err
 	}
-	s.recordTrailAccess(c, false)
+	const isExport = false
+	s.recordTrailAccess(c, isExport)
 	return okResponse(streamedBody{eventType, func(w io.Writer) error {
 		defer release()
 		if err := stream.run(w); !errors.Is(err, errStreamEnded) {
@@ -189,14 +192,16 @@ func (e *eventStream) sendBatch(w io.Writer, v *fsm.View) (more bool, err error)
 		e.position = entry.Seq
 	}
 	if len(entries) == 0 {
+		// The view has newer entries, but this node's audit trail lacks them.
 		return false, errStreamEnded
 	}
 	e.rememberView(v)
 	return true, nil
 }
 
-// rememberView remembers the view once the stream has caught up with it. If the stream stays behind, it
-// drops the old view after a while, so that a slow client can't pin it in memory.
+// rememberView runs between batches. Once the stream has caught up with a view, it keeps that view as owners.before for
+// the next batch. If the stream stays behind, it drops the old view after a while, so that a slow client can't pin it
+// in memory.
 func (e *eventStream) rememberView(v *fsm.View) {
 	e.owners.after = nil
 	if !e.filter.needsOwners() {

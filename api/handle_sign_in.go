@@ -20,7 +20,9 @@ import (
 	"github.com/licet/licet/internal/system/lazy"
 )
 
-// This file lets a program keep its seat after its user's company sign-in (OpenID Connect) has expired.
+// This file lets a program keep its seat after its user's company sign-in (OpenID Connect) has expired. The program
+// then authenticates with its handle, the secret that it got with its lease or ticket. route.held marks the routes that
+// allow this.
 
 // signInHandlePattern matches the handle of a lease or ticket that was obtained with a company sign-in. Such a handle
 // stands in for the sign-in on the routes that keep or release the seat (rule K6). The state has the hash of the
@@ -39,8 +41,9 @@ const (
 	macPart
 )
 
-// The prefixes of a sign-in's handle. A standby seat's hash was stored before its user was known, and covers only the
-// ordinary handle. So the other parts of its handle are genuine only if the MAC is right (rule S10).
+// The prefixes of a sign-in's handle. standbyPrefix is for a standby seat, which is set aside for a node to grant while
+// it is isolated. That seat's hash was stored before its user was known, and covers only the ordinary handle. So the
+// other parts of its handle are genuine only if the MAC is right (rule S10).
 const signInPrefix, standbyPrefix = "oidc_", "site_"
 
 // maxPeekedBody is how many bytes of a body are searched for a handle before the caller is known.
@@ -134,28 +137,39 @@ func (s *service) verifyHandle(handle string, seat fsm.Reach) (principal roles.P
 	if parts == nil {
 		return principal, false
 	}
-	content := parts[signedPart]
-	roleToken := parts[roleTokenPart]
-	pseudonym := parts[pseudonymPart]
-	mac := parts[macPart]
 	v := s.Node.View()
+	if !s.acceptsSignInHandle(v, seat, handle, parts) {
+		return principal, false
+	}
+	return s.handleHolderPrincipal(v, seat, parts[pseudonymPart], parts[roleTokenPart])
+}
+
+// acceptsSignInHandle checks a handle against the seat's stored hash, or else by its MAC. parts are the handle's
+// submatches of signInHandlePattern.
+func (s *service) acceptsSignInHandle(v *fsm.View, seat fsm.Reach, handle string, parts []string) bool {
 	storedHash := v.HandleHash(seat.Lease, seat.Ticket)
 	hashMatches := subtle.ConstantTimeCompare(hashHandle(handle), storedHash) == 1
-	switch {
-	case hashMatches && strings.HasPrefix(handle, signInPrefix):
+	if hashMatches && strings.HasPrefix(handle, signInPrefix) {
 		// The stored hash proves the handle. Unlike the MAC, it stays valid when the cluster's keys change.
-	case !hashMatches && storedHash != nil && seat.Right == roles.MayReadSeats:
-		// The caller wants to read a seat with the handle of another one.
-		return principal, false
-	default:
-		// Check the MAC, which still works after the seat has ended, so that its holder can learn the reason.
-		expectedMAC, err := s.handleMAC(content)
-		if err != nil || subtle.ConstantTimeCompare([]byte(mac), []byte(expectedMAC)) != 1 {
-			return principal, false
-		}
+		return true
 	}
+	if !hashMatches && storedHash != nil && seat.Right == roles.MayReadSeats {
+		// The caller wants to read a seat with the handle of another one.
+		return false
+	}
+	// Check the MAC, which still works after the seat has ended, so that its holder can learn the reason.
+	expectedMAC, err := s.handleMAC(parts[signedPart])
+	return err == nil && subtle.ConstantTimeCompare([]byte(parts[macPart]), []byte(expectedMAC)) == 1
+}
+
+// handleHolderPrincipal returns the anonymous principal for the holder of a verified handle. ok is false if the API
+// token that gave the person their role is gone or has expired.
+func (s *service) handleHolderPrincipal(
+	v *fsm.View, seat fsm.Reach, pseudonym, roleToken string,
+) (principal roles.Principal, ok bool) {
 	principal = roles.Principal{Kind: roles.ByIssuer, ID: "licet#holder-" + pseudonym, Role: roles.Client}
-	// A seat can move to another pool. A hosted customer's quotas and privacy still apply (rules M6, M7).
+	// Allow all pools, because a seat can move to another one. A hosted customer's quotas and privacy still apply
+	// (rules M6, M7).
 	principal.Scope.Pools = []string{roles.AllPools}
 	principal.Scope.Customer = v.CallerQuotaCustomer(roles.Scope{Pools: []string{poolOfSeat(v, seat)}})
 	tokenID, _ := strconv.ParseUint(roleToken, 10, 64) // a node wrote it

@@ -42,7 +42,8 @@ func (s *service) newPlan(c *call, unfinished string) (*plan, error) {
 	if c.dryRun {
 		c.header.Set("Licet-Dry-Run", "true")
 	}
-	return &plan{service: s, call: c, state: v.ForCustomer(""), unfinishedMessage: unfinished}, nil
+	const allCustomers = ""
+	return &plan{service: s, call: c, state: v.ForCustomer(allCustomers), unfinishedMessage: unfinished}, nil
 }
 
 // addStep tries a command on the plan's copy of the state, and adds it to the plan unless it is refused.
@@ -73,16 +74,19 @@ func hashRequestID(text string) string {
 // commit runs the steps in the cluster, and then reads the resulting state. A dry run commits nothing.
 func (p *plan) commit() (err error) {
 	c := p.call
-	index := p.state.Index()
-	allRepeated := true
 	if c.dryRun {
 		return nil
 	}
+	index := p.state.Index()
+	// The header Licet-Repeated says that the cluster had already applied the request. It must describe all steps
+	// together, so the header of each single step is removed.
+	allRepeated := true
 	revisions := map[string]uint64{}
 	for i, step := range p.steps {
 		outcome, err := p.runExtraCommand(c, step.requestKey, p.prepareCommand(step.body, revisions))
 		c.header.Del("Licet-Repeated")
-		// If the first step fails, nothing is left half done, so its error needs no rewriting.
+		// If the first step fails, nothing is left half done, so its error needs no rewriting. The exception is a pool
+		// that has changed since the plan was made: interruptedProblem then tells the client to try again.
 		if err != nil && i == 0 && problems.From(err).Code != apiv1.CodePoolChanged {
 			return err
 		}
@@ -127,7 +131,8 @@ func (p *plan) prepareCommand(body *fsmpb.Body, revisions map[string]uint64) *fs
 // interruptedProblem rewrites an error so that it doesn't claim that nothing was changed (rule E2).
 func (p *plan) interruptedProblem(err error) error {
 	out := problems.From(err)
-	// Another request has changed the pool since the plan was made, and a repeat makes a new plan.
+	// Repeating the request helps after a server error. It also helps if another request has changed the pool since the
+	// plan was made, because the repeat makes a new plan.
 	if out.Status() >= http.StatusInternalServerError || out.Code == apiv1.CodePoolChanged {
 		out = problems.Newf(apiv1.CodeOutcomeUnknown, "The request was interrupted (%s).", out.Code)
 		out.Next = "Send the request again to any node."

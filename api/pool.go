@@ -67,7 +67,8 @@ func (s *service) getPool(c *call) (*response, error) {
 	}
 	var encoded *cachedPool
 	if granted := s.Node.GrantedStandby(); len(granted) > 0 {
-		// These grants don't change the view, so the cache would miss them.
+		// This node has granted standby seats, which are set aside for when it is isolated. The view doesn't have those
+		// grants yet, so a response that is cached for the view would miss them.
 		encoded, err = s.encodePool(c, v, name, granted)
 	} else {
 		encode := func() (*cachedPool, error) { return s.encodePool(c, v, name, nil) }
@@ -91,7 +92,8 @@ func (s *service) encodePool(c *call, v *fsm.View, name string, granted []uint64
 	if c.customer == "" {
 		pool.Use.Standby = convert.StandbySeats(v, status.Pool, granted)
 	}
-	if c.principal.WhyNot(roles.MayReadUse) != "" {
+	mayReadUse := c.principal.WhyNot(roles.MayReadUse) == ""
+	if !mayReadUse {
 		hidePeople(&pool.Definition)
 	}
 	resp := okResponse(pool)
@@ -131,7 +133,8 @@ func (s *service) createPool(c *call) (*response, error) {
 	}
 	resp, err := s.changePool(c, &fsmpb.Body{Kind: &fsmpb.Body_PutPool{PutPool: command}})
 	if err != nil && c.customer != "" && problems.From(err).Code == apiv1.CodeForbidden {
-		// The customer may create pools, so an error about a missing right would be misleading.
+		// If somebody else's pool has this name, the command fails for lack of a right to that pool. The hosted
+		// customer may create pools, so tell them instead that the name is taken.
 		v := s.latestView(c)
 		name := command.Pool.Name
 		if v.PoolDefinition(name) != nil && !v.CoversPool(c.principal, name) {

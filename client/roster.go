@@ -18,6 +18,7 @@ import (
 const maxUnreported = 1000
 
 // Roster decides who may log in to an application whose named users the cluster manages (rule A8).
+// It keeps an offline permit, a signed list of those users, so that logins also work while the cluster is unreachable.
 // It is safe for concurrent use.
 type Roster struct {
 	Installation
@@ -102,7 +103,7 @@ func (r *Roster) askCluster(ctx context.Context, key string) (loginResult, error
 	case code == apiv1.CodeBadRequest, code == apiv1.CodeBodyTooLarge:
 		return loginResult{denial: signed.DeniedNoAccount}, nil // no account can have that name
 	case err != nil:
-		if ctx.Err() == nil {
+		if ctx.Err() == nil { // a caller who gave up is no sign of an outage
 			r.offline.Store(true)
 		}
 		return loginResult{}, err
@@ -116,18 +117,26 @@ func (r *Roster) askCluster(ctx context.Context, key string) (loginResult, error
 		return loginResult{}, errors.New("the license server allowed the login, but sent no offline permit for it")
 	}
 	received := savedPermit{SignedPermit: *answer.Value.Permit, Accounts: []string{answer.Value.Account}}
+	return r.acceptUserPermit(p, received, key)
+}
+
+// acceptUserPermit verifies the permit for one user that came with the cluster's answer, and decides the login from it.
+// If the user may log in, it adds them to the current permit.
+func (r *Roster) acceptUserPermit(current *permit, received savedPermit, key string) (loginResult, error) {
 	userPermit, err := r.verify(received)
 	if err != nil {
 		return loginResult{}, err
 	}
 	login := r.decideOffline(userPermit, key)
-	if login.denial == "" {
-		if login != r.decideOffline(p, key) {
-			r.renewSoon()
-		}
-		p.accounts.Store(key, userPermit.areaOf(key))
-		r.setReported(key, true)
+	if login.denial != "" {
+		return login, nil
 	}
+	currentIsOutdated := login != r.decideOffline(current, key)
+	if currentIsOutdated {
+		r.renewSoon()
+	}
+	current.accounts.Store(key, userPermit.areaOf(key))
+	r.setReported(key, true)
 	return login, nil
 }
 
@@ -192,6 +201,7 @@ func (r *Roster) reportLogin(key string) {
 	}
 }
 
+// keepReporting reports the queued logins until ctx ends. Asking the cluster about a login is what reports it.
 func (r *Roster) keepReporting(ctx context.Context) {
 	for {
 		select {

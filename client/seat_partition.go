@@ -25,6 +25,8 @@ const (
 // partitionState is the part of a Seat that keeps it working through a network partition, and informs the user.
 // A node without a quorum can't renew a lease. The lease's home node can still grant short extensions, until the
 // pool's partition grace period is over.
+//
+// Points in time are readings of the client's clock, and so have the type time.Duration.
 type partitionState struct {
 	// graceEnd is when the grace period ends, on the client's clock. It is 0 while there is no partition.
 	graceEnd atomic.Int64
@@ -61,13 +63,9 @@ func (s *Seat) CutUntil() time.Time {
 }
 
 // applyExtension records an extension (rule S2). The user is notified only once the partition has lasted a
-// while, because nodes also extend leases during an election.
+// while, because nodes also extend leases during an election. sent is when the renewal was first sent.
 func (s *Seat) applyExtension(sent time.Duration, extension apiv1.Renewed) {
-	// In the API, CutOff names the isolated site, and RideFor is the rest of the grace period. RideFor counts from
-	// the response, which after retries can be much later than the first attempt.
-	answeredAt := max(sent, s.client.clock()-s.client.attemptTimeout)
-	margin := min(seconds(s.Lease().TTL)/marginDivisor, maxGraceMargin)
-	end := max(answeredAt+seconds(extension.RideFor)-margin, s.deadline)
+	end := s.safeGraceEnd(sent, extension)
 	if s.partition.since == nil {
 		s.partition.since = &sent
 	}
@@ -86,11 +84,21 @@ func (s *Seat) applyExtension(sent time.Duration, extension apiv1.Renewed) {
 		return
 	}
 	s.partition.graceEnd.Store(int64(end))
-	s.partition.site = extension.CutOff
+	s.partition.site = extension.CutOff // the API's name for the isolated site
 	graceLeft := end - s.client.clock()
 	s.partition.warnAt = end - min(finalWarningTime, graceLeft/4)
 	s.announceDeadline(SeatCutOff, end, "A network outage has disconnected site "+extension.CutOff+
 		" from the other license servers. Keep the program open: you can work until ")
+}
+
+// safeGraceEnd returns when the grace period ends according to an extension, less a safety margin. The result is never
+// before the seat's current deadline.
+func (s *Seat) safeGraceEnd(sent time.Duration, extension apiv1.Renewed) time.Duration {
+	// RideFor is the rest of the grace period. It counts from the response, which after retries can be much later than
+	// sent. The successful attempt began at most attemptTimeout ago.
+	earliestResponse := max(sent, s.client.clock()-s.client.attemptTimeout)
+	margin := min(seconds(s.Lease().TTL)/marginDivisor, maxGraceMargin)
+	return max(earliestResponse+seconds(extension.RideFor)-margin, s.deadline)
 }
 
 // clearOutage records that the cluster itself has renewed the seat, or granted a new one.
@@ -105,7 +113,7 @@ func (s *Seat) clearOutage() {
 }
 
 // warnIfDue tells the user once that the seat will end: because the extensions run out, or because
-// renewals have failed for a third of the TTL.
+// renewals are failing and the lease is about to expire.
 func (s *Seat) warnIfDue(now time.Duration) {
 	end := time.Duration(s.partition.graceEnd.Load())
 	left := s.deadline - now
@@ -163,6 +171,7 @@ func timeOfDay(now time.Time, left time.Duration) string {
 // preferCluster sends the renewal to the other nodes once, after an isolated node has granted an extension. A
 // desktop that still reaches a quorum then notices no outage, and learns if its seat was revoked.
 func (s *Seat) preferCluster(ctx context.Context, extended renewalResult, renewal apiv1.Renewal) renewalResult {
+	// others is a copy of the client that tries each node once, except the isolated one, and reports no delays.
 	others := *s.client.withCurrentMembers()
 	others.endpoints = slices.DeleteFunc(others.Nodes(), func(e string) bool { return e == extended.answer.Endpoint })
 	others.preferred = new(atomic.Pointer[string])
@@ -177,6 +186,7 @@ func (s *Seat) preferCluster(ctx context.Context, extended renewalResult, renewa
 	answer, err := others.RenewWith(ctx, s.Lease().ID, renewal)
 	renewedByQuorum := err == nil && answer.Value.CutOff == ""
 	if renewedByQuorum || isLeaseGone(err) {
+		// Send later requests to the node that has answered.
 		s.client.preferred.Store(&others.endpoints[others.preferredIndex()])
 		return renewalResult{answer: answer, err: err}
 	}

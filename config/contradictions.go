@@ -49,16 +49,16 @@ func (l *loader) rejectIf(contradicts bool, keys []string, reason string) {
 		return
 	}
 	place := l.fileLabel() + ": " + keys[0]
-	placeKey := ""
+	firstSetKey := ""
+	if i := slices.IndexFunc(keys, l.isSet); i >= 0 {
+		firstSetKey = keys[i]
+		place = l.origins[firstSetKey].place(firstSetKey)
+	}
 	settings := make([]string, 0, len(keys))
 	for _, k := range keys {
-		if l.isSet(k) && placeKey == "" {
-			place = l.origins[k].place(k)
-			placeKey = k
-		}
 		settings = append(settings, l.describeSetting(k))
 	}
-	l.addContradiction(place, placeKey, strings.Join(settings, " and ")+": "+reason)
+	l.addContradiction(place, firstSetKey, strings.Join(settings, " and ")+": "+reason)
 }
 
 // addContradiction records a problem without marking its key as invalid, so that later checks still cover the
@@ -129,7 +129,8 @@ func (l *loader) checkMail() {
 func (l *loader) checkCertificates() {
 	api := &l.config.HTTP
 	nodeTLS := &l.config.TLS
-	l.rejectIf(nodeTLS.CaKey != "" && nodeTLS.Cert+nodeTLS.Key != "", []string{"tls.ca_key", "tls.cert", "tls.key"},
+	hasCertOrKey := nodeTLS.Cert != "" || nodeTLS.Key != ""
+	l.rejectIf(nodeTLS.CaKey != "" && hasCertOrKey, []string{"tls.ca_key", "tls.cert", "tls.key"},
 		"a node with the CA's key issues its own certificate; remove tls.cert and tls.key")
 	l.rejectIf(nodeTLS.CaKey == "" && len(nodeTLS.Hosts) > 0, []string{"tls.hosts", "tls.ca_key"},
 		"tls.hosts only applies to a certificate that the node issues itself, which needs tls.ca_key")

@@ -13,7 +13,8 @@ import (
 )
 
 // Owners knows which customer owns each pool and instance, and learns their former owners from audit rows (rule R4).
-// It is not safe for concurrent use.
+// This lets licet erase a person's name from one customer's records only, even if a pool name has passed from one
+// customer to another. It is not safe for concurrent use.
 type Owners struct {
 	tables *tables
 	// pools has the successive owners of each pool name. lastRow is the last audit row about the name.
@@ -63,6 +64,8 @@ func (x *Owners) AddRow(row *trail.Write) {
 
 // addPool records the owners of the pools that one outcome of an audit row has created or changed.
 func (x *Owners) addPool(row *trail.Write, outcome *fsmpb.Outcome) {
+	// Followed lists the pools that the state machine has created or changed by itself. The record of a changed pool
+	// lacks the id, or has a former size.
 	for _, record := range outcome.GetFollowed() {
 		if created := record.Id != 0 && record.FormerSize == 0; created {
 			x.noteOwner(record.Pool.GetName(), x.contractOwner(record.Pool.GetContract()), row.Seq)
@@ -78,6 +81,7 @@ func (x *Owners) addPool(row *trail.Write, outcome *fsmpb.Outcome) {
 	formerContract := outcome.Before.GetPool().GetPool().GetContract()
 	switch {
 	case formerContract != "":
+		// The row says which contract the pool had before.
 		x.noteEarlierOwner(name, x.contractOwner(formerContract))
 	case record.CreatedMs != row.WallMs || !definesPools(row):
 		// The pool existed before this row.
@@ -106,8 +110,9 @@ func (x *Owners) noteOwner(pool, customer string, row uint64) {
 // Finish adds what only the state knows, after the last row.
 func (x *Owners) Finish() {
 	for _, name := range slices.Concat(x.tables.PoolTable.Rows.Keys(), x.tables.FormerPoolTable.Rows.Keys()) {
-		customer := x.poolOwnerAt(name, 0)
+		customer := x.tables.CustomerOfPool(name)
 		x.noteEarlierOwner(name, customer)
+		// If no row explains how the present owner got the pool, they own it from after the last row about it.
 		x.noteOwner(name, customer, x.lastRow[name]+1)
 	}
 	for _, i := range x.tables.InstanceTable.Rows.Values() {
@@ -157,7 +162,7 @@ func (x *Owners) locationOwner(location *trail.Location) string {
 	return customer
 }
 
-// resolveLocation returns a location in the state, with its customer filled in.
+// resolveLocation replaces a location's contract and pools with the customer who owns them now.
 func (t *tables) resolveLocation(location trail.Location) *trail.Location {
 	location.Customer = (&Owners{tables: t}).locationOwner(&location)
 	location.Contract = ""
@@ -175,9 +180,11 @@ func (t *tables) locationOfToken(x *tokens.Token) *trail.Location {
 func (t *tables) locationOfAddress(n *notices.Notice) *trail.Location {
 	switch {
 	case n.Kind == notices.RequestOpened:
+		// This notification goes to the operators, whose address belongs to no customer.
 		return new(trail.Location)
 	case n.Kind == notices.TokenExpires && t.Follows(rules.CustomersHaveRecords) &&
 		n.Address != t.Meta.Settings.OperatorAddress:
+		// This reminder goes to a hosted customer's contact address, and names no contract.
 		return t.resolveLocation(trail.Location{Customer: n.Customer})
 	}
 	return t.resolveLocation(trail.Location{Contract: n.Contract})
@@ -196,7 +203,7 @@ func (x *Owners) Belongings(customer string) *fsmpb.Belongings {
 		return x.instances[serial] != customer
 	})
 	for _, name := range slices.Sorted(maps.Keys(x.pools)) {
-		var nextOwnerRow uint64
+		var nextOwnerRow uint64 // 0 for the latest owner, whose tenure has no end
 		for _, owner := range slices.Backward(x.pools[name]) {
 			if owner.customer == customer {
 				tenure := &fsmpb.Tenure{Pool: name, From: owner.from, Before: nextOwnerRow}

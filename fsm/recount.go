@@ -33,11 +33,12 @@ func (t *tables) differences(other *tables) (names []string) {
 	// eachDerived visits both states in the same order.
 	var otherData []store.Derived
 	other.eachDerived(func(_ string, data store.Derived) { otherData = append(otherData, data) })
+	i := 0
 	t.eachDerived(func(name string, data store.Derived) {
-		if !data.Equal(otherData[0]) {
+		if !data.Equal(otherData[i]) {
 			names = append(names, name)
 		}
-		otherData = otherData[1:]
+		i++
 	})
 	return names
 }
@@ -108,6 +109,7 @@ func (s *State) recountAll(o *fsmpb.Outcome) {
 	}
 	s.tables = rebuilt.tables
 	s.RecountIndex = s.LastIndex
+	// Treat every pool as changed, so that its tickets are considered again.
 	s.seats().RematchGroups(s.PoolTable.Rows.Values(), new(fsmpb.PoolChanged))
 }
 
@@ -123,8 +125,11 @@ func (v *View) WouldMiscount(c *fsmpb.Command) bool {
 		return false
 	}
 	spec, err := seats.NormalPool(body.GetPutPool().GetPool())
+	if err != nil {
+		return false
+	}
 	old, exists := v.PoolTable.Get(spec.GetName())
-	if err != nil || !exists || v.UseOf(old).Used == 0 {
+	if !exists || v.UseOf(old).Used == 0 {
 		return false
 	}
 	v.ResolveTrust(spec, old)

@@ -65,6 +65,7 @@ func inCheckOrder(settings []setting) []setting {
 	})
 }
 
+// stateMachineTable generates the table of bounds with which the state machine validates a pool.
 func stateMachineTable(settings []setting) string {
 	var text strings.Builder
 	text.WriteString("package seats\n\n")
@@ -76,6 +77,7 @@ func stateMachineTable(settings []setting) string {
 	return text.String() + "}\n"
 }
 
+// showLines generates the table from which `licet pool show` prints the settings.
 func showLines(settings []setting) string {
 	var text strings.Builder
 	text.WriteString("package noun\n\n")
@@ -125,12 +127,14 @@ func (s setting) literal(n uint64) string {
 	return strconv.FormatUint(n, 10)
 }
 
-// replayFunctions generates the functions with which reports adapt a pool for a replay.
+// replayFunctions generates the functions with which reports adapt a pool for a replay, in which they run the
+// recorded requests again with another number of seats.
 func replayFunctions(settings []setting) string {
 	var overrides, conditions []string
 	for _, item := range settings {
 		switch item.Replay {
 		case "":
+			// By default, the pool keeps its value, which only the state machine knows how to apply.
 			conditions = append(conditions, item.isSet())
 		case replayZero:
 			overrides = append(overrides, "p."+item.goName+" = "+item.literal(0))
@@ -147,6 +151,7 @@ func replayFunctions(settings []setting) string {
 
 // workloadSettings generates the table from which random test histories draw settings.
 func workloadSettings(settings []setting) string {
+	// A row has the setting's name, a function that draws a value, and a function that says whether a pool has one.
 	const row = `{%[1]q, func(w World, p *fsmpb.Pool, _ *fsmpb.PoolProduct) {
 		p.%[2]s = Pick[%[3]s](w.Dice, %[1]q, %[4]s)
 	}, func(p *fsmpb.Pool, _ *fsmpb.PoolProduct) bool { return %[5]s }},

@@ -14,6 +14,8 @@ import (
 // A review is deferred work on an instance, which an Expire command carries out. It gives free licenses to waiting
 // users (rule A11). It also drops the outdated user counts of senders, which are copies of the application, if they
 // have stopped reporting (rule I13). Other commands only schedule a review, so that their own work stays bounded.
+//
+// A group is a list of contracts whose named-user licenses add up (rule I8).
 
 func (i *Instance) reviewDeadline() base.Deadline { return base.Deadline{Ms: i.reviewMs, ID: i.Serial} }
 
@@ -27,7 +29,7 @@ func (t *Tables) indexReview(i *Instance) {
 func (t *Tables) indexReviewCandidate(i *Instance) {
 	counts, _ := t.AccountCounts.Get(i.Serial)
 	pending := i.reviewMs != 0 || i.sendersDiffer()
-	if !pending && len(counts.Blocked) > 0 {
+	if !pending && len(counts.Blocked) > 0 { // waiting users count as blocked
 		pending = t.hasAccountsWith(i.Serial, QueuedIn)
 	}
 	store.UpdateIndex(&t.reviewCandidates, store.AddIf(pending), store.OwnedID{Owner: i.Contract, ID: i.Serial})
@@ -88,10 +90,13 @@ func (t *Tables) reviewTimes(i *Instance) (times []int64) {
 	}
 	group := t.GroupOf(i.Contract)
 	// Waiting users can get licenses when the contract starts, or now if some are free.
-	if startMs := group.Leading(t.Now).StartMs(); startMs > t.Now.WallMs || len(t.nextInQueue(i, 1)) > 0 {
+	startMs := group.Leading(t.Now).StartMs()
+	startsLater := startMs > t.Now.WallMs
+	if startsLater || len(t.nextInQueue(i, 1)) > 0 {
 		times = append(times, max(startMs, t.Now.WallMs))
 	}
-	// A license that is held for a user whom another instance may add becomes free after promiseMs.
+	// An instance that got permission to add a user was promised a license. If it doesn't add the user, that license
+	// becomes free after promiseMs.
 	for _, other := range store.RowsOwned(t.InstanceTable, t.withPromises, group.Keys(), 0, math.MaxInt) {
 		if len(t.promisedCounts(other)) > 0 {
 			times = append(times, other.PromisedMs+promiseMs)

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/rules"
@@ -17,6 +16,9 @@ import (
 // a program that checks out a seat from licet and then one from that server, so it has both a lease and a status
 // line. To count the job only once, this file matches the two: the line's seats "fill" the job's lease. Seats that
 // fill no lease were checked out without licet, and become external leases (rule O3).
+//
+// An observation is one reading of the server's status, and SightingOf returns what is stored of the previous one. A
+// line's key is a number by which the next observation recognises the line.
 
 // maxNameWords is how many words a user's name can have, and still be found at the start of a line.
 const maxNameWords = 6
@@ -63,7 +65,7 @@ func (s *State) matchLines(p *seats.Pool, f *fsmpb.ObservedFeature, log []*fsmpb
 	// Count the seats that the server has in use, and that no lease accounts for yet.
 	unaccounted := f.InUse
 	for _, j := range jobs {
-		unaccounted = contracts.Excess(unaccounted, j.filledSeats())
+		unaccounted -= min(unaccounted, j.filledSeats())
 		s.storeLines(j)
 	}
 	for _, j := range expired {
@@ -92,8 +94,8 @@ func classifyLines(observed []*fsmpb.ObservedLine, previous []uint64) (
 		line := &statusLine{o, o.Seats}
 		all = append(all, line)
 		// If several lines have the same key, only as many are known as there were last time.
-		i, _ := slices.BinarySearch(previous, line.Key)
-		i += len(known[line.Key])
+		first, _ := slices.BinarySearch(previous, line.Key)
+		i := first + len(known[line.Key]) // skips the occurrences that earlier lines have used up
 		if i < len(previous) && previous[i] == line.Key {
 			known[line.Key] = append(known[line.Key], line)
 		} else {
@@ -110,7 +112,7 @@ func (s *State) leasesByKind(p *seats.Pool) (jobs, expired []*job, external []*s
 		switch {
 		case !l.IsExternal():
 			jobs = append(jobs, &job{Lease: l, requester: s.HolderOf(p, l), unfilled: l.Held.Count})
-		case l.Holder != [seats.HolderSize]byte{}:
+		case l.Holder != [seats.HolderSize]byte{}: // the lease has a handle
 			expired = append(expired, &job{Lease: l, unfilled: l.Held.Count})
 		default:
 			external = append(external, l)
@@ -126,16 +128,8 @@ func fillFromKnownLines(jobs []*job, known map[uint64][]*statusLine) {
 	var secondPass []func()
 	for _, j := range jobs {
 		for _, previous := range j.Lines() {
-			// If several lines have the same key, the job has the last, because the others were there before it.
-			for missing := previous.Seats; missing > 0 && len(known[previous.Key]) > 0; {
-				sameKey := known[previous.Key]
-				line := sameKey[len(sameKey)-1]
-				missing -= j.fill(line, missing)
-				if line.unmatched > 0 {
-					secondPass = append(secondPass, func() { j.fill(line, line.unmatched) })
-					break
-				}
-				known[previous.Key] = sameKey[:len(sameKey)-1]
+			if line := j.refill(previous, known); line != nil {
+				secondPass = append(secondPass, func() { j.fill(line, line.unmatched) })
 			}
 		}
 	}
@@ -144,11 +138,29 @@ func fillFromKnownLines(jobs []*job, known map[uint64][]*statusLine) {
 	}
 }
 
+// refill gives the job back the seats that it previously had from the lines with one key. It removes the lines that it
+// uses up from known. It returns the last line that it used if that has seats left, and otherwise nil.
+func (j *job) refill(previous *fsmpb.LineSeats, known map[uint64][]*statusLine) *statusLine {
+	missing := previous.Seats
+	for missing > 0 && len(known[previous.Key]) > 0 {
+		// If several lines have the same key, the job has the last, because the others were there before it.
+		sameKey := known[previous.Key]
+		line := sameKey[len(sameKey)-1]
+		missing -= j.fill(line, missing)
+		if line.unmatched > 0 {
+			return line
+		}
+		known[previous.Key] = sameKey[:len(sameKey)-1]
+	}
+	return nil
+}
+
 // fillFromLeftoverLines corrects earlier wrong matches. If a user starts jobs A and B together, B's status line may be
 // matched with A. When A ends, that line is left over, and is now matched with B. A job that is newer than the
 // previous observation gets no such line, and the lines of external leases are not reassigned.
 func (s *State) fillFromLeftoverLines(p *seats.Pool, jobs []*job, all []*statusLine, external []*seats.Lease) {
 	if !s.Follows(rules.ObservationsSayMore) {
+		// Earlier revisions of the rules give leftover lines only to jobs that have lost a line.
 		keptItsLines := func(j *job) bool { return seats.SeatsOfLines(j.Lines()) <= j.filledSeats() }
 		jobs = slices.DeleteFunc(slices.Clone(jobs), keptItsLines)
 	}
@@ -170,7 +182,8 @@ func (s *State) fillFromLeftoverLines(p *seats.Pool, jobs []*job, all []*statusL
 func fillByUser(jobs []*job, lines []*statusLine) {
 	if len(jobs) > 0 {
 		fillByUserAndPlace(jobs, lines, seats.ShortHostName)
-		fillByUserAndPlace(jobs, lines, func(string) string { return "" })
+		anywhere := func(string) string { return "" }
+		fillByUserAndPlace(jobs, lines, anywhere)
 	}
 }
 
@@ -186,26 +199,36 @@ func fillByUserAndPlace(jobs []*job, lines []*statusLine, place func(host string
 		}
 	}
 	for _, line := range lines {
-		// A user's name can have spaces. So try each following word as the host, and then add it to the name.
+		// A user's name can have spaces. So for "ann lee pc7", try the user "ann" on the host "lee", and then the user
+		// "ann lee" on the host "pc7".
 		user := plain.Lower(line.User)
 		following := plain.Lower(cmp.Or(line.Words, line.Client))
 		for _, word := range strings.SplitN(following, " ", maxNameWords+1) {
 			key := origin{seats.LoginOf(user), place(word)}
-			for _, j := range unfilledJobs[key] {
-				if j.requester.IsOneOf([]string{user}) {
-					j.fill(line, line.unmatched)
-				}
-				// Drop a job that is completely filled, so that later lines skip it.
-				if unfilledJobs[key][0].unfilled == 0 {
-					unfilledJobs[key] = unfilledJobs[key][1:]
-				}
-				if line.unmatched == 0 {
-					break
-				}
+			if candidates := unfilledJobs[key]; len(candidates) > 0 {
+				unfilledJobs[key] = fillJobsOfUser(candidates, user, line)
 			}
 			user += " " + word
 		}
 	}
+}
+
+// fillJobsOfUser matches a status line with those of the jobs that belong to a user, until the line is used up. It
+// drops completely filled jobs from the front of the list, so that later lines skip them, and returns the rest.
+func fillJobsOfUser(jobs []*job, user string, line *statusLine) []*job {
+	dropped := 0
+	for _, j := range jobs {
+		if j.requester.IsOneOf([]string{user}) {
+			j.fill(line, line.unmatched)
+		}
+		if jobs[dropped].unfilled == 0 {
+			dropped++
+		}
+		if line.unmatched == 0 {
+			break
+		}
+	}
+	return jobs[dropped:]
 }
 
 // mergedLines returns up to limit seats of the job's status lines, with one entry for each key.

@@ -12,21 +12,21 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// A ticket whose request named no pool waits in the queue of every pool that could serve it (rule
-// Q7). Its turn gives it the same place in each. It is still one row, which belongs to one pool, its
-// home pool. The other pools count and index it as they do their own tickets.
+// A ticket whose request named no pool waits in the queue of every pool that could serve it (rule Q7), and has the same
+// time of arrival in each. It is still one row, which belongs to one pool, its home pool. The other pools count and
+// index it as they do their own tickets. Such a ticket has a "choice" of pools, and Tables.choosers lists it.
 //
 // A holding is a seat that several leases share. An invitation is an offer to join a holding, and has no seats of its
 // own.
 
 // ticketChoice holds the extra data of a ticket whose request named no pool. It is immutable.
 type ticketChoice struct {
-	// scope is the caller's scope and the vendor.
+	// scope limits the pools to choose among: to those that the caller may use, and to one vendor.
 	scope *fsmpb.Choice
 	// others holds the ids of the pools in which it waits besides its home pool, in ascending order. An
 	// offer has none.
 	others []uint64
-	// wakeMs is the wall time at which the contract of a further pool starts, or 0.
+	// wakeMs is the wall time at which one more pool can serve the ticket because its contract starts, or 0.
 	wakeMs int64
 }
 
@@ -65,6 +65,7 @@ func (t *Tables) indexChoice(d store.Direction, ticket *Ticket) {
 		deadline := base.Deadline{Ms: ticket.choice.wakeMs, Kind: base.TicketWakes, ID: ticket.ID}
 		store.UpdateIndex(&t.Deadlines, d, deadline)
 	}
+	// As a number, d is 1 for adding and -1 for removing.
 	t.ExtraQueueEntries += int(d) * len(ticket.choice.others)
 	for _, id := range ticket.choice.others {
 		p := t.PoolByID(id)
@@ -80,7 +81,8 @@ func (s *State) waitAnywhere(ticket *Ticket, c *fsmpb.Choice) *Ticket {
 	vendor := contracts.VendorOf(s.PoolByID(ticket.PoolID).Contract)
 	among := &fsmpb.Choice{Pools: c.Pools, Site: c.Site, Customer: c.Customer, Vendor: &vendor}
 	for _, id := range c.VendorKeys {
-		// One key is enough to remember that the program needs a proof.
+		// A program sends vendor keys if it needs a proof that its seat comes from that vendor. One of the keys is
+		// enough to remember this.
 		if owner, known := s.VendorOfKey(id); known && owner == vendor {
 			among.VendorKeys = []string{id}
 		}
@@ -92,6 +94,7 @@ func (s *State) waitAnywhere(ticket *Ticket, c *fsmpb.Choice) *Ticket {
 // queuesFor returns the pools that could serve a ticket, active or not, in the order of trying.
 // wakeMs is when the contract of a further one starts, or 0.
 func (t *Tables) queuesFor(ticket *Ticket, among *fsmpb.Choice) (pools []uint64, wakeMs int64) {
+	// Check a copy without an offer, because ticketRefusal doesn't check the number of seats for an offer.
 	ticket = store.Edit(ticket)
 	ticket.Offered = false
 	for _, p := range t.candidatePools(among, ticket.Ask) {
@@ -137,28 +140,38 @@ func (s *State) requeue(old *Ticket, among *fsmpb.Choice, pools []uint64, wakeMs
 	others := slices.DeleteFunc(slices.Sorted(slices.Values(pools)), func(id uint64) bool { return id == to.ID })
 	next.choice = &ticketChoice{scope: among, others: others, wakeMs: wakeMs}
 	for _, id := range pools {
-		p := s.PoolByID(id)
 		if !slices.Contains(oldQueues, id) {
-			s.arrivals = append(s.arrivals, PoolKey{Pool: id, ID: old.ID})
-			lists.AddOnce(&s.changedPools, id)
-			if s.UseOf(p).Waiting == 0 {
-				s.beginPace(p)
-			}
+			s.markEnteredQueue(id, old.ID)
 		}
 	}
+
+	// Replace the old row with the new one, in the table, the indexes and the counts.
 	s.reindexTicket(from, old, nil)
 	s.addUse(from, old.Ask.Product, useDelta{waiting: -1})
 	s.TicketTable.Set(&s.Checksum, next.ID, next)
 	s.reindexTicket(to, nil, next)
 	s.addUse(to, next.Ask.Product, useDelta{waiting: 1})
-	s.markLeftQueues(slices.DeleteFunc(oldQueues, next.isQueuedIn))
+
+	leftQueues := slices.DeleteFunc(oldQueues, next.isQueuedIn)
+	s.markLeftQueues(leftQueues)
 	if to != from {
 		s.recordTicketMove(next)
 	}
 	return next
 }
 
-// markLeftQueues marks the pools that a ticket has left, because it may have held others back there.
+// markEnteredQueue marks a pool as changed because a ticket is entering its queue, and lists the ticket for
+// inviteArrivals. If the queue was empty, it starts measuring how fast the queue moves.
+func (s *State) markEnteredQueue(poolID, ticketID uint64) {
+	p := s.PoolByID(poolID)
+	s.arrivals = append(s.arrivals, PoolKey{Pool: poolID, ID: ticketID})
+	lists.AddOnce(&s.changedPools, poolID)
+	if s.UseOf(p).Waiting == 0 {
+		s.beginPace(p)
+	}
+}
+
+// markLeftQueues marks the pools that a ticket has left as changed, because it may have held others back there.
 func (s *State) markLeftQueues(pools []uint64) {
 	for _, id := range pools {
 		lists.AddOnce(&s.changedPools, id)
@@ -179,7 +192,7 @@ func (s *State) inviteArrivals() {
 }
 
 // followHolding turns an offer into an invitation if its holding has opened in another pool
-// meanwhile, so that a project or person doesn't take a second seat.
+// meanwhile, so that a project or person doesn't take a second seat. It returns the ticket and its current pool.
 func (s *State) followHolding(ticket *Ticket, from *Pool) (*Ticket, *Pool) {
 	joinsHolding := func(p *Pool) bool {
 		r := &Request{Tables: s.Tables, Ask: ticket.AskIn(p), token: s.TokenWithLimits(s.Actor), TicketID: ticket.ID}
@@ -193,13 +206,16 @@ func (s *State) followHolding(ticket *Ticket, from *Pool) (*Ticket, *Pool) {
 	if i < 0 {
 		return ticket, from
 	}
-	return s.makeOffer(pools[i], s.withdrawOffer(from, ticket), SeatCount{}), pools[i]
+	waiting := s.withdrawOffer(from, ticket)
+	invitation := s.makeOffer(pools[i], waiting, SeatCount{})
+	return invitation, pools[i]
 }
 
 // rejectTicket takes a ticket out of a pool that can't serve it, and reports whether that ended it. A
 // ticket whose request named no pool keeps its place in the others.
 func (s *State) rejectTicket(p *Pool, ticket *Ticket, cause fsmpb.SeatCause) (ended bool) {
-	if ticket.choice != nil && (!ticket.Offered || !s.ticketExpired(ticket)) {
+	missedOffer := ticket.Offered && s.ticketExpired(ticket)
+	if ticket.choice != nil && !missedOffer {
 		pools, wakeMs := s.queuesFor(ticket, ticket.choice.scope)
 		pools = slices.DeleteFunc(pools, func(id uint64) bool { return id == p.ID })
 		if len(pools) > 0 {

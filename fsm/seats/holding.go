@@ -26,8 +26,9 @@ type Holding struct {
 	Pool, Product string
 	// Project is set for a project. Otherwise User, Machine or both are.
 	Project, User, Machine string
-	Connections            uint64
-	SinceMs                int64
+	// Connections is the number of sessions in this holding.
+	Connections uint64
+	SinceMs     int64
 	// count is the number of seats per session, or 0 for a project. Number counts the holdings of one key, from 0.
 	count, Number uint64
 	Held          SeatCount
@@ -39,7 +40,7 @@ func (x *Holding) Message(*store.Encoder) (store.RecordKind, store.Message) {
 	return store.KindProject, x.Proto()
 }
 
-// Proto converts the holding for an outcome or snapshot.
+// Proto converts the holding for an outcome or snapshot. Despite its name, a ProjectRecord stores any kind of holding.
 func (x *Holding) Proto() *fsmpb.ProjectRecord {
 	return &fsmpb.ProjectRecord{
 		Pool:        x.Pool,
@@ -96,6 +97,7 @@ func holdingRowKey(key string, number uint64) string {
 
 // Holding returns the last holding of a key, or nil if none is open.
 func (t *Tables) Holding(key string) (last *Holding) {
+	// The last holding sorts first, so only the first row at or after the key can be the one.
 	t.HoldingTable.Rows.Ascend(key, func(row string, holding *Holding) bool {
 		isNumberedRow := holding.Project == "" && strings.HasPrefix(row, key)
 		if row == key || isNumberedRow {
@@ -122,6 +124,7 @@ type session struct {
 	sharing
 	machine string
 	count   uint64
+	// byLogin is true if the key has the user's login (see LoginOf) instead of their whole name.
 	byLogin bool
 	Idleness
 }
@@ -207,7 +210,8 @@ func (t *Tables) holdingRefOf(p *Pool, ask *fsmpb.Checkout) holdingRef {
 		return holdingRef{key: projectKey(p.Name, ask.Project)}
 	}
 	ref := holdingRef{sharing: t.sharingOf(p, ask.Product)}
-	// A borrow outlasts all sessions, and nobody can count those that use it offline.
+	// With SeatSession, each session takes its own seat. So does a borrow, because it outlasts all sessions, and nobody
+	// can count those that use it offline.
 	if ref.kind == signed.SeatSession || ask.BorrowDays > 0 {
 		return holdingRef{}
 	}
@@ -225,23 +229,31 @@ func (t *Tables) holdingRefOf(p *Pool, ask *fsmpb.Checkout) holdingRef {
 	return ref
 }
 
+// unlimitedRoom is the room in a holding that takes any number of sessions.
+const unlimitedRoom = math.MaxUint64
+
 // roomIn returns how many more sessions a holding takes. The holding may be nil.
 func (t *Tables) roomIn(p *Pool, holding *Holding, ref holdingRef) uint64 {
 	switch {
-	case holding == nil, holding.Project != "" && t.projectModel(p, holding.Product) == signed.Mono:
+	case holding == nil:
+		return 0
+	case holding.Project != "" && t.projectModel(p, holding.Product) == signed.Mono:
+		// Such a project allows only the one session that it already has.
 		return 0
 	case ref.sessions == 0:
-		return math.MaxUint64
+		return unlimitedRoom
 	case t.lingeringIn(ref.key) != nil:
+		// The only session has been checked in, and makes way for the next one.
 		return uint64(ref.sessions)
 	}
 	return uint64(ref.sessions) - min(uint64(ref.sessions), holding.Connections)
 }
 
-// checkHolding finds the holding that a request joins. It refuses only if a project's token allows
-// no other connection (rules T2, T3, T4).
+// checkHolding finds the holding that a request joins, and records it in the request. It denies the request only if a
+// project's token allows no other connection (rules T2, T3, T4).
 func (r *Request) checkHolding() *fsmpb.Refusal {
 	if r.Ask.Project == "" && len(r.contract.Doc.Terms) == 0 {
+		// Outside a project, only a contract's terms can let sessions share a seat.
 		return nil
 	}
 	r.holdingRef = r.Tables.holdingRefOf(r.pool, r.Ask)
@@ -267,15 +279,24 @@ func (r *Request) checkHolding() *fsmpb.Refusal {
 		// The session needs a seat of another contract.
 		return nil
 	}
-	// Invited tickets come first, so the request joins only if there is more room than they need.
-	room := r.Tables.roomIn(r.pool, open, r.holdingRef)
-	if room == math.MaxUint64 || room > 0 && room > r.Tables.invitationsBefore(r.pool, r.holdingRef, r.TicketID) {
+	if r.findsRoomIn(open) {
 		r.join(open)
 	}
 	return nil
 }
 
-// join lets a request share an open holding. If it replaces a lease of that holding, the seat stays as it is.
+// findsRoomIn reports whether a holding, which may be nil, has room for the request. Queued tickets that were invited
+// to join the holding come first, so there must be more room than they need.
+func (r *Request) findsRoomIn(open *Holding) bool {
+	room := r.Tables.roomIn(r.pool, open, r.holdingRef)
+	if room == unlimitedRoom {
+		return true
+	}
+	return room > 0 && room > r.Tables.invitationsBefore(r.pool, r.holdingRef, r.TicketID)
+}
+
+// join lets a request share an open holding. r.ownLease is a lease that the request replaces, and whose seats count as
+// free for it. A lease of the same holding frees no seats, so join clears r.ownLease in that case.
 func (r *Request) join(open *Holding) {
 	r.holding = open
 	if r.ownLease != nil && r.ownLease.HoldingKey() == r.holdingRef.key {
@@ -293,16 +314,7 @@ func (s *State) connect(r *Request, held SeatCount) *Lease {
 			next.Held = next.Held.withRelease(r.Ask.ReleasedMs)
 		}
 	} else {
-		next = &Holding{
-			Pool: r.pool.Name, Product: r.product.Name, Project: r.Ask.Project,
-			User: r.holdingRef.user, Machine: r.holdingRef.machine, SinceMs: s.Now.WallMs, Held: held,
-		}
-		if next.Project == "" {
-			next.count = r.Ask.Count
-		}
-		if last := s.Holding(r.holdingRef.key); last != nil {
-			next.Number = last.Number + 1
-		}
+		next = s.newHoldingFor(r, held)
 		s.changeUse(r.pool, next.Product, held.taken())
 	}
 	next.Connections++
@@ -312,13 +324,29 @@ func (s *State) connect(r *Request, held SeatCount) *Lease {
 	if lingering != nil {
 		s.RemoveLease(r.pool, lingering, causeLingered)
 	}
-	// A session that takes no seat can still move its holding into or out of a limit (rule W3).
+	// Waiting tickets are affected if there is a new holding to join, or less room in an old one. And even a session
+	// that takes no seat can move its holding into or out of one of the pool's limits (rule W3).
 	affectsTickets := r.holding == nil || r.holdingRef.sessions != 0 || len(r.pool.Limits) > 0
 	if s.Follows(rules.TicketsJoinSharedSeats) && affectsTickets {
 		s.markHolding(r.pool, r.Ask)
 		s.WakePool(r.pool)
 	}
 	return l
+}
+
+// newHoldingFor returns the next holding of a request's key, with the given seats and no sessions yet.
+func (s *State) newHoldingFor(r *Request, held SeatCount) *Holding {
+	holding := &Holding{
+		Pool: r.pool.Name, Product: r.product.Name, Project: r.Ask.Project,
+		User: r.holdingRef.user, Machine: r.holdingRef.machine, SinceMs: s.Now.WallMs, Held: held,
+	}
+	if holding.Project == "" {
+		holding.count = r.Ask.Count
+	}
+	if last := s.Holding(r.holdingRef.key); last != nil {
+		holding.Number = last.Number + 1
+	}
+	return holding
 }
 
 // disconnect takes a lease out of its holding, and returns how many seats that frees.
@@ -338,7 +366,8 @@ func (s *State) disconnect(p *Pool, key string) (freed uint64) {
 	return holding.Held.Count
 }
 
-// member is the index key for the leases of a holding. Those in use come first.
+// member is the index key for the leases of a holding. Those in use sort before the overdue ones, which have been idle
+// for too long.
 type member struct {
 	key     string
 	overdue bool
@@ -397,17 +426,17 @@ func (t *Tables) mayJoin(p *Pool, open *Holding, ask *fsmpb.Checkout) bool {
 	})
 }
 
-// chargeCoversSessions reports whether the contracts of some seats would grant each lease of an occupant. It checks
-// the leases one by one, because a combined request would pass without a proof if no contract could prove the
-// newest release.
+// chargeCoversSessions reports whether the contracts that held is charged to would grant each lease of an occupant,
+// such as a holding. It checks the leases one by one. A single request for the newest of their software releases would
+// not do: if no contract could give a vendor's proof for that release, the request would pass without one.
 func (t *Tables) chargeCoversSessions(p *Pool, held SeatCount, occ occupant) bool {
 	return len(p.MoreContracts) == 0 || !slices.ContainsFunc(t.leasesOf(occ), func(l *Lease) bool {
 		return !t.chargeCovers(p, held, t.requestOf(occupant{product: occ.product, held: occ.held, lease: l}))
 	})
 }
 
-// releaseRefusal refuses a release that the contracts of a holding don't cover, and any release if the holding
-// only waits for its home nodes after the end of its contract.
+// releaseRefusal denies a request for a software release that the contracts of a holding don't cover. It denies any
+// request if such a contract has ended, and the holding only remains until its leases' home nodes have confirmed that.
 func (t *Tables) releaseRefusal(p *Pool, holding *Holding, ask *fsmpb.Checkout) *fsmpb.Refusal {
 	for _, c := range t.contractsOf(p, holding.Held.Charge) {
 		if c.HasEnded(t.Now) && !t.isMovable(holdingOccupant(holding)) {
@@ -421,8 +450,11 @@ func (t *Tables) releaseRefusal(p *Pool, holding *Holding, ask *fsmpb.Checkout) 
 	return nil
 }
 
-// placeSession decides what a session does with the seats that it was given, if its key has a holding
-// already. It sets the holding to join, or gives the session seats of its own, or leaves it to open another.
+// placeSession decides what a session does with the seats that it was given, if its key has a holding already. There
+// are three outcomes:
+//   - It sets r.holding, and the session joins that holding.
+//   - It clears r.holdingRef, and the session keeps the seats to itself.
+//   - It leaves r as it is, and the session opens another holding.
 func (s *State) placeSession(r *Request, held SeatCount) {
 	p := r.pool
 	open := s.Holding(r.holdingRef.key)
@@ -431,20 +463,31 @@ func (s *State) placeSession(r *Request, held SeatCount) {
 	}
 	hasRoom := s.roomIn(p, open, r.holdingRef) > 0
 	mayJoin := s.mayJoin(p, open, r.Ask)
-	switch occ := holdingOccupant(open); {
+	occ := holdingOccupant(open)
+	switch {
 	case hasRoom && mayJoin:
-		// It takes even the room that is kept for an invited ticket, and its seats go to the queue. A further
+		// The session takes even the room that is kept for an invited ticket, and its seats go to the queue. A further
 		// holding would leave that room unused for good (rule H3).
 		r.holding = open
+		return
 	case !s.Follows(rules.SessionsFitTheirSeats):
 		// Earlier rules always open another holding.
+		return
 	case !s.chargeCoversSessions(p, held, occ):
-		// The new seats would not suit the other sessions, so this session keeps them to itself.
+		// The new seats would not suit the other sessions.
 		r.holdingRef = holdingRef{}
-	case hasRoom && open.Number == 0 && s.recharge(p, occ, held):
-		// The person keeps one seat, now of a contract that also grants the new session.
-		r.holding = s.Holding(r.holdingRef.key)
-	case !mayJoin || held.Count != open.Held.Count:
+		return
+	}
+	isOnlyHolding := open.Number == 0
+	if hasRoom && isOnlyHolding {
+		// Try to swap the holding's seats for the new ones, which suit all sessions, so that the person needs only one.
+		if swapped := s.recharge(p, occ, held); swapped {
+			r.holding = s.Holding(r.holdingRef.key)
+			return
+		}
+	}
+	// All holdings of a key must suit all its sessions, and cost the same.
+	if !mayJoin || held.Count != open.Held.Count {
 		r.holdingRef = holdingRef{}
 	}
 }

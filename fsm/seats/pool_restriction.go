@@ -50,16 +50,15 @@ func normalRestriction(field string, r *fsmpb.Restriction) (*fsmpb.Restriction, 
 		plain.CheckList(field+".exclude_emails", next.ExcludeEmails, signed.CheckEmail)); err != nil {
 		return nil, err
 	}
-	for _, pair := range [][2][]string{
+	for _, pair := range []struct{ includes, excludes []string }{
 		{in.domains, out.domains},
 		{slices.Concat(next.IncludeEmails, in.Users), NormalList(slices.Concat(next.ExcludeEmails, out.Users))},
 		{in.Groups, out.Groups},
 		{in.Machines, out.Machines},
 		{in.networks, out.networks},
 	} {
-		includes, excludes := pair[0], pair[1]
-		for _, entry := range includes {
-			if contains(excludes, entry) {
+		for _, entry := range pair.includes {
+			if contains(pair.excludes, entry) {
 				return nil, fmt.Errorf("%s: %s is both included and excluded", field, entry)
 			}
 		}
@@ -141,10 +140,12 @@ func (a *Requester) ExcludedBy(r *fsmpb.Restriction) string {
 	case a.inNetwork(r.ExcludeNetworks), a.ip == "" && len(r.ExcludeNetworks) > 0:
 		return "exclude_networks"
 	case a.IsOneOf(r.IncludeEmails), a.IsOneOf(r.IncludeUsers):
+		// A user who is included by name is allowed even if their domain is excluded.
 		return ""
 	case matchDomain(r.ExcludeDomains, a.domain()):
 		return "exclude_domains"
 	case len(r.IncludeEmails)+Included(r).Len() > 0 && !a.Matches(Included(r)):
+		// Once a restriction includes anybody, it denies everybody else.
 		return "not_included"
 	}
 	return ""
@@ -205,7 +206,7 @@ func (a *Requester) whyExcluded(r *fsmpb.Restriction, rule string) string {
 }
 
 // whyNotIncluded names the kinds of lists that let somebody in, but not their entries, which a
-// client's token must not see.
+// client's token must not see. It returns "" if the reason is simply the user's name or domain.
 func (a *Requester) whyNotIncluded(r *fsmpb.Restriction) string {
 	included := Included(r)
 	needsAddress := len(included.domains) > 0 && a.domain() == ""

@@ -51,9 +51,9 @@ func NormalPool(cmd *fsmpb.Pool) (*fsmpb.Pool, error) {
 	); err != nil {
 		return nil, err
 	}
-	var err error
-	p.Restriction, err = normalRestriction("restriction", p.Restriction)
-	return p, cmp.Or(err, normaliseLoginDomain(p), normaliseProducts(p), normaliseLimits(p))
+	var restrictionErr error
+	p.Restriction, restrictionErr = normalRestriction("restriction", p.Restriction)
+	return p, cmp.Or(restrictionErr, normaliseLoginDomain(p), normaliseProducts(p), normaliseLimits(p))
 }
 
 // poolField is a plain setting of a pool: a number or a boolean that is declared in api/spec/pools.yaml.
@@ -70,7 +70,7 @@ func (f poolField) value(p *fsmpb.Pool) uint64 {
 	m := p.ProtoReflect()
 	field := m.Descriptor().Fields().ByName(f.name)
 	switch {
-	case !m.Has(field):
+	case !m.Has(field): // 0 and false count as not set
 		return 0
 	case field.Kind() == protoreflect.BoolKind:
 		return 1
@@ -197,23 +197,25 @@ func normaliseLoginDomain(p *fsmpb.Pool) error {
 	return nil
 }
 
-// RulesForPool returns the revision of the rules that a pool's definition needs. p may be nil.
+// RulesForPool returns the oldest revision of the state machine's rules that supports all of a pool's definition. p may
+// be nil.
 func RulesForPool(p *fsmpb.Pool) uint32 {
 	revision := rulesForPoolFields(p)
-	setsFollow := p != nil && p.Follow != nil
-	if setsFollow || slices.ContainsFunc(p.GetProducts(), hasStandby) {
+	switch {
+	case p == nil:
+		return revision
+	case p.Follow != nil, slices.ContainsFunc(p.Products, hasStandby):
 		return max(revision, rules.Revision7)
-	}
-	setsFixed := p != nil && p.Fixed != nil
-	if len(p.GetSeats()) > 0 || setsFixed {
+	case len(p.Seats) > 0, p.Fixed != nil:
 		return max(revision, rules.Revision5)
-	}
-	hasTerms := func(product *fsmpb.PoolProduct) bool {
-		return product.GetSeat() != "" || max(product.GetIdleAfter(), product.GetSessions()) != 0
-	}
-	if needsRulesOfWho(p) || p.GetIdleAfter() != 0 || len(p.GetMoreContracts()) > 0 ||
-		slices.ContainsFunc(p.GetProducts(), hasTerms) {
+	case needsRulesOfWho(p), p.GetIdleAfter() != 0, len(p.MoreContracts) > 0,
+		slices.ContainsFunc(p.Products, setsSharingOrIdleLimit):
 		return max(revision, rules.Revision4)
 	}
 	return revision
+}
+
+// setsSharingOrIdleLimit reports whether a product says how sessions share a seat, or when a seat counts as idle.
+func setsSharingOrIdleLimit(product *fsmpb.PoolProduct) bool {
+	return product.GetSeat() != "" || product.GetIdleAfter() != 0 || product.GetSessions() != 0
 }

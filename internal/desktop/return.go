@@ -21,7 +21,8 @@ func (s Store) Return(ctx context.Context, c *client.Client, r Request) (returne
 	// it.
 	var recovered bool
 	if len(found) == 0 {
-		recovered, err = s.recoverBorrow(ctx, c, r, 0)
+		const noKnownLease = 0
+		recovered, err = s.recoverBorrow(ctx, c, r, noKnownLease)
 	} else {
 		recovered, err = s.recoverSuccessor(ctx, c, r, found[0])
 	}
@@ -31,7 +32,9 @@ func (s Store) Return(ctx context.Context, c *client.Client, r Request) (returne
 	// A running program may be extending the borrow.
 	unlock := s.lockBorrowing(ctx)
 	defer unlock()
-	if recovered || slices.ContainsFunc(found, func(e Entry) bool { return !e.Exists() }) {
+	// Read the store again if it has changed, through the recovery above or through such a program.
+	wasRemoved := func(e Entry) bool { return !e.Exists() }
+	if recovered || slices.ContainsFunc(found, wasRemoved) {
 		found = s.borrows(r)
 	}
 	if len(found) == 0 {

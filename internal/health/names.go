@@ -37,7 +37,7 @@ func (r *Report) checkDuplicateUsers(ctx context.Context, c *client.Client, inst
 		for _, a := range page.Value.Accounts {
 			key := names.Key(a.Name)
 			people[key] = append(people[key], fmt.Sprintf("%s (%s, %s)", a.Name, a.Area, noun.AccountState(a).Code))
-			if len(people[key]) == 2 {
+			if len(people[key]) == 2 { // list each person once, however many accounts follow
 				duplicates = append(duplicates, key)
 			}
 		}
@@ -48,16 +48,22 @@ func (r *Report) checkDuplicateUsers(ctx context.Context, c *client.Client, inst
 	}
 	slices.Sort(duplicates)
 	for _, key := range duplicates {
-		repetitions := ""
-		if n := len(people[key]) - 1; n > 1 {
-			repetitions = fmt.Sprintf(" (%d times)", n)
-		}
-		next := fmt.Sprintf(
-			"Merge them into one named user with one license: `licet account rename %d %[2]s %[2]s --merge`%[3]s.",
-			instance.Serial, quoteForShell(key), repetitions)
-		r.Warn("names", next, "instance %d (%s) has %d named users for the same person: %s",
-			instance.Serial, instance.Name, len(people[key]), strings.Join(people[key], ", "))
+		r.warnOfDuplicateUser(instance, key, people[key])
 	}
+}
+
+// warnOfDuplicateUser warns that several accounts have the same normalised name, and says how to merge them.
+func (r *Report) warnOfDuplicateUser(instance apiv1.Instance, name string, accounts []string) {
+	// Each run of the command merges two accounts. The normalised name serves as both the old and the new name.
+	repetitions := ""
+	if merges := len(accounts) - 1; merges > 1 {
+		repetitions = fmt.Sprintf(" (%d times)", merges)
+	}
+	quoted := quoteForShell(name)
+	next := fmt.Sprintf("Merge them into one named user with one license: `licet account rename %d %s %s --merge`%s.",
+		instance.Serial, quoted, quoted, repetitions)
+	r.Warn("names", next, "instance %d (%s) has %d named users for the same person: %s",
+		instance.Serial, instance.Name, len(accounts), strings.Join(accounts, ", "))
 }
 
 // checkRestrictions warns of users whom a pool, or one of its products, both includes and excludes.

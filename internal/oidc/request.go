@@ -65,7 +65,7 @@ func (c *Client) send(ctx context.Context, endpoint Endpoint, form url.Values) (
 			bestErr = failure
 		}
 		if failure.retry > 0 {
-			break
+			break // the failure is temporary, so another way of authenticating wouldn't help
 		}
 	}
 	return bestReply, bestErr
@@ -73,16 +73,18 @@ func (c *Client) send(ctx context.Context, endpoint Endpoint, form url.Values) (
 
 // senders returns the ways of authenticating the client, in the order in which to try them.
 func (c *Client) senders() []Sender {
+	const inHeader, inForm = true, false // where the client's credentials go
 	switch {
 	case c.Secret != "":
-		return []Sender{c.directSender(true), c.directSender(false)}
+		return []Sender{c.directSender(inHeader), c.directSender(inForm)}
 	case c.Relay == nil:
-		return []Sender{c.directSender(false)}
-	case c.Relayed:
-		return []Sender{c.relay, c.directSender(false)}
+		return []Sender{c.directSender(inForm)}
+	case c.Relayed: // the relay has worked before
+		return []Sender{c.relay, c.directSender(inForm)}
 	}
-	// Entra ID has clients that need a secret for the console, and refuse one from the command line.
-	return []Sender{c.directSender(false), c.relay}
+	// Try without a secret first. Entra ID has clients that need a secret for the console, and refuse one from the
+	// command line.
+	return []Sender{c.directSender(inForm), c.relay}
 }
 
 // relay is the Sender that goes through a licet node, which adds the client's secret. It records a success in
@@ -93,7 +95,8 @@ func (c *Client) relay(ctx context.Context, endpoint Endpoint, form url.Values) 
 	return reply, err
 }
 
-// directSender returns a Sender that puts the client's secret into the header, or else into the form.
+// directSender returns a Sender that contacts the provider itself. The client's id and secret go into the Authorization
+// header if inHeader is true, and otherwise into the form. DeviceEndpoint always gets the id in the form too.
 func (c *Client) directSender(inHeader bool) Sender {
 	return func(ctx context.Context, endpoint Endpoint, form url.Values) (Reply, error) {
 		form = maps.Clone(form)

@@ -16,7 +16,8 @@ import (
 )
 
 // A day record stores one day's events. For each pool, it has two kinds of page: one with the requests, and one with
-// the time for which seats were used.
+// the time for which seats were used. A node stores the records of past days. The records of other periods are built on
+// demand. Where canShare allows it, they are built once and shared by the reports of all hosted customers.
 
 // dayReader reads the events of a report's period pool by pool, from one kind of page. It uses the stored day
 // records, and builds the missing ones from the audit entries.
@@ -35,6 +36,7 @@ type dayReader struct {
 // withDayReader calls read with a reader for one kind of page. Requests are read from a day before the report starts,
 // because with a different number of seats, different people would hold them at the start.
 func (r *reportRun) withDayReader(kind int, read func(*dayReader) error) error {
+	// This second run only finds out where the audit trail begins.
 	oldest := &reportRun{source: r.source, question: Question{Span: core.Span{To: r.question.To}}}
 	if err := cmp.Or(r.seek(r.question.From), oldest.seek(time.Time{})); err != nil {
 		return err
@@ -45,7 +47,8 @@ func (r *reportRun) withDayReader(kind int, read func(*dayReader) error) error {
 		start:          r.From,
 		productPattern: []byte(" " + r.question.Product + " "),
 	}
-	if oldest.startAfter == 0 {
+	hasFirstEntry := oldest.startAfter == 0
+	if hasFirstEntry {
 		reader.clusterCreated = oldest.From
 	}
 	if kind == dayrecord.RequestsPage {
@@ -64,17 +67,21 @@ func (r *reportRun) withDayReader(kind int, read func(*dayReader) error) error {
 
 // wantsPage reports whether the report needs a page, given the page's entry in a record's index.
 func (r *dayReader) wantsPage(pool, products []byte, kind int) bool {
-	if r.question.Pool != "" {
-		return kind == r.pageKind && string(pool) == r.question.Pool
+	switch {
+	case kind != r.pageKind:
+		return false
+	case r.question.Pool != "":
+		return string(pool) == r.question.Pool
+	case !r.source.ownPools.Contains(pool): // a hosted customer's report reads only their own pools
+		return false
 	}
-	return kind == r.pageKind && r.source.ownPools.Contains(pool) &&
-		(r.question.Product == "" || bytes.Contains(products, r.productPattern))
+	return r.question.Product == "" || bytes.Contains(products, r.productPattern)
 }
 
 // openRecords opens the stored records of the period, and builds the records for the time before, between and after
 // them.
 func (r *dayReader) openRecords() error {
-	next := r.start
+	next := r.start // the first moment that r.records doesn't cover yet
 	end := r.endTime(r.source.Now)
 	groups := dayrecord.GroupMask(r.source.ownPools)
 	for _, date := range r.source.daysWithRecord() {
@@ -83,7 +90,7 @@ func (r *dayReader) openRecords() error {
 		}
 		record, err := dayrecord.Open(r.source.dayRecordPath(date), &r.buffer, groups, r.wantsPage)
 		if err != nil {
-			continue
+			continue // the day is built from the audit entries instead
 		}
 		// A day with a flaw in its history is rebuilt from the audit entries, which yields the notes on the flaw.
 		if record.HasRemarks {
@@ -95,8 +102,8 @@ func (r *dayReader) openRecords() error {
 		r.records = append(r.records, record)
 		next = date.Add(calc.Day)
 		r.Until = date.Add(calc.Day)
-		if cmp.Or(err, r.yield()) != nil {
-			return cmp.Or(err, r.stopErr)
+		if err := cmp.Or(err, r.yield()); err != nil {
+			return err
 		}
 	}
 	return r.addRemainingRecords(next)
@@ -104,8 +111,10 @@ func (r *dayReader) openRecords() error {
 
 // addRemainingRecords adds the records for the time after the last stored one.
 func (r *dayReader) addRemainingRecords(next time.Time) error {
-	// The audit trail, or a day in the user's time zone, may start in the middle of a day of UTC.
-	if midnight := next.Add(calc.Day - 1).Truncate(calc.Day); !r.isPastEnd(midnight) && r.canShare(next, midnight) {
+	// The audit trail, or a day in the user's time zone, may start in the middle of a day of UTC. The cache of the
+	// current days starts at midnight, so build the part before midnight separately.
+	midnight := next.Add(calc.Day - time.Nanosecond).Truncate(calc.Day) // next, rounded up
+	if !r.isPastEnd(midnight) && r.canShare(next, midnight) {
 		before, err := r.buildRecords(next, midnight)
 		r.records = append(r.records, before...)
 		next = midnight
@@ -113,10 +122,11 @@ func (r *dayReader) addRemainingRecords(next time.Time) error {
 			return err
 		}
 	}
-	if !r.isPastEnd(r.source.Now) {
+	includesNow := !r.isPastEnd(r.source.Now)
+	if includesNow {
 		addedFromCache := r.source.Stats.addCurrentDays(r, next)
 		if addedFromCache {
-			return r.stopErr
+			return r.stopErr // nil, unless the report was stopped meanwhile
 		}
 	}
 	rest, err := r.buildRecords(next, r.question.To)
@@ -130,7 +140,8 @@ func (r *dayReader) buildRecords(from, to time.Time) (list []*dayrecord.Record, 
 		return nil, nil
 	}
 	// Building records accounts for at most half of the progress. Each call takes half of what is left of that.
-	donePercent := r.percent + (50-min(r.percent, 50))/2
+	const buildPercent = 50
+	donePercent := r.percent + max(buildPercent-r.percent, 0)/2
 	err = r.runPart(core.Span{Pool: r.question.Pool, From: from, To: to}, donePercent, func(part *reportRun) error {
 		if r.canShare(from, to) {
 			list, err = r.source.Stats.sharedDayRecords(part)
@@ -147,22 +158,29 @@ func (r *dayReader) buildRecords(from, to time.Time) (list []*dayrecord.Record, 
 	return list, err
 }
 
-// buildDayRecords builds the records of the run's period from the audit entries. reader is as for dayBuilder.record.
+// buildDayRecords builds the records of the run's period from the audit entries. Unless reader is nil, the
+// record of an unfinished last day has only the pages that reader wants.
 func (r *reportRun) buildDayRecords(reader *dayReader) (list []*dayrecord.Record, err error) {
 	builder, err := r.newDayBuilder(func(record *dayrecord.Record) error {
 		list = append(list, record)
 		return nil
 	})
-	if err == nil {
-		err = builder.readNewEntries()
+	if err != nil {
+		return list, err
 	}
-	if err == nil && !builder.date.IsZero() && !builder.date.Equal(r.question.To) {
+	if err := builder.readNewEntries(); err != nil {
+		return list, err
+	}
+	// The builder has passed on only the finished days.
+	hasUnfinishedDay := !builder.date.IsZero() && !builder.date.Equal(r.question.To)
+	if hasUnfinishedDay {
 		list = append(list, builder.record(r.Until, reader))
 	}
-	return list, err
+	return list, nil
 }
 
-// eachPool visits the pools that the report is about, or only those in which somebody got no seat at once.
+// eachPool visits the pools that the report is about. With onlyDenied, it skips those in which everybody got a seat at
+// once, unless the question names the pool.
 func (r *dayReader) eachPool(onlyDenied bool, visit func(pool string) error) error {
 	pools := map[string]bool{}
 	for _, record := range r.records {
@@ -183,17 +201,17 @@ func (r *dayReader) eachPool(onlyDenied bool, visit func(pool string) error) err
 }
 
 // visitEvents visits the events of a pool that the user may see.
-func (r *dayReader) visitEvents(pool string, visit func(*events.Event)) (err error) {
+func (r *dayReader) visitEvents(pool string, visit func(*events.Event)) error {
 	isVisible := func(p *fsmpb.Pool, at time.Time) bool { return r.source.Covers == nil || r.source.Covers(p, at) }
 	pageDecoder := dayrecord.Decoder{Pool: pool}
 	key := dayrecord.PageKey{Pool: pool, Kind: r.pageKind}
 	site := ""
 	visible := isVisible(&fsmpb.Pool{Name: pool}, r.start)
-	for i := 0; i < len(r.records) && err == nil; i++ {
+	for i := range r.records {
 		if err := r.loadPage(i, key); err != nil {
 			return err
 		}
-		err = pageDecoder.Decode(r.buffer, r.records[i].Date, func(event *events.Event) {
+		decodeErr := pageDecoder.Decode(r.buffer, r.records[i].Date, func(event *events.Event) {
 			if event.Kind == events.Defined {
 				site = event.Definition.Pool.Site
 				visible = isVisible(event.Definition.Pool, event.At)
@@ -205,9 +223,11 @@ func (r *dayReader) visitEvents(pool string, visit func(*events.Event)) (err err
 				visit(event)
 			}
 		})
-		err = cmp.Or(err, r.yield())
+		if err := cmp.Or(decodeErr, r.yield()); err != nil {
+			return err
+		}
 	}
-	return err
+	return nil
 }
 
 // loadPage reads a page of the i-th record into the buffer. If the record is damaged, it is rebuilt from the audit

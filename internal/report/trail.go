@@ -18,6 +18,9 @@ import (
 // This file reads the audit trail into a report's ledger. Beside the trail, a node stores seat snapshots, each with all
 // pools, leases and tickets as of one audit entry. They let a report start in the middle of the trail, and recover
 // after a gap or a restored backup.
+//
+// Source.Last is the newest audit entry of the node that runs the report. It is 0 for an offline report, which has only
+// the files.
 
 // listSnapshots lists the seat snapshots, with their times corrected for clock setbacks.
 func (r *reportRun) listSnapshots() {
@@ -52,13 +55,16 @@ func (s Source) firstEntry() (*trail.Write, error) {
 // audit trail doesn't reach back that far, the report starts later.
 func (r *reportRun) seek(from time.Time) error {
 	first, err := r.source.firstEntry()
-	if err == nil && r.source.Last == 0 {
-		r.source.Setbacks, err = auditdir.FindSetbacks(r.source.Path)
-	}
-	switch {
-	case err != nil:
+	if err != nil {
 		return err
-	case first == nil:
+	}
+	if offline := r.source.Last == 0; offline {
+		// No node can say when the cluster's clock was set back, so search the files.
+		if r.source.Setbacks, err = auditdir.FindSetbacks(r.source.Path); err != nil {
+			return err
+		}
+	}
+	if first == nil {
 		return core.Faultf(core.NoRows, "the audit trail is empty")
 	}
 	first = auditdir.WithCorrectedTime(first, r.source.Setbacks)
@@ -72,16 +78,25 @@ func (r *reportRun) seek(from time.Time) error {
 	if r.startAfter > 0 {
 		r.seekInTrimmedTrail(first, from)
 	}
-	for i, snapshot := range r.snapshots {
-		if snapshot.Seq >= r.startAfter && snapshot.Seq <= r.source.Last &&
-			calc.TimeFromMs(snapshot.WallMs).Before(from) {
-			r.pendingSnapshot = &r.snapshots[i]
-		}
+	if snapshot := r.lastSnapshotBefore(from); snapshot != nil {
+		r.pendingSnapshot = snapshot
 	}
 	if r.pendingSnapshot != nil {
 		r.startAfter = r.pendingSnapshot.Seq
 	}
 	return nil
+}
+
+// lastSnapshotBefore returns the last snapshot before a time that lies between r.startAfter and Source.Last, or nil.
+// An offline report thus skips no audit entries. It prefers them to snapshots, because they can be verified.
+func (r *reportRun) lastSnapshotBefore(at time.Time) (last *audit.SeatSnapshot) {
+	for i, snapshot := range r.snapshots {
+		inRange := r.startAfter <= snapshot.Seq && snapshot.Seq <= r.source.Last
+		if inRange && calc.TimeFromMs(snapshot.WallMs).Before(at) {
+			last = &r.snapshots[i]
+		}
+	}
+	return last
 }
 
 // seekInTrimmedTrail handles an audit trail whose first entries were deleted. Only a snapshot can say who had seats
@@ -110,9 +125,9 @@ func (r *reportRun) readEvents(visit func(*events.Event)) error {
 	}
 	r.startAfter = max(r.startAfter, r.ledger.Last)
 	now := r.source.Now
-	failure := r.loadDueSnapshot(r.startAfter)
-	err := auditdir.Walk(r.source.Path, r.startAfter, func(entry *trail.Write, _ *auditfile.Hash) bool {
-		if failure != nil || r.source.endsBefore(entry.Seq) {
+	applyErr := r.loadDueSnapshot(r.startAfter)
+	readErr := auditdir.Walk(r.source.Path, r.startAfter, func(entry *trail.Write, _ *auditfile.Hash) bool {
+		if applyErr != nil || r.source.endsBefore(entry.Seq) {
 			return false
 		}
 		entry = auditdir.WithCorrectedTime(entry, r.source.Setbacks)
@@ -123,13 +138,13 @@ func (r *reportRun) readEvents(visit func(*events.Event)) error {
 		if r.isPastEnd(calc.TimeFromMs(entry.WallMs)) {
 			return false
 		}
-		failure = r.applyEntry(entry)
-		return failure == nil
+		applyErr = r.applyEntry(entry)
+		return applyErr == nil
 	})
 	r.rememberPools(r.ledger)
 	r.Until = r.endTime(calc.Later(now, r.ledger.End))
 	r.poolFound = r.poolFound || r.ledger.Pools[r.question.Pool] != nil
-	return cmp.Or(failure, err)
+	return cmp.Or(applyErr, readErr)
 }
 
 // snapshotNeeded returns 0 if the ledger can go on with an entry. After a gap or a restored backup, it returns the
@@ -159,6 +174,19 @@ func (r *reportRun) applyEntry(entry *trail.Write) error {
 	if err := cmp.Or(r.loadDueSnapshot(entry.Seq-1), r.ledger.Apply(entry)); err != nil {
 		return err
 	}
+	r.noteRestoreOrSetback(entry)
+	r.Rows++
+	if r.source.Last > r.startAfter {
+		done := entry.Seq - r.startAfter
+		total := r.source.Last - r.startAfter
+		r.percent = int(min(100, 100*done/total))
+	}
+	return cmp.Or(r.loadDueSnapshot(entry.Seq), r.yield())
+}
+
+// noteRestoreOrSetback adds a remark if the entry that was just applied restored a backup or set the clock back. After
+// a restore, it also selects the snapshot from which the ledger learns the restored seats.
+func (r *reportRun) noteRestoreOrSetback(entry *trail.Write) {
 	now := r.ledger.End
 	if entry.Kind == events.KindRestore {
 		r.pendingSnapshot = r.snapshotFrom(entry.Seq)
@@ -171,11 +199,6 @@ func (r *reportRun) applyEntry(entry *trail.Write) error {
 				"what happened at a later time before that counts for that moment",
 			calc.FormatTime(calc.TimeFromMs(setback.FromMs)), calc.FormatTime(calc.TimeFromMs(setback.ToMs)))
 	}
-	r.Rows++
-	if r.source.Last > r.startAfter {
-		r.percent = int(min(100, 100*(entry.Seq-r.startAfter)/(r.source.Last-r.startAfter)))
-	}
-	return cmp.Or(r.loadDueSnapshot(entry.Seq), r.yield())
 }
 
 // skipToSnapshot leaves out the time up to the first snapshot at or after an audit entry, or up to next if there is

@@ -10,13 +10,20 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
-// speller rewrites the names in a command, with one function for each kind of name.
+// speller rewrites the names in a command, with one function for each kind of name. To "spell" a name is to turn it
+// from what somebody typed into the form in which the state stores it. A serial identifies an instance.
 type speller struct {
 	person  func(name string) string
 	account func(serial uint64, name string) string
 	// areas returns the function that spells the areas of a contract, or of an instance if contract is empty.
 	areas    func(contract string, serial uint64) func(name string) string
 	checkout func(*fsmpb.Checkout)
+}
+
+// instanceArea spells one area of an instance.
+func (s speller) instanceArea(serial uint64, area string) string {
+	spellArea := s.areas("", serial)
+	return spellArea(area)
 }
 
 // rewriteCommand rewrites the names in any kind of command, in place.
@@ -55,22 +62,22 @@ func (s speller) rewriteCommand(body *fsmpb.Body) {
 	}
 }
 
-// rewriteAccountCommand rewrites the names in account commands. It skips staged lists, because clients
-// refer to them by checksum. Package api stages a corrected copy instead.
+// rewriteAccountCommand rewrites the names in account commands. It skips lists of accounts that were uploaded
+// beforehand (staged), because clients refer to them by checksum. Package api stages a corrected copy instead.
 func (s speller) rewriteAccountCommand(body *fsmpb.Body) {
 	switch k := body.GetKind().(type) {
 	case *fsmpb.Body_CreateAccount:
 		k.CreateAccount.Name = s.account(k.CreateAccount.Serial, k.CreateAccount.Name)
-		k.CreateAccount.Area = s.areas("", k.CreateAccount.Serial)(k.CreateAccount.Area)
+		k.CreateAccount.Area = s.instanceArea(k.CreateAccount.Serial, k.CreateAccount.Area)
 	case *fsmpb.Body_AddReported:
-		k.AddReported.Area = s.areas("", k.AddReported.Serial)(k.AddReported.Area)
+		k.AddReported.Area = s.instanceArea(k.AddReported.Serial, k.AddReported.Area)
 	case *fsmpb.Body_BlockAccount:
 		k.BlockAccount.Name = s.account(k.BlockAccount.Serial, k.BlockAccount.Name)
 	case *fsmpb.Body_UnblockAccount:
 		k.UnblockAccount.Name = s.account(k.UnblockAccount.Serial, k.UnblockAccount.Name)
 	case *fsmpb.Body_MoveAccount:
 		k.MoveAccount.Name = s.account(k.MoveAccount.Serial, k.MoveAccount.Name)
-		k.MoveAccount.Area = s.areas("", k.MoveAccount.Serial)(k.MoveAccount.Area)
+		k.MoveAccount.Area = s.instanceArea(k.MoveAccount.Serial, k.MoveAccount.Area)
 	case *fsmpb.Body_ExemptAccount:
 		k.ExemptAccount.Name = s.account(k.ExemptAccount.Serial, k.ExemptAccount.Name)
 	case *fsmpb.Body_DeleteAccount:
@@ -135,13 +142,14 @@ func (s speller) rewriteRestriction(r *fsmpb.Restriction) {
 // non-ASCII capitals and accents itself.
 func spellGroups(lists ...[]string) { speller{person: names.Person}.rewritePeople(lists...) }
 
-// spellMachines normalises host names. A pattern keeps its domain, even a local one.
+// spellMachines normalises host names, which drops a suffix such as ".local". A pattern such as "*.local" keeps it.
 func spellMachines(lists ...[]string) {
 	for _, list := range lists {
 		for i, name := range list {
-			list[i] = names.Machine(name)
 			if strings.Contains(name, "*") {
 				list[i] = strings.ToLower(names.Person(name))
+			} else {
+				list[i] = names.Machine(name)
 			}
 		}
 	}

@@ -69,15 +69,16 @@ func (o *Outsiders) isForeign(node string) bool {
 	return found
 }
 
-// recordCaller remembers the sender of a probe if this node may belong to the sender's cluster.
+// recordCaller remembers the sender of a probe if this node may belong to the sender's cluster: this node has no
+// cluster yet, or has a different one, or has missed a recovery.
 func (g *Guard) recordCaller(caller string, request *clusterpb.ProbeRequest) {
 	ownCluster, _ := g.core.Identity.Cluster()
-	switch {
-	case request.Cluster == "" && request.AppliedIndex == 0:
-		// The caller has no data.
-	case ownCluster == "",
-		identity.IsOtherCluster(ownCluster, request.Cluster),
-		request.RecoveredMs > g.core.Identity.Recovery().AtMs:
+	callerIsEmpty := request.Cluster == "" && request.AppliedIndex == 0
+	if callerIsEmpty {
+		return
+	}
+	outsideCallersCluster := ownCluster == "" || identity.IsOtherCluster(ownCluster, request.Cluster)
+	if outsideCallersCluster || request.RecoveredMs > g.core.Identity.Recovery().AtMs {
 		g.Outsiders.Add(caller, request.Address)
 	}
 }

@@ -22,19 +22,22 @@ func (w *Writer) DryRun(view *fsm.View, c *fsmpb.Command) (*fsmpb.Outcome, error
 	if !setsClock(c) {
 		return view.DryRun(c, w.timekeeper.Wall().UnixMilli())
 	}
-	now := clock.Later(w.timekeeper.ClusterTime(), w.timekeeper.Wall())
-	return view.At(now.UnixMilli()).DryRun(c, w.core.Clock.Wall().UnixMilli())
+	// Imitate the two entries of setClock: first advance the state to the cluster's present time, and then run the
+	// command at the time of this machine's clock. Unlike timekeeper.Wall, that clock includes any jump.
+	clusterNow := clock.Later(w.timekeeper.ClusterTime(), w.timekeeper.Wall())
+	advanced := view.At(clusterNow.UnixMilli())
+	return advanced.DryRun(c, w.core.Clock.Wall().UnixMilli())
 }
 
 // setClock commits a SetClock in its own entry, stamped with the wall clock (rule D5).
 func (w *Writer) setClock(term uint64, c *fsmpb.Command) answer {
 	body, fault := w.decodeCommand(c)
-	if fault == nil {
-		// Commit an empty entry first, so that the time since the last entry counts against leases. That time would
-		// be lost if the next entry set the clock back.
-		_, fault = w.Commit(term, nil, nil)
-	}
 	if fault != nil {
+		return answer{err: fault}
+	}
+	// Commit an empty entry first, so that the time since the last entry counts against leases. That time would be lost
+	// if the next entry set the clock back.
+	if _, fault := w.Commit(term, nil, nil); fault != nil {
 		return answer{err: fault}
 	}
 	// Block all other stamps until the outcome is known, because an entry with the old time would

@@ -76,6 +76,7 @@ func newInstaller(s *command.Session, joining bool) (*installer, error) {
 	if err := inst.chooseName(); err != nil {
 		return nil, err
 	}
+	inst.makeDataDirAbsolute()
 	if err := inst.checkDataDir(joining); err != nil {
 		return nil, err
 	}
@@ -127,10 +128,12 @@ func (inst *installer) keepFormerSettings() error {
 		delete(inst.settings, key)
 	}
 	if former.HTTP.Cert == former.TLS.Cert {
+		// The API used the node's certificate, which was dropped above.
 		delete(inst.settings, "http.cert")
 		delete(inst.settings, "http.key")
 	}
 	if former.Node.Site == former.Node.ID {
+		// The site defaults to the node's name, and should follow it if the name changes.
 		delete(inst.settings, "node.site")
 	}
 	return nil
@@ -152,14 +155,17 @@ func (inst *installer) chooseName() error {
 			"hyphens, and don't start with a hyphen", name)
 	}
 	inst.settings["node.id"] = []string{name}
-	if !filepath.IsAbs(inst.dataDir()) {
-		inst.settings["node.data_dir"] = []string{filepath.Join(inst.dir, inst.dataDir())}
-	}
 	return nil
 }
 
+func (inst *installer) makeDataDirAbsolute() {
+	if !filepath.IsAbs(inst.dataDir()) {
+		inst.settings["node.data_dir"] = []string{filepath.Join(inst.dir, inst.dataDir())}
+	}
+}
+
 // checkDataDir fails if the data directory belongs to another node, or to a current or former member. The exception
-// is a repeated join of a node that was never reached.
+// is a repeated join of a node that was never reached, for which it sets inst.neverReached.
 func (inst *installer) checkDataDir(joining bool) error {
 	existing, err := cluster.DirectoryOf(inst.dataDir())
 	resetHint := "To start over, stop the node and empty " + inst.dataDir() + "."
@@ -288,7 +294,7 @@ func (inst *installer) renderFiles(shared config.Shared) (map[string][]byte, err
 			err)
 	}
 	maps.Copy(settings, inst.settings)
-	settings["cluster.expect"] = []string{"0"}
+	settings["cluster.expect"] = []string{"0"} // the service must never create a cluster when it starts
 	files[configFile] = fmt.Appendf(nil,
 		"# Written by `licet %s`. You can edit this file; `licet cluster config example` explains every key.\n%s",
 		inst.Name(), settings.YAML())

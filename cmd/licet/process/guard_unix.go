@@ -15,6 +15,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
+// licet runs a user's program under a guard process, which pauses or ends the job if licet can't keep its seat. The job
+// is the program with all the processes that it starts. licet and the guard exchange JSON messages over a socket.
+
 // guardName lacks the word licet, so that killing licet by name doesn't kill the guard.
 const guardName = "seat-guard"
 
@@ -87,8 +90,9 @@ type guard struct {
 	program int
 	// pending are the signals that licet has received, and that are not forwarded yet.
 	pending []syscall.Signal
-	// early are the signals that the group got while the program was being started.
-	early map[syscall.Signal]bool
+	// signalsDuringStart are the signals that the group got while the program was being started. The program may have
+	// missed them, so they are forwarded as if only licet had received them.
+	signalsDuringStart map[syscall.Signal]bool
 	// cancelSignal is the last signal that told the job to end. sentToGroup is true if the whole group received it.
 	cancelSignal syscall.Signal
 	sentToGroup  bool
@@ -102,9 +106,9 @@ type childExit struct {
 
 // serve reads licet's start message, starts the program, and supervises it until the job is over.
 func (g *guard) serve(socket *json.Decoder) {
-	early := make(chan os.Signal, 16)
-	signal.Notify(early, forwardedSignals...)
-	// A second channel keeps these signals caught after the first is stopped.
+	duringStart := make(chan os.Signal, 16)
+	signal.Notify(duringStart, forwardedSignals...)
+	// Nobody reads this second channel. It keeps the signals from killing the guard once start has stopped the first.
 	signal.Notify(make(chan os.Signal, 1), forwardedSignals...)
 	setProcessName(guardName)
 	adoptOrphans()
@@ -114,31 +118,43 @@ func (g *guard) serve(socket *json.Decoder) {
 	}
 	g.enforcer = enforcer{Terms: launch.Terms, processSet: g}
 	control := make(chan controlMessage)
-	go func() {
-		defer close(control)
-		for {
-			var message controlMessage
-			if socket.Decode(&message) != nil {
-				return
-			}
-			control <- message
-		}
-	}()
+	go readControlMessages(socket, control)
 	g.witness = startWitness()
 	defer g.witness.close()
-	// If licet was stopped for a while, the seat may be somebody else's by now. Wait for a new deadline.
-	for g.isPastDeadline(time.Now()) {
-		message, open := <-control
-		if !open || message.End {
-			g.sendReport(report{Ended: true, Wait: syscall.WaitStatus(syscall.SIGKILL)})
-			return
-		}
-		g.handleMessage(message)
+	mayStart := g.awaitFutureDeadline(control)
+	if !mayStart {
+		g.sendReport(report{Ended: true, Wait: syscall.WaitStatus(syscall.SIGKILL)})
+		return
 	}
-	started := g.start(launch, early)
+	started := g.start(launch, duringStart)
 	if started {
 		g.watch(control)
 	}
+}
+
+// readControlMessages passes licet's messages to control, and closes control when licet has exited.
+func readControlMessages(socket *json.Decoder, control chan<- controlMessage) {
+	defer close(control)
+	for {
+		var message controlMessage
+		if socket.Decode(&message) != nil {
+			return
+		}
+		control <- message
+	}
+}
+
+// awaitFutureDeadline waits for a new deadline if the current one has passed. That happens if licet was stopped for a
+// while, and the seat may be somebody else's by now. It returns false if licet exits or ends the job instead.
+func (g *guard) awaitFutureDeadline(control <-chan controlMessage) bool {
+	for g.isPastDeadline(time.Now()) {
+		message, open := <-control
+		if !open || message.End {
+			return false
+		}
+		g.handleMessage(message)
+	}
+	return true
 }
 
 func (g *guard) sendReport(r report) {
@@ -148,7 +164,7 @@ func (g *guard) sendReport(r report) {
 
 // start starts the program, and moves the guard to a new session. If the guard only changed its process group, Ctrl-Z
 // would stop the job even where no shell can resume it.
-func (g *guard) start(launch startMessage, early chan os.Signal) bool {
+func (g *guard) start(launch startMessage, duringStart chan os.Signal) (started bool) {
 	path := string(launch.Path)
 	args := make([]string, len(launch.Args))
 	for i, arg := range launch.Args {
@@ -167,18 +183,18 @@ func (g *guard) start(launch startMessage, early chan os.Signal) bool {
 		g.program, err = syscall.ForkExec(shell, append([]string{shell, path}, args[1:]...), attr)
 	}
 	if err != nil {
-		errno := syscall.EINVAL
+		errno := syscall.EINVAL // the default, if err has no error number
 		errors.As(err, &errno)
 		g.sendReport(report{Ended: true, Errno: errno})
 		return false
 	}
 	_, _ = unix.Setsid() // it fails only for the leader of a group
-	signal.Stop(early)
-	g.early = map[syscall.Signal]bool{}
-	for len(early) > 0 {
-		g.early[signalNumber(<-early)] = true
+	signal.Stop(duringStart)
+	g.signalsDuringStart = map[syscall.Signal]bool{}
+	for len(duringStart) > 0 {
+		g.signalsDuringStart[signalNumber(<-duringStart)] = true
 	}
-	g.sendReport(report{})
+	g.sendReport(report{Ended: false})
 	return true
 }
 
@@ -187,7 +203,8 @@ func (g *guard) watch(control <-chan controlMessage) {
 	exits := make(chan childExit, 64)
 	go reapChildren(exits)
 	var forwardTimer <-chan time.Time
-	for enforceTimer := time.NewTimer(0); ; {
+	enforceTimer := time.NewTimer(0)
+	for {
 		if forwardTimer == nil && len(g.pending) > 0 {
 			// A sender that signals one process at a time, as systemd does, needs a moment to reach the witness.
 			forwardTimer = time.After(shortInterval)
@@ -199,7 +216,7 @@ func (g *guard) watch(control <-chan controlMessage) {
 				return
 			}
 			if !open {
-				control = nil
+				control = nil // stop selecting the closed channel
 				message.End = true
 			}
 			g.handleMessage(message)
@@ -258,16 +275,11 @@ func (g *guard) handleExit(e childExit, more bool) bool {
 		g.program = 0
 		g.sendReport(report{Ended: true, Wait: e.wait})
 		if g.Leave && !g.isTerminating() {
+			// The job's terms let the remaining processes run on without a guard, so none may stay paused.
 			g.resume()
 			return true
 		}
-		// Forward the cancel signal to the remaining processes, unless the program handled Ctrl-C and exited
-		// normally.
-		fromKeyboard := g.sentToGroup && (g.cancelSignal == syscall.SIGINT || g.cancelSignal == syscall.SIGQUIT)
-		handledByProgram := fromKeyboard && e.wait.Signal() <= 0
-		if g.cancelSignal != 0 && !g.isTerminating() && !handledByProgram {
-			g.signalMembers(g.cancelSignal, g.sentToGroup)
-		}
+		g.cancelRemainingProcesses(e.wait)
 	}
 	if g.program == 0 && !more && len(g.members()) == 0 {
 		// The witness is the last child. Its exit ends reapChildren, and thus watch.
@@ -276,12 +288,23 @@ func (g *guard) handleExit(e childExit, more bool) bool {
 	return false
 }
 
+// cancelRemainingProcesses forwards the cancel signal, if there was one, to the processes that outlive the program. It
+// spares them if the program handled Ctrl-C and exited normally.
+func (g *guard) cancelRemainingProcesses(programExit syscall.WaitStatus) {
+	fromKeyboard := g.sentToGroup && (g.cancelSignal == syscall.SIGINT || g.cancelSignal == syscall.SIGQUIT)
+	killedBySignal := programExit.Signal() > 0
+	handledByProgram := fromKeyboard && !killedBySignal
+	if g.cancelSignal != 0 && !g.isTerminating() && !handledByProgram {
+		g.signalMembers(g.cancelSignal, g.sentToGroup)
+	}
+}
+
 // forwardPending forwards the pending signals to the program or, if it has exited, to the remaining processes. It
 // skips processes that already received a signal through their process group.
 func (g *guard) forwardPending() {
 	groupSignals := g.witness.receivedSignals()
 	for _, sig := range g.pending {
-		sentToGroup := groupSignals[sig] && !g.early[sig]
+		sentToGroup := groupSignals[sig] && !g.signalsDuringStart[sig]
 		if IsCancelSignal(sig) {
 			g.cancelSignal = sig
 			g.sentToGroup = sentToGroup
@@ -298,7 +321,7 @@ func (g *guard) forwardPending() {
 		}
 	}
 	g.pending = nil
-	g.early = nil
+	g.signalsDuringStart = nil
 }
 
 // signalMembers signals the job's processes. If sentToGroup is true, it skips those in licet's process group.
@@ -320,6 +343,7 @@ func (g *guard) members() map[int]processInfo {
 	return all
 }
 
+// signal implements processSet. It signals all of the job's processes.
 func (g *guard) signal(sig syscall.Signal) {
 	g.signalMembers(sig, false)
 	if sig == syscall.SIGTERM {

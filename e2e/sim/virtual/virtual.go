@@ -19,15 +19,24 @@ func Prepare(root string) error {
 	if err != nil {
 		return err
 	}
-	err = os.CopyFS(dir, os.DirFS(filepath.Join(root, "internal", "report", "testdata", "released", "552d427")))
+	sampleTrail := filepath.Join(root, "internal", "report", "testdata", "released", "552d427")
+	err = os.CopyFS(dir, os.DirFS(sampleTrail))
 	if err == nil {
-		date := time.Date(2026, 3, 3, 0, 0, 0, 0, time.UTC)
-		s := report.Source{Path: dir, Last: 24, Now: date.Add(49 * time.Hour), Yield: func(int) error { return nil }}
-		kept := report.UpdateDayRecords(s)
-		_, err = s.Answer(
-			report.Question{Kind: "seat-hours", By: "user", Span: core.Span{From: date, To: date.AddDate(0, 0, 1)}},
-		)
-		err = errors.Join(kept, err)
+		err = writeAndReadDayRecord(dir)
 	}
 	return errors.Join(err, os.RemoveAll(dir))
+}
+
+// writeAndReadDayRecord writes the day records of the sample audit trail in dir, and runs a report that reads one.
+func writeAndReadDayRecord(dir string) error {
+	// The sample has entries for this day, and ends two days later with entry 24.
+	day := time.Date(2026, 3, 3, 0, 0, 0, 0, time.UTC)
+	sampleEnd := time.Date(2026, 3, 5, 1, 0, 0, 0, time.UTC)
+	const lastEntry = 24
+
+	source := report.Source{Path: dir, Last: lastEntry, Now: sampleEnd, Yield: func(int) error { return nil }}
+	writeErr := report.UpdateDayRecords(source)
+	question := report.Question{Kind: "seat-hours", By: "user", Span: core.Span{From: day, To: day.AddDate(0, 0, 1)}}
+	_, readErr := source.Answer(question)
+	return errors.Join(writeErr, readErr)
 }

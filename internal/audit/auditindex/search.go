@@ -9,8 +9,9 @@ import (
 	"github.com/licet/licet/internal/audit/auditfile"
 )
 
-// Search uses Bloom filters to find the parts of an audit directory that may have entries with some terms. It keeps one
-// packed file open, so it must be closed. It is not safe for concurrent use.
+// Search uses Bloom filters to find the parts of an audit directory that may have entries with some terms. A packed
+// file consists of compressed blocks, each with its own filter. The filters of other files are in the Index in memory.
+// A Search keeps one packed file open, so it must be closed. It is not safe for concurrent use.
 type Search struct {
 	index *Index
 	// packProbes and indexProbes are the terms, hashed for the filters of packed files and of the index.
@@ -135,16 +136,16 @@ func (s *Search) Close() {
 
 // lastSeqOfFilesBefore returns the last entry of the files that were closed before a time, or 0.
 func lastSeqOfFilesBefore(list []auditdir.File, ms int64, cache *auditfile.LayoutCache) uint64 {
-	later, _ := slices.BinarySearchFunc(list, ms, func(f auditdir.File, ms int64) int {
-		if _, startMs := f.ReadStart(cache); startMs != 0 && startMs < ms {
-			return -1
-		}
-		return 1
+	startedBefore := sort.Search(len(list), func(i int) bool {
+		_, startMs := list[i].ReadStart(cache)
+		unreadable := startMs == 0
+		return unreadable || startMs >= ms
 	})
-	if later == 0 {
+	if startedBefore == 0 {
 		return 0
 	}
-	return list[later-1].First - 1
+	// The last file that started before the time may have later entries too, so stop just before that file.
+	return list[startedBefore-1].First - 1
 }
 
 // SeqBefore returns a number up to which all entries are older than a time. Some later entries may be older too,

@@ -112,23 +112,44 @@ func (e *Entry) Actor() ui.Phrase {
 
 // describeAction says who did what, or tried to. It names at most limit changes.
 func (e *Entry) describeAction(limit int) ui.Phrase {
-	template := entryTemplate{verb: "made/make", object: "a change that this version of licet doesn't know"}
-	if i := slices.IndexFunc(entryTemplates, func(x entryTemplate) bool {
-		return x.kind == e.row.Kind && e.matches(x.condition)
-	}); i >= 0 {
-		template = entryTemplates[i]
-	}
+	template := e.findTemplate()
 	past, infinitive, _ := strings.Cut(template.verb, "/")
 	object := ui.ExpandTemplate(template.object, e.fillPlaceholder)
 	if e.row.Outcome != "ok" {
-		reason := ExplainDenial(e.Request, Denial{apiv1.Code(e.row.Outcome), e.row.Detail, e.row.Facts}, true)
-		times := ""
-		if e.row.Repeats > 0 {
-			times = " " + humanize.Plural(e.row.Repeats+1, "time")
-		}
-		return append(e.Actor().Append(" tried to "+infinitive+" "), object...).
-			Append(", but the request was rejected" + times + ". " + reason)
+		rejection := e.rejectionClause()
+		return append(e.Actor().Append(" tried to "+infinitive+" "), object...).Append(rejection)
 	}
+	changed := e.describeFirstChanges(limit)
+	details := ""
+	if len(changed) != 0 && !template.omitChanges {
+		details = ": " + strings.Join(changed, "; ")
+	}
+	return append(e.Actor().Append(" "+past+" "), object...).Append(details + ".")
+}
+
+// findTemplate returns the first template that fits the entry, or a general one for an unknown kind of entry.
+func (e *Entry) findTemplate() entryTemplate {
+	for _, template := range entryTemplates {
+		if template.kind == e.row.Kind && e.matches(template.condition) {
+			return template
+		}
+	}
+	return entryTemplate{verb: "made/make", object: "a change that this version of licet doesn't know"}
+}
+
+// rejectionClause ends the sentence about a rejected request. It says how often the request was rejected, and why.
+func (e *Entry) rejectionClause() string {
+	const pastTense = true
+	reason := ExplainDenial(e.Request, Denial{apiv1.Code(e.row.Outcome), e.row.Detail, e.row.Facts}, pastTense)
+	times := ""
+	if e.row.Repeats > 0 {
+		times = " " + humanize.Plural(e.row.Repeats+1, "time")
+	}
+	return ", but the request was rejected" + times + ". " + reason
+}
+
+// describeFirstChanges describes up to limit of the entry's changes, and says how many more there are.
+func (e *Entry) describeFirstChanges(limit int) []string {
 	var changed []string
 	for _, change := range e.row.Changes[:min(len(e.row.Changes), limit)] {
 		changed = append(changed, e.describeChange(change).String())
@@ -136,11 +157,7 @@ func (e *Entry) describeAction(limit int) ui.Phrase {
 	if more := len(e.row.Changes) - limit; more > 0 {
 		changed = append(changed, "and "+humanize.Plural(more, "more change"))
 	}
-	details := ""
-	if len(changed) != 0 && !template.omitChanges {
-		details = ": " + strings.Join(changed, "; ")
-	}
-	return append(e.Actor().Append(" "+past+" "), object...).Append(details + ".")
+	return changed
 }
 
 // matches reports whether a template's condition holds. A condition is empty, "changes", PATH or PATH=VALUE.
@@ -198,7 +215,8 @@ func (e *Entry) describeSeat(seat apiv1.AuditSeat) ui.Phrase {
 	if e.row.Actor != "" && !slices.Contains(strings.Split(SeatKinds, ","), e.row.Kind) {
 		actor = e.Actor()
 	}
-	return e.DescribeSeatEvent(event, actor, true)
+	const withName = true
+	return e.DescribeSeatEvent(event, actor, withName)
 }
 
 // isOnlyAboutSeats reports whether the entry's seat events describe it completely.
@@ -225,7 +243,8 @@ func (e *Entry) Summary() (out ui.Phrase) {
 		}
 		out = append(out, e.describeSeat(seat)...)
 	}
-	if more := uint64(len(e.row.Seats[len(seats):])) + e.row.SeatsOmitted; more > 0 {
+	notShown := e.row.Seats[len(seats):]
+	if more := uint64(len(notShown)) + e.row.SeatsOmitted; more > 0 {
 		out = out.Append(" And " + humanize.FormatUint(more) + " more.")
 	}
 	return out

@@ -13,6 +13,9 @@ import (
 	"github.com/licet/licet/internal/desktop/rig"
 )
 
+// A keeper holds one application's seat, and checks it out again after a loss. This file handles seats that come with
+// shared resources, such as test rigs or phones.
+//
 // An application may use its shared resources until it closes its seat, even after it has heard of a loss. So the
 // keeper doesn't check them in before that (rule V8), and never hands the application other ones.
 
@@ -26,8 +29,8 @@ func (k *keeper) recordFirstLease(l apiv1.Lease) {
 // hasResources reports whether the application was given shared resources, even if it has lost them since.
 func (k *keeper) hasResources() bool { return k.firstLease.Load() != nil }
 
-// withResources adds the application's shared resources to a line. It leaves them out if the line would become too
-// long for the libraries to read.
+// withResources adds the application's shared resources to a message for the application. It leaves them out if the
+// message would become too long for the libraries to read.
 func (k *keeper) withResources(l line) line {
 	first := k.firstLease.Load()
 	if first == nil {
@@ -66,21 +69,24 @@ func sameResources(l apiv1.Lease) *apiv1.Replaced {
 	return &apiv1.Replaced{Lease: l.ID, Handle: l.Handle, SeatNumbers: l.SeatNumbers}
 }
 
-// checkout gets a seat from the store or the cluster.
+// checkout gets a seat from the local store of borrowed seats or from the cluster. If k.activates is set, it first
+// tries to borrow the seat.
 func (k *keeper) checkout(ctx context.Context, c *client.Client, r desktop.Request) (*desktop.Seat, error) {
 	if k.activates {
 		seat, err := k.store.Activate(ctx, c, r)
 		// A program that is running goes on with an ordinary seat if it may no longer borrow.
-		if err == nil || !k.started || desktop.Unanswered(err) {
+		useOrdinarySeat := err != nil && k.started && !desktop.Unanswered(err)
+		if !useOrdinarySeat {
 			return k.requireSameResources(seat, err)
 		}
 	}
 	report := &waitReport{keeper: k}
 	ctx = client.WithOutageHandler(ctx, report.onOutage)
 	seat, err := k.store.Take(ctx, c, r, report.onTicket)
+	// k.Checkout is the application's original request. r differs from it if it asks for the same resources again.
 	askedForSame := r.Checkout.Seat != k.Checkout.Seat || r.Checkout.Replaces != nil
 	if askedForSame && rig.IsUnsupported(client.CodeOf(err)) {
-		// The cluster is too old to be asked for particular resources. Send the application's original request.
+		// The cluster is too old to be asked for particular resources. Send the original request.
 		r.Checkout.Seat = k.Checkout.Seat
 		r.Checkout.Replaces = nil
 		seat, err = k.store.Take(ctx, c, r, report.onTicket)

@@ -13,7 +13,9 @@ import (
 
 type feature = *logreport.FeatureUsage
 
-// LoggedFeatures are the main columns of the report on a server's log.
+// LoggedFeatures are the main columns of the report on a license server's log. Each has a name for the command line,
+// its visibility there, a title for the console, and a value. In a name such as "true|true denials", scripts see the
+// left side and people the right. An empty side or title hides the column from those readers.
 var LoggedFeatures = newTable([]column[feature]{
 	{"feature", inList, "Feature", func(x feature) any { return x.Feature }},
 	{"checkouts", inList, "Checkouts", func(x feature) any { return x.Checkouts }},
@@ -44,7 +46,8 @@ var LoggedDetails = newTable([]column[feature]{
 	{"why", inList, "", func(x feature) any { return humanize.JoinNonEmpty(" ", x.Sentence, x.Why) }},
 })
 
-// LogAdvice is the recommendation for a feature in a few words.
+// LogAdvice is the recommendation for a feature in a few words. usage.Seats is 0 if the number of licensed seats is
+// unknown. usage.Range is set if the log can be read in several ways, and its Topics name the open questions.
 func LogAdvice(usage feature) string {
 	switch {
 	case usage.Package != "":

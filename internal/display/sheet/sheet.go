@@ -109,18 +109,24 @@ func writeTable(sheet *bytes.Buffer, rows [][]string) {
 	for n, row := range rows {
 		sheet.WriteString("<row>")
 		for i, cell := range row {
-			if n == 0 {
+			switch {
+			case n == 0:
 				isText[i] = slices.Contains(textColumns, strings.ToLower(cell))
-			} else if !isText[i] && numberPattern().MatchString(cell) {
+				writeTextCell(sheet, cell)
+			case !isText[i] && numberPattern().MatchString(cell):
 				fmt.Fprintf(sheet, "<c><v>%s</v></c>", cell)
-				continue
+			default:
+				writeTextCell(sheet, cell)
 			}
-			sheet.WriteString(`<c t="inlineStr"><is><t xml:space="preserve">`)
-			_ = xml.EscapeText(sheet, []byte(cell)) // a Buffer takes everything
-			sheet.WriteString("</t></is></c>")
 		}
 		sheet.WriteString("</row>")
 	}
+}
+
+func writeTextCell(sheet *bytes.Buffer, text string) {
+	sheet.WriteString(`<c t="inlineStr"><is><t xml:space="preserve">`)
+	_ = xml.EscapeText(sheet, []byte(text)) // writing to a Buffer can't fail
+	sheet.WriteString("</t></is></c>")
 }
 
 // Workbook returns an Excel file with one worksheet, which has the tables below each other. Each table starts with

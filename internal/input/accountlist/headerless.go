@@ -1,7 +1,6 @@
 package accountlist
 
 import (
-	"cmp"
 	"errors"
 	"slices"
 	"strings"
@@ -43,6 +42,7 @@ type headerlessBuilder struct {
 	skippedHeading bool
 }
 
+// addRow adds the names in a row, unless the row is a comment, a heading or unreadable.
 func (b *headerlessBuilder) addRow(r row) error {
 	line := strings.Join(r.cells, ";")
 	unreadableAt := slices.IndexFunc(r.cells, isUnreadable)
@@ -59,7 +59,13 @@ func (b *headerlessBuilder) addRow(r row) error {
 	case len(line) > maxLine:
 		return faultf(r.line, "the line is longer than %d MiB: write one name on each line", maxLine>>20)
 	}
-	people, err := Recipients(line)
+	return b.addRecipients(r, line)
+}
+
+// addRecipients adds the names in a row's text, or records a fault for the row. It returns noHeaderErr if the file
+// turns out not to be a plain list at all.
+func (b *headerlessBuilder) addRecipients(r row, line string) error {
+	people, parseErr := Recipients(line)
 	if len(people) > 1 {
 		b.multiNameLines++
 		b.multiNameLogins = b.multiNameLogins || !allAddresses(people)
@@ -70,9 +76,11 @@ func (b *headerlessBuilder) addRow(r row) error {
 	switch {
 	case looksLikeTable, lacksRequiredAddress && len(b.accounts) == 0:
 		return b.noHeaderErr
-	case err != nil, lacksRequiredAddress:
-		return b.addFault(r, cmp.Or(err, errors.New("the line contains something other than e-mail addresses: "+
-			"put a header above the list")))
+	case parseErr != nil:
+		return b.addFault(r, parseErr)
+	case lacksRequiredAddress:
+		return b.addFault(r, errors.New("the line contains something other than e-mail addresses: "+
+			"put a header above the list"))
 	}
 	return b.addPeople(r, people)
 }

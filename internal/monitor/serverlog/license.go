@@ -99,9 +99,11 @@ func (l *Log) effectiveLines(at time.Time) []licenseLine {
 	hasFeatureLine := map[Feature]bool{}
 	for _, line := range lines {
 		f := line.Folded()
+		// Only one valid FEATURE line counts for a feature, whereas other lines, such as INCREMENT, add up.
 		exclusive := line.keyword == "FEATURE" && !line.hasExpired(at)
 		duplicate := exclusive && hasFeatureLine[f]
-		current := max(line.issued.Unix(), 0) >= superseded[f]
+		issued := max(line.issued.Unix(), 0) // 0 for a line without a date
+		current := issued >= superseded[f]
 		grantsSeats := line.seats > 0 && current && !duplicate
 		if line.keyword == "PACKAGE" || grantsSeats {
 			kept = append(kept, line)
@@ -128,18 +130,27 @@ func (l *Log) startedLines(at time.Time) []licenseLine {
 	})
 }
 
+// addPackage records the components that a PACKAGE line lists. A component gets one seat unless the line gives a
+// number. If several lines list the same component, the first counts.
+func (l *License) addPackage(line licenseLine) {
+	l.Suite = l.Suite || strings.HasPrefix(strings.ToUpper(line.options["OPTIONS"]), "SUITE")
+	for component := range strings.FieldsSeq(strings.ToLower(line.options["COMPONENTS"])) {
+		parts := strings.Split(component+"::", ":") // name[:version[:seats]], padded to three parts
+		name, seats := parts[0], parts[2]
+		if l.Components[name] == 0 {
+			l.Components[name] = cmp.Or(uint64(parseSeats(seats)), 1)
+		}
+	}
+}
+
 // add includes one line of a license file in the feature's totals.
 func (l *License) add(line licenseLine, at time.Time) {
 	if line.keyword == "PACKAGE" {
-		l.Suite = l.Suite || strings.HasPrefix(strings.ToUpper(line.options["OPTIONS"]), "SUITE")
-		for component := range strings.FieldsSeq(strings.ToLower(line.options["COMPONENTS"])) {
-			parts := strings.Split(component+"::", ":") // name[:version[:seats]], padded to three parts
-			name, seats := parts[0], parts[2]
-			l.Components[name] = cmp.Or(l.Components[name], uint64(parseSeats(seats)), 1)
-		}
+		l.addPackage(line)
 		return
 	}
 	if l.Seats == 0 {
+		// No valid license has been added yet, so this line sets the sharing rule, even if it has expired.
 		l.Sharing = line.sharing()
 	}
 	if line.hasExpired(at) {

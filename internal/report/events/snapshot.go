@@ -12,7 +12,8 @@ import (
 )
 
 // LoadSnapshot makes the ledger continue from a seat snapshot, which lists all pools, leases and tickets as of one
-// audit entry. It ends the leases that the snapshot lacks, and begins those that only the snapshot has.
+// audit entry. It ends the leases that the snapshot lacks, and begins those that only the snapshot has. It calls yield
+// after each item, and stops if yield returns an error.
 func (l *Ledger) LoadSnapshot(snapshot audit.SeatSnapshot, yield func() error) error {
 	l.Flush()
 	l.End = calc.TimeFromMs(snapshot.WallMs)
@@ -20,6 +21,7 @@ func (l *Ledger) LoadSnapshot(snapshot audit.SeatSnapshot, yield func() error) e
 	l.lastGap = time.Time{}
 	l.Incomplete = false
 	if l.First == 0 {
+		// The ledger has read nothing yet, so its history begins here.
 		l.First = snapshot.Seq + 1
 		l.Begin = l.End
 		l.lastSweep = l.End
@@ -34,11 +36,13 @@ func (l *Ledger) LoadSnapshot(snapshot audit.SeatSnapshot, yield func() error) e
 	})
 }
 
-// AddSnapshotItem adds a pool, ticket or lease as fsm.View.Seats yields it.
+// AddSnapshotItem adds a pool, ticket or lease as fsm.View.Seats yields it. The item has the form of a command's
+// outcome, which wraps a stored record in a status. That is why the getters repeat, as in GetLease().GetLease().
 func (l *Ledger) AddSnapshotItem(outcome *fsmpb.Outcome) {
 	switch status := outcome.GetLease(); {
 	case outcome.GetPool().GetPool().GetPool() != nil:
-		l.definePool(outcome.GetPool().Pool, false)
+		const deleted = false
+		l.definePool(outcome.GetPool().Pool, deleted)
 	case outcome.GetTicket().GetTicket().GetAsk() != nil:
 		l.restoreTicket(outcome.GetTicket())
 	case status.GetLease().GetPool() != "" && l.Leases[status.Lease.Id] == nil:
@@ -50,11 +54,13 @@ func (l *Ledger) AddSnapshotItem(outcome *fsmpb.Outcome) {
 func (l *Ledger) restoreLease(status *fsmpb.LeaseStatus, checkout *fsmpb.Checkout) {
 	record := status.Lease
 	cost := int64(max(record.Charge.GetCost(), 1)) //nolint:gosec // G115: a cost is far below 2^63
-	lease := l.beginLease(status, l.addedSeats(record)*cost, checkout, 0)
+	const noTicket = 0
+	lease := l.beginLease(status, l.addedSeats(record)*cost, checkout, noTicket)
 	switch {
 	case record.HeardMs != 0:
 		lease.Renewed = l.clampTime(record.HeardMs)
 	case record.Renewals > 0 && !record.Lingering:
+		// Older records lack the time of the last renewal, which was one TTL before the lease's expiry.
 		lease.Renewed = l.clampTime(status.EndsMs - int64(record.Ttl)*1000)
 	}
 	if record.Lingering {
@@ -62,12 +68,13 @@ func (l *Ledger) restoreLease(status *fsmpb.LeaseStatus, checkout *fsmpb.Checkou
 	}
 }
 
-// addedSeats returns how many seats a new lease adds to those in use. A project's first connection adds its token. A
-// session adds nothing while its shared seat has room.
+// addedSeats returns how many seats a new lease adds to those in use. The leases of a project share one seat, which
+// the first of them adds. Other leases that share a seat add nothing while that seat has room.
 func (l *Ledger) addedSeats(record *fsmpb.LeaseRecord) int64 {
 	shared := l.shared[sharedKeyOf(record)]
 	if shared != nil {
-		// Sessions is how many leases can share a seat, or 0 for any number.
+		// Sessions is how many leases can share a seat, or 0 for any number. With 3 for each seat, the seats are full
+		// at 3, 6 or 9 leases.
 		seatHasRoom := record.Sessions == 0 || shared.leaseCount%int(record.Sessions) != 0
 		if seatHasRoom {
 			return 0
@@ -82,18 +89,20 @@ func (l *Ledger) addedSeats(record *fsmpb.LeaseRecord) int64 {
 // restoreTicket adds or updates a ticket whose whole record is known.
 func (l *Ledger) restoreTicket(status *fsmpb.TicketStatus) {
 	if l.tickets[status.Ticket.Id] == nil {
-		l.enqueue(status, "")
+		const unknownReason = ""
+		l.enqueue(status, unknownReason)
 	}
 	queued := l.findTicket(status.Ticket.Id)
-	seats := int64(0)
 	if pool := status.Ticket.GetAsk().GetPool(); pool != "" && pool != queued.checkout.Pool {
 		l.moveTicket(queued, pool, l.clampTime(status.Ticket.SinceMs))
 	}
+	// An offer occupies seats, unless it is an offer to join a shared seat that is already in use.
+	var offeredSeats int64
 	if status.Ticket.Offered && !status.Ticket.Joins {
 		cost := int64(max(status.Ticket.Charge.GetCost(), 1)) //nolint:gosec // G115: a cost is far below 2^63
-		seats = queued.seats() * cost
+		offeredSeats = queued.seats() * cost
 	}
-	l.setOffer(queued, seats)
+	l.setOffer(queued, offeredSeats)
 	queued.ends = calc.TimeFromMs(status.EndsMs)
 	l.markOfferDue(l.tickets[queued.id])
 }
@@ -124,7 +133,8 @@ func (l *Ledger) removeAbsent(snapshot audit.SeatSnapshot, yield func() error) e
 	}
 	for _, name := range slices.Sorted(maps.Keys(pools)) {
 		if pool := pools[name]; !pool.Deleted {
-			l.definePool(pool.PoolRecord, true)
+			const deleted = true
+			l.definePool(pool.PoolRecord, deleted)
 		}
 	}
 	return err

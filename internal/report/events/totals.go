@@ -16,7 +16,7 @@ import (
 // each change says exactly how many seats it takes or frees.
 
 // CanSwitchToTotals reports whether the ledger still tracks single leases, has reached a view's last audit entry, and
-// can rely on the changes from now on. view may be nil.
+// can rely on the following entries to list their changes of seats exactly. view may be nil.
 func (l *Ledger) CanSwitchToTotals(view *fsm.View) bool {
 	if view == nil || l.totalsOnly || !view.Follows(rules.ChangesAddUp) {
 		return false
@@ -39,8 +39,12 @@ func (l *Ledger) SwitchToTotals(view *fsm.View) {
 	l.Leases = map[uint64]*Lease{}
 	l.shared = map[SharedKey]*sharedHolding{}
 	l.lingering = map[UserKey][]*Lease{}
-	// Seat snapshots and the audit entries of earlier rules can be a little off, and a sum would carry that along for
-	// ever.
+	l.correctTotals(view)
+}
+
+// correctTotals sets each total to the view's count. Seat snapshots and the audit entries of earlier rules can be
+// slightly wrong, and a running total would keep that error for ever.
+func (l *Ledger) correctTotals(view *fsm.View) {
 	actual := map[*holding]int64{}
 	//nolint:gosec // G115: a quantity is far below 2^63
 	view.EachGrantedCount(func(pool, product string, seats uint64) { actual[l.totalOf(pool, product)] = int64(seats) })
@@ -85,19 +89,22 @@ type pendingChange struct {
 	seats int64
 }
 
-// addToTotal adds a change to the pending one, and reports whether it belongs to a total. Changes of tickets don't.
+// addToTotal adds a change of a lease or project to the pending change, and reports whether it did. The caller must
+// apply the changes of tickets itself, and all changes while the ledger tracks single leases.
 func (l *Ledger) addToTotal(change *fsmpb.SeatChange, outcome *fsmpb.Outcome) bool {
 	if !l.totalsOnly {
 		return false
 	}
-	if change.Lease == 0 && change.Event != fsmpb.SeatEvent_SEAT_EVENT_LEASE_BEGAN &&
-		change.Event != fsmpb.SeatEvent_SEAT_EVENT_PROJECT_CONVERTED {
+	isOfLease := change.Lease != 0 || change.Event == fsmpb.SeatEvent_SEAT_EVENT_LEASE_BEGAN
+	isOfProject := change.Event == fsmpb.SeatEvent_SEAT_EVENT_PROJECT_CONVERTED
+	if !isOfLease && !isOfProject {
 		return false
 	}
 	names := seats.NamesOf(change, outcome)
 	pending := &l.pending
 	sameTotal := pending.total != nil && pending.total.pool == names.GetPool() &&
 		pending.total.product == names.GetProduct()
+	// Combining a rise with a fall would hide the peak between them.
 	sameDirection := (pending.seats < 0) == (change.Seats < 0)
 	if !sameTotal || !sameDirection {
 		l.Flush()

@@ -32,7 +32,8 @@ func (f backupFilter) sourceCluster() string {
 
 // hasSigningKey reports whether the recovery file has the key that signed a backup.
 func (f backupFilter) hasSigningKey(b *backup.Backup) bool {
-	return f.recoveryFile.SigningKey(b.State.View().SigningKeys()[0]) != nil
+	currentKey := b.State.View().SigningKeys()[0]
+	return f.recoveryFile.SigningKey(currentKey) != nil
 }
 
 // isCandidate reports whether a backup is worth reading. With a recovery file, a backup of another cluster may qualify
@@ -53,15 +54,9 @@ func (f backupFilter) findBackup(s *command.Session, name string) (*backup.Backu
 	}
 	best, reasons := f.chooseBackup(s, list)
 	if best < 0 {
-		next := "Specify the directory that contains the backups."
-		isForeign := func(x backup.Stored) bool { return x.Cluster != f.sourceCluster() && x.Cluster != f.into }
-		if i := slices.IndexFunc(list, isForeign); i >= 0 {
-			next = "The directory has backups of cluster " + list[i].Cluster +
-				". To restore one of them, add --from " + list[i].Cluster + "."
-		}
-		return nil, nil, command.Failf(command.ExitRefused, next,
-			"%.200s has no intact backup of cluster %s", name, f.sourceCluster())
+		return nil, nil, f.noBackupError(name, list)
 	}
+	// Explain why newer backups were skipped, but give each reason only once.
 	for i, reason := range reasons[:best] {
 		firstWithReason := slices.Index(reasons, reason) == i
 		if reason != "" && firstWithReason {
@@ -72,8 +67,20 @@ func (f backupFilter) findBackup(s *command.Session, name string) (*backup.Backu
 	return readBackup(s, list[best].Path)
 }
 
-// chooseBackup returns the index of the best backup, or -1, and the reason for skipping each newer one. The list
-// has the newest backup first.
+// noBackupError says that a directory has no usable backup. It suggests --from if a third cluster has backups there.
+func (f backupFilter) noBackupError(dir string, list []backup.Stored) error {
+	next := "Specify the directory that contains the backups."
+	isForeign := func(x backup.Stored) bool { return x.Cluster != f.sourceCluster() && x.Cluster != f.into }
+	if i := slices.IndexFunc(list, isForeign); i >= 0 {
+		next = "The directory has backups of cluster " + list[i].Cluster +
+			". To restore one of them, add --from " + list[i].Cluster + "."
+	}
+	return command.Failf(command.ExitRefused, next, "%.200s has no intact backup of cluster %s", dir, f.sourceCluster())
+}
+
+// chooseBackup returns the index of the best backup, or -1. The list has the newest backup first. The best is the
+// newest intact candidate, preferably one whose signing key is in the recovery file. reasons[i] says why list[i] was
+// skipped. It is empty for an unreadable backup, which is reported at once.
 func (f backupFilter) chooseBackup(s *command.Session, list []backup.Stored) (best int, reasons []string) {
 	best = -1
 	reasons = make([]string, len(list))

@@ -43,6 +43,7 @@ func vendorKeyApply(s *command.Session) error {
 	if err != nil {
 		return err
 	}
+	// Both kinds are key rotation records. LimitedKind is for a key with limits.
 	if !strings.HasPrefix(document, signed.StatementKind+".") && !strings.HasPrefix(document, signed.LimitedKind+".") {
 		return command.Usagef("Ask the vendor to create one with `licet vendor endorse`.",
 			"%s: %s contains no key rotation record; a record starts with %q", s.Name(), s.Args[0],
@@ -78,7 +79,8 @@ func vendorKeyList(s *command.Session) error {
 	return command.ReadAndPrint(s, read, func(p *command.Page, list apiv1.VendorKeyList) {
 		var rows [][]string
 		ranks := map[string]int{}
-		// Scripts parse the values that earlier releases printed into a pipe.
+		// Scripts parse the values that earlier releases printed into a pipe, so only the brief output, which is for
+		// people, has the current wording.
 		active, atStart := "in force", "founding"
 		if p.Brief {
 			active, atStart = "active", "the start"

@@ -74,16 +74,11 @@ func CreateTokenForm(req *web.Request) (*ui.Form, error) {
 			"You can download the connection file on the next page."
 	}
 	form.AddName("name", "Name", &creation.Name)
-	kinds := []string{"client", "instance", roles.OnlyHelpDesk, "site-operator", roles.OnlyReports}
-	labels := maps.Clone(tokenKinds)
-	if req.User.Customer == "" {
-		kinds = append(kinds, "auditor", "operator", "vendor", roles.OnlyObserve, roles.OnlySlurm, roles.OnlyShop)
-	} else {
-		labels["site-operator"] = "Administrator, like you"
+	if req.User.Customer != "" {
 		form.Lead = "A client token has access to all your pools unless you list specific ones. " +
 			"You can download the connection file for your desktops on the next page."
 	}
-	form.AddSelect("role", "Role", (*string)(&creation.Role), kinds...).Labels = labels
+	addTokenRoleField(req, form, &creation.Role)
 	form.AddLastDay("expires", "Valid until", req.Zone, &creation.Expires).
 		SetHint("If you leave this empty, the token doesn't expire.")
 	form.BeginGroup("For a client")
@@ -135,6 +130,18 @@ func CreateTokenForm(req *web.Request) (*ui.Form, error) {
 	return form, nil
 }
 
+// addTokenRoleField adds the choice among tokenKinds. A user who belongs to a customer gets only some of them.
+func addTokenRoleField(req *web.Request, form *ui.Form, into *apiv1.AccessRole) {
+	kinds := []string{"client", "instance", roles.OnlyHelpDesk, "site-operator", roles.OnlyReports}
+	labels := maps.Clone(tokenKinds)
+	if req.User.Customer == "" {
+		kinds = append(kinds, "auditor", "operator", "vendor", roles.OnlyObserve, roles.OnlySlurm, roles.OnlyShop)
+	} else {
+		labels["site-operator"] = "Administrator, like you"
+	}
+	form.AddSelect("role", "Role", (*string)(into), kinds...).Labels = labels
+}
+
 func addPoolsField(form *ui.Form, into *[]string) *ui.Field {
 	field := form.AddList("pools", "Pools", into).ShowErrors(apiv1.CodePoolNotFound, apiv1.CodeVendorNotFound)
 	field.SetHint("One per line. * matches all pools, " +
@@ -166,6 +173,7 @@ func TokenPoolsForm(req *web.Request) (*ui.Form, error) {
 func RevokeTokenForm(req *web.Request) (*ui.Form, error) {
 	return &ui.Form{
 		Title: "Revoke this token?", Button: "Revoke", Back: "/cluster/tokens", PreviewOnOpen: true,
+		// Preview's ctx marks its requests as dry runs, so nothing is revoked until Apply.
 		Preview: func(ctx context.Context) ([]string, error) {
 			resp, err := req.Client.RevokeToken(ctx, req.PathID())
 			if err != nil {

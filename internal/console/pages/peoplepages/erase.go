@@ -27,6 +27,7 @@ func EraseForm(req *web.Request) (*ui.Form, error) {
 		PreviewOnOpen: true,
 	}
 
+	// Preview's ctx marks its requests as dry runs, so nothing is erased until Apply.
 	form.Preview = func(ctx context.Context) ([]string, error) {
 		resp, err := req.Client.ForgetPerson(ctx, name)
 		if client.CodeOf(err) == apiv1.CodePersonHasSeats {
