@@ -15,7 +15,7 @@ import (
 
 // This file translates between the names by which callers know contracts and the keys under which the state keeps
 // them (rule V2). Handlers see only keys. Two vendors may use the same contract id, so a key can have the vendor as
-// a prefix, followed by a colon.
+// a prefix, followed by a colon. A cluster without vendor records has only one vendor, and needs no prefixes.
 
 // latestView returns a view at the request's consistency. If that read fails, it returns the node's own view, and
 // leaves the error to the read or write that follows.
@@ -37,10 +37,12 @@ func (s *service) contractKey(c *call, name string) (string, error) {
 		v = s.latestView(c)
 	}
 	key, refusal := v.ContractKey(c.principal, name)
+	isWrite := c.requestKey != ""
+	hasVendorPrefix := strings.Contains(key, ":")
 	switch {
 	case refusal != nil:
 		return "", problems.FromRefusal(refusal)
-	case c.requestKey != "" && !v.Follows(rules.VendorsAreMany) && strings.Contains(key, ":"):
+	case isWrite && hasVendorPrefix && !v.Follows(rules.VendorsAreMany):
 		// During an upgrade, older nodes would reject a write that has a vendor prefix with a different error, and
 		// the nodes' states would diverge.
 		return "", contractNotFound(name)
@@ -92,11 +94,11 @@ func (s *service) resolvePool(c *call, command *fsmpb.PutPool) (err error) {
 		command.Rules = rules.Revision4
 		return nil
 	}
-	sibling := ""
+	currentContract := ""
 	if current, refusal := v.Pool(pool.Name); refusal == nil && !command.Create {
-		sibling = current.Contract
+		currentContract = current.Contract
 	}
-	if pool.Contract, err = s.siblingKey(c, sibling, pool.Contract); err != nil {
+	if pool.Contract, err = s.siblingKey(c, currentContract, pool.Contract); err != nil {
 		return err
 	}
 	for i, name := range pool.MoreContracts {
@@ -107,7 +109,8 @@ func (s *service) resolvePool(c *call, command *fsmpb.PutPool) (err error) {
 	return nil
 }
 
-// siblingKey is like contractKey, but prefers the vendor of another contract, if there is one.
+// siblingKey is like contractKey, but first looks for the name among the contracts of one vendor. sibling is the key
+// of any contract of that vendor, or "" to prefer no vendor.
 func (s *service) siblingKey(c *call, sibling, name string) (string, error) {
 	if v := s.Node.View(); sibling != "" && !strings.Contains(name, ":") {
 		vendorPrefix := strings.TrimSuffix(sibling, contracts.ContractID(sibling))
@@ -172,6 +175,7 @@ func editBody[T any](resp *response, change func(*T)) {
 	if _, ok := resp.body.(T); !ok {
 		return
 	}
+	// body escapes to the heap, so it is declared only once the type is known to match.
 	body := resp.body.(T)
 	change(&body)
 	resp.body = body

@@ -15,7 +15,7 @@ import (
 // This file signs responses. A proof is a chain of signatures from the vendor's key to a response, with which an
 // application can verify that its license server is genuine. The vendor's values are settings for the application
 // in a contract, and a grant is a signed copy of them. A validity says when the license ends. A lock ties a
-// borrowed seat to one host.
+// borrowed seat to one host. A conversion changes a project token from one user to a team, or back.
 
 // withProof completes a response about a lease, a ticket or a conversion. It adds the vendor's values
 // (rule C8), the validity (rule C10), and a proof if the caller asked for one (rule C6). A dry run grants
@@ -92,8 +92,8 @@ func withValidity(v *fsm.View, body any, lease *fsmpb.LeaseRecord) any {
 	return body
 }
 
-// valuesAfterMove returns the vendor's values for a renewed lease whose seats have moved, or nil. An empty set
-// says that the new contract has none.
+// valuesAfterMove returns the vendor's values for a renewed lease whose seats have moved to another contract, or nil
+// for any other lease. An empty map says that the new contract has no values.
 func valuesAfterMove(v *fsm.View, renewed *fsmpb.LeaseStatus) *map[string]string {
 	if !renewed.GetHasValues() {
 		return nil
@@ -108,22 +108,22 @@ func valuesAfterMove(v *fsm.View, renewed *fsmpb.LeaseStatus) *map[string]string
 }
 
 // signProof returns the chain of signed documents from the contract's vendor to content. content is the
-// response to a request, or a document if request is empty. The result is empty if there is no such
+// response to a request, or a document if requestID is empty. The result is empty if there is no such
 // chain.
-func (s *service) signProof(c *call, v *fsm.View, contract, request string, content []byte) (string, error) {
-	return s.signProofUntil(c, v, contract, request, content, 0)
+func (s *service) signProof(c *call, v *fsm.View, contract, requestID string, content []byte) (string, error) {
+	return s.signProofUntil(c, v, contract, requestID, content, 0)
 }
 
 // signProofUntil is like signProof, for content that may outlast the contract's present revision.
 func (s *service) signProofUntil(
-	c *call, v *fsm.View, contract, request string, content []byte, untilMs int64,
+	c *call, v *fsm.View, contract, requestID string, content []byte, untilMs int64,
 ) (string, error) {
 	binding, chain := v.OriginUntil(contract, untilMs, c.readsNewProofs())
 	if chain == nil {
 		return "", nil
 	}
 	proof, err := s.Node.Sign(v, (&signed.Proof{
-		Request: request,
+		Request: requestID,
 		Binding: signed.Sum([]byte(binding)),
 		SHA256:  signed.Sum(content),
 	}).Sign)
@@ -139,8 +139,8 @@ func (c *call) readsNewProofs() bool { return c.proofVersion >= 2 }
 // contract of the instance (rule I8). Clients up to release 0.5.0 don't.
 func (c *call) readsNewPermits() bool { return c.proofVersion >= 3 }
 
-// readProofHeaders reads the request headers about proofs. Signed documents always come with a proof,
-// so every route reads the proof version.
+// readProofHeaders reads the request headers about proofs, and about keeping a lease through a network partition.
+// Signed documents always come with a proof, so every route reads the proof version.
 func (c *call) readProofHeaders(routeHasProofs bool) (err error) {
 	c.proofVersion, err = request.ProofVersion(c.Header)
 	if err != nil || !routeHasProofs {
@@ -170,16 +170,18 @@ func (s *service) signBorrow(c *call, outcome *fsmpb.Outcome, borrow *signed.Bor
 	contract := v.ProvingContract(outcome)
 	grant := v.Grant(record)
 	lock := v.BorrowLock(record)
+	// The token says which other documents must come with it, so that nobody can leave them out.
 	if lock != nil {
 		borrow.RequireLock()
 		lease.AllLogins = v.LoginsShare(borrow.Pool, borrow.Product)
 	}
-	if _, origin := v.Origin(contract); origin != nil && len(grant.Values) > 0 {
+	if _, chain := v.Origin(contract); chain != nil && len(grant.Values) > 0 {
 		borrow.RequireGrant()
 	}
 	if lease.Token, err = s.Node.SignBorrow(c.ctx, borrow); err != nil {
 		return err
 	}
+	// Each of the other documents is tied to the token by the token's hash.
 	if validity := v.Validity(record); validity != nil && c.readsNewProofs() {
 		validity.SHA256 = signed.Sum([]byte(lease.Token))
 		if lease.SignedValidity, err = s.Node.Sign(v, validity.Sign); err != nil {
@@ -187,23 +189,34 @@ func (s *service) signBorrow(c *call, outcome *fsmpb.Outcome, borrow *signed.Bor
 		}
 	}
 	if lock != nil {
-		lock.SHA256 = signed.Sum([]byte(lease.Token))
-		document, err := s.Node.Sign(v, lock.Sign)
-		if err != nil {
+		if err := s.addSignedLock(v, lock, lease); err != nil {
 			return err
 		}
-		// The lock shares the field of the validity, because released programs would drop a new field when they
-		// store the borrow.
-		lease.SignedValidity = strings.TrimSpace(lease.SignedValidity + " " + document)
 	}
 	lease.Proof, err = s.signProofUntil(c, v, contract, "", []byte(lease.Token), borrow.Expiry.UnixMilli())
-	if err != nil || lease.Proof == "" || !c.readsNewProofs() {
+	if err != nil {
 		return err
+	}
+	if lease.Proof == "" || !c.readsNewProofs() {
+		return nil
 	}
 	grant.SHA256 = signed.Sum([]byte(lease.Token))
 	document, err := s.Node.Sign(v, grant.Sign)
 	lease.Proof += " " + document
 	return err
+}
+
+// addSignedLock signs a lock, and adds it to a borrow that already has its token.
+func (s *service) addSignedLock(v *fsm.View, lock *signed.Lock, lease *apiv1.Lease) error {
+	lock.SHA256 = signed.Sum([]byte(lease.Token))
+	document, err := s.Node.Sign(v, lock.Sign)
+	if err != nil {
+		return err
+	}
+	// The lock shares the field of the validity, because released programs would drop a new field when they
+	// store the borrow.
+	lease.SignedValidity = strings.TrimSpace(lease.SignedValidity + " " + document)
+	return nil
 }
 
 // missingProofProblem returns the problem for a write that succeeded but could not be proven. It reports an

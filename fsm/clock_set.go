@@ -12,7 +12,12 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// setClock sets the wall clock to the entry's timestamp (rule D5).
+// The state has two clocks. The wall clock decides dates, and follows the timestamps of log entries, but only forward.
+// The lease clock, by which leases expire, is the wall clock minus PauseMs. This file lets an operator correct the wall
+// clock.
+
+// setClock sets the wall clock to the timestamp of the command's log entry, s.Stamp.Ms (rule D5). s.Stamp.BeforeMs is
+// the wall clock before that entry. A difference below ClockTolerance is not treated as a correction.
 func (s *State) setClock(cmd *fsmpb.SetClock) (fsmpb.Result, *fsmpb.Refusal) {
 	now := s.Now.WallMs
 	result := &fsmpb.ClockSet{FromMs: now, ToMs: now}
@@ -67,10 +72,10 @@ func (s *State) setClockBack(toMs int64) (*fsmpb.ClockSet, *fsmpb.ClockSetback) 
 	s.accounts().FollowAllContracts()
 	s.seats().RestockAll()
 	s.seats().MarkContractsChanged(s.ContractTable.Rows.Keys()...)
-	s.seats().WakePassing()
+	s.seats().WakePassing() // waiting tickets are younger now, so later requests may overtake them again
 	for _, l := range s.LeaseTable.Rows.Scan {
-		// A borrow keeps its dates and its seats, because its signed token will be valid on those
-		// dates.
+		// Borrows that now begin in the future are only counted. They keep their dates and their seats, because their
+		// signed tokens will be valid on those dates.
 		if l.Borrow && l.SinceMs > toMs {
 			result.Borrows++
 		}
@@ -84,10 +89,12 @@ func (s *State) reopenContract(old *contracts.Contract, wrongClock base.Clock) b
 	now := s.Now.WallMs
 	next := store.Edit(old)
 	former := s.formerRevision(old)
+	extraSeatsChangedTooEarly := old.ExtrasAppliedMs > now
 	endedTooEarly := old.Ended && old.EndsMs() > now
 	switch {
 	case former != nil:
-		// The revision started too early, so it becomes pending again.
+		// The revision started too early, so the former one returns. The early revision becomes pending again, unless
+		// another one is already pending.
 		pending := &contracts.Contract{
 			Vendor:    old.Vendor,
 			StoredKey: old.StoredKey,
@@ -105,10 +112,11 @@ func (s *State) reopenContract(old *contracts.Contract, wrongClock base.Clock) b
 		// The trial began at a time that has not come yet, so begin it again.
 		next = s.resetTrialExpiry(next)
 		next.BeginTrial(max(now, next.StartMs()))
-	case old.ExtrasAppliedMs <= now && !endedTooEarly:
+	case !extraSeatsChangedTooEarly && !endedTooEarly:
 		// The wrong clock has neither changed the contract's quantities nor ended it.
 		return false
 	}
+	// replaceContract works out next's extra seats and next.Ended for the corrected time.
 	s.replaceContract(old, next)
 	return old.HasEnded(wrongClock) && !next.Ended
 }
@@ -144,7 +152,10 @@ func (s *State) keepFormer(old, next *contracts.Contract) {
 	if !s.Follows(rules.BackupsKeepTheClock) || next.Former != nil {
 		return
 	}
-	if max(next.Doc.Revision, next.Highest.Number) < old.Doc.Revision {
+	// A renewal may replace a revision with a higher number, and then records that number in Highest. Otherwise, a
+	// lower number means that old is being undone, so old must not come back.
+	undoesOld := max(next.Doc.Revision, next.Highest.Number) < old.Doc.Revision
+	if undoesOld {
 		return
 	}
 	switch {

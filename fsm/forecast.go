@@ -13,6 +13,8 @@ import (
 // same seats are in use as now. If the command itself makes a pool smaller, that counts as a loss only if more seats
 // are in use than the new definition allows.
 func (v *View) Losses(c *fsmpb.Command, body *fsmpb.Body, nowMs int64) (losses []seats.Loss) {
+	// Both are copies of the state in which the nodes have released the standby seats that licet can recall. Only
+	// after gets the command.
 	before, after := v.afterRecall(), v.afterRecall()
 	before.base().Tick(nowMs, 0)
 	after.base().Tick(nowMs, 0)
@@ -20,19 +22,10 @@ func (v *View) Losses(c *fsmpb.Command, body *fsmpb.Body, nowMs int64) (losses [
 	if outcome.Refusal != nil || outcome.Repeated {
 		return nil
 	}
-	var (
-		contractKeys []string
-		redefined    = map[string]bool{}
-		startMs      int64
-	)
-	for _, item := range withItems(outcome) {
-		if changed := item.GetPool(); changed != nil {
-			definition := &seats.Pool{Pool: changed.Pool.Pool}
-			redefined[definition.Name] = true
-			contractKeys = append(contractKeys, definition.Contracts()...)
-		}
-	}
+	redefined, contractKeys := redefinedPoolsOf(outcome)
+	var startMs int64 // 0 if the change takes effect at once
 	if old, ok := before.ContractTable.Get(outcome.GetContract().GetId()); ok {
+		// The command has loaded a revision of an existing contract.
 		contractKeys = []string{old.Key()}
 		startMs = after.PendingRevisionStart(outcome.GetContract())
 		if startMs != 0 {
@@ -45,7 +38,7 @@ func (v *View) Losses(c *fsmpb.Command, body *fsmpb.Body, nowMs int64) (losses [
 		old, _ := before.PoolTable.Get(name)
 		p, _ := after.PoolTable.Get(name)
 		if old == nil {
-			continue
+			continue // a new pool has nothing to lose
 		}
 		if !redefined[name] && !isInService(p) {
 			continue
@@ -58,11 +51,30 @@ func (v *View) Losses(c *fsmpb.Command, body *fsmpb.Body, nowMs int64) (losses [
 	return losses
 }
 
-// fastForward takes a fork to a later date, on which contracts and pools have begun and ended as
-// planned. The lease clock stands still, so that the same seats are in use.
+// redefinedPoolsOf returns the names of the pools that a command has defined, and the keys of their contracts.
+func redefinedPoolsOf(outcome *fsmpb.Outcome) (names map[string]bool, contractKeys []string) {
+	names = map[string]bool{}
+	for _, item := range withItems(outcome) {
+		if changed := item.GetPool(); changed != nil {
+			definition := &seats.Pool{Pool: changed.Pool.Pool}
+			names[definition.Name] = true
+			contractKeys = append(contractKeys, definition.Contracts()...)
+		}
+	}
+	return names, contractKeys
+}
+
+// fastForward takes a copy of the state to a later date, on which contracts and pools have begun and ended as planned.
+// The same seats stay in use: no lease or borrow expires, and no queued request wakes up.
 func (s *State) fastForward(ms int64) {
-	s.Now = s.Now.Tick(ms, ms)
-	for next, ok := s.Deadlines.Keys.Min(); ok && next.Ms <= ms; next, ok = s.Deadlines.Keys.Min() {
+	// Leases don't age during a pause. Tick limits the pause to the length of the step, so this pauses for all of it.
+	maxPauseMs := ms
+	s.Now = s.Now.Tick(ms, maxPauseMs)
+	for {
+		next, ok := s.Deadlines.Keys.Min()
+		if !ok || next.Ms > ms {
+			break
+		}
 		s.Deadlines.Keys.PopMin()
 		if next.Kind != base.BorrowEnds && next.Kind != base.TicketWakes {
 			s.applyDeadline(next, new(fsmpb.Expired))

@@ -25,12 +25,13 @@ type licet struct {
 	// leader and follower are URLs.
 	leader, follower string
 	pools            map[loadSpec]string
-	// lastCaller is the caller of the previous load.
+	// lastCaller is the HTTP client of the previous load. A load is one workload that the benchmark measures.
 	lastCaller *caller
 	// instance is the serial of the instance for directory syncs, or 0.
 	instance uint64
 }
 
+// licetPort is the HTTP port of the first node.
 const licetPort = 27001
 
 // findOrBuildProgram returns the path of a licet executable. version is an existing executable, a commit to build, or
@@ -68,7 +69,8 @@ func findOrBuildProgram(ctx context.Context, version, file string) (_ string, er
 	return file, nil
 }
 
-// licetConfig takes a node's number, its three ports, the nodes' ports for peers, and those for gossip.
+// licetConfig is the format of a node's configuration. Its arguments are the node's number (1), its HTTP, peer and
+// gossip ports (2 to 4), and the peer and gossip addresses of all nodes (5 and 6).
 const licetConfig = `node: {id: node%[1]d, data_dir: node%[1]d, listen: "127.0.0.1:%[3]d"}
 gossip: {listen: "127.0.0.1:%[4]d", key_file: gossip.key}
 tls: {ca: ca.pem, cert: node%[1]d.pem, key: node%[1]d-key.pem}
@@ -111,7 +113,7 @@ func startLicet(ctx context.Context, program, dir string, overTLS bool) (system,
 }
 
 func (l *licet) startNode(program string, number int, overTLS bool) error {
-	const peers, gossip = licetPort + 100, licetPort + 200
+	const firstPeerPort, firstGossipPort = licetPort + 100, licetPort + 200
 	addresses := func(port int) string {
 		return fmt.Sprintf(`"127.0.0.1:%d", "127.0.0.1:%d", "127.0.0.1:%d"`, port, port+1, port+2)
 	}
@@ -122,10 +124,10 @@ func (l *licet) startNode(program string, number int, overTLS bool) error {
 		licetConfig,
 		number,
 		licetPort+number,
-		peers+number,
-		gossip+number,
-		addresses(peers),
-		addresses(gossip),
+		firstPeerPort+number,
+		firstGossipPort+number,
+		addresses(firstPeerPort),
+		addresses(firstGossipPort),
 	)
 	if overTLS {
 		config = fmt.Appendf(config, licetTLS, number)

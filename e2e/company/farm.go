@@ -49,7 +49,8 @@ func (c *company) submitJob(pool *Pool, seats uint64) {
 		c.runJob(j, outcome, c.recordSeat(j.Request))
 		return
 	}
-	c.recordDenial(j.Request, true)
+	const queued = true
+	c.recordDenial(j.Request, queued)
 	j.ticket = outcome.GetTicket().GetTicket().GetId()
 	pool.queue = append(pool.queue, j)
 	if c.sendsHeartbeats() {
@@ -67,26 +68,31 @@ func (c *company) keepTicketAlive(j *job) {
 	})
 }
 
-// runJob runs a job. When the job ends, the waiting jobs that now fit claim their offers. runJob predicts the offers
-// itself (rule Q2), so the simulation fails if the state machine decides otherwise.
+// runJob holds a job's lease until the job ends, and then passes its seats on to the queue.
 func (c *company) runJob(j *job, grant *fsmpb.Outcome, seat *Seat) {
 	pool := j.Pool
 	c.holdLease(&j.program, grant.GetLease(), seat, func() {
 		pool.used -= j.Count
-		for len(pool.queue) > 0 && pool.used+pool.queue[0].Count <= pool.Size {
-			next := pool.queue[0]
-			claim := &fsmpb.ClaimOffer{Ticket: next.ticket, Holder: next.holder}
-			offered := c.recordSeat(next.Request)
-			pool.queue = pool.queue[1:]
-			pool.used += next.Count
-			next.ticket = 0
-			c.updateStats(&next.program, func(s *Service) { s.JobWait += c.now.Sub(next.firstRequest) })
-			c.scheduleAfter(claimDelay, func() {
-				claimed := c.must(c.sendAsProgram(&fsmpb.Body{Kind: &fsmpb.Body_ClaimOffer{ClaimOffer: claim}}))
-				c.runJob(next, claimed, offered)
-			})
-		}
+		c.startWaitingJobs(pool)
 	})
+}
+
+// startWaitingJobs makes the waiting jobs that now fit claim their offers. It predicts the offers itself (rule Q2), so
+// the simulation fails if the state machine decides otherwise.
+func (c *company) startWaitingJobs(pool *Pool) {
+	for len(pool.queue) > 0 && pool.used+pool.queue[0].Count <= pool.Size {
+		next := pool.queue[0]
+		claim := &fsmpb.ClaimOffer{Ticket: next.ticket, Holder: next.holder}
+		offered := c.recordSeat(next.Request)
+		pool.queue = pool.queue[1:]
+		pool.used += next.Count
+		next.ticket = 0
+		c.updateStats(&next.program, func(s *Service) { s.JobWait += c.now.Sub(next.firstRequest) })
+		c.scheduleAfter(claimDelay, func() {
+			claimed := c.must(c.sendAsProgram(&fsmpb.Body{Kind: &fsmpb.Body_ClaimOffer{ClaimOffer: claim}}))
+			c.runJob(next, claimed, offered)
+		})
+	}
 }
 
 // overloadFarm submits more jobs than the farm's first pool can run.

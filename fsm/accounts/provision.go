@@ -24,6 +24,9 @@ func (a *Account) listedIn() []string {
 // ListedAt reports whether an area's SCIM address lists the account.
 func (a *Account) ListedAt(area string) bool { return slices.Contains(a.listedIn(), area) }
 
+// isListedOutside reports whether the provider is on record as having listed the account in any other area.
+func (a *Account) isListedOutside(area string) bool { return len(withoutArea(a.scimAreas, area)) > 0 }
+
 // KnownAt reports whether the account's id is valid at an area's SCIM address. Without a recorded area it is valid at
 // all of them, because the account may have been moved since an earlier release provisioned it.
 func (a *Account) KnownAt(area string) bool {
@@ -65,7 +68,8 @@ func (a *Account) isQueued() bool {
 	// Earlier releases didn't record scimAreas. Their SCIM accounts are recognised by a profile that has more than the
 	// permanent id, because a sync stores only that id.
 	idOnly := fsmpb.Profile{ExternalId: a.Profile.GetExternalId()}
-	return a.afterTrial || len(a.scimAreas) > 0 || a.Profile.SizeVT() > idOnly.SizeVT()
+	hasScimProfile := func() bool { return a.Profile.SizeVT() > idOnly.SizeVT() } // compares the encoded sizes
+	return a.afterTrial || len(a.scimAreas) > 0 || hasScimProfile()
 }
 
 func withoutArea(areas []string, area string) []string {
@@ -91,6 +95,7 @@ func (s *State) createExisting(i *Instance, a *Account, cmd *fsmpb.CreateAccount
 	if cmd.ScimArea == "" || cmd.Blocked || present {
 		return nil, refusals.New(refusals.AccountExists, "serial", cmd.Serial, "account", cmd.Name)
 	}
+	// If no area is on record, listedIn returns the account's own. Record it, so that enableInArea sees a move.
 	a = s.setScimAreas(i, a, a.listedIn(), a.enabledIn)
 	return s.enableInArea(i, a, cmd.Area)
 }
@@ -106,12 +111,13 @@ func (s *State) enableInArea(i *Instance, a *Account, area string) (fsmpb.Result
 	}
 	// Move the account only if the provider is assigning it to a new area. Repeating an activation must not undo a move
 	// that an administrator has made.
-	changesArea := !a.AssignedTo(area) && len(withoutArea(a.scimAreas, area)) > 0
+	changesArea := !a.AssignedTo(area) && a.isListedOutside(area)
 	a = s.setScimAreas(i, a, withAreaLast(a.scimAreas, area), withAreaLast(a.enabledIn, area))
 	// While the new area is full, an active user keeps their license in the old one.
 	if changesArea && (!a.Active() || s.freeLicenses(i, area) > 0) {
 		a = s.relocateAccount(i, a, area)
 	}
+	// A provider can't lift a block that an administrator has put on the account or the person.
 	if !a.Enabled() && !a.blockedByHand && s.blockRefusal(i, a) == nil {
 		a = s.activateOrQueue(i, a, a.Area)
 	}
@@ -134,7 +140,8 @@ func (s *State) leaveArea(i *Instance, a *Account, area string) *Account {
 	case len(a.enabledIn) == 0:
 		return s.changeAndVacate(i, a, a.Area, BlockedByAdmin)
 	case a.Area == area:
-		return s.relocateAccount(i, a, a.enabledIn[len(a.enabledIn)-1])
+		lastEnabledArea := a.enabledIn[len(a.enabledIn)-1]
+		return s.relocateAccount(i, a, lastEnabledArea)
 	}
 	return a
 }
@@ -154,6 +161,7 @@ func (s *State) activateOrQueue(i *Instance, a *Account, area string) *Account {
 		return s.changeAndVacate(i, a, area, NotBlocked)
 	}
 	a = s.changeAndVacate(i, a, area, BlockedByLimit)
+	// An episode is a period in which an area denies users. It triggers one notification.
 	s.beginEpisode(i, area, refusals.SeatLimitReached)
 	return a
 }

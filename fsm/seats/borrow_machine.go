@@ -14,8 +14,11 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// A borrow is locked to the machine whose fingerprint came with the request (rule K12).
+// A borrow is a lease for offline use, with a signed token as its evidence. It is locked to the machine whose
+// fingerprint came with the request (rule K12). A request can ask for a portable borrow instead, which is locked only
+// if a contract demands it.
 
+// checkLocking validates the fields of a request that lock a borrow, or move it from another machine.
 func checkLocking(ask *fsmpb.Checkout) error {
 	return cmp.Or(
 		plain.CheckOptional(signed.CheckFingerprint, "fingerprint", ask.Fingerprint),
@@ -126,7 +129,8 @@ func (t *Tables) indexBorrow(d store.Direction, l *Lease) {
 	}
 	machine := l.machineKey()
 	if machine != "" || l.Withdrawn() {
-		// Without a fingerprint, a request with the same names is for a second seat, unless the first was withdrawn.
+		// ownBorrow finds the borrow under this key. A borrow without a fingerprint gets the key only once it has been
+		// withdrawn. Until then, another request from the same user and client asks for a second seat.
 		indexUnder(l.User, cmp.Or(machine, namedKey(l.Client, "")))
 	}
 	if l.lockedTo() != "" {
@@ -138,6 +142,7 @@ func (t *Tables) indexBorrow(d store.Direction, l *Lease) {
 func (r *Request) borrowsOf(user, machine string) iter.Seq[*Lease] {
 	t := r.Tables
 	from := borrowerKey(r.pool.ID, user, r.Ask.Product, machine, 0)
+	// A key's group is a hash, which other borrows may share. So the product and the user are checked again below.
 	grouped := store.RowsBy(t.LeaseTable, t.Borrowers, from, func(k PoolKey) (uint64, bool) {
 		return k.ID, k.Pool == from.Pool && k.group == from.group
 	})

@@ -30,6 +30,7 @@ const (
 	MaxOrder = 1_000_000
 )
 
+// indexProducts adds a pool to the indexes by product and by site with standby seats, or removes it.
 func (t *Tables) indexProducts(d store.Direction, p *Pool) {
 	for _, product := range p.Products {
 		store.UpdateIndex(&t.byProduct, d, store.OwnedName{Owner: product.Name, Name: p.Name})
@@ -66,10 +67,11 @@ func ChoiceOf(p roles.Principal) *fsmpb.Choice {
 // comparePools orders pools as licet tries them: by their order setting, then purchases before trials, then those
 // that promise seats before shared ones, then by name.
 func (t *Tables) comparePools(a, b *Pool) int {
-	// Each weight exceeds the sum of the later ones.
+	// The lowest rank comes first. Each weight exceeds the sum of the later ones, which therefore only break ties.
 	const orderWeight, trialWeight, sharedWeight = 4, 2, 1
+	const unordered = MaxOrder + 1 // pools without an order setting come last
 	rank := func(p *Pool) uint32 {
-		n := orderWeight * cmp.Or(p.Order, MaxOrder+1)
+		n := orderWeight * cmp.Or(p.Order, unordered)
 		if t.Trials.Len() > 0 && t.hasOnlyTrials(p) {
 			n += trialWeight
 		}
@@ -120,10 +122,11 @@ func (t *Tables) candidatePools(c *fsmpb.Choice, ask *fsmpb.Checkout) (list []*P
 	list = slices.DeleteFunc(list, unsuitable)
 	needsProof := ask.Proof || len(c.VendorKeys) > 0
 	if needsProof && slices.ContainsFunc(list, t.hasBoundContract) {
-		// The program would check in a seat that comes without a proof, and fail.
+		// Only a bound contract can prove that a seat is genuine. The program would reject any other seat, and fail.
 		list = slices.DeleteFunc(list, func(p *Pool) bool { return !t.hasBoundContract(p) })
 	}
-	if t.Follows(rules.ObservationsSayMore) && slices.ContainsFunc(list, func(p *Pool) bool { return p.Watch == nil }) {
+	notMonitored := func(p *Pool) bool { return p.Watch == nil }
+	if t.Follows(rules.ObservationsSayMore) && slices.ContainsFunc(list, notMonitored) {
 		// Starting to monitor a server must not redirect anybody, unless the operator gives its pool an order.
 		list = slices.DeleteFunc(list, func(p *Pool) bool { return p.Watch != nil && p.Order == 0 })
 	}
@@ -142,10 +145,12 @@ type merit int
 // unrated is below the merit of every pool.
 const unrated merit = -1
 
+// The merits, from worst to best.
 const (
 	// poolGone and personExcluded mark the pools that the person can't use at all.
 	poolGone merit = iota
 	personExcluded
+	// poolClosed marks a pool that doesn't grant seats yet.
 	poolClosed
 	// askOtherwise is a denial that another request would avoid, such as one for fewer seats.
 	askOtherwise
@@ -153,9 +158,10 @@ const (
 	queueIsFull
 	mayQueue
 	hasSeats
-	// projectIsThere is a denial. It outranks free seats, as a second token elsewhere would undo rules T2 and T4.
+	// projectIsThere is a denial by the pool in which the request's project is already open. It outranks free seats,
+	// because a second project token from another pool would get around the denial (rules T2 and T4).
 	projectIsThere
-	// seatIsThere connects to an open seat, or takes a lingering one again.
+	// seatIsThere means that the request needs no new seat: it joins a shared seat, or gets its lingering seat back.
 	seatIsThere
 )
 
@@ -194,8 +200,8 @@ func (r *Request) ratePool() poolRating {
 		rating.merit = poolGone
 	case code.Is(refusals.NotForYou):
 		rating.merit = personExcluded
-	// For a move, the pool that has the named machine's borrow gives a better answer.
-	case code.Is(refusals.NotYet), refusals.Fact(refusal, "field").GetText() == "move_from":
+	case code.Is(refusals.NotYet), lacksBorrowToMove(refusal):
+		// A pool without the borrow to move ranks this low so that the pool with the borrow gives the answer.
 		rating.merit = poolClosed
 		if r.checkProduct() != nil || r.checkRestriction() != nil {
 			rating.merit = personExcluded
@@ -204,6 +210,12 @@ func (r *Request) ratePool() poolRating {
 		rating.limit = refusals.Fact(refusal, "max").GetNumber()
 	}
 	return rating
+}
+
+// lacksBorrowToMove reports whether a pool has denied a request to move a borrow from another machine, because that
+// machine has no borrow in the pool.
+func lacksBorrowToMove(refusal *fsmpb.Refusal) bool {
+	return refusals.Fact(refusal, "field").GetText() == "move_from"
 }
 
 // meritOfSeats ranks a pool that would grant the request.
@@ -225,10 +237,10 @@ func (s *State) choosePool(original *fsmpb.Checkout, actor string) (*fsmpb.Check
 	ask.Choice = nil
 	best := poolRating{merit: unrated}
 	token := s.TokenWithLimits(actor)
-	var vendors []string
+	var vendors []string // the vendors of the pools that the person can use
 	for _, p := range pools {
 		ask.Pool = p.Name
-		ask.BorrowDays = original.BorrowDays
+		ask.BorrowDays = original.BorrowDays // chooseBorrowDays may have changed it for the previous pool
 		s.chooseBorrowDays(ask, actor)
 		r := &Request{Tables: s.Tables, Ask: ask, token: token}
 		rating := r.ratePool()
@@ -263,6 +275,7 @@ func (t *Tables) noPoolRefusal(ask *fsmpb.Checkout) *fsmpb.Refusal {
 // checkoutAnywhere decides a checkout that names no pool, as if it had named the chosen one. The
 // outcome records that request, so that audit rows and reports know the pool.
 func (s *State) checkoutAnywhere(o *fsmpb.Outcome, original *fsmpb.Checkout) {
+	// Until the cluster has adopted these two features, answer as older nodes do: they see an invalid pool name.
 	if !s.Follows(rules.LicetChoosesPools) {
 		o.Refusal = refusals.BadInput(signed.CheckName("pool", ""))
 		return
@@ -274,7 +287,8 @@ func (s *State) checkoutAnywhere(o *fsmpb.Outcome, original *fsmpb.Checkout) {
 	ask, tried, refusal := s.choosePool(original, s.Actor)
 	if refusal != nil {
 		o.Refusal = refusal
-		s.recordLongRequest(original, false)
+		const granted = false
+		s.recordLongRequest(original, granted)
 		s.recordCustomer(o, original.Choice)
 		s.noteDenial(nil, original, refusal, s.Now.WallMs)
 		return
@@ -282,7 +296,8 @@ func (s *State) checkoutAnywhere(o *fsmpb.Outcome, original *fsmpb.Checkout) {
 	s.Checkout(o, ask)
 	s.recordRequest(ask)
 	if o.Refusal != nil && len(tried) > 1 {
-		o.Refusal.Facts = append(o.Refusal.Facts, refusals.New("", "pools", uint64(len(tried))).Facts...)
+		poolCountFacts := refusals.New("", "pools", uint64(len(tried))).Facts
+		o.Refusal.Facts = append(o.Refusal.Facts, poolCountFacts...)
 	}
 	if status := o.GetTicket(); status != nil {
 		ticket, _ := s.TicketTable.Get(status.Ticket.Id)

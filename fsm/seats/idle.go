@@ -13,6 +13,9 @@ import (
 // always keeps its seat until the end that it was promised (rules K2, L1 to L3).
 //
 // Leases that share a seat are the sessions of a holding. Their seat is idle only if all of them are.
+//
+// A lease is overdue once it has been idle for longer than its pool allows. If licet then decides to reclaim the seat,
+// the lease is warned: its renewals no longer extend it.
 
 const (
 	// minWarningSeconds is the minimum time between a holder's first warning and the end of its lease, unless its
@@ -84,8 +87,10 @@ func (s *State) updateIdleness(p *Pool, l, next *Lease, seconds, limit uint32) {
 	next.setIdleness(idleness)
 	switch {
 	case idleness.Warned && l.Idleness().Warned:
+		// The holder has been warned before, and the end stays as announced.
 		next.EndsMs = l.EndsMs
 	case idleness.Warned:
+		// This is the first warning, so leave the holder time to react.
 		warningMs := int64(min(next.TTL, minWarningSeconds)) * 1000
 		next.EndsMs = max(l.EndsMs, s.Now.LeaseMs()+warningMs)
 	}
@@ -105,7 +110,8 @@ func (t *Tables) othersIdle(l *Lease) bool {
 	holding := t.Holding(key)
 	ref := holdingRef{key: key, user: holding.User, machine: holding.Machine}
 	tickets := t.holdingTickets(t.PoolByID(l.PoolID), ref, holding.Project)
-	return lists.First(lists.Where(tickets, (*Ticket).IsInvited)) == nil
+	aboutToJoin := lists.First(lists.Where(tickets, (*Ticket).IsInvited))
+	return aboutToJoin == nil
 }
 
 // queueNeedsSeats reports whether the queue needs the seats of the idle lease l (rule L3). It compares two copies of
@@ -115,19 +121,20 @@ func (s *State) queueNeedsSeats(p *Pool, l *Lease) bool {
 	if !s.seatsAwaited(p) {
 		return false
 	}
-	warned, spared := s.otherIdleLeases(p, l)
+	warned, unwarned := s.otherIdleLeases(p, l)
 	if len(warned) >= maxIdleExamined {
-		return false
+		return false // there are too many to simulate, so l keeps its seat for now
 	}
-	withLease := &idleTrial{State: s.fork(), left: maxIdleExamined}
+	withLease := &idleSimulation{State: s.fork(), leaseBudget: maxIdleExamined}
 	for _, other := range warned {
 		withLease.endSessions(other)
 	}
-	withoutLease := &idleTrial{State: withLease.fork(), left: maxIdleExamined}
+	// The comparison starts here, so both copies begin with no tickets served and a full budget.
+	withoutLease := &idleSimulation{State: withLease.fork(), leaseBudget: maxIdleExamined}
 	withLease.served = 0
-	withLease.left = maxIdleExamined
+	withLease.leaseBudget = maxIdleExamined
 	withoutLease.endSessions(l)
-	for _, other := range spared {
+	for _, other := range unwarned {
 		if withoutLease.served > withLease.served || !withLease.seatsAwaited(p) {
 			break
 		}
@@ -140,12 +147,14 @@ func (s *State) queueNeedsSeats(p *Pool, l *Lease) bool {
 // seatsAwaited reports whether any ticket waits for seats that a pool has. That includes tickets at their limit,
 // because an idle seat may be what fills the limit.
 func (t *Tables) seatsAwaited(p *Pool) bool {
-	return slices.ContainsFunc(t.scanQueues(p).holdbacks, func(b *holdback) bool { return t.UseOf(b.pool).Waiting > 0 })
+	// There is a holdback for each pool whose queue competes for p's seats.
+	hasWaitingTickets := func(b *holdback) bool { return t.UseOf(b.pool).Waiting > 0 }
+	return slices.ContainsFunc(t.scanQueues(p).holdbacks, hasWaitingTickets)
 }
 
 // otherIdleLeases returns the idle leases that don't share l's seat, from the pools whose seats can serve the same
-// tickets. spared has up to maxIdleExamined of those that have not been warned.
-func (t *Tables) otherIdleLeases(p *Pool, l *Lease) (warned, spared []*Lease) {
+// tickets. unwarned has up to maxIdleExamined of those that have not been warned.
+func (t *Tables) otherIdleLeases(p *Pool, l *Lease) (warned, unwarned []*Lease) {
 	pools := []*Pool{p}
 	holdingKey := l.HoldingKey()
 	if p.Shared {
@@ -158,12 +167,12 @@ func (t *Tables) otherIdleLeases(p *Pool, l *Lease) (warned, spared []*Lease) {
 				// Skip l's own seat, and seats that another session is still using.
 			case other.Idleness().Warned:
 				warned = append(warned, other)
-			case len(spared) < maxIdleExamined:
-				spared = append(spared, other)
+			case len(unwarned) < maxIdleExamined:
+				unwarned = append(unwarned, other)
 			}
 		}
 	}
-	return warned, spared
+	return warned, unwarned
 }
 
 // sharedPoolsOf returns the shared pools of p's contracts, including p. As with queues, a pool with several
@@ -171,47 +180,58 @@ func (t *Tables) otherIdleLeases(p *Pool, l *Lease) (warned, spared []*Lease) {
 func (t *Tables) sharedPoolsOf(p *Pool) (list []*Pool) {
 	contracts := p.Contracts()
 	known := func(key string) bool { return slices.Contains(contracts, key) }
+	// contracts grows during the loop. A pool that draws on a visited contract is already in the list.
 	for i := 0; i < len(contracts); i++ {
+		visited := contracts[:i]
 		for _, pool := range t.ContractPools(contracts[i]) {
-			if pool.Shared && !slices.ContainsFunc(contracts[:i], pool.DrawsOn) {
+			if pool.Shared && !slices.ContainsFunc(visited, pool.DrawsOn) {
 				list = append(list, pool)
-				contracts = append(contracts, slices.DeleteFunc(pool.Contracts(), known)...)
+				newContracts := slices.DeleteFunc(pool.Contracts(), known)
+				contracts = append(contracts, newContracts...)
 			}
 		}
 	}
 	return list
 }
 
-// idleTrial is a copy of the state in which idle leases end, and every offer is claimed at once.
-type idleTrial struct {
+// idleSimulation is a copy of the state in which idle leases end, and every offer is claimed at once.
+type idleSimulation struct {
 	*State
-	// served counts the tickets that got an offer, and left how many more leases may end.
-	served, left int
+	// served counts the tickets that got an offer.
+	served int
+	// leaseBudget is how many more leases may end. It bounds the work for one renewal.
+	leaseBudget int
 }
 
 // endSessions ends a lease and all other sessions of its holding, and claims the offers that result.
-func (x *idleTrial) endSessions(l *Lease) {
+func (sim *idleSimulation) endSessions(l *Lease) {
 	list := []*Lease{l}
 	if key := l.HoldingKey(); key != "" {
-		list = x.sessions(key, x.left)
+		list = sim.sessions(key, sim.leaseBudget)
 	}
 	outcome := new(fsmpb.Outcome)
-	x.Recorder = ChangeRecorder{Out: outcome}
+	sim.Recorder = ChangeRecorder{Out: outcome}
 	for _, lease := range list {
-		if _, ok := x.LeaseTable.Get(lease.ID); ok && x.left > 0 {
-			x.left--
-			x.EndLease(lease, causeIdle)
-			x.ServeQueues()
+		if _, ok := sim.LeaseTable.Get(lease.ID); ok && sim.leaseBudget > 0 {
+			sim.leaseBudget--
+			sim.EndLease(lease, causeIdle)
+			sim.ServeQueues()
 		}
 	}
-	// A claim can open a holding, and so make further offers. An invitation may be withdrawn already.
+	sim.claimRecordedOffers(outcome)
+}
+
+// claimRecordedOffers claims the offers in an outcome that are still open. The outcome grows meanwhile, because a claim
+// can open a holding, which other tickets are then offered to join.
+func (sim *idleSimulation) claimRecordedOffers(outcome *fsmpb.Outcome) {
 	seen := map[uint64]bool{}
 	for i := 0; i < len(outcome.SeatChanges); i++ {
-		if ticket, ok := x.TicketTable.Get(outcome.SeatChanges[i].Ticket); ok && ticket.Offered && !seen[ticket.ID] {
+		ticket, ok := sim.TicketTable.Get(outcome.SeatChanges[i].Ticket)
+		if ok && ticket.Offered && !seen[ticket.ID] {
 			seen[ticket.ID] = true
-			x.served++
-			x.ClaimOffer(&fsmpb.ClaimOffer{Ticket: ticket.ID, Holder: ticket.Ask.Holder})
-			x.ServeQueues()
+			sim.served++
+			sim.ClaimOffer(&fsmpb.ClaimOffer{Ticket: ticket.ID, Holder: ticket.Ask.Holder})
+			sim.ServeQueues()
 		}
 	}
 }

@@ -9,17 +9,22 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// A pool's limits cap the seats of a user, a host or a group, with a counter for each. A turn is a place in the queue.
+// A pool's limits cap the seats of a user, a host or a group, with a counter for each. A ticket is a queued request,
+// and its turn is its place in the queue.
+//
+// A waiting ticket keeps room for itself in its counters, so that later requests can't overtake it for ever (rule W3).
+// For example, a user with a limit of 4 seats holds 2, and has a ticket for 3. Their later request for 1 seat has to
+// wait, although it would fit within the limit.
 
-// limitQueue keeps a pool's tickets in order within each of its limits (rule W3). A waiting ticket keeps room for
-// itself in its limits, so that later requests of the same user or group can't overtake it for ever. Tickets are
-// read lazily, up to the latest turn that blocks was asked about.
+// limitQueue works out the room that a pool's tickets keep. It reads the tickets lazily, only as far as the latest turn
+// that it has been asked about.
 type limitQueue struct {
 	tables *Tables
 	pool   *Pool
 	// unread is the turn of the first ticket that has not been read.
 	unread turn
-	// last is the request of the last ticket that kept room. One user's jobs often wait in a row.
+	// last is the request of the last ticket that kept room. One user's jobs often wait in a row, and only the first
+	// of them has to be examined.
 	last *fsmpb.Checkout
 	// kept has the room that tickets keep in each counter, by rising turn and count.
 	kept map[string][]keptRoom
@@ -75,16 +80,17 @@ func (l *limitQueue) keepRoom(ticket *Ticket) {
 		return
 	}
 	if t.MayBePassed(p, ticket) || t.awaitedRepair(p, ticket) != nil {
+		// A ticket keeps no room while others may overtake it, or while it waits for a resource that is out of service.
 		return
 	}
 	l.last = ticket.Ask
 	count := t.limitWeightOfAsk(p, ticket.Ask, holdingRef{})
 	counters := t.RequesterOf(p, ticket.Ask).LimitCounters(ticket.Ask.Product)
 	slices.SortStableFunc(counters, func(a, b LimitCounter) int { return cmp.Compare(a.width(), b.width()) })
-	freed := t.countersOfSeatHolder(p, ticket.Ask)
+	freedByHolder := t.countersOfSeatHolder(p, ticket.Ask)
 	for _, counter := range counters {
 		key := counter.Key(p)
-		if !slices.Contains(freed, counter) {
+		if !slices.Contains(freedByHolder, counter) {
 			l.keep(key, keptRoom{ticket.turn(), count})
 		}
 		if used, _ := t.Tallies.Get(key); used+count > counter.Seats {
@@ -107,10 +113,12 @@ func (l *limitQueue) keep(key string, room keptRoom) {
 
 // width orders limits by how many requests they typically count together.
 func (c LimitCounter) width() int {
-	return slices.Index([]string{EachPerson, EachMachine, EachGroup, ""}, c.Each)
+	const collective = "" // one counter for everybody that the limit names
+	return slices.Index([]string{EachPerson, EachMachine, EachGroup, collective}, c.Each)
 }
 
-// countersOfSeatHolder returns the counters in which room becomes free together with the resource that a request names.
+// countersOfSeatHolder is for a request that names a particular resource, such as a test rig. It returns the counters
+// of the resource's current holder. The request needs to keep no room in them, because the holder's checkin frees some.
 func (t *Tables) countersOfSeatHolder(p *Pool, ask *fsmpb.Checkout) []LimitCounter {
 	holder := t.leaseOnSeat(p, ask)
 	if holder == nil {
@@ -119,8 +127,8 @@ func (t *Tables) countersOfSeatHolder(p *Pool, ask *fsmpb.Checkout) []LimitCount
 	return t.HolderOf(p, holder).LimitCounters(holder.Product)
 }
 
-// nextWaiter returns the first waiter of an index, starting at from, or the zero value. It skips the pool's tickets
-// that are at their limit, or that would take room which an earlier ticket keeps there.
+// nextWaiter returns the first key at or after from in an index of waiting tickets, or the zero value. It skips the
+// pool's tickets that are at their limit, or that would take room which an earlier ticket keeps.
 func (l *limitQueue) nextWaiter(x store.Index[waiter], from waiter) (found waiter) {
 	// Thousands of one person's jobs can wait in a row, and need only one look at the limits.
 	var skipped *fsmpb.Checkout
@@ -139,8 +147,8 @@ func (l *limitQueue) nextWaiter(x store.Index[waiter], from waiter) (found waite
 	return found
 }
 
-// requestsCountAlike reports whether two requests are in the same lane, and count the same in the same limits. b
-// may be nil.
+// requestsCountAlike reports whether two requests compete for the same seats, and count the same in the same limits.
+// b may be nil.
 func requestsCountAlike(p *Pool, a, b *fsmpb.Checkout) bool {
 	return b != nil && a.User == b.User && a.Client == b.Client && a.Machine == b.Machine &&
 		a.Product == b.Product && a.Count == b.Count && a.Ip == b.Ip && a.Logins == b.Logins &&

@@ -17,8 +17,8 @@ const (
 	MaxIdle = signed.MaxIdleMinutes * 60
 )
 
-// eachSession is a pool's word for signed.SeatSession, because an empty value leaves the choice to
-// the contract.
+// eachSession is the pool setting that gives each session (a running program) its own seat. A pool can't use
+// signed.SeatSession for this, because that value is empty, and an empty setting leaves the choice to the contract.
 const eachSession = "session"
 
 // sharing says which sessions share a seat (rule H1). The zero value gives each its own.
@@ -34,6 +34,7 @@ func (x sharing) stricter(y sharing) sharing {
 	case x.kind == signed.SeatSession || y.kind == signed.SeatSession:
 		return sharing{}
 	case x.kind != y.kind:
+		// Every kind lets the sessions of one person on one machine share a seat.
 		x.kind = signed.SeatPersonMachine
 	}
 	hasLowerLimit := y.sessions != 0 && y.sessions < x.sessions
@@ -119,6 +120,7 @@ func (t *Tables) termsRefusal(old, next *Pool) *fsmpb.Refusal {
 		}
 		configured := configuredSharing(terms, product)
 		changed := product.Seat != oldProduct.GetSeat() || product.Sessions != oldProduct.GetSessions()
+		// sharingOf applies the contract's terms, so it differs only from a setting that is too generous.
 		if changed && configured != t.sharingOf(next, product.Name) {
 			return refusal("seat and sessions", configured.String(), sharing{terms.Seat, terms.Sessions}.String())
 		}
@@ -132,29 +134,44 @@ func (t *Tables) termsRefusal(old, next *Pool) *fsmpb.Refusal {
 
 // checkSeatTerms validates what a pool says about shared and idle seats.
 func checkSeatTerms(p *fsmpb.Pool) error {
-	checkIdle := func(field string, seconds uint32) error {
-		return plain.CheckRange(field, uint64(cmp.Or(seconds, MinIdle)), MinIdle, MaxIdle)
+	if err := checkIdleSetting("idle_after", p.IdleAfter); err != nil {
+		return err
 	}
-	err := checkIdle("idle_after", p.IdleAfter)
 	hasIdleTime := p.IdleAfter != 0
 	for _, product := range p.Products {
-		field := "products." + product.GetName()
-		hasIdleTime = hasIdleTime || product.GetIdleAfter() != 0
-		err = cmp.Or(err,
-			checkIdle(field+".idle_after", product.GetIdleAfter()),
-			plain.CheckRange(field+".sessions", uint64(product.GetSessions()), 0, signed.MaxSessions))
-		switch signed.SeatKind(product.GetSeat()) {
-		case "", signed.SeatPersonMachine, signed.SeatPerson, signed.SeatMachine:
-		case eachSession:
-			err = cmp.Or(err,
-				plain.ErrorIf(product.Sessions != 0,
-					"%s.sessions: each session has its own seat; leave sessions out", field))
-		default:
-			err = cmp.Or(err,
-				fmt.Errorf("%s.seat: %.40q is not one of session, person_machine, person, machine",
-					field, product.Seat))
+		if err := checkProductSeatTerms(product); err != nil {
+			return err
 		}
+		hasIdleTime = hasIdleTime || product.GetIdleAfter() != 0
 	}
-	return cmp.Or(err, plain.ErrorIf(p.IdleAlways && !hasIdleTime,
-		"idle_always: it requires idle_after, the time that a seat may be idle"))
+	return plain.ErrorIf(p.IdleAlways && !hasIdleTime,
+		"idle_always: it requires idle_after, the time that a seat may be idle")
+}
+
+// checkProductSeatTerms is checkSeatTerms for the settings of one product.
+func checkProductSeatTerms(product *fsmpb.PoolProduct) error {
+	field := "products." + product.GetName()
+	if err := checkIdleSetting(field+".idle_after", product.GetIdleAfter()); err != nil {
+		return err
+	}
+	if err := plain.CheckRange(field+".sessions", uint64(product.GetSessions()), 0, signed.MaxSessions); err != nil {
+		return err
+	}
+	switch signed.SeatKind(product.GetSeat()) {
+	case "", signed.SeatPersonMachine, signed.SeatPerson, signed.SeatMachine:
+		return nil
+	case eachSession:
+		return plain.ErrorIf(product.Sessions != 0,
+			"%s.sessions: each session has its own seat; leave sessions out", field)
+	default:
+		return fmt.Errorf("%s.seat: %.40q is not one of session, person_machine, person, machine", field, product.Seat)
+	}
+}
+
+// checkIdleSetting validates an idle time, which is 0 if it is not set.
+func checkIdleSetting(field string, seconds uint32) error {
+	if seconds == 0 {
+		return nil
+	}
+	return plain.CheckRange(field, uint64(seconds), MinIdle, MaxIdle)
 }

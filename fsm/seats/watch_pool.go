@@ -18,7 +18,8 @@ import (
 // a pool of shared resources, and the other server's holders are leases, so counts, queues and reports work as in
 // any pool. Package monitoring keeps it up to date.
 //
-// In the stored records, Watch holds a pool's monitoring data, and a sighting is an observation of the server.
+// In the stored records, Watch holds a pool's monitoring data, and a sighting is an observation of the server. A
+// sighting is valid until UntilMs, which is set to 0 when the pool is marked as stale.
 
 // PoolsOfServer yields the monitored pools of a server, by name.
 func (t *Tables) PoolsOfServer(server string) iter.Seq[*Pool] {
@@ -85,7 +86,7 @@ func (s *State) recordMonitoredPool(x *fsmpb.PoolRecord) {
 func (s *State) MarkPoolStale(p *Pool) {
 	last := s.SightingOf(p)
 	if last.GetUntilMs() == 0 {
-		return
+		return // the pool is already stale
 	}
 	next := store.Clone(last)
 	next.UntilMs = 0

@@ -10,12 +10,14 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 )
 
-// personalKind says how a field can name a person. It is 0 for a field that can't.
+// personalKind says how a field can name a person. Erasing a person's data treats each kind differently.
 type personalKind int
 
 const (
+	// notPersonal is the kind of every field that personalFields doesn't list.
+	notPersonal personalKind = iota
 	// asPerson marks a field that holds a person's name or address.
-	asPerson personalKind = iota + 1
+	asPerson
 	// asLabel marks a field that names an object but may equal a person's name.
 	asLabel
 	// asActor marks a field that holds the sender of a command, whose name may be derived from a person's.
@@ -99,7 +101,7 @@ var companionFields = []protoreflect.Name{
 func personalKindOf(m protoreflect.Message, f protoreflect.FieldDescriptor) personalKind {
 	if fact, ok := m.Interface().(*fsmpb.Fact); ok {
 		if f.Name() != "text" {
-			return 0
+			return notPersonal
 		}
 		return personalFields["Fact."+fact.Name]
 	}
@@ -124,7 +126,7 @@ func rewriteFields(
 				return
 			}
 			kind := personalKindOf(m, f)
-			if kind == 0 {
+			if kind == notPersonal {
 				return
 			}
 			next := change(kind, v.String(), at)
@@ -150,6 +152,7 @@ func eachValue(
 ) {
 	switch {
 	case f.Kind() != protoreflect.StringKind && f.Kind() != protoreflect.MessageKind:
+		// Other kinds of fields can't hold a name.
 	case f.IsList():
 		for i := range v.List().Len() {
 			visit(v.List().Get(i), func(next protoreflect.Value) { v.List().Set(i, next) })

@@ -49,9 +49,10 @@ type Entry struct {
 	// Machine is the machineDigest of the machine that checked the seat out for its own use.
 	Machine string `json:"machine,omitempty"`
 	// SwitchesToBorrow is true if the holder switches to a borrow that replaces its lease. Holders of earlier
-	// releases don't. Released is copied from the holder's request.
-	SwitchesToBorrow bool       `json:"follows,omitempty"`
-	Released         *time.Time `json:"released,omitempty"`
+	// releases don't.
+	SwitchesToBorrow bool `json:"follows,omitempty"`
+	// Released is the release date of the holder's program, from its request.
+	Released *time.Time `json:"released,omitempty"`
 	// Groups are those that the request named.
 	Groups []string `json:"groups,omitempty"`
 	// ForSelf says that the seat was not borrowed for somebody else. Its user need not be the login, because
@@ -59,8 +60,8 @@ type Entry struct {
 	ForSelf bool `json:"own,omitempty"`
 	// Predecessor is set if the borrow has replaced the lease of a running program.
 	Predecessor *Predecessor `json:"predecessor,omitempty"`
-	// InheritedSlotKeys has the slot keys of the borrows that this one has replaced, whose programs may still be
-	// running.
+	// InheritedSlotKeys makes the programs that still run on replaced borrows count against this one. Each program
+	// on a borrow locks a file, its slot, whose name begins with that borrow's slot key.
 	InheritedSlotKeys []string `json:"continues,omitempty"`
 
 	path string
@@ -136,7 +137,8 @@ func (s Store) entries(extension string) []Entry {
 		saved, err := text.ReadFile(e.path)
 		switch {
 		case errors.Is(err, os.ErrNotExist) && !slices.Contains(s.fileNames(), file.Name()):
-			// The file has just vanished, perhaps because an extension replaced it. Start again to see the new file.
+			// The file has just vanished, perhaps because a longer borrow has replaced its seat. Start again to see
+			// the new file.
 			return s.entries(extension)
 		case err != nil || json.Unmarshal(saved, &e) != nil:
 			// Skip an unreadable file.
@@ -161,6 +163,7 @@ func (s Store) save(e *Entry, withLock bool) error {
 	// The lock comes first, because an entry whose lock is free counts as abandoned.
 	e.path = s.pathOf(e.Lease)
 	if withLock && !e.tryLock(os.O_CREATE) {
+		// Leave no unlocked file behind. An entry without a lock file never counts as abandoned.
 		_ = os.Remove(e.siblingPath(".lock"))
 	}
 	return s.commitEntry(file, e)

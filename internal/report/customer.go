@@ -22,10 +22,13 @@ func (s Source) wholeState() *fsm.View {
 	return s.State.ForCustomer("")
 }
 
+// askedByCustomer reports whether a hosted customer has asked for the report.
+func (r *reportRun) askedByCustomer() bool { return r.source.ownPools != nil }
+
 // unlessCustomer returns text, or "" for a hosted customer. Use it for details that may reveal the node's files or
 // other pools.
 func (r *reportRun) unlessCustomer(text string) string {
-	if r.source.ownPools != nil {
+	if r.askedByCustomer() {
 		return ""
 	}
 	return text
@@ -52,7 +55,7 @@ var remarkWording = strings.NewReplacer(
 // hosted customer gets only its times.
 func (r *reportRun) remarkText(note core.Remark) string {
 	switch {
-	case r.source.ownPools == nil:
+	case !r.askedByCustomer():
 		return remarkWording.Replace(note.Text)
 	case note.Gap:
 		return fmt.Sprintf("history is missing from %s to %s; the report leaves that period out",
@@ -65,12 +68,13 @@ func (r *reportRun) remarkText(note core.Remark) string {
 		", such as a restored backup, so later statistics may be inexact"
 }
 
-// hideOtherCustomers removes everything about other customers from a customer's report.
+// hideOtherCustomers removes everything about other customers from a customer's report. err is the report's
+// error or nil, and the result is the error to show in its place.
 func (r *reportRun) hideOtherCustomers(err error) error {
-	if r.source.ownPools == nil {
+	if !r.askedByCustomer() {
 		return err
 	}
-	r.Rows = 0
+	r.Rows = 0 // it counts the audit entries of all customers
 	if failure, ok := errors.AsType[*core.Fault](err); ok && failure.Code == core.Unreadable {
 		return core.Faultf(core.Unreadable,
 			"licet could not read the audit trail; an operator can run this report to see why")

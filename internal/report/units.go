@@ -18,19 +18,22 @@ import (
 // Some pools count units instead of seats: their products draw on one stock of units, and a seat of each product costs
 // a certain number of them (rule U2). This file finds such pools, so that a report can say what its numbers mean.
 
-// rememberPools remembers which pools of a ledger count units, and whether any is monitored.
+// rememberPools takes two facts from a ledger, which has the pools that the audit entries define: which pools count
+// units, and whether any pool monitors another license server.
 func (r *reportRun) rememberPools(ledger *events.Ledger) {
 	if r.unitPools == nil {
-		return
+		return // this run is an auxiliary scan, which collects neither fact
 	}
 	for name, pool := range core.OnlyPools(r.source.ownPools, ledger.Pools) {
 		// An earlier pool of this name may have been another customer's.
-		foreign := r.source.ownPools != nil &&
+		ofOtherCustomer := r.askedByCustomer() &&
 			r.source.State.CustomerOf(pool.Pool.Contract) != r.source.State.Customer()
-		if pool.Stock.GetUnits() != "" && !pool.Deleted && !foreign {
+		if pool.Stock.GetUnits() != "" && !pool.Deleted && !ofOtherCustomer {
 			r.unitPools[name] = pool.Stock
 		}
-		if pool.Watch != nil && r.monitored != nil && r.source.State == nil {
+		// Without a node's state, the report has to learn of monitored pools from the audit entries.
+		isMonitored := pool.Watch != nil
+		if isMonitored && r.monitored != nil && r.source.State == nil {
 			r.monitored.inEntries = true
 		}
 	}
@@ -51,17 +54,13 @@ func unitPoolsOf(view *fsm.View) map[string]*fsmpb.Stock {
 
 // noteUnits says which of the pools in an answer count units (rule U2).
 func (r *reportRun) noteUnits() {
+	if r.question.Kind == "denials" || r.question.Kind == "holders" {
+		return
+	}
 	for _, name := range slices.Sorted(maps.Keys(r.unitPools)) {
-		shown := r.source.Covers == nil || slices.ContainsFunc(r.Points, func(p stats.Point) bool {
-			return p.Pool == name
-		})
 		costs := base.QuantitiesFromProto(r.unitPools[name].Costs)
-		otherPool := !shown
-		if r.question.Pool != "" {
-			otherPool = r.question.Pool != name
-		}
-		otherProduct := r.question.Product != "" && costs.Get(r.question.Product) == 0
-		if r.question.Kind == "denials" || r.question.Kind == "holders" || otherPool || otherProduct {
+		lacksAskedProduct := r.question.Product != "" && costs.Get(r.question.Product) == 0
+		if !r.answerIncludesPool(name) || lacksAskedProduct {
 			continue
 		}
 		var perProduct []string
@@ -71,4 +70,13 @@ func (r *reportRun) noteUnits() {
 		r.notef("the numbers for pool %s are units, not seats (units per seat: %s)",
 			name, strings.Join(perProduct, ", "))
 	}
+}
+
+// answerIncludesPool reports whether the answer is about a pool, so that a note may name the pool.
+func (r *reportRun) answerIncludesPool(name string) bool {
+	if r.question.Pool != "" {
+		return r.question.Pool == name
+	}
+	userSeesAllPools := r.source.Covers == nil
+	return userSeesAllPools || slices.ContainsFunc(r.Points, func(p stats.Point) bool { return p.Pool == name })
 }

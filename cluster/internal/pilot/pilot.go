@@ -161,7 +161,7 @@ func (p *Pilot) KnownServers() map[raft.ServerID]*autopilot.Server {
 			NodeStatus:  status,
 			NodeType:    kind,
 			RaftVersion: int(raft.ProtocolVersionMax),
-			IsLeader:    isSelf,
+			IsLeader:    isSelf, // the pilot runs only on the leader
 		}
 	}
 	return known

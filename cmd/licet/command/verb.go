@@ -128,6 +128,7 @@ func (v Verb) checkArgs(s *Session) error {
 
 // missingArgError is the error for a required argument that is absent or empty.
 func (s *Session) missingArgError(name string, index int) error {
+	// In a command such as `licet run`, the program's name may have been taken for the optional first argument.
 	if name == programArgs && index == len(s.Args) && s.Args[0] != OmittedArg {
 		return s.Usagef("PROGRAM is missing. If %.200s is the program, write -- before it", s.Args[index-1])
 	}

@@ -77,7 +77,8 @@ func printRecoveryFileHint(p *command.Page, name, cluster string) {
 // newPassword gets the password for a new recovery file. If the file goes to a pipe, the password can come from
 // standard input, because `kubectl exec` passes no environment variables.
 func newPassword(s *command.Session) (string, error) {
-	if s.Args[0] != "-" || s.Getenv(command.PasswordVariable) != "" || s.Terminal(s.Out) != nil {
+	toStdout := s.Args[0] == "-"
+	if !toStdout || s.Getenv(command.PasswordVariable) != "" || s.Terminal(s.Out) != nil {
 		return s.AskNewPassword()
 	}
 	text, err := s.ReadFile("the password", "-", command.MaxInputSize)

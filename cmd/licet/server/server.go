@@ -51,13 +51,7 @@ func Command() *cli.Command {
 			},
 		},
 		Run: func(s *command.Session) error {
-			read := func() (config.Config, error) { return LoadConfig(s, s.String("config")) }
-			c, err := read()
-			if err == nil {
-				process := Process{ReadConfig: read, Logs: s.Err, Version: s.Program.Version}
-				err = process.Run(s.Ctx(), c)
-				err = explainNotMember(ExplainPortInUse(err))
-			}
+			err := loadConfigAndRun(s)
 			if s.Bool("stay-down") && s.Ctx().Err() == nil {
 				return stayDown(s, err)
 			}
@@ -66,13 +60,27 @@ func Command() *cli.Command {
 	}.Command()
 }
 
+// loadConfigAndRun runs the node until it stops.
+func loadConfigAndRun(s *command.Session) error {
+	readConfig := func() (config.Config, error) { return LoadConfig(s, s.String("config")) }
+	c, err := readConfig()
+	if err != nil {
+		return err
+	}
+	process := Process{ReadConfig: readConfig, Logs: s.Err, Version: s.Program.Version}
+	err = process.Run(s.Ctx(), c)
+	return explainNotMember(ExplainPortInUse(err))
+}
+
 // stayDown says why the node has stopped. Unless a restart may fix the failure, the process waits to be stopped.
 func stayDown(s *command.Session, err error) error {
 	code := command.ExitOK
 	if err != nil {
-		code = command.PrintError(err, s.OutputFormat() == command.OutputJSON, false, s.Err)
+		const coloured = false
+		code = command.PrintError(err, s.OutputFormat() == command.OutputJSON, coloured, s.Err)
 	}
-	if code != command.ExitInternal {
+	restartMayHelp := code == command.ExitInternal
+	if !restartMayHelp {
 		s.Note("the node stays down (exit code %d); fix the cause, then restart it", code)
 		<-s.Ctx().Done()
 	}

@@ -39,16 +39,23 @@ func AppendCheckpoint(dir, document string) error {
 	if err != nil {
 		return err
 	}
-	text, err := io.ReadAll(io.LimitReader(f, maxCheckpointBytes))
-	end := int64(len(auditfile.CompleteLines(text)))
-	if err == nil {
-		// Overwrite a line that a crash left unfinished.
-		err = f.Truncate(end)
-	}
-	if err == nil {
-		_, err = f.WriteAt([]byte(document+"\n"), end)
-	}
+	err = writeCheckpointLine(f, document)
 	return errors.Join(err, f.Sync(), f.Close(), atomicfile.SyncDir(dir))
+}
+
+// writeCheckpointLine writes a document after the file's last complete line. It overwrites a line that a crash left
+// unfinished.
+func writeCheckpointLine(f *os.File, document string) error {
+	text, err := io.ReadAll(io.LimitReader(f, maxCheckpointBytes))
+	if err != nil {
+		return err
+	}
+	end := int64(len(auditfile.CompleteLines(text)))
+	if err := f.Truncate(end); err != nil {
+		return err
+	}
+	_, err = f.WriteAt([]byte(document+"\n"), end)
+	return err
 }
 
 // ReadCheckpoints reads a directory's own checkpoints.

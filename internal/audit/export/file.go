@@ -51,37 +51,60 @@ func (f *FileTarget) Open(context.Context) (uint64, error) {
 	return last, nil
 }
 
-// resumeCopy removes an unfinished last line from a file, and returns the number of its last entry, or 0.
+// resumeCopy prepares a copy of the audit trail for appending, and returns the number of its last entry, or 0.
 func resumeCopy(file *os.File) (last uint64, err error) {
 	info, err := file.Stat()
 	if err != nil || info.Size() == 0 {
 		return 0, err
 	}
-	scanner := auditfile.NewLineScanner(io.NewSectionReader(file, 0, info.Size()))
-	if err := scanner.Scan(); err != nil {
+	if err := checkIsCopy(file, info.Size()); err != nil {
 		return 0, err
+	}
+	tail, err := truncateUnfinishedLine(file, info.Size())
+	if err != nil {
+		return 0, err
+	}
+	return lastSeqOfLines(tail)
+}
+
+// checkIsCopy checks by its first line that a file is a copy of the audit trail.
+func checkIsCopy(file *os.File, size int64) error {
+	scanner := auditfile.NewLineScanner(io.NewSectionReader(file, 0, size))
+	if err := scanner.Scan(); err != nil {
+		return err
 	}
 	firstLineInterrupted := !scanner.Complete && startsLikeCopy(scanner.Text)
 	if _, err := auditfile.DecodeLine(scanner.Text); err != nil && !firstLineInterrupted {
-		return 0, fmt.Errorf("the file is not a copy of the audit trail; move it away, or use another file: %w", err)
+		return fmt.Errorf("the file is not a copy of the audit trail; move it away, or use another file: %w", err)
 	}
-	size := min(info.Size(), auditfile.MaxLineBytes)
-	tail := make([]byte, size)
-	if _, err := file.ReadAt(tail, info.Size()-size); err != nil {
-		return 0, err
+	return nil
+}
+
+// truncateUnfinishedLine removes an unfinished last line from a file, and returns the tail of what remains.
+func truncateUnfinishedLine(file *os.File, size int64) ([]byte, error) {
+	tailSize := min(size, auditfile.MaxLineBytes)
+	tail := make([]byte, tailSize)
+	if _, err := file.ReadAt(tail, size-tailSize); err != nil {
+		return nil, err
 	}
 	complete := auditfile.CompleteLines(tail)
 	if unfinished := int64(len(tail) - len(complete)); unfinished > 0 {
-		if err := file.Truncate(info.Size() - unfinished); err != nil {
-			return 0, err
+		if err := file.Truncate(size - unfinished); err != nil {
+			return nil, err
 		}
 	}
-	complete = bytes.TrimSuffix(complete, []byte("\n"))
-	lastLine := complete[bytes.LastIndexByte(complete, '\n')+1:]
+	return complete, nil
+}
+
+// lastSeqOfLines returns the entry number that the last of some lines has reached, or 0 if there are no lines.
+func lastSeqOfLines(lines []byte) (uint64, error) {
+	lines = bytes.TrimSuffix(lines, []byte("\n"))
+	if len(lines) == 0 {
+		return 0, nil
+	}
+	lastLine := lines[bytes.LastIndexByte(lines, '\n')+1:]
 	record, err := auditfile.DecodeLine(lastLine)
 	switch {
-	case len(complete) == 0:
-		return 0, nil
 	case err != nil:
 		return 0, fmt.Errorf("its last line is not part of an audit trail copy: %w", err)
 	case record.Entry != nil:
@@ -110,6 +133,7 @@ func (f *FileTarget) Write(entries []Outgoing, _ time.Duration) error {
 		return err
 	}
 	var text []byte
+	// A new file begins with a header, if the hash chain before its first entry is known.
 	if first := entries[0]; info.Size() == 0 && first.Before != nil {
 		text = f.encoder.AppendHeader(text, first.FirstSeq(), *first.Before)
 		f.encoder.Next = first.FirstSeq()

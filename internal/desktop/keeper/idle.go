@@ -39,9 +39,11 @@ func (k *keeper) trackActivity(seat *client.Seat) {
 
 // reportEvent tells the application what happens to a seat that is idle (rule L2) or in a network partition.
 func (k *keeper) reportEvent(h *heldSeat, e client.SeatEvent) {
+	const willRetry = true
 	switch {
 	case e.Message != "":
-		// Send the state first, so that the application can read cut_until when it gets the notification.
+		// Only the kinds in noticeCodes have a message. Send the seat's state first, so that the application can read
+		// the state's cut_until field when it gets the notification.
 		if h.Left() > 0 {
 			k.reportHeld(h)
 		}
@@ -55,10 +57,10 @@ func (k *keeper) reportEvent(h *heldSeat, e client.SeatEvent) {
 		k.reportLost(&client.Error{
 			Code: codeIdle, Detail: asSentence(e.Err),
 			Next: "Continue working, and the program will check out a seat again.",
-		}, true)
-	case e.Ticket != nil:
+		}, willRetry)
+	case e.Ticket != nil: // the request for a new seat is queued
 		k.reportTicket(*e.Ticket)
-	case e.Err != nil:
-		k.reportLost(e.Err, true)
+	case e.Err != nil: // the request for a new seat could not be queued
+		k.reportLost(e.Err, willRetry)
 	}
 }

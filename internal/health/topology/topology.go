@@ -58,13 +58,13 @@ func (c Cluster) possibleLeaders(lost []string) (possible Cluster) {
 	voters := c.survivors(lost).Voters()
 	for _, candidate := range voters {
 		votes := voters.Where(func(m apiv1.Member) bool { return !Broken(candidate, m) })
-		switch {
-		case !candidate.Healthy || len(votes) < c.quorum():
-		case candidate.Leader:
-			return Cluster{candidate}
-		default:
-			possible = append(possible, candidate)
+		if !candidate.Healthy || len(votes) < c.quorum() {
+			continue
 		}
+		if candidate.Leader {
+			return Cluster{candidate}
+		}
+		possible = append(possible, candidate)
 	}
 	return possible
 }
@@ -105,10 +105,13 @@ func (c Cluster) WeakPoint() []string {
 // findFatalLoss tries each way to add count of the candidates to the lost members. It returns the first set that
 // leaves no possible leader, or nil.
 func (c Cluster) findFatalLoss(lost, candidates []string, count int) []string {
-	if count == 0 && len(c.possibleLeaders(lost)) == 0 {
-		return lost
+	if count == 0 {
+		if len(c.possibleLeaders(lost)) == 0 {
+			return lost
+		}
+		return nil
 	}
-	for i := 0; count > 0 && i < len(candidates); i++ {
+	for i := range candidates {
 		if found := c.findFatalLoss(append(lost, candidates[i]), candidates[i+1:], count-1); found != nil {
 			return found
 		}

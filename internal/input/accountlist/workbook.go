@@ -35,6 +35,7 @@ type workbookReader struct {
 	epoch time.Time
 }
 
+// sheet is a worksheet. A workbook is a ZIP archive of XML files, called parts, and part names the sheet's file.
 type sheet struct {
 	name, part string
 	hidden     bool
@@ -44,7 +45,7 @@ type sheet struct {
 
 func (s sheet) String() string { return fmt.Sprintf("%.40q", cmp.Or(s.name, path.Base(s.part))) }
 
-// openWorkbook returns the table of the one sheet that has a list.
+// openWorkbook returns the table of the one sheet that has a list of users.
 func openWorkbook(file []byte, o Options) (*table, error) {
 	a, err := openArchive(file)
 	if err != nil {
@@ -96,13 +97,7 @@ func (book *workbookReader) chooseSheet(sheets []sheet, o Options) (sheet, error
 		if h == nil {
 			continue
 		}
-		rank := 1
-		if h.hasNameAndArea() {
-			rank++
-		}
-		if !s.hidden {
-			rank += 2 // being visible outweighs an area column
-		}
+		rank := rankSheet(s, h)
 		if rank > bestRank {
 			candidates = nil
 			bestRank = rank
@@ -123,6 +118,18 @@ func (book *workbookReader) chooseSheet(sheets []sheet, o Options) (sheet, error
 	}
 	return sheet{}, faultf(0, "the sheets %s each have a list: choose one with %s", joinWithAnd(candidates),
 		o.displayName(OptionSheet))
+}
+
+// rankSheet rates how likely a sheet with the header h is to have the list. A higher rank is more likely.
+func rankSheet(s sheet, h *header) int {
+	rank := 1
+	if h.hasNameAndArea() {
+		rank++
+	}
+	if !s.hidden {
+		rank += 2 // being visible outweighs an area column
+	}
+	return rank
 }
 
 func noSheetError(o Options) error {

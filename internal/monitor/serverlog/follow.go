@@ -17,6 +17,9 @@ import (
 	"github.com/licet/licet/internal/system/lazy"
 )
 
+// Log rotation renames files, so a file is identified by its head, which is its first text. If a log is truncated while
+// the server keeps writing at its old offset, the head follows a run of NULs, called the hole.
+
 const (
 	// initialTailBytes is how much of a file's end the first run reads, to learn which daemons write to it.
 	initialTailBytes = 1 << 20
@@ -136,7 +139,8 @@ func matchingFiles(patterns []string) (files []logFile, err error) {
 			}
 			matchesPattern := i < len(matching)
 			found = found || matchesPattern
-			if !slices.ContainsFunc(files, func(f logFile) bool { return f.name == name && !f.rotated() }) {
+			listedAsCurrent := func(f logFile) bool { return f.name == name && !f.rotated() }
+			if !slices.ContainsFunc(files, listedAsCurrent) {
 				files = append(files, logFile{name, info.ModTime(), suffixOf(name, matching)})
 			}
 		}
@@ -172,23 +176,7 @@ func (u *Update) readFile(f logFile) error {
 		return err
 	}
 	defer func() { _ = file.Close() }() // it was only read
-	content, compressed, err := decompress(file)
-	buffered := bufio.NewReaderSize(content, maxLine)
-	var head fileHead
-	if err == nil {
-		head, err = readHead(buffered)
-	}
-	start, wanted := u.startOffset(f, head, compressed)
-	switch {
-	case err != nil || !wanted: // there is nothing to read
-	case compressed:
-		// A compressed file can't seek. readHead has already consumed the leading NULs (head.hole).
-		if _, err = io.CopyN(io.Discard, buffered, start-head.hole); err == nil {
-			err = u.parse(f, buffered, head, start)
-		}
-	default:
-		err = u.readFrom(f, file, head, start)
-	}
+	err = u.readNewLines(f, file)
 	endsEarly := errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) // gzip may still be writing the file
 	if err != nil && !endsEarly {
 		return fmt.Errorf("%s can't be read: %w", f.name, err)
@@ -196,11 +184,37 @@ func (u *Update) readFile(f logFile) error {
 	return nil
 }
 
+// readNewLines identifies an open file by its head, and parses the lines that the cursor has not passed yet.
+func (u *Update) readNewLines(f logFile, file *os.File) error {
+	content, compressed, err := decompress(file)
+	if err != nil {
+		return err
+	}
+	buffered := bufio.NewReaderSize(content, maxLine)
+	head, err := readHead(buffered)
+	if err != nil {
+		return err
+	}
+	start, mayHaveNewLines := u.startOffset(f, head, compressed)
+	if !mayHaveNewLines {
+		return nil
+	}
+	if !compressed {
+		return u.readFrom(f, file, head, start)
+	}
+	// A compressed file can't seek. readHead has already consumed the hole.
+	if _, err := io.CopyN(io.Discard, buffered, start-head.hole); err != nil {
+		return err
+	}
+	return u.parse(f, buffered, head, start)
+}
+
 // startOffset returns the offset of a file's first new line, and false if the file can't have any.
 func (u *Update) startOffset(f logFile, head fileHead, compressed bool) (int64, bool) {
 	if offset := u.after.offsetIn(head); offset > 0 {
 		return offset, true
 	}
+	// If only the previous cursor knows the head, this run has already read a newer copy of the file.
 	isOlderCopy := u.before.offsetIn(head) > 0
 	isSameLog := !f.rotated() || rotationSuffix().MatchString(f.suffix)
 	writtenSinceLastRun := !u.First && f.written.UnixNano() > u.before.Written
@@ -226,12 +240,14 @@ func (u *Update) parse(f logFile, content io.Reader, head fileHead, start int64)
 	end := start
 	lines := 0
 	var lineOffsets []int64
-	err := eachLine(content, false, func(raw string, read int64) error {
+	const isComplete = false // the server may still be writing the last line
+	err := eachLine(content, isComplete, func(raw string, read int64) error {
+		lineStart := end
 		if !parser.parseLine(raw) && !u.First {
-			u.Unreadable.add(f.name, "at byte", end, raw)
+			u.Unreadable.add(f.name, "at byte", lineStart, raw)
 		}
-		if len(parser.entries) > len(lineOffsets) {
-			lineOffsets = append(lineOffsets, end)
+		if len(parser.entries) > len(lineOffsets) { // the line has added an entry
+			lineOffsets = append(lineOffsets, lineStart)
 		}
 		end = start + read
 		lines++
@@ -245,7 +261,7 @@ func (u *Update) parse(f logFile, content io.Reader, head fileHead, start int64)
 		return notALogError(f.name, string(bytes.TrimSpace(firstLine)))
 	}
 	for _, e := range parser.entries {
-		if e.Kind == Out {
+		if e.Kind == Out { // a checkout
 			u.after.addDaemon(u.Features[e.Feature].Daemon)
 		}
 	}

@@ -12,6 +12,10 @@ import (
 	"github.com/licet/licet/internal/report/stats"
 )
 
+// This file turns the results for a product's pools into one recommendation. A pool has a Trial if licet has simulated
+// it, by replaying its requests with other numbers of seats. The target is the service level that a pool should meet.
+// A pool is polled (LacksLog) if it monitors another license server, and licet has too little of that server's log.
+
 const (
 	// highCertaintyDays is how many days of history a recommendation needs for high certainty. Less could miss a busy
 	// season.
@@ -54,24 +58,7 @@ func (p *ProductUsage) Recommend(initial Recommendation, until time.Time) Recomm
 	for _, point := range p.days {
 		b.Peak = max(b.Peak, point.Peak)
 	}
-	var fullDates []time.Time
-	for _, pool := range p.PoolUsages {
-		// A pool that was not simulated, but never lacked seats, can still give up the seats above its peak.
-		if pool.Trial == nil && pool.ShortageDenials == 0 && pool.mayShrink() {
-			pool.Spare = pool.seatsAbovePeak()
-		}
-		if b.brieflyIdle() {
-			pool.Spare = 0
-		}
-		fullDates = append(fullDates, pool.fullDates...)
-		b.Seats += pool.Size
-		b.Pools = append(b.Pools, pool.PoolResult)
-	}
-	b.Owned = cmp.Or(b.bought, b.Seats)
-	if b.Days >= stats.MinDays && !p.PoolUsages[0].AssumedSize {
-		// The first and the last day are partial, but can be full days too.
-		b.Days = max(b.Days, countDays(fullDates))
-	}
+	b.addPoolResults()
 	b.explainHistory()
 	if b.Days < stats.MinDays {
 		b.setAdvicef(TooEarly,
@@ -87,6 +74,29 @@ func (p *ProductUsage) Recommend(initial Recommendation, until time.Time) Recomm
 	b.Certainty = [...]string{"high", "medium", "low"}[b.certainty]
 	b.Why = strings.Join(b.reasons, " ")
 	return b.Recommendation
+}
+
+// addPoolResults settles each pool's spare seats, and adds the pools and their totals to the recommendation.
+func (b *builder) addPoolResults() {
+	var fullDates []time.Time
+	for _, pool := range b.PoolUsages {
+		// A pool that was not simulated, but never lacked seats, can still give up the seats above its peak.
+		if pool.Trial == nil && pool.ShortageDenials == 0 && pool.mayShrink() {
+			pool.Spare = pool.seatsAbovePeak()
+		}
+		if b.brieflyIdle() {
+			pool.Spare = 0
+		}
+		fullDates = append(fullDates, pool.fullDates...)
+		b.Seats += pool.Size
+		b.Pools = append(b.Pools, pool.PoolResult)
+	}
+	b.Owned = cmp.Or(b.bought, b.Seats)
+	if b.Days >= stats.MinDays && !b.PoolUsages[0].AssumedSize {
+		// Days counts whole days, but a pool can also have been full on the partial first and last days. Avoid
+		// results such as "full on 31 of 30 days".
+		b.Days = max(b.Days, countDays(fullDates))
+	}
 }
 
 // chooseAdvice picks the most urgent advice that applies.
@@ -149,7 +159,7 @@ func (b *builder) describeActions() string {
 	if b.Drop > 0 && len(smaller) > 0 {
 		sentences = append(sentences, describeTradeOff(smaller[0].allowedWait, b.Recommendation))
 	}
-	if b.Buy+b.Drop == 0 {
+	if b.Buy == 0 && b.Drop == 0 {
 		sentences = append(sentences, noNeedToBuy)
 	}
 	return strings.Join(sentences, " ")
@@ -182,19 +192,20 @@ func (b *builder) poolsWhere(matches func(*PoolUsage) bool) []*PoolUsage {
 
 // hasUnexplainedDenials reports whether users were denied, and licet can't tell how many seats would have helped.
 func (p *PoolUsage) hasUnexplainedDenials() bool {
-	shortWithoutReplay := p.Trial == nil && !p.LacksLog() && p.shortDays() >= minShortageDays
+	shortButNotSimulated := p.Trial == nil && !p.LacksLog() && p.shortDays() >= minShortageDays
 	alwaysDenied := p.Peak == 0 && p.Denials > 0 && p.Shortfall == 0
-	return shortWithoutReplay || alwaysDenied
+	return shortButNotSimulated || alwaysDenied
 }
 
 // mayShrink reports whether licet may recommend fewer seats. A shared pool has none of its own, and a new or only
-// polled pool hasn't shown its real peak.
+// polled pool hasn't shown its real peak. A hosted customer's pool is Protected unless the vendor allows such advice.
 func (p *PoolUsage) mayShrink() bool {
 	return p.Covered >= stats.MinDays*calc.Day && !p.isShared() && !p.LacksLog() && !p.Definition.GetEnded() &&
 		!p.Protected
 }
 
-// seatsAbovePeak returns the seats that were never in use. A pool keeps at least one seat.
+// seatsAbovePeak returns the seats that were never in use. A pool keeps at least one seat, and room for the users of
+// the product's deleted pools (InheritedPeak).
 func (p *PoolUsage) seatsAbovePeak() uint64 {
 	return calc.SubOrZero(p.Size, max(p.Peak+p.InheritedPeak, 1))
 }
@@ -236,8 +247,9 @@ func (b *builder) adviseSufficient() {
 
 // adviseKeep recommends keeping the current seats. peak is a phrase such as "usage peaked at 3 of 5 seats".
 func (b *builder) adviseKeep(peak string) {
-	short := b.poolsWhere(func(p *PoolUsage) bool { return p.ShortageDenials > 0 || p.bestChange > 0 })
-	mayMissTarget := func(p *PoolUsage) bool { return p.bestChange > 0 || p.Trial == nil }
+	missedTarget := func(p *PoolUsage) bool { return p.bestChange > 0 } // the simulation needed more seats
+	short := b.poolsWhere(func(p *PoolUsage) bool { return p.ShortageDenials > 0 || missedTarget(p) })
+	mayMissTarget := func(p *PoolUsage) bool { return missedTarget(p) || p.Trial == nil }
 	switch {
 	case slices.ContainsFunc(short, mayMissTarget):
 		b.setAdvicef(Keep, "%s short of seats on only a few days. %s", poolsWithVerb(short, "was", "were"), noNeedToBuy)

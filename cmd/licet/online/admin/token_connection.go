@@ -90,20 +90,18 @@ func desktopEndpoints(s *command.Session, c *client.Client) ([]string, error) {
 		return []string{status.Value.PublicURL}, nil
 	}
 	answer, err := c.Members(s.Ctx())
-	var members []apiv1.Member
 	endpoints := s.NodeEndpoints(c)
-	switch {
-	case err == nil:
-		members = answer.Value.Members
-	case client.CodeOf(err) == apiv1.CodeForbidden:
-		// A customer's administrator makes tokens, but may not see the members.
+	if client.CodeOf(err) == apiv1.CodeForbidden {
+		// A customer's administrator creates tokens, but may not see the members. Ask for their addresses only.
 		if more, err := c.MemberEndpoints(s.Ctx()); err == nil {
 			endpoints = append(endpoints, more.Value.Endpoints...)
 		}
-	default:
+		return endpoints, nil
+	}
+	if err != nil {
 		return nil, err
 	}
-	for _, m := range members {
+	for _, m := range answer.Value.Members {
 		endpoints = append(endpoints, m.HTTP)
 		if m.HTTP == "" {
 			s.Note("member %s is unreachable, so its address may be missing from the file. "+

@@ -22,6 +22,7 @@ import (
 
 // Account is `licet account`. An account is a named user of an instance, which is one installation of an application.
 // Its seats are divided into areas, such as primary and extranet, and each user belongs to one area.
+// The argument INSTANCE is the instance's serial number.
 func Account() *cli.Command {
 	oneUser := []string{"INSTANCE", "NAME"}
 	severalUsers := []string{"INSTANCE", "NAME..."}
@@ -121,17 +122,20 @@ func accountCreate(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	area, err := readArea(s)
-	if !s.IsSet("area") {
+	var area string
+	if s.IsSet("area") {
+		area, err = readArea(s)
+	} else {
 		area, err = onlyAreaOfInstance(s, "--area", serial)
 	}
 	if err != nil {
 		return err
 	}
-	if len(s.Args) > 2 {
+	users := s.Args[1:]
+	if len(users) > 1 {
 		return createAccounts(s, serial, area)
 	}
-	creation := apiv1.AccountCreation{Name: s.Args[1], Area: area}
+	creation := apiv1.AccountCreation{Name: users[0], Area: area}
 	if s.Bool("blocked") {
 		state := apiv1.AccountStateBlocked
 		creation.State = &state
@@ -315,6 +319,7 @@ func showAccount(p *command.Page, account apiv1.Account, deleted bool) {
 	if account.Login != nil {
 		loginState := "allowed"
 		if !account.Login.Allowed {
+			// Scripts get "refused", as in earlier releases, and people get "denied".
 			loginState = p.ChooseWording("refused|denied") + " (" + account.Login.Reason + ")"
 		}
 		fields = append(fields, "login", loginState, "last login", noun.FormatValue(noun.LastLogin(account)))
@@ -446,6 +451,7 @@ func accountImport(s *command.Session) error {
 func importAccounts(
 	s *command.Session, serial uint64, list []accountlist.Account,
 ) (*client.Answer[apiv1.Imported], error) {
+	// text is nil if CSV can't keep the users' original line numbers. Such a list is staged too.
 	text := accountlist.Write(list)
 	return command.SendChange(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Imported], error) {
 		if text != nil && len(text) <= maxUnstagedBytes {

@@ -142,14 +142,16 @@ func (d *doctor) checkEndpoints(options client.Options) {
 		return
 	}
 	defer c.Close()
-	snapshot := takeSnapshot(d.Session, c, true)
-	snapshot.ExcuseIndirect()
+	const allMembers = true
+	snapshot := takeSnapshot(d.Session, c, allMembers)
+	snapshot.ExcuseIndirect() // it is no failure if this machine can't reach a healthy member
 	d.excuseFormerPeers(snapshot.Members)
 	if diagnosis := snapshot.Diagnose(); diagnosis.State == health.Working {
 		d.OK("cluster", "%s", diagnosis.Summary)
 	} else {
 		d.Fail("cluster", diagnosis.Next, "%s", diagnosis.Summary)
 	}
+	// A hosted customer gets only brief statuses, which lack the data for the other checks.
 	if !snapshot.IsBrief() {
 		d.CheckCluster(d.Ctx(), c, snapshot)
 	}

@@ -19,13 +19,14 @@ import (
 )
 
 func recommendCommand() *cli.Command {
+	const hasChart = false
 	return command.Verb{
 		Name:  "recommend",
 		Usage: "recommend for each product whether to buy seats, move them or give them up",
 		Run:   reportAction(reportRecommendations),
 		Flags: slices.DeleteFunc(
 			reportFlags(
-				false,
+				hasChart,
 				&cli.BoolFlag{Name: "curve", Usage: "list the simulated results for each pool and number of seats"},
 			),
 			func(f cli.Flag) bool { return f.Names()[0] == "pool" },
@@ -74,10 +75,10 @@ func reportRenewal(s *command.Session) error {
 		}
 		return command.Failf(command.ExitNotFound, next, "%v", err)
 	}
-	if err == nil {
-		err = s.Save(file, page, command.PublicMode)
-	}
 	if err != nil {
+		return err
+	}
+	if err := s.Save(file, page, command.PublicMode); err != nil {
 		return err
 	}
 	return s.PrintValue(map[string]any{"file": file}, func(p *command.Page) {
@@ -86,12 +87,13 @@ func reportRenewal(s *command.Session) error {
 }
 
 func weekCommand() *cli.Command {
+	const hasChart = false
 	return command.Verb{
 		Name:  "week",
 		Usage: "show seat usage by weekday and hour",
 		Run:   reportAction(reportWeek),
 		Flags: reportFlags(
-			false,
+			hasChart,
 			&cli.StringFlag{
 				Name:  "zone",
 				Usage: "weekdays and hours are in `ZONE`, such as Europe/Paris (default: UTC)",
@@ -103,12 +105,13 @@ func weekCommand() *cli.Command {
 }
 
 func seatHoursCommand() *cli.Command {
+	const hasChart = false
 	return command.Verb{
 		Name:  "seat-hours",
 		Usage: "show who used each product for how long, for chargeback",
 		Run:   reportAction(reportSeatHours),
 		Flags: reportFlags(
-			false,
+			hasChart,
 			&cli.StringFlag{
 				Name:  "by",
 				Usage: "one row for each product and `UNIT`: site, group, user or cost-centre (default: site)",
@@ -122,7 +125,7 @@ func seatHoursCommand() *cli.Command {
 	}.Command()
 }
 
-// reportRecommendations prints a paragraph for each product, with one sentence per line, and then the total effect.
+// reportRecommendations prints a paragraph for each product, and then the total effect.
 // Spreadsheets and --curve get a table instead. The JSON output calls the recommendations verdicts.
 func reportRecommendations(s *command.Session, _ reports.Question, report *reports.Answer) error {
 	value := map[string]any{"until": report.Until, "verdicts": report.Recommendations}
@@ -140,33 +143,44 @@ func reportRecommendations(s *command.Session, _ reports.Question, report *repor
 			if i > 0 {
 				p.Line("")
 			}
-			p.Line("%s: %s", command.Sanitise(reportnoun.ProductName(recommendation)),
-				command.Sanitise(recommendation.Sentence))
-			if len(recommendation.Moves) > 0 {
-				p.Line("  Move %s.", command.Sanitise(reportnoun.Moves(recommendation.Moves)))
-			}
-			for _, sentence := range reportnoun.PoolSentences(recommendation) {
-				p.Line("  %s", strings.ReplaceAll(command.Sanitise(sentence), ". ", ".\n    "))
-			}
-			reasons := strings.ReplaceAll(command.Sanitise(recommendation.Why), ". ", ".\n  ")
-			p.Line("  Certainty: %s. %s", command.Sanitise(recommendation.Certainty), reasons)
+			printRecommendationParagraph(p, recommendation)
 		}
 		if len(omitted) > 0 {
 			p.Line("\nNo decision is due for %s: %s. Use --product to see one, or -o csv for all.",
 				humanize.Plural(len(omitted), "monitored feature"), command.Sanitise(humanize.AbbreviateList(omitted)))
 		}
-		total := reportnoun.TotalOf(report.Recommendations...)
-		if len(report.Recommendations) > 1 && total.Effect() != "" {
-			sum := "In total, following these recommendations " + total.Effect() + " a year."
-			p.Line("\n%s", command.Sanitise(humanize.JoinNonEmpty(" ", sum, total.Parts())))
-		}
-		hasPoolDetails := func(recommendation recommend.Recommendation) bool {
-			return len(reportnoun.PoolSentences(recommendation)) > 0
-		}
-		if i := slices.IndexFunc(report.Recommendations, hasPoolDetails); i >= 0 {
-			p.Line("\n%s", reportnoun.DescribeTarget(report.Recommendations[i].Target))
-		}
+		printTotalAndTarget(p, report.Recommendations)
 	})
+}
+
+// printRecommendationParagraph prints the recommendation for one product, and its details with one sentence per line.
+func printRecommendationParagraph(p *command.Page, recommendation recommend.Recommendation) {
+	p.Line("%s: %s", command.Sanitise(reportnoun.ProductName(recommendation)),
+		command.Sanitise(recommendation.Sentence))
+	if len(recommendation.Moves) > 0 {
+		p.Line("  Move %s.", command.Sanitise(reportnoun.Moves(recommendation.Moves)))
+	}
+	for _, sentence := range reportnoun.PoolSentences(recommendation) {
+		p.Line("  %s", strings.ReplaceAll(command.Sanitise(sentence), ". ", ".\n    "))
+	}
+	reasons := strings.ReplaceAll(command.Sanitise(recommendation.Why), ". ", ".\n  ")
+	p.Line("  Certainty: %s. %s", command.Sanitise(recommendation.Certainty), reasons)
+}
+
+// printTotalAndTarget prints what all recommendations cost or save together. If any has details about its pools, it
+// also explains the target that the pools should meet.
+func printTotalAndTarget(p *command.Page, all []recommend.Recommendation) {
+	total := reportnoun.TotalOf(all...)
+	if len(all) > 1 && total.Effect() != "" {
+		sum := "In total, following these recommendations " + total.Effect() + " a year."
+		p.Line("\n%s", command.Sanitise(humanize.JoinNonEmpty(" ", sum, total.Parts())))
+	}
+	hasPoolDetails := func(recommendation recommend.Recommendation) bool {
+		return len(reportnoun.PoolSentences(recommendation)) > 0
+	}
+	if i := slices.IndexFunc(all, hasPoolDetails); i >= 0 {
+		p.Line("\n%s", reportnoun.DescribeTarget(all[i].Target))
+	}
 }
 
 // selectRecommendations shortens a long list, such as that of a monitored server, and sorts it by urgency. omitted

@@ -64,6 +64,7 @@ func StateCell(pool apiv1.Pool) ui.Cell {
 	return cell
 }
 
+// stateBadge returns a pool's main badge. Watch is set for a pool that monitors another license server.
 func stateBadge(pool apiv1.Pool) (state ui.Badge, reason string) {
 	switch {
 	case pool.State == apiv1.PoolStateInactive:
@@ -114,6 +115,7 @@ func denialReasons(pool apiv1.Pool) string {
 	all := noun.DenialReasons(pool)
 	reasons := all[:min(len(all), maxReasons)]
 	for i, text := range reasons {
+		// For example, "is full: the contract grants no more" becomes "the contract grants no more".
 		for _, prefix := range []string{"is full", "can't grant seats:", "has ", ":", " "} {
 			text = strings.TrimPrefix(text, prefix)
 		}
