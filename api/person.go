@@ -23,8 +23,8 @@ import (
 )
 
 // This file erases a person's name from the state and the audit trail, together with the traces that would identify
-// them. The erasing command doesn't contain the name, but hashes of it, which are called marks. Belongings are the
-// objects of one hosted customer, to which an erasure can be limited.
+// them, such as the names of their hosts and tokens. The erasing command doesn't contain the name, but hashes of it,
+// which are called marks. An erasure can be limited to the objects of one hosted customer, called their belongings.
 
 // forgetPerson handles POST /v1/people/forget. It erases a person's data from the whole cluster, or from the data
 // of one customer (rule R4).
@@ -56,6 +56,7 @@ func (s *service) forgetPerson(c *call) (*response, error) {
 		return nil, err
 	}
 	out.Records = outcome.GetForgotten().GetRecords()
+	// Earlier backups still have the name. List them, unless the caller lacks the right to read.
 	out.BackupsWithheld = c.principal.WhyNot(roles.MayRead) != ""
 	if out.BackupsWithheld {
 		return okResponse(out), nil
@@ -94,21 +95,27 @@ func (s *service) searchPerson(
 	defer cancel()
 	search := &traces.Search{View: v}
 	owners := &ownerHistory{Owners: fsm.NewOwners()}
+	// yield pauses the search, so that it leaves time for other requests.
 	yield := s.Node.Pacer().Job(ctx)
 	if c.customer != "" {
+		// Limit the search to the customer's belongings. Their list must be complete, so it gets the full time (c.ctx).
 		if err := s.readOwnerHistory(c, v, owners, s.Node.Pacer().Job(c.ctx)); err != nil {
 			return nil, err
 		}
 		search.Belongings = owners.Belongings(c.customer)
 	} else if v.HostsSeveralCustomers() {
-		// Ignore an error: the state knows most owners, and the name must be erased anyway.
+		// Search the whole cluster, and note which customers have the name. Ignore an error in reading the former
+		// owners: the state knows most owners, and the name must be erased anyway.
 		_ = s.readOwnerHistory(c, v, owners, yield)
 		search.Observer = owners.Watch(spellings, customers)
 		v.RecordsAbout(search.Observer) // shows the state's records to the observer, which fills in customers
 	}
 	keepGoing := func() bool { return yield() == nil && ctx.Err() == nil }
-	if err := search.Run(dir, spellings, keepGoing); err != nil || search.Belongings == nil {
+	if err := search.Run(dir, spellings, keepGoing); err != nil {
 		return search, err
+	}
+	if search.Belongings == nil { // the search was not limited to one customer
+		return search, nil
 	}
 	// The customer may have acquired a pool or an instance in the meantime.
 	err = s.readOwnerHistory(c, s.latestView(c), owners, c.ctx.Err)
@@ -137,7 +144,8 @@ func (s *service) buildErasure(
 	if len(customers) > 1 {
 		out.Customers = slices.Sorted(maps.Keys(customers))
 	}
-	if last, _, _ := v.Chain(); search.LastSeq < last {
+	if lastEntry, _, _ := v.Chain(); search.LastSeq < lastEntry {
+		// The search stopped before the end of the audit trail.
 		out.UnsearchedFrom = search.LastSeq + 1
 	}
 	cmd := &fsmpb.ForgetPerson{Marks: trail.NameMarks(search.Spellings), Within: search.Belongings}
@@ -146,20 +154,26 @@ func (s *service) buildErasure(
 		cmd.Words = trail.WordMarks(search.Words())
 		out.AlsoErased = convert.SortedSet(slices.Concat(search.FormerNames, hostsAndTokens))
 	} else {
+		// Until its upgrade is finalised, the cluster can erase only the person's own names.
 		out.AlsoErased = convert.SortedSet(search.FormerNames)
 		out.NotErased = convert.SortedSet(hostsAndTokens)
 	}
 	out.AlsoErased = slices.DeleteFunc(out.AlsoErased, func(x string) bool { return slices.Contains(spellings, x) })
-	// A host that a pool or a group lists is kept, so don't report it as erased.
-	v.ListedMachines(search.Hosts(), func(entry, kind, name string) {
+	noteKeptHosts(v, search.Hosts(), out)
+	out.Warnings = warnings.AfterErasure(v, search.Spellings)
+	otherNames := convert.SortedSet(slices.Concat(out.OtherNames, search.ReusedNames))
+	out.OtherNames = slices.DeleteFunc(otherNames, search.IsPerson)
+	return cmd, nil
+}
+
+// noteKeptHosts reports the hosts that a pool or a group lists as kept, and no longer as erased.
+func noteKeptHosts(v *fsm.View, hosts []string, out *apiv1.PersonForgotten) {
+	v.ListedMachines(hosts, func(entry, kind, name string) {
 		out.KeptMachines = append(out.KeptMachines, apiv1.KeptMachine{Machine: entry, Kind: kind, Name: name})
+		// The host "pc1" matches the entries "pc1", "pc1*" and "pc1.example.com".
 		isKept := func(host string) bool {
 			return host == strings.TrimSuffix(entry, "*") || strings.HasPrefix(entry, host+".")
 		}
 		out.AlsoErased = slices.DeleteFunc(out.AlsoErased, isKept)
 	})
-	out.Warnings = warnings.AfterErasure(v, search.Spellings)
-	otherNames := convert.SortedSet(slices.Concat(out.OtherNames, search.ReusedNames))
-	out.OtherNames = slices.DeleteFunc(otherNames, search.IsPerson)
-	return cmd, nil
 }

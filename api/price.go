@@ -60,14 +60,28 @@ func (s *service) putPrice(c *call) (*response, error) {
 		}
 		v = newest
 	}
+	key, err := resolveProductKey(v, product, vendor)
+	if err != nil {
+		return nil, err
+	}
+	change := &fsmpb.Settings{Prices: []*fsmpb.Quantity{{Name: key, N: cents}}}
+	body := &fsmpb.Body{Kind: &fsmpb.Body_PutSettings{PutSettings: &fsmpb.PutSettings{Settings: change}}}
+	if _, err := s.runCommand(c, body); err != nil {
+		return nil, err
+	}
+	return okResponse(convert.Price(v, key, cents)), nil
+}
+
+// resolveProductKey returns the key of a vendor's product. vendor may be empty if only one vendor has such a product.
+func resolveProductKey(v *fsm.View, product, vendor string) (string, error) {
 	var keys, vendors []string
 	for _, key := range productKeys(v, product) {
-		name := convert.Price(v, key, 0).Vendor
+		keyVendor := convert.Price(v, key, 0).Vendor
 		// The keys of the cluster's first vendor have no prefix.
 		matchesFirstVendor := vendor == contracts.FirstVendor && key == product
-		if vendor == "" || vendor == name || matchesFirstVendor {
+		if vendor == "" || vendor == keyVendor || matchesFirstVendor {
 			keys = append(keys, key)
-			vendors = append(vendors, name)
+			vendors = append(vendors, keyVendor)
 		}
 	}
 	switch {
@@ -75,25 +89,20 @@ func (s *service) putPrice(c *call) (*response, error) {
 		p := problems.Newf(apiv1.CodeNoPool,
 			"No contract or pool has seats of product %s.", humanize.JoinNonEmpty(" from ", product, vendor))
 		p.Next = "Check the name. If the product costs units, set the price on the product that grants the units."
-		return nil, p
+		return "", p
 	case len(keys) > 1:
 		p := problems.Newf(apiv1.CodeProductAmbiguous,
 			"More than one vendor has a product named %s: %s.", product, strings.Join(vendors, ", "))
 		p.Next = "Specify the vendor."
-		return nil, p
+		return "", p
 	}
-	change := &fsmpb.Settings{Prices: []*fsmpb.Quantity{{Name: keys[0], N: cents}}}
-	body := &fsmpb.Body{Kind: &fsmpb.Body_PutSettings{PutSettings: &fsmpb.PutSettings{Settings: change}}}
-	if _, err := s.runCommand(c, body); err != nil {
-		return nil, err
-	}
-	return okResponse(convert.Price(v, keys[0], cents)), nil
+	return keys[0], nil
 }
 
 // productKeys returns the key of each vendor's product with this name, if the product has a price or can have one.
 func productKeys(v *fsm.View, product string) (keys []string) {
-	// add takes the vendor from the key of a contract or a price.
-	add := func(prefixedKey string) {
+	// addForVendorOf adds the product's key for the vendor who owns prefixedKey, the key of a contract or a price.
+	addForVendorOf := func(prefixedKey string) {
 		key := base.ProductKey(contracts.VendorOf(prefixedKey), product)
 		if !slices.Contains(keys, key) {
 			keys = append(keys, key)
@@ -102,13 +111,13 @@ func productKeys(v *fsm.View, product string) (keys []string) {
 	for _, price := range v.Prices() {
 		pricedProduct := contracts.ContractID(price.Name) // removes the vendor prefix
 		if pricedProduct == product {
-			add(price.Name)
+			addForVendorOf(price.Name)
 		}
 	}
 	for _, contract := range v.Contracts("", math.MaxInt) {
 		for _, granted := range v.Products(contract.Contract) {
 			if granted.Name == product && granted.Quantity > 0 {
-				add(contract.Key())
+				addForVendorOf(contract.Key())
 			}
 		}
 	}
@@ -116,7 +125,7 @@ func productKeys(v *fsm.View, product string) (keys []string) {
 		for _, pooled := range pool.Pool.Products {
 			// In a pool of units, the price belongs to the product that grants the units.
 			if cmp.Or(pool.Stock.GetUnits(), pooled.Name) == product {
-				add(pool.Contract)
+				addForVendorOf(pool.Contract)
 			}
 		}
 	}

@@ -67,6 +67,40 @@ func (s *service) localView(c *call) (*fsm.View, error) {
 // runCommand proposes a command, or only tries it in a dry run, and sets the response headers from the
 // outcome. It returns a refusal as an error.
 func (s *service) runCommand(c *call, body *fsmpb.Body) (*fsmpb.Outcome, error) {
+	command, err := s.prepareCommand(c, body)
+	if err != nil {
+		return nil, err
+	}
+	// If the command needs seats that are on standby at a node, this waits until they have been recalled.
+	outcome, err := s.proposeAfterRecall(c, command, body)
+	if err == nil && outcome.GetRefusal().GetCode() == string(refusals.IdempotencyMismatch) {
+		// A retry may differ from its first attempt only in spelling. If so, repeat the recorded command.
+		if recorded := s.recordedBody(c, outcome.Index, body); recorded != nil {
+			command.Body = recorded
+			outcome, err = s.proposeWithinQuota(c, command, body)
+		}
+	}
+	if err != nil {
+		return nil, err
+	}
+	c.header.Set("Licet-Index", strconv.FormatUint(outcome.Index, 10))
+	c.header.Set("Licet-Term", strconv.FormatUint(outcome.Term, 10))
+	if outcome.Repeated {
+		c.header.Set("Licet-Repeated", "true")
+	} else if c.seenIndex > outcome.Index && !c.dryRun {
+		// The caller has seen a later entry than this new one, so the cluster runs on an older copy of its data.
+		s.recordSetback(c, outcome.Index)
+	}
+	if outcome.Refusal != nil {
+		p := problems.FromRefusal(outcome.Refusal)
+		p.Rows = rejectedRows(outcome)
+		return nil, p
+	}
+	return outcome, nil
+}
+
+// prepareCommand normalises body in place, checks its size and the caller's rights, and wraps it in a command.
+func (s *service) prepareCommand(c *call, body *fsmpb.Body) (*fsmpb.Command, error) {
 	if err := s.resolveCommand(c, body); err != nil {
 		return nil, err
 	}
@@ -93,38 +127,16 @@ func (s *service) runCommand(c *call, body *fsmpb.Body) (*fsmpb.Outcome, error) 
 	if err := s.applyIfMatch(c, command, body); err != nil {
 		return nil, err
 	}
-	outcome, err := s.proposeAfterRecall(c, command, body)
-	if err == nil && outcome.GetRefusal().GetCode() == string(refusals.IdempotencyMismatch) {
-		// A retry may differ from its first attempt only in spelling. If so, repeat the recorded command.
-		if recorded := s.recordedBody(c, outcome.Index, body); recorded != nil {
-			command.Body = recorded
-			outcome, err = s.proposeWithinQuota(c, command, body)
-		}
-	}
-	if err != nil {
-		return nil, err
-	}
-	c.header.Set("Licet-Index", strconv.FormatUint(outcome.Index, 10))
-	c.header.Set("Licet-Term", strconv.FormatUint(outcome.Term, 10))
-	if outcome.Repeated {
-		c.header.Set("Licet-Repeated", "true")
-	} else if c.seenIndex > outcome.Index && !c.dryRun {
-		s.recordSetback(c, outcome.Index)
-	}
-	if outcome.Refusal != nil {
-		p := problems.FromRefusal(outcome.Refusal)
-		p.Rows = rejectedRows(outcome)
-		return nil, p
-	}
-	return outcome, nil
+	return command, nil
 }
 
 // runExtraCommand proposes an additional command for a request, under a separate request id.
 func (s *service) runExtraCommand(c *call, requestKey string, body *fsmpb.Body) (*fsmpb.Outcome, error) {
 	extra := *c
 	extra.requestKey = requestKey
-	extra.expectedRevision = 0
+	extra.expectedRevision = 0 // If-Match applies only to the request's own command
 	outcome, err := s.runCommand(&extra, body)
+	// Both calls share their headers, so put the request's own key back.
 	c.header.Set("Idempotency-Key", c.requestKey)
 	return outcome, err
 }

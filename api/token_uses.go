@@ -42,6 +42,7 @@ func (u *tokenUses) recordUse(s *service, token *tokens.Token) {
 		return
 	}
 	if u.lastAttempts == nil || len(u.lastAttempts) >= tokens.MaxTokens {
+		// Starting afresh bounds the map. At worst, a token is tried again a little early.
 		u.lastAttempts = make(map[uint64]int64)
 	}
 	u.lastAttempts[token.ID] = now

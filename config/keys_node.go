@@ -6,6 +6,10 @@ import (
 )
 
 // nodeKeys configure a node's addresses, certificates and membership: the sections node to autopilot.
+//
+// perNode marks a value that differs between nodes, and reload one that a running node reads again at SIGHUP. def is
+// the default, and derived describes a default that comes from other keys. kind parses the value into its field. The
+// last argument of nodeName and fileName says whether the value may be empty, and that of a list is its maximum length.
 var nodeKeys = []key{
 	{
 		name: "node.id", perNode: true, mandatory: true, example: "bordeaux",

@@ -56,6 +56,7 @@ func (v *View) RenewalOf(customer string) (next Renewal) {
 	anyInForce := slices.ContainsFunc(renewals, func(r Renewal) bool { return !r.Ended })
 	for _, r := range renewals {
 		if anyInForce && v.hasLapsed(r) {
+			// Rank the pool as overdue, so that it comes before the renewals that are still ahead.
 			r.Ended = false
 			r.Lapsed = true
 		}
@@ -92,6 +93,7 @@ func (t *tables) renewalsOf(c *contracts.Contract) (list []Renewal) {
 		r.Ended = r.Ended || t.PoolHasEnded(p)
 		list = append(list, r)
 	}
+	// Named-user licenses need no pool, so they last as long as the contract itself.
 	if len(list) == 0 || len(c.Users) > 0 {
 		list = append(list, contractRenewal)
 	}

@@ -28,7 +28,7 @@ type NoticeScan struct {
 // Next scans the next batch of rows at wall time nowMs. It returns a command with the subjects that
 // it found, or nil if there are none.
 func (scan *NoticeScan) Next(v *View, nowMs int64) *fsmpb.PostNotices {
-	// This is a shallow copy. It shares the view's trees, so only read them.
+	// Advance the clock on a shallow copy of the tables. The copy shares the view's rows, so only read them.
 	t := v.tables
 	t.Now = t.Now.Tick(nowMs, 0)
 	found := new(fsmpb.PostNotices)
@@ -74,6 +74,7 @@ func (scan *NoticeScan) Next(v *View, nowMs int64) *fsmpb.PostNotices {
 	scan.sentKey = walkBatch(t.sentNotices, scan.sentKey, func(_ string, sent *sentNotice) {
 		t.findDeletedSubject(found, sent)
 	})
+	// Unnotified has the license requests whose answer still needs a notification.
 	t.Unnotified.Scan(func(id uint64, _ struct{}) bool {
 		found.Requests = append(found.Requests, id)
 		return len(found.Requests) < scanBatch
@@ -101,6 +102,7 @@ func (t *tables) findOffers(found *fsmpb.PostNotices, p *seats.Pool) {
 // findDeletedSubject collects the subject of a sent notification if that subject no longer exists, so that its
 // record gets deleted.
 func (t *tables) findDeletedSubject(found *fsmpb.PostNotices, sent *sentNotice) {
+	// Depending on the kind, sent.Serial is the id of a token, a ticket or an instance.
 	switch sent.Kind {
 	case notices.PoolExpires, notices.PoolFilling, notices.PoolShrinks:
 		if _, ok := t.PoolTable.Get(sent.Name); !ok {
@@ -157,7 +159,7 @@ func walkBatch[K cmp.Ordered, R store.Row](t store.Table[K, R], after K, visit f
 	visited := 0
 	t.Rows.Ascend(after, func(k K, r R) bool {
 		if k == after && after != zero {
-			return true
+			return true // the previous batch has visited this row
 		}
 		visit(k, r)
 		last = k

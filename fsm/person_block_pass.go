@@ -66,6 +66,7 @@ func (b *blockPass) enforce() {
 		isBlocked := func(user string) bool { return b.coversIn(p, user) }
 		ofBlockedUser := func(t *seats.Ticket) bool { return isBlocked(t.Ask.User) }
 		if slices.ContainsFunc(b.PoolTickets(p, math.MaxInt), ofBlockedUser) {
+			// The block is already stored, so the tickets of its user count as impossible to serve.
 			dropped := new(fsmpb.PoolChanged)
 			b.seats().DropImpossibleTickets(p, dropped)
 			b.result.Tickets += dropped.TicketsTotal
@@ -90,6 +91,7 @@ func (b *blockPass) endLease(l *seats.Lease) {
 		addIfRoom(&b.result.KeptLeases, l.ID)
 		return
 	}
+	// A withdrawn lease has ended for its holder, but stays in the table and keeps its seats for now (rule S4).
 	if !l.Withdrawn() {
 		_, _ = b.seats().Revoke(&fsmpb.Revoke{Lease: l.ID}) // it refuses only borrowed and external leases
 		b.result.Leases++
@@ -97,6 +99,7 @@ func (b *blockPass) endLease(l *seats.Lease) {
 	if _, stays := b.LeaseTable.Get(l.ID); stays {
 		b.result.Withdrawn++
 	}
+	// Note in the record of why the lease has ended that the cause was a block.
 	if x, ok := b.EndingTable.Get(l.ID); ok {
 		ending := store.Clone(x.EndingRecord)
 		ending.Blocked = true
@@ -112,7 +115,7 @@ func (s *State) freeReservations(p *seats.Pool, isLeaving func(user string) bool
 	}
 	next := store.Edit(p)
 	next.Pool = store.Clone(p.Pool)
-	next.Revision = s.Counters.LastWrite + 1
+	next.Revision = s.Counters.LastWrite + 1 // the number of this command's audit row
 	seats.Unreserve(next.Pool, isLeaving)
 	s.seats().ReplacePool(p, next)
 	s.seats().RematchGroups([]*seats.Pool{next}, new(fsmpb.PoolChanged))
@@ -153,6 +156,7 @@ func (b *blockPass) candidates(serial uint64) (list []*accounts.Account) {
 func (b *blockPass) ownsToken(token *tokens.Token) bool {
 	owner := cmp.Or(token.Person, token.Scope.User)
 	if owner == "" && tokens.CheckPersonRole(token.Role) == nil && token.Scope.Customer == b.customer {
+		// The token names no user, but has a role that a person can have.
 		owner = token.Name
 	}
 	return b.mayCover(owner) && b.covers(b.locationOfToken(token).Customer, "", owner)

@@ -20,8 +20,10 @@ import (
 	"github.com/licet/licet/fsm/trail"
 )
 
-// maxIDsPerMs is an upper bound on how many ids, such as fences, a cluster can issue in a
-// millisecond.
+// This file restores a backup into a running cluster. The backup arrives in parts, which are staged, and is then loaded
+// as a State. In TakeOverFrom and its steps, s is that state, and present is the state that it is about to replace.
+
+// maxIDsPerMs is an upper bound on how many ids of one kind, such as lease ids, a cluster can issue in a millisecond.
 const maxIDsPerMs = 1000
 
 // Restoration holds the parameters for restoring a backup.
@@ -90,7 +92,7 @@ func (s *State) completeRestoration(c *fsmpb.Command, cmd *fsmpb.CompleteRestora
 	}
 	restored, refusal, err := s.loadStaged(cmd)
 	if restored == nil {
-		s.unreadable = err
+		s.unreadable = err // not nil if only a newer build can read the backup
 		return s.base().RefusedOutcome(refusal)
 	}
 	err = restored.TakeOverFrom(&View{tables: s.tables}, Restoration{
@@ -136,19 +138,9 @@ func (s *State) completeRestoration(c *fsmpb.Command, cmd *fsmpb.CompleteRestora
 func (s *State) TakeOverFrom(present *View, r Restoration) error {
 	otherCluster := s.Meta.ClusterID != present.Meta.ClusterID
 	backupClock := s.Now
-	lastLease := s.Counters.LastLease
-	now := max(present.Now.WallMs, r.NowMs)
-	var setback *fsmpb.ClockSetback
-	// Older versions don't set a backup's clock back. Once the cluster's clock has been set back, none of them can be a
-	// member, so all members decide alike.
-	maySetBack := s.Follows(rules.BackupsKeepTheClock) ||
-		present.Follows(rules.BackupsKeepTheClock) ||
-		len(present.Meta.ClockSetbacks) > 0
-	if maySetBack && backupClock.WallMs-now >= base.ClockTolerance.Milliseconds() {
-		_, setback = s.setClockBack(now)
-	}
-	wallMs := max(s.Now.WallMs, now)
-	s.Now = base.Clock{WallMs: wallMs, PauseMs: s.Now.PauseMs + wallMs - s.Now.WallMs}
+	lastBackupLease := s.Counters.LastLease
+	setback := s.continueClock(present, r.NowMs)
+	wallMs := s.Now.WallMs
 	s.Actor = r.Actor
 	if err := s.mergeIdentity(present, r.SigningKey); err != nil {
 		return err
@@ -156,48 +148,88 @@ func (s *State) TakeOverFrom(present *View, r Restoration) error {
 	if otherCluster {
 		s.skipIDs(wallMs - backupClock.WallMs)
 	}
-	tokensCopied := present.CopyTokensTo(s.tokens(), otherCluster)
-	if tokensCopied && otherCluster {
-		s.seats().ClearAPITokens()
-	}
-	s.contracts().CarryOverCustomers(present.CustomerTable.Rows.Values())
+	s.keepTokensAndCustomers(present, otherCluster)
 	if !otherCluster && s.Follows(rules.RestoresKeepContracts) {
 		s.keepLaterContracts(present)
 	}
-	s.seats().DropAllAnchors()
-	s.seats().ExpireSightings(math.MaxInt64)
-	s.seats().ClearLogCursors()
+	s.dropOutsideKnowledge()
 	s.accounts().FollowRestoredContracts(present.ContractTable.Rows.Values())
 	s.seats().MergeMeters(&present.Tables, backupClock.WallMs)
 	s.notices().GiveUpOldDeliveries()
-	s.dropRestoration()
-	// Another cluster's backup has seen none of this cluster's erasures.
+	s.dropRestoration() // the backup may itself contain staged parts
+
+	// backupRow is the last row of this cluster's audit trail that the backup includes. Another cluster's has none.
 	backupRow := s.Counters.LastWrite
 	if otherCluster {
 		backupRow = 0
 	}
 	s.continueTrail(present)
-	s.followContracts()
-	s.seats().NoteForgotten(lastLease, wallMs)
+	s.followContracts() // resizes the pools that take their size from their contracts
+
+	// Apply again what has happened since the backup and must not be undone.
+	s.seats().NoteForgotten(lastBackupLease, wallMs)
 	if !otherCluster {
 		s.seats().CatchUpWith(&present.Tables)
 	}
 	s.seats().KeepDenialsOf(&present.Tables)
 	sameHistory := !otherCluster && present.Counters.LastWrite >= backupRow
 	s.keepBlocks(present, sameHistory)
-	s.forgetAgain(present, backupRow)
+	s.forgetAgain(present, backupRow) // repeats the erasures of people's names
 	s.enforceBlocks()
 	s.accounts().KeepKeyRevisions(present.Instances("", 0, present.InstanceTable.Len()))
+
 	s.accounts().ScheduleReviews()
 	if setback != nil {
 		s.base().RecordClockSetback(setback)
 	}
+	s.recordRestoration(r)
+	return nil
+}
+
+// continueClock moves the backup's wall clock to the present time. If it has to set the clock back for that, it returns
+// the setback for the caller to record.
+func (s *State) continueClock(present *View, nowMs int64) *fsmpb.ClockSetback {
+	now := max(present.Now.WallMs, nowMs)
+	var setback *fsmpb.ClockSetback
+	// Older versions don't set a backup's clock back. Once the cluster's clock has been set back, none of them can be a
+	// member, so all members decide alike.
+	maySetBack := s.Follows(rules.BackupsKeepTheClock) ||
+		present.Follows(rules.BackupsKeepTheClock) ||
+		len(present.Meta.ClockSetbacks) > 0
+	if maySetBack && s.Now.WallMs-now >= base.ClockTolerance.Milliseconds() {
+		_, setback = s.setClockBack(now)
+	}
+	wallMs := max(s.Now.WallMs, now)
+	// The time since the backup counts as a pause, during which the lease clock stands still.
+	s.Now = base.Clock{WallMs: wallMs, PauseMs: s.Now.PauseMs + wallMs - s.Now.WallMs}
+	return setback
+}
+
+// keepTokensAndCustomers carries the present API tokens and hosted customers over, as TakeOverFrom describes.
+func (s *State) keepTokensAndCustomers(present *View, otherCluster bool) {
+	tokensCopied := present.CopyTokensTo(s.tokens(), otherCluster)
+	if tokensCopied && otherCluster {
+		s.seats().ClearAPITokens() // the token ids in the backup's leases and tickets would name the wrong tokens
+	}
+	s.contracts().CarryOverCustomers(present.CustomerTable.Rows.Values())
+}
+
+// dropOutsideKnowledge drops what the backup knows about other machines, which is out of date: the home nodes (anchors)
+// of leases, the observations of monitored servers, and the positions in those servers' logs.
+func (s *State) dropOutsideKnowledge() {
+	s.seats().DropAllAnchors()
+	s.seats().ExpireSightings(math.MaxInt64)
+	s.seats().ClearLogCursors()
+}
+
+// recordRestoration moves the state to the restoration's position in the log, and adds the audit row.
+func (s *State) recordRestoration(r Restoration) {
 	s.LastIndex, s.LastTerm = r.Index, r.Term
 	s.Position = 0
 	s.RecountIndex = r.Index
 	outcome := &fsmpb.Outcome{Index: s.LastIndex, Term: s.LastTerm}
-	s.trail().RecordWrite(trail.RequestKey(r.Actor, r.RequestID), r.Actor, r.Backup.auditBody(), outcome, false)
-	return nil
+	const reusedID = false
+	s.trail().RecordWrite(trail.RequestKey(r.Actor, r.RequestID), r.Actor, r.Backup.auditBody(), outcome, reusedID)
 }
 
 // mergeIdentity gives the restored state the present cluster's id and keys.
@@ -256,34 +288,39 @@ func (s *State) mergeContract(old *contracts.Contract, present *View) error {
 	if old.Own != nil { // a contract for shared resources has no signature
 		return nil
 	}
-	err := s.verifyAgain(old)
-	current, ok := present.ContractOrShelved(old.Key())
-	if err == nil && !s.SignerRevoked(old) {
-		if ok && s.supersedes(current, old) {
+	signatureErr := s.verifyAgain(old)
+	current, inPresent := present.ContractOrShelved(old.Key()) // a removed vendor's contracts are shelved
+	if signatureErr == nil && !s.SignerRevoked(old) {
+		if inPresent && s.supersedes(current, old) {
 			// Keep the later revision, so that a backup can't bring back grants that the vendor has
 			// reduced.
 			s.keepContract(old, current)
 		}
 		return nil
 	}
-	noReplacement := !ok || current.Doc.Revision < old.Doc.Revision
-	switch {
-	case noReplacement && err == nil && s.Follows(rules.BackupsBringRevokedContracts) && !present.SignerRevoked(old):
+	// The signature is invalid, or its key was revoked.
+	hasReplacement := inPresent && current.Doc.Revision >= old.Doc.Revision
+	if hasReplacement {
+		if current.Document != old.Document {
+			s.keepContract(old, current)
+		}
+		return nil
+	}
+	if signatureErr != nil {
+		return fmt.Errorf("contract %s is not signed by a vendor of this cluster: %w", old.Key(), signatureErr)
+	}
+	if s.Follows(rules.BackupsBringRevokedContracts) && !present.SignerRevoked(old) {
 		// Accept the contract. Only the backup has revoked the key, so the contract stayed in force there after the
 		// revocation. Otherwise one vendor's lost key would prevent restoring all other vendors into a new cluster.
-	case noReplacement && err == nil:
-		return fmt.Errorf("contract %s is signed by vendor key %s, which was revoked: "+
-			"ask the vendor to sign it with an active key, and apply that contract first", old.Key(), old.Signer)
-	case noReplacement:
-		return fmt.Errorf("contract %s is not signed by a vendor of this cluster: %w", old.Key(), err)
-	case current.Document != old.Document:
-		s.keepContract(old, current)
+		return nil
 	}
-	return nil
+	return fmt.Errorf("contract %s is signed by vendor key %s, which was revoked: "+
+		"ask the vendor to sign it with an active key, and apply that contract first", old.Key(), old.Signer)
 }
 
 // supersedes reports whether c has a revision that old lacks, and is signed by a key in force.
 func (s *State) supersedes(c, old *contracts.Contract) bool {
+	// The higher top revision wins. If both have the same, the contract that has skipped fewer revisions wins.
 	order := cmp.Or(
 		cmp.Compare(s.TopRevision(c), s.TopRevision(old)),
 		cmp.Compare(old.MissingRevisions(), c.MissingRevisions()))
@@ -306,18 +343,19 @@ func (s *State) keepLaterContracts(present *View) {
 	}
 }
 
-// skipIDs advances the counters past every id that could have been issued in ms milliseconds.
-func (s *State) skipIDs(ms int64) {
-	if -ms >= base.ClockTolerance.Milliseconds() {
+// skipIDs advances the counters past every id that could have been issued in the elapsed time.
+func (s *State) skipIDs(elapsedMs int64) {
+	if elapsedMs <= -base.ClockTolerance.Milliseconds() {
 		// The state's clock was ahead, so the real time span is unknown. Assume a day.
-		ms = base.DayMs
+		elapsedMs = base.DayMs
 	}
 	for _, n := range s.Counters.IDCounters() {
-		*n += uint64(max(ms, 1)) * maxIDsPerMs
+		*n += uint64(max(elapsedMs, 1)) * maxIDsPerMs
 	}
 }
 
-// continueTrail continues the present audit trail, and keeps the higher value of each counter.
+// continueTrail drops the backup's audit rows, and continues the numbers and the hash chain of the present audit trail.
+// Each id counter gets the higher of its two values.
 func (s *State) continueTrail(present *View) {
 	for _, w := range s.WriteTable.Rows.Values() {
 		s.trail().DropWrite(w)

@@ -16,6 +16,10 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// An instance is one installation of an application. It is allocated named-user licenses in areas, which are categories
+// of users. Contracts whose licenses add up form a group, whose leading contract decides whether the instances work.
+// An episode is a period in which an area denies users, and causes one notification.
+
 // CreateInstance allocates users of a contract to a new instance (rules I1, I4).
 func (s *State) CreateInstance(cmd *fsmpb.CreateInstance) (fsmpb.Result, *fsmpb.Refusal) {
 	allocation, err := base.CheckAreas("allocation", cmd.Allocation)
@@ -131,7 +135,7 @@ func (s *State) ResizeInstance(cmd *fsmpb.ResizeInstance) (fsmpb.Result, *fsmpb.
 		return nil, refusal
 	}
 	if !i.Allocation.Equal(next.Allocation) {
-		next.KeyBase++
+		next.KeyBase++ // the license key contains the allocation, so it gets a new revision
 		s.reallocate(i.Contract, i.Allocation, next.Allocation)
 		s.endEpisodesAfterResize(next, i.Allocation)
 	}
@@ -236,11 +240,11 @@ func (s *State) instanceResult(i *Instance) *fsmpb.Outcome_Instance {
 	var result struct {
 		fsmpb.Outcome_Instance
 		status fsmpb.InstanceStatus
-		shown  fsmpb.InstanceRecord
+		record fsmpb.InstanceRecord
 	}
 	result.Instance = &result.status
 	result.status = fsmpb.InstanceStatus{
-		Instance:    i.record(&result.shown, i.Allocation.Proto(), current.Active.Proto()),
+		Instance:    i.record(&result.record, i.Allocation.Proto(), current.Active.Proto()),
 		KeyRevision: current.KeyRevision,
 		ExpiryMs:    current.Expiry.UnixMilli(),
 		GraceDays:   current.GraceDays,
@@ -250,7 +254,7 @@ func (s *State) instanceResult(i *Instance) *fsmpb.Outcome_Instance {
 		KeyLimits:   current.keyLimits.Proto(),
 	}
 	// The audit trail keeps the outcome. Leave out the senders' reports, which it already has, and the internal timer.
-	result.shown.Senders = nil
-	result.shown.ReviewMs = 0
+	result.record.Senders = nil
+	result.record.ReviewMs = 0
 	return &result.Outcome_Instance
 }

@@ -29,7 +29,8 @@ type Free struct {
 	Reserved uint64
 	// Why is set if Seats is 0.
 	Why refusals.NoneFree
-	// Dropped means that a following pool only keeps the product's rules for a later purchase (rule P11).
+	// Dropped means that the pool takes its products from its contracts, which no longer include this one. The pool
+	// only keeps the product's rules for a later purchase (rule P11).
 	Dropped bool
 	// closed means that the pool would serve no request for the product, even if it were active.
 	closed bool
@@ -57,7 +58,7 @@ func (t *Tables) anonymousRequest(p *Pool, product string) (*Request, refusals.N
 	if refusal := r.checkOpen(); refusal != nil {
 		return nil, noneFreeReasons[refusals.Code(refusal.Code)]
 	}
-	r.lane = ""
+	r.lane = "" // the lane is the reservation that the request may use
 	return r, ""
 }
 
@@ -74,6 +75,7 @@ func (t *Tables) countFree(p *Pool, r *Request) (uint64, refusals.NoneFree) {
 		return 0, t.whyNoneFree(p, product, shortage)
 	}
 	queue := r.queueAhead()
+	// fits reports whether a checkout of count seats would be granted now, without overtaking the queue.
 	fits := func(count uint64) bool {
 		r.Ask.Count = count
 		_, held := r.heldBack(queue)
@@ -93,10 +95,13 @@ func (t *Tables) countFree(p *Pool, r *Request) (uint64, refusals.NoneFree) {
 	return uint64(sort.Search(int(maximum), func(n int) bool { return !fits(uint64(n) + 1) })), ""
 }
 
-// whyNeverFree says why maxSeats is 0.
+// whyNeverFree says why a pool could not grant one seat of a product even if nothing were in use. Amounts are in units
+// if the product costs units, and otherwise in seats.
 func (t *Tables) whyNeverFree(p *Pool, product string) refusals.NoneFree {
 	ask := &fsmpb.Checkout{Product: product, Count: 1}
-	cost := t.ClaimantOf(p, ask, "").count
+	seatCost := t.ClaimantOf(p, ask, "").count
+	// granted is what the pool's contracts grant in total, to all pools. contractsHaveSeat is whether they leave enough
+	// for one seat to this pool. A source is one such contract, and a group has sources that can be combined.
 	var granted uint64
 	contractsHaveSeat := false
 	for group := range t.sourcesFor(p, ask, nil).groups {
@@ -104,24 +109,27 @@ func (t *Tables) whyNeverFree(p *Pool, product string) refusals.NoneFree {
 		granted += lists.Sum(group, quantityOf)
 		contractsHaveSeat = contractsHaveSeat || group.capacity() >= group.weight(ask)
 	}
-	switch {
-	case granted < cost:
+	if granted < seatCost {
 		return refusals.NoneNotGranted
-	case min(p.Size, cmp.Or(p.Product(product).Cap, p.Size)) < cost:
+	}
+	productCap := cmp.Or(p.Product(product).Cap, p.Size) // a cap of 0 means none
+	switch {
+	case min(p.Size, productCap) < seatCost:
 		return refusals.NoneTooSmall
 	case contractsHaveSeat:
+		// Both the pool and its contracts have room, so only reservations can be in the way.
 		return refusals.NoneReserved
 	case t.lineSupplyOf(p, product).limitedBy() == refusals.NoneShare:
-		return refusals.NoneShare
+		return refusals.NoneShare // the site's quota leaves no seats
 	}
-	return refusals.NonePromised
+	return refusals.NonePromised // the contracts' seats are allocated to other pools
 }
 
 // whyNoneFree translates a shortage into the reason why no seat is free now.
 func (t *Tables) whyNoneFree(p *Pool, product string, shortage *Shortage) refusals.NoneFree {
 	counts := t.UseOf(p).countsOf(product)
 	if shortage.wholePool {
-		counts = t.UseOf(p).countsOf("")
+		counts = t.UseOf(p).countsOf("") // all products together
 	}
 	switch supply := t.lineSupplyOf(p, product); {
 	case shortage.Code == refusals.PoolStale:
@@ -131,11 +139,12 @@ func (t *Tables) whyNoneFree(p *Pool, product string, shortage *Shortage) refusa
 	case supply.overdrawn:
 		return refusals.NoneOverdrawn
 	case shortage.Code == refusals.SeatsReserved && supply.free == 0 && supply.current < supply.maximum:
-		// The reserved seats are gone, too.
+		// Other pools have used up the contracts, so even a user with a reservation would get no seat.
 		return refusals.NoneOtherPools
 	case shortage.Code == refusals.SeatsReserved:
 		return refusals.NoneReserved
 	case shortage.Code == refusals.QuantityReached && shortage.used > counts.Used:
+		// More of the contract is in use than this pool accounts for.
 		return refusals.NoneOtherPools
 	case counts.standby > 0:
 		return refusals.NoneStandby

@@ -50,6 +50,7 @@ func (t *Tables) GroupIn(p *Pool, name string) (group *Group) {
 	if t.customerGroups.groups > 0 {
 		group = t.FindGroup(t.CustomerOf(p.Contract), name)
 	}
+	// A name that the customer has put into the pool's rules (privateGroups) never refers to a group of the cluster.
 	if group == nil && !contains(p.privateGroups, name) {
 		group = t.FindGroup("", name)
 	}
@@ -58,7 +59,7 @@ func (t *Tables) GroupIn(p *Pool, name string) (group *Group) {
 
 type groupCount struct{ groups, members int }
 
-// add counts a group in or out. The group may be nil.
+// add adds a group to the count, or subtracts it if d is store.Remove. The group may be nil.
 func (c *groupCount) add(d store.Direction, group *Group) {
 	if group != nil {
 		c.groups += int(d)
@@ -66,8 +67,9 @@ func (c *groupCount) add(d store.Direction, group *Group) {
 	}
 }
 
-// groupCount returns the count that includes a customer's groups, or else the cluster's, and its limit.
-func (t *Tables) groupCount(customer string) (count *groupCount, limit groupCount) {
+// groupTotals returns a running total and its limit. There are two totals: one for the cluster's own groups (if
+// customer is empty), and one for the groups of all customers together.
+func (t *Tables) groupTotals(customer string) (count *groupCount, limit groupCount) {
 	if customer == "" {
 		return &t.clusterGroups, groupCount{MaxGroups, maxAllMembers}
 	}
@@ -107,17 +109,17 @@ func (w Who) Without(others Who) Who {
 	}
 }
 
-// normalMembers joins two sets of members, and validates the first.
-func normalMembers(m *fsmpb.Members, with Who) (Who, error) {
+// mergeMembers validates the members m, and returns them together with the existing ones, in normalised form.
+func mergeMembers(m *fsmpb.Members, existing Who) (Who, error) {
 	err := cmp.Or(
 		plain.CheckEach("users", m.GetUsers(), plain.CheckLine),
 		plain.CheckEach("machines", m.GetMachines(), CheckMachine),
 		plain.CheckEach("networks", m.GetNetworks(), CheckNetwork),
 	)
 	return Who{
-		Users:    NormalList(slices.Concat(m.GetUsers(), with.Users)),
-		Machines: NormalList(slices.Concat(m.GetMachines(), with.Machines)),
-		networks: normalNetworks(slices.Concat(m.GetNetworks(), with.networks)),
+		Users:    NormalList(slices.Concat(m.GetUsers(), existing.Users)),
+		Machines: NormalList(slices.Concat(m.GetMachines(), existing.Machines)),
+		networks: normalNetworks(slices.Concat(m.GetNetworks(), existing.networks)),
 	}, err
 }
 
@@ -133,8 +135,8 @@ func (s *State) ChangeGroup(cmd *fsmpb.ChangeGroup) (fsmpb.Result, *fsmpb.Refusa
 	if cmd.Replace || cmd.Delete {
 		kept = Who{}
 	}
-	gone, removeErr := normalMembers(cmd.Remove, Who{})
-	next, addErr := normalMembers(cmd.Add, kept.Without(gone))
+	toRemove, removeErr := mergeMembers(cmd.Remove, Who{})
+	next, addErr := mergeMembers(cmd.Add, kept.Without(toRemove))
 	if err := cmp.Or(plain.CheckGroup("group", cmd.Group), removeErr, addErr); err != nil {
 		return nil, refusals.BadInput(err)
 	}
@@ -169,7 +171,7 @@ func (s *State) ChangeGroup(cmd *fsmpb.ChangeGroup) (fsmpb.Result, *fsmpb.Refusa
 func (s *State) deleteGroup(group *Group, changed *fsmpb.PoolChanged) {
 	s.GroupTable.Delete(&s.Checksum, groupKey(group.Customer, group.Name))
 	store.UpdateIndex(&s.groupSpellings, store.Remove, group.spelling())
-	count, _ := s.groupCount(group.Customer)
+	count, _ := s.groupTotals(group.Customer)
 	count.add(store.Remove, group)
 	s.CountCustomerRef(store.Remove, roles.Scope{Customer: group.Customer})
 	// The name may now stand for another group, whose name differs only in case.
@@ -182,6 +184,7 @@ func sizeOf(w Who) uint64 { return uint64(w.Len()) } //nolint:gosec // G115: a l
 
 // groupRefusal checks that a group can be deleted, or that its next members are within all limits.
 func (s *State) groupRefusal(cmd *fsmpb.ChangeGroup, old *Group, next Who) *fsmpb.Refusal {
+	// Only a command with Replace can create a group.
 	if old == nil && (cmd.Delete || !cmd.Replace) {
 		return refusals.New(refusals.GroupNotFound, "group", cmd.Group)
 	}
@@ -196,21 +199,27 @@ func (s *State) groupRefusal(cmd *fsmpb.ChangeGroup, old *Group, next Who) *fsmp
 	if cmd.Customer != "" && len(s.CustomerContracts(cmd.Customer)) == 0 {
 		return refusals.BadInput(fmt.Errorf("customer: no contract has the customer %.80q", cmd.Customer))
 	}
+	return s.groupSizeRefusal(cmd, old, next)
+}
+
+// groupSizeRefusal checks a group's next members against the cluster's limits, and then against the customer's quotas.
+// old is nil for a new group.
+func (s *State) groupSizeRefusal(cmd *fsmpb.ChangeGroup, old *Group, next Who) *fsmpb.Refusal {
 	growth := groupCount{groups: 1, members: next.Len()}
 	growth.add(store.Remove, old)
-	all, maximum := s.groupCount(cmd.Customer)
+	all, maximum := s.groupTotals(cmd.Customer)
 	for _, bound := range []struct {
-		what        string
-		asked, most int
+		what         string
+		asked, limit int
 	}{
 		{"groups", all.groups + growth.groups, maximum.groups},
 		{"members of one group", next.Len(), MaxMembers},
 		{"networks of one group", len(next.networks), plain.MaxEntries},
 		{"members of all groups", all.members + growth.members, maximum.members},
 	} {
-		if bound.asked > bound.most {
+		if bound.asked > bound.limit {
 			return refusals.New(refusals.GroupLimitReached, "group", cmd.Group,
-				"what", bound.what, "asked", int64(bound.asked), "max", int64(bound.most))
+				"what", bound.what, "asked", int64(bound.asked), "max", int64(bound.limit))
 		}
 	}
 	var customerTotal groupCount
@@ -230,7 +239,7 @@ func (s *State) groupRefusal(cmd *fsmpb.ChangeGroup, old *Group, next Who) *fsmp
 // SetGroup stores and indexes a group. It doesn't update the pools that name it.
 func (s *State) SetGroup(r *fsmpb.GroupRecord) {
 	g := &Group{GroupRecord: r}
-	count, _ := s.groupCount(r.Customer)
+	count, _ := s.groupTotals(r.Customer)
 	old := s.GroupTable.Set(&s.Checksum, groupKey(r.Customer, r.Name), g)
 	count.add(store.Remove, old)
 	if old == nil {
@@ -244,7 +253,7 @@ func (s *State) SetGroup(r *fsmpb.GroupRecord) {
 func (s *State) RematchGroups(pools []*Pool, changed *fsmpb.PoolChanged) {
 	// Pools can compete for seats, so all indexes must be right before any ticket is served.
 	for _, p := range pools {
-		s.reassignLanes(p)
+		s.reassignLanes(p) // a ticket's lane is the reservation that it may use
 		s.RecountLimits(p)
 		s.MarkContractsChanged(p.Contracts()...)
 	}
@@ -252,7 +261,8 @@ func (s *State) RematchGroups(pools []*Pool, changed *fsmpb.PoolChanged) {
 		s.DropImpossibleTickets(p, changed)
 		s.widenQueue(p)
 	}
-	// A ticket that several of the pools can serve must get its offer from the first (rule K8).
+	// Mark all waiting pools as changed before waking any, because a ticket that several of them can serve must get
+	// its offer from the first (rule K8).
 	for _, p := range pools {
 		if s.UseOf(p).Waiting > 0 {
 			lists.AddOnce(&s.changedPools, p.ID)
@@ -313,7 +323,8 @@ func (t *Tables) Groups(after string, limit int) []*Group {
 // CustomerGroups is like Groups, but for the given customer.
 func (t *Tables) CustomerGroups(customer, after string, limit int) []*Group {
 	ofCustomer := func(g *Group) bool { return g.Customer == customer }
-	return lists.UpTo(limit, store.RowsWhile(t.GroupTable, groupKey(customer, after)+"\x00", ofCustomer))
+	firstKey := groupKey(customer, after) + "\x00" // the lowest key after that name
+	return lists.UpTo(limit, store.RowsWhile(t.GroupTable, firstKey, ofCustomer))
 }
 
 // PoolsNaming returns the names of the pools whose rules name a group, sorted.

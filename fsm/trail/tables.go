@@ -11,7 +11,8 @@ type Tables struct {
 
 	// WriteTable holds the most recent audit rows, keyed by their number.
 	WriteTable store.Table[uint64, *Write]
-	// BackupTable and ForgottenTable are keyed by the number of their audit row.
+	// BackupTable lists the backups that were taken, and ForgottenTable the erasures of people's names. Both are keyed
+	// by the number of their audit row.
 	BackupTable    store.Table[uint64, *TakenBackup]
 	ForgottenTable store.Table[uint64, *Forgotten]
 

@@ -18,6 +18,12 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// uint32Bytes is the size of the format version, and of the length at the start of each frame.
+const uint32Bytes = 4
+
+// hasKeyFrame reports whether a backup of this format version includes the private signing key.
+func hasKeyFrame(version uint32) bool { return version > plainVersion }
+
 // Backup is a backup that was read completely, and whose checksum and state digest are correct.
 type Backup struct {
 	signed.BackupHeader
@@ -45,13 +51,13 @@ func Read(r io.Reader) (*Backup, error) {
 	state, err := fsm.Restore(in)
 	switch {
 	case in.err != nil && !errors.Is(in.err, io.EOF):
-		return nil, in.err
+		return nil, in.err // a frame could not be read, which is also the cause of err
 	case errors.Is(err, store.ErrSnapshotDamaged):
 		return nil, fmt.Errorf("%w: %w", ErrDamaged, err)
 	case err != nil:
 		return nil, err
 	}
-	if version > plainVersion {
+	if hasKeyFrame(version) {
 		if b.SigningKey, err = in.readSigningKey(); err != nil {
 			return nil, err
 		}
@@ -128,7 +134,7 @@ func (in *frameReader) Read(p []byte) (int, error) {
 }
 
 func (in *frameReader) readHeader(into *signed.BackupHeader) (version uint32, err error) {
-	head := make([]byte, len(magic)+4)
+	head := make([]byte, len(magic)+uint32Bytes)
 	if err := in.readFull(head); err != nil {
 		return 0, err
 	}
@@ -147,6 +153,7 @@ func (in *frameReader) readHeader(into *signed.BackupHeader) (version uint32, er
 	if err := json.Unmarshal(text, into); err != nil {
 		return 0, fmt.Errorf("%w: the header: %w", ErrDamaged, err)
 	}
+	// Decoding ignores some changes, such as unknown fields. Encoding the header again reveals them.
 	encoded, err := json.Marshal(into)
 	if err == nil && !bytes.Equal(text, encoded) {
 		err = errors.New("it is altered")
@@ -171,7 +178,7 @@ func (in *frameReader) readSigningKey() (ed25519.PrivateKey, error) {
 }
 
 func (in *frameReader) readFrame() ([]byte, error) {
-	head := make([]byte, 4)
+	head := make([]byte, uint32Bytes)
 	if err := in.readFull(head); err != nil {
 		return nil, err
 	}
@@ -211,16 +218,23 @@ func Check(r io.Reader, size int64, keys []ed25519.PublicKey) error {
 		}
 		return b.Verify(keys)
 	}
+	return checkWithoutLoading(r, keys)
+}
+
+// checkWithoutLoading verifies a backup's checksum and signature. It only hashes the snapshot, and doesn't decode it.
+func checkWithoutLoading(r io.Reader, keys []ed25519.PublicKey) error {
 	in := &frameReader{r: r, sum: sha256.New()}
 	version, err := in.readHeader(new(signed.BackupHeader))
-	if err == nil {
-		_, err = io.Copy(io.Discard, in)
-	}
-	if err == nil && version > plainVersion {
-		_, err = in.readSigningKey()
-	}
 	if err != nil {
 		return err
+	}
+	if _, err := io.Copy(io.Discard, in); err != nil {
+		return err
+	}
+	if hasKeyFrame(version) {
+		if _, err := in.readSigningKey(); err != nil {
+			return err
+		}
 	}
 	sum := hex.EncodeToString(in.sum.Sum(nil))
 	document, err := in.readFrame()

@@ -52,10 +52,11 @@ func (s Store) ensureFingerprint(r *Request) error {
 		if err != nil {
 			return err
 		}
-		// Prefer the image's id: the container then keeps a seat that an earlier release has borrowed, and can recover
-		// its seat if the volume is lost.
+		// Prefer the system's id, which here comes from the container's image. The container then keeps a seat that an
+		// earlier release has borrowed, and can recover its seat if the volume is lost.
 		id := cmp.Or(systemID(), rand.Text())
-		if err := commitTemp(file, []byte(id+"\n"), s.idPath(), true); err != nil {
+		const durable = true
+		if err := commitTemp(file, []byte(id+"\n"), s.idPath(), durable); err != nil {
 			return err
 		}
 	}
@@ -69,8 +70,8 @@ func (s Store) addFingerprint(r *Request) {
 	r.Checkout.Portable = !r.IsForHere()
 }
 
-// fingerprint returns this machine's fingerprint for an entry. Earlier releases locked a seat to the image's id even
-// if the volume had another.
+// fingerprint returns this machine's fingerprint for a stored seat, which is normally the store's. But earlier releases
+// locked a seat to the system's id even if the volume had another, so such a lock also counts as this machine's.
 func (e Entry) fingerprint(product string) string {
 	if id := systemID(); id != "" && e.isLocked() && e.signed.Lock.Fingerprint == client.Fingerprint(id, product) {
 		return e.signed.Lock.Fingerprint

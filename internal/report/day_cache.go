@@ -13,8 +13,12 @@ import (
 	"github.com/licet/licet/internal/report/stats"
 )
 
-// This file caches the day records that have no file, such as today's, so that reports don't read the same audit
-// entries again and again. That matters most where a vendor hosts many customers on one cluster.
+// A day record summarises one day's audit entries for reports, and is normally stored in a file. This file caches the
+// records that are not stored, such as today's, so that reports don't read the same entries again and again. That
+// matters most where a vendor hosts many customers on one cluster.
+//
+// Setting the cluster's clock back changes the times of earlier entries. So each cache notes the number of such
+// setbacks, and is valid only while that number stays the same.
 
 const (
 	// maxCachedSpan is the longest period whose records are cached together.
@@ -47,32 +51,35 @@ type cachedPeriod struct {
 	until   time.Time
 }
 
+func (s Source) askedByHostedCustomer() bool { return s.ownPools != nil }
+
 // canShare reports whether the records of a period should be built once for all hosted customers.
 func (r *dayReader) canShare(from, to time.Time) bool {
 	source := r.source
-	if source.ownPools == nil || source.Stats == nil {
+	if !source.askedByHostedCustomer() || source.Stats == nil {
 		return false
 	}
 	return from.Before(to) && to.Sub(from) <= maxCachedSpan && to.Before(source.State.Clock().Wall())
 }
 
-// sharedDayRecords returns the day records of a run's period, with the pages of all pools. It builds them only once.
-func (h *HourlyStats) sharedDayRecords(part *reportRun) ([]*dayrecord.Record, error) {
+// sharedDayRecords returns the day records of a run's period, for the pools of all customers. It builds them only
+// once. It also sets the run's remarks and Until, as if the run had read the entries itself.
+func (h *HourlyStats) sharedDayRecords(run *reportRun) ([]*dayrecord.Record, error) {
 	cache := h.periodCache.Load()
-	key := periodKey{part.question.From.UnixMilli(), part.question.To.UnixMilli(), len(part.source.Setbacks)}
+	key := periodKey{run.question.From.UnixMilli(), run.question.To.UnixMilli(), len(run.source.Setbacks)}
 	cached, known := cache.Get(key)
 	if !known {
-		span := core.Span{From: part.question.From, To: part.question.To}
-		run := &reportRun{source: part.source.unrestricted(part.yield), question: Question{Span: span}}
-		list, err := run.buildDayRecords(nil)
+		span := core.Span{From: run.question.From, To: run.question.To}
+		sharedRun := &reportRun{source: run.source.unrestricted(run.yield), question: Question{Span: span}}
+		list, err := sharedRun.buildDayRecords(nil)
 		if err != nil {
 			return nil, err
 		}
-		cached = &cachedPeriod{list, run.remarks, run.Until}
+		cached = &cachedPeriod{list, sharedRun.remarks, sharedRun.Until}
 		cache.Add(key, cached)
 	}
-	part.remarks = cached.remarks
-	part.Until = cached.until
+	run.remarks = cached.remarks
+	run.Until = cached.until
 	return cached.records, nil
 }
 
@@ -113,6 +120,11 @@ func (c *currentDays) tryLock(waits int, yield func() error) bool {
 		case <-time.After(lockWait):
 		}
 	}
+	return c.tryLockNow()
+}
+
+// tryLockNow takes the lock if it is free.
+func (c *currentDays) tryLockNow() bool {
 	select {
 	case c.semaphore <- struct{}{}:
 		return true
@@ -131,7 +143,7 @@ func (h *HourlyStats) UpdateToday(source Source) {
 	if current == nil || current.setbacks != len(source.Setbacks) || source.Now.Sub(current.from) > maxCachedSpan {
 		return
 	}
-	if !current.tryLock(0, nil) {
+	if !current.tryLockNow() {
 		return
 	}
 	defer current.unlock()
@@ -165,17 +177,26 @@ func (h *HourlyStats) WarmCaches(source Source, view *fsm.View) {
 	}
 }
 
-// addCurrentDays gives a reader the cached records from a recent midnight until now. For a hosted customer, they may
-// also start at a recent creation of the cluster. It reports whether it could. h may be nil.
-func (h *HourlyStats) addCurrentDays(reader *dayReader, from time.Time) bool {
-	cacheable := from.Equal(from.Truncate(calc.Day))
-	waits := 0
-	if h != nil && reader.source.ownPools != nil {
-		cacheable = cacheable || from.Equal(reader.clusterCreated)
-		waits = lockAttempts
-	}
-	if h == nil || !cacheable || from.After(reader.source.Now) || reader.source.Now.Sub(from) > maxCachedSpan {
+// canUseCurrentDays reports whether the records from a time until now can be cached. The time must be recent, and be
+// midnight. For a hosted customer, it can also be the time at which the cluster was created.
+func (r *dayReader) canUseCurrentDays(from time.Time) bool {
+	if from.After(r.source.Now) || r.source.Now.Sub(from) > maxCachedSpan {
 		return false
+	}
+	if from.Equal(from.Truncate(calc.Day)) {
+		return true
+	}
+	return r.source.askedByHostedCustomer() && from.Equal(r.clusterCreated)
+}
+
+// addCurrentDays gives a reader the cached records from a time until now, and reports whether it could. h may be nil.
+func (h *HourlyStats) addCurrentDays(reader *dayReader, from time.Time) bool {
+	if h == nil || !reader.canUseCurrentDays(from) {
+		return false
+	}
+	waits := 0
+	if reader.source.askedByHostedCustomer() {
+		waits = lockAttempts
 	}
 	current := h.currentDaysFrom(from, reader.source)
 	if !current.tryLock(waits, reader.yield) {
@@ -189,6 +210,7 @@ func (h *HourlyStats) addCurrentDays(reader *dayReader, from time.Time) bool {
 	reader.records = append(reader.records, current.finished...)
 	reader.records = append(reader.records, builder.record(builder.Until, reader))
 	reader.Until = builder.Until
+	// Count the newly read entries for this report alone, and keep no reference to the report in the cache.
 	reader.Rows += builder.Rows
 	builder.Rows = 0
 	builder.source = Source{}
@@ -216,9 +238,11 @@ func (c *currentDays) update(source Source) bool {
 			return nil
 		})
 	} else if source.Last <= c.builder.ledger.Last+maxLag {
-		// Don't stop halfway if this report is cancelled, or the next one would have to read the whole day.
+		// Only a few entries are new. Read them all even if this report is cancelled, because an error discards the
+		// builder, and the next report would have to read the whole day.
 		source.Yield = func(int) error { return nil }
 	}
+	// newDayBuilder returns a builder even with an error.
 	c.builder.source = source
 	if err == nil {
 		err = c.builder.readNewEntries()

@@ -17,9 +17,16 @@ import (
 // drops optional fields that older nodes can't read.
 func NormaliseCommand(v *fsm.View, body *fsmpb.Body) {
 	if cmd := body.GetRenameAccount(); cmd != nil && names.Key(cmd.Name) == names.Key(cmd.NewName) {
+		// The rename only changes the spelling, so the new name must not be rewritten to the stored one.
 		spellRename(v, cmd)
 		return
 	}
+	dropFieldsDuringUpgrade(v, body)
+	newStateSpeller(v).rewriteCommand(body)
+}
+
+// dropFieldsDuringUpgrade clears the optional fields that the cluster's current rules don't have yet.
+func dropFieldsDuringUpgrade(v *fsm.View, body *fsmpb.Body) {
 	if v.Rules() < rules.Revision2 {
 		// An older version may still take over, and it can't read external ids. Drop them, so that
 		// nightly syncs keep working during an upgrade.
@@ -50,7 +57,6 @@ func NormaliseCommand(v *fsm.View, body *fsmpb.Body) {
 		// would prevent a rollback, so drop it.
 		p.Follow = nil
 	}
-	newStateSpeller(v).rewriteCommand(body)
 }
 
 // newStateSpeller returns a speller that spells names as the state stores them.

@@ -108,6 +108,7 @@ func (g *Guard) savedProgress() (term, index uint64) {
 			index = 0
 		}
 	}
+	// The identity file has the index of the last committed member list, so the log once reached that far too.
 	if membersIndex := g.core.Identity.MembersIndex(); membersIndex > 0 {
 		term = max(term, 1)
 		index = max(index, membersIndex)
@@ -129,6 +130,7 @@ func (g *Guard) CheckDataIsCurrent() error {
 		return err
 	}
 	if len(snapshots) > 0 {
+		// The newest snapshot comes first. Its members are worth asking too, besides the configured peers.
 		lastIndex = max(lastIndex, snapshots[0].Index)
 		for _, m := range core.WithoutAdmissions(snapshots[0].Configuration.Servers) {
 			addresses = append(addresses, string(m.Address))
@@ -150,7 +152,12 @@ func (g *Guard) CheckDataIsCurrent() error {
 	if lastIndex == 0 {
 		return nil
 	}
-	addresses = g.core.OtherAddresses(addresses)
+	return g.checkDataWithPeers(g.core.OtherAddresses(addresses), lastIndex, term)
+}
+
+// checkDataWithPeers asks the nodes at the addresses about this node. It returns an error if the cluster has continued
+// without this node, has given its id to another, or has seen it beyond lastIndex or term.
+func (g *Guard) checkDataWithPeers(addresses []string, lastIndex, term uint64) error {
 	ctx, cancel := context.WithTimeout(g.core.Ctx, peers.ProbeTimeout)
 	defer cancel()
 	request := &clusterpb.ProbeRequest{Node: g.core.Options.ID, Admission: g.core.Identity.Admission()}

@@ -37,7 +37,7 @@ func (k *Keeper) saveDailyRecords(node Node, view *fsm.View, yield func() error)
 		hasCustomers: view.HostsSeveralCustomers(),
 	}
 	if !view.Follows(rules.HistoryIsPacked) {
-		return nil
+		return nil // the upgrade is not finalised
 	}
 	filesAreBehind := k.Last() < lastEntry || k.Erased() != view.Erased()
 	if filesAreBehind {
@@ -52,15 +52,23 @@ func (k *Keeper) saveDailyRecords(node Node, view *fsm.View, yield func() error)
 	}
 	source := report.Source{Path: k.dir, Last: lastEntry, Now: now, Setbacks: view.ClockSetbacks(), Yield: yieldOrStop}
 	if inputs == k.maintenance.daily {
+		// The stored records are up to date. Only today's record, which is in memory, can be behind.
 		if inputs.hasCustomers {
 			k.maintenance.stats.UpdateToday(source)
 		}
 		return nil
 	}
+	return k.updateRecordsAndCaches(source, view, inputs)
+}
+
+// updateRecordsAndCaches brings the daily records up to date after their inputs have changed. It clears the caches of
+// reports on each new day, and fills them again if the cluster hosts customers.
+func (k *Keeper) updateRecordsAndCaches(source report.Source, view *fsm.View, inputs dailyInputs) error {
 	err := report.UpdateDayRecords(source)
 	if errors.Is(err, errErasurePending) {
 		return nil
 	}
+	// The caches contain people's names, so clear them even if the update has failed.
 	if inputs.day() != k.maintenance.daily.day() {
 		k.maintenance.stats.ClearCaches()
 	}

@@ -137,9 +137,10 @@ func Open(dir string, options Options) (*HomeNode, error) {
 // CommittedEntries returns the entries that the node should apply, even if no leader tells it to.
 func (h *HomeNode) CommittedEntries() [2]Entry { return h.clock.committedEntries() }
 
-// Extend answers a renewal as fsm.View.Extend does. An error means that the disk has failed.
-func (h *HomeNode) Extend(renewal *fsmpb.Renew, name string) (*fsmpb.Outcome, error) {
-	outcome, version := h.extend(renewal, name)
+// Extend answers a renewal without the cluster. nodeName is this node's name in the leases. The outcome is nil if the
+// node may not extend the lease. An error means that the disk has failed.
+func (h *HomeNode) Extend(renewal *fsmpb.Renew, nodeName string) (*fsmpb.Outcome, error) {
+	outcome, version := h.extend(renewal, nodeName)
 	if err := h.flush(version); err != nil {
 		return nil, err
 	}
@@ -147,25 +148,26 @@ func (h *HomeNode) Extend(renewal *fsmpb.Renew, name string) (*fsmpb.Outcome, er
 }
 
 // extend does the work of Extend in memory. It also returns the version of the record that must be on disk before
-// the client gets the outcome.
-func (h *HomeNode) extend(renewal *fsmpb.Renew, name string) (*fsmpb.Outcome, uint64) {
+// the client gets the outcome, or 0 if nothing needs to be saved.
+func (h *HomeNode) extend(renewal *fsmpb.Renew, nodeName string) (*fsmpb.Outcome, uint64) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	view, next := h.viewAndRecord()
-	leaseMs, known := h.clock.upperBound()
-	if h.hasLeft || !known || view.Index() < next.Applied.Index {
+	leaseMs, clockKnown := h.clock.upperBound()
+	if h.hasLeft || !clockKnown || view.Index() < next.Applied.Index {
 		return nil, 0
 	}
 	wall, steady := h.options.Now()
 	outcome, endsMs := view.Extend(renewal, seats.Extension{
-		Node:    name,
+		Node:    nodeName,
 		EndedMs: max(next.EndedMs, h.clock.lapsedUntilMs()),
 		LeaseMs: leaseMs,
-		WallMs:  max(wall.Add(h.options.Skew()).UnixMilli(), leaseMs+view.Clock().PauseMs),
+		// The latest that the cluster's wall clock can be. It is ahead of the lease clock by PauseMs.
+		WallMs: max(wall.Add(h.options.Skew()).UnixMilli(), leaseMs+view.Clock().PauseMs),
 	})
 	result := outcome.GetLease()
 	if result == nil {
-		return outcome, 0
+		return outcome, 0 // the lease was not extended
 	}
 	if !h.hasCommittedSinceStart() {
 		h.extendedSinceStart[renewal.Lease] = true
@@ -185,16 +187,24 @@ func (h *HomeNode) extend(renewal *fsmpb.Renew, name string) (*fsmpb.Outcome, ui
 		// The committed lease already covers this extension.
 		return outcome, 0
 	}
+	h.trackExtension(renewal.Lease, granted, ttl, next)
+	return outcome, h.extensionVersion
+}
+
+// trackExtension remembers an extension, so that the node doesn't confirm the lease's end while the extension runs.
+// next is the updated record from viewAndRecord. The caller holds h.mu.
+func (h *HomeNode) trackExtension(lease uint64, granted extension, ttl time.Duration, next record) {
+	// The file doesn't list the extensions, but only has the length of the longest. So most of them need no write.
 	if ttl > next.LongestExtension || next.EndedMs != h.current.EndedMs {
 		next.LongestExtension = max(next.LongestExtension, ttl)
 		h.extensionVersion = h.setRecord(next)
 	}
-	if earlier := h.extensions[renewal.Lease]; earlier.until.After(granted.until) {
+	if earlier := h.extensions[lease]; earlier.until.After(granted.until) {
+		// A shorter extension doesn't take back the time that an earlier one has granted.
 		granted.until = earlier.until
 		granted.untilMs = max(earlier.untilMs, granted.untilMs)
 	}
-	h.extensions[renewal.Lease] = granted
-	return outcome, h.extensionVersion
+	h.extensions[lease] = granted
 }
 
 // MayResume reports whether a new program may start with a lease (rule S7). A node that has restarted during a
@@ -231,18 +241,19 @@ func (h *HomeNode) Confirm(request *fsmpb.Confirmation) (*fsmpb.Confirmation, er
 
 // Leave stops extending leases for good, and confirms every lease that the running extensions allow. It saves
 // nothing, so the node must already be unable to start again.
-func (h *HomeNode) Leave(name string) *fsmpb.Confirmation {
+func (h *HomeNode) Leave(nodeName string) *fsmpb.Confirmation {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.hasLeft = true
 	view, _ := h.viewAndRecord()
-	allLeases := &fsmpb.Confirmation{Node: name, EndedMs: math.MaxInt64, Index: math.MaxInt64, Left: true}
+	allLeases := &fsmpb.Confirmation{Node: nodeName, EndedMs: math.MaxInt64, Index: math.MaxInt64, Left: true}
 	return h.limitToExtensions(view, allLeases)
 }
 
 // limitToExtensions lowers a confirmation's numbers so that it covers no lease with a running extension.
 func (h *HomeNode) limitToExtensions(view *fsm.View, c *fsmpb.Confirmation) *fsmpb.Confirmation {
 	if _, steady := h.options.Now(); steady.Before(h.oldExtensionsEnd) {
+		// The previous process may have extended any lease, so confirm nothing yet.
 		return &fsmpb.Confirmation{Node: c.Node}
 	}
 	h.dropExpiredExtensions(view)
@@ -320,14 +331,15 @@ func (h *HomeNode) flush(version uint64) error {
 	}
 	h.mu.Lock()
 	newest := h.current
-	version = h.version
+	newestVersion := h.version
 	h.mu.Unlock()
 	text, err := json.Marshal(newest)
-	if err == nil {
-		err = h.write(h.path, append(text, '\n'))
+	if err != nil {
+		return err
 	}
-	if err == nil {
-		h.writtenVersion.Store(version)
+	if err := h.write(h.path, append(text, '\n')); err != nil {
+		return err
 	}
-	return err
+	h.writtenVersion.Store(newestVersion)
+	return nil
 }

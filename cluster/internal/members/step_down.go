@@ -45,17 +45,19 @@ func (mgr *Manager) CheckClock(answers map[string]peers.ProbeResult) bool {
 	return false
 }
 
-// ResolveDivergence probes all members while any state differs, to find out which node is wrong. If
-// that is this leader, it hands over to a voter that still serves.
+// ResolveDivergence acts if the members' replicated states differ. If this node is the leader and its own state is
+// wrong, it hands over to a voter that still serves. It also probes all members again, to find out which is wrong.
 func (mgr *Manager) ResolveDivergence() {
-	diverged, successor := mgr.guard.FindDivergence()
-	if mgr.guard.HasDiverged() && successor != "" && mgr.core.Raft.State() == raft.Leader {
+	anyDiffers, successor := mgr.guard.FindDivergence()
+	ownStateIsWrong := mgr.guard.HasDiverged()
+	if ownStateIsWrong && successor != "" && mgr.core.Raft.State() == raft.Leader {
 		handover := Handover{NodeActor(mgr.core.Options.ID), "its state has diverged"}
 		if err := mgr.TransferAsLeader(successor, handover); err != nil {
 			mgr.core.Log.Warn("failed to transfer leadership", "reason", err)
 		}
 	}
-	if diverged {
+	if anyDiffers {
+		// The guard compares the states in the replies as they arrive.
 		mgr.core.ProbeMembers(mgr.core.Ctx, 0)
 	}
 }

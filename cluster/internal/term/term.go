@@ -104,8 +104,8 @@ func (ld *Leader) lead(ctx context.Context) {
 // Once it is applied here, so is every write that earlier leaders acknowledged, and the node can
 // serve. The caller retries until openTerm succeeds or the term ends.
 func (ld *Leader) openTerm(ctx context.Context, term uint64) bool {
-	// The last entry's stamp is only known once it is applied, and a node that has just started has
-	// applied nothing.
+	// Wait until the whole log is applied. The clock continues from the last entry's timestamp, which is only known
+	// then, and a node that has just started has applied nothing.
 	if err := ld.core.Await(ld.core.Raft.Barrier(ld.core.Options.RequestTimeout)); err != nil {
 		ld.core.Log.Warn("elected leader, but can't start serving yet; will retry", "term", term, "reason", err)
 		return false
@@ -117,7 +117,7 @@ func (ld *Leader) openTerm(ctx context.Context, term uint64) bool {
 	}
 	ld.core.Clock.ContinueFrom(ld.timekeeper.LastLeaderTimeMs(answers))
 	// gofail: var beforeTermOpens struct{}
-	_, err := ld.writer.Commit(term, nil, nil)
+	_, err := ld.writer.Commit(term, nil, nil) // an entry without commands
 	if err == nil {
 		err = ld.initialise(term)
 	}

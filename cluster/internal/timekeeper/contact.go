@@ -25,7 +25,8 @@ const ContactEvery = 100 * time.Millisecond
 // Leaders of older versions use it to work out how long an outage was. The zero value is ready to
 // use, and it is safe for concurrent use.
 type leaderContact struct {
-	mu         sync.Mutex
+	mu sync.Mutex
+	// term is the newest term seen. inTerm is the last contact in that term, and beforeTerm the last in an earlier one.
 	term       uint64
 	inTerm     time.Time
 	beforeTerm time.Time
@@ -59,33 +60,40 @@ func (c *leaderContact) lastBefore(term uint64) time.Time {
 // across restarts.
 func (t *Timekeeper) WatchContact() {
 	for pace.Beat(t.core.Ctx, ContactEvery) {
-		resumedAt := t.core.Clock.Pulse()
-		term := t.core.Raft.CurrentTerm()
-		contactSteady := t.core.Clock.Steady()
-		lastContact := time.Now()
-		if t.core.Raft.State() != raft.Leader {
-			lastContact = t.core.Raft.LastContact()
-			contactSteady = contactSteady.Add(-time.Since(lastContact))
-		}
-		leader, _ := t.core.Raft.LeaderWithID()
-		if leader == "" || lastContact.IsZero() || t.core.Raft.CurrentTerm() != term {
-			continue
-		}
-		view, appliedAt := t.core.Replica.LastApplied()
-		if view.Term() != term {
-			// Time doesn't count against leases until the new leader has committed its first entry.
-			continue
-		}
-		t.contact.observe(term, contactSteady)
-		// After a hang of the process, the node can't tell whether there was a leader meanwhile.
-		hungSinceLastEntry := resumedAt.After(appliedAt)
-		if !hungSinceLastEntry {
-			t.Stopwatches.recordLeader(entryOf(view), contactSteady.Sub(appliedAt))
-		}
-		err := t.Stopwatches.advance(t.core.Clock.Steady(), t.upgrade.AwaitsRules(view), t.isJumpPending())
-		if err != nil {
-			t.core.FailToWrite(err)
-		}
+		t.recordContact()
+	}
+}
+
+// recordContact is one round of WatchContact. It records nothing while the cluster has no working leader.
+func (t *Timekeeper) recordContact() {
+	resumedAt := t.core.Clock.Pulse() // when the process last resumed after a hang
+	term := t.core.Raft.CurrentTerm()
+	// lastContact and contactSteady are the same moment, on Raft's clock and on the node's steady clock. For the leader
+	// itself, that moment is now.
+	contactSteady := t.core.Clock.Steady()
+	lastContact := time.Now()
+	if t.core.Raft.State() != raft.Leader {
+		lastContact = t.core.Raft.LastContact()
+		contactSteady = contactSteady.Add(-time.Since(lastContact))
+	}
+	leader, _ := t.core.Raft.LeaderWithID()
+	if leader == "" || lastContact.IsZero() || t.core.Raft.CurrentTerm() != term {
+		return
+	}
+	view, appliedAt := t.core.Replica.LastApplied()
+	if view.Term() != term {
+		// Time doesn't count against leases until the new leader has committed its first entry.
+		return
+	}
+	t.contact.observe(term, contactSteady)
+	// After a hang of the process, the node can't tell whether there was a leader meanwhile.
+	hungSinceLastEntry := resumedAt.After(appliedAt)
+	if !hungSinceLastEntry {
+		t.Stopwatches.recordLeader(entryOf(view), contactSteady.Sub(appliedAt))
+	}
+	err := t.Stopwatches.advance(t.core.Clock.Steady(), t.upgrade.AwaitsRules(view), t.isJumpPending())
+	if err != nil {
+		t.core.FailToWrite(err)
 	}
 }
 

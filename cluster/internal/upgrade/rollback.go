@@ -60,7 +60,8 @@ func (u *Upgrade) UpdateRollbackStatus() *clusterpb.Rollback {
 	return &clusterpb.Rollback{Version: previous.Version, ClosedBy: previous.ClosedBy, ClosedMs: previous.ClosedMs}
 }
 
-// findRollbackBlocker returns the first thing that keeps the previous version from running, or "".
+// findRollbackBlocker returns the first thing that keeps the previous version from running, and when it happened.
+// The reason is "" if there is none. It continues the search of the log at u.scan.lastIndex, which it advances.
 func (u *Upgrade) findRollbackBlocker(previous *feature.PreviousVersion) (reason string, wallMs int64) {
 	view := u.core.View()
 	first, _ := u.core.Store.FirstIndex() // after an error first is 0, and missing entries are skipped below
@@ -76,6 +77,11 @@ func (u *Upgrade) findRollbackBlocker(previous *feature.PreviousVersion) (reason
 		}
 	}
 	u.scan.lastIndex = view.Index()
+	return u.findBlockerOutsideLog(previous, view)
+}
+
+// findBlockerOutsideLog is like findRollbackBlocker, for the changes that no command in this node's log shows.
+func (u *Upgrade) findBlockerOutsideLog(previous *feature.PreviousVersion, view *fsm.View) (string, int64) {
 	// A member that joined later has an admission number in its Raft address, which old versions can't parse.
 	hasAdmission := func(m raft.Server) bool { return u.core.AdmissionOf(string(m.ID)) != 0 }
 	switch {
@@ -108,13 +114,13 @@ func unreadableReason(previous *feature.PreviousVersion, c *fsmpb.Command) strin
 	if err != nil {
 		return ""
 	}
-	switch name := previous.MissingFeature(c, body); {
-	case name == "":
+	switch missingFeature := previous.MissingFeature(c, body); {
+	case missingFeature == "":
 		return ""
 	case body.GetAdoptRules() != nil:
 		return adoptionReason(body.GetAdoptRules().Rules)
 	default:
-		return fmt.Sprintf("a command %s used %s, which that version does not know", core.KindOf(body), name)
+		return fmt.Sprintf("a command %s used %s, which that version does not know", core.KindOf(body), missingFeature)
 	}
 }
 

@@ -23,7 +23,7 @@ const (
 	// outputShort and outputWide are tables with a few columns, or with all.
 	outputShort = "short"
 	outputWide  = "wide"
-	// outputCSV is for lists alone.
+	// outputCSV is only available for lists.
 	outputCSV = "csv"
 )
 
@@ -105,6 +105,7 @@ func (p *Page) Table(header []string, rows [][]string) {
 			}
 			heading := table[0][i]
 			if colours := cellColours[heading]; p.coloured && colours != nil {
+				// Every cell of the column gets a colour, if only the default, so that the column stays aligned.
 				cell = colourise(cell, colours[cell])
 			}
 			cells[i] = cell
@@ -120,7 +121,8 @@ func (p *Page) newColumnWriter() *tabwriter.Writer {
 	return tabwriter.NewWriter(&p.Buffer, minWidth, tabWidth, padding, ' ', 0)
 }
 
-// printPage writes the page to the output, or into the workbook that --output names.
+// printPage writes the page to the output, or into the workbook that --output names. An ordinary page already
+// has all its text in the buffer. Only a spreadsheet has p.tables, which become the workbook or lines of CSV here.
 func (s *Session) printPage(p *Page) error {
 	rows := slices.Concat(p.tables...)
 	for _, row := range rows {

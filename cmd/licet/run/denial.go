@@ -17,23 +17,17 @@ import (
 )
 
 // explainDenial adds to a denial what only `licet run` knows, or what the cluster has left out. For example, "the
-// queue is full" doesn't say why the request had to wait.
+// queue is full" doesn't say why the request had to wait. The denial is changed in place, inside err.
 func explainDenial(s *command.Session, c *client.Client, checkout apiv1.Checkout, err error) error {
 	var denial *client.Error
 	if !errors.As(err, &denial) {
 		return err
 	}
-	// ForEndUser replaces advice that names licet's commands. The original advice is restored for errors about --seat
-	// and --priority, because a user of those flags knows licet.
-	originalAdvice := denial.Next
-	endUserErr := seatrequest.ForEndUser(err)
-	simplified := errors.As(endUserErr, &denial)
-	if simplified && (denial.Code == apiv1.CodeSeatNotFound || denial.Code == apiv1.CodeHeadStartTooLong) {
-		denial.Next = originalAdvice
-	}
+	simplifyAdvice(denial)
 	ctx, cancel := context.WithTimeout(s.Ctx(), queryTimeout)
 	defer cancel()
 	if denial.Status == http.StatusConflict {
+		// An enclosing `licet run` may be holding the very seats that this job needs.
 		var deadlock *command.Failure
 		if errors.As(checkSelfDeadlock(ctx, s, c, checkout, nil), &deadlock) {
 			denial.Detail += "\n" + deadlock.Detail
@@ -43,6 +37,16 @@ func explainDenial(s *command.Session, c *client.Client, checkout apiv1.Checkout
 	}
 	improveDenial(ctx, s, c, checkout, denial)
 	return seatrequest.ExplainOlderNode(err)
+}
+
+// simplifyAdvice replaces advice that names licet's commands. Errors about --seat and --priority keep their advice,
+// because a user of those flags knows licet.
+func simplifyAdvice(denial *client.Error) {
+	originalAdvice := denial.Next
+	_ = seatrequest.ForEndUser(denial) // changes the denial in place, and returns it
+	if denial.Code == apiv1.CodeSeatNotFound || denial.Code == apiv1.CodeHeadStartTooLong {
+		denial.Next = originalAdvice
+	}
 }
 
 // improveDenial adds the cause or a better next step to the denials that users misread.

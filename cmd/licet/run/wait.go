@@ -17,6 +17,9 @@ import (
 	"github.com/licet/licet/internal/desktop/rig"
 )
 
+// This file gets and holds the seats of the job that `licet run` starts. A seatSet has one productRequest for each
+// product. Each request has a goroutine, which reports to the set's event loop by sending seatUpdates.
+
 // awaitSeats returns when the job has all its seats, a request is denied, the wait limit has passed, or a signal
 // arrives.
 func (set *seatSet) awaitSeats(signals <-chan os.Signal, start time.Time, waitLimit time.Duration) error {
@@ -29,18 +32,7 @@ func (set *seatSet) awaitSeats(signals <-chan os.Signal, start time.Time, waitLi
 		return nil
 	case <-set.Lost():
 		set.close()
-		if set.started {
-			next := cmp.Or(desktop.LicenseAdvice(set.Err()), "Start the program again.")
-			return command.Failf(command.ExitSeatLost, next, "%s; the program was not started",
-				trimFullStop(set.Err().Error()))
-		}
-		if poolProblem := set.describeEndedPool(); poolProblem != "" {
-			if e, ok := errors.AsType[*client.Error](set.Err()); ok {
-				e.Detail = "While the job was waiting, " + poolProblem + "."
-				e.Next = "Ask the operator which pool to use now."
-			}
-		}
-		return explainDenial(set.session, set.client, set.awaited.checkout, set.Err())
+		return set.explainFailedWait()
 	case <-timeout:
 		set.close()
 		return set.timeoutError(waitLimit)
@@ -49,8 +41,26 @@ func (set *seatSet) awaitSeats(signals <-chan os.Signal, start time.Time, waitLi
 	}
 }
 
+// explainFailedWait returns the error for a set that has failed before the program was started. The set is closed.
+func (set *seatSet) explainFailedWait() error {
+	if set.started {
+		// The job had got all its seats, but lost one straight away.
+		next := cmp.Or(desktop.LicenseAdvice(set.Err()), "Start the program again.")
+		return command.Failf(command.ExitSeatLost, next, "%s; the program was not started",
+			trimFullStop(set.Err().Error()))
+	}
+	if poolProblem := set.describeEndedPool(); poolProblem != "" {
+		if e, ok := errors.AsType[*client.Error](set.Err()); ok {
+			e.Detail = "While the job was waiting, " + poolProblem + "."
+			e.Next = "Ask the operator which pool to use now."
+		}
+	}
+	return explainDenial(set.session, set.client, set.awaited.checkout, set.Err())
+}
+
 // startRequest starts the goroutine that checks out a seat, forwards its updates, and releases it when stopped.
 func (set *seatSet) startRequest(ctx context.Context, req *productRequest) {
+	// If the job has had a shared resource before, ask for the same one again.
 	checkout := rig.RequestSame(req.checkout, req.initialLease)
 	ctx, cancel := context.WithCancel(ctx)
 	done := make(chan struct{})
@@ -70,6 +80,7 @@ func (set *seatSet) startRequest(ctx context.Context, req *productRequest) {
 		defer close(done)
 		checkoutCtx := ctx
 		if len(set.requests) > 1 {
+			// The job can't start until it has its other seats, so this one needs no partition grace period yet.
 			checkoutCtx = client.WithDeferredStart(ctx)
 		}
 		seat, err := set.acquireSeat(checkoutCtx, checkout, log, send)
@@ -121,7 +132,8 @@ func (set *seatSet) replaceBorrowedSeat(
 // expires, watchSeat returns true at once, and the caller replaces the seat.
 func (set *seatSet) watchSeat(
 	ctx context.Context, req *productRequest, seat *desktop.Seat, log *waitLog, send func(seatUpdate),
-) bool {
+) (borrowEnded bool) {
+	// On a desktop, the tracker notices if another process returns the borrowed seat.
 	var tracker *desktop.Tracker
 	var ticks <-chan time.Time
 	if set.session.Program.Desktop {
@@ -142,7 +154,8 @@ func (set *seatSet) watchSeat(
 		seat.WaitAfterSleep()
 	}
 	send(seatUpdate{request: req, seat: seat})
-	for events := seat.Events(); ; {
+	events := seat.Events()
+	for {
 		select {
 		case e, open := <-events:
 			if !open {
@@ -155,7 +168,8 @@ func (set *seatSet) watchSeat(
 			if tracker.WasReturned() {
 				return true
 			}
-		case <-seat.Lost():
+		case <-seat.Lost(): // also closed when ctx ends
+			// Only shared resources have seat numbers. They are not replaced.
 			if errors.Is(seat.Err(), client.ErrBorrowEnded) && seat.Lease().SeatNumbers == nil {
 				return true
 			}
@@ -195,21 +209,13 @@ func (set *seatSet) acquireSeat(
 			log.noteTicket(ctx, t)
 		}
 	}
+	// onBorrowBusy is called if the job has to wait for a borrowed seat that another program is using.
 	onBorrowBusy := func() {
 		log.noteBorrowBusy()
-		send(seatUpdate{request: log.request, ticket: new(apiv1.Ticket)})
+		send(seatUpdate{request: log.request, ticket: new(apiv1.Ticket)}) // an empty ticket just means "waiting"
 	}
 	seat, err := holdSeat(ctx, set.session, set.client, checkout, onTicket, onBorrowBusy)
-	// Older nodes reject the job field and a seat's number. Retry without them, unless the user gave them.
-	compatible := checkout
-	compatible.Seat = log.request.checkout.Seat
-	if !set.session.IsSet("job") {
-		compatible.Job = ""
-	}
-	code := client.CodeOf(err)
-	rejected := code == apiv1.CodeUnsupported || code == apiv1.CodeBadRequest
-	differs := compatible.Job != checkout.Job || compatible.Seat != checkout.Seat
-	if rejected && differs {
+	if compatible, retry := set.checkoutForOlderNode(checkout, log.request, err); retry {
 		seat, err = holdSeat(ctx, set.session, set.client, compatible, onTicket, onBorrowBusy)
 	}
 	if deadlock != nil {
@@ -221,7 +227,24 @@ func (set *seatSet) acquireSeat(
 	return seat, err
 }
 
-// checkDeadlock returns an error if a request could only be served with seats that this job or one around it holds.
+// checkoutForOlderNode returns a checkout without the job and the seat, which older nodes reject, unless the user gave
+// them. retry is true if the removed fields may have caused err.
+func (set *seatSet) checkoutForOlderNode(
+	checkout apiv1.Checkout, req *productRequest, err error,
+) (compatible apiv1.Checkout, retry bool) {
+	compatible = checkout
+	compatible.Seat = req.checkout.Seat // as the user gave it
+	if !set.session.IsSet("job") {
+		compatible.Job = ""
+	}
+	code := client.CodeOf(err)
+	rejected := code == apiv1.CodeUnsupported || code == apiv1.CodeBadRequest
+	differs := compatible.Job != checkout.Job || compatible.Seat != checkout.Seat
+	return compatible, rejected && differs
+}
+
+// checkDeadlock returns an error if a request could only be served with seats that this job holds, or an
+// enclosing `licet run` that has started this one.
 func (set *seatSet) checkDeadlock(ctx context.Context, checkout apiv1.Checkout) error {
 	own := set.leases()
 	err := checkSelfDeadlock(ctx, set.session, set.client, checkout, own)
@@ -284,10 +307,11 @@ func (set *seatSet) checkIn(seat *desktop.Seat) error {
 		)
 	default:
 		next := ""
-		if lease.SeatNumbers != nil {
+		if lease.SeatNumbers != nil { // a shared resource
 			next = fmt.Sprintf(". Your next job on this host may get it meanwhile. If no job will run here, "+
 				"`licet lease revoke %d --force` at a site that has a quorum frees it now", lease.ID)
 		} else if client.CodeOf(err) == apiv1.CodeNoLeader && lease.Project == "" && !lease.Watched {
+			// An isolated node passes the lease on, except for a project or in a monitored pool (rule S7).
 			next = ". Until then, you can start a program with it again on this host"
 		}
 		set.session.Note(

@@ -57,6 +57,7 @@ func (p Process) Run(ctx context.Context, c config.Config) error {
 	return err
 }
 
+// run starts the parts of the node, each after those that it needs, and then serves the API until the node stops.
 func (p Process) run(ctx context.Context, c config.Config) error {
 	log, loggers := p.newLog(c)
 	ctx, cancel := context.WithCancel(ctx)
@@ -91,7 +92,7 @@ func (p Process) run(ctx context.Context, c config.Config) error {
 	if err != nil {
 		return err
 	}
-	expiring := []reloadable{{"certificate of the node", certificates}, {"certificate of the API", httpTLS}}
+	allCertificates := []reloadable{{"certificate of the node", certificates}, {"certificate of the API", httpTLS}}
 	backups := newBackupScheduler(c, log.Named("backup"))
 	secrets := &secretFiles{config: c, certificates: certificates, log: log}
 	node, err = p.startNode(ctx, c, certificates, log, func(o *cluster.Options) {
@@ -99,18 +100,20 @@ func (p Process) run(ctx context.Context, c config.Config) error {
 		o.Tracer = traces.tracer()
 		o.Safeguards = backups.safeguards
 		o.Files = secrets
-		o.CertificateEnds = func() time.Time { return earliestExpiry(expiring) }
+		o.CertificateEnds = func() time.Time { return earliestExpiry(allCertificates) }
 	})
 	if err != nil {
 		return errors.Join(err, listener.Close())
 	}
-	copies, stopCopies, err := startAuditExports(ctx, c, log.Named("audit"))
+	auditExports, stopAuditExports, err := startAuditExports(ctx, c, log.Named("audit"))
 	if err != nil {
 		return errors.Join(err, listener.Close(), node.Stop(ctx))
 	}
 	// The exports stop after the node, so that they include its last audit entries.
-	defer stopCopies()
-	apiNode := Node{Node: node, OnLeave: cancel, APICertificate: httpTLS.NotAfter, Copies: copies, backups: backups}
+	defer stopAuditExports()
+	apiNode := Node{
+		Node: node, OnLeave: cancel, APICertificate: httpTLS.NotAfter, Copies: auditExports, backups: backups,
+	}
 	meter.RegisterNode(apiNode.Sample)
 	handler, err := api.New(withIssuer(apiOptions(c, apiNode, tokens, meter, traces.tracer(), log), issuer))
 	if err != nil {
@@ -130,9 +133,9 @@ func (p Process) run(ctx context.Context, c config.Config) error {
 		copier:  backups.copier,
 		log:     log,
 	}
-	watched := append([]reloadable{{"tokens", secrets}}, expiring...)
+	watched := append([]reloadable{{"tokens", secrets}}, allCertificates...)
 	stopReloads := startReloading(log, watchedFiles(c), watched, reloadable{"configuration", reloader})
-	go watchExpiry(ctx, log, expiring...)
+	go watchExpiry(ctx, log, allCertificates...)
 	defer stopReloads()
 	log.Info("started", "version", p.Version, "http", c.HTTP.Advertise, "address", c.Node.Advertise)
 	rootHandler := withConsole(ctx, c, handler, node, certificates, issuer, log.Named("console"))
@@ -223,6 +226,7 @@ func (p Process) startNode(
 		listener = link.Listener(listener)
 		options.Dial = link.Dial
 	}
+	// The port must exist before the node, so the join handler gets the node through this pointer later.
 	var started atomic.Pointer[cluster.Node]
 	port := transport.NewPort(listener, transport.Options{
 		Certificates: certificates,

@@ -26,24 +26,26 @@ const Protocol = "1"
 const closeTimeout = 5 * time.Second
 
 // Serve handles one request, and reports whether it succeeded. It returns when the request is done, or when the
-// application closes its seat or exits. It also returns when the context signalled ends, unless the application has
-// shared resources: the application may have got the same signal, and needs them while it cleans up.
+// application closes its seat or exits. signalled is a context that ends when the process gets a signal. Serve then
+// returns too, unless the application has shared resources: the application may have got the same signal, and needs
+// them while it cleans up.
 func Serve(signalled context.Context, protocol string, in io.Reader, out io.Writer) bool {
 	k := &keeper{out: newSender(out), store: desktop.Open(os.Getenv), retryRequested: make(chan struct{}, 1)}
 	ctx, stop := context.WithCancel(context.WithoutCancel(signalled))
 	defer stop()
-	ignoreSignal := context.AfterFunc(signalled, func() {
+	stopWatchingSignal := context.AfterFunc(signalled, func() {
 		if !k.hasResources() {
 			stop()
 		}
 	})
-	defer ignoreSignal()
+	defer stopWatchingSignal()
 	result := make(chan line, 1)
 	go func() { result <- k.serve(ctx, stop, protocol, in) }()
 	finalLine := line{"closed"}
 	select {
 	case finalLine = <-result:
 	case <-ctx.Done():
+		// Give serve some time to release the seat.
 		select {
 		case finalLine = <-result:
 		case <-time.After(closeTimeout):
@@ -77,7 +79,8 @@ func (k *keeper) serve(ctx context.Context, stop func(), protocol string, in io.
 		return errorLine("error", badRequest(err))
 	}
 	go func() {
-		// A borrow or a return goes on when the input ends, so that a script can pipe one line in.
+		// The end of the input releases a seat that is being held. But a borrow or a return goes on, so that a script
+		// can pipe one line in.
 		if closed := k.readCommands(lines); closed || k.holdsSeat() {
 			stop()
 		}
@@ -128,6 +131,7 @@ func (k *keeper) handleRequest(ctx context.Context) (line, error) {
 		return nil, err
 	}
 	defer c.Close()
+	// The remaining verbs are "return", "borrow" and "move".
 	if k.verb == "return" {
 		_, err := k.store.Return(ctx, c, k.Request)
 		return line{"returned"}, err

@@ -26,24 +26,15 @@ func Usage(points []stats.Point, step time.Duration, split stats.Split) Picture 
 	for i, line := range lines[:min(len(lines), maxLines)] {
 		name := reportnoun.SubjectOf(split, line[0])
 		style := chartdraw.Style{StrokeColor: lineColours[i], StrokeWidth: 2}
-		peak := func(p stats.Point) uint64 { return p.Peak }
 		for _, point := range line {
 			highest = max(highest, point.Peak, point.Size)
 		}
 		if len(lines) > 1 {
-			chart.Series = append(chart.Series, stepLine(cmp.Or(name, "no site"), style, line, step, peak)...)
-			continue
+			chart.Series = append(chart.Series, stepLine(cmp.Or(name, "no site"), style, line, step, pointPeak)...)
+		} else {
+			chart.Title = name + ": " + strings.ToLower(chart.Title[:1]) + chart.Title[1:]
+			addDetailedUsage(chart, style, line, step)
 		}
-		chart.Title = name + ": " + strings.ToLower(chart.Title[:1]) + chart.Title[1:]
-		style.FillColor = blue.WithAlpha(60)
-		chart.Series = append(chart.Series, stepLine("in use", style, line, step, peak)...)
-		if line[0].Size > 0 {
-			style = chartdraw.Style{StrokeColor: grey, StrokeWidth: 1.5, StrokeDashArray: dashes}
-			chart.Series = append(chart.Series, stepLine("size", style, line, step, func(p stats.Point) uint64 {
-				return p.Size
-			})...)
-		}
-		chart.Series = append(chart.Series, denialDots(line, step)...)
 	}
 	if len(lines) > 0 {
 		first := lines[0][0].From
@@ -53,6 +44,23 @@ func Usage(points []stats.Point, step time.Duration, split stats.Split) Picture 
 		chart.YAxis = countAxis("seats", highest)
 	}
 	return Picture{chart}
+}
+
+// addDetailedUsage draws a chart's only line as a filled area, and adds the size, if it is known, and the denials.
+func addDetailedUsage(chart *chartdraw.Chart, style chartdraw.Style, line []stats.Point, step time.Duration) {
+	style.FillColor = blue.WithAlpha(60)
+	chart.Series = append(chart.Series, stepLine("in use", style, line, step, pointPeak)...)
+	if line[0].Size > 0 {
+		chart.Series = append(chart.Series, stepLine("size", sizeLineStyle(), line, step, pointSize)...)
+	}
+	chart.Series = append(chart.Series, denialDots(line, step)...)
+}
+
+func pointPeak(p stats.Point) uint64 { return p.Peak }
+func pointSize(p stats.Point) uint64 { return p.Size }
+
+func sizeLineStyle() chartdraw.Style {
+	return chartdraw.Style{StrokeColor: grey, StrokeWidth: 1.5, StrokeDashArray: dashes}
 }
 
 // stepLine draws one value of the points as a stepped line, with a gap where points are missing.
@@ -76,6 +84,7 @@ func denialDots(line []stats.Point, step time.Duration) []chartdraw.Series {
 	dots := chartdraw.ContinuousSeries{
 		Name: "denials",
 		Style: chartdraw.Style{
+			// Make the line that connects the dots too faint and thin to see.
 			StrokeColor: vermilion.WithAlpha(1),
 			StrokeWidth: 0.01,
 			DotColor:    vermilion,
@@ -131,11 +140,13 @@ func Forecast(days []stats.Point, list []stats.Forecast, split stats.Split) Pict
 	chart.XAxis = timeAxis(append(days, stats.Point{From: *soonest.Exhausted}), 24*time.Hour)
 	last := days[len(days)-1].From
 	futureTimes := []float64{float64(last.Unix()), float64(soonest.Exhausted.Unix())}
-	remainingGrowth := soonest.PerWeek / 7 * soonest.Exhausted.Sub(last).Hours() / 24
+	// The trend reaches the pool's size on the day that the seats run out. Work back from there to its start.
+	growthPerDay := soonest.PerWeek / 7
+	remainingGrowth := growthPerDay * soonest.Exhausted.Sub(last).Hours() / 24
 	size := float64(soonest.Size)
 	chart.Series = append(chart.Series,
 		chartdraw.ContinuousSeries{
-			Style:   chartdraw.Style{StrokeColor: grey, StrokeWidth: 1.5, StrokeDashArray: dashes},
+			Style:   sizeLineStyle(),
 			XValues: futureTimes,
 			YValues: []float64{size, size},
 		},

@@ -14,6 +14,14 @@ import (
 	"github.com/licet/licet/internal/report/stats"
 )
 
+// This file defines the tables of the reports, for both the command line and the console. Each column has four fields:
+//
+//   - Its name on the command line. In "client|host", scripts get the left side and people the right. An empty side
+//     hides the column from those readers.
+//   - Where it is shown: inList in the command line's list, inConsole only in the console. ifUsed hides an empty one.
+//   - Its title in the console, or "" to hide it there.
+//   - The function that returns its value.
+
 type (
 	point    = stats.Point
 	denial   = *replay.DenialCount
@@ -22,7 +30,8 @@ type (
 	scenario = replay.Scenario
 )
 
-// Usage returns the columns of the usage report. The console adds its own column for the pool or the time.
+// Usage returns the columns of the usage report, whose rows are by "hour" or by "day". The console adds its own column
+// for the pool or the time.
 func Usage(split stats.Split, by string) noun.Table[point] {
 	return slices.Concat(subjectColumns(split, func(x point) point { return x }), newTable([]column[point]{
 		{by, inList, "", func(x point) any {
@@ -61,11 +70,11 @@ func subjectColumns[T any](split stats.Split, pointOf func(T) point) noun.Table[
 	return newTable([]column[T]{pool})
 }
 
-// Denials returns the columns of the denials report.
+// Denials returns the columns of the denials report. by says how its rows are grouped, such as by "reason".
 func Denials(by string) noun.Table[denial] {
 	groupShown := inList
 	if by == "reason" {
-		// The next column already has the reason.
+		// The next column already has the reason. Without a title, the first column is hidden in the console too.
 		groupShown = inConsole
 	}
 	return newTable([]column[denial]{
@@ -123,7 +132,7 @@ func shortDuration(d time.Duration) string {
 	return fmt.Sprintf("%dm", d/time.Minute)
 }
 
-// Forecasts has the columns of the report forecast. Its dates are those of UTC for every reader.
+// Forecasts returns the columns of the forecast report. Its dates are in UTC, whatever the reader's time zone.
 func Forecasts(split stats.Split) noun.Table[forecast] {
 	date := func(t *time.Time) any {
 		if t == nil {
@@ -146,7 +155,7 @@ func Forecasts(split stats.Split) noun.Table[forecast] {
 		{"days|days of data", inList, "", func(x forecast) any { return x.Days }},
 		{"a week|weekly growth", inList, "Weekly growth", func(x forecast) any {
 			if x.PerWeek != 0 && math.Abs(x.PerWeek) < 0.1 {
-				// That is up to five seats a year, which must not read as none.
+				// Such growth can reach five seats a year, so it must not be rounded to zero.
 				return twoDecimals(x.PerWeek)
 			}
 			return showIf(x.Outlook != stats.Unknown && x.Outlook != stats.Full, x.PerWeek)
@@ -160,7 +169,7 @@ func Forecasts(split stats.Split) noun.Table[forecast] {
 	}))
 }
 
-// Scenarios are the columns of the report what-if.
+// Scenarios are the columns of the what-if report. A scenario has its waiting times in seconds.
 var Scenarios = newTable([]column[scenario]{
 	{"more|change", inList, "", func(x scenario) any { return fmt.Sprintf("%+d", x.SeatChange) }},
 	{"size", inList, "Seats", func(x scenario) any { return x.Size }},

@@ -14,12 +14,11 @@ import (
 // Logs converts the new entries of a server's debug log to batches of events, each of which fits into one request
 // to the cluster. There is always at least one batch, and they must be sent in order.
 func (s Status) Logs(server string, update *serverlog.Update) []*apiv1.ObservedLog {
-	// Each event counts as at least eventBytes, which keeps a batch within monitoring.MaxLogEvents.
-	const eventBytes = logBytes/monitoring.MaxLogEvents + 1
-	const bytesPerLog = logBytes - 2*monitoring.MaxLogCursor
+	// logBytes is the room in a request. A batch needs some of it for From and To, its two positions in the log.
+	const bytesPerBatch = logBytes - 2*monitoring.MaxLogCursor
 	products := s.productsOf(server, update.Features)
 	batch := &apiv1.ObservedLog{From: update.From}
-	bytesLeft := bytesPerLog
+	bytesLeft := bytesPerBatch
 	batches := []*apiv1.ObservedLog{batch}
 	for i, logEntry := range update.Entries {
 		kind := logEntry.Kind.Name()
@@ -35,13 +34,11 @@ func (s Status) Logs(server string, update *serverlog.Update) []*apiv1.ObservedL
 			User:    userName(holder.User),
 			Client:  machineName(holder.Host),
 		}
-		text, _ := json.Marshal(event) // the time is in range, and the rest can always be encoded
-		// The event must fit both as protobuf and as JSON, for which the limit is twice as high.
-		size := max(eventToProto(event).SizeVT()+frameBytes, len(text)/2+1, eventBytes)
+		size := sizeInBatch(event)
 		if size > bytesLeft {
 			batch.To = update.CursorBefore(i)
 			batch = &apiv1.ObservedLog{From: batch.To}
-			bytesLeft = bytesPerLog
+			bytesLeft = bytesPerBatch
 			batches = append(batches, batch)
 		}
 		batch.Events = append(batch.Events, event)
@@ -49,6 +46,17 @@ func (s Status) Logs(server string, update *serverlog.Update) []*apiv1.ObservedL
 	}
 	batch.To = update.CursorBefore(len(update.Entries))
 	return batches
+}
+
+// sizeInBatch returns how many of a batch's bytes an event uses up. A batch has three limits: its size as protobuf, its
+// size as JSON, and its number of events. The event is charged for the limit of which it takes the largest share.
+func sizeInBatch(event apiv1.LogEvent) int {
+	const minSize = logBytes/monitoring.MaxLogEvents + 1 // keeps a batch within MaxLogEvents
+
+	text, _ := json.Marshal(event) // the time is in range, and the rest can always be encoded
+	jsonSize := len(text)/2 + 1    // halved, because the limit for JSON is twice as high
+	protoSize := eventToProto(event).SizeVT() + frameBytes
+	return max(protoSize, jsonSize, minSize)
 }
 
 // Find returns the feature that a log's lines are about, or nil. FlexNet ignores the case of a feature's name.

@@ -19,11 +19,15 @@ const MaxRequests = 1_000_000
 // maxRepeats bounds the checkouts that one compacted audit entry stands for.
 const maxRepeats = 1 << 32
 
-// maxReplaced bounds Demand.justEnded.
-const maxReplaced = 100
+// maxJustEnded bounds Demand.justEnded.
+const maxJustEnded = 100
 
 // Demand is the history of one pool's requests: who wanted seats, when and for how long. Feed it the pool's events
 // with Add. Then count its denials, or replay it with another number of seats.
+//
+// A request consists of one or more attempts to check out. An attempt's code says why it got no seat at once, and is
+// empty if it got one. A denied request stays open while its user keeps trying or waiting. Further requests that the
+// user makes meanwhile have the open one as their primary request, and only the primary one counts in the results.
 type Demand struct {
 	core.Span
 	// Within is how soon a request must get a seat to count as served.
@@ -153,18 +157,17 @@ func (d *Demand) addLease(event *events.Event) {
 	if d.leases[event.Lease] != nil || irrelevant {
 		return
 	}
-	// Borrows share no seat under any terms (rule H1).
+	// A lease shows the terms under which its product's seats are shared. A borrow doesn't: it never shares (rule H1).
 	if lease := event.LeaseRecord; !lease.GetBorrow() {
-		d.learnTerms(event).terms = signed.Terms{Seat: signed.SeatKind(lease.GetSeat()), Sessions: lease.GetSessions()}
+		product := d.learnFromCheckout(event)
+		product.terms = signed.Terms{Seat: signed.SeatKind(lease.GetSeat()), Sessions: lease.GetSessions()}
 	}
-	for _, ended := range d.justEnded {
-		if ended.id == event.Checkout.GetReplaces().GetLease() {
-			// The new lease kept the seat, so the request goes on.
-			ended.endedMs = 0
-			d.leases[event.Lease] = ended.Request
-			d.inUse += ended.lastAttempt().checkout.Count
-			return
-		}
+	if replaced := d.replacedRequest(event); replaced != nil {
+		// The new lease kept the seat, so the request goes on.
+		replaced.endedMs = 0
+		d.leases[event.Lease] = replaced
+		d.inUse += replaced.lastAttempt().checkout.Count
+		return
 	}
 	request := d.tickets[event.Ticket]
 	if len(d.serverQueue) > 0 && request == nil {
@@ -185,6 +188,16 @@ func (d *Demand) addLease(event *events.Event) {
 	primary.servedMs = cmp.Or(primary.servedMs, request.grantedMs)
 }
 
+// replacedRequest returns the request whose lease has just ended because the event's lease replaces it, or nil.
+func (d *Demand) replacedRequest(event *events.Event) *Request {
+	for _, ended := range d.justEnded {
+		if ended.id == event.Checkout.GetReplaces().GetLease() {
+			return ended.Request
+		}
+	}
+	return nil
+}
+
 func (d *Demand) endLease(event *events.Event) {
 	request := d.leases[event.Lease]
 	if request == nil {
@@ -193,7 +206,7 @@ func (d *Demand) endLease(event *events.Event) {
 	request.endedMs = event.At.UnixMilli()
 	d.inUse = calc.SubOrZero(d.inUse, request.lastAttempt().checkout.Count)
 	outdated := len(d.justEnded) > 0 && d.justEnded[0].endedMs != request.endedMs
-	if outdated || len(d.justEnded) > maxReplaced {
+	if outdated || len(d.justEnded) > maxJustEnded {
 		d.justEnded = d.justEnded[:0]
 	}
 	d.justEnded = append(d.justEnded, endedLease{event.Lease, request})
@@ -204,7 +217,8 @@ func (d *Demand) endLease(event *events.Event) {
 func (d *Demand) keyOf(event *events.Event) requesterKey {
 	key := requesterKey{event.Product, event.User, event.Checkout.Project, event.Checkout.Seat, event.Checkout.Job}
 	if key.job == "" && !d.OnlyDenied {
-		// Not all jobs have names. A replay that took a farm's jobs for one user's retries would lose demand.
+		// Not all jobs have names, so tell them apart by host. Otherwise a replay would mistake a compute farm's jobs
+		// for one user's retries, and lose demand.
 		key.job = event.Client
 	}
 	return key
@@ -220,7 +234,7 @@ func (d *Demand) addAttempt(event *events.Event) *Request {
 		code:      event.Code,
 		gotTicket: event.Kind == events.Queued || event.Kind == events.ServerQueued,
 	}
-	d.learnTerms(event)
+	d.learnFromCheckout(event)
 	if current.AtMs < d.StartMs {
 		atStart := attempt{checkout: asInSnapshot(event), AtMs: d.StartMs, gotTicket: current.gotTicket}
 		return d.appendRequest(&Request{attempt: atStart, predatesStart: true})
@@ -233,20 +247,27 @@ func (d *Demand) addAttempt(event *events.Event) *Request {
 	}
 	if request := history.open; request != nil && request.queuedMs == 0 {
 		// The checkout is a retry of the open request.
+		// If the audit entry stands for several checkouts, assume that they were evenly spaced.
 		current.intervalMs = max(0, current.AtMs-request.lastAttempt().AtMs) / (1 + current.repeats)
 		request.laterAttempts = append(request.laterAttempts, current)
 		d.AttemptCount++
 		history.lastAttemptMs = current.AtMs
 		return request
 	}
+	return d.startRequest(event, history, current)
+}
+
+// startRequest adds a new request with its first attempt. It returns nil if OnlyDenied leaves the request out.
+func (d *Demand) startRequest(event *events.Event, history *requester, first attempt) *Request {
+	denied := first.code != ""
 	failed, pause := history.notePause(event)
 	history.latest = nil
-	history.lastAttemptMs = current.AtMs
-	if d.OnlyDenied && current.code == "" && history.open == nil {
+	history.lastAttemptMs = first.AtMs
+	if d.OnlyDenied && !denied && history.open == nil {
 		return nil
 	}
 	history.latest = &Request{
-		attempt:        current,
+		attempt:        first,
 		primary:        history.open,
 		site:           event.Site,
 		requester:      history,
@@ -254,12 +275,13 @@ func (d *Demand) addAttempt(event *events.Event) *Request {
 		pause:          pause,
 		InUse:          d.inUse,
 	}
-	if history.open == nil && current.code != "" {
+	if history.open == nil && denied {
 		history.open = history.latest
 	}
 	return d.appendRequest(history.latest)
 }
 
+// appendRequest stores a request, unless OnlyDenied leaves it out. It returns the request either way.
 func (d *Demand) appendRequest(request *Request) *Request {
 	if request.code != "" || !d.OnlyDenied {
 		d.Requests = append(d.Requests, request)
@@ -285,8 +307,9 @@ func asInSnapshot(event *events.Event) *fsmpb.Checkout {
 	}
 }
 
-// learnTerms updates what is known about the license terms of an event's product.
-func (d *Demand) learnTerms(event *events.Event) *productTerms {
+// learnFromCheckout records what an event's checkout shows about the pool (hasSpecialRequests and exhaustedMs), and
+// about its product's cost and license model. It returns what is now known about the product.
+func (d *Demand) learnFromCheckout(event *events.Event) *productTerms {
 	product := d.products[event.Product]
 	if product == nil {
 		product = &productTerms{model: signed.Floating}
@@ -299,8 +322,10 @@ func (d *Demand) learnTerms(event *events.Event) *productTerms {
 	product.cost = cmp.Or(event.Cost, product.cost)
 	switch {
 	case event.Code == refusals.ProjectBusy:
+		// Only a mono token, which allows one connection to a project, causes this denial.
 		product.model = signed.Mono
 	case event.Checkout.Project != "" && product.model == signed.Floating && dependsOnUsage(event.Code):
+		// The product accepts projects, so assume team tokens until a denial shows otherwise.
 		product.model = signed.Team
 	}
 	return product
@@ -334,22 +359,23 @@ func (d *Demand) finalise() error {
 	if d.AttemptCount > MaxRequests {
 		return core.Faultf(core.TooLong, "pool %s has more than %d requests in this period", d.Pool, MaxRequests)
 	}
-	if !d.finalised {
-		d.Requests = slices.DeleteFunc(d.Requests, func(r *Request) bool { return r.moved })
-		slices.SortStableFunc(d.Requests, func(a, b *Request) int { return cmp.Compare(a.AtMs, b.AtMs) })
-		d.markJobs()
-		d.LinkRetries()
-		if !d.OnlyDenied {
-			linked := 0
-			if d.retriesChangeHosts() {
-				linked = d.LinkRetriesAcrossHosts()
-			}
-			d.RetriesAcrossHosts = linked > 0
-			d.FillInAssumptions()
-			d.contractLimit = d.findContractLimit()
-		}
-		d.finalised = true
+	if d.finalised {
+		return nil
 	}
+	d.Requests = slices.DeleteFunc(d.Requests, func(r *Request) bool { return r.moved })
+	slices.SortStableFunc(d.Requests, func(a, b *Request) int { return cmp.Compare(a.AtMs, b.AtMs) })
+	d.markJobs()
+	d.LinkRetries()
+	if !d.OnlyDenied {
+		linked := 0
+		if d.retriesChangeHosts() {
+			linked = d.LinkRetriesAcrossHosts()
+		}
+		d.RetriesAcrossHosts = linked > 0
+		d.FillInAssumptions()
+		d.contractLimit = d.findContractLimit()
+	}
+	d.finalised = true
 	return nil
 }
 

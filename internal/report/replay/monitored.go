@@ -18,8 +18,8 @@ import (
 // grantedWithinMs is how soon a checkout follows if a request left the server's queue because it was served.
 const grantedWithinMs = 2000
 
-// addDenial adds a denial. If the program got another feature instead, the user went on working. A replay then leaves
-// the denial out, and the denials report counts it as served.
+// addDenial adds a denial. If the program got another feature instead, the user went on working. The denials report
+// (d.OnlyDenied) then counts the request as served, and a replay leaves it out.
 func (d *Demand) addDenial(event *events.Event) {
 	if event.Code != monitoring.Substituted {
 		d.addAttempt(event)
@@ -29,6 +29,7 @@ func (d *Demand) addDenial(event *events.Event) {
 		return
 	}
 	request := d.addAttempt(event)
+	// If the user is waiting with several requests, only the first, the primary one, counts in the results.
 	if primary := cmp.Or(request.primary, request); primary.servedMs == 0 {
 		primary.servedMs = event.At.UnixMilli()
 	}
@@ -78,6 +79,7 @@ func (d *Demand) takeFromServerQueue(event *events.Event) *Request {
 	}
 	request := queue[0]
 	request.dequeuedMs = cmp.Or(request.dequeuedMs, event.At.UnixMilli())
+	// The checkout shows how many seats the request was really for.
 	if last := request.lastAttempt(); last.checkout.Count != event.Checkout.Count {
 		last.checkout = proto.CloneOf(last.checkout)
 		last.checkout.Count = event.Checkout.Count
@@ -85,34 +87,42 @@ func (d *Demand) takeFromServerQueue(event *events.Event) *Request {
 	return request
 }
 
-// assumeCounts guesses how many seats a denied request asked for, if the log doesn't say. The request must have asked
-// for more than were free. The guess is the size of the same user's latest checkout that was so large, or else that of
-// anybody's.
+// assumeCounts guesses how many seats a denied request asked for, if the log doesn't say. It goes through the
+// requests in order, and keeps track of the free seats and of the sizes of recent checkouts.
 func (d *Demand) assumeCounts() {
-	var sizes recentSizes
+	var allSizes recentSizes
 	// held has the active leases by the time at which they end, and used counts their seats.
 	var held schedule
 	var used uint64
+	// Take the highest use ever seen for the server's number of seats.
 	capacity := d.peakSince(0)
 	sizesByUser := map[string]recentSizes{}
 	for _, request := range d.Requests {
 		for len(held) > 0 && held.nextTime() <= request.AtMs {
 			used -= held.pop().request.lastAttempt().Weight
 		}
-		if request.grantedMs != 0 {
-			sizesByUser[request.checkout.User] = sizesByUser[request.checkout.User].add(request.lastAttempt().Weight)
-			sizes = sizes.add(request.lastAttempt().Weight)
+		user := request.checkout.User
+		granted := request.grantedMs != 0
+		if granted {
+			sizesByUser[user] = sizesByUser[user].add(request.lastAttempt().Weight)
+			allSizes = allSizes.add(request.lastAttempt().Weight)
 		}
-		free := calc.SubOrZero(capacity, used)
-		for k := range len(request.laterAttempts) + 1 {
-			if attempt := request.attemptAt(k); attempt.checkout.Count == 0 && attempt.code == refusals.PoolFull {
-				ownSize := sizesByUser[request.checkout.User].latestAbove(free)
-				attempt.Weight = cmp.Or(ownSize, sizes.latestAbove(free), sizes.latestAbove(0), 1)
-			}
-		}
-		if request.grantedMs != 0 {
+		request.guessDeniedSizes(calc.SubOrZero(capacity, used), sizesByUser[user], allSizes)
+		if granted {
 			used += request.lastAttempt().Weight
 			held.push(cmp.Or(request.endedMs, calc.EndOfTimeMs), request)
+		}
+	}
+}
+
+// guessDeniedSizes sets the Weight, which is the number of seats, of each denied attempt whose size the log omits. The
+// attempt must have asked for more than were free. The guess is the size of the same user's latest checkout that was so
+// large, or else that of anybody's. Failing that, it is the size of the latest checkout, or 1.
+func (r *Request) guessDeniedSizes(free uint64, userSizes, allSizes recentSizes) {
+	for i := range len(r.laterAttempts) + 1 {
+		attempt := r.attemptAt(i)
+		if attempt.checkout.Count == 0 && attempt.code == refusals.PoolFull {
+			attempt.Weight = cmp.Or(userSizes.latestAbove(free), allSizes.latestAbove(free), allSizes.latestAbove(0), 1)
 		}
 	}
 }

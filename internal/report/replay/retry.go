@@ -28,7 +28,8 @@ var pauseLimits = [...]time.Duration{
 	2 * time.Hour, 3 * time.Hour, 5 * time.Hour, 8 * time.Hour,
 }
 
-// pauseCounts counts, for each class, the pauses of that class or a longer one.
+// pauseCounts counts, for each class, the pauses of that class or a longer one. The extra class at the end is for
+// pauses above the last limit.
 type pauseCounts [len(pauseLimits) + 1]int32
 
 func pauseClass(pause time.Duration) int {
@@ -41,6 +42,9 @@ func (p *pauseCounts) add(pause time.Duration) {
 		p[class]++
 	}
 }
+
+// inClass returns the number of pauses in one class, without the longer ones.
+func (p *pauseCounts) inClass(class int) int32 { return p[class] - p[class+1] }
 
 // requester is the history of one requesterKey: how long they pause after denials and after checkouts.
 type requester struct {
@@ -59,6 +63,7 @@ func (d *Demand) requesterOf(event *events.Event) *requester {
 	history := d.requesters[d.keyOf(event)]
 	if history == nil {
 		if len(d.requesters) > 2*len(d.Requests)+spareRequesters {
+			// Limit the memory by forgetting everybody who has no open request.
 			maps.DeleteFunc(d.requesters, func(_ requesterKey, h *requester) bool { return h.open == nil })
 		}
 		history = new(requester)
@@ -77,7 +82,7 @@ func (r *requester) notePause(event *events.Event) (failed *Request, pause time.
 	}
 	pause = event.Interval(calc.TimeFromMs(r.lastAttemptMs))
 	r.afterCheckout.add(pause)
-	if previous != nil && previous.endedMs == 0 {
+	if previous != nil && previous.endedMs == 0 { // the previous request still has its seats
 		r.overlaps++
 		if pause <= promptRetry {
 			r.bursts++
@@ -96,21 +101,24 @@ func (r *requester) isFrequent(times int32) bool {
 // alone would explain. Both are integers in thousandths, so that a sum doesn't depend on its order.
 type retryEvidence struct{ observed, expected int64 }
 
-// retryEvidence compares the pauses of one class after denials with those after checkouts.
+// evidenceScale is the value of one attempt in a retryEvidence.
+const evidenceScale = 1000
+
+// retryEvidence compares the pauses of one class after denials with those after checkouts. For example, if a tenth of
+// the pauses after checkouts that reach this class also end in it, new work explains a tenth of those after denials.
 func (r *requester) retryEvidence(class int) retryEvidence {
-	inClass := r.afterCheckout[class] - r.afterCheckout[class+1]
-	share := 1000 * int64(inClass) / int64(max(r.afterCheckout[class], 1))
+	newWorkShare := evidenceScale * int64(r.afterCheckout.inClass(class)) / int64(max(r.afterCheckout[class], 1))
 	return retryEvidence{
-		observed: 1000 * int64(r.afterDenial[class]-r.afterDenial[class+1]),
-		expected: share * int64(r.afterDenial[class]),
+		observed: evidenceScale * int64(r.afterDenial.inClass(class)),
+		expected: newWorkShare * int64(r.afterDenial[class]),
 	}
 }
 
 // showsRetries reports whether most of the attempts were retries, that is, whether there were more than twice as many
 // as new work explains. If the numbers are too close to tell, it returns the caller's assumption.
 func (e retryEvidence) showsRetries(assumed bool) bool {
-	observed := float64(e.observed) / 1000
-	threshold := 2 * float64(e.expected) / 1000
+	observed := float64(e.observed) / evidenceScale
+	threshold := 2 * float64(e.expected) / evidenceScale
 	// A difference within two standard deviations may be chance.
 	if math.Abs(observed-threshold) <= 2*math.Sqrt(max(observed, threshold)) {
 		return assumed
@@ -159,29 +167,31 @@ func (r *Request) mayBeRetryOf(earlier *Request) bool {
 	if !inTime || r.predatesStart || r.isJob {
 		return false
 	}
-	return r.code == "" || events.IsShortage(r.code) == events.IsShortage(earlier.code)
+	servedAtOnce := r.code == ""
+	return servedAtOnce || events.IsShortage(r.code) == events.IsShortage(earlier.code)
 }
 
 // LinkRetriesAcrossHosts treats a request as a retry if its user has just given up on another host, as happens when a
 // scheduler restarts a job. It returns how many retries it found.
 func (d *Demand) LinkRetriesAcrossHosts() (linked int) {
-	failed := map[requesterKey][]*Request{}
+	// The candidates are the requests that a user has recently given up and not yet retried, the oldest first.
+	candidatesByUser := map[requesterKey][]*Request{}
 	for _, request := range d.Requests {
 		user := request.userKey()
-		waiting := failed[user]
-		for len(waiting) > 0 && request.AtMs-waiting[0].lastAttempt().AtMs > usualRetry.Milliseconds() {
-			waiting = waiting[1:]
+		candidates := candidatesByUser[user]
+		for len(candidates) > 0 && request.AtMs-candidates[0].lastAttempt().AtMs > usualRetry.Milliseconds() {
+			candidates = candidates[1:]
 		}
-		if len(waiting) > 0 && request.retryOf == nil && request.mayBeRetryFromOtherHost(waiting[0]) {
-			request.markAsRetryOf(waiting[0])
-			waiting = waiting[1:]
+		if len(candidates) > 0 && request.retryOf == nil && request.mayBeRetryFromOtherHost(candidates[0]) {
+			request.markAsRetryOf(candidates[0])
+			candidates = candidates[1:]
 			linked++
 		}
 		if request.gaveUp() {
-			waiting = append(waiting, request)
+			candidates = append(candidates, request)
 		}
-		if waiting != nil {
-			failed[user] = waiting
+		if candidates != nil {
+			candidatesByUser[user] = candidates
 		}
 	}
 	return linked
@@ -202,30 +212,32 @@ func (r *Request) userKey() requesterKey {
 func (d *Demand) retriesChangeHosts() bool {
 	type pauseSum struct{ count, ms float64 }
 	type history struct {
-		next           int64
-		failed, served pauseSum
+		nextRequestMs                int64
+		afterGivingUp, afterCheckout pauseSum
 	}
 	var users []*history
 	byName := map[string]*history{}
+	// Go backwards, so that the time of each user's next request is already known.
 	for _, request := range slices.Backward(d.Requests) {
 		user := byName[request.checkout.User]
 		if user == nil {
-			user = &history{next: calc.EndOfTimeMs}
+			user = &history{nextRequestMs: calc.EndOfTimeMs}
 			byName[request.checkout.User] = user
 			users = append(users, user)
 		}
-		pause := float64(min(user.next-request.AtMs, usualRetry.Milliseconds()))
+		pause := float64(min(user.nextRequestMs-request.AtMs, usualRetry.Milliseconds()))
 		if request.gaveUp() {
-			user.failed = pauseSum{user.failed.count + 1, user.failed.ms + pause}
+			user.afterGivingUp = pauseSum{user.afterGivingUp.count + 1, user.afterGivingUp.ms + pause}
 		} else if request.code == "" {
-			user.served = pauseSum{user.served.count + 1, user.served.ms + pause}
+			user.afterCheckout = pauseSum{user.afterCheckout.count + 1, user.afterCheckout.ms + pause}
 		}
-		user.next = request.AtMs
+		user.nextRequestMs = request.AtMs
 	}
+	// expectedMs is the total if each pause after giving up were the user's average pause after a checkout.
 	var observedMs, expectedMs float64
 	for _, user := range users {
-		observedMs += user.failed.ms
-		expectedMs += user.failed.count * user.served.ms / cmp.Or(user.served.count, 1)
+		observedMs += user.afterGivingUp.ms
+		expectedMs += user.afterGivingUp.count * user.afterCheckout.ms / cmp.Or(user.afterCheckout.count, 1)
 	}
 	return 2*observedMs < expectedMs
 }

@@ -25,12 +25,13 @@ func CheckReleasedCommands(t *testing.T, program command.Program) {
 		}
 		name, flags, _ := strings.Cut(strings.TrimSpace(line), ":")
 		app := program.App(command.Streams{})
-		c, err := command.ResolveCommand(app, strings.Fields(name)[1:]...)
+		words := strings.Fields(name)[1:] // without the program's name
+		c, err := command.ResolveCommand(app, words...)
 		if err != nil {
 			t.Errorf("%s is gone: %v", name, err)
 			continue
 		}
-		if c == nil {
+		if c == nil { // the line is about the program itself
 			c = &cli.Command{Flags: app.Flags}
 		}
 		for flag := range strings.FieldsSeq(flags) {

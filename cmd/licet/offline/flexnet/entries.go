@@ -11,6 +11,8 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
+// This file converts the users, hosts and groups that a FlexNet options file names to entries in the rules of a pool.
+
 // entryKind says which of a pool's lists an entry goes into.
 type entryKind int
 
@@ -177,22 +179,8 @@ func (c *converter) resolveGroup(line int, key groupKey) []entry {
 		c.warnf(line, "the file has no %s %.80s", key.keyword, key.name)
 		return nil
 	}
-	if g.clusterName == "" {
-		// This is the group's first use. Choose a valid, unique name for the cluster, and convert the members.
-		g.clusterName = g.name
-		if signed.CheckName("group", g.name) != nil || c.usedGroups[names.Key(g.name)] != nil {
-			const maxPrefix = 40
-			prefix := c.poolName[:min(len(c.poolName), maxPrefix)]
-			g.clusterName = fmt.Sprint(prefix, "-line-", g.members[0].line)
-		}
-		c.usedGroups[names.Key(g.clusterName)] = g
-		memberType := "USER"
-		if g.keyword == "HOST_GROUP" {
-			memberType = "HOST"
-		}
-		for _, m := range g.members {
-			g.add(c.resolveEntries(m.line, memberType, m.name))
-		}
+	if g.clusterName == "" { // this is the group's first use
+		c.convertGroup(g)
 	}
 	if c.exportsGroups && len(g.entries) > 0 {
 		return []entry{{groupEntry, g.clusterName}}
@@ -201,33 +189,53 @@ func (c *converter) resolveGroup(line int, key groupKey) []entry {
 	return g.entries
 }
 
+// convertGroup chooses a valid, unique name that the group can have in the cluster, and converts its members.
+func (c *converter) convertGroup(g *group) {
+	g.clusterName = g.name
+	if signed.CheckName("group", g.name) != nil || c.usedGroups[names.Key(g.name)] != nil {
+		const maxPrefix = 40
+		prefix := c.poolName[:min(len(c.poolName), maxPrefix)]
+		g.clusterName = fmt.Sprint(prefix, "-line-", g.members[0].line)
+	}
+	c.usedGroups[names.Key(g.clusterName)] = g
+	memberType := "USER"
+	if g.keyword == "HOST_GROUP" {
+		memberType = "HOST"
+	}
+	for _, m := range g.members {
+		g.add(c.resolveEntries(m.line, memberType, m.name))
+	}
+}
+
 // findCommonMember returns a name that is in both sets, or "". Features often share groups, so the result for two
 // groups is cached.
 func (c *converter) findCommonMember(a, b *entrySet) string {
-	pair := [2]*group{c.groupOf(a), c.groupOf(b)}
+	groupA := c.groupOf(a)
+	groupB := c.groupOf(b)
+	pair := [2]*group{groupA, groupB}
 	if name, known := c.commonMembers[pair]; known {
 		return name
 	}
-	if pair[0] != nil {
-		a = &pair[0].entrySet
+	if groupA != nil {
+		a = &groupA.entrySet
 	}
-	if pair[1] != nil {
-		b = &pair[1].entrySet
+	if groupB != nil {
+		b = &groupB.entrySet
 	}
 	if len(a.entries) > len(b.entries) {
-		a, b = b, a
+		a, b = b, a // go through the smaller set
 	}
 	name := ""
 	if at := slices.IndexFunc(a.entries, func(e entry) bool { return b.has[e] }); at >= 0 {
 		name = a.entries[at].name
 	}
-	if pair[0] != nil && pair[1] != nil {
+	if groupA != nil && groupB != nil {
 		c.commonMembers[pair] = name
 	}
 	return name
 }
 
-// groupOf returns the group that a reservation names, or nil if it lists its members.
+// groupOf returns the group that a set refers to, or nil if the set lists its members.
 func (c *converter) groupOf(set *entrySet) *group {
 	if set.entries[0].kind != groupEntry {
 		return nil
@@ -255,20 +263,25 @@ func (c *converter) resolveUser(line int, user string) string {
 		c.windowsExample = user + " is " + email
 	}
 	email = names.Key(email)
+	c.recordSpelling(line, user, email)
+	return email
+}
+
+// recordSpelling remembers that the file's name user was converted to email. It warns if another name was too.
+func (c *converter) recordSpelling(line int, user, email string) {
 	firstSpelling, known := c.spellings[email]
 	if !known || c.ignoresCase {
 		c.spellings[email] = user
-		return email
+		return
 	}
 	// Warn of different spellings, unless one of them merely omits the Windows domain.
 	firstDomain, firstLogin := splitWindowsDomain(firstSpelling)
-	_, login := splitWindowsDomain(user)
+	windowsDomain, login := splitWindowsDomain(user)
 	domainsDiffer := firstDomain != "" && windowsDomain != "" && !strings.EqualFold(firstDomain, windowsDomain)
 	if login != firstLogin || domainsDiffer {
 		c.warnf(line, "FlexNet has two users %.80s and %.80s, but licet treats them as one", firstSpelling, user)
 		c.spellings[email] = user
 	}
-	return email
 }
 
 // checkUser reports whether a name identifies exactly one person, and adds a warning if not. user is the name in the

@@ -52,7 +52,8 @@ func auditExportVerb() command.Verb {
 // has a chain hash, which covers all entries up to it, so the export can be verified later. The API calls an entry a
 // row, and its decoded form is a trail.Write.
 type exporter struct {
-	out      io.Writer
+	out io.Writer
+	// encoder.Next is the number of the entry that should come next, or 0 if any entry may.
 	encoder  auditfile.ExportEncoder
 	from, to time.Time
 	// setbacks record when the cluster's clock was set back. They correct an entry's time before it is compared with
@@ -76,7 +77,8 @@ func (e *exporter) writeEntry(entry *trail.Write, previousHash *auditfile.Hash) 
 		e.encoder.Next = entry.Seq + 1
 		return true
 	}
-	// A gap lies before the entry if it begins later than expected. Entries are numbered from 1.
+	// A gap lies before the entry if it begins later than expected. Entries are numbered from 1, and a compacted entry
+	// stands for all numbers from FirstSeq to Seq.
 	if expected := max(e.encoder.Next, 1); entry.FirstSeq() > expected {
 		e.missing += entry.FirstSeq() - expected
 		e.completeFrom = at
@@ -120,15 +122,26 @@ func auditExport(s *command.Session) error {
 		}
 		defer out.Discard()
 	}
+	if err := export.exportTo(s, out, dir, after); err != nil {
+		return err
+	}
+	export.printSummary(s)
+	return nil
+}
+
+// exportTo writes the entries whose numbers are greater than after to out, and commits the file. It reads them from
+// dir, or from the cluster if dir is empty.
+func (e *exporter) exportTo(s *command.Session, out *command.OutputFile, dir string, after uint64) (err error) {
+	// sink.Err tells a failure to write from a failure to read.
 	sink := &command.ErrorRecorder{Writer: out}
 	buffered := bufio.NewWriterSize(sink, exportBufferSize)
-	export.out = buffered
+	e.out = buffered
 	if dir != "" {
-		err = export.exportDirectory(dir, after)
+		err = e.exportDirectory(dir, after)
 	} else {
-		err = exportCluster(s, after, export)
+		err = exportCluster(s, after, e)
 	}
-	err = errors.Join(err, export.err)
+	err = errors.Join(err, e.err)
 	if err == nil {
 		err = buffered.Flush()
 	}
@@ -141,11 +154,8 @@ func auditExport(s *command.Session) error {
 			"the entries could not be written: %v", command.ShortenPathError(sink.Err))
 	case err != nil && dir != "":
 		return command.Failf(command.ExitInternal, "", "the files can't be read: %v", command.ShortenPathError(err))
-	case err != nil:
-		return err
 	}
-	export.printSummary(s)
-	return nil
+	return err
 }
 
 // printSummary says what was exported, and what could not be.
@@ -170,13 +180,14 @@ func newExporter(s *command.Session) (e *exporter, after uint64, err error) {
 		}
 		e.encoder.Next = after + 1
 	}
+	const startOfDay, endOfDay = false, true // what a date without a time means
 	if s.IsSet("from") {
-		if e.from, err = s.TimeFlag("from", false); err != nil {
+		if e.from, err = s.TimeFlag("from", startOfDay); err != nil {
 			return nil, 0, err
 		}
 	}
 	if s.IsSet("to") {
-		if e.to, err = s.TimeFlag("to", true); err != nil {
+		if e.to, err = s.TimeFlag("to", endOfDay); err != nil {
 			return nil, 0, err
 		}
 		if !e.from.Before(e.to) {
@@ -208,7 +219,7 @@ func exportCluster(s *command.Session, after uint64, e *exporter) error {
 			if err != nil {
 				return nil, err
 			}
-			if last == 0 {
+			if last == 0 { // this is the first page
 				last = answer.Value.Last
 				e.setbacks = toClockSetbacks(answer.Value.ClockSetbacks)
 			}
@@ -245,11 +256,16 @@ func (e *exporter) seekStart(ctx context.Context, c *client.Client, after uint64
 		return after
 	}
 	a, err := c.Audit(ctx, client.AuditPage{From: e.from, Limit: 1}, o...)
-	if err != nil || a.Value.Previous <= after+1 {
+	if err != nil {
 		return after
 	}
-	e.encoder.Next = a.Value.Previous
-	return a.Value.Previous - 1
+	// The previous page would end just before the entry with the number Previous, so the period begins there.
+	firstInPeriod := a.Value.Previous
+	if firstInPeriod <= after+1 {
+		return after // there is nothing to skip
+	}
+	e.encoder.Next = firstInPeriod
+	return firstInPeriod - 1
 }
 
 // visitPage calls visit for each entry of a page, up to the number last. previousHash and after identify the entry
@@ -257,7 +273,7 @@ func (e *exporter) seekStart(ctx context.Context, c *client.Client, after uint64
 func visitPage(
 	answer *client.Answer[apiv1.AuditList], previousHash *auditfile.Hash, after, last uint64,
 	visit func(*trail.Write, *auditfile.Hash) bool,
-) (*auditfile.Hash, uint64, bool, error) {
+) (visitedHash *auditfile.Hash, visitedSeq uint64, more bool, err error) {
 	for i := range answer.Value.Rows {
 		row := &answer.Value.Rows[i]
 		entry, err := decodeFullEntry(row)
@@ -287,7 +303,7 @@ func hashIfAdjacent(previousHash *auditfile.Hash, after uint64, entry *trail.Wri
 // readChainHash returns the chain hash of an entry, or nil if the entry is no longer available.
 func readChainHash(s *command.Session, c *client.Client, seq uint64, o []client.ReadOption) *auditfile.Hash {
 	if seq == 0 {
-		return new(auditfile.Hash)
+		return new(auditfile.Hash) // the chain begins with a hash of zeros
 	}
 	answer, err := c.AuditRow(s.Ctx(), seq, o...)
 	if err != nil {

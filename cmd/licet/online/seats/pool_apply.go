@@ -92,8 +92,9 @@ func (step *applyStep) leaveSizeToContracts(s *command.Session) {
 	if !noun.FollowsContracts(step.desired) || noun.IsFixed(step.desired) || step.desired.Size == 0 {
 		return
 	}
-	if step.current == nil || !noun.FollowsContracts(step.current.Definition) ||
-		step.current.Definition.Size != step.desired.Size {
+	alreadyHasSize := step.current != nil && noun.FollowsContracts(step.current.Definition) &&
+		step.current.Definition.Size == step.desired.Size
+	if !alreadyHasSize {
 		s.Note("%s: licet ignores `size: %d`, because pool %s follows its contracts. To set the size, "+
 			"write `follow: false`", step.file, step.desired.Size, step.desired.Name)
 	}
@@ -161,9 +162,14 @@ func applySteps(s *command.Session, c *client.Client, steps []*applyStep) error 
 		if err := step.dryRun(s.Ctx(), c); err != nil {
 			return step.annotateError(err)
 		}
-		noteUnknownGroups(s, c, cmp.Or(step.current, new(apiv1.Pool)).Definition, step.desired)
+		var before apiv1.PoolDefinition
+		if step.current != nil {
+			before = step.current.Definition
+		}
+		noteUnknownGroups(s, c, before, step.desired)
 	}
 	slices.SortStableFunc(steps, func(a, b *applyStep) int { return cmp.Compare(a.sortRank(), b.sortRank()) })
+	// A pool that matches its file can still change, if its size depends on a pool that does.
 	changing := slices.DeleteFunc(slices.Clone(steps), func(step *applyStep) bool {
 		return !step.hasChanges() && !slices.ContainsFunc(steps, step.dependsOn)
 	})
@@ -201,6 +207,7 @@ func (step *applyStep) dependsOn(other *applyStep) bool {
 	}
 	return slices.ContainsFunc(noun.ContractsOf(step.current.Definition), func(own string) bool {
 		return slices.ContainsFunc(otherContracts, func(name string) bool {
+			// A file may leave out the vendor prefix of a contract, so add the prefix before comparing.
 			return noun.QualifyContract(own, name) == own
 		})
 	})
@@ -236,7 +243,7 @@ func applyBatch(s *command.Session, c *client.Client, steps []*applyStep) ([]api
 		step.result = &client.Answer[apiv1.PoolChange]{Value: answer.Value.Pools[i]}
 		step.shortageErr = nil
 		if step.current != nil && poolChanges(step.current.Definition, step.result.Value.Pool.Definition) == nil {
-			step.result = nil
+			step.result = nil // the pool has not changed after all
 		}
 	}
 	return answer.Value.Losses, nil
@@ -279,6 +286,7 @@ func annotateBatchError(steps []*applyStep, err error) error {
 
 // applyOneByOne sends a request for each step, and stops at the first that fails.
 func applyOneByOne(s *command.Session, c *client.Client, steps []*applyStep) error {
+	// A step that lacks seats can only succeed if an existing pool changes first. If none does, fail before any write.
 	mayFreeSeats := slices.ContainsFunc(steps, func(step *applyStep) bool {
 		return step.result != nil && step.current != nil
 	})
@@ -373,7 +381,7 @@ func (step *applyStep) send(ctx context.Context, c *client.Client) (*client.Answ
 func (step *applyStep) annotateError(err error) error {
 	if e, ok := errors.AsType[*client.Error](err); ok {
 		e.Detail = step.file + ": " + e.Detail
-		e.Raw = nil
+		e.Raw = nil // the node's original JSON lacks the file name
 	}
 	return err
 }
@@ -406,6 +414,7 @@ type stepOutput struct {
 	Warnings []string      `json:"warnings,omitempty"`
 }
 
+// printSteps prints what each step did or would do. It wraps the steps in an Answer, whose Raw is the JSON output.
 func printSteps(s *command.Session, steps []*applyStep, losses ...apiv1.PoolLoss) (err error) {
 	a := &client.Answer[[]*applyStep]{Value: steps}
 	a.DryRun = s.Bool("dry-run")

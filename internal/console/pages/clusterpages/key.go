@@ -33,31 +33,10 @@ func KeysPage(req *web.Request) (*ui.Page, error) {
 			"This cluster signs license keys and borrowed seats with its own key.",
 	}
 
-	table := page.AddTable("Vendor keys", "There are no vendor keys.", "Key", "Name", "State", "Added")
-	if resp, err := req.Client.VendorKeys(req.Ctx, web.LocalRead); !table.ShowError(err) {
-		for _, key := range resp.Value.VendorKeys {
-			state := humanize.CodeToWords(key.State)
-			if key.State == apiv1.VendorKeyStateInForce {
-				state = "active"
-			}
-			limits := ""
-			if key.Limits != nil {
-				limits = ", with limits"
-			}
-			origin := "with the vendor"
-			if key.Vendor == "" {
-				origin = "with the cluster"
-			}
-			table.AddRow(key.ID, humanize.JoinNonEmpty(": ", key.Vendor, key.Name), state+limits,
-				req.FormatTimeOr(key.Added, origin))
-		}
-	}
-	addLink := ui.Link{Text: "Add or revoke a key", URL: keysPath + "/vendor"}
-	table.Actions = req.LinksIf(roles.MayChangeVendorKeys, addLink)
-
-	table = page.AddTable("Signing keys of this cluster", "", "Key", "State", "")
+	addVendorKeyTable(req, page)
+	table := page.AddTable("Signing keys of this cluster", "", "Key", "State", "")
 	for i, key := range clusterKeys.Value.SigningKeys {
-		if i == 0 {
+		if i == 0 { // the current key comes first
 			replaceLink := ui.Link{Text: "Replace", URL: keysPath + "/rotate", Subject: "the signing key"}
 			table.AddRow(key.ID, ui.BadgeCell("Current", "ok"), req.LinksIf(roles.MayAdminister, replaceLink))
 		} else {
@@ -69,6 +48,31 @@ func KeysPage(req *web.Request) (*ui.Page, error) {
 	return page, nil
 }
 
+func addVendorKeyTable(req *web.Request, page *ui.Page) {
+	table := page.AddTable("Vendor keys", "There are no vendor keys.", "Key", "Name", "State", "Added")
+	if resp, err := req.Client.VendorKeys(req.Ctx, web.LocalRead); !table.ShowError(err) {
+		for _, key := range resp.Value.VendorKeys {
+			state := humanize.CodeToWords(key.State)
+			if key.State == apiv1.VendorKeyStateInForce {
+				state = "active"
+			}
+			limits := ""
+			if key.Limits != nil {
+				limits = ", with limits"
+			}
+			// A key without a date came when its vendor was added, or when the cluster was created.
+			origin := "with the vendor"
+			if key.Vendor == "" {
+				origin = "with the cluster"
+			}
+			table.AddRow(key.ID, humanize.JoinNonEmpty(": ", key.Vendor, key.Name), state+limits,
+				req.FormatTimeOr(key.Added, origin))
+		}
+	}
+	addLink := ui.Link{Text: "Add or revoke a key", URL: keysPath + "/vendor"}
+	table.Actions = req.LinksIf(roles.MayChangeVendorKeys, addLink)
+}
+
 // VendorKeysForm applies a vendor's key rotation record.
 func VendorKeysForm(req *web.Request) (*ui.Form, error) {
 	form := &ui.Form{
@@ -78,7 +82,7 @@ func VendorKeysForm(req *web.Request) (*ui.Form, error) {
 		Back:   keysPath,
 	}
 	readDocument := form.AddDocument([]string{signed.StatementKind, signed.LimitedKind})
-	form.Preview = func(ctx context.Context) ([]string, error) {
+	applyRecord := func(ctx context.Context) ([]string, error) {
 		record, err := readDocument()
 		if err != nil {
 			return nil, err
@@ -96,9 +100,10 @@ func VendorKeysForm(req *web.Request) (*ui.Form, error) {
 		}
 		return append(lines, noun.RevokedRevisionNotes(resp.Value)...), nil
 	}
-
+	// The context of a preview makes each request a dry run, which changes nothing.
+	form.Preview = applyRecord
 	form.Apply = func(ctx context.Context) (string, error) {
-		_, err := form.Preview(ctx)
+		_, err := applyRecord(ctx)
 		return "The key rotation record was applied.", err
 	}
 	return form, nil
@@ -122,6 +127,7 @@ func RetireKeyForm(req *web.Request) (*ui.Form, error) {
 	key := req.Query.Get("key")
 	return &ui.Form{
 		Title: "Retire this key?", Button: "Retire the key", Back: keysPath, PreviewOnOpen: true,
+		// The context of a preview makes the request a dry run.
 		Preview: func(ctx context.Context) ([]string, error) {
 			_, err := req.Client.RetireSigningKey(ctx, key)
 			return []string{
