@@ -362,7 +362,6 @@ func TestD2SmallJumpsCostNoLeaseTime(t *testing.T) {
 }
 
 func TestVitalsFollowAReloadedClockLimit(t *testing.T) {
-	t.Parallel()
 	virtually(t, func(t *testing.T) {
 		s := sites(t, 1)[0]
 		s.start()

@@ -96,7 +96,7 @@ func newNode(o Options) *Node {
 	n.core = core.New(o)
 	n.upgrade = upgrade.New(n.core)
 	n.timekeeper = timekeeper.New(n.core, n.upgrade)
-	n.core.Clock.HoldsJumpBack = n.timekeeper.HoldsJumpBack
+	n.core.Clock.PostponesJump = n.timekeeper.PostponesJump
 	n.guard = guard.New(n.core, n.upgrade)
 	n.rights = rights.New(n.core, n.timekeeper)
 	n.reader = reader.New(n.core, n.guard)

@@ -59,7 +59,7 @@ func goldenPrivacy() []goldenEntry {
 				},
 			},
 		},
-		{"create_account", 0, PersonBody(5, "zoe")},
+		{"create_account", 0, BlockedPrimaryAccountBody(5, "zoe")},
 		{"forget_person", 0, ForgetBody("zoe")},
 		{"expire", 0, ExpireBody()},
 		{"put_settings", 0, RetentionBody(30)},
@@ -72,11 +72,11 @@ func goldenPrivacy() []goldenEntry {
 func TestForgetInSteps(t *testing.T) {
 	r := ThemisReplica(t)
 
-	r.Send("first", PersonBody(1, "Zoe.Quist"))
+	r.Send("first", BlockedPrimaryAccountBody(1, "Zoe.Quist"))
 	for i := range 2 * fsm.ErasureBatch {
-		r.Must(PersonBody(1, fmt.Sprint("other-", i)))
+		r.Must(BlockedPrimaryAccountBody(1, fmt.Sprint("other-", i)))
 	}
-	r.MustFail(refusals.AccountExists, PersonBody(1, "zoe.quist"))
+	r.MustFail(refusals.AccountExists, BlockedPrimaryAccountBody(1, "zoe.quist"))
 	r.Must(ForgetBody("zoe.quist"))
 	if steps := r.FinishErasure(); steps != 3 {
 		t.Errorf("%d steps", steps)
@@ -85,10 +85,10 @@ func TestForgetInSteps(t *testing.T) {
 		t.Error("the state has the name")
 	}
 	CheckRestored(t, r.State)
-	if o := r.Send("first", PersonBody(1, "Zoe.Quist")); !o.Repeated {
+	if o := r.Send("first", BlockedPrimaryAccountBody(1, "Zoe.Quist")); !o.Repeated {
 		t.Errorf("a repeat was carried out again: %v", o)
 	}
-	r.Must(PersonBody(1, "zoe.quist"))
+	r.Must(BlockedPrimaryAccountBody(1, "zoe.quist"))
 	back := r.State.Counters.LastWrite
 	r.Must(ForgetBody("other-1"))
 	r.FinishErasure()
@@ -100,7 +100,7 @@ func TestForgetInSteps(t *testing.T) {
 // R4: a directory id holds the account's original name in base64, so it must be erased too.
 func TestForgetAFormerName(t *testing.T) {
 	r := ThemisReplica(t)
-	r.Must(PersonBody(1, "maiden.name"))
+	r.Must(BlockedPrimaryAccountBody(1, "maiden.name"))
 	was, _ := r.State.View().Account(1, "maiden.name")
 	r.Must(&fsmpb.Body{
 		Kind: &fsmpb.Body_RenameAccount{
@@ -219,7 +219,7 @@ func TestForgottenMarksOfACustomer(t *testing.T) {
 // R4, D1: a node that was away erases several names at once, and must get the same rows.
 func TestErasingLateGivesTheSameRows(t *testing.T) {
 	r := ThemisReplica(t)
-	r.Must(PersonBody(1, "quist"))
+	r.Must(BlockedPrimaryAccountBody(1, "quist"))
 	row := r.State.Counters.LastWrite
 	original, _ := r.State.WriteTable.Get(row)
 	hers := ForgetBody("quist")

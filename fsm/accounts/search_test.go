@@ -26,7 +26,7 @@ func (c *countedAccounts) Get(key string) (*accounts.Account, bool) {
 func TestAccountsAreFoundWithoutAWalk(t *testing.T) {
 	r := ThemisReplica(t)
 	for i := range 300 {
-		r.Must(PersonBody(1, fmt.Sprintf("p%03d", i)))
+		r.Must(BlockedPrimaryAccountBody(1, fmt.Sprintf("p%03d", i)))
 	}
 	var more []*fsmpb.ListedAccount
 	for i := range 100 {

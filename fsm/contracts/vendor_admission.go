@@ -104,7 +104,7 @@ func (s *State) readmitVendor(old *VendorRow, keys base.VendorKeys) (fsmpb.Resul
 		vendor.admittedMs = s.Now.WallMs
 		vendor.RemovedMs = 0
 		s.SetVendor(vendor)
-		restoredContracts = s.unshelve(vendor.ID)
+		restoredContracts = s.restoreVendorContracts(vendor.ID)
 	}
 	status := s.VendorStatus(vendor)
 	status.Contracts = restoredContracts

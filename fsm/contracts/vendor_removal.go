@@ -28,9 +28,9 @@ func (t *Tables) ContractOrShelved(key string) (*Contract, bool) {
 	return t.ContractTable.Get(key)
 }
 
-// unshelve brings back a vendor's contracts, and returns how many there are. The next Expire
+// restoreVendorContracts brings back a vendor's contracts, and returns how many there are. The next Expire
 // command applies the dates that have passed meanwhile.
-func (s *State) unshelve(vendor string) (n uint64) {
+func (s *State) restoreVendorContracts(vendor string) (n uint64) {
 	for _, x := range s.ShelfTable.Rows.Values() {
 		c := store.Edit(x.Contract)
 		if c.Vendor == vendor {

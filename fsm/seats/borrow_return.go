@@ -64,7 +64,7 @@ func (t *Tables) returnPolicyOf(l *Lease) contracts.ReturnPolicy {
 
 // movesUsed returns how many borrowed seats of a product were returned early in the last moveMonths months.
 func (t *Tables) movesUsed(c *contracts.Contract, product string) (n uint64) {
-	allMonths := t.monthsBefore(&Meter{Contract: c.Key(), Product: product}, lastMonth)
+	allMonths := t.monthsBefore(&Meter{Contract: c.Key(), Product: product}, afterAllMonths)
 	for _, row := range allMonths {
 		if row.Month > base.MonthOf(t.Now.Wall())-moveMonths {
 			n += row.EarlyReturns

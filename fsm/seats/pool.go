@@ -190,7 +190,7 @@ func (s *State) storeCheckedPool(old, next *Pool, changed *fsmpb.PoolChanged) {
 		s.DrainFully(old, changed)
 	}
 	s.ReplacePool(old, next)
-	// This can't fail, because stockRefusal has already done it on a copy.
+	// This can't fail, because checkAndAssignStock has already done it on a copy.
 	_ = s.leaveContracts(old, next)
 	s.markPooled(next)
 	if old != nil {
@@ -270,9 +270,9 @@ func (s *State) supplyRefusal(c *contracts.Contract, old, next *Pool) *fsmpb.Ref
 		return refusals.New(refusals.VendorDiffers, "pool", old.Name, "contract", c.Key())
 	case old != nil && (old.Stock != nil || s.changesValues(old, c)):
 		// Seats in use may have to move one by one, for example to get the new contract's custom values.
-		return s.stockRefusal(old, next)
+		return s.checkAndAssignStock(old, next)
 	case s.NeedsStock(old, next):
-		return s.stockRefusal(old, next)
+		return s.checkAndAssignStock(old, next)
 	case old != nil && old.Contract != next.Contract:
 		return cmp.Or(s.moveRefusal(c, old, next), s.poolQuotaRefusal(old, next))
 	case old == nil && c.HasEnded(s.Now):

@@ -208,7 +208,7 @@ func RulesForPool(p *fsmpb.Pool) uint32 {
 		return max(revision, rules.Revision7)
 	case len(p.Seats) > 0, p.Fixed != nil:
 		return max(revision, rules.Revision5)
-	case needsRulesOfWho(p), p.GetIdleAfter() != 0, len(p.MoreContracts) > 0,
+	case hasRevision4AccessRules(p), p.GetIdleAfter() != 0, len(p.MoreContracts) > 0,
 		slices.ContainsFunc(p.Products, setsSharingOrIdleLimit):
 		return max(revision, rules.Revision4)
 	}

@@ -43,9 +43,9 @@ func checkMoreContracts(p *fsmpb.Pool) error {
 	return nil
 }
 
-// stockRefusal checks the definition of a pool that has or had a stock, and gives next its stock
+// checkAndAssignStock checks the definition of a pool that has or had a stock, and gives next its stock
 // (rules P1, P8, U1, U2).
-func (s *State) stockRefusal(old, next *Pool) *fsmpb.Refusal {
+func (s *State) checkAndAssignStock(old, next *Pool) *fsmpb.Refusal {
 	if refusal := s.contractsRefusal(old, next); refusal != nil {
 		return refusal
 	}

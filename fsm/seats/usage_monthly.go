@@ -22,8 +22,8 @@ import (
 //
 // Follows reports whether the cluster has adopted a change of the rules. Until it has, the older behaviour applies.
 
-// lastMonth comes after the month of every row.
-const lastMonth = 1 << 40
+// afterAllMonths comes after the month of every row.
+const afterAllMonths = 1 << 40
 
 // Meter is the use of a product over all pools of a contract during one month, or that of an area
 // over all instances. Months without a change have no row; their use equals Open in the next row.
@@ -236,7 +236,7 @@ func (t *Tables) isMetered(c *contracts.Contract, area *Meter) bool {
 	if area.grantedBy(c) {
 		return true
 	}
-	return t.Follows(rules.MetersFollowContracts) && t.monthsBefore(area, lastMonth) != nil
+	return t.Follows(rules.MetersFollowContracts) && t.monthsBefore(area, afterAllMonths) != nil
 }
 
 // pruneMeters drops a product's rows that are at least MeteredMonths older than its new row.
@@ -346,7 +346,7 @@ func (t *Tables) Metered(c *contracts.Contract, month int64, until time.Time) (r
 // closingUse is the use after the month's last change.
 func (t *Tables) meterOfMonth(c *contracts.Contract, meter *Meter, month int64) (row *Meter, closingUse uint64) {
 	closingUse = t.meteredUse(meter)
-	end := meter.keyOf(lastMonth)
+	end := meter.keyOf(afterAllMonths)
 	later := store.RowsWhile(t.MeterTable, meter.keyOf(month+1), func(row *Meter) bool { return row.Key() < end })
 	if next := lists.First(later); next != nil {
 		closingUse = next.Open

@@ -40,7 +40,7 @@ func (t *Tables) meteredLines(c *contracts.Contract) []*Meter {
 			return lines
 		}
 		line := &Meter{Contract: row.Contract, Product: row.Product, Area: row.Area}
-		from = line.keyOf(lastMonth)
+		from = line.keyOf(afterAllMonths)
 		if !line.grantedBy(c) {
 			lines = append(lines, line)
 		}
@@ -116,7 +116,7 @@ func (s *State) startMeteringNewAreas(old, next *contracts.Contract, thisMonth i
 		if row.Peak == 0 || row.grantedBy(old) {
 			continue
 		}
-		if hasRows := s.monthsBefore(row, lastMonth) != nil; !hasRows {
+		if hasRows := s.monthsBefore(row, afterAllMonths) != nil; !hasRows {
 			s.MeterTable.Set(&s.Checksum, row.Key(), row)
 		}
 	}

@@ -322,8 +322,8 @@ func namesOfPool(p *fsmpb.Pool) (n poolNames) {
 	return n
 }
 
-// needsRulesOfWho reports whether a pool has access rules that need rules.Revision4.
-func needsRulesOfWho(p *fsmpb.Pool) bool {
+// hasRevision4AccessRules reports whether a pool has access rules that need rules.Revision4.
+func hasRevision4AccessRules(p *fsmpb.Pool) bool {
 	if p == nil {
 		return false
 	}

@@ -57,7 +57,7 @@ func (e *Eraser) EraseRow(w *Write) *Write {
 	// A location says to which customer a name belongs, because a customer can erase only its own people.
 	location := e.locationOf(w.Seq, body, outcome)
 	// The actor, who sent the request, may belong elsewhere: the vendor's staff also change a customer's pools.
-	actorLocation := location.senderLocation(w, outcome)
+	actorLocation := location.actorLocation(w, outcome)
 
 	bodyChanged := bodyReadable && e.EraseMessage(body, location)
 	if bodyChanged {

@@ -188,9 +188,9 @@ var seatKinds = []string{
 	"convert_project", "return_borrow", "confirm_borrow",
 }
 
-// senderLocation returns the location of a row's actor. It can differ from the row's location, because the vendor's
+// actorLocation returns the location of a row's actor. It can differ from the row's location, because the vendor's
 // staff also change a customer's pools, and don't belong to that customer.
-func (loc *Location) senderLocation(w *Write, o *fsmpb.Outcome) *Location {
+func (loc *Location) actorLocation(w *Write, o *fsmpb.Outcome) *Location {
 	sender := *loc
 	if items := o.GetBulk().GetOutcomes(); len(items) > 0 {
 		sender = *loc.partLocation(items[0])
@@ -264,7 +264,7 @@ func (w *Write) Within(b *fsmpb.Belongings) *Write {
 		return nil
 	}
 	location := locationOf(w.Seq, body, o)
-	if !location.senderLocation(w, o).belongsTo(b) {
+	if !location.actorLocation(w, o).belongsTo(b) {
 		record.Actor, o.ActorName = "", ""
 	}
 	location.dropForeignParts(b, body, o)

@@ -62,9 +62,9 @@ func (System) Now() (wall, steady time.Time) {
 // It is safe for concurrent use.
 type Clock struct {
 	Source
-	// HoldsJumpBack reports whether stamps must not yet follow a forward jump of the wall clock, because the jump is
+	// PostponesJump reports whether stamps must not yet follow a forward jump of the wall clock, because the jump is
 	// large and would end a contract. It must not call the clock's methods.
-	HoldsJumpBack func(from, to time.Time) bool
+	PostponesJump func(from, to time.Time) bool
 
 	mu             sync.Mutex
 	maxSkew        time.Duration
@@ -89,7 +89,7 @@ const Slew = 2000
 
 // New returns a Clock that reads source, and may differ from other nodes by up to maxSkew.
 func New(source Source, maxSkew time.Duration) *Clock {
-	c := &Clock{Source: source, maxSkew: maxSkew, HoldsJumpBack: func(_, _ time.Time) bool { return false }}
+	c := &Clock{Source: source, maxSkew: maxSkew, PostponesJump: func(_, _ time.Time) bool { return false }}
 	c.markCompared()
 	c.smoothed, c.smoothedAt = c.Now()
 	return c
@@ -169,7 +169,7 @@ func (c *Clock) Since(t time.Time) time.Duration { return c.Steady().Sub(t) }
 //
 // Normally this is the wall time. If the wall clock is behind earlier stamps, from this leader or another, the
 // stamps keep advancing at almost full speed until it catches up. Stopping them would make leases last longer (rule
-// D2). If the wall clock is ahead, the stamp jumps forward to it, unless c.HoldsJumpBack returns true. jumpMs is the
+// D2). If the wall clock is ahead, the stamp jumps forward to it, unless c.PostponesJump returns true. jumpMs is the
 // size of the jump, which doesn't count against leases.
 func (c *Clock) Stamp() (ms, jumpMs int64, fault *failure.Error) {
 	c.mu.Lock()
@@ -183,7 +183,7 @@ func (c *Clock) Stamp() (ms, jumpMs int64, fault *failure.Error) {
 		return 0, 0, fault
 	}
 	smoothed := c.smoothedTime(now, steady)
-	if c.HoldsJumpBack(smoothed, now) {
+	if c.PostponesJump(smoothed, now) {
 		now = smoothed // ignore the wall clock
 	}
 	if lead := now.Sub(smoothed); lead > time.Millisecond {
@@ -225,7 +225,7 @@ func (c *Clock) PeekStamp() int64 {
 	defer c.mu.Unlock()
 	now, steady := c.Now()
 	smoothed := c.smoothedTime(now, steady)
-	if c.HoldsJumpBack(smoothed, now) {
+	if c.PostponesJump(smoothed, now) {
 		return smoothed.UnixMilli()
 	}
 	return Later(now, smoothed).UnixMilli()

@@ -54,8 +54,8 @@ func (t *Timekeeper) endsContract(from, to time.Time) bool {
 	return to.Sub(from) >= minHeldJump && t.core.View().EndsContract(from.UnixMilli(), to.UnixMilli())
 }
 
-// HoldsJumpBack reports whether the cluster should hold a jump back and keep its own time (rule D3).
-func (t *Timekeeper) HoldsJumpBack(from, to time.Time) bool {
+// PostponesJump reports whether the cluster should hold a jump back and keep its own time (rule D3).
+func (t *Timekeeper) PostponesJump(from, to time.Time) bool {
 	return t.endsContract(from, to) && t.Stopwatches.Read().JumpHeld < acceptJumpAfter
 }
 
@@ -70,7 +70,7 @@ func (t *Timekeeper) isJumpPending() bool {
 // while a jump is held back. It is safe for concurrent use.
 func (t *Timekeeper) Wall() time.Time {
 	wall := t.core.Clock.Wall()
-	if clusterTime := t.ClusterTime(); t.HoldsJumpBack(clusterTime, wall) {
+	if clusterTime := t.ClusterTime(); t.PostponesJump(clusterTime, wall) {
 		return clusterTime
 	}
 	return wall
@@ -87,7 +87,7 @@ func (t *Timekeeper) TimeAhead() time.Duration {
 	if clockStatus.Fault != nil {
 		return 0
 	}
-	if ahead > base.ClockTolerance+clockStatus.Limit || t.HoldsJumpBack(clusterTime, wall) {
+	if ahead > base.ClockTolerance+clockStatus.Limit || t.PostponesJump(clusterTime, wall) {
 		return ahead
 	}
 	return 0

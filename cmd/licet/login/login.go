@@ -66,7 +66,7 @@ func runLogin(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	if err := login.saveLocked(s, path); err != nil {
+	if err := login.lockAndSave(s, path); err != nil {
 		return err
 	}
 	for _, name := range []string{"LICET_ENDPOINTS", "LICET_TOKEN", "LICET_TOKEN_FILE", connection.Variable} {

@@ -77,7 +77,7 @@ func lockLogin(ctx context.Context, path string) (*flock.Flock, error) {
 	return l, err
 }
 
-func (login *savedLogin) saveLocked(s *command.Session, path string) error {
+func (login *savedLogin) lockAndSave(s *command.Session, path string) error {
 	l, err := lockLogin(s.Ctx(), path)
 	if err != nil {
 		return err

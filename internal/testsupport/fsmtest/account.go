@@ -25,8 +25,8 @@ func BlockedAccountBody(serial uint64, name, area string) *fsmpb.Body {
 	return body
 }
 
-// PersonBody creates a blocked account in the primary area.
-func PersonBody(serial uint64, name string) *fsmpb.Body {
+// BlockedPrimaryAccountBody creates a blocked account in the primary area.
+func BlockedPrimaryAccountBody(serial uint64, name string) *fsmpb.Body {
 	return BlockedAccountBody(serial, name, "primary")
 }
 

@@ -88,7 +88,7 @@ func poolUpdate(s *command.Session) error {
 	return printUpdate(s, update, err, showPoolChange)
 }
 
-// replaceFromFile supports `licet pool change FILE` from earlier releases. Fields that the file omits get the
+// replaceFromFile supports the command "pool change FILE" of earlier releases. Fields that the file omits get the
 // API's defaults.
 func replaceFromFile(s *command.Session) error {
 	definition, err := poolfile.Read(s, s.Args[0], apiv1.PoolDefinition{})
