@@ -66,8 +66,8 @@ func (s *service) syncAccounts(c *call) (*response, error) {
 	if c.query.Values.Has("areas") {
 		minAccounts = 0 // the last users of these areas may have left
 	}
-	const isStaged = false
-	list := readAccountList(c.form, isStaged, minAccounts)
+	const notStaged = false
+	list := readAccountList(c.form, notStaged, minAccounts)
 	if err := c.form.Finish(); err != nil {
 		return nil, err
 	}

@@ -304,8 +304,8 @@ func (s *service) authorise(c *call, rt *route) error {
 }
 
 // scopeTargetInPath returns the object that the request's path names, with the right that the route needs for it.
-func (c *call) scopeTargetInPath(rt *route) *fsm.Reach {
-	target := fsm.Reach{Right: rt.right}
+func (c *call) scopeTargetInPath(rt *route) *fsm.ReadTarget {
+	target := fsm.ReadTarget{Right: rt.right}
 	id := c.PathValue(rt.scopeParam)
 	switch rt.scopeParam {
 	case "pool":
@@ -330,7 +330,7 @@ func (c *call) scopeTargetInPath(rt *route) *fsm.Reach {
 
 // checkScope checks that the object named in the path is within the caller's scope.
 func (c *call) checkScope(v *fsm.View) error {
-	if c.scopeTarget == nil || v.MayReach(c.principal, *c.scopeTarget) {
+	if c.scopeTarget == nil || v.MayRead(c.principal, *c.scopeTarget) {
 		return nil
 	}
 	return problems.Forbidden(c.principal, "the object is outside the caller's scope")
@@ -339,9 +339,9 @@ func (c *call) checkScope(v *fsm.View) error {
 // authoriseCommand checks that the caller may propose the command. If the command refers to something that
 // this node has not seen yet, the check is left to the leader.
 func (c *call) authoriseCommand(v *fsm.View, body *fsmpb.Body) error {
-	verdict, reason := v.Judge(c.principal, body)
+	verdict, reason := v.Authorise(c.principal, body)
 	// A dry run is never proposed, so the leader can't check it.
-	uncheckable := verdict == fsm.Unseen && c.dryRun
+	uncheckable := verdict == fsm.Undecided && c.dryRun
 	if verdict == fsm.Denied || uncheckable {
 		return problems.Forbidden(c.principal, reason)
 	}

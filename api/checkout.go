@@ -66,8 +66,8 @@ func readReplacedLease(f *request.Form) (replaced *fsmpb.Replaced) {
 
 func readSeatNumbers(f *request.Form) (numbers []uint32) {
 	f.Array("seat_numbers", seats.MaxListedSeats, func(path string, value any) {
-		n := f.ParseNumber("seat_numbers", path, value, 1, seats.MaxOwnSeats)
-		numbers = append(numbers, uint32(n)) //nolint:gosec // G115: at most MaxOwnSeats
+		n := f.ParseNumber("seat_numbers", path, value, 1, seats.MaxSharedResources)
+		numbers = append(numbers, uint32(n)) //nolint:gosec // G115: at most MaxSharedResources
 	})
 	return numbers
 }
@@ -226,7 +226,7 @@ func (s *service) explainCheckout(c *call) (*response, error) {
 		return nil, err
 	}
 	if c.principal.Scoped() {
-		c.scopeTarget = &fsm.Reach{
+		c.scopeTarget = &fsm.ReadTarget{
 			Right:  roles.MayReadSeats,
 			Pool:   checkout.Pool,
 			Choice: checkout.Choice,

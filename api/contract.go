@@ -34,7 +34,7 @@ func (s *service) listContracts(c *call) (*response, error) {
 		return nil, err
 	}
 	readable := func(x accounts.ContractStatus) bool {
-		return v.MayReach(c.principal, fsm.Reach{Right: roles.MayReadContracts, Contract: x.Key()})
+		return v.MayRead(c.principal, fsm.ReadTarget{Right: roles.MayReadContracts, Contract: x.Key()})
 	}
 	keyOf := func(x accounts.ContractStatus) string { return x.Key() }
 	found := fetchMatching(after, limit, v.Contracts, keyOf, readable)

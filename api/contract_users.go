@@ -48,7 +48,7 @@ func similarContractsOfOtherCustomers(v *fsm.View, p roles.Principal, contract *
 		if !sameApplication || sameCustomer || v.IsHosted(other.Customer()) {
 			return true
 		}
-		readable := v.MayReach(p, fsm.Reach{Right: roles.MayReadContracts, Contract: other.Key()})
+		readable := v.MayRead(p, fsm.ReadTarget{Right: roles.MayReadContracts, Contract: other.Key()})
 		if !readable {
 			return true
 		}

@@ -55,8 +55,8 @@ func (s *service) listDenials(c *call) (*response, error) {
 	out.PeopleLockedOut = uint64(len(people.lockedOut))
 	if out.Total > 0 {
 		// The list can reveal names, so reading it counts as reading the audit trail.
-		const isExport = false
-		s.recordTrailAccess(c, isExport)
+		const notExport = false
+		s.recordTrailAccess(c, notExport)
 	}
 	return okResponse(out), nil
 }

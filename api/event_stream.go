@@ -74,8 +74,8 @@ func (s *service) followEvents(c *call) (*response, error) {
 	if err != nil {
 		return nil, err
 	}
-	const isExport = false
-	s.recordTrailAccess(c, isExport)
+	const notExport = false
+	s.recordTrailAccess(c, notExport)
 	return okResponse(streamedBody{eventType, func(w io.Writer) error {
 		defer release()
 		if err := stream.run(w); !errors.Is(err, errStreamEnded) {

@@ -258,8 +258,8 @@ func (s *nameSearch) searchPools() {
 			s.matchListedUsers(pool.People())
 		}
 		seesAllUse := covered && (s.seesOthers || s.hasRight(roles.MayReport))
-		target := fsm.Reach{Right: roles.MayReadPool, Pool: pool.Name}
-		seesPool := seesAllUse || s.view.MayReach(s.call.principal, target)
+		target := fsm.ReadTarget{Right: roles.MayReadPool, Pool: pool.Name}
+		seesPool := seesAllUse || s.view.MayRead(s.call.principal, target)
 		for _, product := range pool.Products {
 			if !s.pattern.Matches(pool.Name) && !s.pattern.Matches(product.Name) {
 				continue
@@ -286,7 +286,7 @@ func (s *nameSearch) searchContracts() {
 		return
 	}
 	for _, contract := range s.view.Contracts("", math.MaxInt) {
-		if s.view.MayReach(s.call.principal, fsm.Reach{Right: roles.MayReadContracts, Contract: contract.Key()}) {
+		if s.view.MayRead(s.call.principal, fsm.ReadTarget{Right: roles.MayReadContracts, Contract: contract.Key()}) {
 			for name := range contract.Doc.Products {
 				s.matchName(&s.products, name)
 			}

@@ -91,7 +91,7 @@ func (s *service) authenticateCallerOrHandle(c *call, rt *route) (roles.Principa
 		return s.authenticateWithLimit(c)
 	}
 	// The handler rejects an id that is not a number.
-	seat := fsm.Reach{Right: rt.right}
+	seat := fsm.ReadTarget{Right: rt.right}
 	seat.Lease, _ = strconv.ParseUint(c.PathValue("lease"), 10, 64)
 	seat.Ticket, _ = strconv.ParseUint(c.PathValue("ticket"), 10, 64)
 	anonymous, ok := s.verifyHandle(c.peekHandle(rt), seat)
@@ -100,7 +100,7 @@ func (s *service) authenticateCallerOrHandle(c *call, rt *route) (roles.Principa
 	}
 	// While the sign-in is valid, the audit trail names the person.
 	p, err := s.authenticateWithoutWaiting(*c)
-	if err == nil && p.Kind == roles.ByIssuer && s.Node.View().MayReach(p, seat) {
+	if err == nil && p.Kind == roles.ByIssuer && s.Node.View().MayRead(p, seat) {
 		return p, nil
 	}
 	return anonymous, nil
@@ -132,7 +132,7 @@ func (c *call) peekHandle(rt *route) string {
 
 // verifyHandle returns the principal for whoever presents a genuine handle of a sign-in. The state machine still
 // checks that the handle belongs to the seat.
-func (s *service) verifyHandle(handle string, seat fsm.Reach) (principal roles.Principal, ok bool) {
+func (s *service) verifyHandle(handle string, seat fsm.ReadTarget) (principal roles.Principal, ok bool) {
 	parts := signInHandlePattern().FindStringSubmatch(handle)
 	if parts == nil {
 		return principal, false
@@ -146,7 +146,7 @@ func (s *service) verifyHandle(handle string, seat fsm.Reach) (principal roles.P
 
 // acceptsSignInHandle checks a handle against the seat's stored hash, or else by its MAC. parts are the handle's
 // submatches of signInHandlePattern.
-func (s *service) acceptsSignInHandle(v *fsm.View, seat fsm.Reach, handle string, parts []string) bool {
+func (s *service) acceptsSignInHandle(v *fsm.View, seat fsm.ReadTarget, handle string, parts []string) bool {
 	storedHash := v.HandleHash(seat.Lease, seat.Ticket)
 	hashMatches := subtle.ConstantTimeCompare(hashHandle(handle), storedHash) == 1
 	if hashMatches && strings.HasPrefix(handle, signInPrefix) {
@@ -165,7 +165,7 @@ func (s *service) acceptsSignInHandle(v *fsm.View, seat fsm.Reach, handle string
 // handleHolderPrincipal returns the anonymous principal for the holder of a verified handle. ok is false if the API
 // token that gave the person their role is gone or has expired.
 func (s *service) handleHolderPrincipal(
-	v *fsm.View, seat fsm.Reach, pseudonym, roleToken string,
+	v *fsm.View, seat fsm.ReadTarget, pseudonym, roleToken string,
 ) (principal roles.Principal, ok bool) {
 	principal = roles.Principal{Kind: roles.ByIssuer, ID: "licet#holder-" + pseudonym, Role: roles.Client}
 	// Allow all pools, because a seat can move to another one. A hosted customer's quotas and privacy still apply
@@ -185,7 +185,7 @@ func (s *service) handleHolderPrincipal(
 }
 
 // poolOfSeat returns the pool of a lease or ticket, or a wildcard if this node doesn't have the seat.
-func poolOfSeat(v *fsm.View, seat fsm.Reach) string {
+func poolOfSeat(v *fsm.View, seat fsm.ReadTarget) string {
 	if x, refusal := v.Lease(seat.Lease); refusal == nil {
 		return x.Lease.Pool
 	}

@@ -47,7 +47,7 @@ func (s *service) isAtCallerSite(c *call) (sameSite, known bool) {
 	if site == "" {
 		return false, false
 	}
-	nodeSite, _, _ := seats.SplitAnchor(s.Node.HomeNodeName())
+	nodeSite, _, _ := seats.SplitHomeNodeName(s.Node.HomeNodeName())
 	return strings.EqualFold(site, nodeSite), true
 }
 
@@ -55,7 +55,7 @@ func (s *service) isAtCallerSite(c *call) (sameSite, known bool) {
 // itself (rule S2).
 func (s *service) renewOrExtend(c *call, renewal *fsmpb.Renew) (*fsmpb.Outcome, error) {
 	body := &fsmpb.Body{Kind: &fsmpb.Body_Renew{Renew: renewal}}
-	if !c.acceptsExtension || c.dryRun || !s.Node.View().RidesOut(renewal.Lease) {
+	if !c.acceptsExtension || c.dryRun || !s.Node.View().MayExtendInPartition(renewal.Lease) {
 		return s.runCommand(c, body)
 	}
 	// Wait for the cluster for only four fifths of the remaining time, so that an extension can still reach
@@ -112,7 +112,7 @@ func (s *service) awaitHomeNodes(c *call, outcome *fsmpb.Outcome, isPending func
 // addAwaitedSite adds to a response which site the seats of a revoked lease wait for (rule S4).
 func (s *service) addAwaitedSite(c *call, outcome *fsmpb.Outcome, out *apiv1.LeaseEnded) {
 	home := outcome.GetLeaseEnded().GetAnchor()
-	isAwaited := func(v *fsm.View) bool { return v.AwaitedAnchor(out.Lease) != nil }
+	isAwaited := func(v *fsm.View) bool { return v.AwaitedHomeNode(out.Lease) != nil }
 	if home == nil {
 		return
 	}
@@ -124,7 +124,7 @@ func (s *service) addAwaitedSite(c *call, outcome *fsmpb.Outcome, out *apiv1.Lea
 	if c.dryRun && !s.isIsolated(c, convert.HomeSite(home)) {
 		return
 	}
-	if current := s.Node.View().AwaitedAnchor(out.Lease); current != nil {
+	if current := s.Node.View().AwaitedHomeNode(out.Lease); current != nil {
 		// The current status no longer lists the home nodes that have confirmed.
 		home = current
 	}
@@ -153,8 +153,8 @@ func (s *service) isIsolated(c *call, site string) bool {
 // it.
 func (s *service) declareDark(c *call) (*response, error) {
 	site := c.PathValue("site")
-	for _, homeNode := range s.Node.View().DarkAnchors(site) {
-		if _, node, _ := seats.SplitAnchor(homeNode); s.Node.IsHomeNodeReachable(c.ctx, homeNode) {
+	for _, homeNode := range s.Node.View().HomeNodesToMarkDown(site) {
+		if _, node, _ := seats.SplitHomeNodeName(homeNode); s.Node.IsHomeNodeReachable(c.ctx, homeNode) {
 			return nil, problems.Newf(apiv1.CodeSiteAnswers,
 				"Site %s can't be marked as down: its node %s is reachable, so programs may still be running there.",
 				site, node)
@@ -179,7 +179,7 @@ func (s *service) getExposure(c *call) (*response, error) {
 	exposure := v.Exposure()
 	return okResponse(apiv1.Exposure{
 		Safe:       exposure.Safe,
-		NoRideOut:  exposure.NoRideOut,
+		NoRideOut:  exposure.NoPartitionGrace,
 		Unanchored: exposure.Unanchored,
 		Away:       exposure.Away,
 		Sites:      exposure.Sites,

@@ -79,7 +79,7 @@ func (s *service) getInstanceKey(c *call) (*response, error) {
 	if err != nil {
 		return nil, err
 	}
-	proof, err := s.signProof(c, v, v.InstanceProver(instance.Contract), "", []byte(key))
+	proof, err := s.signProof(c, v, v.InstanceProofContract(instance.Contract), "", []byte(key))
 	if err != nil {
 		return nil, err
 	}

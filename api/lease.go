@@ -40,7 +40,7 @@ func (s *service) listLeases(c *call) (*response, error) {
 	}
 	if c.principal.Scoped() && filter.Pool != "" {
 		// The caller is limited to some pools, so have readView check that this pool is one of them.
-		c.scopeTarget = &fsm.Reach{Right: roles.MayListSeats, Pool: filter.Pool}
+		c.scopeTarget = &fsm.ReadTarget{Right: roles.MayListSeats, Pool: filter.Pool}
 	}
 	v, err := s.readView(c)
 	if err != nil {
@@ -69,7 +69,7 @@ func (s *service) getLease(c *call) (*response, error) {
 	lease, refusal := v.Lease(id)
 	if refusal != nil {
 		// A revoked lease may still be in use at an isolated site. The error then names that site.
-		return nil, withAwaitedSite(problems.FromRefusal(refusal), id, v.AwaitedAnchor(id))
+		return nil, withAwaitedSite(problems.FromRefusal(refusal), id, v.AwaitedHomeNode(id))
 	}
 	const noTicket = 0
 	if !c.maySeeOwner(v.HandleHash(id, noTicket)) {
@@ -143,7 +143,7 @@ func (s *service) revokeLease(c *call) (*response, error) {
 	if force {
 		// Set Force only once the upgrade is finalised. Until then, a revocation frees the seats at once anyway,
 		// and older nodes can't read the field.
-		if command.Force, err = s.followsRules(c, rules.OwnSeatsAwaitHolders); err != nil {
+		if command.Force, err = s.followsRules(c, rules.ResourcesAwaitHolders); err != nil {
 			return nil, err
 		}
 	}

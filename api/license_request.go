@@ -53,7 +53,7 @@ func (s *service) listRequests(c *call) (*response, error) {
 // read those of its own contract.
 func (c *call) checkMayReadRequests(v *fsm.View, contract string) error {
 	// checkScope tests whether the caller's scope includes scopeTarget.
-	c.scopeTarget = &fsm.Reach{Right: roles.MayReadRequests, Contract: contract}
+	c.scopeTarget = &fsm.ReadTarget{Right: roles.MayReadRequests, Contract: contract}
 	return c.checkScope(v)
 }
 

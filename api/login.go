@@ -159,7 +159,7 @@ func (s *service) signPermit(c *call, v *fsm.View, permit *signed.Permit) (*apiv
 	if c.readsNewPermits() {
 		// Several contracts can license an instance together. Use the longest-lasting one that is bound to this
 		// cluster (rule C6).
-		contract = v.InstanceProver(contract)
+		contract = v.InstanceProofContract(contract)
 	}
 	proof, err := s.signProof(c, v, contract, "", []byte(document))
 	return &apiv1.SignedPermit{Document: document, Proof: proof, Successors: strings.Join(v.Successors(), " ")}, err

@@ -57,8 +57,8 @@ func (c *call) ownsSeatsIn(v *fsm.View, pool string) bool {
 	case p.Scope.Customer != "":
 		return v.CustomerOf(v.ContractOfPool(pool)) == p.Scope.Customer
 	default:
-		return v.MayReach(p, fsm.Reach{Right: roles.MayReadPool, Pool: pool}) ||
-			v.KnowsOf(names.Spellings(p.Person), pool)
+		return v.MayRead(p, fsm.ReadTarget{Right: roles.MayReadPool, Pool: pool}) ||
+			v.MayKnowOfPool(names.Spellings(p.Person), pool)
 	}
 }
 

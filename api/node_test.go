@@ -477,7 +477,7 @@ func (n *fakeNode) Restore(ctx context.Context, backup io.Reader, into, from, ac
 	return apiv1.Restored{Cluster: from, Node: "lyon", Created: epoch, Digest: "d", NowDigest: "e"}, nil
 }
 
-func (n *fakeNode) HomeNodeName() string { return seats.AnchorName("", n.ID(), 0) }
+func (n *fakeNode) HomeNodeName() string { return seats.HomeNodeName("", n.ID(), 0) }
 
 func (n *fakeNode) IsHomeNodeReachable(context.Context, string) bool { return n.anchorsAnswer }
 

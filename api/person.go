@@ -107,7 +107,7 @@ func (s *service) searchPerson(
 		// Search the whole cluster, and note which customers have the name. Ignore an error in reading the former
 		// owners: the state knows most owners, and the name must be erased anyway.
 		_ = s.readOwnerHistory(c, v, owners, yield)
-		search.Observer = owners.Watch(spellings, customers)
+		search.Observer = owners.TrackingEraser(spellings, customers)
 		v.RecordsAbout(search.Observer) // shows the state's records to the observer, which fills in customers
 	}
 	keepGoing := func() bool { return yield() == nil && ctx.Err() == nil }

@@ -69,8 +69,8 @@ func (s *service) getPerson(c *call) (*response, error) {
 	person.addBlockedName()
 	person.Since = person.historyStart(person.isCaller)
 	if !person.isCaller {
-		const isExport = false
-		s.recordTrailAccess(c, isExport)
+		const notExport = false
+		s.recordTrailAccess(c, notExport)
 	}
 	if err := person.addEvents(before); err != nil {
 		return nil, err

@@ -63,7 +63,7 @@ func (s *service) convertProject(c *call) (*response, error) {
 // useOldestConnection fills in the lease and holder of the project's oldest connection. This lets a pool
 // manager convert a project without a handle.
 func (s *service) useOldestConnection(c *call, command *fsmpb.ConvertProject) error {
-	c.scopeTarget = &fsm.Reach{Right: roles.MayManagePools, Pool: command.Pool}
+	c.scopeTarget = &fsm.ReadTarget{Right: roles.MayManagePools, Pool: command.Pool}
 	v, err := s.readView(c)
 	if err != nil {
 		return err

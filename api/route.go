@@ -167,7 +167,7 @@ type call struct {
 	// right is what the route needs.
 	right roles.Right
 	// scopeTarget is the object to check against the caller's scope, or nil if no check is needed.
-	scopeTarget *fsm.Reach
+	scopeTarget *fsm.ReadTarget
 	query       *request.Query
 	form        *request.Form
 	// rawBody is the body if it is not JSON.

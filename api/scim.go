@@ -75,7 +75,7 @@ func (s scimCluster) Area() (v *fsm.View, instance uint64, area string, err erro
 	if v, err = s.service.readView(s.call); err != nil {
 		return nil, 0, "", err
 	}
-	if !v.MayReach(s.call.principal, fsm.Reach{Right: roles.MayReadInstance, Instance: instance}) {
+	if !v.MayRead(s.call.principal, fsm.ReadTarget{Right: roles.MayReadInstance, Instance: instance}) {
 		return nil, 0, "", problems.Forbidden(s.call.principal, "the object is outside the caller's scope")
 	}
 	return v, instance, s.call.PathValue("area"), nil

@@ -299,7 +299,7 @@ func (s *service) tokenOf(token *tokens.Token) apiv1.Token {
 		ReadOnly:     token.Scope.ReadOnly,
 		MaxLeases:    token.MaxLeases,
 		MaxTickets:   token.MaxTickets,
-		MaxHeadStart: token.MaxHeadStart,
+		MaxHeadStart: token.MaxPriority,
 		Groups:       token.Scope.Groups,
 		Customer:     token.Scope.Customer,
 		Only:         token.Scope.Only,

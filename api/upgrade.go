@@ -20,8 +20,8 @@ var newerCheckoutFields = []struct {
 	isUsedBy       func(*fsmpb.Checkout) bool
 }{
 	{"a cost centre", "cost centres", rules.LeasesKeepTheirOrigin, isSet((*fsmpb.Checkout).GetCostCentre)},
-	{"a resource name", "requests for a specific resource", rules.OwnSeatsHaveNames, isSet((*fsmpb.Checkout).GetSeat)},
-	{"a job name", "job names", rules.OwnSeatsHaveNames, isSet((*fsmpb.Checkout).GetJob)},
+	{"a resource name", "requests for a specific resource", rules.ResourcesHaveNames, isSet((*fsmpb.Checkout).GetSeat)},
+	{"a job name", "job names", rules.ResourcesHaveNames, isSet((*fsmpb.Checkout).GetJob)},
 	{"a priority", "priorities", rules.TicketsHavePriorities, isSet((*fsmpb.Checkout).GetHeadStart)},
 	{
 		"a lease to replace",

@@ -65,7 +65,7 @@ func (v *visibility) predatesPool(pool string, ms int64) bool {
 }
 
 func (v *visibility) seesInstance(serial uint64) bool {
-	return v.view.MayReach(v.call.principal, fsm.Reach{Right: roles.MayReadInstance, Instance: serial})
+	return v.view.MayRead(v.call.principal, fsm.ReadTarget{Right: roles.MayReadInstance, Instance: serial})
 }
 
 // historyStart returns how far back the caller may see their own history, or that of others. Where reports use

@@ -215,8 +215,8 @@ func readResponse(endpoint string, r *request, response *http.Response) (*reply,
 	case errors.Is(err, errTooLong):
 		return nil, badResponse(r, response, meta, err.Error())
 	case err != nil:
-		const nothingSent = false
-		return nil, connectionFailure(endpoint, r, err, nothingSent)
+		const possiblySent = false
+		return nil, connectionFailure(endpoint, r, err, possiblySent)
 	case response.StatusCode == http.StatusNoContent && len(body) == 0:
 		return &reply{meta: meta}, nil
 	}

@@ -113,8 +113,8 @@ func (c *Client) tryStream(parent context.Context, endpoint string, r *request) 
 	}
 	download := &progressReader{stall: stall, reader: response.Body, finalTimeout: stallTimeout}
 	if _, err := io.Copy(r.sink, download); err != nil {
-		const nothingSent = false // the node has responded, so it has received the request
-		failure := connectionFailure(endpoint, r, timeoutIfStalled(parent, ctx, err), nothingSent)
+		const possiblySent = false // the node has responded, so it has received the request
+		failure := connectionFailure(endpoint, r, timeoutIfStalled(parent, ctx, err), possiblySent)
 		// Retry only if the sink is still empty. Another attempt would append to a partial body.
 		failure.retryable = stall.bytes == 0
 		failure.Detail = fmt.Sprintf("The response from %s was interrupted after %d bytes (%s).",

@@ -150,8 +150,8 @@ func (e *eventReader) streamFrom(parent context.Context, c *Client, endpoint str
 	}
 	response, _, err := c.send(httpRequest)
 	if err != nil {
-		const nothingSent = false
-		return connectionFailure(endpoint, e.request, timeoutIfStalled(parent, ctx, err), nothingSent)
+		const possiblySent = false
+		return connectionFailure(endpoint, e.request, timeoutIfStalled(parent, ctx, err), possiblySent)
 	}
 	defer func() { _ = response.Body.Close() }() // the rest of the body is not needed
 	meta := parseMeta(response.Header)

@@ -68,8 +68,8 @@ func (inst *Installation) renewSoon() {
 // Renew fetches a new offline permit now. A Headcount also reports any changed counts, so call
 // Renew after you have blocked or deleted users. If Renew fails, the last permit stays in use.
 func (inst *Installation) Renew(ctx context.Context) error {
-	const forceReport = false
-	return inst.renew(ctx, forceReport)
+	const reportIfDue = false
+	return inst.renew(ctx, reportIfDue)
 }
 
 // renew renews the permit. With forceReport, it sends the user counts even if they have not changed.

@@ -168,8 +168,8 @@ func (s *Seat) discardResult(r renewalResult) {
 
 // acquireNewLease checks out a new lease, and continues with it.
 func (s *Seat) acquireNewLease(ctx context.Context, onTicket ...func(apiv1.Ticket)) error {
-	const reportedForgotten = false
-	lease, sent, err := s.checkOutAgain(ctx, reportedForgotten, onTicket)
+	const notReportedForgotten = false
+	lease, sent, err := s.checkOutAgain(ctx, notReportedForgotten, onTicket)
 	if err == nil {
 		s.adoptLease(sent, lease)
 	}

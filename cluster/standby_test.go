@@ -18,7 +18,7 @@ func TestStandbySeatsAreGrantedOnce(t *testing.T) {
 		lyon := list[1]
 		lyon.ready()
 		lyon.putSeats()
-		site, _, _ := seats.SplitAnchor(lyon.node.HomeNodeName())
+		site, _, _ := seats.SplitHomeNodeName(lyon.node.HomeNodeName())
 		pool := &fsmpb.Pool{
 			Name: "far", Contract: "seats", Size: 3, RideOut: 3600,
 			Restriction: &fsmpb.Restriction{ExcludeUsers: []string{"eve"}},

@@ -86,8 +86,8 @@ func (s *State) stepInternalCommand(c *fsmpb.Command, body *fsmpb.Body) *fsmpb.O
 	// other seats and no pools.
 	hasSideEffects := len(outcome.SeatChanges) > 0 || len(outcome.Followed) > 0
 	if outcome.GetStandbyKept() == nil || hasSideEffects {
-		const noActor, noRequestID, idReused = "", "", false
-		s.trail().RecordWrite(trail.RequestKey(noActor, noRequestID), noActor, c.Body, outcome, idReused)
+		const noActor, noRequestID, idNotReused = "", "", false
+		s.trail().RecordWrite(trail.RequestKey(noActor, noRequestID), noActor, c.Body, outcome, idNotReused)
 	}
 	return outcome
 }

@@ -45,8 +45,8 @@ func settingsVersion(t *tables, cmd *fsmpb.PutSettings, _ bool) *fsmpb.Version {
 	return &fsmpb.Version{Kind: &fsmpb.Version_Settings{Settings: record}}
 }
 
-// responsibleVersion returns a contract's contact address.
-func responsibleVersion(t *tables, cmd *fsmpb.SetResponsible, _ bool) *fsmpb.Version {
+// contactVersion returns a contract's contact address.
+func contactVersion(t *tables, cmd *fsmpb.SetResponsible, _ bool) *fsmpb.Version {
 	r := &fsmpb.ResponsibleStatus{Address: t.ContractContact(cmd.GetContract())}
 	return &fsmpb.Version{Kind: &fsmpb.Version_Responsible{Responsible: r}}
 }
@@ -101,7 +101,7 @@ func tokenVersion(t *tables, cmd *fsmpb.LimitToken, _ bool) *fsmpb.Version {
 	if !ok {
 		return nil
 	}
-	r := &fsmpb.TokenRecord{MaxLeases: token.MaxLeases, MaxTickets: token.MaxTickets, MaxHeadStart: token.MaxHeadStart}
+	r := &fsmpb.TokenRecord{MaxLeases: token.MaxLeases, MaxTickets: token.MaxTickets, MaxHeadStart: token.MaxPriority}
 	if len(cmd.GetPools()) > 0 {
 		r.Scope = &fsmpb.TokenScope{Pools: token.Scope.Pools}
 	}

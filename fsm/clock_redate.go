@@ -54,7 +54,7 @@ func (s *State) redateTables() {
 	redate(s, s.RequestTable, nil, func(x *accounts.LicenseRequest) []*int64 {
 		return []*int64{&x.OpenedMs, &x.ClosedMs}
 	})
-	redate(s, s.ResponsibleTable, nil, func(x *notices.Responsible) []*int64 { return []*int64{&x.SinceMs} })
+	redate(s, s.ContactTable, nil, func(x *notices.Contact) []*int64 { return []*int64{&x.SinceMs} })
 	redate(s, s.EpisodeTable, nil, func(x *accounts.Episode) []*int64 { return []*int64{&x.SinceMs} })
 	redate(s, s.NoticeTable, nil, func(x *notices.Notice) []*int64 { return []*int64{&x.WallMs, &x.SinceMs} })
 	redate(s, s.WebhookTable, nil, func(x *notices.Webhook) []*int64 { return []*int64{&x.ChangedMs, &x.EndedMs} })

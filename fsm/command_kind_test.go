@@ -11,7 +11,7 @@ import (
 // Every kind of command has exactly one row, which says who decides it and who may send it.
 func TestEveryKindHasARow(t *testing.T) {
 	undecided := []string{"export_signing_key", "stage_restoration", "complete_restoration"}
-	// Judge has its own way with the first four, and only root restores.
+	// Authorise has its own way with the first four, and only root restores.
 	withoutRight := []string{
 		"bulk", "move_seats", "put_pools", "note_access", "stage_restoration", "complete_restoration", "report_outage",
 	}

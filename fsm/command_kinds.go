@@ -32,7 +32,7 @@ func init() {
 	registerRaw((*body).GetCheckout, (*seats.State).Checkout).
 		requires(roles.MayHaveSeats, checkoutTarget).allowInBulk()
 	register((*body).GetCheckIn, (*seats.State).CheckIn).requires(roles.MayHaveSeats, heldLeaseTarget).allowInBulk()
-	// A Bulk needs no right of its own, because View.Judge authorises each of its items.
+	// A Bulk needs no right of its own, because View.Authorise authorises each of its items.
 	register((*body).GetBulk, (*State).applyBulk)
 	register((*body).GetKeepTicket, (*seats.State).KeepTicket).requires(roles.MayHaveSeats, heldTicketTarget)
 	register((*body).GetClaimOffer, (*seats.State).ClaimOffer).requires(roles.MayHaveSeats, heldTicketTarget)
@@ -94,28 +94,28 @@ func init() {
 	register((*body).GetDeletePool, (*seats.State).DeletePool).requires(roles.MayManagePools, poolTarget)
 	register((*body).GetObserve, (*monitoring.State).Observe).
 		requires(roles.MayObserve, nil).minRulesFunc(monitoring.RulesForObserve)
-	// View.Judge authorises each pool of a PutPools or MoveSeats separately.
+	// View.Authorise authorises each pool of a PutPools or MoveSeats separately.
 	register((*body).GetPutPools, (*seats.State).PutPools).minRulesFunc(rulesForPutPools)
 	register((*body).GetMoveSeats, (*seats.State).MoveSeats).minRules(rules.Revision4)
 	register((*body).GetChangeGroup, (*seats.State).ChangeGroup).
 		requires(roles.MayKeepGroups, groupTarget).minRulesFunc(rulesForGroup).checksRevision(replacedGroup)
 	register((*body).GetPutShare, (*State).putShare).requires(roles.MayAdminister, nil).
 		minRules(rules.Revision3).checksRevision(replacedShare).recordsDiff(shareVersion)
-	register((*body).GetDeclareDark, (*seats.State).DeclareDark).
+	register((*body).GetDeclareDark, (*seats.State).MarkSiteDown).
 		requires(roles.MayAdminister, nil).minRules(rules.Revision4)
 
 	// Contracts and vendors.
 	registerRaw((*body).GetPutContract, (*State).putContractOrOrder).
 		requires(roles.MayLoadContracts, contractTarget).minRulesFunc(rulesForPutContract)
-	register((*body).GetSetResponsible, (*notices.State).SetResponsible).
-		requires(roles.MayAdminister, nil).checksRevision(replacedResponsible).recordsDiff(responsibleVersion)
+	register((*body).GetSetResponsible, (*notices.State).SetContact).
+		requires(roles.MayAdminister, nil).checksRevision(replacedContact).recordsDiff(contactVersion)
 	register((*body).GetOpenLicenseRequest, (*accounts.State).OpenLicenseRequest).
 		requires(roles.MayOpenRequests, newRequestTarget)
 	register((*body).GetCloseLicenseRequest, (*accounts.State).CloseLicenseRequest).
 		requires(roles.MayCloseRequests, requestTarget)
 	register((*body).GetChangeVendorKeys, (*contracts.State).ChangeVendorKeys).
 		requires(roles.MayChangeVendorKeys, keyRotationTarget).minRulesFunc((*fsmpb.ChangeVendorKeys).GetRules)
-	register((*body).GetAdmitVendor, (*contracts.State).AdmitVendor).
+	register((*body).GetAdmitVendor, (*contracts.State).AddVendor).
 		requires(roles.MayAdminister, nil).minRules(rules.Revision4)
 	register((*body).GetRenameVendor, (*contracts.State).RenameVendor).
 		requires(roles.MayAdminister, nil).minRules(rules.Revision4).checksRevision(replacedVendor)
@@ -136,7 +136,7 @@ func init() {
 	register((*body).GetRetireSigningKey, (*base.State).RetireSigningKey).requires(roles.MayAdminister, nil)
 	// ExportSigningKey exists only to leave an audit entry.
 	registerRaw[State]((*body).GetExportSigningKey, nil).requires(roles.MayAdminister, nil)
-	// Judge lets every role send a NoteAccess.
+	// Authorise lets every role send a NoteAccess.
 	registerRaw((*body).GetNoteAccess, (*trail.State).NoteAccess).minRules(rules.Revision3)
 	register((*body).GetForgetPerson, (*State).forgetPerson).
 		requires(roles.MayForget, personTarget).minRulesFunc(rulesForForgetting)

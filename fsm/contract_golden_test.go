@@ -52,7 +52,7 @@ func goldenVendors(t TB) []goldenEntry {
 		},
 		{"put_contract", 0, ContractBody(MustSign(t, NewContract("themis", 1, PrimaryUsers(1)), NorthKey))},
 		{"remove_vendor", 0, RemoveVendorBody("north")},
-		{"put_pool", 0, OwnPoolBody("rigs", 3, true)},
+		{"put_pool", 0, ResourcePoolBody("rigs", 3, true)},
 		{"checkout", 0, OwnCheckout("rigs", 2)},
 	}
 }

@@ -121,7 +121,7 @@ func (s *State) dropCorrespondence(id string) {
 		for _, r := range slices.Concat(open, closed) {
 			s.accounts().DropLicenseRequest(r)
 		}
-		s.ResponsibleTable.Delete(&s.Checksum, c.Key())
+		s.ContactTable.Delete(&s.Checksum, c.Key())
 	}
 	for _, n := range s.NoticeTable.Rows.Values() {
 		if s.CustomerOfNotice(n) == id {

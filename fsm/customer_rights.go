@@ -13,15 +13,16 @@ import (
 	"github.com/licet/licet/fsm/seats"
 )
 
-// judgeCustomerAdmin limits a customer's administrator to their own groups and tokens (rules M3, M4). It returns the
-// verdict and its reason. Unseen means that this view may be too old to decide; on the leader it counts as Denied.
-func (v *View) judgeCustomerAdmin(p roles.Principal, t target) (Verdict, string) {
+// authoriseCustomerAdmin limits a customer's administrator to their own groups and tokens (rules M3, M4). It returns
+// the result and its reason. Undecided means that this view may be too old to decide; on the leader it counts as
+// Denied.
+func (v *View) authoriseCustomerAdmin(p roles.Principal, t target) (AuthResult, string) {
 	const foreignReason = "the object does not exist, or belongs to a different customer"
 	switch {
 	case !v.Follows(rules.CustomersAreApart):
-		return Unseen, "the upgrade to this version is not finalised yet"
+		return Undecided, "the upgrade to this version is not finalised yet"
 	case t.token > v.Counters.LastToken: // the token is newer than this view, if it exists at all
-		return Unseen, foreignReason
+		return Undecided, foreignReason
 	case t.customer != p.Scope.Customer:
 		return Denied, foreignReason
 	case t.newToken == nil: // the command defines no token, so there is no scope to check
@@ -36,7 +37,7 @@ func (v *View) judgeCustomerAdmin(p roles.Principal, t target) (Verdict, string)
 		return Denied, "the caller can't see names in reports, so it can't grant that right"
 	}
 	if object, exists := v.foreignObject(t.newToken.Scope); object != "" {
-		verdict := Unseen
+		verdict := Undecided
 		if exists {
 			verdict = Denied
 		}
@@ -81,10 +82,10 @@ func (v *View) IsOnePerson(name string) bool {
 	return strings.Contains(name, "@") || !v.HostsSeveralCustomers()
 }
 
-// KnowsOf reports whether a signed-in person who has no role for a pool may learn that it exists. users holds the
+// MayKnowOfPool reports whether a signed-in person who has no role for a pool may learn that it exists. users holds the
 // spellings of their name. Normally everybody may. But if the cluster hosts several customers, or the pool is a hosted
 // customer's, then the pool must name the person, or they must have a seat or ticket there (rule M7).
-func (v *View) KnowsOf(users []string, pool string) bool {
+func (v *View) MayKnowOfPool(users []string, pool string) bool {
 	p, exists := v.PoolTable.Get(pool)
 	isPrivate := v.HostsSeveralCustomers() || (exists && v.IsHosted(v.CustomerOf(p.Contract)))
 	if !isPrivate {
@@ -111,10 +112,10 @@ func (v *View) userHoldsOrWaits(p *seats.Pool, user string) bool {
 	return len(leases) > 0 || len(v.UserTicketStatuses(p, user, 1)) > 0
 }
 
-// isShopWork reports whether a command can be a step of an order, a suspension or a resumption, which a vendor's shop
+// shopMaySend reports whether a command can be a step of an order, a suspension or a resumption, which a vendor's shop
 // may send (rule M10). Checking the kind is enough: a shop's token can't use the general API routes for these commands,
 // so it can't choose their content freely.
-func isShopWork(body *fsmpb.Body) bool {
+func shopMaySend(body *fsmpb.Body) bool {
 	switch k := body.GetKind().(type) {
 	case *fsmpb.Body_PutContract, *fsmpb.Body_PutPool, *fsmpb.Body_ActivatePool:
 		return true

@@ -10,7 +10,7 @@
 // Start reading at [State.Apply] in apply.go. It takes one log entry, and calls [State.Step] for each of its commands.
 // Step first looks up the request id, so that a retry gets its earlier outcome. Otherwise it calls the handler that
 // command_kinds.go names for the command's kind, and appends the outcome to the audit trail. A command that breaks a
-// rule gets a refusal with a stable code. Rights are checked by [View.Judge], before a command enters the log.
+// rule gets a refusal with a stable code. Rights are checked by [View.Authorise], before a command enters the log.
 //
 // The state machine is deterministic: the same log gives the same bytes on every node (rule D1). It reads no clock,
 // random source or environment, starts no goroutine, and never depends on map order. Time comes only from the leader's

@@ -247,7 +247,7 @@ func goldenRules(t TB) []goldenEntry {
 	contract.GetPutContract().Rules = 1
 	next := NewContract("next", 1, nil)
 	next.Expiry, next.Products = Epoch.AddDate(6, 0, 0), viewer
-	limited := KeyStatement(now, NewKey(20), nil)
+	limited := KeyRotation(now, NewKey(20), nil)
 	limited.Limits = &signed.Limits{
 		Customers: []string{"ACME"}, Products: map[string]uint64{"viewer": 5}, Until: Epoch.AddDate(6, 0, 0),
 	}
@@ -269,7 +269,7 @@ func goldenRules(t TB) []goldenEntry {
 		{"adopt_rules", 24 * time.Hour, &fsmpb.Body{Kind: &fsmpb.Body_AdoptRules{AdoptRules: &fsmpb.AdoptRules{Rules: 1}}}},
 		{"put_contract", 0, contract},
 		{"put_contract", 0, ContractBody(MustSign(t, next, NewKey(6)))},
-		{"change_vendor_keys", 0, StatementBody(t, limited, NewKey(6))},
+		{"change_vendor_keys", 0, RotationBody(t, limited, NewKey(6))},
 		{"put_pool", 0, PoolBody(pool("full"), true)},
 		{"activate_pool", 0, ActivatePoolBody("hall", true)},
 		{"checkout", 0, ask(before)},
@@ -311,7 +311,7 @@ func goldenKeys(t TB) []goldenEntry {
 	// This time is later than all previous entries.
 	now := Epoch.AddDate(2, 0, 0)
 	statement := func(adds, revokes, by ed25519.PrivateKey) *fsmpb.Body {
-		return StatementBody(t, KeyStatement(now, adds, revokes), by)
+		return RotationBody(t, KeyRotation(now, adds, revokes), by)
 	}
 	return []goldenEntry{
 		{"change_vendor_keys", 0, statement(NewKey(5), nil, VendorKey)},

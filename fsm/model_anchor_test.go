@@ -33,7 +33,7 @@ func (x *mixedStep) anchors() string {
 		if cmd := x.body.GetRevoke(); cmd.GetForce() && cmd.Lease == l.ID && contracts.IsOwn(x.was.PoolByID(l.PoolID).Contract) {
 			continue
 		}
-		for _, a := range l.Anchorage.GetAnchors() {
+		for _, a := range l.HomeNodes.GetAnchors() {
 			if confirmed := c != nil && (l.Withdrawn() || c.Left || a.EndsMs <= now); !confirmed && a.UntilMs > now {
 				return fmt.Sprintf("lease %d is gone, and %v has not confirmed", l.ID, a)
 			}

@@ -354,19 +354,19 @@ func (m *boundsRun) signingKeys(t *rapid.T) []*fsmpb.Body {
 // vendorKeys adds a key, and usually revokes it again.
 func (m *boundsRun) vendorKeys(t *rapid.T) []*fsmpb.Body {
 	key, now := m.newKey(), m.s.Now.Wall().Truncate(time.Second).AddDate(0, 0, 30)
-	list := []*fsmpb.Body{StatementBody(m.tb, KeyStatement(now, key, nil), VendorKey)}
+	list := []*fsmpb.Body{RotationBody(m.tb, KeyRotation(now, key, nil), VendorKey)}
 	if !OneIn(t, 3, "keep") {
-		list = append(list, StatementBody(m.tb, KeyStatement(now, nil, key), VendorKey))
+		list = append(list, RotationBody(m.tb, KeyRotation(now, nil, key), VendorKey))
 	}
 	return list
 }
 
 // endorsements has two keys add a third. It signs for a vendor of its own, which keeps room for keys.
 func (m *boundsRun) endorsements(*rapid.T) []*fsmpb.Body {
-	s := KeyStatement(m.s.Now.Wall().Truncate(time.Second), NewKey(252), nil)
+	s := KeyRotation(m.s.Now.Wall().Truncate(time.Second), NewKey(252), nil)
 	return []*fsmpb.Body{
-		AddVendorBody("v9", NewKey(250), NewKey(251)), StatementBody(m.tb, s, NewKey(250)),
-		StatementBody(m.tb, s, NewKey(251)),
+		AddVendorBody("v9", NewKey(250), NewKey(251)), RotationBody(m.tb, s, NewKey(250)),
+		RotationBody(m.tb, s, NewKey(251)),
 	}
 }
 

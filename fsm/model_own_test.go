@@ -56,7 +56,9 @@ func countSeats(list []naiveSeat, has func(naiveSeat) bool) uint64 {
 }
 
 func ownPools(v *fsm.View) []*seats.Pool {
-	return slices.DeleteFunc(v.PoolTable.Rows.Values(), func(p *seats.Pool) bool { return !contracts.IsOwn(p.Contract) || p.Watch != nil })
+	return slices.DeleteFunc(v.PoolTable.Rows.Values(), func(p *seats.Pool) bool {
+		return !contracts.IsOwn(p.Contract) || p.Monitoring != nil
+	})
 }
 
 func (x *mixedStep) numbers() string {

@@ -88,7 +88,7 @@ func (m *mixedRun) regain(t *rapid.T) {
 
 // mirrors checks that what a server has in use is counted once, and that a stale pool gives nothing.
 func (x *mixedStep) mirrors() string {
-	for p := range x.now.Watched {
+	for p := range x.now.MonitoredPools {
 		var outside, filled uint64
 		for _, l := range x.now.PoolLeases(p, seats.MaxQueue) {
 			count := uint64(0)
@@ -105,13 +105,14 @@ func (x *mixedStep) mirrors() string {
 			}
 		}
 		cmd := x.body.GetObserve()
-		observed := cmd.GetServer() == p.Watch.Server && len(cmd.Features) > 0 && !p.Watch.Ignored
+		observed := cmd.GetServer() == p.Monitoring.Server && len(cmd.Features) > 0 && !p.Monitoring.Ignored
 		if observed && !x.now.PoolHasEnded(p) && outside != contracts.Excess(cmd.Features[0].InUse, filled) {
 			return fmt.Sprintf("%d seats are outside, and %d fill leases", outside, filled)
 		}
 		x.reached("filled a lease", filled > 0)
-		x.reached("waited for an observation", p.Watch.Stale && x.now.UseOf(p).Waiting > 0)
-		if p.Watch.Stale && (x.now.UseOf(p).Offered > 0 || sumOf(x.after, p.Name, "", "") > sumOf(x.before, p.Name, "", "")) {
+		x.reached("waited for an observation", p.Monitoring.Stale && x.now.UseOf(p).Waiting > 0)
+		if p.Monitoring.Stale &&
+			(x.now.UseOf(p).Offered > 0 || sumOf(x.after, p.Name, "", "") > sumOf(x.before, p.Name, "", "")) {
 			return p.Name + " is stale, and gives seats"
 		}
 	}

@@ -41,8 +41,8 @@ func (scan *NoticeScan) Next(v *View, nowMs int64) *fsmpb.PostNotices {
 	})
 	var servers []string
 	scan.pool = walkBatch(t.PoolTable, scan.pool, func(name string, p *seats.Pool) {
-		if p.Watch != nil { // the pool monitors another license server
-			servers = append(servers, p.Watch.Server)
+		if p.Monitoring != nil { // the pool monitors another license server
+			servers = append(servers, p.Monitoring.Server)
 		}
 		if t.checkPoolExpiry(name).hasWork() ||
 			t.checkPoolUsage(name).hasWork() ||

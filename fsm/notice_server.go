@@ -13,8 +13,8 @@ import (
 )
 
 // This file has the notifications about other license servers that licet monitors. Each feature of such a server is a
-// pool whose Watch field is set. A server can have hundreds of features, so it gets one notification for all of them
-// (rule O9).
+// pool whose Monitoring field is set. A server can have hundreds of features, so it gets one notification for all of
+// them (rule O9).
 //
 // A check changes nothing, but returns a noticeCheck that says what to do: send notice and store the record next, or
 // forget the record sent because it is obsolete. An empty noticeCheck means that there is nothing to do.
@@ -34,7 +34,7 @@ func (t *tables) checkServer(server string) []noticeCheck {
 	if !t.Follows(rules.ObservationsSayMore) {
 		return nil
 	}
-	monitored := func(p *seats.Pool) bool { return p.Active && !p.Watch.Ignored && !t.PoolHasEnded(p) }
+	monitored := func(p *seats.Pool) bool { return p.Active && !p.Monitoring.Ignored && !t.PoolHasEnded(p) }
 	pools := slices.Collect(lists.Where(t.PoolsOfServer(server), monitored))
 	return append(t.checkLicenseExpiries(server, pools), t.checkServerDown(server, pools))
 }
@@ -42,7 +42,7 @@ func (t *tables) checkServer(server string) []noticeCheck {
 // serverNotice returns a notification to the operators about pools of one server. pools must not be empty.
 func (t *tables) serverNotice(kind notices.NoticeKind, pools []*seats.Pool) notices.Notice {
 	return notices.Notice{
-		Kind: kind, Server: pools[0].Watch.Server, Pool: pools[0].Name, Size: uint64(len(pools)),
+		Kind: kind, Server: pools[0].Monitoring.Server, Pool: pools[0].Name, Size: uint64(len(pools)),
 		Address: t.Meta.Settings.OperatorAddress,
 	}
 }
@@ -54,7 +54,7 @@ func (t *tables) checkServerDown(server string, pools []*seats.Pool) noticeCheck
 	if wasSent && t.Now.WallMs-sent.SentMs < outageQuietMs {
 		return noticeCheck{}
 	}
-	if len(pools) == 0 || slices.ContainsFunc(pools, func(p *seats.Pool) bool { return !p.Watch.Stale }) {
+	if len(pools) == 0 || slices.ContainsFunc(pools, func(p *seats.Pool) bool { return !p.Monitoring.Stale }) {
 		// The server is up, or is no longer monitored, so any reported outage is over.
 		return noticeCheck{sent: sent, obsolete: wasSent}
 	}
@@ -76,7 +76,7 @@ func (t *tables) checkLicenseExpiries(server string, pools []*seats.Pool) (check
 	var dates []int64
 	expiring := map[int64][]*seats.Pool{}
 	for _, p := range pools {
-		for _, expiry := range p.Watch.Expiries {
+		for _, expiry := range p.Monitoring.Expiries {
 			expiresSoon := reminderStep(t.Now.WallMs, expiry.EndsMs) != 0
 			if expiresSoon {
 				dates = append(dates, expiry.EndsMs)

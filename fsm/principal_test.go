@@ -43,7 +43,7 @@ var mayPropose = map[string]string{
 	"block_person": "o",
 	"note_setback": "osaicv", "note_access": "osaicv", "put_share": "o", "limit_token": "o", "forget_person": "o",
 	"change_group": "o", "declare_dark": "o", "set_clock": "o", "block_dormant": "osi", "put_dormancy_rule": "osi", "exempt_account": "osi",
-	// Judge lets an invalid license key or borrow token pass, because the state machine refuses it.
+	// Authorise lets an invalid license key or borrow token pass, because the state machine refuses it.
 	"activate_instance": "osaicv", "return_borrow": "osaicv", "confirm_borrow": "osaicv",
 }
 
@@ -151,7 +151,7 @@ func TestJudge(t *testing.T) {
 		}
 		for letter, role := range letters {
 			p := roles.Principal{Kind: roles.ByToken, ID: "1", Role: role, Scope: scopeOf(role)}
-			verdict, reason := v.Judge(p, body(1, "ours"))
+			verdict, reason := v.Authorise(p, body(1, "ours"))
 			if may := verdict == fsm.Granted; may != strings.Contains(want, letter) &&
 				!(role == roles.Scraper && want == "osaicv") {
 				t.Errorf("%s, %s: %d (%s), want %q", f.Name(), role, verdict, reason, want)
@@ -162,15 +162,15 @@ func TestJudge(t *testing.T) {
 				f.Name() == "claim_offer" || f.Name() == "leave_queue" {
 				continue
 			}
-			if verdict, _ := v.Judge(p, body(2, "other")); verdict != fsm.Denied {
+			if verdict, _ := v.Authorise(p, body(2, "other")); verdict != fsm.Denied {
 				t.Errorf("%s, %s: about what is another's: %d", f.Name(), role, verdict)
 			}
 		}
 		root := roles.Principal{Kind: roles.ByProcess, Role: roles.Root}
-		if verdict, _ := v.Judge(root, body(1, "ours")); verdict != fsm.Granted {
+		if verdict, _ := v.Authorise(root, body(1, "ours")); verdict != fsm.Granted {
 			t.Errorf("%s: root may not", f.Name())
 		}
-		if verdict, _ := v.Judge(roles.Principal{}, body(1, "ours")); verdict != fsm.Denied {
+		if verdict, _ := v.Authorise(roles.Principal{}, body(1, "ours")); verdict != fsm.Denied {
 			t.Errorf("%s: nobody may", f.Name())
 		}
 	}
@@ -197,12 +197,12 @@ func TestJudgeScopes(t *testing.T) {
 		what string
 		role roles.Role
 		body *fsmpb.Body
-		want fsm.Verdict
+		want fsm.AuthResult
 	}{
 		{"a new pool of the site", roles.SiteOperator, site("new"), fsm.Granted},
 		{"taking another's pool over", roles.SiteOperator, site("other"), fsm.Denied},
-		{"a pool that is not there yet", roles.SiteOperator, ActivatePoolBody("later", true), fsm.Unseen},
-		{"an instance that is not there yet", roles.SiteOperator, RemoveInstanceBody(9), fsm.Unseen},
+		{"a pool that is not there yet", roles.SiteOperator, ActivatePoolBody("later", true), fsm.Undecided},
+		{"an instance that is not there yet", roles.SiteOperator, RemoveInstanceBody(9), fsm.Undecided},
 		{"giving a site", roles.SiteOperator, resize, fsm.Denied},
 		{"the operator giving a site", roles.Operator, resize, fsm.Granted},
 		{"for another user", roles.Client, other, fsm.Denied},
@@ -212,7 +212,8 @@ func TestJudgeScopes(t *testing.T) {
 			&fsmpb.Body{Kind: &fsmpb.Body_CheckIn{CheckIn: &fsmpb.CheckIn{Lease: 99}}}, fsm.Granted,
 		},
 	} {
-		got, reason := v.Judge(roles.Principal{Kind: roles.ByToken, ID: "1", Role: c.role, Scope: scopeOf(c.role)}, c.body)
+		principal := roles.Principal{Kind: roles.ByToken, ID: "1", Role: c.role, Scope: scopeOf(c.role)}
+		got, reason := v.Authorise(principal, c.body)
 		if got != c.want {
 			t.Errorf("%s: %d (%s) instead of %d", c.what, got, reason, c.want)
 		}

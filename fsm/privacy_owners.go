@@ -215,9 +215,9 @@ func (x *Owners) Belongings(customer string) *fsmpb.Belongings {
 	return belongings
 }
 
-// Watch returns an Eraser for the spellings of a name. Whenever the Eraser finds the name in a hosted customer's
-// records, it adds that customer to the set customers.
-func (x *Owners) Watch(spellings []string, customers map[string]bool) *trail.Eraser {
+// TrackingEraser returns an Eraser for the spellings of a name. Whenever the Eraser finds the name in a hosted
+// customer's records, it adds that customer to the set customers.
+func (x *Owners) TrackingEraser(spellings []string, customers map[string]bool) *trail.Eraser {
 	eraser := trail.EraserOf(spellings, nil)
 	eraser.OnMatch = func(at *trail.Location) {
 		if customer := x.locationOwner(at); customer != "" && !customers[customer] && x.tables.IsHosted(customer) {

@@ -425,10 +425,10 @@ func (f *erasurePass) eraseInDeliveries() {
 
 // eraseInAddresses deletes the contact addresses of contracts and the operators' address, if they contain a name.
 func (f *erasurePass) eraseInAddresses() {
-	for _, x := range f.ResponsibleTable.Rows.Values() {
+	for _, x := range f.ContactTable.Rows.Values() {
 		f.location = f.resolveLocation(trail.Location{Contract: x.Contract})
 		_, record := x.Message(nil)
-		erase(f, record, func(store.Message) { f.ResponsibleTable.Delete(&f.Checksum, x.Contract) })
+		erase(f, record, func(store.Message) { f.ContactTable.Delete(&f.Checksum, x.Contract) })
 	}
 	f.location = new(trail.Location)
 	m := store.Edit(f.Meta)

@@ -214,10 +214,10 @@ func (s *State) keepTokensAndCustomers(present *View, otherCluster bool) {
 	s.contracts().CarryOverCustomers(present.CustomerTable.Rows.Values())
 }
 
-// dropOutsideKnowledge drops what the backup knows about other machines, which is out of date: the home nodes (anchors)
+// dropOutsideKnowledge drops what the backup knows about other machines, which is out of date: the home nodes
 // of leases, the observations of monitored servers, and the positions in those servers' logs.
 func (s *State) dropOutsideKnowledge() {
-	s.seats().DropAllAnchors()
+	s.seats().DropAllHomeNodes()
 	s.seats().ExpireSightings(math.MaxInt64)
 	s.seats().ClearLogCursors()
 }
@@ -228,8 +228,8 @@ func (s *State) recordRestoration(r Restoration) {
 	s.Position = 0
 	s.RecountIndex = r.Index
 	outcome := &fsmpb.Outcome{Index: s.LastIndex, Term: s.LastTerm}
-	const reusedID = false
-	s.trail().RecordWrite(trail.RequestKey(r.Actor, r.RequestID), r.Actor, r.Backup.auditBody(), outcome, reusedID)
+	const idNotReused = false
+	s.trail().RecordWrite(trail.RequestKey(r.Actor, r.RequestID), r.Actor, r.Backup.auditBody(), outcome, idNotReused)
 }
 
 // mergeIdentity gives the restored state the present cluster's id and keys.
@@ -378,6 +378,6 @@ func (s *State) PrepareRecovery(nowMs int64) {
 	s.seats().NoteForgotten(lastLease, nowMs)
 	if s.Follows(rules.HoldersLearnOfRestores) {
 		// The lost nodes will never confirm that a lease has ended (rule S5).
-		s.seats().DropAllAnchors()
+		s.seats().DropAllHomeNodes()
 	}
 }

@@ -100,7 +100,7 @@ func replacedSettings(t *tables, _ *fsmpb.PutSettings) (what string, revision ui
 	return "the settings", t.Meta.Settings.Revision()
 }
 
-func replacedResponsible(t *tables, cmd *fsmpb.SetResponsible) (what string, revision uint64) {
+func replacedContact(t *tables, cmd *fsmpb.SetResponsible) (what string, revision uint64) {
 	if c, ok := t.ContractTable.Get(cmd.GetContract()); ok {
 		return "the responsible address of contract " + c.Key(), AddressRevision(t.ContractContact(c.Key()))
 	}

@@ -46,7 +46,7 @@ func goldenSeats(t TB) []goldenEntry {
 	plainly := func(*fsmpb.Checkout) {}
 	return []goldenEntry{
 		{"admit_vendor", 0, AddVendorBody("south", key)},
-		{"change_vendor_keys", 0, StatementBody(t, KeyStatement(Epoch.AddDate(2, 0, 0), NewKey(44), nil), key)},
+		{"change_vendor_keys", 0, RotationBody(t, KeyRotation(Epoch.AddDate(2, 0, 0), NewKey(44), nil), key)},
 		{"put_contract", 0, contract("may", 1, 0)},
 		{"put_contract", 0, contract("october", 1, 0)},
 		{"put_contract", 0, contract("may", 2, 20)},

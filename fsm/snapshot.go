@@ -203,7 +203,7 @@ func (s *State) load(r *fsmpb.Record) error {
 	case *fsmpb.Record_LicenseRequest:
 		return s.accounts().LoadLicenseRequest(k.LicenseRequest)
 	case *fsmpb.Record_Responsible:
-		return s.notices().LoadResponsible(k.Responsible)
+		return s.notices().LoadContact(k.Responsible)
 	case *fsmpb.Record_Episode:
 		return s.accounts().LoadEpisode(k.Episode)
 	case *fsmpb.Record_Notice:

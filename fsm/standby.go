@@ -127,6 +127,6 @@ func (v *View) StandbyRequests(node string, c *fsmpb.Command, cmd *fsmpb.Checkou
 	}
 	s.Actor = c.Actor
 	s.Command = c
-	site, _, _ := seats.SplitAnchor(node) // node includes the name of its site
+	site, _, _ := seats.SplitHomeNodeName(node) // node includes the name of its site
 	return s.seats().StandbyRequests(cmd, site)
 }

@@ -49,7 +49,7 @@ func (t *tables) stored() []store.Stored {
 		store.Rows(&t.AccountTable),
 		store.Rows(&t.StageTable),
 		store.Rows(&t.RequestTable),
-		store.Rows(&t.ResponsibleTable),
+		store.Rows(&t.ContactTable),
 		store.Rows(&t.EpisodeTable),
 		store.Rows(&t.NoticeTable),
 		store.Rows(&t.TokenTable),

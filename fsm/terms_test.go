@@ -155,14 +155,14 @@ func TestLimitedVendorKeys(t *testing.T) {
 	r := NewReplica(t)
 	reseller := NewKey(20)
 	limited := func(issued time.Time, seats uint64) signed.Statement {
-		s := KeyStatement(issued, reseller, nil)
+		s := KeyRotation(issued, reseller, nil)
 		s.Limits = &signed.Limits{
 			Customers: []string{"ProMyze customer"}, Users: map[string]uint64{"primary": 5},
 			Products: map[string]uint64{"cad": seats}, Until: Epoch.AddDate(1, 0, 0),
 		}
 		return s
 	}
-	first := StatementBody(t, limited(Epoch, 10), VendorKey)
+	first := RotationBody(t, limited(Epoch, 10), VendorKey)
 	r.Must(first)
 	revision := uint64(0)
 	sell := func(change func(*signed.Contract)) *fsmpb.Body {
@@ -186,18 +186,18 @@ func TestLimitedVendorKeys(t *testing.T) {
 			t.Errorf("%s: got %v, want an error that names this term", what, x)
 		}
 	}
-	r.MustFail(refusals.VendorKeyLimited, StatementBody(t, KeyStatement(Epoch, NewKey(21), nil), reseller))
-	r.MustFail(refusals.VendorKeyLimited, StatementBody(t, KeyStatement(Epoch, NewKey(21), reseller), reseller))
+	r.MustFail(refusals.VendorKeyLimited, RotationBody(t, KeyRotation(Epoch, NewKey(21), nil), reseller))
+	r.MustFail(refusals.VendorKeyLimited, RotationBody(t, KeyRotation(Epoch, NewKey(21), reseller), reseller))
 	r.Now = Epoch.AddDate(0, 0, 1)
-	r.Must(StatementBody(t, limited(r.Now, 9), VendorKey))
+	r.Must(RotationBody(t, limited(r.Now, 9), VendorKey))
 	r.Must(first)
 	r.MustFail(refusals.VendorKeyLimited, sell(func(*signed.Contract) {}))
 	// One unlimited key must remain, so that the vendor can still change keys.
-	own := KeyStatement(r.Now.Add(time.Second), VendorKey, nil)
+	own := KeyRotation(r.Now.Add(time.Second), VendorKey, nil)
 	own.Limits = limited(r.Now, 1).Limits
-	r.MustFail(refusals.LastVendorKey, StatementBody(t, own, VendorKey))
-	r.MustFail(refusals.LastVendorKey, StatementBody(t, KeyStatement(r.Now, nil, VendorKey), VendorKey))
-	r.Must(StatementBody(t, KeyStatement(r.Now, nil, reseller), reseller))
+	r.MustFail(refusals.LastVendorKey, RotationBody(t, own, VendorKey))
+	r.MustFail(refusals.LastVendorKey, RotationBody(t, KeyRotation(r.Now, nil, VendorKey), VendorKey))
+	r.Must(RotationBody(t, KeyRotation(r.Now, nil, reseller), reseller))
 	CheckRestored(t, r.State)
 }
 

@@ -45,16 +45,16 @@ func (s *State) createToken(cmd *fsmpb.CreateToken) (fsmpb.Result, *fsmpb.Refusa
 	}
 	s.Counters.LastToken++
 	token := &tokens.Token{
-		ID:           s.Counters.LastToken,
-		Name:         cmd.Name,
-		Role:         role,
-		Scope:        scope,
-		Person:       cmd.Person,
-		CreatedMs:    s.Now.WallMs,
-		ExpiryMs:     cmd.ExpiryMs,
-		MaxLeases:    cmd.MaxLeases,
-		MaxTickets:   cmd.MaxTickets,
-		MaxHeadStart: cmd.MaxHeadStart,
+		ID:          s.Counters.LastToken,
+		Name:        cmd.Name,
+		Role:        role,
+		Scope:       scope,
+		Person:      cmd.Person,
+		CreatedMs:   s.Now.WallMs,
+		ExpiryMs:    cmd.ExpiryMs,
+		MaxLeases:   cmd.MaxLeases,
+		MaxTickets:  cmd.MaxTickets,
+		MaxPriority: cmd.MaxHeadStart,
 	}
 	copy(token.Hash[:], cmd.Hash)
 	if s.Meta.Rules >= rules.Revision3 {
@@ -99,13 +99,13 @@ func (s *State) limitToken(cmd *fsmpb.LimitToken) (fsmpb.Result, *fsmpb.Refusal)
 	token := store.Edit(old)
 	token.MaxLeases = lists.ValueOr(cmd.MaxLeases, token.MaxLeases)
 	token.MaxTickets = lists.ValueOr(cmd.MaxTickets, token.MaxTickets)
-	token.MaxHeadStart = lists.ValueOr(cmd.MaxHeadStart, token.MaxHeadStart)
+	token.MaxPriority = lists.ValueOr(cmd.MaxHeadStart, token.MaxPriority)
 	if len(cmd.Pools) > 0 {
 		token.Scope.Pools = slices.Sorted(slices.Values(cmd.Pools))
 		token.PoolChanges++
 	}
 	err := errors.Join(
-		tokens.CheckTokenLimits(token.Role, token.MaxLeases, token.MaxTickets, token.MaxHeadStart),
+		tokens.CheckTokenLimits(token.Role, token.MaxLeases, token.MaxTickets, token.MaxPriority),
 		roles.CheckRole(token.Role, token.Scope),
 	)
 	if err != nil {

@@ -65,7 +65,7 @@ func (s *State) dropContract(c *contracts.Contract) {
 		s.accounts().DropLicenseRequest(r)
 	}
 	store.DeleteWithPrefix(&s.Checksum, s.ShareTable, store.NameKey(c.Key(), ""))
-	s.ResponsibleTable.Delete(&s.Checksum, c.Key())
+	s.ContactTable.Delete(&s.Checksum, c.Key())
 	for _, kind := range []notices.NoticeKind{notices.ContractExpires, notices.GraceBegun, notices.ContractOver} {
 		sent := &sentNotice{Kind: kind, Name: c.Key()}
 		s.sentNotices.Delete(&s.Checksum, sent.key())

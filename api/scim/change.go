@@ -130,9 +130,9 @@ func (c *change) setAttributes(op string, attributes object) error {
 	if err != nil {
 		return err
 	}
-	const isOperationPath = false
+	const notOperationPath = false
 	for _, name := range slices.Sorted(maps.Keys(attributes)) {
-		if err := c.setAttribute(name, op, attributes[name], isOperationPath); err != nil {
+		if err := c.setAttribute(name, op, attributes[name], notOperationPath); err != nil {
 			return err
 		}
 	}

@@ -51,8 +51,8 @@ func (s settings) runRound(ctx context.Context, round int, into *results) error 
 			if len(loads) == 0 {
 				continue
 			}
-			const overTLS = false
-			err := s.withSystem(ctx, name, overTLS, func(sys system) error {
+			const withoutTLS = false
+			err := s.withSystem(ctx, name, withoutTLS, func(sys system) error {
 				for _, spec := range loads {
 					got, err := measure(ctx, sys, spec, s.loadFor(spec))
 					if err != nil {

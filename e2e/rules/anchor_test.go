@@ -12,7 +12,7 @@ import (
 
 type rideOutKey struct{}
 
-func (m *machine) HomeNodeName() string { return seats.AnchorName("", m.ID(), 0) }
+func (m *machine) HomeNodeName() string { return seats.HomeNodeName("", m.ID(), 0) }
 
 func (p *player) cmdRideOut(_ *testscript.TestScript, args []string) {
 	p.ctx = context.WithValue(p.ctx, rideOutKey{}, args[0] == "yes")
@@ -22,8 +22,8 @@ func (p *player) cmdRideOut(_ *testscript.TestScript, args []string) {
 func (p *player) cmdConfirm(ts *testscript.TestScript, _ []string) {
 	if n, ok := p.target.(*nodes); ok {
 		n.eventually("the anchors confirm", func() error {
-			if v := n.view(ts); len(v.DueAnchors(v.Clock().LeaseMs())) > 0 {
-				return fmt.Errorf("%q have not", v.DueAnchors(v.Clock().LeaseMs()))
+			if v := n.view(ts); len(v.DueHomeNodes(v.Clock().LeaseMs())) > 0 {
+				return fmt.Errorf("%q have not", v.DueHomeNodes(v.Clock().LeaseMs()))
 			}
 			return nil
 		})

@@ -266,7 +266,7 @@ func TestAccountRows(t *testing.T) {
 	for name, n := range map[string]int{
 		"accounts": r.State.AccountTable.Len(), "stages": r.State.StageTable.Len(),
 		"requests":     r.State.RequestTable.Len(),
-		"responsibles": r.State.ResponsibleTable.Len(),
+		"responsibles": r.State.ContactTable.Len(),
 		"episodes":     r.State.EpisodeTable.Len(), "notices": r.State.NoticeTable.Len(),
 		"orphans": r.State.Orphans.Len(),
 	} {

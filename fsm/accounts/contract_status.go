@@ -21,22 +21,23 @@ type ContractStatus struct {
 	KeyRevoked bool
 	// NotStarted is true if the contract has not started yet.
 	NotStarted bool
-	// Unproven is true if the vendor has bound the contract to a signing key, but no chain of key rotation records
-	// leads from that key to the cluster's current one. The cluster then can't prove that the contract is its own.
-	Unproven bool
+	// BindingUnproven is true if the vendor has bound the contract to a signing key, but no chain of key rotation
+	// records leads from that key to the cluster's current one. The cluster then can't prove that the contract is its
+	// own.
+	BindingUnproven bool
 }
 
 func (t *Tables) contractStatus(c *contracts.Contract) ContractStatus {
 	group := t.GroupOf(c.Key())
 	allocated := group.Charge(c.Key(), t.allocatedIn(group))
 	return ContractStatus{
-		Contract:   c,
-		Allocated:  allocated,
-		Over:       allocated.Above(c.Users),
-		Ended:      c.HasEnded(t.Now),
-		KeyRevoked: t.SignerRevoked(c),
-		NotStarted: t.Now.WallMs < c.StartMs(),
-		Unproven:   c.Binding != "" && t.ProofChain(c) == nil,
+		Contract:        c,
+		Allocated:       allocated,
+		Over:            allocated.Above(c.Users),
+		Ended:           c.HasEnded(t.Now),
+		KeyRevoked:      t.SignerRevoked(c),
+		NotStarted:      t.Now.WallMs < c.StartMs(),
+		BindingUnproven: c.Binding != "" && t.ProofChain(c) == nil,
 	}
 }
 

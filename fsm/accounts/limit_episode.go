@@ -115,7 +115,7 @@ func (t *Tables) AreaNotice(kind notices.NoticeKind, i *Instance, area string) *
 // address of the contract that keeps the instance working, unless an administrator has set an address for the ended
 // contract.
 func (t *Tables) instanceContact(i *Instance) string {
-	_, setByAdministrator := t.ResponsibleTable.Get(i.Contract)
+	_, setByAdministrator := t.ContactTable.Get(i.Contract)
 	if setByAdministrator || !t.ContractNamed(i.Contract).HasEnded(t.Now) {
 		return t.ContractContact(i.Contract)
 	}

@@ -40,8 +40,8 @@ func (s *State) checkBinding(old, next *Contract) *fsmpb.Refusal {
 // signing key. These are the key rotation record that limits the signer (if any), the binding, and the
 // successors of the bound key. There are no documents unless the contract is bound to this cluster.
 func (t *Tables) Origin(contract string) (binding string, documents []string) {
-	const untilMs, allRotations = 0, false
-	return t.OriginUntil(contract, untilMs, allRotations)
+	const untilMs, notAllRotations = 0, false
+	return t.OriginUntil(contract, untilMs, notAllRotations)
 }
 
 // OriginUntil is like Origin, for a proof that must stay valid until untilMs. A binding ends with its revision, so the
@@ -63,8 +63,8 @@ func (t *Tables) OriginUntil(contract string, untilMs int64, allRotations bool) 
 	documents = t.ProofChain(c)
 	if documents != nil && allRotations {
 		// Replace the single record before the binding, if there is one, with the whole chain.
-		const forOlderPrograms = false
-		rotations := t.VendorKeysOf(c.Vendor).RotationChain(c.Signer, forOlderPrograms)
+		const wholeChain = false
+		rotations := t.VendorKeysOf(c.Vendor).RotationChain(c.Signer, wholeChain)
 		fromBinding := documents[slices.Index(documents, c.Binding):]
 		documents = slices.Concat(rotations, fromBinding)
 	}

@@ -37,7 +37,7 @@ func TestContractIsForOneCluster(t *testing.T) {
 // binding for them.
 func TestBindingIsForItsContract(t *testing.T) {
 	r := NewReplica(t)
-	r.Must(StatementBody(t, KeyStatement(Epoch, StrangerKey, nil), VendorKey))
+	r.Must(RotationBody(t, KeyRotation(Epoch, StrangerKey, nil), VendorKey))
 	contract := NewContract("acme", 1, PrimaryUsers(1))
 	genuine := BoundContractBody(t, contract, VendorKey, ClusterKey)
 	r.Must(genuine)
@@ -71,7 +71,8 @@ func TestSuccessorsLeadToTheCurrentKey(t *testing.T) {
 
 	r.Must(RetireKeyBody(signed.KeyID(PublicKey(ClusterKey))))
 	checkOrigin(t, r.State, "acme", 0)
-	if x, _ := r.State.View().Contract("acme"); !x.Unproven || x.BoundTo() != signed.KeyID(PublicKey(ClusterKey)) {
+	if x, _ := r.State.View().Contract("acme"); !x.BindingUnproven ||
+		x.BoundTo() != signed.KeyID(PublicKey(ClusterKey)) {
 		t.Errorf("the contract should say that nothing leads from %s: %+v", x.BoundTo(), x)
 	}
 	checkOrigin(t, r.State, "late", 2)

@@ -23,7 +23,7 @@ func day(n int) time.Time { return epoch.AddDate(0, 0, n) }
 
 func admit(s *contracts.State, name string) *fsmpb.Refusal {
 	public := vendorKey.Public().(ed25519.PublicKey)
-	_, refusal := s.AdmitVendor(&fsmpb.AdmitVendor{Name: name, Keys: [][]byte{public}})
+	_, refusal := s.AddVendor(&fsmpb.AdmitVendor{Name: name, Keys: [][]byte{public}})
 	return refusal
 }
 

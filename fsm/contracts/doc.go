@@ -11,7 +11,7 @@
 //     limits with quotas (customer_quota.go).
 //
 // The state names a contract by its key, which is VENDOR:ID, or the bare id for the cluster's first vendor. A pool
-// of shared resources, such as test rigs, has an unsigned contract of the vendor "own" (own_seats.go).
+// of shared resources, such as test rigs, has an unsigned contract of the vendor "own" (resources.go).
 //
 // [Tables] answers queries, and [State] changes the tables. Loading a contract also affects pools and instances,
 // so that command is in package fsm. Start reading at contract.go, and then follow putContract of package fsm

@@ -200,9 +200,9 @@ func (g Group) AreaHasEnded(area string, now base.Clock) (ended bool) {
 	return ended
 }
 
-// InstanceProver returns the key of the contract with which a group's instances prove that the vendor has licensed this
-// cluster. It is the longest-lasting contract that is bound to the cluster (rule C6).
-func (t *Tables) InstanceProver(contract string) string {
+// InstanceProofContract returns the key of the contract with which a group's instances prove that the vendor has
+// licensed this cluster. It is the longest-lasting contract that is bound to the cluster (rule C6).
+func (t *Tables) InstanceProofContract(contract string) string {
 	bound := t.GroupOf(contract).filterOrAll(func(c *Contract) bool { return t.ProofChain(c) != nil })
 	return bound.Longest(t.Now).Key()
 }

@@ -31,8 +31,8 @@ type VendorRow struct {
 	ID, Name string
 	// Keys is empty for the first vendor, whose keys are in base.Meta.
 	Keys base.VendorKeys
-	// admittedMs and RemovedMs are wall times. RemovedMs is 0 unless the vendor is removed.
-	admittedMs, RemovedMs int64
+	// addedMs and RemovedMs are wall times. RemovedMs is 0 unless the vendor is removed.
+	addedMs, RemovedMs int64
 	store.Hashed
 }
 
@@ -42,7 +42,7 @@ func (x *VendorRow) Message(*store.Encoder) (store.RecordKind, store.Message) {
 		Id:         x.ID,
 		Name:       x.Name,
 		Keys:       lists.Map(x.Keys, base.VendorKey.Proto),
-		AdmittedMs: x.admittedMs,
+		AdmittedMs: x.addedMs,
 		RemovedMs:  x.RemovedMs,
 	}
 }
@@ -53,7 +53,7 @@ func (s *State) LoadVendor(r *fsmpb.VendorRecord) error {
 	if err != nil {
 		return store.Damaged(fmt.Errorf("vendor %q: %w", r.Name, err))
 	}
-	s.SetVendor(&VendorRow{ID: r.Id, Name: r.Name, Keys: keys, admittedMs: r.AdmittedMs, RemovedMs: r.RemovedMs})
+	s.SetVendor(&VendorRow{ID: r.Id, Name: r.Name, Keys: keys, addedMs: r.AdmittedMs, RemovedMs: r.RemovedMs})
 	return nil
 }
 
@@ -122,7 +122,7 @@ func (t *Tables) VendorStatus(x *VendorRow) *fsmpb.VendorStatus {
 	return &fsmpb.VendorStatus{
 		Name:       x.Name,
 		Keys:       lists.Map(t.VendorKeysOf(x.ID).Active(), base.VendorKey.ID),
-		AdmittedMs: x.admittedMs,
+		AdmittedMs: x.addedMs,
 		RemovedMs:  x.RemovedMs,
 	}
 }

@@ -16,17 +16,17 @@ import (
 // The first vendor is the one with whose keys the cluster was created. Its id is empty. Every vendor that is added
 // later has its name as its id.
 
-// AdmitVendor adds a vendor (rule V1). Adding it again changes nothing, unless it was removed.
-func (s *State) AdmitVendor(cmd *fsmpb.AdmitVendor) (fsmpb.Result, *fsmpb.Refusal) {
+// AddVendor adds a vendor (rule V1). Adding it again changes nothing, unless it was removed.
+func (s *State) AddVendor(cmd *fsmpb.AdmitVendor) (fsmpb.Result, *fsmpb.Refusal) {
 	keys, keysErr := parseVendorKeys(cmd.Keys)
 	if old, known := s.FindVendor(cmd.Name); known && keysErr == nil {
-		return s.readmitVendor(old, keys)
+		return s.addVendorAgain(old, keys)
 	}
 	nameErr := checkNewVendorName("name", cmd.Name)
 	if err := errors.Join(nameErr, keysErr); err != nil {
 		return nil, refusals.BadInput(err)
 	}
-	vendor := &VendorRow{ID: cmd.Name, Name: cmd.Name, Keys: keys, admittedMs: s.Now.WallMs}
+	vendor := &VendorRow{ID: cmd.Name, Name: cmd.Name, Keys: keys, addedMs: s.Now.WallMs}
 	if refusal := s.admissionRefusal(vendor); refusal != nil {
 		return nil, refusal
 	}
@@ -89,10 +89,10 @@ func (t *Tables) VendorNameRefusal(name string, except *VendorRow) *fsmpb.Refusa
 	return nil
 }
 
-// readmitVendor handles a vendor that is added again. If the vendor was removed, it comes back with the keys and
-// contracts that it had. readmitVendor accepts no new key, and revives no revoked one, because only the vendor changes
+// addVendorAgain handles a vendor that is added again. If the vendor was removed, it comes back with the keys and
+// contracts that it had. addVendorAgain accepts no new key, and revives no revoked one, because only the vendor changes
 // its keys (rule C2).
-func (s *State) readmitVendor(old *VendorRow, keys base.VendorKeys) (fsmpb.Result, *fsmpb.Refusal) {
+func (s *State) addVendorAgain(old *VendorRow, keys base.VendorKeys) (fsmpb.Result, *fsmpb.Refusal) {
 	isNew := func(k base.VendorKey) bool { return s.VendorKeysOf(old.ID).IndexOf(k.ID()) < 0 }
 	if slices.ContainsFunc(keys, isNew) {
 		return nil, refusals.New(refusals.VendorExists, "vendor", old.Name)
@@ -101,7 +101,7 @@ func (s *State) readmitVendor(old *VendorRow, keys base.VendorKeys) (fsmpb.Resul
 	var restoredContracts uint64
 	if old.RemovedMs != 0 {
 		vendor = store.Edit(old)
-		vendor.admittedMs = s.Now.WallMs
+		vendor.addedMs = s.Now.WallMs
 		vendor.RemovedMs = 0
 		s.SetVendor(vendor)
 		restoredContracts = s.restoreVendorContracts(vendor.ID)

@@ -36,11 +36,11 @@ func TestEndorsementsModel(t *testing.T) {
 		var leads [5][5]bool
 		for range 10 {
 			by, adds := anyKey.Draw(t, "by"), anyKey.Draw(t, "adds")
-			s := KeyStatement(r.Now, keys[adds], nil)
+			s := KeyRotation(r.Now, keys[adds], nil)
 			if by != adds && rapid.IntRange(0, 3).Draw(t, "replaces") == 0 {
-				s = KeyStatement(r.Now, keys[adds], keys[by])
+				s = KeyRotation(r.Now, keys[adds], keys[by])
 			}
-			if r.Do(StatementBody(t, s, keys[by])).Refusal == nil {
+			if r.Do(RotationBody(t, s, keys[by])).Refusal == nil {
 				leads[by][adds] = true
 			}
 		}
@@ -69,25 +69,25 @@ func TestEndorsementsModel(t *testing.T) {
 // C9: after a theft, the stolen key can still endorse its replacement, and do nothing else.
 func TestStolenKeyEndorsesItsReplacement(t *testing.T) {
 	r, stolen, fresh := NewReplica(t), NewKey(11), NewKey(12)
-	r.Must(StatementBody(t, KeyStatement(r.Now, stolen, nil), VendorKey))
-	r.Must(StatementBody(t, KeyStatement(r.Now, fresh, stolen), VendorKey))
+	r.Must(RotationBody(t, KeyRotation(r.Now, stolen, nil), VendorKey))
+	r.Must(RotationBody(t, KeyRotation(r.Now, fresh, stolen), VendorKey))
 	r.Must(BoundContractBody(t, NewContract("acme", 1, map[string]uint64{"primary": 1}), fresh, ClusterKey))
-	r.MustFail(refusals.VendorKeyRevoked, StatementBody(t, KeyStatement(r.Now, NewKey(13), nil), stolen))
-	r.MustFail(refusals.VendorKeyRevoked, StatementBody(t, KeyStatement(r.Now, VendorKey, fresh), stolen))
+	r.MustFail(refusals.VendorKeyRevoked, RotationBody(t, KeyRotation(r.Now, NewKey(13), nil), stolen))
+	r.MustFail(refusals.VendorKeyRevoked, RotationBody(t, KeyRotation(r.Now, VendorKey, fresh), stolen))
 	if binding, documents := r.State.View().OriginUntil("acme", 0, true); accepts(t, stolen, binding, documents) {
 		t.Fatal("nothing leads from the stolen key to the new one")
 	}
 
-	plain := KeyStatement(r.Now, fresh, nil)
+	plain := KeyRotation(r.Now, fresh, nil)
 	older := plain
 	older.Limits = signed.NominalLimits()
 	// Older programs get the statement with limits, until a later one withdraws it.
-	later := KeyStatement(r.Now.Add(time.Second), fresh, nil)
+	later := KeyRotation(r.Now.Add(time.Second), fresh, nil)
 	for _, step := range []struct {
 		statement signed.Statement
 		links     int
 	}{{plain, 1}, {older, 2}, {plain, 2}, {later, 1}, {older, 1}} {
-		r.Must(StatementBody(t, step.statement, stolen))
+		r.Must(RotationBody(t, step.statement, stolen))
 		checkOrigin(t, r.State, "acme", step.links)
 		binding, documents := r.State.View().OriginUntil("acme", 0, true)
 		if !accepts(t, stolen, binding, documents) || !accepts(t, fresh, binding, documents) {
@@ -102,8 +102,8 @@ func TestStolenKeyEndorsesItsReplacement(t *testing.T) {
 func TestEndorsementsAreBounded(t *testing.T) {
 	r, added := NewReplica(t), NewKey(10)
 	for n := range byte(base.MaxEndorsements + 1) {
-		r.Must(StatementBody(t, KeyStatement(r.Now, NewKey(11+n), nil), VendorKey))
-		r.Must(StatementBody(t, KeyStatement(r.Now, added, nil), NewKey(11+n)))
+		r.Must(RotationBody(t, KeyRotation(r.Now, NewKey(11+n), nil), VendorKey))
+		r.Must(RotationBody(t, KeyRotation(r.Now, added, nil), NewKey(11+n)))
 	}
 	keys := r.State.Meta.VendorKeys
 	Equal(t, "endorsements", len(keys[keys.IndexOf(signed.KeyID(PublicKey(added)))].Endorsements), base.MaxEndorsements)

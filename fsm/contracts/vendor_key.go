@@ -93,7 +93,7 @@ func (s *State) ChangeVendorKeys(cmd *fsmpb.ChangeVendorKeys) (fsmpb.Result, *fs
 	}
 	refusal := cmp.Or(
 		s.VendorRemovedRefusal(vendor),
-		s.statementRefusal(vendor, statement, signer),
+		s.rotationRefusal(vendor, statement, signer),
 	)
 	if refusal != nil {
 		return nil, refusal
@@ -154,8 +154,8 @@ func (s *State) newVendorKeyEntry(
 	return entry
 }
 
-// statementRefusal checks whether a correctly signed key rotation record may be applied.
-func (s *State) statementRefusal(vendor string, statement *signed.Statement, signer string) *fsmpb.Refusal {
+// rotationRefusal checks whether a correctly signed key rotation record may be applied.
+func (s *State) rotationRefusal(vendor string, statement *signed.Statement, signer string) *fsmpb.Refusal {
 	keys := s.VendorKeysOf(vendor)
 	if keys.Revoked(signer) {
 		// A revoked key may still sign a key that is in force (rule C9).

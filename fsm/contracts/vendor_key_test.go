@@ -66,7 +66,7 @@ func TestVendorKeyModel(t *testing.T) {
 				if revokes != 0 {
 					revoke = NewKey(byte(revokes))
 				}
-				s := KeyStatement(r.Now, add, revoke)
+				s := KeyRotation(r.Now, add, revoke)
 				if rapid.IntRange(0, 9).Draw(t, "late") == 0 {
 					s.Issued, s.Expiry = r.Now.AddDate(0, 0, -2), r.Now
 				}
@@ -97,7 +97,7 @@ func TestVendorKeyModel(t *testing.T) {
 				case inForce()+gain-loss == 0:
 					want = "last_vendor_key"
 				}
-				if got := r.Do(StatementBody(t, s, NewKey(byte(by)))).Refusal.GetCode(); got != want {
+				if got := r.Do(RotationBody(t, s, NewKey(byte(by)))).Refusal.GetCode(); got != want {
 					t.Fatalf("key %d adds %d, revokes %d: %q instead of %q; %v", by, adds, revokes, got, want, list)
 				}
 				if want != "" {
@@ -170,7 +170,7 @@ func TestVendorKeyModel(t *testing.T) {
 func TestVendorKeysTellWhoChangedThem(t *testing.T) {
 	r := NewBareReplica(t)
 	r.Now = r.Now.Add(time.Hour)
-	o := r.Do(StatementBody(t, KeyStatement(r.Now, NewKey(5), VendorKey), VendorKey))
+	o := r.Do(RotationBody(t, KeyRotation(r.Now, NewKey(5), VendorKey), VendorKey))
 	if o.Refusal != nil {
 		t.Fatalf("got %v, want success", o.Refusal)
 	}
@@ -200,7 +200,7 @@ func TestVendorKeysAreBounded(t *testing.T) {
 		if revokes != 0 {
 			old = NewKey(byte(revokes))
 		}
-		return r.Do(StatementBody(t, KeyStatement(r.Now, NewKey(byte(n)), old), VendorKey))
+		return r.Do(RotationBody(t, KeyRotation(r.Now, NewKey(byte(n)), old), VendorKey))
 	}
 	for n := 10; len(r.State.Meta.VendorKeys.Active()) < base.MaxKeys; n++ {
 		if o := add(n, 0); o.Refusal != nil {
@@ -220,7 +220,7 @@ func TestVendorKeysAreBounded(t *testing.T) {
 	if o := add(9, last); o.Refusal.GetCode() != "vendor_key_limit_reached" {
 		t.Errorf("one more in all: %v", o)
 	}
-	if o := r.Do(StatementBody(t, KeyStatement(r.Now, nil, NewKey(byte(last))), VendorKey)); o.Refusal != nil {
+	if o := r.Do(RotationBody(t, KeyRotation(r.Now, nil, NewKey(byte(last))), VendorKey)); o.Refusal != nil {
 		t.Errorf("revoking goes on: %v", o.Refusal)
 	}
 	CheckDigest(t, r.State)
@@ -305,7 +305,7 @@ func TestRestoringWhatARevokedKeySigned(t *testing.T) {
 		"there is a later revision": {[]*fsmpb.Body{sign(2, 9, next)}, "", 9, false},
 	} {
 		run := &BareReplica{T: t, State: MustRestore(t, backup), Now: old.Now, Index: old.Index}
-		run.Do(StatementBody(t, KeyStatement(run.Now, next, stolen), stolen))
+		run.Do(RotationBody(t, KeyRotation(run.Now, next, stolen), stolen))
 		for _, body := range c.since {
 			if o := run.Do(body); o.Refusal != nil {
 				t.Fatalf("%s: got %v, want success", name, o.Refusal)
@@ -330,7 +330,7 @@ func TestRestoringWhatARevokedKeySigned(t *testing.T) {
 	forged := NewBareReplica(t)
 	forged.Do(sign(7, 1000, stolen))
 	run := &BareReplica{T: t, State: MustRestore(t, backup), Now: old.Now, Index: old.Index}
-	run.Do(StatementBody(t, KeyStatement(run.Now, next, stolen), stolen))
+	run.Do(RotationBody(t, KeyRotation(run.Now, next, stolen), stolen))
 	err := MustRestore(t, SnapshotBytes(t, forged.State.View())).TakeOverFrom(run.State.View(), fsm.Restoration{
 		Index: 90, Term: 1, NowMs: run.Now.UnixMilli(), Actor: Actor, RequestID: "r",
 	})
@@ -395,7 +395,7 @@ func TestBackupWithARevokedKeysContract(t *testing.T) {
 	r := ChoiceReplica(t)
 	r.Must(AddVendorBody("north", NorthKey, NorthDeskKey))
 	r.Must(ContractBody(MustSign(t, NewContract("acme", 1, PrimaryUsers(2)), NorthDeskKey)))
-	revocation := StatementBody(t, KeyStatement(r.Now, nil, NorthDeskKey), NorthKey)
+	revocation := RotationBody(t, KeyRotation(r.Now, nil, NorthDeskKey), NorthKey)
 	r.Must(revocation)
 	backup := SnapshotBytes(t, r.State.View())
 

@@ -55,7 +55,7 @@ func TestVendorsModel(t *testing.T) {
 				by, k := key.Draw(t, "by"), key.Draw(t, "key")
 				// C9: even a revoked key may endorse a key of its vendor that is in force.
 				done := signs(by) && owner[k] == "" || signs(k) && owner[k] == owner[by]
-				if v := owner[by]; expect(StatementBody(t, KeyStatement(r.Now, keys[k], nil), keys[by]), done) &&
+				if v := owner[by]; expect(RotationBody(t, KeyRotation(r.Now, keys[k], nil), keys[by]), done) &&
 					owner[k] == "" {
 					owner[k], ranks[v] = v, append(ranks[v], k)
 				}
@@ -64,7 +64,7 @@ func TestVendorsModel(t *testing.T) {
 				by, k := key.Draw(t, "by"), key.Draw(t, "key")
 				rank := ranks[owner[by]]
 				left := slices.ContainsFunc(rank, func(other int) bool { return other != k && !revoked[other] })
-				if expect(StatementBody(t, KeyStatement(r.Now, nil, keys[k]), keys[by]),
+				if expect(RotationBody(t, KeyRotation(r.Now, nil, keys[k]), keys[by]),
 					signs(by) && left && slices.Index(rank, k) >= slices.Index(rank, by)) {
 					revoked[k] = true
 				}
@@ -132,7 +132,7 @@ func TestVendorsOfABackup(t *testing.T) {
 	r := ThemisReplica(t)
 	r.Must(AddVendorBody("north", NorthKey, NorthDeskKey))
 	r.Must(ContractBody(MustSign(t, NewContract("themis", 1, PrimaryUsers(2)), NorthKey)))
-	r.Must(OwnPoolBody("rigs", 2, true))
+	r.Must(ResourcePoolBody("rigs", 2, true))
 	backup := SnapshotBytes(t, r.State.View())
 	empty := func() *Replica {
 		x, founding := &Replica{T: t, State: fsm.New(), Now: Epoch}, InitialiseBody()
@@ -144,7 +144,7 @@ func TestVendorsOfABackup(t *testing.T) {
 		len(v.Vendors(roles.Principal{Role: roles.Root})) != 2 {
 		t.Errorf("the restored contracts are %v, want 2 contracts and 2 vendors", v.Contracts("", 10))
 	}
-	r.Must(StatementBody(t, KeyStatement(r.Now, nil, NorthDeskKey), NorthKey))
+	r.Must(RotationBody(t, KeyRotation(r.Now, nil, NorthDeskKey), NorthKey))
 	r.Must(RemoveVendorBody("north"))
 	s := r.Restored(backup)
 	if !s.VendorKeysOf("north").Revoked(signed.KeyID(PublicKey(NorthDeskKey))) || len(s.View().Contracts("", 10)) != 2 {

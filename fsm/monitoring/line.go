@@ -73,7 +73,7 @@ func (s *State) matchLines(p *seats.Pool, f *fsmpb.ObservedFeature, log []*fsmpb
 	}
 
 	// Those seats become external leases. A last line takes the seats that no status line accounts for (rule O2).
-	unnamed := &statusLine{&fsmpb.ObservedLine{User: seats.UnnamedUser, Client: p.Watch.Server}, unaccounted}
+	unnamed := &statusLine{&fsmpb.ObservedLine{User: seats.UnnamedUser, Client: p.Monitoring.Server}, unaccounted}
 	ending, beginning := diffExternalLeases(external, append(all, unnamed), unaccounted)
 	s.replayLog(p, f, log, ending, beginning)
 

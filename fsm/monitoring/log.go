@@ -102,7 +102,7 @@ func (s *State) finishLog(cmd *fsmpb.Observe, logs featureLogs) {
 			continue
 		}
 		p, exists := s.PoolTable.Get(seats.MonitoredPoolName(cmd.Server, e.Feature))
-		if exists && p.Watch.GetServer() == cmd.Server && !p.Watch.Ignored && !s.PoolHasEnded(p) {
+		if exists && p.Monitoring.GetServer() == cmd.Server && !p.Monitoring.Ignored && !s.PoolHasEnded(p) {
 			// There is no status for this pool, and so no list of leases that end or begin.
 			s.replayLog(p, nil, events, nil, nil)
 		}

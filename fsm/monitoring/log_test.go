@@ -133,7 +133,7 @@ func TestLogDoesNotCountJobsTwice(t *testing.T) {
 	x.want(x.observation("", "out farm 1", "in farm 2"), "+farm1 -farm2")
 }
 
-func (x *observer) watch() *fsmpb.Watch { return x.State.PoolDefinition("cae.fem").Watch }
+func (x *observer) watch() *fsmpb.Watch { return x.State.PoolDefinition("cae.fem").Monitoring }
 
 // O9: each date gets its reminders once, although lmstat shows it only at times.
 func TestRemindersOfExpiringLicenses(t *testing.T) {

@@ -77,14 +77,14 @@ func (s *State) observeFeature(
 	p, exists := s.PoolTable.Get(seats.MonitoredPoolName(cmd.Server, f.Name))
 	switch {
 	case f.Ignored:
-		if exists && p.Watch.GetServer() == cmd.Server && !s.PoolHasEnded(p) {
+		if exists && p.Monitoring.GetServer() == cmd.Server && !s.PoolHasEnded(p) {
 			s.ignorePool(p)
 		}
 	case !exists:
-		watch := s.nextWatch(&fsmpb.Watch{Server: strings.Clone(cmd.Server)}, f)
+		watch := s.nextMonitoring(&fsmpb.Watch{Server: strings.Clone(cmd.Server)}, f)
 		p = s.AddMonitoredPool(cmd.Server, f, watch)
 		s.updatePool(p, f, cmd.ValidFor, logs.take(f.Name))
-	case p.Watch.GetServer() != cmd.Server:
+	case p.Monitoring.GetServer() != cmd.Server:
 		result.Foreign = append(result.Foreign, p.Name)
 	case s.PoolHasEnded(p):
 		result.Ended = append(result.Ended, p.Name)
@@ -108,7 +108,7 @@ func (s *State) missingPools(cmd *fsmpb.Observe) (list []*seats.Pool) {
 			return false
 		}
 		_, listed := slices.BinarySearchFunc(cmd.Features, feature, byName)
-		if !listed && p.Watch.GetServer() == cmd.Server && !p.Watch.Ignored {
+		if !listed && p.Monitoring.GetServer() == cmd.Server && !p.Monitoring.Ignored {
 			list = append(list, p)
 		}
 		return true
@@ -116,8 +116,8 @@ func (s *State) missingPools(cmd *fsmpb.Observe) (list []*seats.Pool) {
 	return list
 }
 
-// nextWatch returns what an observation says about a feature, apart from its size and its holders.
-func (s *State) nextWatch(old *fsmpb.Watch, f *fsmpb.ObservedFeature) *fsmpb.Watch {
+// nextMonitoring returns what an observation says about a feature, apart from its size and its holders.
+func (s *State) nextMonitoring(old *fsmpb.Watch, f *fsmpb.ObservedFeature) *fsmpb.Watch {
 	next := &fsmpb.Watch{Server: old.Server, Reserved: f.Reserved, Queued: f.Queued, Logged: f.Logged}
 	next.NoRoom = s.Follows(rules.ObservationsSayMore) && hasNoRoom(f)
 	if f.Dated {
@@ -147,11 +147,11 @@ func hasNoRoom(f *fsmpb.ObservedFeature) bool {
 // validFor seconds. It then removes the offers and tickets that the pool can no longer serve.
 func (s *State) updatePool(p *seats.Pool, f *fsmpb.ObservedFeature, validFor uint32, log []*fsmpb.LogEvent) {
 	old := p
-	watch := s.nextWatch(p.Watch, f)
-	if p.Size != f.Issued || !proto.Equal(p.Watch, watch) {
+	watch := s.nextMonitoring(p.Monitoring, f)
+	if p.Size != f.Issued || !proto.Equal(p.Monitoring, watch) {
 		p = s.UpdateMonitoredPool(p, f.Issued, watch)
 	}
-	capacityMayDiffer := old.Size != p.Size || old.Watch.Reserved != f.Reserved || old.Watch.Stale
+	capacityMayDiffer := old.Size != p.Size || old.Monitoring.Reserved != f.Reserved || old.Monitoring.Stale
 	if !capacityMayDiffer && s.PoolIsStale(p) {
 		// The previous observation has expired, which stopped the queue, although no command has set Watch.Stale yet.
 		// With this observation, the queue can be served again.
@@ -186,12 +186,12 @@ func (s *State) storeObservation(p *seats.Pool, f *fsmpb.ObservedFeature, validF
 
 // ignorePool stops monitoring a pool, and keeps its settings in case the feature is monitored again (rule O10).
 func (s *State) ignorePool(p *seats.Pool) {
-	if p.Watch.Ignored {
+	if p.Monitoring.Ignored {
 		return
 	}
 	// A feature without status lines ends all external leases.
 	s.matchLines(p, new(fsmpb.ObservedFeature), nil)
 	s.MarkPoolStale(p)
 	p = s.PoolByID(p.ID) // pools are immutable, so read the marked version
-	s.UpdateMonitoredPool(p, p.Size, &fsmpb.Watch{Server: p.Watch.Server, Stale: true, Ignored: true})
+	s.UpdateMonitoredPool(p, p.Size, &fsmpb.Watch{Server: p.Monitoring.Server, Stale: true, Ignored: true})
 }

@@ -14,21 +14,21 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// Responsible is a contact address that overrides the one in a contract (rule A6). The contact address receives the
+// Contact is a contact address that overrides the one in a contract (rule A6). The contact address receives the
 // contract's notifications; commands and snapshots call it the "responsible" address. The row is immutable.
-type Responsible struct {
+type Contact struct {
 	Contract, Address string
 	SinceMs           int64
 	store.Hashed
 }
 
 // Message implements store.Row.
-func (r *Responsible) Message(*store.Encoder) (store.RecordKind, store.Message) {
-	return store.KindResponsible, &fsmpb.ResponsibleRecord{Contract: r.Contract, Address: r.Address, SinceMs: r.SinceMs}
+func (r *Contact) Message(*store.Encoder) (store.RecordKind, store.Message) {
+	return store.KindContact, &fsmpb.ResponsibleRecord{Contract: r.Contract, Address: r.Address, SinceMs: r.SinceMs}
 }
 
-// SetResponsible changes a contract's contact address. An empty address restores the default (rule A6).
-func (s *State) SetResponsible(cmd *fsmpb.SetResponsible) (fsmpb.Result, *fsmpb.Refusal) {
+// SetContact changes a contract's contact address. An empty address restores the default (rule A6).
+func (s *State) SetContact(cmd *fsmpb.SetResponsible) (fsmpb.Result, *fsmpb.Refusal) {
 	err := errors.Join(
 		contracts.CheckVendorContract(cmd.Contract),
 		plain.CheckOptional(signed.CheckEmail, "address", cmd.Address),
@@ -40,10 +40,10 @@ func (s *State) SetResponsible(cmd *fsmpb.SetResponsible) (fsmpb.Result, *fsmpb.
 		return nil, refusals.New(refusals.ContractNotFound, "contract", cmd.Contract)
 	}
 	if cmd.Address == "" {
-		s.ResponsibleTable.Delete(&s.Checksum, cmd.Contract)
+		s.ContactTable.Delete(&s.Checksum, cmd.Contract)
 	} else {
-		contact := &Responsible{Contract: cmd.Contract, Address: cmd.Address, SinceMs: s.Now.WallMs}
-		s.ResponsibleTable.Set(&s.Checksum, cmd.Contract, contact)
+		contact := &Contact{Contract: cmd.Contract, Address: cmd.Address, SinceMs: s.Now.WallMs}
+		s.ContactTable.Set(&s.Checksum, cmd.Contract, contact)
 	}
 	address, overridden := s.contactOf(cmd.Contract)
 	status := &fsmpb.ResponsibleStatus{Contract: cmd.Contract, Address: address, Overridden: overridden}
@@ -56,11 +56,11 @@ func (t *Tables) ContractContact(contract string) string {
 	return address
 }
 
-// contactOf returns a contract's contact address, and whether SetResponsible has set it. The default is the
+// contactOf returns a contract's contact address, and whether SetContact has set it. The default is the
 // operators' address for shared resources, the customer's address for a hosted customer who has one, and
 // otherwise the address in the contract.
 func (t *Tables) contactOf(contract string) (address string, overridden bool) {
-	if r, ok := t.ResponsibleTable.Get(contract); ok {
+	if r, ok := t.ContactTable.Get(contract); ok {
 		return r.Address, true
 	}
 	if contracts.IsOwn(contract) {
@@ -76,9 +76,9 @@ func (t *Tables) contactOf(contract string) (address string, overridden bool) {
 	return c.Doc.Email, false
 }
 
-// Responsible returns the address that receives a contract's notifications, and whether it overrides the one
+// ContactAddress returns the address that receives a contract's notifications, and whether it overrides the one
 // in the contract.
-func (t *Tables) Responsible(contract string) (address string, overridden bool, refusal *fsmpb.Refusal) {
+func (t *Tables) ContactAddress(contract string) (address string, overridden bool, refusal *fsmpb.Refusal) {
 	if _, ok := t.ContractTable.Get(contract); !ok {
 		return "", false, refusals.New(refusals.ContractNotFound, "contract", contract)
 	}
@@ -97,12 +97,12 @@ func (t *Tables) CustomerContact(customer *contracts.Customer) string {
 	return t.ContractContact(last.Key())
 }
 
-// LoadResponsible validates and stores a contract's contact address from a snapshot.
-func (s *State) LoadResponsible(p *fsmpb.ResponsibleRecord) error {
+// LoadContact validates and stores a contract's contact address from a snapshot.
+func (s *State) LoadContact(p *fsmpb.ResponsibleRecord) error {
 	if _, ok := s.ContractTable.Get(p.Contract); !ok {
 		return store.Damaged(fmt.Errorf("contact address of an unknown contract %q", p.Contract))
 	}
-	contact := &Responsible{Contract: p.Contract, Address: p.Address, SinceMs: p.SinceMs}
-	s.ResponsibleTable.Set(&s.Checksum, p.Contract, contact)
+	contact := &Contact{Contract: p.Contract, Address: p.Address, SinceMs: p.SinceMs}
+	s.ContactTable.Set(&s.Checksum, p.Contract, contact)
 	return nil
 }

@@ -11,7 +11,7 @@
 //  4. The leader records each [Attempt] with [State.NoteDelivery]. A failed delivery is retried with growing
 //     pauses, and is given up after [DeliveryTime].
 //
-// Notifications about a contract go to its contact address, which a [Responsible] row can override. The state
+// Notifications about a contract go to its contact address, which a [Contact] row can override. The state
 // keeps at most [MaxNotices] notifications, and deletes their deliveries with them.
 //
 // [Tables] holds the rows and answers queries, and [State] applies commands. Start with notice.go, and then read

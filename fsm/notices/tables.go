@@ -11,10 +11,10 @@ import (
 type Tables struct {
 	tokens.Tables
 
-	NoticeTable      store.Table[uint64, *Notice]
-	ResponsibleTable store.Table[string, *Responsible]
-	WebhookTable     store.Table[string, *Webhook]
-	DeliveryTable    store.Table[uint64, *Delivery]
+	NoticeTable   store.Table[uint64, *Notice]
+	ContactTable  store.Table[string, *Contact]
+	WebhookTable  store.Table[string, *Webhook]
+	DeliveryTable store.Table[uint64, *Delivery]
 
 	// The remaining fields are derived from the rows.
 
@@ -30,7 +30,7 @@ type Tables struct {
 func (t *Tables) Each(visit func(store.Named)) {
 	t.Tables.Each(visit)
 	visit(store.Primary("noticeTable", &t.NoticeTable))
-	visit(store.Primary("responsibleTable", &t.ResponsibleTable))
+	visit(store.Primary("contactTable", &t.ContactTable))
 	visit(store.Primary("webhookTable", &t.WebhookTable))
 	visit(store.Primary("deliveryTable", &t.DeliveryTable))
 	visit(store.Keys("noticesOf", &t.noticesOf, store.OwnedID.Less))

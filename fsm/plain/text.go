@@ -13,8 +13,8 @@ const (
 	MaxNote = 500
 )
 
-// MaxOwnSeats is the maximum size of a resource pool.
-const MaxOwnSeats = 10_000
+// MaxSharedResources is the maximum size of a resource pool.
+const MaxSharedResources = 10_000
 
 // MaxListedSeats is the maximum size of a resource pool whose seats have names or values, or that has
 // a seat out of service.

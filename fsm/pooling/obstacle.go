@@ -81,8 +81,8 @@ func causeIn(t *seats.Tables, p *seats.Pool, product string, fixed bool) string 
 
 // presentRoomIn returns how much of a product a pool's size and cap allow now.
 func presentRoomIn(p *seats.Pool, product string) uint64 {
-	const isFuture = false
-	return roomIn(p, product, isFuture)
+	const notFuture = false
+	return roomIn(p, product, notFuture)
 }
 
 // boughtFor returns how much of a product has been bought with a pool's contracts.

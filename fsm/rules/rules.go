@@ -125,9 +125,9 @@ const (
 	// AllCostsAreWeighed tries purchased seats, whatever they cost in units, before overdraft. Limits count a seat
 	// at its cost in the contract that it is charged to (U2, W3).
 	AllCostsAreWeighed Change = Revision5
-	// RidingSeatsBlockNothing reserves no room in other contracts for an ended contract's seats that can't move,
+	// IsolatedSeatsBlockNothing reserves no room in other contracts for an ended contract's seats that can't move,
 	// because they are waiting for their home nodes (S4).
-	RidingSeatsBlockNothing Change = Revision5
+	IsolatedSeatsBlockNothing Change = Revision5
 	// SharedSeatsAwaitHomeNodes keeps a shared seat taken until the home nodes of its sessions know that the
 	// contract has ended (S4).
 	SharedSeatsAwaitHomeNodes Change = Revision5
@@ -169,12 +169,12 @@ const (
 
 // These changes keep two jobs from having the same shared resource.
 const (
-	// OwnSeatsHaveNames lets a resource pool list its seats, and lets a request name a seat and its job. A
+	// ResourcesHaveNames lets a resource pool list its seats, and lets a request name a seat and its job. A
 	// lingering seat keeps its number, and a pool withdraws the offers for which it no longer has a seat (V6, V7).
-	OwnSeatsHaveNames Change = Revision5
-	// OwnSeatsAwaitHolders keeps shared resources taken after the cluster has ended their lease, until the job has
+	ResourcesHaveNames Change = Revision5
+	// ResourcesAwaitHolders keeps shared resources taken after the cluster has ended their lease, until the job has
 	// stopped (V8).
-	OwnSeatsAwaitHolders Change = Revision5
+	ResourcesAwaitHolders Change = Revision5
 )
 
 // CustomersAreApart gives each hosted customer their own names, groups and tokens, and quotas of the cluster's

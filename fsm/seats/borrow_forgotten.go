@@ -194,8 +194,8 @@ func (r *Request) findSeatsAgain(token *signed.Borrow) bool {
 		(*Request).checkModel,
 		(*Request).findOwnBorrow,
 		(*Request).checkCount)
-	// A pool with Watch only monitors another license server, and grants no seats.
-	if refusal != nil || r.pool.Watch != nil {
+	// A monitored pool only mirrors another license server, and grants no seats.
+	if refusal != nil || r.pool.Monitoring != nil {
 		return false
 	}
 	isResourcePool := r.contract.Own != nil

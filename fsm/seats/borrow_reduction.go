@@ -54,7 +54,7 @@ func (r *Request) onlyExtends() bool {
 	if old == nil || !old.Borrow || old.Withdrawn() {
 		return false
 	}
-	monitored := r.pool.Watch != nil
+	monitored := r.pool.Monitoring != nil
 	if r.movesBorrow || r.Ask.Count != old.Count() || monitored {
 		return false
 	}

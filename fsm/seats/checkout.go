@@ -138,8 +138,8 @@ func (s *State) answerWithTicket(o *fsmpb.Outcome, r *Request, ask *fsmpb.Checko
 
 // answerWithDenial denies a checkout, and counts the denial.
 func (s *State) answerWithDenial(o *fsmpb.Outcome, r *Request, ask *fsmpb.Checkout, refusal *fsmpb.Refusal) {
-	const granted = false
-	s.recordLongRequest(ask, granted)
+	const notGranted = false
+	s.recordLongRequest(ask, notGranted)
 	r.mentionOwnBorrow(refusal)
 	o.Refusal = refusal
 	s.noteDenial(r.pool, ask, refusal, s.Now.WallMs)

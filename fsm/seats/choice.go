@@ -125,10 +125,10 @@ func (t *Tables) candidatePools(c *fsmpb.Choice, ask *fsmpb.Checkout) (list []*P
 		// Only a bound contract can prove that a seat is genuine. The program would reject any other seat, and fail.
 		list = slices.DeleteFunc(list, func(p *Pool) bool { return !t.hasBoundContract(p) })
 	}
-	notMonitored := func(p *Pool) bool { return p.Watch == nil }
+	notMonitored := func(p *Pool) bool { return p.Monitoring == nil }
 	if t.Follows(rules.ObservationsSayMore) && slices.ContainsFunc(list, notMonitored) {
 		// Starting to monitor a server must not redirect anybody, unless the operator gives its pool an order.
-		list = slices.DeleteFunc(list, func(p *Pool) bool { return p.Watch != nil && p.Order == 0 })
+		list = slices.DeleteFunc(list, func(p *Pool) bool { return p.Monitoring != nil && p.Order == 0 })
 	}
 	slices.SortFunc(list, t.comparePools)
 	return list[:min(len(list), MaxChoices)]
@@ -287,8 +287,8 @@ func (s *State) checkoutAnywhere(o *fsmpb.Outcome, original *fsmpb.Checkout) {
 	ask, tried, refusal := s.choosePool(original, s.Actor)
 	if refusal != nil {
 		o.Refusal = refusal
-		const granted = false
-		s.recordLongRequest(original, granted)
+		const notGranted = false
+		s.recordLongRequest(original, notGranted)
 		s.recordCustomer(o, original.Choice)
 		s.noteDenial(nil, original, refusal, s.Now.WallMs)
 		return

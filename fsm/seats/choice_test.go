@@ -69,7 +69,7 @@ func TestChoiceIsJudged(t *testing.T) {
 	for _, c := range []struct {
 		who    roles.Principal
 		choice *fsmpb.Choice
-		want   fsm.Verdict
+		want   fsm.AuthResult
 	}{
 		{client, seats.ChoiceOf(client), fsm.Granted},
 		{client, &fsmpb.Choice{}, fsm.Denied},
@@ -77,7 +77,7 @@ func TestChoiceIsJudged(t *testing.T) {
 		{site, seats.ChoiceOf(site), fsm.Granted},
 		{site, &fsmpb.Choice{}, fsm.Denied},
 	} {
-		got, _ := v.Judge(c.who, CheckoutBody(&fsmpb.Checkout{Product: "a", Choice: c.choice}))
+		got, _ := v.Authorise(c.who, CheckoutBody(&fsmpb.Checkout{Product: "a", Choice: c.choice}))
 		Equal(t, fmt.Sprint(c.who.Role, " with ", c.choice), got, c.want)
 	}
 }

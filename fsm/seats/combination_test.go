@@ -310,7 +310,7 @@ func TestTogetherKeyProvesWhatItSold(t *testing.T) {
 	desk, other := NewKey(11), NewKey(12)
 	m := NewPurchases(t)
 	for _, key := range []ed25519.PrivateKey{desk, other} {
-		m.Must(StatementBody(t, KeyStatement(m.Now, key, nil), VendorKey))
+		m.Must(RotationBody(t, KeyRotation(m.Now, key, nil), VendorKey))
 	}
 	for i, key := range []ed25519.PrivateKey{desk, other, VendorKey} {
 		m.Sell(string(rune('a'+i)), Sale{Quantity: 1, BoundBy: key})

@@ -105,7 +105,7 @@ var conditions = []condition{
 	{name: "restriction", check: (*Request).checkRestriction, until: phaseQueue},
 	{name: "model", check: (*Request).checkModel, until: phaseQueue, blocksRest: true},
 	{name: "ttl", check: (*Request).checkTTL, until: phaseQueue},
-	{name: "head_start", check: (*Request).checkHeadStart, until: PhaseCheckout},
+	{name: "head_start", check: (*Request).checkPriority, until: PhaseCheckout},
 	{name: "borrow", check: (*Request).checkBorrow, until: phaseQueue},
 	{name: "replaces", check: (*Request).findReplaced, until: PhaseCheckout},
 	{name: "project", check: (*Request).checkHolding, until: phaseClaim, blocksRest: true},
@@ -172,7 +172,7 @@ func (r *Request) checkOpen() *fsmpb.Refusal {
 // count check for an offer, which already holds its seats (rule Q2).
 func (t *Tables) ticketRefusal(p *Pool, ticket *Ticket) *fsmpb.Refusal {
 	r := &Request{Tables: t, Ask: ticket.AskIn(p)}
-	if refusal := cmp.Or(r.Decide(phaseQueue), t.headStartRefusal(p, ticket)); refusal != nil || ticket.Offered {
+	if refusal := cmp.Or(r.Decide(phaseQueue), t.priorityRefusal(p, ticket)); refusal != nil || ticket.Offered {
 		return refusal
 	}
 	return r.checkCount()
@@ -278,7 +278,7 @@ func (r *Request) checkBorrow() *fsmpb.Refusal {
 	if days <= maximum {
 		return r.checkBorrower()
 	}
-	if w := r.pool.Watch; w != nil {
+	if w := r.pool.Monitoring; w != nil {
 		return refusals.New(refusals.BorrowNotAllowed,
 			"pool", r.pool.Name, "product", r.product.Name, "server", w.Server)
 	}
@@ -366,7 +366,7 @@ func (r *Request) shortageRefusal(shortage *Shortage) *fsmpb.Refusal {
 	}
 	if shortage.Code == refusals.PoolStale {
 		seen := time.UnixMilli(r.Tables.SightingOf(r.pool).GetSeenMs()).UTC().Format(time.RFC3339)
-		return refusals.New(refusals.PoolStale, "pool", r.pool.Name, "server", r.pool.Watch.Server, "seen", seen)
+		return refusals.New(refusals.PoolStale, "pool", r.pool.Name, "server", r.pool.Monitoring.Server, "seen", seen)
 	}
 	r.cost = shortage.cost
 	total := r.Tables.UseOf(r.pool)

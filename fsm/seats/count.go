@@ -358,7 +358,7 @@ func (t *Tables) poolsCompete(p *Pool, product string) bool {
 // unusedSeats returns how many reserved seats of a product are free, including those that a monitored server reserves.
 func (p *Pool) unusedSeats(x *fsmpb.PoolProduct, inUse base.Quantities) uint64 {
 	unused := func(r *fsmpb.Reservation) uint64 { return contracts.Excess(r.Seats, inUse.Get(r.Name)) }
-	return p.Watch.GetReserved() + lists.Sum(x.GetReservations(), unused)
+	return p.Monitoring.GetReserved() + lists.Sum(x.GetReservations(), unused)
 }
 
 // SeatCount describes the seats that a lease, project token or offer holds.

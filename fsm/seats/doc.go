@@ -51,11 +51,11 @@
 //	holding, project, invitation     seats that several leases share
 //	ticket, queue, settle            tickets, their order, and making offers
 //	borrow                           seats for offline use
-//	anchor, withdrawal               home nodes, which extend leases during a network partition
+//	home_node, withdrawal            home nodes, which extend leases during a network partition
 //	standby                          seats that a node holds, to grant them during a network partition
 //	pool, contract, customer, site   defining pools, what they have of their contracts, and quotas
 //	who                              groups, access rules and limits
-//	own                              shared resources, such as test rigs
-//	watch                            pools that monitor another license server
+//	resource                         shared resources, such as test rigs
+//	monitored                        pools that monitor another license server
 //	change, usage                    what the audit trail and the reports learn about seats
 package seats

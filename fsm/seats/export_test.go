@@ -5,13 +5,13 @@ import "github.com/licet/licet/fsm/fsmpb"
 // This file gives the tests in package seats_test the private names that they need.
 
 const (
-	MaxAnchors         = maxAnchors
+	MaxAnchors         = maxHomeNodes
 	MaxExtension       = maxExtension
 	MaxForgottenRanges = maxForgottenRanges
 	MaxSeatValues      = maxSeatValues
 )
 
-func (l *Lease) AnchorAt(node string) *fsmpb.Anchor { return l.anchorAt(node) }
+func (l *Lease) AnchorAt(node string) *fsmpb.Anchor { return l.findHomeNode(node) }
 
 var NormaliseCheckout = normaliseCheckout
 

@@ -312,7 +312,7 @@ func (t *Tables) maxSeats(p *Pool, claimant Claimant) (n uint64) {
 // without the seats that are reserved for others.
 func (t *Tables) poolLimitFor(p *Pool, claimant Claimant) uint64 {
 	product := p.Product(claimant.product)
-	reservedByServer := p.Watch.GetReserved() // 0 unless the pool monitors another license server
+	reservedByServer := p.Monitoring.GetReserved() // 0 unless the pool monitors another license server
 	limit := contracts.Excess(p.Size, reservedByServer)
 	perProduct := p.countsProductsApart()
 	if perProduct && len(product.Reservations) > 0 {

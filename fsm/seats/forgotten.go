@@ -124,7 +124,7 @@ func (s *State) updateRestoredLease(id uint64, present *Tables) {
 	case current.Withdrawn() && !l.Withdrawn():
 		// A withdrawn lease has ended for its holder, but keeps its seats until its home nodes or its job confirm the
 		// end. withdrawLease returns false if there is nobody to wait for.
-		cause := fsmpb.SeatCause(current.Anchorage.Cause)
+		cause := fsmpb.SeatCause(current.HomeNodes.Cause)
 		withdrawn := s.withdrawLease(l, cause)
 		if !withdrawn {
 			s.EndLease(l, cause)

@@ -16,7 +16,7 @@ import (
 func rigReplica(t *testing.T, rigs uint64) *Replica {
 	r := NewReplica(t)
 	r.SetRules(rules.Newest)
-	body := OwnPoolBody("f", rigs, true)
+	body := ResourcePoolBody("f", rigs, true)
 	body.GetPutPool().Pool.QueueLimit = 10
 	r.Must(body)
 	r.Must(ActivatePoolBody("f", true))
@@ -158,7 +158,7 @@ func TestForgottenLeaseSupersedesAnEarlierOne(t *testing.T) {
 // S5: after a recovery, an expired lease doesn't wait for its lost home node.
 func TestRecoveryRemovesHomeNodes(t *testing.T) {
 	r := rigReplica(t, 1)
-	pool := OwnPoolBody("f", 1, false)
+	pool := ResourcePoolBody("f", 1, false)
 	pool.GetPutPool().Pool.RideOut = 4 * 3600
 	r.Must(pool)
 	ask := &fsmpb.Checkout{Pool: "f", Product: "f", User: "ann", Client: "ci", Holder: Holder(1)}

@@ -42,7 +42,7 @@ func (t *Tables) indexLease(d store.Direction, l *Lease) {
 }
 
 // indexLeaseEnd updates the indexes for the fields that change during a lease: its end, its
-// home nodes (Anchorage), whether it lingers, and whether it is a standby seat for a network partition.
+// home nodes, whether it lingers, and whether it is a standby seat for a network partition.
 func (t *Tables) indexLeaseEnd(d store.Direction, l *Lease) {
 	if l.Borrow {
 		store.UpdateIndex(&t.Deadlines, d, borrowDeadline(l))
@@ -55,8 +55,8 @@ func (t *Tables) indexLeaseEnd(d store.Direction, l *Lease) {
 		store.UpdateIndex(&t.LingeringLeases, d, lingerKey{l.PoolID, user, l.Product, l.ID})
 		t.updateLingerWaits(l.PoolID, user)
 	}
-	if l.Anchorage != nil {
-		t.indexAnchors(d, l)
+	if l.HomeNodes != nil {
+		t.indexHomeNodes(d, l)
 	}
 	if x := l.Standby(); x != nil {
 		store.UpdateIndex(&t.standby, d, PoolKey{Pool: l.PoolID, ID: l.ID})

@@ -58,8 +58,8 @@ func (t *Tables) invitationsBefore(p *Pool, ref holdingRef, before uint64) (n ui
 // updateInvitations invites as many tickets as the holding of a request has room for, and withdraws the other
 // invitations.
 func (s *State) updateInvitations(p *Pool, ask *fsmpb.Checkout) {
-	const readAll = false
-	s.inviteInOrder(p, ask, readAll)
+	const stopEarly = false
+	s.inviteInOrder(p, ask, stopEarly)
 }
 
 // inviteInOrder implements updateInvitations. Invited tickets normally come first, so it stops at the first ticket for

@@ -23,7 +23,7 @@ import (
 //   - A home node (Anchor) may extend a lease during a network partition, for the pool's grace period (RideOut).
 //   - A withdrawn lease has ended for its holder. Its seats stay taken until its home nodes or its job confirm the end.
 //   - A forgotten lease was lost when the cluster was restored or recovered.
-//   - A monitored pool (Watch) mirrors another license server. A lease's lines are its entries in that server's status.
+//   - A monitored pool mirrors another license server. A lease's lines are its entries in that server's status.
 
 // Lease holds the seats of a successful checkout (rules K2 to K6). It is immutable.
 type Lease struct {
@@ -53,8 +53,8 @@ type Lease struct {
 	Details *LeaseDetails
 	// session is nil unless the lease shares a person's or machine's seat, or is idle.
 	session *session
-	// Anchorage is nil unless the lease has home nodes (rule S1) or was withdrawn. It is immutable.
-	Anchorage *fsmpb.Anchorage
+	// HomeNodes is nil unless the lease has home nodes (rule S1) or was withdrawn. It is immutable.
+	HomeNodes *fsmpb.Anchorage
 	// apiToken is the id of the API token that took the lease, or 0 if that token has no limits.
 	apiToken uint64
 	store.Hashed
@@ -124,7 +124,7 @@ func (l *Lease) Record(into *fsmpb.LeaseRecord) *fsmpb.LeaseRecord {
 		Renewals:    l.Renewals,
 		ApiToken:    l.apiToken,
 		HeardMs:     l.HeardMs,
-		Anchorage:   l.Anchorage,
+		Anchorage:   l.HomeNodes,
 	}
 	if details := l.Details; details != nil {
 		into.CostCentre = details.CostCentre
@@ -169,7 +169,7 @@ func leaseFromProto(r *fsmpb.LeaseRecord, p *Pool) *Lease {
 		Lingering: r.Lingering,
 		Renewals:  r.Renewals,
 		apiToken:  r.ApiToken,
-		Anchorage: r.Anchorage,
+		HomeNodes: r.Anchorage,
 		HeardMs:   r.HeardMs,
 		Details: NewLeaseDetails(LeaseDetails{
 			CostCentre: r.CostCentre, Job: r.Job, Groups: r.Groups,
@@ -254,7 +254,7 @@ func (s *State) newLease(r *Request, held SeatCount) *Lease {
 	}
 	l.EndsMs = s.Now.LeaseMs() + int64(l.TTL)*1000
 	if r.pool.RideOut != 0 {
-		s.addAnchor(r.pool, l)
+		s.addHomeNode(r.pool, l)
 	}
 	return l
 }
@@ -262,7 +262,7 @@ func (s *State) newLease(r *Request, held SeatCount) *Lease {
 // addLease builds the lease for a request, stores it and records the grant.
 func (s *State) addLease(r *Request, held SeatCount) *Lease {
 	l := s.newLease(r, held)
-	switch monitored := r.pool.Watch != nil; {
+	switch monitored := r.pool.Monitoring != nil; {
 	case monitored && r.replaced != nil:
 		// The new lease takes over the lines of the lease that it replaces.
 		l.SetLines(r.replaced[0].Lines())
@@ -312,7 +312,7 @@ func (s *State) RemoveLease(p *Pool, l *Lease, cause fsmpb.SeatCause) {
 	if inHolding {
 		s.markHoldingOf(p, l, freed)
 	}
-	if p.Watch != nil {
+	if p.Monitoring != nil {
 		s.keepLinesAsExternal(p, l, cause)
 	}
 	s.recheckEndingPool(p)
@@ -397,7 +397,7 @@ func (s *State) Renew(cmd *fsmpb.Renew) (fsmpb.Result, *fsmpb.Refusal) {
 	}
 	anchored := false
 	if p.RideOut != 0 {
-		anchored = s.addAnchor(p, next)
+		anchored = s.addHomeNode(p, next)
 	}
 	s.ReplaceLease(l, next)
 	if len(p.MoreContracts) > 0 {
@@ -411,7 +411,7 @@ func (s *State) Renew(cmd *fsmpb.Renew) (fsmpb.Result, *fsmpb.Refusal) {
 		HasValues: s.chargeOf(p, next).GetMoved(),
 	}
 	if anchored {
-		status.Anchor = s.anchorStatus(p, next)
+		status.Anchor = s.homeNodeStatus(p, next)
 	}
 	return &fsmpb.Outcome_Lease{Lease: status}, nil
 }
@@ -485,7 +485,7 @@ func (s *State) releaseLease(l *Lease) {
 	next := store.Edit(l)
 	next.Lingering = true
 	next.Holder = [HolderSize]byte{}
-	next.Anchorage = nil
+	next.HomeNodes = nil
 	next.setIdleness(Idleness{})
 	next.SetLines(nil)
 	next.EndsMs = s.Now.LeaseMs() + int64(p.Linger)*1000
@@ -513,7 +513,7 @@ func (s *State) Revoke(cmd *fsmpb.Revoke) (fsmpb.Result, *fsmpb.Refusal) {
 		return nil, refusal
 	}
 	if cmd.Force {
-		l = s.overrideAnchors(l)
+		l = s.overrideHomeNodes(l)
 	}
 	awaitHolder := !cmd.Force && s.mayStillRun(l)
 	withdrawn := s.withdrawIfAwaited(l, CauseRevoked, awaitHolder)
@@ -532,7 +532,7 @@ func (s *State) endResult(id uint64, withdrawn bool) fsmpb.Result {
 	seatStays := l.session != nil && l.session.key != "" && s.Holding(l.session.key).Connections > 1
 	ended := &fsmpb.LeaseEnded{Lease: id, Kept: seatStays}
 	if withdrawn {
-		ended.Anchor = s.anchorStatus(s.PoolByID(l.PoolID), l)
+		ended.Anchor = s.homeNodeStatus(s.PoolByID(l.PoolID), l)
 		ended.HeldUntilMs = s.awaitedUntilMs(l)
 	}
 	return &fsmpb.Outcome_LeaseEnded{LeaseEnded: ended}

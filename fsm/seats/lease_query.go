@@ -53,16 +53,16 @@ func (t *Tables) leaseStatus(p *Pool, l *Lease) *fsmpb.LeaseStatus {
 	}
 	status.Lease = l.Record(&status.lease)
 	status.EndsMs = t.leaseEndsMs(p, l)
-	status.Watched = p.Watch != nil
+	status.Watched = p.Monitoring != nil
 	if !l.Borrow {
 		status.IdleAfter = t.idleAfter(p, l.Product)
 	}
-	if l.Anchorage != nil {
-		// Anchorage lists the lease's home nodes. The caller gets only a summary, and the facts about a withdrawal.
-		status.Anchor = t.anchorStatus(p, l)
+	if l.HomeNodes != nil {
+		// The caller gets only a summary of the home nodes, and the facts about a withdrawal.
+		status.Anchor = t.homeNodeStatus(p, l)
 		status.lease.Anchorage = nil
 		if l.Withdrawn() {
-			a := l.Anchorage
+			a := l.HomeNodes
 			status.lease.Anchorage = &fsmpb.Anchorage{Withdrawn: a.Withdrawn, AwaitsHolder: a.AwaitsHolder}
 			status.EndsMs = cmp.Or(t.awaitedUntilMs(l), status.EndsMs)
 		}

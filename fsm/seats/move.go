@@ -386,7 +386,7 @@ func (s *State) SettleStock(p *Pool, done *fsmpb.Expired) {
 			s.leaveEndedContracts(p, occ, ended, done)
 		}
 		p = s.Restock(s.setStockDue(p, notDue))
-		if s.usesEndedContract(p) && s.Follows(rules.RidingSeatsBlockNothing) {
+		if s.usesEndedContract(p) && s.Follows(rules.IsolatedSeatsBlockNothing) {
 			// The remaining seats are freed when their leases' home nodes confirm the end. Nothing is left to do here
 			// until the pool's next contract begins.
 			p = s.setStockDue(p, s.nextStart(p))
@@ -439,8 +439,8 @@ func (s *State) recallSessions(p *Pool, key string, done *fsmpb.Expired) {
 	for _, l := range running[kept:] {
 		s.recallLease(p, l, done)
 	}
-	const lapsed = false // the remaining sessions run under a contract that continues
-	s.orderHoldings(p, key, lapsed)
+	const notLapsed = false // the remaining sessions run under a contract that continues
+	s.orderHoldings(p, key, notLapsed)
 }
 
 // HoldingLapsed reports whether a holding has seats of a contract that has ended.
@@ -497,7 +497,7 @@ func (t *Tables) aboutToMove(p *Pool, line string) (n uint64) {
 		// The Expire command sets c.Ended and moves the seats. If they are many, it continues a millisecond later.
 		// Seats that remain after that will never move, and count only under earlier rules.
 		movePending := !c.Ended || (p.Stock.DueMs != 0 && p.Stock.DueMs <= t.Now.WallMs+1)
-		if movePending || !t.Follows(rules.RidingSeatsBlockNothing) {
+		if movePending || !t.Follows(rules.IsolatedSeatsBlockNothing) {
 			n += t.UseOf(p).drawnBy(c.Key(), line)
 		}
 	}

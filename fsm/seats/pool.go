@@ -54,8 +54,8 @@ type Pool struct {
 	// Stock divides the pool's size among its contracts.
 	// It is nil for a pool with one contract and no units (rules U1, U2).
 	Stock *fsmpb.Stock
-	// Watch is nil unless the pool is monitored, which means that it mirrors another server (rule O1).
-	Watch *fsmpb.Watch
+	// Monitoring is nil unless the pool is monitored, which means that it mirrors another server (rule O1).
+	Monitoring *fsmpb.Watch
 	// Oversized is true while a following pool's size includes seats that are in use, but no longer granted.
 	Oversized bool
 	// privateGroups are the groups that the pool's customer has named, sorted (rule M3).
@@ -75,7 +75,7 @@ func (p *Pool) Proto() *fsmpb.PoolRecord {
 	return &fsmpb.PoolRecord{
 		Pool: p.Pool, Id: p.ID, Revision: p.Revision, CreatedMs: p.CreatedMs,
 		Active: p.Active, Ended: p.Ended, Deleting: p.Deleting,
-		Stock: p.Stock, Watch: p.Watch, PrivateGroups: p.privateGroups, Oversized: p.Oversized,
+		Stock: p.Stock, Watch: p.Monitoring, PrivateGroups: p.privateGroups, Oversized: p.Oversized,
 	}
 }
 
@@ -96,7 +96,7 @@ func (p *Pool) capOf(x *fsmpb.PoolProduct) uint64 { return min(p.Size, cmp.Or(x.
 // is less (rule P2).
 func (p *Pool) MaxInUse() (n uint64) {
 	for _, product := range p.Products {
-		if product.Cap == 0 || p.Watch != nil {
+		if product.Cap == 0 || p.Monitoring != nil {
 			return p.Size
 		}
 		n += product.Cap
@@ -150,7 +150,7 @@ func (s *State) definePool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) (serveQueues fu
 		next.Active = old.Active
 		next.CreatedMs = old.CreatedMs
 		next.ID = old.ID
-		next.Watch = old.Watch
+		next.Monitoring = old.Monitoring
 	}
 	o.Refusal = s.poolRefusal(cmd, old, next)
 	if o.Refusal != nil {
@@ -256,7 +256,7 @@ func (s *State) existsRefusal(p *Pool) *fsmpb.Refusal {
 	switch customer := s.Command.GetCustomer(); {
 	case customer != "" && customer != s.CustomerOf(p.Contract):
 		return PoolNameTaken(p.Name)
-	case p.Deleting && contracts.IsOwn(p.Contract) && s.Follows(rules.OwnSeatsAwaitHolders):
+	case p.Deleting && contracts.IsOwn(p.Contract) && s.Follows(rules.ResourcesAwaitHolders):
 		return refusals.New(refusals.PoolExists, "pool", p.Name, "contract", p.Contract, "stopping", s.UseOf(p).Used)
 	}
 	return refusals.New(refusals.PoolExists, "pool", p.Name, "contract", p.Contract)
@@ -411,8 +411,8 @@ func (s *State) DeletePool(cmd *fsmpb.DeletePool) (fsmpb.Result, *fsmpb.Refusal)
 			used = total.Used // this includes standby seats
 		}
 		facts := []any{"pool", p.Name, "used", used, "offered", total.Offered, "waiting", total.Waiting}
-		if p.Watch != nil {
-			facts = append(facts, "server", p.Watch.Server)
+		if p.Monitoring != nil {
+			facts = append(facts, "server", p.Monitoring.Server)
 		}
 		return nil, refusals.New(refusals.PoolInUse, facts...)
 	}

@@ -156,7 +156,7 @@ func (t *Tables) capacities(p *Pool, free []Free) (total Capacity, products []Ca
 // capacityOfProduct returns the lowest of a product's cap, its supply, and the pool's seats that are in service.
 func (t *Tables) capacityOfProduct(p *Pool, product *fsmpb.PoolProduct, supply lineSupply) Capacity {
 	capacity := Capacity{N: p.capOf(product)}
-	if monitored := p.Watch != nil; monitored {
+	if monitored := p.Monitoring != nil; monitored {
 		// The cap doesn't apply to users who check out from the monitored server.
 		capacity.N = p.Size
 	}

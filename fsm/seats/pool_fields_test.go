@@ -52,7 +52,8 @@ func TestPoolFieldsAreEnforced(t *testing.T) {
 func TestPoolFieldsMatchConstants(t *testing.T) {
 	t.Parallel()
 	constants := map[protoreflect.Name]uint64{
-		"linger": MaxLinger, "ride_out": MaxRideOut, "queue_limit": MaxQueue, "order": MaxOrder, "max_head_start": base.MaxTTL,
+		"linger": MaxLinger, "ride_out": MaxPartitionGrace, "queue_limit": MaxQueue,
+		"order": MaxOrder, "max_head_start": base.MaxTTL,
 	}
 	for _, f := range poolFields {
 		if want, has := constants[f.name]; has && f.most != want {

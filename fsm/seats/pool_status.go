@@ -34,7 +34,7 @@ type PoolStatus struct {
 	// Shrinks is the next loss of seats at the end of a contract, or nil. The end of a trial that was converted to a
 	// purchase doesn't count.
 	Shrinks *Shrinking
-	// Seen is when the other license server behind a monitored pool (one with Watch) was last observed.
+	// Seen is when the other license server behind a monitored pool was last observed.
 	Seen   time.Time
 	tables *Tables
 }
@@ -51,7 +51,7 @@ func (t *Tables) PoolStatus(p *Pool) PoolStatus {
 		Over:   t.PoolHasEnded(p),
 		tables: t,
 	}
-	if p.Watch != nil {
+	if p.Monitoring != nil {
 		status.Seen = time.UnixMilli(t.SightingOf(p).GetSeenMs()).UTC()
 	}
 	if len(p.MoreContracts) > 0 {
@@ -80,7 +80,7 @@ func Full(used, seats uint64) bool { return seats > 0 && used >= seats }
 // UnderPressure reports whether the pool is full, has waiting requests, or is active and has no free seat of
 // one of its products (rule P9).
 func (x PoolStatus) UnderPressure() bool {
-	if x.Watch.GetQueued() > 0 {
+	if x.Monitoring.GetQueued() > 0 {
 		return true
 	}
 	if x.Use.GetUsed() >= x.Size || x.Use.GetWaiting() > 0 {

@@ -69,10 +69,10 @@ func (t *Tables) provingContractOf(list []*contracts.Contract) (first *contracts
 
 // keyVouchesFor reports whether a key has signed a contract, or key rotation records lead from it to the key that has.
 func (t *Tables) keyVouchesFor(key string, c *contracts.Contract) bool {
-	const olderProgram = false // get the whole chain, not only the one record that older programs follow
+	const wholeChain = false // get the whole chain, not only the one record that older programs follow
 	signedByKey := func(record string) bool { return signed.SignerOf(record) == key }
 	return c.Signer == key ||
-		slices.ContainsFunc(t.VendorKeysOf(c.Vendor).RotationChain(c.Signer, olderProgram), signedByKey)
+		slices.ContainsFunc(t.VendorKeysOf(c.Vendor).RotationChain(c.Signer, wholeChain), signedByKey)
 }
 
 // provesFor reports whether a request needs a proof, and a contract can give one that the program accepts.

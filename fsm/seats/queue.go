@@ -221,8 +221,8 @@ func (q *queueScan) next() (*Ticket, SeatCount, *Pool) {
 		}
 		if q.holdsBack(queue.pool, claimant) {
 			if !passable {
-				const poolFull = false // the ticket waits for earlier tickets, not for room
-				queue.add(claimant, poolFull)
+				const poolNotFull = false // the ticket waits for earlier tickets, not for room
+				queue.add(claimant, poolNotFull)
 			}
 			continue
 		}

@@ -42,12 +42,12 @@ func (r *Request) turn() turn {
 	return turn{r.Tables.turnMsOf(r.Ask), math.MaxUint64}
 }
 
-// checkHeadStart denies a priority that neither the pool nor the caller's token allows. An existing ticket keeps
+// checkPriority denies a priority that neither the pool nor the caller's token allows. An existing ticket keeps
 // its priority.
-func (r *Request) checkHeadStart() *fsmpb.Refusal {
+func (r *Request) checkPriority() *fsmpb.Refusal {
 	allowed := r.pool.MaxHeadStart
 	if r.token != nil {
-		allowed = max(allowed, r.token.MaxHeadStart)
+		allowed = max(allowed, r.token.MaxPriority)
 	}
 	if r.Ask.HeadStart <= allowed || r.TicketID != 0 {
 		return nil
@@ -56,14 +56,14 @@ func (r *Request) checkHeadStart() *fsmpb.Refusal {
 		"pool", r.pool.Name, "asked", uint64(r.Ask.HeadStart), "max", uint64(allowed))
 }
 
-// headStartRefusal keeps a ticket out of the queue of a further pool that doesn't allow its priority.
-func (t *Tables) headStartRefusal(p *Pool, ticket *Ticket) *fsmpb.Refusal {
+// priorityRefusal keeps a ticket out of the queue of a further pool that doesn't allow its priority.
+func (t *Tables) priorityRefusal(p *Pool, ticket *Ticket) *fsmpb.Refusal {
 	if ticket.Ask.HeadStart == 0 || slices.Contains(ticket.Queues(), p.ID) {
 		return nil
 	}
 	token, _ := t.TokenTable.Get(ticket.apiToken)
 	r := &Request{Tables: t, Ask: ticket.Ask, pool: p, token: token}
-	return r.checkHeadStart()
+	return r.checkPriority()
 }
 
 // MaxPassing limits the search for tickets that may overtake the first one of a lane (see appendPassers). The search

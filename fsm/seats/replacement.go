@@ -122,7 +122,7 @@ func (r *Request) keepsContracts(l *Lease) bool {
 func (r *Request) isForeign(l *Lease) bool {
 	t := r.Tables
 	p := t.PoolByID(l.PoolID)
-	if l.User == UnnamedUser && p.Watch == nil && t.Follows(rules.SitesKeepStandbySeats) {
+	if l.User == UnnamedUser && p.Monitoring == nil && t.Follows(rules.SitesKeepStandbySeats) {
 		// A standby seat, which is set aside for network partitions, names no user. Having its handle is enough.
 		return false
 	}

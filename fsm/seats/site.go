@@ -14,18 +14,18 @@ import (
 )
 
 // A lease's home node (its anchor) keeps extending the lease while a network partition isolates the node's site. The
-// cluster keeps the seats until the node confirms that it has stopped. In names, such a site is "riding" out the
-// partition, and a "dark" site is one that an operator has marked as down.
+// cluster keeps the seats until the node confirms that it has stopped. Protobuf names say "dark" for a site that an
+// operator has marked as down.
 //
-// A holder can move to another node, so Anchorage.Anchors lists the current home node first, and then former ones. A
+// A holder can move to another node, so HomeNodes.Anchors lists the current home node first, and then former ones. A
 // withdrawn lease has ended for its holder, but still awaits confirmation. The lease clock is the clock by which leases
 // expire, and leaseNowMs is its current reading.
 
 // overdueMs is the time after a lease's end by which its home node has confirmed the end, unless it is isolated.
 const overdueMs = 2000
 
-// RidingSite counts the seats that are kept for an isolated site (rule S2).
-type RidingSite struct {
+// IsolatedSite counts the seats that are kept for an isolated site (rule S2).
+type IsolatedSite struct {
 	Site string
 	// Revoked counts the leases that were withdrawn.
 	Seats, Leases, Revoked uint64
@@ -36,46 +36,46 @@ type RidingSite struct {
 // IsolatedSites returns the isolated sites that still have leases, sorted by name. The callback decides whether a home
 // node is isolated; its argument overdue is true if the node has failed to confirm the end of a lease.
 // Only the leases of isolated nodes are read.
-func (t *Tables) IsolatedSites(leaseNowMs int64, isolated func(node string, overdue bool) bool) (list []RidingSite) {
+func (t *Tables) IsolatedSites(leaseNowMs int64, isolated func(node string, overdue bool) bool) (list []IsolatedSite) {
 	seen := seatCounter{}
-	for key := range t.firstAnchorKeys { // one key for each home node, grouped by site
+	for key := range t.firstHomeNodeKeys { // one key for each home node, grouped by site
 		node := key.node
 		if !isolated(node, t.confirmationOverdue(node, leaseNowMs)) {
 			continue
 		}
-		site, _, _ := SplitAnchor(node)
+		site, _, _ := SplitHomeNodeName(node)
 		if len(list) == 0 || list[len(list)-1].Site != site {
-			list = append(list, RidingSite{Site: site})
+			list = append(list, IsolatedSite{Site: site})
 		}
 		totals := &list[len(list)-1]
-		for _, l := range t.leasesAnchoredAt(node) {
+		for _, l := range t.leasesOfHomeNode(node) {
 			if !l.mayBeInUseAt(node, leaseNowMs) {
 				continue
 			}
 			totals.Leases++
 			totals.Seats += seen.add(t, l).number()
-			totals.UntilMs = max(totals.UntilMs, t.anchorStatus(t.PoolByID(l.PoolID), l).UntilMs)
+			totals.UntilMs = max(totals.UntilMs, t.homeNodeStatus(t.PoolByID(l.PoolID), l).UntilMs)
 			if l.Withdrawn() {
 				totals.Revoked++
 			}
 		}
 	}
-	return slices.DeleteFunc(list, func(totals RidingSite) bool { return totals.Leases == 0 })
+	return slices.DeleteFunc(list, func(totals IsolatedSite) bool { return totals.Leases == 0 })
 }
 
 // mayBeInUseAt reports whether node is the lease's current home node, and the holder may still be using the seats.
 func (l *Lease) mayBeInUseAt(node string, leaseNowMs int64) bool {
-	return l.Anchorage.Anchors[0].Node == node && l.latestEndMs() > leaseNowMs
+	return l.HomeNodes.Anchors[0].Node == node && l.latestEndMs() > leaseNowMs
 }
 
 // FirstLossMs returns the wall time at which the first program loses its seat if its home node stays isolated, or 0
 // if no program renews at that node.
 func (t *Tables) FirstLossMs(node string, leaseNowMs int64) (first int64) {
-	for _, l := range t.leasesAnchoredAt(node) {
+	for _, l := range t.leasesOfHomeNode(node) {
 		if !l.mayBeInUseAt(node, leaseNowMs) || l.Withdrawn() || l.Standby() != nil {
 			continue
 		}
-		until := t.anchorStatus(t.PoolByID(l.PoolID), l).UntilMs
+		until := t.homeNodeStatus(t.PoolByID(l.PoolID), l).UntilMs
 		if first == 0 || until < first {
 			first = until
 		}
@@ -85,13 +85,13 @@ func (t *Tables) FirstLossMs(node string, leaseNowMs int64) (first int64) {
 
 // confirmationOverdue reports whether a home node should have confirmed the end of a lease by now.
 func (t *Tables) confirmationOverdue(node string, leaseNowMs int64) bool {
-	return t.anchorEndsBetween(node, 0, leaseNowMs-overdueMs)
+	return t.homeNodeLeaseEndsBetween(node, 0, leaseNowMs-overdueMs)
 }
 
-// leasesAnchoredAt returns the leases of which a node is a current or former home node.
-func (t *Tables) leasesAnchoredAt(node string) []*Lease {
-	leaseID := func(k anchorKey) (uint64, bool) { return k.id, k.node == node }
-	return slices.Collect(store.RowsBy(t.LeaseTable, t.anchored, anchorKey{node: node}, leaseID))
+// leasesOfHomeNode returns the leases of which a node is a current or former home node.
+func (t *Tables) leasesOfHomeNode(node string) []*Lease {
+	leaseID := func(k homeNodeKey) (uint64, bool) { return k.id, k.node == node }
+	return slices.Collect(store.RowsBy(t.LeaseTable, t.leasesByHomeNode, homeNodeKey{node: node}, leaseID))
 }
 
 // seatCounter helps to add up the seats of leases without counting a shared seat twice. The leases that share seats
@@ -114,13 +114,13 @@ func (c seatCounter) add(t *Tables, l *Lease) SeatCount {
 	return t.occupantOf(l).held
 }
 
-// DeclareDark marks a site as down. It removes the site's nodes from their leases, as if they had confirmed that they
+// MarkSiteDown marks a site as down. It removes the site's nodes from their leases, as if they had confirmed that they
 // no longer extend them (rule S5).
-func (s *State) DeclareDark(cmd *fsmpb.DeclareDark) (fsmpb.Result, *fsmpb.Refusal) {
+func (s *State) MarkSiteDown(cmd *fsmpb.DeclareDark) (fsmpb.Result, *fsmpb.Refusal) {
 	if err := signed.CheckName("site", cmd.Site); err != nil {
 		return nil, refusals.BadInput(err)
 	}
-	nodes := s.DarkAnchors(cmd.Site)
+	nodes := s.HomeNodesToMarkDown(cmd.Site)
 	if len(nodes) == 0 {
 		return nil, refusals.New(refusals.NothingAnchored, "site", cmd.Site)
 	}
@@ -128,9 +128,9 @@ func (s *State) DeclareDark(cmd *fsmpb.DeclareDark) (fsmpb.Result, *fsmpb.Refusa
 	seen := seatCounter{}
 	var due []uint64
 	for _, node := range nodes {
-		for _, l := range s.leasesAnchoredAt(node) {
-			l = s.dropAnchors(l, func(a *fsmpb.Anchor) bool { return a.Node == node })
-			if len(l.Anchorage.GetAnchors()) > 0 {
+		for _, l := range s.leasesOfHomeNode(node) {
+			l = s.dropHomeNodes(l, func(a *fsmpb.Anchor) bool { return a.Node == node })
+			if len(l.HomeNodes.GetAnchors()) > 0 {
 				continue // another home node may still extend the lease
 			}
 			held := seen.add(s.Tables, l)
@@ -138,7 +138,7 @@ func (s *State) DeclareDark(cmd *fsmpb.DeclareDark) (fsmpb.Result, *fsmpb.Refusa
 			done.Seats += held.number()
 			if held.Count > 0 && !contracts.IsOwn(s.PoolByID(l.PoolID).Contract) {
 				// For a vendor's contract, the usage meter records how many seats were freed in this way.
-				s.meterSeats(l, held, func(row *Meter, n uint64) { row.FreedDark += n })
+				s.meterSeats(l, held, func(row *Meter, n uint64) { row.FreedSiteDown += n })
 			}
 			if l.keptUntilMs() <= s.Now.LeaseMs() && len(due) < base.ExpireLimit {
 				due = append(due, l.ID)
@@ -154,13 +154,13 @@ func (s *State) DeclareDark(cmd *fsmpb.DeclareDark) (fsmpb.Result, *fsmpb.Refusa
 	return &fsmpb.Outcome_Dark{Dark: done}, nil
 }
 
-// DarkAnchors returns the home nodes that DeclareDark would remove for the name of a site or node. If the cluster is
-// waiting for a confirmation from some of these nodes, it returns only those. The others are alive: a second node of
-// the site, or one that has replaced the lost node.
-func (t *Tables) DarkAnchors(name string) []string {
+// HomeNodesToMarkDown returns the home nodes that MarkSiteDown would remove for the name of a site or node. If the
+// cluster is waiting for a confirmation from some of these nodes, it returns only those. The others are alive: a second
+// node of the site, or one that has replaced the lost node.
+func (t *Tables) HomeNodesToMarkDown(name string) []string {
 	var all, awaited []string
-	for k := range t.firstAnchorKeys {
-		if site, node, _ := SplitAnchor(k.node); site != name && node != name {
+	for k := range t.firstHomeNodeKeys {
+		if site, node, _ := SplitHomeNodeName(k.node); site != name && node != name {
 			continue
 		}
 		all = append(all, k.node)
@@ -213,8 +213,8 @@ func (t *Tables) SiteOf(address func() netip.Addr) (found string) {
 type Exposure struct {
 	// Safe seats would keep working.
 	Safe uint64
-	// NoRideOut seats would be lost because their pool has no partition grace period.
-	NoRideOut uint64
+	// NoPartitionGrace seats would be lost because their pool has no partition grace period.
+	NoPartitionGrace uint64
 	// Unanchored seats would be lost because their program asks for no home node.
 	Unanchored uint64
 	// Away seats would be lost because their home node is at another site.
@@ -237,10 +237,10 @@ func (t *Tables) Exposure() (exposure Exposure) {
 		n := seen.add(t, l).number()
 		switch {
 		case t.PoolByID(l.PoolID).RideOut == 0:
-			exposure.NoRideOut += n
-		case l.Anchorage == nil:
+			exposure.NoPartitionGrace += n
+		case l.HomeNodes == nil:
 			exposure.Unanchored += n
-		case l.Anchorage.Anchors[0].Away:
+		case l.HomeNodes.Anchors[0].Away:
 			exposure.Away += n
 		default:
 			exposure.Safe += n

@@ -18,7 +18,7 @@ func (s *State) LoadPool(r *fsmpb.PoolRecord) error {
 		Deleting:      r.Deleting,
 		Revision:      r.Revision,
 		Stock:         r.Stock,
-		Watch:         r.Watch,
+		Monitoring:    r.Watch,
 		Oversized:     r.Oversized,
 		privateGroups: r.PrivateGroups,
 	}

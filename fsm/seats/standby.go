@@ -170,7 +170,7 @@ func (s *State) renewStandby(l *Lease, hasHandle bool) {
 	next.Standby().Abandoned = !hasHandle
 	if hasHandle {
 		next.EndsMs = max(l.EndsMs, s.Now.LeaseMs()+StandbyMs)
-		s.addAnchor(s.PoolByID(l.PoolID), next)
+		s.addHomeNode(s.PoolByID(l.PoolID), next)
 	}
 	s.ReplaceLease(l, next)
 }
@@ -184,7 +184,7 @@ func (l *Lease) editStandby() *Lease {
 
 // takeStandby creates a standby lease if the node's site lacks one and a seat is spare, and reports whether it did.
 func (s *State) takeStandby(node string, seat *fsmpb.StandbySeat) bool {
-	site, _, _ := SplitAnchor(node)
+	site, _, _ := SplitHomeNodeName(node)
 	r := s.spareSeat(site, seat.Pool, seat.Product)
 	if r == nil || s.StandbyCount() >= maxStandby {
 		return false
@@ -196,8 +196,8 @@ func (s *State) takeStandby(node string, seat *fsmpb.StandbySeat) bool {
 	l := s.newLease(r, r.seats)
 	l.Details = &LeaseDetails{standby: &fsmpb.Standby{Node: node}}
 	l.EndsMs = s.Now.LeaseMs() + StandbyMs
-	l.Anchorage = nil
-	s.addAnchor(r.pool, l)
+	l.HomeNodes = nil
+	s.addHomeNode(r.pool, l)
 	s.storeLease(r.pool, l)
 	return true
 }
@@ -262,7 +262,7 @@ func (t *Tables) isPurchased(p *Pool, product string, held SeatCount) bool {
 // PlanStandby returns the standby leases that a node should keep, and the seats that it should take. It changes the
 // state, which must be a fork.
 func (s *State) PlanStandby(node string) (keep []*Lease, take []*fsmpb.StandbySeat) {
-	site, _, _ := SplitAnchor(node)
+	site, _, _ := SplitHomeNodeName(node)
 	unusable := func(l *Lease) bool { return l.Standby().Abandoned || s.LeaseHasEnded(l) }
 	own := slices.DeleteFunc(s.StandbyAt(node), unusable)
 	// A seat stays only if the node could take it again now. To find out, release all of them, serve the waiting

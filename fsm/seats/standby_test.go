@@ -121,7 +121,7 @@ func TestStandbyLimits(t *testing.T) {
 	p := store.Clone(r.State.PoolDefinition("p").Pool)
 	p.Products[0].Standby[0].N++
 	r.MustFail(refusals.Invalid, PoolBody(p, false))
-	rigs := OwnPoolBody("rigs", 2, true)
+	rigs := ResourcePoolBody("rigs", 2, true)
 	rigs.GetPutPool().Pool.Products[0].Standby = []*fsmpb.Quantity{{Name: "lyon", N: 1}}
 	r.MustFail(refusals.Invalid, rigs)
 	grant := r.OutageGrant(r.State.StandbyAt(AtLyon)[0], "ann")
@@ -207,7 +207,7 @@ func TestUnreportedStandbySeatBecomesUsage(t *testing.T) {
 	l := r.State.StandbyAt(AtLyon)[0]
 	r.MustVia(AtLyon, KeepStandbyBody(new(fsmpb.KeepStandby)))
 	ann := roles.Principal{Role: roles.Client, Scope: roles.Scope{Pools: []string{"p"}, User: "ann"}}
-	verdict, _ := r.State.View().Judge(ann, RenewalBody(l.ID, l.Holder[:]))
+	verdict, _ := r.State.View().Authorise(ann, RenewalBody(l.ID, l.Holder[:]))
 	Equal(t, "the verdict on a personal token's renewal", verdict, fsm.Granted)
 	r.MustVia(AtLyon, RenewalBody(l.ID, l.Holder[:]))
 	advance(r, 15*time.Second)

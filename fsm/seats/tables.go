@@ -88,8 +88,8 @@ type Tables struct {
 	idlers  store.Index[PoolKey]
 	// borrows orders the borrows of each pool by their ends, and Borrowers groups them by user and machine.
 	borrows, Borrowers store.Index[PoolKey]
-	// anchored holds the leases of each home node.
-	anchored store.Index[anchorKey]
+	// leasesByHomeNode holds the leases of each home node.
+	leasesByHomeNode store.Index[homeNodeKey]
 	// standby holds the standby leases, and standbyCounts counts those that are not abandoned, by standbyKey.
 	// standbyPools lists the pools that want standby seats at each site.
 	standby       store.Index[PoolKey]
@@ -161,7 +161,7 @@ func (t *Tables) Each(visit func(store.Named)) {
 	visit(store.Keys("borrows", &t.borrows, PoolKey.less))
 	visit(store.Keys("endedBorrows", &t.endedBorrows, PoolKey.less))
 	visit(store.Keys("borrowers", &t.Borrowers, PoolKey.less))
-	visit(store.Keys("anchored", &t.anchored, anchorKey.less))
+	visit(store.Keys("leasesByHomeNode", &t.leasesByHomeNode, homeNodeKey.less))
 	visit(store.Keys("standby", &t.standby, PoolKey.less))
 	visit(store.Values("standbyCounts", &t.standbyCounts))
 	visit(store.Keys("standbyPools", &t.standbyPools, store.OwnedName.Less))

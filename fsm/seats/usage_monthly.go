@@ -43,8 +43,8 @@ type Meter struct {
 	// EarlyReturns counts the borrowed seats that came back before their tokens expired, and
 	// ReturnedSeconds is the time that they had left.
 	EarlyReturns, ReturnedSeconds uint64
-	// FreedDark counts the seats that were freed because their site was marked as down (rule S5).
-	FreedDark uint64
+	// FreedSiteDown counts the seats that were freed because their site was marked as down (rule S5).
+	FreedSiteDown uint64
 	store.Hashed
 }
 
@@ -53,7 +53,7 @@ func (m *Meter) Message(e *store.Encoder) (store.RecordKind, store.Message) {
 	e.MeterRecord = fsmpb.MeterRecord{
 		Contract: m.Contract, Product: m.Product, Area: m.Area, Month: m.Month,
 		Peak: m.Peak, Open: m.Open, Overdraft: m.Overdraft, SeatMs: m.SeatMs, CountedMs: m.CountedMs,
-		EarlyReturns: m.EarlyReturns, ReturnedSeconds: m.ReturnedSeconds, FreedDark: m.FreedDark,
+		EarlyReturns: m.EarlyReturns, ReturnedSeconds: m.ReturnedSeconds, FreedDark: m.FreedSiteDown,
 	}
 	return store.KindMeter, &e.MeterRecord
 }
@@ -63,7 +63,7 @@ func MeterFromProto(r *fsmpb.MeterRecord) *Meter {
 	return &Meter{
 		Contract: r.Contract, Product: r.Product, Area: r.Area, Month: r.Month,
 		Peak: r.Peak, Open: r.Open, Overdraft: r.Overdraft, SeatMs: r.SeatMs, CountedMs: r.CountedMs,
-		EarlyReturns: r.EarlyReturns, ReturnedSeconds: r.ReturnedSeconds, FreedDark: r.FreedDark,
+		EarlyReturns: r.EarlyReturns, ReturnedSeconds: r.ReturnedSeconds, FreedSiteDown: r.FreedDark,
 	}
 }
 
@@ -271,7 +271,7 @@ func (s *State) MergeMeters(present *Tables, backupMs int64) {
 			next.CountedMs = max(next.CountedMs, old.CountedMs)
 			next.EarlyReturns = max(next.EarlyReturns, old.EarlyReturns)
 			next.ReturnedSeconds = max(next.ReturnedSeconds, old.ReturnedSeconds)
-			next.FreedDark = max(next.FreedDark, old.FreedDark)
+			next.FreedSiteDown = max(next.FreedSiteDown, old.FreedSiteDown)
 		}
 		s.MeterTable.Set(&s.Checksum, next.Key(), next)
 	}

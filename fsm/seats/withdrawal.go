@@ -12,11 +12,11 @@ import (
 // A withdrawn lease has ended for its holder, but keeps its seats while somebody may still use them: until its home
 // nodes confirm (rule S4), its job has stopped (rule V8), or its borrow token has expired (rule K10).
 //
-// A home node is a node that may extend the lease during a network partition. Lease.Anchorage lists these nodes
+// A home node is a node that may extend the lease during a network partition. Lease.HomeNodes lists these nodes
 // (Anchors), and has the log index of the withdrawal (Withdrawn).
 
 // Withdrawn reports whether a lease has ended for its holder, but still keeps its seats (rule S4).
-func (l *Lease) Withdrawn() bool { return l.Anchorage != nil && l.Anchorage.Withdrawn != 0 }
+func (l *Lease) Withdrawn() bool { return l.HomeNodes != nil && l.HomeNodes.Withdrawn != 0 }
 
 // withdrawLease ends a lease for its holder. Its seats stay taken until its home nodes confirm (rule S4), and
 // shared resources until their job has stopped (rule V8). It returns false, and changes nothing, if there is nobody
@@ -27,19 +27,19 @@ func (s *State) withdrawLease(l *Lease, cause fsmpb.SeatCause) bool {
 
 // withdrawIfAwaited is like withdrawLease, but the caller decides whether the seats wait for the holder.
 func (s *State) withdrawIfAwaited(l *Lease, cause fsmpb.SeatCause, awaitHolder bool) bool {
-	if len(l.Anchorage.GetAnchors()) == 0 && !awaitHolder {
+	if len(l.HomeNodes.GetAnchors()) == 0 && !awaitHolder {
 		return false
 	}
 	next := store.Edit(l)
 	switch {
-	case l.Anchorage.GetAwaitsHolder() && !awaitHolder:
+	case l.HomeNodes.GetAwaitsHolder() && !awaitHolder:
 		// The lease was withdrawn earlier. From now on it waits only for its home nodes.
-		next.Anchorage = store.Clone(l.Anchorage)
-		next.Anchorage.AwaitsHolder = false
+		next.HomeNodes = store.Clone(l.HomeNodes)
+		next.HomeNodes.AwaitsHolder = false
 		s.ReplaceLease(l, next)
 	case !l.Withdrawn():
-		next.Anchorage = &fsmpb.Anchorage{
-			Anchors:      l.Anchorage.GetAnchors(),
+		next.HomeNodes = &fsmpb.Anchorage{
+			Anchors:      l.HomeNodes.GetAnchors(),
 			Withdrawn:    s.LastIndex,
 			Cause:        int32(cause),
 			AwaitsHolder: awaitHolder,
@@ -75,16 +75,16 @@ func (s *State) recallLease(p *Pool, l *Lease, done *fsmpb.Expired) bool {
 // mayStillRun reports whether a job may still be using a lease's shared resources, and will check them in.
 func (t *Tables) mayStillRun(l *Lease) bool {
 	hasResources := len(l.Numbers()) > 0
-	if !hasResources || !t.Follows(rules.OwnSeatsAwaitHolders) || l.Borrow || l.Lingering {
+	if !hasResources || !t.Follows(rules.ResourcesAwaitHolders) || l.Borrow || l.Lingering {
 		return false
 	}
-	awaitsOnlyHomeNodes := l.Withdrawn() && !l.Anchorage.AwaitsHolder
+	awaitsOnlyHomeNodes := l.Withdrawn() && !l.HomeNodes.AwaitsHolder
 	return t.Now.LeaseMs() < l.EndsMs && !awaitsOnlyHomeNodes
 }
 
 // awaitedUntilMs returns the wall time until which a withdrawn lease waits for its holder, or 0.
 func (t *Tables) awaitedUntilMs(l *Lease) int64 {
-	if !l.Anchorage.AwaitsHolder {
+	if !l.HomeNodes.AwaitsHolder {
 		return 0
 	}
 	return t.wallEndMs(l)
@@ -102,7 +102,7 @@ func (s *State) checkInWithdrawn(cmd *fsmpb.CheckIn) {
 // endWithdrawn frees the seats of a withdrawn lease.
 func (s *State) endWithdrawn(l *Lease) {
 	p := s.PoolByID(l.PoolID)
-	s.RemoveLease(p, l, fsmpb.SeatCause(l.Anchorage.Cause))
+	s.RemoveLease(p, l, fsmpb.SeatCause(l.HomeNodes.Cause))
 	if p.Deleting {
 		// With a limit of 0, DrainPool ends nothing, but removes the pool if this was its last lease.
 		s.DrainPool(p, new(fsmpb.Expired), 0)
@@ -137,11 +137,11 @@ func (l *Lease) isDrained(p *Pool) bool {
 	return !mustBeRevoked
 }
 
-// AwaitedAnchor describes the home node that a withdrawn lease is waiting for (rule S4). It returns nil for any other
+// AwaitedHomeNode describes the home node that a withdrawn lease is waiting for (rule S4). It returns nil for any other
 // lease.
-func (t *Tables) AwaitedAnchor(id uint64) *fsmpb.AnchorStatus {
+func (t *Tables) AwaitedHomeNode(id uint64) *fsmpb.AnchorStatus {
 	if l, ok := t.LeaseTable.Get(id); ok && l.Withdrawn() {
-		return t.anchorStatus(t.PoolByID(l.PoolID), l)
+		return t.homeNodeStatus(t.PoolByID(l.PoolID), l)
 	}
 	return nil
 }

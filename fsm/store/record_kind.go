@@ -17,7 +17,7 @@ const (
 	KindAccount        RecordKind = 20
 	KindStage          RecordKind = 21
 	KindLicenseRequest RecordKind = 22
-	KindResponsible    RecordKind = 23
+	KindContact        RecordKind = 23
 	KindEpisode        RecordKind = 24
 	KindNotice         RecordKind = 25
 

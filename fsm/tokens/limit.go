@@ -34,7 +34,7 @@ func (t *Tables) TokenWithLimits(actor string) *Token {
 	return nil
 }
 
-func (t *Token) hasLimits() bool { return t.MaxLeases != 0 || t.MaxTickets != 0 || t.MaxHeadStart != 0 }
+func (t *Token) hasLimits() bool { return t.MaxLeases != 0 || t.MaxTickets != 0 || t.MaxPriority != 0 }
 
 // IDOrZero returns the token id to record in a lease or ticket, or 0 for a nil token.
 func (t *Token) IDOrZero() uint64 {

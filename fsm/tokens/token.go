@@ -43,9 +43,9 @@ type Token struct {
 	// MaxLeases and MaxTickets limit how many leases and tickets a client token may hold at once. 0
 	// means no limit.
 	MaxLeases, MaxTickets uint64
-	// MaxHeadStart is the priority in seconds that the token may request in a queue, even if the pool allows
+	// MaxPriority is the priority in seconds that the token may request in a queue, even if the pool allows
 	// less (rule Q8).
-	MaxHeadStart uint32
+	MaxPriority uint32
 	// Maker is the actor who created the token (rule R1). It is empty for tokens created before
 	// rules.Revision3.
 	Maker string
@@ -83,7 +83,7 @@ func (t *Token) Proto() *fsmpb.TokenRecord {
 		Maker:        t.Maker,
 		RevokedMs:    t.RevokedMs,
 		Person:       t.Person,
-		MaxHeadStart: t.MaxHeadStart,
+		MaxHeadStart: t.MaxPriority,
 		PoolChanges:  t.PoolChanges,
 	}
 }
@@ -92,20 +92,20 @@ func (t *Token) Proto() *fsmpb.TokenRecord {
 // absent.
 func TokenFromProto(p *fsmpb.TokenRecord) *Token {
 	x := &Token{
-		ID:           p.GetId(),
-		Name:         p.GetName(),
-		Role:         roles.Role(p.GetRole()),
-		Scope:        roles.ScopeFromProto(p.GetScope()),
-		CreatedMs:    p.GetCreatedMs(),
-		ExpiryMs:     p.GetExpiryMs(),
-		UsedMs:       p.GetUsedMs(),
-		MaxLeases:    p.GetMaxLeases(),
-		MaxTickets:   p.GetMaxTickets(),
-		Maker:        p.GetMaker(),
-		RevokedMs:    p.GetRevokedMs(),
-		Person:       p.GetPerson(),
-		MaxHeadStart: p.GetMaxHeadStart(),
-		PoolChanges:  p.GetPoolChanges(),
+		ID:          p.GetId(),
+		Name:        p.GetName(),
+		Role:        roles.Role(p.GetRole()),
+		Scope:       roles.ScopeFromProto(p.GetScope()),
+		CreatedMs:   p.GetCreatedMs(),
+		ExpiryMs:    p.GetExpiryMs(),
+		UsedMs:      p.GetUsedMs(),
+		MaxLeases:   p.GetMaxLeases(),
+		MaxTickets:  p.GetMaxTickets(),
+		Maker:       p.GetMaker(),
+		RevokedMs:   p.GetRevokedMs(),
+		Person:      p.GetPerson(),
+		MaxPriority: p.GetMaxHeadStart(),
+		PoolChanges: p.GetPoolChanges(),
 	}
 	copy(x.Hash[:], p.GetHash())
 	return x
@@ -117,7 +117,7 @@ func (t *Token) Revision() uint64 {
 		Id:           t.ID,
 		MaxLeases:    t.MaxLeases,
 		MaxTickets:   t.MaxTickets,
-		MaxHeadStart: t.MaxHeadStart,
+		MaxHeadStart: t.MaxPriority,
 		PoolChanges:  t.PoolChanges,
 	})
 }
@@ -244,7 +244,7 @@ func (s *State) LoadToken(r *fsmpb.TokenRecord) error {
 	err := errors.Join(
 		signed.CheckName("name", token.Name),
 		roles.CheckRole(token.Role, token.Scope),
-		CheckTokenLimits(token.Role, token.MaxLeases, token.MaxTickets, token.MaxHeadStart),
+		CheckTokenLimits(token.Role, token.MaxLeases, token.MaxTickets, token.MaxPriority),
 	)
 	if err != nil {
 		return store.Damaged(fmt.Errorf("token %d: %w", token.ID, err))

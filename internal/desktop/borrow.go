@@ -154,8 +154,8 @@ func (s Store) updateBorrowEndpoints(ctx context.Context, c *client.Client, r Re
 		isKnown := func(k apiv1.PublicKey) bool { return strings.Contains(e.Keys, k.Pem) }
 		if err == nil && slices.ContainsFunc(keys.Value.SigningKeys, isKnown) {
 			e.Endpoints = c.Endpoints()
-			const withLock = false
-			_ = s.save(&e, withLock) // on failure, the borrow still looks like another cluster's
+			const withoutLock = false
+			_ = s.save(&e, withoutLock) // on failure, the borrow still looks like another cluster's
 		}
 	}
 }

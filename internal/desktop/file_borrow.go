@@ -117,9 +117,9 @@ func (s Store) Load(ctx context.Context, file []byte, endpoints []string) (apiv1
 	if err != nil {
 		return apiv1.Lease{}, err
 	}
-	e.inheritSlots(replaced) // programs that run on the replaced borrows now count towards this one
-	const withLock = false   // the borrow doesn't depend on this process staying alive
-	if err := s.save(&e, withLock); err != nil {
+	e.inheritSlots(replaced)  // programs that run on the replaced borrows now count towards this one
+	const withoutLock = false // the borrow doesn't depend on this process staying alive
+	if err := s.save(&e, withoutLock); err != nil {
 		return apiv1.Lease{}, storageError(err)
 	}
 	removeAll(replaced)

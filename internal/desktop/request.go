@@ -213,8 +213,8 @@ func (s Store) learnVendor(ctx context.Context, c *client.Client, r Request, e E
 	for vendor := range strings.SplitSeq(denial.Facts["vendors"].String(), ", ") {
 		e.Vendor = vendor
 		if pools, _ := poolsFor(ctx, c, r.Checkout, e.Vendor); slices.Contains(pools, e.Lease.Pool) {
-			const withLock = false
-			_ = s.save(&e, withLock) // the borrow also works without its vendor
+			const withoutLock = false
+			_ = s.save(&e, withoutLock) // the borrow also works without its vendor
 			return
 		}
 	}

@@ -276,10 +276,10 @@ func (e emitter) emitProduct(x productSeats) {
 func (e emitter) emitPool(v *fsm.View, p seats.PoolStatus) {
 	e.gauge("licet_pool_active", boolToFloat(p.Active && !p.Over), p.Name)
 	// Watch is set for a monitored pool, whose license server may have reserved seats too.
-	occupied := p.Use.GetUsed() + p.Watch.GetReserved()
+	occupied := p.Use.GetUsed() + p.Monitoring.GetReserved()
 	full := seats.Full(occupied, seats.UsableSeats(p.Pool.Pool, ""))
-	e.gauge("licet_pool_full", boolToFloat(full || p.Watch.GetNoRoom()), p.Name)
-	if w := p.Watch; w != nil && !w.Ignored {
+	e.gauge("licet_pool_full", boolToFloat(full || p.Monitoring.GetNoRoom()), p.Name)
+	if w := p.Monitoring; w != nil && !w.Ignored {
 		if len(w.Expiries) > 0 {
 			e.gauge("licet_pool_license_end_timestamp_seconds", float64(w.Expiries[0].EndsMs)/1000, p.Name, w.Server)
 		}

@@ -214,10 +214,10 @@ func (r *reportRun) answerHolders() error {
 
 // answerWhatIf makes the report "what-if", which replays one pool's requests with other numbers of seats.
 func (r *reportRun) answerWhatIf() error {
-	const onlyDenied = false
+	const notOnlyDenied = false
 	var demand *replay.Demand
 	if err := r.withDayReader(dayrecord.RequestsPage, func(reader *dayReader) (err error) {
-		demand, err = reader.readDemand(r.question.Pool, r.question.Product, onlyDenied)
+		demand, err = reader.readDemand(r.question.Pool, r.question.Product, notOnlyDenied)
 		return err
 	}); err != nil {
 		return err

@@ -100,8 +100,8 @@ func (b *bill) addFromDayRecords(reader *dayReader) error {
 		pseudonym := b.source.Name("person", "", calc.Later(record.Date, b.From))
 		namesHiddenOn[record.Date.Unix()] = pseudonym != ""
 	}
-	const onlyWithDenials = false
-	return reader.eachPool(onlyWithDenials, func(pool string) error {
+	const allPools = false
+	return reader.eachPool(allPools, func(pool string) error {
 		seatMs := map[usage]int64{}
 		err := reader.visitEvents(pool, func(event *events.Event) {
 			if event.Kind == events.SeatTimeUsed && b.question.Matches(event.Pool, event.Product) {

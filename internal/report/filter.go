@@ -64,8 +64,8 @@ func (r *reportRun) restrictToUnitPools() {
 }
 
 func isMonitored(view *fsm.View, server string) bool {
-	for pool := range view.Watched {
-		if pool.Watch.Server == server {
+	for pool := range view.MonitoredPools {
+		if pool.Monitoring.Server == server {
 			return true
 		}
 	}

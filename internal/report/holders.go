@@ -118,10 +118,10 @@ func (r *reportRun) readCustomerSeats(visit func(*events.Event)) error {
 	r.poolFound = r.ledger.Pools[r.question.Pool] != nil
 	span := core.Span{Pool: r.question.Pool, Product: r.question.Product, From: r.Until.Add(-r.question.Idle)}
 	const donePercent = 100 // the report's progress after this part
-	const onlyDenied = false
+	const notOnlyDenied = false
 	return r.runPart(span, donePercent, func(part *reportRun) error {
 		return part.withDayReader(dayrecord.RequestsPage, func(reader *dayReader) error {
-			return reader.eachPool(onlyDenied, func(pool string) error { return reader.visitEvents(pool, visit) })
+			return reader.eachPool(notOnlyDenied, func(pool string) error { return reader.visitEvents(pool, visit) })
 		})
 	})
 }

@@ -81,10 +81,10 @@ func (r *reportRun) monitoredServers() map[string]time.Time {
 	if r.source.State == nil {
 		return lastUpdates
 	}
-	for pool, at := range r.source.State.Watched {
-		selected := r.question.Matches(pool.Name, pool.Products[0].Name) && !pool.Watch.Ignored
+	for pool, at := range r.source.State.MonitoredPools {
+		selected := r.question.Matches(pool.Name, pool.Products[0].Name) && !pool.Monitoring.Ignored
 		if selected && (r.source.Covers == nil || r.source.Covers(pool.Pool, at)) {
-			lastUpdates[pool.Watch.Server] = calc.Later(lastUpdates[pool.Watch.Server], at)
+			lastUpdates[pool.Monitoring.Server] = calc.Later(lastUpdates[pool.Monitoring.Server], at)
 		}
 	}
 	return lastUpdates

@@ -269,8 +269,8 @@ func (r *dayReader) simulatePools(products []*recommend.ProductUsage) error {
 			if pool.LacksLog() || product.Covered < stats.MinDays*calc.Day {
 				continue
 			}
-			const onlyDenied = false
-			demand, err := r.readDemand(pool.Pool, pool.Product, onlyDenied)
+			const notOnlyDenied = false
+			demand, err := r.readDemand(pool.Pool, pool.Product, notOnlyDenied)
 			if err != nil {
 				_ = replays.Wait() // the error from reading comes first
 				return err

@@ -31,7 +31,7 @@ func Contract(v *fsm.View, contract accounts.ContractStatus, withDocument bool) 
 		VendorKey:        contract.Signer,
 		VendorKeyRevoked: contract.KeyRevoked,
 		ClusterKey:       contract.BoundTo(),
-		Unproven:         contract.Unproven,
+		Unproven:         contract.BindingUnproven,
 		Waits:            contract.NotStarted,
 		TrialDays:        doc.TrialDays,
 		Application:      doc.Application,

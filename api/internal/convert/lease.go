@@ -109,7 +109,7 @@ func Renewal(status *fsmpb.LeaseStatus) apiv1.Renewed {
 
 // HomeSite returns the site of a lease's home node, or "" if it has none.
 func HomeSite(a *fsmpb.AnchorStatus) string {
-	site, _, _ := seats.SplitAnchor(a.GetNode())
+	site, _, _ := seats.SplitHomeNodeName(a.GetNode())
 	return site
 }
 

@@ -22,7 +22,7 @@ func PoolStatus(status seats.PoolStatus) apiv1.Pool {
 		Deleting:  status.Deleting,
 		Revision:  status.Revision,
 		Stock:     status.Stock,
-		Watch:     status.Watch,
+		Watch:     status.Monitoring,
 	}
 	out := Pool(record, status.Use)
 	if out.Watch != nil {
@@ -56,7 +56,7 @@ var convertDefinition = objectConverter(
 
 // Pool converts a pool and its current use for the API.
 func Pool(record *fsmpb.PoolRecord, use *fsmpb.PoolUse) apiv1.Pool {
-	// Watch is set if the pool monitors another license server, which has a queue of its own.
+	// A monitored pool mirrors another license server, which has a queue of its own.
 	queued := record.GetWatch().GetQueued()
 	out := apiv1.Pool{
 		Revision: record.GetRevision(),
@@ -73,7 +73,7 @@ func Pool(record *fsmpb.PoolRecord, use *fsmpb.PoolUse) apiv1.Pool {
 	pool := seats.Pool{Pool: record.GetPool()}
 	out.Definition.TrustCallerGroups = new(pool.TrustsCaller())
 	out.Units = record.GetStock().GetUnits()
-	out.Watch = watchOf(record.GetWatch())
+	out.Watch = monitoringOf(record.GetWatch())
 	costs := base.QuantitiesFromProto(record.GetStock().GetCosts())
 	for _, product := range use.GetProducts() {
 		out.Use.Products[product.Name] = apiv1.ProductUse{
@@ -126,8 +126,8 @@ func supplyOf(status seats.PoolStatus) *apiv1.PoolSupply {
 	return out
 }
 
-// watchOf converts the status of a monitored pool's server. It returns nil for other pools.
-func watchOf(watch *fsmpb.Watch) *apiv1.Watch {
+// monitoringOf converts the status of a monitored pool's server. It returns nil for other pools.
+func monitoringOf(watch *fsmpb.Watch) *apiv1.Watch {
 	if watch == nil {
 		return nil
 	}

@@ -59,7 +59,7 @@ func addMeteredLines(report *signed.Usage, v *fsm.View, contract *contracts.Cont
 				SeatSeconds:     metered.SeatMs / 1000,
 				EarlyReturns:    metered.EarlyReturns,
 				ReturnedSeconds: metered.ReturnedSeconds,
-				FreedDark:       metered.FreedDark,
+				FreedDark:       metered.FreedSiteDown,
 			}
 		}
 	}

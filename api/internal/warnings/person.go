@@ -48,8 +48,8 @@ func OfflineAccess(v *fsm.View, change *fsmpb.BlockChanged, out apiv1.BlockChang
 		"normally within five minutes, and by %s if it can't reach licet.", permitsEnd.UTC().Format(timeLayout))
 	var unmanaged []string
 	for _, p := range v.PoolDefinitions() {
-		if p.Watch != nil {
-			unmanaged = append(unmanaged, "monitored server "+p.Watch.Server)
+		if p.Monitoring != nil {
+			unmanaged = append(unmanaged, "monitored server "+p.Monitoring.Server)
 		}
 	}
 	for _, instance := range v.ListedInstances() {

@@ -28,7 +28,7 @@ type HomeNodes struct {
 
 // ConfirmWhenDue asks the home nodes of leases that have ended to confirm the end, and proposes an Expire command
 // with each answer (rule S3). A lease's home node may have extended it during a network partition, so the seat
-// stays taken until then. An isolated home node doesn't delay the others. Package fsm calls a home node an "anchor".
+// stays taken until then. An isolated home node doesn't delay the others.
 func ConfirmWhenDue(ctx context.Context, leader Leader, homeNodes HomeNodes) {
 	var inProgress sync.Map
 	var running sync.WaitGroup
@@ -38,7 +38,7 @@ func ConfirmWhenDue(ctx context.Context, leader Leader, homeNodes HomeNodes) {
 		// leases, which have no home nodes, so the outdated time is not used.
 		now := homeNodes.LeaseMs()
 		view := leader.View()
-		for _, node := range view.DueAnchors(now) {
+		for _, node := range view.DueHomeNodes(now) {
 			if _, busy := inProgress.LoadOrStore(node, true); busy {
 				continue
 			}
@@ -69,7 +69,7 @@ func confirmEndedLeases(ctx context.Context, leader Leader, homeNodes HomeNodes,
 	}
 	// An Expire command without a confirmation only advances the lease clock. That is still worthwhile if one of the
 	// node's leases passes its end as a result, because readers then see that it is in the partition grace period.
-	if confirmed == nil && !leader.View().AnchoredLeaseExpires(request.Node, request.EndedMs) {
+	if confirmed == nil && !leader.View().HomeNodeLeaseExpires(request.Node, request.EndedMs) {
 		return false
 	}
 	err = leader.Propose(&fsmpb.Body{Kind: &fsmpb.Body_Expire{Expire: &fsmpb.Expire{Confirmed: confirmed}}})

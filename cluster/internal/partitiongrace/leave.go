@@ -24,9 +24,9 @@ func (e *Extender) HandOverSeats(ctx context.Context) {
 	if left, superseded := e.core.Identity.HasLeft(); !left || superseded {
 		return
 	}
-	// With the maximum time, DueAnchors lists the names of all home nodes ("anchors"). A name includes the site, so
+	// With the maximum time, DueHomeNodes lists the names of all home nodes. A name includes the site, so
 	// this node has several if its site was renamed.
-	for _, name := range e.core.View().DueAnchors(math.MaxInt64) {
+	for _, name := range e.core.View().DueHomeNodes(math.MaxInt64) {
 		if !e.isThisNode(name) {
 			continue
 		}
@@ -68,7 +68,7 @@ func TakeOverSeats(
 	propose func(context.Context, *fsmpb.Body) error,
 ) error {
 	caller, _ := transport.PeerNode(ctx)
-	if _, node, _ := seats.SplitAnchor(confirmation.GetNode()); node != caller || !confirmation.GetLeft() {
+	if _, node, _ := seats.SplitHomeNodeName(confirmation.GetNode()); node != caller || !confirmation.GetLeft() {
 		return fmt.Errorf("node %s can't hand over the seats of %.80q", caller, confirmation.GetNode())
 	}
 	for {

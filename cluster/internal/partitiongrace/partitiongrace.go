@@ -38,14 +38,14 @@ func New(core *core.Core, timekeeper *timekeeper.Timekeeper, guard *guard.Guard)
 
 // HomeNodeName returns the name that identifies this node as a home node, for fsmpb.Command (rule S1).
 func (e *Extender) HomeNodeName() string {
-	return seats.AnchorName(e.core.Options.Site, e.core.Options.ID, e.core.Identity.Admission())
+	return seats.HomeNodeName(e.core.Options.Site, e.core.Options.ID, e.core.Identity.Admission())
 }
 
 // isThisNode reports whether a name stands for this node. Its site may have been renamed since, so the
 // site is ignored. The admission tells apart nodes that joined the cluster under the same id at different times.
 func (e *Extender) isThisNode(name string) bool {
-	_, node, admission := seats.SplitAnchor(name)
-	_, ownID, ownAdmission := seats.SplitAnchor(e.HomeNodeName())
+	_, node, admission := seats.SplitHomeNodeName(name)
+	_, ownID, ownAdmission := seats.SplitHomeNodeName(e.HomeNodeName())
 	return node == ownID && admission == ownAdmission
 }
 
@@ -140,7 +140,7 @@ func (e *Extender) confirmLocally(ctx context.Context, request *fsmpb.Confirmati
 
 // RequestConfirmation asks the home node in the request to confirm that its leases have ended.
 func (e *Extender) RequestConfirmation(ctx context.Context, request *fsmpb.Confirmation) (*fsmpb.Confirmation, error) {
-	_, id, _ := seats.SplitAnchor(request.Node)
+	_, id, _ := seats.SplitHomeNodeName(request.Node)
 	if id == e.core.Options.ID {
 		return e.confirmLocally(ctx, request)
 	}
@@ -165,7 +165,7 @@ func (e *Extender) IsReachable(ctx context.Context, name string) bool {
 	if err == nil {
 		return true
 	}
-	_, id, _ := seats.SplitAnchor(name)
+	_, id, _ := seats.SplitHomeNodeName(name)
 	// Only the link between the two nodes may be broken, while other nodes still pass on news from the home node.
 	return e.core.Links.Rows().Broken(e.core.Options.ID, id) && e.isRunning(name)
 }

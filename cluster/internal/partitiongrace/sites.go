@@ -9,15 +9,14 @@ import (
 )
 
 // During a network partition, an isolated site keeps its seats for the partition grace period, because the leases'
-// home nodes extend them. This file works out which sites are in that state, for the status and the metrics. Package
-// seats calls a home node an "anchor", and such a site a RidingSite.
+// home nodes extend them. This file works out which sites are in that state, for the status and the metrics.
 //
 // A home node's name consists of its site, its id and its admission number. The number distinguishes the node from a
 // replacement with the same id.
 
 // Site counts the seats that are kept for a site during its partition grace period.
 type Site struct {
-	seats.RidingSite
+	seats.IsolatedSite
 	// Gone is set if the seats wait only for nodes that were removed or replaced, so no partition is to blame.
 	Gone bool
 	// Running is set if some member still reaches one of those home nodes.
@@ -53,7 +52,7 @@ func (e *Extender) SitesInGracePeriod() (sites []Site, selfIsolated bool) {
 			return false
 		}
 		if selfIsolated || e.isMember(name) {
-			site, _, _ := seats.SplitAnchor(name)
+			site, _, _ := seats.SplitHomeNodeName(name)
 			homeNodesBySite[site] = append(homeNodesBySite[site], name)
 		}
 		return true
@@ -62,10 +61,10 @@ func (e *Extender) SitesInGracePeriod() (sites []Site, selfIsolated bool) {
 		homeNodes := homeNodesBySite[counts.Site]
 		running := slices.ContainsFunc(homeNodes, e.isRunning)
 		sites = append(sites, Site{
-			RidingSite:  counts,
-			Gone:        len(homeNodes) == 0,
-			Running:     running,
-			FirstLossMs: firstLossMs(view, homeNodes, leaseClockMs),
+			IsolatedSite: counts,
+			Gone:         len(homeNodes) == 0,
+			Running:      running,
+			FirstLossMs:  firstLossMs(view, homeNodes, leaseClockMs),
 		})
 	}
 	return sites, selfIsolated
@@ -98,7 +97,7 @@ func firstLossMs(view *fsm.View, homeNodes []string, leaseClockMs int64) (first 
 // is late in confirming the end of a lease. That alone doesn't prove isolation, because a node that is back still
 // waits for its extensions to expire.
 func (e *Extender) isIsolated(name string, overdue bool) bool {
-	_, id, _ := seats.SplitAnchor(name)
+	_, id, _ := seats.SplitHomeNodeName(name)
 	if !e.isMember(name) {
 		if _, idIsReused := e.core.FindMember(id); idIsReused {
 			// The node was replaced. It counts once a seat is waiting for its confirmation, which the replacement
@@ -121,14 +120,14 @@ func (e *Extender) isIsolated(name string, overdue bool) bool {
 
 // isRunning reports whether the table of links has recent news from a home node.
 func (e *Extender) isRunning(name string) bool {
-	_, id, _ := seats.SplitAnchor(name)
+	_, id, _ := seats.SplitHomeNodeName(name)
 	return e.isMember(name) && e.core.Links.Rows().HasReported(id)
 }
 
 // isMember reports whether a home node's name stands for a current member, and not for an earlier node with the same
 // id.
 func (e *Extender) isMember(name string) bool {
-	_, id, admission := seats.SplitAnchor(name)
+	_, id, admission := seats.SplitHomeNodeName(name)
 	_, member := e.core.FindMember(id)
 	return member && admission == strconv.FormatUint(e.core.AdmissionOf(id), 10)
 }

@@ -84,8 +84,8 @@ func New(
 // Run checks out, renews and releases seats until the node stops.
 func (k *Keeper) Run() {
 	for pause := planEvery; pace.Beat(k.core.Ctx, pause); {
-		const closing = false
-		k.update(closing)
+		const notClosing = false
+		k.update(notClosing)
 		pause = planEvery
 		if k.core.View().StandbyCount() > 0 {
 			pause = recallCheckEvery

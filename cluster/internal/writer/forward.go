@@ -30,8 +30,8 @@ func (w *Writer) Propose(ctx context.Context, c *fsmpb.Command) (*fsmpb.Outcome,
 // Errors are *Error. OutcomeUnknown means that the command may have been committed, and any other
 // code means that it was not. ProposeFor is safe for concurrent use.
 func (w *Writer) ProposeFor(ctx context.Context, p roles.Principal, c *fsmpb.Command) (*fsmpb.Outcome, error) {
-	const mayWait = false
-	return w.proposeFor(ctx, p, c, mayWait)
+	const noWaiting = false
+	return w.proposeFor(ctx, p, c, noWaiting)
 }
 
 // proposeFor implements ProposeFor. If mayWait is set, a renewal may be delayed so that it shares a log entry with

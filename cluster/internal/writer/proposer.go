@@ -370,7 +370,7 @@ func (w *Writer) Authorise(principal roles.Principal, command *fsmpb.Command, bo
 	if principal.Scope.User != "" {
 		principal.Users = names.Spellings(principal.Scope.User)
 	}
-	if verdict, reason := w.core.View().Judge(principal, body); verdict != fsm.Granted {
+	if verdict, reason := w.core.View().Authorise(principal, body); verdict != fsm.Granted {
 		return rights.ForbiddenError(principal, reason)
 	}
 	return nil

@@ -41,8 +41,8 @@ func runInit(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	const joining = false
-	inst, err := newInstaller(s, joining)
+	const notJoining = false
+	inst, err := newInstaller(s, notJoining)
 	if err != nil {
 		return err
 	}

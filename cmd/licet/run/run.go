@@ -127,7 +127,7 @@ func isOffline(s *command.Session) bool {
 	if !s.Program.Desktop || s.IsSet("endpoints") || s.Getenv("LICET_ENDPOINTS") != "" {
 		return false
 	}
-	const hasEndpoints = false
-	_, err := connection.Find(s.Getenv, s.Vendor, hasEndpoints)
+	const noEndpoints = false
+	_, err := connection.Find(s.Getenv, s.Vendor, noEndpoints)
 	return errors.Is(err, connection.ErrNone)
 }

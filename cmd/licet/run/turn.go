@@ -184,8 +184,8 @@ func (set *seatSet) mayRetry(req *productRequest, err error) bool {
 
 // retryLater makes a request wait outside the queue.
 func (set *seatSet) retryLater(req *productRequest) {
-	const outOfService = false
-	set.markWaiting(req, outOfService)
+	const notOutOfService = false
+	set.markWaiting(req, notOutOfService)
 	set.release(req)
 	set.yielded = false
 	set.pauseTimer = time.After(fullQueuePause)

@@ -196,8 +196,8 @@ func writeAndVerify(path string, node *cluster.Node, v *fsm.View) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, file.Close()) }()
-	const withPrivateKey = false
-	if err := errors.Join(node.Backup(file, v, withPrivateKey), file.Sync()); err != nil {
+	const withoutPrivateKey = false
+	if err := errors.Join(node.Backup(file, v, withoutPrivateKey), file.Sync()); err != nil {
 		return err
 	}
 	size, err := file.Seek(0, io.SeekCurrent)

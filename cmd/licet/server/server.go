@@ -76,8 +76,8 @@ func loadConfigAndRun(s *command.Session) error {
 func stayDown(s *command.Session, err error) error {
 	code := command.ExitOK
 	if err != nil {
-		const coloured = false
-		code = command.PrintError(err, s.OutputFormat() == command.OutputJSON, coloured, s.Err)
+		const noColour = false
+		code = command.PrintError(err, s.OutputFormat() == command.OutputJSON, noColour, s.Err)
 	}
 	restartMayHelp := code == command.ExitInternal
 	if !restartMayHelp {

@@ -188,7 +188,7 @@ var mutations = []mutation{
 		{"cluster/internal/homenode/homenode.go", "LeaseMs: leaseMs,", "LeaseMs: leaseMs - 3000,"},
 	}, test: "load cuts"},
 	{name: "an anchor extends beyond its pool's end", edits: []edit{
-		{"fsm/seats/anchor_extension.go", "poolEndMs-home.WallMs", "poolEndMs"},
+		{"fsm/seats/home_node_extension.go", "poolEndMs-home.WallMs", "poolEndMs"},
 	}, test: "load cuts"},
 	{name: "an anchor extends what it has confirmed", edits: []edit{
 		{
@@ -245,10 +245,10 @@ var mutations = []mutation{
 		{"cluster/internal/leadertask/home_nodes.go", "\t\tconfirmed = nil\n", "\t\tconfirmed = request\n"},
 	}, test: "load cuts"},
 	{name: "an anchored seat is freed before the bound", edits: []edit{
-		{"fsm/seats/anchor.go", "ms = max(ms, anchor.UntilMs)", "ms = max(ms, anchor.UntilMs-3000)"},
+		{"fsm/seats/home_node.go", "ms = max(ms, anchor.UntilMs)", "ms = max(ms, anchor.UntilMs-3000)"},
 	}, test: "load cuts"},
 	{name: "an anchored seat forgets its former anchors", edits: []edit{
-		{"fsm/seats/anchor.go", "anchors = append(anchors, anchor)", "_ = anchor"},
+		{"fsm/seats/home_node.go", "anchors = append(anchors, anchor)", "_ = anchor"},
 	}, test: "load cuts"},
 	{name: "an anchored seat is freed as soon as it is taken away", edits: []edit{
 		{
@@ -458,7 +458,7 @@ var mutations = []mutation{
 		test: "./fsm/seats TestTogether.*",
 	},
 	{
-		name: "a seat that rides out its contract's end blocks the others", edits: without("RidingSeatsBlockNothing"),
+		name: "a seat that rides out its contract's end blocks the others", edits: without("IsolatedSeatsBlockNothing"),
 		test: "./fsm/seats TestTogether.*",
 	},
 	{
@@ -477,7 +477,10 @@ var mutations = []mutation{
 		name: "a conversion tells seats instead of units", edits: without("ConversionsTellUnits"),
 		test: "./fsm/seats TestTogether.*",
 	},
-	{name: "a revoked rig is lent while its job runs", edits: without("OwnSeatsAwaitHolders"), test: "./fsm TestMixedOwnSeats"},
+	{
+		name: "a revoked rig is lent while its job runs", edits: without("ResourcesAwaitHolders"),
+		test: "./fsm TestMixedOwnSeats",
+	},
 	{name: "a ticket for a busy rig holds the others back", edits: []edit{
 		{
 			"fsm/seats/queue.go",
@@ -486,7 +489,7 @@ var mutations = []mutation{
 		},
 	}, test: "./fsm TestMixedOwnSeats"},
 	{name: "a ticket for a reserved rig keeps no room", edits: []edit{
-		{"fsm/seats/own_seat_number.go", "if len(p.Products[0].Reservations) == 0 ||", "if true ||"},
+		{"fsm/seats/resource_number.go", "if len(p.Products[0].Reservations) == 0 ||", "if true ||"},
 	}, test: "./fsm TestMixedOwnSeats"},
 	{name: "a ticket keeps no room in its limits", edits: []edit{
 		{"fsm/seats/queue_limit.go", "if len(l.pool.Limits) == 0 ||", "if true ||"},

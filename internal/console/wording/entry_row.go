@@ -44,8 +44,8 @@ func (e *Entry) TableRow() []any {
 	if seat != nil {
 		user = ui.Phrase{e.PersonLink(seat.User)}
 		pool = seat.Pool
-		const asSeat = false // "cad" instead of "seat of cad"
-		product = e.describeSeats(*seat, asSeat)
+		const asProduct = false // "cad" instead of "seat of cad"
+		product = e.describeSeats(*seat, asProduct)
 		host = seat.Client
 	}
 	if badge, ok := e.simpleEventBadge(seat); ok {

@@ -93,9 +93,9 @@ func (e *Entry) addRequestField(table *ui.Section, path string, value any) {
 
 // addRequestRow adds one row for a value, if its field has a label.
 func (e *Entry) addRequestRow(table *ui.Section, path string, value any) {
-	const productsAreQuantities = false
+	const productsAreNotQuantities = false
 	path = strings.TrimSuffix(path, "_ms")
-	label, field := describeField(strings.TrimPrefix(path, "pool."), productsAreQuantities)
+	label, field := describeField(strings.TrimPrefix(path, "pool."), productsAreNotQuantities)
 	// A nested object's name is already part of the labels of its other fields.
 	isNestedName := field == "name" && strings.Count(path, ".") >= 2
 	if fieldLabels[field] != "" && !isNestedName {

@@ -8,7 +8,7 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
-// A pool whose Watch field is set is a monitored pool: it mirrors a feature of a FlexNet or RLM license server.
+// A pool whose Monitoring field is set is a monitored pool: it mirrors a feature of a FlexNet or RLM license server.
 
 type pool = apiv1.Pool
 

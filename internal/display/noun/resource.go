@@ -70,7 +70,7 @@ func DefinedResources(definition apiv1.PoolDefinition) []apiv1.OwnSeat {
 	if len(list) > 0 {
 		return list
 	}
-	for n := uint32(1); uint64(n) <= min(definition.Size, plain.MaxOwnSeats); n++ {
+	for n := uint32(1); uint64(n) <= min(definition.Size, plain.MaxSharedResources); n++ {
 		list = append(list, apiv1.OwnSeat{Number: n})
 	}
 	return list

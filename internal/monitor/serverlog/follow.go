@@ -240,8 +240,8 @@ func (u *Update) parse(f logFile, content io.Reader, head fileHead, start int64)
 	end := start
 	lines := 0
 	var lineOffsets []int64
-	const isComplete = false // the server may still be writing the last line
-	err := eachLine(content, isComplete, func(raw string, read int64) error {
+	const incomplete = false // the server may still be writing the last line
+	err := eachLine(content, incomplete, func(raw string, read int64) error {
 		lineStart := end
 		if !parser.parseLine(raw) && !u.First {
 			u.Unreadable.add(f.name, "at byte", lineStart, raw)

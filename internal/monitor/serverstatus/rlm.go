@@ -91,8 +91,8 @@ func (p *parser) beginWithoutHeading(line string, truncated bool) bool {
 	if len(p.vendors) > 0 || !rlmCounts().MatchString(line) || !rlmProduct().MatchString(previous) {
 		return false
 	}
-	const noName, noHost, isUsageSection = "", "", false
-	p.beginSection(noName, noHost, isUsageSection)
+	const noName, noHost, notUsageSection = "", "", false
+	p.beginSection(noName, noHost, notUsageSection)
 	p.parsePoolLine(p.vendor, previous)
 	return p.parseRLMLine(line, truncated)
 }

@@ -24,8 +24,8 @@ func (l *Ledger) applyMonitoredPools(outcome *fsmpb.Outcome, created bool) {
 			continue
 		}
 		if isNew {
-			const deleted = false
-			l.definePool(record, deleted)
+			const notDeleted = false
+			l.definePool(record, notDeleted)
 		} else {
 			l.updateMonitoredPool(record)
 		}

@@ -41,8 +41,8 @@ func (l *Ledger) LoadSnapshot(snapshot audit.SeatSnapshot, yield func() error) e
 func (l *Ledger) AddSnapshotItem(outcome *fsmpb.Outcome) {
 	switch status := outcome.GetLease(); {
 	case outcome.GetPool().GetPool().GetPool() != nil:
-		const deleted = false
-		l.definePool(outcome.GetPool().Pool, deleted)
+		const notDeleted = false
+		l.definePool(outcome.GetPool().Pool, notDeleted)
 	case outcome.GetTicket().GetTicket().GetAsk() != nil:
 		l.restoreTicket(outcome.GetTicket())
 	case status.GetLease().GetPool() != "" && l.Leases[status.Lease.Id] == nil:

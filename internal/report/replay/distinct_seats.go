@@ -84,7 +84,7 @@ func resizeSeatList(original []*fsmpb.OwnSeat, size uint64) []*fsmpb.OwnSeat {
 		return original[:size]
 	}
 	list := original
-	for number := uint32(seats.MaxOwnSeats); uint64(len(list)) < min(size, seats.MaxListedSeats); number-- {
+	for number := uint32(seats.MaxSharedResources); uint64(len(list)) < min(size, seats.MaxListedSeats); number-- {
 		taken := slices.ContainsFunc(original, func(seat *fsmpb.OwnSeat) bool { return seat.Number == number })
 		if !taken {
 			list = append(list, &fsmpb.OwnSeat{Number: number})

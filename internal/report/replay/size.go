@@ -42,8 +42,8 @@ func (d *Demand) resizedPool(size uint64) *fsmpb.Pool {
 	reserved := min(d.Definition.Watch.GetReserved(), size-1) // leave at least one seat
 	size -= reserved
 	if d.resizedProduct() != nil {
-		const inUnits = false
-		return seats.Resized(current, d.Product, d.CurrentSeats(), size, inUnits)
+		const inSeats = false
+		return seats.Resized(current, d.Product, d.CurrentSeats(), size, inSeats)
 	}
 	pool := proto.CloneOf(current)
 	for _, product := range pool.Products {

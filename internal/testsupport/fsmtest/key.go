@@ -37,8 +37,8 @@ func PublicKeys(keys ...ed25519.PrivateKey) []ed25519.PublicKey {
 	return list
 }
 
-// KeyStatement returns a statement that is valid for a month from now. adds or revokes may be nil.
-func KeyStatement(now time.Time, adds, revokes ed25519.PrivateKey) signed.Statement {
+// KeyRotation returns a statement that is valid for a month from now. adds or revokes may be nil.
+func KeyRotation(now time.Time, adds, revokes ed25519.PrivateKey) signed.Statement {
 	s := signed.Statement{Issued: now, Expiry: now.AddDate(0, 1, 0)}
 	if adds != nil {
 		s.Adds = hex.EncodeToString(PublicKey(adds))
@@ -50,8 +50,8 @@ func KeyStatement(now time.Time, adds, revokes ed25519.PrivateKey) signed.Statem
 	return s
 }
 
-// StatementBody signs a key rotation record with key, and loads it.
-func StatementBody(t TB, s signed.Statement, key ed25519.PrivateKey) *fsmpb.Body {
+// RotationBody signs a key rotation record with key, and loads it.
+func RotationBody(t TB, s signed.Statement, key ed25519.PrivateKey) *fsmpb.Body {
 	t.Helper()
 	document, err := s.Sign(key)
 	if err != nil {

@@ -12,10 +12,10 @@ import (
 // while the node is isolated. A node can also hold standby seats, which it grants by itself while it is isolated.
 
 // AtLyon and AtParis are home nodes at two sites.
-var AtLyon, AtParis = seats.AnchorName("", "lyon", 0), seats.AnchorName("paris", "p1", 7)
+var AtLyon, AtParis = seats.HomeNodeName("", "lyon", 0), seats.HomeNodeName("paris", "p1", 7)
 
 // DefaultHomeNode is the home node in tests that need only one.
-var DefaultHomeNode = seats.AnchorName("lyon", "lyon", 0)
+var DefaultHomeNode = seats.HomeNodeName("lyon", "lyon", 0)
 
 // ConfirmBody carries a home node's confirmation that it no longer extends the leases that have ended.
 func ConfirmBody(node string, endedMs int64, index uint64) *fsmpb.Body {

@@ -8,8 +8,8 @@ import (
 
 // A shared resource is something that the customer owns, such as a test rig. Identifiers call it an "own seat".
 
-// OwnPoolBody creates or changes a pool of shared resources, whose product has the pool's name.
-func OwnPoolBody(name string, seats uint64, create bool) *fsmpb.Body {
+// ResourcePoolBody creates or changes a pool of shared resources, whose product has the pool's name.
+func ResourcePoolBody(name string, seats uint64, create bool) *fsmpb.Body {
 	p := &fsmpb.Pool{
 		Name: name, Contract: contracts.OwnContract(name), Size: seats, Products: []*fsmpb.PoolProduct{{Name: name}},
 	}
@@ -27,7 +27,7 @@ func OwnCheckout(pool string, count uint64) *fsmpb.Body {
 
 // LabPoolBody creates or changes the pool lab, with a list of its resources.
 func LabPoolBody(size uint64, create bool, seats ...*fsmpb.OwnSeat) *fsmpb.Body {
-	body := OwnPoolBody("lab", size, create)
+	body := ResourcePoolBody("lab", size, create)
 	body.GetPutPool().Pool.Seats = seats
 	body.GetPutPool().Pool.QueueLimit = 5
 	return body

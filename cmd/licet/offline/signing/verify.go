@@ -221,8 +221,8 @@ func verificationTime(s *command.Session) (time.Time, error) {
 	if !s.IsSet("at") {
 		return time.Now().UTC(), nil
 	}
-	const endOfDay = false // a plain date means the start of that day
-	return s.TimeFlag("at", endOfDay)
+	const startOfDay = false // a plain date means the start of that day
+	return s.TimeFlag("at", startOfDay)
 }
 
 func showLicenseKey(p *command.Page, key licenseKeyResult) {

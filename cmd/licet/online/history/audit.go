@@ -97,8 +97,8 @@ func readAuditPage(s *command.Session) (page client.AuditPage, err error) {
 		}
 	}
 	if s.IsSet("from") {
-		const endOfDay = false // a date means the start of that day
-		page.From, err = s.TimeFlag("from", endOfDay)
+		const startOfDay = false // a date means the start of that day
+		page.From, err = s.TimeFlag("from", startOfDay)
 	}
 	return page, err
 }

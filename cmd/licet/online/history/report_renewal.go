@@ -19,14 +19,14 @@ import (
 )
 
 func recommendCommand() *cli.Command {
-	const hasChart = false
+	const noChart = false
 	return command.Verb{
 		Name:  "recommend",
 		Usage: "recommend for each product whether to buy seats, move them or give them up",
 		Run:   reportAction(reportRecommendations),
 		Flags: slices.DeleteFunc(
 			reportFlags(
-				hasChart,
+				noChart,
 				&cli.BoolFlag{Name: "curve", Usage: "list the simulated results for each pool and number of seats"},
 			),
 			func(f cli.Flag) bool { return f.Names()[0] == "pool" },
@@ -87,13 +87,13 @@ func reportRenewal(s *command.Session) error {
 }
 
 func weekCommand() *cli.Command {
-	const hasChart = false
+	const noChart = false
 	return command.Verb{
 		Name:  "week",
 		Usage: "show seat usage by weekday and hour",
 		Run:   reportAction(reportWeek),
 		Flags: reportFlags(
-			hasChart,
+			noChart,
 			&cli.StringFlag{
 				Name:  "zone",
 				Usage: "weekdays and hours are in `ZONE`, such as Europe/Paris (default: UTC)",
@@ -105,13 +105,13 @@ func weekCommand() *cli.Command {
 }
 
 func seatHoursCommand() *cli.Command {
-	const hasChart = false
+	const noChart = false
 	return command.Verb{
 		Name:  "seat-hours",
 		Usage: "show who used each product for how long, for chargeback",
 		Run:   reportAction(reportSeatHours),
 		Flags: reportFlags(
-			hasChart,
+			noChart,
 			&cli.StringFlag{
 				Name:  "by",
 				Usage: "one row for each product and `UNIT`: site, group, user or cost-centre (default: site)",

@@ -235,7 +235,7 @@ func readResources(s *command.Session, definition *apiv1.PoolDefinition) (err er
 	isMistypedNumber := firstLetter > 0 && !strings.Contains(value, ",")
 	hasNoLetters := firstLetter < 0
 	if hasNoLetters || isMistypedNumber {
-		if definition.Size, err = humanize.ParseUint(value, 1, plain.MaxOwnSeats); err != nil {
+		if definition.Size, err = humanize.ParseUint(value, 1, plain.MaxSharedResources); err != nil {
 			return s.Usagef("--resources: %v", err)
 		}
 		return nil

@@ -127,8 +127,8 @@ func syncRepeatedly(s *command.Session, pools *poolReader, licenses []license, i
 			}
 		}
 		if failure != nil && failure.Error() != lastFailure {
-			const coloured = false
-			command.PrintError(failure, s.JSON(), coloured, s.Err)
+			const noColour = false
+			command.PrintError(failure, s.JSON(), noColour, s.Err)
 		}
 		lastSynced = synced
 		lastFailure = fmt.Sprint(failure)

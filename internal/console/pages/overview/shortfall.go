@@ -27,11 +27,11 @@ func (b *builder) checkShortfalls(list apiv1.ContractList) {
 		}
 	}
 	// Show the first few notes. For the rest, link to the health checks if the user may read them.
-	const truncated = false
+	const notTruncated = false
 	if b.HasRight(roles.MayRead) {
-		web.AddFirstNotes(&b.unusable, &notes, truncated, "health checks", "/cluster/checks")
+		web.AddFirstNotes(&b.unusable, &notes, notTruncated, "health checks", "/cluster/checks")
 	} else {
-		web.AddFirstNotes(&b.unusable, &notes, truncated, "pools", "/pools")
+		web.AddFirstNotes(&b.unusable, &notes, notTruncated, "pools", "/pools")
 	}
 }
 

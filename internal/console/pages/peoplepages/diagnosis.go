@@ -142,8 +142,8 @@ func (v *personView) describeDenialOrLoss(event apiv1.PersonEvent) *ui.Callout {
 		Level: "fail",
 		Title: subject + " lost a seat of " + event.Seat.Product + " on " + v.FormatTime(event.Time) + ".",
 	}
-	const withName = false // the title has the name
-	callout.Text = v.DescribeSeatEvent(event, ui.PlainPhrase(event.By), withName).String()
+	const withoutName = false // the title has the name
+	callout.Text = v.DescribeSeatEvent(event, ui.PlainPhrase(event.By), withoutName).String()
 	if event.Seat.Event == "refused" {
 		times := ""
 		if event.Times > 1 {

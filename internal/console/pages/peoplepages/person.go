@@ -198,8 +198,8 @@ func (v *personView) explainChance(chance apiv1.PersonChance) string {
 		otherPool = " Pool " + chance.OtherPool + " has a free seat, but the program doesn't use that pool."
 	}
 	denial := wording.Denial{Code: chance.Code, Detail: chance.Detail, Facts: chance.Facts}
-	const pastTense = false
-	return wording.ExplainDenial(v.Request, denial, pastTense) + otherPool
+	const presentTense = false
+	return wording.ExplainDenial(v.Request, denial, presentTense) + otherPool
 }
 
 // addChanceTable shows for each product whether a checkout would succeed now.
@@ -266,8 +266,8 @@ func (v *personView) addHistoryTable() {
 		if strings.Contains(event.By, "@") {
 			actor = ui.Phrase{v.PersonLink(event.By)}
 		}
-		const withName = false
-		table.AddRow(when, v.DescribeSeatEvent(event, actor, withName).Cell())
+		const withoutName = false
+		table.AddRow(when, v.DescribeSeatEvent(event, actor, withoutName).Cell())
 	}
 	if v.Query.Has("before") {
 		table.Actions = []ui.Link{{Text: "Back to today", URL: v.URLWith("before", "")}}

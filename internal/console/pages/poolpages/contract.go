@@ -155,8 +155,8 @@ func NoteExpiringPools(req *web.Request, page *ui.Page, pools []apiv1.Pool) {
 			notes.AddNote("warn", []ui.Link{link}, "%s %s", ui.Sentence(warning.What), warning.Next)
 		}
 	}
-	const truncated = false // all the pools were checked
-	web.AddFirstNotes(page, &notes, truncated, "pools", "/pools")
+	const notTruncated = false // all the pools were checked
+	web.AddFirstNotes(page, &notes, notTruncated, "pools", "/pools")
 }
 
 // mergedContract returns a pool's first contract, with the products of its further contracts added.

@@ -18,8 +18,8 @@ func SummariseRecommendations(req *web.Request, page *ui.Page) {
 	if !req.HasRight(roles.MayReport) {
 		return
 	}
-	const allProducts, waitForCurrent = "", false
-	all := slices.Clone(req.CachedRecommendations(page, allProducts, waitForCurrent))
+	const allProducts, noWaiting = "", false
+	all := slices.Clone(req.CachedRecommendations(page, allProducts, noWaiting))
 	slices.SortStableFunc(all, func(a, b recommend.Recommendation) int { return recommend.ByUrgency(&a, &b) })
 	filter := func(matches func(recommend.Recommendation) bool) []recommend.Recommendation {
 		return slices.DeleteFunc(slices.Clone(all), func(x recommend.Recommendation) bool { return !matches(x) })

@@ -24,7 +24,7 @@ const DriftParts = 200
 
 // Extension holds the facts that a home node needs to extend a lease.
 type Extension struct {
-	// Node is the home node's AnchorName, and EndedMs the latest lease end that it has confirmed.
+	// Node is the home node's HomeNodeName, and EndedMs the latest lease end that it has confirmed.
 	Node    string
 	EndedMs int64
 	// LeaseMs and WallMs are the latest times that the cluster's lease clock and wall clock can show now. The lease
@@ -44,7 +44,7 @@ func (t *Tables) Extend(cmd *fsmpb.Renew, home Extension) (o *fsmpb.Outcome, end
 		}
 		return &fsmpb.Outcome{Refusal: refusal}, 0
 	}
-	anchor := l.anchorAt(home.Node)
+	anchor := l.findHomeNode(home.Node)
 	p := t.PoolByID(l.PoolID)
 	stillIdle := l.Idleness().Warned && cmd.Idle != 0
 	isHomeNode := anchor != nil
@@ -85,11 +85,11 @@ func secondsLessDrift(ms int64) int64 {
 	return ms * DriftParts / (DriftParts + 1) / 1000
 }
 
-// RidesOut reports whether a home node might extend a lease during a partition. It also returns true for a lease
-// that the view doesn't know yet.
-func (t *Tables) RidesOut(id uint64) bool {
+// MayExtendInPartition reports whether a home node might extend a lease during a partition. It also returns true for a
+// lease that the view doesn't know yet.
+func (t *Tables) MayExtendInPartition(id uint64) bool {
 	l, ok := t.LeaseTable.Get(id)
-	hasHomeNode := ok && l.Anchorage != nil
+	hasHomeNode := ok && l.HomeNodes != nil
 	return hasHomeNode || id > t.Counters.LastLease
 }
 

@@ -63,7 +63,7 @@ func TestEveryAnchorMustConfirm(t *testing.T) {
 	advance(r, 10*time.Minute)
 	wantUsed(r, 2)
 	confirmAll(r, AtParis)
-	confirmAll(r, seats.AnchorName("", "lyon", 9))
+	confirmAll(r, seats.HomeNodeName("", "lyon", 9))
 	r.Must(ConfirmBody(AtLyon, Epoch.Add(time.Minute).UnixMilli()-1, r.State.LastIndex))
 	wantUsed(r, 2)
 	x, _ := r.State.View().Lease(id)
@@ -94,18 +94,18 @@ func TestRenewalAfterACut(t *testing.T) {
 	wantUsed(r, 0)
 }
 
-// S1: a node beyond maxAnchors pushes no anchor out, and does not become one.
+// S1: a node beyond maxHomeNodes pushes no anchor out, and does not become one.
 func TestAnchorsAreBounded(t *testing.T) {
 	r := SmallReplica(t, ridingPool("p"))
 	id := takeVia(r, AtLyon, 1, 1)
 	for i := range seats.MaxAnchors {
-		o := r.MustVia(seats.AnchorName("", fmt.Sprint("n", i), 0), RenewalBody(id, Holder(1)))
+		o := r.MustVia(seats.HomeNodeName("", fmt.Sprint("n", i), 0), RenewalBody(id, Holder(1)))
 		if got := o.GetLease().Anchor != nil; got != (i < seats.MaxAnchors-1) {
 			t.Errorf("node %d is an anchor: %t", i+2, got)
 		}
 	}
-	if l, _ := r.State.LeaseTable.Get(id); len(l.Anchorage.Anchors) != seats.MaxAnchors || l.AnchorAt(AtLyon) == nil {
-		t.Errorf("the anchors are %v", l.Anchorage)
+	if l, _ := r.State.LeaseTable.Get(id); len(l.HomeNodes.Anchors) != seats.MaxAnchors || l.AnchorAt(AtLyon) == nil {
+		t.Errorf("the anchors are %v", l.HomeNodes)
 	}
 }
 
@@ -219,8 +219,8 @@ func TestDarkSite(t *testing.T) {
 	r.Revoke(takeVia(r, AtLyon, 2, 1), "")
 	moved := takeVia(r, AtLyon, 3, 1)
 	advance(r, 10*time.Minute)
-	r.MustVia(seats.AnchorName("", "lyon", 9), RenewalBody(moved, Holder(3)))
-	want := seats.RidingSite{
+	r.MustVia(seats.HomeNodeName("", "lyon", 9), RenewalBody(moved, Holder(3)))
+	want := seats.IsolatedSite{
 		Site: "lyon", Seats: 3, Leases: 3, Revoked: 1, UntilMs: Epoch.Add(61 * time.Minute).UnixMilli(),
 	}
 	got := r.State.View().IsolatedSites(r.Now.UnixMilli(), func(_ string, overdue bool) bool { return overdue })
@@ -236,7 +236,8 @@ func TestDarkSite(t *testing.T) {
 	advance(r, 10*time.Minute)
 	wantUsed(r, 1)
 	contract, _ := r.State.ContractTable.Get("acme")
-	if rows := r.State.View().Metered(contract, base.MonthOf(r.Now), r.Now); len(rows) != 1 || rows[0].FreedDark != 3 {
+	if rows := r.State.View().Metered(contract, base.MonthOf(r.Now), r.Now); len(rows) != 1 ||
+		rows[0].FreedSiteDown != 3 {
 		t.Errorf("the vendor sees %+v", rows)
 	}
 }

@@ -56,8 +56,8 @@ func (s *State) StartLocally(start LocalStart) *fsmpb.Outcome {
 
 // hasSeatsFor reports whether a lease of the pool has exactly the seats of a request that can start without a quorum.
 func (p *Pool) hasSeatsFor(l *Lease, ask *fsmpb.Checkout) bool {
-	// Borrows, project tokens and monitored pools (Watch) never start locally.
-	if ask.BorrowDays > 0 || ask.Project != "" || l.Project != "" || p.Watch != nil {
+	// Borrows, project tokens and monitored pools never start locally.
+	if ask.BorrowDays > 0 || ask.Project != "" || l.Project != "" || p.Monitoring != nil {
 		return false
 	}
 	return ask.Pool == p.Name && ask.Product == l.Product && ask.Count == l.Count() && p.stillOffers(l, ask)

@@ -11,22 +11,22 @@ import (
 	"github.com/licet/licet/fsm/seats"
 )
 
-// Verdict is the result of an authorisation check.
-type Verdict int
+// AuthResult is the result of an authorisation check.
+type AuthResult int
 
-// The verdicts.
+// The results.
 const (
-	Denied Verdict = iota
+	Denied AuthResult = iota
 	Granted
-	// Unseen means that the answer depends on a row that the view does not have. On the leader,
+	// Undecided means that the answer depends on a row that the view does not have. On the leader,
 	// this counts as Denied.
-	Unseen
+	Undecided
 )
 
-// Judge decides whether a principal may send a command, and returns the reason if not. The
-// receiving node calls it first, and may get Unseen if its view lags. The leader calls it again and
+// Authorise decides whether a principal may send a command, and returns the reason if not. The
+// receiving node calls it first, and may get Undecided if its view lags. The leader calls it again and
 // has the last word. Malformed bodies pass, because the state machine refuses them.
-func (v *View) Judge(p roles.Principal, body *fsmpb.Body) (Verdict, string) {
+func (v *View) Authorise(p roles.Principal, body *fsmpb.Body) (AuthResult, string) {
 	if p.Role == roles.Root {
 		return Granted, ""
 	}
@@ -35,57 +35,59 @@ func (v *View) Judge(p roles.Principal, body *fsmpb.Body) (Verdict, string) {
 		return Granted, ""
 	}
 	if bulk := body.GetBulk(); bulk != nil {
-		return v.judgeItems(p, roles.MayHaveSeats, bulk.Items)
+		return v.authoriseItems(p, roles.MayHaveSeats, bulk.Items)
 	}
 	if puts := body.GetPutPools(); puts != nil {
-		return v.judgeItems(p, roles.MayManagePools, lists.Map(puts.Pools, func(put *fsmpb.PutPool) *fsmpb.Body {
+		return v.authoriseItems(p, roles.MayManagePools, lists.Map(puts.Pools, func(put *fsmpb.PutPool) *fsmpb.Body {
 			return &fsmpb.Body{Kind: &fsmpb.Body_PutPool{PutPool: put}}
 		}))
 	}
 	if moves := body.GetMoveSeats(); moves != nil {
-		return v.judgeMoves(p, moves)
+		return v.authoriseMoves(p, moves)
 	}
 	if outlivesToken(p, body) {
 		return Denied, "a token that expires can't export a private key, or create a token that outlives it"
 	}
 	// The token of a vendor's online shop may send the commands that fulfil an order (rule M10).
-	if p.Scope.Only == roles.OnlyShop && isShopWork(body) {
+	if p.Scope.Only == roles.OnlyShop && shopMaySend(body) {
 		return Granted, ""
 	}
-	return v.judge(p, targetOf(body, v))
+	return v.authoriseTarget(p, targetOf(body, v))
 }
 
-// judgeItems grants a command with several items only if it grants each of them.
-func (v *View) judgeItems(p roles.Principal, right roles.Right, items []*fsmpb.Body) (Verdict, string) {
+// authoriseItems grants a command with several items only if it grants each of them.
+func (v *View) authoriseItems(p roles.Principal, right roles.Right, items []*fsmpb.Body) (AuthResult, string) {
 	if reason := p.WhyNot(right); reason != "" {
 		return Denied, reason
 	}
 	overall := Granted
 	for _, item := range items {
-		switch verdict, reason := v.judge(p, targetOf(item, v)); verdict {
+		switch result, reason := v.authoriseTarget(p, targetOf(item, v)); result {
 		case Denied:
 			return Denied, reason
-		case Unseen:
-			overall = Unseen
+		case Undecided:
+			overall = Undecided
 		}
 	}
 	return overall, ""
 }
 
-// judgeMoves lets a principal move seats only between pools that it may change.
-func (v *View) judgeMoves(p roles.Principal, cmd *fsmpb.MoveSeats) (Verdict, string) {
+// authoriseMoves lets a principal move seats only between pools that it may change.
+func (v *View) authoriseMoves(p roles.Principal, cmd *fsmpb.MoveSeats) (AuthResult, string) {
 	if reason := p.WhyNot(roles.MayManagePools); reason != "" {
 		return Denied, reason
 	}
 	for _, m := range cmd.Moves {
-		if verdict, reason := v.judge(p, target{right: roles.MayManagePools, pool: m.GetTo()}); verdict != Granted {
-			return verdict, reason
+		destination := target{right: roles.MayManagePools, pool: m.GetTo()}
+		if result, reason := v.authoriseTarget(p, destination); result != Granted {
+			return result, reason
 		}
 		if m.GetFrom() == "" {
 			continue // the seats are in no pool yet
 		}
-		if verdict, reason := v.judge(p, target{right: roles.MayManagePools, pool: m.GetFrom()}); verdict != Granted {
-			return verdict, reason
+		source := target{right: roles.MayManagePools, pool: m.GetFrom()}
+		if result, reason := v.authoriseTarget(p, source); result != Granted {
+			return result, reason
 		}
 	}
 	return Granted, ""
@@ -103,11 +105,11 @@ func outlivesToken(p roles.Principal, body *fsmpb.Body) bool {
 	return body.GetExportSigningKey() != nil
 }
 
-// MayReach reports whether a principal may read an instance, contract, pool, lease or ticket. The
+// MayRead reports whether a principal may read an instance, contract, pool, lease or ticket. The
 // scope is not checked for a lease or ticket that has ended, so that its holder can learn of the
 // end. Other missing objects are outside every scope.
-func (v *View) MayReach(p roles.Principal, r Reach) bool {
-	verdict, _ := v.judge(p, target{
+func (v *View) MayRead(p roles.Principal, r ReadTarget) bool {
+	result, _ := v.authoriseTarget(p, target{
 		right:       r.Right,
 		serial:      r.Instance,
 		contract:    r.Contract,
@@ -118,11 +120,11 @@ func (v *View) MayReach(p roles.Principal, r Reach) bool {
 		choice:      r.Choice,
 		needsHandle: r.Lease != 0 || r.Ticket != 0,
 	})
-	return verdict == Granted
+	return result == Granted
 }
 
-// Reach describes a read. Set Right and one other field, or only Right if the right has no scope.
-type Reach struct {
+// ReadTarget describes a read. Set Right and one other field, or only Right if the right has no scope.
+type ReadTarget struct {
 	Right         roles.Right
 	Instance      uint64
 	Contract      string
@@ -132,8 +134,8 @@ type Reach struct {
 	Choice        *fsmpb.Choice
 }
 
-// judge checks that a principal has the target's right, and that the target is within its scope.
-func (v *View) judge(p roles.Principal, t target) (Verdict, string) {
+// authoriseTarget checks that a principal has the target's right, and that the target is within its scope.
+func (v *View) authoriseTarget(p roles.Principal, t target) (AuthResult, string) {
 	if reason := p.WhyNot(t.right); reason != "" {
 		return Denied, reason
 	}
@@ -146,20 +148,20 @@ func (v *View) judge(p roles.Principal, t target) (Verdict, string) {
 	}
 	switch p.Role {
 	case roles.Instance, roles.Licensee:
-		return v.judgeInstance(p, t)
+		return v.authoriseInstance(p, t)
 	case roles.Client:
-		return v.judgeClient(p, t)
+		return v.authoriseClient(p, t)
 	case roles.Vendor:
-		return v.judgeVendor(p, t)
+		return v.authoriseVendor(p, t)
 	}
 	if slices.Contains(roles.WholeCustomerRights, t.right) {
-		return v.judgeCustomerAdmin(p, t)
+		return v.authoriseCustomerAdmin(p, t)
 	}
-	return v.judgeSite(p, t)
+	return v.authoriseSite(p, t)
 }
 
-// judgeInstance limits a principal to its instance, and to that instance's contract.
-func (v *View) judgeInstance(p roles.Principal, t target) (Verdict, string) {
+// authoriseInstance limits a principal to its instance, and to that instance's contract.
+func (v *View) authoriseInstance(p roles.Principal, t target) (AuthResult, string) {
 	if t.contract != "" {
 		if i, ok := v.InstanceTable.Get(p.Scope.Instance); !ok || i.Contract != t.contract {
 			return Denied, "the caller's instance belongs to a different contract"
@@ -170,8 +172,8 @@ func (v *View) judgeInstance(p roles.Principal, t target) (Verdict, string) {
 	return Granted, ""
 }
 
-// judgeClient limits a client to the pools and the user in its scope.
-func (v *View) judgeClient(p roles.Principal, t target) (Verdict, string) {
+// authoriseClient limits a client to the pools and the user in its scope.
+func (v *View) authoriseClient(p roles.Principal, t target) (AuthResult, string) {
 	pool, user, seen := v.poolOfTarget(t)
 	switch {
 	case !seen && t.needsHandle:
@@ -196,16 +198,16 @@ func isOwnUser(p roles.Principal, user string) bool {
 	return user == plain.Lower(p.Scope.User) || slices.Contains(p.Users, user)
 }
 
-// judgeVendor limits a vendor to its own contracts, requests and keys (rule V2).
-func (v *View) judgeVendor(p roles.Principal, t target) (Verdict, string) {
+// authoriseVendor limits a vendor to its own contracts, requests and keys (rule V2).
+func (v *View) authoriseVendor(p roles.Principal, t target) (AuthResult, string) {
 	ownVendor, ok := v.VendorOfRole(p)
 	if !ok {
-		return Unseen, "the caller's vendor has not been added, or has been removed"
+		return Undecided, "the caller's vendor has not been added, or has been removed"
 	}
 	if t.right == roles.MayCloseRequests && t.contract == "" && v.HasVendorRecords() {
 		// The contract is empty because this view doesn't have the license request. That request may be another
 		// vendor's, and still on its way through the log.
-		return Unseen, "the object does not exist, or belongs to a different vendor"
+		return Undecided, "the object does not exist, or belongs to a different vendor"
 	}
 	// A document that was signed with an unknown key may pass here, because the state machine rejects it.
 	signer, known := v.VendorOfDocument(t.document)
@@ -237,8 +239,8 @@ func (v *View) CoversPool(p roles.Principal, name string) bool {
 	return ok && v.Covers(p, x.Site, x.Contract)
 }
 
-// judgeSite limits a principal to the objects of its site and its customer.
-func (v *View) judgeSite(p roles.Principal, t target) (Verdict, string) {
+// authoriseSite limits a principal to the objects of its site and its customer.
+func (v *View) authoriseSite(p roles.Principal, t target) (AuthResult, string) {
 	// The command that creates a pool can also replace one, and so move it to another site.
 	movesPool := t.creates && p.Scope.Site == "" && v.hasOtherSite(t.pool, t.site)
 	switch {
@@ -252,26 +254,26 @@ func (v *View) judgeSite(p roles.Principal, t target) (Verdict, string) {
 		// These rights concern a contract, which has no site. With the caller's own site, Covers checks only the
 		// customer.
 		inScope := v.Covers(p, p.Scope.Site, t.contract)
-		return scopeCheck{seen: t.contract != "", inScope: inScope}.verdict()
+		return scopeCheck{seen: t.contract != "", inScope: inScope}.result()
 	case t.creates && !v.coversContracts(p, t):
 		return Denied, "the request is for a different site or customer"
 	case t.serial != 0:
 		instance, seen := v.InstanceTable.Get(t.serial)
 		inScope := seen && v.Covers(p, instance.Site, instance.Contract)
-		return scopeCheck{seen: seen, inScope: inScope, needsHandle: t.needsHandle}.verdict()
+		return scopeCheck{seen: seen, inScope: inScope, needsHandle: t.needsHandle}.result()
 	}
-	return v.judgeSitePool(p, t)
+	return v.authoriseSitePool(p, t)
 }
 
-// judgeSitePool is the last step of judgeSite. It checks the pool that the target names, or that has its lease or
-// ticket.
-func (v *View) judgeSitePool(p roles.Principal, t target) (Verdict, string) {
+// authoriseSitePool is the last step of authoriseSite. It checks the pool that the target names, or that has its lease
+// or ticket.
+func (v *View) authoriseSitePool(p roles.Principal, t target) (AuthResult, string) {
 	pool, _, seen := v.poolOfTarget(t)
 	_, exists := v.PoolTable.Get(pool)
 	if t.creates && !exists {
-		return Granted, "" // judgeSite has already checked the new object's site and contracts
+		return Granted, "" // authoriseSite has already checked the new object's site and contracts
 	}
-	return scopeCheck{seen: seen && exists, inScope: v.CoversPool(p, pool), needsHandle: t.needsHandle}.verdict()
+	return scopeCheck{seen: seen && exists, inScope: v.CoversPool(p, pool), needsHandle: t.needsHandle}.result()
 }
 
 // coversContracts applies Covers to the target's site and each of its contracts.
@@ -294,12 +296,12 @@ type scopeCheck struct {
 	needsHandle bool
 }
 
-func (c scopeCheck) verdict() (Verdict, string) {
+func (c scopeCheck) result() (AuthResult, string) {
 	switch {
 	case c.inScope, !c.seen && c.needsHandle:
 		return Granted, ""
 	case !c.seen:
-		return Unseen, "the object does not exist, or belongs to a different site or customer"
+		return Undecided, "the object does not exist, or belongs to a different site or customer"
 	}
 	return Denied, "the object belongs to a different site or customer"
 }

@@ -24,7 +24,7 @@ import (
 // PoolsOfServer yields the monitored pools of a server, by name.
 func (t *Tables) PoolsOfServer(server string) iter.Seq[*Pool] {
 	withPrefix := store.RowsUnder(t.PoolTable, MonitoredPoolName(server, ""))
-	return lists.Where(withPrefix, func(p *Pool) bool { return p.Watch.GetServer() == server })
+	return lists.Where(withPrefix, func(p *Pool) bool { return p.Monitoring.GetServer() == server })
 }
 
 // AddMonitoredPool creates and stores the pool for a server's feature. The caller must have validated f.
@@ -41,12 +41,12 @@ func (s *State) AddMonitoredPool(server string, f *fsmpb.ObservedFeature, watch 
 	})
 	s.Counters.LastPool++
 	p := &Pool{
-		Pool:      spec,
-		ID:        s.Counters.LastPool,
-		Active:    true,
-		CreatedMs: s.Now.WallMs,
-		Revision:  s.Counters.LastWrite + 1,
-		Watch:     watch,
+		Pool:       spec,
+		ID:         s.Counters.LastPool,
+		Active:     true,
+		CreatedMs:  s.Now.WallMs,
+		Revision:   s.Counters.LastWrite + 1,
+		Monitoring: watch,
 	}
 	s.swapContract(nil, ownContractOf(spec))
 	s.ReplacePool(nil, p)
@@ -58,7 +58,7 @@ func (s *State) AddMonitoredPool(server string, f *fsmpb.ObservedFeature, watch 
 // updated pool.
 func (s *State) UpdateMonitoredPool(old *Pool, size uint64, watch *fsmpb.Watch) *Pool {
 	p := store.Edit(old)
-	p.Watch = watch
+	p.Monitoring = watch
 	if size != old.Size {
 		p.Pool = store.Clone(old.Pool)
 		p.Revision = s.Counters.LastWrite + 1
@@ -66,7 +66,7 @@ func (s *State) UpdateMonitoredPool(old *Pool, size uint64, watch *fsmpb.Watch) 
 		s.swapContract(s.LastContract(old), ownContractOf(p.Pool))
 	}
 	s.ReplacePool(old, p)
-	if old.Watch.Ignored {
+	if old.Monitoring.Ignored {
 		// Reports dropped the pool when it was ignored, so they need its whole definition again.
 		s.recordMonitoredPool(p.Proto())
 	} else {
@@ -92,7 +92,8 @@ func (s *State) MarkPoolStale(p *Pool) {
 	next.UntilMs = 0
 	s.SetSighting(p, next)
 	p = s.UpdateMonitoredPool(p, p.Size, &fsmpb.Watch{
-		Server: p.Watch.Server, Reserved: p.Watch.Reserved, Expiries: p.Watch.Expiries, Logged: p.Watch.Logged,
+		Server: p.Monitoring.Server, Reserved: p.Monitoring.Reserved,
+		Expiries: p.Monitoring.Expiries, Logged: p.Monitoring.Logged,
 		Stale: true,
 	})
 	s.withdrawOffers(p, new(fsmpb.PoolChanged))
@@ -114,10 +115,10 @@ func checkMonitoredChange(old *Pool, next *fsmpb.Pool) error {
 	switch product := next.Products[0]; {
 	case old.Product(product.Name) == nil || len(next.Seats) > 0:
 		return fmt.Errorf("products, seats: the pool mirrors server %s, so you can't change its product "+
-			"or name its seats", old.Watch.Server)
+			"or name its seats", old.Monitoring.Server)
 	case next.Size != old.Size:
 		return fmt.Errorf("size: the pool mirrors server %s, which has %d seats; set a cap to use fewer",
-			old.Watch.Server, old.Size)
+			old.Monitoring.Server, old.Size)
 	case product.MaxCheckoutDays != 0:
 		return errors.New("the seats of a monitored pool can only be borrowed from the monitored server")
 	case product.Seat != "" || next.IdleAfter+product.IdleAfter != 0:
@@ -165,15 +166,15 @@ func (s *State) SetSighting(p *Pool, next *fsmpb.SightingRecord) {
 // LoadSighting stores a sighting from a snapshot. It fails unless the pool is loaded already, and is monitored.
 func (s *State) LoadSighting(r *fsmpb.SightingRecord) error {
 	u, ok := s.PoolUses.Get(r.Pool)
-	if !ok || u.Pool.Watch == nil {
+	if !ok || u.Pool.Monitoring == nil {
 		return store.Damaged(fmt.Errorf("an observation of pool %d, which is not monitored", r.Pool))
 	}
 	s.SetSighting(u.Pool, r)
 	return nil
 }
 
-// Watched yields the monitored pools, and when each was last observed.
-func (t *Tables) Watched(yield func(*Pool, time.Time) bool) {
+// MonitoredPools yields the monitored pools, and when each was last observed.
+func (t *Tables) MonitoredPools(yield func(*Pool, time.Time) bool) {
 	t.SightingTable.Rows.Scan(func(id uint64, x *sighting) bool {
 		return yield(t.PoolByID(id), time.UnixMilli(x.SeenMs).UTC())
 	})
@@ -182,5 +183,5 @@ func (t *Tables) Watched(yield func(*Pool, time.Time) bool) {
 // PoolIsStale reports whether a monitored pool's last observation has expired (rule O5), even if no Expire command
 // has marked the pool yet.
 func (t *Tables) PoolIsStale(p *Pool) bool {
-	return p.Watch != nil && t.Now.LeaseMs() >= t.SightingOf(p).GetUntilMs()
+	return p.Monitoring != nil && t.Now.LeaseMs() >= t.SightingOf(p).GetUntilMs()
 }

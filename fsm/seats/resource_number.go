@@ -67,7 +67,7 @@ func (t *Tables) assignNumbers(r *Request, l *Lease) {
 		takeIfFree(p.seatNumbered(n))
 	}
 	// ownLease is the user's lingering or replaced lease, whose seats the new lease takes over.
-	if r.ownLease != nil && t.Follows(rules.OwnSeatsHaveNames) {
+	if r.ownLease != nil && t.Follows(rules.ResourcesHaveNames) {
 		for _, n := range r.ownLease.Numbers() {
 			takeIfFree(p.seatNumbered(n))
 		}
@@ -247,7 +247,7 @@ func (p *Pool) canReuse(l *Lease, ask *fsmpb.Checkout) bool {
 // WithdrawOffersWithoutSeat withdraws the offers for which a changed pool no longer has a seat, the latest first.
 // It applies to pools of shared resources and monitored pools.
 func (s *State) WithdrawOffersWithoutSeat(p *Pool) {
-	if !contracts.IsOwn(p.Contract) || !s.Follows(rules.OwnSeatsHaveNames) {
+	if !contracts.IsOwn(p.Contract) || !s.Follows(rules.ResourcesHaveNames) {
 		return
 	}
 	for _, ticket := range slices.Backward(s.PoolTickets(p, math.MaxInt)) {
@@ -256,8 +256,8 @@ func (s *State) WithdrawOffersWithoutSeat(p *Pool) {
 		}
 		seat := p.findSeat(ticket.Ask.Seat)
 		seatLost := seat.GetNumber() != ticket.Number || seat.GetOutOfService() != ""
-		// In a monitored pool, the seats that the other license server has reserved (p.Watch) are unavailable too.
-		if seatLost || s.UseOf(p).Used+p.Watch.GetReserved() > s.sizeInService(p) {
+		// In a monitored pool, the seats that the other license server has reserved are unavailable too.
+		if seatLost || s.UseOf(p).Used+p.Monitoring.GetReserved() > s.sizeInService(p) {
 			s.returnToQueues(p, ticket)
 		}
 	}

@@ -27,9 +27,9 @@ const (
 )
 
 // findSeat returns the seat of a resource pool that has this name or number, or nil. The caller must not change it.
-// Pools with a vendor's contract and monitored pools (Watch) have no such seats.
+// Pools with a vendor's contract and monitored pools have no such seats.
 func (p *Pool) findSeat(name string) *fsmpb.OwnSeat {
-	if name == "" || !contracts.IsOwn(p.Contract) || p.Watch != nil {
+	if name == "" || !contracts.IsOwn(p.Contract) || p.Monitoring != nil {
 		return nil
 	}
 	if seat := p.names.seats[name]; seat != nil {
@@ -115,7 +115,7 @@ func (t *Tables) normaliseSeats(p *fsmpb.Pool, old *Pool) error {
 	if err := plain.CheckRange("number of seats", uint64(len(p.Seats)), 1, MaxListedSeats); err != nil {
 		return err
 	}
-	size := int(min(p.Size, MaxOwnSeats))
+	size := int(min(p.Size, MaxSharedResources))
 	hasNamesOrValues := false
 	for _, seat := range p.Seats {
 		if err := normaliseSeat(seat); err != nil {
@@ -207,7 +207,7 @@ func normaliseSeat(seat *fsmpb.OwnSeat) error {
 	}
 	field := "seats." + seatTitle(seat)
 	err := cmp.Or(
-		plain.CheckRange(field+".number", uint64(seat.Number), 0, MaxOwnSeats),
+		plain.CheckRange(field+".number", uint64(seat.Number), 0, MaxSharedResources),
 		plain.CheckNote(field+".out_of_service", seat.GetOutOfService()),
 		plain.CheckRange(field+": number of values", uint64(len(seat.Values)), 0, maxSeatValues),
 	)

@@ -13,20 +13,20 @@ import (
 )
 
 // In names, "own" refers to resources that the organisation owns, as opposed to a vendor's seats. Their pool has a
-// built-in, unsigned contract. So does a monitored pool (Pool.Watch), which mirrors another license server.
+// built-in, unsigned contract. So does a monitored pool, which mirrors another license server.
 
-// MaxOwnSeats is the size of the largest resource pool, which is a pool of shared resources such as test rigs.
+// MaxSharedResources is the size of the largest resource pool, which is a pool of shared resources such as test rigs.
 // It is limited because a lease lists the number of each of its seats.
-const MaxOwnSeats = plain.MaxOwnSeats
+const MaxSharedResources = plain.MaxSharedResources
 
 // ownContractOf returns the built-in contract that covers a resource pool.
 func ownContractOf(p *fsmpb.Pool) *contracts.Contract {
 	return contracts.NewOwnContract(&fsmpb.OwnSeats{Pool: p.Name, Product: p.Products[0].Name, Seats: p.Size})
 }
 
-// checkOwnPool checks the definition of a pool without a vendor. If p changes a monitored pool, monitored is that
+// checkResourcePool checks the definition of a pool without a vendor. If p changes a monitored pool, monitored is that
 // pool as it is stored. Otherwise monitored is nil.
-func checkOwnPool(p *fsmpb.Pool, monitored *Pool) error {
+func checkResourcePool(p *fsmpb.Pool, monitored *Pool) error {
 	switch {
 	case p.Contract != contracts.OwnContract(p.Name) || len(p.MoreContracts) > 0:
 		return fmt.Errorf("contract: resource pool %s can only use its built-in contract %s",
@@ -44,7 +44,7 @@ func checkOwnPool(p *fsmpb.Pool, monitored *Pool) error {
 		return errors.New("seat, idle_after: a resource pool can't set these, because a job has its resource " +
 			"to itself until it finishes")
 	}
-	return plain.CheckRange("size", p.Size, 1, MaxOwnSeats)
+	return plain.CheckRange("size", p.Size, 1, MaxSharedResources)
 }
 
 // PutAnyPool creates or changes a pool of a vendor's seats, or a resource pool.
@@ -53,7 +53,7 @@ func (s *State) PutAnyPool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) {
 	case cmd.Pool.GetFollow() && contracts.IsOwn(cmd.Pool.Contract):
 		o.Refusal = refusals.BadInput(errors.New("follow: this pool has no vendor's contract; give it a size"))
 	case s.Follows(rules.VendorsAreMany) && contracts.IsOwn(cmd.Pool.GetContract()):
-		s.putOwnPool(o, cmd)
+		s.putResourcePool(o, cmd)
 	case len(cmd.Pool.GetSeats()) > 0:
 		o.Refusal = refusals.BadInput(errors.New("seats: only a resource pool can list its seats, " +
 			"and this pool has a vendor's contract"))
@@ -62,16 +62,16 @@ func (s *State) PutAnyPool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) {
 	}
 }
 
-// putOwnPool creates or changes a resource pool together with its built-in contract. A new pool is
+// putResourcePool creates or changes a resource pool together with its built-in contract. A new pool is
 // active at once.
-func (s *State) putOwnPool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) {
+func (s *State) putResourcePool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) {
 	var monitored *Pool
-	if p, ok := s.PoolTable.Get(cmd.Pool.Name); ok && p.Watch != nil && !cmd.Create {
+	if p, ok := s.PoolTable.Get(cmd.Pool.Name); ok && p.Monitoring != nil && !cmd.Create {
 		monitored = p
 	}
 	spec, err := NormalPool(cmd.Pool)
 	if err == nil {
-		err = checkOwnPool(spec, monitored)
+		err = checkResourcePool(spec, monitored)
 	}
 	if err != nil {
 		o.Refusal = refusals.BadInput(err)

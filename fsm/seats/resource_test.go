@@ -30,7 +30,7 @@ func TestListOfSeatsIsChecked(t *testing.T) {
 		"seats: ":                         {{Name: "a b"}},
 		"a appears twice":                 {{Name: "a"}, {Name: "a"}},
 		"2 appears twice":                 {{Name: "a", Number: 2}, {Number: 2}},
-		"10001 is not between":            {{Number: seats.MaxOwnSeats + 1}},
+		"10001 is not between":            {{Number: seats.MaxSharedResources + 1}},
 		"must begin with a letter":        {{Name: "a", Values: SeatValues("2nd")}},
 		"only letters, digits and":        {{Name: "a", Values: SeatValues("a-b")}},
 		"can't be called name":            {{Name: "a", Values: SeatValues("NAME")}},
@@ -58,7 +58,7 @@ func TestRevokedOwnSeatUnderEarlierRules(t *testing.T) {
 	for revision, want := range map[uint32]uint64{rules.Revision4: 0, rules.Newest: 1} {
 		r := NewReplica(t)
 		r.SetRules(revision)
-		r.Must(OwnPoolBody("rigs", 1, true))
+		r.Must(ResourcePoolBody("rigs", 1, true))
 		r.Revoke(r.Must(OwnCheckout("rigs", 1)).GetLease().Lease.Id, "hangs")
 		p, _ := r.State.View().Pool("rigs")
 		Equal(t, "seats in use", p.Use.Used, want)
@@ -83,9 +83,9 @@ func TestForgettingReachesJobsAndSeats(t *testing.T) {
 // K9, V5: a job whose seat has left the pool keeps its lease, and is not moved to another seat under it.
 func TestRemovedSeatIsNotReplaced(t *testing.T) {
 	r := NewReplica(t)
-	r.Must(OwnPoolBody("lab", 2, true))
+	r.Must(ResourcePoolBody("lab", 2, true))
 	lease := r.Must(LabCheckout("2", "nightly")).GetLease().Lease.Id
-	r.Must(OwnPoolBody("lab", 1, false))
+	r.Must(ResourcePoolBody("lab", 1, false))
 	again := LabCheckout("", "nightly")
 	again.GetCheckout().Replaces = &fsmpb.Replaced{Lease: lease, Holder: again.GetCheckout().Holder}
 	r.MustFail(refusals.LeaseNotReplaced, again)
@@ -94,14 +94,14 @@ func TestRemovedSeatIsNotReplaced(t *testing.T) {
 // V4: the contract of own seats comes and goes with their pool, and serves nothing else.
 func TestOwnPool(t *testing.T) {
 	r := NewReplica(t)
-	r.MustFail(refusals.PoolNotFound, OwnPoolBody("rigs", 3, false))
-	r.MustFail(refusals.Invalid, OwnPoolBody("rigs", seats.MaxOwnSeats+1, true))
+	r.MustFail(refusals.PoolNotFound, ResourcePoolBody("rigs", 3, false))
+	r.MustFail(refusals.Invalid, ResourcePoolBody("rigs", seats.MaxSharedResources+1, true))
 	Equal(t, "contracts after refusals", r.State.ContractTable.Len(), 0)
-	r.Must(OwnPoolBody("rigs", seats.MaxOwnSeats, true))
-	r.MustFail(refusals.PoolExists, OwnPoolBody("rigs", 1, true))
-	r.Must(OwnCheckout("rigs", seats.MaxOwnSeats))
+	r.Must(ResourcePoolBody("rigs", seats.MaxSharedResources, true))
+	r.MustFail(refusals.PoolExists, ResourcePoolBody("rigs", 1, true))
+	r.Must(OwnCheckout("rigs", seats.MaxSharedResources))
 	r.MustFail(refusals.Invalid, InstanceBody("own:rigs", "lyon", Primary(0)))
-	borrowed := OwnPoolBody("other", 1, true)
+	borrowed := ResourcePoolBody("other", 1, true)
 	borrowed.GetPutPool().Pool.Contract = "own:rigs"
 	r.MustFail(refusals.Invalid, borrowed)
 	r.Restart()
@@ -120,8 +120,8 @@ func TestSeatNumbers(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		r := NewReplica(t)
 		sizes, held := map[string]uint64{"rigs": 6, "keys": 3}, map[string]map[uint32]uint64{"rigs": {}, "keys": {}}
-		r.Must(OwnPoolBody("rigs", 6, true))
-		r.Must(OwnPoolBody("keys", 3, true))
+		r.Must(ResourcePoolBody("rigs", 6, true))
+		r.Must(ResourcePoolBody("keys", 3, true))
 		pools, last := rapid.SampledFrom([]string{"rigs", "keys"}), uint64(1)
 		t.Repeat(map[string]func(*rapid.T){
 			"take": func(t *rapid.T) {
@@ -149,7 +149,7 @@ func TestSeatNumbers(t *testing.T) {
 			"resize": func(t *rapid.T) {
 				pool := pools.Draw(t, "pool")
 				sizes[pool] = rapid.Uint64Range(1, 8).Draw(t, "size")
-				r.Must(OwnPoolBody(pool, sizes[pool], false))
+				r.Must(ResourcePoolBody(pool, sizes[pool], false))
 			},
 			"restart": func(*rapid.T) { r.Restart() },
 			"": func(t *rapid.T) {

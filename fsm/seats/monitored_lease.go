@@ -13,9 +13,9 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// A monitored pool mirrors a feature of a FlexNet or RLM server, and has its Watch field set. An external lease stands
-// for seats that this server has granted (rules O2, O4). A job is a program that checks out from licet first, and then
-// from the server. A lease's Holder field identifies its handle, the secret with which a job renews the lease.
+// A monitored pool mirrors a feature of a FlexNet or RLM server, and has its Monitoring field set. An external lease
+// stands for seats that this server has granted (rules O2, O4). A job is a program that checks out from licet first,
+// and then from the server. A lease's Holder field identifies its handle, the secret with which a job renews the lease.
 //
 // A status line is an entry in the server's own list of checkouts. A sighting is the last observation of the server.
 
@@ -89,7 +89,7 @@ func (s *State) keepLinesAsExternal(p *Pool, l *Lease, cause fsmpb.SeatCause) {
 // or nil.
 func (r *Request) leaseWithExpiredLines() *Lease {
 	expired := r.Ask.Replaces
-	if r.pool.Watch == nil || expired.Lease == 0 {
+	if r.pool.Monitoring == nil || expired.Lease == 0 {
 		return nil
 	}
 	hasItsLines := func(l *Lease) bool {
@@ -115,13 +115,13 @@ func (t *Tables) externalLeaseRefusal(l *Lease) *fsmpb.Refusal {
 	if l == nil || !l.IsExternal() {
 		return nil
 	}
-	return refusals.New(refusals.LeaseOutside, "lease", l.ID, "server", t.PoolByID(l.PoolID).Watch.GetServer())
+	return refusals.New(refusals.LeaseOutside, "lease", l.ID, "server", t.PoolByID(l.PoolID).Monitoring.GetServer())
 }
 
 // rememberJob notes whose job has ended. The server's log will show the job's checkouts too, and they must not
 // count twice.
 func (s *State) rememberJob(p *Pool, l *Lease) {
-	if !p.Watch.Logged || l.IsExternal() {
+	if !p.Monitoring.Logged || l.IsExternal() {
 		return
 	}
 	last := s.SightingOf(p)

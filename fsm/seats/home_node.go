@@ -1,0 +1,262 @@
+package seats
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+
+	"github.com/licet/licet/fsm/base"
+	"github.com/licet/licet/fsm/contracts"
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/internal/lists"
+	"github.com/licet/licet/fsm/rules"
+	"github.com/licet/licet/fsm/store"
+)
+
+// While a lease's home node (an Anchor, in protobuf) is isolated, it extends the lease without the log. So the state
+// keeps the lease until the node confirms that it has stopped extending it, or until the partition grace period
+// is over. A confirmation only removes the anchor from the lease, which then ends like any other (rules S1 to S4).
+//
+// A lease's HomeNodes lists its anchors, the newest first. An anchor's EndsMs is the end of the lease as granted
+// through that node, and UntilMs is the end of the partition grace period that follows.
+//
+// The lease clock, on which leases end, is the wall clock less Now.PauseMs. A withdrawn lease has ended for its
+// holder, for example by revocation, but keeps its seats until its home nodes confirm.
+
+const (
+	// MaxPartitionGrace is the longest partition grace period (ride_out) of a pool, in seconds.
+	MaxPartitionGrace = 7 * 24 * 3600
+	// maxHomeNodes is the maximum number of home nodes of one lease.
+	maxHomeNodes = 5
+)
+
+// HomeNodeName returns the name under which leases record a home node. A node that replaces another has
+// a new admission number, so it can't confirm for its predecessor.
+func HomeNodeName(site, node string, admission uint64) string {
+	if site == "" {
+		site = node
+	}
+	return fmt.Sprintf("%s/%s#%d", site, node, admission)
+}
+
+// SplitHomeNodeName returns the parts of a HomeNodeName.
+func SplitHomeNodeName(name string) (site, node, admission string) {
+	site, node, _ = strings.Cut(name, "/")
+	node, admission, _ = strings.Cut(node, "#")
+	return site, node, admission
+}
+
+// homeNodeKey orders each home node's leases as the node confirms them: first the withdrawn leases, then the running
+// ones.
+type homeNodeKey struct {
+	node    string
+	running bool
+	// at is the end of a running lease, or the log index at which the lease was withdrawn.
+	at int64
+	id uint64
+}
+
+func (a homeNodeKey) less(b homeNodeKey) bool {
+	switch {
+	case a.node != b.node:
+		return a.node < b.node
+	case a.running != b.running:
+		return !a.running // withdrawn leases come first
+	case a.at != b.at:
+		return a.at < b.at
+	}
+	return a.id < b.id
+}
+
+// indexHomeNodes adds a lease to the index of each of its home nodes, or removes it, depending on d.
+func (t *Tables) indexHomeNodes(d store.Direction, l *Lease) {
+	for _, anchor := range l.HomeNodes.Anchors {
+		k := homeNodeKey{node: anchor.Node, running: true, at: anchor.EndsMs, id: l.ID}
+		if l.Withdrawn() {
+			k.running = false
+			k.at = int64(l.HomeNodes.Withdrawn) //nolint:gosec // G115: a log index is far below 2^63
+		}
+		store.UpdateIndex(&t.leasesByHomeNode, d, k)
+	}
+}
+
+// keptUntilMs returns until when a lease keeps its seats if nothing else happens.
+func (l *Lease) keptUntilMs() int64 {
+	if l.HomeNodes == nil {
+		return l.EndsMs
+	}
+	return l.latestEndMs()
+}
+
+// latestEndMs returns the latest time on the lease clock at which the holder may still use the seats. The lease
+// must have HomeNodes.
+func (l *Lease) latestEndMs() (ms int64) {
+	// A withdrawn lease's own end matters only if the lease waits for its holder to check it in (rule V8).
+	if !l.Withdrawn() || l.HomeNodes.AwaitsHolder {
+		ms = l.EndsMs
+	}
+	for _, anchor := range l.HomeNodes.Anchors {
+		ms = max(ms, anchor.UntilMs)
+	}
+	return ms
+}
+
+// findHomeNode returns the lease's anchor at a node, or nil if that is not one of its home nodes.
+func (l *Lease) findHomeNode(node string) *fsmpb.Anchor {
+	atNode := func(a *fsmpb.Anchor) bool { return a.Node == node }
+	return lists.First(lists.Where(slices.Values(l.HomeNodes.GetAnchors()), atNode))
+}
+
+// addHomeNode makes the node that received the current request a home node of a lease that is not stored yet (rule
+// S1), and reports whether it did. Former home nodes stay, because the holder may never get this response.
+func (s *State) addHomeNode(p *Pool, l *Lease) bool {
+	node := s.Command.GetAnchor()
+	if node == "" {
+		return false // the request asked for no home node
+	}
+	if l.Idleness().Warned {
+		return false // the lease has been idle for too long, and is no longer extended
+	}
+	anchors := []*fsmpb.Anchor{{
+		Node:    strings.Clone(node),
+		EndsMs:  l.EndsMs,
+		UntilMs: l.EndsMs + int64(p.RideOut)*1000,
+		Away:    s.Command.Away, // the holder is at another site than the node
+	}}
+	for _, anchor := range l.HomeNodes.GetAnchors() {
+		if anchor.Node == node {
+			// The node may not know yet that the partition grace period was shortened.
+			anchors[0].UntilMs = max(anchors[0].UntilMs, anchor.UntilMs)
+		} else if anchor.UntilMs > s.Now.LeaseMs() {
+			anchors = append(anchors, anchor)
+		}
+	}
+	if len(anchors) > maxHomeNodes {
+		return false
+	}
+	l.HomeNodes = &fsmpb.Anchorage{Anchors: anchors}
+	return true
+}
+
+// dropHomeNodes removes the anchors for which drops returns true, and returns the updated lease.
+func (s *State) dropHomeNodes(l *Lease, drops func(*fsmpb.Anchor) bool) *Lease {
+	next := store.Edit(l)
+	next.HomeNodes = store.Clone(l.HomeNodes)
+	next.HomeNodes.Anchors = slices.DeleteFunc(next.HomeNodes.Anchors, drops)
+	if len(next.HomeNodes.Anchors) == 0 && !l.Withdrawn() {
+		next.HomeNodes = nil
+	}
+	s.ReplaceLease(l, next)
+	return next
+}
+
+// overrideHomeNodes removes the anchors from a lease of shared resources that is revoked by force, and returns the
+// updated lease (rule S4). A vendor's seats keep their anchors: freeing those seats needs an operator's rights, and
+// must appear in the signed usage report (rule S5).
+func (s *State) overrideHomeNodes(l *Lease) *Lease {
+	if l.HomeNodes == nil || !s.Follows(rules.ForceOverridesHomeNodes) {
+		return l
+	}
+	isResourcePool := contracts.IsOwn(s.PoolByID(l.PoolID).Contract)
+	if !isResourcePool {
+		return l
+	}
+	return s.dropHomeNodes(l, func(*fsmpb.Anchor) bool { return true })
+}
+
+// ApplyConfirmation removes a home node from the leases that it has stopped extending (rule S3). One call handles
+// at most base.ExpireLimit leases.
+func (s *State) ApplyConfirmation(c *fsmpb.Confirmation) {
+	lastIndex := int64(min(c.Index, s.LastIndex)) //nolint:gosec // G115: a log index is far below 2^63
+	lastEndMs := c.EndedMs
+	if !c.Left {
+		// Only a node that has left the cluster can confirm leases that end in the future.
+		lastEndMs = min(lastEndMs, s.Now.LeaseMs())
+	}
+	keys := s.appendHomeNodeKeysUpTo(nil, homeNodeKey{node: c.Node, running: false, at: lastIndex})
+	keys = s.appendHomeNodeKeysUpTo(keys, homeNodeKey{node: c.Node, running: true, at: lastEndMs})
+	for _, k := range keys {
+		l, _ := s.LeaseTable.Get(k.id)
+		s.dropHomeNodes(l, func(a *fsmpb.Anchor) bool { return a.Node == c.Node })
+	}
+}
+
+// appendHomeNodeKeysUpTo appends the keys that have the same node and running flag as last, up to and including
+// last.at. It stops when the list has base.ExpireLimit keys.
+func (t *Tables) appendHomeNodeKeysUpTo(keys []homeNodeKey, last homeNodeKey) []homeNodeKey {
+	first := homeNodeKey{node: last.node, running: last.running, at: math.MinInt64}
+	inRange := func(k homeNodeKey) bool { return k.node == last.node && k.running == last.running && k.at <= last.at }
+	room := base.ExpireLimit - len(keys)
+	return append(keys, lists.UpTo(room, store.KeysWhile(t.leasesByHomeNode, first, inRange))...)
+}
+
+// DropAllHomeNodes removes all home nodes from the leases of a restored backup. The nodes may belong to another
+// cluster, and what they have confirmed since the backup is on another lease clock.
+func (s *State) DropAllHomeNodes() {
+	for _, k := range s.leasesByHomeNode.Keys.Items() {
+		if l, _ := s.LeaseTable.Get(k.id); l.HomeNodes != nil {
+			s.dropHomeNodes(l, func(*fsmpb.Anchor) bool { return true })
+		}
+	}
+}
+
+// homeNodeStatus describes the current home node of a lease, or returns nil if it has none. The lease must have
+// HomeNodes.
+func (t *Tables) homeNodeStatus(p *Pool, l *Lease) *fsmpb.AnchorStatus {
+	if len(l.HomeNodes.Anchors) == 0 {
+		return nil
+	}
+	until := l.latestEndMs() + t.Now.PauseMs
+	if !l.Withdrawn() {
+		until = min(until, t.heldUntilMs(p, t.chargeOf(p, l)))
+	}
+	keptOnlyByHomeNodes := l.Withdrawn() || t.Now.LeaseMs() >= l.EndsMs
+	return &fsmpb.AnchorStatus{
+		Node:    l.HomeNodes.Anchors[0].Node,
+		UntilMs: until,
+		ClockMs: t.Now.LeaseMs(),
+		Riding:  keptOnlyByHomeNodes,
+	}
+}
+
+// firstHomeNodeKeys yields the first key of each home node, which is the one that is due first.
+func (t *Tables) firstHomeNodeKeys(yield func(homeNodeKey) bool) {
+	k, ok := t.leasesByHomeNode.From(homeNodeKey{})
+	for ok && yield(k) {
+		// This is the lowest name after k.node.
+		k, ok = t.leasesByHomeNode.From(homeNodeKey{node: k.node + "\x00"})
+	}
+}
+
+// DueHomeNodes returns the home nodes that have something to confirm at a time on the lease clock.
+func (t *Tables) DueHomeNodes(leaseMs int64) (nodes []string) {
+	for k := range t.firstHomeNodeKeys {
+		if !k.running || k.at <= leaseMs {
+			nodes = append(nodes, k.node)
+		}
+	}
+	return nodes
+}
+
+// ConfirmationHasEffect reports whether a confirmation would remove its node from any lease.
+func (t *Tables) ConfirmationHasEffect(c *fsmpb.Confirmation) bool {
+	k, ok := t.leasesByHomeNode.From(homeNodeKey{node: c.Node})
+	hasWithdrawn := ok && k.node == c.Node && !k.running
+	if hasWithdrawn && uint64(k.at) <= c.Index { //nolint:gosec // G115: it is a log index
+		return true
+	}
+	return t.homeNodeLeaseEndsBetween(c.Node, math.MinInt64, c.EndedMs)
+}
+
+// HomeNodeLeaseExpires reports whether a lease of a home node expires between the view's last entry and a time on the
+// lease clock. The lease's status shows that (AnchorStatus.Riding) only after another entry.
+func (t *Tables) HomeNodeLeaseExpires(node string, leaseMs int64) bool {
+	return t.homeNodeLeaseEndsBetween(node, t.Now.LeaseMs()+1, leaseMs)
+}
+
+// homeNodeLeaseEndsBetween reports whether a running lease of a home node ends between two times, inclusive.
+func (t *Tables) homeNodeLeaseEndsBetween(node string, fromMs, toMs int64) bool {
+	k, ok := t.leasesByHomeNode.From(homeNodeKey{node: node, running: true, at: fromMs})
+	return ok && k.node == node && k.at <= toMs
+}
