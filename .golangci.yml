@@ -144,8 +144,8 @@ linters:
 
     misspell:
       locale: UK
-      # British English, except for the words of licet's API, HTTP, systemd and terminals.
-      ignore-rules: [license, licenses, licensed, licensing, unauthorized, analyze, color]
+      # British English, except for the words of licet's API, HTTP, systemd and terminals, and a package name.
+      ignore-rules: [license, licenses, licensed, licensing, unauthorized, analyze, color, humanize]
 
     nolintlint:
       require-explanation: true

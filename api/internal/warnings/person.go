@@ -32,7 +32,7 @@ func poolsWhere(v *fsm.View, passes func(*seats.Pool) bool) (list []string) {
 }
 
 // OfflineAccess says what keeps working in spite of a block.
-func OfflineAccess(v *fsm.View, change *fsmpb.BlockChanged, out apiv1.BlockChange, now time.Time) (list sentences) {
+func OfflineAccess(v *fsm.View, change *fsmpb.BlockChanged, out apiv1.BlockChange, now time.Time) (list Sentences) {
 	const timeLayout = "2006-01-02 15:04 MST"
 	for _, l := range out.KeptLeases {
 		list.addIf(l.Borrow, "The borrowed seat of %s on %s keeps working offline until %s, and stays counted (lease %d).",
@@ -62,7 +62,7 @@ func OfflineAccess(v *fsm.View, change *fsmpb.BlockChanged, out apiv1.BlockChang
 }
 
 // AfterBlock says what an administrator should check after a block.
-func AfterBlock(v *fsm.View, change *fsmpb.BlockChanged, name string) (list sentences) {
+func AfterBlock(v *fsm.View, change *fsmpb.BlockChanged, name string) (list Sentences) {
 	spellings := names.Spellings(name)
 	list.addIf(change.GetAlready(), "%s is already blocked.", name)
 	related := relatedTokens(v, change.GetTokens(), name)
@@ -83,7 +83,7 @@ func AfterBlock(v *fsm.View, change *fsmpb.BlockChanged, name string) (list sent
 }
 
 // Namesakes warns if a login such as "ann" matches several e-mail addresses, which may belong to different people.
-func Namesakes(v *fsm.View, login string) (list sentences) {
+func Namesakes(v *fsm.View, login string) (list Sentences) {
 	if strings.Contains(login, "@") {
 		return nil
 	}
@@ -119,7 +119,7 @@ func relatedTokens(v *fsm.View, revoked []uint64, name string) (list []string) {
 }
 
 // AfterUnblock says what lifting a block doesn't restore.
-func AfterUnblock(change *fsmpb.BlockChanged, out apiv1.BlockChange) (list sentences) {
+func AfterUnblock(change *fsmpb.BlockChanged, out apiv1.BlockChange) (list Sentences) {
 	list.addIf(change.GetStillBlocked(), "Another block still applies to %s: an operator's, or that of their login or address.",
 		out.Name)
 	list.addList(out.Instances, "They stay blocked as a named user on %s until you unblock them there. "+
@@ -128,7 +128,7 @@ func AfterUnblock(change *fsmpb.BlockChanged, out apiv1.BlockChange) (list sente
 }
 
 // BlockedReservations names the blocked people in the reservations of a definition, which may be nil.
-func BlockedReservations(v *fsm.View, pool *fsmpb.Pool) (list sentences) {
+func BlockedReservations(v *fsm.View, pool *fsmpb.Pool) (list Sentences) {
 	isNotBlocked := func(user string) bool { return !v.BlockedIn(pool, user) }
 	blocked := slices.DeleteFunc(seats.Reserved(pool).Users, isNotBlocked)
 	list.addList(blocked, "No seats are reserved for blocked people, so licet leaves out the reservation for %s.")
@@ -145,7 +145,7 @@ func listsPerson(v *fsm.View, p *seats.Pool, spellings, users, groups []string) 
 }
 
 // groupWarnings names the pools that reserve seats for a group of somebody who leaves.
-func groupWarnings(v *fsm.View, spellings []string) (list sentences) {
+func groupWarnings(v *fsm.View, spellings []string) (list Sentences) {
 	reserves := func(p *seats.Pool) bool { return listsPerson(v, p, spellings, nil, seats.Reserved(p.Pool).Groups) }
 	list.addList(poolsWhere(v, reserves),
 		"Seats stay reserved for their group in pool %s. Check that it still needs them.")
@@ -153,7 +153,7 @@ func groupWarnings(v *fsm.View, spellings []string) (list sentences) {
 }
 
 // AfterErasure says how erasing a name changes who gets a seat or a license (rule R4).
-func AfterErasure(v *fsm.View, spellings []string) (list sentences) {
+func AfterErasure(v *fsm.View, spellings []string) (list Sentences) {
 	name := names.Key(spellings[0])
 	list.addIf(v.BlockedAt(v.Customer(), name), "The person stays blocked, because licet keeps a hash of the name.")
 	const blockFirst = " To keep them out, block them before you erase it. Use `licet person block`."

@@ -77,7 +77,7 @@ func CapsBelowSize(outcome *fsmpb.Outcome) []string {
 }
 
 // StandbyShortfall warns if the standby seats and the reservations of some products exceed their common limit.
-func StandbyShortfall(limitName string, limit uint64, products ...*fsmpb.PoolProduct) (list sentences) {
+func StandbyShortfall(limitName string, limit uint64, products ...*fsmpb.PoolProduct) (list Sentences) {
 	var standby, reserved uint64
 	for _, product := range products {
 		for _, site := range product.Standby {

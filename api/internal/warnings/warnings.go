@@ -9,16 +9,16 @@ import (
 	"github.com/licet/licet/api/internal/convert"
 )
 
-// sentences collects warnings.
-type sentences []string
+// Sentences collects warnings.
+type Sentences []string
 
-func (s *sentences) addIf(applies bool, format string, args ...any) {
+func (s *Sentences) addIf(applies bool, format string, args ...any) {
 	if applies {
 		*s = append(*s, fmt.Sprintf(format, args...))
 	}
 }
 
 // addList adds a sentence about the items of a list, if there are any.
-func (s *sentences) addList(items []string, format string) {
+func (s *Sentences) addList(items []string, format string) {
 	s.addIf(len(items) > 0, format, strings.Join(convert.SortedSet(items), ", "))
 }

@@ -12,8 +12,8 @@ import (
 	"github.com/licet/licet/internal/report/internal/calc"
 )
 
-// change is the part of an event that matters for the statistics. It has no names of people.
-type change struct {
+// Change is the part of an event that matters for the statistics. It has no names of people.
+type Change struct {
 	pool, product string
 	atMs          int64
 	// seats and tickets are the changes in seats in use and in the length of the queue.
@@ -28,8 +28,8 @@ type change struct {
 }
 
 // ChangeOf converts an event. ok is false if the event doesn't affect the statistics.
-func ChangeOf(event *events.Event) (c change, ok bool) {
-	c = change{pool: event.Pool, product: event.Product, atMs: event.At.UnixMilli()}
+func ChangeOf(event *events.Event) (c Change, ok bool) {
+	c = Change{pool: event.Pool, product: event.Product, atMs: event.At.UnixMilli()}
 	switch event.Kind {
 	case events.Defined:
 		c.definition = event.Definition
@@ -108,7 +108,7 @@ func (p *trackedPool) isUndefined() bool { return p.definition.Pool.Contract == 
 
 // isConfirmedBy reports whether a change proves the existence of a pool that only denials have mentioned so far. Such
 // a pool is tracked as deleted.
-func (p *trackedPool) isConfirmedBy(c *change) bool {
+func (p *trackedPool) isConfirmedBy(c *Change) bool {
 	return p.deleted && p.isUndefined() && c.denials == 0
 }
 
@@ -129,14 +129,14 @@ func (a *Aggregator) AddEvent(event *events.Event) {
 }
 
 // ignores reports whether a change is in another pool, or after the end of the period.
-func (a *Aggregator) ignores(c *change) bool {
+func (a *Aggregator) ignores(c *Change) bool {
 	otherPool := a.Pool != "" && a.Pool != c.pool
 	afterEnd := !a.To.IsZero() && c.atMs >= a.To.UnixMilli()
 	return otherPool || afterEnd
 }
 
 // AddChange counts a change. Changes must come in order of time.
-func (a *Aggregator) AddChange(c *change) {
+func (a *Aggregator) AddChange(c *Change) {
 	if a.ignores(c) {
 		return
 	}
@@ -166,7 +166,7 @@ func (a *Aggregator) AddChange(c *change) {
 	}
 }
 
-func (a *Aggregator) addToCounters(part *contribution, c *change, queued bool) {
+func (a *Aggregator) addToCounters(part *contribution, c *Change, queued bool) {
 	part.seats += c.seats
 	part.tickets += c.tickets
 	for _, counter := range part.counters {

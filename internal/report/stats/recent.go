@@ -32,7 +32,7 @@ type RecentChanges struct {
 
 // numberedChange is a change with its position among the changes of all pools.
 type numberedChange struct {
-	change
+	Change
 	number int
 }
 
@@ -45,7 +45,7 @@ func NewRecentChanges(from time.Time, complete bool) *RecentChanges {
 func (r *RecentChanges) HasPool(name string) bool { return len(r.pools[name]) > 0 }
 
 // Add remembers a change. If there are then more than maxRecent, it collapses all of them to bound the memory.
-func (r *RecentChanges) Add(c *change) {
+func (r *RecentChanges) Add(c *Change) {
 	r.lastNumber++
 	r.pools[c.pool] = append(r.pools[c.pool], numberedChange{*c, r.lastNumber})
 	r.count++
@@ -82,11 +82,11 @@ func collapse(list []numberedChange) (collapsed []numberedChange) {
 	products := map[string]numberedChange{}
 	for _, c := range list {
 		if c.definition != nil {
-			collapsed = []numberedChange{{change: c.change}}
+			collapsed = []numberedChange{{Change: c.Change}}
 			continue
 		}
 		previous := products[c.product]
-		products[c.product] = numberedChange{change: change{
+		products[c.product] = numberedChange{Change: Change{
 			pool:    c.pool,
 			product: c.product,
 			atMs:    c.atMs,
@@ -131,7 +131,7 @@ func (r *RecentChanges) Feed(aggregator *Aggregator) {
 			change := &list[i]
 			followsDeferred := len(deferred) > 0 && deferred[len(deferred)-1].pool == change.pool
 			if change.atMs < aggregator.From.UnixMilli() && !followsDeferred {
-				aggregator.AddChange(&change.change)
+				aggregator.AddChange(&change.Change)
 			} else {
 				deferred = append(deferred, change)
 			}
@@ -139,6 +139,6 @@ func (r *RecentChanges) Feed(aggregator *Aggregator) {
 	}
 	slices.SortFunc(deferred, func(a, b *numberedChange) int { return cmp.Compare(a.number, b.number) })
 	for _, change := range deferred {
-		aggregator.AddChange(&change.change)
+		aggregator.AddChange(&change.Change)
 	}
 }

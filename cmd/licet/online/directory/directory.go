@@ -45,9 +45,9 @@ type Directory struct {
 	// progress shows the user how many entries have been read.
 	progress    *command.Progress
 	entriesRead int
-	// skippedDNs has the DNs of the entries that are not people.
-	skippedDNs map[string]bool
-	referrals  []string
+	// skippedEntries has the DNs of the entries that are not people.
+	skippedEntries map[string]bool
+	referrals      []string
 }
 
 // Read connects to the directory, and calls read, which may search it. Errors say what to do.

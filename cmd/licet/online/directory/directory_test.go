@@ -47,11 +47,11 @@ func TestNamesOfEntries(t *testing.T) {
 
 // A3: Active Directory's contacts and computers are of the class person, but nobody logs in with them.
 func TestOnlyPeopleAreListed(t *testing.T) {
-	d := &Directory{attribute: "mail", skippedDNs: map[string]bool{}}
+	d := &Directory{attribute: "mail", skippedEntries: map[string]bool{}}
 	people := d.peopleOf(entries("objectClass",
 		"ann=person,user", "plumber=person,Contact", "ws-1=person,user,computer", "sales=group", "bob=inetOrgPerson"))
-	if len(people) != 2 || people[0].DN != "ann" || people[1].DN != "bob" || len(d.skippedDNs) != 3 {
-		t.Errorf("%v, besides %v", people, d.skippedDNs)
+	if len(people) != 2 || people[0].DN != "ann" || people[1].DN != "bob" || len(d.skippedEntries) != 3 {
+		t.Errorf("%v, besides %v", people, d.skippedEntries)
 	}
 }
 

@@ -28,7 +28,7 @@ type Person struct {
 func (d *Directory) peopleOf(entries []*ldap.Entry) (people []Person) {
 	for _, entry := range entries {
 		if slices.ContainsFunc(entry.GetEqualFoldAttributeValues("objectClass"), isNonPersonClass) {
-			d.skippedDNs[entry.DN] = true
+			d.skippedEntries[entry.DN] = true
 			continue
 		}
 		p := Person{DN: entry.DN, ID: permanentID(entry), Enabled: isEnabled(entry)}

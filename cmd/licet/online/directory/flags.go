@@ -56,7 +56,7 @@ var attributeName = lazy.Regexp(`^([A-Za-z][A-Za-z0-9-]*|\d+(\.\d+)+)$`)
 func New(s *command.Session) (*Directory, error) {
 	d := &Directory{
 		session: s, bindDN: s.String("bind-dn"), base: s.String("base"), attribute: s.String("name-attribute"),
-		insecure: s.Bool("ldap-insecure"), Filter: "(objectClass=person)", skippedDNs: map[string]bool{},
+		insecure: s.Bool("ldap-insecure"), Filter: "(objectClass=person)", skippedEntries: map[string]bool{},
 	}
 	if !s.IsSet("name-attribute") {
 		d.attribute = "mail"

@@ -17,8 +17,8 @@ var internalPartition = lazy.Regexp(`(?i)/(DC=DomainDnsZones|DC=ForestDnsZones|C
 
 // noteSkipped reports what the searches did not cover.
 func (d *Directory) noteSkipped() {
-	if len(d.skippedDNs) > 0 {
-		d.session.Note("entries skipped as contacts, computers or groups: %d", len(d.skippedDNs))
+	if len(d.skippedEntries) > 0 {
+		d.session.Note("entries skipped as contacts, computers or groups: %d", len(d.skippedEntries))
 	}
 	elsewhere := slices.DeleteFunc(slices.Sorted(slices.Values(d.referrals)), internalPartition().MatchString)
 	NoteAll(d.session, "other directories may have more entries; licet did not search them", slices.Compact(elsewhere))
