@@ -20,6 +20,8 @@ import (
 // until their start dates. A revision is overtaken if it arrives after one with a higher number. The contract's backlog
 // keeps the revisions that are needed to put such a late arrival in its proper place. In this file, present is the
 // revision in force, and next is the one that arrives.
+//
+// The file ends with the command that sets a site's quota of a contract, which identifiers call a share.
 
 // putContract imports a contract or its next revision (rules C2, C3, C4).
 func (s *State) putContract(o *fsmpb.Outcome, cmd *fsmpb.PutContract) {
@@ -29,29 +31,33 @@ func (s *State) putContract(o *fsmpb.Outcome, cmd *fsmpb.PutContract) {
 		return
 	}
 	present, exists := s.ContractTable.Get(next.Key())
-	var previous *contracts.Contract
-	previous, o.Refusal = s.checkNewRevision(present, next, cmd.ReplacesRevoked)
-	if o.Refusal != nil {
+	previous, refusal := s.checkNewRevision(present, next, cmd.ReplacesRevoked)
+	if refusal != nil {
+		o.Refusal = refusal
 		return
 	}
 	backlog := s.BacklogWith(present, next)
-	mayWaitForStart := cmd.Waits && exists
-	reported := next // the revision that the result describes
-	var dropped []uint64
-	switch {
-	case exists && s.contracts().RepeatsRevision(previous, next):
+	if exists && s.contracts().RepeatsRevision(previous, next) {
 		// Importing the same revision again changes nothing.
 		o.Result = s.accounts().ContractResult(previous)
 		return
-	case s.IsOvertaken(present, next), mayWaitForStart && s.Follows(rules.RenewalsSurviveRevisions):
+	}
+	mayBePending := cmd.Waits && exists // whether the revision may wait for its start date
+	mayJoinOtherPending := mayBePending && s.Follows(rules.RenewalsSurviveRevisions)
+	reported := next // the revision that the result describes
+	var dropped []uint64
+	switch {
+	case s.IsOvertaken(present, next), mayJoinOtherPending:
 		dropped, o.Refusal = s.placeRevision(present, next, backlog)
 		if o.Refusal != nil {
 			return
 		}
-		// If higher revisions have replaced an overtaken one, the result is the revision in force.
-		stored := s.ContractNamed(next.Key())
-		reported = cmp.Or(stored.Find(next.Document), stored)
-	case mayWaitForStart && s.contracts().CanWaitForStart(present, next):
+		inForce := s.ContractNamed(next.Key())
+		reported = inForce.Find(next.Document) // searches the pending revisions too
+		if reported == nil {
+			reported = inForce // next was overtaken, and a higher revision has already replaced it
+		}
+	case mayBePending && s.contracts().CanWaitForStart(present, next):
 		// Older rules keep only one pending revision.
 		s.contracts().SetNextRevision(present, next)
 	default:
@@ -66,7 +72,8 @@ func (s *State) putContract(o *fsmpb.Outcome, cmd *fsmpb.PutContract) {
 	o.GetContract().Dropped = dropped
 }
 
-// checkNewRevision checks the signer and the number of a revision, and returns the one before it.
+// checkNewRevision checks the signer, the number and the customer of next, and returns the stored revision that next
+// follows or repeats. With replacesRevoked, any number may follow a revision whose signing key has been revoked.
 func (s *State) checkNewRevision(
 	present, next *contracts.Contract, replacesRevoked bool,
 ) (*contracts.Contract, *fsmpb.Refusal) {
@@ -81,23 +88,33 @@ func (s *State) checkNewRevision(
 	if refusal != nil {
 		return nil, refusal
 	}
-	previous, refusal := s.contracts().PriorRevision(present, next)
+	previous, refusal := s.checkRevisionOrder(present, next, replacesRevoked)
+	if refusal != nil {
+		return nil, refusal
+	}
+	// A revision for another customer would hand them the contract's pools, people and history (rule M2).
+	if present != nil && s.tokens().SeparatesCustomers(present.Customer(), s.CustomerFor(next)) {
+		return nil, refusals.New(refusals.CustomerDiffers, "what", "Contract "+next.Key())
+	}
+	return previous, nil
+}
+
+// checkRevisionOrder is the part of checkNewRevision that checks whether next may follow the stored revisions.
+func (s *State) checkRevisionOrder(
+	present, next *contracts.Contract, replacesRevoked bool,
+) (previous *contracts.Contract, refusal *fsmpb.Refusal) {
+	if s.IsOvertaken(present, next) {
+		// The revision has only arrived late, so its low number is acceptable.
+		return present, s.contracts().CheckOvertaken(present, next)
+	}
+	previous, refusal = s.contracts().PriorRevision(present, next)
 	if refusal == nil {
 		refusal = s.contracts().CheckRevision(previous, next, replacesRevoked)
 	}
-	// The checks above refuse a number that is too low. The two cases below replace that result.
-	switch {
-	case s.IsOvertaken(present, next):
-		// The revision has only arrived late, so its number is acceptable.
-		previous = present
-		refusal = s.contracts().CheckOvertaken(present, next)
-	case refusal.GetCode() == string(refusals.RevisionStale) && s.Follows(rules.RevisionsMayArriveLate):
-		// A vendor's shop treats revision_stale as success, so report a conflict if a purchase would be lost.
-		refusal = s.RefuseLower(present, next)
-	}
-	// A revision for another customer would take the pools, people and history along (rule M2).
-	if refusal == nil && present != nil && s.tokens().SeparatesCustomers(present.Customer(), s.CustomerFor(next)) {
-		refusal = refusals.New(refusals.CustomerDiffers, "what", "Contract "+next.Key())
+	if refusal.GetCode() == string(refusals.RevisionStale) && s.Follows(rules.RevisionsMayArriveLate) {
+		// A vendor's shop treats revision_stale as success. RefuseLower reports a conflict instead if a purchase
+		// would be lost.
+		return previous, s.RefuseLower(present, next)
 	}
 	return previous, refusal
 }
@@ -120,33 +137,42 @@ func (s *State) placeRevision(
 		return nil, refusals.BadInput(fmt.Errorf("contract %s has reached its limit of %d pending revisions; "+
 			"apply this one after the first of them has started", next.Key(), contracts.MaxWaiting))
 	}
-	// Note the renewals before the change, to see afterwards which ones are gone. present counts as a renewal too
-	// if it starts only after first has expired.
-	renewals := present.Waiting()
-	if s.Follows(rules.RevisionsMayArriveLate) && first.Precedes(present, s.Now) {
-		renewals = slices.Insert(renewals, 0, present)
-	}
-	kept := first // heads the list that has the surviving renewals
+	renewals := s.renewalsAtStake(present, first)
 	if presentStays {
-		kept = first.Next
-		s.contracts().SetNextRevision(present, kept)
-	} else {
-		if s.leavesGap(present, first) {
-			present = s.endNow(present)
-		}
-		s.replaceContract(present, first)
+		s.contracts().SetNextRevision(present, first.Next)
+		return cancelledRenewals(renewals, first.Next, next), nil
 	}
-	for _, renewal := range renewals {
-		if renewal.Doc.Revision != next.Doc.Revision && kept.Find(renewal.Document) == nil {
-			dropped = append(dropped, renewal.Doc.Revision)
-		}
+	if s.leavesGap(present, first) {
+		present = s.endNow(present)
 	}
-	return dropped, nil
+	s.replaceContract(present, first)
+	return cancelledRenewals(renewals, first, next), nil
 }
 
-// leavesGap reports whether next, which has yet to start, replaces a revision that has started and whose seats may be
-// in use. This happens if a refund should have ended present first, but the refund arrived out of order, or no Expire
-// command has applied it yet.
+// renewalsAtStake returns the renewals that may be cancelled when the revision first comes into force. These are the
+// pending revisions, and present itself if it covers a period after first has expired.
+func (s *State) renewalsAtStake(present, first *contracts.Contract) []*contracts.Contract {
+	renewals := present.Waiting()
+	if s.Follows(rules.RevisionsMayArriveLate) && first.Precedes(present, s.Now) {
+		return slices.Insert(renewals, 0, present)
+	}
+	return renewals
+}
+
+// cancelledRenewals returns the numbers of the renewals that are missing from kept, a linked list of revisions. A
+// renewal with the same number as next doesn't count, because next takes its place.
+func cancelledRenewals(renewals []*contracts.Contract, kept, next *contracts.Contract) (numbers []uint64) {
+	for _, renewal := range renewals {
+		if renewal.Doc.Revision != next.Doc.Revision && kept.Find(renewal.Document) == nil {
+			numbers = append(numbers, renewal.Doc.Revision)
+		}
+	}
+	return numbers
+}
+
+// leavesGap reports whether replacing present with next leaves the contract without seats for a while: present has
+// started, but next has not. This happens if a refund should have ended present first, but the refund arrived out of
+// order, or no Expire command has applied it yet.
 func (s *State) leavesGap(present, next *contracts.Contract) bool {
 	now := s.Now.WallMs
 	return s.Follows(rules.RevisionsMayArriveLate) && present.StartMs() <= now && now < next.StartMs()
@@ -163,11 +189,12 @@ func (s *State) endNow(c *contracts.Contract) *contracts.Contract {
 		c.Next = nil
 		s.contracts().SetContract(c)
 	}
-	done := new(fsmpb.Expired)
-	s.applyDeadline(base.Deadline{Kind: base.ContractEnds, Name: c.Key()}, done)
+	// Do what an Expire command does at the end of a contract. Its result is not needed.
+	discarded := new(fsmpb.Expired)
+	s.applyDeadline(base.Deadline{Kind: base.ContractEnds, Name: c.Key()}, discarded)
 	for _, p := range s.ContractPools(c.Key()) {
 		if !s.PoolHasEnded(p) {
-			s.seats().SettleStock(p, done)
+			s.seats().SettleStock(p, discarded)
 		}
 	}
 	return s.ContractNamed(c.Key())

@@ -31,13 +31,8 @@ func (v *View) ContractKey(p roles.Principal, name string) (string, *fsmpb.Refus
 	}
 	vendors := v.VendorsWithContract(p, name)
 	if len(vendors) == 0 {
-		// Search the contracts of removed vendors (ShelfTable) too, because the last signed usage report is often
-		// fetched after the removal.
-		for _, row := range v.AllVendors() {
-			if _, ok := v.ShelfTable.Get(base.ContractKey(row.ID, name)); ok && p.Scope.Customer == "" {
-				vendors = append(vendors, row)
-			}
-		}
+		// The last signed usage report of a contract is often fetched after its vendor has been removed.
+		vendors = v.removedVendorsWithContract(p, name)
 	}
 	switch len(vendors) {
 	case 0:
@@ -49,9 +44,23 @@ func (v *View) ContractKey(p roles.Principal, name string) (string, *fsmpb.Refus
 	return "", refusals.New(refusals.ContractAmbiguous, "contract", name, "choices", strings.Join(choices, ", "))
 }
 
-// ContractNames returns the reverse of ContractKey: a function that gives the name by which a
-// principal knows a contract. Vendors and applications see the ids of their signed documents. For
-// others, a contract of the first vendor gets its vendor's name only while its id is ambiguous.
+// removedVendorsWithContract returns the removed vendors that had a contract with the given id. A principal who is
+// limited to one customer sees none of them.
+func (v *View) removedVendorsWithContract(p roles.Principal, id string) (vendors []*contracts.VendorRow) {
+	if p.Scope.Customer != "" {
+		return nil
+	}
+	for _, vendor := range v.AllVendors() {
+		if _, ok := v.ShelfTable.Get(base.ContractKey(vendor.ID, id)); ok {
+			vendors = append(vendors, vendor)
+		}
+	}
+	return vendors
+}
+
+// ContractNames returns the reverse of ContractKey: a function that gives the name by which a principal knows a
+// contract. A principal who deals with only one vendor sees bare ids. Everybody else sees VENDOR:ID, except that the
+// first vendor's contracts keep their bare ids as long as those are unambiguous.
 func (v *View) ContractNames(p roles.Principal) func(key string) string {
 	if _, ok := v.soleVendor(p); ok {
 		return contracts.ContractID
@@ -85,9 +94,11 @@ func (v *View) nameOfFirstVendorContract(p roles.Principal, id string) string {
 	return name
 }
 
-// soleVendor returns the vendor of all the contracts that a principal deals with, if there is one.
+// soleVendor returns the only vendor that a principal deals with. There is one if the principal is itself a vendor, or
+// is limited to one instance (an installation of a vendor's application).
 func (v *View) soleVendor(p roles.Principal) (id string, ok bool) {
 	if p.Role == roles.Vendor {
+		// A scope that names no vendor stands for the first vendor.
 		id, _ = v.VendorNamed(cmp.Or(p.Scope.Vendor, contracts.FirstVendor))
 		return id, true
 	}

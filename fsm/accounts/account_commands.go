@@ -11,8 +11,12 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// Commands with a ScimArea come from an identity provider, and provision.go has their rules. An episode is a period in
-// which an area is full and denies users; its beginning triggers one notification (see Episode).
+// An account is a named user of an instance, which is an installation of an application. An active account takes one
+// license in its area (a category of users), and a blocked account takes none. An episode is a period in which an area
+// is full and denies users; its beginning triggers one notification.
+//
+// An identity provider manages users through SCIM, with one address for each area. A command's ScimArea is the area
+// whose address the provider called, and is empty for all other callers. provision.go has the rules for SCIM.
 
 // CreateAccount adds an account. It is active unless the command asks for a blocked one (rules A1,
 // A2).
@@ -33,22 +37,24 @@ func (s *State) CreateAccount(cmd *fsmpb.CreateAccount) (fsmpb.Result, *fsmpb.Re
 	if refusal := s.checkAccountQuota(i, nil, &fsmpb.ListedAccount{Name: cmd.Name}); refusal != nil {
 		return nil, refusal
 	}
-	if cmd.ScimArea != "" && !cmd.Blocked {
+	if cmd.Blocked {
+		created := s.NewAccount(i, cmd.Name, cmd.Area, BlockedByAdmin)
+		return s.accountResult(i, created), nil
+	}
+	if cmd.ScimArea != "" {
 		// Create the account as blocked. enableInArea then activates it, or lets it wait for a license.
 		created := s.NewAccount(i, cmd.Name, cmd.Area, BlockedByAdmin)
 		return s.enableInArea(i, created, cmd.Area)
 	}
-	if !cmd.Blocked {
-		// An administrator may have blocked the person before they had an account.
-		if refusal := s.blockRefusal(i, &Account{Name: cmd.Name}); refusal != nil {
-			return nil, refusal
-		}
-		if refusal := s.checkFreeLicense(i, cmd.Area); refusal != nil {
-			return nil, refusal
-		}
+	// An administrator may have blocked the person before they had an account.
+	if refusal := s.blockRefusal(i, &Account{Name: cmd.Name}); refusal != nil {
+		return nil, refusal
 	}
-	a := s.NewAccount(i, cmd.Name, cmd.Area, blockedIf(cmd.Blocked))
-	return s.accountResult(i, a), nil
+	if refusal := s.checkFreeLicense(i, cmd.Area); refusal != nil {
+		return nil, refusal
+	}
+	created := s.NewAccount(i, cmd.Name, cmd.Area, NotBlocked)
+	return s.accountResult(i, created), nil
 }
 
 // BlockAccount frees an account's license but keeps the account. It works even after the contract has ended
@@ -63,7 +69,8 @@ func (s *State) BlockAccount(cmd *fsmpb.BlockAccount) (fsmpb.Result, *fsmpb.Refu
 	}
 	a = s.changeAndVacate(i, a, a.Area, BlockedByAdmin)
 	next := store.Edit(a)
-	// Newer rules distinguish an administrator's block from a deactivation by the identity provider.
+	// A deactivation by the identity provider has the reason BlockedByAdmin too. blockedByHand tells the two apart,
+	// once the cluster has adopted the rules that record it.
 	next.blockedByHand = s.Follows(rules.ProvidersAssignAreas)
 	s.SetAccount(next)
 	return s.accountResult(i, next), nil
@@ -83,9 +90,10 @@ func (s *State) UnblockAccount(cmd *fsmpb.UnblockAccount) (fsmpb.Result, *fsmpb.
 	if refusal := s.blockRefusal(i, a); refusal != nil {
 		return nil, refusal
 	}
-	if !a.Active() {
-		refusal = s.checkCanActivate(i, a.Area)
+	if a.Active() {
+		return s.accountResult(i, a), nil
 	}
+	refusal = s.checkCanActivate(i, a.Area)
 	switch {
 	case refusal == nil:
 		a = s.changeAccount(i, a, a.Area, NotBlocked)
@@ -103,23 +111,26 @@ func (s *State) MoveAccount(cmd *fsmpb.MoveAccount) (fsmpb.Result, *fsmpb.Refusa
 		return nil, refusals.BadInput(err)
 	}
 	i, a, refusal := s.findInstanceAndAccount(cmd.Serial, cmd.Name)
-	if refusal == nil {
-		refusal = checkArea(i, cmd.Area)
-	}
-	if refusal == nil && a.Area != cmd.Area && a.Active() {
-		refusal = s.checkCanActivate(i, cmd.Area)
-	}
 	if refusal != nil {
 		return nil, refusal
+	}
+	if refusal := checkArea(i, cmd.Area); refusal != nil {
+		return nil, refusal
+	}
+	if a.Area != cmd.Area && a.Active() {
+		if refusal := s.checkCanActivate(i, cmd.Area); refusal != nil {
+			return nil, refusal
+		}
 	}
 	a = s.changeAndVacate(i, a, cmd.Area, a.Blocked)
 	return s.accountResult(i, a), nil
 }
 
-// changeAndVacate is like changeAccount, and ends the episode of an area in which the change frees a license.
+// changeAndVacate sets an account's area and block reason, and returns the updated account. If that frees a license,
+// it ends the episode of the account's old area.
 func (s *State) changeAndVacate(i *Instance, a *Account, area string, blocked fsmpb.BlockReason) *Account {
 	next := s.changeAccount(i, a, area, blocked)
-	changed := next != a
+	changed := next.Area != a.Area || next.Blocked != a.Blocked
 	if a.Active() && changed {
 		s.EndEpisode(i, a.Area)
 	}
@@ -132,6 +143,7 @@ func (s *State) DeleteAccount(cmd *fsmpb.DeleteAccount) (fsmpb.Result, *fsmpb.Re
 	if refusal != nil {
 		return nil, refusal
 	}
+	// otherAreas is always empty for a command without a ScimArea.
 	if otherAreas := a.EnabledBesides(cmd.ScimArea); len(otherAreas) > 0 {
 		// The identity provider still has the user enabled in another area, so the account only leaves this one.
 		a = s.setScimAreas(i, a, withoutArea(a.scimAreas, cmd.ScimArea), otherAreas)

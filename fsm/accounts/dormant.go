@@ -16,8 +16,10 @@ import (
 
 // An active account is idle while its user doesn't log in. After enough idle days it can be blocked as dormant, which
 // frees its license until the next login (rule A9). An administrator does this once with BlockDormant, or sets a
-// standing rule (Instance.DormantDays). Accounts are blocked in batches, and Instance.IdleCutoffMs holds the cutoff
-// time until the last batch is done.
+// standing rule (Instance.DormantDays). An instance is the installation to which the accounts belong.
+//
+// Either way starts a sweep, which blocks in batches all accounts that have been idle since a cutoff time.
+// Instance.IdleCutoffMs holds that time during the sweep, and is 0 otherwise.
 
 // MaxDormantDays is the longest period without a login that a command can specify (rule A9).
 const MaxDormantDays = 3650
@@ -57,11 +59,13 @@ func (s *State) ExemptAccount(cmd *fsmpb.ExemptAccount) (fsmpb.Result, *fsmpb.Re
 	if refusal != nil {
 		return nil, refusal
 	}
-	// Unless the command sets an exemption, a running one ends now.
-	until := min(a.ExemptUntilMs, s.Now.WallMs)
+	var until int64
 	if cmd.Exempt {
-		until = cmp.Or(cmd.UntilMs, base.MaxDateMs)
+		until = cmp.Or(cmd.UntilMs, base.MaxDateMs) // without a date, the exemption is permanent
 		a = s.reactivateDormant(i, a)
+	} else {
+		// A running exemption ends now. Its end stays on record, because the idle days count from there.
+		until = min(a.ExemptUntilMs, s.Now.WallMs)
 	}
 	next := store.Edit(a)
 	next.ExemptUntilMs = until
@@ -120,7 +124,8 @@ func idleTerm(serial uint64, fromMs int64) accountTerm {
 
 // longestIdleAccount returns the active account of an instance that has been idle longest, or nil.
 func (t *Tables) longestIdleAccount(serial uint64) *Account {
-	return lists.First(t.FindAccounts(serial, idle, "", 0))
+	longestIdleFirst := t.FindAccounts(serial, idle, "", 0)
+	return lists.First(longestIdleFirst)
 }
 
 // BlockDormant blocks the accounts that have not logged in for cmd.Days days (rule A9).
@@ -132,7 +137,7 @@ func (s *State) BlockDormant(cmd *fsmpb.BlockDormant) (fsmpb.Result, *fsmpb.Refu
 	if refusal != nil {
 		return nil, refusal
 	}
-	done := s.beginDormancy(store.Edit(i), cmd.Days, base.ExpireLimit)
+	done := s.beginDormancySweep(store.Edit(i), cmd.Days, base.ExpireLimit)
 	return &fsmpb.Outcome_Dormant{Dormant: done}, nil
 }
 
@@ -149,20 +154,24 @@ func (s *State) PutDormancyRule(cmd *fsmpb.PutDormancyRule) (fsmpb.Result, *fsmp
 	next := store.Edit(i)
 	next.DormantDays = cmd.Days
 	done := &fsmpb.DormantAccounts{Serial: i.Serial}
-	if !s.dormancyRuleApplies(next) || s.Now.WallMs < next.dormancyRuleStartMs() {
+	appliesNow := s.dormancyRuleApplies(next) && s.Now.WallMs >= next.dormancyRuleStartMs()
+	if !appliesNow {
 		s.SetInstanceAndDormancy(next)
 	} else {
-		done = s.beginDormancy(next, cmd.Days, base.ExpireLimit)
+		done = s.beginDormancySweep(next, cmd.Days, base.ExpireLimit)
 	}
 	return &fsmpb.Outcome_Dormant{Dormant: done}, nil
 }
 
-// beginDormancy creates one notification for all accounts that have been idle for the given days. It blocks
+// isSweepingDormant reports whether the instance has a sweep with batches still to come.
+func (i *Instance) isSweepingDormant() bool { return i.IdleCutoffMs != 0 }
+
+// beginDormancySweep creates one notification for all accounts that have been idle for the given days. It blocks
 // up to limit of them, and ExpireDormant blocks the rest. It changes and stores next, which must be a copy of
 // the instance.
-func (s *State) beginDormancy(next *Instance, days uint32, limit int) *fsmpb.DormantAccounts {
+func (s *State) beginDormancySweep(next *Instance, days uint32, limit int) *fsmpb.DormantAccounts {
 	cutoffMs := s.Now.WallMs - int64(days)*base.DayMs
-	next.IdleCutoffMs = max(next.IdleCutoffMs, cutoffMs)
+	next.IdleCutoffMs = max(next.IdleCutoffMs, cutoffMs) // a running sweep may already cover more accounts
 	// Count the accounts that have been idle since the cutoff or longer.
 	total := s.termsBetween(idleTerm(next.Serial, 0), idleTerm(next.Serial, next.IdleCutoffMs+1))
 	if total > 0 {
@@ -176,27 +185,27 @@ func (s *State) beginDormancy(next *Instance, days uint32, limit int) *fsmpb.Dor
 			Days:     uint64(days),
 		})
 	}
-	result := s.continueDormancy(next, limit)
+	result := s.continueDormancySweep(next, limit)
 	result.Days = days
 	result.Total = total
 	return result
 }
 
-// continueDormancy blocks up to limit more accounts, longest idle first. It changes and stores next, which
+// continueDormancySweep blocks up to limit more accounts, longest idle first. It changes and stores next, which
 // must be a copy of the instance.
-func (s *State) continueDormancy(next *Instance, limit int) *fsmpb.DormantAccounts {
+func (s *State) continueDormancySweep(next *Instance, limit int) *fsmpb.DormantAccounts {
 	result := &fsmpb.DormantAccounts{Serial: next.Serial}
 	for {
 		a := s.longestIdleAccount(next.Serial)
 		if a == nil || a.idleFromMs() > next.IdleCutoffMs {
-			next.IdleCutoffMs = 0
+			next.IdleCutoffMs = 0 // the sweep is complete
 			break
 		}
 		if len(result.Names) == limit {
 			break
 		}
 		s.changeAccount(next, a, a.Area, BlockedAsDormant)
-		s.EndEpisode(next, a.Area)
+		s.EndEpisode(next, a.Area) // the freed license may end a shortage
 		result.Names = append(result.Names, a.Name)
 	}
 	s.SetInstanceAndDormancy(next)
@@ -212,10 +221,10 @@ func (s *State) ExpireDormant(done *fsmpb.Expired) {
 		}
 		i, _ := s.InstanceTable.Get(due.ID)
 		var batch *fsmpb.DormantAccounts
-		if i.IdleCutoffMs == 0 {
-			batch = s.beginDormancy(store.Edit(i), i.DormantDays, budget)
+		if !i.isSweepingDormant() {
+			batch = s.beginDormancySweep(store.Edit(i), i.DormantDays, budget)
 		} else {
-			batch = s.continueDormancy(store.Edit(i), budget)
+			batch = s.continueDormancySweep(store.Edit(i), budget)
 		}
 		done.Dormant = append(done.Dormant, batch)
 		budget -= max(len(batch.Names), 1) // an empty batch counts too, so that the loop is bounded
@@ -232,6 +241,7 @@ func (s *State) SetInstanceAndDormancy(next *Instance) {
 // change to the instance's rule or accounts, so that the leader writes nothing until an account is
 // due (rule D4).
 func (t *Tables) ScheduleDormancy(serial uint64) {
+	// The schedule is kept twice: by instance in Dormancies, and in order of time in dormancyDue.
 	if ms, ok := t.Dormancies.Delete(serial); ok {
 		t.dormancyDue.Keys.Delete(base.Deadline{Ms: ms, ID: serial})
 	}
@@ -247,9 +257,8 @@ func (t *Tables) ScheduleDormancy(serial uint64) {
 
 // nextDormantBatchMs returns the wall time at which an instance next has an account to block, or false if it has none.
 func (t *Tables) nextDormantBatchMs(i *Instance) (dueMs int64, ok bool) {
-	if i.IdleCutoffMs != 0 {
-		// The instance is in the middle of blocking accounts, so the next batch is due at once.
-		return 0, true
+	if i.isSweepingDormant() {
+		return 0, true // the next batch is due at once
 	}
 	if !t.dormancyRuleApplies(i) {
 		return 0, false

@@ -19,6 +19,9 @@ import (
 // An instance is one installation of an application. It is allocated named-user licenses in areas, which are categories
 // of users. Contracts whose licenses add up form a group, whose leading contract decides whether the instances work.
 // An episode is a period in which an area denies users, and causes one notification.
+//
+// Either the cluster manages an instance's users, or the instance keeps its own accounts. In the second case, the
+// instance reports its numbers of active users whenever it activates its license key.
 
 // CreateInstance allocates users of a contract to a new instance (rules I1, I4).
 func (s *State) CreateInstance(cmd *fsmpb.CreateInstance) (fsmpb.Result, *fsmpb.Refusal) {
@@ -65,7 +68,7 @@ func (s *State) CreateInstance(cmd *fsmpb.CreateInstance) (fsmpb.Result, *fsmpb.
 	s.Counters.LastSerial++
 	s.InstanceTable.Set(&s.Checksum, i.Serial, i)
 	s.IndexInstance(i)
-	s.ReviewGroup(i.Contract)
+	s.ReviewGroup(i.Contract) // the limits of the group's other instances may change too
 	return s.instanceResult(i), nil
 }
 
@@ -139,7 +142,7 @@ func (s *State) ResizeInstance(cmd *fsmpb.ResizeInstance) (fsmpb.Result, *fsmpb.
 		s.reallocate(i.Contract, i.Allocation, next.Allocation)
 		s.endEpisodesAfterResize(next, i.Allocation)
 	}
-	s.ReviewGroup(i.Contract)
+	s.ReviewGroup(i.Contract) // the limits of the group's other instances may change too
 	s.InstanceTable.Set(&s.Checksum, next.Serial, next)
 	return s.instanceResult(next), nil
 }
@@ -165,8 +168,8 @@ func (s *State) RemoveInstance(cmd *fsmpb.RemoveInstance) (fsmpb.Result, *fsmpb.
 	result := s.instanceResult(i)
 	s.InstanceTable.Delete(&s.Checksum, i.Serial)
 	s.unindexInstance(i)
-	s.orphanAccounts(i)
-	s.dropStagingsOf(i)
+	s.orphanAccounts(i) // later commands delete them in batches
+	s.dropStagingsOf(i) // lists of users that were uploaded for a sync
 	return result, nil
 }
 
@@ -184,17 +187,17 @@ func (s *State) ActivateInstance(cmd *fsmpb.ActivateInstance) (fsmpb.Result, *fs
 		return nil, contracts.RefuseDocument(refusals.KeyInvalid, err)
 	}
 	i, refusal := s.FindInstance(key.Serial)
-	if refusal == nil {
-		refusal = s.checkActivation(i, key, active)
-	}
-	if refusal == nil && cmd.Reports {
-		refusal = s.checkNoManagedAccounts(i)
-	}
 	if refusal != nil {
+		return nil, refusal
+	}
+	if refusal := s.checkActivation(i, key, active); refusal != nil {
 		return nil, refusal
 	}
 	next := store.Edit(i)
 	if cmd.Reports {
+		if refusal := s.checkNoManagedAccounts(i); refusal != nil {
+			return nil, refusal
+		}
 		if refusal := s.applyReport(next, cmd.Sender, active); refusal != nil {
 			return nil, refusal
 		}
@@ -215,10 +218,15 @@ func (s *State) checkActivation(i *Instance, key *signed.LicenseKey, active base
 	if current := i.keyRevision(s.ContractNamed(i.Contract)); key.Revision != current {
 		return refusals.New(refusals.KeyStale, "serial", i.Serial, "revision", key.Revision, "current", current)
 	}
-	if !i.KeepsOwnAccounts || s.Meta.Rules >= rules.Revision2 {
-		// Record the report as it is. Earlier rules do that only for an instance's first report.
-		return nil
+	hasReportedBefore := i.KeepsOwnAccounts
+	if hasReportedBefore && s.Meta.Rules < rules.Revision2 {
+		return s.checkReportedGrowth(i, active)
 	}
+	return nil
+}
+
+// checkReportedGrowth refuses a report in which an area's active users exceed both the allocation and the last report.
+func (s *State) checkReportedGrowth(i *Instance, active base.Quantities) *fsmpb.Refusal {
 	for _, excess := range active.Above(i.Allocation) {
 		reported := active.Get(excess.Name)
 		before := i.Active.Get(excess.Name)
@@ -253,7 +261,8 @@ func (s *State) instanceResult(i *Instance) *fsmpb.Outcome_Instance {
 		Limits:      current.Adjusted.Proto(),
 		KeyLimits:   current.keyLimits.Proto(),
 	}
-	// The audit trail keeps the outcome. Leave out the senders' reports, which it already has, and the internal timer.
+	// The audit trail keeps the outcome, so leave out what it doesn't need: the reported counts of each sender, which
+	// earlier entries have, and the time of the instance's next internal review.
 	result.record.Senders = nil
 	result.record.ReviewMs = 0
 	return &result.Outcome_Instance

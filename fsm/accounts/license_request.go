@@ -31,7 +31,11 @@ const (
 	RequestWithdrawn = fsmpb.RequestState_REQUEST_STATE_WITHDRAWN
 )
 
-// LicenseRequest asks the vendor for licenses (rule A7). It is immutable.
+// LicenseRequest asks the vendor for licenses (rule A7). It is immutable. There are three kinds of request:
+//
+//   - With only Area, it asks for more named-user licenses in that area, which is a category of users.
+//   - With Area and From, it asks to move named-user licenses between two areas.
+//   - With Product, it asks for more floating seats.
 type LicenseRequest struct {
 	ID       uint64
 	Contract string
@@ -143,8 +147,8 @@ func (s *State) OpenLicenseRequest(cmd *fsmpb.OpenLicenseRequest) (fsmpb.Result,
 	return &fsmpb.Outcome_LicenseRequest{LicenseRequest: r.Proto()}, nil
 }
 
-// notifyOperators reports a hosted customer's request to the operators, because they are the customer's
-// vendor (rule M7).
+// notifyOperators reports a hosted customer's request to the cluster's operators. A hosted customer uses a cluster that
+// their vendor runs, so the operators are the ones who can answer (rule M7).
 func (s *State) notifyOperators(r *LicenseRequest) {
 	customer, hosted := s.CustomerTable.Get(s.CustomerOf(r.Contract))
 	if !hosted {
@@ -169,11 +173,14 @@ func (s *State) checkRequestLimits(cmd *fsmpb.OpenLicenseRequest) *fsmpb.Refusal
 	if !ok {
 		return refusals.New(refusals.ContractNotFound, "contract", cmd.Contract)
 	}
-	if cmd.From == "" && cmd.Product == "" && cmd.Seats < MinRequestSeats {
+	isMove := cmd.From != ""
+	addsNamedUsers := !isMove && cmd.Product == ""
+	if addsNamedUsers && cmd.Seats < MinRequestSeats {
 		return refusals.New(refusals.RequestTooSmall, "seats", cmd.Seats, "least", uint64(MinRequestSeats))
 	}
+	// The named users of the contracts in a group add up, so all of them can be moved.
 	movable := s.GroupOf(c.Key()).Users(s.Now).Get(cmd.From)
-	if cmd.From != "" && cmd.Seats > movable {
+	if isMove && cmd.Seats > movable {
 		return refusals.New(refusals.RequestTooLarge,
 			"contract", cmd.Contract, "area", cmd.From, "seats", cmd.Seats, "max", movable)
 	}
@@ -250,8 +257,8 @@ func (s *State) DropLicenseRequest(r *LicenseRequest) {
 	s.Unnotified.Delete(r.ID)
 }
 
-// AnswerLicenseRequests closes the open requests that a contract revision names (rule A7). It ignores
-// other ids, because the signed revision is valid anyway.
+// AnswerLicenseRequests closes the requests that a contract revision says it answers (rule A7). It skips requests that
+// are unknown, closed or for an unrelated contract, because a wrong id doesn't make the signed revision invalid.
 func (s *State) AnswerLicenseRequests(c *contracts.Contract) {
 	for _, id := range c.Doc.Answers {
 		old, ok := s.RequestTable.Get(id)

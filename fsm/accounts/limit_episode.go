@@ -11,10 +11,14 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// An instance is an installation of an application. Its allocation is the number of named-user licenses that it has in
+// each area, which is a category of users. This file makes a full area cause one notification, not one for each denial.
+
 // Episode is a period in which people are denied a license in one area of an instance (rule A6). It begins
 // with the first denial. It ends when a license becomes free because an account leaves or the allocation
 // grows.
 type Episode struct {
+	// Serial is the serial number of the instance.
 	Serial  uint64
 	Area    string
 	SinceMs int64
@@ -57,24 +61,31 @@ func (s *State) EndEpisode(i *Instance, area string) {
 }
 
 // EndSharedEpisodes runs after each command. When one instance frees a license, other instances of the same contracts
-// may be able to use it, so their episodes end too. This matters only in areas that have an overdraft, or in which the
-// contract was used up before the command.
+// may be able to use it, so their episodes end too.
 func (s *State) EndSharedEpisodes() {
 	if s.EpisodeTable.Len() == 0 || !s.Follows(rules.InstancesFollowContracts) {
 		return
 	}
 	// RecountedContracts has the earlier counts of each contract whose named users the command has changed.
 	for _, before := range s.RecountedContracts {
-		c := s.ContractNamed(before.Contract)
-		freed := before.Active.Above(s.ActiveAccounts(before.Contract))
-		overdrafts := base.QuantitiesOf(c.Doc.UserOverdraft)
-		freedOrOverdraftAreas := areaNames(freed.Plus(overdrafts))
-		for _, area := range freedOrOverdraftAreas {
-			wasUsedUp := before.Active.Get(area) >= c.Users.Get(area)
-			if !wasUsedUp && c.Doc.UserOverdraft[area] == 0 {
-				continue
-			}
-			for _, i := range s.InstancesOf(s.GroupOf(before.Contract), math.MaxInt) {
+		s.endEpisodesOfGroup(before.Contract, before.Active)
+	}
+}
+
+// endEpisodesOfGroup ends the episodes that a change in a contract's active users may have resolved. It covers the
+// instances of the contract's group, which consists of the contracts whose named users add up.
+func (s *State) endEpisodesOfGroup(contract string, activeBefore base.Quantities) {
+	c := s.ContractNamed(contract)
+	freed := activeBefore.Above(s.ActiveAccounts(contract)) // by how much each area's count has fallen
+	overdrafts := base.QuantitiesOf(c.Doc.UserOverdraft)
+	freedOrOverdraftAreas := areaNames(freed.Plus(overdrafts))
+	for _, area := range freedOrOverdraftAreas {
+		// Normally only its own allocation limits an instance. Instances compete for licenses only if the contract
+		// itself is used up, or if it has an overdraft, which they share.
+		wasUsedUp := activeBefore.Get(area) >= c.Users.Get(area)
+		hasOverdraft := c.Doc.UserOverdraft[area] > 0
+		if wasUsedUp || hasOverdraft {
+			for _, i := range s.InstancesOf(s.GroupOf(contract), math.MaxInt) {
 				s.EndEpisode(i, area)
 			}
 		}
@@ -83,15 +94,15 @@ func (s *State) EndSharedEpisodes() {
 
 // endEpisodesAfterResize ends the episodes of the areas that grew.
 func (s *State) endEpisodesAfterResize(i *Instance, before base.Quantities) {
-	for _, x := range i.Allocation.Above(before) {
-		s.EndEpisode(i, x.Name)
+	for _, area := range i.Allocation.Above(before) {
+		s.EndEpisode(i, area.Name)
 	}
 }
 
 // dropEpisodes ends all episodes of a removed instance.
 func (s *State) dropEpisodes(i *Instance) {
-	for _, x := range i.Allocation {
-		s.EpisodeTable.Delete(&s.Checksum, InstanceKey(i.Serial, x.Name))
+	for _, area := range i.Allocation {
+		s.EpisodeTable.Delete(&s.Checksum, InstanceKey(i.Serial, area.Name))
 	}
 }
 

@@ -12,14 +12,15 @@ import (
 )
 
 // An account is a named user of an instance, which is an installation of an application and has a serial number. One
-// sorted index serves all searches for accounts. The matches of a search are adjacent in it.
+// sorted index serves all searches for accounts. An account has one entry for each search that finds it, and the
+// entries of one search are adjacent. An area is a category of named users.
 
 // Term is the attribute by which FindAccounts searches.
 type Term uint8
 
 // The search terms for accounts.
 const (
-	// ListedIn finds the accounts that an area's SCIM address lists (rule A10).
+	// ListedIn finds the accounts that an identity provider sees when it lists an area through SCIM (rule A10).
 	ListedIn Term = iota
 	// WaitingIn finds the accounts that wait for a license in an area, longest waiting first.
 	WaitingIn
@@ -31,7 +32,8 @@ const (
 	idle
 	// loggedIn finds the accounts with a login on record.
 	loggedIn
-	// QueuedIn is like WaitingIn, for the accounts that get a license without a sync (rule A11).
+	// QueuedIn finds those accounts of WaitingIn that get a free license automatically. The others have to wait for the
+	// next directory sync (rule A11).
 	QueuedIn
 )
 
@@ -42,7 +44,8 @@ type accountTerm struct {
 	term   Term
 	// text is the area, e-mail address or external id, if the term has one.
 	text string
-	// order sorts the matches: by BlockedSeq for WaitingIn, and by idleFromMs for idle.
+	// order sorts the matches. For WaitingIn and QueuedIn it is the order in which the accounts were blocked, and for
+	// idle it is the time since which they have been idle.
 	order uint64
 	// key is the account's key in AccountTable.
 	key string
@@ -63,40 +66,45 @@ func (a accountTerm) less(b accountTerm) bool {
 }
 
 // appendTerms appends the account's index entries. A nil account has none.
-func (a *Account) appendTerms(terms []accountTerm, key string) []accountTerm {
+func (a *Account) appendTerms(entries []accountTerm, key string) []accountTerm {
 	if a == nil {
-		return terms
+		return entries
 	}
+	entry := func(term Term, text string, order uint64) accountTerm {
+		return accountTerm{serial: a.Serial, term: term, text: text, order: order, key: key}
+	}
+	const unordered = 0
 	for _, area := range a.listedIn() {
-		terms = append(terms, accountTerm{a.Serial, ListedIn, area, 0, key})
+		entries = append(entries, entry(ListedIn, area, unordered))
 	}
 	if a.isQueued() {
-		terms = append(terms, accountTerm{a.Serial, QueuedIn, a.Area, a.BlockedSeq, key})
+		entries = append(entries, entry(QueuedIn, a.Area, a.BlockedSeq))
 	}
 	if a.Blocked == BlockedByLimit {
-		terms = append(terms, accountTerm{a.Serial, WaitingIn, a.Area, a.BlockedSeq, key})
+		entries = append(entries, entry(WaitingIn, a.Area, a.BlockedSeq))
 	}
 	if a.Active() {
-		term := idleTerm(a.Serial, a.idleFromMs())
-		term.key = key
-		terms = append(terms, term)
+		byIdleTime := idleTerm(a.Serial, a.idleFromMs())
+		byIdleTime.key = key
+		entries = append(entries, byIdleTime)
 	}
 	if a.LoginMs != 0 {
-		terms = append(terms, accountTerm{serial: a.Serial, term: loggedIn, key: key})
+		entries = append(entries, entry(loggedIn, "", unordered))
 	}
 	if id := a.Profile.GetExternalId(); id != "" {
-		terms = append(terms, accountTerm{a.Serial, WithExternalID, id, 0, key})
+		entries = append(entries, entry(WithExternalID, id, unordered))
 	}
 	for _, email := range a.Profile.GetEmails() {
-		terms = append(terms, accountTerm{a.Serial, WithEmail, plain.Lower(email.Value), 0, key})
+		entries = append(entries, entry(WithEmail, plain.Lower(email.Value), unordered))
 	}
-	return terms
+	return entries
 }
 
 // indexAccount updates the search index when next replaces old. Either may be nil.
 func (t *Tables) indexAccount(key string, old, next *Account) {
-	before := old.appendTerms(make([]accountTerm, 0, 4), key)
-	after := next.appendTerms(make([]accountTerm, 0, 4), key)
+	const usualEntries = 4
+	before := old.appendTerms(make([]accountTerm, 0, usualEntries), key)
+	after := next.appendTerms(make([]accountTerm, 0, usualEntries), key)
 	for _, entry := range before {
 		if !slices.Contains(after, entry) {
 			t.accountTerms.Keys.Delete(entry)
@@ -107,8 +115,8 @@ func (t *Tables) indexAccount(key string, old, next *Account) {
 			t.accountTerms.Keys.Set(entry)
 		}
 	}
-	// Two things depend on the index: when the instance next blocks a dormant account, and whether it has queued
-	// accounts to review.
+	// Update what is derived from the index: when the instance next blocks an account for being idle too long, and
+	// whether it has queued accounts that could get a free license.
 	serial := cmp.Or(next, old).Serial
 	t.ScheduleDormancy(serial)
 	if old.isQueued() != next.isQueued() {

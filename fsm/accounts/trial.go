@@ -14,10 +14,13 @@ import (
 )
 
 // A customer may buy fewer named users than their trial had. When the trial ends, the newest users beyond the
-// purchase are blocked, and wait for a free license. Expire commands block them in batches, and list them in their
-// result. The parameter expired is that result, and is nil during any other command.
+// purchase are blocked, and wait for a free license.
 //
-// An area is a category of named users. A contracts.Group is a list of contracts whose named users add up.
+// Only the Expire command, which applies deadlines, blocks these users. It does so in batches, and lists them in its
+// result, the parameter expired. Other commands pass nil, and only find out whether anybody has to be blocked.
+//
+// An area is a category of named users. A contracts.Group is a list of contracts whose named users add up, and their
+// sum is the grant. A contract's UserGrant.TrialAreas lists the areas that may still have users from its trial.
 
 // trialIsOver reports whether a contract that has been a trial has ended, or has become a purchase.
 func trialIsOver(c *contracts.Contract) bool { return c.Doc.TrialDays == 0 || c.Ended }
@@ -32,7 +35,7 @@ func (s *State) followTrial(
 	}
 	for _, area := range c.UserGrant.TrialAreas {
 		if !s.isGrantKnown(g, area) {
-			areas = append(areas, area)
+			areas = append(areas, area) // decide later
 			continue
 		}
 		finished := s.blockBeyondGrant(g, area, expired)
@@ -66,18 +69,21 @@ func (s *State) isGrantKnown(g contracts.Group, area string) bool {
 // blockBeyondGrant blocks an area's newest users until the rest fit into what the group of contracts grants, and
 // reports whether they fit. Only an Expire command blocks users, and at most base.ExpireLimit of them. Instances that
 // keep their own users are skipped, because the cluster can't block those.
-func (s *State) blockBeyondGrant(g contracts.Group, area string, expired *fsmpb.Expired) bool {
+func (s *State) blockBeyondGrant(g contracts.Group, area string, expired *fsmpb.Expired) (finished bool) {
 	keepsOwnUsers := func(i *Instance) bool { return i.KeepsOwnAccounts }
 	instances := slices.DeleteFunc(s.InstancesOf(g, math.MaxInt), keepsOwnUsers)
 	granted := g.MaxUsers(area, s.Now)
 	if lists.Sum(instances, func(i *Instance) uint64 { return s.activeIn(i, area) }) <= granted {
 		return true
 	}
-	budget := base.ExpireLimit
-	for _, listed := range expired.GetWaiting() {
-		budget -= len(listed.Names)
+	if expired == nil {
+		return false // leave the blocking to an Expire command
 	}
-	if expired == nil || budget == 0 {
+	budget := base.ExpireLimit
+	for _, alreadyBlocked := range expired.Waiting {
+		budget -= len(alreadyBlocked.Names)
+	}
+	if budget == 0 {
 		return false
 	}
 	// Among the excess users, block the oldest first, so that they are the first to get a license again (rule A11).
@@ -118,22 +124,22 @@ func (t *Tables) activeByAge(instances []*Instance, area string) (list []*Accoun
 	for _, i := range instances {
 		list = slices.AppendSeq(list, lists.Where(t.InstanceAccounts(i.Serial), active))
 	}
-	slices.SortStableFunc(list, func(a, b *Account) int {
-		return cmp.Compare(max(a.CreatedMs, a.ActivatedMs), max(b.CreatedMs, b.ActivatedMs))
-	})
+	licensedMs := func(a *Account) int64 { return max(a.CreatedMs, a.ActivatedMs) }
+	slices.SortStableFunc(list, func(a, b *Account) int { return cmp.Compare(licensedMs(a), licensedMs(b)) })
 	return list
 }
 
-// withoutTrialUsers leaves out of a group's active users those who are about to be blocked, so that a usage report
-// doesn't show them as an overdraft of the purchase.
+// withoutTrialUsers takes a group's active users by area, and subtracts the trial users who are about to be blocked.
+// A usage report would otherwise show them as an overdraft of the purchase.
 func withoutTrialUsers(g contracts.Group, active base.Quantities) base.Quantities {
 	for _, c := range g {
-		// Own is what c contributes to the group, and appliedTotal is what the whole group grants.
-		trialStillGrants := !trialIsOver(c) && len(c.UserGrant.GetOwn()) > 0
-		if trialStillGrants || len(c.UserGrant.GetTrialAreas()) == 0 {
+		contributesUsers := len(c.UserGrant.GetOwn()) > 0
+		trialIsRunning := !trialIsOver(c) && contributesUsers
+		if trialIsRunning || len(c.UserGrant.GetTrialAreas()) == 0 {
 			continue
 		}
-		for _, excess := range active.Above(appliedTotal(c)) {
+		grantedByGroup := appliedTotal(c)
+		for _, excess := range active.Above(grantedByGroup) {
 			if slices.Contains(c.UserGrant.TrialAreas, excess.Name) {
 				active = active.Minus(base.Quantities{excess})
 			}

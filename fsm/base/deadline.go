@@ -2,8 +2,11 @@ package base
 
 import "cmp"
 
-// ExpireLimit keeps an Expire command short. It applies separately to wall clock deadlines, to the
-// leases and tickets of ended pools, and to lease clock deadlines.
+// The leader sends an Expire command to apply the deadlines that are due. There are two clocks. Calendar dates use the
+// wall clock. Leases and tickets (queued requests) use the lease clock, which stands still while there is no leader.
+
+// ExpireLimit keeps an Expire command short. One command handles up to this many of each of the following: Deadlines,
+// LeaseDeadlines, and the leases and tickets of pools that have ended.
 const ExpireLimit = 1000
 
 // deadlineKind says what happens at a Deadline.

@@ -2,8 +2,8 @@ package contracts
 
 import "github.com/licet/licet/fsm/store"
 
-// A customer's id is the name in its first contract. Pools and instances belong to the customer of their contract,
-// and tokens and groups have their customer's id (rule M1).
+// A vendor can host many customers in one cluster. A customer's id is the customer name in their first contract
+// (rule M1). Queries run on a view, a read-only copy of the tables, whose lists can be limited to one customer.
 
 // CustomerOf returns the id of a contract's customer, or "" if there is no such contract.
 func (t *Tables) CustomerOf(contract string) string {
@@ -46,7 +46,7 @@ func AscendForCustomer[R store.Row](
 func (t *Tables) AscendContracts(after string, visit func(*Contract) bool) {
 	AscendForCustomer(t.ContractTable, t.OnlyCustomer, t.CustomerContracts, after, func(c *Contract) bool {
 		if c.Key() <= after {
-			return true
+			return true // skip it: AscendForCustomer starts at this key, or even earlier for a customer
 		}
 		return visit(c)
 	})

@@ -35,25 +35,29 @@ func (t *Tables) CheckEventTime(cmd *fsmpb.ChangeCustomer) error {
 	return nil
 }
 
-// LastEventMs returns the time of the event that the customer's state comes from, or 0.
+// LastEventMs returns the time of the event that set the customer's state. If the record has no event time, it returns
+// the time at which the state was changed, or else 0.
 func (x *Customer) LastEventMs() int64 { return cmp.Or(x.EventMs, x.ChangedMs) }
 
 // PlaceEvent returns the event time of a command that sets a customer's state. overtaken is true if a later event has
 // already been applied, so that the command must be ignored (rule M8).
 func (t *Tables) PlaceEvent(customer *Customer, cmd *fsmpb.ChangeCustomer) (ms int64, overtaken bool) {
 	lastMs := customer.LastEventMs()
-	if lastMs > t.Now.WallMs+2*maxEventLeadMs {
-		// No shop's clock can be this far ahead. The cluster's clock was wrong, and has been set back since (rule D5).
+	const implausibleLeadMs = 2 * maxEventLeadMs
+	if lastMs > t.Now.WallMs+implausibleLeadMs {
+		// CheckEventTime accepts no time this far ahead, so the cluster's own clock was wrong and has since been set
+		// back (rule D5). Disregard the stored time.
 		lastMs = 0
 	}
-	switch cmd.EventMs {
-	case 0:
+	if cmd.EventMs == 0 {
 		// A command without a time comes after all known events, even if the shop's clock is ahead.
 		return max(t.Now.WallMs, lastMs+1), false
-	case lastMs:
+	}
+	if cmd.EventMs == lastMs {
 		// Two events have the same time. The resumption wins whichever arrives first, because the customer has probably
 		// paid.
-		return lastMs, customer.State == Active && RequestedState(cmd) == Suspended
+		undoesResumption := customer.State == Active && RequestedState(cmd) == Suspended
+		return lastMs, undoesResumption
 	}
 	return cmd.EventMs, cmd.EventMs < lastMs
 }

@@ -14,9 +14,11 @@ type Tables struct {
 	// VendorTable is keyed by vendor id. ShelfTable holds the contracts of removed vendors.
 	VendorTable store.Table[string, *VendorRow]
 	ShelfTable  store.Table[string, *Shelved]
-	// ContractTable is keyed by Contract.Key, ShareTable by contract and site, and CustomerTable by customer id.
+	// ContractTable is keyed by Contract.Key.
 	ContractTable store.Table[string, *Contract]
-	ShareTable    store.Table[string, *Share]
+	// ShareTable holds the quotas that limit a site's use of a contract. It is keyed by contract and site.
+	ShareTable store.Table[string, *Share]
+	// CustomerTable holds the hosted customers, whom a vendor serves from its own cluster. It is keyed by customer id.
 	CustomerTable store.Table[string, *Customer]
 
 	// The remaining fields are derived from the rows.
@@ -25,19 +27,21 @@ type Tables struct {
 	KeyOwners store.Ordered[string, string]
 	// ContractsByCustomer holds the keys of each customer's contracts.
 	ContractsByCustomer store.Index[store.OwnedName]
-	// contractsByGroup holds the keys of the contracts of each Group.
+	// contractsByGroup holds the keys of the contracts of each Group, a set of contracts whose named users add up.
 	contractsByGroup store.Ordered[string, groupKeys]
 	// Trials holds the keys of the trial contracts.
 	Trials store.Ordered[string, struct{}]
-	// customerNames maps the name of each hosted customer (Owner) to its id (Name).
+	// customerNames finds a hosted customer by name. In each entry, Owner is the customer's name and Name is their id.
 	customerNames store.Index[store.OwnedName]
-	// CustomerRefs counts, by customer id, the tokens and groups that make a customer hosted.
+	// CustomerRefs counts each customer's API tokens and user groups, by customer id. A customer becomes hosted with
+	// the first of these (rule M1).
 	CustomerRefs store.Ordered[string, uint64]
-	// stoppedCustomers counts the suspended and removed customers. Renewals save a lookup while there are none.
+	// stoppedCustomers counts the suspended and removed customers. While it is 0, the renewal of a lease doesn't have
+	// to look up its customer.
 	stoppedCustomers int
 }
 
-// Each visits all tables and indexes, beginning with those of the packages below.
+// Each visits all tables and indexes, beginning with those of the embedded Tables.
 func (t *Tables) Each(visit func(store.Named)) {
 	t.Tables.Each(visit)
 	visit(store.Primary("vendorTable", &t.VendorTable))

@@ -18,6 +18,8 @@ import (
 // its keys with signed key rotation records, which identifiers call statements. A key's endorsements are the records in
 // which other keys have signed it. They let a program that knows only an older key trust the new one.
 //
+// A record can also set limits on the contracts that the added key may sign.
+//
 // The cluster's first vendor has the id "", and its keys are in Meta. All other vendors are in VendorTable.
 
 // VendorKeysOf returns the keys of the vendor with this id, most senior first.
@@ -53,7 +55,8 @@ func (t *Tables) VendorOfKey(id string) (vendor string, ok bool) {
 	if vendor, ok := t.KeyOwners.Get(id); ok {
 		return vendor, true
 	}
-	return "", t.Meta.VendorKeys.IndexOf(id) >= 0
+	belongsToFirstVendor := t.Meta.VendorKeys.IndexOf(id) >= 0
+	return "", belongsToFirstVendor
 }
 
 // VendorOfDocument returns the vendor whose key a document names, without checking the signature.
@@ -87,7 +90,8 @@ func (s *State) ChangeVendorKeys(cmd *fsmpb.ChangeVendorKeys) (fsmpb.Result, *fs
 	if err != nil {
 		return nil, RefuseDocument(refusals.DocumentInvalid, err)
 	}
-	// Nominal limits restrict nothing. They are there only for old programs, which ignore records without limits.
+	// Old programs ignore a record without limits, so a record may have nominal limits that restrict nothing. Treat
+	// such a key as unlimited.
 	if s.Follows(rules.KeysKeepEndorsements) && statement.Limits.Nominal() {
 		statement.Limits = nil
 	}
@@ -98,18 +102,30 @@ func (s *State) ChangeVendorKeys(cmd *fsmpb.ChangeVendorKeys) (fsmpb.Result, *fs
 	if refusal != nil {
 		return nil, refusal
 	}
-	// changed is the outcome. It shows the affected keys without their endorsements.
+	keys, changed := s.applyKeyRotation(keys, cmd.Statement, statement, signer)
+	if !slices.ContainsFunc(keys, base.VendorKey.CanRotateKeys) {
+		return nil, refusals.New(refusals.LastVendorKey, "key", cmp.Or(statement.Revokes, signer))
+	}
+	s.SetVendorKeys(vendor, keys)
+	s.dropRevokedRevisions()
+	return &fsmpb.Outcome_VendorKeys{VendorKeys: changed}, nil
+}
+
+// applyKeyRotation revokes and adds the keys that a record names. document is the record's signed text, and statement
+// is its parsed form. It modifies keys, and returns the new list and the command's result.
+func (s *State) applyKeyRotation(
+	keys base.VendorKeys, document string, statement *signed.Statement, signer string,
+) (base.VendorKeys, *fsmpb.VendorKeysChanged) {
 	changed := new(fsmpb.VendorKeysChanged)
 	// A new key is the most junior one, unless it takes the rank of the key that it replaces.
 	rank := len(keys)
 	if id := statement.Revokes; id != "" {
 		rank = keys.IndexOf(id)
 		s.markVendorKeyRevoked(&keys[rank], signer)
-		changed.Revoked = keys[rank].Proto()
-		changed.Revoked.Endorsements = nil
+		changed.Revoked = protoWithoutEndorsements(&keys[rank])
 	}
 	if key := statement.AddedKey(); key != nil {
-		added := s.newVendorKeyEntry(key, cmd.Statement, statement, signer)
+		added := s.newVendorKeyEntry(key, document, statement, signer)
 		i := keys.IndexOf(signed.KeyID(key))
 		switch {
 		case i < 0: // the key is new
@@ -118,18 +134,19 @@ func (s *State) ChangeVendorKeys(cmd *fsmpb.ChangeVendorKeys) (fsmpb.Result, *fs
 		case keys[i].SupersededBy(statement): // the record changes the limits of a known key
 			keys[i] = added
 		}
-		changed.Added = keys[i].Proto()
-		changed.Added.Endorsements = nil
+		changed.Added = protoWithoutEndorsements(&keys[i])
 		if s.Follows(rules.KeysKeepEndorsements) {
-			keys[i].AddEndorsement(cmd.Statement, statement, signer)
+			keys[i].AddEndorsement(document, statement, signer)
 		}
 	}
-	if !slices.ContainsFunc(keys, base.VendorKey.CanRotateKeys) {
-		return nil, refusals.New(refusals.LastVendorKey, "key", cmp.Or(statement.Revokes, signer))
-	}
-	s.SetVendorKeys(vendor, keys)
-	s.dropRevokedRevisions()
-	return &fsmpb.Outcome_VendorKeys{VendorKeys: changed}, nil
+	return keys, changed
+}
+
+// protoWithoutEndorsements converts a key for a command's result.
+func protoWithoutEndorsements(key *base.VendorKey) *fsmpb.VendorKeyRecord {
+	record := key.Proto()
+	record.Endorsements = nil
+	return record
 }
 
 // markVendorKeyRevoked records when and by whom a key was revoked, unless it is already revoked.
@@ -158,7 +175,8 @@ func (s *State) newVendorKeyEntry(
 func (s *State) rotationRefusal(vendor string, statement *signed.Statement, signer string) *fsmpb.Refusal {
 	keys := s.VendorKeysOf(vendor)
 	if keys.Revoked(signer) {
-		// A revoked key may still sign a key that is in force (rule C9).
+		// A revoked key may still endorse a key that is already in force, for the sake of programs that trust only the
+		// revoked key (rule C9).
 		allowed := s.Follows(rules.KeysKeepEndorsements) && keys.OnlyEndorses(statement)
 		if !allowed {
 			return refusals.New(refusals.VendorKeyRevoked, "key", signer)
@@ -176,6 +194,7 @@ func (s *State) rotationRefusal(vendor string, statement *signed.Statement, sign
 	case s.Now.WallMs >= statement.Expiry.UnixMilli():
 		return refusals.New(refusals.DocumentInvalid, "reason", "expired")
 	}
+	// addedCount and revokedCount are 0 or 1. A key that is already known, or already revoked, doesn't count.
 	addedCount, refusal := keys.CheckAddition(statement, signer)
 	if refusal != nil {
 		return refusal

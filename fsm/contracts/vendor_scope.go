@@ -10,17 +10,22 @@ import (
 	"github.com/licet/licet/fsm/roles"
 )
 
+// A cluster can hold the contracts of several vendors. This file works out which vendor is meant by a principal (an
+// authenticated caller), by a contract id, or by a request for an API token.
+
 // VendorOfRole returns the vendor that a principal of the role Vendor acts for. It returns false
 // for other roles, and if that vendor is unknown or removed.
 func (t *Tables) VendorOfRole(p roles.Principal) (id string, ok bool) {
 	if p.Role != roles.Vendor {
 		return "", false
 	}
-	x, ok := t.FindVendor(cmp.Or(p.Scope.Vendor, FirstVendor))
+	// A scope that names no vendor stands for the cluster's first vendor.
+	vendor, ok := t.FindVendor(cmp.Or(p.Scope.Vendor, FirstVendor))
 	if !ok {
 		return "", false
 	}
-	return x.ID, x.RemovedMs == 0
+	active := vendor.RemovedMs == 0
+	return vendor.ID, active
 }
 
 // VendorsWithContract returns the vendors that have a contract with the given id. If the principal is limited to a

@@ -1,8 +1,6 @@
 package monitoring
 
 import (
-	"math"
-
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/rules"
@@ -21,19 +19,20 @@ func holderAt(user, client string) userOnHost {
 }
 
 // countsSessions reports whether the server gives each session its own seat. f is the server's status report for the
-// pool. A status reveals the answer only if it has several lines for the same user and host: the server counts each
-// session if its total includes the seats of all lines. For any other status, the previous answer stays.
+// pool, with a line for each session. For example, if it has two one-seat lines for the same user and host, a total of
+// 2 seats in use means yes, and a total of 1 means no.
 func (s *State) countsSessions(p *seats.Pool, f *fsmpb.ObservedFeature) bool {
 	holders := map[userOnHost]bool{}
-	total := uint64(0)
+	listedSeats := uint64(0)
 	for _, line := range f.GetLines() {
 		holders[holderAt(line.User, line.Client)] = true
-		total += line.Seats
+		listedSeats += line.Seats
 	}
 	if len(holders) == len(f.GetLines()) {
+		// Nobody has two sessions on one host, so this report can't tell. Keep the previous answer.
 		return s.SightingOf(p).GetCountsSessions()
 	}
-	return total <= f.InUse
+	return listedSeats <= f.InUse
 }
 
 // sessionReplay begins and ends the external leases of one pool while its log is replayed.
@@ -50,9 +49,8 @@ type sessionReplay struct {
 	endsInLog map[uint64]bool
 }
 
-// alreadyEnded is the value of extraSessions for a lease that ended before its sessions did. No number of check-ins
-// brings it down to zero, so the lease can't end twice.
-const alreadyEnded = math.MaxInt
+// alreadyEnded replaces the count in extraSessions when a lease ends before its sessions do.
+const alreadyEnded = -1
 
 // newSessionReplay prepares the replay of a log. It returns nil if the log has no steps to replay.
 func (s *State) newSessionReplay(p *seats.Pool, f *fsmpb.ObservedFeature, steps []logStep) *sessionReplay {
@@ -78,35 +76,47 @@ func (s *State) newSessionReplay(p *seats.Pool, f *fsmpb.ObservedFeature, steps 
 // session's check-in.
 func (r *sessionReplay) begin(holder externalHolder, atMs int64, short bool) *seats.Lease {
 	key := holderAt(holder.user, holder.client)
-	l := r.newestLease[key]
-	switch {
-	case l == nil || l.SinceMs > atMs || !r.Follows(rules.LoggedSessionsShareSeats):
-		// There is no lease to share.
-	case r.seatPerSession && r.UseOf(r.pool).Used+holder.seats <= r.pool.Size:
-		// The session takes a seat of its own.
-	case short && holder.seats <= l.Held.Count:
-		// The session joins the existing lease.
-		r.extraSessions[l.ID]++
-		return l
-	case !short && r.endsInLog[l.ID]:
-		// The session outlasts the existing lease, so its new lease takes over the seat now.
-		r.EndExternalLease(r.pool, l, atMs)
-		r.extraSessions[l.ID] = alreadyEnded
+	if existing := r.newestLease[key]; r.mayShareSeat(existing, holder, atMs) {
+		if short && holder.seats <= existing.Held.Count {
+			r.extraSessions[existing.ID]++
+			return existing
+		}
+		if !short && r.endsInLog[existing.ID] {
+			// The session outlasts the existing lease, so its new lease takes over the seat now.
+			r.EndExternalLease(r.pool, existing, atMs)
+			r.extraSessions[existing.ID] = alreadyEnded
+		}
 	}
-	l = r.beginExternalLease(r.pool, holder, atMs)
+	l := r.beginExternalLease(r.pool, holder, atMs)
 	r.newestLease[key] = l
 	r.endsInLog[l.ID] = short
 	return l
 }
 
+// mayShareSeat reports whether a session that begins at atMs may use the seat of an existing lease, which may be nil.
+func (r *sessionReplay) mayShareSeat(existing *seats.Lease, holder externalHolder, atMs int64) bool {
+	if existing == nil || existing.SinceMs > atMs || !r.Follows(rules.LoggedSessionsShareSeats) {
+		return false
+	}
+	if !r.seatPerSession {
+		return true
+	}
+	// Even if the server counts each session, a session gets its own seat only if the pool has room for it.
+	return r.UseOf(r.pool).Used+holder.seats > r.pool.Size
+}
+
 // end ends one session on a lease. If that was the last session, the lease ends too.
 func (r *sessionReplay) end(l *seats.Lease, atMs int64) {
+	if r.extraSessions[l.ID] == alreadyEnded {
+		return
+	}
 	if r.extraSessions[l.ID] > 0 {
 		r.extraSessions[l.ID]--
 		return
 	}
 	r.EndExternalLease(r.pool, l, atMs)
-	if key := holderAt(l.User, l.Client); r.newestLease[key] != nil && r.newestLease[key].ID == l.ID {
+	key := holderAt(l.User, l.Client)
+	if newest := r.newestLease[key]; newest != nil && newest.ID == l.ID {
 		delete(r.newestLease, key)
 	}
 }

@@ -12,8 +12,9 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
-// After an early return, a copy of the borrow token still works while somebody else has the seats. So the vendor
-// decides whether a borrow can end early, and how often (rule C8).
+// A borrow is a lease for offline use, which the program proves with a signed borrow token. After an early return, a
+// copy of the token still works while somebody else has the seats. So the vendor decides whether a borrow can end
+// early, and how often (rule C8).
 //
 // Contracts call an early return a "move", because it lets the seat go to another machine.
 
@@ -35,20 +36,19 @@ func (s *State) ReturnBorrow(cmd *fsmpb.ReturnBorrow) (fsmpb.Result, *fsmpb.Refu
 		// The token is from another cluster, and an unrelated lease happens to have the same id.
 		return endedAlready(token.Lease), nil
 	}
-	_, refusal := s.FindLease(token.Lease)
-	inForce := refusal == nil
-	// A token works until it expires, even if its pool has ended. As long as it works, the vendor's terms decide.
-	if inForce || (stored && s.isLiveBorrow(l)) {
-		refusal = s.returnRefusal(l)
+	// A token works until it expires, even if its pool has ended and FindLease therefore refuses the lease.
+	tokenStillWorks := stored && s.isLiveBorrow(l)
+	if _, refusal := s.FindLease(token.Lease); refusal != nil && !tokenStillWorks {
+		if refusal.Code == string(refusals.LeaseEnded) {
+			return endedAlready(token.Lease), nil
+		}
+		return nil, refusal
 	}
-	switch {
-	case refusal.GetCode() == string(refusals.LeaseEnded):
-		return endedAlready(token.Lease), nil
-	case refusal != nil:
+	if refusal := s.returnRefusal(l); refusal != nil {
 		return nil, refusal
 	}
 	if l.Borrow {
-		s.noteEnding(l, CauseReturned, "")
+		s.noteEnding(l, CauseReturned, "") // so that a restore doesn't bring the borrow back
 	}
 	s.EndLease(l, CauseReturned)
 	return &fsmpb.Outcome_LeaseEnded{LeaseEnded: &fsmpb.LeaseEnded{Lease: l.ID}}, nil
@@ -59,11 +59,12 @@ func (t *Tables) returnPolicyOf(l *Lease) contracts.ReturnPolicy {
 	charged := t.contractsOf(t.PoolByID(l.PoolID), l.Held.Charge)
 	policies := lists.Map(charged,
 		func(c *contracts.Contract) contracts.ReturnPolicy { return c.ReturnPolicy(l.Product) })
-	return slices.Max(policies)
+	return slices.Max(policies) // a higher value is stricter
 }
 
 // movesUsed returns how many borrowed seats of a product were returned early in the last moveMonths months.
 func (t *Tables) movesUsed(c *contracts.Contract, product string) (n uint64) {
+	// A meter holds one month's usage of a product.
 	allMonths := t.monthsBefore(&Meter{Contract: c.Key(), Product: product}, afterAllMonths)
 	for _, row := range allMonths {
 		if row.Month > base.MonthOf(t.Now.Wall())-moveMonths {
@@ -74,16 +75,19 @@ func (t *Tables) movesUsed(c *contracts.Contract, product string) (n uint64) {
 }
 
 // returnRefusal refuses to return, revoke or move a running borrow unless the vendor's terms allow it.
-func (t *Tables) returnRefusal(l *Lease) *fsmpb.Refusal { return t.earlyEndRefusal(l, false) }
+func (t *Tables) returnRefusal(l *Lease) *fsmpb.Refusal {
+	const wholePool = false
+	return t.earlyEndRefusal(l, wholePool)
+}
 
-// earlyEndRefusal implements returnRefusal. withPool is true if the borrow would end because its whole pool
-// changes. Such a change can't be limited to a number of moves, so it needs terms without any limit.
-func (t *Tables) earlyEndRefusal(l *Lease, withPool bool) *fsmpb.Refusal {
+// earlyEndRefusal refuses to end a running borrow unless all of its contracts allow that. wholePool is true if the
+// borrow would end because its whole pool changes. Only a contract with unlimited early returns allows such a change.
+func (t *Tables) earlyEndRefusal(l *Lease, wholePool bool) *fsmpb.Refusal {
 	if !t.isLiveBorrow(l) {
 		return nil
 	}
 	for _, part := range t.PoolByID(l.PoolID).ChargedTo(l.Held.Charge, l.Held.Count) {
-		if refusal := t.returnTermsRefusal(l, t.ContractNamed(part.Name), part.N, withPool); refusal != nil {
+		if refusal := t.returnTermsRefusal(l, t.ContractNamed(part.Name), part.N, wholePool); refusal != nil {
 			return refusal
 		}
 	}
@@ -91,38 +95,40 @@ func (t *Tables) earlyEndRefusal(l *Lease, withPool bool) *fsmpb.Refusal {
 }
 
 // returnTermsRefusal checks an early end against one of the borrow's contracts. charged is the amount that the borrow
-// takes from that contract, and withPool is as in earlyEndRefusal.
-func (t *Tables) returnTermsRefusal(l *Lease, c *contracts.Contract, charged uint64, withPool bool) *fsmpb.Refusal {
+// takes from that contract, and wholePool is as in earlyEndRefusal.
+func (t *Tables) returnTermsRefusal(l *Lease, c *contracts.Contract, charged uint64, wholePool bool) *fsmpb.Refusal {
 	facts := []any{"lease", l.ID, "until", l.endText(), "contract", c.Key(), "product", l.Product}
 	policy := c.ReturnPolicy(l.Product)
 	if policy == contracts.ReturnsFree {
 		return nil
 	}
-	if policy == contracts.ReturnsCounted {
-		allowed := uint64(*c.Doc.Terms[l.Product].Borrow.Moves)
-		used := t.movesUsed(c, l.Product)
-		seats := seatsIn(l.Held.Charge, charged)
-		withinLimit := used+seats <= allowed
-		if withinLimit && !withPool {
-			return nil
-		}
+	if policy == contracts.ReturnsNever {
+		return refusals.New(refusals.BorrowNotReturnable, facts...)
+	}
+	allowed := uint64(*c.Doc.Terms[l.Product].Borrow.Moves)
+	used := t.movesUsed(c, l.Product)
+	seats := seatsIn(l.Held.Charge, charged)
+	switch {
+	case used+seats > allowed:
+		facts = append(facts, "moves", allowed, "used", used, "seats", seats)
+	case wholePool:
+		// Enough moves are left, but a change to a whole pool can't use them.
 		facts = append(facts, "moves", allowed)
-		if !withinLimit {
-			facts = append(facts, "used", used, "seats", seats)
-		}
+	default:
+		return nil
 	}
 	return refusals.New(refusals.BorrowNotReturnable, facts...)
 }
 
-// borrowsRefusal refuses to end a pool at wall time ms if that would cut a borrow short which can't
+// borrowsRefusal refuses to end a pool at wall time poolEndMs if that would cut a borrow short which can't
 // be returned early. It names the oldest such borrow.
-func (t *Tables) borrowsRefusal(p *Pool, ms int64) *fsmpb.Refusal {
+func (t *Tables) borrowsRefusal(p *Pool, poolEndMs int64) *fsmpb.Refusal {
 	if !t.Follows(rules.ContractsHaveTerms) || t.UseOf(p).borrowed == 0 {
 		return nil
 	}
-	const withPool = true
+	const wholePool = true
 	for _, l := range t.LeasesByAge(p) {
-		if refusal := t.earlyEndRefusal(l, withPool); refusal != nil && ms < l.EndsMs {
+		if refusal := t.earlyEndRefusal(l, wholePool); refusal != nil && poolEndMs < l.EndsMs {
 			return refusal
 		}
 	}
@@ -136,7 +142,8 @@ func (t *Tables) poolChangeBorrowRefusal(old *Pool, next *fsmpb.Pool) *fsmpb.Ref
 		return nil
 	}
 	dropsContract := old.Contract != next.Contract && !slices.Contains(next.MoreContracts, old.Contract)
-	// A pool without a Stock has only one contract, so all of its borrows would lose theirs.
+	// A Stock divides a pool's seats among its contracts. A pool without a Stock has only one contract, so dropping
+	// that contract would end all of its borrows.
 	if dropsContract && old.Stock == nil {
 		const immediately = 0
 		return t.borrowsRefusal(old, immediately)
@@ -151,9 +158,10 @@ func (t *Tables) poolChangeBorrowRefusal(old *Pool, next *fsmpb.Pool) *fsmpb.Ref
 // seats must already be free.
 func (s *State) meterReturn(l *Lease) {
 	if s.Follows(rules.MetersHaveDetails) && l.EndsMs > s.Now.WallMs {
-		s.meterSeats(l, l.Held, func(row *Meter, n uint64) {
-			row.EarlyReturns += n
-			row.ReturnedSeconds += n * uint64(l.EndsMs-s.Now.WallMs) / 1000 //nolint:gosec // G115: it is positive
+		s.meterSeats(l, l.Held, func(row *Meter, seats uint64) {
+			row.EarlyReturns += seats
+			remainingMs := uint64(l.EndsMs - s.Now.WallMs) //nolint:gosec // G115: it is positive
+			row.ReturnedSeconds += seats * remainingMs / 1000
 		})
 	}
 }

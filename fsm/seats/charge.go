@@ -15,9 +15,13 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// A charge says which contracts some seats come from, and how many units each seat costs if the product is priced in
-// units. Seats without a charge belong to their pool's first contract. A line is one product of a contract, and a pool
-// "draws" on a line by using its seats or units.
+// A charge says which contracts the seats of a lease or an offer come from. Seats without a charge belong to their
+// pool's first contract, Pool.Contract.
+//
+// A product may be priced in units, and its charge then counts units instead of seats. For example, 2 seats at a cost
+// of 5 are 10 units, of which 7 may be charged to one contract and 3 to another.
+//
+// A line is one product of a contract, and a pool "draws" on a line by using its seats or units.
 
 // Weight returns what the seats of a lease take from their pool: their units, or else their number.
 func Weight(l *fsmpb.LeaseRecord) uint64 { return l.GetCount() * max(l.GetCharge().GetCost(), 1) }
@@ -39,7 +43,8 @@ func (t *Tables) contractsOf(p *Pool, charge *fsmpb.Charge) []*contracts.Contrac
 	return lists.Map(p.ChargedTo(charge, anyCount), contractOf)
 }
 
-// heldUntilMs returns the latest end of seats with this charge, unless they move (rules C5, P3).
+// heldUntilMs returns when seats with this charge must end, unless they move to another contract: at the end of the
+// pool or of one of the charged contracts, whichever comes first (rules C5, P3).
 func (t *Tables) heldUntilMs(p *Pool, charge *fsmpb.Charge) int64 {
 	if charge == nil {
 		return p.endsMs(t.ContractNamed(p.Contract))
@@ -51,8 +56,8 @@ func (t *Tables) heldUntilMs(p *Pool, charge *fsmpb.Charge) int64 {
 	return ends
 }
 
-// chargedContracts returns the contracts to which the seats in an outcome are charged, or nil if their pool or one
-// of the contracts no longer exists.
+// chargedContracts is like contractsOf, for a charge from the outcome of an earlier command. It returns nil if the pool
+// or one of the contracts no longer exists.
 func (t *Tables) chargedContracts(pool string, charge *fsmpb.Charge) []*contracts.Contract {
 	p, refusal := t.pool(pool)
 	if refusal != nil || slices.Contains(t.contractsOf(p, charge), nil) {
@@ -70,8 +75,10 @@ func (u *PoolUse) drawnBy(contract, line string) (n uint64) {
 	if len(u.drawn) > 0 {
 		n = u.drawn.Get(lineKey(contract, line))
 	}
-	if counts := u.ofProduct(line); contract == u.Pool.Contract {
-		n += counts.Used - counts.charged
+	counts := u.ofProduct(line)
+	if contract == u.Pool.Contract {
+		withoutCharge := counts.Used - counts.charged
+		n += withoutCharge
 	}
 	return n
 }
@@ -81,7 +88,8 @@ func (u *PoolUse) allDrawn() base.Quantities {
 	all := u.drawn
 	for _, counts := range u.Products {
 		key := lineKey(u.Pool.Contract, counts.Product)
-		all = all.Plus(base.Quantities{{Name: key, N: counts.Used - counts.charged}})
+		withoutCharge := counts.Used - counts.charged
+		all = all.Plus(base.Quantities{{Name: key, N: withoutCharge}})
 	}
 	return all
 }
@@ -105,23 +113,29 @@ func (u *PoolUse) CheckCharges() (err error) {
 	return err
 }
 
-// seatsIn returns how many seats a contract's part of a charge stands for. A seat whose units come from
-// two contracts is a seat in both.
+// seatsIn converts n, one contract's part of a charge, to seats. It rounds up, so a seat whose units come from two
+// contracts counts as a seat in both.
 func seatsIn(charge *fsmpb.Charge, n uint64) uint64 {
 	cost := max(charge.GetCost(), 1)
 	return (n + cost - 1) / cost
 }
 
-// restateInUnits restates a denial for lack of seats in units, if the product is priced in units (rule U2). Only a
-// pool with a Stock can have such products.
+// mayCountUnits reports whether a pool can have products that are priced in units. Such a pool always has a Stock,
+// the record of what each contract gives it.
+func (p *Pool) mayCountUnits() bool { return p.Stock != nil }
+
+// restateInUnits adapts a denial for lack of seats to a product that is priced in units (rule U2). It adds the cost of
+// a seat to the denial's facts, and converts the requested amount to units. Other refusals stay as they are.
 func (r *Request) restateInUnits(refusal *fsmpb.Refusal) *fsmpb.Refusal {
-	if refusal == nil || r.pool == nil || r.pool.Stock == nil {
+	if refusal == nil || r.pool == nil || !r.pool.mayCountUnits() {
 		return refusal
 	}
 	cost := cmp.Or(r.cost, r.contract.Doc.Terms[r.Ask.Product].Cost)
-	switch code := refusals.Code(refusal.Code); {
-	case cost == 0:
-		return refusal
+	if cost == 0 {
+		return refusal // the product is not priced in units
+	}
+	code := refusals.Code(refusal.Code)
+	switch {
 	case code == refusals.CountAboveLimit:
 		// This denial stays in seats, and only gains the cost.
 	case code.Is(refusals.CountsUnits):
@@ -135,15 +149,17 @@ func (r *Request) restateInUnits(refusal *fsmpb.Refusal) *fsmpb.Refusal {
 	return refusal
 }
 
-// unitsOf returns the units that a ticket waits for or is offered, or 0 if it takes none.
+// unitsOf returns the units that a queued request waits for or is offered, or 0 if its product isn't priced in units.
 func (t *Tables) unitsOf(p *Pool, ticket *Ticket) uint64 {
 	switch {
-	case p.Stock == nil:
+	case !p.mayCountUnits():
 		return 0
 	case ticket.Offered:
-		return ticket.Held.number() * ticket.Held.Charge.GetCost()
+		offeredSeats := ticket.Held.number()
+		return offeredSeats * ticket.Held.Charge.GetCost()
 	}
-	return ticket.Ask.Count * t.leadContract(p, ticket.Ask).Doc.Terms[ticket.Ask.Product].Cost
+	terms := t.leadContract(p, ticket.Ask).Doc.Terms[ticket.Ask.Product]
+	return ticket.Ask.Count * terms.Cost
 }
 
 // UnitsOf reports whether the meter counts a product's units instead of its seats, and returns that product.

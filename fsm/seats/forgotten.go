@@ -12,7 +12,8 @@ import (
 // These leases are called forgotten. Nobody has ended them, so their holders are told to check out again (rule K14).
 //
 // During a restore, the receiver s is the backup's state, and the parameter present is the state that it replaces.
-// An ending (a row of EndingTable) records why a lease has ended, for example because it was revoked.
+// An ending (a row of EndingTable) records why a lease has ended, for example because it was revoked. A borrow is a
+// lease for offline use, and a ticket is a queued request.
 
 // maxForgottenRanges limits the ranges of forgotten lease ids that the state keeps. Each restore or recovery adds one.
 const maxForgottenRanges = 64
@@ -26,8 +27,8 @@ func (t *Tables) isForgotten(lease uint64) bool {
 	return slices.ContainsFunc(t.Meta.Forgotten.GetLeases(), covers)
 }
 
-// NoteForgotten records that the state lacks the leases after lastKnown, up to the last id issued by nowMs. It
-// also forgets the standby leases.
+// NoteForgotten marks the leases with ids above lastKnown as forgotten, and the standby leases too. The caller has
+// already advanced Counters.LastLease past all ids that may have been issued. nowMs is the time of the restore.
 func (s *State) NoteForgotten(lastKnown uint64, nowMs int64) {
 	if !s.Follows(rules.HoldersLearnOfRestores) {
 		return
@@ -36,16 +37,19 @@ func (s *State) NoteForgotten(lastKnown uint64, nowMs int64) {
 	if lastKnown < s.Counters.LastLease {
 		ranges = append(ranges, &fsmpb.LeaseRange{After: lastKnown, Last: s.Counters.LastLease})
 	}
-	ranges = ranges[max(len(ranges)-maxForgottenRanges, 0):]
-	// The list is trimmed from the front. Put the standby leases there, so that the next restore drops them first.
-	ranges = append(s.forgetStandby(), ranges...)
+	if excess := len(ranges) - maxForgottenRanges; excess > 0 {
+		ranges = ranges[excess:]
+	}
+	// The standby leases may exceed the limit. They go to the front, so that the next restore drops them first.
+	standbyRanges := s.forgetStandby()
+	ranges = append(standbyRanges, ranges...)
 	m := store.Edit(s.Meta)
 	m.Forgotten = &fsmpb.Forgotten{Leases: ranges, LastTicket: s.Counters.LastTicket, WallMs: nowMs}
 	s.BaseState(s.Current).SetMeta(m)
 }
 
-// forgetStandby ends all standby leases and returns their ids. Each of them may have been granted since, to a user
-// whom the state doesn't know.
+// forgetStandby ends all standby leases, and returns a range of one id for each. A node holds such leases to grant them
+// during a network partition, so each may by now have a user whom the state doesn't know.
 func (s *State) forgetStandby() (ranges []*fsmpb.LeaseRange) {
 	for _, l := range slices.Collect(s.standbyLeases()) {
 		s.EndLease(l, CauseReturned)
@@ -79,9 +83,9 @@ func (r *Request) supersededLease() *Lease {
 	return nil
 }
 
-// CatchUpWith ends the leases and tickets of the cluster's own backup that have ended since the backup was taken, and
-// adds the later borrows. Otherwise a restore would undo revocations, and last night's jobs would have the seats of
-// today's programs.
+// CatchUpWith brings a backup of this same cluster up to date. It ends the leases and tickets that have ended since the
+// backup was taken, and adds the later borrows. Otherwise a restore would undo revocations, and programs that have
+// long since exited would occupy the seats of those that are running now.
 func (s *State) CatchUpWith(present *Tables) {
 	if !s.Follows(rules.HoldersLearnOfRestores) {
 		return
@@ -91,6 +95,7 @@ func (s *State) CatchUpWith(present *Tables) {
 			continue // the restore may bring the license back, so this ending may no longer apply
 		}
 		record := store.Clone(ending.EndingRecord)
+		// Each state has its own lease clock, and the ending must not lie in the future of this one.
 		record.EndedMs = min(record.EndedMs, s.Now.LeaseMs())
 		s.addEnding(record)
 	}
@@ -119,11 +124,11 @@ func (s *State) updateRestoredLease(id uint64, present *Tables) {
 		// Nobody ended the lease itself: it was lost in an earlier restore, or together with its pool. Keep it,
 		// because its program may still be running.
 	case !stillExists, current.Lingering && !l.Lingering:
-		// The lease has ended or was checked in since the backup.
+		// Since the backup, the lease has ended, or it was checked in and now only lingers.
 		s.EndLease(l, CauseReturned)
 	case current.Withdrawn() && !l.Withdrawn():
-		// A withdrawn lease has ended for its holder, but keeps its seats until its home nodes or its job confirm the
-		// end. withdrawLease returns false if there is nobody to wait for.
+		// The lease was taken from its holder since the backup, but keeps its seats until the nodes or the program that
+		// may still use it confirm the end. Do the same here. withdrawLease returns false if nobody has to confirm.
 		cause := fsmpb.SeatCause(current.HomeNodes.Cause)
 		withdrawn := s.withdrawLease(l, cause)
 		if !withdrawn {
@@ -147,16 +152,17 @@ func (t *Tables) hasLivePool(id uint64) bool {
 // dropOutdatedTickets drops the backup's tickets that have left the queue since. It also drops those in a pool with
 // forgotten leases, because they would be offered the seats of running programs.
 func (s *State) dropOutdatedTickets(present *Tables) {
-	hasForgotten := map[uint64]bool{}
+	poolsWithForgotten := map[uint64]bool{}
 	for _, l := range present.LeaseTable.Rows.Values() {
-		if _, known := s.LeaseTable.Get(l.ID); !known && !l.Borrow {
-			hasForgotten[l.PoolID] = true
+		if _, known := s.LeaseTable.Get(l.ID); !known && !l.Borrow { // keepLaterBorrows restores the borrows
+			poolsWithForgotten[l.PoolID] = true
 		}
 	}
 	for _, ticket := range s.TicketTable.Rows.Values() {
 		_, waits := present.TicketTable.Get(ticket.ID)
-		// As with leases, a ticket that was lost only together with its pool is restored.
-		if hasForgotten[ticket.PoolID] || (!waits && present.hasLivePool(ticket.PoolID)) {
+		// A ticket that has disappeared together with its pool didn't leave the queue, so it is restored.
+		leftQueue := !waits && present.hasLivePool(ticket.PoolID)
+		if poolsWithForgotten[ticket.PoolID] || leftQueue {
 			s.DropTicket(s.PoolByID(ticket.PoolID), ticket, CauseReturned)
 		}
 	}

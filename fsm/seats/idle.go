@@ -12,7 +12,8 @@ import (
 // A pool reclaims an idle seat by no longer extending its leases. So a renewal never frees a seat, and a holder
 // always keeps its seat until the end that it was promised (rules K2, L1 to L3).
 //
-// Leases that share a seat are the sessions of a holding. Their seat is idle only if all of them are.
+// Several leases can share a seat, such as those of one user on one host. The shared seat is called a holding, and its
+// leases are its sessions. A holding is idle only if all of its sessions are. A ticket is a request in the queue.
 //
 // A lease is overdue once it has been idle for longer than its pool allows. If licet then decides to reclaim the seat,
 // the lease is warned: its renewals no longer extend it.
@@ -52,7 +53,7 @@ func (l *Lease) setIdleness(to Idleness) {
 	}
 	next.Idleness = to
 	if next == (session{}) {
-		l.session = nil
+		l.session = nil // an empty value is not stored
 	} else {
 		l.session = &next
 	}
@@ -75,15 +76,19 @@ func (t *Tables) indexSession(d store.Direction, l *Lease) {
 // updateIdleness records in next, the renewed copy of l, for how many seconds the program has been idle. limit is
 // the pool's idle time, or 0 if it has none. If the seat is to be reclaimed, it undoes the extension (rule L2).
 func (s *State) updateIdleness(p *Pool, l, next *Lease, seconds, limit uint32) {
+	if limit == 0 {
+		next.setIdleness(Idleness{})
+		return
+	}
 	// Time before the checkout doesn't count.
 	ageMs := max(s.Now.WallMs-l.SinceMs, 0)
-	age := min(ageMs/1000, MaxIdle)
-	idleness := Idleness{seconds: min(seconds, uint32(age))}
-	if limit == 0 {
-		idleness.seconds = 0
+	ageSeconds := min(ageMs/1000, MaxIdle)
+	idleness := Idleness{seconds: min(seconds, uint32(ageSeconds))}
+	idleness.overdue = idleness.seconds >= limit
+	if idleness.overdue && s.othersIdle(l) {
+		// With IdleAlways, a pool reclaims idle seats even if nobody is waiting.
+		idleness.Warned = p.IdleAlways || s.queueNeedsSeats(p, l)
 	}
-	idleness.overdue = limit != 0 && idleness.seconds >= limit
-	idleness.Warned = idleness.overdue && s.othersIdle(l) && (p.IdleAlways || s.queueNeedsSeats(p, l))
 	next.setIdleness(idleness)
 	switch {
 	case idleness.Warned && l.Idleness().Warned:
@@ -103,7 +108,7 @@ func (t *Tables) othersIdle(l *Lease) bool {
 		return true
 	}
 	inUse := func(other *Lease) bool { return other.ID != l.ID && !other.Idleness().overdue }
-	// Sessions in use come first in the index, so l and one other are enough to look at.
+	// Sessions in use come first in the index. If there is one besides l, it is among the first two.
 	if slices.ContainsFunc(t.sessions(key, 2), inUse) {
 		return false
 	}
@@ -114,9 +119,11 @@ func (t *Tables) othersIdle(l *Lease) bool {
 	return aboutToJoin == nil
 }
 
-// queueNeedsSeats reports whether the queue needs the seats of the idle lease l (rule L3). It compares two copies of
-// the state, one with l and one without, so that every rule about seats and queues applies. In both, the leases that
-// were already warned end. Then further idle leases end in both, until the copy without l has served more tickets.
+// queueNeedsSeats reports whether ending the idle lease l would help to serve a waiting ticket (rule L3). It simulates
+// this on two copies of the state, one with l and one without, so that every rule about seats and queues applies.
+//
+// Ending l may help only together with other idle leases, for example if a ticket asks for two seats. So the other idle
+// leases end one by one in both copies. l is needed if the copy without it gets ahead at any point.
 func (s *State) queueNeedsSeats(p *Pool, l *Lease) bool {
 	if !s.seatsAwaited(p) {
 		return false
@@ -126,6 +133,7 @@ func (s *State) queueNeedsSeats(p *Pool, l *Lease) bool {
 		return false // there are too many to simulate, so l keeps its seat for now
 	}
 	withLease := &idleSimulation{State: s.fork(), leaseBudget: maxIdleExamined}
+	// The leases that have been warned will end in any case.
 	for _, other := range warned {
 		withLease.endSessions(other)
 	}
@@ -144,10 +152,10 @@ func (s *State) queueNeedsSeats(p *Pool, l *Lease) bool {
 	return withoutLease.served > withLease.served
 }
 
-// seatsAwaited reports whether any ticket waits for seats that a pool has. That includes tickets at their limit,
-// because an idle seat may be what fills the limit.
+// seatsAwaited reports whether any ticket waits for seats that a pool has. A ticket counts even if its user has
+// reached a limit on their seats, because reclaiming an idle seat may bring them below the limit.
 func (t *Tables) seatsAwaited(p *Pool) bool {
-	// There is a holdback for each pool whose queue competes for p's seats.
+	// scanQueues returns one entry (a holdback) for each pool whose queue competes for p's seats.
 	hasWaitingTickets := func(b *holdback) bool { return t.UseOf(b.pool).Waiting > 0 }
 	return slices.ContainsFunc(t.scanQueues(p).holdbacks, hasWaitingTickets)
 }
@@ -161,9 +169,11 @@ func (t *Tables) otherIdleLeases(p *Pool, l *Lease) (warned, unwarned []*Lease) 
 		pools = t.sharedPoolsOf(p)
 	}
 	for _, pool := range pools {
-		for _, other := range lists.UpTo(maxIdleExamined+1, rowsIn(t.LeaseTable, t.idlers, PoolKey{Pool: pool.ID})) {
+		idleLeases := rowsIn(t.LeaseTable, t.idlers, PoolKey{Pool: pool.ID})
+		for _, other := range lists.UpTo(maxIdleExamined+1, idleLeases) { // one more, because l may be among them
+			sameHolding := holdingKey != "" && other.HoldingKey() == holdingKey
 			switch {
-			case other.ID == l.ID, holdingKey != "" && other.HoldingKey() == holdingKey, !t.othersIdle(other):
+			case other.ID == l.ID, sameHolding, !t.othersIdle(other):
 				// Skip l's own seat, and seats that another session is still using.
 			case other.Idleness().Warned:
 				warned = append(warned, other)
@@ -175,8 +185,9 @@ func (t *Tables) otherIdleLeases(p *Pool, l *Lease) (warned, unwarned []*Lease) 
 	return warned, unwarned
 }
 
-// sharedPoolsOf returns the shared pools of p's contracts, including p. As with queues, a pool with several
-// contracts brings in the shared pools of its other contracts too.
+// sharedPoolsOf returns the shared pools that compete with p for seats, including p. A shared pool has no seats set
+// aside, and uses what its contracts have left. The search is transitive: if p uses contract A, and another shared pool
+// uses A and B, then the shared pools of B count too.
 func (t *Tables) sharedPoolsOf(p *Pool) (list []*Pool) {
 	contracts := p.Contracts()
 	known := func(key string) bool { return slices.Contains(contracts, key) }

@@ -13,6 +13,9 @@ import (
 // This file maintains the indexes over leases and tickets. A ticket is a queued request, and its Ask is the checkout
 // that waits. A function with a store.Direction either adds entries or removes them.
 //
+// Waiting tickets are grouped into lanes. The tickets of a lane compete for the same seats, and are ordered by their
+// turns, which are their places in the queue.
+//
 // To add an index over leases or tickets, add a field to Tables, list it in Each, and fill it in indexLease or
 // indexTicket. Loading, copying and checking then need no further code.
 
@@ -24,16 +27,19 @@ func (t *Tables) indexLease(d store.Direction, l *Lease) {
 	if l.Project != "" {
 		store.UpdateIndex(&t.leaseTerms, d, termOf(l.Project, l.ID))
 	}
+	// Only these leases can share a seat with others, or be idle.
 	if l.Project != "" || l.session != nil {
 		t.indexSession(d, l)
 	}
 	if l.apiToken != 0 {
 		store.UpdateCount(t.TokenLeases, d, l.apiToken, 1)
 	}
+	// The tallies count seats towards the limits that pools set. They are kept only while some pool has a limit.
 	if t.LimitCount > 0 {
 		t.tallyLease(d, l)
 	}
 	if l.Details != nil {
+		// Record which numbered shared resources, such as test rigs, the lease has.
 		for _, n := range l.Details.numbers {
 			t.indexNumber(d, seatNumber{l.PoolID, n, l.ID})
 		}
@@ -58,10 +64,11 @@ func (t *Tables) indexLeaseEnd(d store.Direction, l *Lease) {
 	if l.HomeNodes != nil {
 		t.indexHomeNodes(d, l)
 	}
-	if x := l.Standby(); x != nil {
+	if standby := l.Standby(); standby != nil {
 		store.UpdateIndex(&t.standby, d, PoolKey{Pool: l.PoolID, ID: l.ID})
-		if !x.Abandoned {
-			store.UpdateCount(t.standbyCounts, d, standbyKey(l.Pool, l.Product, l.Client), 1)
+		if !standby.Abandoned {
+			site := l.Client // a standby lease has its site in place of a host
+			store.UpdateCount(t.standbyCounts, d, standbyKey(l.Pool, l.Product, site), 1)
 		}
 	}
 }
@@ -73,7 +80,7 @@ func (t *Tables) indexTicket(d store.Direction, ticket *Ticket) {
 		store.UpdateCount(t.tokenTickets, d, ticket.apiToken, 1)
 	}
 	if ticket.choice != nil {
-		t.indexChoice(d, ticket)
+		t.indexChoice(d, ticket) // the request leaves the choice of a pool to licet
 	}
 }
 
@@ -108,22 +115,26 @@ func (t *Tables) reindexTicket(p *Pool, old, next *Ticket) {
 		store.UpdateIndex(&t.LeaseDue, store.Add, next.deadline())
 	}
 	// A ticket that is nil or has an offer is not waiting.
-	if old.IsWaiting() != next.IsWaiting() {
-		ticket := next
-		if ticket == nil {
-			ticket = old
-		}
-		t.indexWaiting(store.AddIf(next.IsWaiting()), p, ticket)
+	if old.IsWaiting() == next.IsWaiting() {
+		return
+	}
+	switch {
+	case next == nil:
+		t.indexWaiting(store.Remove, p, old)
+	case next.IsWaiting():
+		t.indexWaiting(store.Add, p, next)
+	default:
+		t.indexWaiting(store.Remove, p, next)
 	}
 }
 
 // indexWaiting adds or removes the entries that a ticket has only while it waits for an offer.
-func (t *Tables) indexWaiting(d store.Direction, p *Pool, x *Ticket) {
-	t.indexLane(d, p, x)
-	store.UpdateIndex(&t.WaitingTickets, d, ticketKey{pool: p.ID, turn: x.turn()})
+func (t *Tables) indexWaiting(d store.Direction, p *Pool, ticket *Ticket) {
+	t.indexLane(d, p, ticket)
+	store.UpdateIndex(&t.WaitingTickets, d, ticketKey{pool: p.ID, turn: ticket.turn()})
 }
 
-// indexLane adds a ticket to its lane, or removes it. A lane has the tickets that compete for the same seats.
+// indexLane adds a ticket to its lane, or removes it.
 func (t *Tables) indexLane(d store.Direction, p *Pool, ticket *Ticket) {
 	w := t.waiter(p, ticket)
 	store.UpdateIndex(&t.waiters, d, w)
@@ -142,12 +153,17 @@ func (a PoolKey) less(b PoolKey) bool {
 	if a.Pool != b.Pool {
 		return a.Pool < b.Pool
 	}
-	return a.group < b.group || a.group == b.group && a.ID < b.ID
+	if a.group != b.group {
+		return a.group < b.group
+	}
+	return a.ID < b.ID
 }
 
 // rowsIn yields the rows that an index has for a pool, from one key on.
-func rowsIn[R store.Row](t store.Table[uint64, R], x store.Index[PoolKey], from PoolKey) iter.Seq[R] {
-	return store.RowsBy(t, x, from, func(k PoolKey) (uint64, bool) { return k.ID, k.Pool == from.Pool })
+func rowsIn[R store.Row](table store.Table[uint64, R], index store.Index[PoolKey], from PoolKey) iter.Seq[R] {
+	return store.RowsBy(table, index, from, func(k PoolKey) (id uint64, inPool bool) {
+		return k.ID, k.Pool == from.Pool
+	})
 }
 
 // ticketKey orders the tickets of a pool by their turns. An index that keeps those of each user, project or
@@ -161,13 +177,13 @@ func (a ticketKey) less(b ticketKey) bool {
 	return cmp.Or(cmp.Compare(a.pool, b.pool), cmp.Compare(a.nameHash, b.nameHash), a.compare(b.turn)) < 0
 }
 
-// waiter is the index key that groups waiting tickets into lanes. The tickets of a lane have the same pool, product,
-// reservation (the field lane) and kind, so they compete for the same seats. turn is the ticket's place in the queue.
+// waiter is a waiting ticket's key in the index of lanes. The tickets of a lane have the same pool, product,
+// reservation and kind.
 type waiter struct {
 	pool          uint64
 	product, lane string
 	kind          askKind
-	// count is 0 except in WaiterCounts.
+	// count is the number of requested seats in the index WaiterCounts, and 0 in the index waiters.
 	count uint64
 	turn
 }
@@ -198,11 +214,13 @@ func (a waiter) less(b waiter) bool {
 
 // askKind holds the fields that decide which of a pool's contracts or shared resources could serve a ticket.
 type askKind struct {
+	// releasedMs is the release date of the requesting program, and count is the number of requested seats.
 	releasedMs int64
 	count      uint64
-	// proof is empty if the ticket needs none, and otherwise names the keys that it trusts.
+	// proof lists the keys that the program trusts to sign a proof of its seat. It is empty if no proof is needed.
 	proof string
-	seat  string
+	// seat names the shared resource that is requested, if any.
+	seat string
 }
 
 // kindOfAsk returns what separates a request's lane from others for the same product and reservation. It is empty if
@@ -212,14 +230,14 @@ func kindOfAsk(p *Pool, ask *fsmpb.Checkout) askKind {
 	if ask.Seat != "" || len(p.names.outOfService) > 0 {
 		return askKind{count: ask.Count, seat: ask.Seat}
 	}
-	// In a pool with several contracts, a ticket waits apart from those that other contracts would serve (rule Q1).
-	// Tickets from before revision 5 of the rules don't have Apart set.
+	// In a pool with several contracts, tickets that different contracts would serve get different lanes (rule Q1).
+	// Apart turns this on. It is false only in tickets from before revision 5 of the rules.
 	if len(p.MoreContracts) == 0 || !ask.Apart {
 		return askKind{}
 	}
 	kind := askKind{releasedMs: ask.ReleasedMs, count: ask.Count}
 	if ask.Proof {
-		kind.proof = "by " + strings.Join(ask.TrustedKeys, " ")
+		kind.proof = "by " + strings.Join(ask.TrustedKeys, " ") // with the prefix, it is not empty even without keys
 	}
 	return kind
 }
@@ -239,6 +257,7 @@ func (t *Tables) waiter(p *Pool, ticket *Ticket) waiter {
 func (t *Tables) reassignLanes(p *Pool) {
 	inPool := func(w waiter) bool { return w.pool == p.ID }
 	for _, w := range slices.Collect(store.KeysWhile(t.waiters, waiter{pool: p.ID}, inPool)) {
+		// indexLane can't remove the old entries, because it would compute their keys from the new reservations.
 		t.waiters.Keys.Delete(w)
 		ticket, _ := t.TicketTable.Get(w.id)
 		w.count = ticket.Ask.Count

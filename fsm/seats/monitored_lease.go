@@ -13,11 +13,15 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// A monitored pool mirrors a feature of a FlexNet or RLM server, and has its Monitoring field set. An external lease
-// stands for seats that this server has granted (rules O2, O4). A job is a program that checks out from licet first,
-// and then from the server. A lease's Holder field identifies its handle, the secret with which a job renews the lease.
+// A monitored pool mirrors a feature of a FlexNet or RLM server. An observer regularly reports the server's status,
+// which has a status line for each checkout, and the new events in its log. The pool's sighting stores what licet keeps
+// from the last such observation.
 //
-// A status line is an entry in the server's own list of checkouts. A sighting is the last observation of the server.
+// The pool has two kinds of lease (rules O2, O4):
+//
+//   - A job is a program that checks out from licet first, and then from the server. It has an ordinary lease, to which
+//     licet attaches the matching status lines. The lease's Holder is the hash of the job's secret handle.
+//   - An external lease stands for status lines that belong to no job.
 
 // maxEndedJobs is how many users of jobs a pool remembers from one observation to the next.
 const maxEndedJobs = 1000
@@ -57,15 +61,17 @@ func (s *State) AddExternalLease(p *Pool, l *Lease, lines ...*fsmpb.LineSeats) {
 	l.SinceMs = cmp.Or(l.SinceMs, s.Now.WallMs)
 	l.EndsMs = base.MaxDateMs
 	l.Details = &LeaseDetails{outside: true, lines: lines}
-	claimant := Claimant{product: l.Product, count: SeatsOfLines(lines), lane: s.HolderOf(p, l).lane(product)}
+	reservation := s.HolderOf(p, l).lane(product)
+	claimant := Claimant{product: l.Product, count: SeatsOfLines(lines), lane: reservation}
 	// Ignore a shortage. The call only finds out how many seats come from the holder's reservation.
 	l.Held, _ = s.fitPool(p, claimant)
 	s.storeLease(p, l)
 	s.recordLease(LeaseSeen, NoCause, l, l.useDelta().used)
 }
 
-// keepLinesAsExternal turns the status lines of a lease that was not checked in into external leases, because its
-// program may still run (rule O4). It also remembers the user of each job that ends.
+// keepLinesAsExternal is called when a lease of a monitored pool ends. If a job has lost its lease without checking in,
+// it may still have its seats at the server, so its status lines become external leases (rule O4). The job's user is
+// remembered in any case.
 func (s *State) keepLinesAsExternal(p *Pool, l *Lease, cause fsmpb.SeatCause) {
 	s.rememberJob(p, l)
 	if len(l.Lines()) == 0 || l.IsExternal() || s.PoolHasEnded(p) {
@@ -73,20 +79,21 @@ func (s *State) keepLinesAsExternal(p *Pool, l *Lease, cause fsmpb.SeatCause) {
 	}
 	switch cause {
 	case CauseReturned, CauseReplaced:
-	// The job itself has given up the lease.
+		// The job itself has given up the lease.
 	case CauseRanOut:
 		// The lease has only expired, so its handle stays with the lines. A suspended job can then take them back
 		// when it wakes, instead of waiting for seats that it occupies itself.
 		s.AddExternalLease(p, &Lease{User: l.User, Client: l.Client, Holder: l.Holder}, l.Lines()...)
 	default:
+		// The lease was taken from the job, so each line becomes an external lease without a handle.
 		for _, line := range l.Lines() {
 			s.AddExternalLease(p, &Lease{User: l.User, Client: l.Client}, line)
 		}
 	}
 }
 
-// leaseWithExpiredLines returns the lease that now has the status lines of the expired lease that a request replaces,
-// or nil.
+// leaseWithExpiredLines serves a job that checks out again after its lease has expired. It returns the lease that has
+// the job's status lines, or nil. That is either the expired lease itself, or the one from keepLinesAsExternal.
 func (r *Request) leaseWithExpiredLines() *Lease {
 	expired := r.Ask.Replaces
 	if r.pool.Monitoring == nil || expired.Lease == 0 {
@@ -121,7 +128,8 @@ func (t *Tables) externalLeaseRefusal(l *Lease) *fsmpb.Refusal {
 // rememberJob notes whose job has ended. The server's log will show the job's checkouts too, and they must not
 // count twice.
 func (s *State) rememberJob(p *Pool, l *Lease) {
-	if !p.Monitoring.Logged || l.IsExternal() {
+	logIsRead := p.Monitoring.Logged
+	if !logIsRead || l.IsExternal() {
 		return
 	}
 	last := s.SightingOf(p)
@@ -149,12 +157,12 @@ func (s *State) RecordLoggedRequest(p *Pool, e *fsmpb.LogEvent, event fsmpb.Seat
 	if s.Recorder.Out == nil {
 		return // seat changes are not being recorded
 	}
-	c := s.Recorder.add()
-	*c = fsmpb.SeatChange{
+	change := s.Recorder.add()
+	*change = fsmpb.SeatChange{
 		Event: event, Lacks: string(code), Asked: e.Seats,
 		Pool: p.Name, Product: e.Feature, User: e.User, Client: e.Client, SinceMs: e.AtMs,
 	}
-	s.Recorder.addSize(c)
+	s.Recorder.addSize(change)
 }
 
 // FindLogCursor returns how far a server's log has been read, and the pool that stores this. The cursor is nil if
@@ -184,9 +192,9 @@ func (s *State) SetLogCursor(p *Pool, cursor *fsmpb.LogCursor) {
 // ClearLogCursors deletes the log cursors of a restored backup, because the audit trail may already have the events
 // that follow them.
 func (s *State) ClearLogCursors() {
-	for _, x := range s.SightingTable.Rows.Values() {
-		if x.Cursor != nil {
-			s.SetLogCursor(s.PoolByID(x.Pool), nil)
+	for _, sighting := range s.SightingTable.Rows.Values() {
+		if sighting.Cursor != nil {
+			s.SetLogCursor(s.PoolByID(sighting.Pool), nil)
 		}
 	}
 }

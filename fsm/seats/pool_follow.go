@@ -14,57 +14,68 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// This file says whether a pool follows its contracts, and what its size is then (rule P11). Package pooling decides
-// which contracts and products it has.
+// A pool that follows its contracts grows and shrinks automatically as seats are bought or expire (rule P11). This file
+// decides whether a pool follows, computes its size, and schedules and stores its updates. Package pooling decides
+// which contracts and products the pool has.
 //
-// A pool that follows its contracts grows and shrinks automatically as seats are bought or expire.
+// Throughout, old is the stored pool, or nil if there is none, and next is the pool that will replace it. A line is one
+// product of a contract, and the seats that a pool has in use are "drawn" from lines.
 
-// FollowedSize returns how many seats the contracts of next can give the pool, and how many seats beyond those are
-// still in use. The pool's size must include both, or the excess would keep users from seats that are paid for. old
-// is the stored pool, or nil.
-func (t *Tables) FollowedSize(old, next *Pool) (granted, held uint64) {
-	var current base.Quantities
-	var upcoming uint64
-	for _, need := range t.demands(next) {
-		need.wants = signed.MaxQuantity // ask for all that the contracts have, whatever the pool's size
-		for _, c := range need.contracts {
-			available := t.availableFor(old, next, c, need)
-			if t.Now.WallMs < c.StartMs() {
-				upcoming += available
-			} else {
-				current = current.Plus(base.Quantities{{Name: lineKey(c.Key(), need.line), N: available}})
-			}
-		}
-	}
+// FollowedSize returns how many seats the contracts of next grant the pool, and how many seats are still in use beyond
+// what their lines grant. The pool's size must include both. For example, if product A has expired with 3 seats in use,
+// those seats must not take the room of product B, which is paid for.
+func (t *Tables) FollowedSize(old, next *Pool) (granted, excess uint64) {
+	current, upcoming := t.seatsAvailableToFollower(old, next)
 	if old != nil {
-		held = t.UseOf(old).allDrawn().Above(current).Sum()
+		inUse := t.UseOf(old).allDrawn()
+		excess = inUse.Above(current).Sum()
 	}
 	granted = current.Sum()
 	if granted == 0 {
 		// No contract gives seats today, so use those that start later. A pool's size is at least 1.
 		granted = max(upcoming, 1)
 	}
-	return min(granted, signed.MaxQuantity), held
+	return min(granted, signed.MaxQuantity), excess
+}
+
+// seatsAvailableToFollower returns the most seats that next can get. current has the seats of the contracts that have
+// started, by line. upcoming is the total of the contracts that start later.
+func (t *Tables) seatsAvailableToFollower(old, next *Pool) (current base.Quantities, upcoming uint64) {
+	for _, lineDemand := range t.demands(next) {
+		lineDemand.wants = signed.MaxQuantity // ask for all that the contracts have, whatever the pool's size
+		for _, c := range lineDemand.contracts {
+			available := t.availableFor(old, next, c, lineDemand)
+			if t.Now.WallMs < c.StartMs() {
+				upcoming += available
+			} else {
+				current = current.Plus(base.Quantities{{Name: lineKey(c.Key(), lineDemand.line), N: available}})
+			}
+		}
+	}
+	return current, upcoming
 }
 
 // countsProductsApart reports whether a pool's size is only the sum of its products' seats. A reservation then counts
 // against its own product, so that buying or dropping one product changes nothing for the others (rule P7).
 func (p *Pool) countsProductsApart() bool {
-	return p.GetFollow() && len(p.Products) > 1 && p.Stock.GetUnits() == ""
+	pricedInUnits := p.Stock.GetUnits() != ""
+	return p.GetFollow() && len(p.Products) > 1 && !pricedInUnits
 }
 
 // productRoom returns the most seats of a product that a pool's contracts give it, and how many it has left.
 func (t *Tables) productRoom(p *Pool, product string) (capacity, left uint64) {
-	for _, from := range t.sourcesFor(p, &fsmpb.Checkout{Product: product}, make(sources, 0, 1)) {
-		capacity += from.capacity
-		left += contracts.Excess(from.capacity, t.UseOf(p).drawnBy(from.Key(), product))
+	buffer := make(sources, 0, 1)
+	for _, contract := range t.sourcesFor(p, &fsmpb.Checkout{Product: product}, buffer) {
+		used := t.UseOf(p).drawnBy(contract.Key(), product)
+		capacity += contract.capacity
+		left += contract.capacity - min(used, contract.capacity)
 	}
 	return capacity, left
 }
 
 // withFollowedSize fills in the size of a definition that asks to follow its contracts, and has no size. The
-// definition may have been written before the last purchase, so a pool that follows already keeps its contracts and
-// products.
+// definition may have been written before the last purchase, so a pool that is already following keeps its
+// contracts and products.
 func (t *Tables) withFollowedSize(given *fsmpb.Pool) *fsmpb.Pool {
 	if !given.GetFollow() || given.Size != 0 {
 		return given
@@ -76,20 +87,21 @@ func (t *Tables) withFollowedSize(given *fsmpb.Pool) *fsmpb.Pool {
 		return next.Pool // poolRefusal rejects the definition later, and names the contract
 	}
 	if exists && old.GetFollow() {
-		t.keepFollowedGains(old, next)
+		t.mergeStoredFollower(old, next)
 	}
 	granted, _ := t.FollowedSize(old, next)
 	next.Size = max(next.Size, granted)
 	return next.Pool
 }
 
+// namesUnknownContract reports whether one of a pool's contracts doesn't exist.
 func (t *Tables) namesUnknownContract(p *Pool) bool {
 	return slices.Contains(t.ContractsOfPool(p), nil)
 }
 
-// keepFollowedGains gives a new definition the stored pool's size, contracts and products. The definition can add
+// mergeStoredFollower gives a new definition the stored pool's size, contracts and products. The definition can add
 // products, and contracts that have not ended.
-func (t *Tables) keepFollowedGains(old, next *Pool) {
+func (t *Tables) mergeStoredFollower(old, next *Pool) {
 	added := slices.DeleteFunc(next.Contracts(), func(key string) bool {
 		return old.DrawsOn(key) || t.ContractNamed(key).HasEnded(t.Now)
 	})
@@ -119,7 +131,8 @@ func (t *Tables) resolveFollow(given *fsmpb.Pool, old, next *Pool) *fsmpb.Refusa
 	if old != nil && old.GetFollow() {
 		sameName := func(a, b *fsmpb.PoolProduct) bool { return a.Name == b.Name }
 		sameProducts := slices.EqualFunc(old.Products, next.Products, sameName)
-		next.Follow = new(old.Size == next.Size && sameProducts && old.HasContractsOf(next))
+		unchanged := old.Size == next.Size && sameProducts && old.HasContractsOf(next)
+		next.Follow = &unchanged
 		return nil
 	}
 	if granted, _ := t.FollowedSize(old, next); granted != next.Size {
@@ -134,8 +147,8 @@ func (p *Pool) HasContractsOf(other *Pool) bool {
 	return slices.Equal(lists.SortedSet(p.Contracts()), lists.SortedSet(other.Contracts()))
 }
 
-// Serves reports whether a pool takes seats of a product from a contract, while that contract is valid. The pool
-// takes none if its leading contract for the product counts seats in a different way.
+// Serves reports whether a pool takes seats of a product from contract c, while c is valid. One of the pool's
+// contracts, the lead, defines what counts as a seat of the product. The pool takes none from c if c disagrees.
 func (t *Tables) Serves(p *Pool, c *contracts.Contract, product string) bool {
 	_, granted := c.Doc.Products[product]
 	listed := granted && !p.Deleting && p.DrawsOn(c.Key()) && p.Product(product) != nil
@@ -148,8 +161,8 @@ func (t *Tables) UsesContract(p *Pool, key string) (found bool) {
 	return found
 }
 
-// Redefine stores a pool that the state machine itself has changed. next is an edited copy of old, with all the
-// contracts that old uses. If its contracts have fewer free seats than its size, it is allocated what they have.
+// Redefine stores a pool that the state machine itself has changed. next is an edited copy of old, and must keep every
+// contract that has seats in use. If the contracts can't cover the pool's size, the pool gets the seats that they have.
 func (s *State) Redefine(old, next *Pool) {
 	next.Ended = next.ValidUntilMs != 0 && s.Now.WallMs >= next.ValidUntilMs
 	if s.PoolHasEnded(old) && !s.PoolHasEnded(next) {
@@ -158,9 +171,9 @@ func (s *State) Redefine(old, next *Pool) {
 	}
 	// A stock records how many seats each contract gives the pool. A simple pool needs none, unless it gets fewer seats
 	// than its size, or its site has a quota (a share).
-	stock, needs := s.allot(old, next)
+	stock, demands := s.allot(old, next)
 	next.Stock = nil
-	if s.NeedsStock(old, next) || fallsShort(next, needs) || s.HasShare(next.Contract, next.Site) {
+	if s.NeedsStock(old, next) || fallsShort(next, demands) || s.HasShare(next.Contract, next.Site) {
 		next.Stock = stock
 	}
 	s.ReplacePool(old, next)
@@ -170,13 +183,13 @@ func (s *State) Redefine(old, next *Pool) {
 // CheckQueuesAround is called after a pool has changed. It drops the tickets that can now never be served, in that pool
 // and in the pools that share its contracts.
 func (s *State) CheckQueuesAround(p *Pool) {
-	for _, x := range append(s.sharedQueues(p), p) {
-		s.DropImpossibleTickets(x, new(fsmpb.PoolChanged))
+	for _, pool := range append(s.sharedQueues(p), p) {
+		s.DropImpossibleTickets(pool, new(fsmpb.PoolChanged))
 	}
 }
 
-// FollowMark is something that the current command has changed, and that following pools depend on. It names either
-// a contract, or a pool of which only the size may be out of date.
+// FollowMark is a reminder to update following pools at the end of the current command. It names either a contract that
+// has changed, or a single pool whose size may be out of date.
 type FollowMark struct {
 	Contract, Pool string
 	// Added lists the products that the contract did not grant before.

@@ -17,6 +17,9 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// This file validates and normalises the definition of a pool. It also works out which revision of the state machine's
+// rules a definition needs, because a cluster with older rules doesn't know the newer settings.
+
 // NormalPool validates a pool definition and returns a copy with the defaults filled in.
 func NormalPool(cmd *fsmpb.Pool) (*fsmpb.Pool, error) {
 	if cmd == nil {
@@ -56,7 +59,8 @@ func NormalPool(cmd *fsmpb.Pool) (*fsmpb.Pool, error) {
 	return p, cmp.Or(restrictionErr, normaliseLoginDomain(p), normaliseProducts(p), normaliseLimits(p))
 }
 
-// poolField is a plain setting of a pool: a number or a boolean that is declared in api/spec/pools.yaml.
+// poolField is a plain setting of a pool: a number or a boolean. The list of them, poolFields, is generated from
+// api/spec/pools.yaml.
 type poolField struct {
 	name protoreflect.Name
 	// least and most are its bounds. A boolean counts as 0 or 1.
@@ -152,6 +156,7 @@ func normaliseProduct(field string, product *fsmpb.PoolProduct) (reserved uint64
 	return reserved, nil
 }
 
+// normaliseReservation normalises and validates a reservation in place, including the lists of who may use it.
 func normaliseReservation(field string, r *fsmpb.Reservation) error {
 	who, whoErr := WhoOf(r).normalised(field + ".")
 	r.Users = who.Users
@@ -168,10 +173,10 @@ func normaliseReservation(field string, r *fsmpb.Reservation) error {
 }
 
 // Unreserve takes users out of a definition's reservations, and drops the reservations that then name nobody.
-func Unreserve(p *fsmpb.Pool, leaves func(user string) bool) {
+func Unreserve(p *fsmpb.Pool, shouldRemove func(user string) bool) {
 	for _, product := range p.Products {
 		for _, r := range product.Reservations {
-			r.Users = slices.DeleteFunc(r.Users, leaves)
+			r.Users = slices.DeleteFunc(r.Users, shouldRemove)
 		}
 		forNobody := func(r *fsmpb.Reservation) bool { return WhoOf(r).Len() == 0 }
 		product.Reservations = slices.DeleteFunc(product.Reservations, forNobody)
@@ -189,9 +194,14 @@ func Reserved(p *fsmpb.Pool) (w Who) {
 	return w
 }
 
+// normaliseLoginDomain converts a pool's optional login domain to lower case, and validates it.
 func normaliseLoginDomain(p *fsmpb.Pool) error {
 	p.LoginDomain = plain.Lower(p.LoginDomain)
-	if p.LoginDomain != "" && (checkDomain("", p.LoginDomain) != nil || p.LoginDomain[0] == '*') {
+	if p.LoginDomain == "" {
+		return nil
+	}
+	isWildcard := strings.HasPrefix(p.LoginDomain, "*") // checkDomain would accept *.example.org
+	if checkDomain("login_domain", p.LoginDomain) != nil || isWildcard {
 		return fmt.Errorf("login_domain: %.80q is not a domain, such as example.org", p.LoginDomain)
 	}
 	return nil
@@ -201,9 +211,11 @@ func normaliseLoginDomain(p *fsmpb.Pool) error {
 // be nil.
 func RulesForPool(p *fsmpb.Pool) uint32 {
 	revision := rulesForPoolFields(p)
-	switch {
-	case p == nil:
+	if p == nil {
 		return revision
+	}
+	// Each case lists the other settings that a revision introduced. The newest revision comes first.
+	switch {
 	case p.Follow != nil, slices.ContainsFunc(p.Products, hasStandby):
 		return max(revision, rules.Revision7)
 	case len(p.Seats) > 0, p.Fixed != nil:

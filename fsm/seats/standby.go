@@ -17,9 +17,12 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// A standby seat is a one-seat lease that a node holds, so that it can give the handle to a user while it is isolated
-// (rule S8). The lease takes its seat like any other, but is not usage until it has a user. Its Client is the node's
-// site, its Holder is the hash of the handle, and its home node (anchor) is the node that holds it.
+// A node that is isolated by a network partition can't create leases. So it checks out some one-seat leases in advance,
+// called standby seats (rule S8). During a partition, it grants one by giving a user the lease's handle, the secret
+// with which a lease is renewed. A standby lease takes its seat like any other, but is not usage until it has a user.
+//
+// In a standby lease, Client is the node's site, and Holder is the hash of the handle. The node is the lease's home
+// node, which commands call the anchor.
 
 const (
 	// maxStandby is the maximum number of standby seats in a cluster.
@@ -27,7 +30,8 @@ const (
 	// StandbyMs is how long a standby lease lasts without a renewal. It is short, because a node that has crashed
 	// can't release the leases of its former process.
 	StandbyMs = 15_000
-	// beforeMoveMs is how long before the end of a contract standby seats make room for that contract's leases.
+	// When a contract ends, its leases move to the pool's other contracts, and need free seats there. beforeMoveMs is
+	// how long before that the pool gives up its standby seats.
 	beforeMoveMs = 60_000
 )
 
@@ -57,26 +61,30 @@ func (t *Tables) WantsStandby() bool { return t.standbyPools.Keys.Len() > 0 }
 
 // StandbySeats counts a site's standby seats of a product. A seat is ready if its node still renews it and would
 // release it on request. The others are unconfirmed: they may have a user whom the node has not reported yet. granted
-// lists the leases that the caller knows to have such a user.
+// lists the ids of leases that the caller knows to have such a user, and these count as unconfirmed too.
 func (t *Tables) StandbySeats(p *Pool, product, site string, granted []uint64) (ready, unconfirmed uint64) {
 	for l := range rowsIn(t.LeaseTable, t.standby, PoolKey{Pool: p.ID}) {
-		switch {
-		case l.Product != product || l.Client != site: // not counted
-		case t.isRecallable(l) && !slices.Contains(granted, l.ID):
+		if l.Product != product || l.Client != site {
+			continue
+		}
+		if t.isRecallable(l) && !slices.Contains(granted, l.ID) {
 			ready++
-		default:
+		} else {
 			unconfirmed++
 		}
 	}
 	return ready, unconfirmed
 }
 
-// standbyOn returns how many seats or units the standby leases of a pool charge to a line of a contract. A lease's line
-// is the product whose units it costs, or else its own product.
+// standbyOn returns how many seats or units the standby leases of a pool charge to a line, which is one product of a
+// contract.
 func (t *Tables) standbyOn(p *Pool, contract, line string) (n uint64) {
 	for l := range rowsIn(t.LeaseTable, t.standby, PoolKey{Pool: p.ID}) {
-		if cmp.Or(l.Held.Charge.GetUnits(), l.Product) == line {
-			n += base.QuantitiesFromProto(p.ChargedTo(l.Held.Charge, l.Held.Count)).Get(contract)
+		// A product that is priced in units is charged to the line that has the units.
+		chargedLine := cmp.Or(l.Held.Charge.GetUnits(), l.Product)
+		if chargedLine == line {
+			byContract := base.QuantitiesFromProto(p.ChargedTo(l.Held.Charge, l.Held.Count))
+			n += byContract.Get(contract)
 		}
 	}
 	return n
@@ -103,20 +111,25 @@ func normaliseStandby(field string, product *fsmpb.PoolProduct) error {
 	return err
 }
 
-// standbyRefusal keeps a hosted customer from using up the cluster's standby seats. old may be nil.
+// standbyRefusal refuses a change to a pool in which a hosted customer raises a number of standby seats. All customers
+// of the cluster share maxStandby, so one of them could use it up. old is nil for a new pool.
 func (s *State) standbyRefusal(old, next *Pool) *fsmpb.Refusal {
+	if s.Command.GetCustomer() == "" {
+		return nil
+	}
 	for _, product := range next.Products {
 		raised := func(q *fsmpb.Quantity) bool {
 			return old == nil || q.N > standbyFor(old.Product(product.Name), q.Name)
 		}
-		if s.Command.GetCustomer() != "" && slices.ContainsFunc(product.Standby, raised) {
+		if slices.ContainsFunc(product.Standby, raised) {
 			return refusals.BadInput(errors.New("standby: only the operator of the license server can set this"))
 		}
 	}
 	return nil
 }
 
-// KeepStandby releases, renews and takes a node's standby seats. It is safe to repeat. The result has the lease clock.
+// KeepStandby updates the standby seats of the node that sends it. It ends the leases in cmd.Release, and renews or
+// creates those in cmd.Keep. It is safe to repeat. The result has the current time on the clock by which leases expire.
 func (s *State) KeepStandby(cmd *fsmpb.KeepStandby) (fsmpb.Result, *fsmpb.Refusal) {
 	node := strings.Clone(s.Command.GetAnchor())
 	err := cmp.Or(
@@ -157,7 +170,8 @@ func (s *State) renewOrReleaseStandby(node string, pending map[string]bool, rele
 		case released[holder]:
 			s.EndLease(l, CauseReturned)
 		case !s.LeaseHasEnded(l):
-			s.renewStandby(l, pending[holder])
+			hasHandle := pending[holder]
+			s.renewStandby(l, hasHandle)
 		}
 		delete(pending, holder)
 	}
@@ -192,27 +206,27 @@ func (s *State) takeStandby(node string, seat *fsmpb.StandbySeat) bool {
 	r.Ask.User = UnnamedUser
 	r.Ask.Client = site
 	r.Ask.Holder = seat.Holder
-	// The lease joins no holding (rule H1), because each standby seat may go to another person.
+	// The lease never shares its seat with another (rule H1), because each standby seat may go to a different person.
 	l := s.newLease(r, r.seats)
 	l.Details = &LeaseDetails{standby: &fsmpb.Standby{Node: node}}
 	l.EndsMs = s.Now.LeaseMs() + StandbyMs
-	l.HomeNodes = nil
+	l.HomeNodes = nil // newLease set these before EndsMs was changed
 	s.addHomeNode(r.pool, l)
 	s.storeLease(r.pool, l)
 	return true
 }
 
-// spareSeat returns a request with a purchased seat that nobody has reserved or is waiting for. It returns nil if
-// there is none, or if the site needs no further standby seat.
+// spareSeat looks for a purchased seat that nobody has reserved or is waiting for, and returns a checkout request that
+// is ready to take it. It returns nil if there is no such seat, or if the site needs no further standby seat.
 func (t *Tables) spareSeat(site, pool, product string) *Request {
 	p := t.PoolDefinition(pool)
 	// Without a partition grace period (RideOut), an isolated node could not keep the lease alive.
 	if p == nil || p.RideOut == 0 || t.expectsMoves(p) {
 		return nil
 	}
-	count, _ := t.standbyCounts.Get(standbyKey(pool, product, site))
+	existing, _ := t.standbyCounts.Get(standbyKey(pool, product, site))
 	r, _ := t.anonymousRequest(p, product)
-	if r == nil || r.model != signed.Floating || count >= standbyFor(r.product, site) {
+	if r == nil || r.model != signed.Floating || existing >= standbyFor(r.product, site) {
 		return nil
 	}
 	// The seat's future user is unknown, so prefer a contract that serves the most demanding program: one that was
@@ -222,6 +236,7 @@ func (t *Tables) spareSeat(site, pool, product string) *Request {
 	if t.findSpareSeat(r, p, product) {
 		return r
 	}
+	// Otherwise any contract will do.
 	r.Ask.ReleasedMs = 0
 	r.Ask.Proof = false
 	if t.findSpareSeat(r, p, product) {
@@ -252,15 +267,20 @@ func (t *Tables) expectsMoves(p *Pool) bool {
 	})
 }
 
-// isPurchased reports whether seats that are not counted yet would need no overdraft.
+// isPurchased reports whether the seats in held fit into what their contracts have left, without an overdraft. The
+// seats must not be counted as in use yet.
 func (t *Tables) isPurchased(p *Pool, product string, held SeatCount) bool {
-	return !slices.ContainsFunc(p.ChargedTo(held.Charge, held.Count), func(x *fsmpb.Quantity) bool {
-		return t.newSource(p, t.ContractNamed(x.Name), product, held.Charge.GetCost()).free[boughtSeats] < x.N
-	})
+	for _, part := range p.ChargedTo(held.Charge, held.Count) {
+		supply := t.newSource(p, t.ContractNamed(part.Name), product, held.Charge.GetCost())
+		if supply.free[boughtSeats] < part.N {
+			return false
+		}
+	}
+	return true
 }
 
-// PlanStandby returns the standby leases that a node should keep, and the seats that it should take. It changes the
-// state, which must be a fork.
+// PlanStandby returns the standby leases that a node should keep, and the seats that it should take. It finds them by
+// trying the changes out, so s must be a throwaway copy of the state.
 func (s *State) PlanStandby(node string) (keep []*Lease, take []*fsmpb.StandbySeat) {
 	site, _, _ := SplitHomeNodeName(node)
 	unusable := func(l *Lease) bool { return l.Standby().Abandoned || s.LeaseHasEnded(l) }

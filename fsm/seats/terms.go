@@ -11,6 +11,9 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
+// A contract's terms say which sessions may share a seat, and how soon an idle seat may be reclaimed. A pool has
+// settings for both, which may be stricter than the terms, but not more generous. This file checks and combines them.
+
 // The shortest and the longest time after which a pool takes an idle seat back, in seconds.
 const (
 	MinIdle = base.MinTTL
@@ -30,18 +33,22 @@ type sharing struct {
 
 // stricter returns the sharing that both x and y allow.
 func (x sharing) stricter(y sharing) sharing {
-	switch {
-	case x.kind == signed.SeatSession || y.kind == signed.SeatSession:
+	if x.kind == signed.SeatSession || y.kind == signed.SeatSession {
 		return sharing{}
-	case x.kind != y.kind:
-		// Every kind lets the sessions of one person on one machine share a seat.
-		x.kind = signed.SeatPersonMachine
 	}
-	hasLowerLimit := y.sessions != 0 && y.sessions < x.sessions
-	if x.sessions == 0 || hasLowerLimit {
-		x.sessions = y.sessions
+	kind := x.kind
+	if x.kind != y.kind {
+		// Sharing by person and sharing by machine both allow one person on one machine to share a seat.
+		kind = signed.SeatPersonMachine
 	}
-	return x
+	const unlimited = 0
+	switch {
+	case x.sessions == unlimited:
+		return sharing{kind, y.sessions}
+	case y.sessions == unlimited:
+		return sharing{kind, x.sessions}
+	}
+	return sharing{kind, min(x.sessions, y.sessions)}
 }
 
 func (x sharing) String() string {
@@ -85,7 +92,8 @@ func configuredSharing(terms signed.Terms, product *fsmpb.PoolProduct) sharing {
 // the pool's setting too generous, so the stricter one holds (rule H2).
 func (t *Tables) sharingOf(p *Pool, product string) sharing {
 	terms := t.terms(p, product)
-	return sharing{terms.Seat, terms.Sessions}.stricter(configuredSharing(terms, p.Product(product)))
+	allowed := sharing{terms.Seat, terms.Sessions}
+	return allowed.stricter(configuredSharing(terms, p.Product(product)))
 }
 
 // idleAfter returns the seconds after which a seat counts as idle, or 0 if the pool takes none
@@ -98,12 +106,13 @@ func (t *Tables) idleAfter(p *Pool, product string) uint32 {
 	return max(configured, t.terms(p, product).IdleMinutes*60)
 }
 
+// configuredIdle returns the idle time in seconds that is set for a product, or else for the whole pool, or else 0.
 func (p *Pool) configuredIdle(product string) uint32 {
 	return cmp.Or(p.Product(product).GetIdleAfter(), p.IdleAfter)
 }
 
-// termsRefusal refuses a pool that is more generous than its contract (rules H2, L1). A setting that
-// stays as it was passes, so that a revision doesn't block other changes.
+// termsRefusal refuses a pool that is more generous than its contract (rules H2, L1). It checks only the settings that
+// differ from old, which is nil for a new pool. So a pool can still be edited after the vendor has tightened the terms.
 func (t *Tables) termsRefusal(old, next *Pool) *fsmpb.Refusal {
 	for _, product := range next.Products {
 		terms := t.terms(next, product.Name)
@@ -119,12 +128,15 @@ func (t *Tables) termsRefusal(old, next *Pool) *fsmpb.Refusal {
 				"contract", next.Contract, "product", product.Name, "field", field, "asked", asked, "allowed", allowed)
 		}
 		configured := configuredSharing(terms, product)
-		changed := product.Seat != oldProduct.GetSeat() || product.Sessions != oldProduct.GetSessions()
-		// sharingOf applies the contract's terms, so it differs only from a setting that is too generous.
-		if changed && configured != t.sharingOf(next, product.Name) {
-			return refusal("seat and sessions", configured.String(), sharing{terms.Seat, terms.Sessions}.String())
+		allowed := sharing{terms.Seat, terms.Sessions}
+		sharingChanged := product.Seat != oldProduct.GetSeat() || product.Sessions != oldProduct.GetSessions()
+		tooGenerous := allowed.stricter(configured) != configured
+		if sharingChanged && tooGenerous {
+			return refusal("seat and sessions", configured.String(), allowed.String())
 		}
-		if minimum := terms.IdleMinutes * 60; idle != oldIdle && idle != 0 && idle < minimum {
+		minimum := terms.IdleMinutes * 60
+		tooShort := idle != 0 && idle < minimum
+		if idle != oldIdle && tooShort {
 			asked := fmt.Sprintf("an idle time of %d s", idle)
 			return refusal("idle_after", asked, fmt.Sprintf("no less than %d s", minimum))
 		}

@@ -5,13 +5,15 @@ import (
 	"slices"
 )
 
-// Collection holds the operations common to all tables and indexes. The adapter types in this file implement it. Table
-// and Index don't implement it themselves, because every importing package would then compile those generic methods
-// and the B-trees again.
+// Collection lets the state create, copy and check all of its tables and indexes in one loop, whatever their types.
+//
+// The adapter types in this file implement it. If Table and Index had these generic methods themselves, every
+// importing package would compile the methods and the underlying B-trees again.
 type Collection interface {
 	// Clear makes the collection empty. A new collection must be cleared before its first use.
 	Clear()
-	// Detach makes a shallow copy independent of its original.
+	// Detach is called on a collection that was copied by assignment, and so still shares its data with the original.
+	// Afterwards, changes to one don't affect the other.
 	Detach()
 }
 

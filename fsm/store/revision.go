@@ -21,7 +21,8 @@ const AbsentRevision = 1
 // AsRevision turns a hash into a number of 12 digits, which JSON keeps exact and people can copy.
 func AsRevision(hash uint64) uint64 {
 	const smallest = 100_000_000_000
-	return smallest + hash%(9*smallest)
+	const largest = 999_999_999_999
+	return smallest + hash%(largest-smallest+1)
 }
 
 // RevisionOf returns a revision that is a checksum of m.
@@ -31,9 +32,9 @@ func RevisionOf(m Message) uint64 {
 	return AsRevision(binary.LittleEndian.Uint64(sum[:]))
 }
 
-// Difference returns copies of an object's old and new version that have only the fields that differ. It returns nil
-// for both if nothing has changed.
-func Difference(before, after *fsmpb.Version) (_, _ *fsmpb.Version) {
+// Difference shows what a command has changed in an object. A Version holds the object's fields, and Difference
+// returns copies of both versions with only the fields that differ. Both are nil if after is nil or equals before.
+func Difference(before, after *fsmpb.Version) (oldFields, newFields *fsmpb.Version) {
 	if after == nil || proto.Equal(before, after) {
 		return nil, nil
 	}

@@ -9,10 +9,17 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// erasedRow belongs to an audit row (a Write) from which the names of forgotten people were erased (rule R4). original
-// is the row's hash before the erasure, which keeps the hash chain intact. seal is the cluster's signature of the row
-// after the erasure.
-type erasedRow struct{ original, seal []byte }
+// A person can ask to be forgotten, and licet then erases their name from the audit trail (rule R4). The trail's rows
+// (type Write) form a hash chain, which a changed row would break. So an erased row keeps its original hash, and the
+// cluster signs the new content.
+
+// erasedRow holds the extra fields of a row from which names were erased.
+type erasedRow struct {
+	// original is the row's hash before the erasure.
+	original []byte
+	// seal is the cluster's signature of the row after the erasure.
+	seal []byte
+}
 
 // Erased reports whether names were erased from the row. The chain then proves only the row's
 // position; its seal proves the content.
@@ -50,6 +57,19 @@ func (e *Eraser) EraseRow(w *Write) *Write {
 		return w // nobody was forgotten after this row
 	}
 	record := w.Proto()
+	if changed := e.eraseRowRecord(w, record); !changed {
+		return w
+	}
+	original := w.originalHash(new(store.Encoder))
+	record.Original = original[:]
+	record.Seal = nil                 // the seal of an earlier erasure no longer matches
+	next, _ := WriteFromProto(record) // cannot fail: the hashes have the right lengths
+	return next
+}
+
+// eraseRowRecord erases the forgotten names in record, a copy of w, and reports whether there were any. Names occur in
+// the command (the body), in its outcome, and as the actor. A part that can't be decoded stays as it is.
+func (e *Eraser) eraseRowRecord(w *Write, record *fsmpb.WriteRecord) bool {
 	body := new(fsmpb.Body)
 	outcome := new(fsmpb.Outcome)
 	bodyReadable := body.UnmarshalVT(record.Body) == nil
@@ -64,6 +84,7 @@ func (e *Eraser) EraseRow(w *Write) *Write {
 		record.Body = store.AppendSized(nil, body, body.SizeVT())
 	}
 
+	// The outcome names the actor too. That name is erased separately, because its location is different.
 	actorNameForgotten := outcome.ActorName != "" && e.ForgottenAt(outcome.ActorName, actorLocation) != 0
 	if actorNameForgotten {
 		outcome.ActorName = e.eraseText(asPerson, outcome.ActorName, actorLocation)
@@ -77,18 +98,10 @@ func (e *Eraser) EraseRow(w *Write) *Write {
 	actorChanged := actorNameForgotten || e.isForgottenActor(record.Actor, actorLocation)
 	if actorChanged {
 		record.Actor = base.ErasedName
-		// A retried request is normally answered from its row. Stray turns that off, because it needs the actor.
+		// A retried request finds its row by the actor, who is now gone. Stray marks a row that answers no retries.
 		record.Stray = true
 	}
-	if !bodyChanged && !outcomeChanged && !actorChanged {
-		return w
-	}
-
-	original := w.originalHash(new(store.Encoder))
-	record.Original = original[:]
-	record.Seal = nil
-	next, _ := WriteFromProto(record) // cannot fail: the hashes have the right lengths
-	return next
+	return bodyChanged || outcomeChanged || actorChanged
 }
 
 // eraseOutcomeExceptActor erases the forgotten names in an outcome, apart from the actor's name. It reports whether

@@ -14,6 +14,8 @@ import (
 
 // A hosted customer may read and erase only its own people's names in the audit trail. This file works out to which
 // customer each part of an audit row (a Write) belongs. fsmpb.Belongings lists what one customer owns.
+//
+// A row has a command (its body), the command's outcome, and the actor who sent it. A Bulk is a batch of commands.
 
 // Location says where a name occurs, and so to which customer the person belongs (rule R4). Two customers can have
 // people with the same name. All nodes and all builds must find the same location for the same row (rule D1).
@@ -25,11 +27,11 @@ type Location struct {
 	Customer, Contract string
 	Serial             uint64
 	Pools              []string
-	// Lease and delivery identify the customer if none of the fields above is set.
+	// The id of a lease or of a delivery identifies the customer if none of the fields above is set.
 	Lease, delivery uint64
 	// actor, if set, narrows the location: it belongs to a customer only if their Belongings list this actor.
 	actor string
-	// anywhere makes the location belong to every customer.
+	// anywhere makes the location belong to every customer who passes the check of actor.
 	anywhere bool
 	// items holds a location for each part of a batch: the commands and outcomes of a Bulk, or the pools of a
 	// PutPools.
@@ -53,6 +55,7 @@ func (loc *Location) fillFrom(m protoreflect.Message) {
 		f := fields.Get(i)
 		switch {
 		case !m.Has(f):
+			continue
 		case f.Message() == nil:
 			loc.setField(string(f.Name()), m.Get(f).Interface())
 		case !f.IsList():
@@ -79,9 +82,10 @@ func (loc *Location) setField(name string, value any) {
 	case "pool":
 		loc.Pools = []string{text}
 	case "pools":
-		list, ok := value.(protoreflect.List)
-		for i := 0; ok && i < list.Len(); i++ {
-			loc.Pools = append(loc.Pools, list.Get(i).String())
+		if list, ok := value.(protoreflect.List); ok {
+			for i := range list.Len() {
+				loc.Pools = append(loc.Pools, list.Get(i).String())
+			}
 		}
 	case "lease":
 		loc.Lease = number
@@ -92,7 +96,8 @@ func (loc *Location) setField(name string, value any) {
 
 // fillFromOneof is like fillFrom, for the message that is set in the oneof of a Body or Outcome.
 func (loc *Location) fillFromOneof(m protoreflect.Message) {
-	if f := m.WhichOneof(m.Descriptor().Oneofs().Get(0)); f != nil {
+	oneof := m.Descriptor().Oneofs().Get(0)
+	if f := m.WhichOneof(oneof); f != nil {
 		loc.fillFrom(m.Get(f).Message())
 	}
 }
@@ -100,7 +105,8 @@ func (loc *Location) fillFromOneof(m protoreflect.Message) {
 // locationOf returns the location of a command and its outcome. A row may lack the body.
 func locationOf(row uint64, body *fsmpb.Body, o *fsmpb.Outcome) Location {
 	loc := Location{Row: row, Customer: o.ActorCustomer}
-	// The outcome comes first, because it has the pool that licet chose.
+	// The first message that identifies a customer wins. The outcome and its copy of the checkout request (Ask) come
+	// before the body, because they have the pool that licet chose.
 	loc.fillFrom(o.Ask.ProtoReflect())
 	loc.fillFromOneof(o.ProtoReflect())
 	loc.fillFromOneof(body.ProtoReflect())
@@ -112,16 +118,21 @@ func locationOf(row uint64, body *fsmpb.Body, o *fsmpb.Outcome) Location {
 		loc.fillFrom(o.SeatChanges[0].ProtoReflect())
 	case body.GetKind() == nil:
 		// Without a body, only the facts of a refusal are left.
-		for _, f := range o.Refusal.GetFacts() {
-			if n := f.GetNumber(); n > 0 {
-				loc.setField(f.Name, uint64(n))
-			} else {
-				loc.setField(f.Name, f.GetText())
-			}
-		}
+		loc.fillFromRefusal(o.Refusal)
 	}
 	loc.fillItems(body, o)
 	return loc
+}
+
+// fillFromRefusal fills in the location from a refusal's facts, which are named numbers or texts. refusal may be nil.
+func (loc *Location) fillFromRefusal(refusal *fsmpb.Refusal) {
+	for _, fact := range refusal.GetFacts() {
+		if n := fact.GetNumber(); n > 0 {
+			loc.setField(fact.Name, uint64(n))
+		} else {
+			loc.setField(fact.Name, fact.GetText())
+		}
+	}
 }
 
 // fillItems sets loc.items if the command is a batch.
@@ -193,7 +204,7 @@ var seatKinds = []string{
 func (loc *Location) actorLocation(w *Write, o *fsmpb.Outcome) *Location {
 	sender := *loc
 	if items := o.GetBulk().GetOutcomes(); len(items) > 0 {
-		sender = *loc.partLocation(items[0])
+		sender = *loc.partLocation(items[0]) // a bulk has one sender, so its first item stands for all
 	}
 	endsLease := o.GetLeaseEnded() != nil && len(o.SeatChanges) > 0
 	endsOwnLease := endsLease && o.SeatChanges[0].User == plain.Lower(o.ActorName)
@@ -208,53 +219,56 @@ func (loc *Location) actorLocation(w *Write, o *fsmpb.Outcome) *Location {
 			sender.anywhere = true
 		}
 	case rules.CustomersAreApart.In(o.Rules):
-		// Under these rules the outcome would have named the customer, so the sender belongs to none.
+		// The row was written under rules that set ActorCustomer for a customer's staff. It is empty, so the sender
+		// belongs to no customer.
 		return &Location{Row: loc.Row}
 	default:
-		// The sender may be one of the vendor's staff, so the customer's Belongings must list the actor too.
+		// An older row doesn't say whether the customer's or the vendor's staff sent it, so the customer's Belongings
+		// must list the actor too.
 		sender.actor = w.Actor()
 	}
 	return &sender
 }
 
-// belongsTo reports whether the location belongs to the customer that b describes.
-func (loc *Location) belongsTo(b *fsmpb.Belongings) bool {
+// belongsTo reports whether the location belongs to the customer that owned describes.
+func (loc *Location) belongsTo(owned *fsmpb.Belongings) bool {
 	switch {
-	case loc.actor != "" && !hasActor(b, loc.actor):
+	case loc.actor != "" && !hasActor(owned, loc.actor):
 		return false
 	case loc.anywhere:
 		return true
 	case loc.Customer != "":
-		return loc.Customer == b.Customer
+		return loc.Customer == owned.Customer
 	case loc.Contract != "":
-		return slices.Contains(b.Contracts, loc.Contract)
+		return slices.Contains(owned.Contracts, loc.Contract)
 	case loc.Serial != 0:
-		return slices.Contains(b.Instances, loc.Serial)
+		return slices.Contains(owned.Instances, loc.Serial)
 	case len(loc.Pools) > 0:
-		isForeign := func(pool string) bool { return !hadPool(b, pool, loc.Row) }
+		isForeign := func(pool string) bool { return !hadPool(owned, pool, loc.Row) }
 		return !slices.ContainsFunc(loc.Pools, isForeign)
 	}
-	return slices.Contains(b.Leases, loc.Lease) || slices.Contains(b.Deliveries, loc.delivery)
+	return slices.Contains(owned.Leases, loc.Lease) || slices.Contains(owned.Deliveries, loc.delivery)
 }
 
 // hasActor reports whether a customer's Belongings list an actor. They have only hashes (marks) of the actors' names.
-func hasActor(b *fsmpb.Belongings, actor string) bool {
+func hasActor(owned *fsmpb.Belongings, actor string) bool {
 	m := markOf(actor)
-	return slices.ContainsFunc(b.Actors, func(x []byte) bool { return slices.Equal(x, m[:]) })
+	return slices.ContainsFunc(owned.Actors, func(x []byte) bool { return slices.Equal(x, m[:]) })
 }
 
-// hadPool reports whether a pool belonged to the customer at an audit row.
-func hadPool(b *fsmpb.Belongings, pool string, row uint64) bool {
-	return slices.ContainsFunc(b.Pools, func(x *fsmpb.Tenure) bool {
+// hadPool reports whether a pool belonged to the customer at an audit row. A Tenure is the range of rows during which
+// the customer had a pool of that name.
+func hadPool(owned *fsmpb.Belongings, pool string, row uint64) bool {
+	return slices.ContainsFunc(owned.Pools, func(x *fsmpb.Tenure) bool {
 		notYetEnded := x.Before == 0 || row < x.Before
 		return x.Pool == pool && x.From <= row && notYetEnded
 	})
 }
 
 // Within returns a copy of the row with only the parts that belong to one customer, or nil if none do. The copy is
-// only for reading, because it doesn't match the hash chain. If b is nil, Within returns the row itself.
-func (w *Write) Within(b *fsmpb.Belongings) *Write {
-	if b == nil {
+// only for reading, because it doesn't match the hash chain. If owned is nil, Within returns the row itself.
+func (w *Write) Within(owned *fsmpb.Belongings) *Write {
+	if owned == nil {
 		return w
 	}
 	record := w.Proto()
@@ -264,15 +278,15 @@ func (w *Write) Within(b *fsmpb.Belongings) *Write {
 		return nil
 	}
 	location := locationOf(w.Seq, body, o)
-	if !location.actorLocation(w, o).belongsTo(b) {
+	if !location.actorLocation(w, o).belongsTo(owned) {
 		record.Actor, o.ActorName = "", ""
 	}
-	location.dropForeignParts(b, body, o)
+	location.dropForeignParts(owned, body, o)
 	hasOwnItems := len(o.GetBulk().GetOutcomes()) > 0 || len(body.GetPutPools().GetPools()) > 0
-	if !location.belongsTo(b) && !hasOwnItems {
+	if !location.belongsTo(owned) && !hasOwnItems {
 		// The command is not the customer's, so keep only its effects on the customer's seats and accounts.
 		body = nil
-		o = location.effectsOnCustomer(b, o)
+		o = location.effectsOnCustomer(owned, o)
 		if o == nil {
 			return nil
 		}
@@ -284,30 +298,30 @@ func (w *Write) Within(b *fsmpb.Belongings) *Write {
 }
 
 // dropForeignParts removes the batch items and seat changes of other customers from a command and its outcome.
-func (loc *Location) dropForeignParts(b *fsmpb.Belongings, body *fsmpb.Body, o *fsmpb.Outcome) {
+func (loc *Location) dropForeignParts(owned *fsmpb.Belongings, body *fsmpb.Body, o *fsmpb.Outcome) {
 	if bulk := body.GetBulk(); bulk != nil {
-		bulk.Items = filterParts(b, loc, bulk.Items)
+		bulk.Items = filterParts(owned, loc, bulk.Items)
 	}
 	if bulk := o.GetBulk(); bulk != nil {
-		bulk.Outcomes = filterParts(b, loc, bulk.Outcomes)
+		bulk.Outcomes = filterParts(owned, loc, bulk.Outcomes)
 	}
 	if puts := body.GetPutPools(); puts != nil {
-		puts.Pools = filterParts(b, loc, puts.Pools)
+		puts.Pools = filterParts(owned, loc, puts.Pools)
 		if o.Refusal != nil {
 			// The facts may be about another customer's pool.
 			o.Refusal.Facts = nil
 		}
 	}
-	o.SeatChanges = filterParts(b, loc, o.SeatChanges)
+	o.SeatChanges = filterParts(owned, loc, o.SeatChanges)
 }
 
 // effectsOnCustomer reduces an outcome to its changes of the customer's seats and accounts. It returns nil if there are
 // none. The caller has already filtered o.SeatChanges.
-func (loc *Location) effectsOnCustomer(b *fsmpb.Belongings, o *fsmpb.Outcome) *fsmpb.Outcome {
+func (loc *Location) effectsOnCustomer(owned *fsmpb.Belongings, o *fsmpb.Outcome) *fsmpb.Outcome {
 	accounts := &fsmpb.Expired{
-		Dormant:   filterParts(b, loc, o.GetExpired().GetDormant()),
-		Waiting:   filterParts(b, loc, o.GetExpired().GetWaiting()),
-		Activated: filterParts(b, loc, o.GetExpired().GetActivated()),
+		Dormant:   filterParts(owned, loc, o.GetExpired().GetDormant()),
+		Waiting:   filterParts(owned, loc, o.GetExpired().GetWaiting()),
+		Activated: filterParts(owned, loc, o.GetExpired().GetActivated()),
 	}
 	changesAccounts := accounts.SizeVT() > 0 // an empty message has an encoded size of 0
 	if !changesAccounts && len(o.SeatChanges) == 0 {
@@ -321,6 +335,6 @@ func (loc *Location) effectsOnCustomer(b *fsmpb.Belongings, o *fsmpb.Outcome) *f
 }
 
 // filterParts deletes the parts that don't belong to the customer, in place.
-func filterParts[M proto.Message](b *fsmpb.Belongings, at *Location, parts []M) []M {
-	return slices.DeleteFunc(parts, func(m M) bool { return !at.partLocation(m).belongsTo(b) })
+func filterParts[M proto.Message](owned *fsmpb.Belongings, at *Location, parts []M) []M {
+	return slices.DeleteFunc(parts, func(m M) bool { return !at.partLocation(m).belongsTo(owned) })
 }

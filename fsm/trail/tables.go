@@ -18,13 +18,14 @@ type Tables struct {
 
 	// The remaining fields are derived from the rows.
 
-	// RequestIndex maps an actor and request id to the audit row with the outcome.
+	// RequestIndex maps an actor and request id to the number of the request's audit row, so that a retry gets the
+	// same outcome.
 	RequestIndex store.Ordered[string, uint64]
 	// WriteBytes estimates the memory that the audit rows take.
 	WriteBytes uint64
 }
 
-// Each visits all tables and indexes, beginning with those of the packages below.
+// Each visits all tables and indexes, beginning with those of the embedded Tables.
 func (t *Tables) Each(visit func(store.Named)) {
 	t.Tables.Each(visit)
 	visit(store.Primary("writeTable", &t.WriteTable))
