@@ -31,18 +31,26 @@ type commandKind struct {
 	inBulk bool
 	// right is the right that the sender needs. Only root may send a kind that names none.
 	right roles.Right
-	// The remaining fields may be nil. They are set and explained by kindRow's methods requires, minRulesFunc,
-	// checksRevision and recordsDiff, in this order.
+
+	// The remaining fields may be nil.
+
+	// findTarget returns the objects that the sender's scope must cover.
 	findTarget func(*View, *fsmpb.Body) target
-	rules      func(*fsmpb.Body) uint32
-	replaced   func(*tables, *fsmpb.Body) (what string, revision uint64)
-	version    func(t *tables, body *fsmpb.Body, done bool) *fsmpb.Version
+	// rules returns the revision of the state machine's rules that the command needs.
+	rules func(*fsmpb.Body) uint32
+	// replaced describes the object that the command replaces, and returns that object's current revision.
+	replaced func(*tables, *fsmpb.Body) (what string, revision uint64)
+	// version returns the values that the command can change, before it runs or, if done is true, afterwards.
+	version func(t *tables, body *fsmpb.Body, done bool) *fsmpb.Version
 }
+
+// rootOnlyRight is the right of a kind that names none.
+const rootOnlyRight roles.Right = "none"
 
 var commandKinds []*commandKind
 
 // unknownKind is the kind of an empty body. No such body is ever applied, because DecodeBody rejects it.
-var unknownKind = &commandKind{right: "none", decide: func(_ *State, o *fsmpb.Outcome, body *fsmpb.Body) {
+var unknownKind = &commandKind{right: rootOnlyRight, decide: func(_ *State, o *fsmpb.Outcome, body *fsmpb.Body) {
 	o.Refusal = refusals.BadInput(fmt.Errorf("kind %T", body.GetKind()))
 }}
 
@@ -67,7 +75,8 @@ func findKind(body *fsmpb.Body) *commandKind {
 	return unknownKind
 }
 
-// kindRow builds a commandKind from functions that take the command's own message, whose type is C.
+// kindRow builds a commandKind from functions that take the command's own message, whose type is C. register
+// returns a kindRow, and its methods can be chained to set the kind's options.
 type kindRow[C any] struct {
 	*commandKind
 	get func(*fsmpb.Body) *C
@@ -75,7 +84,7 @@ type kindRow[C any] struct {
 
 // registerRaw adds a kind whose handler fills in the outcome itself. handler is nil if there is nothing to decide.
 func registerRaw[S, C any](get func(*fsmpb.Body) *C, handler func(*S, *fsmpb.Outcome, *C)) kindRow[C] {
-	k := &commandKind{matches: func(body *fsmpb.Body) bool { return get(body) != nil }, right: unknownKind.right}
+	k := &commandKind{matches: func(body *fsmpb.Body) bool { return get(body) != nil }, right: rootOnlyRight}
 	if handler != nil {
 		k.decide = func(s *State, o *fsmpb.Outcome, body *fsmpb.Body) { handler(subjectOf[S](s), o, get(body)) }
 	}
@@ -86,7 +95,7 @@ func registerRaw[S, C any](get func(*fsmpb.Body) *C, handler func(*S, *fsmpb.Out
 // register adds a kind whose handler returns a result or a refusal, which is all that most outcomes have.
 // get returns the command's message, or nil for a body of another kind. S is the State of the handler's package.
 func register[S, C any](get func(*fsmpb.Body) *C, handler func(*S, *C) (fsmpb.Result, *fsmpb.Refusal)) kindRow[C] {
-	r := registerRaw[S](get, nil)
+	r := registerRaw[S](get, nil) // the handler is set below
 	r.decide = func(s *State, o *fsmpb.Outcome, body *fsmpb.Body) {
 		o.Result, o.Refusal = handler(subjectOf[S](s), get(body))
 	}
@@ -97,7 +106,8 @@ func register[S, C any](get func(*fsmpb.Body) *C, handler func(*S, *C) (fsmpb.Re
 // State type, and S is one of those types. If S is this package's State, the result is s.
 func subjectOf[S any](s *State) *S {
 	var subject any = s
-	switch any((*S)(nil)).(type) {
+	var wanted *S // only its type matters
+	switch any(wanted).(type) {
 	case *seats.State:
 		subject = s.seats()
 	case *monitoring.State:
@@ -148,8 +158,8 @@ func (r kindRow[C]) minRules(revision uint32) kindRow[C] {
 	return r.minRulesFunc(func(*C) uint32 { return revision })
 }
 
-// checksRevision lets the sender name the revision that they expect to replace (rule E4). replaced
-// describes the object, in words that name no person, and returns its revision or 0.
+// checksRevision lets the sender name the revision of the object that they expect to replace, to detect concurrent
+// edits (rule E4). replaced returns a description of the object, which must name no person, and its revision or 0.
 func (r kindRow[C]) checksRevision(replaced func(*tables, *C) (string, uint64)) kindRow[C] {
 	r.replaced = func(t *tables, body *fsmpb.Body) (string, uint64) { return replaced(t, r.get(body)) }
 	return r

@@ -38,7 +38,7 @@ type noticeCheck struct {
 	// notice is the notification to send, or nil. next is the record to store with it.
 	notice *notices.Notice
 	next   *sentNotice
-	// obsolete is true if the previous notification no longer applies.
+	// obsolete is true if the previous notification no longer applies, so that its record is to be deleted.
 	obsolete bool
 }
 
@@ -46,7 +46,7 @@ type noticeCheck struct {
 func (check noticeCheck) hasWork() bool { return check.notice != nil || check.obsolete }
 
 // reminderStep returns the latest step of reminderDays that has been reached. It returns 0 if the end
-// is too far away or has passed.
+// is too far away or has passed. For example, with 20 days left the step is 30.
 func reminderStep(nowMs, endMs int64) (days uint64) {
 	leftMs := endMs - nowMs
 	for _, step := range reminderDays {
@@ -58,15 +58,17 @@ func reminderStep(nowMs, endMs int64) (days uint64) {
 }
 
 // checkReminder checks whether a reminder of endMs is due. An endMs of 0 means no end. The reminders
-// start again if the end has changed.
+// start again if the end has changed. subject is a record with only its identifying fields, and notice is the
+// reminder to send, still without its dates.
 func (t *tables) checkReminder(subject *sentNotice, endMs int64, notice notices.Notice) noticeCheck {
 	sent, wasSent := t.lastSent(subject)
 	check := noticeCheck{sent: sent}
 	step := reminderStep(t.Now.WallMs, endMs)
+	alreadyReminded := wasSent && sent.EndMs == endMs && sent.Step <= step
 	switch {
 	case step == 0:
 		check.obsolete = wasSent
-	case !wasSent || sent.EndMs != endMs || step < sent.Step:
+	case !alreadyReminded:
 		notice.EndMs = endMs
 		// A part of a day counts as a whole one.
 		daysLeft := (endMs - t.Now.WallMs + base.DayMs - 1) / base.DayMs
@@ -151,17 +153,14 @@ func (t *tables) checkUsage(subject *sentNotice, used, size uint64, notice notic
 	sent, wasSent := t.lastSent(subject)
 	check := noticeCheck{sent: sent}
 	settings := t.Meta.Settings
-	var percent, reachedThreshold uint64
+	var percent uint64
 	if size >= minWarnedSize {
 		percent = used * 100 / size
 	}
-	for _, threshold := range []uint64{settings.WarnPercent, settings.AlarmPercent} {
-		if percent >= threshold {
-			reachedThreshold = max(reachedThreshold, threshold)
-		}
-	}
+	reachedThreshold := t.usageThresholdReached(percent)
+	warnedThreshold := sent.Step // 0 if there was no warning
 	switch {
-	case reachedThreshold > sent.Step: // Step is the threshold of the previous warning, or 0
+	case reachedThreshold > warnedThreshold:
 		notice.Used = used
 		notice.Size = size
 		notice.Percent = reachedThreshold
@@ -179,6 +178,16 @@ func (t *tables) checkUsage(subject *sentNotice, used, size uint64, notice notic
 		check.obsolete = size == 0 || (wellBelow && dayHasPassed)
 	}
 	return check
+}
+
+// usageThresholdReached returns the highest warning threshold that a percentage reaches, or 0 if it reaches none.
+func (t *tables) usageThresholdReached(percent uint64) (reached uint64) {
+	for _, threshold := range []uint64{t.Meta.Settings.WarnPercent, t.Meta.Settings.AlarmPercent} {
+		if percent >= threshold {
+			reached = max(reached, threshold)
+		}
+	}
+	return reached
 }
 
 // noUsageWarningDue is the result for a pool or area that has ended or is gone. Any earlier warning is obsolete.
@@ -214,7 +223,7 @@ func (t *tables) checkPoolUsage(name string) noticeCheck {
 		Contract: p.Contract,
 		Address:  t.ContractContact(p.Contract),
 		Pool:     name,
-		Product:  p.Stock.GetUnits(),
+		Product:  p.Stock.GetUnits(), // empty unless the pool counts units rather than seats
 	})
 }
 
@@ -229,15 +238,16 @@ func (t *tables) checkPoolShrinking(name string) noticeCheck {
 				Address:    t.ContractContact(shrinking.Contract),
 				Pool:       name,
 				Product:    shrinking.Line,
-				Size:       shrinking.From,
-				Allocation: shrinking.To,
+				Size:       shrinking.From, // the seats before
+				Allocation: shrinking.To,   // the seats afterwards
 			})
 		}
 	}
 	return t.noReminderDue(subject)
 }
 
-// checkAreaUsage checks how much of an area's allocation its active accounts use.
+// checkAreaUsage checks how much of an area's allocation its active accounts use. An area is a class of named users in
+// an instance of an application, and serial identifies the instance.
 func (t *tables) checkAreaUsage(serial uint64, area string) noticeCheck {
 	subject := &sentNotice{Kind: notices.AreaFilling, Serial: serial, Area: area}
 	i, ok := t.InstanceTable.Get(serial)
@@ -248,7 +258,7 @@ func (t *tables) checkAreaUsage(serial uint64, area string) noticeCheck {
 	if notice.Active > notice.Allocation && t.Meta.Rules >= rules.Revision2 {
 		return noticeCheck{} // checkAreaExcess reports this case
 	}
-	// Warn before the overdraft is used, because the vendor bills it.
+	// notice.Allocation may include an overdraft. Leave that out, to warn before the vendor bills for it.
 	notice.Allocation = min(notice.Allocation, i.Allocation.Get(area))
 	return t.checkUsage(subject, notice.Active, notice.Allocation, *notice)
 }
@@ -276,16 +286,18 @@ func (t *tables) checkAreaExcess(serial uint64, area string) noticeCheck {
 // checkNodeLost checks for a notification to the operators about an unreachable node. sinceMs is 0 if
 // the node is reachable.
 func (t *tables) checkNodeLost(node string, sinceMs int64) noticeCheck {
-	sent, wasSent := t.lastSent(&sentNotice{Kind: notices.NodeLost, Name: node})
-	check := noticeCheck{sent: sent, obsolete: wasSent && sinceMs == 0}
-	if !wasSent && sinceMs != 0 {
+	subject := &sentNotice{Kind: notices.NodeLost, Name: node}
+	sent, wasSent := t.lastSent(subject)
+	reachable := sinceMs == 0
+	check := noticeCheck{sent: sent, obsolete: wasSent && reachable}
+	if !wasSent && !reachable {
 		check.notice = &notices.Notice{
 			Kind:    notices.NodeLost,
 			Node:    node,
 			SinceMs: sinceMs,
 			Address: t.Meta.Settings.OperatorAddress,
 		}
-		check.next = sent
+		check.next = subject
 	}
 	return check
 }
@@ -304,7 +316,8 @@ func (t *tables) checkCertificateExpiry(node string, endMs int64) noticeCheck {
 // checkOffer checks for a notification that seats are now offered to a ticket, which is a queued request (rule Q2).
 // Only pools with MailOffers send it.
 func (t *tables) checkOffer(id uint64) noticeCheck {
-	sent, wasSent := t.lastSent(&sentNotice{Kind: notices.SeatsOffered, Serial: id})
+	subject := &sentNotice{Kind: notices.SeatsOffered, Serial: id}
+	sent, wasSent := t.lastSent(subject)
 	ticket, exists := t.TicketTable.Get(id)
 	check := noticeCheck{sent: sent, obsolete: wasSent && !exists}
 	if !exists || wasSent || !ticket.Offered {
@@ -323,7 +336,7 @@ func (t *tables) checkOffer(id uint64) noticeCheck {
 			Ticket:   id,
 			EndMs:    ticket.EndsMs + t.Now.PauseMs, // converts the lease clock to the wall clock
 		}
-		check.next = sent
+		check.next = subject
 	}
 	return check
 }

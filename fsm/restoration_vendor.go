@@ -72,7 +72,7 @@ func (s *State) reindexVendors() error {
 			len(vendors), contracts.MaxVendors)
 	}
 	for _, vendor := range vendors {
-		if s.VendorNameRefusal(vendor.Name, vendor) != nil {
+		if nameTaken := s.VendorNameRefusal(vendor.Name, vendor) != nil; nameTaken {
 			return fmt.Errorf("the name %s belongs to different vendors in the cluster and in the backup; "+
 				"restore the backup into a cluster without vendors", vendor.Name)
 		}
@@ -90,19 +90,25 @@ func (s *State) reindexVendors() error {
 // mergeShelf drops the backup's shelved contracts that the merged keys don't verify. It then shelves the cluster's
 // present contracts of each vendor that is removed after the merge.
 func (s *State) mergeShelf(present *View) {
-	store.DeleteRows(&s.Checksum, s.ShelfTable, func(shelved *contracts.Shelved) bool {
-		// Rebuilding a contract from its stored record verifies its signature again. Key returns the contract's id
-		// with its vendor, so it changes if the signer now belongs to another vendor.
-		_, record := shelved.Contract.Message(nil)
-		c, err := s.contracts().ContractFromRecord(record.(*fsmpb.ContractRecord))
-		return err != nil || c.Key() != shelved.Contract.Key()
-	})
+	store.DeleteRows(&s.Checksum, s.ShelfTable, s.shelvedFailsVerification)
 	for _, c := range present.contractsAndShelved() {
 		vendorRemoved := s.VendorRemovedRefusal(c.Vendor) != nil
 		if vendorRemoved {
 			s.contracts().ShelveContract(c)
 		}
 	}
+}
+
+// shelvedFailsVerification reports whether a shelved contract is no longer signed by a key of its own vendor.
+func (s *State) shelvedFailsVerification(shelved *contracts.Shelved) bool {
+	// Rebuilding a contract from its snapshot record verifies the signature, and looks up the signer's vendor.
+	_, record := shelved.Contract.Message(nil)
+	rebuilt, err := s.contracts().ContractFromRecord(record.(*fsmpb.ContractRecord))
+	if err != nil {
+		return true
+	}
+	vendorChanged := rebuilt.Key() != shelved.Contract.Key() // Key is the table key: the vendor and the contract's id
+	return vendorChanged
 }
 
 // contractsAndShelved returns all contracts, including those of removed vendors.

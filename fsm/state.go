@@ -13,6 +13,7 @@ import (
 // State is the state machine. It is not safe for concurrent use; readers use a View.
 type State struct {
 	tables
+	// Current describes the command that is being applied.
 	base.Current
 	// seatState applies the commands of package seats, and points to the two fields above. The other packages' States
 	// are built for each call, but seatState is kept because it collects data during a command.
@@ -24,7 +25,7 @@ type State struct {
 // New returns the empty state that every log starts from.
 func New() *State {
 	s := new(State)
-	s.Init(s.Each)
+	s.Init(s.Each) // creates each table
 	s.linkSeats()
 	return s
 }
@@ -32,7 +33,7 @@ func New() *State {
 // linkSeats points seatState to the tables and the current command of s.
 func (s *State) linkSeats() { s.seatState = seats.State{Tables: &s.Tables, Current: &s.Current} }
 
-// These methods return the parts of the state machine that apply each subject's commands.
+// These methods return the parts of the state machine that apply the commands of each package.
 
 func (s *State) base() *base.State { return s.BaseState(&s.Current) }
 
@@ -51,11 +52,11 @@ func (s *State) seats() *seats.State { return &s.seatState }
 // View returns an immutable view of the current state, in constant time.
 func (s *State) View() *View {
 	v := &View{tables: s.tables}
-	v.Detach(v.Each)
+	v.Detach(v.Each) // makes each table independent of later changes to s
 	return v
 }
 
-// Waits returns the waiting times of the tickets that got an offer in the last entry, in wall clock
+// Waits returns the waiting times of the tickets that got an offer in the last log entry, in wall clock
 // milliseconds. It is meant for metrics. The result is valid until the next entry and is not part
 // of snapshots.
 func (s *State) Waits() []int64 {

@@ -48,7 +48,8 @@ func (t *tables) vendorInUse(vendor *contracts.VendorRow, vendorContracts []*con
 			return refusals.New(refusals.VendorInUse,
 				"vendor", vendor.Name, "contract", name, "what", "pool", "which", pools[0].Name)
 		}
-		instances := store.RowsOwned(t.InstanceTable, t.InstancesByContract, []string{c.Key()}, 0, 1)
+		const fromStart, limit = 0, 1
+		instances := store.RowsOwned(t.InstanceTable, t.InstancesByContract, []string{c.Key()}, fromStart, limit)
 		if len(instances) > 0 {
 			return refusals.New(refusals.VendorInUse,
 				"vendor", vendor.Name, "contract", name, "what", "instance", "which", instances[0].Serial)
@@ -58,13 +59,14 @@ func (t *tables) vendorInUse(vendor *contracts.VendorRow, vendorContracts []*con
 }
 
 // dropContract deletes a contract without pools and instances, together with its license requests,
-// quotas and contact address.
+// quotas, contact address and the records of its notifications.
 func (s *State) dropContract(c *contracts.Contract) {
 	open, closed := s.LicenseRequestsOf(c.Key())
 	for _, r := range slices.Concat(open, closed) {
 		s.accounts().DropLicenseRequest(r)
 	}
-	store.DeleteWithPrefix(&s.Checksum, s.ShareTable, store.NameKey(c.Key(), ""))
+	contractPrefix := store.NameKey(c.Key(), "")
+	store.DeleteWithPrefix(&s.Checksum, s.ShareTable, contractPrefix) // the quotas
 	s.ContactTable.Delete(&s.Checksum, c.Key())
 	for _, kind := range []notices.NoticeKind{notices.ContractExpires, notices.GraceBegun, notices.ContractOver} {
 		sent := &sentNotice{Kind: kind, Name: c.Key()}

@@ -8,17 +8,19 @@ import (
 // MaxRejected is the maximum number of rows that a refused import lists.
 const MaxRejected = 1000
 
-// ImportAccounts creates all accounts of a list, or none (rule A2).
+// ImportAccounts creates all accounts of a list, or none (rule A2). The list is in the command, or was uploaded
+// beforehand (staged). If rows are rejected, it returns both a refusal and a result that lists them.
 func (s *State) ImportAccounts(cmd *fsmpb.ImportAccounts) (fsmpb.Result, *fsmpb.Refusal) {
 	i, refusal := s.managedInstanceInForce(cmd.Serial)
 	if refusal != nil {
 		return nil, refusal
 	}
 	list, refusal := s.accountList(cmd.Serial, cmd.Accounts, cmd.Staged)
-	if refusal == nil {
-		refusal = s.checkAccountQuota(i, nil, list...)
-	}
 	if refusal != nil {
+		return nil, refusal
+	}
+	var noRenames []renaming
+	if refusal := s.checkAccountQuota(i, noRenames, list...); refusal != nil {
 		return nil, refusal
 	}
 	summary := &fsmpb.ImportDone{Serial: i.Serial}
@@ -30,7 +32,7 @@ func (s *State) ImportAccounts(cmd *fsmpb.ImportAccounts) (fsmpb.Result, *fsmpb.
 	}
 	for _, entry := range list {
 		if earlier, taken := s.AccountTable.Get(AccountKey(i.Serial, entry.Name)); taken {
-			// The name belongs to another person's blocked account, so replace it (rule A3).
+			// rejectRows accepts a taken name only if it belongs to another person's blocked account (rule A3).
 			s.removeAccount(i, earlier)
 		}
 		created := s.NewAccount(i, entry.Name, entry.Area, blockedIf(entry.Blocked))
@@ -47,10 +49,10 @@ func (s *State) ImportAccounts(cmd *fsmpb.ImportAccounts) (fsmpb.Result, *fsmpb.
 
 // rejectRows records in summary every row that can't be imported. Earlier rows get the free licenses first.
 func (s *State) rejectRows(i *Instance, list []*fsmpb.ListedAccount, summary *fsmpb.ImportDone) {
-	// Use these maps for lookups only. Their iteration order is not deterministic (rule D1).
+	// Use seen and licensesTaken for lookups only. Their iteration order is not deterministic (rule D1).
 	seen := s.newIdentities(len(list))
 	licensesTaken := make(map[string]uint64)
-	ceilings := s.ceilings(i)
+	ceilings := s.ceilings(i) // how many active users each area (class of users) may have
 	for index, entry := range list {
 		var code refusals.Code
 		duplicate := seen.addAndCheckDuplicate(entry)
@@ -61,8 +63,8 @@ func (s *State) rejectRows(i *Instance, list []*fsmpb.ListedAccount, summary *fs
 			code = refusals.AccountExists
 		case duplicate:
 			code = refusals.AccountTwice
-		case entry.Blocked || s.blockRefusal(i, &Account{Name: entry.Name}) != nil:
-			// The account takes no license.
+		case entry.Blocked || s.isNameOfBlockedPerson(i, entry.Name):
+			// The account will be created as blocked, and so takes no license.
 		case licensesTaken[entry.Area] >= s.freeWithin(ceilings, i, entry.Area):
 			code = refusals.SeatLimitReached
 			s.beginEpisode(i, entry.Area, code) // notifies the contact address that the area is full
@@ -77,4 +79,9 @@ func (s *State) rejectRows(i *Instance, list []*fsmpb.ListedAccount, summary *fs
 			}
 		}
 	}
+}
+
+// isNameOfBlockedPerson reports whether a new account with the given name would belong to a person who is blocked.
+func (t *Tables) isNameOfBlockedPerson(i *Instance, name string) bool {
+	return t.blockRefusal(i, &Account{Name: name}) != nil
 }

@@ -27,8 +27,8 @@ func (s *State) LoadInstance(r *fsmpb.InstanceRecord) error {
 	return nil
 }
 
-// LoadAccount validates and stores an account from a snapshot. If its instance has been removed, the account is marked
-// for deletion in Orphans.
+// LoadAccount validates and stores an account from a snapshot. If its instance has been removed, the instance is
+// listed in Orphans, so that its accounts are deleted later.
 func (s *State) LoadAccount(r *fsmpb.AccountRecord) error {
 	a := AccountFromProto(r)
 	if err := CheckAccountName("name", a.Name); err != nil {
@@ -38,9 +38,10 @@ func (s *State) LoadAccount(r *fsmpb.AccountRecord) error {
 		return store.Damaged(fmt.Errorf("user %s of instance %d has the same id as another user", a.Name, a.Serial))
 	}
 	knownReason := NotBlocked <= a.Blocked && a.Blocked <= BlockedAsDormant
-	// Every blocked account has a position in the waiting order, and no active one has.
-	validPosition := a.Active() == (a.BlockedSeq == 0)
-	if !knownReason || !validPosition {
+	// BlockedSeq is a position in the order of waiting for a license. Every blocked account has one, and no active one.
+	isBlocked := !a.Active()
+	hasPosition := a.BlockedSeq != 0
+	if !knownReason || isBlocked != hasPosition {
 		err := fmt.Errorf("user %s of instance %d: blocked %d, %d", a.Name, a.Serial, a.Blocked, a.BlockedSeq)
 		return store.Damaged(err)
 	}
@@ -49,6 +50,7 @@ func (s *State) LoadAccount(r *fsmpb.AccountRecord) error {
 	case refusal != nil && refusals.Code(refusal.Code) == refusals.InstanceRemoved:
 		s.Orphans.Set(a.Serial, true)
 	case refusal != nil || i.KeepsOwnAccounts || !i.Allocation.Has(a.Area):
+		// The instance never existed, or manages its users itself, or lacks the account's area (its class of users).
 		return store.Damaged(fmt.Errorf("user %s is not valid for instance %d", a.Name, a.Serial))
 	default:
 		s.addAccountCounts(i, CountsOf(a))

@@ -11,14 +11,18 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// A review is deferred work on an instance, which an Expire command carries out. It gives free licenses to waiting
-// users (rule A11). It also drops the outdated user counts of senders, which are copies of the application, if they
-// have stopped reporting (rule I13). Other commands only schedule a review, so that their own work stays bounded.
+// A review is deferred work on an instance. Commands only schedule it, so that their own work stays bounded, and an
+// Expire command carries it out. A review has two tasks:
+//   - It gives free licenses to waiting users (rule A11).
+//   - It drops outdated user counts. Several copies of an application (senders) can report counts for one instance.
+//     If they disagree, the count of a sender that doesn't report again expires (rule I13).
 //
-// A group is a list of contracts whose named-user licenses add up (rule I8).
+// A group is a list of contracts whose named-user licenses add up (rule I8). Its leading contract is the current one
+// that ends last.
 
 func (i *Instance) reviewDeadline() base.Deadline { return base.Deadline{Ms: i.reviewMs, ID: i.Serial} }
 
+// indexReview updates the indexes for an instance's next review. reviewMs is its time, or 0 if none is scheduled.
 func (t *Tables) indexReview(i *Instance) {
 	store.UpdateIndex(&t.reviewsDue, store.AddIf(i.reviewMs != 0), i.reviewDeadline())
 	t.indexReviewCandidate(i)
@@ -29,10 +33,20 @@ func (t *Tables) indexReview(i *Instance) {
 func (t *Tables) indexReviewCandidate(i *Instance) {
 	counts, _ := t.AccountCounts.Get(i.Serial)
 	pending := i.reviewMs != 0 || i.sendersDiffer()
-	if !pending && len(counts.Blocked) > 0 { // waiting users count as blocked
-		pending = t.hasAccountsWith(i.Serial, QueuedIn)
+	if !pending && len(counts.Blocked) > 0 { // waiting users are blocked, so there are none otherwise
+		pending = t.hasUsersAwaitingLicense(i)
 	}
 	store.UpdateIndex(&t.reviewCandidates, store.AddIf(pending), store.OwnedID{Owner: i.Contract, ID: i.Serial})
+}
+
+func (t *Tables) hasUsersAwaitingLicense(i *Instance) bool {
+	return t.hasAccountsWith(i.Serial, QueuedIn)
+}
+
+// instancesInIndex returns all instances that an index lists for some contracts.
+func (t *Tables) instancesInIndex(index store.Index[store.OwnedID], contracts ...string) []*Instance {
+	const fromStart, noLimit = 0, math.MaxInt
+	return store.RowsOwned(t.InstanceTable, index, contracts, fromStart, noLimit)
 }
 
 // NextReview returns the wall time at which ReviewInstances next has work to do, or false if it has none.
@@ -49,14 +63,14 @@ func (s *State) ReviewGroup(contract string) {
 	}
 }
 
-// ScheduleReviews runs at the end of a command, for the groups whose users, limits or contracts it has changed.
+// ScheduleReviews runs at the end of a command. It reschedules the reviews in the groups whose users, limits or
+// contracts the command has changed, which RecountedContracts lists.
 func (s *State) ScheduleReviews() {
 	if s.reviewCandidates.Keys.Len() == 0 || !s.Follows(rules.ProvidersAssignAreas) {
 		return
 	}
 	for _, changed := range s.RecountedContracts {
-		instances := store.RowsOwned(s.InstanceTable, s.reviewCandidates, []string{changed.Contract}, 0, math.MaxInt)
-		for _, i := range instances {
+		for _, i := range s.instancesInIndex(s.reviewCandidates, changed.Contract) {
 			s.scheduleReview(i)
 		}
 	}
@@ -85,19 +99,20 @@ func (t *Tables) reviewTimes(i *Instance) (times []int64) {
 			times = append(times, report.ExpiresMs+t.Now.PauseMs) // converts the lease clock to wall time
 		}
 	}
-	if !t.hasAccountsWith(i.Serial, QueuedIn) {
+	if !t.hasUsersAwaitingLicense(i) {
 		return times
 	}
 	group := t.GroupOf(i.Contract)
 	// Waiting users can get licenses when the contract starts, or now if some are free.
 	startMs := group.Leading(t.Now).StartMs()
-	startsLater := startMs > t.Now.WallMs
-	if startsLater || len(t.nextInQueue(i, 1)) > 0 {
-		times = append(times, max(startMs, t.Now.WallMs))
+	if startMs > t.Now.WallMs {
+		times = append(times, startMs)
+	} else if canActivateUser := len(t.nextInQueue(i, 1)) > 0; canActivateUser {
+		times = append(times, t.Now.WallMs)
 	}
 	// An instance that got permission to add a user was promised a license. If it doesn't add the user, that license
 	// becomes free after promiseMs.
-	for _, other := range store.RowsOwned(t.InstanceTable, t.withPromises, group.Keys(), 0, math.MaxInt) {
+	for _, other := range t.instancesInIndex(t.withPromises, group.Keys()...) {
 		if len(t.promisedCounts(other)) > 0 {
 			times = append(times, other.PromisedMs+promiseMs)
 		}
@@ -110,7 +125,7 @@ func (t *Tables) nextInQueue(i *Instance, limit int) (list []*Account) {
 	if !t.GroupOf(i.Contract).Leading(t.Now).InForce(t.Now) {
 		return nil
 	}
-	ceilings := t.ceilings(i)
+	ceilings := t.ceilings(i) // how many active users each area (class of users) may have
 	for _, area := range ceilings {
 		free := int(t.freeWithin(ceilings, i, area.Name)) //nolint:gosec // G115: at most MaxQuantity
 		queue := t.FindAccounts(i.Serial, QueuedIn, area.Name, 0)
@@ -128,7 +143,7 @@ func (s *State) ReviewInstances(done *fsmpb.Expired) {
 		}
 		i, _ := s.InstanceTable.Get(due.ID)
 		i = s.dropSilentSenders(i)
-		activated := &fsmpb.DormantAccounts{Serial: i.Serial}
+		activated := &fsmpb.DormantAccounts{Serial: i.Serial} // this type serves here as a plain list of names
 		for _, a := range s.nextInQueue(i, budget) {
 			s.changeAccount(i, a, a.Area, NotBlocked)
 			activated.Names = append(activated.Names, a.Name)
@@ -137,6 +152,6 @@ func (s *State) ReviewInstances(done *fsmpb.Expired) {
 			done.Activated = append(done.Activated, activated)
 		}
 		s.scheduleReview(i)
-		budget -= max(len(activated.Names), 1)
+		budget -= max(len(activated.Names), 1) // a review that activates nobody is work too
 	}
 }

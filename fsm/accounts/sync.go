@@ -12,6 +12,9 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
+// An account is a named user of an instance, and belongs to an area, which is a class of users with its own licenses.
+// An active account takes a license, and a blocked one doesn't. A dormant account is blocked for not logging in.
+
 // The possible results of a sync for one account.
 const (
 	syncUnchanged      = fsmpb.SyncResult_SYNC_RESULT_UNCHANGED
@@ -50,7 +53,7 @@ func (s *State) SyncAccounts(cmd *fsmpb.SyncAccounts) (fsmpb.Result, *fsmpb.Refu
 	}
 	// All checks have passed, and the changes begin here.
 	renamed := run.applyRenames()
-	run.reassignNames()
+	run.reassignNames() // handles the names that now belong to another person
 	run.apply()
 	s.storeExternalIDs(i, list)
 	s.commitStaging(i.Serial, cmd.Staged)
@@ -116,14 +119,14 @@ type syncRun struct {
 	ceilings base.Quantities
 	// results holds a SyncResult for each entry of list.
 	results []byte
-	// waiting holds the listed accounts that the limit or an earlier sync blocked.
+	// waiting holds the listed accounts that were blocked for lack of a license, or were missing in an earlier sync.
 	waiting []waitingEntry
 	// moving holds the indexes in list of the active accounts that change area.
 	moving []int
 	// newcomers holds the indexes in list of the entries that have no account yet.
 	newcomers []int
-	// missing holds the accounts to block because they are not in the list. It includes dormant
-	// ones and those that wait after a trial, which could otherwise get a license back.
+	// missing holds the accounts to block because they are not in the list. Besides active accounts, it includes those
+	// that could otherwise get a license back: dormant ones, and those that have been waiting since a trial ended.
 	missing []*Account
 	renamed []renaming
 	// fullAreas holds the areas in which somebody got no license, without duplicates.
@@ -132,7 +135,8 @@ type syncRun struct {
 	vacatedAreas []string
 }
 
-// waitingEntry is an account that waits for a license, with its index in the list and its BlockedSeq.
+// waitingEntry is an account that waits for a license, with its index in the list. seq is its BlockedSeq, which is
+// lower for those who have waited longer.
 type waitingEntry struct {
 	index int
 	seq   uint64
@@ -199,8 +203,12 @@ func (r *syncRun) apply() {
 	for _, index := range r.newcomers {
 		r.createAccount(index)
 	}
-	// An episode is a period in which an area denies users, and triggers one notification. Update episodes from the
-	// final result, so that a license that was only briefly free does not end one.
+	r.updateEpisodes()
+}
+
+// updateEpisodes ends and begins episodes. An episode is a period in which an area denies users, and triggers one
+// notification. This step comes last, so that a license that was only briefly free does not end an episode.
+func (r *syncRun) updateEpisodes() {
 	for _, area := range r.vacatedAreas {
 		r.state.EndEpisode(r.instance, area)
 	}
@@ -223,7 +231,7 @@ func (r *syncRun) findAccount(index int) (*Account, bool) {
 func (r *syncRun) noteShortage(area string) { lists.AddOnce(&r.fullAreas, area) }
 
 // classify handles a list entry at once if it needs no license. Otherwise it adds the entry to waiting,
-// moving or newcomers.
+// moving or newcomers. A blocked account takes no license, so it moves to its listed area at once.
 func (r *syncRun) classify(index int) {
 	a, exists := r.findAccount(index)
 	area := r.list[index].Area
@@ -286,7 +294,7 @@ func (r *syncRun) createAccount(index int) {
 	reason := NotBlocked
 	result := syncCreatedActive
 	switch {
-	case r.state.blockRefusal(r.instance, &Account{Name: entry.Name}) != nil:
+	case r.state.isNameOfBlockedPerson(r.instance, entry.Name):
 		reason = BlockedByAdmin
 		result = syncAdminBlocked
 	case r.state.freeWithin(r.ceilings, r.instance, entry.Area) == 0:

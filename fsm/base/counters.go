@@ -8,10 +8,11 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// Counters holds the id counters, which only grow, and the audit chain. They change with most
-// commands, so Digest hashes them directly and not as a row.
+// Counters holds the id counters, which only grow, and a few other single values of the state. They change with most
+// commands, so they are not part of the running checksum of rows. Digest hashes them when it is called.
 type Counters struct {
 	// These are the last ids that were issued. LastSerial numbers instances, and LastWrite numbers audit rows.
+	// LastBlock numbers the blocked named users, in the order in which they wait for a license.
 	LastSerial         uint64
 	LastWrite          uint64
 	LastLease          uint64
@@ -27,10 +28,11 @@ type Counters struct {
 	LastPosted uint64
 	// UsageFrom is the first hour from which the usage rows are complete.
 	UsageFrom int64
-	// RememberUntil is a time on the lease clock. Outcomes don't expire by age before it.
+	// RememberUntil keeps the outcomes of commands from expiring after an outage or a clock jump, so that retries still
+	// find them. It is in milliseconds on the lease clock, which stops while the cluster has no leader.
 	RememberUntil int64
-	// Chain is the chain value after the last audit row. ChainBase is the value before the oldest
-	// row in the state.
+	// The audit rows form a hash chain. Chain is the hash after the last row, and ChainBase is the hash before the
+	// oldest row that the state still has.
 	Chain, ChainBase [sha256.Size]byte
 }
 
@@ -80,7 +82,8 @@ func (c *Counters) Load(r *fsmpb.CountersRecord) error {
 	return nil
 }
 
-// IDCounters returns pointers to all id counters except LastWrite, because audit rows are numbered without gaps.
+// IDCounters returns pointers to the id counters, so that a restore can advance them past ids that may be in use.
+// It leaves out LastWrite, because audit rows are numbered without gaps.
 func (c *Counters) IDCounters() []*uint64 {
 	return []*uint64{
 		&c.LastSerial, &c.LastLease, &c.LastTicket, &c.LastBlock, &c.LastLicenseRequest,

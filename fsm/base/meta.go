@@ -22,7 +22,7 @@ type Meta struct {
 	Successors []successor
 	Settings   Settings
 	Prices     Quantities
-	// Rules is the revision of the rules that the cluster has adopted.
+	// Rules is the revision of the state machine's behaviour (see package rules) that the cluster has adopted.
 	Rules uint32
 	// Setback is the last report that the cluster went back to an older copy of its data, or nil. It is unrelated to
 	// ClockSetbacks.
@@ -33,7 +33,7 @@ type Meta struct {
 	DetailedMs int64
 	// Erasure is the progress of erasing people's names and old history. It is nil before the first erasure.
 	Erasure *fsmpb.Erasure
-	// ClockSetbacks lists the most recent setbacks of the wall clock.
+	// ClockSetbacks lists the most recent occasions on which the wall clock was set back.
 	ClockSetbacks ClockSetbacks
 	// Forgotten describes the leases and tickets that a restore or a recovery has lost, or is nil (rule K14).
 	Forgotten *fsmpb.Forgotten
@@ -113,7 +113,7 @@ func (t *Tables) ClusterID() string { return t.Meta.ClusterID }
 // Rules returns the revision of the rules that the cluster has adopted.
 func (t *Tables) Rules() uint32 { return t.Meta.Rules }
 
-// Follows reports whether the cluster has adopted a change.
+// Follows reports whether the cluster has adopted the revision of the rules that introduced a change.
 func (t *Tables) Follows(change rules.Change) bool { return change.In(t.Meta.Rules) }
 
 // NoteSetback records a client's report that the cluster continued from an older copy of its data.
@@ -131,8 +131,8 @@ func (s *State) NoteSetback(_ *fsmpb.Outcome, cmd *fsmpb.NoteSetback) {
 // Setback returns the last report that the cluster went back to an older state, or nil.
 func (t *Tables) Setback() *fsmpb.Setback { return t.Meta.Setback }
 
-// BeginErasure starts or continues the search for names to erase. searched is the last audit row that needs no
-// further search.
+// BeginErasure starts or continues the search of the audit trail for names to erase. searched is the last audit row
+// that needs no further search. Index and WallMs, which say when the previous erasure finished, are kept.
 func (s *State) BeginErasure(searched uint64) {
 	last := s.Meta.Erasure
 	s.SetErasure(&fsmpb.Erasure{

@@ -13,7 +13,8 @@ import (
 // MaxVendorKeys is the maximum number of one vendor's keys, including revoked ones, which are never forgotten.
 const MaxVendorKeys = 64
 
-// VendorKey is a public key that verifies contracts (rule C2).
+// VendorKey is a public key that verifies contracts (rule C2). A vendor adds and revokes keys with key rotation
+// records (signed.Statement), which are documents that one of its existing keys has signed.
 type VendorKey struct {
 	Key ed25519.PublicKey
 	// Name, AddedMs, AddedBy and AddedWith are empty for an initial key, which no key rotation record added.
@@ -22,9 +23,9 @@ type VendorKey struct {
 	// submitted the records. AddedWith and RevokedWith are the ids of the keys that signed them.
 	AddedMs, RevokedMs                         int64
 	AddedBy, AddedWith, RevokedBy, RevokedWith string
-	// Limits is the key rotation record that limits the key, and Limited is its parsed form. Both are empty for an
-	// unlimited key.
-	Limits  string
+	// Limits is the text of the key rotation record that restricts what the key may sign, or "" for an unlimited key.
+	Limits string
+	// Limited is the parsed form of Limits, or nil for an unlimited key.
 	Limited *signed.Statement
 	// Endorsements are the key rotation records in which other keys add this one, oldest first (rule C9).
 	Endorsements []string
@@ -75,6 +76,7 @@ func VendorKeyFromProto(p *fsmpb.VendorKeyRecord) VendorKey {
 		Limits:       p.GetLimits(),
 		Endorsements: p.GetEndorsements(),
 	}
+	// An unlimited key has no record to parse, so this fails and leaves Limited nil.
 	if s, err := signed.ReadStatement(k.Limits); err == nil {
 		k.Limited = s
 	}
@@ -120,8 +122,8 @@ func (keys VendorKeys) PublicKeys() []ed25519.PublicKey {
 	return lists.Map(keys, func(k VendorKey) ed25519.PublicKey { return k.Key })
 }
 
-// VendorKeysFromRecord reads the keys from either form of the meta record: bare initial keys, or
-// full key records.
+// VendorKeysFromRecord reads the keys from either form of the meta record: bare initial keys (VendorKeys), or
+// full records of all keys (ChangedVendorKeys).
 func VendorKeysFromRecord(r *fsmpb.MetaRecord) (VendorKeys, error) {
 	if len(r.ChangedVendorKeys) == 0 {
 		return InitialVendorKeys(r.VendorKeys)
@@ -129,6 +131,7 @@ func VendorKeysFromRecord(r *fsmpb.MetaRecord) (VendorKeys, error) {
 	if len(r.VendorKeys) > 0 {
 		return nil, errors.New("they are stored in two formats at once")
 	}
+	// PublicKeys serves only to check the keys' lengths.
 	_, err := PublicKeys(lists.Map(r.ChangedVendorKeys, (*fsmpb.VendorKeyRecord).GetKey))
 	return lists.Map(r.ChangedVendorKeys, VendorKeyFromProto), err
 }

@@ -59,22 +59,23 @@ func WebhookFromProto(r *fsmpb.WebhookRecord) *Webhook {
 }
 
 // Revision returns a number that changes whenever the webhook is replaced, or store.AbsentRevision for a nil
-// webhook. It covers ChangedMs instead of the URL's secret path, because an auditor could otherwise test
-// guesses of the path against it.
+// webhook. The number is a hash of the webhook's record.
 func (w *Webhook) Revision() uint64 {
 	if w == nil {
 		return store.AbsentRevision
 	}
 	r := w.Proto()
+	// Leave out the URL's secret path, or an auditor could test guesses against the hash. A new path still changes the
+	// hash, through ChangedMs.
 	r.Url = HostsOnly(w.URL)
-	r.EndedMs = 0
+	r.EndedMs = 0 // being disabled doesn't count as being replaced
 	return store.RevisionOf(r)
 }
 
 // receives reports whether the webhook should receive the notification.
 func (w *Webhook) receives(n *Notice) bool {
 	if n.Kind == NoticeTest || n.Webhook != "" {
-		// Such a notification goes only to the webhook that it names, even if that webhook is disabled.
+		// A test or an addressed notification goes only to the webhook that it names, even a disabled one.
 		return n.Webhook == w.Name
 	}
 	if w.EndedMs != 0 {
@@ -101,7 +102,7 @@ func checkURL(text string) error {
 	return nil
 }
 
-// checkKinds checks only the form of the kinds. The API checks that they exist, because a newer
+// checkKinds checks only the form of the kinds, which must be sorted. The API checks that they exist, because a newer
 // build knows more kinds and replicas must all agree.
 func checkKinds(kinds []NoticeKind) error {
 	if len(kinds) > maxWebhookKinds {
@@ -163,7 +164,7 @@ func (s *State) updateWebhookAfterAttempt(name string, cmd *fsmpb.NoteDelivery) 
 	}
 	w := store.Edit(old)
 	enabled := old.EndedMs == 0
-	unsubscribedURL := cmd.Gone
+	unsubscribedURL := cmd.Gone // empty unless the receiver answered that it wants no more
 	switch {
 	case enabled && unsubscribedURL == old.URL:
 		w.EndedMs = s.Now.WallMs
@@ -188,7 +189,7 @@ func (s *State) LoadWebhook(r *fsmpb.WebhookRecord) error {
 // Webhooks returns all webhooks, sorted by name. There are at most MaxWebhooks.
 func (t *Tables) Webhooks() []*Webhook { return t.WebhookTable.Rows.Values() }
 
-// WithheldPath replaces the secret part of a webhook's URL.
+// WithheldPath replaces the secret part of a webhook's URL in a backup.
 const WithheldPath = "/withheld-from-backup"
 
 // Withheld reports whether the webhook was restored from a backup without its full URL.
@@ -206,4 +207,7 @@ func (s *State) webhookResult(w *Webhook) *fsmpb.Outcome_Webhook {
 
 // HostsOnly cuts each https URL in a text down to its host. The rest of a webhook's URL is secret,
 // because anybody who knows it can post there.
-func HostsOnly(text string) string { return base.URLWithPath.ReplaceAllString(text, "$1") }
+func HostsOnly(text string) string {
+	const schemeAndHost = "$1"
+	return base.URLWithPath.ReplaceAllString(text, schemeAndHost)
+}

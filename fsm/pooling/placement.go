@@ -30,8 +30,9 @@ type placement struct {
 	delivering bool
 }
 
-// newPlacement returns a placement whose order inherits the expiry and the setting Fixed from the contract's existing
-// pools. For example, a product that is added to a monthly subscription then expires with the other products.
+// newPlacement returns a placement for a contract. If the vendor has restricted one of the contract's pools, by making
+// it Fixed or by ordering an expiry, new pools get the same restrictions. For example, a product that is added to a
+// monthly subscription expires with the other products. If there are several such pools, the last one counts.
 func (u *poolUpdate) newPlacement(c *contracts.Contract) *placement {
 	pl := &placement{poolUpdate: u, contract: c, order: new(fsmpb.Order)}
 	for _, p := range u.ContractPools(c.Key()) {
@@ -75,9 +76,10 @@ func isRemoved(t *seats.Tables, c *contracts.Contract) bool {
 	return stopped != nil && stopped.State == contracts.Removed
 }
 
-// undeliveredProducts returns the contract's products that need a new pool. Such a product was either just added, or is
-// still listed by a pool that now counts its seats differently from this contract (rule U1). Any other product without
-// a pool was removed from its pool by an administrator, and is left out.
+// undeliveredProducts returns the contract's products that need a new pool. A product can lack a pool because:
+//   - It was just added to the contract. It needs a pool.
+//   - Its pool still lists it, but counts its seats differently from this contract (rule U1). It needs a pool too.
+//   - An administrator has removed it from its pool. It is left out.
 func (pl *placement) undeliveredProducts(added []string) []string {
 	pools := pl.ContractPools(pl.contract.Key())
 	return slices.DeleteFunc(Unpooled(pl.Tables, pl.contract), func(product string) bool {
@@ -129,14 +131,14 @@ func (pl *placement) compareCandidates(a, b *seats.Pool) int {
 // joinPools puts the contract's products into existing pools where it can. The first pass places the products that
 // some pool already lists. The second pass places the others, which then prefer the pools of the first pass.
 func (pl *placement) joinPools() {
-	for _, wantListed := range []bool{true, false} {
-		for _, product := range Unpooled(pl.Tables, pl.contract) {
-			pools := pl.candidatePools(product)
-			listed := len(poolsWithProduct(pools, product)) > 0
-			// Placing an earlier product may have given this one a pool too.
-			if listed == wantListed && !pl.isPooled(pl.contract, product) {
-				pl.joinBest(pools, product)
-			}
+	for _, product := range Unpooled(pl.Tables, pl.contract) {
+		if pools := pl.candidatePools(product); len(poolsWithProduct(pools, product)) > 0 {
+			pl.joinBest(pools, product)
+		}
+	}
+	for _, product := range Unpooled(pl.Tables, pl.contract) {
+		if pools := pl.candidatePools(product); len(poolsWithProduct(pools, product)) == 0 {
+			pl.joinBest(pools, product)
 		}
 	}
 }
@@ -149,7 +151,11 @@ func (pl *placement) isPooled(c *contracts.Contract, product string) bool {
 // joinBest adds the contract to the first pool that can take the product. It also adds the contract to that pool's
 // siblings, which take the product from the same contracts and would otherwise end with them.
 func (pl *placement) joinBest(pools []*seats.Pool, product string) {
-	var chosen, results []*seats.Pool
+	if pl.isPooled(pl.contract, product) {
+		return // placing an earlier product has given this one a pool too
+	}
+	// Store the edited pools only at the end, so that each pool is judged against the unchanged others.
+	var chosen, edited []*seats.Pool
 	for _, p := range pools {
 		if len(chosen) > 0 && !pl.joinsAsSibling(p, chosen[0], product) {
 			continue
@@ -160,11 +166,11 @@ func (pl *placement) joinBest(pools []*seats.Pool, product string) {
 		next, refusal := pl.poolWithContract(p, product)
 		if refusal == nil && !pl.overlapsOtherPools(p, next) {
 			chosen = append(chosen, p)
-			results = append(results, next)
+			edited = append(edited, next)
 		}
 	}
 	for i, p := range chosen {
-		pl.replacePool(p, results[i])
+		pl.replacePool(p, edited[i])
 	}
 }
 
@@ -179,7 +185,6 @@ func (pl *placement) joinsAsSibling(p, first *seats.Pool, product string) bool {
 func (pl *placement) mayJoin(p *seats.Pool, product string) bool {
 	orderHasSize := pl.order.Size != 0
 	sameExpiry := pl.order.ValidUntilMs == p.ValidUntilMs
-	keepsLimits := !orderHasSize && sameExpiry
 	switch {
 	case p.DrawsOn(pl.contract.Key()):
 		// The pool has the contract already. It gains the product if its contracts or the order set its size.
@@ -187,7 +192,7 @@ func (pl *placement) mayJoin(p *seats.Pool, product string) bool {
 	case !p.Active && pl.contract.Order != nil:
 		// Nobody could check out the ordered seats.
 		return false
-	case p.GetFollow() && keepsLimits:
+	case p.GetFollow() && !orderHasSize && sameExpiry:
 		// The pool grows by the contract's seats automatically.
 		return true
 	case !pl.delivering || p.Product(product) == nil:
@@ -197,17 +202,23 @@ func (pl *placement) mayJoin(p *seats.Pool, product string) bool {
 		// The pool grows by the order's size.
 		return true
 	}
-	// The pool won't grow, so the contract may join only as a successor to the pool's purchased contracts.
+	return pl.mayJoinAsSuccessor(p)
+}
+
+// mayJoinAsSuccessor reports whether the contract may join a pool that won't grow. The contract must then take over
+// from the pool's purchased contracts, as next year's renewal does, rather than add seats to them.
+func (pl *placement) mayJoinAsSuccessor(p *seats.Pool) bool {
 	purchases := purchasesOf(pl.Tables, p)
 	if len(purchases) == 0 {
 		return true // the pool has only trials and contracts that have ended
 	}
 	startMs := max(pl.contract.StartMs(), pl.Now.WallMs)
 	overlaps := func(c *contracts.Contract) bool { return c.Expires().UnixMilli() > startMs }
-	return keepsLimits && !pl.isSizedByVendor(p) && !slices.ContainsFunc(purchases, overlaps)
+	keepsSizeAndExpiry := pl.order.Size == 0 && pl.order.ValidUntilMs == p.ValidUntilMs
+	return keepsSizeAndExpiry && !pl.isSizedByVendor(p) && !slices.ContainsFunc(purchases, overlaps)
 }
 
-// poolWithContract returns a pool with the contract and a product, or a refusal if they don't fit.
+// poolWithContract returns a copy of p to which the contract and a product are added, or a refusal if they don't fit.
 func (pl *placement) poolWithContract(p *seats.Pool, product string) (*seats.Pool, *fsmpb.Refusal) {
 	next := editPool(p)
 	addProduct(next, product, pl.borrowingDays(p))
@@ -228,8 +239,8 @@ func (pl *placement) poolWithContract(p *seats.Pool, product string) (*seats.Poo
 	return next, nil
 }
 
-// borrowingDays returns for how long a pool's new product can be borrowed. The vendor decides that for an order.
-// Otherwise the product gets no more than the administrator has allowed for the others.
+// borrowingDays returns for how long a pool's new product can be borrowed. For an order the pool allows the maximum, so
+// that the vendor decides. Otherwise the product gets no more than the administrator has allowed for the others.
 func (pl *placement) borrowingDays(p *seats.Pool) uint32 {
 	if pl.contract.Order != nil {
 		return seats.MaxCheckoutDays

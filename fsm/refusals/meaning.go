@@ -22,16 +22,17 @@ const afterBlock = "If that is a mistake, tell your license administrator."
 
 // definitionFor returns the templates for a refusal. Some facts call for other texts than the code's own.
 func definitionFor(r *fsmpb.Refusal) definition {
-	def := Definitions[Code(r.Code)].forQuota(r).forBorrow(r)
 	code := Code(r.Code)
+	def := Definitions[code].forQuota(r).forBorrow(r)
 	switch {
 	case code == CountAboveLimit && factIsZero(r, "max"):
 		// The pool can grant no seats at all. The texts depend on the reason, and the key "" has the general ones.
 		why := NoneFree(Fact(r, "why").GetText())
 		def = cmp.Or(emptyPoolTexts[why], emptyPoolTexts[""])
-		def.Detail += seatCost
+		def.Detail += seatCost // a sentence that appears only if a seat costs units
 	case code == ContractExhausted && Fact(r, "of").GetText() == "product":
-		// licet computes how many seats the pool needs, so the usual "you asked for" would confuse (rule P1).
+		// A pool was defined with more of a product than its contract has left. licet has computed that number, so the
+		// usual "you asked for" would confuse (rule P1).
 		def.Detail = "Contract {contract} has {max} seat{max:s} of {line}, of which this pool can have at most {free}. " +
 			"The pool would need {asked}."
 		def.Next = "Make this pool or another one smaller, cap the product, make the pool shared, " +
@@ -39,19 +40,24 @@ func definitionFor(r *fsmpb.Refusal) definition {
 	case code == QueueFull && factIsZero(r, "limit"):
 		def.Detail = "No seat is free for product {product} in pool {pool}, and the pool has no queue."
 		def.Next = "Try again later. An operator can enable the queue with `licet pool update {pool} --queue-limit N`."
-	case Fact(r, "server") != nil:
+	case carriesFact(r, "server"):
+		// The pool only monitors another license server.
 		def.Next = cmp.Or(monitoredNextSteps[code], def.Next)
 	case endedWithLicense(r):
 		def.Next = "Ask the vendor to renew the contract, or extend the pool if it has its own expiry."
-	case Fact(r, "user_blocked") != nil:
+	case carriesFact(r, "user_blocked"):
 		def.Next = afterBlock
 	case code == RequestTooLarge && factIsZero(r, "max"):
+		// A license request would move seats out of an area that has none.
 		def.Next = "Move seats from an area that has some, or request additional seats."
 	case code == VendorKeyLimited && Fact(r, "what").GetText() == "the document":
+		// The key may not sign this kind of document at all. The usual text is about one field of a contract.
 		def.Detail = "Vendor key {key} ({name}) is limited to signing contracts, so it can't sign a key rotation record."
 	}
 	return def
 }
+
+func carriesFact(r *fsmpb.Refusal, name string) bool { return Fact(r, name) != nil }
 
 // factIsZero reports whether a refusal has the named fact, and its number is 0.
 func factIsZero(r *fsmpb.Refusal, name string) bool {
@@ -75,7 +81,8 @@ func (def definition) forQuota(r *fsmpb.Refusal) definition {
 		def.Next = "Delete blocked users that you no longer need, shorten the list, or ask the vendor for more users."
 	case code == CustomerLimitReached && what == SessionsQuota:
 		def.Next = "Close some of the programs that share this seat."
-	case code == QueueFull && Fact(r, "of") != nil:
+	case code == QueueFull && carriesFact(r, "of"):
+		// The limit is the customer's quota, not the pool's queue limit.
 		def.Detail = "No seat is free for product {product} in pool {pool}, and your company's queues are full " +
 			"({ahead} requests waiting, and the quota per customer is {limit})."
 		def.Next = "Try again when fewer requests are waiting."
@@ -83,28 +90,33 @@ func (def definition) forQuota(r *fsmpb.Refusal) definition {
 	return def
 }
 
-// forBorrow replaces the texts for errors about borrowed seats, depending on their facts.
+// forBorrow replaces the texts for errors about borrowed seats, depending on their facts. A borrowed seat is
+// checked out for offline use, and a move transfers it to another machine.
 func (def definition) forBorrow(r *fsmpb.Refusal) definition {
 	switch {
-	case Fact(r, "moves") != nil && Fact(r, "used") != nil:
+	case carriesFact(r, "moves") && carriesFact(r, "used"):
+		// The contract's allowance of moves and early returns doesn't cover this one.
 		def.Detail = "Lease {lease} has {seats} seat{seats:s} borrowed until {until}. " +
 			"Contract {contract} allows {moves} move{moves:s} or early return{moves:s} of {product} in 12 months, " +
 			"with {used} already used."
 		def.Next = "Wait until the borrowed seat expires, or ask the vendor for more moves."
-	case Fact(r, "moves") != nil:
+	case carriesFact(r, "moves"):
+		// The borrow would end early together with its pool.
 		def.Detail = "Lease {lease} is borrowed until {until}, " +
 			"and contract {contract} limits the number of early returns of {product}."
 		def.Next = "Revoke the pool's borrowed seats first (`licet lease revoke {lease}`), or wait until they expire."
-	case Code(r.Code) == BorrowNotMovable && Fact(r, "user") != nil:
+	case Code(r.Code) == BorrowNotMovable && carriesFact(r, "user"):
+		// The caller's token doesn't prove that they are the borrower.
 		def.Detail = "Lease {lease} can't be moved with a shared API token, because its contract does not set `moves`."
 		def.Next = "Return it on the other machine, ask an operator to revoke it, or use a personal token."
-	case Code(r.Code) == BorrowNotMovable && Fact(r, "field") != nil:
+	case Code(r.Code) == BorrowNotMovable && carriesFact(r, "field"):
+		// The request's field move_from matches no borrow.
 		def.Detail = "You have no borrowed seat of {product} on the machine that you named."
 		def.Next = "Check the host name. If that machine's seat has expired or was revoked, borrow without a move."
-	case Fact(r, "movable") != nil:
+	case carriesFact(r, "movable"):
 		// Here and in the next case, the user was denied a seat but has borrowed one on another machine ("there").
 		def.Next = "If you no longer need it there, move it: `licet-seat borrow {product} --days longest --move`."
-	case Fact(r, "own_lease") != nil:
+	case carriesFact(r, "own_lease"):
 		def.Next = "If the contract allows, return it there or have it revoked. Otherwise, wait until it expires."
 	}
 	return def
@@ -113,16 +125,16 @@ func (def definition) forBorrow(r *fsmpb.Refusal) definition {
 // endedDetail returns the sentence for a refusal that says why a lease ended, or "".
 func endedDetail(r *fsmpb.Refusal) string {
 	switch {
-	case Code(r.Code) != LeaseEnded || Fact(r, "cause") == nil:
+	case Code(r.Code) != LeaseEnded || !carriesFact(r, "cause"):
 		return ""
 	case endedWithLicense(r):
 		return "Lease {lease} has ended because the license has expired"
 	case Fact(r, "cause").GetText() == "forgotten":
 		return "The license server was restored to a time before lease {lease}, and no longer knows it"
-	case Fact(r, "idle") != nil:
+	case carriesFact(r, "idle"):
 		idle := formatSeconds(Fact(r, "idle").GetNumber())
 		return "Lease {lease} was reclaimed because the program had been idle for " + idle
-	case Fact(r, "note") != nil:
+	case carriesFact(r, "note"):
 		return "Lease {lease} was revoked: {note}"
 	}
 	return "Lease {lease} was revoked"

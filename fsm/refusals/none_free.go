@@ -3,7 +3,7 @@ package refusals
 // NoneFree says why a pool can grant no seat of a product (rule P9). The values are part of the API.
 type NoneFree string
 
-// The reasons why no seat is free.
+// The reasons why no seat is free. Read NoneReserved as "none is free, because the seats are reserved".
 const (
 	NoneInactive   NoneFree = "inactive"
 	NoneNotStarted NoneFree = "not_started"
@@ -12,15 +12,16 @@ const (
 	NonePromised   NoneFree = "promised" // the contract's seats are allocated to other pools
 	NoneTooSmall   NoneFree = "too_small"
 	NoneReserved   NoneFree = "reserved"
-	NoneOffered    NoneFree = "offered"
+	NoneOffered    NoneFree = "offered" // the seats are offered to queued requests
 	NoneInUse      NoneFree = "in_use"
-	NoneOtherPools NoneFree = "other_pools"
-	NoneQueue      NoneFree = "queue"
+	NoneOtherPools NoneFree = "other_pools" // other pools are using the contract's seats
+	NoneQueue      NoneFree = "queue"       // queued requests come first
 	NoneOverdrawn  NoneFree = "overdrawn"
 	NoneShare      NoneFree = "share" // the site's quota leaves no seats
 	NoneStale      NoneFree = "stale" // the status of a monitored server is out of date
 	NoneSuspended  NoneFree = "suspended"
-	// NoneStandby means that standby seats can't be recalled from their node (rule S9).
+	// NoneStandby means that a node keeps the seats in reserve for a network partition, and they can't be recalled
+	// (rule S9).
 	NoneStandby NoneFree = "standby"
 	// NoneInService means that shared resources are out of service (rule V7).
 	NoneInService NoneFree = "out_of_service"

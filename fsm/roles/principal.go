@@ -63,16 +63,18 @@ func LicenseeOf(serial uint64) Principal {
 	}
 }
 
-// WhyNot returns the reason why the principal does not have a right at all, or "" if it has the right within
-// its scope.
+// WhyNot returns the reason why the principal lacks a right, or "" if it has the right. It doesn't check whether a
+// particular object, such as a pool, is within the principal's scope.
 func (p Principal) WhyNot(r Right) string {
 	switch {
 	case r == MaySeeNames && p.Scope.Names:
-		return ""
+		return "" // --names adds this right, whatever the role
 	case p.Scope.Only != "" && !slices.Contains(tasks[p.Scope.Only].rights, r):
+		// Scope.Only limits the caller to one task, such as reports, and that task doesn't include the right.
 		return "the caller is limited to " + p.Scope.Only
 	case r == MayReadPeople && p.hasAsCustomerAdmin(r) && !p.Scope.Names:
-		// A person's whole history would give their pseudonyms away (rule R5).
+		// This caller sees pseudonyms instead of names. A named person's history would reveal which pseudonyms are
+		// theirs (rule R5).
 		return "seeing people's names requires a token created with --names"
 	case p.hasAsCustomerAdmin(r):
 		return ""
@@ -84,7 +86,8 @@ func (p Principal) WhyNot(r Right) string {
 	return ""
 }
 
-// hasAsCustomerAdmin reports whether the principal has a right as a customer's administrator.
+// hasAsCustomerAdmin reports whether the principal has a right as a customer's administrator, which is a site
+// operator whose scope names a customer. Some rights also require that the scope covers all of the customer's sites.
 func (p Principal) hasAsCustomerAdmin(r Right) bool {
 	if p.Role != SiteOperator || p.Scope.Customer == "" {
 		return false
@@ -106,6 +109,7 @@ func (p Principal) Scoped() bool {
 
 // MayRevoke reports whether a principal may revoke the leases of a user for whom it may check out.
 func (p Principal) MayRevoke() bool {
+	// A client token that isn't bound to one user can claim any user's name.
 	isSharedClient := p.Role == Client && p.Scope.User == ""
 	return p.WhyNot(MayEndSeats) == "" && !isSharedClient
 }
@@ -116,6 +120,7 @@ func (p Principal) MayChoose(c *fsmpb.Choice) bool {
 	if p.Role != Client {
 		return c.Site == p.Scope.Site && c.Customer == p.Scope.Customer
 	}
+	// A client must list pools of its scope, because an empty list would allow all pools.
 	outOfScope := func(pool string) bool { return !slices.Contains(p.Scope.Pools, pool) }
 	return c.Customer == p.Scope.Customer && len(c.Pools) > 0 && !slices.ContainsFunc(c.Pools, outOfScope)
 }
@@ -190,6 +195,7 @@ func IssuedActor(id string) string {
 			shown[i] = '_'
 		}
 	}
+	const hashBytes = 10
 	sum := sha256.Sum256([]byte(id))
-	return "oidc-" + string(shown) + "-" + hex.EncodeToString(sum[:10])
+	return "oidc-" + string(shown) + "-" + hex.EncodeToString(sum[:hashBytes])
 }

@@ -28,7 +28,13 @@ const (
 	Revision7 = 7
 )
 
-// Change names one decision that a revision has changed. Its value is that revision.
+// Change names one decision that a revision has changed. Its value is that revision. Code asks whether the cluster
+// follows a change, as in t.Follows(rules.IdleSeatsGoBack), and otherwise keeps the earlier behaviour.
+//
+// The comment of each change describes the new behaviour. In those comments, a lease is a grant of seats to a holder,
+// a ticket is a queued request, and an outcome is the recorded result of a command. A lingering seat has been checked
+// in, but is still kept for its user. A shared resource is a thing such as a test rig, which is checked out like a
+// seat. A monitored pool mirrors another license server, from observations of that server's status.
 type Change uint32
 
 // These changes came with Revision4.
@@ -125,8 +131,8 @@ const (
 	// AllCostsAreWeighed tries purchased seats, whatever they cost in units, before overdraft. Limits count a seat
 	// at its cost in the contract that it is charged to (U2, W3).
 	AllCostsAreWeighed Change = Revision5
-	// IsolatedSeatsBlockNothing reserves no room in other contracts for an ended contract's seats that can't move,
-	// because they are waiting for their home nodes (S4).
+	// IsolatedSeatsBlockNothing applies to the seats of an ended contract that wait for their home nodes. They can't
+	// move to other contracts, so those contracts no longer reserve room for them (S4).
 	IsolatedSeatsBlockNothing Change = Revision5
 	// SharedSeatsAwaitHomeNodes keeps a shared seat taken until the home nodes of its sessions know that the
 	// contract has ended (S4).
@@ -143,7 +149,8 @@ const (
 	QueuesAreServedLast Change = Revision5
 	// ConversionsTellUnits records the conversion of a project in units, if its tokens cost units (R2).
 	ConversionsTellUnits Change = Revision5
-	// ChangesAddUp means that the seat changes in the outcomes add up to the seats in use (R2).
+	// ChangesAddUp is another name for ConversionsTellUnits, for code that relies on its effect: the seat changes in
+	// the outcomes add up to the seats in use (R2).
 	ChangesAddUp = ConversionsTellUnits
 	// TicketsSayWhy records what a new ticket is waiting for (R2).
 	TicketsSayWhy Change = Revision5
@@ -214,8 +221,9 @@ const (
 	NewTermsCheckAllInvitations Change = Revision6
 )
 
-// OvertakenInvitationsEnd withdraws the offer of the last place on a shared seat when a ticket ahead of it gets that
-// place. Both had an offer before, and only one could claim it (H3).
+// OvertakenInvitationsEnd applies when a shared seat has room for one more session, and a ticket has an offer to join
+// it. If a ticket further ahead gets that place, the offer is withdrawn. Under earlier rules both tickets had an offer,
+// and only one could claim it (H3).
 const OvertakenInvitationsEnd Change = Revision7
 
 // ForceOverridesHomeNodes lets a forced revocation free shared resources without waiting for the lease's home
@@ -232,7 +240,8 @@ const ObservationsSayMore Change = Revision6
 
 // These changes correct the counts of monitored pools.
 const (
-	// OldLinesFillNoNewJobs keeps a status line that outlasts its job from being matched with the next job (O3).
+	// OldLinesFillNoNewJobs applies when a monitored server's status still lists a job that has ended. That entry is no
+	// longer taken for the next job (O3).
 	OldLinesFillNoNewJobs Change = Revision7
 	// LoggedSessionsShareSeats counts a user's sessions on one host once, unless the server counts each (O8).
 	LoggedSessionsShareSeats Change = Revision7
@@ -251,22 +260,24 @@ const PurchasesTakeOver Change = Revision6
 
 // These changes let a customer use exactly what their current contracts grant.
 const (
-	// PoolsFollowContracts derives a following pool from its contracts, and gives the seats of an order their pools
-	// in the command that loads its contract (M11, P11).
+	// PoolsFollowContracts lets a pool take its size and products from its contracts. The command that loads an
+	// ordered contract also puts the contract's seats into pools (M11, P11).
 	PoolsFollowContracts Change = Revision7
 	// InstancesFollowContracts adds up the named users of an application's contracts, and enforces that sum (C4, I1).
 	InstancesFollowContracts Change = Revision7
-	// RevisionsMayArriveLate accepts a revision that a higher one has overtaken, unless it would undo a reduction (C3).
+	// RevisionsMayArriveLate accepts a contract's revision that is loaded after one with a higher number, unless that
+	// would undo a reduction of the contract (C3).
 	RevisionsMayArriveLate Change = Revision7
 	// RestoresKeepContracts keeps the contracts that were loaded after a restored backup was taken (C3).
 	RestoresKeepContracts Change = Revision7
 	// BorrowsSurviveReductions lets as many borrowed seats be extended as a reduced contract still grants (C4).
 	BorrowsSurviveReductions Change = Revision7
-	// HandlesOutlastSignIns gives the seats of a company sign-in a handle that is enough to keep them (K6).
+	// HandlesOutlastSignIns lets a user who signed in through their company keep a lease with its secret handle alone,
+	// even after the sign-in has expired (K6).
 	HandlesOutlastSignIns Change = Revision7
 	// LoginsUseUserInfo gives `licet login` a token of the cluster's own, if the ID token lacks claims.
 	LoginsUseUserInfo Change = Revision7
-	// MovesNameMachines lets a move say which machine gives up its seat (K13).
+	// MovesNameMachines lets a request to move a borrowed seat name the host that gives the seat up (K13).
 	MovesNameMachines Change = Revision7
 	// LoginsShareBorrows lets all logins of a machine use its borrow, if the contract counts machines (K11).
 	LoginsShareBorrows Change = Revision7
@@ -274,7 +285,7 @@ const (
 	BorrowsSurviveRestores Change = Revision7
 	// PoolsChangeTogether adds the command PutPools (P12).
 	PoolsChangeTogether Change = Revision7
-	// SuspensionsHaveTimes ignores a suspension or resumption that a later one has overtaken (M8).
+	// SuspensionsHaveTimes ignores the suspension or resumption of a customer if it arrives after a newer one (M8).
 	SuspensionsHaveTimes Change = Revision7
 )
 

@@ -52,7 +52,7 @@ const (
 // ChangeRecorder adds what a command does to seats to its outcome, for the audit trail and for reports. The zero
 // value records nothing.
 type ChangeRecorder struct {
-	// Out is the outcome of the command, or of the current item of a bulk command.
+	// Out is the outcome of the command, or of the current item of a bulk command. It is nil if recording is off.
 	Out *fsmpb.Outcome
 	// Bytes estimates the size of the changes so far.
 	Bytes int
@@ -60,7 +60,8 @@ type ChangeRecorder struct {
 	BodyLost bool
 	// queueReason is the code of the denial for which a request is about to get a ticket.
 	queueReason string
-	// checkedInMs is when a monitored server's log says that the lease which is about to end was checked in.
+	// checkedInMs is set while a lease of a monitored license server is being ended. It is the time of the check-in
+	// according to that server's log, or 0.
 	checkedInMs int64
 }
 
@@ -87,7 +88,8 @@ func (x *ChangeRecorder) add() *fsmpb.SeatChange {
 	case x.Bytes >= maxChangeBytes:
 		x.Out.SeatChangesOmitted++
 	case x.Out.SeatChanges == nil:
-		x.Out.SeatChanges = append(storage.list[:0], &storage.change)
+		storage.list[0] = &storage.change
+		x.Out.SeatChanges = storage.list[:]
 	default:
 		x.Out.SeatChanges = append(x.Out.SeatChanges, &storage.change)
 	}
@@ -96,14 +98,16 @@ func (x *ChangeRecorder) add() *fsmpb.SeatChange {
 
 // AddFollowed records a pool that was changed automatically to match its contracts, if recording is on.
 func (x *ChangeRecorder) AddFollowed(p *fsmpb.PoolRecord) {
-	switch size := p.SizeVT(); {
-	case x.Out == nil: // recording is off
-	case x.Bytes+size > maxChangeBytes:
-		x.Out.SeatChangesOmitted++
-	default:
-		x.Bytes += size
-		x.Out.Followed = append(x.Out.Followed, p)
+	if x.Out == nil {
+		return
 	}
+	size := p.SizeVT()
+	if x.Bytes+size > maxChangeBytes {
+		x.Out.SeatChangesOmitted++
+		return
+	}
+	x.Bytes += size
+	x.Out.Followed = append(x.Out.Followed, p)
 }
 
 // addSize adds an estimate of a change's size to Bytes, which is cheaper than encoding the change.
@@ -139,10 +143,12 @@ func (s *State) recordLease(event fsmpb.SeatEvent, cause fsmpb.SeatCause, l *Lea
 	*c = fsmpb.SeatChange{
 		Event: event, Cause: cause, Seats: taken,
 		Lease: l.ID, Pool: l.Pool, Product: l.Product, User: l.User, Client: l.Client, Project: l.Project,
-		SinceMs: l.SinceMs, HeardMs: cmp.Or(s.Recorder.checkedInMs, s.Now.WallMs),
+		SinceMs: l.SinceMs,
 	}
-	if cause != CauseReturned && cause != CauseReplaced {
-		// The holder didn't cause this change, so they were last heard from at some earlier time.
+	// HeardMs is when the holder was last heard from.
+	if causedByHolder := cause == CauseReturned || cause == CauseReplaced; causedByHolder {
+		c.HeardMs = cmp.Or(s.Recorder.checkedInMs, s.Now.WallMs)
+	} else {
 		c.HeardMs = s.lastHeard(l)
 	}
 	if l.Details != nil {
@@ -153,11 +159,14 @@ func (s *State) recordLease(event fsmpb.SeatEvent, cause fsmpb.SeatCause, l *Lea
 
 // recordTicketChange records a new ticket, or an offer that was made or withdrawn.
 func (s *State) recordTicketChange(old, next *Ticket, taken int64) {
+	if s.Recorder.Out == nil {
+		return
+	}
 	switch {
-	case s.Recorder.Out == nil: // recording is off
 	case old == nil:
 		// The ticket's names are in the command's result.
-		*s.Recorder.add() = fsmpb.SeatChange{Event: TicketBegan, Lacks: s.Recorder.queueReason}
+		c := s.Recorder.add()
+		*c = fsmpb.SeatChange{Event: TicketBegan, Lacks: s.Recorder.queueReason}
 	case next.Offered && !old.Offered:
 		s.recordTicket(OfferMade, NoCause, next, taken)
 	case old.Offered && !next.Offered:
@@ -179,7 +188,8 @@ func (s *State) recordTicket(event fsmpb.SeatEvent, cause fsmpb.SeatCause, ticke
 // recordTicketMove records that a ticket belongs to another pool from now on.
 func (s *State) recordTicketMove(ticket *Ticket) {
 	if o := s.Recorder.Out; o.GetTicket() != nil && s.Follows(rules.QueuesAreServedLast) {
-		// The result is about to name the new pool. Complete an abbreviated change while it still names the old one.
+		// An abbreviated change takes its pool from the result, which is about to name the new pool. Fill in the
+		// change's names now, so that it keeps the old pool.
 		o.SeatChanges = SeatChanges(o)
 	}
 	s.recordTicket(TicketMoved, NoCause, ticket, 0)
@@ -191,7 +201,8 @@ func (s *State) recordConversion(r *Request, from *Holding) {
 		return
 	}
 	record := func(product string, taken int64) {
-		*s.Recorder.add() = fsmpb.SeatChange{
+		c := s.Recorder.add()
+		*c = fsmpb.SeatChange{
 			Event: ProjectConverted, Seats: taken,
 			Pool: r.pool.Name, Product: product, User: r.Ask.User, Client: r.Ask.Client, Project: r.Ask.Project,
 		}
@@ -206,7 +217,7 @@ func (s *State) recordConversion(r *Request, from *Holding) {
 	}
 }
 
-// recordRequest records a request that can't be read from the command in the audit entry.
+// recordRequest copies a request into the outcome. It is for requests that the audit entry's command doesn't show.
 func (s *State) recordRequest(ask *fsmpb.Checkout) {
 	if s.Recorder.Out != nil && s.Recorder.Out.Ask == nil {
 		s.Recorder.Out.Ask = PublicAsk(ask)
@@ -217,8 +228,7 @@ func (s *State) recordRequest(ask *fsmpb.Checkout) {
 // in order. Revisions before rules.Revision4 recorded nothing of this. The changes must not be modified.
 func SeatChanges(o *fsmpb.Outcome) []*fsmpb.SeatChange {
 	// An outcome has one result, and so at most one abbreviated change.
-	isAbbreviated := func(c *fsmpb.SeatChange) bool { return c.Pool == "" }
-	i := slices.IndexFunc(o.GetSeatChanges(), isAbbreviated)
+	i := slices.IndexFunc(o.GetSeatChanges(), isAbbreviatedChange)
 	if i < 0 {
 		return o.GetSeatChanges()
 	}
@@ -226,6 +236,8 @@ func SeatChanges(o *fsmpb.Outcome) []*fsmpb.SeatChange {
 	list[i] = completeSeatChange(list[i], o)
 	return list
 }
+
+func isAbbreviatedChange(c *fsmpb.SeatChange) bool { return c.Pool == "" }
 
 // completeSeatChange returns a copy of an abbreviated change, with the names of the lease or ticket in o's result.
 func completeSeatChange(c *fsmpb.SeatChange, o *fsmpb.Outcome) *fsmpb.SeatChange {
@@ -255,10 +267,10 @@ type SeatNames interface {
 
 // NamesOf returns the names of one of o.SeatChanges. Unlike SeatChanges, it copies nothing.
 func NamesOf(c *fsmpb.SeatChange, o *fsmpb.Outcome) SeatNames {
-	switch l := o.GetLease().GetLease(); {
-	case c.Pool != "": // the change is not abbreviated
+	if !isAbbreviatedChange(c) {
 		return c
-	case l != nil:
+	}
+	if l := o.GetLease().GetLease(); l != nil {
 		return l
 	}
 	return o.GetTicket().GetTicket().GetAsk()
@@ -275,9 +287,11 @@ func describeTicket(c *fsmpb.SeatChange, id uint64, ask *fsmpb.Checkout, sinceMs
 	c.SinceMs = sinceMs
 }
 
-// AskOf returns the request for seats that a checkout, a claim or an item of a bulk command decided, or nil
-// if the audit entry doesn't have it. body is nil if the entry lacks it. The user's name may have capitals, and
-// a count of 0 means 1. The result must not be modified.
+// AskOf returns the request for seats behind an audit entry, or nil if the entry doesn't have it. The entry is for a
+// checkout, the claim of an offer, or an item of a bulk command. body is nil if the entry didn't keep the command.
+//
+// The request may not be normalised: the user's name may have capitals, and a count of 0 means 1. It must not be
+// modified.
 func AskOf(body *fsmpb.Body, o *fsmpb.Outcome) *fsmpb.Checkout {
 	l := o.GetLease().GetLease()
 	switch {
@@ -308,7 +322,8 @@ func (s *State) recordLongRequest(ask *fsmpb.Checkout, granted bool) {
 	}
 }
 
-// recordCustomer records which customer's request found no pool, if the audit entry lacks the command's body.
+// recordCustomer adds the customer to the request that recordLongRequest has recorded, if any. It is for a request that
+// let licet choose among the pools in c and got none, so that no pool shows whose request it was.
 func (s *State) recordCustomer(o *fsmpb.Outcome, c *fsmpb.Choice) {
 	if o.Ask == nil || !s.Follows(rules.CustomersAreApart) {
 		return

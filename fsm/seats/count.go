@@ -24,9 +24,10 @@ import (
 
 // use holds the seat counts of a pool or of one of its products.
 type use struct {
-	// Used counts the seats held by leases, project tokens, lingering leases and offers.
+	// Used counts the seats held by leases, project tokens, lingering leases and offers. Offered is the part that is
+	// offered to tickets (queued requests), and borrowed the part that is checked out for offline use.
 	Used, Offered, borrowed uint64
-	// standby is the part of Used that standby leases have.
+	// standby is the part of Used that standby leases have. Nodes take those in advance of a network partition.
 	standby uint64
 	// Waiting is the number of tickets without an offer.
 	Waiting uint64
@@ -78,7 +79,7 @@ type PoolUse struct {
 	use
 	// Products holds every product with a non-zero count, even if it has been removed from the pool.
 	Products []*productUse
-	// drawn counts the seats and units that have a charge, by lineKey.
+	// drawn counts the seats and units that have a charge, for each contract and line (lineKey).
 	drawn base.Quantities
 }
 
@@ -116,16 +117,7 @@ func (u *PoolUse) countsOf(product string) *use {
 // edit returns a copy of u and of one product's counts in it. The caller may change both.
 func (u *PoolUse) edit(product string) (*PoolUse, *productUse) {
 	if len(u.Products) == 1 && u.Products[0].Product == product {
-		// Most pools use one product, so allocate all three parts together. With several products, such blocks would
-		// keep each other alive in an endless chain.
-		x := &struct {
-			PoolUse
-			own  productUse
-			list [1]*productUse
-		}{PoolUse: *u, own: *u.Products[0]}
-		x.list[0] = &x.own
-		x.Products = x.list[:]
-		return &x.PoolUse, &x.own
+		return u.editOnlyProduct()
 	}
 	next := store.Edit(u)
 	i := slices.IndexFunc(u.Products, func(x *productUse) bool { return x.Product == product })
@@ -139,10 +131,23 @@ func (u *PoolUse) edit(product string) (*PoolUse, *productUse) {
 	return next, next.Products[i]
 }
 
+// editOnlyProduct is edit for the usual pool, which uses one product. It makes all copies in a single allocation.
+// With several products that would leak memory: each block would point to an unchanged product in an older block.
+func (u *PoolUse) editOnlyProduct() (*PoolUse, *productUse) {
+	block := &struct {
+		pool    PoolUse
+		product productUse
+		list    [1]*productUse
+	}{pool: *u, product: *u.Products[0]}
+	block.list[0] = &block.product
+	block.pool.Products = block.list[:]
+	return &block.pool, &block.product
+}
+
 // Draw holds the seat counts of one product over all pools of a contract (rule P1). It is derived
 // data and immutable.
 type Draw struct {
-	// promised counts the seats that unshared pools promise, and Used those in use in all pools.
+	// promised counts the seats that are promised to unshared pools, and Used those in use in all pools.
 	promised, Used uint64
 	// standby is the part of Used that standby leases have.
 	standby uint64
@@ -173,7 +178,7 @@ func (d *Draw) isZero() bool {
 	return d.promised == 0 && d.Used == 0 && d.shared == 0 && d.excess == 0 && d.waiting == 0 && d.stocks == 0
 }
 
-// unpromised returns how much of a line is in use that no pool has promised.
+// unpromised returns how much of a line pools use beyond their promises. Earlier rules overlook the excess.
 func (t *Tables) unpromised(d *Draw) uint64 {
 	if t.Follows(rules.ExcessIsShared) {
 		return d.shared + d.excess
@@ -267,7 +272,12 @@ func (x useDelta) plus(y useDelta) useDelta {
 }
 
 func (x useDelta) negative() useDelta {
-	return useDelta{-x.used, -x.offered, -x.borrowed, -x.waiting, x.reservation, -x.reserved, x.charge, x.standby}
+	x.used = -x.used
+	x.offered = -x.offered
+	x.borrowed = -x.borrowed
+	x.waiting = -x.waiting
+	x.reserved = -x.reserved
+	return x
 }
 
 // addUse applies a change to a product's counts, in the pool and in its contracts.
@@ -280,12 +290,7 @@ func (t *Tables) addUse(p *Pool, product string, delta useDelta) {
 		store.AddSigned(&counts.charged, delta.used)
 	}
 	if delta.reserved != 0 {
-		before := counts.unused
-		reserved := uint64(delta.reserved) //nolint:gosec // G115: a negative difference is added modulo 2^64
-		counts.reservedInUse = counts.reservedInUse.Plus(base.Quantities{{Name: delta.reservation, N: reserved}})
-		counts.unused = p.unusedSeats(p.Product(counts.Product), counts.reservedInUse)
-		change := int64(counts.unused) - int64(before) //nolint:gosec // G115: seats are far below 2^63
-		store.AddSigned(&poolUse.unused, change)
+		poolUse.addReservedUse(p, counts, delta)
 	}
 	counts.add(delta)
 	poolUse.add(delta)
@@ -296,11 +301,29 @@ func (t *Tables) addUse(p *Pool, product string, delta useDelta) {
 	}
 }
 
+// addReservedUse counts delta.reserved seats as taken from their reservation. It then updates the number of free
+// reserved seats, in the product's counts and in u. Both must come from edit.
+func (u *PoolUse) addReservedUse(p *Pool, counts *productUse, delta useDelta) {
+	counts.reservedInUse = plusSignedQuantity(counts.reservedInUse, delta.reservation, delta.reserved)
+	u.unused -= counts.unused
+	counts.unused = p.unusedSeats(p.Product(counts.Product), counts.reservedInUse)
+	u.unused += counts.unused
+}
+
+// plusSignedQuantity returns q with a change, which may be negative, added to the named quantity.
+func plusSignedQuantity(q base.Quantities, name string, change int64) base.Quantities {
+	n := uint64(change) //nolint:gosec // G115: a negative difference is added modulo 2^64
+	return q.Plus(base.Quantities{{Name: name, N: n}})
+}
+
 // addContractUse counts delta.used seats or units in the contracts to which they are charged, and in poolUse.drawn.
 // The other counts of poolUse must not have changed yet.
 func (t *Tables) addContractUse(p *Pool, poolUse *PoolUse, product string, delta useDelta) {
-	sign := int64(cmp.Compare(delta.used, 0))
-	line := cmp.Or(delta.charge.GetUnits(), product)
+	sign := int64(cmp.Compare(delta.used, 0)) // 1 if seats are taken, and -1 if they are freed
+	line := product
+	if unitLine := delta.charge.GetUnits(); unitLine != "" {
+		line = unitLine
+	}
 	amount := uint64(delta.used * sign) //nolint:gosec // G115: it is not negative
 	for _, part := range p.ChargedTo(delta.charge, amount) {
 		contract := part.Name
@@ -310,13 +333,15 @@ func (t *Tables) addContractUse(p *Pool, poolUse *PoolUse, product string, delta
 		after := before
 		store.AddSigned(&after, change)
 
-		// If seats are freed, the unsigned differences below wrap around, so that adding them subtracts.
 		lineDraw := store.Edit(t.ContractDraw(contract, line))
 		lineDraw.add(change, delta.standby)
-		*lineDraw.beyondPromise(p) += contracts.Excess(after, promised) - contracts.Excess(before, promised)
+		// Replace this pool's part of the total that pools use beyond their promises.
+		beyondPromise := lineDraw.beyondPromise(p)
+		*beyondPromise -= contracts.Excess(before, promised)
+		*beyondPromise += contracts.Excess(after, promised)
 		t.setDraw(contract, line, lineDraw)
 		if delta.charge != nil {
-			poolUse.drawn = poolUse.drawn.Plus(base.Quantities{{Name: lineKey(contract, line), N: after - before}})
+			poolUse.drawn = plusSignedQuantity(poolUse.drawn, lineKey(contract, line), change)
 		}
 
 		// A product that takes units from another line is also counted under its own name, in units and in seats.
@@ -342,17 +367,20 @@ func (t *Tables) countSharedQueue(p *Pool, product string, delta int64) {
 }
 
 // poolsCompete reports whether p competes with the contract's other pools for seats of a product.
-// That is so if promised and shared seats together exceed the quantity. It is also so if p is
-// shared and another shared pool has waiting tickets, and wherever a pool has a stock.
 func (t *Tables) poolsCompete(p *Pool, product string) bool {
 	draw := t.ContractDraw(p.Contract, product)
 	if p.Stock != nil || draw.stocks > 0 {
+		return true // pools are always assumed to compete if one of them has a stock
+	}
+	overcommitted := draw.promised+t.unpromised(draw) > t.contractQuantity(p.Contract, product)
+	if overcommitted {
 		return true
 	}
-	if draw.promised+t.unpromised(draw) > t.contractQuantity(p.Contract, product) {
-		return true
+	if !p.Shared {
+		return false
 	}
-	return p.Shared && draw.waiting > t.UseOf(p).ofProduct(product).Waiting
+	otherSharedPoolsHaveTickets := draw.waiting > t.UseOf(p).ofProduct(product).Waiting
+	return otherSharedPoolsHaveTickets
 }
 
 // unusedSeats returns how many reserved seats of a product are free, including those that a monitored server reserves.
@@ -363,7 +391,8 @@ func (p *Pool) unusedSeats(x *fsmpb.PoolProduct, inUse base.Quantities) uint64 {
 
 // SeatCount describes the seats that a lease, project token or offer holds.
 type SeatCount struct {
-	// Count is in units if the product takes some, like all counts of a pool (rule U2).
+	// Count is the number of seats, or their cost if the product takes units: 2 seats at 5 units each count as 10.
+	// All counts of a pool work this way (rule U2).
 	Count uint64
 	// reserved is how many of them come from the named reservation.
 	reserved    uint64
@@ -372,7 +401,7 @@ type SeatCount struct {
 	Charge *fsmpb.Charge
 }
 
-// heldSeats rebuilds the seats of a record. number counts seats, even if they take units.
+// heldSeats builds a SeatCount from the fields of a stored record. number is in seats, never in units.
 func heldSeats(number, reserved uint64, reservation string, charge *fsmpb.Charge) SeatCount {
 	count := number * max(charge.GetCost(), 1)
 	return SeatCount{Count: count, reserved: reserved, reservation: reservation, Charge: charge}
@@ -386,6 +415,7 @@ func (x SeatCount) number() uint64 {
 	return x.Count / max(x.Charge.Cost, 1)
 }
 
+// taken returns the change to the counts when the seats are taken.
 func (x SeatCount) taken() useDelta {
 	//nolint:gosec // G115: seats are far below 2^63
 	return useDelta{used: int64(x.Count), reserved: int64(x.reserved), reservation: x.reservation, charge: x.Charge}

@@ -29,9 +29,11 @@ type Holding struct {
 	// Connections is the number of sessions in this holding.
 	Connections uint64
 	SinceMs     int64
-	// count is the number of seats per session, or 0 for a project. Number counts the holdings of one key, from 0.
-	count, Number uint64
-	Held          SeatCount
+	// count is the number of seats that each session asked for, or 0 for a project.
+	count uint64
+	// Number is the holding's position among those of its key, from 0. The last holding has the highest.
+	Number uint64
+	Held   SeatCount
 	store.Hashed
 }
 
@@ -69,7 +71,8 @@ func holdingFromProto(r *fsmpb.ProjectRecord) *Holding {
 // projectKey is the key of a project's holding. A pool's projects sort before its other holdings.
 func projectKey(pool, project string) string { return pool + "\x00" + project }
 
-// seatKey is the key of a person's or machine's holdings. Only sessions with the same count share.
+// seatKey is the key of a person's or machine's holdings. Sessions share seats only if they ask for the same
+// number of seats, so count is part of the key.
 func seatKey(pool, product, user, machine string, count uint64) string {
 	return fmt.Sprintf("%s\x01%s\x00%s\x00%s\x00%d\x00", pool, product, user, machine, count)
 }
@@ -99,6 +102,7 @@ func holdingRowKey(key string, number uint64) string {
 func (t *Tables) Holding(key string) (last *Holding) {
 	// The last holding sorts first, so only the first row at or after the key can be the one.
 	t.HoldingTable.Rows.Ascend(key, func(row string, holding *Holding) bool {
+		// A project's row key is the key itself. Other row keys are the key followed by a number.
 		isNumberedRow := holding.Project == "" && strings.HasPrefix(row, key)
 		if row == key || isNumberedRow {
 			last = holding
@@ -121,15 +125,29 @@ type session struct {
 	// key is that of the lease's holding. It is empty for a project, and for a lease with seats of its
 	// own; the next four fields are then empty, too.
 	key string
+	// sharing says who shares the seat (kind), and how many sessions it takes (sessions, or 0 for any number).
 	sharing
 	machine string
-	count   uint64
+	// count is the number of seats that the lease shares.
+	count uint64
 	// byLogin is true if the key has the user's login (see LoginOf) instead of their whole name.
 	byLogin bool
 	Idleness
 }
 
-// fillRecord adds the session's fields to the record of its lease.
+// newSharingSession returns the session for a request that shares a person's or machine's seat.
+func (r *Request) newSharingSession() *session {
+	ref := &r.holdingRef
+	return &session{
+		key:     ref.key,
+		sharing: ref.sharing,
+		machine: ref.machine,
+		count:   r.Ask.Count,
+		byLogin: ref.user != "" && ref.user != r.Ask.User,
+	}
+}
+
+// fillRecord adds the session's fields to the record of its lease. The record's Seat is the kind of sharing.
 func (x *session) fillRecord(r *fsmpb.LeaseRecord) {
 	if x.key != "" {
 		r.Seat = string(x.kind)
@@ -148,10 +166,10 @@ func sessionFromProto(r *fsmpb.LeaseRecord) *session {
 	if r.Seat == "" && r.Idle == 0 {
 		return nil
 	}
-	result := &session{Idleness: Idleness{r.Idle, r.Overdue, r.Warned}}
+	result := &session{Idleness: Idleness{seconds: r.Idle, overdue: r.Overdue, Warned: r.Warned}}
 	if r.Seat != "" {
 		result.key = HoldingKey(r)
-		result.sharing = sharing{signed.SeatKind(r.Seat), r.Sessions}
+		result.sharing = sharing{kind: signed.SeatKind(r.Seat), sessions: r.Sessions}
 		result.machine = r.Machine
 		result.count = r.Count
 		result.byLogin = r.ByLogin
@@ -191,7 +209,7 @@ func (l *Lease) Count() uint64 {
 	if l.session == nil {
 		return l.Held.number()
 	}
-	return l.Held.number() + l.session.count
+	return l.Held.number() + l.session.count // a lease either has seats or shares them, so one of these is 0
 }
 
 // machineOf returns the canonical name of a request's machine (rule N1).
@@ -222,7 +240,7 @@ func (t *Tables) holdingRefOf(p *Pool, ask *fsmpb.Checkout) holdingRef {
 		ref.machine = machineOf(ask)
 	}
 	if ref.machine == "localhost" {
-		// Many machines call themselves that.
+		// Many different machines have this name, and they must not share a seat.
 		return holdingRef{}
 	}
 	ref.key = seatKey(p.Name, ask.Product, ref.user, ref.machine, ask.Count)
@@ -261,19 +279,17 @@ func (r *Request) checkHolding() *fsmpb.Refusal {
 		return nil
 	}
 	open := r.Tables.Holding(r.holdingRef.key)
-	if open != nil && open.Project != "" {
-		facts := []any{
-			"project", open.Project, "pool", open.Pool, "product", open.Product, "connections", open.Connections,
-		}
-		switch {
-		case open.Product != r.product.Name:
-			return refusals.New(projectOpenCodes[r.Tables.projectModel(r.pool, open.Product)], facts...)
-		case r.model == signed.Mono:
-			return refusals.New(refusals.ProjectBusy, facts...)
+	if open == nil {
+		return nil
+	}
+	isProject := open.Project != ""
+	if isProject {
+		if refusal := r.openProjectRefusal(open); refusal != nil {
+			return refusal
 		}
 	}
 	if !r.Tables.mayJoin(r.pool, open, r.Ask) {
-		if open.Project != "" {
+		if isProject {
 			return r.Tables.releaseRefusal(r.pool, open, r.Ask)
 		}
 		// The session needs a seat of another contract.
@@ -281,6 +297,18 @@ func (r *Request) checkHolding() *fsmpb.Refusal {
 	}
 	if r.findsRoomIn(open) {
 		r.join(open)
+	}
+	return nil
+}
+
+// openProjectRefusal denies a request if its project is open with another product, or allows only one session.
+func (r *Request) openProjectRefusal(open *Holding) *fsmpb.Refusal {
+	facts := []any{"project", open.Project, "pool", open.Pool, "product", open.Product, "connections", open.Connections}
+	switch {
+	case open.Product != r.product.Name:
+		return refusals.New(projectOpenCodes[r.Tables.projectModel(r.pool, open.Product)], facts...)
+	case r.model == signed.Mono:
+		return refusals.New(refusals.ProjectBusy, facts...)
 	}
 	return nil
 }
@@ -320,7 +348,7 @@ func (s *State) connect(r *Request, held SeatCount) *Lease {
 	next.Connections++
 	s.setHolding(next)
 	lingering := s.lingeringIn(r.holdingRef.key)
-	l := s.addLease(r, SeatCount{})
+	l := s.addLease(r, SeatCount{}) // the holding has the seats, so the lease has none
 	if lingering != nil {
 		s.RemoveLease(r.pool, lingering, causeLingered)
 	}
@@ -347,6 +375,23 @@ func (s *State) newHoldingFor(r *Request, held SeatCount) *Holding {
 		holding.Number = last.Number + 1
 	}
 	return holding
+}
+
+// preferFreeingEndedSeats prepares for the removal of a lease that may share seats. Only the last holding of a key can
+// close, so it moves any seats of an ended contract there.
+func (s *State) preferFreeingEndedSeats(p *Pool, l *Lease) {
+	const endedContractLast = true
+	s.orderHoldings(p, l.HoldingKey(), endedContractLast)
+}
+
+// endSharingSession takes a removed lease out of its holding, and records the lease's end.
+func (s *State) endSharingSession(p *Pool, l *Lease, cause fsmpb.SeatCause) {
+	freed := s.disconnect(p, l.HoldingKey())
+	// The last holding decides until when the remaining sessions may run, so give it a running contract again.
+	const endedContractLast = false
+	s.orderHoldings(p, l.HoldingKey(), endedContractLast)
+	s.recordLease(LeaseEnded, cause, l, -int64(freed)) //nolint:gosec // G115: a quantity is far below 2^63
+	s.markHoldingOf(p, l, freed)
 }
 
 // disconnect takes a lease out of its holding, and returns how many seats that frees.
@@ -390,8 +435,8 @@ func (t *Tables) sessions(key string, limit int) []*Lease {
 	return lists.UpTo(limit, store.RowsBy(t.LeaseTable, t.members, member{key: key}, inHolding))
 }
 
-// lingeringIn returns the lingering lease of a holding, or nil. Only the last session lingers, and
-// the next one takes its place.
+// lingeringIn returns a holding's lingering lease, which was checked in but still keeps the seat, or nil. A session
+// lingers only if it was the holding's only one, and a new session replaces it.
 func (t *Tables) lingeringIn(key string) *Lease {
 	if first := t.sessions(key, 1); len(first) > 0 && first[0].Lingering {
 		return first[0]
@@ -405,8 +450,9 @@ func (t *Tables) sharesWithOthers(l *Lease) bool {
 	return key != "" && len(t.sessions(key, 2)) > 1
 }
 
-// A session belongs to no particular holding of its key. So each of them must be charged to contracts that
-// would grant all the sessions, and all must cost the same (rules H1, U1).
+// The functions below matter in pools with several contracts (MoreContracts). A session belongs to no particular
+// holding of its key. So every holding must be charged to contracts that would grant all of the key's sessions, and
+// all holdings must cost the same (rules H1, U1).
 
 // HoldingsOf returns the holdings of a key, the last one first.
 func (t *Tables) HoldingsOf(key string) []*Holding {
@@ -426,20 +472,28 @@ func (t *Tables) mayJoin(p *Pool, open *Holding, ask *fsmpb.Checkout) bool {
 	})
 }
 
-// chargeCoversSessions reports whether the contracts that held is charged to would grant each lease of an occupant,
-// such as a holding. It checks the leases one by one. A single request for the newest of their software releases would
-// not do: if no contract could give a vendor's proof for that release, the request would pass without one.
+// chargeCoversSessions reports whether the contracts of the seats in held would grant every lease of occ. An occupant
+// is anything that has seats, such as a holding.
 func (t *Tables) chargeCoversSessions(p *Pool, held SeatCount, occ occupant) bool {
-	return len(p.MoreContracts) == 0 || !slices.ContainsFunc(t.leasesOf(occ), func(l *Lease) bool {
-		return !t.chargeCovers(p, held, t.requestOf(occupant{product: occ.product, held: occ.held, lease: l}))
-	})
+	if len(p.MoreContracts) == 0 {
+		return true
+	}
+	// Checking only the newest software release among the leases would not do. If no contract can give the vendor's
+	// proof of license for that release, it passes without one, although an older release may still need its proof.
+	for _, l := range t.leasesOf(occ) {
+		ask := t.requestOf(occupant{product: occ.product, held: occ.held, lease: l})
+		if !t.chargeCovers(p, held, ask) {
+			return false
+		}
+	}
+	return true
 }
 
-// releaseRefusal denies a request for a software release that the contracts of a holding don't cover. It denies any
-// request if such a contract has ended, and the holding only remains until its leases' home nodes have confirmed that.
+// releaseRefusal denies a request for a software release that the contracts of a holding don't cover.
 func (t *Tables) releaseRefusal(p *Pool, holding *Holding, ask *fsmpb.Checkout) *fsmpb.Refusal {
 	for _, c := range t.contractsOf(p, holding.Held.Charge) {
 		if c.HasEnded(t.Now) && !t.isMovable(holdingOccupant(holding)) {
+			// The holding's sessions have ended with the contract. It remains only until their nodes confirm the end.
 			return c.EndedRefusal()
 		}
 		r := &Request{Tables: t, Ask: ask, contract: c}
@@ -466,8 +520,8 @@ func (s *State) placeSession(r *Request, held SeatCount) {
 	occ := holdingOccupant(open)
 	switch {
 	case hasRoom && mayJoin:
-		// The session takes even the room that is kept for an invited ticket, and its seats go to the queue. A further
-		// holding would leave that room unused for good (rule H3).
+		// Join even if the room was kept for an invited ticket: the queue gets the seats in held instead. Only the last
+		// holding gains sessions, so opening another one would leave this room unused for good (rule H3).
 		r.holding = open
 		return
 	case !s.Follows(rules.SessionsFitTheirSeats):
@@ -492,7 +546,8 @@ func (s *State) placeSession(r *Request, held SeatCount) {
 	}
 }
 
-// withRelease notes the release date of a session that joins a holding. Only earlier rules do that.
+// withRelease returns x with the software release date of a joining session, if that is the newest so far. Only
+// earlier rules use it.
 func (x SeatCount) withRelease(releasedMs int64) SeatCount {
 	if x.Charge != nil && x.Charge.ReleasedMs < releasedMs {
 		x.Charge = store.Clone(x.Charge)

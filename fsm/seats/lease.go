@@ -30,26 +30,24 @@ type Lease struct {
 	// ID also serves as a fencing token: a later lease always has a higher ID (rule K6).
 	ID                  uint64
 	Pool, Product, User string
-	// PoolID is the pool's id.
-	PoolID          uint64
-	Client, Project string
+	PoolID              uint64
+	Client, Project     string
 	// Held is the lease's seats. It is empty if the lease shares its seats with others, because a Holding
 	// then has them.
-	Held    SeatCount
+	Held SeatCount
+	// Holder is the hash of the secret handle with which the lease is renewed and checked in.
 	Holder  [HolderSize]byte
 	SinceMs int64
 	// EndsMs is on the lease clock, or on the wall clock for a borrow.
 	EndsMs int64
-	// TTL is the lease time in seconds, or 0 for a borrow. It shares a word with the flags, so that a lease takes
-	// 256 bytes.
+	// TTL is the lease time in seconds, or 0 for a borrow. It is next to the flags to keep a Lease at 256 bytes.
 	TTL               uint32
 	Borrow, Lingering bool
 	Renewals          uint64
 	// HeardMs is the wall time of the last renewal, or of the check-in if the lease lingers. It is 0
 	// if there was neither since rules.Revision4.
 	HeardMs int64
-	// Details is nil if the checkout had no cost centre, job, groups or address that matters, and the
-	// seats have no numbers.
+	// Details is nil if the lease needs none of its fields.
 	Details *LeaseDetails
 	// session is nil unless the lease shares a person's or machine's seat, or is idle.
 	session *session
@@ -72,11 +70,12 @@ type LeaseDetails struct {
 	machine string
 	// numbers says which shared resources the lease has (rule V5).
 	numbers []uint32
-	// releasedMs, proof and trusted restrict the contracts to which the lease's seats may move (rules U1, T5).
+	// These restrict the contracts to which the seats may move (rules U1, T5): the program's release date, whether it
+	// asked for a proof of its license, and the vendor keys that it trusts.
 	releasedMs int64
 	proof      bool
 	trusted    []string
-	// outside and lines are for leases of a monitored pool (rules O2, O3).
+	// outside and lines are for leases of a monitored pool (rules O2, O3). outside means that licet didn't grant it.
 	outside bool
 	lines   []*fsmpb.LineSeats
 	// fingerprint identifies the machine that asked for a borrow. A locked borrow works only there (rule K12).
@@ -84,14 +83,15 @@ type LeaseDetails struct {
 	locked      bool
 	// otherLogins are the machine's other users who have earlier tokens for this borrow (rule K11).
 	otherLogins []string
-	// standby is set while a node holds the lease for its site, which Client then names (rule S8).
+	// standby is set while a node keeps the lease in reserve for a partition. Client is then its site (rule S8).
 	standby *fsmpb.Standby
 }
 
 // NewLeaseDetails returns a pointer to a copy of x, or nil if x has nothing worth storing.
 func NewLeaseDetails(x LeaseDetails) *LeaseDetails {
-	if x.CostCentre == "" && x.Job == "" && x.ip == "" && x.machine == "" && x.fingerprint == "" && x.standby == nil &&
-		x.releasedMs == 0 && !x.proof && len(x.Groups)+len(x.vouched)+len(x.numbers)+len(x.lines) == 0 {
+	noTexts := x.CostCentre == "" && x.Job == "" && x.ip == "" && x.machine == "" && x.fingerprint == ""
+	noLists := len(x.Groups) == 0 && len(x.vouched) == 0 && len(x.numbers) == 0 && len(x.lines) == 0
+	if noTexts && noLists && x.standby == nil && x.releasedMs == 0 && !x.proof {
 		return nil
 	}
 	return new(x)
@@ -234,14 +234,7 @@ func (s *State) newLease(r *Request, held SeatCount) *Lease {
 		l.Details = leaseDetailsOf(r)
 	}
 	if sharesSeat := r.holdingRef.kind != signed.SeatSession; sharesSeat {
-		holding := &r.holdingRef
-		l.session = &session{
-			key:     holding.key,
-			sharing: holding.sharing,
-			machine: holding.machine,
-			count:   r.Ask.Count,
-			byLogin: holding.user != "" && holding.user != l.User,
-		}
+		l.session = r.newSharingSession()
 	}
 	if r.Ask.BorrowDays > 0 {
 		l.Borrow = true
@@ -288,11 +281,7 @@ func (s *State) storeLease(p *Pool, l *Lease) {
 
 // RemoveLease deletes a lease, frees its seats and records the cause.
 func (s *State) RemoveLease(p *Pool, l *Lease, cause fsmpb.SeatCause) {
-	// A person's sessions can fill several holdings, of which only the last can close. Put the seats of an ended
-	// contract last, so that they are freed first. Afterwards, put those of a running contract last again, because the
-	// last holding also decides until when the sessions may run.
-	const endedContractLast, runningContractLast = true, false
-	s.orderHoldings(p, l.HoldingKey(), endedContractLast)
+	s.preferFreeingEndedSeats(p, l)
 	s.LeaseTable.Delete(&s.Checksum, l.ID)
 	s.indexLease(store.Remove, l)
 	s.MarkPoolChanged(p)
@@ -303,14 +292,10 @@ func (s *State) RemoveLease(p *Pool, l *Lease, cause fsmpb.SeatCause) {
 	if l.Borrow && cause != CauseReplaced {
 		s.meterReturn(l)
 	}
-	freed := l.Held.Count
 	if inHolding {
-		freed = s.disconnect(p, l.HoldingKey())
-		s.orderHoldings(p, l.HoldingKey(), runningContractLast)
-	}
-	s.recordLease(LeaseEnded, cause, l, -int64(freed)) //nolint:gosec // G115: a quantity is far below 2^63
-	if inHolding {
-		s.markHoldingOf(p, l, freed)
+		s.endSharingSession(p, l, cause)
+	} else {
+		s.recordLease(LeaseEnded, cause, l, l.Held.freed().used)
 	}
 	if p.Monitoring != nil {
 		s.keepLinesAsExternal(p, l, cause)
@@ -325,7 +310,7 @@ func (s *State) EndLease(l *Lease, cause fsmpb.SeatCause) {
 	s.WakePool(p)
 }
 
-// FindLease finds a lease that is in force. A missing lease with an issued id has ended or was forgotten.
+// FindLease finds a lease that is in force. Otherwise it says whether the lease has ended, or never existed.
 func (t *Tables) FindLease(id uint64) (*Lease, *fsmpb.Refusal) {
 	l, ok := t.LeaseTable.Get(id)
 	wasIssued := id != 0 && id <= t.Counters.LastLease
@@ -395,9 +380,9 @@ func (s *State) Renew(cmd *fsmpb.Renew) (fsmpb.Result, *fsmpb.Refusal) {
 	if cmd.Idle != 0 || l.session != nil {
 		s.updateIdleness(p, l, next, cmd.Idle, idleAfter)
 	}
-	anchored := false
+	gotHomeNode := false
 	if p.RideOut != 0 {
-		anchored = s.addHomeNode(p, next)
+		gotHomeNode = s.addHomeNode(p, next)
 	}
 	s.ReplaceLease(l, next)
 	if len(p.MoreContracts) > 0 {
@@ -410,7 +395,7 @@ func (s *State) Renew(cmd *fsmpb.Renew) (fsmpb.Result, *fsmpb.Refusal) {
 		// If the seats have moved to another contract, the holder needs the vendor's values from that contract.
 		HasValues: s.chargeOf(p, next).GetMoved(),
 	}
-	if anchored {
+	if gotHomeNode {
 		status.Anchor = s.homeNodeStatus(p, next)
 	}
 	return &fsmpb.Outcome_Lease{Lease: status}, nil
@@ -451,17 +436,18 @@ func (s *State) CheckIn(cmd *fsmpb.CheckIn) (fsmpb.Result, *fsmpb.Refusal) {
 	l, refusal := s.leaseOfHolder(cmd.Lease, cmd.Holder)
 	switch {
 	case refusal.GetCode() == string(refusals.LeaseEnded):
-		s.checkInWithdrawn(cmd)
+		s.checkInWithdrawn(cmd) // a withdrawn lease may be waiting for this confirmation
 		return endedAlready(cmd.Lease), nil
 	case refusal != nil:
-		l, _ = s.LeaseTable.Get(cmd.Lease)
-		return nil, cmp.Or(s.externalLeaseRefusal(l), refusal)
+		// If only a monitored server can end the lease, report that instead of a wrong handle.
+		stored, _ := s.LeaseTable.Get(cmd.Lease)
+		return nil, cmp.Or(s.externalLeaseRefusal(stored), refusal)
 	case l.Borrow:
 		return nil, refusals.New(refusals.BorrowTokenNeeded, "lease", l.ID)
 	}
 	withdrawn := false
 	if cmd.ByPerson {
-		// The program may still be running, in which case the seats may have to stay taken.
+		// The user checked in, not the program. If the program may still be running, the seats may have to stay taken.
 		withdrawn = s.withdrawLease(l, CauseReturned)
 	}
 	result := s.endResult(l.ID, withdrawn)
@@ -475,10 +461,11 @@ func (s *State) CheckIn(cmd *fsmpb.CheckIn) (fsmpb.Result, *fsmpb.Refusal) {
 func (s *State) releaseLease(l *Lease) {
 	p := s.PoolByID(l.PoolID)
 	if l.Idleness().Warned {
-		s.reclaimIdle(l)
+		s.reclaimIdle(l) // the holder was warned that the lease is idle, so idleness is recorded as the cause
 		return
 	}
-	if p.Linger == 0 || l.Project != "" || l.Standby() != nil || s.sharesWithOthers(l) || s.lingerWouldStarve(p) {
+	mayLinger := p.Linger != 0 && l.Project == "" && l.Standby() == nil && !s.sharesWithOthers(l)
+	if !mayLinger || s.lingerWouldStarve(p) {
 		s.EndLease(l, CauseReturned)
 		return
 	}
@@ -494,7 +481,8 @@ func (s *State) releaseLease(l *Lease) {
 	s.MarkPoolChanged(p)
 	s.recordLease(LeaseLingers, CauseReturned, next, 0)
 	if inHolding := l.Held.Count == 0; inHolding {
-		s.markHoldingOf(p, l, 0)
+		const freedSeats = 0
+		s.markHoldingOf(p, l, freedSeats)
 		s.WakePool(p)
 	}
 }
@@ -509,6 +497,7 @@ func (s *State) Revoke(cmd *fsmpb.Revoke) (fsmpb.Result, *fsmpb.Refusal) {
 		_, refusal := s.FindLease(cmd.Lease)
 		return nil, refusal
 	}
+	// Only a monitored server can end the leases that it granted, and a vendor may forbid ending a borrow early.
 	if refusal := cmp.Or(s.externalLeaseRefusal(l), s.returnRefusal(l)); refusal != nil {
 		return nil, refusal
 	}
@@ -546,7 +535,7 @@ func endedAlready(lease uint64) fsmpb.Result {
 // values for the program (rule C8). If it is false, the API saves looking them up.
 func (r *Request) grantResult(l *Lease) fsmpb.Result {
 	status := r.Tables.leaseStatus(r.pool, l)
-	status.HasValues = len(r.contract.Doc.Terms[r.Ask.Product].Values)+len(r.pool.MoreContracts) > 0
+	status.HasValues = len(r.contract.Doc.Terms[r.Ask.Product].Values) > 0 || len(r.pool.MoreContracts) > 0
 	if r.resumesBorrow || r.movesBorrow {
 		status.Replaced = r.replaced[0].ID
 		status.Moved = r.movesBorrow
@@ -577,11 +566,12 @@ func (t *Tables) lastHeard(l *Lease) int64 {
 	if l.HeardMs != 0 || onlyCheckedOut {
 		return max(l.HeardMs, l.SinceMs)
 	}
-	// Earlier rules kept no time, so count back from the end.
+	// Earlier rules didn't set HeardMs, so subtract the lease time or linger time from the lease's end.
 	seconds := l.TTL
 	if l.Lingering {
 		seconds = t.PoolByID(l.PoolID).Linger
 	}
-	heardMs := l.EndsMs + t.Now.PauseMs - int64(seconds)*1000
+	endsWallMs := l.EndsMs + t.Now.PauseMs
+	heardMs := endsWallMs - int64(seconds)*1000
 	return min(max(heardMs, l.SinceMs), t.Now.WallMs)
 }

@@ -23,10 +23,11 @@ type limitQueue struct {
 	pool   *Pool
 	// unread is the turn of the first ticket that has not been read.
 	unread turn
-	// last is the request of the last ticket that kept room. One user's jobs often wait in a row, and only the first
-	// of them has to be examined.
-	last *fsmpb.Checkout
-	// kept has the room that tickets keep in each counter, by rising turn and count.
+	// lastKeeper is the request of the last ticket that kept room. One user's jobs often wait in a row, and only the
+	// first of them has to be examined.
+	lastKeeper *fsmpb.Checkout
+	// kept has the room that tickets keep in each counter, by the counter's key. Each entry of a list has a later
+	// turn and a higher count than the one before it.
 	kept map[string][]keptRoom
 }
 
@@ -36,26 +37,32 @@ type keptRoom struct {
 	count uint64
 }
 
-// blocks reports whether a request would take room that an earlier ticket keeps.
-func (l *limitQueue) blocks(ask *fsmpb.Checkout, at turn) bool {
+// blocks reports whether a request with the given turn would take room that an earlier ticket keeps.
+func (l *limitQueue) blocks(ask *fsmpb.Checkout, askTurn turn) bool {
 	if len(l.pool.Limits) == 0 || !l.tables.Follows(rules.TicketsKeepTheirRoom) {
 		return false
 	}
-	l.readUntil(at)
+	l.readUntil(askTurn)
 	if len(l.kept) == 0 {
 		return false
 	}
-	count := l.tables.limitWeightOfAsk(l.pool, ask, holdingRef{})
+	count := l.roomNeededBy(ask)
 	for _, counter := range l.tables.RequesterOf(l.pool, ask).LimitCounters(ask.Product) {
 		key := counter.Key(l.pool)
 		used, _ := l.tables.Tallies.Get(key)
 		for _, kept := range l.kept[key] {
-			if kept.turn.compare(at) < 0 && used+kept.count+count > counter.Seats {
+			if kept.turn.compare(askTurn) < 0 && used+kept.count+count > counter.Seats {
 				return true
 			}
 		}
 	}
 	return false
+}
+
+// roomNeededBy returns how much a request would add to each of its counters.
+func (l *limitQueue) roomNeededBy(ask *fsmpb.Checkout) uint64 {
+	var noSharedSeat holdingRef
+	return l.tables.limitWeightOfAsk(l.pool, ask, noSharedSeat)
 }
 
 // readUntil records the room that the unread tickets before a turn keep.
@@ -66,32 +73,33 @@ func (l *limitQueue) readUntil(end turn) {
 		}
 		ticket, _ := l.tables.TicketTable.Get(k.id)
 		l.keepRoom(ticket)
-		l.unread = turn{k.ms, k.id + 1}
+		l.unread = turn{ms: k.ms, id: k.id + 1} // just after this ticket's turn
 		return true
 	})
 }
 
-// keepRoom records the room that a ticket keeps. It takes its counters from the narrowest to the widest, and stops at
-// the first that is full. So a user who waits at their own limit keeps nothing from their group.
+// keepRoom records the room that a ticket keeps. It goes through the ticket's counters from the narrowest (one user)
+// to the widest, and stops after the first that is full. So a user who waits because of their personal limit doesn't
+// hold up the rest of their group.
 func (l *limitQueue) keepRoom(ticket *Ticket) {
 	t := l.tables
 	p := l.pool
-	if requestsCountAlike(p, ticket.Ask, l.last) || p.Product(ticket.Ask.Product) == nil {
+	if requestsCountAlike(p, ticket.Ask, l.lastKeeper) || p.Product(ticket.Ask.Product) == nil {
 		return
 	}
 	if t.MayBePassed(p, ticket) || t.awaitedRepair(p, ticket) != nil {
 		// A ticket keeps no room while others may overtake it, or while it waits for a resource that is out of service.
 		return
 	}
-	l.last = ticket.Ask
-	count := t.limitWeightOfAsk(p, ticket.Ask, holdingRef{})
+	l.lastKeeper = ticket.Ask
+	count := l.roomNeededBy(ticket.Ask)
 	counters := t.RequesterOf(p, ticket.Ask).LimitCounters(ticket.Ask.Product)
 	slices.SortStableFunc(counters, func(a, b LimitCounter) int { return cmp.Compare(a.width(), b.width()) })
 	freedByHolder := t.countersOfSeatHolder(p, ticket.Ask)
 	for _, counter := range counters {
 		key := counter.Key(p)
 		if !slices.Contains(freedByHolder, counter) {
-			l.keep(key, keptRoom{ticket.turn(), count})
+			l.keep(key, keptRoom{turn: ticket.turn(), count: count})
 		}
 		if used, _ := t.Tallies.Get(key); used+count > counter.Seats {
 			return
@@ -128,16 +136,16 @@ func (t *Tables) countersOfSeatHolder(p *Pool, ask *fsmpb.Checkout) []LimitCount
 }
 
 // nextWaiter returns the first key at or after from in an index of waiting tickets, or the zero value. It skips the
-// pool's tickets that are at their limit, or that would take room which an earlier ticket keeps.
-func (l *limitQueue) nextWaiter(x store.Index[waiter], from waiter) (found waiter) {
-	// Thousands of one person's jobs can wait in a row, and need only one look at the limits.
-	var skipped *fsmpb.Checkout
-	x.Keys.Ascend(from, func(w waiter) bool {
-		if len(l.pool.Limits) > 0 && w.pool == l.pool.ID {
+// pool's tickets that a limit holds back.
+func (l *limitQueue) nextWaiter(index store.Index[waiter], from waiter) (found waiter) {
+	var lastSkipped *fsmpb.Checkout
+	index.Keys.Ascend(from, func(w waiter) bool {
+		limitsApply := len(l.pool.Limits) > 0 && w.pool == l.pool.ID
+		if limitsApply {
 			ticket, _ := l.tables.TicketTable.Get(w.id)
-			if requestsCountAlike(l.pool, ticket.Ask, skipped) || l.tables.atLimit(l.pool, ticket, holdingRef{}) ||
-				l.blocks(ticket.Ask, w.turn) {
-				skipped = ticket.Ask
+			// Thousands of one person's jobs can wait in a row. If the first is held back, so are the others.
+			if requestsCountAlike(l.pool, ticket.Ask, lastSkipped) || l.holdsBack(ticket, w.turn) {
+				lastSkipped = ticket.Ask
 				return true
 			}
 		}
@@ -145,6 +153,12 @@ func (l *limitQueue) nextWaiter(x store.Index[waiter], from waiter) (found waite
 		return false
 	})
 	return found
+}
+
+// holdsBack reports whether serving a ticket would exceed a limit, or take room that an earlier ticket keeps.
+func (l *limitQueue) holdsBack(ticket *Ticket, ticketTurn turn) bool {
+	var noSharedSeat holdingRef
+	return l.tables.atLimit(l.pool, ticket, noSharedSeat) || l.blocks(ticket.Ask, ticketTurn)
 }
 
 // requestsCountAlike reports whether two requests compete for the same seats, and count the same in the same limits.

@@ -18,7 +18,7 @@ import (
 // it creates the lease, and the counts guarantee that enough numbers are free. An offer to a waiting ticket therefore
 // has no number, unless the ticket asks for one particular resource.
 //
-// A claimant is a request or ticket that wants seats, and its lane is the reservation that it may use.
+// A claimant is a new or queued request. Its field lane names the reservation that it may use, if any.
 
 // seatNumber is the index key for one of a pool's shared resources (rule V5).
 type seatNumber struct {
@@ -44,8 +44,8 @@ func (t *Tables) holderOfSeat(pool uint64, n uint32) (lease uint64, taken bool) 
 	return x.lease, taken
 }
 
-// assignNumbers gives a new lease the resource that it named, or those of the lease that it replaces, and otherwise
-// the lowest free ones that are in service.
+// assignNumbers picks the resources for a new lease, and marks them as taken. It prefers the resource that the request
+// names, then those that the user had before, and then the lowest free ones. It skips any that are out of service.
 func (t *Tables) assignNumbers(r *Request, l *Lease) {
 	p := r.pool
 	details := new(LeaseDetails)
@@ -58,7 +58,7 @@ func (t *Tables) assignNumbers(r *Request, l *Lease) {
 			return
 		}
 		if _, taken := t.holderOfSeat(p.ID, seat.Number); !taken {
-			t.indexNumber(store.Add, seatNumber{p.ID, seat.Number, l.ID})
+			t.indexNumber(store.Add, seatNumber{pool: p.ID, n: seat.Number, lease: l.ID})
 			details.numbers = append(details.numbers, seat.Number)
 		}
 	}
@@ -93,8 +93,9 @@ func (t *Tables) lowestFree(pool uint64) uint32 {
 	return gap.n
 }
 
-// indexNumber marks a number as taken or free. Doing so twice changes nothing. It also updates the gaps: taking 3
-// closes any gap at 3, and opens one at 4 if 4 is free. Freeing 3 does the reverse.
+// indexNumber marks a number as taken (store.Add) or free (store.Remove). Doing so twice changes nothing.
+// It also updates the gaps: taking 3 closes any gap at 3, and opens one at 4 if 4 is free.
+// Freeing 3 does the reverse.
 func (t *Tables) indexNumber(d store.Direction, x seatNumber) {
 	store.UpdateIndex(&t.TakenSeatNumbers, d, x)
 	if _, taken := t.holderOfSeat(x.pool, x.n-1); taken {
@@ -106,7 +107,7 @@ func (t *Tables) indexNumber(d store.Direction, x seatNumber) {
 	}
 }
 
-// indexOffer is indexNumber for the seat of a ticket, which may be nil.
+// indexOffer marks the resource that is offered to a ticket, if any, as taken or free. x may be nil.
 func (t *Tables) indexOffer(d store.Direction, x *Ticket) {
 	if x != nil && x.Number != 0 {
 		t.indexNumber(d, seatNumber{pool: x.PoolID, n: x.Number})
@@ -129,17 +130,16 @@ func (t *Tables) sizeInService(p *Pool) uint64 {
 }
 
 // outOfService returns a resource that must be put back into service before a request can be served, or nil.
-func (t *Tables) outOfService(p *Pool, ask *fsmpb.Checkout, lane string) *fsmpb.OwnSeat {
+func (t *Tables) outOfService(p *Pool, ask *fsmpb.Checkout, reservation string) *fsmpb.OwnSeat {
 	if len(p.names.outOfService) == 0 {
 		return nil
 	}
 	if seat := p.findSeat(ask.Seat); seat.GetOutOfService() != "" {
 		return seat
 	}
-	product := p.Products[0]
-	askedProduct := product // the pool has no other
-	reservedForOthers := ReservedSeats(product, askedProduct, lane)
-	if ask.Count <= reservationNamed(product, lane).GetSeats() && t.Follows(rules.ReservationsGiveWay) {
+	reservedForOthers := p.resourcesReservedOutside(reservation)
+	fitsOwnReservation := ask.Count <= reservationNamed(p.Products[0], reservation).GetSeats()
+	if fitsOwnReservation && t.Follows(rules.ReservationsGiveWay) {
 		// A request that fits into its own reservation needn't leave seats for the other reservations (rule P7).
 		reservedForOthers = 0
 	}
@@ -150,7 +150,13 @@ func (t *Tables) outOfService(p *Pool, ask *fsmpb.Checkout, lane string) *fsmpb.
 	return nil
 }
 
-// awaitedRepair is outOfService for a ticket.
+// resourcesReservedOutside adds up the seats of all the pool's reservations except the named one.
+func (p *Pool) resourcesReservedOutside(reservation string) uint64 {
+	onlyProduct := p.Products[0]
+	return ReservedSeats(onlyProduct, onlyProduct, reservation)
+}
+
+// awaitedRepair returns a resource that must be put back into service before a ticket can be served, or nil.
 func (t *Tables) awaitedRepair(p *Pool, ticket *Ticket) *fsmpb.OwnSeat {
 	if len(p.names.outOfService) == 0 {
 		return nil
@@ -179,7 +185,7 @@ func (t *Tables) isOverbooked(p *Pool) bool {
 	if len(p.names.outOfService) == 0 || !t.Follows(rules.ReservationsGiveWay) {
 		return false
 	}
-	allReserved := ReservedSeats(p.Products[0], nil, "")
+	allReserved := ReservedSeats(p.Products[0], nil, "") // with no reservation left out
 	return allReserved+uint64(len(p.names.outOfService)) > p.Size
 }
 
@@ -210,17 +216,18 @@ func (t *Tables) needsRoom(p *Pool, claimant Claimant) bool {
 }
 
 // takesRoomOf reports whether serving a claimant would leave the pool no room for a ticket that waits for a named
-// resource. lanes has the reservations of such tickets.
-func (t *Tables) takesRoomOf(lanes []string, p *Pool, claimant Claimant) bool {
+// resource (see needsRoom). ticketReservations names the reservations of such tickets.
+func (t *Tables) takesRoomOf(ticketReservations []string, p *Pool, claimant Claimant) bool {
 	// A ticket competes with the claimant if both use the same reservation, or if both need unreserved seats.
-	competes := func(ticketLane string) bool {
-		freeForTicket := t.freeInReservation(p, Claimant{product: claimant.product, lane: ticketLane})
-		if ticketLane == claimant.lane {
+	competes := func(reservation string) bool {
+		if reservation == claimant.lane {
 			return true
 		}
-		return freeForTicket == 0 && claimant.count > t.freeInReservation(p, claimant)
+		ticket := Claimant{product: claimant.product, lane: reservation}
+		ticketNeedsUnreserved := t.freeInReservation(p, ticket) == 0
+		return ticketNeedsUnreserved && claimant.count > t.freeInReservation(p, claimant)
 	}
-	if !slices.ContainsFunc(lanes, competes) {
+	if !slices.ContainsFunc(ticketReservations, competes) {
 		return false
 	}
 	// Check whether the pool has room for the ticket's seat as well.
@@ -229,6 +236,7 @@ func (t *Tables) takesRoomOf(lanes []string, p *Pool, claimant Claimant) bool {
 	return shortage != nil
 }
 
+// seatRefusal turns a result of awaitedSeat into a denial.
 func (x *Shortage) seatRefusal(p *Pool) *fsmpb.Refusal {
 	facts := []any{"pool", p.Name, "seat", seatTitle(x.seat)}
 	if x.Code == refusals.SeatOutOfService {
@@ -237,7 +245,8 @@ func (x *Shortage) seatRefusal(p *Pool) *fsmpb.Refusal {
 	return refusals.New(x.Code, facts...)
 }
 
-// canReuse reports whether a request can use the seats of a lingering lease (rule K3).
+// canReuse reports whether a request can use the seats of a lingering lease, which was checked in but is still kept for
+// its user (rule K3).
 func (p *Pool) canReuse(l *Lease, ask *fsmpb.Checkout) bool {
 	inLease := func(x *fsmpb.OwnSeat) bool { return slices.Contains(l.Numbers(), x.GetNumber()) }
 	hasWantedResource := ask.Seat == "" || inLease(p.findSeat(ask.Seat))
@@ -254,11 +263,21 @@ func (s *State) WithdrawOffersWithoutSeat(p *Pool) {
 		if !ticket.Offered || s.ticketExpired(ticket) {
 			continue
 		}
-		seat := p.findSeat(ticket.Ask.Seat)
-		seatLost := seat.GetNumber() != ticket.Number || seat.GetOutOfService() != ""
-		// In a monitored pool, the seats that the other license server has reserved are unavailable too.
-		if seatLost || s.UseOf(p).Used+p.Monitoring.GetReserved() > s.sizeInService(p) {
+		if p.lostOfferedResource(ticket) || s.exceedsSizeInService(p) {
 			s.returnToQueues(p, ticket)
 		}
 	}
+}
+
+// lostOfferedResource reports whether the resource that a ticket named and was offered has since been removed,
+// renumbered or taken out of service.
+func (p *Pool) lostOfferedResource(ticket *Ticket) bool {
+	seat := p.findSeat(ticket.Ask.Seat)
+	return seat.GetNumber() != ticket.Number || seat.GetOutOfService() != ""
+}
+
+// exceedsSizeInService reports whether more of a pool's seats are taken than are in service. In a pool that monitors
+// another license server, the seats which that server has reserved count as taken.
+func (t *Tables) exceedsSizeInService(p *Pool) bool {
+	return t.UseOf(p).Used+p.Monitoring.GetReserved() > t.sizeInService(p)
 }

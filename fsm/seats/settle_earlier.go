@@ -8,13 +8,13 @@ import (
 	"github.com/licet/licet/fsm/rules"
 )
 
-// Before rules.QueuesAreServedLast, each command served ("woke") some queues itself, in the middle of its work.
-// Logs of those rules must replay with the same offers in the same order, so the calls stay where they were. Under
-// today's rules they do nothing, and new code needs none.
+// This file serves queues as licet did before rules.QueuesAreServedLast, so that old logs replay with the same offers
+// in the same order. Under those earlier rules, each command served ("woke") some queues in the middle of its work.
+// Under today's rules the Wake functions do nothing, and new code needn't call them.
 //
 // A ticket is a request's place in a queue. Serving the ticket gives it either an offer of free seats, or an
 // invitation to share a seat that is already checked out. changedPools lists the pools whose queues the current command
-// may have unblocked. A pool's Stock is nil if the pool has one contract, and counts plain seats rather than units.
+// may have unblocked.
 
 // WakePool offers a pool's free seats to waiting tickets, under earlier rules only.
 func (s *State) WakePool(p *Pool) {
@@ -24,8 +24,9 @@ func (s *State) WakePool(p *Pool) {
 	if len(p.Limits) > 0 {
 		s.updatePoolInvitations(p)
 	}
-	s.inviteArrivals()
-	if slices.Contains(s.FreedContracts, p.Contract) && p.Stock == nil {
+	s.inviteArrivals()             // the tickets that have just entered a further pool's queue
+	isSimplePool := p.Stock == nil // it has one contract, and counts seats rather than units
+	if isSimplePool && slices.Contains(s.FreedContracts, p.Contract) {
 		// The contract's other pools compete for the seats that were freed, so serve all of them.
 		s.FreedContracts = nil
 		s.wakeAll(p.Contract)
@@ -46,7 +47,7 @@ func (s *State) WakeContracts(contracts ...string) {
 		return
 	}
 	for _, key := range contracts {
-		s.WidenQueues(key)
+		s.WidenQueues(key) // tickets that named no pool may now wait in this contract's pools too
 		s.wakeAll(key)
 	}
 }
@@ -54,9 +55,10 @@ func (s *State) WakeContracts(contracts ...string) {
 // wakeAll makes all possible offers in the pools of a contract.
 func (s *State) wakeAll(contract string) {
 	s.inviteArrivals()
+	allPools := func(*Pool) bool { return true }
 	for {
 		scan := &queueScan{tables: s.Tables}
-		scan.addContracts([]string{contract}, func(*Pool) bool { return true })
+		scan.addContracts([]string{contract}, allPools)
 		scan.sort()
 		if !s.offerFirst(scan) {
 			return
@@ -95,11 +97,15 @@ func (s *State) WakePassing() {
 }
 
 // finishEarlier is FinishCommand under earlier rules. It serves the changed pools, after handling one special case.
-// A checkout that exceeds a limit of its pool is denied a lingering seat, and gets a ticket. That ticket may share the
-// seat all the same, so it is invited at once, and the checkout's result is updated.
+//
+// A lingering seat has been checked in, but is still kept for its user. A checkout that exceeds a limit of its pool is
+// denied such a seat, and gets a ticket. The ticket may share the seat all the same, so finishEarlier invites it at
+// once, and puts the invitation into the checkout's result.
 func (s *State) finishEarlier(o *fsmpb.Outcome, body *fsmpb.Body) {
 	ticket, _ := s.TicketTable.Get(o.GetTicket().GetTicket().GetId())
-	if ticket.IsWaiting() && s.LimitCount > 0 && body.GetCheckout() != nil {
+	checkoutWasQueued := ticket.IsWaiting() && body.GetCheckout() != nil
+	anyPoolHasLimits := s.LimitCount > 0
+	if checkoutWasQueued && anyPoolHasLimits {
 		if p := s.PoolByID(ticket.PoolID); len(p.Limits) > 0 {
 			s.updateInvitations(p, ticket.Ask)
 		}
@@ -111,39 +117,49 @@ func (s *State) finishEarlier(o *fsmpb.Outcome, body *fsmpb.Body) {
 	}
 }
 
+// possibleOffer is an offer that a pool could make. ticket is nil if there is none.
+type possibleOffer struct {
+	ticket *Ticket
+	seats  SeatCount
+	pool   *Pool
+}
+
+func (q *queueScan) nextPossibleOffer() possibleOffer {
+	ticket, seats, pool := q.next()
+	return possibleOffer{ticket: ticket, seats: seats, pool: pool}
+}
+
 // offerFirst makes an offer to the first ticket that can get seats, in the scan or in one of changedPools. It
-// returns false if there is none.
+// returns false if there is none. It also removes the pools that can make no offer from changedPools.
 func (s *State) offerFirst(scan *queueScan) bool {
-	ticket, seats, pool := scan.next()
-	ticket, seats, pool = s.earliestOffer(ticket, seats, pool)
-	if ticket == nil {
+	first := scan.nextPossibleOffer()
+	poolsWithOffers := s.changedPools[:0]
+	for _, id := range s.changedPools {
+		use, exists := s.PoolUses.Get(id)
+		if !exists {
+			continue
+		}
+		candidate := s.scanQueues(use.Pool).nextPossibleOffer()
+		if candidate.ticket == nil {
+			continue
+		}
+		poolsWithOffers = append(poolsWithOffers, id)
+		if first.ticket == nil || s.offerPrecedes(candidate, first) {
+			first = candidate
+		}
+	}
+	s.changedPools = poolsWithOffers
+	if first.ticket == nil {
 		return false
 	}
-	s.makeOffer(pool, ticket, seats)
+	s.makeOffer(first.pool, first.ticket, first.seats)
 	return true
 }
 
-// earliestOffer returns the earliest of the given offer and those that changedPools could make. ticket may be nil. It
-// removes the pools that can make no offer from changedPools.
-func (s *State) earliestOffer(ticket *Ticket, seats SeatCount, pool *Pool) (*Ticket, SeatCount, *Pool) {
-	s.changedPools = slices.DeleteFunc(s.changedPools, func(id uint64) bool {
-		use, ok := s.PoolUses.Get(id)
-		if !ok {
-			return true
-		}
-		candidate, candidateSeats, candidatePool := s.scanQueues(use.Pool).next()
-		if candidate == nil {
-			return true
-		}
-		// The older ticket wins. If one ticket waits in both pools, the order of the pools decides.
-		if ticket == nil || cmp.Or(cmp.Compare(candidate.ID, ticket.ID), s.comparePools(candidatePool, pool)) < 0 {
-			ticket = candidate
-			seats = candidateSeats
-			pool = candidatePool
-		}
-		return false
-	})
-	return ticket, seats, pool
+// offerPrecedes reports whether a is for an older ticket than b. If both are for one ticket, which waits in two pools,
+// the order of the pools decides.
+func (s *State) offerPrecedes(a, b possibleOffer) bool {
+	return cmp.Or(cmp.Compare(a.ticket.ID, b.ticket.ID), s.comparePools(a.pool, b.pool)) < 0
 }
 
 // scarceProduct is a product whose contract quantity is too small for a waiting ticket. Later
@@ -152,7 +168,8 @@ type scarceProduct struct {
 	// pool is the id of the pool in which the ticket waits.
 	pool    uint64
 	product string
-	// shared is true if the shortage affects only the seats left for shared pools.
+	// shared is true if the shortage affects only the seats that are allocated to no pool. Shared pools, which have no
+	// allocation, compete for those seats.
 	shared bool
 }
 
@@ -171,29 +188,32 @@ func (q *queueScan) countRivals(p *Pool, claimant Claimant) (n uint64) {
 // Q1). Tickets have no claim on seats that are allocated to the claimant's pool.
 func (t *Tables) isRival(scarce scarceProduct, p *Pool, claimant Claimant) bool {
 	ticketPool := t.PoolByID(scarce.pool)
-	if p.Stock == nil {
+	if isSimplePool := p.Stock == nil; isSimplePool {
 		shortageAffectsPool := p.Shared || !scarce.shared
 		return scarce.product == claimant.product && ticketPool.DrawsOn(p.Contract) && shortageAffectsPool
 	}
-	// The claimant takes its seats from one group of contracts, in which a seat has the same cost. It may overtake the
-	// ticket if any group has enough without the seats that the ticket could get.
+	// The pool's contracts are grouped by what a seat costs, and the claimant takes all its seats from one group.
+	// It may overtake the ticket if any group has enough without the seats that the ticket could get.
 	competes := false
 	for group := range t.sourcesFor(p, claimant.ask, nil).groups {
+		// The terms may say that each seat takes Cost units of another product, which Uses names.
 		terms := group[0].Doc.Terms[claimant.product]
-		// Uses names the product in whose units the claimant pays, if any.
+		needed := claimant.ask.Count * max(terms.Cost, 1)
 		needsScarceProduct := scarce.product == claimant.product || scarce.product == terms.Uses
 		var uncontested uint64
 		for _, contract := range group {
-			if !needsScarceProduct || !ticketPool.DrawsOn(contract.Key()) {
-				uncontested += contract.free[overdraftSeats] // all free seats, including the overdraft
+			freeIncludingOverdraft := contract.free[overdraftSeats]
+			freeInOwnAllocation := contract.free[promisedSeats]
+			contested := needsScarceProduct && ticketPool.DrawsOn(contract.Key())
+			if !contested {
+				uncontested += freeIncludingOverdraft
 				continue
 			}
 			competes = true
 			if scarce.shared {
-				uncontested += contract.free[promisedSeats] // only those that are allocated to p
+				uncontested += freeInOwnAllocation
 			}
 		}
-		needed := claimant.ask.Count * max(terms.Cost, 1)
 		if uncontested >= needed {
 			return false
 		}

@@ -15,10 +15,12 @@ import (
 // recallMs is how long commands wait for a node to release a recalled seat.
 const recallMs = 2000
 
-// ignoresRecall reports whether a standby lease's node should have released it by now.
+// ignoresRecall reports whether a standby lease's node should have released it by now. A node can't release an
+// abandoned lease, because it no longer has the lease's handle.
 func (t *Tables) ignoresRecall(l *Lease) bool {
-	x := l.Standby()
-	return x.RecalledMs != 0 && !x.Abandoned && t.Now.LeaseMs() >= x.RecalledMs+recallMs
+	standby := l.Standby()
+	wasRecalled := standby.RecalledMs != 0
+	return wasRecalled && !standby.Abandoned && t.Now.LeaseMs() >= standby.RecalledMs+recallMs
 }
 
 // isRecallable reports whether a standby lease's node can be expected to release it.
@@ -29,52 +31,63 @@ func (t *Tables) isRecallable(l *Lease) bool {
 // RecallableStandby returns the standby leases of the nodes that seem to be connected. A node that ignores one
 // recall counts as isolated, and all its leases are left out.
 func (t *Tables) RecallableStandby() []*Lease {
-	silent := map[string]bool{}
+	isolatedNodes := map[string]bool{}
 	for l := range lists.Where(t.standbyLeases(), t.ignoresRecall) {
-		silent[l.Standby().Node] = true
+		isolatedNodes[l.Standby().Node] = true
 	}
-	responds := func(l *Lease) bool { return t.isRecallable(l) && !silent[l.Standby().Node] }
+	responds := func(l *Lease) bool { return t.isRecallable(l) && !isolatedNodes[l.Standby().Node] }
 	return slices.Collect(lists.Where(t.standbyLeases(), responds))
 }
 
-// StandbyNear returns the recallable leases that may compete with a pool or a product, the most likely ones first.
-// Either name may be empty.
+// StandbyNear returns the recallable leases whose release may free a seat for a request, the most promising first.
+// These are the leases of the requested product, and those whose pool shares a contract with the requested pool.
+// Either name may be empty. Without a pool, all recallable leases are returned.
 func (t *Tables) StandbyNear(pool, product string) []*Lease {
 	p := t.PoolDefinition(pool)
-	unrelated := func(l *Lease) bool {
-		if p == nil || l.Product == product {
-			return false
+	list := t.RecallableStandby()
+	if p != nil {
+		unrelated := func(l *Lease) bool {
+			return l.Product != product && !slices.ContainsFunc(p.Contracts(), t.PoolByID(l.PoolID).DrawsOn)
 		}
-		sharesContract := slices.ContainsFunc(p.Contracts(), t.PoolByID(l.PoolID).DrawsOn)
-		return !sharesContract
+		list = slices.DeleteFunc(list, unrelated)
 	}
-	list := slices.DeleteFunc(t.RecallableStandby(), unrelated)
-	distance := func(l *Lease) (n int) {
-		const otherProduct, otherPool, alreadyRecalled = 4, 2, 1 // Each outweighs all the later ones.
-		if l.Product != product {
-			n += otherProduct
-		}
-		if l.Pool != pool {
-			n += otherPool
-		}
-		// A lease that is already recalled is meant for another request.
-		if l.Standby().RecalledMs != 0 {
-			n += alreadyRecalled
-		}
-		return n
-	}
-	slices.SortStableFunc(list, func(a, b *Lease) int { return distance(a) - distance(b) })
+	slices.SortStableFunc(list, func(a, b *Lease) int {
+		return cmp.Compare(recallPenalty(a, pool, product), recallPenalty(b, pool, product))
+	})
 	return list
+}
+
+// recallPenalty rates how badly a standby lease suits a request for a pool and a product. The best leases get 0.
+func recallPenalty(l *Lease, pool, product string) (penalty int) {
+	// Each penalty outweighs the smaller ones together.
+	const (
+		otherProduct    = 4
+		otherPool       = 2
+		alreadyRecalled = 1 // the lease's seat is meant for another request
+	)
+	if l.Product != product {
+		penalty += otherProduct
+	}
+	if l.Pool != pool {
+		penalty += otherPool
+	}
+	if l.Standby().RecalledMs != 0 {
+		penalty += alreadyRecalled
+	}
+	return penalty
 }
 
 // Recall asks a standby lease's node to release it. A repeated recall keeps the time of the first.
 func (s *State) Recall(l *Lease) {
 	next := l.editStandby()
-	next.Standby().RecalledMs = cmp.Or(l.Standby().RecalledMs, s.Now.LeaseMs())
+	if l.Standby().RecalledMs == 0 {
+		next.Standby().RecalledMs = s.Now.LeaseMs()
+	}
 	s.ReplaceLease(l, next)
 }
 
-// LacksPurchasedSeats reports whether a checkout would find no seats, or only an overdraft. It changes nothing.
+// LacksPurchasedSeats reports whether a checkout would find no seats, or only overdraft seats, which a contract
+// allows beyond the purchased quantity. It changes nothing.
 func (s *State) LacksPurchasedSeats(cmd *fsmpb.Checkout) bool {
 	// Prepare the request as a real checkout does. If it is invalid or has no pool, more seats wouldn't help.
 	ask, err := normaliseCheckout(cmd)
@@ -82,11 +95,11 @@ func (s *State) LacksPurchasedSeats(cmd *fsmpb.Checkout) bool {
 		return false
 	}
 	s.AddObservedOrigin(ask)
-	if ask.Choice != nil {
+	if ask.Choice != nil { // the request lets licet choose the pool
 		ask, _, _ = s.choosePool(ask, s.Actor)
 	}
 	if ask == nil {
-		return false
+		return false // no pool could be chosen
 	}
 	s.chooseBorrowDays(ask, s.Actor)
 	r := &Request{Tables: s.Tables, Ask: ask}
@@ -99,9 +112,14 @@ func (s *State) LacksPurchasedSeats(cmd *fsmpb.Checkout) bool {
 
 // IsOverdrawn reports whether a lease is charged to a contract whose overdraft is in use. l may be nil.
 func (t *Tables) IsOverdrawn(l *fsmpb.LeaseRecord) bool {
-	// The lease is charged to the contract's units if its product is priced in units, and otherwise to the product.
-	line := cmp.Or(l.GetCharge().GetUnits(), l.GetProduct())
-	return slices.ContainsFunc(l.GetCharge().GetContracts(), func(part *fsmpb.Quantity) bool {
-		return t.ContractNamed(part.Name).Overdrawn(line, t.ContractDraw(part.Name, line).inUse()) > 0
-	})
+	charge := l.GetCharge()
+	// A line is an item of a contract: the product itself, unless that is paid for in units of another line.
+	line := cmp.Or(charge.GetUnits(), l.GetProduct())
+	for _, contract := range charge.GetContracts() {
+		inUse := t.ContractDraw(contract.Name, line).inUse()
+		if t.ContractNamed(contract.Name).Overdrawn(line, inUse) > 0 {
+			return true
+		}
+	}
+	return false
 }

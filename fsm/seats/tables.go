@@ -8,30 +8,26 @@ import (
 	"github.com/licet/licet/fsm/tokens"
 )
 
-// A lease is a grant of seats, and a ticket is a request that waits in a queue. A holding is a seat that several leases
-// share. An ending records why a lease ended, a meter is a month's usage, a sighting is the last observation of a
-// monitored pool, and a pace is the speed of a queue. The package comment introduces the other terms.
-
 // Tables holds pools, leases, queues and usage, on top of the tables of package accounts. Its methods answer queries.
 type Tables struct {
 	accounts.Tables
 
 	PoolTable       store.Table[string, *Pool]
-	FormerPoolTable store.Table[string, *formerPool]
+	FormerPoolTable store.Table[string, *formerPool] // the names of deleted pools
 	GroupTable      store.Table[string, *Group]
-	LeaseTable      store.Table[uint64, *Lease]
-	HoldingTable    store.Table[string, *Holding]
-	EndingTable     store.Table[uint64, *ending]
-	TicketTable     store.Table[uint64, *Ticket]
-	UsageTable      store.Table[string, *Usage]
-	MeterTable      store.Table[string, *Meter]
+	LeaseTable      store.Table[uint64, *Lease]   // grants of seats
+	HoldingTable    store.Table[string, *Holding] // seats that several leases share
+	EndingTable     store.Table[uint64, *ending]  // why leases have ended
+	TicketTable     store.Table[uint64, *Ticket]  // requests that wait in a queue
+	UsageTable      store.Table[string, *Usage]   // the hourly usage of pools
+	MeterTable      store.Table[string, *Meter]   // the monthly usage of contracts
 	DenialTable     store.Table[string, *Denial]
 	ShortageTable   store.Table[string, *ProductShortage]
 	// SightingTable and PaceTable are keyed by pool id.
-	SightingTable store.Table[uint64, *sighting]
-	PaceTable     store.Table[uint64, *pace]
+	SightingTable store.Table[uint64, *sighting] // the last observation of each monitored pool
+	PaceTable     store.Table[uint64, *pace]     // the speed of each queue
 
-	// The remaining fields are derived from the rows. These are about pools.
+	// The remaining fields are derived from the tables above. The first group is about pools.
 
 	// poolsOf lists the pools of each contract, and formerPoolsOf the former pool names of each customer.
 	poolsOf, formerPoolsOf store.Index[store.OwnedName]
@@ -63,7 +59,7 @@ type Tables struct {
 	// clusterGroups counts the cluster's own groups, and customerGroups those of all customers.
 	clusterGroups, customerGroups groupCount
 
-	// These are about leases and tickets.
+	// The second group is about leases and tickets.
 
 	// OpenProjects counts the holdings of projects.
 	OpenProjects int
@@ -73,50 +69,59 @@ type Tables struct {
 	endingsOf store.Index[customerEnding]
 	// endedBorrows groups the endings of borrows by their borrowers.
 	endedBorrows store.Index[PoolKey]
-	// LeaseDue orders leases and tickets by their ends on the lease clock. Borrows are in Deadlines instead.
+	// LeaseDue orders leases and tickets by their ends on the lease clock, which stops while there is no leader.
+	// Borrows (leases for offline use) end by the wall clock, and are in Deadlines instead.
 	LeaseDue     store.Index[base.LeaseDeadline]
 	leasesByPool store.Index[PoolKey]
 	// leaseTerms finds leases by user or project.
 	leaseTerms store.Index[leaseTerm]
-	// LingeringLeases holds the leases that linger. lingerWaits has an entry for each person who has such a lease
-	// and a ticket in the same pool.
+	// LingeringLeases holds the leases that were checked in, but whose seats are still kept for their users.
 	LingeringLeases store.Index[lingerKey]
-	lingerWaits     store.Index[PoolKey]
-	// members holds the leases of each holding, and idlers those that have been idle for too long,
-	// the warned ones first.
+	// lingerWaits has an entry for each person who has a lingering lease and a ticket in the same pool.
+	lingerWaits store.Index[PoolKey]
+	// members holds the leases of each holding.
 	members store.Index[member]
-	idlers  store.Index[PoolKey]
+	// idlers holds the leases that have been idle for too long. Those whose holders have been warned come first.
+	idlers store.Index[PoolKey]
 	// borrows orders the borrows of each pool by their ends, and Borrowers groups them by user and machine.
 	borrows, Borrowers store.Index[PoolKey]
-	// leasesByHomeNode holds the leases of each home node.
+	// leasesByHomeNode holds the leases that each node may extend during a network partition.
 	leasesByHomeNode store.Index[homeNodeKey]
-	// standby holds the standby leases, and standbyCounts counts those that are not abandoned, by standbyKey.
-	// standbyPools lists the pools that want standby seats at each site.
-	standby       store.Index[PoolKey]
+	// standby holds the standby leases, which nodes take in advance to grant them during a network partition.
+	standby store.Index[PoolKey]
+	// standbyCounts counts the standby leases that are not abandoned, by standbyKey.
 	standbyCounts store.Ordered[string, uint64]
-	standbyPools  store.Index[store.OwnedName]
-	// endingAge orders the endings by their time, and ticketPlaces the tickets by project or machine.
-	endingAge    store.Index[base.LeaseDeadline]
+	// standbyPools lists the pools that want standby seats at each site.
+	standbyPools store.Index[store.OwnedName]
+	// endingAge orders the endings by their time.
+	endingAge store.Index[base.LeaseDeadline]
+	// ticketPlaces finds tickets by project or machine.
 	ticketPlaces store.Index[ticketKey]
-	// TicketsByPool holds all tickets, WaitingTickets those without an offer, and ticketUsers those of each user.
-	TicketsByPool  store.Index[PoolKey]
+	// TicketsByPool holds all tickets.
+	TicketsByPool store.Index[PoolKey]
+	// WaitingTickets holds the tickets that have no offer of seats yet.
 	WaitingTickets store.Index[ticketKey]
-	ticketUsers    store.Index[ticketKey]
-	// waiters groups the waiting tickets into lanes. WaiterCounts also orders them by the number of seats that
-	// they ask for, in pools that let small requests pass.
-	waiters, WaiterCounts store.Index[waiter]
-	// choosers lists the tickets that named no pool, by vendor and product. byProduct lists each product's pools.
-	choosers  store.Index[store.OwnedID]
+	// ticketUsers finds tickets by user.
+	ticketUsers store.Index[ticketKey]
+	// waiters groups the waiting tickets that compete for the same seats.
+	waiters store.Index[waiter]
+	// WaiterCounts is like waiters, but orders each group by the number of seats requested. It covers the pools that
+	// let small requests overtake large ones.
+	WaiterCounts store.Index[waiter]
+	// choosers lists the tickets that named no pool, by vendor and product.
+	choosers store.Index[store.OwnedID]
+	// byProduct lists each product's pools.
 	byProduct store.Index[store.OwnedName]
-	// TakenSeatNumbers holds the shared resources that leases and offers have, and SeatNumberGaps each free one
-	// that follows a taken one.
-	TakenSeatNumbers, SeatNumberGaps store.Index[seatNumber]
+	// TakenSeatNumbers holds the numbers of the shared resources, such as test rigs, that leases and offers have.
+	TakenSeatNumbers store.Index[seatNumber]
+	// SeatNumberGaps holds each free number that follows a taken one, to find the lowest free number quickly.
+	SeatNumberGaps store.Index[seatNumber]
 	// TokenLeases and tokenTickets count the leases and tickets of each API token with limits, by
 	// token id. They include lingering leases and offers.
 	TokenLeases, tokenTickets store.Ordered[uint64, uint64]
 }
 
-// Each visits all tables and indexes, beginning with those of the packages below.
+// Each visits all tables and indexes, beginning with those of the embedded accounts.Tables.
 func (t *Tables) Each(visit func(store.Named)) {
 	t.Tables.Each(visit)
 	visit(store.Primary("poolTable", &t.PoolTable))
@@ -184,12 +189,14 @@ func (t *Tables) Each(visit func(store.Named)) {
 type State struct {
 	*Tables
 	*base.Current
+	// marks records what the current command has changed, so that the affected queues are served at its end.
 	marks
-	// FollowMarks is empty between commands.
+	// FollowMarks lists the current command's changes that matter to pools whose size and products follow their
+	// contracts. It is empty between commands.
 	FollowMarks []FollowMark
 	// Recorder collects what the current command does to seats. It is not replicated.
 	Recorder ChangeRecorder
-	// OfferWaits holds the waiting time of each ticket that got an offer in the current entry, in milliseconds.
+	// OfferWaits holds the waiting time of each ticket that got an offer in the current log entry, in milliseconds.
 	// It is not replicated.
 	OfferWaits []int64
 }

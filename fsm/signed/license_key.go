@@ -12,7 +12,8 @@ import (
 // LicenseKeyKind is the prefix of a license key.
 const LicenseKeyKind = "licet-key-v1"
 
-// LicenseKey states an instance's allocation and expiry. The cluster signs it (rule I4).
+// LicenseKey states how many named users an instance (an installation of an application) may have, and until when.
+// Serial identifies the instance. The cluster signs the key (rule I4).
 type LicenseKey struct {
 	Cluster  string `json:"cluster"`
 	Serial   uint64 `json:"serial"`
@@ -23,7 +24,7 @@ type LicenseKey struct {
 	// Expiry and GraceDays come from the contract.
 	Expiry    time.Time `json:"expiry"`
 	GraceDays uint32    `json:"grace_days"`
-	// Allocation maps each area to its maximum number of active named users.
+	// Allocation maps each area (a class of users) to its maximum number of active named users.
 	Allocation map[string]uint64 `json:"allocation"`
 }
 
@@ -47,9 +48,10 @@ func VerifyLicenseKey(document string, clusters []ed25519.PublicKey) (*LicenseKe
 // ReadLicenseKey returns a license key's content and its signer's key id, without verifying the
 // signature. Errors wrap ErrMalformed.
 func ReadLicenseKey(document string) (*LicenseKey, string, error) {
-	text, err := encoding.DecodeString(Payload(document))
+	hasPrefix := strings.HasPrefix(document, LicenseKeyKind+".")
 	k := new(LicenseKey)
-	if !strings.HasPrefix(document, LicenseKeyKind+".") || err != nil || decode(text, k) != nil {
+	payload, err := encoding.DecodeString(Payload(document))
+	if !hasPrefix || err != nil || decode(payload, k) != nil {
 		return nil, "", fmt.Errorf("%w: the text contains no complete license key (one starts with %s)",
 			ErrMalformed, LicenseKeyKind)
 	}

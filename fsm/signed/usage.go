@@ -12,7 +12,7 @@ import (
 )
 
 // UsageKind is the prefix of a signed usage report with peak seat counts. FullUsageKind is the prefix
-// of a report that also has seat hours and named users. A cluster signs both forms, because verifiers
+// of a report that also has seat hours and named users. A cluster signs both forms, because older verifiers
 // reject fields that they don't know.
 const (
 	UsageKind     = "licet-usage-v1"
@@ -42,7 +42,7 @@ type Usage struct {
 	Areas map[string]AreaUsage `json:"areas,omitempty"`
 }
 
-// AreaUsage is the use of one area in the period.
+// AreaUsage is the use of one area (a class of named users) in the period.
 type AreaUsage struct {
 	// Peak is the highest number of users that were active at once. Overdraft is the highest excess
 	// over the contract's number of users.
@@ -116,7 +116,8 @@ func VerifyUsage(document string, keys []ed25519.PublicKey) (*Usage, error) {
 
 // Validate returns an error that lists every invalid field of the report.
 func (u *Usage) Validate() error {
-	detailed := len(u.Areas) > 0 || !maps.Equal(u.Products, u.Plain().Products)
+	// The products have details, such as seat hours, if Plain removes something from them.
+	hasDetails := len(u.Areas) > 0 || !maps.Equal(u.Products, u.Plain().Products)
 	return errors.Join(
 		CheckName("cluster", u.Cluster),
 		CheckName("contract", u.Contract),
@@ -131,7 +132,7 @@ func (u *Usage) Validate() error {
 		checkNames("products", u.Products),
 		checkNames("areas", u.Areas),
 		checkOptionalTime("detailed_from", u.DetailedFrom),
-		errorIf(detailed && u.DetailedFrom == nil,
+		errorIf(hasDetails && u.DetailedFrom == nil,
 			"detailed_from: the value is missing, but the report has seat hours or areas"),
 	)
 }

@@ -2,11 +2,11 @@ package store
 
 import (
 	"cmp"
-	"slices"
 	"strings"
 )
 
-// Table is a primary table, which holds rows by key. Set and Delete keep the checksum up to date.
+// Table holds rows of the replicated state by key. The functions that change it also update sum, the checksum of
+// all rows in the state.
 type Table[K cmp.Ordered, R Row] struct {
 	Rows Ordered[K, R]
 }
@@ -45,8 +45,14 @@ func DeleteRows[K cmp.Ordered, R Row](sum *Checksum, t Table[K, R], matches func
 
 // DeleteWithPrefix deletes the rows whose keys begin with a prefix.
 func DeleteWithPrefix[R Row](sum *Checksum, t Table[string, R], prefix string) {
-	keys := slices.Collect(func(yield func(string) bool) {
-		t.Rows.Ascend(prefix, func(key string, _ R) bool { return strings.HasPrefix(key, prefix) && yield(key) })
+	// Collect the keys first, because the table must not change during the scan.
+	var keys []string
+	t.Rows.Ascend(prefix, func(key string, _ R) bool {
+		if !strings.HasPrefix(key, prefix) {
+			return false
+		}
+		keys = append(keys, key)
+		return true
 	})
 	for _, key := range keys {
 		t.Delete(sum, key)

@@ -20,9 +20,11 @@ import (
 func Of(w *trail.Write) (json.RawMessage, error) {
 	switch w.KindName() {
 	case "create_token", "revoke_token", "put_contract", "put_webhook", "set_clock", "observe":
-		if result, err := ResultJSON(w); result != nil || err != nil {
+		result, err := ResultJSON(w)
+		if result != nil || err != nil {
 			return result, err
 		}
+		// There is no result, as after a refusal, so show the command.
 	}
 	command, err := CommandJSON(w)
 	return withoutSecretURLs(w, command), err
@@ -46,7 +48,7 @@ func CommandJSON(w *trail.Write) (json.RawMessage, error) {
 		return nil, nil
 	}
 	if restored := w.RestoredJSON(); restored != nil {
-		return restored, nil
+		return restored, nil // the row records a restore, and holds a description of the backup instead of a command
 	}
 	body, err := fsm.DecodeBody(w.Body())
 	if err != nil {
@@ -93,9 +95,10 @@ func MessageJSON(m protoreflect.ProtoMessage) (json.RawMessage, error) {
 func clearHashes(m protoreflect.Message) {
 	m.Range(func(f protoreflect.FieldDescriptor, v protoreflect.Value) bool {
 		switch {
-		case f.Name() == "holder", f.Name() == "hash":
+		case f.Name() == "holder", f.Name() == "hash": // of a lease's handle, and of an API token
 			m.Clear(f)
 		case f.Message() == nil || f.IsMap():
+			// Scalars and maps are not searched.
 		case f.IsList():
 			for i := range v.List().Len() {
 				clearHashes(v.List().Get(i).Message())

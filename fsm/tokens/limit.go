@@ -20,14 +20,17 @@ const (
 	MaxTokenLimit     = 1_000_000_000
 )
 
-// TokenWithLimits returns the actor's API token if it has limits, or else nil. Leases and tickets record
-// only such tokens, so builds without limits still compute the same rows for all other tokens.
+// TokenWithLimits returns the actor's API token if it has limits, or else nil. An actor is a caller's name,
+// such as "token-7".
+//
+// A lease or ticket stores its token's id only if the token has limits. For all other tokens, the stored rows thus stay
+// the same as on nodes with an older build, which knows no limits.
 func (t *Tables) TokenWithLimits(actor string) *Token {
 	number, ok := strings.CutPrefix(actor, roles.TokenActorPrefix)
 	if !ok {
 		return nil
 	}
-	id, _ := strconv.ParseUint(number, 10, 64)
+	id, _ := strconv.ParseUint(number, 10, 64) // a malformed number finds no token
 	if x, ok := t.TokenTable.Get(id); ok && x.hasLimits() {
 		return x
 	}
@@ -55,7 +58,7 @@ func CheckTokenLimits(role roles.Role, leases, tickets uint64, priority uint32) 
 	return errors.Join(
 		check("max_leases", leases, MaxTokenLimit),
 		check("max_tickets", tickets, MaxTokenLimit),
-		check("max_head_start", uint64(priority), base.MaxTTL),
+		check("max_head_start", uint64(priority), base.MaxTTL), // a priority is a head start in the queue, in seconds
 	)
 }
 

@@ -12,6 +12,9 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// The state keeps the newest rows of the audit trail. They also serve to answer a retried request with its first
+// outcome. Each row's Chain is a hash of the row and of the previous Chain, so that no row can change unnoticed.
+
 // RecordWrite appends a row (a Write) with a command and its outcome to the audit trail. key is the RequestKey, which
 // begins with the actor. reusedID is true if a different request has used the same request id. The row leaves out the
 // hints of refusals, which are free text whose wording differs between builds.
@@ -34,16 +37,19 @@ func (s *State) RecordWrite(key, actor string, body []byte, o *fsmpb.Outcome, re
 	if len(body) > MaxKeptBody || slices.Contains(documentKinds(), kind) || s.holdsSecretURL(kind, body) {
 		body = nil
 	}
-	o = withoutHint(o)
-	// Text holds the body followed by the outcome, and bodyLen says where the body ends.
+	w.setBodyAndOutcome(body, withoutHint(o))
+	w.Chain = chainOverBytes(s.Counters.Chain, w.encodeForChain(s.Checksum.Encoder()))
+	s.Counters.Chain = w.Chain
+	s.AddWrite(w)
+}
+
+// setBodyAndOutcome stores the body in Text, followed by the encoded outcome.
+func (w *Write) setBodyAndOutcome(body []byte, o *fsmpb.Outcome) {
 	outcomeSize := o.SizeVT()
 	text := make([]byte, 0, len(body)+outcomeSize)
 	text = append(text, body...)
 	w.Text = store.AppendSized(text, o, outcomeSize)
 	w.bodyLen = uint32(len(body)) //nolint:gosec // G115: it is at most MaxKeptBody
-	w.Chain = chainOverBytes(s.Counters.Chain, w.encodeForChain(s.Checksum.Encoder()))
-	s.Counters.Chain = w.Chain
-	s.AddWrite(w)
 }
 
 // withoutHint returns o without the hints of its refusals. It copies o only if there is a hint.
@@ -61,12 +67,12 @@ func withoutHint(o *fsmpb.Outcome) *fsmpb.Outcome {
 	return recorded
 }
 
-// holdsSecretURL reports whether a body contains a webhook's secret URL.
+// holdsSecretURL reports whether a body contains a webhook's secret URL. Earlier rules didn't treat URLs as secret.
 func (s *State) holdsSecretURL(kind protowire.Number, body []byte) bool {
 	return slices.Contains(addressKinds(), kind) && s.Meta.Rules >= rules.Revision3 && base.URLWithPath.Match(body)
 }
 
-// AddWrite stores a row whose Chain is already set. The digest uses Chain as the row's hash.
+// AddWrite stores a row whose Chain is already set. The state's checksum uses Chain as the row's hash.
 func (s *State) AddWrite(w *Write) {
 	s.WriteTable.Rows.Set(w.Seq, w)
 	s.Checksum.AddHashed(w)
@@ -77,10 +83,10 @@ func (s *State) AddWrite(w *Write) {
 }
 
 // DropOldWrites drops the oldest rows while they exceed the age, count or size limit, and leaves room for one more.
-// It keeps the rows of the current log entry, because nodes copy them from the next view into their audit files.
+// It keeps the rows of the current log entry, because the nodes have yet to copy them into their audit files.
 func (s *State) DropOldWrites() {
 	limits := s.Meta.Settings
-	for range base.ForgetAtOnce {
+	for range base.ForgetAtOnce { // bounds the work of one call
 		_, w, ok := s.WriteTable.Rows.Min()
 		if !ok || w.Index == s.LastIndex {
 			return
@@ -122,7 +128,8 @@ func (t *Tables) WriteCount() int { return t.WriteTable.Len() }
 
 // WritesAfter returns up to limit audit rows, starting after row seq.
 func (t *Tables) WritesAfter(seq uint64, limit int) []*Write {
-	return store.RowsAfter(t.WriteTable, min(seq, t.Counters.LastWrite), limit)
+	seq = min(seq, t.Counters.LastWrite) // RowsAfter adds 1, which must not overflow
+	return store.RowsAfter(t.WriteTable, seq, limit)
 }
 
 // OldestWrite returns the number of the oldest audit row in the view. If there is none, it returns

@@ -8,7 +8,7 @@ import (
 
 // Map returns the result of f for each item, or nil if there are no items.
 func Map[T, U any](items []T, f func(T) U) []U {
-	list := slices.Grow([]U(nil), len(items))
+	list := slices.Grow([]U(nil), len(items)) // unlike make, this stays nil for no items
 	for _, x := range items {
 		list = append(list, f(x))
 	}
@@ -37,11 +37,12 @@ func SortedSet[T cmp.Ordered](list []T) []T {
 }
 
 // First returns the first item, or the zero value if there is none.
-func First[T any](items iter.Seq[T]) (none T) {
+func First[T any](items iter.Seq[T]) T {
 	for x := range items {
 		return x
 	}
-	return none
+	var zero T
+	return zero
 }
 
 // Where yields the items that pass a test.
@@ -58,12 +59,14 @@ func Where[T any](items iter.Seq[T], passes func(T) bool) iter.Seq[T] {
 
 // UpTo collects the first limit items, and reads no further.
 func UpTo[T any](limit int, items iter.Seq[T]) (list []T) {
-	if limit > 0 {
-		items(func(x T) bool {
-			list = append(list, x)
-			return len(list) < limit
-		})
+	if limit <= 0 {
+		return nil
 	}
+	items(func(x T) bool {
+		list = append(list, x)
+		wantsMore := len(list) < limit
+		return wantsMore
+	})
 	return list
 }
 
