@@ -9,7 +9,8 @@ import (
 
 // The audit trail shows what a command has changed. For this, the state machine takes a version of the affected object,
 // which is a copy of its editable values, before and after the command, and records the difference. command_kinds.go
-// says which function below returns the version for which kind of command.
+// says which function below returns the version for which kind of command. The functions share one signature, so all
+// have the parameter applied, although only renamedVersion needs it.
 
 // The values for the parameter applied, which says whether the command has been applied yet.
 const (
@@ -17,14 +18,17 @@ const (
 	afterCommand  = true
 )
 
-// version returns the present values of what a command can change, or nil if the command changes nothing that exists.
+// version returns the present values of the object that a command changes. It returns nil if the object doesn't exist,
+// or if this kind of command records no difference.
 func (t *tables) version(body *fsmpb.Body, applied bool) *fsmpb.Version {
-	if version := kindFor(body).version; version != nil {
-		return version(t, body, applied)
+	versionOf := kindFor(body).version
+	if versionOf == nil {
+		return nil
 	}
-	return nil
+	return versionOf(t, body, applied)
 }
 
+// settingsVersion returns the cluster's settings.
 func settingsVersion(t *tables, cmd *fsmpb.PutSettings, _ bool) *fsmpb.Version {
 	settings := t.Meta.Settings
 	record := settings.Proto()
@@ -32,8 +36,8 @@ func settingsVersion(t *tables, cmd *fsmpb.PutSettings, _ bool) *fsmpb.Version {
 	record.WarnPercent = settings.WarnPercent
 	record.AlarmPercent = settings.AlarmPercent
 	record.OfflineHours = settings.OfflineHours
-	// Older builds lack the following settings. They still write the same audit entries, because an entry has only the
-	// values that changed.
+	// All nodes must write the same audit entry, even older builds that lack the following settings. Adding them here
+	// is safe, because an entry has only the values that the command has changed.
 	record.MissedPerThousand = &settings.MissedPerThousand
 	record.JobWaitMinutes = &settings.JobWaitMinutes
 	record.Currency = &settings.Currency
@@ -51,10 +55,12 @@ func contactVersion(t *tables, cmd *fsmpb.SetResponsible, _ bool) *fsmpb.Version
 	return &fsmpb.Version{Kind: &fsmpb.Version_Responsible{Responsible: r}}
 }
 
+// definitionVersion returns the pool that a command defines.
 func definitionVersion(t *tables, cmd *fsmpb.PutPool, _ bool) *fsmpb.Version {
 	return t.PoolVersion(cmd.GetPool().GetName())
 }
 
+// activationVersion returns the pool that a command activates or deactivates.
 func activationVersion(t *tables, cmd *fsmpb.ActivatePool, _ bool) *fsmpb.Version {
 	return t.PoolVersion(cmd.GetPool())
 }
@@ -70,10 +76,12 @@ func instanceVersion[C interface{ GetSerial() uint64 }](t *tables, cmd C, _ bool
 
 // renamedVersion finds the account under its old name before the command, and under its new name afterwards.
 func renamedVersion(t *tables, cmd *fsmpb.RenameAccount, applied bool) *fsmpb.Version {
-	if applied {
-		cmd = &fsmpb.RenameAccount{Serial: cmd.GetSerial(), Name: cmd.GetNewName()}
+	if !applied {
+		return accountVersion(t, cmd, applied)
 	}
-	return accountVersion(t, cmd, applied)
+	// accountVersion looks up the command's Name, so give it a command that has the new name there.
+	withNewName := &fsmpb.RenameAccount{Serial: cmd.GetSerial(), Name: cmd.GetNewName()}
+	return accountVersion(t, withNewName, applied)
 }
 
 func accountVersion[C accountCommand](t *tables, cmd C, _ bool) *fsmpb.Version {
@@ -96,6 +104,7 @@ func shareVersion(t *tables, cmd *fsmpb.PutShare, _ bool) *fsmpb.Version {
 	return &fsmpb.Version{Kind: &fsmpb.Version_Share{Share: r}}
 }
 
+// tokenVersion returns an API token's limits, and also its pools if the command sets them.
 func tokenVersion(t *tables, cmd *fsmpb.LimitToken, _ bool) *fsmpb.Version {
 	token, ok := t.TokenTable.Get(cmd.GetToken())
 	if !ok {
@@ -108,6 +117,7 @@ func tokenVersion(t *tables, cmd *fsmpb.LimitToken, _ bool) *fsmpb.Version {
 	return &fsmpb.Version{Kind: &fsmpb.Version_Token{Token: r}}
 }
 
+// webhookVersion returns a webhook's kinds of notification and its host. The rest of its URL is secret.
 func webhookVersion(t *tables, cmd *fsmpb.PutWebhook, _ bool) *fsmpb.Version {
 	w, ok := t.WebhookTable.Get(cmd.GetName())
 	if !ok {

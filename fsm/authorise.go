@@ -11,6 +11,10 @@ import (
 	"github.com/licet/licet/fsm/seats"
 )
 
+// A principal is an authenticated caller. Its role gives it rights, and its scope may limit those rights to one site,
+// customer, instance or user, or to some pools. A target describes a command or a read: the right that it needs, and
+// the objects that it touches. A View is a node's copy of the state, which may lag behind the leader's.
+
 // AuthResult is the result of an authorisation check.
 type AuthResult int
 
@@ -38,9 +42,10 @@ func (v *View) Authorise(p roles.Principal, body *fsmpb.Body) (AuthResult, strin
 		return v.authoriseItems(p, roles.MayHaveSeats, bulk.Items)
 	}
 	if puts := body.GetPutPools(); puts != nil {
-		return v.authoriseItems(p, roles.MayManagePools, lists.Map(puts.Pools, func(put *fsmpb.PutPool) *fsmpb.Body {
+		items := lists.Map(puts.Pools, func(put *fsmpb.PutPool) *fsmpb.Body {
 			return &fsmpb.Body{Kind: &fsmpb.Body_PutPool{PutPool: put}}
-		}))
+		})
+		return v.authoriseItems(p, roles.MayManagePools, items)
 	}
 	if moves := body.GetMoveSeats(); moves != nil {
 		return v.authoriseMoves(p, moves)
@@ -175,18 +180,31 @@ func (v *View) authoriseInstance(p roles.Principal, t target) (AuthResult, strin
 // authoriseClient limits a client to the pools and the user in its scope.
 func (v *View) authoriseClient(p roles.Principal, t target) (AuthResult, string) {
 	pool, user, seen := v.poolOfTarget(t)
-	switch {
-	case !seen && t.needsHandle:
+	if !seen && t.needsHandle {
 		// The lease or ticket is unknown here. Its secret handle protects it, and the state machine checks the handle.
 		return Granted, ""
-	case t.choice == nil && (!seen || !v.ScopeCoversPool(p.Scope, pool)):
-		return Denied, "the caller has no access to this pool"
-	case user == seats.UnnamedUser && t.needsHandle && t.right == roles.MayHaveSeats:
-		// Skip the check of the user. A node has granted this seat during a network partition, and the cluster may not
-		// know yet to whom (rule S10).
-	case p.Scope.User != "" && user != "" && !isOwnUser(p, user):
+	}
+	// With a choice, the target has no pool yet, and authoriseTarget has already checked the candidates.
+	if t.choice == nil {
+		poolInScope := seen && v.ScopeCoversPool(p.Scope, pool)
+		if !poolInScope {
+			return Denied, "the caller has no access to this pool"
+		}
+	}
+	return authoriseClientForUser(p, t, user)
+}
+
+// authoriseClientForUser checks that a client may act for the user of a request, lease or ticket.
+func authoriseClientForUser(p roles.Principal, t target, user string) (AuthResult, string) {
+	actsAsHolder := t.needsHandle && t.right == roles.MayHaveSeats
+	limitedToUser := p.Scope.User != ""
+	switch {
+	case user == seats.UnnamedUser && actsAsHolder:
+		// A node has granted this seat during a network partition, and the cluster may not know yet to whom (rule S10).
+		return Granted, ""
+	case limitedToUser && user != "" && !isOwnUser(p, user):
 		return Denied, "the caller is limited to a different user"
-	case t.right == roles.MayEndSeats && p.Scope.User == "":
+	case t.right == roles.MayEndSeats && !limitedToUser:
 		return Denied, "releasing a seat without its handle requires a token for that user"
 	}
 	return Granted, ""
@@ -204,9 +222,10 @@ func (v *View) authoriseVendor(p roles.Principal, t target) (AuthResult, string)
 	if !ok {
 		return Undecided, "the caller's vendor has not been added, or has been removed"
 	}
-	if t.right == roles.MayCloseRequests && t.contract == "" && v.HasVendorRecords() {
-		// The contract is empty because this view doesn't have the license request. That request may be another
-		// vendor's, and still on its way through the log.
+	// The target of a license request has no contract if this view doesn't have the request.
+	closesUnknownRequest := t.right == roles.MayCloseRequests && t.contract == ""
+	if closesUnknownRequest && v.HasVendorRecords() {
+		// The request may be another vendor's, and still on its way through the log.
 		return Undecided, "the object does not exist, or belongs to a different vendor"
 	}
 	// A document that was signed with an unknown key may pass here, because the state machine rejects it.
@@ -241,13 +260,14 @@ func (v *View) CoversPool(p roles.Principal, name string) bool {
 
 // authoriseSite limits a principal to the objects of its site and its customer.
 func (v *View) authoriseSite(p roles.Principal, t target) (AuthResult, string) {
-	// The command that creates a pool can also replace one, and so move it to another site.
+	// The command that creates a pool can also replace one, and so move it to another site. A caller who is limited
+	// to a site needs no such check, because both the old and the new site are compared with their own below.
 	movesPool := t.creates && p.Scope.Site == "" && v.hasOtherSite(t.pool, t.site)
 	switch {
 	case t.changesSite, movesPool:
 		return Denied, "only operators can assign or remove a site"
 	case t.choice != nil:
-		return Granted, "" // judge has already checked the choice
+		return Granted, "" // authoriseTarget has already checked the choice
 	case t.rejects:
 		return Denied, "the caller can withdraw a license request, but not reject it"
 	case slices.Contains(roles.CustomerRights, t.right), t.right == roles.MayReadShares:
@@ -257,7 +277,7 @@ func (v *View) authoriseSite(p roles.Principal, t target) (AuthResult, string) {
 		return scopeCheck{seen: t.contract != "", inScope: inScope}.result()
 	case t.creates && !v.coversContracts(p, t):
 		return Denied, "the request is for a different site or customer"
-	case t.serial != 0:
+	case t.serial != 0: // the target is an instance
 		instance, seen := v.InstanceTable.Get(t.serial)
 		inScope := seen && v.Covers(p, instance.Site, instance.Contract)
 		return scopeCheck{seen: seen, inScope: inScope, needsHandle: t.needsHandle}.result()

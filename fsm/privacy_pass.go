@@ -33,7 +33,7 @@ type erasurePass struct {
 
 // isForgotten reports whether a name in the current record is one of those to erase.
 func (f *erasurePass) isForgotten(name string) bool {
-	return f.eraser.ForgottenAt(name, f.location) != 0
+	return f.eraser.ForgottenAt(name, f.location) != 0 // 0 means never
 }
 
 // enterPool sets the pool to which the next records belong.
@@ -54,18 +54,18 @@ func (f *erasurePass) affectedPools() []*seats.Pool {
 	return f.PoolTable.Rows.Values()
 }
 
-// erase calls put with an erased copy of the record, if the record contains one of the names. It also adds the
-// original to f.found. To search only some fields of a row, callers pass a record with just those fields. A caller
-// that deletes the row or the field ignores the copy.
-func erase[M proto.Message](f *erasurePass, record M, put func(M)) {
+// erase searches a record for the names. If it finds one, it adds the record to f.found, and calls onFound with a copy
+// in which placeholders replace the names. erase itself changes no table: onFound either stores the copy, or deletes
+// the row or the field. To search only some fields of a row, callers pass a record with just those fields.
+func erase[M proto.Message](f *erasurePass, record M, onFound func(M)) {
 	if f.belongsToOtherCustomer() {
 		return
 	}
-	next := store.Clone(record)
-	changed := f.eraser.EraseMessage(next, f.location)
+	erased := store.Clone(record)
+	changed := f.eraser.EraseMessage(erased, f.location)
 	if changed {
 		f.found = append(f.found, store.Clone(record))
-		put(next)
+		onFound(erased)
 	}
 }
 
@@ -100,8 +100,8 @@ func (f *erasurePass) endSeats() {
 	}
 }
 
-// run erases the names from all tables except the audit trail. The order of the steps is part of the
-// rules, because a replaced account id contains the number of records found so far.
+// run erases the names from all tables except the audit trail. Don't reorder the steps: eraseInAccountProfile builds
+// ids from len(f.found), and every build must arrive at the same state.
 func (f *erasurePass) run() {
 	f.eraseInAccounts()
 	f.eraseInStagedLists()
@@ -173,26 +173,37 @@ func (f *erasurePass) eraseInAccounts() {
 		case f.belongsToOtherCustomer():
 			continue
 		case f.isForgotten(account.Name):
-			f.found = append(f.found, store.Clone(account.Proto()))
-			f.accounts().DropAccount(account)
-			if i, ok := f.InstanceTable.Get(account.Serial); ok {
-				f.accounts().SubtractAccountCounts(i, accounts.CountsOf(account))
-				f.accounts().EndEpisode(i, account.Area) // the area may no longer be full
-			}
+			f.deleteForgottenAccount(account)
 		case account.Profile != nil || account.FixedID != "":
-			erase(f, account.Proto(), func(r *fsmpb.AccountRecord) {
-				next := store.Edit(account)
-				next.Profile = r.Profile
-				if r.Id != account.FixedID {
-					// The id encoded a former name. The dot keeps the new id apart from all normal
-					// ids.
-					next.FixedID = fmt.Sprintf("%d.%d", f.eraser.LastRow, len(f.found))
-				}
-				f.accounts().DropAccount(account)
-				f.accounts().SetAccount(next)
-			})
+			f.eraseInAccountProfile(account)
 		}
 	}
+}
+
+// deleteForgottenAccount deletes the account of one of the people, and frees its license.
+func (f *erasurePass) deleteForgottenAccount(account *accounts.Account) {
+	f.found = append(f.found, store.Clone(account.Proto()))
+	f.accounts().DropAccount(account)
+	if i, ok := f.InstanceTable.Get(account.Serial); ok {
+		f.accounts().SubtractAccountCounts(i, accounts.CountsOf(account))
+		f.accounts().EndEpisode(i, account.Area) // a free license ends any series of denials
+	}
+}
+
+// eraseInAccountProfile erases the names from the profile of somebody else's account, and from its FixedID. Only a
+// renamed account has a FixedID, which encodes its former name.
+func (f *erasurePass) eraseInAccountProfile(account *accounts.Account) {
+	erase(f, account.Proto(), func(r *fsmpb.AccountRecord) {
+		next := store.Edit(account)
+		next.Profile = r.Profile
+		if r.Id != account.FixedID {
+			// The former name is one of those to erase. Make up a unique id from the erasure's audit row and a running
+			// number. No normal id contains a dot.
+			next.FixedID = fmt.Sprintf("%d.%d", f.eraser.LastRow, len(f.found))
+		}
+		f.accounts().DropAccount(account)
+		f.accounts().SetAccount(next)
+	})
 }
 
 // eraseInStagedLists deletes the user lists that have one of the people, and that were uploaded but not yet applied.
@@ -216,7 +227,7 @@ func (f *erasurePass) eraseInPools() {
 			normaliseErasedUserLists(spec)
 			next := store.Edit(p)
 			next.Pool = spec
-			next.Revision = f.Counters.LastWrite + 1
+			next.Revision = f.Counters.LastWrite + 1 // the audit row of the current command
 			f.seats().SetPool(next)
 			if f.Follows(rules.LeaversLoseReservations) {
 				f.freeReservations(next, base.IsErased)
@@ -251,7 +262,7 @@ func normaliseErasedUserLists(spec *fsmpb.Pool) {
 
 // eraseInSeatDetails erases the names from the cost centres and jobs of other people's seats.
 func (f *erasurePass) eraseInSeatDetails() {
-	// Many seats share a cost centre, and searching a text is slow.
+	// Cache the results by customer and text, because many seats share a cost centre, and searching a text is slow.
 	erased := map[store.OwnedName]string{}
 	eraseText := func(text string) string {
 		key := store.OwnedName{Owner: f.location.Customer, Name: text}
@@ -330,7 +341,8 @@ func (f *erasurePass) eraseInGroups() {
 		next := &fsmpb.GroupRecord{Name: g.Name, Customer: g.Customer, Members: kept.Members(seats.MaxMembers)}
 		f.seats().SetGroup(next)
 	}
-	// Somebody may hold seats or wait under the login of an address that was just erased.
+	// Erasing ann@example.com from a group or a pool also affects the leases and tickets of the login "ann", which
+	// matched that address. So match them with the pools' rules again.
 	if f.Follows(rules.PoolsKnowWhoAsks) && len(f.found) > 0 {
 		f.seats().RematchGroups(f.affectedPools(), new(fsmpb.PoolChanged))
 	}
@@ -345,12 +357,14 @@ func (f *erasurePass) eraseInDenials() {
 	})
 }
 
-// eraseInEndings erases a name from the reasons of revocations.
+// eraseInEndings erases the names from the reasons that were given for revoking leases. An ending records why a lease
+// ended.
 func (f *erasurePass) eraseInEndings() {
 	for _, x := range f.EndingTable.Rows.Values() {
 		if x.Reason != "" {
 			f.location = &trail.Location{Lease: x.Lease}
 			erase(f, &fsmpb.EndingRecord{Lease: x.Lease, Reason: x.Reason}, func(r *fsmpb.EndingRecord) {
+				// Only the reason was searched, so complete the record before storing it.
 				r.Holder = x.Holder
 				r.EndedMs = x.EndedMs
 				r.Customer = x.Customer
@@ -397,10 +411,7 @@ func (f *erasurePass) eraseInNotices() {
 // because a token's name belongs to the token's customer, even if the reminder went to the vendor.
 func (f *erasurePass) eraseInTokenReminders() {
 	for _, x := range f.NoticeTable.Rows.Values() {
-		token, _ := f.TokenTable.Get(x.Token)
-		if token == nil {
-			token, _ = f.RevokedTokenTable.Get(x.Token)
-		}
+		token := f.TokenEvenIfRevoked(x.Token)
 		if token != nil {
 			f.location = f.locationOfToken(token)
 			erase(f, &fsmpb.NoticeRecord{Id: x.ID, TokenName: x.TokenName}, func(r *fsmpb.NoticeRecord) {

@@ -13,10 +13,14 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// An instance may normally have as many active users in an area as are allocated to it. An overdraft raises that
-// number, and a contract that has shrunk lowers it. This file computes two values for the instances of a group of
-// contracts, whose named users add up. The ceiling decides whether an instance may add a user. The limit decides
-// whether it must remove users. They differ only while the group as a whole has too many.
+// An instance (an installation of an application) may normally have as many active users in an area (a class of users)
+// as are allocated to it. An overdraft raises that number, and a contract that has shrunk lowers it. The instances
+// share the licenses of a group of contracts, whose named users add up.
+//
+// An instance may add users up to its "ceiling", and must remove those above its "limit". The two differ only while the
+// group as a whole has too many users. For example, two instances each have an allocation of 50 and use all of it, and
+// the contract shrinks to 90. Each ceiling is then 40, which is what the other instance leaves. But each limit is 45,
+// because only 10 users have to go.
 //
 // Some instances keep their own users and only report the counts. A license is "promised" if such an instance has
 // recently added a user whom no report includes yet.
@@ -59,8 +63,8 @@ func (t *Tables) leadingContract(contract string) string {
 	return contract
 }
 
-// ceilings returns up to how many users each area of an instance may grow. That is its allocation and the usable
-// overdraft, unless the contracts have less left after the users of their other instances (rules C4, I15).
+// ceilings returns the ceiling of each area of an instance. It is the allocation plus the usable overdraft, but at most
+// what the group's other instances leave of the contracts (rules C4, I15).
 func (t *Tables) ceilings(i *Instance) base.Quantities {
 	if !t.Follows(rules.InstancesFollowContracts) {
 		return i.Allocation
@@ -92,18 +96,18 @@ func (t *Tables) usableOverdraft(g contracts.Group, i *Instance, area string, ov
 	if hasUnallocated || t.siteQuota(i.Contract, i.Site) != nil {
 		return 0
 	}
-	var used uint64
+	var usedByOthers uint64
 	for _, other := range t.InstancesOf(g, math.MaxInt) {
 		if other.Serial != i.Serial {
 			taken := max(t.activeIn(other, area), t.promisedCounts(other).Get(area))
-			used += contracts.Excess(taken, other.Allocation.Get(area))
+			usedByOthers += contracts.Excess(taken, other.Allocation.Get(area))
 		}
 	}
-	return contracts.Excess(overdraft, used)
+	return contracts.Excess(overdraft, usedByOthers)
 }
 
-// Limits returns how many users may be active in each area of an instance. If two instances together have 10 users too
-// many, both are 10 above their ceilings. Limits divides that excess, so that they remove 10 users in total.
+// Limits returns the limit of each area of an instance. The limit equals the ceiling, unless the contracts have shrunk
+// so far that users within the allocation are above the ceiling. The instances then divide the reduction among them.
 func (t *Tables) Limits(i *Instance) base.Quantities {
 	limits := t.ceilings(i)
 	for _, area := range limits {
@@ -124,15 +128,17 @@ func (t *Tables) promisedToOthers(g contracts.Group, i *Instance) (sum base.Quan
 	}
 	for _, other := range store.RowsOwned(t.InstanceTable, t.withPromises, g.Keys(), 0, math.MaxInt) {
 		if other.Serial != i.Serial {
-			sum = sum.Plus(t.promisedCounts(other).Above(other.Active))
+			unreported := t.promisedCounts(other).Above(other.Active)
+			sum = sum.Plus(unreported)
 		}
 	}
 	return sum
 }
 
-// partOfReduction returns how many users within its allocation an instance must remove because the contracts grant
-// less than is allocated. The parts of all instances add up to the excess. The newest instances lose users first,
-// but none falls below its proportion of the grant. So an instance that has removed its part isn't asked again.
+// partOfReduction returns how many users within its allocation an instance must remove because the contracts grant less
+// than is allocated. Each instance may keep its fair share: if the contracts grant 90 % of what is allocated, that is
+// 90 % of its allocation. The excess is taken from the users above those shares, beginning with the newest instance. So
+// an instance that has removed its part isn't asked again.
 func (t *Tables) partOfReduction(i *Instance, area string) uint64 {
 	group := t.GroupOf(i.Contract)
 	granted := group.MaxUsers(area, t.Now)
@@ -153,7 +159,8 @@ func (t *Tables) partOfReduction(i *Instance, area string) uint64 {
 			newerRemovable += removable
 		}
 	}
-	excessAfterNewer := contracts.Excess(totalActive, granted+newerRemovable)
+	excess := contracts.Excess(totalActive, granted)
+	excessAfterNewer := contracts.Excess(excess, newerRemovable)
 	return min(ownRemovable, excessAfterNewer)
 }
 
@@ -184,16 +191,17 @@ func (s *State) denyAddition(i *Instance, area string, active uint64) *fsmpb.Ref
 	return refusals.New(refusals.SeatLimitReached, facts...)
 }
 
-// loweredLimits returns the areas of an allocation in which a limit is lower, with that limit.
+// loweredLimits returns the limits that are below the allocation.
 func loweredLimits(allocation, limits base.Quantities) base.Quantities {
-	list := allocation.Above(limits)
-	for n := range list {
-		list[n].N = limits.Get(list[n].Name)
+	// Above selects the right areas, but returns the differences. Replace each difference with the limit.
+	lowered := allocation.Above(limits)
+	for n, area := range lowered {
+		lowered[n].N = limits.Get(area.Name)
 	}
-	return list
+	return lowered
 }
 
-// adjustedLimits returns the limits that differ from the allocation.
+// adjustedLimits returns the limits that are above or below the allocation.
 func adjustedLimits(allocation, limits base.Quantities) base.Quantities {
 	if limits.Equal(allocation) {
 		return nil
@@ -201,8 +209,9 @@ func adjustedLimits(allocation, limits base.Quantities) base.Quantities {
 	return slices.DeleteFunc(slices.Clone(limits), func(x base.Quantity) bool { return x.N == allocation.Get(x.Name) })
 }
 
-// keyLimits returns the limits for an instance's license key: the areas in which the contracts grant less in total than
-// the allocation, each with that total. It runs for each login, so it avoids the conversion that loweredLimits needs.
+// keyLimits returns the limits for an instance's license key: the contracts' total in each area where that total is
+// below the allocation. This equals loweredLimits for grant.Total, but reads the protobuf list without converting it,
+// because it runs for each login.
 func keyLimits(allocation base.Quantities, grant *fsmpb.UserGrant) (list base.Quantities) {
 	for _, area := range allocation {
 		var granted uint64

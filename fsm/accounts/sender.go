@@ -15,14 +15,19 @@ import (
 // (rule I13). Applications report only when their counts change, so an old report may still be right. A report
 // therefore expires only if another sender contradicts it, and its own sender doesn't repeat it in time.
 //
+// For example, a container reports 12 users and is replaced by one that reports 10. The count stays at 12 until the
+// first report expires. If the first container is in fact still running and keeps reporting 12, that is a dispute, of
+// which the administrator is notified.
+//
 // A report has one count for each area, which is a category of named users. Its ExpiresMs is 0 until it is
 // contradicted, and its DiffersMs is when its dispute timer started. Both are readings of Now.LeaseMs, a clock that
-// stands still while the cluster has no leader. An instance keeps its reports from oldest to newest.
+// stands still while the cluster has no leader. Instance.Senders holds the reports from oldest to newest.
+
 const (
 	// maxSenders is the number of senders whose reports an instance keeps.
 	maxSenders = 16
 	// confirmMs is how long a contradicted sender has to report again. Applications check every five minutes whether
-	// they must.
+	// they must report (see MustActivate).
 	confirmMs = 10 * 60_000
 	// disputeMs is how long a sender must keep reporting the same contradicted counts before the administrator is
 	// notified.
@@ -54,6 +59,7 @@ func contradicts(r *fsmpb.SenderReport, counts base.Quantities) bool {
 	})
 }
 
+// sendersDiffer reports whether two senders have different counts for the same area.
 func (i *Instance) sendersDiffer() bool {
 	highest := highestCounts(i.Senders)
 	return slices.ContainsFunc(i.Senders, func(r *fsmpb.SenderReport) bool { return contradicts(r, highest) })
@@ -66,22 +72,16 @@ func (x InstanceStatus) MustActivate() bool {
 
 // recordSender stores a sender's report in next, a copy of an instance. Reports without a name count as one sender's.
 func (s *State) recordSender(next *Instance, sender string, active base.Quantities) {
-	// Keep the counts from before the first named sender, as a report without a name.
+	// If the instance has counts but no reports yet, keep those counts as the report of a sender without a name.
 	if len(next.Senders) == 0 && len(next.Active) > 0 {
 		next.Senders = []*fsmpb.SenderReport{{Active: next.Active.Proto(), ReportedMs: next.ActivatedMs}}
 	}
-	ownReport := &fsmpb.SenderReport{Sender: sender}
-	var reports []*fsmpb.SenderReport
-	for _, report := range next.Senders {
-		report = store.Clone(report)
-		if report.Sender == sender {
-			ownReport = report
-			continue
+	ownReport, others := splitSenderReports(next.Senders, sender)
+	// The senders whom this report contradicts must now confirm their counts.
+	for _, other := range others {
+		if other.ExpiresMs == 0 && contradicts(other, active) {
+			other.ExpiresMs = s.Now.LeaseMs() + confirmMs
 		}
-		if report.ExpiresMs == 0 && contradicts(report, active) {
-			report.ExpiresMs = s.Now.LeaseMs() + confirmMs
-		}
-		reports = append(reports, report)
 	}
 	// Restart the dispute timer whenever the sender's own counts change. Healthy replicas differ for a few minutes
 	// after each change, which must not count as a dispute.
@@ -91,7 +91,22 @@ func (s *State) recordSender(next *Instance, sender string, active base.Quantiti
 	ownReport.Active = next.updatedCounts(reportedCounts(ownReport), active).Proto()
 	ownReport.ReportedMs = s.Now.WallMs
 	ownReport.ExpiresMs = 0
-	next.Senders = limitSenders(append(reports, ownReport))
+	next.Senders = limitSenders(append(others, ownReport))
+}
+
+// splitSenderReports returns copies of one sender's report and of all the others. A new sender gets an empty report.
+func splitSenderReports(reports []*fsmpb.SenderReport, sender string) (
+	own *fsmpb.SenderReport, others []*fsmpb.SenderReport,
+) {
+	own = &fsmpb.SenderReport{Sender: sender}
+	for _, report := range reports {
+		if report.Sender == sender {
+			own = store.Clone(report)
+		} else {
+			others = append(others, store.Clone(report))
+		}
+	}
+	return own, others
 }
 
 // updatedCounts returns the counts in before, overwritten by those in changes. It keeps a count of 0 only for an area
@@ -106,7 +121,8 @@ func (i *Instance) updatedCounts(before, changes base.Quantities) base.Quantitie
 	})
 }
 
-// limitSenders drops a report if there are too many, preferably the oldest on which no count depends.
+// limitSenders drops one report if there are too many: the oldest without which the highest counts stay the same, or
+// else the oldest of all. It never drops the newest.
 func limitSenders(reports []*fsmpb.SenderReport) []*fsmpb.SenderReport {
 	if len(reports) <= maxSenders {
 		return reports
@@ -125,22 +141,24 @@ func limitSenders(reports []*fsmpb.SenderReport) []*fsmpb.SenderReport {
 func (s *State) trackDispute(next *Instance) {
 	if !next.sendersDiffer() {
 		next.Disputed = false
-		// Copy the reports without their timers, ExpiresMs and DiffersMs.
-		next.Senders = slices.Clone(next.Senders)
-		for index, report := range next.Senders {
-			next.Senders[index] = &fsmpb.SenderReport{
-				Sender:     report.Sender,
-				Active:     report.Active,
-				ReportedMs: report.ReportedMs,
-			}
-		}
+		next.Senders = reportsWithoutTimers(next.Senders)
 		return
 	}
 	latest := next.Senders[len(next.Senders)-1]
 	if !next.Disputed && s.Now.LeaseMs()-latest.DiffersMs >= disputeMs {
 		next.Disputed = true
-		s.notices().AddNotice(s.AreaNotice(notices.SendersDisagree, next, ""))
+		const noArea = "" // the notification is about the whole instance
+		s.notices().AddNotice(s.AreaNotice(notices.SendersDisagree, next, noArea))
 	}
+}
+
+// reportsWithoutTimers returns copies of the reports in which ExpiresMs and DiffersMs are 0.
+func reportsWithoutTimers(reports []*fsmpb.SenderReport) []*fsmpb.SenderReport {
+	copies := slices.Clone(reports)
+	for index, r := range reports {
+		copies[index] = &fsmpb.SenderReport{Sender: r.Sender, Active: r.Active, ReportedMs: r.ReportedMs}
+	}
+	return copies
 }
 
 // dropSilentSenders drops the reports that were contradicted and not repeated in time, and returns the stored instance.

@@ -18,7 +18,8 @@ import (
 )
 
 // An account list that is too long for one command is staged: it is uploaded in parts, and an import or sync then
-// refers to it by name. In identifiers, a "stage" is one part, and a "staging" is the whole list.
+// refers to it by name. In identifiers, a "stage" is one part, and a "staging" is the whole list. An account is a
+// named user of an instance (an installation of an application), and a serial number identifies the instance.
 
 // Limits for account lists and staging.
 const (
@@ -31,7 +32,8 @@ const (
 	MaxParts = 1000
 	// MaxStagings and MaxStagedBytes limit the number and total size of staged lists, over all
 	// instances.
-	MaxStagings, MaxStagedBytes = 16, 64 << 20
+	MaxStagings    = 16
+	MaxStagedBytes = 64 << 20
 	// stagingTTL is how long a staged list is kept after its last part arrived, in seconds.
 	stagingTTL = 3600
 )
@@ -63,8 +65,8 @@ func (x *Stage) StagingKey() string { return stagingKey(x.Serial, x.Staging) }
 
 func (x *Stage) key() string { return partKey(x.StagingKey(), x.Part) }
 
-func partKey(staging string, part uint32) string {
-	return string(binary.BigEndian.AppendUint32([]byte(staging), part))
+func partKey(listKey string, part uint32) string {
+	return string(binary.BigEndian.AppendUint32([]byte(listKey), part))
 }
 
 // Staging holds the totals over all parts of a staged list.
@@ -148,21 +150,14 @@ func (s *State) checkStagingLimits(i *Instance, part *Stage) *fsmpb.Refusal {
 		addedBytes -= old.size
 	}
 
-	// Add up the lists of everybody, and those of the instance's customer.
-	customerContracts := s.contracts().QuotaContracts(i.Contract) // nil if the customer has no quotas
-	allLists, allBytes := s.Stagings.Len(), addedBytes
-	customerLists, customerBytes := 0, addedBytes
-	for key, other := range s.Stagings.Scan {
-		allBytes += other.Bytes
-		owner, ok := s.InstanceTable.Get(serialOfStaging(key))
-		if ok && slices.Contains(customerContracts, owner.Contract) {
-			customerLists++
-			customerBytes += other.Bytes
-		}
-	}
+	customerContracts := s.contracts().QuotaContracts(i.Contract)
+	hasQuota := customerContracts != nil
+	all, customer := s.stagingUsage(customerContracts)
+	all.bytes += addedBytes
+	customer.bytes += addedBytes
 	// A customer's quota shrinks in proportion to how much of the total the others use.
-	listQuota := contracts.ScaledQuota(contracts.CustomerStagings, MaxStagings, allLists-customerLists)
-	byteQuota := contracts.ScaledQuota(contracts.CustomerStagedBytes, MaxStagedBytes, allBytes-customerBytes)
+	listQuota := contracts.ScaledQuota(contracts.CustomerStagings, MaxStagings, all.lists-customer.lists)
+	byteQuota := contracts.ScaledQuota(contracts.CustomerStagedBytes, MaxStagedBytes, all.bytes-customer.bytes)
 
 	refuse := func(what string, asked, limit any) *fsmpb.Refusal {
 		return refusals.New(refusals.StagingLimitReached, "what", what, "asked", asked, "max", limit)
@@ -170,16 +165,33 @@ func (s *State) checkStagingLimits(i *Instance, part *Stage) *fsmpb.Refusal {
 	switch {
 	case accounts > s.maxListed():
 		return refuse("accounts", int64(accounts), int64(s.maxListed()))
-	case !listExists && allLists >= MaxStagings:
-		return refuse("lists", uint64(allLists+1), uint64(MaxStagings))
-	case allBytes > MaxStagedBytes:
-		return refuse("bytes", uint64(allBytes), uint64(MaxStagedBytes))
-	case !listExists && customerLists >= listQuota:
-		return refuse("lists of one customer", int64(customerLists+1), int64(listQuota))
-	case customerContracts != nil && customerBytes > byteQuota:
-		return refuse("bytes of one customer", int64(customerBytes), int64(byteQuota))
+	case !listExists && all.lists >= MaxStagings:
+		return refuse("lists", uint64(all.lists+1), uint64(MaxStagings))
+	case all.bytes > MaxStagedBytes:
+		return refuse("bytes", uint64(all.bytes), uint64(MaxStagedBytes))
+	case !listExists && customer.lists >= listQuota:
+		return refuse("lists of one customer", int64(customer.lists+1), int64(listQuota))
+	case hasQuota && customer.bytes > byteQuota:
+		return refuse("bytes of one customer", int64(customer.bytes), int64(byteQuota))
 	}
 	return nil
+}
+
+// stagedAmount is a number of staged lists, with their total size.
+type stagedAmount struct{ lists, bytes int }
+
+// stagingUsage adds up all staged lists, and those for the instances of one customer's contracts.
+func (t *Tables) stagingUsage(customerContracts []string) (all, customer stagedAmount) {
+	for key, totals := range t.Stagings.Scan {
+		all.lists++
+		all.bytes += totals.Bytes
+		owner, ok := t.InstanceTable.Get(serialOfStaging(key))
+		if ok && slices.Contains(customerContracts, owner.Contract) {
+			customer.lists++
+			customer.bytes += totals.Bytes
+		}
+	}
+	return all, customer
 }
 
 // putStage stores a part, replacing any part with the same number, and updates the totals of its list.
@@ -222,7 +234,7 @@ func (t *Tables) StagedAccounts(serial uint64, staging string) (list []*fsmpb.Li
 	return list
 }
 
-// DropStaged deletes a staged list at its sender's request.
+// DropStaged applies the command with which a caller cancels an upload. It refuses a list that doesn't exist.
 func (s *State) DropStaged(o *fsmpb.Outcome, cmd *fsmpb.DropStaged) {
 	key := stagingKey(cmd.Serial, cmd.Staging)
 	if _, ok := s.Stagings.Get(key); !ok {
@@ -234,11 +246,11 @@ func (s *State) DropStaged(o *fsmpb.Outcome, cmd *fsmpb.DropStaged) {
 
 // DropOldStagings deletes the lists that have received no part for stagingTTL.
 func (s *State) DropOldStagings() {
-	s.DropStagings(func(_ string, sum Staging) bool { return sum.expiresMs() <= s.Now.WallMs })
+	s.DropStagings(func(_ string, totals Staging) bool { return totals.expiresMs() <= s.Now.WallMs })
 }
 
-// dropStagingsOf deletes the lists of a removed instance if its customer has quotas. The lists would
-// otherwise no longer count towards any quota.
+// dropStagingsOf deletes the lists of a removed instance if its customer has quotas. A list counts towards a quota only
+// through its instance, so the customer could otherwise evade the quota by removing instances.
 func (s *State) dropStagingsOf(i *Instance) {
 	s.DropStagings(func(key string, _ Staging) bool {
 		return serialOfStaging(key) == i.Serial && s.contracts().QuotaContracts(i.Contract) != nil
@@ -246,10 +258,10 @@ func (s *State) dropStagingsOf(i *Instance) {
 }
 
 // DropStagings deletes the staged lists for which shouldDrop returns true.
-func (s *State) DropStagings(shouldDrop func(key string, sum Staging) bool) {
+func (s *State) DropStagings(shouldDrop func(key string, totals Staging) bool) {
 	for _, key := range s.Stagings.Keys() {
-		sum, _ := s.Stagings.Get(key)
-		if shouldDrop(key, sum) {
+		totals, _ := s.Stagings.Get(key)
+		if shouldDrop(key, totals) {
 			s.DropStaging(key)
 		}
 	}
@@ -257,8 +269,8 @@ func (s *State) DropStagings(shouldDrop func(key string, sum Staging) bool) {
 
 // StagingsDue returns the wall time at which the next staged list expires.
 func (t *Tables) StagingsDue() (ms int64, ok bool) {
-	for _, sum := range t.Stagings.Scan {
-		if due := sum.expiresMs(); !ok || due < ms {
+	for _, totals := range t.Stagings.Scan {
+		if due := totals.expiresMs(); !ok || due < ms {
 			ms = due
 			ok = true
 		}
@@ -299,13 +311,16 @@ func (s *State) stagedList(key string, staged *fsmpb.StagedList) ([]*fsmpb.Liste
 	}
 	var list []*fsmpb.ListedAccount
 	for n := range staged.Parts {
-		if int(n) >= len(parts) || parts[n].Part != n+1 {
+		number := n + 1 // parts are numbered from 1
+		isMissing := int(n) >= len(parts) || parts[n].Part != number
+		if isMissing {
 			return nil, refusals.New(refusals.StagingIncomplete,
-				"staging", staged.Staging, "part", uint64(n+1), "parts", uint64(staged.Parts))
+				"staging", staged.Staging, "part", uint64(number), "parts", uint64(staged.Parts))
 		}
 		list = append(list, parts[n].Accounts...)
 	}
-	if len(parts) > int(staged.Parts) || ListedSum(list) != [sha256.Size]byte(staged.Sha256) {
+	hasExtraParts := len(parts) > int(staged.Parts)
+	if hasExtraParts || ListedSum(list) != [sha256.Size]byte(staged.Sha256) {
 		return nil, refusals.New(refusals.StagingMismatch,
 			"staging", staged.Staging, "accounts", uint64(len(list)), "parts", uint64(len(parts)))
 	}
@@ -333,6 +348,7 @@ func (s *State) commitStaging(serial uint64, staged *fsmpb.StagedList) {
 	}
 }
 
+// maxListed returns the maximum length of a list under the revision of the rules that the cluster follows.
 func (t *Tables) maxListed() int {
 	if t.Meta.Rules < rules.Revision3 {
 		return MaxInline

@@ -8,13 +8,17 @@ import (
 )
 
 // Tables holds instances and their named users, on top of the tables of package notices. Its methods answer queries.
+//
+// An instance is an installation of an application, and is identified by a serial number. An account is one of its
+// named users, and belongs to an area (a class of users).
 type Tables struct {
 	notices.Tables
 
 	InstanceTable store.Table[uint64, *Instance]
 	AccountTable  store.Table[string, *Account]
 	// StageTable holds the parts of account lists that are too long for one command, and are therefore staged.
-	StageTable   store.Table[string, *Stage]
+	StageTable store.Table[string, *Stage]
+	// RequestTable holds the customers' requests to the vendor for more or different licenses.
 	RequestTable store.Table[uint64, *LicenseRequest]
 	// EpisodeTable holds the periods in which people are denied a license in an area of an instance.
 	EpisodeTable store.Table[string, *Episode]
@@ -31,22 +35,24 @@ type Tables struct {
 	InstancesByName store.Ordered[string, uint64]
 	// withPromises lists, by contract, the instances that were allowed to add users and haven't reported them yet.
 	withPromises store.Index[store.OwnedID]
-	// reviewCandidates lists, by contract, the instances that may have deferred work, which review.go calls a review.
-	// reviewsDue holds the scheduled reviews in time order.
+	// reviewCandidates lists, by contract, the instances that may need a review. A review is deferred work, such as
+	// giving free licenses to waiting users.
 	reviewCandidates store.Index[store.OwnedID]
-	reviewsDue       store.Index[base.Deadline]
+	// reviewsDue holds the scheduled reviews in time order.
+	reviewsDue store.Index[base.Deadline]
 	// accountTerms is the search index for accounts; see Term.
 	accountTerms store.Index[accountTerm]
-	// Dormancies maps an instance to the time when it next has a dormant account to block.
+	// Dormancies maps an instance to the time when its next account is due to be blocked for inactivity.
 	// dormancyDue holds the same data in time order.
 	Dormancies  store.Ordered[uint64, int64]
 	dormancyDue store.Index[base.Deadline]
 	// AccountCounts and ContractCounts count accounts by instance and by contract.
 	AccountCounts  store.Ordered[uint64, Counts]
 	ContractCounts store.Ordered[string, Counts]
-	// Orphans lists the removed instances that still have account rows. Those rows don't count.
+	// Orphans lists the removed instances that still have account rows. Those accounts use no licenses.
 	Orphans store.Ordered[uint64, bool]
-	// fixedIDs maps an instance and a directory id to the key of a renamed account.
+	// fixedIDs finds a renamed account's key from its instance and the id by which a user directory knows it. Other
+	// accounts need no entry, because their id is derived from their name.
 	fixedIDs store.Ordered[string, string]
 	// Stagings holds the totals of each staged list.
 	Stagings store.Ordered[string, Staging]
@@ -56,7 +62,8 @@ type Tables struct {
 	Unnotified store.Ordered[uint64, struct{}]
 }
 
-// Each visits all tables and indexes, beginning with those of the packages below.
+// Each visits all tables and indexes, beginning with the embedded ones. Primary marks a table of rows, and Values and
+// Keys mark a map and an index that are derived from the rows.
 func (t *Tables) Each(visit func(store.Named)) {
 	t.Tables.Each(visit)
 	visit(store.Primary("blockTable", &t.BlockTable))
@@ -92,6 +99,8 @@ type State struct {
 // AccountState returns the State through which the current command changes t.
 func (t *Tables) AccountState(current *base.Current) *State { return &State{t, current} }
 
+// contracts returns the same state as package contracts sees it, so that a command can call that package's methods.
 func (s *State) contracts() *contracts.State { return s.ContractState(s.Current) }
 
+// notices does the same for package notices.
 func (s *State) notices() *notices.State { return s.NoticeState(s.Current) }

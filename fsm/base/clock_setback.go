@@ -10,7 +10,8 @@ import (
 // MaxClockSetbacks is how many setbacks the state remembers.
 const MaxClockSetbacks = 100
 
-// ClockSetbacks lists the times that the wall clock was set back, oldest first. It is immutable.
+// ClockSetbacks lists the times that the wall clock was set back, oldest first. It is immutable. In each setback, the
+// clock went from the wrong time FromMs back to ToMs, and Row is the number of the audit row that records this.
 type ClockSetbacks []*fsmpb.ClockSetback
 
 // ClockSetbacks returns the most recent setbacks of the wall clock (rule D5).
@@ -30,6 +31,7 @@ func (s *State) RecordClockSetback(setback *fsmpb.ClockSetback) {
 // is stamped 15:00 and the clock was later set back to 12:00, the result is 12:00. Stored rows keep their wrong
 // timestamps, but corrected times never decrease from one row to the next.
 func (l ClockSetbacks) CorrectedMs(row uint64, ms int64) int64 {
+	// Only the setbacks that came after the row affect it.
 	for i := len(l) - 1; i >= 0 && l[i].Row > row; i-- {
 		ms = min(ms, l[i].ToMs)
 	}
@@ -39,13 +41,24 @@ func (l ClockSetbacks) CorrectedMs(row uint64, ms int64) int64 {
 // InMonth returns the setbacks that may have changed the peak usage that is recorded for a month (see MonthOf).
 func (l ClockSetbacks) InMonth(month int64) (found ClockSetbacks) {
 	for _, setback := range l {
-		from := MonthOf(Clock{WallMs: setback.FromMs}.Wall())
-		to := MonthOf(Clock{WallMs: setback.ToMs}.Wall())
-		// While the clock was ahead, the month may have looked so old that its usage was deleted.
-		dropped := month <= min(to, from-MeteredMonths)
-		if month == from || month == to || dropped || slices.Contains(setback.Months, month) {
+		if setbackAffectsMonth(setback, month) {
 			found = append(found, setback)
 		}
 	}
 	return found
+}
+
+func setbackAffectsMonth(setback *fsmpb.ClockSetback, month int64) bool {
+	wrongMonth := MonthOf(Clock{WallMs: setback.FromMs}.Wall())
+	correctMonth := MonthOf(Clock{WallMs: setback.ToMs}.Wall())
+	if month == wrongMonth || month == correctMonth {
+		return true
+	}
+	// Usage is kept for MeteredMonths. While the clock was ahead, a past month may have looked old enough to delete.
+	lookedTooOld := month <= wrongMonth-MeteredMonths
+	if month <= correctMonth && lookedTooOld {
+		return true
+	}
+	// Months lists the future months whose peaks the setback has moved into the correct month.
+	return slices.Contains(setback.Months, month)
 }

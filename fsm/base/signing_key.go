@@ -11,6 +11,14 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// The cluster signs with its current key, which is the first in Meta.SigningKeys. The other keys in that list are
+// former keys, whose signatures are still valid. A retired key has moved to Meta.RetiredKeys, and its signatures are
+// invalid. A successor document is one in which a key names the key that replaces it, so that programs can trust the
+// new key.
+
+// currentKeyIndex is the position of the current key in Meta.SigningKeys.
+const currentKeyIndex = 0
+
 // MaxKeys is the maximum number of a vendor's active keys, and also of the cluster's signing keys.
 const MaxKeys = 16
 
@@ -49,21 +57,21 @@ func (s *State) AddSigningKey(cmd *fsmpb.AddSigningKey) (fsmpb.Result, *fsmpb.Re
 	}
 	id := signed.KeyID(cmd.Key)
 	i := indexOfKey(s.Meta.SigningKeys, id)
-	isNew := i < 0
-	isFormer := i > 0 // the current key has index 0, and adding it again changes nothing
+	isFormer := i > currentKeyIndex
 	switch {
 	case isFormer || containsKey(s.Meta.RetiredKeys, id):
 		return nil, refusals.BadInput(fmt.Errorf("key: %s was a signing key before, and can't be used again", id))
-	case isNew && len(s.Meta.SigningKeys) >= MaxKeys:
+	case i == currentKeyIndex:
+		return signingKeyResult(cmd.Key), nil // adding the current key again changes nothing
+	case len(s.Meta.SigningKeys) >= MaxKeys:
 		return nil, refusals.New(refusals.SigningKeyLimitReached, "max", uint64(MaxKeys))
-	case isNew:
-		m := store.Edit(s.Meta)
-		if refusal := m.recordSuccessor(cmd); refusal != nil {
-			return nil, refusal
-		}
-		m.SigningKeys = slices.Insert(slices.Clone(m.SigningKeys), 0, ed25519.PublicKey(cmd.Key))
-		s.SetMeta(m)
 	}
+	m := store.Edit(s.Meta)
+	if refusal := m.recordSuccessor(cmd); refusal != nil {
+		return nil, refusal
+	}
+	m.SigningKeys = slices.Insert(slices.Clone(m.SigningKeys), currentKeyIndex, ed25519.PublicKey(cmd.Key))
+	s.SetMeta(m)
 	return signingKeyResult(cmd.Key), nil
 }
 
@@ -79,7 +87,7 @@ func (s *State) RetireSigningKey(cmd *fsmpb.RetireSigningKey) (fsmpb.Result, *fs
 	switch {
 	case i < 0:
 		return nil, refusals.New(refusals.SigningKeyNotFound, "key", cmd.Key)
-	case i == 0:
+	case i == currentKeyIndex:
 		return nil, refusals.New(refusals.SigningKeyInUse, "key", cmd.Key)
 	}
 	m := store.Edit(s.Meta)
@@ -88,7 +96,7 @@ func (s *State) RetireSigningKey(cmd *fsmpb.RetireSigningKey) (fsmpb.Result, *fs
 	return signingKeyResult(m.RetiredKeys[0]), nil
 }
 
-// retire moves signing key i to RetiredKeys, and drops the successor documents that involve it.
+// retire moves signing key i to the front of RetiredKeys, and drops the successor documents that involve it.
 func (m *Meta) retire(i int) {
 	m.RetiredKeys = slices.Insert(slices.Clone(m.RetiredKeys), 0, m.SigningKeys[i])
 	m.RetiredKeys = m.RetiredKeys[:min(len(m.RetiredKeys), MaxRetired)]
@@ -101,19 +109,9 @@ func (m *Meta) retire(i int) {
 
 // MergeSigningKeys adds the signing keys of another state, except those that either state has retired. If current
 // is among the resulting keys, it becomes the current key; it may be nil. The merge fails if it results in more
-// than MaxKeys keys. m must not be stored yet.
+// than MaxKeys keys. It changes m, which must therefore be a copy of the stored Meta.
 func (m *Meta) MergeSigningKeys(from *Meta, current ed25519.PublicKey) error {
-	// The loop leaves out index 0, because the current key can't be retired.
-	for i := len(m.SigningKeys) - 1; i > 0; i-- {
-		if containsKey(from.RetiredKeys, signed.KeyID(m.SigningKeys[i])) {
-			m.retire(i)
-		}
-	}
-	for _, key := range from.RetiredKeys {
-		if !m.knowsKey(signed.KeyID(key)) && len(m.RetiredKeys) < MaxRetired {
-			m.RetiredKeys = append(slices.Clone(m.RetiredKeys), key)
-		}
-	}
+	m.mergeRetiredKeys(from)
 	m.SigningKeys = slices.Clone(m.SigningKeys)
 	for _, key := range from.SigningKeys {
 		if !m.knowsKey(signed.KeyID(key)) {
@@ -124,11 +122,34 @@ func (m *Meta) MergeSigningKeys(from *Meta, current ed25519.PublicKey) error {
 		return fmt.Errorf("the cluster and the backup have %d signing keys in total, but the limit is %d", n, MaxKeys)
 	}
 	m.mergeSuccessors(from)
-	if i := indexOfKey(m.SigningKeys, signed.KeyID(current)); current != nil && i > 0 {
-		others := slices.Delete(m.SigningKeys, i, i+1)
-		m.SigningKeys = slices.Insert(others, 0, current)
+	if current != nil {
+		m.makeKeyCurrent(current)
 	}
 	return nil
+}
+
+// mergeRetiredKeys retires the former keys that another state has retired, and remembers that state's other retired
+// keys as far as there is room. The current key is never retired.
+func (m *Meta) mergeRetiredKeys(from *Meta) {
+	// Go backwards, because retire removes the key from the list.
+	for i := len(m.SigningKeys) - 1; i > currentKeyIndex; i-- {
+		if containsKey(from.RetiredKeys, signed.KeyID(m.SigningKeys[i])) {
+			m.retire(i)
+		}
+	}
+	for _, key := range from.RetiredKeys {
+		if !m.knowsKey(signed.KeyID(key)) && len(m.RetiredKeys) < MaxRetired {
+			m.RetiredKeys = append(slices.Clone(m.RetiredKeys), key)
+		}
+	}
+}
+
+// makeKeyCurrent moves a former key to the front of SigningKeys, in place. It ignores any other key.
+func (m *Meta) makeKeyCurrent(key ed25519.PublicKey) {
+	if i := indexOfKey(m.SigningKeys, signed.KeyID(key)); i > currentKeyIndex {
+		others := slices.Delete(m.SigningKeys, i, i+1)
+		m.SigningKeys = slices.Insert(others, currentKeyIndex, key)
+	}
 }
 
 func signingKeyResult(key ed25519.PublicKey) *fsmpb.Outcome_SigningKey {

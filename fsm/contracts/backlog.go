@@ -39,7 +39,8 @@ func countMissing(b *fsmpb.Backlog) uint64 {
 		return 0
 	}
 	highest := b.Loaded[len(b.Loaded)-1].Revision
-	return highest - b.Floor - uint64(len(b.Loaded))
+	expected := highest - b.Floor
+	return expected - uint64(len(b.Loaded))
 }
 
 // findInBacklog returns where a revision is among those above the floor, or where it belongs.
@@ -49,7 +50,8 @@ func findInBacklog(b *fsmpb.Backlog, revision uint64) (index int, found bool) {
 	})
 }
 
-// IsOvertaken reports whether next is one of the missing revisions of present, which may be nil.
+// IsOvertaken reports whether next is one of the missing revisions of present, and can still be scheduled. present may
+// be nil.
 func (t *Tables) IsOvertaken(present, next *Contract) bool {
 	if present == nil {
 		return false
@@ -57,7 +59,8 @@ func (t *Tables) IsOvertaken(present, next *Contract) bool {
 	backlog := present.Backlog
 	index, found := findInBacklog(backlog, next.Doc.Revision)
 	higherIsLoaded := index < len(backlog.GetLoaded())
-	return !found && higherIsLoaded && next.Doc.Revision > backlog.Floor && !t.hasRevokedBacklog(present)
+	fillsGap := !found && higherIsLoaded && next.Doc.Revision > backlog.Floor
+	return fillsGap && !t.hasRevokedBacklog(present)
 }
 
 // CheckOvertaken checks the binding of an overtaken revision, which is the document that ties it to one cluster. The
@@ -70,7 +73,8 @@ func (s *State) CheckOvertaken(present, next *Contract) *fsmpb.Refusal {
 	return nil
 }
 
-// hasRevokedBacklog reports whether scheduling the backlog again could bring in what a revoked key signed (rule C2).
+// hasRevokedBacklog reports whether a revision in the contract's backlog was signed with a key that has since been
+// revoked. Such a backlog must not be scheduled again (rule C2).
 func (t *Tables) hasRevokedBacklog(c *Contract) bool {
 	keys := t.VendorKeysOf(c.Vendor)
 	revoked := func(x *fsmpb.LoadedRevision) bool { return keys.Revoked(signed.SignerOf(x.Document)) }
@@ -133,12 +137,13 @@ func highestMissingRevision(b *fsmpb.Backlog) uint64 {
 // if there are too many.
 func (s *State) SetBacklog(key string, b *fsmpb.Backlog) {
 	size := lists.Sum(b.GetLoaded(), func(x *fsmpb.LoadedRevision) uint64 { return uint64(len(x.Document)) })
-	switch missing := highestMissingRevision(b); {
-	case missing == 0:
+	tooLarge := len(b.GetLoaded()) > maxBacklog || size > maxBacklogBytes
+	switch highestMissing := highestMissingRevision(b); {
+	case highestMissing == 0:
 		b = nil
-	case countMissing(b) == 0, len(b.Loaded) > maxBacklog, size > maxBacklogBytes:
-		// Either the only gaps are those of an abandoned backlog, or this backlog is too large and is abandoned now.
-		b = &fsmpb.Backlog{Abandoned: missing}
+	case countMissing(b) == 0, tooLarge:
+		// Either the only gaps are those of a backlog that was abandoned earlier, or this backlog is abandoned now.
+		b = &fsmpb.Backlog{Abandoned: highestMissing}
 	}
 	if old := s.ContractNamed(key); old.Backlog != b {
 		c := store.Edit(old)
@@ -147,49 +152,60 @@ func (s *State) SetBacklog(key string, b *fsmpb.Backlog) {
 	}
 }
 
-// RescheduleBacklog returns the contract that would have resulted if the overtaken revision next had arrived in
-// order. present is the stored contract, and b is its backlog including next.
-func (s *State) RescheduleBacklog(present, next *Contract, b *fsmpb.Backlog) (*Contract, *fsmpb.Refusal) {
-	index, _ := findInBacklog(b, next.Doc.Revision)
+// RescheduleBacklog returns the contract that would have resulted if the overtaken revision, late, had arrived in
+// order. present is the stored contract, and b is its backlog including the late revision.
+func (s *State) RescheduleBacklog(present, late *Contract, b *fsmpb.Backlog) (*Contract, *fsmpb.Refusal) {
+	index, _ := findInBacklog(b, late.Doc.Revision)
 	revisions, err := s.verifyBacklog(present, b)
 	if err != nil {
-		return nil, s.conflictRefusal(present, next)
+		return nil, s.conflictRefusal(present, late)
 	}
+	beforeGap := revisions[:len(b.Base)]
 	loaded := revisions[len(b.Base):]
-	successor := loaded[index+1] // it exists, because next was overtaken
-	if successor.restates(next) {
-		return nil, s.staleRefusal(present, next)
+	successor := loaded[index+1] // it exists, because the late revision was overtaken
+	if successor.restates(late) {
+		return nil, s.staleRefusal(present, late)
 	}
-	// Start from the contract as it was before the gap. It is nil if the very first revision was missing.
-	result := linkRevisions(revisions[:len(b.Base)])
-	if result != nil {
-		latestTrialStartMs := max(s.Now.WallMs, result.StartMs())
-		result.BeginTrial(min(b.TrialMs, latestTrialStartMs))
-	}
+	result := s.contractBeforeGap(beforeGap, b.TrialMs)
 	for i, revision := range loaded {
 		// Replay each revision at the time when it arrived, or now if the clock has been set back since.
 		arrival := base.Clock{WallMs: min(b.Loaded[i].LoadedMs, s.Now.WallMs)}
-		old := s.advanceRevision(result, arrival.WallMs)
-		result, _ = Schedule(old, revision, arrival)
-		result.InheritTrial(old, arrival.WallMs)
-		nextWasInForce := old != nil && old.Document == next.Document && next.StartMs() <= arrival.WallMs
-		if nextWasInForce && result.Precedes(old, s.Now) {
-			// This revision ends before next starts. It may be a refund of next, or a late order for the period before
-			// next. The cluster can't tell which, so it refuses next.
-			return nil, s.RefuseLower(present, next)
+		inForce := s.advanceRevision(result, arrival.WallMs)
+		result, _ = Schedule(inForce, revision, arrival)
+		result.InheritTrial(inForce, arrival.WallMs)
+		replacesLate := inForce != nil && inForce.Document == late.Document && late.StartMs() <= arrival.WallMs
+		if replacesLate && result.Precedes(inForce, s.Now) {
+			// This revision ends before the late one starts. It may refund the late one, or it may be an order for the
+			// period before it. The cluster can't tell which, so it refuses the late revision.
+			return nil, s.RefuseLower(present, late)
 		}
 	}
 	return s.advanceRevision(result, s.Now.WallMs), nil
 }
 
-// restates reports whether c directly follows a revision and has its dates, which makes that revision irrelevant.
+// contractBeforeGap rebuilds a contract from the revisions in its backlog's Base, and from the recorded start of its
+// trial. It returns nil if the contract's very first revision was missing.
+func (s *State) contractBeforeGap(revisions []*Contract, trialStartMs int64) *Contract {
+	c := linkRevisions(revisions)
+	if c == nil {
+		return nil
+	}
+	// The recorded start may be too late if the clock has been set back since.
+	latestStartMs := max(s.Now.WallMs, c.StartMs())
+	c.BeginTrial(min(trialStartMs, latestStartMs))
+	return c
+}
+
+// restates reports whether c directly follows a revision and has the same dates, which makes the earlier revision
+// irrelevant. A trial is never irrelevant, because later revisions inherit its start.
 func (c *Contract) restates(before *Contract) bool {
 	followsDirectly := c.Doc.Revision-1 == before.Doc.Revision
 	sameDates := c.Doc.Start.Equal(before.Doc.Start) && c.Doc.Expiry.Equal(before.Doc.Expiry)
 	return followsDirectly && sameDates && before.Doc.TrialDays == 0
 }
 
-// verifyBacklog returns the revisions of a backlog, beginning with its base.
+// verifyBacklog verifies and parses the documents of a backlog. It returns the revisions of Base, followed by those of
+// Loaded.
 func (t *Tables) verifyBacklog(present *Contract, b *fsmpb.Backlog) (list []*Contract, err error) {
 	for _, loaded := range slices.Concat(b.Base, b.Loaded) {
 		if stored := present.Find(loaded.Document); stored != nil {
@@ -241,12 +257,12 @@ func mayBeUnseenRevision(backlog *fsmpb.Backlog, next *Contract) bool {
 	return revision <= backlog.GetAbandoned() || inGap
 }
 
-// covers reports whether c or one of its pending revisions makes x irrelevant: it has a higher number, and either
-// starts together with x or spans all of x's remaining time.
-func (c *Contract) covers(x *Contract, now base.Clock) bool {
+// covers reports whether c or one of its pending revisions makes a lower revision irrelevant, by starting at the same
+// time or by spanning all of the lower revision's remaining time.
+func (c *Contract) covers(lower *Contract, now base.Clock) bool {
 	for ; c != nil; c = c.Next {
-		spans := c.StartMs() <= max(x.StartMs(), now.WallMs) && !c.Doc.Expiry.Before(x.Doc.Expiry)
-		if c.Doc.Revision > x.Doc.Revision && (spans || c.StartMs() == x.StartMs()) {
+		spansRemainingTime := c.StartMs() <= max(lower.StartMs(), now.WallMs) && !c.Doc.Expiry.Before(lower.Doc.Expiry)
+		if c.Doc.Revision > lower.Doc.Revision && (spansRemainingTime || c.StartMs() == lower.StartMs()) {
 			return true
 		}
 	}

@@ -10,7 +10,7 @@ func (c *Contract) BorrowRefusal(request *fsmpb.Checkout) *fsmpb.Refusal {
 	product := request.Product
 	days := request.BorrowDays
 	if days == 0 {
-		return nil
+		return nil // the checkout is not a borrow
 	}
 	terms := c.Doc.Terms[product].Borrow
 	switch {
@@ -50,10 +50,16 @@ const (
 func (c *Contract) ReturnPolicy(product string) ReturnPolicy {
 	terms := c.Doc.Terms[product].Borrow
 	switch {
-	case terms == nil, terms.Moves == nil && terms.EarlyReturn:
+	case terms == nil:
 		return ReturnsFree
-	case terms.Moves != nil && *terms.Moves > 0:
-		return ReturnsCounted
+	case terms.Moves != nil:
+		// Moves limits early returns as well as moves to another machine, and overrides EarlyReturn.
+		if *terms.Moves > 0 {
+			return ReturnsCounted
+		}
+		return ReturnsNever
+	case terms.EarlyReturn:
+		return ReturnsFree
 	}
 	return ReturnsNever
 }

@@ -16,6 +16,9 @@ import (
 )
 
 // Contract is one revision of a contract that the cluster has accepted. It is immutable once it is stored.
+//
+// A vendor changes or renews a contract by signing a revision with a higher number. A revision whose start date lies
+// ahead is pending, and waits in Next. A contract "expires" on its expiry date, but "ends" only after its grace period.
 type Contract struct {
 	// Doc is the parsed contract and Document is its signed text. For a trial, Doc.Expiry is the
 	// end of the trial.
@@ -23,11 +26,12 @@ type Contract struct {
 	Document string
 	// Vendor is the id of the contract's vendor. It is empty for the cluster's first vendor.
 	Vendor string
-	// StoredKey is Vendor:Doc.ID, or empty if Vendor is. It saves a concatenation in each checkout.
+	// StoredKey caches the result of Key, to save a concatenation in each checkout. It is empty for the first vendor.
 	StoredKey string
-	// Own is set in place of Document for the company's shared resources (rule V4).
+	// Own describes the company's shared resources, such as test rigs. Their contract has no signed Document
+	// (rule V4). Own is nil in a vendor's contract.
 	Own *fsmpb.OwnSeats
-	// Users is Doc.Users, sorted by area.
+	// Users is Doc.Users as a sorted list: the number of named users in each area (a class of users).
 	Users base.Quantities
 	// Joined links a hosted customer's contracts that name no application. The named users of contracts with the same
 	// value add up (rule I8).
@@ -47,7 +51,7 @@ type Contract struct {
 	Binding string
 	// BoundKey is the cluster key that Binding names.
 	BoundKey ed25519.PublicKey
-	// TrialMs is when the trial began. It is 0 if the contract is not a trial, or is a waiting
+	// TrialMs is when the trial began. It is 0 if the contract is not a trial, or is a pending
 	// revision.
 	TrialMs int64
 	// ExtrasAppliedMs is the wall time up to which the starts and ends of extra seats have been applied (rule D4).
@@ -60,7 +64,7 @@ type Contract struct {
 	// Highest is set if a pending renewal has replaced a revision with a higher number. It identifies that revision, so
 	// that it can't be loaded again.
 	Highest signedRevision
-	// Backlog is set while a lower revision has never arrived (rule C3).
+	// Backlog is set while a revision number is missing, for example if 4 has arrived but 3 has not (rule C3).
 	Backlog *fsmpb.Backlog
 	// ReducedAfter maps each product whose quantity a revision has reduced to the id of the last lease that was granted
 	// before the reduction (rule C4).
@@ -68,7 +72,7 @@ type Contract struct {
 	// Former is the last revision with an earlier start, or nil. A clock setback may bring it back
 	// (rule D5).
 	Former *fsmpb.ContractRecord
-	// customer is the id of the hosted customer. It is empty if Doc.Customer is that id already.
+	// customer is the id of the hosted customer. It is empty if the id equals Doc.Customer.
 	customer string
 	// Pooled is set once a pool has used the contract. If a shop then repeats its order, the seats are not put into a
 	// pool again, even if the first pool has been deleted.
@@ -136,7 +140,7 @@ func (c *Contract) Expires() time.Time {
 	return c.Doc.Expiry
 }
 
-// continuesAfter reports whether a waiting revision starts at or before end.
+// continuesAfter reports whether a pending revision starts at or before end.
 func (c *Contract) continuesAfter(end time.Time) bool {
 	return c.Next != nil && c.Next.StartMs() <= end.UnixMilli()
 }
@@ -145,16 +149,19 @@ func (c *Contract) continuesAfter(end time.Time) bool {
 // yet (rule C5).
 func (c *Contract) HasEnded(now base.Clock) bool { return c.Ended || now.WallMs >= c.EndsMs() }
 
-// ProjectedEnd follows a contract through the waiting revisions that leave no gap. It returns whether the
+// ProjectedEnd follows a contract through the pending revisions that leave no gap. It returns whether the
 // last of them is a trial, and when it ends (rule C10). Unlike Ends, it counts the days of a trial that has
 // yet to begin.
 func (c *Contract) ProjectedEnd() (trial bool, endsMs int64) {
 	for c.continuesAfter(c.Doc.Ends()) {
 		next := store.Edit(c.Next)
-		next.BeginTrial(cmp.Or(c.TrialMs, next.StartMs()))
+		trialStartMs := cmp.Or(c.TrialMs, next.StartMs()) // a new revision doesn't restart a trial
+		next.BeginTrial(trialStartMs)
 		c = next
 	}
-	return c.Doc.TrialDays > 0, max(c.Doc.Ends().UnixMilli(), c.StartMs())
+	// The days of a trial may have run out before its last revision starts. That revision then ends at its start.
+	endsMs = max(c.Doc.Ends().UnixMilli(), c.StartMs())
+	return c.Doc.TrialDays > 0, endsMs
 }
 
 // BeginTrial starts a trial at wall time ms, and moves the expiry to the end of the trial if that
@@ -233,11 +240,11 @@ func (t *Tables) ContractNamed(key string) *Contract {
 }
 
 // UnendedContract returns the contract with a key, or a refusal if there is none or it has ended.
-func (s *State) UnendedContract(id string) (*Contract, *fsmpb.Refusal) {
-	c, ok := s.ContractTable.Get(id)
+func (s *State) UnendedContract(key string) (*Contract, *fsmpb.Refusal) {
+	c, ok := s.ContractTable.Get(key)
 	switch {
 	case !ok:
-		return nil, refusals.New(refusals.ContractNotFound, "contract", id)
+		return nil, refusals.New(refusals.ContractNotFound, "contract", key)
 	case c.HasEnded(s.Now):
 		return nil, c.EndedRefusal()
 	}
@@ -245,10 +252,10 @@ func (s *State) UnendedContract(id string) (*Contract, *fsmpb.Refusal) {
 }
 
 // StartedContract is like UnendedContract, but also refuses a contract that has not started.
-func (s *State) StartedContract(id string) (*Contract, *fsmpb.Refusal) {
-	c, refusal := s.UnendedContract(id)
+func (s *State) StartedContract(key string) (*Contract, *fsmpb.Refusal) {
+	c, refusal := s.UnendedContract(key)
 	if refusal == nil && s.Now.Wall().Before(c.Doc.Start) {
-		return nil, refusals.New(refusals.ContractPending, "contract", id, "start", c.Doc.Start.Format(time.RFC3339))
+		return nil, refusals.New(refusals.ContractPending, "contract", key, "start", c.Doc.Start.Format(time.RFC3339))
 	}
 	return c, refusal
 }
@@ -258,7 +265,8 @@ func (c *Contract) EndedRefusal() *fsmpb.Refusal {
 	return refusals.New(refusals.ContractEnded, "contract", c.Key(), "end", c.Ends().Format(time.RFC3339))
 }
 
-// SetContract stores a contract and updates the indexes.
+// SetContract stores a contract and updates the indexes. It also lists the contract in StoredContracts, so that the
+// current command goes on to update the contract's instances.
 func (s *State) SetContract(c *Contract) {
 	if old := s.ContractTable.Set(&s.Checksum, c.Key(), c); old != nil {
 		s.IndexContract(store.Remove, old)
@@ -270,7 +278,8 @@ func (s *State) SetContract(c *Contract) {
 // IndexContract adds a contract to the indexes and deadlines, or removes it from them.
 func (t *Tables) IndexContract(direction store.Direction, c *Contract) {
 	store.UpdateIndex(&t.ContractsByCustomer, direction, store.OwnedName{Owner: c.Customer(), Name: c.Key()})
-	store.SetOrDelete(direction == store.Add && c.Doc.TrialDays > 0, t.Trials, c.Key(), struct{}{})
+	listAsTrial := direction == store.Add && c.Doc.TrialDays > 0
+	store.SetOrDelete(listAsTrial, t.Trials, c.Key(), struct{}{})
 	if c.UserGrant != nil {
 		t.indexGroup(direction, c)
 	}

@@ -13,8 +13,9 @@ import (
 // maxShares is the maximum number of sites with a quota of one contract.
 const maxShares = 1000
 
-// Share is a site's quota of a contract. It limits what the site's instances and pools may have (rule P8).
-// The limit is 0 for areas and products that it does not list. It is immutable.
+// Share is a site's quota of a contract; identifiers say "share" for such a quota. It limits the named users that the
+// site's instances may have in each area (a class of users), and the seats that its pools may have of each product
+// (rule P8). The limit is 0 for areas and products that it does not list. It is immutable.
 type Share struct {
 	Contract, Site  string
 	Areas, Products base.Quantities
@@ -46,7 +47,8 @@ func ShareFromProto(r *fsmpb.ShareRecord) *Share {
 	}
 }
 
-// Revision changes with the quota's areas and products. A nil quota has store.AbsentRevision.
+// Revision returns a hash of the quota, by which a caller can detect a concurrent change. A nil quota has
+// store.AbsentRevision.
 func (x *Share) Revision() uint64 {
 	if x == nil {
 		return store.AbsentRevision
@@ -56,15 +58,17 @@ func (x *Share) Revision() uint64 {
 
 // Shares returns the sites' quotas of a contract, sorted by site.
 func (t *Tables) Shares(contract string) []*Share {
-	return slices.Collect(store.RowsUnder(t.ShareTable, store.NameKey(contract, "")))
+	keyPrefix := store.NameKey(contract, "")
+	return slices.Collect(store.RowsUnder(t.ShareTable, keyPrefix))
 }
 
 // HasShare reports whether a site has a quota of a contract.
-func (t *Tables) HasShare(contract, site string) (limited bool) {
-	if t.ShareTable.Len() > 0 {
-		_, limited = t.ShareTable.Get(store.NameKey(contract, site))
+func (t *Tables) HasShare(contract, site string) bool {
+	if t.ShareTable.Len() == 0 {
+		return false // this saves building the key
 	}
-	return limited
+	_, exists := t.ShareTable.Get(store.NameKey(contract, site))
+	return exists
 }
 
 // CheckShare checks that a site's quota names only areas and products of contract c, and that c would not have more
@@ -87,8 +91,8 @@ func (s *State) CheckShare(c *Contract, quota *Share) error {
 	return nil
 }
 
-// ExceededRefusal refuses an increase that would take the site above its quota. limits is x.Areas or x.Products,
-// and used is what the site has of them now.
+// ExceededRefusal refuses an increase that would take the site above its quota. Pass x.Areas as limits to check named
+// users, or x.Products to check seats. used is what the site has before the increase.
 func (x *Share) ExceededRefusal(limits, used, increase base.Quantities) *fsmpb.Refusal {
 	for _, added := range increase {
 		requested := used.Get(added.Name) + added.N

@@ -13,6 +13,10 @@ import (
 // Group is a list of contracts whose named users add up (rule I8). Purchases come before trials, and the contracts
 // are otherwise sorted by key. Users are counted by area (a class of users), and are allocated to instances
 // (installations of the application). A contract's Next is its pending revision, which waits for its start date.
+//
+// For example, contract A runs from January to June, B from March to September, and C from September to December. In
+// April, Current returns A and B, Leading returns B, and Last and Longest return C. If C were instead a pending
+// revision of B, Longest would return B, because it looks only at the revisions that are not pending.
 type Group []*Contract
 
 // GroupName returns the name of the group to which the contract belongs. Only the vendor's signature or order can
@@ -32,6 +36,7 @@ func (t *Tables) GroupOf(contract string) Group {
 	return t.appendGroupOf(make(Group, 0, 2), contract)
 }
 
+// appendGroupOf is GroupOf with a buffer g for the result.
 func (t *Tables) appendGroupOf(g Group, contract string) Group {
 	switch c := t.ContractNamed(contract); {
 	case c == nil:
@@ -46,6 +51,7 @@ func (t *Tables) appendGroupOf(g Group, contract string) Group {
 // GroupNamed returns the contracts that have been entered into a group.
 func (t *Tables) GroupNamed(name string) Group { return t.appendGroup(nil, name) }
 
+// appendGroup is GroupNamed with a buffer g for the result.
 func (t *Tables) appendGroup(g Group, name string) Group {
 	keys, _ := t.contractsByGroup.Get(name)
 	for _, key := range keys {
@@ -78,7 +84,8 @@ func (t *Tables) indexGroup(d store.Direction, c *Contract) {
 	if d == store.Add {
 		keys = lists.SortedSet(append(keys, c.Key()))
 	}
-	store.SetOrDelete(len(keys) > 0, t.contractsByGroup, c.UserGrant.Group, keys)
+	groupExists := len(keys) > 0
+	store.SetOrDelete(groupExists, t.contractsByGroup, c.UserGrant.Group, keys)
 }
 
 // Keys returns the keys of the contracts.
@@ -92,7 +99,8 @@ func (g Group) Has(contract string) bool {
 // InForce reports whether the contract has started and not ended.
 func (c *Contract) InForce(now base.Clock) bool { return c.StartMs() <= now.WallMs && !c.HasEnded(now) }
 
-// filterOrAll returns the contracts that pass a test, or all if none does.
+// filterOrAll narrows the group to the contracts that pass a test. If none passes, it returns the whole group, so the
+// test is only a preference, and never empties the group.
 func (g Group) filterOrAll(passes func(*Contract) bool) Group {
 	if len(g) == 1 || !slices.ContainsFunc(g, passes) {
 		return g
@@ -164,15 +172,23 @@ func (g Group) UsersAt(ms int64) (sum base.Quantities) {
 // without a gap.
 func (g Group) Last(now base.Clock) *Contract {
 	last := g.Leading(now)
-	// Move on to any revision that continues beyond the end of last, until a round finds none.
-	var previous *Contract
-	for last != previous {
-		previous = last
-		for _, c := range g {
-			for ; c != nil; c = c.Next {
-				if c.hasUsers() && c.StartMs() <= last.EndsMs() && last.EndsMs() < c.EndsMs() {
-					last = c
-				}
+	for {
+		later := g.continuationOf(last)
+		if later == last {
+			return last
+		}
+		last = later
+	}
+}
+
+// continuationOf returns a contract or pending revision up to which named users continue without a gap after the end
+// of last. It returns last itself if there is none.
+func (g Group) continuationOf(last *Contract) *Contract {
+	for _, c := range g {
+		for revision := c; revision != nil; revision = revision.Next {
+			continues := revision.hasUsers() && revision.StartMs() <= last.EndsMs() && last.EndsMs() < revision.EndsMs()
+			if continues {
+				last = revision
 			}
 		}
 	}
@@ -189,15 +205,16 @@ func (g Group) Longest(now base.Clock) *Contract {
 
 // AreaHasEnded reports whether some contracts grant users in an area, but none of them is in force. An area that a
 // revision has dropped hasn't ended, because dropping it counts as a reduction (rule C4).
-func (g Group) AreaHasEnded(area string, now base.Clock) (ended bool) {
+func (g Group) AreaHasEnded(area string, now base.Clock) bool {
+	anyGrants := false
 	for _, c := range g {
 		grants := c.Users.Get(area) > 0
 		if grants && c.InForce(now) {
 			return false
 		}
-		ended = ended || grants
+		anyGrants = anyGrants || grants
 	}
-	return ended
+	return anyGrants
 }
 
 // InstanceProofContract returns the key of the contract with which a group's instances prove that the vendor has
@@ -209,8 +226,9 @@ func (t *Tables) InstanceProofContract(contract string) string {
 
 // Charge returns the part of a total for the whole group, such as its active users, that is charged to one contract.
 // The total fills the contracts in order, and then their overdrafts. Any remainder is charged to the first contract
-// that has the area. The result doesn't depend on the clock, so it changes only in commands, where the usage statistics
-// record it.
+// that has the area. For example, if two contracts grant 10 users each and 14 are active, the first is charged 10 and
+// the second 4. Charge doesn't read the clock, so its result can't change between commands, unnoticed by the usage
+// statistics.
 func (g Group) Charge(contract string, total base.Quantities) (part base.Quantities) {
 	if len(g) < 2 {
 		return total
@@ -232,6 +250,7 @@ func (g Group) chargeInArea(contract string, area base.Quantity) uint64 {
 	payers = payers.filterOrAll(func(c *Contract) bool { return c.Users.Has(area.Name) })
 	var charged uint64
 	remaining := area.N
+	// fill assigns up to room of the remaining users to c. Only the part of the requested contract is added up.
 	fill := func(c *Contract, room uint64) {
 		n := min(remaining, room)
 		remaining -= n
@@ -256,8 +275,8 @@ func (c *Contract) contribution() base.Quantities {
 	return base.QuantitiesFromProto(c.UserGrant.GetOwn())
 }
 
-// InheritGroup gives next the place in a group that old had. old is nil for a new contract, which may have been
-// copied from another state.
+// InheritGroup keeps a contract in its group when the revision next replaces old. For a new contract, old is nil, and
+// next loses any UserGrant that it has brought from another state.
 func InheritGroup(old, next *Contract) {
 	next.UserGrant = nil
 	if old != nil {

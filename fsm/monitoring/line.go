@@ -18,7 +18,8 @@ import (
 // fill no lease were checked out without licet, and become external leases (rule O3).
 //
 // An observation is one reading of the server's status, and SightingOf returns what is stored of the previous one. A
-// line's key is a number by which the next observation recognises the line.
+// line's key is a number by which the next observation recognises the line. A feature is the server's word for a
+// product. A job is "expired" if its lease in licet has run out while the server still shows its seats.
 
 // maxNameWords is how many words a user's name can have, and still be found at the start of a line.
 const maxNameWords = 6
@@ -33,8 +34,9 @@ type statusLine struct {
 type job struct {
 	*seats.Lease
 	requester *seats.Requester
-	unfilled  uint64
-	filled    []*fsmpb.LineSeats
+	// unfilled counts the seats of the lease that have no status line yet.
+	unfilled uint64
+	filled   []*fsmpb.LineSeats
 }
 
 // fill matches up to limit seats of a status line with the job, and returns how many it matched.
@@ -61,27 +63,37 @@ func (s *State) matchLines(p *seats.Pool, f *fsmpb.ObservedFeature, log []*fsmpb
 	fillFromKnownLines(slices.Concat(jobs, expired), known)
 	fillByUser(jobs, newLines)
 	s.fillFromLeftoverLines(p, jobs, all, external)
+	unaccounted := s.storeJobMatches(p, jobs, expired, f.InUse)
 
-	// Count the seats that the server has in use, and that no lease accounts for yet.
-	unaccounted := f.InUse
-	for _, j := range jobs {
-		unaccounted -= min(unaccounted, j.filledSeats())
-		s.storeLines(j)
+	// The remaining seats become external leases. The server may count more seats than its status lines show, so a
+	// made-up line without a user's name takes the rest (rule O2).
+	unnamed := &statusLine{
+		ObservedLine: &fsmpb.ObservedLine{User: seats.UnnamedUser, Client: p.Monitoring.Server},
+		unmatched:    unaccounted,
 	}
-	for _, j := range expired {
-		unaccounted -= s.shrinkExpiredJob(p, j, unaccounted)
-	}
-
-	// Those seats become external leases. A last line takes the seats that no status line accounts for (rule O2).
-	unnamed := &statusLine{&fsmpb.ObservedLine{User: seats.UnnamedUser, Client: p.Monitoring.Server}, unaccounted}
 	ending, beginning := diffExternalLeases(external, append(all, unnamed), unaccounted)
-	s.replayLog(p, f, log, ending, beginning)
+	s.replayLog(p, f, log, ending, beginning) // ends and begins these leases, in the order of the log
 
 	for _, line := range f.Lines {
 		keys = append(keys, line.Key)
 	}
 	slices.Sort(keys)
 	return keys
+}
+
+// storeJobMatches stores the matched status lines in the jobs' leases. It returns how many of the seats in use on the
+// server belong to none of the jobs.
+func (s *State) storeJobMatches(p *seats.Pool, jobs, expired []*job, inUse uint64) (unaccounted uint64) {
+	unaccounted = inUse
+	for _, j := range jobs {
+		unaccounted -= min(unaccounted, j.filledSeats())
+		s.storeLines(j)
+	}
+	for _, j := range expired {
+		kept := s.shrinkExpiredJob(p, j, unaccounted)
+		unaccounted -= kept
+	}
+	return unaccounted
 }
 
 // classifyLines compares status lines with the sorted keys of the previous observation. It returns all lines, those
@@ -91,18 +103,23 @@ func classifyLines(observed []*fsmpb.ObservedLine, previous []uint64) (
 ) {
 	known = map[uint64][]*statusLine{}
 	for _, o := range observed {
-		line := &statusLine{o, o.Seats}
+		line := &statusLine{ObservedLine: o, unmatched: o.Seats}
 		all = append(all, line)
 		// If several lines have the same key, only as many are known as there were last time.
-		first, _ := slices.BinarySearch(previous, line.Key)
-		i := first + len(known[line.Key]) // skips the occurrences that earlier lines have used up
-		if i < len(previous) && previous[i] == line.Key {
+		alreadyKnown := len(known[line.Key])
+		if keyOccursMoreThan(previous, line.Key, alreadyKnown) {
 			known[line.Key] = append(known[line.Key], line)
 		} else {
 			newLines = append(newLines, line)
 		}
 	}
 	return all, known, newLines
+}
+
+// keyOccursMoreThan reports whether a key occurs more than n times in a sorted list.
+func keyOccursMoreThan(sorted []uint64, key uint64, n int) bool {
+	first, _ := slices.BinarySearch(sorted, key)
+	return first+n < len(sorted) && sorted[first+n] == key
 }
 
 // leasesByKind divides a pool's leases into licet's own, the external leases that expired jobs have left behind
@@ -125,16 +142,21 @@ func (s *State) leasesByKind(p *seats.Pool) (jobs, expired []*job, external []*s
 // exist. A line can have gained seats since then. The job gets the additional seats in a second pass, after every job
 // has got its previous seats back.
 func fillFromKnownLines(jobs []*job, known map[uint64][]*statusLine) {
-	var secondPass []func()
+	type match struct {
+		job  *job
+		line *statusLine
+	}
+	var withSeatsLeft []match
 	for _, j := range jobs {
 		for _, previous := range j.Lines() {
-			if line := j.refill(previous, known); line != nil {
-				secondPass = append(secondPass, func() { j.fill(line, line.unmatched) })
+			line := j.refill(previous, known)
+			if line != nil {
+				withSeatsLeft = append(withSeatsLeft, match{j, line})
 			}
 		}
 	}
-	for _, fillMore := range secondPass {
-		fillMore()
+	for _, m := range withSeatsLeft {
+		m.job.fill(m.line, m.line.unmatched)
 	}
 }
 
@@ -143,7 +165,7 @@ func fillFromKnownLines(jobs []*job, known map[uint64][]*statusLine) {
 func (j *job) refill(previous *fsmpb.LineSeats, known map[uint64][]*statusLine) *statusLine {
 	missing := previous.Seats
 	for missing > 0 && len(known[previous.Key]) > 0 {
-		// If several lines have the same key, the job has the last, because the others were there before it.
+		// If several lines have the same key, take the last. The job's line was added after the others.
 		sameKey := known[previous.Key]
 		line := sameKey[len(sameKey)-1]
 		missing -= j.fill(line, missing)
@@ -170,7 +192,7 @@ func (s *State) fillFromLeftoverLines(p *seats.Pool, jobs []*job, all []*statusL
 	}
 	wasExternal := map[uint64]bool{}
 	for _, l := range external {
-		wasExternal[l.Lines()[0].Key] = true
+		wasExternal[l.Lines()[0].Key] = true // each of these leases has exactly one line
 	}
 	leftover := slices.DeleteFunc(slices.Clone(all), func(x *statusLine) bool {
 		return x.unmatched == 0 || wasExternal[x.Key]
@@ -199,7 +221,8 @@ func fillByUserAndPlace(jobs []*job, lines []*statusLine, place func(host string
 		}
 	}
 	for _, line := range lines {
-		// A user's name can have spaces. So for "ann lee pc7", try the user "ann" on the host "lee", and then the user
+		// A user's name can have spaces, but line.User is only the first word. The following words are in Words, or in
+		// Client if there is just one. So for "ann lee pc7", try the user "ann" on the host "lee", and then the user
 		// "ann lee" on the host "pc7".
 		user := plain.Lower(line.User)
 		following := plain.Lower(cmp.Or(line.Words, line.Client))
@@ -216,19 +239,19 @@ func fillByUserAndPlace(jobs []*job, lines []*statusLine, place func(host string
 // fillJobsOfUser matches a status line with those of the jobs that belong to a user, until the line is used up. It
 // drops completely filled jobs from the front of the list, so that later lines skip them, and returns the rest.
 func fillJobsOfUser(jobs []*job, user string, line *statusLine) []*job {
-	dropped := 0
+	rest := jobs
 	for _, j := range jobs {
 		if j.requester.IsOneOf([]string{user}) {
 			j.fill(line, line.unmatched)
 		}
-		if jobs[dropped].unfilled == 0 {
-			dropped++
+		if rest[0].unfilled == 0 {
+			rest = rest[1:]
 		}
 		if line.unmatched == 0 {
 			break
 		}
 	}
-	return jobs[dropped:]
+	return rest
 }
 
 // mergedLines returns up to limit seats of the job's status lines, with one entry for each key.
@@ -236,8 +259,10 @@ func (j *job) mergedLines(limit uint64) (lines []*fsmpb.LineSeats) {
 	slices.SortFunc(j.filled, func(a, b *fsmpb.LineSeats) int { return cmp.Compare(a.Key, b.Key) })
 	for _, line := range j.filled {
 		count := min(line.Seats, limit)
-		if n := len(lines); n > 0 && lines[n-1].Key == line.Key {
-			lines[n-1].Seats += count
+		last := len(lines) - 1
+		repeatsKey := last >= 0 && lines[last].Key == line.Key
+		if repeatsKey {
+			lines[last].Seats += count
 		} else if count > 0 {
 			lines = append(lines, &fsmpb.LineSeats{Key: line.Key, Seats: count})
 		}
@@ -285,21 +310,11 @@ type externalHolder struct {
 func diffExternalLeases(
 	old []*seats.Lease, lines []*statusLine, total uint64,
 ) (ending []*seats.Lease, beginning []externalHolder) {
-	var wanted []externalHolder
-	// missing counts the wanted leases that don't exist yet.
+	wanted := wantedExternalHolders(lines, total)
+	// missing counts the wanted leases that don't exist yet. Identical status lines result in identical holders.
 	missing := map[externalHolder]int{}
-	for _, line := range lines {
-		holder := externalHolder{
-			key:    line.Key,
-			seats:  min(line.unmatched, total),
-			user:   plain.Lower(line.User),
-			client: line.Client,
-		}
-		if holder.seats > 0 {
-			wanted = append(wanted, holder)
-			missing[holder]++
-			total -= holder.seats
-		}
+	for _, holder := range wanted {
+		missing[holder]++
 	}
 	for _, l := range old {
 		holder := externalHolder{key: l.Lines()[0].Key, seats: l.Held.Count, user: l.User, client: l.Client}
@@ -316,6 +331,23 @@ func diffExternalLeases(
 		}
 	}
 	return ending, beginning
+}
+
+// wantedExternalHolders returns a holder for each status line with unmatched seats, until they have total seats.
+func wantedExternalHolders(lines []*statusLine, total uint64) (wanted []externalHolder) {
+	for _, line := range lines {
+		holder := externalHolder{
+			key:    line.Key,
+			seats:  min(line.unmatched, total),
+			user:   plain.Lower(line.User),
+			client: line.Client,
+		}
+		if holder.seats > 0 {
+			wanted = append(wanted, holder)
+			total -= holder.seats
+		}
+	}
+	return wanted
 }
 
 // beginExternalLease adds an external lease that began at the given wall time.

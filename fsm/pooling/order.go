@@ -20,20 +20,25 @@ import (
 // only marks the contract. At the end of the command, Settle "delivers" the order by putting its products into
 // pools. A pool "follows" its contracts if they determine its size. It is "fixed" if the customer may not change its
 // size or expiry. Contract.Order keeps the latest order, whose Revision is the contract revision that came with it.
+//
+// A purchase is a contract that is neither a trial nor has ended. In an order, a size or an expiry of 0 means that the
+// order doesn't set it. A placement holds the contract and the order whose products are being put into pools.
 
 // MarkRevision tells Settle that a new revision of a contract has come into force, and which products the revision
 // adds. old is the previous revision, or nil for a new contract.
 func MarkRevision(s *seats.State, old, next *contracts.Contract) {
 	mark := seats.FollowMark{Contract: next.Key(), Added: Products(next.Doc), Order: next.Order}
 	if old != nil {
-		wasOrdered := next.Order.GetRevision() >= next.Doc.Revision
+		wasOrdered := next.Order.GetRevision() >= next.Doc.Revision // the shop has sent this revision or a later one
 		mark.EndsTrial = isTrial(old) && !isTrial(next) && wasOrdered
-		// A revision normally inherits the order of the previous one. Only a restored backup brings a different order.
+		// A revision normally inherits the order of the previous one; only a restored backup brings a different order.
+		// An inherited order is delivered again only if a purchase now replaces a trial, to lift the trial's limits.
 		alreadyDelivered := old.Order.GetRevision() == next.Order.GetRevision()
 		if alreadyDelivered && !mark.EndsTrial {
 			mark.Order = nil
 		}
 	}
+	// If the previous revision had ended, all products count as added.
 	if old != nil && !old.HasEnded(s.Now) {
 		oldProducts := Products(old.Doc)
 		mark.Added = slices.DeleteFunc(mark.Added, func(name string) bool { return slices.Contains(oldProducts, name) })
@@ -47,16 +52,9 @@ func MarkOrder(s *seats.State, old, loaded *contracts.Contract, given *fsmpb.Ord
 	current := store.Edit(s.ContractNamed(loaded.Key()))
 	order := store.Clone(given)
 	order.Revision = loaded.Doc.Revision
-	if latest := current.Order; latest.GetRevision() > order.Revision {
-		// A later order has arrived before this one, so its size and expiry take precedence.
-		if isTrial(loaded) && !isTrial(current) {
-			// The limits of a late trial must not apply to the purchase that has replaced it.
-			order.Size = 0
-			order.ValidUntilMs = 0
-		}
-		order.Revision = latest.Revision
-		order.Size = cmp.Or(latest.Size, order.Size)
-		order.ValidUntilMs = cmp.Or(latest.ValidUntilMs, order.ValidUntilMs)
+	arrivedLate := current.Order.GetRevision() > order.Revision
+	if arrivedLate {
+		yieldToLaterOrder(order, loaded, current)
 	}
 	// The stored order remembers the last pool that any order named, in case a backup without that pool is restored.
 	lastNamedPool := cmp.Or(order.Pool, current.Order.GetPool())
@@ -65,6 +63,20 @@ func MarkOrder(s *seats.State, old, loaded *contracts.Contract, given *fsmpb.Ord
 	s.ContractState(s.Current).SetContract(current)
 	endsTrial := old != nil && isTrial(old) && !isTrial(current)
 	s.MarkFollowers(seats.FollowMark{Contract: current.Key(), Order: order, EndsTrial: endsTrial})
+}
+
+// yieldToLaterOrder changes an order that has arrived after a later one, whose size and expiry take precedence. loaded
+// is the revision that came with the late order, and current is the stored contract, which has the later order.
+func yieldToLaterOrder(order *fsmpb.Order, loaded, current *contracts.Contract) {
+	if isTrial(loaded) && !isTrial(current) {
+		// The limits of a late trial must not apply to the purchase that has replaced it.
+		order.Size = 0
+		order.ValidUntilMs = 0
+	}
+	later := current.Order
+	order.Revision = later.Revision
+	order.Size = cmp.Or(later.Size, order.Size)
+	order.ValidUntilMs = cmp.Or(later.ValidUntilMs, order.ValidUntilMs)
 }
 
 // CheckOrder validates the fields of an order.
@@ -91,7 +103,7 @@ func (u *poolUpdate) deliverOrder(mark seats.FollowMark, added []string) *fsmpb.
 	}
 	hasNoPool := len(Unpooled(u.Tables, c)) == len(Products(c.Doc))
 	if hasNoPool {
-		added = Products(c.Doc)
+		added = Products(c.Doc) // every product needs a pool, and not only the new ones
 	}
 	pl.order = u.orderWithInheritedSettings(c, mark.Order)
 	if pl.order.Pool == "" {
@@ -105,7 +117,7 @@ func (u *poolUpdate) deliverOrder(mark seats.FollowMark, added []string) *fsmpb.
 // orderWithInheritedSettings returns a copy of an order. If the order doesn't set the expiry or Fixed, the copy takes
 // them from the contract's existing pools.
 func (u *poolUpdate) orderWithInheritedSettings(c *contracts.Contract, given *fsmpb.Order) *fsmpb.Order {
-	inherited := u.newPlacement(c).order
+	inherited := u.newPlacement(c).order // a new placement starts with the settings of the existing pools
 	order := store.Clone(given)
 	order.ValidUntilMs = cmp.Or(given.ValidUntilMs, inherited.ValidUntilMs)
 	order.Fixed = given.Fixed || inherited.Fixed
@@ -142,8 +154,8 @@ func (pl *placement) applyOrderToOwnPools(endsTrial bool) *fsmpb.Refusal {
 // It prefers the pool that the order names.
 func (pl *placement) ownPools() (own []*seats.Pool) {
 	for _, product := range Products(pl.contract.Doc) {
-		foreign := func(p *seats.Pool) bool { return !pl.Serves(p, pl.contract, product) }
-		pools := slices.DeleteFunc(pl.candidatePools(product), foreign)
+		lacksContract := func(p *seats.Pool) bool { return !pl.Serves(p, pl.contract, product) }
+		pools := slices.DeleteFunc(pl.candidatePools(product), lacksContract)
 		named := slices.IndexFunc(pools, func(p *seats.Pool) bool { return p.Name == pl.order.Pool })
 		if named >= 0 {
 			lists.AddOnce(&own, pools[named])
@@ -185,14 +197,19 @@ func (pl *placement) applyOrderToJoinedPool(old, next *seats.Pool) {
 		// The pool has only trials and contracts that have ended.
 		pl.liftLimits(old, next)
 	case order.Size != 0 || namesPoolWithOwnSize:
-		// The order enlarges this pool to an explicit size. That size won't shrink when a trial ends, so it counts
-		// only the purchased seats that the pool has, plus those of the order.
-		bought := lists.Sum(purchases, func(c *contracts.Contract) uint64 { return Peak(c.Doc, productNames(old)) })
-		kept := min(old.Size, bought)
-		ordered := cmp.Or(order.Size, Peak(pl.contract.Doc, Products(pl.contract.Doc)))
-		order.Size = min(kept+ordered, signed.MaxQuantity)
+		order.Size = pl.sizeAfterJoining(old, purchases)
 	}
 	applyOrder(next, order)
+}
+
+// sizeAfterJoining returns the explicit size to which the order enlarges a pool. An explicit size won't shrink when a
+// trial ends, so it leaves out the seats of trials. For example, a pool with 10 purchased seats and 5 on trial gets the
+// size 13 from an order for 3.
+func (pl *placement) sizeAfterJoining(old *seats.Pool, purchases []*contracts.Contract) uint64 {
+	bought := lists.Sum(purchases, func(c *contracts.Contract) uint64 { return Peak(c.Doc, productNames(old)) })
+	kept := min(old.Size, bought)
+	ordered := cmp.Or(pl.order.Size, Peak(pl.contract.Doc, Products(pl.contract.Doc)))
+	return min(kept+ordered, signed.MaxQuantity)
 }
 
 // applyOrder copies the settings that an order specifies to an edited pool.
@@ -216,7 +233,8 @@ func (pl *placement) joinNamedPool(products []string) *fsmpb.Refusal {
 	}
 	p, exists := pl.PoolTable.Get(pl.order.Pool)
 	if !exists || p.Deleting || pl.CustomerOf(p.Contract) != pl.contract.Customer() {
-		// The products may not all fit into one pool. The caller creates pools for the other groups.
+		// Each group has products that can share a pool. The first group gets the named pool, and the caller creates
+		// pools for the others.
 		groups := GroupProducts(pl.contract.Doc, products)
 		return pl.createPool(pl.order.Pool, groups[0])
 	}

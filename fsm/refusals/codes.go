@@ -1,6 +1,17 @@
 package refusals
 
-// Parts that several templates share. template.go describes the syntax.
+// This file lists the errors of the state machine. A refusal has a code and named values, its facts. The code's texts
+// are templates, which are filled with the facts:
+//
+//	{name}         the fact of that name
+//	{name:s}       a plural "s", unless the fact is 1
+//	[name?text]    text, if the fact is present and not 0
+//	[name>1?text]  text, if the fact is above 1
+//	[name?a|b]     a if the condition holds, and otherwise b
+//
+// For example, "{used} [cost?unit|seat]{used:s}" becomes "3 seats" if used is 3 and there is no cost.
+
+// Parts that several templates share.
 const (
 	noSeatFree    = "[cost?Not enough units are|[asked>1?Not enough seats are|No seat is]] free"
 	seatsInUse    = "({used} of {limit} in use[offered?, {offered} of them offered to queued requests])"
@@ -13,12 +24,16 @@ const (
 	queueOrRetry = "Wait in the queue (`licet checkout` with --queue), or try again later."
 )
 
-// The error codes. Each has a name, an HTTP status, a message and a next step. The status determines
-// the exit code. A code that a checkout can get is a denial, and also names its classes. The log stores
-// only codes and facts, so the texts may change. After adding a code, run `make generate`.
+// The error codes. Each has a name, an HTTP status, a message and a next step. The status determines the exit code. The
+// log stores only codes and facts, so the texts may change. After adding a code, run `make generate`.
 //
-// A colon in a message introduces the reason, which a refusal's hint replaces. End users see the next
-// step without the sentences and parentheses that contain a command.
+// A code that a checkout can get is a denial. The third argument of newDenial is a set of Class flags, or 0 for none.
+// For example, Queues lets the request wait in the queue, Scarce means that more seats would have helped, and Bursts
+// means that many callers tend to get the denial at once. refusal.go explains all the flags.
+//
+// Mind two things when you write a text. If a refusal carries a more specific reason (a hint), the hint replaces the
+// part of the message after the colon. And end users, who have no command line, see the next step without any sentence
+// or parenthesis that contains a `command`.
 var (
 	NotInitialised = newCode("not_initialised", 503,
 		"The cluster is not initialised yet.",

@@ -20,8 +20,7 @@ import (
 //
 // A borrow is "forgotten" if the state has lost its lease in this way. An "ending" is the stored record of an early
 // end. Extending a borrow replaces its lease with one that has a higher id, so a machine can have several valid
-// tokens. During a restore, the receiver is the backup's state, and the parameter present is the state that it
-// replaces.
+// tokens.
 
 // The states of a borrow whose token is presented.
 const (
@@ -52,22 +51,26 @@ func (l *Lease) borrower() uint64 {
 
 // endIsRecorded reports whether the state has an ending for a borrow, or for a later one that has extended it.
 func (t *Tables) endIsRecorded(l *Lease) bool {
-	_, recorded := t.EndingTable.Get(l.ID)
-	for _, user := range []string{l.User, anyLogin} {
-		// The index is sorted by borrower and lease id. So the first key from here on belongs to the same borrower
-		// only if this lease or a later one has ended.
-		from := PoolKey{group: hashBorrower(l.Pool, l.Product, user, l.machineKey()), ID: l.ID}
-		if next, ok := t.endedBorrows.From(from); ok && next.group == from.group {
-			recorded = true
-		}
-	}
-	return recorded
+	_, hasOwnEnding := t.EndingTable.Get(l.ID)
+	endedForUser := t.borrowerHasEndingSince(l, l.User)
+	endedForAllLogins := t.borrowerHasEndingSince(l, anyLogin)
+	return hasOwnEnding || endedForUser || endedForAllLogins
+}
+
+// borrowerHasEndingSince reports whether an ending is indexed under a user for the borrow l, or for a later borrow with
+// the same pool, product and machine.
+func (t *Tables) borrowerHasEndingSince(l *Lease, user string) bool {
+	borrower := hashBorrower(l.Pool, l.Product, user, l.machineKey())
+	// The index is sorted by borrower and then by lease id. From returns the first key at or after its argument.
+	first, ok := t.endedBorrows.From(PoolKey{group: borrower, ID: l.ID})
+	return ok && first.group == borrower
 }
 
 // issuedHere reports whether this cluster issued a token. A valid signature doesn't prove that: a rebuilt cluster has
 // the keys of its predecessor, and may have reused the predecessor's lease ids.
 func (t *Tables) issuedHere(token *signed.Borrow) bool {
-	// The Cluster field may carry marks for a grant and a lock. Attaching nil to a copy leaves the plain id.
+	// Besides the cluster's id, the Cluster field may have marks that say that the token needs further documents: a
+	// vendor's grant or a machine lock. Attaching nil in place of each document removes its mark.
 	unmarked := *token
 	unmarked.Attach(nil)
 	unmarked.AttachLock(nil)
@@ -115,7 +118,8 @@ func (t *Tables) verifyWithLock(cmd *fsmpb.ConfirmBorrow) (*signed.Borrow, error
 			return nil, err
 		}
 	}
-	// The vendor's grant doesn't matter here. AttachLock fails if the token needs a lock and gets none.
+	// A token can come with two further documents. The vendor's grant doesn't matter here, so Attach gets nil.
+	// AttachLock fails if the token needs a lock and gets none.
 	token.Attach(nil)
 	if !token.AttachLock(lock) {
 		return nil, fmt.Errorf("%w: the token's machine lock is missing", signed.ErrMalformed)
@@ -128,11 +132,20 @@ func (t *Tables) verifyWithLock(cmd *fsmpb.ConfirmBorrow) (*signed.Borrow, error
 func (t *Tables) checkoutForToken(token *signed.Borrow, given *fsmpb.Checkout) *fsmpb.Checkout {
 	days := t.daysUntil(token.Expiry.UnixMilli())
 	ask := &fsmpb.Checkout{
-		Pool: token.Pool, Product: token.Product, Client: token.Client, Count: token.Count,
-		User: cmp.Or(given.GetUser(), token.User), Machine: given.GetMachine(), Holder: given.GetHolder(),
-		Groups: given.GetGroups(), CostCentre: given.GetCostCentre(), Replaces: given.GetReplaces(),
-		Fingerprint: given.GetFingerprint(), Portable: given.GetFingerprint() != "",
-		BorrowDays: uint32(min(max(days, 1), MaxCheckoutDays)),
+		Pool:        token.Pool,
+		Product:     token.Product,
+		Client:      token.Client,
+		Count:       token.Count,
+		BorrowDays:  uint32(min(max(days, 1), MaxCheckoutDays)),
+		User:        cmp.Or(given.GetUser(), token.User),
+		Machine:     given.GetMachine(),
+		Holder:      given.GetHolder(),
+		Groups:      given.GetGroups(),
+		CostCentre:  given.GetCostCentre(),
+		Replaces:    given.GetReplaces(),
+		Fingerprint: given.GetFingerprint(),
+		// A fingerprint normally locks a borrow to its machine. Portable avoids that for a token without a lock.
+		Portable: given.GetFingerprint() != "",
 	}
 	if token.Lock != nil {
 		ask.Fingerprint = token.Lock.Fingerprint
@@ -149,7 +162,6 @@ func (t *Tables) daysUntil(wallMs int64) int64 {
 // borrowState returns the state of a token's borrow. The request must have been built from the same token.
 func (r *Request) borrowState(token *signed.Borrow) string {
 	t := r.Tables
-	ask := r.Ask
 	unlessEnded := func(l *Lease, state string) string {
 		if t.LeaseHasEnded(l) {
 			return borrowEnded
@@ -159,32 +171,48 @@ func (r *Request) borrowState(token *signed.Borrow) string {
 	if l, ok := t.LeaseTable.Get(token.Lease); ok && t.isLeaseOf(token, l) {
 		return unlessEnded(l, borrowCounted)
 	}
+	if r.tokenHasEnding(token) || t.Now.WallMs >= token.Expiry.UnixMilli() {
+		return borrowEnded
+	}
+	if later := r.ownBorrowAfter(token.Lease); later != nil {
+		return unlessEnded(later, borrowExtended)
+	}
+	// A missing lease has ended, unless the state has lost it or has never known it.
+	idNotReached := token.Lease > t.Counters.LastLease
+	if t.isForgotten(token.Lease) || idNotReached || !t.issuedHere(token) {
+		return borrowUncounted
+	}
+	return borrowEnded
+}
+
+// tokenHasEnding is endIsRecorded for a token whose lease is not stored.
+func (r *Request) tokenHasEnding(token *signed.Borrow) bool {
+	ask := r.Ask
 	presented := &Lease{
 		ID: token.Lease, Pool: ask.Pool, Product: ask.Product, User: ask.User, Client: ask.Client,
 		Details: &LeaseDetails{machine: ask.Machine, fingerprint: ask.Fingerprint, locked: token.Lock != nil},
 	}
-	if t.endIsRecorded(presented) || t.Now.WallMs >= token.Expiry.UnixMilli() {
-		return borrowEnded
+	return r.Tables.endIsRecorded(presented)
+}
+
+// ownBorrowAfter returns the borrow that the request's machine has now, if it is newer than a lease, or else nil.
+func (r *Request) ownBorrowAfter(lease uint64) *Lease {
+	// checkPool also sets r.pool, which ownBorrow needs.
+	if refusal := r.checkPool(); refusal != nil {
+		return nil
 	}
-	// checkPool sets r.pool, in which the same machine may have a later borrow.
-	if r.checkPool() == nil {
-		if l := r.ownBorrow(); l != nil && l.ID > token.Lease {
-			return unlessEnded(l, borrowExtended)
-		}
+	if l := r.ownBorrow(); l != nil && l.ID > lease {
+		return l
 	}
-	// A missing lease has ended, unless the state has lost it or has never known it.
-	if t.isForgotten(token.Lease) || token.Lease > t.Counters.LastLease || !t.issuedHere(token) {
-		return borrowUncounted
-	}
-	return borrowEnded
+	return nil
 }
 
 // findSeatsAgain looks for seats for a forgotten borrow until its token expires, stores them in the request, and
 // reports whether it found any. The machine is using the seats anyway, so the queue and the pool's rules on who may
 // borrow don't apply. If the backup has an earlier borrow of the same machine, the request replaces that borrow.
 func (r *Request) findSeatsAgain(token *signed.Borrow) bool {
-	_, taken := r.Tables.LeaseTable.Get(token.Lease)
-	if taken || !r.Tables.isForgotten(token.Lease) {
+	_, idInUse := r.Tables.LeaseTable.Get(token.Lease)
+	if idInUse || !r.Tables.isForgotten(token.Lease) {
 		return false
 	}
 	refusal := r.firstRefusal(
@@ -203,14 +231,19 @@ func (r *Request) findSeatsAgain(token *signed.Borrow) bool {
 		return false
 	}
 	r.ignoreLimits = true
-	if r.findSeats(nil) != nil || r.endsMs < token.Expiry.UnixMilli() {
+	if r.findSeats(nil) != nil {
+		return false
+	}
+	// r.endsMs now says until when the request can have the seats. The lease must end exactly with the token.
+	if r.endsMs < token.Expiry.UnixMilli() {
 		return false
 	}
 	r.endsMs = token.Expiry.UnixMilli()
 	return r.checkReplacedBorrow() == nil
 }
 
-// canKeepResources reports whether a forgotten borrow can have the very shared resources that its machine is using.
+// canKeepResources reports whether a forgotten borrow can have the same shared resources, such as test rigs, that its
+// machine is using. The request lists their seat numbers. r.ownLease is the earlier borrow that it would replace.
 func (r *Request) canKeepResources() bool {
 	numbers := lists.SortedSet(slices.Clone(r.Ask.Replaces.GetSeatNumbers()))
 	var replacedNumbers []uint32
@@ -229,8 +262,8 @@ func (r *Request) canKeepResources() bool {
 		return false
 	}
 	// The replaced borrow's token still works, so the forgotten borrow must include all of that borrow's resources.
-	combined := lists.SortedSet(slices.Concat(numbers, replacedNumbers))
-	return slices.Equal(numbers, combined)
+	isLeftOut := func(n uint32) bool { return !slices.Contains(numbers, n) }
+	return !slices.ContainsFunc(replacedNumbers, isLeftOut)
 }
 
 // returnForgotten records the return of a forgotten borrow. The return frees no seat, so it doesn't count towards the
@@ -248,21 +281,26 @@ func (s *State) returnForgotten(token *signed.Borrow) (fsmpb.Result, *fsmpb.Refu
 	return &fsmpb.Outcome_LeaseEnded{LeaseEnded: &fsmpb.LeaseEnded{Lease: token.Lease}}, nil
 }
 
-// updateRestoredBorrow ends a borrow of the backup that was revoked, moved or returned since.
+// updateRestoredBorrow ends a borrow of a backup if it was revoked, moved or returned after the backup was taken. s is
+// the backup's state, and present is the state that the restore replaces.
 func (s *State) updateRestoredBorrow(l *Lease, present *Tables) {
-	_, stored := present.LeaseTable.Get(l.ID)
+	if _, stillExists := present.LeaseTable.Get(l.ID); stillExists {
+		return
+	}
 	// The borrow may be missing from the present state because it was extended. Normally keepLaterBorrows then
-	// replaces it with the extension, which it matches by fingerprint. A borrow without a fingerprint can't be
+	// replaces it with the extension, which it matches by machine. A borrow whose machine is unknown can't be
 	// matched, so it must end here, or its seats would count twice.
-	mayBeExtended := l.machineKey() == "" && !present.isForgotten(l.ID) && present.hasLivePool(l.PoolID)
-	if !stored && (mayBeExtended || s.endIsRecorded(l)) {
+	machineUnknown := l.machineKey() == ""
+	mayCountTwice := machineUnknown && !present.isForgotten(l.ID) && present.hasLivePool(l.PoolID)
+	if mayCountTwice || s.endIsRecorded(l) {
 		// Any other cause would count as an early return, which the present usage statistics already include.
 		s.EndLease(l, CauseReplaced)
 	}
 }
 
-// keepLaterBorrows counts the present borrows that the backup lacks, as if their machines had presented the tokens.
-// Otherwise each restore would let the same seats be borrowed once more.
+// keepLaterBorrows adds the borrows that were granted after a backup to the backup's state s, as if their machines had
+// presented the tokens. present is the state that the restore replaces. Without this step, each restore would let the
+// same seats be borrowed once more.
 func (s *State) keepLaterBorrows(present *Tables) {
 	for _, l := range present.LeaseTable.Rows.Values() {
 		if !l.Borrow || present.LeaseHasEnded(l) {
@@ -270,19 +308,25 @@ func (s *State) keepLaterBorrows(present *Tables) {
 		}
 		record := l.Record(new(fsmpb.LeaseRecord))
 		token := BorrowToken("", &fsmpb.LeaseStatus{Lease: record, EndsMs: l.EndsMs})
-		ask := s.checkoutForToken(token, &fsmpb.Checkout{
-			Machine: record.SpelledClient, Holder: record.Holder, Groups: record.Groups, CostCentre: record.CostCentre,
-			Fingerprint: record.Fingerprint, Replaces: &fsmpb.Replaced{SeatNumbers: record.SeatNumbers},
-		})
-		ask.Portable = ask.Portable && !record.Locked
-		ask.Ip = record.Ip
-		ask.VouchedGroups = record.VouchedGroups
-		ask.ReleasedMs = record.ReleasedMs
-		ask.Proof = record.Proof
-		ask.TrustedKeys = record.TrustedKeys
+		ask := s.checkoutForBorrowRecord(token, record)
 		r := &Request{Tables: s.Tables, Ask: ask, forgottenID: l.ID, knownLogins: record.OtherLogins}
 		if r.findSeatsAgain(token) {
 			s.grant(r)
 		}
 	}
+}
+
+// checkoutForBorrowRecord is like checkoutForToken, but takes the fields that the token lacks from its lease.
+func (s *State) checkoutForBorrowRecord(token *signed.Borrow, record *fsmpb.LeaseRecord) *fsmpb.Checkout {
+	ask := s.checkoutForToken(token, &fsmpb.Checkout{
+		Machine: record.SpelledClient, Holder: record.Holder, Groups: record.Groups, CostCentre: record.CostCentre,
+		Fingerprint: record.Fingerprint, Replaces: &fsmpb.Replaced{SeatNumbers: record.SeatNumbers},
+	})
+	ask.Portable = ask.Portable && !record.Locked
+	ask.Ip = record.Ip
+	ask.VouchedGroups = record.VouchedGroups
+	ask.ReleasedMs = record.ReleasedMs
+	ask.Proof = record.Proof
+	ask.TrustedKeys = record.TrustedKeys
+	return ask
 }

@@ -10,9 +10,11 @@ import (
 )
 
 // A borrow is a lease for offline use, which a program proves with a signed token. A locked borrow is tied to one
-// machine. If a contract counts machines, all logins (users) of a machine share its borrow (rule K11). A further login
-// gets a token by extending the borrow: a new lease replaces the old one, and remembers the earlier logins. The new
-// lease never ends before their tokens do.
+// machine. If a contract counts machines, all logins (users) of a machine share its borrow (rule K11).
+//
+// For example, ann has borrowed a seat, and bob asks for one on the same machine. His request "extends" the borrow: a
+// new lease with the user bob replaces the old one, and lists ann among its other logins. Her token keeps working, so
+// the new lease never ends before that token does.
 
 // anyLogin stands for all users of a machine in the index of borrowers.
 const anyLogin = ""
@@ -33,8 +35,8 @@ func (r *Request) machineBorrow() *Lease {
 		return nil
 	}
 	machine := lockedKey(machineOf(r.Ask), r.Ask.Fingerprint)
-	isHere := func(l *Lease) bool { return l.machineKey() == machine }
-	return lists.First(lists.Where(r.borrowsOf(anyLogin, machine), isHere))
+	isOnMachine := func(l *Lease) bool { return l.machineKey() == machine }
+	return lists.First(lists.Where(r.borrowsOf(anyLogin, machine), isOnMachine))
 }
 
 // OtherLogins returns the other users who have a token for a borrow. The caller must not change the list.
@@ -48,20 +50,26 @@ func (l *Lease) OtherLogins() []string {
 // logins returns a new list of all users of a borrow, the earliest first.
 func (l *Lease) logins() []string { return append(slices.Clone(l.OtherLogins()), l.User) }
 
-// otherLogins returns the users, apart from the requester, whom a new borrow takes over from the borrow that it
-// extends.
+// otherLogins returns the other logins for the borrow that this request creates. They are the users of the borrow that
+// the request extends, apart from the requester.
 func (r *Request) otherLogins() (others []string) {
 	if r.knownLogins != nil {
 		// The request brings back a borrow after a restore, with the logins that it had before (rule K15).
 		return r.knownLogins
 	}
 	t := r.Tables
-	extendsLockedBorrow := len(r.replaced) > 0 && !r.movesBorrow && r.replaced[0].lockedTo() != ""
-	if !extendsLockedBorrow || !t.LoginsShare(r.pool.Name, r.Ask.Product) {
+	if len(r.replaced) == 0 || r.movesBorrow {
+		return nil // the borrow is new, or comes from another machine
+	}
+	extended := r.replaced[0]
+	isLocked := extended.lockedTo() != ""
+	if !isLocked || !t.LoginsShare(r.pool.Name, r.Ask.Product) {
 		return nil
 	}
-	for _, name := range r.replaced[0].logins() {
-		if len(others) < maxOtherLogins && t.personIn(r.pool, name) != t.personIn(r.pool, r.Ask.User) {
+	// One person can appear under a login name and under an e-mail address.
+	isRequester := func(name string) bool { return t.personIn(r.pool, name) == t.personIn(r.pool, r.Ask.User) }
+	for _, name := range extended.logins() {
+		if len(others) < maxOtherLogins && !isRequester(name) {
 			others = append(others, name)
 		}
 	}

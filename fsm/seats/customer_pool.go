@@ -18,6 +18,10 @@ import (
 
 // A cluster can host the pools of several customers. This file says whom a pool belongs to, and keeps one customer
 // from gaining access to another's pools, groups or history.
+//
+// The operator, such as a vendor, runs the cluster. A hosted customer manages their own pools in it, and their commands
+// carry their id in Command.Customer. The operator can mark a pool as "fixed", so that its customer can't change its
+// size, expiry or contracts.
 
 // MaxFormerPools is how many names of deleted pools each customer keeps.
 const MaxFormerPools = 200
@@ -41,11 +45,7 @@ func (s *State) retirePoolName(p *Pool) {
 	customer := s.CustomerOf(p.Contract)
 	s.freePoolName(p.Name)
 	if names := store.NamesIn(s.formerPoolsOf, customer); len(names) >= MaxFormerPools {
-		deletedAtRow := func(name string) uint64 {
-			former, _ := s.FormerPoolTable.Get(name)
-			return former.Row
-		}
-		oldest := slices.MinFunc(names, func(a, b string) int { return cmp.Compare(deletedAtRow(a), deletedAtRow(b)) })
+		oldest := s.earliestDeletedPool(names)
 		s.freePoolName(oldest)
 		s.dropUsage(oldest)
 	}
@@ -53,6 +53,15 @@ func (s *State) retirePoolName(p *Pool) {
 		Name: p.Name, Customer: customer, Site: p.Site, Vendor: contracts.VendorOf(p.Contract),
 		Row: s.Counters.LastWrite + 1, // the audit entry that the current command will get
 	})
+}
+
+// earliestDeletedPool returns the name of the former pool that was deleted first.
+func (s *State) earliestDeletedPool(names []string) string {
+	deletedAtRow := func(name string) uint64 {
+		former, _ := s.FormerPoolTable.Get(name)
+		return former.Row
+	}
+	return slices.MinFunc(names, func(a, b string) int { return cmp.Compare(deletedAtRow(a), deletedAtRow(b)) })
 }
 
 // claimPoolName gives a new pool its name. It drops any usage that another owner's pool left under that name.
@@ -74,6 +83,7 @@ func (s *State) SetFormerPool(r *fsmpb.FormerPoolRecord) {
 	s.formerPoolsOf.Keys.Set(store.OwnedName{Owner: r.Customer, Name: r.Name})
 }
 
+// freePoolName forgets which customer had a deleted pool of this name.
 func (s *State) freePoolName(name string) {
 	if former, ok := s.FormerPoolTable.Get(name); ok {
 		s.FormerPoolTable.Delete(&s.Checksum, name)
@@ -98,11 +108,13 @@ func (s *State) nameIsTaken(p *Pool) bool {
 		callerIsRestricted := s.Command.GetCustomer() != "" || callerSite != ""
 		return callerIsRestricted && s.tokenListsPool(p.Name)
 	}
-	// A name never passes to or from a hosted customer, or to a caller who is restricted to another site.
-	if s.tokens().SeparatesCustomers(former.Customer, customer) || (callerSite != "" && callerSite != former.Site) {
-		return true
+	if s.tokens().SeparatesCustomers(former.Customer, customer) {
+		return true // a name never passes to or from a hosted customer
 	}
-	// Otherwise it may pass to another site, or to another customer of the same vendor, once no token lists it.
+	if callerSite != "" && callerSite != former.Site {
+		return true // the caller is restricted to another site
+	}
+	// The name may pass to another site, or to another customer of the same vendor, once no token lists it.
 	otherSite := former.Site != p.Site && former.Site != "" && p.Site != ""
 	otherCustomer := former.Customer != customer && former.Vendor == contracts.VendorOf(p.Contract)
 	return (otherSite || otherCustomer) && s.tokenListsPool(p.Name)
@@ -117,26 +129,48 @@ func (t *Tables) tokenListsPool(pool string) bool {
 // ownerRefusal checks a pool's new definition: it must not take another customer's contract or pool name, or exceed the
 // customer's quota. It also fills in next.Fixed and next.privateGroups. old is nil for a new pool.
 func (s *State) ownerRefusal(old, next *Pool) *fsmpb.Refusal {
-	customer := s.CustomerOf(cmp.Or(old, next).Contract)
-	for i, key := range next.Contracts() {
-		// Earlier versions let a pool have the contracts of several customers. It may keep them, but not as its
-		// first contract, which decides who owns the pool.
-		alreadyUsed := i > 0 && old != nil && old.DrawsOn(key)
-		if other := s.CustomerOf(key); other != "" && !alreadyUsed && s.tokens().SeparatesCustomers(customer, other) {
-			return refusals.New(refusals.CustomerDiffers, "what", "Pool "+next.Name)
-		}
+	ownersContract := next.Contract
+	if old != nil {
+		ownersContract = old.Contract
 	}
-	if old == nil && s.nameIsTaken(next) {
-		return PoolNameTaken(next.Name)
+	owner := s.CustomerOf(ownersContract)
+	if s.takesForeignContract(owner, old, next) {
+		return refusals.New(refusals.CustomerDiffers, "what", "Pool "+next.Name)
 	}
-	if old == nil && s.Command.GetCustomer() != "" {
-		poolCount := len(s.CustomerPools(customer))
-		refusal := s.contracts().CustomerQuotaRefusal("pools", poolCount, poolCount+1, contracts.CustomerPools)
-		if refusal != nil {
+	if old == nil {
+		if refusal := s.newCustomerPoolRefusal(owner, next); refusal != nil {
 			return refusal
 		}
 	}
 	return cmp.Or(s.resolveFixed(old, next), s.resolvePrivateGroups(old, next))
+}
+
+// takesForeignContract reports whether a pool's new definition takes a contract of a customer who must be kept apart
+// from the pool's owner.
+func (s *State) takesForeignContract(owner string, old, next *Pool) bool {
+	for i, key := range next.Contracts() {
+		// Earlier versions let a pool have the contracts of several customers. It may keep them, but not as its
+		// first contract, which decides who owns the pool.
+		mayKeep := i > 0 && old != nil && old.DrawsOn(key)
+		customer := s.CustomerOf(key)
+		if customer != "" && !mayKeep && s.tokens().SeparatesCustomers(owner, customer) {
+			return true
+		}
+	}
+	return false
+}
+
+// newCustomerPoolRefusal checks that a new pool's name is available. If a customer creates the pool, it also checks
+// their quota of pools.
+func (s *State) newCustomerPoolRefusal(owner string, p *Pool) *fsmpb.Refusal {
+	if s.nameIsTaken(p) {
+		return PoolNameTaken(p.Name)
+	}
+	if s.Command.GetCustomer() == "" {
+		return nil
+	}
+	poolCount := len(s.CustomerPools(owner))
+	return s.contracts().CustomerQuotaRefusal("pools", poolCount, poolCount+1, contracts.CustomerPools)
 }
 
 // resolvePrivateGroups fills in next.privateGroups: the group names that the customer, and not an operator, has added
@@ -165,7 +199,9 @@ func (s *State) resolvePrivateGroups(old, next *Pool) *fsmpb.Refusal {
 // RematchForNewCustomer updates a contract's pools if it has a new customer, because their group names now refer
 // to that customer's groups. old may be nil.
 func (s *State) RematchForNewCustomer(old, next *contracts.Contract) {
-	if old != nil && old.Customer() != next.Customer() && s.customerGroups.groups > 0 {
+	customerChanged := old != nil && old.Customer() != next.Customer()
+	anyCustomerHasGroups := s.customerGroups.groups > 0
+	if customerChanged && anyCustomerHasGroups {
 		s.RematchGroups(s.ContractPools(next.Key()), new(fsmpb.PoolChanged))
 	}
 }
@@ -185,7 +221,7 @@ func (s *State) resolveFixed(old, next *Pool) *fsmpb.Refusal {
 	if fixed != wasFixed {
 		return refusals.New(refusals.PoolFixed, "pool", next.Name)
 	}
-	if wasFixed && (hasMoreThan(next, old) || hasMoreThan(old, next)) {
+	if wasFixed && fixedSettingsDiffer(next, old) {
 		return refusals.New(refusals.PoolFixed, "pool", next.Name)
 	}
 	sentByCustomer := s.Command.GetCustomer() != ""
@@ -195,8 +231,8 @@ func (s *State) resolveFixed(old, next *Pool) *fsmpb.Refusal {
 	return nil
 }
 
-// fixedSiblingRefusal refuses a new or enlarged pool that shares a contract with a fixed pool. It would give the
-// customer the seats and the time that the fixed pool lacks.
+// fixedSiblingRefusal refuses a new or enlarged pool that shares a contract with a fixed pool. Otherwise a customer
+// whose pool is fixed at 10 seats could put the rest of the contract's seats into a second pool.
 func (s *State) fixedSiblingRefusal(p *Pool) *fsmpb.Refusal {
 	for _, key := range p.Contracts() {
 		pools := s.ContractPools(key)
@@ -206,6 +242,9 @@ func (s *State) fixedSiblingRefusal(p *Pool) *fsmpb.Refusal {
 	}
 	return nil
 }
+
+// fixedSettingsDiffer reports whether two definitions of a pool differ in size, expiry or contracts.
+func fixedSettingsDiffer(a, b *Pool) bool { return hasMoreThan(a, b) || hasMoreThan(b, a) }
 
 // hasMoreThan reports whether pool a has seats, time or a contract that b lacks.
 func hasMoreThan(a, b *Pool) bool {
@@ -230,17 +269,20 @@ func (t *Tables) CustomerPools(customer string) (list []*Pool) {
 
 // CustomerOfPool returns the customer who has or last had a pool's name, or "".
 func (t *Tables) CustomerOfPool(name string) string {
-	if p, ok := t.PoolTable.Get(name); ok {
-		if c, ok := t.ContractOrShelved(p.Contract); ok {
-			return c.Customer()
+	if p, exists := t.PoolTable.Get(name); exists {
+		c, ok := t.ContractOrShelved(p.Contract)
+		if !ok {
+			return ""
 		}
-	} else if former, ok := t.FormerPoolTable.Get(name); ok {
+		return c.Customer()
+	}
+	if former, ok := t.FormerPoolTable.Get(name); ok {
 		return former.Customer
 	}
 	return ""
 }
 
-// customerOfPools returns the customer who has all of these pools, or "".
+// customerOfPools returns the customer who has or last had all of these pools, or "".
 func (t *Tables) customerOfPools(names []string) (customer string) {
 	for i, name := range names {
 		owner := t.CustomerOfPool(name)
@@ -277,7 +319,8 @@ func (t *Tables) TokensForCustomer(customer string) []*tokens.Token {
 	}))
 }
 
-// CustomerOfScope returns the customer who has a scope's instance or all of its pools, or "".
+// CustomerOfScope returns the customer who owns everything that a token's scope names: its instance, or all of its
+// pools. It returns "" if there is no single owner. Unlike customerOfPools, it ignores deleted pools.
 func (t *Tables) CustomerOfScope(scope roles.Scope) (customer string) {
 	if i, ok := t.InstanceTable.Get(scope.Instance); ok {
 		return t.CustomerOf(i.Contract)

@@ -9,7 +9,10 @@ import (
 	"github.com/licet/licet/fsm/refusals"
 )
 
-// noneFreeReasons translates a denial of checkOpen into the reason why no seat is free.
+// This file works out how many seats a pool could grant now, or why it could grant none. It makes up a request and runs
+// the checks of a checkout on it, so that the answer can't differ from what a real checkout finds.
+
+// noneFreeReasons translates the denial of a pool that serves nobody into the reason why no seat is free.
 var noneFreeReasons = map[refusals.Code]refusals.NoneFree{
 	refusals.PoolInactive:      refusals.NoneInactive,
 	refusals.ContractPending:   refusals.NoneNotStarted,
@@ -40,33 +43,40 @@ type Free struct {
 func (t *Tables) freeSeats(p *Pool) []Free {
 	list := make([]Free, len(p.Products))
 	for i, product := range p.Products {
-		if r, why := t.anonymousRequest(p, product.Name); r == nil {
-			list[i].Why = why
-			list[i].closed = why != "" && why != refusals.NoneInactive
-		} else {
-			list[i].Seats, list[i].Why = t.countFree(p, r)
-		}
-		list[i].Reserved = t.UseOf(p).ofProduct(product.Name).unused
-		list[i].Dropped = list[i].Why != "" && t.hasDropped(p, product.Name)
+		list[i] = t.freeSeatsOfProduct(p, product.Name)
 	}
 	return list
 }
 
-// anonymousRequest returns the request of somebody without a reservation, or why the pool serves no request.
+func (t *Tables) freeSeatsOfProduct(p *Pool, product string) Free {
+	var free Free
+	request, whyDenied := t.anonymousRequest(p, product)
+	if request != nil {
+		free.Seats, free.Why = t.countFree(p, request)
+	} else {
+		free.Why = whyDenied
+		free.closed = whyDenied != "" && whyDenied != refusals.NoneInactive
+	}
+	free.Reserved = t.UseOf(p).ofProduct(product).unused
+	free.Dropped = free.Why != "" && t.hasDropped(p, product)
+	return free
+}
+
+// anonymousRequest makes up a request for one seat from somebody without a reservation. If the pool would deny
+// everybody, it returns nil and the reason, which is empty for a denial that noneFreeReasons lacks.
 func (t *Tables) anonymousRequest(p *Pool, product string) (*Request, refusals.NoneFree) {
 	r := &Request{Tables: t, Ask: &fsmpb.Checkout{Pool: p.Name, Product: product, Count: 1}, ignoreLimits: true}
 	if refusal := r.checkOpen(); refusal != nil {
 		return nil, noneFreeReasons[refusals.Code(refusal.Code)]
 	}
-	r.lane = "" // the lane is the reservation that the request may use
+	r.lane = "" // a lane names the reservation that a request may use, and this request has none
 	return r, ""
 }
 
-// countFree returns the most seats that r could get, or why it would get none. It runs the checks of a checkout, so
-// that the number can't differ from what a checkout finds.
+// countFree returns the most seats that r could get, or why it would get none. It changes the count that r asks for.
 func (t *Tables) countFree(p *Pool, r *Request) (uint64, refusals.NoneFree) {
 	product := r.Ask.Product
-	claimant := r.claimant()
+	claimant := r.claimant() // the request in the form in which seats are counted
 	maximum := t.maxSeats(p, claimant)
 	if maximum == 0 {
 		return 0, t.whyNeverFree(p, product)
@@ -74,7 +84,7 @@ func (t *Tables) countFree(p *Pool, r *Request) (uint64, refusals.NoneFree) {
 	if _, shortage := t.FitSeats(p, claimant); shortage != nil {
 		return 0, t.whyNoneFree(p, product, shortage)
 	}
-	queue := r.queueAhead()
+	queue := r.queueAhead() // the waiting requests that come first
 	// fits reports whether a checkout of count seats would be granted now, without overtaking the queue.
 	fits := func(count uint64) bool {
 		r.Ask.Count = count
@@ -84,31 +94,33 @@ func (t *Tables) countFree(p *Pool, r *Request) (uint64, refusals.NoneFree) {
 	if queue != nil && !fits(1) {
 		return 0, refusals.NoneQueue
 	}
-	// Usually the answer is all that the pool has left, which saves the binary search.
 	poolUse := t.UseOf(p)
 	left := maximum - min(maximum, poolUse.Used+poolUse.Offered)
-	if left > 0 && fits(left) && (left == maximum || !fits(left+1)) {
-		return left, ""
+	return largestFittingCount(left, maximum, fits), ""
+}
+
+// largestFittingCount returns the largest count up to maximum that fits. It first tries the likely answer, which
+// usually saves the binary search.
+func largestFittingCount(likely, maximum uint64, fits func(count uint64) bool) uint64 {
+	if likely > 0 && fits(likely) {
+		isLargest := likely == maximum || !fits(likely+1)
+		if isLargest {
+			return likely
+		}
 	}
 	// Find the lowest count for which one more seat would not fit.
+	//
 	//nolint:gosec // G115: a quantity is far below 2^31
-	return uint64(sort.Search(int(maximum), func(n int) bool { return !fits(uint64(n) + 1) })), ""
+	return uint64(sort.Search(int(maximum), func(n int) bool { return !fits(uint64(n) + 1) }))
 }
 
 // whyNeverFree says why a pool could not grant one seat of a product even if nothing were in use. Amounts are in units
 // if the product costs units, and otherwise in seats.
 func (t *Tables) whyNeverFree(p *Pool, product string) refusals.NoneFree {
 	ask := &fsmpb.Checkout{Product: product, Count: 1}
-	seatCost := t.ClaimantOf(p, ask, "").count
-	// granted is what the pool's contracts grant in total, to all pools. contractsHaveSeat is whether they leave enough
-	// for one seat to this pool. A source is one such contract, and a group has sources that can be combined.
-	var granted uint64
-	contractsHaveSeat := false
-	for group := range t.sourcesFor(p, ask, nil).groups {
-		quantityOf := func(x source) uint64 { return t.contractQuantity(x.Key(), cmp.Or(x.units, product)) }
-		granted += lists.Sum(group, quantityOf)
-		contractsHaveSeat = contractsHaveSeat || group.capacity() >= group.weight(ask)
-	}
+	const noReservation = ""
+	seatCost := t.ClaimantOf(p, ask, noReservation).count
+	granted, contractsHaveSeat := t.contractGrantsFor(p, ask)
 	if granted < seatCost {
 		return refusals.NoneNotGranted
 	}
@@ -125,21 +137,39 @@ func (t *Tables) whyNeverFree(p *Pool, product string) refusals.NoneFree {
 	return refusals.NonePromised // the contracts' seats are allocated to other pools
 }
 
+// contractGrantsFor returns how much of the requested product a pool's contracts grant in total, to all pools. enough
+// reports whether the part that is available to this pool could serve the request if nothing were in use.
+func (t *Tables) contractGrantsFor(p *Pool, ask *fsmpb.Checkout) (total uint64, enough bool) {
+	quantityOf := func(contract source) uint64 {
+		// If a seat costs units, count the product that provides the units.
+		return t.contractQuantity(contract.Key(), cmp.Or(contract.units, ask.Product))
+	}
+	// Each group has contracts whose seats one request can combine.
+	for group := range t.sourcesFor(p, ask, nil).groups {
+		total += lists.Sum(group, quantityOf)
+		enough = enough || group.capacity() >= group.weight(ask)
+	}
+	return total, enough
+}
+
 // whyNoneFree translates a shortage into the reason why no seat is free now.
 func (t *Tables) whyNoneFree(p *Pool, product string, shortage *Shortage) refusals.NoneFree {
 	counts := t.UseOf(p).countsOf(product)
 	if shortage.wholePool {
 		counts = t.UseOf(p).countsOf("") // all products together
 	}
-	switch supply := t.lineSupplyOf(p, product); {
+	supply := t.lineSupplyOf(p, product)
+	// The contracts have no seat left, and would supply more if the other pools used nothing.
+	usedUpByOtherPools := supply.free == 0 && supply.current < supply.maximum
+	switch {
 	case shortage.Code == refusals.PoolStale:
 		return refusals.NoneStale
 	case shortage.Code == refusals.SeatOutOfService:
 		return refusals.NoneInService
 	case supply.overdrawn:
 		return refusals.NoneOverdrawn
-	case shortage.Code == refusals.SeatsReserved && supply.free == 0 && supply.current < supply.maximum:
-		// Other pools have used up the contracts, so even a user with a reservation would get no seat.
+	case shortage.Code == refusals.SeatsReserved && usedUpByOtherPools:
+		// Even a user with a reservation would get no seat.
 		return refusals.NoneOtherPools
 	case shortage.Code == refusals.SeatsReserved:
 		return refusals.NoneReserved

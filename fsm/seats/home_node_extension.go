@@ -12,17 +12,19 @@ import (
 // state (the view). Such an answer is an extension. Extensions stop when the pool's partition grace period (RideOut)
 // is over. The committed end of a lease is the end that the replicated log has recorded.
 //
-// A home node "confirms" a time to promise the cluster that it no longer extends the leases whose committed end is at
-// or before that time. Confirming a log index promises the same for the leases withdrawn up to that index (rule S3).
+// The cluster can't see extensions, so it keeps the seat of an expired lease until the grace period is over or the home
+// node "confirms" the end. By confirming a time, the node promises that it no longer extends any lease whose committed
+// end is at or before that time. Confirming a log index promises the same for the leases that were withdrawn, for
+// example revoked, up to that index (rule S3).
 
-// maxExtension is the maximum length in seconds of an extension that goes beyond the lease's committed end. Until
-// the extension has expired, its home node confirms no later end.
+// maxExtension is the maximum length in seconds of an extension that goes beyond the lease's committed end. It is short
+// because the home node can't confirm that end, or any later one, until the extension has expired.
 const maxExtension = 300
 
 // DriftParts is a home node's allowance for clocks that run at different speeds: one part in DriftParts.
 const DriftParts = 200
 
-// Extension holds the facts that a home node needs to extend a lease.
+// Extension is the input to Extend: what the home node knows about itself and about the time.
 type Extension struct {
 	// Node is the home node's HomeNodeName, and EndedMs the latest lease end that it has confirmed.
 	Node    string
@@ -32,11 +34,13 @@ type Extension struct {
 	LeaseMs, WallMs int64
 }
 
-// Extend answers a renewal at an isolated home node, and changes nothing (rule S2). It returns nil if the node may
-// not extend the lease, and a refusal only if the view shows that the holder has lost the lease or the TTL is not
-// allowed. endsMs is the lease's committed end. If the extension goes beyond it, the node must not confirm that
-// end, or a later index than the view's, before the extension has expired.
-func (t *Tables) Extend(cmd *fsmpb.Renew, home Extension) (o *fsmpb.Outcome, endsMs int64) {
+// Extend answers a renewal at an isolated home node, and changes nothing (rule S2). The outcome is one of these:
+//
+//   - nil, if the node may not extend the lease.
+//   - A refusal, if the view shows that the holder has lost the lease, or that the TTL is not allowed.
+//   - The extended lease. Only then is committedEndMs set. If the extension lasts beyond that time, the caller must
+//     wait for it to expire before confirming that time, or a later log index than the view's.
+func (t *Tables) Extend(cmd *fsmpb.Renew, home Extension) (o *fsmpb.Outcome, committedEndMs int64) {
 	l, refusal := t.leaseOfHolder(cmd.Lease, cmd.Holder)
 	if refusal != nil {
 		if refusals.Code(refusal.Code) == refusals.LeaseNotFound {
@@ -44,40 +48,57 @@ func (t *Tables) Extend(cmd *fsmpb.Renew, home Extension) (o *fsmpb.Outcome, end
 		}
 		return &fsmpb.Outcome{Refusal: refusal}, 0
 	}
-	anchor := l.findHomeNode(home.Node)
+	anchor := l.findHomeNode(home.Node) // the lease's record of this home node
+	if anchor == nil {
+		return nil, 0
+	}
 	p := t.PoolByID(l.PoolID)
+	endIsConfirmed := anchor.EndsMs <= home.EndedMs
+	hasGracePeriod := p.RideOut != 0
+	// The cluster has stopped renewing the lease because nobody uses the program, and that is still so.
 	stillIdle := l.Idleness().Warned && cmd.Idle != 0
-	isHomeNode := anchor != nil
-	endIsConfirmed := isHomeNode && anchor.EndsMs <= home.EndedMs
-	if !isHomeNode || endIsConfirmed || p.RideOut == 0 || stillIdle {
+	if endIsConfirmed || !hasGracePeriod || stillIdle {
 		return nil, 0
 	}
 	if t.CustomerRefusal(p.Contract) != nil {
-		return nil, 0
+		return nil, 0 // the customer is suspended or removed
 	}
 	ttl, refusal := renewalTTL(p, l, cmd.Ttl)
 	if refusal != nil {
 		return &fsmpb.Outcome{Refusal: refusal}, 0
 	}
-	// Extensions stop at the end of the grace period, which is on the lease clock, or at the end of the pool or its
-	// contracts, which is on the wall clock.
-	graceEndMs := min(anchor.UntilMs, anchor.EndsMs+int64(p.RideOut)*1000)
-	poolEndMs := t.heldUntilMs(p, t.chargeOf(p, l))
-	secondsLeft := secondsLessDrift(min(graceEndMs-home.LeaseMs, poolEndMs-home.WallMs))
+	secondsLeft := t.secondsLeftToExtend(p, l, anchor, home)
 	if secondsLeft < 1 {
 		return nil, 0
 	}
 	graceSeconds := uint32(min(secondsLeft, math.MaxUint32))
-	// maxExtension doesn't shorten a lease whose committed end is further away.
-	committedSeconds := secondsLessDrift(anchor.EndsMs - home.LeaseMs)
-	longestTTL := uint32(min(max(committedSeconds, maxExtension), base.MaxTTL))
-	ttl = min(ttl, graceSeconds, longestTTL)
+	ttl = min(ttl, graceSeconds, longestExtensionTTL(anchor, home))
 	status := &fsmpb.LeaseStatus{
+		// An extension isn't counted as a renewal, but the response shows at least one.
 		Lease:     &fsmpb.LeaseRecord{Id: l.ID, Ttl: ttl, Renewals: max(l.Renewals, 1)},
 		IdleAfter: t.idleAfter(p, l.Product),
-		Anchor:    &fsmpb.AnchorStatus{Node: home.Node, Riding: true, RideFor: graceSeconds},
+		// Tell the client that the node is isolated (Riding), and for how long it can keep extending (RideFor).
+		Anchor: &fsmpb.AnchorStatus{Node: home.Node, Riding: true, RideFor: graceSeconds},
 	}
 	return &fsmpb.Outcome{Result: &fsmpb.Outcome_Lease{Lease: status}}, anchor.EndsMs
+}
+
+// secondsLeftToExtend returns for how long a home node can keep extending a lease: until the grace period is over, or
+// the pool or its contracts end. The grace period is on the lease clock, and the pool's end is on the wall clock.
+func (t *Tables) secondsLeftToExtend(p *Pool, l *Lease, anchor *fsmpb.Anchor, home Extension) int64 {
+	// UntilMs is the end of the grace period as recorded in the lease. The pool's setting may be shorter by now.
+	graceEndMs := min(anchor.UntilMs, anchor.EndsMs+int64(p.RideOut)*1000)
+	poolEndMs := t.heldUntilMs(p, t.chargeOf(p, l))
+	secondsLeft := secondsLessDrift(min(graceEndMs-home.LeaseMs, poolEndMs-home.WallMs))
+	return secondsLeft
+}
+
+// longestExtensionTTL returns the most seconds that one extension may last: maxExtension, or the time until the lease's
+// committed end if that is longer.
+func longestExtensionTTL(anchor *fsmpb.Anchor, home Extension) uint32 {
+	untilCommittedEnd := secondsLessDrift(anchor.EndsMs - home.LeaseMs)
+	longest := max(untilCommittedEnd, maxExtension)
+	return uint32(min(longest, base.MaxTTL))
 }
 
 // secondsLessDrift converts a duration to whole seconds, after taking off the allowance for clock drift.
@@ -90,7 +111,8 @@ func secondsLessDrift(ms int64) int64 {
 func (t *Tables) MayExtendInPartition(id uint64) bool {
 	l, ok := t.LeaseTable.Get(id)
 	hasHomeNode := ok && l.HomeNodes != nil
-	return hasHomeNode || id > t.Counters.LastLease
+	newerThanView := id > t.Counters.LastLease
+	return hasHomeNode || newerThanView
 }
 
 // LeaseOutlasts reports whether an extension no longer matters, because its lease has since been renewed until the

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"math"
 	"slices"
-	"strings"
 
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/contracts"
@@ -15,9 +14,12 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// This file creates, changes and deletes pools. A pool "promises" its seats, which keeps them from the contract's other
-// pools, unless it is a shared pool. A "following" pool adjusts its size to what the customer has bought. The method
-// Follows is unrelated: it reports whether the cluster has adopted a change to the state machine's rules.
+// This file creates, changes and activates pools. pool_check.go checks a new definition, and pool_drain.go empties and
+// deletes pools.
+//
+// A pool "promises" its seats, which keeps them from the contract's other pools, unless it is a shared pool. A
+// "following" pool adjusts its size to what the customer has bought. The method Follows is unrelated: it reports
+// whether the cluster has adopted a change to the state machine's rules. A ticket is a request that waits in a queue.
 
 // Limits and defaults for a pool. Times are in seconds.
 const (
@@ -96,7 +98,8 @@ func (p *Pool) capOf(x *fsmpb.PoolProduct) uint64 { return min(p.Size, cmp.Or(x.
 // is less (rule P2).
 func (p *Pool) MaxInUse() (n uint64) {
 	for _, product := range p.Products {
-		if product.Cap == 0 || p.Monitoring != nil {
+		isUncapped := product.Cap == 0 || p.Monitoring != nil // the caps of a monitored pool don't count
+		if isUncapped {
 			return p.Size
 		}
 		n += product.Cap
@@ -113,7 +116,7 @@ func reservationNamed(product *fsmpb.PoolProduct, name string) *fsmpb.Reservatio
 	return nil
 }
 
-// endsMs returns the latest time at which the pool's leases end (rules C5, P3).
+// endsMs returns when the pool ends: at its own expiry or with contract c, whichever is earlier (rules C5, P3).
 func (p *Pool) endsMs(c *contracts.Contract) int64 {
 	if p.ValidUntilMs != 0 {
 		return min(p.ValidUntilMs, c.EndsMs())
@@ -143,6 +146,7 @@ func (s *State) definePool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) (serveQueues fu
 		o.Refusal = refusals.BadInput(err)
 		return nil
 	}
+	// Blocked people get no reservations.
 	Unreserve(spec, func(user string) bool { return s.BlockedIn(spec, user) })
 	old, exists := s.PoolTable.Get(spec.Name)
 	next := &Pool{Pool: spec, CreatedMs: s.Now.WallMs, Revision: s.Counters.LastWrite + 1}
@@ -152,7 +156,7 @@ func (s *State) definePool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) (serveQueues fu
 		next.ID = old.ID
 		next.Monitoring = old.Monitoring
 	}
-	o.Refusal = s.poolRefusal(cmd, old, next)
+	o.Refusal = s.checkAndCompletePool(cmd, old, next)
 	if o.Refusal != nil {
 		return nil
 	}
@@ -171,26 +175,34 @@ func (s *State) definePool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) (serveQueues fu
 	changed := new(fsmpb.PoolChanged)
 	s.storeCheckedPool(old, next, changed)
 	return func() {
-		s.DropImpossibleTickets(next, changed)
-		for _, p := range s.sharedQueues(next) {
-			// The pool may now promise more seats, which leaves fewer for the shared pools.
-			s.DropImpossibleTickets(p, changed)
-		}
-		s.WakeContracts(next.Contracts()...)
-		if exists {
-			s.WakeContracts(old.Contracts()...)
-		}
+		s.serveQueuesAfterDefinition(old, next, changed)
 		o.Result = s.poolResult(next, changed)
+	}
+}
+
+// serveQueuesAfterDefinition drops the tickets that a pool's new definition has made impossible to serve, and offers
+// any seats that it has freed. old is nil for a new pool.
+func (s *State) serveQueuesAfterDefinition(old, next *Pool, changed *fsmpb.PoolChanged) {
+	s.DropImpossibleTickets(next, changed)
+	for _, p := range s.sharedQueues(next) {
+		// The pool may now promise more seats, which leaves fewer for the shared pools.
+		s.DropImpossibleTickets(p, changed)
+	}
+	s.WakeContracts(next.Contracts()...)
+	if old != nil {
+		s.WakeContracts(old.Contracts()...)
 	}
 }
 
 // storeCheckedPool replaces old, which is nil for a new pool, and marks the following pools that may need resizing.
 func (s *State) storeCheckedPool(old, next *Pool, changed *fsmpb.PoolChanged) {
 	if old != nil && s.PoolHasEnded(old) && !s.PoolHasEnded(next) {
+		// An ended pool is being extended. Its old leases and tickets must not become valid again.
 		s.DrainFully(old, changed)
 	}
 	s.ReplacePool(old, next)
-	// This can't fail, because checkAndAssignStock has already done it on a copy.
+	// Move the seats in use out of the contracts that the pool has given up. This can't fail, because
+	// checkAndAssignStock has already tried it on a copy of the state.
 	_ = s.leaveContracts(old, next)
 	s.markPooled(next)
 	if old != nil {
@@ -204,7 +216,8 @@ func (s *State) storeCheckedPool(old, next *Pool, changed *fsmpb.PoolChanged) {
 // markPooled records in each of a pool's contracts that it has had a pool.
 func (s *State) markPooled(p *Pool) {
 	for _, c := range s.ContractsOfPool(p) {
-		if !c.Pooled && c.Own == nil && s.Follows(rules.CustomersHaveRecords) {
+		isFromVendor := c.Own == nil
+		if !c.Pooled && isFromVendor && s.Follows(rules.CustomersHaveRecords) {
 			next := store.Edit(c)
 			next.Pooled = true
 			s.contracts().SetContract(next)
@@ -212,7 +225,8 @@ func (s *State) markPooled(p *Pool) {
 	}
 }
 
-// moveUse moves the seats of a pool without a stock from its old contract to its new one.
+// moveUse moves the seats of a pool without a stock from its old contract to its new one. A draw holds a contract's
+// counts for one product.
 func (s *State) moveUse(from string, p *Pool) {
 	for _, counts := range s.UseOf(p).Products {
 		source := store.Edit(s.ContractDraw(from, counts.Product))
@@ -223,154 +237,13 @@ func (s *State) moveUse(from string, p *Pool) {
 		target.standby += counts.standby
 		s.setDraw(from, counts.Product, source)
 		s.setDraw(p.Contract, counts.Product, target)
-		// The last argument of meterUse is the number of seats that were in use before the move.
-		s.meterUse(p.Contract, counts.Product, target.inUse()-counts.InUse())
+		// Record the change in the monthly usage statistics.
+		targetUseBefore := target.inUse() - counts.InUse()
+		s.meterUse(p.Contract, counts.Product, targetUseBefore)
 		if s.Follows(rules.MetersHaveDetails) {
-			s.meterUse(from, counts.Product, source.inUse()+counts.InUse())
+			sourceUseBefore := source.inUse() + counts.InUse()
+			s.meterUse(from, counts.Product, sourceUseBefore)
 		}
-	}
-}
-
-// poolRefusal checks a pool's new definition, and gives next its stock if it needs one.
-func (s *State) poolRefusal(cmd *fsmpb.PutPool, old, next *Pool) *fsmpb.Refusal {
-	spec := next.Pool
-	c, ok := s.ContractTable.Get(spec.Contract)
-	switch {
-	case !ok:
-		return refusals.New(refusals.ContractNotFound, "contract", spec.Contract)
-	case old != nil && (cmd.Create || old.Deleting):
-		return s.existsRefusal(old)
-	case old == nil && !cmd.Create:
-		return refusals.New(refusals.PoolNotFound, "pool", spec.Name)
-	case old != nil && cmd.Expected != 0 && cmd.Expected != old.Revision:
-		return refusals.New(refusals.PoolChanged, "pool", spec.Name, "revision", old.Revision, "expected", cmd.Expected)
-	}
-	if refusal := cmp.Or(s.resolveFollow(cmd.Pool, old, next), s.ownerRefusal(old, next)); refusal != nil {
-		return refusal
-	}
-	return s.supplyRefusal(c, old, next)
-}
-
-// existsRefusal refuses to create a pool that exists. It reveals nothing about another customer's pool.
-func (s *State) existsRefusal(p *Pool) *fsmpb.Refusal {
-	switch customer := s.Command.GetCustomer(); {
-	case customer != "" && customer != s.CustomerOf(p.Contract):
-		return PoolNameTaken(p.Name)
-	case p.Deleting && contracts.IsOwn(p.Contract) && s.Follows(rules.ResourcesAwaitHolders):
-		return refusals.New(refusals.PoolExists, "pool", p.Name, "contract", p.Contract, "stopping", s.UseOf(p).Used)
-	}
-	return refusals.New(refusals.PoolExists, "pool", p.Name, "contract", p.Contract)
-}
-
-// supplyRefusal checks that the contracts can give what a pool asks of them. c is the first one.
-func (s *State) supplyRefusal(c *contracts.Contract, old, next *Pool) *fsmpb.Refusal {
-	switch {
-	case old != nil && contracts.VendorOf(old.Contract) != c.Vendor:
-		// Another vendor's products are different ones, even if their names are the same (rule V2).
-		return refusals.New(refusals.VendorDiffers, "pool", old.Name, "contract", c.Key())
-	case old != nil && (old.Stock != nil || s.changesValues(old, c)):
-		// Seats in use may have to move one by one, for example to get the new contract's custom values.
-		return s.checkAndAssignStock(old, next)
-	case s.NeedsStock(old, next):
-		return s.checkAndAssignStock(old, next)
-	case old != nil && old.Contract != next.Contract:
-		return cmp.Or(s.moveRefusal(c, old, next), s.poolQuotaRefusal(old, next))
-	case old == nil && c.HasEnded(s.Now):
-		return c.EndedRefusal()
-	}
-	return cmp.Or(s.promiseRefusal(c, old, next), s.poolQuotaRefusal(old, next))
-}
-
-// moveRefusal checks that another contract can take over a pool with all its seats in use, so that
-// nobody loses a seat (rule P1).
-func (s *State) moveRefusal(to *contracts.Contract, old, next *Pool) *fsmpb.Refusal {
-	if s.Meta.Rules == 0 {
-		// Under the original rules, a pool can't change its contract.
-		return refusals.New(refusals.PoolExists, "pool", old.Name, "contract", old.Contract)
-	}
-	if _, refusal := s.contracts().StartedContract(to.Key()); refusal != nil {
-		return refusal
-	}
-	from, _ := s.ContractTable.Get(old.Contract)
-	// Sort by name. The list is in order of first use, and that order differs after loading a
-	// snapshot.
-	byName := func(a, b *productUse) int { return strings.Compare(a.Product, b.Product) }
-	for _, counts := range slices.SortedFunc(slices.Values(s.UseOf(old).Products), byName) {
-		if counts.Used == 0 {
-			continue
-		}
-		line, granted := to.ProductLine(counts.Product)
-		oldModel := from.Doc.Products[counts.Product].Model
-		modelDiffers := oldModel != "" && oldModel != line.Model
-		if !granted || modelDiffers {
-			return refusals.New(refusals.ProductNotGranted, "contract", to.Key(), "product", counts.Product)
-		}
-		taken := s.ContractDraw(to.Key(), counts.Product).Used
-		limit := line.Quantity + line.Overdraft
-		if taken+counts.Used > limit {
-			return refusals.New(refusals.ContractExhausted, "contract", to.Key(),
-				"of", "product", "line", counts.Product, "product", counts.Product,
-				"asked", counts.Used, "free", contracts.Excess(limit, taken), "allocated", taken, "max", limit)
-		}
-	}
-	return cmp.Or(s.promiseRefusal(to, nil, next), s.takeoverRefusal(to, from, old))
-}
-
-// takeoverRefusal checks that a contract would grant each request that has seats in a pool.
-func (t *Tables) takeoverRefusal(to, from *contracts.Contract, p *Pool) *fsmpb.Refusal {
-	if !t.Follows(rules.SeatsMoveAsRequests) {
-		return nil
-	}
-	inUse := func(product string) *fsmpb.Refusal {
-		used := t.UseOf(p).ofProduct(product).Used
-		return refusals.New(refusals.ContractInUse, "pool", p.Name, "contract", from.Key(), "line", product,
-			"used", used)
-	}
-	anyContract := func(*contracts.Contract) bool { return true }
-	for _, occ := range t.occupants(p, anyContract) {
-		granted := t.wouldGrant(to, to, t.requestOf(occ))
-		if !granted || !occ.endsBy(to.EndsMs()) || !canTakeOver(to, from, occ.product, "") {
-			return inUse(occ.product)
-		}
-	}
-	if l := t.borrowWithoutRoom(p, to); l != nil {
-		return inUse(l.Product)
-	}
-	return nil
-}
-
-// promiseRefusal checks that the contract covers the seats that a pool promises (rule P1). A
-// reduction always passes.
-func (s *State) promiseRefusal(c *contracts.Contract, old, next *Pool) *fsmpb.Refusal {
-	for _, product := range next.Products {
-		line, granted := c.ProductLine(product.Name)
-		if !granted && (old == nil || old.Product(product.Name) == nil) {
-			return refusals.New(refusals.ProductNotGranted, "contract", c.Key(), "product", product.Name)
-		}
-		had := old.PromiseIn(c.Key(), product.Name)
-		wants := next.PromiseIn(c.Key(), product.Name)
-		promised := s.ContractDraw(c.Key(), product.Name).promised
-		byOthers := promised - had
-		if wants > had && byOthers+wants > line.Quantity {
-			return refusals.New(refusals.ContractExhausted, "contract", c.Key(),
-				"of", "product", "line", product.Name, "product", product.Name, "asked", wants,
-				"free", contracts.Excess(line.Quantity, byOthers), "allocated", promised, "max", line.Quantity)
-		}
-	}
-	return nil
-}
-
-// DrainFully ends all remaining leases and tickets of an ended pool before the pool is extended, so
-// that none of them becomes valid again (rule K2). It has no limit, but Expire has usually drained
-// most of the pool already.
-func (s *State) DrainFully(p *Pool, changed *fsmpb.PoolChanged) {
-	done := new(fsmpb.Expired)
-	withdrawn := s.DrainPool(p, done, math.MaxInt)
-	for _, id := range append(done.Leases, withdrawn...) {
-		reportID(&changed.Leases, &changed.LeasesTotal, id)
-	}
-	for _, id := range append(done.Offers, done.Tickets...) {
-		reportID(&changed.Tickets, &changed.TicketsTotal, id)
 	}
 }
 
@@ -388,107 +261,19 @@ func (s *State) ActivatePool(cmd *fsmpb.ActivatePool) (fsmpb.Result, *fsmpb.Refu
 		if !p.Active {
 			s.withdrawOffers(p, changed)
 		}
-		s.markHolding(p, nil)
+		s.markHolding(p, nil) // recheck which tickets may share a seat that is already in use
 		s.WakeContracts(p.Contracts()...)
 	}
 	return s.poolResult(p, changed), nil
 }
 
-// DeletePool removes a pool. It needs Force if the pool has leases or tickets. It ends up to
-// base.NamedAtOnce of them at once, and later Expire commands end the rest.
-func (s *State) DeletePool(cmd *fsmpb.DeletePool) (fsmpb.Result, *fsmpb.Refusal) {
-	p, refusal := s.pool(cmd.Pool)
-	if refusal == nil && p.GetFixed() && !s.contracts().SentByOperator() {
-		refusal = refusals.New(refusals.PoolFixed, "pool", p.Name)
-	}
-	if refusal != nil {
-		return nil, refusal
-	}
-	if (s.hasLeases(p) || s.HasTickets(p)) && !cmd.Force {
-		total := s.UseOf(p)
-		used := total.InUse()
-		if used == 0 {
-			used = total.Used // this includes standby seats
-		}
-		facts := []any{"pool", p.Name, "used", used, "offered", total.Offered, "waiting", total.Waiting}
-		if p.Monitoring != nil {
-			facts = append(facts, "server", p.Monitoring.Server)
-		}
-		return nil, refusals.New(refusals.PoolInUse, facts...)
-	}
-	// Even Force can't end a borrow that may not be returned early. The end time 0 is before that of every borrow.
-	if refusal := s.borrowsRefusal(p, 0); refusal != nil {
-		return nil, refusal
-	}
-	next := store.Edit(p)
-	next.Deleting = true
-	s.ReplacePool(p, next)
-	done := new(fsmpb.Expired)
-	withdrawn := s.DrainPool(next, done, base.NamedAtOnce)
-	done.Leases = append(done.Leases, withdrawn...)
-	return &fsmpb.Outcome_Pool{Pool: &fsmpb.PoolChanged{
-		Pool: p.Proto(), Deleted: true, Leases: done.Leases, Tickets: append(done.Offers, done.Tickets...),
-		LeasesTotal: uint64(len(done.Leases)), TicketsTotal: uint64(len(done.Offers) + len(done.Tickets)),
-	}}, nil
-}
-
-// DrainPool ends up to limit tickets and leases of an ended pool. It removes a Deleting pool once that is empty. A
-// lease whose program may still be running is only withdrawn, and keeps its seats for now. DrainPool returns the ids of
-// those leases (rules S4, V8).
-func (s *State) DrainPool(p *Pool, done *fsmpb.Expired, limit int) (withdrawn []uint64) {
-	for _, ticket := range s.PoolTickets(p, limit) {
-		limit--
-		ended := s.rejectTicket(p, ticket, CausePoolEnded)
-		switch {
-		case !ended:
-			// The ticket keeps waiting in other pools.
-		case ticket.Offered:
-			done.Offers = append(done.Offers, ticket.ID)
-		default:
-			done.Tickets = append(done.Tickets, ticket.ID)
-		}
-	}
-	leases := s.PoolLeases(p, limit)
-	if !s.Follows(rules.PoolsDrainByAge) {
-		// Earlier rules end the same number of leases, but in the order of their users.
-		leases = s.leasesByUser(p)[:len(leases)]
-	}
-	for _, l := range leases {
-		if l.isDrained(p) {
-			continue
-		}
-		freed := s.recallLease(p, l, done)
-		if !freed && l.Standby() == nil {
-			withdrawn = append(withdrawn, l.ID)
-		}
-	}
-	if !s.needsDraining(p) {
-		s.EndingPools.Delete(p.Name)
-		if p.Deleting && !s.hasLeases(p) {
-			s.removeDrainedPool(p)
-		}
-	}
-	s.WakeContracts(p.Contracts()...)
-	s.dropOwnContract(p)
-	return withdrawn
-}
-
-// removeDrainedPool removes an empty pool from all tables and indexes.
-func (s *State) removeDrainedPool(p *Pool) {
-	s.MarkContractsChanged(p.Contracts()...)
-	s.unindexPool(p)
-	s.markNeighbours(p)
-	s.retirePoolName(p)
-	s.PoolTable.Delete(&s.Checksum, p.Name)
-	s.PoolUses.Delete(p.ID)
-	s.PaceTable.Delete(&s.Checksum, p.ID)
-	s.SetSighting(p, nil)
-}
-
 // sharedQueues returns the other pools of the same contracts that have waiting tickets, and can use
 // seats that nobody promises.
 func (t *Tables) sharedQueues(changed *Pool) (list []*Pool) {
-	unaffected := func(p *Pool) bool { return p.ID == changed.ID || !p.Shared && p.Stock == nil }
+	unaffected := func(p *Pool) bool {
+		usesUnpromisedSeats := p.Shared || p.Stock != nil
+		return p.ID == changed.ID || !usesUnpromisedSeats
+	}
 	for _, key := range changed.Contracts() {
 		list = append(list, slices.DeleteFunc(t.queuesOf(key), unaffected)...)
 	}
@@ -522,7 +307,7 @@ func (s *State) DropImpossibleTickets(p *Pool, changed *fsmpb.PoolChanged) {
 			reportID(&changed.Tickets, &changed.TicketsTotal, ticket.ID)
 		}
 	}
-	s.markHolding(p, nil)
+	s.markHolding(p, nil) // recheck which tickets may share a seat that is already in use
 }
 
 // FindExcludedHolders lists the users who hold seats but could not check them out again. They keep those
@@ -535,7 +320,9 @@ func (s *State) FindExcludedHolders(p *Pool, changed *fsmpb.PoolChanged) {
 		if l.IsExternal() || l.Standby() != nil {
 			continue
 		}
-		if product != nil && holder.ExcludedBy(p.Restriction) == "" && holder.ExcludedBy(product.Restriction) == "" {
+		stillAllowed := product != nil &&
+			holder.ExcludedBy(p.Restriction) == "" && holder.ExcludedBy(product.Restriction) == ""
+		if stillAllowed {
 			continue
 		}
 		reportID(&changed.Leases, &changed.LeasesTotal, l.ID)

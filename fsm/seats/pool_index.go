@@ -13,6 +13,9 @@ import (
 // This file keeps the derived data in step with the definitions of pools. An unshared pool "promises" seats, which its
 // contracts set aside for it. A pool with several contracts or with units has a stock, which divides its size among
 // them. A line is a product as a contract lists it, and a Draw holds the counts of one line over all pools.
+//
+// When a definition changes, the old one is taken out of all counts, and the new one is added. The same functions do
+// both: their parameter sign is 1 to add a pool, and -1 to take it out.
 
 // ReplacePool stores next in place of old, which may be nil. It updates the indexes and counts that
 // depend on the definition.
@@ -27,7 +30,8 @@ func (s *State) ReplacePool(old, next *Pool) {
 	hasStock := old.Stock != nil || next.Stock != nil
 	s.unindexPool(old)
 	if firstContractChanged && hasStock {
-		// Seats without an explicit charge count against the pool's first contract. Keep them with the old one.
+		// A lease that doesn't record its contract counts against the pool's first contract. Record the old contract in
+		// those leases, so that they don't pass to the new one.
 		s.chargeAll(old)
 	}
 	s.SetPool(next)
@@ -36,6 +40,7 @@ func (s *State) ReplacePool(old, next *Pool) {
 		// The pool has only one contract, so all its seats in use move to the new one.
 		s.moveUse(old.Contract, next)
 	}
+	// If the pool's limits for users or groups have changed, the seats in use must be counted against the new limits.
 	// Earlier rules didn't recount the limits of a pool with a stock, and old logs must replay unchanged.
 	mayRecount := !hasStock || s.Follows(rules.StockRecountsLimits)
 	if !CountsAlike(old, next) && mayRecount {
@@ -48,16 +53,16 @@ func (s *State) SetPool(p *Pool) {
 	p.names = namesOfPool(p.Pool)
 	s.MarkContractsChanged(p.Contracts()...)
 	s.PoolTable.Set(&s.Checksum, p.Name, p)
-	u := new(PoolUse)
+	// The pool's usage counts point to the pool, so they need the new pointer.
+	use := new(PoolUse)
 	if old := s.UseOf(p); old != nil {
-		u = store.Edit(old)
+		use = store.Edit(old)
 	}
-	u.Pool = p
-	s.PoolUses.Set(p.ID, u)
+	use.Pool = p
+	s.PoolUses.Set(p.ID, use)
 }
 
-// indexPool adds a pool to the indexes. It counts the pool's promised and reserved seats, and the
-// used seats of a shared pool.
+// indexPool adds a pool to the indexes, deadlines and counts.
 func (t *Tables) indexPool(p *Pool) {
 	for _, key := range p.Contracts() {
 		t.poolsOf.Keys.Set(store.OwnedName{Owner: key, Name: p.Name})
@@ -68,10 +73,11 @@ func (t *Tables) indexPool(p *Pool) {
 	t.indexProducts(store.Add, p)
 	t.countPool(p, 1)
 	t.indexRules(store.Add, p)
-	t.reassignLanes(p)
+	t.reassignLanes(p) // decides again which reservation each queued request may use
 	t.UpdateEndingPools(p)
 }
 
+// unindexPool undoes indexPool.
 func (t *Tables) unindexPool(p *Pool) {
 	for _, key := range p.Contracts() {
 		t.poolsOf.Keys.Delete(store.OwnedName{Owner: key, Name: p.Name})
@@ -101,6 +107,7 @@ func (t *Tables) countUnusedReservedSeats(p *Pool, sign int64) {
 	for _, product := range p.Products {
 		poolUse, productUse := t.UseOf(p).edit(product.Name)
 		unused := p.unusedSeats(product, productUse.reservedInUse)
+		// The product's count is simply set, whereas the pool's count is the sum over its products.
 		if sign < 0 {
 			productUse.unused = 0
 		} else {
@@ -111,8 +118,8 @@ func (t *Tables) countUnusedReservedSeats(p *Pool, sign int64) {
 	}
 }
 
-// countPoolInDraws counts, for each line of a pool's contracts, the pool's stock, the seats that the pool promises,
-// and the seats that it uses beyond its promise.
+// countPoolInDraws updates three counts in each line of a pool's contracts: the number of pools that have a stock, the
+// promised seats, and the seats that are in use beyond a promise.
 //
 //nolint:gosec // G115: a quantity, or a sum of them, is far below 2^63
 func (t *Tables) countPoolInDraws(p *Pool, sign int64) {
@@ -150,7 +157,8 @@ func (t *Tables) ContractPools(contract string) []*Pool { return t.poolsIn(t.poo
 
 // poolsIn returns the pools that an index lists for an owner, sorted by name.
 func (t *Tables) poolsIn(index store.Index[store.OwnedName], owner string) []*Pool {
-	owned := func(k store.OwnedName) (string, bool) { return k.Name, k.Owner == owner }
+	// RowsBy reads the index from the owner's first key, and stops at the first key of another owner.
+	owned := func(k store.OwnedName) (pool string, sameOwner bool) { return k.Name, k.Owner == owner }
 	return slices.Collect(store.RowsBy(t.PoolTable, index, store.OwnedName{Owner: owner}, owned))
 }
 

@@ -1,7 +1,6 @@
 package seats
 
 import (
-	"math"
 	"time"
 
 	"github.com/licet/licet/fsm/base"
@@ -34,13 +33,14 @@ func (t *Tables) contractSupplyAt(p *Pool, c *contracts.Contract, line string, a
 		return 0
 	}
 	purchased, _ := revision.ProductLine(line)
-	siteLimit := uint64(math.MaxInt64)
-	if t.HasShare(key, p.Site) {
-		// The pool's site has a quota of the contract, so count only on what the pool has been allotted already.
-		siteLimit = p.allotted(key, line)
-	}
 	unpromised := contracts.Excess(purchased.Quantity, t.ContractDraw(key, line).promised)
-	return min(p.PromiseIn(key, line)+unpromised, purchased.Quantity, siteLimit)
+	// A revision may have reduced the quantity to less than was promised.
+	supply := min(p.PromiseIn(key, line)+unpromised, purchased.Quantity)
+	if t.HasShare(key, p.Site) {
+		// The pool's site has a quota of the contract, so count only on the seats already assigned to the pool.
+		return min(supply, p.allotted(key, line))
+	}
+	return supply
 }
 
 // Shrinking says that a pool loses seats or units when one of its contracts ends (rule U1).
@@ -51,7 +51,8 @@ type Shrinking struct {
 	From, To uint64
 }
 
-// NextShrinking returns the next loss of a pool that outlives one of its contracts, or nil.
+// NextShrinking returns the next time that a pool loses seats because one of its contracts ends before the pool does.
+// It returns nil if there is no such time.
 func (t *Tables) NextShrinking(p *Pool) *Shrinking {
 	return t.nextShrinkingWithout(p, func(*contracts.Contract) bool { return false })
 }
@@ -85,11 +86,13 @@ type Supply struct {
 	StartMs, EndsMs int64
 	// Expiry is when its grace period begins.
 	Expiry time.Time
-	// Proven is true if the cluster can prove its seats (rule C6).
+	// Proven is true if the cluster can prove to programs that the vendor issued the contract for it (rule C6).
 	Proven bool
-	// Allotted counts the seats that the pool promises or, if it is shared, could grant. Used counts those in use.
-	// Both are by line.
-	Allotted, Used base.Quantities
+	// Allotted is the part of the pool's size that is assigned to this contract, by line. These seats are promised to
+	// the pool, unless it is a shared pool, which competes with other pools for them.
+	Allotted base.Quantities
+	// Used counts the seats in use, by line.
+	Used base.Quantities
 	// Unlike lists the products for which the contract adds no seats, because it defines a seat differently from the
 	// lead contract.
 	Unlike []string
@@ -97,43 +100,63 @@ type Supply struct {
 
 // CurrentSupply returns how many seats or units a pool with several contracts has now.
 func (t *Tables) CurrentSupply(p *Pool) uint64 {
-	return min(p.Size, lists.Sum(t.demands(p), func(n *demand) uint64 { return t.supplyAt(p, n, t.Now.WallMs) }))
+	supplyNow := func(wanted *demand) uint64 { return t.supplyAt(p, wanted, t.Now.WallMs) }
+	return min(p.Size, lists.Sum(t.demands(p), supplyNow))
 }
 
-// supplies describes the contracts of a pool that has several, in its order.
+// supplies describes the contracts of a pool that has several, in the order in which the pool lists them.
 func (t *Tables) supplies(p *Pool) (list []Supply) {
 	for _, c := range t.ContractsOfPool(p) {
-		supply := Supply{
+		list = append(list, Supply{
 			Contract: c.Key(), StartMs: c.StartMs(), EndsMs: c.EndsMs(), Expiry: c.Expires(),
-			Proven: t.ProofChain(c) != nil,
-		}
-		for _, allotment := range p.Stock.Allotments {
-			if allotment.Contract == supply.Contract {
-				supply.Allotted = supply.Allotted.Plus(base.Quantities{{Name: allotment.Line, N: allotment.N}})
-			}
-		}
-		t.UseOf(p).eachDrawn(func(contract, line string, used uint64) {
-			used -= t.standbyOn(p, contract, line) // seats that nodes keep ready for a partition are not in use
-			if contract == supply.Contract && used > 0 {
-				supply.Used = append(supply.Used, base.Quantity{Name: line, N: used})
-			}
+			Proven:   t.ProofChain(c) != nil,
+			Allotted: p.allottedByLine(c.Key()),
+			Used:     t.usedByLine(p, c.Key()),
+			Unlike:   t.productsCountedDifferently(p, c),
 		})
-		for _, product := range p.Products {
-			if t.conflictingLead(p, c, product.Name) != nil {
-				supply.Unlike = append(supply.Unlike, product.Name)
-			}
-		}
-		list = append(list, supply)
 	}
 	return list
 }
 
-// conflictingLead returns the pool's lead contract for a product if c counts that product differently, or else nil.
+// allottedByLine returns the part of the pool's size that is assigned to one contract.
+func (p *Pool) allottedByLine(contract string) (allotted base.Quantities) {
+	for _, allotment := range p.Stock.Allotments {
+		if allotment.Contract == contract {
+			allotted = allotted.Plus(base.Quantities{{Name: allotment.Line, N: allotment.N}})
+		}
+	}
+	return allotted
+}
+
+// usedByLine returns a pool's seats in use that are charged to one contract.
+func (t *Tables) usedByLine(p *Pool, contract string) (used base.Quantities) {
+	t.UseOf(p).eachDrawn(func(chargedTo, line string, taken uint64) {
+		inUse := taken - t.standbyOn(p, chargedTo, line) // seats that nodes keep ready for a partition are not in use
+		if chargedTo == contract && inUse > 0 {
+			used = append(used, base.Quantity{Name: line, N: inUse})
+		}
+	})
+	return used
+}
+
+// productsCountedDifferently returns the pool's products for which c defines a seat differently from the lead contract.
+func (t *Tables) productsCountedDifferently(p *Pool, c *contracts.Contract) (names []string) {
+	for _, product := range p.Products {
+		if t.conflictingLead(p, c, product.Name) != nil {
+			names = append(names, product.Name)
+		}
+	}
+	return names
+}
+
+// conflictingLead returns the pool's lead contract for a product if c counts that product differently, for example by
+// machine instead of by session. Otherwise it returns nil.
 func (t *Tables) conflictingLead(p *Pool, c *contracts.Contract, product string) *contracts.Contract {
 	ask := &fsmpb.Checkout{Product: product}
 	lead := t.leadContract(p, ask)
 	fit := t.fitness(c, ask)
-	if fit != lacksProduct && fit != hasEnded && !SameSeat(c, lead, product) {
+	grantsProduct := fit != lacksProduct && fit != hasEnded
+	if grantsProduct && !SameSeat(c, lead, product) {
 		return lead
 	}
 	return nil

@@ -13,8 +13,9 @@ import (
 
 // A standby seat is a lease that a node takes in advance, to grant it during a network partition (an outage).
 //
-// An isolated node chooses standby seats on a copy of its state, and reports to the cluster afterwards who got them.
-// The count of seats never depends on that report (rule S10).
+// An isolated node can't write to the log. It checks requests against its copy of the state, grants its standby seats,
+// and reports to the cluster afterwards who got them. Until then, such a lease has the user UnnamedUser. Its seat is
+// taken all along, so a lost report can't make the cluster grant too many seats (rule S10).
 
 // MaxOutageRequests is the maximum number of requests in one ReportOutage.
 const MaxOutageRequests = 50
@@ -22,16 +23,16 @@ const MaxOutageRequests = 50
 // SiteIsolated is the reason of a denial by an isolated node that had no suitable standby seat.
 const SiteIsolated refusals.Code = "site_isolated"
 
-// StandbyRequests returns the current command's checkout once for each pool that has standby seats at a site, and
-// whose rules allow it. It returns a denial only if no other pool could have served the user. For a malformed
-// checkout, it returns neither.
+// StandbyRequests tells an isolated node which pools could serve a checkout from their standby seats at a site. For
+// each such pool, it returns a copy of the checkout that names the pool. It returns a denial only if the checkout has a
+// single candidate pool, which denies it and wouldn't queue it. For a malformed checkout, it returns neither.
 func (s *State) StandbyRequests(cmd *fsmpb.Checkout, site string) (asks []*fsmpb.Checkout, _ *fsmpb.Refusal) {
 	original, err := normaliseCheckout(cmd)
 	if err != nil {
 		return nil, nil
 	}
 	s.AddObservedOrigin(original)
-	original.Replaces = nil
+	original.Replaces = nil // an isolated node can't end another lease
 	pools := []*Pool{s.PoolDefinition(original.Pool)}
 	if original.Choice != nil { // the checkout leaves the choice of the pool to licet
 		_, pools, _ = s.choosePool(original, s.Actor)
@@ -57,51 +58,78 @@ func (s *State) StandbyRequests(cmd *fsmpb.Checkout, site string) (asks []*fsmpb
 
 // ReportOutage records the grants and denials of a node that was isolated.
 func (s *State) ReportOutage(cmd *fsmpb.ReportOutage) (fsmpb.Result, *fsmpb.Refusal) {
-	err := plain.CheckRange("number of requests", uint64(len(cmd.Requests)), 1, MaxOutageRequests)
-	for _, request := range cmd.Requests {
-		_, invalid := normaliseCheckout(request.GetAsk())
-		err = cmp.Or(err, invalid, plain.ErrorIf(request.GetAsk().GetPool() == "", "pool: the value is missing"))
-	}
-	if err != nil {
+	if err := checkOutageRequests(cmd.Requests); err != nil {
 		return nil, refusals.BadInput(err)
 	}
 	for _, request := range cmd.Requests {
 		if request.Lease != 0 {
 			s.AssignStandby(request)
-		} else if p := s.PoolDefinition(request.Ask.Pool); p != nil {
-			// A request without a lease was denied.
-			e := &fsmpb.LogEvent{
-				Feature: request.Ask.Product, User: request.Ask.User, Client: request.Ask.Client,
-				Seats: request.Ask.Count, AtMs: request.AtMs,
-			}
-			s.RecordLoggedRequest(p, e, fsmpb.SeatEvent_SEAT_EVENT_OUTAGE_DENIAL, SiteIsolated)
+		} else {
+			s.recordOutageDenial(request)
 		}
 	}
 	return nil, nil
 }
 
+// checkOutageRequests returns the first error in the requests of a report.
+func checkOutageRequests(requests []*fsmpb.OutageRequest) error {
+	err := plain.CheckRange("number of requests", uint64(len(requests)), 1, MaxOutageRequests)
+	for _, request := range requests {
+		_, invalid := normaliseCheckout(request.GetAsk())
+		err = cmp.Or(err, invalid, plain.ErrorIf(request.GetAsk().GetPool() == "", "pool: the value is missing"))
+	}
+	return err
+}
+
+// recordOutageDenial records that an isolated node denied a request, unless the request's pool no longer exists.
+func (s *State) recordOutageDenial(request *fsmpb.OutageRequest) {
+	ask := request.Ask
+	p := s.PoolDefinition(ask.Pool)
+	if p == nil {
+		return
+	}
+	event := &fsmpb.LogEvent{
+		Feature: ask.Product, User: ask.User, Client: ask.Client, Seats: ask.Count, AtMs: request.AtMs,
+	}
+	s.RecordLoggedRequest(p, event, fsmpb.SeatEvent_SEAT_EVENT_OUTAGE_DENIAL, SiteIsolated)
+}
+
 // AssignStandby gives a standby lease its user. If the lease has ended, it only records who had it.
 func (s *State) AssignStandby(request *fsmpb.OutageRequest) {
-	ask := request.Ask
 	old, exists := s.LeaseTable.Get(request.Lease)
+	if !exists {
+		s.recordEndedStandby(request)
+		return
+	}
+	// An external lease, which mirrors a seat on another license server, can have UnnamedUser too.
+	awaitsReport := old.User == UnnamedUser && !old.IsExternal()
+	sameHandle := bytes.Equal(old.Holder[:], request.Ask.Holder)
+	if awaitsReport && sameHandle {
+		next := store.Edit(old)
+		s.copyReportedUse(next, request)
+		s.storeReportedStandby(request, old, next)
+	}
+}
+
+// recordEndedStandby records the grant, the use and the end of a standby lease that ended before it was reported.
+func (s *State) recordEndedStandby(request *fsmpb.OutageRequest) {
+	ask := request.Ask
 	l := &Lease{ID: request.Lease, Pool: ask.Pool, Product: ask.Product}
 	l.Details = &LeaseDetails{CostCentre: ask.CostCentre}
-	if exists {
-		l = store.Edit(old)
-	}
-	l.User, l.Client = plain.Lower(ask.User), ask.Client
+	s.copyReportedUse(l, request)
+	const changeInUse = 0 // the lease is never stored, so the number of seats in use stays the same
+	s.recordLease(StandbyGranted, NoCause, l, changeInUse)
+	s.meterOutage(request, l, s.Now.WallMs)
+	s.recordLease(LeaseEnded, CauseRanOut, l, changeInUse)
+}
+
+// copyReportedUse copies the reported user, host and times to a lease.
+func (s *State) copyReportedUse(l *Lease, request *fsmpb.OutageRequest) {
+	l.User = plain.Lower(request.Ask.User)
+	l.Client = request.Ask.Client
 	// The times of the grant and of the last renewal come from the node's clock, and must not lie in the future.
 	l.SinceMs = min(max(request.AtMs, 0), s.Now.WallMs)
 	l.HeardMs = min(max(request.HeardMs, l.HeardMs), s.Now.WallMs)
-	switch {
-	case !exists:
-		s.recordLease(StandbyGranted, NoCause, l, 0)
-		s.meterOutage(request, l, s.Now.WallMs)
-		s.recordLease(LeaseEnded, CauseRanOut, l, 0)
-	case old.User == UnnamedUser && !old.IsExternal() && bytes.Equal(old.Holder[:], ask.Holder):
-		// The lease is the one that the node has granted, and no earlier report has named its user.
-		s.storeReportedStandby(request, old, l)
-	}
 }
 
 // storeReportedStandby replaces old, a lease without a known user, with next, which has the reported user. It revokes
@@ -120,31 +148,37 @@ func (s *State) storeReportedStandby(request *fsmpb.OutageRequest, old, next *Le
 	}
 	s.meterOutage(request, next, countedFromMs)
 	if s.BlockedIn(p.Pool, next.User) {
-		_, _ = s.Revoke(&fsmpb.Revoke{Lease: next.ID, Reason: "an administrator has blocked this user"}) // it exists
+		// Revoke can't fail, because the lease has just been stored.
+		_, _ = s.Revoke(&fsmpb.Revoke{Lease: next.ID, Reason: "an administrator has blocked this user"})
 	}
 }
 
 // meterOutage accounts for the time that a standby seat was used before countedFromMs, when normal metering took over.
-// It adds the time to the usage meters, and to the seat change that the caller has just recorded for the audit trail.
+// It adds the time to the usage meters, and to the grant that the caller has just recorded for the audit trail.
 func (s *State) meterOutage(request *fsmpb.OutageRequest, l *Lease, countedFromMs int64) {
 	if s.chargedContracts(l.Pool, request.Charge) == nil {
 		return // the pool or one of the contracts no longer exists
 	}
 	p := s.PoolDefinition(l.Pool)
-	// The seat was in use until the extension that it got at its last renewal ran out.
-	extensionMs := int64(min(cmp.Or(request.Ask.Ttl, p.TtlDefault), maxExtension)) * 1000
-	endMs := min(countedFromMs, max(l.SinceMs, l.HeardMs)+extensionMs)
+	// The seat was in use for one more lease time after its last renewal. An isolated node limits that time.
+	ttlSeconds := min(cmp.Or(request.Ask.Ttl, p.TtlDefault), maxExtension)
+	lastRenewalMs := max(l.SinceMs, l.HeardMs)
+	endMs := min(countedFromMs, lastRenewalMs+int64(ttlSeconds)*1000)
 	usedMs := uint64(max(endMs-l.SinceMs, 0))
-	for _, contract := range p.ChargedTo(request.Charge, 1) {
-		s.addPastUseToMeter(contract.Name, l.Product, 1, usedMs)
-		if units := request.Charge.GetUnits(); units != "" {
-			// The seat took contract.N units. They count both for the product that grants them and for the seat's own.
-			s.addPastUseToMeter(contract.Name, units, contract.N, usedMs)
-			s.addPastUseToMeter(contract.Name, l.Product+contracts.UnitsSuffix, contract.N, usedMs)
+	const oneSeat = 1
+	for _, charged := range p.ChargedTo(request.Charge, oneSeat) {
+		contract := charged.Name
+		s.addPastUseToMeter(contract, l.Product, oneSeat, usedMs)
+		if unitsProduct := request.Charge.GetUnits(); unitsProduct != "" {
+			// The seat cost units. They are metered for the product that provides them, and for the one that used them.
+			s.addPastUseToMeter(contract, unitsProduct, charged.N, usedMs)
+			s.addPastUseToMeter(contract, l.Product+contracts.UnitsSuffix, charged.N, usedMs)
 		}
 	}
 	if changes := s.Recorder.Out.GetSeatChanges(); len(changes) > 0 {
-		changes[len(changes)-1].EarlierSeatMs = max(request.Charge.GetCost(), 1) * usedMs
+		grant := changes[len(changes)-1]
+		seatsOrUnits := max(request.Charge.GetCost(), oneSeat)
+		grant.EarlierSeatMs = seatsOrUnits * usedMs
 	}
 }
 
@@ -168,7 +202,8 @@ func (s *State) beginUse(p *Pool, old, next *Lease) {
 }
 
 // useUnreported counts a standby lease as in use if a program renews it, and its node has failed to report the user.
-// The first renewal may just have overtaken the report. It returns the updated lease.
+// It normally waits for the second renewal, because the first may arrive just before the report. It returns the lease
+// as it is stored afterwards.
 func (s *State) useUnreported(p *Pool, l *Lease) *Lease {
 	if l.Standby() == nil {
 		return l

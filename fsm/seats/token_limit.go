@@ -40,15 +40,16 @@ func (s *State) ClearAPITokens() {
 	}
 }
 
-// HeldBy returns the number of leases and tickets that an API token holds. Tokens without limits are not counted.
+// HeldBy returns the number of leases and tickets that an API token holds. licet counts them only for tokens with
+// limits.
 func (t *Tables) HeldBy(token uint64) (leases, tickets uint64) {
 	leases, _ = t.TokenLeases.Get(token)
 	tickets, _ = t.tokenTickets.Get(token)
 	return leases, tickets
 }
 
-// coversName reports whether a client token's list of pools covers the pool with a name. A wildcard for all pools
-// also covers a pool that doesn't exist, so that the caller learns of the typing error.
+// coversName is like coversPool, but takes the name of a pool that need not exist. The wildcard "*" covers even a
+// misspelt name, so that the caller is told that the pool doesn't exist, rather than that access is denied.
 func (t *Tables) coversName(pools []string, name string) bool {
 	if slices.Contains(pools, name) || slices.Contains(pools, roles.AllPools) {
 		return true
@@ -64,10 +65,11 @@ func (t *Tables) coversPool(pools []string, p *fsmpb.Pool) bool {
 		if !isVendorWildcard {
 			return entry == roles.AllPools || entry == p.GetName()
 		}
+		vendorID := vendor // a vendor's name is also its id, except for the first vendor
 		if found, known := t.FindVendor(vendor); known {
-			vendor = found.ID
+			vendorID = found.ID
 		}
-		return contracts.VendorOf(p.GetContract()) == vendor
+		return contracts.VendorOf(p.GetContract()) == vendorID
 	})
 }
 
@@ -82,22 +84,23 @@ func (t *Tables) ScopeCoversPool(scope roles.Scope, name string) bool {
 	return t.coversName(scope.Pools, name)
 }
 
-// PoolsListed returns the names of the first MaxTokenPools pools that a client's list covers.
+// PoolsListed expands the wildcards in a token's list of pools. It returns at most MaxTokenPools names.
 func (t *Tables) PoolsListed(pools []string) []string {
 	if !roles.HasWildcard(pools) {
 		return pools
 	}
-	return lists.UpTo(roles.MaxTokenPools, func(yield func(string) bool) {
+	coveredNames := func(yield func(string) bool) {
 		t.ascendPools("", func(p *Pool) bool {
 			if !t.coversPool(pools, p.Pool) {
 				return true // skip the pool, and continue
 			}
 			return yield(p.Name)
 		})
-	})
+	}
+	return lists.UpTo(roles.MaxTokenPools, coveredNames)
 }
 
-// HasClient reports whether a client's token that has not expired may use a pool, which need not exist yet.
+// HasClient reports whether any unexpired client token may use a pool. The pool need not exist yet.
 func (t *Tables) HasClient(p *fsmpb.Pool) bool {
 	customer := t.CustomerOf(p.GetContract())
 	mayUse := func(token *tokens.Token) bool {
@@ -108,29 +111,40 @@ func (t *Tables) HasClient(p *fsmpb.Pool) bool {
 }
 
 // ResolveTokenPools returns the list of pools that a token stores, and refuses pools and vendors that don't exist.
-// The first vendor can be renamed, and another vendor can then take its name, so the list refers to it as
-// contracts.FirstVendor.
 func (t *Tables) ResolveTokenPools(pools []string) ([]string, *fsmpb.Refusal) {
 	pools = slices.Clone(pools)
 	for i, entry := range pools {
-		vendor, isVendorWildcard := strings.CutSuffix(entry, roles.AllOfVendor)
-		switch {
-		case isVendorWildcard && vendor != contracts.OwnVendor: // OwnVendor is the company itself, and needs no check
-			active, refusal := t.ActiveVendor(vendor)
-			if refusal != nil {
-				return nil, refusal
-			}
-			if isFirstVendor := active.ID == ""; isFirstVendor {
-				pools[i] = contracts.FirstVendor + roles.AllOfVendor
-			}
-		case !roles.IsWildcard(entry):
-			if _, exists := t.PoolTable.Get(entry); !exists {
-				return nil, refusals.New(refusals.PoolNotFound, "pool", entry)
-			}
+		resolved, refusal := t.resolveTokenPoolEntry(entry)
+		if refusal != nil {
+			return nil, refusal
 		}
+		pools[i] = resolved
 	}
 	slices.Sort(pools)
 	return slices.Compact(pools), nil
+}
+
+// resolveTokenPoolEntry checks one entry of a token's list of pools, and returns the form in which it is stored.
+func (t *Tables) resolveTokenPoolEntry(entry string) (string, *fsmpb.Refusal) {
+	if !roles.IsWildcard(entry) {
+		if _, exists := t.PoolTable.Get(entry); !exists {
+			return "", refusals.New(refusals.PoolNotFound, "pool", entry)
+		}
+		return entry, nil
+	}
+	name, isVendorWildcard := strings.CutSuffix(entry, roles.AllOfVendor)
+	if !isVendorWildcard || name == contracts.OwnVendor {
+		return entry, nil // the wildcards for all pools and for the company's shared resources are always valid
+	}
+	vendor, refusal := t.ActiveVendor(name)
+	if refusal != nil {
+		return "", refusal
+	}
+	if isFirstVendor := vendor.ID == ""; isFirstVendor {
+		// The first vendor can be renamed, and another vendor can then take its name. So store "first:*" instead.
+		return contracts.FirstVendor + roles.AllOfVendor, nil
+	}
+	return entry, nil
 }
 
 // ShownPools returns a token's list of pools for display. It replaces "first:*" with a wildcard that has the first

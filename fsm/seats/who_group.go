@@ -17,6 +17,10 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// A pool's restrictions, reservations and limits can name groups. A group belongs either to the whole cluster, in which
+// case its customer is empty, or to one of the customers that the cluster hosts. The type Who holds a group's members
+// as sorted lists.
+
 // The bounds of the groups that a cluster keeps.
 const (
 	MaxGroups = 5000
@@ -36,8 +40,8 @@ func (g *Group) Message(*store.Encoder) (store.RecordKind, store.Message) {
 	return store.KindGroup, g.GroupRecord
 }
 
-// groupKey puts the cluster's groups first, and then those of each customer (rule M3). No name
-// starts with the byte 0xff, because it isn't UTF-8.
+// groupKey returns a group's key in GroupTable. The cluster's groups sort first, and then those of each customer (rule
+// M3). The prefix 0xff ensures that: the byte never occurs in UTF-8, so it sorts after every name.
 func groupKey(customer, name string) string {
 	if customer == "" {
 		return name
@@ -59,7 +63,7 @@ func (t *Tables) GroupIn(p *Pool, name string) (group *Group) {
 
 type groupCount struct{ groups, members int }
 
-// add adds a group to the count, or subtracts it if d is store.Remove. The group may be nil.
+// add adds a group to the count, or subtracts it if d is store.Remove (-1). The group may be nil.
 func (c *groupCount) add(d store.Direction, group *Group) {
 	if group != nil {
 		c.groups += int(d)
@@ -129,15 +133,10 @@ func (s *State) ChangeGroup(cmd *fsmpb.ChangeGroup) (fsmpb.Result, *fsmpb.Refusa
 	name := cmd.Group
 	old := s.FindGroup(cmd.Customer, cmd.Group)
 	if old != nil {
-		name = old.Name
+		name = old.Name // the command may spell the name in a different case
 	}
-	kept := old.Who()
-	if cmd.Replace || cmd.Delete {
-		kept = Who{}
-	}
-	toRemove, removeErr := mergeMembers(cmd.Remove, Who{})
-	next, addErr := mergeMembers(cmd.Add, kept.Without(toRemove))
-	if err := cmp.Or(plain.CheckGroup("group", cmd.Group), removeErr, addErr); err != nil {
+	next, err := membersAfterChange(old, cmd)
+	if err != nil {
 		return nil, refusals.BadInput(err)
 	}
 	if refusal := s.groupRefusal(cmd, old, next); refusal != nil {
@@ -154,7 +153,7 @@ func (s *State) ChangeGroup(cmd *fsmpb.ChangeGroup) (fsmpb.Result, *fsmpb.Refusa
 	added := next.Without(old.Who())
 	removed := old.Who().Without(next)
 	membersChanged := added.Len()+removed.Len() > 0
-	// Even an empty group of a customer takes the place of the cluster's.
+	// A customer's new group affects pools even if it is empty, because it hides the cluster's group of that name.
 	newCustomerGroup := old == nil && cmd.Customer != ""
 	g, stored := s.GroupTable.Get(groupKey(cmd.Customer, name))
 	if stored && (membersChanged || newCustomerGroup) {
@@ -168,6 +167,19 @@ func (s *State) ChangeGroup(cmd *fsmpb.ChangeGroup) (fsmpb.Result, *fsmpb.Refusa
 	}}, nil
 }
 
+// membersAfterChange validates a command, and returns the members that the group would have afterwards. old is nil
+// for a new group.
+func membersAfterChange(old *Group, cmd *fsmpb.ChangeGroup) (Who, error) {
+	kept := old.Who()
+	if cmd.Replace || cmd.Delete {
+		kept = Who{}
+	}
+	toRemove, removeErr := mergeMembers(cmd.Remove, Who{}) // only validates and normalises the list
+	next, addErr := mergeMembers(cmd.Add, kept.Without(toRemove))
+	return next, cmp.Or(plain.CheckGroup("group", cmd.Group), removeErr, addErr)
+}
+
+// deleteGroup removes a group from the table, the indexes and the counts. It adds any tickets that it drops to changed.
 func (s *State) deleteGroup(group *Group, changed *fsmpb.PoolChanged) {
 	s.GroupTable.Delete(&s.Checksum, groupKey(group.Customer, group.Name))
 	store.UpdateIndex(&s.groupSpellings, store.Remove, group.spelling())
@@ -184,12 +196,12 @@ func sizeOf(w Who) uint64 { return uint64(w.Len()) } //nolint:gosec // G115: a l
 
 // groupRefusal checks that a group can be deleted, or that its next members are within all limits.
 func (s *State) groupRefusal(cmd *fsmpb.ChangeGroup, old *Group, next Who) *fsmpb.Refusal {
-	// Only a command with Replace can create a group.
-	if old == nil && (cmd.Delete || !cmd.Replace) {
+	mayCreate := cmd.Replace && !cmd.Delete
+	if old == nil && !mayCreate {
 		return refusals.New(refusals.GroupNotFound, "group", cmd.Group)
 	}
 	if cmd.Delete {
-		// A pool that excludes the group would silently allow its members.
+		// A group that is in use must stay. Otherwise a pool that excludes the group would silently allow its members.
 		if pools := s.poolsUsingGroup(old); len(pools) > 0 {
 			return refusals.New(refusals.GroupInUse,
 				"group", cmd.Group, "pool", pools[0].Name, "pools", int64(len(pools)))
@@ -205,8 +217,10 @@ func (s *State) groupRefusal(cmd *fsmpb.ChangeGroup, old *Group, next Who) *fsmp
 // groupSizeRefusal checks a group's next members against the cluster's limits, and then against the customer's quotas.
 // old is nil for a new group.
 func (s *State) groupSizeRefusal(cmd *fsmpb.ChangeGroup, old *Group, next Who) *fsmpb.Refusal {
-	growth := groupCount{groups: 1, members: next.Len()}
-	growth.add(store.Remove, old)
+	growth := groupCount{members: next.Len() - old.Who().Len()}
+	if old == nil {
+		growth.groups = 1
+	}
 	all, maximum := s.groupTotals(cmd.Customer)
 	for _, bound := range []struct {
 		what         string
@@ -222,17 +236,22 @@ func (s *State) groupSizeRefusal(cmd *fsmpb.ChangeGroup, old *Group, next Who) *
 				"what", bound.what, "asked", int64(bound.asked), "max", int64(bound.limit))
 		}
 	}
-	var customerTotal groupCount
-	if cmd.Customer != "" {
-		for _, g := range s.CustomerGroups(cmd.Customer, "", math.MaxInt) {
-			customerTotal.add(store.Add, g)
+	return s.customerGroupQuotaRefusal(cmd.Customer, growth)
+}
+
+// customerGroupQuotaRefusal checks that a customer's quotas have room for additional groups and members.
+func (s *State) customerGroupQuotaRefusal(customer string, growth groupCount) *fsmpb.Refusal {
+	var total groupCount
+	if customer != "" {
+		for _, g := range s.CustomerGroups(customer, "", math.MaxInt) {
+			total.add(store.Add, g)
 		}
 	}
 	return cmp.Or(
 		s.contracts().CustomerQuotaRefusal("groups",
-			customerTotal.groups, customerTotal.groups+growth.groups, contracts.CustomerGroups),
+			total.groups, total.groups+growth.groups, contracts.CustomerGroups),
 		s.contracts().CustomerQuotaRefusal("members in all groups",
-			customerTotal.members, customerTotal.members+growth.members, contracts.CustomerMembers),
+			total.members, total.members+growth.members, contracts.CustomerMembers),
 	)
 }
 
@@ -259,7 +278,7 @@ func (s *State) RematchGroups(pools []*Pool, changed *fsmpb.PoolChanged) {
 	}
 	for _, p := range pools {
 		s.DropImpossibleTickets(p, changed)
-		s.widenQueue(p)
+		s.widenQueue(p) // adds the tickets that name no pool, if this pool can now serve them
 	}
 	// Mark all waiting pools as changed before waking any, because a ticket that several of them can serve must get
 	// its offer from the first (rule K8).
@@ -277,6 +296,7 @@ func (s *State) RematchGroups(pools []*Pool, changed *fsmpb.PoolChanged) {
 func (t *Tables) ResolveTrust(spec *fsmpb.Pool, old *Pool) {
 	switch {
 	case spec.TrustCallerGroups != nil:
+		// Keep the explicit setting.
 	case old != nil:
 		spec.TrustCallerGroups = old.TrustCallerGroups
 	case t.Follows(rules.PoolsKnowWhoAsks):
@@ -335,6 +355,8 @@ func (t *Tables) PoolsNaming(g *Group) []string {
 // GroupIsNamed reports whether the rules of any pool have a group of this name, ignoring case.
 func (t *Tables) GroupIsNamed(group string) bool {
 	group = plain.Lower(group)
+	// The index has a key for each group name (Owner) and pool. From returns the first key at or after its
+	// argument.
 	first, _ := t.groupPools.From(store.OwnedID{Owner: group})
 	return first.Owner == group
 }
@@ -342,7 +364,8 @@ func (t *Tables) GroupIsNamed(group string) bool {
 // Size returns the number of members.
 func (g *Group) Size() uint64 { return sizeOf(g.Who()) }
 
-// Revision changes with the group's members. A nil group has AbsentRevision.
+// Revision returns a hash of the group, by which a caller can detect a concurrent change. A nil group has
+// store.AbsentRevision.
 func (g *Group) Revision() uint64 {
 	if g == nil {
 		return store.AbsentRevision

@@ -13,50 +13,65 @@ import (
 // nodes confirm (rule S4), its job has stopped (rule V8), or its borrow token has expired (rule K10).
 //
 // A home node is a node that may extend the lease during a network partition. Lease.HomeNodes lists these nodes
-// (Anchors), and has the log index of the withdrawal (Withdrawn).
+// (Anchors), and has the log index of the withdrawal (Withdrawn). Its field AwaitsHolder is set while the seats also
+// wait for a job or a borrow token, even if the lease has no home node.
 
 // Withdrawn reports whether a lease has ended for its holder, but still keeps its seats (rule S4).
 func (l *Lease) Withdrawn() bool { return l.HomeNodes != nil && l.HomeNodes.Withdrawn != 0 }
 
-// withdrawLease ends a lease for its holder. Its seats stay taken until its home nodes confirm (rule S4), and
-// shared resources until their job has stopped (rule V8). It returns false, and changes nothing, if there is nobody
-// to wait for.
+// withdrawLease ends a lease for its holder, but keeps its seats taken. If nobody can still be using the seats, it
+// changes nothing and returns false, and the caller can free them at once.
 func (s *State) withdrawLease(l *Lease, cause fsmpb.SeatCause) bool {
 	return s.withdrawIfAwaited(l, cause, s.mayStillRun(l))
 }
 
 // withdrawIfAwaited is like withdrawLease, but the caller decides whether the seats wait for the holder.
 func (s *State) withdrawIfAwaited(l *Lease, cause fsmpb.SeatCause, awaitHolder bool) bool {
-	if len(l.HomeNodes.GetAnchors()) == 0 && !awaitHolder {
+	hasHomeNodes := len(l.HomeNodes.GetAnchors()) > 0
+	if !hasHomeNodes && !awaitHolder {
 		return false
 	}
-	next := store.Edit(l)
 	switch {
 	case l.HomeNodes.GetAwaitsHolder() && !awaitHolder:
-		// The lease was withdrawn earlier. From now on it waits only for its home nodes.
-		next.HomeNodes = store.Clone(l.HomeNodes)
-		next.HomeNodes.AwaitsHolder = false
-		s.ReplaceLease(l, next)
+		s.stopAwaitingHolder(l)
 	case !l.Withdrawn():
-		next.HomeNodes = &fsmpb.Anchorage{
-			Anchors:      l.HomeNodes.GetAnchors(),
-			Withdrawn:    s.LastIndex,
-			Cause:        int32(cause),
-			AwaitsHolder: awaitHolder,
-		}
-		s.leasesByPool.Keys.Delete(l.poolKey())
-		s.leasesByPool.Keys.Set(next.poolKey())
-		s.ReplaceLease(l, next)
-		s.recordLease(LeaseWithdrawn, cause, next, 0)
-		if s.Follows(rules.EndingFollowsWithdrawals) {
-			s.recheckEndingPool(s.PoolByID(l.PoolID))
-		}
+		s.storeWithdrawal(l, cause, awaitHolder)
+	default:
+		// The lease was withdrawn earlier, and keeps waiting as before.
 	}
 	return true
 }
 
+// stopAwaitingHolder makes a lease that was withdrawn earlier wait only for its home nodes.
+func (s *State) stopAwaitingHolder(l *Lease) {
+	next := store.Edit(l)
+	next.HomeNodes = store.Clone(l.HomeNodes)
+	next.HomeNodes.AwaitsHolder = false
+	s.ReplaceLease(l, next)
+}
+
+// storeWithdrawal marks an active lease as withdrawn, and records that for the audit trail.
+func (s *State) storeWithdrawal(l *Lease, cause fsmpb.SeatCause, awaitHolder bool) {
+	next := store.Edit(l)
+	next.HomeNodes = &fsmpb.Anchorage{
+		Anchors:      l.HomeNodes.GetAnchors(),
+		Withdrawn:    s.LastIndex,
+		Cause:        int32(cause),
+		AwaitsHolder: awaitHolder,
+	}
+	// A withdrawn lease has a different key in this index.
+	s.leasesByPool.Keys.Delete(l.poolKey())
+	s.leasesByPool.Keys.Set(next.poolKey())
+	s.ReplaceLease(l, next)
+	s.recordLease(LeaseWithdrawn, cause, next, 0)
+	if s.Follows(rules.EndingFollowsWithdrawals) {
+		// If the pool has ended, this may have been the last lease that it had to end.
+		s.recheckEndingPool(s.PoolByID(l.PoolID))
+	}
+}
+
 // recallLease ends a lease whose pool or contract has ended, and reports whether its seats are free at once.
-func (s *State) recallLease(p *Pool, l *Lease, done *fsmpb.Expired) bool {
+func (s *State) recallLease(p *Pool, l *Lease, done *fsmpb.Expired) (freed bool) {
 	if s.licenseEnded(l) {
 		// Remember the cause, so that the holder can be told why the lease is gone.
 		s.noteEnding(l, CausePoolEnded, "")
@@ -64,7 +79,8 @@ func (s *State) recallLease(p *Pool, l *Lease, done *fsmpb.Expired) bool {
 	// A borrowed seat keeps working offline, so it stays taken. Only deleting the pool revokes it.
 	worksOffline := s.Follows(rules.BorrowsCountUntilTheyEnd) && s.isLiveBorrow(l) && !p.Deleting
 	awaitHolder := worksOffline || s.mayStillRun(l)
-	if withdrawn := s.withdrawIfAwaited(l, CausePoolEnded, awaitHolder); withdrawn {
+	withdrawn := s.withdrawIfAwaited(l, CausePoolEnded, awaitHolder)
+	if withdrawn {
 		return false
 	}
 	s.RemoveLease(p, l, CausePoolEnded)
@@ -74,8 +90,12 @@ func (s *State) recallLease(p *Pool, l *Lease, done *fsmpb.Expired) bool {
 
 // mayStillRun reports whether a job may still be using a lease's shared resources, and will check them in.
 func (t *Tables) mayStillRun(l *Lease) bool {
-	hasResources := len(l.Numbers()) > 0
-	if !hasResources || !t.Follows(rules.ResourcesAwaitHolders) || l.Borrow || l.Lingering {
+	hasResources := len(l.Numbers()) > 0 // only shared resources, such as test rigs, have seat numbers
+	if !hasResources || !t.Follows(rules.ResourcesAwaitHolders) {
+		return false
+	}
+	if l.Borrow || l.Lingering {
+		// A borrow is never checked in, and a lingering lease has been checked in already.
 		return false
 	}
 	awaitsOnlyHomeNodes := l.Withdrawn() && !l.HomeNodes.AwaitsHolder
@@ -94,7 +114,12 @@ func (t *Tables) awaitedUntilMs(l *Lease) int64 {
 // has stopped using them.
 func (s *State) checkInWithdrawn(cmd *fsmpb.CheckIn) {
 	l, ok := s.LeaseTable.Get(cmd.Lease)
-	if ok && l.Withdrawn() && !l.Borrow && !cmd.ByPerson && bytes.Equal(l.Holder[:], cmd.Holder) {
+	if !ok || !l.Withdrawn() || l.Borrow {
+		return
+	}
+	// A person can check a lease in while its program is still running.
+	sentByProgram := !cmd.ByPerson && bytes.Equal(l.Holder[:], cmd.Holder)
+	if sentByProgram {
 		s.endWithdrawn(l)
 	}
 }
@@ -111,8 +136,8 @@ func (s *State) endWithdrawn(l *Lease) {
 	}
 }
 
-// poolKey returns a lease's key in leasesByPool. Withdrawn leases come last in their pool, so that
-// draining a pool doesn't read them again. Borrows are the first of those, because a deletion ends them.
+// poolKey returns a lease's key in leasesByPool. The keys put the leases that an ended pool still has to end (drain)
+// first: the active leases, and then the withdrawn borrows, which end only if the pool is deleted.
 func (l *Lease) poolKey() PoolKey {
 	const (
 		activeLeases     = 0
@@ -121,11 +146,11 @@ func (l *Lease) poolKey() PoolKey {
 	)
 	switch {
 	case !l.Withdrawn():
-		return PoolKey{l.PoolID, activeLeases, l.ID}
+		return PoolKey{Pool: l.PoolID, group: activeLeases, ID: l.ID}
 	case l.Borrow:
-		return PoolKey{l.PoolID, withdrawnBorrows, l.ID}
+		return PoolKey{Pool: l.PoolID, group: withdrawnBorrows, ID: l.ID}
 	}
-	return PoolKey{l.PoolID, otherWithdrawn, l.ID}
+	return PoolKey{Pool: l.PoolID, group: otherWithdrawn, ID: l.ID}
 }
 
 // isDrained reports whether draining the pool has nothing more to do for this lease.

@@ -66,16 +66,17 @@ func ParsePrivateKey(text []byte) (ed25519.PrivateKey, error) {
 	return nil, fmt.Errorf("the private key is %T, not Ed25519", key)
 }
 
-func decodePEMBlock(text []byte, kind string) ([]byte, error) {
-	b, rest := pem.Decode(text)
+// decodePEMBlock returns the content of the only PEM block in text, which must have the given type.
+func decodePEMBlock(text []byte, blockType string) ([]byte, error) {
+	block, rest := pem.Decode(text)
 	switch {
-	case b == nil:
-		return nil, fmt.Errorf("no PEM block %q found", kind)
-	case b.Type != kind:
-		return nil, fmt.Errorf("a PEM block %.40q found instead of %q", b.Type, kind)
+	case block == nil:
+		return nil, fmt.Errorf("no PEM block %q found", blockType)
+	case block.Type != blockType:
+		return nil, fmt.Errorf("a PEM block %.40q found instead of %q", block.Type, blockType)
 	}
 	if more, _ := pem.Decode(rest); more != nil {
 		return nil, errors.New("more than one PEM block found")
 	}
-	return b.Bytes, nil
+	return block.Bytes, nil
 }

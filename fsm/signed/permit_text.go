@@ -8,6 +8,9 @@ import (
 	"time"
 )
 
+// A Permit is the signed document that tells an application who may log in. This file has the texts that the
+// application shows about it: to a person whose login is denied, and to the application's administrator.
+
 // Denial is a stable code for the reason why a login is denied (rule A8).
 type Denial string
 
@@ -46,6 +49,7 @@ var denials = map[Denial]string{
 		"or its saved state is damaged.",
 }
 
+// sentence describes the denial. A code that this build doesn't know gets a general sentence.
 func (d Denial) sentence() string {
 	return cmp.Or(denials[d], fmt.Sprintf("The license does not allow this (%s).", string(d)))
 }
@@ -53,7 +57,8 @@ func (d Denial) sentence() string {
 // Error returns the message to show to the person who can't log in.
 func (d Denial) Error() string { return d.sentence() + " Please ask your administrator." }
 
-// Explain is like d.Error, but names the vendor's contact during a suspension.
+// Explain returns the message for a person who can't log in. If the vendor has suspended the license and named a
+// contact, the message refers to that contact. Otherwise it is d.Error().
 func (p *Permit) Explain(d Denial) string {
 	if contact := p.contactSentence(d); contact != "" {
 		return d.sentence() + contact
@@ -75,22 +80,9 @@ const warnAhead = 60 * 24 * time.Hour
 // Messages returns the status messages for the application's administrator, most urgent first.
 // Their wording may change.
 func (p *Permit) Messages(now time.Time) []string {
-	const layout = "2006-01-02 15:04 UTC"
 	list := []string{}
-	switch denial := p.Denies(now); {
-	case denial == DeniedEnded:
-		list = append(list, fmt.Sprintf("The license expired on %s. Nobody can log in until the vendor renews it.",
-			p.Ends.Format(layout)))
-	case denial != "":
-		list = append(list, denial.sentence()+" Nobody can log in."+p.contactSentence(denial))
-	case !now.Before(p.Expiry):
-		list = append(list, fmt.Sprintf("The license has expired, and its grace period ends on %s. "+
-			"Ask the vendor to renew it.", p.Ends.Format(layout)))
-	case p.Terms != nil && p.Terms.Trial && p.Expiry.Sub(now) <= warnAhead:
-		list = append(list, fmt.Sprintf("The trial expires on %s.", p.Expiry.Format(layout)))
-	case p.Expiry.Sub(now) <= warnAhead:
-		list = append(list, fmt.Sprintf("The license expires on %s. Ask the vendor to renew it.",
-			p.Expiry.Format(layout)))
+	if warning := p.validityWarning(now); warning != "" {
+		list = append(list, warning)
 	}
 	for _, name := range slices.Sorted(maps.Keys(p.Areas)) {
 		list = append(list, fmt.Sprintf("%s: %s.", name, p.describeArea(name)))
@@ -98,19 +90,46 @@ func (p *Permit) Messages(now time.Time) []string {
 	return list
 }
 
+// validityWarning says why nobody can log in, or that the license is running out. It returns "" if all is well.
+// Logins keep working during the grace period, which lasts from p.Expiry to p.Ends.
+func (p *Permit) validityWarning(now time.Time) string {
+	const layout = "2006-01-02 15:04 UTC"
+	denial := p.Denies(now)
+	hasExpired := !now.Before(p.Expiry)
+	expiresSoon := p.Expiry.Sub(now) <= warnAhead
+	isTrial := p.Terms != nil && p.Terms.Trial
+	switch {
+	case denial == DeniedEnded:
+		return fmt.Sprintf("The license expired on %s. Nobody can log in until the vendor renews it.",
+			p.Ends.Format(layout))
+	case denial != "":
+		return denial.sentence() + " Nobody can log in." + p.contactSentence(denial)
+	case hasExpired:
+		return fmt.Sprintf("The license has expired, and its grace period ends on %s. Ask the vendor to renew it.",
+			p.Ends.Format(layout))
+	case expiresSoon && isTrial:
+		return fmt.Sprintf("The trial expires on %s.", p.Expiry.Format(layout))
+	case expiresSoon:
+		return fmt.Sprintf("The license expires on %s. Ask the vendor to renew it.", p.Expiry.Format(layout))
+	}
+	return ""
+}
+
 // describeArea describes the use of an area, which is a class of named users. It counts the paid licenses and the
 // overdraft separately; the area's Allocation includes both. If even the overdraft is exceeded, it says only how many
 // users must be blocked.
 func (p *Permit) describeArea(name string) string {
-	a := p.Areas[name]
-	if p.Terms == nil || p.Terms.Overdraft[name] == 0 || a.Active > a.Allocation {
-		return a.String()
+	area := p.Areas[name]
+	hasOverdraft := p.Terms != nil && p.Terms.Overdraft[name] != 0
+	if !hasOverdraft || area.Active > area.Allocation {
+		return area.String()
 	}
 	overdraft := p.Terms.Overdraft[name]
-	paid := PermitArea{Allocation: a.Allocation - overdraft}
-	paid.Active = min(a.Active, paid.Allocation)
+	paid := PermitArea{Allocation: area.Allocation - overdraft}
+	paid.Active = min(area.Active, paid.Allocation)
+	overdraftInUse := area.Active - paid.Active
 	return fmt.Sprintf("%s. Overdraft, which the vendor can bill: %d of %d in use",
-		paid, a.Active-paid.Active, overdraft)
+		paid.String(), overdraftInUse, overdraft)
 }
 
 // String describes how many licenses are left, or how many users must be blocked.

@@ -39,7 +39,8 @@ type Terms struct {
 	Seat     SeatKind `json:"seat,omitempty" yaml:"seat,omitempty"`
 	Sessions uint32   `json:"sessions,omitempty" yaml:"sessions,omitempty"`
 	// Uses names another product of the contract that provides units. Each seat costs Cost of those
-	// units. This product's own quantity, unless it is 0, then caps its seats.
+	// units. For example, a seat of "solver" may cost 3 of "credits". If this product also has a quantity
+	// other than 0, that quantity limits its seats as well.
 	Uses string `json:"uses,omitempty" yaml:"uses,omitempty"`
 	Cost uint64 `json:"cost,omitempty" yaml:"cost,omitempty"`
 	// IdleMinutes is the minimum time that a seat must be idle before the customer may reclaim it.
@@ -71,6 +72,7 @@ func (t Terms) IsZero() bool {
 		t.IdleMinutes == 0 && t.Borrow == nil && len(t.Values) == 0
 }
 
+// hasMoves reports whether any product limits how often its borrowed seats may move.
 func (c *Contract) hasMoves() bool {
 	return slices.ContainsFunc(slices.Sorted(maps.Keys(c.Terms)), func(name string) bool {
 		return c.Terms[name].Borrow != nil && c.Terms[name].Borrow.Moves != nil
@@ -89,6 +91,7 @@ func (c *Contract) validateTerms() error {
 	})
 }
 
+// validate checks the terms of one product. field is the product's path in the contract, for use in error messages.
 func (t Terms) validate(field string) error {
 	errs := []error{
 		checkMax(field+".sessions", uint64(t.Sessions), MaxSessions),
@@ -98,6 +101,7 @@ func (t Terms) validate(field string) error {
 	}
 	switch t.Seat {
 	case SeatPersonMachine, SeatPerson, SeatMachine:
+		// Sessions can share these seats, so a limit on sessions is allowed.
 	case SeatSession:
 		errs = append(errs, errorIf(t.Sessions > 0, "%s.sessions: each session takes its own seat "+
 			"unless seat is person_machine, person or machine", field))
@@ -121,7 +125,7 @@ func (t Terms) validate(field string) error {
 func (c *Contract) validateUnits(field, name string) error {
 	t := c.Terms[name]
 	product := c.Products[name]
-	units, granted := c.Products[t.Uses]
+	provider, providerExists := c.Products[t.Uses]
 	switch {
 	case t.Uses == "" && t.Cost == 0:
 		return nil
@@ -129,22 +133,27 @@ func (c *Contract) validateUnits(field, name string) error {
 		return fmt.Errorf("%s.uses: the value is missing; name the product that provides the units", field)
 	case t.Cost == 0:
 		return fmt.Errorf("%s.cost: the value is missing; set the number of units that one seat costs", field)
-	case !granted:
+	case !providerExists:
 		return fmt.Errorf("%s.uses: %.80q is not listed under products", field, t.Uses)
 	case c.Terms[t.Uses].Uses != "":
 		return fmt.Errorf("%s.uses: %s itself uses units; name the product that provides them", field, t.Uses)
-	case units.Model != Floating || c.Terms[t.Uses].Seat != SeatSession:
+	case provider.Model != Floating || c.Terms[t.Uses].Seat != SeatSession:
 		return fmt.Errorf("%s.uses: %s provides units, so it must be floating and must not set seat", field, t.Uses)
-	case product.Quantity == 0 && c.maxSeats(name) > 0:
+	case product.Quantity == 0 && c.maxSeats(name) > 0: // maxSeats adds the overdraft and the extra seats
 		return fmt.Errorf("%s.quantity: with 0, only the units of %s limit this product; "+
 			"set overdraft and extra seats on %s instead", field, t.Uses, t.Uses)
 	}
 	return nil
 }
 
-// checkValues allows only names that also work as environment variables, in any letter case.
+// checkValues checks a product's custom values. Their names must also work as environment variables, and must be in
+// lower case, so that no two names differ only in case.
 func checkValues(field string, values map[string]string) error {
-	isForbidden := func(r rune) bool { return (r < 'a' || r > 'z') && (r < '0' || r > '9') && r != '_' }
+	isForbidden := func(r rune) bool {
+		isLetter := 'a' <= r && r <= 'z'
+		isDigit := '0' <= r && r <= '9'
+		return !isLetter && !isDigit && r != '_'
+	}
 	checkValue := func(name, value string) error {
 		if name == "" || len(name) > MaxName || strings.ContainsFunc(name, isForbidden) {
 			return fmt.Errorf("%s: %.80q is not a valid name (1 to %d of a to z, digits and _)", field, name, MaxName)

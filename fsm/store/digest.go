@@ -12,7 +12,7 @@ type Digest [sha256.Size]byte
 // String returns the digest in hex.
 func (d Digest) String() string { return hex.EncodeToString(d[:]) }
 
-// Lanes holds a 32-byte hash as four numbers that can be added.
+// Lanes holds a 32-byte hash as four 64-bit numbers, called lanes. Hashes are added lane by lane, without carry.
 type Lanes [4]uint64
 
 // LanesOf splits a hash into four little-endian numbers.
@@ -30,8 +30,8 @@ type Checksum struct {
 	Lanes Lanes
 	// Scratch is the reusable encoder. Copies of a state must not share it.
 	Scratch *Encoder
-	// Loading holds the encoded record while a snapshot is loaded, so that Add need not encode the
-	// row again.
+	// Loading is nil except while a snapshot is loaded. It then holds the encoding of the row that is about to be
+	// added, as read from the snapshot, so that Add need not encode the row again.
 	Loading []byte
 }
 

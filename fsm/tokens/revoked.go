@@ -39,9 +39,15 @@ func (s *State) DropToken(token *Token) {
 	}
 	revoked := store.Edit(token)
 	revoked.RevokedMs = s.Now.WallMs
-	revoked.Hash = [sha256.Size]byte{}
+	revoked.Hash = [sha256.Size]byte{} // the hash of the secret is no longer needed
+	s.makeRoomForRevokedToken(token)
+	s.SetRevokedToken(revoked)
+	s.contracts().DropUnusedCustomer(token.Scope.Customer)
+}
 
-	// Make room. A customer whose quota is used up loses their own oldest entry (rule M6).
+// makeRoomForRevokedToken forgets an old revoked token if there is no room for this one. A customer who has used up
+// their quota of revoked tokens loses their own oldest, so that they can't displace those of others (rule M6).
+func (s *State) makeRoomForRevokedToken(token *Token) {
 	customer := token.Scope.Customer
 	oldestOwn, quotaFull := contracts.OldestOwned(s.revokedOf, customer, contracts.CustomerRevoked)
 	switch {
@@ -51,8 +57,6 @@ func (s *State) DropToken(token *Token) {
 		oldest, _, _ := s.RevokedTokenTable.Rows.Min()
 		s.ForgetRevokedToken(oldest)
 	}
-	s.SetRevokedToken(revoked)
-	s.contracts().DropUnusedCustomer(customer)
 }
 
 // SetRevokedToken stores a revoked token and updates the index.
@@ -70,7 +74,8 @@ func (s *State) ForgetRevokedToken(id uint64) {
 	s.revokedOf.Keys.Delete(store.OwnedID{Owner: x.Scope.Customer, ID: id})
 }
 
-// RevokedTokens returns up to limit revoked tokens in id order, starting after the given id.
+// RevokedTokens returns up to limit revoked tokens in id order, starting after the given id. If the tables are a view
+// for one customer, it returns only that customer's tokens.
 func (t *Tables) RevokedTokens(after uint64, limit int) []*Token {
 	if t.OnlyCustomer != "" {
 		return store.RowsOwned(t.RevokedTokenTable, t.revokedOf, []string{t.OnlyCustomer}, after, limit)
@@ -78,14 +83,14 @@ func (t *Tables) RevokedTokens(after uint64, limit int) []*Token {
 	return store.RowsAfter(t.RevokedTokenTable, after, limit)
 }
 
-// TokenOfActor returns the token behind an actor name, even a revoked one. It returns nil if the actor
-// is not a known token.
+// TokenOfActor returns the token, even a revoked one, behind an actor, which is the audit trail's name for the sender
+// of a command. It returns nil if the actor is not a known token.
 func (t *Tables) TokenOfActor(actor string) *Token {
 	number, ok := strings.CutPrefix(actor, roles.TokenActorPrefix)
 	if !ok {
 		return nil
 	}
-	id, _ := strconv.ParseUint(number, 10, 64)
+	id, _ := strconv.ParseUint(number, 10, 64) // a malformed number results in an id that no token has
 	return t.TokenEvenIfRevoked(id)
 }
 
@@ -97,7 +102,8 @@ func (t *Tables) TokenEvenIfRevoked(id uint64) *Token {
 
 // TokensCreatedBy returns the unrevoked tokens that maker created, directly or through other tokens.
 func (t *Tables) TokensCreatedBy(maker *Token) (created []*Token) {
-	// A token has a higher id than its maker, so one pass in id order finds all descendants.
+	// A token has a higher id than its maker, so one pass in id order finds all descendants. The pass includes revoked
+	// tokens, because the tokens that they created may still be valid.
 	later := slices.Concat(t.Tokens(maker.ID, math.MaxInt), t.RevokedTokens(maker.ID, MaxTokens))
 	slices.SortFunc(later, func(a, b *Token) int { return cmp.Compare(a.ID, b.ID) })
 	descendants := map[string]bool{maker.Principal().Actor(): true}

@@ -1,0 +1,161 @@
+package seats
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/licet/licet/fsm/contracts"
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/refusals"
+	"github.com/licet/licet/fsm/rules"
+)
+
+// This file checks a pool's new definition against its contracts. next is the new definition, and old is the stored
+// pool, or nil for a new pool. A pool "promises" seats if it keeps them from the contract's other pools. A pool with
+// several contracts, or with products that cost units, has a "stock", which divides its size among the contracts.
+
+// checkAndCompletePool checks a pool's new definition. It also fills in the fields of next that depend on the state,
+// such as its stock.
+func (s *State) checkAndCompletePool(cmd *fsmpb.PutPool, old, next *Pool) *fsmpb.Refusal {
+	spec := next.Pool
+	c, ok := s.ContractTable.Get(spec.Contract)
+	switch {
+	case !ok:
+		return refusals.New(refusals.ContractNotFound, "contract", spec.Contract)
+	case old != nil && (cmd.Create || old.Deleting):
+		return s.existsRefusal(old)
+	case old == nil && !cmd.Create:
+		return refusals.New(refusals.PoolNotFound, "pool", spec.Name)
+	case old != nil && cmd.Expected != 0 && cmd.Expected != old.Revision:
+		return refusals.New(refusals.PoolChanged, "pool", spec.Name, "revision", old.Revision, "expected", cmd.Expected)
+	}
+	if refusal := cmp.Or(s.resolveFollow(cmd.Pool, old, next), s.ownerRefusal(old, next)); refusal != nil {
+		return refusal
+	}
+	return s.checkAndAssignSupply(c, old, next)
+}
+
+// existsRefusal refuses to create a pool that exists. It reveals nothing about another customer's pool.
+func (s *State) existsRefusal(p *Pool) *fsmpb.Refusal {
+	switch customer := s.Command.GetCustomer(); {
+	case customer != "" && customer != s.CustomerOf(p.Contract):
+		return PoolNameTaken(p.Name)
+	case p.Deleting && contracts.IsOwn(p.Contract) && s.Follows(rules.ResourcesAwaitHolders):
+		// A deleted pool of shared resources, such as test rigs, remains until the jobs on them have stopped.
+		return refusals.New(refusals.PoolExists, "pool", p.Name, "contract", p.Contract, "stopping", s.UseOf(p).Used)
+	}
+	return refusals.New(refusals.PoolExists, "pool", p.Name, "contract", p.Contract)
+}
+
+// checkAndAssignSupply checks that the contracts can give what a pool asks of them, and gives next a stock if it needs
+// one. c is the first contract of next.
+func (s *State) checkAndAssignSupply(c *contracts.Contract, old, next *Pool) *fsmpb.Refusal {
+	switch {
+	case old != nil && contracts.VendorOf(old.Contract) != c.Vendor:
+		// Another vendor's products are different ones, even if their names are the same (rule V2).
+		return refusals.New(refusals.VendorDiffers, "pool", old.Name, "contract", c.Key())
+	case old != nil && (old.Stock != nil || s.changesValues(old, c)):
+		// Seats in use may have to move one by one, for example to get the new contract's custom values.
+		return s.checkAndAssignStock(old, next)
+	case s.NeedsStock(old, next):
+		return s.checkAndAssignStock(old, next)
+	case old != nil && old.Contract != next.Contract:
+		return cmp.Or(s.moveRefusal(c, old, next), s.poolQuotaRefusal(old, next))
+	case old == nil && c.HasEnded(s.Now):
+		return c.EndedRefusal()
+	}
+	return cmp.Or(s.promiseRefusal(c, old, next), s.poolQuotaRefusal(old, next))
+}
+
+// moveRefusal checks that another contract can take over a pool with all its seats in use, so that
+// nobody loses a seat (rule P1).
+func (s *State) moveRefusal(to *contracts.Contract, old, next *Pool) *fsmpb.Refusal {
+	if s.Meta.Rules == 0 {
+		// Under the original rules, a pool can't change its contract.
+		return refusals.New(refusals.PoolExists, "pool", old.Name, "contract", old.Contract)
+	}
+	if _, refusal := s.contracts().StartedContract(to.Key()); refusal != nil {
+		return refusal
+	}
+	from, _ := s.ContractTable.Get(old.Contract)
+	// Sort by name. The list is in order of first use, and that order differs after loading a
+	// snapshot.
+	byName := func(a, b *productUse) int { return strings.Compare(a.Product, b.Product) }
+	for _, counts := range slices.SortedFunc(slices.Values(s.UseOf(old).Products), byName) {
+		if counts.Used == 0 {
+			continue
+		}
+		if refusal := s.productMoveRefusal(to, from, counts); refusal != nil {
+			return refusal
+		}
+	}
+	// The pool has promised nothing of the new contract yet, so it is checked like a new pool.
+	return cmp.Or(s.promiseRefusal(to, nil, next), s.takeoverRefusal(to, from, old))
+}
+
+// productMoveRefusal checks that the new contract grants a product under the same license model as the old one, and
+// has room for the seats that the pool has in use.
+func (s *State) productMoveRefusal(to, from *contracts.Contract, counts *productUse) *fsmpb.Refusal {
+	line, granted := to.ProductLine(counts.Product)
+	oldModel := from.Doc.Products[counts.Product].Model
+	modelDiffers := oldModel != "" && oldModel != line.Model
+	if !granted || modelDiffers {
+		return refusals.New(refusals.ProductNotGranted, "contract", to.Key(), "product", counts.Product)
+	}
+	taken := s.ContractDraw(to.Key(), counts.Product).Used
+	limit := line.Quantity + line.Overdraft
+	if taken+counts.Used > limit {
+		return refusals.New(refusals.ContractExhausted, "contract", to.Key(),
+			"of", "product", "line", counts.Product, "product", counts.Product,
+			"asked", counts.Used, "free", contracts.Excess(limit, taken), "allocated", taken, "max", limit)
+	}
+	return nil
+}
+
+// takeoverRefusal checks that a contract would grant each request that has seats in a pool.
+func (t *Tables) takeoverRefusal(to, from *contracts.Contract, p *Pool) *fsmpb.Refusal {
+	if !t.Follows(rules.SeatsMoveAsRequests) {
+		return nil
+	}
+	inUse := func(product string) *fsmpb.Refusal {
+		used := t.UseOf(p).ofProduct(product).Used
+		return refusals.New(refusals.ContractInUse, "pool", p.Name, "contract", from.Key(), "line", product,
+			"used", used)
+	}
+	anyContract := func(*contracts.Contract) bool { return true }
+	lead := to         // the contract that will define what counts as one seat
+	const noUnits = "" // a pool without a stock has no products that cost units
+	for _, holder := range t.occupants(p, anyContract) {
+		granted := t.wouldGrant(to, lead, t.requestOf(holder))
+		if !granted || !holder.endsBy(to.EndsMs()) || !canTakeOver(to, from, holder.product, noUnits) {
+			return inUse(holder.product)
+		}
+	}
+	if l := t.borrowWithoutRoom(p, to); l != nil {
+		return inUse(l.Product)
+	}
+	return nil
+}
+
+// promiseRefusal checks that the contract covers the seats that a pool promises (rule P1). A
+// reduction always passes.
+func (s *State) promiseRefusal(c *contracts.Contract, old, next *Pool) *fsmpb.Refusal {
+	for _, product := range next.Products {
+		line, granted := c.ProductLine(product.Name)
+		isNewInPool := old == nil || old.Product(product.Name) == nil
+		if !granted && isNewInPool {
+			return refusals.New(refusals.ProductNotGranted, "contract", c.Key(), "product", product.Name)
+		}
+		had := old.PromiseIn(c.Key(), product.Name)
+		wants := next.PromiseIn(c.Key(), product.Name)
+		promised := s.ContractDraw(c.Key(), product.Name).promised
+		byOthers := promised - had
+		if wants > had && byOthers+wants > line.Quantity {
+			return refusals.New(refusals.ContractExhausted, "contract", c.Key(),
+				"of", "product", "line", product.Name, "product", product.Name, "asked", wants,
+				"free", contracts.Excess(line.Quantity, byOthers), "allocated", promised, "max", line.Quantity)
+		}
+	}
+	return nil
+}

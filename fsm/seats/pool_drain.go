@@ -1,0 +1,144 @@
+package seats
+
+import (
+	"math"
+
+	"github.com/licet/licet/fsm/base"
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/refusals"
+	"github.com/licet/licet/fsm/rules"
+	"github.com/licet/licet/fsm/store"
+)
+
+// A pool that has ended or is being deleted is drained: its leases and tickets (queued requests) are ended, a limited
+// number in each command. The parameter done collects the ids of those that have ended.
+
+// DeletePool removes a pool. It needs Force if the pool has leases or tickets. It ends up to
+// base.NamedAtOnce of them at once, and later Expire commands end the rest.
+func (s *State) DeletePool(cmd *fsmpb.DeletePool) (fsmpb.Result, *fsmpb.Refusal) {
+	p, refusal := s.pool(cmd.Pool)
+	if refusal != nil {
+		return nil, refusal
+	}
+	if refusal := s.poolDeletionRefusal(p, cmd.Force); refusal != nil {
+		return nil, refusal
+	}
+	next := store.Edit(p)
+	next.Deleting = true
+	s.ReplacePool(p, next)
+	done := new(fsmpb.Expired)
+	withdrawn := s.DrainPool(next, done, base.NamedAtOnce)
+	done.Leases = append(done.Leases, withdrawn...)
+	return &fsmpb.Outcome_Pool{Pool: &fsmpb.PoolChanged{
+		Pool: p.Proto(), Deleted: true, Leases: done.Leases, Tickets: append(done.Offers, done.Tickets...),
+		LeasesTotal: uint64(len(done.Leases)), TicketsTotal: uint64(len(done.Offers) + len(done.Tickets)),
+	}}, nil
+}
+
+// poolDeletionRefusal checks that the sender of the current command may delete a pool now.
+func (s *State) poolDeletionRefusal(p *Pool, force bool) *fsmpb.Refusal {
+	if p.GetFixed() && !s.contracts().SentByOperator() {
+		return refusals.New(refusals.PoolFixed, "pool", p.Name)
+	}
+	inUse := s.hasLeases(p) || s.HasTickets(p)
+	if inUse && !force {
+		return s.poolInUseRefusal(p)
+	}
+	// Even force can't end a borrow that may not be returned early.
+	const poolEndsMs = 0 // before the end of every borrow
+	return s.borrowsRefusal(p, poolEndsMs)
+}
+
+func (s *State) poolInUseRefusal(p *Pool) *fsmpb.Refusal {
+	total := s.UseOf(p)
+	used := total.InUse()
+	if used == 0 {
+		// No program has a seat. Report the standby seats, which nodes keep ready for a network partition.
+		used = total.Used
+	}
+	facts := []any{"pool", p.Name, "used", used, "offered", total.Offered, "waiting", total.Waiting}
+	if p.Monitoring != nil {
+		facts = append(facts, "server", p.Monitoring.Server)
+	}
+	return refusals.New(refusals.PoolInUse, facts...)
+}
+
+// DrainPool ends up to limit tickets and leases of an ended pool. It removes a Deleting pool once that is empty. A
+// lease whose program may still be running is only withdrawn, and keeps its seats for now. DrainPool returns the ids of
+// those leases (rules S4, V8).
+func (s *State) DrainPool(p *Pool, done *fsmpb.Expired, limit int) (withdrawn []uint64) {
+	ticketCount := s.drainPoolTickets(p, done, limit)
+	withdrawn = s.drainPoolLeases(p, done, limit-ticketCount)
+	if !s.needsDraining(p) {
+		s.EndingPools.Delete(p.Name)
+		if p.Deleting && !s.hasLeases(p) {
+			s.removeDrainedPool(p)
+		}
+	}
+	s.WakeContracts(p.Contracts()...)
+	s.dropOwnContract(p) // a pool of shared resources has its own contract, which is removed with the pool
+	return withdrawn
+}
+
+// drainPoolTickets takes up to limit tickets out of a pool's queue, and returns how many it took.
+func (s *State) drainPoolTickets(p *Pool, done *fsmpb.Expired, limit int) (count int) {
+	for _, ticket := range s.PoolTickets(p, limit) {
+		count++
+		ended := s.rejectTicket(p, ticket, CausePoolEnded)
+		switch {
+		case !ended:
+			// The ticket keeps waiting in other pools.
+		case ticket.Offered:
+			done.Offers = append(done.Offers, ticket.ID)
+		default:
+			done.Tickets = append(done.Tickets, ticket.ID)
+		}
+	}
+	return count
+}
+
+// drainPoolLeases ends or withdraws up to limit leases of a pool. It returns the ids of the withdrawn leases, apart
+// from standby seats, which no program holds.
+func (s *State) drainPoolLeases(p *Pool, done *fsmpb.Expired, limit int) (withdrawn []uint64) {
+	leases := s.PoolLeases(p, limit)
+	if !s.Follows(rules.PoolsDrainByAge) {
+		// Earlier rules end the same number of leases, but in the order of their users.
+		leases = s.leasesByUser(p)[:len(leases)]
+	}
+	for _, l := range leases {
+		if l.isDrained(p) {
+			continue
+		}
+		freed := s.recallLease(p, l, done)
+		if !freed && l.Standby() == nil {
+			withdrawn = append(withdrawn, l.ID)
+		}
+	}
+	return withdrawn
+}
+
+// removeDrainedPool removes an empty pool from all tables and indexes.
+func (s *State) removeDrainedPool(p *Pool) {
+	s.MarkContractsChanged(p.Contracts()...)
+	s.unindexPool(p)
+	s.markNeighbours(p)
+	s.retirePoolName(p)
+	s.PoolTable.Delete(&s.Checksum, p.Name)
+	s.PoolUses.Delete(p.ID)
+	s.PaceTable.Delete(&s.Checksum, p.ID)
+	s.SetSighting(p, nil)
+}
+
+// DrainFully ends all remaining leases and tickets of an ended pool before the pool is extended, so
+// that none of them becomes valid again (rule K2). It has no limit, but Expire has usually drained
+// most of the pool already.
+func (s *State) DrainFully(p *Pool, changed *fsmpb.PoolChanged) {
+	done := new(fsmpb.Expired)
+	withdrawn := s.DrainPool(p, done, math.MaxInt)
+	for _, id := range append(done.Leases, withdrawn...) {
+		reportID(&changed.Leases, &changed.LeasesTotal, id)
+	}
+	for _, id := range append(done.Offers, done.Tickets...) {
+		reportID(&changed.Tickets, &changed.TicketsTotal, id)
+	}
+}
