@@ -16,55 +16,42 @@ import (
 // scanBatch is the number of rows that one step of the scan reads from each table.
 const scanBatch = 1000
 
-// NoticeScan searches the state for subjects that need a notification. It reads the tables in batches and
-// then starts again, so writes pay nothing for it and a large state delays nobody. The zero value
-// is ready to use. It is not safe for concurrent use.
+// NoticeScan searches the state for subjects, such as contracts and pools, that need a notification. It reads the
+// tables in batches and then starts again, so writes pay nothing for it and a large state delays nobody.
+//
+// The scan changes nothing. It runs checks such as checkPoolExpiry, and lists a subject in a PostNotices command if a
+// check "has work": a notification to create, or the record of an obsolete one to delete.
+//
+// The zero value is ready to use. It is not safe for concurrent use.
 type NoticeScan struct {
 	// Each field is the key at which the last batch of a table ended.
 	contract, pool, shortage, sentKey string
-	serial, token                     uint64
+	instance, token                   uint64
 }
 
 // Next scans the next batch of rows at wall time nowMs. It returns a command with the subjects that
 // it found, or nil if there are none.
 func (scan *NoticeScan) Next(v *View, nowMs int64) *fsmpb.PostNotices {
-	// Advance the clock on a shallow copy of the tables. The copy shares the view's rows, so only read them.
-	t := v.tables
-	t.Now = t.Now.Tick(nowMs, 0)
+	t := v.tablesAtTime(nowMs)
 	found := new(fsmpb.PostNotices)
 	scan.contract = walkBatch(t.ContractTable, scan.contract, func(id string, _ *contracts.Contract) {
-		if t.checkContractExpiry(id).hasWork() ||
-			t.checkContractGrace(id, notices.GraceBegun).hasWork() ||
-			t.checkContractGrace(id, notices.ContractOver).hasWork() {
-			found.Contracts = append(found.Contracts, id)
-		}
+		t.collectContract(found, id)
 	})
 	var servers []string
 	scan.pool = walkBatch(t.PoolTable, scan.pool, func(name string, p *seats.Pool) {
 		if p.Monitoring != nil { // the pool monitors another license server
 			servers = append(servers, p.Monitoring.Server)
 		}
-		if t.checkPoolExpiry(name).hasWork() ||
-			t.checkPoolUsage(name).hasWork() ||
-			t.checkPoolShrinking(name).hasWork() {
-			found.Pools = append(found.Pools, name)
-		}
-		if p.MailOffers {
-			t.findOffers(found, p)
-		}
+		t.collectPool(found, name, p)
 	})
 	scan.shortage = walkBatch(t.ShortageTable, scan.shortage, func(_ string, s *seats.ProductShortage) {
-		t.findShortage(found, s)
+		t.collectShortage(found, s)
 	})
 	for _, server := range lists.SortedSet(servers) {
 		t.findServer(found, server)
 	}
-	scan.serial = walkBatch(t.InstanceTable, scan.serial, func(serial uint64, i *accounts.Instance) {
-		for _, area := range i.Allocation {
-			if t.checkAreaUsage(serial, area.Name).hasWork() || t.checkAreaExcess(serial, area.Name).hasWork() {
-				found.Areas = append(found.Areas, &fsmpb.AreaSubject{Serial: serial, Area: area.Name})
-			}
-		}
+	scan.instance = walkBatch(t.InstanceTable, scan.instance, func(serial uint64, i *accounts.Instance) {
+		t.collectAreas(found, serial, i)
 	})
 	scan.token = walkBatch(t.TokenTable, scan.token, func(id uint64, _ *tokens.Token) {
 		if t.checkTokenExpiry(id).hasWork() {
@@ -72,7 +59,7 @@ func (scan *NoticeScan) Next(v *View, nowMs int64) *fsmpb.PostNotices {
 		}
 	})
 	scan.sentKey = walkBatch(t.sentNotices, scan.sentKey, func(_ string, sent *sentNotice) {
-		t.findDeletedSubject(found, sent)
+		t.collectDeletedSubject(found, sent)
 	})
 	// Unnotified has the license requests whose answer still needs a notification.
 	t.Unnotified.Scan(func(id uint64, _ struct{}) bool {
@@ -82,26 +69,70 @@ func (scan *NoticeScan) Next(v *View, nowMs int64) *fsmpb.PostNotices {
 	return limitSubjects(found)
 }
 
-// findShortage collects the pool of a shortage that needs a notification, or is over.
-func (t *tables) findShortage(found *fsmpb.PostNotices, shortage *seats.ProductShortage) {
-	if t.PoolDefinition(shortage.Pool) == nil || shortage.IsDue(t.Now.WallMs) || shortage.IsOver(t.Now.WallMs) {
+// tablesAtTime returns a shallow copy of the view's tables, with the clock advanced to wall time nowMs. The copy shares
+// the view's rows, so only read them.
+func (v *View) tablesAtTime(nowMs int64) tables {
+	const pauseMs = 0
+	t := v.tables
+	t.Now = t.Now.Tick(nowMs, pauseMs)
+	return t
+}
+
+// collectContract adds a contract to found if the check of its expiry, its grace period or its end has work.
+func (t *tables) collectContract(found *fsmpb.PostNotices, id string) {
+	if t.checkContractExpiry(id).hasWork() ||
+		t.checkContractGrace(id, notices.GraceBegun).hasWork() ||
+		t.checkContractGrace(id, notices.ContractOver).hasWork() {
+		found.Contracts = append(found.Contracts, id)
+	}
+}
+
+// collectPool adds a pool to found if one of its checks has work, and does the same for its tickets.
+func (t *tables) collectPool(found *fsmpb.PostNotices, name string, p *seats.Pool) {
+	if t.checkPoolExpiry(name).hasWork() ||
+		t.checkPoolUsage(name).hasWork() ||
+		t.checkPoolShrinking(name).hasWork() {
+		found.Pools = append(found.Pools, name)
+	}
+	if p.MailOffers {
+		t.collectOffers(found, p)
+	}
+}
+
+// collectAreas adds to found each area (class of named users) of an instance for which a check has work.
+func (t *tables) collectAreas(found *fsmpb.PostNotices, serial uint64, i *accounts.Instance) {
+	for _, area := range i.Allocation {
+		if t.checkAreaUsage(serial, area.Name).hasWork() || t.checkAreaExcess(serial, area.Name).hasWork() {
+			found.Areas = append(found.Areas, &fsmpb.AreaSubject{Serial: serial, Area: area.Name})
+		}
+	}
+}
+
+// collectShortage adds a pool to found if its shortage of seats needs a notification, or if the shortage's record
+// is obsolete because the shortage is over or the pool was deleted.
+func (t *tables) collectShortage(found *fsmpb.PostNotices, shortage *seats.ProductShortage) {
+	poolDeleted := t.PoolDefinition(shortage.Pool) == nil
+	if poolDeleted || shortage.IsDue(t.Now.WallMs) || shortage.IsOver(t.Now.WallMs) {
 		lists.AddOnce(&found.Pools, shortage.Pool)
 	}
 }
 
-// findOffers collects a pool's tickets whose offers still need a notification.
-func (t *tables) findOffers(found *fsmpb.PostNotices, p *seats.Pool) {
+// collectOffers adds to found the tickets (queued requests) of a pool whose offers of seats need a notification.
+func (t *tables) collectOffers(found *fsmpb.PostNotices, p *seats.Pool) {
 	t.TicketsByPool.Keys.Ascend(seats.PoolKey{Pool: p.ID}, func(k seats.PoolKey) bool {
-		if k.Pool == p.ID && t.checkOffer(k.ID).hasWork() {
+		if k.Pool != p.ID {
+			return false
+		}
+		if t.checkOffer(k.ID).hasWork() {
 			found.Tickets = append(found.Tickets, k.ID)
 		}
-		return k.Pool == p.ID && len(found.Tickets) < scanBatch
+		return len(found.Tickets) < scanBatch
 	})
 }
 
-// findDeletedSubject collects the subject of a sent notification if that subject no longer exists, so that its
+// collectDeletedSubject adds to found the subject of a sent notification if that subject no longer exists, so that its
 // record gets deleted.
-func (t *tables) findDeletedSubject(found *fsmpb.PostNotices, sent *sentNotice) {
+func (t *tables) collectDeletedSubject(found *fsmpb.PostNotices, sent *sentNotice) {
 	// Depending on the kind, sent.Serial is the id of a token, a ticket or an instance.
 	switch sent.Kind {
 	case notices.PoolExpires, notices.PoolFilling, notices.PoolShrinks:
@@ -183,7 +214,6 @@ func (v *View) NotifiedNodes(kind notices.NoticeKind) (list []string) {
 // CertificateNeedsNotice reports whether there is a reminder to send or to clear at wall time nowMs, for a node whose
 // certificate expires at endMs.
 func (v *View) CertificateNeedsNotice(node string, endMs, nowMs int64) bool {
-	t := v.tables
-	t.Now = t.Now.Tick(nowMs, 0)
+	t := v.tablesAtTime(nowMs)
 	return t.checkCertificateExpiry(node, endMs).hasWork()
 }

@@ -49,32 +49,43 @@ func (t *tables) rebuild(yield func() error) (*State, error) {
 	s.LastIndex, s.LastTerm = t.LastIndex, t.LastTerm
 	s.Now = t.Now
 	s.Counters = t.Counters
-	var encoder store.Encoder
-	err := s.reload(t.Meta, &encoder)
-	for _, table := range t.stored() {
-		table.Scan(func(r store.Row) bool {
-			if err == nil && yield != nil {
-				err = yield()
-			}
-			if err == nil {
-				err = s.reload(r, &encoder)
-			}
-			return err == nil
-		})
-	}
-	if err == nil {
-		digest := t.Digest()
-		err = s.finishLoading(digest[:])
-	}
-	if err != nil {
+	if err := s.reloadAllRows(t, yield); err != nil {
 		return nil, fmt.Errorf("rebuild the state from its rows: %w", err)
 	}
 	return s, nil
 }
 
-// reload loads a row of another state. Leases and audit rows can run into millions, so both states
-// share them. A contract's signatures need no second check. All other rows are encoded and
-// decoded, as in a snapshot.
+// reloadAllRows loads all rows of another state into s, and checks that both then have the same digest.
+func (s *State) reloadAllRows(from *tables, yield func() error) error {
+	var encoder store.Encoder
+	if err := s.reload(from.Meta, &encoder); err != nil {
+		return err
+	}
+	yieldAndReload := func(r store.Row) error {
+		if yield != nil {
+			if err := yield(); err != nil {
+				return err
+			}
+		}
+		return s.reload(r, &encoder)
+	}
+	var err error
+	for _, table := range from.stored() {
+		table.Scan(func(r store.Row) bool {
+			err = yieldAndReload(r)
+			return err == nil
+		})
+		if err != nil {
+			return err
+		}
+	}
+	digest := from.Digest()
+	return s.finishLoading(digest[:])
+}
+
+// reload loads a row of another state, normally by encoding and decoding it as a snapshot would. There are two
+// shortcuts. Leases and audit rows can run into millions, so both states share them. A contract is copied, so that its
+// signatures needn't be verified again.
 func (s *State) reload(r store.Row, encoder *store.Encoder) error {
 	switch row := r.(type) {
 	case *trail.Write:
@@ -113,9 +124,9 @@ func (s *State) recountAll(o *fsmpb.Outcome) {
 	s.seats().RematchGroups(s.PoolTable.Rows.Values(), new(fsmpb.PoolChanged))
 }
 
-// WouldMiscount reports whether a command would leave wrong counts under the cluster's revision of the rules. Older
-// revisions don't recount the seats in use when the limits of a pool with a Stock change. A Stock tracks the seats that
-// the pool's contracts supply.
+// WouldMiscount reports whether a command would trigger a bug of the rules before rules.StockRecountsLimits, so that
+// the leader can adopt newer rules first. The bug affects a pool that has a Stock, such as one with several contracts:
+// if its limits for users and groups change, the seats in use are not counted against the new limits.
 func (v *View) WouldMiscount(c *fsmpb.Command) bool {
 	if v.Follows(rules.StockRecountsLimits) || trail.CommandName(c) != "put_pool" {
 		return false
@@ -132,7 +143,7 @@ func (v *View) WouldMiscount(c *fsmpb.Command) bool {
 	if !exists || v.UseOf(old).Used == 0 {
 		return false
 	}
-	v.ResolveTrust(spec, old)
+	v.ResolveTrust(spec, old) // fills in the default of spec.TrustCallerGroups, as the command would
 	next := &seats.Pool{Pool: spec}
 	hasStock := old.Stock != nil || v.NeedsStock(old, next)
 	return hasStock && !seats.CountsAlike(old, next)

@@ -22,6 +22,8 @@ import (
 
 // This file restores a backup into a running cluster. The backup arrives in parts, which are staged, and is then loaded
 // as a State. In TakeOverFrom and its steps, s is that state, and present is the state that it is about to replace.
+//
+// Follows reports whether a state has adopted a change of the rules. Until it has, the older behaviour applies.
 
 // maxIDsPerMs is an upper bound on how many ids of one kind, such as lease ids, a cluster can issue in a millisecond.
 const maxIDsPerMs = 1000
@@ -78,6 +80,8 @@ func (s *State) stepRestoration(c *fsmpb.Command, body *fsmpb.Body) *fsmpb.Outco
 // completeRestoration builds a state from the staged parts and replaces the current state with it.
 func (s *State) completeRestoration(c *fsmpb.Command, cmd *fsmpb.CompleteRestoration) *fsmpb.Outcome {
 	backup := RestoredBackup{Cluster: cmd.Cluster, Index: cmd.Index, Digest: cmd.Digest, SHA256: cmd.BackupSha256}
+	// A retry gets the outcome of the first attempt. The audit trail has recorded that attempt with a description of
+	// the backup in place of the command's body, so look it up in that form.
 	asRecorded := &fsmpb.Command{RequestId: c.RequestId, Body: backup.auditBody()}
 	earlierOutcome, _ := s.trail().RecordedOutcome(asRecorded, trail.RequestKey(c.Actor, c.RequestId))
 	switch {
@@ -92,7 +96,8 @@ func (s *State) completeRestoration(c *fsmpb.Command, cmd *fsmpb.CompleteRestora
 	}
 	restored, refusal, err := s.loadStaged(cmd)
 	if restored == nil {
-		s.unreadable = err // not nil if only a newer build can read the backup
+		// Either there is a refusal, or err says that only a newer build can read the backup.
+		s.unreadable = err
 		return s.base().RefusedOutcome(refusal)
 	}
 	err = restored.TakeOverFrom(&View{tables: s.tables}, Restoration{
@@ -158,7 +163,8 @@ func (s *State) TakeOverFrom(present *View, r Restoration) error {
 	s.notices().GiveUpOldDeliveries()
 	s.dropRestoration() // the backup may itself contain staged parts
 
-	// backupRow is the last row of this cluster's audit trail that the backup includes. Another cluster's has none.
+	// backupRow is the last row of this cluster's audit trail that the backup includes. Read it before continueTrail
+	// overwrites the counter.
 	backupRow := s.Counters.LastWrite
 	if otherCluster {
 		backupRow = 0
@@ -166,18 +172,8 @@ func (s *State) TakeOverFrom(present *View, r Restoration) error {
 	s.continueTrail(present)
 	s.followContracts() // resizes the pools that take their size from their contracts
 
-	// Apply again what has happened since the backup and must not be undone.
-	s.seats().NoteForgotten(lastBackupLease, wallMs)
-	if !otherCluster {
-		s.seats().CatchUpWith(&present.Tables)
-	}
-	s.seats().KeepDenialsOf(&present.Tables)
-	sameHistory := !otherCluster && present.Counters.LastWrite >= backupRow
-	s.keepBlocks(present, sameHistory)
-	s.forgetAgain(present, backupRow) // repeats the erasures of people's names
-	s.enforceBlocks()
-	s.accounts().KeepKeyRevisions(present.Instances("", 0, present.InstanceTable.Len()))
-
+	s.seats().NoteForgotten(lastBackupLease, wallMs) // records which lease ids the restore has lost
+	s.repeatIrreversibleChanges(present, otherCluster, backupRow)
 	s.accounts().ScheduleReviews()
 	if setback != nil {
 		s.base().RecordClockSetback(setback)
@@ -186,17 +182,33 @@ func (s *State) TakeOverFrom(present *View, r Restoration) error {
 	return nil
 }
 
+// repeatIrreversibleChanges applies to the backup what has happened since and must not be undone: the ends of leases,
+// denials, blocks of people, erasures of their names, and replacements of license keys.
+func (s *State) repeatIrreversibleChanges(present *View, otherCluster bool, backupRow uint64) {
+	if !otherCluster {
+		s.seats().CatchUpWith(&present.Tables) // ends the leases that have ended since, and adds the later borrows
+	}
+	s.seats().KeepDenialsOf(&present.Tables)
+	presentContinuesBackup := !otherCluster && present.Counters.LastWrite >= backupRow
+	s.keepBlocks(present, presentContinuesBackup)
+	s.forgetAgain(present, backupRow) // repeats the erasures
+	s.enforceBlocks()
+	allInstances := present.Instances("", 0, present.InstanceTable.Len())
+	s.accounts().KeepKeyRevisions(allInstances)
+}
+
 // continueClock moves the backup's wall clock to the present time. If it has to set the clock back for that, it returns
 // the setback for the caller to record.
 func (s *State) continueClock(present *View, nowMs int64) *fsmpb.ClockSetback {
 	now := max(present.Now.WallMs, nowMs)
 	var setback *fsmpb.ClockSetback
-	// Older versions don't set a backup's clock back. Once the cluster's clock has been set back, none of them can be a
-	// member, so all members decide alike.
+	// All members must decide alike, and older versions of licet never set a backup's clock back. So do it only if none
+	// of them can be a member: either state has adopted the newer rule, or the cluster's clock was set back before.
 	maySetBack := s.Follows(rules.BackupsKeepTheClock) ||
 		present.Follows(rules.BackupsKeepTheClock) ||
 		len(present.Meta.ClockSetbacks) > 0
-	if maySetBack && s.Now.WallMs-now >= base.ClockTolerance.Milliseconds() {
+	backupIsAhead := s.Now.WallMs-now >= base.ClockTolerance.Milliseconds()
+	if maySetBack && backupIsAhead {
 		_, setback = s.setClockBack(now)
 	}
 	wallMs := max(s.Now.WallMs, now)
@@ -218,7 +230,7 @@ func (s *State) keepTokensAndCustomers(present *View, otherCluster bool) {
 // of leases, the observations of monitored servers, and the positions in those servers' logs.
 func (s *State) dropOutsideKnowledge() {
 	s.seats().DropAllHomeNodes()
-	s.seats().ExpireSightings(math.MaxInt64)
+	s.seats().ExpireSightings(math.MaxInt64) // all observations, however recent
 	s.seats().ClearLogCursors()
 }
 
@@ -226,13 +238,14 @@ func (s *State) dropOutsideKnowledge() {
 func (s *State) recordRestoration(r Restoration) {
 	s.LastIndex, s.LastTerm = r.Index, r.Term
 	s.Position = 0
-	s.RecountIndex = r.Index
+	s.RecountIndex = r.Index // loading the backup has rebuilt all counts and indexes
 	outcome := &fsmpb.Outcome{Index: s.LastIndex, Term: s.LastTerm}
 	const idNotReused = false
 	s.trail().RecordWrite(trail.RequestKey(r.Actor, r.RequestID), r.Actor, r.Backup.auditBody(), outcome, idNotReused)
 }
 
-// mergeIdentity gives the restored state the present cluster's id and keys.
+// mergeIdentity gives the restored state the present cluster's id, and merges the keys, vendors and contracts of both.
+// The metadata starts as a copy of the present one, and takes the settings and a few other fields from the backup.
 func (s *State) mergeIdentity(present *View, signing ed25519.PublicKey) error {
 	meta := store.Edit(present.Meta)
 	meta.Settings = s.Meta.Settings
@@ -245,7 +258,7 @@ func (s *State) mergeIdentity(present *View, signing ed25519.PublicKey) error {
 	}
 	meta.Rules = max(meta.Rules, s.Meta.Rules)
 	if rules.MetersHaveDetails.In(meta.Rules) {
-		// The backup's meters stay, so the signed usage report begins when they did.
+		// The usage statistics of both states are kept, so metering began at the earlier of their two times.
 		meta.MeteredMs = s.seats().EarlierTime(meta.MeteredMs, s.Meta.MeteredMs)
 		meta.DetailedMs = s.seats().EarlierTime(meta.DetailedMs, s.Meta.DetailedMs)
 	}
@@ -267,9 +280,9 @@ func (s *State) mergeIdentity(present *View, signing ed25519.PublicKey) error {
 // the present state. If a contract's signing key is unknown, or revoked in the present state, the present state must
 // have a replacement for the contract. Otherwise a backup could bypass a revocation (rule C2).
 func (s *State) mergeContracts(present *View) error {
-	for _, old := range slices.Clone(s.ContractTable.Rows.Values()) {
-		old = s.keepVerifiedPending(old)
-		if err := s.mergeContract(old, present); err != nil {
+	for _, fromBackup := range slices.Clone(s.ContractTable.Rows.Values()) {
+		fromBackup = s.keepVerifiedPending(fromBackup)
+		if err := s.mergeContract(fromBackup, present); err != nil {
 			return err
 		}
 	}
@@ -283,54 +296,55 @@ func (s *State) keepVerifiedPending(c *contracts.Contract) *contracts.Contract {
 	})
 }
 
-// mergeContract does the work of mergeContracts for old, which is one contract of the backup.
-func (s *State) mergeContract(old *contracts.Contract, present *View) error {
-	if old.Own != nil { // a contract for shared resources has no signature
+// mergeContract does the work of mergeContracts for one contract of the backup.
+func (s *State) mergeContract(fromBackup *contracts.Contract, present *View) error {
+	if fromBackup.Own != nil { // a contract for shared resources has no signature
 		return nil
 	}
-	signatureErr := s.verifyAgain(old)
-	current, inPresent := present.ContractOrShelved(old.Key()) // a removed vendor's contracts are shelved
-	if signatureErr == nil && !s.SignerRevoked(old) {
-		if inPresent && s.supersedes(current, old) {
+	signatureErr := s.verifyAgain(fromBackup)
+	fromPresent, inPresent := present.ContractOrShelved(fromBackup.Key()) // a removed vendor's contracts are shelved
+	if signatureErr == nil && !s.SignerRevoked(fromBackup) {
+		if inPresent && s.supersedes(fromPresent, fromBackup) {
 			// Keep the later revision, so that a backup can't bring back grants that the vendor has
 			// reduced.
-			s.keepContract(old, current)
+			s.keepContract(fromBackup, fromPresent)
 		}
 		return nil
 	}
 	// The signature is invalid, or its key was revoked.
-	hasReplacement := inPresent && current.Doc.Revision >= old.Doc.Revision
+	hasReplacement := inPresent && fromPresent.Doc.Revision >= fromBackup.Doc.Revision
 	if hasReplacement {
-		if current.Document != old.Document {
-			s.keepContract(old, current)
+		if fromPresent.Document != fromBackup.Document {
+			s.keepContract(fromBackup, fromPresent)
 		}
 		return nil
 	}
 	if signatureErr != nil {
-		return fmt.Errorf("contract %s is not signed by a vendor of this cluster: %w", old.Key(), signatureErr)
+		return fmt.Errorf("contract %s is not signed by a vendor of this cluster: %w", fromBackup.Key(), signatureErr)
 	}
-	if s.Follows(rules.BackupsBringRevokedContracts) && !present.SignerRevoked(old) {
+	if s.Follows(rules.BackupsBringRevokedContracts) && !present.SignerRevoked(fromBackup) {
 		// Accept the contract. Only the backup has revoked the key, so the contract stayed in force there after the
 		// revocation. Otherwise one vendor's lost key would prevent restoring all other vendors into a new cluster.
 		return nil
 	}
 	return fmt.Errorf("contract %s is signed by vendor key %s, which was revoked: "+
-		"ask the vendor to sign it with an active key, and apply that contract first", old.Key(), old.Signer)
+		"ask the vendor to sign it with an active key, and apply that contract first",
+		fromBackup.Key(), fromBackup.Signer)
 }
 
-// supersedes reports whether c has a revision that old lacks, and is signed by a key in force.
-func (s *State) supersedes(c, old *contracts.Contract) bool {
+// supersedes reports whether fromPresent has a revision that fromBackup lacks, and is signed by a key in force.
+func (s *State) supersedes(fromPresent, fromBackup *contracts.Contract) bool {
 	// The higher top revision wins. If both have the same, the contract that has skipped fewer revisions wins.
 	order := cmp.Or(
-		cmp.Compare(s.TopRevision(c), s.TopRevision(old)),
-		cmp.Compare(old.MissingRevisions(), c.MissingRevisions()))
-	return order > 0 && !s.SignerRevoked(c)
+		cmp.Compare(s.TopRevision(fromPresent), s.TopRevision(fromBackup)),
+		cmp.Compare(fromBackup.MissingRevisions(), fromPresent.MissingRevisions()))
+	return order > 0 && !s.SignerRevoked(fromPresent)
 }
 
 // keepContract puts a contract of the present state in place of the backup's, which may be nil.
-func (s *State) keepContract(old, current *contracts.Contract) {
-	s.replaceContract(old, store.Edit(current))
-	s.contracts().SetBacklog(current.Key(), current.Backlog)
+func (s *State) keepContract(fromBackup, fromPresent *contracts.Contract) {
+	s.replaceContract(fromBackup, store.Edit(fromPresent))
+	s.contracts().SetBacklog(fromPresent.Key(), fromPresent.Backlog)
 }
 
 // keepLaterContracts keeps the contracts that the backup lacks. Otherwise a restore would lose purchases, and let
@@ -360,14 +374,14 @@ func (s *State) continueTrail(present *View) {
 	for _, w := range s.WriteTable.Rows.Values() {
 		s.trail().DropWrite(w)
 	}
-	counters := present.Counters
-	otherCounters := counters.IDCounters()
+	presentCounters := present.Counters
+	otherCounters := presentCounters.IDCounters() // in the same order as those of s
 	for i, n := range s.Counters.IDCounters() {
 		*n = max(*n, *otherCounters[i])
 	}
-	s.Counters.LastWrite = counters.LastWrite
-	s.Counters.Chain = counters.Chain
-	s.Counters.ChainBase = counters.Chain
+	s.Counters.LastWrite = presentCounters.LastWrite
+	s.Counters.Chain = presentCounters.Chain
+	s.Counters.ChainBase = presentCounters.Chain
 }
 
 // PrepareRecovery prepares the state of a node that continues without the other nodes. It skips the ids
@@ -375,9 +389,9 @@ func (s *State) continueTrail(present *View) {
 func (s *State) PrepareRecovery(nowMs int64) {
 	lastLease := s.Counters.LastLease
 	s.skipIDs(nowMs - s.Now.WallMs)
-	s.seats().NoteForgotten(lastLease, nowMs)
+	s.seats().NoteForgotten(lastLease, nowMs) // records which lease ids may have been lost
 	if s.Follows(rules.HoldersLearnOfRestores) {
-		// The lost nodes will never confirm that a lease has ended (rule S5).
+		// A lease's home node has to confirm that the lease has ended, and the lost nodes never will (rule S5).
 		s.seats().DropAllHomeNodes()
 	}
 }

@@ -54,23 +54,27 @@ func (s *State) stageRestoration(cmd *fsmpb.StageRestoration) *fsmpb.Refusal {
 	if cmd.Part == 1 {
 		s.dropRestoration()
 	}
-	if refusal := s.missingPart(cmd.Part-1, cmd.Part); refusal != nil {
+	earlierParts := cmd.Part - 1
+	if refusal := s.requireStagedParts(earlierParts, cmd.Part); refusal != nil {
 		return refusal
 	}
 	s.setRestorationPart(&fsmpb.RestorationPartRecord{Part: cmd.Part, StagedMs: s.Now.WallMs, Data: cmd.Data})
 	return nil
 }
 
-// missingPart returns a refusal unless exactly the needed number of parts is staged. total is for its message.
-func (s *State) missingPart(needed, total uint32) *fsmpb.Refusal {
+// requireStagedParts returns a refusal unless exactly the needed number of parts is staged. The refusal names the first
+// part that is missing or surplus. total is only reported in the refusal, as the number of parts.
+func (s *State) requireStagedParts(needed, total uint32) *fsmpb.Refusal {
 	staged := uint32(s.restoration.Len()) //nolint:gosec // G115: it is at most maxRestorationParts
 	if staged == needed {
 		return nil
 	}
-	missing := uint64(min(staged, needed) + 1)
-	return refusals.New(refusals.StagingIncomplete, "staging", "restoration", "part", missing, "parts", uint64(total))
+	firstWrong := uint64(min(staged, needed) + 1)
+	return refusals.New(refusals.StagingIncomplete,
+		"staging", "restoration", "part", firstWrong, "parts", uint64(total))
 }
 
+// dropRestoration deletes all staged parts.
 func (s *State) dropRestoration() {
 	store.DeleteRows(&s.Checksum, s.restoration, func(*restorationPart) bool { return true })
 }
@@ -92,13 +96,13 @@ func (t *tables) restorationDue() (ms int64, ok bool) {
 	return last.StagedMs + restorationTTL*1000, true
 }
 
-// loadStaged assembles the parts and loads them as a state. An error wraps store.ErrSnapshotVersion
-// and means that a newer build may be able to read them.
+// loadStaged assembles the parts and loads them as a state. Exactly one result is not nil: the state, a refusal if the
+// parts are incomplete or damaged, or an error that wraps store.ErrSnapshotVersion if they need a newer build.
 func (s *State) loadStaged(cmd *fsmpb.CompleteRestoration) (*State, *fsmpb.Refusal, error) {
 	if cmd.Parts == 0 {
 		return nil, refusals.BadInput(errors.New("parts: at least one is needed")), nil
 	}
-	if refusal := s.missingPart(cmd.Parts, cmd.Parts); refusal != nil {
+	if refusal := s.requireStagedParts(cmd.Parts, cmd.Parts); refusal != nil {
 		return nil, refusal, nil
 	}
 	sum := sha256.New()
@@ -130,7 +134,7 @@ func (s *State) SplitForRestore(stage func(*fsmpb.StageRestoration) error) (*fsm
 	for _, w := range s.WriteTable.Rows.Values() {
 		s.trail().DropWrite(w)
 	}
-	s.dropRestoration()
+	s.dropRestoration() // the backup may itself contain staged parts
 	var compressed bytes.Buffer
 	deflate, _ := flate.NewWriter(&compressed, flate.BestSpeed) // It only refuses an unknown level.
 	if err := errors.Join(s.View().Snapshot(deflate), deflate.Close()); err != nil {

@@ -75,7 +75,8 @@ func (t *tables) recordCount() uint64 {
 	rows := lists.Sum(t.stored(), func(table store.Stored) uint64 {
 		return uint64(table.Len()) //nolint:gosec // G115: a count is not negative
 	})
-	return 2 + rows
+	const metaAndCounters = 2
+	return metaAndCounters + rows
 }
 
 // writeFrame writes one frame, and reports whether the writer is still without an error.
@@ -101,18 +102,18 @@ func Restore(r io.Reader) (*State, error) {
 	}
 	s := New()
 	s.LastIndex, s.LastTerm = header.Index, header.Term
-	s.RecountIndex = header.Index
+	s.RecountIndex = header.Index // loading rebuilds all counts and indexes
 	s.Now = base.Clock{WallMs: header.WallMs, PauseMs: header.PauseMs}
 	for n := range header.Records {
 		if err := s.loadNextRecord(&in); err != nil {
 			return nil, fmt.Errorf("record %d of %d: %w", n+1, header.Records, err)
 		}
 	}
-	s.Checksum.Loading = nil
+	s.Checksum.Loading = nil // was set by loadNextRecord
 	if _, err := in.r.ReadByte(); err != io.EOF {
 		return nil, fmt.Errorf("%w: it has extra data after its %d records", store.ErrSnapshotDamaged, header.Records)
 	}
-	// A duplicate overwrites its twin, which leaves fewer rows than records.
+	// A second record with the same key overwrites the first, which leaves fewer rows than records.
 	if header.Records > s.recordCount() {
 		return nil, fmt.Errorf("%w: a record appears twice among its %d", store.ErrSnapshotDamaged, header.Records)
 	}
@@ -128,7 +129,8 @@ func (s *State) loadNextRecord(in *frameReader) error {
 	if err := in.readFrame(record, recordShape()); err != nil {
 		return err
 	}
-	// The state's checksum can hash these bytes instead of encoding the row again.
+	// Storing a row adds the hash of its encoding to the state's checksum. Supply the bytes that were just read, so
+	// that the row needn't be encoded again.
 	s.Checksum.Loading = in.payload
 	return s.load(record)
 }
@@ -152,7 +154,9 @@ func (s *State) finishLoading(want []byte) error {
 	return nil
 }
 
-// load adds one snapshot record to the state. The rows that it refers to must already be loaded.
+// load adds one snapshot record to the state. The rows that it refers to must already be loaded. Some kinds of
+// record keep an older name than their rows: Project for a holding, Responsible for a contact, and Told for a sent
+// notification.
 //
 //nolint:cyclop,funlen // One line for each kind is the whole list of what a snapshot holds.
 func (s *State) load(r *fsmpb.Record) error {
@@ -256,7 +260,8 @@ type frameReader struct {
 
 // readMagic reads and checks the magic bytes and the version.
 func (f *frameReader) readMagic() error {
-	head := make([]byte, len(snapshotMagic)+4)
+	const versionBytes = 4
+	head := make([]byte, len(snapshotMagic)+versionBytes)
 	if _, err := io.ReadFull(f.r, head); err != nil {
 		return readError(err)
 	}
@@ -270,8 +275,28 @@ func (f *frameReader) readMagic() error {
 	return nil
 }
 
-// readFrame reads and checks the next frame, and decodes it into a message. s describes that message's wire format.
-func (f *frameReader) readFrame(into fastMessage, s *shape) error {
+// readFrame reads the next frame, and decodes it into a message. wireFormat describes the fields of that message.
+func (f *frameReader) readFrame(into fastMessage, wireFormat *shape) error {
+	if err := f.readPayload(); err != nil {
+		return err
+	}
+	// Decoding allocates memory for each nested message, so limit their number. Short frames needn't be counted.
+	couldHoldTooMany := len(f.payload) > minMessageBytes*maxMessages
+	if couldHoldTooMany && wireFormat.countMessages(f.payload, maxNesting) > maxMessages {
+		return fmt.Errorf("%w: a frame holds more than %d messages", store.ErrSnapshotDamaged, maxMessages)
+	}
+	err := decodeKnown(f.payload, into, wireFormat)
+	switch {
+	case errors.Is(err, store.ErrUnknown): // the frame has something that only a newer build knows
+		return fmt.Errorf("%w (%w)", store.ErrSnapshotVersion, err)
+	case err != nil:
+		return store.Damaged(err)
+	}
+	return nil
+}
+
+// readPayload reads the next frame into f.payload, and verifies its length and checksum.
+func (f *frameReader) readPayload() error {
 	var head [8]byte
 	if _, err := io.ReadFull(f.r, head[:]); err != nil {
 		return readError(err)
@@ -284,24 +309,12 @@ func (f *frameReader) readFrame(into fastMessage, s *shape) error {
 	if uint32(cap(f.scratch)) < size { //nolint:gosec // G115: it is at most maxFrame
 		f.scratch = make([]byte, size)
 	}
-	payload := f.scratch[:size]
-	f.payload = payload
-	if _, err := io.ReadFull(f.r, payload); err != nil {
+	f.payload = f.scratch[:size]
+	if _, err := io.ReadFull(f.r, f.payload); err != nil {
 		return readError(err)
 	}
-	if crc32.Checksum(payload, castagnoli) != wantSum {
+	if crc32.Checksum(f.payload, castagnoli) != wantSum {
 		return fmt.Errorf("%w: a checksum does not match", store.ErrSnapshotDamaged)
-	}
-	// Limit the nested messages that decoding would allocate. A short frame has no room for too many, so only long
-	// frames need counting.
-	if size > minMessageBytes*maxMessages && s.countMessages(payload, maxNesting) > maxMessages {
-		return fmt.Errorf("%w: a frame holds more than %d messages", store.ErrSnapshotDamaged, maxMessages)
-	}
-	if err := decodeKnown(payload, into, s); err != nil {
-		if errors.Is(err, store.ErrUnknown) {
-			return fmt.Errorf("%w (%w)", store.ErrSnapshotVersion, err)
-		}
-		return store.Damaged(err)
 	}
 	return nil
 }

@@ -5,12 +5,14 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// tables holds all data of a state. The tables of package seats embed those of all other subjects.
+// tables holds all data of a state. seats.Tables embeds the tables of the other packages, such as contracts and
+// accounts. Primary tables hold the rows that snapshots store. Indexes and counts are derived from those rows.
 type tables struct {
 	seats.Tables
 
+	// sentNotices records which notifications have been created, so that none is repeated.
 	sentNotices store.Table[string, *sentNotice]
-	// restoration holds the staged parts of a backup.
+	// restoration holds the parts of a backup that have been uploaded for a restore.
 	restoration store.Table[uint32, *restorationPart]
 }
 

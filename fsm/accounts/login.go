@@ -12,6 +12,10 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// This file decides who may log in to an instance: an installation of an application, identified by a serial number.
+// Each named user has an account, which needs a license of its area (a class of users). An account that has lost its
+// license after a long time without a login is dormant.
+
 // clockAdvancedTo returns a copy of the state's clock, advanced to wall time nowMs.
 func (t *Tables) clockAdvancedTo(nowMs int64) base.Clock {
 	const pauseMs = 0
@@ -59,11 +63,10 @@ func (t *Tables) LoginDenial(serial uint64, a *Account, nowMs int64) signed.Deni
 	case a.Active():
 		return ""
 	case a.Dormant() && t.hasFreeLicenseFor(a):
-		// A dormant account has lost its license after a long time without a login. It gets the license back when
-		// NoteLogin is applied, and may log in only after that.
+		// This denial lasts only until a NoteLogin command gives the account the free license.
 		return signed.DeniedDormant
 	case a.Blocked == BlockedByLimit, a.Dormant():
-		return signed.DeniedWaiting
+		return signed.DeniedWaiting // the account waits for a free license
 	case a.Blocked == BlockedByDirectory:
 		return signed.DeniedNotListed
 	}
@@ -90,7 +93,10 @@ func (t *Tables) hasFreeLicenseFor(a *Account) bool {
 
 // LoginNoted reports whether a login is already recorded for the day (UTC) of nowMs, or for a later
 // day.
-func (a *Account) LoginNoted(nowMs int64) bool { return nowMs < a.LoginMs+base.DayMs }
+func (a *Account) LoginNoted(nowMs int64) bool {
+	endOfLoginDayMs := a.LoginMs + base.DayMs // LoginMs is the start of a day
+	return nowMs < endOfLoginDayMs
+}
 
 // LoginNeedsCommand reports whether a NoteLogin command must be applied before a login at wall time nowMs is
 // answered. That command gives a dormant account its license back, or creates the first notification that no
@@ -106,7 +112,7 @@ func (t *Tables) LoginNeedsCommand(a *Account, nowMs int64) bool {
 
 // NoteLogin records the day of a login (rule A8), and gives a dormant account a free license (rule A9). It
 // sets a result only in that second case, because ordinary logins must not name the person in the audit
-// trail.
+// trail. It ignores a login to an instance or account that doesn't exist.
 func (s *State) NoteLogin(o *fsmpb.Outcome, cmd *fsmpb.NoteLogin) {
 	i, a, refusal := s.findInstanceAndAccount(cmd.Serial, cmd.Name)
 	if refusal != nil {
@@ -121,8 +127,9 @@ func (s *State) NoteLogin(o *fsmpb.Outcome, cmd *fsmpb.NoteLogin) {
 	}
 	next := store.Edit(a)
 	next.LoginMs = s.Now.WallMs - s.Now.WallMs%base.DayMs // the start of the day
-	if i.DormantDays != 0 && !s.dormancyRuleApplies(i) {
-		// The instance has a rule for dormant accounts, which applies only from the first recorded login on.
+	ruleAwaitsFirstLogin := i.DormantDays != 0 && !s.dormancyRuleApplies(i)
+	if ruleAwaitsFirstLogin {
+		// The instance makes accounts dormant after DormantDays, but only once it is known to report logins.
 		i = store.Edit(i)
 		i.FirstLoginMs = next.LoginMs
 		s.SetInstanceAndDormancy(i)
@@ -131,9 +138,11 @@ func (s *State) NoteLogin(o *fsmpb.Outcome, cmd *fsmpb.NoteLogin) {
 }
 
 // Permit builds the permit that lets an instance and the given accounts work offline from nowMs on
-// (rule I7).
+// (rule I7). In the permit, Expiry is the contract's expiry, Ends is the end of the contract's grace period, and Until
+// is the end of offline work.
 func (t *Tables) Permit(instance InstanceStatus, accounts []string, nowMs int64) *signed.Permit {
 	clock := t.clockAdvancedTo(nowMs)
+	// The instance stops when lastContract ends, because no renewal follows it without a gap.
 	lastContract := t.GroupOf(instance.Contract).Last(clock)
 	now := clock.Wall().UTC().Truncate(time.Second)
 	offline := time.Duration(t.Meta.Settings.OfflineHours) * time.Hour //nolint:gosec // G115: the setting is bounded

@@ -17,7 +17,7 @@ const MaxDateMs = 250_271_596_800_000
 
 const (
 	// ClockTolerance is the smallest difference between the state's time and the nodes' clocks that
-	// SetClock corrects.
+	// the SetClock command corrects. A pause of this length also counts as an outage or a clock jump.
 	ClockTolerance = time.Minute
 	// MaxClockContracts is the maximum number of contracts that the outcome of a SetClock lists.
 	MaxClockContracts = 100
@@ -29,7 +29,7 @@ type Clock struct {
 	// WallMs is the wall clock, in Unix milliseconds. Only an operator can set it back.
 	WallMs int64
 	// PauseMs is the total time without a leader, plus all forward jumps of the wall clock, minus
-	// all setbacks.
+	// all setbacks. Jumps and setbacks change both fields alike, so they don't move the lease clock.
 	PauseMs int64
 }
 
@@ -45,6 +45,7 @@ func (c Clock) LeaseMs() int64 { return c.WallMs - c.PauseMs }
 func (c Clock) Tick(stampMs, pauseMs int64) Clock {
 	wall := max(c.WallMs, stampMs)
 	if c.WallMs == 0 {
+		// This is the first timestamp, so there is no step that could include a pause.
 		return Clock{WallMs: wall}
 	}
 	step := wall - c.WallMs
@@ -52,8 +53,14 @@ func (c Clock) Tick(stampMs, pauseMs int64) Clock {
 	return Clock{WallMs: wall, PauseMs: c.PauseMs + pause}
 }
 
-// Stamp holds the leader's timestamp of an entry, and the wall clock before that entry.
-type Stamp struct{ Ms, BeforeMs int64 }
+// Stamp describes the log entry that is being applied. SetClock, the command with which an operator corrects the wall
+// clock, reads the correct time and the former time from it.
+type Stamp struct {
+	// Ms is the leader's timestamp of the entry. It may be earlier than the wall clock.
+	Ms int64
+	// BeforeMs is the wall clock before the entry.
+	BeforeMs int64
+}
 
 // Tick advances the state's clock to the timestamp of a log entry, as Clock.Tick does.
 func (s *State) Tick(stampMs, pauseMs int64) {

@@ -23,7 +23,8 @@ const (
 // Customer is a hosted customer: a company whose licenses a vendor serves from the vendor's own cluster (rule M1). Its
 // field Customer is its permanent id, while its Name can change. It is immutable.
 //
-// A cluster that doesn't follow rules.CustomersHaveRecords yet has no such records; see hasTokenOrGroup.
+// A cluster has these records once it has adopted rules.CustomersHaveRecords, which Follows reports. Until then, a
+// customer counts as hosted if an API token or a group belongs to them.
 type Customer struct {
 	*fsmpb.CustomerRecord
 	store.Hashed
@@ -34,7 +35,7 @@ func (x *Customer) Message(*store.Encoder) (store.RecordKind, store.Message) {
 	return store.KindCustomer, x.CustomerRecord
 }
 
-// Revision changes with the customer's name, address and permission for recommendations.
+// Revision returns a number that changes whenever Name, Address or RecommendFewerSeats does.
 func (x *Customer) Revision() uint64 {
 	return store.RevisionOf(&fsmpb.CustomerRecord{
 		Name:                x.Name,
@@ -87,8 +88,9 @@ func (t *Tables) CustomerID(name string) string {
 	return name
 }
 
-// CustomerFor returns the id of the customer that a contract document is for. A new revision may repeat a name from
-// a stored revision, even if the customer has been renamed since.
+// CustomerFor returns the id of the customer that the contract document next is for. Normally, it looks up the name in
+// the document. But a vendor may go on writing "Acme" after that customer has been renamed. So if a stored revision of
+// the contract, current or pending, has the same name, the document is for the stored contract's customer.
 func (t *Tables) CustomerFor(next *Contract) string {
 	if t.Follows(rules.CustomersHaveRecords) {
 		present := t.ContractNamed(next.Key())
@@ -101,21 +103,23 @@ func (t *Tables) CustomerFor(next *Contract) string {
 	return t.CustomerID(next.Doc.Customer)
 }
 
-// AssignCustomer sets the customer of next, which is about to replace old, and copies the state of the
-// customer's shop order (Pooled and Order) from old. old is nil for a new contract.
+// AssignCustomer sets the customer of next, which is about to replace old. old is nil for a new contract. next also
+// inherits whether a pool has used the contract (Pooled), and the customer's latest order unless it brings a new one.
 func (s *State) AssignCustomer(old, next *Contract) {
 	if !s.Follows(rules.CustomersHaveRecords) {
 		return
 	}
-	id := s.CustomerID(next.Doc.Customer)
-	// A hosted customer keeps their contract, even if they have been renamed since it was signed. Without old, next may
-	// still have an owner, because a restore copies contracts from the state that it replaces.
-	if owner := cmp.Or(old, next).Customer(); s.IsHosted(owner) {
-		id = owner
-	}
+	// Even without old, next may have an owner, because a restore copies contracts from the state that it replaces.
+	owner := next.Customer()
 	next.Pooled = old != nil && old.Pooled
 	if old != nil {
+		owner = old.Customer()
 		next.Order = cmp.Or(next.Order, old.Order)
+	}
+	id := s.CustomerID(next.Doc.Customer)
+	if s.IsHosted(owner) {
+		// A hosted customer keeps their contract, even if they have been renamed since it was signed.
+		id = owner
 	}
 	// The id is stored only if it differs from the name in the document.
 	next.customer = ""
@@ -172,6 +176,7 @@ func (s *State) CarryOverCustomers(present []*Customer) {
 	for _, x := range present {
 		s.SetCustomer(x.CustomerRecord)
 	}
+	// Every customer that has a token or a group needs a record too.
 	for _, id := range s.CustomerRefs.Keys() {
 		s.EnsureCustomerRecord(id)
 	}
@@ -180,7 +185,8 @@ func (s *State) CarryOverCustomers(present []*Customer) {
 // RequestedState returns the state that a command asks for, or 0 if the state is to stay as it is. It treats an
 // unknown state as Removed, but CheckCustomerChange rejects such a command.
 func RequestedState(cmd *fsmpb.ChangeCustomer) fsmpb.CustomerState {
-	return fsmpb.CustomerState(min(cmd.GetState(), uint32(Removed)))
+	const highestState = uint32(Removed)
+	return fsmpb.CustomerState(min(cmd.GetState(), highestState))
 }
 
 // CheckCustomerChange validates the fields of a ChangeCustomer command.
@@ -212,7 +218,11 @@ func CheckCustomerName(field, name string) error {
 // NamesOtherCustomer reports whether contracts with this name would belong to a customer other than id.
 func (t *Tables) NamesOtherCustomer(name, id string) bool {
 	other := t.CustomerID(name)
-	return other != id && (other == OwnVendor || t.IsHosted(other) || len(t.CustomerContracts(other)) > 0)
+	if other == id {
+		return false
+	}
+	isReserved := other == OwnVendor // this name stands for the company that runs the cluster
+	return isReserved || t.IsHosted(other) || len(t.CustomerContracts(other)) > 0
 }
 
 // FindCustomer returns the hosted customer with this id or name, or a refusal if there is none.
@@ -230,13 +240,14 @@ func (t *Tables) ForbidsFewerSeats(contract string) bool {
 }
 
 // hasTokenOrGroup reports whether a customer has a group, or a token that is not limited to a site. Before
-// revision 6 of the rules, customers had no records, and this alone decided whether they were hosted.
+// rules.CustomersHaveRecords, customers had no records, and this alone decided whether they were hosted.
 func (t *Tables) hasTokenOrGroup(customer string) bool {
 	_, has := t.CustomerRefs.Get(customer)
 	return has
 }
 
-// CountCustomerRef adds a token or group with the given scope to CustomerRefs, or removes it.
+// CountCustomerRef updates CustomerRefs, the number of each customer's tokens and groups, when one with the given scope
+// is added or removed.
 func (t *Tables) CountCustomerRef(d store.Direction, scope roles.Scope) {
 	if scope.Customer != "" && scope.Site == "" {
 		store.UpdateCount(t.CustomerRefs, d, scope.Customer, 1)

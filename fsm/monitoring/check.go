@@ -14,22 +14,24 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
+// This file validates the Observe command, which reports the status of another license server, such as FlexNet. The
+// status lists that server's features (products). Each feature has a line for each holder of its seats.
+
 // RulesForObserve returns the oldest revision of the state machine's rules that supports all the fields that the
 // command uses. cmd may be nil.
 func RulesForObserve(cmd *fsmpb.Observe) uint32 {
-	hasNewerFields := func(f *fsmpb.ObservedFeature) bool {
+	usesRevision6Fields := func(f *fsmpb.ObservedFeature) bool {
 		return f.Queued > 0 || f.Dated || len(f.Expiries) > 0 || f.Logged || f.Ignored
 	}
-	if cmd.GetPartial() || cmd.GetLog() != nil || slices.ContainsFunc(cmd.GetFeatures(), hasNewerFields) {
+	if cmd.GetPartial() || cmd.GetLog() != nil || slices.ContainsFunc(cmd.GetFeatures(), usesRevision6Fields) {
 		return rules.Revision6
 	}
 	return rules.Revision5
 }
 
-// checkObserve validates an observation: the status of another license server, such as FlexNet. The status lists the
-// server's features in order of their names, each with one line for each holder of its seats.
+// checkObserve returns the first error in a command. The features must be sorted by name.
 func checkObserve(cmd *fsmpb.Observe) error {
-	lines := uint64(0)
+	holders := uint64(0)
 	for i, f := range cmd.Features {
 		if err := checkFeature(cmd.Server, f); err != nil {
 			return err
@@ -38,13 +40,13 @@ func checkObserve(cmd *fsmpb.Observe) error {
 		if outOfOrder || !coversFeature(cmd, f.Name) {
 			return fmt.Errorf("features: %s appears twice, is out of order, or is not between from and before", f.Name)
 		}
-		lines += uint64(len(f.Lines))
+		holders += uint64(len(f.Lines))
 	}
 	return cmp.Or(
 		signed.CheckName("server", cmd.Server),
 		plain.CheckRange("valid_for", uint64(cmd.ValidFor), 1, MaxValidFor),
 		plain.CheckRange("number of features", uint64(len(cmd.Features)), 0, MaxObservedFeatures),
-		plain.CheckRange("number of holders", lines, 0, MaxObservedLines),
+		plain.CheckRange("number of holders", holders, 0, MaxObservedLines),
 		checkLog(cmd.Log),
 	)
 }
@@ -55,6 +57,7 @@ func coversFeature(cmd *fsmpb.Observe, feature string) bool {
 	return feature >= cmd.From && (cmd.Before == "" || feature < cmd.Before)
 }
 
+// checkFeature validates a feature, its holders, and the name of the pool that will mirror it.
 func checkFeature(server string, f *fsmpb.ObservedFeature) error {
 	poolName := seats.MonitoredPoolName(server, f.Name)
 	err := cmp.Or(
@@ -70,6 +73,7 @@ func checkFeature(server string, f *fsmpb.ObservedFeature) error {
 			plain.CheckLine("user", line.User),
 			plain.CheckLine("client", line.Client),
 			plain.CheckRange("seats", line.Seats, 0, signed.MaxQuantity),
+			// Words is the text that follows the user's name in the server's output.
 			plain.CheckRange("length of words", uint64(len(line.Words)), 0, plain.MaxLine),
 		)
 	}
@@ -80,6 +84,7 @@ func checkFeature(server string, f *fsmpb.ObservedFeature) error {
 	)
 }
 
+// checkExpiries validates the dates on which a feature's licenses expire. They must be in ascending order.
 func checkExpiries(list []*fsmpb.Expiry) error {
 	err := plain.CheckRange("number of expiries", uint64(len(list)), 0, MaxExpiries)
 	var previousMs int64
@@ -93,6 +98,8 @@ func checkExpiries(list []*fsmpb.Expiry) error {
 	return err
 }
 
+// checkLog validates an optional excerpt of the server's log. From and To are the positions in the log before and after
+// its events. From is empty in the first excerpt.
 func checkLog(log *fsmpb.ObservedLog) error {
 	if log == nil {
 		return nil

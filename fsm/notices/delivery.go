@@ -41,7 +41,9 @@ const (
 // immutable.
 type Delivery struct {
 	// ID is never reused. Each receiver gets its deliveries in ID order.
-	ID, Notice uint64
+	ID uint64
+	// Notice is the id of the notification.
+	Notice uint64
 	// Exactly one of Address and Webhook names the receiver.
 	Address, Webhook string
 	State            fsmpb.DeliveryState
@@ -120,16 +122,16 @@ func (d *Delivery) Receiver() string {
 	return name
 }
 
-// isLost reports whether the delivery counts in DeadDeliveries. Tests don't count, because their sender has already
-// seen the failure.
-func (d *Delivery) isLost() bool { return d.State == DeliveryDead && !d.Test }
+// countsAsDead reports whether the delivery counts in DeadDeliveries. Tests don't count, because their sender has
+// already seen the failure.
+func (d *Delivery) countsAsDead() bool { return d.State == DeliveryDead && !d.Test }
 
 // setDelivery stores a delivery, and updates Outbox and DeadDeliveries.
 func (s *State) setDelivery(d *Delivery) {
-	if old, ok := s.DeliveryTable.Get(d.ID); ok && old.isLost() {
+	if old, ok := s.DeliveryTable.Get(d.ID); ok && old.countsAsDead() {
 		s.DeadDeliveries--
 	}
-	if d.isLost() {
+	if d.countsAsDead() {
 		s.DeadDeliveries++
 	}
 	s.DeliveryTable.Set(&s.Checksum, d.ID, d)
@@ -142,7 +144,8 @@ func (s *State) setDelivery(d *Delivery) {
 
 // dropDeliveries deletes the deliveries of a dropped notification.
 func (s *State) dropDeliveries(notice uint64) {
-	// Earlier rules start at the first delivery, so they also delete the deliveries of older notifications.
+	// A cluster that hasn't adopted rules.CustomersAreApart must behave as older releases do. They start at id 0, and
+	// so also delete the deliveries of all older notifications.
 	var start uint64
 	if s.Follows(rules.CustomersAreApart) {
 		start = s.searchDeliveries(notice)
@@ -184,7 +187,7 @@ func (t *Tables) firstDeliveryFrom(id uint64) (first *Delivery) {
 func (s *State) DropDelivery(d *Delivery) {
 	s.DeliveryTable.Delete(&s.Checksum, d.ID)
 	s.Outbox.Keys.Delete(store.OwnedID{Owner: d.Receiver(), ID: d.ID})
-	if d.isLost() {
+	if d.countsAsDead() {
 		s.DeadDeliveries--
 	}
 }
@@ -216,10 +219,11 @@ func (s *State) PostNotice(n *Notice) {
 	if n.Address != "" {
 		s.addDelivery(n, n.Address, "")
 	}
-	// A vendor learns when a hosted customer runs out of seats.
-	vendor := s.Meta.Settings.OperatorAddress
-	if n.Kind == SeatsDenied && n.Customer != "" && vendor != "" && vendor != n.Address {
-		s.addDelivery(n, vendor, "")
+	// A vendor that runs the cluster for its customers gets a copy when one of them runs out of seats.
+	customerLacksSeats := n.Kind == SeatsDenied && n.Customer != ""
+	operator := s.Meta.Settings.OperatorAddress
+	if customerLacksSeats && operator != "" && operator != n.Address {
+		s.addDelivery(n, operator, "")
 	}
 	for _, w := range s.WebhookTable.Rows.Values() {
 		if w.receives(n) {
@@ -228,6 +232,7 @@ func (s *State) PostNotice(n *Notice) {
 	}
 }
 
+// addDelivery creates a delivery that is due at once. Either address or webhook is empty.
 func (s *State) addDelivery(n *Notice, address, webhook string) {
 	s.Counters.LastDelivery++
 	s.setDelivery(&Delivery{
@@ -256,11 +261,12 @@ func (s *State) NoteDelivery(o *fsmpb.Outcome, cmd *fsmpb.NoteDelivery) {
 	s.updateWebhookAfterAttempt(old.Webhook, cmd)
 	d := store.Edit(old)
 	d.Reason = cmd.Reason
+	outOfTime := s.Now.WallMs-d.SinceMs >= DeliveryTime
 	switch {
 	case cmd.Delivered:
 		d.State = DeliveryDelivered
 		d.DoneMs = s.Now.WallMs
-	case cmd.Hopeless, s.Now.WallMs-d.SinceMs >= DeliveryTime:
+	case cmd.Hopeless || outOfTime: // Hopeless means that a retry can't succeed
 		d.Attempts++
 		d.State = DeliveryDead
 		d.DoneMs = s.Now.WallMs
@@ -341,7 +347,7 @@ type DeliveryPage struct {
 
 // Deliveries returns up to limit deliveries in id order.
 func (t *Tables) Deliveries(page DeliveryPage, limit int) []*Delivery {
-	start := min(page.After, t.Counters.LastDelivery) + 1
+	start := min(page.After, t.Counters.LastDelivery) + 1 // min prevents an overflow
 	later := store.RowsWhile(t.DeliveryTable, start, func(*Delivery) bool { return true })
 	matches := func(d *Delivery) bool {
 		noticeMatches := page.Notice == 0 || d.Notice == page.Notice

@@ -2,7 +2,7 @@ package plain
 
 import "fmt"
 
-// MaxEntries is the maximum length of each list in a restriction or reservation.
+// MaxEntries is the maximum length of a list that CheckList accepts, such as the users of a pool's reservation.
 const MaxEntries = 1000
 
 // CheckList is like CheckEach, but also rejects a list with more than MaxEntries entries.

@@ -33,24 +33,20 @@ type poolUpdate struct {
 func Settle(s *seats.State) (refusal *fsmpb.Refusal) {
 	update := &poolUpdate{State: s, before: map[string]*seats.Pool{}}
 	marks := s.FollowMarks
-	var customers, pools []string
-	added := map[string][]string{} // the newly granted products of each contract
+	addedProducts := map[string][]string{}
+	customers := collectMarkedPurchases(s.Tables, marks, addedProducts)
+	var pools []string
 	for _, mark := range marks {
-		// A mark names either a contract or a pool. A contract with Own set stands for shared resources, which
-		// nobody has bought.
-		if c := s.ContractNamed(mark.Contract); c != nil && c.Own == nil {
-			customers = append(customers, c.Customer())
-			added[mark.Contract] = append(added[mark.Contract], mark.Added...)
-		}
-		pools = append(pools, mark.Pool)
+		pools = append(pools, mark.Pool) // empty for the mark of a contract, which resizeFollowing skips
 	}
 	for _, mark := range marks {
 		if mark.Order != nil {
-			refusal = cmp.Or(refusal, update.deliverOrder(mark, added[mark.Contract]))
+			orderRefusal := update.deliverOrder(mark, addedProducts[mark.Contract])
+			refusal = cmp.Or(refusal, orderRefusal) // keeps the first refusal
 		}
 	}
 	for _, customer := range lists.SortedSet(customers) {
-		update.placeContracts(customer, added)
+		update.placeContracts(customer, addedProducts)
 		for _, p := range s.CustomerPools(customer) {
 			pools = append(pools, p.Name)
 		}
@@ -58,11 +54,25 @@ func Settle(s *seats.State) (refusal *fsmpb.Refusal) {
 	update.resizeFollowing(pools)
 	for _, name := range update.changed {
 		p, _ := s.PoolTable.Get(name)
-		s.CheckQueuesAround(p)
+		s.CheckQueuesAround(p) // drops the waiting requests that can no longer be served
 		update.recordChange(p)
 	}
 	s.FollowMarks = nil
 	return refusal
+}
+
+// collectMarkedPurchases returns the customers of the marked contracts, and fills added with the products that each of
+// those contracts newly grants.
+func collectMarkedPurchases(t *seats.Tables, marks []seats.FollowMark, added map[string][]string) (customers []string) {
+	for _, mark := range marks {
+		c := t.ContractNamed(mark.Contract)
+		if c == nil || c.Own != nil {
+			continue // the mark names a pool, or the built-in contract of shared resources, which nobody has bought
+		}
+		customers = append(customers, c.Customer())
+		added[mark.Contract] = append(added[mark.Contract], mark.Added...)
+	}
+	return customers
 }
 
 // resizeFollowing resizes those of the named pools that exist and follow their contracts.
@@ -113,17 +123,12 @@ func reservedSeats(x *fsmpb.PoolProduct) uint64 {
 func (u *poolUpdate) pruneContracts(next *seats.Pool) {
 	var purchases, trials []string
 	for _, c := range u.ContractsOfPool(next) {
-		// A new revision may count a product's seats in a way that this pool can't serve. The contract then stays in
-		// this pool until the product has another pool. Unpooled lists the products that have none.
-		unpooled := Unpooled(u.Tables, c)
-		needed := func(product string) bool { return u.Serves(next, c, product) || slices.Contains(unpooled, product) }
-		supplies := !c.HasEnded(u.Now) && slices.ContainsFunc(productNames(next), needed)
-		switch {
-		case !supplies && c.Next == nil && !u.UsesContract(next, c.Key()):
-			// Drop the contract: it supplies nothing, has no pending revision, and is not in use.
-		case isTrial(c):
+		if !u.poolNeedsContract(next, c) {
+			continue
+		}
+		if isTrial(c) {
 			trials = append(trials, c.Key())
-		default:
+		} else {
 			purchases = append(purchases, c.Key())
 		}
 	}
@@ -133,12 +138,28 @@ func (u *poolUpdate) pruneContracts(next *seats.Pool) {
 	}
 }
 
+// poolNeedsContract reports whether a contract must stay in a pool: it supplies one of the pool's products, has a
+// pending revision, or has seats in use there.
+func (u *poolUpdate) poolNeedsContract(p *seats.Pool, c *contracts.Contract) bool {
+	// A new revision may count a product's seats in a way that this pool can't serve. The contract then stays in this
+	// pool until the product has another pool.
+	withoutPool := Unpooled(u.Tables, c)
+	belongsHere := func(product string) bool { return u.Serves(p, c, product) || slices.Contains(withoutPool, product) }
+	if !c.HasEnded(u.Now) && slices.ContainsFunc(productNames(p), belongsHere) {
+		return true
+	}
+	hasPendingRevision := c.Next != nil
+	return hasPendingRevision || u.UsesContract(p, c.Key())
+}
+
+// replacePool stores next as a new revision of old.
 func (u *poolUpdate) replacePool(old, next *seats.Pool) {
 	u.noteChange(old.Name, old)
 	next.Revision = u.Counters.LastWrite + 1 // the number of this command's audit entry
 	u.Redefine(old, next)
 }
 
+// noteChange remembers a pool as it was before the command first changed it. old is nil for a new pool.
 func (u *poolUpdate) noteChange(name string, old *seats.Pool) {
 	if _, known := u.before[name]; !known {
 		u.before[name] = old
@@ -146,8 +167,8 @@ func (u *poolUpdate) noteChange(name string, old *seats.Pool) {
 	}
 }
 
-// recordChange adds a changed pool to the command's outcome, for reports. It leaves out the access rules of an existing
-// pool, which can be long and haven't changed.
+// recordChange adds a changed pool to the command's outcome, for reports. For an existing pool, it leaves out the
+// access rules and the products that the pool already had, which can be long and haven't changed.
 func (u *poolUpdate) recordChange(p *seats.Pool) {
 	old := u.before[p.Name]
 	if old == nil {
@@ -155,25 +176,27 @@ func (u *poolUpdate) recordChange(p *seats.Pool) {
 		return
 	}
 	known := func(x *fsmpb.PoolProduct) bool { return old.Product(x.Name) != nil }
+	addedProducts := slices.DeleteFunc(slices.Clone(p.Products), known)
 	u.Recorder.AddFollowed(&fsmpb.PoolRecord{FormerSize: old.Size, Stock: p.Stock, Pool: &fsmpb.Pool{
 		Name:          p.Name,
 		Size:          p.Size,
 		ValidUntilMs:  p.ValidUntilMs,
 		Contract:      p.Contract,
 		MoreContracts: p.MoreContracts,
-		Products:      slices.DeleteFunc(slices.Clone(p.Products), known),
+		Products:      addedProducts,
 	}})
 }
 
-// StartFollowing makes each pool of a hosted customer follow its contracts if it already has all their seats. It skips
-// a pool for which an administrator has set Follow to either value. Call it before the contracts change.
+// StartFollowing turns on Follow for each of a customer's pools that already has all the seats of its contracts. It
+// skips a pool for which an administrator has set Follow to either value. Call it before the contracts change, because
+// a pool no longer has all their seats once they have grown.
 func StartFollowing(s *seats.State, customer string) {
 	for _, p := range s.CustomerPools(customer) {
 		if p.Follow == nil && !p.Deleting && !contracts.IsOwn(p.Contract) && hasAllSeats(s.Tables, p) {
 			next := editPool(p)
 			next.Follow = new(true)
-			// Keep the pool's revision. This can run as part of the command that finalises an upgrade, which would be
-			// rejected if it expected the old revision (rule E4).
+			// Unlike replacePool, keep the pool's revision. This also runs when the cluster adopts new rules, which can
+			// be part of a command that edits this pool and expects the old revision (rule E4).
 			s.Redefine(p, next)
 			s.MarkFollowers(seats.FollowMark{Pool: p.Name})
 		}
@@ -187,20 +210,21 @@ func hasAllSeats(t *seats.Tables, p *seats.Pool) bool {
 	if len(counted) == 0 {
 		counted = append(counted, t.LastContract(p))
 	}
-	var size uint64
+	var granted uint64
 	for _, c := range counted {
 		if len(Unpooled(t, c)) > 0 {
 			return false
 		}
+		// Products that are paid for with the same units share one line of the contract, which counts only once.
 		for _, name := range chargedLines(c.Doc, productNames(p)) {
 			line, _ := c.ProductLine(name)
-			size += line.Quantity
+			granted += line.Quantity
 			if p.Shared {
-				size += line.Overdraft
+				granted += line.Overdraft
 			}
 		}
 	}
-	return p.Size >= min(size, signed.MaxQuantity)
+	return p.Size >= min(granted, signed.MaxQuantity)
 }
 
 // purchasesOf returns a pool's contracts, without trials and those that have ended.

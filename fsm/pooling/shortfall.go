@@ -29,7 +29,8 @@ func Shortfalls(t *seats.Tables, customer string) []Shortfall {
 	return ShortfallsAt(t, customer, t.Now.WallMs)
 }
 
-// ShortfallsAt is like Shortfalls, with the quantities that today's products will have at a later wall time.
+// ShortfallsAt is like Shortfalls, but for wall time ms, which may be in the future. It looks only at the products
+// that the contracts have today, but uses the quantities that they will have then.
 func ShortfallsAt(t *seats.Tables, customer string, ms int64) (list []Shortfall) {
 	// purchases lists the contracts by "VENDOR PRODUCT". Built-in contracts (Own) are not purchases.
 	purchases := map[string][]*contracts.Contract{}
@@ -56,25 +57,31 @@ func ShortfallsAt(t *seats.Tables, customer string, ms int64) (list []Shortfall)
 // boughtAt returns how many purchased seats of a product, or units, a contract grants at wall time ms.
 func boughtAt(c *contracts.Contract, product string, ms int64) uint64 {
 	for c.Next != nil && c.Next.StartMs() <= ms {
-		c = c.Next
+		c = c.Next // this pending revision will be in force by then
 	}
 	if isTrial(c) || ms < c.StartMs() || ms >= c.Doc.Expiry.UnixMilli() {
 		return 0
 	}
 	// If the product is priced in units, count the product that provides them.
 	line := cmp.Or(c.Doc.Terms[product].Uses, product)
-	return c.Doc.Products[line].Quantity + c.Doc.ExtraAt(time.UnixMilli(ms))[line]
+	temporarySeats := c.Doc.ExtraAt(time.UnixMilli(ms))[line]
+	return c.Doc.Products[line].Quantity + temporarySeats
 }
 
-// shortfallOf compares the bought and the usable seats of a product. There are two upper bounds on the usable seats:
-// a contract can't supply more than its pools have room for, and a pool can't grant more than its contracts supply.
-// shortfallOf takes the lower one. The result is never too low, so there are no false alarms.
+// shortfallOf compares the bought and the usable seats of a product. Contracts and pools can overlap in any way, so it
+// estimates the usable seats as the lower of two upper bounds. The estimate is never too low, so there are no false
+// alarms.
+//
+//   - By contract: each contract supplies at most the capacity of its pools.
+//   - By pool: each pool grants at most what its contracts supply.
+//
+// For example, two contracts for 10 seats each supply one pool of 15. The bounds are 10 + 10 and 15, so 15 are usable.
 func shortfallOf(t *seats.Tables, purchases []*contracts.Contract, product string, ms int64) Shortfall {
 	shortfall := Shortfall{Vendor: purchases[0].Vendor, Product: product}
 	isOpen := func(p *seats.Pool) bool { return p.Active && (p.ValidUntilMs == 0 || ms < p.ValidUntilMs) }
 	isFuture := ms > t.Now.WallMs
 	var usableByContract uint64
-	supply := map[*seats.Pool]uint64{}
+	supply := map[*seats.Pool]uint64{} // the bought seats of all contracts of each open pool
 	for _, c := range purchases {
 		bought := boughtAt(c, product, ms)
 		shortfall.Bought += bought
@@ -84,15 +91,15 @@ func shortfallOf(t *seats.Tables, purchases []*contracts.Contract, product strin
 		if len(pools) == 0 {
 			shortfall.Unpooled = append(shortfall.Unpooled, c.Key())
 		}
-		var room uint64
+		var capacity uint64
 		for _, p := range pools {
 			lists.AddOnce(&shortfall.Pools, p)
 			if isOpen(p) {
 				supply[p] += bought
-				room += roomIn(p, product, isFuture)
+				capacity += roomIn(p, product, isFuture)
 			}
 		}
-		usableByContract += min(bought, room)
+		usableByContract += min(bought, capacity)
 	}
 	usableIn := func(p *seats.Pool) uint64 { return min(supply[p], roomIn(p, product, isFuture)) }
 	usableByPool := lists.Sum(shortfall.Pools, usableIn)
@@ -103,13 +110,13 @@ func shortfallOf(t *seats.Tables, purchases []*contracts.Contract, product strin
 // roomIn returns how much of a product a pool's size and cap allow. For a future time, the size of a pool that grows
 // with its contracts (Follow) is no limit.
 func roomIn(p *seats.Pool, product string, isFuture bool) uint64 {
-	room := p.Size
+	capacity := p.Size
 	if isFuture && p.GetFollow() {
-		room = signed.MaxQuantity
+		capacity = signed.MaxQuantity
 	}
 	// In a pool of units, a cap wastes nothing, because the other products can use the remaining units.
 	if limit := p.Product(product).Cap; limit != 0 && p.Stock.GetUnits() == "" {
-		return min(room, limit)
+		return min(capacity, limit)
 	}
-	return room
+	return capacity
 }

@@ -25,7 +25,7 @@ type Scope struct {
 	Site, Customer string
 	// Only limits the role to one task, such as OnlyReports. It may be empty.
 	Only string
-	// Names adds the right MaySeeNames.
+	// Names adds the right to see people's names (MaySeeNames).
 	Names bool
 	// Instance is the serial number that an instance token is limited to.
 	Instance uint64
@@ -33,11 +33,11 @@ type Scope struct {
 	Pools []string
 	// User is the only user that a client may act for. Empty means any user.
 	User string
-	// Groups lists the groups that a client's requests are in (rule W2).
+	// Groups lists the user groups to which all of a client's requests count as belonging (rule W2).
 	Groups []string
 	// ReadOnly makes an instance token read-only.
 	ReadOnly bool
-	// Vendor names the vendor that the role Vendor acts for. Empty means the first vendor.
+	// Vendor names the vendor that the role Vendor acts for. Empty means the cluster's first vendor.
 	Vendor string
 }
 
@@ -94,38 +94,46 @@ func CheckRole(r Role, s Scope) error {
 	if !slices.Contains(Roles(), r) {
 		return fmt.Errorf("role: %.40q is not one of operator, site-operator, auditor, instance, client, vendor", r)
 	}
-	var errs []error
-	allowOnlyIf := func(allowed bool, field string, isSet bool) {
-		if isSet && !allowed {
-			errs = append(errs, fmt.Errorf("%s: the role %s does not support it", field, r))
-		}
-	}
-	requireIf := func(required bool, field string, isSet bool) {
-		if required && !isSet {
-			errs = append(errs, fmt.Errorf("%s: the role %s needs one", field, r))
-		}
-	}
-	mayHaveSite := r == SiteOperator || s.Only == OnlyReports
-	needsSite := r == SiteOperator && s.Customer == "" && s.Only == ""
-	allowOnlyIf(mayHaveSite, "site", s.Site != "")
-	requireIf(needsSite, "site", s.Site != "")
-	allowOnlyIf(s.FitsCustomer(r), "customer", s.Customer != "")
-	allowOnlyIf(mayHaveSite && s.Only != OnlyHelpDesk, "names", s.Names)
-	allowOnlyIf(r == Instance, "instance", s.Instance != 0)
-	requireIf(r == Instance, "instance", s.Instance != 0)
-	allowOnlyIf(r == Client, "pools", len(s.Pools) > 0)
-	requireIf(r == Client, "pools", len(s.Pools) > 0)
-	allowOnlyIf(r == Client, "groups", len(s.Groups) > 0)
-	allowOnlyIf(r == Vendor, "vendor", s.Vendor != "")
-	allowOnlyIf(r == Client, "user", s.User != "")
+	taskSuitsRole := s.Only == "" || tasks[s.Only].role == r // each task belongs to one role
 	return errors.Join(
-		errors.Join(errs...),
+		s.checkFieldsForRole(r),
 		plain.ErrorIf(s.ReadOnly && r != Instance, "read_only: only the role instance supports it"),
-		plain.ErrorIf(s.Only != "" && tasks[s.Only].role != r,
+		plain.ErrorIf(!taskSuitsRole,
 			"only: it must be reports or slurm for the role auditor, "+
 				"help-desk for the role site-operator, or observe or shop for the role operator"),
 		s.CheckTexts(),
 	)
+}
+
+// checkFieldsForRole reports the fields that are set although the role doesn't support them, and the fields that are
+// empty although the role needs them.
+func (s Scope) checkFieldsForRole(r Role) error {
+	mayHaveSite := r == SiteOperator || s.Only == OnlyReports
+	// A site-operator must be limited by something: if not by a customer or a task, then by a site.
+	needsSite := r == SiteOperator && s.Customer == "" && s.Only == ""
+	fields := [...]struct {
+		name                     string
+		isSet, allowed, required bool
+	}{
+		{name: "site", isSet: s.Site != "", allowed: mayHaveSite, required: needsSite},
+		{name: "customer", isSet: s.Customer != "", allowed: s.FitsCustomer(r)},
+		{name: "names", isSet: s.Names, allowed: mayHaveSite && s.Only != OnlyHelpDesk},
+		{name: "instance", isSet: s.Instance != 0, allowed: r == Instance, required: r == Instance},
+		{name: "pools", isSet: len(s.Pools) > 0, allowed: r == Client, required: r == Client},
+		{name: "groups", isSet: len(s.Groups) > 0, allowed: r == Client},
+		{name: "vendor", isSet: s.Vendor != "", allowed: r == Vendor},
+		{name: "user", isSet: s.User != "", allowed: r == Client},
+	}
+	var errs []error
+	for _, field := range fields {
+		switch {
+		case field.isSet && !field.allowed:
+			errs = append(errs, fmt.Errorf("%s: the role %s does not support it", field.name, r))
+		case !field.isSet && field.required:
+			errs = append(errs, fmt.Errorf("%s: the role %s needs one", field.name, r))
+		}
+	}
+	return errors.Join(errs...)
 }
 
 // CheckTexts validates the names and lists in the scope, whatever its role. The error lists every invalid field.

@@ -12,8 +12,13 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// A borrow is a lease for offline use, which lasts for days and needs no renewal. This file decides when a borrow
-// ends. Its charge says which contracts its seats come from, and a contract's line is its quantity of one product.
+// A borrow is a lease for offline use, which lasts for days and needs no renewal. This file decides when a borrow ends.
+//
+// Nobody can take a signed borrow back, so it must end before its contract is known to have no room for it (rule K10).
+// For example, if a contract shrinks from 10 seats to 5 on 1 June, only 5 borrowed seats may last beyond that date.
+//
+// A lease's charge divides its seats among contracts. Each part has a contract's key (Name) and an amount (N). A line
+// is what a contract grants of one product. If a product is priced in units, each seat costs units of another line.
 
 // borrowEndsMs returns when a borrow of the request's seats would end. It never outlasts its pool or contract (rule
 // C5), or the time for which the contract has room for it (rule K10).
@@ -47,9 +52,9 @@ func (t *Tables) isLiveBorrow(l *Lease) bool {
 	return t.Follows(rules.BorrowsCountUntilTheyEnd) || !t.LeaseHasEnded(l)
 }
 
-// chooseBorrowDays handles a request to borrow for as long as possible: it sets ask.BorrowDays to the value that
-// gets the best answer in the pool (rule K4). It tries each contract's limit, because the most generous contract
-// may have no free seat. It reports whether it has set the days.
+// chooseBorrowDays handles a request for MaxCheckoutDays, which means "as long as possible". It replaces ask.BorrowDays
+// by the number that gets the best answer in the pool (rule K4), and reports whether it has done so. It tries each
+// contract's limit, because the most generous contract may have no free seat.
 func (s *State) chooseBorrowDays(ask *fsmpb.Checkout, actor string) bool {
 	if ask.BorrowDays != MaxCheckoutDays || !s.Follows(rules.BorrowsLastAsAllowed) {
 		return false
@@ -109,9 +114,6 @@ func (s *State) meterSeats(l *Lease, held SeatCount, update func(row *Meter, sea
 	}
 }
 
-// Nobody can take a signed borrow back. So a borrow ends before its contract is known to have too few seats for it,
-// because extra seats end or a smaller revision begins (rule K10).
-
 // borrowKey orders the borrows of a pool by their ends.
 func borrowKey(pool uint64, endsMs int64, id uint64) PoolKey {
 	return PoolKey{pool, uint64(endsMs), id} //nolint:gosec // G115: it is after 1970
@@ -132,13 +134,13 @@ func contractLinesOf(product string, charge *fsmpb.Charge, n uint64) base.Quanti
 	return lines
 }
 
-// borrowedAt returns how much of a contract's line will still be borrowed at a time. counts selects the borrows,
-// and is nil for all.
-func (t *Tables) borrowedAt(c *contracts.Contract, line string, ms int64, counts func(*Lease) bool) (n uint64) {
+// borrowedAt returns how much of a contract's line will still be borrowed at a time. It counts the borrows for
+// which include returns true, or all of them if include is nil.
+func (t *Tables) borrowedAt(c *contracts.Contract, line string, ms int64, include func(*Lease) bool) (n uint64) {
 	for _, p := range t.ContractPools(c.Key()) {
 		for l := range t.borrowsAfter(p, ms) {
 			for _, part := range p.ChargedTo(l.Held.Charge, l.Held.Count) {
-				if part.Name == c.Key() && (counts == nil || counts(l)) {
+				if part.Name == c.Key() && (include == nil || include(l)) {
 					n += contractLinesOf(l.Product, l.Held.Charge, part.N).Get(line)
 				}
 			}
@@ -147,23 +149,19 @@ func (t *Tables) borrowedAt(c *contracts.Contract, line string, ms int64, counts
 	return n
 }
 
-// roomUntilMs returns until when a contract has room for a further borrow, which takes the quantities in more. The
+// roomUntilMs returns until when a contract has room for a further borrow, which takes the quantities in needed. The
 // result is at most untilMs.
-func (t *Tables) roomUntilMs(c *contracts.Contract, more base.Quantities, untilMs int64) int64 {
+func (t *Tables) roomUntilMs(c *contracts.Contract, needed base.Quantities, untilMs int64) int64 {
 	if !t.Follows(rules.BorrowsCountUntilTheyEnd) {
 		return untilMs
 	}
 	for _, ms := range c.ReductionTimes() {
-		ms = max(ms, t.Now.WallMs)
+		ms = max(ms, t.Now.WallMs) // a reduction whose time has passed applies now
 		if ms >= untilMs {
 			break
 		}
-		for _, line := range more {
-			allowed, limited := c.LimitAt(line.Name, ms)
-			if !limited || t.ContractDraw(c.Key(), line.Name).Used+line.N <= allowed {
-				continue // the borrow fits even if all seats that are in use now stay in use
-			}
-			if t.borrowedAt(c, line.Name, ms, nil)+line.N > allowed {
+		for _, line := range needed {
+			if !t.borrowFitsAt(c, line, ms) {
 				return ms
 			}
 		}
@@ -171,14 +169,29 @@ func (t *Tables) roomUntilMs(c *contracts.Contract, more base.Quantities, untilM
 	return untilMs
 }
 
+// borrowFitsAt reports whether a contract's line will have room for a further borrow at wall time ms, beside the
+// borrows that last beyond that time.
+func (t *Tables) borrowFitsAt(c *contracts.Contract, needed base.Quantity, ms int64) bool {
+	allowed, limited := c.LimitAt(needed.Name, ms)
+	if !limited {
+		return true
+	}
+	inUseNow := t.ContractDraw(c.Key(), needed.Name).Used
+	if inUseNow+needed.N <= allowed {
+		return true // it fits even if all seats stay in use, so the borrows needn't be counted
+	}
+	return t.borrowedAt(c, needed.Name, ms, nil)+needed.N <= allowed
+}
+
 // borrowWithoutRoom returns a borrow that would not fit until its end if the pool moved to another contract, or nil.
 func (t *Tables) borrowWithoutRoom(p *Pool, to *contracts.Contract) *Lease {
 	borrows := slices.Collect(t.borrowsAfter(p, t.Now.WallMs))
-	// later adds up the current borrow and those that end after it.
-	var later base.Quantities
+	// Until a borrow ends, the contract needs room for it and for all that end later. So start with the borrow that
+	// ends last, and keep a running total.
+	var total base.Quantities
 	for _, l := range slices.Backward(borrows) {
-		later = later.Plus(contractLinesOf(l.Product, l.Held.Charge, l.Held.Count))
-		if t.roomUntilMs(to, later, l.EndsMs) < l.EndsMs {
+		total = total.Plus(contractLinesOf(l.Product, l.Held.Charge, l.Held.Count))
+		if t.roomUntilMs(to, total, l.EndsMs) < l.EndsMs {
 			return l
 		}
 	}

@@ -1,7 +1,6 @@
 package seats
 
 import (
-	"cmp"
 	"strings"
 
 	"github.com/licet/licet/fsm/contracts"
@@ -22,20 +21,22 @@ const maxListedMachines = 10
 // pc1.acme.example have the same key.
 func hostKey(machine string) string { return "host " + ShortHostName(machine) }
 
-// borrowToMove returns the user's oldest borrow on the host that the request names, or on any if it names none.
-// It prefers an exact match. Otherwise, a host name without a domain matches the same name with any domain.
-func (r *Request) borrowToMove() *Lease {
+// oldestBorrowOnSourceHost returns the user's oldest borrow on the host MoveFrom, or on any host if MoveFrom is empty.
+// It prefers an exact match. Otherwise, pc1 and pc1.acme.example match each other, but two different domains don't.
+func (r *Request) oldestBorrowOnSourceHost() *Lease {
 	from := plain.Lower(r.Ask.MoveFrom)
 	if from == "" {
 		return r.borrowOn(anyMachine)
 	}
 	var similar *Lease
 	for l := range r.borrowsOf(r.Ask.User, hostKey(from)) {
-		switch host := strings.TrimSuffix(l.hostName(), "."); {
-		case host == from:
+		host := strings.TrimSuffix(l.hostName(), ".") // a fully qualified name may end with a dot
+		if host == from {
 			return l
-		case ShortHostName(host) == from || host == ShortHostName(from):
-			similar = cmp.Or(similar, l)
+		}
+		oneLacksDomain := ShortHostName(host) == from || host == ShortHostName(from)
+		if oneLacksDomain && similar == nil {
+			similar = l
 		}
 	}
 	return similar
@@ -46,7 +47,7 @@ func (r *Request) findBorrowToMove() *fsmpb.Refusal {
 	if !r.Ask.Move {
 		return nil
 	}
-	l := r.borrowToMove()
+	l := r.oldestBorrowOnSourceHost()
 	if l == nil && r.Ask.MoveFrom != "" {
 		return refusals.New(refusals.BorrowNotMovable, "field", "move_from", "product", r.Ask.Product)
 	}
@@ -60,13 +61,15 @@ func (r *Request) findBorrowToMove() *fsmpb.Refusal {
 	return r.planReplacement(l)
 }
 
-// moveRefusal refuses to move a borrow that can't be returned. With a shared API token anybody can claim any user
-// name, so a caller who may not revoke leases can move a borrow only if the vendor limits the moves.
+// moveRefusal returns why the caller can't move a borrow, or nil. A move counts as an early return of the old borrow,
+// so the contract must allow one.
 func (r *Request) moveRefusal(l *Lease) *fsmpb.Refusal {
 	if refusal := r.Tables.returnRefusal(l); refusal != nil {
 		refusal.Code = string(refusals.BorrowNotMovable)
 		return refusal
 	}
+	// With a shared API token, anybody can claim a user's name and take their borrow away. So if the vendor allows any
+	// number of early returns (ReturnsFree), the caller needs the right to revoke leases.
 	if !r.Ask.MayRevoke && r.Tables.returnPolicyOf(l) == contracts.ReturnsFree {
 		return refusals.New(refusals.BorrowNotMovable, "lease", l.ID, "until", l.endText(), "user", r.Ask.User)
 	}
@@ -75,6 +78,7 @@ func (r *Request) moveRefusal(l *Lease) *fsmpb.Refusal {
 
 // mentionOwnBorrow adds to a denial for lack of seats that the user has a borrow on another machine.
 func (r *Request) mentionOwnBorrow(refusal *fsmpb.Refusal) {
+	// BorrowLowWater means that the remaining seats are kept for online use.
 	scarce := LacksSeats(refusal) || refusals.Code(refusal.Code) == refusals.BorrowLowWater
 	identifiesMachine := r.Ask.Fingerprint != ""
 	alreadyReplacesLease := r.replaced != nil
@@ -91,10 +95,10 @@ func (r *Request) mentionOwnBorrow(refusal *fsmpb.Refusal) {
 	}
 }
 
-// MovableBorrows returns some of the borrows that a checkout could move, in all the pools that it may use.
+// MovableBorrows returns up to maxListedMachines borrows that a checkout could move, from all pools that it may use.
 func (t *Tables) MovableBorrows(ask *fsmpb.Checkout, mayRevoke bool) (movable []*Lease) {
 	pools := []string{ask.Pool}
-	if ask.Choice != nil {
+	if ask.Choice != nil { // the checkout lets the cluster choose the pool
 		pools = t.CandidatePoolNames(ask)
 	}
 	r := &Request{Tables: t, Ask: store.Clone(ask)}

@@ -11,12 +11,15 @@ import (
 // A vendor can reduce a contract below the number of seats that are borrowed. No seat is free then, so the ordinary
 // checks would deny every extension. This file lets as many borrows be extended as the reduced contract grants.
 //
-// r.ownLease is the borrow to extend. Its charge says which contracts its seats come from, and a line is one product
-// of a contract.
+// For example, 10 seats are borrowed when the contract is reduced to 6. The first 6 users who ask get an extension, and
+// the other borrows run out. To achieve that, only the borrows granted or extended since the reduction count against
+// the contract. If the older ones counted too, they would all block each other.
+//
+// r.ownLease is the borrow to extend. Its charge divides its seats among contracts: each part has a contract's key
+// (Name) and an amount (N). A line is one product of a contract.
 
 // extendAfterReduction reports whether a borrow may be extended although its contract has more in use than it grants
-// (rule C4). If so, it sets the request's seats and end. Borrows from before the reduction don't count against the
-// contract. Otherwise they would all block each other, and nobody could use the seats that the customer still pays for.
+// (rule C4). If so, it sets the request's seats and end.
 func (r *Request) extendAfterReduction() bool {
 	t := r.Tables
 	old := r.ownLease
@@ -32,19 +35,25 @@ func (r *Request) extendAfterReduction() bool {
 		_, contractEnds := c.ProjectedEnd()
 		endsMs = min(endsMs, contractEnds)
 		for _, line := range contractLinesOf(old.Product, held.Charge, part.N) {
-			allowed, limited := c.LimitAt(line.Name, t.Now.WallMs)
-			if !overdrawn && limited {
-				overdrawn = t.ContractDraw(part.Name, line.Name).Used > allowed
-			}
+			overdrawn = overdrawn || t.lineExceedsLimit(c, line.Name)
 			endsMs = r.extensionEndsMs(c, line, endsMs)
 		}
 	}
-	if !overdrawn || endsMs < old.EndsMs {
-		return false
+	if !overdrawn {
+		return false // the ordinary checks decide
+	}
+	if endsMs < old.EndsMs {
+		return false // there is no room for an extension
 	}
 	r.seats = held
 	r.endsMs = endsMs
 	return true
+}
+
+// lineExceedsLimit reports whether more of a contract's line is in use than the contract allows now.
+func (t *Tables) lineExceedsLimit(c *contracts.Contract, line string) bool {
+	allowed, limited := c.LimitAt(line, t.Now.WallMs)
+	return limited && t.ContractDraw(c.Key(), line).Used > allowed
 }
 
 // onlyExtends reports whether the request asks for the very seats that its machine has borrowed, on the same terms.
@@ -59,11 +68,14 @@ func (r *Request) onlyExtends() bool {
 		return false
 	}
 	preventsExtension := func(c *contracts.Contract) bool {
-		isSharedResources := c.Own != nil
-		return isSharedResources || c.Doc.Terms[old.Product].Cost != old.Held.Charge.GetCost()
+		if c.Own != nil {
+			return true // this is the built-in contract of shared resources, and not a vendor's
+		}
+		unitsPerSeatChanged := c.Doc.Terms[old.Product].Cost != old.Held.Charge.GetCost()
+		return unitsPerSeatChanged
 	}
-	return t.chargeCovers(r.pool, old.Held, r.Ask) &&
-		!slices.ContainsFunc(t.contractsOf(r.pool, old.Held.Charge), preventsExtension)
+	contractsAllowRequest := t.chargeCovers(r.pool, old.Held, r.Ask)
+	return contractsAllowRequest && !slices.ContainsFunc(t.contractsOf(r.pool, old.Held.Charge), preventsExtension)
 }
 
 // extensionEndsMs returns the latest time, up to untilMs, to which the request's borrow can be extended. Only the
@@ -73,16 +85,11 @@ func (r *Request) extensionEndsMs(c *contracts.Contract, line base.Quantity, unt
 	t := r.Tables
 	old := r.ownLease
 	// ReducedAfter has the id of the last lease that was granted before a line was reduced. Lease ids only grow.
+	// The reduced line may be the product, or the units that its seats cost.
 	lastIDBeforeReduction := max(c.ReducedAfter.Get(old.Product), c.ReducedAfter.Get(old.Held.Charge.GetUnits()))
 	competes := func(l *Lease) bool { return l.ID > lastIDBeforeReduction && l.ID != old.ID }
 	lastMs := old.EndsMs - 1 // the last moment of the present borrow
-	borrowedInPool := old.Held.Count
-	for l := range t.borrowsAfter(r.pool, lastMs) {
-		if l.Product == old.Product && competes(l) {
-			borrowedInPool += l.Held.Count
-		}
-	}
-	if borrowedInPool > r.pool.borrowable(old.Product) {
+	if !r.poolHasRoomForExtension(lastMs, competes) {
 		return 0
 	}
 	// The line must have room when the extension begins, and whenever the contract shrinks during the extension.
@@ -94,4 +101,17 @@ func (r *Request) extensionEndsMs(c *contracts.Contract, line base.Quantity, unt
 		}
 	}
 	return untilMs
+}
+
+// poolHasRoomForExtension reports whether the pool's limit on borrowed seats allows the request's borrow, beside the
+// competing borrows that last beyond wall time ms.
+func (r *Request) poolHasRoomForExtension(ms int64, competes func(*Lease) bool) bool {
+	old := r.ownLease
+	borrowed := old.Held.Count
+	for l := range r.Tables.borrowsAfter(r.pool, ms) {
+		if l.Product == old.Product && competes(l) {
+			borrowed += l.Held.Count
+		}
+	}
+	return borrowed <= r.pool.borrowable(old.Product)
 }

@@ -18,8 +18,10 @@ import (
 func (t *Tables) Grant(l *fsmpb.LeaseRecord) *signed.Grant {
 	grant := new(signed.Grant)
 	for i, c := range t.chargedContracts(l.GetPool(), l.GetCharge()) {
-		if until, limited := c.Doc.Updates[l.Product]; limited && grant.Covers(until) {
-			grant.UpdatesUntil = &until // this contract's updates end earlier than any so far
+		until, limited := c.Doc.Updates[l.Product]
+		earliestSoFar := grant.UpdatesUntil == nil || until.Before(*grant.UpdatesUntil)
+		if limited && earliestSoFar {
+			grant.UpdatesUntil = &until
 		}
 		values := c.Doc.Terms[l.Product].Values
 		if i == 0 {
@@ -31,11 +33,12 @@ func (t *Tables) Grant(l *fsmpb.LeaseRecord) *signed.Grant {
 	return grant
 }
 
-// Validity returns whether any of a lease's seats come from a trial, and when the first of their contracts or their
-// pool ends (rule C10). It returns nil if the pool or a contract no longer exists. As in Grant, SHA256 stays empty.
+// Validity tells a program whether any of its lease's seats come from a trial, and when its license ends (rule C10).
+// That end is the earliest among the lease's pool and contracts, and stays unset if none of them ever ends. Validity
+// returns nil if the pool or a contract no longer exists. As in Grant, SHA256 stays empty.
 func (t *Tables) Validity(l *fsmpb.LeaseRecord) *signed.Validity {
 	pool := l.GetPool()
-	charge := l.GetCharge()
+	charge := l.GetCharge() // says which contracts the seats come from
 	if stored, ok := t.LeaseTable.Get(l.GetId()); ok && pool == "" {
 		// The outcome of a renewal omits the pool and the contracts, so take them from the stored lease.
 		pool = stored.Pool
@@ -49,12 +52,12 @@ func (t *Tables) Validity(l *fsmpb.LeaseRecord) *signed.Validity {
 	validity := new(signed.Validity)
 	endsMs := cmp.Or(p.ValidUntilMs, signed.Never.UnixMilli())
 	for _, c := range charged {
-		trial, ms := c.ProjectedEnd()
+		trial, ms := c.ProjectedEnd() // includes the renewals that follow without a gap
 		validity.Trial = validity.Trial || trial
 		endsMs = min(endsMs, ms)
 	}
 	if endsMs < signed.Never.UnixMilli() {
-		validity.Ends = new(time.Unix(endsMs/1000, 0).UTC())
+		validity.Ends = new(time.Unix(endsMs/1000, 0).UTC()) // in whole seconds
 	}
 	return validity
 }
@@ -67,5 +70,6 @@ func (t *Tables) changesValues(p *Pool, to *contracts.Contract) bool {
 		product := counts.Product
 		return counts.Used > 0 && !maps.Equal(from.Doc.Terms[product].Values, to.Doc.Terms[product].Values)
 	}
+	// A cluster that still applies older rules ignores changed values.
 	return t.Follows(rules.SeatsMoveAsRequests) && slices.ContainsFunc(t.UseOf(p).Products, differs)
 }

@@ -14,8 +14,13 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// One command can redefine several pools, so that they exchange seats in one step. An allotment is what a pool has of
-// one product (line) of a contract. An unshared pool "promises" its allotments, so no other pool can have them.
+// One command can redefine several pools, so that they exchange seats in one step. Suppose that pools A and B have 10
+// seats each of a contract for 20, and are to have 15 and 5. A can't grow while B has its 10. So each pool is first
+// replaced by a stand-in that has only the seats that it keeps: 10 for A, and 5 for B. Then the new definitions are
+// stored one by one, and at the end the waiting requests are served.
+//
+// An allotment is what a pool has of one product (line) of a contract, and a pool's Stock lists its allotments. Unless
+// the pool is shared, its allotments are "promised" to it, so no other pool can have them.
 
 // maxBatchBytes limits the old and new pools of a PutPools, so that its audit row fits into a frame of a snapshot.
 const maxBatchBytes = 512 << 10
@@ -34,8 +39,9 @@ func (b *poolBatch) add(
 ) *fsmpb.Refusal {
 	item := new(fsmpb.Outcome)
 	before := s.PoolVersion(put.Pool.Name)
-	s.Recorder.SwitchTo(item)
-	b.serve = append(b.serve, define(item, put))
+	s.Recorder.SwitchTo(item) // changes to leases and tickets are now recorded in item
+	serveQueues := define(item, put)
+	b.serve = append(b.serve, serveQueues)
 	b.outcomes = append(b.outcomes, item)
 	if before != nil {
 		item.Before, item.After = store.Difference(before, s.PoolVersion(put.Pool.Name))
@@ -44,34 +50,38 @@ func (b *poolBatch) add(
 }
 
 // allOrNone defines several pools, or changes nothing. Whether a pool may grow depends on the changes before it, so
-// define first runs on a copy of the state.
-func (s *State) allOrNone(define func(*State, *poolBatch) *fsmpb.Refusal) (fsmpb.Result, *fsmpb.Refusal) {
+// defineAll first runs on a copy of the state.
+func (s *State) allOrNone(defineAll func(*State, *poolBatch) *fsmpb.Refusal) (fsmpb.Result, *fsmpb.Refusal) {
 	trial := s.fork()
 	*trial.Current = *s.Current // the copy runs the same command
-	if refusal := define(trial, new(poolBatch)); refusal != nil {
+	if refusal := defineAll(trial, new(poolBatch)); refusal != nil {
 		return nil, refusal
 	}
 	batchOutcome := s.Recorder.Out
-	b := new(poolBatch)
-	_ = define(s, b) // it has just succeeded on the copy
+	batch := new(poolBatch)
+	_ = defineAll(s, batch) // it has just succeeded on the copy
 	// Serve the queues last. Otherwise a shared pool would take the seats before their new pool has them.
+	batch.serveAllQueues(s)
+	// If FollowMarks has entries, the end of the command will resize pools to match their contracts. Those changes
+	// belong in the last pool's outcome too, so the recorder must then stay there.
+	if len(s.FollowMarks) == 0 {
+		s.Recorder.SwitchTo(batchOutcome)
+	}
+	return &fsmpb.Outcome_Bulk{Bulk: &fsmpb.BulkDone{Outcomes: batch.outcomes}}, nil
+}
+
+// serveAllQueues adjusts the queues to the new definitions, and offers free seats to waiting requests. It records the
+// offers in the last pool's outcome, because readers of a bulk command look only at the outcomes of its items.
+func (b *poolBatch) serveAllQueues(s *State) {
 	for i, item := range b.outcomes {
 		s.Recorder.SwitchTo(item)
 		b.serve[i]()
 	}
-	// The recorder still writes to the last pool's outcome, so the offers to waiting requests go there. They would be
-	// missed in batchOutcome, because readers of a bulk command look only at the outcomes of its items.
 	s.ServeQueues()
-	// Pools that follow their contracts are updated at the end of the command. If any are marked, keep recording
-	// in the last pool's outcome.
-	if len(s.FollowMarks) == 0 {
-		s.Recorder.SwitchTo(batchOutcome)
-	}
-	return &fsmpb.Outcome_Bulk{Bulk: &fsmpb.BulkDone{Outcomes: b.outcomes}}, nil
 }
 
-// PutPools creates or changes all the pools of a command, or none (rule P12). If it refuses one of them, the fact
-// "definition" names that pool.
+// PutPools creates or changes all the pools of a command, or none (rule P12). If it refuses one of them, the refusal's
+// fact "definition" names that pool.
 func (s *State) PutPools(cmd *fsmpb.PutPools) (fsmpb.Result, *fsmpb.Refusal) {
 	if err := plain.CheckRange("pools", uint64(len(cmd.Pools)), 1, plain.MaxPoolsAtOnce); err != nil {
 		return nil, refusals.BadInput(err)
@@ -87,7 +97,8 @@ func (s *State) PutPools(cmd *fsmpb.PutPools) (fsmpb.Result, *fsmpb.Refusal) {
 	}
 	// The most flexible pools come last, because they can make do with the seats that the others leave.
 	puts := slices.SortedFunc(slices.Values(cmd.Pools), func(a, b *fsmpb.PutPool) int {
-		return cmp.Or(poolFlexibility(a.Pool)-poolFlexibility(b.Pool), cmp.Compare(a.Pool.Name, b.Pool.Name))
+		byFlexibility := cmp.Compare(poolFlexibility(a.Pool), poolFlexibility(b.Pool))
+		return cmp.Or(byFlexibility, cmp.Compare(a.Pool.Name, b.Pool.Name))
 	})
 	return s.allOrNone(func(s *State, b *poolBatch) *fsmpb.Refusal { return s.defineTogether(b, puts) })
 }
@@ -101,7 +112,7 @@ func poolFlexibility(p *fsmpb.Pool) int {
 	return len(p.MoreContracts)
 }
 
-// takesTheRest reports whether a definition leaves its size to its contracts (rule P11).
+// takesTheRest reports whether a definition sets no size, and takes what its contracts have left (rule P11).
 func takesTheRest(p *fsmpb.Pool) bool { return p.GetFollow() && p.Size == 0 }
 
 // defineTogether defines pools that may exchange seats in any direction. Until it is a pool's turn, a stand-in holds
@@ -109,11 +120,14 @@ func takesTheRest(p *fsmpb.Pool) bool { return p.GetFollow() && p.Size == 0 }
 func (s *State) defineTogether(batch *poolBatch, puts []*fsmpb.PutPool) *fsmpb.Refusal {
 	standIns := lists.Map(puts, s.standIn)
 	// Store all the stand-ins, which frees the seats that change hands.
-	originals := lists.Map(standIns, s.swapPool)
+	originals := make([]*Pool, len(puts))
+	for i, standIn := range standIns {
+		originals[i] = s.swapPool(standIn)
+	}
 	batchBytes := 0
 	for i, put := range puts {
 		if old := originals[i]; old != nil {
-			s.swapPool(old) // the new definition is checked against the real pool
+			s.swapPool(old) // puts the original back, because the new definition is checked against it
 			batchBytes += old.Proto().SizeVT()
 		}
 		if refusal := batch.add(s, put, s.defineActive); refusal != nil {
@@ -145,7 +159,8 @@ func (s *State) defineActive(o *fsmpb.Outcome, put *fsmpb.PutPool) (serve func()
 		serveQueues()
 		if put.Create {
 			active, _ := s.ActivatePool(&fsmpb.ActivatePool{Pool: put.Pool.Name, Active: true}) // the pool exists
-			o.GetPool().Pool = active.(*fsmpb.Outcome_Pool).Pool.Pool
+			activated := active.(*fsmpb.Outcome_Pool).Pool
+			o.GetPool().Pool = activated.Pool // the outcome must show the pool as active
 		}
 	}
 }
@@ -156,17 +171,20 @@ func (t *Tables) standIn(put *fsmpb.PutPool) *Pool {
 	old, exists := t.PoolTable.Get(put.Pool.Name)
 	spec, err := NormalPool(t.withFollowedSize(put.Pool))
 	if !exists || err != nil || contracts.IsOwn(old.Contract) {
+		// A new pool has no seats yet, an invalid definition will be refused, and a resource pool shares no seats.
 		return old
 	}
 	next := &Pool{Pool: spec}
 	p := store.Edit(old)
 	p.Pool = store.Clone(old.Pool)
-	// As a shared pool, the stand-in promises nothing, but still counts against its site's quota.
+	// If the pool was or will be shared, or takes only what the others leave, no seats need to be kept for it. Making
+	// the stand-in shared frees them all, while it still counts against its site's quota.
 	p.Shared = old.Shared || next.Shared || takesTheRest(put.Pool)
 	if next.Site != old.Site {
 		p.Site = "" // frees the quota of the site that the pool leaves
 	}
-	fillsInSameOrder := !p.Shared && slices.Equal(old.Contracts(), next.Contracts()) && !t.stockIsDue(old)
+	allotmentsAreCurrent := !t.stockIsDue(old)
+	fillsInSameOrder := !p.Shared && slices.Equal(old.Contracts(), next.Contracts()) && allotmentsAreCurrent
 	p.Stock = t.keptStock(old, next, fillsInSameOrder)
 	return p
 }
@@ -183,6 +201,7 @@ func (t *Tables) keptStock(old, next *Pool, fillsInSameOrder bool) *fsmpb.Stock 
 		stillNeeded := contracts.Excess(t.maxDemandOn(next, key), fromEarlierContracts[key.line])
 		kept := &fsmpb.Allotment{Contract: key.contract, Line: key.line, N: min(allotted, stillNeeded)}
 		stock.Allotments = append(stock.Allotments, kept)
+		// Don't rely on a contract that has ended or is overbooked. The later contracts may have to replace its seats.
 		if fillsInSameOrder && t.coversPromises(key) {
 			fromEarlierContracts[key.line] += kept.N
 		}
@@ -196,8 +215,8 @@ func (t *Tables) maxDemandOn(p *Pool, key contractLine) (n uint64) {
 		return 0
 	}
 	for _, product := range p.Products {
-		// If one product is paid for with this line's units, then all products of the pool are, even those that this
-		// contract lacks (rule U2). The whole pool can then draw on the line.
+		// A product's seats may cost units of the line that Uses names. If so, all products of the pool cost those
+		// units, even products that this contract lacks (rule U2). The whole pool can then draw on the line.
 		if t.ContractNamed(key.contract).Doc.Terms[product.Name].Uses == key.line {
 			return p.MaxInUse()
 		}

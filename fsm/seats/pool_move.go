@@ -14,6 +14,10 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// This file moves seats of a product between pools, by changing the pools' definitions. A pool's size limits all of its
+// products together, and a product's cap limits that product alone (0 means no cap). In some pools, each seat costs
+// units of another product, such as "credits". Their size is in units, and only units can be moved.
+
 // MaxMoves is the maximum number of moves in one MoveSeats.
 const MaxMoves = 100
 
@@ -48,24 +52,9 @@ func (t *Tables) planMoves(cmd *fsmpb.MoveSeats) ([]*fsmpb.PutPool, *fsmpb.Refus
 	); err != nil {
 		return nil, refusals.BadInput(err)
 	}
-	var shifts []*poolShift
-	shiftOf := func(p *Pool) *poolShift {
-		i := slices.IndexFunc(shifts, func(shift *poolShift) bool { return shift.Pool == p })
-		if i < 0 {
-			i = len(shifts)
-			shifts = append(shifts, &poolShift{Pool: p})
-		}
-		return shifts[i]
-	}
-	for _, m := range cmd.Moves {
-		from, to, refusal := t.poolsOfMove(m)
-		if refusal != nil {
-			return nil, refusal
-		}
-		if from != nil {
-			shiftOf(from).loses += m.Seats
-		}
-		shiftOf(to).gains += m.Seats
+	shifts, refusal := t.sumMovesByPool(cmd.Moves)
+	if refusal != nil {
+		return nil, refusal
 	}
 	var shrinking, growing []*fsmpb.PutPool
 	for _, shift := range shifts {
@@ -82,16 +71,40 @@ func (t *Tables) planMoves(cmd *fsmpb.MoveSeats) ([]*fsmpb.PutPool, *fsmpb.Refus
 	return append(shrinking, growing...), nil
 }
 
+// sumMovesByPool checks the moves, and adds up what each pool gains and loses.
+func (t *Tables) sumMovesByPool(moves []*fsmpb.SeatMove) ([]*poolShift, *fsmpb.Refusal) {
+	var shifts []*poolShift
+	shiftOf := func(p *Pool) *poolShift {
+		i := slices.IndexFunc(shifts, func(shift *poolShift) bool { return shift.Pool == p })
+		if i < 0 {
+			i = len(shifts)
+			shifts = append(shifts, &poolShift{Pool: p})
+		}
+		return shifts[i]
+	}
+	for _, m := range moves {
+		from, to, refusal := t.poolsOfMove(m)
+		if refusal != nil {
+			return nil, refusal
+		}
+		if from != nil {
+			shiftOf(from).loses += m.Seats
+		}
+		shiftOf(to).gains += m.Seats
+	}
+	return shifts, nil
+}
+
 // poolsOfMove checks a move and returns its pools. from is nil for seats that are in no pool.
 func (t *Tables) poolsOfMove(m *fsmpb.SeatMove) (from, to *Pool, refusal *fsmpb.Refusal) {
 	if err := plain.CheckRange("seats", m.GetSeats(), 1, signed.MaxQuantity); err != nil {
 		return nil, nil, refusals.BadInput(err)
 	}
-	to, refusal = t.poolAt(m.To, m.ToRevision)
+	to, refusal = t.poolAtRevision(m.To, m.ToRevision)
 	if refusal != nil || m.From == "" {
 		return nil, to, refusal
 	}
-	from, refusal = t.poolAt(m.From, m.FromRevision)
+	from, refusal = t.poolAtRevision(m.From, m.FromRevision)
 	switch {
 	case refusal != nil:
 		return from, to, refusal
@@ -107,8 +120,8 @@ func (t *Tables) poolsOfMove(m *fsmpb.SeatMove) (from, to *Pool, refusal *fsmpb.
 	return from, to, refusal
 }
 
-// poolAt returns a pool if it has the expected revision (rule E4). 0 accepts any.
-func (t *Tables) poolAt(name string, expected uint64) (*Pool, *fsmpb.Refusal) {
+// poolAtRevision returns a pool if it has the expected revision (rule E4). 0 accepts any.
+func (t *Tables) poolAtRevision(name string, expected uint64) (*Pool, *fsmpb.Refusal) {
 	p, refusal := t.pool(name)
 	if refusal == nil && expected != 0 && expected != p.Revision {
 		refusal = refusals.New(refusals.PoolChanged, "pool", name, "revision", p.Revision, "expected", expected)
@@ -118,22 +131,9 @@ func (t *Tables) poolAt(name string, expected uint64) (*Pool, *fsmpb.Refusal) {
 
 // definition returns the pool's definition after it has gained and lost its seats of a product.
 func (x *poolShift) definition(product string) (*fsmpb.Pool, *fsmpb.Refusal) {
-	units := x.Stock.GetUnits() // the product whose units the pool counts, or "" if it counts seats
-	current := x.Size
-	switch line := x.Product(product); {
-	case units == product:
-		// The command moves the units in which the pool's size is counted.
-	case line == nil:
-		return nil, refusals.New(refusals.ProductNotInPool, "pool", x.Name, "product", product)
-	case units != "":
-		return nil,
-			refusals.BadInput(fmt.Errorf("product: pool %s counts units of %s, so move units instead", x.Name, units))
-	case x.GetFollow() && !x.Shared:
-		// The pool follows its contracts, so its size is the sum of all its products. Count only what the contracts
-		// allocate to it of this product.
-		current = lists.Sum(x.Contracts(), func(key string) uint64 { return x.PromiseIn(key, product) })
-	case line.Cap != 0:
-		current = min(current, line.Cap)
+	current, refusal := x.amountBeforeMove(product)
+	if refusal != nil {
+		return nil, refusal
 	}
 	if current+x.gains <= x.loses {
 		return nil,
@@ -141,32 +141,61 @@ func (x *poolShift) definition(product string) (*fsmpb.Pool, *fsmpb.Refusal) {
 				x.Name, current, product, x.loses-x.gains))
 	}
 	next := current + x.gains - x.loses
-	inUnits := units != ""
-	return Resized(x.Pool.Pool, product, current, next, inUnits), nil
+	inUnits := x.Stock.GetUnits() != ""
+	spec := x.Pool.Pool
+	return Resized(spec, product, current, next, inUnits), nil
 }
 
-// Resized returns a copy of a pool in which a product has next seats instead of current. If units is true, both
-// numbers are the pool's units. What the pool promises of its other products stays as it is.
+// amountBeforeMove returns how many seats or units of a product the pool has, or a refusal if they can't be moved.
+func (x *poolShift) amountBeforeMove(product string) (uint64, *fsmpb.Refusal) {
+	units := x.Stock.GetUnits() // the product whose units the pool counts, or "" if it counts seats
+	if units == product {
+		return x.Size, nil
+	}
+	entry := x.Product(product)
+	switch {
+	case entry == nil:
+		return 0, refusals.New(refusals.ProductNotInPool, "pool", x.Name, "product", product)
+	case units != "":
+		return 0,
+			refusals.BadInput(fmt.Errorf("product: pool %s counts units of %s, so move units instead", x.Name, units))
+	case x.GetFollow() && !x.Shared:
+		// The pool takes its size from its contracts, as the sum of all its products. Count only what the contracts
+		// allocate to it of this product.
+		return lists.Sum(x.Contracts(), func(key string) uint64 { return x.PromiseIn(key, product) }), nil
+	case entry.Cap != 0:
+		return min(x.Size, entry.Cap), nil
+	}
+	return x.Size, nil
+}
+
+// Resized returns a copy of a pool in which a product has next seats instead of current. If inUnits is true, both
+// numbers are the pool's units. The pool's other products keep their numbers of seats.
 //
 // For example, a pool of size 10 has the products A and B, without caps. Raising A to 12 gives the size 12, and the
 // caps 12 and 10. Lowering A to 8 only caps A, because B still needs the size 10.
-func Resized(x *fsmpb.Pool, product string, current, next uint64, units bool) *fsmpb.Pool {
-	spec := store.Clone(x)
-	sizeIsProductLimit := units || len(spec.Products) == 1
-	if sizeIsProductLimit {
+func Resized(old *fsmpb.Pool, product string, current, next uint64, inUnits bool) *fsmpb.Pool {
+	spec := store.Clone(old)
+	if inUnits || len(spec.Products) == 1 {
+		// The size alone is enough to set the amount. Only a cap that already exists has to change with it.
 		spec.Size = next
-	} else if next > current {
+		for _, entry := range spec.Products {
+			if entry.Name == product && entry.Cap != 0 {
+				entry.Cap = next
+			}
+		}
+		return spec
+	}
+	grows := next > current
+	if grows {
 		spec.Size += next - current
 	}
-	for _, line := range spec.Products {
-		switch {
-		case line.Name == product && (line.Cap != 0 || !sizeIsProductLimit):
-			line.Cap = next
-		case !sizeIsProductLimit && next > current:
-			// The other products must not grow with the pool.
-			if line.Cap == 0 || line.Cap > x.Size {
-				line.Cap = x.Size
-			}
+	for _, entry := range spec.Products {
+		limitedOnlyBySize := entry.Cap == 0 || entry.Cap > old.Size
+		if entry.Name == product {
+			entry.Cap = next
+		} else if grows && limitedOnlyBySize {
+			entry.Cap = old.Size // the other products must not grow with the pool
 		}
 	}
 	return spec

@@ -16,6 +16,9 @@ import (
 // "promises" its allotments, so no other pool can have them. For example, a pool of 30 may promise 20 seats of one
 // contract and 10 of another.
 //
+// A product is priced in units if each of its seats costs some of another line, such as 5 "credits". The pool is then
+// allotted credits instead of seats.
+//
 // A pool that "follows" its contracts takes its size and products from what the customer has bought (rule P11). A
 // stock is "due" when the leader's Expire command has to apply a change of the contracts, such as the start of one.
 
@@ -55,6 +58,7 @@ func (p *Pool) allotments(yield func(contractLine, uint64) bool) {
 				return
 			}
 		}
+		return
 	}
 	for _, allotment := range p.Stock.GetAllotments() {
 		if !yield(contractLine{allotment.Contract, allotment.Line}, allotment.N) {
@@ -85,9 +89,9 @@ func (p *Pool) PromiseIn(contract, line string) uint64 {
 }
 
 // setQueues updates the index that lists, for each contract, the pools in which tickets wait.
-func (t *Tables) setQueues(p *Pool, waits bool) {
+func (t *Tables) setQueues(p *Pool, hasQueue bool) {
 	for _, key := range p.Contracts() {
-		store.UpdateIndex(&t.queues, store.AddIf(waits), store.OwnedName{Owner: key, Name: p.Name})
+		store.UpdateIndex(&t.queues, store.AddIf(hasQueue), store.OwnedName{Owner: key, Name: p.Name})
 	}
 }
 
@@ -101,9 +105,11 @@ func (t *Tables) NeedsStock(old, next *Pool) bool {
 		// Seats in use are still charged to particular contracts, and only a stock can count them.
 		return true
 	}
-	if next.GetFollow() && (!next.Shared || next.Site != "") {
-		// The size of a following pool is the sum over its products. Without a stock, each product would be allotted
-		// that whole sum.
+	// Allotments limit other pools if they are promised, or if they count against a site's quota.
+	limitsOtherPools := !next.Shared || next.Site != ""
+	if next.GetFollow() && limitsOtherPools {
+		// A following pool with 10 seats of A and 5 of B has the size 15. Without a stock, it would be allotted 15 of
+		// each product.
 		return true
 	}
 	c, ok := t.ContractTable.Get(next.Contract)
@@ -111,8 +117,8 @@ func (t *Tables) NeedsStock(old, next *Pool) bool {
 	return ok && len(c.Doc.Terms) > 0 && slices.ContainsFunc(next.Products, usesUnits)
 }
 
-// fallsShort reports whether a pool promises less than its size. Without its stock, it would promise
-// all of it.
+// fallsShort reports whether an unshared pool was allotted less than it wants. Such a pool must keep its stock, because
+// a pool without a stock promises its whole size.
 func fallsShort(p *Pool, demands []*demand) bool {
 	return !p.Shared && slices.ContainsFunc(demands, func(d *demand) bool { return d.kept < d.wants })
 }
@@ -171,23 +177,9 @@ func (t *Tables) allot(old, next *Pool) (*fsmpb.Stock, []*demand) {
 	stock := new(fsmpb.Stock)
 	demands := t.demands(next)
 	for _, d := range demands {
-		first := len(stock.Allotments)
-		for _, c := range d.contracts {
-			allotment := &fsmpb.Allotment{Contract: c.Key(), Line: d.line, N: t.availableFor(old, next, c, d)}
-			stock.Allotments = append(stock.Allotments, allotment)
-			d.covered += allotment.N
-		}
-		d.kept = d.covered
-		if !next.Shared && !next.GetFollow() {
-			d.keepEarlierPromises(old, stock.Allotments[first:])
-		}
+		t.allotDemand(stock, old, next, d)
 	}
-	for _, product := range next.Products {
-		if terms := t.contractFor(next, product.Name).Doc.Terms[product.Name]; terms.Uses != "" {
-			stock.Units = terms.Uses
-			stock.Costs = append(stock.Costs, &fsmpb.Quantity{Name: product.Name, N: terms.Cost})
-		}
-	}
+	t.setUnitCosts(stock, next)
 	stock.DueMs = t.nextStart(next)
 	if old != nil && (t.usesEndedContract(old) || t.stockIsDue(old)) {
 		// Expire still has to move seats or apply an earlier change, so the new stock is due at once.
@@ -196,8 +188,34 @@ func (t *Tables) allot(old, next *Pool) (*fsmpb.Stock, []*demand) {
 	return stock, demands
 }
 
+// allotDemand adds to the stock one allotment from each of a demand's contracts, and sets d.covered and d.kept.
+func (t *Tables) allotDemand(stock *fsmpb.Stock, old, next *Pool, d *demand) {
+	firstAdded := len(stock.Allotments)
+	for _, c := range d.contracts {
+		available := t.availableFor(old, next, c, d)
+		stock.Allotments = append(stock.Allotments, &fsmpb.Allotment{Contract: c.Key(), Line: d.line, N: available})
+		d.covered += available
+	}
+	d.kept = d.covered
+	// A shared pool promises nothing, and a following pool shrinks with its contracts.
+	if !next.Shared && !next.GetFollow() {
+		d.keepEarlierPromises(old, stock.Allotments[firstAdded:])
+	}
+}
+
+// setUnitCosts records in the stock which units a pool counts, if any, and how many a seat of each product costs.
+func (t *Tables) setUnitCosts(stock *fsmpb.Stock, p *Pool) {
+	for _, product := range p.Products {
+		if terms := t.contractFor(p, product.Name).Doc.Terms[product.Name]; terms.Uses != "" {
+			stock.Units = terms.Uses
+			stock.Costs = append(stock.Costs, &fsmpb.Quantity{Name: product.Name, N: terms.Cost})
+		}
+	}
+}
+
 // keepEarlierPromises raises the demand's allotments to what the old pool promised, as far as the seats are still
-// wanted. Seats that a contract's revision has removed thus stay promised, and the contract shows its excess (rule C4).
+// wanted. If a vendor reduces a contract from 20 seats to 15, a pool of 20 thus goes on promising 20, and the
+// contract's status shows that 5 too many are promised (rule C4).
 func (d *demand) keepEarlierPromises(old *Pool, allotments []*fsmpb.Allotment) {
 	for _, allotment := range allotments {
 		uncovered := contracts.Excess(old.PromiseIn(allotment.Contract, allotment.Line), allotment.N)
@@ -218,7 +236,7 @@ func (t *Tables) nextStart(p *Pool) (ms int64) {
 }
 
 // availableFor returns how much a contract adds to a demand, within the quota of the pool's site (rule
-// P8). It notes in the demand if that quota is the limit.
+// P8). If that quota lowers the result, availableFor also sets d.quota.
 func (t *Tables) availableFor(old, next *Pool, c *contracts.Contract, d *demand) uint64 {
 	line, _ := c.ProductLine(d.line)
 	// A shared pool may use the whole line. Any other pool gets only what no other pool has promised.
@@ -233,7 +251,7 @@ func (t *Tables) availableFor(old, next *Pool, c *contracts.Contract, d *demand)
 	}
 	_, taken := t.UsedOfQuota(quota)
 	unused := contracts.Excess(quota.Products.Get(d.line), taken.Get(d.line))
-	ownPart := t.usedOfQuotaByPool(quota, old).Get(d.line)
+	ownPart := t.usedOfQuotaByPool(quota, old).Get(d.line) // the pool can have again what it has now
 	if allowed := ownPart + unused; allowed < free {
 		free = allowed
 		d.quota = quota
@@ -245,17 +263,15 @@ func (t *Tables) availableFor(old, next *Pool, c *contracts.Contract, d *demand)
 // as it is stored then.
 func (s *State) Restock(old *Pool) *Pool {
 	if old.GetFollow() {
-		s.MarkFollowers(FollowMark{Pool: old.Name})
+		s.MarkFollowers(FollowMark{Pool: old.Name}) // the pool is resized at the end of the command
 	}
 	if old.Stock == nil && !s.NeedsStock(old, old) {
 		return old
 	}
 	next := store.Edit(old)
 	stock, demands := s.allot(old, next)
-	same := func(a, b *fsmpb.Allotment) bool { return a.Contract == b.Contract && a.Line == b.Line && a.N == b.N }
-	ticketsWait := s.queues.Keys.Len() > 0
-	if len(old.MoreContracts) > 0 && ticketsWait && !slices.EqualFunc(old.Stock.Allotments, stock.Allotments, same) {
-		// With other allotments, tickets of any of its contracts may get seats, or lose all chance of them.
+	if s.restockAffectsQueues(old, stock) {
+		// Have Expire check the queues at once.
 		stock.DueMs = s.Now.WallMs
 	}
 	next.Stock = nil
@@ -264,6 +280,17 @@ func (s *State) Restock(old *Pool) *Pool {
 	}
 	s.ReplacePool(old, next)
 	return next
+}
+
+// restockAffectsQueues reports whether a new stock changes the allotments of a pool with several contracts while
+// tickets wait. Tickets in any pool of those contracts may then get seats, or lose all chance of them.
+func (t *Tables) restockAffectsQueues(old *Pool, stock *fsmpb.Stock) bool {
+	ticketsWait := t.queues.Keys.Len() > 0
+	if len(old.MoreContracts) == 0 || !ticketsWait {
+		return false
+	}
+	same := func(a, b *fsmpb.Allotment) bool { return a.Contract == b.Contract && a.Line == b.Line && a.N == b.N }
+	return !slices.EqualFunc(old.Stock.Allotments, stock.Allotments, same)
 }
 
 // setStockDue sets when Expire next applies changes of a pool's contracts, and returns the pool as it is stored then.

@@ -6,29 +6,34 @@ import (
 	"github.com/licet/licet/fsm/internal/lists"
 )
 
-// When a waiting ticket lacks seats of a contract, later requests must not take that contract's seats first. Here, a
-// claimant is the request or ticket being checked, and its lane is the reservation that it may use. A source is what
-// one contract can give a pool, and a line is one product of a contract.
+// This file keeps later requests from taking the seats that a ticket (a queued request) waits for (rule Q1). Suppose
+// that a ticket needs 3 seats of contract A, and only 2 are free. The ticket then has a claim on A. A later request for
+// 1 seat must wait too, unless it can use another contract, or seats of A that are promised to (set aside for) its own,
+// different pool.
 //
-// Amounts are in seats, or in units if the product is priced in units of another line. A source counts its free amount
-// in tiers: free[boughtSeats] excludes the contract's overdraft, and free[overdraftSeats] includes it.
+// The later request is described by a Claimant, and what each contract can give its pool by a source. A source's
+// free[boughtSeats] excludes the contract's overdraft, and free[overdraftSeats] includes it. Amounts are in seats,
+// unless each seat costs some units of another product. They are then in those units.
 
-// contractClaim is a line of a contract that a waiting ticket could use, and that later requests must therefore
-// leave alone (rule Q1). They may still have seats of other contracts. It has nothing to do with claiming an offer.
+// contractClaim is a waiting ticket's claim on one product of one contract.
 type contractClaim struct {
-	ticket, pool         uint64
-	lane, contract, line string
-	// promised is true if the contract can't keep its promise to the ticket's pool. Only then does the claim
-	// reach what is promised to other pools.
+	ticket, pool uint64
+	// lane names the reservation that the ticket may use, if any.
+	lane string
+	// line is the claimed product of the contract: the requested one, or the one whose units pay for it.
+	contract, line string
+	// promised is true if the claim extends to the seats that are promised to other pools. It does so only if the
+	// contract can't supply the seats that are promised to the ticket's own pool.
 	promised bool
 }
 
-// covers reports whether a source would give a product from the claimed line.
-func (c contractClaim) covers(x source, product string) bool {
-	return x.Key() == c.contract && (c.line == x.units || c.line == product)
+// covers reports whether a request for a product would take from src what the ticket has claimed.
+func (c contractClaim) covers(src source, product string) bool {
+	return src.Key() == c.contract && (c.line == src.units || c.line == product)
 }
 
-// leavesFor returns how much of a source the claim leaves to a pool: at most what is promised to that pool.
+// leavesFor returns how much of a source a later request in pool p may still take. Normally, a request in another pool
+// than the ticket's may take the seats that are promised to that pool.
 func (c contractClaim) leavesFor(p *Pool, src source) uint64 {
 	if c.pool == p.ID || c.promised {
 		return 0
@@ -48,10 +53,12 @@ func (list contractClaims) plus(t *Tables, p *Pool, claimant Claimant, ticket ui
 	// A group is a run of sources whose seats can be combined for one request.
 	groupStart := 0
 	for group := range unclaimed.groups {
-		needed := group.weight(claimant.ask)
+		needed := group.weight(claimant.ask) // in seats or units
 		line := group.lineToClaim(claimant.product, needed)
-		for _, src := range all[groupStart : groupStart+len(group)] {
-			promiseBroken := src.free[overdraftSeats] < min(src.unusedPromise, needed)
+		groupBeforeClaims := all[groupStart : groupStart+len(group)]
+		for _, src := range groupBeforeClaims {
+			owedToPool := min(src.unusedPromise, needed)
+			promiseBroken := src.free[overdraftSeats] < owedToPool
 			list = append(list, contractClaim{
 				ticket: ticket, pool: p.ID, lane: claimant.lane, contract: src.Key(), line: line,
 				promised: promiseBroken,
@@ -62,10 +69,10 @@ func (list contractClaims) plus(t *Tables, p *Pool, claimant Claimant, ticket ui
 	return list
 }
 
-// lineToClaim returns the line of a group's units if too few units are free. Otherwise only the product's own quantity
-// is short, so it returns the product, and other products may still take the units.
+// lineToClaim returns what a ticket for a product is short of, which is normally that product. If the product is paid
+// for in units and too few are free, the ticket claims the units instead, so that no other product can take them.
 func (g sources) lineToClaim(product string, needed uint64) string {
-	freeUnits := func(src source) uint64 { return src.uncapped }
+	freeUnits := func(src source) uint64 { return src.uncapped } // ignores the limit on the product's seats
 	if units := g[0].units; units != "" && needed > lists.Sum(g, freeUnits) {
 		return units
 	}
@@ -80,28 +87,32 @@ func (list contractClaims) without(ticket *Ticket) contractClaims {
 	return list
 }
 
-// deductFrom reduces a claimant's sources by what is claimed. behind is true if a claim leaves too little of a source
-// for the claimant's request. rivals counts the tickets of other pools that have such a claim.
+// deductFrom reduces all, the sources of a later request in pool p, by what the waiting tickets have claimed. behind is
+// true if the request is behind a ticket, which means that a claim leaves too little of a source for it. rivals counts
+// the tickets of other pools that the request is behind.
 func (list contractClaims) deductFrom(t *Tables, p *Pool, claimant Claimant, all sources) (rivals uint64, behind bool) {
-	// If the claimant's reservation has enough seats, tickets of the same pool in other lanes can't claim them.
-	reserved := len(list) > 0 && claimant.lane != "" && claimant.count <= t.freeInReservation(p, claimant)
+	if len(list) == 0 {
+		return 0, false
+	}
+	// A request that fits into its reservation needn't wait for its pool's tickets that can't use that reservation.
+	fitsReservation := claimant.lane != "" && claimant.count <= t.freeInReservation(p, claimant)
 	var lastRival contractClaim
 	boughtSeatWithheld := false
 	for _, claim := range list {
 		i := slices.IndexFunc(all, func(src source) bool { return claim.covers(src, claimant.product) })
-		protectedByReservation := reserved && claim.pool == p.ID && claim.lane != claimant.lane
+		protectedByReservation := fitsReservation && claim.pool == p.ID && claim.lane != claimant.lane
 		if i < 0 || protectedByReservation {
 			continue
 		}
 		src := &all[i]
-		left := claim.leavesFor(p, all[i])
+		left := claim.leavesFor(p, *src)
 		seatCost := max(src.cost, 1) // cost is 0 unless the product is priced in units
 		if src.free[boughtSeats] >= left+seatCost {
-			boughtSeatWithheld = true
+			boughtSeatWithheld = true // the claim takes at least one free seat that is not overdraft
 		}
 		src.limitTo(left, claim.line)
 		if left >= claimant.ask.Count*seatCost {
-			continue
+			continue // the claim leaves enough for the request
 		}
 		behind = true
 		// A ticket has a claim for each contract, and they are adjacent in the list.
@@ -120,12 +131,13 @@ func (list contractClaims) deductFrom(t *Tables, p *Pool, claimant Claimant, all
 // dropOverdraft reduces the sources to what was bought or is promised. A request waits rather than take overdraft
 // while bought seats are kept for a ticket (rule U1).
 func (g sources) dropOverdraft() {
-	for i, x := range g {
-		g[i].free[overdraftSeats] = min(x.free[overdraftSeats], max(x.free[boughtSeats], x.unusedPromise))
+	for i, src := range g {
+		boughtOrPromised := max(src.free[boughtSeats], src.unusedPromise)
+		g[i].free[overdraftSeats] = min(src.free[overdraftSeats], boughtOrPromised)
 	}
 }
 
-// limitTo leaves a source no more than n, because the rest of a line is claimed.
+// limitTo lowers each of a source's free amounts to at most n, because a ticket has claimed the rest of a line.
 func (x *source) limitTo(n uint64, line string) {
 	for tier := range x.free {
 		x.free[tier] = min(x.free[tier], n)

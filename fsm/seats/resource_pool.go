@@ -12,11 +12,15 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// In names, "own" refers to resources that the organisation owns, as opposed to a vendor's seats. Their pool has a
-// built-in, unsigned contract. So does a monitored pool, which mirrors another license server.
+// This file defines resource pools. A resource pool hands out things that the organisation owns, such as test rigs,
+// instead of a vendor's seats. Every pool needs a contract, so a resource pool gets a built-in, unsigned one, which
+// identifiers call its "own" contract.
+//
+// A monitored pool, which mirrors another license server, has a built-in contract too. Changes to its definition
+// therefore take the same path.
 
-// MaxSharedResources is the size of the largest resource pool, which is a pool of shared resources such as test rigs.
-// It is limited because a lease lists the number of each of its seats.
+// MaxSharedResources is the size of the largest resource pool. It is limited because a lease lists the number of each
+// of its seats.
 const MaxSharedResources = plain.MaxSharedResources
 
 // ownContractOf returns the built-in contract that covers a resource pool.
@@ -24,23 +28,41 @@ func ownContractOf(p *fsmpb.Pool) *contracts.Contract {
 	return contracts.NewOwnContract(&fsmpb.OwnSeats{Pool: p.Name, Product: p.Products[0].Name, Seats: p.Size})
 }
 
-// checkResourcePool checks the definition of a pool without a vendor. If p changes a monitored pool, monitored is that
-// pool as it is stored. Otherwise monitored is nil.
-func checkResourcePool(p *fsmpb.Pool, monitored *Pool) error {
+// checkOwnContractAndProduct checks that a definition has only its built-in contract, and exactly one product.
+func checkOwnContractAndProduct(p *fsmpb.Pool) error {
 	switch {
 	case p.Contract != contracts.OwnContract(p.Name) || len(p.MoreContracts) > 0:
 		return fmt.Errorf("contract: resource pool %s can only use its built-in contract %s",
 			p.Name, contracts.OwnContract(p.Name))
 	case len(p.Products) != 1:
 		return errors.New("products: a resource pool has exactly one product; create a separate pool for each product")
-	case hasStandby(p.Products[0]) && monitored != nil:
+	}
+	return nil
+}
+
+// checkMonitoredDefinition checks p, the new definition of a stored monitored pool.
+func checkMonitoredDefinition(stored *Pool, p *fsmpb.Pool) error {
+	if err := checkOwnContractAndProduct(p); err != nil {
+		return err
+	}
+	if hasStandby(p.Products[0]) {
 		return errors.New("standby: a monitored pool can't have standby seats, because another server grants its seats")
-	case hasStandby(p.Products[0]):
+	}
+	return checkMonitoredChange(stored, p)
+}
+
+// checkResourcePool checks the definition of a resource pool.
+func checkResourcePool(p *fsmpb.Pool) error {
+	if err := checkOwnContractAndProduct(p); err != nil {
+		return err
+	}
+	product := p.Products[0]
+	setsIdleAfter := p.IdleAfter+product.IdleAfter != 0 // on the pool or on its product
+	switch {
+	case hasStandby(product):
 		return errors.New("standby: a resource pool can't have standby seats, " +
 			"because licet doesn't know which resources a site can reach")
-	case monitored != nil:
-		return checkMonitoredChange(monitored, p)
-	case p.Products[0].Seat != "" || p.IdleAfter+p.Products[0].IdleAfter != 0:
+	case product.Seat != "" || setsIdleAfter:
 		return errors.New("seat, idle_after: a resource pool can't set these, because a job has its resource " +
 			"to itself until it finishes")
 	}
@@ -49,10 +71,11 @@ func checkResourcePool(p *fsmpb.Pool, monitored *Pool) error {
 
 // PutAnyPool creates or changes a pool of a vendor's seats, or a resource pool.
 func (s *State) PutAnyPool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) {
+	supportsResourcePools := s.Follows(rules.VendorsAreMany)
 	switch {
 	case cmd.Pool.GetFollow() && contracts.IsOwn(cmd.Pool.Contract):
 		o.Refusal = refusals.BadInput(errors.New("follow: this pool has no vendor's contract; give it a size"))
-	case s.Follows(rules.VendorsAreMany) && contracts.IsOwn(cmd.Pool.GetContract()):
+	case supportsResourcePools && contracts.IsOwn(cmd.Pool.GetContract()):
 		s.putResourcePool(o, cmd)
 	case len(cmd.Pool.GetSeats()) > 0:
 		o.Refusal = refusals.BadInput(errors.New("seats: only a resource pool can list its seats, " +
@@ -65,19 +88,23 @@ func (s *State) PutAnyPool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) {
 // putResourcePool creates or changes a resource pool together with its built-in contract. A new pool is
 // active at once.
 func (s *State) putResourcePool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) {
-	var monitored *Pool
-	if p, ok := s.PoolTable.Get(cmd.Pool.Name); ok && p.Monitoring != nil && !cmd.Create {
-		monitored = p
-	}
 	spec, err := NormalPool(cmd.Pool)
-	if err == nil {
-		err = checkResourcePool(spec, monitored)
+	if err != nil {
+		o.Refusal = refusals.BadInput(err)
+		return
+	}
+	stored, exists := s.PoolTable.Get(cmd.Pool.Name)
+	changesMonitoredPool := exists && stored.Monitoring != nil && !cmd.Create
+	if changesMonitoredPool {
+		err = checkMonitoredDefinition(stored, spec)
+	} else {
+		err = checkResourcePool(spec)
 	}
 	if err != nil {
 		o.Refusal = refusals.BadInput(err)
 		return
 	}
-	cmd, o.Refusal = s.withAllSeats(cmd)
+	cmd, o.Refusal = s.withAllSeats(cmd) // completes the list of seats from the stored pool
 	if o.Refusal != nil {
 		return
 	}
@@ -91,11 +118,11 @@ func (s *State) putResourcePool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) {
 		s.swapContract(next, old)
 	case cmd.Create:
 		o.Result, o.Refusal = s.ActivatePool(&fsmpb.ActivatePool{Pool: spec.Name, Active: true})
-	case monitored != nil && s.PoolHasEnded(monitored):
+	case changesMonitoredPool && s.PoolHasEnded(stored):
 		// The pool had ended before this change, and so had the leases that mirror the other server's checkouts. Mark
 		// its data as out of date, or it would look as if no seats were in use there.
-		s.MarkPoolStale(s.PoolByID(monitored.ID))
-		o.GetPool().Pool = s.PoolByID(monitored.ID).Proto()
+		s.MarkPoolStale(s.PoolByID(stored.ID))
+		o.GetPool().Pool = s.PoolByID(stored.ID).Proto()
 	}
 }
 

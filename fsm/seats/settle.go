@@ -20,8 +20,8 @@ import (
 type marks struct {
 	// changedPools lists the pools whose queues may be able to move.
 	changedPools []uint64
-	// FreedContracts lists the contracts in which one pool has freed seats that other pools compete for. It is
-	// noted beforehand, because the pools may no longer compete once the seats are free.
+	// FreedContracts lists the contracts in which one pool has freed seats that other pools compete for. They are
+	// marked just before the seats are freed, because the pools may no longer compete afterwards.
 	FreedContracts []string
 	// changedContracts lists the contracts whose terms or pools have changed.
 	changedContracts []string
@@ -32,7 +32,7 @@ type marks struct {
 	arrivals []PoolKey
 }
 
-// holdingMark stands for the holding of a request, or for all of a pool if ask is nil.
+// holdingMark names the holding that the request ask would join, or all of the pool's holdings if ask is nil.
 type holdingMark struct {
 	pool uint64
 	ask  *fsmpb.Checkout
@@ -55,24 +55,36 @@ func (s *State) MarkPoolChanged(p *Pool) {
 	}
 }
 
-// markFreedContracts marks the contracts of a pool that is about to free seats, if other pools may get them.
+// markFreedContracts marks the contracts of a pool that is about to free seats, if other pools may get the seats.
 func (s *State) markFreedContracts(p *Pool, product string) {
-	if !s.poolsCompete(p, product) {
-		// Freed seats then stay with the pool, unless it uses more than the part of the contract that is promised
-		// (allocated) to it.
-		exceedsPromise := !p.Shared && s.UseOf(p).ofProduct(product).Used > p.PromiseIn(p.Contract, product)
-		if !exceedsPromise {
-			return
+	if !s.freedSeatsMayLeavePool(p, product) {
+		return
+	}
+	if !s.Follows(rules.QueuesAreServedLast) {
+		// Earlier rules mark at most one contract, and none for a pool with several contracts or with units (Stock).
+		if p.Stock == nil {
+			s.FreedContracts = []string{p.Contract}
 		}
+		return
 	}
 	if s.needsMarks() {
 		for _, key := range p.Contracts() {
 			lists.AddOnce(&s.FreedContracts, key)
 		}
-	} else if p.Stock == nil && !s.Follows(rules.QueuesAreServedLast) {
-		// Earlier rules mark at most one contract, and none for a pool with several contracts or with units (Stock).
-		s.FreedContracts = []string{p.Contract}
 	}
+}
+
+// freedSeatsMayLeavePool reports whether other pools may get the seats that p frees. They may if they compete with p
+// for the contract's seats, or if p uses more seats than are set aside for it.
+func (s *State) freedSeatsMayLeavePool(p *Pool, product string) bool {
+	if s.poolsCompete(p, product) {
+		return true
+	}
+	if p.Shared {
+		return false // nothing is set aside for a shared pool
+	}
+	setAside := p.PromiseIn(p.Contract, product)
+	return s.UseOf(p).ofProduct(product).Used > setAside
 }
 
 // markHolding marks the holding of a request, or all holdings of a pool if ask is nil. Earlier rules bring the
@@ -111,7 +123,7 @@ func (s *State) ServeQueues() {
 		for _, p := range s.queuesOf(key) {
 			s.joinable = append(s.joinable, holdingMark{pool: p.ID})
 		}
-		s.FreedContracts = append(s.FreedContracts, key)
+		s.FreedContracts = append(s.FreedContracts, key) // the change may have freed seats
 	}
 	s.inviteMarked()
 	for s.offerNext() {
@@ -120,7 +132,7 @@ func (s *State) ServeQueues() {
 	s.marks = marks{}
 }
 
-// inviteMarked brings the invitations to the marked holdings up to date.
+// inviteMarked brings the invitations to the marked holdings up to date, including any that are marked meanwhile.
 func (s *State) inviteMarked() {
 	s.inviteArrivals()
 	for len(s.joinable) > 0 {
@@ -135,23 +147,12 @@ func (s *State) inviteMarked() {
 
 // offerNext makes one offer in the marked pools, and reports whether there was any to make.
 func (s *State) offerNext() bool {
-	for _, key := range s.FreedContracts {
-		for _, p := range s.queuesOf(key) {
-			s.changedPools = append(s.changedPools, p.ID)
-		}
-	}
-	s.FreedContracts = nil
+	s.markPoolsOfFreedContracts()
 	for len(s.changedPools) > 0 {
-		// Pools are normally served one at a time, each with the pools that it competes with. But a ticket that named
-		// no pool (a chooser) waits in several, and must get its offer from the first in order (rule K8). While there
-		// are such tickets, all marked pools are therefore scanned together.
-		batchSize := 1
-		if s.choosers.Keys.Len() > 0 {
-			batchSize = len(s.changedPools)
-		}
+		batchSize := s.poolsPerScan()
 		scan := s.scanQueues(s.poolsByID(s.changedPools[:batchSize])...)
-		// A ticket that can take over a lingering seat of its own user goes first.
-		for _, queue := range scan.holdbacks { // one for each scanned pool
+		// A lingering seat is kept for its last user for a while after its release. That user's ticket goes first.
+		for _, queue := range scan.holdbacks { // the scan has one such entry for each pool
 			offered := s.offerLingering(queue.pool)
 			if offered {
 				return true
@@ -161,17 +162,42 @@ func (s *State) offerNext() bool {
 			s.makeOffer(p, ticket, seats)
 			return true
 		}
-		// The scanned pools have nothing to offer. Unmark the batch, and any competing pools that the scan included.
-		s.changedPools = s.changedPools[batchSize:]
-		scannedSeveralPools := len(scan.holdbacks) > 1
-		if scannedSeveralPools {
-			s.changedPools = slices.DeleteFunc(s.changedPools, func(id uint64) bool {
-				_, scanned := scan.find(id)
-				return scanned
-			})
-		}
+		s.unmarkScannedPools(scan, batchSize) // they have nothing to offer
 	}
 	return false
+}
+
+// markPoolsOfFreedContracts replaces the marks in FreedContracts by marks on those of their pools that have a queue.
+func (s *State) markPoolsOfFreedContracts() {
+	for _, key := range s.FreedContracts {
+		for _, p := range s.queuesOf(key) {
+			s.changedPools = append(s.changedPools, p.ID)
+		}
+	}
+	s.FreedContracts = nil
+}
+
+// poolsPerScan returns how many of the marked pools must be scanned together, which is normally one. But a ticket that
+// named no pool waits in several, and must get its offer from the first of them in order (rule K8). While there are
+// such tickets, a scan therefore covers all marked pools.
+func (s *State) poolsPerScan() int {
+	someTicketNamedNoPool := s.choosers.Keys.Len() > 0
+	if someTicketNamedNoPool {
+		return len(s.changedPools)
+	}
+	return 1
+}
+
+// unmarkScannedPools unmarks the first batchSize pools, with which a scan began, and the competing pools that it added.
+func (s *State) unmarkScannedPools(scan *queueScan, batchSize int) {
+	s.changedPools = s.changedPools[batchSize:]
+	scannedPools := len(scan.holdbacks)
+	if scannedPools > 1 {
+		s.changedPools = slices.DeleteFunc(s.changedPools, func(id uint64) bool {
+			_, scanned := scan.find(id)
+			return scanned
+		})
+	}
 }
 
 // poolsByID returns the pools with the given ids, leaving out those that no longer exist.

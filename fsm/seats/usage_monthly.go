@@ -21,6 +21,8 @@ import (
 // variable called meter only identifies a line, through its Contract, Product and Area.
 //
 // Follows reports whether the cluster has adopted a change of the rules. Until it has, the older behaviour applies.
+// Two changes matter here. rules.MetersHaveDetails adds seat hours. rules.MetersFollowContracts measures overdraft
+// against what the contract granted at the time, and keeps metering the lines that a revision has dropped.
 
 // afterAllMonths comes after the month of every row.
 const afterAllMonths = 1 << 40
@@ -90,21 +92,33 @@ func MonthBegins(month int64) time.Time {
 // meterUse updates the month's row after a product's use has changed. before is the number of seats in
 // use before the change.
 func (s *State) meterUse(contract, product string, before uint64) {
+	meteringHasBegun := s.Meta.Rules != 0 // revision 0 of the rules has no meters
+	if !meteringHasBegun {
+		return
+	}
+	if !s.Follows(rules.MetersHaveDetails) {
+		s.meterPeakOnly(contract, product, before)
+		return
+	}
+	after := s.ContractDraw(contract, product).inUse()
+	s.updateMeter(&Meter{Contract: contract, Product: product}, before, after)
+}
+
+// meterPeakOnly is meterUse for the older rules without seat hours, under which only a new month or a new peak changes
+// the row. To save looking up the row, it caches the month's end and peak beside the product's counts of seats.
+func (s *State) meterPeakOnly(contract, product string, before uint64) {
 	counts := s.ContractDraw(contract, product)
-	meteringHasBegun := s.Meta.Rules != 0
-	// Without seat hours, only a new month or a new peak changes the row. counts caches both, to save a lookup.
-	usesCache := !s.Follows(rules.MetersHaveDetails)
-	withinCachedPeak := usesCache && s.Now.WallMs < counts.MonthEnds && counts.inUse() <= counts.Peak
-	if !meteringHasBegun || withinCachedPeak {
+	if s.Now.WallMs < counts.MonthEnds && counts.inUse() <= counts.Peak {
 		return
 	}
 	row := s.updateMeter(&Meter{Contract: contract, Product: product}, before, counts.inUse())
-	if usesCache && !counts.isZero() {
-		counts = store.Edit(counts)
-		counts.MonthEnds = MonthBegins(row.Month + 1).UnixMilli()
-		counts.Peak = row.Peak
-		s.setDraw(contract, product, counts)
+	if counts.isZero() {
+		return // an unused product has no stored counts to hold the cache
 	}
+	counts = store.Edit(counts)
+	counts.MonthEnds = MonthBegins(row.Month + 1).UnixMilli()
+	counts.Peak = row.Peak
+	s.setDraw(contract, product, counts)
 }
 
 // updateMeter records in this month's row that a line's use has changed from before to after, and returns the row.
@@ -157,12 +171,14 @@ func (s *State) overdraftAtChange(c *contracts.Contract, meter, row *Meter, mont
 	if isFirstChange {
 		overdraft = s.openingExcess(c, meter, month, before)
 	}
+	// A falling use causes no new overdraft. An unchanged use can, if the contract has just been reduced.
 	if after >= before {
 		overdraft = max(overdraft, meter.excess(c, after))
 	}
 	return overdraft
 }
 
+// hasUncountedSeatTime reports whether a row's seat hours still have to be brought up to the present.
 func (s *State) hasUncountedSeatTime(row *Meter) bool {
 	return s.Follows(rules.MetersHaveDetails) && row.CountedMs != s.Now.WallMs
 }
@@ -192,17 +208,20 @@ func (t *Tables) countedFrom(month int64) int64 {
 	return max(t.Meta.DetailedMs, MonthBegins(month).UnixMilli())
 }
 
-// RewindMeter corrects a copy of a row that was counted beyond the present, by a clock that ran ahead.
-// The row doesn't know when its seats were used, so it keeps the fraction of the time that has really passed.
+// RewindMeter returns a corrected copy of a row whose seat hours were counted beyond the present, by a clock that ran
+// ahead. The row doesn't say when its seats were used, so the hours are scaled: if 20 days were counted but only 10
+// have passed, half of the hours remain.
 func (s *State) RewindMeter(row *Meter) *Meter {
 	next := store.Edit(row)
 	from := s.countedFrom(row.Month)
 	next.SeatMs = 0
 	next.CountedMs = s.Now.WallMs
 	if from < s.Now.WallMs {
-		// Multiply SeatMs by the time passed, and divide by the time counted. The product needs 128 bits.
-		high, low := bits.Mul64(row.SeatMs, uint64(s.Now.WallMs-from))     //nolint:gosec // G115: it is positive
-		next.SeatMs, _ = bits.Div64(high, low, uint64(row.CountedMs-from)) //nolint:gosec // G115: it is larger still
+		passedMs := uint64(s.Now.WallMs - from)   //nolint:gosec // G115: it is positive
+		countedMs := uint64(row.CountedMs - from) //nolint:gosec // G115: it is larger still
+		// Compute SeatMs * passedMs / countedMs. The multiplication needs 128 bits.
+		high, low := bits.Mul64(row.SeatMs, passedMs)
+		next.SeatMs, _ = bits.Div64(high, low, countedMs)
 	}
 	return next
 }
@@ -211,6 +230,7 @@ func (s *State) RewindMeter(row *Meter) *Meter {
 // and then removes another therefore raises no peak. Only areas that the contract has or had get
 // rows, because a reporting instance can invent any number of others.
 func (s *State) MeterAccounts() {
+	// RecountedContracts has the earlier numbers of active accounts of each contract that the command has touched.
 	for _, before := range s.RecountedContracts {
 		c, _ := s.ContractTable.Get(before.Contract)
 		now := s.ActiveAccounts(before.Contract)
@@ -220,10 +240,7 @@ func (s *State) MeterAccounts() {
 				meter := &Meter{Contract: before.Contract, Product: area.Name, Area: true}
 				oldUse := before.Active.Get(area.Name)
 				newUse := now.Get(area.Name)
-				if oldUse == newUse {
-					continue
-				}
-				if s.isMetered(c, meter) {
+				if oldUse != newUse && s.isMetered(c, meter) {
 					s.updateMeter(meter, oldUse, newUse)
 				}
 			}
@@ -294,11 +311,11 @@ func (s *State) meterSwitchToBackup(present *Tables) {
 			}
 		}
 	}
-	s.MeterRevised(nil)
+	s.MeterRevised(nil) // records any overdraft under the contract revisions that the restore has applied
 }
 
-// grantedLines returns a meter for each product and area of a contract. A product that uses another product's units
-// has a second meter for those units.
+// grantedLines returns a meter for each product and area of a contract. If a product's seats cost units of another
+// product, a second meter counts the units that those seats take.
 func grantedLines(c *contracts.Contract) (lines []*Meter) {
 	for _, product := range slices.Sorted(maps.Keys(c.Doc.Products)) {
 		lines = append(lines, &Meter{Contract: c.Key(), Product: product})
@@ -345,6 +362,7 @@ func (t *Tables) Metered(c *contracts.Contract, month int64, until time.Time) (r
 // meterOfMonth returns a copy of a month's row, or makes one up if the use did not change in that month.
 // closingUse is the use after the month's last change.
 func (t *Tables) meterOfMonth(c *contracts.Contract, meter *Meter, month int64) (row *Meter, closingUse uint64) {
+	// A month closes with the use with which the next row opens. Without a later row, the use hasn't changed since.
 	closingUse = t.meteredUse(meter)
 	end := meter.keyOf(afterAllMonths)
 	later := store.RowsWhile(t.MeterTable, meter.keyOf(month+1), func(row *Meter) bool { return row.Key() < end })

@@ -17,14 +17,18 @@ import (
 // A month in which the use didn't change has no row. Its overdraft is computed from the contract when it is read.
 // A Meter without a month and counts, called line below, only identifies a line.
 
-// grantedBy reports whether a contract has m's product, units or area.
+// grantedBy reports whether a contract has the line that m measures.
 func (m *Meter) grantedBy(c *contracts.Contract) bool {
 	if m.Area {
 		return c.Users.Has(m.Product)
 	}
 	product, countsUnits := m.UnitsOf()
 	_, granted := c.Doc.Products[product]
-	return granted && (!countsUnits || c.Doc.Terms[product].Uses != "")
+	if granted && countsUnits {
+		// m counts the units that the product's seats cost, so the contract must also price the product in units.
+		return c.Doc.Terms[product].Uses != ""
+	}
+	return granted
 }
 
 // meteredLines returns the lines that a contract grants, followed by the lines that a revision has dropped but that
@@ -40,7 +44,7 @@ func (t *Tables) meteredLines(c *contracts.Contract) []*Meter {
 			return lines
 		}
 		line := &Meter{Contract: row.Contract, Product: row.Product, Area: row.Area}
-		from = line.keyOf(afterAllMonths)
+		from = line.keyOf(afterAllMonths) // skips the line's other months
 		if !line.grantedBy(c) {
 			lines = append(lines, line)
 		}
@@ -49,8 +53,8 @@ func (t *Tables) meteredLines(c *contracts.Contract) []*Meter {
 
 // openingExcess returns a line's overdraft at the start of a month, given its use at that time.
 //
-// It works out from the contract's dates what was granted then. The stored contract may be out of date: if a renewal or
-// extra seats start with the month, the Expire command applies them only a moment later.
+// It compares the use with the revision and the temporary extra seats whose dates cover that time. c's current
+// quantities won't do: if a renewal or extra seats start with the month, they are applied to c only a moment later.
 func (t *Tables) openingExcess(c *contracts.Contract, line *Meter, month int64, used uint64) uint64 {
 	if used == 0 {
 		return 0
@@ -62,18 +66,25 @@ func (t *Tables) openingExcess(c *contracts.Contract, line *Meter, month int64, 
 		revision = revision.Next
 	}
 	if !line.grantedBy(revision) {
-		// The line was dropped, but perhaps only after this month. So don't count all of its use as overdraft, but at
-		// most the overdraft of the previous row.
-		if rows := t.monthsBefore(line, month); rows != nil {
-			return min(used, rows[len(rows)-1].Overdraft)
-		}
-		return 0
+		// A revision has dropped the line, but perhaps only after this month, so the use may have been within the
+		// contract. Assume that the overdraft has not grown since it was last recorded.
+		return min(used, t.lastOverdraftBefore(line, month))
 	}
-	// Look no further than the contract's last moment, so that extra seats which end with it leave no overdraft.
+	// If the contract had ended by then, count the extra seats of its last moment. Otherwise, extra seats that ended
+	// together with the contract would turn into overdraft.
 	lastValidMs := revision.Doc.Ends().UnixMilli() - 1
 	withExtras := store.Edit(revision)
 	withExtras.ApplyExtras(min(startMs, lastValidMs))
 	return line.excess(withExtras, used)
+}
+
+// lastOverdraftBefore returns the overdraft in a line's last row before a month, or 0 if there is no such row.
+func (t *Tables) lastOverdraftBefore(line *Meter, month int64) uint64 {
+	rows := t.monthsBefore(line, month)
+	if len(rows) == 0 {
+		return 0
+	}
+	return rows[len(rows)-1].Overdraft
 }
 
 // CloseMonths keeps a new revision of a contract from changing past overdrafts, and notes the contract for
@@ -100,7 +111,7 @@ func (s *State) storeAffectedMonths(old, next *contracts.Contract, thisMonth int
 			droppedInUse := month == thisMonth && row.Peak > 0 && !line.grantedBy(next)
 			revised, _ := s.meterOfMonth(next, line, month)
 			if droppedInUse || revised.Overdraft != row.Overdraft {
-				s.pruneMeters(row)
+				s.pruneMeters(row) // drops the line's rows that are too old to keep
 				s.MeterTable.Set(&s.Checksum, row.Key(), row)
 			}
 		}
@@ -123,8 +134,8 @@ func (s *State) startMeteringNewAreas(old, next *contracts.Contract, thisMonth i
 }
 
 // MeterRevised records any overdraft that remains after a command has changed what contracts grant (rule C4). It checks
-// the contracts that CloseMonths has noted, and those in extrasChanged, whose extra seats have begun or ended. Seats
-// that the command has moved to other contracts don't count.
+// the contracts that CloseMonths has noted, and those in extrasChanged, whose extra seats have begun or ended. It runs
+// after the command has moved leases to other contracts, so those leases cause no overdraft.
 func (s *State) MeterRevised(extrasChanged []string) {
 	if len(s.RevisedContracts)+len(extrasChanged) == 0 || !s.Follows(rules.MetersFollowContracts) {
 		return
@@ -133,7 +144,7 @@ func (s *State) MeterRevised(extrasChanged []string) {
 		c, _ := s.ContractTable.Get(key)
 		for _, line := range s.meteredLines(c) {
 			if used := s.meteredUse(line); line.excess(c, used) > 0 {
-				s.updateMeter(line, used, used)
+				s.updateMeter(line, used, used) // the use is unchanged, but the overdraft is measured again
 			}
 		}
 	}

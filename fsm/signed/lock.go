@@ -8,11 +8,11 @@ import (
 	"strings"
 )
 
-// LockKind is the prefix of a lock.
+// LockKind is the prefix that identifies a signed document as a Lock.
 const LockKind = "licet-lock-v1"
 
-// Lock ties a borrowed seat to one machine (rule K12). It is a separate document, because verifiers of
-// earlier releases reject a borrow token with new fields.
+// Lock ties a borrow token, the signed permission to use a seat offline, to one machine (rule K12). It is a separate
+// document, because verifiers of earlier releases reject a borrow token with new fields.
 type Lock struct {
 	// SHA256 is the hash of the borrow token, in hex.
 	SHA256 string `json:"sha256"`
@@ -51,16 +51,20 @@ func (l *Lock) Validate() error {
 // CheckFingerprint validates the fingerprint of a machine: a hash of 32 bytes, in lower-case hex.
 func CheckFingerprint(field, fingerprint string) error { return checkHex32(field, fingerprint) }
 
-// lockMark is appended to Borrow.Cluster if the token is valid only with its lock. A token that also needs its Grant
-// has a second suffix, grantMark. That suffix must come last, because released verifiers look for it at the end.
+// lockMark says that a borrow token is valid only with its lock. The token can't have a new field for this, so the mark
+// is appended to the cluster's id in Borrow.Cluster, as in "ID.locked".
+//
+// A token can require its Grant, a document with contract terms, in the same way: RequireGrant appends grantMark, and
+// Attach removes it. grantMark must come after lockMark, because released verifiers look for it at the end.
 const lockMark = ".locked"
 
 // RequireLock marks the token as invalid without its lock, so that a user can't unlock the seat by
 // deleting the lock. Call it before RequireGrant.
 func (b *Borrow) RequireLock() { b.Cluster += lockMark }
 
-// AttachLock sets the Lock of a verified token. l is nil if no lock came with the token. AttachLock
-// returns false if the token requires a lock and l is nil. Call it after Attach.
+// AttachLock sets the Lock of a verified token, and removes lockMark from b.Cluster. l is nil if no lock came with the
+// token. AttachLock returns false if the token requires a lock and l is nil. Call it after Attach, which removes the
+// suffix that follows lockMark.
 func (b *Borrow) AttachLock(l *Lock) bool {
 	cluster, required := strings.CutSuffix(b.Cluster, lockMark)
 	b.Cluster = cluster

@@ -3,7 +3,7 @@ package signed
 import "slices"
 
 // printable is unicode.IsPrint of Unicode 15.0. Go's own tables grow with each version of Unicode,
-// and nodes that were built with different versions of Go must accept the same addresses (rule D1).
+// and nodes that were built with different versions of Go must accept the same e-mail addresses (rule D1).
 func printable(r rune) bool {
 	i, found := slices.BinarySearch(printableEdges, r)
 	// Edges with an even index start a printable range, and those with an odd index end one.
@@ -16,7 +16,7 @@ func printable(r rune) bool {
 }
 
 // printableEdges holds the first character of each printable range, and the first one after it.
-// Never change it.
+// For example, 0x20 to 0x7e are printable, 0x7f to 0xa0 are not, and 0xa1 starts the next range. Never change the list.
 var printableEdges = []rune{
 	0x20, 0x7f, 0xa1, 0xad, 0xae, 0x378, 0x37a, 0x380, 0x384, 0x38b, 0x38c,
 	0x38d, 0x38e, 0x3a2, 0x3a3, 0x530, 0x531, 0x557, 0x559, 0x58b, 0x58d, 0x590,

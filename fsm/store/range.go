@@ -11,24 +11,29 @@ import (
 // These functions walk parts of tables and indexes. A loop must not change the collection that it walks. To
 // change entries, collect them first.
 
-// KeysWhile yields the keys of an index in order, starting at from, until inside returns false.
-func KeysWhile[T any](x Index[T], from T, inside func(T) bool) iter.Seq[T] {
+// KeysWhile yields the keys of an index in order, starting at from, until inRange returns false.
+func KeysWhile[T any](index Index[T], from T, inRange func(T) bool) iter.Seq[T] {
 	return func(yield func(T) bool) {
-		x.Keys.Ascend(from, func(k T) bool { return inside(k) && yield(k) })
+		index.Keys.Ascend(from, func(k T) bool { return inRange(k) && yield(k) })
 	}
 }
 
 // RowsWhile is like KeysWhile for the rows of a table.
-func RowsWhile[K cmp.Ordered, R Row](t Table[K, R], from K, inside func(R) bool) iter.Seq[R] {
+func RowsWhile[K cmp.Ordered, R Row](t Table[K, R], from K, inRange func(R) bool) iter.Seq[R] {
 	return func(yield func(R) bool) {
-		t.Rows.Ascend(from, func(_ K, r R) bool { return inside(r) && yield(r) })
+		t.Rows.Ascend(from, func(_ K, r R) bool { return inRange(r) && yield(r) })
 	}
 }
 
 // RowsWhere yields the rows of a whole table that pass a test.
 func RowsWhere[K cmp.Ordered, R Row](t Table[K, R], passes func(R) bool) iter.Seq[R] {
 	return func(yield func(R) bool) {
-		t.Rows.Scan(func(_ K, r R) bool { return !passes(r) || yield(r) })
+		t.Rows.Scan(func(_ K, r R) bool {
+			if !passes(r) {
+				return true // skip the row
+			}
+			return yield(r)
+		})
 	}
 }
 
@@ -39,21 +44,26 @@ func RowsAfter[R Row](t Table[uint64, R], after uint64, limit int) []R {
 	})
 }
 
-// RowsUnder yields the rows whose keys begin with a prefix, in order. The table must not change meanwhile.
+// RowsUnder yields the rows whose keys begin with a prefix, in order.
 func RowsUnder[R Row](t Table[string, R], prefix string) iter.Seq[R] {
 	return func(yield func(R) bool) {
 		t.Rows.Ascend(prefix, func(key string, r R) bool { return strings.HasPrefix(key, prefix) && yield(r) })
 	}
 }
 
-// RowsBy yields rows of t in the order of the index x, starting at from. For each index key, rowOf returns the
+// RowsBy yields rows of t in the order of an index, starting at from. For each index key, rowKeyOf returns the
 // row's key in t, and false once the index key is outside the range.
-func RowsBy[T any, K cmp.Ordered, R Row](t Table[K, R], x Index[T], from T, rowOf func(T) (K, bool)) iter.Seq[R] {
+func RowsBy[T any, K cmp.Ordered, R Row](
+	t Table[K, R], index Index[T], from T, rowKeyOf func(T) (K, bool),
+) iter.Seq[R] {
 	return func(yield func(R) bool) {
-		x.Keys.Ascend(from, func(k T) bool {
-			key, inside := rowOf(k)
+		index.Keys.Ascend(from, func(k T) bool {
+			key, inRange := rowKeyOf(k)
+			if !inRange {
+				return false
+			}
 			r, _ := t.Get(key)
-			return inside && yield(r)
+			return yield(r)
 		})
 	}
 }

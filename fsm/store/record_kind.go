@@ -11,7 +11,7 @@ const (
 	KindMeta     RecordKind = 1
 	KindContract RecordKind = 2
 	KindInstance RecordKind = 3
-	KindWrite    RecordKind = 4
+	KindWrite    RecordKind = 4 // an entry of the audit trail
 	KindCounters RecordKind = 5
 
 	KindAccount        RecordKind = 20
@@ -23,12 +23,12 @@ const (
 
 	KindPool       RecordKind = 40
 	KindLease      RecordKind = 41
-	KindProject    RecordKind = 42
+	KindProject    RecordKind = 42 // a seat that several leases share
 	KindTicket     RecordKind = 43
 	KindUsage      RecordKind = 44
 	KindPace       RecordKind = 45
 	KindMeter      RecordKind = 46
-	KindEnding     RecordKind = 47
+	KindEnding     RecordKind = 47 // the reason why a lease has ended
 	KindSighting   RecordKind = 48
 	KindFormerPool RecordKind = 49
 	KindBlock      RecordKind = 50
@@ -37,20 +37,20 @@ const (
 
 	KindDelivery        RecordKind = 70
 	KindWebhook         RecordKind = 71
-	KindTold            RecordKind = 72
+	KindTold            RecordKind = 72 // a notification that has been sent
 	KindDenial          RecordKind = 74
 	KindShortage        RecordKind = 75
 	KindRestorationPart RecordKind = 80
 
-	KindShare        RecordKind = 100
+	KindShare        RecordKind = 100 // a site's quota
 	KindRevokedToken RecordKind = 101
 	KindBackup       RecordKind = 102
-	KindForgotten    RecordKind = 103
+	KindForgotten    RecordKind = 103 // a person whose name was erased
 
 	KindGroup RecordKind = 160
 
 	KindVendor          RecordKind = 180
-	KindShelvedContract RecordKind = 181
+	KindShelvedContract RecordKind = 181 // a contract of a removed vendor
 
 	KindCustomer RecordKind = 190
 )

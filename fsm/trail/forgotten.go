@@ -39,18 +39,21 @@ const (
 	bytesPerQuotaUnit = 16 << 10
 )
 
-// RequestedBy returns the customer against whose quota the record counts, or "". AskedMs is set only if the erasure
-// counts against a customer's quota.
+// countsAgainstCustomer reports whether the erasure counts against a customer's quota. Only such a record has the time
+// of its request, AskedMs.
+func (x *Forgotten) countsAgainstCustomer() bool { return x.AskedMs != 0 }
+
+// RequestedBy returns the customer against whose quota the record counts, or "".
 func (x *Forgotten) RequestedBy() string {
-	if x.AskedMs == 0 {
+	if !x.countsAgainstCustomer() {
 		return ""
 	}
 	return x.Within.GetCustomer()
 }
 
-// QuotaWeight returns how many times the record counts against a quota.
+// QuotaWeight returns how many records this one counts as. Only a customer's large records count as more than one.
 func (x *Forgotten) QuotaWeight() int {
-	if x.AskedMs == 0 {
+	if !x.countsAgainstCustomer() {
 		return 1
 	}
 	return 1 + x.SizeVT()/bytesPerQuotaUnit
@@ -64,22 +67,23 @@ type Mark [16]byte
 func markOf(name string) Mark {
 	sum := sha256.Sum256([]byte("licet person\x00" + plain.Lower(name)))
 	sum[0] = byte(len(name) & math.MaxUint8)
-	return Mark(sum[:])
+	return Mark(sum[:]) // keeps the first 16 bytes
 }
 
-// NameMarks returns the marks for a ForgetPerson command. They cover each spelling of a name, and the actors that
-// a certificate or a sign-in with that name would have.
+// NameMarks returns the marks for a ForgetPerson command. For each spelling of a name, they also cover the actors
+// under which the audit trail records that person's commands. For "ann", those are "cert-ann" with a certificate, and
+// "oidc-ann-HASH" after a sign-in. The mark leaves out "-HASH".
 func NameMarks(spellings []string) (marks [][]byte) {
 	for _, name := range spellings {
 		certActor := "cert-" + name
-		// A sign-in's id is ISSUER#SUBJECT. The issuer affects only the hash, so it can be empty here.
+		// A sign-in's id is ISSUER#SUBJECT. The issuer affects only HASH, so it can be empty here.
 		signInActor := withoutHash(roles.IssuedActor("#" + name))
 		marks = append(marks, WordMarks([]string{name, certActor, signInActor})...)
 	}
 	return marks
 }
 
-// WordMarks returns the marks for ForgetPerson.Words. Words are the names of a person's hosts, tokens and actors.
+// WordMarks returns one mark for each word to erase, such as the name of a person's host, token or actor.
 func WordMarks(words []string) [][]byte {
 	return lists.Map(words, func(word string) []byte {
 		mark := markOf(word)
@@ -87,5 +91,5 @@ func WordMarks(words []string) [][]byte {
 	})
 }
 
-// withoutHash removes the hash from the end of a sign-in's actor.
+// withoutHash turns "oidc-ann-HASH" into "oidc-ann".
 func withoutHash(actor string) string { return actor[:strings.LastIndexByte(actor, '-')] }

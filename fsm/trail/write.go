@@ -37,18 +37,20 @@ type Write struct {
 	Fingerprint [sha256.Size]byte
 	// Chain is the SHA-256 over the previous chain value and this row's hash.
 	Chain [sha256.Size]byte
-	// Key is the RequestKey, and Key[:actorLen] is the actor. Text[:bodyLen] is the command, and the
-	// rest of Text is the outcome. The fields are packed like this because there are many rows, and
-	// every pointer slows down garbage collection.
+	// Key and Text each pack two values, because there are many rows, and every pointer slows down garbage collection.
+	// Key is the actor (actorLen bytes), a separator byte and the request id; see RequestKey. Text is the encoded
+	// command (bodyLen bytes), followed by the encoded outcome.
 	Key               string
 	Text              []byte
 	actorLen, bodyLen uint32
-	// Stray is true if the request reused another request's id, or if its actor was erased. Such a row never
-	// answers a retry.
+	// Stray is true if the row must not be used to answer a retry, because its request reused another request's id,
+	// or because its actor was erased.
 	Stray bool
-	// erased is nil unless names were erased from the row.
+	// erased is nil unless people's names were erased from the row. It holds the row's original hash, which keeps the
+	// chain intact, and a seal: the cluster's signature of the changed row.
 	erased *erasedRow
-	// Fold describes the rows before this one that a node left out of its audit files. It is nil in the state.
+	// Fold is set only in a node's audit files, which leave out heartbeats and repeated refusals to save space. It
+	// describes the rows that were left out before this one.
 	Fold *Fold
 }
 
@@ -75,14 +77,17 @@ func (w *Write) DecodeOutcome() (*fsmpb.Outcome, error) {
 	return o, nil
 }
 
-// ClockSetback returns the setback that an audit row records, or nil for other rows.
+// ClockSetback returns the old and new time if the row's command set the clock back, and otherwise nil.
 func (w *Write) ClockSetback() *fsmpb.ClockSetback {
 	if w.KindName() != "set_clock" {
 		return nil
 	}
 	o, err := w.DecodeOutcome()
+	if err != nil {
+		return nil
+	}
 	set := o.GetClockSet()
-	if err != nil || set.GetToMs() >= set.GetFromMs() {
+	if set.GetToMs() >= set.GetFromMs() {
 		return nil
 	}
 	return &fsmpb.ClockSetback{Row: w.Seq, FromMs: set.FromMs, ToMs: set.ToMs}
@@ -93,8 +98,10 @@ func (w *Write) RestoredJSON() json.RawMessage {
 	if w.Kind != KindRestore {
 		return nil
 	}
+	// The body is a single protobuf field, whose value is the JSON text.
 	_, _, tagLen := protowire.ConsumeTag(w.Body())
-	text, _ := protowire.ConsumeBytes(w.Body()[max(tagLen, 0):])
+	valueStart := max(tagLen, 0) // tagLen is negative if the body is empty or malformed
+	text, _ := protowire.ConsumeBytes(w.Body()[valueStart:])
 	return text
 }
 
