@@ -15,6 +15,9 @@ import (
 // The state has two clocks. The wall clock decides dates, and follows the timestamps of log entries, but only forward.
 // The lease clock, by which leases expire, is the wall clock minus PauseMs. This file lets an operator correct the wall
 // clock.
+//
+// A clock that was ahead may have ended pools and contracts too early, or started a contract's pending revision (Next),
+// such as next year's renewal. Setting the clock back undoes these changes.
 
 // setClock sets the wall clock to the timestamp of the command's log entry, s.Stamp.Ms (rule D5). s.Stamp.BeforeMs is
 // the wall clock before that entry. A difference below ClockTolerance is not treated as a correction.
@@ -25,7 +28,7 @@ func (s *State) setClock(cmd *fsmpb.SetClock) (fsmpb.Result, *fsmpb.Refusal) {
 	case cmd.Forward && now-s.Stamp.BeforeMs >= base.ClockTolerance.Milliseconds():
 		// The entry's timestamp has already moved the clock forward.
 		result.FromMs = s.Stamp.BeforeMs
-		result.Contracts = s.endingBetween(s.Stamp.BeforeMs, now, base.MaxClockContracts)
+		result.Contracts = s.contractsChangingBetween(s.Stamp.BeforeMs, now, base.MaxClockContracts)
 	case !cmd.Forward && s.Stamp.Ms > 0 && now-s.Stamp.Ms >= base.ClockTolerance.Milliseconds():
 		var setback *fsmpb.ClockSetback
 		result, setback = s.setClockBack(s.Stamp.Ms)
@@ -34,9 +37,9 @@ func (s *State) setClock(cmd *fsmpb.SetClock) (fsmpb.Result, *fsmpb.Refusal) {
 	return &fsmpb.Outcome_ClockSet{ClockSet: result}, nil
 }
 
-// endingBetween returns up to limit contracts that end or start their next revision in (fromMs,
+// contractsChangingBetween returns the keys of up to limit contracts that end or start their next revision in (fromMs,
 // toMs].
-func (t *tables) endingBetween(fromMs, toMs int64, limit int) []string {
+func (t *tables) contractsChangingBetween(fromMs, toMs int64, limit int) []string {
 	inRange := func(ms int64) bool { return fromMs < ms && ms <= toMs }
 	affected := store.RowsWhere(t.ContractTable, func(c *contracts.Contract) bool {
 		if inRange(c.EndsMs()) {
@@ -50,15 +53,17 @@ func (t *tables) endingBetween(fromMs, toMs int64, limit int) []string {
 // EndsContract reports whether a jump of the wall clock would end a contract or start its next
 // revision (rule D3). The times are in Unix milliseconds.
 func (v *View) EndsContract(fromMs, toMs int64) bool {
-	return len(v.endingBetween(fromMs, toMs, 1)) > 0
+	return len(v.contractsChangingBetween(fromMs, toMs, 1)) > 0
 }
 
-// setClockBack sets the wall clock back and undoes the effects of the wrong time. The lease clock
-// does not change. It scans all tables, which is acceptable for such a rare command.
+// setClockBack sets the wall clock back and undoes the effects of the wrong time. It returns the command's result, and
+// a record of the setback for the state to keep. It scans all tables, which is acceptable for such a rare command.
 func (s *State) setClockBack(toMs int64) (*fsmpb.ClockSet, *fsmpb.ClockSetback) {
 	wrongClock := s.Now
+	// PauseMs falls by as much as the wall clock, so that the lease clock does not change.
 	s.Now = base.Clock{WallMs: toMs, PauseMs: toMs - wrongClock.LeaseMs()}
-	setback := &fsmpb.ClockSetback{FromMs: wrongClock.WallMs, ToMs: toMs, Months: s.mergeFutureMeters()}
+	mergedMonths := s.mergeFutureMeters()
+	setback := &fsmpb.ClockSetback{FromMs: wrongClock.WallMs, ToMs: toMs, Months: mergedMonths}
 	s.mergeFutureUsage()
 	s.redateRows()
 	s.reopenPools()
@@ -69,6 +74,8 @@ func (s *State) setClockBack(toMs int64) (*fsmpb.ClockSet, *fsmpb.ClockSetback) 
 			result.Contracts = append(result.Contracts, c.Key())
 		}
 	}
+
+	// Bring instances, pools and queues up to date with the restored contracts.
 	s.accounts().FollowAllContracts()
 	s.seats().RestockAll()
 	s.seats().MarkContractsChanged(s.ContractTable.Rows.Keys()...)
@@ -88,46 +95,49 @@ func (s *State) setClockBack(toMs int64) (*fsmpb.ClockSet, *fsmpb.ClockSetback) 
 func (s *State) reopenContract(old *contracts.Contract, wrongClock base.Clock) bool {
 	now := s.Now.WallMs
 	next := store.Edit(old)
-	former := s.formerRevision(old)
+	if former := s.formerRevision(old); former != nil {
+		s.undoEarlyRevision(old, former)
+		return !former.Ended
+	}
+	trialBeganInFuture := old.TrialMs > max(now, old.StartMs())
 	extraSeatsChangedTooEarly := old.ExtrasAppliedMs > now
 	endedTooEarly := old.Ended && old.EndsMs() > now
-	switch {
-	case former != nil:
-		// The revision started too early, so the former one returns. The early revision becomes pending again, unless
-		// another one is already pending.
-		pending := &contracts.Contract{
-			Vendor:    old.Vendor,
-			StoredKey: old.StoredKey,
-			Doc:       old.Doc,
-			Document:  old.Document,
-			Users:     old.Users,
-			Signer:    old.Signer,
-			Binding:   old.Binding,
-			BoundKey:  old.BoundKey,
-		}
-		former.Next = cmp.Or(old.Next, s.resetTrialExpiry(pending))
-		s.replaceContract(old, former)
-		return !former.Ended
-	case old.TrialMs > max(now, old.StartMs()):
-		// The trial began at a time that has not come yet, so begin it again.
-		next = s.resetTrialExpiry(next)
-		next.BeginTrial(max(now, next.StartMs()))
-	case !extraSeatsChangedTooEarly && !endedTooEarly:
-		// The wrong clock has neither changed the contract's quantities nor ended it.
+	if !trialBeganInFuture && !extraSeatsChangedTooEarly && !endedTooEarly {
 		return false
+	}
+	if trialBeganInFuture {
+		s.resetTrialExpiry(next)
+		next.BeginTrial(max(now, next.StartMs()))
 	}
 	// replaceContract works out next's extra seats and next.Ended for the corrected time.
 	s.replaceContract(old, next)
 	return old.HasEnded(wrongClock) && !next.Ended
 }
 
-// resetTrialExpiry resets a trial's expiry to the one in its document. It changes c, which must not be
-// stored yet.
-func (s *State) resetTrialExpiry(c *contracts.Contract) *contracts.Contract {
+// undoEarlyRevision puts the former revision back in place of one that started too early. The early revision becomes
+// pending again, unless another one is already pending.
+func (s *State) undoEarlyRevision(early, former *contracts.Contract) {
+	pending := &contracts.Contract{
+		Vendor:    early.Vendor,
+		StoredKey: early.StoredKey,
+		Doc:       early.Doc,
+		Document:  early.Document,
+		Users:     early.Users,
+		Signer:    early.Signer,
+		Binding:   early.Binding,
+		BoundKey:  early.BoundKey,
+	}
+	s.resetTrialExpiry(pending)
+	former.Next = cmp.Or(early.Next, pending)
+	s.replaceContract(early, former)
+}
+
+// resetTrialExpiry parses the signed document again, because BeginTrial has overwritten the expiry in c.Doc with the
+// end of the trial. It changes c, which must not be stored yet.
+func (s *State) resetTrialExpiry(c *contracts.Contract) {
 	if verified, err := s.VerifyContract(c.Document, c.Binding); err == nil {
 		c.Doc = verified.Doc
 	}
-	return c
 }
 
 // formerRevision returns the previous revision if c has not started at the corrected time. It
@@ -152,8 +162,9 @@ func (s *State) keepFormer(old, next *contracts.Contract) {
 	if !s.Follows(rules.BackupsKeepTheClock) || next.Former != nil {
 		return
 	}
-	// A renewal may replace a revision with a higher number, and then records that number in Highest. Otherwise, a
-	// lower number means that old is being undone, so old must not come back.
+	// If next has a lower number than old, old is normally being undone, and must not come back. The exception is a
+	// renewal that was signed in advance: revision 2, for next year, follows revision 3, which added seats this year.
+	// next.Highest.Number is then 3.
 	undoesOld := max(next.Doc.Revision, next.Highest.Number) < old.Doc.Revision
 	if undoesOld {
 		return
@@ -162,7 +173,7 @@ func (s *State) keepFormer(old, next *contracts.Contract) {
 	case old.StartMs() < next.StartMs() && next.StartMs() <= s.Now.WallMs:
 		next.Former = &fsmpb.ContractRecord{Document: old.Document, Binding: old.Binding, TrialMs: old.TrialMs}
 	case old.StartMs() == next.StartMs():
-		next.Former = old.Former
+		next.Former = old.Former // with the same start, both have the same predecessor
 	}
 }
 
@@ -177,6 +188,7 @@ func (s *State) reopenPools() {
 		s.seats().SetPool(p)
 		s.Deadlines.Keys.Set(seats.PoolDeadline(p))
 		s.UpdateEndingPools(p)
+		// Let waiting requests use the pool again.
 		s.seats().WidenQueues(p.Contract)
 		s.seats().WakePool(p)
 	}

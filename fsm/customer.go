@@ -14,19 +14,23 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// recordCustomers creates a record for each hosted customer when the cluster adopts revision 6 of the rules. If the
-// adopting command is refused, the revision is rolled back, and a second call deletes the records.
-func (s *State) recordCustomers() {
-	if !s.Follows(rules.CustomersHaveRecords) {
-		for _, id := range s.CustomerTable.Rows.Keys() {
-			s.contracts().DeleteCustomer(id)
-		}
-		return
-	}
+// A vendor can host many customers on one cluster. Each hosted customer has a record with their name, their contact
+// address and their state: active, suspended or removed.
+
+// createCustomerRecords creates a record for each hosted customer when the cluster adopts rules.CustomersHaveRecords.
+// Under earlier rules, a customer was hosted as long as a token or a group referred to them.
+func (s *State) createCustomerRecords() {
 	for _, id := range s.CustomerRefs.Keys() {
 		s.contracts().EnsureCustomerRecord(id)
 	}
 	s.recordCustomersOfRevokedTokens()
+}
+
+// deleteCustomerRecords undoes createCustomerRecords if the command that adopted the rules is refused.
+func (s *State) deleteCustomerRecords() {
+	for _, id := range s.CustomerTable.Rows.Keys() {
+		s.contracts().DeleteCustomer(id)
+	}
 }
 
 // recordCustomersOfRevokedTokens creates the records of customers who were hosted, but whose tokens have all been
@@ -35,8 +39,11 @@ func (s *State) recordCustomersOfRevokedTokens() {
 	for _, token := range s.RevokedTokenTable.Rows.Values() {
 		id := token.Scope.Customer
 		contractKeys := store.NamesIn(s.ContractsByCustomer, id)
-		if token.Scope.Site != "" || len(contractKeys) == 0 || s.IsHosted(id) {
+		if token.Scope.Site != "" || len(contractKeys) == 0 {
 			continue
+		}
+		if s.IsHosted(id) {
+			continue // the customer has a record already
 		}
 		record := contracts.NewCustomer(id)
 		// Before there were records, vendors removed a customer by deleting their tokens, pools and instances.
@@ -72,14 +79,15 @@ func (s *State) changeCustomer(cmd *fsmpb.ChangeCustomer) (fsmpb.Result, *fsmpb.
 	}
 	setsState := cmd.State != 0
 	if setsState && s.Follows(rules.SuspensionsHaveTimes) {
-		// A shop's suspensions and resumptions can arrive out of order. Ignore one that a later event has replaced.
-		var outdated bool
-		next.EventMs, outdated = s.PlaceEvent(old, cmd)
+		// The vendor's online shop sends suspensions and resumptions, which can arrive out of order. Ignore this one if
+		// a later one has already been applied.
+		eventMs, outdated := s.PlaceEvent(old, cmd)
 		if outdated {
 			unchanged := store.Clone(old.CustomerRecord)
 			unchanged.EventIgnored = true
 			return &fsmpb.Outcome_Customer{Customer: unchanged}, nil
 		}
+		next.EventMs = eventMs
 	}
 	s.storeCustomer(old, next, cmd.Contact)
 	return &fsmpb.Outcome_Customer{Customer: next}, nil
@@ -103,7 +111,7 @@ func (s *State) storeCustomer(old *contracts.Customer, next *fsmpb.CustomerRecor
 		s.dropCorrespondence(next.Customer)
 		// Delete the customer's list of blocked people.
 		store.DeleteWithPrefix(&s.Checksum, s.BlockTable, accounts.BlockKey(next.Customer, ""))
-	case old.State == contracts.Removed:
+	case old.State == contracts.Removed: // the customer has come back
 		next.ReturnedMs = s.Now.WallMs
 	}
 	s.contracts().SetCustomer(next)
@@ -130,7 +138,8 @@ func (s *State) dropCorrespondence(id string) {
 	}
 }
 
-// Suspension returns a sentence for the users within a scope if their customer is suspended or removed, or "".
+// Suspension returns the message that tells users that their customer is suspended or removed. scope is the scope of
+// their credentials. It returns "" if the scope has no customer, or an active one.
 func (v *View) Suspension(scope roles.Scope) string {
 	customer := cmp.Or(scope.Customer, v.CustomerOfScope(scope))
 	keys := store.NamesIn(v.ContractsByCustomer, customer)

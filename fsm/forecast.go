@@ -12,28 +12,44 @@ import (
 // For a contract revision that starts later, it compares the pools just before and at that start, assuming that the
 // same seats are in use as now. If the command itself makes a pool smaller, that counts as a loss only if more seats
 // are in use than the new definition allows.
-func (v *View) Losses(c *fsmpb.Command, body *fsmpb.Body, nowMs int64) (losses []seats.Loss) {
-	// Both are copies of the state in which the nodes have released the standby seats that licet can recall. Only
-	// after gets the command.
-	before, after := v.afterRecall(), v.afterRecall()
-	before.base().Tick(nowMs, 0)
-	after.base().Tick(nowMs, 0)
+func (v *View) Losses(c *fsmpb.Command, body *fsmpb.Body, nowMs int64) []seats.Loss {
+	before := v.copyForForecast(nowMs)
+	after := v.copyForForecast(nowMs)
 	outcome := after.Step(c, body)
 	if outcome.Refusal != nil || outcome.Repeated {
-		return nil
+		return nil // a refused or retried command changes nothing
 	}
 	redefined, contractKeys := redefinedPoolsOf(outcome)
 	var startMs int64 // 0 if the change takes effect at once
-	if old, ok := before.ContractTable.Get(outcome.GetContract().GetId()); ok {
-		// The command has loaded a revision of an existing contract.
-		contractKeys = []string{old.Key()}
+	oldContract, revisesContract := before.ContractTable.Get(outcome.GetContract().GetId())
+	if revisesContract {
+		contractKeys = []string{oldContract.Key()}
 		startMs = after.PendingRevisionStart(outcome.GetContract())
-		if startMs != 0 {
-			lastUnchangedMs := min(startMs, old.EndsMs()) - 1
-			before.fastForward(lastUnchangedMs)
-			after.fastForward(startMs)
-		}
 	}
+	if startMs != 0 {
+		// Compare the last millisecond of the old revision with the first of the new one.
+		before.fastForward(min(startMs, oldContract.EndsMs()) - 1)
+		after.fastForward(startMs)
+	}
+	losses := poolLossesBetween(before, after, contractKeys, redefined)
+	for i := range losses {
+		losses[i].AtMs = startMs
+	}
+	return losses
+}
+
+// copyForForecast returns a scratch copy of the state at wall time nowMs. Seats that nodes hold on standby for a
+// network partition are free in the copy, if licet can recall them.
+func (v *View) copyForForecast(nowMs int64) *State {
+	const noPause = 0
+	s := v.afterRecall()
+	s.base().Tick(nowMs, noPause)
+	return s
+}
+
+// poolLossesBetween compares the pools of some contracts in two states. redefined has the names of the pools that the
+// command itself has changed. Other pools count only if they are in service.
+func poolLossesBetween(before, after *State, contractKeys []string, redefined map[string]bool) (losses []seats.Loss) {
 	for _, name := range after.seats().PoolsOfContracts(contractKeys) {
 		old, _ := before.PoolTable.Get(name)
 		p, _ := after.PoolTable.Get(name)
@@ -43,10 +59,7 @@ func (v *View) Losses(c *fsmpb.Command, body *fsmpb.Body, nowMs int64) (losses [
 		if !redefined[name] && !isInService(p) {
 			continue
 		}
-		for _, loss := range seats.LossesOf(before.PoolStatus(old), after.PoolStatus(p), redefined[name]) {
-			loss.AtMs = startMs
-			losses = append(losses, loss)
-		}
+		losses = append(losses, seats.LossesOf(before.PoolStatus(old), after.PoolStatus(p), redefined[name])...)
 	}
 	return losses
 }
@@ -54,7 +67,7 @@ func (v *View) Losses(c *fsmpb.Command, body *fsmpb.Body, nowMs int64) (losses [
 // redefinedPoolsOf returns the names of the pools that a command has defined, and the keys of their contracts.
 func redefinedPoolsOf(outcome *fsmpb.Outcome) (names map[string]bool, contractKeys []string) {
 	names = map[string]bool{}
-	for _, item := range withItems(outcome) {
+	for _, item := range withItems(outcome) { // a bulk command has an outcome for each item
 		if changed := item.GetPool(); changed != nil {
 			definition := &seats.Pool{Pool: changed.Pool.Pool}
 			names[definition.Name] = true
@@ -67,9 +80,9 @@ func redefinedPoolsOf(outcome *fsmpb.Outcome) (names map[string]bool, contractKe
 // fastForward takes a copy of the state to a later date, on which contracts and pools have begun and ended as planned.
 // The same seats stay in use: no lease or borrow expires, and no queued request wakes up.
 func (s *State) fastForward(ms int64) {
-	// Leases don't age during a pause. Tick limits the pause to the length of the step, so this pauses for all of it.
-	maxPauseMs := ms
-	s.Now = s.Now.Tick(ms, maxPauseMs)
+	// Count the whole step as a pause, during which leases don't age.
+	pauseMs := ms - s.Now.WallMs
+	s.Now = s.Now.Tick(ms, pauseMs)
 	for {
 		next, ok := s.Deadlines.Keys.Min()
 		if !ok || next.Ms > ms {

@@ -11,13 +11,17 @@ import (
 	"github.com/licet/licet/fsm/trail"
 )
 
-// Forgetting a person erases their name from the state and the audit trail (rule R4). The command must not contain the
-// name, so it has hashes instead, which are called marks. Its Marks stand for the spellings of the name. Its Words
-// stand for the names of the person's machines and tokens, which are erased from free text. Its Within, if set, limits
-// the erasure to one hosted customer. A row is an entry of the audit trail, identified by its number.
+// Forgetting a person erases their name from the state and the audit trail (rule R4). The ForgetPerson command must not
+// contain the name itself, so it has these fields:
+//
+//   - Marks: hashes of the spellings of the name.
+//   - Words: hashes of the names of the person's machines and tokens, which are erased from free text.
+//   - Within: if set, it limits the erasure to one hosted customer.
+//
+// ForgottenTable keeps a record of each such command, under the number of the command's row in the audit trail.
 
 const (
-	// maxForgotten is the maximum number of forgotten people whose marks the state keeps for operators.
+	// maxForgotten limits the records of people who were forgotten at an operator's request.
 	maxForgotten = 100_000
 	// maxMarks is the maximum length of both Marks and Words in one ForgetPerson.
 	maxMarks = 256
@@ -34,13 +38,14 @@ func (s *State) forgetPerson(cmd *fsmpb.ForgetPerson) (fsmpb.Result, *fsmpb.Refu
 		return nil, refusals.BadInput(err)
 	}
 	person := &trail.Forgotten{ForgottenRecord: &fsmpb.ForgottenRecord{
-		Row:    s.Counters.LastWrite + 1,
+		Row:    s.Counters.LastWrite + 1, // the audit row that this command will get
 		Marks:  cmd.Marks,
 		Words:  cmd.Words,
 		Within: cmd.Within,
 	}}
 	if s.Command.GetCustomer() != "" {
-		// Only a customer's own request gets a time, which makes it count against their quota.
+		// The customer has sent the command, not an operator. Setting AskedMs marks the record as requested by the
+		// customer (see RequestedBy), so that it counts against their quota.
 		person.AskedMs = s.Now.WallMs
 	}
 	if refusal := s.forgetRefusal(person); refusal != nil {
@@ -71,35 +76,43 @@ func checkMarks(cmd *fsmpb.ForgetPerson, limit int) error {
 }
 
 // forgetRefusal checks that the customer of a new record exists, and is within their quota of forgotten names.
-func (s *State) forgetRefusal(next *trail.Forgotten) *fsmpb.Refusal {
-	if next.Within == nil {
+func (s *State) forgetRefusal(person *trail.Forgotten) *fsmpb.Refusal {
+	if person.Within == nil {
 		return nil
 	}
-	customer := next.Within.Customer
+	customer := person.Within.Customer
 	if customer == "" || len(s.CustomerContracts(customer)) == 0 {
 		return refusals.BadInput(fmt.Errorf("customer: no contract has the customer %.80q", customer))
 	}
-	used := 0
+	used := s.usedForgettingQuota(customer)
+	needed := used + person.QuotaWeight()
+	return s.contracts().CustomerQuotaRefusal("names forgotten in five weeks", used, needed, trail.MaxCustomerErasures)
+}
+
+// usedForgettingQuota counts the records that a customer has requested in the last trail.ErasureWindowMs. A record's
+// weight is 1, or more if the record is large.
+func (s *State) usedForgettingQuota(customer string) (used int) {
 	for row, record := range s.ForgottenTable.Rows.Scan {
 		if record.RequestedBy() != customer {
 			continue
 		}
-		ageMs := s.Now.WallMs - s.Meta.ClockSetbacks.CorrectedMs(row, record.AskedMs)
+		// The clock may have been set back since the request.
+		askedMs := s.Meta.ClockSetbacks.CorrectedMs(row, record.AskedMs)
+		ageMs := s.Now.WallMs - askedMs
 		if ageMs < trail.ErasureWindowMs {
 			used += record.QuotaWeight()
 		}
 	}
-	needed := used + next.QuotaWeight()
-	return s.contracts().CustomerQuotaRefusal("names forgotten in five weeks", used, needed, trail.MaxCustomerErasures)
+	return used
 }
 
 // keepForgotten stores the record of a forgotten person. Each customer has a limit on such records, and the operators
 // share another. Above the limit, the requester's oldest records are deleted.
-func (s *State) keepForgotten(next *trail.Forgotten) {
-	s.ForgottenTable.Set(&s.Checksum, next.Row, next)
-	byCustomer := next.RequestedBy() != ""
+func (s *State) keepForgotten(person *trail.Forgotten) {
+	s.ForgottenTable.Set(&s.Checksum, person.Row, person)
+	byCustomer := person.RequestedBy() != ""
 	if !byCustomer && s.ForgottenTable.Len() <= maxForgotten {
-		return
+		return // even the whole table is within the operators' limit
 	}
 	room := maxForgotten
 	if byCustomer {
@@ -107,7 +120,7 @@ func (s *State) keepForgotten(next *trail.Forgotten) {
 	}
 	// Keep the requester's records from the newest backwards, until there is no room left.
 	for _, record := range slices.Backward(s.ForgottenTable.Rows.Values()) {
-		if record.RequestedBy() != next.RequestedBy() {
+		if record.RequestedBy() != person.RequestedBy() {
 			continue
 		}
 		room -= record.QuotaWeight()
@@ -142,8 +155,9 @@ func (t *tables) MarkLimit() int {
 // EarlierForgetCommand returns the ForgetPerson that an earlier request with this id sent, or nil. A retry must send
 // the same marks (rule E1), but can't compute them again, because the person's records have been erased.
 func (v *View) EarlierForgetCommand(actor, requestID string) *fsmpb.ForgetPerson {
-	seq, _ := v.RequestIndex.Get(trail.RequestKey(actor, requestID))
-	if x, ok := v.ForgottenTable.Get(seq); ok {
+	// An unknown request id gives row 0, which has no record.
+	row, _ := v.RequestIndex.Get(trail.RequestKey(actor, requestID))
+	if x, ok := v.ForgottenTable.Get(row); ok {
 		return &fsmpb.ForgetPerson{Marks: x.Marks, Words: x.Words, Within: x.Within}
 	}
 	return nil

@@ -9,15 +9,17 @@ import (
 	"github.com/licet/licet/fsm/trail"
 )
 
-// An erasure removes old history and forgotten names from the state (rules R3, R4). The leader's
-// Expire commands do the work in batches. When it has finished, each node erases the same data from
-// its disk.
+// An erasure removes two things from the state: history that is past the retention period, and the names of people whom
+// licet was asked to forget (rules R3, R4). The leader's Expire commands do the work in batches. When the erasure has
+// finished, each node erases the same data from its disk.
+//
+// The rows of the audit trail have the type trail.Write, and are stored in WriteTable.
 
 // erasureBatch is the number of audit rows that one command examines.
 const erasureBatch = 1000
 
-// retentionDue returns the first midnight (UTC) after the last erasure. ok is false if history is
-// kept for ever.
+// retentionDue returns when the next daily erasure is due: at the first midnight (UTC) after the last one. ok is false
+// if history is kept for ever.
 func (t *tables) retentionDue() (ms int64, ok bool) {
 	lastDay := t.Meta.Erasure.GetWallMs() / base.DayMs
 	return (lastDay + 1) * base.DayMs, t.Meta.Settings.RetentionDays != base.ForEver
@@ -44,25 +46,24 @@ func (v *View) Erased() uint64 {
 // continueErasure does the next batch of an erasure that is running or due. It first drops old audit
 // rows, then erases names from the remaining ones, and finally drops other old records.
 func (s *State) continueErasure() {
-	dueMs, limited := s.retentionDue()
-	isDue := limited && dueMs <= s.Now.WallMs
+	dueMs, historyExpires := s.retentionDue()
+	isDue := historyExpires && dueMs <= s.Now.WallMs
 	if !isDue && !s.Meta.Erasure.GetRunning() {
 		return
 	}
 	lastSearchedRow := s.Meta.Erasure.GetSearched()
-	moreToDrop := s.dropOldWrites()
-	if moreToDrop {
-		// BeginErasure keeps the erasure running, so that the next Expire command continues it.
-		s.base().BeginErasure(lastSearchedRow)
-		return
+	workRemains := s.dropOldAuditRows()
+	if !workRemains {
+		lastSearchedRow, workRemains = s.eraseNamesAfterRow(lastSearchedRow)
 	}
-	lastSearchedRow, moreToErase := s.eraseNamesAfterRow(lastSearchedRow)
-	if moreToErase {
+	if workRemains {
+		// Save the progress and mark the erasure as running, so that the next Expire command continues it.
 		s.base().BeginErasure(lastSearchedRow)
 		return
 	}
 	s.dropOldRecords()
-	s.base().SetErasure(&fsmpb.Erasure{Searched: lastSearchedRow, Index: s.LastIndex, WallMs: s.Now.WallMs})
+	finished := &fsmpb.Erasure{Searched: lastSearchedRow, Index: s.LastIndex, WallMs: s.Now.WallMs}
+	s.base().SetErasure(finished)
 }
 
 // eraseNamesAfterRow erases the names of forgotten people from the next batch of audit rows. It returns the last row
@@ -72,17 +73,17 @@ func (s *State) eraseNamesAfterRow(after uint64) (lastSearched uint64, more bool
 	if len(rows) == 0 {
 		return after, false
 	}
-	eraser := s.Eraser(rows[0].Seq)
+	eraser := s.Eraser(rows[0].Seq) // for the people who were forgotten since that row
 	for _, row := range rows {
-		s.replaceWrite(row, eraser.EraseRow(row))
+		s.replaceAuditRow(row, eraser.EraseRow(row))
 	}
 	lastSearched = rows[len(rows)-1].Seq
 	// The search ends at eraser.LastRow, the row of the latest command that forgot somebody.
 	return lastSearched, lastSearched < eraser.LastRow
 }
 
-// dropOldWrites drops a batch of audit rows that are past the retention period, and reports whether more may be left.
-func (s *State) dropOldWrites() (more bool) {
+// dropOldAuditRows drops a batch of audit rows past the retention period, and reports whether more may be left.
+func (s *State) dropOldAuditRows() (more bool) {
 	for range erasureBatch {
 		_, oldest, ok := s.WriteTable.Rows.Min()
 		if !ok || s.WriteDate(oldest) >= s.RetainedFrom() {
@@ -93,11 +94,11 @@ func (s *State) dropOldWrites() (more bool) {
 	return true
 }
 
-// replaceWrite replaces an audit row (a trail.Write) with its erased copy. The state's digest stays the same, because
-// the copy keeps the original's value in the audit trail's hash chain.
-func (s *State) replaceWrite(old, next *trail.Write) {
+// replaceAuditRow replaces an audit row with its erased copy. The state's checksum needs no update, because the copy
+// keeps the original's value in the audit trail's hash chain.
+func (s *State) replaceAuditRow(old, next *trail.Write) {
 	if old == next {
-		return
+		return // the row has no name to erase
 	}
 	s.WriteTable.Rows.Set(next.Seq, next)
 	s.WriteBytes += next.MemoryBytes() - old.MemoryBytes()

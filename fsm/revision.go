@@ -12,6 +12,9 @@ import (
 
 // In this file, a revision is a hash of an object's editable values, like an HTTP ETag. A caller sends the revision
 // that they last saw, and their command is refused if somebody has changed the object since (rule E4).
+//
+// Two values are special. An object that the command could create, such as a group, has store.AbsentRevision while it
+// doesn't exist. Any other object that doesn't exist has the revision 0.
 
 // AddressRevision returns the revision of a contract's contact address.
 func AddressRevision(address string) uint64 {
@@ -21,7 +24,8 @@ func AddressRevision(address string) uint64 {
 // VendorRevision returns the revision of a vendor that has this name.
 func VendorRevision(name string) uint64 { return store.RevisionOf(&fsmpb.VendorStatus{Name: name}) }
 
-// AccountsRevision returns the revision of an instance's list of accounts. It reads all of them.
+// AccountsRevision returns the revision of an instance's list of accounts. It combines the instance's serial number
+// with the revision of every account, so it has to read them all.
 func (t *tables) AccountsRevision(serial uint64) uint64 {
 	sum := serial
 	for a := range t.InstanceAccounts(serial) {
@@ -30,8 +34,8 @@ func (t *tables) AccountsRevision(serial uint64) uint64 {
 	return store.AsRevision(sum)
 }
 
-// RecommendationInputs returns a hash of all that recommendations depend on, apart from the history: pools, contracts,
-// settings and prices. It is never 0.
+// RecommendationInputs returns a hash that shows whether the recommendations of how many seats to buy need computing
+// again. It covers all their inputs apart from the usage history: pools, contracts, settings and prices. It is never 0.
 func (v *View) RecommendationInputs() uint64 {
 	const prime = 1099511628211 // the 64-bit FNV prime
 	hash := store.RevisionOf(&fsmpb.Settings{Prices: v.Meta.Prices.Proto()}) + v.Meta.Settings.Revision()
@@ -41,7 +45,7 @@ func (v *View) RecommendationInputs() uint64 {
 	v.AscendContracts("", func(c *contracts.Contract) bool {
 		hash = hash*prime + c.Doc.Revision
 		if v.ForbidsFewerSeats(c.Key()) {
-			hash++
+			hash++ // this setting is an input too, so it must change the hash
 		}
 		return true
 	})
@@ -51,15 +55,16 @@ func (v *View) RecommendationInputs() uint64 {
 // Outdated returns a refusal if the object that a command replaces doesn't have the expected revision (rule E4). It
 // returns nil for an unknown object (revision 0), which the command's handler then refuses.
 func (t *tables) Outdated(body *fsmpb.Body, expected uint64) *fsmpb.Refusal {
-	replaced := kindFor(body).replaced
-	if replaced == nil {
+	findReplaced := kindFor(body).replaced
+	if findReplaced == nil {
+		return nil // this kind of command checks no revision
+	}
+	what, revision := findReplaced(t, body)
+	if revision == 0 || revision == expected {
 		return nil
 	}
-	what, revision := replaced(t, body)
 	how := "changed"
 	switch {
-	case revision == 0, revision == expected:
-		return nil
 	case expected == store.AbsentRevision:
 		how = "created"
 	case revision == store.AbsentRevision:
@@ -68,7 +73,9 @@ func (t *tables) Outdated(body *fsmpb.Body, expected uint64) *fsmpb.Refusal {
 	return refusals.New(refusals.ChangedMeanwhile, "what", what, "how", how, "revision", revision, "expected", expected)
 }
 
-// The functions below describe the object that a command replaces, and return its revision (see checksRevision).
+// Outdated calls one of the functions below, depending on the kind of command (see checksRevision). Each finds the
+// object that the command would replace, and returns a description for the refusal, and the current revision. A missing
+// group, site quota (share) or webhook is nil, and its Revision method then returns store.AbsentRevision.
 
 func replacedInstance[C interface{ GetSerial() uint64 }](t *tables, cmd C) (what string, revision uint64) {
 	if i, ok := t.InstanceTable.Get(cmd.GetSerial()); ok {

@@ -10,7 +10,8 @@ import (
 )
 
 // The state machine's rules have numbered revisions, so that nodes of different versions decide alike. A command that
-// uses a newer feature needs the revision that introduced it. Constants such as rules.Revision3 name those revisions.
+// uses a newer feature needs the revision that introduced it. A constant names a revision either by its number
+// (rules.Revision3), or by a change that it brought (rules.PoolsChangeTogether).
 
 // RulesFor returns the revision of the rules that a command needs, or 0 if any will do. DecodeBody
 // refuses a command that needs a newer revision than this build has.
@@ -20,6 +21,9 @@ func RulesFor(body *fsmpb.Body) uint32 {
 	}
 	return 0
 }
+
+// RulesFor calls one of the functions below, depending on the kind of command. Each returns the revision of the newest
+// feature that the command uses, so the newer features are tested first.
 
 func rulesForSettings(cmd *fsmpb.PutSettings) uint32 {
 	switch settings := cmd.GetSettings(); {
@@ -35,9 +39,10 @@ func rulesForSettings(cmd *fsmpb.PutSettings) uint32 {
 }
 
 func rulesForPutPool(cmd *fsmpb.PutPool) uint32 {
-	revision := max(cmd.GetRules(), seats.RulesForPool(cmd.GetPool()))
+	statedBySender := cmd.GetRules()
+	revision := max(statedBySender, seats.RulesForPool(cmd.GetPool()))
 	if p := cmd.GetPool(); p != nil {
-		for _, selector := range seats.WhosOf(p) {
+		for _, selector := range seats.WhosOf(p) { // the users and groups that the pool's rules name
 			revision = max(revision, seats.RulesForGroupNames(selector.Groups...))
 		}
 	}
@@ -76,7 +81,8 @@ func rulesForLimits(cmd *fsmpb.LimitToken) uint32 {
 
 func rulesForToken(cmd *fsmpb.CreateToken) uint32 {
 	scope := cmd.GetScope()
-	if scope.GetOnly() == roles.OnlySlurm {
+	purpose := scope.GetOnly() // set if the token may be used for only one purpose
+	if purpose == roles.OnlySlurm {
 		return rules.Revision7
 	}
 	if revision := seats.RulesForGroupNames(scope.GetGroups()...); revision != 0 {
@@ -84,9 +90,9 @@ func rulesForToken(cmd *fsmpb.CreateToken) uint32 {
 	}
 	role := roles.Role(cmd.GetRole())
 	switch {
-	case scope.GetOnly() == roles.OnlyShop:
+	case purpose == roles.OnlyShop:
 		return rules.Revision6
-	case cmd.GetMaxHeadStart() != 0, roles.HasWildcard(scope.GetPools()), scope.GetOnly() == roles.OnlyObserve:
+	case cmd.GetMaxHeadStart() != 0, roles.HasWildcard(scope.GetPools()), purpose == roles.OnlyObserve:
 		return rules.Revision5
 	case scope.GetCustomer() != "" && (role == roles.Client || role == roles.Instance):
 		return rules.Revision5
@@ -110,13 +116,11 @@ func (s *State) adoptRules(revision uint32) {
 		return
 	}
 	meta := store.Edit(s.Meta)
-	// Note when the cluster begins to record monthly peaks (MeteredMs), and when it begins to record seat hours and the
-	// peaks of named users (DetailedMs).
 	if meta.Rules == 0 {
-		meta.MeteredMs = s.Now.WallMs
+		meta.MeteredMs = s.Now.WallMs // monthly peaks are recorded from now on
 	}
 	if !rules.MetersHaveDetails.In(meta.Rules) && rules.MetersHaveDetails.In(revision) {
-		meta.DetailedMs = s.Now.WallMs
+		meta.DetailedMs = s.Now.WallMs // seat hours and the peaks of named users are recorded from now on
 	}
 	meta.Rules = revision
 	s.SetMetaAndRules(meta)
@@ -126,23 +130,26 @@ func (s *State) adoptRules(revision uint32) {
 	}
 }
 
-// SetMetaAndRules stores a meta row that may have another rules revision, and updates the data that depends on the
-// revision.
+// SetMetaAndRules stores the cluster's metadata, and migrates the state if m has another revision of the rules. The
+// revision rises when a command adopts it, and is rolled back if that command is then refused.
 func (s *State) SetMetaAndRules(m *base.Meta) {
 	oldRevision := s.Meta.Rules
 	s.base().SetMeta(m)
-	// s.Follows(change) tests the new revision, and change.In(oldRevision) the old one. The first two updates also run
-	// when the revision goes down again, after a refused command.
-	if s.Follows(rules.GroupsHaveDirectoryNames) != rules.GroupsHaveDirectoryNames.In(oldRevision) {
+	adopted := func(change rules.Change) bool { return s.Follows(change) && !change.In(oldRevision) }
+	rolledBack := func(change rules.Change) bool { return !s.Follows(change) && change.In(oldRevision) }
+	if adopted(rules.GroupsHaveDirectoryNames) || rolledBack(rules.GroupsHaveDirectoryNames) {
 		s.ReindexGroups()
 	}
-	if s.Follows(rules.CustomersHaveRecords) != rules.CustomersHaveRecords.In(oldRevision) {
-		s.recordCustomers()
+	if adopted(rules.CustomersHaveRecords) {
+		s.createCustomerRecords()
 	}
-	if s.Follows(rules.PoolsFollowContracts) && !rules.PoolsFollowContracts.In(oldRevision) {
+	if rolledBack(rules.CustomersHaveRecords) {
+		s.deleteCustomerRecords()
+	}
+	if adopted(rules.PoolsFollowContracts) {
 		s.startFollowing()
 	}
-	if s.Follows(rules.InstancesFollowContracts) && !rules.InstancesFollowContracts.In(oldRevision) {
+	if adopted(rules.InstancesFollowContracts) {
 		s.accounts().GroupOlderContracts()
 	}
 }

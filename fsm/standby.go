@@ -1,7 +1,6 @@
 package fsm
 
 import (
-	"cmp"
 	"slices"
 	"sort"
 
@@ -11,7 +10,9 @@ import (
 )
 
 // A node holds standby seats so that it can grant them during a network partition. While the node is connected, they
-// must not keep anybody from a seat. So a command that needs them recalls them, and queries count them as free.
+// must not keep anybody from a seat. So a command that needs them recalls them, which asks the node to release them,
+// and queries count them as free. To see what a recall would achieve, licet tries it on a fork, a scratch copy of the
+// state.
 
 // MayNeedStandby reports whether a command may need seats that nodes hold on standby (rule S9).
 func MayNeedStandby(body *fsmpb.Body) bool {
@@ -28,24 +29,17 @@ func MayNeedStandby(body *fsmpb.Body) bool {
 // node can send it again with the same request id (rule S9).
 func (s *State) recallStandby(c *fsmpb.Command, body *fsmpb.Body) *fsmpb.Outcome {
 	if !c.MayRecall {
-		return nil
+		return nil // the command's node would not send it again
 	}
-	checkout := body.GetCheckout()
-	if checkout != nil && !s.seats().LacksPurchasedSeats(checkout) {
-		return nil // free seats are not what this checkout lacks
-	}
-	// Only a checkout or the deletion of a pool narrows the search. For other commands, pool and product are empty.
-	pool := cmp.Or(checkout.GetPool(), body.GetDeletePool().GetPool())
-	leases := s.StandbyNear(pool, checkout.GetProduct())
+	leases := s.standbyRecallCandidates(body)
 	if len(leases) == 0 {
 		return nil
 	}
 	v := s.View()
+	penaltyAfterReleasing := func(n int) int { return v.forkWithout(leases[:n]).runForPenalty(c, body) }
 	// Releasing all the leases gives the best outcome. Search for the fewest that do as well.
-	bestScore := v.forkWithout(leases).scoreDisadvantages(c, body)
-	needed := sort.Search(len(leases), func(n int) bool {
-		return v.forkWithout(leases[:n]).scoreDisadvantages(c, body) <= bestScore
-	})
+	lowestPenalty := penaltyAfterReleasing(len(leases))
+	needed := sort.Search(len(leases), func(n int) bool { return penaltyAfterReleasing(n) <= lowestPenalty })
 	if needed == 0 {
 		return nil
 	}
@@ -58,7 +52,22 @@ func (s *State) recallStandby(c *fsmpb.Command, body *fsmpb.Body) *fsmpb.Outcome
 	return &fsmpb.Outcome{Index: s.LastIndex, Term: s.LastTerm, Result: result}
 }
 
-// forkWithout returns a fork (a scratch copy of the state) in which some standby leases have been released.
+// standbyRecallCandidates returns the standby leases that may be in a command's way, the most likely ones first.
+func (s *State) standbyRecallCandidates(body *fsmpb.Body) []*seats.Lease {
+	const anyPool, anyProduct = "", ""
+	if checkout := body.GetCheckout(); checkout != nil {
+		if !s.seats().LacksPurchasedSeats(checkout) {
+			return nil // the checkout succeeds without an overdraft, or fails for another reason than a lack of seats
+		}
+		return s.StandbyNear(checkout.Pool, checkout.Product)
+	}
+	if deletion := body.GetDeletePool(); deletion != nil {
+		return s.StandbyNear(deletion.Pool, anyProduct)
+	}
+	return s.StandbyNear(anyPool, anyProduct)
+}
+
+// forkWithout returns a fork in which some standby leases have been released.
 func (v *View) forkWithout(leases []*seats.Lease) *State {
 	s := v.Fork()
 	for _, l := range leases {
@@ -68,24 +77,27 @@ func (v *View) forkWithout(leases []*seats.Lease) *State {
 	return s
 }
 
-// scoreDisadvantages runs a command on a fork, and rates the outcome; lower is better. Each item that fails or gets
-// no seat counts 2, and each seat from an overdraft counts 1.
-func (s *State) scoreDisadvantages(c *fsmpb.Command, body *fsmpb.Body) (score int) {
+// runForPenalty runs a command on s, which must be a fork, and rates how bad the outcome is. The penalties for the
+// items of a bulk command add up.
+func (s *State) runForPenalty(c *fsmpb.Command, body *fsmpb.Body) (penalty int) {
+	const overdraftPenalty, failurePenalty = 1, 2
 	s.Actor = c.Actor
 	s.Command = c
-	for _, o := range withItems(s.execute(c, store.Clone(body))) {
+	outcome := s.execute(c, store.Clone(body))
+	for _, o := range withItems(outcome) {
 		queued := o.GetTicket() != nil
-		onlyBorrowStatus := o.GetBorrow() != nil // ConfirmBorrow returns a lease instead if it takes seats
-		if o.Refusal != nil || queued || onlyBorrowStatus {
-			score += 2
+		// ConfirmBorrow returns a lease if it takes seats, and otherwise the status of the borrow.
+		borrowGotNoSeat := o.GetBorrow() != nil
+		if o.Refusal != nil || queued || borrowGotNoSeat {
+			penalty += failurePenalty
 		} else if s.IsOverdrawn(o.GetLease().GetLease()) {
-			score++
+			penalty += overdraftPenalty
 		}
 	}
-	return score
+	return penalty
 }
 
-// afterRecall returns a fork on which a command gets the outcome that it would get after a recall.
+// afterRecall returns a fork in which all standby leases that can be recalled have been released.
 func (v *View) afterRecall() *State { return v.forkWithout(v.RecallableStandby()) }
 
 // withStandbyFree returns the tables with recallable standby seats counted as free, as a checkout would find them.
@@ -95,7 +107,7 @@ func (v *View) withStandbyFree() *tables {
 	}
 	v.freeOnce.Do(func() {
 		s := v.afterRecall()
-		s.OnlyCustomer = v.OnlyCustomer
+		s.OnlyCustomer = v.OnlyCustomer // keep the view's restriction to one customer
 		v.standbyFree = &s.tables
 	})
 	return v.standbyFree
@@ -116,8 +128,9 @@ func (v *View) PlanStandby(node string, nowMs int64) (keep []*seats.Lease, take 
 	return v.At(nowMs).Fork().seats().PlanStandby(node)
 }
 
-// StandbyRequests runs seats.State.StandbyRequests for a checkout at an isolated node. grants lists what the node has
-// already granted during the partition, which counts towards the pool's limits.
+// StandbyRequests tells an isolated node from which pools it may serve a checkout. It returns a copy of the checkout
+// for each pool that has standby seats at the node's site, and whose rules allow it. grants lists what the node has
+// already granted during the partition, which counts towards the pools' limits.
 func (v *View) StandbyRequests(node string, c *fsmpb.Command, cmd *fsmpb.Checkout, grants []*fsmpb.OutageRequest) (
 	[]*fsmpb.Checkout, *fsmpb.Refusal,
 ) {

@@ -10,8 +10,8 @@ import (
 // ContractStatus is a contract with values derived from the rest of the state.
 type ContractStatus struct {
 	*contracts.Contract
-	// Allocated is how many of the contract's named users are allocated to instances, by area. If several contracts add
-	// up to a group, it is this contract's part of the group's allocations.
+	// Allocated is how many of the contract's named users are allocated to instances (installations of the
+	// application), for each area (class of users).
 	Allocated base.Quantities
 	// Over is the amount by which Allocated exceeds the contract's grant (rule C4).
 	Over base.Quantities
@@ -21,15 +21,17 @@ type ContractStatus struct {
 	KeyRevoked bool
 	// NotStarted is true if the contract has not started yet.
 	NotStarted bool
-	// BindingUnproven is true if the vendor has bound the contract to a signing key, but no chain of key rotation
-	// records leads from that key to the cluster's current one. The cluster then can't prove that the contract is its
-	// own.
+	// BindingUnproven is true if the vendor has bound the contract to one cluster's signing key, and this cluster can't
+	// prove that it is that cluster: no chain of key rotation records leads from that key to its current one.
 	BindingUnproven bool
 }
 
 func (t *Tables) contractStatus(c *contracts.Contract) ContractStatus {
+	// The named users of a customer's contracts can add up. Instances then draw on the whole group of contracts, and
+	// Charge computes this contract's part of the total.
 	group := t.GroupOf(c.Key())
-	allocated := group.Charge(c.Key(), t.allocatedIn(group))
+	groupTotal := t.allocatedIn(group)
+	allocated := group.Charge(c.Key(), groupTotal)
 	return ContractStatus{
 		Contract:        c,
 		Allocated:       allocated,
@@ -65,15 +67,16 @@ func (t *Tables) Contract(id string) (ContractStatus, bool) {
 	return t.contractStatus(c), true
 }
 
-// Contracts returns up to limit contracts in the order of their keys, starting after the given one. It leaves
-// out the contracts that stand for shared resources (rule V4).
+// Contracts returns up to limit contracts in the order of their keys, starting after the given key. It leaves out the
+// built-in contracts for the company's own shared resources, such as test rigs (rule V4).
 func (t *Tables) Contracts(after string, limit int) []ContractStatus {
-	return lists.UpTo(limit, func(yield func(ContractStatus) bool) {
+	vendorContracts := func(yield func(ContractStatus) bool) {
 		t.AscendContracts(after, func(c *contracts.Contract) bool {
 			if c.Own != nil {
-				return true
+				return true // skip the built-in contract
 			}
 			return yield(t.contractStatus(c))
 		})
-	})
+	}
+	return lists.UpTo(limit, vendorContracts)
 }

@@ -6,19 +6,22 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// Notify creates a notification that the leader has found to be due. It skips a notification about a contract's end if
-// other contracts of its group, whose named users add up, replace that contract. The operators may get a copy of a
-// notification about too many users.
+// A customer's contracts for the same application form a group, and their named users add up. So notifications about
+// one contract must consider the whole group. For example, the end of this year's contract needs no warning if next
+// year's contract grants as many users. Named users are counted by area, which is a class of users.
+
+// Notify creates a notification that the leader has found to be due, unless it is about the end of a contract that
+// others replace. If an area has too many users, the operators may get a copy.
 func (s *State) Notify(notice *notices.Notice) {
 	aboutEnd := notice.Kind == notices.ContractExpires ||
 		notice.Kind == notices.GraceBegun ||
 		notice.Kind == notices.ContractOver
 	if aboutEnd {
-		users, replaced := s.UsersAfter(notice.Contract)
+		remainingUsers, replaced := s.UsersAfter(notice.Contract)
 		if replaced {
 			return
 		}
-		notice.Size = users
+		notice.Size = remainingUsers // in these kinds of notification, Size is the number of users that remain
 	}
 	s.notices().AddNotice(notice)
 	if notice.Kind == notices.AreaOver && s.concernsOperators(notice) {
@@ -33,7 +36,7 @@ func (s *State) Notify(notice *notices.Notice) {
 func (t *Tables) UsersAfter(contract string) (users uint64, replaced bool) {
 	group := t.GroupOf(contract)
 	if len(group) < 2 {
-		return 0, false
+		return 0, false // there is no other contract
 	}
 	c := t.ContractNamed(contract)
 	remaining := group.UsersAt(max(c.EndsMs(), t.Now.WallMs))
@@ -42,9 +45,13 @@ func (t *Tables) UsersAfter(contract string) (users uint64, replaced bool) {
 	if c.Doc.TrialDays > 0 {
 		needed = t.countsIn(group).Active
 	}
-	enoughUsers := len(remaining) > 0 && len(needed.Above(remaining)) == 0
+	if len(remaining) == 0 {
+		return 0, false
+	}
+	missing := needed.Above(remaining)
+	// The group replaces only named users. Any seats of products end with the contract.
 	losesProducts := len(c.Doc.Products) > 0
-	return remaining.Sum(), enoughUsers && !losesProducts
+	return remaining.Sum(), len(missing) == 0 && !losesProducts
 }
 
 // concernsOperators reports whether the cluster's operators also get a notification about too many users. They do if
@@ -58,5 +65,6 @@ func (t *Tables) concernsOperators(notice *notices.Notice) bool {
 	if !t.IsHosted(group[0].Customer()) {
 		return false
 	}
-	return t.countsIn(group).Active.Get(notice.Area) > group.MaxUsers(notice.Area, t.Now)
+	activeUsers := t.countsIn(group).Active.Get(notice.Area)
+	return activeUsers > group.MaxUsers(notice.Area, t.Now)
 }

@@ -15,6 +15,10 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// A person is blocked by their login ("jdoe") or by their e-mail address ("jdoe@example.com"). Blocks are stored by
+// hash, so that they still work after the name has been erased. A key of BlockTable joins the hashes of the customer,
+// the login and, for an address, the domain. So all of a customer's blocks on one login share a prefix.
+
 // Block keeps a person out of all pools and instances, or out of one customer's (rule R7). It is immutable.
 type Block struct {
 	*fsmpb.BlockRecord
@@ -26,8 +30,7 @@ func (b *Block) Message(*store.Encoder) (store.RecordKind, store.Message) {
 	return store.KindBlock, b.BlockRecord
 }
 
-// hashLen is the length of the hash of a customer, a login or a domain, in hex digits. Blocks are stored by hash, so
-// that they still work after the person's name has been erased.
+// hashLen is the length of the hash of a customer, a login or a domain, in hex digits.
 const hashLen = 20
 
 func hashOf(text string) string {
@@ -61,7 +64,9 @@ func (s *State) LoadBlock(r *fsmpb.BlockRecord) error {
 	return nil
 }
 
-// Blocks returns up to limit of the view's blocks whose keys come after the given one, with one for each person.
+// Blocks returns up to limit blocks whose keys come after the given one. A person can have a block for each spelling of
+// their name, but only the main one is listed. A view that is limited to one customer lists only that customer's
+// blocks.
 func (t *Tables) Blocks(after string, limit int) []*Block {
 	from := after + "\x00" // the lowest key above after
 	if t.OnlyCustomer != "" {
@@ -72,32 +77,53 @@ func (t *Tables) Blocks(after string, limit int) []*Block {
 	return lists.UpTo(limit, lists.Where(store.RowsWhile(t.BlockTable, from, inView), isMainSpelling))
 }
 
-// BlocksOn returns the blocks that match a NameHash at a customer, who may be "". As in an access rule, a login
-// stands for its address at loginDomain, or at any domain if that is empty (rule W1).
+// BlocksOn returns the blocks that match a NameHash: first those for the whole cluster, and then the customer's, unless
+// customer is "". As in an access rule, a login stands for its address at loginDomain, or at any domain if loginDomain
+// is empty (rule W1).
 func (t *Tables) BlocksOn(customer, loginDomain, hash string) (list []*Block) {
+	const wholeCluster = ""
+	owners := []string{wholeCluster, customer}
+	if customer == "" {
+		owners = []string{wholeCluster}
+	}
 	loginHash := hash[:min(len(hash), hashLen)]
-	// Look at the blocks for the whole cluster, whose owner is "", and then at the customer's.
-	for _, owner := range slices.Compact([]string{"", customer}) {
+	for _, owner := range owners {
 		for b := range store.RowsUnder(t.BlockTable, BlockKey(owner, loginHash)) {
-			// At a hosted customer, to whom quotas apply, a block for the whole cluster doesn't match across domains:
-			// the customer's jdoe is not the vendor's jdoe@vendor.example (rule M7).
-			anyDomain := loginDomain == "" && (owner == customer || !t.QuotasApplyTo(customer, roles.Scope{}))
-			// The logins are equal, so only the domains can differ.
-			matches := false
-			switch {
-			case b.Hash == hash:
-				matches = true
-			case hash == loginHash: // the name is a bare login, and the block is on an address
-				matches = anyDomain || b.Hash == loginHash+hashOf(loginDomain)
-			case b.Hash == loginHash: // the name is an address, and the block is on a bare login
-				matches = anyDomain || hash == loginHash+hashOf(loginDomain)
+			anyDomain := loginDomain == "" && t.blocksMatchAcrossDomains(owner, customer)
+			isAddressOfLogin := func(addressHash string) bool {
+				return anyDomain || addressHash == loginHash+hashOf(loginDomain)
 			}
-			if matches {
+			if b.matchesName(hash, loginHash, isAddressOfLogin) {
 				list = append(list, b)
 			}
 		}
 	}
 	return list
+}
+
+// matchesName compares the block with a name that has the same login. If one of the two is a bare login and the other
+// is an address, isAddressOfLogin decides whether they are the same person.
+func (b *Block) matchesName(nameHash, loginHash string, isAddressOfLogin func(addressHash string) bool) bool {
+	switch {
+	case b.Hash == nameHash:
+		return true
+	case nameHash == loginHash: // the name is jdoe, and the block is on jdoe@example.com
+		return isAddressOfLogin(b.Hash)
+	case b.Hash == loginHash: // the name is jdoe@example.com, and the block is on jdoe
+		return isAddressOfLogin(nameHash)
+	}
+	return false // two addresses at different domains
+}
+
+// blocksMatchAcrossDomains reports whether a login may match an address at any domain, when an owner's blocks are
+// applied to a customer's users. It may not for a cluster-wide block and a hosted customer who shares the cluster with
+// others: the customer's jdoe is not the vendor's jdoe@vendor.example (rule M7).
+func (t *Tables) blocksMatchAcrossDomains(owner, customer string) bool {
+	if owner == customer {
+		return true
+	}
+	hostedWithOthers := t.QuotasApplyTo(customer, roles.Scope{})
+	return !hostedWithOthers
 }
 
 // BlockedAt reports whether a user is blocked in the whole cluster or at a customer.
@@ -113,26 +139,29 @@ func (t *Tables) BlockedIn(p *fsmpb.Pool, user string) bool {
 // anyBlock makes BlockedAs consider all blocks.
 func anyBlock(*Block) bool { return true }
 
-// BlockedAs returns the NameHash by which one of the chosen blocks matches an account, or "". That can be the hash of
-// the account's name, of its own e-mail address, or of what either was when the person was blocked.
+// BlockedAs returns the NameHash under which an account is blocked, or "" if it isn't. Only blocks for which chosen
+// returns true count. It tries the hash under which the account was blocked before, which outlasts a renaming, then the
+// account's e-mail address, and then its name.
 func (t *Tables) BlockedAs(i *Instance, a *Account, chosen func(*Block) bool) string {
 	if t.BlockTable.Len() == 0 {
 		return ""
 	}
 	address := t.ownAddress(i, a)
-	_, domain, _ := strings.Cut(address, "@")
-	matches := func(domain, hash string) bool {
-		return slices.ContainsFunc(t.BlocksOn(t.CustomerOf(i.Contract), domain, hash), chosen)
+	isBlocked := func(loginDomain, hash string) bool {
+		return slices.ContainsFunc(t.BlocksOn(t.CustomerOf(i.Contract), loginDomain, hash), chosen)
 	}
-	// The account's name is its login. So a block on the login jdoe must not match merely because the account's address
-	// is jdoe@example.com. No address has the domain "@", which turns such matches off.
-	const noDomain = "@"
-	switch {
-	case a.blockedAs != "" && matches("", a.blockedAs):
+	const anyDomain = ""
+	if a.blockedAs != "" && isBlocked(anyDomain, a.blockedAs) {
 		return a.blockedAs
-	case address != "" && matches(noDomain, NameHash(address)):
+	}
+	// The address must match exactly: a block on the login jdoe doesn't apply to an account "john" with the address
+	// jdoe@example.com. With a login domain that no address has, no login matches.
+	const impossibleDomain = "@"
+	if address != "" && isBlocked(impossibleDomain, NameHash(address)) {
 		return NameHash(address)
-	case matches(domain, NameHash(a.Name)):
+	}
+	_, accountDomain, _ := strings.Cut(address, "@")
+	if isBlocked(accountDomain, NameHash(a.Name)) {
 		return NameHash(a.Name)
 	}
 	return ""
@@ -156,8 +185,10 @@ func (t *Tables) ownAddress(i *Instance, a *Account) string {
 
 // mainAddress returns the primary address, or else the first one, in lower case.
 func mainAddress(emails []*fsmpb.Email) string {
-	primary := slices.IndexFunc(emails, (*fsmpb.Email).GetPrimary)
-	return plain.Lower(emails[max(primary, 0)].Value)
+	if i := slices.IndexFunc(emails, (*fsmpb.Email).GetPrimary); i >= 0 {
+		return plain.Lower(emails[i].Value)
+	}
+	return plain.Lower(emails[0].Value)
 }
 
 // blockRefusal refuses to give a license to a blocked person's account, which needn't be stored yet.

@@ -62,8 +62,8 @@ func byQuantityName(x Quantity, name string) int { return cmp.Compare(x.Name, na
 // Sum returns the total of all counts.
 func (q Quantities) Sum() uint64 { return lists.Sum(q, func(x Quantity) uint64 { return x.N }) }
 
-// With returns a copy of q with the counts from changes. It does not add a name with a count of 0,
-// so unused names can't pile up.
+// With returns a copy of q in which the counts from changes replace those of the same name. A name that q lacks is
+// added, unless its count is 0, so that unused names can't pile up.
 func (q Quantities) With(changes Quantities) Quantities {
 	next := slices.Clone(q)
 	for _, c := range changes {
@@ -89,28 +89,40 @@ func (q Quantities) Minus(less Quantities) Quantities {
 	return q.combine(less, func(a, b uint64) uint64 { return a - b })
 }
 
-// combine merges two sorted lists. For each name in other, op gets the count in q, or 0, and the count in other.
+// combine merges two sorted lists. A name's new count is op(count in q, count in other), where a missing name counts as
+// 0. Names whose new count is 0 are dropped.
 func (q Quantities) combine(other Quantities, op func(a, b uint64) uint64) Quantities {
 	next := make(Quantities, 0, len(q)+len(other))
 	for len(q) > 0 || len(other) > 0 {
-		var x Quantity
-		onlyInQ := len(other) == 0 || (len(q) > 0 && q[0].Name < other[0].Name)
-		switch {
-		case onlyInQ:
-			x = q[0]
-			q = q[1:]
-		case len(q) == 0 || other[0].Name < q[0].Name: // the next name is only in other
-			x = Quantity{other[0].Name, op(0, other[0].N)}
-			other = other[1:]
-		default:
-			x = Quantity{q[0].Name, op(q[0].N, other[0].N)}
-			q, other = q[1:], other[1:]
-		}
-		if x.N != 0 {
-			next = append(next, x)
+		name := lowestQuantityName(q, other)
+		var inQ, inOther uint64
+		inQ, q = q.cutFirst(name)
+		inOther, other = other.cutFirst(name)
+		if n := op(inQ, inOther); n != 0 {
+			next = append(next, Quantity{name, n})
 		}
 	}
 	return next
+}
+
+// lowestQuantityName returns the name that sorts first in two lists, which must not both be empty.
+func lowestQuantityName(a, b Quantities) string {
+	switch {
+	case len(a) == 0:
+		return b[0].Name
+	case len(b) == 0:
+		return a[0].Name
+	}
+	return min(a[0].Name, b[0].Name)
+}
+
+// cutFirst returns the first count and the rest of the list, if the list begins with name. Otherwise it returns 0 and
+// the whole list.
+func (q Quantities) cutFirst(name string) (n uint64, rest Quantities) {
+	if len(q) == 0 || q[0].Name != name {
+		return 0, q
+	}
+	return q[0].N, q[1:]
 }
 
 // Above returns the excess of q over limit, for the names that have one.
@@ -146,7 +158,8 @@ func QuantitiesFromProto(p []*fsmpb.Quantity) Quantities {
 	return q
 }
 
-// CheckAreas validates the areas of a command and sorts them. It rejects duplicates.
+// CheckAreas validates a command's numbers of named users by area (class of users), and returns them sorted. It rejects
+// duplicates. field names the list in error messages.
 func CheckAreas(field string, p []*fsmpb.Quantity) (Quantities, error) {
 	if len(p) > signed.MaxAreas {
 		return nil, fmt.Errorf("%s: %d areas exceed the limit of %d", field, len(p), signed.MaxAreas)
@@ -167,7 +180,8 @@ func CheckAreas(field string, p []*fsmpb.Quantity) (Quantities, error) {
 	return q, nil
 }
 
-// ProtoIn is like Proto, but reuses the encoder's messages. The result is valid until the next row.
+// ProtoIn is like Proto, but avoids allocations by reusing the encoder's messages. The result is valid only until e
+// encodes another row.
 func (q Quantities) ProtoIn(e *store.Encoder) []*fsmpb.Quantity {
 	list := e.NextQuantities(len(q))
 	for i, x := range q {

@@ -12,6 +12,9 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// A vendor can host many customers on one cluster. Quotas keep each of these hosted customers from using up the
+// cluster's limits at the expense of the others (rule M6).
+
 // The quotas for what a customer's own administrators create (rule M6). An operator can create more for them.
 const (
 	CustomerPools   = 100
@@ -22,30 +25,32 @@ const (
 	MaxCustomers = 1000
 )
 
-// A hosted customer's quotas of the cluster's limits (rule M6). Except for instances, they apply whoever sends the
-// command, because an application's token need not name its customer.
+// The quotas below apply no matter who sends the command, because an application's token need not name its customer.
+// CustomerInstances is the exception.
 const (
 	CustomerInstances = 100
 	// CustomerStagings and CustomerStagedBytes limit the number and the total size of the account lists that a customer
 	// is uploading in parts.
 	CustomerStagings    = 2
 	CustomerStagedBytes = 8 << 20
-	// CustomerAccounts includes blocked accounts. Each user of the customer's contracts adds AccountsPerUser.
+	// A customer may have CustomerAccounts accounts, plus AccountsPerUser for each named user that their contracts
+	// grant. Blocked accounts count too.
 	CustomerAccounts = 10_000
 	AccountsPerUser  = 10
 	// CustomerSessions limits the sessions on one shared seat or project token, unless its contract sets a limit.
 	CustomerSessions = 250
 	// CustomerTickets limits a customer's tickets in all queues together.
 	CustomerTickets = 10_000
-	// CustomerNotices, CustomerRevoked and CustomerEndings limit the notifications, revoked tokens and reasons for
-	// revoked leases that the state keeps. A new one displaces the same customer's oldest.
-	CustomerNotices = 500
-	CustomerRevoked = 200
-	CustomerEndings = 500
-	// CustomerDenials does the same for the list of recent denials.
-	CustomerDenials = 1000
-	// CustomersInUsage divides Settings.UsageLimit: one customer may keep a twentieth of the usage statistics.
+	// CustomersInUsage is a divisor: one customer's usage statistics may fill a twentieth of Settings.UsageLimit.
 	CustomersInUsage = 20
+)
+
+// How many recent records of each kind the state keeps for a customer. A new one displaces the same customer's oldest.
+const (
+	CustomerNotices = 500  // notifications
+	CustomerRevoked = 200  // revoked tokens
+	CustomerEndings = 500  // reasons why leases were revoked
+	CustomerDenials = 1000 // denials
 )
 
 // SentByOperator reports whether the current command's sender is limited to neither a customer nor a site.
@@ -62,28 +67,29 @@ func (s *State) CustomerQuotaRefusal(what string, current, requested, quota int)
 	return refusals.New(refusals.CustomerLimitReached, "what", what, "asked", int64(requested), "max", int64(quota))
 }
 
-// ScaledQuota returns how much a customer may use of a resource that is held only for a while. The quota shrinks in
-// proportion to how much of the total the others use, and is rounded up. So the last of the resource goes only to
-// customers who have none. For example, a quota of 100 becomes 25 when the others use three quarters of the total.
+// ScaledQuota returns a customer's quota of a cluster-wide resource that is held only for a while. The quota shrinks as
+// other customers use more of the total. For example, a quota of 100 becomes 25 when the others use three quarters. The
+// result is rounded up, so it is at least 1 while anything is left.
 func ScaledQuota(quota, total, usedByOthers int) int {
 	unused := int64(max(total-usedByOthers, 0))
 	roundUp := int64(total) - 1
 	return int((int64(quota)*unused + roundUp) / int64(max(total, 1)))
 }
 
-// OldestBetween finds the key that a new one must displace. full is true if the range [from, to) of an index already
-// holds at least quota keys. If so, oldest is the first of them.
+// OldestBetween checks a customer's quota of recent records. The range [from, to) of the index must hold that
+// customer's keys, the oldest first. full is true if there are at least quota of them. A new record must then displace
+// oldest.
 func OldestBetween[T any](index store.Index[T], from, to T, quota int) (oldest T, full bool) {
 	oldest, _ = index.From(from)
-	room := quota
+	count := 0
 	index.Keys.Ascend(from, func(k T) bool {
 		if !index.Less(k, to) {
 			return false
 		}
-		room--
-		return room > 0
+		count++
+		return count < quota
 	})
-	return oldest, room == 0
+	return oldest, count == quota
 }
 
 // OldestOwned reports whether a customer has at least quota ids in an index. If so, id is the lowest of them.
@@ -94,13 +100,13 @@ func OldestOwned(index store.Index[store.OwnedID], customer string, quota int) (
 	return oldest.ID, full
 }
 
-// QuotasApplyTo reports whether a customer is hosted, and is not the cluster's only customer. A customer also
-// counts as hosted if the sender's scope is that whole customer, because an administrator with a certificate or a
-// company account needs no token.
+// QuotasApplyTo reports whether a customer is hosted, and is not the cluster's only customer.
 func (t *Tables) QuotasApplyTo(customer string, sender roles.Scope) bool {
 	if customer == "" || !t.Follows(rules.CustomersAreApart) {
 		return false
 	}
+	// A command from the customer's own administrator also shows that the customer is hosted. IsHosted may not know
+	// such a customer, because an administrator can sign in with a certificate or a company account instead of a token.
 	sentByCustomer := sender.Customer == customer && sender.Site == ""
 	return (sentByCustomer || t.IsHosted(customer)) && t.hasOtherCustomer(customer)
 }

@@ -1,6 +1,7 @@
 package contracts
 
 import (
+	"crypto/ed25519"
 	"errors"
 	"fmt"
 	"strings"
@@ -13,7 +14,11 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// RulesForContract returns the revision of the rules that a contract document needs (rule C1).
+// A vendor delivers a contract as a signed document. A second signed document, the binding, can tie the contract to one
+// cluster by naming that cluster's key. This file verifies both.
+
+// RulesForContract returns the revision of the state machine's rules that introduced a document's format, or 0 for the
+// original, plain format (rule C1).
 func RulesForContract(document string) uint32 {
 	switch signed.Kind(document) {
 	case signed.ApplicationContractKind:
@@ -33,7 +38,8 @@ func RulesForContract(document string) uint32 {
 func (t *Tables) VerifyContract(document, binding string) (*Contract, error) {
 	verify := signed.VerifyContract
 	if t.Meta.Rules < RulesForContract(document) {
-		// The cluster's rules don't allow this format yet. Reject it as the earliest versions of licet do.
+		// The cluster's rules don't allow this format yet. Use the verifier that knows only the plain format, so that
+		// this node rejects the document with the same error as the earliest versions of licet.
 		verify = signed.VerifyPlainContract
 	}
 	vendor, _ := t.VendorOfDocument(document)
@@ -56,42 +62,54 @@ func (t *Tables) VerifyContract(document, binding string) (*Contract, error) {
 	if c.Binding == "" {
 		return c, nil
 	}
-	bound, bindingSigner, err := signed.VerifyBinding(c.Binding, keys)
-	switch {
-	case err != nil:
-		return nil, fmt.Errorf("binding: %w", err)
-	case bindingSigner != signer || bound.Contract != doc.ID:
-		// Otherwise anybody with a vendor key could reuse a binding that was signed for another
-		// contract.
-		return nil, fmt.Errorf("%w: the binding is for contract %s, signed by %s, and not for %s, signed by %s",
-			signed.ErrMalformed, bound.Contract, bindingSigner, doc.ID, signer)
+	c.BoundKey, err = verifiedBoundKey(c, keys)
+	if err != nil {
+		return nil, err
 	}
-	c.BoundKey = bound.PublicKey()
 	return c, nil
+}
+
+// verifiedBoundKey verifies a contract's binding, and returns the cluster key that the binding names.
+func verifiedBoundKey(c *Contract, vendorKeys []ed25519.PublicKey) (ed25519.PublicKey, error) {
+	binding, signer, err := signed.VerifyBinding(c.Binding, vendorKeys)
+	if err != nil {
+		return nil, fmt.Errorf("binding: %w", err)
+	}
+	// Without this check, anybody with a vendor key could reuse a binding that was signed for another contract.
+	if signer != c.Signer || binding.Contract != c.Doc.ID {
+		return nil, fmt.Errorf("%w: the binding is for contract %s, signed by %s, and not for %s, signed by %s",
+			signed.ErrMalformed, binding.Contract, signer, c.Doc.ID, c.Signer)
+	}
+	return binding.PublicKey(), nil
 }
 
 // PreviewContract verifies a document and its binding, and returns the contract that an import at wall time
 // nowMs would create.
 func (t *Tables) PreviewContract(document, binding string, nowMs int64) (*Contract, error) {
 	// Work on a copy that has the given time and the newest rules.
+	const noPause = 0
 	preview := *t
-	preview.Now = preview.Now.Tick(nowMs, 0)
+	preview.Now = preview.Now.Tick(nowMs, noPause)
 	preview.Meta = store.Edit(preview.Meta)
 	preview.Meta.Rules = rules.Newest
 	c, err := preview.VerifyContract(document, binding)
-	if err == nil {
-		c.BeginTrial(max(preview.Now.WallMs, c.StartMs()))
-		c.ApplyExtras(preview.Now.WallMs)
+	if err != nil {
+		return nil, err
 	}
-	return c, err
+	c.BeginTrial(max(preview.Now.WallMs, c.StartMs())) // has no effect unless the contract is a trial
+	c.ApplyExtras(preview.Now.WallMs)
+	return c, nil
 }
 
-// IDLengthRefusal refuses a contract whose key, VENDOR:ID, would be longer than a name may be. "first:ID" must fit too,
-// because callers need that form if the cluster's first vendor has a contract with the same id.
+// IDLengthRefusal refuses a contract whose key, VENDOR:ID, would be longer than a name may be.
 func IDLengthRefusal(c *Contract) *fsmpb.Refusal {
+	if c.Vendor == "" {
+		return nil // the contracts of the cluster's first vendor are stored under their plain ids
+	}
+	// If the first vendor has a contract with the same id, users must call that one "first:ID". So that must fit too.
 	prefixLen := max(len(c.Vendor), len(FirstVendor)) + len(":")
 	maxLen := max(signed.MaxName-prefixLen, 0)
-	if c.Vendor == "" || len(c.Doc.ID) <= maxLen {
+	if len(c.Doc.ID) <= maxLen {
 		return nil
 	}
 	return refusals.BadInput(fmt.Errorf("id: it has %d bytes, but a contract id of vendor %s can have at most %d; "+

@@ -12,8 +12,11 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
-// A contract has a line for each product, with a quantity of seats. Extra seats raise that quantity for a limited time.
-// A product's seats can also use units of another line (Terms.Uses), and the product then needs no quantity of its own.
+// A contract has a line for each product, with a quantity of seats. Extra seats raise that quantity for a limited time,
+// and an overdraft allows some use beyond it.
+//
+// A product can also be priced in units. For example, each seat of "solver" may cost three units of the line "credits",
+// which the solver's Terms.Uses then names. Such a product needs no quantity of its own.
 
 // ProductLine returns what the contract grants of a product, including the extra seats in force. It returns
 // false if the contract does not list the product.
@@ -42,11 +45,11 @@ func (c *Contract) nextExtraChange() (earliestMs int64, found bool) {
 	return earliestMs, found
 }
 
-// ReductionTimes returns the wall times at which a contract may begin to grant less, in order. Some may have
-// passed, if Expire has yet to apply them.
+// ReductionTimes returns the wall times at which a contract may begin to grant less, in order: when a pending revision
+// starts, and when extra seats expire. A time can be in the past, if no Expire command has applied it yet.
 func (c *Contract) ReductionTimes() (times []int64) {
 	for revision := c; revision != nil; revision = revision.Next {
-		if revision != c {
+		if isPending := revision != c; isPending {
 			times = append(times, revision.StartMs())
 		}
 		for _, extra := range revision.Doc.Extra {
@@ -61,17 +64,23 @@ func (c *Contract) ReductionTimes() (times []int64) {
 // LimitAt returns how many seats of a product the contract will allow at wall time ms, including the overdraft and
 // extra seats. limited is false if the product is limited only by the units that it uses.
 func (c *Contract) LimitAt(product string, ms int64) (limit uint64, limited bool) {
-	for c.Next != nil && c.Next.StartMs() <= ms {
-		c = c.Next
+	revision := c
+	for revision.Next != nil && revision.Next.StartMs() <= ms {
+		revision = revision.Next
 	}
-	line := c.Doc.Products[product]
-	extra := c.Doc.ExtraAt(time.UnixMilli(ms))[product]
+	line := revision.Doc.Products[product]
+	extra := revision.Doc.ExtraAt(time.UnixMilli(ms))[product]
 	limit = line.Quantity + line.Overdraft + extra
-	return limit, limit > 0 || c.Doc.Terms[product].Uses == ""
+	onlyUnitsLimit := limit == 0 && revision.pricesInUnits(product)
+	return limit, !onlyUnitsLimit
 }
 
-// NoteReductions records in next.ReducedAfter, for each product that has fewer seats than in old, the id of the last
-// lease so far. This tells the leases from before the reduction from later ones. next is about to replace old.
+// pricesInUnits reports whether a product's seats cost units of another line.
+func (c *Contract) pricesInUnits(product string) bool { return c.Doc.Terms[product].Uses != "" }
+
+// NoteReductions runs when the revision next is about to replace old. For each product that loses seats, it records the
+// id of the newest lease. Ids only grow, so licet can later tell which seats were borrowed before the reduction. The
+// other products keep the id from their last reduction, if they had one.
 func (s *State) NoteReductions(old, next *Contract) {
 	if !s.Follows(rules.BorrowsSurviveReductions) {
 		return
@@ -80,25 +89,37 @@ func (s *State) NoteReductions(old, next *Contract) {
 	for _, name := range slices.Sorted(maps.Keys(next.Doc.Products)) {
 		oldLine, _ := old.ProductLine(name)
 		newLine, _ := next.ProductLine(name)
-		lastLeaseID := old.ReducedAfter.Get(name)
+		lastLeaseID := old.lastLeaseBeforeReduction(name)
 		if newLine.Quantity+newLine.Overdraft < oldLine.Quantity+oldLine.Overdraft {
 			lastLeaseID = s.Counters.LastLease
 		}
 		if lastLeaseID > 0 {
-			next.ReducedAfter = append(next.ReducedAfter, base.Quantity{Name: name, N: lastLeaseID})
+			next.noteLastLeaseBeforeReduction(name, lastLeaseID)
 		}
 	}
 }
 
-// UnitsSuffix is appended to a product's name to name the usage meter for its units. No product's own name contains it.
+// lastLeaseBeforeReduction returns the id of the last lease that was granted before a product lost seats, or 0.
+func (c *Contract) lastLeaseBeforeReduction(product string) uint64 {
+	return c.ReducedAfter.Get(product)
+}
+
+// noteLastLeaseBeforeReduction adds an entry to ReducedAfter, which serves as a sorted map from products to lease ids.
+// Products must be added in the order of their names.
+func (c *Contract) noteLastLeaseBeforeReduction(product string, leaseID uint64) {
+	c.ReducedAfter = append(c.ReducedAfter, base.Quantity{Name: product, N: leaseID})
+}
+
+// UnitsSuffix marks the usage meter that counts a product's units instead of its seats, as in "solver/units". No
+// product's own name contains it.
 const UnitsSuffix = "/units"
 
-// Overdrawn returns by how much used exceeds a product's quantity. A product that is limited only by units
-// has no overdraft of its own.
+// Overdrawn returns by how much used exceeds a product's quantity. product can also be the name of a usage meter.
 func (c *Contract) Overdrawn(product string, used uint64) uint64 {
 	line, _ := c.ProductLine(product)
-	if line.Quantity == 0 && (c.Doc.Terms[product].Uses != "" || strings.HasSuffix(product, UnitsSuffix)) {
-		return 0
+	isUnitsMeter := strings.HasSuffix(product, UnitsSuffix)
+	if line.Quantity == 0 && (c.pricesInUnits(product) || isUnitsMeter) {
+		return 0 // there is no quantity to exceed; only the line that provides the units can be overdrawn
 	}
 	return Excess(used, line.Quantity)
 }

@@ -13,12 +13,18 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// A cluster is created with the keys of one vendor, the first vendor, and operators can add others later. The first
+// vendor is a special case: its keys are in base.Meta, and it has no row in VendorTable until it is renamed or removed.
+
+// idOfFirstVendor is empty, so that the first vendor's contracts and tokens are stored as in a cluster with only one
+// vendor. The id of an added vendor is its name.
+const idOfFirstVendor = ""
+
 // Reserved names, which no added vendor can have.
 const (
-	// FirstVendor always names the vendor with whose keys the cluster was created. Its id is empty, so that
-	// its contracts and tokens are stored as in a cluster with only one vendor.
+	// FirstVendor names the first vendor, even after that vendor has been renamed.
 	FirstVendor = "first"
-	// OwnVendor is the company itself (rule V4).
+	// OwnVendor stands for the company that runs the cluster, as the provider of its shared resources (rule V4).
 	OwnVendor = "own"
 )
 
@@ -49,6 +55,7 @@ func (x *VendorRow) Message(*store.Encoder) (store.RecordKind, store.Message) {
 
 // LoadVendor loads a vendor from a snapshot.
 func (s *State) LoadVendor(r *fsmpb.VendorRecord) error {
+	// The keys have the same format as the first vendor's, so wrap them in a MetaRecord to use the same decoder.
 	keys, err := base.VendorKeysFromRecord(&fsmpb.MetaRecord{ChangedVendorKeys: r.Keys})
 	if err != nil {
 		return store.Damaged(fmt.Errorf("vendor %q: %w", r.Name, err))
@@ -58,26 +65,26 @@ func (s *State) LoadVendor(r *fsmpb.VendorRecord) error {
 }
 
 // SetVendor stores a vendor and indexes its keys.
-func (s *State) SetVendor(x *VendorRow) {
-	s.VendorTable.Set(&s.Checksum, x.ID, x)
-	for _, k := range x.Keys {
-		s.KeyOwners.Set(k.ID(), x.ID)
+func (s *State) SetVendor(vendor *VendorRow) {
+	s.VendorTable.Set(&s.Checksum, vendor.ID, vendor)
+	for _, k := range vendor.Keys {
+		s.KeyOwners.Set(k.ID(), vendor.ID)
 	}
 }
 
-// vendorByID finds a vendor, even a removed one. The first vendor has no row until it is renamed or removed.
+// vendorByID finds a vendor, even a removed one. If the first vendor has keys but no row, it returns a default row.
 func (t *Tables) vendorByID(id string) (*VendorRow, bool) {
-	x, ok := t.VendorTable.Get(id)
-	if !ok && id == "" && len(t.Meta.VendorKeys) > 0 {
+	vendor, ok := t.VendorTable.Get(id)
+	if !ok && id == idOfFirstVendor && len(t.Meta.VendorKeys) > 0 {
 		return &VendorRow{Name: FirstVendor}, true
 	}
-	return x, ok
+	return vendor, ok
 }
 
 // AllVendors returns the first vendor, and then the others by name. It includes removed vendors.
 func (t *Tables) AllVendors() []*VendorRow {
 	list := t.VendorTable.Rows.Values()
-	first, hasFirst := t.vendorByID("")
+	first, hasFirst := t.vendorByID(idOfFirstVendor)
 	// If the first vendor has a row, its empty id sorts before all others.
 	firstIsListed := len(list) > 0 && list[0] == first
 	if hasFirst && !firstIsListed {
@@ -88,42 +95,42 @@ func (t *Tables) AllVendors() []*VendorRow {
 
 // FindVendor finds a vendor by its name, even a removed one.
 func (t *Tables) FindVendor(name string) (*VendorRow, bool) {
-	if first, ok := t.vendorByID(""); ok && (name == FirstVendor || name == first.Name) {
+	if first, ok := t.vendorByID(idOfFirstVendor); ok && (name == FirstVendor || name == first.Name) {
 		return first, true
 	}
 	// The other vendors' names are their ids. An empty name must not match the first vendor's empty id.
-	x, ok := t.VendorTable.Get(name)
-	return x, ok && name != ""
+	vendor, ok := t.VendorTable.Get(name)
+	return vendor, ok && name != idOfFirstVendor
 }
 
 // ActiveVendor finds a vendor by its name. It returns a refusal if the vendor is unknown or removed.
 func (t *Tables) ActiveVendor(name string) (*VendorRow, *fsmpb.Refusal) {
-	// Validate the name first, because the refusal would record it.
+	// Validate the name first, because a VendorNotFound refusal would copy it into the audit trail.
 	if err := signed.CheckName("vendor", name); err != nil {
 		return nil, refusals.BadInput(err)
 	}
-	x, ok := t.FindVendor(name)
+	vendor, ok := t.FindVendor(name)
 	if !ok {
 		return nil, refusals.New(refusals.VendorNotFound, "vendor", name)
 	}
-	return x, t.VendorRemovedRefusal(x.ID)
+	return vendor, t.VendorRemovedRefusal(vendor.ID)
 }
 
 // VendorRemovedRefusal returns a refusal if the vendor with this id is removed, and otherwise nil.
 func (t *Tables) VendorRemovedRefusal(id string) *fsmpb.Refusal {
-	if x, ok := t.VendorTable.Get(id); ok && x.RemovedMs != 0 {
-		return refusals.New(refusals.VendorRemoved, "vendor", x.Name)
+	if vendor, ok := t.VendorTable.Get(id); ok && vendor.RemovedMs != 0 {
+		return refusals.New(refusals.VendorRemoved, "vendor", vendor.Name)
 	}
 	return nil
 }
 
 // VendorStatus describes a vendor, with the ids of its keys in force.
-func (t *Tables) VendorStatus(x *VendorRow) *fsmpb.VendorStatus {
+func (t *Tables) VendorStatus(vendor *VendorRow) *fsmpb.VendorStatus {
 	return &fsmpb.VendorStatus{
-		Name:       x.Name,
-		Keys:       lists.Map(t.VendorKeysOf(x.ID).Active(), base.VendorKey.ID),
-		AdmittedMs: x.addedMs,
-		RemovedMs:  x.RemovedMs,
+		Name:       vendor.Name,
+		Keys:       lists.Map(t.VendorKeysOf(vendor.ID).Active(), base.VendorKey.ID),
+		AdmittedMs: vendor.addedMs,
+		RemovedMs:  vendor.RemovedMs,
 	}
 }
 
@@ -136,13 +143,13 @@ type VendorInfo struct {
 	AllKeys []base.VendorKey
 }
 
-// Vendors returns the vendors that a principal may know of, including removed ones: the first
-// vendor, and then the others by name.
+// Vendors returns the vendors that a caller may see, in the order of AllVendors. A caller with the role Vendor sees
+// only the vendor that they act for, and everybody else sees all.
 func (t *Tables) Vendors(p roles.Principal) (list []VendorInfo) {
-	ownID, hasOwn := t.VendorOfRole(p)
+	callerVendorID, actsForVendor := t.VendorOfRole(p)
 	for _, vendor := range t.AllVendors() {
-		isOwn := hasOwn && ownID == vendor.ID
-		if p.Role != roles.Vendor || isOwn {
+		isCallersVendor := actsForVendor && callerVendorID == vendor.ID
+		if p.Role != roles.Vendor || isCallersVendor {
 			list = append(list, VendorInfo{vendor.ID, t.VendorStatus(vendor), slices.Clone(t.VendorKeysOf(vendor.ID))})
 		}
 	}
@@ -150,22 +157,22 @@ func (t *Tables) Vendors(p roles.Principal) (list []VendorInfo) {
 }
 
 // HasVendorRecords reports whether a vendor was ever added, renamed or removed. Until then the cluster has
-// one vendor at most, and nothing needs to mention it.
+// one vendor at most, and output needn't say which vendor is meant.
 func (t *Tables) HasVendorRecords() bool { return t.VendorTable.Len() > 0 }
 
 // VendorNamed returns the id of the vendor with the given name, which may be OwnVendor. If there is
 // none, it returns the name and false.
 func (t *Tables) VendorNamed(name string) (id string, ok bool) {
-	if x, ok := t.FindVendor(name); ok {
-		return x.ID, true
+	if vendor, ok := t.FindVendor(name); ok {
+		return vendor.ID, true
 	}
 	return name, name == OwnVendor
 }
 
 // VendorName returns the name of the vendor with the given id.
 func (t *Tables) VendorName(id string) string {
-	if x, ok := t.vendorByID(id); ok {
-		return x.Name
+	if vendor, ok := t.vendorByID(id); ok {
+		return vendor.Name
 	}
 	return id
 }

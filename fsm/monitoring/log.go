@@ -67,8 +67,9 @@ func (s *State) earliestEventMs(server string) int64 {
 	return s.Now.WallMs
 }
 
-// eventsByFeature groups copies of an observation's events by feature. It clamps their times to between the last
-// reading and now, so that a wrong clock at the observer can't put them into the distant past or into the future.
+// eventsByFeature groups copies of an observation's events by feature, which is the server's word for a product. It
+// clamps each event's time, so that a wrong clock at the observer can't put the event before the last reading of the
+// log, before the feature's previous event, or into the future.
 func (s *State) eventsByFeature(cmd *fsmpb.Observe) featureLogs {
 	if cmd.Log == nil {
 		return nil
@@ -89,28 +90,33 @@ func (s *State) eventsByFeature(cmd *fsmpb.Observe) featureLogs {
 	return logs
 }
 
-// finishLog records the events of the pools that the observation didn't update, and moves the cursor.
+// finishLog is the last step of an observation. It records the events that are still in logs, because the observation
+// didn't update their pools, and then moves the cursor.
 func (s *State) finishLog(cmd *fsmpb.Observe, logs featureLogs) {
 	if cmd.Log == nil {
 		return
 	}
-	sinceMs := s.logReadUntilMs(cmd)
+	readUntilMs := s.logReadUntilMs(cmd)
 	// Go through the events instead of the map, so that every node visits the features in the same order.
 	for _, e := range cmd.Log.Events {
-		events := logs.take(e.Feature)
-		if len(events) == 0 {
-			continue
-		}
-		p, exists := s.PoolTable.Get(seats.MonitoredPoolName(cmd.Server, e.Feature))
-		if exists && p.Monitoring.GetServer() == cmd.Server && !p.Monitoring.Ignored && !s.PoolHasEnded(p) {
-			// There is no status for this pool, and so no list of leases that end or begin.
-			s.replayLog(p, nil, events, nil, nil)
+		if events := logs.take(e.Feature); len(events) > 0 {
+			s.replayLogWithoutStatus(cmd.Server, e.Feature, events)
 		}
 	}
 	// One of the server's pools stores the cursor.
 	if _, p := s.FindLogCursor(cmd.Server); p != nil {
-		s.SetLogCursor(p, &fsmpb.LogCursor{Text: strings.Clone(cmd.Log.To), SinceMs: sinceMs})
+		s.SetLogCursor(p, &fsmpb.LogCursor{Text: strings.Clone(cmd.Log.To), SinceMs: readUntilMs})
 	}
+}
+
+// replayLogWithoutStatus records the events of a feature, if a pool still monitors that feature.
+func (s *State) replayLogWithoutStatus(server, feature string, events []*fsmpb.LogEvent) {
+	p, exists := s.PoolTable.Get(seats.MonitoredPoolName(server, feature))
+	if !exists || p.Monitoring.GetServer() != server || p.Monitoring.Ignored || s.PoolHasEnded(p) {
+		return
+	}
+	// Without a status, there are no lists of ending and beginning leases either.
+	s.replayLog(p, nil, events, nil, nil)
 }
 
 // logReadUntilMs returns the wall time up to which an observation has read the log. If there are events, that is the
@@ -144,20 +150,31 @@ func (s *State) jobLogins(p *seats.Pool) map[uint64]bool {
 // replayLog ends and begins external leases in the order of a log, and records the log's denials and queue events.
 // Leases that are not in the log end first and begin last, so that a seat which changes hands causes no false peak.
 //
-// f is the pool's status in the observation, or nil. ending has the leases that the status no longer shows, and
+// status is the pool's part of the observation, or nil. ending has the leases that the status no longer shows, and
 // beginning has the holders that are new in it.
 func (s *State) replayLog(
-	p *seats.Pool, f *fsmpb.ObservedFeature, log []*fsmpb.LogEvent, ending []*seats.Lease, beginning []externalHolder,
+	p *seats.Pool, status *fsmpb.ObservedFeature, log []*fsmpb.LogEvent,
+	ending []*seats.Lease, beginning []externalHolder,
 ) {
 	steps := make([]logStep, len(log)) // steps[i] is the effect of log[i]
-	ending, beginning = matchLeases(log, steps, ending, beginning)
+	unloggedEnding, unloggedBeginning := matchLeases(log, steps, ending, beginning)
 	if len(log) > 0 {
 		pairShortCheckouts(log, steps, s.jobLogins(p))
 	}
-	for _, l := range ending {
+	for _, l := range unloggedEnding {
 		s.RemoveLease(p, l, seats.CauseReturned)
 	}
-	sessions := s.newSessionReplay(p, f, steps)
+	s.applyLogSteps(p, status, log, steps)
+	for _, holder := range unloggedBeginning {
+		s.beginExternalLease(p, holder, s.Now.WallMs)
+	}
+}
+
+// applyLogSteps carries out the step of each event, at the event's time. A checkout or check-in with an empty step has
+// no effect.
+func (s *State) applyLogSteps(p *seats.Pool, status *fsmpb.ObservedFeature, log []*fsmpb.LogEvent, steps []logStep) {
+	// sessions begins and ends the leases. It knows when a user's checkouts on one host share a lease.
+	sessions := s.newSessionReplay(p, status, steps)
 	for i, e := range log {
 		step := steps[i]
 		switch {
@@ -169,21 +186,20 @@ func (s *State) replayLog(
 			if isShort {
 				steps[step.checkInIndex].endedLease = l // the loop ends the lease when it reaches the check-in
 			}
-		case e.Kind != LogOut && e.Kind != LogIn:
+		case e.Kind != LogOut && e.Kind != LogIn: // a denial or a queue event
 			event, code := LoggedRequest(e.Kind)
 			s.RecordLoggedRequest(p, e, event, code)
 		}
-	}
-	for _, holder := range beginning {
-		s.beginExternalLease(p, holder, s.Now.WallMs)
 	}
 }
 
 // logStep is the effect of one logged event on the external leases.
 type logStep struct {
+	// endedLease is set for a check-in that ends a lease, and newHolder for a checkout that begins one.
 	endedLease *seats.Lease
 	newHolder  *externalHolder
-	// checkInIndex is the index of the event that ends a short checkout. It is 0 for all other events.
+	// checkInIndex is set for a short checkout, which no status has shown, to the index of its check-in. That index is
+	// never 0, because the check-in comes after the checkout.
 	checkInIndex int
 }
 
@@ -197,8 +213,9 @@ type logHolder struct {
 // matchLeases fills in steps. It matches each user's ending leases with their first check-ins in the log, and the
 // beginning leases with their last checkouts. It returns the leases that have no event.
 func matchLeases(log []*fsmpb.LogEvent, steps []logStep, ending []*seats.Lease, beginning []externalHolder) (
-	stillEnding []*seats.Lease, stillBeginning []externalHolder,
+	unloggedEnding []*seats.Lease, unloggedBeginning []externalHolder,
 ) {
+	// Both maps hold the indexes of the events that are not matched yet.
 	checkIns := map[logHolder][]int{}
 	checkouts := map[logHolder][]int{}
 	for i, e := range log {
@@ -213,27 +230,29 @@ func matchLeases(log []*fsmpb.LogEvent, steps []logStep, ending []*seats.Lease, 
 	for _, l := range ending {
 		key := logHolder{l.User, l.Held.Count}
 		if len(checkIns[key]) == 0 {
-			stillEnding = append(stillEnding, l)
+			unloggedEnding = append(unloggedEnding, l)
 			continue
 		}
-		steps[checkIns[key][0]].endedLease = l
+		firstCheckIn := checkIns[key][0]
+		steps[firstCheckIn].endedLease = l
 		checkIns[key] = checkIns[key][1:]
 	}
 	for _, holder := range beginning {
 		key := logHolder{holder.user, holder.seats}
 		last := len(checkouts[key]) - 1
 		if last < 0 {
-			stillBeginning = append(stillBeginning, holder)
+			unloggedBeginning = append(unloggedBeginning, holder)
 			continue
 		}
-		steps[checkouts[key][last]].newHolder = &holder
+		lastCheckout := checkouts[key][last]
+		steps[lastCheckout].newHolder = &holder
 		checkouts[key] = checkouts[key][:last]
 	}
-	return stillEnding, stillBeginning
+	return unloggedEnding, unloggedBeginning
 }
 
-// pairShortCheckouts finds the checkouts that were checked in again before any observation saw them. It leaves out
-// those of jobs, which count through their leases.
+// pairShortCheckouts fills in the steps of checkouts that were checked in again before any status showed them. It skips
+// the checkouts of jobs, because a job has a lease from licet and would otherwise count twice.
 func pairShortCheckouts(log []*fsmpb.LogEvent, steps []logStep, jobLogins map[uint64]bool) {
 	unpaired := map[logHolder][]int{}
 	for i, e := range log {

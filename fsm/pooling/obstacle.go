@@ -28,7 +28,8 @@ var causes = []string{
 }
 
 // ObstacleOf returns the most likely reason for a shortfall. Every pool that takes the product from one of the
-// contracts is a candidate. Pools that are certain to cause a part of the shortfall are preferred.
+// contracts is a candidate. A pool is certain to be part of the problem if its contract has unusable seats even when
+// considered alone, or if the pool is too small for its contracts together. Such pools are preferred.
 func ObstacleOf(t *seats.Tables, shortfall Shortfall) Obstacle {
 	var candidates, certain []Obstacle
 	for _, key := range shortfall.Contracts {
@@ -37,14 +38,13 @@ func ObstacleOf(t *seats.Tables, shortfall Shortfall) Obstacle {
 		if len(contractShortfall.Pools) == 0 {
 			return Obstacle{Cause: "no_pool", Contract: key}
 		}
+		hasUnusableSeats := contractShortfall.Usable < contractShortfall.Bought
+		// One fixed pool keeps the customer from enlarging any pool of the contract (rule M5).
 		fixed := slices.ContainsFunc(t.ContractPools(key), (*seats.Pool).GetFixed)
 		for _, p := range contractShortfall.Pools {
 			found := Obstacle{Cause: causeIn(t, p, shortfall.Product, fixed), Contract: key, Pool: p}
 			candidates = append(candidates, found)
-			// A pool with several contracts may be big enough for each one alone, yet too small for their sum.
-			tooSmall := len(p.MoreContracts) > 0 &&
-				presentRoomIn(p, shortfall.Product) < boughtFor(t, p, shortfall.Product)
-			if contractShortfall.Usable < contractShortfall.Bought || tooSmall {
+			if isTooSmallForAllContracts(t, p, shortfall.Product) || hasUnusableSeats {
 				certain = append(certain, found)
 			}
 		}
@@ -53,6 +53,12 @@ func ObstacleOf(t *seats.Tables, shortfall Shortfall) Obstacle {
 		return likeliestObstacle(certain)
 	}
 	return likeliestObstacle(candidates)
+}
+
+// isTooSmallForAllContracts reports whether a pool has several contracts, and can't grant the sum of their seats. For
+// example, a pool of 10 is big enough for either of two contracts of 10 seats, but not for both.
+func isTooSmallForAllContracts(t *seats.Tables, p *seats.Pool, product string) bool {
+	return len(p.MoreContracts) > 0 && currentProductLimit(p, product) < boughtFor(t, p, product)
 }
 
 // likeliestObstacle returns the obstacle whose cause comes first in causes.
@@ -64,25 +70,33 @@ func likeliestObstacle(obstacles []Obstacle) Obstacle {
 
 // causeIn says why a pool grants no more of a product. fixed says that only operators may enlarge or extend it.
 func causeIn(t *seats.Tables, p *seats.Pool, product string, fixed bool) string {
-	switch expired := t.PoolHasEnded(p); {
+	expired := t.PoolHasEnded(p)
+	sizedAutomatically := p.GetFollow()
+	switch {
 	case !expired && !p.Active:
 		return "inactive"
-	case !expired && presentRoomIn(p, product) < p.Size:
+	case !expired && isCappedBelowSize(p, product):
 		return "cap"
 	case fixed:
 		return "fixed"
 	case expired:
 		return "expired"
-	case p.GetFollow():
+	case sizedAutomatically:
 		return "supply"
 	}
 	return "size"
 }
 
-// presentRoomIn returns how much of a product a pool's size and cap allow now.
-func presentRoomIn(p *seats.Pool, product string) uint64 {
-	const notFuture = false
-	return roomIn(p, product, notFuture)
+// isCappedBelowSize reports whether a product's cap keeps it from using the whole pool.
+func isCappedBelowSize(p *seats.Pool, product string) bool {
+	return currentProductLimit(p, product) < p.Size
+}
+
+// currentProductLimit returns how much of a product a pool allows now: the pool's size, or the product's cap if that is
+// lower.
+func currentProductLimit(p *seats.Pool, product string) uint64 {
+	const isFuture = false
+	return roomIn(p, product, isFuture)
 }
 
 // boughtFor returns how much of a product has been bought with a pool's contracts.

@@ -11,45 +11,51 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
-// Products returns the products of a contract that programs can check out, sorted. A contract can also have a product
-// that serves only as a currency: each seat of another product costs some of its units (rule U2). Such products are
-// left out.
+// A contract has a line in doc.Products for each product. Some lines serve only as a currency: for example, each seat
+// of "solver" may cost three units of the line "credits". doc.Terms["solver"].Uses is then "credits". For a product
+// with seats of its own, Uses is empty (rule U2).
+
+// Products returns the products of a contract that programs can check out, sorted. It leaves out the currencies.
 func Products(doc *signed.Contract) []string {
 	names := slices.Sorted(maps.Keys(doc.Products))
-	units := lists.SortedSet(lists.Map(names, func(name string) string { return doc.Terms[name].Uses }))
-	return slices.DeleteFunc(names, func(name string) bool { return slices.Contains(units, name) })
+	currencyOf := func(name string) string { return doc.Terms[name].Uses }
+	currencies := lists.SortedSet(lists.Map(names, currencyOf))
+	isCurrency := func(name string) bool { return slices.Contains(currencies, name) }
+	return slices.DeleteFunc(names, isCurrency)
 }
 
 // Unpooled returns the products of a contract that no pool takes from it.
 func Unpooled(t *seats.Tables, c *contracts.Contract) []string {
 	pools := t.ContractPools(c.Key())
-	return slices.DeleteFunc(Products(c.Doc), func(product string) bool {
+	hasPool := func(product string) bool {
 		return slices.ContainsFunc(pools, func(p *seats.Pool) bool { return t.Serves(p, c, product) })
-	})
+	}
+	return slices.DeleteFunc(Products(c.Doc), hasPool)
 }
 
 // GroupProducts divides products of a contract into groups that fit into one pool each. The products of a pool must
-// all be paid for with the same units, or with none (rule U2).
+// all be paid for with the same currency, or with none (rule U2).
 func GroupProducts(doc *signed.Contract, products []string) (groups [][]string) {
-	byUnits := map[string][]string{}
+	byCurrency := map[string][]string{}
 	for _, name := range products {
-		units := doc.Terms[name].Uses
-		byUnits[units] = append(byUnits[units], name)
+		currency := doc.Terms[name].Uses
+		byCurrency[currency] = append(byCurrency[currency], name)
 	}
-	for _, units := range slices.Sorted(maps.Keys(byUnits)) {
-		groups = slices.AppendSeq(groups, slices.Chunk(byUnits[units], seats.MaxPoolProducts))
+	for _, currency := range slices.Sorted(maps.Keys(byCurrency)) {
+		groups = slices.AppendSeq(groups, slices.Chunk(byCurrency[currency], seats.MaxPoolProducts))
 	}
 	return groups
 }
 
-// chargedLines returns the keys of doc.Products to which the seats of some products are charged: the product that
-// provides the units, or else the product itself.
+// chargedLines returns the lines to which the seats of some products are charged, without duplicates: each product's
+// currency, or else its own line.
 func chargedLines(doc *signed.Contract, products []string) []string {
 	chargedLine := func(name string) string { return cmp.Or(doc.Terms[name].Uses, name) }
 	return lists.SortedSet(lists.Map(products, chargedLine))
 }
 
-// Peak returns how many seats or units of some products a revision grants, with all overdrafts and extra seats.
+// Peak returns an upper bound for the seats or units of some products that one revision of a contract grants. It
+// includes the overdrafts and all temporary extra seats, whatever their dates.
 func Peak(doc *signed.Contract, products []string) (n uint64) {
 	lines := chargedLines(doc, products)
 	for _, name := range lines {
@@ -63,7 +69,8 @@ func Peak(doc *signed.Contract, products []string) (n uint64) {
 	return n
 }
 
-// PeakSize returns a size that has room for every present and pending revision of a pool's contracts.
+// PeakSize returns a pool size that is large enough for all that the pool's contracts grant, now or later. Each
+// contract counts with the highest Peak of its current and pending revisions.
 func PeakSize(t *seats.Tables, p *seats.Pool) (size uint64) {
 	for _, c := range t.ContractsOfPool(p) {
 		var peak uint64

@@ -11,6 +11,10 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
+// A refusal says why a command was not carried out. It has a code, and named values called facts. Each code has
+// templates for a message and a next step. In a template, {pool} stands for the fact "pool", [pool?text] appears only
+// if the refusal has that fact, and [n>1?a|b] chooses between two texts (see fill).
+
 // Code says which rule refused a command. Codes are stable: scripts rely on them.
 type Code string
 
@@ -24,8 +28,8 @@ const (
 	Denial Class = 1 << iota
 	// Scarce means that more seats would have helped. Reports count these.
 	Scarce
-	// Bursts means that many callers get the denial at once, because seats run out, or a rule or a date excludes
-	// them. Its metric is published from the start, with a value of zero.
+	// Bursts means that many callers may get the denial at once, because seats run out, or a rule or a date excludes
+	// them. The metric that counts such denials is published with a value of zero before the first one occurs.
 	Bursts
 	// SeeAccess makes the console link to the pool's access rules.
 	SeeAccess
@@ -33,11 +37,13 @@ const (
 	SeeHolders
 	// Queues lets the request wait in the queue (rule Q1).
 	Queues
-	// CountsUnits means that the denial counts in units if the product costs units (rule U2).
+	// CountsUnits means that the denial's numbers are units instead of seats, if the product is priced in units (rule
+	// U2).
 	CountsUnits
 
-	// The remaining classes rank the pools' denials when licet chooses the pool (rule K8). A code has at most one
-	// of them. If it has none, the caller could avoid the denial by changing the request.
+	// If a checkout names no pool and every pool denies it, the remaining classes decide which denial the caller gets
+	// (rule K8). A code has at most one of them. If it has none, the caller could avoid the denial by changing the
+	// request.
 
 	// HeldByProject means that the project is already open in a way that excludes the request.
 	HeldByProject
@@ -66,7 +72,7 @@ var Definitions = map[Code]definition{}
 
 // newCode registers a code. detail and next are the templates for its message and next step.
 func newCode(code Code, status int, detail, next string) Code {
-	if _, twice := Definitions[code]; twice {
+	if _, exists := Definitions[code]; exists {
 		panic("fsm: two refusals have the code " + code)
 	}
 	Definitions[code] = definition{Status: status, Detail: detail, Next: next}
@@ -144,21 +150,34 @@ const addedSentences = "[only? Of the pool's contracts, only {only} can grant th
 
 // Detail returns the message of a refusal, with its facts filled in.
 func Detail(r *fsmpb.Refusal) string {
-	// A code without a message comes from a newer node. Show the code itself.
-	template := cmp.Or(endedDetail(r), definitionFor(r).Detail, r.Code)
+	template := detailTemplate(r)
 	detail := fill(template, r)
 	if r.Hint != "" {
-		// A hint is more specific than the reason that a message gives after its colon.
+		// In a message of the form "summary: reason", the hint replaces the reason, because it is more specific.
 		summary, _, _ := strings.Cut(strings.TrimSuffix(template, "."), ": ")
 		detail = fill(summary, r) + ": " + signed.Explain(r.Hint)
 	}
 	detail = strings.TrimSuffix(detail, ".") + "." + fill(addedSentences, r)
-	// The fact "pools" counts the pools that were tried, except in these two codes.
-	code := Code(r.Code)
-	if Fact(r, "pools") != nil && code != GroupInUse && code != TooManyWatched {
+	if triedOtherPools(r) {
 		detail += " No other pool can grant the request either."
 	}
 	return detail
+}
+
+// detailTemplate returns the template for a refusal's message.
+func detailTemplate(r *fsmpb.Refusal) string {
+	whyLeaseEnded := endedDetail(r) // empty unless the refusal is about an ended lease
+	usualMessage := definitionFor(r).Detail
+	// A code without a message comes from a newer node. Show the code itself.
+	return cmp.Or(whyLeaseEnded, usualMessage, r.Code)
+}
+
+// triedOtherPools reports whether licet has tried several pools for the request. The fact "pools" then counts them.
+func triedOtherPools(r *fsmpb.Refusal) bool {
+	if code := Code(r.Code); code == GroupInUse || code == TooManyWatched {
+		return false // these codes have an unrelated fact of the same name
+	}
+	return Fact(r, "pools") != nil
 }
 
 // Next returns the next step for whoever got the refusal.

@@ -7,6 +7,9 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// The leader's Expire commands end leases and tickets (places in a queue) whose time is up, and clean up pools that
+// have ended. This file has the steps of that work.
+
 // PoolDeadline returns the entry of Deadlines for a pool's valid_until.
 func PoolDeadline(p *Pool) base.Deadline {
 	return base.Deadline{Ms: p.ValidUntilMs, Kind: base.PoolEnds, Name: p.Name}
@@ -16,13 +19,14 @@ func borrowDeadline(l *Lease) base.Deadline {
 	return base.Deadline{Ms: l.EndsMs, Kind: base.BorrowEnds, ID: l.ID}
 }
 
-// ExpireLeaseOrTicket applies one entry of LeaseDue. It reclaims a lease that was not renewed (rule K2),
-// passes an offer on to the next ticket (rule Q2), or drops an abandoned ticket (rule Q3).
-func (s *State) ExpireLeaseOrTicket(next base.LeaseDeadline, done *fsmpb.Expired) {
-	if next.IsTicket() {
-		s.expireDueTicket(next.ID(), done)
+// ExpireLeaseOrTicket handles a deadline that has passed, and lists what has expired in done. It reclaims a lease that
+// was not renewed (rule K2), passes an unclaimed offer on to the next ticket (rule Q2), or drops an abandoned ticket
+// (rule Q3).
+func (s *State) ExpireLeaseOrTicket(deadline base.LeaseDeadline, done *fsmpb.Expired) {
+	if deadline.IsTicket() {
+		s.expireDueTicket(deadline.ID(), done)
 	} else {
-		s.expireDueLease(next.ID(), done)
+		s.expireDueLease(deadline.ID(), done)
 	}
 }
 
@@ -31,11 +35,11 @@ func (s *State) ExpireLeaseOrTicket(next base.LeaseDeadline, done *fsmpb.Expired
 func (s *State) expireDueLease(id uint64, done *fsmpb.Expired) {
 	l, _ := s.LeaseTable.Get(id)
 	switch {
-	case l.Withdrawn():
+	case l.Withdrawn(): // ended earlier, but kept its seats because they might still be in use
 		s.endWithdrawn(l)
-	case l.Lingering:
+	case l.Lingering: // checked in, but kept its seats for the linger period
 		s.EndLease(l, causeLingered)
-	case l.Idleness().Warned:
+	case l.Idleness().Warned: // no longer extended, because the program is idle
 		s.reclaimIdle(l)
 	default:
 		s.EndLease(l, CauseRanOut)
@@ -57,16 +61,21 @@ func (s *State) expireDueTicket(id uint64, done *fsmpb.Expired) {
 	}
 }
 
-// UpdateEndingPools adds a pool to EndingPools, the set that the Expire command cleans up, or removes it (rules C5,
-// P3). A pool is in the set if it has ended or is being deleted, and has leases or tickets to end, or if it is ready
-// to be deleted. Withdrawn leases need no work: they have ended, and only wait until their seats are known to be
-// unused.
+// UpdateEndingPools adds a pool to the set EndingPools if the Expire command has to clean it up, and otherwise removes
+// it from the set (rules C5, P3).
 func (t *Tables) UpdateEndingPools(p *Pool) {
+	store.SetOrDelete(t.poolNeedsCleanup(p), t.EndingPools, p.Name, struct{}{})
+}
+
+// poolNeedsCleanup reports whether the Expire command has to delete a pool, or to end its leases and tickets.
+func (t *Tables) poolNeedsCleanup(p *Pool) bool {
 	ended := p.Ended || t.LastContract(p).Ended
+	if !ended && !p.Deleting {
+		return false
+	}
 	readyToDelete := p.Deleting && !t.hasLeases(p)
-	closing := p.Deleting || ended
-	hasWork := readyToDelete || (closing && t.needsDraining(p))
-	store.SetOrDelete(hasWork, t.EndingPools, p.Name, struct{}{})
+	// needsDraining ignores withdrawn leases, which have ended already. A pool that has only those must simply wait.
+	return readyToDelete || t.needsDraining(p)
 }
 
 // recheckEndingPool updates EndingPools after a pool has lost a lease or ticket.

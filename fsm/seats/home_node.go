@@ -14,15 +14,17 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// While a lease's home node (an Anchor, in protobuf) is isolated, it extends the lease without the log. So the state
-// keeps the lease until the node confirms that it has stopped extending it, or until the partition grace period
-// is over. A confirmation only removes the anchor from the lease, which then ends like any other (rules S1 to S4).
+// A lease's home node is a node through which the holder has checked out or renewed it. If a network partition isolates
+// that node, it keeps extending the lease on its own. So the cluster must not free the seats until the node confirms
+// that it has stopped, or until the partition grace period is over. A confirmation only removes the home node from the
+// lease, which then ends like any other (rules S1 to S4).
 //
-// A lease's HomeNodes lists its anchors, the newest first. An anchor's EndsMs is the end of the lease as granted
-// through that node, and UntilMs is the end of the partition grace period that follows.
+// A lease has one record, an anchor, for each of its home nodes, the newest first. An anchor's EndsMs is the end of the
+// lease as granted through that node, and UntilMs is the end of the partition grace period that follows. Both are on
+// the lease clock, which is the wall clock minus Now.PauseMs.
 //
-// The lease clock, on which leases end, is the wall clock less Now.PauseMs. A withdrawn lease has ended for its
-// holder, for example by revocation, but keeps its seats until its home nodes confirm.
+// A lease is either running or withdrawn. A withdrawn lease has ended for its holder, for example by revocation, but
+// keeps its seats until its home nodes confirm.
 
 const (
 	// MaxPartitionGrace is the longest partition grace period (ride_out) of a pool, in seconds.
@@ -52,9 +54,20 @@ func SplitHomeNodeName(name string) (site, node, admission string) {
 type homeNodeKey struct {
 	node    string
 	running bool
-	// at is the end of a running lease, or the log index at which the lease was withdrawn.
-	at int64
-	id uint64
+	// position is how far a confirmation must reach to cover the lease. Nodes confirm running leases up to a time, and
+	// withdrawn leases up to a log index. Use runningHomeNodeKey or withdrawnHomeNodeKey to set it.
+	position int64
+	id       uint64
+}
+
+// runningHomeNodeKey returns the lowest key of a node's running leases that end at endsMs.
+func runningHomeNodeKey(node string, endsMs int64) homeNodeKey {
+	return homeNodeKey{node: node, running: true, position: endsMs}
+}
+
+// withdrawnHomeNodeKey returns the lowest key of a node's leases that were withdrawn at a log index.
+func withdrawnHomeNodeKey(node string, logIndex uint64) homeNodeKey {
+	return homeNodeKey{node: node, position: int64(logIndex)} //nolint:gosec // G115: a log index is far below 2^63
 }
 
 func (a homeNodeKey) less(b homeNodeKey) bool {
@@ -63,8 +76,8 @@ func (a homeNodeKey) less(b homeNodeKey) bool {
 		return a.node < b.node
 	case a.running != b.running:
 		return !a.running // withdrawn leases come first
-	case a.at != b.at:
-		return a.at < b.at
+	case a.position != b.position:
+		return a.position < b.position
 	}
 	return a.id < b.id
 }
@@ -72,11 +85,12 @@ func (a homeNodeKey) less(b homeNodeKey) bool {
 // indexHomeNodes adds a lease to the index of each of its home nodes, or removes it, depending on d.
 func (t *Tables) indexHomeNodes(d store.Direction, l *Lease) {
 	for _, anchor := range l.HomeNodes.Anchors {
-		k := homeNodeKey{node: anchor.Node, running: true, at: anchor.EndsMs, id: l.ID}
+		k := runningHomeNodeKey(anchor.Node, anchor.EndsMs)
 		if l.Withdrawn() {
-			k.running = false
-			k.at = int64(l.HomeNodes.Withdrawn) //nolint:gosec // G115: a log index is far below 2^63
+			logIndex := l.HomeNodes.Withdrawn
+			k = withdrawnHomeNodeKey(anchor.Node, logIndex)
 		}
+		k.id = l.ID
 		store.UpdateIndex(&t.leasesByHomeNode, d, k)
 	}
 }
@@ -118,16 +132,18 @@ func (s *State) addHomeNode(p *Pool, l *Lease) bool {
 	if l.Idleness().Warned {
 		return false // the lease has been idle for too long, and is no longer extended
 	}
-	anchors := []*fsmpb.Anchor{{
+	newest := &fsmpb.Anchor{
 		Node:    strings.Clone(node),
 		EndsMs:  l.EndsMs,
-		UntilMs: l.EndsMs + int64(p.RideOut)*1000,
-		Away:    s.Command.Away, // the holder is at another site than the node
-	}}
+		UntilMs: l.EndsMs + int64(p.RideOut)*1000, // RideOut is the partition grace period in seconds
+		Away:    s.Command.Away,                   // the holder is at another site than the node
+	}
+	anchors := []*fsmpb.Anchor{newest}
 	for _, anchor := range l.HomeNodes.GetAnchors() {
 		if anchor.Node == node {
-			// The node may not know yet that the partition grace period was shortened.
-			anchors[0].UntilMs = max(anchors[0].UntilMs, anchor.UntilMs)
+			// newest replaces this anchor, but must not end sooner. If the pool's partition grace period was shortened,
+			// the node may not know yet.
+			newest.UntilMs = max(newest.UntilMs, anchor.UntilMs)
 		} else if anchor.UntilMs > s.Now.LeaseMs() {
 			anchors = append(anchors, anchor)
 		}
@@ -145,15 +161,16 @@ func (s *State) dropHomeNodes(l *Lease, drops func(*fsmpb.Anchor) bool) *Lease {
 	next.HomeNodes = store.Clone(l.HomeNodes)
 	next.HomeNodes.Anchors = slices.DeleteFunc(next.HomeNodes.Anchors, drops)
 	if len(next.HomeNodes.Anchors) == 0 && !l.Withdrawn() {
-		next.HomeNodes = nil
+		next.HomeNodes = nil // a withdrawn lease keeps the field, because it also records the withdrawal
 	}
 	s.ReplaceLease(l, next)
 	return next
 }
 
-// overrideHomeNodes removes the anchors from a lease of shared resources that is revoked by force, and returns the
-// updated lease (rule S4). A vendor's seats keep their anchors: freeing those seats needs an operator's rights, and
-// must appear in the signed usage report (rule S5).
+// overrideHomeNodes lets a forced revocation free shared resources, such as test rigs, without waiting for
+// confirmations. It removes the lease's anchors, and returns the updated lease (rule S4). A lease of a vendor's seats
+// keeps its anchors: freeing those seats needs an operator's rights, and must appear in the signed usage report (rule
+// S5).
 func (s *State) overrideHomeNodes(l *Lease) *Lease {
 	if l.HomeNodes == nil || !s.Follows(rules.ForceOverridesHomeNodes) {
 		return l
@@ -168,14 +185,14 @@ func (s *State) overrideHomeNodes(l *Lease) *Lease {
 // ApplyConfirmation removes a home node from the leases that it has stopped extending (rule S3). One call handles
 // at most base.ExpireLimit leases.
 func (s *State) ApplyConfirmation(c *fsmpb.Confirmation) {
-	lastIndex := int64(min(c.Index, s.LastIndex)) //nolint:gosec // G115: a log index is far below 2^63
+	lastIndex := min(c.Index, s.LastIndex)
 	lastEndMs := c.EndedMs
 	if !c.Left {
 		// Only a node that has left the cluster can confirm leases that end in the future.
 		lastEndMs = min(lastEndMs, s.Now.LeaseMs())
 	}
-	keys := s.appendHomeNodeKeysUpTo(nil, homeNodeKey{node: c.Node, running: false, at: lastIndex})
-	keys = s.appendHomeNodeKeysUpTo(keys, homeNodeKey{node: c.Node, running: true, at: lastEndMs})
+	keys := s.appendHomeNodeKeysUpTo(nil, withdrawnHomeNodeKey(c.Node, lastIndex))
+	keys = s.appendHomeNodeKeysUpTo(keys, runningHomeNodeKey(c.Node, lastEndMs))
 	for _, k := range keys {
 		l, _ := s.LeaseTable.Get(k.id)
 		s.dropHomeNodes(l, func(a *fsmpb.Anchor) bool { return a.Node == c.Node })
@@ -183,10 +200,12 @@ func (s *State) ApplyConfirmation(c *fsmpb.Confirmation) {
 }
 
 // appendHomeNodeKeysUpTo appends the keys that have the same node and running flag as last, up to and including
-// last.at. It stops when the list has base.ExpireLimit keys.
+// last.position. It stops when the list has base.ExpireLimit keys.
 func (t *Tables) appendHomeNodeKeysUpTo(keys []homeNodeKey, last homeNodeKey) []homeNodeKey {
-	first := homeNodeKey{node: last.node, running: last.running, at: math.MinInt64}
-	inRange := func(k homeNodeKey) bool { return k.node == last.node && k.running == last.running && k.at <= last.at }
+	first := homeNodeKey{node: last.node, running: last.running, position: math.MinInt64}
+	inRange := func(k homeNodeKey) bool {
+		return k.node == last.node && k.running == last.running && k.position <= last.position
+	}
 	room := base.ExpireLimit - len(keys)
 	return append(keys, lists.UpTo(room, store.KeysWhile(t.leasesByHomeNode, first, inRange))...)
 }
@@ -207,14 +226,15 @@ func (t *Tables) homeNodeStatus(p *Pool, l *Lease) *fsmpb.AnchorStatus {
 	if len(l.HomeNodes.Anchors) == 0 {
 		return nil
 	}
-	until := l.latestEndMs() + t.Now.PauseMs
+	untilWallMs := l.latestEndMs() + t.Now.PauseMs
 	if !l.Withdrawn() {
-		until = min(until, t.heldUntilMs(p, t.chargeOf(p, l)))
+		// The lease can't outlast its pool or its contracts.
+		untilWallMs = min(untilWallMs, t.heldUntilMs(p, t.chargeOf(p, l)))
 	}
 	keptOnlyByHomeNodes := l.Withdrawn() || t.Now.LeaseMs() >= l.EndsMs
 	return &fsmpb.AnchorStatus{
 		Node:    l.HomeNodes.Anchors[0].Node,
-		UntilMs: until,
+		UntilMs: untilWallMs,
 		ClockMs: t.Now.LeaseMs(),
 		Riding:  keptOnlyByHomeNodes,
 	}
@@ -224,15 +244,16 @@ func (t *Tables) homeNodeStatus(p *Pool, l *Lease) *fsmpb.AnchorStatus {
 func (t *Tables) firstHomeNodeKeys(yield func(homeNodeKey) bool) {
 	k, ok := t.leasesByHomeNode.From(homeNodeKey{})
 	for ok && yield(k) {
-		// This is the lowest name after k.node.
+		// Skip to the next node: appending a zero byte gives the lowest name after k.node.
 		k, ok = t.leasesByHomeNode.From(homeNodeKey{node: k.node + "\x00"})
 	}
 }
 
-// DueHomeNodes returns the home nodes that have something to confirm at a time on the lease clock.
-func (t *Tables) DueHomeNodes(leaseMs int64) (nodes []string) {
+// DueHomeNodes returns the home nodes that have something to confirm: a withdrawn lease, or a lease that has ended by
+// nowMs on the lease clock.
+func (t *Tables) DueHomeNodes(nowMs int64) (nodes []string) {
 	for k := range t.firstHomeNodeKeys {
-		if !k.running || k.at <= leaseMs {
+		if !k.running || k.position <= nowMs {
 			nodes = append(nodes, k.node)
 		}
 	}
@@ -243,20 +264,21 @@ func (t *Tables) DueHomeNodes(leaseMs int64) (nodes []string) {
 func (t *Tables) ConfirmationHasEffect(c *fsmpb.Confirmation) bool {
 	k, ok := t.leasesByHomeNode.From(homeNodeKey{node: c.Node})
 	hasWithdrawn := ok && k.node == c.Node && !k.running
-	if hasWithdrawn && uint64(k.at) <= c.Index { //nolint:gosec // G115: it is a log index
+	if hasWithdrawn && uint64(k.position) <= c.Index { //nolint:gosec // G115: it is a log index
 		return true
 	}
 	return t.homeNodeLeaseEndsBetween(c.Node, math.MinInt64, c.EndedMs)
 }
 
-// HomeNodeLeaseExpires reports whether a lease of a home node expires between the view's last entry and a time on the
-// lease clock. The lease's status shows that (AnchorStatus.Riding) only after another entry.
-func (t *Tables) HomeNodeLeaseExpires(node string, leaseMs int64) bool {
-	return t.homeNodeLeaseEndsBetween(node, t.Now.LeaseMs()+1, leaseMs)
+// HomeNodeLeaseExpires reports whether a lease of a home node ends after the state's current time, but no later than
+// untilMs on the lease clock. The state's time advances only with log entries, so the status of such a lease stays out
+// of date until the next entry.
+func (t *Tables) HomeNodeLeaseExpires(node string, untilMs int64) bool {
+	return t.homeNodeLeaseEndsBetween(node, t.Now.LeaseMs()+1, untilMs)
 }
 
 // homeNodeLeaseEndsBetween reports whether a running lease of a home node ends between two times, inclusive.
 func (t *Tables) homeNodeLeaseEndsBetween(node string, fromMs, toMs int64) bool {
-	k, ok := t.leasesByHomeNode.From(homeNodeKey{node: node, running: true, at: fromMs})
-	return ok && k.node == node && k.at <= toMs
+	k, ok := t.leasesByHomeNode.From(runningHomeNodeKey(node, fromMs))
+	return ok && k.node == node && k.position <= toMs
 }

@@ -10,9 +10,12 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// This file lists leases, and tickets (places in a queue). Tables can be a view that is limited to one customer
+// (OnlyCustomer). PoolDefinitions then returns only that customer's pools.
+
 // LeaseFilter selects leases. An empty field matches every lease.
 type LeaseFilter struct {
-	// Named must return true for the lease's user or its client.
+	// Named selects a lease if it returns true for the name of the lease's user or host.
 	Named func(string) bool
 	// InPool must return true for the lease's pool. It is called for every lease that is read.
 	InPool        func(string) bool
@@ -39,28 +42,33 @@ func (f *LeaseFilter) matches(l *Lease) bool {
 // of all leases fills a page quickly.
 const FewLeases = 10_000
 
-// indexedLeaseIDs returns the unsorted ids of a pool's leases, or else of all leases of the customer to whom the view
-// is limited (OnlyCustomer). ok is false if the caller should scan all leases instead.
+// indexedLeaseIDs uses the index of leases by pool to find the unsorted ids of the leases that a listing must read.
+// pool may be empty. ok is false if the caller should scan all leases instead.
 func (t *Tables) indexedLeaseIDs(pool string) (ids []uint64, ok bool) {
 	if pool == "" && t.OnlyCustomer == "" {
 		return nil, false
 	}
-	var pools []*Pool
-	maxIDs := FewLeases
 	if p, found := t.PoolTable.Get(pool); found {
-		pools = []*Pool{p}
-	} else if t.OnlyCustomer != "" {
-		// A scan would include other customers' leases, so use the index however many leases there are.
-		pools = t.PoolDefinitions()
-		maxIDs = math.MaxInt
+		ids = t.appendPoolLeaseIDs(nil, p, FewLeases+1) // one more shows that there are too many
+		return ids, len(ids) <= FewLeases
 	}
-	for _, p := range pools {
-		more := func(k PoolKey) bool { return k.Pool == p.ID && len(ids) <= maxIDs }
-		for k := range store.KeysWhile(t.leasesByPool, PoolKey{Pool: p.ID}, more) {
-			ids = append(ids, k.ID)
-		}
+	if t.OnlyCustomer == "" {
+		return nil, true // an unknown pool has no leases
 	}
-	return ids, len(ids) <= maxIDs
+	// A scan would include other customers' leases, so use the index however many leases there are.
+	for _, p := range t.PoolDefinitions() {
+		ids = t.appendPoolLeaseIDs(ids, p, math.MaxInt)
+	}
+	return ids, true
+}
+
+// appendPoolLeaseIDs appends the ids of a pool's leases, until the list has maxLen ids.
+func (t *Tables) appendPoolLeaseIDs(ids []uint64, p *Pool, maxLen int) []uint64 {
+	more := func(k PoolKey) bool { return k.Pool == p.ID && len(ids) < maxLen }
+	for k := range store.KeysWhile(t.leasesByPool, PoolKey{Pool: p.ID}, more) {
+		ids = append(ids, k.ID)
+	}
+	return ids
 }
 
 // ascendLeases visits in id order the view's leases that match the filter, until visit returns false.
@@ -91,7 +99,7 @@ func (t *Tables) ascendTickets(visit func(*Ticket) bool) {
 	}
 	var list []*Ticket
 	for _, p := range t.PoolDefinitions() {
-		// A ticket can wait in several pools, and is listed only with its own.
+		// A ticket can wait in several pools. To list it only once, take it from the pool that its PoolID names.
 		ofOtherPool := func(ticket *Ticket) bool { return ticket.PoolID != p.ID }
 		list = append(list, slices.DeleteFunc(t.PoolTickets(p, math.MaxInt), ofOtherPool)...)
 	}
@@ -103,34 +111,37 @@ func (t *Tables) ascendTickets(visit func(*Ticket) bool) {
 	}
 }
 
-// Leases returns the leases that match the filter in id order, including lingering ones.
+// Leases returns the leases that match the filter in id order. It includes lingering leases, which have been checked in
+// but keep their seats for a while.
 func (t *Tables) Leases(f LeaseFilter) []*fsmpb.LeaseStatus {
 	f.Users = NormalList(f.Users)
-	// Leases are indexed by user and by project. terms are the names to look up in that index.
-	terms := f.Users
-	if len(terms) == 0 && f.Project != "" {
-		terms = []string{f.Project}
+	// One index finds leases by the name of their user or of their project.
+	indexedNames := f.Users
+	if len(indexedNames) == 0 && f.Project != "" {
+		indexedNames = []string{f.Project}
 	}
 	// Many customers may use the same logins and project names, so reading one customer's leases is faster than
 	// using the index.
-	if t.OnlyCustomer != "" || len(terms) == 0 {
+	if t.OnlyCustomer != "" || len(indexedNames) == 0 {
 		matching := func(yield func(*Lease) bool) { t.ascendLeases(&f, yield) }
 		return lists.Map(lists.UpTo(f.Limit, matching), t.StatusOfLease)
 	}
+	// Read a page for each name, and merge the pages.
 	var list []*Lease
-	for _, term := range terms {
-		matching := lists.Where(t.leasesWith(term, f.After), f.matches)
+	for _, name := range indexedNames {
+		matching := lists.Where(t.leasesWith(name, f.After), f.matches)
 		list = append(list, lists.UpTo(f.Limit, matching)...)
 	}
-	slices.SortFunc(list, byAge)
+	slices.SortFunc(list, byAge) // which is the order of ids
 	list = slices.Compact(list)
 	return lists.Map(lists.UpTo(f.Limit, slices.Values(list)), t.StatusOfLease)
 }
 
-// Seats yields all pools, then all leases, then all tickets, each in the form of an outcome. A
-// report can start from these without reading earlier audit rows.
+// Seats yields all pools, then all leases, then all tickets. Reports replay the outcomes of commands from the audit
+// trail, so each item has the form of an outcome. A report can then start from the present state, without reading
+// earlier audit rows.
 func (t *Tables) Seats(yield func(*fsmpb.Outcome) bool) {
-	more := true
+	more := true // once yield has returned false, it must not be called again
 	t.ascendPools("", func(p *Pool) bool {
 		more = yield(&fsmpb.Outcome{Result: &fsmpb.Outcome_Pool{Pool: &fsmpb.PoolChanged{Pool: p.Proto()}}})
 		return more
@@ -172,13 +183,14 @@ func (t *Tables) UserTicketStatuses(p *Pool, user string, limit int) []*fsmpb.Ti
 	return lists.Map(lists.UpTo(limit, lists.Where(t.ticketsOfUser(p, user), own)), t.TicketStatus)
 }
 
-// HandleHash returns the handle hash of a lease or ticket, or nil if there is none. A node uses it for
-// callers who may act without the handle.
-func (t *Tables) HandleHash(lease, ticket uint64) []byte {
-	if l, ok := t.LeaseTable.Get(lease); ok {
+// HandleHash returns the stored hash of a handle, the secret with which a holder proves that a lease or ticket is
+// theirs. It returns nil if neither id exists. A node uses the hash on behalf of callers who may act without the
+// handle.
+func (t *Tables) HandleHash(leaseID, ticketID uint64) []byte {
+	if l, ok := t.LeaseTable.Get(leaseID); ok {
 		return l.Holder[:]
 	}
-	if ticket, ok := t.TicketTable.Get(ticket); ok {
+	if ticket, ok := t.TicketTable.Get(ticketID); ok {
 		return ticket.Ask.Holder
 	}
 	return nil

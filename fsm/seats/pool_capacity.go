@@ -14,6 +14,10 @@ import (
 
 // A pool's definition says how many seats it should have, but its contracts may supply fewer. This file computes how
 // many the pool really has, and what a change of a contract or a pool would take away.
+//
+// Seats are charged to a line of a contract. Normally that is the product's own line. But a product can be priced in
+// units of another line: with a line of 30 "credits", a seat of "solver" may cost 3 and a seat of "mesher" 1. The
+// contract may also give "solver" a quantity of its own, such as 4 seats, which limits it to 12 of the credits.
 
 // Capacity is how much can be in use in a pool at once, while other pools keep what they have (rule
 // P9). It counts units if the pool does. An inactive pool has what it would have if it were active.
@@ -23,19 +27,19 @@ type Capacity struct {
 	LimitedBy refusals.NoneFree
 }
 
-// lineSupply counts the seats of a product that a pool's contracts supply. A line is the contract's product to
-// which the seats are charged: the product itself, or the one whose units it uses. For example, a seat of
-// "solver" may cost three of the line "units". The contract may also give "solver" a quantity of its own, as a limit.
+// lineSupply says how much of one product a pool's contracts supply, in seats or in units.
 type lineSupply struct {
+	// line is the line to which the product is charged.
 	line string
 	// free counts the seats that the pool could still take.
 	free uint64
 	// current is free plus the seats in use. maximum is the supply if other pools used nothing.
 	current, maximum uint64
-	// lineCurrent and lineMaximum are the same, but ignore the product's own quantity (rule U2).
+	// lineCurrent and lineMaximum are like current and maximum, but for the whole line. In the example above, the
+	// solver's maximum is 12, and its lineMaximum is 30 (rule U2).
 	lineCurrent, lineMaximum uint64
-	// granted is the total of the contracts, and unpromised is the part that isn't promised to other pools.
-	granted, unpromised uint64
+	// granted is the total of the contracts, and openToPool is the part that isn't promised to other pools.
+	granted, openToPool uint64
 	// overdrawn is true if every one of the contracts has more seats in use than it grants (rule C4).
 	overdrawn bool
 }
@@ -43,11 +47,11 @@ type lineSupply struct {
 // lineSupplyOf adds up the sources from which a checkout of a product would take its seats. A source is what one
 // contract can give the pool.
 func (t *Tables) lineSupplyOf(p *Pool, product string) lineSupply {
-	all := t.sourcesFor(p, &fsmpb.Checkout{Product: product}, make(sources, 0, 1))
-	supply := lineSupply{line: t.lineOf(p, product), overdrawn: len(all) > 0}
+	poolSources := t.sourcesFor(p, &fsmpb.Checkout{Product: product}, make(sources, 0, 1))
+	supply := lineSupply{line: t.lineOf(p, product), overdrawn: len(poolSources) > 0}
 	used := t.usedOfLine(p, product, supply.line)
 	var freeOfLine uint64
-	for _, src := range all {
+	for _, src := range poolSources {
 		key := src.Key()
 		allPools := t.ContractDraw(key, supply.line)
 		granted := t.contractQuantity(key, supply.line)
@@ -55,12 +59,14 @@ func (t *Tables) lineSupplyOf(p *Pool, product string) lineSupply {
 		supply.free += src.free[overdraftSeats] // all free seats, including the overdraft
 		supply.maximum += src.capacity
 
+		// Count the whole line, without the limit of the product's own quantity.
 		const unitCost = 1
 		freeOfLine += src.uncapped
 		supply.lineMaximum += t.newSource(p, src.Contract, supply.line, unitCost).capacity
 
 		promisedToNobody := contracts.Excess(granted, allPools.promised)
-		supply.unpromised += min(p.PromiseIn(key, supply.line)+promisedToNobody, granted)
+		promisedToPool := p.PromiseIn(key, supply.line)
+		supply.openToPool += min(promisedToPool+promisedToNobody, granted)
 
 		lineOverdrawn := allPools.inUse() > granted
 		supply.overdrawn = supply.overdrawn && (lineOverdrawn || t.exceedsOwnQuantity(key, product))
@@ -102,7 +108,7 @@ func (x lineSupply) limitedBy() refusals.NoneFree {
 	case x.maximum < x.lineMaximum, x.maximum == x.granted:
 		// The pool can have the product's whole quantity, or the whole line. The contracts grant no more.
 		return refusals.NoneNotGranted
-	case x.maximum < x.unpromised:
+	case x.maximum < x.openToPool:
 		// The contracts have more seats, but the quota of the pool's site doesn't allow them.
 		return refusals.NoneShare
 	}
@@ -118,12 +124,12 @@ func (x PoolStatus) Capacities() (total Capacity, products []Capacity) {
 
 // capacities implements Capacities. free has the free seats of each of the pool's products, in the same order.
 func (t *Tables) capacities(p *Pool, free []Free) (total Capacity, products []Capacity) {
-	// For each line, wanted is the sum of its products' capacities, and offered is what the contracts supply.
-	var wanted, offered base.Quantities
+	var byLine capacityByLine
 	hasCurrentProducts := slices.ContainsFunc(free, func(x Free) bool { return !x.Dropped })
 	for i, product := range p.Products {
 		if free[i].Dropped && hasCurrentProducts {
-			// The pool only keeps this product's rules for a later purchase (rule P11), so it doesn't limit the total.
+			// The contracts no longer include this product. The pool only keeps its rules for a later purchase (rule
+			// P11), so the product is not reported as the reason for a low total.
 			products = append(products, Capacity{LimitedBy: free[i].Why})
 			continue
 		}
@@ -137,20 +143,38 @@ func (t *Tables) capacities(p *Pool, free []Free) (total Capacity, products []Ca
 		capacity := t.capacityOfProduct(p, product, supply)
 		products = append(products, capacity)
 		total.LimitedBy = cmp.Or(total.LimitedBy, capacity.LimitedBy)
-		wanted = wanted.Plus(base.Quantities{{Name: supply.line, N: capacity.N}})
-		// Products can share a line, which must count only once.
-		uncounted := contracts.Excess(supply.lineCurrent, offered.Get(supply.line))
-		offered = offered.Plus(base.Quantities{{Name: supply.line, N: uncounted}})
+		byLine.add(capacity, supply)
 	}
-	for _, line := range wanted {
-		total.N += min(line.N, offered.Get(line.Name))
-	}
-	total.N += t.overuseAllowance(p, products)
+	total.N = byLine.sum() + t.overuseAllowance(p, products)
 	if total.N >= p.Size {
 		return Capacity{N: p.Size}, products
 	}
+	// If nothing else limits a product, the products' caps add up to less than the pool's size.
 	total.LimitedBy = cmp.Or(total.LimitedBy, refusals.NoneCaps)
 	return total, products
+}
+
+// capacityByLine adds up the capacities of a pool's products. Products that share a line can't have more together than
+// the line supplies.
+type capacityByLine struct {
+	// For each line, wanted is the sum of its products' capacities, and supplied is what the contracts supply.
+	wanted, supplied base.Quantities
+}
+
+// add counts one product.
+func (c *capacityByLine) add(capacity Capacity, supply lineSupply) {
+	c.wanted = c.wanted.Plus(base.Quantities{{Name: supply.line, N: capacity.N}})
+	// An earlier product may have counted the same line, so add only the part that is missing.
+	uncounted := contracts.Excess(supply.lineCurrent, c.supplied.Get(supply.line))
+	c.supplied = c.supplied.Plus(base.Quantities{{Name: supply.line, N: uncounted}})
+}
+
+// sum returns the capacity of all the products together.
+func (c *capacityByLine) sum() (n uint64) {
+	for _, line := range c.wanted {
+		n += min(line.N, c.supplied.Get(line.Name))
+	}
+	return n
 }
 
 // capacityOfProduct returns the lowest of a product's cap, its supply, and the pool's seats that are in service.
@@ -241,29 +265,34 @@ func lossesOfProducts(before, after PoolStatus, redefined bool) (list []Loss) {
 	_, from := before.Capacities()
 	_, to := after.Capacities()
 	for i, product := range after.Products {
-		j := slices.IndexFunc(before.Products, func(y *fsmpb.PoolProduct) bool { return y.Name == product.Name })
-		if j < 0 {
+		sameName := func(old *fsmpb.PoolProduct) bool { return old.Name == product.Name }
+		oldIndex := slices.IndexFunc(before.Products, sameName)
+		if oldIndex < 0 {
 			continue
 		}
 		loss := Loss{
-			Pool: after.Name, Product: product.Name, From: from[j].N, To: to[i].N,
-			Used: before.Use.Products[j].Used, Why: to[i].LimitedBy, Units: units,
+			Pool: after.Name, Product: product.Name, From: from[oldIndex].N, To: to[i].N,
+			Used: before.Use.Products[oldIndex].Used, Why: to[i].LimitedBy, Units: units,
 		}
-		// why is the reason that no seat is free after the change, or "" if one is.
-		why := after.Free[i].Why
-		loss.Stops = why != "" && why != refusals.NoneQueue
-		// These reasons stop a pool even if its capacity stays the same.
-		blocksCheckouts := why == refusals.NoneOverdrawn || why == refusals.NoneTooSmall
-		isNewReason := why != before.Free[j].Why
-		stopped := !redefined && isNewReason && blocksCheckouts
-		if stopped || why == refusals.NoneStandby {
-			loss.Why = why
+		whyNoneFree := after.Free[i].Why // empty if a seat is free
+		// With NoneQueue, the pool still grants seats, but to requests that are waiting.
+		loss.Stops = whyNoneFree != "" && whyNoneFree != refusals.NoneQueue
+		newlyBlocked := !redefined && becomesBlocked(before.Free[oldIndex], after.Free[i])
+		if newlyBlocked || whyNoneFree == refusals.NoneStandby {
+			loss.Why = whyNoneFree // a capacity's LimitedBy never gives these reasons
 		}
 		// A reduction through the pool's own definition counts only if it leaves fewer seats than are in use.
 		losesSeats := loss.To < loss.From && (!redefined || loss.To < loss.Used)
-		if stopped || losesSeats {
+		if newlyBlocked || losesSeats {
 			list = append(list, loss)
 		}
 	}
 	return list
+}
+
+// becomesBlocked reports whether a change stops a product's checkouts in a way that its capacity may not show: the
+// contracts are now overdrawn, or one seat now costs more units than the pool allows.
+func becomesBlocked(before, after Free) bool {
+	isBlocked := after.Why == refusals.NoneOverdrawn || after.Why == refusals.NoneTooSmall
+	return isBlocked && after.Why != before.Why
 }

@@ -12,19 +12,21 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// An open project holds one project token, which is stored as a Holding. Each lease of the project is a connection. A
-// token of the mono model allows one connection, and a token of the team model allows several.
+// Some products are licensed per open project instead of per user. An open project takes one seat, its project token,
+// which is stored as a Holding. Each program that has the project open has a lease, called a connection. A product of
+// the mono model allows one connection to a project, and a product of the team model allows several.
 
 // ConvertProject switches an open project to a product of the other model (rule T5).
 func (s *State) ConvertProject(cmd *fsmpb.ConvertProject) (fsmpb.Result, *fsmpb.Refusal) {
 	l, refusal := s.leaseOfHolder(cmd.Lease, cmd.Holder)
-	if refusal == nil && (l.Pool != cmd.Pool || l.Project == "" || l.Project != cmd.Project) {
-		refusal = refusals.New(refusals.NotHolder, "lease", cmd.Lease)
-	}
 	if refusal != nil {
 		return nil, refusal
 	}
+	if l.Pool != cmd.Pool || l.Project == "" || l.Project != cmd.Project {
+		return nil, refusals.New(refusals.NotHolder, "lease", cmd.Lease)
+	}
 	project := s.Holding(l.HoldingKey())
+	// A conversion is checked like a checkout of the new product.
 	r := &Request{Tables: s.Tables, Ask: &fsmpb.Checkout{
 		Pool: cmd.Pool, Product: cmd.Product, Project: cmd.Project, Count: 1,
 		User: l.User, Client: l.Client, Holder: cmd.Holder,
@@ -67,6 +69,7 @@ func (s *State) conversionRefusal(r *Request, project *Holding) *fsmpb.Refusal {
 		return refusal
 	}
 	if current := s.projectModel(r.pool, project.Product); r.model == current {
+		// A conversion must change the model.
 		return refusals.New(projectOpenCodes[current], "project", project.Project, "pool", project.Pool,
 			"product", project.Product, "connections", project.Connections)
 	}
@@ -81,22 +84,36 @@ func (s *State) conversionRefusal(r *Request, project *Holding) *fsmpb.Refusal {
 func (s *State) conversionCapacityRefusal(r *Request, project *Holding) *fsmpb.Refusal {
 	s.addUse(r.pool, project.Product, project.Held.freed())
 	defer s.addUse(r.pool, project.Product, project.Held.taken())
-	// Either the old or the new token is mono, so there is only one connection.
-	connection := s.sessions(project.Key(), 1)[0]
+	connection := s.soleConnection(project)
 	s.tallyLease(store.Remove, connection)
 	defer s.tallyLease(store.Add, connection)
-	refusal := cmp.Or(r.checkCount(), r.checkLimits())
-	if refusal == nil {
-		refusal = r.checkSeats()
+
+	if refusal := cmp.Or(r.checkCount(), r.checkLimits()); refusal != nil {
+		return refusal
 	}
+	if refusal := r.checkSeats(); refusal != nil {
+		return refusal
+	}
+	return s.conversionQueueRefusal(r)
+}
+
+// soleConnection returns the lease of a project that is being converted. There is only one, because either the old or
+// the new product is mono.
+func (t *Tables) soleConnection(project *Holding) *Lease {
+	const limit = 1
+	return t.sessions(project.Key(), limit)[0]
+}
+
+// conversionQueueRefusal refuses a conversion that would overtake requests in the queue.
+func (s *State) conversionQueueRefusal(r *Request) *fsmpb.Refusal {
 	// The project keeps its seat in the pool, so only tickets for the new product have priority.
 	counts := s.UseOf(r.pool).ofProduct(r.product.Name)
 	ahead := counts.Waiting - s.countJoiningTickets(r)
-	if refusal == nil && ahead > 0 {
-		refusal = refusals.New(refusals.QueueAhead, "pool", r.pool.Name, "product", r.product.Name, "asked", uint64(1),
+	if ahead > 0 {
+		return refusals.New(refusals.QueueAhead, "pool", r.pool.Name, "product", r.product.Name, "asked", uint64(1),
 			"used", counts.Used, "limit", r.pool.Size, "offered", counts.Offered, "ahead", ahead)
 	}
-	return refusal
+	return nil
 }
 
 // countJoiningTickets counts the tickets that wait to connect to the same project. They would share its new team token,
@@ -113,13 +130,15 @@ func (t *Tables) countJoiningTickets(r *Request) (n uint64) {
 	return n
 }
 
-// convertToken swaps a project's token. Either the old or the new token is mono, so there is only one
-// connection.
+// convertToken replaces a project's token with one of the requested product, and returns the updated project.
 func (s *State) convertToken(r *Request, project *Holding) *Holding {
 	s.changeUse(r.pool, project.Product, project.Held.freed())
 	s.changeUse(r.pool, r.product.Name, r.seats.taken())
 	s.recordConversion(r, project)
-	s.tallyLease(store.Remove, s.sessions(project.Key(), 1)[0])
+
+	// Change the product of the token and of its connection. tallyLease moves the connection from the old product's
+	// limits to the new product's.
+	s.tallyLease(store.Remove, s.soleConnection(project))
 	next := store.Edit(project)
 	next.Product = r.product.Name
 	next.Held = r.seats
@@ -130,6 +149,8 @@ func (s *State) convertToken(r *Request, project *Holding) *Holding {
 		s.LeaseTable.Set(&s.Checksum, old.ID, moved)
 		s.tallyLease(store.Add, moved)
 	}
+
+	// Waiting requests may now be able to join the project, or to take its old token.
 	s.markHolding(r.pool, r.Ask)
 	s.WakePool(r.pool)
 	return next

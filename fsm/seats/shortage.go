@@ -9,10 +9,14 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// When users are denied because a pool is full, the contract's contact address gets a notification. One notification
-// covers an episode, which lasts from the first denial until a seat is free again.
+// When users are denied because a pool is full, the contract's contact address gets a notification. A ShortageRecord
+// keeps these notifications rare. It goes through this cycle, which is called an episode:
 //
-// A shortage is a series of episodes, and is over after an hour without a denial.
+//  1. The first denial sets SinceMs, and People begins to count the denied users.
+//  2. A notification reports them. People returns to 0, and while Reported is set, further denials are not counted.
+//  3. A seat becomes free. That clears Reported, so the next denial begins a new episode.
+//
+// After an hour without a denial, the shortage is over and its record is deleted.
 
 const (
 	// gatherMs is how long a notification waits for further denials, and for people to join the queue instead.
@@ -21,8 +25,8 @@ const (
 	shortageQuietMs = base.HourMs
 )
 
-// shortagePausesMs has the least pause before each notification about a shortage; the last value repeats. Without
-// pauses, a busy pool would send a notification each time that a seat changes hands.
+// shortagePausesMs has the minimum pause before a shortage's first notification, before its second, and so on. The last
+// value repeats. Without pauses, a busy pool would send a notification each time that a seat changes hands.
 var shortagePausesMs = []int64{0, 60_000, 15 * 60_000, 4 * base.HourMs}
 
 // ProductShortage tracks the episodes in which a pool has no free seat of a product (rule K17). It is immutable.
@@ -38,9 +42,14 @@ func (x *ProductShortage) Message(*store.Encoder) (store.RecordKind, store.Messa
 
 // IsDue reports whether the shortage needs a notification at wall time nowMs.
 func (x *ProductShortage) IsDue(nowMs int64) bool {
-	pauseMs := shortagePausesMs[min(int(x.Notices), len(shortagePausesMs)-1)]
+	if x.People == 0 {
+		return false
+	}
+	alreadySent := int(x.Notices)
+	pauseMs := shortagePausesMs[min(alreadySent, len(shortagePausesMs)-1)]
 	dueMs := max(x.SinceMs+gatherMs, x.NotifiedMs+pauseMs)
-	return x.People > 0 && (nowMs >= dueMs || x.IsOver(nowMs))
+	// A shortage that is over is about to be deleted, so its last notification can't wait.
+	return nowMs >= dueMs || x.IsOver(nowMs)
 }
 
 // IsOver reports whether the denials have stopped at wall time nowMs.
@@ -51,43 +60,46 @@ func (s *State) SetShortage(r *fsmpb.ShortageRecord) {
 	s.ShortageTable.Set(&s.Checksum, store.NameKey(r.Pool, r.Product), &ProductShortage{ShortageRecord: r})
 }
 
-// joinShortage counts a denied person once for the next notification, and notes that in d.
-func (s *State) joinShortage(d *fsmpb.DenialRecord) {
-	if s.Now.WallMs-d.LastMs >= shortageQuietMs {
-		return // an old line of a monitored server's log
+// joinShortage counts a denied person for the next notification. denial is the record of that person's repeated
+// denials. To count them only once, it sets denial.EpisodeMs to the start of the episode.
+func (s *State) joinShortage(denial *fsmpb.DenialRecord) {
+	if s.Now.WallMs-denial.LastMs >= shortageQuietMs {
+		return // the denial happened long ago, and was only now read from another license server's log
 	}
-	shortage := &fsmpb.ShortageRecord{Pool: d.Pool, Product: d.Product}
-	if old, ok := s.ShortageTable.Get(store.NameKey(d.Pool, d.Product)); ok {
+	shortage := &fsmpb.ShortageRecord{Pool: denial.Pool, Product: denial.Product}
+	if old, ok := s.ShortageTable.Get(store.NameKey(denial.Pool, denial.Product)); ok {
 		shortage = store.Clone(old.ShortageRecord)
 	}
-	shortage.Code = d.Refusal.Code
+	shortage.Code = denial.Refusal.Code
 	shortage.LastMs = s.Now.WallMs
 	if shortage.People == 0 {
 		shortage.SinceMs = s.Now.WallMs
 	}
-	// An episode is identified by its start. If the denial has that time, the person is counted already.
-	if !shortage.Reported && d.EpisodeMs != shortage.SinceMs {
-		d.EpisodeMs = shortage.SinceMs
+	alreadyCounted := denial.EpisodeMs == shortage.SinceMs
+	if !shortage.Reported && !alreadyCounted {
+		denial.EpisodeMs = shortage.SinceMs
 		shortage.People++
 	}
 	s.SetShortage(shortage)
 }
 
-// leaveShortage undoes joinShortage, unless the notification has gone out.
-func (s *State) leaveShortage(d *fsmpb.DenialRecord) {
-	old, ok := s.ShortageTable.Get(store.NameKey(d.Pool, d.Product))
-	if ok && old.People > 0 && old.SinceMs == d.EpisodeMs {
+// leaveShortage takes a person out of the count again, for example because they have joined the queue. It does nothing
+// if the notification has gone out.
+func (s *State) leaveShortage(denial *fsmpb.DenialRecord) {
+	old, ok := s.ShortageTable.Get(store.NameKey(denial.Pool, denial.Product))
+	if ok && old.People > 0 && old.SinceMs == denial.EpisodeMs {
 		shortage := store.Clone(old.ShortageRecord)
 		shortage.People--
-		d.EpisodeMs = 0
+		denial.EpisodeMs = 0
 		s.SetShortage(shortage)
 	}
 }
 
-// endEpisode lets the next denial begin a new episode, because a seat is or was free.
+// endEpisode lets the next denial begin a new episode. It is called when seats of the product are checked in or out,
+// since both show that a seat has become free.
 func (s *State) endEpisode(p *Pool, product string) {
 	if s.ShortageTable.Len() == 0 {
-		return
+		return // the usual case, which needs no lookup
 	}
 	if old, ok := s.ShortageTable.Get(store.NameKey(p.Name, product)); ok && old.Reported {
 		shortage := store.Clone(old.ShortageRecord)
@@ -109,6 +121,7 @@ func (s *State) ReportShortages(pool string) {
 	}
 }
 
+// reportShortage creates the notification for the current episode, and stores the shortage as reported.
 func (s *State) reportShortage(p *Pool, shortage *fsmpb.ShortageRecord) {
 	n := &notices.Notice{
 		Kind: notices.SeatsDenied, Contract: p.Contract, Address: s.ContractContact(p.Contract),

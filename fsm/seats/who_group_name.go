@@ -9,10 +9,12 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// Since rules.GroupsHaveDirectoryNames, groups can have the names that directory services use, and case doesn't
-// matter. Earlier rules may have stored groups whose names differ only in case, and those groups stay separate.
+// This file matches the names of user groups. Once a cluster has adopted rules.GroupsHaveDirectoryNames, names may
+// contain spaces and accents, and case doesn't matter: "CAD" and "cad" are the same group. But a cluster may have
+// stored both under earlier rules. Those two groups then stay separate.
 
-// RulesForGroupNames returns the revision that the names need, or 0 if any will do.
+// RulesForGroupNames returns the revision of the state machine's rules that a command with these group names needs. It
+// returns 0 if the revision makes no difference, because each name is valid under the old rules, or invalid under both.
 func RulesForGroupNames(names ...string) uint32 {
 	for _, name := range names {
 		validUnderOldRules := signed.CheckName("group", name) == nil
@@ -31,8 +33,8 @@ func (t *Tables) AcceptsGroup(name string) bool {
 	return signed.CheckName("group", name) == nil
 }
 
-// spelling is the group's key in the index groupSpellings, which leads from a lower-case key (Owner) to the names as
-// they are stored (Name).
+// spelling returns the group's entry in groupSpellings, the index that finds groups regardless of case. For a group
+// "CAD", Owner is the table key for "cad", and Name is "CAD".
 func (g *Group) spelling() store.OwnedName {
 	return store.OwnedName{Owner: groupKey(g.Customer, plain.Lower(g.Name)), Name: g.Name}
 }
@@ -44,38 +46,40 @@ func (t *Tables) FindGroup(customer, name string) *Group {
 		return g
 	}
 	// No group has this exact spelling, so take the first one that differs only in case.
-	folded := groupKey(customer, plain.Lower(name))
-	first, _ := t.groupSpellings.From(store.OwnedName{Owner: folded})
-	if first.Owner == folded {
+	lowerKey := groupKey(customer, plain.Lower(name))
+	first, _ := t.groupSpellings.From(store.OwnedName{Owner: lowerKey})
+	if first.Owner == lowerKey {
 		g, _ = t.GroupTable.Get(groupKey(customer, first.Name))
 	}
 	return g
 }
 
-// listsGroup reports whether a list of the requester's groups has the one that the pool calls name.
-func (a *Requester) listsGroup(list []string, name string) bool {
-	return slices.ContainsFunc(list, func(own string) bool {
-		if own == name {
+// listsGroup reports whether the requester's groups include the group that a rule of the pool names.
+func (a *Requester) listsGroup(userGroups []string, nameInRule string) bool {
+	return slices.ContainsFunc(userGroups, func(userGroup string) bool {
+		if userGroup == nameInRule {
 			return true
 		}
-		return equalFold(own, name) && a.Tables.isOtherSpelling(a.Pool, own, name)
+		return equalFold(userGroup, nameInRule) && a.Tables.spellSameGroup(a.Pool, userGroup, nameInRule)
 	})
 }
 
+// equalFold compares names regardless of case. Unlike strings.EqualFold, it doesn't depend on Unicode tables, which can
+// differ between the nodes' builds.
 func equalFold(a, b string) bool { return len(a) == len(b) && plain.Lower(a) == plain.Lower(b) }
 
-// isOtherSpelling reports whether own, which differs only in case from a name in a pool, means the same group.
-// It doesn't if earlier rules have stored a separate group under each spelling.
-func (t *Tables) isOtherSpelling(p *Pool, own, name string) bool {
+// spellSameGroup reports whether two names that differ only in case mean the same group in a pool.
+func (t *Tables) spellSameGroup(p *Pool, userGroup, nameInRule string) bool {
 	if !t.Follows(rules.GroupsHaveDirectoryNames) {
 		return false
 	}
-	g := t.GroupIn(p, name)
-	if g == nil {
-		return true
+	ruleGroup := t.GroupIn(p, nameInRule)
+	if ruleGroup == nil {
+		return true // no such group is stored, so there can't be two separate ones
 	}
-	twin, stored := t.GroupTable.Get(groupKey(g.Customer, own))
-	return !stored || twin == g
+	exactMatch, stored := t.GroupTable.Get(groupKey(ruleGroup.Customer, userGroup))
+	areSeparate := stored && exactMatch != ruleGroup
+	return !areSeparate
 }
 
 // poolsNamingAnyCase returns the pools whose rules have a group's name, ignoring case.
@@ -88,8 +92,9 @@ func (t *Tables) poolsNamingAnyCase(name string) (pools []*Pool) {
 	return pools
 }
 
-// ReindexGroups rebuilds the indexes that depend on who is in a group, after the rules for names have changed.
-// It changes no row, so calling it again undoes it if the command that adopted the rules is refused.
+// ReindexGroups works out again which reservations and limits apply to whom, in every pool that names a group. It runs
+// when the cluster adopts rules.GroupsHaveDirectoryNames. It changes only derived data, so if the adoption is rolled
+// back, a second call restores the earlier state.
 func (t *Tables) ReindexGroups() {
 	for _, p := range t.PoolTable.Rows.Values() {
 		if len(p.names.groups) > 0 {

@@ -8,6 +8,9 @@ import (
 	"github.com/licet/licet/fsm/plain"
 )
 
+// This file has the queries that search for a person: in leases, in tickets (places in a queue), in the rules of pools,
+// and in groups.
+
 // SeatUser says who has a lease or a ticket, and where.
 type SeatUser struct {
 	User, Client, Pool string
@@ -18,7 +21,7 @@ type SeatUser struct {
 // part of a name is quick.
 func (t *Tables) SeatUsers(visit func(SeatUser)) {
 	t.ascendLeases(new(LeaseFilter), func(l *Lease) bool {
-		if !l.Lingering {
+		if !l.Lingering { // a lingering lease has been checked in already
 			visit(SeatUser{User: l.User, Client: l.Client, Pool: l.Pool})
 		}
 		return true
@@ -35,8 +38,8 @@ func (p *Pool) People() (list []string) {
 		list = append(list, r.GetIncludeEmails()...)
 		list = append(list, r.GetExcludeEmails()...)
 	}
-	for _, who := range WhosOf(p.Pool) {
-		list = append(list, who.Users...)
+	for _, selector := range WhosOf(p.Pool) {
+		list = append(list, selector.Users...)
 	}
 	return list
 }
@@ -57,9 +60,10 @@ func (t *Tables) GroupsOf(spellings []string) (list []string) {
 	return list
 }
 
-// Older builds stored names as they were typed. To find such rows, a node computes the possible
-// spellings of a name and uses ListedSpelling and WaitingClient. The state machine can't compute spellings itself,
-// because it must not depend on Unicode tables (rules D1, N1).
+// Older builds stored names as they were typed, so a pool's lists and its tickets may spell one person's name in
+// different ways. The state machine can't compute the possible spellings, because it must not depend on Unicode tables
+// (rules D1, N1). So the node that receives a request computes them, and uses the queries below to find the spelling
+// that is stored.
 
 // ListedSpelling picks the spelling of a user's name that matches the pool's lists. It prefers an excluded
 // spelling, then an allowed one with a reservation, then any allowed one. Otherwise it returns
@@ -70,34 +74,52 @@ func (t *Tables) ListedSpelling(pool, product string, spellings []string) string
 		return spellings[0]
 	}
 	poolProduct := p.Product(product)
-	const unmatched, allowed, reserved = 0, 1, 2
 	best := spellings[0]
-	rank := unmatched
+	bestRank := spellingNotAllowed
 	for _, user := range spellings {
 		user = plain.Lower(user)
-		requester := &Requester{Tables: t, Pool: p, User: user}
-		switch {
-		case contains(p.Restriction.GetExcludeEmails(), user),
-			contains(poolProduct.GetRestriction().GetExcludeEmails(), user):
-			return user
-		case requester.ExcludedBy(p.Restriction) != "", requester.ExcludedBy(poolProduct.GetRestriction()) != "":
-			// Another rule denies this spelling, such as an allow list that lacks it. A later spelling may be allowed.
-		case rank < reserved && requester.lane(poolProduct) != "": // lane names the matching reservation
+		rank := rankSpelling(&Requester{Tables: t, Pool: p, User: user}, poolProduct)
+		if rank == spellingExcluded {
+			return user // another spelling must not get the user past an exclusion
+		}
+		if rank > bestRank {
 			best = user
-			rank = reserved
-		case rank < allowed:
-			best = user
-			rank = allowed
+			bestRank = rank
 		}
 	}
 	return best
 }
 
-// WaitingClient returns the client on which the user already waits for the pool's product, or "" if
+// The ranks of a spelling. ListedSpelling prefers the later ones.
+const (
+	spellingNotAllowed = iota // denied without being named, for example by an allow list that lacks it
+	spellingAllowed
+	spellingReserved // allowed, and has a reservation
+	spellingExcluded // named in a list of excluded users
+)
+
+// rankSpelling says how the rules of a pool and of one of its products treat the requester's name.
+func rankSpelling(requester *Requester, product *fsmpb.PoolProduct) int {
+	poolRules := requester.Pool.Restriction
+	productRules := product.GetRestriction()
+	user := requester.User
+	if contains(poolRules.GetExcludeEmails(), user) || contains(productRules.GetExcludeEmails(), user) {
+		return spellingExcluded
+	}
+	if requester.ExcludedBy(poolRules) != "" || requester.ExcludedBy(productRules) != "" {
+		return spellingNotAllowed
+	}
+	if reservation := requester.lane(product); reservation != "" {
+		return spellingReserved
+	}
+	return spellingAllowed
+}
+
+// WaitingClient returns the host on which the user already waits for the pool's product, or "" if
 // the user has no such ticket (rule Q5).
 func (t *Tables) WaitingClient(ask *fsmpb.Checkout) string {
-	ask = &fsmpb.Checkout{Pool: ask.Pool, Product: ask.Product, User: plain.Lower(ask.User)}
-	if ticket := t.ticketOf(ask); t.ticketAlive(ticket) {
+	onAnyHost := &fsmpb.Checkout{Pool: ask.Pool, Product: ask.Product, User: plain.Lower(ask.User)}
+	if ticket := t.ticketOf(onAnyHost); t.ticketAlive(ticket) {
 		return ticket.Ask.Client
 	}
 	return ""

@@ -12,24 +12,25 @@ import (
 // CheckpointKind is the prefix of an audit checkpoint.
 const CheckpointKind = "licet-checkpoint-v1"
 
-// Checkpoint is a signed record of the head of the audit trail at one point in time. Stored outside
-// the cluster, it can later prove that the audit entries have not changed.
+// Checkpoint is a signed record of the audit trail up to one entry. Each entry has a hash over itself and all earlier
+// entries (the hash chain), so a checkpoint that is stored outside the cluster can later prove that none has changed.
 type Checkpoint struct {
 	Cluster string `json:"cluster"`
 	// Node is the node that signed the checkpoint.
 	Node string `json:"node"`
 	// Issued is the time on that node's clock, in UTC and whole seconds.
 	Issued time.Time `json:"issued"`
-	// Index is the last log entry in the state, and Row is the number of the last audit entry.
+	// Index is the position in the Raft log that the checkpoint describes.
 	Index uint64 `json:"index"`
-	Row   uint64 `json:"row"`
+	// Row is the number of the last audit entry at that position.
+	Row uint64 `json:"row"`
 	// Chain is the value of the hash chain after Row, in hex. It covers all audit entries up to Row.
 	Chain string `json:"chain"`
 	// Cut is true if the node deleted the entries up to Row because their retention period had
 	// expired.
 	Cut bool `json:"cut,omitempty"`
-	// Kept is a hash, in hex, of the entries up to Row that the node kept when it compacted the
-	// others. It is set only in the checkpoint of a compacted file.
+	// Kept is set only in the checkpoint of a compacted audit file. Compacting drops routine entries, such as renewals,
+	// and the hash chain can't be followed across the gaps. So Kept has a hash, in hex, of the entries that remain.
 	Kept string `json:"kept,omitempty"`
 }
 

@@ -12,9 +12,11 @@ import (
 // GrantKind is the prefix of a grant.
 const GrantKind = "licet-grant-v1"
 
-// Grant gives an offline program the contract terms that apply to a borrowed seat (rules C7, C8). It
-// travels in the borrow token's proof, because verifiers of earlier releases reject a token with new
-// fields.
+// Grant tells an offline program the contract terms that apply to a borrowed seat (rules C7, C8).
+//
+// The program has a signed borrow token (Borrow) and a proof, which holds the documents that link the token to the
+// vendor's contract. The grant is a separate document in that proof, because programs of earlier releases reject a
+// token with new fields.
 type Grant struct {
 	// SHA256 is the hash of the borrow token, in hex.
 	SHA256 string `json:"sha256"`
@@ -26,7 +28,7 @@ type Grant struct {
 }
 
 // Sign validates the grant and returns it as a signed document.
-func (g *Grant) Sign(cluster crypto.Signer) (string, error) { return sign(GrantKind, cluster, g) }
+func (g *Grant) Sign(clusterKey crypto.Signer) (string, error) { return sign(GrantKind, clusterKey, g) }
 
 // VerifyGrant verifies the grant for a borrow token, and returns its content. Errors wrap
 // ErrMalformed, ErrUnknownKey or ErrSignature.
@@ -64,8 +66,9 @@ const grantMark = ".values"
 // values by deleting the grant.
 func (b *Borrow) RequireGrant() { b.Cluster += grantMark }
 
-// Attach sets the Grant of a verified token. g comes from the token's proof, and is nil if the proof
-// has no grant. Attach returns false if the token requires a grant and g is nil.
+// Attach sets the Grant of a verified token, and restores b.Cluster by removing the mark that RequireGrant appended. g
+// comes from the token's proof, and is nil if the proof has no grant. Attach returns false if a required grant is
+// missing.
 func (b *Borrow) Attach(g *Grant) bool {
 	cluster, required := strings.CutSuffix(b.Cluster, grantMark)
 	b.Cluster = cluster

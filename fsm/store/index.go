@@ -9,12 +9,14 @@ import (
 	"github.com/licet/licet/fsm/internal/lists"
 )
 
-// Index is an ordered set of composite keys, derived from primary tables.
+// Index is a secondary index: an ordered set of keys that finds a table's rows by something other than their primary
+// key. For example, an Index[OwnedID] lists the ids of each contract's instances. The code that changes the table also
+// updates the index.
 type Index[T any] struct {
 	Keys sortedSet[T]
 	Less func(a, b T) bool
-	// hint is where the last key was added or removed. The next key is usually near it, because ids and deadlines
-	// ascend.
+	// hint speeds up changes by remembering where in the tree the last key was added or removed. The next key is
+	// usually nearby, because ids and deadlines ascend.
 	hint pathHint
 }
 
@@ -66,7 +68,8 @@ func (x Index[T]) From(key T) (first T, ok bool) {
 // UpdateCount raises or lowers the count of a key, and returns the new count. It deletes the entry at zero.
 func UpdateCount[K cmp.Ordered](counts Ordered[K, uint64], d Direction, key K, by uint64) uint64 {
 	n, _ := counts.Get(key)
-	AddSigned(&n, int64(d)*int64(by)) //nolint:gosec // G115: a quantity is far below 2^63
+	sign := int64(d)
+	AddSigned(&n, sign*int64(by)) //nolint:gosec // G115: a quantity is far below 2^63
 	SetOrDelete(n != 0, counts, key, n)
 	return n
 }
@@ -92,9 +95,11 @@ func (a OwnedID) Less(b OwnedID) bool {
 
 // RowsOwned returns up to limit rows of some owners in id order, starting after the given id.
 func RowsOwned[R Row](t Table[uint64, R], x Index[OwnedID], owners []string, after uint64, limit int) (list []R) {
+	// Any one owner may have all of the lowest ids. So take up to limit ids from each, and keep the lowest of them all.
 	var found []OwnedID
 	for _, owner := range owners {
-		keys := KeysWhile(x, OwnedID{owner, after + 1}, func(k OwnedID) bool { return k.Owner == owner })
+		first := OwnedID{Owner: owner, ID: after + 1}
+		keys := KeysWhile(x, first, func(k OwnedID) bool { return k.Owner == owner })
 		found = append(found, lists.UpTo(limit, keys)...)
 	}
 	slices.SortFunc(found, func(a, b OwnedID) int { return cmp.Compare(a.ID, b.ID) })
@@ -118,7 +123,8 @@ func (a OwnedName) Less(b OwnedName) bool {
 
 // NamesIn returns an owner's names, sorted.
 func NamesIn(x Index[OwnedName], owner string) (list []string) {
-	for k := range KeysWhile(x, OwnedName{owner, ""}, func(k OwnedName) bool { return k.Owner == owner }) {
+	sameOwner := func(k OwnedName) bool { return k.Owner == owner }
+	for k := range KeysWhile(x, OwnedName{Owner: owner}, sameOwner) {
 		list = append(list, k.Name)
 	}
 	return list
@@ -126,7 +132,7 @@ func NamesIn(x Index[OwnedName], owner string) (list []string) {
 
 // NameKey joins two names with a NUL, which names can't contain. A string key compares twice as
 // fast as a struct.
-func NameKey(contract, name string) string { return contract + "\x00" + name }
+func NameKey(owner, name string) string { return owner + "\x00" + name }
 
 // Hash64 hashes a string for use in index keys, because numbers compare faster and need no extra
 // memory. Hashes can collide, so a lookup must also compare the row.

@@ -10,6 +10,9 @@ import (
 
 // Each row of the audit trail (a Write; messages call it an entry) has a chain value: a hash over the row and the
 // previous row's chain value. Changing or removing a row therefore breaks the chain.
+//
+// The state keeps only the recent rows. Counters.ChainBase is the chain value before the oldest of them, and
+// Counters.Chain is the value after the newest.
 
 // Chain returns the number of the last audit row and the chain value after it. base is the chain
 // value before the oldest row in the state.
@@ -19,25 +22,26 @@ func (t *Tables) Chain() (last uint64, head, base [sha256.Size]byte) {
 
 // NextChain returns the chain value after row p. That is the SHA-256 over the previous value and
 // the row's own SHA-256, which leaves out the chain field.
-func NextChain(before [sha256.Size]byte, p *fsmpb.WriteRecord) [sha256.Size]byte {
-	if len(p.Original) == sha256.Size {
+func NextChain(previous [sha256.Size]byte, p *fsmpb.WriteRecord) [sha256.Size]byte {
+	if wasErased := len(p.Original) == sha256.Size; wasErased {
 		// Names were erased from the row, so the chain uses the hash that the row had before.
-		return chainOver(before, [sha256.Size]byte(p.Original))
+		return chainOverHash(previous, [sha256.Size]byte(p.Original))
 	}
 	row := store.Clone(p)
 	row.Chain = nil
-	return chainOverBytes(before, store.AppendSized(nil, row, row.SizeVT()))
+	encoded := store.AppendSized(nil, row, row.SizeVT())
+	return chainOverBytes(previous, encoded)
 }
 
 // chainOverBytes returns the next chain value. row must be encoded without its chain field.
-func chainOverBytes(before [sha256.Size]byte, row []byte) [sha256.Size]byte {
-	return chainOver(before, sha256.Sum256(row))
+func chainOverBytes(previous [sha256.Size]byte, row []byte) [sha256.Size]byte {
+	return chainOverHash(previous, sha256.Sum256(row))
 }
 
-// chainOver returns the chain value after a row with the given hash.
-func chainOver(before, hash [sha256.Size]byte) [sha256.Size]byte {
+// chainOverHash returns the chain value after a row with the given hash.
+func chainOverHash(previous, hash [sha256.Size]byte) [sha256.Size]byte {
 	var both [2 * sha256.Size]byte
-	copy(both[:sha256.Size], before[:])
+	copy(both[:sha256.Size], previous[:])
 	copy(both[sha256.Size:], hash[:])
 	return sha256.Sum256(both[:])
 }
@@ -62,32 +66,33 @@ func (s *State) LoadWrite(p *fsmpb.WriteRecord) error {
 	if err != nil {
 		return store.Damaged(err)
 	}
-	before := s.Counters.ChainBase
+	previous := s.Counters.ChainBase
 	if _, last, ok := s.WriteTable.Rows.Max(); ok {
-		before = last.Chain
+		previous = last.Chain
 		if w.Seq != last.Seq+1 {
 			return store.Damaged(fmt.Errorf("audit entry %d follows entry %d", w.Seq, last.Seq))
 		}
 	}
-	if chainOver(before, w.originalHash(s.Checksum.Encoder())) != w.Chain {
+	if chainOverHash(previous, w.originalHash(s.Checksum.Encoder())) != w.Chain {
 		return store.Damaged(fmt.Errorf("audit entry %d does not match the hash chain", w.Seq))
 	}
 	s.AddWrite(w)
 	return nil
 }
 
-// CheckTrail verifies that the last loaded audit row matches the counters. If there are no rows, the chain must end
-// with the value at which it begins.
+// CheckTrail verifies that no audit rows are missing at the end of a snapshot: the last loaded row must have the number
+// and the chain value that the counters expect.
 func (s *State) CheckTrail() error {
-	seq := s.Counters.LastWrite
+	// Without rows, there is no number to check, and the chain ends where it begins.
+	lastSeq := s.Counters.LastWrite
 	head := s.Counters.ChainBase
 	if _, last, ok := s.WriteTable.Rows.Max(); ok {
-		seq = last.Seq
+		lastSeq = last.Seq
 		head = last.Chain
 	}
-	if seq != s.Counters.LastWrite || head != s.Counters.Chain {
+	if lastSeq != s.Counters.LastWrite || head != s.Counters.Chain {
 		return store.Damaged(fmt.Errorf("the audit trail ends with entry %d (expected: %d), or its hash chain differs",
-			seq, s.Counters.LastWrite))
+			lastSeq, s.Counters.LastWrite))
 	}
 	return nil
 }

@@ -12,14 +12,14 @@ import (
 )
 
 // Clients send an id with each request, so that they can retry it safely. A retry gets the outcome that is recorded in
-// the first attempt's audit row (a Write). A row is "stray" if it must not answer retries, for example because its
-// request reused the id of a different request.
+// the first attempt's audit row (a Write). RequestIndex maps each RequestKey to the number of that row.
 
 // MaxRequestID is the maximum length of a request id, in bytes.
 const MaxRequestID = 64
 
-// RequestKey joins actor and request id with a NUL, which names can't contain. It does not hash
-// them: consecutive ids mostly sort together, so lookups stay in the processor's cache.
+// RequestKey returns a request's key in RequestIndex. It joins actor and request id with a NUL, which names can't
+// contain. A hash would be slower: a client's consecutive ids mostly sort together, so lookups stay in the processor's
+// cache.
 func RequestKey(actor, id string) string { return actor + "\x00" + id }
 
 // CheckCaller validates a command's actor and request id.
@@ -47,8 +47,11 @@ func CheckRequestID(id string) error {
 	return nil
 }
 
-// RecordedOutcome returns the earlier outcome of a repeated request, or nil for a new request (rule
-// E1). If a different request has used the id, it returns a refusal and sets stray.
+// RecordedOutcome returns the first attempt's outcome if the command is a retry, or nil if it is a new request (rule
+// E1). key is the command's RequestKey.
+//
+// If a different request has used the id, or the recorded outcome is unreadable, it returns a refusal and sets stray.
+// The refusal's audit row must then be marked as Stray, so that it doesn't take the first attempt's place.
 func (s *State) RecordedOutcome(c *fsmpb.Command, key string) (o *fsmpb.Outcome, stray bool) {
 	seq, ok := s.RequestIndex.Get(key)
 	if !ok {
@@ -56,14 +59,16 @@ func (s *State) RecordedOutcome(c *fsmpb.Command, key string) (o *fsmpb.Outcome,
 	}
 	earlier, _ := s.WriteTable.Get(seq)
 	if earlier.WallMs < s.retentionCutoffMs() {
-		return nil, false
+		return nil, false // the id has expired, and may be used again
 	}
 	if earlier.Fingerprint != sha256.Sum256(c.Body) {
-		return s.base().RefusedOutcome(refusals.New(refusals.IdempotencyMismatch, "request_id", c.RequestId)), true
+		refusal := refusals.New(refusals.IdempotencyMismatch, "request_id", c.RequestId)
+		return s.base().RefusedOutcome(refusal), true
 	}
 	o = new(fsmpb.Outcome)
 	if err := proto.Unmarshal(earlier.Outcome(), o); err != nil {
-		return s.base().RefusedOutcome(refusals.BadInput(fmt.Errorf("the recorded outcome: %w", err))), true
+		refusal := refusals.BadInput(fmt.Errorf("the recorded outcome: %w", err))
+		return s.base().RefusedOutcome(refusal), true
 	}
 	o.Repeated = true
 	return o, false
