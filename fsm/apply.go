@@ -14,6 +14,9 @@ import (
 	"github.com/licet/licet/fsm/trail"
 )
 
+// A log entry passes through these layers: Apply decodes it, Step handles each command's retries and audit row, execute
+// selects the revision of the rules, and decide calls the handler for the kind of command.
+
 // Apply applies the log entry at the given Raft index and term, and returns an outcome for each
 // command.
 //
@@ -34,7 +37,7 @@ func (s *State) Apply(index, term uint64, data []byte) ([]*fsmpb.Outcome, error)
 	termBefore := s.LastTerm
 	clockBefore := s.Now
 	s.LastIndex, s.LastTerm = index, term
-	s.seats().OfferWaits = s.seats().OfferWaits[:0]
+	s.seats().OfferWaits = s.seats().OfferWaits[:0] // these waiting times are collected anew for each entry
 	if entry.Term != term {
 		return refuseSuperseded(entry, index, term), nil
 	}
@@ -55,8 +58,8 @@ func (s *State) Apply(index, term uint64, data []byte) ([]*fsmpb.Outcome, error)
 	return outcomes, nil
 }
 
-// refuseSuperseded refuses all commands of an entry that was stamped in an earlier term. Its timestamp
-// and pause are not valid in this term (rule D2).
+// refuseSuperseded refuses all commands of an entry that a leader prepared in one term, but that reached the log in a
+// later one. The entry's time, and its measure of the time without a leader (PauseMs), are then out of date (rule D2).
 func refuseSuperseded(e *fsmpb.Entry, index, term uint64) []*fsmpb.Outcome {
 	return lists.Map(e.Commands, func(*fsmpb.Command) *fsmpb.Outcome {
 		refusal := refusals.New(refusals.Superseded, "stamped", e.Term, "landed", term)
@@ -70,7 +73,7 @@ func (s *State) Step(c *fsmpb.Command, body *fsmpb.Body) *fsmpb.Outcome {
 	s.Actor = c.Actor
 	s.Command = c
 	if outcome := s.stepRestoration(c, body); outcome != nil {
-		return outcome
+		return outcome // the command was a step in restoring a backup
 	}
 	if kindFor(body).leaderOnly {
 		return s.stepInternalCommand(c, body)
@@ -82,10 +85,12 @@ func (s *State) Step(c *fsmpb.Command, body *fsmpb.Body) *fsmpb.Outcome {
 func (s *State) stepInternalCommand(c *fsmpb.Command, body *fsmpb.Body) *fsmpb.Outcome {
 	s.trail().DropOldWrites()
 	outcome := s.execute(c, body)
-	// Nodes renew their standby seats every few seconds. The audit trail leaves out a renewal that has changed no
-	// other seats and no pools.
-	hasSideEffects := len(outcome.SeatChanges) > 0 || len(outcome.Followed) > 0
-	if outcome.GetStandbyKept() == nil || hasSideEffects {
+	// Nodes keep seats on standby for a network partition, and renew them every few seconds. The audit trail leaves out
+	// a renewal that has changed no other seats and no pools.
+	isStandbyRenewal := outcome.GetStandbyKept() != nil
+	changedSeats := len(outcome.SeatChanges) > 0
+	changedPools := len(outcome.Followed) > 0
+	if !isStandbyRenewal || changedSeats || changedPools {
 		const noActor, noRequestID, idNotReused = "", "", false
 		s.trail().RecordWrite(trail.RequestKey(noActor, noRequestID), noActor, c.Body, outcome, idNotReused)
 	}
@@ -108,7 +113,7 @@ func (s *State) stepRequest(c *fsmpb.Command, body *fsmpb.Body) *fsmpb.Outcome {
 		return outcome
 	}
 	s.trail().DropOldWrites()
-	if outcome == nil {
+	if isNewRequest := outcome == nil; isNewRequest {
 		// If the command needs seats that nodes hold on standby, the nodes are first asked to release them. The command
 		// is then not recorded, so that it can be sent again with the same request id (rule S9).
 		recalled := s.recallStandby(c, body)
@@ -137,12 +142,34 @@ func (s *State) execute(c *fsmpb.Command, body *fsmpb.Body) *fsmpb.Outcome {
 	s.RecountedContracts = s.RecountedContracts[:0]
 	metaBefore := s.Meta
 	revision := RulesFor(body)
-	// Adopting a recent revision also migrates rows. Keep the old tables, in case the command is refused.
+	// A command that uses a newer feature raises the revision. From revision 7 on, that also migrates rows, so keep the
+	// old tables in case the command is refused.
 	var beforeMigration *View
 	if revision > s.Meta.Rules && revision >= rules.Revision7 {
 		beforeMigration = s.View()
 	}
 	s.adoptRules(revision)
+	s.decideWithAuditDetails(o, c, body)
+	s.updateAccountsAndMeters(o)
+	if o.Refusal == nil {
+		s.accounts().ScheduleReviews()
+		return o
+	}
+	// A refused command must not raise the rules revision, so undo adoptRules.
+	if beforeMigration != nil {
+		s.tables = beforeMigration.tables
+		// The migration's changes to seats and pools are undone too, so the outcome must not report them.
+		o.SeatChanges = nil
+		o.Followed = nil
+	} else if s.Meta != metaBefore {
+		s.SetMetaAndRules(metaBefore)
+	}
+	return o
+}
+
+// decideWithAuditDetails calls decide, and adds to the outcome the details that the audit trail keeps of such a
+// command. Earlier rules keep none.
+func (s *State) decideWithAuditDetails(o *fsmpb.Outcome, c *fsmpb.Command, body *fsmpb.Body) {
 	switch {
 	case !s.Follows(rules.OutcomesTellMore):
 		s.decide(o, body)
@@ -152,39 +179,26 @@ func (s *State) execute(c *fsmpb.Command, body *fsmpb.Body) *fsmpb.Outcome {
 		bodyLost := len(c.Body) > trail.MaxKeptBody
 		s.decideAndRecordChanges(o, body, bodyLost)
 	}
-	s.updateAccountsAndMeters(o)
-	// A refused command must not raise the rules revision, so a refusal undoes adoptRules.
-	switch {
-	case o.Refusal == nil:
-		s.accounts().ScheduleReviews()
-	case beforeMigration != nil:
-		s.tables = beforeMigration.tables
-		// The migration's changes to seats and pools are undone too, so the outcome must not report them.
-		o.SeatChanges = nil
-		o.Followed = nil
-	case s.Meta != metaBefore:
-		s.SetMetaAndRules(metaBefore)
-	}
-	return o
 }
 
 // updateAccountsAndMeters brings named users and usage statistics up to date with what a command has changed.
 func (s *State) updateAccountsAndMeters(o *fsmpb.Outcome) {
 	s.accounts().FollowContracts(nil)
-	s.accounts().EndSharedEpisodes()
+	s.accounts().EndSharedEpisodes() // an episode is a period in which an area lacks licenses
 	s.seats().MeterAccounts()
-	s.seats().MeterRevised(o.GetExpired().GetLines())
+	contractsWithChangedExtras := o.GetExpired().GetLines() // extra seats have begun or ended
+	s.seats().MeterRevised(contractsWithChangedExtras)
 }
 
 // decide applies one command and fills in its outcome.
 func (s *State) decide(o *fsmpb.Outcome, body *fsmpb.Body) {
-	if decide := kindFor(body).decide; decide != nil {
-		decide(s, o, body)
+	if handler := kindFor(body).decide; handler != nil {
+		handler(s, o, body)
 	}
 	s.followContracts()
 	s.seats().FinishCommand(o, body)
-	// FinishCommand serves the queues, which can end a lingering lease. A pool whose size follows its contracts may
-	// have been waiting for that lease to end before it shrinks, so repeat until no pool needs an update.
+	// followContracts resizes the pools that take their size from their contracts, and FinishCommand serves the queues.
+	// Serving can end a lease that kept such a pool from shrinking. FollowMarks then notes the pool, so repeat both.
 	for len(s.seats().FollowMarks) > 0 {
 		s.followContracts()
 		s.seats().FinishCommand(o, body)
@@ -197,9 +211,10 @@ func (s *State) decide(o *fsmpb.Outcome, body *fsmpb.Body) {
 func (s *State) decideAndRecordChanges(o *fsmpb.Outcome, body *fsmpb.Body, bodyLost bool) {
 	o.Rules = s.Meta.Rules
 	s.seats().Recorder = seats.ChangeRecorder{Out: o, BodyLost: bodyLost}
+	// version returns the values that the command can change, or nil if it changes no existing object.
 	before := s.version(body, beforeCommand)
 	if expected := s.Command.GetExpected(); expected != 0 {
-		o.Refusal = s.Outdated(body, expected)
+		o.Refusal = s.Outdated(body, expected) // nil if the object is still at that revision
 	}
 	if o.Refusal == nil {
 		s.decide(o, body)
@@ -223,7 +238,7 @@ func isHeartbeat(body *fsmpb.Body) bool {
 }
 
 // decideHeartbeat decides a heartbeat. Its outcome lists changes to seats only if a renewal has moved
-// seats, and the move has changed their cost or led to offers.
+// seats to another contract, and the move has changed their cost or led to offers.
 func (s *State) decideHeartbeat(o *fsmpb.Outcome, body *fsmpb.Body) {
 	if s.Follows(rules.QueuesAreServedLast) {
 		s.seats().Recorder = seats.ChangeRecorder{Out: o}

@@ -15,8 +15,8 @@ import (
 // After the cluster's clock has been set back (rule D5), rows may have dates that now lie in the future. This file
 // moves those dates to the present, and merges the statistics of future hours and months into the current ones.
 
-// redateRows moves all future dates back to the present. Otherwise a delivery or the next erasure
-// would wait until the wrong date comes.
+// redateRows moves all future dates back to the present. Otherwise the delivery of a notification, or the next
+// erasure of personal data, would wait until the wrong date comes.
 func (s *State) redateRows() {
 	s.redateTables()
 	s.cancelDormantBlocking()
@@ -69,7 +69,7 @@ func (s *State) redateTables() {
 // cancelDormantBlocking cancels any unfinished blocking of dormant accounts, because the wrong time selected them.
 func (s *State) cancelDormantBlocking() {
 	for _, i := range s.InstanceTable.Rows.Values() {
-		if i.IdleCutoffMs != 0 {
+		if i.IdleCutoffMs != 0 { // set only while the blocking is under way
 			i = store.Edit(i)
 			i.IdleCutoffMs = 0
 			s.accounts().SetInstanceAndDormancy(i)
@@ -77,6 +77,7 @@ func (s *State) cancelDormantBlocking() {
 	}
 }
 
+// redatePersonBlocks moves the future start of each block on a person back to the present.
 func (s *State) redatePersonBlocks() {
 	now := s.Now.WallMs
 	for _, b := range s.BlockTable.Rows.Values() {
@@ -121,7 +122,8 @@ func (s *State) redateMeta() {
 }
 
 // redate moves the future dates in one table back to the present. dates returns pointers to a row's
-// dates. put, if not nil, stores a row and updates its indexes.
+// dates. put, if not nil, stores a row and updates its indexes. K is the table's key, and R is a pointer to its row
+// type T.
 func redate[K cmp.Ordered, T any, R interface {
 	*T
 	store.Row
@@ -169,48 +171,56 @@ func (s *State) mergeFutureUsage() {
 
 // clearCachedHighWater clears the cached hourly peak of each pool as a whole, and of each of its products.
 func (s *State) clearCachedHighWater() {
+	const wholePool, noHour, noPeak = "", 0, 0
 	for _, poolUse := range s.PoolUses.Values() {
-		s.CacheHighWater(poolUse.Pool, "", 0, 0)
+		s.CacheHighWater(poolUse.Pool, wholePool, noHour, noPeak)
 		for _, usage := range poolUse.Products {
-			s.CacheHighWater(poolUse.Pool, usage.Product, 0, 0)
+			s.CacheHighWater(poolUse.Pool, usage.Product, noHour, noPeak)
 		}
 	}
 }
 
-// mergeFutureMeters merges the peaks of future months into the current month, and returns those months. A meter
-// records one month's usage of a contract's product or area, for billing.
+// mergeFutureMeters merges the peaks of future months into the current month, and returns the future months. A
+// meter records one month's usage of a contract's product or area, for billing.
 func (s *State) mergeFutureMeters() (months []int64) {
 	month := base.MonthOf(s.Now.Wall())
 	for _, meter := range s.MeterTable.Rows.Values() {
-		if meter.Month == month && meter.CountedMs > s.Now.WallMs {
+		switch {
+		case meter.Month > month:
+			months = append(months, meter.Month)
+			s.mergeMeterIntoMonth(meter, month)
+		case meter.Month == month && meter.CountedMs > s.Now.WallMs:
+			// The month is right, but the meter has counted seat hours beyond the present.
 			s.MeterTable.Set(&s.Checksum, meter.Key(), s.seats().RewindMeter(meter))
 		}
-		if meter.Month <= month {
-			continue
-		}
-		months = append(months, meter.Month)
-		s.MeterTable.Delete(&s.Checksum, meter.Key())
-		merged := &seats.Meter{
-			Contract: meter.Contract,
-			Product:  meter.Product,
-			Area:     meter.Area,
-			Month:    month,
-			Open:     meter.Open,
-		}
-		if old, ok := s.MeterTable.Get(merged.Key()); ok {
-			merged = store.Edit(old)
-		}
-		merged.Peak = max(merged.Peak, meter.Peak)
-		merged.Overdraft = max(merged.Overdraft, meter.Overdraft)
-		// The time of a future month never passed, so its seat hours are dropped.
-		s.CountSeatTime(merged, meter.Open, s.Now.WallMs)
-		s.MeterTable.Set(&s.Checksum, merged.Key(), merged)
 	}
 	s.clearCachedMonthlyPeaks()
 	slices.Sort(months)
 	return slices.Compact(months)
 }
 
+// mergeMeterIntoMonth deletes the meter of a future month, and carries its peaks over to the current month's meter.
+func (s *State) mergeMeterIntoMonth(future *seats.Meter, month int64) {
+	s.MeterTable.Delete(&s.Checksum, future.Key())
+	merged := &seats.Meter{
+		Contract: future.Contract,
+		Product:  future.Product,
+		Area:     future.Area,
+		Month:    month,
+		Open:     future.Open,
+	}
+	if old, ok := s.MeterTable.Get(merged.Key()); ok {
+		merged = store.Edit(old)
+	}
+	merged.Peak = max(merged.Peak, future.Peak)
+	merged.Overdraft = max(merged.Overdraft, future.Overdraft)
+	// The time of a future month never passed, so its seat hours are dropped. Instead, count up to the present the
+	// seats that were in use when that month began (Open).
+	s.CountSeatTime(merged, future.Open, s.Now.WallMs)
+	s.MeterTable.Set(&s.Checksum, merged.Key(), merged)
+}
+
+// clearCachedMonthlyPeaks clears the monthly peak that is cached with the seat counts (Draws) of each contract.
 func (s *State) clearCachedMonthlyPeaks() {
 	for _, key := range s.Draws.Keys() {
 		draw, _ := s.Draws.Get(key)

@@ -7,12 +7,12 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 )
 
-// maxNesting is the deepest message nesting that fits checks. Commands nest 4 deep.
+// maxNesting limits how deep shape.fits descends into nested messages. Commands nest 4 deep.
 const maxNesting = 16
 
-// shape describes a message's wire format, to check whether the generated decoder is safe for some
-// bytes. Unlike proto.Unmarshal, that decoder can't discard unknown fields and accepts invalid
-// UTF-8.
+// shape describes the wire format of a protobuf message, so that encoded data can be checked without decoding it. The
+// generated decoder is faster than proto.Unmarshal, but can't discard unknown fields and accepts invalid UTF-8. It is
+// therefore safe only for data that fits the shape.
 type shape struct {
 	// fields is indexed by field number. Unknown and unsupported fields have the wire type unsupportedWire.
 	fields []shapeField
@@ -73,34 +73,39 @@ func (s *shape) fits(data []byte, depthLeft int) bool {
 		return false
 	}
 	for len(data) > 0 {
-		number, wire, size := protowire.ConsumeTag(data)
-		if size < 0 || int(number) >= len(s.fields) || s.fields[number].wire != wire {
+		number, wire, tagSize := protowire.ConsumeTag(data)
+		if tagSize < 0 || int(number) >= len(s.fields) || s.fields[number].wire != wire {
 			return false
 		}
-		field := &s.fields[number]
-		rest := data[size:]
-		if wire == protowire.VarintType {
-			_, size = protowire.ConsumeVarint(rest)
-		} else {
-			var content []byte
-			content, size = protowire.ConsumeBytes(rest)
-			if field.isString && !utf8.Valid(content) {
-				return false
-			}
-			if field.message != nil && size >= 0 && !field.message.fits(content, depthLeft-1) {
-				return false
-			}
-		}
-		if size < 0 {
+		valueSize, ok := s.fields[number].valueFits(data[tagSize:], depthLeft)
+		if !ok {
 			return false
 		}
-		data = rest[size:]
+		data = data[tagSize+valueSize:]
 	}
 	return true
 }
 
-// maxMessages limits the messages in one snapshot record, and so its memory. The longest command
-// can't hold more.
+// valueFits checks the field's value at the start of data, and returns its encoded size.
+func (f *shapeField) valueFits(data []byte, depthLeft int) (size int, ok bool) {
+	if f.wire == protowire.VarintType {
+		_, size = protowire.ConsumeVarint(data)
+		return size, size >= 0
+	}
+	content, size := protowire.ConsumeBytes(data)
+	switch {
+	case size < 0:
+		return 0, false
+	case f.isString:
+		return size, utf8.Valid(content)
+	case f.message != nil:
+		return size, f.message.fits(content, depthLeft-1)
+	}
+	return size, true
+}
+
+// maxMessages limits the nested messages in one snapshot record, and so the memory that decoding it takes. The limit is
+// the number of messages that fit into the longest command.
 const maxMessages = MaxBody / minMessageBytes
 
 // minMessageBytes is the size of an empty nested message: one byte each for its tag and its length.

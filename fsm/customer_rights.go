@@ -13,9 +13,12 @@ import (
 	"github.com/licet/licet/fsm/seats"
 )
 
+// A vendor can host several customers on one cluster. The checks in this file keep each customer from changing, or
+// learning about, what belongs to another. Such objects are called foreign.
+
 // authoriseCustomerAdmin limits a customer's administrator to their own groups and tokens (rules M3, M4). It returns
 // the result and its reason. Undecided means that this view may be too old to decide; on the leader it counts as
-// Denied.
+// Denied. t describes the group or token that the command acts on.
 func (v *View) authoriseCustomerAdmin(p roles.Principal, t target) (AuthResult, string) {
 	const foreignReason = "the object does not exist, or belongs to a different customer"
 	switch {
@@ -27,27 +30,36 @@ func (v *View) authoriseCustomerAdmin(p roles.Principal, t target) (AuthResult, 
 		return Denied, foreignReason
 	case t.newToken == nil: // the command defines no token, so there is no scope to check
 		return Granted, ""
+	}
+	return v.authoriseCustomerTokenScope(p, t)
+}
+
+// authoriseCustomerTokenScope checks the rights that a customer's administrator wants to give to t.newToken.
+func (v *View) authoriseCustomerTokenScope(p roles.Principal, t target) (AuthResult, string) {
+	switch {
 	case t.newToken.Person != "":
 		// A person has only one role, so the new role could replace one that they have at another customer.
 		return Denied, "only operators can give a role to a sign-in account"
 	case t.newToken.Scope.Site != "":
-		// A customer whose tokens all have a site doesn't count as hosted, and so would escape their quotas.
+		// Quotas apply only to hosted customers, and a token with a site doesn't make its customer count as hosted.
+		// A customer could thus escape their quotas by giving every token a site.
 		return Denied, "only operators can assign or remove a site"
 	case t.newToken.Scope.Names && !p.Scope.Names:
 		return Denied, "the caller can't see names in reports, so it can't grant that right"
 	}
 	if object, exists := v.foreignObject(t.newToken.Scope); object != "" {
-		verdict := Undecided
-		if exists {
-			verdict = Denied
+		reason := object + " does not exist, or belongs to a different customer"
+		if !exists {
+			return Undecided, reason // the object may be newer than this view
 		}
-		return verdict, object + " does not exist, or belongs to a different customer"
+		return Denied, reason
 	}
-	// The state machine refuses the roles that can't be limited to a customer.
+	// The token's role needs no check here: the state machine refuses the roles that can't be limited to a customer.
 	return Granted, ""
 }
 
 // foreignObject names a pool or instance in a scope that doesn't belong to the scope's customer, or returns "".
+// exists is true if the named object is another customer's, and false if there is no such object.
 func (t *tables) foreignObject(scope roles.Scope) (object string, exists bool) {
 	if scope.Customer == "" {
 		return "", false
@@ -77,7 +89,7 @@ func (t *tables) foreignRefusal(scope roles.Scope) *fsmpb.Refusal {
 }
 
 // IsOnePerson reports whether a user's name can mean only one person. Two customers may both have a jdoe, but an
-// address is the same person everywhere (rule M7).
+// e-mail address is the same person everywhere (rule M7).
 func (v *View) IsOnePerson(name string) bool {
 	return strings.Contains(name, "@") || !v.HostsSeveralCustomers()
 }
@@ -98,6 +110,7 @@ func (v *View) MayKnowOfPool(users []string, pool string) bool {
 
 // poolNamesUser reports whether an include list of a pool, or of one of its products, matches a user.
 func (v *View) poolNamesUser(p *seats.Pool, user string) bool {
+	// Logins lets ann and ann@example.org match each other. Without a login domain, ann would match at any domain.
 	requester := &seats.Requester{Tables: &v.Tables, Pool: p, User: user, Logins: p.LoginDomain != ""}
 	includes := func(r *fsmpb.Restriction) bool {
 		return requester.IsOneOf(r.GetIncludeEmails()) || requester.Matches(seats.Included(r))
@@ -112,9 +125,9 @@ func (v *View) userHoldsOrWaits(p *seats.Pool, user string) bool {
 	return len(leases) > 0 || len(v.UserTicketStatuses(p, user, 1)) > 0
 }
 
-// shopMaySend reports whether a command can be a step of an order, a suspension or a resumption, which a vendor's shop
-// may send (rule M10). Checking the kind is enough: a shop's token can't use the general API routes for these commands,
-// so it can't choose their content freely.
+// shopMaySend reports whether a vendor's online shop may send a command. A shop places orders, and suspends or resumes
+// customers (rule M10). The content of the commands needs no closer check, because the server builds them: a shop's
+// token can't use the general API routes for these commands.
 func shopMaySend(body *fsmpb.Body) bool {
 	switch k := body.GetKind().(type) {
 	case *fsmpb.Body_PutContract, *fsmpb.Body_PutPool, *fsmpb.Body_ActivatePool:

@@ -11,17 +11,17 @@ import (
 )
 
 // View is the state at one log index. It is immutable and safe for concurrent use, so readers and
-// snapshots can use it while the state applies further entries.
+// snapshots can use it while the state applies further entries. Its tables are copy-on-write trees.
 //
-// The methods that predict a command's outcome run it on a private copy of the state, from afterRecall. In that copy,
-// the seats that nodes keep on standby for their sites are free, as they would be once the cluster had recalled them.
+// Nodes keep some seats on standby for a network partition, and the cluster recalls those when a command needs them. So
+// the methods that predict a command's outcome run it on afterRecall(), a private copy in which such seats are free.
 type View struct {
 	tables
 	// forkMu serialises Fork, which marks the trees as shared.
 	forkMu sync.Mutex
 	// unfiltered is set by ForCustomer. It is the view with which this one shares its trees.
 	unfiltered *View
-	// standbyFree caches the result of withStandbyFree.
+	// standbyFree caches the tables in which the standby seats are free. freeOnce guards it.
 	standbyFree *tables
 	freeOnce    sync.Once
 }
@@ -36,11 +36,15 @@ func (v *View) DryRun(c *fsmpb.Command, nowMs int64) (*fsmpb.Outcome, error) {
 	s := v.afterRecall()
 	s.base().Tick(nowMs, 0)
 	outcome := s.Step(c, body)
-	// For each changed pool, list the holders whom its new definition excludes. Leave the outcome of a retry as it was
-	// recorded, because its pool may no longer exist.
+	if outcome.Repeated {
+		// Leave the outcome of a retry as it was recorded, because its pool may no longer exist.
+		return outcome, nil
+	}
+	// For each changed pool, add to the outcome the holders whom the new definition excludes.
 	for _, item := range withItems(outcome) {
-		if changed := item.GetPool(); changed != nil && !changed.Deleted && !outcome.Repeated {
-			p, _ := s.PoolTable.Get(changed.Pool.Pool.Name)
+		if changed := item.GetPool(); changed != nil && !changed.Deleted {
+			definition := changed.Pool.Pool
+			p, _ := s.PoolTable.Get(definition.Name)
 			s.seats().FindExcludedHolders(p, changed)
 		}
 	}
@@ -81,7 +85,7 @@ func (v *View) StartLocally(x seats.LocalStart) *fsmpb.Outcome {
 }
 
 // Explain checks all conditions of an actor's checkout at wall time nowMs, and continues after a
-// failure where it can (rule K7). It takes the address and the vouched groups from cmd. It returns
+// failure where it can (rule K7). It takes the caller's IP address and verified groups from cmd. It returns
 // an error for a malformed request.
 func (v *View) Explain(cmd *fsmpb.Checkout, actor string, nowMs int64) ([]seats.Condition, error) {
 	return v.afterRecall().seats().ExplainCheckout(cmd, actor, nowMs)
@@ -101,8 +105,8 @@ func (v *View) At(nowMs int64) *View {
 }
 
 // ForCustomer returns a view whose lists have only what belongs to a customer, without a scan of the other customers'
-// rows. An empty customer stands for all. Lookups by name or number still find everything, so rights have to be
-// checked.
+// rows. An empty customer stands for all. Lookups by name or number still find everything, so the caller must
+// still check the customer's rights.
 func (v *View) ForCustomer(customer string) *View {
 	switch customer {
 	case v.OnlyCustomer:
@@ -124,7 +128,7 @@ func (v *View) WithoutCredentials() *View {
 		host := notices.HostsOnly(old.URL)
 		maxHostLength := notices.MaxWebhookURL - len(notices.WithheldPath)
 		webhook.URL = host[:min(len(host), maxHostLength)] + notices.WithheldPath
-		webhook.EndedMs = max(old.EndedMs, v.Now.WallMs)
+		webhook.EndedMs = max(old.EndedMs, v.Now.WallMs) // a webhook with an end time is disabled
 		s.WebhookTable.Set(&s.Checksum, webhook.Name, webhook)
 	}
 	return s.View()

@@ -36,7 +36,8 @@ const (
 type Account struct {
 	// Serial identifies the account's instance.
 	Serial uint64
-	// Name keeps the spelling that it was given; see CheckAccountName.
+	// Name keeps the spelling that it was given; see CheckAccountName. Area is the part of the application for which
+	// the account takes a license.
 	Name, Area string
 	// Blocked says why the account is blocked. It is NotBlocked for an active account.
 	Blocked fsmpb.BlockReason
@@ -54,7 +55,8 @@ type Account struct {
 	ExemptUntilMs int64
 	// Profile is nil unless a directory sent one. It must not be changed.
 	Profile *fsmpb.Profile
-	// FixedID holds the DirectoryID after a rename, when the name can't supply it any more.
+	// FixedID is empty until the account is renamed. The id by which directories know the account (DirectoryID) is
+	// derived from its name, so a rename stores the original id here.
 	FixedID string
 	// blockedAs is set if the account's owner is blocked as a person, in all instances. It is the NameHash of the name
 	// or address that matched the block (rule R7).
@@ -220,8 +222,10 @@ func (t *Tables) Accounts(serial uint64, after string, limit int) ([]*Account, *
 			if a.Serial != serial {
 				return false
 			}
-			// Skip the account that ended the previous page.
-			return key == start || yield(a)
+			if key == start {
+				return true // skip the account that ended the previous page
+			}
+			return yield(a)
 		})
 	}), nil
 }
@@ -262,9 +266,9 @@ func (s *State) changeAccount(i *Instance, a *Account, area string, blocked fsmp
 	return next
 }
 
-// setBlockReason sets the block reason of an account that has not been stored yet. An account that stays
-// blocked keeps its position in the waiting order, unless it only now starts to wait for a license. It then
-// goes to the end (rule A3).
+// setBlockReason blocks or unblocks an account, which must be new or a copy. Waiting accounts get free licenses in the
+// order of BlockedSeq. An account goes to the end of that order when it becomes blocked, and again when its reason
+// changes to BlockedByLimit. Any other change of the reason keeps its position (rule A3).
 func (s *State) setBlockReason(a *Account, reason fsmpb.BlockReason) {
 	// Earlier revisions of the rules neither record the activation nor move an account to the end.
 	tracksChanges := s.Follows(rules.ReturningPeopleWait)
@@ -277,25 +281,26 @@ func (s *State) setBlockReason(a *Account, reason fsmpb.BlockReason) {
 		if changed && tracksChanges {
 			a.ActivatedMs = s.Now.WallMs
 		}
-	case newlyBlocked, startsWaiting && tracksChanges:
+	case newlyBlocked || (startsWaiting && tracksChanges):
 		s.Counters.LastBlock++
 		a.BlockedSeq = s.Counters.LastBlock
 	}
 	a.Blocked = reason
-	// Each of these flags belongs to one reason, and is cleared with it.
-	a.blockedByHand = a.blockedByHand && reason == BlockedByAdmin
-	a.afterTrial = a.afterTrial && reason == BlockedByLimit
+	if reason != BlockedByAdmin {
+		a.blockedByHand = false
+	}
+	if reason != BlockedByLimit {
+		a.afterTrial = false
+	}
 }
 
 // putAccount stores next and updates the totals. old is the account that it replaces, or nil. If next is a blocked
 // person's, it is stored as blocked, whatever the command asked for (rule R7).
 func (s *State) putAccount(i *Instance, old, next *Account) {
 	next.blockedAs = s.BlockedAs(i, next, anyBlock)
-	if next.blockedAs != "" {
+	personIsBlocked := next.blockedAs != ""
+	if personIsBlocked {
 		s.setBlockReason(next, BlockedByAdmin)
-		// The block may free a license, and so end the area's period of denials (its episode). That can only be checked
-		// after the totals have been updated below.
-		defer s.EndEpisode(i, next.Area)
 	}
 	s.rememberActiveAccounts(i.Contract)
 	if old != nil {
@@ -303,6 +308,10 @@ func (s *State) putAccount(i *Instance, old, next *Account) {
 	}
 	s.addAccountCounts(i, CountsOf(next))
 	s.SetAccount(next)
+	if personIsBlocked {
+		// The block may have freed a license, which ends the area's period of denials (its episode).
+		s.EndEpisode(i, next.Area)
+	}
 }
 
 // removeAccount deletes an account and updates the totals.

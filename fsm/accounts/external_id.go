@@ -12,8 +12,9 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// A directory can give each person a permanent id, which the protobuf messages call ExternalId. With these ids, a sync
-// can tell a renamed person from a new person who has got somebody's old name (rule A3).
+// A sync (syncRun) makes an instance's accounts match a list of people from a company directory. The directory can give
+// each person a permanent id, the ExternalId. With these ids, a sync can tell a renamed person from a new person who
+// has got somebody's old name (rule A3). Before rules.IdsTellPeopleApart, the ids served only to detect renames.
 
 // CheckExternalID validates the permanent id that a directory gives a person. The id may be empty.
 func CheckExternalID(field, id string) error { return plain.CheckOptional(plain.CheckLine, field, id) }
@@ -42,7 +43,8 @@ func (t *Tables) belongsToPredecessor(a *Account, entry *fsmpb.ListedAccount) bo
 }
 
 // findRenamed uses permanent ids to find the accounts that are listed under a new name (rule A3).
-// It ignores an id that two entries share. Before rules.IdsTellPeopleApart, it also ignores one that accounts share.
+// It collects them in r.renamed. It ignores an id that two entries share. Before rules.IdsTellPeopleApart, it also
+// ignores an id that two accounts share.
 func (r *syncRun) findRenamed() {
 	// Use this map for lookups only. Its iteration order is not deterministic (rule D1).
 	entriesWithID := map[string]int{}
@@ -84,7 +86,8 @@ func (r *syncRun) applyRenames() (indexes []uint32) {
 		}
 		next.Name = entry.Name
 		next.ChangedMs = r.state.Now.WallMs
-		// The account's id in licet is derived from its name, and must survive the rename.
+		// DirectoryID is licet's own id for the account, not the permanent id. It is derived from the name, so store it
+		// to make it survive the rename.
 		next.FixedID = rename.account.DirectoryID()
 		r.state.putAccount(r.instance, nil, next)
 		indexes = append(indexes, uint32(rename.index)) //nolint:gosec // G115: the index is below MaxListed
@@ -93,10 +96,10 @@ func (r *syncRun) applyRenames() (indexes []uint32) {
 	return slices.Compact(indexes)
 }
 
-// reassignNames handles the names that are now listed with another person's permanent id (rule A3). It
-// deletes a blocked account, so that the newcomer starts afresh. An active account keeps its license, but
-// loses its profile, exemption and last login. The license stays because a move to another directory changes
-// every id, and must not give all licenses to the waiting accounts.
+// reassignNames handles the names that have passed to a new person: the list has the name of an existing account, but
+// with another permanent id (rule A3). A blocked account is deleted, so that the newcomer starts afresh. An active
+// account loses its profile, exemption and last login, but keeps its license. The reason is that every id changes when
+// a company moves to another directory, and all active users would then lose their licenses to the waiting accounts.
 func (r *syncRun) reassignNames() {
 	for index, entry := range r.list {
 		a, exists := r.findAccount(index)
@@ -144,8 +147,8 @@ func (seen identities) addAndCheckDuplicate(entry *fsmpb.ListedAccount) bool {
 	return duplicate
 }
 
-// hasAccount reports whether an entry's person already has an account, or the entry's name belongs to another
-// person's active account.
+// hasAccount reports whether an existing account prevents the creation of one for an entry. That is an account with the
+// entry's name or permanent id. The exception is a blocked account of a different person who had the name before.
 func (t *Tables) hasAccount(i *Instance, entry *fsmpb.ListedAccount) bool {
 	a, taken := t.AccountTable.Get(AccountKey(i.Serial, entry.Name))
 	if taken && (a.Active() || !t.belongsToPredecessor(a, entry)) {

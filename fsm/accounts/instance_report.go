@@ -14,20 +14,24 @@ import (
 
 // Some applications keep their own accounts, and only report how many are active (rule I5). Such an application asks
 // for permission before it adds a user. The license is then promised to it, and counts as taken until a report confirms
-// the new count or promiseMs has passed.
+// the new count or promiseMs has passed. A promise is stored as the expected total: with 7 active users, it is 8.
+//
+// Counts are base.Quantities, with a number for each area of the application. a.With(b) overwrites a's numbers with
+// those in b, and a.Above(b) has the areas in which a exceeds b.
 
 // promiseMs is how long an application has to create an account after it got permission. During this time the
-// license stays taken, even if another worker reports an older count (rule I6).
+// license stays taken, even if another copy of the application reports an older count (rule I6).
 const promiseMs = 60_000
 
-// applyReport applies a report to next, a copy of an instance that the caller then stores (rule I5).
+// applyReport applies a report to next, a copy of an instance that the caller then stores (rule I5). sender identifies
+// the reporting copy of the application, and may be empty.
 func (s *State) applyReport(next *Instance, sender string, active base.Quantities) *fsmpb.Refusal {
 	before := next.Active
 	if sender != "" || len(next.Senders) > 0 {
 		s.recordSender(next, sender, active)
 	}
 	next.KeepsOwnAccounts = true
-	// If several copies of the application (senders) report, the highest count of each area applies.
+	// An area that the report omits keeps its count. If several senders report an area, the highest count applies.
 	next.Active = before.With(active).With(highestCounts(next.Senders))
 	if s.Meta.Rules >= rules.Revision2 {
 		// Drop empty areas without an allocation: callers could invent any number of them.
@@ -38,6 +42,7 @@ func (s *State) applyReport(next *Instance, sender string, active base.Quantitie
 				"report 0 for areas that no longer exist", n, signed.MaxAreas))
 		}
 	}
+	// Keep only the promises that have neither expired nor been confirmed by this report.
 	confirmed := func(x base.Quantity) bool { return active.Get(x.Name) >= x.N }
 	promised := slices.Clone(s.promisedCounts(next))
 	next.promised = slices.DeleteFunc(promised, confirmed)
@@ -52,9 +57,9 @@ func (s *State) updateReportedCounts(i *Instance, before base.Quantities) {
 	s.addAccountCounts(i, Counts{Active: i.Active})
 	s.indexPromises(i)
 	s.indexReviewCandidate(i)
-	s.trackDispute(i)
-	for _, x := range before.Above(i.Active) {
-		s.EndEpisode(i, x.Name)
+	s.trackDispute(i) // notifies the contact address if the senders keep disagreeing
+	for _, shrunkArea := range before.Above(i.Active) {
+		s.EndEpisode(i, shrunkArea.Name)
 	}
 }
 
@@ -74,7 +79,7 @@ func (s *State) checkNoManagedAccounts(i *Instance) *fsmpb.Refusal {
 	return refusals.New(refusals.InstanceKeepsAccounts, "serial", i.Serial, "accounts", total)
 }
 
-// promisedCounts returns the counts after recent additions that no report has confirmed yet.
+// promisedCounts returns the totals that were promised to an instance, or nil if the promises have expired.
 func (t *Tables) promisedCounts(i *Instance) base.Quantities {
 	if t.Now.WallMs-i.PromisedMs >= promiseMs {
 		return nil
@@ -98,13 +103,13 @@ func (s *State) AddReported(cmd *fsmpb.AddReported) (fsmpb.Result, *fsmpb.Refusa
 		return nil, refusals.BadInput(err)
 	}
 	i, refusal := s.reportingInstance(cmd.Serial)
-	if refusal == nil {
-		_, refusal = s.contracts().StartedContract(s.leadingContract(i.Contract))
-	}
-	if refusal == nil {
-		refusal = checkArea(i, cmd.Area)
-	}
 	if refusal != nil {
+		return nil, refusal
+	}
+	if _, refusal = s.contracts().StartedContract(s.leadingContract(i.Contract)); refusal != nil {
+		return nil, refusal
+	}
+	if refusal = checkArea(i, cmd.Area); refusal != nil {
 		return nil, refusal
 	}
 	promised := s.promisedCounts(i)

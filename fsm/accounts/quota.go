@@ -12,8 +12,13 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// This file checks two kinds of quota. A hosted customer's quotas limit their numbers of instances and accounts (rule
-// M6). A site's quota (a contracts.Share) limits how many of a contract's named users the site may have (rule P8).
+// This file checks two kinds of quota:
+//
+//   - If a cluster hosts customers, each may have only so many instances and accounts (rule M6).
+//   - A site's quota (a contracts.Share) limits how many of a contract's named users the site may have (rule P8).
+//
+// Named users are counted per area of the application, in base.Quantities. a.Above(b) is a - b in each area, but never
+// less than 0.
 
 // instancesInQuota returns all instances of the contract's customer, or none if that customer has no quotas (rule M6).
 func (s *State) instancesInQuota(contract string) []*Instance {
@@ -21,8 +26,8 @@ func (s *State) instancesInQuota(contract string) []*Instance {
 	return store.RowsOwned(s.InstanceTable, s.InstancesByContract, keys, 0, math.MaxInt)
 }
 
-// checkInstanceQuota refuses a new instance beyond the customer's quota (rule M6). The contract doesn't limit
-// the number of instances, because an allocation can be 0.
+// checkInstanceQuota refuses a new instance beyond the customer's quota, unless an operator creates it (rule M6).
+// Without the quota, a customer could create any number of instances that are allocated no licenses.
 func (s *State) checkInstanceQuota(contract string) *fsmpb.Refusal {
 	if s.contracts().SentByOperator() {
 		return nil
@@ -79,7 +84,7 @@ func (s *State) countAddedAccounts(i *Instance, renamed []renaming, list []*fsmp
 
 // siteQuotas returns a site's quotas in a contract's group, which is the set of contracts whose named users add up.
 // Normally only the quotas of the contracts in force count. If those have none, Current falls back to a future or
-// ended contract that has a quota, so that a further purchase doesn't lift an administrator's limit.
+// ended contract that has a quota. So a site stays limited when its contract ends and a new one has no quota yet.
 func (t *Tables) siteQuotas(contract, site string) []*contracts.Share {
 	if t.ShareTable.Len() == 0 {
 		return nil
@@ -113,20 +118,20 @@ func (t *Tables) siteQuota(contract, site string) *contracts.Share {
 // of several contracts that add up, its use fills them in order, and the last quota takes any excess. With
 // quotas of 10 and 5, for example, 18 users count as 10 and 8.
 func (t *Tables) QuotaUsedByInstances(quota *contracts.Share) base.Quantities {
-	used := t.usedAtSite(quota)
+	remaining := t.usedAtSite(quota)
 	quotas := t.siteQuotas(quota.Contract, quota.Site)
-	for index, other := range quotas {
-		switch {
-		case other.Contract != quota.Contract:
-			// Subtract the part that fits into the other quota.
-			used = used.Above(other.Areas)
-		case index < len(quotas)-1:
-			// A later quota takes the excess, so cap the use at this one.
-			excess := used.Above(quota.Areas)
-			return used.Minus(excess)
+	for index, current := range quotas {
+		if current.Contract != quota.Contract {
+			// This quota is filled before the one in question.
+			remaining = remaining.Above(current.Areas)
+			continue
+		}
+		if isLast := index == len(quotas)-1; !isLast {
+			forLaterQuotas := remaining.Above(quota.Areas)
+			return remaining.Minus(forLaterQuotas)
 		}
 	}
-	return used
+	return remaining
 }
 
 // usedAtSite returns what a site's instances use of all contracts that add up with a quota's contract.

@@ -71,8 +71,11 @@ const (
 	MinPercent, MaxPercent           = 20, 100
 	MinOfflineHours, MaxOfflineHours = 1, 366 * 24
 	// ForEver is the highest value for RetentionDays and PseudonymDays. It turns the setting off.
-	ForEver          = 36_500
-	maxCurrencyBytes = 8
+	ForEver = 36_500
+
+	maxMissedPerThousand = 500
+	maxJobWaitMinutes    = 7 * 24 * 60
+	maxCurrencyBytes     = 8
 )
 
 // setting describes one numeric setting and its allowed range.
@@ -93,8 +96,8 @@ var settingsTable = []setting{
 	{"offline_hours", MinOfflineHours, MaxOfflineHours, func(x *Settings) *uint64 { return &x.OfflineHours }},
 	{"retention_days", 1, ForEver, func(x *Settings) *uint64 { return &x.RetentionDays }},
 	{"pseudonym_days", 0, ForEver, func(x *Settings) *uint64 { return &x.PseudonymDays }},
-	{"missed_per_thousand", 0, 500, func(x *Settings) *uint64 { return &x.MissedPerThousand }},
-	{"job_wait_minutes", 0, 7 * 24 * 60, func(x *Settings) *uint64 { return &x.JobWaitMinutes }},
+	{"missed_per_thousand", 0, maxMissedPerThousand, func(x *Settings) *uint64 { return &x.MissedPerThousand }},
+	{"job_wait_minutes", 0, maxJobWaitMinutes, func(x *Settings) *uint64 { return &x.JobWaitMinutes }},
 }
 
 // Validate returns an error for the first setting that is out of range.
@@ -110,8 +113,8 @@ func (x Settings) Validate() error {
 	return plain.CheckNote("currency", x.Currency)
 }
 
-// Proto converts the settings. It omits newer fields while they have their default, so that older
-// builds write identical snapshots.
+// Proto converts the settings. It omits the fields that were added later while they have their default, so that
+// this build writes the same snapshot as an older build that doesn't know them.
 func (x Settings) Proto() *fsmpb.Settings {
 	defaults := &DefaultSettings
 	return &fsmpb.Settings{
@@ -152,7 +155,7 @@ func nilIfDefault[T comparable](value, defaultValue T) *T {
 // omitted fields.
 func SettingsFromProto(p *fsmpb.Settings) Settings {
 	x := DefaultSettings
-	// Every build writes these fields, so they get no default.
+	// Proto never omits these fields, so take them from p as they are, even if they are 0.
 	x.RequestTTL = 0
 	x.RequestLimit = 0
 	x.RequestBytes = 0
@@ -203,7 +206,8 @@ func (s *State) PutSettings(cmd *fsmpb.PutSettings) (fsmpb.Result, *fsmpb.Refusa
 	m.Prices = prices
 	s.SetMeta(m)
 	if given.RetentionDays != nil {
-		// Apply the new retention period. The search for names to erase continues where it last stopped.
+		// An erasure deletes the history that is older than the new period. It also searches the audit trail for the
+		// names of erased people. That search need not start again, so pass on how far it has got.
 		s.BeginErasure(s.Meta.Erasure.GetSearched())
 	}
 	return &fsmpb.Outcome_Settings{Settings: next.Proto()}, nil

@@ -11,8 +11,11 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
-// successor holds a signing key and the document in which the previous key names it. Programs
-// follow these documents from the key in the vendor's binding to the current key (rule C6).
+// A vendor binds a contract to the key with which the cluster signs at that time. When the cluster rotates its signing
+// key, the old key signs a successor document that names the new one. Programs follow these documents from the key
+// that the vendor knows to the current key, which is Meta.SigningKeys[0] (rule C6).
+
+// successor holds a signing key and the document in which the previous key names it.
 type successor struct {
 	// formerID is the id of the previous key.
 	formerID string
@@ -35,8 +38,11 @@ func (m *Meta) recordSuccessor(cmd *fsmpb.AddSigningKey) *fsmpb.Refusal {
 	if cmd.Successor == "" {
 		return nil
 	}
-	currentKey := m.SigningKeys[:min(1, len(m.SigningKeys))] // empty if there is none
-	next, err := newSuccessor(cmd.Successor, currentKey)
+	var allowedSigners []ed25519.PublicKey
+	if len(m.SigningKeys) > 0 {
+		allowedSigners = m.SigningKeys[:1] // only the current key
+	}
+	next, err := newSuccessor(cmd.Successor, allowedSigners)
 	if err != nil {
 		return refusals.BadInput(fmt.Errorf("successor: %w", err))
 	}
@@ -47,8 +53,8 @@ func (m *Meta) recordSuccessor(cmd *fsmpb.AddSigningKey) *fsmpb.Refusal {
 	return nil
 }
 
-// addSuccessor stores next and drops any earlier successor of the same key. A key can have had one,
-// because a restoration can make an old key current again.
+// addSuccessor stores next and drops any earlier successor of the same key. A key can be rotated twice,
+// because restoring a backup can make an old key current again.
 func (m *Meta) addSuccessor(next successor) {
 	m.Successors = slices.DeleteFunc(slices.Clone(m.Successors), func(x successor) bool {
 		return x.formerID == next.formerID
@@ -70,9 +76,13 @@ func (m *Meta) mergeSuccessors(from *Meta) {
 // SuccessorChain returns the documents that lead from key to the current signing key. ok is false if
 // there is no such chain.
 func (m *Meta) SuccessorChain(key ed25519.PublicKey) (documents []string, ok bool) {
+	if len(m.SigningKeys) == 0 {
+		return nil, false
+	}
+	currentKey := m.SigningKeys[0]
 	// A chain uses each document at most once, so the length check ends any cycle.
-	for len(m.SigningKeys) > 0 && len(documents) <= len(m.Successors) {
-		if key.Equal(m.SigningKeys[0]) {
+	for len(documents) <= len(m.Successors) {
+		if key.Equal(currentKey) {
 			return documents, true
 		}
 		id := signed.KeyID(key)

@@ -10,10 +10,15 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
-// A vendor adds, limits and revokes keys with key rotation records, whose type is signed.Statement. In this
-// file, signer is the id of the key that signed such a record. A key outranks the keys that come after it in
-// VendorKeys. An endorsement is a record in which one key adds another without limits. A limited key keeps the
-// record that limits it, as text in VendorKey.Limits and parsed in VendorKey.Limited.
+// A vendor adds, limits and revokes keys with key rotation records. In this file, document is the signed text of such a
+// record, statement is its parsed content, and signer is the id of the key that signed it.
+//
+// A record that adds a key without limits is an endorsement: if key A endorses key B, a program that trusts only A
+// also accepts contracts signed by B. A record can instead limit what the added key may sign. The key then keeps that
+// record, as text in VendorKey.Limits and parsed in VendorKey.Limited.
+//
+// Records have two formats. Older programs follow only the format signed.LimitedKind. Despite its name, an endorsement
+// can have that format too.
 
 // MaxEndorsements is the maximum number of key rotation records that are kept for one vendor key.
 const MaxEndorsements = 4
@@ -24,8 +29,13 @@ func (k VendorKey) SupersededBy(s *signed.Statement) bool {
 	if k.Limited != nil {
 		return k.Limited.Issued.Before(s.Issued)
 	}
+	// The key has no limits so far, so only a record that sets some is a change.
 	return s.Limits != nil && s.Issued.UnixMilli() > k.AddedMs
 }
+
+// outranksSigner reports whether keys[i] comes before the signer in the list. The signer may then neither limit nor
+// revoke that key.
+func (keys VendorKeys) outranksSigner(i int, signer string) bool { return i < keys.IndexOf(signer) }
 
 // CheckAddition returns how many keys a key rotation record adds, 0 or 1. It returns a refusal if the key can't be
 // added, or if the signer may not change its limits.
@@ -42,7 +52,7 @@ func (keys VendorKeys) CheckAddition(statement *signed.Statement, signer string)
 		return 0, refusals.BadInput(fmt.Errorf("adds: another key already has the id %s", keys[i].ID()))
 	case keys[i].Revoked():
 		return 0, refusals.New(refusals.VendorKeyRevoked, "key", keys[i].ID())
-	case keys[i].SupersededBy(statement) && i < keys.IndexOf(signer):
+	case keys[i].SupersededBy(statement) && keys.outranksSigner(i, signer):
 		return 0, refusals.New(refusals.VendorKeyOutranked, "key", keys[i].ID(), "signer", signer)
 	}
 	return 0, nil
@@ -59,7 +69,7 @@ func (keys VendorKeys) CheckRevocation(statement *signed.Statement, signer strin
 	switch {
 	case i < 0:
 		return 0, refusals.New(refusals.VendorKeyNotFound, "key", id)
-	case i < keys.IndexOf(signer):
+	case keys.outranksSigner(i, signer):
 		return 0, refusals.New(refusals.VendorKeyOutranked, "key", id, "signer", signer)
 	case keys[i].Revoked():
 		return 0, nil
@@ -76,7 +86,7 @@ func (keys VendorKeys) CheckCount(statement *signed.Statement, added, revoked in
 		return refusals.New(refusals.LastVendorKey, "key", statement.Revokes)
 	case added > 0 && active > MaxKeys:
 		return refusals.New(refusals.VendorKeyLimitReached, "max", uint64(MaxKeys))
-	case added > 0 && len(keys) >= MaxVendorKeys:
+	case added > 0 && len(keys) >= MaxVendorKeys: // this limit includes the revoked keys
 		return refusals.New(refusals.VendorKeyLimitReached, "max", uint64(MaxVendorKeys))
 	}
 	return nil
@@ -87,7 +97,7 @@ func (keys VendorKeys) CheckCount(statement *signed.Statement, added, revoked in
 // stored yet.
 func (k *VendorKey) AddEndorsement(document string, statement *signed.Statement, signer string) {
 	if k.Limited != nil || statement.Limits != nil || signer == k.ID() {
-		return
+		return // only an unlimited key can be endorsed, and only by another key
 	}
 	list := slices.Clone(k.Endorsements)
 	if i := slices.IndexFunc(list, func(d string) bool { return signed.SignerOf(d) == signer }); i >= 0 {
@@ -98,7 +108,7 @@ func (k *VendorKey) AddEndorsement(document string, statement *signed.Statement,
 	}
 	list = append(list, strings.TrimSpace(document))
 	excess := max(len(list)-MaxEndorsements, 0)
-	k.Endorsements = list[excess:]
+	k.Endorsements = list[excess:] // drop the oldest
 }
 
 // replacesEndorsement reports whether a key rotation record is newer than the stored one of the same signer.
@@ -132,7 +142,8 @@ func (keys VendorKeys) RotationChain(id string, olderProgram bool) (chain []stri
 	if olderProgram {
 		return keys.chainForOlderProgram(id)
 	}
-	// Search breadth first, from the key to the keys that have signed it.
+	// Search breadth first, from the key to the keys that have signed it. Visited keys stay in the queue, so that each
+	// signer is used once. The records are collected backwards, and reversed at the end.
 	queue := []string{id}
 	for n := 0; n < len(queue); n++ {
 		i := keys.IndexOf(queue[n])

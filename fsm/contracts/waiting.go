@@ -9,6 +9,7 @@ import (
 
 // A revision of a contract that starts in the future, such as a renewal, waits for its start; it is also called
 // pending. The waiting revisions form a list in the order of their starts, linked through Next from the one in force.
+// Each *Contract is one revision. A parameter called present is the revision in force.
 
 // MaxWaiting is the maximum number of revisions of one contract that can wait for their start (rule C3).
 const MaxWaiting = 8
@@ -48,38 +49,43 @@ func Schedule(present, next *Contract, now base.Clock) (first *Contract, pending
 		return store.Edit(next), false
 	}
 	pending = !present.HasEnded(now) && now.WallMs < next.StartMs()
-	// earlier and later are the revisions that stay before and after next. If next comes into force at once, none stays
-	// before it.
-	var earlier, later []*Contract
-	if pending {
-		earlier = append(earlier, present)
-	}
-	// predecessor is the revision that next follows or replaces. A waiting revision that goes into neither earlier nor
-	// later is cancelled.
-	predecessor := present
-	for _, waiting := range present.Waiting() {
-		switch {
-		case waiting.Doc.Revision == next.Doc.Revision, waiting.StartMs() == next.StartMs():
-			// next replaces this revision.
-			predecessor = waiting
-		case waiting.StartMs() > next.StartMs() && renewalSurvives(waiting, predecessor, next):
-			later = append(later, waiting)
-		case waiting.StartMs() < next.StartMs() && pending:
-			earlier = append(earlier, waiting)
-			predecessor = waiting
-		}
-	}
+	earlier, later := revisionsAround(present, next, pending)
 	return linkRevisions(slices.Concat(earlier, []*Contract{next}, later)), pending
 }
 
-// renewalSurvives reports whether a renewal goes on waiting when next replaces predecessor. It does unless the vendor
-// has shortened the contract, or has extended it to the renewal's expiry or beyond.
+// revisionsAround returns the revisions that stay before and after the new revision next. All others are dropped. If
+// next doesn't wait but comes into force at once, no revision stays before it.
+func revisionsAround(present, next *Contract, nextWaits bool) (earlier, later []*Contract) {
+	if nextWaits {
+		earlier = append(earlier, present)
+	}
+	predecessor := present // the revision that next follows or replaces
+	for _, waiting := range present.Waiting() {
+		replacedByNext := waiting.Doc.Revision == next.Doc.Revision || waiting.StartMs() == next.StartMs()
+		switch {
+		case replacedByNext:
+			predecessor = waiting
+		case waiting.StartMs() < next.StartMs() && nextWaits:
+			earlier = append(earlier, waiting)
+			predecessor = waiting
+		case waiting.StartMs() > next.StartMs() && renewalSurvives(waiting, predecessor, next):
+			later = append(later, waiting)
+		}
+	}
+	return earlier, later
+}
+
+// renewalSurvives reports whether a renewal goes on waiting when next takes over from predecessor. For example, next
+// year's renewal survives if the vendor adds seats for this year. It is dropped if the vendor shortens the contract, or
+// extends it to the renewal's expiry or beyond.
 func renewalSurvives(renewal, predecessor, next *Contract) bool {
 	expiry := next.Doc.Expiry
 	if expiry.Equal(predecessor.Doc.Expiry) {
 		return true
 	}
-	return predecessor.Doc.Expiry.Before(expiry) && expiry.Before(renewal.Doc.Expiry)
+	shortened := expiry.Before(predecessor.Doc.Expiry)
+	coversRenewal := !expiry.Before(renewal.Doc.Expiry)
+	return !shortened && !coversRenewal
 }
 
 // linkRevisions copies the revisions, makes each copy the Next of the one before it, and returns the first.

@@ -17,6 +17,9 @@ import (
 // A borrow is a lease for offline use, with a signed token as its evidence. It is locked to the machine whose
 // fingerprint came with the request (rule K12). A request can ask for a portable borrow instead, which is locked only
 // if a contract demands it.
+//
+// To extend a borrow, or to move it to another machine, a request replaces it with a new one. Request.replaced then
+// begins with the old borrow. A request normally identifies the old borrow by its secret handle.
 
 // checkLocking validates the fields of a request that lock a borrow, or move it from another machine.
 func checkLocking(ask *fsmpb.Checkout) error {
@@ -57,11 +60,13 @@ func (r *Request) leaseLock() (fingerprint string, locked bool) {
 	return r.Ask.Fingerprint, slices.ContainsFunc(r.Tables.contractsOf(r.pool, r.seats.Charge), demandsLock)
 }
 
-// BorrowLock returns the lock of a borrow without the hash of its token, or nil if the borrow is not locked.
+// BorrowLock returns the content of the document that locks a borrow to its machine, or nil if the borrow is not
+// locked. The caller adds the hash of the borrow's token.
 func (t *Tables) BorrowLock(l *fsmpb.LeaseRecord) *signed.Lock {
 	if !l.GetLocked() {
 		return nil
 	}
+	// One program may run on each borrowed seat, unless the contract lets the sessions of a person or host share it.
 	lock := &signed.Lock{Fingerprint: l.Fingerprint, Sessions: 1}
 	if p, refusal := t.pool(l.Pool); refusal == nil {
 		if seatSharing := t.sharingOf(p, l.Product); seatSharing.kind != signed.SeatSession {
@@ -69,13 +74,22 @@ func (t *Tables) BorrowLock(l *fsmpb.LeaseRecord) *signed.Lock {
 		}
 	}
 	if stored, ok := t.LeaseTable.Get(l.Id); ok {
+		// A final borrow can't be checked in early.
 		lock.Final = t.returnPolicyOf(stored) == contracts.ReturnsNever
 	}
 	return lock
 }
 
 // A user may have lost a borrow's token, or the whole machine. The next borrow then takes its place without a handle,
-// so that nobody is locked out by their own borrow (rules K11, K13).
+// so that nobody is locked out by their own borrow (rules K11, K13). The index Tables.Borrowers finds the old borrow
+// by a user and a machine key. It lists each borrow several times, once for each kind of search:
+//
+//	user      machine key  finds
+//	ann       anyMachine   all of Ann's borrows
+//	ann       hostKey      her borrows on a host of that name, whatever its fingerprint
+//	ann       lockedKey    her borrows that are locked to one machine
+//	ann       namedKey     her borrows without a lock for one client name
+//	anyLogin  lockedKey    everybody's borrows that are locked to one machine
 
 // anyMachine stands for all machines of a user in the index of borrowers.
 const anyMachine = ""
@@ -94,7 +108,8 @@ func namedKey(client, fingerprint string) string {
 
 // borrowerKey returns a borrow's key in the index of borrowers, which groups by user, product and machine.
 func borrowerKey(pool uint64, user, product, machine string, id uint64) PoolKey {
-	return PoolKey{pool, loginHash(user) ^ store.Hash64(product+" "+machine), id}
+	combinedHash := loginHash(user) ^ store.Hash64(product+" "+machine)
+	return PoolKey{Pool: pool, group: combinedHash, ID: id}
 }
 
 // hostName returns the canonical name of a lease's machine (rule N1).
@@ -128,10 +143,12 @@ func (t *Tables) indexBorrow(d store.Direction, l *Lease) {
 		indexUnder(user, hostKey(l.hostName()))
 	}
 	machine := l.machineKey()
-	if machine != "" || l.Withdrawn() {
-		// ownBorrow finds the borrow under this key. A borrow without a fingerprint gets the key only once it has been
-		// withdrawn. Until then, another request from the same user and client asks for a second seat.
-		indexUnder(l.User, cmp.Or(machine, namedKey(l.Client, "")))
+	if machine != "" {
+		indexUnder(l.User, machine)
+	} else if l.Withdrawn() {
+		// Without a fingerprint, another request from the same user and client normally asks for a second seat. But a
+		// withdrawn borrow has ended for its holder and only keeps its seats, so such a request may replace it.
+		indexUnder(l.User, namedKey(l.Client, ""))
 	}
 	if l.lockedTo() != "" {
 		indexUnder(anyLogin, machine)
@@ -162,11 +179,11 @@ func (r *Request) borrowOn(machine string) *Lease {
 // ownBorrow returns the borrow that the request's machine already has in the pool, or nil.
 func (r *Request) ownBorrow() *Lease {
 	ask := r.Ask
-	return cmp.Or(
-		r.borrowOn(lockedKey(machineOf(ask), ask.Fingerprint)),
-		r.borrowOn(namedKey(ask.Client, ask.Fingerprint)),
-		r.borrowOn(namedKey(ask.Client, "")),
-		r.machineBorrow())
+	locked := r.borrowOn(lockedKey(machineOf(ask), ask.Fingerprint))
+	portable := r.borrowOn(namedKey(ask.Client, ask.Fingerprint))
+	withdrawnWithoutFingerprint := r.borrowOn(namedKey(ask.Client, ""))
+	sharedByAllLogins := r.machineBorrow()
+	return cmp.Or(locked, portable, withdrawnWithoutFingerprint, sharedByAllLogins)
 }
 
 // findOwnBorrow makes a request to borrow replace the borrow that its machine already has in the pool. If there is
@@ -187,8 +204,9 @@ func (r *Request) findOwnBorrow() *fsmpb.Refusal {
 	return r.planReplacement(l)
 }
 
-// continuesBorrow reports whether the request prolongs its machine's borrow. Such a request gets at least the time
-// that is left, whereas other replacements are denied if they ask for less.
+// continuesBorrow reports whether the request extends its machine's borrow, whether licet has found that borrow
+// (resumesBorrow) or the request has named it. Such a request gets at least the time that is left, whereas other
+// replacements are denied if they ask for less.
 func (r *Request) continuesBorrow() bool {
 	replacesBorrow := len(r.replaced) > 0 && r.replaced[0].Borrow
 	replacesOnSameMachine := r.Ask.Fingerprint != "" && replacesBorrow && !r.movesBorrow

@@ -14,7 +14,8 @@ import (
 
 // A ticket whose request named no pool waits in the queue of every pool that could serve it (rule Q7), and has the same
 // time of arrival in each. It is still one row, which belongs to one pool, its home pool. The other pools count and
-// index it as they do their own tickets. Such a ticket has a "choice" of pools, and Tables.choosers lists it.
+// index it as they do their own tickets. Such a ticket has a "choice" of pools, and the index Tables.choosers
+// finds it by vendor and product.
 //
 // A holding is a seat that several leases share. An invitation is an offer to join a holding, and has no seats of its
 // own.
@@ -54,7 +55,7 @@ func (t *Ticket) AskIn(p *Pool) *fsmpb.Checkout {
 	return ask
 }
 
-// choosersKey returns the owner under which Tables.choosers lists the tickets for a vendor's product.
+// choosersKey returns the key under which Tables.choosers lists the tickets for a vendor's product.
 func choosersKey(vendor, product string) string { return vendor + "\x00" + product }
 
 // indexChoice adds a ticket to the queues of its other pools, or removes it from them.
@@ -79,25 +80,25 @@ func (t *Tables) indexChoice(d store.Direction, ticket *Ticket) {
 // even if another vendor later sells a product of the same name.
 func (s *State) waitAnywhere(ticket *Ticket, c *fsmpb.Choice) *Ticket {
 	vendor := contracts.VendorOf(s.PoolByID(ticket.PoolID).Contract)
-	among := &fsmpb.Choice{Pools: c.Pools, Site: c.Site, Customer: c.Customer, Vendor: &vendor}
+	scope := &fsmpb.Choice{Pools: c.Pools, Site: c.Site, Customer: c.Customer, Vendor: &vendor}
 	for _, id := range c.VendorKeys {
 		// A program sends vendor keys if it needs a proof that its seat comes from that vendor. One of the keys is
 		// enough to remember this.
 		if owner, known := s.VendorOfKey(id); known && owner == vendor {
-			among.VendorKeys = []string{id}
+			scope.VendorKeys = []string{id}
 		}
 	}
-	pools, wakeMs := s.queuesFor(ticket, among)
-	return s.requeue(ticket, among, pools, wakeMs)
+	pools, wakeMs := s.queuesFor(ticket, scope)
+	return s.requeue(ticket, scope, pools, wakeMs)
 }
 
-// queuesFor returns the pools that could serve a ticket, active or not, in the order of trying.
-// wakeMs is when the contract of a further one starts, or 0.
-func (t *Tables) queuesFor(ticket *Ticket, among *fsmpb.Choice) (pools []uint64, wakeMs int64) {
+// queuesFor returns the pools that could serve a ticket, active or not, in the order in which a checkout tries them. It
+// leaves out pools whose contract has not started. wakeMs is the earliest of those starts, or 0 if there is none.
+func (t *Tables) queuesFor(ticket *Ticket, scope *fsmpb.Choice) (pools []uint64, wakeMs int64) {
 	// Check a copy without an offer, because ticketRefusal doesn't check the number of seats for an offer.
 	ticket = store.Edit(ticket)
 	ticket.Offered = false
-	for _, p := range t.candidatePools(among, ticket.Ask) {
+	for _, p := range t.candidatePools(scope, ticket.Ask) {
 		switch refusal := t.ticketRefusal(p, ticket); {
 		case refusal == nil:
 			pools = append(pools, p.ID)
@@ -124,40 +125,43 @@ func (s *State) UpdateTicketQueues(t *Ticket) {
 
 // requeue makes a ticket wait in exactly the given pools. It keeps its home pool if that is among them, and moves
 // to the first one otherwise. If pools is empty, the ticket stays where it is until its pools reject it.
-func (s *State) requeue(old *Ticket, among *fsmpb.Choice, pools []uint64, wakeMs int64) *Ticket {
+func (s *State) requeue(old *Ticket, scope *fsmpb.Choice, pools []uint64, wakeMs int64) *Ticket {
 	if len(pools) == 0 {
 		pools = old.Queues()
 	}
 	oldQueues := old.Queues()
 	next := store.Edit(old)
-	from := s.PoolByID(old.PoolID)
-	to := from
-	if !slices.Contains(pools, from.ID) {
-		to = s.PoolByID(pools[0])
-		next.PoolID = to.ID
-		next.Ask = old.AskIn(to)
+	oldHome := s.PoolByID(old.PoolID)
+	newHome := oldHome
+	if !slices.Contains(pools, oldHome.ID) {
+		newHome = s.PoolByID(pools[0])
+		next.PoolID = newHome.ID
+		next.Ask = old.AskIn(newHome)
 	}
-	others := slices.DeleteFunc(slices.Sorted(slices.Values(pools)), func(id uint64) bool { return id == to.ID })
-	next.choice = &ticketChoice{scope: among, others: others, wakeMs: wakeMs}
+	isNewHome := func(id uint64) bool { return id == newHome.ID }
+	others := slices.DeleteFunc(slices.Sorted(slices.Values(pools)), isNewHome)
+	next.choice = &ticketChoice{scope: scope, others: others, wakeMs: wakeMs}
 	for _, id := range pools {
 		if !slices.Contains(oldQueues, id) {
 			s.markEnteredQueue(id, old.ID)
 		}
 	}
-
-	// Replace the old row with the new one, in the table, the indexes and the counts.
-	s.reindexTicket(from, old, nil)
-	s.addUse(from, old.Ask.Product, useDelta{waiting: -1})
-	s.TicketTable.Set(&s.Checksum, next.ID, next)
-	s.reindexTicket(to, nil, next)
-	s.addUse(to, next.Ask.Product, useDelta{waiting: 1})
-
+	s.replaceWaitingTicket(oldHome, old, newHome, next)
 	leftQueues := slices.DeleteFunc(oldQueues, next.isQueuedIn)
 	s.markLeftQueues(leftQueues)
-	if to != from {
+	if newHome != oldHome {
 		s.recordTicketMove(next)
 	}
 	return next
+}
+
+// replaceWaitingTicket replaces old with next in the table, the indexes and the counts of waiting tickets.
+func (s *State) replaceWaitingTicket(oldHome *Pool, old *Ticket, newHome *Pool, next *Ticket) {
+	s.reindexTicket(oldHome, old, nil)
+	s.addUse(oldHome, old.Ask.Product, useDelta{waiting: -1})
+	s.TicketTable.Set(&s.Checksum, next.ID, next)
+	s.reindexTicket(newHome, nil, next)
+	s.addUse(newHome, next.Ask.Product, useDelta{waiting: 1})
 }
 
 // markEnteredQueue marks a pool as changed because a ticket is entering its queue, and lists the ticket for
@@ -212,7 +216,7 @@ func (s *State) followHolding(ticket *Ticket, from *Pool) (*Ticket, *Pool) {
 }
 
 // rejectTicket takes a ticket out of a pool that can't serve it, and reports whether that ended it. A
-// ticket whose request named no pool keeps its place in the others.
+// ticket whose request named no pool keeps its place in the others, unless it has let an offer expire.
 func (s *State) rejectTicket(p *Pool, ticket *Ticket, cause fsmpb.SeatCause) (ended bool) {
 	missedOffer := ticket.Offered && s.ticketExpired(ticket)
 	if ticket.choice != nil && !missedOffer {
@@ -245,17 +249,18 @@ func (s *State) WidenQueues(contract string) {
 func (s *State) widenQueue(p *Pool) {
 	for _, product := range p.Products {
 		owner := choosersKey(contracts.VendorOf(p.Contract), product.Name)
-		for _, ticket := range store.RowsOwned(s.TicketTable, s.choosers, []string{owner}, 0, math.MaxInt) {
-			if s.wouldTake(p, ticket) {
+		const fromStart, noLimit = 0, math.MaxInt
+		for _, ticket := range store.RowsOwned(s.TicketTable, s.choosers, []string{owner}, fromStart, noLimit) {
+			if s.isMissingFromQueue(p, ticket) {
 				s.UpdateTicketQueues(ticket)
 			}
 		}
 	}
 }
 
-// wouldTake reports whether a ticket is not yet in a pool that could serve it, now or from the
+// isMissingFromQueue reports whether a ticket is not yet in a pool that could serve it, now or from the
 // start of its contract.
-func (t *Tables) wouldTake(p *Pool, ticket *Ticket) bool {
+func (t *Tables) isMissingFromQueue(p *Pool, ticket *Ticket) bool {
 	if ticket.Offered || ticket.isQueuedIn(p.ID) || !t.choiceIncludes(ticket.choice.scope, p) {
 		return false
 	}
@@ -273,9 +278,10 @@ func (t *Tables) shortestQueue(ticket *Ticket) (p *Pool, ahead uint64) {
 	}
 	for _, id := range ticket.choice.others {
 		other := t.PoolByID(id)
-		if n := t.aheadIn(other, ticket); other.Active && (n < ahead || !p.Active) {
+		aheadInOther := t.aheadIn(other, ticket)
+		if other.Active && (aheadInOther < ahead || !p.Active) {
 			p = other
-			ahead = n
+			ahead = aheadInOther
 		}
 	}
 	return p, ahead

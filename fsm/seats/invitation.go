@@ -11,11 +11,12 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// A ticket that can join an open holding needs no seat of its own. It gets an invitation, which is an offer without
-// seats, for as long as the holding has room for it (rule H3).
+// A holding is a seat that several leases (sessions) of one person, host or project share. A ticket is a request (Ask)
+// that waits in a queue. If Ann has two tickets and the first gets a seat, the second can join her holding and needs no
+// seat of its own. It gets an invitation, which is an offer without seats, for as long as the holding has room (rule
+// H3).
 //
-// A holding is a seat that several leases (sessions) of one person, host or project share. Follows reports
-// whether the cluster has adopted a change of the rules; until then, the earlier behaviour applies.
+// Follows reports whether the cluster has adopted a change of the rules; until then, the earlier behaviour applies.
 
 // IsInvited reports whether the ticket has an invitation.
 func (t *Ticket) IsInvited() bool { return t.Offered && t.Held.Count == 0 }
@@ -26,9 +27,9 @@ func projectOrHost(ask *fsmpb.Checkout) string { return cmp.Or(ask.Project, mach
 // holdingTickets yields in queue order the tickets that wait for a holding or are invited to it. project is empty
 // unless the holding is a project's.
 func (t *Tables) holdingTickets(p *Pool, ref holdingRef, project string) iter.Seq[*Ticket] {
-	// One index has the tickets by project or host, and the other by user. Both only narrow the search.
-	index := t.ticketPlaces
-	name := project + ref.machine // at most one of the two is set
+	// An index narrows the search to the tickets of the holding's project, host or user.
+	index := t.ticketPlaces // by project or host
+	name := cmp.Or(project, ref.machine)
 	if ref.user != "" {
 		index = t.ticketUsers
 		name = LoginOf(ref.user)
@@ -39,13 +40,13 @@ func (t *Tables) holdingTickets(p *Pool, ref holdingRef, project string) iter.Se
 	})
 }
 
-// invitationsBefore counts the invitations to a person's or host's holding that come before the ticket with the id
-// before. Like any offer, an expired invitation counts until it is dropped.
-func (t *Tables) invitationsBefore(p *Pool, ref holdingRef, before uint64) (n uint64) {
+// invitationsBefore counts the invitations to a person's or host's holding that are ahead of the given ticket in the
+// queue. Like any offer, an expired invitation counts until it is dropped.
+func (t *Tables) invitationsBefore(p *Pool, ref holdingRef, ticketID uint64) (n uint64) {
 	for ticket := range t.holdingTickets(p, ref, "") {
 		// Under the earlier rules, counting stops at the first ticket without an invitation.
 		pastInvitations := !ticket.IsInvited() && !t.Follows(rules.QueuesAreServedLast)
-		if ticket.ID == before || pastInvitations {
+		if ticket.ID == ticketID || pastInvitations {
 			break
 		}
 		if ticket.IsInvited() {
@@ -58,13 +59,20 @@ func (t *Tables) invitationsBefore(p *Pool, ref holdingRef, before uint64) (n ui
 // updateInvitations invites as many tickets as the holding of a request has room for, and withdraws the other
 // invitations.
 func (s *State) updateInvitations(p *Pool, ask *fsmpb.Checkout) {
-	const stopEarly = false
-	s.inviteInOrder(p, ask, stopEarly)
+	s.inviteInOrder(p, ask, frontOfQueue)
 }
 
-// inviteInOrder implements updateInvitations. Invited tickets normally come first, so it stops at the first ticket for
-// which there is no room, unless readAll is set.
-func (s *State) inviteInOrder(p *Pool, ask *fsmpb.Checkout, readAll bool) {
+// invitationSearch says how much of a queue is searched for invitations that must change.
+type invitationSearch int
+
+const (
+	// frontOfQueue stops when the holding is full and the invited tickets, which normally come first, have been seen.
+	frontOfQueue invitationSearch = iota
+	wholeQueue
+)
+
+// inviteInOrder is like updateInvitations, but lets the caller choose how far to search.
+func (s *State) inviteInOrder(p *Pool, ask *fsmpb.Checkout, search invitationSearch) {
 	if !s.Follows(rules.TicketsJoinSharedSeats) || !s.HasTickets(p) || !p.Active || s.PoolHasEnded(p) {
 		return
 	}
@@ -72,45 +80,53 @@ func (s *State) inviteInOrder(p *Pool, ask *fsmpb.Checkout, readAll bool) {
 	if ref.key == "" {
 		return // the request shares no seat
 	}
-	for _, ticket := range s.invitationsToChange(p, ref, ask.Project, readAll) {
+	for _, ticket := range s.invitationsToChange(p, ref, ask.Project, search) {
 		if ticket.IsInvited() {
 			s.returnToQueues(p, ticket)
 		} else {
-			s.makeOffer(p, ticket, SeatCount{})
+			s.makeOffer(p, ticket, SeatCount{}) // an offer without seats is an invitation
 		}
 	}
 }
 
 // invitationsToChange returns the tickets that have an invitation to a holding and shouldn't, or that lack one.
-func (s *State) invitationsToChange(p *Pool, ref holdingRef, project string, readAll bool) (mismatched []*Ticket) {
+func (s *State) invitationsToChange(p *Pool, ref holdingRef, project string, search invitationSearch) []*Ticket {
 	open := s.Holding(ref.key)
 	room := s.roomIn(p, open, ref)
-	servedLast := s.Follows(rules.QueuesAreServedLast)
-	if l := s.lingeringIn(ref.key); l != nil && servedLast {
+	if l := s.lingeringIn(ref.key); l != nil && s.Follows(rules.QueuesAreServedLast) {
 		// A lingering lease keeps the seat after its check-in. The next session replaces that lease, so leave it out
-		// of the counts while the limits are checked.
+		// of the counts while ticketCanJoin checks the pool's limits for users and groups.
 		s.tallyLease(store.Remove, l)
 		defer s.tallyLease(store.Add, l)
 	}
-	// A limit, a contract's terms or a project's product can keep one ticket out while a later one is invited. All
-	// tickets must then be read.
-	someMayNotJoin := servedLast && (len(p.Limits) > 0 || len(p.MoreContracts) > 0)
-	readAll = readAll || project != "" || someMayNotJoin
+	readAll := search == wholeQueue || s.invitationsMaySkipTickets(p, project)
+	var mismatched []*Ticket
 	forEachTicket := s.holdingTickets(p, ref, project)
 	forEachTicket(func(ticket *Ticket) (readNext bool) {
-		fits := room > 0 && s.ticketCanJoin(p, open, ref, ticket)
-		if fits {
+		shouldBeInvited := room > 0 && s.ticketCanJoin(p, open, ref, ticket)
+		if shouldBeInvited {
 			room--
 		}
-		if fits != ticket.IsInvited() && !s.ticketExpired(ticket) {
+		if shouldBeInvited != ticket.IsInvited() && !s.ticketExpired(ticket) {
 			mismatched = append(mismatched, ticket)
 		}
-		// A ticket that gets the last place may have overtaken one that was invited to it.
-		mayHaveOvertaken := fits && s.Follows(rules.OvertakenInvitationsEnd)
-		nextMayBeInvited := ticket.IsInvited() || mayHaveOvertaken
-		return room > 0 || nextMayBeInvited || readAll
+		if room > 0 || readAll {
+			return true
+		}
+		// The holding is full. Read on only if the next ticket may have an invitation to withdraw: either the invited
+		// tickets have not ended yet, or this ticket has just taken the last place from a later one.
+		return ticket.IsInvited() || (shouldBeInvited && s.Follows(rules.OvertakenInvitationsEnd))
 	})
 	return mismatched
+}
+
+// invitationsMaySkipTickets reports whether a ticket may be unable to join a holding while a later ticket is invited.
+func (t *Tables) invitationsMaySkipTickets(p *Pool, project string) bool {
+	if project != "" {
+		return true // a project's tickets can ask for different products
+	}
+	// A limit, or the terms of one of several contracts, can exclude some tickets and allow others.
+	return t.Follows(rules.QueuesAreServedLast) && (len(p.Limits) > 0 || len(p.MoreContracts) > 0)
 }
 
 // ticketCanJoin reports whether a ticket can join an open holding that has room.
@@ -121,12 +137,14 @@ func (t *Tables) ticketCanJoin(p *Pool, open *Holding, ref holdingRef, ticket *T
 	if !ticket.IsInvited() && t.atLimit(p, ticket, ref) {
 		return false
 	}
+	// The contracts to which the seat is charged must also allow the request. Earlier rules don't check this.
 	return !t.Follows(rules.SessionsFitTheirSeats) || t.mayJoin(p, open, ticket.Ask)
 }
 
 // markHoldingOf schedules an update of the invitations to the holding of a lease that was checked in or has ended.
 // freed is the number of seats that became free.
 func (s *State) markHoldingOf(p *Pool, l *Lease, freed uint64) {
+	// markHolding identifies a holding by a request for it, so rebuild the lease's request.
 	ask := &fsmpb.Checkout{Product: l.Product, User: l.User, Client: l.Client, Project: l.Project}
 	if l.Project == "" {
 		ask.Machine = l.session.machine
@@ -145,18 +163,21 @@ func (s *State) updatePoolInvitations(p *Pool) {
 	if !s.Follows(rules.TicketsJoinSharedSeats) || s.HoldingTable.Len() == 0 {
 		return
 	}
-	seen := map[string]bool{}
+	search := frontOfQueue
+	if s.Follows(rules.NewTermsCheckAllInvitations) {
+		// If the terms have changed who shares a seat, an invited ticket can be anywhere in the queue.
+		search = wholeQueue
+	}
+	updatedHoldings := map[string]bool{}
 	for _, ticket := range s.PoolTickets(p, math.MaxInt) {
 		key := s.holdingRefOf(p, ticket.Ask).key
 		switch {
 		case key == "" && ticket.IsInvited() && !s.ticketExpired(ticket):
 			// The request no longer shares a seat, so it has to wait for its own.
 			s.returnToQueues(p, ticket)
-		case !seen[key]:
-			seen[key] = true
-			// If the terms have changed who shares a seat, an invited ticket can be anywhere in the queue.
-			readAll := s.Follows(rules.NewTermsCheckAllInvitations)
-			s.inviteInOrder(p, ticket.Ask, readAll)
+		case !updatedHoldings[key]:
+			updatedHoldings[key] = true
+			s.inviteInOrder(p, ticket.Ask, search)
 		}
 	}
 }

@@ -13,6 +13,10 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
+// A restriction says who may use a pool or a product, with lists that include and exclude users, domains, groups, hosts
+// and networks. A Who holds five such lists. A restriction also has two lists of e-mail addresses, which are matched
+// like its lists of users. This file validates restrictions, applies them, and explains their denials.
+
 // Included returns whom a restriction includes, apart from its e-mail addresses.
 func Included(r *fsmpb.Restriction) Who {
 	return Who{
@@ -50,23 +54,33 @@ func normalRestriction(field string, r *fsmpb.Restriction) (*fsmpb.Restriction, 
 		plain.CheckList(field+".exclude_emails", next.ExcludeEmails, signed.CheckEmail)); err != nil {
 		return nil, err
 	}
-	for _, pair := range []struct{ includes, excludes []string }{
-		{in.domains, out.domains},
-		{slices.Concat(next.IncludeEmails, in.Users), NormalList(slices.Concat(next.ExcludeEmails, out.Users))},
-		{in.Groups, out.Groups},
-		{in.Machines, out.Machines},
-		{in.networks, out.networks},
-	} {
-		for _, entry := range pair.includes {
-			if contains(pair.excludes, entry) {
-				return nil, fmt.Errorf("%s: %s is both included and excluded", field, entry)
-			}
-		}
+	if err := checkIncludedNotExcluded(field, next); err != nil {
+		return nil, err
 	}
 	if in.Len()+out.Len()+len(next.IncludeEmails)+len(next.ExcludeEmails) == 0 {
 		return nil, nil
 	}
 	return next, nil
+}
+
+// checkIncludedNotExcluded returns an error if a normalised restriction both includes and excludes an entry.
+func checkIncludedNotExcluded(field string, r *fsmpb.Restriction) error {
+	includedPeople := slices.Concat(r.IncludeEmails, r.IncludeUsers)
+	excludedPeople := NormalList(slices.Concat(r.ExcludeEmails, r.ExcludeUsers)) // contains needs a sorted list
+	for _, pair := range []struct{ includes, excludes []string }{
+		{r.IncludeDomains, r.ExcludeDomains},
+		{includedPeople, excludedPeople},
+		{r.IncludeGroups, r.ExcludeGroups},
+		{r.IncludeMachines, r.ExcludeMachines},
+		{r.IncludeNetworks, r.ExcludeNetworks},
+	} {
+		for _, entry := range pair.includes {
+			if contains(pair.excludes, entry) {
+				return fmt.Errorf("%s: %s is both included and excluded", field, entry)
+			}
+		}
+	}
+	return nil
 }
 
 // NormalList returns a list in lower case, sorted and without duplicates.
@@ -176,8 +190,9 @@ func (r *Request) checkBorrower() *fsmpb.Refusal {
 		"user", r.Ask.User, "pool", r.pool.Name, "product", r.product.Name)
 }
 
-// exclusionRefusal returns a denial if a restriction excludes the requester, or else nil. It appends the
-// restriction's rule to facts. The hint is not replicated, so its wording may change.
+// exclusionRefusal returns a denial if a restriction excludes the requester, or else nil. facts are the denial's
+// details, as pairs of a name and a value; the excluding rule is added to them. The denial's Hint is not part of the
+// replicated state, so its wording may change between releases.
 func (a *Requester) exclusionRefusal(r *fsmpb.Restriction, code refusals.Code, facts ...any) *fsmpb.Refusal {
 	rule := a.ExcludedBy(r)
 	if rule == "" {
@@ -205,12 +220,13 @@ func (a *Requester) whyExcluded(r *fsmpb.Restriction, rule string) string {
 	return ""
 }
 
-// whyNotIncluded names the kinds of lists that let somebody in, but not their entries, which a
-// client's token must not see. It returns "" if the reason is simply the user's name or domain.
+// whyNotIncluded returns a hint such as "access is limited to certain groups or machines, and this machine is ws-17".
+// It never names the entries of the lists, which a client must not see. It returns "" if the reason is simply the
+// user's name or domain.
 func (a *Requester) whyNotIncluded(r *fsmpb.Restriction) string {
 	included := Included(r)
-	needsAddress := len(included.domains) > 0 && a.domain() == ""
-	if len(included.Groups)+len(included.Machines)+len(included.networks) == 0 && !needsAddress {
+	lacksEmail := len(included.domains) > 0 && a.domain() == ""
+	if len(included.Groups)+len(included.Machines)+len(included.networks) == 0 && !lacksEmail {
 		return ""
 	}
 	var kinds, facts []string
@@ -232,7 +248,7 @@ func (a *Requester) whyNotIncluded(r *fsmpb.Restriction) string {
 			facts = append(facts, list.fact)
 		}
 	}
-	if needsAddress {
+	if lacksEmail {
 		facts = append(facts, a.User+" is not an e-mail address")
 	}
 	summary := "access is limited to certain " + strings.Join(kinds, " or ")

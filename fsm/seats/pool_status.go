@@ -21,7 +21,7 @@ type PoolStatus struct {
 	Use *fsmpb.PoolUse
 	// Free has an entry for each product, in the pool's order.
 	Free []Free
-	// Expiry is that of the contract with which the pool ends. The contract's grace period follows it.
+	// Expiry is when the pool's last contract expires, not counting its grace period.
 	Expiry time.Time
 	// Ends is the latest time at which the pool's leases end. Over is true once the pool has ended.
 	Ends time.Time
@@ -66,8 +66,10 @@ func (t *Tables) PoolStatus(p *Pool) PoolStatus {
 // the contracts grants the product any more.
 func (t *Tables) hasDropped(p *Pool, product string) bool {
 	grants := func(c *contracts.Contract) bool {
-		// If the product uses the units of another product, the contract must grant those units.
-		line, _ := c.ProductLine(cmp.Or(c.Doc.Terms[product].Uses, product))
+		// A product can be priced in units of another product: a seat of "solver" may cost 5 "credits". The contract
+		// must then grant the credits.
+		unitProduct := c.Doc.Terms[product].Uses
+		line, _ := c.ProductLine(cmp.Or(unitProduct, product))
 		return line.Quantity+line.Overdraft > 0 && !c.HasEnded(t.Now)
 	}
 	return p.GetFollow() && !t.PoolHasEnded(p) && !slices.ContainsFunc(t.ContractsOfPool(p), grants)
@@ -81,7 +83,7 @@ func Full(used, seats uint64) bool { return seats > 0 && used >= seats }
 // one of its products (rule P9).
 func (x PoolStatus) UnderPressure() bool {
 	if x.Monitoring.GetQueued() > 0 {
-		return true
+		return true // requests wait at the monitored license server
 	}
 	if x.Use.GetUsed() >= x.Size || x.Use.GetWaiting() > 0 {
 		return true
@@ -92,7 +94,7 @@ func (x PoolStatus) UnderPressure() bool {
 // isShortage reports whether the product lacks free seats. It is no shortage if the contracts have dropped the product
 // or have not started yet, or if the status of a monitored server is out of date.
 func (f Free) isShortage() bool {
-	noneFree := f.Why != ""
+	noneFree := f.Why != "" // Why is the reason why no seat is free
 	return noneFree && !f.Dropped && f.Why != refusals.NoneNotStarted && f.Why != refusals.NoneStale
 }
 
@@ -150,8 +152,8 @@ func (t *Tables) PoolDefinitions() []*Pool {
 	return t.PoolTable.Rows.Values()
 }
 
-// VisiblePoolNames returns the sorted names of the pools in a customer's view. It is nil only in a view of all
-// customers.
+// VisiblePoolNames returns the sorted names of a customer's pools, if the tables are filtered for one (OnlyCustomer).
+// Otherwise it returns nil, which means all pools. A customer without pools therefore gets an empty list, never nil.
 func (t *Tables) VisiblePoolNames() []string {
 	if t.OnlyCustomer == "" {
 		return nil
@@ -159,7 +161,8 @@ func (t *Tables) VisiblePoolNames() []string {
 	return append([]string{}, namesOfPools(t.PoolDefinitions())...)
 }
 
-// ascendPools visits the view's pools that come after a name.
+// ascendPools visits in name order the pools that come after a name, until visit returns false. If OnlyCustomer is set,
+// it visits only that customer's pools.
 func (t *Tables) ascendPools(after string, visit func(*Pool) bool) {
 	visitLater := func(p *Pool) bool {
 		if p.Name <= after {
@@ -174,10 +177,10 @@ func (t *Tables) ascendPools(after string, visit func(*Pool) bool) {
 type ProductStatus struct {
 	Name string
 	signed.Product
-	// Promised is the number of seats that the pools promise (rule P1). Used is the number in use.
+	// Promised is the number of seats that are set aside for pools (rule P1). Used is the number in use.
 	Promised, Used uint64
-	// Over is the excess of Promised over the quantity (rule C4). Overdrawn is the excess of Used
-	// (rule P7).
+	// Over is by how much Promised exceeds the bought quantity (rule C4). Overdrawn is by how much Used exceeds that
+	// quantity (rule P7).
 	Over, Overdrawn uint64
 }
 
@@ -185,7 +188,7 @@ type ProductStatus struct {
 // has dropped while pools still promise or use them (rule C4).
 func (t *Tables) Products(c *contracts.Contract) []ProductStatus {
 	names := slices.Sorted(maps.Keys(c.Doc.Products))
-	// A Draw counts the seats that pools promise and use of one product of one contract.
+	// Add the dropped products from Draws, which counts the promised and used seats by contract and product.
 	prefix := store.NameKey(c.Key(), "")
 	t.Draws.Ascend(prefix, func(key string, _ *Draw) bool {
 		product, ofContract := strings.CutPrefix(key, prefix)
@@ -213,9 +216,10 @@ func UsableSeats(p *fsmpb.Pool, product string) uint64 {
 			size--
 		}
 	}
-	i := slices.IndexFunc(p.Products, func(x *fsmpb.PoolProduct) bool { return x.Name == product && x.Cap != 0 })
-	if i < 0 {
-		return size
+	for _, listed := range p.Products {
+		if listed.Name == product && listed.Cap != 0 {
+			return min(listed.Cap, size)
+		}
 	}
-	return min(p.Products[i].Cap, size)
+	return size
 }

@@ -28,6 +28,7 @@ func (t *Tables) ProvingContract(o *fsmpb.Outcome) string {
 		status, _ := t.Lease(lease.Id)
 		lease = status.GetLease()
 	}
+	// The outcome has either a lease or a project. Its charge lists the contracts that its seats are charged to.
 	pool := cmp.Or(lease.GetPool(), project.GetPool())
 	charge := cmp.Or(lease.GetCharge(), project.GetCharge())
 	if c := t.provingContractOf(t.chargedContracts(pool, charge)); c != nil {
@@ -51,35 +52,39 @@ func (t *Tables) provingContractOfTicket(pool string) string {
 	return ""
 }
 
-// provingContractOf returns a contract of the list whose proof can stand for all the others, or nil. The others must
-// be bound, and its signing key must vouch for each of them. Otherwise one seat that a vendor sold would prove any
-// number of other seats. If several contracts qualify, the one that ends first is returned.
-func (t *Tables) provingContractOf(list []*contracts.Contract) (first *contracts.Contract) {
+// provingContractOf chooses the contract for the proof of seats that are charged to several contracts, because a
+// response has only one proof. A contract qualifies if all the others are bound, and the key that signed it vouches for
+// them too. Without this check, one genuine seat would prove any number of seats that the vendor never sold. The
+// result is the qualifying contract that ends first, or nil.
+func (t *Tables) provingContractOf(list []*contracts.Contract) (chosen *contracts.Contract) {
 	for _, c := range list {
 		unproven := func(other *contracts.Contract) bool {
 			return other != c && (t.ProofChain(other) == nil || !t.keyVouchesFor(c.Signer, other))
 		}
-		endsFirst := first == nil || c.EndsMs() < first.EndsMs()
+		endsFirst := chosen == nil || c.EndsMs() < chosen.EndsMs()
 		if endsFirst && !slices.ContainsFunc(list, unproven) {
-			first = c
+			chosen = c
 		}
 	}
-	return first
+	return chosen
 }
 
 // keyVouchesFor reports whether a key has signed a contract, or key rotation records lead from it to the key that has.
 func (t *Tables) keyVouchesFor(key string, c *contracts.Contract) bool {
-	const wholeChain = false // get the whole chain, not only the one record that older programs follow
+	const forOlderProgram = false // older programs follow only one record of the chain
 	signedByKey := func(record string) bool { return signed.SignerOf(record) == key }
 	return c.Signer == key ||
-		slices.ContainsFunc(t.VendorKeysOf(c.Vendor).RotationChain(c.Signer, wholeChain), signedByKey)
+		slices.ContainsFunc(t.VendorKeysOf(c.Vendor).RotationChain(c.Signer, forOlderProgram), signedByKey)
 }
 
 // provesFor reports whether a request needs a proof, and a contract can give one that the program accepts.
 func (t *Tables) provesFor(c *contracts.Contract, ask *fsmpb.Checkout) bool {
+	if !ask.Proof || t.ProofChain(c) == nil {
+		return false
+	}
+	acceptsAnyKey := len(ask.TrustedKeys) == 0
 	vouches := func(key string) bool { return t.keyVouchesFor(key, c) }
-	return ask.Proof && t.ProofChain(c) != nil &&
-		(len(ask.TrustedKeys) == 0 || slices.ContainsFunc(ask.TrustedKeys, vouches))
+	return acceptsAnyKey || slices.ContainsFunc(ask.TrustedKeys, vouches)
 }
 
 // knownKeys returns the ids that belong to a known vendor key, without duplicates, and at most base.MaxVendorKeys.

@@ -15,7 +15,8 @@ import (
 //
 // Tickets that compete for the same seats form a lane: they have the same pool, product and reservation. Normally only
 // a lane's first ticket, its head, can be next. A queueScan visits the heads in order until one can get seats. For each
-// head that it skips, it records which later requests must wait as well: they are "held back".
+// head that it skips, it records which later requests must wait as well: they are "held back". For example, a
+// ticket that needs 3 seats while 2 are free holds back a later request for 1 seat, or it might never get its 3.
 //
 // A claimant is a request or ticket that wants seats. A turn is a ticket's place in the queue, and a waiter is its key
 // in the index of lanes. A field called lane holds the name of the lane's reservation, or "". A ticket is passable
@@ -50,10 +51,17 @@ func (b *holdback) holdsBack(claimant Claimant, freeReserved uint64) bool {
 	return b.poolFull || slices.ContainsFunc(b.lanes, sameProduct)
 }
 
-// add records a claimant that got no seats.
-func (b *holdback) add(claimant Claimant, poolFull bool) {
-	b.poolFull = b.poolFull || poolFull
+// blockLane holds back the later requests that want the same seats as a claimant.
+func (b *holdback) blockLane(claimant Claimant) {
 	b.lanes = append(b.lanes, productLane{claimant.product, claimant.lane})
+}
+
+// blockForShortage is like blockLane, but holds back the other products too if the whole pool is short of seats.
+func (b *holdback) blockForShortage(claimant Claimant, shortage *Shortage) {
+	b.blockLane(claimant)
+	if shortage.wholePool {
+		b.poolFull = true
+	}
 }
 
 // freeInReservation returns the number of free seats in a claimant's reservation.
@@ -68,13 +76,14 @@ func (t *Tables) freeInReservation(p *Pool, claimant Claimant) uint64 {
 
 // appendHeads appends to list the first waiting ticket of each lane of a pool, and those that may overtake it.
 func (t *Tables) appendHeads(p *Pool, list []head, queue *holdback) []head {
-	// maxUnseen is an upper bound for the tickets in the remaining lanes. It often saves the last search of the index.
+	// Each round searches the index for the next lane. maxUnseen is an upper bound for the tickets in the remaining
+	// lanes. It is only an optimisation: at 0, no search is needed to learn that there are no more lanes.
 	maxUnseen := t.UseOf(p).Waiting
 	from := waiter{pool: p.ID}
 	for maxUnseen > 0 {
 		first := queue.limits.nextWaiter(t.waiters, from)
 		if first.pool != p.ID {
-			return list
+			return list // the pool has no more lanes
 		}
 		list = append(list, head{first, queue})
 		if p.PassFor > 0 {
@@ -114,8 +123,8 @@ type queueScan struct {
 	// shortages is used instead.
 	claims    contractClaims
 	shortages []scarceProduct
-	// due is set by queueAhead if an earlier ticket is about to get seats, and the request must wait for that.
-	due bool
+	// offerIsDue is set by queueAhead if an earlier ticket is about to get seats, and the request must wait for that.
+	offerIsDue bool
 }
 
 // scanQueues starts a scan of the queues of some pools. It includes the other pools of their contracts only
@@ -221,11 +230,11 @@ func (q *queueScan) next() (*Ticket, SeatCount, *Pool) {
 		}
 		if q.holdsBack(queue.pool, claimant) {
 			if !passable {
-				const poolNotFull = false // the ticket waits for earlier tickets, not for room
-				queue.add(claimant, poolNotFull)
+				queue.blockLane(claimant)
 			}
 			continue
 		}
+		// A ticket that waits in several pools must not be blocked by its own claim from another pool.
 		claimant.earlierClaims = q.claims.without(ticket)
 		seats, shortage := q.tables.FitSeats(queue.pool, claimant)
 		if shortage == nil && !q.tables.ticketExpired(ticket) {
@@ -238,31 +247,37 @@ func (q *queueScan) next() (*Ticket, SeatCount, *Pool) {
 	return nil, SeatCount{}, nil
 }
 
-// skip records what a ticket that gets no seats holds back. shortage is nil for an expired ticket, which blocks its
-// pool until Expire removes it. Its seats then go to the tickets behind it.
+// skip records what a ticket that gets no seats holds back. shortage says why it gets none, and is nil if the only
+// reason is that the ticket has expired.
 func (q *queueScan) skip(first head, claimant Claimant, shortage *Shortage) {
 	queue := first.holdback
-	servedLast := q.tables.Follows(rules.QueuesAreServedLast)
+	servedLast := q.tables.Follows(rules.QueuesAreServedLast) // false only while a cluster follows earlier rules
 	if q.tables.isOverbooked(queue.pool) && claimant.count <= q.tables.freeInReservation(queue.pool, claimant) {
 		// The ticket's reservation has room, but the pool has fewer seats in service than are reserved.
 		queue.reservationsCompete = true
 	}
-	if shortage == nil || shortage.Code != refusals.QuantityReached {
+	if shortage == nil {
+		// An expired ticket blocks its pool until Expire removes it. The seats then go to the tickets behind it.
+		queue.blockLane(claimant)
+		queue.poolFull = true
+		return
+	}
+	if shortage.Code != refusals.QuantityReached {
 		// The obstacle is within the pool, so the ticket holds back nobody in other pools.
-		poolFull := shortage == nil || shortage.wholePool
-		queue.add(claimant, poolFull)
+		queue.blockForShortage(claimant, shortage)
 		return
 	}
 	// The ticket's contracts have run out of seats, so it gets first claim on them in all pools. It also blocks its
 	// product in its own pool, unless that pool has further contracts, which later requests may be able to use.
 	if !servedLast || len(queue.pool.MoreContracts) == 0 {
-		queue.add(claimant, shortage.wholePool)
+		queue.blockForShortage(claimant, shortage)
 	}
 	if servedLast {
 		q.claims = q.claims.plus(q.tables, queue.pool, claimant, first.id)
 	} else {
-		line := cmp.Or(shortage.line, first.product)
-		q.shortages = append(q.shortages, scarceProduct{first.pool, line, shortage.shared})
+		// For a product that is priced in units of another product, shortage.line names the one that has run out.
+		scarce := cmp.Or(shortage.line, first.product)
+		q.shortages = append(q.shortages, scarceProduct{pool: first.pool, product: scarce, shared: shortage.shared})
 	}
 }
 
@@ -270,9 +285,13 @@ func (q *queueScan) skip(first head, claimant Claimant, shortage *Shortage) {
 // contract its seats would be charged to.
 func (q *queueScan) holdsBack(p *Pool, claimant Claimant) bool {
 	queue := q.holdbackOf(p)
-	return queue.holdsBack(claimant, q.tables.freeInReservation(p, claimant)) ||
-		q.tables.takesRoomOf(queue.resourceLanes, p, claimant) ||
-		q.countRivals(p, claimant) > 0
+	if queue.holdsBack(claimant, q.tables.freeInReservation(p, claimant)) {
+		return true
+	}
+	if q.tables.takesRoomOf(queue.resourceLanes, p, claimant) {
+		return true // the remaining room is kept for tickets that wait for a named resource
+	}
+	return q.countRivals(p, claimant) > 0 // rivals are earlier tickets in other pools that need the same seats
 }
 
 // queueAhead scans the tickets that are ahead of a request, and returns the finished scan, or nil if there are none.
@@ -295,23 +314,23 @@ func (r *Request) queueAhead() *queueScan {
 	}
 	servable, _, servingPool := scan.next()
 	if servable != nil {
-		// An earlier ticket could get seats now. A later ticket always lets it go first. A new request does so if one
-		// of the pool's contracts has just begun, and its seats have not been offered to the queue yet.
+		// An earlier ticket could get seats now. A request that has a ticket itself always lets it go first. A new
+		// request does so if a contract of the pool has just begun, whose seats have not been offered to the queue yet.
 		awaitsNewContract := servingPool.ID == p.ID && t.stockIsDue(p)
-		scan.due = hasTicket || awaitsNewContract
+		scan.offerIsDue = hasTicket || awaitsNewContract
 	}
 	return scan
 }
 
-// heldBack returns how many tickets are ahead of a request, and whether it must wait behind them (rule Q1). If it
-// need not wait, r.seats is then made up of seats that those tickets can't use.
+// heldBack returns how many tickets are ahead of a request, and whether it must wait behind them (rule Q1). scan comes
+// from queueAhead. If those tickets claim seats of a contract, heldBack also chooses r.seats anew, to avoid them.
 func (r *Request) heldBack(scan *queueScan) (ahead uint64, held bool) {
 	if scan == nil {
 		return 0, false
 	}
 	claimant := r.claimant()
 	ahead = r.Tables.UseOf(r.pool).Waiting + scan.countRivals(r.pool, claimant)
-	held = scan.due || scan.holdsBack(r.pool, claimant)
+	held = scan.offerIsDue || scan.holdsBack(r.pool, claimant)
 	if len(scan.claims) == 0 {
 		return ahead, held
 	}
@@ -321,8 +340,8 @@ func (r *Request) heldBack(scan *queueScan) (ahead uint64, held bool) {
 	if shortage == nil {
 		return ahead, held
 	}
-	// If the first search found seats, the claims must be the obstacle. A request that is only being explained gets
-	// here even without seats, and then the shortage says whether it is behind a ticket.
+	// If the request had seats before, only the claims can have caused the shortage. A request can also get here
+	// without seats, when licet explains a denial. shortage.behind then says whether tickets hold seats back.
 	blockedByClaims := hadSeats || shortage.behind
 	return ahead + shortage.rivals, held || blockedByClaims
 }
@@ -331,7 +350,7 @@ func (r *Request) heldBack(scan *queueScan) (ahead uint64, held bool) {
 // invitation to share a seat that is already in use.
 func (s *State) makeOffer(p *Pool, ticket *Ticket, seats SeatCount) *Ticket {
 	if ticket.choice != nil {
-		// The ticket named no pool, so it may be waiting in several.
+		// The ticket named no pool, so it may be waiting in several. Keep it in p alone.
 		const noWakeTime = 0
 		ticket = s.requeue(ticket, ticket.choice.scope, []uint64{p.ID}, noWakeTime)
 	}

@@ -18,7 +18,8 @@ import (
 )
 
 // A resource pool grants shared resources, such as test rigs. Each of its seats (OwnSeat) has a number, and may have a
-// name, values for the job's environment, and a note that it is out of service.
+// name, values for the job's environment, and a note that it is out of service. A pool needs a list of seats only
+// for such details. Without a list, it has the seats from 1 to its size.
 
 // Limits for a resource pool that lists its seats (rule V6).
 const (
@@ -59,6 +60,7 @@ func (t *Tables) SeatValues(pool string, number uint32) []*fsmpb.SeatValue {
 	return nil
 }
 
+// seatTitle returns a seat's name, or else its number.
 func seatTitle(x *fsmpb.OwnSeat) string { return cmp.Or(x.Name, fmt.Sprint(x.Number)) }
 
 // indexSeats returns the seats by name, and those that are out of service.
@@ -93,20 +95,30 @@ func (t *Tables) withAllSeats(cmd *fsmpb.PutPool) (*fsmpb.PutPool, *fsmpb.Refusa
 		next.Seats = store.Clone(old.Pool).Seats
 	}
 	if len(next.Seats) == 0 {
-		return cmd, nil
+		return cmd, nil // the stored pool has no list either
 	}
 	if err := t.normaliseSeats(next.Pool, old); err != nil {
 		return nil, refusals.BadInput(err)
 	}
-	for _, oldSeat := range old.Seats {
-		// A seat in use must keep its name and number. Its job knows it by name, but the lease holds the number, so a
-		// second job could get the same resource under a new number.
-		lease, _ := t.holderOfSeat(old.ID, oldSeat.Number)
-		if lease != 0 && oldSeat.Name != "" && next.seatNumbered(oldSeat.Number).GetName() != oldSeat.Name {
-			return nil, refusals.New(refusals.SeatNameInUse, "pool", old.Name, "seat", oldSeat.Name, "lease", lease)
-		}
+	if refusal := t.checkUsedSeatsKeepNames(old, next); refusal != nil {
+		return nil, refusal
 	}
 	return cmd, nil
+}
+
+// checkUsedSeatsKeepNames refuses to rename, renumber or remove a named seat that is in use. Its job knows the seat by
+// name, but the lease holds the number, so a second job could get the same resource under a new number.
+func (t *Tables) checkUsedSeatsKeepNames(old, next *Pool) *fsmpb.Refusal {
+	for _, oldSeat := range old.Seats {
+		leaseID, _ := t.holderOfSeat(old.ID, oldSeat.Number)
+		if leaseID == 0 || oldSeat.Name == "" {
+			continue
+		}
+		if next.seatNumbered(oldSeat.Number).GetName() != oldSeat.Name {
+			return refusals.New(refusals.SeatNameInUse, "pool", old.Name, "seat", oldSeat.Name, "lease", leaseID)
+		}
+	}
+	return nil
 }
 
 // normaliseSeats validates a pool's list of seats, makes it as long as the pool's size, and sorts it by number. It
@@ -135,7 +147,7 @@ func (t *Tables) normaliseSeats(p *fsmpb.Pool, old *Pool) error {
 		return err
 	}
 	slices.SortFunc(p.Seats, func(a, b *fsmpb.OwnSeat) int { return cmp.Compare(a.Number, b.Number) })
-	p.Seats = p.Seats[:size]
+	p.Seats = p.Seats[:size] // a pool that shrinks loses its highest numbers
 	_, outOfService := indexSeats(p.Seats)
 	numbersHaveNoGaps := int(p.Seats[size-1].Number) == size
 	if !hasNamesOrValues && len(outOfService) == 0 && numbersHaveNoGaps {
@@ -148,19 +160,9 @@ func (t *Tables) normaliseSeats(p *fsmpb.Pool, old *Pool) error {
 // inheritSeats fills in what a list leaves out: each seat's number, and whether it is out of service. A new seat
 // gets the lowest free number.
 func (t *Tables) inheritSeats(list []*fsmpb.OwnSeat, old *Pool) error {
-	// taken holds both names and numbers. They can't collide, because a name never consists only of digits.
 	taken := map[string]bool{}
-	for _, seat := range list {
-		seat.Number = cmp.Or(seat.Number, old.names.seats[seat.Name].GetNumber())
-		for _, key := range []string{seat.Name, fmt.Sprint(seat.Number)} {
-			if key == "" || key == "0" {
-				continue // the seat has no name, or no number yet
-			}
-			if taken[key] {
-				return fmt.Errorf("seats: %s appears twice", key)
-			}
-			taken[key] = true
-		}
+	if err := inheritSeatNumbers(list, old, taken); err != nil {
+		return err
 	}
 	nextNumber := uint32(1)
 	for _, seat := range list {
@@ -172,6 +174,28 @@ func (t *Tables) inheritSeats(list []*fsmpb.OwnSeat, old *Pool) error {
 			nextNumber++
 		}
 		t.inheritOutOfService(seat, old)
+	}
+	return nil
+}
+
+// inheritSeatNumbers gives each seat without a number that of the stored seat with the same name, if there is one. It
+// adds all names and numbers of the list to taken, and returns an error if one appears twice. A name can't collide
+// with a number, because it never consists only of digits.
+func inheritSeatNumbers(list []*fsmpb.OwnSeat, old *Pool, taken map[string]bool) error {
+	const noName, noNumber = "", "0"
+	for _, seat := range list {
+		if seat.Number == 0 {
+			seat.Number = old.names.seats[seat.Name].GetNumber()
+		}
+		for _, key := range []string{seat.Name, fmt.Sprint(seat.Number)} {
+			if key == noName || key == noNumber {
+				continue
+			}
+			if taken[key] {
+				return fmt.Errorf("seats: %s appears twice", key)
+			}
+			taken[key] = true
+		}
 	}
 	return nil
 }
@@ -229,8 +253,11 @@ func normaliseSeatValues(field string, values []*fsmpb.SeatValue) error {
 		if err != nil {
 			return err
 		}
-		switch name := plain.Lower(v.Name); {
-		case strings.Trim(name, letters+digits+"_") != "" || !strings.Contains(letters, name[:1]):
+		name := plain.Lower(v.Name)
+		hasOtherCharacters := strings.Trim(name, letters+digits+"_") != ""
+		startsWithLetter := strings.Contains(letters, name[:1])
+		switch {
+		case hasOtherCharacters || !startsWithLetter:
 			return fmt.Errorf("%s.values: %s must begin with a letter, and have only letters, digits and underscores",
 				field, v.Name)
 		case name == "name":

@@ -35,7 +35,8 @@ func (s *State) LoadPool(r *fsmpb.PoolRecord) error {
 		return store.Damaged(fmt.Errorf("pool %s appears twice", p.Name))
 	}
 	idTaken := s.UseOf(p) != nil // every stored pool has seat counts under its id
-	if idTaken || p.ID == 0 || p.ID > s.Counters.LastPool {
+	neverIssued := p.ID == 0 || p.ID > s.Counters.LastPool
+	if idTaken || neverIssued {
 		return store.Damaged(fmt.Errorf("pool %s has the number %d, which is 0 or already in use", p.Name, p.ID))
 	}
 	s.SetPool(p)
@@ -73,13 +74,14 @@ func (s *State) LoadLease(r *fsmpb.LeaseRecord) error {
 // CountLease adds a loaded lease to the indexes and seat counts.
 func (t *Tables) CountLease(p *Pool, l *Lease) {
 	t.indexLease(store.Add, l)
+	// A lease that shares a seat holds none itself. LoadHolding counts the shared seat.
 	if l.Held.Count > 0 {
 		t.addUse(p, l.Product, l.useDelta())
 	}
 }
 
-// LoadHolding adds a holding from a snapshot. A holding has the seats that several leases share, such as a project's
-// token. Its pool must be loaded already.
+// LoadHolding adds a holding from a snapshot. A holding has the seats that the leases of one project, person or host
+// share. All three kinds are stored as a ProjectRecord. Its pool must be loaded already.
 func (s *State) LoadHolding(r *fsmpb.ProjectRecord) error {
 	p, err := s.PoolOfRecord("project", r.Project, r.Pool)
 	if err != nil {
@@ -112,7 +114,8 @@ func (s *State) LoadTicket(r *fsmpb.TicketRecord) error {
 	return nil
 }
 
-// LoadPace adds the pace of a pool's queue from a snapshot. The pool must be loaded already.
+// LoadPace adds from a snapshot how fast a pool's queue moves, from which waits are estimated. The pool must be loaded
+// already.
 func (s *State) LoadPace(r *fsmpb.PaceRecord) error {
 	if _, ok := s.PoolUses.Get(r.Pool); !ok {
 		return store.Damaged(fmt.Errorf("the pace of an unknown pool %d", r.Pool))

@@ -17,7 +17,8 @@ import (
 // seats each has free, and how the request's seats are divided among them. It uses these terms:
 //
 //   - A line is what a contract grants of one product: a bought quantity, and an overdraft on top of it.
-//   - A product may be priced in units. Each of its seats then costs some units of another line.
+//   - A product may be priced in units. Each of its seats then costs some units of another line. If a seat of
+//     "solver" costs 5 "credits", a request for 2 seats takes 10 from the line "credits".
 //   - A pool's promise is the part of a line that is set aside for it, so that no other pool can have it.
 //   - A pool has a Stock only if it has several contracts or counts units.
 //   - A proof shows a program that its seat comes from the cluster for which the vendor signed the contract (rule C6).
@@ -38,7 +39,7 @@ const (
 
 func (t *Tables) fitness(c *contracts.Contract, ask *fsmpb.Checkout) fitness {
 	_, granted := c.Doc.Products[ask.Product]
-	until, limited := c.Doc.Updates[ask.Product]
+	updatesEnd, hasUpdatesEnd := c.Doc.Updates[ask.Product]
 	switch {
 	case !granted:
 		return lacksProduct
@@ -46,7 +47,7 @@ func (t *Tables) fitness(c *contracts.Contract, ask *fsmpb.Checkout) fitness {
 		return hasEnded
 	case t.Now.WallMs < c.StartMs():
 		return hasNotBegun
-	case limited && ask.ReleasedMs >= until.UnixMilli():
+	case hasUpdatesEnd && ask.ReleasedMs >= updatesEnd.UnixMilli():
 		return lacksRelease
 	case c.BorrowRefusal(ask) != nil:
 		return lacksBorrowing
@@ -78,8 +79,8 @@ func (t *Tables) leadContract(p *Pool, ask *fsmpb.Checkout) *contracts.Contract 
 	if len(p.MoreContracts) == 0 {
 		return lead
 	}
-	// A pool counts all seats of a product in the way that one contract defines. A request's special requirements
-	// must not select a contract that counts them differently.
+	// Contracts can define a seat differently, for example per person or per host. The pool uses the definition of the
+	// contract that leads for a plain request. Special requirements must not select a contract with another definition.
 	var seatDefiner *contracts.Contract
 	hasRequirements := ask.ReleasedMs != 0 || ask.BorrowDays != 0 || ask.Proof
 	if hasRequirements && t.Follows(rules.SessionsFitTheirSeats) {
@@ -100,7 +101,8 @@ func (t *Tables) leadContract(p *Pool, ask *fsmpb.Checkout) *contracts.Contract 
 	return lead
 }
 
-// contractFor returns the contract that says what a seat of a product is in a pool.
+// contractFor returns the contract that defines a product's seats in a pool: the lead contract of a request without
+// special requirements. For such a request, leadContract doesn't call contractFor again.
 func (t *Tables) contractFor(p *Pool, product string) *contracts.Contract {
 	if len(p.MoreContracts) == 0 {
 		return t.LastContract(p)
@@ -176,20 +178,21 @@ type source struct {
 	// free is the amount available now, by tier. capacity is the amount if nothing were in use.
 	free     [tiers]uint64
 	capacity uint64
-	// left is the amount that the other pools leave to this one.
+	// left is the pool's unused promise plus the amount that is neither promised nor in use, within the site's quota.
 	left uint64
-	// uncapped is the amount that would be free if the product had no quantity of its own besides its units.
+	// uncapped is the free amount, including overdraft, before capSourceAtProductSeats lowers it.
 	uncapped uint64
 	// unusedPromise is the amount that the pool has promised and doesn't use.
 	unusedPromise uint64
-	// roomMs is the time until which the contract has room for a borrow (rule K10). It is 0 for other requests.
-	roomMs int64
-	// startsGroup marks the first source of a group.
+	// borrowUntilMs is the latest end of a borrow for which the contract has room (rule K10). It is 0 unless the
+	// request is for a borrow.
+	borrowUntilMs int64
+	// startsGroup marks the first source of a group; see the type sources.
 	startsGroup bool
 }
 
 // lastsMs returns until when the request can be charged to the source.
-func (x source) lastsMs() int64 { return cmp.Or(x.roomMs, x.EndsMs()) }
+func (x source) lastsMs() int64 { return cmp.Or(x.borrowUntilMs, x.EndsMs()) }
 
 // newSource works out what a contract can give a pool of a product. cost is the units per seat, or 0.
 func (t *Tables) newSource(p *Pool, c *contracts.Contract, product string, cost uint64) source {
@@ -225,7 +228,8 @@ func (t *Tables) countSourceLine(src *source, p *Pool, lineName string) {
 	src.unusedPromise = contracts.Excess(promised, used)
 
 	// Beyond its promise, the pool can have whatever is neither promised nor in use, up to its quota.
-	claimed := allPools.promised + t.unpromised(allPools)
+	usedBeyondPromises := t.unpromised(allPools)
+	claimed := allPools.promised + usedBeyondPromises
 	unusedQuota := contracts.Excess(quota, used)
 	leftOfBought := min(src.unusedPromise+contracts.Excess(line.Quantity, claimed), unusedQuota)
 	src.left = min(src.unusedPromise+contracts.Excess(withOverdraft, claimed), unusedQuota)
@@ -254,8 +258,9 @@ func (t *Tables) capSourceAtProductSeats(src *source, product string) {
 	src.capacity = min(src.capacity, inUnits(withOverdraft))
 }
 
-// sources holds the contracts that serve a request. A group is a run of neighbouring sources whose seats add up, in
-// the pool's order. The same type holds the whole list or a single group.
+// sources holds the contracts that serve a request, arranged in groups. A request takes all its seats from one group.
+// If a seat costs 5 units in contracts A and C, and 8 in B, the list is A, C, B, and A and B each start a group. The
+// same type holds the whole list or a single group.
 type sources []source
 
 // sourcesFor appends the sources of a request to an empty list, grouped by what a seat costs, and by what one
@@ -271,9 +276,7 @@ func (t *Tables) sourcesFor(p *Pool, ask *fsmpb.Checkout, list sources) sources 
 		}
 		src := t.newSource(p, c, ask.Product, c.Doc.Terms[ask.Product].Cost)
 		if ask.BorrowDays > 0 {
-			alone := sources{src}
-			needed := contractLinesOf(ask.Product, alone.charge(nil), alone.weight(ask))
-			src.roomMs = t.roomUntilMs(c, needed, c.EndsMs())
+			src.borrowUntilMs = t.latestBorrowEndAtSource(src, ask)
 		}
 		needsOtherProof := func(other source) bool {
 			return t.provesFor(lead, ask) && t.provingContractOf([]*contracts.Contract{c, other.Contract}) == nil
@@ -281,6 +284,15 @@ func (t *Tables) sourcesFor(p *Pool, ask *fsmpb.Checkout, list sources) sources 
 		list = list.insertInGroup(src, needsOtherProof)
 	}
 	return list
+}
+
+// latestBorrowEndAtSource returns until when a source alone has room for all the seats that a request wants to borrow.
+// That is the end of its contract, or an earlier time at which the contract shrinks too far.
+func (t *Tables) latestBorrowEndAtSource(src source, ask *fsmpb.Checkout) int64 {
+	group := sources{src}
+	pricing := group.charge(nil) // only the units and the cost, without amounts
+	neededByLine := contractLinesOf(ask.Product, pricing, group.weight(ask))
+	return t.roomUntilMs(src.Contract, neededByLine, src.EndsMs())
 }
 
 // insertInGroup inserts src at the end of the first group that has the same cost and no conflicting source. If there
@@ -300,12 +312,13 @@ func (g sources) insertInGroup(src source, conflicts func(source) bool) sources 
 
 // groups yields each group.
 func (g sources) groups(yield func(sources) bool) {
-	for from, to := 0, 1; to <= len(g); to++ {
-		if to == len(g) || g[to].startsGroup {
-			if !yield(g[from:to]) {
+	start := 0
+	for end := 1; end <= len(g); end++ {
+		if end == len(g) || g[end].startsGroup {
+			if !yield(g[start:end]) {
 				return
 			}
-			from = to
+			start = end
 		}
 	}
 }
@@ -324,7 +337,7 @@ func (g sources) free(tier int) uint64 {
 	return lists.Sum(g, func(x source) uint64 { return x.free[tier] })
 }
 
-// tierFor returns the first tier that has n, or tiers if none has.
+// tierFor returns the first tier in which n seats or units are free. If there is none, it returns the number of tiers.
 func (g sources) tierFor(n uint64) (tier int) {
 	for tier < tiers && g.free(tier) < n {
 		tier++
@@ -332,10 +345,10 @@ func (g sources) tierFor(n uint64) (tier int) {
 	return tier
 }
 
-// split divides n among the sources, using no tier beyond last. It prefers a single contract that has all n.
+// split divides n among the sources, using no tier beyond lastTier. It prefers a single contract that has all n.
 // It returns nil if the sources have too little.
-func (g sources) split(n uint64, last int) (parts base.Quantities) {
-	if g.free(last) < n {
+func (g sources) split(n uint64, lastTier int) (parts base.Quantities) {
+	if g.free(lastTier) < n {
 		return nil
 	}
 	// Never use a contract's overdraft just to keep the seats in one contract.
@@ -348,7 +361,8 @@ func (g sources) split(n uint64, last int) (parts base.Quantities) {
 	missing := n
 	for tier := range tiers {
 		for _, src := range g {
-			more := min(missing, src.free[tier]-parts.Get(src.Key()))
+			alreadyTaken := parts.Get(src.Key())
+			more := min(missing, src.free[tier]-alreadyTaken)
 			parts = parts.Plus(base.Quantities{{Name: src.Key(), N: more}})
 			missing -= more
 		}

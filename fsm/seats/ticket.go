@@ -20,16 +20,16 @@ import (
 //
 // A request (Ask) that names no pool has a "choice": its ticket waits in the queues of several pools at once. Tickets
 // expire by the lease clock, Now.LeaseMs, which stands still while the cluster has no leader.
-
-// The current rules serve the queues at the end of each command. The calls of WakePool matter only under earlier
-// revisions of the rules, which offer free seats at once.
+//
+// Seats that become free are offered to the queue at the end of each command. A cluster that still follows an earlier
+// revision of the rules offers them at once, in WakePool. Under the current rules, WakePool does nothing.
 
 // Ticket is a checkout that waits for seats or has an offer (rules Q1 to Q5). It is immutable.
 type Ticket struct {
 	ID      uint64
 	Ask     *fsmpb.Checkout
 	SinceMs int64
-	// TurnMs and ID order the queue.
+	// TurnMs is the ticket's time of arrival, moved earlier by any priority (HeadStart). TurnMs and ID order the queue.
 	TurnMs int64
 	// EndsMs is when the ticket is dropped or its offer ends, on the lease clock.
 	EndsMs  int64
@@ -38,7 +38,7 @@ type Ticket struct {
 	Held SeatCount
 	// Number is the shared resource that is kept for the offer, or 0 if any will do (rule V6).
 	Number uint32
-	// PoolID is the pool's id.
+	// PoolID is the pool that the ticket belongs to, even if it also waits in others.
 	PoolID uint64
 	// apiToken is the id of the API token that created the ticket, or 0 if that token has no limits.
 	apiToken uint64
@@ -91,7 +91,7 @@ func ticketFromProto(r *fsmpb.TicketRecord, p *Pool) *Ticket {
 		apiToken: r.ApiToken,
 	}
 	if r.Choice != nil {
-		ticket.choice = &ticketChoice{r.Choice, r.OtherPools, r.WakeMs}
+		ticket.choice = &ticketChoice{scope: r.Choice, others: r.OtherPools, wakeMs: r.WakeMs}
 	}
 	if ticket.Offered && !r.Joins {
 		ticket.Held = heldSeats(r.GetAsk().GetCount(), r.Reserved, r.Reservation, r.Charge)
@@ -131,16 +131,17 @@ func (s *State) setTicket(p *Pool, old, next *Ticket) {
 // removeTicket deletes a ticket. It does not offer any freed seats to the queue.
 func (s *State) removeTicket(p *Pool, ticket *Ticket, cause fsmpb.SeatCause) {
 	if ticket.choice != nil {
-		// p may be any pool in which the ticket waits. Use the one that counts the ticket, and afterwards have the
-		// other queues looked at again, because the ticket may have held requests back there.
-		p = s.PoolByID(ticket.PoolID)
-		defer s.markLeftQueues(ticket.choice.others)
+		p = s.PoolByID(ticket.PoolID) // the caller may have passed any of the pools in which the ticket waits
 	}
 	s.TicketTable.Delete(&s.Checksum, ticket.ID)
 	s.reindexTicket(p, ticket, nil)
 	s.changeUse(p, ticket.Ask.Product, ticket.useDelta().negative())
 	s.recordTicket(TicketEnded, cause, ticket, -ticket.useDelta().used)
 	s.recheckEndingPool(p)
+	if ticket.choice != nil {
+		// Have the ticket's other queues served again, because it may have held requests back there.
+		s.markLeftQueues(ticket.choice.others)
+	}
 }
 
 // ticketExpired reports whether a ticket has expired, even if no Expire command has removed it yet. An expired
@@ -173,22 +174,24 @@ func (s *State) enqueue(r *Request) (fsmpb.Result, *fsmpb.Refusal) {
 	s.setTicket(r.pool, nil, ticket)
 	hasPriority := r.Ask.HeadStart > 0
 	if hasPriority {
-		// The new ticket may be ahead of one that is invited to the same holding.
+		// The new ticket may be ahead of one that is invited to the same holding, so have the invitations checked.
 		s.markHolding(r.pool, r.Ask)
 	}
 	if r.staleTicket != nil || hasPriority {
+		// Another ticket may now be first in the queue, and able to get seats.
 		s.WakePool(r.pool)
 		return s.ticketResult(ticket), nil
 	}
 	// The new ticket is last in the queue, so its position needs no search.
-	return &fsmpb.Outcome_Ticket{Ticket: s.statusBehind(r.pool, ticket, useBefore.Waiting)}, nil
+	return &fsmpb.Outcome_Ticket{Ticket: s.ticketStatusAt(r.pool, ticket, useBefore.Waiting)}, nil
 }
 
 // ticketEnd returns when a waiting ticket expires if it is created or extended now, on the lease clock.
 func (s *State) ticketEnd(p *Pool) int64 { return s.Now.LeaseMs() + int64(p.TicketTtl)*1000 }
 
-// askAgain answers a user who already has a ticket, under revision 0 of the rules. On the same
-// client, the new handle replaces the old one, which the program may have lost.
+// askAgain answers a checkout with the ticket that its user already has. Only revision 0 of the rules does so. If the
+// checkout comes from the same host, its secret handle (whose hash is Holder) replaces the ticket's, because the
+// program may have lost the old one.
 func (s *State) askAgain(ticket *Ticket, ask *fsmpb.Checkout) fsmpb.Result {
 	if ticket.Ask.Client == ask.Client {
 		p := s.PoolByID(ticket.PoolID)
@@ -322,18 +325,19 @@ func (s *State) KeepTicket(cmd *fsmpb.KeepTicket) (fsmpb.Result, *fsmpb.Refusal)
 // ClaimOffer turns an offer into a lease (rule Q2).
 func (s *State) ClaimOffer(cmd *fsmpb.ClaimOffer) (fsmpb.Result, *fsmpb.Refusal) {
 	ticket, p, refusal := s.ticketOfHolder(cmd.Ticket, cmd.Holder)
-	if refusal == nil && !ticket.Offered {
-		refusal = refusals.New(refusals.NotOffered, "ticket", ticket.ID, "ahead", s.TicketStatus(ticket).Ahead)
-	}
 	if refusal != nil {
 		return nil, refusal
+	}
+	if !ticket.Offered {
+		return nil, refusals.New(refusals.NotOffered, "ticket", ticket.ID, "ahead", s.TicketStatus(ticket).Ahead)
 	}
 	if ticket.choice != nil && !ticket.IsInvited() {
 		// If a holding that the request can join has opened in another pool, use it instead of a second seat.
 		ticket, p = s.followHolding(ticket, p)
 	}
 	r := &Request{Tables: s.Tables, Ask: ticket.Ask, token: s.TokenWithLimits(s.Actor), TicketID: ticket.ID}
-	// Check again: the pool may have changed, or somebody else may have opened the project.
+	// Check again: the pool may have changed, or somebody else may have opened the project. If the request can
+	// join an open holding, Decide sets r.holding.
 	if refusal = r.Decide(phaseClaim); refusal != nil {
 		s.noteDenial(p, ticket.Ask, refusal, s.Now.WallMs)
 		s.recordRequest(ticket.Ask)
@@ -381,7 +385,7 @@ func publicTicket(ticket *Ticket) *fsmpb.TicketRecord {
 	record.Ask = PublicAsk(ticket.Ask)
 	record.TurnMs = 0
 	if ticket.choice != nil {
-		record.Choice = new(fsmpb.Choice)
+		record.Choice = new(fsmpb.Choice) // shows only that the request named no pool
 		record.OtherPools = nil
 		record.WakeMs = 0
 	}
@@ -410,11 +414,11 @@ func (s *State) ticketResult(t *Ticket) fsmpb.Result {
 // TicketStatus returns a ticket's status, with its position in the queue in which it is furthest ahead.
 func (t *Tables) TicketStatus(x *Ticket) *fsmpb.TicketStatus {
 	queuePool, ahead := t.shortestQueue(x)
-	return t.statusBehind(queuePool, x, ahead)
+	return t.ticketStatusAt(queuePool, x, ahead)
 }
 
-// statusBehind returns a ticket's status when the number of tickets ahead of it in a pool is known.
-func (t *Tables) statusBehind(queuePool *Pool, ticket *Ticket, ahead uint64) *fsmpb.TicketStatus {
+// ticketStatusAt returns a ticket's status when the number of tickets ahead of it in a pool is known.
+func (t *Tables) ticketStatusAt(queuePool *Pool, ticket *Ticket, ahead uint64) *fsmpb.TicketStatus {
 	p := t.PoolByID(ticket.PoolID)
 	wallEndsMs := ticket.EndsMs + t.Now.PauseMs // from the lease clock to the wall clock
 	endsMs := min(wallEndsMs, p.endsMs(t.LastContract(p)))
@@ -432,9 +436,10 @@ func (t *Tables) aheadIn(p *Pool, ticket *Ticket) uint64 {
 	if ticket.Offered {
 		return 0
 	}
-	own := t.waitingRank(ticketKey{pool: p.ID, turn: ticket.turn()})
-	first := t.waitingRank(ticketKey{pool: p.ID})
-	return uint64(own - first) //nolint:gosec // G115: a count is not negative
+	// The index is sorted by pool and then by turn, so a key without a turn marks the start of the pool's queue.
+	position := t.waitingRank(ticketKey{pool: p.ID, turn: ticket.turn()})
+	queueStart := t.waitingRank(ticketKey{pool: p.ID})
+	return uint64(position - queueStart) //nolint:gosec // G115: a count is not negative
 }
 
 // waitingRank returns the position of k in the index of all waiting tickets.
@@ -471,13 +476,14 @@ func (t *Tables) Tickets(pool string, after uint64, limit int) []*fsmpb.TicketSt
 	}
 	tickets := rowsIn(t.TicketTable, t.TicketsByPool, PoolKey{Pool: p.ID, ID: after + 1})
 	return lists.Map(lists.UpTo(limit, tickets), func(ticket *Ticket) *fsmpb.TicketStatus {
-		status := t.statusBehind(p, ticket, t.aheadIn(p, ticket))
+		status := t.ticketStatusAt(p, ticket, t.aheadIn(p, ticket))
 		status.Ticket.Ask.Pool = p.Name
 		return status
 	})
 }
 
-// deadline returns the ticket's key in LeaseDue. The lowest bit distinguishes it from the key of a lease.
+// deadline returns the ticket's key in the index of expiry times, which tickets share with leases.
 func (t *Ticket) deadline() base.LeaseDeadline {
-	return base.LeaseDeadline{Ms: t.EndsMs, TaggedID: t.ID<<1 | 1}
+	const ticketTag = 1 // the lowest bit is 0 for a lease
+	return base.LeaseDeadline{Ms: t.EndsMs, TaggedID: t.ID<<1 | ticketTag}
 }

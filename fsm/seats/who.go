@@ -14,6 +14,10 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// A pool's access rules (restrictions, reservations and limits) each apply to certain users or hosts. This file has the
+// lists that name them (Who), the matching of a caller against such lists (Requester), and summaries of whom a pool's
+// rules name.
+
 // Who says whom a restriction, reservation, limit or group is about (rule W1). A request matches if
 // any entry does. All lists are sorted.
 type Who struct{ Users, domains, Groups, Machines, networks []string }
@@ -61,7 +65,8 @@ func CheckMachine(field, name string) error {
 	if !isDomain {
 		rest = strings.TrimSuffix(name, "*")
 	}
-	if name != "" && (rest == "" || strings.ContainsAny(rest, "*?")) {
+	badPattern := rest == "" || strings.ContainsAny(rest, "*?")
+	if name != "" && badPattern { // CheckLine reports an empty name
 		return fmt.Errorf("%s: %.80q is not a machine (ws-17, lab-* or *.lab.example)", field, name)
 	}
 	return plain.CheckLine(field, name)
@@ -78,7 +83,8 @@ func CheckNetwork(field, network string) error {
 // parseNetwork reads a network in CIDR notation, or a single address without an IPv6 zone.
 func parseNetwork(text string) (netip.Prefix, bool) {
 	if ip, err := netip.ParseAddr(text); err == nil {
-		return netip.PrefixFrom(ip.Unmap(), ip.Unmap().BitLen()), ip.Zone() == ""
+		unmapped := ip.Unmap() // ::ffff:10.0.0.1 becomes 10.0.0.1
+		return netip.PrefixFrom(unmapped, unmapped.BitLen()), ip.Zone() == ""
 	}
 	network, err := netip.ParsePrefix(text)
 	// Addresses are compared as IPv4 where they can be, so ::ffff:10.0.0.0/104 would match nobody.
@@ -102,7 +108,7 @@ type Requester struct {
 	// User, machine and claimedGroups come from the caller.
 	User, machine string
 	claimedGroups []string
-	// ip and vouchedGroups come from the node. ip is empty if the address is unknown.
+	// ip and vouchedGroups were observed or verified by the receiving node. ip is empty if the address is unknown.
 	ip            string
 	vouchedGroups []string
 	// Logins is true if a login (ann) can match an e-mail address (ann@example.org). It is false before
@@ -169,6 +175,7 @@ func LoginOf(user string) string {
 // loginHash is the key by which indexes find a person's rows under both the login and the e-mail address.
 func loginHash(user string) uint64 { return store.Hash64(LoginOf(user)) }
 
+// domain returns the domain of the user's e-mail address, or "" if they have only a login.
 func (a *Requester) domain() string { return domainOf(a.person()) }
 
 // IsOneOf reports whether a list has the user. A login stands for its address at the pool's login
@@ -228,9 +235,11 @@ func (a *Requester) onMachine(machines []string) bool {
 		return false
 	}
 	name := strings.TrimSuffix(a.machine, ".")
+	// The host ws-17.lab.example matches its full name, *.lab.example and ws-17.
 	if matchDomain(machines, name) || contains(machines, ShortHostName(name)) {
 		return true
 	}
+	// The host ws-17 matches ws-17.lab.example.
 	if !strings.Contains(name, ".") && anyHasPrefix(machines, name+".") {
 		return true
 	}
@@ -254,8 +263,8 @@ func (a *Requester) inNetwork(networks []string) bool {
 	})
 }
 
-// lane returns the requester's lane, which is the name of the product's first reservation that matches them, or "" if
-// none does (rule P7).
+// lane returns the name of the product's first reservation that matches the requester, or "" if none does (rule P7).
+// The queue has a separate lane for each reservation, hence the name.
 func (a *Requester) lane(product *fsmpb.PoolProduct) string {
 	for _, r := range product.GetReservations() {
 		if a.Matches(WhoOf(r)) {
@@ -273,7 +282,7 @@ func (t *Tables) Lane(p *Pool, product *fsmpb.PoolProduct, ask *fsmpb.Checkout) 
 	return t.RequesterOf(p, ask).lane(product)
 }
 
-// TrustsCaller reports whether the pool accepts the groups that a request claims (rule W2).
+// TrustsCaller reports whether the pool accepts the groups that a request claims, as it does by default (rule W2).
 func (p *Pool) TrustsCaller() bool { return p.TrustCallerGroups == nil || *p.TrustCallerGroups }
 
 // RestrictionsOf returns all restrictions of a pool. Some may be nil.
@@ -329,9 +338,9 @@ func hasRevision4AccessRules(p *fsmpb.Pool) bool {
 	}
 	// Earlier rules restrict only by domain and e-mail address, and don't reserve for hosts or networks.
 	isNewerRestriction := func(r *fsmpb.Restriction) bool {
-		entries := Included(r).Len() + excluded(r).Len()
-		domains := len(r.GetIncludeDomains()) + len(r.GetExcludeDomains())
-		return entries > domains
+		allEntries := Included(r).Len() + excluded(r).Len() // e-mail addresses are not counted
+		domainEntries := len(r.GetIncludeDomains()) + len(r.GetExcludeDomains())
+		return allEntries > domainEntries
 	}
 	isNewerReservation := func(r *fsmpb.Reservation) bool { return len(r.GetMachines())+len(r.GetNetworks()) > 0 }
 	hasNewerRules := func(product *fsmpb.PoolProduct) bool {

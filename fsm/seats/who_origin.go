@@ -17,26 +17,29 @@ const MaxVouched = plain.MaxEntries
 
 // AddObservedOrigin adds to a normalised request what the receiving node observed of the caller, such as their IP
 // address and verified groups (rule W1). These facts are in the command but outside its body, so that a retry from
-// another address still counts as the same request (rule E1).
+// another address still counts as the same request (rule E1). It also sets the flags that select the current rules.
 func (s *State) AddObservedOrigin(ask *fsmpb.Checkout) {
 	if !s.Follows(rules.PoolsKnowWhoAsks) {
 		return
 	}
-	const longestIP = len("ffff:ffff:ffff:ffff:ffff:ffff:ffff:ffff")
-	c := s.Command
-	// Let a login match the e-mail addresses in a pool's rules. Queued requests (tickets) from earlier rules lack this
-	// flag, and so keep their behaviour.
+	// A queued request (a ticket) is stored with these flags. Tickets from earlier rules lack them, and so keep their
+	// behaviour. Logins lets the login ann match ann@example.org in a pool's rules. Apart keeps a ticket from waiting
+	// behind tickets that need other contracts of the pool (rule Q1).
 	ask.Logins = true
-	if len(c.GetIp()) <= longestIP {
-		ask.Ip = c.GetIp()
-	}
+	ask.Apart = s.Follows(rules.QueuesAreServedLast) && ask.Queue
+
+	c := s.Command
 	if s.Follows(rules.ProofsGetBoundSeats) {
-		// A proof is a signed response. A caller who names the keys that they trust wants one too (rule C6).
+		// A proof is a signed response which shows that a seat comes from the program's vendor. A caller asks for one
+		// either explicitly, or by naming the vendor keys that they trust (rule C6).
 		ask.TrustedKeys = s.knownKeys(slices.Concat(ask.Choice.GetVendorKeys(), c.GetTrustedKeys()))
 		ask.Proof = c.GetProof() || len(ask.TrustedKeys) > 0
 	}
-	// Queue the request separately from those that other contracts would serve (rule Q1).
-	ask.Apart = s.Follows(rules.QueuesAreServedLast) && ask.Queue
+
+	const longestIP = len("ffff:ffff:ffff:ffff:ffff:ffff:ffff:ffff")
+	if len(c.GetIp()) <= longestIP {
+		ask.Ip = c.GetIp()
+	}
 	// A command's strings point into its whole log entry. Copy them, so that a ticket doesn't keep the entry in memory.
 	if ask.Queue {
 		ask.Ip = strings.Clone(ask.Ip)
@@ -52,6 +55,7 @@ func (s *State) AddObservedOrigin(ask *fsmpb.Checkout) {
 // is the checkout as it was received, and ask is its normalised form, which gets the origin from cmd.
 func (s *State) prepareExplain(ask, cmd *fsmpb.Checkout, nowMs int64) {
 	s.Now = s.Now.Tick(nowMs, 0)
+	// AddObservedOrigin reads the current command. An explanation has none, so make one up.
 	s.Command = &fsmpb.Command{Ip: cmd.Ip, Groups: cmd.VouchedGroups, TrustedKeys: cmd.TrustedKeys}
 	s.AddObservedOrigin(ask)
 }
@@ -59,12 +63,14 @@ func (s *State) prepareExplain(ask, cmd *fsmpb.Checkout, nowMs int64) {
 // recordOrigin adds to the outcome the address and the groups by which a pool judged a request, so that a
 // report can replay it. It records nothing for a pool whose rules use neither.
 func (s *State) recordOrigin(p *Pool, ask *fsmpb.Checkout) {
-	if p == nil || !p.names.needsOrigin || s.Recorder.Out == nil {
+	outcome := s.Recorder.Out // nil if the details of this command are not recorded
+	if p == nil || !p.names.needsOrigin || outcome == nil {
 		return
 	}
 	requester := s.RequesterOf(p, ask)
 	recorded := PublicAsk(ask)
 	recorded.Ip = ask.Ip
+	// Of the groups that the pool's rules mention, record those that the requester is in.
 	for _, name := range p.names.groups {
 		if requester.InGroup(name) && len(recorded.VouchedGroups) < MaxVouched {
 			recorded.VouchedGroups = append(recorded.VouchedGroups, name)
@@ -72,7 +78,7 @@ func (s *State) recordOrigin(p *Pool, ask *fsmpb.Checkout) {
 	}
 	// Without an address or groups, the command's body already says everything.
 	if recorded.Ip != "" || len(recorded.VouchedGroups) > 0 {
-		s.Recorder.Out.Ask = recorded
+		outcome.Ask = recorded
 	}
 }
 
@@ -84,7 +90,8 @@ func leaseDetailsOf(r *Request) *LeaseDetails {
 	if r.pool.names.needsOrigin {
 		details.ip = strings.Clone(r.Ask.Ip)
 	}
-	// Machine is the normalised spelling of Client. Store it only if it differs by more than the domain and the case.
+	// Client is the host name as it was sent, and Machine is its normalised spelling. The lease already has Client, so
+	// store Machine only if it differs by more than the domain and the case.
 	if r.Ask.Machine != "" && ShortHostName(r.Ask.Machine) != ShortHostName(plain.Lower(r.Ask.Client)) {
 		details.machine = r.Ask.Machine
 	}

@@ -9,7 +9,8 @@ import (
 	"time"
 )
 
-// The prefixes of an offline permit. FullPermitKind adds Terms, which clients up to release 0.5.0 can't read.
+// A signed document begins with its kind, which names its format. An offline permit has two formats: FullPermitKind has
+// Terms, and PermitKind has none, because clients up to release 0.5.0 can't read them.
 const (
 	PermitKind     = "licet-permit-v1"
 	FullPermitKind = "licet-permit-v2"
@@ -35,14 +36,15 @@ type Permit struct {
 	// Accounts is the AccountsSum of the users who may log in. The names are sent separately, because
 	// they may not fit into a document.
 	Accounts string `json:"accounts"`
-	// Terms is nil in a permit of the first format.
+	// Terms is nil in a permit of PermitKind.
 	Terms *PermitTerms `json:"terms,omitempty"`
 }
 
 // PermitTerms say what the customer has bought, and for which users (rule I11).
 type PermitTerms struct {
 	Purchase
-	// Users divides the permit's list of names into areas, in the order of that list.
+	// Users gives the area of each name that is sent with the permit (see Permit.Accounts). For example, the first 3
+	// names may belong to one area, and the next 5 to another.
 	Users []PermitUsers `json:"users,omitempty"`
 	// Overdraft is the part of each area's Allocation that the vendor bills if it is used (rule I15).
 	Overdraft map[string]uint64 `json:"overdraft,omitempty"`
@@ -94,6 +96,7 @@ func (p *Permit) Denies(now time.Time) Denial {
 // Sign validates the permit and returns it as a signed document.
 func (p *Permit) Sign(cluster crypto.Signer) (string, error) { return sign(p.kind(), cluster, p) }
 
+// kind returns the format that the permit's content requires.
 func (p *Permit) kind() string {
 	if p.Terms != nil {
 		return FullPermitKind
@@ -111,6 +114,7 @@ func VerifyPermit(document string, keys []ed25519.PublicKey) (*Permit, string, e
 	}
 	p, signer, err := verifyAs[Permit](kind, document, keys)
 	if err == nil && p.kind() != kind {
+		// The document has Terms although its kind allows none, or the reverse.
 		return nil, "", fmt.Errorf("%w: its fields are those of %s", ErrMalformed, p.kind())
 	}
 	return p, signer, err

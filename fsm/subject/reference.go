@@ -45,6 +45,7 @@ func SeatReferences(decisions []Decision) (refs []Reference) {
 		for _, c := range changes {
 			refs = append(refs, Reference{Pool: c.Pool, User: c.User, Lease: c.Lease, Ticket: c.Ticket, Done: true})
 		}
+		// A command can also change monitored pools (Watched), and pools that follow their contracts (Followed).
 		for _, changedPool := range slices.Concat(d.Outcome.GetWatched(), d.Outcome.GetFollowed()) {
 			refs = append(refs, Reference{Pool: changedPool.Pool.GetName(), Done: true})
 		}
@@ -85,28 +86,29 @@ func appendExpiredReferences(refs []Reference, expired *fsmpb.Expired) []Referen
 func referenceOf(d Decision) Reference {
 	ref := commandReference(d.Body)
 	o := d.Outcome
-	ref.Done = o.GetRefusal() == nil && !o.GetLeaseEnded().GetAlready()
+	leaseHadAlreadyEnded := o.GetLeaseEnded().GetAlready()
+	ref.Done = o.GetRefusal() == nil && !leaseHadAlreadyEnded
 	request := seats.AskOf(d.Body, o)
-	// A request for which no pool was found still has a user.
 	ref.User = request.GetUser()
-	ref.setPoolAndUser(request.GetPool(), request.GetUser())
+	ref.Pool = cmp.Or(request.GetPool(), ref.Pool)
 	changedPool := o.GetPool().GetPool()
-	ref.setPoolAndUser(changedPool.GetPool().GetName(), "")
+	ref.overrideIfPoolNamed(changedPool.GetPool().GetName(), "")
 	if x := o.GetLease().GetLease(); x != nil {
 		ref.Lease = x.Id
-		ref.setPoolAndUser(x.Pool, x.User)
+		ref.overrideIfPoolNamed(x.Pool, x.User)
 	}
 	if x := o.GetTicket().GetTicket(); x != nil {
 		ref.Ticket = x.Id
-		ref.setPoolAndUser(x.Ask.GetPool(), x.Ask.GetUser())
+		ref.overrideIfPoolNamed(x.Ask.GetPool(), x.Ask.GetUser())
 	}
 	if x := o.GetLeaseEnded(); x != nil {
 		ref.Lease = x.Lease
 	}
-	// A refusal names its pool in one of two facts.
+	// A refusal names its pool in the fact "pool", or in "definition" if the command defines several pools.
 	for _, f := range o.GetRefusal().GetFacts() {
-		if f.Name == "pool" || f.Name == "definition" {
-			ref.setPoolAndUser(f.GetText(), ref.User)
+		namesPool := f.Name == "pool" || f.Name == "definition"
+		if namesPool && f.GetText() != "" {
+			ref.Pool = f.GetText()
 		}
 	}
 	return ref
@@ -134,8 +136,9 @@ func commandReference(body *fsmpb.Body) Reference {
 	}
 }
 
-// setPoolAndUser sets both, unless the pool is empty.
-func (ref *Reference) setPoolAndUser(pool, user string) {
+// overrideIfPoolNamed takes the pool and the user from a part of an outcome. It ignores a part that names no pool, such
+// as the lease in the outcome of a renewal.
+func (ref *Reference) overrideIfPoolNamed(pool, user string) {
 	if pool != "" {
 		ref.Pool, ref.User = pool, user
 	}
@@ -146,23 +149,37 @@ func accountsOf(d Decision) (names []string) {
 	for _, r := range Renames(d) {
 		names = append(names, r.Name, r.NewName)
 	}
+	// These accounts were blocked because the directory no longer lists them, or because they were dormant.
 	names = append(names, d.Outcome.GetSynced().GetMissing()...)
-	for _, step := range append(d.Outcome.GetExpired().GetDormant(), d.Outcome.GetDormant()) {
-		names = append(names, step.GetNames()...)
+	expired := d.Outcome.GetExpired()
+	for _, batch := range append(expired.GetDormant(), d.Outcome.GetDormant()) {
+		names = append(names, batch.GetNames()...)
 	}
-	for _, step := range slices.Concat(d.Outcome.GetExpired().GetWaiting(), d.Outcome.GetExpired().GetActivated()) {
-		names = append(names, step.Names...)
+	// These accounts lost their license at the end of a trial, or got one after waiting.
+	for _, batch := range slices.Concat(expired.GetWaiting(), expired.GetActivated()) {
+		names = append(names, batch.Names...)
 	}
-	if d.Body == nil {
-		return names
-	}
-	// Commands such as create_account and block_account have the account in their field "name".
-	m := d.Body.ProtoReflect()
-	kind := oneofField(m)
-	if strings.HasSuffix(string(kind.Name()), "_account") {
-		if account, ok := m.Get(kind).Message().Interface().(interface{ GetName() string }); ok {
-			names = append(names, account.GetName())
-		}
+	if name, ok := accountNamedByCommand(d.Body); ok {
+		names = append(names, name)
 	}
 	return names
+}
+
+// accountNamedByCommand returns the field "name" of a command whose kind ends in _account, such as create_account or
+// block_account. body is nil if the audit trail has not kept it.
+func accountNamedByCommand(body *fsmpb.Body) (name string, ok bool) {
+	if body == nil {
+		return "", false
+	}
+	message := body.ProtoReflect()
+	kind := oneofField(message)
+	if !strings.HasSuffix(string(kind.Name()), "_account") {
+		return "", false
+	}
+	command := message.Get(kind).Message().Interface()
+	named, ok := command.(interface{ GetName() string })
+	if !ok {
+		return "", false
+	}
+	return named.GetName(), true
 }

@@ -23,10 +23,11 @@ func CheckPersonRole(r roles.Role) error {
 // CheckCredential checks that a new token has either the hash of a secret or the name of a person, but not both.
 func CheckCredential(cmd *fsmpb.CreateToken) error {
 	const hashSize = len(Token{}.Hash)
-	switch {
-	case cmd.Person == "":
+	if cmd.Person == "" {
 		return plain.ErrorIf(len(cmd.Hash) != hashSize, "hash: it has %d bytes instead of %d", len(cmd.Hash), hashSize)
-	case len(cmd.Hash) > 0 || cmd.Bootstrap:
+	}
+	// The bootstrap token, a cluster's first operator token, always has a secret.
+	if len(cmd.Hash) > 0 || cmd.Bootstrap {
 		return errors.New("person: a token for a person has no secret")
 	}
 	return errors.Join(plain.CheckLine("person", cmd.Person), CheckPersonRole(roles.Role(cmd.Role)))
@@ -35,15 +36,15 @@ func CheckCredential(cmd *fsmpb.CreateToken) error {
 // CheckPersonHasNoRole refuses a role for a person who already has one, so that no administrator overrides a
 // colleague's choice by accident.
 func (s *State) CheckPersonHasNoRole(person string) *fsmpb.Refusal {
-	if x := s.TokenOfPerson(person); x != nil && !x.Expired(s.Now.WallMs) {
-		return refusals.New(refusals.PersonHasRole, "user", x.Person, "token", x.ID)
+	if token := s.TokenOfPerson(person); token != nil && !token.Expired(s.Now.WallMs) {
+		return refusals.New(refusals.PersonHasRole, "user", token.Person, "token", token.ID)
 	}
 	return nil
 }
 
 // TokenOfPerson returns the token that gives a person a role, or nil. It may have expired.
 func (t *Tables) TokenOfPerson(name string) *Token {
-	id, _ := t.PersonTokens.Get(plain.Lower(name))
-	x, _ := t.TokenTable.Get(id)
-	return x
+	id, _ := t.PersonTokens.Get(plain.Lower(name)) // 0 if the person has no role, and no token has that id
+	token, _ := t.TokenTable.Get(id)
+	return token
 }

@@ -43,8 +43,8 @@ type Token struct {
 	// MaxLeases and MaxTickets limit how many leases and tickets a client token may hold at once. 0
 	// means no limit.
 	MaxLeases, MaxTickets uint64
-	// MaxPriority is the priority in seconds that the token may request in a queue, even if the pool allows
-	// less (rule Q8).
+	// MaxPriority is the highest priority that the token may request in a queue, even if the pool allows less. A
+	// request with priority n queues as if it had arrived n seconds earlier (rule Q8).
 	MaxPriority uint32
 	// Maker is the actor who created the token (rule R1). It is empty for tokens created before
 	// rules.Revision3.
@@ -129,7 +129,7 @@ func (t *Token) Expired(nowMs int64) bool { return t.ExpiryMs != 0 && nowMs >= t
 // is halfway through its life. warns is false for a token that never expires or lasts a day at
 // most, because its maker expects the end.
 func (t *Token) WarnsFrom() (ms int64, warns bool) {
-	life := t.ExpiryMs - t.CreatedMs
+	life := t.ExpiryMs - t.CreatedMs // negative if the token never expires
 	return t.CreatedMs + life/2, life > base.DayMs
 }
 
@@ -147,7 +147,8 @@ func (t *Token) Principal() roles.Principal {
 // isPermanentOperator reports whether t is an unrestricted operator token that never expires and doesn't
 // depend on a company account. The last such token can't be revoked.
 func (t *Token) isPermanentOperator() bool {
-	return t.Role == roles.Operator && t.ExpiryMs == 0 && t.Person == "" && t.Scope.Only == ""
+	unrestricted := t.Scope.Only == ""
+	return t.Role == roles.Operator && unrestricted && t.ExpiryMs == 0 && t.Person == ""
 }
 
 // PermanentOperatorTokens returns the number of unrestricted operator tokens that have a secret and never expire.
@@ -214,8 +215,17 @@ func (t *Tables) indexToken(d store.Direction, token *Token) {
 			store.UpdateIndex(&t.ListedPools, d, store.OwnedID{Owner: pool, ID: token.ID})
 		}
 	}
-	store.SetOrDelete(d == store.Add && token.isPermanentOperator(), t.operators, token.ID, struct{}{})
-	store.SetOrDelete(d == store.Add && token.Person != "", t.PersonTokens, plain.Lower(token.Person), token.ID)
+	if d == store.Add && token.isPermanentOperator() {
+		t.operators.Set(token.ID, struct{}{})
+	} else {
+		t.operators.Delete(token.ID)
+	}
+	person := plain.Lower(token.Person)
+	if d == store.Add && token.Person != "" {
+		t.PersonTokens.Set(person, token.ID)
+	} else {
+		t.PersonTokens.Delete(person)
+	}
 }
 
 // NoteTokenUses sets the tokens' last use to now, at most once every TokenUseStep. It skips tokens
@@ -254,20 +264,20 @@ func (s *State) LoadToken(r *fsmpb.TokenRecord) error {
 }
 
 // CopyTokensTo replaces the tokens of a restored backup with those of the running cluster, t, so that revoked tokens
-// stay revoked. It reports whether it has replaced them. The exception is a cluster that was newly set up for the
-// restore: it has no permanent operator token, and doesn't continue the backup's history. The backup then keeps its
-// own tokens, so that applications need no new ones. foreign is true if the backup is from another cluster.
+// stay revoked. It reports whether it has replaced them. foreign is true if the backup is from another cluster.
 func (t *Tables) CopyTokensTo(backup *State, foreign bool) bool {
+	// The running cluster continues the backup's history if it is the same cluster, and has issued all of its tokens.
 	continuesHistory := !foreign && t.Follows(rules.RestoresKeepTokens) &&
 		t.Counters.LastToken >= backup.Counters.LastToken
 	if t.PermanentOperatorTokens() == 0 && !continuesHistory {
+		// The cluster was newly set up for the restore. Keep the backup's tokens, so applications need no new ones.
 		return false
 	}
 	for _, token := range slices.Clone(backup.TokenTable.Rows.Values()) {
 		backup.removeToken(token.ID)
 	}
 	for _, token := range t.TokenTable.Rows.Values() {
-		backup.SetToken(store.Edit(token))
+		backup.SetToken(store.Edit(token)) // Edit returns a copy
 	}
 	for _, token := range backup.RevokedTokenTable.Rows.Values() {
 		backup.ForgetRevokedToken(token.ID)

@@ -10,9 +10,11 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 )
 
-// KindRestore is the kind of the audit row for a restored backup. Body reserves the number, so
-// no command can use it. The row describes the backup, and the commands that staged its parts
-// leave no rows.
+// A command's body is an fsmpb.Body, a protobuf oneof with one field for each kind of command. The kind is the number
+// of that field, and its name is the field's name. A Write is the row that a command leaves in the audit trail.
+
+// KindRestore is the kind of the audit row for a restored backup. A restore takes several commands, but leaves only
+// this one row. fsmpb.Body reserves the number, so no command can use it.
 const KindRestore = 10_000
 
 // KindName returns the name of the command's kind, such as create_instance, or "" if this build
@@ -32,8 +34,9 @@ func KindName(kind uint32) string {
 
 // CommandName returns the name of a command's kind, or "kind N" if this build does not know it.
 func CommandName(c *fsmpb.Command) string {
-	kind, _, n := protowire.ConsumeTag(c.Body)
-	if n < 0 {
+	// The encoded body begins with the tag of its only field.
+	kind, _, tagSize := protowire.ConsumeTag(c.Body)
+	if tagSize < 0 {
 		return "malformed"
 	}
 	if name := KindName(uint32(kind)); name != "" { //nolint:gosec // G115: a field number is not negative
@@ -72,7 +75,7 @@ var (
 	addressKinds = kindsNamed("put_webhook", "note_delivery")
 )
 
-// kindsNamed looks up the field numbers of the named Body fields, when they are first needed.
+// kindsNamed returns a function that lists the numbers of the named kinds. It looks them up on its first call.
 func kindsNamed(names ...protoreflect.Name) func() []protowire.Number {
 	return sync.OnceValue(func() (kinds []protowire.Number) {
 		for _, name := range names {

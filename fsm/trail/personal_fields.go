@@ -26,13 +26,14 @@ const (
 	asProse
 	// asID marks an account's directory id, which encodes its original name.
 	asID
-	// asWord marks the name of a group, which may be named after a person. It is erased only if it is among
-	// ForgetPerson.Words, a field that earlier builds don't know.
+	// asWord marks the name of a group, which may be named after a person. It is erased only if the command that erases
+	// the person lists it among the further words to remove (ForgetPerson.Words).
 	asWord
 )
 
-// personalFields lists every field that can name a person, as FIELD or MESSAGE.FIELD. All nodes
-// must erase the same data (rule D1), so add entries only for new fields.
+// personalFields lists every field that can name a person, as FIELD (in any message) or MESSAGE.FIELD. A Fact is a
+// detail of a refusal, with a name and a text; Fact.user means the text of a fact named "user". Nodes with older and
+// newer builds must erase the same data (rule D1), so add entries only for new fields.
 var personalFields = map[string]personalKind{
 	"user":                  asPerson,
 	"users":                 asPerson,
@@ -110,9 +111,10 @@ func personalKindOf(m protoreflect.Message, f protoreflect.FieldDescriptor) pers
 }
 
 // rewriteFields passes every personal field of a message through change, at any depth. Where it replaces a person's
-// name, it also erases the companion fields. It reports whether anything changed.
+// name, it also erases the companion fields. It reports whether anything changed. location tells change which customer
+// the message belongs to, because two customers can have people with the same name.
 func rewriteFields(
-	m protoreflect.Message, at *Location, change func(personalKind, string, *Location) string,
+	m protoreflect.Message, location *Location, change func(personalKind, string, *Location) string,
 ) (changed bool) {
 	nameChanged := false
 	// Range visits fields in no fixed order, but the result does not depend on it.
@@ -120,7 +122,8 @@ func rewriteFields(
 		eachValue(m, f, field, func(v protoreflect.Value, set func(protoreflect.Value)) {
 			if f.Message() != nil {
 				inner := v.Message()
-				if rewriteFields(inner, at.partLocation(inner.Interface()), change) {
+				innerLocation := location.partLocation(inner.Interface())
+				if rewriteFields(inner, innerLocation, change) {
 					changed = true
 				}
 				return
@@ -129,7 +132,7 @@ func rewriteFields(
 			if kind == notPersonal {
 				return
 			}
-			next := change(kind, v.String(), at)
+			next := change(kind, v.String(), location)
 			if next != v.String() {
 				set(protoreflect.ValueOfString(next))
 				changed = true
