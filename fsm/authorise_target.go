@@ -1,15 +1,15 @@
 package fsm
 
 import (
-	"cmp"
-
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/tokens"
 )
 
-// target holds the right that a command needs, and the objects that scopes are checked against.
+// target says what a command needs and touches. A caller may send the command if their role has the right, and their
+// scope (such as one site, or some pools) covers the objects in the other fields. Each kind of command sets only the
+// few fields that apply to it.
 type target struct {
 	right roles.Right
 	// serial identifies an instance. site is the site of a new instance or pool.
@@ -35,27 +35,35 @@ type target struct {
 	rejects bool
 	// lease and ticket are checked through their pool.
 	lease, ticket uint64
-	user          string
+	// user is the person for whom a seat is requested or borrowed.
+	user string
 	// choice stands in place of pool if licet is to choose one.
 	choice *fsmpb.Choice
-	// needsHandle is true if the command has no effect without the secret handle. It may then name a lease
-	// or ticket that does not exist.
+	// needsHandle is true if the command has no effect without the handle, a secret that only the holder of a lease or
+	// ticket has. Such a command may name a lease or ticket that does not exist.
 	needsHandle bool
 }
 
 // targetOf returns the right that a command needs and the objects that it touches.
 func targetOf(body *fsmpb.Body, v *View) (t target) {
-	k := kindFor(body)
-	if k.findTarget != nil {
-		t = k.findTarget(v, body)
+	kind := kindFor(body)
+	if kind.findTarget != nil {
+		t = kind.findTarget(v, body)
 	}
-	t.right = cmp.Or(t.right, k.right)
+	if t.right == "" { // only invalidDocumentTarget overrides the right
+		t.right = kind.right
+	}
 	return t
 }
 
-// poolOfTarget returns the pool and user that a target refers to. seen is false if the target names no
+// invalidDocumentTarget is the target of a command with an invalid license key or borrow token. There is no object to
+// check, so it requires only MaySelf, the most basic right. That is safe, because the state machine then refuses the
+// command.
+func invalidDocumentTarget() target { return target{right: roles.MaySelf} }
+
+// poolOfTarget returns the pool and user that a target refers to. found is false if the target names no
 // pool, or a lease or ticket that the view doesn't have.
-func (v *View) poolOfTarget(t target) (pool, user string, seen bool) {
+func (v *View) poolOfTarget(t target) (pool, user string, found bool) {
 	switch {
 	case t.lease != 0:
 		l, refusal := v.FindLease(t.lease)
@@ -88,10 +96,9 @@ func resizeTarget(_ *View, cmd *fsmpb.ResizeInstance) target {
 }
 
 func licenseKeyTarget(v *View, cmd *fsmpb.ActivateInstance) target {
-	// The state machine refuses an invalid key. Until then it is enough to ask for MaySelf, which has no scope.
 	key, err := signed.VerifyLicenseKey(cmd.GetKey(), v.Meta.SigningKeys)
 	if err != nil {
-		return target{right: roles.MaySelf}
+		return invalidDocumentTarget()
 	}
 	return target{serial: key.Serial}
 }
@@ -149,12 +156,11 @@ func heldTicketTarget[C interface{ GetTicket() uint64 }](_ *View, cmd C) target 
 	return target{ticket: cmd.GetTicket(), needsHandle: true}
 }
 
-// borrowTarget returns the pool and the user of a borrow token. It leaves an invalid token for the state machine to
-// refuse.
+// borrowTarget returns the pool and the user of a borrow token.
 func borrowTarget[C interface{ GetToken() string }](v *View, cmd C) target {
 	b, err := signed.VerifyBorrow(cmd.GetToken(), v.Meta.SigningKeys)
 	if err != nil {
-		return target{right: roles.MaySelf}
+		return invalidDocumentTarget()
 	}
 	if v.PoolDefinition(b.Pool) == nil {
 		// The pool was deleted, or lost in a restore, so no scope covers it. The signed token serves as the handle.

@@ -6,6 +6,10 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 )
 
+// This file is a hand-written, fast decoder for an entry of the Raft log, which holds a batch of commands. It checks
+// nothing. The caller must first call entryShape().fits, which verifies that the data is well-formed protobuf with
+// only known fields.
+
 // The protobuf field numbers of fsmpb.Entry.
 const (
 	entryFieldFormat   = 1
@@ -36,11 +40,12 @@ const (
 // of the input. The bodies point into the input, which must not change afterwards.
 type entryDecoder struct{ fsmpb.Entry }
 
-// UnmarshalVT decodes data, which must already have passed entryShape().fits.
+// UnmarshalVT decodes data. It overrides the generated method of fsmpb.Entry.
 func (e *entryDecoder) UnmarshalVT(data []byte) error {
 	text := string(data)
-	e.Commands = make([]*fsmpb.Command, 0, countField(data, entryFieldCommands))
-	commands := make([]fsmpb.Command, cap(e.Commands))
+	count := countField(data, entryFieldCommands)
+	e.Commands = make([]*fsmpb.Command, 0, count)
+	storage := make([]fsmpb.Command, count) // one allocation for all commands
 	for offset := 0; offset < len(data); {
 		number, varint, from, to := nextField(data, offset)
 		switch number {
@@ -53,7 +58,7 @@ func (e *entryDecoder) UnmarshalVT(data []byte) error {
 		case entryFieldPauseMs:
 			e.PauseMs = int64(varint) //nolint:gosec // G115: its bits are kept, as protobuf keeps them
 		case entryFieldCommands:
-			c := &commands[len(e.Commands)]
+			c := &storage[len(e.Commands)] // the first unused element
 			readCommand(c, data[from:to:to], text[from:to])
 			e.Commands = append(e.Commands, c)
 		}
@@ -111,7 +116,7 @@ func countField(data []byte, wanted protowire.Number) (count int) {
 }
 
 // nextField decodes the field at the given offset. A numeric value is in varint, and any other value is
-// data[from:to]. The next field starts at index to. The message must already have passed shape.fits.
+// data[from:to]. The next field starts at index to.
 func nextField(data []byte, offset int) (number protowire.Number, varint uint64, from, to int) {
 	number, wire, size := protowire.ConsumeTag(data[offset:])
 	offset += size
@@ -120,5 +125,7 @@ func nextField(data []byte, offset int) (number protowire.Number, varint uint64,
 	if wire == protowire.VarintType {
 		return number, varint, from, from
 	}
-	return number, 0, from, from + int(varint) //nolint:gosec // G115: shape.fits has checked the length
+	// In a string or a nested message, the number after the tag is the length of the value.
+	length := int(varint) //nolint:gosec // G115: shape.fits has checked the length
+	return number, 0, from, from + length
 }

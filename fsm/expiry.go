@@ -12,19 +12,23 @@ import (
 func (s *State) expire(cmd *fsmpb.Expire) (fsmpb.Result, *fsmpb.Refusal) {
 	result := new(fsmpb.Expired)
 	if c := cmd.GetConfirmed(); c != nil {
-		// A home node confirms that it has stopped extending some leases (rule S3).
+		// A node that may extend leases during a network partition confirms that it has stopped doing so (rule S3).
 		s.seats().ApplyConfirmation(c)
 	}
-	s.accounts().SweepAccounts()
-	s.accounts().ExpireDormant(result)
-	s.accounts().DropOldStagings()
-	s.dropOldRestoration()
-	s.continueErasure()
+	s.accounts().SweepAccounts()               // deletes the accounts of removed instances
+	s.accounts().ExpireDormant(result)         // blocks accounts without a recent login
+	s.accounts().DropOldStagings()             // deletes abandoned uploads of account lists
+	s.dropOldRestoration()                     // deletes an abandoned upload of a backup
+	s.continueErasure()                        // goes on erasing a person's name
 	s.seats().ExpireSightings(s.Now.LeaseMs()) // marks monitored pools without a recent observation as stale
+
 	s.applyDueDeadlines(result)
+	// The deadlines may have changed contracts. Update their instances, and then "review" the instances, which gives
+	// free licenses to waiting accounts.
 	s.accounts().FollowContracts(result)
 	s.accounts().ScheduleReviews()
 	s.accounts().ReviewInstances(result)
+
 	s.drainEndedPools(result)
 	s.expireLeasesAndTickets(result)
 	due, ok := s.nextDue()
@@ -53,11 +57,17 @@ func (s *State) drainEndedPools(result *fsmpb.Expired) {
 			break
 		}
 		p, _ := s.PoolTable.Get(name)
-		endedBefore := len(result.Leases) + len(result.Offers) + len(result.Tickets)
+		endedBefore := countExpiredItems(result)
+		// A lease that may still be in use is only withdrawn, and doesn't appear in result.
 		withdrawn := s.seats().DrainPool(p, result, budget)
-		endedAfter := len(result.Leases) + len(result.Offers) + len(result.Tickets)
-		budget -= len(withdrawn) + endedAfter - endedBefore
+		ended := countExpiredItems(result) - endedBefore
+		budget -= ended + len(withdrawn)
 	}
+}
+
+// countExpiredItems returns how many leases, offers and tickets the command has ended so far.
+func countExpiredItems(result *fsmpb.Expired) int {
+	return len(result.Leases) + len(result.Offers) + len(result.Tickets)
 }
 
 // expireLeasesAndTickets applies the deadlines that have passed on the lease clock, which stands still while the
@@ -80,14 +90,7 @@ func (s *State) applyDeadline(deadline base.Deadline, result *fsmpb.Expired) {
 		s.replaceContract(old, store.Edit(old.Next))
 		result.Renewed = append(result.Renewed, deadline.Name)
 	case base.ContractEnds:
-		old, _ := s.ContractTable.Get(deadline.Name)
-		c := store.Edit(old)
-		c.Ended = true
-		s.contracts().SetContract(c)
-		for _, p := range s.ContractPools(deadline.Name) {
-			s.UpdateEndingPools(s.seats().Restock(p))
-		}
-		s.seats().MarkFollowers(seats.FollowMark{Contract: deadline.Name})
+		s.applyContractEnd(deadline.Name)
 		result.Contracts++
 	case base.LineChanges: // a contract's temporary extra seats start or end
 		old, _ := s.ContractTable.Get(deadline.Name)
@@ -120,6 +123,20 @@ func (s *State) applyDeadline(deadline base.Deadline, result *fsmpb.Expired) {
 	}
 }
 
+// applyContractEnd marks a contract as ended, and updates the pools that draw on it.
+func (s *State) applyContractEnd(key string) {
+	old, _ := s.ContractTable.Get(key)
+	c := store.Edit(old)
+	c.Ended = true
+	s.contracts().SetContract(c)
+	for _, p := range s.ContractPools(key) {
+		p = s.seats().Restock(p) // divides the pool's size among its remaining contracts
+		s.UpdateEndingPools(p)   // if none remains, drainEndedPools will empty the pool
+	}
+	// Pools whose size follows their contracts are resized at the end of the command.
+	s.seats().MarkFollowers(seats.FollowMark{Contract: key})
+}
+
 // nextDue returns the wall time at which an Expire command next has work to do.
 func (t *tables) nextDue() (earliestMs int64, found bool) {
 	// Unfinished work is due at once. Orphans are removed instances whose accounts have yet to be deleted.
@@ -128,22 +145,21 @@ func (t *tables) nextDue() (earliestMs int64, found bool) {
 	}
 	next, found := t.Deadlines.Keys.Min()
 	earliestMs = next.Ms
-	for _, due := range []func() (int64, bool){
-		t.StagingsDue, t.restorationDue, t.retentionDue, t.NextDormancy, t.NextReview,
-	} {
-		if dueMs, pending := due(); pending && (!found || dueMs < earliestMs) {
-			earliestMs = dueMs
-			found = true
-		}
-	}
-	for _, due := range []store.Index[base.LeaseDeadline]{t.LeaseDue, t.StaleDue} {
-		first, pending := due.Keys.Min()
-		// Convert from the lease clock to the wall clock. A future outage would make the deadline later.
-		dueMs := first.Ms + t.Now.PauseMs
+	consider := func(dueMs int64, pending bool) {
 		if pending && (!found || dueMs < earliestMs) {
 			earliestMs = dueMs
 			found = true
 		}
+	}
+	consider(t.StagingsDue())
+	consider(t.restorationDue())
+	consider(t.retentionDue())
+	consider(t.NextDormancy())
+	consider(t.NextReview())
+	for _, deadlines := range []store.Index[base.LeaseDeadline]{t.LeaseDue, t.StaleDue} {
+		first, pending := deadlines.Keys.Min()
+		// These deadlines are on the lease clock, which is PauseMs behind the wall clock.
+		consider(first.Ms+t.Now.PauseMs, pending)
 	}
 	return earliestMs, found
 }

@@ -59,13 +59,30 @@ func (s *State) blockPerson(cmd *fsmpb.BlockPerson) (fsmpb.Result, *fsmpb.Refusa
 	return &fsmpb.Outcome_Block{Block: pass.result}, nil
 }
 
+// key returns the key in BlockTable for one spelling of the name.
 func (b *blockPass) key(name string) string {
 	return accounts.BlockKey(b.customer, accounts.NameHash(name))
 }
 
 // add stores a block and enforces it. The checks need the stored block, so a refusal rolls the tables back.
 func (b *blockPass) add(user string) *fsmpb.Refusal {
-	before := b.View()
+	before := b.View() // an immutable copy of the tables
+	b.storeBlockRecords(user)
+	refusal := b.checkAddedBlock(user)
+	if refusal == nil {
+		refusal = b.revokeTokens()
+	}
+	if refusal != nil {
+		b.tables = before.tables
+		return refusal
+	}
+	b.enforce()
+	return nil
+}
+
+// storeBlockRecords stores a record for each spelling of user. If the person is blocked already, the records keep the
+// time of that block, and a block by an operator remains one.
+func (b *blockPass) storeBlockRecords(user string) {
 	record := &fsmpb.BlockRecord{Customer: b.customer, SinceMs: b.Now.WallMs}
 	if old, ok := b.BlockTable.Get(b.key(user)); ok {
 		record = old.BlockRecord
@@ -79,23 +96,14 @@ func (b *blockPass) add(user string) *fsmpb.Refusal {
 		next.ByOperator = record.ByOperator || b.contracts().SentByOperator()
 		b.accounts().SetBlock(next)
 	}
-	refusal := b.checkAddedBlock(user)
-	if refusal == nil {
-		refusal = b.revokeTokens()
-	}
-	if refusal != nil {
-		b.tables = before.tables
-		return refusal
-	}
-	b.enforce()
-	return nil
 }
 
 // checkAddedBlock checks the block that was just stored. Its sender must keep their access, so that an administrator
 // is always left.
 func (b *blockPass) checkAddedBlock(user string) *fsmpb.Refusal {
 	token := b.TokenOfActor(b.Actor)
-	blocksSender := b.covers(b.Command.GetCustomer(), "", b.Command.GetActorName())
+	const noLoginDomain = ""
+	blocksSender := b.covers(b.Command.GetCustomer(), noLoginDomain, b.Command.GetActorName())
 	blocksSendersToken := token != nil && b.ownsToken(token)
 	if blocksSender || blocksSendersToken {
 		return refusals.New(refusals.BlockOfSelf, "user", user)
@@ -104,9 +112,10 @@ func (b *blockPass) checkAddedBlock(user string) *fsmpb.Refusal {
 	if b.customer != "" {
 		limit = CustomerBlocks
 	}
-	blocksOfOwner := store.RowsUnder(b.BlockTable, accounts.BlockKey(b.customer, ""))
-	// Comparing the size of the whole table first usually saves collecting the owner's blocks.
-	if b.BlockTable.Len() > limit && len(slices.Collect(blocksOfOwner)) > limit {
+	keyPrefix := accounts.BlockKey(b.customer, "") // selects the customer's blocks, or else the cluster-wide ones
+	blocks := store.RowsUnder(b.BlockTable, keyPrefix)
+	// The first comparison is only a shortcut, which usually saves collecting the blocks.
+	if b.BlockTable.Len() > limit && len(slices.Collect(blocks)) > limit {
 		return refusals.New(refusals.BlockLimitReached, "max", int64(limit))
 	}
 	return nil
@@ -120,17 +129,19 @@ func (b *blockPass) lift(user string) *fsmpb.Refusal {
 	if !ok || needsOperator {
 		return refusals.New(refusals.BlockNotFound, "user", user, "customer", b.customer)
 	}
-	// The accounts are blocked already. This call lists their instances in the result.
+	// The result must list the instances in which the person's accounts stay blocked. blockAccounts makes that list,
+	// and blocks nothing new, because the block has been in force until now.
 	b.blockAccounts()
 	for _, name := range b.names {
 		b.BlockTable.Delete(&b.Checksum, b.key(name))
 	}
-	b.result.StillBlocked = b.BlockedAt(b.customer, user)
+	b.result.StillBlocked = b.BlockedAt(b.customer, user) // by another block, such as a cluster-wide one
 	return nil
 }
 
-// keepBlocks gives a restored backup the present blocks. If the present state continues the backup's history, the
-// blocks that were lifted since stay lifted.
+// keepBlocks runs on a restored backup, and copies the blocks from present, the state just before the restore.
+// sameHistory is true if the backup is an earlier version of that state. The backup's own blocks are then deleted,
+// because any that present lacks have been lifted since.
 func (s *State) keepBlocks(present *View, sameHistory bool) {
 	if sameHistory {
 		everyBlock := func(*accounts.Block) bool { return true }
@@ -149,6 +160,7 @@ func (s *State) enforceBlocks() {
 		pass.enforce()
 	}
 	if s.Follows(rules.LeaversLoseReservations) {
+		// Update the pools that follow their contracts, and then offer the freed seats.
 		s.followContracts()
 		s.seats().ServeQueues()
 	}

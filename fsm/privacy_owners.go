@@ -57,21 +57,25 @@ func (x *Owners) AddRow(row *trail.Write) {
 	if i := outcome.GetInstance().GetInstance(); i != nil {
 		x.instances[i.Serial] = x.contractOwner(i.Contract)
 	}
-	for _, item := range withItems(outcome) {
+	for _, item := range withItems(outcome) { // the outcome itself and, for a batch, those of its commands
+		x.addAutomaticPools(row, item)
 		x.addPool(row, item)
 	}
 }
 
-// addPool records the owners of the pools that one outcome of an audit row has created or changed.
-func (x *Owners) addPool(row *trail.Write, outcome *fsmpb.Outcome) {
-	// Followed lists the pools that the state machine has created or changed by itself. The record of a changed pool
-	// lacks the id, or has a former size.
+// addAutomaticPools records the owners of the pools that licet has created by itself for a contract.
+func (x *Owners) addAutomaticPools(row *trail.Write, outcome *fsmpb.Outcome) {
 	for _, record := range outcome.GetFollowed() {
+		// The list also has pools that licet has only changed. Their records lack the id, or have a former size.
 		if created := record.Id != 0 && record.FormerSize == 0; created {
 			x.noteOwner(record.Pool.GetName(), x.contractOwner(record.Pool.GetContract()), row.Seq)
 			x.lastRow[record.Pool.GetName()] = row.Seq
 		}
 	}
+}
+
+// addPool records who owned the pool of an outcome before the audit row, and who owns it afterwards.
+func (x *Owners) addPool(row *trail.Write, outcome *fsmpb.Outcome) {
 	record := outcome.GetPool().GetPool()
 	if record.GetPool() == nil {
 		return
@@ -79,23 +83,28 @@ func (x *Owners) addPool(row *trail.Write, outcome *fsmpb.Outcome) {
 	name := record.Pool.Name
 	customer := x.contractOwner(record.Pool.Contract)
 	formerContract := outcome.Before.GetPool().GetPool().GetContract()
+	createdByRow := record.CreatedMs == row.WallMs && definesPools(row)
 	switch {
 	case formerContract != "":
 		// The row says which contract the pool had before.
 		x.noteEarlierOwner(name, x.contractOwner(formerContract))
-	case record.CreatedMs != row.WallMs || !definesPools(row):
-		// The pool existed before this row.
+	case !createdByRow:
+		// The pool existed before this row, with the same contract.
 		x.noteEarlierOwner(name, customer)
 	}
 	x.noteOwner(name, customer, row.Seq)
 	x.lastRow[name] = row.Seq
 }
 
-// noteEarlierOwner records an owner who got a pool before the first known row, or got it back from a backup.
+// noteEarlierOwner is called when a customer turns out to own a pool already. If the rows so far can't have shown how
+// they got the pool, it fills that gap in the pool's history.
 func (x *Owners) noteEarlierOwner(pool, customer string) {
-	if len(x.pools[pool]) == 0 {
+	switch {
+	case len(x.pools[pool]) == 0:
+		// No row has mentioned the pool, so the customer has owned it from the start.
 		x.noteOwner(pool, customer, 0)
-	} else if x.restoreRow > x.lastRow[pool] {
+	case x.restoreRow > x.lastRow[pool]:
+		// A backup was restored after the last row about the pool, and may have brought back a former owner.
 		x.noteOwner(pool, customer, x.restoreRow)
 	}
 }
@@ -107,7 +116,7 @@ func (x *Owners) noteOwner(pool, customer string, row uint64) {
 	}
 }
 
-// Finish adds what only the state knows, after the last row.
+// Finish adds the present owners from the view, because the rows may not mention every pool and instance.
 func (x *Owners) Finish() {
 	for _, name := range slices.Concat(x.tables.PoolTable.Rows.Keys(), x.tables.FormerPoolTable.Rows.Keys()) {
 		customer := x.tables.CustomerOfPool(name)
@@ -127,7 +136,7 @@ func (x *Owners) contractOwner(key string) string {
 	return ""
 }
 
-// poolOwnerAt returns the owner of a pool name at an audit row, or in the state if row is 0.
+// poolOwnerAt returns the owner of a pool name at an audit row, or its present owner if row is 0.
 func (x *Owners) poolOwnerAt(name string, row uint64) (customer string) {
 	if row == 0 {
 		return x.tables.CustomerOfPool(name)
@@ -144,7 +153,9 @@ func (x *Owners) poolOwnerAt(name string, row uint64) (customer string) {
 // where a name was found: in the records of a customer, a contract, an instance or some pools.
 func (x *Owners) locationOwner(location *trail.Location) string {
 	switch {
-	case location.Customer != "" || !location.Known():
+	case !location.Known():
+		return ""
+	case location.Customer != "":
 		return location.Customer
 	case location.Contract != "":
 		return x.contractOwner(location.Contract)
@@ -164,7 +175,8 @@ func (x *Owners) locationOwner(location *trail.Location) string {
 
 // resolveLocation replaces a location's contract and pools with the customer who owns them now.
 func (t *tables) resolveLocation(location trail.Location) *trail.Location {
-	location.Customer = (&Owners{tables: t}).locationOwner(&location)
+	presentOwners := &Owners{tables: t} // needs no audit rows
+	location.Customer = presentOwners.locationOwner(&location)
 	location.Contract = ""
 	location.Pools = nil
 	return &location
@@ -196,23 +208,29 @@ func (x *Owners) Belongings(customer string) *fsmpb.Belongings {
 		return nil
 	}
 	belongings := &fsmpb.Belongings{Customer: customer}
+	// ShelfTable holds the contracts of removed vendors, for all customers.
 	keys := slices.Concat(store.NamesIn(x.tables.ContractsByCustomer, customer), x.tables.ShelfTable.Rows.Keys())
 	belongings.Contracts = slices.DeleteFunc(keys, func(key string) bool { return x.contractOwner(key) != customer })
 	serials := slices.Sorted(maps.Keys(x.instances))
 	belongings.Instances = slices.DeleteFunc(serials, func(serial uint64) bool {
 		return x.instances[serial] != customer
 	})
+	belongings.Pools = x.poolTenures(customer)
+	return belongings
+}
+
+// poolTenures returns the ranges of audit rows during which a customer owned each pool name.
+func (x *Owners) poolTenures(customer string) (tenures []*fsmpb.Tenure) {
 	for _, name := range slices.Sorted(maps.Keys(x.pools)) {
 		var nextOwnerRow uint64 // 0 for the latest owner, whose tenure has no end
 		for _, owner := range slices.Backward(x.pools[name]) {
 			if owner.customer == customer {
-				tenure := &fsmpb.Tenure{Pool: name, From: owner.from, Before: nextOwnerRow}
-				belongings.Pools = append(belongings.Pools, tenure)
+				tenures = append(tenures, &fsmpb.Tenure{Pool: name, From: owner.from, Before: nextOwnerRow})
 			}
 			nextOwnerRow = owner.from
 		}
 	}
-	return belongings
+	return tenures
 }
 
 // TrackingEraser returns an Eraser for the spellings of a name. Whenever the Eraser finds the name in a hosted

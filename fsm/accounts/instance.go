@@ -13,15 +13,15 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// Instance is one installation that has an allocation from a contract (rules I1 to I6). It is
-// immutable.
+// Instance is one installation of an application with named users (rules I1 to I6). Its allocation says how many of a
+// contract's licenses it gets in each area, which is a category of users. It is immutable.
 type Instance struct {
 	Serial     uint64
 	Contract   string
 	Name       string
 	Allocation base.Quantities
-	// KeyBase is the instance's part of its license key's revision, and grows with each new allocation. The other part
-	// counts the changes to the contract's dates; see keyRevision.
+	// KeyBase plus the contract's DateChanges is the revision of the instance's license key. KeyBase grows with each
+	// new allocation, and when the key is replaced.
 	KeyBase int64
 	// CreatedMs and ActivatedMs are wall clock milliseconds; ActivatedMs is 0 until the first
 	// activation.
@@ -36,8 +36,8 @@ type Instance struct {
 	Site string
 	// Note is one line of free text.
 	Note string
-	// promised holds the counts including the users that a reporting instance has been allowed to add, but has not
-	// reported yet. PromisedMs is the time of the last such permission (rule I6).
+	// A reporting instance asks for permission before it adds users. promised holds the counts that it will have once
+	// it has added them, and PromisedMs is the time of the last permission (rule I6).
 	promised   base.Quantities
 	PromisedMs int64
 	// DormantDays is the number of days without a login after which an account is blocked, or 0 for
@@ -55,7 +55,8 @@ type Instance struct {
 	Disputed bool
 	// minKeyRevision is the revision of the oldest license key that hasn't been replaced (rule I14).
 	minKeyRevision uint64
-	// reviewMs is the wall time at which ReviewInstances has work to do for the instance, or 0.
+	// reviewMs is the wall time of the instance's next review, or 0. A review gives free licenses to waiting accounts,
+	// and forgets the senders that have stopped reporting.
 	reviewMs int64
 	store.Hashed
 }
@@ -122,6 +123,7 @@ func instanceFromProto(r *fsmpb.InstanceRecord) *Instance {
 }
 
 // Revision returns a number that changes with the instance's allocation, site, note and rule for dormant accounts.
+// It identifies a version of these settings, and has nothing to do with the license key's revision.
 func (i *Instance) Revision() uint64 {
 	return store.RevisionOf(&fsmpb.InstanceRecord{
 		Serial:      i.Serial,
@@ -163,12 +165,13 @@ func (t *Tables) unindexInstance(i *Instance) {
 	t.reviewCandidates.Keys.Delete(store.OwnedID{Owner: i.Contract, ID: i.Serial})
 	t.reviewsDue.Keys.Delete(i.reviewDeadline())
 	t.InstancesByName.Delete(store.NameKey(i.Contract, i.Name))
-	t.ScheduleDormancy(i.Serial)
+	t.ScheduleDormancy(i.Serial) // for a removed instance, this only cancels the deadline
 }
 
 // reallocate updates a contract's allocated totals when the allocation of an instance changes.
 func (t *Tables) reallocate(contract string, from, to base.Quantities) {
 	allocated, _ := t.Allocated.Get(contract)
+	// This computes allocated - from + to. combine saves a copy if its second argument is empty.
 	allocated = combine(allocated, from, base.Quantities.Minus)
 	allocated = combine(allocated, to, base.Quantities.Plus)
 	store.SetOrDelete(len(allocated) > 0, t.Allocated, contract, allocated)
@@ -198,10 +201,11 @@ type InstanceStatus struct {
 	GraceDays   uint32
 	// Ended is true if all its contracts are past expiry and grace (rule C5).
 	Ended bool
-	// Adjusted holds the limits that differ from the allocation (rules C4, I15).
+	// Adjusted holds the user limit of each area in which that limit differs from the allocation, for example because
+	// the contract has shrunk (rules C4, I15).
 	Adjusted base.Quantities
-	// keyLimits holds what the contracts grant, where that is below the allocation. License keys use it instead of
-	// Adjusted, which can change whenever another instance gains a user.
+	// keyLimits holds the contracts' total for each area in which that total is below the allocation. The license key
+	// states these limits and not those of Adjusted, which can change whenever another instance gains a user.
 	keyLimits base.Quantities
 }
 
@@ -226,13 +230,14 @@ func (x InstanceStatus) LicenseKey(cluster string) *signed.LicenseKey {
 
 func (t *Tables) instanceStatus(i *Instance) InstanceStatus {
 	c, _ := t.ContractTable.Get(i.Contract)
+	leadingContract := t.GroupOf(i.Contract).Leading(t.Now)
 	status := InstanceStatus{
 		Instance:    i,
 		Active:      i.Active,
 		KeyRevision: i.keyRevision(c),
 		Expiry:      c.Doc.Expiry,
 		GraceDays:   c.Doc.GraceDays,
-		Ended:       t.GroupOf(i.Contract).Leading(t.Now).HasEnded(t.Now),
+		Ended:       leadingContract.HasEnded(t.Now),
 		Adjusted:    adjustedLimits(i.Allocation, t.Limits(i)),
 	}
 	if grant := c.UserGrant; grant != nil {
@@ -284,7 +289,8 @@ func (t *Tables) Instances(contract string, after uint64, limit int) []InstanceS
 	return lists.Map(page, t.instanceStatus)
 }
 
-// InstancesUsing is like Instances, but includes the instances of the contracts that add up with the given one.
+// InstancesUsing is like Instances, but includes the instances of all contracts in the given one's group. The contracts
+// of a group combine their named-user licenses.
 func (t *Tables) InstancesUsing(contract string, after uint64, limit int) []InstanceStatus {
 	if contract == "" || after >= t.Counters.LastSerial {
 		return t.Instances(contract, after, limit)
@@ -293,7 +299,7 @@ func (t *Tables) InstancesUsing(contract string, after uint64, limit int) []Inst
 	return lists.Map(page, t.instanceStatus)
 }
 
-// ListedInstances returns all instances, or those of the customer to whom the lists are limited.
+// ListedInstances returns all instances, or only those of t.OnlyCustomer if that is set.
 func (t *Tables) ListedInstances() []*Instance {
 	return rowsOfContract(t, t.InstanceTable, t.InstancesByContract, "", 0, t.InstanceTable.Len())
 }

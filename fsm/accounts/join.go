@@ -10,19 +10,21 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// The named users of two contracts normally add up only if both name the same application. A hosted customer's order
-// may name none, so this file chooses the group of contracts that such an order joins. The choice is stored in
-// Contract.Joined, and takes effect when FollowContracts updates the groups and instances of the changed contracts.
-// That function's argument is nil except in an Expire command.
+// The contracts of a group add up: with contracts for 100 and for 50 named users, their instances can have 150.
+// Contracts normally form a group by naming the same application. But when a vendor hosts licet for its customers, a
+// contract from an order may name no application. This file chooses the group that such a contract joins. The choice is
+// stored in Contract.Joined, and takes effect in updateJoinedGroups or at the end of the command.
 
 // otherGroups returns the contracts for named users that have c's vendor and customer, but don't add up with c.
 func (t *Tables) otherGroups(c *contracts.Contract) []*contracts.Contract {
 	return slices.DeleteFunc(t.CustomerContracts(c.Customer()), func(other *contracts.Contract) bool {
-		return other.Vendor != c.Vendor || !t.needsGroup(other) || other.GroupName() == c.GroupName()
+		keep := other.Vendor == c.Vendor && t.needsGroup(other) && other.GroupName() != c.GroupName()
+		return !keep
 	})
 }
 
 // joinCandidates returns the contracts that a hosted customer's contract without an application could join (rule I8).
+// It leaves out those that name an application, or may be for a different one.
 func (t *Tables) joinCandidates(c *contracts.Contract) []*contracts.Contract {
 	hasOwnInstances := t.hasInstances(t.GroupOf(c.Key()))
 	return slices.DeleteFunc(t.otherGroups(c), func(other *contracts.Contract) bool {
@@ -40,24 +42,34 @@ func (s *State) joinGroup(c *contracts.Contract, partners []*contracts.Contract)
 	if len(partners) == 0 {
 		return s.setJoined(c, c.Key()) // c starts a group of its own
 	}
-	rank := func(partner *contracts.Contract) (score int) {
-		instances := s.InstancesOf(s.GroupOf(partner.Key()), math.MaxInt)
-		// Check the instances too, because they keep their areas even while their contracts grant no users.
-		hasArea := func(i *Instance) bool { return slices.ContainsFunc(areaNames(c.Users), i.Allocation.Has) }
-		if haveCommonArea(c, partner) || slices.ContainsFunc(instances, hasArea) {
-			score += 2 // outweighs having an instance
-		}
-		if len(instances) > 0 {
-			score++
-		}
-		return score
-	}
 	best := slices.MaxFunc(partners, func(a, b *contracts.Contract) int {
-		return cmp.Or(cmp.Compare(rank(a), rank(b)), a.Ends().Compare(b.Ends()))
+		byScore := cmp.Compare(s.joinScore(c, a), s.joinScore(c, b))
+		return cmp.Or(byScore, a.Ends().Compare(b.Ends()))
 	})
 	// If the partner has not joined a group yet, the new group is named after the partner.
-	best = s.setJoined(best, cmp.Or(best.Joined, best.Key()))
-	return s.setJoined(c, best.Joined)
+	group := cmp.Or(best.Joined, best.Key())
+	s.setJoined(best, group)
+	return s.setJoined(c, group)
+}
+
+// joinScore rates how well a partner's group suits c. A higher score is better.
+func (s *State) joinScore(c, partner *contracts.Contract) (score int) {
+	const commonAreaScore, instanceScore = 2, 1
+	instances := s.InstancesOf(s.GroupOf(partner.Key()), math.MaxInt)
+	// Check the instances too, because they keep their areas even while their contracts grant no users.
+	hasArea := func(i *Instance) bool { return slices.ContainsFunc(areaNames(c.Users), i.Allocation.Has) }
+	if haveCommonArea(c, partner) || slices.ContainsFunc(instances, hasArea) {
+		score += commonAreaScore
+	}
+	if len(instances) > 0 {
+		score += instanceScore
+	}
+	return score
+}
+
+// updateJoinedGroups updates the groups and instances of the contracts that the command has stored so far.
+func (s *State) updateJoinedGroups() {
+	s.FollowContracts(nil) // only an Expire command passes a result to fill in
 }
 
 // setJoined stores and returns a copy of c with a new value of Joined. Contracts with the same value add up.
@@ -72,28 +84,28 @@ func haveCommonArea(a, b *contracts.Contract) bool {
 	return slices.ContainsFunc(a.Users, func(area base.Quantity) bool { return b.Users.Has(area.Name) })
 }
 
-// GroupOlderContracts migrates a state to rules.InstancesFollowContracts. A hosted customer's trial joins their
-// purchase. Their purchases stay separate, even when orders renew them, because they may be for different applications.
+// GroupOlderContracts groups the existing contracts when the cluster adopts rules.InstancesFollowContracts. A hosted
+// customer's trial joins one of their purchases. Each purchase gets a group of its own, because two purchases may be
+// for different applications. They stay separate even when orders renew them.
 func (s *State) GroupOlderContracts() {
-	s.FollowAllContracts()
+	s.FollowAllContracts() // gives each contract with named users a UserGrant
+	isTrial := func(c *contracts.Contract) bool { return c.Doc.TrialDays > 0 }
 	for _, key := range s.ContractTable.Rows.Keys() {
 		c := s.ContractNamed(key)
 		if c.UserGrant == nil || !s.IsHosted(c.Customer()) {
 			continue
 		}
-		var purchases []*contracts.Contract
-		if c.Doc.TrialDays > 0 {
-			purchases = slices.DeleteFunc(s.joinCandidates(c), func(x *contracts.Contract) bool {
-				return x.Doc.TrialDays > 0
-			})
+		var partners []*contracts.Contract
+		if isTrial(c) {
+			partners = slices.DeleteFunc(s.joinCandidates(c), isTrial)
 		}
-		s.joinGroup(c, purchases)
-		s.FollowContracts(nil)
+		s.joinGroup(c, partners)
+		s.updateJoinedGroups()
 	}
 }
 
-// FollowRestoredContracts updates the instances of a restored backup. Contracts that add up in the present state go
-// on doing so, even if the backup is from before they were joined.
+// FollowRestoredContracts updates the instances of a restored backup. present holds the contracts from just before the
+// restore. They stay in their groups, even if the backup is from before they joined them.
 func (s *State) FollowRestoredContracts(present []*contracts.Contract) {
 	for _, current := range present {
 		if restored := s.ContractNamed(current.Key()); restored != nil && current.Joined != "" {
@@ -101,8 +113,8 @@ func (s *State) FollowRestoredContracts(present []*contracts.Contract) {
 		}
 	}
 	s.FollowAllContracts()
-	// Position and ValuesOnly depend on the order in which contracts and revisions arrived. The restore doesn't repeat
-	// that order, so copy them from the present state.
+	// Two fields record history that the restore doesn't repeat, so copy them: Position is the order in which the
+	// contracts entered their group, and ValuesOnly says that no revision of the contract has ever granted a user.
 	for _, current := range present {
 		restored := s.ContractNamed(current.Key())
 		if restored != nil && restored.UserGrant != nil && current.UserGrant != nil {
@@ -112,12 +124,13 @@ func (s *State) FollowRestoredContracts(present []*contracts.Contract) {
 			s.setGrant(restored, grant)
 		}
 	}
-	s.FollowContracts(nil)
+	s.updateJoinedGroups()
 }
 
-// SeparateFrom finds a likely mistake: a contract has no instances, and its users don't add up with those of the
-// customer's installed contracts. It returns the installed contracts that have an area in common with the given one,
-// unless the vendor has named the application in both.
+// SeparateFrom returns the contracts that the given one was probably meant to add up with, but doesn't. For example,
+// a customer buys more users, but the new contract lands in a group without instances, where nobody can use them.
+// The result lists the customer's contracts that do have instances, and have an area in common with the given one.
+// If the vendor has named an application in both contracts, they are separate on purpose.
 func (t *Tables) SeparateFrom(contract string) (keys []string) {
 	c := t.ContractNamed(contract)
 	if c == nil || len(c.Users) == 0 || t.hasInstances(t.GroupOf(contract)) {

@@ -7,6 +7,9 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// Each license key of an instance has a revision number. The current revision is the instance's KeyBase plus the number
+// of changes to its contract's dates, so raising KeyBase makes a new key. Keys below minKeyRevision are revoked.
+
 // ReplaceLicenseKey gives an instance a new license key, and revokes all earlier ones (rule I14).
 func (s *State) ReplaceLicenseKey(cmd *fsmpb.ReplaceLicenseKey) (fsmpb.Result, *fsmpb.Refusal) {
 	i, refusal := s.FindInstance(cmd.Serial)
@@ -33,14 +36,16 @@ func (t *Tables) KeyReplaced(key *signed.LicenseKey) bool {
 func (s *State) KeepKeyRevisions(present []InstanceStatus) {
 	for _, current := range present {
 		i, ok := s.InstanceTable.Get(current.Serial)
-		if !ok || i.CreatedMs != current.CreatedMs || !s.Follows(rules.KeysCanBeReplaced) {
+		sameInstance := ok && i.CreatedMs == current.CreatedMs // and not just the same serial number
+		if !sameInstance || !s.Follows(rules.KeysCanBeReplaced) {
 			continue
 		}
 		next := store.Edit(i)
 		next.minKeyRevision = max(i.minKeyRevision, current.minKeyRevision)
 		if restored := i.keyRevision(s.ContractNamed(i.Contract)); restored < current.KeyRevision {
 			next.KeyBase += int64(current.KeyRevision - restored) //nolint:gosec // G115: revisions are far below 2^63
-			// A key with a different allocation needs a revision of its own.
+			// The restored key now has the present key's revision. If their allocations differ, they are different
+			// keys, and must not share a revision.
 			if !i.Allocation.Equal(current.Allocation) {
 				next.KeyBase++
 			}

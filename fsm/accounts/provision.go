@@ -11,9 +11,17 @@ import (
 // Identity providers manage accounts through SCIM. Each area has its own SCIM address (URL), which a provider treats as
 // a separate application. To move a user, the provider enables them at the new area's address and disables them at the
 // old one, in either order. So an account records at which addresses the provider has listed it (scimAreas), and at
-// which it has enabled it (enabledIn); see rule A10.
+// which it has enabled it (enabledIn); see rule A10. For example, a move from area "basic" to area "pro" may go:
+//
+//	                     scimAreas    enabledIn
+//	at first             basic        basic
+//	enabled at pro       basic, pro   basic, pro
+//	disabled at basic    pro, basic   pro
+//
+// The most recently changed area comes last. Both lists are empty if the account didn't come through SCIM, or came
+// under an earlier release. Account.Area is the one area whose license the account uses or waits for.
 
-// listedIn returns the areas whose SCIM addresses list the account.
+// listedIn returns the areas whose SCIM addresses list the account. If none is on record, that is its own area.
 func (a *Account) listedIn() []string {
 	if len(a.scimAreas) == 0 {
 		return []string{a.Area}
@@ -65,11 +73,15 @@ func (a *Account) isQueued() bool {
 	if a == nil || a.Blocked != BlockedByLimit {
 		return false
 	}
-	// Earlier releases didn't record scimAreas. Their SCIM accounts are recognised by a profile that has more than the
-	// permanent id, because a sync stores only that id.
+	// Earlier releases didn't record scimAreas, so their SCIM accounts are recognised by the profile.
+	return a.afterTrial || len(a.scimAreas) > 0 || a.hasScimProfile()
+}
+
+// hasScimProfile reports whether the account's profile has any field besides ExternalId. Such a profile came through
+// SCIM, because a directory sync stores only that id.
+func (a *Account) hasScimProfile() bool {
 	idOnly := fsmpb.Profile{ExternalId: a.Profile.GetExternalId()}
-	hasScimProfile := func() bool { return a.Profile.SizeVT() > idOnly.SizeVT() } // compares the encoded sizes
-	return a.afterTrial || len(a.scimAreas) > 0 || hasScimProfile()
+	return a.Profile.SizeVT() > idOnly.SizeVT() // any further field makes the encoding longer
 }
 
 func withoutArea(areas []string, area string) []string {
@@ -88,11 +100,13 @@ func (s *State) setScimAreas(i *Instance, a *Account, listed, enabled []string) 
 	return next
 }
 
-// createExisting refuses to create an account that exists, unless a provider is assigning it to another area.
+// createExisting handles a CreateAccount for an account that exists. Normally that is an error. But a provider moves a
+// user by creating them again at the new area's address, and that enables the account there.
 func (s *State) createExisting(i *Instance, a *Account, cmd *fsmpb.CreateAccount) (fsmpb.Result, *fsmpb.Refusal) {
 	listedInOwnArea := a.Area == cmd.Area && a.ListedAt(cmd.Area)
-	present := a.AssignedTo(cmd.Area) || listedInOwnArea
-	if cmd.ScimArea == "" || cmd.Blocked || present {
+	alreadyInArea := a.AssignedTo(cmd.Area) || listedInOwnArea
+	enabledByProvider := cmd.ScimArea != "" && !cmd.Blocked
+	if !enabledByProvider || alreadyInArea {
 		return nil, refusals.New(refusals.AccountExists, "serial", cmd.Serial, "account", cmd.Name)
 	}
 	// If no area is on record, listedIn returns the account's own. Record it, so that enableInArea sees a move.
@@ -102,12 +116,14 @@ func (s *State) createExisting(i *Instance, a *Account, cmd *fsmpb.CreateAccount
 
 // enableInArea applies a provider's activation at an area's SCIM address.
 func (s *State) enableInArea(i *Instance, a *Account, area string) (fsmpb.Result, *fsmpb.Refusal) {
-	refusal := checkArea(i, area)
-	if refusal == nil && !a.Enabled() {
-		_, refusal = s.managedInstanceInForce(i.Serial)
-	}
-	if refusal != nil {
+	if refusal := checkArea(i, area); refusal != nil {
 		return nil, refusal
+	}
+	if !a.Enabled() {
+		// The account will need a license, so the instance's contract must be in force.
+		if _, refusal := s.managedInstanceInForce(i.Serial); refusal != nil {
+			return nil, refusal
+		}
 	}
 	// Move the account only if the provider is assigning it to a new area. Repeating an activation must not undo a move
 	// that an administrator has made.
@@ -146,9 +162,11 @@ func (s *State) leaveArea(i *Instance, a *Account, area string) *Account {
 	return a
 }
 
-// relocateAccount moves an account to an area, where it may have to wait for a license.
+// relocateAccount moves an account to an area, where it may have to wait for a license. An account that is blocked for
+// any other reason than a lack of licenses stays blocked.
 func (s *State) relocateAccount(i *Instance, a *Account, area string) *Account {
-	if a.Area != area && (a.Active() || a.Blocked == BlockedByLimit) {
+	wantsLicense := a.Active() || a.Blocked == BlockedByLimit
+	if a.Area != area && wantsLicense {
 		return s.activateOrQueue(i, a, area)
 	}
 	return s.changeAccount(i, a, area, a.Blocked)

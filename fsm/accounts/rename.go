@@ -23,38 +23,46 @@ func (s *State) RenameAccount(cmd *fsmpb.RenameAccount) (fsmpb.Result, *fsmpb.Re
 	}
 	next := store.Edit(account)
 	next.Name = cmd.NewName
-	// namesake is the other account that already has the new name, or nil.
+	// Keys ignore case, so the lookup finds the account itself if only the case of its name changes.
 	namesake, _ := s.AccountTable.Get(next.key())
-	if namesake == account {
-		// The new name differs at most in case.
-		namesake = nil
+	if namesake != nil && namesake != account {
+		if !cmd.Merge {
+			return nil, refusals.New(refusals.AccountExists, "serial", cmd.Serial, "account", namesake.Name)
+		}
+		merged := s.mergeIntoNamesake(instance, account, namesake, cmd)
+		return s.accountResult(instance, merged), nil
 	}
-	merging := namesake != nil
-	switch {
-	case merging && !cmd.Merge:
-		return nil, refusals.New(refusals.AccountExists, "serial", cmd.Serial, "account", namesake.Name)
-	case merging:
-		next = mergeAccounts(namesake, account)
-		next.Name = cmd.NewName
-	case account.Name == cmd.NewName:
+	if account.Name == cmd.NewName {
 		return s.accountResult(instance, account), nil
 	}
 	next.ChangedMs = s.Now.WallMs
 	if cmd.KeepId {
-		// Unless it is fixed, the id by which a directory knows an account is derived from the account's name.
-		next.FixedID = directoryAccount(account, namesake).DirectoryID()
+		// The company's user directory knows an account by an id that changes with the name, unless FixedID is set.
+		next.FixedID = account.DirectoryID()
 	}
 	s.removeAccount(instance, account)
-	if merging {
-		// Unlike removeAccount, DropAccount leaves the instance's totals alone. putAccount subtracts the namesake.
-		s.DropAccount(namesake)
-	}
-	s.putAccount(instance, namesake, next)
-	if merging && account.Active() && namesake.Active() {
-		// The merge has freed a license, which may end an episode in which the area was full.
-		s.EndEpisode(instance, account.Area)
-	}
+	s.putAccount(instance, nil, next)
 	return s.accountResult(instance, next), nil
+}
+
+// mergeIntoNamesake replaces two accounts with a merged one, which it returns. namesake is the account that already has
+// the new name.
+func (s *State) mergeIntoNamesake(instance *Instance, renamed, namesake *Account, cmd *fsmpb.RenameAccount) *Account {
+	merged := mergeAccounts(namesake, renamed)
+	merged.Name = cmd.NewName
+	merged.ChangedMs = s.Now.WallMs
+	if cmd.KeepId {
+		merged.FixedID = directoryAccount(renamed, namesake).DirectoryID()
+	}
+	s.removeAccount(instance, renamed)
+	// putAccount subtracts the namesake from the instance's totals. So delete it with DropAccount, which doesn't.
+	s.DropAccount(namesake)
+	s.putAccount(instance, namesake, merged)
+	if renamed.Active() && namesake.Active() {
+		// The merge has freed a license, which may end a period (an "episode") in which the area was full.
+		s.EndEpisode(instance, renamed.Area)
+	}
+	return merged
 }
 
 // blockedNewNameRefusal refuses to give an account the name of a blocked person, unless its own person is blocked
@@ -67,11 +75,8 @@ func (s *State) blockedNewNameRefusal(instance *Instance, account *Account, newN
 }
 
 // directoryAccount guesses which of two accounts the company's user directory knows. It picks namesake, unless
-// namesake is nil or only renamed has a profile.
+// only renamed has a profile, which holds the attributes from the directory.
 func directoryAccount(renamed, namesake *Account) *Account {
-	if namesake == nil {
-		return renamed
-	}
 	if renamed.Profile != nil && namesake.Profile == nil {
 		return renamed
 	}

@@ -9,10 +9,13 @@ import (
 	"github.com/licet/licet/fsm/refusals"
 )
 
+// A vendor can host licet for its customers. This file tells where such a hosted customer stands: whether the vendor
+// has suspended or removed them, and whether they have gone from a trial to a purchase.
+
 // StoppedCustomer returns a contract's customer if it is suspended or removed, and otherwise nil.
 func (t *Tables) StoppedCustomer(contract string) *Customer {
 	if t.stoppedCustomers == 0 {
-		return nil
+		return nil // the usual case, which needs no lookup
 	}
 	customer, hosted := t.CustomerTable.Get(t.CustomerOf(contract))
 	if !hosted || customer.State == Active {
@@ -44,7 +47,8 @@ func (t *Tables) VendorContact(x *Customer) string {
 // isPurchased reports whether the contract was bought, as opposed to being a trial.
 func (c *Contract) isPurchased() bool { return c.Doc.TrialDays == 0 }
 
-// IsSuperseded reports whether a contract is a trial that a purchase has replaced (rule U3).
+// IsSuperseded reports whether a contract is a trial that a purchase takes over from without a gap (rule U3). The
+// purchase starts no later than the trial's end, and lasts beyond it.
 func (t *Tables) IsSuperseded(c *Contract) bool {
 	if c.isPurchased() || !t.IsHosted(c.Customer()) {
 		return false
@@ -55,7 +59,8 @@ func (t *Tables) IsSuperseded(c *Contract) bool {
 	})
 }
 
-// IsConverted is like IsSuperseded, and also counts a current purchase that started after the trial had ended.
+// IsConverted reports whether a contract is a trial that has led to a purchase, with or without a gap. Either the trial
+// is superseded, or it has ended and a matching purchase is in force now.
 func (t *Tables) IsConverted(c *Contract) bool {
 	if c.isPurchased() || !t.IsHosted(c.Customer()) {
 		return false

@@ -9,9 +9,11 @@ import (
 )
 
 // A vendor changes a contract by signing a new revision with a higher number (rule C3). A Contract is one revision. The
-// stored one is in effect, and its Next field chains the pending ones in the order of their start dates. That need not
-// be the order of their numbers, so a revision can replace a higher one, which the field Highest then remembers.
-// A binding is a signed document that ties a contract to one cluster.
+// stored one is in effect, and its Next field chains the pending ones in the order of their start dates.
+//
+// A revision can start after one with a higher number. For example, revision 2 is next year's renewal, and revision 3
+// adds seats for this year. Next year, revision 2 replaces revision 3. Revision 3 must not be loaded again then,
+// because it would end the renewal. So the contract remembers it in the field Highest.
 //
 // Follows reports whether the cluster has adopted a change of the rules. Until it has, the old behaviour must stay.
 
@@ -27,34 +29,47 @@ type signedRevision struct {
 func (c *Contract) contentHash() uint64 { return store.Hash64(signed.Payload(c.Document)) }
 
 // PriorRevision returns the revision with which CheckRevision should compare an incoming one. present is the stored
-// contract. For a new contract, present and the result are nil. PriorRevision refuses a revision that doesn't exceed
-// present.Highest, unless the key that signed that one is revoked.
+// contract. For a new contract, present and the result are nil.
 func (s *State) PriorRevision(present, incoming *Contract) (*Contract, *fsmpb.Refusal) {
-	if present == nil || !s.Follows(rules.RenewalsSurviveRevisions) {
+	if present == nil {
+		return nil, nil
+	}
+	if !s.Follows(rules.RenewalsSurviveRevisions) {
 		return present.lastRevision(), nil
 	}
-	// A revision that the cluster already has is compared with itself, so it can always be loaded or bound again.
+	// A revision that the cluster already has is compared with itself, so it can always be loaded again.
 	for stored := present; stored != nil; stored = stored.Next {
 		if signed.Payload(stored.Document) == signed.Payload(incoming.Document) {
 			return stored, nil
 		}
 	}
+	if refusal := s.notAboveHighestRefusal(present, incoming); refusal != nil {
+		return nil, refusal
+	}
+	return s.revisionToExceed(present), nil
+}
+
+// notAboveHighestRefusal refuses a revision whose number doesn't exceed present.Highest. A Highest that was signed with
+// a revoked key doesn't count.
+func (s *State) notAboveHighestRefusal(present, incoming *Contract) *fsmpb.Refusal {
 	revision := incoming.Doc.Revision
 	highest := present.Highest
 	if revision > highest.Number || s.VendorKeysOf(incoming.Vendor).Revoked(highest.signer) {
-		return s.revisionToExceed(present), nil
+		return nil
 	}
-	if revision == highest.Number && highest.content != incoming.contentHash() {
+	reusesNumber := revision == highest.Number && highest.content != incoming.contentHash()
+	if reusesNumber {
 		nextFree := s.TopRevision(present) + 1
-		return nil, refusals.New(refusals.RevisionConflict,
+		return refusals.New(refusals.RevisionConflict,
 			"contract", incoming.Key(), "revision", revision, "next", nextFree)
 	}
-	return nil, s.staleRefusal(present, incoming)
+	return s.staleRefusal(present, incoming)
 }
 
 // CheckRevision checks that incoming may follow prior, which is nil for a new contract (rule C3). With
 // replacesRevoked, any revision may replace one whose key was revoked: a thief could have signed the
-// highest possible revision.
+// highest possible revision. It also checks the binding, which is the signed document that ties a contract to a
+// cluster.
 func (s *State) CheckRevision(prior, incoming *Contract, replacesRevoked bool) *fsmpb.Refusal {
 	startsAfresh := prior == nil || (replacesRevoked && s.SignerRevoked(prior))
 	if startsAfresh {
@@ -93,7 +108,7 @@ func (c *Contract) lastRevision() *Contract {
 }
 
 // revisionToExceed returns the revision that a new one must exceed, or nil for a nil contract. That is the
-// revision that starts last, unless a key in force has signed one with a higher number.
+// revision that starts last, unless an unrevoked key has signed one with a higher number.
 func (t *Tables) revisionToExceed(c *Contract) *Contract {
 	toExceed := c.lastRevision()
 	if !t.Follows(rules.RenewalsSurviveRevisions) {
@@ -107,14 +122,13 @@ func (t *Tables) revisionToExceed(c *Contract) *Contract {
 	return toExceed
 }
 
-// TopRevision returns the highest revision number that a contract has had.
+// TopRevision returns the highest revision number of a contract, whether in effect, pending or replaced.
 func (t *Tables) TopRevision(c *Contract) uint64 {
 	return max(t.revisionToExceed(c).Doc.Revision, c.Highest.Number)
 }
 
-// RememberHighestRevision sets incoming.Highest if incoming replaces a revision with a higher number. For example,
-// revision 2 is next year's renewal, and revision 3 adds seats for this year. Once revision 2 has started, revision 3
-// must not be loaded again, because it would end the renewal.
+// RememberHighestRevision sets incoming.Highest if incoming replaces a revision with a higher number. That can be
+// old itself, or the revision that old remembers. Revisions that were signed with a revoked key don't count.
 func (s *State) RememberHighestRevision(old, incoming *Contract) {
 	if !s.Follows(rules.RenewalsSurviveRevisions) {
 		return

@@ -8,7 +8,8 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// Message returns the record that stands for the contract in a snapshot. It implements store.Row.
+// Message returns the record that stands for the contract in a snapshot. It implements store.Row. Two fields have
+// other names in the record: DateChanges is stored as Terms, and ExtrasAppliedMs as LinesMs.
 func (c *Contract) Message(*store.Encoder) (store.RecordKind, store.Message) {
 	r := &fsmpb.ContractRecord{
 		Document:     c.Document,
@@ -27,17 +28,17 @@ func (c *Contract) Message(*store.Encoder) (store.RecordKind, store.Message) {
 		Joined:       c.Joined,
 		UserGrant:    c.UserGrant,
 	}
+	// Highest is the highest revision that the contract has had, if one with a lower number has since taken effect.
+	r.Highest = c.Highest.Number
+	r.HighestSigner = c.Highest.signer
+	r.HighestContent = c.Highest.content
 	c.saveWaiting(r)
 	return store.KindContract, r
 }
 
-// saveWaiting writes the revisions that wait for their start date into a contract's record. The first has fields of its
-// own, and the others go into Later. It also writes c.Highest, which identifies a revision with a higher number that a
-// pending renewal has replaced.
+// saveWaiting writes the revisions that wait for their start date into a contract's record. The first goes into
+// NextDocument and NextBinding, and the others go into Later.
 func (c *Contract) saveWaiting(r *fsmpb.ContractRecord) {
-	r.Highest = c.Highest.Number
-	r.HighestSigner = c.Highest.signer
-	r.HighestContent = c.Highest.content
 	if c.Next == nil {
 		return
 	}
@@ -48,8 +49,8 @@ func (c *Contract) saveWaiting(r *fsmpb.ContractRecord) {
 	}
 }
 
-// LoadContract reads a contract from a snapshot, and passes it to put, which stores it. The contracts of
-// removed vendors are stored apart from the others ("shelved").
+// LoadContract reads a contract from a snapshot, and passes it to put, which stores it in the right table: either
+// with the ordinary contracts, or with the "shelved" ones, whose vendors have been removed.
 func (s *State) LoadContract(r *fsmpb.ContractRecord, put func(*Contract)) error {
 	c, err := s.ContractFromRecord(r)
 	if err != nil {
@@ -81,10 +82,11 @@ func (s *State) ContractFromRecord(r *fsmpb.ContractRecord) (*Contract, error) {
 	c.customer = r.Customer
 	c.Pooled = r.Pooled
 	c.Order = r.Order
-	c.ApplyExtras(r.LinesMs)
+	c.ApplyExtras(r.LinesMs) // restores the temporary extra seats that were in force
 	if r.TrialMs != 0 {
 		c.BeginTrial(r.TrialMs)
 	}
+	c.Highest = signedRevision{Number: r.Highest, signer: r.HighestSigner, content: r.HighestContent}
 	if err := s.loadWaiting(c, r); err != nil {
 		return nil, err
 	}
@@ -93,7 +95,6 @@ func (s *State) ContractFromRecord(r *fsmpb.ContractRecord) (*Contract, error) {
 
 // loadWaiting reads what saveWaiting wrote.
 func (t *Tables) loadWaiting(c *Contract, r *fsmpb.ContractRecord) error {
-	c.Highest = signedRevision{r.Highest, r.HighestSigner, r.HighestContent}
 	if r.NextDocument == "" {
 		return nil
 	}

@@ -18,7 +18,8 @@ import (
 // An observation is the status of another license server, such as FlexNet. licet mirrors each feature of that server
 // in a monitored pool. Two stored messages describe such a pool: a Watch has the feature's properties, and a
 // SightingRecord has the latest observation. A pool is stale while it has no valid observation. An observation
-// has a status line for each holder of a feature.
+// has a status line for each holder of a feature. It can also bring new events from the server's log, and a stored
+// cursor says how far that log has been read.
 
 // Limits and defaults for observations.
 const (
@@ -85,6 +86,7 @@ func (s *State) observeFeature(
 		p = s.AddMonitoredPool(cmd.Server, f, watch)
 		s.updatePool(p, f, cmd.ValidFor, logs.take(f.Name))
 	case p.Monitoring.GetServer() != cmd.Server:
+		// The name is taken by a pool that doesn't mirror this server.
 		result.Foreign = append(result.Foreign, p.Name)
 	case s.PoolHasEnded(p):
 		result.Ended = append(result.Ended, p.Name)
@@ -98,7 +100,8 @@ func (s *State) observeFeature(
 	}
 }
 
-// missingPools returns the server's pools whose features an observation covers but doesn't list (rule O6).
+// missingPools returns the server's pools whose features have disappeared from its status (rule O6). A large
+// observation is split into several commands, so cmd covers only a range of feature names, starting at cmd.From.
 func (s *State) missingPools(cmd *fsmpb.Observe) (list []*seats.Pool) {
 	prefix := seats.MonitoredPoolName(cmd.Server, "")
 	byName := func(f *fsmpb.ObservedFeature, name string) int { return strings.Compare(f.Name, name) }
@@ -116,7 +119,7 @@ func (s *State) missingPools(cmd *fsmpb.Observe) (list []*seats.Pool) {
 	return list
 }
 
-// nextMonitoring returns what an observation says about a feature, apart from its size and its holders.
+// nextMonitoring returns a pool's new Watch: all that is observed of a feature, apart from its size and its holders.
 func (s *State) nextMonitoring(old *fsmpb.Watch, f *fsmpb.ObservedFeature) *fsmpb.Watch {
 	next := &fsmpb.Watch{Server: old.Server, Reserved: f.Reserved, Queued: f.Queued, Logged: f.Logged}
 	next.NoRoom = s.Follows(rules.ObservationsSayMore) && hasNoRoom(f)
@@ -135,12 +138,19 @@ func (s *State) nextMonitoring(old *fsmpb.Watch, f *fsmpb.ObservedFeature) *fsmp
 }
 
 // hasNoRoom reports whether a feature has free seats, but too few for its requests, which take several seats each
-// (rule O7).
+// (rule O7). There are two signs of that: requests are queued although seats are free, or every current holder has
+// taken more seats than are left.
 func hasNoRoom(f *fsmpb.ObservedFeature) bool {
-	free := contracts.Excess(f.Issued, f.InUse+f.Reserved)
-	fits := func(x *fsmpb.ObservedLine) bool { return x.Seats <= free }
-	noneFits := len(f.Lines) > 0 && !slices.ContainsFunc(f.Lines, fits)
-	return free > 0 && (f.Queued > 0 || noneFits)
+	taken := f.InUse + f.Reserved
+	if taken >= f.Issued {
+		return false
+	}
+	if f.Queued > 0 {
+		return true
+	}
+	free := f.Issued - taken
+	fits := func(holder *fsmpb.ObservedLine) bool { return holder.Seats <= free }
+	return len(f.Lines) > 0 && !slices.ContainsFunc(f.Lines, fits)
 }
 
 // updatePool gives a pool the size and the holders of its feature, and stores the observation, which is valid for
@@ -153,8 +163,8 @@ func (s *State) updatePool(p *seats.Pool, f *fsmpb.ObservedFeature, validFor uin
 	}
 	capacityMayDiffer := old.Size != p.Size || old.Monitoring.Reserved != f.Reserved || old.Monitoring.Stale
 	if !capacityMayDiffer && s.PoolIsStale(p) {
-		// The previous observation has expired, which stopped the queue, although no command has set Watch.Stale yet.
-		// With this observation, the queue can be served again.
+		// The previous observation has expired, which stopped the queue, but no command has set Watch.Stale yet. So the
+		// code above may have seen nothing to update. Mark the pool as changed, so that its queue is served again.
 		s.MarkPoolChanged(p)
 	}
 	lineKeys := s.matchLines(p, f, log) // brings the leases up to date
@@ -189,7 +199,7 @@ func (s *State) ignorePool(p *seats.Pool) {
 	if p.Monitoring.Ignored {
 		return
 	}
-	// A feature without status lines ends all external leases.
+	// A feature without status lines ends all leases that mirror the server's holders.
 	s.matchLines(p, new(fsmpb.ObservedFeature), nil)
 	s.MarkPoolStale(p)
 	p = s.PoolByID(p.ID) // pools are immutable, so read the marked version

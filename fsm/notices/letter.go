@@ -22,7 +22,8 @@ type Letter struct {
 	To *Webhook
 }
 
-// quotaCustomer returns the customer whose quota a letter uses, or "". Webhooks belong to the operators.
+// quotaCustomer returns the hosted customer towards whose quota of letters in flight this letter counts, or "" if there
+// is none. Letters to webhooks count for no customer, because webhooks belong to the cluster's operators.
 func (l *Letter) quotaCustomer() string {
 	if l.Webhook != "" {
 		return ""
@@ -34,6 +35,7 @@ func (l *Letter) quotaCustomer() string {
 // which count towards limit. Each receiver without a letter in flight gets its oldest waiting delivery, unless that
 // delivery is waiting for a retry.
 func (t *Tables) DueLetters(nowMs int64, limit int, inFlight ...*Letter) []*Letter {
+	// letters holds those in flight, followed by the new ones. Only the new ones are returned.
 	letters := slices.Clip(inFlight) // so that append doesn't write to the caller's array
 	var cursor store.OwnedID
 	for len(letters) < limit {
@@ -71,7 +73,9 @@ func (l *Letter) canSendWith(others []*Letter, limit int) bool {
 	customer := l.quotaCustomer()
 	sameCustomer := 0
 	for _, other := range others {
-		if other.Address == l.Address && other.Webhook == l.Webhook && other.Test == l.Test {
+		// Tests count as going to a receiver of their own, so that they don't wait for real notifications.
+		sameReceiver := other.Address == l.Address && other.Webhook == l.Webhook && other.Test == l.Test
+		if sameReceiver {
 			return false
 		}
 		if other.quotaCustomer() == customer {
@@ -81,8 +85,10 @@ func (l *Letter) canSendWith(others []*Letter, limit int) bool {
 	if customer == "" {
 		return true
 	}
+	// The quota shrinks in proportion to how much of limit everybody else is using.
+	fullQuota := limit / 4
 	usedByOthers := len(others) - sameCustomer
-	return sameCustomer < contracts.ScaledQuota(limit/4, limit, usedByOthers)
+	return sameCustomer < contracts.ScaledQuota(fullQuota, limit, usedByOthers)
 }
 
 // Attempt is the result of one attempt to send a delivery.

@@ -110,14 +110,17 @@ type Notice struct {
 	// Address is the e-mail recipient, and may be empty. For a contract, it is the contact address at the
 	// time of the notification.
 	Contract, Address string
-	Serial            uint64
-	Instance, Area    string
+	// Serial and Instance are the serial number and name of an instance, and Area is one of its areas.
+	Serial         uint64
+	Instance, Area string
 	// Allocation, Active and Blocked are the area's counts at the time of the notification.
 	Allocation, Active, Blocked uint64
 	Pool, Product               string
-	// Used is how many of Size seats were in use. Percent is the warning threshold that was reached. Size has another
-	// meaning for some kinds: when a contract ends, it is the number of named users that other contracts still grant,
-	// and for AreaLimit it is the number of users who were blocked because a trial ended.
+	// Used is how many of Size seats were in use. Percent is the warning threshold that was reached.
+	// Some kinds use Size for another number:
+	//   - PoolShrinks, RequestOpened, ServerDown and LicensesExpire: see the comments on these kinds.
+	//   - The end of a contract: the named users that other contracts still grant.
+	//   - AreaLimit: the users who were blocked because a trial ended.
 	Used, Size, Percent uint64
 	// EndMs is when the contract, pool, offer or token ends. Days is the number of days left.
 	EndMs int64
@@ -127,9 +130,11 @@ type Notice struct {
 	State   fsmpb.RequestState
 	Answer  string
 	// Node has been unreachable since SinceMs.
-	Node      string
-	SinceMs   int64
-	Ticket    uint64
+	Node    string
+	SinceMs int64
+	// Ticket is the queued request to which seats are offered.
+	Ticket uint64
+	// Token and TokenName identify the API token that expires.
 	Token     uint64
 	TokenName string
 	// Webhook, if set, is the only receiver. Otherwise the notification goes to Address and to all subscribed
@@ -245,10 +250,10 @@ func (s *State) AddNotice(n *Notice) *Notice {
 	n.ID = s.Counters.LastNotice
 	n.WallMs = s.Now.WallMs
 	n.Customer = cmp.Or(n.Customer, s.contracts().QuotaCustomer(n.Contract))
-	oldestOwn, quotaFull := contracts.OldestOwned(s.noticesOf, n.Customer, contracts.CustomerNotices)
+	oldestOfCustomer, quotaFull := contracts.OldestOwned(s.noticesOf, n.Customer, contracts.CustomerNotices)
 	switch {
 	case quotaFull:
-		s.DropNotice(oldestOwn)
+		s.DropNotice(oldestOfCustomer)
 	case s.NoticeTable.Len() >= MaxNotices:
 		oldest, _, _ := s.NoticeTable.Rows.Min()
 		s.DropNotice(oldest)
@@ -303,8 +308,8 @@ func (t *Tables) CustomerOfNotice(n *Notice) string {
 const trialReminderDays = 7
 
 // IsNoticeIrrelevant reports whether a notification is of no use to a hosted customer. A removed customer
-// needs none. A reminder of a contract's end is also useless if the contract has been superseded, or is a
-// trial with more than trialReminderDays left.
+// needs none. A reminder of a contract's end is also useless for a trial that a purchase has superseded, or that has
+// more than trialReminderDays left.
 func (t *Tables) IsNoticeIrrelevant(n *Notice) bool {
 	customer, hosted := t.CustomerTable.Get(t.CustomerOfNotice(n))
 	if !hosted {

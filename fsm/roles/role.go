@@ -36,7 +36,8 @@ func Roles() []Role { return []Role{Operator, SiteOperator, Auditor, Instance, C
 // Right is a permission that a route or command requires.
 type Right string
 
-// The rights. A right marked "scoped" applies only within the principal's scope.
+// The rights. A right marked "scoped" applies only within the caller's scope, such as one site, one customer or some
+// pools. In these names, "keep" means to manage.
 const (
 	// MaySelf covers the basics for an authenticated caller: the node's status, the public keys and
 	// the caller's own token.
@@ -74,7 +75,7 @@ const (
 	MayList Right = "list"
 	// MayReadInstance reads an instance and its named users (scoped).
 	MayReadInstance Right = "read-instance"
-	// MayReadKey reads an instance's license key, and MayReadPermit reads its permit (scoped).
+	// MayReadKey reads an instance's license key, and MayReadPermit reads its offline permit (scoped).
 	MayReadKey    Right = "read-key"
 	MayReadPermit Right = "read-permit"
 	// MayLogIn checks whether a named user may log in, and records the day (scoped).
@@ -151,10 +152,11 @@ var rights = map[Role][]Right{
 }
 
 // readOnlyRights lists the rights of a read-only instance token. It lacks MayReadKey, because the license
-// key would let it send reports.
+// key is itself a credential: as a Licensee, the caller could change the instance's reported counts.
 var readOnlyRights = []Right{MaySelf, MayReadInstance, MayReadPermit, MayLogIn, MayReadRequests}
 
-// The tasks that a role can be limited to.
+// The tasks that a role can be limited to. A caller who is limited to a task has only the few rights that the task
+// needs. For example, a vendor's web shop gets an Operator token with OnlyShop, which can do little more than sell.
 const (
 	OnlyReports  = "reports"
 	OnlyHelpDesk = "help-desk"

@@ -65,22 +65,28 @@ func ChoiceOf(p roles.Principal) *fsmpb.Choice {
 }
 
 // comparePools orders pools as licet tries them: by their order setting, then purchases before trials, then those
-// that promise seats before shared ones, then by name.
+// that have seats set aside before shared ones, then by name.
 func (t *Tables) comparePools(a, b *Pool) int {
-	// The lowest rank comes first. Each weight exceeds the sum of the later ones, which therefore only break ties.
-	const orderWeight, trialWeight, sharedWeight = 4, 2, 1
 	const unordered = MaxOrder + 1 // pools without an order setting come last
-	rank := func(p *Pool) uint32 {
-		n := orderWeight * cmp.Or(p.Order, unordered)
-		if t.Trials.Len() > 0 && t.hasOnlyTrials(p) {
-			n += trialWeight
-		}
-		if p.Shared {
-			n += sharedWeight
-		}
-		return n
+	order := func(p *Pool) uint32 { return cmp.Or(p.Order, unordered) }
+	isTrial := func(p *Pool) bool { return t.Trials.Len() > 0 && t.hasOnlyTrials(p) }
+	return cmp.Or(
+		cmp.Compare(order(a), order(b)),
+		comparePoolFlags(isTrial(a), isTrial(b)),
+		comparePoolFlags(a.Shared, b.Shared),
+		strings.Compare(a.Name, b.Name),
+	)
+}
+
+// comparePoolFlags orders false before true.
+func comparePoolFlags(a, b bool) int {
+	switch {
+	case a == b:
+		return 0
+	case a:
+		return 1
 	}
-	return cmp.Or(cmp.Compare(rank(a), rank(b)), strings.Compare(a.Name, b.Name))
+	return -1
 }
 
 func (t *Tables) hasOnlyTrials(p *Pool) bool {
@@ -120,6 +126,14 @@ func (t *Tables) candidatePools(c *fsmpb.Choice, ask *fsmpb.Checkout) (list []*P
 	}
 	unsuitable := func(p *Pool) bool { return p == nil || p.Product(ask.Product) == nil || !t.choiceIncludes(c, p) }
 	list = slices.DeleteFunc(list, unsuitable)
+	list = t.dropLastResortPools(list, c, ask)
+	slices.SortFunc(list, t.comparePools)
+	return list[:min(len(list), MaxChoices)]
+}
+
+// dropLastResortPools removes two kinds of pools from list, each only if a better kind is there: pools that can't give
+// the proof that the request needs, and pools that mirror another license server.
+func (t *Tables) dropLastResortPools(list []*Pool, c *fsmpb.Choice, ask *fsmpb.Checkout) []*Pool {
 	needsProof := ask.Proof || len(c.VendorKeys) > 0
 	if needsProof && slices.ContainsFunc(list, t.hasBoundContract) {
 		// Only a bound contract can prove that a seat is genuine. The program would reject any other seat, and fail.
@@ -130,8 +144,7 @@ func (t *Tables) candidatePools(c *fsmpb.Choice, ask *fsmpb.Checkout) (list []*P
 		// Starting to monitor a server must not redirect anybody, unless the operator gives its pool an order.
 		list = slices.DeleteFunc(list, func(p *Pool) bool { return p.Monitoring != nil && p.Order == 0 })
 	}
-	slices.SortFunc(list, t.comparePools)
-	return list[:min(len(list), MaxChoices)]
+	return list
 }
 
 // hasBoundContract reports whether a pool has a contract that is signed for this cluster (rule C6).
@@ -154,7 +167,9 @@ const (
 	poolClosed
 	// askOtherwise is a denial that another request would avoid, such as one for fewer seats.
 	askOtherwise
+	// tryLater is a temporary denial for which the request can't queue.
 	tryLater
+	// queueIsFull and mayQueue mean that the request would have to wait in the pool's queue.
 	queueIsFull
 	mayQueue
 	hasSeats
@@ -169,23 +184,24 @@ const (
 type poolRating struct {
 	pool  *Pool
 	merit merit
-	// limit is the maximum that a denial names, or the end of a borrow. Of equal merits, the highest limit wins.
-	limit int64
+	// tieBreaker decides between equal merits, and the highest wins. For a granted borrow it is the borrow's end, so
+	// the longest borrow wins. For askOtherwise it is the maximum that the pool allows, so the most generous pool wins.
+	tieBreaker int64
 }
 
 func (a poolRating) isBetterThan(b poolRating) bool {
-	return cmp.Or(cmp.Compare(a.merit, b.merit), cmp.Compare(a.limit, b.limit)) > 0
+	return cmp.Or(cmp.Compare(a.merit, b.merit), cmp.Compare(a.tieBreaker, b.tieBreaker)) > 0
 }
 
 // ratePool checks a request in the pool that it names, and changes nothing.
 func (r *Request) ratePool() poolRating {
 	refusal := r.Decide(PhaseCheckout)
-	rating := poolRating{pool: r.pool, merit: askOtherwise}
+	rating := poolRating{pool: r.pool}
 	switch code := refusals.Code(refusal.GetCode()); {
 	case refusal == nil:
 		rating.merit = r.meritOfSeats()
 		if r.Ask.BorrowDays > 0 && r.Tables.Follows(rules.BorrowsGetLastingSeats) {
-			rating.limit = r.endsMs
+			rating.tieBreaker = r.endsMs
 		}
 	case code.Is(refusals.HeldByProject):
 		rating.merit = projectIsThere
@@ -203,11 +219,13 @@ func (r *Request) ratePool() poolRating {
 	case code.Is(refusals.NotYet), lacksBorrowToMove(refusal):
 		// A pool without the borrow to move ranks this low so that the pool with the borrow gives the answer.
 		rating.merit = poolClosed
+		// Decide stops at the first denial, so check whether the pool would exclude the person anyway.
 		if r.checkProduct() != nil || r.checkRestriction() != nil {
 			rating.merit = personExcluded
 		}
 	default:
-		rating.limit = refusals.Fact(refusal, "max").GetNumber()
+		rating.merit = askOtherwise
+		rating.tieBreaker = refusals.Fact(refusal, "max").GetNumber()
 	}
 	return rating
 }
@@ -220,7 +238,9 @@ func lacksBorrowToMove(refusal *fsmpb.Refusal) bool {
 
 // meritOfSeats ranks a pool that would grant the request.
 func (r *Request) meritOfSeats() merit {
-	if r.holding != nil || r.ownLease != nil {
+	joinsSharedSeat := r.holding != nil
+	reusesOwnSeat := r.ownLease != nil
+	if joinsSharedSeat || reusesOwnSeat {
 		return seatIsThere
 	}
 	return hasSeats
@@ -253,6 +273,7 @@ func (s *State) choosePool(original *fsmpb.Checkout, actor string) (*fsmpb.Check
 		}
 	}
 	if len(vendors) > 1 {
+		// Several vendors have a product of this name, and licet can't tell which one is meant.
 		slices.Sort(vendors)
 		names := strings.Join(vendors, ", ")
 		return nil, nil, refusals.New(refusals.ProductAmbiguous, "product", ask.Product, "vendors", names)
@@ -287,6 +308,7 @@ func (s *State) checkoutAnywhere(o *fsmpb.Outcome, original *fsmpb.Checkout) {
 	ask, tried, refusal := s.choosePool(original, s.Actor)
 	if refusal != nil {
 		o.Refusal = refusal
+		// If the request is too long for its audit entry, the outcome must say what was asked for, and by whom.
 		const notGranted = false
 		s.recordLongRequest(original, notGranted)
 		s.recordCustomer(o, original.Choice)
@@ -296,10 +318,12 @@ func (s *State) checkoutAnywhere(o *fsmpb.Outcome, original *fsmpb.Checkout) {
 	s.Checkout(o, ask)
 	s.recordRequest(ask)
 	if o.Refusal != nil && len(tried) > 1 {
+		// Tell the user how many pools were tried. The refusal without a code serves only to build that fact.
 		poolCountFacts := refusals.New("", "pools", uint64(len(tried))).Facts
 		o.Refusal.Facts = append(o.Refusal.Facts, poolCountFacts...)
 	}
 	if status := o.GetTicket(); status != nil {
+		// The request was queued in the chosen pool. Let it wait in the other pools too.
 		ticket, _ := s.TicketTable.Get(status.Ticket.Id)
 		o.Result = s.ticketResult(s.waitAnywhere(ticket, original.Choice))
 	}
@@ -313,7 +337,8 @@ type PoolAnswer struct {
 	Chosen bool
 }
 
-// ExplainPoolChoice implements View.ExplainChoice. It changes the state, which must be a fork.
+// ExplainPoolChoice returns what each candidate pool would answer to a checkout that names no pool. It changes the
+// state, so call it on a copy.
 func (s *State) ExplainPoolChoice(cmd *fsmpb.Checkout, actor string, nowMs int64) ([]PoolAnswer, *fsmpb.Refusal) {
 	original, err := normaliseCheckout(cmd)
 	if err != nil {

@@ -31,6 +31,10 @@ func (x *ending) age() base.LeaseDeadline {
 	return base.LeaseDeadline{Ms: x.EndedMs, TaggedID: x.Lease}
 }
 
+// borrowerKey returns the ending's key in the index endedBorrows, which groups the endings of borrows (leases for
+// offline use) by their Borrower. That is a hash of the pool, product, user and machine, so the key needs no pool id.
+func (x *ending) borrowerKey() PoolKey { return PoolKey{group: x.Borrower, ID: x.Lease} }
+
 // customerEnding orders the endings of each customer by their time.
 type customerEnding struct {
 	customer string
@@ -47,7 +51,7 @@ func (s *State) SetEnding(r *fsmpb.EndingRecord) {
 	s.EndingTable.Set(&s.Checksum, r.Lease, x)
 	s.endingAge.Keys.Set(x.age())
 	if r.Borrower != 0 {
-		s.endedBorrows.Keys.Set(PoolKey{group: r.Borrower, ID: r.Lease})
+		s.endedBorrows.Keys.Set(x.borrowerKey())
 	}
 	if r.Customer != "" {
 		s.endingsOf.Keys.Set(customerEnding{r.Customer, x.age()})
@@ -58,7 +62,7 @@ func (s *State) dropEnding(lease uint64) {
 	x, _ := s.EndingTable.Get(lease)
 	s.EndingTable.Delete(&s.Checksum, lease)
 	s.endingAge.Keys.Delete(x.age())
-	s.endedBorrows.Keys.Delete(PoolKey{group: x.Borrower, ID: lease})
+	s.endedBorrows.Keys.Delete(x.borrowerKey())
 	s.endingsOf.Keys.Delete(customerEnding{x.Customer, x.age()})
 }
 
@@ -68,15 +72,24 @@ func (s *State) reclaimIdle(l *Lease) {
 	s.noteEnding(l, causeIdle, "")
 }
 
-// noteEnding remembers why a lease was taken from its holder.
-func (s *State) noteEnding(l *Lease, cause fsmpb.SeatCause, reason string) {
-	// Nobody renews a lingering lease, so nobody would ask why it has ended.
-	if !s.Follows(rules.HoldersLearnWhy) || l.Lingering {
-		return
+// needsEndingRecord reports whether the state should remember why a lease has ended.
+func (s *State) needsEndingRecord(l *Lease, cause fsmpb.SeatCause) bool {
+	switch {
+	case !s.Follows(rules.HoldersLearnWhy):
+		return false // earlier rules record no endings
+	case l.Lingering:
+		return false // the lease was already checked in, so nobody will ask
+	case l.Borrow && cause == CausePoolEnded:
+		return false // the borrow itself stays stored (rule K10)
+	case l.Borrow:
+		return s.Follows(rules.BorrowsSurviveRestores)
 	}
-	// A borrow needs no ending when its license ends, because it stays stored (rule K10). Earlier rules record no
-	// endings of borrows at all.
-	if l.Borrow && (cause == CausePoolEnded || !s.Follows(rules.BorrowsSurviveRestores)) {
+	return true
+}
+
+// noteEnding remembers why a lease was taken from its holder. reason is an optional note for the holder.
+func (s *State) noteEnding(l *Lease, cause fsmpb.SeatCause, reason string) {
+	if !s.needsEndingRecord(l, cause) {
 		return
 	}
 	customer := s.CallerQuotaCustomer(roles.Scope{Pools: []string{l.Pool}})
@@ -87,7 +100,8 @@ func (s *State) noteEnding(l *Lease, cause fsmpb.SeatCause, reason string) {
 		r.Idle = l.Idleness().seconds
 	}
 	if l.Borrow {
-		// A borrower identifies the lease with the borrow token, and not with the handle (rule K15).
+		// A borrower asks with the borrow token, and not with the lease's secret handle (rule K15). So the record is
+		// found by Borrower, and Holder, which is for checking the handle, is blanked.
 		r.Holder = make([]byte, HolderSize)
 		r.Reason = ""
 		r.Borrower = l.borrower()
@@ -100,15 +114,18 @@ func (s *State) noteEnding(l *Lease, cause fsmpb.SeatCause, reason string) {
 // used up their quota, and otherwise the cluster's.
 func (s *State) addEnding(r *fsmpb.EndingRecord) {
 	if _, known := s.EndingTable.Get(r.Lease); known {
-		// A withdrawn lease can be revoked again.
+		// A revoked lease stays stored while its program may still be running, so it can be revoked a second time.
 		return
 	}
 	from := customerEnding{customer: r.Customer}
 	// Appending a zero byte gives the first key after all of this customer's keys.
 	to := customerEnding{customer: r.Customer + "\x00"}
-	if own, full := contracts.OldestBetween(s.endingsOf, from, to, contracts.CustomerEndings); full {
-		s.dropEnding(own.age.TaggedID)
-	} else if oldest, _ := s.endingAge.Keys.Min(); s.EndingTable.Len() >= MaxEndings {
+	oldestOfCustomer, quotaFull := contracts.OldestBetween(s.endingsOf, from, to, contracts.CustomerEndings)
+	switch {
+	case quotaFull:
+		s.dropEnding(oldestOfCustomer.age.TaggedID)
+	case s.EndingTable.Len() >= MaxEndings:
+		oldest, _ := s.endingAge.Keys.Min()
 		s.dropEnding(oldest.TaggedID)
 	}
 	s.SetEnding(r)
@@ -120,21 +137,29 @@ func (t *Tables) licenseEnded(l *Lease) bool {
 	return t.Follows(rules.HoldersLearnOfTheEnd) && !p.Deleting && t.PoolHasEnded(p)
 }
 
+// findEndingRecord returns why a lease has ended, or nil if the reason is unknown.
+func (t *Tables) findEndingRecord(id uint64) *fsmpb.EndingRecord {
+	if x, recorded := t.EndingTable.Get(id); recorded {
+		return x.EndingRecord
+	}
+	l, stored := t.LeaseTable.Get(id)
+	if !stored {
+		return nil
+	}
+	// No command has removed the lease yet, so derive the reason from the lease itself.
+	switch {
+	case t.licenseEnded(l):
+		return &fsmpb.EndingRecord{Holder: l.Holder[:], LicenseEnded: true}
+	case l.Idleness().Warned: // its last renewal didn't extend it, because the program was idle
+		return &fsmpb.EndingRecord{Holder: l.Holder[:], Idle: l.Idleness().seconds}
+	}
+	return nil
+}
+
 // WhyEnded returns the refusal for a request about a lease that has ended. The refusal includes the reason only if
 // holder shows that the caller has the lease's handle.
 func (t *Tables) WhyEnded(id uint64, holder []byte) *fsmpb.Refusal {
-	var why *fsmpb.EndingRecord
-	if x, recorded := t.EndingTable.Get(id); recorded {
-		why = x.EndingRecord
-	} else if l, stored := t.LeaseTable.Get(id); stored {
-		// No command has removed the lease yet, so derive the reason from the lease itself.
-		switch {
-		case t.licenseEnded(l):
-			why = &fsmpb.EndingRecord{Holder: l.Holder[:], LicenseEnded: true}
-		case l.Idleness().Warned: // its last renewal didn't extend it, because the program was idle
-			why = &fsmpb.EndingRecord{Holder: l.Holder[:], Idle: l.Idleness().seconds}
-		}
-	}
+	why := t.findEndingRecord(id)
 	switch {
 	case why == nil || !bytes.Equal(why.Holder, holder):
 		return refusals.New(refusals.LeaseEnded, "lease", id)
@@ -143,7 +168,7 @@ func (t *Tables) WhyEnded(id uint64, holder []byte) *fsmpb.Refusal {
 	case why.Idle != 0:
 		return refusals.New(refusals.LeaseEnded, "lease", id, "cause", "idle", "idle", uint64(why.Idle))
 	case why.Blocked:
-		// Released clients know only this cause, and show the note.
+		// Released clients know no cause for a blocked user, so report a revocation, whose note they show.
 		return refusals.New(refusals.LeaseEnded, "lease", id, "cause", "revoked",
 			"note", "an administrator has blocked this user", "user_blocked", uint64(1))
 	case why.Reason != "":

@@ -43,16 +43,27 @@ func (t *Tables) lingeringOf(p *Pool, ask *fsmpb.Checkout) *Lease {
 	}))
 }
 
-// updateLingerWaits keeps a person in lingerWaits while they have both a lingering lease and a ticket in a pool.
+// lingerWaitKey returns a person's key in the index lingerWaits, which lists the people who have both a lingering lease
+// and a ticket in a pool. user is the loginHash of their name.
+func lingerWaitKey(pool, user uint64) PoolKey { return PoolKey{Pool: pool, group: user} }
+
+// nextLingerWait returns the key of the next person in lingerWaits.
+func (t *Tables) nextLingerWait(after PoolKey) (PoolKey, bool) {
+	after.ID++ // the lowest possible key after the given one
+	return t.lingerWaits.From(after)
+}
+
+// updateLingerWaits adds a person to lingerWaits or removes them, after their leases or tickets have changed.
 func (t *Tables) updateLingerWaits(pool, user uint64) {
-	if t.LingeringLeases.Keys.Len()+t.lingerWaits.Keys.Len() == 0 {
-		return
+	if t.LingeringLeases.Keys.Len() == 0 && t.lingerWaits.Keys.Len() == 0 {
+		return // there is nobody to add or remove
 	}
 	// From returns the first key at or after the given one, which may belong to somebody else.
 	lease, _ := t.LingeringLeases.From(lingerKey{pool: pool, user: user})
 	ticket, _ := t.ticketUsers.From(ticketKey{pool: pool, nameHash: user})
-	hasBoth := lease.pool == pool && lease.user == user && ticket.pool == pool && ticket.nameHash == user
-	store.UpdateIndex(&t.lingerWaits, store.AddIf(hasBoth), PoolKey{pool, user, 0})
+	hasLease := lease.pool == pool && lease.user == user
+	hasTicket := ticket.pool == pool && ticket.nameHash == user
+	store.UpdateIndex(&t.lingerWaits, store.AddIf(hasLease && hasTicket), lingerWaitKey(pool, user))
 }
 
 // reusesOwnSeats reports whether a request may skip the queue, because it takes over the seats of its user's lingering
@@ -62,6 +73,7 @@ func (r *Request) reusesOwnSeats() bool {
 	if r.ownLease == nil || r.ownLease.Count() < r.Ask.Count {
 		return false
 	}
+	// Tickets have no claim to the seats of a replaced lease. Under earlier rules, they have none to lingering seats.
 	if !t.Follows(rules.QueuesAreServedLast) || r.replaced != nil {
 		return true
 	}
@@ -84,36 +96,50 @@ func (r *Request) yieldsLingeringSeatsTo(ticket *Ticket) bool {
 	t := r.Tables
 	p := r.pool
 	waitsForProduct := !ticket.Offered && !t.ticketExpired(ticket) && ticket.Ask.Product == r.Ask.Product
-	if !waitsForProduct || t.MayBePassed(p, ticket) || t.atLimit(p, ticket, holdingRef{}) {
+	if !waitsForProduct {
+		return false
+	}
+	// The request may overtake a ticket that is still new enough to be passed, or that a limit keeps from being served.
+	if t.MayBePassed(p, ticket) || t.atLimit(p, ticket, holdingRef{}) {
 		return false
 	}
 	// The seats don't help a ticket that waits for a resource that is out of service.
 	return p.canReuse(r.ownLease, ticket.Ask) && t.awaitedRepair(p, ticket) == nil
 }
 
-// offerLingering ends a lingering lease for a ticket of its user, if the same request would be granted now. It
-// tries the first MaxPassing tickets of each person, and reports whether it has made an offer.
+// offerLingering looks for a ticket that can use a lingering lease of its own user, and offers it that lease's seats.
+// It tries up to MaxPassing tickets of each person, stops after one offer, and reports whether it has made one.
 func (s *State) offerLingering(p *Pool) bool {
 	suited := func(ticket *Ticket) bool {
 		return ticket.IsWaiting() && !s.ticketExpired(ticket) && s.lingeringOf(p, ticket.Ask) != nil
 	}
-	// lingerWaits has one key for each person, in which group is the hash of their name and ID is 0.
-	k, ok := s.lingerWaits.From(PoolKey{Pool: p.ID})
-	for ok && k.Pool == p.ID {
-		tickets := lists.Where(s.ticketsUnder(s.ticketUsers, p, k.group), suited)
+	for key, ok := s.lingerWaits.From(PoolKey{Pool: p.ID}); ok && key.Pool == p.ID; key, ok = s.nextLingerWait(key) {
+		user := key.group
+		tickets := lists.Where(s.ticketsUnder(s.ticketUsers, p, user), suited)
 		for _, ticket := range lists.UpTo(MaxPassing, tickets) {
-			r := &Request{Tables: s.Tables, Ask: ticket.AskIn(p), TicketID: ticket.ID}
-			denial := r.Decide(PhaseCheckout)
-			// Decide sets ownLease to the lease that the request takes over, and holding to a seat that it would share.
-			if denial == nil && r.ownLease != nil && r.holding == nil {
-				s.RemoveLease(p, r.ownLease, causeLingered)
-				s.makeOffer(p, ticket, r.seats)
+			if offered := s.offerLingeringTo(p, ticket); offered {
 				return true
 			}
 		}
-		k, ok = s.lingerWaits.From(PoolKey{Pool: k.Pool, group: k.group, ID: 1}) // the next person
 	}
 	return false
+}
+
+// offerLingeringTo checks a ticket as if it were a checkout. If that checkout would get the seats of a lingering lease,
+// it ends the lease, offers the seats to the ticket, and returns true.
+func (s *State) offerLingeringTo(p *Pool, ticket *Ticket) bool {
+	r := &Request{Tables: s.Tables, Ask: ticket.AskIn(p), TicketID: ticket.ID}
+	if denial := r.Decide(PhaseCheckout); denial != nil {
+		return false
+	}
+	lingering := r.ownLease // Decide has filled in r
+	joinsSharedSeat := r.holding != nil
+	if lingering == nil || joinsSharedSeat {
+		return false
+	}
+	s.RemoveLease(p, lingering, causeLingered)
+	s.makeOffer(p, ticket, r.seats)
+	return true
 }
 
 // maxWaitBesideLingerMs is how long the first ticket of a pool waits before seats stop lingering there (rule Q9).

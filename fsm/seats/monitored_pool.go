@@ -14,9 +14,9 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// A monitored pool mirrors a feature of another license server (rules O1 to O10). It has an unsigned contract like
-// a pool of shared resources, and the other server's holders are leases, so counts, queues and reports work as in
-// any pool. Package monitoring keeps it up to date.
+// A monitored pool mirrors a feature of another license server (rules O1 to O10). licet makes up an unsigned ("own")
+// contract of the feature's size, and a lease for each of the other server's holders. So counts, queues and reports
+// work as in any pool. Package monitoring keeps the pool up to date.
 //
 // In the stored records, Watch holds a pool's monitoring data, and a sighting is an observation of the server. A
 // sighting is valid until UntilMs, which is set to 0 when the pool is marked as stale.
@@ -45,17 +45,18 @@ func (s *State) AddMonitoredPool(server string, f *fsmpb.ObservedFeature, watch 
 		ID:         s.Counters.LastPool,
 		Active:     true,
 		CreatedMs:  s.Now.WallMs,
-		Revision:   s.Counters.LastWrite + 1,
+		Revision:   s.Counters.LastWrite + 1, // the number of this command's audit entry
 		Monitoring: watch,
 	}
+	// nil means that there is no earlier contract or pool to replace.
 	s.swapContract(nil, ownContractOf(spec))
 	s.ReplacePool(nil, p)
 	s.recordMonitoredPool(p.Proto())
 	return p
 }
 
-// UpdateMonitoredPool changes what the monitored server decides, keeps the operator's settings, and returns the
-// updated pool.
+// UpdateMonitoredPool gives a pool the size and monitoring data from an observation, and returns the updated pool.
+// The settings that an operator has made stay as they are.
 func (s *State) UpdateMonitoredPool(old *Pool, size uint64, watch *fsmpb.Watch) *Pool {
 	p := store.Edit(old)
 	p.Monitoring = watch
@@ -67,7 +68,8 @@ func (s *State) UpdateMonitoredPool(old *Pool, size uint64, watch *fsmpb.Watch) 
 	}
 	s.ReplacePool(old, p)
 	if old.Monitoring.Ignored {
-		// Reports dropped the pool when it was ignored, so they need its whole definition again.
+		// Monitoring resumes after the feature was ignored. Reports are built from the commands' outcomes, and have
+		// dropped the pool, so they need its whole definition again.
 		s.recordMonitoredPool(p.Proto())
 	} else {
 		s.recordMonitoredPool(&fsmpb.PoolRecord{Pool: &fsmpb.Pool{Name: p.Name, Size: size}, Watch: watch})
@@ -106,13 +108,21 @@ func (s *State) ExpireSightings(ms int64) {
 		if !ok || next.Ms > ms {
 			return
 		}
-		s.MarkPoolStale(s.PoolByID(next.TaggedID))
+		poolID := next.TaggedID
+		s.MarkPoolStale(s.PoolByID(poolID)) // also removes the key from StaleDue
 	}
+}
+
+// staleDueKey returns a pool's key in the index StaleDue, which orders the pools by when their sightings expire.
+func staleDueKey(p *Pool, untilMs int64) base.LeaseDeadline {
+	return base.LeaseDeadline{Ms: untilMs, TaggedID: p.ID}
 }
 
 // checkMonitoredChange rejects settings that only the monitored server can decide.
 func checkMonitoredChange(old *Pool, next *fsmpb.Pool) error {
-	switch product := next.Products[0]; {
+	product := next.Products[0] // a monitored pool has one product: the feature
+	setsIdleTime := next.IdleAfter+product.IdleAfter != 0
+	switch {
 	case old.Product(product.Name) == nil || len(next.Seats) > 0:
 		return fmt.Errorf("products, seats: the pool mirrors server %s, so you can't change its product "+
 			"or name its seats", old.Monitoring.Server)
@@ -121,7 +131,7 @@ func checkMonitoredChange(old *Pool, next *fsmpb.Pool) error {
 			old.Monitoring.Server, old.Size)
 	case product.MaxCheckoutDays != 0:
 		return errors.New("the seats of a monitored pool can only be borrowed from the monitored server")
-	case product.Seat != "" || next.IdleAfter+product.IdleAfter != 0:
+	case product.Seat != "" || setsIdleTime:
 		return errors.New("in a monitored pool, the monitored server decides which sessions share a seat, " +
 			"and when an idle seat is reclaimed")
 	}
@@ -152,14 +162,14 @@ func (t *Tables) SightingOf(p *Pool) *fsmpb.SightingRecord {
 
 // SetSighting replaces a pool's sighting, or removes it if next is nil.
 func (s *State) SetSighting(p *Pool, next *fsmpb.SightingRecord) {
-	s.StaleDue.Keys.Delete(base.LeaseDeadline{Ms: s.SightingOf(p).GetUntilMs(), TaggedID: p.ID})
+	s.StaleDue.Keys.Delete(staleDueKey(p, s.SightingOf(p).GetUntilMs()))
 	if next == nil {
 		s.SightingTable.Delete(&s.Checksum, p.ID)
 		return
 	}
 	s.SightingTable.Set(&s.Checksum, p.ID, &sighting{SightingRecord: next})
 	if next.UntilMs != 0 {
-		s.StaleDue.Keys.Set(base.LeaseDeadline{Ms: next.UntilMs, TaggedID: p.ID})
+		s.StaleDue.Keys.Set(staleDueKey(p, next.UntilMs))
 	}
 }
 

@@ -10,9 +10,9 @@ import (
 // A quota (contracts.Share) limits how much of a contract one site may use. A line is one product of a contract, and
 // a pool's allotment is the most that the pool could grant of a line.
 
-// UsedOfQuota returns how much of a site's quota its instances and pools use. It includes named users and
-// seats above an allocation or pool size. Otherwise a site could fill a pool, shrink it, and open
-// another.
+// UsedOfQuota returns how much of a site's quota is taken: named users by area, and seats by product. A pool counts
+// with its allotment, or with its seats in use if those are more, and likewise an instance. Otherwise a site could fill
+// a pool, shrink it while the seats stay in use, and open another pool with the freed quota.
 func (t *Tables) UsedOfQuota(quota *contracts.Share) (areas, products base.Quantities) {
 	for _, p := range t.ContractPools(quota.Contract) {
 		products = products.Plus(t.usedOfQuotaByPool(quota, p))
@@ -35,11 +35,12 @@ func (t *Tables) usedOfQuotaByPool(quota *contracts.Share, p *Pool) (total base.
 	if !exists {
 		return total // a new pool has no seats in use
 	}
-	// p may be a proposed definition that changes the contract. Without a Stock, which divides a pool among contracts,
-	// all seats in use would move to p's contract. So they count even if they are charged to another one now.
+	// p may be a proposed definition that switches the stored pool from another contract to the quota's. If p has a
+	// single contract and no Stock (a division among contracts), the seats in use would switch too, so they all count.
 	allSeatsCount := p.Stock == nil
 	t.UseOf(stored).eachDrawn(func(contract, line string, used uint64) {
 		if contract == quota.Contract || allSeatsCount {
+			// Raise the line's total to the number in use, if that is higher.
 			inUse := base.Quantities{{Name: line, N: used}}
 			beyondAllotment := inUse.Above(total)
 			total = total.Plus(beyondAllotment)
@@ -53,7 +54,9 @@ func (t *Tables) poolQuotaRefusal(old, next *Pool) *fsmpb.Refusal {
 	for _, key := range next.Contracts() {
 		if quota, ok := t.ShareTable.Get(store.NameKey(key, next.Site)); ok {
 			_, taken := t.UsedOfQuota(quota)
-			growth := t.usedOfQuotaByPool(quota, next).Above(t.usedOfQuotaByPool(quota, old))
+			after := t.usedOfQuotaByPool(quota, next)
+			before := t.usedOfQuotaByPool(quota, old)
+			growth := after.Above(before)
 			if refusal := quota.ExceededRefusal(quota.Products, taken, growth); refusal != nil {
 				return refusal
 			}

@@ -15,13 +15,13 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// This file checks and applies a new definition of a pool that has a stock. In all functions, next is the new
-// definition, and old is the stored one, or nil for a new pool. The terms are:
+// A pool can draw its seats from several contracts. For example, a pool of 30 editor seats may get 20 from contract A
+// and 10 from contract B. This division is the pool's stock. The product "editor" in a contract is called a line, and
+// the 30 seats are the pool's demand for that line. The contracts promise their parts to the pool, which means that
+// they set them aside, unless the pool is shared. Each seat in use is charged to the contracts that it comes from.
 //
-//   - A pool's stock divides the pool's size among the contracts that the pool draws on.
-//   - A line is one product of a contract, and a demand is what the pool wants of a line.
-//   - A pool's promise is the part of a line that is set aside for that pool. A shared pool has no promise.
-//   - The charge of a seat in use says which contracts the seat comes from.
+// This file checks and applies a new definition of such a pool. In all functions, next is the new definition, and old
+// is the stored one, or nil for a new pool.
 
 // checkMoreContracts validates the list of a pool's further contracts.
 func checkMoreContracts(p *fsmpb.Pool) error {
@@ -63,6 +63,8 @@ func (s *State) checkAndAssignStock(old, next *Pool) *fsmpb.Refusal {
 			return refusal
 		}
 	}
+	// Without a stock, the pool's whole size and all its seats in use count towards its first contract. So even a pool
+	// with one contract gets a stock if that contract falls short of the size, or isn't where the seats came from.
 	if s.NeedsStock(old, next) || fallsShort(next, demands) || s.changesFirstContractInUse(old, next) {
 		next.Stock = stock
 	}
@@ -109,24 +111,17 @@ func (s *State) contractsRefusal(old, next *Pool) *fsmpb.Refusal {
 	return nil
 }
 
-// CountingRefusal checks that the products and contracts which a pool gains can be counted together.
+// CountingRefusal checks that one pool size can count all the products and contracts of a pool: they must agree on what
+// a seat is. It checks only what the pool gains, and accepts the combinations that the pool already had.
 func (s *State) CountingRefusal(old, next *Pool) *fsmpb.Refusal {
-	var units []string
+	var units []string // for each product, the units in which its seats are paid, or ""
 	gainsProduct := old == nil
 	for _, product := range next.Products {
 		// The lead contract defines what a seat of the product is, and the pool's other contracts must agree.
 		lead := s.contractFor(next, product.Name)
 		hadProduct := keepsAnyContract(old, next) && old.Product(product.Name) != nil
-		if _, granted := lead.Doc.Products[product.Name]; !granted && !hadProduct {
-			return refusals.New(refusals.ProductNotGranted, "contract", strings.Join(next.Contracts(), " or "),
-				"product", product.Name)
-		}
-		for _, c := range s.ContractsOfPool(next) {
-			alreadyCombined := hadProduct && old.DrawsOn(c.Key()) && old.DrawsOn(lead.Key())
-			if s.conflictingLead(next, c, product.Name) != nil && !alreadyCombined {
-				return refusals.BadInput(fmt.Errorf("more_contracts: product %s has a different model, seat, sessions or units "+
-					"in %s and %s; give each contract its own pool", product.Name, lead.Key(), c.Key()))
-			}
+		if refusal := s.productCountingRefusal(old, next, lead, product.Name, hadProduct); refusal != nil {
+			return refusal
 		}
 		units = append(units, lead.Doc.Terms[product.Name].Uses)
 		gainsProduct = gainsProduct || !hadProduct
@@ -137,6 +132,27 @@ func (s *State) CountingRefusal(old, next *Pool) *fsmpb.Refusal {
 		}
 	}
 	return s.uselessContractRefusal(old, next)
+}
+
+// productCountingRefusal checks that the lead contract grants a product, and that the pool's other contracts count the
+// product's seats in the same way. hadProduct is true if the product is not new to the pool.
+func (s *State) productCountingRefusal(
+	old, next *Pool, lead *contracts.Contract, product string, hadProduct bool,
+) *fsmpb.Refusal {
+	if _, granted := lead.Doc.Products[product]; !granted && !hadProduct {
+		return refusals.New(refusals.ProductNotGranted, "contract", strings.Join(next.Contracts(), " or "),
+			"product", product)
+	}
+	for _, c := range s.ContractsOfPool(next) {
+		alreadyCombined := hadProduct && old.DrawsOn(c.Key()) && old.DrawsOn(lead.Key())
+		countsDifferently := s.conflictingLead(next, c, product) != nil
+		if countsDifferently && !alreadyCombined {
+			return refusals.BadInput(fmt.Errorf(
+				"more_contracts: product %s has a different model, seat, sessions or units "+
+					"in %s and %s; give each contract its own pool", product, lead.Key(), c.Key()))
+		}
+	}
+	return nil
 }
 
 // demandRefusal refuses a pool that wants more of a line than its contracts have, or that gives up a
@@ -152,9 +168,12 @@ func (s *State) demandRefusal(old, next *Pool, d *demand, oldDemands []*demand) 
 		promiseIn := func(c *contracts.Contract) uint64 { return old.PromiseIn(c.Key(), d.line) }
 		oldPromise = lists.Sum(oldDemands[i].contracts, promiseIn)
 	}
-	// d.covered is what the contracts can give. d.kept adds earlier promises that they no longer cover.
-	onlyKeepsOrShrinks := d.wants <= oldWanted && d.kept >= min(d.wants, oldPromise)
-	if d.covered >= d.wants || onlyKeepsOrShrinks {
+	contractsSuffice := d.covered >= d.wants
+	// A pool may keep what it was promised, even if its contracts have shrunk since. d.kept is the new promise, which
+	// includes such seats.
+	keepsPromise := d.kept >= min(d.wants, oldPromise)
+	grows := d.wants > oldWanted
+	if contractsSuffice || (keepsPromise && !grows) {
 		return nil
 	}
 	return s.uncoveredDemandRefusal(next, d)
@@ -167,7 +186,8 @@ func (s *State) uncoveredDemandRefusal(next *Pool, d *demand) *fsmpb.Refusal {
 	if quota := d.quota; quota != nil {
 		_, taken := s.UsedOfQuota(quota)
 		limit := quota.Products.Get(d.line)
-		asked := max(taken.Get(d.line), limit) + d.wants - d.covered
+		missing := d.wants - d.covered
+		asked := max(taken.Get(d.line), limit) + missing // the quota that the site would need
 		return refusals.New(refusals.ShareExceeded, "contract", quota.Contract, "site", quota.Site,
 			"line", d.line, "asked", asked, "max", limit)
 	}
@@ -186,7 +206,8 @@ func (s *State) uncoveredDemandRefusal(next *Pool, d *demand) *fsmpb.Refusal {
 }
 
 // leaveContracts moves the seats of the contracts that a pool has just given up. It stops with a refusal if
-// some find no room (rule P1).
+// some find no room in the other contracts, even as overdraft (rule P1). An occupant is whatever has seats: a lease, a
+// group of leases that share a seat, or an offer to a queued request.
 func (s *State) leaveContracts(old, next *Pool) *fsmpb.Refusal {
 	dropped := func(c *contracts.Contract) bool { return !next.DrawsOn(c.Key()) }
 	if old == nil || !slices.ContainsFunc(s.ContractsOfPool(old), dropped) {
@@ -202,16 +223,20 @@ func (s *State) leaveContracts(old, next *Pool) *fsmpb.Refusal {
 			}
 		}
 		moved := s.moveSeats(next, occ, dropped, overdraftSeats)
-		if moved {
-			continue
+		if !moved {
+			return s.unmovedSeatsRefusal(next, occ, dropped)
 		}
-		from := s.contractsOf(next, occ.held.Charge)
-		key := from[slices.IndexFunc(from, dropped)].Key()
-		line := cmp.Or(occ.held.Charge.GetUnits(), occ.product)
-		used := s.UseOf(next).drawnBy(key, line)
-		return refusals.New(refusals.ContractInUse, "pool", next.Name, "contract", key, "line", line, "used", used)
 	}
 	return nil
+}
+
+// unmovedSeatsRefusal names the dropped contract that an occupant could not leave, and the pool's use of it.
+func (s *State) unmovedSeatsRefusal(next *Pool, occ occupant, dropped func(*contracts.Contract) bool) *fsmpb.Refusal {
+	from := s.contractsOf(next, occ.held.Charge)
+	key := from[slices.IndexFunc(from, dropped)].Key()
+	line := cmp.Or(occ.held.Charge.GetUnits(), occ.product)
+	used := s.UseOf(next).drawnBy(key, line)
+	return refusals.New(refusals.ContractInUse, "pool", next.Name, "contract", key, "line", line, "used", used)
 }
 
 // chargeAll gives a charge to all seats that have none, before the pool's first contract changes. Seats
@@ -223,9 +248,13 @@ func (s *State) chargeAll(p *Pool) {
 			s.setHeld(occ, held)
 		}
 	}
-	// Update the pool's counts to match: every seat in use now has a charge.
+	s.countAllAsCharged(p)
+}
+
+// countAllAsCharged updates a pool's counts after every seat in use has been given a charge.
+func (s *State) countAllAsCharged(p *Pool) {
 	u := store.Edit(s.UseOf(p))
-	u.drawn = u.allDrawn()
+	u.drawn = u.allDrawn() // the use of each contract, now including the seats that had no charge
 	u.Products = slices.Clone(u.Products)
 	for i, counts := range u.Products {
 		u.Products[i] = store.Edit(counts)

@@ -13,8 +13,10 @@ import (
 // A checkout can take the place of a lease in one step, so that the queue doesn't get the seats in between (rule
 // K9). That turns a running seat into a borrow, prolongs a borrow, and gives a program that has crashed its seat back.
 //
-// A borrow is a lease for offline use. Leases that share a seat are called sessions, and their seat is a holding. In a
-// monitored pool, which mirrors another license server, a lease's Lines are its entries in that server's status.
+// A borrow is a lease for offline use. Leases that share a seat are called sessions, and their seat is a holding.
+//
+// A replacement has two steps. While the request is checked, findReplaced and its helpers note the leases to end in
+// r.replaced; they return nil unless the request must be denied. grantReplacing then ends those leases.
 
 // maxReplaced is how many sessions that share a seat can make way for one borrow.
 const maxReplaced = 64
@@ -39,13 +41,15 @@ func (r *Request) findReplaced() *fsmpb.Refusal {
 
 // findInPlaceOfEndedLease finds what a request replaces if the lease that it names no longer exists.
 func (r *Request) findInPlaceOfEndedLease() *fsmpb.Refusal {
-	// A restored backup may have brought back an earlier lease of the requester's shared resource.
+	// After a backup was restored, the requester's shared resource (such as a test rig) may be held by an earlier lease
+	// that the backup has brought back. Replace that lease instead.
 	if stale := r.supersededLease(); stale != nil {
 		r.replaced = []*Lease{stale}
 		r.ownLease = stale
 		return nil
 	}
-	// A monitored server may still count the seats of the expired lease. Another lease then stands for those seats.
+	// A monitored pool mirrors another license server. If that server still lists the job of the expired lease, another
+	// lease stands in for the job's seats. The job regains them by replacing the stand-in.
 	standIn := r.leaseWithExpiredLines()
 	if standIn == nil {
 		return r.findOwnBorrow()
@@ -57,10 +61,14 @@ func (r *Request) findInPlaceOfEndedLease() *fsmpb.Refusal {
 	return r.replaceLeaseOrOwnBorrow(standIn)
 }
 
-// replaceLeaseOrOwnBorrow plans to replace l. But if l is an ordinary lease, and the request moves a borrow here or the
-// machine already has one, it replaces that borrow instead. The program will switch to the borrow, and check l in.
+// replaceLeaseOrOwnBorrow plans to replace l, unless l is an ordinary lease and there is a borrow to replace instead.
 func (r *Request) replaceLeaseOrOwnBorrow(l *Lease) *fsmpb.Refusal {
-	if !l.Borrow && (r.Ask.MoveFrom != "" || r.machineBorrow() != nil) {
+	if l.Borrow {
+		return r.planReplacement(l)
+	}
+	movesBorrowHere := r.Ask.MoveFrom != ""
+	if movesBorrowHere || r.machineBorrow() != nil {
+		// l stays for now. Its program will switch to the new borrow, and then check l in.
 		return r.findOwnBorrow()
 	}
 	return r.planReplacement(l)
@@ -70,7 +78,8 @@ func (r *Request) replaceLeaseOrOwnBorrow(l *Lease) *fsmpb.Refusal {
 // frees the seat for the request, it also sets r.ownLease (in the same pool) or r.vacatedLease (in another pool).
 func (r *Request) planReplacement(l *Lease) *fsmpb.Refusal {
 	t := r.Tables
-	if len(l.Lines()) > 0 && (l.PoolID != r.pool.ID || r.Ask.Count < l.Count()) {
+	listedByMonitoredServer := len(l.Lines()) > 0
+	if listedByMonitoredServer && (l.PoolID != r.pool.ID || r.Ask.Count < l.Count()) {
 		return notReplaced(l.ID, "the other server counts its seats, so the new lease needs as many in the same pool")
 	}
 	if why := r.whyNotReplace(l); why != "" {
@@ -100,12 +109,14 @@ func (r *Request) canReplaceAllSessions(key string, sessions []*Lease) bool {
 	if r.Ask.BorrowDays == 0 || len(sessions) > maxReplaced {
 		return false
 	}
-	shareOneSeat := r.Tables.Holding(key).Number == 0 // the number of the key's last holding, counted from 0
+	// Sessions that don't fit on one seat fill further holdings with the same key, which are numbered from 0.
+	lastHolding := r.Tables.Holding(key)
+	shareOneSeat := lastHolding.Number == 0
 	return shareOneSeat && !slices.ContainsFunc(sessions, r.isForeign)
 }
 
 // changesPool reports whether the request only moves its seats to another pool, in which nobody waits, and keeps their
-// contracts. Such a request takes nothing from the tickets of other pools.
+// contracts. Such a request takes nothing from the queued requests of other pools.
 func (r *Request) changesPool() bool {
 	return r.vacatedLease != nil && r.Tables.UseOf(r.pool).Waiting == 0 && r.keepsContracts(r.vacatedLease)
 }
@@ -130,11 +141,17 @@ func (r *Request) isForeign(l *Lease) bool {
 		ShortHostName(t.HolderOf(p, l).machine) != ShortHostName(machineOf(r.Ask))
 }
 
-// whyNotReplace returns "" if the request may replace a lease.
+// mayTakeOverLease reports whether a lease is the requester's to replace. A lease of another person or machine
+// qualifies only if it is a borrow that the request moves here, or the borrow that all logins of this machine share.
+func (r *Request) mayTakeOverLease(l *Lease) bool {
+	return !r.isForeign(l) || r.movesBorrow || l == r.machineBorrow()
+}
+
+// whyNotReplace returns the reason why the request may not replace a lease, or "" if it may.
 func (r *Request) whyNotReplace(l *Lease) string {
 	p := r.Tables.PoolByID(l.PoolID)
 	switch {
-	case r.isForeign(l) && !r.movesBorrow && l != r.machineBorrow(),
+	case !r.mayTakeOverLease(l),
 		l.Product != r.Ask.Product,
 		contracts.VendorOf(p.Contract) != contracts.VendorOf(r.pool.Contract):
 		return "it is for another user, machine or product"
@@ -166,7 +183,8 @@ func (r *Request) checkReplacedBorrow() *fsmpb.Refusal {
 	}
 	old := r.replaced[0]
 	if r.continuesBorrow() && r.keepsContracts(old) {
-		// These seats are taken until then anyway. The new token still ends with the pool or contract.
+		// The old borrow occupies these seats until its end anyway, so the new one may keep them as long. The new token
+		// still stops working when the pool or contract ends.
 		r.endsMs = max(r.endsMs, old.EndsMs)
 	}
 	next := &Lease{PoolID: r.pool.ID, Product: old.Product, Borrow: true, Held: r.seats, EndsMs: r.endsMs}
@@ -175,11 +193,13 @@ func (r *Request) checkReplacedBorrow() *fsmpb.Refusal {
 		return notReplaced(old.ID, "it lasts until "+old.endText()+", which is longer")
 	case r.Ask.Count < old.Count():
 		return notReplaced(old.ID, "it has more seats")
-	case r.Tables.returnPolicyOf(old) == contracts.ReturnsNever &&
-		r.Tables.returnPolicyOf(next) != contracts.ReturnsNever:
+	}
+	oldPolicy := r.Tables.returnPolicyOf(old)
+	newPolicy := r.Tables.returnPolicyOf(next)
+	switch {
+	case oldPolicy == contracts.ReturnsNever && newPolicy != contracts.ReturnsNever:
 		return notReplaced(old.ID, "its contract allows no early return, and the new one's does")
-	case r.Tables.returnPolicyOf(old) > r.Tables.returnPolicyOf(next):
-		// A higher policy is stricter.
+	case oldPolicy > newPolicy: // a higher policy is stricter
 		return notReplaced(old.ID, "its contract limits moves, and the new one's does not")
 	}
 	return nil

@@ -13,13 +13,12 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// A lease's home node (its anchor) keeps extending the lease while a network partition isolates the node's site. The
-// cluster keeps the seats until the node confirms that it has stopped. Protobuf names say "dark" for a site that an
-// operator has marked as down.
+// This file deals with sites during a network partition. It reports which seats are kept for isolated sites, frees the
+// seats of a site that is down ("dark" in protobuf names), and tells which seats would survive a partition.
 //
-// A holder can move to another node, so HomeNodes.Anchors lists the current home node first, and then former ones. A
-// withdrawn lease has ended for its holder, but still awaits confirmation. The lease clock is the clock by which leases
-// expire, and leaseNowMs is its current reading.
+// A lease's home node (its anchor) keeps extending the lease while the node's site is isolated. So the cluster keeps
+// the seats until the node confirms that it has stopped, even if the lease has been withdrawn from its holder.
+// leaseNowMs is the current reading of the clock by which leases expire.
 
 // overdueMs is the time after a lease's end by which its home node has confirmed the end, unless it is isolated.
 const overdueMs = 2000
@@ -37,7 +36,7 @@ type IsolatedSite struct {
 // node is isolated; its argument overdue is true if the node has failed to confirm the end of a lease.
 // Only the leases of isolated nodes are read.
 func (t *Tables) IsolatedSites(leaseNowMs int64, isolated func(node string, overdue bool) bool) (list []IsolatedSite) {
-	seen := seatCounter{}
+	counter := seatCounter{}
 	for key := range t.firstHomeNodeKeys { // one key for each home node, grouped by site
 		node := key.node
 		if !isolated(node, t.confirmationOverdue(node, leaseNowMs)) {
@@ -53,7 +52,7 @@ func (t *Tables) IsolatedSites(leaseNowMs int64, isolated func(node string, over
 				continue
 			}
 			totals.Leases++
-			totals.Seats += seen.add(t, l).number()
+			totals.Seats += counter.addLease(t, l).number()
 			totals.UntilMs = max(totals.UntilMs, t.homeNodeStatus(t.PoolByID(l.PoolID), l).UntilMs)
 			if l.Withdrawn() {
 				totals.Revoked++
@@ -65,11 +64,12 @@ func (t *Tables) IsolatedSites(leaseNowMs int64, isolated func(node string, over
 
 // mayBeInUseAt reports whether node is the lease's current home node, and the holder may still be using the seats.
 func (l *Lease) mayBeInUseAt(node string, leaseNowMs int64) bool {
-	return l.HomeNodes.Anchors[0].Node == node && l.latestEndMs() > leaseNowMs
+	current := l.HomeNodes.Anchors[0] // former home nodes come after it
+	return current.Node == node && l.latestEndMs() > leaseNowMs
 }
 
 // FirstLossMs returns the wall time at which the first program loses its seat if its home node stays isolated, or 0
-// if no program renews at that node.
+// if no program renews at that node. Standby leases don't count, because they only keep seats in reserve.
 func (t *Tables) FirstLossMs(node string, leaseNowMs int64) (first int64) {
 	for _, l := range t.leasesOfHomeNode(node) {
 		if !l.mayBeInUseAt(node, leaseNowMs) || l.Withdrawn() || l.Standby() != nil {
@@ -98,20 +98,24 @@ func (t *Tables) leasesOfHomeNode(node string) []*Lease {
 // are the sessions of one holding. The map counts the sessions seen so far, by holding.
 type seatCounter map[string]uint32
 
-// add records a lease, and returns the seats that it adds to the total. For example, if a seat allows two sessions,
-// the first, third and fifth session of a holding each add a seat.
-func (c seatCounter) add(t *Tables, l *Lease) SeatCount {
-	if key := l.HoldingKey(); key != "" {
-		earlier := c[key]
-		c[key]++
-		limited := l.session != nil && l.session.sessions != 0
-		seatsAreFull := limited && earlier%l.session.sessions == 0
-		opensSeat := earlier == 0 || seatsAreFull
-		if !opensSeat {
-			return SeatCount{}
-		}
+// addLease records a lease, and returns the seats that it adds to the total. For example, if a seat allows two
+// sessions, the first, third and fifth session of a holding each add a seat.
+func (c seatCounter) addLease(t *Tables, l *Lease) SeatCount {
+	key := l.HoldingKey()
+	if key == "" {
+		return t.occupantOf(l).held // the lease shares no seat
 	}
-	return t.occupantOf(l).held
+	earlierSessions := c[key]
+	c[key]++
+	var sessionsPerSeat uint32 // 0 means any number
+	if l.session != nil {
+		sessionsPerSeat = l.session.sessions
+	}
+	seatsAreFull := sessionsPerSeat != 0 && earlierSessions%sessionsPerSeat == 0
+	if earlierSessions == 0 || seatsAreFull {
+		return t.occupantOf(l).held
+	}
+	return SeatCount{}
 }
 
 // MarkSiteDown marks a site as down. It removes the site's nodes from their leases, as if they had confirmed that they
@@ -125,33 +129,42 @@ func (s *State) MarkSiteDown(cmd *fsmpb.DeclareDark) (fsmpb.Result, *fsmpb.Refus
 		return nil, refusals.New(refusals.NothingAnchored, "site", cmd.Site)
 	}
 	done := &fsmpb.DarkSite{Site: cmd.Site}
-	seen := seatCounter{}
-	var due []uint64
+	counter := seatCounter{}
+	var expired []uint64 // as many as one command may end; a later Expire command ends the others
 	for _, node := range nodes {
 		for _, l := range s.leasesOfHomeNode(node) {
 			l = s.dropHomeNodes(l, func(a *fsmpb.Anchor) bool { return a.Node == node })
 			if len(l.HomeNodes.GetAnchors()) > 0 {
 				continue // another home node may still extend the lease
 			}
-			held := seen.add(s.Tables, l)
+			held := counter.addLease(s.Tables, l)
 			done.Leases++
 			done.Seats += held.number()
-			if held.Count > 0 && !contracts.IsOwn(s.PoolByID(l.PoolID).Contract) {
-				// For a vendor's contract, the usage meter records how many seats were freed in this way.
-				s.meterSeats(l, held, func(row *Meter, n uint64) { row.FreedSiteDown += n })
-			}
-			if l.keptUntilMs() <= s.Now.LeaseMs() && len(due) < base.ExpireLimit {
-				due = append(due, l.ID)
+			s.meterFreedBySiteDown(l, held)
+			if l.keptUntilMs() <= s.Now.LeaseMs() && len(expired) < base.ExpireLimit {
+				expired = append(expired, l.ID)
 			}
 		}
 	}
-	// End as many leases as one command may. Expire ends the others.
-	for _, id := range due {
+	s.expireLeasesOfDownSite(expired)
+	return &fsmpb.Outcome_Dark{Dark: done}, nil
+}
+
+// meterFreedBySiteDown records in the vendor's usage meter that MarkSiteDown has freed a lease's seats. The company's
+// own contracts have no vendor, and are skipped.
+func (s *State) meterFreedBySiteDown(l *Lease, held SeatCount) {
+	if held.Count > 0 && !contracts.IsOwn(s.PoolByID(l.PoolID).Contract) {
+		s.meterSeats(l, held, func(row *Meter, n uint64) { row.FreedSiteDown += n })
+	}
+}
+
+// expireLeasesOfDownSite ends the given leases, as long as the command's audit entry has room to record them.
+func (s *State) expireLeasesOfDownSite(ids []uint64) {
+	for _, id := range ids {
 		if l, ok := s.LeaseTable.Get(id); ok && !s.Recorder.NearlyFull() {
 			s.ExpireLeaseOrTicket(l.deadline(), new(fsmpb.Expired))
 		}
 	}
-	return &fsmpb.Outcome_Dark{Dark: done}, nil
 }
 
 // HomeNodesToMarkDown returns the home nodes that MarkSiteDown would remove for the name of a site or node. If the
@@ -196,13 +209,13 @@ func (t *Tables) sites(yield func(site string, networks []string) bool) {
 // SiteOf returns the site with the narrowest network that contains an IP address, or "" (rule S6). It calls address
 // only if some site has networks.
 func (t *Tables) SiteOf(address func() netip.Addr) (found string) {
-	bits := -1
+	longestPrefix := -1
 	for site, networks := range t.sites {
 		ip := address()
 		for _, text := range networks {
-			if network, _ := parseNetwork(text); network.Contains(ip) && network.Bits() > bits {
+			if network, _ := parseNetwork(text); network.Contains(ip) && network.Bits() > longestPrefix {
 				found = site
-				bits = network.Bits()
+				longestPrefix = network.Bits()
 			}
 		}
 	}
@@ -229,12 +242,12 @@ func (t *Tables) Exposure() (exposure Exposure) {
 	for site := range t.sites {
 		exposure.Sites = append(exposure.Sites, site)
 	}
-	seen := seatCounter{}
+	counter := seatCounter{}
 	t.LeaseTable.Rows.Scan(func(_ uint64, l *Lease) bool {
 		if l.Borrow || l.Lingering || l.Withdrawn() || l.IsExternal() || l.Standby() != nil {
 			return true
 		}
-		n := seen.add(t, l).number()
+		n := counter.addLease(t, l).number()
 		switch {
 		case t.PoolByID(l.PoolID).RideOut == 0:
 			exposure.NoPartitionGrace += n

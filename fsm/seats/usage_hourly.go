@@ -14,6 +14,9 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// This file keeps the hourly usage statistics of pools. Their table has a limited size, so each new row first evicts
+// old ones: those of a customer who has reached their quota, and then the oldest of the whole cluster.
+
 // Usage is the use of one product or a whole pool during one hour. Hours without a change have no
 // row; their use equals Open in the next row. It is immutable.
 type Usage struct {
@@ -67,7 +70,7 @@ func UsageKey(pool, product string, hour int64) string {
 	return string(binary.BigEndian.AppendUint64(b, uint64(hour))) //nolint:gosec // G115: an hour is not negative
 }
 
-// usageAge orders usage rows by hour, so that the oldest can be dropped first.
+// usageAge orders usage rows by hour, so that the oldest can be evicted first.
 type usageAge struct {
 	hour int64
 	key  string
@@ -123,12 +126,12 @@ func (t *Tables) CacheHighWater(p *Pool, product string, hour int64, highWater u
 }
 
 // newUsage returns a new row for this hour, starting with the given number of seats in use. The
-// caller stores it in UsageTable. newUsage drops old rows to make room, and adds the new row to the indexes.
+// caller stores it in UsageTable. newUsage evicts old rows to make room, and adds the new row to the indexes.
 func (s *State) newUsage(p *Pool, product string, used uint64) *Usage {
 	if customer := s.contracts().QuotaCustomer(p.Contract); customer != "" {
-		s.pruneCustomerUsage(customer)
+		s.evictCustomerUsage(customer)
 	}
-	s.pruneUsage()
+	s.evictOldestUsage()
 	row := &Usage{Pool: p.Name, Product: product, Hour: s.CurrentHour(), HighWater: used, Open: used}
 	s.IndexUsage(store.Add, row)
 	return row
@@ -148,44 +151,51 @@ func (s *State) DeleteUsage(rows ...*Usage) {
 	}
 }
 
-// pruneCustomerUsage drops the oldest row of the customer's pool with the most rows, if the customer has used up
+// evictCustomerUsage evicts the oldest row of the customer's pool with the most rows, if the customer has used up
 // their quota of rows (rule M6).
-func (s *State) pruneCustomerUsage(customer string) {
-	names := store.NamesIn(s.formerPoolsOf, customer)
+func (s *State) evictCustomerUsage(customer string) {
+	names := store.NamesIn(s.formerPoolsOf, customer) // deleted pools may still have rows
 	for _, p := range s.CustomerPools(customer) {
 		names = append(names, p.Name)
 	}
 	var totalRows, largestRows uint64
-	var largest string
+	var largestPool string
 	for _, name := range names {
 		n, _ := s.usageRows.Get(name)
 		totalRows += n
 		if n > largestRows {
 			largestRows = n
-			largest = name
+			largestPool = name
 		}
 	}
 	quota := s.Meta.Settings.UsageLimit / contracts.CustomersInUsage
 	if totalRows < quota {
 		return
 	}
-	oldest := slices.MinFunc(s.firstUsage(largest), func(a, b *Usage) int { return cmp.Compare(a.Hour, b.Hour) })
-	s.dropUsageRow(oldest)
-	s.setPrunedMarker(largest, oldest.Hour)
+	byHour := func(a, b *Usage) int { return cmp.Compare(a.Hour, b.Hour) }
+	oldest := slices.MinFunc(s.oldestUsagePerProduct(largestPool), byHour)
+	s.evictUsageRow(oldest)
+	s.setEvictionMarker(largestPool, oldest.Hour)
 }
 
-// setPrunedMarker records the last hour that pruneCustomerUsage has dropped from a pool, so that UsageFrom knows
-// where the pool's complete rows begin. The marker is a special usage row, with no Pool and with the pool's name as
-// its Product. It expires like any other row.
-func (s *State) setPrunedMarker(pool string, hour int64) {
-	s.DeleteUsage(s.prunedMarker(pool)...)
-	marker := &Usage{Product: pool, Hour: hour}
+// evictionMarkersPool is the pseudo-pool under which UsageTable stores eviction markers. A marker is a row that counts
+// no seats. Its Product names a real pool, and its Hour is the last one that evictCustomerUsage has evicted from that
+// pool. UsageFrom needs this hour to tell a missing row from an hour without changes. Markers expire like other rows.
+const evictionMarkersPool = ""
+
+// setEvictionMarker replaces a pool's eviction marker.
+func (s *State) setEvictionMarker(pool string, hour int64) {
+	s.DeleteUsage(s.evictionMarker(pool)...)
+	marker := &Usage{Pool: evictionMarkersPool, Product: pool, Hour: hour}
 	s.UsageTable.Set(&s.Checksum, marker.Key(), marker)
 	s.IndexUsage(store.Add, marker)
 }
 
-// prunedMarker returns a list with the row that setPrunedMarker has stored for a pool, or an empty list.
-func (t *Tables) prunedMarker(pool string) []*Usage { return t.Usage("", pool, 0, math.MaxInt64, 1) }
+// evictionMarker returns a list with the row that setEvictionMarker has stored for a pool, or an empty list.
+func (t *Tables) evictionMarker(pool string) []*Usage {
+	const firstHour, endHour, maxRows = 0, math.MaxInt64, 1
+	return t.Usage(evictionMarkersPool, pool, firstHour, endHour, maxRows)
+}
 
 // countDenial counts a denied checkout in this hour's row. An unknown product counts for the whole pool.
 func (s *State) countDenial(p *Pool, product string, code string) {
@@ -202,9 +212,9 @@ func (s *State) countDenial(p *Pool, product string, code string) {
 	s.UsageTable.Set(&s.Checksum, key, row)
 }
 
-// pruneUsage drops the oldest usage rows while they exceed the age or count limit, and leaves room
+// evictOldestUsage evicts the oldest usage rows while they exceed the age or count limit, and leaves room
 // for one more.
-func (s *State) pruneUsage() {
+func (s *State) evictOldestUsage() {
 	limits := s.Meta.Settings
 	lastExpired := s.CurrentHour() - int64(limits.UsageHours) //nolint:gosec // G115: the setting is bounded
 	for range base.ForgetAtOnce {
@@ -214,7 +224,7 @@ func (s *State) pruneUsage() {
 			return
 		}
 		row, _ := s.UsageTable.Get(oldest.key)
-		s.dropUsageRow(row)
+		s.evictUsageRow(row)
 		if s.Meta.Rules >= rules.Revision3 {
 			s.Counters.UsageFrom = max(s.Counters.UsageFrom, oldest.hour+1)
 		}
@@ -226,19 +236,19 @@ func (t *Tables) usageIsFull() bool {
 	return uint64(t.UsageTable.Len()) >= t.Meta.Settings.UsageLimit //nolint:gosec // G115: a length is not negative
 }
 
-// dropUsageRow deletes a row, and any cached copy of its high-water mark.
-func (s *State) dropUsageRow(row *Usage) {
+// evictUsageRow deletes a row, and any cached copy of its high-water mark.
+func (s *State) evictUsageRow(row *Usage) {
 	s.DeleteUsage(row)
 	if p, ok := s.PoolTable.Get(row.Pool); ok && row.Hour == s.CurrentHour() {
-		s.CacheHighWater(p, row.Product, 0, 0)
+		s.CacheHighWater(p, row.Product, 0, 0) // hour 0 is never the current one, so this clears the cache
 	}
 }
 
-// dropUsage deletes the rows of a pool whose name is free again. Otherwise a customer could push out everybody's hours
-// by making and deleting pools (rule M6).
+// dropUsage deletes all rows of a deleted pool, once its name is free again. Otherwise a customer
+// could fill the table, and evict everybody else's rows, by creating and deleting pools (rule M6).
 func (s *State) dropUsage(pool string) {
-	s.DeleteUsage(s.prunedMarker(pool)...)
-	for _, first := range s.firstUsage(pool) {
+	s.DeleteUsage(s.evictionMarker(pool)...)
+	for _, first := range s.oldestUsagePerProduct(pool) {
 		s.DeleteUsage(s.Usage(pool, first.Product, 0, math.MaxInt64, math.MaxInt)...)
 	}
 }
@@ -256,11 +266,11 @@ func (t *Tables) Usage(pool, product string, from, to int64, limit int) []*Usage
 // ProductsWithUsage returns the products that have usage rows in a pool. The empty name stands for
 // the whole pool.
 func (t *Tables) ProductsWithUsage(pool string) []string {
-	return lists.Map(t.firstUsage(pool), func(row *Usage) string { return row.Product })
+	return lists.Map(t.oldestUsagePerProduct(pool), func(row *Usage) string { return row.Product })
 }
 
-// firstUsage returns the oldest row of each product of a pool.
-func (t *Tables) firstUsage(pool string) (rows []*Usage) {
+// oldestUsagePerProduct returns the oldest row of each product of a pool.
+func (t *Tables) oldestUsagePerProduct(pool string) (rows []*Usage) {
 	for from := UsageKey(pool, "", 0); ; {
 		next := lists.First(store.RowsWhile(t.UsageTable, from, func(row *Usage) bool { return row.Pool == pool }))
 		if next == nil {
@@ -272,14 +282,14 @@ func (t *Tables) firstUsage(pool string) (rows []*Usage) {
 }
 
 // UsageFrom returns the first hour from which a pool's usage rows are complete. Before it, a missing row
-// may have been dropped.
+// may have been evicted.
 func (t *Tables) UsageFrom(pool string) int64 {
 	from := t.Counters.UsageFrom
-	// Older rules don't record dropped rows, but a full table implies them.
+	// Before rules.Revision3, evictions didn't set the counter. If the table is full, assume that there were some.
 	if oldest, ok := t.usageAge.Keys.Min(); ok && from == 0 && t.usageIsFull() {
 		from = oldest.hour + 1
 	}
-	for _, marker := range t.prunedMarker(pool) {
+	for _, marker := range t.evictionMarker(pool) {
 		from = max(from, marker.Hour+1)
 	}
 	return from

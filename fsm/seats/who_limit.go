@@ -1,7 +1,6 @@
 package seats
 
 import (
-	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -20,8 +19,9 @@ import (
 
 // A pool's limits cap the seats of a user, a host or a group (rule W3). A limit has one counter for each of its
 // subjects: "two seats for each person" has a counter for each user. Tables.Tallies stores the counters' values.
-// Leases that share a seat are called sessions, and their seat is a Holding, which counts only once in a counter.
-// A holdingRef identifies a holding. Its key is empty if the lease or request shares no seat.
+//
+// Several leases can share a seat, such as two programs of one user. These leases are called sessions, and their seat
+// is a holding. A holding must count only once, so Tallies also stores how many of its sessions each counter has.
 
 // MaxLimits is the maximum number of limits in a pool.
 const MaxLimits = 1000
@@ -53,6 +53,7 @@ func normaliseLimits(p *fsmpb.Pool) error {
 	return nil
 }
 
+// normaliseLimit validates one limit, and normalises its lists of names in place. Errors begin with field.
 func normaliseLimit(field string, limit *fsmpb.Limit, p *Pool) error {
 	who, err := WhoOf(limit).normalised(field + ".")
 	who.Groups = slices.Compact(who.Groups)
@@ -99,7 +100,8 @@ func (c LimitCounter) countsSame(x *fsmpb.Limit, subject string) bool {
 func (a *Requester) LimitCounters(product string) (list []LimitCounter) {
 	add := func(limit *fsmpb.Limit, subject string) {
 		same := func(earlier LimitCounter) bool { return earlier.countsSame(limit, subject) }
-		if limit.Each == "" || !slices.ContainsFunc(list, same) {
+		overridden := limit.Each != "" && slices.ContainsFunc(list, same)
+		if !overridden {
 			list = append(list, LimitCounter{limit, subject})
 		}
 	}
@@ -126,10 +128,13 @@ func (a *Requester) LimitCounters(product string) (list []LimitCounter) {
 	return list
 }
 
-// holdingKey returns the key under which Tallies counts the leases of one holding that go into this counter.
-func (c LimitCounter) holdingKey(p *Pool, ref holdingRef) string {
+// sessionCountKey returns the key under which Tallies stores how many sessions of a holding this counter has.
+func (c LimitCounter) sessionCountKey(p *Pool, ref holdingRef) string {
 	return c.Key(p) + "\x00" + ref.key + strconv.FormatUint(uint64(ref.sessions), 10)
 }
+
+// namesHolding is false for the empty holdingRef, which belongs to a lease or request that shares no seat.
+func (ref holdingRef) namesHolding() bool { return ref.key != "" }
 
 // needsNewSeat reports whether one more session of the holding adds a seat to a counter, given how many other sessions
 // of the holding are in that counter. With three sessions per seat, the first, fourth and seventh do.
@@ -143,17 +148,24 @@ func (ref holdingRef) needsNewSeat(otherSessions uint64) bool {
 // for each limit that has any of these leases.
 func (a *Requester) tally(d store.Direction, product string, count uint64, ref holdingRef) {
 	for _, counter := range a.LimitCounters(product) {
-		if ref.key != "" {
-			otherSessions := store.UpdateCount(a.Tables.Tallies, d, counter.holdingKey(a.Pool, ref), 1)
-			if d == store.Add {
-				otherSessions-- // The updated count includes this lease.
-			}
+		if ref.namesHolding() {
+			otherSessions := a.tallySession(d, counter, ref)
 			if !ref.needsNewSeat(otherSessions) {
 				continue
 			}
 		}
 		store.UpdateCount(a.Tables.Tallies, d, counter.Key(a.Pool), count)
 	}
+}
+
+// tallySession adds one session of a holding to a counter, or removes it. It returns how many other sessions of that
+// holding the counter has.
+func (a *Requester) tallySession(d store.Direction, counter LimitCounter, ref holdingRef) uint64 {
+	sessions := store.UpdateCount(a.Tables.Tallies, d, counter.sessionCountKey(a.Pool, ref), 1)
+	if d == store.Add {
+		return sessions - 1
+	}
+	return sessions
 }
 
 // tallyLease adds a lease to the limits of its pool, or removes it. A standby lease, which a node keeps in
@@ -168,17 +180,18 @@ func (t *Tables) tallyLease(d store.Direction, l *Lease) {
 }
 
 // talliedSeatsOf returns how many seats a lease counts for, and its holding. If the lease shares its seats, the count
-// comes from the holding, which must therefore exist.
+// comes from the holding.
 func (t *Tables) talliedSeatsOf(l *Lease) (uint64, holdingRef) {
 	ref := holdingRef{key: l.HoldingKey()}
-	if ref.key == "" {
+	if !ref.namesHolding() {
 		return l.Held.Count, ref
 	}
 	rowKey := ref.key
 	if l.Project == "" {
-		// A project has one holding, but other sessions can fill several. Read the first, which stays open longest.
+		// The sessions of a project all share one row of HoldingTable. Other sessions get a further row whenever a seat
+		// is full, and these rows are numbered. Read row 0, which is the last to be deleted.
 		rowKey = holdingRowKey(ref.key, 0)
-		ref.sharing = l.session.sharing
+		ref.sharing = l.session.sharing // includes the number of sessions per seat
 	}
 	if holding, ok := t.HoldingTable.Get(rowKey); ok {
 		return holding.Held.Count, ref
@@ -187,7 +200,8 @@ func (t *Tables) talliedSeatsOf(l *Lease) (uint64, holdingRef) {
 	return l.Held.Count, ref
 }
 
-// tallyOffer adds a ticket's offer, if it has one, to the limits of its pool, or removes it.
+// tallyOffer adds a ticket's offer, if it has one, to the limits of its pool, or removes it. A ticket is a queued
+// request, and its offer is the seats that are ready for it to claim.
 func (t *Tables) tallyOffer(d store.Direction, ticket *Ticket) {
 	if ticket == nil || !ticket.Offered {
 		return
@@ -255,37 +269,39 @@ func (r *Request) checkRoomInCounters(claimant Claimant, counters []LimitCounter
 	r.findLingering()
 	r.countOwnSeats(store.Remove)
 	defer r.countOwnSeats(store.Add)
-	offer, ok := r.Tables.TicketTable.Get(r.TicketID)
+	ticket, ok := r.Tables.TicketTable.Get(r.TicketID)
 	if ok {
-		r.Tables.tallyOffer(store.Remove, offer)
-		defer r.Tables.tallyOffer(store.Add, offer)
+		r.Tables.tallyOffer(store.Remove, ticket)
+		defer r.Tables.tallyOffer(store.Add, ticket)
 	}
 	var joinedHolding holdingRef
 	if r.holding != nil {
 		joinedHolding = r.holdingRef
 	}
-	count := r.Tables.limitWeight(r.pool, claimant, joinedHolding, offer)
+	count := r.Tables.limitWeight(r.pool, claimant, joinedHolding, ticket)
 	if counter, used, full := r.Tables.fullCounter(r.pool, counters, count, joinedHolding); full {
 		return r.refuseLimit(refusals.LimitReached, counter, used, count)
 	}
 	return nil
 }
 
-// limitWeight returns how many seats or units a request (the claimant) adds to a counter. Contracts can charge
-// different numbers of units per seat, so the result depends on which seats the request gets: those of the holding
-// that it joins, else those offered to its ticket, else free ones. The ticket may be nil.
+// limitWeight returns how much a request (the claimant) adds to a counter. Normally that is claimant.count. But if the
+// pool counts units, a seat may cost 5 units in one contract and 8 in another. The result then depends on which seats
+// the request gets: those of the holding that it joins, else those offered to its ticket (which may be nil), else free
+// ones.
 func (t *Tables) limitWeight(p *Pool, claimant Claimant, joinedHolding holdingRef, ticket *Ticket) uint64 {
+	if !t.Follows(rules.AllCostsAreWeighed) {
+		return claimant.count // earlier rules ignore differences in cost
+	}
 	switch {
-	case !t.Follows(rules.AllCostsAreWeighed):
-		// Earlier rules ignore differences in cost.
-	case joinedHolding.key != "":
+	case joinedHolding.namesHolding():
 		return t.Holding(joinedHolding.key).Held.Count
 	case ticket != nil && ticket.Held.Count > 0:
 		return ticket.Held.Count
 	case t.costsMayDiffer(p):
 		// unitsOverLimit is set if a contract has free seats, but they would cost more units than a limit allows.
-		if _, shortage := t.FitSeats(p, claimant); shortage != nil {
-			return cmp.Or(shortage.unitsOverLimit, claimant.count)
+		if _, shortage := t.FitSeats(p, claimant); shortage != nil && shortage.unitsOverLimit != 0 {
+			return shortage.unitsOverLimit
 		}
 	}
 	return claimant.count
@@ -303,8 +319,8 @@ func (t *Tables) fullCounter(
 	p *Pool, counters []LimitCounter, count uint64, joinedHolding holdingRef,
 ) (_ LimitCounter, used uint64, full bool) {
 	for _, counter := range counters {
-		if joinedHolding.key != "" {
-			otherSessions, _ := t.Tallies.Get(counter.holdingKey(p, joinedHolding))
+		if joinedHolding.namesHolding() {
+			otherSessions, _ := t.Tallies.Get(counter.sessionCountKey(p, joinedHolding))
 			if !joinedHolding.needsNewSeat(otherSessions) {
 				continue
 			}
@@ -330,19 +346,20 @@ func (t *Tables) atLimit(p *Pool, ticket *Ticket, joinedHolding holdingRef) bool
 
 // limitWeightOfAsk is limitWeight for a request without an offer.
 func (t *Tables) limitWeightOfAsk(p *Pool, ask *fsmpb.Checkout, joinedHolding holdingRef) uint64 {
-	claimant := t.ClaimantOf(p, ask, t.Lane(p, p.Product(ask.Product), ask))
+	reservation := t.Lane(p, p.Product(ask.Product), ask)
+	claimant := t.ClaimantOf(p, ask, reservation)
 	return t.limitWeight(p, claimant, joinedHolding, nil)
 }
 
 // refuseLimit returns the denial for a request that exceeds a counter. It also turns limits off for the request's
 // remaining checks, and sets the cost per seat that the denial reports.
 func (r *Request) refuseLimit(code refusals.Code, counter LimitCounter, used, count uint64) *fsmpb.Refusal {
-	// An explanation runs the remaining checks too, and they should not report the same limit again.
+	// When licet explains a checkout, it goes on after a denial. Later checks should not report the same limit again.
 	r.ignoreLimits = true
 	if r.pool.Stock.GetUnits() != "" && r.Tables.Follows(rules.AllCostsAreWeighed) {
 		r.cost = count / r.Ask.Count
 	}
-	// The person and the machine are the request's own, so the facts need not name them.
+	// The person and the machine are the request's own, so the denial need not name them.
 	whose := "all whom it names"
 	switch counter.Each {
 	case EachPerson, EachMachine:

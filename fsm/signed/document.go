@@ -93,20 +93,20 @@ func sign(kind string, key crypto.Signer, content payload) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	head := kind + "." + KeyID(public) + "." + encoding.EncodeToString(text)
+	signedPart := kind + "." + KeyID(public) + "." + encoding.EncodeToString(text)
 	const signatureRoom = 2 * ed25519.SignatureSize // enough for a dot and the encoded signature
-	if len(head) > MaxDocument-signatureRoom {
+	if len(signedPart) > MaxDocument-signatureRoom {
 		return "", fmt.Errorf("the document would be longer than %d bytes", MaxDocument)
 	}
-	signature, err := key.Sign(nil, []byte(head), crypto.Hash(0))
+	signature, err := key.Sign(nil, []byte(signedPart), crypto.Hash(0)) // Ed25519 takes the message unhashed
 	if err != nil {
 		return "", err
 	}
-	return head + "." + encoding.EncodeToString(signature), nil
+	return signedPart + "." + encoding.EncodeToString(signature), nil
 }
 
-// verify checks the signature before it decodes the payload, so that only signed bytes reach the
-// JSON decoder.
+// verify checks that a document has the given kind and is signed with one of keys, and decodes its payload. It checks
+// the signature first, so that only signed bytes reach the JSON decoder.
 func verify(kind, document string, keys []ed25519.PublicKey, into payload) (keyID string, err error) {
 	if len(document) > MaxDocument {
 		return "", fmt.Errorf("%w: longer than %d bytes", ErrMalformed, MaxDocument)
@@ -133,8 +133,8 @@ func verify(kind, document string, keys []ed25519.PublicKey, into payload) (keyI
 	if err != nil {
 		return "", err
 	}
-	head := strings.Join(parts[:3], ".")
-	if !ed25519.Verify(key, []byte(head), signature) {
+	signedPart := strings.Join(parts[:3], ".")
+	if !ed25519.Verify(key, []byte(signedPart), signature) {
 		return "", fmt.Errorf("%w (key %s)", ErrSignature, keyID)
 	}
 	text, err := encoding.DecodeString(encodedPayload)
@@ -144,7 +144,8 @@ func verify(kind, document string, keys []ed25519.PublicKey, into payload) (keyI
 	return keyID, decode(text, into)
 }
 
-// verifyAs is verify for a new payload of type T, which it returns unless there is an error.
+// verifyAs is verify for a new payload of type T, which it returns with the id of the signing key. P only tells the
+// compiler that *T implements payload.
 func verifyAs[T any, P interface {
 	*T
 	payload
@@ -192,7 +193,7 @@ func findKey(keys []ed25519.PublicKey, id string) (ed25519.PublicKey, error) {
 const noSignature = "the last part is not an Ed25519 signature"
 
 // Explain turns the error text for a truncated document into a message for the person who sent the
-// document. It returns any other text unchanged.
+// document. It recognises two errors of verify by their wording, and returns any other text unchanged.
 func Explain(reason string) string {
 	why, malformed := strings.CutPrefix(reason, ErrMalformed.Error()+": ")
 	switch {

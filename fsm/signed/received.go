@@ -41,16 +41,16 @@ func Received(text string, kinds ...string) (string, error) {
 	if isBare(text) {
 		return text, nil
 	}
-	found, names, damage := documentsIn(text, kinds)
+	found, descriptions, damage := documentsIn(text, kinds)
 	switch {
 	case len(found) == 1:
 		return found[0], nil
 	case len(found) > 1:
-		if len(names) > maxListedDocuments {
-			names = append(names[:maxListedDocuments], "others")
+		if len(descriptions) > maxListedDocuments {
+			descriptions = append(descriptions[:maxListedDocuments], "others")
 		}
 		return "", fmt.Errorf("%w: the text contains %d documents (%s); keep only the one that you need",
-			ErrMalformed, len(found), strings.Join(names, " and "))
+			ErrMalformed, len(found), strings.Join(descriptions, " and "))
 	case damage != nil:
 		return "", fmt.Errorf("%w: it was damaged in transit: %w; ask for it to be sent as a file", ErrMalformed, damage)
 	}
@@ -68,10 +68,11 @@ func ReceivedBeside(text, kind string) (string, error) {
 }
 
 // ReceivedProof extracts the documents of a proof from text, in the form that VerifyProof expects. It
-// returns "" if there are none.
+// returns "" if there are none. A proof is a chain of documents that accompanies another one, such as a license key,
+// and links its signer to the vendor's key.
 func ReceivedProof(text string) string {
 	if isBare(strings.TrimSpace(text)) {
-		return ""
+		return "" // the text is a single document, with nothing beside it
 	}
 	found, _, _ := documentsIn(text, []string{StatementKind, LimitedKind, BindingKind, SuccessorKind, ProofKind})
 	return strings.Join(found, " ")
@@ -79,7 +80,7 @@ func ReceivedProof(text string) string {
 
 // documentsIn returns the documents of the given kinds in text, and a description of each. damage
 // is the error for the last candidate that could not be read.
-func documentsIn(text string, kinds []string) (found, names []string, damage error) {
+func documentsIn(text string, kinds []string) (found, descriptions []string, damage error) {
 	for _, dashes := range dashReplacers(text) {
 		stripped := stripTransitChanges(text, dashes)
 		for _, match := range kindPrefix.FindAllStringIndex(stripped, -1) {
@@ -88,26 +89,26 @@ func documentsIn(text string, kinds []string) (found, names []string, damage err
 			if !slices.Contains(kinds, kind) {
 				continue
 			}
-			document, name, err := cutDocument(kind, stripped[start:])
+			document, description, err := cutDocument(kind, stripped[start:])
 			switch {
 			case err != nil:
 				damage = err
 			case !slices.Contains(found, document):
 				found = append(found, document)
-				names = append(names, name)
+				descriptions = append(descriptions, description)
 			}
 		}
 		if len(found) > 0 {
-			break
+			break // this way of replacing dashes works, so skip the others
 		}
 	}
-	return found, names, damage
+	return found, descriptions, damage
 }
 
 // isBare reports whether text has only the characters of a document, so that there is nothing to
 // strip.
 func isBare(text string) bool {
-	return strings.IndexFunc(text, func(c rune) bool { return !isBase64URL(c) && c != '.' }) < 0
+	return !strings.ContainsFunc(text, func(c rune) bool { return !isBase64URL(c) && c != '.' })
 }
 
 func isBase64URL(c rune) bool {
@@ -117,12 +118,15 @@ func isBase64URL(c rune) bool {
 // dashReplacers returns the possible ways to turn long dashes back into hyphens. Autocorrection makes a
 // dash from either one hyphen or two.
 func dashReplacers(text string) []*strings.Replacer {
-	if !strings.ContainsAny(text, "–—") {
+	const enDash, emDash = "–", "—"
+	if !strings.ContainsAny(text, enDash+emDash) {
 		return []*strings.Replacer{strings.NewReplacer()}
 	}
 	return []*strings.Replacer{
-		strings.NewReplacer("–", "-", "—", "--"), strings.NewReplacer("–", "--", "—", "--"),
-		strings.NewReplacer("–", "-", "—", "-"), strings.NewReplacer("–", "--", "—", "-"),
+		strings.NewReplacer(enDash, "-", emDash, "--"),
+		strings.NewReplacer(enDash, "--", emDash, "--"),
+		strings.NewReplacer(enDash, "-", emDash, "-"),
+		strings.NewReplacer(enDash, "--", emDash, "-"),
 	}
 }
 
@@ -142,12 +146,12 @@ func stripTransitChanges(text string, dashes *strings.Replacer) string {
 		case c == '\u2010', c == '\u2011', c == '\u2212': // Unicode hyphens and the minus sign
 			return '-'
 		}
-		return -1
+		return -1 // drops the character
 	}, text)
 }
 
 // cutDocument returns the document at the start of text, and a description of it.
-func cutDocument(kind, text string) (document, name string, err error) {
+func cutDocument(kind, text string) (document, description string, err error) {
 	parts := strings.SplitN(text, ".", 4) // kind, key id, payload, and the signature with any text after it
 	if len(parts) < 4 || len(parts[3]) < encodedSignatureLen {
 		return "", "", errors.New("its end is missing")
@@ -165,17 +169,17 @@ func cutDocument(kind, text string) (document, name string, err error) {
 	if err != nil {
 		return "", "", errors.New("characters are missing or were added")
 	}
-	if name, err = describeDocument(kind, content); err != nil {
+	if description, err = describeDocument(kind, content); err != nil {
 		return "", "", errors.New("some characters were altered")
 	}
 	if _, err := encoding.DecodeString(signature); err != nil {
 		return "", "", errors.New("its signature was altered")
 	}
-	return kind + "." + keyID + "." + payload + "." + signature, name, nil
+	return kind + "." + keyID + "." + payload + "." + signature, description, nil
 }
 
 // describeDocument describes a document for an error message, so that the reader can tell it from others of
-// its kind.
+// its kind. It returns an error if content is not a valid payload of that kind.
 func describeDocument(kind string, content []byte) (string, error) {
 	switch kind {
 	case ContractKind, FullContractKind, TermsContractKind, MovesContractKind, ApplicationContractKind:

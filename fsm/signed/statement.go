@@ -40,7 +40,7 @@ type Statement struct {
 	Issued time.Time `json:"issued"`
 	Expiry time.Time `json:"expiry"`
 	// Limits restricts what the added key may sign, for example for a reseller. Nil means no
-	// limits.
+	// limits. The format of StatementKind has no such field, so limitedStatement encodes it.
 	Limits *Limits `json:"-"`
 }
 
@@ -73,9 +73,9 @@ type Limits struct {
 	Until time.Time `json:"until"`
 }
 
-// NominalLimits returns placeholder limits that restrict nothing. Programs built with the client
-// library of release 0.2.0 only follow key rotation records that have limits, so a record needs these
-// limits to make them accept an ordinary key.
+// NominalLimits returns a special value that stands for "no limits"; Nominal recognises it. It exists for programs
+// built with the client library of release 0.2.0, which ignore key rotation records without limits. To make them
+// accept an unrestricted key, the vendor gives its record these limits.
 func NominalLimits() *Limits { return &Limits{Products: map[string]uint64{"any": 0}, Until: Never} }
 
 // Nominal reports whether l equals NominalLimits. It returns false for nil.
@@ -93,7 +93,8 @@ type Excess struct {
 	What, Asked, Allowed string
 }
 
-// Exceeded returns the first limit that the contract exceeds, or nil.
+// Exceeded returns the first limit that the contract exceeds, or nil. Custom values always exceed the limits, because
+// only the vendor knows what they grant.
 func (l *Limits) Exceeded(c *Contract) *Excess {
 	if len(l.Customers) > 0 && !slices.Contains(l.Customers, c.Customer) {
 		return &Excess{"customer", c.Customer, strings.Join(l.Customers, ", ")}
@@ -122,30 +123,40 @@ func (l *Limits) Exceeded(c *Contract) *Excess {
 }
 
 // productExceeded checks one product of a contract against the limits. It counts the sessions that can run at once, so
-// that a reseller can't get round the limit with a low cost in units, or with seats that several sessions share. A
-// limited key may not sign custom values, because only the vendor knows what they grant.
+// that a reseller can't get round the limit with a low cost in units, or with seats that several sessions share.
 func (l *Limits) productExceeded(c *Contract, name string) *Excess {
 	terms := c.Terms[name]
-	seats := c.maxSeats(name)
+	seats := c.maxUsableSeats(name)
+	sessions := seats * uint64(terms.Sessions) // terms.Sessions is the limit per seat, or 0 if there is none
+	sessionsShareSeats := terms.Seat != SeatSession
 	field := "products." + name
-	if terms.Cost > 0 {
-		// The product is paid for in units. Its own quantity, unless it is 0, is only a cap.
-		if affordable := c.maxSeats(terms.Uses) / terms.Cost; seats == 0 || affordable < seats {
-			seats = affordable
-		}
-	}
 	allowed := strconv.FormatUint(l.Products[name], 10)
 	switch {
 	case len(terms.Values) > 0:
 		return &Excess{field + ".values", strings.Join(slices.Sorted(maps.Keys(terms.Values)), ", "), "none"}
 	case seats > l.Products[name]:
 		return &Excess{field, strconv.FormatUint(seats, 10), allowed}
-	case terms.Seat != SeatSession && terms.Sessions == 0:
+	case sessionsShareSeats && terms.Sessions == 0:
 		return &Excess{field, "any number of sessions", allowed}
-	case seats*uint64(terms.Sessions) > l.Products[name]:
-		return &Excess{field, strconv.FormatUint(seats*uint64(terms.Sessions), 10) + " sessions", allowed}
+	case sessions > l.Products[name]:
+		return &Excess{field, strconv.FormatUint(sessions, 10) + " sessions", allowed}
 	}
 	return nil
+}
+
+// maxUsableSeats is like maxSeats, but also handles a product that is paid for in units. For example, 100 units at a
+// cost of 5 allow 20 seats. The quantity of such a product is only a cap on its seats, and 0 means no cap.
+func (c *Contract) maxUsableSeats(product string) uint64 {
+	terms := c.Terms[product]
+	quantity := c.maxSeats(product)
+	if terms.Cost == 0 {
+		return quantity
+	}
+	affordable := c.maxSeats(terms.Uses) / terms.Cost
+	if quantity == 0 {
+		return affordable
+	}
+	return min(quantity, affordable)
 }
 
 // maxSeats returns an upper bound on the seats that the contract grants for a product at any time.
@@ -249,7 +260,7 @@ func (s *Statement) Validate() error {
 		errs = append(errs, errors.New("name: it is only allowed when a key is added"))
 	}
 	switch {
-	case s.Limits == nil:
+	case s.Limits == nil: // limits are optional
 	case s.Adds == "" || s.Revokes != "":
 		errs = append(errs, errors.New("limits: they are only allowed when a key is added and none is revoked"))
 	default:
@@ -262,7 +273,7 @@ func (s *Statement) Validate() error {
 			errorIf(key != nil && KeyID(key) == s.Revokes, "adds, revokes: both are the same key"),
 		)
 	}
-	if latest := s.Issued.AddDate(0, 0, MaxStatementDays); !s.Issued.Before(s.Expiry) || latest.Before(s.Expiry) {
+	if latest := s.Issued.AddDate(0, 0, MaxStatementDays); !s.Expiry.After(s.Issued) || s.Expiry.After(latest) {
 		errs = append(errs, fmt.Errorf("expiry: it must be after issued, by at most %d days", MaxStatementDays))
 	}
 	return errors.Join(errs...)

@@ -16,11 +16,13 @@ type Change struct{ Field, Before, After string }
 // Changes returns what a command changed, in the order of the fields. For a list of names, Before holds only the
 // removed names, and After only the added ones.
 func Changes(o *fsmpb.Outcome) (list []Change) {
+	// Before and After are two versions of the changed object. Their oneof says what it is, such as a pool.
 	before := o.GetBefore().ProtoReflect()
 	if kind := oneofField(before); kind != nil {
 		after := o.GetAfter().ProtoReflect()
 		list = compare("", before.Get(kind).Message(), after.Get(kind).Message())
 	}
+	// A directory sync has renamed these accounts.
 	for _, r := range o.GetSynced().GetRenames() {
 		list = append(list, Change{"name", r.Name, r.NewName})
 	}
@@ -78,52 +80,65 @@ func compare(prefix string, before, after protoreflect.Message) (list []Change) 
 func compareNamed(path string, before, after protoreflect.List) (list []Change) {
 	names, pairs := pairByName(before, after)
 	for _, name := range names {
-		old, next := pairs[name][0], pairs[name][1]
-		_, isQuantity := old.Interface().(*fsmpb.Quantity)
-		_, isResource := old.Interface().(*fsmpb.OwnSeat)
+		pair := pairs[name]
+		_, isQuantity := pair.before.Interface().(*fsmpb.Quantity)
+		_, isResource := pair.before.Interface().(*fsmpb.OwnSeat)
 		itemPath := path + "." + name
-		// The field by which items are paired differs only if the item was added or removed.
-		keyField := itemPath + ".name"
+		keyField := itemPath + ".name" // the field by which the items were paired
 		if isResource {
 			keyField = itemPath + ".number"
 		}
-		for _, c := range compare(itemPath+".", old, next) {
+		for _, change := range compare(itemPath+".", pair.before, pair.after) {
+			addedOrRemoved := change.Field == keyField // otherwise both versions have the same key
 			switch {
-			case c.Field == keyField && (isQuantity || isResource):
+			case addedOrRemoved && (isQuantity || isResource):
 				continue // the item's other fields already show the addition or removal
-			case c.Field == keyField:
-				c.Field = path // such as "products", with the added or removed name as the value
+			case addedOrRemoved:
+				change.Field = path // "products" instead of "products.editor.name"
 			case isQuantity:
-				c.Field = itemPath // a quantity has only one value, so that field's name adds nothing
+				change.Field = itemPath // "allocation.staff" instead of "allocation.staff.n"
 			}
-			list = append(list, c)
+			list = append(list, change)
 		}
 	}
 	return list
 }
 
+// itemPair holds the two versions of one item of a list.
+type itemPair struct{ before, after protoreflect.Message }
+
 // pairByName pairs the items of two lists, and returns their names in the order of first appearance. An item that
-// one list lacks is paired with an empty message. Shared resources need no names, so they go by their numbers.
-func pairByName(before, after protoreflect.List) (names []string, pairs map[string][2]protoreflect.Message) {
-	// In each pair, the item from before has index 0, and the item from after has index 1.
-	pairs = map[string][2]protoreflect.Message{}
-	for side, items := range []protoreflect.List{before, after} {
-		for i := range items.Len() {
-			item := items.Get(i).Message()
-			name := item.Get(item.Descriptor().Fields().ByName("name")).String()
-			if seat, ok := item.Interface().(*fsmpb.OwnSeat); ok {
-				name = fmt.Sprint(seat.Number)
-			}
-			pair, known := pairs[name]
-			if !known {
-				names = append(names, name)
-				pair = [2]protoreflect.Message{item.Type().Zero(), item.Type().Zero()}
-			}
-			pair[side] = item
-			pairs[name] = pair
+// one list lacks is paired with an empty message.
+func pairByName(before, after protoreflect.List) (names []string, pairs map[string]itemPair) {
+	pairs = map[string]itemPair{}
+	for i := range before.Len() {
+		item := before.Get(i).Message()
+		name := listItemName(item)
+		if _, known := pairs[name]; !known {
+			names = append(names, name)
 		}
+		pairs[name] = itemPair{before: item, after: item.Type().Zero()}
+	}
+	for i := range after.Len() {
+		item := after.Get(i).Message()
+		name := listItemName(item)
+		pair, known := pairs[name]
+		if !known {
+			names = append(names, name)
+			pair.before = item.Type().Zero()
+		}
+		pair.after = item
+		pairs[name] = pair
 	}
 	return names, pairs
+}
+
+// listItemName identifies an item in its list. A shared resource (OwnSeat) may have no name, so it goes by its number.
+func listItemName(item protoreflect.Message) string {
+	if resource, ok := item.Interface().(*fsmpb.OwnSeat); ok {
+		return fmt.Sprint(resource.Number)
+	}
+	return item.Get(item.Descriptor().Fields().ByName("name")).String()
 }
 
 // joinDifference returns the strings that are in a but not in b, separated by commas.
@@ -151,12 +166,17 @@ func formatField(m protoreflect.Message, f protoreflect.FieldDescriptor) string 
 		return ""
 	case isTime:
 		return time.UnixMilli(v.Int()).UTC().Format(time.RFC3339)
-	case f.Enum() != nil && v.Enum() == 0:
-		// The only enumeration is the reason why an account is blocked.
-		return "no"
 	case f.Enum() != nil:
-		reason := fsmpb.BlockReason(v.Enum()).String()
-		return strings.ToLower(strings.TrimPrefix(reason, "BLOCK_REASON_"))
+		// The compared messages have no other enumeration.
+		return formatBlockReason(fsmpb.BlockReason(v.Enum()))
 	}
 	return fmt.Sprint(v.Interface())
+}
+
+// formatBlockReason says why an account is blocked, such as "admin". It returns "no" if the account is not blocked.
+func formatBlockReason(reason fsmpb.BlockReason) string {
+	if reason == 0 {
+		return "no"
+	}
+	return strings.ToLower(strings.TrimPrefix(reason.String(), "BLOCK_REASON_"))
 }

@@ -14,10 +14,12 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// The command ForgetPerson "forgets" a person, for the whole cluster or for one customer. Their name is then erased
-// from all audit rows before that command's own row. The state keeps only a Mark, which is a hash, of the name and of
-// the person's "words": the names of their hosts, tokens and sign-ins. A Location says in which audit row a text
-// occurs, and to which customer it belongs.
+// The command ForgetPerson "forgets" a person, for the whole cluster or for one customer. If that command is row 500 of
+// the audit trail, then "row 500 forgot" the person: their name is erased from rows 1 to 499, and later rows stay as
+// they are. The same goes for the person's "words", which are the names of their hosts, tokens and sign-ins.
+//
+// The state must not keep the forgotten texts, so it keeps a hash of each, called a Mark. A Location says in which
+// audit row a text occurs, and to which customer it belongs. An actor is the sender of a command.
 
 // Eraser removes the names of some people from audit rows and messages. It is safe for concurrent
 // use.
@@ -103,25 +105,26 @@ func (e *Eraser) Last() uint64 { return e.LastRow }
 
 // findForgettingRow returns the audit row that forgot a mark at a location, or 0. Only rows after the location's own
 // row count. If both a customer and the whole cluster have forgotten the mark, it returns the earlier row, so that the
-// result is the same as on a node that erased after each request.
-func (e *Eraser) findForgettingRow(set markSet, m Mark, at *Location) (row uint64) {
+// result is the same as on a node that erased after each request. It calls OnMatch for a cluster-wide match.
+func (e *Eraser) findForgettingRow(set markSet, m Mark, at *Location) uint64 {
+	var clusterRow uint64
 	if set.everywhere[m] > at.Row {
-		row = set.everywhere[m]
+		clusterRow = set.everywhere[m]
 		if e.OnMatch != nil {
 			e.OnMatch(at)
 		}
 	}
 	for _, person := range set.byCustomer[m] {
-		isEarliest := row == 0 || person.Row < row
-		if person.Row > at.Row && isEarliest && at.belongsTo(person.Within) {
+		beforeClusterRow := clusterRow == 0 || person.Row < clusterRow
+		if person.Row > at.Row && beforeClusterRow && at.belongsTo(person.Within) {
 			return person.Row
 		}
 	}
-	return row
+	return clusterRow
 }
 
 // hasMarkedLength reports whether any mark is for a text of this length. It is much cheaper than hashing the text.
-func (e *Eraser) hasMarkedLength(text string) bool { return e.lengths[len(text)&math.MaxUint8] }
+func (e *Eraser) hasMarkedLength(text string) bool { return e.lengths[len(text)%len(e.lengths)] }
 
 // ForgottenAt returns the audit row that forgot a name at a location, or 0.
 func (e *Eraser) ForgottenAt(name string, at *Location) uint64 {
@@ -148,6 +151,7 @@ func (e *Eraser) isForgottenText(text string, at *Location) bool {
 // isForgottenActor reports whether an actor is the sign-in or certificate of somebody who was forgotten.
 func (e *Eraser) isForgottenActor(actor string, at *Location) bool {
 	if strings.HasPrefix(actor, "oidc-") {
+		// A sign-in's actor ends with a hash. It is marked either whole, as a word, or without the hash, as a name.
 		return e.IsForgottenWord(actor, at) || e.ForgottenAt(withoutHash(actor), at) != 0
 	}
 	return strings.HasPrefix(actor, "cert-") && e.ForgottenAt(actor, at) != 0
@@ -167,15 +171,19 @@ func (e *Eraser) EraseOutcome(o *fsmpb.Outcome, row uint64) bool {
 	return e.EraseMessage(o, e.locationOf(row, nil, o))
 }
 
-// ForPool returns a function that erases names from summaries of a pool's audit rows after the given row. Normally the
-// pool shows to which customer the names belong, and exact is true. If pool is "", or the pool has changed owners
-// since that row, the customer may be unknown, and exact is false. The function then erases the forgotten people of
-// every customer, which may be too many, so the caller must rebuild each changed summary from the audit rows.
+// ForPool returns a function that erases names from a summary of a pool's audit rows after the given row. A summary
+// doesn't say from which row a name came, so only the pool's owner shows to which customer the name belongs.
+//
+// exact is false if there is no single owner: pool is "", or the pool has changed owners since that row. The function
+// then erases the forgotten people of every customer. That may be too many, so if it changes a summary, the caller
+// must rebuild that summary from the audit rows.
 func (e *Eraser) ForPool(pool string, after uint64) (erase func(proto.Message) bool, exact bool) {
 	noPool := pool == "" && len(e.names.byCustomer) > 0
 	changedOwner := e.poolTransfers[pool] > after
-	at := &Location{Row: after, Pools: []string{pool}, anywhere: noPool || changedOwner}
-	return func(m proto.Message) bool { return e.EraseMessage(m, at) }, !at.anywhere
+	ownerUnknown := noPool || changedOwner
+	at := &Location{Row: after, Pools: []string{pool}, anywhere: ownerUnknown}
+	erase = func(m proto.Message) bool { return e.EraseMessage(m, at) }
+	return erase, !ownerUnknown
 }
 
 // EraseMessage erases from m the people who were forgotten at a location. It reports whether m changed.
@@ -183,7 +191,7 @@ func (e *Eraser) EraseMessage(m proto.Message, at *Location) bool {
 	return rewriteFields(m.ProtoReflect(), at, e.eraseText)
 }
 
-// eraseText returns the value that a personal field has after the erasure.
+// eraseText returns the value that a personal field has after the erasure. kind says what the field holds.
 func (e *Eraser) eraseText(kind personalKind, text string, at *Location) string {
 	if kind == asActor {
 		// If a person was forgotten for one customer, only that customer's own actors are erased. One of the vendor's
@@ -197,10 +205,10 @@ func (e *Eraser) eraseText(kind personalKind, text string, at *Location) string 
 		// Use a distinct address for each person, so that reports still count people and
 		// address lists stay valid.
 		return fmt.Sprintf("%s-%d@%[1]s.invalid", base.ErasedName, e.ForgottenAt(text, at))
-	case kind == asWord && e.IsForgottenWord(text, at),
-		kind == asLabel && e.isForgottenText(text, at),
-		kind == asActor && e.isForgottenActor(text, at),
-		kind == asID && e.ForgottenAt(base.NameOfID(text), at) != 0:
+	case kind == asWord && e.IsForgottenWord(text, at), // a group that is named after the person
+		kind == asLabel && e.isForgottenText(text, at),              // the name of another object
+		kind == asActor && e.isForgottenActor(text, at),             // the sender of a command
+		kind == asID && e.ForgottenAt(base.NameOfID(text), at) != 0: // an account's id, which encodes its name
 		return base.ErasedName
 	case kind == asProse:
 		return e.EraseProse(text, at)
@@ -251,5 +259,6 @@ func wordStartsAt(text string, i int) bool {
 // "ann.lee".
 func wordEndsAt(text string, i int) bool {
 	after, size := utf8.DecodeRuneInString(strings.TrimLeft(text[i:], "."))
-	return size == 0 || strings.ContainsRune(wordSeparators, after)
+	atEnd := size == 0
+	return atEnd || strings.ContainsRune(wordSeparators, after)
 }
