@@ -12,14 +12,20 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// This file encodes and decodes Raft log entries. An entry holds commands, and each command has an encoded body.
+//
+// The generated protobuf methods (those ending in VT) are fast, but accept unknown fields and invalid UTF-8. So the
+// bytes are also compared with the message's shape, a description of its wire format (see command_wire.go). If they
+// don't fit the shape, the slower package proto decides whether they are valid.
+
 // entryFormat is the log entry format that this build writes, and the newest that it reads.
 const entryFormat = 1
 
 // MaxBody is the maximum size of a command body, in bytes.
 const MaxBody = 512 << 10
 
-// Known returns the numbers of the command kinds that this build can apply, in the order of their
-// declaration.
+// Known returns the command kinds that this build can apply, as the protobuf field numbers of Body, in the order of
+// their declaration.
 func Known() []int32 {
 	fields := (&fsmpb.Body{}).ProtoReflect().Descriptor().Fields()
 	kinds := make([]int32, 0, fields.Len())
@@ -36,9 +42,8 @@ var marshal = proto.MarshalOptions{Deterministic: true}
 func NewCommand(actor, requestID string, body *fsmpb.Body) (*fsmpb.Command, error) {
 	size := body.SizeVT()
 	encoded := store.AppendSized(make([]byte, 0, size), body, size)
-	// The generated encoder accepts invalid UTF-8. If the quick check fails, let proto.Marshal
-	// validate and encode the body.
 	if !bodyShape().fits(encoded, maxNesting) {
+		// The body may have invalid UTF-8. Encode it again with package proto, which reports that as an error.
 		var err error
 		if encoded, err = marshal.Marshal(body); err != nil {
 			return nil, fmt.Errorf("encode command: %w", err)
@@ -62,7 +67,7 @@ func EncodeEntry(e *fsmpb.Entry) ([]byte, error) {
 // DecodeEntry decodes a Raft log entry. The command bodies point into data, so the caller must not
 // change data afterwards. The error wraps store.ErrUnknown if a newer build wrote the entry.
 func DecodeEntry(data []byte) (*fsmpb.Entry, error) {
-	e := new(entryDecoder)
+	e := new(entryDecoder) // an Entry whose UnmarshalVT doesn't copy the bodies
 	if err := decodeKnown(data, e, entryShape()); err != nil {
 		return nil, fmt.Errorf("entry: %w", err)
 	}
@@ -95,8 +100,7 @@ type fastMessage interface {
 	UnmarshalVT(b []byte) error
 }
 
-// A shape describes a message's wire format (see command_wire.go). Shapes are computed at their first use, because most
-// subcommands of licet never decode these messages.
+// The shapes are computed at their first use, because most subcommands of licet never decode these messages.
 var (
 	entryShape  = lazyShape(&fsmpb.Entry{})
 	bodyShape   = lazyShape(&fsmpb.Body{})
@@ -108,13 +112,15 @@ func lazyShape(m proto.Message) func() *shape {
 	return sync.OnceValue(func() *shape { return shapeCache{}.shapeOf(m.ProtoReflect().Descriptor()) })
 }
 
-// decodeKnown decodes data and rejects unknown fields. It tries the generated decoder first, and falls back to
-// proto.Unmarshal in any doubtful case. The fallback discards unknown fields, so a message that had any is smaller than
-// data.
+// decodeKnown decodes data into m, and rejects unknown fields.
 func decodeKnown(data []byte, m fastMessage, s *shape) error {
-	if s.fits(data, maxNesting) && m.UnmarshalVT(data) == nil && m.SizeVT() == len(data) {
-		return nil
+	if s.fits(data, maxNesting) {
+		// Accept the fast decoder's result if it accounts for every byte.
+		if err := m.UnmarshalVT(data); err == nil && m.SizeVT() == len(data) {
+			return nil
+		}
 	}
+	// Decode without the unknown fields. If there were any, the message is then smaller than data.
 	if err := (proto.UnmarshalOptions{DiscardUnknown: true}).Unmarshal(data, m); err != nil {
 		return err
 	}

@@ -17,9 +17,17 @@ import (
 // init registers every kind of command, with the getter of its message and its handler. With register, the handler
 // returns a result. With registerRaw, it fills in the outcome itself, or is nil if there is nothing to decide.
 //
-// Options follow, which command_kind.go explains. For example, requires names the right that the sender needs, and a
-// function that finds the objects to check against the sender's scope, or nil. minRules is the revision of the state
-// machine's rules that the command needs.
+// These options can follow (see command_kind.go):
+//
+//   - requires names the right that the sender needs. Its second argument, unless nil, finds the objects that the
+//     command acts on, which must be within the scope of the sender's token.
+//   - minRules is the version of the state machine's rules that the cluster must have adopted. minRulesFunc computes
+//     that version from the command.
+//   - checksRevision lets the sender guard against concurrent edits. Its argument finds the current revision of the
+//     object that the command replaces.
+//   - recordsDiff adds to the outcome what has changed. Its argument reads the object, before and after the handler.
+//   - allowInBulk lets the command be an item of a Bulk command.
+//   - fromLeader marks a command that only the nodes themselves propose.
 //
 // The list can't initialise a variable, because some handlers look up kinds, which would be an initialisation cycle.
 //
@@ -156,14 +164,15 @@ func init() {
 		minRulesFunc(rulesForSettings).checksRevision(replacedSettings).recordsDiff(settingsVersion)
 	register((*body).GetSetClock, (*State).setClock).requires(roles.MayAdminister, nil)
 	registerRaw((*body).GetNoteSetback, (*base.State).NoteSetback).requires(roles.MaySelf, nil)
-	// stepRestoration decides these two, because they leave no audit entries of their own.
+	// These two restore a backup. They leave no audit entries of their own, so State.stepRestoration applies them
+	// in place of a handler.
 	registerRaw[State]((*body).GetStageRestoration, nil)
 	registerRaw[State]((*body).GetCompleteRestoration, nil)
 
 	// What nodes propose by themselves.
 	register((*body).GetExpire, (*State).expire).fromLeader()
 	register((*body).GetKeepStandby, (*seats.State).KeepStandby).fromLeader().minRules(rules.Revision7)
-	// A ReportOutage has a request id, so that a retry counts nothing twice.
+	// Unlike the commands marked fromLeader, a ReportOutage needs a request id, so that a retry counts nothing twice.
 	register((*body).GetReportOutage, (*seats.State).ReportOutage).minRules(rules.Revision7)
 	registerRaw((*body).GetInitialise, func(s *State, o *fsmpb.Outcome, cmd *fsmpb.Initialise) {
 		o.Refusal = s.initialise(cmd)

@@ -9,40 +9,48 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// lapsedMs is how long an expired pool still counts as due for renewal. If it counted for ever, it would hide the
-// customer's other renewals.
+// This file tells a vendor what each of the customers that it hosts has to renew next.
+
+// lapsedMs is how long an expired pool is shown as overdue. Only a customer's most urgent renewal is shown, so a pool
+// that stayed overdue for ever would hide all others.
 const lapsedMs = 30 * 24 * base.HourMs
 
 // Renewal is the contract or pool that a customer has to renew next. If all have ended, it is the one that ended last.
 type Renewal struct {
 	Contract *contracts.Contract
 	// Pool is set if that pool ends before the contract expires (rule P3).
-	Pool  string
-	Due   time.Time
+	Pool string
+	// Due is the expiry of Pool, or else of Contract.
+	Due time.Time
+	// Ended is true if the contract or pool is over, and its renewal is no longer urgent.
 	Ended bool
-	// Lapsed is true if the vendor sold Pool for a limited time, which ran out recently, and the customer still has
-	// other pools or contracts in force.
+	// Lapsed is set instead of Ended if the renewal is overdue: the vendor sold Pool for a limited time, which ran out
+	// recently, and the customer still has other pools or contracts in force.
 	Lapsed bool
 }
 
 // Rank orders renewals by urgency, lowest first. Those that have ended come last, the most recent first.
 func (r Renewal) Rank() int64 {
 	if r.Ended {
-		// The result is above every valid date, and falls as Due gets later.
-		return 2*base.MaxDateMs - r.Due.UnixMilli()
+		const afterAllDates = base.MaxDateMs
+		recentFirst := base.MaxDateMs - r.Due.UnixMilli()
+		return afterAllDates + recentFirst
 	}
 	return r.Due.UnixMilli()
 }
 
 // Renewals returns the next renewal of each hosted customer, by id. It reads neither leases nor usage.
 func (v *View) Renewals() (list []Renewal) {
-	// The index has a key for each contract, sorted by customer. Appending a zero byte to a customer's id gives the
-	// lowest possible key of the next customer.
+	// The index has a key for each contract, sorted by customer.
 	key, ok := v.ContractsByCustomer.Keys.Min()
-	for ; ok; key, ok = v.ContractsByCustomer.From(store.OwnedName{Owner: key.Owner + "\x00"}) {
-		if key.Owner != contracts.OwnVendor && v.IsHosted(key.Owner) {
-			list = append(list, v.RenewalOf(key.Owner))
+	for ok {
+		customer := key.Owner
+		// OwnVendor is no real customer. It owns the company's shared resources, such as test rigs.
+		if customer != contracts.OwnVendor && v.IsHosted(customer) {
+			list = append(list, v.RenewalOf(customer))
 		}
+		afterCustomer := store.OwnedName{Owner: customer + "\x00"} // sorts directly after all of the customer's keys
+		key, ok = v.ContractsByCustomer.From(afterCustomer)
 	}
 	return list
 }
@@ -69,10 +77,12 @@ func (v *View) RenewalOf(customer string) (next Renewal) {
 
 // hasLapsed reports whether a pool has recently reached an expiry that the vendor has set, and can be extended.
 func (t *tables) hasLapsed(r Renewal) bool {
-	if !r.Ended || r.Pool == "" || r.Contract.HasEnded(t.Now) || r.Contract.Doc.TrialDays > 0 {
+	onlyPoolHasEnded := r.Ended && r.Pool != "" && !r.Contract.HasEnded(t.Now)
+	if !onlyPoolHasEnded || r.Contract.Doc.TrialDays > 0 {
 		return false
 	}
 	p := t.PoolDefinition(r.Pool)
+	// The vendor has either locked the pool's expiry (Fixed), or given that date in the order for the contract.
 	expirySetByVendor := p.GetFixed() || p.ValidUntilMs == r.Contract.Order.GetValidUntilMs()
 	return expirySetByVendor && !p.Deleting && t.Now.WallMs < p.ValidUntilMs+lapsedMs
 }

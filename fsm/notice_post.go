@@ -11,8 +11,11 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// maxSubjects is the maximum number of subjects in one PostNotices command. A subject is the object that a notification
-// ("notice" in names) is about, such as a contract, a pool or a node.
+// A notification ("notice" in names) is about a subject, such as a contract, a pool or a node. The leader looks for
+// subjects that need one, and lists them in a PostNotices command. Applying the command has two steps: to "notify" is
+// to store a notification, and to "post" it is to queue a delivery for each of its receivers.
+
+// maxSubjects is the maximum number of subjects in one PostNotices command.
 const maxSubjects = 1000
 
 // postNotices rechecks the subjects that the leader found and creates their notifications. It then
@@ -127,15 +130,18 @@ func (s *State) notifyRequest(id uint64) {
 // sentNotice records that a notification went out, so that it is sent only once. It is immutable.
 type sentNotice struct {
 	Kind notices.NoticeKind
-	// Name identifies a contract, pool or node. Serial and Area identify an area of an instance.
-	// Serial alone is the id of a ticket or token.
+	// Name, Serial and Area identify the subject. Kind determines which of them are set:
+	//   - a contract, pool, node or monitored server: Name
+	//   - a ticket or token: its id in Serial
+	//   - an area (a class of named users) of an instance: the instance's Serial, and Area
+	//   - the licenses of a monitored server that expire together: the server's Name, and the date in Serial
 	Name   string
 	Serial uint64
 	Area   string
-	// SentMs is when the notification was created. EndMs is the end that it announced.
+	// SentMs is when the notification was created. EndMs is the expiry that it announced.
 	SentMs, EndMs int64
 	// Step is the threshold that was reached: days before the end, percent in use, or the exceeded
-	// allocation.
+	// allocation. For a monitored server that is down, it is the time at which the server was last seen.
 	Step uint64
 	store.Hashed
 }
@@ -172,8 +178,8 @@ func (s *State) loadSentNotice(r *fsmpb.ToldRecord) {
 	s.sentNotices.Set(&s.Checksum, x.key(), x)
 }
 
-// lastSent returns the record of the previous notification about a subject. If there is none, it returns
-// subject and false.
+// lastSent returns the record of the previous notification about a subject. The argument needs only the fields that
+// make up its key. If there is no record, lastSent returns the argument as a blank record, and false.
 func (t *tables) lastSent(subject *sentNotice) (x *sentNotice, known bool) {
 	if x, ok := t.sentNotices.Get(subject.key()); ok {
 		return x, true

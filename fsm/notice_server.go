@@ -16,8 +16,11 @@ import (
 // pool whose Monitoring field is set. A server can have hundreds of features, so it gets one notification for all of
 // them (rule O9).
 //
-// A check changes nothing, but returns a noticeCheck that says what to do: send notice and store the record next, or
-// forget the record sent because it is obsolete. An empty noticeCheck means that there is nothing to do.
+// A check changes nothing, but returns a noticeCheck that says what to do:
+//
+//   - If notice is set: send it, and store the field next as a record that prevents a repetition.
+//   - If obsolete is true: delete the record of the previous notification, which is in the field sent.
+//   - Otherwise: nothing.
 
 // outageQuietMs is the least time between two notifications about a server that keeps going down.
 const outageQuietMs = base.HourMs
@@ -39,7 +42,8 @@ func (t *tables) checkServer(server string) []noticeCheck {
 	return append(t.checkLicenseExpiries(server, pools), t.checkServerDown(server, pools))
 }
 
-// serverNotice returns a notification to the operators about pools of one server. pools must not be empty.
+// serverNotice returns a notification to the operators about pools of one server. It names the first pool, and has
+// the number of pools in Size. pools must not be empty.
 func (t *tables) serverNotice(kind notices.NoticeKind, pools []*seats.Pool) notices.Notice {
 	return notices.Notice{
 		Kind: kind, Server: pools[0].Monitoring.Server, Pool: pools[0].Name, Size: uint64(len(pools)),
@@ -47,31 +51,37 @@ func (t *tables) serverNotice(kind notices.NoticeKind, pools []*seats.Pool) noti
 	}
 }
 
-// checkServerDown checks whether all pools of a server are stale, which means that no recent status has arrived. To
-// report each outage only once, it stores the time at which the server was last seen in sentNotice.Step.
+// checkServerDown checks whether all pools of a server are stale, which means that no recent status has arrived.
 func (t *tables) checkServerDown(server string, pools []*seats.Pool) noticeCheck {
 	sent, wasSent := t.lastSent(&sentNotice{Kind: notices.ServerDown, Name: server})
 	if wasSent && t.Now.WallMs-sent.SentMs < outageQuietMs {
 		return noticeCheck{}
 	}
-	if len(pools) == 0 || slices.ContainsFunc(pools, func(p *seats.Pool) bool { return !p.Monitoring.Stale }) {
+	hasRecentStatus := func(p *seats.Pool) bool { return !p.Monitoring.Stale }
+	if len(pools) == 0 || slices.ContainsFunc(pools, hasRecentStatus) {
 		// The server is up, or is no longer monitored, so any reported outage is over.
 		return noticeCheck{sent: sent, obsolete: wasSent}
 	}
 	notice := t.serverNotice(notices.ServerDown, pools)
-	for _, p := range pools {
-		notice.SinceMs = max(notice.SinceMs, t.SightingOf(p).GetSeenMs())
-	}
-	lastSeenMs := uint64(max(notice.SinceMs, 0))
-	if wasSent && sent.Step == lastSeenMs {
+	notice.SinceMs = t.serverLastSeenMs(pools)
+	// An outage is identified by its start, which its record keeps in the general-purpose field Step.
+	outageID := uint64(max(notice.SinceMs, 0))
+	if alreadyReported := wasSent && sent.Step == outageID; alreadyReported {
 		return noticeCheck{}
 	}
-	return noticeCheck{notice: &notice, next: &sentNotice{Kind: notices.ServerDown, Name: server, Step: lastSeenMs}}
+	return noticeCheck{notice: &notice, next: &sentNotice{Kind: notices.ServerDown, Name: server, Step: outageID}}
 }
 
-// checkLicenseExpiries checks for reminders of the dates on which a server's licenses expire. The record of a sent
-// reminder stays until its date has passed. Otherwise the reminder would repeat, because the server's status (lmstat)
-// may show a date only intermittently.
+// serverLastSeenMs returns the time of the latest status of any of a server's pools.
+func (t *tables) serverLastSeenMs(pools []*seats.Pool) (ms int64) {
+	for _, p := range pools {
+		ms = max(ms, t.SightingOf(p).GetSeenMs())
+	}
+	return ms
+}
+
+// checkLicenseExpiries checks whether a reminder is due, for each date on which some of a server's licenses will soon
+// expire. It also checks which records of earlier reminders are obsolete.
 func (t *tables) checkLicenseExpiries(server string, pools []*seats.Pool) (checks []noticeCheck) {
 	var dates []int64
 	expiring := map[int64][]*seats.Pool{}
@@ -85,12 +95,24 @@ func (t *tables) checkLicenseExpiries(server string, pools []*seats.Pool) (check
 		}
 	}
 	for _, endMs := range lists.SortedSet(dates) {
-		// Serial holds the date, so that each date has a record of its own.
-		subject := &sentNotice{Kind: notices.LicensesExpire, Name: server, Serial: uint64(max(endMs, 0))}
+		subject := licenseExpirySubject(server, endMs)
 		notice := t.serverNotice(notices.LicensesExpire, expiring[endMs])
 		checks = append(checks, t.checkReminder(subject, endMs, notice))
 	}
-	// Forget the server's reminders of dates that have passed.
+	return t.appendReminderCleanup(checks, server)
+}
+
+// licenseExpirySubject identifies the reminders about the licenses of a server that expire at endMs. The date serves as
+// the serial number, so that each date has a record of its own.
+func licenseExpirySubject(server string, endMs int64) *sentNotice {
+	return &sentNotice{Kind: notices.LicensesExpire, Name: server, Serial: uint64(max(endMs, 0))}
+}
+
+// appendReminderCleanup appends checks that delete the records of a server's reminders once their dates have passed.
+// A record must stay that long even if the server's status no longer shows the date. The status may show a date only
+// intermittently, and the reminder would repeat each time.
+func (t *tables) appendReminderCleanup(checks []noticeCheck, server string) []noticeCheck {
+	// The keys of the records begin with "KIND\x00SERVER\x00".
 	prefix := store.NameKey(string(notices.LicensesExpire), store.NameKey(server, ""))
 	for sent := range store.RowsUnder(t.sentNotices, prefix) {
 		checks = append(checks, noticeCheck{sent: sent, obsolete: sent.EndMs <= t.Now.WallMs})

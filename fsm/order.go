@@ -10,6 +10,9 @@ import (
 
 // An order is a contract that a vendor's shop loads for a hosted customer, with a request to put its seats into
 // pools. This file connects the loading of contracts with package pooling, which chooses and resizes the pools.
+//
+// A pool "follows" its contracts if it grows and shrinks with them automatically (rule P11). A command first marks the
+// contracts and pools that it affects, in FollowMarks. pooling.Settle then updates the pools, and clears the marks.
 
 // rulesForPutContract returns the revision of the rules that the command needs.
 func rulesForPutContract(cmd *fsmpb.PutContract) uint32 {
@@ -45,25 +48,28 @@ func (s *State) placeOrder(o *fsmpb.Outcome, cmd *fsmpb.PutContract) *fsmpb.Refu
 	if err != nil {
 		return contracts.RefuseDocument(refusals.DocumentInvalid, err)
 	}
-	old := s.ContractNamed(next.Key())
-	// If the shop sends an order again, leave the pools alone: administrators may have changed them since.
-	repeated := old.HasRevision(next.Doc.Revision) && old.Pooled
-	if !repeated {
-		pooling.StartFollowing(s.seats(), s.CustomerFor(next))
+	old := s.ContractNamed(next.Key()) // nil for a new contract
+	alreadyPlaced := old != nil && old.HasRevision(next.Doc.Revision) && old.Pooled
+	if alreadyPlaced {
+		// The shop has sent the order again. Leave the pools alone: administrators may have changed them since.
+		s.putContract(o, cmd)
+		return o.Refusal
 	}
+	// A pool starts to follow only if it has all seats of its contracts, so decide that before the contracts change.
+	pooling.StartFollowing(s.seats(), s.CustomerFor(next))
 	s.putContract(o, cmd)
-	if o.Refusal != nil || repeated {
+	if o.Refusal != nil {
 		return o.Refusal
 	}
 	pooling.MarkOrder(s.seats(), old, next, cmd.Order)
 	return pooling.Settle(s.seats())
 }
 
-// followContracts resizes the pools whose sizes follow their contracts (rule P11). FollowMarks lists the contracts and
-// pools that the current command has affected.
+// followContracts updates the pools for any marks that the current command has left.
 func (s *State) followContracts() {
 	if len(s.seats().FollowMarks) > 0 {
-		// placeOrder reports the refusals of new orders. For earlier ones, the health checks show what is missing.
+		// Settle fails only if an order can't have its pool. placeOrder has settled any new order, so a failure here
+		// concerns an earlier one, and must not fail this command. The health checks show what is missing.
 		_ = pooling.Settle(s.seats())
 	}
 }

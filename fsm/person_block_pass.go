@@ -16,7 +16,8 @@ import (
 )
 
 // blockPass is one pass over the state that removes a blocked person's tickets, leases, reservations and API tokens,
-// and blocks their accounts (rule R7).
+// and blocks their accounts (rule R7). A block is a stored ban on one spelling of a person's name, such as jdoe or
+// jdoe@example.com. The pass runs after the blocks have been stored.
 type blockPass struct {
 	*State
 	// names holds the spellings of the person's name, and customer is the owner of the block. Without names, the
@@ -26,20 +27,22 @@ type blockPass struct {
 	result   *fsmpb.BlockChanged
 }
 
+func (b *blockPass) enforcesAllBlocks() bool { return b.names == nil }
+
 // enforces reports whether a block is one of those that the pass is about.
 func (b *blockPass) enforces(block *accounts.Block) bool {
-	if b.names == nil {
+	if b.enforcesAllBlocks() {
 		return true
 	}
 	return block.Customer == b.customer && slices.Contains(b.names, block.User)
 }
 
-// mayCover is a quick check before covers, which has to hash the name. If it returns false, none of the pass's blocks
-// applies to the user.
+// mayCover compares only logins, the part of a name before any "@". If it returns false, none of the pass's blocks
+// applies to the user, which saves the slower, exact check in covers.
 func (b *blockPass) mayCover(user string) bool {
 	login := seats.LoginOf(plain.Lower(user))
 	sameLogin := func(name string) bool { return seats.LoginOf(name) == login }
-	return b.names == nil || slices.ContainsFunc(b.names, sameLogin)
+	return b.enforcesAllBlocks() || slices.ContainsFunc(b.names, sameLogin)
 }
 
 // covers reports whether one of the pass's blocks applies to a user of a customer.
@@ -63,18 +66,30 @@ func addIfRoom[T comparable](list *[]T, x T) {
 // enforce ends tickets, leases and reservations, and blocks accounts.
 func (b *blockPass) enforce() {
 	for _, p := range b.View().ForCustomer(b.customer).PoolDefinitions() {
+		b.dropTicketsIn(p)
 		isBlocked := func(user string) bool { return b.coversIn(p, user) }
-		ofBlockedUser := func(t *seats.Ticket) bool { return isBlocked(t.Ask.User) }
-		if slices.ContainsFunc(b.PoolTickets(p, math.MaxInt), ofBlockedUser) {
-			// The block is already stored, so the tickets of its user count as impossible to serve.
-			dropped := new(fsmpb.PoolChanged)
-			b.seats().DropImpossibleTickets(p, dropped)
-			b.result.Tickets += dropped.TicketsTotal
-		}
-		if b.freeReservations(p, isBlocked) {
+		if freed := b.freeReservations(p, isBlocked); freed {
 			addIfRoom(&b.result.Unreserved, p.Name)
 		}
 	}
+	b.endLeases()
+	b.blockAccounts()
+}
+
+// dropTicketsIn removes the blocked users' tickets from a pool's queue.
+func (b *blockPass) dropTicketsIn(p *seats.Pool) {
+	ofBlockedUser := func(t *seats.Ticket) bool { return b.coversIn(p, t.Ask.User) }
+	if !slices.ContainsFunc(b.PoolTickets(p, math.MaxInt), ofBlockedUser) {
+		return
+	}
+	// The block is already stored, so the tickets of its user count as impossible to serve.
+	dropped := new(fsmpb.PoolChanged)
+	b.seats().DropImpossibleTickets(p, dropped)
+	b.result.Tickets += dropped.TicketsTotal
+}
+
+// endLeases ends the blocked users' leases in all pools.
+func (b *blockPass) endLeases() {
 	// Scan all leases. The index by user is no help, because the login jdoe matches jdoe@ at any domain.
 	filter := seats.LeaseFilter{Named: b.mayCover, Limit: math.MaxInt}
 	for _, status := range b.View().ForCustomer(b.customer).Leases(filter) {
@@ -82,16 +97,17 @@ func (b *blockPass) enforce() {
 			b.endLease(l)
 		}
 	}
-	b.blockAccounts()
 }
 
-// endLease revokes a lease, unless its program would keep working anyway. The seats of such a lease stay counted.
+// endLease revokes a lease. It keeps a borrow and a checkout at another license server (an external lease), because
+// their programs would keep working anyway.
 func (b *blockPass) endLease(l *seats.Lease) {
 	if l.Borrow || l.IsExternal() {
 		addIfRoom(&b.result.KeptLeases, l.ID)
 		return
 	}
-	// A withdrawn lease has ended for its holder, but stays in the table and keeps its seats for now (rule S4).
+	// Revoke either removes a lease or withdraws it. A withdrawn lease has ended, but stays in the table and keeps its
+	// seats while its program may still be running (rule S4).
 	if !l.Withdrawn() {
 		_, _ = b.seats().Revoke(&fsmpb.Revoke{Lease: l.ID}) // it refuses only borrowed and external leases
 		b.result.Leases++
@@ -99,8 +115,12 @@ func (b *blockPass) endLease(l *seats.Lease) {
 	if _, stays := b.LeaseTable.Get(l.ID); stays {
 		b.result.Withdrawn++
 	}
-	// Note in the record of why the lease has ended that the cause was a block.
-	if x, ok := b.EndingTable.Get(l.ID); ok {
+	b.markEndedByBlock(l.ID)
+}
+
+// markEndedByBlock updates the record of why a lease has ended, if there is one, to name a block as the cause.
+func (b *blockPass) markEndedByBlock(leaseID uint64) {
+	if x, ok := b.EndingTable.Get(leaseID); ok {
 		ending := store.Clone(x.EndingRecord)
 		ending.Blocked = true
 		ending.Reason = ""
@@ -118,6 +138,7 @@ func (s *State) freeReservations(p *seats.Pool, isLeaving func(user string) bool
 	next.Revision = s.Counters.LastWrite + 1 // the number of this command's audit row
 	seats.Unreserve(next.Pool, isLeaving)
 	s.seats().ReplacePool(p, next)
+	// Update what depends on the reservations: the pool's limits and queue, and its size if licet manages that.
 	s.seats().RematchGroups([]*seats.Pool{next}, new(fsmpb.PoolChanged))
 	s.seats().MarkFollowers(seats.FollowMark{Pool: p.Name})
 	// Record the new definition in the audit trail, because usage reports need each definition that a pool has had.
@@ -131,7 +152,7 @@ func (s *State) freeReservations(p *seats.Pool, isLeaving func(user string) bool
 func (b *blockPass) blockAccounts() {
 	for _, i := range b.View().ForCustomer(b.customer).ListedInstances() {
 		for _, a := range b.candidates(i.Serial) {
-			if b.BlockedAs(i, a, b.enforces) != "" {
+			if isCovered := b.BlockedAs(i, a, b.enforces) != ""; isCovered {
 				b.accounts().ApplyBlock(i, a)
 				addIfRoom(&b.result.Instances, i.Serial)
 			}
@@ -139,27 +160,39 @@ func (b *blockPass) blockAccounts() {
 	}
 }
 
-// candidates returns the accounts of an instance that the pass may cover, each once.
+// candidates returns the accounts of an instance that the pass may cover, each once: those whose name begins with
+// the person's login, and those with the person's e-mail address.
 func (b *blockPass) candidates(serial uint64) (list []*accounts.Account) {
-	if b.names == nil {
+	if b.enforcesAllBlocks() {
 		return slices.Collect(b.InstanceAccounts(serial))
 	}
 	for _, name := range b.names {
 		list = slices.AppendSeq(list, store.RowsUnder(b.AccountTable, accounts.AccountKey(serial, seats.LoginOf(name))))
-		list = slices.AppendSeq(list, b.FindAccounts(serial, accounts.WithEmail, name, 0))
+		const skipNone = 0
+		list = slices.AppendSeq(list, b.FindAccounts(serial, accounts.WithEmail, name, skipNone))
 	}
 	slices.SortFunc(list, func(x, y *accounts.Account) int { return cmp.Compare(x.Name, y.Name) })
 	return slices.Compact(list)
 }
 
-// ownsToken reports whether a token is for the person, or is an administrator's token with their login as its name.
+// ownsToken reports whether a token belongs to the blocked person.
 func (b *blockPass) ownsToken(token *tokens.Token) bool {
-	owner := cmp.Or(token.Person, token.Scope.User)
-	if owner == "" && tokens.CheckPersonRole(token.Role) == nil && token.Scope.Customer == b.customer {
-		// The token names no user, but has a role that a person can have.
-		owner = token.Name
+	const noLoginDomain = "" // only pools have one
+	owner := b.presumedOwner(token)
+	return b.mayCover(owner) && b.covers(b.locationOfToken(token).Customer, noLoginDomain, owner)
+}
+
+// presumedOwner returns the person or user that a token is for, or "". If an administrator's token of the pass's
+// customer names neither, the token's own name is taken as its owner's login.
+func (b *blockPass) presumedOwner(token *tokens.Token) string {
+	if owner := cmp.Or(token.Person, token.Scope.User); owner != "" {
+		return owner
 	}
-	return b.mayCover(owner) && b.covers(b.locationOfToken(token).Customer, "", owner)
+	hasAdministratorRole := tokens.CheckPersonRole(token.Role) == nil
+	if hasAdministratorRole && token.Scope.Customer == b.customer {
+		return token.Name
+	}
+	return ""
 }
 
 // revokeTokens revokes the person's tokens. If one is the cluster's last operator token, it returns a refusal: that

@@ -16,8 +16,11 @@ import (
 	"github.com/licet/licet/fsm/trail"
 )
 
-// RecordsAbout returns copies of the records that name a person. It finds them by forgetting the person on a copy of
-// the state, so they are exactly the records that forgetting would change.
+// This file finds the data about a person, for a request to see it or to erase ("forget") it. A person can be known by
+// several spellings of their name, such as a login and an e-mail address.
+
+// RecordsAbout returns copies of the records that name the person whom an Eraser matches. It erases the person from a
+// throwaway copy of the state, and so finds exactly the records that a real erasure would change.
 func (v *View) RecordsAbout(person *trail.Eraser) []proto.Message {
 	pass := &erasurePass{State: v.Fork(), eraser: person, onlyCustomer: v.OnlyCustomer}
 	pass.endSeats()
@@ -31,28 +34,39 @@ func (v *View) OtherNames(spellings []string) (others []string) {
 	for _, i := range v.ListedInstances() {
 		for _, name := range spellings {
 			byName, _ := v.AccountTable.Get(accounts.AccountKey(i.Serial, name))
-			if account := cmp.Or(byName, v.OnlyAccountWithEmail(i.Serial, name)); account != nil {
-				others = append(others, plain.Lower(account.Name))
-				for _, email := range account.Profile.GetEmails() {
-					if v.OnlyAccountWithEmail(i.Serial, email.Value) == account {
-						others = append(others, plain.Lower(email.Value))
-					}
-				}
+			byEmail := v.OnlyAccountWithEmail(i.Serial, name)
+			if account := cmp.Or(byName, byEmail); account != nil {
+				others = v.appendNamesOfAccount(others, i, account)
 			}
 		}
 	}
 	slices.Sort(others)
-	return slices.DeleteFunc(slices.Compact(others), func(name string) bool { return slices.Contains(spellings, name) })
+	alreadyKnown := func(name string) bool { return slices.Contains(spellings, name) }
+	return slices.DeleteFunc(slices.Compact(others), alreadyKnown)
 }
 
-// FormerNames returns the names that the accounts with one of these names had when they were
-// created, in lower case.
+// appendNamesOfAccount appends an account's login, and the e-mail addresses that no other account of its instance has.
+func (v *View) appendNamesOfAccount(names []string, i *accounts.Instance, account *accounts.Account) []string {
+	names = append(names, plain.Lower(account.Name))
+	for _, email := range account.Profile.GetEmails() {
+		if v.OnlyAccountWithEmail(i.Serial, email.Value) == account {
+			names = append(names, plain.Lower(email.Value))
+		}
+	}
+	return names
+}
+
+// FormerNames returns the names under which the person's accounts were created, in lower case.
 func (v *View) FormerNames(spellings []string) (former []string) {
 	for _, i := range v.ListedInstances() {
 		for _, name := range spellings {
 			a, ok := v.AccountTable.Get(accounts.AccountKey(i.Serial, name))
-			if ok && base.NameOfID(a.FixedID) != "" {
-				former = append(former, plain.Lower(base.NameOfID(a.FixedID)))
+			if !ok {
+				continue
+			}
+			// An account's id survives a renaming, and has the original name encoded in it.
+			if original := base.NameOfID(a.FixedID); original != "" {
+				former = append(former, plain.Lower(original))
 			}
 		}
 	}
@@ -77,12 +91,12 @@ func (v *View) TokensEver() []*tokens.Token {
 
 // ListedMachines visits the entries of groups and pools that name one of the machines, with or without a domain.
 // Forgetting a person doesn't erase these entries, because the machine's next user would then escape an exclusion or a
-// limit.
+// limit. visit gets the entry as it is written, the kind of its owner ("group" or "pool"), and the owner's name.
 func (v *View) ListedMachines(machines []string, visit func(entry, kind, name string)) {
 	search := func(kind, name string, entries []string) {
 		for _, entry := range entries {
-			bare := strings.TrimSuffix(entry, "*")
-			if slices.Contains(machines, bare) || slices.Contains(machines, seats.ShortHostName(bare)) {
+			host := strings.TrimSuffix(entry, "*") // an entry may end with a wildcard
+			if slices.Contains(machines, host) || slices.Contains(machines, seats.ShortHostName(host)) {
 				visit(entry, kind, name)
 			}
 		}

@@ -18,7 +18,8 @@ import (
 	"github.com/licet/licet/fsm/tokens"
 )
 
-// createToken adds an API token, or gives a role to a person who signs in.
+// createToken adds an API token. If cmd.Person is set, the token has no secret, and only holds the role that the
+// person gets when they sign in. A bootstrap token is the cluster's first permanent operator token.
 func (s *State) createToken(cmd *fsmpb.CreateToken) (fsmpb.Result, *fsmpb.Refusal) {
 	scope := roles.ScopeFromProto(cmd.Scope)
 	role := roles.Role(cmd.Role)
@@ -58,7 +59,7 @@ func (s *State) createToken(cmd *fsmpb.CreateToken) (fsmpb.Result, *fsmpb.Refusa
 	}
 	copy(token.Hash[:], cmd.Hash)
 	if s.Meta.Rules >= rules.Revision3 {
-		token.Maker = s.Actor
+		token.Maker = s.Actor // older rules don't record who created a token
 	}
 	s.tokens().SetToken(token)
 	s.contracts().EnsureCustomerRecord(scope.Customer)
@@ -67,18 +68,19 @@ func (s *State) createToken(cmd *fsmpb.CreateToken) (fsmpb.Result, *fsmpb.Refusa
 
 // tokenRefusal checks a well-formed CreateToken against the state.
 func (s *State) tokenRefusal(cmd *fsmpb.CreateToken) *fsmpb.Refusal {
-	quotaRefusal := s.tokens().CheckTokenQuota(cmd.GetScope().GetCustomer())
-	switch {
-	case cmd.Bootstrap && s.PermanentOperatorTokens() > 0:
+	if cmd.Bootstrap && s.PermanentOperatorTokens() > 0 {
 		return refusals.New(refusals.AlreadyBootstrapped, "operators", s.PermanentOperatorTokens())
-	case quotaRefusal != nil:
-		return quotaRefusal
-	case cmd.ExpiryMs != 0 && cmd.ExpiryMs <= s.Now.WallMs:
+	}
+	if refusal := s.tokens().CheckTokenQuota(cmd.GetScope().GetCustomer()); refusal != nil {
+		return refusal
+	}
+	if cmd.ExpiryMs != 0 && cmd.ExpiryMs <= s.Now.WallMs {
 		return refusals.New(refusals.TokenExpired, "expiry", time.UnixMilli(cmd.ExpiryMs).UTC().Format(time.RFC3339))
 	}
 	if _, refusal := s.ResolveTokenPools(cmd.GetScope().GetPools()); refusal != nil {
 		return refusal
 	}
+	// A token is for at most one of a vendor, an instance and a person, because each needs a different role.
 	if name := cmd.GetScope().GetVendor(); name != "" {
 		_, refusal := s.ActiveVendor(name)
 		return refusal
@@ -100,7 +102,8 @@ func (s *State) limitToken(cmd *fsmpb.LimitToken) (fsmpb.Result, *fsmpb.Refusal)
 	token.MaxLeases = lists.ValueOr(cmd.MaxLeases, token.MaxLeases)
 	token.MaxTickets = lists.ValueOr(cmd.MaxTickets, token.MaxTickets)
 	token.MaxPriority = lists.ValueOr(cmd.MaxHeadStart, token.MaxPriority)
-	if len(cmd.Pools) > 0 {
+	changesPools := len(cmd.Pools) > 0
+	if changesPools {
 		token.Scope.Pools = slices.Sorted(slices.Values(cmd.Pools))
 		token.PoolChanges++
 	}
@@ -111,9 +114,13 @@ func (s *State) limitToken(cmd *fsmpb.LimitToken) (fsmpb.Result, *fsmpb.Refusal)
 	if err != nil {
 		return nil, refusals.BadInput(err)
 	}
-	if len(cmd.Pools) > 0 {
+	if changesPools {
+		// The list is well-formed. Now check that its pools exist, and belong to the token's customer.
 		token.Scope.Pools, refusal = s.ResolveTokenPools(token.Scope.Pools)
-		if refusal := cmp.Or(refusal, s.foreignRefusal(token.Scope)); refusal != nil {
+		if refusal != nil {
+			return nil, refusal
+		}
+		if refusal := s.foreignRefusal(token.Scope); refusal != nil {
 			return nil, refusal
 		}
 	}

@@ -5,12 +5,19 @@ import (
 	"slices"
 
 	"github.com/licet/licet/fsm/base"
+	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/store"
 )
+
+// This file keeps running totals of accounts. An account is a named user of an instance, which is one installation of
+// an application. Each active account takes a license in one area (a class of users).
+//
+// Contracts whose licenses add up form a group, and the group's accounts are charged to its contracts in order. With
+// two contracts for 10 users each and 13 active accounts, the first is charged 10 and the second 3.
 
 // Counts holds the number of accounts in each area, for one instance or for a whole contract.
 type Counts struct{ Active, Blocked base.Quantities }
@@ -75,19 +82,19 @@ func (s *State) SubtractAccountCounts(i *Instance, less Counts) {
 	changeCounts(s.ContractCounts, i.Contract, Counts.minus, less)
 }
 
-// rememberActiveAccounts saves, in RecountedContracts, how many active accounts were charged to each contract of a
-// group before the current command. A group is the contracts whose named users add up. The usage statistics need these
-// numbers, so call it before changing the group or its totals.
+// rememberActiveAccounts saves how many active accounts were charged to each contract of a group before the current
+// command. The usage statistics later read these numbers from RecountedContracts, so call it before changing the group
+// or its totals.
 func (s *State) rememberActiveAccounts(contract string) {
 	if !s.Follows(rules.MetersHaveDetails) {
 		return
 	}
 	sameContract := func(x base.AccountsBefore) bool { return x.Contract == contract }
 	if slices.ContainsFunc(s.RecountedContracts, sameContract) {
-		return
+		return // this command has already saved the numbers
 	}
 	group := s.GroupOf(contract)
-	active := withoutTrialUsers(group, s.countsIn(group).Active)
+	active := s.chargeableAccounts(group)
 	for _, c := range group {
 		before := base.AccountsBefore{Contract: c.Key(), Active: group.Charge(c.Key(), active)}
 		s.RecountedContracts = append(s.RecountedContracts, before)
@@ -97,7 +104,12 @@ func (s *State) rememberActiveAccounts(contract string) {
 // ActiveAccounts returns the number of active accounts in each area that are charged to a contract (rule I8).
 func (t *Tables) ActiveAccounts(contract string) base.Quantities {
 	group := t.GroupOf(contract)
-	return group.Charge(contract, withoutTrialUsers(group, t.countsIn(group).Active))
+	return group.Charge(contract, t.chargeableAccounts(group))
+}
+
+// chargeableAccounts counts a group's active accounts, except those that are about to be blocked after a trial.
+func (t *Tables) chargeableAccounts(group contracts.Group) base.Quantities {
+	return withoutTrialUsers(group, t.countsIn(group).Active)
 }
 
 // Totals holds the account counts of one area (rule A5).
@@ -109,7 +121,8 @@ type Totals struct {
 
 // totalsOf returns the totals, sorted by area, for every area that has a maximum or any accounts.
 func totalsOf(maximum base.Quantities, counts Counts) []Totals {
-	// Only the names in areas matter. Each counts as 1, so that an area with a maximum of 0 is kept.
+	// Collect the areas of all three lists by adding the lists up; the sums don't matter. Plus drops an area whose sum
+	// is 0, so replace each maximum with 1 first.
 	var areas base.Quantities = lists.Map(maximum, func(area base.Quantity) base.Quantity {
 		return base.Quantity{Name: area.Name, N: 1}
 	})
@@ -124,8 +137,8 @@ func totalsOf(maximum base.Quantities, counts Counts) []Totals {
 	})
 }
 
-// InstanceTotals returns an instance's totals by area, for managed and for reported accounts (rule
-// A5).
+// InstanceTotals returns an instance's totals by area, whether licet manages its accounts or the instance only reports
+// them (rule A5).
 func (t *Tables) InstanceTotals(serial uint64) ([]Totals, *fsmpb.Refusal) {
 	i, refusal := t.FindInstance(serial)
 	if refusal != nil {

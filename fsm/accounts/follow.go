@@ -15,13 +15,19 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// Contracts whose named users add up form a group. When a command changes one of them, the group's instances
-// "follow": their allocations and license keys are adjusted to the new total. Each contract has a UserGrant, which
-// records the total and the dates that were last applied, so that the next change can be compared with them.
+// An instance is one installation of an application. Its allocation says how many named users it may have in each area
+// (a class of users), and its license key passes these limits on to the application.
+//
+// Contracts whose named users add up form a group. When the group's total changes, its instances "follow". For example,
+// a customer has one instance with all their 10 users, and buys a second contract for 5. The allocation then grows to
+// 15, and the license key gets a new revision. Each contract has a UserGrant, which records the total and the dates
+// that were last applied, so that the next change can be compared with them.
 
 // FollowContracts updates the groups of the contracts that the command has stored, and their instances (rules I8 to
-// I10). expired is the result of the current Expire command, or nil for any other command. Only an Expire command
-// blocks the users of a trial that has ended.
+// I10).
+//
+// When a trial has ended, the users beyond the purchased number must be blocked. Only the Expire command does that, and
+// it passes its result as expired. Other commands pass nil, which schedules the blocking for the next Expire.
 func (s *State) FollowContracts(expired *fsmpb.Expired) {
 	if len(s.StoredContracts) == 0 || !s.Follows(rules.InstancesFollowContracts) {
 		return
@@ -53,11 +59,15 @@ func (t *Tables) needsGroup(c *contracts.Contract) bool {
 	return c.UserGrant != nil || len(c.Users) > 0 || t.hasInstances(contracts.Group{c})
 }
 
-func (t *Tables) hasInstances(g contracts.Group) bool { return len(t.InstancesOf(g, 1)) > 0 }
+func (t *Tables) hasInstances(g contracts.Group) bool {
+	const limit = 1
+	return len(t.InstancesOf(g, limit)) > 0
+}
 
 // enterGroup moves a contract to the group that it belongs to, and returns the group's name.
 func (s *State) enterGroup(c *contracts.Contract) string {
-	// If a hosted customer's contract names no application, licet chooses its group once, and records that in Joined.
+	// The application that a contract names normally determines its group. If a hosted customer's contract names none,
+	// joinGroup chooses a group once, and records the choice in c.Joined.
 	orderedByHostedCustomer := c.Order != nil
 	if orderedByHostedCustomer && c.Joined == "" && c.Doc.Application == "" {
 		c = s.joinGroup(c, s.joinCandidates(c))
@@ -73,15 +83,7 @@ func (s *State) enterGroup(c *contracts.Contract) string {
 		s.rememberActiveAccounts(others[0].Key())
 	}
 	next := store.Edit(c)
-	if c.UserGrant == nil {
-		next.UserGrant = s.firstGrant(c)
-	}
-	next.UserGrant = store.Clone(next.UserGrant)
-	next.UserGrant.Group = name
-	// The contract takes the last position in its new group.
-	for _, other := range others {
-		next.UserGrant.Position = max(next.UserGrant.Position, other.UserGrant.Position+1)
-	}
+	next.UserGrant = s.grantAsLastMember(c, name, others)
 	s.contracts().SetContract(next)
 	if len(others) > 0 {
 		// The contract may answer license requests that were opened under another contract of its new group.
@@ -90,20 +92,35 @@ func (s *State) enterGroup(c *contracts.Contract) string {
 	return name
 }
 
+// grantAsLastMember returns a copy of a contract's UserGrant that puts it into a group, behind the other members.
+func (t *Tables) grantAsLastMember(c *contracts.Contract, groupName string, others contracts.Group) *fsmpb.UserGrant {
+	old := c.UserGrant
+	if old == nil {
+		old = t.firstGrant(c)
+	}
+	grant := store.Clone(old)
+	grant.Group = groupName
+	for _, other := range others {
+		grant.Position = max(grant.Position, other.UserGrant.Position+1)
+	}
+	return grant
+}
+
 // firstGrant returns the UserGrant of a contract that has never been in a group. Such a contract can have instances
 // from before an upgrade.
 func (t *Tables) firstGrant(c *contracts.Contract) *fsmpb.UserGrant {
 	allocated, _ := t.Allocated.Get(c.Key())
+	// Before the upgrade, reducing a contract changed neither allocations nor license keys. The instances may thus have
+	// more users than the contract grants, and these count towards the total that was last applied.
+	overallocated := allocated.Above(c.Users)
 	grant := &fsmpb.UserGrant{
-		// Take the larger of the contract's users and the allocations. Under earlier rules, reducing a contract changed
-		// neither allocations nor license keys.
-		Total:      c.Users.Plus(allocated.Above(c.Users)).Proto(),
+		Total:      c.Users.Plus(overallocated).Proto(),
 		ExpiryMs:   c.Doc.Expiry.UnixMilli(),
 		GraceDays:  c.Doc.GraceDays,
 		ValuesOnly: c.Users.Sum() == 0, // without users, the contract only sets custom values (rule I11)
 	}
 	if c.Doc.TrialDays > 0 && len(allocated) > 0 {
-		grant.TrialAreas = areaNames(c.Users)
+		grant.TrialAreas = areaNames(c.Users) // the areas in which users may have to be blocked after the trial
 	}
 	return grant
 }
@@ -117,15 +134,15 @@ func (s *State) followGroup(group contracts.Group, expired *fsmpb.Expired) {
 	s.rememberActiveAccounts(group[0].Key())
 	total := group.Users(s.Now)
 	// The license keys get the expiry and the grace period of the contract that ends last.
-	dates := group.Longest(s.Now).Doc
-	s.followTotal(group, total, dates)
+	lastToEnd := group.Longest(s.Now).Doc
+	s.followTotal(group, total, lastToEnd)
 	current := group.Current(s.Now)
 	for _, c := range group {
 		grant := &fsmpb.UserGrant{
 			Group:      c.UserGrant.Group,
 			Total:      total.Proto(),
-			ExpiryMs:   dates.Expiry.UnixMilli(),
-			GraceDays:  dates.GraceDays,
+			ExpiryMs:   lastToEnd.Expiry.UnixMilli(),
+			GraceDays:  lastToEnd.GraceDays,
 			Position:   c.UserGrant.Position,
 			ValuesOnly: c.UserGrant.ValuesOnly && c.Users.Sum() == 0,
 		}
@@ -134,16 +151,24 @@ func (s *State) followGroup(group contracts.Group, expired *fsmpb.Expired) {
 		}
 		var moreToBlock bool
 		grant.TrialAreas, moreToBlock = s.followTrial(group, c, expired)
-		// DueMs schedules the next update. It is due now if more users of a trial must be blocked. Otherwise it is due
-		// when the contract starts, if that can change the total of several contracts or affect a trial.
-		startMatters := len(group) > 1 || c.Doc.TrialDays > 0 || len(grant.TrialAreas) > 0
+		// DueMs schedules the next update of the group.
 		if moreToBlock {
 			grant.DueMs = s.Now.WallMs
-		} else if startMatters && s.Now.WallMs < c.StartMs() {
+		} else if s.needsUpdateAtStart(group, c, grant) {
 			grant.DueMs = c.StartMs()
 		}
 		s.setGrant(c, grant)
 	}
+}
+
+// needsUpdateAtStart reports whether a contract has yet to start, and its start can affect a trial or change the total
+// of several contracts.
+func (t *Tables) needsUpdateAtStart(group contracts.Group, c *contracts.Contract, grant *fsmpb.UserGrant) bool {
+	if t.Now.WallMs >= c.StartMs() {
+		return false
+	}
+	affectsTrial := c.Doc.TrialDays > 0 || len(grant.TrialAreas) > 0
+	return affectsTrial || len(group) > 1
 }
 
 // setGrant stores a contract's grant. New dates give the license keys of its instances a new revision (rule I4).
@@ -173,49 +198,58 @@ func appliedTotal(c *contracts.Contract) base.Quantities {
 	return base.QuantitiesFromProto(c.UserGrant.GetTotal())
 }
 
-// followTotal updates the allocations and license keys of a group's instances if its total has changed. In areas that
-// have grown, it also ends the periods of denials (see Episode).
-func (s *State) followTotal(g contracts.Group, total base.Quantities, dates *signed.Contract) {
-	if !slices.ContainsFunc(g, func(c *contracts.Contract) bool { return !appliedTotal(c).Equal(total) }) {
+// followTotal updates the allocations and license keys of a group's instances if its total has changed.
+func (s *State) followTotal(group contracts.Group, total base.Quantities, lastToEnd *signed.Contract) {
+	isOutdated := func(c *contracts.Contract) bool { return !appliedTotal(c).Equal(total) }
+	if !slices.ContainsFunc(group, isOutdated) {
 		return
 	}
-	instances := s.InstancesOf(g, math.MaxInt)
-	for _, i := range instances {
-		c := s.ContractNamed(i.Contract)
-		before := appliedTotal(c)
-		next := store.Edit(i)
-		if len(instances) == 1 {
-			next.Allocation = s.followingAllocation(i, before, total)
+	instances := s.InstancesOf(group, math.MaxInt)
+	for _, old := range instances {
+		c := s.ContractNamed(old.Contract)
+		oldTotal := appliedTotal(c)
+		next := store.Edit(old)
+		if len(instances) == 1 { // several instances keep their allocations
+			next.Allocation = s.followingAllocation(old, oldTotal, total)
 		}
-		// A total below the allocation lowers the limits in the instance's license key.
-		sameLimits := loweredLimits(i.Allocation, before).Equal(loweredLimits(i.Allocation, total))
-		if !sameLimits || !next.Allocation.Equal(i.Allocation) {
-			// Raising KeyBase gives the license key a new revision. If the dates have changed too, setGrant does that.
-			sameDates := c.UserGrant.ExpiryMs == dates.Expiry.UnixMilli() && c.UserGrant.GraceDays == dates.GraceDays
-			if sameDates {
-				next.KeyBase++
-			}
-			s.reallocate(i.Contract, i.Allocation, next.Allocation)
-			s.InstanceTable.Set(&s.Checksum, next.Serial, next)
+		// Even with the same allocation, the license key can change, because its limits never exceed the total.
+		sameLimits := loweredLimits(old.Allocation, oldTotal).Equal(loweredLimits(old.Allocation, total))
+		if !sameLimits || !next.Allocation.Equal(old.Allocation) {
+			s.storeWithRevisedKey(old, next, c.UserGrant, lastToEnd)
 		}
-		for _, area := range total.Above(before) {
+		// An episode is a period in which an area denies new users for lack of licenses. More licenses end it.
+		grownAreas := total.Above(oldTotal)
+		for _, area := range grownAreas {
 			s.EndEpisode(next, area.Name)
 		}
 	}
 }
 
+// storeWithRevisedKey stores an instance whose limits have changed, and raises the revision of its license key. If the
+// dates have changed too, it leaves the revision to setGrant, so that the revision rises only once.
+func (s *State) storeWithRevisedKey(old, next *Instance, applied *fsmpb.UserGrant, lastToEnd *signed.Contract) {
+	sameDates := applied.ExpiryMs == lastToEnd.Expiry.UnixMilli() && applied.GraceDays == lastToEnd.GraceDays
+	if sameDates {
+		next.KeyBase++ // the instance's part of the revision number
+	}
+	s.reallocate(old.Contract, old.Allocation, next.Allocation)
+	s.InstanceTable.Set(&s.Checksum, next.Serial, next)
+}
+
 // followingAllocation returns the allocation of a group's only instance after the group's total has changed (rule
 // I9). If the instance had all licenses of an area, it gets the area's new total. If it had all licenses of every
 // area, it also gets any new area.
-func (t *Tables) followingAllocation(i *Instance, before, total base.Quantities) base.Quantities {
-	hadEverything := len(before.Above(i.Allocation)) == 0
+func (t *Tables) followingAllocation(i *Instance, oldTotal, total base.Quantities) base.Quantities {
+	unallocated := oldTotal.Above(i.Allocation)
+	hadEverything := len(unallocated) == 0
 	quota := t.siteQuota(i.Contract, i.Site)
 	next := i.Allocation
-	for _, area := range areaNames(before.Plus(total)) {
+	oldAndNewAreas := areaNames(oldTotal.Plus(total))
+	for _, area := range oldAndNewAreas {
 		allocated := i.Allocation.Get(area)
 		mayAddArea := hadEverything && len(next) < signed.MaxAreas
 		mayHave := next.Has(area) || mayAddArea
-		hadWholeArea := allocated == before.Get(area)
+		hadWholeArea := allocated == oldTotal.Get(area)
 		if !hadWholeArea || !mayHave {
 			continue
 		}

@@ -9,18 +9,20 @@ import (
 )
 
 // Tables holds the data that every part of the state machine needs. The Tables of the other packages embed it.
+// Commands change one instance of the tables. Readers get a view, which is a read-only copy as of one Raft log entry.
 type Tables struct {
 	// LastIndex and LastTerm identify the last log entry that was applied.
 	LastIndex, LastTerm uint64
 	// Now is the time of that entry.
-	Now      Clock
+	Now Clock
+	// Meta holds cluster-wide data, such as the settings and the signing keys.
 	Meta     *Meta
 	Counters Counters
 	// Checksum covers the rows of all tables.
 	Checksum store.Checksum
 	// RecountIndex is the log index at which the derived data was last rebuilt. It is not replicated.
 	RecountIndex uint64
-	// OnlyCustomer limits the lists of a view to one customer. It is empty while commands are applied.
+	// OnlyCustomer makes a view's queries list only this customer's objects. It is empty while commands are applied.
 	OnlyCustomer string
 	// Deadlines orders everything that is due at a time on the wall clock. It is derived from the rows.
 	Deadlines store.Index[Deadline]
@@ -31,17 +33,20 @@ func (t *Tables) Each(visit func(store.Named)) {
 	visit(store.Keys("deadlines", &t.Deadlines, Deadline.Less))
 }
 
-// Init creates empty tables. The argument must visit the tables of all packages, so pass the Each method of the
-// outermost struct that embeds t.
-func (t *Tables) Init(each func(func(store.Named))) {
+// EachCollection is a function that visits the tables and indexes of all packages. This package can't know them, so
+// callers pass the Each method of the outermost struct that embeds Tables.
+type EachCollection = func(visit func(store.Named))
+
+// Init creates empty tables.
+func (t *Tables) Init(each EachCollection) {
 	t.Meta = &Meta{Settings: DefaultSettings}
 	t.Checksum.Add(t.Meta)
 	each(store.Named.Clear)
 }
 
-// Detach turns t, a shallow copy, into a copy that is independent of its original. The argument is as for Init.
-func (t *Tables) Detach(each func(func(store.Named))) {
-	t.Checksum.Scratch = nil
+// Detach turns t, a shallow copy, into a copy that is independent of its original.
+func (t *Tables) Detach(each EachCollection) {
+	t.Checksum.Scratch = nil // don't share the original's encoding buffer
 	each(store.Named.Detach)
 }
 
@@ -64,11 +69,11 @@ func (t *Tables) Digest() store.Digest {
 	buf = binary.LittleEndian.AppendUint64(buf, t.LastIndex)
 	buf = binary.LittleEndian.AppendUint64(buf, uint64(t.Now.WallMs))  //nolint:gosec // G115: only the bits matter
 	buf = binary.LittleEndian.AppendUint64(buf, uint64(t.Now.PauseMs)) //nolint:gosec // G115: only the bits matter
-	for _, lane := range t.Checksum.Lanes {
-		buf = binary.LittleEndian.AppendUint64(buf, lane)
+	for _, word := range t.Checksum.Lanes {
+		buf = binary.LittleEndian.AppendUint64(buf, word)
 	}
-	kind, m := t.Counters.Message()
-	return sha256.Sum256(store.AppendRecord(buf, kind, m))
+	kind, counters := t.Counters.Message()
+	return sha256.Sum256(store.AppendRecord(buf, kind, counters))
 }
 
 // Current describes the command that is being applied. It is not replicated.
@@ -81,11 +86,14 @@ type Current struct {
 	Actor string
 	// Command is the command itself, with what the receiving node observed about the request.
 	Command *fsmpb.Command
-	// StoredContracts lists the contracts that the command has stored, and whose instances have yet to be updated.
+
+	// The command's handler fills the following lists, for the steps that run after it.
+
+	// StoredContracts lists the contracts that were written in any way. Their instances have yet to be updated.
 	StoredContracts []string
-	// RecountedContracts lists the contracts whose named users the command changes.
+	// RecountedContracts has the earlier counts of the contracts whose named users change, for the usage statistics.
 	RecountedContracts []AccountsBefore
-	// RevisedContracts lists the contracts that the command replaces.
+	// RevisedContracts lists the contracts that the command replaces with another revision.
 	RevisedContracts []string
 }
 

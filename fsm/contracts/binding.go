@@ -10,7 +10,14 @@ import (
 
 // A binding is a document in which the vendor ties a contract to one cluster's signing key (rule C6). A licensed
 // program trusts only the vendor's key. It verifies a seat through a proof: a chain of signed documents from the
-// vendor's key, through the binding, to the key with which the cluster signs today.
+// vendor's key to the key with which the cluster signs today. The chain has three parts:
+//
+//  1. Key rotation records lead from the trusted key to the vendor key that signed the contract, if the two differ.
+//  2. The binding names a key of the cluster.
+//  3. Successor documents lead from that key to the cluster's current key, if the cluster has changed its key since.
+//
+// Older programs can read only one key rotation record: the one that states the limits of the contract's signer. By
+// default, a chain therefore has no other record.
 
 // BoundTo returns the id of the cluster key that the vendor bound the contract to, or "" for an
 // unbound contract (rule C6).
@@ -25,54 +32,62 @@ func (c *Contract) BoundTo() string {
 // revision of a bound contract, because programs that require proofs would lose their seats (rule
 // C6).
 func (s *State) checkBinding(old, next *Contract) *fsmpb.Refusal {
-	switch {
-	case next.Binding != "":
-		if _, boundHere := s.Meta.SuccessorChain(next.BoundKey); !boundHere {
-			return refusals.New(refusals.ContractElsewhere, "contract", next.Key(), "key", signed.KeyID(next.BoundKey))
+	if next.Binding == "" {
+		if wasBoundHere := old != nil && s.ProofChain(old) != nil; wasBoundHere {
+			return refusals.New(refusals.ContractUnbound, "contract", next.Key(), "revision", next.Doc.Revision)
 		}
-	case old != nil && s.ProofChain(old) != nil:
-		return refusals.New(refusals.ContractUnbound, "contract", next.Key(), "revision", next.Doc.Revision)
+		return nil
+	}
+	if _, boundHere := s.Meta.SuccessorChain(next.BoundKey); !boundHere {
+		return refusals.New(refusals.ContractElsewhere, "contract", next.Key(), "key", signed.KeyID(next.BoundKey))
 	}
 	return nil
 }
 
-// Origin returns the contract's binding, and the documents that lead from the vendor's key to the cluster's
-// signing key. These are the key rotation record that limits the signer (if any), the binding, and the
-// successors of the bound key. There are no documents unless the contract is bound to this cluster.
+// Origin returns the binding of a contract's current revision, and the default chain of documents, which includes the
+// binding. There are no documents unless the contract is bound to this cluster.
 func (t *Tables) Origin(contract string) (binding string, documents []string) {
-	const untilMs, notAllRotations = 0, false
-	return t.OriginUntil(contract, untilMs, notAllRotations)
+	const (
+		untilMs      = 0 // the current revision always lasts long enough
+		allRotations = false
+	)
+	return t.OriginUntil(contract, untilMs, allRotations)
 }
 
-// OriginUntil is like Origin, for a proof that must stay valid until untilMs. A binding ends with its revision, so the
-// result may be that of a pending revision. If allRotations is true, the documents begin with all key rotation records
-// that lead to the contract's signer (rule C9). Programs built with the client of release b008f8e can't read such a
-// chain, and follow only one record.
+// OriginUntil is like Origin, for a proof that must stay valid until untilMs. If allRotations is true, the chain has
+// all key rotation records, which only newer programs can read (rule C9).
 func (t *Tables) OriginUntil(contract string, untilMs int64, allRotations bool) (binding string, documents []string) {
-	c, ok := t.ContractOrShelved(contract)
+	c, ok := t.ContractOrShelved(contract) // also finds the contracts of a removed vendor
 	if !ok {
 		return "", nil
 	}
-	// Advance to the revision that is in force at untilMs, as long as each one follows without a gap and is bound here.
-	for c.Binding != "" && c.Doc.Ends().UnixMilli() < untilMs {
-		if !c.continuesAfter(c.Doc.Ends()) || t.ProofChain(c.Next) == nil {
-			break
-		}
-		c = c.Next
-	}
+	c = t.revisionBoundUntil(c, untilMs)
 	documents = t.ProofChain(c)
 	if documents != nil && allRotations {
-		// Replace the single record before the binding, if there is one, with the whole chain.
-		const wholeChain = false
-		rotations := t.VendorKeysOf(c.Vendor).RotationChain(c.Signer, wholeChain)
+		// Replace the single record before the binding, if there is one, with all records.
+		const forOlderPrograms = false
+		rotations := t.VendorKeysOf(c.Vendor).RotationChain(c.Signer, forOlderPrograms)
 		fromBinding := documents[slices.Index(documents, c.Binding):]
 		documents = slices.Concat(rotations, fromBinding)
 	}
 	return c.Binding, documents
 }
 
-// ProofChain returns the documents that Origin describes, for one revision. It returns nil unless the revision is
-// bound to this cluster.
+// revisionBoundUntil returns the revision of a contract whose binding lasts until untilMs, or comes closest. A binding
+// ends with its revision, so this may be a future revision, if that follows without a gap and is bound to this cluster.
+func (t *Tables) revisionBoundUntil(c *Contract, untilMs int64) *Contract {
+	for c.Binding != "" && c.Doc.Ends().UnixMilli() < untilMs {
+		nextTakesOver := c.continuesAfter(c.Doc.Ends()) && t.ProofChain(c.Next) != nil
+		if !nextTakesOver {
+			break
+		}
+		c = c.Next
+	}
+	return c
+}
+
+// ProofChain returns the default chain of documents for one revision of a contract. It returns nil unless the revision
+// is bound to this cluster.
 func (t *Tables) ProofChain(c *Contract) []string {
 	if c.Binding == "" {
 		return nil
@@ -86,10 +101,10 @@ func (t *Tables) ProofChain(c *Contract) []string {
 	return slices.Concat(signerLimits, []string{c.Binding}, successors)
 }
 
-// ContractsProvenBy returns the keys of the contracts that have not ended, and whose proofs need a document
-// that the given former signing key has signed.
-func (t *Tables) ContractsProvenBy(key string) (list []string) {
-	signedByKey := func(document string) bool { return signed.SignerOf(document) == key }
+// ContractsProvenBy lists the contracts that still depend on a former signing key: they have not ended, and that key
+// has signed a document in their chain.
+func (t *Tables) ContractsProvenBy(keyID string) (list []string) {
+	signedByKey := func(document string) bool { return signed.SignerOf(document) == keyID }
 	for _, c := range t.ContractTable.Rows.Values() {
 		if !c.Ended && slices.ContainsFunc(t.ProofChain(c), signedByKey) {
 			list = append(list, c.Key())

@@ -13,15 +13,19 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// The first vendor is the one with whose keys the cluster was created. Its id is empty. Every vendor that is added
+// idOfFirstVendor is the id of the vendor with whose public keys the cluster was created. Every vendor that is added
 // later has its name as its id.
+const idOfFirstVendor = ""
 
 // AddVendor adds a vendor (rule V1). Adding it again changes nothing, unless it was removed.
 func (s *State) AddVendor(cmd *fsmpb.AdmitVendor) (fsmpb.Result, *fsmpb.Refusal) {
 	keys, keysErr := parseVendorKeys(cmd.Keys)
-	if old, known := s.FindVendor(cmd.Name); known && keysErr == nil {
-		return s.addVendorAgain(old, keys)
+	if keysErr == nil {
+		if old, known := s.FindVendor(cmd.Name); known {
+			return s.addVendorAgain(old, keys)
+		}
 	}
+	// Report an invalid name and invalid keys together.
 	nameErr := checkNewVendorName("name", cmd.Name)
 	if err := errors.Join(nameErr, keysErr); err != nil {
 		return nil, refusals.BadInput(err)
@@ -51,6 +55,8 @@ func parseVendorKeys(raw [][]byte) (base.VendorKeys, error) {
 	return keys, nil
 }
 
+// checkNewVendorName validates a name. Two names are reserved: FirstVendor always refers to the first vendor, and
+// OwnVendor to the company that runs the cluster.
 func checkNewVendorName(field, name string) error {
 	if strings.EqualFold(name, FirstVendor) || strings.EqualFold(name, OwnVendor) {
 		return fmt.Errorf("%s: the name %s is reserved; choose another", field, name)
@@ -68,11 +74,11 @@ func (t *Tables) admissionRefusal(vendor *VendorRow) *fsmpb.Refusal {
 			return refusal
 		}
 	}
-	admitted := t.VendorTable.Len()
-	if _, ok := t.VendorTable.Get(""); ok {
-		admitted-- // the first vendor doesn't count
+	added := t.VendorTable.Len()
+	if _, ok := t.VendorTable.Get(idOfFirstVendor); ok {
+		added-- // the first vendor doesn't count
 	}
-	if admitted >= MaxVendors {
+	if added >= MaxVendors {
 		return refusals.New(refusals.VendorLimitReached, "max", uint64(MaxVendors))
 	}
 	return nil
@@ -111,8 +117,8 @@ func (s *State) addVendorAgain(old *VendorRow, keys base.VendorKeys) (fsmpb.Resu
 	return &fsmpb.Outcome_Vendor{Vendor: status}, nil
 }
 
-// RenameVendor renames the first vendor. The others can't be renamed, because their names are part of the keys of
-// their contracts.
+// RenameVendor renames the first vendor. The others can't be renamed, because their names are part of the
+// identifiers under which their contracts are stored.
 func (s *State) RenameVendor(cmd *fsmpb.RenameVendor) (fsmpb.Result, *fsmpb.Refusal) {
 	if err := checkNewVendorName("name", cmd.To); err != nil {
 		return nil, refusals.BadInput(err)
@@ -121,7 +127,7 @@ func (s *State) RenameVendor(cmd *fsmpb.RenameVendor) (fsmpb.Result, *fsmpb.Refu
 	if refusal != nil {
 		return nil, refusal
 	}
-	if isFirstVendor := old.ID == ""; !isFirstVendor {
+	if old.ID != idOfFirstVendor {
 		return nil, refusals.New(refusals.VendorNameFixed, "vendor", old.Name)
 	}
 	if refusal := s.VendorNameRefusal(cmd.To, old); refusal != nil {

@@ -56,28 +56,27 @@ func (t *Tables) ContractContact(contract string) string {
 	return address
 }
 
-// contactOf returns a contract's contact address, and whether SetContact has set it. The default is the
-// operators' address for shared resources, the customer's address for a hosted customer who has one, and
-// otherwise the address in the contract.
+// contactOf returns a contract's contact address. overridden is true if SetContact has set it, and false for a default.
 func (t *Tables) contactOf(contract string) (address string, overridden bool) {
 	if r, ok := t.ContactTable.Get(contract); ok {
 		return r.Address, true
 	}
 	if contracts.IsOwn(contract) {
+		// The contract stands for the company's own shared resources, such as test rigs, and comes from no vendor.
 		return t.Meta.Settings.OperatorAddress, false
 	}
 	c, ok := t.ContractTable.Get(contract)
 	if !ok {
 		return "", false
 	}
+	// A customer whom the vendor hosts on this cluster can have one address for all their contracts.
 	if customer, hosted := t.CustomerTable.Get(c.Customer()); hosted && customer.Address != "" {
 		return customer.Address, false
 	}
 	return c.Doc.Email, false
 }
 
-// ContactAddress returns the address that receives a contract's notifications, and whether it overrides the one
-// in the contract.
+// ContactAddress is like contactOf, but returns a refusal if the contract doesn't exist.
 func (t *Tables) ContactAddress(contract string) (address string, overridden bool, refusal *fsmpb.Refusal) {
 	if _, ok := t.ContractTable.Get(contract); !ok {
 		return "", false, refusals.New(refusals.ContractNotFound, "contract", contract)
@@ -87,7 +86,7 @@ func (t *Tables) ContactAddress(contract string) (address string, overridden boo
 }
 
 // CustomerContact returns a hosted customer's own address, or else the contact address of their contract that
-// ends last.
+// ends last. For a removed customer, it doesn't fall back to the contracts.
 func (t *Tables) CustomerContact(customer *contracts.Customer) string {
 	owned := t.CustomerContracts(customer.Customer)
 	if customer.Address != "" || customer.State == contracts.Removed || len(owned) == 0 {

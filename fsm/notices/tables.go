@@ -7,7 +7,8 @@ import (
 	"github.com/licet/licet/fsm/tokens"
 )
 
-// Tables holds notifications and their receivers, on top of the tables of package tokens. Its methods answer queries.
+// Tables holds notifications ("notices" in names), their receivers, and the deliveries of each notification to each
+// receiver. It embeds the tables of package tokens. Its methods answer queries.
 type Tables struct {
 	tokens.Tables
 
@@ -16,17 +17,19 @@ type Tables struct {
 	WebhookTable  store.Table[string, *Webhook]
 	DeliveryTable store.Table[uint64, *Delivery]
 
-	// The remaining fields are derived from the rows.
+	// The remaining fields are derived from the tables above. An OwnedID pairs a name, such as a customer's, with the
+	// id of a row.
 
 	// noticesOf lists the notifications of each customer.
 	noticesOf store.Index[store.OwnedID]
 	// Outbox lists the waiting deliveries by receiver.
 	Outbox store.Index[store.OwnedID]
-	// DeadDeliveries counts the deliveries that were given up, except tests.
+	// DeadDeliveries counts the deliveries that have failed and are no longer retried. Test notifications don't count.
 	DeadDeliveries int
 }
 
-// Each visits all tables and indexes, beginning with those of the packages below.
+// Each visits all tables and indexes, beginning with the embedded ones, so that the caller can create, copy or check
+// them. store.Primary describes a table of rows. The other constructors describe data that is derived from the rows.
 func (t *Tables) Each(visit func(store.Named)) {
 	t.Tables.Each(visit)
 	visit(store.Primary("noticeTable", &t.NoticeTable))
@@ -41,10 +44,11 @@ func (t *Tables) Each(visit func(store.Named)) {
 // State applies commands to the tables. It is not safe for concurrent use.
 type State struct {
 	*Tables
-	*base.Current
+	*base.Current // the command that is being applied
 }
 
 // NoticeState returns the State through which the current command changes t.
 func (t *Tables) NoticeState(current *base.Current) *State { return &State{t, current} }
 
+// contracts returns the State through which the same command changes the tables of package contracts.
 func (s *State) contracts() *contracts.State { return s.ContractState(s.Current) }

@@ -32,6 +32,7 @@ func (pl *placement) createPools(products []string) *fsmpb.Refusal {
 		byTemplate[template] = append(byTemplate[template], product)
 	}
 	for _, template := range slices.Sorted(maps.Keys(byTemplate)) {
+		// Split the products further if they are too many for one pool, or are paid for with different units.
 		for _, group := range GroupProducts(pl.contract.Doc, byTemplate[template]) {
 			if refusal := pl.createNumberedPool(group); refusal != nil {
 				return refusal
@@ -58,10 +59,11 @@ func isNameTaken(refusal *fsmpb.Refusal) bool {
 }
 
 // templateFor returns the pool from which a new pool for a product copies its access rules. A purchase thus gives no
-// access to users whom the customer has excluded.
+// access to users whom the customer has excluded. If the customer has no pool of this vendor yet, the template is a
+// nameless pool with default settings.
 func (pl *placement) templateFor(product string) *seats.Pool {
 	if pools := pl.candidatePools(product); len(pools) > 0 {
-		return pools[0]
+		return pools[0] // the best match
 	}
 	return &seats.Pool{Pool: &fsmpb.Pool{QueueLimit: firstQueueLimit}}
 }
@@ -69,7 +71,7 @@ func (pl *placement) templateFor(product string) *seats.Pool {
 // createPool creates an active pool. The pool is shared, which means that it sets none of the contract's seats aside,
 // so the customer can still allocate them to other pools.
 func (pl *placement) createPool(name string, products []string) *fsmpb.Refusal {
-	p := withRulesOf(pl.templateFor(products[0]), products)
+	p := withRulesOf(pl.templateFor(products[0]), products) // all the products have the same template
 	p.Name = name
 	p.Contract = pl.contract.Key()
 	p.Shared = true
@@ -80,7 +82,7 @@ func (pl *placement) createPool(name string, products []string) *fsmpb.Refusal {
 	if created.Refusal != nil {
 		return created.Refusal
 	}
-	pl.noteChange(name, nil)
+	pl.noteChange(name, nil) // nil, because the pool has no previous definition
 	_, refusal := pl.ActivatePool(&fsmpb.ActivatePool{Pool: name, Active: true})
 	return refusal
 }
@@ -88,29 +90,45 @@ func (pl *placement) createPool(name string, products []string) *fsmpb.Refusal {
 // withRulesOf returns a pool for some products with the access rules and settings of a template. It doesn't copy
 // reservations, because their users would then have reserved seats in both pools.
 func withRulesOf(template *seats.Pool, products []string) *seats.Pool {
-	p := editPool(template)
+	p := editPool(template) // a copy
+	isUnwanted := func(product string) bool { return !slices.Contains(products, product) }
+	p.Products = slices.DeleteFunc(p.Products, func(product *fsmpb.PoolProduct) bool {
+		return isUnwanted(product.Name)
+	})
+	p.Limits = slices.DeleteFunc(p.Limits, func(l *fsmpb.Limit) bool {
+		return l.Product != "" && isUnwanted(l.Product)
+	})
+	clearPurchaseDetails(p)
+	clearLicenseTerms(p)
+	// Add the products that the template lacks, with the longest possible borrowing period.
+	for _, name := range products {
+		addProduct(p, name, seats.MaxCheckoutDays)
+	}
+	return p
+}
+
+// clearPurchaseDetails clears the fields of a copied pool that describe or divide the template's own seats.
+func clearPurchaseDetails(p *seats.Pool) {
 	p.Size = 0
 	p.MoreContracts = nil
 	p.ValidUntilMs = 0
 	p.Fixed = nil
 	p.Note = ""
-	isUnwanted := func(product *fsmpb.PoolProduct) bool { return !slices.Contains(products, product.Name) }
-	p.Products = slices.DeleteFunc(p.Products, isUnwanted)
 	for _, product := range p.Products {
-		product.Cap, product.LowWater = 0, 0
+		product.Cap = 0
+		product.LowWater = 0
 		product.Reservations = nil
-		// The new contract may have stricter terms.
+	}
+}
+
+// clearLicenseTerms clears a copied pool's settings for sharing seats and for reclaiming idle ones, because the new
+// contract may have stricter terms.
+func clearLicenseTerms(p *seats.Pool) {
+	p.IdleAfter = 0
+	p.IdleAlways = false
+	for _, product := range p.Products {
 		product.Seat = ""
 		product.Sessions = 0
 		product.IdleAfter = 0
 	}
-	p.IdleAfter = 0
-	p.IdleAlways = false
-	for _, name := range products {
-		addProduct(p, name, seats.MaxCheckoutDays)
-	}
-	p.Limits = slices.DeleteFunc(p.Limits, func(l *fsmpb.Limit) bool {
-		return l.Product != "" && !slices.Contains(products, l.Product)
-	})
-	return p
 }

@@ -7,7 +7,8 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 )
 
-// fill renders a template with the facts of a refusal. A template is text with these elements:
+// fill renders a template with the facts of a refusal, which are named numbers or texts. A template is text with these
+// elements:
 //
 //	{name}         the fact of that name; the placeholder stays if there is no such fact
 //	{name:s}       a plural "s", unless the fact is 1
@@ -34,6 +35,7 @@ func fill(template string, r *fsmpb.Refusal) string {
 // resolveClauses replaces each clause in brackets with the text that applies, innermost first.
 func resolveClauses(template string, r *fsmpb.Refusal) string {
 	for {
+		// The clause that opens last can't contain another one.
 		start := strings.LastIndexByte(template, '[')
 		if start < 0 {
 			return template
@@ -48,10 +50,11 @@ func resolveClauses(template string, r *fsmpb.Refusal) string {
 	}
 }
 
+// clauseApplies evaluates the test of a clause, which is either "name" or "name>1".
 func clauseApplies(test string, r *fsmpb.Refusal) bool {
-	name, several := strings.CutSuffix(test, ">1")
+	name, needsMoreThanOne := strings.CutSuffix(test, ">1")
 	f := Fact(r, name)
-	if several {
+	if needsMoreThanOne {
 		return f.GetNumber() > 1
 	}
 	return f.GetNumber() != 0 || f.GetText() != ""
@@ -75,8 +78,9 @@ func placeholderText(placeholder string, r *fsmpb.Refusal) string {
 	return shownText(name, f.GetText())
 }
 
-// rewordings translates the facts that are codes or use older terms. Facts are stored in the audit
-// trail, so they can't change themselves. A stored text that ends with a space matches as a prefix.
+// rewordings lists the facts whose stored text is a code or uses older terms, with the text to show instead. The stored
+// texts can't be changed, because they are part of the audit trail. A stored text that ends with a space is a prefix:
+// "the share of site berlin" is shown as "the quota of site berlin".
 var rewordings = []struct{ fact, stored, shown string }{
 	{"reason", "malformed", "it is malformed"},
 	{"reason", "unknown_key", "it is signed by an unknown key"},
@@ -114,11 +118,14 @@ var rewordings = []struct{ fact, stored, shown string }{
 // shownText returns the wording in which a stored fact is shown.
 func shownText(name, stored string) string {
 	for _, rewording := range rewordings {
-		rest, found := strings.CutPrefix(stored, rewording.stored)
-		if rewording.fact != name || !found {
+		if rewording.fact != name {
 			continue
 		}
-		if rest == "" || strings.HasSuffix(rewording.stored, " ") {
+		if stored == rewording.stored {
+			return rewording.shown
+		}
+		isPrefix := strings.HasSuffix(rewording.stored, " ")
+		if rest, found := strings.CutPrefix(stored, rewording.stored); found && isPrefix {
 			return rewording.shown + rest
 		}
 	}

@@ -20,8 +20,8 @@ import (
 // The rules have revisions, so that old log entries keep their outcomes. Current rules offer free seats to the queues
 // at the end of each command. Earlier rules do so at each call of WakePool, which otherwise does nothing.
 
-// HolderSize is the number of bytes that the state keeps from the SHA-256 of a secret handle (rule
-// K6).
+// HolderSize is the length of a checkout's Holder field, in bytes. A program proves that a lease is its own with a
+// secret, the handle. Holder is the truncated SHA-256 of that handle (rule K6).
 const HolderSize = 16
 
 // normaliseCheckout validates a checkout and returns a normalised copy.
@@ -29,12 +29,13 @@ func normaliseCheckout(ask *fsmpb.Checkout) (*fsmpb.Checkout, error) {
 	if ask == nil {
 		return nil, fmt.Errorf("checkout: the value is missing")
 	}
+	// PublicAsk copies only the fields that results may show, so copy the private ones here.
 	normal := PublicAsk(ask)
-	normal.User = plain.Lower(ask.User)
-	normal.Count = max(ask.Count, 1)
 	normal.Holder = ask.Holder
 	normal.Choice = ask.Choice
 	normal.Replaces = ask.Replaces
+	normal.User = plain.Lower(ask.User)
+	normal.Count = max(ask.Count, 1)
 	err := cmp.Or(
 		checkPoolOrChoice(normal),
 		signed.CheckName("product", normal.Product),
@@ -83,14 +84,20 @@ func (s *State) Checkout(o *fsmpb.Outcome, cmd *fsmpb.Checkout) {
 	}
 	s.AddObservedOrigin(ask)
 	if ask.Choice != nil {
-		s.checkoutAnywhere(o, ask)
+		s.checkoutAnywhere(o, ask) // the request leaves the choice of a pool to licet
 		return
 	}
+	s.checkoutInNamedPool(o, ask)
+}
+
+// checkoutInNamedPool decides a normalised request that names its pool.
+func (s *State) checkoutInNamedPool(o *fsmpb.Outcome, ask *fsmpb.Checkout) {
 	s.resolveAndRecordDays(ask)
 	r := &Request{Tables: s.Tables, Ask: ask, token: s.TokenWithLimits(s.Actor)}
 	// Decide may replace r.Ask with an adjusted copy. ask remains the request as it was made.
 	refusal := r.Decide(PhaseCheckout)
 	s.recordOrigin(r.pool, ask)
+	// Only the oldest rules reuse a user's ticket. Under all others, existing is nil and alreadyWaits is false.
 	existing := s.existingTicket(ask)
 	alreadyWaits := ask.Queue && s.ticketAlive(existing)
 	joinsHolding := r.holding != nil
@@ -102,7 +109,7 @@ func (s *State) Checkout(o *fsmpb.Outcome, cmd *fsmpb.Checkout) {
 	case alreadyWaits:
 		o.Result = s.askAgain(existing, ask)
 	case r.mayWait(refusal):
-		r.staleTicket = existing
+		r.staleTicket = existing // if there is one, it has expired, and the new ticket replaces it
 		s.answerWithTicket(o, r, ask, refusal)
 	default:
 		s.answerWithDenial(o, r, ask, refusal)
@@ -112,7 +119,7 @@ func (s *State) Checkout(o *fsmpb.Outcome, cmd *fsmpb.Checkout) {
 // answerWithLease grants a checkout. existing is the user's ticket, or nil.
 func (s *State) answerWithLease(o *fsmpb.Outcome, r *Request, ask *fsmpb.Checkout, existing *Ticket) {
 	const granted = true
-	s.recordLongRequest(ask, granted)
+	s.recordLongRequest(ask, granted) // only if the command itself is too long for the audit entry
 	o.Result = r.grantResult(s.grant(r))
 	if r.holding != nil && existing != nil && existing.Ask.Project == ask.Project {
 		// The user was waiting for a seat for this project, and now shares the seat that the project has.
@@ -190,12 +197,12 @@ func (s *State) grant(r *Request) *Lease {
 
 // createLease creates a lease with the given seats, or connects it to its holding.
 func (s *State) createLease(r *Request, held SeatCount) *Lease {
-	sharesSeats := func() bool { return r.holdingRef.key != "" }
-	if sharesSeats() && r.holding == nil {
-		// This may choose a holding to join, or decide that the lease can't share its seats after all.
+	if r.namesHolding() && r.holding == nil {
+		// The request has seats, but has joined no holding yet. placeSession may choose one. It may also find that the
+		// lease can't share its seats after all, and then namesHolding becomes false.
 		s.placeSession(r, held)
 	}
-	if sharesSeats() {
+	if r.namesHolding() {
 		return s.connect(r, held)
 	}
 	l := s.addLease(r, held)
@@ -208,6 +215,9 @@ func (s *State) createLease(r *Request, held SeatCount) *Lease {
 	return l
 }
 
+// namesHolding reports whether the requested lease is to share its seats, in an existing holding or in a new one.
+func (r *Request) namesHolding() bool { return r.holdingRef.key != "" }
+
 // Condition is the result of checking one condition of a checkout (rule K7).
 type Condition struct {
 	Name string
@@ -217,7 +227,8 @@ type Condition struct {
 	Refusal *fsmpb.Refusal
 }
 
-// ExplainCheckout implements View.Explain. It changes the state, which must be a fork.
+// ExplainCheckout reports which conditions a checkout would pass and fail, without granting it. It changes the state,
+// so call it only on a private copy, as View.Explain does.
 func (s *State) ExplainCheckout(cmd *fsmpb.Checkout, actor string, nowMs int64) ([]Condition, error) {
 	ask, err := normaliseCheckout(cmd)
 	if err != nil {
@@ -240,7 +251,9 @@ func (s *State) explain(ask *fsmpb.Checkout, actor string) []Condition {
 		}
 		r.cost = 0 // a check may set the units per seat, which apply only to its own denial
 		list[i].Refusal = r.restateInUnits(c.check(r))
-		checkable = list[i].Refusal == nil || !c.blocksRest
+		if list[i].Refusal != nil && c.blocksRest {
+			checkable = false
+		}
 	}
 	return list
 }

@@ -16,8 +16,9 @@ import (
 	"github.com/licet/licet/fsm/tokens"
 )
 
-// Request holds a checkout while the conditions of rule K1 are checked. Each check fills in fields
-// for the later ones.
+// Request holds a checkout (Ask) while the conditions for granting it are checked (rule K1). Each check fills in fields
+// for the later ones. A request that lacks only seats can wait in the queue as a ticket. When seats become free, the
+// ticket gets an offer, which the user claims to get the lease.
 type Request struct {
 	// TicketID is the ticket whose offer the request claims, or for which it is checked again. It is 0 for a new
 	// request.
@@ -57,7 +58,7 @@ type Request struct {
 	regainsSeats bool
 	// seats holds the seats that checkSeats has found for the request.
 	seats SeatCount
-	// cost is the units per seat that a denial reports, if they may differ from those in r.contract.
+	// cost is the price of a seat in units, for the text of a denial. If it is 0, the price in r.contract applies.
 	cost uint64
 	// ignoreLimits is true to ignore the pool's limits for users and groups.
 	ignoreLimits bool
@@ -76,12 +77,13 @@ type condition struct {
 	check func(*Request) *fsmpb.Refusal
 	// blocksRest is true if the later conditions can't be checked after this one fails.
 	blocksRest bool
-	// until says how long the condition must hold: only at the checkout, also when an offer is claimed, or also
-	// all the time that a ticket waits.
+	// until is the last phase, in the order of the constants below, that checks the condition. For example, phaseClaim
+	// means at the checkout and at the claim of an offer, but not while a ticket waits.
 	until phase
 }
 
-// phase is the occasion on which a request's conditions are checked. Each phase checks fewer than the one before.
+// phase is the occasion on which a request's conditions are checked. The phases are not in order of time, but from the
+// most checks to the fewest.
 type phase int
 
 const (
@@ -128,20 +130,21 @@ var queueConditions = []func(*Request) *fsmpb.Refusal{
 // Decide checks the conditions of a phase and returns the first failure.
 func (r *Request) Decide(at phase) *fsmpb.Refusal {
 	r.phase = at
-	ask := r.Ask
+	originalAsk := r.Ask // a check may replace r.Ask
 	for i := range conditions {
 		if conditions[i].until < at {
 			continue
 		}
-		switch refusal := conditions[i].check(r); {
-		case refusal == nil:
-		case r.resumesBorrow && refusal.Code == string(refusals.LeaseNotReplaced):
-			// The request didn't ask to replace the borrow that licet found, so start again and try for a further seat.
-			*r = Request{Tables: r.Tables, Ask: ask, token: r.token, skipResume: true}
-			return r.Decide(at)
-		default:
-			return r.restateInUnits(refusal)
+		refusal := conditions[i].check(r)
+		if refusal == nil {
+			continue
 		}
+		if r.resumesBorrow && refusal.Code == string(refusals.LeaseNotReplaced) {
+			// licet tried on its own to continue the machine's existing borrow, and can't. Start again as a new borrow.
+			*r = Request{Tables: r.Tables, Ask: originalAsk, token: r.token, skipResume: true}
+			return r.Decide(at)
+		}
+		return r.restateInUnits(refusal)
 	}
 	return nil
 }
@@ -278,9 +281,9 @@ func (r *Request) checkBorrow() *fsmpb.Refusal {
 	if days <= maximum {
 		return r.checkBorrower()
 	}
-	if w := r.pool.Monitoring; w != nil {
+	if monitoring := r.pool.Monitoring; monitoring != nil { // the seats belong to another license server
 		return refusals.New(refusals.BorrowNotAllowed,
-			"pool", r.pool.Name, "product", r.product.Name, "server", w.Server)
+			"pool", r.pool.Name, "product", r.product.Name, "server", monitoring.Server)
 	}
 	code := refusals.BorrowTooLong
 	if maximum == 0 {
@@ -340,8 +343,11 @@ func (r *Request) checkSeats() *fsmpb.Refusal {
 		return nil
 	}
 	refusal := r.checkFreeSeats()
+	if refusal == nil || refusal.Code == string(refusals.LeaseNotReplaced) {
+		return refusal // seats are not what the request lacks
+	}
 	// Even without free seats, a borrow may be extended if the shortage comes from a reduced contract (rule C4).
-	if refusal != nil && refusal.Code != string(refusals.LeaseNotReplaced) && r.extendAfterReduction() {
+	if extended := r.extendAfterReduction(); extended {
 		return nil
 	}
 	return refusal
@@ -376,7 +382,7 @@ func (r *Request) shortageRefusal(shortage *Shortage) *fsmpb.Refusal {
 	}
 	if shortage.Code == refusals.QuantityReached && r.Tables.Follows(rules.SeatsMoveAsRequests) {
 		if only := r.Tables.onlyContracts(r.pool, r.Ask); only != "" {
-			facts = append(facts, "only", only)
+			facts = append(facts, "only", only) // the contracts that could grant the request, if not all could
 		}
 	}
 	if out := r.pool.Size - r.Tables.sizeInService(r.pool); out > 0 {
@@ -400,8 +406,8 @@ func (r *Request) findSeats(earlierClaims contractClaims) (shortage *Shortage) {
 	return shortage
 }
 
-// countOwnSeats takes the user's own seats out of the counts (store.Remove), because they make way for the request.
-// The caller must put them back (store.Add).
+// countOwnSeats lets a check see the pool as if the leases that the request takes over had already ended. With
+// store.Remove, it takes them out of all counts. The caller must put them back with store.Add after the check.
 func (r *Request) countOwnSeats(d store.Direction) {
 	own := cmp.Or(r.ownLease, r.vacatedLease)
 	if own == nil {
@@ -412,7 +418,7 @@ func (r *Request) countOwnSeats(d store.Direction) {
 		delta = delta.negative()
 	}
 	r.Tables.addUse(r.Tables.PoolByID(own.PoolID), own.Product, delta)
-	r.Tables.tallyLease(d, own)
+	r.Tables.tallyLease(d, own) // the counts for the limits on users and groups
 	if own.Borrow {
 		r.Tables.indexBorrow(d, own)
 	}
@@ -426,7 +432,7 @@ func (r *Request) countOwnSeats(d store.Direction) {
 // findLingering sets r.ownLease to the user's lingering lease, if there is one, and returns r.ownLease. A checkout
 // can reuse the seats of that lease, but the claim of an offer can't.
 func (r *Request) findLingering() *Lease {
-	// Project tokens don't linger. Check the model anyway, because a lease may linger from before the model changed.
+	// Only floating seats linger. If the product's model has changed since, a leftover lease must not be reused.
 	if r.phase != PhaseCheckout || r.model != signed.Floating || r.replaced != nil {
 		return r.ownLease
 	}
@@ -441,8 +447,9 @@ func (r *Request) findLingering() *Lease {
 	return r.ownLease
 }
 
-// isKeptForInvitedTickets reports whether a lease lingers in the holding that the request would normally have joined.
-// The request has joined none, so all the room in that holding must be kept for tickets that were invited to it.
+// isKeptForInvitedTickets reports whether a request that has joined no holding must leave a lingering lease alone.
+// That is so if the lease is in a holding that suits the request. The request can then have been kept out for only
+// one reason: the holding's free room, including this lease's, is promised to waiting tickets.
 func (r *Request) isKeptForInvitedTickets(lingering *Lease) bool {
 	key := r.holdingRef.key
 	if key == "" || lingering.HoldingKey() != key {
@@ -468,7 +475,7 @@ func (r *Request) checkLowWater() *fsmpb.Refusal {
 // checkQueue keeps a new request from taking seats that an earlier ticket is waiting for (rule Q1).
 func (r *Request) checkQueue() *fsmpb.Refusal {
 	if r.holding != nil || r.reusesOwnSeats() || r.changesPool() {
-		return nil
+		return nil // the request takes no seats that a ticket could get
 	}
 	if ahead, mustWait := r.heldBack(r.queueAhead()); mustWait {
 		return r.queueAheadRefusal(ahead)
@@ -500,7 +507,7 @@ func LacksSeats(refusal *fsmpb.Refusal) bool {
 func (r *Request) checkQueueLimit() *fsmpb.Refusal {
 	tickets := r.Tables.UseOf(r.pool).Waiting
 	if r.staleTicket.IsWaiting() {
-		tickets--
+		tickets-- // the new ticket takes its place
 	}
 	if tickets < uint64(r.pool.QueueLimit) {
 		return nil
@@ -532,8 +539,8 @@ func (r *Request) checkQueueLimitPerUser() *fsmpb.Refusal {
 // checkSessions limits how many of a hosted customer's leases share one holding, unless the contract has its own limit.
 // A request that replaces a lease in the same holding adds none, and passes.
 func (r *Request) checkSessions() *fsmpb.Refusal {
-	if r.holding == nil || r.holding.Connections < contracts.CustomerSessions ||
-		r.contract.Doc.Terms[r.Ask.Product].Sessions != 0 {
+	atQuota := r.holding != nil && r.holding.Connections >= contracts.CustomerSessions
+	if !atQuota || r.contract.Doc.Terms[r.Ask.Product].Sessions != 0 {
 		return nil
 	}
 	inSameHolding := func(l *Lease) bool { return l.HoldingKey() == r.holdingRef.key }
@@ -565,8 +572,11 @@ func (r *Request) checkCustomerTickets() *fsmpb.Refusal {
 // checkClientLimit checks the lease limits of the customer and the API token. A claimed offer counts for the
 // token that claims it, even if another token queued for it.
 func (r *Request) checkClientLimit() *fsmpb.Refusal {
-	if refusal := r.checkSessions(); refusal != nil || r.token == nil {
+	if refusal := r.checkSessions(); refusal != nil {
 		return refusal
+	}
+	if r.token == nil {
+		return nil
 	}
 	held, _ := r.Tables.TokenLeases.Get(r.token.ID)
 	own := r.findLingering()

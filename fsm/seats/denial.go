@@ -13,7 +13,11 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// The list of recent denials has up to maxDenials entries, and covers denialsListedMs milliseconds (rule K16).
+// This file keeps the list of the people who were recently denied a seat (rule K16). A shortage, or episode, is a
+// period in which a product lacks seats; notifications report how many people it has affected. A hosted customer is one
+// of several companies that a vendor serves from this cluster.
+
+// The list of recent denials has up to maxDenials entries, and covers denialsListedMs milliseconds.
 const (
 	maxDenials      = 10_000
 	denialsListedMs = base.DayMs
@@ -45,7 +49,8 @@ func (d *Denial) LacksSeats() bool {
 	if code.Is(refusals.Scarce) {
 		return true
 	}
-	// Only the denial of a pool without any seats has the fact "why".
+	// CountAboveLimit means that the request is larger than the pool. If the pool has no seats at all, the refusal
+	// gives the reason in a fact called "why".
 	return code == refusals.CountAboveLimit && refusals.Fact(d.Refusal, "why") != nil
 }
 
@@ -55,7 +60,8 @@ func (d *Denial) key() string {
 	return denialPrefix(d.Product, d.Person()) + store.NameKey(d.Pool, d.Customer)
 }
 
-// denialAge orders a customer's denials by time. All denials are also listed under the empty customer.
+// denialAge is the key of the index that orders denials by time. Every denial is indexed under the customer "", which
+// gives the order for the whole cluster. A customer's denial is indexed a second time under that customer.
 type denialAge struct {
 	customer string
 	ms       int64
@@ -105,20 +111,20 @@ func (s *State) noteDenial(p *Pool, ask *fsmpb.Checkout, refusal *fsmpb.Refusal,
 	if p != nil {
 		s.countDenial(p, ask.Product, refusal.Code)
 	}
-	gotOtherFeature := refusals.Code(refusal.Code) == Substituted
-	tooOld := s.Now.WallMs-atMs >= denialsListedMs // possible for a line of a monitored server's log
+	gotOtherFeature := refusals.Code(refusal.Code) == Substituted // a monitored server granted another feature instead
+	tooOld := s.Now.WallMs-atMs >= denialsListedMs                // possible for a line of a monitored server's log
 	if !s.Follows(rules.DenialsAreListed) || gotOtherFeature || tooOld {
 		return
 	}
 	d := &Denial{DenialRecord: &fsmpb.DenialRecord{
 		Product: ask.Product, User: ask.User, Client: ask.Client, FirstMs: atMs, LastMs: atMs, Times: 1,
-		// The hint is left out, because its wording differs between builds.
+		// Leave out the refusal's hint. Its wording differs between builds, and all nodes must store the same.
 		Refusal: &fsmpb.Refusal{Code: refusal.Code, Facts: slices.Clone(refusal.Facts)},
 	}}
 	if p != nil {
 		d.Pool = p.Name
 		d.Customer = s.CustomerOf(p.Contract)
-		d.AtLoginDomain = s.personIn(p, ask.User) != ask.User
+		d.AtLoginDomain = s.personIn(p, ask.User) != ask.User // personIn strips the pool's login domain
 	} else {
 		d.Customer = s.customerOfRequestWithoutPool(ask)
 	}
@@ -134,12 +140,14 @@ func (s *State) noteDenial(p *Pool, ask *fsmpb.Checkout, refusal *fsmpb.Refusal,
 }
 
 // customerOfRequestWithoutPool returns the customer under whom a denial is listed if the request found no pool, or "".
+// It takes the first customer that the request points to. ask.Choice describes the pools that licet could choose from.
 func (s *State) customerOfRequestWithoutPool(ask *fsmpb.Checkout) string {
-	ownerOfTokenPools := s.CustomerOfScope(roles.Scope{Pools: ask.Choice.GetPools()})
-	return cmp.Or(s.Command.GetCustomer(), ask.Choice.GetCustomer(), s.CustomerOfPool(ask.Pool), ownerOfTokenPools)
+	ownerOfChoicePools := s.CustomerOfScope(roles.Scope{Pools: ask.Choice.GetPools()})
+	return cmp.Or(s.Command.GetCustomer(), ask.Choice.GetCustomer(), s.CustomerOfPool(ask.Pool), ownerOfChoicePools)
 }
 
-// continueFrom adds a person's earlier denials to a new entry, unless they got a seat in between.
+// continueFrom adds a person's earlier denials to a new entry, unless they got a seat in between, or the earlier
+// denials are too old to be listed.
 func (d *Denial) continueFrom(old *Denial) {
 	d.EpisodeMs = old.EpisodeMs // identifies the shortage in which the person has already been counted
 	if old.ServedMs == 0 && d.LastMs-old.LastMs < denialsListedMs {
@@ -161,8 +169,11 @@ func (s *State) makeRoomForDenial(customer string) {
 	}
 	for range base.ForgetAtOnce { // limits the work of one command
 		oldest, ok := s.denialAge.Keys.Min()
-		mayStay := s.Now.WallMs-oldest.ms < denialsListedMs && s.DenialTable.Len() < maxDenials
-		if !ok || mayStay {
+		if !ok {
+			return
+		}
+		isRecent := s.Now.WallMs-oldest.ms < denialsListedMs
+		if isRecent && s.DenialTable.Len() < maxDenials {
 			return
 		}
 		s.dropDenial(oldest.key)
@@ -175,7 +186,9 @@ func (t *Tables) openDenials(p *Pool, product, user string) (list []*fsmpb.Denia
 	if t.DenialTable.Len() == 0 {
 		return nil
 	}
-	for _, name := range slices.Compact([]string{user, t.personIn(p, user)}) {
+	// Depending on its pool, an entry has the user's name with or without the login domain.
+	spellings := slices.Compact([]string{user, t.personIn(p, user)})
+	for _, name := range spellings {
 		for d := range store.RowsUnder(t.DenialTable, denialPrefix(product, name)) {
 			if d.ServedMs == 0 && !t.isOfOtherCompany(d, p) {
 				list = append(list, store.Clone(d.DenialRecord))
@@ -203,7 +216,7 @@ func (t *Tables) isOfOtherCompany(d *Denial, p *Pool) bool {
 // noteServed records in the list of denials that a person has got a seat.
 func (s *State) noteServed(p *Pool, product, user string, atMs int64) {
 	for _, d := range s.openDenials(p, product, user) {
-		if atMs >= d.LastMs {
+		if servedAfterDenial := atMs >= d.LastMs; servedAfterDenial {
 			d.ServedMs = atMs
 			s.SetDenial(d)
 		}

@@ -16,11 +16,13 @@ import (
 // explanations all call it. A pool with one contract is the case of one source.
 //
 // A source is what one contract can give the pool. Sources whose seats can be added up form a group, and a request
-// takes all its seats from one group. A source's seats come in tiers: promised to the pool, bought, and overdraft.
+// (ask) takes all its seats from one group. A source's seats come in tiers, which are used in order: the seats set
+// aside for this pool (promised), all bought seats, and the overdraft. A shared pool has no promised seats.
 //
-// Some contracts sell units. A seat's cost is the number of units that it takes. The cost is 0 for plain seats. A
-// request's weight is what it takes from a group, in units or else in seats. A line of a contract is one product that
-// it grants. A pool has a Stock only if it has several contracts or counts units.
+// A line of a contract is one product that it grants. A product can be paid for with the units of another line. For
+// example, a contract has a line of 100 "credits", and a seat of "cad" has a cost of 5 credits. A request for 2 seats
+// then has a weight of 10. Plain seats have no cost, and their weight is their number. A pool has a Stock only if it
+// has several contracts or counts units.
 //
 // contracts.Excess(a, b) is a-b, but never below 0. t.Follows reports whether the cluster has adopted a change of the
 // rules.
@@ -28,14 +30,14 @@ import (
 // Claimant holds the parts of a new request or ticket that matter for counting seats.
 type Claimant struct {
 	product string
-	// count is in units if the product takes some.
+	// count is the request's weight: the number of units that it needs, or else the number of seats.
 	count uint64
 	// lane is the reservation that the claimant may use, or "".
 	lane string
 	ask  *fsmpb.Checkout
 	// earlierClaims holds the seats that the claimant must leave to earlier tickets.
 	earlierClaims contractClaims
-	// ownLease is the lingering lease that makes way for the claimant, or nil.
+	// ownLease is an earlier lease of the same user whose seats the claimant may take over, or nil.
 	ownLease *Lease
 	// ignoreLimits is true to ignore the pool's limits for users and groups, and ask only what is free.
 	ignoreLimits bool
@@ -58,7 +60,7 @@ type Shortage struct {
 	// rivals counts the earlier tickets of other pools that hold seats back. behind is true if any ticket does.
 	rivals uint64
 	behind bool
-	// seat is the shared resource that the claimant has to wait for, or nil.
+	// seat is the shared resource, such as a test rig, that the claimant has to wait for, or nil.
 	seat *fsmpb.OwnSeat
 }
 
@@ -67,24 +69,34 @@ type Shortage struct {
 func (t *Tables) ClaimantOf(p *Pool, ask *fsmpb.Checkout, lane string) Claimant {
 	claimant := Claimant{product: ask.Product, count: ask.Count, lane: lane, ask: ask}
 	if p.Stock != nil {
-		claimant.count *= max(t.leadContract(p, ask).Doc.Terms[ask.Product].Cost, 1)
+		terms := t.leadContract(p, ask).Doc.Terms[ask.Product] // of the first contract that can serve the request
+		claimant.count = weightAtCost(ask.Count, terms.Cost)
 	}
 	if t.costsMayDiffer(p) {
 		if all := t.usableSources(p, claimant, nil); len(all) > 0 {
 			cheapest := slices.MinFunc(all, func(a, b source) int { return cmp.Compare(a.cost, b.cost) })
-			claimant.count = ask.Count * max(cheapest.cost, 1)
+			claimant.count = weightAtCost(ask.Count, cheapest.cost)
 		}
 	}
 	return claimant
+}
+
+// weightAtCost returns the units that some seats take, or their number if they are plain seats.
+func weightAtCost(seats, cost uint64) uint64 {
+	if cost == 0 {
+		return seats
+	}
+	return seats * cost
 }
 
 func (t *Tables) costsMayDiffer(p *Pool) bool {
 	return len(p.MoreContracts) > 0 && p.Stock.GetUnits() != "" && t.Follows(rules.AllCostsAreWeighed)
 }
 
-// usableSources is like sourcesFor, but leaves out the groups that could never serve a claimant, if another could.
-func (t *Tables) usableSources(p *Pool, claimant Claimant, list sources) sources {
-	all := t.sourcesFor(p, claimant.ask, list)
+// usableSources returns the sources for a claimant, without the groups that could not serve it even if all seats were
+// free. If that would leave no group, it returns them all. buffer is an empty slice that saves an allocation, or nil.
+func (t *Tables) usableSources(p *Pool, claimant Claimant, buffer sources) sources {
+	all := t.sourcesFor(p, claimant.ask, buffer)
 	if len(all) < 2 || !t.Follows(rules.AllCostsAreWeighed) || p.Product(claimant.product) == nil {
 		return all
 	}
@@ -104,31 +116,27 @@ func (t *Tables) usableSources(p *Pool, claimant Claimant, list sources) sources
 // ranksBefore). If none has, it returns the shortage of the first group.
 func (t *Tables) FitSeats(p *Pool, claimant Claimant) (seats SeatCount, firstShortage *Shortage) {
 	all := t.usableSources(p, claimant, make(sources, 0, 1))
-	minCount := claimant.count
+	lowestWeight := claimant.count
+	comparesCosts := t.Follows(rules.AllCostsAreWeighed) // earlier rules take the first group that fits
 	// Take the seats that earlier tickets are waiting for out of the sources.
 	rivals, behind := claimant.earlierClaims.deductFrom(t, p, claimant, all)
 	var best sources
 	var unitsOverLimit uint64
 	for group := range all.groups {
-		// From here on, the count is in units, whose number depends on the contracts.
+		// Each group has its own cost per seat, so weigh the request again.
 		claimant.count = group.weight(claimant.ask)
-		fitted, shortage := t.fitPool(p, claimant)
-		if shortage == nil {
-			shortage = t.contractShortage(p, group, claimant)
-		}
-		comparesCosts := t.Follows(rules.AllCostsAreWeighed)
+		fitted, shortage := t.fitPoolAndGroup(p, group, claimant)
 		// The request was checked against the user's limits and the low-water mark only at the lowest cost, so a more
 		// expensive group needs both checks again.
-		costsMore := comparesCosts && claimant.count > minCount
+		costsMore := comparesCosts && claimant.count > lowestWeight
 		switch {
 		case shortage != nil:
-			shortage.cost = group[0].cost
 			firstShortage = cmp.Or(firstShortage, shortage)
 		case costsMore && !claimant.ignoreLimits &&
 			t.RequesterOf(p, claimant.ask).wouldExceedLimit(claimant.product, claimant.count):
 			unitsOverLimit = claimant.count
 		case costsMore && t.belowLowWater(p, claimant):
-			// At this group's cost, the borrow would go below the low-water mark.
+			continue // at this group's cost, too much of the pool would be borrowed
 		case best == nil, comparesCosts && t.ranksBefore(group, best, claimant.ask):
 			best = group
 			seats = fitted
@@ -138,6 +146,7 @@ func (t *Tables) FitSeats(p *Pool, claimant Claimant) (seats SeatCount, firstSho
 		seats.Charge = t.chargeFor(p, best, claimant.ask)
 		return seats, nil
 	}
+	// If no group was short of seats, there is no group, or each one costs too much. Report a general shortage then.
 	firstShortage = cmp.Or(firstShortage, &Shortage{Code: refusals.QuantityReached, shared: true})
 	firstShortage.unitsOverLimit = unitsOverLimit
 	firstShortage.rivals = rivals
@@ -145,9 +154,21 @@ func (t *Tables) FitSeats(p *Pool, claimant Claimant) (seats SeatCount, firstSho
 	return SeatCount{}, firstShortage
 }
 
+// fitPoolAndGroup checks that both the pool and one group of its contracts have room for a claimant.
+func (t *Tables) fitPoolAndGroup(p *Pool, group sources, claimant Claimant) (SeatCount, *Shortage) {
+	seats, shortage := t.fitPool(p, claimant)
+	if shortage == nil {
+		shortage = t.contractShortage(p, group, claimant)
+	}
+	if shortage != nil {
+		shortage.cost = group[0].cost // all sources of a group have the same cost
+	}
+	return seats, shortage
+}
+
 // ranksBefore reports whether group a serves a request better than group b. For a borrow, the group whose bought seats
-// last longer is better, because a borrow can't outlast its contract. Otherwise the group that needs the lower tier
-// is.
+// last longer is better, because a borrow can't outlast its contract. Otherwise the lower tier wins: for example,
+// a group with free bought seats is better than one that would need its overdraft.
 func (t *Tables) ranksBefore(a, b sources, ask *fsmpb.Checkout) bool {
 	untilA := t.borrowableUntilMs(a, ask)
 	untilB := t.borrowableUntilMs(b, ask)
@@ -179,14 +200,26 @@ func (t *Tables) chargeFor(p *Pool, group sources, ask *fsmpb.Checkout) *fsmpb.C
 	if p.Stock == nil {
 		return nil
 	}
-	ttlMs := int64(cmp.Or(ask.Ttl, p.TtlDefault)) * 1000
-	durationMs := cmp.Or(int64(ask.BorrowDays)*base.DayMs, ttlMs)
-	untilMs := cmp.Or(t.borrowableUntilMs(group, ask), t.Now.WallMs+durationMs)
-	charge := group.charge(group.splitUntil(group.weight(ask), untilMs))
+	// Prefer the contracts that last as long as the seats are needed.
+	parts := group.splitUntil(group.weight(ask), t.seatsNeededUntilMs(p, group, ask))
+	charge := group.charge(parts)
 	if !t.Follows(rules.SeatsMoveAsRequests) {
+		// Earlier rules read the program's release date from the charge when seats move to another contract.
 		charge.ReleasedMs = ask.ReleasedMs
 	}
 	return charge
+}
+
+// seatsNeededUntilMs returns the wall time at which the requested lease or borrow would end, without renewals.
+func (t *Tables) seatsNeededUntilMs(p *Pool, group sources, ask *fsmpb.Checkout) int64 {
+	if ask.BorrowDays == 0 {
+		ttlSeconds := cmp.Or(ask.Ttl, p.TtlDefault)
+		return t.Now.WallMs + int64(ttlSeconds)*1000
+	}
+	if untilMs := t.borrowableUntilMs(group, ask); untilMs != 0 {
+		return untilMs
+	}
+	return t.Now.WallMs + int64(ask.BorrowDays)*base.DayMs
 }
 
 // belowLowWater reports whether a borrow would go below the low-water mark, which is the number of seats that can't be
@@ -253,14 +286,17 @@ func (t *Tables) reservedShortage(p *Pool, claimant Claimant, ownReserved, size,
 	counts := total.ofProduct(claimant.product)
 	// If the pool's size is only the sum of its products' seats, a reservation counts against its own product alone.
 	perProduct := p.countsProductsApart()
-	if taken := total.Used + total.unused - ownReserved; !perProduct && taken+claimant.count > size {
+	poolReservedForOthers := total.unused - ownReserved
+	if taken := total.Used + poolReservedForOthers; !perProduct && taken+claimant.count > size {
 		return &Shortage{Code: refusals.SeatsReserved, used: taken, limit: size, wholePool: true}
 	}
 	if perProduct && counts.unused > ownReserved {
+		// The product can't use the whole pool, but only what its own contracts have left.
 		_, left := t.productRoom(p, claimant.product)
 		productLimit = min(productLimit, counts.Used+left)
 	}
-	if taken := counts.Used + counts.unused - ownReserved; taken+claimant.count > productLimit {
+	productReservedForOthers := counts.unused - ownReserved
+	if taken := counts.Used + productReservedForOthers; taken+claimant.count > productLimit {
 		return &Shortage{Code: refusals.SeatsReserved, used: taken, limit: productLimit}
 	}
 	return nil
@@ -268,6 +304,7 @@ func (t *Tables) reservedShortage(p *Pool, claimant Claimant, ownReserved, size,
 
 // contractShortage returns the shortage if a claimant needs more than the sources have, and otherwise nil.
 func (t *Tables) contractShortage(p *Pool, group sources, claimant Claimant) *Shortage {
+	// The seats come from the line of the product's units if it has any, and otherwise from its own line.
 	line := cmp.Or(group[0].units, claimant.product)
 	// Seats in use that must move here from an ended contract come before the claimant.
 	moving := t.aboutToMove(p, line)
@@ -278,32 +315,41 @@ func (t *Tables) contractShortage(p *Pool, group sources, claimant Claimant) *Sh
 	}
 	used := contracts.Excess(group.capacity()+moving, free)
 	shortage := &Shortage{Code: refusals.QuantityReached, used: used, limit: group.capacity()}
+	// A contract can limit a product twice: for example, to 100 credits, and to 8 seats of "cad". uncapped is what
+	// would be free without the second limit.
 	freeInLine := lists.Sum(group, func(x source) uint64 { return x.uncapped })
 	if need > freeInLine {
-		// The line itself is short, and not just a quantity that limits the product in addition to its units.
 		shortage.line = line
 		shortage.wholePool = line != claimant.product // all products of a pool take the same units
 		leftByOtherPools := lists.Sum(group, func(x source) uint64 { return x.left })
 		shortage.shared = need > leftByOtherPools
 	}
 	if p.Stock == nil {
-		// With one contract, its own counts are more informative.
-		draw := t.ContractDraw(p.Contract, line)
-		shortage.used = draw.Used
-		shortage.limit = t.contractQuantity(p.Contract, line)
-		if shortage.shared {
-			shortage.used = t.unpromised(draw)
-			shortage.limit = contracts.Excess(shortage.limit, draw.promised)
-		}
+		t.describeSingleContract(shortage, p.Contract, line)
 	}
 	return shortage
+}
+
+// describeSingleContract replaces the numbers in a shortage with those of the pool's only contract. They are more
+// informative, because they include the contract's other pools.
+func (t *Tables) describeSingleContract(shortage *Shortage, contract, line string) {
+	usage := t.ContractDraw(contract, line)
+	shortage.used = usage.Used
+	shortage.limit = t.contractQuantity(contract, line)
+	if shortage.shared {
+		// Show only the part of the contract that is not set aside for any pool.
+		shortage.used = t.unpromised(usage)
+		shortage.limit = contracts.Excess(shortage.limit, usage.promised)
+	}
 }
 
 // maxSeats returns the most seats that a claimant could ever get. A ticket for more would wait for ever.
 func (t *Tables) maxSeats(p *Pool, claimant Claimant) (n uint64) {
 	limit := t.poolLimitFor(p, claimant)
 	for group := range t.sourcesFor(p, claimant.ask, make(sources, 0, 1)).groups {
-		n = max(n, min(limit, group.capacity())/max(group[0].cost, 1))
+		maxWeight := min(limit, group.capacity())
+		weightPerSeat := weightAtCost(1, group[0].cost)
+		n = max(n, maxWeight/weightPerSeat)
 	}
 	return n
 }
@@ -314,6 +360,8 @@ func (t *Tables) poolLimitFor(p *Pool, claimant Claimant) uint64 {
 	product := p.Product(claimant.product)
 	reservedByServer := p.Monitoring.GetReserved() // 0 unless the pool monitors another license server
 	limit := contracts.Excess(p.Size, reservedByServer)
+	// Normally the reservations of all products reduce the pool's size. If the pool counts its products apart, only
+	// this product's reservations count, and they reduce what the contracts grant of this product.
 	perProduct := p.countsProductsApart()
 	if perProduct && len(product.Reservations) > 0 {
 		limit, _ = t.productRoom(p, claimant.product)
@@ -334,7 +382,8 @@ func (t *Tables) poolLimitFor(p *Pool, claimant Claimant) uint64 {
 // claimant wants, and lane is the name of their reservation.
 func ReservedSeats(product, asked *fsmpb.PoolProduct, lane string) (n uint64) {
 	for _, r := range product.Reservations {
-		if product != asked || r.Name != lane {
+		isOwn := product == asked && r.Name == lane
+		if !isOwn {
 			n += r.Seats
 		}
 	}

@@ -10,12 +10,14 @@ import (
 // can serve the checkout (Ask) by extending a lease that the cluster has already granted (rule S7).
 type LocalStart struct {
 	Ask *fsmpb.Checkout
-	// Origin has what the node observed of the caller (rule W1). It may be nil.
+	// Origin is a command that only carries what the node has observed about the caller, such as their network
+	// address. A pool's access rules can depend on that (rule W1). It may be nil.
 	Origin *fsmpb.Command
-	// Lease is the lease to use, and Holder is the hash of its handle.
+	// Lease is the lease to use, and Holder is the hash of the secret handle that proves its ownership.
 	Lease  uint64
 	Holder []byte
-	// Extend extends the lease at the node, or returns nil (rule S2). It is called only if all checks have passed.
+	// Extend renews the lease at this node alone, and returns nil if it can't (rule S2). It is called only if all
+	// checks have passed.
 	Extend func(*fsmpb.Renew) *fsmpb.Outcome
 }
 
@@ -24,11 +26,14 @@ type LocalStart struct {
 // only on a private copy (see View.Fork).
 func (s *State) StartLocally(start LocalStart) *fsmpb.Outcome {
 	ask, err := normaliseCheckout(start.Ask)
-	l, ended := s.leaseOfHolder(start.Lease, start.Holder)
-	if err != nil || ended != nil {
+	if err != nil {
 		return nil
 	}
-	s.Command = start.Origin
+	l, refusal := s.leaseOfHolder(start.Lease, start.Holder)
+	if refusal != nil {
+		return nil // the lease has ended, or the handle is wrong
+	}
+	s.Command = start.Origin // AddObservedOrigin copies the observations from s.Command into the request
 	s.AddObservedOrigin(ask)
 	p := s.PoolByID(l.PoolID)
 	if ask.Choice != nil && s.choiceIncludes(ask.Choice, p) {
@@ -40,7 +45,8 @@ func (s *State) StartLocally(start LocalStart) *fsmpb.Outcome {
 	if !p.hasSeatsFor(l, ask) || r.isForeign(l) {
 		return nil // the lease has other seats, or belongs to another person or host
 	}
-	// The seats are counted already, so the request has to meet only the conditions of a waiting ticket.
+	// The lease already has its seats, so none need to be free. Check only that the pool is open, and that the request
+	// would be allowed to wait in its queue.
 	if refusal := cmp.Or(r.checkOpen(), r.Decide(phaseQueue)); refusal != nil {
 		return &fsmpb.Outcome{Refusal: refusal}
 	}
@@ -60,17 +66,21 @@ func (p *Pool) hasSeatsFor(l *Lease, ask *fsmpb.Checkout) bool {
 	if ask.BorrowDays > 0 || ask.Project != "" || l.Project != "" || p.Monitoring != nil {
 		return false
 	}
-	return ask.Pool == p.Name && ask.Product == l.Product && ask.Count == l.Count() && p.stillOffers(l, ask)
+	sameSeats := ask.Pool == p.Name && ask.Product == l.Product && ask.Count == l.Count()
+	// If the seats are shared resources, such as test rigs, they must also be the requested ones, and still in service.
+	return sameSeats && p.stillOffers(l, ask)
 }
 
 // localResult describes an extended lease as if it had just been granted for the request.
 func (r *Request) localResult(l *Lease, extended *fsmpb.LeaseStatus) *fsmpb.Outcome {
 	o := &fsmpb.Outcome{Result: r.grantResult(l)}
 	status := o.GetLease()
+	// The times and the status of the lease's home node (Anchor) come from the extension.
 	status.EndsMs = extended.EndsMs
 	status.Anchor = extended.Anchor
 	record := status.Lease
 	record.Ttl = extended.Lease.Ttl
+	// The lease now serves a program that has just started, and so has neither been idle nor been warned about that.
 	record.User = r.Ask.User
 	record.Client = r.Ask.Client
 	record.Job = r.Ask.Job

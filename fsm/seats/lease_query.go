@@ -12,6 +12,9 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// This file looks up, describes, lists and searches leases. A withdrawn lease has been ended, but keeps its seats
+// because its program may still be running. Leases run on the lease clock, which pauses while there is no leader.
+
 // Lease looks up a lease by its id. It returns a refusal if the lease has ended or never existed.
 func (t *Tables) Lease(id uint64) (*fsmpb.LeaseStatus, *fsmpb.Refusal) {
 	l, refusal := t.FindLease(id)
@@ -22,18 +25,18 @@ func (t *Tables) Lease(id uint64) (*fsmpb.LeaseStatus, *fsmpb.Refusal) {
 }
 
 // LeaseLastsUntil reports whether a lease exists, and does not end before a time on the lease clock.
-func (t *Tables) LeaseLastsUntil(id uint64, leaseMs int64) bool {
+func (t *Tables) LeaseLastsUntil(id uint64, leaseClockMs int64) bool {
 	l, ok := t.LeaseTable.Get(id)
-	return ok && l.EndsMs >= leaseMs
+	return ok && l.EndsMs >= leaseClockMs
 }
 
 // LeaseOrTicketOwner returns the pool and user of a lease or ticket. Pass 0 for the other id. It also finds
-// one that has expired but is still in the view.
-func (t *Tables) LeaseOrTicketOwner(lease, ticket uint64) (pool, user string, ok bool) {
-	if l, ok := t.LeaseTable.Get(lease); ok {
+// one that has expired but has not been removed yet.
+func (t *Tables) LeaseOrTicketOwner(leaseID, ticketID uint64) (pool, user string, ok bool) {
+	if l, ok := t.LeaseTable.Get(leaseID); ok {
 		return l.Pool, l.User, true
 	}
-	if ticket, ok := t.TicketTable.Get(ticket); ok {
+	if ticket, ok := t.TicketTable.Get(ticketID); ok {
 		return ticket.Ask.Pool, ticket.Ask.User, true
 	}
 	return "", "", false
@@ -46,41 +49,51 @@ func (t *Tables) StatusOfLease(l *Lease) *fsmpb.LeaseStatus {
 
 // leaseStatus describes a lease of pool p to a caller, without the fields that only the state machine needs.
 func (t *Tables) leaseStatus(p *Pool, l *Lease) *fsmpb.LeaseStatus {
-	// These have the same lifetime, so allocate them together.
-	var status struct {
-		fsmpb.LeaseStatus
-		lease fsmpb.LeaseRecord
+	// The status and its record have the same lifetime, so allocate them together.
+	var both struct {
+		status fsmpb.LeaseStatus
+		record fsmpb.LeaseRecord
 	}
-	status.Lease = l.Record(&status.lease)
+	status := &both.status
+	status.Lease = l.Record(&both.record)
 	status.EndsMs = t.leaseEndsMs(p, l)
 	status.Watched = p.Monitoring != nil
 	if !l.Borrow {
 		status.IdleAfter = t.idleAfter(p, l.Product)
 	}
 	if l.HomeNodes != nil {
-		// The caller gets only a summary of the home nodes, and the facts about a withdrawal.
-		status.Anchor = t.homeNodeStatus(p, l)
-		status.lease.Anchorage = nil
-		if l.Withdrawn() {
-			a := l.HomeNodes
-			status.lease.Anchorage = &fsmpb.Anchorage{Withdrawn: a.Withdrawn, AwaitsHolder: a.AwaitsHolder}
-			status.EndsMs = cmp.Or(t.awaitedUntilMs(l), status.EndsMs)
-		}
+		t.summariseHomeNodes(status, p, l)
 	}
-	if len(p.Seats) > 0 {
+	if hasNamedSeats := len(p.Seats) > 0; hasNamedSeats {
 		for _, n := range l.Numbers() {
 			status.SeatNames = append(status.SeatNames, p.seatNumbered(n).GetName())
 		}
 	}
-	// Only the state machine needs the handle's hash, the lines and the other logins.
-	status.lease.Holder = nil
-	status.lease.Lines = nil
-	status.lease.OtherLogins = nil
-	status.lease.Charge = t.chargeOf(p, l)
-	return &status.LeaseStatus
+	status.Lease.Charge = t.chargeOf(p, l)
+	// Only the state machine needs these fields.
+	status.Lease.Holder = nil
+	status.Lease.Lines = nil
+	status.Lease.OtherLogins = nil
+	return status
 }
 
-// leaseEndsMs returns the wall time at which a lease ends unless it is renewed.
+// summariseHomeNodes replaces the details of a lease's home nodes (Anchorage) with a summary (Anchor). A home node can
+// extend the lease during a network partition. Only the details about a withdrawal stay in the status.
+func (t *Tables) summariseHomeNodes(status *fsmpb.LeaseStatus, p *Pool, l *Lease) {
+	status.Anchor = t.homeNodeStatus(p, l)
+	if !l.Withdrawn() {
+		status.Lease.Anchorage = nil
+		return
+	}
+	status.Lease.Anchorage = &fsmpb.Anchorage{Withdrawn: l.HomeNodes.Withdrawn, AwaitsHolder: l.HomeNodes.AwaitsHolder}
+	// If the withdrawn lease waits for its program, show when that wait ends.
+	if untilMs := t.awaitedUntilMs(l); untilMs != 0 {
+		status.EndsMs = untilMs
+	}
+}
+
+// leaseEndsMs returns the wall time at which a lease ends unless it is renewed. The end of its pool or contracts can
+// cut it short.
 func (t *Tables) leaseEndsMs(p *Pool, l *Lease) int64 {
 	return min(t.wallEndMs(l), t.heldUntilMs(p, t.chargeOf(p, l)))
 }
@@ -104,7 +117,7 @@ func (t *Tables) leasesByUser(p *Pool) []*Lease {
 	var keys []PoolKey
 	for _, l := range t.PoolLeases(p, math.MaxInt) {
 		k := l.poolKey()
-		// A withdrawn lease keeps its group, which sorts last.
+		// k.group is the first sort criterion. poolKey gives withdrawn leases the highest values, so leave those alone.
 		if !l.Withdrawn() {
 			k.group = store.Hash64(l.User)
 		}
@@ -128,9 +141,9 @@ func byAge(a, b *Lease) int { return cmp.Compare(a.ID, b.ID) }
 
 func (t *Tables) hasLeases(p *Pool) bool { return len(t.PoolLeases(p, 1)) > 0 }
 
-// needsDraining reports whether a pool has tickets, or leases that were not withdrawn.
+// needsDraining reports whether emptying (draining) a pool still has tickets or leases to end.
 func (t *Tables) needsDraining(p *Pool) bool {
-	// Drained leases sort last, so it is enough to look at the first lease.
+	// The leases that need no more work sort last, so it is enough to look at the first lease.
 	first := t.PoolLeases(p, 1)
 	hasLeasesToEnd := len(first) > 0 && !first[0].isDrained(p)
 	return hasLeasesToEnd || t.HasTickets(p)
@@ -143,8 +156,9 @@ func (t *Tables) needsDraining(p *Pool) bool {
 // must also compare the lease.
 type leaseTerm struct{ hash, id uint64 }
 
-// termOf hashes with FNV-1a, which is cheaper than store.Hash64. Making names collide gains an attacker nothing,
-// because they could as well check out all their leases under the name itself.
+// termOf returns the index key of a lease for a user's or project's name. It uses FNV-1a, which is cheaper than
+// store.Hash64. An attacker could slow a search down with colliding names, but could do the same by checking out many
+// leases under the name itself.
 func termOf(name string, id uint64) leaseTerm {
 	hash := fnv.New64a()
 	_, _ = hash.Write([]byte(name)) // it never fails
@@ -171,19 +185,21 @@ func (t *Tables) leasesWith(term string, after uint64) iter.Seq[*Lease] {
 		want := termOf(term, after+1)
 		for {
 			k, found := t.leaseTerms.From(want) // the first key at or after want
-			switch runStart := k.id - k.id%termRun; {
-			case !found:
+			if !found {
 				return
+			}
+			runStart := k.id - k.id%termRun
+			switch {
 			case k.hash == want.hash:
 				if l, _ := t.LeaseTable.Get(k.id); !yield(l) {
 					return
 				}
 				want.id = k.id + 1
 			case k.hash < want.hash:
-				// A lower hash can only follow want in a later run. Look for the term in that run.
+				// The look-up has landed in a later run, before the term's place. Look for the term in that run.
 				want.id = runStart
 			default:
-				// This run has no further match.
+				// The look-up has passed the term's place in k's run. Continue with the next run.
 				want.id = runStart + termRun
 			}
 		}

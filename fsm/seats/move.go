@@ -20,14 +20,18 @@ import (
 //   - A pool's stock divides the pool's size among its contracts.
 //   - A contract's seats come in tiers, which a pool uses in order: the seats promised to the pool, all bought seats,
 //     and the overdraft.
-//   - A holding is a seat that several leases (sessions) share. The holdings of one person, machine or project have the
-//     same key, and only the newest of them gains and loses sessions.
+//   - Some products are paid for in units, and each contract has its own cost per seat. A move can thus change how
+//     much of the pool the same seats take.
+//   - A holding is a seat that several leases (sessions) share. With three sessions per seat, a person's seven sessions
+//     need three holdings. These have the same key, and only the newest of them gains and loses sessions.
+//   - A lingering lease was checked in, but still keeps its seats for its user.
 //   - A withdrawn lease has been ended, but keeps its seats because its program may still be running.
 //
 // Follows reports whether the cluster has adopted a change of the rules. The earlier behaviour stays, because old log
 // entries must give the same results when they are replayed.
 
-// occupant is a lease, a holding or an offer that has seats. Exactly one of the three is set.
+// occupant is a lease, a holding or an offer to a queued request: anything that has seats. Exactly one of the last
+// three fields is set.
 type occupant struct {
 	product string
 	held    SeatCount
@@ -71,8 +75,8 @@ func (t *Tables) leasesOf(occ occupant) []*Lease {
 	return nil
 }
 
-// requestOf returns what an occupant would ask for now: enough for each of its sessions, and the days that are
-// left of a borrow.
+// requestOf returns the request that another contract must be able to grant to take an occupant over. It combines the
+// requirements of all the occupant's sessions, such as the latest release date. A borrow asks for its remaining days.
 func (t *Tables) requestOf(occ occupant) *fsmpb.Checkout {
 	if occ.offer != nil {
 		return occ.offer.Ask
@@ -139,6 +143,7 @@ func (t *Tables) occupants(p *Pool, matches func(*contracts.Contract) bool) (lis
 		}
 	}
 	for _, x := range t.PoolTickets(p, math.MaxInt) {
+		// add skips the tickets without an offer, which have no seats.
 		add(occupant{product: x.Ask.Product, held: x.Held, offer: x})
 	}
 	return list
@@ -168,16 +173,16 @@ func (s *State) setHeld(occ occupant, held SeatCount) occupant {
 // tiers up to lastTier. It asks for the seats as a new request would (rule U1). It returns false, and changes
 // nothing, if there is no room.
 func (s *State) moveSeats(p *Pool, occ occupant, mustLeave func(*contracts.Contract) bool, lastTier int) bool {
-	from := s.contractsOf(p, occ.held.Charge)
-	i := slices.IndexFunc(from, mustLeave)
-	if i < 0 {
+	charged := s.contractsOf(p, occ.held.Charge)
+	firstToLeave := slices.IndexFunc(charged, mustLeave)
+	if firstToLeave < 0 {
 		return false
 	}
 	if !s.Follows(rules.SeatsMoveAsRequests) {
 		return s.moveAtOldCost(p, occ, mustLeave, lastTier)
 	}
 	ask := s.requestOf(occ)
-	targets := s.sourcesForMove(p, occ, ask, from[i], mustLeave)
+	targets := s.sourcesForMove(p, occ, ask, charged[firstToLeave], mustLeave)
 	for tier := range lastTier + 1 {
 		// The contracts of a group have the same cost per seat, so the seats can be split among them.
 		for group := range targets.groups {
@@ -185,11 +190,14 @@ func (s *State) moveSeats(p *Pool, occ occupant, mustLeave func(*contracts.Contr
 			held.Count = group.weight(ask)
 			parts := group.split(held.Count, tier)
 			if parts == nil {
-				continue
+				continue // the group has too few free seats up to this tier
 			}
 			held.Charge = group.charge(parts)
 			held.reserved = min(held.reserved, held.Count)
-			if s.chargeCoversSessions(p, held, occ) && s.recharge(p, occ, held) {
+			if !s.chargeCoversSessions(p, held, occ) {
+				continue
+			}
+			if moved := s.recharge(p, occ, held); moved {
 				return true
 			}
 		}
@@ -247,18 +255,21 @@ func (s *State) moveAtOldCost(p *Pool, occ occupant, mustLeave func(*contracts.C
 		Cost:       old.GetCost(),
 		ReleasedMs: ask.ReleasedMs,
 	}
-	return parts != nil && s.recharge(p, occ, held)
+	if parts == nil {
+		return false // the other contracts have too few free seats
+	}
+	return s.recharge(p, occ, held)
 }
 
-// recharge gives an occupant other seats. If they cost more, the pool and its limits must have room for the
-// difference. Without that room, recharge returns false and changes nothing.
+// recharge replaces an occupant's seats with held, and updates all counts. If the new seats cost more, the pool and its
+// limits must have room for the difference. Without that room, recharge returns false and changes nothing.
 func (s *State) recharge(p *Pool, occ occupant, held SeatCount) bool {
-	next := occ
 	if s.Follows(rules.SeatsMoveAsRequests) {
 		held.Charge = store.Clone(held.Charge)
 		held.Charge.ReleasedMs = occ.held.Charge.GetReleasedMs()
 		held.Charge.Moved = true
 	}
+	next := occ
 	next.held = held
 	costChange := held.taken().used - occ.held.taken().used
 	if costChange != 0 && !s.canChangeCost(p, occ, held.Count) {
@@ -272,8 +283,15 @@ func (s *State) recharge(p *Pool, occ occupant, held SeatCount) bool {
 	}
 	if costChange == 0 {
 		s.setHeld(occ, held)
-		return true
+	} else {
+		s.setHeldAtNewCost(occ, held, costChange)
 	}
+	return true
+}
+
+// setHeldAtNewCost is like setHeld, for seats that take costChange more units than before. It also updates the counts
+// for the limits on users and groups, and records the change in the audit trail.
+func (s *State) setHeldAtNewCost(occ occupant, held SeatCount, costChange int64) {
 	s.tallyOccupant(store.Remove, occ)
 	updated := s.setHeld(occ, held)
 	s.tallyOccupant(store.Add, updated)
@@ -282,7 +300,6 @@ func (s *State) recharge(p *Pool, occ occupant, held SeatCount) bool {
 	} else {
 		s.recordLease(CostChanged, NoCause, s.leasesOf(occ)[0], costChange)
 	}
-	return true
 }
 
 // canChangeCost reports whether the cost of an occupant's seats can change to count units.
@@ -290,12 +307,13 @@ func (t *Tables) canChangeCost(p *Pool, occ occupant, count uint64) bool {
 	increase := Claimant{product: occ.product, count: contracts.Excess(count, occ.held.Count)}
 	switch {
 	case occ.holding != nil && t.Holding(occ.holding.Key()).Number > 0:
-		// The key has several holdings, which must all cost the same.
+		// Holdings are numbered from 0, so the key has several, and they must all cost the same.
 		return false
 	case increase.count == 0:
 		return true
-	case p.Product(occ.product) == nil,
-		occ.offer != nil && t.RequesterOf(p, occ.offer.Ask).wouldExceedLimit(occ.product, increase.count):
+	case p.Product(occ.product) == nil:
+		return false // the pool no longer has the product
+	case occ.offer != nil && t.RequesterOf(p, occ.offer.Ask).wouldExceedLimit(occ.product, increase.count):
 		return false
 	}
 	_, shortage := t.fitPool(p, increase)
@@ -326,16 +344,20 @@ func (occ occupant) useDelta() useDelta {
 // canTakeOver reports whether seats can move from one contract to the contract c. Both must count the product in the
 // same way. If a revision has dropped the product from the old contract, only the units are compared.
 func canTakeOver(c, from *contracts.Contract, product, units string) bool {
-	_, granted := from.Doc.Products[product]
-	return c.Doc.Terms[product].Uses == units && (!granted || SameSeat(c, from, product))
+	if sameUnits := c.Doc.Terms[product].Uses == units; !sameUnits {
+		return false
+	}
+	_, stillGranted := from.Doc.Products[product]
+	return !stillGranted || SameSeat(c, from, product)
 }
 
-// moveOnRenewal moves the seats of a renewed lease if their contract ends before the lease would, is overdrawn, is
-// a trial, or would no longer grant the lease. A program thus changes its contract with a renewal, and gets the
-// proof of the new one. It returns the updated lease.
+// moveOnRenewal tries to move the seats of a renewed lease if their contract ends before the lease would, is overdrawn,
+// is a trial, or would no longer grant the lease. The response to the renewal then gives the program the signed proof
+// of its new contract. It returns the updated lease.
 func (s *State) moveOnRenewal(p *Pool, l *Lease) *Lease {
 	occ := s.occupantOf(l)
 	line := cmp.Or(occ.held.Charge.GetUnits(), occ.product)
+	// Take the requirements of this lease alone, even if it shares a holding with others.
 	ask := s.requestOf(occupant{product: occ.product, held: occ.held, lease: l})
 	mustLeave := func(c *contracts.Contract) bool {
 		inForce := !c.HasEnded(s.Now) && c.StartMs() <= s.Now.WallMs
@@ -351,8 +373,9 @@ func (s *State) moveOnRenewal(p *Pool, l *Lease) *Lease {
 		return wouldDeny || s.yieldsToPurchases(c)
 	}
 	moved := s.moveSeats(p, occ, mustLeave, boughtSeats)
-	// Under earlier rules, a renewal's outcome can't report offers, so Expire offers the freed seats.
-	if moved && s.queues.Keys.Len() > 0 && !s.Follows(rules.QueuesAreServedLast) {
+	ticketsWait := s.queues.Keys.Len() > 0
+	if moved && ticketsWait && !s.Follows(rules.QueuesAreServedLast) {
+		// Under earlier rules, a renewal can't offer the freed seats to a queue. Have the next Expire command do so.
 		s.setStockDue(p, s.Now.WallMs)
 	}
 	l, _ = s.LeaseTable.Get(l.ID)
@@ -371,29 +394,37 @@ func (t *Tables) usesEndedContract(p *Pool) (found bool) {
 }
 
 // SettleStock brings a pool up to date after one of its contracts has begun or ended. Seats of an ended contract
-// move to the others, or end (rule U1). Work beyond base.ExpireLimit waits for the next Expire.
+// move to the others, or end (rule U1). The Expire command calls it at the deadline that setStockDue has set, and
+// collects the results in done.
 func (s *State) SettleStock(p *Pool, done *fsmpb.Expired) {
-	// setStockDue sets the time at which the Expire command next calls this function for the pool.
-	const notDue = 0
-	p = s.Restock(s.setStockDue(p, notDue))
+	p = s.clearDeadlineAndRestock(p)
 	if s.usesEndedContract(p) {
 		ended := func(c *contracts.Contract) bool { return c.HasEnded(s.Now) }
 		for _, occ := range s.occupants(p, ended) {
-			if done.Moved+uint64(len(done.Leases)) >= base.ExpireLimit || s.Recorder.NearlyFull() {
+			movedOrEnded := done.Moved + uint64(len(done.Leases))
+			if movedOrEnded >= base.ExpireLimit || s.Recorder.NearlyFull() {
+				// This command has done as much as it may. The next Expire continues a millisecond later.
 				s.setStockDue(p, s.Now.WallMs+1)
 				return
 			}
 			s.leaveEndedContracts(p, occ, ended, done)
 		}
-		p = s.Restock(s.setStockDue(p, notDue))
+		p = s.clearDeadlineAndRestock(p)
 		if s.usesEndedContract(p) && s.Follows(rules.IsolatedSeatsBlockNothing) {
-			// The remaining seats are freed when their leases' home nodes confirm the end. Nothing is left to do here
-			// until the pool's next contract begins.
+			// The remaining leases are withdrawn. Their seats are freed when their home nodes, which could extend them
+			// during a network partition, confirm the end. Nothing is left to do until the next contract begins.
 			p = s.setStockDue(p, s.nextStart(p))
 		}
 	}
 	s.CheckQueuesAround(p)
 	s.WakeContracts(p.Contracts()...)
+}
+
+// clearDeadlineAndRestock cancels the pending call of SettleStock, and divides the pool's size among its contracts
+// again. It returns the updated pool.
+func (s *State) clearDeadlineAndRestock(p *Pool) *Pool {
+	const notDue = 0
+	return s.Restock(s.setStockDue(p, notDue))
 }
 
 // leaveEndedContracts moves an occupant's seats off the contracts that have ended, or else ends its use of them.
@@ -407,9 +438,13 @@ func (s *State) leaveEndedContracts(p *Pool, occ occupant, ended func(*contracts
 		occ.holding = holding
 		occ.held = holding.Held
 	}
+	if s.isMovable(occ) {
+		if moved := s.moveSeats(p, occ, ended, overdraftSeats); moved {
+			done.Moved++
+			return
+		}
+	}
 	switch {
-	case s.isMovable(occ) && s.moveSeats(p, occ, ended, overdraftSeats):
-		done.Moved++
 	case occ.lease != nil:
 		s.recallLease(p, occ.lease, done)
 	case occ.holding != nil && s.Follows(rules.SharedSeatsAwaitHomeNodes):
@@ -427,13 +462,7 @@ func (s *State) leaveEndedContracts(p *Pool, occ occupant, ended func(*contracts
 // recallSessions ends the newest sessions of a holding key, until the others fit into the holdings whose contracts
 // continue.
 func (s *State) recallSessions(p *Pool, key string, done *fsmpb.Expired) {
-	all := s.HoldingsOf(key)
-	lasting := slices.DeleteFunc(slices.Clone(all), func(holding *Holding) bool { return s.HoldingLapsed(p, holding) })
-	// As many holdings stay open as have lasting contracts. The oldest stay, and HoldingsOf lists those last.
-	var room uint64
-	for _, holding := range all[len(all)-len(lasting):] {
-		room += holding.Connections
-	}
+	room := s.sessionsThatCanStay(p, key)
 	running := slices.DeleteFunc(s.sessions(key, math.MaxInt), (*Lease).Withdrawn)
 	kept := min(room, uint64(len(running)))
 	for _, l := range running[kept:] {
@@ -443,21 +472,42 @@ func (s *State) recallSessions(p *Pool, key string, done *fsmpb.Expired) {
 	s.orderHoldings(p, key, notLapsed)
 }
 
+// sessionsThatCanStay returns how many sessions of a key still have a seat. Holdings can swap seats, and close from the
+// newest to the oldest. So if two holdings have lost their contracts, the two newest close, and the others stay.
+func (t *Tables) sessionsThatCanStay(p *Pool, key string) (sessions uint64) {
+	newestFirst := t.HoldingsOf(key)
+	closing := 0
+	for _, holding := range newestFirst {
+		if t.HoldingLapsed(p, holding) {
+			closing++
+		}
+	}
+	for _, holding := range newestFirst[closing:] {
+		sessions += holding.Connections
+	}
+	return sessions
+}
+
 // HoldingLapsed reports whether a holding has seats of a contract that has ended.
 func (t *Tables) HoldingLapsed(p *Pool, x *Holding) bool {
 	ended := func(c *contracts.Contract) bool { return c.HasEnded(t.Now) }
 	return slices.ContainsFunc(t.contractsOf(p, x.Held.Charge), ended)
 }
 
-// orderHoldings swaps seats between the holdings of a key, so that the newest holding has seats of an ended contract
-// if lapsed is true, and of a running contract otherwise. It does nothing if the key has no such seats. Only the
-// newest holding can close, and its contract also decides until when the sessions may run.
-func (s *State) orderHoldings(p *Pool, key string, lapsed bool) {
+// orderHoldings chooses the seats of a key's newest holding, by swapping seats with an older holding if necessary:
+//
+//   - If wantLapsed is true, it gets seats of an ended contract. Only the newest holding can close, so these seats are
+//     then freed first.
+//   - Otherwise it gets seats of a running contract, because its contract decides until when all sessions may run.
+//
+// It does nothing if the key has no such seats.
+func (s *State) orderHoldings(p *Pool, key string, wantLapsed bool) {
 	if key == "" || len(p.MoreContracts) == 0 || !s.Follows(rules.SharedSeatsAwaitHomeNodes) {
 		return
 	}
 	all := s.HoldingsOf(key)
-	if i := slices.IndexFunc(all, func(x *Holding) bool { return s.HoldingLapsed(p, x) == lapsed }); i > 0 {
+	hasWantedSeats := func(x *Holding) bool { return s.HoldingLapsed(p, x) == wantLapsed }
+	if i := slices.IndexFunc(all, hasWantedSeats); i > 0 {
 		newest := all[0]
 		s.swapSeats(p, all[i], newest)
 	}
@@ -478,7 +528,8 @@ func (s *State) closeHolding(p *Pool, occ occupant, done *fsmpb.Expired) {
 	newest := s.Holding(occ.holding.Key())
 	sessions := s.leasesOf(occ)
 	s.swapSeats(p, occ.holding, newest)
-	for _, l := range sessions[uint64(len(sessions))-newest.Connections:] {
+	kept := uint64(len(sessions)) - newest.Connections
+	for _, l := range sessions[kept:] {
 		s.RemoveLease(p, l, CausePoolEnded)
 		done.Leases = append(done.Leases, l.ID)
 	}
@@ -494,12 +545,19 @@ func (t *Tables) aboutToMove(p *Pool, line string) (n uint64) {
 		if !c.HasEnded(t.Now) {
 			continue
 		}
-		// The Expire command sets c.Ended and moves the seats. If they are many, it continues a millisecond later.
-		// Seats that remain after that will never move, and count only under earlier rules.
-		movePending := !c.Ended || (p.Stock.DueMs != 0 && p.Stock.DueMs <= t.Now.WallMs+1)
-		if movePending || !t.Follows(rules.IsolatedSeatsBlockNothing) {
+		// Seats that SettleStock has left behind will never move. Only earlier rules count them.
+		if t.awaitsSettleStock(p, c) || !t.Follows(rules.IsolatedSeatsBlockNothing) {
 			n += t.UseOf(p).drawnBy(c.Key(), line)
 		}
 	}
 	return n
+}
+
+// awaitsSettleStock reports whether SettleStock has yet to finish moving a pool's seats off an ended contract.
+func (t *Tables) awaitsSettleStock(p *Pool, c *contracts.Contract) bool {
+	if !c.Ended {
+		return true // the Expire command, which sets this flag, has not handled the contract's end yet
+	}
+	// If SettleStock has more to do, it is due again within a millisecond.
+	return p.Stock.DueMs != 0 && p.Stock.DueMs <= t.Now.WallMs+1
 }

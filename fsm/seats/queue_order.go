@@ -11,11 +11,18 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// turn is a ticket's place in every queue in which it waits. A priority (head_start) moves it forward by a fixed
-// time, so later requests can overtake a ticket only for that long, and nobody starves (rule Q8).
+// A ticket is a request that waits in the queue of one or more pools until it is offered seats. This file decides when
+// that happens: it defines the order of the tickets (turn), lets small requests pass a large one that is stuck
+// (appendPassers), and estimates the waiting time (pace).
+
+// turn is a ticket's place in every queue in which it waits. A priority (HeadStart) is a number of seconds: a ticket
+// with priority 60 is placed as if it had arrived a minute earlier. Later requests can thus get ahead of a ticket only
+// for a limited time, and nobody starves (rule Q8).
 type turn struct {
-	// ms is the arrival on the lease clock, less the priority. Tickets of earlier rules have 0, and so stay in front.
+	// ms is the time of arrival minus the priority, on the lease clock, which pauses while there is no leader. It is 0
+	// for tickets from before the cluster had priorities, so those stay in front.
 	ms int64
+	// id is the ticket's id, which breaks ties.
 	id uint64
 }
 
@@ -39,7 +46,7 @@ func (r *Request) turn() turn {
 	if ticket, ok := r.Tables.TicketTable.Get(r.TicketID); ok {
 		return ticket.turn()
 	}
-	return turn{r.Tables.turnMsOf(r.Ask), math.MaxUint64}
+	return turn{ms: r.Tables.turnMsOf(r.Ask), id: math.MaxUint64} // behind all tickets with the same time
 }
 
 // checkPriority denies a priority that neither the pool nor the caller's token allows. An existing ticket keeps
@@ -56,7 +63,8 @@ func (r *Request) checkPriority() *fsmpb.Refusal {
 		"pool", r.pool.Name, "asked", uint64(r.Ask.HeadStart), "max", uint64(allowed))
 }
 
-// priorityRefusal keeps a ticket out of the queue of a further pool that doesn't allow its priority.
+// priorityRefusal checks a ticket's priority before the ticket also joins the queue of pool p. If the ticket already
+// waits in that queue, it keeps its priority.
 func (t *Tables) priorityRefusal(p *Pool, ticket *Ticket) *fsmpb.Refusal {
 	if ticket.Ask.HeadStart == 0 || slices.Contains(ticket.Queues(), p.ID) {
 		return nil
@@ -66,56 +74,62 @@ func (t *Tables) priorityRefusal(p *Pool, ticket *Ticket) *fsmpb.Refusal {
 	return r.checkPriority()
 }
 
-// MaxPassing limits the search for tickets that may overtake the first one of a lane (see appendPassers). The search
-// starts with the smallest requests, so no seat stays free that a ticket could use.
+// MaxPassing is the maximum number of tickets that one call of appendPassers examines. It starts with the smallest
+// requests, so if the free seats are too few for those, they are also too few for the rest.
 const MaxPassing = 64
 
-// MayBePassed reports whether later requests may still overtake a ticket that gets no seats (rule Q6). The time
-// counts from the ticket's arrival less its priority, so if it may be passed, so may the tickets behind it.
-func (t *Tables) MayBePassed(p *Pool, x *Ticket) bool {
-	waitedMs := t.Now.WallMs - x.SinceMs
-	passableMs := (int64(p.PassFor) - int64(x.Ask.HeadStart)) * 1000
+// MayBePassed reports whether later requests may take the free seats that are too few for a ticket (rule Q6). The pool
+// allows this during the ticket's first PassFor seconds. A priority counts as time that the ticket has already waited.
+// So if a ticket may be passed, all tickets behind it may be passed too.
+func (t *Tables) MayBePassed(p *Pool, ticket *Ticket) bool {
+	waitedMs := t.Now.WallMs - ticket.SinceMs
+	passableMs := (int64(p.PassFor) - int64(ticket.Ask.HeadStart)) * 1000
 	return p.PassFor > 0 && waitedMs < passableMs
 }
 
-// appendPassers appends to list the tickets that may overtake the first one of a lane, which is a set of tickets that
-// compete for the same seats. For each smaller number of seats, it takes the earliest ticket. It skips expired
-// tickets, which Expire is about to remove.
+// appendPassers appends to list the tickets that may pass the first ticket of a lane. A lane is a set of tickets that
+// compete for the same seats. If its first ticket needs 3 seats, the passers are the earliest ticket for 1 seat and
+// the earliest for 2.
+//
+// A head consists of a ticket's index key (waiter), and what the current scan knows of its pool's queue (holdback).
 func (t *Tables) appendPassers(list []head, first head) []head {
-	ticket, _ := t.TicketTable.Get(first.id)
-	if !t.MayBePassed(first.holdback.pool, ticket) {
+	queue := first.holdback
+	firstTicket, _ := t.TicketTable.Get(first.id)
+	if !t.MayBePassed(queue.pool, firstTicket) {
 		return list
 	}
-	// Within a lane, WaiterCounts is sorted by the number of seats requested, and then by turn. from is the position in
-	// that index at which the search continues.
-	from := waiter{pool: first.pool, product: first.product, lane: first.lane, kind: first.kind}
+	// Within a lane, the index WaiterCounts is sorted by the number of seats requested, and then by turn.
+	cursor := waiter{pool: first.pool, product: first.product, lane: first.lane, kind: first.kind}
 	for range MaxPassing {
-		candidate := first.holdback.limits.nextWaiter(t.WaiterCounts, from)
-		sameLane := candidate.pool == from.pool && candidate.product == from.product &&
-			candidate.lane == from.lane && candidate.kind == from.kind
-		if !sameLane {
+		// Find the first ticket at or after the cursor that no limit for a user or group holds back.
+		candidate := queue.limits.nextWaiter(t.WaiterCounts, cursor)
+		if !candidate.sharesLaneWith(first.waiter) {
 			break
 		}
-		from = candidate
-		other, _ := t.TicketTable.Get(candidate.id)
+		cursor = candidate
+		ticket, _ := t.TicketTable.Get(candidate.id)
 		switch {
-		case t.ticketExpired(other):
-			from.id++ // Go on with the next ticket.
-		case other == ticket:
+		case t.ticketExpired(ticket):
+			cursor.id++ // Skip only this ticket, which is about to be removed.
+		case ticket == firstTicket:
 			return list // All remaining tickets need at least as many seats as the first one.
 		default:
-			list = append(list, head{candidate, first.holdback})
-			from.turn = lastTurn // Go on with the next higher count.
+			list = append(list, head{waiter: candidate, holdback: queue})
+			cursor.turn = lastTurn // Skip all other tickets for the same number of seats.
 		}
 	}
 	return list
 }
 
-// paceWeight is roughly the number of intervals that the moving mean covers.
+func (a waiter) sharesLaneWith(b waiter) bool {
+	return a.pool == b.pool && a.product == b.product && a.lane == b.lane && a.kind == b.kind
+}
+
+// paceWeight is roughly the number of intervals between offers that a pace averages.
 const paceWeight = 8
 
-// pace measures how fast a pool's queue moves (rule Q3). Only queueing and offers update it, so it
-// costs an ordinary checkout nothing. It is immutable.
+// pace measures how fast a pool's queue moves, as the moving mean of the intervals between offers (rule Q3). Only
+// queueing and offers update it, so it costs an ordinary checkout nothing. It is immutable.
 type pace struct {
 	*fsmpb.PaceRecord
 	store.Hashed

@@ -26,12 +26,15 @@ type Borrow struct {
 	// Issued and Expiry are in UTC and whole seconds.
 	Issued time.Time `json:"issued"`
 	Expiry time.Time `json:"expiry"`
-	// Grant is not part of the token. client.Verifier sets it from the token's proof, if the proof
-	// includes a grant.
+
+	// The remaining fields are not part of the token. They come from separate signed documents that can accompany it,
+	// and are nil without those. client.Verifier sets them; VerifyBorrow does not.
+
+	// Grant has the contract's terms for the product: the versions that it covers, and the vendor's custom values.
 	Grant *Grant `json:"-"`
-	// Validity is not part of the token. It is nil unless a validity document came with the token.
+	// Validity says when the contract expires, and whether it is a trial.
 	Validity *Validity `json:"-"`
-	// Lock is not part of the token. It is nil unless the borrowed seat is locked to a machine.
+	// Lock identifies the machine to which the borrowed seat is locked.
 	Lock *Lock `json:"-"`
 }
 
@@ -47,13 +50,13 @@ func VerifyBorrow(token string, keys []ed25519.PublicKey) (*Borrow, error) {
 
 // Validate returns an error that lists every invalid field.
 func (b *Borrow) Validate() error {
-	const maxLength = 254
+	const maxTextLength = 254
 	return errors.Join(
 		CheckName("cluster", b.Cluster),
 		CheckName("pool", b.Pool),
 		CheckName("product", b.Product),
-		CheckText("user", b.User, maxLength),
-		CheckText("client", b.Client, maxLength),
+		CheckText("user", b.User, maxTextLength),
+		CheckText("client", b.Client, maxTextLength),
 		checkTime("issued", b.Issued),
 		checkTime("expiry", b.Expiry),
 		checkMax("count", b.Count, MaxQuantity),

@@ -13,15 +13,18 @@ import (
 	"unicode/utf8"
 )
 
-// The prefixes of the contract formats. ContractKind is the basic format. FullContractKind adds
-// trials, extra seats and update dates. TermsContractKind adds Terms, and MovesContractKind adds terms
-// that limit how often a borrowed seat can move to another machine. ApplicationContractKind adds Application,
-// Values and UserOverdraft.
+// A signed document begins with a prefix, its kind, which names its format. Each contract format extends the one
+// before it.
 const (
-	ContractKind            = "licet-contract-v1"
-	FullContractKind        = "licet-contract-v2"
-	TermsContractKind       = "licet-contract-v3"
-	MovesContractKind       = "licet-contract-v4"
+	// ContractKind is the basic format.
+	ContractKind = "licet-contract-v1"
+	// FullContractKind adds trials, extra seats and update dates. Despite its name, it is only the second format.
+	FullContractKind = "licet-contract-v2"
+	// TermsContractKind adds Terms.
+	TermsContractKind = "licet-contract-v3"
+	// MovesContractKind adds terms that limit how often a borrowed seat can move to another machine.
+	MovesContractKind = "licet-contract-v4"
+	// ApplicationContractKind adds Application, Values and UserOverdraft.
 	ApplicationContractKind = "licet-contract-v5"
 )
 
@@ -98,7 +101,11 @@ type Extra struct {
 	Expiry time.Time `json:"expiry"`
 }
 
-// fullContract is the JSON payload of a full contract.
+// fullContract is the JSON payload of the format FullContractKind.
+//
+// Like the other payload types, it repeats the fields that Contract hides from JSON. Decoding fills only these outer
+// fields, and then calls Validate. Each payload's Validate therefore first copies them into the embedded Contract. It
+// also rejects a document in any other format than the oldest one that can represent the contract (see Contract.Kind).
 type fullContract struct {
 	*Contract
 	TrialDays uint32               `json:"trial_days,omitempty"`
@@ -115,7 +122,7 @@ func (f *fullContract) unpack() {
 	f.Contract.Updates = f.Updates
 }
 
-// Validate completes the embedded Contract, and then validates it.
+// Validate copies the decoded fields into the embedded Contract, and checks its format and content.
 func (f *fullContract) Validate() error {
 	f.unpack()
 	if f.Kind() != FullContractKind {
@@ -124,28 +131,29 @@ func (f *fullContract) Validate() error {
 	return f.Contract.Validate()
 }
 
-// termsContract is the JSON payload of a contract with terms.
+// termsContract is the JSON payload of the formats TermsContractKind and MovesContractKind.
 type termsContract struct {
 	fullContract
 	Terms map[string]Terms `json:"terms"`
-	// kind is the document's prefix.
-	kind string
+	// declaredKind is the document's prefix.
+	declaredKind string
 }
 
-// Validate completes the embedded Contract, and then validates it.
+// Validate copies the decoded fields into the embedded Contract, and checks its format and content.
 func (t *termsContract) Validate() error {
 	t.unpack()
 	t.Contract.Terms = t.Terms
+	neededKind := t.Kind()
 	switch {
 	case len(t.Terms) == 0:
-		return fmt.Errorf("terms: none is set, so use %s", t.Kind())
-	case t.Kind() != t.kind:
-		return fmt.Errorf("terms: they require the format %s", t.Kind())
+		return fmt.Errorf("terms: none is set, so use %s", neededKind)
+	case neededKind != t.declaredKind:
+		return fmt.Errorf("terms: they require the format %s", neededKind)
 	}
 	return t.Contract.Validate()
 }
 
-// applicationContract is the JSON payload of a contract with terms for its named users.
+// applicationContract is the JSON payload of the format ApplicationContractKind.
 type applicationContract struct {
 	fullContract
 	Terms         map[string]Terms  `json:"terms,omitempty"`
@@ -154,7 +162,7 @@ type applicationContract struct {
 	UserOverdraft map[string]uint64 `json:"user_overdraft,omitempty"`
 }
 
-// Validate completes the embedded Contract, and then validates it.
+// Validate copies the decoded fields into the embedded Contract, and checks its format and content.
 func (a *applicationContract) Validate() error {
 	a.unpack()
 	a.Contract.Terms = a.Terms
@@ -352,7 +360,8 @@ func (c *Contract) validateFull() error {
 			checkTime(field+".expiry", extra.Expiry),
 			checkMax(field+".quantity", extra.Quantity, MaxQuantity),
 		)
-		switch _, granted := c.Products[extra.Product]; {
+		_, granted := c.Products[extra.Product]
+		switch {
 		case !granted:
 			errs = append(errs, fmt.Errorf("%s.product: %.80q is not listed under products; "+
 				"list it there, with a quantity of 0 if it has no other seats", field, extra.Product))

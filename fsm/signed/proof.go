@@ -145,7 +145,8 @@ func Question(method, target string, body []byte) string {
 	return Sum(append([]byte(method+" "+target+"\n"), body...))
 }
 
-// MaxStatements is the maximum number of key rotation records in a proof.
+// MaxStatements is the maximum number of key rotation records in a proof. With such a record (a Statement), one of a
+// vendor's keys vouches for a new one.
 const MaxStatements = 16
 
 // VerifyProof verifies that content comes from a cluster that a vendor has authorised. content is the
@@ -156,19 +157,16 @@ const MaxStatements = 16
 // key that signed the contract, a Binding, a Successor for each rotation of the cluster's key, and the
 // cluster's Proof. The Grant of a borrowed seat may follow; verify it with VerifyGrant.
 func VerifyProof(proof string, vendors []ed25519.PublicKey, request string, content []byte) (*Origin, error) {
-	documents := slices.DeleteFunc(strings.Fields(proof), func(d string) bool { return Kind(d) == GrantKind })
-	isNotRotation := func(d string) bool { return Kind(d) != StatementKind && Kind(d) != LimitedKind }
-	bindingIndex := slices.IndexFunc(documents, isNotRotation)
-	proofIndex := len(documents) - 1
-	if bindingIndex < 0 || bindingIndex == proofIndex {
+	chain, complete := splitProofChain(proof)
+	if !complete {
 		return nil, fmt.Errorf("%w: there is no proof", ErrUnproven)
 	}
-	binding, err := verifyBindingAfterRotations(documents[:bindingIndex], documents[bindingIndex], vendors)
+	binding, err := verifyBindingAfterRotations(chain.rotations, chain.binding, vendors)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrUnproven, err)
 	}
 	key := binding.PublicKey()
-	for _, document := range documents[bindingIndex+1 : proofIndex] {
+	for _, document := range chain.successors {
 		next, _, err := VerifySuccessor(document, []ed25519.PublicKey{key})
 		if err != nil {
 			return nil, fmt.Errorf("%w: the cluster's next key: %w", ErrUnproven, err)
@@ -176,11 +174,11 @@ func VerifyProof(proof string, vendors []ed25519.PublicKey, request string, cont
 		key = next.PublicKey()
 	}
 	p := new(Proof)
-	if _, err := verify(ProofKind, documents[proofIndex], []ed25519.PublicKey{key}, p); err != nil {
+	if _, err := verify(ProofKind, chain.clusterProof, []ed25519.PublicKey{key}, p); err != nil {
 		return nil, fmt.Errorf("%w: the cluster's proof: %w", ErrUnproven, err)
 	}
 	switch {
-	case p.Binding != Sum([]byte(documents[bindingIndex])):
+	case p.Binding != Sum([]byte(chain.binding)):
 		return nil, fmt.Errorf("%w: the proof is for another contract", ErrUnproven)
 	case p.Request != request:
 		return nil, fmt.Errorf("%w: the proof is for another request", ErrUnproven)
@@ -190,38 +188,75 @@ func VerifyProof(proof string, vendors []ed25519.PublicKey, request string, cont
 	return &Origin{Contract: binding.Contract, Key: key, Expiry: binding.Expiry}, nil
 }
 
-// verifyBindingAfterRotations verifies a binding with the trusted keys, and with the keys that the key rotation records
-// (statements) add. A record may put limits on the key that it adds. Such a key can't add further keys. It must be the
-// key that signed the binding, and the binding must not outlast its limits.
-func verifyBindingAfterRotations(statements []string, binding string, trusted []ed25519.PublicKey) (*Binding, error) {
-	if len(statements) > MaxStatements {
-		return nil, fmt.Errorf("it has %d key rotation records, but the limit is %d", len(statements), MaxStatements)
+// proofChain holds the documents of a proof, in their order. They are not yet verified.
+type proofChain struct {
+	rotations    []string
+	binding      string
+	successors   []string
+	clusterProof string
+}
+
+// splitProofChain splits a proof into its documents, and ignores any Grant. complete is false unless at least two
+// documents follow the key rotation records: one for the binding, and one for the cluster's Proof.
+func splitProofChain(proof string) (chain proofChain, complete bool) {
+	documents := slices.DeleteFunc(strings.Fields(proof), func(d string) bool { return Kind(d) == GrantKind })
+	isNotRotation := func(d string) bool { return Kind(d) != StatementKind && Kind(d) != LimitedKind }
+	bindingIndex := slices.IndexFunc(documents, isNotRotation)
+	lastIndex := len(documents) - 1
+	if bindingIndex < 0 || bindingIndex == lastIndex {
+		return proofChain{}, false
 	}
-	trusted = slices.Clone(trusted)
-	var limited *Statement
-	for _, document := range statements {
-		s, _, err := VerifyStatement(document, trusted)
-		switch {
-		case errors.Is(err, ErrUnknownKey):
-			// Skip the record. The records may go back to keys that are older than the trusted ones.
-		case err != nil:
-			return nil, fmt.Errorf("the vendor's key rotation record: %w", err)
-		case s.Limits != nil && !s.Limits.Nominal(): // nominal limits are a placeholder that restricts nothing
-			limited = s
-		case s.Adds != "":
-			trusted = append(trusted, s.AddedKey())
-		}
+	return proofChain{
+		rotations:    documents[:bindingIndex],
+		binding:      documents[bindingIndex],
+		successors:   documents[bindingIndex+1 : lastIndex],
+		clusterProof: documents[lastIndex],
+	}, true
+}
+
+// verifyBindingAfterRotations verifies a binding with the keys to which the key rotation records lead. If the signing
+// key has limits, the binding must not outlast them.
+func verifyBindingAfterRotations(rotations []string, binding string, trusted []ed25519.PublicKey) (*Binding, error) {
+	if len(rotations) > MaxStatements {
+		return nil, fmt.Errorf("it has %d key rotation records, but the limit is %d", len(rotations), MaxStatements)
 	}
-	if limited != nil {
-		trusted = []ed25519.PublicKey{limited.AddedKey()}
+	signers, limitingRecord, err := followKeyRotations(rotations, trusted)
+	if err != nil {
+		return nil, fmt.Errorf("the vendor's key rotation record: %w", err)
 	}
-	b, _, err := VerifyBinding(binding, trusted)
-	switch {
-	case err != nil:
+	if limitingRecord != nil {
+		// A key with limits is the end of the chain, so only that key may have signed the binding.
+		signers = []ed25519.PublicKey{limitingRecord.AddedKey()}
+	}
+	b, _, err := VerifyBinding(binding, signers)
+	if err != nil {
 		return nil, fmt.Errorf("the contract's binding to a cluster: %w", err)
-	case limited != nil && limited.Limits.Until.Before(b.Expiry):
+	}
+	if limitingRecord != nil && limitingRecord.Limits.Until.Before(b.Expiry) {
 		return nil, fmt.Errorf("the signing key allows contracts until %s, but this one expires on %s",
-			limited.Limits.Until.Format(time.RFC3339), b.Expiry.Format(time.RFC3339))
+			limitingRecord.Limits.Until.Format(time.RFC3339), b.Expiry.Format(time.RFC3339))
 	}
 	return b, nil
+}
+
+// followKeyRotations returns the trusted keys together with the keys that the key rotation records add. A record can
+// also add a key with limits on the contracts that it may sign. Such a key can't add further keys, so it stays out of
+// the list. The second result is the last record with limits, or nil.
+func followKeyRotations(rotations []string, trusted []ed25519.PublicKey) ([]ed25519.PublicKey, *Statement, error) {
+	trusted = slices.Clone(trusted)
+	var limitingRecord *Statement
+	for _, document := range rotations {
+		record, _, err := VerifyStatement(document, trusted)
+		switch {
+		case errors.Is(err, ErrUnknownKey):
+		// Skip the record. The records may go back to keys that are older than the trusted ones.
+		case err != nil:
+			return nil, nil, err
+		case record.Limits != nil && !record.Limits.Nominal(): // nominal limits restrict nothing
+			limitingRecord = record
+		case record.Adds != "":
+			trusted = append(trusted, record.AddedKey())
+		}
+	}
+	return trusted, limitingRecord, nil
 }

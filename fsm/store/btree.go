@@ -6,9 +6,10 @@ import (
 	"github.com/tidwall/btree"
 )
 
-// Ordered is a map that is sorted by key: the interface of a btree.Map. The interface saves importing packages
-// from compiling every instantiation of the tree. The tree implements it directly, because a wrapper would make
-// the compiler generate thousands of methods.
+// Ordered is a map that is sorted by key. Its only implementation is *btree.Map, so the type assertions below are safe.
+//
+// The interface exists to keep builds fast. With the concrete type, each importing package would compile the generic
+// tree again for every key and value type. A wrapper struct would make the compiler generate thousands of methods.
 type Ordered[K cmp.Ordered, V any] interface {
 	Get(k K) (V, bool)
 	Set(k K, v V) (V, bool)
@@ -41,8 +42,9 @@ type sortedSet[T any] interface {
 // pathHint tells a tree where to begin its search. It has no effect on what the tree holds.
 type pathHint = btree.PathHint
 
-// degree is half the size of a tree's nodes. Each log entry copies the nodes that it changes, because views share
-// them. With larger nodes, that copying would cost more than the shallower tree saves.
+// degree is half the number of items that fit into a tree node. Readers hold copy-on-write copies of the trees, so
+// each log entry has to copy the nodes that it changes. With larger nodes, that copying would cost more than the
+// shallower tree saves.
 const degree = 16
 
 // NewOrdered returns an empty map.
@@ -53,8 +55,8 @@ func copyOrdered[K cmp.Ordered, V any](x Ordered[K, V]) Ordered[K, V] {
 	return x.(*btree.Map[K, V]).Copy()
 }
 
-// LookUp is like x.Get, but avoids the call through the interface, so that a key that the caller has just
-// concatenated stays on the stack.
+// LookUp is like x.Get, but can save an allocation. An argument of an interface method escapes to the heap. LookUp
+// calls the tree directly, so a key such as a+b can stay on the caller's stack.
 func LookUp[V any](x Ordered[string, V], key string) (V, bool) {
 	return x.(*btree.Map[string, V]).Get(key)
 }

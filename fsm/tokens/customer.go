@@ -20,8 +20,14 @@ func (s *State) CheckTokenQuota(customer string) *fsmpb.Refusal {
 	if count >= limit {
 		return refusals.New(refusals.TokenLimitReached, "max", int64(limit))
 	}
-	owned := len(store.RowsOwned(s.TokenTable, s.tokensOf, []string{customer}, 0, math.MaxInt))
-	return s.contracts().CustomerQuotaRefusal("tokens", owned, owned+1, contracts.CustomerTokens)
+	owned := len(s.tokensOwnedBy(customer))
+	requested := owned + 1
+	return s.contracts().CustomerQuotaRefusal("tokens", owned, requested, contracts.CustomerTokens)
+}
+
+func (t *Tables) tokensOwnedBy(customer string) []*Token {
+	const afterID, noLimit = 0, math.MaxInt
+	return store.RowsOwned(t.TokenTable, t.tokensOf, []string{customer}, afterID, noLimit)
 }
 
 // tokenCountAndLimit returns the cluster-wide limit that applies to a new token, and how many tokens count towards it.
@@ -29,9 +35,9 @@ func (s *State) CheckTokenQuota(customer string) *fsmpb.Refusal {
 func (s *State) tokenCountAndLimit(customer string) (count, limit int) {
 	all := s.TokenTable.Len()
 	if !s.Follows(rules.CustomersAreApart) {
-		return all, MaxTokens
+		return all, MaxTokens // until the cluster adopts that rule, all tokens share one limit
 	}
-	ofCustomers := s.tokensOf.Keys.Len()
+	ofCustomers := s.tokensOf.Keys.Len() // this index has one key for each token that belongs to a customer
 	if customer == "" {
 		return all - ofCustomers, MaxTokens
 	}
@@ -44,18 +50,22 @@ func (s *State) SeparatesCustomers(a, b string) bool {
 	if a == b || !s.Follows(rules.CustomersAreApart) {
 		return false
 	}
-	hosted := func(id string) bool {
-		if s.IsHosted(id) {
-			return true
-		}
-		// Under earlier rules there are no customer records, so only tokens show that a customer was hosted.
-		return !s.Follows(rules.CustomersHaveRecords) && s.hadToken(id)
-	}
-	return s.Command.GetCustomer() != "" || hosted(a) || hosted(b)
+	sentByCustomer := s.Command.GetCustomer() != ""
+	return sentByCustomer || s.isOrWasHosted(a) || s.isOrWasHosted(b)
 }
 
-// hadToken reports whether a customer has a revoked token that was not limited to a site.
+// isOrWasHosted reports whether the cluster hosts a customer, or has done so in the past.
+func (t *Tables) isOrWasHosted(customer string) bool {
+	if t.Follows(rules.CustomersHaveRecords) {
+		return t.IsHosted(customer) // the customer's record stays even after their removal
+	}
+	// Earlier rules keep no such record, so a revoked token is the only trace of a former customer.
+	return t.IsHosted(customer) || t.hadToken(customer)
+}
+
+// hadToken reports whether a revoked token was for the customer as a whole, and not just for one site.
 func (t *Tables) hadToken(customer string) bool {
-	revoked := store.RowsOwned(t.RevokedTokenTable, t.revokedOf, []string{customer}, 0, MaxTokens)
+	const afterID = 0
+	revoked := store.RowsOwned(t.RevokedTokenTable, t.revokedOf, []string{customer}, afterID, MaxTokens)
 	return slices.ContainsFunc(revoked, func(x *Token) bool { return x.Scope.Site == "" })
 }

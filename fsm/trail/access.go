@@ -15,7 +15,7 @@ const (
 	AccessBackup   = "backup"          // a backup
 	AccessAccounts = "account_export"  // an export of an instance's accounts
 	AccessTrail    = "audit_export"    // an export of the audit trail
-	AccessRows     = "audit_names"     // audit rows, which show real names, while reports use pseudonyms
+	AccessRows     = "audit_names"     // audit rows with real names, if reports are set to use pseudonyms
 	AccessKey      = "license_key"     // an instance's license key
 	AccessNames    = "report_names"    // a report with real names
 	AccessPerson   = "person"          // all data about one person
@@ -37,18 +37,26 @@ func (x *TakenBackup) Message(*store.Encoder) (store.RecordKind, store.Message) 
 	return store.KindBackup, x.BackupRecord
 }
 
-// NoteAccess applies a command whose purpose is to leave an audit row for a read (rule R2). It also lists
-// backups in a table of their own, because a backup can outlive its audit row.
+// NoteAccess applies a command that records a read of sensitive data (rule R2). cmd.What is one of the kinds above, and
+// cmd.Of names the object that was read. The state machine writes the audit row afterwards, as for other commands, so
+// NoteAccess has little to do but validate the command.
 func (s *State) NoteAccess(o *fsmpb.Outcome, cmd *fsmpb.NoteAccess) {
 	if err := errors.Join(signed.CheckName("what", cmd.What), plain.CheckNote("of", cmd.Of)); err != nil {
 		o.Refusal = refusals.BadInput(err)
 		return
 	}
 	if cmd.What == AccessBackup {
-		r := &fsmpb.BackupRecord{Row: s.Counters.LastWrite + 1, WallMs: s.Now.WallMs, Actor: s.Actor, Node: cmd.Of}
-		store.MakeRoom(&s.Checksum, s.BackupTable, MaxBackups)
-		s.BackupTable.Set(&s.Checksum, r.Row, &TakenBackup{BackupRecord: r})
+		s.rememberBackup(cmd.Of)
 	}
+}
+
+// rememberBackup records that the current command's sender took a backup from a node. Backups have a table of their
+// own, because a backup can outlive its audit row.
+func (s *State) rememberBackup(node string) {
+	auditRow := s.Counters.LastWrite + 1 // the number that this command's audit row will get
+	record := &fsmpb.BackupRecord{Row: auditRow, WallMs: s.Now.WallMs, Actor: s.Actor, Node: node}
+	store.MakeRoom(&s.Checksum, s.BackupTable, MaxBackups) // drops the oldest record if the table is full
+	s.BackupTable.Set(&s.Checksum, auditRow, &TakenBackup{BackupRecord: record})
 }
 
 // BackupsBefore returns the backups that were taken before an audit row, oldest first. The caller
