@@ -14,11 +14,12 @@ import (
 )
 
 // This file translates between the names by which callers know contracts and the keys under which the state keeps
-// them (rule V2). Handlers see only keys. Two vendors may use the same contract id, so a key can have the vendor as
-// a prefix, followed by a colon. A cluster without vendor records has only one vendor, and needs no prefixes.
+// them (rule V2). Two vendors may use the same contract id, so the contract that a caller names "c-17" may have the key
+// "VENDOR:c-17". Names in a request are resolved to keys before a handler sees them, and nameContracts turns the keys
+// in the response back into names. A cluster without vendor records has only one vendor, and needs no prefixes.
 
-// latestView returns a view at the request's consistency. If that read fails, it returns the node's own view, and
-// leaves the error to the read or write that follows.
+// latestView returns a view of the state that is as up to date as the request demands. If that fails, it returns the
+// node's local view. The handler's own read or write will then report the error.
 func (s *service) latestView(c *call) *fsm.View {
 	if v, _, err := s.Node.Read(c.ctx, c.consistency); err == nil {
 		return v
@@ -32,12 +33,14 @@ func (s *service) contractKey(c *call, name string) (string, error) {
 		return name, nil //nolint:nilerr // the handler says what is wrong with it
 	}
 	v := s.Node.View()
-	if _, found := v.Contract(name); v.HasVendorRecords() || !found {
-		// The contract, or another with its id, may just have been loaded through another node.
+	_, found := v.Contract(name)
+	mayBeAmbiguous := v.HasVendorRecords()
+	if !found || mayBeAmbiguous {
+		// This node may be behind. The contract, or another vendor's with the same id, may just have been loaded.
 		v = s.latestView(c)
 	}
 	key, refusal := v.ContractKey(c.principal, name)
-	isWrite := c.requestKey != ""
+	isWrite := c.requestKey != "" // only writes have a request id
 	hasVendorPrefix := strings.Contains(key, ":")
 	switch {
 	case refusal != nil:
@@ -56,7 +59,7 @@ func (s *service) resolveRequest(c *call, rt *route) error {
 		key, err := s.contractKey(c, c.PathValue("id"))
 		c.SetPathValue("id", key)
 		if c.scopeTarget != nil {
-			c.scopeTarget.Contract = key
+			c.scopeTarget.Contract = key // the caller's access will be checked against this contract
 		}
 		return err
 	}
@@ -73,15 +76,17 @@ func (s *service) resolveCommand(c *call, body *fsmpb.Body) (err error) {
 	switch k := body.Kind.(type) {
 	case *fsmpb.Body_CreateInstance:
 		k.CreateInstance.Contract, err = s.contractKey(c, k.CreateInstance.Contract)
+		return err
 	case *fsmpb.Body_OpenLicenseRequest:
 		k.OpenLicenseRequest.Contract, err = s.contractKey(c, k.OpenLicenseRequest.Contract)
+		return err
 	}
 	for _, put := range request.PoolsPutBy(body) {
 		if err := s.resolvePool(c, put); err != nil {
 			return err
 		}
 	}
-	return err
+	return nil
 }
 
 // resolvePool resolves the contracts of a pool. It looks up an unqualified id among the contracts of
@@ -90,7 +95,8 @@ func (s *service) resolvePool(c *call, command *fsmpb.PutPool) (err error) {
 	pool := command.Pool
 	v := s.Node.View()
 	if contracts.IsOwn(pool.Contract) {
-		// A pool of shared resources has no vendor's contract to resolve, but needs this revision of the rules.
+		// The pool holds the company's own shared resources, such as phones, so there is no vendor's contract to
+		// resolve. The command states that it needs the revision of the state machine's rules that allows such pools.
 		command.Rules = rules.Revision4
 		return nil
 	}
@@ -109,8 +115,8 @@ func (s *service) resolvePool(c *call, command *fsmpb.PutPool) (err error) {
 	return nil
 }
 
-// siblingKey is like contractKey, but first looks for the name among the contracts of one vendor. sibling is the key
-// of any contract of that vendor, or "" to prefer no vendor.
+// siblingKey is like contractKey, but prefers the vendor of another contract, whose key is sibling. For example, with
+// the sibling "V:a", the name "b" means "V:b" if that contract exists. An empty sibling prefers no vendor.
 func (s *service) siblingKey(c *call, sibling, name string) (string, error) {
 	if v := s.Node.View(); sibling != "" && !strings.Contains(name, ":") {
 		vendorPrefix := strings.TrimSuffix(sibling, contracts.ContractID(sibling))

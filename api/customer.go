@@ -16,25 +16,28 @@ import (
 )
 
 // This file reads and changes hosted customers. A vendor can host many customers on one cluster, and each sees
-// only its own data.
+// only its own data. A request first selects its customer, which checks the caller's access and sets call.customer.
 
-// customerID returns the id of the hosted customer with this name, and any other name unchanged.
+// customerID takes a hosted customer's id or current name, and returns the id. An unknown name is returned unchanged.
 func (s *service) customerID(c *call, name string) string {
 	if s.Node.View().IsHosted(name) {
-		return name
+		return name // it is already an id
 	}
 	// The customer may just have been renamed through another node.
 	return s.latestView(c).CustomerID(name)
 }
 
-// selectCustomerFromQuery selects the customer in the parameter `customer`. It asks no other node, because the
-// rest of the request has yet to be validated.
+// selectCustomerFromQuery selects the customer in the parameter `customer`. Unlike customerID, it uses only this node's
+// state, so that a request that has yet to be validated causes no call to another node.
 func (s *service) selectCustomerFromQuery(c *call) error {
-	name := c.query.Text("customer", plain.CheckLine)
-	if name != "" {
-		name = s.Node.View().CustomerID(name)
+	id := ""
+	if name := c.query.Text("customer", plain.CheckLine); name != "" {
+		id = s.Node.View().CustomerID(name)
 	}
-	return cmp.Or(c.selectCustomer(name), c.query.Err())
+	if err := c.selectCustomer(id); err != nil {
+		return err
+	}
+	return c.query.Err()
 }
 
 // selectCustomer sets the customer that the request is about (rule M1). An empty id means the caller's
@@ -48,7 +51,8 @@ func (c *call) selectCustomer(id string) error {
 	return nil
 }
 
-// selectCustomerFromPath selects the customer named in the path.
+// selectCustomerFromPath selects the customer named in the path. It first reports any invalid or unknown fields of the
+// body (c.form), so a handler must have read its fields by then.
 func (s *service) selectCustomerFromPath(c *call) error {
 	name := c.PathValue("customer")
 	if err := c.form.Finish(); err != nil {
@@ -60,7 +64,7 @@ func (s *service) selectCustomerFromPath(c *call) error {
 	return c.selectCustomer(s.customerID(c, name))
 }
 
-// lookUpCustomer returns the customer in the path, and its view.
+// lookUpCustomer returns a view of the state, and the customer that the path names.
 func (s *service) lookUpCustomer(c *call) (*fsm.View, *contracts.Customer, error) {
 	if err := s.selectCustomerFromPath(c); err != nil {
 		return nil, nil, err
@@ -85,8 +89,8 @@ func (s *service) getCustomer(c *call) (*response, error) {
 	return c.responseWithETag(customer.Revision(), s.customerOf(v, customer)), nil
 }
 
-// updateCustomer handles PATCH /v1/customers/{customer}. It changes a hosted customer's name, contact address or
-// recommendations (rule M1).
+// updateCustomer handles PATCH /v1/customers/{customer}. It changes a hosted customer's name, its contact address, or
+// whether reports may recommend fewer seats to it (rule M1).
 func (s *service) updateCustomer(c *call) (*response, error) {
 	form := c.form
 	command := new(fsmpb.ChangeCustomer)
@@ -94,7 +98,7 @@ func (s *service) updateCustomer(c *call) (*response, error) {
 		command.Name = new(strings.TrimSpace(form.Text("name", contracts.CheckCustomerName)))
 	}
 	if form.Has("contact_address") {
-		command.Address = new("")
+		command.Address = new("") // an empty value removes the address, and is not validated
 		if address, _ := form.Value("contact_address"); address != "" {
 			command.Address = new(form.Text("contact_address", signed.CheckEmail))
 		}
@@ -130,6 +134,7 @@ func (s *service) changeCustomer(c *call, command *fsmpb.ChangeCustomer) (*respo
 		return nil, err
 	}
 	if command.EventMs != 0 {
+		// Older nodes don't know event_time, so it is rejected until the cluster's upgrade is finalised.
 		err := s.requireRules(c, rules.SuspensionsHaveTimes, "event times", "send the request without an event time")
 		if err != nil {
 			return nil, err

@@ -13,7 +13,8 @@ import (
 )
 
 // This file applies the limits of package limits to requests: first by address, and after authentication by
-// principal.
+// principal, which is the authenticated caller. Each rate limit is a token bucket. If a vendor hosts several customers
+// on the cluster, each customer counts as one caller, and call.quotaCustomer names it.
 
 type (
 	// Rate is a rate limit: PerSecond requests on average, and up to Burst at once.
@@ -68,12 +69,13 @@ func (s *service) isFromOperator(r *http.Request) bool {
 	return err == nil && p.WhyNot(roles.MayAdminister) == ""
 }
 
-// authenticateWithLimit authenticates the caller, but refuses an address with too many failed attempts. API
-// tokens have 256 random bits and can't be guessed, so they are checked even then. That way, one
-// bad client can't lock out its whole site.
+// authenticateWithLimit authenticates the caller, and limits the failed attempts of each address to prevent guessing.
+// An address over the limit can still use a valid API token, whose 256 random bits can't be guessed. That way, one
+// bad client can't lock out all others behind the same address.
 func (s *service) authenticateWithLimit(c *call) (roles.Principal, error) {
 	limiter := s.limits.Load()
-	if limiter.Unknown.PerSecond == 0 { // requests without a valid token have no rate limit
+	failureRate := limiter.Unknown  // the limit for requests without a valid token
+	if failureRate.PerSecond == 0 { // unlimited
 		return s.authenticate(c)
 	}
 	address := limits.PrefixOf(c.RemoteAddr)
@@ -82,12 +84,13 @@ func (s *service) authenticateWithLimit(c *call) (roles.Principal, error) {
 	wait := limiter.Unauthenticated.EmptyFor(address, now)
 	isOverLimit := wait > 0
 	overLimitError := func() error {
-		return s.rateLimitProblem(limits.KindUnknownRate, "Address "+address.String(), limiter.Unknown, wait)
+		return s.rateLimitProblem(limits.KindUnknownRate, "Address "+address.String(), failureRate, wait)
 	}
 	if isOverLimit && !c.hasUnguessableCredential() {
 		return roles.Principal{}, overLimitError()
 	}
-	// A node normally catches up with the leader before it rejects an unknown token, but not for such an address.
+	// An unknown token may just have been created, so a node normally catches up with the leader before rejecting it.
+	// An address over the limit doesn't get that effort.
 	c.skipCatchUp = isOverLimit
 	p, err := s.authenticate(c)
 	if err == nil {
@@ -100,9 +103,10 @@ func (s *service) authenticateWithLimit(c *call) (roles.Principal, error) {
 	return p, err
 }
 
-// chargeRateLimit charges a request to the principal's rate limit. It is called with items set to 1 before
-// the body is read, and again for a bulk to charge the remaining items. A bulk costs at most the
-// burst size. The root token is exempt.
+// chargeRateLimit charges a request to the principal's rate limit. The root token is exempt.
+//
+// Every request is charged with items set to 1 before its body is read. If the body turns out to be a bulk request with
+// several items, a second call charges the rest. The total cost is at most the burst size.
 func (s *service) chargeRateLimit(c *call, items int) error {
 	limiter := s.limits.Load()
 	if limiter.Principal.PerSecond == 0 || c.principal.Role == roles.Root {
@@ -112,16 +116,16 @@ func (s *service) chargeRateLimit(c *call, items int) error {
 	if items > 1 {
 		cost = min(items, limiter.Principal.Burst) - 1 // the first item has already been charged
 	}
-	sender := c.quotaOwner()
-	if wait, ok := limiter.ByPrincipal.Take(sender, cost, time.Now()); !ok {
-		return s.rateLimitProblem(limits.KindPrincipalRate, sender, limiter.Principal, wait)
+	owner := c.quotaOwner()
+	if wait, ok := limiter.ByPrincipal.Take(owner, cost, time.Now()); !ok {
+		return s.rateLimitProblem(limits.KindPrincipalRate, owner, limiter.Principal, wait)
 	}
 	return nil
 }
 
-// sender returns the name under which a request counts in the node's limits. All credentials of a
-// hosted customer share one name (rule M6). It can't equal an actor's name, because those contain no
-// spaces.
+// sender returns the name under which a request counts in the node's limits. That is normally the caller's own name,
+// c.actor, but all callers of a hosted customer share "customer NAME" (rule M6). The two can't collide, because an
+// actor contains no spaces.
 func (c *call) sender() string {
 	if c.quotaCustomer == "" {
 		return c.actor

@@ -21,6 +21,9 @@ import (
 	"github.com/licet/licet/api/apiv1"
 )
 
+// A call of the API consists of one or more attempts, possibly at different nodes. This file makes a single attempt: it
+// builds the HTTP request, reads the response, and decides whether a failure allows another attempt.
+
 // The most bytes that the client reads of a successful answer and of an error.
 const (
 	maxResponseBytes = 64 << 20
@@ -42,8 +45,8 @@ type attemptFailure struct {
 	retryable bool
 	// skipEndpoint is true if the call should not try this endpoint again.
 	skipEndpoint bool
-	// decided is true if the cluster has rejected this request id, which shows that no earlier attempt was
-	// applied either.
+	// decided is true if the cluster has processed the request id and rejected the request. All attempts have the same
+	// id, so this shows that no earlier attempt was carried out either.
 	decided bool
 	// retryAfter is the wait that the node asked for in Retry-After.
 	retryAfter time.Duration
@@ -104,7 +107,9 @@ func (c *Client) trackIndex(r *request, sent *http.Request, meta Meta) {
 	// Compare with the highest index at the time of sending, because concurrent calls may have raised it since.
 	seenIndex, _ := strconv.ParseUint(sent.Header.Get("Licet-Seen"), 10, 64) // 0 if the header is absent
 	if meta.Index < seenIndex {
-		if c.highestIndex.CompareAndSwap(seenIndex, meta.Index) && c.onRollback != nil {
+		// If several concurrent calls notice the rollback, only the one that lowers the index reports it.
+		lowered := c.highestIndex.CompareAndSwap(seenIndex, meta.Index)
+		if lowered && c.onRollback != nil {
 			c.onRollback(seenIndex, meta.Index)
 		}
 		return
@@ -215,8 +220,8 @@ func readResponse(endpoint string, r *request, response *http.Response) (*reply,
 	case errors.Is(err, errTooLong):
 		return nil, badResponse(r, response, meta, err.Error())
 	case err != nil:
-		const possiblySent = false
-		return nil, connectionFailure(endpoint, r, err, possiblySent)
+		const nothingSent = false // the node has responded, so it has received the request
+		return nil, connectionFailure(endpoint, r, err, nothingSent)
 	case response.StatusCode == http.StatusNoContent && len(body) == 0:
 		return &reply{meta: meta}, nil
 	}
@@ -233,7 +238,7 @@ func readResponse(endpoint string, r *request, response *http.Response) (*reply,
 	return &reply{meta: meta, body: body}, nil
 }
 
-// errTooLong is the start of a message, which readBody completes with the limit.
+// errTooLong is always wrapped, to read "a body longer than N bytes".
 var errTooLong = errors.New("a body longer")
 
 func readBody(body io.Reader, limit int64) ([]byte, error) {
@@ -284,6 +289,7 @@ func readProblem(r *request, response *http.Response, meta Meta) *attemptFailure
 		// This may be a newer node's code, so assume that the write may have happened.
 		failure.outcomeUnknown = r.mutates
 	default:
+		// The node echoes the request id if the rejection is the cluster's decision about that id.
 		failure.decided = r.id != "" && response.Header.Get("Idempotency-Key") == r.id
 	}
 	return failure
@@ -299,6 +305,8 @@ func badResponse(r *request, response *http.Response, meta Meta, description str
 	if strings.HasPrefix(meta.Endpoint, "http://") {
 		failure.Next += " If the node uses TLS, use https://."
 	}
+	// A proxy sends a redirect or a 4xx instead of forwarding the request. With other statuses, it may have forwarded
+	// it.
 	mayHaveReachedNode := response.StatusCode < 300 || response.StatusCode >= 500
 	failure.outcomeUnknown = r.mutates && mayHaveReachedNode
 	failure.allowRetryIfSafe(r)
@@ -316,30 +324,35 @@ func retryAfter(h http.Header) time.Duration {
 }
 
 // acquiresOrRenewsSeats reports whether the request is a checkout, a claim of an offer, a renewal or a project
-// conversion. Only these requests have a check for their response.
+// conversion. It recognises them by checkResponse, which no other request sets.
 func (r *request) acquiresOrRenewsSeats() bool { return r.checkResponse != nil }
 
-// setHomeNodeHeaders asks the node to become the home node of a Seat's lease: the node that can extend the lease
-// during a network partition (rule S1). It doesn't ask while the seat's job has yet to start. It also names the lease
-// that a checkout wants to resume.
+// setHomeNodeHeaders sets the headers that keep a lease working through a network partition. The lease's home node is
+// the one that may extend it while isolated from the other nodes (rule S1).
 func (c *Client) setHomeNodeHeaders(ctx context.Context, header http.Header, r *request) {
+	// Ask this node to become the home node, unless the job that needs the seat has yet to start.
 	if c.wantsHomeNode && r.acquiresOrRenewsSeats() && !awaitsStart(ctx) {
 		header.Set("Licet-Ride-Out", "true")
 	}
-	if m := r.resumeMark; m != nil {
-		header.Set("Licet-Resume", fmt.Sprintf("%d.%s", m.ID, m.Handle))
+	// A restarted program names its earlier lease, to get it back.
+	if lease := r.resumeMark; lease != nil {
+		header.Set("Licet-Resume", fmt.Sprintf("%d.%s", lease.ID, lease.Handle))
 	}
 }
 
 // setProofHeaders asks the node for a proof, which is a chain of signatures from the vendor's key to the response.
 // It also sends the highest log index that the client has seen, so that a rollback of the cluster is detected.
 func (c *Client) setProofHeaders(header http.Header, r *request) {
-	if r.acquiresOrRenewsSeats() && (len(c.vendorKeys) > 0 || c.provable) {
+	verifiesProofs := len(c.vendorKeys) > 0
+	wantsProof := verifiesProofs || c.provable
+	if r.acquiresOrRenewsSeats() && wantsProof {
 		header.Set("Licet-Prove", "true")
 	}
-	if len(c.vendorKeys) > 0 || r.mayBorrow || r.method == http.MethodGet || strings.HasSuffix(r.path, "/logins") {
-		// Only these responses can contain a proof, so other requests omit the header.
-		header.Set("Licet-Proof-Version", "3")
+	isLogin := strings.HasSuffix(r.path, "/logins")
+	mayReceiveProof := verifiesProofs || r.mayBorrow || r.method == http.MethodGet || isLogin
+	if mayReceiveProof {
+		const newestKnownFormat = "3"
+		header.Set("Licet-Proof-Version", newestKnownFormat)
 	}
 	if seen := c.highestIndex.Load(); r.acquiresOrRenewsSeats() && seen > 0 {
 		header.Set("Licet-Seen", strconv.FormatUint(seen, 10))

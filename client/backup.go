@@ -50,7 +50,7 @@ func (c *Client) Restore(ctx context.Context, options RestoreOf) (*Answer[apiv1.
 	}
 	r := routeRestoreBackup.change(ctx)
 	r.setID(ctx)
-	r.noRetryInDoubt = true
+	r.noRetryInDoubt = true // don't repeat an attempt that may have been carried out
 	r.nodeLocal = true
 	r.query.Set("into", options.Into)
 	r.set("from", options.From)
@@ -61,7 +61,7 @@ func (c *Client) Restore(ctx context.Context, options RestoreOf) (*Answer[apiv1.
 	return call[apiv1.Restored](ctx, leaderOnly, r)
 }
 
-// isStreamed reports whether the request or its answer has a streamed body.
+// isStreamed reports whether the request downloads into r.sink, or uploads from r.source.
 func (r *request) isStreamed() bool { return r.sink != nil || r.source != nil }
 
 // stallTimer cancels an attempt when its stream stops making progress.
@@ -77,8 +77,8 @@ func newStallTimer(firstTimeout time.Duration, end context.CancelCauseFunc) *sta
 }
 
 // tryStream is like tryEndpoint, but for a streamed body. It times out only if the stream stalls.
-func (c *Client) tryStream(parent context.Context, endpoint string, r *request) (*reply, *attemptFailure) {
-	ctx, abort := context.WithCancelCause(parent)
+func (c *Client) tryStream(callCtx context.Context, endpoint string, r *request) (*reply, *attemptFailure) {
+	ctx, abort := context.WithCancelCause(callCtx)
 	defer abort(nil)
 	stall := newStallTimer(c.timeout, abort)
 	defer stall.timer.Stop()
@@ -97,7 +97,7 @@ func (c *Client) tryStream(parent context.Context, endpoint string, r *request) 
 	response, nothingSent, err := c.send(httpRequest)
 	stopWatching()
 	if err != nil {
-		cause := timeoutIfStalled(parent, ctx, unresponsiveCause(ctx, err))
+		cause := timeoutIfStalled(callCtx, ctx, unresponsiveCause(ctx, err))
 		return nil, connectionFailure(endpoint, r, cause, nothingSent)
 	}
 	defer func() { _ = response.Body.Close() }() // the rest of the body is not needed
@@ -106,6 +106,13 @@ func (c *Client) tryStream(parent context.Context, endpoint string, r *request) 
 		stall.timer.Reset(stallTimeout)
 		return readResponse(endpoint, r, response)
 	}
+	return downloadToSink(callCtx, ctx, endpoint, r, response, stall)
+}
+
+// downloadToSink copies the body of a successful response to r.sink.
+func downloadToSink(
+	callCtx, ctx context.Context, endpoint string, r *request, response *http.Response, stall *stallTimer,
+) (*reply, *attemptFailure) {
 	meta := parseMeta(response.Header)
 	meta.Endpoint = endpoint
 	if kind := mediaType(response.Header); kind != r.accept {
@@ -113,8 +120,8 @@ func (c *Client) tryStream(parent context.Context, endpoint string, r *request) 
 	}
 	download := &progressReader{stall: stall, reader: response.Body, finalTimeout: stallTimeout}
 	if _, err := io.Copy(r.sink, download); err != nil {
-		const possiblySent = false // the node has responded, so it has received the request
-		failure := connectionFailure(endpoint, r, timeoutIfStalled(parent, ctx, err), possiblySent)
+		const nothingSent = false // the node has responded, so it has received the request
+		failure := connectionFailure(endpoint, r, timeoutIfStalled(callCtx, ctx, err), nothingSent)
 		// Retry only if the sink is still empty. Another attempt would append to a partial body.
 		failure.retryable = stall.bytes == 0
 		failure.Detail = fmt.Sprintf("The response from %s was interrupted after %d bytes (%s).",
@@ -124,16 +131,17 @@ func (c *Client) tryStream(parent context.Context, endpoint string, r *request) 
 	return &reply{meta: meta}, nil
 }
 
-// timeoutIfStalled marks err as a timeout if the stall timer cancelled the attempt.
-func timeoutIfStalled(parent, ctx context.Context, err error) error {
-	if ctx.Err() != nil && parent.Err() == nil {
+// timeoutIfStalled marks err as a timeout if the attempt was cancelled while its call goes on, as happens when the
+// stall timer fires.
+func timeoutIfStalled(callCtx, attemptCtx context.Context, err error) error {
+	if attemptCtx.Err() != nil && callCtx.Err() == nil {
 		return errors.Join(context.DeadlineExceeded, err)
 	}
 	return err
 }
 
 // progressReader is a reader that resets the stall timer on every read. After the final read, it sets the timer
-// to finalTimeout.
+// to finalTimeout, which gives the node time to process an upload.
 type progressReader struct {
 	stall        *stallTimer
 	reader       io.Reader

@@ -38,8 +38,8 @@ type Options struct {
 	// "https://host:port". The client tries them in this order until one responds.
 	//
 	// If there are several, they are only the starting point: the client learns the cluster's current
-	// members from its responses, and uses them too, with the same CA and token. It learns nothing
-	// if no endpoint is a node's own address (http.advertise), so a client of a proxy stays with it.
+	// members from its responses, and uses them too, with the same CA and token. It does so only if at
+	// least one endpoint is a node's own address (http.advertise), so that it never bypasses a proxy.
 	Endpoints []string
 	// Discover makes the client learn the members even if it has only one endpoint. It is set for
 	// the endpoints of a connection file.
@@ -112,38 +112,44 @@ type Client struct {
 	timeout        time.Duration
 	attemptTimeout time.Duration
 	http           *http.Client
-	onDelay        func(string, time.Duration)
+	onDelay        func(string, time.Duration) // Options.Waiting
 	// currentToken is Options.CurrentToken, or reads the token file.
 	currentToken   func() string
 	reauthenticate func(context.Context) error
-	// discovery is nil if the client uses only its configured endpoints. members and startedOver are set only in
-	// the copy for one call; see withCurrentMembers.
-	discovery   *discovery
-	members     *membership
-	startedOver bool
+	// discovery learns the cluster's members. It is nil if the client uses only its configured endpoints.
+	discovery *discovery
 	// preferred is the endpoint that answered last.
 	preferred *atomic.Pointer[string]
 	clock     clock
 	// highestIndex is the highest log index in any answer to a write.
 	highestIndex *atomic.Uint64
-	onRollback   func(seen, met uint64)
+	onRollback   func(seen, met uint64) // Options.SetBack
 	// hasResponse is true once any node has responded, which shows that the endpoints are right.
 	hasResponse *atomic.Bool
 	// vendorKeys holds the parsed Options.VendorKeys.
 	vendorKeys []ed25519.PublicKey
-	// olderTickets remembers which tickets the client has accepted without a proof.
+	// olderTickets remembers which places in a queue (tickets) the client has accepted without the proof that
+	// Options.VendorKeys describes.
 	olderTickets *olderTickets
 	// provable is Options.ProvableSeats.
 	provable bool
-	// wantsHomeNode is true for the client of a Seat. Its leases get a home node, which can extend them during a
-	// network partition (rule S1).
-	wantsHomeNode bool
-	// marks records on disk which leases a restarted program can resume during a partition (rule S7). resumed is
-	// set only in the copy with which Hold gets its first lease, and receives the record of a resumed lease.
-	marks   resume.Store
-	resumed *resumeState
-	// oneRound is true if a call tries each endpoint only once.
+	// marks records on disk which leases a restarted program can resume during a network partition (rule S7).
+	marks resume.Store
+
+	// A single call or a Seat works with a shallow copy of the Client, which is why shared state is behind pointers.
+	// The remaining fields are set only in such copies.
+
+	// members are the nodes that were known when the call began; see withCurrentMembers.
+	members *membership
+	// startedOver is true if no known node has responded, and the call now tries all configured addresses too.
+	startedOver bool
+	// oneRound is true if the call tries each endpoint only once.
 	oneRound bool
+	// wantsHomeNode is true for a Seat. Its leases get a home node, which can extend them during a network partition
+	// (rule S1).
+	wantsHomeNode bool
+	// resumed is set while Hold gets its first lease. If the checkout resumes an earlier lease, it records that here.
+	resumed *resumeState
 }
 
 // New validates the options and returns a Client. It contacts no node. The error lists every
@@ -166,7 +172,8 @@ func New(options Options) (*Client, error) {
 	}
 	members := newDiscovery(options, endpoints)
 	httpClient, err := newHTTPClient(options, members)
-	if err := errors.Join(append(errs, err)...); err != nil {
+	errs = append(errs, err)
+	if err := errors.Join(errs...); err != nil {
 		return nil, err
 	}
 	timeout := cmp.Or(options.Timeout, DefaultTimeout)
@@ -223,7 +230,7 @@ func (c *Client) preferredIndex() int {
 	if preferred == nil {
 		return 0
 	}
-	return max(slices.Index(c.endpoints, *preferred), 0)
+	return max(slices.Index(c.endpoints, *preferred), 0) // 0 if it is no longer among the endpoints
 }
 
 // Close closes idle connections. The client stays usable. Close does not stop a Seat, which has its

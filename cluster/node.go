@@ -49,24 +49,25 @@ import (
 // new stack. If all are busy, a call still gets its own goroutine.
 const rpcWorkers = 4
 
-// Node is a running node. Its methods are safe for concurrent use.
+// Node is a running node. It connects its parts, which do the work, and starts them in order. Its methods are safe for
+// concurrent use.
 type Node struct {
-	core       *core.Core
-	upgrade    *upgrade.Upgrade
-	timekeeper *timekeeper.Timekeeper
-	guard      *guard.Guard
-	rights     *rights.Checker
-	reader     *reader.Reader
-	grace      *partitiongrace.Extender
-	writer     *writer.Writer
-	standby    *standby.Keeper
-	keys       *keys.Keys
-	members    *members.Manager
-	joining    *joining.Joiner
-	archive    *archive.Archive
-	term       *term.Leader
-	watch      *watch.Watcher
-	endpoints  *watch.Endpoints
+	core       *core.Core               // what all parts share: options, Raft, the state and connections
+	upgrade    *upgrade.Upgrade         // holds back commands that older members can't read
+	timekeeper *timekeeper.Timekeeper   // keeps the cluster's time
+	guard      *guard.Guard             // keeps out removed members, other clusters and outdated data
+	rights     *rights.Checker          // checks a caller's rights on the leader
+	reader     *reader.Reader           // serves reads
+	grace      *partitiongrace.Extender // extends leases during a network partition
+	writer     *writer.Writer           // commits writes, or forwards them to the leader
+	standby    *standby.Keeper          // holds seats to grant during a network partition
+	keys       *keys.Keys               // uses and rotates the signing and gossip keys
+	members    *members.Manager         // adds and removes members
+	joining    *joining.Joiner          // creates or joins a cluster
+	archive    *archive.Archive         // keeps the audit trail, and writes and restores backups
+	term       *term.Leader             // does the leader's work while this node leads
+	watch      *watch.Watcher           // checks this node's membership, and which nodes it reaches
+	endpoints  *watch.Endpoints         // tracks the URLs of the members' APIs
 
 	// raftLog and gossipLog are the loggers of the two libraries. Stop silences them.
 	raftLog, gossipLog hclog.Logger
@@ -78,7 +79,7 @@ type Node struct {
 // cluster. See Ready.
 func Start(o Options) (*Node, error) {
 	n := newNode(o)
-	err := raftstore.WithRemedy(n.open())
+	err := raftstore.WithRemedy(n.open()) // adds a next step to an error about the stored data
 	if err == nil && o.Gossip != nil {
 		err = n.openGossip()
 	}
@@ -96,6 +97,7 @@ func newNode(o Options) *Node {
 	n.core = core.New(o)
 	n.upgrade = upgrade.New(n.core)
 	n.timekeeper = timekeeper.New(n.core, n.upgrade)
+	// The timekeeper decides whether the clock accepts a sudden jump in time.
 	n.core.Clock.PostponesJump = n.timekeeper.PostponesJump
 	n.guard = guard.New(n.core, n.upgrade)
 	n.rights = rights.New(n.core, n.timekeeper)
@@ -117,6 +119,7 @@ func newNode(o Options) *Node {
 func (n *Node) open() error {
 	o := n.core.Options
 	if o.Policy.Rejoin {
+		// This does nothing unless the data directory is a copy, or that of a former member.
 		if err := n.joining.Rejoin(); err != nil {
 			return err
 		}
@@ -135,17 +138,9 @@ func (n *Node) open() error {
 	if n.core.Store, err = core.OpenStore(o, n.core.Fail); err != nil {
 		return err
 	}
-	n.core.Replica = replica.New(n.core.Clock.Steady, n.core.Fail)
-	if err := n.archive.OpenHistory(); err != nil {
+	if err := n.openReplica(); err != nil {
 		return err
 	}
-	r := n.core.Replica
-	r.Trail = n.archive.Keeper
-	r.SnapshotDir = filepath.Join(o.DataDir, raftstore.SnapshotDir)
-	r.Metrics = n.core.Metrics
-	r.CheckSnapshotFormat = n.upgrade.CheckSnapshotFormat
-	r.OnConfiguration = n.guard.RecordMembers
-	r.Counts = &recount.Checker{Log: n.core.Log, Pacer: n.core.Pacer(), OnMiscount: n.core.Metrics.Miscounts.Inc}
 	n.core.Peers = peers.New(o.Certificates, n.core.Refusals, n.core.Locate, n.core.Clock.Steady)
 	n.core.Peers.OnProbe = n.watch.HandleProbe
 	n.core.Peers.Dial = o.Dial
@@ -154,6 +149,22 @@ func (n *Node) open() error {
 		return err
 	}
 	return n.grace.Open()
+}
+
+// openReplica creates the replica, which applies Raft's log to the state machine, and opens its audit trail.
+func (n *Node) openReplica() error {
+	n.core.Replica = replica.New(n.core.Clock.Steady, n.core.Fail)
+	if err := n.archive.OpenHistory(); err != nil {
+		return err
+	}
+	r := n.core.Replica
+	r.Trail = n.archive.Keeper
+	r.SnapshotDir = filepath.Join(n.core.Options.DataDir, raftstore.SnapshotDir)
+	r.Metrics = n.core.Metrics
+	r.CheckSnapshotFormat = n.upgrade.CheckSnapshotFormat
+	r.OnConfiguration = n.guard.RecordMembers
+	r.Counts = &recount.Checker{Log: n.core.Log, Pacer: n.core.Pacer(), OnMiscount: n.core.Metrics.Miscounts.Inc}
+	return nil
 }
 
 func (n *Node) openGossip() error {
@@ -186,19 +197,8 @@ func (n *Node) openRaft() error {
 	}
 	n.core.Logs = storage.Logs
 	n.core.Replica.StartedFrom = n.core.NewestSnapshot().Index
-	n.core.Stream = transport.NewRaftLayer[raft.ServerAddress](o.Port, transport.RaftOptions{
-		Advertise: o.Advertise,
-		Greet:     n.guard.Greet,
-		Refused:   n.core.Refusals.AddOutgoing,
-		Dial:      o.Dial,
-		Detour:    func(address string) string { return n.core.Locate(address).Address },
-	})
-	n.core.Transport = raftnet.New(n.guard.Stream(), log, raftnet.Options{
-		Repeat:      o.HeartbeatTimeout / 10, // Raft's interval between heartbeats
-		Stopped:     n.core.Stopped,
-		Logs:        n.core.Logs,
-		DialAddress: transport.NodeAddress[raft.ServerID, raft.ServerAddress],
-	})
+	n.createRaftTransport(log)
+	// The transport wraps the log, so that a new entry wakes up replication to idle followers.
 	storage.Logs = n.core.Transport.Logs()
 	config := newRaftConfig(o, log)
 	if n.core.Raft, err = storage.NewRaft(config, n.core.Replica, n.core.Transport); err != nil {
@@ -216,12 +216,32 @@ func (n *Node) openRaft() error {
 	return nil
 }
 
+// createRaftTransport sets up the connections over which Raft talks to other nodes.
+func (n *Node) createRaftTransport(log hclog.Logger) {
+	o := n.core.Options
+	n.core.Stream = transport.NewRaftLayer[raft.ServerAddress](o.Port, transport.RaftOptions{
+		Advertise: o.Advertise,
+		Greet:     n.guard.Greet,
+		Refused:   n.core.Refusals.AddOutgoing,
+		Dial:      o.Dial,
+		Detour:    func(address string) string { return n.core.Locate(address).Address },
+	})
+	n.core.Transport = raftnet.New(n.guard.Stream(), log, raftnet.Options{
+		Repeat:      o.HeartbeatTimeout / 10, // Raft's interval between heartbeats
+		Stopped:     n.core.Stopped,
+		Logs:        n.core.Logs,
+		DialAddress: transport.NodeAddress[raft.ServerID, raft.ServerAddress],
+	})
+}
+
 func newRaftConfig(o Options, log hclog.Logger) *raft.Config {
 	config := raft.DefaultConfig()
 	config.LocalID = raft.ServerID(o.ID)
 	config.HeartbeatTimeout = o.HeartbeatTimeout
 	config.ElectionTimeout = o.ElectionTimeout
+	// An isolated leader should step down before the others elect a new one.
 	config.LeaderLeaseTimeout = o.HeartbeatTimeout / 2
+	// This is how often an idle leader sends its commit index. It grows with a long heartbeat timeout.
 	config.CommitTimeout = max(raftnet.CommitTimeout, o.HeartbeatTimeout/50)
 	config.SnapshotThreshold = o.SnapshotThreshold
 	config.SnapshotInterval = o.SnapshotInterval
@@ -241,21 +261,7 @@ func (n *Node) run() {
 	n.members.ConnectPilot()
 	n.writer.Start()
 	n.reader.Start()
-	n.rpc = grpc.NewServer(
-		grpc.Creds(transport.ServerCredentials()),
-		grpc.MaxRecvMsgSize(peers.MaxMessageBytes),
-		grpc.UnaryInterceptor(n.guard.AuthoriseCall),
-		grpc.NumStreamWorkers(rpcWorkers),
-		grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{
-			MinTime:             5 * time.Second,
-			PermitWithoutStream: true,
-		}))
-	clusterpb.RegisterNodeServer(n.rpc, &server{node: n})
-	n.goBackground(func() {
-		if err := n.rpc.Serve(o.Port.RPC()); err != nil && n.core.Ctx.Err() == nil {
-			n.core.Fail(fmt.Errorf("the node port failed: %w", err))
-		}
-	})
+	n.startRPCServer()
 	n.goBackground(func() { n.core.Leader.Run(n.core.Ctx) })
 	n.goBackground(n.term.Run)
 	n.goBackground(n.timekeeper.WatchContact)
@@ -273,6 +279,25 @@ func (n *Node) run() {
 	n.goBackground(func() {
 		n.joining.JoinOrCreate(n.core.Ctx)
 		n.watch.WatchMembership()
+	})
+}
+
+// startRPCServer serves the calls of other nodes in the background.
+func (n *Node) startRPCServer() {
+	n.rpc = grpc.NewServer(
+		grpc.Creds(transport.ServerCredentials()),
+		grpc.MaxRecvMsgSize(peers.MaxMessageBytes),
+		grpc.UnaryInterceptor(n.guard.AuthoriseCall),
+		grpc.NumStreamWorkers(rpcWorkers),
+		grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{
+			MinTime:             5 * time.Second,
+			PermitWithoutStream: true,
+		}))
+	clusterpb.RegisterNodeServer(n.rpc, &server{node: n})
+	n.goBackground(func() {
+		if err := n.rpc.Serve(n.core.Options.Port.RPC()); err != nil && n.core.Ctx.Err() == nil {
+			n.core.Fail(fmt.Errorf("the node port failed: %w", err))
+		}
 	})
 }
 
@@ -315,6 +340,7 @@ func (n *Node) DryRun(ctx context.Context, c *fsmpb.Command) (*fsmpb.Outcome, er
 	if err := n.writer.CheckCommand(c); err != nil {
 		return nil, err
 	}
+	// Like a real write, a dry run fails if a voter's version is too old to read the command.
 	if err := n.upgrade.Gate().CheckEncoded(c); err != nil {
 		return nil, err
 	}
@@ -326,7 +352,7 @@ func (n *Node) DryRun(ctx context.Context, c *fsmpb.Command) (*fsmpb.Outcome, er
 func (n *Node) watchCounts() {
 	n.core.Replica.Counts.Watch(n.core.Ctx, func() *fsm.View {
 		if n.Ready() != nil {
-			return nil
+			return nil // nothing to check yet
 		}
 		return n.core.View()
 	})

@@ -87,7 +87,7 @@ type Gossip struct {
 // TLS names the PEM files with which nodes authenticate each other.
 type TLS struct {
 	CA string
-	// CaKey is the authority's private key. With it, Cert and Key are empty: the node issues its
+	// CaKey is the CA's private key. With it, Cert and Key are empty: the node issues its
 	// own certificate, which also has the names in Hosts.
 	CaKey string
 	Hosts []string
@@ -182,12 +182,14 @@ type Limits struct {
 	MaxClockSkew   time.Duration
 	RequestTimeout time.Duration // always above Raft.ElectionTimeout
 
-	// Rate limits in requests per second (0 for no limit), and their burst sizes.
+	// Rate limits in requests per second (0 for no limit), and their burst sizes: for each authenticated caller
+	// (principal), for each address, and for each address's requests without a valid token (unknown).
 	RatePrincipal, RatePrincipalBurst int
 	RateAddress, RateAddressBurst     int
 	RateUnknown, RateUnknownBurst     int
 
-	WritesPerSeat int // per day, for a hosted customer, 0 for no limit
+	// WritesPerSeat limits the daily writes of each customer whom a vendor hosts on the cluster. 0 means no limit.
+	WritesPerSeat int
 
 	Connections, ConnectionsEach int // open connections: in total, and per address
 	Waits, WaitsEach             int // long-running requests: in total, and per principal or address
@@ -225,7 +227,7 @@ type Mail struct {
 	Server HostPort // empty means that there is none
 	// Security is starttls, tls or none.
 	Security string
-	// User is given together with PasswordFile or with the first three OAuth fields.
+	// User is given together with PasswordFile or with OAuthTokenURL, OAuthClientID and OAuthSecretFile.
 	User         string
 	PasswordFile string
 	From         string // an e-mail address; given if Server is
@@ -261,27 +263,29 @@ type Tracing struct {
 func Defaults() Config {
 	var c Config
 	for i := range keys {
-		if !keys[i].mandatory {
-			keys[i].set(&c, keys[i].split(keys[i].def))
+		if k := &keys[i]; !k.mandatory {
+			defaultValues := k.split(k.def) // a single value, or the items of a list
+			k.set(&c, defaultValues)
 		}
 	}
 	return c
 }
 
-// Changed returns the keys whose values differ. A running node can apply the keys in reloaded, and needs a
-// restart for the keys in fixed. Files are compared by name, not by content.
-func Changed(from, to Config) (reloaded, fixed []string) {
+// Changed returns the keys whose values differ, split by whether a running node can apply them. Files are compared
+// by name, not by content.
+func Changed(from, to Config) (reloadable, needRestart []string) {
 	for i := range keys {
 		k := &keys[i]
-		switch {
-		case slices.Equal(k.get(&from), k.get(&to)):
-		case k.reload:
-			reloaded = append(reloaded, k.name)
-		default:
-			fixed = append(fixed, k.name)
+		if slices.Equal(k.get(&from), k.get(&to)) {
+			continue
+		}
+		if k.reload {
+			reloadable = append(reloadable, k.name)
+		} else {
+			needRestart = append(needRestart, k.name)
 		}
 	}
-	return reloaded, fixed
+	return reloadable, needRestart
 }
 
 // ClientEnvironment lists the LICET_ variables that are meant for clients. [Load] ignores them.

@@ -40,9 +40,13 @@ const (
 
 // Length limits for values.
 const (
-	maxLabelBytes       = 63 // a node's name, or one label of a host name
-	maxHostNameBytes    = 253
-	maxMailAddressBytes = 254
+	maxLabelBytes        = 63 // a node's name, or one label of a host name
+	maxHostNameBytes     = 253
+	maxMailAddressBytes  = 254
+	maxPathValueBytes    = 4096
+	maxCollectorURLBytes = 2048
+	maxIssuerURLBytes    = 256
+	maxShortTextBytes    = 256
 )
 
 // Sets of characters for consistsOf.
@@ -55,7 +59,8 @@ const (
 // consistsOf reports whether text has only characters from the set.
 func consistsOf(text, set string) bool { return strings.Trim(text, set) == "" }
 
-// scalar returns the kind of a single value of type T.
+// scalar returns the kind of a single value of type T. parse also reports whether a text is valid. set can ignore that,
+// because it only gets texts that canonical has accepted.
 func scalar[T any](field func(*Config) *T, parse func(string) (T, bool), format func(T) string, allowed string) kind {
 	return kind{
 		allowed:   allowed,
@@ -134,7 +139,8 @@ func clusterSize(field func(*Config) *int) kind {
 		if !slices.Contains([]string{"0", "1", "3", "5", "7", "9"}, text) {
 			return 0, false
 		}
-		return int(text[0] - '0'), true
+		n, err := strconv.Atoi(text)
+		return n, err == nil
 	}
 	return scalar(field, parse, strconv.Itoa,
 		"0, 1, 3, 5, 7 or 9 (an even number tolerates no more failures than the odd number below it, and more than 9 "+
@@ -228,7 +234,7 @@ func choice(field func(*Config) *string, words ...string) kind {
 }
 
 func boolean(field func(*Config) *bool) kind {
-	parse := func(text string) (bool, bool) { return text == "true", text == "true" || text == "false" }
+	parse := func(text string) (value, valid bool) { return text == "true", text == "true" || text == "false" }
 	return scalar(field, parse, strconv.FormatBool, "true or false")
 }
 
@@ -250,11 +256,12 @@ func nodeName(field func(*Config) *string, allowEmpty bool) kind {
 const fileAllowed = "a path of 1 to 4096 bytes, without control characters, leading or trailing spaces, or a leading ~"
 
 func parsePath(text string) (string, bool) {
-	name := filepath.Clean(text) // this can expose a trailing space, as in "a /"
+	name := filepath.Clean(text)
 	printable := utf8.ValidString(text) && !strings.ContainsFunc(text, unicode.IsControl)
+	// Check the cleaned name too, because cleaning can expose a trailing space: "a /" becomes "a ".
 	trimmed := strings.TrimSpace(text) == text && strings.TrimSpace(name) == name
 	isPEM := strings.Contains(text, "-----BEGIN") // a key or certificate in place of its path
-	ok := text != "" && len(text) <= 4096 && printable && trimmed && name[0] != '~' && !isPEM
+	ok := text != "" && len(text) <= maxPathValueBytes && printable && trimmed && name[0] != '~' && !isPEM
 	return name, ok
 }
 
@@ -297,16 +304,12 @@ func parseWebURL(text string) (*url.URL, bool) {
 	if err != nil || (u.Scheme != "http" && u.Scheme != "https") || u.User != nil || strings.ContainsAny(text, "?#") {
 		return nil, false
 	}
-	hostPort := u.Host
-	hasPort := u.Port() != ""
-	if !hasPort {
-		hostPort += ":443" // parseReachable needs a port, which is removed again below
+	addedPort := ""
+	if u.Port() == "" {
+		addedPort = ":443" // parseReachable needs a port, so add one for the call
 	}
-	h, ok := parseReachable(hostPort)
-	if !hasPort {
-		h = HostPort(strings.TrimSuffix(string(h), ":443"))
-	}
-	u.Host = string(h)
+	hostPort, ok := parseReachable(u.Host + addedPort)
+	u.Host = strings.TrimSuffix(string(hostPort), addedPort)
 	return u, ok
 }
 
@@ -314,7 +317,7 @@ func parseWebURL(text string) (*url.URL, bool) {
 func collectorURL(field func(*Config) *string) kind {
 	parse := func(text string) (string, bool) {
 		u, ok := parseWebURL(text)
-		if !ok || len(text) > 2048 {
+		if !ok || len(text) > maxCollectorURLBytes {
 			return "", false
 		}
 		path := u.EscapedPath()
@@ -358,7 +361,7 @@ func ratio(field func(*Config) *float64) kind {
 func httpsURL(field func(*Config) *string) kind {
 	parse := func(text string) (string, bool) {
 		_, ok := parseWebURL(text)
-		return text, ok && strings.HasPrefix(text, "https://") && len(text) <= 256
+		return text, ok && strings.HasPrefix(text, "https://") && len(text) <= maxIssuerURLBytes
 	}
 	return scalar(field, optional(parse), formatString,
 		"an https:// URL of up to 256 bytes with a host, and an optional port and path")
@@ -376,7 +379,7 @@ const shortTextAllowed = "1 to 256 bytes of text, without control characters or 
 
 func parseShortText(text string) (string, bool) {
 	printable := utf8.ValidString(text) && !strings.ContainsFunc(text, unicode.IsControl)
-	return text, text != "" && len(text) <= 256 && printable && strings.TrimSpace(text) == text
+	return text, text != "" && len(text) <= maxShortTextBytes && printable && strings.TrimSpace(text) == text
 }
 
 // mailAddress accepts an e-mail address without a display name, or an empty value.
@@ -396,10 +399,11 @@ func mailAddress(field func(*Config) *string) kind {
 func mailHello(field func(*Config) *string) kind {
 	parse := func(text string) (string, bool) {
 		if literal, ok := strings.CutPrefix(text, "["); ok {
+			// An address has the form [192.0.2.1] or [IPv6:2001:db8::1].
 			literal, closed := strings.CutSuffix(literal, "]")
-			literal, isIPv6 := strings.CutPrefix(literal, "IPv6:")
+			literal, hasIPv6Tag := strings.CutPrefix(literal, "IPv6:")
 			ip, err := netip.ParseAddr(literal)
-			return text, closed && err == nil && ip.Is6() == isIPv6 && ip.Zone() == ""
+			return text, closed && err == nil && ip.Is6() == hasIPv6Tag && ip.Zone() == ""
 		}
 		labels := strings.Split(text, ".")
 		return text, len(labels) > 1 && len(text) <= maxHostNameBytes && !slices.ContainsFunc(labels, isInvalidLabel)

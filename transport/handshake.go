@@ -10,6 +10,9 @@ import (
 	"time"
 )
 
+// This file has both sides of the mutual TLS handshake between nodes. Each handshake uses one certState, which is a
+// snapshot of this node's certificate and of the CAs that it trusts.
+
 // The ALPN names of the protocols that share the port.
 const (
 	ProtocolRaft = "licet-raft/1"
@@ -29,8 +32,8 @@ var ErrRefusedByPeer = errors.New("the other node rejected this node's certifica
 // node of its cluster. It is called from many goroutines at a time and must not block.
 type Refused func(address string, err error)
 
-// nodeConn is a connection whose peer is a verified node. Only accept and connect create one, so code that
-// receives a nodeConn needs no further check.
+// nodeConn is a connection whose peer is a verified node, unless it has ProtocolInvited (see accept). Only accept and
+// connect create one, so code that receives a nodeConn needn't check the certificate again.
 type nodeConn struct {
 	*tls.Conn
 	chain []*x509.Certificate
@@ -62,12 +65,15 @@ func (c *nodeConn) untrack() {
 	}
 }
 
-// accept performs the server's side of the handshake. With allowInvited, it also accepts machines that have an
-// invitation: their connections have ProtocolInvited and no chain. The caller closes raw on error.
+// accept performs the server's side of the handshake. The caller closes raw on error.
+//
+// With allowInvited, it also accepts a new machine that has an invitation to join, but no certificate yet. Such a
+// connection has ProtocolInvited and no chain.
 func (s *certState) accept(ctx context.Context, raw net.Conn, allowInvited bool) (*nodeConn, error) {
+	const anyNode = ""
 	accepted := &nodeConn{}
 	config := s.tlsConfig(func(presented []*x509.Certificate) (err error) {
-		accepted.chain, err = s.verifyNode(presented, x509.ExtKeyUsageClientAuth, "")
+		accepted.chain, err = s.verifyNode(presented, x509.ExtKeyUsageClientAuth, anyNode)
 		return err
 	}, ProtocolRaft, ProtocolRPC)
 	if allowInvited {
@@ -88,8 +94,8 @@ type dialer struct {
 	onRefused    Refused
 	// open opens connections, over TCP if nil.
 	open Dial
-	// hello is sent to the other end as the TLS server name. It is not encrypted, and not verified as a
-	// name.
+	// hello is a short message for the other end, which travels in TLS's field for the server name. It is not
+	// encrypted, and is not compared with the certificate.
 	hello string
 }
 
@@ -134,7 +140,9 @@ func (d dialer) reportRefusal(address string, err error) {
 // certificate is no longer valid, the error includes that as the likely reason.
 func (s *certState) explainAlert(err error) error {
 	var alert *net.OpError
-	if !errors.As(err, &alert) || alert.Op != "remote error" || errors.Is(err, ErrRefusedByPeer) {
+	isAlert := errors.As(err, &alert) && alert.Op == "remote error" // this is how crypto/tls reports the peer's alerts
+	alreadyExplained := errors.Is(err, ErrRefusedByPeer)
+	if !isAlert || alreadyExplained {
 		return err
 	}
 	if alert.Err.Error() == noProtocolAlert {
@@ -149,12 +157,12 @@ func (s *certState) explainAlert(err error) error {
 // noProtocolAlert is the alert of a server that speaks none of the client's protocols.
 const noProtocolAlert = "tls: no application protocol"
 
-// connect performs the client's side of the TLS handshake. want is the expected node id, or empty for any node.
+// connect performs the client's side of the TLS handshake. wantNode is the expected node id, or empty for any node.
 // The caller closes raw on error.
-func (s *certState) connect(ctx context.Context, raw net.Conn, protocol, want, hello string) (*nodeConn, error) {
+func (s *certState) connect(ctx context.Context, raw net.Conn, protocol, wantNode, hello string) (*nodeConn, error) {
 	connected := &nodeConn{}
 	config := s.tlsConfig(func(presented []*x509.Certificate) (err error) {
-		connected.chain, err = s.verifyNode(presented, x509.ExtKeyUsageServerAuth, want)
+		connected.chain, err = s.verifyNode(presented, x509.ExtKeyUsageServerAuth, wantNode)
 		return err
 	}, protocol)
 	config.ServerName = hello

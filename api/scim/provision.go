@@ -15,13 +15,17 @@ import (
 )
 
 // This file turns an identity provider's changes into commands of the state machine. An account is a named user, who
-// takes a license while active. Cluster.Decide proposes the request's main command, and DecideExtra any further one.
+// takes a license while active. It belongs to an installation of an application (an instance, identified by its
+// serial), and there to an area, which has a limited number of licenses.
+//
+// A command's ScimArea records the area whose identity provider sent it. d.scimArea() is empty during an upgrade,
+// until all nodes can read that field.
+//
+// Cluster.Decide runs the request's main command and returns its outcome. Further commands need request ids of their
+// own, and go through DecideExtra.
 
 // maxActivated is how many waiting accounts one request activates. They must fit into one command.
 const maxActivated = 1000
-
-// currentStateIndex makes activateWaitingAfter use the current state, without waiting for a change.
-const currentStateIndex = 0
 
 // createAccount creates an account. If no license is free, the account is created blocked, and waits (rule A3).
 func (d *directory) createAccount(name string, active bool) (*accounts.Account, error) {
@@ -40,7 +44,7 @@ func (d *directory) createAccount(name string, active bool) (*accounts.Account, 
 		outcome, err = d.decideStep("blocked", body)
 	}
 	if hasCode(err, apiv1.CodeSeatLimitReached) {
-		// The state machine lets the account wait only if the command has ScimArea, which is empty during an upgrade.
+		// This happens only during an upgrade. With ScimArea, the state machine itself would have let the account wait.
 		return d.createWaitingAccount(name)
 	}
 	if err != nil {
@@ -49,8 +53,8 @@ func (d *directory) createAccount(name string, active bool) (*accounts.Account, 
 	return accounts.AccountFromProto(outcome.GetAccount().GetAccount()), nil
 }
 
-// createWaitingAccount creates an account in a full area. It sends a directory sync that lists only this account,
-// because a sync never fails for lack of licenses.
+// createWaitingAccount creates an account in a full area. It uses SyncAccounts, the command that imports a list of
+// users, because that command makes an account wait instead of failing for lack of licenses.
 func (d *directory) createWaitingAccount(name string) (*accounts.Account, error) {
 	outcome, err := d.decideStep("sync", d.syncCommand([]*fsmpb.ListedAccount{{Name: name, Area: d.area}}))
 	switch {
@@ -120,13 +124,14 @@ func (d *directory) putProfile(account *accounts.Account, profile *fsmpb.Profile
 	return accountOf(outcome, profile)
 }
 
-// setActive blocks or unblocks an account. Nil leaves it as it is.
+// setActive blocks or unblocks an account. If active is nil, the account stays as it is. In every case, the request is
+// also an occasion to activate other accounts that wait for a license.
 func (d *directory) setActive(a *accounts.Account, active *bool) (*accounts.Account, error) {
-	switch {
-	case active == nil, d.hasActiveState(a, *active):
-		d.activateWaitingAfter(currentStateIndex)
+	if active == nil || d.hasActiveState(a, *active) {
+		d.activateWaitingNow()
 		return a, nil
-	case *active:
+	}
+	if *active {
 		return d.unblockAccount(a, d.scimArea())
 	}
 	return d.blockAccount(a)
@@ -136,8 +141,8 @@ func (d *directory) setActive(a *accounts.Account, active *bool) (*accounts.Acco
 // attribute records whether the identity provider has assigned the user to this area (rule A10).
 func (d *directory) hasActiveState(a *accounts.Account, active bool) bool {
 	if active {
-		areaUnchanged := a.AssignedTo(d.area) || d.scimArea() == ""
-		return a.Enabled() && areaUnchanged
+		wouldAssignArea := !a.AssignedTo(d.area) && d.scimArea() != ""
+		return a.Enabled() && !wouldAssignArea
 	}
 	return a.Blocked == accounts.BlockedByAdmin && !a.AssignedTo(d.area)
 }
@@ -146,7 +151,7 @@ func (d *directory) hasActiveState(a *accounts.Account, active bool) bool {
 // (rule A3). Providers would treat an error as a broken connection and stop provisioning. For the same reason,
 // a blocked person's account just stays blocked (rule R7).
 func (d *directory) unblockAccount(account *accounts.Account, scimArea string) (*accounts.Account, error) {
-	d.activateWaitingAfter(currentStateIndex) // those who already wait go first
+	d.activateWaitingNow() // those who already wait go first
 	outcome, err := d.Cluster.Decide(&fsmpb.Body{Kind: &fsmpb.Body_UnblockAccount{UnblockAccount: &fsmpb.UnblockAccount{
 		Serial: account.Serial,
 		Name:   account.Name,
@@ -175,10 +180,11 @@ func (d *directory) blockAccount(a *accounts.Account) (*accounts.Account, error)
 	return accountOf(outcome, a.Profile), nil
 }
 
-// activateWaiting gives free licenses to the accounts that have waited longest. The state machine does this only for
-// accounts that it knows to come from SCIM (rule A11), so each SCIM change does it for the others too.
+// activateWaiting gives free licenses to the accounts that have waited longest. The state machine activates accounts
+// by itself only if it knows that they came from SCIM (rule A11). Others, such as those of createWaitingAccount, wait
+// until a sync lists them again.
 func (d *directory) activateWaiting() error {
-	free := d.totals.Maximum - min(d.totals.Active, d.totals.Maximum)
+	free := d.totals.Maximum - min(d.totals.Active, d.totals.Maximum) // never below 0
 	if d.DryRun || free == 0 || d.totals.Blocked == 0 {
 		return nil
 	}
@@ -193,14 +199,32 @@ func (d *directory) activateWaiting() error {
 		return nil
 	}
 	outcome, err := d.Cluster.DecideExtra(ulid.Make().String(), d.syncCommand(list))
-	for i, result := range outcome.GetSynced().GetResults() {
-		if err == nil && wasCreated(result) {
-			// The account was deleted after this node read it, and the sync has recreated it.
-			// Delete it again.
-			_, err = d.Cluster.DecideExtra(ulid.Make().String(), d.deleteCommand(list[i].Name, ""))
+	if err != nil {
+		return err
+	}
+	return d.deleteRecreatedAccounts(list, outcome.GetSynced().GetResults())
+}
+
+// deleteRecreatedAccounts undoes a side effect of activateWaiting. If somebody deleted an account after this node had
+// listed it, the sync has created it again. syncResults has one result for each listed account.
+func (d *directory) deleteRecreatedAccounts(list []*fsmpb.ListedAccount, syncResults []byte) error {
+	const noScimArea = ""
+	for i, result := range syncResults {
+		if !wasCreated(result) {
+			continue
+		}
+		command := d.deleteCommand(list[i].Name, noScimArea)
+		if _, err := d.Cluster.DecideExtra(ulid.Make().String(), command); err != nil {
+			return err
 		}
 	}
-	return err
+	return nil
+}
+
+// activateWaitingNow is like activateWaitingAfter, but uses the node's current state without waiting for a change.
+func (d *directory) activateWaitingNow() {
+	const anyIndex = 0
+	d.activateWaitingAfter(anyIndex)
 }
 
 // activateWaitingAfter calls activateWaiting once the change at index is applied, in case the change freed a

@@ -8,13 +8,14 @@ import (
 	"github.com/licet/licet/fsm/refusals"
 )
 
-// This file builds the components of the OpenAPI document, and expands the shortcuts that main.go describes.
+// This file builds the components section of the OpenAPI document from the API's YAML sources. The sources use a
+// shorthand (see main.go), which is expanded here. For example, `items: Pool` becomes a $ref to the schema Pool.
 //
 // An object is a YAML mapping that keeps its order. as[T] is a type assertion that gives the zero value if it fails.
 // removeKey returns the value that it has removed.
 
-// refusal is the shared error response for all problems with one HTTP status. A refusal without a status applies only
-// to those kinds of routes that list it by name.
+// refusal is an error response that many routes share. It normally stands for all error codes with one HTTP status. If
+// Status is 0, it applies only to the kinds of routes (source.Kinds) that name it.
 type refusal struct {
 	Name   string `yaml:"name"`
 	Status int    `yaml:"status"`
@@ -23,7 +24,7 @@ type refusal struct {
 	Response response `yaml:",inline"`
 }
 
-// statuses returns the status of every code.
+// statuses returns the HTTP status of every error code.
 func (s *source) statuses() map[string]int {
 	all := make(map[string]int)
 	for code := range refusals.Codes() {
@@ -38,6 +39,16 @@ func (s *source) statuses() map[string]int {
 }
 
 func (s *source) buildComponents() object {
+	responses := s.buildErrorResponses()
+	return object{
+		entry("parameters", mapValues(s.Parameters, func(_ string, p any) any { return expandParameter(p) })),
+		entry("headers", mapValues(s.Headers, expandHeaderComponent)),
+		entry("responses", responses),
+		entry("schemas", mapValues(s.Schemas, s.expandSchemaComponent)),
+	}
+}
+
+func (s *source) buildErrorResponses() object {
 	var responses object
 	for _, r := range s.Refusals {
 		r.Response.Content.Schema = cmp.Or(r.Response.Content.Schema, "Problem")
@@ -45,21 +56,23 @@ func (s *source) buildComponents() object {
 		expanded := s.expandResponse(r.Response, commonHeaders, "application/problem+json")
 		responses = append(responses, entry(r.Name, expanded))
 	}
-	return object{
-		entry("parameters", mapValues(s.Parameters, func(_ string, p any) any { return expandParameter(p) })),
-		entry("headers", mapValues(s.Headers, func(_ string, h any) any {
-			header := withSchema(as[object](h))
-			removeKey(&header, "name")
-			return header
-		})),
-		entry("responses", responses),
-		entry("schemas", mapValues(s.Schemas, func(name string, schema any) any {
-			if name == "Code" {
-				return append(as[object](schema), entry("enum", slices.Sorted(maps.Keys(s.statuses()))))
-			}
-			return expandSchema(s.applyExtends(as[object](schema)))
-		})),
+	return responses
+}
+
+func expandHeaderComponent(_ string, shorthand any) any {
+	header := withSchema(as[object](shorthand))
+	removeKey(&header, "name") // OpenAPI doesn't allow a name in a header object
+	return header
+}
+
+// expandSchemaComponent expands a named schema. The schema Code gets the list of all error codes.
+func (s *source) expandSchemaComponent(name string, shorthand any) any {
+	schema := as[object](shorthand)
+	if name == "Code" {
+		codes := slices.Sorted(maps.Keys(s.statuses()))
+		return append(schema, entry("enum", codes))
 	}
+	return expandSchema(s.applyExtends(schema))
 }
 
 // applyExtends resolves `extends: PARENT`. The result is a copy of the parent schema, in which the child's keys replace
@@ -68,16 +81,19 @@ func (s *source) buildComponents() object {
 func (s *source) applyExtends(child object) object {
 	parentName := removeKey(&child, "extends")
 	parent := as[object](get(s.Schemas, parentName))
-	inherited := mapValues(parent, func(key string, value any) any {
-		override := removeKey(&child, key)
-		if key != "properties" {
-			return cmp.Or(override, value)
+	merged := mapValues(parent, func(key string, parentValue any) any {
+		childValue := removeKey(&child, key)
+		if key == "properties" {
+			return overrideProperties(as[object](parentValue), as[object](childValue))
 		}
-		return mapValues(as[object](value), func(name string, p any) any {
-			return cmp.Or(get(as[object](override), name), p)
-		})
+		return cmp.Or(childValue, parentValue)
 	})
-	return append(inherited, child...) // child now has only the keys that the parent lacks
+	return append(merged, child...) // child now has only the keys that the parent lacks
+}
+
+// overrideProperties returns the parent's properties, each replaced by the child's of the same name if there is one.
+func overrideProperties(parent, child object) object {
+	return mapValues(parent, func(name string, inherited any) any { return cmp.Or(get(child, name), inherited) })
 }
 
 func reference(section, name string) object {
@@ -146,12 +162,13 @@ func expandNestedSchemas(schema object) object {
 	})
 }
 
-// expandProperty expands a property's schema, and marks an optional property as a plain Go value unless it needs a
-// pointer.
+// expandProperty expands a property's schema. The Go generator would make every optional property a pointer, so this
+// tells it not to, except for references, times, and properties with `pointer: true`.
 func expandProperty(shorthand any, required bool) object {
 	property := as[object](expandSchema(shorthand))
-	pointer := as[bool](removeKey(&property, "pointer"))
-	if required || pointer || get(property, "$ref") != nil || get(property, "format") == "date-time" {
+	asksForPointer := as[bool](removeKey(&property, "pointer"))
+	keepsPointer := asksForPointer || get(property, "$ref") != nil || get(property, "format") == "date-time"
+	if required || keepsPointer {
 		return property
 	}
 	return append(property, entry("x-go-type-skip-optional-pointer", true))

@@ -22,8 +22,9 @@ import (
 	"github.com/licet/licet/internal/report"
 )
 
-// Fill gives a new cluster the history of a company. dirs are the data directories of all its nodes, which must be
-// stopped. Each gets the files that it would have written in that time. After an error, the directories are unusable.
+// Fill gives a new cluster the simulated history of a company's seat usage. dirs are the data directories of all its
+// nodes, which must be stopped. Each gets the files that it would have written during that history. After an error, the
+// directories are unusable.
 func Fill(o Options, dirs ...string) (*History, error) {
 	var nodes []*node
 	for _, dir := range dirs {
@@ -65,21 +66,24 @@ type node struct {
 	dir        string
 	inspection *cluster.Inspection
 	key        ed25519.PrivateKey
-	packer     audit.Packer
+	packer     audit.Packer // compresses old audit files; its Options also serve for writing them
 	stats      *report.HourlyStats
-	// view is the last one taken from views. ended is closed once err is set.
-	view  *fsm.View
+	// views delivers the simulation's states, and view is the last one received.
 	views chan *fsm.View
+	view  *fsm.View
+	// ended is closed when writeHistory has returned, and err is its result.
 	ended chan struct{}
 	err   error
 }
 
 func openNode(dir string) (*node, error) {
-	inspection, err := cluster.Inspect(dir, 0)
+	const logEntriesToList = 0
+	inspection, err := cluster.Inspect(dir, logEntriesToList)
 	if err != nil {
 		return nil, err
 	}
-	if inspection.View.ClusterID() == "" || len(inspection.View.Contracts("", 1)) > 0 {
+	hasContracts := len(inspection.View.Contracts("", 1)) > 0
+	if inspection.View.ClusterID() == "" || hasContracts {
 		return nil, fmt.Errorf("%s: only a newly founded cluster without contracts can be filled", dir)
 	}
 	n := &node{dir: dir, inspection: inspection, views: make(chan *fsm.View, 16), ended: make(chan struct{})}
@@ -100,7 +104,8 @@ func openNode(dir string) (*node, error) {
 	return n, err
 }
 
-// signCheckpoint signs the audit trail's hashes up to entry number row, as the running node would.
+// signCheckpoint signs the audit trail up to entry number row, as the running node would. index is the position in
+// Raft's log. chain is the hash of all entries so far, and kept is the hash of those that remain in a packed file.
 func (n *node) signCheckpoint(row, index uint64, chain, kept auditfile.Hash) (string, error) {
 	c := &signed.Checkpoint{
 		Cluster: n.inspection.Cluster, Node: n.inspection.Node, Issued: n.view.Clock().Wall().Truncate(time.Second),
@@ -137,7 +142,7 @@ func (n *node) writeHistory() (err error) {
 		}
 	}
 	if n.view == nil {
-		return nil
+		return nil // the simulation has produced nothing
 	}
 	if err := n.maintainFiles(); err != nil {
 		return err
@@ -148,11 +153,12 @@ func (n *node) writeHistory() (err error) {
 	return n.writeSnapshot()
 }
 
+// writeDayRecords writes the daily files that reports derive from the audit trail.
 func (n *node) writeDayRecords() error {
-	last, _, _ := n.view.Chain()
+	lastEntry, _, _ := n.view.Chain()
 	return report.UpdateDayRecords(report.Source{
 		Path:  n.packer.Dir,
-		Last:  last,
+		Last:  lastEntry,
 		Now:   n.view.Clock().Wall(),
 		Yield: func(int) error { return nil },
 	})
@@ -160,10 +166,12 @@ func (n *node) writeDayRecords() error {
 
 // maintainFiles saves the seats in use, packs old audit files and updates the statistics, as a running node would.
 func (n *node) maintainFiles() error {
-	yield := func() error { return nil }
-	last, _, _ := n.view.Chain()
-	_, err := audit.SaveSeats(n.packer.Dir, n.view, yield)
-	return errors.Join(err, n.packer.Pack(n.view.Clock().WallMs, yield), n.stats.Update(n.view, last, nil, yield))
+	neverPause := func() error { return nil }
+	lastEntry, _, _ := n.view.Chain()
+	_, saveErr := audit.SaveSeats(n.packer.Dir, n.view, neverPause)
+	packErr := n.packer.Pack(n.view.Clock().WallMs, neverPause)
+	statsErr := n.stats.Update(n.view, lastEntry, nil, neverPause)
+	return errors.Join(saveErr, packErr, statsErr)
 }
 
 // writeSnapshot stores the state as a snapshot that is newer than the node's log.

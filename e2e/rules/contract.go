@@ -12,6 +12,9 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
+// This file makes the signed documents for the test scripts that check licet's rules. A script describes a document
+// with arguments NAME=VALUE. altered=yes tampers with the document after signing.
+
 // SignContract builds and signs the contract that a line of a rule script describes:
 //
 // contract ID revision=N AREA=N … [expiry=TIME] [grace=DAYS] [signed-by=NAME] [altered=yes].
@@ -105,7 +108,7 @@ func setContractField(ts *testscript.TestScript, c *signed.Contract, name, value
 		c.UserOverdraft = map[string]uint64{"primary": Number(ts, value)}
 	case "trial":
 		c.TrialDays = uint32(Number(ts, value))
-	case "answers":
+	case "answers": // the license requests that this revision fulfils
 		for id := range strings.SplitSeq(value, ",") {
 			c.Answers = append(c.Answers, Number(ts, id))
 		}
@@ -114,7 +117,8 @@ func setContractField(ts *testscript.TestScript, c *signed.Contract, name, value
 	}
 }
 
-// setSeatTerms applies seat.PRODUCT=KIND[:SESSIONS] or idle.PRODUCT=MINUTES.
+// setSeatTerms applies one of two arguments. seat.PRODUCT=KIND[:SESSIONS] says which sessions share a seat, and how
+// many may. idle.PRODUCT=MINUTES sets the product's idle time.
 func setSeatTerms(ts *testscript.TestScript, c *signed.Contract, name, value string) {
 	term, product, _ := strings.Cut(name, ".")
 	terms := c.Terms[product]
@@ -133,6 +137,7 @@ func setSeatTerms(ts *testscript.TestScript, c *signed.Contract, name, value str
 	c.Terms[product] = terms
 }
 
+// addProduct applies product.NAME=MODEL:QUANTITY[:OVERDRAFT], such as product.cad=floating:10.
 func addProduct(ts *testscript.TestScript, c *signed.Contract, name, value string) {
 	parts := strings.Split(value, ":")
 	requireArgs(ts, parts, 2, "product.NAME=MODEL:QUANTITY[:OVERDRAFT]")
@@ -146,7 +151,7 @@ func addProduct(ts *testscript.TestScript, c *signed.Contract, name, value strin
 	c.Products[name] = p
 }
 
-// addCost applies cost.PRODUCT=N:UNITS, which says that a seat costs N units of the product UNITS.
+// addCost applies an argument such as cost.solver=4:credits, by which a seat of solver takes 4 of the product credits.
 func addCost(ts *testscript.TestScript, c *signed.Contract, product, value string) {
 	if c.Terms == nil {
 		c.Terms = map[string]signed.Terms{}
@@ -160,8 +165,9 @@ func addCost(ts *testscript.TestScript, c *signed.Contract, product, value strin
 
 // alterPayload changes one character of the payload, which makes the signature invalid.
 func alterPayload(document string) string {
-	// The signature follows the last dot, so this position is near the end of the payload.
-	at := strings.LastIndexByte(document, '.') - 8
+	const distanceFromEnd = 8
+	payloadEnd := strings.LastIndexByte(document, '.') // the signature follows the last dot
+	at := payloadEnd - distanceFromEnd
 	other := byte('A')
 	if document[at] == 'A' {
 		other = 'B'
@@ -183,20 +189,21 @@ func setGrant(ts *testscript.TestScript, c *signed.Contract, name, value string)
 	case kind == "cost" && product != "":
 		addCost(ts, c, product, value)
 	default:
-		c.Users[name] = Number(ts, value)
+		c.Users[name] = Number(ts, value) // the number of named users in an area
 	}
 }
 
-// setBorrowTerms applies borrow.PRODUCT=DAYS, DAYS:early or DAYS:MOVES.
+// setBorrowTerms applies borrow.PRODUCT=DAYS, the longest time for which a seat can be borrowed. DAYS:early also allows
+// returning seats early, and DAYS:N allows moving or returning N seats a year.
 func setBorrowTerms(ts *testscript.TestScript, c *signed.Contract, product, value string) {
-	days, returns, _ := strings.Cut(value, ":")
+	days, option, _ := strings.Cut(value, ":")
 	if c.Terms == nil {
 		c.Terms = map[string]signed.Terms{}
 	}
 	terms := c.Terms[product]
-	terms.Borrow = &signed.BorrowTerms{Days: uint32(Number(ts, days)), EarlyReturn: returns == "early"}
-	if returns != "" && returns != "early" {
-		terms.Borrow.Moves = new(uint32(Number(ts, returns)))
+	terms.Borrow = &signed.BorrowTerms{Days: uint32(Number(ts, days)), EarlyReturn: option == "early"}
+	if option != "" && option != "early" {
+		terms.Borrow.Moves = new(uint32(Number(ts, option)))
 	}
 	c.Terms[product] = terms
 }

@@ -14,7 +14,8 @@ import (
 const RecoverAdvice = "Stop a node that still has its data, and run `licet cluster recover --config FILE` on it, " +
 	"as described in docs/backup.md."
 
-// IfGoneForGood completes the next step for a cluster without a leader. Nodes that are silent may only be isolated.
+// IfGoneForGood completes the next step for a cluster without a leader. Unlike RecoverAdvice it is conditional, because
+// nodes that don't respond may only be isolated.
 const IfGoneForGood = "If the missing nodes are gone for good, stop a node that still has its data, and run " +
 	"`licet cluster recover --config FILE` on it, as described in docs/backup.md."
 
@@ -49,18 +50,7 @@ type Diagnosis struct {
 func (s *Snapshot) Diagnose() Diagnosis {
 	var problems Problems
 	for _, node := range s.Nodes {
-		status := node.Value
-		switch {
-		case status == nil:
-			problems.add(cmp.Or(node.Failure.Next, "Start the node, or check its log."), "%s", node.Failure.Detail)
-			continue
-		case status.Clock != nil && !status.Clock.Believed:
-			problems.add("Correct its clock, and check its time service (`chronyc tracking`).",
-				"%s can't process writes: %s", status.ID, status.Clock.Reason)
-		default:
-			problems.checkReadiness(status)
-		}
-		problems.checkResources(status)
+		problems.checkNodeResponse(node)
 	}
 	inconsistent := problems.compareReplicas(s)
 	problems.checkOngoingPartitions(s)
@@ -69,7 +59,7 @@ func (s *Snapshot) Diagnose() Diagnosis {
 	problems.checkClocks(s)
 	problems.checkClusterTime(s)
 	for _, finding := range topology.Cluster(s.Members).Findings() {
-		if finding.Next != "" {
+		if finding.Next != "" { // a finding without a next step is only information
 			problems.add(finding.Next, "%s", finding.What)
 		}
 	}
@@ -77,12 +67,30 @@ func (s *Snapshot) Diagnose() Diagnosis {
 	diagnosis := s.summarise(inconsistent)
 	diagnosis.Problems = problems
 	if s.IsBrief() {
-		// The nodes tell a hosted customer only whether they are ready.
+		// The caller is a customer on a cluster that a vendor hosts, so the nodes have said only whether they are
+		// ready.
 		diagnosis.Summary = fmt.Sprintf("The license server is ready at %d of its %d addresses. "+
 			"Only its operators can see more details.", len(readyNodes(s.Nodes)), len(s.Nodes))
 		diagnosis.Next = "Try again in a minute. If the problem persists, contact the vendor."
 	}
 	return diagnosis
+}
+
+// checkNodeResponse adds the problems that a node reports about itself, or its failure to respond.
+func (p *Problems) checkNodeResponse(node Node) {
+	status := node.Value
+	if status == nil {
+		p.add(cmp.Or(node.Failure.Next, "Start the node, or check its log."), "%s", node.Failure.Detail)
+		return
+	}
+	hasWrongClock := status.Clock != nil && !status.Clock.Believed
+	if hasWrongClock {
+		p.add("Correct its clock, and check its time service (`chronyc tracking`).",
+			"%s can't process writes: %s", status.ID, status.Clock.Reason)
+	} else {
+		p.checkReadiness(status)
+	}
+	p.checkResources(status)
 }
 
 // summarise returns a diagnosis without the list of problems.
@@ -136,7 +144,8 @@ func (s *Snapshot) leader() (id string) {
 	return id
 }
 
-// Rejection returns the last node if all nodes rejected the caller's token or are overloaded, and nil otherwise.
+// Rejection checks whether every node has rejected the request, because of the caller's token or an overload. If so, it
+// returns the last node as an example, and otherwise nil.
 func (s *Snapshot) Rejection() (last *Node) {
 	for i, node := range s.Nodes {
 		code := client.CodeOf(node.Err)

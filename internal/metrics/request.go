@@ -134,8 +134,8 @@ func newRequests(registry *prometheus.Registry) Requests {
 	return r
 }
 
-// startAtZero creates the series of faults before the first one happens. Prometheus' increase()
-// does not see the step from no series to its first value.
+// startAtZero creates the series of failures and denials with the value 0, which WithLabelValues does as a side effect.
+// Otherwise Prometheus' increase() would miss the first event, because it doesn't see the step from no series to 1.
 func (r *Requests) startAtZero() {
 	faultCodes := []string{
 		"overloaded", "outcome_unknown", "no_leader", "clock_skew", "not_ready", "shutting_down", "timeout",
@@ -171,7 +171,7 @@ func (r *Requests) CountOutcome(kind, outcome string) {
 // CountFailure counts a command that the node could not complete, by error code.
 func (r *Requests) CountFailure(code string) { r.faults.WithLabelValues(code).Inc() }
 
-// Began counts an HTTP request as in progress, until its completion is recorded.
+// Began counts an HTTP request as in progress, until Served is called.
 func (r *Requests) Began() { r.inFlight.Inc() }
 
 // Refused counts a request or a connection that one of the node's limits rejected.

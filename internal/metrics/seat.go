@@ -130,7 +130,8 @@ const (
 	// series.
 	maxPoolProducts = 10_000
 	maxContracts    = 200
-	// maxCustomerProducts is a hosted customer's share of maxPoolProducts (rule M6).
+	// maxCustomerProducts is how much of maxPoolProducts one customer may use, if a vendor hosts several customers on
+	// the cluster (rule M6).
 	maxCustomerProducts = 500
 	// pageSize is how many rows of a view are read at a time.
 	pageSize = 256
@@ -184,21 +185,19 @@ func (e emitter) emitPoolsWithinLimits(v *fsm.View, pools []seats.PoolStatus) (o
 		// customer is the hosted customer whose quota applies to the pool, or "".
 		customer := v.CallerQuotaCustomer(roles.Scope{Pools: []string{p.Name}})
 		withinQuota := customer == "" || exportedByCustomer[customer]+len(p.Products) <= maxCustomerProducts
-		hasOwnSeries := withinQuota && exported+len(p.Products) <= maxPoolProducts
-		for i := range p.Products {
-			counts := seatsOf(p, i)
-			if hasOwnSeries {
-				e.emitProduct(counts)
-				exported++
-			} else {
-				overflow.add(counts)
-				omitted++
+		if !withinQuota || exported+len(p.Products) > maxPoolProducts {
+			for i := range p.Products {
+				overflow.add(seatsOf(p, i))
 			}
+			omitted += len(p.Products)
+			continue
 		}
-		if hasOwnSeries {
-			e.emitPool(v, p)
-			exportedByCustomer[customer] += len(p.Products)
+		for i := range p.Products {
+			e.emitProduct(seatsOf(p, i))
 		}
+		e.emitPool(v, p)
+		exported += len(p.Products)
+		exportedByCustomer[customer] += len(p.Products)
 	}
 	return overflow, omitted
 }
@@ -225,15 +224,16 @@ func (e emitter) emitContracts(v *fsm.View) {
 		if c.KeyRevoked && !c.Ended {
 			revoked++
 		}
+		if i >= maxContracts {
+			continue
+		}
 		// The end of a trial that was converted to a purchase needs no alert.
-		if i < maxContracts && !v.IsConverted(c.Contract) {
+		if !v.IsConverted(c.Contract) {
 			e.gauge("licet_contract_end_timestamp_seconds", float64(c.Ends().Unix()), c.Key())
 		}
 		for _, p := range v.Products(c.Contract) {
-			if i < maxContracts {
-				e.gauge("licet_contract_seats", float64(p.Quantity), c.Key(), p.Name)
-				e.gauge("licet_contract_seats_used", float64(p.Used), c.Key(), p.Name)
-			}
+			e.gauge("licet_contract_seats", float64(p.Quantity), c.Key(), p.Name)
+			e.gauge("licet_contract_seats_used", float64(p.Used), c.Key(), p.Name)
 		}
 	}
 	e.gauge("licet_contracts", float64(len(list)))
@@ -275,20 +275,36 @@ func (e emitter) emitProduct(x productSeats) {
 // emitPool emits the metrics about a pool as a whole.
 func (e emitter) emitPool(v *fsm.View, p seats.PoolStatus) {
 	e.gauge("licet_pool_active", boolToFloat(p.Active && !p.Over), p.Name)
-	// Watch is set for a monitored pool, whose license server may have reserved seats too.
+	e.gauge("licet_pool_full", boolToFloat(isPoolFull(p)), p.Name)
+	if p.Monitoring != nil && !p.Monitoring.Ignored {
+		e.emitMonitoredServer(p)
+	}
+	if p.Use.Waiting > 0 {
+		e.emitPoolQueue(v, p)
+	}
+}
+
+// isPoolFull reports whether a pool has no seat left. For a monitored pool, which mirrors another license server, that
+// server's reserved seats count as occupied. Such a pool is also full if no request fits into its free seats (NoRoom).
+func isPoolFull(p seats.PoolStatus) bool {
+	const allProducts = ""
 	occupied := p.Use.GetUsed() + p.Monitoring.GetReserved()
-	full := seats.Full(occupied, seats.UsableSeats(p.Pool.Pool, ""))
-	e.gauge("licet_pool_full", boolToFloat(full || p.Monitoring.GetNoRoom()), p.Name)
-	if w := p.Monitoring; w != nil && !w.Ignored {
-		if len(w.Expiries) > 0 {
-			e.gauge("licet_pool_license_end_timestamp_seconds", float64(w.Expiries[0].EndsMs)/1000, p.Name, w.Server)
-		}
-		e.gauge("licet_pool_stale", boolToFloat(w.Stale), p.Name, w.Server)
-		e.gauge("licet_pool_observed_timestamp_seconds", float64(p.Seen.Unix()), p.Name, w.Server)
+	return seats.Full(occupied, seats.UsableSeats(p.Pool.Pool, allProducts)) || p.Monitoring.GetNoRoom()
+}
+
+// emitMonitoredServer emits the metrics about the license server that a monitored pool mirrors.
+func (e emitter) emitMonitoredServer(p seats.PoolStatus) {
+	server := p.Monitoring.Server
+	if expiries := p.Monitoring.Expiries; len(expiries) > 0 {
+		e.gauge("licet_pool_license_end_timestamp_seconds", float64(expiries[0].EndsMs)/1000, p.Name, server)
 	}
-	if p.Use.Waiting == 0 {
-		return
-	}
+	e.gauge("licet_pool_stale", boolToFloat(p.Monitoring.Stale), p.Name, server)
+	e.gauge("licet_pool_observed_timestamp_seconds", float64(p.Seen.Unix()), p.Name, server)
+}
+
+// emitPoolQueue emits the age of the first queued request (ticket), and the estimated wait of the first one that has
+// not been offered a seat yet.
+func (e emitter) emitPoolQueue(v *fsm.View, p seats.PoolStatus) {
 	for i, t := range v.Tickets(p.Name, 0, maxTicketsScanned) {
 		if i == 0 {
 			ageMs := max(0, v.Clock().WallMs-t.Ticket.SinceMs)

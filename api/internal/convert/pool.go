@@ -12,7 +12,10 @@ import (
 	"github.com/licet/licet/internal/display/noun"
 )
 
-// PoolStatus is like Pool, and adds what only a view knows: the pool's end, capacity and free seats.
+// This file converts pools of seats, and the groups in their rules, from the state machine's types to the API's.
+// A monitored pool mirrors another license server. The API and the protobuf messages call that server's status Watch.
+
+// PoolStatus is like Pool, and adds what a stored record lacks: the pool's end, capacity and free seats.
 func PoolStatus(status seats.PoolStatus) apiv1.Pool {
 	record := &fsmpb.PoolRecord{
 		Pool:      status.Pool.Pool,
@@ -29,27 +32,36 @@ func PoolStatus(status seats.PoolStatus) apiv1.Pool {
 		out.Watch.Seen = &status.Seen
 	}
 	out.Ends = &status.Ends
-	out.Supply = supplyOf(status)
-	out.Use.Free = new(uint64)
-	poolCapacity, productCapacities := status.Capacities()
 	out.Expiry = &status.Expiry
-	out.Use.Capacity = &poolCapacity.N
-	out.Use.LimitedBy = string(poolCapacity.LimitedBy)
+	out.Supply = supplyOf(status)
+	addCapacityAndFreeSeats(&out.Use, status)
+	return out
+}
+
+// addCapacityAndFreeSeats fills in the capacity and the free seats of a pool, and of each of its products.
+func addCapacityAndFreeSeats(poolUse *apiv1.PoolUse, status seats.PoolStatus) {
+	poolCapacity, productCapacities := status.Capacities()
+	poolUse.Capacity = &poolCapacity.N
+	poolUse.LimitedBy = string(poolCapacity.LimitedBy)
+	var mostFree uint64
 	// status.Free and productCapacities are in the order of status.Products.
 	for i, free := range status.Free {
-		use := out.Use.Products[status.Products[i].Name]
+		name := status.Products[i].Name
+		use := poolUse.Products[name]
 		use.Free = &free.Seats
 		use.Reserved = free.Reserved
 		use.NoneFree = string(free.Why)
 		use.Dropped = free.Dropped
 		use.Capacity = &productCapacities[i].N
 		use.LimitedBy = string(productCapacities[i].LimitedBy)
-		out.Use.Products[status.Products[i].Name] = use
-		*out.Use.Free = max(*out.Use.Free, free.Seats)
+		poolUse.Products[name] = use
+		mostFree = max(mostFree, free.Seats)
 	}
-	return out
+	// The products share the pool's seats, so their free seats don't add up.
+	poolUse.Free = &mostFree
 }
 
+// convertDefinition copies a pool's settings from an fsmpb.Pool to an apiv1.PoolDefinition, by reflection.
 var convertDefinition = objectConverter(
 	noun.PoolDefinitionFields, reflect.TypeFor[fsmpb.Pool](), reflect.TypeFor[apiv1.PoolDefinition](),
 )
@@ -57,7 +69,7 @@ var convertDefinition = objectConverter(
 // Pool converts a pool and its current use for the API.
 func Pool(record *fsmpb.PoolRecord, use *fsmpb.PoolUse) apiv1.Pool {
 	// A monitored pool mirrors another license server, which has a queue of its own.
-	queued := record.GetWatch().GetQueued()
+	queuedAtServer := record.GetWatch().GetQueued()
 	out := apiv1.Pool{
 		Revision: record.GetRevision(),
 		State:    apiv1.PoolStateInactive,
@@ -65,15 +77,17 @@ func Pool(record *fsmpb.PoolRecord, use *fsmpb.PoolUse) apiv1.Pool {
 		Use: apiv1.PoolUse{
 			Used:     use.GetUsed(),
 			Offered:  use.GetOffered(),
-			Waiting:  use.GetWaiting() + queued,
+			Waiting:  use.GetWaiting() + queuedAtServer,
 			Products: make(map[string]apiv1.ProductUse),
 		},
 	}
 	convertDefinition(reflect.ValueOf(record.GetPool()).Elem(), reflect.ValueOf(&out.Definition).Elem())
 	pool := seats.Pool{Pool: record.GetPool()}
 	out.Definition.TrustCallerGroups = new(pool.TrustsCaller())
-	out.Units = record.GetStock().GetUnits()
 	out.Watch = monitoringOf(record.GetWatch())
+	// Some pools count units instead of seats. The stock names the units, and says how many a seat of each product
+	// costs.
+	out.Units = record.GetStock().GetUnits()
 	costs := base.QuantitiesFromProto(record.GetStock().GetCosts())
 	for _, product := range use.GetProducts() {
 		out.Use.Products[product.Name] = apiv1.ProductUse{
@@ -81,7 +95,7 @@ func Pool(record *fsmpb.PoolRecord, use *fsmpb.PoolUse) apiv1.Pool {
 			Offered:  product.Offered,
 			Borrowed: product.Borrowed,
 			Cost:     costs.Get(product.Name),
-			Waiting:  product.Waiting + queued,
+			Waiting:  product.Waiting + queuedAtServer,
 		}
 	}
 	switch {
@@ -111,7 +125,7 @@ func supplyOf(status seats.PoolStatus) *apiv1.PoolSupply {
 			Proven:   supply.Proven,
 			Allotted: supply.Allotted.Map(),
 			Used:     supply.Used.Map(),
-			Unlike:   supply.Unlike,
+			Unlike:   supply.Unlike, // products whose seats this contract defines differently, and so doesn't supply
 		})
 	}
 	if reduction := status.Shrinks; reduction != nil {
@@ -168,7 +182,7 @@ func Group(v *fsm.View, g *seats.Group) apiv1.Group {
 		Name:     g.Name,
 		Size:     g.Size(),
 		Revision: g.Revision(),
-		Pools:    append([]string{}, v.PoolsNaming(g)...),
+		Pools:    append([]string{}, v.PoolsNaming(g)...), // never nil, so that JSON has [] instead of null
 	}
 }
 

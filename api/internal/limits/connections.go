@@ -97,6 +97,7 @@ func (l *limitedListener) addConn(c *Conn) *Conn {
 		c.counted = true
 		return nil
 	}
+	// The connection is over a limit. It stays open just long enough for one request.
 	c.excessElement = l.excess.PushBack(c)
 	c.timer = time.AfterFunc(excessTimeout, func() { _ = c.Close() })
 	if l.excess.Len() <= min(maxExcess, l.limits.MaxTotal) {
@@ -114,9 +115,9 @@ type Conn struct {
 	ExceededLimit string
 
 	// The listener's mutex guards these fields.
-	counted       bool
-	excessElement *list.Element
-	timer         *time.Timer
+	counted       bool          // the connection is included in the listener's open and openByAddress
+	excessElement *list.Element // an excess connection's place in the listener's list
+	timer         *time.Timer   // closes an excess connection after excessTimeout
 }
 
 // Close may be called more than once.

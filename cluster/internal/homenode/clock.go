@@ -8,16 +8,18 @@ import (
 	"github.com/licet/licet/fsm/seats"
 )
 
-// A lease's home node may extend the lease on its own while a network partition isolates the node. For that, it has to
-// estimate the cluster's time from its own two clocks: the wall clock, and the steady (monotonic) clock.
+// A lease's home node is the node that received its checkout. It may extend the lease on its own while a network
+// partition isolates the node, but only if the lease can't have expired yet. Leases expire by the cluster's lease
+// clock, which an isolated node can't read. So the node estimates it from its own wall clock and steady (monotonic)
+// clock, and always errs on the late side.
 
-// withDrift lengthens a time by as much as this node's clocks may be slower than the leader's.
+// withDrift lengthens a duration by one part in DriftParts, because this node's clocks may run slower than the
+// leader's.
 func withDrift(d time.Duration) time.Duration { return d + d/seats.DriftParts }
 
-// leaseClock gives an isolated node an upper bound for the cluster's lease clock, by which leases expire. That
-// clock never runs faster than real time (rule D2). So the bound is the reading in the last committed request, plus
-// the time since this node sent the request. leaseClock has its own lock, because every committed renewal updates
-// it.
+// leaseClock keeps an upper bound for the cluster's lease clock, which never runs faster than real time (rule D2). For
+// example, if the node sent a request 30 s ago, and the lease clock read 1000 s when the request was committed, then it
+// now reads at most 1030 s, plus drift. leaseClock has its own lock, because every committed renewal updates it.
 type leaseClock struct {
 	options Options
 
@@ -29,11 +31,12 @@ type leaseClock struct {
 	// downtimeUnknown is set if the wall clock went back while the node was down, so the length of the outage is
 	// unknown.
 	downtimeUnknown bool
-	// applied is the last log entry that the previous process recorded as applied. lastCommit is the last entry that
-	// made this node a lease's home node.
+	// applied is the last Raft log entry that the node had recorded as applied before it restarted. lastCommit is the
+	// entry of the last committed request that made this node a lease's home node.
 	applied, lastCommit Entry
-	// lapsedAtMs is set if the node was down for longer than any extension lasts. Leases that ended by this time on
-	// the lease clock are no longer extended. The next committed request resets it.
+	// lapsedAtMs is a time on the lease clock, or 0. It is set if the node was down for so long that all its extensions
+	// ran out. Leases that ended by this time have lost their holders, and must not be extended again. The next
+	// committed request resets it.
 	lapsedAtMs int64
 	// extendedUntil is when the extensions since the last committed renewal run out.
 	extendedUntil time.Time
@@ -49,18 +52,20 @@ func (c *leaseClock) restore(options Options, saved record) {
 		return // the previous process had no reading
 	}
 	c.wall, c.steady = options.Now()
-	// Skew is how far clocks may be apart, so adding it gives the longest possible downtime.
-	downtime := c.wall.Sub(time.UnixMilli(saved.WallMs)) + options.Skew()
-	c.downtimeUnknown = downtime < 0
-	if c.downtimeUnknown {
+	// The wall clock may be off by up to Skew in either direction, so the downtime is only known within bounds.
+	measuredDowntime := c.wall.Sub(time.UnixMilli(saved.WallMs))
+	maxDowntime := measuredDowntime + options.Skew()
+	if maxDowntime < 0 {
+		// The wall clock was set back. Keep the saved reading until a committed request brings a new one.
+		c.downtimeUnknown = true
 		c.readingMs = saved.LeaseMs
 		c.wall = time.UnixMilli(saved.WallMs)
 		return
 	}
-	c.readingMs = saved.LeaseMs + withDrift(downtime).Milliseconds()
-	// downtime is an upper bound. For the lower bound, assume the opposite clock skew, and that the node kept running
-	// for a while after it last saved the record.
-	minDowntime := downtime - 2*options.Skew() - saveEvery
+	c.downtimeUnknown = false
+	c.readingMs = saved.LeaseMs + withDrift(maxDowntime).Milliseconds()
+	// The node may also have kept running for up to saveEvery after it last saved the record.
+	minDowntime := measuredDowntime - options.Skew() - saveEvery
 	if minDowntime > saved.LongestExtension {
 		c.lapsedAtMs = saved.LeaseMs + minDowntime.Milliseconds()
 	}
@@ -69,7 +74,8 @@ func (c *leaseClock) restore(options Options, saved record) {
 // RecordOutcome updates the lease clock from a committed request, if the request made this node a home node. wall
 // and steady are the node's clocks before it sent the request.
 func (h *HomeNode) RecordOutcome(outcome *fsmpb.Outcome, wall, steady time.Time) {
-	// The home node's status (the "anchor") comes either with a lease, or with the renewal of standby seats.
+	// The lease clock's reading comes with a lease, in the field Anchor. It also comes with the renewal of standby
+	// seats, which the node holds in advance to grant them during a partition.
 	home := outcome.GetLease().GetAnchor()
 	if home == nil {
 		home = outcome.GetStandbyKept()
@@ -85,7 +91,8 @@ func (h *HomeNode) RecordOutcome(outcome *fsmpb.Outcome, wall, steady time.Time)
 	}
 	c.lastCommit = Entry{outcome.Term, outcome.Index}
 	c.extendedUntil = time.Time{}
-	// A retry gets the first attempt's outcome, whose reading may be from before wall and steady.
+	// A retried request gets the outcome of its first attempt. That reading may be older than wall and steady, which
+	// would make the bound too low.
 	if !outcome.Repeated {
 		c.readingMs = home.ClockMs
 		c.wall = wall
@@ -116,6 +123,7 @@ func (c *leaseClock) recordExtension(until time.Time) {
 	c.extendedUntil = until
 }
 
+// lapsedUntilMs returns the time on the lease clock up to which ended leases must not be extended, or 0.
 func (c *leaseClock) lapsedUntilMs() int64 {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -143,7 +151,8 @@ func (c *leaseClock) upperBound() (ms int64, known bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	wall, steady := c.options.Now()
-	// One estimate starts from the last applied entry, and another from the last committed request. The higher counts.
+	// There are two estimates, and the higher one counts. The first is the lease clock in the last applied log entry,
+	// plus the time since the node applied it. The second normally starts from the last committed request.
 	ms = view.Clock().LeaseMs() + withDrift(steady.Sub(appliedAt)).Milliseconds()
 	if c.readingMs == 0 {
 		// The node never got the outcome of the request that made it a home node, so the second estimate starts

@@ -21,6 +21,7 @@ import (
 
 // Of the nodes without data ("empty" nodes), the one with the lowest id creates a new cluster. This founder first
 // collects a promise from each of the others to join its cluster and no other, so that two founders can't both succeed.
+// A node saves its promise in its data directory with Identity.Bind, and withdraws it with Identity.Unbind.
 
 // initialAdmission is the admission number of the nodes that create a cluster. A node that joins later gets another
 // number, which tells it from earlier nodes with the same id.
@@ -45,20 +46,9 @@ func (j *Joiner) createIfLowestID(ctx context.Context, emptyNodes []*clusterpb.P
 func (j *Joiner) createCluster(ctx context.Context, others []*clusterpb.ProbeReply) error {
 	j.forming.Lock()
 	defer j.forming.Unlock()
-	cluster, founder := j.core.Identity.Cluster()
-	signing := j.core.Identity.SigningKeys()
-	switch {
-	case founder != "" && founder != j.core.Options.ID:
-		return fmt.Errorf("this node has already agreed to join the cluster that %s is creating", founder)
-	case founder == "" || signing.Private == nil:
-		// There is no earlier attempt whose cluster id and key this one could continue with.
-		var err error
-		if cluster, signing, err = newCluster(signing); err != nil {
-			return err
-		}
-		if err := j.core.Identity.Bind(cluster, j.core.Options.ID, initialAdmission, signing); err != nil {
-			return err
-		}
+	cluster, signing, err := j.promiseToOwnCluster()
+	if err != nil {
+		return err
 	}
 	for _, other := range others {
 		if err := j.requestPromise(ctx, other, cluster, signing); err != nil {
@@ -76,10 +66,29 @@ func (j *Joiner) createCluster(ctx context.Context, others []*clusterpb.ProbeRep
 	return j.core.Raft.BootstrapCluster(raft.Configuration{Servers: servers}).Error()
 }
 
-// ResetInterruptedBootstrap cleans up after a founder that died in the middle of Raft's bootstrap, between
-// writing the term and the first entry. Raft would treat that term as existing data and never
-// bootstrap. Only the founder can have started term 1, and a stored vote would show that the
-// bootstrap finished.
+// promiseToOwnCluster saves the founder's own promise, and returns the new cluster's id and signing key. If an earlier
+// attempt has left an id and a key, it uses them again. The caller holds j.forming.
+func (j *Joiner) promiseToOwnCluster() (cluster string, signing signingkey.Set, err error) {
+	cluster, founder := j.core.Identity.Cluster()
+	signing = j.core.Identity.SigningKeys()
+	if founder != "" && founder != j.core.Options.ID {
+		return "", signing, fmt.Errorf("this node has already agreed to join the cluster that %s is creating", founder)
+	}
+	hasEarlierAttempt := founder != "" && signing.Private != nil
+	if hasEarlierAttempt {
+		return cluster, signing, nil
+	}
+	cluster, signing, err = newCluster(signing)
+	if err != nil {
+		return "", signing, err
+	}
+	return cluster, signing, j.core.Identity.Bind(cluster, j.core.Options.ID, initialAdmission, signing)
+}
+
+// ResetInterruptedBootstrap cleans up after a founder that died in the middle of Raft's bootstrap. The bootstrap writes
+// term 1, and then the first log entry. If only the term was written, Raft would treat it as existing data and never
+// bootstrap again. Resetting the term is safe on a founder that has no entry, no snapshot and no vote, because no
+// other node can have started term 1.
 func (j *Joiner) ResetInterruptedBootstrap() error {
 	if _, founder := j.core.Identity.Cluster(); founder != j.core.Options.ID {
 		return nil
@@ -175,7 +184,8 @@ func (j *Joiner) releasePromises(ctx context.Context, others []*clusterpb.ProbeR
 }
 
 // ServePromise handles a founder's request to join the cluster that it is creating. An empty node promises itself
-// to one founder at a time and saves the promise, so two founders can't both collect enough.
+// to one founder at a time and saves the promise, so two founders can't both collect enough. With request.Release, the
+// founder has given up, and the node withdraws its promise.
 func (j *Joiner) ServePromise(ctx context.Context, request *clusterpb.PromiseRequest) (*clusterpb.PromiseReply, error) {
 	j.forming.Lock()
 	defer j.forming.Unlock()
@@ -196,7 +206,7 @@ func (j *Joiner) ServePromise(ctx context.Context, request *clusterpb.PromiseReq
 			"node %s has already agreed to join the cluster that %s is creating", j.core.Options.ID, founder)}, nil
 	case request.Release:
 		return &clusterpb.PromiseReply{}, j.core.Identity.Unbind(request.Cluster)
-	case j.existingClusterMessage() != "":
+	case j.existingClusterMessage() != "": // a node of an existing cluster has contacted this one
 		return &clusterpb.PromiseReply{Reason: j.existingClusterMessage()}, nil
 	}
 	key, err := signed.ParsePrivateKey(request.SigningKey)

@@ -1,5 +1,5 @@
-// Package joining brings a node into a cluster. An empty node creates one or asks to join, and a copied
-// directory rejoins or resumes.
+// Package joining brings a node into a cluster. A node without data (an "empty" node) creates a cluster or asks to join
+// one. A node that starts from a copy of a data directory rejoins or resumes its old cluster.
 package joining
 
 import (
@@ -38,27 +38,30 @@ const retryInterval = 250 * time.Millisecond
 // cluster if they have one. Otherwise it creates a new one once the expected number of empty nodes is
 // present.
 //
-// The node with the lowest id is the founder. It needs a promise to join from each of the others, saved on their
-// disks, so that nodes with different peer lists can't create two clusters. A node with data never promises, so a
-// founder can't start afresh beside a surviving minority (hashicorp/raft #122). The survivors may not be among its
-// peers, so the founder first waits Options.CreateAfter for them to call (see guard.Outsiders).
+// The node with the lowest id, the founder, creates the cluster. Three rules keep it from creating a second one:
+//   - Each of the other nodes must promise to join, and saves its promise on disk. So nodes with different peer lists
+//     can't follow two founders.
+//   - A node with data never promises. So if most nodes lose their data, they can't start afresh beside the survivors
+//     (hashicorp/raft #122).
+//   - The survivors may not be among the founder's peers, so it first waits Options.CreateAfter for them to call. Such
+//     callers are recorded in guard.Outsiders, and the founder creates no cluster while there are any.
 func (j *Joiner) JoinOrCreate(ctx context.Context) {
 	var allPresentSince time.Time // when all expected nodes were first present
-	logged := ""
+	loggedStatus := ""
 	for !j.core.HasClusterData() {
 		emptyNodes, mayCreate, status := j.tryToJoin(ctx)
 		switch {
 		case !mayCreate:
-			allPresentSince = time.Time{}
+			allPresentSince = time.Time{} // the wait starts again
 		case allPresentSince.IsZero() && j.core.Options.CreateAfter > 0:
 			allPresentSince = j.core.Clock.Steady()
 			status = "all expected nodes are reachable and have no data; checking for an existing cluster"
 		case j.core.Clock.Since(allPresentSince) >= j.core.Options.CreateAfter:
 			status = j.createIfLowestID(ctx, emptyNodes)
 		}
-		if status != logged && status != "" {
+		if status != loggedStatus && status != "" {
 			j.core.Log.Info("looking for a cluster", "state", status)
-			logged = status
+			loggedStatus = status
 		}
 		if !pace.Sleep(ctx, retryInterval) {
 			return
@@ -103,19 +106,20 @@ func (j *Joiner) tryToJoin(ctx context.Context) (emptyNodes []*clusterpb.ProbeRe
 	return emptyNodes, true, ""
 }
 
-// dropUnrelatedCallers forgets outsiders that are no reason to wait. An outsider is a node of an existing cluster that
-// has called this one, which stops this node from creating a cluster. It is forgotten if it no longer has data, or if
-// its cluster never knew this node. Its reply is then removed from answers too, unless it is a peer.
+// dropUnrelatedCallers forgets the callers in guard.Outsiders that should not keep this node from creating a cluster:
+// those that no longer have data, and those whose cluster never had this node as a member.
 func (j *Joiner) dropUnrelatedCallers(answers map[string]peers.ProbeResult) {
 	for address, probe := range answers {
-		r := probe.Reply
-		knowsThisNode := r.Member || r.Former
-		hasData := r.Formed
-		if !hasData || !knowsThisNode {
-			j.guard.Outsiders.Forget(r.Node)
-			if !slices.Contains(j.guard.KnownAddresses(), address) {
-				delete(answers, address)
-			}
+		reply := probe.Reply
+		hasData := reply.Formed
+		knowsThisNode := reply.Member || reply.Former
+		if hasData && knowsThisNode {
+			continue
+		}
+		j.guard.Outsiders.Forget(reply.Node)
+		// If the address was known only because that node had called, ignore its reply too.
+		if !slices.Contains(j.guard.KnownAddresses(), address) {
+			delete(answers, address)
 		}
 	}
 }
@@ -139,20 +143,22 @@ func (j *Joiner) classifyPeers(
 ) (emptyNodes []*clusterpb.ProbeReply, clusterNode *peers.ProbeResult, conflict string) {
 	for _, address := range slices.Sorted(maps.Keys(answers)) {
 		probe := answers[address]
-		switch reply := probe.Reply; {
+		reply := probe.Reply
+		hasCluster := reply.Formed
+		switch {
 		case reply.Node == j.core.Options.ID && reply.Address == j.core.Options.Advertise:
 			// This is the node itself, reached through another name for its address.
 		case reply.Node == j.core.Options.ID:
 			return nil, nil, fmt.Sprintf("node id %s is also used by the node at %s; each node needs its own id",
 				reply.Node, address)
-		case reply.Formed && clusterNode != nil && clusterNode.Reply.Cluster != reply.Cluster:
+		case hasCluster && clusterNode != nil && clusterNode.Reply.Cluster != reply.Cluster:
 			return nil, nil, fmt.Sprintf("%s belongs to cluster %s, but %s belongs to cluster %s; "+
 				"list only nodes of one cluster in cluster.peers",
 				clusterNode.Reply.Node, clusterNode.Reply.Cluster, reply.Node, reply.Cluster)
-		case reply.Formed:
+		case hasCluster:
 			clusterNode = withLaterRecovery(clusterNode, &probe)
 		case reply.Nonvoter || reply.Expect == 0 || j.core.Options.Expect == 0:
-			// Such a node waits for a cluster and takes no part in creating it.
+			// One of the two nodes only joins existing clusters, so they won't create one together.
 		case int(reply.Expect) != j.core.Options.Expect:
 			conflict = fmt.Sprintf(
 				"%s expects %d nodes, but this node expects %d; set cluster.expect to the same value on both",
@@ -176,8 +182,7 @@ func withLaterRecovery(a, b *peers.ProbeResult) *peers.ProbeResult {
 	return b
 }
 
-// unansweredAddresses returns the addresses that didn't answer. If the cause is a rejected certificate, Refusals
-// logs it.
+// unansweredAddresses returns the addresses that didn't answer.
 func unansweredAddresses(addresses []string, answers map[string]peers.ProbeResult) []string {
 	return slices.DeleteFunc(slices.Clone(addresses), func(address string) bool {
 		_, answered := answers[address]

@@ -41,7 +41,7 @@ type datedRow struct {
 	writtenAt time.Time
 }
 
-// New returns an empty table for the node with this id, site and API URL. steady reads the steady clock.
+// New returns an empty table for the node with this id, site and API URL. steady reads the monotonic clock.
 func New(id, site, url string, steady func() time.Time) *Table {
 	return &Table{
 		id:     id,
@@ -53,12 +53,14 @@ func New(id, site, url string, steady func() time.Time) *Table {
 	}
 }
 
-// Merge copies the rows of a probe reply that are newer than the table's. Rows are dated from when the probe was
-// sent, so that passing a row back and forth never makes it look newer.
+// Merge copies the rows of a probe reply that are newer than the table's. The replying node's own row is always copied.
+//
+// A row comes with its age, which Merge counts back from when the probe was sent. That errs on the old side, so passing
+// a row back and forth never makes it look newer.
 func (t *Table) Merge(reply *clusterpb.ProbeReply, sent time.Time) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	// Start with a row without links for the sender, because releases before 0.6.0 send no rows.
+	// Releases before 0.6.0 send no rows, so record at least the replying node's site and address.
 	t.rows[reply.Node] = datedRow{&clusterpb.LinkRow{Site: reply.Site, HttpAddress: reply.HttpAddress}, sent}
 	for id, row := range reply.Links {
 		written := sent.Add(-time.Duration(row.GetAgeMs()) * time.Millisecond)
@@ -109,9 +111,7 @@ func (t *Table) Rows() Rows {
 		age := t.steady().Sub(stored.writtenAt)
 		row := &clusterpb.LinkRow{Site: stored.GetSite(), HttpAddress: stored.GetHttpAddress()}
 		row.AgeMs = age.Milliseconds() + 1 // rounded up, so that a copy never replaces its original
-		// Without failed probes, first is the zero time, so this is true.
-		writtenSinceFailuresBegan := stored.writtenAt.After(t.probed[id].first)
-		if age < rowLifetime && writtenSinceFailuresBegan {
+		if age < rowLifetime && !t.mayHaveStoppedSince(id, stored.writtenAt) {
 			row.Reaches = stored.GetReaches()
 			row.Unreachable = stored.GetUnreachable()
 			row.Healthy = stored.GetHealthy()
@@ -122,12 +122,19 @@ func (t *Table) Rows() Rows {
 	return rows
 }
 
+// mayHaveStoppedSince reports whether a member's probes are failing, and began to fail after it wrote its row. A row
+// from a later time shows that the member is still running behind a broken link. The caller holds t.mu.
+func (t *Table) mayHaveStoppedSince(id string, writtenAt time.Time) bool {
+	firstFailure := t.probed[id].first // the zero time if the last probe succeeded
+	return !writtenAt.After(firstFailure)
+}
+
 // rowFromProbes builds this node's own row. The caller holds t.mu.
 func (t *Table) rowFromProbes() *clusterpb.LinkRow {
 	ownRow := &clusterpb.LinkRow{Site: t.site, HttpAddress: t.url}
 	for _, id := range slices.Sorted(maps.Keys(t.probed)) {
 		switch f := t.probed[id]; {
-		case f.first.IsZero():
+		case f.first.IsZero(): // the last probe succeeded
 			ownRow.Reaches = append(ownRow.Reaches, id)
 		case f.duration() >= BrokenAfter:
 			ownRow.Unreachable = append(ownRow.Unreachable, id)

@@ -49,23 +49,24 @@ func New(
 }
 
 // Remove asks the leader to remove a member. The leader refuses if the remaining healthy voters would not be a
-// quorum. It checks the caller's rights and logs who asked. Errors are *Error. Remove is safe for concurrent use.
+// quorum. It checks the caller's rights and logs who asked. Errors are *failure.Error.
 func (mgr *Manager) Remove(ctx context.Context, id string, principal roles.Principal) error {
-	return mgr.core.RunOnLeader(ctx, func() *failure.Error { return mgr.ServeRemove(principal, id) },
-		func(ctx context.Context, leader clusterpb.NodeClient) (*clusterpb.Fault, error) {
-			request := &clusterpb.RemoveRequest{
-				Node:      id,
-				Actor:     principal.Actor(),
-				Principal: rights.PrincipalProto(principal),
-			}
-			reply, err := leader.Remove(ctx, request)
-			return reply.GetFault(), err
-		})
+	removeHere := func() *failure.Error { return mgr.ServeRemove(principal, id) }
+	forwardToLeader := func(ctx context.Context, leader clusterpb.NodeClient) (*clusterpb.Fault, error) {
+		request := &clusterpb.RemoveRequest{
+			Node:      id,
+			Actor:     principal.Actor(),
+			Principal: rights.PrincipalProto(principal),
+		}
+		reply, err := leader.Remove(ctx, request)
+		return reply.GetFault(), err
+	}
+	return mgr.core.RunOnLeader(ctx, removeHere, forwardToLeader)
 }
 
 // Leave removes this node from the cluster, and marks its data directory so that it can't rejoin by
 // mistake. The caller then stops the node. The leader checks the caller's rights and logs who
-// asked. Errors are *Error.
+// asked. Errors are *failure.Error.
 func (mgr *Manager) Leave(ctx context.Context, principal roles.Principal) error {
 	if len(mgr.core.Members()) < 2 {
 		return failure.Errorf(failure.MemberRefused,

@@ -1,5 +1,5 @@
-// Package peers keeps the connections to other nodes, probes them, and logs the connections that
-// are refused.
+// Package peers keeps the connections to other nodes, and logs the connections that are refused. It also sends probes,
+// which are calls that ask a node for its status and the time on its clock.
 package peers
 
 import (
@@ -36,7 +36,8 @@ type Pool struct {
 	refusals     *Refusals
 	// Dial opens connections. If it is nil, gRPC dials TCP itself. Set it before the first call.
 	Dial transport.Dial
-	// locate maps an address to the address to dial and the node expected there.
+	// locate takes a node's known address. It returns the id of the node expected there, and the address to dial, which
+	// is the same unless it has been overridden.
 	locate func(address string) Peer
 	// steady reads the steady clock, which measures elapsed time and is never set.
 	steady func() time.Time
@@ -218,11 +219,12 @@ func (p *Pool) ProbeOne(ctx context.Context, peer Peer, request *clusterpb.Probe
 // ClockOffset returns how far the other node's clock is ahead, assuming that it was read halfway
 // through the call.
 func (r ProbeResult) ClockOffset(own clock.Source) time.Duration {
-	wall, steady := own.Now()
-	sentWall := wall.Add(-steady.Sub(r.SentAt))
+	wallNow, steadyNow := own.Now()
+	sinceSent := steadyNow.Sub(r.SentAt)
+	wallWhenSent := wallNow.Add(-sinceSent)
 	roundTrip := r.RepliedAt.Sub(r.SentAt)
-	ownTime := sentWall.Add(roundTrip / 2)
-	return time.UnixMilli(r.Reply.WallMs).Sub(ownTime)
+	wallHalfway := wallWhenSent.Add(roundTrip / 2)
+	return time.UnixMilli(r.Reply.WallMs).Sub(wallHalfway)
 }
 
 // ProbeTimeout limits how long a probe of the members may take.

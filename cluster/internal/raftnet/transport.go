@@ -17,9 +17,9 @@ const Timeout = 2 * time.Second
 // a long heartbeat timeout use a longer one.
 const CommitTimeout = 10 * time.Millisecond
 
-// maxAppendsInFlight is how many messages a leader may have in flight to one follower. While there are
-// writes, Raft sends the commit index every 10 to 20 ms, and an entry must not wait for the
-// answers: with a round trip of 200 ms, 20 are in flight.
+// maxAppendsInFlight is how many messages a leader may have in flight to one follower. While there are writes, Raft
+// sends the commit index every 10 to 20 ms. With a round trip of 200 ms, that alone keeps up to 20 messages in flight.
+// The limit is higher, so that a new entry never has to wait for their answers.
 const maxAppendsInFlight = 32
 
 // maxMessageBytes roughly bounds the entries of one message. Raft would send 64 at a time, of up to a
@@ -30,16 +30,17 @@ const maxMessageBytes = 1 << 20
 //   - A pipeline that stays full is closed. After a follower has rejected an append, Raft may keep
 //     sending while nobody reads the answers. It then waits for ever for room in the pipeline, and
 //     heartbeats hide that (hashicorp/raft #612).
-//   - An unchanged commit index is not repeated every 10 to 20 ms, which would be most of the work of
-//     an idle cluster (idle.go).
+//   - Replication to an idle follower pauses. Raft would repeat an unchanged commit index every 10 to 20 ms, which
+//     would be most of the work of an idle cluster (idle.go).
 //   - Messages are small enough for a slow link.
-//   - Messages to a follower that is away wait until it is back (absence.go).
+//   - A follower counts as absent once a message to it has failed. Further messages wait until a heartbeat reaches
+//     it again (absence.go).
 //
 // heartbeat.go and already_applied.go change how it receives.
 type Transport struct {
 	*raft.NetworkTransport
 	options Options
-	// running is nil until Attach.
+	// running is the Raft that uses this transport. It holds nil until Attach.
 	running  *atomic.Pointer[raft.Raft]
 	absences *absences
 	idle     *idleState
@@ -193,8 +194,9 @@ func (t Transport) AppendEntries(
 	return t.replicate(id, target, args.Term, send)
 }
 
-// sendAndRecordHeartbeat sends a heartbeat. Replication to an idle follower pauses only while its heartbeats succeed
-// (idle.go). A successful heartbeat also shows that an absent follower is back.
+// sendAndRecordHeartbeat sends a heartbeat, and updates the follower's pause and absence. Each heartbeat extends the
+// pause of an idle follower as it is sent, and ends the pause if it then fails (idle.go). A successful heartbeat shows
+// that an absent follower is back.
 func (t Transport) sendAndRecordHeartbeat(
 	id raft.ServerID, target raft.ServerAddress, term uint64, send func() error,
 ) error {
@@ -278,14 +280,14 @@ func (t Transport) awaitReturn(back <-chan struct{}, id raft.ServerID, target ra
 	}
 }
 
-// trimToSizeLimit drops the entries of a message that exceed maxMessageBytes. Raft continues after the last one
-// that was sent.
+// trimToSizeLimit drops the entries of a message that exceed maxMessageBytes, but always keeps the first. Raft's next
+// message continues after the last entry that was sent.
 func trimToSizeLimit(args *raft.AppendEntriesRequest) {
 	size := 0
 	for i, e := range args.Entries {
 		size += len(e.Data)
 		if size > maxMessageBytes && i > 0 {
-			clear(args.Entries[i:]) // frees them while the message waits for its follower
+			clear(args.Entries[i:]) // frees their memory, in case the message has to wait for an absent follower
 			args.Entries = args.Entries[:i]
 			return
 		}

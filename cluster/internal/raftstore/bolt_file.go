@@ -13,12 +13,14 @@ import (
 	"github.com/licet/licet/internal/atomicfile"
 )
 
-// boltFile is a Database whose file can be rewritten while the node runs. Erasing needs that,
-// because bbolt leaves deleted entries, including personal names, in its free pages.
+// boltFile stores Raft's log and votes in a bbolt file that can be rewritten while the node runs. Erasing a person's
+// data needs that, because bbolt leaves deleted entries in its free pages.
 type boltFile struct {
 	path string
-	mu   sync.RWMutex
-	db   *raftboltdb.BoltStore
+	// mu keeps rewrite from replacing db while it is in use. All other methods, even those that write, take the read
+	// lock.
+	mu sync.RWMutex
+	db *raftboltdb.BoltStore
 }
 
 func boltOptions() *bbolt.Options {
@@ -51,7 +53,8 @@ func touchPages(path string) {
 	defer debug.SetPanicOnFault(previous)
 	// Only a panic matters here.
 	_ = db.View(func(tx *bbolt.Tx) error {
-		tx.Cursor().Bucket().Stats()
+		root := tx.Cursor().Bucket()
+		root.Stats() // reads every page to count it
 		return nil
 	})
 }

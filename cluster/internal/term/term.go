@@ -1,5 +1,5 @@
-// Package term opens a term when the node is elected, and runs the leader's own work until the term
-// ends.
+// Package term runs the leader's own work, from its election until its Raft term ends. A new leader first opens the
+// term, which means that it commits a first entry. Only then does it serve requests.
 package term
 
 import (
@@ -70,7 +70,7 @@ func (ld *Leader) lead(ctx context.Context) {
 	term := ld.core.Raft.CurrentTerm()
 	defer ld.core.LeaderTerm.Store(0)
 	defer ld.peerStatus.Store(nil)
-	ld.members.ForgetReplacements()
+	ld.members.ForgetReplacements() // drop the permissions to rejoin that were given in an earlier term
 	for !ld.openTerm(ctx, term) {
 		if !pace.Sleep(ctx, leadertask.RetryDelay) {
 			return
@@ -80,16 +80,23 @@ func (ld *Leader) lead(ctx context.Context) {
 		}
 	}
 	ld.core.Log.Info("this node is now the leader", "term", term)
+	ld.runLeaderTasks(ctx, term)
+}
+
+// runLeaderTasks runs the leader's background work until ctx ends.
+func (ld *Leader) runLeaderTasks(ctx context.Context, term uint64) {
 	select {
 	case <-ld.members.ProbeRounds(): // drop answers from an earlier term
 	default:
 	}
-	ld.members.Pilot.Start(ctx)
+	ld.members.Pilot.Start(ctx) // autopilot probes the members, and promotes and removes them
 	defer ld.members.Pilot.Stop()
 	var running sync.WaitGroup
 	running.Go(func() { ld.handleProbeRounds(ctx, term) })
 	running.Go(func() { ld.deliverNotifications(ctx, term) })
 	running.Go(func() {
+		// A lease's home node may have extended it during a network partition, so the leader asks that node to confirm
+		// that the lease has ended.
 		homeNodes := leadertask.HomeNodes{
 			LeaseMs:             ld.timekeeper.LeaseNowMs,
 			RequestConfirmation: ld.grace.RequestConfirmation,
@@ -104,18 +111,17 @@ func (ld *Leader) lead(ctx context.Context) {
 // Once it is applied here, so is every write that earlier leaders acknowledged, and the node can
 // serve. The caller retries until openTerm succeeds or the term ends.
 func (ld *Leader) openTerm(ctx context.Context, term uint64) bool {
-	// Wait until the whole log is applied. The clock continues from the last entry's timestamp, which is only known
-	// then, and a node that has just started has applied nothing.
+	// Wait until the whole log is applied, because the cluster's clock must continue from the last entry's timestamp.
 	if err := ld.core.Await(ld.core.Raft.Barrier(ld.core.Options.RequestTimeout)); err != nil {
 		ld.core.Log.Warn("elected leader, but can't start serving yet; will retry", "term", term, "reason", err)
 		return false
 	}
-	answers := ld.core.ProbeMembers(ctx, term)
-	clockTrusted := ld.members.CheckClock(answers)
+	probeReplies := ld.core.ProbeMembers(ctx, term)
+	clockTrusted := ld.members.CheckClock(probeReplies)
 	if !clockTrusted {
 		return false
 	}
-	ld.core.Clock.ContinueFrom(ld.timekeeper.LastLeaderTimeMs(answers))
+	ld.core.Clock.ContinueFrom(ld.timekeeper.LastLeaderTimeMs(probeReplies))
 	// gofail: var beforeTermOpens struct{}
 	_, err := ld.writer.Commit(term, nil, nil) // an entry without commands
 	if err == nil {
@@ -126,15 +132,16 @@ func (ld *Leader) openTerm(ctx context.Context, term uint64) bool {
 		return false
 	}
 	if v := ld.core.View(); v.Rules() < rules.Revision5 && ld.upgrade.AwaitsRules(v) {
-		// The log of an older version may have left wrong counts. Fix them before the first request.
+		// The cluster is about to finish an upgrade from an old version, which may have left running counts that don't
+		// match the stored data. Fix them before the first request.
 		ld.core.Replica.Counts.CheckIfDue(ctx, v)
-		ld.fixCounts(term, answers)
+		ld.fixCounts(term, probeReplies)
 	}
 	// From here on the node serves writes and linearizable reads. None can precede the term's first
 	// entry.
 	// gofail: var afterTermOpens struct{}
 	ld.core.LeaderTerm.Store(term)
-	ld.core.Leader.Wake()
+	ld.core.Leader.Wake() // wakes the requests that wait for a leader
 	return true
 }
 
@@ -150,9 +157,9 @@ func (ld *Leader) initialise(term uint64) *failure.Error {
 			"This node is the leader, but doesn't have the cluster's id or signing key.")
 	}
 	body := &fsmpb.Initialise{ClusterId: cluster, SigningKey: signingkey.PublicOf(signing[0])}
-	if ld.upgrade.Gate() == nil {
-		// All voters are up to date and there is no older version to roll back to, so start with
-		// the newest rules.
+	allVotersUpToDate := ld.upgrade.Gate() == nil
+	if allVotersUpToDate {
+		// A new cluster has no older version to roll back to, so it starts with the newest rules of the state machine.
 		body.Rules = rules.Newest
 	}
 	for _, key := range ld.core.Options.VendorKeys {
@@ -176,12 +183,12 @@ func (ld *Leader) initialise(term uint64) *failure.Error {
 func (ld *Leader) handleProbeRounds(ctx context.Context, term uint64) {
 	for {
 		select {
-		case answers := <-ld.members.ProbeRounds():
-			ld.writer.AdoptRules(term, ld.timekeeper.RulesKnownFor(answers))
-			ld.fixCounts(term, answers)
-			ld.recordPeerStatus(answers)
-			ld.members.CheckClock(answers)
-			ld.keys.SyncKeys(ctx, answers)
+		case probeReplies := <-ld.members.ProbeRounds():
+			ld.writer.AdoptRules(term, ld.timekeeper.RulesKnownFor(probeReplies)) // finalises an upgrade
+			ld.fixCounts(term, probeReplies)
+			ld.recordPeerStatus(probeReplies)
+			ld.members.CheckClock(probeReplies)
+			ld.keys.SyncKeys(ctx, probeReplies)
 		case <-ctx.Done():
 			return
 		}

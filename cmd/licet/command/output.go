@@ -32,8 +32,11 @@ type Page struct {
 	bytes.Buffer
 	// Spreadsheet is true if the output is CSV or a workbook. The page then keeps only its tables.
 	Spreadsheet bool
-	// Short and Wide select fewer or more columns. Brief confirms a change in one sentence.
-	Short, Brief, Wide bool
+	// Short tables have only the columns that most people need, and Wide tables have all. With neither, tables have the
+	// columns that scripts expect.
+	Short, Wide bool
+	// Brief is true if a change is confirmed in one sentence, instead of by printing the whole object.
+	Brief bool
 	// DryRun is true if the page shows what would happen.
 	DryRun bool
 	// tables collects the tables of a spreadsheet. Each is a list of rows, beginning with the header.
@@ -70,7 +73,8 @@ func (p *Page) ChooseWording(declared string) string {
 	return noun.NameFor(declared, p.Short || p.Wide)
 }
 
-// visibleColumns returns the header and then the rows, with only the columns that have a name on this page.
+// visibleColumns returns the header and then the rows. It chooses each heading's wording, and drops a column whose
+// wording is empty. For example, "|HOST" is a column that scripts don't get.
 func (p *Page) visibleColumns(header []string, rows [][]string) [][]string {
 	table := make([][]string, 1+len(rows))
 	for column, declared := range header {
@@ -121,16 +125,23 @@ func (p *Page) newColumnWriter() *tabwriter.Writer {
 	return tabwriter.NewWriter(&p.Buffer, minWidth, tabWidth, padding, ' ', 0)
 }
 
-// printPage writes the page to the output, or into the workbook that --output names. An ordinary page already
-// has all its text in the buffer. Only a spreadsheet has p.tables, which become the workbook or lines of CSV here.
+// printPage writes the page to the output.
 func (s *Session) printPage(p *Page) error {
+	if p.Spreadsheet {
+		return s.printSpreadsheetPage(p)
+	}
+	return s.Write(p.Bytes())
+}
+
+// printSpreadsheetPage saves the page's tables in the workbook that --output names, or else prints them as CSV.
+func (s *Session) printSpreadsheetPage(p *Page) error {
 	rows := slices.Concat(p.tables...)
 	for _, row := range rows {
 		for i, cell := range row {
-			row[i] = Sanitise(cell)
+			row[i] = Sanitise(cell) // also changes p.tables, which shares the rows
 		}
 	}
-	if file := s.String("output"); p.Spreadsheet && IsWorkbook(file) {
+	if file := s.String("output"); IsWorkbook(file) {
 		packed, err := sheet.Workbook(p.tables...)
 		if err != nil {
 			return err
@@ -154,8 +165,10 @@ func (p *Page) Fields(pairs ...string) {
 	}
 	w := p.newColumnWriter()
 	for i := 0; i+1 < len(pairs); i += 2 {
-		if key := p.ChooseWording(pairs[i]); key != "" && pairs[i+1] != "" {
-			fmt.Fprintf(w, "%s\t%s\n", Sanitise(key), Sanitise(pairs[i+1]))
+		key := p.ChooseWording(pairs[i])
+		value := pairs[i+1]
+		if key != "" && value != "" {
+			fmt.Fprintf(w, "%s\t%s\n", Sanitise(key), Sanitise(value))
 		}
 	}
 	_ = w.Flush()
@@ -210,7 +223,7 @@ func PrintAnswer[T any](s *Session, answer *client.Answer[T], render func(*Page,
 		s.Note("this was a dry run; nothing was changed")
 	case answer.Repeated:
 		s.Note("request id %s was already used; this is the recorded outcome of the earlier attempt", answer.RequestID)
-	case answer.Age > 0 && s.isolatedClient == nil:
+	case answer.Age > 0 && s.isolatedClient == nil: // for an isolated node, the age has already been noted
 		s.Note("this is the local data of node %s, which may be up to %s old", answer.Node, answer.Age)
 	}
 	return nil

@@ -67,7 +67,7 @@ func (p Program) Run(ctx context.Context, args []string, streams Streams) int {
 		args = []string{"licet"}
 	}
 	app := p.App(streams)
-	arranged, err := Arrange(app, args[1:])
+	arranged, err := Arrange(app, args[1:]) // puts flags and arguments into the order that urfave/cli needs
 	if err == nil {
 		err = app.RunContext(ctx, append([]string{"licet"}, arranged...))
 	}
@@ -76,11 +76,11 @@ func (p Program) Run(ctx context.Context, args []string, streams Streams) int {
 	}
 	var programExit ProgramExit
 	if errors.As(err, &programExit) {
-		return programExit.Code
+		return programExit.Code // licet ran another program, and passes on its exit code
 	}
 	var message strings.Builder
 	code := PrintError(err, wantsJSON(args, streams), streams.usesColour(streams.Err), &message)
-	_, _ = io.WriteString(streams.Err, p.adaptText(app, message.String())) // there is nowhere left to say it
+	_, _ = io.WriteString(streams.Err, p.adaptText(app, message.String())) // a failure here can't be reported
 	return code
 }
 
@@ -88,10 +88,12 @@ func (p Program) Run(ctx context.Context, args []string, streams Streams) int {
 // mentions one of this program's commands.
 func (p Program) adaptText(app *cli.App, text string) string {
 	if p.Name == "" {
-		return text
+		return text // this program is licet
 	}
 	var pairs []string // each old text is followed by its replacement
 	if p.Desktop {
+		// licet-seat gets its token from a connection file, has neither default endpoints nor a login, and has `mine`
+		// as a top-level command.
 		pairs = []string{
 			adviceOnToken, "Ask your license administrator for a new connection file.",
 			", or else " + defaultEndpoints, "",
@@ -99,8 +101,13 @@ func (p Program) adaptText(app *cli.App, text string) string {
 			"licet lease mine", p.Name + " mine",
 		}
 	}
-	// The extra words cover the usage line, errors such as "licet has no flag", and the help's title.
-	for _, word := range append(visibleNames(app.Commands), "COMMAND", "has no", "- ") {
+	// Replace "licet" only before certain words, so that commands which only licet has keep their names.
+	nextWords := append(visibleNames(app.Commands),
+		"COMMAND", // the usage line
+		"has no",  // errors such as "licet has no flag"
+		"- ",      // the help's title
+	)
+	for _, word := range nextWords {
 		pairs = append(pairs, "licet "+word, p.Name+" "+word)
 	}
 	return strings.NewReplacer(pairs...).Replace(text)
@@ -140,8 +147,8 @@ func (p Program) App(streams Streams) *cli.App {
 	return app
 }
 
-// disableBuiltInHelp makes a command and its subcommands leave help and usage errors to this package. name has no
-// "licet" in front, because urfave/cli adds that to the top-level commands.
+// disableBuiltInHelp makes a command and its subcommands leave help and usage errors to this package. It also sets
+// their names in the help. name is the command's path, such as "pool create".
 func disableBuiltInHelp(c *cli.Command, name string) {
 	c.HelpName = name
 	c.HideHelp = true
@@ -152,6 +159,7 @@ func disableBuiltInHelp(c *cli.Command, name string) {
 	}
 	for _, sub := range c.Subcommands {
 		disableBuiltInHelp(sub, name+" "+sub.Name)
+		// urfave/cli adds this prefix itself, but only to top-level commands.
 		sub.HelpName = "licet " + sub.HelpName
 	}
 }
@@ -161,7 +169,8 @@ func onUsageError(c *cli.Context, err error, _ bool) error {
 }
 
 func missingCommandError(name string, commands []*cli.Command) error {
-	return Usagef("`licet help"+strings.TrimRight(" "+name, " ")+"` shows what they do.",
+	helpCall := strings.TrimSpace("licet help " + name) // name is empty at the top level
+	return Usagef("`"+helpCall+"` shows what they do.",
 		"%s: a command is missing: %s", cmp.Or(name, "licet"), strings.Join(visibleNames(commands), ", "))
 }
 

@@ -12,6 +12,10 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
+// `licet cluster revoke-node` replaces the secrets that a stolen node knew, in two phases. The first creates new
+// secrets, but keeps the old ones that running programs depend on. Once the operator has distributed the new ones,
+// --finish revokes the rest. This file writes the text that explains each phase.
+
 // recentUsePeriod is for how long a token must have been unused to count as replaced. Desktops are off at night and
 // over a long weekend.
 const recentUsePeriod = 7 * 24 * time.Hour
@@ -65,10 +69,11 @@ func (p plan) show(page *command.Page) {
 func (r *revocation) planToBegin(tokens []apiv1.Token, keys []string) (p plan) {
 	c := r.config
 	replacesFiles := !r.Bool("keep-files")
-	staffTokens := tokenList(
-		filter(tokens, func(t apiv1.Token) bool { return isStaffToken(t) && !health.IsRevocationMarker(t) }),
-	)
-	programTokens := tokenList(filter(tokens, func(t apiv1.Token) bool { return t.Person == "" && isProgramToken(t) }))
+	// Markers are tokens that only record a revocation's progress. A token with a Person has no secret to steal.
+	isStaffSecret := func(t apiv1.Token) bool { return isStaffToken(t) && !health.IsRevocationMarker(t) }
+	isProgramSecret := func(t apiv1.Token) bool { return t.Person == "" && isProgramToken(t) }
+	staffTokens := tokenList(filter(tokens, isStaffSecret))
+	programTokens := tokenList(filter(tokens, isProgramSecret))
 	contracts := r.contractsBoundTo(keys)
 	clientsTrustCA := r.replacesAuthority() && c.APIUsesOwnCertificate()
 
@@ -89,7 +94,8 @@ func (r *revocation) planToBegin(tokens []apiv1.Token, keys []string) (p plan) {
 
 	p.ToDo.addf("Check `licet audit list` for unauthorised changes since the loss.")
 	p.ToDo.addf("Write a new recovery file with `licet cluster recovery-file FILE`, and destroy the old one.")
-	p.ToDo.addIf(r.node != "" && len(r.members)%2 == 0,
+	leavesEvenNodeCount := r.node != "" && len(r.members)%2 == 0 // a cluster should have an odd number
+	p.ToDo.addIf(leavesEvenNodeCount,
 		"Install another node, because the cluster now has only %d. "+
 			"Do this first, so that new connection files include it.", len(r.members))
 	p.ToDo.addIf(staffTokens != "", "Give the owners of the revoked tokens new ones: `licet token create`.")
@@ -109,7 +115,8 @@ func (r *revocation) planToBegin(tokens []apiv1.Token, keys []string) (p plan) {
 	p.ToDo.addIf(r.hasWebhooks, "Give the webhooks new URLs, if their URLs are secret: `licet settings webhook list`.")
 	external := r.externalSecrets()
 	p.ToDo.addIf(external != "", "Revoke and replace these secrets in the systems that issued them: %s.", external)
-	p.ToDo.addIf(c.TLS.CaKey == "",
+	hasExternalCA := c.TLS.CaKey == ""
+	p.ToDo.addIf(hasExternalCA,
 		"The machine's own certificate is blocked only by its node name. "+
 			"Don't reuse that name until you have switched to a new CA.")
 	p.ToDo.addIf(r.node != "",
@@ -146,7 +153,7 @@ func (r *revocation) planToFinish(stolen []apiv1.Token) (p plan) {
 // stillInUse returns the old tokens that programs may depend on. As long as no program has used a new token, an old
 // one counts however long ago it was used, because the company may be closed for the holidays.
 func (r *revocation) stillInUse(stolen []apiv1.Token) []apiv1.Token {
-	// A revocation records its progress by creating marker tokens. Ids ascend, so a higher id means a new token.
+	// Token ids ascend, so the tokens after the revocation's last marker are the new ones.
 	newTokenWasUsed := slices.ContainsFunc(r.tokens, func(t apiv1.Token) bool {
 		return t.ID > r.lastMarker.ID && isProgramToken(t) && t.Used != nil
 	})

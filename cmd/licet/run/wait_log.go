@@ -14,8 +14,11 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
+// This file prints the notes of `licet run` while a job waits for seats. A ticket is the job's place in a pool's queue.
+// Most seats are interchangeable, but a seat can also be a shared resource with a number or a name, such as a phone.
+
 const (
-	// queryTimeout limits a request that is only needed for a message. The ticket is not kept alive meanwhile.
+	// queryTimeout limits the queries for a note. They must be short, because nothing renews the ticket while they run.
 	queryTimeout = 5 * time.Second
 	// holdersInterval is the minimum time between two queries for who holds the seats.
 	holdersInterval = 30 * time.Second
@@ -39,8 +42,8 @@ type waitLog struct {
 	positionOnly bool
 }
 
-// describeWanted names what the job waits for. After a suspension, the job asks for the resource that it had, so seat
-// may be set even if the user named none.
+// describeWanted names what the job waits for. seat is a specific shared resource, or "" if any seat will do. It is the
+// one that the user named, or the one that the job had before it was suspended.
 func (w *waitLog) describeWanted(seat string) string {
 	switch checkout := w.request.checkout; {
 	case seat != "":
@@ -64,6 +67,11 @@ func (w *waitLog) noteTicket(ctx context.Context, t apiv1.Ticket) {
 	}
 	w.lastQuery = time.Now()
 	w.outOfService = t.OutOfService
+	w.noteCauseAndHolders(ctx, t)
+}
+
+// noteCauseAndHolders asks the cluster why a ticket has to wait and who holds the seats, and prints what has changed.
+func (w *waitLog) noteCauseAndHolders(ctx context.Context, t apiv1.Ticket) {
 	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
 	defer cancel()
 	// Ask about the pool and the seat that the ticket waits for, which the original request may have left open.
@@ -78,11 +86,12 @@ func (w *waitLog) noteTicket(ctx context.Context, t apiv1.Ticket) {
 	w.noteHolders(blockingLeases(ctx, w.set.client, checkout))
 }
 
-// noteBorrowBusy says once that the job waits for a borrowed seat. There is no queue for such a seat, so position only
-// records that the note was printed.
+// noteBorrowBusy says once that the job waits for a seat that the user has borrowed for offline use. Such a seat has no
+// queue, so the job counts as first in line.
 func (w *waitLog) noteBorrowBusy() {
-	if w.position == 0 {
-		w.position = 1
+	const notWaitingYet, firstInLine = 0, 1
+	if w.position == notWaitingYet {
+		w.position = firstInLine
 		w.set.session.Note("waiting for your borrowed seat of %s, which another job is using",
 			w.request.checkout.Product)
 	}
@@ -128,8 +137,9 @@ func blockingLeases(ctx context.Context, c *client.Client, checkout apiv1.Checko
 	return append(sameProduct, otherProducts...)
 }
 
-// readableLeases returns a pool's leases. A person with the role client may read only their own leases, and gets those
-// of all pools. Errors are ignored, because the leases are only needed for a message.
+// readableLeases returns the leases that the caller may read. Most roles get those of the pool. With the role client, a
+// person gets their own leases in all pools, and a program gets none. Errors are ignored, because the leases are only
+// needed for a note.
 func readableLeases(ctx context.Context, c *client.Client, pool string) (leases []apiv1.Lease) {
 	// Check the role first. Otherwise every waiting job would put a forbidden request into the node's log.
 	principal, err := c.Principal(ctx)
@@ -150,7 +160,8 @@ func readableLeases(ctx context.Context, c *client.Client, pool string) (leases 
 
 // hasSeat reports whether a lease has a shared resource, given its name or number.
 func hasSeat(l apiv1.Lease, seat string) bool {
-	return slices.Contains(strings.Split(noun.SeatNumbers(l)+","+noun.SeatNames(l), ","), seat)
+	numbersAndNames := noun.SeatNumbers(l) + "," + noun.SeatNames(l) // both are comma-separated lists
+	return slices.Contains(strings.Split(numbersAndNames, ","), seat)
 }
 
 // describeSeats names the seats of a lease.
@@ -170,12 +181,15 @@ func (set *seatSet) noteGranted(l apiv1.Lease) {
 	case !set.waitingSince.IsZero():
 		set.session.Note("got %s after %s (lease %d)",
 			describeSeats(l), humanize.FormatElapsed(time.Since(set.requestedAt)), l.ID)
-	case noun.SeatNames(l) != noun.SeatNumbers(l): // a seat without a name goes by its number
+	case hasNamedResource(l):
 		set.session.Note("got %s immediately (lease %d)", describeSeats(l), l.ID)
 	}
 }
 
-// handleEvent reports a wait in the middle of the job.
+// hasNamedResource reports whether any seat of a lease has a name. For a seat without one, SeatNames gives the number.
+func hasNamedResource(l apiv1.Lease) bool { return noun.SeatNames(l) != noun.SeatNumbers(l) }
+
+// handleEvent reports on the wait of a job that has already started, but has lost or released its seat.
 func (w *waitLog) handleEvent(ctx context.Context, e client.SeatEvent) {
 	switch {
 	case e.Kind == client.SeatLapsed, e.Kind == client.SeatReleased:

@@ -16,6 +16,8 @@ import (
 	"github.com/licet/licet/transport"
 )
 
+// This file loads and checks a node's configuration and certificates, for the server and for `licet cluster config`.
+
 // Config is `licet cluster config`.
 func Config() *cli.Command {
 	return command.Group(
@@ -39,13 +41,7 @@ func Config() *cli.Command {
 }
 
 func runConfigCheck(s *command.Session) error {
-	c, err := LoadConfig(s, s.Args[0])
-	if err == nil {
-		err = checkFileContents(c)
-	}
-	if err == nil {
-		_, err = LoadCertificates(c, nil)
-	}
+	c, err := loadConfigAndItsFiles(s, s.Args[0])
 	// A certificate that is not valid yet only gets a warning, because the server would wait for it.
 	notYetValid := asNotYetValid(err)
 	if err != nil && notYetValid == nil {
@@ -74,11 +70,26 @@ func runConfigCheck(s *command.Session) error {
 	})
 }
 
-// checkFileContents reads keys, secrets and the API's certificate as a server does when it starts.
+// loadConfigAndItsFiles loads a configuration, and then tries to load the keys, secrets and certificates that it names.
+func loadConfigAndItsFiles(s *command.Session, file string) (config.Config, error) {
+	c, err := LoadConfig(s, file)
+	if err != nil {
+		return c, err
+	}
+	if err := checkFileContents(c); err != nil {
+		return c, err
+	}
+	_, err = LoadCertificates(c, nil)
+	return c, err
+}
+
+// checkFileContents runs the steps with which a starting server reads keys, secrets and the API's certificate, and
+// keeps only their errors.
 func checkFileContents(c config.Config) error {
 	_, keysErr := nodeOptions(c, hclog.NewNullLogger())
 	_, tokensErr := readTokens(c.Auth)
-	_, mailErr := newCourier(c, "")
+	const anyVersion = ""
+	_, mailErr := newCourier(c, anyVersion) // the sender of notifications
 	var certErr error
 	if c.HTTP.Cert != "" {
 		_, _, certErr = (&apiTLS{files: c.HTTP}).loadConfig()
@@ -163,7 +174,7 @@ func LoadCertificates(c config.Config, now func() time.Time) (*transport.Certifi
 	files.Now = now
 	certificates, err := transport.LoadCertificates(files)
 	if err == nil {
-		err = certificates.Bind(c.Node.ID, c.Node.Site)
+		err = certificates.Bind(c.Node.ID, c.Node.Site) // fails unless the certificate is for this node and site
 	}
 	if err != nil && c.TLS.CaKey != "" {
 		return nil, &command.Failure{

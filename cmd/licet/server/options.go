@@ -76,6 +76,7 @@ func readJoinTokenFile(file string) (string, error) {
 	if err != nil {
 		return "", err
 	}
+	// Extract the token from the text, in which it may be wrapped or quoted, as in an e-mail.
 	token, err := signed.Received(saved, signed.JoinTokenKind)
 	if err != nil {
 		return "", fmt.Errorf("cluster.join_token_file: %w", err)

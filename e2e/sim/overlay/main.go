@@ -1,6 +1,6 @@
-// Command overlay builds variants of licet without touching its sources: broken in one of the ways
-// that mutations.go lists, or with the small bounds of bounds.go. It writes the changed files into a
-// directory, with an overlay.json for go build's -overlay.
+// Command overlay builds variants of licet for tests, without touching its sources. A variant has a deliberate bug that
+// the tests should find (a mutation, from mutations.go), or size limits that are small enough for a test to reach
+// (bounds.go). The command writes the changed files into a directory, with an overlay.json for go build's -overlay.
 package main
 
 import (
@@ -15,8 +15,8 @@ import (
 	"strings"
 )
 
-// edit replaces a text that occurs exactly once in a file. file is a path in the repository, or "MODULE PATH" for a
-// file of a dependency.
+// edit replaces the text old, which must occur exactly once in a file, with the text next. file is a path in the
+// repository. For a dependency, it is the module's name, a space, and the path in that module.
 type edit struct{ file, old, next string }
 
 func main() {
@@ -61,38 +61,38 @@ func buildOverlay(dir, mutation string, small bool) error {
 	if err != nil {
 		return err
 	}
-	texts := map[string]string{}
+	changed := map[string]string{}
 	if mutation != "" {
-		if err := mutate(dir, root, texts, mutation); err != nil {
+		if err := mutate(dir, root, changed, mutation); err != nil {
 			return err
 		}
 	}
 	if small {
-		if err := shrinkBounds(filepath.Join(root, "fsm"), texts); err != nil {
+		if err := shrinkBounds(filepath.Join(root, "fsm"), changed); err != nil {
 			return err
 		}
 	}
-	return saveOverlay(dir, texts)
+	return saveOverlay(dir, changed)
 }
 
-// apply makes the edit in texts, which maps paths to changed contents. It reads a file that is not there yet.
-func (e edit) apply(texts map[string]string, path string) error {
-	if texts[path] == "" {
+// apply makes the edit in memory. changed maps paths to their new contents; a file's first edit reads it from disk.
+func (e edit) apply(changed map[string]string, path string) error {
+	if changed[path] == "" {
 		text, err := os.ReadFile(path)
 		if err != nil {
 			return err
 		}
-		texts[path] = string(text)
+		changed[path] = string(text)
 	}
-	if n := strings.Count(texts[path], e.old); n != 1 {
+	if n := strings.Count(changed[path], e.old); n != 1 {
 		return fmt.Errorf("%q is %d times in %s", e.old, n, path)
 	}
-	texts[path] = strings.Replace(texts[path], e.old, e.next, 1)
+	changed[path] = strings.Replace(changed[path], e.old, e.next, 1)
 	return nil
 }
 
-// mutate applies the edits of the named mutation. Changed files of the repository go into texts.
-func mutate(dir, root string, texts map[string]string, name string) error {
+// mutate applies the edits of the named mutation. Changed files of the repository go into changed.
+func mutate(dir, root string, changed map[string]string, name string) error {
 	i := slices.IndexFunc(mutations, func(m mutation) bool { return m.name == name })
 	if i < 0 {
 		return fmt.Errorf("there is no mutation %q", name)
@@ -105,7 +105,7 @@ func mutate(dir, root string, texts map[string]string, name string) error {
 			}
 			continue
 		}
-		if err := e.apply(texts, filepath.Join(root, e.file)); err != nil {
+		if err := e.apply(changed, filepath.Join(root, e.file)); err != nil {
 			return err
 		}
 	}
@@ -115,17 +115,17 @@ func mutate(dir, root string, texts map[string]string, name string) error {
 // mutateModule edits a file of a dependency. An overlay can't replace such a file, so it edits a copy of the module.
 func mutateModule(dir, module string, e edit) error {
 	copied := filepath.Join(dir, "module")
-	if _, err := os.Stat(copied); err != nil {
+	if _, err := os.Stat(copied); err != nil { // no earlier edit has made the copy
 		if err := copyModule(dir, module, copied); err != nil {
 			return err
 		}
 	}
 	path := filepath.Join(copied, e.file)
-	texts := map[string]string{}
-	if err := e.apply(texts, path); err != nil {
+	changed := map[string]string{}
+	if err := e.apply(changed, path); err != nil {
 		return err
 	}
-	return os.WriteFile(path, []byte(texts[path]), 0o600)
+	return os.WriteFile(path, []byte(changed[path]), 0o600)
 }
 
 // copyModule copies a dependency, and writes a go.mod and go.sum into dir with which `go build -modfile` uses the copy.
@@ -156,10 +156,10 @@ func copyModule(dir, module, copied string) error {
 	)
 }
 
-// saveOverlay writes the texts and the overlay that names them.
-func saveOverlay(dir string, texts map[string]string) error {
+// saveOverlay writes the changed files and the overlay that names them.
+func saveOverlay(dir string, changed map[string]string) error {
 	replace := map[string]string{}
-	for path, text := range texts {
+	for path, text := range changed {
 		copyPath := filepath.Join(dir, strings.ReplaceAll(strings.Trim(path, "/"), "/", "_"))
 		if err := os.WriteFile(copyPath, []byte(text), 0o600); err != nil {
 			return err

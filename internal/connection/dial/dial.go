@@ -81,31 +81,39 @@ func (d *Dialer) startLookup(ctx context.Context, host string) <-chan result[[]s
 	return done
 }
 
-// resolve returns the host's current addresses, or else the remembered ones.
+// resolve returns the host's addresses from DNS. If DNS is slow or fails, it falls back on the cached addresses.
 func (d *Dialer) resolve(ctx context.Context, host string) ([]string, error) {
 	cached := d.cachedAddresses(host)
-	var fallbackTimer <-chan time.Time
+	var lookupIsSlow <-chan time.Time // never fires if there is nothing to fall back on
 	if len(cached) > 0 {
-		fallbackTimer = time.After(fallbackDelay)
+		lookupIsSlow = time.After(fallbackDelay)
 	}
 	select {
-	case found := <-d.startLookup(ctx, host):
-		e, ok := errors.AsType[*net.DNSError](found.err)
-		// Without TLS, nothing would detect that the address of a deleted name now belongs to another machine.
-		cacheIsUnsafe := ok && e.IsNotFound && !d.Verified
-		if found.err == nil || len(cached) == 0 || cacheIsUnsafe {
-			return found.value, found.err
+	case lookup := <-d.startLookup(ctx, host):
+		if lookup.err != nil && len(cached) > 0 && d.mayUseCacheAfter(lookup.err) {
+			return cached, nil
 		}
-	case <-fallbackTimer:
+		return lookup.value, lookup.err
+	case <-lookupIsSlow:
+		return cached, nil
 	case <-ctx.Done():
 		return nil, &net.DNSError{Name: host, Err: "no response from the DNS server"}
 	}
-	return cached, nil
+}
+
+// mayUseCacheAfter reports whether cached addresses are safe to use after a failed lookup.
+func (d *Dialer) mayUseCacheAfter(lookupErr error) bool {
+	if dnsErr, ok := errors.AsType[*net.DNSError](lookupErr); ok && dnsErr.IsNotFound {
+		// The name may have been deleted, and its address given to another machine. Only TLS would detect that.
+		return d.Verified
+	}
+	return true
 }
 
 var tcp = net.Dialer{KeepAlive: 30 * time.Second}
 
-// connectToAny returns the first connection to any of the addresses. The caller must cancel ctx afterwards.
+// connectToAny returns the first connection to any of the addresses. The caller must cancel ctx afterwards, to end
+// the other attempts.
 func connectToAny(ctx context.Context, network string, addresses []string, port string) (_ net.Conn, firstErr error) {
 	results := make(chan result[net.Conn])
 	try := func(address string) {
@@ -119,9 +127,12 @@ func connectToAny(ctx context.Context, network string, addresses []string, port 
 		}
 	}
 	// Start with one address, and add the next whenever an attempt fails or fallbackDelay passes.
-	for next, failed := 0, 0; failed < len(addresses); next++ {
-		if next < len(addresses) {
-			go try(addresses[next])
+	untried := addresses
+	failed := 0
+	for failed < len(addresses) {
+		if len(untried) > 0 {
+			go try(untried[0])
+			untried = untried[1:]
 		}
 		select {
 		case r := <-results:

@@ -1,6 +1,6 @@
 // Package names normalises the names of people and hosts, however they were typed (rule N1). Names are normalised
-// before they enter a command. The state machine itself only ignores the case of A to Z, because Unicode's tables
-// differ between builds (rule D1).
+// before they enter the replicated state machine. The state machine itself only ignores the case of A to Z, because all
+// nodes must get the same results, and Unicode's tables differ between builds (rule D1).
 package names
 
 import (
@@ -15,7 +15,7 @@ import (
 
 // Person normalises a login or an e-mail address. It removes differences in case, in the composition of accents, in
 // surrounding spaces and quotes, and in typographic punctuation. If the only capitals are A to Z, it keeps them,
-// because the state machine ignores their case.
+// because the state machine ignores their case. So "René" stays as it is, but "RENÉ" becomes "rené".
 func Person(typed string) string {
 	if isASCII(typed) {
 		return trimTrailingDots(trimQuotes(typed))
@@ -27,7 +27,8 @@ func Person(typed string) string {
 	name = norm.NFC.String(trimTrailingDots(name))
 	lower := cases.Lower(language.Und).String(name)
 	folded := norm.NFC.String(normaliseSigmas(lower))
-	if LowerASCII(name) == folded {
+	hasOnlyASCIICapitals := LowerASCII(name) == folded
+	if hasOnlyASCIICapitals {
 		return name
 	}
 	return folded
@@ -48,7 +49,8 @@ func IsKey(name []byte) bool {
 	return len(name) == 0 || name[len(name)-1] != '.'
 }
 
-// trimTrailingDots removes dots from the end of an address, because they don't change the domain.
+// trimTrailingDots removes dots from the end of an e-mail address, because they don't change the domain. It also
+// removes the quotes and spaces that this exposes.
 func trimTrailingDots(name string) string {
 	for strings.HasSuffix(name, ".") && strings.Contains(name, "@") {
 		name = trimQuotes(name[:len(name)-1])
@@ -86,6 +88,7 @@ func Machine(typed string) string {
 		return name
 	}
 	name = strings.ToLower(name)
+	// Suffixes can be stacked, as in "ws.local.lan.", so repeat until nothing changes. Never remove the whole name.
 	for {
 		short := strings.TrimSuffix(name, ".")
 		for _, domain := range localDomains {
@@ -103,11 +106,11 @@ func Machine(typed string) string {
 // quotes and invisible characters.
 func plainRune(r rune) rune {
 	switch r {
-	case '\u2018', curlyApostrophe, '\u201b', '\u02bc', '\uff07':
+	case '\u2018', curlyApostrophe, '\u201b', '\u02bc', '\uff07': // single quotes and apostrophes
 		return '\''
-	case '\u2010', '\u2011', '\u2013', '\u2212':
+	case '\u2010', '\u2011', '\u2013', '\u2212': // hyphens, the en dash and the minus sign
 		return '-'
-	case '\uff20':
+	case '\uff20': // the full-width @
 		return '@'
 	case '\u201c', '\u201d', '\u201e', '\u201f', '\u00ab', '\u00bb':
 		return -1 // double quotes
@@ -132,9 +135,11 @@ func normaliseSigmas(name string) string {
 		if r != 'σ' && r != 'ς' {
 			continue
 		}
-		runes[i] = 'ς'
-		if i+1 < len(runes) && (unicode.IsLetter(runes[i+1]) || unicode.IsMark(runes[i+1])) {
+		wordContinues := i+1 < len(runes) && (unicode.IsLetter(runes[i+1]) || unicode.IsMark(runes[i+1]))
+		if wordContinues {
 			runes[i] = 'σ'
+		} else {
+			runes[i] = 'ς'
 		}
 	}
 	return string(runes)

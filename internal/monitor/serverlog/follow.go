@@ -17,8 +17,12 @@ import (
 	"github.com/licet/licet/internal/system/lazy"
 )
 
-// Log rotation renames files, so a file is identified by its head, which is its first text. If a log is truncated while
-// the server keeps writing at its old offset, the head follows a run of NULs, called the hole.
+// This file follows the debug log of another license server, like `tail -F`. Each run of Follow reads the new lines,
+// and produces a cursor, which tells the next run how far each file has been read.
+//
+// Log rotation renames files, so the cursor identifies a file by its head, which is its first text. If a log is
+// truncated while the server keeps writing at its old offset, the file begins with a run of NULs, called the hole. The
+// head then starts at the offset head.hole.
 
 const (
 	// initialTailBytes is how much of a file's end the first run reads, to learn which daemons write to it.
@@ -58,7 +62,7 @@ type segment struct {
 type logFile struct {
 	name    string
 	written time.Time
-	// suffix is what follows a matching name, as in a rotated file. It is empty if the whole name matches.
+	// suffix is what rotation has appended to the name, such as ".1" in debug.log.1. It is empty for a current file.
 	suffix string
 }
 
@@ -84,18 +88,19 @@ func Follow(patterns []string, from string, now time.Time) (*Update, error) {
 	}
 	for _, f := range files {
 		if !f.rotated() {
-			u.Written = f.written
+			u.Written = f.written // the files are sorted, so the newest one wins
 		}
 		if f.written.UnixNano() < u.before.Written {
-			continue
+			continue // unchanged since the last run
 		}
 		if err := u.readFile(f); err != nil {
 			return nil, err
 		}
 	}
-	// The time never goes back or into the future, and is never 0, which would mean a first run.
-	u.after.Written = max(u.before.Written, min(u.Written.UnixNano(), now.UnixNano()), 1)
-	markSubstitutes(u.Entries)
+	// The cursor's time never goes into the future or backwards. It is at least 1, because 0 would mean a first run.
+	writtenNs := min(u.Written.UnixNano(), now.UnixNano())
+	u.after.Written = max(writtenNs, u.before.Written, 1)
+	markSubstitutes(u.Entries) // marks the denials after which the program got another feature instead
 	return u, nil
 }
 
@@ -112,6 +117,7 @@ func (u *Update) CursorBefore(index int) string {
 	if index == len(u.Entries) {
 		return u.after.String()
 	}
+	// Start from the old cursor, move it past the files before the entry's file, and then to the entry's line.
 	c := u.before
 	c.Daemons = u.after.Daemons
 	for _, part := range u.segments {
@@ -131,19 +137,9 @@ func matchingFiles(patterns []string) (files []logFile, err error) {
 			return nil, fmt.Errorf("%s: %w", pattern, err)
 		}
 		withSuffix, _ := filepath.Glob(pattern + "?*") // the pattern is valid
-		found := false
-		for i, name := range slices.Concat(matching, withSuffix) {
-			info, err := os.Stat(name)
-			if err != nil || !info.Mode().IsRegular() {
-				continue
-			}
-			matchesPattern := i < len(matching)
-			found = found || matchesPattern
-			listedAsCurrent := func(f logFile) bool { return f.name == name && !f.rotated() }
-			if !slices.ContainsFunc(files, listedAsCurrent) {
-				files = append(files, logFile{name, info.ModTime(), suffixOf(name, matching)})
-			}
-		}
+		var found bool
+		files, found = appendLogFiles(files, matching, matching)
+		files, _ = appendLogFiles(files, withSuffix, matching)
 		if !found {
 			return nil, fmt.Errorf("no file matches %s", pattern)
 		}
@@ -153,6 +149,23 @@ func matchingFiles(patterns []string) (files []logFile, err error) {
 		return cmp.Or(a.written.Compare(b.written), cmp.Compare(len(b.name), len(a.name)))
 	})
 	return files, nil
+}
+
+// appendLogFiles appends the regular files among names, and reports whether there are any. It skips those that are
+// already listed as current files. currentNames are the names to which rotation may have added a suffix.
+func appendLogFiles(files []logFile, names, currentNames []string) (_ []logFile, found bool) {
+	for _, name := range names {
+		info, err := os.Stat(name)
+		if err != nil || !info.Mode().IsRegular() {
+			continue
+		}
+		found = true
+		listedAsCurrent := func(f logFile) bool { return f.name == name && !f.rotated() }
+		if !slices.ContainsFunc(files, listedAsCurrent) {
+			files = append(files, logFile{name: name, written: info.ModTime(), suffix: suffixOf(name, currentNames)})
+		}
+	}
+	return files, found
 }
 
 // suffixOf returns what a name has after the longest of the matching names that it begins with.
@@ -212,14 +225,20 @@ func (u *Update) readNewLines(f logFile, file *os.File) error {
 // startOffset returns the offset of a file's first new line, and false if the file can't have any.
 func (u *Update) startOffset(f logFile, head fileHead, compressed bool) (int64, bool) {
 	if offset := u.after.offsetIn(head); offset > 0 {
-		return offset, true
+		return offset, true // a known file continues where the last read ended
 	}
-	// If only the previous cursor knows the head, this run has already read a newer copy of the file.
-	isOlderCopy := u.before.offsetIn(head) > 0
-	isSameLog := !f.rotated() || rotationSuffix().MatchString(f.suffix)
+	if u.before.offsetIn(head) > 0 {
+		// Only the previous cursor knows the head, so this run has already read a newer copy of the file.
+		return 0, false
+	}
+	if f.rotated() && !rotationSuffix().MatchString(f.suffix) {
+		return 0, false // the file may be another server's log
+	}
 	writtenSinceLastRun := !u.First && f.written.UnixNano() > u.before.Written
-	mayHaveNewLines := !compressed || writtenSinceLastRun
-	return head.hole, isSameLog && !isOlderCopy && mayHaveNewLines
+	if compressed && !writtenSinceLastRun {
+		return 0, false // an old archive
+	}
+	return head.hole, true // a new file is read from its first text
 }
 
 // readFrom parses an uncompressed file from an offset. The first run reads only the file's tail.
@@ -234,16 +253,18 @@ func (u *Update) readFrom(f logFile, file *os.File, head fileHead, start int64) 
 	return u.parse(f, io.NewSectionReader(file, start, max(size-start, 0)), head, start)
 }
 
-// parse adds the entries in content, which begins at the file offset start, and advances the cursor.
+// parse adds the entries in content, which begins at the file offset start, and advances the cursor. The first run adds
+// no entries. It only checks that the file is a log, and learns which daemons write to it.
 func (u *Update) parse(f logFile, content io.Reader, head fileHead, start int64) error {
 	parser := &debugParser{names: &u.Names, listedAfter: map[uint32]int{}}
 	end := start
 	lines := 0
 	var lineOffsets []int64
-	const incomplete = false // the server may still be writing the last line
-	err := eachLine(content, incomplete, func(raw string, read int64) error {
+	const isComplete = false // the server may still be writing the last line
+	err := eachLine(content, isComplete, func(raw string, read int64) error {
 		lineStart := end
-		if !parser.parseLine(raw) && !u.First {
+		readable := parser.parseLine(raw)
+		if !readable && !u.First {
 			u.Unreadable.add(f.name, "at byte", lineStart, raw)
 		}
 		if len(parser.entries) > len(lineOffsets) { // the line has added an entry
@@ -267,7 +288,7 @@ func (u *Update) parse(f logFile, content io.Reader, head fileHead, start int64)
 	}
 	u.after = u.after.withOffset(head, end)
 	if !u.First && len(parser.entries) > 0 {
-		parser.finish(f.written)
+		parser.finish(f.written) // dates the entries, if the log gave no full date
 		u.assignTimes(parser.entries, f.written)
 		u.Entries = append(u.Entries, parser.entries...)
 		u.lineOffsets = append(u.lineOffsets, lineOffsets...)
@@ -279,10 +300,12 @@ func (u *Update) parse(f logFile, content io.Reader, head fileHead, start int64)
 // assignTimes shifts the entries so that the last one has the file's modification time. This needs neither a date
 // in the log nor the server's time zone.
 func (u *Update) assignTimes(entries []Entry, written time.Time) {
-	if written.UnixNano() == u.before.Written || written.After(u.now) {
-		// Windows doesn't always update the time of a file that stays open.
+	// Windows doesn't always update the time of a file that stays open.
+	timeIsStale := written.UnixNano() == u.before.Written
+	if timeIsStale || written.After(u.now) {
 		written = u.now
 	}
 	normaliseTimes(entries, nil)
-	shiftTimes(entries, written.Unix()-entries[len(entries)-1].At)
+	last := entries[len(entries)-1]
+	shiftTimes(entries, written.Unix()-last.At)
 }

@@ -6,7 +6,11 @@ import (
 	"github.com/licet/licet/internal/system/lazy"
 )
 
-// RLM's rlmstat prints two sections for each vendor's server (an "ISV server"):
+// This file parses the status of an RLM license server. The output may be cut off at either end, so the parser also
+// works out which products are incomplete and must be skipped.
+//
+// RLM's rlmstat prints two sections for each vendor's server (an "ISV server"). The first lists its pools of seats,
+// and the second the users who hold seats:
 //
 //	loom license pool status on server (port 5053)
 //	    solver v2.0
@@ -15,11 +19,18 @@ import (
 //	    solver v2.0: ann@ws-1 2/0 at 03/02 09:05  (handle: 41)
 
 var (
+	// rlmHeading captures the vendor, the kind of section and the host.
 	rlmHeading = lazy.Regexp(`^(\S+) license (pool|usage) status on (\S+)`)
+	// rlmProduct matches a pool's first line, such as "solver v2.0", and captures the product.
 	rlmProduct = lazy.Regexp(`^(\S+) v\d[^\s:,]*(?:,.*| \(.*| pool.*)?$`)
+	// These match a pool's second line, which has either its seat counts or a word such as "uncounted".
 	rlmCounts  = lazy.Regexp(`^count: (\d+),.* in ?use: (\d+)`)
 	rlmReserve = lazy.Regexp(`# ?res\w*: (\d+)`)
 	rlmNoCount = lazy.Regexp(`(?i)^(count: )?(uncounted|unlimited|single|token|meter|alias)`)
+	// rlmHolder matches a line of the usage section:
+	//
+	//	PRODUCT VERSION: USER@HOST UNRESERVED/RESERVED at START REST
+	//
 	// A user name may contain an @, but a host name can't. Old versions print the handle before the seats.
 	rlmHolder = lazy.Regexp(`^(\S+) (v[^\s:,]*)(?:, pool: \d+)?: (.+)@([^@(]*?) ?(\(.*\))? ` +
 		`(\d+)/(\d+) at ([^:]*:\d\d)(.*)`)
@@ -45,10 +56,11 @@ type vendor struct {
 	inUsageSection  bool     // the usage section has begun, so all pools are known
 	hasHolders      bool     // at least one holder has been read
 	holdersComplete bool     // an empty line has followed the last holder
-	truncated       bool     // the output ends in the middle of a line of this server
+	truncated       bool     // the output ends in the middle of a line, and data may have been lost
 }
 
-// product adds up the RLM license pools that have the same product name.
+// product adds up the RLM license pools that have the same product name. Its unlistedSeats are the seats that the pools
+// report as in use, minus the seats of the holders that have been read so far.
 type product struct {
 	entry
 	counted     bool  // at least one pool has a seat count
@@ -56,8 +68,8 @@ type product struct {
 	free        int64 // the sum of what each pool has free
 }
 
-// parseRLMLine reads a line of RLM's output, and reports whether it has consumed the line. truncated is set if the
-// output ends in the middle of this line.
+// parseRLMLine reads a line of RLM's output. It returns true for a heading, a pool or a holder, and false for any other
+// line, which the caller then examines further. truncated is set if the output ends in the middle of this line.
 func (p *parser) parseRLMLine(line string, truncated bool) bool {
 	if m := rlmHeading().FindStringSubmatch(line); m != nil {
 		name := m[1]
@@ -70,13 +82,14 @@ func (p *parser) parseRLMLine(line string, truncated bool) bool {
 	case v == nil:
 		return p.beginWithoutHeading(line, truncated)
 	case line == "" && !truncated:
-		v.holdersComplete = v.hasHolders
+		v.holdersComplete = v.hasHolders // an empty line ends the list of holders, if that has begun
 	case strings.HasPrefix(line, "---"), strings.HasPrefix(line, "rlmutil v"), strings.HasPrefix(line, "rlmstat v"):
 		p.vendor = nil // a separator or a new banner ends the section
 	case v.inUsageSection:
 		return v.parseHolderLine(line, truncated)
 	case truncated:
-		v.truncated = !strings.Contains(line, "total checkouts: ") // this is a pool's last field, so no count was lost
+		reachedLastField := strings.Contains(line, "total checkouts: ") // if so, none of the pool's counts was lost
+		v.truncated = !reachedLastField
 	default:
 		return p.parsePoolLine(v, line)
 	}
@@ -91,32 +104,34 @@ func (p *parser) beginWithoutHeading(line string, truncated bool) bool {
 	if len(p.vendors) > 0 || !rlmCounts().MatchString(line) || !rlmProduct().MatchString(previous) {
 		return false
 	}
-	const noName, noHost, notUsageSection = "", "", false
-	p.beginSection(noName, noHost, notUsageSection)
+	const name, host, isUsageSection = "", "", false
+	p.beginSection(name, host, isUsageSection)
 	p.parsePoolLine(p.vendor, previous)
 	return p.parseRLMLine(line, truncated)
 }
 
 // beginSection selects or creates the ISV server whose pool section, or usage section, begins.
-func (p *parser) beginSection(name, host string, usage bool) {
+func (p *parser) beginSection(name, host string, isUsageSection bool) {
 	key := name + " " + host
 	p.endSection()
 	p.isStatus = true
 	// If the pools came without a heading, the first usage section of an unknown server belongs to them.
 	headless := p.vendors[headlessVendorKey]
 	headlessAwaitsUsage := headless != nil && !headless.inUsageSection
-	if usage && p.vendors[key] == nil && headlessAwaitsUsage {
+	if isUsageSection && p.vendors[key] == nil && headlessAwaitsUsage {
 		key = headlessVendorKey
 	}
 	if earlier := p.vendors[key]; earlier != nil {
-		if usage && !earlier.inUsageSection {
+		if isUsageSection && !earlier.inUsageSection {
 			p.vendor = earlier
 			earlier.inUsageSection = true
 			return
 		}
-		earlier.finish() // the license path names this server twice, so its seats must not be added up
+		// The output lists this server twice. Finish the first listing and start another, so that seats aren't added
+		// up.
+		earlier.finish()
 	}
-	p.vendor = &vendor{name: name, host: host, products: map[string]*product{}, inUsageSection: usage}
+	p.vendor = &vendor{name: name, host: host, products: map[string]*product{}, inUsageSection: isUsageSection}
 	p.vendors[key] = p.vendor
 }
 
@@ -124,13 +139,7 @@ func (p *parser) beginSection(name, host string, usage bool) {
 // line was one of those.
 func (p *parser) parsePoolLine(v *vendor, line string) bool {
 	if m := rlmProduct().FindStringSubmatch(line); m != nil {
-		v.pendingProduct = v.products[m[1]]
-		if v.pendingProduct == nil {
-			feature := Feature{Name: m[1], Daemons: strings.Fields(v.name)}
-			v.pendingProduct = &product{entry: entry{Feature: feature, host: v.host}}
-			v.products[m[1]] = v.pendingProduct
-			p.entries = append(p.entries, &v.pendingProduct.entry)
-		}
+		v.pendingProduct = p.findOrAddRLMProduct(v, m[1])
 		v.pendingProduct.unreadPools++
 		return true
 	}
@@ -140,6 +149,17 @@ func (p *parser) parsePoolLine(v *vendor, line string) bool {
 	v.pendingProduct.unreadPools--
 	v.pendingProduct = nil
 	return true
+}
+
+func (p *parser) findOrAddRLMProduct(v *vendor, name string) *product {
+	if known := v.products[name]; known != nil {
+		return known
+	}
+	daemons := strings.Fields(v.name) // the vendor's name, or nothing if its heading was missing
+	added := &product{entry: entry{Feature: Feature{Name: name, Daemons: daemons}, host: v.host}}
+	v.products[name] = added
+	p.entries = append(p.entries, &added.entry)
+	return added
 }
 
 // addPool adds a pool's seat counts. It reports false if the line is not a pool's line of counts.
@@ -169,7 +189,7 @@ func (p *product) addPool(line string) bool {
 func (v *vendor) parseHolderLine(line string, truncated bool) bool {
 	match := rlmHolder().FindStringSubmatch(line)
 	if match == nil {
-		v.truncated = truncated && !v.holdersComplete
+		v.truncated = truncated && !v.holdersComplete // after the list of holders, nothing is lost
 		return false
 	}
 	name := match[1]
@@ -193,7 +213,8 @@ func (v *vendor) parseHolderLine(line string, truncated bool) bool {
 		seats := min(parseSeats(unreserved)+parseSeats(reserved), maxSeats)
 		totals.Lines = append(totals.Lines, HolderLine{
 			User: user, Machine: host, RawHolder: user + " " + host,
-			Mark: version + " " + handle + " " + start, Seats: seats,
+			Mark:  version + " " + handle + " " + start, // identifies the checkout in later outputs
+			Seats: seats,
 		})
 		totals.unlistedSeats -= seats
 	}
@@ -201,12 +222,13 @@ func (v *vendor) parseHolderLine(line string, truncated bool) bool {
 }
 
 // lacksPools reports whether the output was cut off before the usage section, so that any product may have more pools
-// than were read. Seats in use are a sign of that, because a usage section would have had to follow.
+// than were read.
 func (v *vendor) lacksPools() bool {
 	if v.inUsageSection {
 		return false
 	}
 	for _, totals := range v.products {
+		// With seats in use, the complete output would have a usage section.
 		if totals.InUse > 0 {
 			return true
 		}
@@ -218,7 +240,6 @@ func (v *vendor) lacksPools() bool {
 func (v *vendor) finish() {
 	lacksPools := v.lacksPools()
 	for _, totals := range v.products {
-		// unlistedSeats is the seats in use less those of the holders that were read.
 		lacksHolders := totals.unlistedSeats > 0 && !v.holdersComplete
 		mayLackHolders := v.truncated && totals.InUse+totals.Reserved > 0
 		switch {
@@ -229,15 +250,20 @@ func (v *vendor) finish() {
 		case !totals.counted:
 			totals.skipReason = reasonUncounted
 		case totals.free > 0:
-			// An overdrawn pool must not reduce the free seats of the others. Otherwise a pool that is missing from
-			// the output would make more seats look free.
+			// A pool may have more seats in use than it has. With 12 of 10 in use in one pool and 0 of 5 in another, 5
+			// seats are free, not 3, so raise Issued to 17. Otherwise more seats would look free whenever the first
+			// pool is missing from the output.
 			totals.Issued = totals.InUse + totals.Reserved + totals.free
 		}
-		// If the holders have more seats than the pools report as in use, the excess seats are reserved ones. Move them
-		// from Reserved to InUse, which leaves the number of free seats unchanged.
-		excess := max(0, -totals.unlistedSeats)
-		taken := min(totals.Reserved, excess)
-		totals.InUse += taken
-		totals.Reserved -= taken
+		totals.countHeldReservationsAsInUse()
 	}
+}
+
+// countHeldReservationsAsInUse handles holders who have more seats than the pools report as in use. The excess seats
+// are reserved ones, so they move from Reserved to InUse. The number of free seats stays the same.
+func (p *product) countHeldReservationsAsInUse() {
+	excess := max(0, -p.unlistedSeats)
+	held := min(p.Reserved, excess)
+	p.InUse += held
+	p.Reserved -= held
 }

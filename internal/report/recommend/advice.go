@@ -12,9 +12,13 @@ import (
 	"github.com/licet/licet/internal/report/stats"
 )
 
-// This file turns the results for a product's pools into one recommendation. A pool has a Trial if licet has simulated
-// it, by replaying its requests with other numbers of seats. The target is the service level that a pool should meet.
-// A pool is polled (LacksLog) if it monitors another license server, and licet has too little of that server's log.
+// This file turns the results for a product's pools into one recommendation: buy, move, drop or keep seats.
+//
+// Most pools have been simulated: licet has replayed their requests with other numbers of seats, to find how many meet
+// the target, which limits how many requests may go unserved. The result is the pool's Shortfall or its Spare seats.
+//
+// A pool can also monitor another license server. If licet has too little of that server's log (LacksLog), it knows the
+// usage only from polling the server's status. Such a pool is called polled.
 
 const (
 	// highCertaintyDays is how many days of history a recommendation needs for high certainty. Less could miss a busy
@@ -33,6 +37,8 @@ const (
 	MediumCertainty
 	LowCertainty
 )
+
+var certaintyLevelNames = [...]string{HighCertainty: "high", MediumCertainty: "medium", LowCertainty: "low"}
 
 // builder puts together the Recommendation for one product: its numbers, its sentence, and the reasons for its
 // certainty.
@@ -54,7 +60,8 @@ func (p *ProductUsage) Recommend(initial Recommendation, until time.Time) Recomm
 	b.Product = p.Name
 	b.Days = int(p.Covered / calc.Day)
 	b.Moves = []Transfer{}
-	b.Price = p.PriceCents / 100
+	const centsPerCurrencyUnit = 100
+	b.Price = p.PriceCents / centsPerCurrencyUnit
 	for _, point := range p.days {
 		b.Peak = max(b.Peak, point.Peak)
 	}
@@ -65,13 +72,13 @@ func (p *ProductUsage) Recommend(initial Recommendation, until time.Time) Recomm
 			"There is not enough history yet: a recommendation needs %d days of data, and licet has %d.",
 			stats.MinDays, b.Days)
 	} else {
-		b.planOrder()
-		b.chooseAdvice()
-		b.addRange()
+		b.planOrder()    // decides how many seats to move, buy and drop
+		b.chooseAdvice() // puts that into a sentence
+		b.addRange()     // adds lower and upper bounds if the number is uncertain
 		b.explain()
 	}
 	b.explainMonitored()
-	b.Certainty = [...]string{"high", "medium", "low"}[b.certainty]
+	b.Certainty = certaintyLevelNames[b.certainty]
 	b.Why = strings.Join(b.reasons, " ")
 	return b.Recommendation
 }
@@ -81,7 +88,7 @@ func (b *builder) addPoolResults() {
 	var fullDates []time.Time
 	for _, pool := range b.PoolUsages {
 		// A pool that was not simulated, but never lacked seats, can still give up the seats above its peak.
-		if pool.Trial == nil && pool.ShortageDenials == 0 && pool.mayShrink() {
+		if !pool.wasSimulated() && pool.ShortageDenials == 0 && pool.mayShrink() {
 			pool.Spare = pool.seatsAbovePeak()
 		}
 		if b.brieflyIdle() {
@@ -91,13 +98,16 @@ func (b *builder) addPoolResults() {
 		b.Seats += pool.Size
 		b.Pools = append(b.Pools, pool.PoolResult)
 	}
-	b.Owned = cmp.Or(b.bought, b.Seats)
-	if b.Days >= stats.MinDays && !b.PoolUsages[0].AssumedSize {
+	b.Owned = cmp.Or(b.bought, b.Seats) // bought is 0 if it is unknown
+	if b.Days >= stats.MinDays && b.knowsPoolSizes() {
 		// Days counts whole days, but a pool can also have been full on the partial first and last days. Avoid
 		// results such as "full on 31 of 30 days".
 		b.Days = max(b.Days, countDays(fullDates))
 	}
 }
+
+// knowsPoolSizes is false for a report on a server's log that had to assume the number of seats.
+func (b *builder) knowsPoolSizes() bool { return !b.PoolUsages[0].AssumedSize }
 
 // chooseAdvice picks the most urgent advice that applies.
 func (b *builder) chooseAdvice() {
@@ -155,9 +165,9 @@ func (b *builder) describeActions() string {
 	if actions := phrase.JoinAnd(parts); actions != "" {
 		sentences = append(sentences, strings.ToUpper(actions[:1])+actions[1:]+".")
 	}
-	smaller := b.poolsWhere(func(p *PoolUsage) bool { return p.Trial != nil && p.Spare > 0 })
-	if b.Drop > 0 && len(smaller) > 0 {
-		sentences = append(sentences, describeTradeOff(smaller[0].allowedWait, b.Recommendation))
+	shrinkingPools := b.poolsWhere(func(p *PoolUsage) bool { return p.wasSimulated() && p.Spare > 0 })
+	if b.Drop > 0 && len(shrinkingPools) > 0 {
+		sentences = append(sentences, describeTradeOff(shrinkingPools[0].allowedWait, b.Recommendation))
 	}
 	if b.Buy == 0 && b.Drop == 0 {
 		sentences = append(sentences, noNeedToBuy)
@@ -180,9 +190,9 @@ func (b *builder) setAdvicef(advice Advice, format string, args ...any) {
 	b.Sentence = fmt.Sprintf(format, args...)
 }
 
-// addReasonf adds a sentence to Why, and limits the certainty to a level.
-func (b *builder) addReasonf(certainty int, format string, args ...any) {
-	b.certainty = max(b.certainty, certainty)
+// addReasonf adds a sentence to Why, and lowers the certainty to atBest unless it is lower already.
+func (b *builder) addReasonf(atBest int, format string, args ...any) {
+	b.certainty = max(b.certainty, atBest) // the greater number is the lower certainty
 	b.reasons = append(b.reasons, fmt.Sprintf(format, args...))
 }
 
@@ -190,18 +200,25 @@ func (b *builder) poolsWhere(matches func(*PoolUsage) bool) []*PoolUsage {
 	return slices.DeleteFunc(slices.Clone(b.PoolUsages), func(p *PoolUsage) bool { return !matches(p) })
 }
 
+func (p *PoolUsage) wasSimulated() bool { return p.Trial != nil }
+
 // hasUnexplainedDenials reports whether users were denied, and licet can't tell how many seats would have helped.
 func (p *PoolUsage) hasUnexplainedDenials() bool {
-	shortButNotSimulated := p.Trial == nil && !p.LacksLog() && p.shortDays() >= minShortageDays
+	shortButNotSimulated := !p.wasSimulated() && !p.LacksLog() && p.shortDays() >= minShortageDays
 	alwaysDenied := p.Peak == 0 && p.Denials > 0 && p.Shortfall == 0
 	return shortButNotSimulated || alwaysDenied
 }
 
-// mayShrink reports whether licet may recommend fewer seats. A shared pool has none of its own, and a new or only
-// polled pool hasn't shown its real peak. A hosted customer's pool is Protected unless the vendor allows such advice.
+// mayShrink reports whether licet may recommend fewer seats for the pool.
 func (p *PoolUsage) mayShrink() bool {
-	return p.Covered >= stats.MinDays*calc.Day && !p.isShared() && !p.LacksLog() && !p.Definition.GetEnded() &&
-		!p.Protected
+	if p.Covered < stats.MinDays*calc.Day || p.LacksLog() {
+		return false // the pool is too new, or only polled, so its real peak is unknown
+	}
+	if p.isShared() || p.Definition.GetEnded() {
+		return false // the pool has no seats of its own
+	}
+	// A vendor that hosts a customer's pool can protect it from such recommendations.
+	return !p.Protected
 }
 
 // seatsAbovePeak returns the seats that were never in use. A pool keeps at least one seat, and room for the users of
@@ -227,7 +244,9 @@ func (b *builder) daysInUse() int {
 func (b *builder) adviseSufficient() {
 	daysUsed := b.daysInUse()
 	peakPhrase := fmt.Sprintf("usage peaked at %d of %s", b.Peak, phrase.CountOf(b.Owned, b.Measure))
-	hardlyUsed := hardlyUsedSeatRatio*b.Peak <= b.Seats || hardlyUsedDayRatio*daysUsed <= b.Days
+	fewSeatsUsed := hardlyUsedSeatRatio*b.Peak <= b.Seats
+	fewDaysUsed := hardlyUsedDayRatio*daysUsed <= b.Days
+	hardlyUsed := fewSeatsUsed || fewDaysUsed
 	polled := b.poolsWhere((*PoolUsage).LacksLog)
 	switch {
 	case len(polled) > 0 && b.Drop == 0:
@@ -249,11 +268,13 @@ func (b *builder) adviseSufficient() {
 func (b *builder) adviseKeep(peak string) {
 	missedTarget := func(p *PoolUsage) bool { return p.bestChange > 0 } // the simulation needed more seats
 	short := b.poolsWhere(func(p *PoolUsage) bool { return p.ShortageDenials > 0 || missedTarget(p) })
-	mayMissTarget := func(p *PoolUsage) bool { return missedTarget(p) || p.Trial == nil }
+	mayMissTarget := func(p *PoolUsage) bool { return missedTarget(p) || !p.wasSimulated() }
+	hadDenials := func(p *PoolUsage) bool { return p.Denials > 0 }
 	switch {
 	case slices.ContainsFunc(short, mayMissTarget):
+		// The shortage was too rare to justify more seats, but licet can't claim that the target is met.
 		b.setAdvicef(Keep, "%s short of seats on only a few days. %s", poolsWithVerb(short, "was", "were"), noNeedToBuy)
-	case len(short) > 0 || slices.ContainsFunc(b.PoolUsages, func(p *PoolUsage) bool { return p.Denials > 0 }):
+	case len(short) > 0 || slices.ContainsFunc(b.PoolUsages, hadDenials):
 		b.setAdvicef(Keep, "Your current %ss meet the target. %s", b.Measure, noNeedToBuy)
 	default:
 		b.setAdvicef(Keep, "Nobody had to wait for a seat, and %s. %s", peak, noNeedToBuy)

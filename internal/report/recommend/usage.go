@@ -10,12 +10,14 @@ import (
 	"github.com/licet/licet/internal/report/stats"
 )
 
+// This file sums up hourly statistics for each pool and product, as the input for recommending a number of seats.
+
 // DailyUsage has the peak and the size of a pool or product for each day.
 type DailyUsage struct {
 	days []stats.Point
 	// Covered is the total time with statistics.
 	Covered time.Duration
-	// staleTime is the total time in which monitored pools had no current data.
+	// staleTime is the total time in which pools that monitor another license server had no current data from it.
 	staleTime time.Duration
 }
 
@@ -26,7 +28,8 @@ type ProductKey struct{ Name, VendorID string }
 // of it.
 type ProductUsage struct {
 	ProductKey
-	// Measure is "seat", or "unit" for a product whose units others take.
+	// Measure is the word for what is counted: "seat", or "unit" if the product is a stock of units with which the
+	// seats of other products are paid for.
 	Measure    string
 	PoolUsages []*PoolUsage
 	DailyUsage
@@ -34,7 +37,8 @@ type ProductUsage struct {
 	HasGaps bool
 	// Unallocated has the seats that are in no pool, by contract. It is nil if they are unknown.
 	Unallocated map[string]uint64
-	// bought, overdraft and PriceCents are 0 if they are unknown.
+	// bought is how many seats the contracts grant, and overdraft is how many more they tolerate. Like PriceCents, they
+	// are 0 if they are unknown.
 	bought, overdraft uint64
 	PriceCents        float64
 	// DeletedPoolsPeak adds up the peaks of the product's pools that no longer exist.
@@ -44,44 +48,60 @@ type ProductUsage struct {
 // PoolUsage is the usage of one product in one pool. AddHour fills in its statistics, and Simulate works out how many
 // seats it needs.
 type PoolUsage struct {
-	// Protected is set for a hosted customer's pool, unless the vendor allows recommending fewer seats (rule M7).
-	Protected bool
 	PoolResult
 	DailyUsage
 	Product, Contract string
-	Gone              bool
-	fullDates         []time.Time
-	// shortHours are the hours in which somebody got no seat at once.
+	// Definition is nil unless the pool's requests were read from the audit trail.
+	Definition *fsmpb.PoolRecord
+	// Protected forbids recommending fewer seats. It is set if a vendor hosts the pool for a customer, unless the
+	// vendor allows such recommendations (rule M7).
+	Protected bool
+	// IsFeature is true if the report is made from another license server's log file. Such a server has features
+	// instead of pools. AssumedSize is true if that report doesn't know the number of seats.
+	IsFeature, AssumedSize bool
+	// InheritedPeak is the peak of the product's deleted pools, whose users may move to this pool.
+	InheritedPeak uint64
+
+	// The following fields come from the hourly statistics.
+
+	// since is when the statistics begin.
+	since time.Time
+	// Gone is true if the pool, or the product in it, no longer existed at the end.
+	Gone bool
+	// Denials counts denials of all kinds.
+	Denials uint64
+	// fullDates are the days on which the pool was full, in order.
+	fullDates []time.Time
+	// shortHours are the hours in which a request was denied or queued for lack of seats.
 	shortHours []time.Time
 	// lastUsed and lastDenied are the latest hours with a seat in use, and with a denial of any kind.
 	lastUsed, lastDenied time.Time
-	// Definition is nil unless the pool's requests were read.
-	Definition *fsmpb.PoolRecord
-	// allowedWait is how long a request may wait in the replay before it counts as unserved.
+	// logCoverage says for how long licet has read a monitored server's log.
+	logCoverage logCoverage
+
+	// The remaining fields belong to the simulation, which replays the pool's requests with other numbers of seats. It
+	// looks for the fewest seats that meet the target, a limit on unserved requests.
+
+	// allowedWait is how long a request may wait before it counts as unserved.
 	allowedWait time.Duration
-	// whyNotSimulated says why the demand was not replayed.
+	// whyNotSimulated is the reason to give if there is no simulation.
 	whyNotSimulated string
-	// bestChange is the smallest change of seats that meets the target. It may be negative.
+	// bestChange is how many seats must be added to just meet the target. It is negative if fewer seats would do.
 	bestChange int64
-	// since is where the statistics begin. hiddenDemand says by how much each day's peak would have been higher
-	// without denials. Its keys are midnights in Unix milliseconds.
-	since        time.Time
+	// hiddenDemand says by how much each day's peak would have been higher without denials. Its keys are midnights in
+	// Unix milliseconds.
 	hiddenDemand map[int64]uint64
-	busyDays     *BusyDays
+	// busyDays is set if the pool needed far more seats on a few days than on all others.
+	busyDays *BusyDays
 	// blockedByRules is true if the pool misses the target because of its settings.
 	blockedByRules bool
-	// sufficientSize is a pool size that would meet the target without more seats of any product, or 0.
+	// sufficientSize is set if the pool can meet the target by only raising its size, without more seats of any
+	// product.
 	sufficientSize uint64
-	// Denials counts denials of all kinds. InheritedPeak is the peak of the product's deleted pools, whose users may
-	// come here.
-	Denials, InheritedPeak uint64
-	logCoverage            logCoverage
-	// IsFeature is true in a report on a server's log, whose reader knows of no pools. AssumedSize is true if that
-	// report doesn't know the number of seats.
-	IsFeature, AssumedSize bool
-	// alternatives and doubts give the recommendation its range and its certainty.
+	// alternatives are the numbers of seats that the pool needs if an assumption is wrong.
 	alternatives []alternative
-	doubts       []doubt
+	// doubts are the reasons to lower the recommendation's certainty.
+	doubts []doubt
 }
 
 // title is what sentences call the pool.
@@ -109,11 +129,13 @@ func (p *ProductUsage) HasSameName(other *ProductUsage) bool {
 func (d *DailyUsage) AddHour(hour *stats.Hour) {
 	d.Covered += hour.CoveredTime()
 	d.staleTime += hour.StaleTime()
-	if hour.StaleTime() > 0 && hour.CoveredTime() <= 0 && hour.Peak == 0 {
+	hasNoData := hour.StaleTime() > 0 && hour.CoveredTime() <= 0 && hour.Peak == 0
+	if hasNoData {
 		// Skip hours without data, which would look like a day without demand.
 		return
 	}
-	if n := len(d.days); n == 0 || hour.From.Sub(d.days[n-1].From) >= calc.Day {
+	beginsNewDay := len(d.days) == 0 || hour.From.Sub(d.days[len(d.days)-1].From) >= calc.Day
+	if beginsNewDay {
 		d.days = append(d.days, stats.Point{From: hour.From.Truncate(calc.Day)})
 	}
 	last := &d.days[len(d.days)-1]
@@ -169,8 +191,9 @@ func (p *PoolUsage) CountFullDay(hour *stats.Hour) {
 	if !hour.WasFull() {
 		return
 	}
-	if i, known := slices.BinarySearchFunc(p.fullDates, hour.From.Truncate(calc.Day), time.Time.Compare); !known {
-		p.fullDates = slices.Insert(p.fullDates, i, hour.From.Truncate(calc.Day))
+	date := hour.From.Truncate(calc.Day)
+	if i, known := slices.BinarySearchFunc(p.fullDates, date, time.Time.Compare); !known {
+		p.fullDates = slices.Insert(p.fullDates, i, date)
 		p.FullDays++
 	}
 }
@@ -187,7 +210,7 @@ func countDays(times []time.Time) int {
 	return len(days)
 }
 
-// dayIndex returns the index of a moment's day, or of the nearest one.
+// dayIndex returns the index in d.days of a moment's day. If that day is missing, it takes the next one, or the last.
 func (d *DailyUsage) dayIndex(at time.Time) int {
 	i, _ := slices.BinarySearchFunc(d.days, at.Truncate(calc.Day), comparePoint)
 	return min(i, len(d.days)-1)
@@ -195,7 +218,7 @@ func (d *DailyUsage) dayIndex(at time.Time) int {
 
 func comparePoint(p stats.Point, date time.Time) int { return p.From.Compare(date) }
 
-// nthPeak returns the usage that was reached on at least n days.
+// nthPeak returns the nth highest daily peak, which is the usage that was reached on at least n days.
 func nthPeak(days []stats.Point, n int) uint64 {
 	// Start with n zeros, so that the result is 0 if there are fewer than n days.
 	peaks := make([]uint64, n, n+len(days))

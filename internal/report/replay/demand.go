@@ -16,7 +16,7 @@ import (
 // MaxRequests bounds the requests that a report keeps for one pool.
 const MaxRequests = 1_000_000
 
-// maxRepeats bounds the checkouts that one compacted audit entry stands for.
+// maxRepeats bounds an event's Repeats. The audit trail merges identical denials into one entry, and counts them.
 const maxRepeats = 1 << 32
 
 // maxJustEnded bounds Demand.justEnded.
@@ -26,8 +26,11 @@ const maxJustEnded = 100
 // with Add. Then count its denials, or replay it with another number of seats.
 //
 // A request consists of one or more attempts to check out. An attempt's code says why it got no seat at once, and is
-// empty if it got one. A denied request stays open while its user keeps trying or waiting. Further requests that the
-// user makes meanwhile have the open one as their primary request, and only the primary one counts in the results.
+// empty if it got one. A request has a ticket while it is in the queue, and a lease while it has its seats.
+//
+// A denied request stays open while its user keeps trying or waiting. For example, if Ann is denied at 9:00 and gets a
+// seat at 9:02, that is one request with two attempts. If she queues at 9:00 and queues again at 9:02, those are two
+// requests. She waits only once, so only the first counts in the results. It is the second one's primary request.
 type Demand struct {
 	core.Span
 	// Within is how soon a request must get a seat to count as served.
@@ -43,20 +46,23 @@ type Demand struct {
 	Gaps       core.Gaps
 
 	// Definition is the pool's latest definition.
-	Definition      *fsmpb.PoolRecord
-	Requests        []*Request
-	AttemptCount    int
-	requesters      map[requesterKey]*requester
+	Definition   *fsmpb.PoolRecord
+	Requests     []*Request
+	AttemptCount int
+	// requesters has each user's open request and recent attempts.
+	requesters map[requesterKey]*requester
+	// leases and tickets find a request by the id of its lease or ticket.
 	leases, tickets map[uint64]*Request
-	// serverQueue has each user's requests in a monitored server's queue, the oldest first.
+	// serverQueue is for a pool that monitors another license server. It has each user's requests in that server's
+	// queue, the oldest first.
 	serverQueue map[requesterKey][]*Request
 	// justEnded has the leases that ended in the latest millisecond, because a new lease may be replacing one of
 	// them.
 	justEnded  []endedLease
-	queueHosts map[string]*queueHosts
+	queueHosts map[string]*queueHosts // by user
 	products   map[string]*productTerms
-	// exhaustedMs is when a checkout last found the pool's contracts used up, or 0 if the pool's size or contracts
-	// have changed since. contractLimit is how many seats they supplied then.
+	// exhaustedMs is the time of the last denial because all seats of the pool's contracts were in use. It is 0 if the
+	// pool's size or contracts have changed since. contractLimit is how many seats the contracts supplied at that time.
 	exhaustedMs   int64
 	contractLimit uint64
 	// hasSpecialRequests is true if a request has asked for a specific seat or for priority.
@@ -130,24 +136,34 @@ func (d *Demand) Add(event *events.Event) {
 // setDefinition stores the pool's new definition. If the pool has a new size or other contracts, its contracts no
 // longer count as used up.
 func (d *Demand) setDefinition(next *fsmpb.PoolRecord) {
-	previous := d.Definition.GetPool()
-	if d.exhaustedMs != 0 && !next.Pool.Shared &&
-		(previous.GetSize() != next.Pool.Size || !slices.Equal(contractsOf(previous), contractsOf(next.Pool))) {
+	if d.exhaustedMs != 0 && changesOwnSeats(d.Definition.GetPool(), next.Pool) {
 		d.exhaustedMs = 0
 	}
 	d.Definition = next
+}
+
+// changesOwnSeats reports whether a new definition gives a pool another size or other contracts.
+func changesOwnSeats(previous, next *fsmpb.Pool) bool {
+	if next.Shared {
+		return false // a shared pool has no seats of its own, and only uses those that other pools leave
+	}
+	return previous.GetSize() != next.Size || !slices.Equal(contractsOf(previous), contractsOf(next))
 }
 
 func contractsOf(pool *fsmpb.Pool) []string {
 	return append([]string{pool.GetContract()}, pool.GetMoreContracts()...)
 }
 
+// addTicket records that a request has joined the queue.
 func (d *Demand) addTicket(event *events.Event) {
-	if known := d.tickets[event.Ticket]; known == nil || known.dequeuedMs != 0 {
-		request := d.addAttempt(event)
-		request.queuedMs = request.lastAttempt().AtMs
-		d.tickets[event.Ticket] = request
+	known := d.tickets[event.Ticket]
+	alreadyQueued := known != nil && known.dequeuedMs == 0
+	if alreadyQueued {
+		return
 	}
+	request := d.addAttempt(event)
+	request.queuedMs = request.lastAttempt().AtMs
+	d.tickets[event.Ticket] = request
 }
 
 // addLease records that a request got its seats, either at once or from a queue.
@@ -157,7 +173,8 @@ func (d *Demand) addLease(event *events.Event) {
 	if d.leases[event.Lease] != nil || irrelevant {
 		return
 	}
-	// A lease shows the terms under which its product's seats are shared. A borrow doesn't: it never shares (rule H1).
+	// A lease shows which of a product's sessions share one seat, such as all of one user. A borrowed seat is never
+	// shared, so its lease doesn't show that (rule H1).
 	if lease := event.LeaseRecord; !lease.GetBorrow() {
 		product := d.learnFromCheckout(event)
 		product.terms = signed.Terms{Seat: signed.SeatKind(lease.GetSeat()), Sessions: lease.GetSessions()}
@@ -169,23 +186,35 @@ func (d *Demand) addLease(event *events.Event) {
 		d.inUse += replaced.lastAttempt().checkout.Count
 		return
 	}
-	request := d.tickets[event.Ticket]
-	if len(d.serverQueue) > 0 && request == nil {
-		request = d.takeFromServerQueue(event)
-	}
+	request := d.findOrAddGrantedRequest(event)
 	if request == nil {
-		request = d.addAttempt(event)
-		if request == nil {
-			return
-		}
+		return
 	}
 	request.grantedMs = max(event.At.UnixMilli(), d.StartMs)
 	request.seatNumbers = event.LeaseRecord.GetSeatNumbers()
 	d.leases[event.Lease] = request
-	d.inUse += request.lastAttempt().checkout.Count
-	d.LargestLease = max(d.LargestLease, request.lastAttempt().checkout.Count)
+	seats := request.lastAttempt().checkout.Count
+	d.inUse += seats
+	d.LargestLease = max(d.LargestLease, seats)
+	// The user's wait ends with the first seat that any of their requests gets.
 	primary := cmp.Or(request.primary, request)
-	primary.servedMs = cmp.Or(primary.servedMs, request.grantedMs)
+	if primary.servedMs == 0 {
+		primary.servedMs = request.grantedMs
+	}
+}
+
+// findOrAddGrantedRequest returns the request that a new lease serves. If none was queued, the checkout counts as a new
+// attempt. The result is nil if OnlyDenied leaves the request out.
+func (d *Demand) findOrAddGrantedRequest(event *events.Event) *Request {
+	if queued := d.tickets[event.Ticket]; queued != nil {
+		return queued
+	}
+	if len(d.serverQueue) > 0 {
+		if queued := d.takeFromServerQueue(event); queued != nil {
+			return queued
+		}
+	}
+	return d.addAttempt(event)
 }
 
 // replacedRequest returns the request whose lease has just ended because the event's lease replaces it, or nil.
@@ -205,8 +234,8 @@ func (d *Demand) endLease(event *events.Event) {
 	}
 	request.endedMs = event.At.UnixMilli()
 	d.inUse = calc.SubOrZero(d.inUse, request.lastAttempt().checkout.Count)
-	outdated := len(d.justEnded) > 0 && d.justEnded[0].endedMs != request.endedMs
-	if outdated || len(d.justEnded) > maxJustEnded {
+	isNewMillisecond := len(d.justEnded) > 0 && d.justEnded[0].endedMs != request.endedMs
+	if isNewMillisecond || len(d.justEnded) > maxJustEnded {
 		d.justEnded = d.justEnded[:0]
 	}
 	d.justEnded = append(d.justEnded, endedLease{event.Lease, request})
@@ -236,19 +265,18 @@ func (d *Demand) addAttempt(event *events.Event) *Request {
 	}
 	d.learnFromCheckout(event)
 	if current.AtMs < d.StartMs {
+		// The lease or ticket was already active when the events began, so treat it as requested at that moment.
 		atStart := attempt{checkout: asInSnapshot(event), AtMs: d.StartMs, gotTicket: current.gotTicket}
 		return d.appendRequest(&Request{attempt: atStart, predatesStart: true})
 	}
 	d.noteQueueHost(event)
 	history := d.requesterOf(event)
-	// Close the user's open request if it has moved to another pool, or if they are no longer waiting for it.
-	if history.open != nil && (history.open.moved || !history.open.isContinuedBy(event, max(d.Within, promptRetry))) {
-		history.open = nil
-	}
+	history.closeUnlessContinuedBy(event, max(d.Within, promptRetry))
 	if request := history.open; request != nil && request.queuedMs == 0 {
-		// The checkout is a retry of the open request.
-		// If the audit entry stands for several checkouts, assume that they were evenly spaced.
-		current.intervalMs = max(0, current.AtMs-request.lastAttempt().AtMs) / (1 + current.repeats)
+		// The open request was denied and never queued, so this checkout is a retry of it. If the event stands for
+		// several checkouts, assume that they were evenly spaced.
+		sinceLastMs := max(0, current.AtMs-request.lastAttempt().AtMs)
+		current.intervalMs = sinceLastMs / (1 + current.repeats)
 		request.laterAttempts = append(request.laterAttempts, current)
 		d.AttemptCount++
 		history.lastAttemptMs = current.AtMs
@@ -257,13 +285,27 @@ func (d *Demand) addAttempt(event *events.Event) *Request {
 	return d.startRequest(event, history, current)
 }
 
+// closeUnlessContinuedBy closes the user's open request if it has moved to another pool, or if they were no longer
+// waiting for it at the event's checkout.
+func (r *requester) closeUnlessContinuedBy(event *events.Event, maxPause time.Duration) {
+	if r.open == nil {
+		return
+	}
+	if r.open.moved || !r.open.isContinuedBy(event, maxPause) {
+		r.open = nil
+	}
+}
+
 // startRequest adds a new request with its first attempt. It returns nil if OnlyDenied leaves the request out.
 func (d *Demand) startRequest(event *events.Event, history *requester, first attempt) *Request {
 	denied := first.code != ""
-	failed, pause := history.notePause(event)
-	history.latest = nil
+	// The pause since the user's previous request later helps to decide whether this one is a late retry.
+	previousFailed, pause := history.notePause(event)
 	history.lastAttemptMs = first.AtMs
-	if d.OnlyDenied && !denied && history.open == nil {
+	// While the user has an open request, even a successful checkout matters, because it ends their wait.
+	affectsDenials := denied || history.open != nil
+	if d.OnlyDenied && !affectsDenials {
+		history.latest = nil
 		return nil
 	}
 	history.latest = &Request{
@@ -271,7 +313,7 @@ func (d *Demand) startRequest(event *events.Event, history *requester, first att
 		primary:        history.open,
 		site:           event.Site,
 		requester:      history,
-		previousFailed: failed,
+		previousFailed: previousFailed,
 		pause:          pause,
 		InUse:          d.inUse,
 	}
@@ -283,15 +325,17 @@ func (d *Demand) startRequest(event *events.Event, history *requester, first att
 
 // appendRequest stores a request, unless OnlyDenied leaves it out. It returns the request either way.
 func (d *Demand) appendRequest(request *Request) *Request {
-	if request.code != "" || !d.OnlyDenied {
+	denied := request.code != ""
+	if denied || !d.OnlyDenied {
 		d.Requests = append(d.Requests, request)
 		d.AttemptCount++
 	}
 	return request
 }
 
-// asInSnapshot keeps only the fields of a checkout that a seat snapshot also has, so that a replay gives the same
-// result wherever reading started.
+// asInSnapshot returns the checkout of a request from before StartMs. Such a request is read either from its audit
+// entry or from a snapshot of the seats in use, which has fewer details about leases. Dropping those details makes a
+// replay give the same result for both.
 func asInSnapshot(event *events.Event) *fsmpb.Checkout {
 	checkout := event.Checkout
 	if event.Kind == events.Queued || event.Kind == events.ServerQueued {
@@ -315,20 +359,29 @@ func (d *Demand) learnFromCheckout(event *events.Event) *productTerms {
 		product = &productTerms{model: signed.Floating}
 		d.products[event.Product] = product
 	}
-	d.hasSpecialRequests = d.hasSpecialRequests || event.Checkout.Seat != "" || event.Checkout.HeadStart > 0
+	if event.Checkout.Seat != "" || event.Checkout.HeadStart > 0 {
+		d.hasSpecialRequests = true
+	}
 	if event.Code == refusals.QuantityReached && d.includesProduct(event.Product) {
 		d.exhaustedMs = event.At.UnixMilli()
 	}
 	product.cost = cmp.Or(event.Cost, product.cost)
-	switch {
-	case event.Code == refusals.ProjectBusy:
-		// Only a mono token, which allows one connection to a project, causes this denial.
-		product.model = signed.Mono
-	case event.Checkout.Project != "" && product.model == signed.Floating && dependsOnUsage(event.Code):
-		// The product accepts projects, so assume team tokens until a denial shows otherwise.
-		product.model = signed.Team
-	}
+	product.inferLicenseModel(event)
 	return product
+}
+
+// inferLicenseModel updates the guess of how a product is licensed. The first guess is floating seats. The other models
+// license projects: Mono allows one connection to a project, and Team several.
+func (p *productTerms) inferLicenseModel(event *events.Event) {
+	if event.Code == refusals.ProjectBusy {
+		p.model = signed.Mono // no other model causes this denial
+		return
+	}
+	// A checkout for a project was valid if it succeeded, or failed only because of the seats in use.
+	acceptsProjects := event.Checkout.Project != "" && dependsOnUsage(event.Code)
+	if acceptsProjects && p.model == signed.Floating {
+		p.model = signed.Team // until a denial shows that it is Mono
+	}
 }
 
 // noteQueueHost counts the hosts from which a user queues on one day, to recognise compute farms.

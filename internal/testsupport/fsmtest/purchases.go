@@ -11,9 +11,11 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// Purchases is a replica whose pools draw on several contracts.
+// Purchases is a state machine for tests in which a pool gets its seats from several contracts. By convention, the
+// contracts are called "a", "b" and so on, the pool "both", and the product "cad".
 type Purchases struct {
 	*Replica
+	// Docs has the latest revision of each contract, by id.
 	Docs map[string]*signed.Contract
 }
 
@@ -36,14 +38,17 @@ func PurchaseContract(id string, quantity, cost uint64) *signed.Contract {
 func TwoPurchases(t *testing.T, change func(*signed.Contract)) *Purchases {
 	t.Helper()
 	m := &Purchases{NewReplica(t), map[string]*signed.Contract{}}
-	a := PurchaseContract("a", 3, 2)
-	b := PurchaseContract("b", 2, 2)
+	const unitsPerSeat = 2
+	a := PurchaseContract("a", 3, unitsPerSeat)
+	b := PurchaseContract("b", 2, unitsPerSeat)
 	a.Expiry = Epoch.AddDate(0, 0, 10)
 	for _, c := range []*signed.Contract{a, b} {
 		change(c)
 		m.Load(c)
 	}
-	m.CreatePool("both", a.Products["cad"].Quantity+b.Products["cad"].Quantity, false, []string{"a", "b"}, "cad")
+	const shared = false
+	size := a.Products["cad"].Quantity + b.Products["cad"].Quantity
+	m.CreatePool("both", size, shared, []string{"a", "b"}, "cad")
 	return m
 }
 
@@ -72,8 +77,13 @@ func (m *Purchases) CreatePool(name string, size uint64, shared bool, contracts 
 	for _, x := range products {
 		p.Products = append(p.Products, &fsmpb.PoolProduct{Name: x, MaxCheckoutDays: 30})
 	}
-	m.Must(PoolBody(p, true))
-	m.Must(ActivatePoolBody(name, true))
+	m.createAndActivatePool(p)
+}
+
+func (m *Purchases) createAndActivatePool(p *fsmpb.Pool) {
+	const create, active = true, true
+	m.Must(PoolBody(p, create))
+	m.Must(ActivatePoolBody(p.Name, active))
 }
 
 // Redefine returns a command that changes the pool "both".
@@ -81,7 +91,8 @@ func (m *Purchases) Redefine(change func(*fsmpb.Pool)) *fsmpb.Body {
 	p, _ := m.State.PoolTable.Get("both")
 	spec := store.Clone(p.Pool)
 	change(spec)
-	return PoolBody(spec, false)
+	const create = false
+	return PoolBody(spec, create)
 }
 
 // Expire applies Expire commands until nothing is due.
@@ -103,18 +114,21 @@ func (m *Purchases) Advance(d time.Duration) {
 	}
 }
 
-// Sale is a contract with seats of cad. If Cost is set, Quantity counts units.
+// Sale describes a contract for Quantity seats of cad. If Cost is set, the contract grants Quantity units instead, and
+// each seat takes Cost of them.
 type Sale struct {
 	Quantity, Overdraft, Cost uint64
 	Terms                     signed.Terms
-	// Old limits the contract to releases up to Epoch. Ends makes it end after 30 seconds.
-	Old, Ends bool
-	// BoundBy is the key that binds the contract to this cluster.
+	// Old limits the contract to versions of cad that were released by Epoch, when the test's clock starts.
+	Old bool
+	// Ends makes the contract end 30 seconds after Epoch.
+	Ends bool
+	// BoundBy, if set, is the vendor key that binds the contract to this cluster.
 	BoundBy ed25519.PrivateKey
 }
 
 // NewPurchases returns a replica with a contract for each sale, called a, b and so on. It marks the test as
-// parallel.
+// parallel, and checks at its end that the state can be restored from a snapshot.
 func NewPurchases(t *testing.T, sales ...Sale) *Purchases {
 	t.Helper()
 	t.Parallel()
@@ -166,8 +180,7 @@ func (m *Purchases) Open(p *fsmpb.Pool, contracts ...string) {
 	p.MoreContracts = contracts[1:]
 	p.QueueLimit = 10
 	p.Products = []*fsmpb.PoolProduct{{Name: "cad", MaxCheckoutDays: 7}}
-	m.Must(PoolBody(p, true))
-	m.Must(ActivatePoolBody(p.Name, true))
+	m.createAndActivatePool(p)
 }
 
 // Checkout requests cad, by default one seat in the pool "both". Like a node, it copies the request's proof and
@@ -185,11 +198,13 @@ func (m *Purchases) Checkout(user string, request *fsmpb.Checkout) *fsmpb.Outcom
 		request.Pool = "both"
 	}
 	m.Requests++
-	c := MustCommand(m.T, "ask"+string(rune('a'+m.Requests)), CheckoutBody(request))
+	requestID := "ask" + string(rune('a'+m.Requests)) // a new letter for each request
+	c := MustCommand(m.T, requestID, CheckoutBody(request))
 	c.Proof = request.Proof
 	c.TrustedKeys = request.TrustedKeys
-	c.Anchor = DefaultHomeNode
-	outcomes, err := m.State.Apply(m.State.LastIndex+1, 1, MustEntry(m.T, 1, m.Now, c))
+	c.Anchor = DefaultHomeNode // the node that received the checkout
+	const term = 1
+	outcomes, err := m.State.Apply(m.State.LastIndex+1, term, MustEntry(m.T, term, m.Now, c))
 	if err != nil {
 		m.T.Fatal(err)
 	}

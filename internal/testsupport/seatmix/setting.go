@@ -1,10 +1,10 @@
-// Package seatmix generates the random workload for seats. It draws all settings of pools and contracts
-// independently, and the requests to go with them. The models of the state machine and the simulator draw from
-// it, and change the settings of pools that are in use. Only tests import it.
+// Package seatmix generates random pools, contracts and requests for seats. It chooses ("draws") each setting
+// independently, so that tests meet unusual combinations. The state machine's model tests and the cluster simulator
+// use it, also to change pools that are in use. Only tests import it.
 //
-// Settings that only pick a value from a list are generated from `draw` in api/spec/pools.yaml. Add any other setting
-// of pools to orderedSettings, and any term of contracts to Terms. TestMixedSettings checks that the random pools
-// cover every pair of settings.
+// A plain setting only picks a value from a list, and its code is generated from `draw` in api/spec/pools.yaml. Add any
+// other setting of pools to orderedSettings, and any term of contracts to Terms. TestMixedSettings checks that the
+// random pools cover every pair of settings.
 package seatmix
 
 import (
@@ -21,7 +21,7 @@ type Dice func(label string, n int) int
 // Pick returns one of the values at random. Repeat a value to make it more likely.
 func Pick[T any](d Dice, label string, values ...T) T { return values[d(label, len(values))] }
 
-// OneIn returns true about once in n calls.
+// OneIn returns true about once in n calls. For n > 1, a choice that has been shrunk to 0 gives false.
 func (d Dice) OneIn(n int, label string) bool { return d(label, n) == n/2 }
 
 // World generates random pools, contracts and requests. Its methods "draw" a value, which means that they choose it
@@ -33,8 +33,8 @@ type World struct {
 	Contracts []string
 }
 
-// Setting is one setting of a pool. Draw gives it a random value, and Has reports whether a pool uses it. In both, x
-// is one of the pool's products.
+// Setting is one setting of a pool, or of one of its products. Draw gives it a random value, and Has reports whether
+// the pool or the product uses it.
 type Setting struct {
 	Name string
 	Draw func(w World, p *fsmpb.Pool, x *fsmpb.PoolProduct)
@@ -71,10 +71,12 @@ var (
 	}
 )
 
-// unitsPerSeat returns roughly how much of a pool's size one seat takes.
+// unitsPerSeat returns roughly how much of a pool's size one seat takes. Some products cost several units per seat, and
+// their pools count units, so sizes and limits are scaled up for them.
 func unitsPerSeat(p *fsmpb.Pool) uint64 {
 	if slices.ContainsFunc(p.Products, func(x *fsmpb.PoolProduct) bool { return takesUnits(x.Name) }) {
-		return 3
+		const typicalCost = 3
+		return typicalCost
 	}
 	return 1
 }
@@ -104,18 +106,18 @@ func withPlainSettings(list []Setting) []Setting {
 	return list
 }
 
-// orderedSettings are the hand-written settings. The list also has some generated ones, because the order decides
-// which history a seed produces. A new generated setting needs no entry.
+// orderedSettings are the hand-written settings. Some generated ones stand between them, because moving those would
+// change the values that a given random seed produces. A new generated setting needs no entry.
 var orderedSettings = []Setting{
 	{
-		Name: "purchases",
+		Name: "purchases", // up to three different contracts supply the pool
 		Draw: func(w World, p *fsmpb.Pool, _ *fsmpb.PoolProduct) {
-			left := slices.Clone(w.Contracts)
+			unused := slices.Clone(w.Contracts)
 			var list []string
-			for range min(Pick(w.Dice, "contracts", 2, 1, 3), len(left)) {
-				i := w.Dice("contract", len(left))
-				list = append(list, left[i])
-				left = slices.Delete(left, i, i+1)
+			for range min(Pick(w.Dice, "contracts", 2, 1, 3), len(unused)) {
+				i := w.Dice("contract", len(unused))
+				list = append(list, unused[i])
+				unused = slices.Delete(unused, i, i+1)
 			}
 			p.Contract = list[0]
 			p.MoreContracts = list[1:]
@@ -126,10 +128,11 @@ var orderedSettings = []Setting{
 		Name: "limits",
 		Draw: func(w World, p *fsmpb.Pool, _ *fsmpb.PoolProduct) {
 			p.Limits = nil
-			for _, x := range Pick(w.Dice, "limits", Limits...) {
+			for _, limit := range Pick(w.Dice, "limits", Limits...) {
 				p.Limits = append(p.Limits, &fsmpb.Limit{
-					Name: x.Name, Each: x.Each, Users: x.Users, Groups: x.Groups, Networks: x.Networks,
-					Seats: x.Seats * unitsPerSeat(p) * Pick[uint64](w.Dice, "times", 1, 2, 1, 4),
+					Name: limit.Name, Each: limit.Each,
+					Users: limit.Users, Groups: limit.Groups, Networks: limit.Networks,
+					Seats: limit.Seats * unitsPerSeat(p) * Pick[uint64](w.Dice, "times", 1, 2, 1, 4),
 				})
 			}
 		},
@@ -182,6 +185,7 @@ var orderedSettings = []Setting{
 	{
 		Name: "restriction",
 		Draw: func(w World, p *fsmpb.Pool, x *fsmpb.PoolProduct) {
+			// Restrict either the product or the whole pool.
 			target := Pick(w.Dice, "of", &x.Restriction, &p.Restriction)
 			*target = Pick(w.Dice, "restriction", Restrictions...)
 		},
@@ -191,13 +195,13 @@ var orderedSettings = []Setting{
 		Name: "borrowing",
 		Draw: func(w World, p *fsmpb.Pool, x *fsmpb.PoolProduct) {
 			x.MaxCheckoutDays = Pick[uint32](w.Dice, "days", 3, 3, 0, 30)
-			x.LowWater = Pick[uint64](w.Dice, "low water", 0, 1, 2) * unitsPerSeat(p)
+			x.LowWater = Pick[uint64](w.Dice, "low water", 0, 1, 2) * unitsPerSeat(p) // seats that can't be borrowed
 			x.BorrowRestriction = Pick(w.Dice, "borrowers", Restrictions...)
 		},
 		Has: func(_ *fsmpb.Pool, x *fsmpb.PoolProduct) bool { return x.MaxCheckoutDays > 0 },
 	},
 	{
-		Name: "stricter seat",
+		Name: "stricter seat", // fewer sessions share a seat than the contract allows
 		Draw: func(w World, _ *fsmpb.Pool, x *fsmpb.PoolProduct) {
 			x.Seat = ""
 			x.Sessions = 0
@@ -219,8 +223,8 @@ var orderedSettings = []Setting{
 		},
 		Has: func(p *fsmpb.Pool, _ *fsmpb.PoolProduct) bool { return p.QueueLimitEach > 0 },
 	},
-	plainSetting("pass for"),
-	plainSetting("max head start"),
+	plainSetting("pass for"),       // for how long later requests may pass one in the queue
+	plainSetting("max head start"), // the highest priority in the queue
 	plainSetting("order"),
 	{
 		Name: "idle",
@@ -231,9 +235,9 @@ var orderedSettings = []Setting{
 		},
 		Has: func(p *fsmpb.Pool, _ *fsmpb.PoolProduct) bool { return p.IdleAfter > 0 },
 	},
-	plainSetting("ride out"),
+	plainSetting("ride out"), // the partition grace period
 	{
-		Name: "standby",
+		Name: "standby", // seats that a site can grant during a network partition
 		Draw: func(w World, _ *fsmpb.Pool, x *fsmpb.PoolProduct) {
 			x.Standby = Pick(w.Dice, "standby", nil, []*fsmpb.Quantity{{Name: "lyon", N: 2}})
 		},
@@ -254,14 +258,14 @@ var orderedSettings = []Setting{
 		Has: func(p *fsmpb.Pool, _ *fsmpb.PoolProduct) bool { return p.GetTrustCallerGroups() },
 	},
 	{
-		Name: "fixed",
+		Name: "fixed", // only operators may change the pool's size and end
 		Draw: func(w World, p *fsmpb.Pool, _ *fsmpb.PoolProduct) {
 			p.Fixed = Pick(w.Dice, "fixed", nil, new(true), nil, new(false), nil)
 		},
 		Has: func(p *fsmpb.Pool, _ *fsmpb.PoolProduct) bool { return p.GetFixed() },
 	},
 	{
-		Name: "follow",
+		Name: "follow", // the size follows what the customer has bought
 		Draw: func(w World, p *fsmpb.Pool, _ *fsmpb.PoolProduct) {
 			p.Follow = Pick(w.Dice, "follow", nil, nil, new(true), nil, new(false))
 			if p.GetFollow() {

@@ -72,7 +72,7 @@ func applyRuleFlags(s *command.Session, d *apiv1.PoolDefinition) error {
 	// Allowing comes before denying, so that one command can replace the last entry of an allow list.
 	for _, action := range []string{"allow", "deny", "clear", "reserve"} {
 		for _, kind := range []string{user, group, domain} {
-			flag := action + "-" + kind
+			flag := action + "-" + kind // there is no --reserve-domain, so that combination has no values
 			for _, text := range command.SplitItems(s.StringSlice(flag)) {
 				if err := applyRule(d, s.String("for-product"), action, kind, text); err != nil {
 					return s.Usagef("--%s: %v", flag, err)
@@ -148,8 +148,8 @@ func applyRule(d *apiv1.PoolDefinition, product, action, kind, text string) erro
 	return err
 }
 
-// accessLists returns the lists of a restriction that can contain the subject. For a user, the list of logins comes
-// before the list of e-mail addresses.
+// accessLists returns the lists of a restriction that can contain the subject. A user can be listed by login or by
+// e-mail address.
 func (s ruleSubject) accessLists(r *apiv1.Restriction) (allowed, denied []*[]string) {
 	switch s.kind {
 	case group:
@@ -160,24 +160,45 @@ func (s ruleSubject) accessLists(r *apiv1.Restriction) (allowed, denied []*[]str
 	return []*[]string{&r.IncludeUsers, &r.IncludeEmails}, []*[]string{&r.ExcludeUsers, &r.ExcludeEmails}
 }
 
+// listForNewEntry returns the list to which the action "allow" or "deny" adds the subject.
+func (s ruleSubject) listForNewEntry(r *apiv1.Restriction, action string) *[]string {
+	var allowed, denied *[]string
+	switch {
+	case s.kind == group:
+		allowed = &r.IncludeGroups
+		denied = &r.ExcludeGroups
+	case s.kind == domain:
+		allowed = &r.IncludeDomains
+		denied = &r.ExcludeDomains
+	case strings.Contains(s.name, "@"):
+		allowed = &r.IncludeEmails
+		denied = &r.ExcludeEmails
+	default:
+		allowed = &r.IncludeUsers
+		denied = &r.ExcludeUsers
+	}
+	if action == "allow" {
+		return allowed
+	}
+	return denied
+}
+
+func (s ruleSubject) isOnAnyList(lists []*[]string) bool {
+	return slices.ContainsFunc(lists, func(list *[]string) bool { return slices.ContainsFunc(*list, s.matches) })
+}
+
 // updateRestriction removes the subject from the allow and deny lists. Unless the action is "clear", it then adds the
-// subject to the action's list.
+// subject to the action's list. It works on a copy, which replaces *restriction if there is no error.
 func updateRestriction(restriction **apiv1.Restriction, action string, subject ruleSubject) error {
-	updated := *cmp.Or(*restriction, new(apiv1.Restriction))
+	updated := *cmp.Or(*restriction, new(apiv1.Restriction)) // nil counts as empty
 	hadAllowList := len(noun.Included(&updated)) > 0
 	allowed, denied := subject.accessLists(&updated)
-	var targetLists []*[]string // stays nil for "clear"
-	switch action {
-	case "allow":
-		targetLists = allowed
-	case "deny":
-		targetLists = denied
-	}
-	hasSubject := func(list *[]string) bool { return slices.ContainsFunc(*list, subject.matches) }
-	if slices.ContainsFunc(targetLists, hasSubject) {
+	isAllowed := subject.isOnAnyList(allowed)
+	isDenied := subject.isOnAnyList(denied)
+	switch {
+	case action == "allow" && isAllowed, action == "deny" && isDenied:
 		return nil
-	}
-	if action == "clear" && !slices.ContainsFunc(slices.Concat(allowed, denied), hasSubject) {
+	case action == "clear" && !isAllowed && !isDenied:
 		return fmt.Errorf("%.80s is on neither the allow list nor the deny list; to change a product's lists, "+
 			"add --for-product", subject.name)
 	}
@@ -189,10 +210,7 @@ func updateRestriction(restriction **apiv1.Restriction, action string, subject r
 			"allow somebody else too", subject.name)
 	}
 	if action != "clear" {
-		list := targetLists[0]
-		if strings.Contains(subject.name, "@") {
-			list = targetLists[len(targetLists)-1] // for a user, the list of e-mail addresses
-		}
+		list := subject.listForNewEntry(&updated, action)
 		*list = append(*list, subject.name)
 	}
 	*restriction = &updated
@@ -238,8 +256,8 @@ func (s ruleSubject) isSoleMember(r apiv1.Reservation) bool {
 	if s.kind == group {
 		members = r.Groups
 	}
-	return len(slices.Concat(r.Users, r.Groups, r.Domains, r.Machines, r.Networks)) == 1 &&
-		slices.ContainsFunc(members, s.matches)
+	memberCount := len(slices.Concat(r.Users, r.Groups, r.Domains, r.Machines, r.Networks))
+	return memberCount == 1 && slices.ContainsFunc(members, s.matches)
 }
 
 // reservationName returns an unused name for a new reservation: the group's name if possible, or else a numbered one.

@@ -116,10 +116,11 @@ func clusterJoinToken(s *command.Session) error {
 		return err
 	}
 	ttl := cmp.Or(time.Duration(seconds)*time.Second, time.Hour)
-	fetch := func(c *client.Client, _ []client.ReadOption) (*client.Answer[apiv1.JoinToken], error) {
+	createToken := func(c *client.Client, _ []client.ReadOption) (*client.Answer[apiv1.JoinToken], error) {
 		return c.CreateJoinToken(s.Ctx(), id, ttl)
 	}
-	answer, err := command.Read(s, fetch)
+	// As in changeMembers, command.Read sends the request because it has neither a dry run nor a request id.
+	answer, err := command.Read(s, createToken)
 	if err != nil {
 		return err
 	}

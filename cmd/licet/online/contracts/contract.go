@@ -103,15 +103,18 @@ func contractApply(s *command.Session) error {
 	return command.ChangeAndPrint(s, send, command.BriefOrDetailed(confirm, showContract))
 }
 
-// showShortfalls names the pools that keep people from using all seats of a contract.
+// showShortfalls warns about shortfalls: seats of a contract that people can't use because of a pool's settings.
 func showShortfalls(s *command.Session, p *command.Page, id string) {
 	all, err := ReadAll(s)
 	if err != nil {
 		return // the contract is loaded, and `licet doctor` has the same warnings
 	}
 	for _, contract := range all.Value.Contracts {
+		if contract.ID != id {
+			continue
+		}
 		for _, shortfall := range contract.Shortfalls {
-			if contract.ID == id && shortfall.Pool != "" && !noun.IsDeliberateShortfall(shortfall) {
+			if shortfall.Pool != "" && !noun.IsDeliberateShortfall(shortfall) {
 				warning := noun.ShortfallWarning(contract, shortfall)
 				p.Line("Warning: %s. %s", warning.What, warning.Next)
 			}
@@ -119,6 +122,7 @@ func showShortfalls(s *command.Session, p *command.Page, id string) {
 	}
 }
 
+// confirmContract says that a contract was loaded, or would be in a dry run, and what it grants.
 func confirmContract(p *command.Page, c apiv1.Contract) {
 	grants := humanize.AbbreviateList(noun.DescribeGrants(c))
 	p.Confirm("load", "contract %s. Revision %d grants %s until %s", c.ID, c.Revision, grants,
@@ -134,7 +138,8 @@ func contractNotes(c apiv1.Contract) []string {
 		noun.UsersToRemove(c))
 }
 
-// showSharedUsers prints only on a terminal, because scripts parse what goes into a pipe.
+// showSharedUsers says which other contracts' named users add up with this one's. It prints only in the brief form of
+// output, which is meant for people, because scripts parse the detailed form.
 func showSharedUsers(p *command.Page, c apiv1.Contract) {
 	if !p.Brief {
 		return

@@ -37,7 +37,8 @@ type Directory struct {
 	implicitTLS, insecure bool
 	tls                   *tls.Config
 	bindDN, password      string
-	base, attribute       string
+	// base is the DN at which searches begin, and attribute is the one that holds a person's name.
+	base, attribute string
 
 	// The remaining fields are set during Read.
 	ctx  context.Context
@@ -47,10 +48,12 @@ type Directory struct {
 	entriesRead int
 	// skippedEntries has the DNs of the entries that are not people.
 	skippedEntries map[string]bool
-	referrals      []string
+	// referrals point to other servers with more entries, which are not searched.
+	referrals []string
 }
 
-// Read connects to the directory, and calls read, which may search it. Errors say what to do.
+// Read connects to the directory, and calls read while the connection is open. FindPeople and FindByName work only
+// inside read.
 func (d *Directory) Read(read func() error) error {
 	ctx, cancel := context.WithTimeout(d.session.Ctx(), directoryTimeout)
 	defer cancel()
@@ -58,8 +61,8 @@ func (d *Directory) Read(read func() error) error {
 	if err != nil {
 		return err
 	}
-	defer func() { _ = conn.Close() }() // it was only read
-	stop := context.AfterFunc(ctx, func() { _ = conn.Close() })
+	defer func() { _ = conn.Close() }()                         // it was only read
+	stop := context.AfterFunc(ctx, func() { _ = conn.Close() }) // interrupts a search, which takes no context
 	defer stop()
 	if d.bindDN != "" {
 		if err := conn.Bind(d.bindDN, d.password); err != nil {
@@ -210,6 +213,7 @@ func (d *Directory) explainError(ctx context.Context, action string, err error) 
 // describeLDAPError formats an error without LDAP's numeric result code.
 func describeLDAPError(err error) string {
 	var answer *ldap.Error
+	// Codes from ErrorNetwork upwards are the library's own errors, not answers of the server.
 	if !errors.As(err, &answer) || answer.ResultCode >= ldap.ErrorNetwork {
 		return err.Error()
 	}

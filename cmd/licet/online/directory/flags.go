@@ -39,7 +39,7 @@ func Flags() []cli.Flag {
 	}
 }
 
-// CheckUnused refuses the flags that have no effect without --ldap.
+// CheckUnused rejects any LDAP flag that is set. Call it if --ldap is absent, because the others then have no effect.
 func CheckUnused(s *command.Session) error {
 	for _, f := range Flags() {
 		if name := f.Names()[0]; s.IsSet(name) {
@@ -52,7 +52,7 @@ func CheckUnused(s *command.Session) error {
 // attributeName matches the name or OID of an attribute (RFC 4512), without options.
 var attributeName = lazy.Regexp(`^([A-Za-z][A-Za-z0-9-]*|\d+(\.\d+)+)$`)
 
-// New reads the flags. It doesn't connect yet.
+// New returns the Directory that the flags describe. It doesn't connect yet.
 func New(s *command.Session) (*Directory, error) {
 	d := &Directory{
 		session: s, bindDN: s.String("bind-dn"), base: s.String("base"), attribute: s.String("name-attribute"),
@@ -68,15 +68,8 @@ func New(s *command.Session) (*Directory, error) {
 	if err := parseAddress(s, d); err != nil {
 		return nil, err
 	}
-	for flag, dn := range map[string]string{"base": d.base, "bind-dn": d.bindDN} {
-		// Active Directory also accepts user@domain and DOMAIN\user for binding.
-		isLogin := flag == "bind-dn" && strings.ContainsAny(dn, `@\`)
-		if _, err := ldap.ParseDN(dn); err != nil && !isLogin {
-			return nil, s.Usagef("--%s: %.200q is not a DN, such as ou=people,dc=acme,dc=example: %v", flag, dn, err)
-		}
-	}
-	if d.base == "" {
-		return nil, s.Usagef("--base is missing; it names the entry where the search begins")
+	if err := checkDNFlags(s, d); err != nil {
+		return nil, err
 	}
 	if s.IsSet("filter") {
 		d.Filter = s.String("filter")
@@ -86,6 +79,21 @@ func New(s *command.Session) (*Directory, error) {
 			d.Filter, errors.Unwrap(err))
 	}
 	return d, readBindPassword(s, d)
+}
+
+// checkDNFlags checks the distinguished names (DNs) in --base and --bind-dn.
+func checkDNFlags(s *command.Session, d *Directory) error {
+	for flag, dn := range map[string]string{"base": d.base, "bind-dn": d.bindDN} {
+		// Active Directory also accepts user@domain and DOMAIN\user for binding.
+		isLogin := flag == "bind-dn" && strings.ContainsAny(dn, `@\`)
+		if _, err := ldap.ParseDN(dn); err != nil && !isLogin {
+			return s.Usagef("--%s: %.200q is not a DN, such as ou=people,dc=acme,dc=example: %v", flag, dn, err)
+		}
+	}
+	if d.base == "" {
+		return s.Usagef("--base is missing; it names the entry where the search begins")
+	}
+	return nil
 }
 
 // parseAddress sets the host and the TLS configuration from --ldap and --ldap-ca.

@@ -80,7 +80,7 @@ type doctor struct {
 	health.Report
 	// noClusterYet is true if neither this machine's node nor any of its peers belongs to a cluster.
 	noClusterYet bool
-	// silentPeers has the index in Findings for each address in cluster.peers that didn't respond.
+	// silentPeers maps each address in cluster.peers that didn't respond to the index of its failure in Findings.
 	silentPeers map[string]int
 }
 
@@ -89,7 +89,7 @@ func runDoctor(s *command.Session) error {
 		return s.Usagef("--set requires --config, whose settings it overrides")
 	}
 	if s.String("config") != "" {
-		s.IgnoreLogin()
+		s.IgnoreLogin() // the saved login may be for another cluster than this node's
 	}
 	d := &doctor{Session: s, silentPeers: map[string]int{}}
 	options, err := s.ClientOptions()
@@ -97,6 +97,7 @@ func runDoctor(s *command.Session) error {
 		return err
 	}
 	if s.String("config") != "" {
+		// This also fills in the endpoints and the token from the node's configuration, unless --endpoints is set.
 		if err := d.checkLocalNode(&options); err != nil {
 			return err
 		}
@@ -122,7 +123,7 @@ func runDoctor(s *command.Session) error {
 func (d *doctor) show(p *command.Page) {
 	for _, finding := range d.Findings {
 		name := finding.Check
-		if p.Short {
+		if p.Short { // the output is for a person, not for a script
 			name = finding.Title()
 		}
 		p.Line("%-4s  %-13s %s", finding.Result, name, command.Sanitise(finding.Detail))
@@ -151,7 +152,7 @@ func (d *doctor) checkEndpoints(options client.Options) {
 	} else {
 		d.Fail("cluster", diagnosis.Next, "%s", diagnosis.Summary)
 	}
-	// A hosted customer gets only brief statuses, which lack the data for the other checks.
+	// If a vendor hosts the cluster, its customers get only brief statuses, which lack the data for the other checks.
 	if !snapshot.IsBrief() {
 		d.CheckCluster(d.Ctx(), c, snapshot)
 	}
@@ -159,9 +160,12 @@ func (d *doctor) checkEndpoints(options client.Options) {
 
 // excuseFormerPeers turns the failure of a silent peer into a warning if the peer is no longer a member.
 func (d *doctor) excuseFormerPeers(members []apiv1.Member) {
+	if len(members) == 0 {
+		return // the members are unknown
+	}
 	for address, i := range d.silentPeers {
 		hasAddress := func(m apiv1.Member) bool { return m.Address == address }
-		if len(members) > 0 && !slices.ContainsFunc(members, hasAddress) {
+		if !slices.ContainsFunc(members, hasAddress) {
 			d.Findings[i] = health.Finding{
 				Result: health.Warning,
 				Check:  "peers",

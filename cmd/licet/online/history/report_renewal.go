@@ -18,19 +18,19 @@ import (
 	"github.com/licet/licet/internal/report/recommend"
 )
 
+// This file has the subcommands of `licet report` that help to prepare a contract's renewal: recommend, renewal, week
+// and seat-hours.
+
 func recommendCommand() *cli.Command {
-	const noChart = false
+	const hasChart = false
+	flags := reportFlags(hasChart,
+		&cli.BoolFlag{Name: "curve", Usage: "list the simulated results for each pool and number of seats"})
+	isPoolFlag := func(f cli.Flag) bool { return f.Names()[0] == "pool" }
 	return command.Verb{
 		Name:  "recommend",
 		Usage: "recommend for each product whether to buy seats, move them or give them up",
 		Run:   reportAction(reportRecommendations),
-		Flags: slices.DeleteFunc(
-			reportFlags(
-				noChart,
-				&cli.BoolFlag{Name: "curve", Usage: "list the simulated results for each pool and number of seats"},
-			),
-			func(f cli.Flag) bool { return f.Names()[0] == "pool" },
-		),
+		Flags: slices.DeleteFunc(flags, isPoolFlag), // a recommendation always covers all pools of a product
 		About: "The recommendation covers all pools of a product over the last 12 months, and needs three weeks of data.\n" +
 			"licet simulates each pool as `licet report what-if` does, and recommends the fewest seats that meet the\n" +
 			"target in the settings missed_per_thousand and job_wait_minutes, both overall and in the last 13 weeks.\n" +
@@ -87,13 +87,13 @@ func reportRenewal(s *command.Session) error {
 }
 
 func weekCommand() *cli.Command {
-	const noChart = false
+	const hasChart = false
 	return command.Verb{
 		Name:  "week",
 		Usage: "show seat usage by weekday and hour",
 		Run:   reportAction(reportWeek),
 		Flags: reportFlags(
-			noChart,
+			hasChart,
 			&cli.StringFlag{
 				Name:  "zone",
 				Usage: "weekdays and hours are in `ZONE`, such as Europe/Paris (default: UTC)",
@@ -105,13 +105,13 @@ func weekCommand() *cli.Command {
 }
 
 func seatHoursCommand() *cli.Command {
-	const noChart = false
+	const hasChart = false
 	return command.Verb{
 		Name:  "seat-hours",
 		Usage: "show who used each product for how long, for chargeback",
 		Run:   reportAction(reportSeatHours),
 		Flags: reportFlags(
-			noChart,
+			hasChart,
 			&cli.StringFlag{
 				Name:  "by",
 				Usage: "one row for each product and `UNIT`: site, group, user or cost-centre (default: site)",
@@ -183,22 +183,22 @@ func printTotalAndTarget(p *command.Page, all []recommend.Recommendation) {
 	}
 }
 
-// selectRecommendations shortens a long list, such as that of a monitored server, and sorts it by urgency. omitted
-// names the monitored features that need no decision.
+// selectRecommendations shortens a long list and sorts it by urgency. Another license server that licet monitors can
+// have very many products, which it calls features. Those that need no decision are only named, in omitted.
 func selectRecommendations(all []recommend.Recommendation) (shown []recommend.Recommendation, omitted []string) {
 	const maxFullList = 15
-	notMonitored := func(pool recommend.PoolResult) bool { return !pool.Monitored }
+	if len(all) <= maxFullList {
+		return all, nil
+	}
+	isServedByLicet := func(pool recommend.PoolResult) bool { return !pool.Monitored }
 	for _, recommendation := range all {
-		hasOwnPool := slices.ContainsFunc(recommendation.Pools, notMonitored)
-		if len(all) <= maxFullList || recommendation.NeedsDecision() || hasOwnPool {
+		if recommendation.NeedsDecision() || slices.ContainsFunc(recommendation.Pools, isServedByLicet) {
 			shown = append(shown, recommendation)
 		} else {
 			omitted = append(omitted, recommendation.Product)
 		}
 	}
-	if len(all) > maxFullList {
-		slices.SortStableFunc(shown, func(a, b recommend.Recommendation) int { return recommend.ByUrgency(&a, &b) })
-	}
+	slices.SortStableFunc(shown, func(a, b recommend.Recommendation) int { return recommend.ByUrgency(&a, &b) })
 	return shown, omitted
 }
 

@@ -16,12 +16,16 @@ import (
 
 const rolesPath = "/cluster/roles"
 
-// colleagueRole is a role that can be assigned to a company account. The API stores an assignment as a token, which is
-// named after the key field. task, if set, limits the role to one task, such as the help desk.
+// colleagueRole is a role that can be assigned to a company account. The API stores an assignment as a token whose
+// Person is that account, so these pages list, create and revoke tokens.
 type colleagueRole struct {
-	key, name, permissions string
-	role                   roles.Role
-	task                   string
+	// key is the role's value in the form, and becomes the token's name.
+	key string
+	// name and permissions are shown to the user.
+	name, permissions string
+	role              roles.Role
+	// task, if set, limits the role to one task, such as the help desk. The API calls it Only.
+	task string
 }
 
 var colleagueRoles = []colleagueRole{
@@ -193,10 +197,14 @@ func resolveRole(creation *apiv1.TokenCreation) error {
 	role := colleagueRoles[i]
 	creation.Role = apiv1.AccessRole(role.role)
 	creation.Only = role.task
+	if role.task != "" {
+		return nil // the site is optional for the help desk and for a report reader
+	}
+	needsSite := role.role == roles.SiteOperator
 	switch {
-	case creation.Site == "" && role.role == roles.SiteOperator && role.task == "":
+	case needsSite && creation.Site == "":
 		return ui.FieldError("site", "Enter the site that they manage.")
-	case creation.Site != "" && role.role != roles.SiteOperator && role.task == "":
+	case !needsSite && creation.Site != "":
 		return ui.FieldError("site", "This role is for all sites. Leave the site empty, or choose another role.")
 	}
 	return nil

@@ -35,9 +35,12 @@ func VendorsPage(req *web.Request) (*ui.Page, error) {
 	return page, nil
 }
 
-// isFirstVendor reports whether the cluster was created with this vendor. Only the first vendor can be renamed, and
-// until then it has the placeholder name contracts.FirstVendor.
-func isFirstVendor(x apiv1.Vendor) bool { return x.Name == contracts.FirstVendor || x.Admitted == nil }
+// isFirstVendor reports whether the cluster was created with this vendor. Only the first vendor can be renamed. Until
+// then it has the placeholder name contracts.FirstVendor, which keeps working in URLs afterwards.
+func isFirstVendor(vendor apiv1.Vendor) bool {
+	wasAddedLater := vendor.Admitted != nil
+	return vendor.Name == contracts.FirstVendor || !wasAddedLater
+}
 
 func vendorLinks(req *web.Request, vendor apiv1.Vendor) (links []ui.Link) {
 	if vendor.Removed != nil {
@@ -104,14 +107,14 @@ func VendorPage(req *web.Request) (*ui.Page, error) {
 func removedVendorPage(req *web.Request, page *ui.Page, vendor apiv1.Vendor) (*ui.Page, error) {
 	if id := strings.TrimSpace(req.Query.Get("contract")); id != "" {
 		if !strings.Contains(id, ":") {
-			id = vendor.Name + ":" + id
+			id = vendor.Name + ":" + id // a contract's full name is VENDOR:ID
 		}
 		return req.Redirect(ui.Path("contracts", id, "usage"))
 	}
 	page.Lead = "This vendor was removed on " + req.FormatTime(*vendor.Removed) +
 		". You can still get usage reports for its contracts, for the final invoice."
 	page.Filter = &ui.Form{Button: "Show the usage"}
-	page.Filter.AddText("contract", "Contract", new(string))
+	page.Filter.AddText("contract", "Contract", new(string)) // the value is read from the query above
 	return page, nil
 }
 
@@ -143,7 +146,8 @@ func addVendorContractTable(req *web.Request, page *ui.Page, vendor apiv1.Vendor
 // AddVendorForm adds a vendor with its public keys.
 func AddVendorForm(req *web.Request) (*ui.Form, error) {
 	var keys []byte
-	name, pasted := req.Query.Get("name"), ""
+	var pasted string
+	name := req.Query.Get("name")
 
 	form := &ui.Form{
 		Title:  "Add a vendor",
@@ -157,21 +161,12 @@ func AddVendorForm(req *web.Request) (*ui.Form, error) {
 	form.AddText("keys", "Or paste its text", &pasted).Kind = "lines"
 
 	form.Validate = func() error {
+		field := "file" // the upload
 		if pasted != "" {
+			field = "keys"
 			keys = []byte(pasted)
 		}
-		if _, err := client.ParsePublicKeys(keys); err != nil {
-			reason := ui.Sentence(err.Error())
-			if len(keys) == 0 {
-				reason = "Choose the vendor's file, or paste its text below."
-			}
-			fieldName := "keys"
-			if pasted == "" {
-				fieldName = "file"
-			}
-			return ui.FieldError(fieldName, "%s", reason)
-		}
-		return nil
+		return checkVendorKeysField(field, keys)
 	}
 
 	// Preview and Apply make the same call. The context that Preview gets turns the call into a dry run.
@@ -188,6 +183,18 @@ func AddVendorForm(req *web.Request) (*ui.Form, error) {
 		return "Vendor " + name + " was added.", err
 	}
 	return form, nil
+}
+
+// checkVendorKeysField returns an error for a form's field, unless it holds valid public keys.
+func checkVendorKeysField(field string, keys []byte) error {
+	_, err := client.ParsePublicKeys(keys)
+	if err == nil {
+		return nil
+	}
+	if len(keys) == 0 {
+		return ui.FieldError(field, "Choose the vendor's file, or paste its text below.")
+	}
+	return ui.FieldError(field, "%s", ui.Sentence(err.Error()))
 }
 
 // RenameVendorForm names the cluster's first vendor.

@@ -21,9 +21,12 @@ import (
 	"github.com/licet/licet/internal/report/stats"
 )
 
+// This file adds usage to the console's overview page: tiles with the current numbers, and charts of the "tightest"
+// pools, which are those that have recently come closest to running out of seats.
+
 const (
-	// minChartAge is the shortest time that the overview's charts are cached.
-	minChartAge = time.Minute
+	// minChartCacheTime is the shortest time that the overview's charts are cached.
+	minChartCacheTime = time.Minute
 	// chartWait is how long a page waits for new charts.
 	chartWait = 100 * time.Millisecond
 	// maxCharts is how many pools get a chart on the overview.
@@ -58,14 +61,14 @@ func addUsageCharts(req *web.Request, page *ui.Page, pools []apiv1.Pool) {
 	}
 	cached, ready := cachedCharts(req, pools)
 	if len(cached.Charts) == 0 {
-		empty := "licet is drawing the charts."
+		placeholder := "licet is drawing the charts."
 		if ready {
-			empty = "No usage has been recorded yet."
+			placeholder = "No usage has been recorded yet."
 		}
-		page.AddTable("Tightest pools", empty).ShowError(cached.Err)
+		page.AddTable("Tightest pools", placeholder).ShowError(cached.Err)
 		return
 	}
-	// The cached hours serve all time zones, so they begin a little early.
+	// Users in all time zones share the cached charts, so cut off the hours before this user's first day.
 	start := reportpages.ChartStart(req)
 	for i, usage := range cached.Charts {
 		name := humanize.JoinNonEmpty(", product ", usage.Total.Pool, usage.Total.Product)
@@ -92,15 +95,11 @@ func cachedCharts(req *web.Request, pools []apiv1.Pool) (cached web.PoolCharts, 
 	if ready && req.Now.Before(cached.Expires) {
 		return cached, true
 	}
+	// ChartCalls is a singleflight group, so concurrent requests with the same key share one computation.
 	result := req.ChartCalls.DoChan(key, func() (any, error) {
-		ctx, cancel := req.WithTimeoutOrStop(context.WithoutCancel(req.Ctx), web.ReportTimeout)
-		defer cancel()
-		var created web.PoolCharts
-		created.Charts, created.Err = tightestPools(ctx, req, pools)
-		// The longer the charts took to compute, the longer they are cached.
-		created.Expires = time.Now().Add(max(minChartAge, web.CacheFactor*time.Since(req.Now)))
-		req.Charts.Add(key, created)
-		return created, nil
+		charts := computePoolCharts(req, pools)
+		req.Charts.Add(key, charts)
+		return charts, nil
 	})
 	select {
 	case done := <-result:
@@ -110,13 +109,52 @@ func cachedCharts(req *web.Request, pools []apiv1.Pool) (cached web.PoolCharts, 
 	}
 }
 
+// computePoolCharts computes an entry for the cache. It carries on after the page has been sent.
+func computePoolCharts(req *web.Request, pools []apiv1.Pool) web.PoolCharts {
+	ctx, cancel := req.WithTimeoutOrStop(context.WithoutCancel(req.Ctx), web.ReportTimeout)
+	defer cancel()
+	charts, err := tightestPools(ctx, req, pools)
+	// The longer the charts took to compute, the longer they are cached.
+	cacheTime := max(minChartCacheTime, web.CacheFactor*time.Since(req.Now))
+	return web.PoolCharts{Charts: charts, Err: err, Expires: time.Now().Add(cacheTime)}
+}
+
 // tightestPools returns the hourly usage of the maxCharts pools that came closest to their limits.
 func tightestPools(ctx context.Context, req *web.Request, pools []apiv1.Pool) (charts []web.PoolChart, err error) {
 	uncharted := map[string]*apiv1.Pool{}
 	for i, pool := range pools {
 		uncharted[pool.Definition.Name] = &pools[i]
 	}
-	// A product can reach its cap in a pool that is half empty.
+	totals, err := totalsByTightness(ctx, req)
+	if err != nil {
+		return nil, err
+	}
+	for _, total := range totals {
+		if len(charts) == maxCharts {
+			break
+		}
+		pool := uncharted[total.Pool]
+		if pool == nil {
+			continue // the pool already has a chart, or is not among the current pools
+		}
+		delete(uncharted, total.Pool)
+		question := report.Question{
+			By:   "hour",
+			Per:  string(stats.Total),
+			Span: core.Span{Pool: total.Pool, Product: total.Product},
+		}
+		hours, err := recentPoints(ctx, req, question)
+		if err != nil {
+			return nil, err
+		}
+		charts = append(charts, web.PoolChart{Total: total, Hours: hours, Unit: noun.UnitName(*pool)})
+	}
+	return charts, nil
+}
+
+// totalsByTightness returns one total of the charts' period for each pool, and for each product in a pool, the
+// tightest first. Products are included because one can reach its cap in a pool that is half empty.
+func totalsByTightness(ctx context.Context, req *web.Request) ([]stats.Point, error) {
 	var totals []stats.Point
 	for _, split := range []stats.Split{stats.ByPool, stats.ByProduct} {
 		points, err := recentPoints(ctx, req, report.Question{By: "all", Per: string(split)})
@@ -126,27 +164,11 @@ func tightestPools(ctx context.Context, req *web.Request, pools []apiv1.Pool) (c
 		totals = append(totals, points...)
 	}
 	slices.SortStableFunc(totals, func(a, b stats.Point) int { return slices.Compare(tightness(b), tightness(a)) })
-	for _, point := range totals {
-		pool := uncharted[point.Pool]
-		if pool == nil || len(charts) == maxCharts {
-			continue
-		}
-		delete(uncharted, point.Pool)
-		question := report.Question{
-			By:   "hour",
-			Per:  string(stats.Total),
-			Span: core.Span{Pool: point.Pool, Product: point.Product},
-		}
-		hours, err := recentPoints(ctx, req, question)
-		if err != nil {
-			return nil, err
-		}
-		charts = append(charts, web.PoolChart{Total: point, Hours: hours, Unit: noun.UnitName(*pool)})
-	}
-	return charts, nil
+	return totals, nil
 }
 
-// tightness is a sort key. A pool that was full and denied requests is tighter than one that was only full.
+// tightness returns a sort key whose most important criterion comes first: a pool that was full and denied requests is
+// tighter than one that was only full.
 func tightness(point stats.Point) []float64 {
 	deniedWhileFull := 0.0
 	if point.FullDays > 0 && point.Denials > 0 {
@@ -160,7 +182,8 @@ func tightness(point stats.Point) []float64 {
 func recentPoints(ctx context.Context, req *web.Request, question report.Question) ([]stats.Point, error) {
 	question.Kind = "usage"
 	question.From = req.Now.Add(-reportpages.ChartDays * web.Day).Truncate(time.Hour)
-	result, err := remote.Ask(ctx, req.Client, question, func(int) {}, web.LocalRead)
+	ignoreProgress := func(int) {}
+	result, err := remote.Ask(ctx, req.Client, question, ignoreProgress, web.LocalRead)
 	if fault, ok := errors.AsType[*core.Fault](err); ok && fault.Code == core.NoRows {
 		return nil, nil
 	}

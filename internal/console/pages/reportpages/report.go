@@ -23,16 +23,24 @@ import (
 	"github.com/licet/licet/internal/report/remote"
 )
 
-// reportKind describes one report. days is its default period, or 0 for a report about the present.
+// reportKind describes one report.
 type reportKind struct {
+	// path is the last part of the report's URL, and question tells the user what the report answers.
 	path, title, question string
-	days                  uint32
-	fill                  func(*reportQuery, *ui.Section) error
+	// days is the length of the default period, or presentOnly, or lastYear.
+	days uint32
+	// fill runs the report and puts its result into a table.
+	fill func(*reportQuery, *ui.Section) error
 }
 
-// lastYear is a special value of reportKind.days. The form's number of days is then optional, and without it the node
-// uses its default period of one year, as it does for the command line.
-const lastYear = math.MaxUint32
+// Special values of reportKind.days.
+const (
+	// presentOnly marks a report about the present, which has no period.
+	presentOnly = 0
+	// lastYear makes the form's number of days optional. Without a number, the node uses its default period of one
+	// year, as it does for the command line.
+	lastYear = math.MaxUint32
+)
 
 var reportKinds = []reportKind{
 	{
@@ -41,7 +49,7 @@ var reportKinds = []reportKind{
 		days: 30, fill: fillUsageReport,
 	},
 	{
-		path:     "refusals",
+		path:     "refusals", // the released URL of the denials report
 		title:    "Denials",
 		question: "Why were people denied a seat, and would more seats have helped?",
 		days:     30,
@@ -51,7 +59,7 @@ var reportKinds = []reportKind{
 		path:     "idle",
 		title:    "Idle seats",
 		question: "Who holds a seat but doesn't seem to be using it?",
-		days:     0,
+		days:     presentOnly,
 		fill:     fillIdleReport,
 	},
 	{
@@ -88,11 +96,11 @@ type reportQuery struct {
 	// extraSize is an additional pool size for the what-if report.
 	extraSize uint32
 	showNames bool
-	// vendorFilter chooses among products of one name.
+	// vendorFilter chooses the vendor, if several have a product with the same name.
 	vendorFilter string
 	// serverFilter chooses the pools of a monitored server.
 	serverFilter string
-	// inUnits has the pools that count units.
+	// inUnits has the pools that count units, of which a seat may take several, instead of seats.
 	inUnits map[string]bool
 	// notes are the caveats of the last report that was run.
 	notes []string
@@ -165,7 +173,7 @@ func reportedPersonCell(req *web.Request, name string) ui.Cell {
 }
 
 // poolNames returns the pools that the user can choose from. A user who may not list pools gets the
-// pools that occur in the last week's reports.
+// pools that occur in the last week's reports. For other users, poolNames also fills in r.inUnits.
 func (r *reportQuery) poolNames() (names []string, err error) {
 	if !r.HasRight(roles.MayList) {
 		lastWeek := &reportQuery{Request: r.Request, Span: core.Span{From: r.Now.Add(-7 * web.Day).Truncate(web.Day)}}
@@ -226,13 +234,14 @@ func spreadsheetOf(table *ui.Section, name string) [][]string {
 	return rows
 }
 
-// parseFilter adds the report's fields and reads them from the query. It reports whether the report can be run.
+// parseFilter adds the report's fields to the form, each bound to a variable, and then fills the variables from the
+// URL's query. It reports whether the report can be run.
 func (r *reportQuery) parseFilter(form *ui.Form, kind reportKind) bool {
 	year, month, today := r.Now.In(r.Zone).Date()
-	tonight := time.Date(year, month, today+1, 0, 0, 0, 0, r.Zone)
-	end := &tonight
+	endOfToday := time.Date(year, month, today+1, 0, 0, 0, 0, r.Zone)
+	end := &endOfToday // the default; parsing replaces the pointer if the user has chosen a day
 	var days uint32
-	if kind.days > 0 {
+	if kind.days != presentOnly {
 		kind.addDaysField(form, &days)
 		form.AddLastDay("to", "Up to", r.Zone, &end).Require()
 	}
@@ -245,7 +254,7 @@ func (r *reportQuery) parseFilter(form *ui.Form, kind reportKind) bool {
 	if !form.ParseQuery(r.Query) {
 		return false
 	}
-	validPeriod := r.setPeriod(form, kind, days, *end, tonight)
+	validPeriod := r.setPeriod(form, kind, days, *end, endOfToday)
 	lacksPool := kind.path == "what-if" && r.Pool == ""
 	return validPeriod && !lacksPool
 }
@@ -264,18 +273,19 @@ func (kind reportKind) addDaysField(form *ui.Form, days *uint32) {
 }
 
 // setPeriod makes the report cover the days before end. It returns false if their number is invalid.
-func (r *reportQuery) setPeriod(form *ui.Form, kind reportKind, days uint32, end, tonight time.Time) bool {
+func (r *reportQuery) setPeriod(form *ui.Form, kind reportKind, days uint32, end, endOfToday time.Time) bool {
+	const maxDays = 3660 // ten years
 	switch {
-	case kind.days == 0:
+	case kind.days == presentOnly:
 		// A report about the present has no period.
 	case kind.days == lastYear && days == 0:
 		// Leave the start to the node, and also the end unless the user chose another day than today.
 		r.To = end.UTC()
-		if end.Equal(tonight) {
+		if end.Equal(endOfToday) {
 			r.To = time.Time{}
 		}
-	case days < 1 || days > 3660:
-		form.ShowError(ui.FieldError("days", "Choose 1 to 3660 days."))
+	case days < 1 || days > maxDays:
+		form.ShowError(ui.FieldError("days", "Choose 1 to %d days.", maxDays))
 		return false
 	default:
 		r.From = end.In(r.Zone).AddDate(0, 0, -int(days)).UTC()
@@ -286,7 +296,7 @@ func (r *reportQuery) setPeriod(form *ui.Form, kind reportKind, days uint32, end
 
 // run makes a report for the user's selection, and rewords its errors for the console.
 func (r *reportQuery) run(question report.Question) (*report.Answer, error) {
-	r.ExtendDeadline(2 * web.ReportTimeout)
+	r.ExtendDeadline(2 * web.ReportTimeout) // the HTTP response must outlast the report
 	timeout := web.ReportTimeout
 	if r.Writer == nil {
 		timeout = web.Day // called from the command line, where no browser is waiting
@@ -299,21 +309,27 @@ func (r *reportQuery) run(question report.Question) (*report.Answer, error) {
 	question.Server = r.serverFilter
 	ignoreProgress := func(int) {}
 	result, err := remote.Ask(ctx, r.Client, question, ignoreProgress, web.LocalRead)
-	switch fault, isFault := errors.AsType[*core.Fault](err); {
-	case err == nil:
+	if err == nil {
 		r.notes = result.Notes
-	case ctx.Err() != nil:
-		err = ui.Errorf(http.StatusGatewayTimeout,
+		return result, nil
+	}
+	if ctx.Err() != nil {
+		return result, ui.Errorf(http.StatusGatewayTimeout,
 			"This report takes more than two minutes. Choose fewer days, or ask an operator to run licet report.")
-	case !isFault:
-		// Other errors are returned unchanged.
-	case fault.Code == core.NoRows:
+	}
+	fault, isFault := errors.AsType[*core.Fault](err)
+	if !isFault {
+		return result, err
+	}
+	switch fault.Code {
+	case core.NoRows: // a lack of data is shown as an empty report with a note
 		r.notes = []string{fault.Detail}
 		return new(report.Answer), nil
-	case fault.Code == core.NoPool:
-		err = ui.FieldError("pool", "No pool with this name existed in that period.")
-	case fault.Code == core.TooLong:
-		err = ui.FieldError("pool", "This report would be too long. Choose a pool, or fewer days.")
+	case core.NoPool:
+		return result, ui.FieldError("pool", "No pool with this name existed in that period.")
+	case core.TooLong:
+		return result, ui.FieldError("pool", "This report would be too long. Choose a pool, or fewer days.")
+	default:
+		return result, err
 	}
-	return result, err
 }

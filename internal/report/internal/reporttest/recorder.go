@@ -15,7 +15,8 @@ import (
 	"github.com/licet/licet/internal/report/core"
 )
 
-// Recorder is a cluster that writes its audit trail to files.
+// Recorder is a simulated cluster for the tests of reports. It writes its audit trail to files, from which reports are
+// made. All its pools have the product "cad".
 type Recorder struct {
 	*Cluster
 	Files *audit.Writer
@@ -41,7 +42,8 @@ func NewRecorder(t *testing.T, totalBytes int64) Recorder {
 	return r
 }
 
-// RunHours simulates n hours. In each, one user keeps another seat, one checks a seat out and in, and one is denied.
+// RunHours simulates n hours. In each, the user "stays" checks out one more seat, "goes" checks a seat out and in, and
+// "denied" asks for a product that doesn't exist. With flush, the files are written every hour.
 func (r Recorder) RunHours(n int, flush bool) {
 	for range n {
 		r.Wait(59 * time.Minute)
@@ -82,7 +84,8 @@ func (r Recorder) CheckUsage(from time.Time) *report.Answer {
 	return answer
 }
 
-// KeepAllEntries has each audit entry written before the state can forget it.
+// KeepAllEntries writes each audit entry to the files at once. The state machine holds only the latest entries, so
+// some could otherwise be lost between two calls of Flush.
 func (r Recorder) KeepAllEntries() {
 	r.OnEntry = func(*trail.Write) {
 		if _, err := r.Files.Append(r.State.View()); err != nil {
@@ -91,10 +94,10 @@ func (r Recorder) KeepAllEntries() {
 	}
 }
 
-// Answer runs a report on the audit entries up to last, or on the files alone if last is 0.
+// Answer runs a report. last is the number of the last audit entry to read, or 0 for all that the files have.
 func (r Recorder) Answer(q report.Question, last uint64) *report.Answer {
 	r.T.Helper()
-	a, err := report.Source{Path: r.Files.Dir, Last: last, Now: r.Now, Yield: func(int) error { return nil }}.Answer(q)
+	a, err := r.sourceUpTo(last).Answer(q)
 	if err != nil {
 		r.T.Fatal(err)
 	}
@@ -104,11 +107,16 @@ func (r Recorder) Answer(q report.Question, last uint64) *report.Answer {
 
 // Purchase stores a contract for seats of cad, which expires some days after Epoch.
 func (r Recorder) Purchase(id string, seats uint64, days int) {
-	document, err := (&signed.Contract{
-		ID: id, Revision: r.index, Customer: "Acme", Email: "it@example.com", Start: Epoch.AddDate(0, -1, 0),
+	contract := &signed.Contract{
+		ID:       id,
+		Revision: r.index, // the log index only grows, so this replaces any earlier revision
+		Customer: "Acme",
+		Email:    "it@example.com",
+		Start:    Epoch.AddDate(0, -1, 0),
 		Expiry:   Epoch.AddDate(0, 0, days),
 		Products: map[string]signed.Product{"cad": {Model: signed.Floating, Quantity: seats}},
-	}).Sign(VendorKey)
+	}
+	document, err := contract.Sign(VendorKey)
 	outcome := r.Do(&fsmpb.Body{Kind: &fsmpb.Body_PutContract{PutContract: &fsmpb.PutContract{Document: document}}})
 	if err != nil || outcome.Refusal != nil {
 		r.T.Fatalf("signing the contract: %v; storing it: %v", err, outcome.Refusal)
@@ -174,7 +182,12 @@ func (r Recorder) RunWorkdays(days, lyonUsers, parisUsers int) {
 
 // Source returns the source from which a running node would make reports.
 func (r Recorder) Source() report.Source {
-	return report.Source{Path: r.Files.Dir, Last: r.Files.Last(), Now: r.Now, Yield: func(int) error { return nil }}
+	return r.sourceUpTo(r.Files.Last())
+}
+
+func (r Recorder) sourceUpTo(lastEntry uint64) report.Source {
+	neverPause := func(int) error { return nil }
+	return report.Source{Path: r.Files.Dir, Last: lastEntry, Now: r.Now, Yield: neverPause}
 }
 
 // MustAnswer runs a report, and fails the test after an error.
