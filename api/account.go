@@ -18,7 +18,9 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
-// This file serves named users, which the code calls accounts. Each belongs to one area of an instance.
+// This file serves named users, which the code calls accounts. They belong to an instance, which is an installation of
+// the vendor's application with a serial number. An instance's licenses are divided into areas, and each account is in
+// one area.
 
 // listAccounts handles GET /v1/instances/{serial}/accounts. It lists the named users of an instance, sorted by
 // name (rule A1).
@@ -41,19 +43,14 @@ func (s *service) listAccounts(c *call) (*response, error) {
 		wanted := func(x *accounts.Account) bool { return matches(x.Name) && dormantDays == 0 }
 		return s.listWaiting(v, serial, waitingArea, limit, wanted)
 	}
-	var refusal *fsmpb.Refusal
 	now := s.Node.Wall().UnixMilli()
-	fetch := func(after string, maximum int) (list []*accounts.Account) {
-		list, refusal = v.Accounts(serial, after, maximum)
-		return list
-	}
 	wanted := func(account *accounts.Account) bool {
 		if !matches(account.Name) {
 			return false
 		}
 		return dormantDays == 0 || account.IdleFor(dormantDays, now)
 	}
-	found := fetchMatching(after, limit, fetch, func(x *accounts.Account) string { return x.Name }, wanted)
+	found, refusal := fetchMatchingAccounts(v, serial, after, limit, wanted)
 	if refusal != nil {
 		return nil, problems.FromRefusal(refusal)
 	}
@@ -63,7 +60,21 @@ func (s *service) listAccounts(c *call) (*response, error) {
 	return okResponse(page), nil
 }
 
-// listWaiting lists the first accounts that wait for a seat in an area (rule A3).
+// fetchMatchingAccounts returns the wanted accounts that follow the name after. It returns up to limit+1 of them, so
+// that the caller can tell whether there is another page.
+func fetchMatchingAccounts(
+	v *fsm.View, serial uint64, after string, limit int, wanted func(*accounts.Account) bool,
+) (found []*accounts.Account, refusal *fsmpb.Refusal) {
+	fetchPage := func(after string, maximum int) (page []*accounts.Account) {
+		page, refusal = v.Accounts(serial, after, maximum) // a refusal comes with no accounts, which ends the search
+		return page
+	}
+	nameOf := func(account *accounts.Account) string { return account.Name }
+	found = fetchMatching(after, limit, fetchPage, nameOf, wanted)
+	return found, refusal
+}
+
+// listWaiting lists the first accounts that are blocked until a license is free in an area (rule A3).
 func (s *service) listWaiting(
 	v *fsm.View, serial uint64, area string, limit int, matches func(*accounts.Account) bool,
 ) (*response, error) {
@@ -72,7 +83,8 @@ func (s *service) listWaiting(
 		return nil, problems.FromRefusal(refusal)
 	}
 	page := apiv1.AccountList{Accounts: []apiv1.Account{}}
-	for account := range v.FindAccounts(serial, accounts.WaitingIn, area, 0) {
+	const skipNone = 0
+	for account := range v.FindAccounts(serial, accounts.WaitingIn, area, skipNone) {
 		if matches(account) {
 			page.Accounts = append(page.Accounts, s.accountConverter(v)(account))
 		}
@@ -161,9 +173,9 @@ func (s *service) changeAccount(c *call) (*response, error) {
 			Name:   name,
 			Area:   c.form.Text("area", signed.CheckName),
 		}}
-	case !readBlockedState(c.form):
+	case !readBlockedState(c.form): // the field is "state", with the value "active"
 		body.Kind = &fsmpb.Body_UnblockAccount{UnblockAccount: &fsmpb.UnblockAccount{Serial: serial, Name: name}}
-	default:
+	default: // the field is "state", with the value "blocked"
 		body.Kind = &fsmpb.Body_BlockAccount{BlockAccount: &fsmpb.BlockAccount{Serial: serial, Name: name}}
 	}
 	if err := c.form.Finish(); err != nil {
@@ -232,8 +244,8 @@ func (s *service) accountOf(account *accounts.Account) apiv1.Account {
 		out.Deactivated = account.Deactivated()
 	}
 	if account.Dormant() {
-		// Released programs may rely on the fixed list of reasons, so "dormant" is a separate field, and the reason
-		// says that an administrator has blocked the account.
+		// The account was blocked for lack of logins. Released programs may rely on the fixed list of reasons, which
+		// has none for that. So the API gives the reason "admin", and sets a separate field.
 		out.Reason = "admin"
 		out.Dormant = true
 	}

@@ -10,15 +10,21 @@ import (
 	"github.com/licet/licet/api/apiv1"
 )
 
-// paginate returns an iterator over all pages of a list, starting after the cursor after. fetch gets
+// nodeDefaultPageSize leaves the size of a page to the node.
+const nodeDefaultPageSize = 0
+
+// paginate returns an iterator over all items of a list, starting after the cursor after. fetch gets
 // one page. split returns a page's items and the next cursor, which is zero on the last page.
 // compare orders cursors, to detect a list that does not advance.
-func paginate[T, L any, K comparable](
-	after K, fetch func(K) (*Answer[L], error), split func(*L) ([]T, K), compare func(a, b K) int,
-) iter.Seq2[T, error] {
-	return func(yield func(T, error) bool) {
-		var none T
-		var noMorePages K
+func paginate[Item, Page any, Cursor comparable](
+	after Cursor,
+	fetch func(after Cursor) (*Answer[Page], error),
+	split func(*Page) (items []Item, next Cursor),
+	compare func(a, b Cursor) int,
+) iter.Seq2[Item, error] {
+	return func(yield func(Item, error) bool) {
+		var none Item
+		var noMorePages Cursor
 		cursor := after
 		for {
 			answer, err := fetch(cursor)
@@ -112,7 +118,7 @@ func (c *Client) AllLeases(ctx context.Context, page LeasePage, options ...ReadO
 // pages may show a newer state. It stops after the first error.
 func (c *Client) AllTickets(ctx context.Context, pool string, options ...ReadOption) iter.Seq2[apiv1.Ticket, error] {
 	fetch := func(after uint64) (*Answer[apiv1.TicketList], error) {
-		return c.Tickets(ctx, pool, after, 0, options...)
+		return c.Tickets(ctx, pool, after, nodeDefaultPageSize, options...)
 	}
 	split := func(l *apiv1.TicketList) ([]apiv1.Ticket, uint64) { return l.Tickets, l.Next }
 	return paginate(0, fetch, split, cmp.Compare)
@@ -122,7 +128,7 @@ func (c *Client) AllTickets(ctx context.Context, pool string, options ...ReadOpt
 // show a newer state. It stops after the first error.
 func (c *Client) AllProjects(ctx context.Context, pool string, options ...ReadOption) iter.Seq2[apiv1.Project, error] {
 	fetch := func(after string) (*Answer[apiv1.ProjectList], error) {
-		return c.Projects(ctx, pool, after, 0, options...)
+		return c.Projects(ctx, pool, after, nodeDefaultPageSize, options...)
 	}
 	split := func(l *apiv1.ProjectList) ([]apiv1.Project, string) { return l.Projects, l.Next }
 	return paginate("", fetch, split, cmp.Compare)

@@ -11,6 +11,12 @@ import (
 	"github.com/licet/licet/internal/desktop/rig"
 )
 
+// A Seat keeps a lease alive for a running program. This file gets the Seat a new lease if the old one is gone through
+// no fault of the program, usually because the cluster was restored from a backup that is older than the lease.
+//
+// Some leases are for shared resources, such as test rigs or phones, which Lease.SeatNumbers identifies and package rig
+// handles. The program is using those particular devices, so the new lease must have the same ones.
+
 // IsForgotten reports whether a request failed because the cluster has no record of its lease, as after the restore
 // of a backup or a recovery (rule K14). Nobody has ended such a lease, so its holder should check out again. A Seat
 // does that by itself.
@@ -22,9 +28,9 @@ func IsForgotten(err error) bool {
 // replacementState is the part of a Seat that gets a new lease while the program keeps working, after a restore
 // has lost the old lease or its license has ended. Only the goroutine of the pending renewal uses it.
 type replacementState struct {
-	// leaseID is the lease to replace. requestID identifies the new checkout, and sentAt is when it was first
-	// sent.
-	leaseID   uint64
+	// leaseID is the lease that a pending checkout replaces, or 0 if no checkout is pending.
+	leaseID uint64
+	// requestID identifies that checkout. sentAt is the reading of Client.clock when it was first sent.
 	requestID string
 	sentAt    time.Duration
 	// replaced lists the last leases that were replaced. The restore of a newer backup can bring one of them back.
@@ -41,11 +47,15 @@ func (state *replacementState) remember(old apiv1.Lease) {
 	}
 }
 
-// mayReplace reports whether a renewal has failed for a reason that needn't cost the program its seat. If a license
-// has ended, the customer may have bought a new one that is in another pool.
+// mayReplace reports whether the Seat should try to get a new lease after a renewal has failed with err.
 func (s *Seat) mayReplace(err error) bool {
+	if s.survivesLeaseEnd(err) {
+		return false // the program has its seat from a monitored license server, and can go on without a lease
+	}
+	// If the license has ended, the customer may have bought a new one that is in another pool. That helps only if the
+	// program has left the choice of pool to the cluster.
 	mayChangePool := leaseEndCause(err) == "license_ended" && s.checkout.Pool == ""
-	return !s.survivesLeaseEnd(err) && (IsForgotten(err) || mayChangePool)
+	return IsForgotten(err) || mayChangePool
 }
 
 // replaceLease gets another lease after a renewal has failed with renewalErr. It first tries to renew the Seat's
@@ -63,7 +73,9 @@ func (s *Seat) replaceLease(ctx context.Context, renewalErr error) renewalResult
 func (s *Seat) renewEarlierLease(ctx context.Context) (result renewalResult, renewed bool) {
 	for _, earlier := range s.replacement.replaced {
 		sent := s.client.clock()
-		answer, err := s.client.Renew(withoutRequestID(ctx), earlier.ID, earlier.Handle, 0)
+		const sameTTL = 0
+		answer, err := s.client.Renew(withoutRequestID(ctx), earlier.ID, earlier.Handle, sameTTL)
+		// CutOff is set if an isolated node has answered on its own, which doesn't show that the cluster has the lease.
 		renewedByQuorum := err == nil && answer.Value.CutOff == ""
 		if renewedByQuorum {
 			earlier.TTL = answer.Value.TTL
@@ -80,12 +92,9 @@ func (s *Seat) renewEarlierLease(ctx context.Context) (result renewalResult, ren
 func (s *Seat) checkOutReplacement(ctx context.Context, old apiv1.Lease, renewalErr error) renewalResult {
 	state := &s.replacement
 	if state.leaseID != old.ID {
-		*state = replacementState{
-			leaseID:   old.ID,
-			requestID: newRequestID(),
-			sentAt:    s.client.clock(),
-			replaced:  state.replaced,
-		}
+		state.leaseID = old.ID
+		state.requestID = newRequestID()
+		state.sentAt = s.client.clock()
 	}
 	reportedForgotten := leaseEndCause(renewalErr) == "forgotten"
 	lease, _, err := s.checkOutAgain(WithRequestID(ctx, state.requestID), reportedForgotten, nil)
@@ -109,19 +118,20 @@ var errNotRegranted = errors.New("the forgotten lease was not replaced")
 
 // notRegrantedError wraps the error of a checkout, to explain that a restore made the checkout necessary.
 func notRegrantedError(lease uint64, err error) error {
+	// An error that is not from the API, such as that the new lease has other resources, becomes "seat in use".
 	e := Error{Code: apiv1.CodeSeatInUse, Status: http.StatusConflict}
 	if denial, ok := errors.AsType[*Error](err); ok {
 		e = *denial
 	}
 	const format = "The license server was restored to a time before lease %d, and can't grant its seat again: %v"
 	e.Detail = fmt.Sprintf(format, lease, err)
-	e.Raw = nil
+	e.Raw = nil // the original response no longer matches Detail
 	e.cause = errors.Join(errNotRegranted, err)
 	return &e
 }
 
-// mayBeRepaired reports whether a failed checkout is worth repeating while the seat lasts. An operator may still be
-// bringing back pools and tokens.
+// mayBeRepaired reports whether a failed checkout is worth repeating until the old lease would have expired. After a
+// restore, an operator may still be recreating the pools and tokens that the backup lacked.
 func mayBeRepaired(err error) bool {
 	code := CodeOf(err)
 	return isTemporary(err) || code == apiv1.CodeUnauthorized ||
@@ -143,12 +153,15 @@ func (s *Seat) pauseOrLose(denial error) {
 	s.runWatchingClock(func() { s.waitForSeat(s.needsLease) })
 }
 
-// mayPause reports whether the program has called WaitAfterSleep, and holds no shared resource.
+// mayPause reports whether the program can pause until it has a seat again. A program declares that by calling
+// WaitAfterSleep. It never applies to shared resources.
 func (s *Seat) mayPause() bool { return s.sleep.waitForSeat.Load() && s.Lease().SeatNumbers == nil }
 
-// recoversAfterDeadline reports whether the Seat asks for another seat when its time is up, instead of being lost.
-// It does so after the machine has slept, after the pool has warned that the seat is idle, and if a program that can
-// pause is still without a replacement for a forgotten lease.
+// recoversAfterDeadline reports whether the Seat asks for another lease when its own has run out, instead of being
+// lost. It does so in three cases:
+//   - The machine has slept.
+//   - The pool has warned that the seat is idle.
+//   - A forgotten lease has not been replaced yet, and the program can pause.
 func (s *Seat) recoversAfterDeadline(slept bool) bool {
 	if slept || s.idle.warned {
 		return true
@@ -168,8 +181,8 @@ func (s *Seat) discardResult(r renewalResult) {
 
 // acquireNewLease checks out a new lease, and continues with it.
 func (s *Seat) acquireNewLease(ctx context.Context, onTicket ...func(apiv1.Ticket)) error {
-	const notReportedForgotten = false
-	lease, sent, err := s.checkOutAgain(ctx, notReportedForgotten, onTicket)
+	const reportedForgotten = false
+	lease, sent, err := s.checkOutAgain(ctx, reportedForgotten, onTicket)
 	if err == nil {
 		s.adoptLease(sent, lease)
 	}
@@ -187,21 +200,18 @@ func (s *Seat) checkOutAgain(
 	checkout := s.checkout
 	old := s.Lease()
 	checkout.Queue = len(onTicket) > 0
-	sameResources := rig.RequestSame(checkout, old)
-	// The fallback is for a cluster that can't select resources. It may grant other ones, which CheckSame rejects.
-	fallback := sameResources
-	fallback.Seat = checkout.Seat
-	// Older clusters reject seat numbers, so a single resource is normally requested by name. Only a newer cluster
-	// reports a lease as forgotten, so numbers are safe in that case.
-	hasForgottenResources := reportedForgotten && old.SeatNumbers != nil
-	byNumber := len(rig.Of(old)) > 1 || hasForgottenResources
-	if byNumber {
-		sameResources.Replaces = &apiv1.Replaced{Lease: old.ID, Handle: old.Handle, SeatNumbers: old.SeatNumbers}
+	request := rig.RequestSame(checkout, old) // if old has a single resource, this puts its name into request.Seat
+	withoutSelection := request
+	withoutSelection.Seat = checkout.Seat
+	selectsByName := request.Seat != checkout.Seat
+	selectsByNumber := selectsResourcesByNumber(old, reportedForgotten)
+	if selectsByNumber {
+		request.Replaces = &apiv1.Replaced{Lease: old.ID, Handle: old.Handle, SeatNumbers: old.SeatNumbers}
 	}
-	lease, sent, err := s.client.obtainLease(ctx, sameResources, onTicket)
-	selectsResources := byNumber || sameResources.Seat != checkout.Seat
-	if selectsResources && rig.IsUnsupported(CodeOf(err)) {
-		lease, sent, err = s.client.obtainLease(withoutRequestID(ctx), fallback, onTicket)
+	lease, sent, err := s.client.obtainLease(ctx, request, onTicket)
+	if (selectsByName || selectsByNumber) && rig.IsUnsupported(CodeOf(err)) {
+		// The cluster is too old to select resources. Take what it grants, which may happen to be the same ones.
+		lease, sent, err = s.client.obtainLease(withoutRequestID(ctx), withoutSelection, onTicket)
 	}
 	if err != nil {
 		return nil, 0, err
@@ -211,4 +221,14 @@ func (s *Seat) checkOutAgain(
 		return nil, 0, err
 	}
 	return lease, sent, nil
+}
+
+// selectsResourcesByNumber reports whether to ask for the old lease's shared resources by their numbers.
+func selectsResourcesByNumber(old apiv1.Lease, reportedForgotten bool) bool {
+	if len(rig.Of(old)) > 1 {
+		return true // a request can have only one name
+	}
+	// Older clusters reject numbers, so a single resource is normally requested by name alone. But a cluster that
+	// reports leases as forgotten is new enough.
+	return reportedForgotten && old.SeatNumbers != nil
 }

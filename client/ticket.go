@@ -35,16 +35,18 @@ type ticketWaiter struct {
 	ticket   apiv1.Ticket
 	spec     seatSpec
 	onTicket []func(apiv1.Ticket)
-	// keepAliveInterval is 0 until the pool's ticket TTL is known. lastKeepAlive is when the last keep-alive was
-	// sent, on the client's clock.
-	keepAliveInterval, lastKeepAlive time.Duration
+	// keepAliveInterval is 0 until readPoolTimes has read the pool's ticket TTL.
+	keepAliveInterval time.Duration
+	// keepAliveSentAt is when the last keep-alive was sent. It is a reading of Client.clock, not a length of time.
+	keepAliveSentAt time.Duration
 	// leaseTime is the pool's default lease time.
 	leaseTime time.Duration
 	// claimID is the request id of the pending claim. claimSentAt is when it was first sent, on the client's
 	// clock.
 	claimID     string
 	claimSentAt time.Duration
-	result      *Answer[apiv1.CheckoutDone]
+	// result is nil until the claim has succeeded.
+	result *Answer[apiv1.CheckoutDone]
 }
 
 // wait calls step until the offer is claimed, and retries temporary failures.
@@ -58,7 +60,7 @@ func (w *ticketWaiter) wait(ctx context.Context) (*Answer[apiv1.CheckoutDone], e
 			Next: "Wait for the seat on that host, or leave the queue from there.",
 		}
 	}
-	w.lastKeepAlive = w.client.clock()
+	w.keepAliveSentAt = w.client.clock()
 	w.reportTicket()
 	onOutage := outageHandler(ctx)
 	failures := 0
@@ -100,16 +102,25 @@ func (w *ticketWaiter) step(ctx context.Context) error {
 	if w.ticket.State == apiv1.TicketStateOffered {
 		return w.claimOffer(ctx)
 	}
-	sinceKeepAlive := w.client.clock() - w.lastKeepAlive
+	sinceKeepAlive := w.client.clock() - w.keepAliveSentAt
 	pollTime := min(w.keepAliveInterval-sinceKeepAlive, longestPoll)
-	if pollTime >= time.Second {
-		// Time out early, so that a hung node can't make us miss the keep-alive.
-		ctx, cancel := context.WithTimeout(ctx, pollTime+w.keepAliveInterval/2)
-		defer cancel()
-		answer, err := w.client.WaitTicket(ctx, w.ticket.ID, pollTime, WithHandle(w.ticket.Handle), FailIfIsolated())
-		return w.updateTicket(answer, err)
+	if pollTime < time.Second { // the keep-alive is due, or nearly so
+		return w.sendKeepAlive(ctx)
 	}
-	return w.sendKeepAlive(ctx)
+	return w.pollForOffer(ctx, pollTime)
+}
+
+// pollForOffer reads the ticket. The node delays its response for up to pollTime, until the ticket has an offer.
+func (w *ticketWaiter) pollForOffer(ctx context.Context, pollTime time.Duration) error {
+	// Time out early, so that a hung node can't make us miss the keep-alive.
+	ctx, cancel := context.WithTimeout(ctx, pollTime+w.keepAliveInterval/2)
+	defer cancel()
+	answer, err := w.client.WaitTicket(ctx, w.ticket.ID, pollTime, WithHandle(w.ticket.Handle), FailIfIsolated())
+	if err != nil {
+		return err
+	}
+	w.updateTicket(answer.Value)
+	return nil
 }
 
 // sendKeepAlive keeps the ticket from expiring.
@@ -117,22 +128,24 @@ func (w *ticketWaiter) sendKeepAlive(ctx context.Context) error {
 	sent := w.client.clock()
 	keep := routeKeepTicket.write(ctx, w.ticket.ID).with(apiv1.Held{Handle: w.ticket.Handle})
 	keep.failIfIsolated = true
-	err := w.updateTicket(call[apiv1.Ticket](ctx, w.client, keep))
-	if err == nil {
-		w.lastKeepAlive = sent
+	answer, err := call[apiv1.Ticket](ctx, w.client, keep)
+	if err != nil {
+		return err
 	}
-	return err
+	w.updateTicket(answer.Value)
+	w.keepAliveSentAt = sent
+	return nil
 }
 
-// readPoolTimes reads the pool's ticket TTL. Keep-alives go out every third of it, so a late one still
-// arrives in time.
+// readPoolTimes reads the pool's ticket TTL and lease time, and adapts the waiter's timing to them. It plans three
+// keep-alives in each TTL, so that a late one still arrives in time.
 func (w *ticketWaiter) readPoolTimes(ctx context.Context) error {
 	pool, err := w.client.Pool(ctx, w.ticket.Pool)
 	e, ok := errors.AsType[*Error](err)
 	nodeResponded := ok && e.Meta.Endpoint != ""
 	if nodeResponded && isTemporary(err) {
-		// The user's sign-in may have expired. Reading the pool needs one, but a keep-alive doesn't (rule K6), so
-		// keep the ticket's place meanwhile.
+		// One cause of such an error is that the user's sign-in has expired. Reading the pool needs a sign-in, but a
+		// keep-alive needs only the handle (rule K6). Send one, so that the ticket doesn't expire during the retries.
 		_, _ = w.client.KeepTicket(ctx, w.ticket.ID, w.ticket.Handle)
 	}
 	if err != nil {
@@ -147,18 +160,14 @@ func (w *ticketWaiter) readPoolTimes(ctx context.Context) error {
 	return nil
 }
 
-// updateTicket stores the ticket from a successful response, and keeps the secret handle. It returns err.
-func (w *ticketWaiter) updateTicket(a *Answer[apiv1.Ticket], err error) error {
-	if err == nil {
-		if a.Value.Pool != w.ticket.Pool && a.Value.State == apiv1.TicketStateWaiting {
-			// The ticket has moved to a pool that may have another ticket TTL (rule Q7).
-			w.keepAliveInterval = 0
-		}
-		handle := w.ticket.Handle
-		w.ticket = a.Value
-		w.ticket.Handle = handle
+// updateTicket stores the ticket from a response, but keeps the secret handle.
+func (w *ticketWaiter) updateTicket(latest apiv1.Ticket) {
+	if latest.Pool != w.ticket.Pool && latest.State == apiv1.TicketStateWaiting {
+		// The ticket has moved to a pool that may have another ticket TTL (rule Q7). Make the next step read it.
+		w.keepAliveInterval = 0
 	}
-	return err
+	latest.Handle = w.ticket.Handle
+	w.ticket = latest
 }
 
 // claimOffer claims the offer. It reuses the request id until the outcome is known (rule E2).
@@ -199,9 +208,12 @@ func (w *ticketWaiter) leaveQueue(ctx context.Context) {
 	}
 }
 
-// letHoldersGoFirst pauses if a restore has lost the ticket. The seats that it waited for look free until their
-// programs have checked out again, which they do with their next renewal (rule K14). Tickets further back pause a
-// little longer, so that the queue keeps its order.
+// letHoldersGoFirst pauses before the caller queues again, if err says that the cluster has "forgotten" the ticket
+// because it was restored from a backup.
+//
+// Such a cluster has also forgotten recent leases, so their seats look free although programs still use them. The
+// programs check out again at their next renewal (rule K14), and the pause gives them time for that. Tickets further
+// back pause a little longer, so that the queue keeps its order.
 func (w *ticketWaiter) letHoldersGoFirst(ctx context.Context, err error) {
 	const (
 		perTicket          = 200 * time.Millisecond

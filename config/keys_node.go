@@ -5,21 +5,36 @@ import (
 	"time"
 )
 
-// nodeKeys configure a node's addresses, certificates and membership: the sections node to autopilot.
-//
-// perNode marks a value that differs between nodes, and reload one that a running node reads again at SIGHUP. def is
-// the default, and derived describes a default that comes from other keys. kind parses the value into its field. The
-// last argument of nodeName and fileName says whether the value may be empty, and that of a list is its maximum length.
+// These values tell nodeName and fileName whether a setting may be empty.
+const (
+	emptyAllowed  = true
+	emptyRejected = false
+)
+
+// The maximum lengths of the settings that are lists.
+const (
+	maxTrustedProxies = 64
+	maxTLSHosts       = 16
+	maxVendorKeyFiles = 16
+	maxPreferredSites = 16
+)
+
+// nodeKeys are the settings for a node's addresses, certificates and membership. In each key:
+//   - perNode marks a value that differs between nodes.
+//   - reload marks a value that a running node reads again at SIGHUP.
+//   - def is the default, and derived describes a default that comes from other keys.
+//   - unless names another key that makes a mandatory key optional.
+//   - kind parses the value into its field of Config, and describes the allowed values.
 var nodeKeys = []key{
 	{
 		name: "node.id", perNode: true, mandatory: true, example: "bordeaux",
 		doc:  "Name of the node. It must be unique in the cluster, and match the name in the node's certificate.",
-		kind: nodeName(func(c *Config) *string { return &c.Node.ID }, false),
+		kind: nodeName(func(c *Config) *string { return &c.Node.ID }, emptyRejected),
 	},
 	{
 		name: "node.site", perNode: true, derived: "node.id",
 		doc:  "Name of the site, such as an office or a data centre, where the node runs.",
-		kind: nodeName(func(c *Config) *string { return &c.Node.Site }, true),
+		kind: nodeName(func(c *Config) *string { return &c.Node.Site }, emptyAllowed),
 	},
 	{
 		name: "node.voter", perNode: true, def: "true",
@@ -33,7 +48,7 @@ var nodeKeys = []key{
 		name: "node.data_dir", perNode: true, mandatory: true, example: "/var/lib/licet",
 		doc: "Directory for the node's Raft log, snapshots, audit trail and identity. " +
 			"licet creates it if it doesn't exist. Only one process can use it at a time.",
-		kind: fileName(func(c *Config) *string { return &c.Node.DataDir }, directory, false),
+		kind: fileName(func(c *Config) *string { return &c.Node.DataDir }, directory, emptyRejected),
 	},
 	{
 		name: "node.listen", perNode: true, def: "127.0.0.1:7101",
@@ -69,31 +84,31 @@ var nodeKeys = []key{
 		doc: "PEM file with the API's certificate chain. The certificate must include the host names or addresses " +
 			"that clients use; you can reuse tls.cert if it includes them. If neither http.cert nor tls.ca_key is " +
 			"set, the API uses plain HTTP, which is only allowed on a loopback address or with http.insecure.",
-		kind: fileName(func(c *Config) *string { return &c.HTTP.Cert }, publicFile, true),
+		kind: fileName(func(c *Config) *string { return &c.HTTP.Cert }, publicFile, emptyAllowed),
 	},
 	{
 		name: "http.key", perNode: true,
 		doc:  "PEM file with the private key of http.cert. It must be readable only by its owner.",
-		kind: fileName(func(c *Config) *string { return &c.HTTP.Key }, secretFile, true),
+		kind: fileName(func(c *Config) *string { return &c.HTTP.Key }, secretFile, emptyAllowed),
 	},
 	{
 		name: "http.console_cert",
 		doc: "PEM file with a certificate chain that your browsers trust, for a name such as licenses.example.com " +
 			"that points to the nodes. For its own names, the node keeps using the certificate that it issues with " +
 			"tls.ca_key, so desktops need no change.",
-		kind: fileName(func(c *Config) *string { return &c.HTTP.ConsoleCert }, publicFile, true),
+		kind: fileName(func(c *Config) *string { return &c.HTTP.ConsoleCert }, publicFile, emptyAllowed),
 	},
 	{
 		name: "http.console_key",
 		doc:  "PEM file with the private key of http.console_cert. It must be readable only by its owner.",
-		kind: fileName(func(c *Config) *string { return &c.HTTP.ConsoleKey }, secretFile, true),
+		kind: fileName(func(c *Config) *string { return &c.HTTP.ConsoleKey }, secretFile, emptyAllowed),
 	},
 	{
 		name: "http.client_ca",
 		doc: "PEM file with CA certificates for client authentication. " +
 			"If it is set, every API client needs a certificate from one of these CAs (`licet cluster tls client`) " +
 			"in addition to its token. This also applies to health checks.",
-		kind: fileName(func(c *Config) *string { return &c.HTTP.ClientCA }, publicFile, true),
+		kind: fileName(func(c *Config) *string { return &c.HTTP.ClientCA }, publicFile, emptyAllowed),
 	},
 	{
 		name: "http.insecure", def: "false",
@@ -117,7 +132,7 @@ var nodeKeys = []key{
 		doc: "Networks of your reverse proxies. For a request from one of them, a pool's network rules use the " +
 			"client address in X-Forwarded-For. Use the same list on all nodes.",
 		kind: listOf(func(c *Config) *[]netip.Prefix { return &c.HTTP.TrustedProxies },
-			parseNetwork, netip.Prefix.String, "an IP address, or a network such as 192.0.2.0/24", 64),
+			parseNetwork, netip.Prefix.String, "an IP address, or a network such as 192.0.2.0/24", maxTrustedProxies),
 	},
 
 	{
@@ -140,7 +155,7 @@ var nodeKeys = []key{
 			"`licet cluster tls init` and `licet cluster gossip-key create` generate one. " +
 			"This is only the initial key: after a key rotation, the node uses the keys in node.data_dir. Without a " +
 			"key, gossip is not encrypted, which is only allowed on a loopback address or with gossip.insecure.",
-		kind: fileName(func(c *Config) *string { return &c.Gossip.KeyFile }, secretFile, true),
+		kind: fileName(func(c *Config) *string { return &c.Gossip.KeyFile }, secretFile, emptyAllowed),
 	},
 	{
 		name: "gossip.insecure", def: "false",
@@ -153,14 +168,14 @@ var nodeKeys = []key{
 		name: "tls.ca", mandatory: true, example: "ca.pem",
 		doc: "PEM file with the cluster's own certificate authority (CA). " +
 			"The cluster accepts any node that has a node certificate from this CA.",
-		kind: fileName(func(c *Config) *string { return &c.TLS.CA }, publicFile, false),
+		kind: fileName(func(c *Config) *string { return &c.TLS.CA }, publicFile, emptyRejected),
 	},
 	{
 		name: "tls.ca_key",
 		doc: "PEM file with the private key of a CA in tls.ca. It must be readable only by its owner. " +
 			"With this key, the node issues its own certificate, renews it every day, and can add machines that run " +
 			"`licet join`. The API also uses that certificate, unless http.cert or http.insecure is set.",
-		kind: fileName(func(c *Config) *string { return &c.TLS.CaKey }, secretFile, true),
+		kind: fileName(func(c *Config) *string { return &c.TLS.CaKey }, secretFile, emptyAllowed),
 	},
 	{
 		name: "tls.hosts",
@@ -168,18 +183,18 @@ var nodeKeys = []key{
 			"issues with tls.ca_key. The certificate always includes localhost and the hosts of node.advertise, " +
 			"http.advertise and http.public_url.",
 		kind: listOf(func(c *Config) *[]string { return &c.TLS.Hosts },
-			parseHost, formatString, "a host name, which may begin with *., or an IP address", 16),
+			parseHost, formatString, "a host name, which may begin with *., or an IP address", maxTLSHosts),
 	},
 	{
 		name: "tls.cert", perNode: true, mandatory: true, unless: "tls.ca_key", example: "bordeaux.pem",
 		doc: "PEM file with this node's certificate. It must contain the URI licet:node:<node.id>, and can contain " +
 			"licet-site:<node.site> to restrict it to that site. Check it with `licet cluster tls check`.",
-		kind: fileName(func(c *Config) *string { return &c.TLS.Cert }, publicFile, true),
+		kind: fileName(func(c *Config) *string { return &c.TLS.Cert }, publicFile, emptyAllowed),
 	},
 	{
 		name: "tls.key", perNode: true, mandatory: true, unless: "tls.ca_key", example: "bordeaux-key.pem",
 		doc:  "PEM file with the private key of tls.cert. It must be readable only by its owner.",
-		kind: fileName(func(c *Config) *string { return &c.TLS.Key }, secretFile, true),
+		kind: fileName(func(c *Config) *string { return &c.TLS.Key }, secretFile, emptyAllowed),
 	},
 
 	{
@@ -206,13 +221,13 @@ var nodeKeys = []key{
 		doc: "Files with the public keys of one vendor, the most senior key first (a senior key can revoke the keys " +
 			"after it). They are only used when the cluster is created. " +
 			"To add vendors later, use `licet vendors add`.",
-		kind: fileNames(func(c *Config) *[]string { return &c.Cluster.VendorKeys }, 16),
+		kind: fileNames(func(c *Config) *[]string { return &c.Cluster.VendorKeys }, maxVendorKeyFiles),
 	},
 	{
 		name: "cluster.join_token_file", perNode: true,
 		doc: "File with this node's join token from `licet cluster join-token`. It must be readable only by its " +
 			"owner. The node needs the token only once, so remove this setting and the file after it has joined.",
-		kind: fileName(func(c *Config) *string { return &c.Cluster.JoinTokenFile }, secretFile, true),
+		kind: fileName(func(c *Config) *string { return &c.Cluster.JoinTokenFile }, secretFile, emptyAllowed),
 	},
 	{
 		name: "cluster.require_join_token", def: "false", reload: true,
@@ -235,7 +250,7 @@ var nodeKeys = []key{
 			"If the list is empty, the leader can be at any site. Use the same list on all nodes, because leadership " +
 			"only moves to a node that has the same list.",
 		kind: listOf(func(c *Config) *[]string { return &c.Cluster.PreferredSites },
-			parseName, formatString, nameAllowed, 16),
+			parseName, formatString, nameAllowed, maxPreferredSites),
 	},
 
 	{

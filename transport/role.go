@@ -21,11 +21,15 @@ const (
 	RoleClient Role = "client"
 )
 
+// A certificate describes its holder with URIs of these schemes. Two different things are called a role there. In this
+// package, Role is only "node" or "client". A client's role in the API, such as "auditor", is called its access.
 const (
+	// roleScheme gives the Role and the name, as in licet:node:paris.
 	roleScheme = "licet"
-	// siteScheme is a separate URI scheme, so that versions without sites ignore it.
+	// siteScheme gives a node's site, as in licet-site:france. It is a separate scheme, so that versions without sites
+	// ignore it.
 	siteScheme = "licet-site"
-	// accessScheme says what a client may do with the API.
+	// accessScheme gives a client's access, as in licet-role:auditor.
 	accessScheme = "licet-role"
 )
 
@@ -40,7 +44,7 @@ var (
 		"and it must be well-formed and the only one")
 )
 
-// accessGrammar checks only the syntax of an API role and its scope. The API checks their meaning.
+// accessGrammar checks only the syntax of an access, such as "client?pool=cad". The API checks its meaning.
 var accessGrammar = lazy.Regexp(`^[a-z-]{1,32}(\?[A-Za-z0-9=&%+._~-]+)?$`)
 
 var nameGrammar = lazy.Regexp(`^[a-z0-9][a-z0-9-]{0,62}$`)
@@ -77,21 +81,21 @@ func (i Identity) AllowsSite(site string) bool { return i.Site == "" || i.Site =
 // ErrAccess.
 func IdentityOf(certificate *x509.Certificate) (Identity, error) {
 	roles := urisOf(certificate, roleScheme)
-	switch len(roles) {
-	case 0:
+	if len(roles) == 0 {
 		return Identity{}, ErrNoRole
-	case 1:
-		identity, err := parseIdentity(roles[0])
-		if err != nil {
-			return Identity{}, err
-		}
-		if identity, err = identity.withAccess(urisOf(certificate, accessScheme)); err != nil {
-			return Identity{}, err
-		}
-		return identity.withSite(urisOf(certificate, siteScheme))
-	default:
+	}
+	if len(roles) > 1 {
 		return Identity{}, ErrSeveralRoles
 	}
+	identity, err := parseIdentity(roles[0])
+	if err != nil {
+		return Identity{}, err
+	}
+	identity, err = identity.withAccess(urisOf(certificate, accessScheme))
+	if err != nil {
+		return Identity{}, err
+	}
+	return identity.withSite(urisOf(certificate, siteScheme))
 }
 
 // withSite adds the site, which only nodes have.
@@ -106,13 +110,13 @@ func (i Identity) withSite(sites []string) (Identity, error) {
 	return i, nil
 }
 
-// withAccess adds the role at the API, which only clients have.
-func (i Identity) withAccess(roles []string) (Identity, error) {
-	if len(roles) == 0 {
+// withAccess adds the access from a certificate's licet-role URIs. Only a client may have such a URI, and only one.
+func (i Identity) withAccess(uris []string) (Identity, error) {
+	if len(uris) == 0 {
 		return i, nil
 	}
-	i.Access = strings.TrimPrefix(roles[0], accessScheme+":")
-	if len(roles) > 1 || i.Role != RoleClient || !accessGrammar().MatchString(i.Access) {
+	i.Access = strings.TrimPrefix(uris[0], accessScheme+":")
+	if len(uris) > 1 || i.Role != RoleClient || !accessGrammar().MatchString(i.Access) {
 		return Identity{}, ErrAccess
 	}
 	return i, nil

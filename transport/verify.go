@@ -29,7 +29,7 @@ type CertificateError struct {
 	Reason error
 	// Subject and Issuer are distinguished names.
 	Subject, Issuer string
-	// Roles holds every licet and licet-site URI of the certificate.
+	// Roles holds the URIs that say whose certificate it is, such as licet:node:paris and licet-site:france.
 	Roles []string
 	// NotBefore and NotAfter bound the validity.
 	NotBefore, NotAfter time.Time
@@ -109,15 +109,17 @@ func quote(text string) string {
 func (s *certState) verifyNode(
 	presented []*x509.Certificate, usage x509.ExtKeyUsage, want string,
 ) ([]*x509.Certificate, error) {
-	chain, err := s.verifyChain(presented, usage)
-	if err == nil || errors.Is(err, ErrUsage) {
-		// A client certificate also lacks the server key usage, but its role is the more helpful error.
-		if fault := checkNode(presented[0], want); fault != nil {
-			err = fault
-		}
+	chain, chainErr := s.verifyChain(presented, usage)
+	if chainErr != nil && !errors.Is(chainErr, ErrUsage) {
+		return nil, chainErr
 	}
-	if err != nil {
+	// Check the role before reporting a wrong key usage. A client's certificate fails both checks, and "not a node
+	// certificate" is the more helpful error.
+	if err := checkNode(presented[0], want); err != nil {
 		return nil, err
+	}
+	if chainErr != nil {
+		return nil, chainErr
 	}
 	return chain, nil
 }
@@ -131,7 +133,8 @@ func (s *certState) verifyChain(presented []*x509.Certificate, usage x509.ExtKey
 	now := s.now()
 	intermediates := x509.NewCertPool()
 	for _, certificate := range presented[1:] {
-		// A bridge links a former CA to the current one for API clients. It must not authenticate a node.
+		// After the CA is replaced, a cross-signed certificate (a bridge) lets API clients that trust only the former
+		// CA verify the new one. A bridge must not authenticate a node.
 		if !isBridge(certificate) {
 			intermediates.AddCert(certificate)
 		}
@@ -150,6 +153,7 @@ func (s *certState) verifyChain(presented []*x509.Certificate, usage x509.ExtKey
 	return chains[0], nil
 }
 
+// checkNode checks that a certificate is that of the expected node, or of any node if expectedNode is empty.
 func checkNode(leaf *x509.Certificate, expectedNode string) error {
 	identity, err := IdentityOf(leaf)
 	switch {
@@ -196,6 +200,7 @@ func (s *certState) rejectionReason(leaf *x509.Certificate, now time.Time, cause
 	}
 }
 
+// isIssuerOutsideValidity reports whether leaf was signed by a trusted CA that has expired or is not valid yet.
 func (s *certState) isIssuerOutsideValidity(leaf *x509.Certificate, now time.Time) bool {
 	for _, authority := range s.authorities {
 		invalid := now.Before(authority.NotBefore) || now.After(authority.NotAfter)

@@ -2,7 +2,7 @@
 // internal/display/noun/fields.gen.go from the YAML files in this directory, and the files that follow from
 // the settings of pools (see setting_files.go). `make generate` runs it.
 //
-// document.yaml is the beginning of the document. Every other file can have the sections of
+// document.yaml is the beginning of openapi.yaml. Every other file can have the sections of
 // [source]. Parameters, headers and schemas are written as in OpenAPI, with these shortcuts:
 //
 //   - A name in place of a schema, parameter or header refers to the component of that name.
@@ -40,7 +40,8 @@ const (
 	generatedYAMLHeader = "# Code generated from api/spec by `make generate`. DO NOT EDIT.\n"
 )
 
-// source is the content of one YAML file. All files share one namespace.
+// source is the content of one YAML file, or of all files once they are merged. A name must be unique across all files.
+// Kinds are sets of properties that routes share, and Refusals are the error responses.
 type source struct {
 	Kinds      map[string]kind `yaml:"kinds"`
 	Routes     []route         `yaml:"routes"`
@@ -53,6 +54,9 @@ type source struct {
 func main() {
 	log.SetFlags(0)
 	files, err := generate(os.DirFS("api/spec"))
+	if err != nil {
+		log.Fatal("api/spec: ", err)
+	}
 	for name, text := range files {
 		err = errors.Join(err, os.WriteFile(name, text, 0o600))
 	}
@@ -61,7 +65,7 @@ func main() {
 	}
 }
 
-// documentFile is the file with the beginning of the document.
+// documentFile is the file with the beginning of the OpenAPI document.
 const documentFile = "document.yaml"
 
 // loadSources reads and merges all YAML files except documentFile.
@@ -108,8 +112,11 @@ func generate(files fs.FS) (map[string][]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	components := append(as[object](removeKey(&document, "components")), spec.buildComponents()...)
+	// Move the components of document.yaml behind the paths, and add those of the other files.
+	components := as[object](removeKey(&document, "components"))
+	components = append(components, spec.buildComponents()...)
 	document = append(document, entry("paths", paths), entry("components", components))
+	// The Go types of package apiv1 are of no use to other readers of the document, so they go into an overlay file.
 	public, overlay := splitOverlay(document)
 	outputs, err := spec.settingFiles(files)
 	if err != nil {
@@ -145,15 +152,22 @@ func (s *source) mergeFile(files fs.FS, name string) error {
 		s.Kinds[key] = k
 	}
 	s.Refusals = append(s.Refusals, file.Refusals...)
-	// sections maps each merged section to the file's part of it.
-	sections := map[*object]object{&s.Parameters: file.Parameters, &s.Headers: file.Headers, &s.Schemas: file.Schemas}
-	for merged, additions := range sections {
-		for _, item := range additions {
-			if get(*merged, item.Key) != nil {
-				return fmt.Errorf("%s: %s is already defined", name, item.Key)
-			}
-			*merged = append(*merged, item)
+	if err := mergeDefinitions(&s.Parameters, file.Parameters, name); err != nil {
+		return err
+	}
+	if err := mergeDefinitions(&s.Headers, file.Headers, name); err != nil {
+		return err
+	}
+	return mergeDefinitions(&s.Schemas, file.Schemas, name)
+}
+
+// mergeDefinitions appends the definitions from one file to a section. It fails if a name is already defined.
+func mergeDefinitions(section *object, definitions object, fileName string) error {
+	for _, item := range definitions {
+		if get(*section, item.Key) != nil {
+			return fmt.Errorf("%s: %s is already defined", fileName, item.Key)
 		}
+		*section = append(*section, item)
 	}
 	return nil
 }

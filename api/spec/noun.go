@@ -12,6 +12,9 @@ import (
 )
 
 // This file generates the field lists of package noun, which drive validation, flags and the console's forms.
+//
+// The schemas are untyped YAML. An object is an ordered mapping, get looks up one of its keys, and as[T] converts a
+// value to T, or to T's zero value if it is missing or has another type.
 
 // nounKeys are the property keys that only package noun uses.
 // [github.com/licet/licet/internal/display/noun.Field] explains them, except for these two:
@@ -25,19 +28,21 @@ var nounKeys = []string{"flag", "label", "hint", "heading", "about", "kind", "wo
 // timeUnits has the number of seconds in each unit.
 var timeUnits = map[string]int{"seconds": 1, "minutes": 60, "hours": 3600, "days": 86400}
 
+// propertiesOfSchema returns the properties of a schema, or nil.
+func propertiesOfSchema(schema any) object { return as[object](get(as[object](schema), "properties")) }
+
 // resolveLike expands each property that says `like: SCHEMA`. It inherits the keys that it lacks from the property of
 // the same name in SCHEMA, except for `pointer`, which makes the Go field a pointer.
 func (s *source) resolveLike() error {
 	for _, schema := range s.Schemas {
-		properties := as[object](get(as[object](schema.Value), "properties"))
+		properties := propertiesOfSchema(schema.Value)
 		for i, property := range properties {
 			own := as[object](property.Value)
 			like := removeKey(&own, "like")
 			if like == nil {
 				continue
 			}
-			likeSchema := as[object](get(s.Schemas, like))
-			likeProperties := as[object](get(likeSchema, "properties"))
+			likeProperties := propertiesOfSchema(get(s.Schemas, like))
 			inherited := as[object](get(likeProperties, property.Key))
 			if inherited == nil || get(inherited, "like") != nil {
 				return fmt.Errorf("%s.%s: the schema %s does not spell out such a property",
@@ -60,14 +65,15 @@ func (s *source) generateNouns() ([]byte, error) {
 			continue
 		}
 		text += fmt.Sprintf("\n// %[1]sFields are the fields of [apiv1.%[1]s].\nvar %[1]sFields = Fields{\n", named.Key)
-		for _, property := range as[object](get(schema, "properties")) {
-			value, err := s.kindAndLimits(property.Value, as[string](get(as[object](property.Value), "kind")))
+		for _, property := range propertiesOfSchema(schema) {
+			definition := as[object](property.Value)
+			kindAndLimits, err := s.kindAndLimits(property.Value, as[string](get(definition, "kind")))
 			if err != nil {
 				return nil, fmt.Errorf("%s.%s: %w", named.Key, property.Key, err)
 			}
 			required := slices.Contains(as[[]any](get(schema, "required")), property.Key)
-			display := displayFields(as[object](property.Value), required)
-			text += fmt.Sprintf("{Name: %q, %s%s},\n", property.Key, value, display)
+			display := displayFields(definition, required)
+			text += fmt.Sprintf("{Name: %q, %s%s},\n", property.Key, kindAndLimits, display)
 		}
 		text += "}\n"
 	}
@@ -104,15 +110,16 @@ func (s *source) wordsAndUnits() (string, error) {
 	return text + "}\n", nil
 }
 
-// byFieldName collects the values of a key from the properties of all schemas.
+// byFieldName maps the name of each property that has a key, such as `unit`, to the value of that key. Properties of
+// the same name must agree in all schemas.
 func (s *source) byFieldName(key string) (object, error) {
 	var values object
 	for _, schema := range s.Schemas {
-		for _, property := range as[object](get(as[object](schema.Value), "properties")) {
+		for _, property := range propertiesOfSchema(schema.Value) {
 			value := as[string](get(as[object](property.Value), key))
 			known := as[string](get(values, property.Key))
 			switch {
-			case value == "" || value == known:
+			case value == "" || value == known: // nothing new
 			case known != "":
 				return nil, fmt.Errorf("%s.%s: another field of this name has `%s: %s`",
 					schema.Key, property.Key, key, known)
@@ -134,6 +141,7 @@ func displayFields(p object, required bool) (text string) {
 			text += fmt.Sprintf(", %s: %q", key, words)
 		}
 	}
+	// `about` lists the error codes that a form shows beside this field.
 	if codes := as[[]any](get(p, "about")); codes != nil {
 		text += ", About: []apiv1.Code{"
 		for _, code := range codes {
@@ -158,19 +166,21 @@ func (s *source) resolveReference(shorthand any) (name string, schema object) {
 	return target, as[object](get(s.Schemas, target))
 }
 
-// kindAndLimits returns a schema's kind and limits as Go source. A non-empty kind overrides the kind of its
-// strings.
-func (s *source) kindAndLimits(shorthand any, kind string) (string, error) {
+// kindAndLimits returns the kind and the limits of a noun.Field as Go source, such as "Kind: KindNumber, Min: 1, Max:
+// 9". shorthand is a schema or a reference to one. stringKind is the kind to use for a string, or for the strings in a
+// list or a map. If it is empty, kindOfText infers it.
+func (s *source) kindAndLimits(shorthand any, stringKind string) (string, error) {
 	name, schema := s.resolveReference(shorthand)
 	bounded := func(kind, minKey, maxKey string) string {
 		return fmt.Sprintf("Kind: Kind%s, Min: %d, Max: %d",
 			kind, as[uint64](get(schema, minKey)), as[uint64](get(schema, maxKey)))
 	}
+	// Each of these types must state its upper limit.
 	limitKeys := map[any]string{
 		"integer": "maximum", "string": "maxLength", "array": "maxItems", "object": "maxProperties",
 	}
-	if maximum := limitKeys[get(schema, "type")]; maximum != "" && get(schema, maximum) == nil {
-		return "", fmt.Errorf("it has no %s", maximum)
+	if limitKey := limitKeys[get(schema, "type")]; limitKey != "" && get(schema, limitKey) == nil {
+		return "", fmt.Errorf("it has no %s", limitKey)
 	}
 	switch get(schema, "type") {
 	case "boolean":
@@ -178,18 +188,19 @@ func (s *source) kindAndLimits(shorthand any, kind string) (string, error) {
 	case "integer":
 		return bounded("Number", "minimum", "maximum"), nil
 	case "string":
-		kind = cmp.Or(kind, kindOfText(name, schema))
+		kind := cmp.Or(stringKind, kindOfText(name, schema))
 		if kind == "" {
 			return "", errors.New("its pattern is neither that of names nor that of addresses")
 		}
 		return bounded(kind, "minLength", "maxLength"), nil
 	case "array":
-		itemSource, err := s.kindAndLimits(get(schema, "items"), kind)
+		itemSource, err := s.kindAndLimits(get(schema, "items"), stringKind)
 		return bounded("List", "minItems", "maxItems") + ", Of: &Field{Required: true, " + itemSource + "}", err
 	case "object":
-		itemSource, err := s.kindAndLimits(get(schema, "additionalProperties"), kind)
+		itemSource, err := s.kindAndLimits(get(schema, "additionalProperties"), stringKind)
 		return bounded("Map", "minProperties", "maxProperties") + ", Of: &Field{" + itemSource + "}", err
 	}
+	// A schema without a type is a struct, which needs a field list of its own.
 	if !as[bool](get(schema, "noun")) {
 		return "", fmt.Errorf("its schema %s must say `noun: true`, too", name)
 	}

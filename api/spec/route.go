@@ -12,8 +12,8 @@ import (
 
 // This file turns the routes in the YAML files into OpenAPI paths, and into the route table of package api.
 
-// kind is a set of route properties. Each route has its own, and can include named kinds that
-// several routes share.
+// kind is a set of route properties that works like a mixin. The YAML files define named kinds for what several routes
+// share. A route lists them under `kinds`, and adds properties of its own.
 type kind struct {
 	// Kinds names the kinds that this one includes.
 	Kinds []string `yaml:"kinds"`
@@ -22,16 +22,16 @@ type kind struct {
 	Parameters []any `yaml:"parameters"`
 	// Headers are added to every successful response.
 	Headers []string `yaml:"headers"`
-	// Problems lists the possible problem codes. They determine the error statuses and responses.
+	// Problems lists the error codes that the route can return. They determine its error statuses and responses.
 	Problems []string `yaml:"problems"`
 	// Open routes need no token.
 	Open bool `yaml:"open"`
 	// MediaType is the default media type of bodies.
 	MediaType string `yaml:"mediaType"`
-	// Refusal names one response for all problems. It replaces the usual response of each status.
+	// Refusal names an error response to use for all problems, instead of the usual response of each status.
 	Refusal string `yaml:"refusal"`
-	// Serve holds fields of the route's row in package api, as Go. FIRST stands for the name of the
-	// path's first parameter.
+	// Serve has Go source for fields of the route's entry in the route table, such as "scopeParam: FIRST". FIRST is
+	// replaced with the name of the path's first parameter: "pool" for /v1/pools/{pool}.
 	Serve []string `yaml:"serve"`
 }
 
@@ -42,8 +42,9 @@ type route struct {
 	OperationID string `yaml:"operationId"`
 	Summary     string `yaml:"summary"`
 	Description string `yaml:"description"`
-	Own         kind   `yaml:",inline"`
-	Body        *body  `yaml:"body"`
+	// Own has the properties that are written in the route itself, before resolveKinds adds the included ones.
+	Own  kind  `yaml:",inline"`
+	Body *body `yaml:"body"`
 	// Responses holds the successful responses, by status.
 	Responses map[int]response `yaml:"responses"`
 	// Handler is the route's handler, as Go source. The default is the service's method named by OperationID.
@@ -74,6 +75,7 @@ type response struct {
 	Content     content  `yaml:",inline"`
 }
 
+// buildPaths returns OpenAPI's section "paths", which has the operations by path and method.
 func (s *source) buildPaths() (object, error) {
 	var paths object
 	for _, r := range s.Routes {
@@ -105,6 +107,7 @@ var routes = []route{
 		// buildPaths has already reported any error in the kinds.
 		k, _ := s.resolveKinds(r.Own)
 		row := strings.Join(s.routeFields(r, k), ", ")
+		// Don't let a route go unprotected by mistake. It must require a right, or be marked as personal or open.
 		checksAccess := strings.Contains(row, "right: ") || strings.Contains(row, "personal: ")
 		if !k.Open && !checksAccess {
 			return nil, fmt.Errorf("%s.yaml: %s: its kinds name no right, and it is neither open nor personal", r.tag, r.Route)
@@ -117,8 +120,8 @@ var routes = []route{
 // routeFields returns the fields of a route's entry in the table, as Go source.
 func (s *source) routeFields(r route, k kind) []string {
 	method, path, _ := strings.Cut(r.Route, " ")
-	_, firstParameter, _ := strings.Cut(path, "{")
-	firstParameter, _, _ = strings.Cut(firstParameter, "}")
+	_, afterBrace, _ := strings.Cut(path, "{")
+	firstParameter, _, _ := strings.Cut(afterBrace, "}")
 	fields := []string{fmt.Sprintf("method: %q, path: %q", method, path)}
 	for _, field := range k.Serve {
 		fields = append(fields, strings.Replace(field, "FIRST", strconv.Quote(firstParameter), 1))
@@ -175,8 +178,8 @@ func (s *source) appendParameterFields(fields []string, parameters []any) []stri
 	return fields
 }
 
-// resolveKinds merges the included kinds into k. If several set a media type or refusal, the later one
-// wins.
+// resolveKinds merges the included kinds into k. For MediaType and Refusal, k's own value wins, and then that of the
+// last kind in the list. The loop therefore runs backwards, and keeps the first value that it finds.
 func (s *source) resolveKinds(k kind) (kind, error) {
 	for _, name := range slices.Backward(k.Kinds) {
 		included, err := s.resolveNamedKind(name)
@@ -216,13 +219,14 @@ func (s *source) resolveNamedKind(name string) (kind, error) {
 // buildOperation returns the OpenAPI operation for a route.
 func (s *source) buildOperation(r route) (object, error) {
 	if r.Body != nil {
+		// The kind "body" adds the errors that any request body can cause, such as body_too_large.
 		r.Own.Kinds = append([]string{"body"}, r.Own.Kinds...)
 	}
 	routeKind, err := s.resolveKinds(r.Own)
 	if err != nil {
 		return nil, err
 	}
-	problems, refusals, err := s.buildProblems(routeKind)
+	problems, errorResponses, err := s.buildProblems(routeKind)
 	if err != nil {
 		return nil, err
 	}
@@ -231,7 +235,7 @@ func (s *source) buildOperation(r route) (object, error) {
 		o = append(o, entry("description", r.Description))
 	}
 	if routeKind.Open {
-		o = append(o, entry("security", []any{}))
+		o = append(o, entry("security", []any{})) // in OpenAPI, an empty list turns authentication off
 	}
 	o = append(o, entry("x-problems", problems))
 	var parameters []any
@@ -251,7 +255,7 @@ func (s *source) buildOperation(r route) (object, error) {
 		expanded := s.expandResponse(r.Responses[status], routeKind.Headers, routeKind.MediaType)
 		responses = append(responses, entry(strconv.Itoa(status), expanded))
 	}
-	return append(o, entry("responses", append(responses, refusals...))), nil
+	return append(o, entry("responses", append(responses, errorResponses...))), nil
 }
 
 // buildProblems returns a route's problem codes and error responses, both keyed by status.
@@ -294,6 +298,7 @@ func (s *source) expandResponse(r response, common []string, mediaType string) o
 	return o
 }
 
+// expand returns the content in OpenAPI's form. mediaType applies unless the content has its own.
 func (c content) expand(mediaType string) object {
 	o := object{entry("schema", expandSchema(c.Schema))}
 	if c.Example != nil {

@@ -24,8 +24,9 @@ type licet struct {
 	options client.Options
 	// leader and follower are URLs.
 	leader, follower string
-	pools            map[loadSpec]string
-	// lastCaller is the HTTP client of the previous load. A load is one workload that the benchmark measures.
+	// pools has the name of the pool of each load. A load is one workload that the benchmark measures.
+	pools map[loadSpec]string
+	// lastCaller is the HTTP client of the previous load.
 	lastCaller *caller
 	// instance is the serial of the instance for directory syncs, or 0.
 	instance uint64
@@ -36,20 +37,27 @@ const licetPort = 27001
 
 // findOrBuildProgram returns the path of a licet executable. version is an existing executable, a commit to build, or
 // empty to build the working tree. A build is written to file.
-func findOrBuildProgram(ctx context.Context, version, file string) (_ string, err error) {
+func findOrBuildProgram(ctx context.Context, version, file string) (string, error) {
 	if info, err := os.Stat(version); err == nil && !info.IsDir() {
 		return filepath.Abs(version)
 	}
+	return buildLicetAt(ctx, version, file)
+}
+
+// buildLicetAt builds a commit, or the working tree if commit is empty. It writes the executable to file, and returns
+// that path.
+func buildLicetAt(ctx context.Context, commit, file string) (_ string, err error) {
 	out, err := exec.CommandContext(ctx, "go", "list", "-m", "-f", "{{.Dir}}", "github.com/licet/licet").Output()
 	if err != nil {
 		return "", fmt.Errorf("go list: %w", err)
 	}
 	tree := strings.TrimSpace(string(out))
 	var steps [][]string
-	if version != "" {
+	if commit != "" {
+		// Unpack the commit into a temporary directory, and build there.
 		source := file + ".source"
 		steps = [][]string{
-			{"git", "-C", tree, "archive", "-o", source + ".tar", version},
+			{"git", "-C", tree, "archive", "-o", source + ".tar", commit},
 			{"mkdir", source},
 			{"tar", "-xf", source + ".tar", "-C", source},
 		}
@@ -80,8 +88,8 @@ http:
   listen: 127.0.0.1:%[2]d
 `
 
-// licetTLS is appended to licetConfig to serve HTTPS. It raises the limit on connections per address, because all
-// simulated desktops connect from the same address.
+// licetTLS is appended to licetConfig to serve HTTPS. Its first two lines continue the section "http". It also raises
+// the limit on connections per address, because all simulated desktops connect from the same address.
 const licetTLS = `  cert: node%[1]d.pem
   key: node%[1]d-key.pem
 limits: {connections_each: 8192}
@@ -98,18 +106,24 @@ func startLicet(ctx context.Context, program, dir string, overTLS bool) (system,
 			return nil, fmt.Errorf("licet %s: %w\n%s", strings.Join(args, " "), err, out)
 		}
 	}
-	err := os.WriteFile(filepath.Join(dir, "token"), []byte(l.options.Token), 0o600)
-	for i := 0; i < nodes && err == nil; i++ {
-		err = l.startNode(program, i, overTLS)
-	}
-	if err == nil {
-		err = l.prepare(ctx, program)
-	}
-	if err != nil {
+	if err := l.startCluster(ctx, program, overTLS); err != nil {
 		l.stop()
 		return nil, err
 	}
 	return l, nil
+}
+
+// startCluster writes the operator's token, starts all nodes, and prepares the cluster for the loads.
+func (l *licet) startCluster(ctx context.Context, program string, overTLS bool) error {
+	if err := os.WriteFile(filepath.Join(l.dir, "token"), []byte(l.options.Token), 0o600); err != nil {
+		return err
+	}
+	for number := range nodes {
+		if err := l.startNode(program, number, overTLS); err != nil {
+			return err
+		}
+	}
+	return l.prepare(ctx, program)
 }
 
 func (l *licet) startNode(program string, number int, overTLS bool) error {
@@ -158,7 +172,7 @@ func (l *licet) prepare(ctx context.Context, program string) (err error) {
 	return l.putContract(ctx, program)
 }
 
-// findLeader finds out which node leads.
+// findLeader sets l.leader and l.follower. It fails until all nodes are ready and one of them leads.
 func (l *licet) findLeader(ctx context.Context) error {
 	for _, endpoint := range l.options.Endpoints {
 		node, err := l.client.At(endpoint)
@@ -203,7 +217,7 @@ func (l *licet) putContract(ctx context.Context, program string) error {
 	if err != nil {
 		return err
 	}
-	// The key is the base64 line of the PEM block, as `licet keys` prints it.
+	// The contract names the cluster by its public key, which is the line after BEGIN in the PEM block.
 	pemLines := strings.Split(strings.TrimSpace(keys.Value.SigningKeys[0].Pem), "\n")
 	key := pemLines[1]
 	if err := os.WriteFile(file, []byte(benchContract+"cluster_key: "+key+"\n"), 0o600); err != nil {
@@ -222,14 +236,15 @@ func (l *licet) pids() []int { return pidsOf(l.nodes) }
 
 func (l *licet) stop() { killAll(l.nodes) }
 
-// operation returns the operation of a load. Each load that checks seats out gets a pool of its own.
+// operation prepares the cluster for a load, and returns the function that the benchmark calls repeatedly. Each load
+// that checks seats out gets a pool of its own.
 func (l *licet) operation(spec loadSpec) (operation, error) {
 	node := l.leader
 	if spec.target == follower {
 		node = l.follower
 	}
 	if l.lastCaller != nil {
-		// A node bounds the connections of one address.
+		// Close the previous load's connections, because a node limits the connections from one address.
 		l.lastCaller.http.CloseIdleConnections()
 	}
 	c, err := newCaller(node, l.options.Token, spec.callers)

@@ -35,11 +35,13 @@ type company struct {
 	planned         int // counts the scheduled events, to order those with the same time
 	err             error
 
-	state       *fsm.State
+	state *fsm.State
+	// index and term are those of the last Raft log entry.
 	index, term uint64
 
-	people               []*person
-	hired                int
+	people []*person
+	hired  int
+	// farmPools serve the batch jobs of a compute farm, and rarePools have the products that are seldom used.
 	farmPools, rarePools []*Pool
 	// sitePools holds the other pools, by site.
 	sitePools map[string][]*Pool
@@ -49,7 +51,8 @@ type company struct {
 // publish often enough that no audit entry is missed. The last view is the final state.
 func simulate(o Options, template *fsm.View, publish func(*fsm.View) error) (*History, error) {
 	c := &company{
-		Options:   o,
+		Options: o,
+		// The fixed seeds are arbitrary, and make each run repeatable.
 		random:    rand.New(rand.NewPCG(1+o.Seed, 2)),
 		secrets:   rand.New(rand.NewPCG(3, 4)),
 		now:       o.From.UTC().Truncate(time.Millisecond),
@@ -59,17 +62,7 @@ func simulate(o Options, template *fsm.View, publish func(*fsm.View) error) (*Hi
 		index: template.Index() + 1000,
 		term:  template.Term(),
 	}
-	initialise := &fsmpb.Initialise{
-		ClusterId:  template.ClusterID(),
-		SigningKey: template.SigningKeys()[0],
-		Rules:      rules.Newest,
-	}
-	for _, k := range template.VendorKeys() {
-		if !k.Revoked() {
-			initialise.VendorKeys = append(initialise.VendorKeys, k.Key)
-		}
-	}
-	c.must(c.send("", "", &fsmpb.Body{Kind: &fsmpb.Body_Initialise{Initialise: initialise}}))
+	c.initialiseLike(template)
 	switch {
 	case c.Customers > 0:
 		c.setUpCustomers() // a vendor who hosts customers
@@ -81,7 +74,7 @@ func simulate(o Options, template *fsm.View, publish func(*fsm.View) error) (*Hi
 	c.runScheduledEvents(publish)
 	if c.err == nil {
 		c.now = c.Until
-		if c.Customers == 0 && c.People > 0 {
+		if isCompany := c.Customers == 0 && c.People > 0; isCompany {
 			c.setPrices()
 			c.requestMoreSeats()
 		}
@@ -90,6 +83,22 @@ func simulate(o Options, template *fsm.View, publish func(*fsm.View) error) (*Hi
 	c.history.template = template
 	c.history.options = o
 	return new(c.history), c.err
+}
+
+// initialiseLike gives the empty state the cluster id and the keys of the template.
+func (c *company) initialiseLike(template *fsm.View) {
+	initialise := &fsmpb.Initialise{
+		ClusterId:  template.ClusterID(),
+		SigningKey: template.SigningKeys()[0],
+		Rules:      rules.Newest,
+	}
+	for _, k := range template.VendorKeys() {
+		if !k.Revoked() {
+			initialise.VendorKeys = append(initialise.VendorKeys, k.Key)
+		}
+	}
+	const noActor, noRequestID = "", ""
+	c.must(c.send(noActor, noRequestID, &fsmpb.Body{Kind: &fsmpb.Body_Initialise{Initialise: initialise}}))
 }
 
 // runScheduledEvents runs events until none is left or one fails, and publishes a view after each publishInterval.
@@ -115,6 +124,7 @@ func (c *company) setUpCompany() {
 	for _, p := range c.farmPools {
 		c.runFarm(p)
 	}
+	// licet monitors a FlexNet server for the last part of the history. Watched is the length of that part.
 	c.scheduleAt(c.Until.Add(-c.Watched), c.startFlexNet)
 }
 
@@ -123,25 +133,21 @@ func (h *History) Replay(sizes map[string]uint64) (*History, error) {
 	o := h.options
 	o.Sizes = sizes
 	if o.Log != "" {
-		// Nobody reads the log, or observes the server.
+		// Discard the FlexNet server's log. Log must stay set, because it also affects the simulated demand.
 		o.Log = os.DevNull
 	}
 	return simulate(o, h.template, func(*fsm.View) error { return nil })
 }
 
-// planDays schedules each day's directory sync and work. With Busy, the last working day is shifted so that the history
-// ends at 14:00 of that day.
+// planDays schedules each day's work, and a sync with the user directory at 2:00.
 func (c *company) planDays() {
 	regularDaysEnd := c.Until
 	if c.Busy {
-		lastDayStart := c.Until.Add(-14 * time.Hour)
-		const fullAttendance = 1
-		c.scheduleAt(lastDayStart, func() { c.planWorkday(fullAttendance) })
-		c.scheduleAt(c.Until.Add(-10*time.Minute), c.overloadFarm)
-		c.scheduleAt(c.Until.Add(-6*day), c.startForgottenProgram)
-		regularDaysEnd = lastDayStart.Add(-10 * time.Hour)
+		const gapBeforeLastDay = 10 * time.Hour
+		lastDayStart := c.planBusyEnding()
+		regularDaysEnd = lastDayStart.Add(-gapBeforeLastDay)
 	}
-	firstMidnight := c.now.Add(day - 1).Truncate(day)
+	firstMidnight := c.now.Add(day - time.Nanosecond).Truncate(day)
 	for date := firstMidnight; date.Before(c.Until); date = date.Add(day) {
 		c.scheduleAt(date.Add(2*time.Hour), c.syncDirectory)
 		if date.Before(regularDaysEnd) {
@@ -150,7 +156,19 @@ func (c *company) planDays() {
 	}
 }
 
-// sendsHeartbeats reports whether a program that starts now sends heartbeats.
+// planBusyEnding makes the history end with full pools, a queue, and a program that somebody has left running for days.
+// It shifts the last working day so that Until is 14:00 for the simulated people, and returns when that day starts.
+func (c *company) planBusyEnding() (lastDayStart time.Time) {
+	lastDayStart = c.Until.Add(-14 * time.Hour)
+	const fullAttendance = 1
+	c.scheduleAt(lastDayStart, func() { c.planWorkday(fullAttendance) })
+	c.scheduleAt(c.Until.Add(-10*time.Minute), c.overloadFarm)
+	c.scheduleAt(c.Until.Add(-6*day), c.startForgottenProgram)
+	return lastDayStart
+}
+
+// sendsHeartbeats reports whether a program that starts now renews its lease. To save time, programs do so only in the
+// last part of the history, whose length is Heartbeats.
 func (c *company) sendsHeartbeats() bool { return c.Until.Sub(c.now) <= c.Heartbeats }
 
 func (c *company) recordSeat(r Request) *Seat {
@@ -192,7 +210,8 @@ func (c *company) sendAsProgram(body *fsmpb.Body) *fsmpb.Outcome {
 	return c.send("programs", c.requestID(), body)
 }
 
-// sendAsOperator sends a command of the administrator. Its request id is setup-N, for row N.
+// sendAsOperator sends a command of the administrator. Its request id is setup-N, where N numbers all commands
+// (History.Rows).
 func (c *company) sendAsOperator(body *fsmpb.Body) {
 	c.must(c.send("operator", fmt.Sprint("setup-", c.history.Rows+1), body))
 }
@@ -205,11 +224,13 @@ func (c *company) must(o *fsmpb.Outcome) *fsmpb.Outcome {
 	return o
 }
 
+// fail records the first error, which ends the simulation. It does nothing if err is nil.
 func (c *company) fail(err error) { c.err = cmp.Or(c.err, err) }
 
 // requestID is as random as a client's, so that the trail compresses no better than a real one.
 func (c *company) requestID() string {
-	return ulid.MustNew(ulid.Timestamp(c.now), bytes.NewReader(c.randomBytes(10))).String()
+	const entropyBytes = 10
+	return ulid.MustNew(ulid.Timestamp(c.now), bytes.NewReader(c.randomBytes(entropyBytes))).String()
 }
 
 func (c *company) randomBytes(size int) []byte {
@@ -230,7 +251,7 @@ func (c *company) randomBetween(shortest, longest time.Duration) time.Duration {
 func (c *company) scheduleAt(when time.Time, do func()) {
 	if when.Before(c.Until) {
 		c.planned++
-		heap.Push(&c.events, event{max(when.UnixMilli(), c.now.UnixMilli()), c.planned, do})
+		heap.Push(&c.events, event{ms: max(when.UnixMilli(), c.now.UnixMilli()), order: c.planned, do: do})
 	}
 }
 

@@ -5,10 +5,15 @@ import (
 	"strings"
 )
 
+// A history records the requests that test clients sent to a cluster, and the responses that they got. A checker then
+// compares it with a model of one pool and one contract. This file defines the operations. Results are formatted as
+// text, so that those of the cluster and of the model are easy to compare.
+
 // Kind is the type of an operation in a recorded history.
 type Kind string
 
-// Operations on the pool.
+// Operations on the pool. A checkout gets a lease, or a ticket in the queue. Keep keeps a ticket alive, Claim takes the
+// seats that are offered to it, and Leave gives it up.
 const (
 	Checkout     Kind = "checkout"
 	Renew        Kind = "renew"
@@ -26,7 +31,7 @@ const (
 	ReadTickets  Kind = "read-tickets"
 )
 
-// Operations on the contract's instances.
+// Operations on the contract's instances. Each instance is allocated some of the contract's named-user licenses.
 const (
 	Create        Kind = "create"
 	Resize        Kind = "resize"
@@ -51,18 +56,20 @@ func (k Kind) OfInstances() bool {
 // Input is a client's request. Its ids come from earlier responses of the cluster.
 type Input struct {
 	Kind Kind
-	// Holder stands for the secret handle of a lease or ticket. If several checkouts have asked for the same lease
-	// or ticket, the last one's handle is valid (rules K6, Q5).
+	// Holder is a name for the secret handle that proves who owns a lease or ticket. A repeated checkout can get the
+	// same lease or ticket again, and then only the newest handle is valid (rules K6, Q5).
 	Holder string
 	// User asks for Count seats of Product, or borrows them for Days. There is no host, as each user has only one.
 	Product, User string
 	Count         uint64
 	Days          uint32
-	Queue         bool
+	// Queue makes a checkout wait if no seats are free.
+	Queue bool
+	// Lease or Ticket is the id that the operation is about.
 	Lease, Ticket uint64
 	// Size is the pool's new size.
 	Size uint64
-	// Name and Serial identify an instance, and N is its allocation.
+	// Name and Serial identify an instance, and N is the number of licenses to allocate to it.
 	Name      string
 	Serial, N uint64
 }
@@ -97,9 +104,10 @@ type Output struct {
 	Code, Facts string
 	// Lease, Ticket and Serial are the ids that the operation has assigned.
 	Lease, Ticket, Serial uint64
-	// N counts a lease's renewals, or an instance's users.
+	// N depends on the operation. For a lease, it is the number of renewals. For an instance, it is the number of
+	// users.
 	N uint64
-	// Offered and Ahead are a ticket's state.
+	// Offered is true if a ticket has been offered its seats. Ahead counts the tickets before it in the queue.
 	Offered bool
 	Ahead   uint64
 	// Already is true if the lease or ticket had already ended.
@@ -144,10 +152,15 @@ func (x Output) String() string {
 
 // checkedFacts lists, by error code, the facts of a denial that must match the model's.
 var checkedFacts = map[string][]string{
-	"pool_full": {"used", "limit", "offered", "ahead"}, "cap_reached": {"used", "limit", "offered", "ahead"},
-	"queue_ahead": {"used", "limit", "offered", "ahead"}, "queue_full": {"used", "limit", "offered", "ahead"},
-	"count_above_limit": {"max"}, "borrow_too_long": {"max"}, "borrow_low_water": {"borrowed", "limit"},
-	"contract_exhausted": {"free"}, "not_offered": {"ahead"},
+	"pool_full":          {"used", "limit", "offered", "ahead"},
+	"cap_reached":        {"used", "limit", "offered", "ahead"},
+	"queue_ahead":        {"used", "limit", "offered", "ahead"},
+	"queue_full":         {"used", "limit", "offered", "ahead"},
+	"count_above_limit":  {"max"},
+	"borrow_too_long":    {"max"},
+	"borrow_low_water":   {"borrowed", "limit"},
+	"contract_exhausted": {"free"},
+	"not_offered":        {"ahead"},
 }
 
 // Refusal returns the Output for a denial. fact looks up a number in the denial.
@@ -159,7 +172,7 @@ func Refusal(code string, fact func(name string) uint64) Output {
 	return Output{Code: code, Facts: strings.Join(text, ", ")}
 }
 
-// PoolText formats the result of reading a pool. used has the seats of each product, in the setup's order.
+// PoolText formats the result of reading a pool. used has the seats of each product, in the order of Setup.Products.
 func PoolText(size, offered, waiting uint64, used []uint64) string {
 	return fmt.Sprintf("size %d, %d offered, %d waiting, used %v", size, offered, waiting, used)
 }

@@ -22,7 +22,9 @@ import (
 	"github.com/licet/licet/internal/audit/auditfile"
 )
 
-// snapshotName is the format of a snapshot's file name. The file has length-prefixed outcomes, compressed with gzip.
+// snapshotName is the format of a snapshot's file name, with its Seq and WallMs. The file has the pools, leases and
+// tickets as fsmpb.Outcome messages, the type in which audit entries describe them too. Each message follows its
+// length, and the whole file is compressed with gzip.
 const snapshotName = "seats-%020d-%d.gz"
 
 // SeatSnapshot is a file with the pools, leases and tickets as they were after an audit entry. A report starts from a
@@ -36,7 +38,8 @@ type SeatSnapshot struct {
 	correctionMs int64
 }
 
-// WithCorrectedTime returns the snapshot with its time corrected for clock setbacks (rule D5).
+// WithCorrectedTime returns the snapshot with a corrected time, if it was taken while the cluster's clock was ahead and
+// the clock has been set back since (rule D5).
 func (s SeatSnapshot) WithCorrectedTime(setbacks base.ClockSetbacks) SeatSnapshot {
 	ms := setbacks.CorrectedMs(s.Seq, s.WallMs)
 	s.correctionMs += s.WallMs - ms
@@ -48,7 +51,8 @@ func (s SeatSnapshot) path() string {
 	return filepath.Join(s.dir, fmt.Sprintf(snapshotName, s.Seq, s.WallMs+s.correctionMs))
 }
 
-// ListSeatSnapshots returns the snapshots in a directory, the oldest first. An exported file has none.
+// ListSeatSnapshots returns the snapshots in an audit directory, the oldest first. If dir is instead a file of exported
+// entries, the list is empty.
 func ListSeatSnapshots(dir string) (list []SeatSnapshot) {
 	entries, _ := os.ReadDir(dir) // reading the audit trail will report the error
 	for _, e := range entries {
@@ -57,6 +61,7 @@ func ListSeatSnapshots(dir string) (list []SeatSnapshot) {
 			continue
 		}
 		_, err := fmt.Sscanf(e.Name(), snapshotName, &snapshot.Seq, &snapshot.WallMs)
+		// Sscanf ignores trailing text, so check that the numbers give exactly this name.
 		if err == nil && filepath.Base(snapshot.path()) == e.Name() {
 			list = append(list, snapshot)
 		}
@@ -64,11 +69,11 @@ func ListSeatSnapshots(dir string) (list []SeatSnapshot) {
 	return list
 }
 
-// SaveSeats writes a snapshot of a view, and deletes the snapshots whose entries are gone. It must not run at the same
-// time as Erase.
+// SaveSeats writes a snapshot of a view, and deletes the snapshots whose entries are gone. It calls yield after each
+// message, so that the caller can pause or stop the work. It must not run at the same time as Erase.
 func SaveSeats(dir string, view *fsm.View, yield func() error) (SeatSnapshot, error) {
 	snapshot := SeatSnapshot{WallMs: view.Clock().WallMs, dir: dir}
-	snapshot.Seq, _, _ = view.Chain()
+	snapshot.Seq, _, _ = view.Chain() // the number of the last audit entry
 	dropErr := dropOldSnapshots(dir)
 	writeErr := snapshot.write(func(put func(*fsmpb.Outcome) error) error {
 		for outcome := range view.Seats {
@@ -121,11 +126,14 @@ func (s SeatSnapshot) Read(visit func(*fsmpb.Outcome) error) error {
 	if err != nil {
 		return fmt.Errorf("%s: %w; delete the file", s.path(), err)
 	}
-	for in := bufio.NewReader(decompressor); ; {
+	in := bufio.NewReader(decompressor)
+	for {
 		outcome := new(fsmpb.Outcome)
-		if err := protodelim.UnmarshalFrom(in, outcome); errors.Is(err, io.EOF) {
+		err := protodelim.UnmarshalFrom(in, outcome)
+		if errors.Is(err, io.EOF) {
 			return nil
-		} else if err != nil {
+		}
+		if err != nil {
 			return fmt.Errorf("%s: %w; delete the file", s.path(), err)
 		}
 		if err := visit(outcome); err != nil {
@@ -140,19 +148,23 @@ func dropOldSnapshots(dir string) error {
 	if err != nil || len(list) == 0 {
 		return err
 	}
-	return dropSnapshots(dir, func(s SeatSnapshot) bool { return s.Seq+1 < list[0].First })
+	oldestEntry := list[0].First
+	return dropSnapshots(dir, func(s SeatSnapshot) bool { return s.Seq+1 < oldestEntry })
 }
 
-// thinSnapshots keeps one snapshot a day within the range of a packed file, and the snapshots that follow a gap or a
-// restored backup. Packing drops the lease renewals from an audit file, so a whole day's entries are quick to read.
+// thinSnapshots deletes most snapshots within the range of an audit file that has been packed. Packing drops the lease
+// renewals, so a whole day's entries are then quick to read, and one snapshot a day is enough.
+//
+// A report can't replay across a break in the trail, which is a gap or a restored backup. So all snapshots stay, up to
+// and including the first one after the last break.
 func thinSnapshots(dir string, packed *auditfile.Contents) (err error) {
-	var kept SeatSnapshot
+	var lastKept SeatSnapshot
 	for _, snapshot := range ListSeatSnapshots(dir) {
 		outsideFile := snapshot.Seq < packed.First || snapshot.Seq > packed.Last
-		firstOfDay := kept.Seq == 0 || dayOf(kept.WallMs) != dayOf(snapshot.WallMs)
-		predatesBreak := kept.Seq < packed.Broken // a gap or a restore has outdated the last kept snapshot
-		if outsideFile || firstOfDay || predatesBreak {
-			kept = snapshot
+		firstOfDay := lastKept.Seq == 0 || dayOf(lastKept.WallMs) != dayOf(snapshot.WallMs)
+		neededForBreak := lastKept.Seq < packed.Broken // Broken is the entry number of the last break
+		if outsideFile || firstOfDay || neededForBreak {
+			lastKept = snapshot
 		} else {
 			err = errors.Join(err, auditdir.RemoveIfExists(snapshot.path()))
 		}

@@ -36,11 +36,15 @@ func Open(getenv func(string) string) Store {
 	return Store{}
 }
 
-// Entry is a seat in the store.
+// Entry is a seat in the store. It is either an ordinary lease, which a running process (its holder) keeps renewing, or
+// a borrow, which is checked out for days and works offline.
+//
+// An entry is saved as NAME.json. Beside it may be NAME.lock, which the holder keeps locked while it is alive, and
+// NAME.mark (see markPath).
 type Entry struct {
 	// Endpoints are those of the cluster that granted the seat.
 	Endpoints []string `json:"endpoints"`
-	// Lease has its handle, or the token and proof of a borrow.
+	// Lease includes its secrets: the handle of an ordinary lease, or the signed token and the proof of a borrow.
 	Lease apiv1.Lease `json:"lease"`
 	// Keys are the cluster's public keys. They verify a borrow if the program has no vendor's key.
 	Keys string `json:"keys,omitempty"`
@@ -48,20 +52,21 @@ type Entry struct {
 	Vendor string `json:"vendor,omitempty"`
 	// Machine is the machineDigest of the machine that checked the seat out for its own use.
 	Machine string `json:"machine,omitempty"`
-	// SwitchesToBorrow is true if the holder switches to a borrow that replaces its lease. Holders of earlier
-	// releases don't.
+	// SwitchesToBorrow is true if the holder keeps running on the borrow when the user borrows its seat. A holder from
+	// an earlier release of licet can't do that.
 	SwitchesToBorrow bool `json:"follows,omitempty"`
 	// Released is the release date of the holder's program, from its request.
 	Released *time.Time `json:"released,omitempty"`
 	// Groups are those that the request named.
 	Groups []string `json:"groups,omitempty"`
-	// ForSelf says that the seat was not borrowed for somebody else. Its user need not be the login, because
-	// a program may know the person by another name.
+	// ForSelf is true if the user borrowed the seat for themselves. Comparing Lease.User with the login would not show
+	// this, because a program may know the person by another name.
 	ForSelf bool `json:"own,omitempty"`
 	// Predecessor is set if the borrow has replaced the lease of a running program.
 	Predecessor *Predecessor `json:"predecessor,omitempty"`
-	// InheritedSlotKeys makes the programs that still run on replaced borrows count against this one. Each program
-	// on a borrow locks a file, its slot, whose name begins with that borrow's slot key.
+	// Each program that runs on a borrow locks a file, called a slot, so that the programs can be counted. The names of
+	// a borrow's slots share a prefix, its slot key. InheritedSlotKeys has the keys of the borrows that this one has
+	// replaced, so that programs that still run on them count against this borrow.
 	InheritedSlotKeys []string `json:"continues,omitempty"`
 
 	path string
@@ -103,6 +108,7 @@ func (e Entry) unlock() {
 	}
 }
 
+// siblingPath returns the path of the entry's file with another extension.
 func (e Entry) siblingPath(extension string) string {
 	return strings.TrimSuffix(e.path, filepath.Ext(e.path)) + extension
 }
@@ -135,8 +141,10 @@ func (s Store) entries(extension string) []Entry {
 			continue
 		}
 		saved, err := text.ReadFile(e.path)
+		// A broken symbolic link gives ErrNotExist too, but stays in the directory.
+		vanished := errors.Is(err, os.ErrNotExist) && !slices.Contains(s.fileNames(), file.Name())
 		switch {
-		case errors.Is(err, os.ErrNotExist) && !slices.Contains(s.fileNames(), file.Name()):
+		case vanished:
 			// The file has just vanished, perhaps because a longer borrow has replaced its seat. Start again to see
 			// the new file.
 			return s.entries(extension)
@@ -160,10 +168,11 @@ func (s Store) save(e *Entry, withLock bool) error {
 	if err != nil {
 		return err
 	}
-	// The lock comes first, because an entry whose lock is free counts as abandoned.
+	// Other processes take an unlocked lock file to mean that the holder has died. So take the lock before the entry
+	// appears.
 	e.path = s.pathOf(e.Lease)
 	if withLock && !e.tryLock(os.O_CREATE) {
-		// Leave no unlocked file behind. An entry without a lock file never counts as abandoned.
+		// Locking has failed. Save the entry without a lock file, so that nobody takes this process for dead.
 		_ = os.Remove(e.siblingPath(".lock"))
 	}
 	return s.commitEntry(file, e)
@@ -189,7 +198,8 @@ func (s Store) lockBorrowing(ctx context.Context) func() {
 // lockRetryInterval is the pause between two attempts to lock a file.
 const lockRetryInterval = 50 * time.Millisecond
 
-// awaitLock tries to lock a file for a time, and returns the function that unlocks it.
+// awaitLock waits for the lock on a file, and returns the function that unlocks it. It reports no failure: after the
+// timeout or an error, the caller goes on without the lock.
 func awaitLock(ctx context.Context, path string, timeout time.Duration) func() {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
@@ -204,8 +214,9 @@ func (s Store) pathOf(l apiv1.Lease) string {
 	return filepath.Join(s.dir, fmt.Sprintf("%d-%x.json", l.ID, sum[:6]))
 }
 
-// createTemp creates a temporary file that only the user can read. atomicfile.Create doesn't fit here: a borrow's name
-// is not known before its checkout, and an ordinary checkout should not wait for a sync.
+// createTemp creates a temporary file that only the user can read. It doesn't use atomicfile.Create, which needs the
+// final name and always syncs. The name of a borrow's file is not known before the checkout, and an ordinary checkout
+// should not wait for the disk.
 func (s Store) createTemp() (*os.File, error) {
 	if err := s.makeDirectory(); err != nil {
 		return nil, err
@@ -228,7 +239,8 @@ func (s Store) commitEntry(file *os.File, e *Entry) error {
 		discardTemp(file)
 		return err
 	}
-	return commitTemp(file, append(content, '\n'), e.path, e.Lease.Borrow)
+	durable := e.Lease.Borrow // only a borrow has to survive a power cut
+	return commitTemp(file, append(content, '\n'), e.path, durable)
 }
 
 // commitTemp writes a file from createTemp, and renames it to path. With durable, it syncs the content first.

@@ -53,8 +53,8 @@ func checkAddress(address string) error {
 	return nil
 }
 
-// callWebhook posts a notification to its webhook. The request follows the Standard Webhooks specification, with an
-// Ed25519 signature (scheme v1a).
+// callWebhook posts a notification to its webhook, and signs the request with key. delivery.Webhook is the name of the
+// webhook, and delivery.To is its current definition.
 func (c *Courier) callWebhook(ctx context.Context, delivery *notices.Letter, key ed25519.PrivateKey) notices.Attempt {
 	if delivery.To == nil {
 		return permanentFailure("The webhook %s no longer exists.", delivery.Webhook)
@@ -84,22 +84,26 @@ func (c *Courier) callWebhook(ctx context.Context, delivery *notices.Letter, key
 	if err != nil {
 		return permanentFailure("%v", err)
 	}
-	id := deliveryID(delivery)
+	c.setWebhookHeaders(request, deliveryID(delivery), body, key)
+	response, err := c.client.Do(request)
+	if err != nil {
+		return unreachable(err)
+	}
+	defer response.Body.Close()
+	// Read the body, so that the receiver can finish its response. Never show it to anybody, or a webhook could be used
+	// to read pages from internal servers.
+	_, _ = io.CopyN(io.Discard, response.Body, maxResponseBytes)
+	return attemptFromResponse(response, delivery.To.URL)
+}
+
+// setWebhookHeaders adds the headers of the Standard Webhooks specification, with an Ed25519 signature (scheme v1a).
+func (c *Courier) setWebhookHeaders(request *http.Request, id string, body []byte, key ed25519.PrivateKey) {
 	timestamp := strconv.FormatInt(time.Now().Unix(), 10)
 	request.Header.Set("Content-Type", "application/json")
 	request.Header.Set("User-Agent", c.options.Agent)
 	request.Header.Set("Webhook-Id", id)
 	request.Header.Set("Webhook-Timestamp", timestamp)
 	request.Header.Set("Webhook-Signature", signature(key, id, timestamp, body))
-	response, err := c.client.Do(request)
-	if err != nil {
-		return unreachable(err)
-	}
-	defer response.Body.Close()
-	// Read the body so that the receiver can finish, but discard it, so that a webhook can't be used to
-	// read from other servers.
-	_, _ = io.CopyN(io.Discard, response.Body, maxResponseBytes)
-	return attemptFromResponse(response, delivery.To.URL)
 }
 
 // attemptFromResponse returns the result of a delivery to which the webhook at url has responded.
@@ -110,11 +114,11 @@ func attemptFromResponse(response *http.Response, url string) notices.Attempt {
 	case response.StatusCode == http.StatusGone:
 		attempt := permanentFailure("The webhook responded with HTTP 410 (Gone), so it is now disabled. " +
 			"Set a new URL with `licet settings webhook update`.")
-		attempt.Gone = url
+		attempt.Gone = url // makes the state machine disable the webhook
 		return attempt
 	}
 	attempt := temporaryFailure("The webhook responded with HTTP %d.", response.StatusCode)
-	if response.StatusCode/100 == 3 {
+	if isRedirect := response.StatusCode/100 == 3; isRedirect {
 		attempt = temporaryFailure("The webhook responded with HTTP %d. licet does not follow redirects, "+
 			"so set the webhook's URL to the redirect's target.", response.StatusCode)
 	}

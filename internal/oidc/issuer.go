@@ -21,7 +21,8 @@ import (
 	"github.com/licet/licet/fsm/roles"
 )
 
-// MaxToken is the size limit of a bearer token, in bytes. It doesn't apply to the tokens of a sign-in.
+// MaxToken is the size limit, in bytes, of a bearer token that a caller sends. It doesn't apply to the tokens that the
+// provider returns during a sign-in.
 const MaxToken = 12 << 10
 
 // Options configure the trusted identity provider, and the roles of its users.
@@ -35,7 +36,7 @@ type Options struct {
 	// Secret is the client secret for Audience, with which browsers sign in. It is empty for a public
 	// client.
 	Secret string
-	// UserClaim names the claim with the name under which a person has seats, unless a role has its own.
+	// UserClaim names the claim that has the user name for checkouts. An entry of Roles can name a different claim.
 	UserClaim string
 	// Authorities are the CAs that are trusted for the issuer's certificate. Nil means the system's.
 	Authorities *x509.CertPool
@@ -44,7 +45,8 @@ type Options struct {
 	Claim string
 	// Roles maps groups to roles. The first match applies.
 	Roles []Role
-	// LoginKey returns the key of login tokens, which is the same on every node.
+	// LoginKey returns the key that signs the tokens which licet itself issues after `licet login`. The key is the same
+	// on every node.
 	LoginKey func() ([]byte, error)
 	// Log receives a message when the issuer becomes unreachable, and when it is back. It may be nil.
 	Log hclog.Logger
@@ -118,6 +120,7 @@ func (e *Error) Next() string { return e.next }
 // RetryAfter is when trying again may help; 0 if another token is needed.
 func (e *Error) RetryAfter() time.Duration { return e.retry }
 
+// unauthorized returns the error for an invalid token. next tells the user what to do.
 func unauthorized(next, format string, args ...any) *Error {
 	return &Error{code: "unauthorized", text: fmt.Sprintf(format, args...), next: next}
 }
@@ -127,8 +130,11 @@ func unauthorized(next, format string, args ...any) *Error {
 //nolint:gosec // G101: it is advice, not a token.
 const newTokenHint = "Get a new token from the identity provider, for the audience set in oidc.audience."
 
-// Principal authenticates a token, and may have to wait for the provider's keys. Errors are *Error. If a valid
-// token has no role, Principal returns an error together with a principal that names the person, if the token does.
+// Principal authenticates a token, and returns who the caller is and which role they have. It may have to wait for the
+// provider's keys. Errors are *Error.
+//
+// A valid token without a role is an error too. The principal then still has the person's name, if the token contains
+// one.
 func (i *Issuer) Principal(ctx context.Context, token string) (roles.Principal, error) {
 	identity, failure := i.callerIdentity(ctx, token)
 	if failure != nil {
@@ -141,6 +147,8 @@ func (i *Issuer) Principal(ctx context.Context, token string) (roles.Principal, 
 	return p, nil // returning failure here would turn a nil *Error into a non-nil error
 }
 
+// verifyToken verifies a token with the provider's cached keys. If the token's key is unknown, it fetches the keys and
+// tries once more.
 func (i *Issuer) verifyToken(ctx context.Context, token string) (*gooidc.IDToken, *Error) {
 	meta, failure := i.cachedMetadata(ctx)
 	if failure != nil {

@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/internal/report/core"
@@ -28,7 +29,9 @@ type Charge struct {
 	Amount float64 `json:"amount,omitempty"`
 }
 
-// bill adds up seat time, in milliseconds, for each payer and product.
+// bill adds up seat time, in milliseconds, for each payer and product. A payer is a site, a group, a user or a cost
+// centre, as question.By selects. For privacy, people appear under a pseudonym in older data, and to readers who may
+// not see names (rule R5).
 type bill struct {
 	*reportRun
 	seatMs map[chargeKey]float64
@@ -87,26 +90,25 @@ func (b *bill) addFromStatistics() error {
 	})
 }
 
-// addFromDayRecords charges users, groups or cost centres, whose names are only in the day records.
+// addFromDayRecords charges users, groups or cost centres. The hourly statistics lack their names, so it reads the day
+// records, which summarise the audit entries of each day.
 func (b *bill) addFromDayRecords(reader *dayReader) error {
 	type usage struct {
 		checkout    *fsmpb.Checkout
 		namesHidden bool
 	}
-	// Whether names are shown depends on the time alone (rule R5). So try an empty name for each day: if a pseudonym
-	// comes back, that day's names are hidden.
-	namesHiddenOn := map[int64]bool{}
+	namesHiddenOn := map[int64]bool{} // by date, in Unix seconds
 	for _, record := range reader.records {
-		pseudonym := b.source.Name("person", "", calc.Later(record.Date, b.From))
-		namesHiddenOn[record.Date.Unix()] = pseudonym != ""
+		namesHiddenOn[record.Date.Unix()] = b.hidesNamesAt(calc.Later(record.Date, b.From))
 	}
-	const allPools = false
-	return reader.eachPool(allPools, func(pool string) error {
+	const onlyPoolsWithDenials = false
+	return reader.eachPool(onlyPoolsWithDenials, func(pool string) error {
 		seatMs := map[usage]int64{}
 		err := reader.visitEvents(pool, func(event *events.Event) {
 			if event.Kind == events.SeatTimeUsed && b.question.Matches(event.Pool, event.Product) {
 				// In this kind of event, At is the record's date, and Seats is in seat-milliseconds.
-				seatMs[usage{event.Checkout, namesHiddenOn[event.At.Unix()]}] += event.Seats
+				key := usage{checkout: event.Checkout, namesHidden: namesHiddenOn[event.At.Unix()]}
+				seatMs[key] += event.Seats
 			}
 		})
 		for used, ms := range seatMs {
@@ -114,6 +116,13 @@ func (b *bill) addFromDayRecords(reader *dayReader) error {
 		}
 		return err
 	})
+}
+
+// hidesNamesAt reports whether people appear under pseudonyms for their usage at a time. source.Name returns either the
+// name that it is given or a pseudonym, and decides alike for everybody. So any name will do as a test.
+func (b *bill) hidesNamesAt(at time.Time) bool {
+	const anyName = ""
+	return b.source.Name("person", anyName, at) != anyName
 }
 
 // addSeatTime splits a checkout's seat time evenly between its payers.
@@ -158,8 +167,24 @@ func (b *bill) recordSpelling(costCentre string) string {
 
 // charges lists the bill by payer and product.
 func (b *bill) charges(centsPerSeatMs map[poolProduct]float64) []Charge {
-	// Merge the keys that the report shows alike: those of different pools, and names with the same pseudonym.
-	// Amount is in cents until it is rounded at the end.
+	list := slices.AppendSeq([]Charge{}, maps.Values(b.mergeCharges(centsPerSeatMs)))
+	slices.SortFunc(list, func(a, b Charge) int {
+		return cmp.Or(cmp.Compare(a.Payer, b.Payer), cmp.Compare(a.Product, b.Product))
+	})
+	hoursByProduct := map[string]float64{}
+	for _, charge := range list {
+		hoursByProduct[charge.Product] += charge.SeatHours
+	}
+	for i, charge := range list {
+		list[i].Percent = 100 * charge.SeatHours / hoursByProduct[charge.Product]
+		list[i].Amount = math.Round(charge.Amount) / 100 // from cents to the currency
+	}
+	return list
+}
+
+// mergeCharges adds up the seat time that the report shows in one row: that of different pools, and of names with the
+// same pseudonym. In the result, Amount is in cents, and Percent is not set.
+func (b *bill) mergeCharges(centsPerSeatMs map[poolProduct]float64) map[chargeKey]Charge {
 	merged := make(map[chargeKey]Charge, len(b.seatMs))
 	for key, ms := range b.seatMs {
 		shown := chargeKey{payer: cmp.Or(b.spellings[key.payer], key.payer), product: key.product}
@@ -173,17 +198,5 @@ func (b *bill) charges(centsPerSeatMs map[poolProduct]float64) []Charge {
 			Amount:    merged[shown].Amount + ms*centsPerSeatMs[key.billedAs],
 		}
 	}
-	list := slices.AppendSeq([]Charge{}, maps.Values(merged))
-	totals := map[string]float64{}
-	slices.SortFunc(list, func(a, b Charge) int {
-		return cmp.Or(cmp.Compare(a.Payer, b.Payer), cmp.Compare(a.Product, b.Product))
-	})
-	for _, charge := range list {
-		totals[charge.Product] += charge.SeatHours
-	}
-	for i, charge := range list {
-		list[i].Percent = 100 * charge.SeatHours / totals[charge.Product]
-		list[i].Amount = math.Round(charge.Amount) / 100
-	}
-	return list
+	return merged
 }

@@ -13,13 +13,18 @@ import (
 	"github.com/licet/licet/internal/report/stats"
 )
 
-// The hourly statistics are stored in one file for each day. A file has several levels, such as by pool or by site,
-// and each level has a series of hours for every pool or site.
+// The hourly statistics are stored in one file for each day. A file has several levels, such as by pool or by site, and
+// each level has a series of hours for every pool or site. A stats.Level is a bit, so one value can also hold a set of
+// levels. The levels that add up several pools, such as by site, are called sums.
+//
+// For example, a report from Monday 9:30 until now computes 9:30 to 10:00 from the audit entries, reads the following
+// hours from the files, and computes the hours that are not stored yet from the recent changes in memory.
 
 // hourReader collects the hourly statistics for a report. It takes whole hours from the stored files, and computes
 // the rest from the recent changes in memory or from the audit entries.
 type hourReader struct {
-	// reportRun is the report so far. Its From and Until are the period for which it has data.
+	// reportRun is the report so far. question.From and question.To are the period that the user asked for, whereas
+	// From and Until are the period for which data has been found.
 	*reportRun
 	// wantedLevels are the levels that the report asked for. sourceLevel maps each to the level that it is read from,
 	// and storedLevels combines those.
@@ -79,8 +84,9 @@ func sourceLevelFor(level stats.Level, span core.Span) stats.Level {
 
 // usableDays lists the stored days that the report can use.
 func (r *hourReader) usableDays() (list []time.Time) {
-	// A report that starts within the recent changes needs no files. Complete changes cover any start, however early,
-	// so they don't show that the report is about recent hours.
+	// A report on the last few hours needs no files, because the recent changes cover it. However, if the changes are
+	// Complete (they go back to the cluster's first event), Covers is true for any time, however early. The files are
+	// then used as usual.
 	if r.recent.Covers(r.position) && !r.recent.Complete {
 		return nil
 	}
@@ -96,7 +102,7 @@ func (r *hourReader) usableDays() (list []time.Time) {
 // the audit entries if they still exist.
 func (r *hourReader) visitDay(date time.Time) error {
 	// An offline report prefers the audit entries to the stored statistics, because entries can be verified.
-	offline := r.source.Last == 0
+	offline := r.source.Last == 0 // only a running node sets Last
 	if offline && r.entriesCover(date) {
 		return nil
 	}
@@ -114,7 +120,7 @@ func (r *hourReader) visitDay(date time.Time) error {
 	if err := r.fillUpTo(from); err != nil {
 		return err
 	}
-	r.noteStart(from)
+	r.setStartOnce(from)
 	r.addRemarks(stored.Remarks, from, to)
 	stored.VisitHours(from, to, r.emit)
 	r.position = to
@@ -134,23 +140,25 @@ func (r *hourReader) noteOmittedDay(date time.Time, err error) {
 	}
 }
 
-// usablePeriod returns the part of a day that the report takes from its file. If the report starts or ends within an
-// hour, that hour is left to be computed, or is counted whole if that is no longer possible.
+// usablePeriod returns the part of a day that the report takes from its file, which has only whole hours. If the report
+// starts at 9:30, the period normally starts at 10:00, and the half hour before is computed. If that is not possible,
+// the period is widened to start at 9:00, with a note for the user. The report's end is treated in the same way.
 func (r *hourReader) usablePeriod(stored *stats.StoredDay) (from, to time.Time) {
 	widenedNote := "the audit entries of %s were deleted, so the report counts that whole hour"
-	canSplit := r.canCompute
+	canComputePartHour := r.canCompute
 	forHostedCustomer := r.source.ownPools != nil
 	if forHostedCustomer && r.source.State.HostsSeveralCustomers() {
-		// Splitting an hour from the audit trail would make one customer read the entries of all.
+		// A vendor runs this cluster for several customers, and one of them asks. Use only the recent changes, because
+		// computing from the audit trail would mean reading the entries of all customers.
 		widenedNote = "the report counts the whole hour of %s"
-		canSplit = r.recent.Covers
+		canComputePartHour = r.recent.Covers
 	}
 	from = stored.From
 	to = stored.To
 	startsThisDay := r.position.After(from) && r.position.Before(to)
 	if startsThisDay {
 		from = calc.CeilHour(r.position)
-		if from.After(r.position) && !canSplit(r.position) {
+		if from.After(r.position) && !canComputePartHour(r.position) {
 			from = calc.Later(stored.From, r.position.Truncate(time.Hour))
 			r.notef(widenedNote, calc.FormatTime(r.position))
 		}
@@ -159,7 +167,7 @@ func (r *hourReader) usablePeriod(stored *stats.StoredDay) (from, to time.Time) 
 	endsThisDay := !end.IsZero() && end.Before(to) && end.After(from)
 	if endsThisDay {
 		to = end.Truncate(time.Hour)
-		if to.Before(end) && !canSplit(to) {
+		if to.Before(end) && !canComputePartHour(to) {
 			to = calc.CeilHour(end)
 			r.notef(widenedNote, calc.FormatTime(end))
 		}
@@ -175,22 +183,26 @@ func (r *hourReader) fillUpTo(to time.Time) error {
 	if !r.position.Before(to) {
 		return nil
 	}
-	if r.canCompute(to.Add(-time.Millisecond)) {
+	// It is enough that the end of the period can be computed, because compute reports a missing beginning.
+	lastMoment := to.Add(-time.Millisecond)
+	if r.canCompute(lastMoment) {
 		return r.compute(to)
 	}
 	// The time before the report's first data is not a gap.
 	if r.hasStarted() {
-		r.noteMissing(to)
+		r.addGapUpTo(to)
 	}
 	return nil
 }
 
-func (r *hourReader) noteMissing(to time.Time) {
+// addGapUpTo tells the user that there is no data between the position and a later time.
+func (r *hourReader) addGapUpTo(to time.Time) {
 	r.addGapf(r.position, to.Add(-time.Millisecond),
 		"this node has no figures from %s to %s; the report leaves that time out. Another node may have them",
 		calc.FormatTime(r.position), calc.FormatTime(to))
 }
 
+// canCompute reports whether the statistics since a time can be computed without the stored files.
 func (r *hourReader) canCompute(from time.Time) bool {
 	return r.recent.Covers(from) || r.entriesCover(from)
 }
@@ -238,7 +250,8 @@ func (r *hourReader) compute(to time.Time) (err error) {
 		Covers:    r.source.Covers,
 		AfterHour: func(time.Time) error { return r.yield() },
 	}
-	if r.recent.Covers(r.position) && !part.isPastEnd(r.recent.From) {
+	inRecentChanges := r.recent.Covers(r.position) && !part.isPastEnd(r.recent.From)
+	if inRecentChanges {
 		r.computeFromRecent(part, aggregator)
 	} else {
 		err = r.computeFromEntries(part, aggregator)
@@ -258,7 +271,7 @@ func (r *hourReader) compute(to time.Time) (err error) {
 
 // computeFromRecent feeds the recent changes to the aggregator, and extends the report to the end of part.
 func (r *hourReader) computeFromRecent(part *reportRun, aggregator *stats.Aggregator) {
-	r.noteStart(calc.Later(r.position, r.recent.From))
+	r.setStartOnce(calc.Later(r.position, r.recent.From))
 	r.addRemarks(r.recent.Remarks, r.position, part.question.To)
 	aggregator.Visit = r.emit
 	r.recent.Feed(aggregator)
@@ -275,10 +288,10 @@ func (r *hourReader) computeFromEntries(part *reportRun, aggregator *stats.Aggre
 		// The stored statistics cover the earlier time, so drop the remarks about where the audit trail begins.
 		part.remarks = nil
 		if part.From.After(r.position) {
-			r.noteMissing(part.From)
+			r.addGapUpTo(part.From)
 		}
 	}
-	r.noteStart(part.From)
+	r.setStartOnce(part.From)
 	aggregator.Visit = func(hour *stats.Hour) {
 		if !part.gaps.Overlap(hour.From, hour.To) {
 			r.emit(hour)
@@ -289,7 +302,9 @@ func (r *hourReader) computeFromEntries(part *reportRun, aggregator *stats.Aggre
 		return cmp.Or(r.yield(), aggregator.Err)
 	}
 	err := part.readEvents(aggregator.AddEvent)
-	r.addRemarks(part.remarks, r.position.Truncate(r.question.Step()), time.Time{})
+	stepStart := r.position.Truncate(r.question.Step()) // the start of the report's current hour or day
+	var noEnd time.Time
+	r.addRemarks(part.remarks, stepStart, noEnd)
 	r.Rows += part.Rows
 	r.Until = part.Until
 	r.poolFound = r.poolFound || part.poolFound
@@ -299,8 +314,8 @@ func (r *hourReader) computeFromEntries(part *reportRun, aggregator *stats.Aggre
 // hasStarted reports whether the report has found any data yet.
 func (r *hourReader) hasStarted() bool { return !r.From.IsZero() }
 
-// noteStart notes the first time that the report covers.
-func (r *hourReader) noteStart(at time.Time) {
+// setStartOnce sets the time at which the report's data begins, unless earlier data has been found.
+func (r *hourReader) setStartOnce(at time.Time) {
 	if !r.hasStarted() {
 		r.From = at
 	}
@@ -323,35 +338,31 @@ var errMixedSum = errors.New("the sum includes other pools")
 // if they may see all pools in it.
 func (r *hourReader) readDay(date time.Time) (*stats.StoredDay, error) {
 	levels := r.storedLevels
-	maySeePool := r.source.Covers // nil if the user may see all pools
-	customerPools := r.source.ownPools
+	maySeePool := r.source.Covers  // nil if the user may see all pools
+	onlyPools := r.source.ownPools // nil reads all pools
 	if maySeePool != nil && levels&stats.SumLevels != 0 {
-		// The series of all single pools show which pools each sum includes.
+		// A stored sum doesn't list its pools. To find them, also look at the label of every single pool, including the
+		// hidden ones.
 		levels |= stats.PerPool | stats.PerPoolProduct
-		customerPools = nil
+		onlyPools = nil
 	}
-	scope := sumVisibility{maySeePool, map[stats.Label]bool{}, map[stats.Label]bool{}}
-	stored, err := r.source.Stats.readDay(r.source.Path, date, levels, customerPools, func(label *stats.Label) bool {
+	sums := sumVisibility{maySeePool: maySeePool, hasVisible: map[stats.Label]bool{}, hasHidden: map[stats.Label]bool{}}
+	// selectSeries sees the label of each series in the file. On the way, it fills in sums and r.poolFound.
+	selectSeries := func(label *stats.Label) bool {
 		if r.question.Pool != "" && label.Pool != r.question.Pool {
 			return false
 		}
-		visible := scope.recordVisibility(label)
+		visible := sums.recordVisibility(label)
 		r.poolFound = r.poolFound || visible
 		levelWanted := label.Level&r.storedLevels != 0
 		productWanted := r.question.Product == "" || label.Product == r.question.Product
 		return visible && levelWanted && productWanted
-	})
+	}
+	stored, err := r.source.Stats.readDay(r.source.Path, date, levels, onlyPools, selectSeries)
 	if err != nil || maySeePool == nil {
 		return stored, err
 	}
-	// Drop the sums that have only hidden pools. Any remaining sum with a hidden pool is mixed.
-	stored.Series = slices.DeleteFunc(stored.Series, func(series stats.Series) bool {
-		return series.Level&stats.SumLevels != 0 && !scope.hasVisible[series.Label]
-	})
-	if slices.ContainsFunc(stored.Series, func(series stats.Series) bool { return scope.hasHidden[series.Label] }) {
-		return nil, errMixedSum
-	}
-	return stored, nil
+	return sums.dropHiddenSums(stored)
 }
 
 // sumVisibility tracks which sums include pools that the user may see, and which include hidden pools.
@@ -374,6 +385,18 @@ func (s sumVisibility) recordVisibility(label *stats.Label) bool {
 		s.hasHidden[sum] = s.hasHidden[sum] || !visible
 	}
 	return visible
+}
+
+// dropHiddenSums removes from a day the sums that have only hidden pools. It returns errMixedSum if a remaining sum
+// includes a hidden pool.
+func (s sumVisibility) dropHiddenSums(stored *stats.StoredDay) (*stats.StoredDay, error) {
+	stored.Series = slices.DeleteFunc(stored.Series, func(series stats.Series) bool {
+		return series.Level&stats.SumLevels != 0 && !s.hasVisible[series.Label]
+	})
+	if slices.ContainsFunc(stored.Series, func(series stats.Series) bool { return s.hasHidden[series.Label] }) {
+		return nil, errMixedSum
+	}
+	return stored, nil
 }
 
 // emit visits an hour once for each wanted level that is read from the hour's level.

@@ -20,9 +20,21 @@ type speller struct {
 	checkout func(*fsmpb.Checkout)
 }
 
+// areasOfInstance returns the function that spells the areas of an instance.
+func (s speller) areasOfInstance(serial uint64) func(name string) string {
+	const noContract = ""
+	return s.areas(noContract, serial)
+}
+
+// areasOfContract returns the function that spells the areas of a contract.
+func (s speller) areasOfContract(contract string) func(name string) string {
+	const noInstance = 0
+	return s.areas(contract, noInstance)
+}
+
 // instanceArea spells one area of an instance.
 func (s speller) instanceArea(serial uint64, area string) string {
-	spellArea := s.areas("", serial)
+	spellArea := s.areasOfInstance(serial)
 	return spellArea(area)
 }
 
@@ -36,9 +48,9 @@ func (s speller) rewriteCommand(body *fsmpb.Body) {
 			s.rewriteCommand(item)
 		}
 	case *fsmpb.Body_CreateInstance:
-		s.rewriteAllocation(k.CreateInstance.Contract, 0, k.CreateInstance.Allocation)
+		rewriteAllocation(k.CreateInstance.Allocation, s.areasOfContract(k.CreateInstance.Contract))
 	case *fsmpb.Body_ResizeInstance:
-		s.rewriteAllocation("", k.ResizeInstance.Serial, k.ResizeInstance.Allocation)
+		rewriteAllocation(k.ResizeInstance.Allocation, s.areasOfInstance(k.ResizeInstance.Serial))
 	case *fsmpb.Body_PutPool, *fsmpb.Body_PutPools:
 		s.rewritePools(request.PoolsPutBy(body))
 	case *fsmpb.Body_ChangeGroup:
@@ -89,7 +101,7 @@ func (s speller) rewriteAccountCommand(body *fsmpb.Body) {
 		s.rewriteAccountList(k.ImportAccounts.Serial, k.ImportAccounts.Accounts)
 	case *fsmpb.Body_SyncAccounts:
 		s.rewriteAccountList(k.SyncAccounts.Serial, k.SyncAccounts.Accounts)
-		spellArea := s.areas("", k.SyncAccounts.Serial)
+		spellArea := s.areasOfInstance(k.SyncAccounts.Serial)
 		for i, area := range k.SyncAccounts.Areas {
 			k.SyncAccounts.Areas[i] = spellArea(area)
 		}
@@ -97,15 +109,15 @@ func (s speller) rewriteAccountCommand(body *fsmpb.Body) {
 }
 
 func (s speller) rewriteAccountList(serial uint64, list []*fsmpb.ListedAccount) {
-	spellArea := s.areas("", serial)
+	spellArea := s.areasOfInstance(serial)
 	for _, a := range list {
 		a.Name = s.account(serial, a.Name)
 		a.Area = spellArea(a.Area)
 	}
 }
 
-func (s speller) rewriteAllocation(contract string, serial uint64, list []*fsmpb.Quantity) {
-	spellArea := s.areas(contract, serial)
+// rewriteAllocation rewrites the areas in an instance's allocation, which lists the licenses for each area.
+func rewriteAllocation(list []*fsmpb.Quantity, spellArea func(name string) string) {
 	for _, q := range list {
 		q.Name = spellArea(q.Name)
 	}
@@ -140,14 +152,20 @@ func (s speller) rewriteRestriction(r *fsmpb.Restriction) {
 
 // spellGroups normalises group names in the same way as the names of people. The state machine can't normalise
 // non-ASCII capitals and accents itself.
-func spellGroups(lists ...[]string) { speller{person: names.Person}.rewritePeople(lists...) }
+func spellGroups(lists ...[]string) {
+	for _, list := range lists {
+		for i, name := range list {
+			list[i] = names.Person(name)
+		}
+	}
+}
 
 // spellMachines normalises host names, which drops a suffix such as ".local". A pattern such as "*.local" keeps it.
 func spellMachines(lists ...[]string) {
 	for _, list := range lists {
 		for i, name := range list {
 			if strings.Contains(name, "*") {
-				list[i] = strings.ToLower(names.Person(name))
+				list[i] = strings.ToLower(names.Person(name)) // Person normalises the characters, and keeps the suffix
 			} else {
 				list[i] = names.Machine(name)
 			}
@@ -155,6 +173,7 @@ func spellMachines(lists ...[]string) {
 	}
 }
 
+// rewritePeople rewrites lists of user names, e-mail addresses or e-mail domains, which are all spelled alike.
 func (s speller) rewritePeople(lists ...[]string) {
 	for _, list := range lists {
 		for i := range list {

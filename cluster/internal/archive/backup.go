@@ -18,7 +18,7 @@ import (
 )
 
 // Backup writes a backup of a view, signed with the cluster's key. If withKey is set, the backup
-// includes the private key. It doesn't block other work. Errors are *Error or come from w.
+// includes the private key. It doesn't block other work. Errors are *failure.Error or come from w.
 func (a *Archive) Backup(w io.Writer, v *fsm.View, withKey bool) error {
 	key, fault := a.keys.SigningKey(v)
 	if fault != nil {
@@ -55,7 +55,7 @@ type Restored struct {
 // to them. So Raft commits a restore like any other write, and no node ever shows an uncommitted
 // one. Restore returns once that command is committed and applied here.
 //
-// Errors are *Error or come from source. After any error but OutcomeUnknown, nothing has changed. A
+// Errors are *failure.Error or come from source. After any error but OutcomeUnknown, nothing has changed. A
 // retry with the same request id restores at most once (rule E1).
 func (a *Archive) Restore(ctx context.Context, source io.Reader, request Restore) (*Restored, error) {
 	if err := a.core.CheckIsLeader(); err != nil {
@@ -65,7 +65,8 @@ func (a *Archive) Restore(ctx context.Context, source io.Reader, request Restore
 		return nil, failure.Errorf(failure.Overloaded, "Another backup is being restored.")
 	}
 	defer a.restoring.Unlock()
-	// A member would stop if it couldn't read part of the backup.
+	// During an upgrade, some members may run an older version. Such a member would stop if it couldn't read part of
+	// the backup, so all must support this version's format and features.
 	if err := a.upgrade.CheckSnapshotFormat(); err != nil {
 		return nil, failure.Errorf(failure.Unsupported, "Nothing was changed: %v.", err)
 	}
@@ -111,8 +112,8 @@ func readBackupToRestore(source io.Reader, request Restore, currentView *fsm.Vie
 	return b, nil
 }
 
-// refuseRetiredKey keeps a retired key from signing again. That could happen if the cluster was created
-// with a copy of signing.key from before a rotation.
+// refuseRetiredKey fails if the backup lists the cluster's current signing key as retired, because a retired key must
+// never sign again. That happens if the cluster was set up with an old copy of signing.key, from before a key rotation.
 func refuseRetiredKey(b *backup.Backup, currentView *fsm.View) *failure.Error {
 	current := currentView.SigningKeys()[0]
 	isCurrent := func(key ed25519.PublicKey) bool { return key.Equal(current) }
@@ -132,15 +133,18 @@ func (a *Archive) replaceState(ctx context.Context, b *backup.Backup, request Re
 	term := a.core.LeaderTerm.Load()
 	currentView := a.core.View()
 	earlierResult, fault := a.findEarlierResult(currentView, b, request)
-	if earlierResult != nil || fault != nil {
-		return earlierResult, failure.AsError(fault)
+	if fault != nil {
+		return nil, fault
+	}
+	if earlierResult != nil {
+		return earlierResult, nil
 	}
 	signingKey, fault := a.keys.ImportBackupKey(ctx, b, currentView)
 	if fault != nil {
 		return nil, fault
 	}
-	// Try the restore locally first. There is no point in replicating a backup that the state
-	// machine would refuse.
+	// Try the restore on a throwaway copy first. There is no point in replicating a backup that the state machine would
+	// reject.
 	err := b.State.View().Fork().TakeOverFrom(currentView, fsm.Restoration{
 		Index:      currentView.Index(),
 		Term:       term,
@@ -155,13 +159,9 @@ func (a *Archive) replaceState(ctx context.Context, b *backup.Backup, request Re
 	a.core.Log.Warn("restoring a backup",
 		"cluster", b.Cluster, "index", b.Index, "digest", b.Digest, "written_by", b.Node,
 		"actor", request.Actor, "request_id", request.RequestID)
-	stage := func(part *fsmpb.StageRestoration) error { return failure.AsError(a.stagePart(ctx, term, part)) }
-	completion, err := b.State.SplitForRestore(stage)
-	if fault, ok := errors.AsType[*failure.Error](err); ok {
+	completion, fault := a.stageAllParts(ctx, term, b)
+	if fault != nil {
 		return nil, fault
-	}
-	if err != nil {
-		return nil, failure.Errorf(failure.BackupInvalid, "Nothing was changed: %v.", err)
 	}
 	b.State = nil // Free this copy, because the current and the restored state must fit into memory too.
 	completion.BackupSha256 = b.SHA256
@@ -204,6 +204,21 @@ func newRestoreCommand(r Restore, complete *fsmpb.CompleteRestoration) (*fsmpb.C
 	return fsm.NewCommand(r.Actor, r.RequestID, body)
 }
 
+// stageAllParts replicates a backup to the other nodes in parts. It returns the command that switches to those parts.
+func (a *Archive) stageAllParts(
+	ctx context.Context, term uint64, b *backup.Backup,
+) (*fsmpb.CompleteRestoration, *failure.Error) {
+	stage := func(part *fsmpb.StageRestoration) error { return failure.AsError(a.stagePart(ctx, term, part)) }
+	completion, err := b.State.SplitForRestore(stage)
+	if fault, fromStagePart := errors.AsType[*failure.Error](err); fromStagePart {
+		return nil, fault
+	}
+	if err != nil {
+		return nil, failure.Errorf(failure.BackupInvalid, "Nothing was changed: %v.", err)
+	}
+	return completion, nil
+}
+
 // stagePart proposes one part of a backup and waits for it. Sending parts one at a time lets other
 // writes get their turn.
 func (a *Archive) stagePart(ctx context.Context, term uint64, part *fsmpb.StageRestoration) *failure.Error {
@@ -227,9 +242,9 @@ func (a *Archive) stagePart(ctx context.Context, term uint64, part *fsmpb.StageR
 
 // completeRestore proposes the switch to the staged parts, and returns the new state.
 func (a *Archive) completeRestore(
-	term uint64, parts *fsmpb.CompleteRestoration, r Restore,
+	term uint64, completion *fsmpb.CompleteRestoration, r Restore,
 ) (*fsm.View, *failure.Error) {
-	command, err := newRestoreCommand(r, parts)
+	command, err := newRestoreCommand(r, completion)
 	if err != nil {
 		return nil, failure.Errorf(failure.Unsupported, "%v", err)
 	}

@@ -17,9 +17,12 @@ import (
 	"github.com/licet/licet/transport"
 )
 
-// A copied data directory normally rejoins as a new member, which needs a leader (rejoin.go). If most voters were
-// moved to copies, there is no leader. The copies then compare their logs, and "resume" in the places of their
-// originals with the data that they have.
+// A "copy" is a node that starts on a copy of a data directory, for example after a move to a new disk. An "original"
+// is a node that still runs on its own directory.
+//
+// A copy normally rejoins the cluster as a new member, which needs a leader (rejoin.go). If most voters are copies, no
+// leader can be elected. The copies then compare their logs and "resume": they keep their data and their membership,
+// and elect the node with the longest log.
 
 // waitingCopy is a copied directory whose node hasn't started yet. It answers only CompareLogs, so
 // running nodes consider it down.
@@ -27,11 +30,12 @@ type waitingCopy struct {
 	clusterpb.UnimplementedNodeServer
 	identity *identity.Identity
 	log      *inspection.Inspection
-	// number distinguishes this process from others with the same node id. Replies carry it in the field Copy, which
-	// is 0 for a node that runs on its original directory.
+	// number is random, and distinguishes this process from others with the same node id. Replies carry it in the field
+	// Copy, which is 0 in the reply of an original.
 	number uint64
-	// address is this copy's address. callers holds the other copies, which may have new addresses.
+	// address is this copy's address.
 	address string
+	// callers has the addresses of the copies that have called this one. They may have moved to new addresses.
 	callers guard.Outsiders
 }
 
@@ -68,21 +72,14 @@ func (c *waitingCopy) compareWithOthers(
 	slices.Sort(addresses)
 	addresses = slices.Compact(addresses)
 	request := &clusterpb.CompareLogsRequest{Admission: c.identity.Admission(), Address: c.address}
-	replies := make([]*clusterpb.CompareLogsReply, len(addresses))
-	var calls sync.WaitGroup
-	for i, address := range addresses {
-		calls.Go(func() {
-			if client, err := others.ClientAt(address); err == nil {
-				replies[i], _ = client.CompareLogs(ctx, request) // decideResumption reports the silent nodes
-			}
-		})
-	}
-	calls.Wait()
+	replies := requestLogComparisons(ctx, others, addresses, request)
+	// Add the reply that this copy would give to itself.
 	self := guard.DescribeLog(ctx, c.identity, nil, c.log.End, request)
 	self.Copy = c.number
 	self.Member = true
 	answers := map[string]*clusterpb.CompareLogsReply{}
 	for _, r := range append([]*clusterpb.CompareLogsReply{self}, replies...) {
+		// A recovery starts a new history, so the nodes must agree on the time of the last one.
 		sameHistory := r != nil && r.Cluster == self.Cluster && r.RecoveredMs == self.RecoveredMs
 		if !sameHistory {
 			continue
@@ -96,8 +93,27 @@ func (c *waitingCopy) compareWithOthers(
 	return answers
 }
 
-// decideResumption returns a resumption if this copy may continue as the original. Otherwise it returns the
-// voters that haven't answered. Both results are nil if there is a leader, or the originals can elect one.
+// requestLogComparisons calls CompareLogs at all addresses at once. The reply is nil where the call has failed.
+func requestLogComparisons(
+	ctx context.Context, others *peers.Pool, addresses []string, request *clusterpb.CompareLogsRequest,
+) []*clusterpb.CompareLogsReply {
+	replies := make([]*clusterpb.CompareLogsReply, len(addresses))
+	var calls sync.WaitGroup
+	for i, address := range addresses {
+		calls.Go(func() {
+			if client, err := others.ClientAt(address); err == nil {
+				replies[i], _ = client.CompareLogs(ctx, request) // decideResumption reports the silent nodes
+			}
+		})
+	}
+	calls.Wait()
+	return replies
+}
+
+// decideResumption decides what this copy does next. There are three outcomes:
+//   - It may resume: resumption is set.
+//   - It can't tell yet: missing lists the voters that haven't answered.
+//   - It has to rejoin, because there is a leader or the originals can elect one: both results are nil.
 func (c *waitingCopy) decideResumption(
 	answers map[string]*clusterpb.CompareLogsReply,
 ) (resumption *guard.Resumption, missing []string) {
@@ -108,10 +124,10 @@ func (c *waitingCopy) decideResumption(
 	hasLeader := false
 	for _, r := range answers {
 		if slices.Contains(r.Resumed, c.number) {
-			// Another node has already decided to resume, and has included this copy.
+			// Another node has already decided to resume, and has included this copy. First is the node to elect.
 			return &guard.Resumption{Copies: r.Resumed, LongestLogNode: r.First}, nil
 		}
-		hasLeader = hasLeader || r.Led
+		hasLeader = hasLeader || r.Led // Led means that the node knows a leader
 	}
 	if hasLeader {
 		return nil, nil
@@ -119,7 +135,7 @@ func (c *waitingCopy) decideResumption(
 	return c.decideWithoutLeader(answers)
 }
 
-// decideWithoutLeader makes the decision when no leader is known. The copies continue if all voters have answered,
+// decideWithoutLeader makes the decision when no leader is known. The copies resume if all voters have answered,
 // and the originals among them are not a quorum.
 func (c *waitingCopy) decideWithoutLeader(
 	answers map[string]*clusterpb.CompareLogsReply,
@@ -130,12 +146,10 @@ func (c *waitingCopy) decideWithoutLeader(
 	longest := identity.Position{}
 	for _, m := range c.log.Servers {
 		id := string(m.ID)
-		_, admission := core.SplitAdmission(m.Address)
 		reply := answers[id]
-		// A node counts if it knows this copy as a member, and isn't another node with a reused id, which would have
-		// a different admission number. reply is nil if the node hasn't answered.
-		present := reply.GetMember() && reply.Admission == admission
-		if present && reply.Copy != 0 {
+		present := isReplyOfMember(reply, m)
+		isCopy := reply.GetCopy() != 0
+		if present && isCopy {
 			resumption.Copies = append(resumption.Copies, reply.Copy)
 		}
 		if m.Suffrage != raft.Voter {
@@ -146,7 +160,7 @@ func (c *waitingCopy) decideWithoutLeader(
 			missing = append(missing, id)
 			continue
 		}
-		if reply.Copy == 0 {
+		if !isCopy {
 			originals++
 		}
 		if end := (identity.Position{Term: reply.Term, Index: reply.Index}); end.Compare(longest) > 0 {
@@ -159,4 +173,12 @@ func (c *waitingCopy) decideWithoutLeader(
 		return nil, missing
 	}
 	return resumption, nil
+}
+
+// isReplyOfMember reports whether a reply, which may be nil, comes from the given member, and whether that member knows
+// this copy as a member too. A node id can be reused, so the admission number, which a node gets when it joins, must
+// match as well.
+func isReplyOfMember(reply *clusterpb.CompareLogsReply, member raft.Server) bool {
+	_, admission := core.SplitAdmission(member.Address)
+	return reply.GetMember() && reply.Admission == admission
 }

@@ -39,6 +39,7 @@ const deleteBatchSize = 256
 // (hashicorp/raft #612).
 type Store struct {
 	bolt Database
+	// fail stops the node.
 	fail func(error)
 }
 
@@ -101,19 +102,7 @@ func (s Store) Rewrite() error {
 
 // checkLength rejects a truncated database. bbolt maps the file into memory, and reading beyond its
 // end would kill the process without a useful message.
-//
-// A bbolt file starts with two meta pages, and the newer one counts. Each has a 16-byte page
-// header, followed by the magic number, version and page size as uint32. After the header, the
-// number of pages in use is at offset 40 and the transaction id at offset 48, both as uint64.
 func checkLength(path string) error {
-	const (
-		magic           = 0xED0CDAED
-		headerSize      = 16
-		metaSize        = 64
-		pageSizeOffset  = 8
-		pageCountOffset = 40
-		txOffset        = 48
-	)
 	f, err := os.Open(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
@@ -126,9 +115,33 @@ func checkLength(path string) error {
 	if err != nil {
 		return err
 	}
+	wantedSize := sizeInMetaPages(f)
+	size := uint64(info.Size()) //nolint:gosec // G115: sizes of files and disks are below 2^63
+	if size < wantedSize {
+		return fmt.Errorf("it is truncated to %d of %d bytes", size, wantedSize)
+	}
+	return nil
+}
+
+// sizeInMetaPages returns the size that a bbolt file should have, or 0 if it has no readable meta page.
+//
+// A bbolt file starts with two meta pages, and the newer one counts. Each has a 16-byte page
+// header, followed by the magic number, version and page size as uint32. After the header, the
+// number of pages in use is at offset 40 and the transaction id at offset 48, both as uint64.
+func sizeInMetaPages(f *os.File) uint64 {
+	const (
+		magic           = 0xED0CDAED
+		metaPages       = 2
+		headerSize      = 16
+		metaSize        = 64
+		pageSizeOffset  = 8
+		pageCountOffset = 40
+		txOffset        = 48
+	)
 	var newestTx, wantedSize uint64
+	// Assume the system's page size, until a meta page gives the real one.
 	pageSize := uint64(os.Getpagesize()) //nolint:gosec // G115: sizes of files and disks are below 2^63
-	for page := range uint64(2) {
+	for page := range uint64(metaPages) {
 		meta := make([]byte, headerSize+metaSize)
 		offset := int64(page * pageSize) //nolint:gosec // G115: sizes of files and disks are below 2^63
 		if _, err := f.ReadAt(meta, offset); err != nil {
@@ -144,23 +157,19 @@ func checkLength(path string) error {
 			wantedSize = binary.NativeEndian.Uint64(meta[pageCountOffset:]) * pageSize
 		}
 	}
-	size := uint64(info.Size()) //nolint:gosec // G115: sizes of files and disks are below 2^63
-	if size < wantedSize {
-		return fmt.Errorf("it is truncated to %d of %d bytes", size, wantedSize)
-	}
-	return nil
+	return wantedSize
 }
 
 // runOperation runs a database operation. It stops the node on an error, on a panic from a damaged page, or
 // if the disk hangs. A node with a hung disk would otherwise stay leader, because heartbeats need
 // no disk (hashicorp/raft #503).
 func (s Store) runOperation(action string, operation func() error) (err error) {
-	hung := time.AfterFunc(diskTimeout, func() {
+	watchdog := time.AfterFunc(diskTimeout, func() {
 		s.fail(fmt.Errorf("the disk did not %s within %s; check the disk, then start the node again",
 			action, diskTimeout))
 	})
 	defer func() {
-		hung.Stop()
+		watchdog.Stop()
 		if p := recover(); p != nil {
 			err = fmt.Errorf("%w: %v", errDamaged, p)
 		}
@@ -204,15 +213,15 @@ func (s Store) StoreLog(l *raft.Log) error { return s.StoreLogs([]*raft.Log{l}) 
 
 // StoreLogs implements raft.LogStore.
 func (s Store) StoreLogs(entries []*raft.Log) error {
-	summed := make([]*raft.Log, len(entries))
+	checksummed := make([]*raft.Log, len(entries))
 	for i, l := range entries {
-		summed[i] = withChecksum(l)
+		checksummed[i] = withChecksum(l)
 	}
 	// gofail: var beforeStore struct{}
 	err := s.runOperation("write entries", func() error {
 		// gofail: var storeFails string
 		// return errors.New(storeFails)
-		return s.bolt.StoreLogs(summed)
+		return s.bolt.StoreLogs(checksummed)
 	})
 	// gofail: var afterStore struct{}
 	return err
@@ -271,9 +280,11 @@ func (s Store) DeleteRange(from, to uint64) error {
 	return nil
 }
 
-// splitDeletion splits a range into parts to delete, each given by its first and last index. Only the
-// start of the log is deleted in parts. Other ranges go in one piece, because a crash in between
-// would leave a gap in the log.
+// splitDeletion splits the range from..to into parts to delete, each given by its first and last index. The log has the
+// entries first..last.
+//
+// Only a range at the start of the log is split. Other ranges go in one piece, because a crash between two parts would
+// leave a gap in the log.
 func splitDeletion(from, to, first, last uint64) (parts [][2]uint64) {
 	isStartOfLog := from <= first && to < last
 	if isStartOfLog {

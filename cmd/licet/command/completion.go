@@ -87,7 +87,8 @@ func runCompletion(s *Session) error {
 	return s.Write(p.Bytes())
 }
 
-// completer suggests how to continue an unfinished command line.
+// completer suggests how to continue an unfinished command line. Its argParser reads the finished words, and then has
+// the command, the flags and the positional arguments so far.
 type completer struct {
 	session *Session
 	*argParser
@@ -103,38 +104,48 @@ func (c completer) complete(words []string) (found []suggestion, wantsFile bool)
 			return nil, false
 		}
 	}
-	name, value, hasValue := strings.Cut(last, "=")
+	isFlag := strings.HasPrefix(last, "-") && !c.afterDashes // no word after "--" is a flag
 	switch {
 	case c.flagWithoutValue != nil:
 		found, wantsFile = c.suggestFlagValues(c.flagWithoutValue)
-	case strings.HasPrefix(last, "-") && hasValue && !c.afterDashes:
-		flag, _ := c.findFlag(strings.TrimLeft(name, "-"))
-		if flag == nil {
-			return nil, false
-		}
-		found, wantsFile = c.suggestFlagValues(flag)
-		if wantsFile {
-			return nil, true
-		}
-		return filterByPrefix(value, found, name+"="), false
-	case strings.HasPrefix(last, "-") && !c.afterDashes:
+	case isFlag && strings.Contains(last, "="):
+		return c.completeFlagWithValue(last)
+	case isFlag:
 		found = c.suggestFlags()
 	case len(c.nextCommands()) > 0:
 		found = suggestCommands(c.nextCommands())
 	case c.nextPlaceholder() != "":
 		found, wantsFile = c.suggestValues(c.nextPlaceholder())
-	case !c.afterDashes:
+	case !c.afterDashes: // the command has all its arguments, so only flags can follow
 		found = c.suggestFlags()
 	}
-	return filterByPrefix(last, found, ""), wantsFile
+	return filterByPrefix(last, found), wantsFile
 }
 
-// filterByPrefix returns the suggestions that start with prefix, and prepends flagPart, such as "--output=", to each.
-func filterByPrefix(prefix string, all []suggestion, flagPart string) []suggestion {
+// completeFlagWithValue completes a word such as "--output=j" to "--output=json".
+func (c completer) completeFlagWithValue(word string) (found []suggestion, wantsFile bool) {
+	name, typedValue, _ := strings.Cut(word, "=")
+	flag, _ := c.findFlag(strings.TrimLeft(name, "-"))
+	if flag == nil {
+		return nil, false
+	}
+	values, wantsFile := c.suggestFlagValues(flag)
+	if wantsFile {
+		return nil, true
+	}
+	found = filterByPrefix(typedValue, values)
+	for i := range found {
+		found[i].word = name + "=" + found[i].word
+	}
+	return found, false
+}
+
+// filterByPrefix returns the suggestions that start with prefix.
+func filterByPrefix(prefix string, all []suggestion) []suggestion {
 	var found []suggestion
 	for _, x := range all {
 		if strings.HasPrefix(x.word, prefix) {
-			found = append(found, suggestion{flagPart + x.word, x.description})
+			found = append(found, x)
 		}
 	}
 	return found
@@ -178,7 +189,8 @@ func (c completer) nextPlaceholder() string {
 	return ""
 }
 
-// suggestFlagValues suggests values for a flag. Flags that share the placeholder ACTION are told apart by name.
+// suggestFlagValues suggests values for a flag. They normally follow from the placeholder in its help, such as POOL.
+// --on-loss and --leftovers both have the placeholder ACTION, but take different values.
 func (c completer) suggestFlagValues(flag cli.Flag) (found []suggestion, wantsFile bool) {
 	switch flag.Names()[0] {
 	case "on-loss":
@@ -197,7 +209,7 @@ func (c completer) suggestValues(placeholder string) (found []suggestion, wantsF
 		return nil, true
 	case "SHELL":
 		return suggestWords(slices.Sorted(maps.Keys(shells))...), false
-	case "FORM":
+	case "FORM": // the format of --output
 		return suggestWords(outputShort, outputWide, OutputJSON, OutputYAML, outputCSV), false
 	case "ROLE":
 		for _, role := range c.session.Program.Roles {
@@ -228,6 +240,7 @@ func suggestWords(list ...string) []suggestion {
 
 // suggestClusterNames asks the cluster for names. It drops invalid names, which could contain shell syntax.
 func (c completer) suggestClusterNames(placeholder string) (found []suggestion) {
+	// fetchList fills in only one of these fields, so only one of the loops below has work to do.
 	var list struct {
 		Contracts []apiv1.Contract
 		Instances []apiv1.Instance
@@ -238,7 +251,7 @@ func (c completer) suggestClusterNames(placeholder string) (found []suggestion) 
 		c.fetchList(&list, "contract")
 	case "INSTANCE":
 		c.fetchList(&list, "instance")
-	default:
+	default: // POOL or PRODUCT
 		c.fetchList(&list, "pool")
 	}
 	for _, x := range list.Contracts {

@@ -61,6 +61,8 @@ func (s *Session) waitNotifier() func(string, time.Duration) {
 func (s *Session) ConnectionFile() (connection.File, error) {
 	hasEndpoints := s.IsSet("endpoints") || s.Getenv("LICET_ENDPOINTS") != ""
 	file, err := connection.Find(s.Getenv, s.Vendor, hasEndpoints)
+	// licet can do without the file, because it defaults to nodes on localhost. The desktop program, licet-seat, has no
+	// such default.
 	missingButOptional := errors.Is(err, connection.ErrNone) && !s.Program.Desktop
 	if err == nil || missingButOptional {
 		return file, nil
@@ -82,7 +84,7 @@ func (s *Session) ClientOptions() (options client.Options, err error) {
 	options.Endpoints = s.explicitEndpoints()
 	if options.Endpoints == nil {
 		options.Endpoints = splitEndpoints(cmp.Or(strings.Join(saved.Endpoints, ","), defaultEndpoints))
-		options.Discover = saved.Endpoints != nil
+		options.Discover = saved.Endpoints != nil // learn the other members from the saved nodes
 	}
 	options.MembersDir = connection.MembersDirectory(s.Getenv)
 	options.ResumeDir = connection.UserDirectory(s.Getenv)
@@ -107,10 +109,12 @@ func (s *Session) chooseClientToken(options *client.Options, saved *Login) error
 	switch {
 	case token != "":
 		options.Token = token
+		// Let the client read the file again, in case the token is replaced.
 		if file != "" && file != "-" { // standard input can't be read again
 			options.FollowTokenFile(file)
 		}
 	case options.Certificate == nil && strings.HasPrefix(s.LicenseKey, signed.LicenseKeyKind):
+		// An instance's license key can serve as its token, unless a client certificate identifies the caller.
 		options.Token = s.LicenseKey
 	case saved.Attach != nil:
 		saved.Attach(options) // the saved token expires, and Attach keeps it fresh
@@ -153,29 +157,29 @@ func splitEndpoints(list string) (endpoints []string) {
 
 // readCertificates loads the CA, the client certificate and its key into the options. For each file, a flag or an
 // environment variable overrides the saved login.
-func (s *Session) readCertificates(options *client.Options, saved *Login) (err error) {
+func (s *Session) readCertificates(options *client.Options, saved *Login) error {
 	options.CA = saved.Authority()
-	for _, pem := range []struct {
-		flag, variable, saved string
-		into                  *[]byte
-	}{
-		{"ca", "LICET_CA", "", &options.CA},
-		{"client-cert", "LICET_CLIENT_CERT", saved.ClientCert, &options.Certificate},
-		{"client-key", "LICET_CLIENT_KEY", saved.ClientKey, &options.Key},
-	} {
-		name, source := s.FlagOrEnv(pem.flag, pem.variable)
-		if name == "" && !s.IsSet(pem.flag) {
-			name, source = pem.saved, "the saved login"
-		}
-		// A flag with an empty value is passed on too, so that ReadPEM reports it.
-		if name != "" || s.IsSet(pem.flag) {
-			*pem.into, err = s.ReadPEM(source, name)
-			if err != nil {
-				return err
-			}
-		}
+	const noSavedFile = "" // the login has the CA itself, not the name of a file
+	if err := s.loadPEMOption(&options.CA, "ca", "LICET_CA", noSavedFile); err != nil {
+		return err
 	}
-	return nil
+	if err := s.loadPEMOption(&options.Certificate, "client-cert", "LICET_CLIENT_CERT", saved.ClientCert); err != nil {
+		return err
+	}
+	return s.loadPEMOption(&options.Key, "client-key", "LICET_CLIENT_KEY", saved.ClientKey)
+}
+
+// loadPEMOption reads the file that a flag or an environment variable names, or else savedFile. If there is no file to
+// read, the option stays as it is.
+func (s *Session) loadPEMOption(option *[]byte, flag, variable, savedFile string) (err error) {
+	file, source := s.FlagOrEnv(flag, variable)
+	switch {
+	case file != "" || s.IsSet(flag): // ReadPEM reports a flag with an empty value
+		*option, err = s.ReadPEM(source, file)
+	case savedFile != "":
+		*option, err = s.ReadPEM("the saved login", savedFile)
+	}
+	return err
 }
 
 // Token returns the token from --token-file or the environment. No flag takes the token itself, because other users

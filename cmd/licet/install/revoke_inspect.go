@@ -21,17 +21,20 @@ type revocation struct {
 	config config.Config
 	api    *client.Client
 	// node is the id of the node to revoke. It is empty with --no-member and --finish.
-	node     string
+	node string
+	// isMember is true if that node has not been removed from the cluster yet.
 	isMember bool
-	// members are the remaining members, and authorities has the content of each one's tls.ca.
+	// members are the remaining members. authorities has the CA certificates that each one trusts, by node id.
 	members     []apiv1.Member
 	authorities map[string][]byte
 
-	// markers are the tokens with which earlier runs recorded their progress. lastMarker is the newest.
+	// A revocation records its progress in the cluster by creating special API tokens, called markers. markers are
+	// those of earlier runs, and lastMarker is the newest.
 	markers    []apiv1.Token
 	lastMarker apiv1.Token
-	tokens     []apiv1.Token
-	contracts  []apiv1.Contract
+	// tokens and contracts are the cluster's API tokens and contracts.
+	tokens    []apiv1.Token
+	contracts []apiv1.Contract
 	// signingKeys are the signing keys that are not retired, the current one first.
 	signingKeys               []string
 	hasInstances, hasWebhooks bool
@@ -40,7 +43,8 @@ type revocation struct {
 // oldSigningKeys returns the signing keys that were replaced, but are not retired yet.
 func (r *revocation) oldSigningKeys() []string { return r.signingKeys[1:] }
 
-// replacesAuthority reports whether this run replaces the cluster's CA.
+// replacesAuthority reports whether this run replaces the cluster's CA. It does if the node has the CA's key, unless
+// the operator replaces the files themselves (--keep-files).
 func (r *revocation) replacesAuthority() bool {
 	return r.config.TLS.CaKey != "" && !r.Bool("keep-files")
 }
@@ -87,6 +91,7 @@ func (r *revocation) findMembers() error {
 	}
 	r.members = filter(answer.Value.Members, func(m apiv1.Member) bool { return m.ID != r.node })
 	r.isMember = len(r.members) < len(answer.Value.Members)
+	// The local data directory remembers the former members, so a node that was already removed is known too.
 	identity, err := cluster.DirectoryOf(r.config.Node.DataDir)
 	if err != nil {
 		return err
@@ -120,6 +125,7 @@ func (r *revocation) checkMembers() error {
 				"Fix this, or replace the files yourself and add --keep-files, as described in docs/stolen-node.md.",
 				"member %s can't accept new secrets: %s. Nothing was changed.", m.ID, reply.Obstacle)
 		case reply.HasAuthority != r.replacesAuthority():
+			// The member has the CA key and this node lacks it, or the other way round.
 			return command.Failf(command.ExitRefused,
 				"Run `licet cluster convert` on the nodes that don't have the CA key.",
 				"only one of %s and %s has the CA key. Nothing was changed.", r.config.Node.ID, m.ID)
@@ -130,6 +136,7 @@ func (r *revocation) checkMembers() error {
 	return nil
 }
 
+// readCluster reads what the revocation affects: tokens, contracts, signing keys, instances and webhooks.
 func (r *revocation) readCluster() (err error) {
 	ctx := r.Ctx()
 	if r.tokens, err = health.AllTokens(ctx, r.api.Tokens); err != nil {

@@ -24,10 +24,11 @@ var (
 	ancestor         = user32.NewProc("GetAncestor")
 )
 
-// console is the Windows console that licet was started in. Closing a console terminates every attached process, and
-// terminating licet would terminate the job. So licet detaches once the job has a window of its own, and attaches
-// again only to write messages.
+// console is the Windows console that licet was started in. licet runs the user's program and its child processes as a
+// job. Closing a console terminates every attached process, and terminating licet would terminate the job. So licet
+// detaches once the job has a window of its own, and attaches again only to write messages.
 type console struct {
+	// window is 0 if licet has no console.
 	window windows.HWND
 	// showingMessage is true while a message box is open.
 	showingMessage atomic.Bool
@@ -41,26 +42,27 @@ type console struct {
 func findConsole() *console {
 	window, _, _ := consoleWindow.Call()
 	if window != 0 {
-		// Wine starts its desktop process when windows are first listed. Do that now, so that it doesn't join the
-		// job.
+		// This call is only for its side effect. Wine starts a desktop process when windows are first listed. If that
+		// happened later, the process would become part of the job.
 		windowsOf(nil)
 	}
 	return &console{window: windows.HWND(window)}
 }
 
 // detachIfJobHasWindow detaches from the console if one of the job's processes has a window.
-func (c *console) detachIfJobHasWindow(members []uint32) {
+func (c *console) detachIfJobHasWindow(pids []uint32) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	// Windows says that a console's window belongs to one of the processes in it.
+	// The console's own window doesn't count, although Windows may attribute it to one of the job's processes.
 	isOtherWindow := func(w windows.HWND) bool { return w != c.window }
-	if c.detached || c.window == 0 || !slices.ContainsFunc(windowsOf(members), isOtherWindow) {
+	if c.detached || c.window == 0 || !slices.ContainsFunc(windowsOf(pids), isOtherWindow) {
 		return
 	}
 	var ids [256]uint32
 	//nolint:gosec // G103: the call takes a pointer.
-	if n, _, _ := consoleProcesses.Call(uintptr(unsafe.Pointer(&ids)), uintptr(len(ids))); n <= uintptr(len(ids)) {
-		c.otherPIDs = ids[:n]
+	count, _, _ := consoleProcesses.Call(uintptr(unsafe.Pointer(&ids)), uintptr(len(ids)))
+	if count <= uintptr(len(ids)) { // otherwise the buffer was too small, and Windows has stored nothing
+		c.otherPIDs = ids[:count]
 	}
 	c.detached = true
 	_, _, _ = freeConsole.Call() // it fails only without a console
@@ -68,10 +70,12 @@ func (c *console) detachIfJobHasWindow(members []uint32) {
 
 // attach attaches licet to the console through any process that still uses it, and reports whether that worked.
 func (c *console) attach() bool {
-	return slices.ContainsFunc(c.otherPIDs, func(pid uint32) bool {
-		ok, _, _ := attachConsole.Call(uintptr(pid))
-		return ok != 0
-	})
+	for _, pid := range c.otherPIDs {
+		if ok, _, _ := attachConsole.Call(uintptr(pid)); ok != 0 {
+			return true
+		}
+	}
+	return false
 }
 
 // reattach attaches to the console permanently, if it still exists.
@@ -84,25 +88,27 @@ func (c *console) reattach() {
 	}
 }
 
-// mayBeShownBy reports whether a window may be the terminal that shows the console. In a modern terminal, the console's
-// own window is hidden. Windows Terminal makes itself the owner of the hidden window. Other terminals don't, and then
-// any window may be the terminal.
+// mayBeShownBy reports whether a window may be the terminal that shows the console. There are three kinds of terminal:
+//   - The classic console is shown in its own window.
+//   - Windows Terminal hides the console's window, and makes itself the owner of that window.
+//   - Other terminals hide the console's window without owning it. Any window may then be the terminal.
 func (c *console) mayBeShownBy(window windows.HWND) bool {
 	if c.window == 0 {
 		return false
 	}
-	const rootOwner = 3 // GA_ROOTOWNER
+	const rootOwner = 3 // GA_ROOTOWNER: the topmost owner, or the window itself if it has no owner
 	root, _, _ := ancestor.Call(uintptr(c.window), rootOwner)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if root != 0 && windows.HWND(root) == window {
-		return true
+		return true // the classic console, or Windows Terminal
 	}
 	hasNoOwner := windows.HWND(root) == c.window
 	if c.detached || !hasNoOwner {
 		return false
 	}
-	return !windows.IsWindowVisible(c.window) || classOf(c.window) == "PseudoConsoleWindow"
+	inOtherTerminal := !windows.IsWindowVisible(c.window) || classOf(c.window) == "PseudoConsoleWindow"
+	return inOtherTerminal
 }
 
 func classOf(window windows.HWND) string {
@@ -111,7 +117,8 @@ func classOf(window windows.HWND) string {
 	return windows.UTF16ToString(name[:])
 }
 
-// notesFor returns the writer for messages that are meant for w.
+// notesFor returns the writer for licet's own messages to w. If w is the console, the writer still works after licet
+// has detached. A file or a pipe is returned as it is.
 func (c *console) notesFor(w io.Writer) io.Writer {
 	if f, ok := w.(*os.File); ok && term.IsTerminal(int(f.Fd())) {
 		return noteWriter{c, w}
@@ -132,19 +139,24 @@ func (n noteWriter) Write(text []byte) (int, error) {
 		return n.w.Write(text)
 	}
 	if n.attach() {
-		defer func() { _, _, _ = freeConsole.Call() }() // it has just been attached
+		defer func() { _, _, _ = freeConsole.Call() }() // detach again after the message
 		return n.w.Write(text)
 	}
-	message, err := windows.UTF16PtrFromString(string(text))
+	n.showMessageBox(string(text))
+	return len(text), nil
+}
+
+// showMessageBox opens a message box, without waiting for the user to close it.
+func (c *console) showMessageBox(text string) {
+	message, err := windows.UTF16PtrFromString(text)
 	// Only one box is open at a time. Further messages are dropped meanwhile.
-	if err == nil && n.showingMessage.CompareAndSwap(false, true) {
+	if err == nil && c.showingMessage.CompareAndSwap(false, true) {
 		go func() {
-			defer n.showingMessage.Store(false)
+			defer c.showingMessage.Store(false)
 			// If this fails, there is nowhere left to report it.
 			_, _ = windows.MessageBox(0, message, windows.StringToUTF16Ptr("licet"), windows.MB_ICONINFORMATION)
 		}()
 	}
-	return len(text), nil
 }
 
 // collectWindow adds a visible window to a list. There is one callback for all calls, because Go never frees any.
@@ -162,18 +174,18 @@ var windowList struct {
 }
 
 // windowsOf returns the visible windows of some processes.
-func windowsOf(members []uint32) []windows.HWND {
+func windowsOf(pids []uint32) []windows.HWND {
 	windowList.Lock()
 	defer windowList.Unlock()
 	windowList.windows = nil
 	// The call fails without a desktop, and then there are no windows.
 	//nolint:gosec // G103: the call takes a pointer.
 	_ = windows.EnumWindows(collectWindow, unsafe.Pointer(&windowList.windows))
-	return slices.DeleteFunc(windowList.windows, func(w windows.HWND) bool { return !belongsTo(w, members) })
+	return slices.DeleteFunc(windowList.windows, func(w windows.HWND) bool { return !belongsTo(w, pids) })
 }
 
-func belongsTo(window windows.HWND, members []uint32) bool {
+func belongsTo(window windows.HWND, pids []uint32) bool {
 	var pid uint32
 	_, err := windows.GetWindowThreadProcessId(window, &pid)
-	return err == nil && slices.Contains(members, pid)
+	return err == nil && slices.Contains(pids, pid)
 }

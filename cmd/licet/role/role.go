@@ -58,7 +58,7 @@ func FromFlags(s *command.Session) (role roles.Role, scope roles.Scope, err erro
 		Vendor:   s.String("vendor"),
 	}
 	if role == "" {
-		role = roles.RoleOfTask(scope.Only)
+		role = roles.RoleOfTask(scope.Only) // for example, --only reports implies the role auditor
 	}
 	if scope.Pools, err = s.ListFlag("pools"); err != nil {
 		return "", scope, err
@@ -70,14 +70,17 @@ func FromFlags(s *command.Session) (role roles.Role, scope roles.Scope, err erro
 		}
 	}
 	if err := roles.CheckRole(role, scope); err != nil {
-		// Each line of the error begins with a field's name. Turn those names into flags.
-		asFlags := strings.NewReplacer(
-			"\n", "; --",
-			"site-operator needs one", "site-operator needs one, or --customer",
-		)
-		return "", scope, s.Usagef("--%s", asFlags.Replace(err.Error()))
+		return "", scope, s.Usagef("%s", describeWithFlags(err))
 	}
 	return role, scope, nil
+}
+
+// describeWithFlags rewords an error of roles.CheckRole for the command line. Each line of the error begins with a
+// field, which has a flag of the same name: "site: ...\nuser: ..." becomes "--site: ...; --user: ...".
+func describeWithFlags(err error) string {
+	text := "--" + strings.ReplaceAll(err.Error(), "\n", "; --")
+	// The error about a missing site doesn't mention that a customer will do as well.
+	return strings.ReplaceAll(text, "site-operator needs one", "site-operator needs one, or --customer")
 }
 
 // Encode encodes a role and its scope, such as "client?pool=cad". A client certificate carries this after
@@ -109,7 +112,8 @@ func Encode(role roles.Role, scope roles.Scope) string {
 	return string(role) + "?" + params.Encode()
 }
 
-// Parse is the inverse of Encode. It accepts only the exact form that Encode writes.
+// Parse is the inverse of Encode. It accepts only the exact form that Encode writes. In its errors, "its" refers to the
+// certificate.
 func Parse(text string) (role roles.Role, scope roles.Scope, err error) {
 	name, query, _ := strings.Cut(text, "?")
 	params, err := url.ParseQuery(query)

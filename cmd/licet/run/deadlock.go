@@ -16,7 +16,10 @@ import (
 )
 
 // This file detects a job that would wait forever, because the seats that it needs are held by the job itself or by
-// an enclosing `licet run`.
+// an enclosing `licet run`. For example, a script runs with a pool's only seat, and calls `licet run` for that pool.
+//
+// "Own" seats are those that this job has already got, and "outer" seats are those of the enclosing jobs. A weight is
+// how much of a pool a lease takes: its seats, or its units if the pool's products draw on a common supply of units.
 
 const (
 	// heldVariable tells a nested `licet run` which seats the enclosing jobs hold. It is a comma-separated list of
@@ -33,9 +36,10 @@ type outerSeat struct {
 	pid           int
 	lease         uint64
 	pool, product string
-	// weight is the number of seats or units. names has the numbers and names of shared resources, as in "/2/rig-b/".
-	weight uint64
-	names  string
+	weight        uint64
+	// names is for a pool of shared resources, such as test rigs. It lists the numbers and the names of the lease's
+	// resources between slashes, as in "/2/rig-b/".
+	names string
 }
 
 func newOuterSeat(l apiv1.Lease) outerSeat {
@@ -45,10 +49,12 @@ func newOuterSeat(l apiv1.Lease) outerSeat {
 		lease:   l.ID,
 		pool:    l.Pool,
 		product: l.Product,
-		weight:  max(l.Count, l.Units, 1),
+		weight:  weightOfLease(l),
 		names:   "/" + names + "/",
 	}
 }
+
+func weightOfLease(l apiv1.Lease) uint64 { return max(l.Count, l.Units, 1) }
 
 func (o outerSeat) String() string {
 	return fmt.Sprintf(heldFormat, o.pid, o.lease, o.pool, o.product, o.weight, o.names)
@@ -62,7 +68,10 @@ func outerSeats(ctx context.Context, s *command.Session, c *client.Client) []out
 // parseOuterSeats returns the seats that the environment names.
 func parseOuterSeats(s *command.Session) (list []outerSeat) {
 	entries := strings.Split(s.Getenv(heldVariable), ",")
-	for _, entry := range entries[max(len(entries)-maxOuterSeats, 0):] {
+	if len(entries) > maxOuterSeats {
+		entries = entries[len(entries)-maxOuterSeats:]
+	}
+	for _, entry := range entries {
 		var o outerSeat
 		_, err := fmt.Sscanf(entry, heldFormat, &o.pid, &o.lease, &o.pool, &o.product, &o.weight, &o.names)
 		if err == nil {
@@ -77,7 +86,7 @@ func parseOuterSeats(s *command.Session) (list []outerSeat) {
 func (o outerSeat) isHeld(ctx context.Context, c *client.Client) bool {
 	lease, err := c.Lease(ctx, o.lease)
 	switch client.CodeOf(err) {
-	case "":
+	case "": // success, or an error that has no code
 		return err == nil && lease.Value.Pool == o.pool && lease.Value.Product == o.product
 	case apiv1.CodeLeaseEnded:
 		// A job that was suspended gets a new lease, so it holds the seat as long as its process exists.
@@ -103,25 +112,40 @@ func checkSelfDeadlock(
 ) error {
 	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
 	defer cancel()
-	check := deadlockCheck{checkout: checkout, outer: outerSeats(ctx, s, c), leases: ownLeases}
+	check := deadlockCheck{checkout: checkout, outer: outerSeats(ctx, s, c), ownLeases: ownLeases}
 	for _, l := range ownLeases {
 		if l.Pool == checkout.Pool && l.Product != checkout.Product {
-			check.ownWeight += newOuterSeat(l).weight
+			check.ownWeight += weightOfLease(l)
 		}
 	}
 	holdsUnits := slices.ContainsFunc(ownLeases, func(l apiv1.Lease) bool { return l.Units > 0 })
 	if len(check.outer) == 0 && check.ownWeight == 0 && !holdsUnits {
-		return nil
+		return nil // nothing that is held could be in the way
 	}
+	// Ask the cluster which conditions the checkout fails, in each pool that could serve it.
 	explanation, err := explainCheckout(ctx, c, checkout)
 	if err != nil {
 		return nil // the check runs again with the ticket's next update
 	}
 	answers := explanation.Value.Pools
-	if len(answers) == 0 {
+	if len(answers) == 0 { // the explanation is about a single pool
 		answers = []apiv1.PoolAnswer{{Pool: checkout.Pool, Conditions: explanation.Value.Conditions}}
 	}
-	// The request is deadlocked only if every pool that could serve it has a condition that will never be met.
+	return check.checkPools(ctx, c, answers)
+}
+
+// deadlockCheck checks a request against the seats that can't be released while the request waits.
+type deadlockCheck struct {
+	checkout apiv1.Checkout
+	outer    []outerSeat
+	// ownWeight is the weight of the other products that this job holds in the request's pool.
+	ownWeight uint64
+	// ownLeases are all leases of this job, in any pool.
+	ownLeases []apiv1.Lease
+}
+
+// checkPools returns an error if every pool in which the request could wait has a condition that will never be met.
+func (check deadlockCheck) checkPools(ctx context.Context, c *client.Client, answers []apiv1.PoolAnswer) error {
 	causesWait := []string{"limit", "seats", "queue"}
 	deniesOutright := func(condition apiv1.Condition) bool { return !slices.Contains(causesWait, condition.Name) }
 	blockedPool := ""
@@ -140,16 +164,6 @@ func checkSelfDeadlock(
 		return nil
 	}
 	return check.errorFor(blockedPool)
-}
-
-// deadlockCheck checks a request against the seats that can't be released while the request waits.
-type deadlockCheck struct {
-	checkout apiv1.Checkout
-	outer    []outerSeat
-	// ownWeight is the seats or units of other products that this job holds in the request's pool. leases are all its
-	// leases.
-	ownWeight uint64
-	leases    []apiv1.Lease
 }
 
 // anyPool and anyProduct are wildcards for outerWeight.
@@ -177,21 +191,29 @@ func (check deadlockCheck) failsForever(
 			return o.pool == pool && strings.Contains(o.names, "/"+check.checkout.Seat+"/")
 		})
 	}
-	if check.blockedByOwnSeats(ctx, c, pool, condition) {
-		return true
-	}
-	// heldWeight is the part of the exhausted limit that stays taken while the request waits.
-	heldWeight := check.outerWeight(pool, check.checkout.Product)
-	limit := numericFact(condition, "limit")
+	return check.blockedByOwnSeats(ctx, c, pool, condition) || check.blockedByHeldSeats(ctx, c, pool, condition)
+}
+
+// blockedByHeldSeats reports whether the request would still exceed the condition's limit after all unrelated jobs have
+// released their seats. The kind of limit decides which of the held seats count against it.
+func (check deadlockCheck) blockedByHeldSeats(
+	ctx context.Context, c *client.Client, pool string, condition apiv1.Condition,
+) bool {
+	var heldWeight, limit uint64
 	switch condition.Code {
-	case apiv1.CodePoolFull:
-		heldWeight = check.outerWeight(pool, anyProduct) + check.ownWeight
-	case apiv1.CodeQuantityReached:
-		// The limit is the contract's, so the seats of all pools count.
+	case apiv1.CodeQuantityReached: // the contract's quantity, which covers all pools
 		heldWeight = check.outerWeight(anyPool, check.checkout.Product)
+		limit = numericFact(condition, "limit")
 		return heldWeight > 0 && heldWeight+check.requestedWeight(condition) > limit
-	case apiv1.CodeLimitReached:
+	case apiv1.CodePoolFull: // the pool's size, which covers all products
+		heldWeight = check.outerWeight(pool, anyProduct) + check.ownWeight
+		limit = numericFact(condition, "limit")
+	case apiv1.CodeLimitReached: // one of the pool's limits for users, groups or hosts
+		heldWeight = check.outerWeight(pool, check.checkout.Product)
 		limit = numericFact(condition, "max")
+	default: // such as the product's cap; limit is 0 if the condition has none
+		heldWeight = check.outerWeight(pool, check.checkout.Product)
+		limit = numericFact(condition, "limit")
 	}
 	neverFits := heldWeight > 0 && limit > 0 && heldWeight+check.requestedWeight(condition) > limit
 	return neverFits || check.outerJobsHoldAll(ctx, c, pool)
@@ -216,7 +238,9 @@ func numericFact(condition apiv1.Condition, name string) uint64 {
 
 // requestedWeight returns the seats or units that the request needs.
 func (check deadlockCheck) requestedWeight(condition apiv1.Condition) uint64 {
-	return max(numericFact(condition, "asked"), max(check.checkout.Count, 1)*numericFact(condition, "cost"))
+	seats := max(check.checkout.Count, 1)
+	unitsPerSeat := numericFact(condition, "cost") // 0 unless the pool counts units
+	return max(numericFact(condition, "asked"), seats*unitsPerSeat)
 }
 
 // blockedByOwnSeats reports whether a limit, a reservation or a contract's units leave no room for the request beside
@@ -224,7 +248,7 @@ func (check deadlockCheck) requestedWeight(condition apiv1.Condition) uint64 {
 func (check deadlockCheck) blockedByOwnSeats(
 	ctx context.Context, c *client.Client, pool string, condition apiv1.Condition,
 ) bool {
-	if len(check.leases) == 0 {
+	if len(check.ownLeases) == 0 {
 		return false
 	}
 	current, err := c.Pool(ctx, pool)
@@ -233,12 +257,14 @@ func (check deadlockCheck) blockedByOwnSeats(
 	}
 	switch condition.Code {
 	case apiv1.CodeLimitReached:
+		// The job's own seats are of other products, so they count only against a limit on all products.
 		limitsAllProducts := slices.ContainsFunc(current.Value.Definition.Limits, func(l apiv1.SeatLimit) bool {
 			return l.Name == condition.Facts["name"].String() && l.Product == ""
 		})
 		return limitsAllProducts && check.ownWeight > 0 &&
 			check.ownWeight+check.requestedWeight(condition) > numericFact(condition, "max")
 	case apiv1.CodeSeatsReserved:
+		// The free seats are reserved for others. If only this job uses the pool, no further seat will become free.
 		return check.ownWeight > 0 && current.Value.Use.Used <= check.ownWeight
 	case apiv1.CodeQuantityReached:
 		units := check.unitsIn(ctx, c, current.Value)
@@ -247,12 +273,17 @@ func (check deadlockCheck) blockedByOwnSeats(
 	return false
 }
 
-// unitsIn adds up the units that the job holds from the same contract and supply as the given pool. If the source of a
-// lease's units is uncertain, as in a pool with several contracts, the lease doesn't count.
+// unitsIn adds up the units that the job holds from the supply that the given pool uses. A pool has a supply of its
+// own, except that the Shared pools of a contract use a common one. Pool.Units names the kind of units, and is empty
+// for a pool of seats. If several contracts are involved, the source of a lease's units is uncertain, and the lease
+// doesn't count.
 func (check deadlockCheck) unitsIn(ctx context.Context, c *client.Client, pool apiv1.Pool) (sum uint64) {
 	definition := pool.Definition
-	for _, l := range check.leases {
-		if pool.Units == "" || len(definition.MoreContracts) > 0 || l.Contracts != definition.Contract {
+	if pool.Units == "" || len(definition.MoreContracts) > 0 {
+		return 0
+	}
+	for _, l := range check.ownLeases {
+		if l.Contracts != definition.Contract {
 			continue
 		}
 		other, err := c.Pool(ctx, l.Pool)

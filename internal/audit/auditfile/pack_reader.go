@@ -21,26 +21,10 @@ import (
 
 // A packed file is a compacted part of the audit trail. It has compressed blocks of records, a Bloom filter for each
 // block, a table of contents in JSON, and a footer. A record is an audit entry, or a gap where entries are missing.
-
-// ReadEntries returns the entries of block i that cover a range, or none if the block can't be decoded.
-func (p *PackReader) ReadEntries(i int, from, to uint64) (entries []*trail.Write, err error) {
-	records, err := p.readRange(i, from, to)
-	if IsUnreadable(err) {
-		return nil, nil
-	}
-	for _, record := range records {
-		if record.Entry != nil {
-			entries = append(entries, record.Entry)
-		}
-	}
-	return entries, err
-}
-
-// IsUnreadable reports whether an error means that a file is damaged, too new or deleted. Readers skip such files and
-// blocks.
-func IsUnreadable(err error) bool {
-	return errors.Is(err, ErrDamaged) || errors.Is(err, ErrNewer) || errors.Is(err, fs.ErrNotExist)
-}
+// Entries are numbered in sequence (Seq), and a range from..to includes both ends.
+//
+// Compaction drops routine entries, such as renewals. The next entry that is kept stands for them too, so one record
+// can cover several numbers.
 
 // PackReader reads a packed file, in the format that pack.go describes. It is not safe for concurrent use.
 type PackReader struct {
@@ -56,6 +40,9 @@ type layout struct {
 	starts      []int64
 	filterBytes int64
 }
+
+// filtersStart returns the offset of the Bloom filters, which follow the last block.
+func (l *layout) filtersStart() int64 { return l.starts[len(l.Blocks)] }
 
 // Unpacker holds the buffers for unpacking blocks. Several files can use it, one after the other.
 type Unpacker struct {
@@ -74,7 +61,8 @@ type layoutKey struct {
 	footer [footerBytes]byte
 }
 
-// maxLayouts is enough, at one file a day, for the period that the console's page about a person searches.
+// maxLayouts is the size of the cache. There is about one file a day, and the console searches the last 31 days for a
+// person's history.
 const maxLayouts = 64
 
 // NewLayoutCache returns an empty cache.
@@ -89,7 +77,7 @@ func NewPackReader(source *os.File, cache *LayoutCache) (*PackReader, error) {
 	if err != nil {
 		return nil, err
 	}
-	reader := &PackReader{layout{starts: []int64{0}}, new(Unpacker), source}
+	reader := &PackReader{Unpacker: new(Unpacker), Source: source}
 	footer, err := reader.readAt(info.Size()-footerBytes, footerBytes)
 	if err != nil {
 		return nil, err
@@ -126,11 +114,13 @@ func (p *PackReader) readLayout(footer []byte, fileSize int64) error {
 	if p.Version > Version {
 		return ErrNewer
 	}
+	p.starts = []int64{0} // the first block is at the start of the file
 	for i, b := range p.Blocks {
 		p.starts = append(p.starts, p.starts[i]+int64(b.Bytes))
 		p.filterBytes += int64(b.FilterBytes)
 	}
-	filtersEnd := p.starts[len(p.Blocks)] + p.filterBytes
+	filtersEnd := p.filtersStart() + p.filterBytes
+	// Entry numbers start at 1, and the table of contents must directly follow the filters.
 	if p.First == 0 || filtersEnd != contentsStart {
 		return ErrDamaged
 	}
@@ -175,7 +165,7 @@ func (p *PackReader) BlockRange(i int) Gap {
 
 // ReadFilters returns the Bloom filter of each block.
 func (p *PackReader) ReadFilters() (list []Filter, err error) {
-	data, err := p.readAt(p.starts[len(p.Blocks)], p.filterBytes)
+	data, err := p.readAt(p.filtersStart(), p.filterBytes)
 	if err != nil {
 		return nil, err
 	}
@@ -209,10 +199,30 @@ func (p *PackReader) unpackBlock(i int) ([]packedRecord, error) {
 	for len(in.rest) > 0 && len(p.records) < blockRecords {
 		p.records = append(p.records, in.next())
 	}
-	if in.truncated || len(in.rest) > 0 {
+	if in.truncated || len(in.rest) > 0 { // a block never has more than blockRecords records
 		return nil, ErrDamaged
 	}
 	return p.records, nil
+}
+
+// ReadEntries returns the entries of block i that cover a range, or none if the block can't be decoded.
+func (p *PackReader) ReadEntries(i int, from, to uint64) (entries []*trail.Write, err error) {
+	records, err := p.readRange(i, from, to)
+	if IsUnreadable(err) {
+		return nil, nil
+	}
+	for _, record := range records {
+		if record.Entry != nil {
+			entries = append(entries, record.Entry)
+		}
+	}
+	return entries, err
+}
+
+// IsUnreadable reports whether an error means that a file is damaged, too new or deleted. Readers skip such files and
+// blocks.
+func IsUnreadable(err error) bool {
+	return errors.Is(err, ErrDamaged) || errors.Is(err, ErrNewer) || errors.Is(err, fs.ErrNotExist)
 }
 
 // ReadBlock returns the entries and gaps of a block.
@@ -232,6 +242,7 @@ func (p *PackReader) readRange(i int, from, to uint64) ([]Record, error) {
 		})
 		encoded = encoded[start:]
 	}
+	endsWithinBlock := to < p.Blocks[i].Last
 	var records []Record
 	for _, raw := range encoded {
 		record, err := raw.decode()
@@ -241,7 +252,7 @@ func (p *PackReader) readRange(i int, from, to uint64) ([]Record, error) {
 			return nil, ErrDamaged
 		}
 		records = append(records, record)
-		if record.LastSeq() >= to && to < p.Blocks[i].Last {
+		if endsWithinBlock && record.LastSeq() >= to {
 			return records, nil
 		}
 	}
@@ -254,8 +265,9 @@ func (p *PackReader) readRange(i int, from, to uint64) ([]Record, error) {
 
 // packedRecord is an entry or gap that is not decoded yet.
 type packedRecord struct {
-	tag uint64
-	// fold describes the entries that compaction dropped before this one.
+	tag uint64 // tagEntry or tagGap
+	// fold describes what compaction has dropped. Rows counts the dropped entries directly before this one, and Before
+	// is the value of the hash chain after them. Repeats counts the dropped copies of this entry, if it is a denial.
 	fold trail.Fold
 	data []byte
 }
@@ -288,6 +300,7 @@ type recordParser struct {
 	truncated bool
 }
 
+// next reads one record: its tag, the fold if it is an entry, and then the size and the bytes of its data.
 func (r *recordParser) next() (record packedRecord) {
 	record.tag = r.readVarint()
 	switch record.tag {
@@ -301,7 +314,8 @@ func (r *recordParser) next() (record packedRecord) {
 	default:
 		r.rest = nil // an unknown tag: the next read sets truncated
 	}
-	record.data = r.readBytes(r.readVarint())
+	dataSize := r.readVarint()
+	record.data = r.readBytes(dataSize)
 	return record
 }
 

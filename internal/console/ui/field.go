@@ -18,7 +18,10 @@ import (
 // Field is an input of a form. It has the same name as the API's field, so that the API's errors can be shown beside
 // it.
 type Field struct {
-	Name, Label, Hint, Kind, Value, Error string
+	Name, Label, Hint, Value, Error string
+	// Kind selects how the field is rendered, such as "text" or "checkbox". The kinds "heading" and "group" only
+	// structure the form, and take no input.
+	Kind string
 	// Options are the values of a select field, or the suggestions of a text input.
 	Options []string
 	// Labels has the labels of the options whose label differs from their value.
@@ -26,13 +29,15 @@ type Field struct {
 	Required bool
 	// Short makes the input narrow.
 	Short bool
-	// FileName is the name of the file that Value holds.
+	// FileName is set for an upload. It is the name of the uploaded file, whose content Value carries when the form is
+	// shown again.
 	FileName string
 	// Parse stores the input in the caller's variable, or returns an error message.
 	Parse func(input string) (message string)
 	// File receives the content of an upload.
 	File *[]byte
-	// FileField is the upload field that adds to this list of people.
+	// FileField is set for a text area that lists people. It is the upload field with which the user can add more
+	// people from a file.
 	FileField *Field
 	// Notes explain how a list of people was interpreted.
 	Notes []string
@@ -66,11 +71,16 @@ func (f *Field) ShowErrors(codes ...apiv1.Code) *Field {
 func (f *Field) pathLength(message string) int {
 	// A nested name such as "a.b" may appear in the message as "a: b".
 	name := strings.ReplaceAll(regexp.QuoteMeta(f.Name), `\.`, `(\.|: )`)
-	// The name may follow the names of enclosing fields, and may have a list index.
-	pathPattern := regexp.MustCompile(`(?i)^([^;"]*(: |\.))?` + name + `(\[\d+\])?: `)
+	const (
+		enclosingFields = `([^;"]*(: |\.))?` // such as "restriction: " or "products.cad."
+		listIndex       = `(\[\d+\])?`       // such as "[2]"
+	)
+	pathPattern := regexp.MustCompile(`(?i)^` + enclosingFields + name + listIndex + `: `)
 	return len(pathPattern.FindString(message))
 }
 
+// matchesError reports whether an API error belongs beside this field, because it names the field or has one of its
+// ErrorCodes.
 func (f *Field) matchesError(apiErr *client.Error) bool {
 	if f.Name == apiErr.Facts["field"].String() {
 		return true
@@ -106,7 +116,7 @@ func (f *Form) AddHeading(text string) { f.AddField("heading", "", text, "", nil
 // BeginGroup collapses the following fields under a label, up to the next BeginGroup or EndGroup.
 func (f *Form) BeginGroup(label string) { f.AddField("group", "", label, "", nil) }
 
-// EndGroup ends a collapsed group of fields.
+// EndGroup ends a collapsed group of fields. A group without a label stands for the end.
 func (f *Form) EndGroup() { f.BeginGroup("") }
 
 // AddText adds an input for one line of text.
@@ -125,18 +135,13 @@ func (f *Form) AddSelect(name, label string, into *string, options ...string) *F
 	return field
 }
 
-// AddList adds a text area with one entry per line. Lines that the user adds are also split at commas and semicolons,
-// which mail programs put between addresses.
+// AddList adds a text area with one entry per line.
 func (f *Form) AddList(name, label string, into *[]string) *Field {
 	return f.AddField("lines", name, label, strings.Join(*into, "\n"), func(input string) string {
 		before := *into
 		*into = nil
 		for line := range strings.Lines(input) {
-			entries := []string{strings.TrimSpace(line)}
-			if !slices.Contains(before, entries[0]) {
-				entries = strings.FieldsFunc(line, func(r rune) bool { return r == ',' || r == ';' })
-			}
-			for _, entry := range entries {
+			for _, entry := range splitListLine(line, before) {
 				entry = strings.TrimSpace(entry)
 				if entry != "" {
 					*into = append(*into, entry)
@@ -145,6 +150,15 @@ func (f *Form) AddList(name, label string, into *[]string) *Field {
 		}
 		return ""
 	})
+}
+
+// splitListLine splits a line at commas and semicolons, which mail programs put between addresses. A line that is one
+// of the list's existing entries stays whole, even if it contains such a character.
+func splitListLine(line string, existing []string) []string {
+	if entry := strings.TrimSpace(line); slices.Contains(existing, entry) {
+		return []string{entry}
+	}
+	return strings.FieldsFunc(line, func(r rune) bool { return r == ',' || r == ';' })
 }
 
 // AddCheckbox adds a checkbox.
@@ -182,6 +196,7 @@ func AddNumber[N uint32 | uint64](form *Form, name, label string, into *N) *Fiel
 // AddLastDay adds a date input, which stores the end of that day in a time zone. An unchanged date keeps its time of
 // day.
 func (f *Form) AddLastDay(name, label string, zone *time.Location, into **time.Time) *Field {
+	const minYear, maxYear = 1970, 9998 // the day after must still have a four-digit year
 	shown := ""
 	if *into != nil {
 		// The stored time is the midnight after the last day, so step back into that day.
@@ -194,7 +209,7 @@ func (f *Form) AddLastDay(name, label string, zone *time.Location, into **time.T
 			// Keep the stored time.
 		case input == "":
 			*into = nil
-		case err != nil || begin.Year() < 1970 || begin.Year() > 9998:
+		case err != nil || begin.Year() < minYear || begin.Year() > maxYear:
 			return "Enter a date such as 2027-03-31."
 		default:
 			*into = new(begin.AddDate(0, 0, 1).UTC())

@@ -18,8 +18,9 @@ type Section struct {
 	Notes       []Note
 	Tiles       []Tile
 	Figure      *chart.Figure
-	Head        []string
-	Rows        [][]Cell
+	// Head has the headings of the columns.
+	Head []string
+	Rows [][]Cell
 	// FixedOrder prevents sorting.
 	FixedOrder bool
 	// HalfWidth lets two sections stand side by side where there is room.
@@ -33,7 +34,7 @@ type Section struct {
 	// Anchor and Columns are set when the page is rendered.
 	Anchor  string
 	Columns []Column
-	// id is the table's original title, which identifies it in URLs.
+	// id is the title that AddTable was given. It identifies the table in URLs, even if Title is changed later.
 	id string
 	// SortsAllPages is true if sorting covers the whole list, and not only the rows on this page.
 	SortsAllPages bool
@@ -52,10 +53,11 @@ type Cell struct {
 	Text, URL string
 	// Parts form a sentence. Parts with a URL are links.
 	Parts []Link
-	// Badges come first, and the text then explains them.
+	// Badges are short coloured labels, such as "Full". They are shown before Text.
 	Badges []Badge
-	// Level is warn or fail for what needs attention.
-	Level  string
+	// Level highlights a cell that needs attention. It is "warn", "fail" or empty.
+	Level string
+	// Number is true if Text is a number.
 	Number bool
 	// Used and Size are rendered as a bar that is filled to Used/Size.
 	Used, Size uint64
@@ -78,14 +80,15 @@ func (c Cell) Class() string {
 	case len(c.Badges) > 0:
 		kind = "state"
 	case c.Number:
-		kind = "n"
+		kind = "n" // a number
 	case c.Size > 0:
-		kind = "use"
+		kind = "use" // a usage bar
 	case len(text) <= len("30 Dec 2026, 10:00") && datePattern().MatchString(text):
 		kind = "when"
 	case len(text) > maxShortText || len(c.Parts) > maxShortParts:
 		kind = "long"
 	case len(text) <= maxName && strings.Contains(text, "-") && !strings.Contains(text, " "):
+		// A browser would otherwise break a name such as "cad-paris" at its hyphen.
 		kind = "name"
 	}
 	return humanize.JoinNonEmpty(" ", kind, c.Level)
@@ -120,7 +123,8 @@ func (s *Section) ShowError(err error) bool {
 	return err != nil
 }
 
-// AddRow adds a row of values that look the same to every user, such as texts, cells, buttons and numbers.
+// AddRow adds a row, and converts each value to a cell according to its type. For times and people, whose display
+// depends on the user, use web.Request.AddRow.
 func (s *Section) AddRow(values ...any) {
 	row := make([]Cell, len(values))
 	for i, value := range values {
@@ -154,8 +158,10 @@ func (s *Section) AddFact(name, value string) {
 // Column is the heading of a table's column. URL sorts the table by it, and Order is its current sort order.
 type Column struct {
 	Text, URL, Order string
-	// A column that is Blank in every row is left out.
-	Number, Blank bool
+	// Number is true for a column of numbers.
+	Number bool
+	// Blank is true if the column is empty in every row. The page then leaves it out.
+	Blank bool
 }
 
 // Name identifies the table among those of its page, in the URL.
@@ -201,7 +207,8 @@ func (s *Section) SpreadsheetRows() [][]string {
 		footnote = "Note: " + s.Footnote
 	}
 	if note := humanize.JoinNonEmpty(" ", s.Lead, footnote); note != "" {
-		rows = append(rows, nil, []string{note})
+		var emptyRow []string
+		rows = append(rows, emptyRow, []string{note})
 	}
 	return rows
 }

@@ -14,6 +14,13 @@ import (
 	"github.com/licet/licet/internal/system/intake"
 )
 
+// A submitted form has three hidden fields. The request ID lets the cluster apply a form only once, even if it is sent
+// twice. The digest identifies the preview that the user has seen and now confirms. The revision is the version of the
+// object that the user has edited.
+//
+// If the cluster can't tell whether a change was applied, the user is asked to submit the form again. Such a
+// resubmission is marked by a digest that equals the request ID.
+
 // ServeForm shows a form on GET. On POST, it applies the form and redirects, or shows it again with errors or a
 // preview to confirm.
 func (req *Request) ServeForm(form *ui.Form) (*ui.Page, error) {
@@ -61,12 +68,13 @@ func (req *Request) openForm(page *ui.Page, form *ui.Form) error {
 	if req.restoreDraft(form) {
 		page.AddNote("warn", nil, "This is what you entered before your session ended. Nothing has changed yet.")
 	}
-	if !form.PreviewOnOpen || req.Isolated {
+	if !form.PreviewOnOpen || req.Isolated { // a node that is isolated from the cluster can't make a dry run
 		return nil
 	}
 	err := form.RunPreview(req.Ctx)
 	if err != nil && ui.ErrorStatus(err) == http.StatusConflict {
-		// Show the error on the form, where Cancel leads back.
+		// The object's state doesn't allow the change. Show that on the form instead of an error page, so that the user
+		// can go back with Cancel.
 		form.ShowError(err)
 		return nil
 	}
@@ -86,23 +94,20 @@ func (req *Request) submitForm(form *ui.Form) (done bool, err error) {
 		return false, err
 	}
 	id := cmp.Or(values.Get(ui.RequestIDField), form.ID)
-	// After an unknown outcome, the digest field holds the request ID (see below). Such a retry skips the dry run,
-	// which could fail if the first attempt was applied after all.
+	// A resubmission skips the preview, whose dry run could fail if the first attempt was applied after all.
 	confirmedDigest := values.Get(ui.DigestField)
-	isRetry := confirmedDigest == id
-	if form.Preview != nil && !isRetry {
+	isResubmission := confirmedDigest == id
+	if form.Preview != nil && !isResubmission {
 		if err := form.RunPreview(req.Ctx); err != nil {
 			return false, err
 		}
 		if form.NeedsConfirmation() && form.PreviewDigest != confirmedDigest {
-			return false, nil
+			return false, nil // the user has not seen this preview yet
 		}
 	}
 	confirmation, err := form.Apply(client.WithRequestID(req.Ctx, id))
 	if client.CodeOf(err) == apiv1.CodeOutcomeUnknown {
-		// Show the form again with the same request ID, and mark its next submission as a retry.
-		form.ID = id
-		form.PreviewDigest = id
+		markForResubmission(form, id)
 	}
 	if err == nil && confirmation != "" {
 		req.setFlash(confirmation)
@@ -110,21 +115,29 @@ func (req *Request) submitForm(form *ui.Form) (done bool, err error) {
 	return err == nil, err
 }
 
+// markForResubmission makes the form keep its request ID, and marks its next submission as a resubmission.
+func markForResubmission(form *ui.Form, requestID string) {
+	form.ID = requestID
+	form.PreviewDigest = requestID
+}
+
 // receiveForm reads the request's body, all in memory: a node may have no place for temporary files.
 func (req *Request) receiveForm(form *ui.Form) error {
-	// The default leaves room for a new file, the encoded copy of the previous file, and the other fields.
-	limit := cmp.Or(form.MaxBytes, 3*ui.MaxFileSize)
-	req.HTTP.Body = http.MaxBytesReader(req.Writer, req.HTTP.Body, limit)
+	fileLimit := cmp.Or(form.MaxBytes, ui.MaxFileSize)
+	// A form that is shown again carries the previous upload in a hidden field. So by default, the body has room for
+	// that encoded copy, a new file, and the other fields.
+	bodyLimit := cmp.Or(form.MaxBytes, 3*ui.MaxFileSize)
+	req.HTTP.Body = http.MaxBytesReader(req.Writer, req.HTTP.Body, bodyLimit)
 	err := req.HTTP.ParseForm()
 	if form.Upload && err == nil {
 		req.ExtendDeadline(ui.UploadTimeout)
-		err = req.HTTP.ParseMultipartForm(limit)
+		err = req.HTTP.ParseMultipartForm(bodyLimit)
 	}
 	var tooLarge *http.MaxBytesError
 	switch {
 	case errors.As(err, &tooLarge):
 		return ui.Errorf(http.StatusRequestEntityTooLarge, "The input is too large: this form accepts up to %d KB. "+
-			"Check that you chose the right file or text.", cmp.Or(form.MaxBytes, ui.MaxFileSize)>>10)
+			"Check that you chose the right file or text.", fileLimit/1024)
 	case errors.Is(err, intake.ErrFull):
 		return ui.Errorf(http.StatusServiceUnavailable,
 			"This server is receiving too many files at once. Try again in a minute.")
@@ -133,7 +146,7 @@ func (req *Request) receiveForm(form *ui.Form) error {
 	}
 	for _, field := range form.Fields {
 		if field.File != nil {
-			field.ReceiveFile(req.HTTP, cmp.Or(form.MaxBytes, ui.MaxFileSize))
+			field.ReceiveFile(req.HTTP, fileLimit)
 		}
 	}
 	return nil
@@ -143,7 +156,7 @@ func (req *Request) receiveForm(form *ui.Form) error {
 // so. saved is true if the user's change is already stored, as after a double click. It also makes the request's
 // writes conditional on the revision.
 func (req *Request) checkRevision(form *ui.Form, values url.Values) (saved bool, err error) {
-	if form.Revision == 0 {
+	if form.Revision == 0 { // the form replaces no object
 		return false, nil
 	}
 	// form.Revision is the object's current revision, and baseRevision is the one that the user has edited. A form
@@ -151,15 +164,17 @@ func (req *Request) checkRevision(form *ui.Form, values url.Values) (saved bool,
 	baseRevision, _ := strconv.ParseUint(values.Get(ui.RevisionField), 10, 64)
 	baseRevision = cmp.Or(baseRevision, form.Revision)
 	req.Ctx = client.WithRevision(req.Ctx, baseRevision)
+	isResubmission := values.Has(ui.RequestIDField) && values.Get(ui.DigestField) == values.Get(ui.RequestIDField)
 	switch {
 	case baseRevision == form.Revision:
 		form.UpdateRevision(values)
 		return false, nil
-	case values.Has(ui.RequestIDField) && values.Get(ui.DigestField) == values.Get(ui.RequestIDField):
-		// This is a retry after an unknown outcome, so the first attempt may have caused the new revision.
+	case isResubmission:
+		// The first attempt may have caused the new revision.
 		// The cluster recognises the request ID if it did.
 		return false, nil
 	case form.Revision == client.AbsentRevision:
+		// The object was deleted. Keep the user's input in the form, so that they can recreate it.
 		form.UpdateRevision(values)
 		form.Parse(values)
 		return false, errDeleted

@@ -18,31 +18,43 @@ const (
 	dateFormat   = "2 Jan 2006"
 )
 
+// These CSS classes colour the parts of a pool's bar.
+const (
+	forecastClassBackground = "track"
+	forecastClassEnough     = "peak"
+	forecastClassMaybeFull  = "maybe"
+	forecastClassFull       = "refused"
+)
+
 // forecastFigure builds the figure of Future. Its time axis starts on the last day with data.
 type forecastFigure struct {
 	Figure
-	from   time.Time
-	length time.Duration
+	axisStart  time.Time
+	axisLength time.Duration
 }
 
 // Future draws a bar for each pool, which shows for how long its seats will be enough. The pools that run out first
-// are at the top. days are the points that the forecasts were made from. It returns nil if there are none.
+// are at the top. days are the points that the forecasts were made from. Without days, the result is nil.
 func Future(days []stats.Point, forecasts []stats.Forecast) *Figure {
 	if len(days) == 0 {
 		return nil
 	}
-	f := &forecastFigure{length: minForecastAxis}
-	f.from = slices.MaxFunc(days, func(a, b stats.Point) int { return a.From.Compare(b.From) }).From
+	f := &forecastFigure{axisLength: minForecastAxis}
+	f.axisStart = slices.MaxFunc(days, func(a, b stats.Point) int { return a.From.Compare(b.From) }).From
 	f.Kind = "future"
 	f.Label = "When the seats run out"
-	f.Legend = []Key{{"peak", "enough seats"}, {"maybe", "may be full"}, {"refused", "full on busy days"}}
+	f.Legend = []Key{
+		{forecastClassEnough, "enough seats"},
+		{forecastClassMaybeFull, "may be full"},
+		{forecastClassFull, "full on busy days"},
+	}
 	if len(forecasts) > maxBars {
 		f.Label += fmt.Sprintf(", in the first %d of %d pools", maxBars, len(forecasts))
 	}
 	forecasts = slices.SortedStableFunc(slices.Values(forecasts), f.byUrgency)
 	forecasts = forecasts[:min(len(forecasts), maxBars)]
 	for _, forecast := range forecasts {
-		f.length = max(f.length, forecast.Horizon())
+		f.axisLength = max(f.axisLength, forecast.Horizon())
 	}
 	for _, forecast := range forecasts {
 		f.addRow(forecast)
@@ -51,14 +63,15 @@ func Future(days []stats.Point, forecasts []stats.Forecast) *Figure {
 	return &f.Figure
 }
 
-// milestones returns when a pool may be full, when it probably is, and where its forecast ends.
+// milestones returns the times that divide a pool's bar. The pool has enough seats until maybeFull, may be full from
+// then until full, and is probably full from then until end, where its forecast ends.
 func (f *forecastFigure) milestones(forecast stats.Forecast) (maybeFull, full, end time.Time) {
-	end = f.from.Add(forecast.Horizon())
+	end = f.axisStart.Add(forecast.Horizon())
 	switch forecast.Outlook {
-	case stats.Full:
-		return f.from, f.from, f.from.Add(f.length)
-	case stats.Unknown:
-		return f.from, f.from, f.from
+	case stats.Full: // the whole bar shows "full"
+		return f.axisStart, f.axisStart, f.axisStart.Add(f.axisLength)
+	case stats.Unknown: // the bar stays empty
+		return f.axisStart, f.axisStart, f.axisStart
 	}
 	// Exhausted is when the seats run out at the expected growth, and Earliest at the fastest growth. A date after the
 	// end of the forecast is nil.
@@ -76,7 +89,7 @@ func (f *forecastFigure) milestones(forecast stats.Forecast) (maybeFull, full, e
 // byUrgency orders forecasts by their outlook, and then by when their seats run out.
 func (f *forecastFigure) byUrgency(a, b stats.Forecast) int {
 	order := []stats.Outlook{stats.Full, stats.Grows, stats.Enough, stats.Unknown}
-	never := f.from.AddDate(100, 0, 0)
+	never := f.axisStart.AddDate(100, 0, 0) // later than any forecast
 	runsOut := func(forecast stats.Forecast) time.Time {
 		switch {
 		case forecast.Exhausted != nil:
@@ -93,7 +106,7 @@ func (f *forecastFigure) byUrgency(a, b stats.Forecast) int {
 
 // x returns the horizontal position of a time.
 func (f *forecastFigure) x(at time.Time) Percent {
-	return Percent(100 * max(0, at.Sub(f.from).Hours()) / f.length.Hours())
+	return Percent(100 * max(0, at.Sub(f.axisStart).Hours()) / f.axisLength.Hours())
 }
 
 // addRow adds the bar and the labels of one pool.
@@ -110,60 +123,67 @@ func (f *forecastFigure) addRow(forecast stats.Forecast) {
 		}
 	}
 	maybeFull, full, end := f.milestones(forecast)
-	addBar("track", f.from, f.from.Add(f.length))
-	addBar("peak", f.from, maybeFull)
-	addBar("maybe", maybeFull, full)
-	addBar("refused", full, end)
+	addBar(forecastClassBackground, f.axisStart, f.axisStart.Add(f.axisLength))
+	addBar(forecastClassEnough, f.axisStart, maybeFull)
+	addBar(forecastClassMaybeFull, maybeFull, full)
+	addBar(forecastClassFull, full, end)
 
 	name := fmt.Sprintf("%.32s", forecast.Pool)
-	outlook := "likely enough until " + maybeFull.Format(dateFormat)
-	switch forecast.Outlook {
-	case stats.Full:
-		outlook = "already full at times"
-	case stats.Unknown:
-		outlook = "not enough data"
-	case stats.Grows:
-		outlook = "runs out around " + full.Format(dateFormat)
-	}
-	class := "end"
+	outlook := describeForecastOutlook(forecast.Outlook, maybeFull, full)
+	outlookClass := "end" // aligned to the right
 	if len(name) > maxShortName {
-		class = "end minor" // narrow screens hide texts with the CSS class "minor"
+		outlookClass = "end minor" // narrow screens hide texts with the CSS class "minor"
 	}
 	f.Texts = append(f.Texts,
 		Text{Class: "name", Text: name, Y: y + barLabelOffset},
-		Text{Class: class, Text: outlook, X: 100, Y: y + barLabelOffset})
+		Text{Class: outlookClass, Text: outlook, X: 100, Y: y + barLabelOffset})
+	// The whole row has a tooltip.
 	f.addSpot(Box{Width: 100, Y: y, Height: height}, y, name, outlook,
 		fmt.Sprintf("recent peak %d of %d", forecast.Peak, forecast.Size))
+}
+
+// describeForecastOutlook returns the text beside a pool's name. The times come from milestones.
+func describeForecastOutlook(outlook stats.Outlook, maybeFull, full time.Time) string {
+	switch outlook {
+	case stats.Full:
+		return "already full at times"
+	case stats.Unknown:
+		return "not enough data"
+	case stats.Grows:
+		return "runs out around " + full.Format(dateFormat)
+	}
+	return "likely enough until " + maybeFull.Format(dateFormat)
 }
 
 // addTimeAxis labels up to seven months, or weeks if the forecast is short. Narrow screens leave out every other one.
 func (f *forecastFigure) addTimeAxis() {
 	step := Monthly
 	format := "Jan 2006"
-	if f.length < 100*day {
+	const minMonthlyAxis = 100 * day
+	if f.axisLength < minMonthlyAxis {
 		step = Weekly
 		format = "2 Jan"
 	}
-	const margin = 8 // percent at each end, where a label wouldn't fit
-	var starts []time.Time
-	for at := step.next(step.start(f.from)); f.x(at) < 100-margin; at = step.next(at) {
+	const margin = 8      // percent at each end, where a label wouldn't fit
+	var ticks []time.Time // the start of each month or week
+	for at := step.next(step.start(f.axisStart)); f.x(at) < 100-margin; at = step.next(at) {
 		if f.x(at) > margin {
-			starts = append(starts, at)
+			ticks = append(ticks, at)
 		}
 	}
 	bottom := f.Height
-	const maxLabels = 7
-	stride := (len(starts) + maxLabels - 1) / maxLabels
+	const maxLabels, tickHeight = 7, 5
+	stride := (len(ticks) + maxLabels - 1) / maxLabels // rounded up
 	f.Height += axisHeight
 	f.Boxes = append(f.Boxes, Box{Class: "grid", Width: 100, Y: bottom, Height: 1})
-	for i := 0; i < len(starts); i += stride {
+	for i := 0; i < len(ticks); i += stride {
 		class := "middle"
 		if labelNumber := i / stride; labelNumber%2 == 1 {
 			class = "middle minor"
 		}
-		x := f.x(starts[i])
-		f.Boxes = append(f.Boxes, Box{Class: "tick", X: x, Y: bottom, Height: 5})
-		label := Text{Class: class, Text: starts[i].Format(format), X: x, Y: bottom + axisLabelOffset}
+		x := f.x(ticks[i])
+		f.Boxes = append(f.Boxes, Box{Class: "tick", X: x, Y: bottom, Height: tickHeight})
+		label := Text{Class: class, Text: ticks[i].Format(format), X: x, Y: bottom + axisLabelOffset}
 		f.Texts = append(f.Texts, label)
 	}
 }

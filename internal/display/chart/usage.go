@@ -3,7 +3,6 @@ package chart
 import (
 	"cmp"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/go-analyze/charts/chartdraw"
@@ -15,16 +14,19 @@ import (
 // maxLines is the most lines in a chart. More would be hard to distinguish.
 const maxLines = 6
 
-// Usage draws the peaks over time. For one pool, it adds the size as a line and a dot where checkouts were denied.
-// For several pools, it draws only the peaks of the busiest.
+// Usage draws the peaks over time. Each point covers one step, an hour or a day. split says whether there is a line for
+// each pool, product or site. A single line also gets its size and its denials. Of several lines, only the busiest are
+// drawn.
 func Usage(points []stats.Point, step time.Duration, split stats.Split) Picture {
-	chart := &chartdraw.Chart{
-		Title: "Seats in use, peak per " + map[time.Duration]string{time.Hour: "hour", 24 * time.Hour: "day"}[step],
-	}
+	stepNames := map[time.Duration]string{time.Hour: "hour", day: "day"}
+	chart := &chartdraw.Chart{Title: "Seats in use, peak per " + stepNames[step]}
 	lines := splitIntoLines(points)
+	if len(lines) == 0 {
+		return Picture{chart}
+	}
 	var highest uint64
 	for i, line := range lines[:min(len(lines), maxLines)] {
-		name := reportnoun.SubjectOf(split, line[0])
+		name := reportnoun.SubjectOf(split, line[0]) // empty for the pools that have no site
 		style := chartdraw.Style{StrokeColor: lineColours[i], StrokeWidth: 2}
 		for _, point := range line {
 			highest = max(highest, point.Peak, point.Size)
@@ -32,17 +34,16 @@ func Usage(points []stats.Point, step time.Duration, split stats.Split) Picture 
 		if len(lines) > 1 {
 			chart.Series = append(chart.Series, stepLine(cmp.Or(name, "no site"), style, line, step, pointPeak)...)
 		} else {
-			chart.Title = name + ": " + strings.ToLower(chart.Title[:1]) + chart.Title[1:]
+			chart.Title = name + ": seats in use, peak per " + stepNames[step]
 			addDetailedUsage(chart, style, line, step)
 		}
 	}
-	if len(lines) > 0 {
-		first := lines[0][0].From
-		last := lines[0][len(lines[0])-1].From
-		chart.Title += ", " + first.Format(time.DateOnly) + " to " + last.Format(time.DateOnly)
-		chart.XAxis = timeAxis(points, step)
-		chart.YAxis = countAxis("seats", highest)
-	}
+	busiest := lines[0]
+	first := busiest[0].From
+	last := busiest[len(busiest)-1].From
+	chart.Title += ", " + first.Format(time.DateOnly) + " to " + last.Format(time.DateOnly)
+	chart.XAxis = timeAxis(points, step)
+	chart.YAxis = countAxis("seats", highest)
 	return Picture{chart}
 }
 
@@ -71,8 +72,9 @@ func stepLine(
 	for i, point := range line {
 		if i > 0 && point.From.Sub(line[i-1].From) > step {
 			parts = append(parts, series)
-			series = chartdraw.ContinuousSeries{Style: style}
+			series = chartdraw.ContinuousSeries{Style: style} // no name, so that the legend has the line once
 		}
+		// Each point is a horizontal segment from the start to the end of its step.
 		series.XValues = append(series.XValues, float64(point.From.Unix()), float64(point.From.Add(step).Unix()))
 		series.YValues = append(series.YValues, float64(value(point)), float64(value(point)))
 	}
@@ -122,6 +124,7 @@ func splitIntoLines(points []stats.Point) (lines [][]stats.Point) {
 // Forecast draws the usage of the pool that will run out of seats first, and extends its trend to that day. If no
 // pool will, it is like Usage.
 func Forecast(days []stats.Point, list []stats.Forecast, split stats.Split) Picture {
+	// Exhausted is when the seats run out, or nil if they last.
 	var soonest stats.Forecast
 	for _, forecast := range list {
 		if forecast.Exhausted != nil && (soonest.Exhausted == nil || forecast.Exhausted.Before(*soonest.Exhausted)) {
@@ -129,21 +132,27 @@ func Forecast(days []stats.Point, list []stats.Forecast, split stats.Split) Pict
 		}
 	}
 	if soonest.Exhausted == nil {
-		return Usage(days, 24*time.Hour, split)
+		return Usage(days, day, split)
 	}
 	days = slices.DeleteFunc(slices.Clone(days), func(p stats.Point) bool {
 		return p.Pool != soonest.Pool || p.Product != soonest.Product
 	})
-	chart := Usage(days, 24*time.Hour, split).chart
+	chart := Usage(days, day, split).chart
 	chart.Title = reportnoun.SubjectOf(split, days[0]) + ": all seats will be in use around " +
 		soonest.Exhausted.Format(time.DateOnly)
-	chart.XAxis = timeAxis(append(days, stats.Point{From: *soonest.Exhausted}), 24*time.Hour)
-	last := days[len(days)-1].From
-	futureTimes := []float64{float64(last.Unix()), float64(soonest.Exhausted.Unix())}
+	// An extra point extends the axis to that day.
+	chart.XAxis = timeAxis(append(days, stats.Point{From: *soonest.Exhausted}), day)
+	addForecastTrend(chart, soonest, days[len(days)-1].From)
+	return Picture{chart}
+}
+
+// addForecastTrend draws the pool's size and its growing usage, from the last day with data until the two meet.
+func addForecastTrend(chart *chartdraw.Chart, forecast stats.Forecast, lastDay time.Time) {
+	futureTimes := []float64{float64(lastDay.Unix()), float64(forecast.Exhausted.Unix())}
 	// The trend reaches the pool's size on the day that the seats run out. Work back from there to its start.
-	growthPerDay := soonest.PerWeek / 7
-	remainingGrowth := growthPerDay * soonest.Exhausted.Sub(last).Hours() / 24
-	size := float64(soonest.Size)
+	growthPerDay := forecast.PerWeek / 7
+	remainingGrowth := growthPerDay * forecast.Exhausted.Sub(lastDay).Hours() / 24
+	size := float64(forecast.Size)
 	chart.Series = append(chart.Series,
 		chartdraw.ContinuousSeries{
 			Style:   sizeLineStyle(),
@@ -156,5 +165,4 @@ func Forecast(days []stats.Point, list []stats.Forecast, split stats.Split) Pict
 			XValues: futureTimes,
 			YValues: []float64{size - remainingGrowth, size},
 		})
-	return Picture{chart}
 }

@@ -34,8 +34,9 @@ var (
 // Scale is the unit in which the API stores a duration or a size. It converts between the stored number
 // and the text that people read and type, such as 14400 and "4 hours".
 type Scale struct {
+	// units is timeUnits or sizeUnits.
 	units []unit
-	// each is the size of the stored unit, in seconds or bytes.
+	// each is how many seconds or bytes a stored 1 stands for. For example, it is 3600 for a field that counts hours.
 	each uint64
 	// Never is true if the largest value means "never".
 	Never bool
@@ -57,7 +58,7 @@ var Scales = func() map[string]Scale {
 	return all
 }()
 
-// otherScales has the fields that have no `unit` in api/spec.
+// otherScales has the fields that are missing from fieldScales, which is generated from the `unit` keys in api/spec.
 var otherScales = map[string]Scale{
 	"offline_hours":       {units: timeUnits, each: 3600},
 	"usage_hours":         {units: timeUnits, each: 3600},
@@ -88,7 +89,7 @@ func (s Scale) Format(n, maximum uint64) string {
 		}
 		return humanize.Plural(amount/u.size, u.name)
 	}
-	return ""
+	return "" // not reached, because the last unit divides every amount
 }
 
 // ParseWithUnit parses a value that has a unit, such as 30m, 1h30m, 7d or "10 min". It fails if the unit is
@@ -138,7 +139,7 @@ func (s Scale) Parse(input string, minimum, maximum uint64) (uint64, error) {
 		input, kind, s.Format(minimum, maximum), s.Format(maximum, maximum), example)
 }
 
-// parseAmount reads a number and the beginning of a unit's name, and returns seconds or bytes.
+// parseAmount reads a number with a unit, such as "7d" or "10 min", and returns seconds or bytes.
 func parseAmount(input string, units []unit) (uint64, bool) {
 	const maxDigits = 9 // so that the product can't overflow
 	word := strings.TrimLeft(input, "0123456789")
@@ -149,20 +150,28 @@ func parseAmount(input string, units []unit) (uint64, bool) {
 		return 0, false
 	}
 	for _, u := range units {
-		// An abbreviation can have a plural, as in "5 mins", but "ms" is another unit.
-		name := strings.ToLower(u.name)
-		pluralAbbreviation := len(word) > 2 && strings.HasPrefix(name, strings.TrimSuffix(word, "s"))
-		if strings.HasPrefix(name+"s", word) || pluralAbbreviation {
+		if u.isWrittenAs(word) {
 			return n * u.size, true
 		}
 	}
 	return 0, false
 }
 
+// isWrittenAs reports whether a word in lower case means this unit, as "m", "min", "mins" and "minutes" do.
+func (u unit) isWrittenAs(word string) bool {
+	name := strings.ToLower(u.name)
+	if strings.HasPrefix(name+"s", word) {
+		return true
+	}
+	// An abbreviation can have a plural too, unless it is a single letter: "ms" doesn't mean minutes.
+	return len(word) > len("ms") && strings.HasPrefix(name, strings.TrimSuffix(word, "s"))
+}
+
 // ParseDuration reads a duration that can be finer than a second. A bare number counts seconds.
 func ParseDuration(input string, minimum, maximum time.Duration) (time.Duration, error) {
 	d, err := time.ParseDuration(input)
 	if err != nil {
+		// Go's syntax lacks bare numbers, and forms such as "7d" and "10 min".
 		var seconds uint64
 		seconds, err = InSeconds.Parse(input, 0, math.MaxUint32)
 		d = time.Duration(seconds) * time.Second //nolint:gosec // G115: it has at most 32 bits
@@ -178,5 +187,6 @@ func ParseDuration(input string, minimum, maximum time.Duration) (time.Duration,
 }
 
 func formatBound(d time.Duration) string {
-	return InSeconds.Format(uint64(d/time.Second), 0) //nolint:gosec // G115: bounds are not negative
+	const noMaximum = 0                                       // only a scale with Never needs one
+	return InSeconds.Format(uint64(d/time.Second), noMaximum) //nolint:gosec // G115: bounds are not negative
 }

@@ -19,20 +19,27 @@ type rowCounter struct{ rows, firstLine int }
 
 func (c *rowCounter) add(r row) {
 	c.rows++
-	c.firstLine = cmp.Or(c.firstLine, r.line)
+	if c.firstLine == 0 {
+		c.firstLine = r.line
+	}
 }
 
-// listBuilder turns the rows of a table into accounts, and collects faults and notes for the user.
+// listBuilder turns the rows of a table into accounts. It also collects faults, which make the list invalid, and notes,
+// which only inform the user. The embedded table has the chosen columns: name, fallbackName, area and id.
 type listBuilder struct {
 	*table
 	accounts   []Account
 	faults     Faults
 	totalBytes int
-	// These count the rows that the notes report.
-	nonPeople, nameless, aboveHeader, unlikelyLogins, guests, ended, inactive rowCounter
-	// locked has the indexes of the accounts that are locked, but otherwise active.
+	// These count the skipped rows, for addNotes.
+	nonPeople, nameless, aboveHeader rowCounter
+	// These count the rows that were accepted, but deserve a note. addNotes describes each kind.
+	unlikelyLogins, guests, ended, inactive rowCounter
+	// locked has the indexes in accounts of the people whose state is "locked". That can mean a mistyped password or
+	// somebody who has left; resolveLocked decides once all rows are read.
 	locked []int
-	// ignoredColumns are unused columns that might mark people who have left. The user has not been told of them yet.
+	// ignoredColumns are columns that are not read, although they might mark people who have left. A column leaves this
+	// list once it has a note.
 	ignoredColumns []stateColumn
 }
 
@@ -48,7 +55,7 @@ func (t *table) readList() (*List, error) {
 	if err := t.eachNonEmptyRow(builder.addRow); err != nil {
 		return nil, err
 	}
-	if len(builder.faults)+len(builder.accounts) == 0 {
+	if len(builder.faults) == 0 && len(builder.accounts) == 0 {
 		return nil, faultf(0, "no users are listed in the column %v below the header, which is in line %d",
 			t.name, t.line)
 	}
@@ -75,6 +82,7 @@ func (b *listBuilder) addRow(r row) error {
 		return b.addFault(r, fmt.Errorf("this row is above the header, which is in line %d: "+
 			"remove the row, or move it below the header", b.header.line))
 	case r.line < b.header.line:
+		// Such a line is usually a title. But if only names are read, it could be a name, so it gets a note.
 		if b.options.namesOnly && !isComment(r.cells[0]) {
 			b.aboveHeader.add(r)
 		}
@@ -98,10 +106,11 @@ func (b *listBuilder) addFault(r row, err error) error {
 	return nil
 }
 
-// addAccount adds an account, or a fault if invalid is not nil.
-func (b *listBuilder) addAccount(r row, a Account, invalid error) error {
-	if invalid != nil {
-		return b.addFault(r, invalid)
+// addAccount adds the account of a row. If its validation has failed with rowErr, it adds a fault instead. It returns
+// an error if reading has to stop.
+func (b *listBuilder) addAccount(r row, a Account, rowErr error) error {
+	if rowErr != nil {
+		return b.addFault(r, rowErr)
 	}
 	if len(b.accounts) == accounts.MaxListed {
 		return tooManyUsersError()
@@ -159,12 +168,13 @@ func (b *listBuilder) accountInRow(r row) Account {
 		b.fallbackUsed = true
 	}
 	if b.mayHaveHexCells {
+		// Active Directory's export tool, csvde, writes some values in hexadecimal.
 		account.Name = decodeHexText(account.Name)
 		account.ExternalID = decodeHexGUID(account.ExternalID)
 	}
 	account.Name = extractAddress(account.Name)
-	// In a column of user principal names, a guest has a name with #EXT#, which they don't sign in with. Replace it
-	// with their address, unless the user has asked for this column.
+	// Entra ID gives guests a user principal name such as ann_example.com#EXT#@acme.onmicrosoft.com, but they sign in
+	// with their own address. Use that address, unless the user has explicitly chosen this column.
 	userChoseColumn := b.options.Name != ""
 	if isGuest(account.Name) && principalTitles[b.name.key] && !userChoseColumn {
 		account.Name = b.guestAddress(r, account.Name)
@@ -177,7 +187,8 @@ func (b *listBuilder) accountInRow(r row) Account {
 // of locked accounts.
 func (b *listBuilder) parseAccount(r row) (Account, error) {
 	account := b.accountInRow(r)
-	if b.width > 0 && r.hasValuesFrom(b.width) {
+	widerThanHeader := b.width > 0 && r.hasValuesFrom(b.width)
+	if widerThanHeader {
 		return account, fmt.Errorf("the row has %d columns, but the header has %d: "+
 			"put quotes around values that contain a separator", len(r.cells), b.width)
 	}
@@ -212,6 +223,7 @@ func (b *listBuilder) countInactive(r row) {
 	}
 }
 
+// checkName returns the first problem with an account's name, including signs that the file was decoded wrongly.
 func (t *table) checkName(a Account) error {
 	name := names.Person(a.Name)
 	switch {

@@ -8,6 +8,10 @@ import (
 	"github.com/licet/licet/internal/system/lazy"
 )
 
+// This file guesses which column of a user list has the names that people log in with. The difficulty is a column
+// titled "name". In a list that was written for licet, with the columns "name" and "area", it has logins. In the export
+// of a directory, it has full names. In a German or French staff list, it has surnames.
+
 // loginRank returns the index of a column's title in loginTitles, or -1. A lower rank is preferred.
 func loginRank(c column) int {
 	return slices.IndexFunc(loginTitles, func(keys map[string]bool) bool { return keys[c.key] })
@@ -18,8 +22,9 @@ type candidate struct {
 	column
 	// filled counts the non-empty values. fullNames and surnames count the values that look like one.
 	filled, fullNames, surnames int
-	// differs is set if any row has a different value here than in the previous candidate.
-	differs bool
+	// differsFromPrevious is set if any row has a different value here than in the preceding column of
+	// nameSurvey.logins.
+	differsFromPrevious bool
 }
 
 func (c *candidate) hasMostlyFullNames() bool { return c.fullNames > 0 && 2*c.fullNames >= c.filled }
@@ -36,6 +41,8 @@ type nameSurvey struct {
 	shortLogin column
 }
 
+// newNameSurvey finds the candidates by their titles. If needsRows is true, pass each row to observe before calling
+// chooseColumn.
 func (t *table) newNameSurvey() (*nameSurvey, error) {
 	s := &nameSurvey{table: t}
 	for _, c := range t.filterColumns(func(c column) bool { return c.key == "name" || loginRank(c) >= 0 }) {
@@ -49,7 +56,7 @@ func (t *table) newNameSurvey() (*nameSurvey, error) {
 		}
 	}
 	slices.SortStableFunc(s.logins, func(a, b *candidate) int { return loginRank(a.column) - loginRank(b.column) })
-	if t.hasColumn(distinguishedNameTitles) {
+	if t.hasColumn(distinguishedNameTitles) { // only the export of a directory has distinguished names
 		s.shortLogin = t.firstColumn(shortLoginTitles)
 	}
 	return s, nil
@@ -72,17 +79,18 @@ func (c *candidate) hasLicetTitle() bool { return c.title == Columns[0] }
 func (s *nameSurvey) observe(r row) {
 	for i, c := range s.logins {
 		value := extractAddress(r.cell(c.column))
-		c.count(value, strings.Contains(value, " "))
-		if i > 0 && !c.differs {
-			c.differs = !strings.EqualFold(value, r.cell(s.logins[i-1].column))
+		isFullName := strings.Contains(value, " ")
+		c.count(value, isFullName)
+		if i > 0 && !c.differsFromPrevious {
+			c.differsFromPrevious = !strings.EqualFold(value, r.cell(s.logins[i-1].column))
 		}
 	}
 	if s.name != nil {
 		value := extractAddress(r.cell(s.name.column))
 		shortLogin := r.cell(s.shortLogin)
 		// In Active Directory, a name that is neither the short login nor an address is the person's full name.
-		commonName := shortLogin != "" && !strings.EqualFold(value, shortLogin) && !strings.Contains(value, "@")
-		s.name.count(value, commonName || strings.ContainsFunc(value, suggestsFullName))
+		isADFullName := shortLogin != "" && !strings.EqualFold(value, shortLogin) && !strings.Contains(value, "@")
+		s.name.count(value, isADFullName || strings.ContainsFunc(value, suggestsFullName))
 		if surnamePattern().MatchString(value) {
 			s.name.surnames++
 		}
@@ -98,6 +106,7 @@ func (c *candidate) count(value string, isFullName bool) {
 	}
 }
 
+// surnamePattern matches a capitalised name without digits or dots, such as "Adler" or "Le Goff".
 var surnamePattern = lazy.Regexp(`^\p{Lu}[\p{L}\p{M} '’-]+$`)
 
 // suggestsFullName reports whether a character is a space, or belongs to a script that writes full names without
@@ -117,26 +126,38 @@ func (s *nameSurvey) chooseColumn() (column, error) {
 		return s.chooseFallback()
 	}
 	best := usable[0]
-	switch {
-	case s.name == nil || s.name.filled == 0: // only the logins are left to choose from
-	case s.nameHasSurnames():
-		// The surnames might be logins, unless the list has given names or a column that is clearly titled as logins.
-		hasClearLoginTitle := loginRank(best.column) <= plainLoginRank
-		if !s.table.hasColumn(givenNameTitles) && !hasClearLoginTitle {
-			return column{}, s.ambiguityError(s.name, best)
-		}
-	default:
-		if keep, err := s.prefersNameColumn(best); keep || err != nil {
-			return s.name.column, err
-		}
+	useNameColumn, err := s.nameColumnWins(best)
+	if err != nil {
+		return column{}, err
+	}
+	if useNameColumn {
+		return s.name.column, nil
 	}
 	// The user must choose between two columns with equally good titles but different values.
 	for _, c := range usable[1:] {
-		if loginRank(c.column) == loginRank(best.column) && c.differs {
+		if loginRank(c.column) == loginRank(best.column) && c.differsFromPrevious {
 			return column{}, s.ambiguityError(best, c)
 		}
 	}
 	return best.column, nil
+}
+
+// nameColumnWins reports whether the column "name" is a better choice than the best column of logins. It returns an
+// error if the user has to decide.
+func (s *nameSurvey) nameColumnWins(login *candidate) (bool, error) {
+	if s.name == nil || s.name.filled == 0 {
+		return false, nil
+	}
+	if !s.nameHasSurnames() {
+		return s.nameHasLogins(login)
+	}
+	// A value such as "Adler" could also be a login. That is ruled out if the list has given names too, or if the other
+	// column's title clearly says that it has the logins.
+	hasClearLoginTitle := loginRank(login.column) <= plainLoginRank
+	if s.table.hasColumn(givenNameTitles) || hasClearLoginTitle {
+		return false, nil
+	}
+	return false, s.ambiguityError(s.name, login)
 }
 
 // nameHasSurnames reports whether the column "name" looks like the surnames of a German or French staff list.
@@ -152,9 +173,12 @@ func (s *nameSurvey) nameHasSurnames() bool {
 	return !writtenForLicet && !s.name.hasMostlyFullNames()
 }
 
-// prefersNameColumn decides between the column "name" and the best column of logins. A few odd values must
-// not switch a list from one column to the other: a sync would then replace all its accounts.
-func (s *nameSurvey) prefersNameColumn(login *candidate) (bool, error) {
+// nameHasLogins reports whether the column "name" has logins rather than full names. login is the column that would be
+// used otherwise.
+//
+// Titles weigh more than values, because the same list is read again for each sync. If a few odd values could switch
+// the choice to the other column, the sync would replace all accounts.
+func (s *nameSurvey) nameHasLogins(login *candidate) (bool, error) {
 	hasLicetTitle := s.name.hasLicetTitle()
 	mostlyFullNames := s.name.hasMostlyFullNames()
 	// A directory's columns of logins have titles such as userPrincipalName and sAMAccountName.
@@ -168,16 +192,16 @@ func (s *nameSurvey) prefersNameColumn(login *candidate) (bool, error) {
 	}
 
 	// Some values in "name" look like full names.
-	isActiveDirectoryExport := s.shortLogin.number > 0
+	isActiveDirectoryExport := s.shortLogin.number > 0 // a missing column has the number 0
 	switch {
 	case isDirectoryLogin && isActiveDirectoryExport:
-		return false, nil
+		return false, nil // Active Directory has full names there, even under a title in lower case
 	case hasLicetTitle && !mostlyFullNames:
 		return true, nil // a list for licet with a few odd values
 	case isDirectoryLogin:
-		return false, nil
+		return false, nil // the other column certainly has logins
 	case !hasLicetTitle && mostlyFullNames:
-		return false, nil
+		return false, nil // both the title and the values suggest full names
 	}
 	// The title of "name" suggests one column, and its values suggest the other.
 	return false, s.ambiguityError(s.name, login)
@@ -190,7 +214,8 @@ func (s *nameSurvey) chooseFallback() (column, error) {
 	if best == nil {
 		best = slices.MaxFunc(s.logins, func(a, b *candidate) int { return a.filled - b.filled })
 	}
-	if best.hasMostlyFullNames() && !s.table.hasNameAndArea() && !best.hasLicetTitle() {
+	writtenForLicet := s.table.hasNameAndArea() || best.hasLicetTitle()
+	if best.hasMostlyFullNames() && !writtenForLicet {
 		return column{}, faultf(s.table.line, "the column %v has people's full names, and no column has logins: "+
 			"export the logins too, or choose a column with %s",
 			best, s.table.options.displayName(OptionName))

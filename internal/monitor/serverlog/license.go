@@ -8,6 +8,10 @@ import (
 	"time"
 )
 
+// This file works out how many seats a FlexNet or RLM server has of each feature (a licensed product). In a license
+// file, FEATURE, INCREMENT and LICENSE lines grant seats. An "uncounted" line sets no limit, and has 0 seats here. A
+// PACKAGE line defines a feature as a bundle of other features, its components.
+
 // Sharing says which sessions share a seat. With the zero value, each session takes its own.
 type Sharing struct {
 	Shared bool
@@ -21,12 +25,14 @@ type Sharing struct {
 type License struct {
 	Feature
 	// Seats is 0 if the number is unknown, or if all licenses have expired.
-	Seats, Permanent uint64
+	Seats uint64
+	// Permanent is how many of the seats never expire.
+	Permanent uint64
 	// PerFile has the seats that each license file would give by itself.
 	PerFile map[string]uint64
 	// Expiries has the seats that aren't permanent, by their last day.
 	Expiries map[time.Time]uint64
-	// Expired is the last day of the licenses that have ended.
+	// Expired is the last day of the most recently expired license, or zero.
 	Expired time.Time
 	// Sharing is nil if the rule is unknown.
 	Sharing *Sharing
@@ -56,18 +62,24 @@ func (l *Log) Licenses(at time.Time) []*License {
 	for _, line := range l.effectiveLines(at) {
 		set.getOrAdd(line.Feature).add(line, at)
 	}
+	// Add the packages that the logs mention.
 	for suite, components := range l.suites {
 		license := set.getOrAdd(suite)
-		// A package that only the log lists is assumed to be a suite.
-		license.Suite = license.Suite || len(license.Components) == 0
+		if len(license.Components) == 0 {
+			// No license file describes this package, so assume that it is a suite.
+			license.Suite = true
+		}
 		for name := range components {
 			license.Components[name] = max(license.Components[name], 1)
 		}
 	}
+	// Report logs state the number of seats too. Use it where the license files give none.
 	for _, reported := range l.reportLogs {
 		for product, seats := range reported.products {
 			license := set.getOrAdd(product)
-			license.Seats = cmp.Or(license.Seats, min(seats, maxSeats))
+			if license.Seats == 0 {
+				license.Seats = min(seats, maxSeats)
+			}
 		}
 	}
 	return slices.SortedFunc(maps.Values(set), func(a, b *License) int {
@@ -75,6 +87,7 @@ func (l *Log) Licenses(at time.Time) []*License {
 	})
 }
 
+// hasExpired reports whether a time is after the line's last day. It compares only the dates, as text.
 func (line licenseLine) hasExpired(at time.Time) bool {
 	return !line.lastDay.IsZero() && at.Format(time.DateOnly) > line.lastDay.Format(time.DateOnly)
 }
@@ -83,15 +96,8 @@ func (line licenseLine) hasExpired(at time.Time) bool {
 // each feature. It keeps superseded PACKAGE lines, because the log may still have their components.
 func (l *Log) effectiveLines(at time.Time) []licenseLine {
 	lines := l.startedLines(at)
-	// superseded has, for each feature, the time before which its issued licenses no longer count.
-	superseded := map[Feature]int64{}
-	for _, line := range lines {
-		for _, name := range line.supersedes() {
-			f := Feature{line.Daemon, name}.Folded()
-			superseded[f] = max(superseded[f], line.issued.Unix())
-		}
-	}
-	// FlexNet sorts the lines in this way before it takes the first FEATURE line.
+	supersededBefore := supersessionTimes(lines)
+	// Like FlexNet, prefer the FEATURE line with the highest version, and then the one that was issued last.
 	slices.SortStableFunc(lines, func(a, b licenseLine) int {
 		return cmp.Or(cmp.Compare(b.version, a.version), b.issued.Compare(a.issued))
 	})
@@ -99,22 +105,41 @@ func (l *Log) effectiveLines(at time.Time) []licenseLine {
 	hasFeatureLine := map[Feature]bool{}
 	for _, line := range lines {
 		f := line.Folded()
-		// Only one valid FEATURE line counts for a feature, whereas other lines, such as INCREMENT, add up.
-		exclusive := line.keyword == "FEATURE" && !line.hasExpired(at)
-		duplicate := exclusive && hasFeatureLine[f]
-		issued := max(line.issued.Unix(), 0) // 0 for a line without a date
-		current := issued >= superseded[f]
-		grantsSeats := line.seats > 0 && current && !duplicate
-		if line.keyword == "PACKAGE" || grantsSeats {
+		if line.keyword == "PACKAGE" {
 			kept = append(kept, line)
-			hasFeatureLine[f] = hasFeatureLine[f] || exclusive
+			continue
 		}
+		issued := max(line.issued.Unix(), 0) // 0 for a line without a date
+		if line.seats == 0 || issued < supersededBefore[f] {
+			continue
+		}
+		// Only one valid FEATURE line counts for a feature, whereas other lines, such as INCREMENT, add up.
+		if line.keyword == "FEATURE" && !line.hasExpired(at) {
+			if hasFeatureLine[f] {
+				continue
+			}
+			hasFeatureLine[f] = true
+		}
+		kept = append(kept, line)
 	}
 	return kept
 }
 
-// startedLines leaves out the licenses that start after a time. The license file may be newer than the log, so if all
-// of a feature's unexpired licenses start later, the earliest of them are kept.
+// supersessionTimes returns, for each feature, the issue date of the newest line that supersedes it, in Unix seconds.
+// Such a line cancels all licenses of the feature that were issued earlier.
+func supersessionTimes(lines []licenseLine) map[Feature]int64 {
+	superseded := map[Feature]int64{}
+	for _, line := range lines {
+		for _, name := range line.supersedes() {
+			f := Feature{line.Daemon, name}.Folded()
+			superseded[f] = max(superseded[f], line.issued.Unix())
+		}
+	}
+	return superseded
+}
+
+// startedLines leaves out the licenses that start after a time, unless a feature would then have none. For example, a
+// user may pass last year's log with this year's license file. The feature's earliest unexpired licenses are then kept.
 func (l *Log) startedLines(at time.Time) []licenseLine {
 	earliestStart := map[Feature]time.Time{}
 	for _, line := range l.licenseLines {
@@ -154,7 +179,9 @@ func (l *License) add(line licenseLine, at time.Time) {
 		l.Sharing = line.sharing()
 	}
 	if line.hasExpired(at) {
-		l.Expired = slices.MaxFunc([]time.Time{l.Expired, line.lastDay}, time.Time.Compare)
+		if line.lastDay.After(l.Expired) {
+			l.Expired = line.lastDay
+		}
 		return
 	}
 	// The feature's sharing rule is known only if all its valid licenses agree.

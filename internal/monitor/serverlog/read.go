@@ -12,6 +12,11 @@ import (
 	"github.com/licet/licet/internal/input/text"
 )
 
+// This file reads the files of a FlexNet or RLM license server, and merges them into one Log. There are three kinds:
+// debug logs, which list checkouts and denials; report logs, which record the same events in more detail; and license
+// files, which say how many seats there are. A server runs one "daemon" for each vendor, and calls its products
+// "features".
+
 // maxYears is the longest time that a log can cover. Anything longer comes from wrong dates.
 const maxYears = 40
 
@@ -47,16 +52,18 @@ type Log struct {
 	// Replaced counts the entries of debug logs that were left out, because their daemon has a report log.
 	Replaced int
 
-	// licenseLines has the distinct lines of the license files. licenseTexts maps the text of each line to the set
-	// of files that contain it, and suites maps each suite to the set of its components.
+	// licenseLines has the distinct lines of the license files.
 	licenseLines []licenseLine
+	// licenseTexts maps the text of each such line to the set of files that contain it.
 	licenseTexts map[string]map[string]bool
-	suites       map[Feature]map[string]bool
+	// suites maps each bundle of features to the set of its components.
+	suites map[Feature]map[string]bool
 	// reportLogs has the latest report log of each daemon.
 	reportLogs map[string]*reportParser
 }
 
-// CountsSeats reports whether a daemon's entries come from report logs, which already allow for shared seats.
+// CountsSeats reports whether a daemon has a report log. Such a log counts seats, whereas a debug log counts sessions,
+// several of which may share a seat.
 func (l *Log) CountsSeats(daemon string) bool { return l.reportLogs[daemon] != nil }
 
 // Period is a time without a gap in the log, in seconds since 1970.
@@ -70,7 +77,8 @@ type Reader struct {
 	log Log
 	// pieces are continuous runs of entries from debug logs, and reportPieces are those from report logs.
 	pieces, reportPieces [][]Entry
-	limit, consumed      limits
+	// limit is how much input is allowed, and consumed is how much has been read.
+	limit, consumed limits
 	// hasTimestamps is true if any file has FlexNet's TIMESTAMP lines, and rlm if any is in RLM's format.
 	hasTimestamps, rlm bool
 }
@@ -90,14 +98,9 @@ func (r *Reader) Read(name string, file io.Reader, written time.Time) error {
 	}
 	f := &inputFile{Reader: r, name: name, unreadable: r.log.Unreadable}
 	f.debug = debugParser{names: &r.log.Names, suites: r.log.suites, listedAfter: map[uint32]int{}}
-	allowedBytes := r.limit.bytes - r.consumed.bytes + 1 // one extra byte reveals that the limit is exceeded
-	limited := &io.LimitedReader{R: content, N: allowedBytes}
-	const isComplete = true // so a last line without a line end is read too
-	err = eachLine(text.NewReader(limited), isComplete, f.parseLine)
-	r.consumed.bytes += allowedBytes - limited.N
-	err = cmp.Or(r.checkSize(), err)
+	err = f.parseAllLines(content)
 	switch {
-	case errors.Is(err, io.ErrUnexpectedEOF):
+	case errors.Is(err, io.ErrUnexpectedEOF): // the file is cut short, so use the part that was read
 		r.log.Truncated = append(r.log.Truncated, fmt.Sprintf("%s, after line %d", name, f.lines))
 	case err != nil:
 		return fmt.Errorf("%s can't be read after line %d: %w", name, f.lines, err)
@@ -131,16 +134,33 @@ type inputFile struct {
 	// file, whose lines the log parsers can't read.
 	unreadable UnreadableLines
 	debug      debugParser
-	report     *reportParser
+	// report is nil unless the file is a report log.
+	report *reportParser
 	// licenseText has the text for as long as the file may be a license file.
 	licenseText strings.Builder
+}
+
+// parseAllLines parses the file's content, and fails if that exceeds the Reader's limits.
+func (f *inputFile) parseAllLines(content io.Reader) error {
+	allowedBytes := f.limit.bytes - f.consumed.bytes + 1 // one extra byte reveals that the limit is exceeded
+	limited := &io.LimitedReader{R: content, N: allowedBytes}
+	const includeUnfinishedLine = true // read the last line even if it has no line end
+	err := eachLine(text.NewReader(limited), includeUnfinishedLine, f.parseLine)
+	bytesRead := allowedBytes - limited.N
+	f.consumed.bytes += bytesRead
+	if sizeErr := f.checkSize(); sizeErr != nil {
+		return sizeErr
+	}
+	return err
 }
 
 // parseLine passes a line to the parser of debug logs, or to that of report logs once such a log has begun.
 func (f *inputFile) parseLine(raw string, _ int64) error {
 	f.lines++
 	f.consumed.lines++
-	f.firstLine = cmp.Or(f.firstLine, raw)
+	if f.firstLine == "" {
+		f.firstLine = raw
+	}
 	formatUnknown := f.report == nil && f.debug.recognisedLines == 0
 	if formatUnknown {
 		if beginsReportLog(raw) {
@@ -183,6 +203,7 @@ func (f *inputFile) addReportLog() {
 	f.reportPieces = append(f.reportPieces, splitAtGaps(f.report.entries)...)
 	f.report.entries = nil
 	daemon := toPrintable(f.report.daemon)
+	// A parser's field now is the time of the last line that it has read, so here it is the end of its log.
 	var latestEnd time.Time
 	if latest := f.log.reportLogs[daemon]; latest != nil {
 		latestEnd = latest.now
@@ -207,10 +228,10 @@ func (f *inputFile) addDebugLog(written time.Time) {
 // preferReportLogs combines the pieces of both kinds of log in r.pieces. It leaves out the debug log of a daemon that
 // has a report log, because both have the same requests.
 func (r *Reader) preferReportLogs() {
-	reported := func(e Entry) bool { return r.log.CountsSeats(r.log.Features[e.Feature].Daemon) }
+	hasReportLog := func(e Entry) bool { return r.log.CountsSeats(r.log.Features[e.Feature].Daemon) }
 	combined := r.reportPieces
 	for _, piece := range r.pieces {
-		kept := slices.DeleteFunc(piece, reported)
+		kept := slices.DeleteFunc(piece, hasReportLog)
 		r.log.Replaced += len(piece) - len(kept)
 		if len(kept) > 0 {
 			combined = append(combined, kept)
@@ -235,7 +256,7 @@ func (r *Reader) Log() (*Log, error) {
 	r.log.Periods = r.periods()
 	r.log.Entries, r.log.Repeated = merge(r.pieces, r.log.Features)
 	r.pieces = nil
-	markSubstitutes(r.log.Entries)
+	markSubstitutes(r.log.Entries) // denials after which the program got another feature instead
 	from, until := r.log.Span()
 	if until.Year()-from.Year() > maxYears || from.Unix() <= 0 {
 		return nil, fmt.Errorf("the log's dates reach from the year %d to %d, so some of them must be wrong",

@@ -12,7 +12,14 @@ import (
 	"github.com/licet/licet/internal/report/internal/calc"
 )
 
-// holding is a number of seats that one lease, offer or project occupies, and who is charged for them.
+// This file tracks leases for the Ledger, which replays the audit trail and emits an Event for each change. Ledger.End
+// is the time of the latest audit entry, so it serves as the current time.
+//
+// A lease normally has seats of its own. In two cases, several leases share seats: all connections to a project use one
+// seat, the project token, and a contract may let all sessions of one person or host use one seat.
+
+// holding is a number of occupied seats, and who is charged for them. It belongs to a lease, to several leases that
+// share it, or to a queued request that has been offered the seats.
 type holding struct {
 	pool, product    string
 	user, costCentre string
@@ -30,8 +37,10 @@ type Lease struct {
 	// Since is when the lease was granted, Renewed is its last renewal, and Ends is when it expires without another
 	// one.
 	Since, Renewed, Ends time.Time
-	Borrowed, Lingering  bool
-	held                 holding
+	// A Borrowed lease is for offline use. A Lingering one is checked in, but its seats are still kept for its user.
+	Borrowed, Lingering bool
+	// held has the seats of the lease. It has none if the lease shares its seats.
+	held holding
 	// ReportedIdle is true if its program reported that nobody has used it for longer than the pool allows.
 	ReportedIdle bool
 	// External is true if a monitored server has granted the lease.
@@ -52,10 +61,13 @@ type sharedHolding struct {
 // SharedKey identifies a sharedHolding.
 type SharedKey struct{ pool, name string }
 
-// sharedKeyOf returns the key of a lease's shared seats, or zero. A project's name can't collide with a
-// seats.HoldingKey.
+// sharesSeats reports whether the lease's seats are in a sharedHolding.
+func (l *Lease) sharesSeats() bool { return l.SharedKey.pool != "" }
+
+// sharedKeyOf returns the key of a lease's shared seats, or zero if it has its own. The key's name is the project, or
+// else the seats.HoldingKey of the person or host. The two kinds of name never collide.
 func sharedKeyOf(record *fsmpb.LeaseRecord) SharedKey {
-	if record.Project == "" && record.Seat == "" {
+	if record.Project == "" && record.Seat == "" { // Seat says which sessions share a seat
 		return SharedKey{}
 	}
 	return SharedKey{record.Pool, cmp.Or(record.Project, seats.HoldingKey(record))}
@@ -71,17 +83,19 @@ func (l *Ledger) setSeats(held *holding, seats int64) {
 		return
 	}
 	pool := l.pool(held.pool)
-	l.markOfferDue(pool)
+	l.markOfferDue(pool) // the change may free seats for the pool's queue
 	held.seats = seats
 	pool.used += delta
 	pool.usedByProduct[held.product] += delta
 	l.emit(l.usageEvent(held, delta))
 }
 
+// usageEvent returns the event for a change in a holding's seats. seats is negative if they were freed.
 func (l *Ledger) usageEvent(held *holding, seats int64) *Event {
 	pool := l.pool(held.pool)
 	if pool.Watch.GetStale() {
-		// The usage is unknown, so nobody is charged (rule O7).
+		// The pool mirrors another license server, and its data is out of date. The usage is unknown, so nobody is
+		// charged (rule O7).
 		seats = 0
 	}
 	return &Event{
@@ -117,9 +131,11 @@ func (l *Ledger) holdings(pool string) iter.Seq[*holding] {
 	}
 }
 
-// beginLease adds a lease that raises the seats in use by count. If the lease shares its seats, they belong to its
-// sharedHolding.
-func (l *Ledger) beginLease(status *fsmpb.LeaseStatus, count int64, checkout *fsmpb.Checkout, ticket uint64) *Lease {
+// beginLease adds a lease that raises the seats in use by addedSeats, which can be 0 if it shares them. checkout is the
+// request for the lease, and ticket is the id with which the request waited in the queue, or 0.
+func (l *Ledger) beginLease(
+	status *fsmpb.LeaseStatus, addedSeats int64, checkout *fsmpb.Checkout, ticket uint64,
+) *Lease {
 	record := status.Lease
 	since := l.clampTime(status.Lease.SinceMs)
 	lease := &Lease{
@@ -145,12 +161,13 @@ func (l *Ledger) beginLease(status *fsmpb.LeaseStatus, count int64, checkout *fs
 		},
 	}
 	if lease.held.groups == nil {
-		// Leases of earlier rules don't keep their groups.
+		// Earlier versions of licet recorded the groups only in the request.
 		lease.held.groups = checkout.Groups
 	}
-	l.endLease(record.Id)
+	l.endLease(record.Id) // if the ledger already has a lease with this id, the new one replaces it
 	l.Leases[record.Id] = lease
-	if key := lease.SharedKey; key.pool != "" {
+	if lease.sharesSeats() {
+		key := lease.SharedKey
 		if l.shared[key] == nil {
 			l.shared[key] = &sharedHolding{held: lease.held}
 		}
@@ -159,7 +176,7 @@ func (l *Ledger) beginLease(status *fsmpb.LeaseStatus, count int64, checkout *fs
 		l.shared[key].weight = int64(seats.Weight(record))
 	}
 	held := l.holdingOf(lease)
-	l.setSeats(held, held.seats+count)
+	l.setSeats(held, held.seats+addedSeats)
 	l.emitRequest(Granted, checkout, &Event{
 		At:          since,
 		Cost:        record.Charge.GetCost(),
@@ -172,7 +189,7 @@ func (l *Ledger) beginLease(status *fsmpb.LeaseStatus, count int64, checkout *fs
 
 // holdingOf returns the holding that has a lease's seats.
 func (l *Ledger) holdingOf(lease *Lease) *holding {
-	if lease.SharedKey.pool != "" {
+	if lease.sharesSeats() {
 		return &l.shared[lease.SharedKey].held
 	}
 	return &lease.held
@@ -208,7 +225,8 @@ func (l *Ledger) endLeaseAt(id uint64, at time.Time) {
 	}
 	delete(l.Leases, id)
 	l.setSeats(&lease.held, 0)
-	if key := lease.SharedKey; key.pool != "" {
+	if lease.sharesSeats() {
+		key := lease.SharedKey
 		shared := l.shared[key]
 		shared.leaseCount--
 		if shared.leaseCount == 0 {
@@ -217,16 +235,16 @@ func (l *Ledger) endLeaseAt(id uint64, at time.Time) {
 		}
 	}
 	if lease.Lingering {
-		l.forgetLingering(lease)
+		l.forgetLingering(lease) // startLinger has already emitted the return
 	} else {
 		l.emitReturn(lease, at)
 	}
 }
 
 // IsSession reports whether the lease shares its seats with other sessions of the same person or host.
-func (l *Lease) IsSession() bool { return l.SharedKey.pool != "" && l.Project == "" }
+func (l *Lease) IsSession() bool { return l.sharesSeats() && l.Project == "" }
 
-// SharedSeats returns the seats or units that one session takes, and how many all sessions that share them have.
+// SharedSeats returns the seats or units that one session takes, and the total in the session's sharedHolding.
 func (l *Ledger) SharedSeats(session *Lease) (perSession, total int64) {
 	shared := l.shared[session.SharedKey]
 	return shared.weight, shared.held.seats

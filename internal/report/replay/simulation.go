@@ -14,6 +14,15 @@ import (
 	"github.com/licet/licet/internal/report/internal/calc"
 )
 
+// This file replays the recorded demand for a pool with a different number of seats, to find out who would have waited.
+//
+// A Request is one user's wish for seats, and consists of attempts. An attempt is a series of 1+repeats identical
+// checkouts, intervalMs apart, and its AtMs is the time of the last one. For example, a program that was denied at
+// 9:00, 9:01 and 9:02 made one attempt with two repeats, at 9:02.
+//
+// A Request has both what really happened (such as grantedMs, queuedMs and dequeuedMs), and what happens in the current
+// replay (its progress). Points in time are Unix milliseconds.
+
 // ErrNoPool means that the audit trail does not contain the pool's definition.
 var ErrNoPool = errors.New("the audit trail does not contain the pool's definition")
 
@@ -24,26 +33,27 @@ const yieldEvery = 1024
 type replayState struct {
 	// holdMs is how long the request keeps its seats, or 0 if it keeps them until the end.
 	holdMs int64
-	// retryMs is the pause with which the request is assumed to keep retrying, or 0. The audit trail can't show that,
-	// because the request got a seat.
+	// retryMs is for a request that really got a seat, but is denied in the replay. The audit trail can't show what its
+	// user would have done, so the replay assumes retries at this interval, or none if it is 0.
 	retryMs int64
 	// Counted is true if the request counts in the results.
 	Counted bool
 	progress
 }
 
-// progress is how far a request has come in the current replay. A request consists of attempts. Each attempt is a
-// series of 1+repeats identical checkouts, which are intervalMs apart. Its AtMs is the time of the last checkout.
+// progress is how far a request has come in the current replay. Each time is 0 until the event has happened.
 type progress struct {
 	// attemptIndex is the current attempt, and checkoutsSent is how many of its checkouts are done.
 	attemptIndex, checkoutsSent int64
 	// firstDenial is why it got no seat at first.
 	firstDenial refusals.Code
-	// acquiredMs is when the request got seats. If a user waits with several requests at once, the earliest is the
-	// primary request, and its userServedMs is when any of them first got seats. waitingSinceMs is when the request got
-	// a ticket, and stoppedMs is when it gave up or checked in. Each time is 0 until the event has happened.
-	acquiredMs, userServedMs, waitingSinceMs, stoppedMs int64
-	// id is the ID of its ticket or lease, and seatsWanted is the weight of its latest checkout.
+	// waitingSinceMs is when the request joined the queue, acquiredMs is when it got seats, and stoppedMs is when it
+	// gave up or checked in.
+	waitingSinceMs, acquiredMs, stoppedMs int64
+	// If a user waits with several requests at once, the earliest is the primary request. Its userServedMs is when any
+	// of them first got seats.
+	userServedMs int64
+	// id is the ID of its ticket or lease, and seatsWanted is how many seats or units its latest checkout takes.
 	id, seatsWanted uint64
 }
 
@@ -51,7 +61,8 @@ type progress struct {
 type allocator interface {
 	// checkOut returns why a request gets no seats at once, or "" if it does, and whether it was queued instead.
 	checkOut(request *Request, checkout *fsmpb.Checkout) (reason refusals.Code, queued bool)
-	// release checks in a request's seats, or gives up its ticket. With nil, it ends the linger times that are over.
+	// release checks in a request's seats, or gives up its ticket. Seats may then linger: the pool keeps them for the
+	// same user for a while. With nil, release frees the seats whose linger time is over.
 	release(request *Request)
 	// serveNext gives seats to the next ticket that can have them. It returns nil if there is none.
 	serveNext() *Request
@@ -81,22 +92,29 @@ type simulation struct {
 	err          error
 }
 
-// WhatIf replays the demand up to a time. The pool has its latest definition throughout, with its seats changed by
-// more.
-func (d *Demand) WhatIf(more int64, until time.Time) (Scenario, error) {
-	return d.Simulate(more, until, d.AllowsFastReplay())
+// WhatIf replays the demand up to a time. The pool has its latest definition throughout, plus extraSeats, which may be
+// negative.
+func (d *Demand) WhatIf(extraSeats int64, until time.Time) (Scenario, error) {
+	return d.Simulate(extraSeats, until, d.AllowsFastReplay())
 }
 
 // Simulate is like WhatIf, but lets the caller choose the fast allocator, which ignores the pool's rules.
-func (d *Demand) Simulate(more int64, until time.Time, fast bool) (Scenario, error) {
-	if err := d.finalise(); err != nil || d.Definition == nil {
-		return Scenario{}, cmp.Or(err, ErrNoPool)
+func (d *Demand) Simulate(extraSeats int64, until time.Time, fast bool) (Scenario, error) {
+	if err := d.finalise(); err != nil {
+		return Scenario{}, err
 	}
-	size := int64(d.CurrentSeats()) + more //nolint:gosec // G115: a quantity is far below 2^63
+	if d.Definition == nil {
+		return Scenario{}, ErrNoPool
+	}
+	size := int64(d.CurrentSeats()) + extraSeats //nolint:gosec // G115: a quantity is far below 2^63
 	if size < 1 {
-		return Scenario{}, fmt.Errorf("a change of %+d would leave none of the %d seats", more, d.CurrentSeats())
+		return Scenario{}, fmt.Errorf("a change of %+d would leave none of the %d seats", extraSeats, d.CurrentSeats())
 	}
-	run := &simulation{Demand: d, Scenario: Scenario{SeatChange: more, Size: uint64(size)}, untilMs: until.UnixMilli()}
+	run := &simulation{
+		Demand:   d,
+		Scenario: Scenario{SeatChange: extraSeats, Size: uint64(size)},
+		untilMs:  until.UnixMilli(),
+	}
 	if len(d.Requests) == 0 {
 		return run.Scenario, nil
 	}
@@ -106,10 +124,17 @@ func (d *Demand) Simulate(more int64, until time.Time, fast bool) (Scenario, err
 	} else {
 		run.allocator = newStateAllocator(run, d.resizedPool(run.Size))
 	}
-	for i, request := range d.Requests {
-		run.advanceTo(request.AtMs)
-		if i%yieldEvery == 0 && d.Yield != nil {
-			run.err = cmp.Or(run.err, d.Yield())
+	run.replayRequests()
+	run.sumResults()
+	return run.Scenario, run.err
+}
+
+// replayRequests starts each request at its recorded time, and then runs on to the end of the replay.
+func (s *simulation) replayRequests() {
+	for i, request := range s.Requests {
+		s.advanceTo(request.AtMs)
+		if i%yieldEvery == 0 && s.Yield != nil {
+			s.err = cmp.Or(s.err, s.Yield())
 		}
 		request.progress = progress{}
 		if request.retryOf != nil && request.retryOf.acquiredMs != 0 {
@@ -117,11 +142,9 @@ func (d *Demand) Simulate(more int64, until time.Time, fast bool) (Scenario, err
 			request.acquiredMs = request.retryOf.acquiredMs
 			continue
 		}
-		run.tryCheckout(request)
+		s.tryCheckout(request)
 	}
-	run.advanceTo(run.untilMs)
-	run.sumResults()
-	return run.Scenario, run.err
+	s.advanceTo(s.untilMs)
 }
 
 // advanceTo runs the releases and retries that are due by a time. At the same moment, releases come first.
@@ -173,11 +196,13 @@ func (s *simulation) serveQueue() {
 
 // startLease notes that a request has got its seats, and schedules their release.
 func (s *simulation) startLease(request *Request) {
-	primary := cmp.Or(request.primary, request)
 	s.seatsHeld += request.seatsWanted
 	s.peak = max(s.peak, s.seatsHeld)
 	request.acquiredMs = s.nowMs
-	primary.userServedMs = cmp.Or(primary.userServedMs, s.nowMs)
+	primary := cmp.Or(request.primary, request) // a request without a primary is its own
+	if primary.userServedMs == 0 {
+		primary.userServedMs = s.nowMs
+	}
 	if request.holdMs > 0 {
 		s.releases.push(s.nowMs+request.holdMs, request)
 	}
@@ -207,19 +232,24 @@ func (r *Request) nextAttempt() (next *attempt, recorded bool) {
 // tryCheckout makes one attempt to get a request's seats.
 func (s *simulation) tryCheckout(request *Request) {
 	attempt, _ := request.nextAttempt()
+	// The recorded result stands, unless the number of seats could have changed it.
 	code := attempt.code
 	queued := false
 	request.seatsWanted = attempt.Weight
 	if attempt.gotTicket || dependsOnUsage(code) {
 		code, queued = s.allocator.checkOut(request, attempt.checkout)
 	}
-	request.firstDenial = cmp.Or(request.firstDenial, code)
+	if request.firstDenial == "" {
+		request.firstDenial = code
+	}
 	switch {
 	case queued:
 		request.waitingSinceMs = s.nowMs
-		if request.grantedMs == 0 && request.dequeuedMs != 0 {
-			// The user gave up waiting, and does so after the same time in the replay.
-			s.releases.push(s.nowMs+max(request.dequeuedMs-request.queuedMs, 1), request)
+		reallyGaveUp := request.grantedMs == 0 && request.dequeuedMs != 0
+		if reallyGaveUp {
+			// The user gives up after the same time in the replay.
+			recordedWaitMs := max(request.dequeuedMs-request.queuedMs, 1)
+			s.releases.push(s.nowMs+recordedWaitMs, request)
 		}
 	case code == "":
 		s.startLease(request)
@@ -229,48 +259,52 @@ func (s *simulation) tryCheckout(request *Request) {
 	s.serveQueue()
 }
 
-// scheduleRetry schedules the next checkout of a denied request, or lets it give up. If it can only succeed after a
-// release, the checkouts before the next release are counted as denials without being sent.
+// scheduleRetry schedules the next checkout of a denied request, or lets it give up. needsRelease is true if the denial
+// was due to the seats in use.
+//
+// To save time, it skips the checkouts that are bound to be denied too. For example, if a program retries every second
+// and the next seat is released in an hour, that hour's checkouts are counted as denials without being sent.
 func (s *simulation) scheduleRetry(request *Request, needsRelease bool) {
 	earliestChance := s.nowMs
+	worthSending := int64(0) // if no release can help, all repeats of the denied checkout would be denied too
+	current, recorded := request.nextAttempt()
 	if needsRelease {
 		earliestChance = min(s.releases.nextTime(), s.untilMs+1)
+		repeatsLeft := current.repeats - request.checkoutsSent
+		worthSending = current.checkoutsFrom(earliestChance, repeatsLeft)
 	}
-	stoppedMs := s.nowMs
-	// Begin with the attempt that was just denied, and go on until an attempt has a checkout that is worth sending.
-	for justDenied := true; ; justDenied = false {
-		attempt, recorded := request.nextAttempt()
-		if attempt == nil {
-			request.stoppedMs = stoppedMs
-			return
-		}
-		total := 1 + attempt.repeats
-		unsent := total - request.checkoutsSent
-		// remaining is how many checkouts, counted from the end of the attempt, are worth sending.
-		var remaining int64
-		switch {
-		case justDenied && !needsRelease:
-			remaining = 0 // the same checkout would be denied whatever is released
-		case justDenied:
-			remaining = attempt.checkoutsFrom(earliestChance, unsent-1) // unsent still includes the denied checkout
-		case attempt.checkout == request.attemptAt(int(request.attemptIndex-1)).checkout:
-			remaining = attempt.checkoutsFrom(earliestChance, unsent) // it asks for the same as the previous attempt
-		default:
-			remaining = unsent // a different checkout may succeed at any time
-		}
-		if recorded && dependsOnUsage(attempt.code) && s.includes(attempt) {
-			s.Denials += uint64(max(0, unsent-remaining))
-		}
-		request.checkoutsSent = total - remaining
-		stoppedMs = min(attempt.AtMs, s.untilMs)
-		if remaining > 0 {
-			firstRemainingMs := attempt.AtMs - (remaining-1)*attempt.intervalMs
-			s.retries.push(firstRemainingMs, request)
-			return
-		}
+	s.skipCheckouts(request, current, recorded, worthSending)
+
+	// Go on to the later attempts, until one has a checkout that is worth sending.
+	for worthSending <= 0 {
+		previous := current
 		request.attemptIndex++
 		request.checkoutsSent = 0
+		current, recorded = request.nextAttempt()
+		if current == nil {
+			request.stoppedMs = min(previous.AtMs, s.untilMs)
+			return
+		}
+		// A different checkout may succeed at any time, but the same one has to wait for its chance.
+		worthSending = 1 + current.repeats
+		if current.checkout == previous.checkout {
+			worthSending = current.checkoutsFrom(earliestChance, worthSending)
+		}
+		s.skipCheckouts(request, current, recorded, worthSending)
 	}
+	// The checkouts to send are the last ones of the attempt, so count back from its end.
+	nextCheckoutMs := current.AtMs - (worthSending-1)*current.intervalMs
+	s.retries.push(nextCheckoutMs, request)
+}
+
+// skipCheckouts advances a request within its current attempt, until only the given number of checkouts remain. The
+// checkouts that it passes count as denials, if they were recorded and belong in the report.
+func (s *simulation) skipCheckouts(request *Request, current *attempt, recorded bool, remaining int64) {
+	done := 1 + current.repeats - remaining
+	if recorded && dependsOnUsage(current.code) && s.includes(current) {
+		s.Denials += uint64(max(0, done-request.checkoutsSent))
+	}
+	request.checkoutsSent = done
 }
 
 // checkoutsFrom returns how many of the attempt's last n checkouts happen at or after fromMs.
@@ -284,15 +318,17 @@ func (a *attempt) checkoutsFrom(fromMs, n int64) int64 {
 	return n
 }
 
-// sumResults fills in the Scenario. It goes backwards in time, so that a retry's result reaches the request that it
-// repeats, and so that the running totals first cover the recent weeks.
+// sumResults fills in the Scenario. It goes from the newest request to the oldest, for two reasons. A retry can then
+// pass its result to the earlier request that it repeats, before that one is counted. And the totals for the recent
+// weeks are simply the running totals at the oldest request of those weeks.
 func (s *simulation) sumResults() {
 	for _, request := range slices.Backward(s.Requests) {
 		if earlier := request.retryOf; earlier != nil && earlier.userServedMs == 0 {
 			earlier.userServedMs = request.userServedMs
 			earlier.stoppedMs = request.stoppedMs
 		}
-		if request.waitingSinceMs != 0 && request.acquiredMs != 0 && (request.Counted || request.retryOf != nil) {
+		servedFromQueue := request.waitingSinceMs != 0 && request.acquiredMs != 0
+		if servedFromQueue && (request.Counted || request.retryOf != nil) {
 			s.ServedFromQueue++
 			s.Wait += float64(request.acquiredMs-request.waitingSinceMs) / 1000
 		}
@@ -304,7 +340,8 @@ func (s *simulation) sumResults() {
 		if request.firstDenial != "" {
 			s.countDelayed(request)
 		}
-		if s.untilMs-request.AtMs < core.RecentWeeks*calc.Week.Milliseconds() {
+		isRecent := s.untilMs-request.AtMs < core.RecentWeeks*calc.Week.Milliseconds()
+		if isRecent {
 			s.recent = s.ServiceLevel()
 		}
 	}
@@ -314,10 +351,13 @@ func (s *simulation) sumResults() {
 	s.recent.JobWait /= float64(max(s.recent.jobs, 1))
 }
 
-// countDelayed adds a request that got no seat at once to the results.
+// countDelayed adds a request that got no seat at once to the results. Batch jobs are expected to wait, so they are
+// counted apart from people.
 func (s *simulation) countDelayed(request *Request) {
 	date := request.AtMs / calc.Day.Milliseconds()
-	if date != s.lastShortDay && (request.waitingSinceMs != 0 || events.IsShortage(request.firstDenial)) {
+	shortage := events.IsShortage(request.firstDenial)
+	wasQueued := request.waitingSinceMs != 0
+	if date != s.lastShortDay && (wasQueued || shortage) {
 		s.lastShortDay = date
 		s.shortDays++
 	}
@@ -325,8 +365,7 @@ func (s *simulation) countDelayed(request *Request) {
 	secondsWaited := func(servedMs int64) float64 {
 		return float64(cmp.Or(servedMs, request.stoppedMs, s.untilMs)-request.AtMs) / 1000
 	}
-	shortage := events.IsShortage(request.firstDenial)
-	unservedCount := calc.OneIf(s.outcomeOf(request, request.userServedMs, s.untilMs) == unserved)
+	oneIfUnserved := calc.OneIf(s.outcomeOf(request, request.userServedMs, s.untilMs) == unserved)
 	switch {
 	case request.isJob && (shortage || request.firstDenial == refusals.SeatsReserved):
 		s.JobWait += secondsWaited(request.acquiredMs)
@@ -334,15 +373,15 @@ func (s *simulation) countDelayed(request *Request) {
 	case request.isJob:
 	// More seats would not have helped this job.
 	case shortage:
-		s.Unserved += unservedCount
+		s.Unserved += oneIfUnserved
 		s.PeopleWait += secondsWaited(request.userServedMs)
 	default:
-		s.BlockedByRules += unservedCount
+		s.BlockedByRules += oneIfUnserved
 		switch request.firstDenial {
 		case refusals.SeatsReserved, refusals.BorrowLowWater:
-			s.blockedByReservation += unservedCount
+			s.blockedByReservation += oneIfUnserved
 		case refusals.LimitReached, refusals.LimitTooSmall, refusals.CountAboveLimit:
-			s.blockedByLimit += unservedCount
+			s.blockedByLimit += oneIfUnserved
 		default:
 		}
 	}

@@ -21,10 +21,16 @@ type TB interface {
 	Fatalf(format string, args ...any)
 }
 
-// A replica calls CheckDerived after each command, until its log has this many entries or bytes.
-const checkedSteps, checkedBytes = 256, 1 << 20
+// A Replica's log counts as short while it has fewer entries and bytes than this. See isCheckDue.
+const (
+	checkedSteps = 256
+	checkedBytes = 1 << 20
+)
 
-// Replica applies entries to a state as a Raft log would, in term 1.
+// replicaTerm is the Raft term of all entries.
+const replicaTerm = 1
+
+// Replica applies commands to a state machine as a Raft log would, and checks that the state stays consistent.
 type Replica struct {
 	T     TB
 	State *fsm.State
@@ -54,22 +60,27 @@ func (r *Replica) Do(body *fsmpb.Body) *fsmpb.Outcome {
 // Send applies one command in an entry of its own, under the given request id.
 func (r *Replica) Send(id string, body *fsmpb.Body) *fsmpb.Outcome {
 	r.T.Helper()
-	data := MustEntry(r.T, 1, r.Now, MustCommand(r.T, id, body))
-	outcomes, err := r.State.Apply(r.State.LastIndex+1, 1, data)
+	data := MustEntry(r.T, replicaTerm, r.Now, MustCommand(r.T, id, body))
+	outcomes, err := r.State.Apply(r.State.LastIndex+1, replicaTerm, data)
 	if err != nil {
 		r.T.Fatal(err)
 	}
 	r.Log = append(r.Log, data)
 	r.logBytes += len(data)
 	CheckRefusalText(r.T, outcomes[0].Refusal)
-	// A check reads the whole state, so a long log gets one at every power of two.
-	n := len(r.Log)
-	isShort := n < checkedSteps && r.logBytes < checkedBytes
-	isPowerOfTwo := n&(n-1) == 0
-	if isShort || isPowerOfTwo {
+	if r.isCheckDue() {
 		CheckDerived(r.T, r.State)
 	}
 	return outcomes[0]
+}
+
+// isCheckDue reports whether to check the state's derived data, such as its counts, now. The check reads the whole
+// state. So it runs after each command only while the log is short, and later whenever the log's length has doubled.
+func (r *Replica) isCheckDue() bool {
+	n := len(r.Log)
+	isShort := n < checkedSteps && r.logBytes < checkedBytes
+	isPowerOfTwo := n&(n-1) == 0
+	return isShort || isPowerOfTwo
 }
 
 // Must applies a command, and fails the test unless it succeeds.
@@ -92,21 +103,22 @@ func (r *Replica) MustFail(code refusals.Code, body *fsmpb.Body) *fsmpb.Refusal 
 	return o.Refusal
 }
 
-// MustVia is like Must for a request that arrives at the given home node, from a client that can keep working
-// through a network partition.
+// MustVia is like Must, for a request that arrives at the given node. That node becomes the lease's home node (Anchor),
+// which can keep renewing the lease during a network partition. The entry is not added to Log.
 func (r *Replica) MustVia(node string, body *fsmpb.Body) *fsmpb.Outcome {
 	r.T.Helper()
 	r.Requests++
 	c := MustCommand(r.T, fmt.Sprint("r", r.Requests), body)
 	c.Anchor = node
-	outcomes, err := r.State.Apply(r.State.LastIndex+1, 1, MustEntry(r.T, 1, r.Now, c))
+	outcomes, err := r.State.Apply(r.State.LastIndex+1, replicaTerm, MustEntry(r.T, replicaTerm, r.Now, c))
 	if err != nil || outcomes[0].Refusal != nil {
 		r.T.Fatalf("got the error %v and the outcomes %v, want success", err, outcomes)
 	}
 	return outcomes[0]
 }
 
-// SetRules sets the revision of the rules, also to an earlier one.
+// SetRules sets the revision of the state machine's behaviour. Unlike an upgrade, it can go back to an earlier
+// revision.
 func (r *Replica) SetRules(rules uint32) {
 	m := store.Edit(r.State.Meta)
 	m.Rules = rules
@@ -117,11 +129,12 @@ func (r *Replica) SetRules(rules uint32) {
 func (r *Replica) JumpClock(to time.Time) {
 	r.T.Helper()
 	r.Now = to
+	// PauseMs keeps the jump from counting on the lease clock, by which leases expire.
 	data, err := fsm.EncodeEntry(&fsmpb.Entry{
-		Term: 1, WallMs: to.UnixMilli(), PauseMs: to.UnixMilli() - r.State.Now.WallMs,
+		Term: replicaTerm, WallMs: to.UnixMilli(), PauseMs: to.UnixMilli() - r.State.Now.WallMs,
 	})
 	if err == nil {
-		_, err = r.State.Apply(r.State.LastIndex+1, 1, data)
+		_, err = r.State.Apply(r.State.LastIndex+1, replicaTerm, data)
 	}
 	if err != nil {
 		r.T.Fatal(err)
@@ -129,13 +142,15 @@ func (r *Replica) JumpClock(to time.Time) {
 	r.Must(ExpireBody())
 }
 
-// SetClockBack sets the cluster's wall clock back, and checks that the lease clock doesn't move.
+// SetClockBack sets the cluster's wall clock back. It checks that the lease clock, by which leases expire, doesn't
+// move.
 func (r *Replica) SetClockBack(to time.Time) *fsmpb.ClockSet {
 	r.T.Helper()
-	leaseMs := r.State.Now.LeaseMs()
+	leaseClockBefore := r.State.Now.LeaseMs()
 	r.Now = to
-	done := r.Must(SetClockBody(false)).GetClockSet()
-	Equal(r.T, "the lease clock", r.State.Now.LeaseMs(), leaseMs)
+	const forward = false
+	done := r.Must(SetClockBody(forward)).GetClockSet()
+	Equal(r.T, "the lease clock", r.State.Now.LeaseMs(), leaseClockBefore)
 	CheckState(r.T, r.State)
 	CheckRestored(r.T, r.State)
 	return done
@@ -194,7 +209,7 @@ func NewBareReplica(t TB) *BareReplica {
 func (r *BareReplica) Do(body *fsmpb.Body) *fsmpb.Outcome {
 	r.Index++
 	command := MustCommand(r.T, fmt.Sprint("token-", r.Index), body)
-	outcomes, err := r.State.Apply(uint64(r.Index), 1, MustEntry(r.T, 1, r.Now, command))
+	outcomes, err := r.State.Apply(uint64(r.Index), replicaTerm, MustEntry(r.T, replicaTerm, r.Now, command))
 	if err != nil {
 		r.T.Fatal(err)
 	}

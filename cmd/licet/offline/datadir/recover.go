@@ -44,7 +44,8 @@ func runRecover(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	info, err := cluster.Inspect(c.Node.DataDir, 0)
+	const logEntriesToList = 0
+	info, err := cluster.Inspect(c.Node.DataDir, logEntriesToList)
 	if err != nil {
 		return inspectionFailure(err, "Choose another node to recover from, or restore a backup into a new cluster.")
 	}
@@ -67,6 +68,12 @@ func runRecover(s *command.Session) error {
 			"Compare this with the output of `licet cluster debug data` on every other node that is still readable. "+
 				"Then run this command with --accept-loss on the most up-to-date node.", "nothing was changed")
 	}
+	return recoverAsOnlyMember(s, c, summary)
+}
+
+// recoverAsOnlyMember makes the node the only member of its cluster, and prints the next steps.
+func recoverAsOnlyMember(s *command.Session, c config.Config, summary dataSummary) error {
+	// If root runs the command, switch to the directory's owner, so that the node can read the new files.
 	if err := becomeOwner(c.Node.DataDir); err != nil {
 		return command.Failf(command.ExitInternal, "Run the command as the user who owns the node's data directory.",
 			"%v", err)
@@ -127,6 +134,7 @@ func recoverOptions(c config.Config, log hclog.Logger) cluster.Options {
 	}
 }
 
+// showPossibleLoss prints how far the node's data reaches, and what a recovery from this node would lose.
 func showPossibleLoss(p *command.Page, d dataSummary) {
 	var others []string
 	for _, m := range d.Members {

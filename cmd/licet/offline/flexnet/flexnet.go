@@ -51,6 +51,7 @@ func Import() *cli.Command {
 }
 
 func runImport(s *command.Session) error {
+	// base has the settings from the flags. The options file adds its rules to them.
 	base := new(apiv1.PoolDefinition)
 	if err := poolfile.FromFlags(s, base); err != nil {
 		return err
@@ -111,14 +112,15 @@ func (c *converter) joinWarnings() error {
 	return errors.Join(errs...)
 }
 
-// buildPoolFile returns the pool's YAML, after checking that it parses back to the intended definition.
+// buildPoolFile returns the pool's YAML, after checking that it parses back to the intended definition. name is that of
+// the options file. Each FlexNet feature becomes a product of the pool.
 func (c *converter) buildPoolFile(name string, base *apiv1.PoolDefinition) ([]byte, error) {
 	if c.fatalErr != nil {
 		return nil, c.fatalErr
 	}
 	definition := c.buildDefinition(base)
 	switch {
-	case c.bytesLeft < 0:
+	case c.bytesLeft < 0: // the rules have used up the size limit of a pool file
 		return nil, c.tooLongError()
 	case len(c.features) == 0:
 		return nil, errors.New("the file names no feature; list the products of the pool with --product")
@@ -163,8 +165,14 @@ func (c *converter) noteDifferences(base, d *apiv1.PoolDefinition) {
 		c.notef("licet uses the IP address that the node sees, " +
 			"which is not the host's own address behind a proxy or NAT")
 	}
+	c.noteHostMatching()
+}
+
+// noteHostMatching tells the user if licet compares host names differently from FlexNet. licet behaves like the option
+// "FQDN_MATCHING LENIENT". A file that asks for another mode gets a warning, and one without the option gets a note.
+func (c *converter) noteHostMatching() {
 	const hostMatchingNote = "licet ignores case in host names, and treats ws1 and ws1.example.com as the same host"
-	words := c.fqdnMatching.words
+	words := c.fqdnMatching.words // the keyword and the mode, or none without the option
 	fileIsLenient := len(words) == 2 && strings.EqualFold(words[1], "lenient")
 	switch {
 	case !c.usedKinds[hostEntry] || fileIsLenient:
@@ -219,7 +227,8 @@ func (c *converter) checkLengths(d *apiv1.PoolDefinition) error {
 	return errors.Join(errs...)
 }
 
-func (rules *featureRules) checkLength(what string) error {
+// checkLength fails if one of the rules lists too many users, hosts or networks. product names the rules in the error.
+func (rules *featureRules) checkLength(product string) error {
 	sets := []entrySet{rules.use.include, rules.use.exclude, rules.borrow.include, rules.borrow.exclude}
 	for _, rule := range slices.Concat(rules.reservations, rules.limits) {
 		sets = append(sets, rule.entrySet)
@@ -228,7 +237,7 @@ func (rules *featureRules) checkLength(what string) error {
 		longest := max(len(set.namesOf(userEntry)), len(set.namesOf(hostEntry)), len(set.namesOf(networkEntry)))
 		if longest > maxPoolList {
 			return fmt.Errorf("%s: the list has %d entries, but licet allows at most %d; put them into a GROUP, "+
-				"and store it in the cluster with --groups FILE", what, longest, maxPoolList)
+				"and store it in the cluster with --groups FILE", product, longest, maxPoolList)
 		}
 	}
 	return nil
@@ -241,6 +250,7 @@ func checkFlags(s *command.Session, base *apiv1.PoolDefinition) error {
 	if s.IsSet("groups") && (s.String("groups") == "" || s.String("groups") == "-") {
 		return s.Usagef("--groups needs a file name, because the pool file goes to standard output")
 	}
+	// A domain is valid if it makes a valid e-mail address.
 	if s.IsSet("domain") && signed.CheckEmail("--domain", "joe@"+s.String("domain")) != nil {
 		return s.Usagef("--domain: %.80q is not a domain, such as acme.example", s.String("domain"))
 	}

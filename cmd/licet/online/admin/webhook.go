@@ -88,39 +88,58 @@ func webhookPut(s *command.Session) error {
 		if before, err = findWebhook(s, c, name); err != nil {
 			return nil, err
 		}
-		definition := apiv1.WebhookDefinition{URL: s.Args[1]}
-		put := func(ctx context.Context) (*client.Answer[apiv1.Webhook], error) {
-			return c.PutWebhook(ctx, name, withKinds(s, definition))
-		}
-		switch isUpdate := s.Command.Name == "update"; {
-		case isUpdate && before.Name == "":
-			return nil, command.Failf(command.ExitNotFound, "`licet settings webhook list` shows the webhooks.",
-				"there is no webhook %s", name)
-		case isUpdate:
-			definition.Kinds = before.Kinds
-			return command.SendIfUnchanged(ctx, s, before.Revision, put)
-		case s.Bool("replace"):
-			return put(ctx)
-		}
-		// Create the webhook only if it doesn't exist.
-		answer, err := command.SendIfUnchanged(ctx, s, client.AbsentRevision, put)
-		return answer, explainAlreadyExists(err, "Webhook "+name, "`licet settings webhook update` changes it.")
+		return sendWebhookDefinition(ctx, s, c, name, before)
 	}
 	answer, err := command.SendChange(s, send)
 	if err != nil {
 		return err
 	}
+	return printWebhookChange(s, name, before, answer)
+}
+
+// sendWebhookDefinition sends the request of `update`, `create --replace` or `create`. before is the existing webhook,
+// or the zero value.
+func sendWebhookDefinition(
+	ctx context.Context, s *command.Session, c *client.Client, name string, before apiv1.Webhook,
+) (*client.Answer[apiv1.Webhook], error) {
+	isUpdate := s.Command.Name == "update"
+	definition := apiv1.WebhookDefinition{URL: s.Args[1]}
+	if isUpdate {
+		definition.Kinds = before.Kinds
+	}
+	put := func(ctx context.Context) (*client.Answer[apiv1.Webhook], error) {
+		return c.PutWebhook(ctx, name, withKinds(s, definition))
+	}
+	switch {
+	case isUpdate && before.Name == "":
+		return nil, command.Failf(command.ExitNotFound, "`licet settings webhook list` shows the webhooks.",
+			"there is no webhook %s", name)
+	case isUpdate:
+		return command.SendIfUnchanged(ctx, s, before.Revision, put)
+	case s.Bool("replace"):
+		return put(ctx)
+	}
+	// Create the webhook only if it doesn't exist.
+	answer, err := command.SendIfUnchanged(ctx, s, client.AbsentRevision, put)
+	return answer, explainAlreadyExists(err, "Webhook "+name, "`licet settings webhook update` changes it.")
+}
+
+// printWebhookChange confirms that a webhook was created, or says how it differs from before.
+func printWebhookChange(
+	s *command.Session, name string, before apiv1.Webhook, answer *client.Answer[apiv1.Webhook],
+) error {
+	isNew := before.Name == ""
 	fields := func(w apiv1.Webhook) any { return map[string]string{"url": w.URL, "kinds": formatKinds(w.Kinds)} }
 	changes := noun.Changes(fields(before), fields(answer.Value))
-	if before.Name != "" {
+	if !isNew {
 		s.NoteChanges(changes)
 	}
 	return command.PrintAnswer(s, answer, command.BriefOrDetailed(func(p *command.Page, w apiv1.Webhook) {
 		switch {
-		case before.Name == "":
+		case isNew:
 			p.Confirm("create", "webhook %s for these notifications: %s", name, formatKinds(w.Kinds))
 		case changes == nil:
-			// Only the secret part of the URL can have changed.
+			// Responses leave out the secret part of the URL, so a change to that part doesn't show in changes.
 			p.Confirm("update", "the URL of webhook %s", name)
 		default:
 			p.ConfirmUpdate("webhook "+name, changes)
@@ -184,7 +203,7 @@ func webhookList(s *command.Session) error {
 	return command.ReadAndPrint(s, read, func(p *command.Page, list apiv1.WebhookList) {
 		var rows [][]string
 		for _, w := range list.Webhooks {
-			ended := "-"
+			ended := "-" // a webhook ends when its receiver responds with HTTP 410 (Gone)
 			if w.Ended != nil {
 				ended = humanize.FormatTime(*w.Ended)
 			}

@@ -23,6 +23,10 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
+// This file handles the user lists of `licet account`: it reads them from CSV or Excel files, converts them for the
+// API, explains rejected rows, and formats exports. An account is a named user of an instance, which a serial number
+// identifies.
+
 const (
 	// maxUnstagedBytes is the size of the largest list that is sent in one request. A longer list is staged: it is
 	// uploaded in parts, and then applied at once.
@@ -56,11 +60,12 @@ func readAccounts(s *command.Session, serial uint64, area string) (*accountlist.
 			return nil, s.Usagef("%v", err)
 		}
 	}
-	file, err := s.ReadFile("FILE", s.Args[1], accountlist.MaxFile)
+	fileName := s.Args[1]
+	content, err := s.ReadFile("FILE", fileName, accountlist.MaxFile)
 	if err != nil {
 		return nil, err
 	}
-	list, err := accountlist.ReadAny(file, accountlist.Options{
+	list, err := accountlist.ReadAny(content, accountlist.Options{
 		Area: area, Name: s.String("name-column"), ID: s.String("id-column"), State: s.String("state-column"),
 		Sheet:       s.String("sheet"),
 		Areas:       func() ([]string, error) { return readInstanceAreas(s, serial) },
@@ -68,15 +73,16 @@ func readAccounts(s *command.Session, serial uint64, area string) (*accountlist.
 	})
 	var faults accountlist.Faults
 	if errors.As(err, &faults) {
-		return nil, malformedFileError(s.Args[1], faults)
+		return nil, malformedFileError(fileName, faults)
 	} else if err != nil {
 		return nil, err
 	}
-	for _, note := range append([]string{list.Columns}, list.Notes...) {
-		s.Note("%s: %s", displayFileName(s.Args[1]), note)
+	s.Note("%s: %s", displayFileName(fileName), list.Columns) // says which columns were read
+	for _, note := range list.Notes {
+		s.Note("%s: %s", displayFileName(fileName), note)
 	}
 	for i := range list.Accounts {
-		list.Accounts[i].Name = names.Person(list.Accounts[i].Name)
+		list.Accounts[i].Name = names.Person(list.Accounts[i].Name) // normalises the name
 	}
 	return list, nil
 }
@@ -125,7 +131,7 @@ func malformedFileError(name string, faults accountlist.Faults) error {
 			"docs/reference/user-lists.md describes the supported formats.",
 	}
 	for _, x := range faults {
-		if x.Line > 0 {
+		if x.Line > 0 { // a fault of the whole file has no line
 			e.Rows = append(e.Rows, apiv1.RejectedRow{
 				Line: uint32(x.Line), //nolint:gosec // G115: the file's size limits line numbers
 				Code: apiv1.CodeInvalid,
@@ -203,9 +209,8 @@ func explainRejectedRow(row apiv1.RejectedRow, list []accountlist.Account) strin
 	return fmt.Sprintf("%s: %s", account.Name, row.Code)
 }
 
-// formatExport converts exported CSV for Excel. The result is a workbook if the file's name asks for one.
-// Otherwise, non-ASCII text gets a byte-order mark, so that Excel reads it as UTF-8. Standard output and the API
-// are for programs, and never have the mark.
+// formatExport prepares exported CSV for saving in a file that Excel can open. The result is a workbook if the file's
+// name asks for one. Otherwise, non-ASCII text gets a byte-order mark, so that Excel reads it as UTF-8.
 func formatExport(file string, text []byte) ([]byte, error) {
 	if command.IsWorkbook(file) {
 		rows, err := csv.NewReader(bytes.NewReader(text)).ReadAll()

@@ -10,8 +10,12 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
-// userListBuilder turns the entries of an LDAP directory into the user list for `licet account sync`. Call
-// addEntries for each area, then addExistingAccounts, and finally resolveNames.
+// userListBuilder turns the entries of an LDAP directory into the user list for `licet account sync`. Call addEntries
+// for each area (a group of named-user licenses), then addExistingAccounts, and finally resolveNames.
+//
+// An entry is a person in the directory, and an account is a named user in licet. Several entries can have the same
+// name, but the list may have each name only once. An entry also has a permanent id, which survives a rename, and which
+// an account stores as its ExternalID.
 type userListBuilder struct {
 	// entries has the enabled entries by normalised name. order has those names in the directory's order.
 	entries map[string][]areaEntry
@@ -23,7 +27,8 @@ type userListBuilder struct {
 
 	// accounts is the resulting user list.
 	accounts []apiv1.StagedAccount
-	// skipped are the entries that were left out, and why. notes are about administrators' blocks.
+	// skipped says which entries were left out, and why. notes say what happens to accounts that an administrator has
+	// blocked, if their name may now belong to another person.
 	skipped, notes []string
 	// disabled counts the entries that are disabled or have expired.
 	disabled int
@@ -45,7 +50,8 @@ func newUserListBuilder() *userListBuilder {
 
 // addEntries records an area's entries. An entry that is in several areas belongs to the first.
 func (builder *userListBuilder) addEntries(area string, people []directory.Person) {
-	if len(people) > 0 && !slices.ContainsFunc(people, func(p directory.Person) bool { return p.Enabled }) {
+	anyEnabled := slices.ContainsFunc(people, func(p directory.Person) bool { return p.Enabled })
+	if len(people) > 0 && !anyEnabled {
 		builder.emptiedAreas = append(builder.emptiedAreas, area)
 	}
 	for _, p := range people {
@@ -127,25 +133,31 @@ func (builder *userListBuilder) rankEntry(e areaEntry, account *apiv1.Account) i
 	return rankOtherAccount
 }
 
-// choosePermanentID returns the permanent id (the directory's id, which survives a rename) to send with an entry.
-// Normally that is the entry's own id. But a new id makes the cluster treat the user as another person, and lift an
-// administrator's block (rule A3). If several entries share a blocked user's name, the blocked person may still be one
-// of them, even one that is disabled or outside the filter. The result is then "", which keeps the block.
+// choosePermanentID returns the permanent id to send with an entry. Normally that is the entry's own id.
+//
+// The exception protects an administrator's block. Suppose the account "ann" is blocked, and the entry "ann" has a
+// different id. The cluster would take that id for a new person, and lift the block (rule A3). That is right only if
+// the blocked Ann has left the directory. If the directory has several entries "ann", even disabled ones or ones
+// outside the search filter, she may be one of them. The result is then "", which keeps the block.
 func (builder *userListBuilder) choosePermanentID(
 	entry areaEntry, account *apiv1.Account, findByName func(string) ([]directory.Person, error),
 ) (string, error) {
-	if !blockedByAdmin(account) || entry.ID == "" || strings.EqualFold(entry.ID, account.ExternalID) {
+	couldLiftBlock := blockedByAdmin(account) && entry.ID != "" && !strings.EqualFold(entry.ID, account.ExternalID)
+	if !couldLiftBlock {
 		return entry.ID, nil
 	}
 	matches, err := findByName(entry.Name)
-	switch {
-	case err != nil:
+	if err != nil {
 		return "", err
-	case len(matches) > 1 || len(builder.entries[names.Key(entry.Name)]) > 1:
+	}
+	nameIsAmbiguous := len(matches) > 1 || len(builder.entries[names.Key(entry.Name)]) > 1
+	if nameIsAmbiguous {
 		builder.notes = append(builder.notes, fmt.Sprintf("%s stays blocked, because several entries have that name. "+
 			"If %s is another person, run `licet account unblock`", entry.Name, entry.DN))
 		return "", nil
-	case account.ExternalID != "":
+	}
+	// An account without an id keeps its block, so it needs no note.
+	if account.ExternalID != "" {
 		builder.notes = append(
 			builder.notes,
 			fmt.Sprintf("an administrator has blocked %s, but that name now belongs to another "+

@@ -63,22 +63,13 @@ func requestGroup() *cli.Command {
 	)
 }
 
+// requestOpen runs `licet contract request create`.
 func requestOpen(s *command.Session) error {
 	if err := signed.CheckContractName("CONTRACT", s.Args[0]); err != nil {
 		return s.Usagef("%v", err)
 	}
-	area, product := s.String("area"), s.String("product")
-	switch {
-	case s.IsSet("area") == s.IsSet("product"):
-		return s.Usagef("pass either --area or --product")
-	case s.IsSet("area"):
-		if _, err := readArea(s); err != nil {
-			return err
-		}
-	default:
-		if err := signed.CheckName("--product", product); err != nil {
-			return s.Usagef("%v", err)
-		}
+	if err := checkRequestedAreaOrProduct(s); err != nil {
+		return err
 	}
 	seats, err := humanize.ParseUint(s.String("seats"), 1, signed.MaxQuantity)
 	if err != nil {
@@ -86,8 +77,8 @@ func requestOpen(s *command.Session) error {
 	}
 	opening := apiv1.LicenseRequestOpening{
 		Contract: s.Args[0],
-		Area:     area,
-		Product:  product,
+		Area:     s.String("area"),
+		Product:  s.String("product"),
 		Seats:    seats,
 		From:     s.String("from"),
 		Note:     s.String("note"),
@@ -101,7 +92,26 @@ func requestOpen(s *command.Session) error {
 		return c.OpenRequest(ctx, opening)
 	}
 	answer, err := command.SendChange(s, send)
-	return printRequest(s, answer, err)
+	if err != nil {
+		return err
+	}
+	return printRequest(s, answer)
+}
+
+// checkRequestedAreaOrProduct checks that the user has passed exactly one of --area (for named users) and --product
+// (for floating seats), with a valid name.
+func checkRequestedAreaOrProduct(s *command.Session) error {
+	if s.IsSet("area") == s.IsSet("product") { // both or neither
+		return s.Usagef("pass either --area or --product")
+	}
+	if s.IsSet("area") {
+		_, err := readArea(s)
+		return err
+	}
+	if err := signed.CheckName("--product", s.String("product")); err != nil {
+		return s.Usagef("%v", err)
+	}
+	return nil
 }
 
 // requestID reads the number of a request.
@@ -124,7 +134,10 @@ func requestClose(state string) func(*command.Session) error {
 			return c.CloseRequest(ctx, id, apiv1.LicenseRequestClosing{As: state, Note: s.String("note")})
 		}
 		answer, err := command.SendChange(s, send)
-		return printRequest(s, answer, err)
+		if err != nil {
+			return err
+		}
+		return printRequest(s, answer)
 	}
 }
 
@@ -137,13 +150,15 @@ func requestShow(s *command.Session) error {
 		return c.LicenseRequest(s.Ctx(), id, o...)
 	}
 	a, err := command.Read(s, fetch)
-	return printRequest(s, a, err)
-}
-
-func printRequest(s *command.Session, a *client.Answer[apiv1.LicenseRequest], err error) error {
 	if err != nil {
 		return err
 	}
+	return printRequest(s, a)
+}
+
+// printRequest prints all fields of a request. In brief output, a command that has changed the request only confirms
+// that, with its own name (create, reject or withdraw) as the verb.
+func printRequest(s *command.Session, a *client.Answer[apiv1.LicenseRequest]) error {
 	return command.PrintAnswer(s, a, func(p *command.Page, r apiv1.LicenseRequest) {
 		if p.Brief && s.Command.Name != "show" {
 			p.Confirm(s.Command.Name, "request %d for %s", r.ID, noun.DescribeRequest(r))

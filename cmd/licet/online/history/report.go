@@ -153,6 +153,9 @@ func reportFlags(hasChart bool, extra ...cli.Flag) []cli.Flag {
 	return command.ReadFlags(flags...)
 }
 
+// reportUsage prints the result of `licet report usage`. Like the functions below, it is called by reportAction, which
+// has already run the query. printReport takes the value for JSON and YAML output, and then the columns and the rows
+// for a table.
 func reportUsage(s *command.Session, query reports.Question, report *reports.Answer) error {
 	split := stats.Split(query.Per)
 	if err := saveChart(s, chart.Usage(report.Points, query.Step(), split), report.Notes); err != nil {
@@ -168,10 +171,12 @@ func reportUsage(s *command.Session, query reports.Question, report *reports.Ans
 
 func reportDenials(s *command.Session, query reports.Question, report *reports.Answer) error {
 	if user := strings.ToLower(s.String("user")); user != "" {
-		// --user implies --by user, so each Group is a user. The login "ann" also matches "ann@example.com".
-		report.Denials = slices.DeleteFunc(report.Denials, func(x *replay.DenialCount) bool {
-			return x.Group != user && !strings.HasPrefix(x.Group, user+"@")
-		})
+		// --user implies --by user, so the denials are grouped by user, and Group is a user's name. The login "ann"
+		// also matches "ann@example.com".
+		isOtherUser := func(count *replay.DenialCount) bool {
+			return count.Group != user && !strings.HasPrefix(count.Group, user+"@")
+		}
+		report.Denials = slices.DeleteFunc(report.Denials, isOtherUser)
 	}
 	if err := saveChart(s, chart.Denials(report.Denials, query.By).Picture(), report.Notes); err != nil {
 		return err

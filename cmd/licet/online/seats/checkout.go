@@ -93,12 +93,8 @@ func checkout(s *command.Session) error {
 		return waitAndClaim(ctx, s, c, request, waitLimit)
 	}
 	answer, err := command.SendChange(s, send)
-	e, ok := errors.AsType[*client.Error](err)
-	if ok && e.Code == apiv1.CodeNoPool && seatrequest.PoolExists(s, request.Product) {
-		e.Next = "If you mean the pool " + request.Product + ", name the product after it: " +
-			"`licet checkout " + request.Product + " PRODUCT`."
-	}
 	if err != nil {
+		hintIfProductIsPool(s, err, request.Product)
 		return seatrequest.ExplainOlderNode(err)
 	}
 	if err := savePipelineFiles(s, answer); err != nil {
@@ -107,18 +103,29 @@ func checkout(s *command.Session) error {
 	return printCheckout(s, answer)
 }
 
+// hintIfProductIsPool changes the advice in err if the user has typed the name of a pool in place of the product.
+func hintIfProductIsPool(s *command.Session, err error, product string) {
+	e, ok := errors.AsType[*client.Error](err)
+	if ok && e.Code == apiv1.CodeNoPool && seatrequest.PoolExists(s, product) {
+		e.Next = "If you mean the pool " + product + ", name the product after it: " +
+			"`licet checkout " + product + " PRODUCT`."
+	}
+}
+
 // waitAndClaim checks out seats, and waits for them in the queue and through outages. If waitLimit passes first,
 // it returns the response with the queue ticket.
 func waitAndClaim(
 	ctx context.Context, s *command.Session, c *client.Client, request apiv1.Checkout, waitLimit time.Duration,
 ) (*client.Answer[apiv1.CheckoutDone], error) {
-	note := seatrequest.OutageNote(s)
-	noteUntilLimit := seatrequest.GiveUpAfter(waitLimit, note)
+	// An outage handler decides whether the client keeps retrying while the cluster is unavailable. Both of these tell
+	// the user about the outage.
+	keepRetrying := seatrequest.OutageNote(s)
+	retryUntilLimit := seatrequest.GiveUpAfter(waitLimit, keepRetrying)
 	// ctx carries the user's request id, which only the first checkout may use: a second one with the same id would
 	// get the same ticket again. The other contexts therefore derive from the session's.
-	checkoutCtx := client.WithOutageHandler(ctx, noteUntilLimit)
-	retryCtx := client.WithOutageHandler(s.Ctx(), noteUntilLimit)
-	waitCtx, cancel := context.WithTimeout(client.WithOutageHandler(s.Ctx(), note), waitLimit)
+	checkoutCtx := client.WithOutageHandler(ctx, retryUntilLimit)
+	requeueCtx := client.WithOutageHandler(s.Ctx(), retryUntilLimit)
+	waitCtx, cancel := context.WithTimeout(client.WithOutageHandler(s.Ctx(), keepRetrying), waitLimit)
 	defer cancel()
 	for {
 		answer, err := c.Checkout(checkoutCtx, request)
@@ -130,11 +137,12 @@ func waitAndClaim(
 			return nil, err
 		}
 		claimed, err := c.Await(waitCtx, *answer.Value.Ticket)
+		limitPassed := err != nil && waitCtx.Err() != nil && s.Ctx().Err() == nil
 		switch code := client.CodeOf(err); {
 		case code == apiv1.CodeTicketGone, code == apiv1.CodeTicketNotFound:
 			// The ticket expired during an outage, so queue again.
-			checkoutCtx = retryCtx
-		case err != nil && waitCtx.Err() != nil && s.Ctx().Err() == nil:
+			checkoutCtx = requeueCtx
+		case limitPassed:
 			return answer, nil // the wait has timed out, but the ticket is still in the queue
 		default:
 			return claimed, err
@@ -142,7 +150,8 @@ func waitAndClaim(
 	}
 }
 
-// checkoutSecret returns the secret of a lease or a ticket, and its kind: "token" or "handle".
+// checkoutSecret returns the secret of a checkout, and its kind. A borrowed seat has a signed "token", which works
+// offline. Any other lease, and a ticket in the queue, has a "handle".
 func checkoutSecret(s *command.Session, result apiv1.CheckoutDone) (secret, kind string) {
 	switch {
 	case result.Lease != nil && result.Lease.Borrow:
@@ -191,26 +200,32 @@ func showCheckout(p *command.Page, result apiv1.CheckoutDone) {
 	}
 }
 
-// showSecret prints the handle or the token, or says where it is.
+// showSecret prints the handle or the token, or says which file has it. For an ordinary lease, brief output shows the
+// command that checks it in instead.
 func showSecret(s *command.Session, p *command.Page, result apiv1.CheckoutDone) {
 	secret, kind := checkoutSecret(s, result)
 	outFile := command.Sanitise(s.String("out"))
 	handleFile := command.Sanitise(s.String("handle-file"))
-	isNumbered := peekHandleFile(s).kind != kindBare // the file also has the lease's or the ticket's number
-	printsCheckinCommand := p.Brief && result.Lease != nil && !result.Lease.Borrow
+	// A "bare" handle file has only the handle. Other kinds also have the id of the lease or the ticket.
+	fileHasID := peekHandleFile(s).kind != kindBare
+	if p.Brief && result.Lease != nil && !result.Lease.Borrow {
+		switch secretFile := cmp.Or(outFile, handleFile); {
+		case fileHasID:
+			p.Line("Check it in with: licet checkin --handle-file %s", handleFile)
+		case secretFile != "":
+			p.Line("Check it in with: licet checkin %d --handle-file %s", result.Lease.ID, secretFile)
+		default:
+			p.Line("Check it in with: LICET_HANDLE=%s licet checkin %d", secret, result.Lease.ID)
+		}
+		return
+	}
 	switch {
-	case printsCheckinCommand && isNumbered:
-		p.Line("Check it in with: licet checkin --handle-file %s", handleFile)
-	case printsCheckinCommand && cmp.Or(outFile, handleFile) != "":
-		p.Line("Check it in with: licet checkin %d --handle-file %s", result.Lease.ID, cmp.Or(outFile, handleFile))
-	case printsCheckinCommand:
-		p.Line("Check it in with: LICET_HANDLE=%s licet checkin %d", secret, result.Lease.ID)
 	case outFile != "":
 		p.Paragraph("The %s is in %s.", kind, outFile)
-	case isNumbered:
+	case fileHasID:
 		p.Paragraph("The %s is in %s.", kind, handleFile)
 	case handleFile != "":
-		// The user has claimed an offer with the handle in this file.
+		// `licet queue claim` has read the ticket's handle from this file, and the lease has the same handle.
 		p.Paragraph("The %s is in %s, as before.", kind, handleFile)
 	default:
 		p.Paragraph("%s\n%s", kind, secret)
@@ -230,7 +245,8 @@ func confirmLease(p *command.Page, lease apiv1.Lease) {
 	p.Confirm("grant", "%s from pool %s to %s as lease %d, until %s", granted, lease.Pool, lease.User, lease.ID, until)
 }
 
-// checkGranted returns an error if the request is still in the queue, or if the proof for --proof is missing.
+// checkGranted returns an error if the request is still in the queue, or if the proof for --proof is missing. file is
+// where the handle was saved, or "".
 func checkGranted(s *command.Session, answer *client.Answer[apiv1.CheckoutDone], file string) error {
 	if lease := answer.Value.Lease; lease != nil && lease.Token != "" && lease.Proof == "" && s.Bool("proof") {
 		return command.NoProofError("the token of lease " + humanize.FormatUint(lease.ID))

@@ -23,7 +23,9 @@ const (
 	renewBefore    = 300 * 24 * time.Hour
 )
 
-// controller talks to Slurm's controller through scontrol and squeue.
+// controller talks to the controller of Slurm, a batch scheduler, through scontrol and squeue. Slurm has its own count
+// of each license. licet keeps a reservation in Slurm for the seats that jobs can't have, such as those in use outside
+// Slurm.
 type controller struct {
 	ctx     context.Context
 	environ []string
@@ -36,12 +38,7 @@ func (c controller) run(program string, args ...string) (string, error) {
 	defer cancel()
 	cmd := exec.CommandContext(ctx, program, args...) //nolint:gosec // G204: the program is scontrol or squeue
 	cmd.WaitDelay = time.Second
-	// Slurm needs no token, and its own variables would filter or reformat the output.
-	cmd.Env = slices.DeleteFunc(append([]string{}, c.environ...), func(variable string) bool {
-		prefix, _, _ := strings.Cut(variable, "_")
-		return slices.Contains([]string{"LICET", "SQUEUE", "SCONTROL"}, prefix) ||
-			strings.HasPrefix(variable, "SLURM_TIME_FORMAT=")
-	})
+	cmd.Env = slices.DeleteFunc(append([]string{}, c.environ...), isHiddenFromSlurm)
 	var stderr strings.Builder
 	cmd.Stderr = &stderr
 	out, err := cmd.Output()
@@ -59,10 +56,19 @@ func (c controller) run(program string, args ...string) (string, error) {
 	return string(out), nil
 }
 
+// isHiddenFromSlurm reports whether an environment variable is kept from Slurm's commands. licet's variables may
+// contain a token, and the others would filter or reformat the output.
+func isHiddenFromSlurm(variable string) bool {
+	prefix, _, _ := strings.Cut(variable, "_")
+	return slices.Contains([]string{"LICET", "SQUEUE", "SCONTROL"}, prefix) ||
+		strings.HasPrefix(variable, "SLURM_TIME_FORMAT=")
+}
+
 // record is one line of `scontrol show`, which consists of words of the form KEY=VALUE.
 type record map[string]string
 
-// show returns Slurm's objects of one kind, by the value of the key that names them.
+// show runs `scontrol show KIND`, and returns the records by name. nameKey is the key that has the name, such as
+// "NodeName" for the kind "nodes".
 func (c controller) show(kind, nameKey string) (map[string]record, error) {
 	out, err := c.run("scontrol", "--oneliner", "show", kind)
 	if err != nil {
@@ -120,7 +126,7 @@ func (c controller) reserve(license string, count uint64, existing map[string]re
 		return err
 	}
 	current, exists := existing[name]
-	actual := current["Licenses"]
+	reserved := current["Licenses"]
 	want := fmt.Sprintf("%s:%d", license, count)
 	switch {
 	case count == 0 && exists:
@@ -130,8 +136,9 @@ func (c controller) reserve(license string, count uint64, existing map[string]re
 	case !exists:
 		// Slurm refuses to create a reservation that exceeds the total together with other reservations,
 		// even future ones. It does let an existing reservation grow, so start with one license.
-		actual = license + ":1"
-		err := change("create", "StartTime=now", reservationEnd, "Users=root", "Flags=license_only", "Licenses="+actual)
+		reserved = license + ":1"
+		err := change("create", "StartTime=now", reservationEnd, "Users=root", "Flags=license_only",
+			"Licenses="+reserved)
 		if err != nil {
 			return err
 		}
@@ -140,12 +147,13 @@ func (c controller) reserve(license string, count uint64, existing map[string]re
 			return err
 		}
 	}
-	if actual == want {
+	if reserved == want {
 		return nil
 	}
 	return change("update", "Licenses="+want)
 }
 
+// endsSoon reports whether a reservation needs to be extended. That is assumed if its end is unreadable.
 func endsSoon(reservation record) bool {
 	end, err := time.ParseInLocation("2006-01-02T15:04:05", reservation["EndTime"], time.Local)
 	return err != nil || time.Until(end) < renewBefore
@@ -165,7 +173,7 @@ func (c controller) jobs(license string) (jobs []job, err error) {
 	if err != nil {
 		return nil, err
 	}
-	details := sync.OnceValues(func() (map[string]record, error) { return c.show("jobs", "JobId") })
+	showJobsOnce := sync.OnceValues(func() (map[string]record, error) { return c.show("jobs", "JobId") })
 	for line := range strings.Lines(out) {
 		const fieldCount = 4 // as in --format: the job's id, user, nodes and licenses
 		fields := strings.SplitN(strings.TrimSpace(line), "|", fieldCount)
@@ -176,8 +184,8 @@ func (c controller) jobs(license string) (jobs []job, err error) {
 		licenseList := fields[3]
 		j := job{id: fields[0], user: fields[1], requested: requestedCount(licenseList, license)}
 		if j.requested > 0 && strings.Contains(licenseList, "|") {
-			// The job named alternatives, as in a:2|b:2, and Slurm has chosen one.
-			records, err := details()
+			// The job named alternatives, as in a:2|b:2, and only scontrol shows which one Slurm has chosen.
+			records, err := showJobsOnce()
 			if err != nil {
 				return nil, err
 			}
@@ -223,12 +231,12 @@ func (c controller) expandNodeList(list string) ([]string, error) {
 	return strings.Fields(out), err
 }
 
-// requestedCount returns the count of a license in a list such as "cad:2,solver". It skips an entry that it
-// can't read, so that the job's seats count as used outside Slurm, which is the safe side.
+// requestedCount returns the count of a license in a list such as "cad:2,solver". It skips an entry that it can't read.
+// The job's seats then count as used outside Slurm, so licet reserves too many seats rather than too few.
 func requestedCount(list, license string) (sum uint64) {
 	for _, entry := range strings.FieldsFunc(list, func(r rune) bool { return r == ',' || r == ';' || r == '|' }) {
-		name, text, counted := strings.Cut(entry, ":")
-		if !counted {
+		name, text, hasCount := strings.Cut(entry, ":")
+		if !hasCount {
 			text = "1"
 		}
 		count, err := strconv.ParseUint(text, 10, 32)

@@ -23,8 +23,10 @@ func addAccountTable(req *web.Request, page *ui.Page, serial uint64) {
 		empty = "This instance has no users yet."
 	}
 
-	table := page.AddTable("Named users", empty, noun.AccountColumns.Titles("")...)
-	base := ui.Path("instances", serial)
+	const buttonsHeading = ""
+	table := page.AddTable("Named users", empty, noun.AccountColumns.Titles(buttonsHeading)...)
+	instancePath := ui.Path("instances", serial)
+	// Some applications tell licet only how many users they have. Listing their users fails with a specific code.
 	reportsOnlyCounts := false
 	web.FillTable(req, table, "after", web.RowsPerPage, func(after string, limit int) (string, error) {
 		resp, err := req.Client.Accounts(req.Ctx, serial, client.AccountPage{After: after, Limit: limit},
@@ -34,16 +36,7 @@ func addAccountTable(req *web.Request, page *ui.Page, serial uint64) {
 			return "", err
 		}
 		for _, account := range resp.Value.Accounts {
-			query := ui.QueryString("account", account.Name)
-			verb := "Unblock"
-			if account.State == apiv1.AccountStateActive {
-				verb = "Block"
-			}
-			actions := req.LinksIf(roles.MayKeepAccounts,
-				ui.Link{Text: verb, URL: base + "/" + strings.ToLower(verb) + query, Subject: account.Name},
-				ui.Link{Text: "Delete", URL: base + "/delete" + query, Subject: account.Name})
-			nameCell := req.AddRow(table, noun.AccountColumns.Values(account, actions))
-			*nameCell = req.PersonCell(account.Name)
+			addNamedUserRow(req, table, instancePath, account)
 		}
 		return resp.Value.Next, nil
 	})
@@ -54,14 +47,29 @@ func addAccountTable(req *web.Request, page *ui.Page, serial uint64) {
 	}
 	page.Filter = req.SearchFilter("Find a user")
 	page.Actions = slices.Concat(
-		req.LinksIf(roles.MayKeepAccounts, ui.Link{Text: "Add a user", URL: base + "/add"},
-			ui.Link{Text: "Import users", URL: base + "/import"}),
+		req.LinksIf(roles.MayKeepAccounts, ui.Link{Text: "Add a user", URL: instancePath + "/add"},
+			ui.Link{Text: "Import users", URL: instancePath + "/import"}),
 		[]ui.Link{
-			{Text: "Dormant users", URL: base + "/dormant"},
-			{Text: "Download the list", URL: base + "/accounts.xlsx"},
+			{Text: "Dormant users", URL: instancePath + "/dormant"},
+			{Text: "Download the list", URL: instancePath + "/accounts.xlsx"},
 		},
 		page.Actions,
 	)
+}
+
+// addNamedUserRow adds a user with the buttons that change them. instancePath is the path of the instance's page.
+func addNamedUserRow(req *web.Request, table *ui.Section, instancePath string, account apiv1.Account) {
+	query := ui.QueryString("account", account.Name)
+	verb := "Unblock"
+	if account.State == apiv1.AccountStateActive {
+		verb = "Block"
+	}
+	actions := req.LinksIf(roles.MayKeepAccounts,
+		ui.Link{Text: verb, URL: instancePath + "/" + strings.ToLower(verb) + query, Subject: account.Name},
+		ui.Link{Text: "Delete", URL: instancePath + "/delete" + query, Subject: account.Name})
+	// AddRow returns the row's first cell. Replace the plain name in it with a link to the person.
+	nameCell := req.AddRow(table, noun.AccountColumns.Values(account, actions))
+	*nameCell = req.PersonCell(account.Name)
 }
 
 // DownloadAccounts sends an instance's named users as a spreadsheet.
@@ -126,7 +134,8 @@ func changeStateTo(req *web.Request, state apiv1.AccountState) accountChange {
 	}
 }
 
-// accountForm asks the user to confirm a change to the named user in the query.
+// accountForm asks the user to confirm a change to the named user in the query. verb labels the button, pastTense
+// completes "NAME was ...", and effect follows the name in the preview.
 func accountForm(req *web.Request, verb, pastTense, effect string, change accountChange) *ui.Form {
 	name := req.Query.Get("account")
 	return &ui.Form{

@@ -21,7 +21,9 @@ import (
 // maxShownRows is how many rejected rows or blocked people a page names.
 const maxShownRows = 20
 
-// ImportAccountsForm imports named users from a file, or synchronises an instance with the file.
+// ImportAccountsForm imports named users from a file, or synchronises an instance with the file. An import only adds
+// users. A sync also accepts existing users, and can block "leavers": users who are missing from the file, or whom it
+// marks as inactive.
 func ImportAccountsForm(req *web.Request) (*ui.Form, error) {
 	instance, err := instanceInPath(req)
 	if err != nil {
@@ -73,17 +75,7 @@ func ImportAccountsForm(req *web.Request) (*ui.Form, error) {
 		if area != areaFromFile {
 			options.Area = area
 		}
-		list, err := accountlist.ReadAny(file, options)
-		if err != nil {
-			return nil, ui.FieldError("file", "%s", ui.Sentence(err.Error()))
-		}
-		var lines []string
-		if synchronise || maxLeavers > 0 {
-			lines, err = syncList(ctx, req, list.Accounts, maxLeavers)
-		} else {
-			lines, err = importList(ctx, req, list.Accounts)
-		}
-		return append(lines, describeParsing(list.Columns, list.Notes)...), explainRejectedRows(err, list.Accounts)
+		return importOrSyncFile(ctx, req, file, options, synchronise, maxLeavers)
 	}
 
 	form.Preview = importFile
@@ -96,6 +88,25 @@ func ImportAccountsForm(req *web.Request) (*ui.Form, error) {
 		return "The file was imported. " + lines[0], nil
 	}
 	return form, nil
+}
+
+// importOrSyncFile reads the users in a file, and sends them to the cluster. It returns lines that describe the result,
+// of which the first is a summary.
+func importOrSyncFile(
+	ctx context.Context, req *web.Request, file []byte, options accountlist.Options,
+	synchronise bool, maxLeavers uint32,
+) ([]string, error) {
+	list, err := accountlist.ReadAny(file, options)
+	if err != nil {
+		return nil, ui.FieldError("file", "%s", ui.Sentence(err.Error()))
+	}
+	var lines []string
+	if synchronise || maxLeavers > 0 {
+		lines, err = syncList(ctx, req, list.Accounts, maxLeavers)
+	} else {
+		lines, err = importList(ctx, req, list.Accounts)
+	}
+	return append(lines, describeParsing(list.Columns, list.Notes)...), explainRejectedRows(err, list.Accounts)
 }
 
 func describeParsing(columns string, notes []string) []string {
@@ -130,6 +141,8 @@ func withStagedList(
 		}
 	}
 	staged, err := req.Client.Stage(ctx, req.PathID(), rows)
+	// Drop the list even if Stage has failed, because some parts may have arrived. By then, err is the result of the
+	// whole function.
 	defer func() {
 		// If the outcome is unknown, the request may still be in flight and need the staged list.
 		if client.CodeOf(err) != apiv1.CodeOutcomeUnknown {
@@ -169,7 +182,8 @@ func syncList(
 	}
 	options := []client.SyncOption{client.BlockMissing(maxLeavers)}
 	if maxLeavers > 0 {
-		// Name every area of the file, so that leavers are also blocked in an area with no active user left.
+		// The cluster blocks leavers only in the areas that the list mentions, and it gets only the active users. So
+		// name every area of the file, in case one has no active user left.
 		areas := map[string]bool{}
 		for _, account := range list {
 			areas[account.Area] = true
@@ -190,15 +204,16 @@ func syncList(
 	return lines, err
 }
 
+// describeSync says how many users had each result, and names the first leavers.
 func describeSync(outcome apiv1.Synced) []string {
-	results := map[string]int{}
+	usersByResult := map[string]int{}
 	for _, result := range noun.SyncResults(outcome) {
-		results[result]++
+		usersByResult[result]++
 	}
 	var parts []string
-	for _, result := range ui.SortedKeys(results) {
-		parts = append(parts,
-			fmt.Sprint(results[result], " ", cmp.Or(syncResults[result], humanize.CodeToWords(result))))
+	for _, result := range ui.SortedKeys(usersByResult) {
+		words := cmp.Or(syncResultWords[result], humanize.CodeToWords(result))
+		parts = append(parts, fmt.Sprint(usersByResult[result], " ", words))
 	}
 	counts := "Users in the file: " + strings.Join(parts, ", ") + "."
 	if outcome.MissingTotal == 0 {
@@ -215,7 +230,7 @@ func describeSync(outcome apiv1.Synced) []string {
 	}
 }
 
-var syncResults = map[string]string{
+var syncResultWords = map[string]string{
 	"created_active":  "added",
 	"created_blocked": "added as blocked (area full)",
 	"still_blocked":   "still blocked (area full)",
@@ -223,7 +238,7 @@ var syncResults = map[string]string{
 	"not_moved":       "not moved (area full)",
 }
 
-var rowErrors = map[apiv1.Code]string{
+var rowErrorWords = map[apiv1.Code]string{
 	apiv1.CodeAreaNotFound:     "the instance has no such area",
 	apiv1.CodeAccountExists:    "the user already exists",
 	apiv1.CodeAccountTwice:     "the user appears earlier in the file",
@@ -239,7 +254,7 @@ func explainRejectedRows(err error, list []accountlist.Account) error {
 	lines := []string{apiErr.Detail}
 	for _, row := range apiErr.Rows[:min(len(apiErr.Rows), maxShownRows)] {
 		if account, found := accountlist.FindByLine(list, int(row.Line)); found {
-			reason := cmp.Or(rowErrors[row.Code], humanize.CodeToWords(row.Code))
+			reason := cmp.Or(rowErrorWords[row.Code], humanize.CodeToWords(row.Code))
 			lines = append(lines, fmt.Sprintf("Line %d, %s in %s: %s.", row.Line, account.Name, account.Area, reason))
 		}
 	}

@@ -93,15 +93,15 @@ func (in *poolInputs) addGroupedSettings() {
 // mayReadContract reports whether the user may read the pool's contract. If not, in.contract has only an ID.
 func (in *poolInputs) mayReadContract() bool { return in.contract.Revision != 0 }
 
-// addFollowField adds the checkbox that makes the pool follow its contracts. A pool of the company's own shared
-// resources doesn't get it.
+// addFollowField adds the checkbox that makes the pool follow its contracts: its size is then whatever they grant. A
+// pool of shared resources, such as test rigs, has no vendor's contract to follow.
 func (in *poolInputs) addFollowField() {
 	if contracts.IsOwn(in.definition.Contract) {
 		return
 	}
 	in.followedBefore = noun.FollowsContracts(*in.definition)
 	in.follow = in.followedBefore
-	in.size.Required = false
+	in.size.Required = false // validateSize requires a size if the box is not ticked
 	hint := "The pool then grows and shrinks with what you buy, and licet ignores the size above."
 	if in.followedBefore {
 		hint = "The pool grows and shrinks with what you buy. Changing its size or its products ends this."
@@ -109,10 +109,13 @@ func (in *poolInputs) addFollowField() {
 	in.form.AddCheckbox("follow", noun.PoolDefinitionFields.Named("follow").Label, &in.follow).SetHint(hint)
 }
 
-// addField is [web.Request.AddInput] with the special cases of a pool's fields.
+// addField adds the input for one setting. into points to the pool's definition, or to one of its products. The result
+// is nil if this user can't fill in the setting.
 func (in *poolInputs) addField(spec *noun.Field, into any) *ui.Field {
-	if end := in.definition.ValidUntil; spec.Name == "valid_until" && end != nil && humanize.IsMidnight(end.UTC()) {
-		// The date was set on the command line, where days end at midnight UTC.
+	end := in.definition.ValidUntil
+	if spec.Name == "valid_until" && end != nil && humanize.IsMidnight(end.UTC()) {
+		// The date was set on the command line, where days end at midnight UTC. In the user's time zone, it could
+		// appear as another day.
 		field := in.form.AddLastDay(spec.Name, spec.Label, time.UTC, &in.definition.ValidUntil)
 		field.Hint = spec.Hint
 		return field
@@ -124,19 +127,26 @@ func (in *poolInputs) addField(spec *noun.Field, into any) *ui.Field {
 	switch {
 	case field == nil: // this user can't fill in the field
 	case spec.Name == "seat":
-		field.Kind = "select"
-		field.Hint = "A pool can only be stricter than its contract."
-		field.Options = []string{"", "session", "person_machine", "person", "machine"}
-		field.Labels = map[string]string{
-			"": "as in the contract", "session": "each session",
-			"person_machine": "each user on each host", "person": "each user", "machine": "each host",
-		}
+		makeSeatSharingSelect(field)
 	case field.Kind == "text" && spec.Kind != noun.KindNumber && spec.Kind != noun.KindName:
-		field.ValidateAs(spec)
+		field.ValidateAs(spec) // numbers and names already have their own checks
 	}
 	return field
 }
 
+// makeSeatSharingSelect turns the field "seat", which says who needs a seat of their own, into a drop-down list.
+func makeSeatSharingSelect(field *ui.Field) {
+	field.Kind = "select"
+	field.Hint = "A pool can only be stricter than its contract."
+	field.Options = []string{"", "session", "person_machine", "person", "machine"}
+	field.Labels = map[string]string{
+		"": "as in the contract", "session": "each session",
+		"person_machine": "each user on each host", "person": "each user", "machine": "each host",
+	}
+}
+
+// addStandbyField adds the input for a product's standby seats, which a site can grant while it is isolated. It returns
+// nil if the setting doesn't apply.
 func (in *poolInputs) addStandbyField(spec *noun.Field, product *apiv1.PoolProduct) *ui.Field {
 	if !in.ShowsField(spec) || contracts.IsOwn(in.definition.Contract) {
 		return nil
@@ -152,6 +162,8 @@ func (in *poolInputs) addStandbyField(spec *noun.Field, product *apiv1.PoolProdu
 	return input
 }
 
+// addProductCheckboxes fills in.products with the products of the contract and of the pool, and adds a checkbox for
+// each.
 func (in *poolInputs) addProductCheckboxes() {
 	offered := pooldef.Products(*in.contract)
 	maps.Copy(offered, in.definition.Products)
@@ -165,15 +177,7 @@ func (in *poolInputs) addProductCheckboxes() {
 			product.included = len(in.products) == 1 || product.name == in.Query.Get("product")
 		}
 		checkbox := in.form.AddCheckbox("products."+product.name, "Include "+product.name, &product.included)
-		granted, known := in.contract.Products[product.name]
-		if in.countsUnits(product.name) {
-			units := in.contract.Products[granted.Terms.Uses]
-			checkbox.Hint = fmt.Sprintf("A seat costs %s. The contract has %d. Allocated to pools: %d.",
-				humanize.Plural(granted.Terms.Cost, "unit"), units.Quantity, units.Promised)
-		} else if known {
-			checkbox.Hint = fmt.Sprintf("The contract has %d. "+
-				"Allocated to pools: %d.", granted.Quantity, granted.Promised)
-		}
+		checkbox.Hint = in.describeContractQuantity(product.name)
 	}
 	if !in.mayReadContract() {
 		in.form.AddList("others", "Products to add", &in.typedProducts).SuggestNames().
@@ -182,12 +186,29 @@ func (in *poolInputs) addProductCheckboxes() {
 	}
 }
 
-// countsUnits reports whether a product's seats are paid for with units that several products share.
+// describeContractQuantity says how much of a product the contract has, and how much of that is allocated to pools. It
+// returns "" if the contract doesn't list the product.
+func (in *poolInputs) describeContractQuantity(product string) string {
+	granted, known := in.contract.Products[product]
+	if !known {
+		return ""
+	}
+	if in.countsUnits(product) {
+		units := in.contract.Products[granted.Terms.Uses]
+		return fmt.Sprintf("A seat costs %s. The contract has %d. Allocated to pools: %d.",
+			humanize.Plural(granted.Terms.Cost, "unit"), units.Quantity, units.Promised)
+	}
+	return fmt.Sprintf("The contract has %d. Allocated to pools: %d.", granted.Quantity, granted.Promised)
+}
+
+// countsUnits reports whether a product's seats are paid for with units that several products share. Terms.Uses then
+// names the contract's product that grants the units.
 func (in *poolInputs) countsUnits(product string) bool {
 	terms := in.contract.Products[product].Terms
 	return terms != nil && terms.Uses != ""
 }
 
+// addProductFields adds the settings of one product, such as its cap.
 func (in *poolInputs) addProductFields(product *productInputs) {
 	if len(in.products) > 1 {
 		in.form.AddHeading("Product " + product.name)
@@ -244,6 +265,7 @@ func (in *poolInputs) validate() error {
 		}
 	}
 	if len(definition.Products) == 0 {
+		// Show the error at the first checkbox, or else at the list "Products to add".
 		fieldName := "others"
 		if len(in.products) > 0 {
 			fieldName = "products." + in.products[0].name
@@ -288,6 +310,7 @@ func explainTermsError(err error, definition apiv1.PoolDefinition) error {
 	}
 	facts := ui.AsAPIError(err).Facts
 	product := facts["product"].String()
+	// A contract restricts two things: who may share a seat ("seat"), and the idle timeout ("idle_after").
 	var name string
 	switch {
 	case facts["field"].String() != "idle_after":

@@ -38,7 +38,8 @@ func CreateForm(req *web.Request) (*ui.Form, error) {
 		"The pool gets its seats from contract "+contract.ID+" and is active immediately.", gracePeriod)
 	form.AddName("name", "Name", &definition.Name).ShowErrors(apiv1.CodePoolExists, apiv1.CodePoolNameTaken)
 	inputs := addPoolFields(req, form, contract, definition)
-	// Validate already makes the dry run, so it saves the result's warnings about lost seats for Preview.
+	// On submission, Validate, Preview and Apply run in that order. The dry run in Validate also reveals whether other
+	// pools would lose seats to the new one. losses keeps those warnings for Preview.
 	var losses []string
 
 	form.Validate = func() error {
@@ -47,12 +48,12 @@ func CreateForm(req *web.Request) (*ui.Form, error) {
 			inputs.updateDefinition()
 			return nil
 		}
-		return inputs.findAllErrors(func(ctx context.Context, definition apiv1.PoolDefinition) error {
+		return inputs.findAllErrors(func(dryRunCtx context.Context, definition apiv1.PoolDefinition) error {
 			definition, err := pooldef.FillSizeAndCaps(req.Ctx, req.Client, definition)
 			if err != nil {
 				return err
 			}
-			resp, err := req.Client.CreatePool(ctx, definition)
+			resp, err := req.Client.CreatePool(dryRunCtx, definition)
 			if err == nil {
 				losses = noun.DescribeLosses(resp.Value.Losses)
 			}
@@ -82,27 +83,23 @@ func noClientWarning(resp *client.Answer[apiv1.PoolChange]) string {
 	return ""
 }
 
-// findAllErrors validates a new pool with repeated dry runs. The API reports one error at a time, so each invalid
-// field gets a harmless value for the next run.
+// findAllErrors marks all invalid fields of a new pool. It calls create with a context that makes the request a dry
+// run. The API reports only one error at a time, so findAllErrors replaces each invalid value with a harmless one, and
+// tries again until no new error appears.
 func (in *poolInputs) findAllErrors(create func(ctx context.Context, d apiv1.PoolDefinition) error) error {
 	if err := in.validate(); err != nil {
 		in.form.ShowError(err)
 	}
 	invalid := in.fieldsWithErrors()
 	for {
-		// Use the form's request ID for unaltered input, so that a form sent twice gets its first outcome.
-		id := rand.Text()
-		if len(invalid) == 0 {
-			id = cmp.Or(in.HTTP.PostForm.Get(ui.RequestIDField), in.form.ID)
-		}
-		err := create(client.WithRequestID(client.WithDryRun(in.Ctx), id), in.withHarmlessValues(invalid))
+		err := create(in.dryRunContext(invalid), in.withHarmlessValues(invalid))
 		if err == nil && len(invalid) == 0 {
 			return nil
 		}
 		// If the user chose no product, this error is only about the placeholder from withHarmlessValues.
 		aboutPlaceholder := len(in.definition.Products) == 0 && client.CodeOf(err) == apiv1.CodeProductNotGranted
 		if err == nil || aboutPlaceholder {
-			return ui.ErrInvalidFields
+			return ui.ErrInvalidFields // all invalid fields are marked
 		}
 		in.form.ShowError(err)
 		countBefore := len(invalid)
@@ -116,6 +113,16 @@ func (in *poolInputs) findAllErrors(create func(ctx context.Context, d apiv1.Poo
 	}
 }
 
+// dryRunContext returns the context for one dry run. If no field was replaced, the dry run has the form's own request
+// ID. A form that is sent twice then gets its first outcome, instead of the error that the pool exists.
+func (in *poolInputs) dryRunContext(replaced []*ui.Field) context.Context {
+	id := rand.Text()
+	if len(replaced) == 0 {
+		id = cmp.Or(in.HTTP.PostForm.Get(ui.RequestIDField), in.form.ID)
+	}
+	return client.WithRequestID(client.WithDryRun(in.Ctx), id)
+}
+
 func (in *poolInputs) fieldsWithErrors() []*ui.Field {
 	return slices.DeleteFunc(slices.Clone(in.form.Fields), func(x *ui.Field) bool { return x.Error == "" })
 }
@@ -123,13 +130,20 @@ func (in *poolInputs) fieldsWithErrors() []*ui.Field {
 // withHarmlessValues returns the definition with valid placeholders in the given fields.
 func (in *poolInputs) withHarmlessValues(fields []*ui.Field) apiv1.PoolDefinition {
 	for _, field := range fields {
-		// All other fields are cleared.
-		placeholders := map[string]string{"name": rand.Text(), "size": "1"}
-		field.Parse(placeholders[field.Name])
+		// Parse writes the value into in.definition.
+		switch field.Name {
+		case "name":
+			field.Parse(rand.Text())
+		case "size":
+			field.Parse("1")
+		default:
+			field.Parse("")
+		}
 	}
 	in.updateDefinition()
 	definition := *in.definition
 	if len(definition.Products) == 0 {
+		// The API rejects a pool without products, so make one up.
 		definition.Shared = true
 		definition.Products = map[string]apiv1.PoolProduct{"any": {}}
 	}
@@ -182,10 +196,11 @@ func EditForm(req *web.Request) (*ui.Form, error) {
 func saveOnSubmit(req *web.Request, form *ui.Form, pool *apiv1.Pool, collect func() error) *ui.Form {
 	form.Button = "Save"
 	form.Revision = pool.Revision
+	// By default, the user confirms a list of the changed fields. A form with PreviewOnOpen has no input to list.
 	if form.Compare == nil && !form.PreviewOnOpen {
 		form.Compare = form.ChangedFields
 	}
-	collect = sync.OnceValue(collect)
+	collect = sync.OnceValue(collect) // one submission can run both Preview and Apply
 	// Preview and Apply send the same request. The context that Preview gets makes it a dry run.
 	replacePool := func(ctx context.Context) ([]string, error) {
 		if err := collect(); err != nil {
@@ -207,8 +222,9 @@ func saveOnSubmit(req *web.Request, form *ui.Form, pool *apiv1.Pool, collect fun
 	return form
 }
 
-// describeFollowing returns the size that a pool gets by following its contracts, or the warning that it no longer
-// does.
+// describeFollowing returns the preview's lines about a pool that "follows" its contracts, which means that it grows
+// and shrinks with them. If the form leaves the size to the contracts, the lines give the resulting size. Otherwise
+// they are the cluster's warnings, such as that the pool stops following.
 func describeFollowing(sent apiv1.PoolDefinition, change apiv1.PoolChange) []string {
 	if definition := change.Pool.Definition; sent.Size == 0 && noun.FollowsContracts(definition) {
 		size := humanize.Plural(definition.Size, noun.UnitName(change.Pool))

@@ -30,7 +30,7 @@ func ListPage(req *web.Request) (*ui.Page, error) {
 		URL:  "/new/pool" + ui.QueryString("contract", req.Query.Get("contract")),
 	}
 	page.Actions = req.LinksIf(roles.MayManagePools, createLink)
-	if req.User.Customer == "" {
+	if req.User.Customer == "" { // the user is not limited to one customer
 		page.Actions = append(page.Actions,
 			req.LinksIf(roles.MayManagePools, ui.Link{Text: "Create a resource pool", URL: "/new/own-pool"})...)
 	}
@@ -44,7 +44,7 @@ func ListPage(req *web.Request) (*ui.Page, error) {
 		title += " of " + contract
 	}
 	table := addPoolTable(req, page)
-	table.Title = title
+	table.Title = title // URLs still identify the table by its original title
 	return page, nil
 }
 
@@ -61,14 +61,20 @@ func addPoolTable(req *web.Request, page *ui.Page) *ui.Section {
 			return "", err
 		}
 		for _, pool := range resp.Value.Pools {
-			req.AddRow(table, noun.PoolColumns.Values(pool)).URL = ui.Path("pools", pool.Definition.Name)
-			row := table.Rows[len(table.Rows)-1]
-			row[slices.Index(table.Head, ui.StateHeading)] = StateCell(pool)
-			row[slices.Index(table.Head, "Products")] = productLinks(pool)
+			addPoolListRow(req, table, pool)
 		}
 		return resp.Value.Next, nil
 	})
 	return table
+}
+
+// addPoolListRow adds a pool's row, and replaces the plain text of its name, state and products with links and badges.
+func addPoolListRow(req *web.Request, table *ui.Section, pool apiv1.Pool) {
+	nameCell := req.AddRow(table, noun.PoolColumns.Values(pool))
+	nameCell.URL = ui.Path("pools", pool.Definition.Name)
+	row := table.Rows[len(table.Rows)-1]
+	row[slices.Index(table.Head, ui.StateHeading)] = StateCell(pool)
+	row[slices.Index(table.Head, "Products")] = productLinks(pool)
 }
 
 // productLinks names the first products of a pool.
@@ -100,6 +106,7 @@ func describeExpiry(req *web.Request, pool *apiv1.Pool) string {
 		// The contract ends first. Ends includes its grace period, and Expiry doesn't.
 		return humanize.LastDayWithGrace(*cmp.Or(pool.Expiry, pool.Ends), *pool.Ends)
 	case humanize.IsMidnight(validUntil.UTC()):
+		// The date was set on the command line, where days end at midnight UTC.
 		return humanize.LastDay(*validUntil)
 	case humanize.IsMidnight(validUntil.In(req.Zone)):
 		// The pool ends at midnight in the user's time zone, so its last day is the day before.
@@ -125,14 +132,15 @@ func noteMonitoring(req *web.Request, page *ui.Page, pool *apiv1.Pool) {
 	}
 }
 
-// noteLimits says why a pool denies checkouts, or has less than its definition says (rule P9).
+// noteLimits adds notes that say why a pool denies checkouts, or can grant fewer seats than its size (rule P9).
 func noteLimits(req *web.Request, page *ui.Page, pool *apiv1.Pool) {
 	noteMonitoring(req, page, pool)
 	if pool.Watch != nil && pool.Watch.Stale {
-		return
+		return // noteMonitoring has already said why nobody gets a seat
 	}
 	actions := contractPoolsLinks(req, pool)
-	// The note about the pool's capacity below gives this reason with numbers, so don't repeat it here.
+	// Each text below may end with ": REASON". For a pool with one product and some capacity left, noteReducedCapacity
+	// gives the same reason with numbers, so cut it off here.
 	repeatedReason := ""
 	if noun.PoolCapacity(*pool) > 0 && len(pool.Definition.Products) == 1 {
 		repeatedReason = ": " + noun.CapacityReason(pool.Use.LimitedBy)
@@ -147,7 +155,9 @@ func noteLimits(req *web.Request, page *ui.Page, pool *apiv1.Pool) {
 
 // contractPoolsLinks links to all pools of the same contract, if they may explain why this pool lacks seats.
 func contractPoolsLinks(req *web.Request, pool *apiv1.Pool) []ui.Link {
-	limitedByContract := pool.Use.LimitedBy != "" && pool.Use.LimitedBy != "caps" // caps are the pool's own setting
+	// LimitedBy says why the pool can grant less than its size. All causes but its own caps lie in the contract.
+	limitedByContract := pool.Use.LimitedBy != "" && pool.Use.LimitedBy != "caps"
+	// The level "fail" means that the pool denies requests although some of its seats are free.
 	deniesWithoutQueue := AlertLevel(*pool) == "fail" && pool.Use.Waiting == 0
 	if !limitedByContract && !deniesWithoutQueue {
 		return nil

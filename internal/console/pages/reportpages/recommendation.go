@@ -17,7 +17,15 @@ import (
 	"github.com/licet/licet/internal/report/recommend"
 )
 
-// summary is the recommendation in a few words, with how much attention it needs.
+// This file presents the recommendation for a product: whether to buy seats, to drop some, or to move them between
+// pools.
+//
+// Most products are counted in seats. Others draw on a common supply of units: for example, a seat of "cad" may cost 5
+// units of the product "tokens". Such products share one recommendation, which names the product that grants the units.
+// productInfo.unit returns the word for what is counted, and contractLine the product that is bought.
+
+// summary returns the recommendation in a few words. level says how much attention it needs: "fail", "warn", "ok", or
+// "" for a neutral statement. An uncertain recommendation is at least a warning.
 func (p *productInfo) summary() (level, text string) {
 	level, text = p.describeAction()
 	if p.recommendation != nil && p.recommendation.Range != nil {
@@ -29,7 +37,8 @@ func (p *productInfo) summary() (level, text string) {
 	return level, text
 }
 
-// uncertaintyClause continues a sentence with the recommendation's range, if it has one.
+// uncertaintyClause returns the end of a sentence that warns of an uncertain recommendation, or "". If the data is
+// ambiguous, the recommendation has a Range for the number of seats needed.
 func (p *productInfo) uncertaintyClause() string {
 	if p.recommendation.Range == nil {
 		return ""
@@ -37,6 +46,7 @@ func (p *productInfo) uncertaintyClause() string {
 	return fmt.Sprintf(", but check first: you need %s in all", p.recommendation.Range)
 }
 
+// describeAction is like summary, but ignores how certain the recommendation is.
 func (p *productInfo) describeAction() (level, text string) {
 	switch recommendation := p.recommendation; {
 	case recommendation == nil && len(p.pools) == 0:
@@ -76,24 +86,29 @@ func (p *productInfo) describeWhatToCheck() string {
 	return "Some requests went unserved: check the denials"
 }
 
-// basedOnPolling reports whether the recommendation uses samples of a monitored server, which miss denials.
+// basedOnPolling reports whether some of the data comes from polling another vendor's license server. Polling shows the
+// seats in use, but no denials.
 func (p *productInfo) basedOnPolling() bool {
 	return slices.ContainsFunc(p.recommendation.Pools, recommend.PoolResult.Polled)
 }
 
-// yearlyEffect says what the recommendation costs or saves in a year. Products that are paid for with the same units
-// share one recommendation. Only the product that it names reports the amount.
+// hasOwnRecommendation reports whether there is a recommendation that names this product. Of the products that share a
+// recommendation, only that one shows its effects, so that they appear once.
+func (p *productInfo) hasOwnRecommendation() bool {
+	return p.recommendation != nil && p.recommendation.Product == p.name
+}
+
+// yearlyEffect says what the recommendation costs or saves in a year.
 func (p *productInfo) yearlyEffect() string {
-	recommendation := p.recommendation
-	if recommendation == nil || recommendation.Product != p.name {
+	if !p.hasOwnRecommendation() {
 		return ""
 	}
-	return reportnoun.TotalOf(*recommendation).Effect()
+	return reportnoun.TotalOf(*p.recommendation).Effect()
 }
 
 // tradeOff describes the additional waiting that dropping seats would cause.
 func (p *productInfo) tradeOff() string {
-	if p.recommendation == nil || p.recommendation.Product != p.name {
+	if !p.hasOwnRecommendation() {
 		return ""
 	}
 	return recommend.TradeOff(*p.recommendation)
@@ -101,8 +116,7 @@ func (p *productInfo) tradeOff() string {
 
 // noteBusyNow explains why more seats can be in use than the recommendation keeps.
 func (p *productInfo) noteBusyNow(page *ui.Page, used uint64) {
-	if p.recommendation != nil && p.recommendation.Product == p.name &&
-		p.recommendation.Drop > 0 && used > p.recommendation.Needed() {
+	if p.hasOwnRecommendation() && p.recommendation.Drop > 0 && used > p.recommendation.Needed() {
 		page.AddNote("warn", nil, "Current usage (%d) is above the recommended %s. Some requests would have to wait "+
 			"at times like this, which your target allows.", used, humanize.Plural(p.recommendation.Needed(), p.unit()))
 	}
@@ -165,8 +179,7 @@ func (p *productInfo) destinationName(pool recommend.PoolResult) string {
 	if pool.Site == "" || slices.ContainsFunc(p.recommendation.Pools, sharesSite) {
 		return pool.Pool
 	}
-	capitalisedSite := strings.TrimSuffix(ui.Sentence(pool.Site), ".")
-	return capitalisedSite
+	return strings.TrimSuffix(ui.Sentence(pool.Site), ".") // Sentence capitalises the name, but adds a full stop
 }
 
 // addRecommendation begins a product's page with its recommendation, and with what the user may do about it.
@@ -187,7 +200,8 @@ func addRecommendation(req *web.Request, page *ui.Page, product *productInfo) {
 		link := ui.Link{Text: product.describeMoves(), URL: product.moveURL()}
 		page.Callout.Actions = req.LinksIf(roles.MayManagePools, link)
 	}
-	// The first action becomes the main button. "Request more" may be first only if a purchase is recommended.
+	// The callout's first action becomes its main button. "Request more" may be that button only if a purchase is
+	// recommended. If it would be first without one, it goes below the table of pools instead.
 	requestLinks := requestMoreLink(req, page, product)
 	if product.recommendation.Buy > 0 || len(page.Callout.Actions) > 0 {
 		page.Callout.Actions = append(page.Callout.Actions, requestLinks...)
@@ -229,13 +243,7 @@ func requestMoreLink(req *web.Request, page *ui.Page, product *productInfo) []ui
 	if len(product.contracts) == 0 || !req.HasRight(roles.MayReadRequests) {
 		return nil
 	}
-	// Prefer the contract of the pool that needs seats most.
-	contract := product.contracts[0].ID
-	pool := product.findPool(product.poolWithLargestShortage())
-	isPoolsContract := func(c apiv1.Contract) bool { return c.ID == pool.Definition.Contract }
-	if pool != nil && slices.ContainsFunc(product.contracts, isPoolsContract) {
-		contract = pool.Definition.Contract
-	}
+	contract := product.contractToExtend()
 	noteRequestsToVendor(req, page, product, contract)
 	seats := ""
 	if product.recommendation.Buy > 0 {
@@ -243,6 +251,18 @@ func requestMoreLink(req *web.Request, page *ui.Page, product *productInfo) []ui
 	}
 	query := ui.QueryString("contract", contract, "product", product.contractLine(), "seats", seats)
 	return req.LinksIf(roles.MayOpenRequests, ui.Link{Text: "Request more", URL: "/new/request" + query})
+}
+
+// contractToExtend returns the contract under which to request more seats: that of the pool with the largest shortage,
+// or else the product's first.
+func (p *productInfo) contractToExtend() string {
+	if pool := p.findPool(p.poolWithLargestShortage()); pool != nil {
+		id := pool.Definition.Contract
+		if slices.ContainsFunc(p.contracts, func(c apiv1.Contract) bool { return c.ID == id }) {
+			return id
+		}
+	}
+	return p.contracts[0].ID
 }
 
 // noteRequestsToVendor adds a note for each open license request for the product under a contract.

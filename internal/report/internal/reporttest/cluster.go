@@ -47,7 +47,8 @@ type Cluster struct {
 	OnEntry func(*trail.Write)
 }
 
-// BothRules are the first rules, whose audit entries don't list changes of seats, and the newest.
+// BothRules are two revisions of the state machine's behaviour, which reports must both understand. In revision 0,
+// audit entries don't list the changes of seats. In the newest revision, they do.
 var BothRules = []uint32{0, rules.Newest}
 
 // NewCluster returns a cluster that follows the newest rules.
@@ -104,7 +105,8 @@ func (c *Cluster) Do(body *fsmpb.Body) *fsmpb.Outcome {
 	if err != nil {
 		c.T.Fatal(err)
 	}
-	for _, entry := range c.State.View().WritesAfter(c.LastSeq, 10) {
+	const maxNewEntries = 10 // more than one command writes
+	for _, entry := range c.State.View().WritesAfter(c.LastSeq, maxNewEntries) {
 		c.OnEntry(entry)
 		c.LastSeq = entry.Seq
 	}
@@ -153,15 +155,17 @@ func (c *Cluster) SeatsInUse(pool, product string) uint64 {
 	return p.Use.GetUsed()
 }
 
-// UsageInState returns the state machine's own count for the hour of a point.
+// UsageInState returns the usage that the state machine itself has counted for the pool, product and hour of a report's
+// point, or nil. Tests compare the two.
 func (c *Cluster) UsageInState(point stats.Point) *seats.Usage {
 	if point.Pool == "lab" {
-		// The state counts usage by product, and the tests' pool "lab" has only this one.
+		// A point for a whole pool names no product, but the state counts usage by product. The pool that the tests
+		// call "lab" has only "cad", so that product's usage is the pool's.
 		point.Product = "cad"
 	}
-	hour := point.From.Unix() / 3600
-	const limit = 1
-	rows := c.State.View().Usage(point.Pool, point.Product, hour, hour+1, limit)
+	hour := point.From.Unix() / 3600 // hours since 1970
+	const maxRows = 1
+	rows := c.State.View().Usage(point.Pool, point.Product, hour, hour+1, maxRows)
 	if len(rows) == 0 {
 		return nil
 	}
@@ -181,7 +185,8 @@ func (c *Cluster) RequestSeats(pool, user string, count uint64) uint64 {
 	return c.Do(Checkout(checkout)).GetLease().GetLease().GetId()
 }
 
-// SellPerPerson revises the contract, so that a person's sessions of a product share a seat.
+// SellPerPerson revises the contract, so that up to the given number of a person's sessions of a product share one
+// seat.
 func (c *Cluster) SellPerPerson(product string, sessions uint32) {
 	c.T.Helper()
 	old, _ := c.State.View().Contract("acme")
@@ -198,7 +203,8 @@ func (c *Cluster) SellPerPerson(product string, sessions uint32) {
 	}
 }
 
-// NewOffice returns a cluster with the pool "design", and a ledger that passes its events to some listeners.
+// NewOffice returns a cluster with the pool "design", which has size seats for the products "cad" and "sim". It also
+// returns a ledger, which turns the cluster's audit entries into events for the listeners.
 func NewOffice(t *testing.T, size uint64, listeners ...func(*events.Event)) (*Cluster, *events.Ledger) {
 	t.Helper()
 	return NewOfficeWith(t, rules.Newest, size, listeners...)
