@@ -31,7 +31,7 @@ func (s *service) listMembers(c *call) (*response, error) {
 // listEndpoints handles GET /v1/cluster/endpoints. It lists the API addresses of the members, for use in a
 // connection file.
 func (s *service) listEndpoints(c *call) (*response, error) {
-	if s.PublicURL != "" {
+	if s.PublicURL != "" { // clients reach all members through this one address
 		return okResponse(apiv1.EndpointList{Endpoints: []string{s.PublicURL}}), nil
 	}
 	list, err := s.Node.Members(c.ctx)
@@ -131,21 +131,27 @@ func (s *service) leaveCluster(c *call) (*response, error) {
 
 // membershipResponse builds the response to a membership or leadership change. Such a change is safe to repeat.
 func membershipResponse(err error) (*response, error) {
-	return &response{status: http.StatusNoContent}, problems.AsUnknownOutcome(err,
-		"Check the list of members, and send the request again if it is still needed.")
+	err = problems.AsUnknownOutcome(err, "Check the list of members, and send the request again if it is still needed.")
+	return &response{status: http.StatusNoContent}, err
 }
 
 // getStatus handles GET /v1/status. It returns this node's status.
 func (s *service) getStatus(c *call) (*response, error) {
 	status := s.Node.Status(c.ctx)
 	status.PublicURL = s.PublicURL
-	scope := c.principal.Scope
-	// A caller acts for a customer if it is limited to that customer, or uses that customer's quota.
-	isCustomer := scope.Customer != "" && scope.Site == ""
-	if isCustomer || s.Node.View().CallerQuotaCustomer(scope) != "" {
+	if s.seesOnlyCustomerStatus(c.principal.Scope) {
 		return okResponse(nodeStatusForCustomer(status)), nil
 	}
 	return okResponse(status), nil
+}
+
+// seesOnlyCustomerStatus reports whether a caller belongs to one of the customers for whom a vendor hosts this cluster.
+// Either the caller's scope is that customer as a whole, or the caller's requests count against that customer's quota.
+func (s *service) seesOnlyCustomerStatus(scope roles.Scope) bool {
+	if scope.Customer != "" && scope.Site == "" {
+		return true
+	}
+	return s.Node.View().CallerQuotaCustomer(scope) != ""
 }
 
 // nodeStatusForCustomer reduces a status to what a customer may see: whether the node is ready, and where the leader
@@ -170,7 +176,8 @@ func nodeStatusForCustomer(status apiv1.NodeStatus) apiv1.NodeStatus {
 		Brief: true,
 	}
 	if !noun.SupportsPartitionGrace(status) {
-		// Clients infer from this field that the cluster has no partition grace period yet.
+		// The cluster is being upgraded from a version without partition grace periods. Clients recognise that by
+		// KeepsRenewals, which is true only until the upgrade is finalised, so customers need this field too.
 		brief.History = &apiv1.HistoryReach{KeepsRenewals: true}
 	}
 	return brief

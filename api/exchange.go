@@ -26,12 +26,12 @@ import (
 type exchange struct {
 	http.ResponseWriter
 	header headerWriter
-	id     string
-	actor  string
+	id     string // the request id
+	actor  string // who sent the request, once they are authenticated
 	route  string
-	status int
-	bytes  int64
-	code   apiv1.Code
+	status int        // 0 until the response has begun
+	bytes  int64      // the size of the body written so far
+	code   apiv1.Code // the error code, if the request has failed
 	began  time.Time
 	// span is nil unless the exchange is traced.
 	span trace.Span
@@ -78,19 +78,22 @@ func (s *service) withObservability(next http.Handler) http.Handler {
 		header.Set("X-Content-Type-Options", "nosniff")
 		s.Meter.Began()
 		// gofail: var requestReceived struct{}
-		defer func() {
-			ex.endSpan()
-			s.Meter.Served(ex.route, ex.status, time.Since(began))
-			if !s.Log.IsDebug() {
-				return
-			}
-			s.Log.Debug("request", "request_id", ex.id, "method", r.Method, "path", loggedPath(r), "status", ex.status,
-				"code", ex.code, "bytes", ex.bytes, "actor", ex.actor, "remote", r.RemoteAddr,
-				"took", time.Since(began))
-		}()
+		defer s.finishExchange(ex, r, began)
 		defer s.recoverPanic(ex, r)
 		next.ServeHTTP(ex, r)
 	})
+}
+
+// finishExchange records a completed request in the trace, the metrics and the debug log.
+func (s *service) finishExchange(ex *exchange, r *http.Request, began time.Time) {
+	ex.endSpan()
+	s.Meter.Served(ex.route, ex.status, time.Since(began))
+	if !s.Log.IsDebug() {
+		return
+	}
+	s.Log.Debug("request", "request_id", ex.id, "method", r.Method, "path", loggedPath(r), "status", ex.status,
+		"code", ex.code, "bytes", ex.bytes, "actor", ex.actor, "remote", r.RemoteAddr,
+		"took", time.Since(began))
 }
 
 // recoverPanic turns a handler's panic into an error response. It must be deferred.
@@ -100,7 +103,7 @@ func (s *service) recoverPanic(ex *exchange, r *http.Request) {
 		return
 	}
 	if err, ok := value.(error); ok && errors.Is(err, http.ErrAbortHandler) {
-		panic(value)
+		panic(value) // the handler wants net/http to abort the connection
 	}
 	s.Log.Error("a handler panicked", "request_id", ex.id, "method", r.Method, "path", loggedPath(r),
 		"panic", value, "stack", string(debug.Stack()))
@@ -165,7 +168,8 @@ type streamedBody struct {
 	write     func(io.Writer) error
 }
 
-// writeProblem writes an error as a problem response.
+// writeProblem writes an error as a JSON problem document (RFC 9457). The routes of SCIM, the protocol with which
+// identity providers manage users, get that protocol's error format instead.
 func (s *service) writeProblem(w http.ResponseWriter, r *http.Request, err error) {
 	problem := problems.From(err)
 	ex := exchangeOf(w)
@@ -193,7 +197,7 @@ func (s *service) writeProblem(w http.ResponseWriter, r *http.Request, err error
 	if err != nil {
 		panic(err)
 	}
-	header.Del("Location")
+	header.Del("Location") // the handler may have set it before it failed
 	sendBody(ex, status, text)
 }
 
@@ -235,6 +239,6 @@ func writeJSON(w io.Writer, body any) error {
 // personInPath matches an account's name or id in a path.
 var personInPath = lazy.Regexp(`(/accounts/|/Users/).+`)
 
-// loggedPath returns the request path without personal names, because forgetting a person can't
+// loggedPath returns the request path without personal names, because erasing a person's data can't
 // remove them from the logs.
 func loggedPath(r *http.Request) string { return personInPath().ReplaceAllString(r.URL.Path, "$1*") }

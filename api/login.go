@@ -19,7 +19,7 @@ import (
 )
 
 // This file decides whether a named user may log in to an application, and signs the permits for logging in
-// offline.
+// offline. An account is a named user of one instance of the application, and a serial number identifies the instance.
 
 // noteLoginTimeout is how long a login waits for its date to be recorded.
 const noteLoginTimeout = time.Second
@@ -45,6 +45,7 @@ func (s *service) logIn(c *call) (*response, error) {
 	if refusal != nil && !isDenial {
 		return nil, problems.FromRefusal(refusal)
 	}
+	// A dormant account has lost its license by not logging in for a long time, and must first get one back.
 	if v.LoginNeedsCommand(account, s.Node.Wall().UnixMilli()) {
 		if v, err = s.reactivateDormant(c, account); err != nil {
 			return nil, err
@@ -55,7 +56,7 @@ func (s *service) logIn(c *call) (*response, error) {
 	if !login.Allowed {
 		return okResponse(login), nil
 	}
-	instance, _ := v.Instance(serial)
+	instance, _ := v.Instance(serial) // the login is allowed, so the instance exists
 	permit, _ := s.permitFor(c, v, instance, []string{account.Name})
 	if login.Permit, err = s.signPermit(c, v, permit); err != nil {
 		return nil, err
@@ -77,9 +78,8 @@ func (s *service) loginOf(v *fsm.View, serial uint64, a *accounts.Account) *apiv
 	return &apiv1.Login{Allowed: true}
 }
 
-// reactivateDormant requests a seat for a dormant account (rule A9), and returns the state afterwards. Unlike
-// other logins, this one fails if it can't be committed. Otherwise two people could get the last
-// seat.
+// reactivateDormant requests a license for a dormant account (rule A9), and returns the state afterwards. Unlike
+// other logins, this one fails if it can't be committed. Otherwise two people could get the last license.
 func (s *service) reactivateDormant(c *call, a *accounts.Account) (*fsm.View, error) {
 	if err := s.Node.ProposeBody(c.ctx, noteLoginCommand(a)); err != nil {
 		p := problems.Newf(apiv1.CodeNotReady,
@@ -87,10 +87,11 @@ func (s *service) reactivateDormant(c *call, a *accounts.Account) (*fsm.View, er
 		p.Cause = err
 		return nil, p
 	}
-	c.consistency = Read{} // a linearizable read, which includes the reactivation
+	c.consistency = Read{} // the zero value asks for a linearizable read, which includes the reactivation
 	return s.readView(c)
 }
 
+// noteLoginCommand returns the command that records a login's date. It also reactivates a dormant account.
 func noteLoginCommand(a *accounts.Account) *fsmpb.Body {
 	return &fsmpb.Body{Kind: &fsmpb.Body_NoteLogin{NoteLogin: &fsmpb.NoteLogin{Serial: a.Serial, Name: a.Name}}}
 }
@@ -115,11 +116,12 @@ func (s *service) getPermit(c *call) (*response, error) {
 		return nil, err
 	}
 	out := apiv1.Permit{Activate: instance.MustActivate()}
+	var names []string
 	if c.principal.Role.Has(roles.MayReadInstance) {
-		out.Accounts = v.ActiveAccountNames(instance.Serial)
+		names = v.ActiveAccountNames(instance.Serial)
 	}
-	permit, names := s.permitFor(c, v, instance, out.Accounts)
-	out.Accounts = names
+	permit, orderedNames := s.permitFor(c, v, instance, names)
+	out.Accounts = orderedNames
 	out.Messages = permit.Messages(permit.Issued)
 	document, err := s.signPermit(c, v, permit)
 	if err != nil {
@@ -129,7 +131,9 @@ func (s *service) getPermit(c *call) (*response, error) {
 	return okResponse(out), nil
 }
 
-// permitFor builds a permit in the newest format that the caller reads. It returns the names in the permit's order.
+// permitFor builds a permit for the named accounts. If the caller understands the newer format, the permit also has
+// terms, which say what was bought. The terms need the names grouped by area, so permitFor also returns the names in
+// the order that the permit uses.
 func (s *service) permitFor(
 	c *call, v *fsm.View, instance accounts.InstanceStatus, names []string,
 ) (*signed.Permit, []string) {
@@ -143,8 +147,8 @@ func (s *service) permitFor(
 	return permit, names
 }
 
-// signPermit signs a permit. It adds the documents that link the signature to a vendor key and to
-// the cluster's earlier signing keys.
+// signPermit signs a permit with the cluster's key. It adds two ways for an application to trust that key: the proof,
+// a chain of signed documents that starts at the vendor's key, and the cluster's key rotation records (Successors).
 func (s *service) signPermit(c *call, v *fsm.View, permit *signed.Permit) (*apiv1.SignedPermit, error) {
 	document, err := s.Node.Sign(v, permit.Sign)
 	if err != nil {
@@ -161,6 +165,7 @@ func (s *service) signPermit(c *call, v *fsm.View, permit *signed.Permit) (*apiv
 		// cluster (rule C6).
 		contract = v.InstanceProofContract(contract)
 	}
-	proof, err := s.signProof(c, v, contract, "", []byte(document))
+	const noRequestID = "" // the proof covers a document, not the response to one request
+	proof, err := s.signProof(c, v, contract, noRequestID, []byte(document))
 	return &apiv1.SignedPermit{Document: document, Proof: proof, Successors: strings.Join(v.Successors(), " ")}, err
 }

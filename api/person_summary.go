@@ -42,9 +42,10 @@ type summary struct {
 // pastCheckout is an earlier request of the person, which a prediction tries again without granting a seat.
 type pastCheckout struct {
 	*fsmpb.Checkout
-	// choice is set if the request named no pool.
+	// choice has the criteria by which the cluster chooses a pool. It is set only if the request named no pool.
 	choice *fsmpb.Choice
-	actor  string
+	// actor identifies the credentials that sent the request, if they are known.
+	actor string
 }
 
 // getPerson handles GET /v1/person. It returns a person's seats, queued requests and recent events, and whether
@@ -69,8 +70,9 @@ func (s *service) getPerson(c *call) (*response, error) {
 	person.addBlockedName()
 	person.Since = person.historyStart(person.isCaller)
 	if !person.isCaller {
-		const notExport = false
-		s.recordTrailAccess(c, notExport)
+		// Looking up somebody else is recorded as an access to the audit trail.
+		const isExport = false
+		s.recordTrailAccess(c, isExport)
 	}
 	if err := person.addEvents(before); err != nil {
 		return nil, err
@@ -98,7 +100,7 @@ func (s *summary) addBlockedName() {
 
 func (s *summary) seesPool(pool string) bool { return s.seesSeats(s.isCaller, pool) }
 
-// rememberCheckout keeps a request, unless there is a newer one for its product.
+// rememberCheckout keeps a request, unless it already has one for the same product. Pass the newest first.
 func (s *summary) rememberCheckout(checkout pastCheckout) {
 	sameProduct := func(a pastCheckout) bool { return a.Product == checkout.Product }
 	if len(s.checkouts) < maxPerPerson && !slices.ContainsFunc(s.checkouts, sameProduct) {
@@ -108,6 +110,7 @@ func (s *summary) rememberCheckout(checkout pastCheckout) {
 
 // addSeats adds the person's leases and tickets, and remembers the checkouts behind them.
 func (s *summary) addSeats() {
+	// Ask for one more than the limit, to find out whether there are more.
 	leases, tickets := s.view.SeatsOf(s.spellings, s.seesPool, maxPerPerson+1)
 	s.More = max(len(leases), len(tickets)) > maxPerPerson
 	s.Leases, _ = buildPage(leases, maxPerPerson, convert.Lease, func(lease apiv1.Lease) uint64 { return lease.ID })
@@ -187,8 +190,9 @@ func (s *summary) addProductNames() {
 	s.Products = slices.Sorted(maps.Keys(products))
 }
 
-// predictCheckout finds out whether a past checkout would succeed now. If no pool would grant it, the result has
-// the reason of the first pool.
+// predictCheckout finds out whether a past checkout would succeed now. If no pool would grant it, the result has the
+// reason of the first pool. If the request leaves the pool open, the reason comes from the first pool that doesn't
+// exclude the user, because "the pool is full" is more useful to know.
 func (s *summary) predictCheckout(past pastCheckout) apiv1.PersonChance {
 	out := apiv1.PersonChance{
 		Product:    past.Product,
@@ -201,8 +205,8 @@ func (s *summary) predictCheckout(past pastCheckout) apiv1.PersonChance {
 	for _, pool := range s.poolsToTry(past) {
 		failure := s.explainInPool(pool, past)
 		granted := failure.Code == ""
-		// A full pool is a more useful reason than a pool from which the user is excluded.
-		wantsBetterReason := !namesPool && out.Code == apiv1.CodeUserBarred
+		isFirstPool := out.Pool == ""
+		onlyExcludedSoFar := !namesPool && out.Code == apiv1.CodeUserBarred
 		switch {
 		case granted && namesPool && pool != past.Pool:
 			// The request insists on its own pool, so the denial stands. Suggest this pool instead.
@@ -211,11 +215,12 @@ func (s *summary) predictCheckout(past pastCheckout) apiv1.PersonChance {
 		case granted:
 			out.Pool = pool
 			out.Granted = true
+			// Clear the denial of an earlier pool.
 			out.Code = ""
 			out.Detail = ""
 			out.Facts = nil
 			return out
-		case out.Pool == "" || wantsBetterReason:
+		case isFirstPool || onlyExcludedSoFar:
 			out.Pool = pool
 			out.Code = failure.Code
 			out.Detail = failure.Detail
@@ -247,21 +252,29 @@ func (s *summary) explainInPool(pool string, past pastCheckout) apiv1.Condition 
 	checkout.User = s.Name
 	checkout.Client = cmp.Or(checkout.Client, "any")
 	spelling.NormaliseCheckout(s.view, checkout)
+	s.setPredictedOrigin(checkout, pool, past)
+	// For a product that the person has never requested, addPredictions makes up a request without a host. That request
+	// may use any project, whereas a real one keeps its own.
+	anyProject := past.Client == ""
+	return s.firstFailure(s.view, checkout, cmp.Or(past.actor, s.call.actor), anyProject)
+}
+
+// setPredictedOrigin fills in what a node normally learns from the sender of a checkout: the IP address, and the groups
+// that the sender's credentials vouch for. It takes them from the past request, and also from the current call if the
+// person is the caller.
+func (s *summary) setPredictedOrigin(checkout *fsmpb.Checkout, pool string, past pastCheckout) {
 	if s.isCaller {
 		s.addExplainOrigin(s.call, s.view, checkout)
 	} else {
 		checkout.VouchedGroups = nil
 	}
 	checkout.Ip = cmp.Or(past.Ip, checkout.Ip)
-	for _, name := range past.VouchedGroups {
-		// Reuse the groups that the person's credentials vouched for. Skip the groups that the cluster itself
-		// manages, because their members may have changed since.
-		if p := s.view.PoolDefinition(pool); p == nil || s.view.GroupIn(p, name) == nil {
-			checkout.VouchedGroups = append(slices.Clip(checkout.VouchedGroups), name)
+	for _, group := range past.VouchedGroups {
+		// Skip the groups that the cluster itself manages, because their members may have changed since.
+		definition := s.view.PoolDefinition(pool)
+		managedByCluster := definition != nil && s.view.GroupIn(definition, group) != nil
+		if !managedByCluster {
+			checkout.VouchedGroups = append(slices.Clip(checkout.VouchedGroups), group)
 		}
 	}
-	// A request that the person really sent is explained with its own project.
-	// A made-up request, which has no host, may use any project.
-	anyProject := past.Client == ""
-	return s.firstFailure(s.view, checkout, cmp.Or(past.actor, s.call.actor), anyProject)
 }

@@ -12,6 +12,9 @@ import (
 	"github.com/licet/licet/api/apiv1"
 )
 
+// This file carries out one API call, which may take several attempts at different nodes. An attempt is "in doubt" if
+// it has failed for the client, but the cluster may have applied it, for example because only the response was lost.
+
 // call sends a request and decodes the answer.
 func call[T any](ctx context.Context, c *Client, r *request) (_ *Answer[T], err error) {
 	a := new(Answer[T])
@@ -41,7 +44,7 @@ func (c *Client) callInto(ctx context.Context, r *request, meta *Meta, value any
 		return nil, nil
 	}
 	if err := json.Unmarshal(response.body, value); err != nil {
-		r.inDoubt = true
+		r.inDoubt = true // the node has reported success, but the result is unreadable
 		return nil, decodeError(r, response.meta, err)
 	}
 	return response.body, nil
@@ -76,7 +79,8 @@ type callHistory struct {
 	lastIsolated *attemptFailure
 	// unreachable maps each endpoint that did not answer to the reason.
 	unreachable map[string]string
-	// connectionErr is the latest connection error. A timeout never replaces an earlier error.
+	// connectionErr is the latest connection error. A timeout, or the error of an endpoint that the call gives up on,
+	// never replaces an earlier error.
 	connectionErr error
 	// unknownCA holds the endpoints whose certificate comes from an unknown CA.
 	unknownCA map[string]bool
@@ -140,8 +144,11 @@ func (c *Client) sendWithRetries(parent context.Context, r *request) (*reply, *E
 		now := time.Now()
 		node, wait := order.next(now)
 		exhausted := node == nil || !r.mayTry(node) || history.isHopeless(c)
-		outOfTime := !now.Add(wait + history.minAttemptTime(r, c)).Before(deadline)
-		if exhausted || outOfTime || !sleep(ctx, wait) {
+		earliestEnd := now.Add(wait + history.minAttemptTime(r, c))
+		if exhausted || !earliestEnd.Before(deadline) {
+			return nil, history.giveUpError(parent, r, c)
+		}
+		if !sleep(ctx, wait) {
 			return nil, history.giveUpError(parent, r, c)
 		}
 		history.attempts++
@@ -161,7 +168,8 @@ func (c *Client) sendWithRetries(parent context.Context, r *request) (*reply, *E
 			return history.finalResult(r)
 		}
 		c.scheduleRetry(ctx, order, node, r, history)
-		// If none of the discovered members responds, this goes back to the configured addresses.
+		// If none of the discovered members responds, continue with a copy of the client that also tries all
+		// configured addresses. Otherwise c and order stay the same.
 		c, order = c.startOver(order, history)
 		c.reportDelay(history, deadline)
 	}
@@ -172,7 +180,8 @@ func (r *request) mayTry(node *endpointState) bool {
 	return !r.nodeLocal || node.failures == 0
 }
 
-// recordFailure notes a failed attempt. A response without a valid proof may still come from a write that was applied.
+// recordFailure notes a failed attempt. CodeUnproven means that the client has rejected a response because it lacks a
+// valid proof of the vendor's license. The cluster may have applied the write all the same.
 func (r *request) recordFailure(f *attemptFailure) {
 	r.mayBatch = false // only a first attempt may wait to be batched with other renewals
 	r.inDoubt = r.inDoubt || f.outcomeUnknown || f.Code == CodeUnproven
@@ -192,7 +201,7 @@ func (c *Client) scheduleRetry(
 ) {
 	failure := history.last
 	node.recordFailure(time.Now(), failure.retryAfter)
-	node.excluded = failure.skipEndpoint || c.oneRound
+	node.excluded = failure.skipEndpoint || c.oneRound // oneRound allows one attempt for each endpoint
 	if len(r.endingLeases) > 0 {
 		// The request may end leases, so its outcome must be known. Sending it into a dead connection would
 		// leave the outcome in doubt, whereas a failure to open a new connection doesn't.
@@ -201,11 +210,12 @@ func (c *Client) scheduleRetry(
 	var unresponsive unresponsiveError
 	switch {
 	case errors.As(failure.cause, &unresponsive):
-		// Continue with the node that has responded to a health check.
+		// This node hangs, but another one (the alternative) has responded to a health check. Try that one next.
 		if i := slices.Index(c.endpoints, unresponsive.alternative); !order.endpoints[i].excluded {
 			order.nextIndex = i
 		}
 	case r.failIfIsolated && failure.Isolated():
+		// The node can't reach a quorum, and a person is waiting, so don't wait for the node to recover.
 		node.excluded = true
 		r.isolatedEndpoints = append(r.isolatedEndpoints, node.endpoint)
 		c.skipUnreachable(ctx, order, history)
@@ -215,13 +225,15 @@ func (c *Client) scheduleRetry(
 // lacksCA reports whether the client doesn't trust the nodes' CA, so that waiting won't help. At least half of
 // the endpoints must show this, because a single node may just have a wrong certificate.
 func (h *callHistory) lacksCA(c *Client) bool {
-	return h.lastProblem == nil && h.inDoubt == nil && 2*len(h.unknownCA) >= len(c.endpoints)
+	mayHaveReachedNode := h.lastProblem != nil || h.inDoubt != nil
+	return !mayHaveReachedNode && 2*len(h.unknownCA) >= len(c.endpoints)
 }
 
-// minAttemptTime returns how much time must remain to start another attempt. Once a node has said that a
-// write was not done, a last attempt that timed out would make the outcome unknown.
+// minAttemptTime returns how much time must remain to start another attempt. Normally any time will do. But if a write
+// has certainly failed so far, a hasty last attempt could time out, and turn that clear result into an unknown outcome.
 func (h *callHistory) minAttemptTime(r *request, c *Client) time.Duration {
-	if r.mutates && h.lastProblem != nil && h.inDoubt == nil {
+	certainlyNotApplied := h.lastProblem != nil && h.inDoubt == nil
+	if r.mutates && certainlyNotApplied {
 		return min(time.Second, c.timeout/4)
 	}
 	return 0

@@ -29,11 +29,12 @@ func (c *Client) Checkout(ctx context.Context, checkout apiv1.Checkout) (*Answer
 	waitsInOutage := checkout.Queue && outageHandler(ctx) != nil && !isDryRun(ctx)
 	for {
 		isAbandoned := c.abandonedCheck(ctx)
-		answer, sent, err := c.checkOutThroughOutage(ctx, checkout)
+		answer, sentAt, err := c.checkOutThroughOutage(ctx, checkout)
 		if err != nil {
 			// The cluster may have granted seats all the same. Release them if the caller has stopped waiting, and
 			// has no request id with which to get them later.
-			if !hasRequestID && (waitsInOutage || isAbandoned()) {
+			stoppedWaiting := waitsInOutage || isAbandoned()
+			if stoppedWaiting && !hasRequestID {
 				c.undoCheckout(ctx, checkout, err)
 			}
 			return answer, err
@@ -42,7 +43,7 @@ func (c *Client) Checkout(ctx context.Context, checkout apiv1.Checkout) (*Answer
 			return answer, nil
 		}
 		// An outage may have delayed the response for most of the lease time, or longer.
-		_, err = c.renewIfOld(ctx, answer.Value.Lease, sent)
+		_, err = c.renewIfOld(ctx, answer.Value.Lease, sentAt)
 		switch {
 		case err == nil:
 			return answer, nil
@@ -55,9 +56,11 @@ func (c *Client) Checkout(ctx context.Context, checkout apiv1.Checkout) (*Answer
 	}
 }
 
-// abandonedCheck is called before a request. If the request times out, the returned function reports whether the
-// caller abandoned it through ctx, as opposed to the client's own Timeout. ctx.Err alone can't tell, because nodes give
-// up a few milliseconds before the deadline. So it also counts if ctx has the earlier of the two deadlines.
+// abandonedCheck returns a function that tells why a request has timed out: true if the caller abandoned it through
+// ctx, and false if the client's own Timeout ended it. Call abandonedCheck just before sending the request.
+//
+// ctx.Err alone can't tell, because nodes give up a few milliseconds before the deadline. A request therefore also
+// counts as abandoned if the deadline of ctx comes before the client's Timeout.
 func (c *Client) abandonedCheck(ctx context.Context) func() bool {
 	deadline, hasDeadline := ctx.Deadline()
 	contextEndsFirst := hasDeadline && deadline.Before(time.Now().Add(c.timeout))
@@ -65,7 +68,7 @@ func (c *Client) abandonedCheck(ctx context.Context) func() bool {
 }
 
 // undoCheckout releases the seats of an abandoned checkout whose outcome is unknown. It repeats the request to
-// learn what was granted.
+// learn what was granted: with the same request id, the cluster returns its earlier result.
 func (c *Client) undoCheckout(ctx context.Context, checkout apiv1.Checkout, err error) {
 	var e *Error
 	if !errors.As(err, &e) || e.Code != apiv1.CodeOutcomeUnknown {
@@ -84,7 +87,7 @@ func (c *Client) releaseCheckout(ctx context.Context, done apiv1.CheckoutDone) {
 	case done.Lease != nil && done.Lease.Replaced != 0:
 		// This borrowed seat has replaced the user's earlier one, so returning it would leave them with none. The
 		// machine receives the new seat when it borrows again (rule K11).
-	case done.Lease != nil && done.Lease.Token != "":
+	case done.Lease != nil && done.Lease.Token != "": // only a borrowed seat has a token
 		_, _ = c.ReturnBorrow(ctx, done.Lease.Token)
 	case done.Lease != nil:
 		_, _ = c.Return(ctx, done.Lease.ID, done.Lease.Handle)
@@ -121,16 +124,20 @@ func (c *Client) checkOutOnce(ctx context.Context, checkout apiv1.Checkout) (*An
 	r.mayBorrow = checkout.BorrowDays > 0
 	r.failIfIsolated = true
 	answer, err := c.resumeOrCheckOut(ctx, checkout, r)
-	c.releaseUnproven(ctx, err)
+	c.releaseUnproven(ctx, err) // gives back any seats that came without a valid proof
 	if checkout.BorrowDays > 0 {
-		adviseNoQueue(err)
+		adviseNoQueue(err) // a request to borrow can't queue, so the error must not suggest that
 	}
-	if err == nil && r.mutates && answer.Value.Ticket != nil && answer.Value.Asked == "" {
-		// Asked ties a proof to its request, and only an older node omits it. Remember that this ticket came without
-		// a proof. A dry run (r.mutates is false) gets no real ticket.
+	if err != nil {
+		return answer, err
+	}
+	gotRealTicket := r.mutates && answer.Value.Ticket != nil // r.mutates is false in a dry run
+	fromOlderNode := answer.Value.Asked == ""                // newer nodes set Asked, which ties a proof to its request
+	if gotRealTicket && fromOlderNode {
+		// Remember that the ticket came without a proof. The client checks this when it claims the ticket's offer.
 		c.olderTickets.add(answer.Value.Ticket.ID)
 	}
-	return answer, err
+	return answer, nil
 }
 
 // Explain evaluates a checkout without performing it, and reports which of its conditions pass and
@@ -159,8 +166,9 @@ func (c *Client) Bulk(ctx context.Context, items []apiv1.BulkItem) (*Answer[apiv
 	return call[apiv1.BulkDone](ctx, c, r)
 }
 
-// markBulkLeasesAsEnded updates the records on disk (c.marks) from which a later program could resume a lease. A
-// check-in or a checkout may end such a lease, which must then not be resumed.
+// markBulkLeasesAsEnded keeps later programs from resuming the leases that the items may end. The client has a record
+// on disk (c.marks) for each lease that can be resumed. A single request calls Finish once it knows its result, but a
+// bulk request assumes in advance that the leases have ended.
 func (c *Client) markBulkLeasesAsEnded(items []apiv1.BulkItem) {
 	const mayHaveEnded = true
 	for _, item := range items {

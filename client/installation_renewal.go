@@ -41,23 +41,28 @@ func (inst *Installation) renewalAge() time.Duration {
 
 // keepRenewing renews the offline permit whenever that is due, until ctx is done.
 func (inst *Installation) keepRenewing(ctx context.Context) {
-	// The pause lets many early renewals share one request.
+	// All calls of renewSoon during the pause lead to a single renewal.
 	for sleep(ctx, permitPause) {
-		due := true
 		select {
 		case <-inst.renewalRequests:
 		case <-time.After(permitRetryInterval - permitPause):
-			due = inst.offline.Load() || inst.renewal.Load().err != nil || inst.renewalAge() >= permitRenewalInterval
+			if !inst.isPermitRenewalDue() {
+				continue
+			}
 		case <-ctx.Done():
 			return
 		}
-		if due {
-			_ = inst.Renew(ctx) // Status reports the error
-		}
+		_ = inst.Renew(ctx) // Status reports the error
 	}
 }
 
-// renewSoon renews the permit in the background, so that what the cluster has just said survives a restart.
+// isPermitRenewalDue reports whether the last contact with the cluster has failed, or the regular interval has passed.
+func (inst *Installation) isPermitRenewalDue() bool {
+	return inst.offline.Load() || inst.renewal.Load().err != nil || inst.renewalAge() >= permitRenewalInterval
+}
+
+// renewSoon asks keepRenewing for an early renewal. Call it when a response shows that the stored permit is out of
+// date, so that the application doesn't go back to that permit after a restart.
 func (inst *Installation) renewSoon() {
 	select {
 	case inst.renewalRequests <- struct{}{}:
@@ -68,8 +73,8 @@ func (inst *Installation) renewSoon() {
 // Renew fetches a new offline permit now. A Headcount also reports any changed counts, so call
 // Renew after you have blocked or deleted users. If Renew fails, the last permit stays in use.
 func (inst *Installation) Renew(ctx context.Context) error {
-	const reportIfDue = false
-	return inst.renew(ctx, reportIfDue)
+	const forceReport = false
+	return inst.renew(ctx, forceReport)
 }
 
 // renew renews the permit. With forceReport, it sends the user counts even if they have not changed.
@@ -93,8 +98,9 @@ func (inst *Installation) renew(ctx context.Context, forceReport bool) error {
 	// Don't store the permit after a failed first start, so that the next start fails in the same
 	// way.
 	firstStartFailed := isFirstStart && err != nil
-	if p := inst.permit.Load(); p != before && !firstStartFailed {
-		err = errors.Join(err, inst.storePermit(p))
+	after := inst.permit.Load()
+	if after != before && !firstStartFailed {
+		err = errors.Join(err, inst.storePermit(after))
 	}
 	inst.recordRenewal(err, isFirstStart)
 	return err
@@ -128,8 +134,10 @@ func (inst *Installation) syncWithCluster(ctx context.Context, forceReport bool)
 	}
 	// Also fetch a new license key if the signing key has changed, because the old signing key may
 	// be retired.
-	_, signer, _ := signed.ReadLicenseKey(inst.currentKey())
-	if !mustActivate && !changed && !forceReport && signer == p.signer {
+	_, licenseKeySigner, _ := signed.ReadLicenseKey(inst.currentKey())
+	signingKeyChanged := licenseKeySigner != p.signer
+	needsActivation := mustActivate || changed || forceReport || signingKeyChanged
+	if !needsActivation {
 		return nil
 	}
 	current, err := licensee.InstanceKey(ctx, p.Serial)
@@ -179,8 +187,8 @@ func (inst *Installation) verify(saved savedPermit) (*permit, error) {
 	return p, nil
 }
 
-// countUsers returns the counts to report, and whether they are news to the cluster. A Roster has no counts. If a
-// Headcount doesn't know its counts, its previous report stays valid, but a first report is sent even then.
+// countUsers returns the active users in each area, and whether the cluster needs a report of these counts. A Roster
+// has no counts.
 func (inst *Installation) countUsers(
 	ctx context.Context, p *permit,
 ) (counts apiv1.Quantities, changed bool, err error) {
@@ -193,10 +201,12 @@ func (inst *Installation) countUsers(
 		return nil, false, err
 	}
 	active, err := inst.countActive(ctx)
-	switch unknown := errors.Is(err, ErrCountUnknown); {
-	case unknown && hasReported:
-		return nil, false, nil
-	case err != nil && !unknown:
+	if errors.Is(err, ErrCountUnknown) {
+		if hasReported {
+			return nil, false, nil // the previous report stays valid
+		}
+		// The first report is sent even if the application doesn't know its counts yet.
+	} else if err != nil {
 		return nil, false, fmt.Errorf("counting users: %w", err)
 	}
 	counts = apiv1.Quantities{}
@@ -215,7 +225,8 @@ func (inst *Installation) countUsers(
 func (inst *Installation) storePermit(p *permit) error {
 	content, err := json.Marshal(p.saved)
 	if err == nil {
-		err = fileMark(inst.permitFile).Store(content) // fileMark only serves to replace the file
+		// A permit is not a clock mark, but fileMark.Store can replace any file.
+		err = fileMark(inst.permitFile).Store(content)
 	}
 	return errors.Join(err, inst.verifier.Trust(inst.verifier.Now()))
 }

@@ -12,6 +12,10 @@ import (
 
 // This file keeps a Seat's lease alive. Points in time, such as now, sent and the deadline, are readings of the
 // client's clock, and have the type time.Duration.
+//
+// Each renewal moves the deadline, at which the program must stop using the seat. If the deadline passes, the seat is
+// normally lost for good. But if the machine was asleep, or the pool has reclaimed the seat because the program was
+// idle, the Seat regains it with another checkout.
 
 // renewalResult is the result of one renewal request.
 type renewalResult struct {
@@ -29,20 +33,27 @@ type renewalResult struct {
 func (s *Seat) run() {
 	defer close(s.done)
 	defer close(s.idle.events)
-	// Finally remove the record with which another program could take over the lease. The holder of a lost seat
-	// may still renew that lease with Resume.
+	// A record on disk lets another program take over the lease if this one dies. Remove that record at the end, even
+	// if the seat was lost, because this program may still renew the lease with Resume.
 	defer s.resume.forget()
 	s.keepLease()
 	if s.ctx.Err() == nil {
 		// The Seat is still held, so keepLease has returned because UseBorrow was called.
 		s.keepBorrow(s.switchToBorrow())
 	}
+	// Wait for the goroutine that tracks the lease's home node, if one was started.
 	if s.partition.trackerDone != nil {
 		<-s.partition.trackerDone
 	}
-	switch lease := s.Lease(); {
+	s.checkInUnlessEnded()
+}
+
+// checkInUnlessEnded gives the lease back once the Seat has stopped renewing it.
+func (s *Seat) checkInUnlessEnded() {
+	lease := s.Lease()
+	switch {
 	case errors.Is(s.Err(), ErrLost) || lease.Borrow || s.leaseGone:
-		// There is no lease to check in.
+		// The lease has already ended, or it is borrowed and outlives the program.
 	case s.idle.released.Load():
 		// The seat was released as idle. Only a shared resource still needs a check-in, which Close makes.
 		s.returnAtClose()
@@ -97,13 +108,15 @@ func (s *Seat) keepLease() {
 // regainExpiredSeat gets a seat again after the deadline has passed, usually because the program was idle or the
 // machine slept. If a renewal is still in flight, it first waits for the result and discards it.
 func (s *Seat) regainExpiredSeat(results <-chan renewalResult, renewalInFlight bool) {
-	regain := s.regainAfterSleep
-	if s.idle.warned {
+	var regain func()
+	if s.idle.warned { // the pool has warned that it would reclaim the idle seat
 		s.markReleased()
 		regain = s.regainAfterIdle
 	} else {
 		s.markLapsed()
+		regain = s.regainAfterSleep
 	}
+	// runWatchingClock keeps reading the clock, so that a long wait is not mistaken for the machine sleeping.
 	if renewalInFlight {
 		s.runWatchingClock(func() { s.discardResult(<-results) })
 	}
@@ -179,40 +192,42 @@ func (s *Seat) renew(ctx context.Context, mayBatch bool) renewalResult {
 // handleRenewal updates the seat with the result of a renewal.
 func (s *Seat) handleRenewal(result renewalResult) {
 	defer s.reportSuspension(result.err)
-	if result.lease != nil {
+	switch {
+	case result.lease != nil: // a new lease has replaced the old one
 		s.adoptLease(result.sent, result.lease)
-		return
-	}
-	if result.denied {
+	case result.denied: // the lease had to be replaced, but the cluster has denied the checkout
 		s.pauseOrLose(result.err)
-		return
-	}
-	if result.err == nil {
+	case result.err != nil:
+		s.handleFailedRenewal(result.err)
+	default:
 		s.applyRenewal(s.renewalSentAt, result.answer.Value)
 		s.checkSoleHolder(result.answer.Value)
-		return
 	}
-	if leaseEndCause(result.err) == "idle" {
+}
+
+// handleFailedRenewal decides what becomes of the seat if its lease has ended, and otherwise schedules a retry.
+func (s *Seat) handleFailedRenewal(err error) {
+	if leaseEndCause(err) == "idle" {
 		// The pool has reclaimed the idle seat. Move the deadline into the past, so that keepLease calls
 		// regainExpiredSeat next.
 		s.idle.warned = true
 		s.deadline = 0
 		return
 	}
-	if isLeaseGone(result.err) && s.survivesLeaseEnd(result.err) {
+	if isLeaseGone(err) && s.survivesLeaseEnd(err) {
 		// The pool only monitors another license server, so the program may continue without a lease.
 		s.leaseGone = true
 		return
 	}
 	now, slept := s.justWoke()
 	expiredDuringSleep := slept && now >= s.deadline // keepLease then checks out again
-	if isLeaseGone(result.err) && !expiredDuringSleep {
+	if isLeaseGone(err) && !expiredDuringSleep {
 		// Give the BeforeLoss callback time to switch to a borrowed seat. If it does, markLost has no effect.
 		s.awaitBorrow(s.deadline - now)
-		s.markLost(result.err)
+		s.markLost(err)
 		return
 	}
-	s.scheduleRenewalRetry(result.err)
+	s.scheduleRenewalRetry(err)
 }
 
 // scheduleRenewalRetry records a failed renewal, and schedules the next one after a back-off.
@@ -234,7 +249,7 @@ func (s *Seat) extendDeadline(sent, ttl time.Duration) {
 		ttl = min(ttl, proofLifetime)
 	}
 	s.confirmedAt = sent
-	s.deadline = sent + ttl - ttl/marginDivisor
+	s.deadline = sent + ttl - ttl/marginDivisor // stop a little before the cluster lets the lease expire
 	s.sharedDeadline.Store(int64(s.deadline))
 	// Add jitter, so that programs that start together don't renew together.
 	interval := ttl / renewalsPerTTL
@@ -245,6 +260,7 @@ func (s *Seat) extendDeadline(sent, ttl time.Duration) {
 // error, if there is one.
 func (s *Seat) notRenewedError() error {
 	graceEnd := time.Duration(s.partition.graceEnd.Load()) // the end of the partition grace period, or 0
+	// A deadline that is within an election's time of graceEnd counts as the end of the grace period.
 	gracePeriodOver := graceEnd != 0 && s.deadline >= graceEnd-maxElectionTime
 	if gracePeriodOver {
 		return &Error{

@@ -20,6 +20,12 @@ func (l *loader) checkContradictions() {
 	l.checkReachable()
 	l.checkOIDC()
 	l.checkMail()
+	l.checkTimeoutsAndSizes()
+	l.checkAuditSettings()
+	l.checkBackupCopyDir()
+}
+
+func (l *loader) checkTimeoutsAndSizes() {
 	c := &l.config
 	l.rejectIf(c.Raft.ElectionTimeout < c.Raft.HeartbeatTimeout,
 		[]string{"raft.election_timeout", "raft.heartbeat_timeout"}, "the first must not be shorter than the second")
@@ -29,11 +35,19 @@ func (l *loader) checkContradictions() {
 	l.rejectIf(c.Limits.BodyBytes > c.Limits.BatchBytes,
 		[]string{"limits.body_bytes", "limits.batch_bytes"},
 		"the first must not be larger than the second, because a request must fit into one Raft entry")
+}
+
+func (l *loader) checkAuditSettings() {
+	c := &l.config
 	l.rejectIf(c.Audit.TotalBytes < 2*c.Audit.FileBytes,
 		[]string{"audit.total_bytes", "audit.file_bytes"},
 		"the first must be at least twice the second, or each new file would replace all older ones")
 	l.rejectIf(c.Audit.CopySyslogCA != "" && !strings.HasPrefix(c.Audit.CopySyslog, "tls://"),
 		[]string{"audit.copy_syslog_ca", "audit.copy_syslog"}, "a CA file is only used with a tls:// address")
+}
+
+func (l *loader) checkBackupCopyDir() {
+	c := &l.config
 	relativeCopyDir, err := filepath.Rel(c.Node.DataDir, c.Backup.CopyDir)
 	insideDataDir := err == nil && filepath.IsLocal(relativeCopyDir)
 	l.rejectIf(c.Backup.CopyDir != "" && insideDataDir, []string{"backup.copy_dir", "node.data_dir"},
@@ -66,10 +80,10 @@ func (l *loader) rejectIf(contradicts bool, keys []string, reason string) {
 func (l *loader) addContradiction(place, key, text string) {
 	wasInvalid := l.invalid[key]
 	l.addProblem(place, key, "%s", text)
-	l.invalid[key] = wasInvalid
+	l.invalid[key] = wasInvalid // addProblem has marked the key as invalid
 }
 
-// describeSetting formats a key with its value and the value's source.
+// describeSetting formats a key with its value and the value's source, as in "limits.queue (4096, the default)".
 func (l *loader) describeSetting(name string) string {
 	k := keyNamed(name)
 	source := "the default"
@@ -82,7 +96,8 @@ func (l *loader) describeSetting(name string) string {
 	value := strings.Join(texts, ", ")
 	namesFile := k.file != notAFile && value != ""
 	if namesFile || k.displayValue(value) == hiddenValue {
-		value = "given" // somebody may have pasted the contents instead of the file name
+		// Never print a secret. A file's name is hidden too, in case somebody has pasted the file's contents instead.
+		value = "given"
 	}
 	const maxShownBytes = 200
 	if len(value) > maxShownBytes {
@@ -208,7 +223,7 @@ func (l *loader) checkClusterSize() {
 			"to join them, set cluster.expect to 3 or more")
 }
 
-// checkSwappedLists catches node addresses among gossip addresses.
+// checkSwappedLists catches a Raft address in the list of gossip seeds, and a gossip address in the list of peers.
 func (l *loader) checkSwappedLists() {
 	c := &l.config
 	isPeer := func(h HostPort) bool { return slices.Contains(c.Cluster.Peers, h) }

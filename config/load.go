@@ -14,10 +14,14 @@ import (
 // hostile input. The commented example is far smaller.
 const maxFileBytes = 64 << 10
 
-// Load reads the file at path (none if path is empty), then the variables of environ ("NAME=value", as
-// [os.Environ]) that begin with LICET_, then overrides ("section.key=value"; a list's items are comma-separated),
-// each overriding the one before. Relative file names, whichever source they come from, are resolved against the
-// file's directory (without a file, the working directory).
+// Load builds a configuration from three sources, each of which overrides the one before:
+//
+//  1. The file at path, unless path is empty.
+//  2. The variables in environ that begin with LICET_. They have the form "NAME=value", as in [os.Environ].
+//  3. The overrides, which have the form "section.key=value". Commas separate the items of a list.
+//
+// Relative file names from any source are resolved against the file's directory, or against the working directory if
+// there is no file.
 //
 // The files that the configuration names are not touched: see [Config.CheckFiles].
 //
@@ -39,8 +43,10 @@ func readBounded(path string) ([]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("configuration: %w", err)
 	}
-	// The file may be in UTF-16, with a byte order mark. loadFile checks the size after decoding.
-	const maxEncodedBytes = 2*maxFileBytes + 4
+	// The file may be in UTF-16, with two bytes for each character and for the byte order mark. Read one character more
+	// than the limit, so that loadFile, which checks the size after decoding, notices a file that is too large.
+	const byteOrderMarkBytes = 2
+	const maxEncodedBytes = byteOrderMarkBytes + 2*(maxFileBytes+1)
 	data, err := io.ReadAll(io.LimitReader(f, maxEncodedBytes))
 	if err := errors.Join(err, f.Close()); err != nil {
 		return nil, fmt.Errorf("configuration %s: %w", path, err)
@@ -73,7 +79,7 @@ type loader struct {
 	origins  map[string]origin // by key: where its value comes from; no entry for a default
 	invalid  map[string]bool   // keys with a problem; checks that depend on them are skipped
 	problems []Problem
-	omitted  int
+	omitted  int // the number of further problems, once the list is full
 }
 
 // origin is where a value comes from: a line of the file, a variable or an override.
@@ -82,7 +88,7 @@ type origin struct {
 	inFile bool
 }
 
-// place returns the Problem.Place for a key from this origin.
+// place returns the text that tells the user where a key was set, such as "licet.yaml:12: node.id".
 func (o origin) place(key string) string {
 	switch {
 	case o.inFile:
@@ -90,7 +96,7 @@ func (o origin) place(key string) string {
 	case o.source == overrideSource:
 		return o.source + " " + key
 	}
-	return o.source
+	return o.source // the name of an environment variable already includes the key
 }
 
 // item is one value as it was written.
@@ -130,6 +136,7 @@ func (l *loader) checkMandatory() {
 		k := &keys[i]
 		empty := strings.Join(k.get(&l.config), "") == ""
 		hasValue := l.isSet(k.name) && !empty
+		// k.unless names another key that can be set instead of this one.
 		alternativeInvalid := k.unless != "" && l.invalid[k.unless]
 		alreadyReported := l.invalid[k.name] || alternativeInvalid
 		if !k.isRequired(&l.config) || alreadyReported || hasValue {
@@ -201,6 +208,7 @@ func (l *loader) deriveAdvertise(section string, listen HostPort, advertise *Hos
 	listenKey := section + ".listen"
 	key := section + ".advertise"
 	if l.invalid[listenKey] {
+		// There is nothing to derive the address from, so skip the checks that need it.
 		l.invalid[key] = true
 	}
 	if *advertise != "" || l.invalid[key] {

@@ -79,7 +79,7 @@ func runCheck(s *command.Session) error {
 		return err
 	}
 	failure, _ := command.AsFailure(decisive.err)
-	return command.ProgramExit{Code: failure.Exit}
+	return command.ProgramExit{Code: failure.Exit} // the table has already shown the error
 }
 
 func showCheckResults(p *command.Page, results []checkResult) {
@@ -102,12 +102,18 @@ func collectAdvice(results []checkResult, decisive checkResult) (advice []string
 			advice = append(advice, result.Next)
 		}
 	}
-	e, ok := errors.AsType[*client.Error](decisive.err)
-	// For a rejected token, checkToken has already written advice for the user.
-	if ok && e.Code != apiv1.CodeUnauthorized && !slices.Contains(advice, e.Advice()) {
-		return append([]string{e.Advice()}, advice...)
+	clientErr, ok := errors.AsType[*client.Error](decisive.err)
+	if !ok {
+		return advice
 	}
-	return advice
+	if clientErr.Code == apiv1.CodeUnauthorized {
+		return advice // checkToken has already written advice for the user
+	}
+	userAdvice := clientErr.Advice()
+	if slices.Contains(advice, userAdvice) {
+		return advice
+	}
+	return append([]string{userAdvice}, advice...)
 }
 
 // checkCluster checks each node and the token. decisive is the token's result, or the first node's if no node is
@@ -168,7 +174,7 @@ func checkToken(ctx context.Context, c *client.Client) checkResult {
 		}
 		return result
 	}
-	if principal.Value.Suspension != "" {
+	if principal.Value.Suspension != "" { // the vendor has suspended the token's customer
 		return newCheckResult("token", "", command.Failf(command.ExitRefused, "", "%s", principal.Value.Suspension))
 	}
 	detail := "The token has the role " + principal.Value.Role

@@ -1,11 +1,11 @@
-// Command bench measures three nodes of licet beside three of etcd, and of an earlier release, on the same disk.
+// Command bench compares three-node clusters of several systems on the same disk: licet, etcd, and optionally an
+// earlier release of licet. Each system runs a series of workloads, called loads.
 //
 // It prints medians and ratios; only the ratios carry over to another machine. It is a module of its own, so that the
 // product does not depend on etcd.
 package main
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"flag"
@@ -25,11 +25,11 @@ type settings struct {
 	duration time.Duration
 	// desktops is the number of simulated desktops, and leases the number of leases whose memory is measured.
 	desktops, leases int
-	// The filters select by name. By default, all systems run the loads that the ratios need.
+	// The filters select systems and loads by name. If they are nil, all systems run the loads that are compared.
 	systemFilter, loadFilter *regexp.Regexp
 	dir                      string
 	csv, chart               string
-	// programs are the files of licet and of its earlier release, by the names of their systems.
+	// programs has the paths of the licet executables, under the keys licetName and earlierName.
 	programs map[string]string
 }
 
@@ -38,12 +38,13 @@ func (s *settings) useQuickMode() {
 	s.duration = 300 * time.Millisecond
 	s.desktops = 200 // fewer would need a shorter lease than licet grants
 	s.leases = 2000
-	s.loadFilter = cmp.Or(s.loadFilter, regexp.MustCompile(""))
+	if s.loadFilter == nil {
+		s.loadFilter = regexp.MustCompile("") // matches every load
+	}
 }
 
-func main() {
-	s := settings{leases: 80_000}
-	etcdNumber := flag.Int("serve-etcd", -1, "serve node `N` of etcd; for the program itself")
+// defineFlags defines the flags that are stored in the settings.
+func (s *settings) defineFlags() {
 	flag.IntVar(&s.rounds, "rounds", 1, "how often each load is measured")
 	flag.DurationVar(
 		&s.duration,
@@ -73,6 +74,12 @@ func main() {
 	)
 	flag.StringVar(&s.csv, "csv", "", "write every sample into this `file`")
 	flag.StringVar(&s.chart, "picture", "", "draw the rates into this `file`, as SVG")
+}
+
+func main() {
+	s := settings{leases: 80_000}
+	etcdNumber := flag.Int("serve-etcd", -1, "serve node `N` of etcd; for the program itself")
+	s.defineFlags()
 	program := flag.String(
 		"program",
 		"",
@@ -90,6 +97,7 @@ func main() {
 	}
 	var err error
 	if *etcdNumber >= 0 {
+		// The benchmark starts each node of etcd by running this same program with -serve-etcd.
 		err = serveEtcd(s.dir, *etcdNumber)
 	} else {
 		ctx, cancel := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
@@ -109,7 +117,7 @@ func regexpFlag(into **regexp.Regexp) func(string) error {
 	}
 }
 
-// run measures and prints.
+// run runs all rounds and prints the results. program and earlier each name an executable, or a commit to build.
 func (s settings) run(ctx context.Context, program, earlier string) (err error) {
 	if s.dir == "" {
 		if s.dir, err = os.MkdirTemp("", "bench"); err != nil {
@@ -117,7 +125,7 @@ func (s settings) run(ctx context.Context, program, earlier string) (err error) 
 		}
 		defer func() { err = errors.Join(err, os.RemoveAll(s.dir)) }()
 	}
-	// Nodes run in directories of their own.
+	// The path must be absolute, because each node has its own working directory.
 	if s.dir, err = filepath.Abs(s.dir); err != nil {
 		return err
 	}
@@ -133,10 +141,11 @@ func (s settings) run(ctx context.Context, program, earlier string) (err error) 
 		}
 	}
 	var all results
-	for round := 1; round <= s.rounds && err == nil; round++ {
+	for round := 1; round <= s.rounds; round++ {
 		if err = s.runRound(ctx, round, &all); err != nil {
 			// The samples that were taken before the failure are still printed.
 			err = fmt.Errorf("round %d: %w", round, err)
+			break
 		}
 	}
 	all.print(os.Stdout)

@@ -16,6 +16,9 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
+// This file has the model against which a recorded history of client operations is checked. An Input is one operation,
+// and an Output is its response. Body and OutputOf translate writes for the state machine, and Read answers reads.
+
 // machine is the reference model: an immutable copy of licet's state machine, which gives the correct response to each
 // operation. It assigns ids of its own, in increasing order.
 type machine struct {
@@ -32,6 +35,9 @@ var (
 // modelTime is when everything happens in the model: no time passes there.
 var modelTime = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 
+// modelTerm is the Raft term of all entries: the model has no elections.
+const modelTerm = 1
+
 // newMachine returns a machine that has the setup's contract and pool.
 func newMachine(setup *Setup) (*machine, error) {
 	document, err := setup.Document().Sign(vendorKey)
@@ -39,6 +45,7 @@ func newMachine(setup *Setup) (*machine, error) {
 		return nil, err
 	}
 	m := &machine{setup: setup, view: fsm.New().View()}
+	const create = true
 	for _, body := range []*fsmpb.Body{
 		{Kind: &fsmpb.Body_Initialise{Initialise: &fsmpb.Initialise{
 			ClusterId:  "model",
@@ -47,14 +54,15 @@ func newMachine(setup *Setup) (*machine, error) {
 			Rules:      rules.Newest,
 		}}},
 		{Kind: &fsmpb.Body_PutContract{PutContract: &fsmpb.PutContract{Document: document}}},
-		setup.PutPool(setup.Size, true), setup.ActivatePool(),
+		setup.PutPool(setup.Size, create),
+		setup.ActivatePool(),
 	} {
-		next, o, err := m.apply(body)
+		next, outcome, err := m.apply(body)
 		if err != nil {
 			return nil, err
 		}
-		if o.Refusal != nil {
-			return nil, fmt.Errorf("the setup is refused: %s", refusals.Detail(o.Refusal))
+		if outcome.Refusal != nil {
+			return nil, fmt.Errorf("the setup is refused: %s", refusals.Detail(outcome.Refusal))
 		}
 		m = next
 	}
@@ -69,17 +77,17 @@ func (m *machine) apply(body *fsmpb.Body) (*machine, *fsmpb.Outcome, error) {
 		return nil, nil, err
 	}
 	entry, err := fsm.EncodeEntry(
-		&fsmpb.Entry{Term: 1, WallMs: modelTime.UnixMilli(), Commands: []*fsmpb.Command{command}},
+		&fsmpb.Entry{Term: modelTerm, WallMs: modelTime.UnixMilli(), Commands: []*fsmpb.Command{command}},
 	)
 	if err != nil {
 		return nil, nil, err
 	}
-	s := m.view.Fork()
-	outcomes, err := s.Apply(index, 1, entry)
+	state := m.view.Fork()
+	outcomes, err := state.Apply(index, modelTerm, entry)
 	if err != nil {
 		return nil, nil, err
 	}
-	return &machine{setup: m.setup, view: s.View()}, outcomes[0], nil
+	return &machine{setup: m.setup, view: state.View()}, outcomes[0], nil
 }
 
 // step returns the machine after an operation, and the correct response.
@@ -87,14 +95,15 @@ func (m *machine) step(in Input) (*machine, Output) {
 	if in.Kind.Reads() {
 		return m, Read(m.setup, in, m.view)
 	}
-	next, o, err := m.apply(Body(m.setup, in, m.borrowToken(in)))
+	next, outcome, err := m.apply(Body(m.setup, in, m.borrowToken(in)))
 	if err != nil {
 		panic(err) // the entry was encoded by this very build
 	}
-	return next, OutputOf(in, o)
+	return next, OutputOf(in, outcome)
 }
 
-// borrowToken returns the token of the borrow that an operation returns, even if that borrow has ended.
+// borrowToken returns the signed token that a ReturnBorrow operation must present to give its borrowed seat back. It
+// returns "" for other operations.
 func (m *machine) borrowToken(in Input) string {
 	if in.Kind != ReturnBorrow {
 		return ""
@@ -116,7 +125,7 @@ func (m *machine) borrowToken(in Input) string {
 	}
 	token, err := content.Sign(signingKey)
 	if err != nil {
-		panic(err) // the state machine takes nothing that a token can't hold
+		panic(err) // every lease that the state machine accepts can be signed
 	}
 	return token
 }
@@ -135,7 +144,8 @@ func (m *machine) liveIDs() (leases, tickets, serials []uint64) {
 	return leases, tickets, serials
 }
 
-// describe returns a text with everything that later responses depend on, except ids and secrets.
+// describe returns a text with everything that later responses depend on, except ids and secrets. Two machines with the
+// same text therefore behave alike.
 func (m *machine) describe() string {
 	var text strings.Builder
 	for _, kind := range []Kind{ReadPool, ReadLeases, ReadTickets, ReadInstances} {
@@ -197,7 +207,8 @@ func Body(s *Setup, in Input, token string) *fsmpb.Body {
 			Kind: &fsmpb.Body_LeaveQueue{LeaveQueue: &fsmpb.LeaveQueue{Ticket: in.Ticket, Holder: holder}},
 		}
 	case ResizePool:
-		return s.PutPool(in.Size, false)
+		const create = false
+		return s.PutPool(in.Size, create)
 	case Create:
 		create := &fsmpb.CreateInstance{Contract: s.Contract, Name: in.Name, Allocation: allocation}
 		return &fsmpb.Body{Kind: &fsmpb.Body_CreateInstance{CreateInstance: create}}
@@ -210,35 +221,37 @@ func Body(s *Setup, in Input, token string) *fsmpb.Body {
 	panic("an operation of kind " + in.Kind + " writes nothing")
 }
 
-// OutputOf returns the response that a client gets for an outcome.
-func OutputOf(in Input, o *fsmpb.Outcome) Output {
-	if o.Refusal != nil {
-		return refusalOf(o.Refusal)
+// OutputOf returns the response that a client gets for an outcome. Output.N is the number of a lease's renewals, or of
+// the users allocated to an instance.
+func OutputOf(in Input, outcome *fsmpb.Outcome) Output {
+	if outcome.Refusal != nil {
+		return refusalOf(outcome.Refusal)
 	}
 	switch in.Kind {
 	case Checkout, Claim:
-		if t := o.GetTicket(); t != nil {
+		if t := outcome.GetTicket(); t != nil {
 			return Output{Ticket: t.Ticket.Id, Offered: t.Ticket.Offered, Ahead: t.Ahead}
 		}
-		return Output{Lease: o.GetLease().GetLease().GetId()}
+		return Output{Lease: outcome.GetLease().GetLease().GetId()}
 	case Renew:
-		return Output{N: o.GetLease().GetLease().GetRenewals()}
+		return Output{N: outcome.GetLease().GetLease().GetRenewals()}
 	case CheckIn, ReturnBorrow, Revoke:
-		return Output{Already: o.GetLeaseEnded().GetAlready()}
+		return Output{Already: outcome.GetLeaseEnded().GetAlready()}
 	case Keep:
-		return Output{Offered: o.GetTicket().GetTicket().GetOffered(), Ahead: o.GetTicket().GetAhead()}
+		return Output{Offered: outcome.GetTicket().GetTicket().GetOffered(), Ahead: outcome.GetTicket().GetAhead()}
 	case Leave:
 		// The outcome lacks the ticket's request if the ticket had already left the queue.
-		return Output{Already: o.GetTicket().GetTicket().GetAsk() == nil}
+		return Output{Already: outcome.GetTicket().GetTicket().GetAsk() == nil}
 	case Create:
-		i := o.GetInstance().GetInstance()
+		i := outcome.GetInstance().GetInstance()
 		return Output{Serial: i.GetSerial(), N: base.QuantitiesFromProto(i.GetAllocation()).Get(Area)}
 	case Resize, Remove:
-		return Output{N: base.QuantitiesFromProto(o.GetInstance().GetInstance().GetAllocation()).Get(Area)}
+		return Output{N: base.QuantitiesFromProto(outcome.GetInstance().GetInstance().GetAllocation()).Get(Area)}
 	}
 	return Output{}
 }
 
+// refusalOf returns the response for a denial. The callback looks up the numbers behind the denial by name.
 func refusalOf(r *fsmpb.Refusal) Output {
 	return Refusal(r.Code, func(name string) uint64 {
 		for _, f := range r.Facts {
@@ -281,6 +294,7 @@ func Read(s *Setup, in Input, v *fsm.View) (out Output) {
 	return out
 }
 
+// readContract answers the reads about the contract's instances and their allocated users.
 func readContract(s *Setup, in Input, v *fsm.View) (out Output) {
 	switch in.Kind {
 	case ReadInstance:

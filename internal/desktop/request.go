@@ -11,6 +11,10 @@ import (
 	"github.com/licet/licet/client"
 )
 
+// This file finds the entries of the Store that fit a request. An entry is either the ordinary lease of a program on
+// this machine, or a borrow: a seat with a signed token that works offline. Several vendors may have a product of the
+// same name, and an entry doesn't always record its vendor, so the cluster sometimes has to be asked.
+
 // Request describes the seats that a program or a user wants. It selects entries in the store, and has the checkout
 // that is sent to the cluster.
 type Request struct {
@@ -63,6 +67,7 @@ func (s Store) productEntries(r Request) []Entry { return r.filterByProduct(s.Al
 func (r Request) filterByProduct(entries []Entry) (found []Entry) {
 	for _, e := range slices.Backward(entries) {
 		otherVendor := r.Checkout.Vendor != "" && e.Vendor != "" && e.Vendor != r.Checkout.Vendor
+		// The vendor keys verify a borrow below, so its endpoints needn't match.
 		identifiedByKeys := r.VendorKeys != nil && e.Lease.Borrow
 		otherCluster := !identifiedByKeys && r.Endpoints != nil && !e.IsFrom(r.Endpoints)
 		if e.Lease.Product != r.Checkout.Product || otherVendor || otherCluster {
@@ -103,7 +108,7 @@ func (s Store) EndpointsOf(r Request) []string {
 // shared resources of a licet-seat that has died, because its application may still be using them.
 func (s Store) replaceableLeases(r Request) []Entry {
 	return slices.DeleteFunc(s.productEntries(r), func(e Entry) bool {
-		// A lease can be replaced only if its holder is able to switch over, which those of earlier releases are not.
+		// The program that holds the lease must be able to switch to the replacement. Earlier releases can't.
 		if !e.SwitchesToBorrow || !r.matches(e) {
 			return true
 		}
@@ -112,7 +117,8 @@ func (s Store) replaceableLeases(r Request) []Entry {
 	})
 }
 
-// isOfVendor reports whether an entry from productEntries certainly belongs to the request's vendor.
+// isOfVendor reports whether an entry from productEntries certainly belongs to the request's vendor. False means
+// "unknown", because productEntries has already dropped the entries that certainly belong to another vendor.
 func (r Request) isOfVendor(e Entry) bool {
 	if r.Checkout.Pool != "" {
 		return true // the pool determines the vendor
@@ -167,6 +173,7 @@ func (s Store) defaultUser(r Request) string {
 		}
 		underOtherName := r
 		underOtherName.Checkout.User = e.Lease.User
+		// ForSelf rules out the seats that this person has borrowed for somebody else.
 		if e.ForSelf && underOtherName.matches(e) {
 			otherNames[e.Lease.User] = true
 		}
@@ -213,8 +220,8 @@ func (s Store) learnVendor(ctx context.Context, c *client.Client, r Request, e E
 	for vendor := range strings.SplitSeq(denial.Facts["vendors"].String(), ", ") {
 		e.Vendor = vendor
 		if pools, _ := poolsFor(ctx, c, r.Checkout, e.Vendor); slices.Contains(pools, e.Lease.Pool) {
-			const withoutLock = false
-			_ = s.save(&e, withoutLock) // the borrow also works without its vendor
+			const takeLock = false
+			_ = s.save(&e, takeLock) // the borrow also works without its vendor
 			return
 		}
 	}

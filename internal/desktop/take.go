@@ -15,6 +15,16 @@ import (
 	"github.com/licet/licet/internal/desktop/resume"
 )
 
+// This file gets a seat for a job (`licet run`) or for an application (through its child process licet-seat). It tries
+// three sources in turn:
+//
+//  1. A borrow: a seat that was checked out for use offline, and is kept as an Entry in the Store.
+//  2. An abandoned lease, whose process on this machine has died.
+//  3. An ordinary checkout from the cluster.
+
+// lockExistingOnly is the flag with which Entry.tryLock doesn't create a missing lock file.
+const lockExistingOnly = 0
+
 // briefTimeout limits optional queries to the cluster, so that a borrowed seat starts quickly without a network.
 const briefTimeout = 2 * time.Second
 
@@ -44,15 +54,12 @@ func (s Store) acquireSeat(
 	for {
 		// If the user borrows a seat after this moment, checkoutWithLock sees its new file and returns errNewBorrow.
 		knownFiles := s.fileNames()
-		borrowed, borrowErr := s.holdStoredBorrow(ctx, c, r)
-		if s.resetClockMarks(ctx, c, r, borrowErr) {
-			borrowed, borrowErr = s.holdStoredBorrow(ctx, c, r)
-		}
+		borrowed, borrowErr := s.holdBorrowRepairingClock(ctx, c, r)
 		if borrowed != nil {
 			return borrowed, nil
 		}
-		// If another job is using the borrow, wait here. In the cluster's queue, the job might have to wait until its
-		// own user's borrow expires.
+		// If another job is using the borrow, poll for it here, and only now and then ask the cluster for a free seat.
+		// Don't join the cluster's queue, where the job might have to wait until its own user's borrow expires.
 		waitsLocally := r.OnWait != nil && r.Checkout.Queue && errors.Is(borrowErr, errBusy)
 		attempt := r
 		attempt.Checkout.Queue = r.Checkout.Queue && !waitsLocally
@@ -75,6 +82,16 @@ func (s Store) acquireSeat(
 	}
 }
 
+// holdBorrowRepairingClock calls holdStoredBorrow, and tries once more if it could repair a clock mark.
+func (s Store) holdBorrowRepairingClock(ctx context.Context, c *client.Client, r Request) (*Seat, error) {
+	seat, err := s.holdStoredBorrow(ctx, c, r)
+	anyReset := s.resetClockMarks(ctx, c, r, err)
+	if anyReset {
+		return s.holdStoredBorrow(ctx, c, r)
+	}
+	return seat, err
+}
+
 // isTemporary reports whether a checkout that has failed is worth repeating later.
 func isTemporary(err error) bool {
 	var e *client.Error
@@ -82,9 +99,9 @@ func isTemporary(err error) bool {
 	return denied || Unanswered(err)
 }
 
-// resetClockMarks sets the clock marks of the request's valid borrows to the cluster's time. If the local clock was
-// once ahead, the marks would otherwise block the borrows until that time. It reports whether it has reset any. (A
-// clock mark records the latest time seen, to detect a clock that was set back.)
+// resetClockMarks repairs the clock marks of the request's valid borrows, if borrowErr blames a mark. A clock mark
+// records the latest time seen, to detect a clock that was set back. If the local clock was once ahead by mistake, the
+// mark blocks its borrow until that time, so resetClockMarks sets it to the cluster's time.
 func (s Store) resetClockMarks(ctx context.Context, c *client.Client, r Request, borrowErr error) (anyReset bool) {
 	if !errors.Is(borrowErr, client.ErrClockTurnedBack) && !errors.Is(borrowErr, client.ErrMarkUnreadable) {
 		return false
@@ -113,7 +130,7 @@ func (s Store) holdStoredBorrow(ctx context.Context, c *client.Client, r Request
 	briefCtx, cancel := context.WithTimeout(ctx, briefTimeout)
 	defer cancel()
 	borrows := slices.DeleteFunc(s.productEntries(r), func(e Entry) bool { return !e.Lease.Borrow })
-	entries, _ := r.filterByVendor(briefCtx, c, borrows)
+	entries, _ := r.filterByVendor(briefCtx, c, borrows) // without a response, all borrows are kept
 	return r.holdFirstUsable(ctx, c, entries)
 }
 
@@ -142,7 +159,8 @@ func (r Request) isCoveredBy(ctx context.Context, e Entry) bool {
 	return err == nil
 }
 
-// holdFirstUsable returns a seat from the first usable borrow, and locks its shared resources. c may be nil.
+// holdFirstUsable returns a seat from the first usable borrow, and locks its shared resources. If c is nil, it
+// contacts no node.
 func (r Request) holdFirstUsable(ctx context.Context, c *client.Client, entries []Entry) (_ *Seat, borrowErr error) {
 	for _, e := range entries {
 		if !e.Lease.Borrow {
@@ -171,7 +189,7 @@ func (r Request) attachToBorrow(ctx context.Context, c *client.Client, e Entry, 
 		return fmt.Errorf("%w: %s", client.ErrOtherClient, e.Lease.Client)
 	case r.wantsOtherResource(e):
 		return errors.New("it is not seat " + r.Checkout.Seat)
-	case e.Lease.SeatNumbers != nil:
+	case e.Lease.SeatNumbers != nil: // the seats are shared resources, such as test rigs
 		if err := r.acquireResources(ctx, c, e, seat); err != nil {
 			return err
 		}
@@ -286,33 +304,36 @@ func (s Store) checkout(
 	if r.Offline {
 		return nil, &client.Error{Code: client.CodeUnreachable, Detail: "This computer has no connection file."}
 	}
-	var seat *client.Seat
-	replace := func() (err error) {
-		seat, err = s.replaceAbandoned(ctx, c, r)
-		return err
-	}
-	var err error
-	if r.Checkout.Queue {
-		// The requests that replace a lease don't queue, and so would not wait for an outage to end.
-		err = c.RetryInOutage(ctx, replace)
-	} else {
-		err = replace()
-	}
+	seat, err := s.replaceAbandonedThroughOutage(ctx, c, r)
 	if seat != nil || err != nil {
 		return seat, err
 	}
 	return c.Hold(ctx, r.Checkout, onTicket...)
 }
 
+// replaceAbandonedThroughOutage calls replaceAbandoned. A request that may queue also waits for an outage to end. The
+// checkouts of replaceAbandoned never queue, so they have to be retried here.
+func (s Store) replaceAbandonedThroughOutage(ctx context.Context, c *client.Client, r Request) (*client.Seat, error) {
+	if !r.Checkout.Queue {
+		return s.replaceAbandoned(ctx, c, r)
+	}
+	var seat *client.Seat
+	err := c.RetryInOutage(ctx, func() (err error) {
+		seat, err = s.replaceAbandoned(ctx, c, r)
+		return err
+	})
+	return seat, err
+}
+
 // replaceAbandoned gets a seat in place of a lease whose process has died. At an isolated site, the client resumes a
-// lease instead, if it may. There is neither a seat nor an error if an ordinary checkout is worth trying.
+// lease instead, if it may. It returns nil, nil if the caller should go on with an ordinary checkout.
 func (s Store) replaceAbandoned(ctx context.Context, c *client.Client, r Request) (*client.Seat, error) {
 	dead, err := r.filterByVendor(ctx, c, s.abandonedLeases(r), client.Stale())
 	if err != nil {
 		return nil, err
 	}
 	for _, e := range dead {
-		if !e.tryLock(0) {
+		if !e.tryLock(lockExistingOnly) {
 			continue // another program was quicker
 		}
 		checkout := r.Checkout
@@ -331,7 +352,7 @@ func (s Store) replaceAbandoned(ctx context.Context, c *client.Client, r Request
 			return nil, err
 		}
 		e.Remove()
-		if seat != nil {
+		if seat != nil { // nil if the old lease was only checked in
 			return seat, nil
 		}
 	}
@@ -361,7 +382,7 @@ func (s Store) abandonedLeases(r Request) []Entry {
 
 // isAbandoned reports whether the entry's process has died, which leaves its lock file unlocked.
 func (e Entry) isAbandoned() bool {
-	dead := e.tryLock(0)
+	dead := e.tryLock(lockExistingOnly)
 	e.unlock()
 	return dead
 }

@@ -14,6 +14,9 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
+// This file puts notifications into words. All kinds of notification share the struct notices.Notice, so the meaning of
+// a general field, such as Size, depends on the kind.
+
 // Wording is the text of a notification.
 type Wording struct {
 	// Subject is a one-line summary. Detail says what happened, with the numbers. Next says what to
@@ -26,18 +29,41 @@ type Wording struct {
 // between builds.
 func Compose(n *notices.Notice) Wording {
 	switch n.Kind {
-	case notices.AreaLimit, notices.AreaOver, notices.AreaFilling:
-		return areaText(n)
-	case notices.PoolFilling, notices.PoolExpires, notices.SeatsOffered, notices.SeatsDenied:
-		return poolText(n)
+	case notices.AreaFilling:
+		return areaFillingText(n)
+	case notices.AreaOver:
+		return areaOverText(n)
+	case notices.AreaLimit:
+		return areaLimitText(n)
+	case notices.PoolFilling:
+		return poolFillingText(n)
+	case notices.PoolExpires:
+		return poolExpiresText(n)
 	case notices.PoolShrinks:
 		return shrinkText(n)
+	case notices.SeatsOffered:
+		return seatOfferedText(n)
+	case notices.SeatsDenied:
+		return deniedText(n)
 	case notices.ContractExpires, notices.GraceBegun, notices.ContractOver:
-		usersOfOtherContracts := n.Size
-		if usersOfOtherContracts > 0 {
-			return partialEndText(n)
-		}
-		return contractText(n)
+		return contractEndText(n)
+	case notices.AccountsDormant:
+		return dormantUsersText(n)
+	case notices.SendersDisagree:
+		return copiesDisagreeText(n)
+	case notices.RequestDone:
+		return requestClosedText(n)
+	case notices.RequestOpened:
+		return requestOpenedText(n)
+	default:
+		return infrastructureText(n)
+	}
+}
+
+// infrastructureText is about API tokens, nodes and monitored servers. It also covers test notifications, and the
+// kinds that this build doesn't know.
+func infrastructureText(n *notices.Notice) Wording {
+	switch n.Kind {
 	case notices.TokenExpires:
 		return Wording{
 			fmt.Sprintf("Token %s expires in %s", n.TokenName, formatDays(n.Days)),
@@ -46,12 +72,6 @@ func Compose(n *notices.Notice) Wording {
 			fmt.Sprintf("Create a new token in the console or with `licet token create`, deploy it, "+
 				"and then revoke token %d.", n.Token),
 		}
-	case notices.AccountsDormant, notices.SendersDisagree:
-		return instanceText(n)
-	case notices.RequestDone:
-		return requestClosedText(n)
-	case notices.RequestOpened:
-		return requestOpenedText(n)
 	case notices.NodeLost:
 		return Wording{
 			fmt.Sprintf("Node %s is unreachable", n.Node),
@@ -68,8 +88,10 @@ func Compose(n *notices.Notice) Wording {
 			"Run `licet doctor --config /etc/licet/licet.yaml` on that machine to see which file is affected, " +
 				"and replace the certificate.",
 		}
-	case notices.ServerDown, notices.LicensesExpire:
-		return serverText(n)
+	case notices.ServerDown:
+		return serverDownText(n)
+	case notices.LicensesExpire:
+		return serverLicensesExpireText(n)
 	case notices.NoticeTest:
 		return Wording{
 			"Test notification", "This is a test notification from licet. Delivery is working.", "No action is needed.",
@@ -81,6 +103,16 @@ func Compose(n *notices.Notice) Wording {
 	}
 }
 
+// contractEndText is about a contract that will end, or has ended.
+func contractEndText(n *notices.Notice) Wording {
+	usersOfOtherContracts := n.Size
+	if usersOfOtherContracts > 0 {
+		return partialEndText(n, usersOfOtherContracts)
+	}
+	return contractText(n)
+}
+
+// contractText is about the end of a contract whose instances have no other contract to fall back on.
 func contractText(n *notices.Notice) Wording {
 	switch n.Kind {
 	case notices.ContractExpires:
@@ -109,7 +141,7 @@ func contractText(n *notices.Notice) Wording {
 }
 
 // partialEndText is about the end of a contract whose instances keep working under other contracts.
-func partialEndText(n *notices.Notice) Wording {
+func partialEndText(n *notices.Notice, usersOfOtherContracts uint64) Wording {
 	event := "expires on " + formatDate(n.EndMs)
 	switch n.Kind {
 	case notices.GraceBegun:
@@ -120,71 +152,91 @@ func partialEndText(n *notices.Notice) Wording {
 	return Wording{
 		contractText(n).Subject,
 		fmt.Sprintf("Contract %s %s. Its instances keep working, with the %s that other contracts grant.",
-			n.Contract, event, humanize.Plural(n.Size, "named user")),
+			n.Contract, event, humanize.Plural(usersOfOtherContracts, "named user")),
 		"Ask the vendor to renew the contract if you still need its named users or seats.",
 	}
 }
 
-// serverText is about a monitored license server. Size is the number of affected pools. EndMs is exclusive, so the last
-// valid day is that of the millisecond before.
-func serverText(n *notices.Notice) Wording {
-	if n.Kind == notices.ServerDown {
-		return Wording{
-			fmt.Sprintf("Monitored server %s is down", n.Server),
-			fmt.Sprintf("licet has had no status from license server %s since %s. "+
-				"Jobs that need its %s wait until it is back.",
-				n.Server, formatTime(n.SinceMs), humanize.Plural(n.Size, "pool")),
-			"Check that the license server is running, and that the job with `licet observe` works.",
-		}
+func serverDownText(n *notices.Notice) Wording {
+	affectedPools := n.Size
+	return Wording{
+		fmt.Sprintf("Monitored server %s is down", n.Server),
+		fmt.Sprintf("licet has had no status from license server %s since %s. "+
+			"Jobs that need its %s wait until it is back.",
+			n.Server, formatTime(n.SinceMs), humanize.Plural(affectedPools, "pool")),
+		"Check that the license server is running, and that the job with `licet observe` works.",
 	}
+}
+
+func serverLicensesExpireText(n *notices.Notice) Wording {
+	affectedPools := n.Size
+	lastValidMs := n.EndMs - 1 // the end is exclusive
 	pools := "pool " + n.Pool
-	if n.Size > 1 {
-		pools += " and " + humanize.Plural(n.Size-1, "other pool")
+	if affectedPools > 1 {
+		pools += " and " + humanize.Plural(affectedPools-1, "other pool")
 	}
 	return Wording{
 		fmt.Sprintf("Licenses of server %s expire in %s", n.Server, formatDays(n.Days)),
 		fmt.Sprintf("Monitored server %s has licenses that are valid only until %s, in %s.",
-			n.Server, formatDate(n.EndMs-1), pools),
+			n.Server, formatDate(lastValidMs), pools),
 		"Ask the vendor for a new license file, and install it on that server.",
 	}
 }
 
-// areaText is about the named-user licenses of an area, which is a separately licensed part of an application.
-func areaText(n *notices.Notice) Wording {
-	where := fmt.Sprintf("area %s of instance %s", n.Area, n.Instance)
-	next := "Block or delete users who no longer need access, ask your license administrator to allocate more of the " +
-		"contract's licenses to the instance, or ask the vendor for more."
+// areaShortageAdvice is the next step for an area that is short of named-user licenses.
+const areaShortageAdvice = "Block or delete users who no longer need access, ask your license administrator to " +
+	"allocate more of the contract's licenses to the instance, or ask the vendor for more."
+
+// describeArea names a notification's area, which is a separately licensed part of an application.
+func describeArea(n *notices.Notice) string {
+	return fmt.Sprintf("area %s of instance %s", n.Area, n.Instance)
+}
+
+func describeAreaUsage(n *notices.Notice) string {
 	numbers := fmt.Sprintf("%d of %d named-user licenses are in use", n.Active, n.Allocation)
 	if n.Blocked > 0 {
 		numbers += fmt.Sprintf(" (blocked users: %d)", n.Blocked)
 	}
-	switch n.Kind {
-	case notices.AreaFilling:
+	return numbers
+}
+
+func areaFillingText(n *notices.Notice) Wording {
+	return Wording{
+		fmt.Sprintf("Instance %s is using %d %% of its licenses (%s)", n.Instance, n.Percent, n.Area),
+		fmt.Sprintf("In %s (contract %s), %s, which is %d %% or more.",
+			describeArea(n), n.Contract, describeAreaUsage(n), n.Percent),
+		areaShortageAdvice,
+	}
+}
+
+// areaOverText is about an area that has, or needs, more active users than it has licenses.
+func areaOverText(n *notices.Notice) Wording {
+	where := describeArea(n)
+	if n.Active > n.Allocation {
+		// This prints as, for example, "2 users must be blocked (12 active, 10 allowed)".
+		excess := signed.PermitArea{Allocation: n.Allocation, Active: n.Active}
 		return Wording{
-			fmt.Sprintf("Instance %s is using %d %% of its licenses (%s)", n.Instance, n.Percent, n.Area),
-			fmt.Sprintf("In %s (contract %s), %s, which is %d %% or more.", where, n.Contract, numbers, n.Percent),
-			next,
-		}
-	case notices.AreaOver:
-		if n.Active > n.Allocation {
-			// This prints as, for example, "2 users must be blocked (12 active, 10 allowed)".
-			excess := signed.PermitArea{Allocation: n.Allocation, Active: n.Active}
-			return Wording{
-				fmt.Sprintf("Instance %s, area %s: %s", n.Instance, n.Area, excess),
-				fmt.Sprintf("In %s (contract %s), %s. Until then, no users can be added there.",
-					where, n.Contract, excess), next,
-			}
-		}
-		return Wording{
-			fmt.Sprintf("Instance %s has more users than licenses (%s)", n.Instance, n.Area),
-			fmt.Sprintf("In %s (contract %s), more users need to be active than there are licenses. "+
-				"%d were active before, and %d licenses are allocated.", where, n.Contract, n.Active, n.Allocation),
-			next,
+			fmt.Sprintf("Instance %s, area %s: %s", n.Instance, n.Area, excess),
+			fmt.Sprintf("In %s (contract %s), %s. Until then, no users can be added there.",
+				where, n.Contract, excess),
+			areaShortageAdvice,
 		}
 	}
-	// The remaining kind is AreaLimit. Its Size is the number of users who lost their license when a trial ended.
-	if n.Size > 0 {
-		users := humanize.Plural(n.Size, "user")
+	return Wording{
+		fmt.Sprintf("Instance %s has more users than licenses (%s)", n.Instance, n.Area),
+		fmt.Sprintf("In %s (contract %s), more users need to be active than there are licenses. "+
+			"%d were active before, and %d licenses are allocated.", where, n.Contract, n.Active, n.Allocation),
+		areaShortageAdvice,
+	}
+}
+
+// areaLimitText is about users who can't be active, because their area has no free license.
+func areaLimitText(n *notices.Notice) Wording {
+	where := describeArea(n)
+	numbers := describeAreaUsage(n)
+	waitingAfterTrial := n.Size // the users who lost their license when a trial ended
+	if waitingAfterTrial > 0 {
+		users := humanize.Plural(waitingAfterTrial, "user")
 		return Wording{
 			fmt.Sprintf("Instance %s: %s must wait for a license (%s)", n.Instance, users, n.Area),
 			fmt.Sprintf("The trial has ended, so the newest %s in %s must wait for a license: %s.",
@@ -196,19 +248,21 @@ func areaText(n *notices.Notice) Wording {
 	return Wording{
 		fmt.Sprintf("Instance %s has no free license (%s)", n.Instance, n.Area),
 		fmt.Sprintf("A user could not be activated, because %s (contract %s) has no free license: %s.",
-			where, n.Contract, numbers), next,
+			where, n.Contract, numbers),
+		areaShortageAdvice,
 	}
 }
 
-func instanceText(n *notices.Notice) Wording {
-	if n.Kind == notices.SendersDisagree {
-		return Wording{
-			fmt.Sprintf("Copies of instance %s report different numbers of users", n.Instance),
-			fmt.Sprintf("Several installations report as instance %s (contract %s), and have disagreed "+
-				"for 30 minutes. The highest number counts.", n.Instance, n.Contract),
-			"The instance's page in the console lists the senders. " + noun.SeparateCopiesHint,
-		}
+func copiesDisagreeText(n *notices.Notice) Wording {
+	return Wording{
+		fmt.Sprintf("Copies of instance %s report different numbers of users", n.Instance),
+		fmt.Sprintf("Several installations report as instance %s (contract %s), and have disagreed "+
+			"for 30 minutes. The highest number counts.", n.Instance, n.Contract),
+		"The instance's page in the console lists the senders. " + noun.SeparateCopiesHint,
 	}
+}
+
+func dormantUsersText(n *notices.Notice) Wording {
 	users := humanize.Plural(n.Blocked, "user")
 	return Wording{
 		fmt.Sprintf("Instance %s: %s blocked as dormant", n.Instance, users),
@@ -219,28 +273,27 @@ func instanceText(n *notices.Notice) Wording {
 	}
 }
 
-func poolText(n *notices.Notice) Wording {
-	switch n.Kind {
-	case notices.SeatsDenied:
-		return deniedText(n)
-	case notices.PoolExpires:
-		return Wording{
-			fmt.Sprintf("Pool %s expires in %s", n.Pool, formatDays(n.Days)),
-			fmt.Sprintf("Pool %s (contract %s) expires on %s, in %s.",
-				n.Pool, n.Contract, formatTime(n.EndMs), formatDays(n.Days)),
-			"If you still need the pool, ask your license administrator to extend it.",
-		}
-	case notices.SeatsOffered:
-		return Wording{
-			fmt.Sprintf("A seat of %s is free for you in pool %s", n.Product, n.Pool),
-			fmt.Sprintf("You were waiting for a seat of %s in pool %s. One is held for you until %s, "+
-				"and then goes to the next in the queue.", n.Product, n.Pool, formatTime(n.EndMs)),
-			"Start the application now, or request the seat again in the same way as before.",
-		}
+func poolExpiresText(n *notices.Notice) Wording {
+	return Wording{
+		fmt.Sprintf("Pool %s expires in %s", n.Pool, formatDays(n.Days)),
+		fmt.Sprintf("Pool %s (contract %s) expires on %s, in %s.",
+			n.Pool, n.Contract, formatTime(n.EndMs), formatDays(n.Days)),
+		"If you still need the pool, ask your license administrator to extend it.",
 	}
-	// The remaining kind is PoolFilling, which names a product only if the pool counts units.
+}
+
+func seatOfferedText(n *notices.Notice) Wording {
+	return Wording{
+		fmt.Sprintf("A seat of %s is free for you in pool %s", n.Product, n.Pool),
+		fmt.Sprintf("You were waiting for a seat of %s in pool %s. One is held for you until %s, "+
+			"and then goes to the next in the queue.", n.Product, n.Pool, formatTime(n.EndMs)),
+		"Start the application now, or request the seat again in the same way as before.",
+	}
+}
+
+func poolFillingText(n *notices.Notice) Wording {
 	unit := "seats"
-	if n.Product != "" {
+	if n.Product != "" { // this notification names a product only if the pool counts units
 		unit = "units"
 	}
 	return Wording{
@@ -284,13 +337,15 @@ func deniedText(n *notices.Notice) Wording {
 	}
 }
 
-// shrinkText is about a pool that will lose one of its contracts. Size is its capacity now, and Allocation afterwards.
+// shrinkText is about a pool that will lose one of its contracts.
 func shrinkText(n *notices.Notice) Wording {
+	capacityNow := n.Size
+	capacityAfter := n.Allocation
 	return Wording{
 		fmt.Sprintf("Pool %s will shrink in %s", n.Pool, formatDays(n.Days)),
 		fmt.Sprintf("Contract %s ends on %s. The capacity of pool %s for %s will then drop from %d to %d, "+
 			"and any programs over that limit will lose their seats.",
-			n.Contract, formatTime(n.EndMs), n.Pool, n.Product, n.Size, n.Allocation),
+			n.Contract, formatTime(n.EndMs), n.Pool, n.Product, capacityNow, capacityAfter),
 		"Ask the vendor to renew the contract, or ask your license administrator to add another one to the pool.",
 	}
 }

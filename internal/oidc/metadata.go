@@ -8,6 +8,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"net/http"
 	"net/url"
 	"slices"
@@ -26,8 +27,8 @@ const (
 	minRSABits = 2048
 )
 
-// algorithms are the accepted signature algorithms, all of which need a private key. The issuer's discovery
-// document selects among them, and a token can only choose from that selection.
+// algorithms are the signature algorithms that licet accepts. All are asymmetric. A token must use one that is both in
+// this list and in the identity provider's discovery document.
 var algorithms = []jose.SignatureAlgorithm{
 	jose.RS256, jose.RS384, jose.RS512, jose.PS256, jose.PS384, jose.PS512,
 	jose.ES256, jose.ES384, jose.ES512, jose.EdDSA,
@@ -64,7 +65,8 @@ type metadata struct {
 // fetchMetadata asks the issuer for its discovery document and its keys.
 func (i *Issuer) fetchMetadata(ctx context.Context) (*metadata, error) {
 	started := i.options.Now()
-	provider, err := gooidc.NewProvider(gooidc.ClientContext(ctx, i.client), i.options.Name)
+	issuerURL := i.options.Name
+	provider, err := gooidc.NewProvider(gooidc.ClientContext(ctx, i.client), issuerURL)
 	if err != nil {
 		return nil, err
 	}
@@ -107,10 +109,15 @@ func (i *Issuer) fetchKeys(ctx context.Context, address string) ([]jose.JSONWebK
 	if response.StatusCode != http.StatusOK {
 		return nil, fmt.Errorf("the request for the identity provider's keys failed with %s", response.Status)
 	}
+	return decodeVerificationKeys(response.Body)
+}
+
+// decodeVerificationKeys reads a JSON Web Key Set, and returns the keys that can verify signatures.
+func decodeVerificationKeys(body io.Reader) ([]jose.JSONWebKey, error) {
 	var set struct {
 		Keys []json.RawMessage `json:"keys"`
 	}
-	if err := json.NewDecoder(response.Body).Decode(&set); err != nil {
+	if err := json.NewDecoder(body).Decode(&set); err != nil {
 		return nil, fmt.Errorf("the identity provider's keys can't be read: %w", err)
 	}
 	if len(set.Keys) > maxKeys {
@@ -149,11 +156,11 @@ func isVerificationKey(key *jose.JSONWebKey) bool {
 // again may help.
 func (meta *metadata) verify(ctx context.Context, token string, o *Options) (*gooidc.IDToken, error) {
 	keys := &keySet{metadata: meta}
-	names := make([]string, len(meta.algorithms))
+	algorithmNames := make([]string, len(meta.algorithms))
 	for n, a := range meta.algorithms {
-		names[n] = string(a)
+		algorithmNames[n] = string(a)
 	}
-	checks := &gooidc.Config{SkipClientIDCheck: true, SupportedSigningAlgs: names, Now: o.Now}
+	checks := &gooidc.Config{SkipClientIDCheck: true, SupportedSigningAlgs: algorithmNames, Now: o.Now}
 	id, err := gooidc.NewVerifier(o.Name, keys, checks).Verify(ctx, token)
 	if keys.unknownKey {
 		// go-oidc doesn't wrap the errors of a key set, so the flag carries this one.
@@ -162,7 +169,7 @@ func (meta *metadata) verify(ctx context.Context, token string, o *Options) (*go
 	if err != nil {
 		return nil, err
 	}
-	// go-oidc can check for only one audience.
+	// licet accepts two audiences, but go-oidc can check for only one. SkipClientIDCheck has turned that check off.
 	accepted := func(audience string) bool {
 		return audience != "" && (audience == o.Audience || audience == o.LoginClient)
 	}
@@ -172,8 +179,9 @@ func (meta *metadata) verify(ctx context.Context, token string, o *Options) (*go
 	return id, nil
 }
 
-// keySet verifies one token. go-oidc's key set would query the issuer for each token with an unknown key or
-// a wrong signature, and would trust a key that the issuer has withdrawn until a restart.
+// keySet verifies the signature of a single token against the keys in the metadata. It replaces go-oidc's key set,
+// which would query the identity provider for each token with an unknown key or a wrong signature, and would keep
+// trusting a withdrawn key until a restart.
 type keySet struct {
 	*metadata
 	// unknownKey is set by VerifySignature if the token may be signed with a key that is missing from the metadata.
@@ -190,17 +198,11 @@ func (k *keySet) VerifySignature(_ context.Context, token string) ([]byte, error
 	if !isAcceptedType(header.ExtraHeaders[jose.HeaderType]) {
 		return nil, errors.New("the token is not an ID token or access token")
 	}
-	namesKey := header.KeyID != ""
-	namedKeyIsListed := false
 	for n := range k.keys {
 		key := &k.keys[n]
-		if namesKey {
-			if key.KeyID != header.KeyID {
-				continue
-			}
-			namedKeyIsListed = true
-		}
-		if key.Algorithm != "" && key.Algorithm != header.Algorithm {
+		otherID := header.KeyID != "" && key.KeyID != header.KeyID
+		otherAlgorithm := key.Algorithm != "" && key.Algorithm != header.Algorithm
+		if otherID || otherAlgorithm {
 			continue
 		}
 		if payload, err := signature.Verify(key.Key); err == nil {
@@ -209,7 +211,9 @@ func (k *keySet) VerifySignature(_ context.Context, token string) ([]byte, error
 		}
 	}
 	// No key verifies the token. Unless the token names one of the listed keys, it may be signed with a new one.
-	k.unknownKey = !namedKeyIsListed
+	isNamedKey := func(key jose.JSONWebKey) bool { return key.KeyID == header.KeyID }
+	namesListedKey := header.KeyID != "" && slices.ContainsFunc(k.keys, isNamedKey)
+	k.unknownKey = !namesListedKey
 	return nil, errors.New("the token's signature is invalid")
 }
 

@@ -20,11 +20,12 @@ import (
 // dayBuilder reads audit entries, and sorts their events into one dayrecord.Record for each day.
 type dayBuilder struct {
 	*reportRun
-	// date is the day that is being built, or zero before the run's period. dayStartsAfter is an audit entry before
-	// that day's first one.
-	date           time.Time
+	// date is the day that is being built. Reading may start before the run's period, to learn which leases and tickets
+	// exist when the period begins. Until then, date is zero.
+	date time.Time
+	// dayStartsAfter is the number of an audit entry after which a reader finds all of that day's events.
 	dayStartsAfter uint64
-	// lastSeq is an audit entry at or before that of the last event.
+	// lastSeq is the number of the audit entry before that of the latest event. It is the next day's dayStartsAfter.
 	lastSeq uint64
 	pools   map[string]*poolDay
 	onDay   func(*dayrecord.Record) error
@@ -77,16 +78,7 @@ func (b *dayBuilder) addEvent(event *events.Event) {
 	// ledger.End and ledger.Last are the time and the number of the audit entry that was read last.
 	b.advance(b.ledger.End)
 	b.lastSeq = max(b.ledger.Last, 1) - 1 // the entry before it, or 0
-	pool := b.pools[event.Pool]
-	if pool == nil {
-		pool = &poolDay{
-			leases:   map[uint64]*events.Event{},
-			tickets:  map[uint64]*events.Event{},
-			accounts: map[account]*balance{},
-			products: map[string]bool{},
-		}
-		b.pools[event.Pool] = pool
-	}
+	pool := b.findOrAddPool(event.Pool)
 	switch event.Kind {
 	case events.UsageChanged:
 		b.addUsage(pool, event)
@@ -101,25 +93,41 @@ func (b *dayBuilder) addEvent(event *events.Event) {
 	case events.Returned:
 		delete(pool.leases, event.Lease)
 	case events.Queued, events.Moved:
-		event = event.AsQueued()
+		event = event.AsQueued() // a ticket that has moved here counts as queued in this pool
 		pool.tickets[event.Ticket] = event
 	case events.Dequeued:
 		delete(pool.tickets, event.Ticket)
 	default:
 	}
-	if !b.date.IsZero() {
+	if b.periodHasBegun() {
 		pool.appendToPages(b.date, event)
 	}
+}
+
+func (b *dayBuilder) periodHasBegun() bool { return !b.date.IsZero() }
+
+func (b *dayBuilder) findOrAddPool(name string) *poolDay {
+	pool := b.pools[name]
+	if pool == nil {
+		pool = &poolDay{
+			leases:   map[uint64]*events.Event{},
+			tickets:  map[uint64]*events.Event{},
+			accounts: map[account]*balance{},
+			products: map[string]bool{},
+		}
+		b.pools[name] = pool
+	}
+	return pool
 }
 
 // appendToPages adds an event to the page of requests. A definition goes into both pages.
 func (p *poolDay) appendToPages(date time.Time, event *events.Event) {
 	p.pages[dayrecord.RequestsPage] = dayrecord.AppendEvent(p.pages[dayrecord.RequestsPage], date, event)
 	p.products[event.Product] = true
-	p.hasDenials = p.hasDenials || event.Code != ""
+	p.hasDenials = p.hasDenials || event.Code != "" // Code says why a request got no seat
 	if event.Kind == events.Defined {
 		p.pages[dayrecord.SeatTimePage] = dayrecord.AppendEvent(p.pages[dayrecord.SeatTimePage], date, event)
-		p.products[event.Definition.Stock.GetUnits()] = true
+		p.products[event.Definition.Stock.GetUnits()] = true // the product that grants the pool's units, if any
 		for _, product := range event.Definition.Pool.Products {
 			p.products[product.Name] = true
 		}
@@ -150,8 +158,9 @@ func (b *dayBuilder) accumulate(total *balance, until time.Time) {
 	}
 	ms := until.UnixMilli() - from.UnixMilli()
 	for _, gap := range b.gaps {
-		overlapStart := max(gap[0].UnixMilli(), from.UnixMilli())
-		overlapEnd := min(gap[1].UnixMilli(), until.UnixMilli())
+		gapStart, gapEnd := gap[0], gap[1]
+		overlapStart := max(gapStart.UnixMilli(), from.UnixMilli())
+		overlapEnd := min(gapEnd.UnixMilli(), until.UnixMilli())
 		ms -= max(0, overlapEnd-overlapStart)
 	}
 	total.seatMs += total.seats * max(ms, 0)
@@ -193,15 +202,17 @@ func (p *poolDay) clearAccounts() {
 
 // advance opens the first day once the report's period has begun, and passes each day that has ended by now to onDay.
 func (b *dayBuilder) advance(now time.Time) {
-	if b.date.IsZero() && !now.Before(b.From) {
+	if !b.periodHasBegun() && !now.Before(b.From) {
 		b.openDay(b.From)
 	}
-	if b.date.IsZero() {
-		return // the period has not begun
+	if !b.periodHasBegun() {
+		return
 	}
 	for end := b.date.Add(calc.Day); !now.Before(end) && b.err == nil; end = end.Add(calc.Day) {
-		// Yield after each day, because years can lie between two audit entries.
-		b.err = cmp.Or(b.onDay(b.record(end, nil)), b.yield())
+		dayErr := b.onDay(b.record(end, nil))
+		// Let the report pause or stop after each day, because years can lie between two audit entries.
+		yieldErr := b.yield()
+		b.err = cmp.Or(dayErr, yieldErr)
 		b.openDay(end)
 	}
 }
@@ -222,7 +233,7 @@ func (b *dayBuilder) openDay(at time.Time) {
 				Definition: pool.definition.Definition,
 			})
 		} else if len(pool.leases)+len(pool.tickets)+len(pool.accounts) == 0 {
-			delete(b.pools, name)
+			delete(b.pools, name) // the pool doesn't exist, and nothing of it is left to carry over
 		}
 		for _, active := range []map[uint64]*events.Event{pool.leases, pool.tickets} {
 			for _, id := range slices.Sorted(maps.Keys(active)) {
@@ -241,7 +252,7 @@ func (b *dayBuilder) record(until time.Time, reader *dayReader) *dayrecord.Recor
 		Pages:       map[dayrecord.PageKey]dayrecord.Page{},
 	}
 	record.HasRemarks = slices.ContainsFunc(b.remarks, func(r core.Remark) bool { return r.Overlaps(b.date, until) })
-	var customerPools core.CustomerPools
+	var customerPools core.CustomerPools // nil means all pools
 	if reader != nil {
 		customerPools = reader.source.ownPools
 	}

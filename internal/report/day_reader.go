@@ -17,15 +17,17 @@ import (
 
 // A day record stores one day's events. For each pool, it has two kinds of page: one with the requests, and one with
 // the time for which seats were used. A node stores the records of past days. The records of other periods are built on
-// demand. Where canShare allows it, they are built once and shared by the reports of all hosted customers.
+// demand. A vendor may host many customers on one cluster. Their reports need the same records, so those of a short
+// period in the past are built once and cached (see canShare).
 
 // dayReader reads the events of a report's period pool by pool, from one kind of page. It uses the stored day
 // records, and builds the missing ones from the audit entries.
 type dayReader struct {
 	*reportRun
 	pageKind int
-	start    time.Time
-	records  []*dayrecord.Record
+	// start is when reading begins, which may be before the report's period.
+	start   time.Time
+	records []*dayrecord.Record
 	// clusterCreated is the time of audit entry 1, if the audit trail still has it.
 	clusterCreated time.Time
 	// productPattern is the question's product with spaces around it, as a page lists its products.
@@ -37,8 +39,8 @@ type dayReader struct {
 // because with a different number of seats, different people would hold them at the start.
 func (r *reportRun) withDayReader(kind int, read func(*dayReader) error) error {
 	// This second run only finds out where the audit trail begins.
-	oldest := &reportRun{source: r.source, question: Question{Span: core.Span{To: r.question.To}}}
-	if err := cmp.Or(r.seek(r.question.From), oldest.seek(time.Time{})); err != nil {
+	wholeTrail := &reportRun{source: r.source, question: Question{Span: core.Span{To: r.question.To}}}
+	if err := cmp.Or(r.seek(r.question.From), wholeTrail.seek(time.Time{})); err != nil {
 		return err
 	}
 	reader := &dayReader{
@@ -47,12 +49,12 @@ func (r *reportRun) withDayReader(kind int, read func(*dayReader) error) error {
 		start:          r.From,
 		productPattern: []byte(" " + r.question.Product + " "),
 	}
-	hasFirstEntry := oldest.startAfter == 0
+	hasFirstEntry := wholeTrail.startAfter == 0
 	if hasFirstEntry {
-		reader.clusterCreated = oldest.From
+		reader.clusterCreated = wholeTrail.From
 	}
 	if kind == dayrecord.RequestsPage {
-		reader.start = calc.Later(r.From.Truncate(calc.Day).Add(-calc.Day), oldest.From)
+		reader.start = calc.Later(r.From.Truncate(calc.Day).Add(-calc.Day), wholeTrail.From)
 	}
 	defer func() {
 		for _, record := range reader.records {
@@ -81,12 +83,12 @@ func (r *dayReader) wantsPage(pool, products []byte, kind int) bool {
 // openRecords opens the stored records of the period, and builds the records for the time before, between and after
 // them.
 func (r *dayReader) openRecords() error {
-	next := r.start // the first moment that r.records doesn't cover yet
+	coveredUntil := r.start // r.records has the records up to this time
 	end := r.endTime(r.source.Now)
 	groups := dayrecord.GroupMask(r.source.ownPools)
 	for _, date := range r.source.daysWithRecord() {
-		if date.Before(next) || date.Add(calc.Day).After(end) {
-			continue
+		if date.Before(coveredUntil) || date.Add(calc.Day).After(end) {
+			continue // the day is not entirely within the period
 		}
 		record, err := dayrecord.Open(r.source.dayRecordPath(date), &r.buffer, groups, r.wantsPage)
 		if err != nil {
@@ -97,39 +99,40 @@ func (r *dayReader) openRecords() error {
 			record.Close()
 			continue
 		}
-		before, err := r.buildRecords(next, date)
+		// Fill the gap before this day. Append the open record even after an error, so that withDayReader closes it.
+		before, err := r.buildRecords(coveredUntil, date)
 		r.records = append(r.records, before...)
 		r.records = append(r.records, record)
-		next = date.Add(calc.Day)
+		coveredUntil = date.Add(calc.Day)
 		r.Until = date.Add(calc.Day)
 		if err := cmp.Or(err, r.yield()); err != nil {
 			return err
 		}
 	}
-	return r.addRemainingRecords(next)
+	return r.addRemainingRecords(coveredUntil)
 }
 
 // addRemainingRecords adds the records for the time after the last stored one.
-func (r *dayReader) addRemainingRecords(next time.Time) error {
+func (r *dayReader) addRemainingRecords(coveredUntil time.Time) error {
 	// The audit trail, or a day in the user's time zone, may start in the middle of a day of UTC. The cache of the
 	// current days starts at midnight, so build the part before midnight separately.
-	midnight := next.Add(calc.Day - time.Nanosecond).Truncate(calc.Day) // next, rounded up
-	if !r.isPastEnd(midnight) && r.canShare(next, midnight) {
-		before, err := r.buildRecords(next, midnight)
+	midnight := coveredUntil.Add(calc.Day - time.Nanosecond).Truncate(calc.Day) // coveredUntil, rounded up
+	if !r.isPastEnd(midnight) && r.canShare(coveredUntil, midnight) {
+		before, err := r.buildRecords(coveredUntil, midnight)
 		r.records = append(r.records, before...)
-		next = midnight
+		coveredUntil = midnight
 		if err != nil {
 			return err
 		}
 	}
 	includesNow := !r.isPastEnd(r.source.Now)
 	if includesNow {
-		addedFromCache := r.source.Stats.addCurrentDays(r, next)
+		addedFromCache := r.source.Stats.addCurrentDays(r, coveredUntil)
 		if addedFromCache {
 			return r.stopErr // nil, unless the report was stopped meanwhile
 		}
 	}
-	rest, err := r.buildRecords(next, r.question.To)
+	rest, err := r.buildRecords(coveredUntil, r.question.To)
 	r.records = append(r.records, rest...)
 	return err
 }
@@ -139,7 +142,7 @@ func (r *dayReader) buildRecords(from, to time.Time) (list []*dayrecord.Record, 
 	if !to.IsZero() && !from.Before(to) {
 		return nil, nil
 	}
-	// Building records accounts for at most half of the progress. Each call takes half of what is left of that.
+	// The number of calls is not known in advance, so each moves the progress halfway to buildPercent: 25 %, 37 %, ...
 	const buildPercent = 50
 	donePercent := r.percent + max(buildPercent-r.percent, 0)/2
 	err = r.runPart(core.Span{Pool: r.question.Pool, From: from, To: to}, donePercent, func(part *reportRun) error {
@@ -152,7 +155,7 @@ func (r *dayReader) buildRecords(from, to time.Time) (list []*dayrecord.Record, 
 		return err
 	})
 	if core.IsNoEntries(err) {
-		// The oldest seat snapshot may be from a day before the oldest audit entry.
+		// This is no error: a report can start at a snapshot of the seats that is older than the oldest audit entry.
 		return nil, nil
 	}
 	return list, err
@@ -200,7 +203,8 @@ func (r *dayReader) eachPool(onlyDenied bool, visit func(pool string) error) err
 	return nil
 }
 
-// visitEvents visits the events of a pool that the user may see.
+// visitEvents visits a pool's events from the times at which the user may see the pool. That depends on the pool's
+// definition, such as its site, so each new definition can change it.
 func (r *dayReader) visitEvents(pool string, visit func(*events.Event)) error {
 	isVisible := func(p *fsmpb.Pool, at time.Time) bool { return r.source.Covers == nil || r.source.Covers(p, at) }
 	pageDecoder := dayrecord.Decoder{Pool: pool}
@@ -218,7 +222,7 @@ func (r *dayReader) visitEvents(pool string, visit func(*events.Event)) error {
 			}
 			event.Site = site
 			r.poolFound = r.poolFound || visible
-			// Ends are always passed on, or a lease would last for ever once its pool is no longer visible.
+			// Always pass on the end of a lease or ticket, which would otherwise seem to last for ever.
 			if visible || event.Kind == events.Returned || event.Kind == events.Dequeued {
 				visit(event)
 			}

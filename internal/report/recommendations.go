@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"time"
 
 	"golang.org/x/sync/errgroup"
 
@@ -22,6 +23,9 @@ import (
 
 // This file gathers the data for recommendations. Most pools count seats. Others count units: their contract grants the
 // units as a product of its own, and each seat of the pool's products costs some of them.
+//
+// A replay simulates a pool's recorded requests with other numbers of seats. r.runPart runs one step of the report as a
+// separate run (part), and moves the report's progress up to the given percentage.
 
 // statisticsPercent is the progress of a recommendation once it has read the statistics. The replays take the rest.
 const statisticsPercent = 20
@@ -49,7 +53,7 @@ func (r *reportRun) answerRecommendations() error {
 		r.countOwnedSeats(product)
 		product.PriceCents = float64(prices.Get(base.ProductKey(product.VendorID, product.Name)))
 		result := product.Recommend(recommend.Recommendation{Target: r.target(), Currency: r.Currency}, r.Until)
-		if slices.ContainsFunc(products, product.HasSameName) {
+		if slices.ContainsFunc(products, product.HasSameName) { // another vendor has a product of this name
 			result.Vendor = r.vendorName(product.VendorID)
 		}
 		result.Units = product.Measure == "unit"
@@ -88,28 +92,28 @@ func (r *reportRun) countDaysFilledTogether(products []*recommend.ProductUsage) 
 // readProductUsage reads the hourly statistics of the products that pools still have, in order of name.
 func (r *reportRun) readProductUsage() ([]*recommend.ProductUsage, error) {
 	products := map[recommend.ProductKey]*recommend.ProductUsage{}
-	productOf := func(pool *recommend.PoolUsage) *recommend.ProductUsage {
+	findOrAddProduct := func(pool *recommend.PoolUsage) *recommend.ProductUsage {
 		key := recommend.ProductKey{Name: pool.Product, VendorID: contracts.VendorOf(pool.Contract)}
 		if products[key] == nil {
 			products[key] = &recommend.ProductUsage{ProductKey: key, Measure: "seat"}
 		}
 		return products[key]
 	}
-	pools, totals, gaps, err := r.readPoolUsage()
+	pools, totals, hasGaps, err := r.readPoolUsage()
 	if err != nil {
 		return nil, err
 	}
 	if len(r.unitPools) > 0 {
-		if err := r.readUnitUsage(productOf); err != nil {
+		if err := r.readUnitUsage(findOrAddProduct); err != nil {
 			return nil, err
 		}
 	}
 	for _, pool := range pools {
-		product := productOf(pool)
+		product := findOrAddProduct(pool)
 		product.AddPool(pool.DailyUsage)
 		if !pool.Gone && pool.Size > 0 {
 			product.PoolUsages = append(product.PoolUsages, pool)
-			product.HasGaps = gaps
+			product.HasGaps = hasGaps
 		} else {
 			product.DeletedPoolsPeak += pool.Peak
 		}
@@ -124,8 +128,9 @@ func (r *reportRun) readProductUsage() ([]*recommend.ProductUsage, error) {
 	}), nil
 }
 
-// completeProductUsage runs once all pools have been added to their products. It corrects each product's peaks, tells
-// its pools the peak of the deleted ones, and sorts them. totals has the statistics over all pools, by product name.
+// completeProductUsage runs once all pools have been added to their products. It corrects each product's peaks, and
+// sorts its pools. Each pool also gets the peak of the product's deleted pools, whose demand it may have inherited.
+// totals has the statistics over all pools, by product name.
 func completeProductUsage(list []*recommend.ProductUsage, totals map[string]*recommend.DailyUsage) {
 	for _, product := range list {
 		// Pools peak at different times, so the stored total is more exact than their sum. It can't be used if it
@@ -142,26 +147,25 @@ func completeProductUsage(list []*recommend.ProductUsage, totals map[string]*rec
 }
 
 // readPoolUsage reads the hourly statistics of each product in each pool of seats, and in all pools
-// together. gaps is true if audit entries are missing.
+// together. hasGaps is true if audit entries are missing.
 func (r *reportRun) readPoolUsage() (
-	pools map[poolProduct]*recommend.PoolUsage, totals map[string]*recommend.DailyUsage, gaps bool, err error,
+	pools map[poolProduct]*recommend.PoolUsage, totals map[string]*recommend.DailyUsage, hasGaps bool, err error,
 ) {
 	pools = map[poolProduct]*recommend.PoolUsage{}
 	totals = map[string]*recommend.DailyUsage{}
-	levels := stats.PerPoolProduct | stats.PerProduct
-	if r.seesOnlySomePools {
-		// The stored statistics of a product include pools that this user may not see.
-		levels = stats.PerPoolProduct
-		r.notef("the recommendations cover only your pools, and a product's peak is the sum of those pools' peaks")
+	// The stored totals of a product cover all its pools. They are of no use if the user may not see all pools, or
+	// asks about only one monitored server.
+	usesTotals := !r.seesOnlySomePools && r.question.Server == ""
+	levels := stats.PerPoolProduct
+	if usesTotals {
+		levels |= stats.PerProduct
 	}
-	if r.question.Server != "" {
-		// The question is about one monitored server, but a product's statistics may include other servers.
-		levels = stats.PerPoolProduct
+	if r.seesOnlySomePools {
+		r.notef("the recommendations cover only your pools, and a product's peak is the sum of those pools' peaks")
 	}
 	span := core.Span{Product: r.question.Product, From: r.question.From, To: r.question.To}
 	err = r.runPart(span, statisticsPercent, func(part *reportRun) error {
-		filtersOnlyByVendor := !r.seesOnlySomePools && r.question.Vendor != "" && r.question.Server == ""
-		if filtersOnlyByVendor {
+		if usesTotals && r.question.Vendor != "" {
 			// Turn off the filters on pools, so that the products' peaks stay exact. readProductUsage drops the other
 			// vendors' products afterwards.
 			part.source.Covers = nil
@@ -169,37 +173,47 @@ func (r *reportRun) readPoolUsage() (
 		}
 		err := part.visitHours(r.question.From, levels, func(hour *stats.Hour) {
 			if hour.Level == stats.PerProduct {
-				if totals[hour.Product] == nil {
-					totals[hour.Product] = new(recommend.DailyUsage)
-				}
-				totals[hour.Product].AddHour(hour)
-				return
+				addHourToProductTotal(totals, hour)
+			} else {
+				addHourToPoolProduct(pools, hour)
 			}
-			pool := pools[poolProduct{hour.Pool, hour.Product}]
-			if pool == nil {
-				pool = recommend.NewPoolUsage(hour.Product)
-				pools[poolProduct{hour.Pool, hour.Product}] = pool
-			}
-			pool.AddHour(hour)
 		})
+		// The report's period is the time for which there are statistics.
 		r.From = part.From
 		r.Until = part.Until
-		gaps = part.gaps.Overlap(part.From, part.Until)
+		hasGaps = part.gaps.Overlap(part.From, part.Until)
 		return err
 	})
 	// A product that takes units has no seats of its own. readUnitUsage handles its pool.
 	maps.DeleteFunc(pools, func(at poolProduct, _ *recommend.PoolUsage) bool { return r.unitPools[at.Pool] != nil })
-	return pools, totals, gaps, err
+	return pools, totals, hasGaps, err
+}
+
+func addHourToProductTotal(totals map[string]*recommend.DailyUsage, hour *stats.Hour) {
+	if totals[hour.Product] == nil {
+		totals[hour.Product] = new(recommend.DailyUsage)
+	}
+	totals[hour.Product].AddHour(hour)
+}
+
+func addHourToPoolProduct(pools map[poolProduct]*recommend.PoolUsage, hour *stats.Hour) {
+	key := poolProduct{hour.Pool, hour.Product}
+	pool := pools[key]
+	if pool == nil {
+		pool = recommend.NewPoolUsage(hour.Product)
+		pools[key] = pool
+	}
+	pool.AddHour(hour)
 }
 
 // readUnitUsage reads the hourly statistics of the pools that count units, and adds each pool as a whole to
 // the product that grants them.
-func (r *reportRun) readUnitUsage(productOf func(*recommend.PoolUsage) *recommend.ProductUsage) error {
+func (r *reportRun) readUnitUsage(findOrAddProduct func(*recommend.PoolUsage) *recommend.ProductUsage) error {
 	pools := map[string]*recommend.PoolUsage{}
 	span := core.Span{From: r.question.From, To: r.question.To}
 	return r.runPart(span, statisticsPercent, func(part *reportRun) error {
 		err := part.visitHours(r.question.From, stats.PerPool, func(hour *stats.Hour) {
-			stock := r.unitPools[hour.Pool]
+			stock := r.unitPools[hour.Pool] // names the product that grants the units, and what each seat costs
 			if stock == nil || !r.asksAboutUnitsOf(stock) {
 				return
 			}
@@ -209,7 +223,7 @@ func (r *reportRun) readUnitUsage(productOf func(*recommend.PoolUsage) *recommen
 			pools[hour.Pool].AddHour(hour)
 		})
 		for _, pool := range pools {
-			product := productOf(pool)
+			product := findOrAddProduct(pool)
 			if !pool.Gone && pool.Size > 0 {
 				product.PoolUsages = append(product.PoolUsages, pool)
 				product.Measure = "unit"
@@ -269,27 +283,32 @@ func (r *dayReader) simulatePools(products []*recommend.ProductUsage) error {
 			if pool.LacksLog() || product.Covered < stats.MinDays*calc.Day {
 				continue
 			}
-			const notOnlyDenied = false
-			demand, err := r.readDemand(pool.Pool, pool.Product, notOnlyDenied)
+			const onlyDenied = false
+			demand, err := r.readDemand(pool.Pool, pool.Product, onlyDenied)
 			if err != nil {
 				_ = replays.Wait() // the error from reading comes first
 				return err
 			}
 			pool.AdaptToServer(demand)
 			demand.Yield = func() error { return lockedYield(0) } // 0 leaves the progress as it is
-			replays.Go(func() (failure error) {
-				defer func() {
-					// The API recovers only from panics in its own goroutine, and a report must not stop the node.
-					if cause := recover(); cause != nil {
-						failure = fmt.Errorf("the simulation of pool %s failed: %v", pool.Pool, cause)
-					}
-				}()
-				pool.Simulate(demand, target, until)
-				return nil
-			})
+			replays.Go(func() error { return simulateWithoutPanic(pool, demand, target, until) })
 		}
 	}
 	return replays.Wait()
+}
+
+// simulateWithoutPanic replays one pool's demand, and turns a panic into an error.
+func simulateWithoutPanic(
+	pool *recommend.PoolUsage, demand *replay.Demand, target replay.Target, until time.Time,
+) (failure error) {
+	defer func() {
+		// The API recovers only from panics in its own goroutine, and a report must not stop the node.
+		if cause := recover(); cause != nil {
+			failure = fmt.Errorf("the simulation of pool %s failed: %v", pool.Pool, cause)
+		}
+	}()
+	pool.Simulate(demand, target, until)
+	return nil
 }
 
 // settings returns the cluster's settings, or the defaults for a report without a running node.
@@ -300,6 +319,7 @@ func (r *reportRun) settings() base.Settings {
 	return r.source.State.Settings()
 }
 
+// target returns how many unserved requests, and how long a wait, the recommended seats may cause.
 func (r *reportRun) target() replay.Target {
 	return replay.Target{MissedPerThousand: r.settings().MissedPerThousand, JobWaitMinutes: r.settings().JobWaitMinutes}
 }
@@ -323,12 +343,14 @@ func (r *reportRun) countOwnedSeats(product *recommend.ProductUsage) {
 	}
 	product.Unallocated = map[string]uint64{}
 	for _, pool := range product.PoolUsages {
+		// Shared resources, such as test rigs, have no vendor's contract (IsOwn), and so no unallocated seats.
 		for _, contract := range slices.DeleteFunc(pool.ContractIDs(), contracts.IsOwn) {
 			product.Unallocated[contract] = r.source.Unpooled(contract, product.Name)
 		}
 	}
 	// The state has only today's contracts, so don't use it for a period that ended a day or more ago.
-	if view := r.source.State; view != nil && !r.isPastEnd(r.source.Now.Add(-calc.Day)) {
+	endedLongAgo := r.isPastEnd(r.source.Now.Add(-calc.Day))
+	if view := r.source.State; view != nil && !endedLongAgo {
 		product.CountBought(view)
 	}
 }

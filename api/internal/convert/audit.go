@@ -21,6 +21,7 @@ import (
 
 // This file converts audit entries. An entry has one or more decisions, each of which is a command with its
 // outcome. The first is the entry's own command, and any others are its items, as in a bulk request.
+// The state stores an entry as a trail.Write, and the API calls it a row.
 
 // AuditEntry converts an audit entry for the API. For a refused command it includes the reason.
 func AuditEntry(entry *trail.Write, v *fsm.View) (apiv1.AuditRow, error) {
@@ -53,7 +54,7 @@ func AuditEntry(entry *trail.Write, v *fsm.View) (apiv1.AuditRow, error) {
 		row.Kind = "kind " + strconv.FormatUint(uint64(entry.Kind), 10)
 	}
 	if entry.Seq < v.OldestWrite() {
-		row.Source = apiv1.AuditSourceFile
+		row.Source = apiv1.AuditSourceFile // the state keeps only the recent entries
 	}
 	if outcome.Refusal != nil {
 		p := problems.FromRefusal(outcome.Refusal)
@@ -65,7 +66,8 @@ func AuditEntry(entry *trail.Write, v *fsm.View) (apiv1.AuditRow, error) {
 	if errors.Is(err, store.ErrUnknown) {
 		err = nil // an entry is still shown if this version doesn't know its command
 	}
-	return row, cmp.Or(err, addEffects(&row, entry))
+	effectsErr := addEffects(&row, entry)
+	return row, cmp.Or(err, effectsErr)
 }
 
 // OutcomeName returns the name of an outcome in the audit trail: its refusal code, or "ok" if it has none.
@@ -94,14 +96,15 @@ func addEffects(row *apiv1.AuditRow, entry *trail.Write) error {
 		})
 	}
 	for _, decision := range decisions {
-		if decision.Outcome != mainOutcome {
+		isItem := decision.Outcome != mainOutcome
+		if isItem {
 			addPoolItemChanges(row, decision.Outcome, entry.WallMs)
 		}
 		row.SeatsOmitted += decision.Outcome.SeatChangesOmitted
 		for _, change := range seats.SeatChanges(decision.Outcome) {
 			row.Seats = append(row.Seats, auditSeatOf(change))
 		}
-		checkout := seats.AskOf(decision.Body, decision.Outcome)
+		checkout := seats.AskOf(decision.Body, decision.Outcome) // nil if the command requested no seats
 		if checkout != nil && decision.Outcome.Refusal != nil {
 			row.Seats = append(row.Seats, deniedSeat(decision, checkout))
 		}
@@ -112,12 +115,14 @@ func addEffects(row *apiv1.AuditRow, entry *trail.Write) error {
 // addPoolItemChanges adds the changes from one item of a command about several pools, as fields "pools.NAME.FIELD".
 // For a pool that the command created, it adds the size. It ignores an item that is not about a pool.
 func addPoolItemChanges(row *apiv1.AuditRow, item *fsmpb.Outcome, commandMs int64) {
-	record := item.GetPool().GetPool()
+	status := item.GetPool()
+	record := status.GetPool()
 	pool := record.GetPool()
 	if pool == nil {
 		return
 	}
-	if isNewPool := item.Before == nil && record.CreatedMs == commandMs; isNewPool {
+	isNewPool := item.Before == nil && record.CreatedMs == commandMs
+	if isNewPool {
 		row.Changes = append(row.Changes, apiv1.AuditChange{
 			Field: "pools." + pool.Name + ".size",
 			After: humanize.FormatUint(pool.Size),
@@ -165,7 +170,7 @@ func auditSeatOf(change *fsmpb.SeatChange) apiv1.AuditSeat {
 	}
 	switch change.Event {
 	case fsmpb.SeatEvent_SEAT_EVENT_DENIAL_SEEN, fsmpb.SeatEvent_SEAT_EVENT_OUTAGE_DENIAL:
-		out.Cause = change.Lacks // the code of the denial
+		out.Cause = change.Lacks // for these two events, Lacks has the code of the denial
 	}
 	if change.Cause != fsmpb.SeatCause_SEAT_CAUSE_UNSPECIFIED {
 		out.Cause = strings.ToLower(strings.TrimPrefix(change.Cause.String(), "SEAT_CAUSE_"))
@@ -179,11 +184,12 @@ func AuditSeats(decision subject.Decision) (list []apiv1.AuditSeat) {
 		list = append(list, auditSeatOf(c))
 	}
 	checkout := seats.AskOf(decision.Body, decision.Outcome)
+	isGrantedCheckout := decision.Body.GetCheckout() != nil && decision.Outcome.GetLease() != nil
 	switch {
 	case checkout == nil: // the command requested no seats
 	case decision.Outcome.Refusal != nil:
 		list = append(list, deniedSeat(decision, checkout))
-	case len(list) == 0 && decision.Body.GetCheckout() != nil && decision.Outcome.GetLease() != nil:
+	case isGrantedCheckout && len(list) == 0:
 		// Older versions recorded no seat changes, so derive the event from the granted checkout.
 		list = append(list, apiv1.AuditSeat{
 			Event:   "lease_began",

@@ -1,5 +1,8 @@
 // Package traces searches the state and the audit trail for what identifies a person besides their name, so that
 // an export or an erasure of personal data is complete.
+//
+// The command that erases a person identifies each text by its hash, which is called a mark. The command has room for
+// only View.MarkLimit marks of names, and as many marks of other words, so the search limits what it collects.
 package traces
 
 import (
@@ -31,22 +34,24 @@ type Search struct {
 	Spellings []string
 	// FormerNames are the former names that Spellings includes.
 	FormerNames []string
-	// ReusedNames are former names that an account has today, and so may be somebody else's. It also has the former
-	// names that don't fit into the command.
+	// ReusedNames are the former names that the search leaves out. Usually an account has such a name today, so it may
+	// be somebody else's. A name is also left out if the erase command has no room for it.
 	ReusedNames []string
-	// hostCounts counts the person's requests from each host, minus other people's later requests.
-	hostCounts map[string]int
-	// actors are the identities under which the person has sent requests.
+	// hostBalances has a number for each host that the person has used: the person's requests from that host, minus
+	// the requests that other people have sent from it since the person's first one.
+	hostBalances map[string]int
+	// actors are the identities, such as sign-ins and certificates, under which the person has sent requests.
 	actors []string
-	// Belongings limits the search to what one hosted customer owns, or is nil. leases lists the revoked
-	// leases whose reason may name the person.
+	// Belongings limits the search to the data of one customer, in a cluster that hosts several. Nil means no limit.
 	Belongings *fsmpb.Belongings
-	leases     []uint64
-	// Observer, if set, is shown each entry that may have the name, to find out at which customers the name occurs.
+	// leases are the leases that were revoked with a reason, which is free text and may name the person.
+	leases []uint64
+	// Observer is optional. It gets each entry that may have the name, and records at which customers the name occurs.
 	Observer *trail.Eraser
-	// LastSeq is the last entry that was looked at. buffer holds an entry in lower case.
+	// LastSeq is the number of the last audit entry that was searched.
 	LastSeq uint64
-	buffer  []byte
+	// buffer is scratch space for MayMention.
+	buffer []byte
 }
 
 // Run searches the state, and the audit files in dir up to the view's last entry. If keepGoing
@@ -54,29 +59,35 @@ type Search struct {
 func (s *Search) Run(dir string, spellings []string, keepGoing func() bool) error {
 	v := s.View
 	s.Spellings = slices.Clone(spellings)
-	s.hostCounts = map[string]int{}
+	s.hostBalances = map[string]int{}
 	for _, name := range v.FormerNames(spellings) {
 		s.addFormerName(name)
 	}
-	last, _, _ := v.Chain()
+	newestSeq, _, _ := v.Chain()
 	for {
 		spellingsBefore := len(s.Spellings)
-		running := true
-		err := auditdir.Walk(dir, 0, func(entry *trail.Write, _ *auditfile.Hash) bool {
-			s.examineEntry(entry)
-			s.LastSeq = entry.Seq
-			running = keepGoing()
-			return running && entry.Seq < last
-		})
-		if running {
-			s.LastSeq = last
-		}
-		// If this pass found another former name, search again, because earlier entries may have that name.
-		if err != nil || !running || len(s.Spellings) == spellingsBefore {
+		stopped, err := s.searchAuditFiles(dir, newestSeq, keepGoing)
+		foundNewName := len(s.Spellings) > spellingsBefore
+		if err != nil || stopped || !foundNewName {
 			return err
 		}
-		clear(s.hostCounts)
+		// Earlier entries may have the new name, so search again. The next pass counts all requests anew.
+		clear(s.hostBalances)
 	}
+}
+
+// searchAuditFiles makes one pass over the entries up to newestSeq. stopped is true if keepGoing has ended the pass.
+func (s *Search) searchAuditFiles(dir string, newestSeq uint64, keepGoing func() bool) (stopped bool, err error) {
+	err = auditdir.Walk(dir, 0, func(entry *trail.Write, _ *auditfile.Hash) bool {
+		s.examineEntry(entry)
+		s.LastSeq = entry.Seq
+		stopped = !keepGoing()
+		return !stopped && entry.Seq < newestSeq
+	})
+	if !stopped {
+		s.LastSeq = newestSeq
+	}
+	return stopped, err
 }
 
 // IsPerson reports whether a name is one of the person's current or former names.
@@ -99,10 +110,9 @@ func (s *Search) addFormerName(name string) {
 	}
 }
 
-// hasRoomFor reports whether one more name fits into the command that erases the person. The command has a limited
-// number of marks, the hashes by which it recognises a name.
+// hasRoomFor reports whether one more name fits into the command that erases the person.
 func (s *Search) hasRoomFor(name string) bool {
-	const marksPerSpelling = 3
+	const marksPerSpelling = 3 // the name itself, and the actors of a certificate and of a sign-in with that name
 	spellingCount := len(s.Spellings) + len(names.Spellings(name))
 	return marksPerSpelling*spellingCount <= s.View.MarkLimit()
 }
@@ -117,7 +127,7 @@ func (s *Search) MayMention(entry *trail.Write) bool {
 		}
 	}
 	contains := func(text string) bool { return bytes.Contains(s.buffer, []byte(text)) }
-	for host := range s.hostCounts {
+	for host := range s.hostBalances {
 		if contains(host) {
 			return true
 		}
@@ -131,13 +141,15 @@ func (s *Search) examineEntry(entry *trail.Write) {
 		return
 	}
 	if s.Observer != nil {
-		s.Observer.EraseRow(entry) // this only shows it the entry; the erased copy is discarded
+		// EraseRow leaves the entry unchanged. Only what the observer records matters, so the erased copy is discarded.
+		s.Observer.EraseRow(entry)
 	}
 	entry = entry.Within(s.Belongings)
 	if entry == nil {
-		return
+		return // no part of the entry belongs to the customer
 	}
 	certificate, certified := strings.CutPrefix(entry.Actor(), "cert-")
+	// A decision is one command of the entry with its outcome.
 	decisions, _ := subject.Decisions(entry) // an entry that can't be read tells nothing
 	for _, decision := range decisions {
 		byCertificate := certified && s.IsPerson(certificate)
@@ -166,17 +178,18 @@ func addTrace[T comparable](list []T, x T, maximum int) []T {
 	return append(list, x)
 }
 
-// CompleteBelongings adds the leases, actors and deliveries that the search found to a customer's belongings,
-// which may be nil.
+// CompleteBelongings prepares an erasure that is limited to one customer. It adds the person's revoked leases, actors
+// and notification deliveries to belongings, so that the erasure covers them too. It returns nil if belongings is nil.
 func (s *Search) CompleteBelongings(belongings *fsmpb.Belongings) *fsmpb.Belongings {
 	if belongings == nil {
 		return nil
 	}
 	belongings.Leases = s.leases
 	belongings.Actors = trail.WordMarks(s.actors)
-	for _, m := range s.View.RecordsAbout(trail.EraserWithin(belongings, s.Spellings, s.Words())) {
-		if d, ok := m.(*fsmpb.DeliveryRecord); ok {
-			belongings.Deliveries = append(belongings.Deliveries, d.Id)
+	matcher := trail.EraserWithin(belongings, s.Spellings, s.Words())
+	for _, record := range s.View.RecordsAbout(matcher) {
+		if delivery, ok := record.(*fsmpb.DeliveryRecord); ok {
+			belongings.Deliveries = append(belongings.Deliveries, delivery.Id)
 		}
 	}
 	return belongings
@@ -184,20 +197,20 @@ func (s *Search) CompleteBelongings(belongings *fsmpb.Belongings) *fsmpb.Belongi
 
 // countHost counts a request from a host: plus one if the person sent it, and minus one if somebody else did.
 func (s *Search) countHost(host string, byPerson bool) {
-	_, known := s.hostCounts[host]
-	hasRoom := known || len(s.hostCounts) < maxTraces
+	_, known := s.hostBalances[host]
+	hasRoom := known || len(s.hostBalances) < maxTraces
 	switch {
 	case byPerson && hasRoom:
-		s.hostCounts[host]++
+		s.hostBalances[host]++
 	case known:
-		s.hostCounts[host]--
+		s.hostBalances[host]--
 	}
 }
 
 // Hosts returns the person's hosts. It leaves out a host that others have used more, such as a terminal server.
 func (s *Search) Hosts() (list []string) {
-	for _, fullName := range slices.Sorted(maps.Keys(s.hostCounts)) {
-		if s.hostCounts[fullName] < 0 {
+	for _, fullName := range slices.Sorted(maps.Keys(s.hostBalances)) {
+		if s.hostBalances[fullName] < 0 {
 			continue
 		}
 		list = append(list, fullName)
@@ -217,7 +230,7 @@ func (s *Search) Hosts() (list []string) {
 // out a name such as "laptop" that somebody else's token has, too.
 func (s *Search) TokenNames() (list []string) {
 	separators := strings.NewReplacer("_", "-", ".", "-")
-	others := map[string]bool{}
+	usedByOthers := map[string]bool{}
 	for _, token := range s.View.TokensEver() {
 		name := names.LowerASCII(token.Name)
 		isNamedAfter := func(person string) bool {
@@ -228,10 +241,10 @@ func (s *Search) TokenNames() (list []string) {
 		if s.IsPerson(token.Scope.User) || namedAfterPerson {
 			list = append(list, name)
 		} else {
-			others[name] = true
+			usedByOthers[name] = true
 		}
 	}
-	return slices.DeleteFunc(list, func(name string) bool { return others[name] })
+	return slices.DeleteFunc(list, func(name string) bool { return usedByOthers[name] })
 }
 
 // Words returns the texts to erase wherever they appear. They include the names, because a group may be named

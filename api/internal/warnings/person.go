@@ -19,7 +19,8 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
-// This file has the warnings about blocking, unblocking and erasing a person.
+// This file has the warnings about blocking, unblocking and erasing a person. A person's spellings are the forms in
+// which their name may be stored. list.addList adds its sentence only if there are items, which take the place of %s.
 
 // poolsWhere returns the names of the view's pools that pass a test.
 func poolsWhere(v *fsm.View, passes func(*seats.Pool) bool) (list []string) {
@@ -31,9 +32,11 @@ func poolsWhere(v *fsm.View, passes func(*seats.Pool) bool) (list []string) {
 	return list
 }
 
-// OfflineAccess says what keeps working in spite of a block.
+// OfflineAccess says what keeps working in spite of a block. change is the block's outcome in the state machine, and
+// out is the API's response so far.
 func OfflineAccess(v *fsm.View, change *fsmpb.BlockChanged, out apiv1.BlockChange, now time.Time) (list Sentences) {
 	const timeLayout = "2006-01-02 15:04 MST"
+	// A block can't end two kinds of lease: borrowed seats, and the seats of a monitored license server.
 	for _, l := range out.KeptLeases {
 		list.addIf(l.Borrow, "The borrowed seat of %s on %s keeps working offline until %s, and stays counted (lease %d).",
 			l.Product, l.Client, l.Ends.UTC().Format(timeLayout), l.ID)
@@ -46,7 +49,12 @@ func OfflineAccess(v *fsm.View, change *fsmpb.BlockChanged, out apiv1.BlockChang
 	permitsEnd := now.Add(offline + time.Hour).Truncate(time.Hour)
 	list.addIf(len(out.Instances) > 0, "An application accepts their login until it renews its offline permit: "+
 		"normally within five minutes, and by %s if it can't reach licet.", permitsEnd.UTC().Format(timeLayout))
-	var unmanaged []string
+	list.addList(placesOutsideBlock(v), "licet doesn't decide who can use %s. Block the person there too.")
+	return list
+}
+
+// placesOutsideBlock names the monitored servers and the instances that decide for themselves who may use them.
+func placesOutsideBlock(v *fsm.View) (unmanaged []string) {
 	for _, p := range v.PoolDefinitions() {
 		if p.Monitoring != nil {
 			unmanaged = append(unmanaged, "monitored server "+p.Monitoring.Server)
@@ -57,8 +65,7 @@ func OfflineAccess(v *fsm.View, change *fsmpb.BlockChanged, out apiv1.BlockChang
 			unmanaged = append(unmanaged, "instance "+instance.Name)
 		}
 	}
-	list.addList(unmanaged, "licet doesn't decide who can use %s. Block the person there too.")
-	return list
+	return unmanaged
 }
 
 // AfterBlock says what an administrator should check after a block.
@@ -70,10 +77,13 @@ func AfterBlock(v *fsm.View, change *fsmpb.BlockChanged, name string) (list Sent
 	list.addIf(changedNothing && len(related) == 0,
 		"Nobody with this name has a seat, a named-user license, a token or a "+
 			"reservation at present. If you expected one, check the spelling.")
-	list.addIf(v.Customer() == "" && !v.IsOnePerson(name),
+	coversAllCustomers := v.Customer() == ""
+	list.addIf(coversAllCustomers && !v.IsOnePerson(name),
 		"This login may be a different person's at each hosted customer. Use --customer to block it for only one.")
 	isAlsoBlocked := func(other string) bool {
-		return other == seats.LoginOf(name) || seats.LoginOf(other) == name || v.BlockedAt(v.Customer(), other)
+		// A block of ann@example.com also covers the login ann, and the other way round.
+		coveredByThisBlock := other == seats.LoginOf(name) || seats.LoginOf(other) == name
+		return coveredByThisBlock || v.BlockedAt(v.Customer(), other)
 	}
 	list.addList(slices.DeleteFunc(v.OtherNames(spellings), isAlsoBlocked),
 		"Their user records also have these names, which you may want to block too: %s.")
@@ -106,11 +116,13 @@ func Namesakes(v *fsm.View, login string) (list Sentences) {
 // relatedTokens returns the names of the tokens that a block doesn't revoke, although the person may know their
 // secrets.
 func relatedTokens(v *fsm.View, revoked []uint64, name string) (list []string) {
-	named := (&traces.Search{View: v, Spellings: []string{seats.LoginOf(name)}}).TokenNames()
+	search := &traces.Search{View: v, Spellings: []string{seats.LoginOf(name)}}
+	namedAfterPerson := search.TokenNames()
 	for _, token := range v.Tokens(0, math.MaxInt) {
+		// The block has revoked the person's own tokens, so whatever one of those created is the person's work.
 		creator := v.TokenOfActor(token.Maker)
 		createdByPerson := creator != nil && slices.Contains(revoked, creator.ID)
-		related := slices.Contains(named, names.LowerASCII(token.Name)) || createdByPerson
+		related := slices.Contains(namedAfterPerson, names.LowerASCII(token.Name)) || createdByPerson
 		if related && !slices.Contains(revoked, token.ID) {
 			list = append(list, token.Name)
 		}
@@ -135,18 +147,30 @@ func BlockedReservations(v *fsm.View, pool *fsmpb.Pool) (list Sentences) {
 	return list
 }
 
-// listsPerson reports whether one of a person's spellings is among some users, or in one of a pool's groups.
-func listsPerson(v *fsm.View, p *seats.Pool, spellings, users, groups []string) bool {
-	isPerson := func(user string) bool { return slices.Contains(spellings, user) }
-	return slices.ContainsFunc(users, isPerson) || slices.ContainsFunc(groups, func(name string) bool {
-		g := v.GroupIn(p, name)
-		return g != nil && slices.ContainsFunc(g.Who().Users, isPerson)
+// usersIncludePerson reports whether one of a person's spellings is among the users.
+func usersIncludePerson(users, spellings []string) bool {
+	return slices.ContainsFunc(users, func(user string) bool { return slices.Contains(spellings, user) })
+}
+
+// groupsIncludePerson reports whether a person is a member of one of the named groups of a pool.
+func groupsIncludePerson(v *fsm.View, p *seats.Pool, groups, spellings []string) bool {
+	return slices.ContainsFunc(groups, func(name string) bool {
+		group := v.GroupIn(p, name)
+		return group != nil && usersIncludePerson(group.Who().Users, spellings)
+	})
+}
+
+// poolExcludesPerson reports whether one of a pool's access rules excludes a person, by name or through a group.
+func poolExcludesPerson(v *fsm.View, p *seats.Pool, spellings []string) bool {
+	return slices.ContainsFunc(seats.RestrictionsOf(p.Pool), func(r *fsmpb.Restriction) bool {
+		users := slices.Concat(r.GetExcludeUsers(), r.GetExcludeEmails())
+		return usersIncludePerson(users, spellings) || groupsIncludePerson(v, p, r.GetExcludeGroups(), spellings)
 	})
 }
 
 // groupWarnings names the pools that reserve seats for a group of somebody who leaves.
 func groupWarnings(v *fsm.View, spellings []string) (list Sentences) {
-	reserves := func(p *seats.Pool) bool { return listsPerson(v, p, spellings, nil, seats.Reserved(p.Pool).Groups) }
+	reserves := func(p *seats.Pool) bool { return groupsIncludePerson(v, p, seats.Reserved(p.Pool).Groups, spellings) }
 	list.addList(poolsWhere(v, reserves),
 		"Seats stay reserved for their group in pool %s. Check that it still needs them.")
 	return list
@@ -158,14 +182,23 @@ func AfterErasure(v *fsm.View, spellings []string) (list Sentences) {
 	list.addIf(v.BlockedAt(v.Customer(), name), "The person stays blocked, because licet keeps a hash of the name.")
 	const blockFirst = " To keep them out, block them before you erase it. Use `licet person block`."
 	endsExclusion := func(p *seats.Pool) bool {
-		excludes := func(r *fsmpb.Restriction) bool {
-			users := slices.Concat(r.GetExcludeUsers(), r.GetExcludeEmails())
-			return listsPerson(v, p, spellings, users, r.GetExcludeGroups())
-		}
-		return !v.BlockedIn(p.Pool, name) && slices.ContainsFunc(seats.RestrictionsOf(p.Pool), excludes)
+		return !v.BlockedIn(p.Pool, name) && poolExcludesPerson(v, p, spellings)
 	}
 	list.addList(poolsWhere(v, endsExclusion), "Erasing the name ends their exclusion from pool %s."+blockFirst)
-	var instances []string
+	instances := instancesUnblockedByErasure(v, name)
+	list.addList(instances, "Erasing the name ends their block on %s, so a sync can add them again."+blockFirst)
+	reserves := func(p *seats.Pool) bool { return usersIncludePerson(seats.Reserved(p.Pool).Users, spellings) }
+	effect := "Erasing the name ends their reservation in pool %s."
+	if !v.Follows(rules.LeaversLoseReservations) {
+		effect = "The upgrade is not finalised yet, so their seats stay reserved in pool %s. Remove the reservation there."
+	}
+	list.addList(poolsWhere(v, reserves), effect)
+	return append(list, groupWarnings(v, spellings)...)
+}
+
+// instancesUnblockedByErasure names the instances on which only a blocked account keeps the person out. An erasure
+// deletes that account, whereas a block of the person as a whole would remain.
+func instancesUnblockedByErasure(v *fsm.View, name string) (instances []string) {
 	for _, instance := range v.ListedInstances() {
 		for _, account := range spelling.AccountsOf(v, instance.Serial, name) {
 			if account.Blocked == accounts.BlockedByAdmin && !v.BlockedAt(v.CustomerOf(instance.Contract), name) {
@@ -173,12 +206,5 @@ func AfterErasure(v *fsm.View, spellings []string) (list Sentences) {
 			}
 		}
 	}
-	list.addList(instances, "Erasing the name ends their block on %s, so a sync can add them again."+blockFirst)
-	reserves := func(p *seats.Pool) bool { return listsPerson(v, p, spellings, seats.Reserved(p.Pool).Users, nil) }
-	effect := "Erasing the name ends their reservation in pool %s."
-	if !v.Follows(rules.LeaversLoseReservations) {
-		effect = "The upgrade is not finalised yet, so their seats stay reserved in pool %s. Remove the reservation there."
-	}
-	list.addList(poolsWhere(v, reserves), effect)
-	return append(list, groupWarnings(v, spellings)...)
+	return instances
 }

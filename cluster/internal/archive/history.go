@@ -10,6 +10,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/hashicorp/raft"
+
 	"github.com/licet/licet/cluster/internal/core"
 	"github.com/licet/licet/cluster/internal/history"
 	"github.com/licet/licet/cluster/internal/keys"
@@ -99,8 +101,8 @@ func (a *Archive) Reach() *Reach {
 	return &Reach{*measured, time.Duration(days) * 24 * time.Hour}
 }
 
-// signTrail signs a checkpoint of the audit trail. It returns "" if the node has no signing key
-// yet.
+// signTrail signs a checkpoint: the number (Row) and the chain hash of an audit entry, which can later prove that the
+// entries up to that one are unchanged. It returns "" if the node has no cluster or no signing key yet.
 func (a *Archive) signTrail(end history.Checkpoint) (string, error) {
 	cluster, _ := a.core.Identity.Cluster()
 	key := a.keys.SigningKeyOrNil(a.core.View())
@@ -114,8 +116,8 @@ func (a *Archive) signTrail(end history.Checkpoint) (string, error) {
 		Index:   end.Index,
 		Row:     end.Row,
 		Chain:   hex.EncodeToString(end.Chain[:]),
-		Cut:     end.Cut,
-		Kept:    hex.EncodeToString(end.Kept),
+		Cut:     end.Cut,                      // whether the entries up to Row were deleted because of their age
+		Kept:    hex.EncodeToString(end.Kept), // a hash of the entries that a compacted file has kept
 	}
 	return c.Sign(key)
 }
@@ -133,6 +135,22 @@ func (a *Archive) eraseLog(index uint64) error {
 			return err
 		}
 	}
+	removeErr := a.removeSnapshotsBefore(index, snapshots)
+	firstIndex, indexErr := a.core.Logs.FirstIndex()
+	if err := cmp.Or(removeErr, indexErr); err != nil {
+		return err
+	}
+	logIsEmpty := firstIndex == 0
+	if !logIsEmpty && firstIndex < index {
+		if err := a.core.Logs.DeleteRange(firstIndex, index-1); err != nil {
+			return err
+		}
+	}
+	return a.core.Store.Rewrite() // deleted entries stay in the database's file until it is rewritten
+}
+
+// removeSnapshotsBefore deletes those of the snapshots that are older than index. It continues after an error.
+func (a *Archive) removeSnapshotsBefore(index uint64, snapshots []*raft.SnapshotMeta) error {
 	var removeErr error
 	for _, snapshot := range snapshots {
 		if snapshot.Index < index {
@@ -140,14 +158,5 @@ func (a *Archive) eraseLog(index uint64) error {
 			removeErr = errors.Join(removeErr, os.RemoveAll(path))
 		}
 	}
-	firstIndex, indexErr := a.core.Logs.FirstIndex()
-	if err := cmp.Or(removeErr, indexErr); err != nil {
-		return err
-	}
-	if firstIndex != 0 && firstIndex < index {
-		if err := a.core.Logs.DeleteRange(firstIndex, index-1); err != nil {
-			return err
-		}
-	}
-	return a.core.Store.Rewrite()
+	return removeErr
 }

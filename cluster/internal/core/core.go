@@ -47,8 +47,8 @@ type Core struct {
 	Stream    *transport.RaftLayer[raft.ServerAddress]
 	Transport raftnet.Transport
 	Peers     *peers.Pool
-	Links     *links.Table
-	Refusals  *peers.Refusals
+	Links     *links.Table    // which nodes can reach each other
+	Refusals  *peers.Refusals // logs the connections that this node rejects
 	overrides addressOverrides
 	Gossip    *gossip.Gossip
 	Leader    *leaderwatch.Watch
@@ -60,13 +60,15 @@ type Core struct {
 	// in that term, and on followers.
 	LeaderTerm atomic.Uint64
 	Stopping   atomic.Bool
-	Removed    atomic.Bool
+	// Removed is set once the node is no longer a member of its cluster.
+	Removed atomic.Bool
 	// Broken is set after a fatal error.
 	Broken atomic.Bool
 	// Ctx ends when the node stops; Stopped is its Done channel.
 	Ctx     context.Context
 	Cancel  context.CancelFunc
 	Stopped <-chan struct{}
+	// Failed receives the first fatal error; see Fail.
 	Failed  chan error
 	Started time.Time
 }
@@ -101,9 +103,9 @@ func New(o Options) *Core {
 	return c
 }
 
-// SlowBatch is a little longer than a batch takes on a fast network, where overlapping batches
-// would only halve their size. If all batches take longer, the nodes are far apart, and a
-// request shouldn't wait for another's round trip.
+// SlowBatch is the time after which a batch of reads or writes counts as slow. It is a little longer than a batch takes
+// on a fast network. There, it is best to let requests collect while earlier batches are in flight. If all batches are
+// slow, the nodes are far apart. More batches then overlap, so that a request needn't wait for another's round trip.
 const SlowBatch = 5 * time.Millisecond
 
 // WithRequestTimeout limits ctx to the node's request timeout. It returns ctx itself if that has an earlier
@@ -140,9 +142,9 @@ func (c *Core) Pacer() *pace.Pacer { return &c.Replica.Pacer }
 // HasClusterData reports whether the node has a log or a snapshot of a cluster.
 func (c *Core) HasClusterData() bool { return c.Raft.LastIndex() > 0 }
 
-// IsBlank reports whether the node has neither a log nor a cluster. It may be a voter that lost its disk, and
-// with it its votes and acknowledged entries. A node that creates or joins a cluster is bound to that
-// cluster before it accepts its first entry.
+// IsBlank reports whether the node has neither a cluster id nor a Raft log. Such a node is either new, or a voter that
+// has lost its disk and so has forgotten its votes and the entries that it acknowledged. A node that creates or joins a
+// cluster stores the cluster's id before its first entry, so it is not blank even while its log is still empty.
 func (c *Core) IsBlank() bool {
 	if cluster, _ := c.Identity.Cluster(); cluster != "" {
 		return false
@@ -159,7 +161,7 @@ func (c *Core) OwnPrincipal() roles.Principal {
 // RejoinAdvice returns instructions for bringing back a node with unusable data.
 func (c *Core) RejoinAdvice() string { return identity.RejoinAdvice(c.Options.ID, c.Options.DataDir) }
 
-// LogLeaderChange logs and counts a change of leader.
+// LogLeaderChange logs and counts a change of leader. id is the new leader, or "" if the leader was lost.
 func (c *Core) LogLeaderChange(id string, leaderlessFor time.Duration) {
 	if id == "" {
 		c.Log.Warn("no leader is known; writes are unavailable")

@@ -31,13 +31,13 @@ type Watch struct {
 	onChange func(id string, without time.Duration)
 
 	mu          sync.Mutex
-	address     string
-	id          string
-	outageStart time.Time // start of the current outage, or zero
-	lostAt      time.Time // start of the previous outage
-	changedAt   time.Time // when the leader last changed
-	caughtUp    bool      // the node has caught up with the current leader
-	change      chan struct{}
+	address     string        // the leader's address, or ""
+	id          string        // the leader's id, or ""
+	outageStart time.Time     // start of the current outage, or zero
+	lostAt      time.Time     // start of the last outage that has ended
+	changedAt   time.Time     // when the leader last changed
+	caughtUp    bool          // the node has caught up with the current leader
+	change      chan struct{} // closed and replaced to wake the waiting requests
 	// leaderCtx is cancelled, by cancelLeaderCtx, when the leader changes.
 	leaderCtx       context.Context
 	cancelLeaderCtx context.CancelFunc
@@ -53,7 +53,8 @@ func New(ctx context.Context, r *raft.Raft, maxWait time.Duration, onChange func
 // Run keeps the watch up to date until ctx ends.
 func (w *Watch) Run(ctx context.Context) {
 	events := make(chan raft.Observation, 16)
-	observer := raft.NewObserver(events, false, func(o *raft.Observation) bool {
+	const blocking = false // Raft drops an event if the channel is full
+	observer := raft.NewObserver(events, blocking, func(o *raft.Observation) bool {
 		_, ok := o.Data.(raft.LeaderObservation)
 		return ok
 	})
@@ -71,6 +72,7 @@ func (w *Watch) Run(ctx context.Context) {
 	}
 }
 
+// refresh updates the watch, and then calls onChange without holding the lock.
 func (w *Watch) refresh(ctx context.Context) {
 	id, outage, changed := w.update(ctx)
 	if changed {
@@ -93,6 +95,15 @@ func (w *Watch) update(ctx context.Context) (leader string, outage time.Duration
 	w.id = string(id)
 	w.caughtUp = false
 	w.changedAt = time.Now()
+	w.trackOutageLocked()
+	w.cancelLeaderCtx()
+	w.leaderCtx, w.cancelLeaderCtx = context.WithCancel(ctx)
+	w.wakeLocked()
+	return w.id, outage, changed
+}
+
+// trackOutageLocked ends the current outage, if there is one, and starts a new one if there is no leader now.
+func (w *Watch) trackOutageLocked() {
 	if !w.outageStart.IsZero() {
 		w.lostAt = w.outageStart
 	}
@@ -100,10 +111,6 @@ func (w *Watch) update(ctx context.Context) (leader string, outage time.Duration
 	if w.address == "" {
 		w.outageStart = time.Now()
 	}
-	w.cancelLeaderCtx()
-	w.leaderCtx, w.cancelLeaderCtx = context.WithCancel(ctx)
-	w.wakeLocked()
-	return w.id, outage, changed
 }
 
 // leaderlessFor returns how long there has been no leader. The caller holds w.mu.
@@ -114,8 +121,8 @@ func (w *Watch) leaderlessFor() time.Duration {
 	return time.Since(w.outageStart)
 }
 
-// Outage returns how long there has been no leader that this node can call. Over a one-way link, a node hears from
-// its leader but can forward nothing to it.
+// Outage returns how long there has been no leader that this node can call. A known leader doesn't count if the link
+// to it is broken: over a one-way link, a node hears from its leader but can forward nothing to it.
 func (w *Watch) Outage() time.Duration {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -174,7 +181,7 @@ func (w *Watch) IsCaughtUp() bool {
 	return w.caughtUp
 }
 
-// LostAt returns when the node last lost its leader.
+// LostAt returns when the last outage began, not counting an outage that is still going on.
 func (w *Watch) LostAt() time.Time {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -196,7 +203,8 @@ func (w *Watch) Changed() <-chan struct{} {
 }
 
 // Wait blocks until another attempt is worthwhile. It returns an error if ctx ends, or if there has
-// been no leader for longer than an election takes.
+// been no leader for longer than an election takes. Get changed from Changed before each attempt, so that a change
+// during the attempt is not missed.
 func (w *Watch) Wait(ctx context.Context, changed <-chan struct{}) *failure.Error {
 	outage := w.Outage()
 	// A node with an empty log has yet to join a cluster, so it doesn't count as isolated.

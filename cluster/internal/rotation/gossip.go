@@ -14,6 +14,10 @@ import (
 	"github.com/licet/licet/cluster/internal/gossip"
 )
 
+// This file rotates the key that encrypts gossip. A node's keyring has the key that it encrypts with (Primary), and
+// during a rotation a second key that it also accepts (Other). Each step of a rotation produces a new keyring, whose
+// generation is one higher. A fault is an error that can be sent to another node inside a reply.
+
 // These tell Keyring.Replace where keys come from. Only the leader's keys replace other keys of the same generation.
 const (
 	fromLeader = true
@@ -30,16 +34,8 @@ func (l Leader) RotateGossipKey(ctx context.Context, actor string) (*clusterpb.R
 	if fault := l.checkQuorum("gossip", reached); fault != nil {
 		return nil, fault
 	}
-	step := l.Keyring.Current()
-	for {
-		step = gossip.NextStep(step)
-		if fault := l.applyStep(ctx, step, reached); fault != nil {
-			l.Log.Warn("rotation of the gossip key stopped", "generation", step.Generation, "reason", fault)
-			return nil, fault
-		}
-		if step.Step == clusterpb.KeyringStep_KEYRING_STEP_UNSPECIFIED {
-			break // no rotation is in progress any more: only the new key is left
-		}
+	if fault := l.applyRemainingGossipSteps(ctx, reached); fault != nil {
+		return nil, fault
 	}
 	reply := &clusterpb.RotateKeyringReply{Keyring: l.keyringState(), Reached: []string{l.ID}, Missed: missed}
 	var missedIDs []string
@@ -54,6 +50,22 @@ func (l Leader) RotateGossipKey(ctx context.Context, actor string) (*clusterpb.R
 		"key", reply.Keyring.Primary, "generation", reply.Keyring.Generation,
 		"nodes", reply.Reached, "missed", missedIDs, "by", actor)
 	return reply, nil
+}
+
+// applyRemainingGossipSteps completes the rotation in progress, or else carries out a whole new one.
+func (l Leader) applyRemainingGossipSteps(ctx context.Context, reached []raft.Server) *Error {
+	const onlyNewKeyLeft = clusterpb.KeyringStep_KEYRING_STEP_UNSPECIFIED
+	keyring := l.Keyring.Current()
+	for {
+		keyring = gossip.NextStep(keyring)
+		if fault := l.applyStep(ctx, keyring, reached); fault != nil {
+			l.Log.Warn("rotation of the gossip key stopped", "generation", keyring.Generation, "reason", fault)
+			return fault
+		}
+		if keyring.Step == onlyNewKeyLeft {
+			return nil
+		}
+	}
 }
 
 // gatherKeyrings adopts the newest keys that any member has, and returns which members answered. It fails
@@ -74,6 +86,7 @@ func (l Leader) gatherKeyrings(
 				result.member.ID)
 		}
 		if result.err == nil {
+			// Replace ignores keys that are not newer. If it fails, the member counts as missed.
 			_, result.err = l.Keyring.Replace(result.reply, fromMember)
 		}
 		if result.err != nil {
@@ -85,21 +98,21 @@ func (l Leader) gatherKeyrings(
 	return reached, missed, nil
 }
 
-// applyStep applies one rotation step to this node and then to the other members. It must succeed on
+// applyStep installs one step's keyring on this node and then on the other members. It must succeed on
 // every member in reached, which are those that answered when the rotation began.
-func (l Leader) applyStep(ctx context.Context, step *clusterpb.Keyring, reached []raft.Server) *Error {
-	accepted, err := l.Keyring.Replace(step, fromLeader)
+func (l Leader) applyStep(ctx context.Context, keyring *clusterpb.Keyring, reached []raft.Server) *Error {
+	accepted, err := l.Keyring.Replace(keyring, fromLeader)
 	switch {
 	case err != nil:
 		return errorf(Incomplete, "The gossip key was not rotated: node %s failed to install key generation %d: %v.",
-			l.ID, step.Generation, err)
+			l.ID, keyring.Generation, err)
 	case !accepted:
 		return errorf(Incomplete, "The gossip key was not rotated: another rotation has reached key generation %d.",
 			l.Keyring.Current().Generation)
 	}
 	var failed []string
 	results := callMembers(ctx, l, func(ctx context.Context, node clusterpb.NodeClient) (*clusterpb.Keyring, error) {
-		return nil, putKeyring(ctx, node, step)
+		return nil, putKeyring(ctx, node, keyring)
 	})
 	for _, result := range results {
 		required := slices.ContainsFunc(reached, func(m raft.Server) bool { return m.ID == result.member.ID })
@@ -108,15 +121,16 @@ func (l Leader) applyStep(ctx context.Context, step *clusterpb.Keyring, reached 
 		}
 	}
 	if len(failed) > 0 {
+		nodeCount := len(reached) + 1 // including this node
 		return errorf(Incomplete,
 			"The gossip key is only partly rotated: %d of %d nodes have key generation %d. It failed on %s.",
-			1+len(reached)-len(failed), 1+len(reached), step.Generation, strings.Join(failed, ", "))
+			nodeCount-len(failed), nodeCount, keyring.Generation, strings.Join(failed, ", "))
 	}
 	return nil
 }
 
-func putKeyring(ctx context.Context, node clusterpb.NodeClient, step *clusterpb.Keyring) error {
-	reply, err := node.PutKeyring(ctx, &clusterpb.PutKeyringRequest{Keyring: step})
+func putKeyring(ctx context.Context, node clusterpb.NodeClient, keyring *clusterpb.Keyring) error {
+	reply, err := node.PutKeyring(ctx, &clusterpb.PutKeyringRequest{Keyring: keyring})
 	if fault := fromFault(reply.GetFault()); fault != nil {
 		return fault
 	}
@@ -124,7 +138,7 @@ func putKeyring(ctx context.Context, node clusterpb.NodeClient, step *clusterpb.
 }
 
 // SyncGossipKey runs on the leader. It sends the current keys to members that missed a rotation,
-// or fetches them if the leader missed it.
+// or fetches them if the leader missed it. answers has the members' replies to the leader's probes, by address.
 func (l Leader) SyncGossipKey(ctx context.Context, answers map[string]*clusterpb.ProbeReply) {
 	if l.Keyring == nil {
 		return
@@ -169,9 +183,10 @@ func (l Leader) pullKeyring(ctx context.Context, node clusterpb.NodeClient) erro
 	if fault := fromFault(reply.GetFault()); fault != nil {
 		return fault
 	}
-	if err == nil {
-		_, err = l.Keyring.Replace(reply.Keyring, fromMember)
+	if err != nil {
+		return err
 	}
+	_, err = l.Keyring.Replace(reply.Keyring, fromMember)
 	return err
 }
 

@@ -36,7 +36,7 @@ import (
 // devSites are the nodes of a development cluster, in the order of their ports.
 var devSites = []string{"bordeaux", "lyon", "paris"}
 
-// sampleContract is the contract of the Themis example.
+// sampleContract is an unsigned contract for Themis, the example application.
 //
 //go:embed themis.yaml
 var sampleContract []byte
@@ -61,7 +61,7 @@ const (
 type localCluster struct {
 	dir      string
 	basePort int
-	program  string
+	program  string // the path of this executable, which also runs the nodes
 	out      io.Writer
 	// configs has the nodes' configurations, in the order of devSites.
 	configs []config.Config
@@ -160,8 +160,7 @@ func (d *localCluster) address(offset int) config.HostPort {
 	return config.HostPort(fmt.Sprintf("127.0.0.1:%d", d.basePort+offset))
 }
 
-// prepareDirectory creates or reuses the cluster's directory. A new directory is filled under a temporary name, so
-// that an interrupted start leaves nothing half done.
+// prepareDirectory creates or reuses the cluster's directory.
 func (d *localCluster) prepareDirectory(ctx context.Context) error {
 	dir, err := filepath.Abs(d.dir)
 	if err != nil {
@@ -176,6 +175,15 @@ func (d *localCluster) prepareDirectory(ctx context.Context) error {
 		return command.AsUsageError(fmt.Errorf(
 			"%s already exists and contains other files; choose another directory with --dir", d.dir))
 	}
+	if err := d.createDirectory(ctx, dir); err != nil {
+		return err
+	}
+	return d.writeConfigs(ctx, dir)
+}
+
+// createDirectory fills a directory under a temporary name and then renames it to dir, so that an interrupted start
+// leaves nothing half done.
+func (d *localCluster) createDirectory(ctx context.Context, dir string) error {
 	// An empty directory must make way for the rename below.
 	if err := os.Remove(dir); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
@@ -191,7 +199,7 @@ func (d *localCluster) prepareDirectory(ctx context.Context) error {
 	if err != nil {
 		return errors.Join(err, os.RemoveAll(stagingDir))
 	}
-	return d.writeConfigs(ctx, dir)
+	return nil
 }
 
 // createSharedFiles creates the certificates, keys, tokens and a sample contract, with the commands that an operator
@@ -249,6 +257,7 @@ func (d *localCluster) checkPorts(ctx context.Context) error {
 }
 
 func (d *localCluster) startNode(ctx context.Context, site string) (*exec.Cmd, error) {
+	// An earlier run may have left the site isolated (--isolate), so reconnect it.
 	if err := d.setLinkState(ctx, site, line.Up); err != nil {
 		return nil, err
 	}
@@ -307,7 +316,11 @@ func (d *localCluster) waitReady(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, devReadyTimeout)
 	defer cancel()
 	for i, site := range devSites {
-		for err := d.checkReady(ctx, i); err != nil; err = d.checkReady(ctx, i) {
+		for {
+			err := d.checkReady(ctx, i)
+			if err == nil {
+				break
+			}
 			select {
 			case <-time.After(readyPollInterval):
 			case <-ctx.Done():
@@ -335,11 +348,14 @@ func (d *localCluster) checkReady(ctx context.Context, i int) error {
 		return err
 	}
 	answer, err := c.Members(ctx)
-	unhealthy := func(m apiv1.Member) bool { return !m.Healthy && slices.Contains(devSites, m.ID) }
-	if err == nil && slices.ContainsFunc(answer.Value.Members, unhealthy) {
-		err = errors.New("not all nodes are healthy")
+	if err != nil {
+		return err
 	}
-	return err
+	unhealthy := func(m apiv1.Member) bool { return !m.Healthy && slices.Contains(devSites, m.ID) }
+	if slices.ContainsFunc(answer.Value.Members, unhealthy) {
+		return errors.New("not all nodes are healthy")
+	}
+	return nil
 }
 
 func readOrEmpty(file string) []byte {

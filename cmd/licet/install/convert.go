@@ -44,18 +44,20 @@ func Convert() *cli.Command {
 	}.Command()
 }
 
+// runConvert installs the node again from its existing settings and secrets, adds the CA's key, and restarts the node.
 func runConvert(s *command.Session) error {
 	inst, err := loadInstaller(s)
 	if err != nil {
 		return err
 	}
-	inst.isMember = true
+	inst.isMember = true // the node has its data, which the installer must leave alone
 	// Load without environment variables, which must not end up in the new file.
 	oldConfig, err := loadAndCheckConfig(inst.configPath())
 	if err != nil {
 		return command.Usagef("Run the command as root on a node, or specify its directory with --dir.",
 			"convert: %v", command.ShortenPathError(err))
 	}
+	// The contents of a recovery file are what an installation needs: the settings and secrets that all nodes share.
 	contents, err := recovery.Collect(oldConfig)
 	if err != nil {
 		return command.Failf(command.ExitRefused, "Use `licet join` for a machine that is not a member.",
@@ -76,7 +78,8 @@ func runConvert(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	started := members != nil // without a system service, the operator has to restart the node
+	// startService returns no members if there is no system service. The operator then has to restart the node.
+	started := members != nil
 	return s.PrintValue(map[string]any{
 		"cluster": contents.Cluster,
 		"node":    newConfig.Node.ID,
@@ -120,15 +123,18 @@ func (inst *installer) addCAKey(oldConfig config.Config, shared config.Shared) e
 // keepNetworkSettings makes the node keep its peers, its use of plain HTTP, and all the names under which clients
 // reach it.
 func (inst *installer) keepNetworkSettings(oldConfig config.Config, shared config.Shared) {
-	if inst.settings["cluster.peers"] == nil {
+	if inst.settings["cluster.peers"] == nil { // not given with --set
 		inst.settings["cluster.peers"] = server.Addresses(oldConfig.Cluster.Peers)
 	}
 	if oldConfig.HTTP.Cert == "" && !oldConfig.APIUsesOwnCertificate() {
 		// The node's clients, or a proxy in front of it, use plain HTTP.
 		inst.settings["http.insecure"] = []string{"true"}
 	}
-	if oldConfig.TLS.CaKey == "" && oldConfig.HTTP.Cert == oldConfig.TLS.Cert {
-		// The node will issue its own certificate, so tls.hosts must keep the additional hosts of the old one.
+	hadCAKey := oldConfig.TLS.CaKey != ""
+	apiUsedNodeCertificate := oldConfig.HTTP.Cert == oldConfig.TLS.Cert
+	if !hadCAKey && apiUsedNodeCertificate {
+		// From now on, the node issues the API's certificate itself. tls.hosts must list the hosts of the old
+		// certificate that the new one would not get by default.
 		defaultHosts := server.CertificateHosts(oldConfig)
 		shared.Settings["tls.hosts"] = slices.DeleteFunc(server.APIHosts(oldConfig.HTTP), func(host string) bool {
 			return slices.Contains(defaultHosts, host)
@@ -136,6 +142,7 @@ func (inst *installer) keepNetworkSettings(oldConfig config.Config, shared confi
 	}
 }
 
+// saveRecoveryFile asks for a password and writes the recovery file. It does nothing if name is empty.
 func (inst *installer) saveRecoveryFile(c config.Config, name string) error {
 	if name == "" {
 		return nil

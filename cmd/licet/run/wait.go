@@ -19,6 +19,9 @@ import (
 
 // This file gets and holds the seats of the job that `licet run` starts. A seatSet has one productRequest for each
 // product. Each request has a goroutine, which reports to the set's event loop by sending seatUpdates.
+//
+// A borrowed seat is stored on a desktop for use offline. A shared resource is a numbered seat that stands for a thing,
+// such as a test rig.
 
 // awaitSeats returns when the job has all its seats, a request is denied, the wait limit has passed, or a signal
 // arrives.
@@ -74,31 +77,39 @@ func (set *seatSet) startRequest(ctx context.Context, req *productRequest) {
 		case <-ctx.Done():
 		}
 	}
+	// If another request already reports on the wait for this pool, this one prints only its position in the queue.
 	samePool := func(other *productRequest) bool { return other.waiting && other.checkout.Pool == checkout.Pool }
 	log := &waitLog{set: set, request: req, positionOnly: slices.ContainsFunc(set.requests, samePool)}
 	go func() {
 		defer close(done)
-		checkoutCtx := ctx
-		if len(set.requests) > 1 {
-			// The job can't start until it has its other seats, so this one needs no partition grace period yet.
-			checkoutCtx = client.WithDeferredStart(ctx)
-		}
-		seat, err := set.acquireSeat(checkoutCtx, checkout, log, send)
-		if err != nil {
+		if err := set.acquireAndKeepSeat(ctx, checkout, log, send); err != nil {
 			send(seatUpdate{request: req, err: err})
-			return
-		}
-		for {
-			borrowEnded := set.watchSeat(ctx, req, seat, log, send)
-			if !borrowEnded {
-				return
-			}
-			if seat, err = set.replaceBorrowedSeat(ctx, seat, checkout, log, send); err != nil {
-				send(seatUpdate{request: req, err: err})
-				return
-			}
 		}
 	}()
+}
+
+// acquireAndKeepSeat gets a seat and holds it until ctx ends. It replaces a borrowed seat that ends before then.
+func (set *seatSet) acquireAndKeepSeat(
+	ctx context.Context, checkout apiv1.Checkout, log *waitLog, send func(seatUpdate),
+) error {
+	checkoutCtx := ctx
+	if len(set.requests) > 1 {
+		// The job can't start until it has its other seats, so this one needs no partition grace period yet.
+		checkoutCtx = client.WithDeferredStart(ctx)
+	}
+	seat, err := set.acquireSeat(checkoutCtx, checkout, log, send)
+	if err != nil {
+		return err
+	}
+	for {
+		borrowEnded := set.watchSeat(ctx, log.request, seat, log, send)
+		if !borrowEnded {
+			return nil
+		}
+		if seat, err = set.replaceBorrowedSeat(ctx, seat, checkout, log, send); err != nil {
+			return err
+		}
+	}
 }
 
 // replaceBorrowedSeat checks out an ordinary seat after a borrowed seat was returned or has expired, so that the
@@ -107,29 +118,32 @@ func (set *seatSet) replaceBorrowedSeat(
 	ctx context.Context, old *desktop.Seat, checkout apiv1.Checkout, log *waitLog, send func(seatUpdate),
 ) (*desktop.Seat, error) {
 	checkout.Queue = false
-	if !errors.Is(old.Err(), client.ErrBorrowEnded) {
+	expired := errors.Is(old.Err(), client.ErrBorrowEnded)
+	if !expired {
 		seat, err := set.acquireSeat(ctx, checkout, log, send)
 		if err != nil {
 			return nil, fmt.Errorf("the borrowed seat was returned, and no other seat is available: %w", err)
 		}
 		return seat, nil
 	}
-	// The borrowed seat has expired. Limit the retries with a timer that can be stopped, because a deadline on the
-	// context would also end the new seat.
+	// The cluster may count the expired seat for another moment, so retry for a while. Limit the retries with a timer
+	// that can be stopped, because a deadline on the context would also end the new seat.
 	ctx, giveUp := context.WithCancelCause(ctx)
 	timer := time.AfterFunc(regainTimeout, func() { giveUp(old.Err()) })
 	defer timer.Stop()
-	// The cluster may count the expired seat for another moment.
-	for retries := time.Tick(pollInterval); ctx.Err() == nil; <-retries {
+	ticks := time.Tick(pollInterval)
+	for ctx.Err() == nil {
 		if seat, err := set.acquireSeat(ctx, checkout, log, send); err == nil {
 			return seat, nil
 		}
+		<-ticks
 	}
 	return nil, old.Err()
 }
 
 // watchSeat forwards a seat's updates until ctx ends, and then releases the seat. If a borrowed seat is returned or
-// expires, watchSeat returns true at once, and the caller replaces the seat.
+// expires, watchSeat returns true at once, and the caller replaces the seat. A shared resource that expires is lost
+// instead.
 func (set *seatSet) watchSeat(
 	ctx context.Context, req *productRequest, seat *desktop.Seat, log *waitLog, send func(seatUpdate),
 ) (borrowEnded bool) {
@@ -169,8 +183,7 @@ func (set *seatSet) watchSeat(
 				return true
 			}
 		case <-seat.Lost(): // also closed when ctx ends
-			// Only shared resources have seat numbers. They are not replaced.
-			if errors.Is(seat.Err(), client.ErrBorrowEnded) && seat.Lease().SeatNumbers == nil {
+			if errors.Is(seat.Err(), client.ErrBorrowEnded) && !isSharedResourceLease(seat.Lease()) {
 				return true
 			}
 			send(seatUpdate{request: req, err: seat.Err()})
@@ -181,13 +194,15 @@ func (set *seatSet) watchSeat(
 	}
 }
 
+func isSharedResourceLease(lease apiv1.Lease) bool { return lease.SeatNumbers != nil }
+
 // acquireSeat waits for a seat, unless that wait could never end.
 func (set *seatSet) acquireSeat(
 	ctx context.Context, checkout apiv1.Checkout, log *waitLog, send func(seatUpdate),
 ) (*desktop.Seat, error) {
 	ctx, abort := context.WithCancelCause(client.WithOutageHandler(ctx, set.onOutage))
-	// If licet is killed, a later job on this host may take over the lease, but only once this program has ended. With
-	// --on-loss warn, the program is never ended.
+	// If licet is killed, a later job on this host may take over the lease. That job must wait for KillGrace, by when
+	// this job's program has been stopped. With --on-loss warn, the program keeps running, so no job may take over.
 	ctx = resume.WithDelay(ctx, desktop.KillGrace)
 	if set.session.String("on-loss") == lossWarn {
 		ctx = resume.WithDelay(ctx, resume.Never)
@@ -227,8 +242,8 @@ func (set *seatSet) acquireSeat(
 	return seat, err
 }
 
-// checkoutForOlderNode returns a checkout without the job and the seat, which older nodes reject, unless the user gave
-// them. retry is true if the removed fields may have caused err.
+// checkoutForOlderNode removes the fields Job and Seat from a checkout, because older nodes reject them. It keeps the
+// values that the user has given explicitly. retry is true if the removed fields may have caused err.
 func (set *seatSet) checkoutForOlderNode(
 	checkout apiv1.Checkout, req *productRequest, err error,
 ) (compatible apiv1.Checkout, retry bool) {
@@ -249,7 +264,8 @@ func (set *seatSet) checkDeadlock(ctx context.Context, checkout apiv1.Checkout) 
 	own := set.leases()
 	err := checkSelfDeadlock(ctx, set.session, set.client, checkout, own)
 	if len(set.leases()) < len(own) {
-		return nil // the job yielded seats meanwhile, so the cluster may have counted another job's seats
+		// The job has released seats during the check, so the check may have mistaken another job's seats for its own.
+		return nil
 	}
 	return err
 }
@@ -296,30 +312,38 @@ func (set *seatSet) leases() (list []apiv1.Lease) {
 // checkIn releases a seat. If that fails, it prints a note and returns the error.
 func (set *seatSet) checkIn(seat *desktop.Seat) error {
 	err := seat.Close()
-	switch lease := seat.Lease(); {
-	case err == nil:
-	case lease.Anchor == "" && seat.CutUntil().IsZero():
-		// The lease has no home node (Anchor) and no partition grace period, so it simply expires.
+	if err != nil {
+		set.noteFailedCheckIn(seat, err)
+	}
+	return err
+}
+
+// noteFailedCheckIn tells the user when a seat that could not be released becomes free.
+func (set *seatSet) noteFailedCheckIn(seat *desktop.Seat, err error) {
+	lease := seat.Lease()
+	homeNode := lease.Anchor // the node that may extend the lease during a network partition
+	partitionGraceEnd := seat.CutUntil()
+	if homeNode == "" && partitionGraceEnd.IsZero() {
 		set.session.Note(
 			"the seat could not be released (%s); it becomes free when the cluster lets its lease expire, "+
 				"at the earliest one lease time (TTL) after the last renewal",
 			trimFullStop(err.Error()),
 		)
-	default:
-		next := ""
-		if lease.SeatNumbers != nil { // a shared resource
-			next = fmt.Sprintf(". Your next job on this host may get it meanwhile. If no job will run here, "+
-				"`licet lease revoke %d --force` at a site that has a quorum frees it now", lease.ID)
-		} else if client.CodeOf(err) == apiv1.CodeNoLeader && lease.Project == "" && !lease.Watched {
-			// An isolated node passes the lease on, except for a project or in a monitored pool (rule S7).
-			next = ". Until then, you can start a program with it again on this host"
-		}
-		set.session.Note(
-			"the seat could not be released (%s); it stays taken until its lease has expired and its home "+
-				"node can reach the cluster, or until the partition grace period is over%s",
-			trimFullStop(err.Error()),
-			next,
-		)
+		return
 	}
-	return err
+	next := ""
+	if isSharedResourceLease(lease) {
+		next = fmt.Sprintf(". Your next job on this host may get it meanwhile. If no job will run here, "+
+			"`licet lease revoke %d --force` at a site that has a quorum frees it now", lease.ID)
+	} else if client.CodeOf(err) == apiv1.CodeNoLeader && lease.Project == "" && !lease.Watched {
+		// An isolated node lets the next program on this host resume the lease, unless the lease belongs to a project
+		// or to a monitored (Watched) pool (rule S7).
+		next = ". Until then, you can start a program with it again on this host"
+	}
+	set.session.Note(
+		"the seat could not be released (%s); it stays taken until its lease has expired and its home "+
+			"node can reach the cluster, or until the partition grace period is over%s",
+		trimFullStop(err.Error()),
+		next,
+	)
 }

@@ -74,6 +74,7 @@ func (c *backupCopier) copyIfDue(ctx context.Context, stored backup.Stored, now 
 	if stored.Path == "" || !hasDestination {
 		return
 	}
+	// A job is one backup with its destinations, so a new backup or a changed setting calls for a new copy.
 	identity := fmt.Appendln(nil, stored.Path, stored.Index, settings.CopyDir, settings.CopyCommand)
 	job := fmt.Sprintf("%x", sha256.Sum256(identity))
 	alreadyCopied := job == last.Job && last.failure == ""
@@ -86,23 +87,34 @@ func (c *backupCopier) copyIfDue(ctx context.Context, stored backup.Stored, now 
 	err := errors.Join(dirErr, commandErr)
 	switch {
 	case ctx.Err() != nil:
-		return
+	// An interrupted copy counts neither as a failure nor as a success.
 	case err != nil:
-		// The error may include a command's output, so make it one line of valid text.
-		reason := strings.Join(strings.Fields(strings.ToValidUTF8(err.Error(), "")), " ")
-		if reason != last.failure {
-			c.log.Error("the backup was not copied off this machine", "reason", reason)
-		}
-		last.failure = reason
-		last.failedJob = job
-		last.failedAt = now()
+		c.recordFailure(last, job, err, now())
 	default:
-		last = lastCopy{At: now().UTC(), Job: job}
-		c.log.Info("backup copied", "file", stored.Path)
-		text, _ := json.Marshal(last) // a time and a text can be encoded
-		if err := atomicfile.WriteDurably(c.stateFile, text); err != nil {
-			c.log.Warn("the time of the copy was not saved", "reason", err)
-		}
+		c.recordSuccess(job, stored.Path, now())
+	}
+}
+
+// recordFailure adds a failed attempt to the record of the last copy. It logs the reason unless that is unchanged.
+func (c *backupCopier) recordFailure(last lastCopy, job string, err error, now time.Time) {
+	// The error may include a command's output, so make it one line of valid text.
+	reason := strings.Join(strings.Fields(strings.ToValidUTF8(err.Error(), "")), " ")
+	if reason != last.failure {
+		c.log.Error("the backup was not copied off this machine", "reason", reason)
+	}
+	last.failure = reason
+	last.failedJob = job
+	last.failedAt = now
+	c.last.Store(&last)
+}
+
+// recordSuccess remembers a successful copy, in memory and in the state file.
+func (c *backupCopier) recordSuccess(job, backupPath string, now time.Time) {
+	last := lastCopy{At: now.UTC(), Job: job}
+	c.log.Info("backup copied", "file", backupPath)
+	text, _ := json.Marshal(last) // encoding a time and a string can't fail
+	if err := atomicfile.WriteDurably(c.stateFile, text); err != nil {
+		c.log.Warn("the time of the copy was not saved", "reason", err)
 	}
 	c.last.Store(&last)
 }
@@ -123,7 +135,7 @@ func copyToDirectory(dir string, stored backup.Stored) error {
 		err = atomicfile.Rename(temporary, filepath.Join(dir, filepath.Base(stored.Path)))
 	}
 	if err == nil {
-		err = backup.Prune(dir, stored.SameWriter)
+		err = backup.Prune(dir, stored.SameWriter) // leaves the backups of other nodes alone
 	}
 	if err != nil {
 		return fmt.Errorf("backup.copy_dir: %w", err)
@@ -131,14 +143,14 @@ func copyToDirectory(dir string, stored backup.Stored) error {
 	return nil
 }
 
-// copyAndVerify copies a file, and reads the copy back.
-func copyAndVerify(path, original string) (err error) {
-	source, err := os.Open(original)
+// copyAndVerify copies a file. It then reads the copy back, and compares the hashes of the two.
+func copyAndVerify(targetPath, sourcePath string) (err error) {
+	source, err := os.Open(sourcePath)
 	if err != nil {
 		return err
 	}
 	defer func() { _ = source.Close() }() // it was only read
-	target, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE|os.O_TRUNC, 0o600)
+	target, err := os.OpenFile(targetPath, os.O_RDWR|os.O_CREATE|os.O_TRUNC, 0o600)
 	if err != nil {
 		return err
 	}

@@ -28,7 +28,8 @@ func listenHTTP(
 ) (net.Listener, *apiTLS, error) {
 	// By default, Go would send a TCP keep-alive probe to every desktop every 15 s. With the idle timeout as the
 	// period, an idle connection is closed before its first probe.
-	listen := net.ListenConfig{KeepAlive: api.DefaultTimeouts(0).Idle}
+	const anyRequestTimeout = 0 // the idle timeout doesn't depend on it
+	listen := net.ListenConfig{KeepAlive: api.DefaultTimeouts(anyRequestTimeout).Idle}
 	listener, err := listen.Listen(ctx, "tcp", c.Listen.String())
 	if err != nil {
 		return nil, nil, fmt.Errorf("http.listen: %w", err)
@@ -42,12 +43,12 @@ func listenHTTP(
 		}
 		return listener, httpTLS, nil
 	}
-	config, notAfter, err := httpTLS.loadConfig()
+	tlsConfig, notAfter, err := httpTLS.loadConfig()
 	if err != nil {
 		return nil, nil, errors.Join(err, listener.Close())
 	}
 	// Start even with an expired certificate: clients will reject it, but the cluster still needs this node.
-	httpTLS.current.Store(&loadedTLS{config, notAfter})
+	httpTLS.current.Store(&loadedTLS{tlsConfig, notAfter})
 	return tls.NewListener(listener, &tls.Config{
 		MinVersion: tls.VersionTLS12,
 		GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) {
@@ -77,17 +78,19 @@ func (s *apiTLS) Reload() error {
 	if s.isPlainHTTP() {
 		return nil
 	}
-	config, notAfter, err := s.loadConfig()
+	tlsConfig, notAfter, err := s.loadConfig()
 	if err != nil {
 		return err
 	}
-	for _, pair := range config.Certificates {
-		if now, leaf := time.Now(), pair.Leaf; now.Before(leaf.NotBefore) || now.After(leaf.NotAfter) {
+	for _, pair := range tlsConfig.Certificates {
+		now := time.Now()
+		leaf := pair.Leaf
+		if now.Before(leaf.NotBefore) || now.After(leaf.NotAfter) {
 			return fmt.Errorf("http.cert: the certificate is only valid from %s to %s",
 				leaf.NotBefore.UTC().Format(time.RFC3339), leaf.NotAfter.UTC().Format(time.RFC3339))
 		}
 	}
-	s.current.Store(&loadedTLS{config, notAfter})
+	s.current.Store(&loadedTLS{tlsConfig, notAfter})
 	return nil
 }
 
@@ -124,28 +127,12 @@ func readKeyPair(files config.HTTP) (tls.Certificate, error) {
 func (s *apiTLS) loadConfig() (c *tls.Config, notAfter time.Time, err error) {
 	c = &tls.Config{MinVersion: tls.VersionTLS12, NextProtos: []string{"http/1.1"}}
 	if s.nodeCerts != nil {
-		// The node presents its own certificate, except for the host names of the optional console certificate,
-		// which the company provides for browsers.
-		console, err := consoleCertificate(s.files)
-		if err != nil {
-			return nil, time.Time{}, err
-		}
-		if console != nil {
-			notAfter = console.Leaf.NotAfter
-		}
-		c.GetCertificate = func(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
-			if own := s.nodeCerts.APICertificate(); !usesConsoleCertificate(hello.ServerName, console, own) {
-				return own, nil
-			}
-			return console, nil
-		}
+		notAfter, err = s.presentNodeCertificate(c)
 	} else {
-		pair, err := readKeyPair(s.files)
-		if err != nil {
-			return nil, time.Time{}, fmt.Errorf("http.cert, http.key: %w", err)
-		}
-		c.Certificates = []tls.Certificate{pair}
-		notAfter = pair.Leaf.NotAfter
+		notAfter, err = s.presentConfiguredCertificate(c)
+	}
+	if err != nil {
+		return nil, time.Time{}, err
 	}
 	if c.ClientCAs, err = readCertPool("http.client_ca", s.files.ClientCA); err != nil {
 		return nil, time.Time{}, err
@@ -158,6 +145,37 @@ func (s *apiTLS) loadConfig() (c *tls.Config, notAfter time.Time, err error) {
 	return c, notAfter, nil
 }
 
+// presentNodeCertificate makes c present the certificate that the node issues for itself. The company may also provide
+// a console certificate for browsers, which is then presented for its own host names. notAfter is the expiry of the
+// console certificate, or zero if there is none.
+func (s *apiTLS) presentNodeCertificate(c *tls.Config) (notAfter time.Time, err error) {
+	console, err := consoleCertificate(s.files)
+	if err != nil {
+		return time.Time{}, err
+	}
+	if console != nil {
+		notAfter = console.Leaf.NotAfter
+	}
+	c.GetCertificate = func(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
+		own := s.nodeCerts.APICertificate()
+		if usesConsoleCertificate(hello.ServerName, console, own) {
+			return console, nil
+		}
+		return own, nil
+	}
+	return notAfter, nil
+}
+
+// presentConfiguredCertificate makes c present the certificate in http.cert, and returns its expiry.
+func (s *apiTLS) presentConfiguredCertificate(c *tls.Config) (notAfter time.Time, err error) {
+	pair, err := readKeyPair(s.files)
+	if err != nil {
+		return time.Time{}, fmt.Errorf("http.cert, http.key: %w", err)
+	}
+	c.Certificates = []tls.Certificate{pair}
+	return pair.Leaf.NotAfter, nil
+}
+
 // certificatePrincipal returns the name, role and scope that a client certificate grants.
 func certificatePrincipal(c *x509.Certificate) (roles.Principal, error) {
 	identity, err := transport.IdentityOf(c)
@@ -167,10 +185,10 @@ func certificatePrincipal(c *x509.Certificate) (roles.Principal, error) {
 	case identity.Role != transport.RoleClient || identity.Access == "":
 		return roles.Principal{}, api.ErrNoRole
 	}
-	role, scope, err := role.Parse(identity.Access)
+	accessRole, scope, err := role.Parse(identity.Access)
 	if err != nil {
 		return roles.Principal{}, err
 	}
-	p := roles.Principal{Kind: roles.ByCertificate, ID: identity.Name, Role: role, Scope: scope}
+	p := roles.Principal{Kind: roles.ByCertificate, ID: identity.Name, Role: accessRole, Scope: scope}
 	return p, signed.CheckName("the certificate's name", p.Actor())
 }

@@ -29,10 +29,13 @@ func ReadEntries(dir string, after uint64, limit int) ([]*trail.Write, error) {
 // Walk visits the entries of a directory or an exported file, beginning with number after+1, until visit returns false.
 // It skips missing entries and unreadable lines, and may run while the files are written or packed.
 //
-// Packing drops ("folds") some entries, and the next entry that is kept then covers the numbers from its FirstSeq to
-// its Seq. Walk shortens that range if it begins below after+1. visit also gets the hash chain before FirstSeq, or nil
-// if that is unknown.
-func Walk(dir string, after uint64, visit func(w *trail.Write, before *auditfile.Hash) bool) error {
+// A file is either plain, with one entry on each line, or packed into compressed blocks. Packing drops ("folds") some
+// entries, and the next entry that is kept then stands for all numbers from its FirstSeq to its Seq. For example, if 5
+// to 8 were folded, entry 9 has the FirstSeq 5. With after = 6, Walk shortens that range so that it begins at 7.
+//
+// Each entry has a chain hash, which covers all entries up to it. visit also gets the chain hash before the entry's
+// FirstSeq, or nil if that is unknown.
+func Walk(dir string, after uint64, visit func(w *trail.Write, hashBefore *auditfile.Hash) bool) error {
 	list, _, err := ListFiles(dir)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
@@ -48,7 +51,7 @@ func Walk(dir string, after uint64, visit func(w *trail.Write, before *auditfile
 		}
 	}
 	w := walker{after: after, visit: visit}
-	for _, f := range list[min(start, len(list)):] {
+	for _, f := range list[start:] {
 		if err := w.walkFile(f); err != nil && !auditfile.IsUnreadable(err) {
 			return err
 		}
@@ -106,26 +109,26 @@ func (w *walker) walkPacked(source *os.File) error {
 	}
 	// Start in the block of the preceding entry, which has the hash chain so far.
 	first := reader.FindBlock(w.after)
-	var before *auditfile.Hash
+	var hashBefore *auditfile.Hash
 	if first == 0 {
-		before = (*auditfile.Hash)(&reader.Before)
+		hashBefore = (*auditfile.Hash)(&reader.Before)
 	}
 	for i := first; i < len(reader.Blocks) && !w.done; i++ {
 		records, err := reader.ReadBlock(i)
 		if auditfile.IsUnreadable(err) {
-			before = nil
+			hashBefore = nil // skip the damaged block, which interrupts the chain
 		} else if err != nil {
 			return fmt.Errorf("%s: %w", source.Name(), err)
 		}
 		for _, record := range records {
-			if record.Gap != nil {
-				before = record.Gap.After
+			if record.Gap != nil { // the record stands for missing entries
+				hashBefore = record.Gap.After
 				continue
 			}
 			if record.Entry.Seq > w.after && !w.done {
-				w.visitEntry(record.Entry, before)
+				w.visitEntry(record.Entry, hashBefore)
 			}
-			before = &record.Entry.Chain
+			hashBefore = &record.Entry.Chain
 		}
 	}
 	return nil
@@ -133,20 +136,21 @@ func (w *walker) walkPacked(source *os.File) error {
 
 // visitEntry visits an entry. If the entry covers folded entries with numbers up to w.after, it first removes those
 // numbers from the entry's range.
-func (w *walker) visitEntry(entry *trail.Write, before *auditfile.Hash) {
+func (w *walker) visitEntry(entry *trail.Write, hashBefore *auditfile.Hash) {
 	if entry.FirstSeq() <= w.after {
 		// Fold.Rows counts the folded entries. The hash chain is stored only after the last of them (Fold.Before), so
 		// it is unknown if the shortened range still includes any.
 		entry.Fold.Rows = entry.Seq - w.after - 1
-		before = nil
+		hashBefore = nil
 		if entry.Fold.Rows == 0 {
-			before = &entry.Fold.Before
+			hashBefore = &entry.Fold.Before
 		}
 	}
-	w.done = !w.visit(entry, before)
+	w.done = !w.visit(entry, hashBefore)
 }
 
 func (w *walker) walkPlain(source *os.File, f File) error {
+	// In a node's own file, skip ahead to the wanted entries. An exported file is read from its beginning.
 	if !f.Exported {
 		start, err := findOffset(source, w.after)
 		if err != nil {
@@ -220,11 +224,12 @@ func findOffset(source *os.File, after uint64) (int64, error) {
 		if err != nil && !errors.Is(err, io.EOF) {
 			return 0, err
 		}
+		// Skip to the start of the next line, whose first JSON field is the entry's number.
 		_, rest, found := bytes.Cut(buffer[:n], []byte{'\n'})
 		seqField, _, complete := bytes.Cut(rest, []byte{','})
 		// If no line begins within the buffer, continue in the lower half, which is always safe.
 		if found && complete && auditfile.PeekSeq(seqField) <= after {
-			low = middle + int64(n-len(rest))
+			low = middle + int64(n-len(rest)) // the start of that line
 		} else {
 			high = middle
 		}

@@ -24,8 +24,33 @@ import (
 // visitorAddress is the remote address that package httptest gives to each request.
 const visitorAddress = "192.0.2.1:1234"
 
+// fakeAPI stands in for a node's API. It checks that the console passes on the visitor's token and address.
+type fakeAPI struct {
+	t testing.TB
+	// handlers has the test's handlers, by path. They apply only once signedIn is set, so they can't break the sign-in.
+	handlers map[string]http.HandlerFunc
+	signedIn bool
+}
+
+func (api *fakeAPI) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	if r.Header.Get("Authorization") != "Bearer secret" || r.RemoteAddr != visitorAddress {
+		api.t.Errorf("the API is not asked as the visitor: %s, %v", r.RemoteAddr, r.Header)
+	}
+	handler := api.handlers[r.URL.Path]
+	switch {
+	case handler != nil && api.signedIn:
+		handler(w, r)
+	case strings.HasPrefix(r.URL.Path, "/v1/reports/"):
+		// The default response below is not a valid report, so the client would retry.
+		Respond(404, `{"code":"not_found"}`)(w, r)
+	default:
+		// This tells the sign-in that the token is an operator's. Other requests read it as an empty result.
+		Respond(200, `{"role":"operator"}`)(w, r)
+	}
+}
+
 // SignIn starts a console in front of a fake API with handlers for some paths, and signs in as an operator. It
-// returns a function that sends a request.
+// returns a function that sends a request to the console, and keeps cookies as a browser does.
 func SignIn(
 	t testing.TB,
 	paths map[string]http.HandlerFunc,
@@ -33,25 +58,10 @@ func SignIn(
 	t.Helper()
 	jar, _ := cookiejar.New(nil)
 	site := &url.URL{Scheme: "http", Host: "example.com"}
-	signedIn := false
-	api := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if r.Header.Get("Authorization") != "Bearer secret" || r.RemoteAddr != visitorAddress {
-			t.Errorf("the API is not asked as the visitor: %s, %v", r.RemoteAddr, r.Header)
-		}
-		if handler := paths[r.URL.Path]; handler != nil && signedIn {
-			handler(w, r)
-			return
-		}
-		if strings.HasPrefix(r.URL.Path, "/v1/reports/") {
-			// The default response below is not a valid report, so the client would retry.
-			Respond(404, `{"code":"not_found"}`)(w, r)
-			return
-		}
-		Respond(200, `{"role":"operator"}`)(w, r)
-	})
-	h := console.New(web.Options{
+	api := &fakeAPI{t: t, handlers: paths}
+	server := console.New(web.Options{
 		API:   api,
-		Basis: func(string) uint64 { return 1 }, // the version of the inputs of recommendations
+		Basis: func(string) uint64 { return 1 }, // a constant says that the data behind recommendations is unchanged
 		Key:   func() ([]byte, error) { return make([]byte, 32), nil },
 		Log:   hclog.NewNullLogger(),
 	})
@@ -62,12 +72,12 @@ func SignIn(
 		for _, c := range jar.Cookies(site) {
 			r.AddCookie(c)
 		}
-		h.ServeHTTP(w, r)
+		server.ServeHTTP(w, r)
 		jar.SetCookies(site, w.Result().Cookies())
 		return w
 	}
-	signedIn = send("POST", "/sign-in", "token=secret").Code == http.StatusSeeOther
-	if !signedIn {
+	api.signedIn = send("POST", "/sign-in", "token=secret").Code == http.StatusSeeOther
+	if !api.signedIn {
 		t.Fatal("the operator can't sign in")
 	}
 	return send
@@ -127,11 +137,12 @@ func WantOrder(t *testing.T, w *httptest.ResponseRecorder, texts ...string) {
 	}
 }
 
-// ReportOf returns a handler that responds with a report. lists has the report's JSON fields.
-func ReportOf(lists string) http.HandlerFunc {
+// ReportOf returns a handler that responds with a report. A report is a stream of JSON lines. Here, the first line is
+// an object with jsonFields, and the second is the empty "answer" that ends the stream.
+func ReportOf(jsonFields string) http.HandlerFunc {
 	return func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "application/x-ndjson")
-		fmt.Fprintf(w, "{%s}\n{\"answer\":{}}\n", lists)
+		fmt.Fprintf(w, "{%s}\n{\"answer\":{}}\n", jsonFields)
 	}
 }
 

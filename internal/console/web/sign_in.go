@@ -15,7 +15,10 @@ import (
 	"github.com/licet/licet/internal/system/lazy"
 )
 
-// signInAttempt is a sign-in in progress at the identity provider (the issuer). Next is the page to open afterwards.
+// A user signs in either with a token, or through their company's OpenID Connect identity provider, which the code
+// calls the issuer. req.Issuer is nil if no identity provider is configured.
+
+// signInAttempt is a sign-in in progress at the identity provider. Next is the page to open afterwards.
 type signInAttempt struct {
 	oidc.Attempt
 	Next string
@@ -70,9 +73,9 @@ func (req *Request) offerIssuerSignIn(page *ui.Page) {
 	target := "/sign-in/issuer" + ui.QueryString("next", req.nextURL())
 	page.Lead = "Use your company account, or a token from your license administrator."
 	page.Actions = []ui.Link{{Text: "Sign in with your company account", URL: target, Main: true}}
-	// The console adds "renew" to the URL to replace a session that has ended. The browser then continues to the
-	// issuer, which usually signs the user in again without a prompt. Use Refresh, because the content security policy
-	// blocks a redirect to another site after a form was submitted.
+	// When a session has ended, the console sends the browser here with "renew" in the URL. Forward it to the identity
+	// provider, which usually signs the user in again without a prompt. This needs the Refresh header, because the
+	// content security policy blocks a redirect to another site after a form was submitted.
 	if req.Query.Has("renew") && req.HTTP.Method == http.MethodGet {
 		req.Writer.Header().Set("Refresh", "0; url="+target)
 	}
@@ -126,13 +129,15 @@ func StartIssuerSignIn(req *Request) (*ui.Page, error) {
 	)
 }
 
+// sendToIssuer redirects to the identity provider. It keeps the attempt in an encrypted cookie, against which
+// FinishIssuerSignIn checks the response.
 func (req *Request) sendToIssuer(attempt signInAttempt) (*ui.Page, error) {
 	attempt.Randomise()
 	target, err := req.Issuer.SignInURL(req.Ctx, attempt.Attempt)
-	if err == nil {
-		err = req.setSealedCookie(attemptCookie, attempt, signInTimeout)
-	}
 	if err != nil {
+		return req.signInFailed(err)
+	}
+	if err := req.setSealedCookie(attemptCookie, attempt, signInTimeout); err != nil {
 		return req.signInFailed(err)
 	}
 	return req.Redirect(target)
@@ -167,7 +172,8 @@ func FinishIssuerSignIn(req *Request) (*ui.Page, error) {
 		return req.signInFailed(err)
 	}
 	if attempt.Anew {
-		req.markSignedOut(false) // the user has entered their credentials again
+		// The user has entered their credentials again, so later sign-ins needn't ask for them.
+		req.markSignedOut(false)
 	}
 	return req.Redirect(attempt.Next)
 }
@@ -190,9 +196,10 @@ func SignOut(req *Request) (*ui.Page, error) {
 	req.deleteCookie(draftCookie)
 	req.deleteCookie(secretCookie)
 	if req.Issuer != nil {
-		req.markSignedOut(true)
+		req.markSignedOut(true) // makes the next sign-in ask for credentials
 	}
-	if req.Issuer != nil && sess.Identity != nil {
+	signedInAtIssuer := sess.Identity != nil
+	if req.Issuer != nil && signedInAtIssuer {
 		token := req.idToken(sess)
 		if target := req.Issuer.SignOutURL(req.Ctx, token); target != "" {
 			return req.issuerSignOutPage(target, token != ""), nil
@@ -202,17 +209,18 @@ func SignOut(req *Request) (*ui.Page, error) {
 	return req.Redirect("/sign-in")
 }
 
-// issuerSignOutPage forwards the user to the issuer's sign-out. Browsers would block a redirect, because forms may go
-// only to this site. Okta shows an error without the ID token, so the page then only offers a link.
-func (req *Request) issuerSignOutPage(issuer string, withToken bool) *ui.Page {
-	if withToken {
-		req.Writer.Header().Set("Refresh", "0; url="+issuer)
+// issuerSignOutPage returns a page that forwards the user to the identity provider's sign-out. A redirect won't do,
+// because the content security policy lets forms lead only to this site. If signOutURL lacks the ID token, some
+// providers, such as Okta, show an error, so the page then only offers a link.
+func (req *Request) issuerSignOutPage(signOutURL string, hasIDToken bool) *ui.Page {
+	if hasIDToken {
+		req.Writer.Header().Set("Refresh", "0; url="+signOutURL)
 	}
 	return &ui.Page{
 		Title: "You have signed out",
 		Lead:  "If others use this computer, sign out of your company account too.",
 		Actions: []ui.Link{
-			{Text: "Sign out of your company account", URL: issuer},
+			{Text: "Sign out of your company account", URL: signOutURL},
 			{Text: "Sign in again", URL: "/sign-in"},
 		},
 	}

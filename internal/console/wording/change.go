@@ -25,7 +25,7 @@ var fieldLabels = func() map[string]string {
 	return all
 }()
 
-// otherFieldLabels name the fields that have no `words` in api/spec.
+// otherFieldLabels has the labels that are missing from noun.FieldWords, which is generated from the API's spec.
 var otherFieldLabels = map[string]string{
 	"name":                "name",
 	"note":                "note",
@@ -144,29 +144,40 @@ var fieldPaths = []struct {
 	{lazy.Regexp(`^(?P<field>prices)\.(?P<name>.+)$`), " of $name"},
 }
 
-// describeField returns the label for a field path, and the field's own name. quantities is true for contracts and
-// quotas, where a product has only a number.
-func describeField(path string, quantities bool) (label, field string) {
-	if product, ok := strings.CutPrefix(path, "products."); ok && quantities {
+// describeField returns the label for a field path, and the name of the field, which decides how values are formatted.
+// For example, "products.cad.cap" gives "cap of cad" and "cap". In a contract or a quota, a product has no fields, and
+// "products.cad" is its number of seats.
+func describeField(path string, isContractOrQuota bool) (label, field string) {
+	if product, ok := strings.CutPrefix(path, "products."); ok && isContractOrQuota {
 		return "seats of " + product, "seats"
 	}
 	if path == "seat" {
-		// At the top level, "seat" is the seat that a checkout asked for, not a product's setting.
+		// At the top level, "seat" is the seat that a checkout asked for, not a product's setting. Its value is
+		// formatted like any name.
 		return "requested seat", "name"
 	}
 	if found := poolField().FindStringSubmatch(path); found != nil {
-		label, field = describeField(found[2], false)
-		return label + " in pool " + found[1], field
+		pool, pathInPool := found[1], found[2]
+		const poolIsContractOrQuota = false
+		label, field = describeField(pathInPool, poolIsContractOrQuota)
+		return label + " in pool " + pool, field
 	}
-	field, suffix := path, ""
+	field, suffix := splitFieldPath(path)
+	fallbackLabel := strings.ReplaceAll(humanize.CodeToWords(field), ".", " ")
+	return cmp.Or(fieldLabels[field], fallbackLabel) + suffix, field
+}
+
+// splitFieldPath applies the first of fieldPaths that matches. If none does, the whole path is the field.
+func splitFieldPath(path string) (field, suffix string) {
 	for _, candidate := range fieldPaths {
-		if match := candidate.pattern().FindStringSubmatchIndex(path); match != nil {
-			field = string(candidate.pattern().ExpandString(nil, "$field", path, match))
-			suffix = string(candidate.pattern().ExpandString(nil, candidate.suffix, path, match))
-			break
+		pattern := candidate.pattern()
+		if match := pattern.FindStringSubmatchIndex(path); match != nil {
+			field = string(pattern.ExpandString(nil, "$field", path, match))
+			suffix = string(pattern.ExpandString(nil, candidate.suffix, path, match))
+			return field, suffix
 		}
 	}
-	return cmp.Or(fieldLabels[field], strings.ReplaceAll(humanize.CodeToWords(field), ".", " ")) + suffix, field
+	return path, ""
 }
 
 // fieldChange is a change in words. For a list, before has the removed entries, and after the added ones.
@@ -179,7 +190,7 @@ func (e *Entry) describeChange(change apiv1.AuditChange) fieldChange {
 	isContractOrQuota := e.row.Kind == "put_contract" || e.row.Kind == "put_share"
 	label, field := describeField(change.Field, isContractOrQuota)
 	if listField().MatchString(field) {
-		return fieldChange{label, change.Before, change.After, true}
+		return fieldChange{label: label, before: change.Before, after: change.After, isList: true}
 	}
 	return fieldChange{
 		label:  label,
@@ -210,7 +221,7 @@ func (e *Entry) formatValue(field, value string) string {
 	scale, hasUnit := scaleOf(field)
 	switch {
 	case value == "":
-		if scale.Never {
+		if scale.Never { // the field is a period that can be set to "never"
 			return "never"
 		}
 		return "none"
@@ -233,7 +244,7 @@ func (e *Entry) formatValue(field, value string) string {
 	return cmp.Or(valueLabels[field+" "+value], blockReason, valueLabels[value], value)
 }
 
-// valueLabels replace values, by field and value or by value alone.
+// valueLabels has the words for special values. A key is either "FIELD VALUE", or a value of any field.
 var valueLabels = map[string]string{
 	"true":                "yes",
 	"false":               "no",
@@ -249,6 +260,7 @@ var valueLabels = map[string]string{
 	"blocked dormant":     "blocked as dormant",
 }
 
+// scaleOf returns the unit in which a field is stored, such as seconds or days. ok is false if it has none.
 func scaleOf(field string) (scale noun.Scale, ok bool) {
 	scale, ok = noun.Scales[field]
 	switch {
@@ -265,18 +277,23 @@ func scaleOf(field string) (scale noun.Scale, ok bool) {
 // formatDate formats a time that an entry has in RFC 3339 or in Unix milliseconds. A contract's dates don't depend on
 // the user's time zone.
 func (e *Entry) formatDate(field, value string) string {
-	t, err := time.Parse(time.RFC3339, value)
-	if ms, parseErr := strconv.ParseInt(value, 10, 64); parseErr == nil {
-		t = time.UnixMilli(ms)
-		err = nil
-	}
-	switch isContract := e.row.Kind == "put_contract"; {
-	case err != nil:
+	t, err := parseMillisOrRFC3339(value)
+	if err != nil {
 		return value
+	}
+	isContract := e.row.Kind == "put_contract"
+	switch {
 	case isContract && field == "start":
 		return humanize.FirstDay(t)
 	case isContract:
 		return humanize.LastDay(t)
 	}
 	return e.FormatTime(t)
+}
+
+func parseMillisOrRFC3339(value string) (time.Time, error) {
+	if ms, err := strconv.ParseInt(value, 10, 64); err == nil {
+		return time.UnixMilli(ms), nil
+	}
+	return time.Parse(time.RFC3339, value)
 }

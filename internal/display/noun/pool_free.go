@@ -10,8 +10,9 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
-// This file explains to people why a pool has no free seat, or less capacity than its size. In the API, Watch is set
-// for a pool that monitors another license server, and Dropped marks a product that no contract grants any more.
+// This file explains to people why a pool has no free seat, or less capacity than its size. The API gives two codes for
+// each product: NoneFree says why no seat is free, and LimitedBy says why the capacity is reduced. Watch is set for a
+// pool that monitors another license server, and Dropped marks a product that no contract grants any more.
 
 // noneFreeReasons explains the API's codes for why a pool can't grant a seat (rule P9).
 var noneFreeReasons = map[string]string{
@@ -50,26 +51,26 @@ func CapacityReason(code string) string {
 	return cmp.Or(capacityReasons[code], noneFreeReasons[code], humanize.CodeToWords(code))
 }
 
-// NoCapacityReason says why a capacity is 0.
+// NoCapacityReason says why a capacity is 0. It prefers wording such as "all seats are ..." to "the rest is ...".
 func NoCapacityReason(code string) string { return cmp.Or(noneFreeReasons[code], CapacityReason(code)) }
 
 // PoolState describes a pool with a phrase that follows its name, such as "is active". If an active pool
 // denies checkouts, the phrase gives the reason (rule P9).
-func PoolState(x apiv1.Pool) Code {
-	words := strings.Join(stateClauses(x), "; ")
-	if x.Watch != nil {
+func PoolState(pool apiv1.Pool) Code {
+	words := strings.Join(stateClauses(pool), "; ")
+	if pool.Watch != nil {
 		words = "is monitored, and " + words
 	}
-	return Code{string(x.State), words}
+	return Code{string(pool.State), words}
 }
 
 // stateClauses returns the first few reasons why a pool denies checkouts, or else its state.
-func stateClauses(x apiv1.Pool) []string {
+func stateClauses(pool apiv1.Pool) []string {
 	const maxReasons = 3
-	switch reasons := DenialReasons(x); {
-	case x.Watch != nil && x.Watch.Ignored:
+	switch reasons := DenialReasons(pool); {
+	case pool.Watch != nil && pool.Watch.Ignored:
 		return []string{"is left out by --features"}
-	case len(reasons) == 0 && IsMonitored(x) && x.Watch.NoRoom:
+	case len(reasons) == 0 && IsMonitored(pool) && pool.Watch.NoRoom:
 		return []string{"is full: its free seats are too few for a request"}
 	case len(reasons) > maxReasons:
 		return append(reasons[:maxReasons], "and so on")
@@ -80,29 +81,30 @@ func stateClauses(x apiv1.Pool) []string {
 		apiv1.PoolStateActive: "is active", apiv1.PoolStateInactive: "is inactive",
 		apiv1.PoolStateEnded: "has ended", apiv1.PoolStateDeleting: "is being deleted",
 	}
-	return []string{phrases[x.State]}
+	return []string{phrases[pool.State]}
 }
 
-// CurrentProducts lists a pool's products, without those that it only keeps for a later purchase (rule P11).
-func CurrentProducts(x apiv1.Pool) []PoolProduct {
-	return slices.DeleteFunc(ProductsOf(x), func(p PoolProduct) bool { return p.Dropped })
+// CurrentProducts lists a pool's products, without those that no contract grants any more (rule P11).
+func CurrentProducts(pool apiv1.Pool) []PoolProduct {
+	return slices.DeleteFunc(ProductsOf(pool), func(p PoolProduct) bool { return p.Dropped })
 }
 
 // DenialReasons explains which products of an active pool have no free seat, and why. Each phrase follows the
 // pool's name, and covers all products with the same cause.
-func DenialReasons(x apiv1.Pool) (list []string) {
-	if x.State != apiv1.PoolStateActive {
+func DenialReasons(pool apiv1.Pool) (list []string) {
+	if pool.State != apiv1.PoolStateActive {
 		return nil
 	}
 	var causes []denialCause
 	products := map[denialCause][]string{}
-	current := CurrentProducts(x)
+	current := CurrentProducts(pool)
 	for _, p := range current {
 		if p.NoneFree == "" {
 			continue
 		}
 		cause := denialCause{full: IsFull(p.ProductUse), reason: NoneFreeReason(p.ProductUse)}
 		if cause.full {
+			// "Is full" needs no explanation, unless the capacity is reduced.
 			cause.reason = CapacityReason(p.LimitedBy)
 		}
 		if products[cause] == nil {
@@ -140,13 +142,13 @@ func (c denialCause) describe(products []string, wholePool bool) string {
 
 // StoppedPoolWarnings warns of an active pool that denies checkouts of a product until an operator or the vendor
 // acts, or until other pools have released seats.
-func StoppedPoolWarnings(x apiv1.Pool) []Warning {
+func StoppedPoolWarnings(pool apiv1.Pool) []Warning {
 	lastingCauses := []string{"promised", "not_granted", "share", "overdrawn"}
-	for _, p := range CurrentProducts(x) {
-		if x.State == apiv1.PoolStateActive && slices.Contains(lastingCauses, p.NoneFree) {
+	for _, p := range CurrentProducts(pool) {
+		if pool.State == apiv1.PoolStateActive && slices.Contains(lastingCauses, p.NoneFree) {
 			return []Warning{{
 				fmt.Sprintf("pool %s can't grant seats of %s: %s",
-					x.Definition.Name, p.Name, NoneFreeReason(p.ProductUse)),
+					pool.Definition.Name, p.Name, NoneFreeReason(p.ProductUse)),
 				"Make the contract's other pools smaller, or ask the vendor for more seats.",
 			}}
 		}
@@ -155,7 +157,7 @@ func StoppedPoolWarnings(x apiv1.Pool) []Warning {
 }
 
 // IsFull reports whether all of a product's seats in the pool are in use, or offered to queued requests.
-func IsFull(x apiv1.ProductUse) bool { return x.NoneFree == "in_use" || x.NoneFree == "offered" }
+func IsFull(use apiv1.ProductUse) bool { return use.NoneFree == "in_use" || use.NoneFree == "offered" }
 
 // DescribeLosses describes the capacity that pools lose through a change. Pools that stop granting seats come
 // first.
@@ -169,13 +171,14 @@ func DescribeLosses(losses []apiv1.PoolLoss) []string {
 		}
 	}
 	lines := slices.Concat(stopping, shrinking)
-	stopsWhileInUse := func(x apiv1.PoolLoss) bool { return x.Used > 0 && x.Stops && x.Why != "ended" }
+	stopsWhileInUse := func(loss apiv1.PoolLoss) bool { return loss.Used > 0 && loss.Stops && loss.Why != "ended" }
 	if slices.ContainsFunc(losses, stopsWhileInUse) {
 		lines = append(lines, "Nobody loses a seat at once. Checkouts resume when enough seats have been checked in.")
 	}
 	return lines
 }
 
+// describeLoss says that a pool will shrink, stop granting seats, or both. From and To are its old and new capacity.
 func describeLoss(loss apiv1.PoolLoss) string {
 	start := ""
 	if loss.At != nil {
@@ -206,20 +209,23 @@ func NoneFreeReason(use apiv1.ProductUse) string {
 	if use.NoneFree == "in_use" && use.LimitedBy != "" {
 		return CapacityReason(use.LimitedBy)
 	}
-	if use.NoneFree == "in_use" && use.Cost != 0 {
+	if use.NoneFree == "in_use" && use.Cost != 0 { // the pool counts units, and Cost is the units per seat
 		return "too few units are left"
 	}
 	return cmp.Or(noneFreeReasons[use.NoneFree], humanize.CodeToWords(use.NoneFree))
 }
 
 // PoolNoneFreeReason says why no seat of any product is free. It is empty if some are.
-func PoolNoneFreeReason(x apiv1.Pool) string {
+func PoolNoneFreeReason(pool apiv1.Pool) string {
 	commonReason := ""
-	hasProducts := len(CurrentProducts(x)) > 0
-	for _, name := range sortedKeys(x.Use.Products) {
-		switch productReason := NoneFreeReason(x.Use.Products[name]); {
-		case hasProducts && x.Use.Products[name].Dropped:
-			// A dropped product matters only if the pool has no others.
+	hasProducts := len(CurrentProducts(pool)) > 0
+	for _, name := range sortedKeys(pool.Use.Products) {
+		use := pool.Use.Products[name]
+		if use.Dropped && hasProducts {
+			continue // a dropped product matters only if the pool has no others
+		}
+		productReason := NoneFreeReason(use)
+		switch {
 		case productReason == "":
 			return ""
 		case commonReason != "" && commonReason != productReason:
@@ -232,12 +238,12 @@ func PoolNoneFreeReason(x apiv1.Pool) string {
 }
 
 // FormatFreeSeats formats the number of a pool's free seats. It returns "" if the API's response lacks the number.
-func FormatFreeSeats(x apiv1.Pool) string { return freeSeats(x.Use.Free, x.Units != "") }
+func FormatFreeSeats(pool apiv1.Pool) string { return freeSeats(pool.Use.Free, pool.Units != "") }
 
 // freeSeats formats a number of free seats. It adds the word "seats" if the numbers beside it count units.
 func freeSeats(n *uint64, amongUnits bool) string {
 	if n != nil && *n > 0 && amongUnits {
 		return humanize.Plural(*n, "seat")
 	}
-	return FormatValue(valueOr(n, nil))
+	return FormatValue(valueOr(n, nil)) // a missing number is formatted as ""
 }

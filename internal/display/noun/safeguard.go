@@ -10,8 +10,10 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
-// Finding is the result of a health check on a cluster's backups, or on the recovery file that holds its
-// keys.
+// This file checks a cluster's safeguards against losing data: its backups, their copies on other machines, the
+// recovery file that holds its keys, and the option to roll back an upgrade.
+
+// Finding is the result of a check of one safeguard. The zero Finding means that the check has nothing to say.
 type Finding struct {
 	Check string // the name of the check
 	What  string // the finding
@@ -27,17 +29,17 @@ const rollbackNoticePeriod = 30 * 24 * time.Hour
 
 // CheckSafeguards reports the age of the newest backup and of its copy, and whether the recovery file is
 // current. It ignores nodes that are unreachable, or whose version doesn't report this.
-func CheckSafeguards(members []apiv1.Member, now time.Time) (lines []Finding) {
+func CheckSafeguards(members []apiv1.Member, now time.Time) (findings []Finding) {
 	for _, m := range members {
 		if s := m.Safeguards; s != nil && s.BackupFault != "" {
-			lines = append(lines, Finding{
+			findings = append(findings, Finding{
 				"backups",
 				fmt.Sprintf("%s could not write its backup: %s", m.ID, s.BackupFault),
 				"Check the node's backup.dir. The node retries every hour.",
 			})
 		}
 		if s := m.Safeguards; s != nil && s.CopyFault != "" {
-			lines = append(lines, Finding{
+			findings = append(findings, Finding{
 				"backups",
 				fmt.Sprintf("%s could not copy its backup: %s", m.ID, s.CopyFault),
 				"Check that the node's user can reach and write to the destination. The node retries every minute.",
@@ -47,10 +49,10 @@ func CheckSafeguards(members []apiv1.Member, now time.Time) (lines []Finding) {
 	candidates := []Finding{checkLastBackup(members, now), checkLastCopy(members, now), checkRecoveryFile(members)}
 	for _, finding := range candidates {
 		if finding.What != "" {
-			lines = append(lines, finding)
+			findings = append(findings, finding)
 		}
 	}
-	return lines
+	return findings
 }
 
 // memberWithLatest returns the member for which timeOf returns the latest time, or nil if none has a time.
@@ -68,15 +70,7 @@ func memberWithLatest(members []apiv1.Member, timeOf func(*apiv1.Safeguards) *ti
 
 // checkLastBackup reports the age of the newest backup, with advice if it is older than two backup intervals.
 func checkLastBackup(members []apiv1.Member, now time.Time) Finding {
-	const maxIntervalSeconds = 1 << 32 // so that the Duration can't overflow
-	var interval time.Duration
-	anyReported := false
-	for _, m := range members {
-		if s := m.Safeguards; s != nil {
-			anyReported = true
-			interval = max(interval, time.Duration(min(s.BackupEverySeconds, maxIntervalSeconds))*time.Second)
-		}
-	}
+	interval, anyReported := longestBackupInterval(members)
 	m := memberWithLatest(members, func(s *apiv1.Safeguards) *time.Time { return s.Backup })
 	switch {
 	case !anyReported:
@@ -84,7 +78,7 @@ func checkLastBackup(members []apiv1.Member, now time.Time) Finding {
 	case interval == 0:
 		return Finding{Check: "backups", What: "no node writes backups: backup.every is 0s"}
 	case m == nil && anyMember(members, func(s *apiv1.Safeguards) bool { return s.BackupFault != "" }):
-		return Finding{} // the failure has a line of its own
+		return Finding{} // CheckSafeguards reports the failure itself
 	case m == nil:
 		return Finding{
 			Check: "backups",
@@ -98,6 +92,18 @@ func checkLastBackup(members []apiv1.Member, now time.Time) Finding {
 		finding.Next = "Look for `backup` in the nodes' logs. Meanwhile write one with `licet cluster backup FILE`."
 	}
 	return finding
+}
+
+// longestBackupInterval returns the largest backup.every of the members, and whether any member has reported it.
+func longestBackupInterval(members []apiv1.Member) (interval time.Duration, anyReported bool) {
+	const maxIntervalSeconds = 1 << 32 // so that the Duration can't overflow
+	for _, m := range members {
+		if s := m.Safeguards; s != nil {
+			anyReported = true
+			interval = max(interval, time.Duration(min(s.BackupEverySeconds, maxIntervalSeconds))*time.Second)
+		}
+	}
+	return interval, anyReported
 }
 
 const noRecoveryFile = "no reachable node has a record of a recovery file; " +
@@ -121,7 +127,8 @@ func MissingSafeguards(members []apiv1.Member) []Finding {
 	// CheckSafeguards reports a missing recovery file only if a member holds the key of the certificate authority (CA).
 	// Add the warning for the clusters about which it says nothing.
 	lacksCA := func(s *apiv1.Safeguards) bool { return !s.HasAuthority }
-	if checkRecoveryFile(members).What == "" && anyMember(members, lacksCA) {
+	alreadyReported := checkRecoveryFile(members).What != ""
+	if !alreadyReported && anyMember(members, lacksCA) {
 		findings = append(findings, Finding{
 			"recovery", noRecoveryFile,
 			"Run `licet cluster recovery-file FILE` as root on a node, and keep the file somewhere else. " +
@@ -145,7 +152,7 @@ func checkLastCopy(members []apiv1.Member, now time.Time) Finding {
 	case !anyMember(members, func(s *apiv1.Safeguards) bool { return s.Copies }):
 		return Finding{}
 	case latest == nil && anyMember(members, func(s *apiv1.Safeguards) bool { return s.CopyFault != "" }):
-		return Finding{} // the failure has a line of its own
+		return Finding{} // CheckSafeguards reports the failure itself
 	case latest == nil:
 		return Finding{
 			Check: "backups",
@@ -183,17 +190,7 @@ func checkRecoveryFile(members []apiv1.Member) Finding {
 // DescribeRollback says whether the last upgrade can be rolled back, or why not. It is empty if
 // there is no recent upgrade.
 func DescribeRollback(members []apiv1.Member, now time.Time) string {
-	// Find a node that can still roll back, and the node that first lost that option (at the time Closed).
-	var open, closed *apiv1.Rollback
-	for _, m := range members {
-		switch r := m.Rollback; {
-		case r == nil:
-		case r.Closed == nil:
-			open = cmp.Or(open, r)
-		case closed == nil || r.Closed.Before(*closed.Closed):
-			closed = r
-		}
-	}
+	open, closed := findRollbackWindows(members)
 	switch {
 	case closed != nil && now.Sub(*closed.Closed) < rollbackNoticePeriod:
 		return fmt.Sprintf("You can't roll back to version %s: at %s, %s.",
@@ -203,4 +200,21 @@ func DescribeRollback(members []apiv1.Member, now time.Time) string {
 			"version lacks, and at most until a day after the last node's upgrade.", open.Version)
 	}
 	return ""
+}
+
+// findRollbackWindows looks at the window of time in which each member can roll back. It returns a window that is still
+// open, and the window that closed first. Either may be nil. Closed is when a window closed, and ClosedBy says why.
+func findRollbackWindows(members []apiv1.Member) (open, firstClosed *apiv1.Rollback) {
+	for _, m := range members {
+		window := m.Rollback
+		if window == nil {
+			continue
+		}
+		if window.Closed == nil {
+			open = cmp.Or(open, window)
+		} else if firstClosed == nil || window.Closed.Before(*firstClosed.Closed) {
+			firstClosed = window
+		}
+	}
+	return open, firstClosed
 }

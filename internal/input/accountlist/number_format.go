@@ -19,7 +19,8 @@ type numberFormat struct {
 	forText bool
 }
 
-// The marks are control characters, which XML can't carry.
+// A mark replaces a placeholder of Excel's format code in a section. For example, "E-"00 becomes E- followed by two
+// markDigit. Marks are control characters, which a workbook's XML can't contain, so fixed text never looks like a mark.
 const (
 	markDigit    = '\x01' // 0: a digit, or else a zero
 	markOptional = '\x02' // # and ?: a digit, or else nothing
@@ -47,6 +48,7 @@ var (
 	unsupportedFormat = &numberFormat{}
 )
 
+// builtInFormat returns one of Excel's predefined formats, which a workbook names only by id.
 func builtInFormat(id int) *numberFormat {
 	switch id {
 	case 0, 49: // "General" and "@"
@@ -112,13 +114,14 @@ func translateToken(token string) (text string, ok bool) {
 	case first == '_', first == '*': // padding
 		return "", true
 	case first == '[':
-		// A colour or a language changes no character; a condition, a currency or a time does.
+		// A colour or a language doesn't change the displayed text, and is ignored. Anything else in brackets is
+		// unsupported: a condition such as [>100], a currency such as [$USD], or a time such as [hh].
 		isLanguage := strings.HasPrefix(token, "[$-")
 		// The shortest colour, [Red], is longer than any time, such as [hh].
 		isColour := len(token) > len("[hh]") && !strings.ContainsAny(token, "<=>$")
 		return "", isLanguage || isColour
 	}
-	return token, true
+	return token, true // a character of several bytes is fixed text
 }
 
 // renderText adds the format's fixed text, if any, around a text value.
@@ -147,7 +150,7 @@ func (f *numberFormat) renderNumber(stored string) string {
 	case strings.ContainsRune(section, markValue):
 		return strings.Replace(section, string(markValue), digits, 1)
 	case math.Round(n) == 0:
-		digits = "" // the marks decide whether a zero is shown
+		digits = "" // zero has no significant digits: the format 0 shows it as "0", and # as nothing
 	case n != math.Trunc(n):
 		digits = strconv.FormatFloat(math.Round(n), 'f', 0, 64)
 	}
@@ -185,6 +188,7 @@ func significantDigits(stored string, n float64) string {
 // example, the format 00-00 turns 123 into 01-23, and 12345 into 123-45.
 func fillDigits(section, digits string) string {
 	first := strings.IndexAny(section, string(markDigit)+string(markOptional))
+	// The text grows from the end of result towards its beginning, and is result[start:].
 	result := make([]byte, len(section)+len(digits))
 	start := len(result)
 	prepend := func(text string) {

@@ -9,6 +9,9 @@ import (
 
 // This file reads the report log of an RLM license server. Each line begins with a keyword: OUT for a checkout, IN for
 // a check-in, INUSE for a checkout that is already open, DENY for a denial, and QUE and DEQUE for the queue.
+//
+// A session is one program's checkout or queued request, and the log identifies it by a handle. Several sessions can
+// share a seat. RLM's products are called features in the rest of this package.
 
 // reportLayout has the positions of a line's fields in an RLM report log, or 0 for the fields that the line lacks. The
 // host always follows the user. RLM's "detailed" format only appends fields, so it needs no layouts of its own.
@@ -93,7 +96,8 @@ func (p *reportParser) parseLine(raw string) bool {
 	return true
 }
 
-// parseOther handles the lines about the server itself. Short ones may end in a date and a time.
+// parseOther handles the lines about the server itself. If a short line ends in a date and a time, parseOther also
+// advances the clock and adds an entry.
 func (p *reportParser) parseOther(fields []string) {
 	kind := otherLine
 	switch fields[0] {
@@ -145,17 +149,23 @@ func (p *reportParser) advanceClock(fields []string) bool {
 	isTime := func(field string) bool { return strings.Contains(field, ":") && field[0] != '"' }
 	i := slices.IndexFunc(fields, isTime)
 	if i < 1 {
-		return false
+		return false // there is no time, or no field before it
 	}
 	withoutFraction, _, _ := strings.Cut(fields[i], ".")
 	clock, count := parseNumbers(withoutFraction, ':') // hours, minutes and optional seconds
-	badTime := count < 2 || clock[0] > 23
+	if count < 2 || clock[0] > 23 {
+		return false
+	}
 	var parsed line
 	dated := parsed.readDate(fields[i-1])
+	hasRLMFormat := parsed.rlm // month/day[/year], as opposed to FlexNet's year-month-day
+	validRLMDate := dated && hasRLMFormat
+	noDate := !dated && !hasRLMFormat
+	if !validRLMDate && !noDate {
+		return false
+	}
 	yearUnknown := p.now.IsZero() && parsed.date.year == 0
-	invalidRLMDate := parsed.rlm && !dated
-	flexNetDate := dated && !parsed.rlm
-	if badTime || yearUnknown || invalidRLMDate || flexNetDate {
+	if yearUnknown {
 		return false
 	}
 	p.now = p.completeTime(parsed.date, dated, clock)
@@ -174,7 +184,8 @@ func (p *reportParser) completeTime(given date, dated bool, clock [3]int) time.T
 	case !dated && secondsBack > maxStepBack:
 		at = at.AddDate(0, 0, 1) // midnight has passed
 	case given.year == 0:
-		// A jump back of more than half a year means the next year, and such a jump forward the previous one.
+		// If the date seems to jump back by more than half a year, as from 12/31 to 01/01, it is in the next year. If
+		// it jumps forward by that much, it is in the previous year. A smaller jump adds 0 years.
 		const halfYear = yearDays * day / 2
 		years := int(secondsBack / halfYear)
 		at = at.AddDate(years, 0, 0)
@@ -192,7 +203,7 @@ func (p *reportParser) parseRequest(layout reportLayout, fields []string) bool {
 	if max(len(product), len(user), len(host), len(handle)) > maxName {
 		return false
 	}
-	validTime := p.advanceClock(fields[layout.seats:])
+	validTime := p.advanceClock(fields[layout.seats:]) // the time comes somewhere after the seats
 	if !validTime {
 		return false
 	}
@@ -209,31 +220,37 @@ func (p *reportParser) parseRequest(layout reportLayout, fields []string) bool {
 // appends the entry.
 func (p *reportParser) trackSession(entry Entry, layout reportLayout, fields []string) {
 	handle := fields[layout.handle]
-	seat := p.handles[handle]
-	endsSession := layout.kind == In || layout.kind == Dequeued
-	switch {
-	case layout.kind == Denied:
+	seat := p.handles[handle] // nil for a session that this file has not mentioned yet
+	switch layout.kind {
+	case Denied:
 		status := fields[layout.seats+1]
 		lastAttempt := fields[layout.seats+2]
 		entry.Kind = reportedDenial(status, lastAttempt)
-	case endsSession && seat != nil:
-		delete(p.handles, handle)
-		seat.endSession(&entry)
-	case layout.product == 0:
-		return // the session is older than the file, and this short line doesn't name its product
-	case layout.kind == Added && seat != nil:
-		return // a known checkout is listed again at the file's end
-	case !endsSession:
+	case In, Dequeued:
+		switch {
+		case seat != nil:
+			delete(p.handles, handle)
+			seat.endSession(&entry)
+		case layout.product == 0:
+			return // the session is older than the file, and this short line doesn't name its product
+		case layout.kind == In:
+			entry.Holder = p.unknownHolder() // the checkout is older than the file
+		}
+	default: // OUT, INUSE or QUE
+		if layout.kind == Added && seat != nil {
+			return // an INUSE line at the file's end lists a known checkout again
+		}
 		p.beginSession(&entry, handle, fields[layout.share])
-	case layout.kind == In: // the checkout is older than the file, so add has counted it for a holder without a name
-		entry.Holder = p.names.holderIndex("", "")
 	}
 	serverTotal := int64(parseSeats(fields[layout.total])) // 0 if the line has none
 	p.add(entry, serverTotal)
 }
 
+// unknownHolder returns the holder of all seats that were checked out before the file begins. It has no user or host.
+func (p *reportParser) unknownHolder() uint32 { return p.names.holderIndex("", "") }
+
 // add appends an entry. If the server's total is higher than the log explains, the rest was checked out before the
-// file begins, and counts for a holder without a name.
+// file begins, and counts for the unknown holder in a second entry.
 func (p *reportParser) add(e Entry, total int64) {
 	used := p.used[e.Feature]
 	switch e.Kind {
@@ -246,7 +263,7 @@ func (p *reportParser) add(e Entry, total int64) {
 	p.entries = append(p.entries, e)
 	if total > used {
 		e.Kind = Added
-		e.Holder = p.names.holderIndex("", "")
+		e.Holder = p.unknownHolder()
 		e.Seats = uint32(total - used) //nolint:gosec // G115: at most maxSeats
 		p.entries = append(p.entries, e)
 	}
@@ -267,7 +284,7 @@ func (p *reportParser) beginSession(e *Entry, handle, sharedHandle string) {
 		e.Seats -= seat.Seats
 		seat.Seats += e.Seats
 	default:
-		e.Seats = 0
+		e.Seats = 0 // the shared checkout already covers the session
 	}
 	seat.sessions++
 	p.handles[strings.Clone(handle)] = seat

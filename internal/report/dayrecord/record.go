@@ -18,8 +18,13 @@ import (
 	"github.com/licet/licet/internal/report/internal/varint"
 )
 
-// A record's file has a header, an index and the compressed pages. The index starts with the record's Date, StartsAfter
-// and HasRemarks. Then come its groups, which list each page's pool, products, kind, HasDenials, offset and size.
+// A record stores one day's events, so that reports needn't read the audit trail again. Its file has three parts:
+//
+//	header  the index's length and checksum
+//	index   Date, StartsAfter and HasRemarks, followed by 64 groups of index entries
+//	pages   the compressed events
+//
+// An index entry describes one page: its pool, products, kind, HasDenials, offset and size.
 
 // The kinds of pages. Files store these numbers.
 const (
@@ -44,14 +49,14 @@ const indexGroups = 64
 func groupOf(pool string) uint32 { return crc32.ChecksumIEEE([]byte(pool)) % indexGroups }
 
 // GroupMask returns a mask with a bit for each group of the index that lists one of the pools. nil means all pools.
-func GroupMask(pools core.CustomerPools) (groups uint64) {
+func GroupMask(pools core.CustomerPools) (groupMask uint64) {
 	if pools == nil {
 		return math.MaxUint64
 	}
 	for _, pool := range pools {
-		groups |= 1 << groupOf(pool)
+		groupMask |= 1 << groupOf(pool)
 	}
-	return groups
+	return groupMask
 }
 
 // Record has the events of one day of UTC, in pages by pool and kind.
@@ -59,8 +64,8 @@ type Record struct {
 	Date time.Time
 	// StartsAfter is the number of an audit entry before the day's first one.
 	StartsAfter uint64
-	// HasRemarks marks a day with a flaw in its history. A report reads such a day's audit entries instead, to get
-	// the remarks.
+	// HasRemarks marks a day whose history has a flaw, such as a restored backup. Reports explain each flaw in a
+	// remark. The record doesn't store remarks, so a report reads such a day's audit entries instead.
 	HasRemarks bool
 	Pages      map[PageKey]Page
 	// file stays open, so that the offsets remain valid even if the file is replaced to erase a name.
@@ -76,7 +81,8 @@ type PageKey struct {
 
 // Page has one pool's events of one kind, either in memory or at an offset in the record's file.
 type Page struct {
-	// Products lists the products of the events, with a space before and after each name.
+	// Products lists the products of the events, with a space before and after each name, as in " cad cam ".
+	// A search for " cad " then matches only the whole name.
 	Products string
 	// HasDenials is true if a request got no seat at once.
 	HasDenials   bool
@@ -87,13 +93,14 @@ type Page struct {
 // Creating the encoder and the decoder can't fail with these options.
 var (
 	zstdEncoder = sync.OnceValue(func() *zstd.Encoder {
-		x, _ := zstd.NewWriter(nil, zstd.WithEncoderConcurrency(1), zstd.WithWindowSize(1<<17),
+		const windowBytes = 128 << 10
+		encoder, _ := zstd.NewWriter(nil, zstd.WithEncoderConcurrency(1), zstd.WithWindowSize(windowBytes),
 			zstd.WithEncoderLevel(zstd.SpeedFastest))
-		return x
+		return encoder
 	})
 	zstdDecoder = sync.OnceValue(func() *zstd.Decoder {
-		x, _ := zstd.NewReader(nil, zstd.WithDecoderMaxMemory(8*varint.MaxDataSize))
-		return x
+		decoder, _ := zstd.NewReader(nil, zstd.WithDecoderMaxMemory(8*varint.MaxDataSize))
+		return decoder
 	})
 )
 
@@ -102,8 +109,16 @@ func Compress(encoded []byte) []byte { return bytes.Clone(zstdEncoder().EncodeAl
 
 // Write stores a record whose pages are in memory.
 func (r *Record) Write(path string) error {
-	index := varint.AppendNumbers(nil, uint64(max(r.Date.Unix(), 0)), r.StartsAfter, calc.OneIf(r.HasRemarks))
-	pages := []byte{}
+	index, pages := r.encodeIndexAndPages()
+	head := make([]byte, 0, headerSize)
+	head = binary.BigEndian.AppendUint32(head, uint32(len(index))) //nolint:gosec // G115: far below 4 GiB
+	head = binary.BigEndian.AppendUint32(head, crc32.ChecksumIEEE(index))
+	return atomicfile.Write(path, slices.Concat(head, index, pages))
+}
+
+// encodeIndexAndPages returns the two parts of the file that follow its header.
+func (r *Record) encodeIndexAndPages() (index, pages []byte) {
+	index = varint.AppendNumbers(nil, uint64(max(r.Date.Unix(), 0)), r.StartsAfter, calc.OneIf(r.HasRemarks))
 	var groups [indexGroups][]byte
 	for key, page := range r.Pages {
 		group := &groups[groupOf(key.Pool)]
@@ -116,18 +131,15 @@ func (r *Record) Write(path string) error {
 		pages = append(pages, page.Compressed...)
 	}
 	for _, group := range &groups {
-		index = varint.AppendText(index, group)
+		index = varint.AppendText(index, group) // with its length, so that a reader can skip the group
 	}
-	head := make([]byte, 0, headerSize)
-	head = binary.BigEndian.AppendUint32(head, uint32(len(index))) //nolint:gosec // G115: far below 4 GiB
-	head = binary.BigEndian.AppendUint32(head, crc32.ChecksumIEEE(index))
-	return atomicfile.Write(path, slices.Concat(head, index, pages))
+	return index, pages
 }
 
 // Open reads a file's index, using buffer as scratch space. The record gets only the pages that are in one of the
 // groups (see GroupMask), and for which wanted returns true. The caller must close the record.
 func Open(
-	path string, buffer *[]byte, groups uint64, wanted func(pool, products []byte, kind int) bool,
+	path string, buffer *[]byte, groupMask uint64, wanted func(pool, products []byte, kind int) bool,
 ) (*Record, error) {
 	file, err := os.Open(path) //nolint:gosec // G304: licet made the name
 	if err != nil {
@@ -139,7 +151,7 @@ func Open(
 		record.Close()
 		return nil, err
 	}
-	if err := record.decodeIndex(index, groups, wanted); err != nil {
+	if err := record.decodeIndex(index, groupMask, wanted); err != nil {
 		record.Close()
 		return nil, err
 	}
@@ -163,8 +175,8 @@ func readCheckedIndex(file *os.File, buffer *[]byte) ([]byte, error) {
 	return index, nil
 }
 
-// decodeIndex fills the record from its file's index. groups and wanted select the pages, as in Open.
-func (r *Record) decodeIndex(index []byte, groups uint64, wanted func(pool, products []byte, kind int) bool) error {
+// decodeIndex fills the record from its file's index. groupMask and wanted select the pages, as in Open.
+func (r *Record) decodeIndex(index []byte, groupMask uint64, wanted func(pool, products []byte, kind int) bool) error {
 	pagesStart := int64(headerSize + len(index))
 	in := varint.Reader{Data: index}
 	r.Date = time.Unix(in.Int48(), 0).UTC()
@@ -172,7 +184,7 @@ func (r *Record) decodeIndex(index []byte, groups uint64, wanted func(pool, prod
 	r.HasRemarks = in.Uint64() != 0
 	for i := range indexGroups {
 		group := varint.Reader{Data: in.Bytes()}
-		if groups&(1<<i) == 0 {
+		if groupMask&(1<<i) == 0 {
 			continue
 		}
 		for len(group.Data) > 0 {
@@ -208,7 +220,7 @@ func (r *Record) Close() {
 // ReadPage decompresses a page, and appends its encoded events to a buffer.
 func (r *Record) ReadPage(key PageKey, buffer []byte) ([]byte, error) {
 	page := r.Pages[key]
-	if inFile := page.size > 0; inFile {
+	if page.size > 0 { // only a page in a file has an offset and a size
 		page.Compressed = make([]byte, page.size)
 		if _, err := r.file.ReadAt(page.Compressed, page.offset); err != nil {
 			return nil, err

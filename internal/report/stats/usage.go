@@ -49,7 +49,8 @@ func (s Split) Level() Level {
 	return map[Split]Level{ByPool: PerPool, ByProduct: PerPoolProduct, BySite: PerSite}[s]
 }
 
-// Usage sums up Hours to the Points of the usage report, for each hour or each day of UTC.
+// Usage builds the usage report. Call Add with the stored statistics of each hour, and then Points or WholeDays. The
+// report has a series of points for each pool, product or site, with one point for each hour or each day of UTC.
 type Usage struct {
 	// Step is an hour or a day.
 	Step time.Duration
@@ -60,7 +61,8 @@ type Usage struct {
 
 	series map[seriesKey]*pointSeries
 	// last is the series of the previous hour, which saves a lookup for most hours.
-	last                      *pointSeries
+	last *pointSeries
+	// pointCount counts the points so far. expectedCount estimates how many there will be at Until.
 	pointCount, expectedCount int
 }
 
@@ -126,7 +128,7 @@ func (u *Usage) addToLastPoint(series *pointSeries, hour *Hour) {
 	if hour.Level != PerSite {
 		point.Size = hour.Size
 	}
-	if hour.WasFull() && (point.FullDays == 0 || hour.From.Sub(series.lastFullDay) >= calc.Day) {
+	if hour.WasFull() && !series.hasCountedDayOf(hour, point) {
 		point.FullDays++
 		series.lastFullDay = hour.From.Truncate(calc.Day)
 	}
@@ -141,7 +143,12 @@ func (u *Usage) addToLastPoint(series *pointSeries, hour *Hour) {
 	series.stale += hour.StaleTime()
 }
 
-// seriesOf returns the series of an hour. If it has to create one, it adds the expected points to expectedCount.
+// hasCountedDayOf reports whether point.FullDays already includes the day of an hour.
+func (series *pointSeries) hasCountedDayOf(hour *Hour, point *Point) bool {
+	return point.FullDays > 0 && hour.From.Sub(series.lastFullDay) < calc.Day
+}
+
+// seriesOf returns the series of an hour. It creates the series if necessary.
 func (u *Usage) seriesOf(hour *Hour) *pointSeries {
 	key := seriesKey{pool: hour.Pool, product: hour.Product}
 	if hour.Level == PerSite {
@@ -152,19 +159,26 @@ func (u *Usage) seriesOf(hour *Hour) *pointSeries {
 	}
 	u.last = u.series[key]
 	if u.last == nil {
-		if u.series == nil {
-			u.series = map[seriesKey]*pointSeries{}
-		}
-		u.last = &pointSeries{seriesKey: key, existsSince: hour.From}
-		u.series[key] = u.last
-		if !u.SinglePoint && u.Until.After(hour.From) {
-			u.expectedCount += int(u.Until.Sub(hour.From) / u.Step)
-		}
+		u.last = u.addSeries(key, hour.From)
 	}
 	return u.last
 }
 
-// finishPoint computes the average of the last point of a series.
+// addSeries creates a series that begins at start, and adds the points that it will have to expectedCount.
+func (u *Usage) addSeries(key seriesKey, start time.Time) *pointSeries {
+	if u.series == nil {
+		u.series = map[seriesKey]*pointSeries{}
+	}
+	series := &pointSeries{seriesKey: key, existsSince: start}
+	u.series[key] = series
+	if !u.SinglePoint && u.Until.After(start) {
+		u.expectedCount += int(u.Until.Sub(start) / u.Step)
+	}
+	return series
+}
+
+// finishPoint computes the average of the last point of a series: its seat time, divided by the time for which there
+// was current data. It drops a point that had only stale data.
 func (u *Usage) finishPoint(series *pointSeries, end time.Time) {
 	if len(series.points) == 0 {
 		return
@@ -176,8 +190,8 @@ func (u *Usage) finishPoint(series *pointSeries, end time.Time) {
 	length -= series.stale
 	switch {
 	case series.stale > 0 && length.Milliseconds() <= 0:
-		// The pool was stale throughout. The point would suggest that nobody worked, so drop it. A trend can't
-		// reach across the hole either.
+		// The pool was stale throughout. The point would suggest that nobody worked, so drop it. A forecast
+		// needs an unbroken history, which now begins after this point.
 		series.points = series.points[:len(series.points)-1]
 		series.existsSince = series.pointEnd
 	case length.Milliseconds() > 0:

@@ -33,6 +33,12 @@ const (
 	maxDays     = 36500
 )
 
+// The values for the parameter isClient of runIssue.
+const (
+	forNode   = false
+	forClient = true
+)
+
 // requirementsHelp is the help text on what a certificate from another CA must contain.
 const requirementsHelp = "A node certificate needs exactly one subject alternative name of the form\n" +
 	"licet:node:ID (a URI), and the extended key usages serverAuth and clientAuth. If it also has\n" +
@@ -62,14 +68,14 @@ func TLS() *cli.Command {
 		command.Verb{
 			Name: "node", Usage: "create a certificate for another node", Args: []string{"ID[@SITE]"},
 			Flags: []cli.Flag{dirFlag(), hostsFlag(), daysFlag()},
-			Run:   func(s *command.Session) error { return runIssue(s, false) },
+			Run:   func(s *command.Session) error { return runIssue(s, forNode) },
 			About: "The directory must contain ca.pem and ca-key.pem. To renew a certificate, move the old files\n" +
 				"out of the directory first.",
 		}.Command(),
 		command.Verb{
 			Name: "client", Usage: "create a client certificate", Args: []string{"NAME"},
 			Flags: role.Flags(dirFlag(), daysFlag()),
-			Run:   func(s *command.Session) error { return runIssue(s, true) },
+			Run:   func(s *command.Session) error { return runIssue(s, forClient) },
 			About: "The directory must contain ca.pem and ca-key.pem. A client certificate can't be used for a\n" +
 				"node. With --role, the certificate gives access to the API without a token, provided that the\n" +
 				"nodes trust its CA in http.client_ca.\n" + role.Help,
@@ -189,6 +195,7 @@ func parseIdentityFlags(s *command.Session) ([]transport.Identity, error) {
 	return identities, nil
 }
 
+// runInit creates a new CA, a gossip key, and the certificates of --nodes and --clients.
 func runInit(s *command.Session) error {
 	identities, err := parseIdentityFlags(s)
 	if err != nil {
@@ -204,18 +211,29 @@ func runInit(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	return issueCertificates(s, authority, identities, func() ([]string, error) {
-		if err := authority.Pair().Write(ca, caKey); err != nil {
-			return nil, command.Failf(command.ExitInternal, "", "%v", command.ShortenPathError(err))
+	pairs, err := issueCertificates(s, authority, identities)
+	if err != nil {
+		return err
+	}
+	// Nothing is written until all certificates have been issued.
+	if err := command.MakePrivateDirectory(dir); err != nil {
+		return err
+	}
+	if err := authority.Pair().Write(ca, caKey); err != nil {
+		return command.Failf(command.ExitInternal, "", "%v", command.ShortenPathError(err))
+	}
+	written := []string{ca}
+	gossip := filepath.Join(dir, gossipKeyFile)
+	if _, err := os.Lstat(gossip); err != nil { // an existing gossip key is kept
+		if err := MakeGossipKey(gossip); err != nil {
+			return err
 		}
-		gossip := filepath.Join(dir, gossipKeyFile)
-		if _, err := os.Lstat(gossip); err == nil {
-			return []string{ca}, nil // keep the existing gossip key
-		}
-		return []string{ca, gossip}, MakeGossipKey(gossip)
-	})
+		written = append(written, gossip)
+	}
+	return writeAndListCertificates(s, identities, pairs, written...)
 }
 
+// runIssue creates one certificate with the existing CA. A client's certificate may also grant a role in the API.
 func runIssue(s *command.Session, isClient bool) error {
 	authority, err := readAuthority(s)
 	if err != nil {
@@ -233,8 +251,15 @@ func runIssue(s *command.Session, isClient bool) error {
 		}
 		identity.Access = role.Encode(accessRole, scope)
 	}
-	keepCA := func() ([]string, error) { return nil, nil }
-	return issueCertificates(s, authority, []transport.Identity{identity}, keepCA)
+	identities := []transport.Identity{identity}
+	pairs, err := issueCertificates(s, authority, identities)
+	if err != nil {
+		return err
+	}
+	if err := command.MakePrivateDirectory(s.String("dir")); err != nil {
+		return err
+	}
+	return writeAndListCertificates(s, identities, pairs)
 }
 
 func readAuthority(s *command.Session) (*transport.Authority, error) {
@@ -258,26 +283,27 @@ func parseValidity(s *command.Session) (transport.Validity, error) {
 	return transport.Validity{For: time.Duration(days) * 24 * time.Hour}, nil
 }
 
-// issueCertificates issues and writes a certificate for each identity. It writes nothing until all are issued. Before
-// writing them, it calls writeCA, so that `tls init` can save its new CA. writeCA returns the files to add to the
-// output.
+// parseHostsFlag returns the items of --hosts, or nil for `licet cluster tls client`, which has no such flag.
+func parseHostsFlag(s *command.Session) ([]string, error) {
+	isHostsFlag := func(f cli.Flag) bool { return f.Names()[0] == "hosts" }
+	if !slices.ContainsFunc(s.Command.Flags, isHostsFlag) {
+		return nil, nil
+	}
+	return s.ListFlag("hosts")
+}
+
+// issueCertificates returns a new certificate and key for each identity, without writing them. It fails if their files
+// already exist.
 func issueCertificates(
-	s *command.Session,
-	authority *transport.Authority,
-	identities []transport.Identity,
-	writeCA func() ([]string, error),
-) error {
-	var hosts []string
-	hasHostsFlag := slices.ContainsFunc(s.Command.Flags, func(f cli.Flag) bool { return f.Names()[0] == "hosts" })
-	if hasHostsFlag {
-		var err error
-		if hosts, err = s.ListFlag("hosts"); err != nil {
-			return err
-		}
+	s *command.Session, authority *transport.Authority, identities []transport.Identity,
+) ([]transport.Pair, error) {
+	hosts, err := parseHostsFlag(s)
+	if err != nil {
+		return nil, err
 	}
 	validity, err := parseValidity(s)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	dir := s.String("dir")
 	pairs := make([]transport.Pair, len(identities))
@@ -288,27 +314,29 @@ func issueCertificates(
 			pairs[i], err = authority.Issue(identity, validity, hosts...)
 		}
 		if err != nil {
-			return s.Usagef("%v", err)
+			return nil, s.Usagef("%v", err)
 		}
 		if err := s.CheckFilesAbsent(pairFiles(dir, identity)); err != nil {
-			return err
+			return nil, err
 		}
 	}
-	if err := command.MakePrivateDirectory(dir); err != nil {
-		return err
-	}
-	files, err := writeCA()
-	if err != nil {
-		return err
-	}
+	return pairs, nil
+}
+
+// writeAndListCertificates writes each identity's certificate and key. It then prints the names of the files that the
+// caller has already written, followed by those of the certificates.
+func writeAndListCertificates(
+	s *command.Session, identities []transport.Identity, pairs []transport.Pair, written ...string,
+) error {
+	dir := s.String("dir")
 	for i, identity := range identities {
 		cert, key := pairFiles(dir, identity)
 		if err := pairs[i].Write(cert, key); err != nil {
 			return command.Failf(command.ExitInternal, "", "%v", command.ShortenPathError(err))
 		}
-		files = append(files, cert)
+		written = append(written, cert)
 	}
-	return s.PrintFiles("certificates", files)
+	return s.PrintFiles("certificates", written)
 }
 
 // MakeGossipKey writes a new gossip key. The file must not exist.

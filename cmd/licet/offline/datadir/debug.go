@@ -3,6 +3,7 @@
 package datadir
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -17,7 +18,8 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
-// In the output, a label "old|new" has the released wording, which scripts may parse, and the current one for people.
+// Some labels in the output have two wordings, as in "seal|signature". Scripts get the first, which earlier releases
+// printed, and people get the second.
 
 // Debug is `licet cluster debug`.
 func Debug() *cli.Command {
@@ -59,7 +61,7 @@ func runDebugBackup(s *command.Session) error {
 	}
 	summary := Describe(s.Args[0], b)
 	signature := "intact; pass --public-key to check who signed it"
-	if s.IsSet("public-key") {
+	if s.IsSet("public-key") { // OpenBackup has checked the signature against these keys
 		summary.Seal = "verified"
 		signature = "signed by one of the keys in --public-key"
 	}
@@ -79,22 +81,26 @@ func runDebugBackup(s *command.Session) error {
 	})
 }
 
+// showCounts prints how many objects of each kind the state contains.
 func showCounts(p *command.Page, counts []fsm.Count) {
 	p.Line("")
-	renamed := map[string]string{
-		"accounts":   "|named users",
-		"notices":    "|notifications",
-		"audit rows": "|audit entries",
+	labels := map[string]string{
+		"accounts":   "accounts|named users",
+		"notices":    "notices|notifications",
+		"audit rows": "audit rows|audit entries",
 	}
 	var rows [][]string
 	for _, c := range counts {
 		n := uint64(c.N) //nolint:gosec // G115: a count or a length is not negative
-		rows = append(rows, []string{p.ChooseWording(c.Name + renamed[c.Name]), humanize.FormatUint(n)})
+		label := cmp.Or(labels[c.Name], c.Name)
+		rows = append(rows, []string{p.ChooseWording(label), humanize.FormatUint(n)})
 	}
 	p.Table([]string{"HOLDS|CONTENTS", "NUMBER"}, rows)
 }
 
-// dataSummary is the output of `licet cluster debug data`. Terms, votes and indexes are Raft's.
+// dataSummary is the output of `licet cluster debug data`. Terms, votes and indexes are Raft's. First and Last are the
+// bounds of the log, whereas Index, Digest and Clock describe the state. Left is true if the node has left its cluster.
+// Broken has the log entries that this version fails to apply.
 type dataSummary struct {
 	Directory string            `json:"directory"`
 	Node      string            `json:"node"`
@@ -145,10 +151,11 @@ type commandSummary struct {
 }
 
 func runDebugData(s *command.Session) error {
-	last := uint64(10)
+	const defaultEntries, maxEntries = 10, 1000
+	last := uint64(defaultEntries)
 	if s.IsSet("last") {
 		var err error
-		if last, err = humanize.ParseUint(s.String("last"), 0, 1000); err != nil {
+		if last, err = humanize.ParseUint(s.String("last"), 0, maxEntries); err != nil {
 			return s.Usagef("--last: %v", err)
 		}
 	}

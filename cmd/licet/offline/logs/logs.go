@@ -91,11 +91,13 @@ func run(s *command.Session) error {
 	return printReport(s, result)
 }
 
+// noteUnusedPatterns adds a note for each pattern of --features that matches nothing.
 func noteUnusedPatterns(s *command.Session, result *logreport.Report) {
 	patterns, _ := s.Features() // parseOptions has checked them
 	for _, pattern := range patterns {
 		matches := func(usage *logreport.FeatureUsage) bool {
-			return serverstatus.Matches([]string{pattern}, strings.TrimPrefix(usage.Feature, usage.Daemon+"."))
+			name := strings.TrimPrefix(usage.Feature, usage.Daemon+".") // the report may call it DAEMON.FEATURE
+			return serverstatus.Matches([]string{pattern}, name)
 		}
 		if !slices.ContainsFunc(result.Features, matches) {
 			result.Notes = append(result.Notes,
@@ -104,9 +106,11 @@ func noteUnusedPatterns(s *command.Session, result *logreport.Report) {
 	}
 }
 
-// inZone converts midnight in UTC to midnight of the same date in the server's zone. Other times stay unchanged.
-func inZone(at time.Time, zone *time.Location) time.Time {
-	if zone == nil || at.IsZero() || !at.Equal(at.Truncate(24*time.Hour)) {
+// moveDateToZone makes a date in --from or --to mean midnight in the server's zone. A date without a time of day has
+// been parsed as midnight in UTC. Any other time stays unchanged.
+func moveDateToZone(at time.Time, zone *time.Location) time.Time {
+	isMidnightUTC := at.Equal(at.Truncate(24 * time.Hour))
+	if zone == nil || at.IsZero() || !isMidnightUTC {
 		return at
 	}
 	return time.Date(at.Year(), at.Month(), at.Day(), 0, 0, 0, 0, zone)
@@ -130,8 +134,8 @@ func parseOptions(s *command.Session) (options logreport.Options, err error) {
 	if options.From, options.To, err = s.Period(); err != nil {
 		return options, err
 	}
-	options.From = inZone(options.From, options.Zone)
-	options.To = inZone(options.To, options.Zone)
+	options.From = moveDateToZone(options.From, options.Zone)
+	options.To = moveDateToZone(options.To, options.Zone)
 	options.Owned, err = readOwnedSeats(s)
 	return options, err
 }
@@ -139,8 +143,10 @@ func parseOptions(s *command.Session) (options logreport.Options, err error) {
 // expandPatterns expands the patterns among the arguments, which the shells of Windows leave to the program.
 func expandPatterns(args []string) (names []string) {
 	for _, arg := range args {
-		matching, _ := filepath.Glob(arg) // a name that is no pattern stays as it is
-		if _, err := os.Stat(arg); err == nil || len(matching) == 0 {
+		matching, _ := filepath.Glob(arg) // an invalid pattern matches nothing
+		_, err := os.Stat(arg)
+		namesExistingFile := err == nil
+		if namesExistingFile || len(matching) == 0 {
 			matching = []string{arg}
 		}
 		names = append(names, matching...)
@@ -156,14 +162,14 @@ func readFiles(s *command.Session, zone *time.Location) (*serverlog.Log, error) 
 	}
 	reader := &serverlog.Reader{Zone: zone}
 	progress := s.NewByteProgress("reading", total)
-	for i := 0; i < len(names) && err == nil; i++ {
-		err = readFile(s, reader, names[i], progress)
+	for _, name := range names {
+		if err := readFile(s, reader, name, progress); err != nil {
+			progress.Done()
+			return nil, explainError(s, err)
+		}
 	}
 	progress.Done()
-	var log *serverlog.Log
-	if err == nil {
-		log, err = reader.Log()
-	}
+	log, err := reader.Log()
 	if err != nil {
 		return nil, explainError(s, err)
 	}
@@ -176,7 +182,7 @@ func totalFileSize(s *command.Session, names []string) (int64, error) {
 	for _, name := range names {
 		info, err := os.Stat(name)
 		switch {
-		case name == "-":
+		case name == "-": // standard input has no known size
 		case err != nil:
 			return 0, s.Usagef("FILE: %v", command.ShortenPathError(err))
 		case info.IsDir():
@@ -221,8 +227,10 @@ func (r contextReader) Read(b []byte) (int, error) {
 // analyseLog builds the report, and shows its progress.
 func analyseLog(s *command.Session, log *serverlog.Log, options logreport.Options) (*logreport.Report, error) {
 	total := max(int64(len(log.Entries)), 1)
-	progress := s.NewProgress("analysing", 0, func(n int64) string { return fmt.Sprint(100*n/total, " %") })
-	var mu sync.Mutex
+	asPercentage := func(n int64) string { return fmt.Sprint(100*n/total, " %") }
+	const noTotal = 0 // a percentage needs no total beside it
+	progress := s.NewProgress("analysing", noTotal, asPercentage)
+	var mu sync.Mutex // guards done and progress
 	done := int64(0)
 	options.Progress = func(entries int) {
 		mu.Lock()
@@ -230,10 +238,10 @@ func analyseLog(s *command.Session, log *serverlog.Log, options logreport.Option
 		done += int64(entries)
 		progress.Add(int64(entries))
 	}
-	options.Progress(0)
+	options.Progress(0) // show 0 % at once
 	result, err := logreport.Analyse(s.Ctx(), log, options)
 	if err == nil {
-		progress.Add(total - done)
+		progress.Add(total - done) // end at 100 %
 	}
 	progress.Done()
 	if err != nil {

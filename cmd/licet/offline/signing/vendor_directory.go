@@ -17,7 +17,8 @@ import (
 )
 
 // A vendor keeps their contracts in a directory. NAME.yaml is the source of a contract, and NAME.contract is its last
-// signed revision.
+// signed revision. A signed file has the contract on its first line. An optional second line has the binding, a signed
+// statement that ties the contract to one cluster.
 const (
 	sourceSuffix = ".yaml"
 	signedSuffix = ".contract"
@@ -37,21 +38,23 @@ func (src contractSource) signedFile() string {
 	return strings.TrimSuffix(src.file, sourceSuffix) + signedSuffix
 }
 
-// readSignedFile reads a signed contract without verifying it, and also returns its text in the format of
-// signAndBind. The contract is nil if the file is missing or contains something else.
+// readSignedFile reads a signed contract without verifying it. It also returns the signed text, including any binding.
+// The contract is nil if the file is missing or contains something else.
 func readSignedFile(name string) (*signed.Contract, string, error) {
 	info, err := os.Stat(name)
-	notRegular := err == nil && !info.Mode().IsRegular()
-	if errors.Is(err, fs.ErrNotExist) || notRegular {
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		return nil, "", nil
+	case err != nil:
+		return nil, "", command.Failf(command.ExitInternal, "", "%v", command.ShortenPathError(err))
+	case !info.Mode().IsRegular():
 		return nil, "", nil
 	}
-	var saved []byte
-	if err == nil {
-		saved, err = os.ReadFile(name)
-	}
+	saved, err := os.ReadFile(name)
 	if err != nil {
 		return nil, "", command.Failf(command.ExitInternal, "", "%v", command.ShortenPathError(err))
 	}
+	// Received and ReceivedBeside extract a signed document of the given kind from the file's text.
 	document, err := signed.Received(string(saved), signed.ContractKinds()...)
 	if err != nil {
 		return nil, "", nil //nolint:nilerr // It is something else, and may be replaced.
@@ -69,9 +72,12 @@ func readSignedFile(name string) (*signed.Contract, string, error) {
 // checkOverwrite fails if the file has a later revision of the contract, or the same revision with different content.
 // A colleague may have signed that revision.
 func checkOverwrite(s *command.Session, name string, c *signed.Contract, document string) error {
-	existing, text, err := readSignedFile(name)
-	if err != nil || existing == nil || existing.ID != c.ID {
+	existing, existingDocument, err := readSignedFile(name)
+	if err != nil {
 		return err
+	}
+	if existing == nil || existing.ID != c.ID {
+		return nil
 	}
 	next := fmt.Sprintf("Set `revision: %d`, or move the file away if you haven't sent that revision to anybody.",
 		existing.Revision+1)
@@ -79,7 +85,7 @@ func checkOverwrite(s *command.Session, name string, c *signed.Contract, documen
 	case c.Revision < existing.Revision:
 		return command.Usagef(next, "%s: %s already has revision %d of contract %s; revision %d is older",
 			s.Name(), name, existing.Revision, c.ID, c.Revision)
-	case c.Revision == existing.Revision && !hasSameContent(text, document):
+	case c.Revision == existing.Revision && !hasSameContent(existingDocument, document):
 		return command.Usagef(next, "%s: %s already has revision %d of contract %s, with different content", s.Name(),
 			name, c.Revision, c.ID)
 	}
@@ -89,7 +95,7 @@ func checkOverwrite(s *command.Session, name string, c *signed.Contract, documen
 // saveSigned writes a signed contract. The file may hold a renewal that has not begun yet, such as next year's revision
 // while this year's is being amended. Such a renewal stays valid (rule C3), so it is first moved to a file of its own.
 func saveSigned(s *command.Session, name string, c *signed.Contract, document string) error {
-	existing, text, err := readSignedFile(name)
+	existing, existingDocument, err := readSignedFile(name)
 	if err != nil {
 		return err
 	}
@@ -98,10 +104,10 @@ func saveSigned(s *command.Session, name string, c *signed.Contract, document st
 	isFutureRenewal := sameContract && time.Now().Before(existing.Start) && outlasts(existing, c)
 	if hasSuffix && isFutureRenewal {
 		renewalFile := fmt.Sprintf("%s.revision-%d%s", stem, existing.Revision, signedSuffix)
-		if err := checkOverwrite(s, renewalFile, existing, text); err != nil {
+		if err := checkOverwrite(s, renewalFile, existing, existingDocument); err != nil {
 			return err
 		}
-		if err := s.Save(renewalFile, []byte(text+"\n"), command.PublicMode); err != nil {
+		if err := s.Save(renewalFile, []byte(existingDocument+"\n"), command.PublicMode); err != nil {
 			return err
 		}
 		s.Note("revision %d of contract %s begins on %s, and was moved to %s; "+
@@ -111,9 +117,9 @@ func saveSigned(s *command.Session, name string, c *signed.Contract, document st
 	return s.Save(name, []byte(document+"\n"), command.PublicMode)
 }
 
-// outlasts reports whether a revision begins and expires later than another.
-func outlasts(later, c *signed.Contract) bool {
-	return later.Start.After(c.Start) && later.Expiry.After(c.Expiry)
+// outlasts reports whether revision a both begins and expires later than revision b.
+func outlasts(a, b *signed.Contract) bool {
+	return a.Start.After(b.Start) && a.Expiry.After(b.Expiry)
 }
 
 // hasSameContent reports whether two signed contracts are equal, except that after may add a binding to a cluster.

@@ -87,7 +87,9 @@ func readOrder(s *command.Session) (order apiv1.CustomerOrder, err error) {
 	return order, err
 }
 
-// customerAdd sets up a hosted customer. It opens the output files first, so that a bad path changes nothing.
+// customerAdd sets up a customer whose licenses the vendor hosts on this cluster. The customer gets a connection file,
+// with the cluster's addresses and a token for their programs, and a sign-in for their administrator. customerAdd opens
+// the output files first, so that a bad path changes nothing.
 func customerAdd(s *command.Session) error {
 	order, err := readOrder(s)
 	if err != nil {
@@ -95,12 +97,7 @@ func customerAdd(s *command.Session) error {
 	}
 	connectionPath := s.String("connection")
 	if connectionPath == "" {
-		// Name the file after the contract. If the contract can't be parsed, the cluster will reject it and say why.
-		connectionPath = "customer.licet"
-		contract := strings.Fields(order.Document)[0] // a second line may bind the contract to a cluster
-		if doc, err := signed.ReadContract(contract); err == nil {
-			connectionPath = doc.ID + ".licet"
-		}
+		connectionPath = connectionPathForContract(order.Document)
 	}
 	file, err := prepareConnectionFile(s, connectionPath)
 	if err != nil {
@@ -128,6 +125,16 @@ func customerAdd(s *command.Session) error {
 	return saveSetup(s, answer.Value, summary, connectionPath, file, tokenFile)
 }
 
+// connectionPathForContract names a connection file after the contract in a signed document.
+func connectionPathForContract(document string) string {
+	firstLine := strings.Fields(document)[0] // a second line may bind the contract to a cluster
+	contract, err := signed.ReadContract(firstLine)
+	if err != nil {
+		return "customer.licet" // any name will do, because the cluster will reject the contract and say why
+	}
+	return contract.ID + ".licet"
+}
+
 // customerAddOutput is what `licet customer add` prints.
 type customerAddOutput struct {
 	apiv1.CustomerSetup
@@ -145,18 +152,12 @@ func saveSetup(
 	const retryAdvice = "The customer was added. Run the command again to get the files."
 	output := customerAddOutput{CustomerSetup: setup}
 	if setup.Desktops != nil { // the token for the customer's programs
-		file.Token = setup.Desktops.Token
-		file.addEndpoints(setup.ConnectionString)
-		replaces := fileDiffers(connectionPath, file.content(s))
-		if err := file.output.WriteAndCommit(connectionPath, file.content(s)); err != nil {
+		if err := writeCustomerConnection(s, setup, connectionPath, file); err != nil {
 			return command.Failf(command.ExitInternal, retryAdvice, "%v", err)
-		}
-		if replaces {
-			s.Note("replaced the existing file %s, which had different content", connectionPath)
 		}
 		output.ConnectionPath = connectionPath
 		output.Desktops.Token = ""
-		output.ConnectionString = ""
+		output.ConnectionString = "" // it contains the token too
 	}
 	if setup.Administrator != nil && tokenFile != nil {
 		output.TokenPath = s.String("out")
@@ -169,6 +170,20 @@ func saveSetup(
 		showSetup(p, summary)
 		output.showSecrets(p, file.Endpoints)
 	})
+}
+
+// writeCustomerConnection completes the connection file from the cluster's response, and writes it to path.
+func writeCustomerConnection(s *command.Session, setup apiv1.CustomerSetup, path string, file *connectionFile) error {
+	file.Token = setup.Desktops.Token
+	file.addEndpoints(setup.ConnectionString)
+	replacesOtherContent := fileDiffers(path, file.content(s))
+	if err := file.output.WriteAndCommit(path, file.content(s)); err != nil {
+		return err
+	}
+	if replacesOtherContent {
+		s.Note("replaced the existing file %s, which had different content", path)
+	}
+	return nil
 }
 
 // showSecrets says where the secrets were saved, and prints the administrator's token if it wasn't saved.
@@ -184,7 +199,7 @@ func (o customerAddOutput) showSecrets(p *command.Page, endpoints []string) {
 	}
 }
 
-// fileDiffers reports whether a regular file exists with content other than text.
+// fileDiffers reports whether a regular file exists with content other than text. The name "-" is standard output.
 func fileDiffers(name string, text []byte) bool {
 	info, err := os.Stat(name)
 	if name == "-" || err != nil || !info.Mode().IsRegular() {

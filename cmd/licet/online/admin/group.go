@@ -1,7 +1,6 @@
 package admin
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -86,14 +85,14 @@ func Group() *cli.Command {
 			Usage: "add members to a group",
 			Args:  withUsers,
 			Flags: memberFlags(),
-			Run:   groupEdit(true),
+			Run:   groupAddMembers,
 		}.WithCustomerFlag().Command(),
 		command.Verb{
 			Name:  "remove",
 			Usage: "remove members from a group",
 			Args:  withUsers,
 			Flags: memberFlags(),
-			Run:   groupEdit(false),
+			Run:   groupRemoveMembers,
 		}.WithCustomerFlag().Command(),
 		command.Verb{
 			Name: "import", Usage: "create or replace groups from a file", Args: []string{"FILE"},
@@ -136,7 +135,7 @@ func groupShow(s *command.Session) error {
 	})
 }
 
-// readMembers collects the members from the arguments, a file and a directory. At least one source is required,
+// readMembers collects the members from the arguments, a file and an LDAP directory. At least one source is required,
 // but a file may be empty.
 func readMembers(s *command.Session) (*apiv1.GroupMembers, error) {
 	if !hasMemberArguments(s) {
@@ -145,10 +144,13 @@ func readMembers(s *command.Session) (*apiv1.GroupMembers, error) {
 	items := func(flag string) []string { return command.SplitItems(s.StringSlice(flag)) }
 	members := &apiv1.GroupMembers{Machines: items("machine"), Networks: items("network")}
 	for _, value := range slices.Concat(s.Args[1:], s.StringSlice("user")) {
-		// An empty value usually comes from an unset variable in a script, and would empty the group.
 		people, err := accountlist.Recipients(strings.ReplaceAll(value, "\n", ";"))
-		if err != nil || len(people) == 0 {
-			return nil, s.Usagef("--user: %v", cmp.Or(err, errors.New("the value is missing")))
+		if err != nil {
+			return nil, s.Usagef("--user: %v", err)
+		}
+		if len(people) == 0 {
+			// An empty value usually comes from an unset variable in a script, and would empty the group.
+			return nil, s.Usagef("--user: the value is missing")
 		}
 		if unlikelyLogin := accountlist.FindUnlikelyLogin(people); unlikelyLogin != "" {
 			s.Note("--user: %.80q is treated as a login, but doesn't look like one", unlikelyLogin)
@@ -169,7 +171,7 @@ func readMembers(s *command.Session) (*apiv1.GroupMembers, error) {
 // because a pool may use the group to exclude them.
 func readDirectoryUsers(s *command.Session) (users []string, err error) {
 	if !s.IsSet("ldap") {
-		return nil, directory.CheckUnused(s)
+		return nil, directory.CheckUnused(s) // rejects the flags that need --ldap
 	}
 	source, err := directory.New(s)
 	if err != nil {
@@ -192,7 +194,7 @@ func readDirectoryUsers(s *command.Session) (users []string, err error) {
 		users = append(users, p.Name)
 	}
 	directory.NoteAll(s, "entries were skipped", skipped)
-	// Emptying a group that pools exclude would let its members in.
+	// Reject an empty result. It would empty the group, and a pool that excludes the group would let its members in.
 	if len(users) == 0 {
 		return nil, source.NoUsersError()
 	}
@@ -215,7 +217,7 @@ func readFileUsers(s *command.Session) ([]string, error) {
 	people, notes, err := accountlist.People(file, accountlist.Options{
 		Name:        s.String("name-column"),
 		Sheet:       s.String("sheet"),
-		DisplayName: accountlist.Option.Flag,
+		DisplayName: accountlist.Option.Flag, // messages call each option by its flag
 	})
 	if err != nil {
 		return nil, command.Usagef("docs/reference/user-lists.md describes the supported list formats.",
@@ -254,7 +256,7 @@ func showGroupChange(p *command.Page, change apiv1.GroupChange) {
 
 func groupCreate(s *command.Session) (err error) {
 	members := new(apiv1.GroupMembers)
-	// A new group may be empty, but an existing one is not emptied by a forgotten flag.
+	// A new group may have no members. --replace requires them, so that a forgotten flag doesn't empty a group.
 	if s.Bool("replace") || hasMemberArguments(s) {
 		if members, err = readMembers(s); err != nil {
 			return err
@@ -265,6 +267,7 @@ func groupCreate(s *command.Session) (err error) {
 		if s.Bool("replace") {
 			return put(ctx)
 		}
+		// AbsentRevision makes the request fail if the group exists.
 		answer, err := command.SendIfUnchanged(ctx, s, client.AbsentRevision, put)
 		return answer, explainAlreadyExists(
 			err,
@@ -279,7 +282,7 @@ func explainAlreadyExists(err error, what, next string) error {
 	if e, ok := errors.AsType[*client.Error](err); ok && e.Code == apiv1.CodeChangedMeanwhile {
 		e.Detail = what + " already exists."
 		e.Next = next
-		e.Raw = nil
+		e.Raw = nil // the cluster's original response has the old wording
 	}
 	return err
 }
@@ -289,21 +292,26 @@ func hasMemberArguments(s *command.Session) bool {
 		slices.ContainsFunc(directory.Flags(), func(f cli.Flag) bool { return s.IsSet(f.Names()[0]) })
 }
 
-// groupEdit returns the action of `licet group add`, or of `licet group remove` if adds is false.
-func groupEdit(adds bool) func(*command.Session) error {
-	return func(s *command.Session) error {
-		members, err := readMembers(s)
-		if err != nil {
-			return err
-		}
-		edit := apiv1.GroupEdit{Remove: members}
-		if adds {
-			edit = apiv1.GroupEdit{Add: members}
-		}
-		return changeGroup(s, func(ctx context.Context, c *client.Client) (*groupAnswer, error) {
-			return c.EditGroup(ctx, s.Args[0], edit)
-		})
+func groupAddMembers(s *command.Session) error {
+	members, err := readMembers(s)
+	if err != nil {
+		return err
 	}
+	return sendGroupEdit(s, apiv1.GroupEdit{Add: members})
+}
+
+func groupRemoveMembers(s *command.Session) error {
+	members, err := readMembers(s)
+	if err != nil {
+		return err
+	}
+	return sendGroupEdit(s, apiv1.GroupEdit{Remove: members})
+}
+
+func sendGroupEdit(s *command.Session, edit apiv1.GroupEdit) error {
+	return changeGroup(s, func(ctx context.Context, c *client.Client) (*groupAnswer, error) {
+		return c.EditGroup(ctx, s.Args[0], edit)
+	})
 }
 
 func groupImport(s *command.Session) error {
@@ -330,10 +338,15 @@ func groupImport(s *command.Session) error {
 	if err := checkCaseCollisions(s, slices.Sorted(maps.Keys(file.Groups))); err != nil {
 		return err
 	}
+	return putImportedGroups(s, file.Groups)
+}
+
+// putImportedGroups sends one request for each group, and prints the responses as if they were a single one.
+func putImportedGroups(s *command.Session, groups map[string]apiv1.GroupMembers) (err error) {
 	all := &client.Answer[[]apiv1.GroupChange]{Value: []apiv1.GroupChange{}}
-	for _, name := range slices.Sorted(maps.Keys(file.Groups)) {
+	for _, name := range slices.Sorted(maps.Keys(groups)) {
 		answer, err := command.SendChange(s, func(ctx context.Context, c *client.Client) (*groupAnswer, error) {
-			return c.PutGroup(ctx, name, file.Groups[name])
+			return c.PutGroup(ctx, name, groups[name])
 		})
 		if err != nil {
 			s.Note("group %s and the groups after it in alphabetical order were not imported", name)
@@ -371,7 +384,8 @@ func checkCaseCollisions(s *command.Session, groups []string) error {
 		if err != nil && client.CodeOf(err) != apiv1.CodeGroupNotFound {
 			return err
 		}
-		if err != nil || answer.Value.Name != name {
+		existsWithExactSpelling := err == nil && answer.Value.Name == name
+		if !existsWithExactSpelling {
 			return s.Usagef("%s: the names %s differ only in case, so they mean the same group; "+
 				"merge the groups, or rename one", s.Args[0], strings.Join(variants, " and "))
 		}

@@ -77,31 +77,42 @@ func (e *exporter) writeEntry(entry *trail.Write, previousHash *auditfile.Hash) 
 		e.encoder.Next = entry.Seq + 1
 		return true
 	}
-	// A gap lies before the entry if it begins later than expected. Entries are numbered from 1, and a compacted entry
-	// stands for all numbers from FirstSeq to Seq.
-	if expected := max(e.encoder.Next, 1); entry.FirstSeq() > expected {
-		e.missing += entry.FirstSeq() - expected
-		e.completeFrom = at
-	}
+	e.countGapBefore(entry, at)
 	if !e.to.IsZero() && !at.Before(e.to) {
 		return false
 	}
+	e.err = e.encodeAndWrite(entry, previousHash)
+	return e.err == nil
+}
+
+// countGapBefore counts the entries that are missing directly before an entry with the time at. A compacted entry
+// stands for all numbers from its FirstSeq to its Seq, so those are not missing.
+func (e *exporter) countGapBefore(entry *trail.Write, at time.Time) {
+	expected := max(e.encoder.Next, 1) // entries are numbered from 1
+	if entry.FirstSeq() > expected {
+		e.missing += entry.FirstSeq() - expected
+		e.completeFrom = at
+	}
+}
+
+// encodeAndWrite writes an entry to the output. Where possible, a header precedes the first entry. The header has
+// previousHash, from which a verifier can follow the chain.
+func (e *exporter) encodeAndWrite(entry *trail.Write, previousHash *auditfile.Hash) (err error) {
 	e.buffer = e.buffer[:0]
+	isFirst := e.first == 0
 	followsGap := e.encoder.Next != 0 && entry.FirstSeq() > e.encoder.Next
-	// The export begins with the hash before its first entry, from which a verifier can follow the chain.
-	if e.first == 0 && !followsGap && previousHash != nil {
+	if isFirst && !followsGap && previousHash != nil {
 		e.buffer = e.encoder.AppendHeader(e.buffer, entry.FirstSeq(), *previousHash)
 	}
-	e.buffer, e.err = e.encoder.AppendEntry(e.buffer, entry, previousHash)
-	if e.err != nil {
-		return false
+	if e.buffer, err = e.encoder.AppendEntry(e.buffer, entry, previousHash); err != nil {
+		return err
 	}
-	if e.first == 0 {
+	if isFirst {
 		e.first = entry.Seq
 	}
 	e.last = entry.Seq
-	_, e.err = e.out.Write(e.buffer)
-	return e.err == nil
+	_, err = e.out.Write(e.buffer)
+	return err
 }
 
 func auditExport(s *command.Session) error {
@@ -132,7 +143,7 @@ func auditExport(s *command.Session) error {
 // exportTo writes the entries whose numbers are greater than after to out, and commits the file. It reads them from
 // dir, or from the cluster if dir is empty.
 func (e *exporter) exportTo(s *command.Session, out *command.OutputFile, dir string, after uint64) (err error) {
-	// sink.Err tells a failure to write from a failure to read.
+	// sink.Err records errors in writing, which need a different message than errors in reading.
 	sink := &command.ErrorRecorder{Writer: out}
 	buffered := bufio.NewWriterSize(sink, exportBufferSize)
 	e.out = buffered
@@ -210,35 +221,43 @@ func (e *exporter) exportDirectory(dir string, after uint64) (err error) {
 // exportCluster exports the cluster's entries whose numbers are greater than after. It stops at the entry that was
 // the newest when it began.
 func exportCluster(s *command.Session, after uint64, e *exporter) error {
+	// Read may call the function again during a network partition. The export then continues from this position.
+	position := exportPosition{seq: after}
 	_, err := command.Read(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.AuditList], error) {
-		after = e.seekStart(s.Ctx(), c, after, o)
-		previousHash := readChainHash(s, c, after, o)
-		last := uint64(0)
+		position.seq = e.seekStart(s.Ctx(), c, position.seq, o)
+		position.hash = readChainHash(s, c, position.seq, o)
+		newest := uint64(0)
 		for {
-			answer, err := c.Audit(s.Ctx(), client.AuditPage{After: &after, Limit: exportPageSize, Whole: true}, o...)
+			query := client.AuditPage{After: &position.seq, Limit: exportPageSize, Whole: true}
+			answer, err := c.Audit(s.Ctx(), query, o...)
 			if err != nil {
 				return nil, err
 			}
-			if last == 0 { // this is the first page
-				last = answer.Value.Last
+			if newest == 0 { // this is the first page
+				newest = answer.Value.Last
 				e.setbacks = toClockSetbacks(answer.Value.ClockSetbacks)
 			}
-			var more bool
-			previousHash, after, more, err = visitPage(answer, previousHash, after, last, e.writeEntry)
+			more, err := e.exportPage(answer, &position, newest)
 			if err != nil || !more {
 				return answer, err
-			}
-			if answer.Value.Next > after {
-				// The next page begins after a gap, so the hash before its first entry is unknown.
-				previousHash = nil
-				after = answer.Value.Next
-			}
-			if answer.Value.Next == 0 || after >= last {
-				return answer, nil
 			}
 		}
 	})
 	return err
+}
+
+// exportPosition identifies the entry after which an export from the cluster continues.
+type exportPosition struct {
+	seq  uint64
+	hash *auditfile.Hash // the entry's chain hash, or nil if that is unknown
+}
+
+// hashBefore returns the chain hash before an entry, which is known only if the entry directly follows the position.
+func (p *exportPosition) hashBefore(entry *trail.Write) *auditfile.Hash {
+	if entry.FirstSeq() == p.seq+1 {
+		return p.hash
+	}
+	return nil
 }
 
 func toClockSetbacks(list []apiv1.ClockSetback) (setbacks base.ClockSetbacks) {
@@ -249,7 +268,7 @@ func toClockSetbacks(list []apiv1.ClockSetback) (setbacks base.ClockSetbacks) {
 }
 
 // seekStart skips the entries before --from. It advances the encoder, and returns the number of the last skipped
-// entry. If the node can't search by time, it returns its argument unchanged, and writeEntry filters out the early
+// entry. If the node can't search by time, it returns after unchanged, and writeEntry filters out the early
 // entries.
 func (e *exporter) seekStart(ctx context.Context, c *client.Client, after uint64, o []client.ReadOption) uint64 {
 	if e.from.IsZero() {
@@ -259,7 +278,7 @@ func (e *exporter) seekStart(ctx context.Context, c *client.Client, after uint64
 	if err != nil {
 		return after
 	}
-	// The previous page would end just before the entry with the number Previous, so the period begins there.
+	// Previous is the cursor for paging backwards. It is the number at which this page, and so the period, begins.
 	firstInPeriod := a.Value.Previous
 	if firstInPeriod <= after+1 {
 		return after // there is nothing to skip
@@ -268,36 +287,33 @@ func (e *exporter) seekStart(ctx context.Context, c *client.Client, after uint64
 	return firstInPeriod - 1
 }
 
-// visitPage calls visit for each entry of a page, up to the number last. previousHash and after identify the entry
-// before the page. It returns the hash and the number of the last visited entry, and whether to continue.
-func visitPage(
-	answer *client.Answer[apiv1.AuditList], previousHash *auditfile.Hash, after, last uint64,
-	visit func(*trail.Write, *auditfile.Hash) bool,
-) (visitedHash *auditfile.Hash, visitedSeq uint64, more bool, err error) {
+// exportPage exports the entries of a page, up to the number newest, and advances position. It reports whether another
+// page is needed.
+func (e *exporter) exportPage(
+	answer *client.Answer[apiv1.AuditList], position *exportPosition, newest uint64,
+) (more bool, err error) {
 	for i := range answer.Value.Rows {
 		row := &answer.Value.Rows[i]
 		entry, err := decodeFullEntry(row)
 		if err != nil {
-			return nil, 0, false, command.Failf(command.ExitInternal,
+			return false, command.Failf(command.ExitInternal,
 				"Check that the client and the nodes have compatible versions.",
 				"entry %d from node %s: %v", row.Seq, answer.Node, err)
 		}
-		if entry.Seq > last || !visit(entry, hashIfAdjacent(previousHash, after, entry)) {
-			return nil, 0, false, nil
+		if entry.Seq > newest {
+			return false, nil
 		}
-		previousHash = &entry.Chain
-		after = entry.Seq
+		if !e.writeEntry(entry, position.hashBefore(entry)) {
+			return false, nil
+		}
+		*position = exportPosition{seq: entry.Seq, hash: &entry.Chain}
 	}
-	return previousHash, after, true, nil
-}
-
-// hashIfAdjacent returns previousHash if entry directly follows the entry with the number after. It returns nil
-// after a gap.
-func hashIfAdjacent(previousHash *auditfile.Hash, after uint64, entry *trail.Write) *auditfile.Hash {
-	if entry.FirstSeq() == after+1 {
-		return previousHash
+	if answer.Value.Next > position.seq {
+		// The next page begins after a gap, so the hash before its first entry is unknown.
+		*position = exportPosition{seq: answer.Value.Next}
 	}
-	return nil
+	hasNextPage := answer.Value.Next != 0
+	return hasNextPage && position.seq < newest, nil
 }
 
 // readChainHash returns the chain hash of an entry, or nil if the entry is no longer available.

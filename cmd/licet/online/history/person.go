@@ -77,7 +77,8 @@ func personShow(s *command.Session) error {
 }
 
 // personForget erases a person's data, waits until the nodes have removed it from their disks, and says what remains.
-// A hosted customer sees nothing of nodes and backups (BackupsWithheld), so the command doesn't wait for them.
+// If a vendor hosts the cluster and the caller is one of its customers, the response withholds the nodes and backups
+// (BackupsWithheld), so the command doesn't wait for the nodes.
 func personForget(s *command.Session) error {
 	var clearedNodes []string
 	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.PersonForgotten], error) {
@@ -110,6 +111,7 @@ func printErasedData(p *command.Page, name string, result apiv1.PersonForgotten,
 		"disks cleared|erased from nodes", strings.Join(clearedNodes, ", "),
 	)
 	p.Line("")
+	// Confirm words its sentence as something that was done, or in a dry run as something that would be done.
 	if result.Records == 0 {
 		p.Line("No named user, list or token has this name. If you expected one, check the spelling.")
 		p.Confirm("erase", "the name from the audit trail and the reports, if it appears there")
@@ -117,7 +119,7 @@ func printErasedData(p *command.Page, name string, result apiv1.PersonForgotten,
 		p.Confirm("erase", "the name wherever it appears in the audit trail and the reports")
 	}
 	printWarnings(p, result.Warnings)
-	if len(result.Customers) > 0 {
+	if len(result.Customers) > 0 { // the name occurs at several hosted customers
 		p.Line("\n%s Use --customer to erase it for only one.",
 			command.Sanitise(noun.SameNameWarning(result.Customers)))
 	}
@@ -144,10 +146,14 @@ func printRemainingNames(p *command.Page, name string, result apiv1.PersonForgot
 }
 
 // printLoginHint points out that erasing an e-mail address doesn't erase the matching login, although blocking
-// covers both.
+// covers both. Only the brief output, which is meant for people, has this hint.
 func printLoginHint(p *command.Page, name string, result apiv1.PersonForgotten) {
 	login, _, isAddress := strings.Cut(name, "@")
-	if p.Brief && isAddress && !slices.Contains(slices.Concat(result.AlsoErased, result.OtherNames), login) {
+	if !p.Brief || !isAddress {
+		return
+	}
+	alreadyListed := slices.Contains(result.AlsoErased, login) || slices.Contains(result.OtherNames, login)
+	if !alreadyListed {
 		p.Line("\nIf the person also used a login such as %s, run this command for it too.", command.Sanitise(login))
 	}
 }
@@ -182,11 +188,13 @@ func awaitErasure(ctx context.Context, c *client.Client, index uint64) (cleared 
 	for {
 		pending := false
 		for _, node := range health.QueryNodes(ctx, c, c.Nodes()) {
+			status := node.Value
 			switch {
-			case node.Value == nil || slices.Contains(cleared, node.Value.ID):
-			case node.Value.Erased >= index:
-				cleared = append(cleared, node.Value.ID)
-			case node.Value.Leader != "":
+			case status == nil: // the node is unreachable
+			case slices.Contains(cleared, status.ID): // the node has finished earlier
+			case status.Erased >= index: // Erased is the index of the last erasure that the node has finished
+				cleared = append(cleared, status.ID)
+			case status.Leader != "":
 				pending = true
 			}
 		}

@@ -3,7 +3,6 @@
 package observe
 
 import (
-	"cmp"
 	"fmt"
 	"os"
 
@@ -46,22 +45,24 @@ func Command() *cli.Command {
 	}.Command()
 }
 
-// summary is what the command prints. Issued and InUse count the server's seats. Ignored counts the features that
-// --features excludes, and Skipped describes those that licet can't monitor. In Observed, Foreign lists the pools that
-// have a feature's name but were not created by monitoring this server.
+// summary is what the command prints.
 type summary struct {
 	Server string `json:"server"`
 	Pools  int    `json:"pools"`
+	// Issued and InUse count the server's seats.
 	Issued uint64 `json:"issued"`
 	InUse  uint64 `json:"in_use"`
+	// Observed is the cluster's response. Its field Foreign lists name conflicts: existing pools that are named
+	// NAME.FEATURE, but were not created by monitoring this server.
 	apiv1.Observed
+	// Ignored counts the features that --features excludes. Skipped describes those that licet can't monitor.
 	Ignored int         `json:"ignored,omitempty"`
 	Skipped []string    `json:"skipped,omitempty"`
 	Log     *logSummary `json:"log,omitempty"`
 }
 
 func runObserve(s *command.Session) error {
-	o, err := parseOptions(s)
+	options, err := parseOptions(s)
 	if err != nil {
 		return err
 	}
@@ -80,8 +81,8 @@ func runObserve(s *command.Session) error {
 	// A status that can't be read is sent all the same: it has no features, and so makes the pools stale (rule O6).
 	// readErr is reported afterwards.
 	status, readErr := serverstatus.Read(source)
-	upload := &sender{status: status, options: o, requestID: s.String("request-id"), dryRun: s.Bool("dry-run")}
-	if len(status.Features) > 0 {
+	upload := &sender{status: status, options: options, requestID: s.String("request-id"), dryRun: s.Bool("dry-run")}
+	if len(status.Features) > 0 { // the log is sent only together with a usable status
 		upload.logs = s.StringSlice("log")
 	}
 	answer, err := command.SendChange(s, upload.send)
@@ -91,7 +92,10 @@ func runObserve(s *command.Session) error {
 	case readErr != nil:
 		return command.Failf(command.ExitRefused, answer.Value.describeEffect(s), "%v", readErr)
 	}
-	return cmp.Or(printSummary(s, answer.Value), upload.logError)
+	if err := printSummary(s, answer.Value); err != nil {
+		return err
+	}
+	return upload.logError // set if the status had to be sent without the log
 }
 
 func inputIsTerminal(s *command.Session) bool {
@@ -123,44 +127,45 @@ func (sum *summary) describeEffect(s *command.Session) string {
 		sum.Server, humanize.Plural(sum.Stale, "stale pool"))
 }
 
-// printSummary prints the result. Skipped features are part of it, instead of warnings that cron would mail every
-// minute.
+// printSummary prints the result. It fails if the server has nothing to monitor, or if pool names are in conflict.
 func printSummary(s *command.Session, sum summary) error {
 	if sum.Pools == 0 && len(sum.Foreign) == 0 {
 		return command.Failf(command.ExitRefused, sum.describeEffect(s),
 			"the status output has no feature that licet can monitor (%s)", humanize.AbbreviateList(sum.Skipped))
 	}
-	err := s.PrintValue(sum, func(p *command.Page) {
-		fields := []string{
-			"server", sum.Server,
-			"pools", fmt.Sprint(sum.Pools),
-			"in use", fmt.Sprintf("%d of %s", sum.InUse, humanize.Plural(sum.Issued, "seat")),
-		}
-		if sum.Stale > 0 {
-			fields = append(fields, "stale", humanize.Plural(sum.Stale, "pool")+" whose feature is missing or skipped")
-		}
-		if sum.Ignored > 0 {
-			fields = append(fields, "ignored", humanize.Plural(sum.Ignored, "feature")+" not chosen by --features")
-		}
-		fields = append(fields, sum.Log.fields()...)
-		for _, line := range sum.Skipped {
-			fields = append(fields, "skipped", line)
-		}
-		p.Fields(fields...)
-	})
+	err := s.PrintValue(sum, sum.printFields)
 	if s.Bool("dry-run") {
 		s.Note("this was a dry run: nothing has changed")
 	}
-	if len(sum.Foreign) == 0 {
+	if err != nil {
 		return err
 	}
-	return cmp.Or(err,
-		command.Failf(
-			command.ExitRefused,
+	if conflicts := sum.Foreign; len(conflicts) > 0 {
+		return command.Failf(command.ExitRefused,
 			"Monitor the server under a different NAME, or delete the conflicting pools.",
 			"licet skipped %s not created by monitoring server %s: %s",
-			humanize.Plural(len(sum.Foreign), "pool"),
-			sum.Server,
-			humanize.AbbreviateList(sum.Foreign),
-		))
+			humanize.Plural(len(conflicts), "pool"), sum.Server, humanize.AbbreviateList(conflicts))
+	}
+	return nil
+}
+
+// printFields prints the summary for people. It includes the skipped features, because cron would mail separate
+// warnings about them every minute.
+func (sum *summary) printFields(p *command.Page) {
+	fields := []string{
+		"server", sum.Server,
+		"pools", fmt.Sprint(sum.Pools),
+		"in use", fmt.Sprintf("%d of %s", sum.InUse, humanize.Plural(sum.Issued, "seat")),
+	}
+	if sum.Stale > 0 {
+		fields = append(fields, "stale", humanize.Plural(sum.Stale, "pool")+" whose feature is missing or skipped")
+	}
+	if sum.Ignored > 0 {
+		fields = append(fields, "ignored", humanize.Plural(sum.Ignored, "feature")+" not chosen by --features")
+	}
+	fields = append(fields, sum.Log.fields()...)
+	for _, line := range sum.Skipped {
+		fields = append(fields, "skipped", line)
+	}
+	p.Fields(fields...)
 }

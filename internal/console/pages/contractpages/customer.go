@@ -17,7 +17,7 @@ import (
 // maxOverviewCustomers is how many customers a section of the overview lists.
 const maxOverviewCustomers = 5
 
-func addCustomerLink(req *web.Request) []ui.Link {
+func newCustomerLinkIfAllowed(req *web.Request) []ui.Link {
 	return req.LinksIf(roles.MayAdminister, ui.Link{Text: "Add a customer", URL: "/new/customer"})
 }
 
@@ -26,7 +26,7 @@ func CustomersPage(req *web.Request) (*ui.Page, error) {
 	page := &ui.Page{
 		Title:   "Customers",
 		Lead:    "Customers who are due for renewal are listed first.",
-		Actions: addCustomerLink(req),
+		Actions: newCustomerLinkIfAllowed(req),
 		Filter:  req.SearchFilter("Find a customer"),
 	}
 	// A search also finds the customers that were removed.
@@ -53,11 +53,13 @@ func CustomersPage(req *web.Request) (*ui.Page, error) {
 
 // overviewSections are the sections of a hosting vendor's overview. Each has the customers of one of the API's filters.
 var overviewSections = []struct {
-	filter, title, valueHeading string
-	value                       func(*web.Request, apiv1.Customer) any
+	filter, title string
+	// valueHeading and value define the middle column, which differs between the sections.
+	valueHeading string
+	value        func(*web.Request, apiv1.Customer) any
 }{
-	{"renewals", "Next renewals", "Valid until", dueDate},
-	{"trials", "Trials that expire", "Valid until", dueDate},
+	{"renewals", "Next renewals", "Valid until", dueDateCell},
+	{"trials", "Trials that expire", "Valid until", dueDateCell},
 	{"requests", "Requests for more seats", "Open requests", func(_ *web.Request, x apiv1.Customer) any {
 		return x.OpenRequests
 	}},
@@ -85,20 +87,23 @@ func AddDueCustomers(req *web.Request, page *ui.Page) error {
 		table.HalfWidth = true
 		for _, customer := range resp.Value.Customers {
 			name := ui.Cell{Text: customer.Name, URL: ui.Path("customers", customer.ID)}
-			table.AddRow(name, section.value(req, customer),
-				noun.Usage{Used: customer.Used + customer.Active, Size: customer.Seats + customer.Accounts})
+			// Add up concurrent seats (Used of Seats) and named users (Active of Accounts).
+			usage := noun.Usage{Used: customer.Used + customer.Active, Size: customer.Seats + customer.Accounts}
+			table.AddRow(name, section.value(req, customer), usage)
 		}
-		if isFirstSection || resp.Value.Next != "" {
+		hasMoreCustomers := resp.Value.Next != ""
+		if isFirstSection || hasMoreCustomers {
 			table.Actions = []ui.Link{{Text: "All customers", URL: web.CustomersPath, Subject: section.title}}
 		}
 		if isFirstSection {
-			table.Actions = append(table.Actions, addCustomerLink(req)...)
+			table.Actions = append(table.Actions, newCustomerLinkIfAllowed(req)...)
 		}
 	}
 	return nil
 }
 
-func dueDate(req *web.Request, customer apiv1.Customer) any {
+// dueDateCell shows the last day before a customer must renew, and highlights a day that is near or past.
+func dueDateCell(req *web.Request, customer apiv1.Customer) any {
 	cell := ui.Cell{Text: humanize.LastDay(customer.Due)}
 	if timeLeft := customer.Due.Sub(req.Now); timeLeft < web.ExpiryWarning {
 		cell.Level = "warn"
@@ -231,6 +236,7 @@ func addOpenRequests(req *web.Request, page *ui.Page, contracts []string) error 
 	var table *ui.Section
 	closeText := closeLabel(req)
 	for _, contract := range contracts {
+		// A contract never has more requests than this, so one page is enough.
 		query := client.NumberPage{Limit: accounts.MaxOpenRequests + accounts.MaxClosedRequests}
 		resp, err := req.Client.LicenseRequests(req.Ctx, contract, query, web.LocalRead)
 		if err != nil {
@@ -241,7 +247,7 @@ func addOpenRequests(req *web.Request, page *ui.Page, contracts []string) error 
 				continue
 			}
 			if table == nil {
-				table = page.AddTable("Open requests", "", noun.RequestColumns.Titles("")...)
+				table = page.AddTable("Open requests", "", noun.RequestColumns.Titles("")...) // "" heads the links
 			}
 			req.AddRow(table, noun.RequestColumns.Values(request, closeLink(req, request, closeText)))
 		}

@@ -12,11 +12,15 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
+// An instance is an installation of an application. It gets an allocation of its contract's named users in each area,
+// which is a separately licensed part of the application. Several contracts can license an instance together, and
+// withSharedUsers adds up their named users.
+//
 // A form's Preview sends the same request as its Apply. The context of a preview makes that request a dry run, which
 // changes nothing.
 
-// addAllocationFields adds a field for the named users in each area. The returned function gives the numbers that
-// were changed.
+// addAllocationFields adds a field for the named users in each area. Call the returned function after the form was
+// submitted, to get the numbers that differ from current.
 func addAllocationFields(
 	form *ui.Form,
 	contract *apiv1.Contract,
@@ -35,10 +39,11 @@ func addAllocationFields(
 			field.Hint = fmt.Sprintf("%d of the contract's %d are free.", area.Free, area.Max)
 		}
 	}
-	// A user who may not read the contract (its revision is then 0) types the area's name.
+	// A user who may not read the contract gets no list of its areas, and types an area's name instead.
 	otherArea := ""
 	otherUsers := uint64(0)
-	if contract.Revision == 0 {
+	contractIsHidden := contract.Revision == 0
+	if contractIsHidden {
 		label := "Area"
 		if len(current) > 0 {
 			label = "Another area"
@@ -77,6 +82,7 @@ func CreateForm(req *web.Request) (*ui.Form, error) {
 		Back:   "/instances",
 	}
 	form.AddName("name", "Name", &creation.Name).ShowErrors(apiv1.CodeInstanceExists)
+	firstAreaField := len(form.Fields)
 	enteredAllocation := addAllocationFields(form, contract, nil)
 	req.AddInputs(form, noun.InstanceCreationFields, &creation)
 
@@ -85,7 +91,7 @@ func CreateForm(req *web.Request) (*ui.Form, error) {
 		if len(creation.Allocation) == 0 {
 			fieldName := "area"
 			if len(contract.Areas) > 0 {
-				fieldName = form.Fields[1].Name // the first area's field, which follows the name
+				fieldName = form.Fields[firstAreaField].Name
 			}
 			return "", ui.FieldError(fieldName, "Allocate at least one of the contract's users to the instance.")
 		}
@@ -116,7 +122,7 @@ func EditForm(req *web.Request) (*ui.Form, error) {
 		Back:     ui.Path("instances", instance.Serial),
 		Revision: instance.Revision,
 	}
-	initial := instance
+	initial := instance // a copy, because the form writes the submitted values into instance
 	changedAllocation := addAllocationFields(form, withSharedUsers(req, contract), instance.Areas)
 	visibleFields := req.AddInputs(form, noun.InstanceChangeFields, &instance)
 	buildChange := func() (change apiv1.InstanceChange) {

@@ -20,9 +20,18 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
-// Each check in this file adds notes to the parts of the overview: alarms, blocked, dueSoon and customers. A check that
-// may find many notes collects them on a scratch page, from which web.AddFirstNotes copies the first few. Hosted
-// customers are those for whom a vendor runs this cluster.
+// Each check in this file adds notes to one or more parts of the overview page:
+//
+//   - b.alarms: the cluster itself has a problem.
+//   - b.blocked: people can't get a seat or a license now.
+//   - b.dueSoon: something needs attention soon.
+//   - b.customers: the hosted customers, for whom a vendor runs this cluster. b.hosting is true if there are any.
+//
+// A check that may find many notes collects them on a scratch page, from which web.AddFirstNotes copies the first few.
+// AddFirstNotes can also warn that the check has read only the beginning of a long list.
+
+// noTruncationWarning turns that warning off, so that a check that calls AddFirstNotes twice warns only once.
+const noTruncationWarning = false
 
 // checkContracts notes contracts that need attention, and records which ones belong to hosted customers.
 func (b *builder) checkContracts() error {
@@ -34,7 +43,7 @@ func (b *builder) checkContracts() error {
 		return err
 	}
 	var current []apiv1.Contract
-	var notes, ended ui.Page
+	var currentNotes, endedNotes ui.Page
 	for _, contract := range resp.Value.Contracts {
 		// A contract counts as hosted only for the vendor's staff, who may read everything. To the customer, it is
 		// their own contract.
@@ -47,17 +56,17 @@ func (b *builder) checkContracts() error {
 		case hosted || superseded || endedLongAgo:
 			// These contracts need no note.
 		case contract.Ended:
-			// The contract may have been left to expire on purpose.
-			contractpages.NoteExpired(b.Request, &ended, "warn", contract)
+			// This is only a warning, because the contract may have been left to expire on purpose.
+			contractpages.NoteExpired(b.Request, &endedNotes, "warn", contract)
 		default:
 			current = append(current, contract)
 		}
 	}
 	b.checkShortfalls(resp.Value)
-	web.AddFirstNotes(&b.blocked, &ended, false, "contracts", "/contracts")
-	contractpages.NoteContracts(b.Request, &notes, current...)
-	warnOfUnchecked := resp.Value.Next != "" && !b.hosting
-	web.AddFirstNotes(&b.dueSoon, &notes, warnOfUnchecked, "contracts", "/contracts")
+	web.AddFirstNotes(&b.blocked, &endedNotes, noTruncationWarning, "contracts", "/contracts")
+	contractpages.NoteContracts(b.Request, &currentNotes, current...)
+	truncated := resp.Value.Next != ""
+	web.AddFirstNotes(&b.dueSoon, &currentNotes, truncated && !b.hosting, "contracts", "/contracts")
 	if b.hosting {
 		return contractpages.AddDueCustomers(b.Request, &b.customers)
 	}
@@ -76,6 +85,13 @@ func (b *builder) checkPools() (err error) {
 		b.blocked.AddNote("fail", []ui.Link{{Text: "View pools", URL: "/pools"}},
 			"%s %s", ui.Sentence(warning.What), warning.Next)
 	}
+	b.noteRecentlyExpiredPools()
+	b.addFullPoolTable()
+	poolpages.NoteExpiringPools(b.Request, &b.dueSoon, b.ownPools)
+	return nil
+}
+
+func (b *builder) noteRecentlyExpiredPools() {
 	var ended []string
 	for _, pool := range b.ownPools {
 		end := pool.Definition.ValidUntil
@@ -88,9 +104,6 @@ func (b *builder) checkPools() (err error) {
 			humanize.PluralWord(len(ended), "Pool %s has expired.", "Pools %s have expired."),
 			humanize.AbbreviateList(ended))
 	}
-	b.addFullPoolTable()
-	poolpages.NoteExpiringPools(b.Request, &b.dueSoon, b.ownPools)
-	return nil
 }
 
 // fullPools returns the pools that deny checkouts, the worst first (rule P9). It leaves out monitored pools (those
@@ -113,9 +126,9 @@ func fullPools(pools []apiv1.Pool) []apiv1.Pool {
 // countWaiting counts queued requests. One person may have several (rule Q5).
 func countWaiting(pools []apiv1.Pool) (n uint64) {
 	for _, pool := range pools {
-		// A pool that mirrors another license server counts only while it is active and not ignored.
-		mirrorsServer := pool.Watch != nil
-		if !mirrorsServer || noun.IsMonitored(pool) {
+		// Watch is set for a pool of another license server. IsMonitored is false if that pool is inactive or ignored.
+		noLongerMonitored := pool.Watch != nil && !noun.IsMonitored(pool)
+		if !noLongerMonitored {
 			n += pool.Use.Waiting
 		}
 	}
@@ -181,9 +194,9 @@ func (b *builder) checkInstances() error {
 		}
 		instancepages.NoteShortages(b.Request, &shortageNotes, instance, contractCache)
 	}
-	web.AddFirstNotes(&b.blocked, &shortageNotes, false, "instances", "/instances")
-	warnOfUnchecked := resp.Value.Next != 0 && !b.hosting
-	web.AddFirstNotes(&b.dueSoon, &excessNotes, warnOfUnchecked, "instances", "/instances")
+	web.AddFirstNotes(&b.blocked, &shortageNotes, noTruncationWarning, "instances", "/instances")
+	truncated := resp.Value.Next != 0
+	web.AddFirstNotes(&b.dueSoon, &excessNotes, truncated && !b.hosting, "instances", "/instances")
 	return nil
 }
 
@@ -199,7 +212,8 @@ func (b *builder) checkCluster() error {
 	clusterpages.NoteIsolatedSites(b.Request, &b.alarms, resp.Value)
 	snapshot := &health.Snapshot{Nodes: []health.Node{{Value: &resp.Value}}}
 	if !b.HasRight(roles.MayRead) {
-		resp.Value.History = nil // the audit trail doesn't concern this visitor
+		// This visitor sees only the health of this node, and no findings about its audit trail.
+		snapshot.Nodes[0].Value.History = nil
 		b.noteHealth(snapshot)
 		return nil
 	}
@@ -258,13 +272,14 @@ func (b *builder) noteHealth(snapshot *health.Snapshot) {
 
 // checkDeliveries adds a note if a notification couldn't be delivered.
 func (b *builder) checkDeliveries() error {
+	// licet has given up on a dead delivery, and will retry a waiting one. Reason is set once an attempt has failed.
 	for _, state := range []string{"dead", "waiting"} {
 		query := client.DeliveryPage{State: state, NumberPage: client.NumberPage{Limit: web.RowsPerPage}}
 		resp, err := b.Client.Deliveries(b.Ctx, query, web.LocalRead)
 		if err != nil {
 			return err
 		}
-		// Whoever sent a failed test has seen the failure.
+		// Ignore test notifications, because their sender has already seen the failure.
 		failed := func(x apiv1.Delivery) bool { return x.Reason != "" && x.Kind != "test" }
 		if i := slices.IndexFunc(resp.Value.Deliveries, failed); i >= 0 {
 			delivery := resp.Value.Deliveries[i]

@@ -59,6 +59,11 @@ func GroupPage(req *web.Request) (*ui.Page, error) {
 		req.Paginate(table)
 	}
 
+	addGroupMemberTable(req, page, group)
+	return page, nil
+}
+
+func addGroupMemberTable(req *web.Request, page *ui.Page, group apiv1.Group) {
 	table := page.AddTable(humanize.Plural(group.Size, "member"), "The group is empty.", "Member", "Kind")
 	members := cmp.Or(group.Members, new(apiv1.GroupMembers))
 	for _, name := range members.Users {
@@ -71,7 +76,6 @@ func GroupPage(req *web.Request) (*ui.Page, error) {
 		table.AddRow(name, "network")
 	}
 	req.Paginate(table)
-	return page, nil
 }
 
 // CreateGroupForm creates a group.
@@ -81,7 +85,7 @@ func CreateGroupForm(req *web.Request) (*ui.Form, error) {
 		Title:    "Create a group",
 		Button:   "Create the group",
 		Back:     "/groups",
-		Revision: client.AbsentRevision,
+		Revision: client.AbsentRevision, // saving fails if the group already exists
 	}
 	form.AddText("group", "Name", &name).Require()
 	return groupForm(req, form, &name, new(apiv1.GroupMembers)), nil
@@ -95,7 +99,8 @@ func EditGroupForm(req *web.Request) (*ui.Form, error) {
 	case err == nil:
 		group = resp.Value
 	case client.CodeOf(err) == apiv1.CodeGroupNotFound && req.HTTP.Method == http.MethodPost:
-	// A submitted form continues even if the group was deleted, so that the user's input isn't lost.
+		// The group was deleted while the user was editing it. Continue with an empty group, so that the submitted
+		// input isn't lost.
 	default:
 		return nil, err
 	}
@@ -109,7 +114,8 @@ func EditGroupForm(req *web.Request) (*ui.Form, error) {
 }
 
 // groupForm makes a form save the members of a group. It asks for confirmation if a member would be
-// removed, or a waiting request would leave its queue.
+// removed, or a waiting request would leave its queue. name and members are pointers because the form fills them in
+// when it is submitted.
 func groupForm(req *web.Request, form *ui.Form, name *string, members *apiv1.GroupMembers) *ui.Form {
 	req.AddInputs(form, noun.GroupMembersFields, members)
 	form.Preview = func(ctx context.Context) ([]string, error) {

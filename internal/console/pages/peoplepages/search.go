@@ -43,7 +43,8 @@ func PeoplePage(req *web.Request) (*ui.Page, error) {
 	if term := strings.TrimSpace(req.Query.Get("find")); term != "" {
 		return page, addSearchResults(req, page, term, searchPeopleAndHosts)
 	}
-	err := AddRecentDenials(req, page, "")
+	const allPools = ""
+	err := AddRecentDenials(req, page, allPools)
 	addBlockedTable(req, page)
 	return page, err
 }
@@ -64,19 +65,21 @@ func addSearchResults(req *web.Request, page *ui.Page, term string, scope search
 	if scope == searchEverything {
 		addProductAndPoolResults(req, page, found)
 	}
-	if found.More && len(page.Sections) > 0 {
+	if len(page.Sections) == 0 {
+		explainEmptySearch(req, page, term)
+	} else if found.More {
 		page.Sections[0].Lead = "These are the best matches. Type more of the name to find others."
 	}
-	if len(page.Sections) > 0 {
-		return nil
-	}
+	return nil
+}
 
+// explainEmptySearch adds a table without rows, which shows its explanatory text instead.
+func explainEmptySearch(req *web.Request, page *ui.Page, term string) {
 	table := page.AddTable("No results", "The search covers only what your role has access to. "+
 		"A person without a seat or a named-user license can be found for a month after their last request.")
 	if req.HasRight(roles.MayListSeats) {
 		table.Actions = []ui.Link{{Text: "Open the page of " + term + " anyway", URL: ui.PersonPath(term)}}
 	}
-	return nil
 }
 
 func addPeopleResults(req *web.Request, page *ui.Page, people []apiv1.FoundPerson) {
@@ -128,7 +131,8 @@ func addHostResults(req *web.Request, page *ui.Page, machines []apiv1.FoundMachi
 			if i != 0 {
 				separator = ", "
 			}
-			people = append(people.Append(separator), req.PersonLink(name))
+			people = people.Append(separator) // plain text between the links
+			people = append(people, req.PersonLink(name))
 		}
 		table.AddRow(req.LinkCellIf(roles.MayListSeats, host.Name, "/seats"+ui.QueryString("find", host.Name)),
 			people.Cell())

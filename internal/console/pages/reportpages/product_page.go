@@ -37,7 +37,8 @@ func ProductsPage(req *web.Request) (*ui.Page, error) {
 	return page, nil
 }
 
-// listProductsWithRecommendations lists the products of a name, and waits until their recommendations are up to date.
+// listProductsWithRecommendations lists each vendor's product with the given name, or all products if name is empty.
+// It waits until their recommendations are up to date.
 func listProductsWithRecommendations(req *web.Request, page *ui.Page, name string) ([]*productInfo, error) {
 	const wait = true
 	return listProducts(req, name, func() []recommend.Recommendation {
@@ -48,6 +49,7 @@ func listProductsWithRecommendations(req *web.Request, page *ui.Page, name strin
 func addProductTable(req *web.Request, page *ui.Page, products []*productInfo) *ui.Section {
 	table := page.AddTable("All products", "No contract or pool has a product yet.",
 		"Product", "Recommendation", "Per year", "Peak")
+	// FirstVendor is the vendor with whose keys the cluster was created. The column is needed only if there are others.
 	showVendors := slices.ContainsFunc(products, func(x *productInfo) bool { return x.vendor != contracts.FirstVendor })
 	showPools := req.HasRight(roles.MayList)
 	if showPools {
@@ -150,19 +152,32 @@ func showProduct(req *web.Request, page *ui.Page, product *productInfo) (*ui.Pag
 	return addProductHistory(req, page, product)
 }
 
-// noteUnits explains pricing in units. If a seat of this product costs units, the note links to the product that
-// grants them. If this product grants units, the note lists what a seat of each other product costs.
+// noteUnits explains pricing in units. With such pricing, a contract grants a number of units as a product of its own,
+// and each seat of the other products costs some of these units.
 func noteUnits(page *ui.Page, product *productInfo) {
-	productLink := func(name string) ui.Link {
-		return ui.Link{Text: name, URL: ui.Path("products", name) + ui.QueryString("vendor", product.vendor)}
-	}
 	if product.cost > 0 {
-		text := fmt.Sprintf("A seat costs %s. The recommendation covers all products that share the units of ",
-			humanize.Plural(product.cost, "unit"))
-		page.Notes = append(page.Notes,
-			ui.Note{Level: "ok", Text: text, Parts: []ui.Link{productLink(product.unitProduct), {Text: "."}}})
-		return
+		noteOwnUnitCost(page, product)
+	} else {
+		noteUnitCostsInPools(page, product)
 	}
+}
+
+// siblingLink links to another product of the same vendor.
+func (p *productInfo) siblingLink(name string) ui.Link {
+	return ui.Link{Text: name, URL: ui.Path("products", name) + ui.QueryString("vendor", p.vendor)}
+}
+
+// noteOwnUnitCost says how many units a seat of the product costs, and links to the product that grants them.
+func noteOwnUnitCost(page *ui.Page, product *productInfo) {
+	text := fmt.Sprintf("A seat costs %s. The recommendation covers all products that share the units of ",
+		humanize.Plural(product.cost, "unit"))
+	page.Notes = append(page.Notes,
+		ui.Note{Level: "ok", Text: text, Parts: []ui.Link{product.siblingLink(product.unitProduct), {Text: "."}}})
+}
+
+// noteUnitCostsInPools is for a product that grants units. It lists what a seat of each product in its pools costs. It
+// adds no note if the pools don't count units.
+func noteUnitCostsInPools(page *ui.Page, product *productInfo) {
 	costs := map[string]uint64{}
 	for _, pool := range product.pools {
 		for name, use := range pool.Use.Products {
@@ -178,7 +193,7 @@ func noteUnits(page *ui.Page, product *productInfo) {
 			separator = ", "
 		}
 		parts = append(parts,
-			productLink(name), ui.Link{Text: fmt.Sprint(" costs ", costs[name], separator)})
+			product.siblingLink(name), ui.Link{Text: fmt.Sprint(" costs ", costs[name], separator)})
 	}
 	if len(parts) > 0 {
 		page.Notes = append(page.Notes,
@@ -203,7 +218,7 @@ func describePurchase(req *web.Request, product *productInfo) string {
 			fmt.Sprintf("Contract %s runs until %s.", first.ID, humanize.LastDayWithGrace(first.Expiry, first.Ends)))
 	}
 	for _, pool := range product.pools {
-		if pool.Watch != nil {
+		if pool.Watch != nil { // the pool monitors another license server
 			lines = append(lines, "Pool "+pool.Definition.Name+" is "+poolpages.DescribeMonitoring(req, pool.Watch)+".")
 		}
 	}
@@ -231,8 +246,11 @@ func addProductPoolTable(req *web.Request, page *ui.Page, product *productInfo, 
 			queued = humanize.Plural(usage.waiting, "request") + " waiting"
 		}
 		availability := humanize.JoinNonEmpty("; ", free, queued)
-		row := []any{ui.Cell{Text: name, URL: ui.Path("pools", name)}, usage.Usage, availability, fullDays[name]}
-		table.AddRow(row[:len(table.Head)]...) // without "Days full" if the table lacks that column
+		row := []any{ui.Cell{Text: name, URL: ui.Path("pools", name)}, usage.Usage, availability}
+		if len(fullDays) > 0 {
+			row = append(row, fullDays[name])
+		}
+		table.AddRow(row...)
 	}
 	if len(product.pools) == 0 {
 		// The user sees no current pools, so list those that the history names.
