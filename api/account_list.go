@@ -49,7 +49,8 @@ func (s *service) importStaged(c *call) (*response, error) {
 // runImport runs an import and adds its counts to out, which describes how the file was parsed.
 func (s *service) runImport(c *call, command *fsmpb.ImportAccounts, out apiv1.Imported) (*response, error) {
 	body := &fsmpb.Body{Kind: &fsmpb.Body_ImportAccounts{ImportAccounts: command}}
-	outcome, err := s.runListCommand(c, command.Serial, &command.Staged, body)
+	useList := func(list *fsmpb.StagedList) { command.Staged = list }
+	outcome, err := s.runListCommand(c, command.Serial, body, command.Staged, useList)
 	if err != nil {
 		return nil, err
 	}
@@ -66,8 +67,8 @@ func (s *service) syncAccounts(c *call) (*response, error) {
 	if c.query.Values.Has("areas") {
 		minAccounts = 0 // the last users of these areas may have left
 	}
-	const notStaged = false
-	list := readAccountList(c.form, notStaged, minAccounts)
+	const isStaged = false
+	list := readAccountList(c.form, isStaged, minAccounts)
 	if err := c.form.Finish(); err != nil {
 		return nil, err
 	}
@@ -94,7 +95,8 @@ func (s *service) runSync(c *call, command *fsmpb.SyncAccounts) (*response, erro
 		return nil, err
 	}
 	body := &fsmpb.Body{Kind: &fsmpb.Body_SyncAccounts{SyncAccounts: command}}
-	outcome, err := s.runListCommand(c, command.Serial, &command.Staged, body)
+	useList := func(list *fsmpb.StagedList) { command.Staged = list }
+	outcome, err := s.runListCommand(c, command.Serial, body, command.Staged, useList)
 	if err != nil {
 		return nil, err
 	}
@@ -110,7 +112,8 @@ func (s *service) runSync(c *call, command *fsmpb.SyncAccounts) (*response, erro
 	for i, code := range synced.GetResults() {
 		result := fsmpb.SyncResult(code)
 		if result == fsmpb.SyncResult_SYNC_RESULT_DORMANT {
-			// Released programs may rely on the fixed list of results, so don't add one.
+			// Released programs don't know the result "dormant" (blocked for lack of logins). So report the account
+			// as blocked by an administrator, and list its position in a separate field.
 			result = fsmpb.SyncResult_SYNC_RESULT_ADMIN_BLOCKED
 			out.Dormant = append(out.Dormant, uint32(i))
 		}
@@ -122,17 +125,21 @@ func (s *service) runSync(c *call, command *fsmpb.SyncAccounts) (*response, erro
 // runListCommand runs the import or sync in body, and then drops its staged list, because only a few lists can be
 // staged at once.
 //
-// stagedField points to the command's field Staged, which is nil if the command contains the list itself. If the state
-// spells some of the names differently, a corrected copy of the list is staged, and the field is set to that copy.
+// uploaded is the staged list that the command refers to, or nil if the command contains its accounts itself. The
+// state may spell some of the uploaded names differently. A corrected copy of the list is then staged, and useList
+// makes the command refer to that copy.
 func (s *service) runListCommand(
-	c *call, serial uint64, stagedField **fsmpb.StagedList, body *fsmpb.Body,
+	c *call, serial uint64, body *fsmpb.Body, uploaded *fsmpb.StagedList, useList func(*fsmpb.StagedList),
 ) (outcome *fsmpb.Outcome, err error) {
-	uploaded := *stagedField
-	*stagedField, err = s.restageIfRespelled(c, serial, uploaded)
+	if uploaded == nil {
+		return s.runCommand(c, body)
+	}
+	corrected, err := s.restageIfRespelled(c, serial, uploaded)
 	if err == nil {
+		useList(corrected)
 		outcome, err = s.runCommand(c, body)
 	}
-	if uploaded != nil && !c.dryRun {
+	if !c.dryRun {
 		s.dropUsedLists(c, serial, uploaded, err)
 	}
 	return outcome, err
@@ -145,6 +152,7 @@ func (s *service) dropUsedLists(c *call, serial uint64, uploaded *fsmpb.StagedLi
 		p := problems.From(commandErr)
 		outcomeUnknown := p.Status() >= http.StatusInternalServerError
 		if outcomeUnknown || p.Code == apiv1.CodeForbidden {
+			// The caller will retry with the same lists, or has no right to touch them.
 			return
 		}
 		switch p.Code {
@@ -186,8 +194,8 @@ func (s *service) dropStaged(c *call) (*response, error) {
 	serial := c.pathNumber("serial")
 	name := c.PathValue("staging")
 	body := &fsmpb.Body{Kind: &fsmpb.Body_DropStaged{DropStaged: &fsmpb.DropStaged{Serial: serial, Staging: name}}}
-	// An import drops its list, and clients then drop it again to be safe. That must not leave a
-	// refusal in the audit trail, so this node gives the same response without proposing the command.
+	// An import drops its list, and clients then drop it again to be safe. The state machine would reject the second
+	// drop, and record that in the audit trail. So this node returns the same error and headers by itself.
 	v, _, err := s.Node.Read(c.ctx, Read{})
 	if err == nil && isRedundantDrop(c, v, serial, name) {
 		c.setViewHeaders(v)
@@ -204,7 +212,8 @@ func (s *service) dropStaged(c *call) (*response, error) {
 // isRedundantDrop reports whether a request would drop a list that doesn't exist. A dry run and the retry of an
 // earlier write don't count, because neither adds an audit entry.
 func isRedundantDrop(c *call, v *fsm.View, serial uint64, name string) bool {
-	if v.ClusterID() == "" || c.dryRun {
+	initialised := v.ClusterID() != ""
+	if !initialised || c.dryRun {
 		return false
 	}
 	return len(v.StagedAccounts(serial, name)) == 0 && v.WriteForRequest(c.actor, c.requestKey) == nil

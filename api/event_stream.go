@@ -46,9 +46,9 @@ type eventStream struct {
 	service *service
 	call    *call
 	filter  eventFilter
-	// owners finds the pool and user for entries that have only the id of a lease or ticket. It looks in two views:
-	// owners.before is from before the current batch of entries, and still has the leases that the batch ends.
-	// owners.after is from after the batch, and is set only while the batch is being sent.
+	// owners serves the filters by pool and user. Some entries have only the id of a lease or ticket, whose owner must
+	// be looked up in a view of the state. A lease that the current batch of entries ends is only in owners.before, the
+	// view from before the batch. A lease that the batch creates is only in owners.after.
 	owners seatOwners
 	// position is the number of the last entry examined.
 	position uint64
@@ -70,12 +70,12 @@ func (s *service) followEvents(c *call) (*response, error) {
 		return nil, err
 	}
 	stream.rememberView(v)
-	release, err := s.beginWait(c)
+	release, err := s.beginWait(c) // the number of long-running requests is limited
 	if err != nil {
 		return nil, err
 	}
-	const notExport = false
-	s.recordTrailAccess(c, notExport)
+	const isExport = false
+	s.recordTrailAccess(c, isExport)
 	return okResponse(streamedBody{eventType, func(w io.Writer) error {
 		defer release()
 		if err := stream.run(w); !errors.Is(err, errStreamEnded) {
@@ -113,22 +113,40 @@ func (e *eventStream) setStart(after uint64, resumes bool) (*fsm.View, error) {
 	if err != nil {
 		return nil, err
 	}
-	last, _, _ := v.Chain()
-	e.position = last
-	if !resumes || after == last {
+	if !resumes {
+		e.position = newestEventSeq(v)
 		return v, nil
 	}
 	e.position = after
+	if err := e.checkCanResume(v, after); err != nil {
+		return nil, err
+	}
+	return v, nil
+}
+
+// newestEventSeq returns the number of the last audit entry in a view.
+func newestEventSeq(v *fsm.View) uint64 {
+	last, _, _ := v.Chain()
+	return last
+}
+
+// checkCanResume checks that this node can continue after an entry without leaving any out.
+func (e *eventStream) checkCanResume(v *fsm.View, after uint64) error {
+	last := newestEventSeq(v)
+	if after == last {
+		return nil
+	}
 	if after > last {
 		p := problems.Newf(apiv1.CodeAuditRowNotFound, "There is no event %d; the newest is %d.", after, last).
 			WithFact("last", entryFact(last))
 		p.Next = "The id may be from another cluster. " +
 			"Reload the current state, and then follow the events without an id."
-		return nil, p
+		return p
 	}
-	entries, err := e.service.Node.Trail(e.call.ctx, v, after, 1)
+	const limit = 1
+	entries, err := e.service.Node.Trail(e.call.ctx, v, after, limit)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	if len(entries) == 0 || entries[0].FirstSeq() > after+1 {
 		p := problems.Newf(apiv1.CodeAuditRowNotFound,
@@ -136,9 +154,9 @@ func (e *eventStream) setStart(after uint64, resumes bool) (*fsm.View, error) {
 			WithFact("last", entryFact(last))
 		p.Next = "Try the other nodes. If none of them has the event, reload the current state, and then follow the " +
 			"events without an id."
-		return nil, p
+		return p
 	}
-	return v, nil
+	return nil
 }
 
 // run sends events until the stream ends, or the client disconnects or reads too slowly.
@@ -170,8 +188,7 @@ func (e *eventStream) run(w io.Writer) error {
 
 // sendBatch sends the next batch of entries from a view, and reports whether more may follow.
 func (e *eventStream) sendBatch(w io.Writer, v *fsm.View) (more bool, err error) {
-	lastSeq, _, _ := v.Chain()
-	if e.position >= lastSeq {
+	if e.position >= newestEventSeq(v) {
 		e.rememberView(v)
 		return false, nil
 	}
@@ -182,7 +199,8 @@ func (e *eventStream) sendBatch(w io.Writer, v *fsm.View) (more bool, err error)
 	e.owners.after = v
 
 	for _, entry := range entries {
-		if entry.FirstSeq() > e.position+1 || e.mustEnd() {
+		skipsEntries := entry.FirstSeq() > e.position+1
+		if skipsEntries || e.mustEnd() {
 			// If an entry is missing, the client gets an error about it when it reconnects.
 			return false, errStreamEnded
 		}
@@ -207,9 +225,8 @@ func (e *eventStream) rememberView(v *fsm.View) {
 	if !e.filter.needsOwners() {
 		return
 	}
-	last, _, _ := v.Chain()
 	switch {
-	case e.position >= last:
+	case e.position >= newestEventSeq(v):
 		e.owners = seatOwners{before: v}
 		e.caughtUpAt = time.Now()
 	case time.Since(e.caughtUpAt) > eventWriteTimeout:
@@ -284,10 +301,7 @@ func (e *eventStream) waitForEntries() error {
 	}
 	// Pause briefly, so that a burst of entries goes out in one flush.
 	pace.Sleep(e.call.ctx, waiters.CheckInterval)
-	hasNewEntries := func(v *fsm.View) bool {
-		last, _, _ := v.Chain()
-		return last > e.position
-	}
+	hasNewEntries := func(v *fsm.View) bool { return newestEventSeq(v) > e.position }
 	changed, unsubscribe := e.service.waiters.Subscribe(hasNewEntries)
 	defer unsubscribe()
 	if !hasNewEntries(e.service.Node.View()) {

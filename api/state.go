@@ -17,6 +17,9 @@ import (
 )
 
 // This file connects handlers to the state machine. Reads go through readView, and writes through runCommand.
+//
+// The body of a write says what to change. Its command holds the encoded body, the sender and the request id. During a
+// rolling upgrade, a command may use a new field only once all nodes can read it, which View.Follows reports.
 
 // readView returns the state at the requested consistency, and sets the headers that describe it. It
 // fails if a query parameter is malformed or the object is outside the caller's scope.
@@ -25,7 +28,9 @@ func (s *service) readView(c *call) (*fsm.View, error) {
 		return nil, err
 	}
 	ctx := c.ctx
-	if end, _ := ctx.Deadline(); end.Sub(c.writer.began) > s.RequestTimeout {
+	deadline, _ := ctx.Deadline()
+	timeAllowed := deadline.Sub(c.writer.began)
+	if timeAllowed > s.RequestTimeout {
 		// A stream may run for long, but its first read gets only the normal timeout.
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, s.RequestTimeout)
@@ -71,15 +76,7 @@ func (s *service) runCommand(c *call, body *fsmpb.Body) (*fsmpb.Outcome, error) 
 	if err != nil {
 		return nil, err
 	}
-	// If the command needs seats that are on standby at a node, this waits until they have been recalled.
-	outcome, err := s.proposeAfterRecall(c, command, body)
-	if err == nil && outcome.GetRefusal().GetCode() == string(refusals.IdempotencyMismatch) {
-		// A retry may differ from its first attempt only in spelling. If so, repeat the recorded command.
-		if recorded := s.recordedBody(c, outcome.Index, body); recorded != nil {
-			command.Body = recorded
-			outcome, err = s.proposeWithinQuota(c, command, body)
-		}
-	}
+	outcome, err := s.proposeOrRepeatRecorded(c, command, body)
 	if err != nil {
 		return nil, err
 	}
@@ -97,6 +94,23 @@ func (s *service) runCommand(c *call, body *fsmpb.Body) (*fsmpb.Outcome, error) 
 		return nil, p
 	}
 	return outcome, nil
+}
+
+// proposeOrRepeatRecorded proposes a command. The state machine rejects a command whose request id was already used
+// with another body. But a genuine retry can have another body too, for example if the state now spells a user's name
+// differently. Such a retry is proposed again with the body of its first attempt, and so gets that attempt's outcome.
+func (s *service) proposeOrRepeatRecorded(c *call, command *fsmpb.Command, body *fsmpb.Body) (*fsmpb.Outcome, error) {
+	// If the command needs seats that a node keeps on standby, this waits until the node has released them.
+	outcome, err := s.proposeAfterRecall(c, command, body)
+	if err != nil || outcome.GetRefusal().GetCode() != string(refusals.IdempotencyMismatch) {
+		return outcome, err
+	}
+	firstBody := s.recordedBody(c, outcome.Index, body)
+	if firstBody == nil {
+		return outcome, nil // it really is a different request
+	}
+	command.Body = firstBody
+	return s.proposeWithinQuota(c, command, body)
 }
 
 // prepareCommand normalises body in place, checks its size and the caller's rights, and wraps it in a command.
@@ -181,11 +195,12 @@ func (s *service) addSender(c *call, command *fsmpb.Command) {
 	command.ActorName = s.actorName(c)
 	scope := c.principal.Scope
 	unscoped := scope.Customer == "" && scope.Site == ""
-	if unscoped || c.right == roles.MayHaveSeats {
+	isAboutSeats := c.right == roles.MayHaveSeats
+	if unscoped || isAboutSeats {
 		return
 	}
-	// Without these fields, the state machine takes the caller for an operator. So before leaving them out,
-	// make sure that this node isn't merely behind.
+	// Without these fields, the state machine takes the caller for an operator. So if this node's own view says
+	// that they can't be used yet, check the latest view too: the node may merely be behind.
 	if s.Node.View().Follows(rules.CustomersAreApart) || s.latestView(c).Follows(rules.CustomersAreApart) {
 		command.Customer, command.Site = scope.Customer, scope.Site
 	}
@@ -201,11 +216,14 @@ func (s *service) proposeCommand(c *call, command *fsmpb.Command) (*fsmpb.Outcom
 		}
 		return s.Node.DryRun(c.ctx, command)
 	}
-	propose := Node.ProposeFor
+	var outcome *fsmpb.Outcome
+	var err error
 	if c.mayWait {
-		propose = Node.ProposePatiently
+		// The client allows a short delay, so that several renewals can share one log entry.
+		outcome, err = s.Node.ProposePatiently(c.ctx, c.principal, command)
+	} else {
+		outcome, err = s.Node.ProposeFor(c.ctx, c.principal, command)
 	}
-	outcome, err := propose(s.Node, c.ctx, c.principal, command)
 	return outcome, problems.AsUnknownOutcome(err, problems.DefaultAdvice[apiv1.CodeOutcomeUnknown])
 }
 

@@ -14,7 +14,8 @@ import (
 
 // The API calls a named user an account. Accounts belong to an instance, which is one installation of an
 // application and is identified by its serial number. A list that is too long for one request is first staged:
-// uploaded in parts, and then referred to by name.
+// uploaded in parts, and then referred to by name. Each account is in an area, a category of users for which the
+// contract has a separate number of licenses.
 
 // The size limits for one part of a staged list. They are well below what a node accepts.
 const (
@@ -121,7 +122,8 @@ func (c *Client) Stage(
 	ctx context.Context, serial uint64, list []apiv1.StagedAccount, progress ...func(accounts int),
 ) (apiv1.StagedList, error) {
 	sum := accountChecksum(list)
-	staged := apiv1.StagedList{Staging: "list-" + sum[:32], Sha256: sum}
+	const digitsInName = 32
+	staged := apiv1.StagedList{Staging: "list-" + sum[:digitsInName], Sha256: sum}
 	ctx = withoutWriteOptions(ctx)
 	for len(list) > 0 {
 		n := partLength(list)
@@ -163,16 +165,17 @@ func partLength(list []apiv1.StagedAccount) int {
 	return len(list)
 }
 
-// accountChecksum returns the SHA-256 of a list, with which the cluster checks that it has received all parts.
+// accountChecksum returns the SHA-256 of a list, with which the cluster checks that it has received all parts. The
+// cluster hashes the same text: a line for each account, with its name, its area and whether it is active.
 func accountChecksum(list []apiv1.StagedAccount) string {
 	hash := sha256.New()
 	for _, a := range list {
-		state := "Yes"
+		active := "Yes"
 		if a.State != nil && *a.State == apiv1.AccountStateBlocked {
-			state = "No"
+			active = "No"
 		}
 		// Writing to a hash never fails.
-		_, _ = io.WriteString(hash, a.Name+"\t"+a.Area+"\t"+state+"\n")
+		_, _ = io.WriteString(hash, a.Name+"\t"+a.Area+"\t"+active+"\n")
 	}
 	return hex.EncodeToString(hash.Sum(nil))
 }
@@ -191,8 +194,8 @@ func (p NumberPage) request(rt route, options []ReadOption) *request {
 	return r
 }
 
-// LicenseRequests lists one page of a contract's license requests. An empty contract selects all
-// contracts.
+// LicenseRequests lists one page of a contract's license requests, with which administrators ask the
+// vendor for more licenses. An empty contract selects all contracts.
 func (c *Client) LicenseRequests(
 	ctx context.Context, contract string, page NumberPage, options ...ReadOption,
 ) (*Answer[apiv1.LicenseRequestList], error) {

@@ -71,61 +71,94 @@ type eventReader struct {
 	stopped bool
 }
 
+// streamSearch is the state of one search for a node that streams events. A new search begins whenever a stream ends.
+type streamSearch struct {
+	// client is a copy of the client, whose endpoints are the nodes to try. order says whose turn it is.
+	client  *Client
+	order   *rotation
+	history *callHistory
+	start   time.Time
+	// isReconnect is true if a node has streamed before.
+	isReconnect bool
+	// missingEntries is set once a node has responded that it no longer has the next audit entries.
+	missingEntries *attemptFailure
+}
+
 // follow streams events until it has to give up, and returns the reason. It returns nil if the
 // caller stops.
 func (e *eventReader) follow(ctx context.Context) error {
-	c := e.client.withCurrentMembers()
-	order := newRotation(c.endpoints, c.preferredIndex())
-	history := new(callHistory)
-	start := time.Now()
-	// Once a node has streamed, wait out any outage. The exception is missing audit entries: don't wait for ever
-	// for a node that might have them.
-	hasStreamed := false
-	var missingEntries *attemptFailure
+	search := e.firstSearch()
 	for {
-		node, wait := order.next(time.Now())
-		timeoutApplies := !hasStreamed || missingEntries != nil
-		timedOut := timeoutApplies && time.Since(start)+wait >= e.client.timeout
-		giveUp := node == nil || timedOut
-		switch {
-		case giveUp && missingEntries != nil:
-			return missingEntries.Error
-		case giveUp:
-			return history.giveUpError(ctx, e.request, c)
+		node, wait := search.order.next(time.Now())
+		allExcluded := node == nil
+		if allExcluded || search.timesOutWithin(wait) {
+			return search.giveUpError(ctx, e.request)
 		}
 		if !sleep(ctx, wait) {
 			return nil // ctx is done
 		}
-		history.attempts++
-		failure := e.streamFrom(ctx, c, node.endpoint)
-		failure = c.ignoreNonMember(node.endpoint, failure)
+		search.history.attempts++
+		failure := e.streamFrom(ctx, search.client, node.endpoint)
+		failure = search.client.ignoreNonMember(node.endpoint, failure)
 		if e.stopped {
 			return nil
 		}
-		if failure == nil {
-			// The stream worked and then ended. Reconnect, with a new timeout and no record of earlier failures.
-			c = e.client.withCurrentMembers()
-			c.preferred.Store(&node.endpoint)
-			history = new(callHistory)
-			start = time.Now()
-			order = c.rotationAfterStream(start)
-			hasStreamed = true
-			missingEntries = nil
+		if failure == nil { // the stream worked, and then ended
+			search = e.searchAfterStream(node)
 			continue
 		}
-		history.add(node.endpoint, failure)
-		node.recordFailure(time.Now(), failure.retryAfter)
-		node.excluded = failure.skipEndpoint
-		if failure.Code == apiv1.CodeAuditRowNotFound {
-			// Each node keeps old entries in its own files, so another node may have them.
-			node.excluded = true
-			missingEntries = failure
-		} else if !failure.retryable {
+		if mayRetry := search.recordFailure(node, failure); !mayRetry {
 			return failure.Error
 		}
-		// If none of the known members is reachable, fall back on the addresses that the client was given.
-		c, order = c.startOver(order, history)
 	}
+}
+
+func (e *eventReader) firstSearch() streamSearch {
+	c := e.client.withCurrentMembers()
+	order := newRotation(c.endpoints, c.preferredIndex())
+	return streamSearch{client: c, order: order, history: new(callHistory), start: time.Now()}
+}
+
+// searchAfterStream begins a new search once a node's stream has ended, with no record of earlier failures.
+func (e *eventReader) searchAfterStream(node *endpointState) streamSearch {
+	c := e.client.withCurrentMembers()
+	c.preferred.Store(&node.endpoint)
+	now := time.Now()
+	order := c.rotationAfterStream(now)
+	return streamSearch{client: c, order: order, history: new(callHistory), start: now, isReconnect: true}
+}
+
+// timesOutWithin reports whether the search would time out during a wait. A reconnect normally waits out any outage.
+// But it doesn't wait for ever for a node that might have the entries that another node lacks.
+func (s *streamSearch) timesOutWithin(wait time.Duration) bool {
+	if s.isReconnect && s.missingEntries == nil {
+		return false
+	}
+	return time.Since(s.start)+wait >= s.client.timeout
+}
+
+func (s *streamSearch) giveUpError(ctx context.Context, r *request) error {
+	if s.missingEntries != nil {
+		return s.missingEntries.Error
+	}
+	return s.history.giveUpError(ctx, r, s.client)
+}
+
+// recordFailure notes that a node has failed to stream, and reports whether another attempt may succeed.
+func (s *streamSearch) recordFailure(node *endpointState, failure *attemptFailure) (mayRetry bool) {
+	s.history.add(node.endpoint, failure)
+	node.recordFailure(time.Now(), failure.retryAfter)
+	node.excluded = failure.skipEndpoint
+	if failure.Code == apiv1.CodeAuditRowNotFound {
+		// Each node keeps old entries in its own files, so another node may have them.
+		node.excluded = true
+		s.missingEntries = failure
+	} else if !failure.retryable {
+		return false
+	}
+	// If none of the known members is reachable, fall back on the addresses that the client was given.
+	s.client, s.order = s.client.startOver(s.order, s.history)
+	return true
 }
 
 // rotationAfterStream returns the order in which to try the nodes once the preferred node's stream has ended. That node
@@ -150,8 +183,8 @@ func (e *eventReader) streamFrom(parent context.Context, c *Client, endpoint str
 	}
 	response, _, err := c.send(httpRequest)
 	if err != nil {
-		const possiblySent = false
-		return connectionFailure(endpoint, e.request, timeoutIfStalled(parent, ctx, err), possiblySent)
+		const nothingSent = false // the request may have reached the node
+		return connectionFailure(endpoint, e.request, timeoutIfStalled(parent, ctx, err), nothingSent)
 	}
 	defer func() { _ = response.Body.Close() }() // the rest of the body is not needed
 	meta := parseMeta(response.Header)
@@ -191,7 +224,7 @@ func (e *eventReader) yieldEvents(body io.Reader) error {
 			e.request.query.Set("after", id)
 		}
 		if data == "" {
-			continue
+			continue // a heartbeat has only an id
 		}
 		var row apiv1.AuditRow
 		if err := json.Unmarshal([]byte(data), &row); err != nil {

@@ -12,6 +12,11 @@ import (
 	"github.com/licet/licet/api/apiv1"
 )
 
+// This file starts and ends a Seat. In between, the goroutine of Seat.run renews its lease.
+//
+// Points in time, such as the variables named sent, are readings of the client's clock, and have the type
+// time.Duration. A lease's TTL counts from when its request was sent, because the cluster can't have granted it sooner.
+
 // The reasons why a seat is no longer held; see Seat.Err.
 var (
 	// ErrLost means that the lease has ended, or may be about to expire because it could not be
@@ -50,10 +55,11 @@ type Seat struct {
 	ctx            context.Context
 	cancel         context.CancelCauseFunc
 	// leaseCtx lasts while the lease needs renewing. It ends with ctx, or when UseBorrow switches the Seat to a
-	// borrowed lease, which it passes through the channel borrows.
+	// borrowed lease.
 	leaseCtx    context.Context
 	cancelLease context.CancelFunc
-	borrows     chan borrowedLease
+	// borrows passes the borrowed lease from UseBorrow to the Seat's goroutine.
+	borrows chan borrowedLease
 	// beforeLoss is the function that BeforeLoss has set.
 	beforeLoss atomic.Pointer[func(context.Context)]
 	// done is closed when the seat's goroutine has finished. checkInErr then holds the result of the check-in.
@@ -109,7 +115,9 @@ func (c *Client) Hold(ctx context.Context, checkout apiv1.Checkout, onTicket ...
 	case isDryRun(ctx):
 		return nil, errDryHold()
 	}
-	// Use a copy of the client, which asks for a home node and collects the state for resuming the lease.
+	// Check out through a copy of the client, which differs in two ways. It asks for a home node, the node that
+	// extends the lease during a network partition. And it fills in resumed with the lease's mark, a record on this
+	// machine with which the user's next program can take over the lease.
 	holder := *c
 	holder.wantsHomeNode = true
 	holder.resumed = new(resumeState)
@@ -148,12 +156,15 @@ func (c *Client) obtainLease(
 		case err == nil:
 			return answer.Value.Lease, sent, nil
 		case ctx.Err() != nil && !errors.Is(err, ctx.Err()):
+			// The caller has given up, but the error doesn't say so yet.
 			return nil, 0, errors.Join(context.Cause(ctx), err)
 		case errors.Is(err, errOlderTicket) && !requeuedForProof:
 			// The ticket came without a signed proof, perhaps because the cluster was upgraded during the wait. Queue
 			// once more, to get a ticket with a proof.
 			requeuedForProof = true
-		case !checkout.Queue || !isLeaseOrTicketGone(err):
+		case checkout.Queue && isLeaseOrTicketGone(err):
+			// Queue again.
+		default:
 			return nil, 0, err
 		}
 		attemptCtx = withoutRequestID(ctx)
@@ -167,25 +178,15 @@ func (c *Client) checkOutOrWait(
 ) (*Answer[apiv1.CheckoutDone], time.Duration, error) {
 	callerGaveUp := c.abandonedCheck(ctx)
 	answer, sent, err := c.checkOutThroughOutage(ctx, checkout)
-	retriesInOutage := checkout.Queue && c.hasResponse.Load()
-	if callerGaveUp() || retriesInOutage {
-		// Nobody will retry this checkout. If err says that its outcome is unknown, release any seats that it got. For
-		// any other result, undoCheckout does nothing.
+	// A request that may queue has already been retried through any outage, provided that a node has ever responded.
+	alreadyRetried := checkout.Queue && c.hasResponse.Load()
+	if err != nil && (callerGaveUp() || alreadyRetried) {
+		// Nobody will retry this checkout. If its outcome is unknown, release any seats that it got.
 		c.undoCheckout(ctx, checkout, err)
 	}
 	ctx = withoutRequestID(ctx)
 	if err == nil && answer.Value.Ticket != nil {
-		waiter := ticketWaiter{
-			client:   c,
-			ticket:   *answer.Value.Ticket,
-			spec:     specOfCheckout(checkout),
-			onTicket: onTicket,
-		}
-		if answer, err = waiter.waitOrResume(ctx, checkout); err != nil {
-			waiter.leaveQueue(ctx)
-			waiter.letHoldersGoFirst(ctx, err)
-		}
-		sent = waiter.claimSentAt
+		answer, sent, err = c.waitInQueueAndClaim(ctx, checkout, *answer.Value.Ticket, onTicket)
 	}
 	if err != nil || answer.Value.Lease == nil {
 		return answer, sent, err
@@ -195,6 +196,20 @@ func (c *Client) checkOutOrWait(
 		sent, err = c.renewIfOld(ctx, answer.Value.Lease, sent)
 	}
 	return answer, sent, err
+}
+
+// waitInQueueAndClaim waits until a ticket is offered seats, and claims them. sent is when the claim was sent.
+func (c *Client) waitInQueueAndClaim(
+	ctx context.Context, checkout apiv1.Checkout, ticket apiv1.Ticket, onTicket []func(apiv1.Ticket),
+) (answer *Answer[apiv1.CheckoutDone], sent time.Duration, err error) {
+	waiter := ticketWaiter{client: c, ticket: ticket, spec: specOfCheckout(checkout), onTicket: onTicket}
+	answer, err = waiter.waitOrResume(ctx, checkout)
+	if err != nil {
+		waiter.leaveQueue(ctx)
+		// If a restored backup has lost the ticket, pause until the running programs have their seats again.
+		waiter.letHoldersGoFirst(ctx, err)
+	}
+	return answer, waiter.claimSentAt, err
 }
 
 // isLeaseOrTicketGone reports whether a ticket or a lease was gone before the caller could use it.
@@ -281,7 +296,7 @@ func (s *Seat) adoptLease(sent time.Duration, lease *apiv1.Lease) {
 	s.idle.limit.Store(lease.IdleAfter)
 	s.extendDeadline(sent, seconds(lease.TTL))
 	s.clusterClock = clusterClock{}
-	s.limitDeadline(lease.Ends, lease.Since, seconds(lease.TTL))
+	s.limitDeadline(lease.Ends, lease.Since, seconds(lease.TTL)) // the pool or the contract may expire within the TTL
 	fromIsolatedNode := lease.Riding
 	if fromIsolatedNode {
 		s.adoptIsolatedLease(sent, lease)
@@ -380,7 +395,8 @@ func (s *Seat) Confirm(ctx context.Context) error {
 	}
 	idle := uint32(min(s.idleTime(), maxIdle) / time.Second) //nolint:gosec // G115: at most maxIdle
 	_, err := s.client.RenewWith(ctx, lease.ID, apiv1.Renewal{Handle: lease.Handle, Idle: idle})
-	// Reset the count of renewals, so that the extra one isn't mistaken for another program's.
+	// The Seat watches the lease's count of renewals, to detect another program on the same lease. Forget the last
+	// count, so that the extra renewal isn't mistaken for such a program's.
 	s.resume.renewals.Store(0)
 	if IsForgotten(err) {
 		// A restore or a recovery has lost the lease. Make the Seat's goroutine renew now, which replaces the lease.

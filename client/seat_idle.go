@@ -10,6 +10,10 @@ import (
 	"github.com/licet/licet/api/apiv1"
 )
 
+// This file has the events that a Seat reports to its program, and the handling of idle seats. An idle seat goes
+// through these steps: a renewal brings a warning (applyRenewal), the seat is released (markReleased), and the Seat
+// checks out again when the user is back (regainAfterIdle).
+
 // ErrIdle is the reason of a SeatReleased event.
 var ErrIdle = errors.New("the seat was released")
 
@@ -170,7 +174,11 @@ func (s *Seat) inUse() bool {
 // usedSinceWarning reports whether the program was used since the pool's idle warning, which calls for an
 // immediate renewal. It is false after a failed renewal, so that the back-off applies.
 func (s *Seat) usedSinceWarning() bool {
-	return s.idle.warned && s.failures == 0 && s.idle.reported >= s.IdleAfter() && s.inUse()
+	if !s.idle.warned || s.failures != 0 {
+		return false
+	}
+	lastRenewalSaidIdle := s.idle.reported >= s.IdleAfter()
+	return lastRenewalSaidIdle && s.inUse()
 }
 
 // applyRenewal updates the Seat from the response to a renewal that was sent at the given time.
@@ -179,7 +187,6 @@ func (s *Seat) applyRenewal(sent time.Duration, renewal apiv1.Renewed) {
 	s.failures = 0
 	s.lastErr = nil
 	oldDeadline := s.deadline
-	wasWarned := s.idle.warned
 	s.storeRenewedLease(renewal)
 	s.extendDeadline(sent, seconds(renewal.TTL))
 	if renewal.CutOff != "" {
@@ -188,20 +195,27 @@ func (s *Seat) applyRenewal(sent time.Duration, renewal apiv1.Renewed) {
 		return
 	}
 	if !renewal.Warned {
-		// The pool or the contract may expire within the TTL.
+		// Without an idle warning, an early end means that the pool or the contract expires within the TTL.
 		s.limitDeadline(renewal.Ends, time.Time{}, seconds(renewal.TTL))
 	}
 	s.clearOutage()
 	hasHomeNode := renewal.Anchor != ""
 	s.prepareForPartition(hasHomeNode)
 	s.idle.limit.Store(renewal.IdleAfter)
-	s.idle.warned = renewal.Warned
+	s.updateIdleWarning(renewal.Warned, oldDeadline)
+}
+
+// updateIdleWarning records whether a renewal came with an idle warning, and tells the program if that has changed.
+// oldDeadline is the deadline from before the renewal.
+func (s *Seat) updateIdleWarning(isWarned bool, oldDeadline time.Duration) {
+	wasWarned := s.idle.warned
+	s.idle.warned = isWarned
 	switch {
-	case renewal.Warned && wasWarned:
+	case isWarned && wasWarned:
 		// A repeated idle warning must not postpone the deadline that the user was given.
 		s.deadline = min(s.deadline, oldDeadline)
 		s.sharedDeadline.Store(int64(s.deadline))
-	case renewal.Warned:
+	case isWarned:
 		s.emit(SeatEvent{Kind: SeatWarned, Left: max(s.deadline-s.client.clock(), 0)})
 	case wasWarned:
 		s.emit(SeatEvent{Kind: SeatKept})
@@ -249,8 +263,8 @@ func (s *Seat) regainAfterIdle() {
 	hasResources := lease.SeatNumbers != nil
 	if hasResources {
 		// renewIdle waits for the user, and renews the old lease if it has not expired by then.
-		if heldOrEnded := s.renewIdle(); heldOrEnded {
-			return
+		if finished := s.renewIdle(); finished {
+			return // the old lease is in use again, or the Seat has ended
 		}
 	} else {
 		// If the check-in fails, the lease expires in a moment.
@@ -259,8 +273,9 @@ func (s *Seat) regainAfterIdle() {
 	s.waitForSeat(s.awaitUse)
 }
 
-// waitForSeat checks out a new lease, through the queue if necessary. It retries for as long as wantsSeat
-// returns true.
+// waitForSeat checks out a new lease, through the queue if necessary. Before each attempt it calls wantsSeat, which
+// may block until the seat is needed, and must return false once s.leaseCtx has ended. The program gets a SeatWaiting
+// event whenever its position in the queue or the reason for the delay changes.
 func (s *Seat) waitForSeat(wantsSeat func() bool) {
 	var last apiv1.Ticket
 	reportPosition := func(t apiv1.Ticket) {
@@ -296,8 +311,10 @@ func (s *Seat) waitForSeat(wantsSeat func() bool) {
 	}
 }
 
-// isWorthWaiting reports whether a denied checkout may succeed later. An expired contract or pool is final only
-// after sleep: a person who returns to an idle program can wait for a renewed license, but a job would hang.
+// isWorthWaiting reports whether a denied checkout may succeed later.
+//
+// If the contract or pool has expired, the answer depends on why the seat is gone. A person who returns to an idle
+// program can wait until the license is renewed. But a process that has slept may be a batch job, which would hang.
 func (s *Seat) isWorthWaiting(err error) bool {
 	var e *Error
 	if !errors.As(err, &e) {
@@ -308,7 +325,8 @@ func (s *Seat) isWorthWaiting(err error) bool {
 	}
 	// A user whose sign-in has expired overnight can sign in again.
 	signedOut := e.Code == apiv1.CodeUnauthorized && s.client.reauthenticate != nil
-	return isTemporary(err) || e.Status == http.StatusConflict || signedOut
+	deniedForNow := e.Status == http.StatusConflict // for example, because the pool is full
+	return isTemporary(err) || deniedForNow || signedOut
 }
 
 // markRegained tells a program that had to stop that it may work again.

@@ -50,14 +50,14 @@ type certState struct {
 	identity    Identity
 	notAfter    time.Time
 	clock       func() time.Time
-	// self, authority and issuedAt are set if the node issues its own certificate.
+	// The next three fields are set only if the node issues its own certificate. authority is the CA that signs it.
 	self      *SelfIssue
 	authority *Authority
 	issuedAt  time.Time
-	// former are the earlier CAs that clients may still trust, the oldest first. api is the certificate
-	// that clients are shown.
+	// former are the earlier CAs that clients may still trust, the oldest first.
 	former []*Authority
-	api    tls.Certificate
+	// api is the certificate that the node shows to clients, while own is the one for other nodes.
+	api tls.Certificate
 }
 
 func (s *certState) now() time.Time {
@@ -130,7 +130,7 @@ func (c *Certificates) Identity() Identity {
 }
 
 // NotAfter returns the earliest expiry in the node's certificate chain. After that time, other nodes reject this
-// one.
+// one. A self-issued certificate that is due for renewal is renewed first.
 func (c *Certificates) NotAfter() time.Time {
 	return c.renewedState().notAfter
 }
@@ -141,7 +141,8 @@ func loadCertState(files Files) (*certState, error) {
 		return nil, err
 	}
 	if err := loaded.loadIdentity(); err != nil {
-		return nil, fmt.Errorf("%s: %w", cmp.Or(files.Certificate, files.CA), err)
+		faultyFile := cmp.Or(files.Certificate, files.CA) // a self-issued certificate has no file, so name its CA's
+		return nil, fmt.Errorf("%s: %w", faultyFile, err)
 	}
 	return loaded, nil
 }
@@ -152,10 +153,12 @@ func (s *certState) loadIdentity() (err error) {
 	return err
 }
 
-// verifyOwn verifies the node's own certificate in the same way as its peers will.
+// verifyOwn verifies the node's own certificate in the same way as its peers will. A node both accepts and opens
+// connections, so the certificate must be valid for a server and for a client.
 func (s *certState) verifyOwn() (identity Identity, notAfter time.Time, err error) {
+	const anyNodeID = ""
 	for _, usage := range []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth} {
-		chain, err := s.verifyNode(s.presented, usage, "")
+		chain, err := s.verifyNode(s.presented, usage, anyNodeID)
 		if err != nil {
 			return Identity{}, time.Time{}, err
 		}

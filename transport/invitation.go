@@ -33,14 +33,17 @@ var (
 )
 
 // An invitation's secret has three parts: the start of the CA certificate's hash (the pin), the expiry in Unix
-// seconds, and 128 random bits. Release 552d427 kept no list of its invitations, and used a MAC of the first two
-// parts as the third.
+// seconds, and 128 random bits. The pin lets the joining machine recognise the cluster. The node recognises the
+// invitation by looking up its ID in a list.
+//
+// Release 0.3.0 kept no such list. In its legacy invitations, which still work, a MAC of the first two parts takes the
+// place of the random bits.
 const (
-	pinBytes    = 16
-	expiryBytes = 8
-	randomBytes = 16
-	signedBytes = pinBytes + expiryBytes // the part that the MAC covers
-	secretBytes = signedBytes + randomBytes
+	pinBytes     = 16
+	expiryBytes  = 8
+	randomBytes  = 16
+	randomOffset = pinBytes + expiryBytes
+	secretBytes  = randomOffset + randomBytes
 	// Size limits for the request, which comes from an unauthenticated machine, and for the response.
 	maxJoinRequestBytes  = 1 << 10
 	maxJoinResponseBytes = 16 << 20
@@ -65,8 +68,9 @@ func (c *Certificates) Invite(address string, until time.Time) (Invitation, erro
 	}
 	i := Invitation{Address: address}
 	copy(i.secret[:], pinOf(authority.certificate))
-	binary.BigEndian.PutUint64(i.secret[pinBytes:], uint64(max(0, until.Unix())))
-	_, err := rand.Read(i.secret[signedBytes:])
+	expiry := uint64(max(0, until.Unix()))
+	binary.BigEndian.PutUint64(i.secret[pinBytes:], expiry)
+	_, err := rand.Read(i.secret[randomOffset:])
 	return i, err
 }
 
@@ -78,8 +82,8 @@ func pinOf(authority *x509.Certificate) []byte {
 	return sum[:pinBytes]
 }
 
-// invitationMAC returns the MAC that release 552d427 put at the end of an invitation's secret.
-func (a *Authority) invitationMAC(signed []byte) ([]byte, error) {
+// legacyInvitationMAC returns the MAC that release 0.3.0 put at the end of an invitation's secret.
+func (a *Authority) legacyInvitationMAC(signed []byte) ([]byte, error) {
 	key, err := x509.MarshalPKCS8PrivateKey(a.key)
 	mac := hmac.New(sha256.New, key)
 	mac.Write([]byte(ProtocolInvited))
@@ -104,7 +108,7 @@ func ParseInvitation(token string) (Invitation, error) {
 }
 
 // Welcome handles the request of an invited machine that wants to join under name. It must check that invitation
-// is a known ID. The ID is empty for an older invitation with a valid MAC. An error is shown on the joining
+// is a known ID. The ID is empty for a legacy invitation with a valid MAC. An error is shown on the joining
 // machine.
 type Welcome func(ctx context.Context, invitation, name string) (json.RawMessage, error)
 
@@ -163,11 +167,13 @@ func (i Invitation) verifyInvitingNode(state tls.ConnectionState) error {
 			pinned.roots.AddCert(certificate)
 		}
 	}
-	_, err := pinned.verifyNode(state.PeerCertificates, x509.ExtKeyUsageServerAuth, "")
+	// If no certificate matches the pin, nothing is trusted, and the verification fails.
+	const anyNodeID = ""
+	_, err := pinned.verifyNode(state.PeerCertificates, x509.ExtKeyUsageServerAuth, anyNodeID)
 	return err
 }
 
-// invitedConfig returns the server's side for a machine that offers ProtocolInvited, and nil for
+// invitedConfig returns the TLS configuration for a machine that offers ProtocolInvited, and nil for
 // all others. It offers no other protocol, so a caller without a certificate reaches neither Raft
 // nor the RPC.
 func (s *certState) invitedConfig(hello *tls.ClientHelloInfo) *tls.Config {
@@ -215,10 +221,11 @@ func (s *certState) checkInvitation(secret []byte) (id string, _ error) {
 	if !s.now().Before(until) {
 		return "", fmt.Errorf("%w: it was valid until %s", ErrInvitationExpired, until.UTC().Format(time.RFC3339))
 	}
-	mac, err := s.authority.invitationMAC(secret[:signedBytes])
-	if err == nil && hmac.Equal(mac, secret[signedBytes:]) {
-		// This is an invitation of an older release. The MAC proves that it is genuine, and it has no ID to look up.
+	mac, err := s.authority.legacyInvitationMAC(secret[:randomOffset])
+	if err == nil && hmac.Equal(mac, secret[randomOffset:]) {
+		// This is a legacy invitation. The MAC proves that it is genuine, and it has no ID to look up.
 		return "", nil
 	}
+	// The secret may still be forged. Welcome finds that out when it looks up the ID.
 	return Invitation{secret: [secretBytes]byte(secret)}.ID(), nil
 }

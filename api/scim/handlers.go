@@ -9,8 +9,11 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 )
 
-// Each area of an instance has its own SCIM address, which a directory represents. A SCIM user is an account in licet.
-// The external id is the identity provider's permanent id for a person, which survives a rename.
+// An identity provider calls these handlers to manage the named users of an application (an instance). A SCIM user is
+// an account in licet. An active account takes a license, and an inactive one is called blocked.
+//
+// An instance's licenses are divided into areas, and each area has its own SCIM base URL. The type directory is the
+// area that a request was sent to. The external id is the provider's permanent id for a person, and survives a rename.
 
 // The default and the largest number of users on a page.
 const defaultCount, maxCount = 100, 1000
@@ -124,9 +127,11 @@ func (d *directory) addOrReuseAccount(requested *change) (*accounts.Account, err
 		return d.addUser(requested)
 	}
 	if existing.ListedAt(d.area) {
+		// The person is already in this area, and only changes their name.
 		return d.applyChange(existing, requested)
 	}
-	// The person changes both their name and their area.
+	// The person changes both their name and their area. Rename the account first, so that addUser finds it under the
+	// new name and moves it here. That needs an active user, and a cluster whose nodes have all been upgraded.
 	clusterSupportsMoves := d.scimArea() != ""
 	if !clusterSupportsMoves || !*requested.active {
 		return nil, duplicateIDError(existing)
@@ -141,6 +146,7 @@ func (d *directory) addOrReuseAccount(requested *change) (*accounts.Account, err
 
 // addUser creates the account of a new user, or takes it over from another area (rule A10).
 func (d *directory) addUser(requested *change) (*accounts.Account, error) {
+	// If a previous holder of the name has left a blocked account, delete it.
 	if err := d.freeName(requested, nil); err != nil {
 		return nil, err
 	}
@@ -165,7 +171,8 @@ func PatchUser(r *Request) (*Response, error) { return r.updateUser(readPatch) }
 
 // updateUser changes what the body asks for, and nothing else.
 func (r *Request) updateUser(read func(object, *fsmpb.Profile) (*change, error)) (*Response, error) {
-	// A malformed body is refused before the state is read.
+	// The body is read twice. This first pass rejects a malformed body before the state is read. The second one applies
+	// the body to the account's current profile.
 	if _, err := read(r.Body, nil); err != nil {
 		return nil, err
 	}
@@ -178,7 +185,8 @@ func (r *Request) updateUser(read func(object, *fsmpb.Profile) (*change, error))
 		return nil, err
 	}
 	existing := dir.findByExternalID(requested)
-	if existing != nil && requested.externalID() != account.Profile.GetExternalId() {
+	takesIDOfOtherAccount := existing != nil && requested.externalID() != account.Profile.GetExternalId()
+	if takesIDOfOtherAccount {
 		if !requested.deactivates() {
 			return nil, duplicateIDError(existing)
 		}
@@ -205,7 +213,8 @@ func (d *directory) applyChange(account *accounts.Account, requested *change) (_
 	if account.Dormant() && account.BelongsToAnother(requested.externalID()) {
 		// The account passes to a new person, but licet has blocked it for lack of logins. The provider can't see
 		// that block and would never lift it, so lift it here.
-		account, err = d.unblockAccount(account, "")
+		const noScimArea = "" // the command comes from licet itself, not from an area's provider
+		account, err = d.unblockAccount(account, noScimArea)
 	} else {
 		account, err = d.setActive(account, requested.active)
 	}
@@ -250,6 +259,6 @@ func DeleteUser(r *Request) (*Response, error) {
 	if err != nil {
 		return nil, err
 	}
-	d.activateWaitingAfter(outcome.Index)
+	d.activateWaitingAfter(outcome.Index) // the freed license goes to an account that waits for one
 	return &Response{Status: http.StatusNoContent}, nil
 }

@@ -31,36 +31,17 @@ type desktops interface {
 // desktopsRound measures the desktops of all systems at the same time: they leave the machine mostly idle, and take
 // minutes.
 func (s settings) desktopsRound(ctx context.Context, round int, into *results) error {
-	names := slices.DeleteFunc(
-		[]string{licetName, etcdName},
-		func(name string) bool { return len(s.selectLoads(name, desktopMorning, desktopDay)) == 0 },
-	)
+	isSkipped := func(name string) bool { return len(s.selectLoads(name, desktopMorning, desktopDay)) == 0 }
+	names := slices.DeleteFunc([]string{licetName, etcdName}, isSkipped)
 	errs := make([]error, len(names))
 	mornings := make([]sample, len(names))
 	days := make([]sample, len(names))
 	var all sync.WaitGroup
-	// The system that finishes first waits, so that stopping its desktops does not disturb the other.
 	var measuring sync.WaitGroup
 	measuring.Add(len(names))
 	for i, name := range names {
 		all.Go(func() {
-			done := sync.OnceFunc(measuring.Done)
-			defer done() // in case the system fails before it is measured
-			const overTLS = true
-			errs[i] = s.withSystem(ctx, name, overTLS, func(sys system) error {
-				// 5,000 desktops get licet's default TTL of five minutes. Fewer get a shorter one, so that the total
-				// rate of renewals stays the same.
-				const ttlPerDesktop = 5 * time.Minute / 5000
-				ttl := time.Duration(s.desktops) * ttlPerDesktop
-				d, err := sys.desktops(ctx, s.desktops, uint32(ttl.Seconds()))
-				if err != nil {
-					return err
-				}
-				mornings[i], days[i], err = measureDesktops(ctx, sys, d, s.desktops, ttl)
-				done()
-				measuring.Wait()
-				return errors.Join(err, d.stopAll())
-			})
+			mornings[i], days[i], errs[i] = s.runDesktopsOf(ctx, name, &measuring)
 		})
 	}
 	all.Wait()
@@ -71,6 +52,32 @@ func (s settings) desktopsRound(ctx context.Context, round int, into *results) e
 		}
 	}
 	return errors.Join(errs...)
+}
+
+// runDesktopsOf starts one system with its desktops, measures them, and stops them. measuring counts the systems that
+// are still being measured. Stopping the desktops would disturb those, so it waits for them first.
+func (s settings) runDesktopsOf(
+	ctx context.Context, systemName string, measuring *sync.WaitGroup,
+) (morning, day sample, err error) {
+	markMeasured := sync.OnceFunc(measuring.Done)
+	defer markMeasured() // in case the system fails before it is measured
+
+	// 5,000 desktops get licet's default TTL of five minutes. Fewer get a shorter one, so that the total rate of
+	// renewals stays the same.
+	const ttlPerDesktop = 5 * time.Minute / 5000
+	ttl := time.Duration(s.desktops) * ttlPerDesktop
+	const overTLS = true
+	err = s.withSystem(ctx, systemName, overTLS, func(sys system) error {
+		all, err := sys.desktops(ctx, s.desktops, uint32(ttl.Seconds()))
+		if err != nil {
+			return err
+		}
+		morning, day, err = measureDesktops(ctx, sys, all, s.desktops, ttl)
+		markMeasured()
+		measuring.Wait()
+		return errors.Join(err, all.stopAll())
+	})
+	return morning, day, err
 }
 
 // measureDesktops measures two phases. In the "morning", a fifth of the TTL, all desktops start. In the "day", the
@@ -85,7 +92,7 @@ func measureDesktops(
 	arrivals := load{
 		Callers:       min(count, 256),
 		Rate:          float64(count) / (ttl / 5).Seconds(),
-		Duration:      ttl,
+		Duration:      ttl, // only an upper limit: MaxOperations ends the load
 		MaxOperations: count,
 	}
 	morning, err = withUsage(sys, func() (sample, error) {
@@ -129,7 +136,12 @@ func (l *licet) desktops(ctx context.Context, count int, ttl uint32) (desktops, 
 	o := l.options
 	o.Token = token.Value.Token
 	o.VendorKeys, err = os.ReadFile(filepath.Join(l.dir, "vendor.pub"))
-	return &licetDesktops{l, o, make([]*client.Client, count), make([]*client.Seat, count)}, err
+	return &licetDesktops{
+		cluster: l,
+		options: o,
+		clients: make([]*client.Client, count),
+		seats:   make([]*client.Seat, count),
+	}, err
 }
 
 func (h *licetDesktops) start(ctx context.Context, n int) (err error) {
@@ -170,8 +182,9 @@ func (h *licetDesktops) renewals(ctx context.Context) (sum int, err error) {
 }
 
 func (h *licetDesktops) stopAll() error {
-	all := load{Callers: 64, Duration: time.Hour, MaxOperations: len(h.seats)}
-	_, err := all.run(context.Background(), func(_ context.Context, _, n int) error {
+	// The load only serves to close the seats in parallel. Its measurements are discarded.
+	closers := load{Callers: 64, Duration: time.Hour, MaxOperations: len(h.seats)}
+	_, err := closers.run(context.Background(), func(_ context.Context, _, n int) error {
 		if h.seats[n] == nil {
 			return nil
 		}

@@ -20,7 +20,8 @@ import (
 	"github.com/licet/licet/transport"
 )
 
-// etcd is three nodes of etcd, each a process of its own with the defaults of the library.
+// etcd is the three-node etcd cluster with which the benchmark compares licet. Each node is a separate process, with
+// etcd's default settings.
 type etcd struct {
 	nodes   []*process
 	clients []*clientv3.Client
@@ -34,11 +35,11 @@ type etcd struct {
 // etcdConnections is the number of connections that callers share. With only one, the client's lock is the bottleneck.
 const etcdConnections = 8
 
-// Node n serves clients on etcdPort+n. Its other ports are higher by these offsets.
+// The ports of node 0. Node n adds n to each.
 const (
-	etcdPort       = 23790
-	etcdPeerOffset = 10
-	etcdHTTPOffset = 20
+	etcdPort     = 23790 // for gRPC clients
+	etcdPeerPort = 23800
+	etcdHTTPPort = 23810
 )
 
 // etcdKinds are the kinds of load that have an equivalent in etcd.
@@ -53,22 +54,22 @@ func serveEtcd(dir string, number int) error {
 	c.Name = etcdNode(number)
 	c.Dir = filepath.Join(dir, c.Name)
 	c.LogLevel = "error"
-	c.ListenClientUrls = []url.URL{etcdURL(number)}
+	c.ListenClientUrls = []url.URL{etcdURL(etcdPort + number)}
 	if _, err := os.Stat(filepath.Join(dir, etcdCert)); err == nil {
 		c.ClientTLSInfo.CertFile = filepath.Join(dir, etcdCert)
 		c.ClientTLSInfo.KeyFile = filepath.Join(dir, etcdKey)
 		c.ListenClientUrls[0].Scheme = "https"
 		// Without a port for HTTP, gRPC over TLS would go through net/http, which costs etcd more.
-		c.ListenClientHttpUrls = []url.URL{etcdURL(etcdHTTPOffset + number)}
+		c.ListenClientHttpUrls = []url.URL{etcdURL(etcdHTTPPort + number)}
 		c.ListenClientHttpUrls[0].Scheme = "https"
 	}
 	c.AdvertiseClientUrls = c.ListenClientUrls
-	c.ListenPeerUrls = []url.URL{etcdURL(etcdPeerOffset + number)}
+	c.ListenPeerUrls = []url.URL{etcdURL(etcdPeerPort + number)}
 	c.AdvertisePeerUrls = c.ListenPeerUrls
 	c.QuotaBackendBytes = 8 << 30
 	var members []string
 	for i := range nodes {
-		u := etcdURL(etcdPeerOffset + i)
+		u := etcdURL(etcdPeerPort + i)
 		members = append(members, etcdNode(i)+"="+u.String())
 	}
 	c.InitialCluster = strings.Join(members, ",")
@@ -81,8 +82,8 @@ func serveEtcd(dir string, number int) error {
 
 func etcdNode(number int) string { return "etcd" + strconv.Itoa(number) }
 
-func etcdURL(offset int) url.URL {
-	return url.URL{Scheme: "http", Host: fmt.Sprintf("127.0.0.1:%d", etcdPort+offset)}
+func etcdURL(port int) url.URL {
+	return url.URL{Scheme: "http", Host: fmt.Sprintf("127.0.0.1:%d", port)}
 }
 
 // certifyEtcd gives the nodes the same kind of certificate as licet's, and returns the clients' TLS configuration.
@@ -121,7 +122,7 @@ func startEtcd(ctx context.Context, dir string, overTLS bool) (system, error) {
 			return nil, err
 		}
 		e.nodes = append(e.nodes, p)
-		u := etcdURL(i)
+		u := etcdURL(etcdPort + i)
 		if overTLS {
 			u.Scheme = "https"
 		}
@@ -176,7 +177,7 @@ func (e *etcd) stop() {
 	killAll(e.nodes)
 }
 
-// operation returns etcd's equivalent of a load's operation.
+// operation returns etcd's equivalent of a load's operation: a checkout creates a key, and a read gets one.
 func (e *etcd) operation(spec loadSpec) (operation, error) {
 	endpoint := e.leader
 	if spec.target == follower {
@@ -198,7 +199,7 @@ func (e *etcd) operation(spec loadSpec) (operation, error) {
 			return createKey(ctx, clients[caller%len(clients)], prefix+strconv.Itoa(n))
 		}, nil
 	case read, staleRead:
-		if err := createKey(context.Background(), clients[0], "read"); err != nil {
+		if err := createKey(context.Background(), clients[0], etcdReadKey); err != nil {
 			return nil, err
 		}
 		var options []clientv3.OpOption
@@ -206,7 +207,7 @@ func (e *etcd) operation(spec loadSpec) (operation, error) {
 			options = append(options, clientv3.WithSerializable())
 		}
 		return func(ctx context.Context, caller, _ int) error {
-			r, err := clients[caller%len(clients)].Get(ctx, "read", options...)
+			r, err := clients[caller%len(clients)].Get(ctx, etcdReadKey, options...)
 			if err == nil && len(r.Kvs) != 1 {
 				err = fmt.Errorf("%d keys instead of one", len(r.Kvs))
 			}
@@ -216,11 +217,14 @@ func (e *etcd) operation(spec loadSpec) (operation, error) {
 	return nil, errNotComparable
 }
 
-// createKey puts a key that must not exist yet. The exception is the key "read", which all read loads share.
+// etcdReadKey is the key that all read loads get.
+const etcdReadKey = "read"
+
+// createKey creates a key, and fails if it exists. Only etcdReadKey may exist already, from an earlier read load.
 func createKey(ctx context.Context, c *clientv3.Client, key string) error {
 	isNew := clientv3.Compare(clientv3.CreateRevision(key), "=", 0)
 	r, err := c.Txn(ctx).If(isNew).Then(clientv3.OpPut(key, leaseSizedValue)).Commit()
-	if err == nil && !r.Succeeded && key != "read" {
+	if err == nil && !r.Succeeded && key != etcdReadKey {
 		err = fmt.Errorf("key %s is there already", key)
 	}
 	return err

@@ -12,6 +12,9 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
+// This file plans and creates the pools and contracts of the simulated company. Some pools are deliberately too small
+// or hardly used, so that the reports have something to recommend.
+
 var (
 	sites    = []string{"bordeaux", "lyon", "paris"}
 	vendors  = []string{"alpha", "beta", "gamma"}
@@ -20,9 +23,9 @@ var (
 
 // The indexes of the products that have a special role. In addition, the last product is hardly used.
 const (
-	farmProduct = iota
-	shortAtOneSite
-	shortEverywhere
+	farmProduct     = iota // used by the batch jobs of the compute farm
+	shortAtOneSite         // has too few seats in its first pool
+	shortEverywhere        // has too few seats in all its pools
 )
 
 // area is the area of the named users, in the first vendor's contract.
@@ -45,7 +48,8 @@ type Pool struct {
 
 // Service says how well a pool's requests were served.
 type Service struct {
-	// Requests counts the programs of people. A program is unserved if it has no seat after ten minutes.
+	// Requests counts the programs that people started, and Unserved those that had no seat after ten minutes. Jobs
+	// counts the batch jobs.
 	Requests, Unserved, Jobs uint64
 	// JobWait is the time that all jobs waited together.
 	JobWait time.Duration
@@ -54,7 +58,8 @@ type Service struct {
 // updateStats adds to the statistics that cover a program's request.
 func (c *company) updateStats(run *program, add func(*Service)) {
 	add(&run.Pool.Service)
-	if c.Until.Sub(run.firstRequest) < 13*7*day {
+	const quarter = 13 * 7 * day
+	if c.Until.Sub(run.firstRequest) < quarter {
 		add(&run.Pool.LastQuarter)
 	}
 }
@@ -93,15 +98,12 @@ func (c *company) planPools() {
 	}
 	for i := range c.Size.Pools - len(c.farmPools) {
 		// Cycle through all products but the farm's. nth counts the pools that the product already has.
-		product := 1 + i%(c.Products-1)
-		nth := i / (c.Products - 1)
+		productsForPeople := c.Products - 1
+		product := farmProduct + 1 + i%productsForPeople
+		nth := i / productsForPeople
 		p := c.planPool(product, nth)
 		p.rarelyUsed = product == c.Products-1
-		// Further products are short at their first site, so that about one pool in five is too small.
-		alsoShort := !p.rarelyUsed && product < c.Size.Pools/5-1
-		shortAtFirstSite := product == shortAtOneSite || alsoShort
-		shortHere := nth == 0 && shortAtFirstSite
-		p.undersized = product == shortEverywhere || shortHere
+		p.undersized = c.isPlannedTooSmall(product, nth, p.rarelyUsed)
 		if p.rarelyUsed {
 			c.rarePools = append(c.rarePools, p)
 		} else {
@@ -110,9 +112,24 @@ func (c *company) planPools() {
 	}
 }
 
+// isPlannedTooSmall reports whether the nth pool of a product should get too few seats.
+func (c *company) isPlannedTooSmall(product, nth int, rarelyUsed bool) bool {
+	isFirstPool := nth == 0
+	switch product {
+	case shortEverywhere:
+		return true
+	case shortAtOneSite:
+		return isFirstPool
+	}
+	// In a large company, the next products each add a pool that is too small, until about one pool in five is.
+	wantedSmallPools := c.Size.Pools / 5
+	return isFirstPool && !rarelyUsed && product < wantedSmallPools-1
+}
+
 // sizePools gives each pool enough seats for its busiest hour, unless it is meant to be undersized.
 func (c *company) sizePools() {
-	for _, p := range c.history.Pools[len(c.farmPools):] {
+	poolsForPeople := c.history.Pools[len(c.farmPools):]
+	for _, p := range poolsForPeople {
 		busiest := p.users * 1.15 // the expected number of seats in use in the busiest hour
 		switch {
 		case p.rarelyUsed:
@@ -147,6 +164,7 @@ func (c *company) loadContracts() {
 			Start: c.From.UTC().Truncate(day), Expiry: expiry, GraceDays: 14, Products: map[string]signed.Product{},
 		}
 		if i == 0 {
+			// Named-user licenses for 125 % of the people, which covers the three instances of createInstances.
 			contract.Users = map[string]uint64{area: uint64(c.People * 5 / 4)}
 		}
 		for _, p := range c.history.Pools {

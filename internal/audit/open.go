@@ -18,9 +18,9 @@ type Recovery struct {
 	// Cut is how many bytes were removed from the end of File.
 	Cut  int64
 	File string
-	// Aside is the path of a copy of the file, if complete entries followed the damage. Reason says why the file was
-	// cut.
-	Aside  string
+	// Aside is the path of a copy of the file as it was. The copy is made only if the cut removes complete entries.
+	Aside string
+	// Reason says why the file was cut.
 	Reason error
 }
 
@@ -39,6 +39,7 @@ func Open(options auditdir.Options) (*Writer, []Recovery, error) {
 	if err != nil {
 		return nil, nil, err
 	}
+	// Remove what a crash during compaction may have left: a file that was already packed, and a temporary file.
 	tempPath := filepath.Join(options.Dir, auditdir.WriterTempName)
 	if err := errors.Join(dropSuperseded(options.Dir, list), auditdir.RemoveIfExists(tempPath)); err != nil {
 		return nil, nil, err
@@ -66,9 +67,10 @@ func (w *Writer) resumeNewestFile(list []auditdir.File) (repairs []Recovery, err
 		if repair.Cut > 0 {
 			repairs = append(repairs, repair)
 		}
-		if w.file != nil { // otherwise resumeFile has removed f
+		if resumed := w.file != nil; resumed {
 			break
 		}
+		// resumeFile has removed f, so try the file before it.
 	}
 	return repairs, nil
 }
@@ -94,7 +96,7 @@ func (w *Writer) resumeFile(f auditdir.File) (repair Recovery, err error) {
 		return repair, err
 	}
 	defer func() {
-		if w.file != source {
+		if keptByWriter := w.file == source; !keptByWriter {
 			err = errors.Join(err, source.Close())
 		}
 	}()
@@ -103,8 +105,9 @@ func (w *Writer) resumeFile(f auditdir.File) (repair Recovery, err error) {
 		return repair, err
 	}
 	size := f.Size()
-	hasHeader := valid.end > 0
-	if hasHeader && valid.end == size {
+	hasHeader := valid.end > 0 // the header is the first line
+	isIntact := hasHeader && valid.end == size
+	if isIntact {
 		w.file = source
 		w.size = valid.end
 		return repair, nil
@@ -148,28 +151,40 @@ func (w *Writer) replayLines(source io.Reader, first uint64) (validPrefix, error
 			return valid, err
 		}
 		record, decodeErr := auditfile.DecodeLine(scanner.Text)
-		if valid.fault != nil {
-			// The scan is past the invalid line, and only looks for a complete entry.
-			if scanner.Complete && decodeErr == nil && record.Entry != nil {
-				valid.entriesFollow = true
-				return valid, nil
-			}
-			continue
-		}
 		valid.fault = chain.CheckLine(scanner, record, decodeErr)
 		if errors.Is(valid.fault, auditfile.ErrNewer) {
 			return valid, valid.fault // a newer version of licet wrote the file, so it must not be repaired
 		}
-		if valid.fault == nil {
-			valid.end = scanner.NextOffset
-			w.last = chain.Next - 1
-			w.chain = chain.Head
-			w.trackVersionAndDay(record)
+		if valid.fault != nil {
+			var err error
+			valid.entriesFollow, err = scanForCompleteEntry(scanner)
+			return valid, err
+		}
+		valid.end = scanner.NextOffset
+		w.last = chain.Next - 1
+		w.chain = chain.Head
+		w.trackVersionAndDay(record)
+	}
+}
+
+// scanForCompleteEntry reports whether any of the remaining lines is a complete entry.
+func scanForCompleteEntry(scanner *auditfile.LineScanner) (found bool, err error) {
+	for {
+		switch err := scanner.Scan(); {
+		case errors.Is(err, io.EOF):
+			return false, nil
+		case err != nil:
+			return false, err
+		}
+		record, decodeErr := auditfile.DecodeLine(scanner.Text)
+		if scanner.Complete && decodeErr == nil && record.Entry != nil {
+			return true, nil
 		}
 	}
 }
 
-// trackVersionAndDay records the version and the day of the newest file, which decide when that file ends.
+// trackVersionAndDay records the file's format version and the day of its last entry. The writer uses both to decide
+// when to start a new file.
 func (w *Writer) trackVersionAndDay(record auditfile.Record) {
 	if record.Header != nil {
 		w.version = record.Header.Version

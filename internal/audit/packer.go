@@ -31,14 +31,15 @@ var errNoSigningKey = errors.New("there is no key to sign it with")
 type Packer struct {
 	// Options must be the same as the Writer's.
 	auditdir.Options
-	// damaged has the files that failed their check. They stay as they are, for verification to report.
+	// damaged has the files that failed their check. The key is a file's first entry. Such files stay as they are, for
+	// verification to report.
 	damaged map[uint64]bool
 	// tempName is the name under which a file is written.
 	tempName string
 }
 
 // Pack packs the files that were closed at least an hour before nowMs, and newer ones if they take too much room.
-// Earlier releases can't read packed files, so Pack does nothing until the cluster has adopted newer rules. yield is
+// Earlier releases can't read packed files, so Pack does nothing until all nodes have been upgraded. yield is
 // called between entries, and its error ends the work.
 func (p *Packer) Pack(nowMs int64, yield func() error) error {
 	list, _, err := auditdir.ListFiles(p.Dir)
@@ -46,16 +47,18 @@ func (p *Packer) Pack(nowMs int64, yield func() error) error {
 		return err
 	}
 	closed := list[:len(list)-1] // the Writer still appends to the last file
-	return p.packWhile(closed, yield, func(i int) bool {
+	isOldEnough := func(i int) bool {
 		// A file was closed when the next one began. The time is 0 if it is unknown.
 		_, closedMs := list[i+1].ReadStart(nil)
-		// After the clock was set back, the file seems to be closed in the future.
+		// Take the absolute difference: after the clock was set back, the file seems to be closed in the future.
 		ageMs := max(nowMs-closedMs, closedMs-nowMs)
 		return closedMs != 0 && ageMs >= heartbeatRetention.Milliseconds()
-	})
+	}
+	return p.packWhile(closed, yield, isOldEnough)
 }
 
-// packWhile packs closed files, the oldest first, while they are due or take too much room.
+// packWhile packs closed files, the oldest first, while they are due or the plain (unpacked) files take too much room.
+// due reports whether closed[i] should be packed in any case.
 func (p *Packer) packWhile(closed []auditdir.File, yield func() error, due func(i int) bool) error {
 	if p.Seal == nil {
 		return nil // packed files can't be signed
@@ -84,7 +87,7 @@ func (p *Packer) packWhile(closed []auditdir.File, yield func() error, due func(
 		err := p.packFile(f, previous, yield)
 		switch {
 		case errors.Is(err, errNoSigningKey):
-			return nil
+			return nil // a later call packs the file, once the node has a key
 		case errors.Is(err, fs.ErrNotExist): // it was packed, erased or deleted meanwhile
 		case errors.Is(err, auditfile.ErrDamaged):
 			if p.damaged == nil {
@@ -110,23 +113,22 @@ func (p *Packer) packFile(f auditdir.File, previous auditfile.Contents, yield fu
 	if job.checkpointed, err = checkpointedSeqs(p.Dir); err != nil {
 		return err
 	}
-	write := func(out io.Writer) (err error) {
-		// Two values carry over from the previous file: Kept, the running hash of the entries that were not folded, and
-		// Broken, the number of the last entry at which the trail has a gap or a restored backup.
-		start := auditfile.Contents{KeptBefore: previous.Kept, Kept: previous.Kept, Broken: previous.Broken}
-		if job.out, err = auditfile.NewPackWriter(out, start); err != nil {
+	write := func(out io.Writer) error {
+		if err := job.startOutput(out, f.First, previous); err != nil {
 			return err
 		}
-		job.folder = fold.Folder{Emit: job.writeRecord, Next: f.First}
 		if err := job.readPlainFile(source); err != nil {
 			return err
 		}
 		return job.sealAndClose(p.Seal)
 	}
-	if err := auditdir.Supersede(source, f.PackedPath(), cmp.Or(p.tempName, auditdir.TempName), write); err != nil {
+	tempName := cmp.Or(p.tempName, auditdir.TempName)
+	if err := auditdir.Supersede(source, f.PackedPath(), tempName, write); err != nil {
 		return err
 	}
-	return errors.Join(auditdir.AppendCheckpoint(p.Dir, job.out.Seal), thinSnapshots(p.Dir, &job.out.Contents))
+	// The file's signature (its seal) also serves as a checkpoint, a signed record of the hash chain at one entry.
+	checkpointErr := auditdir.AppendCheckpoint(p.Dir, job.out.Seal)
+	return errors.Join(checkpointErr, thinSnapshots(p.Dir, &job.out.Contents))
 }
 
 // checkpointedSeqs returns the numbers of the entries that the directory's checkpoints refer to. These entries are
@@ -142,16 +144,17 @@ func checkpointedSeqs(dir string) (map[uint64]bool, error) {
 	return seqs, err
 }
 
-// packJob packs one file. It verifies the hash chain of every entry, because the file's signature also vouches for the
-// entries that are dropped.
+// packJob packs one file. Each entry passes through three stages: checker verifies its hash chain, folder decides
+// whether to fold it, and out writes it if it remains. Folded entries are verified too, because the file's signature
+// also vouches for them.
 type packJob struct {
 	checker      auditfile.ChainChecker
 	folder       fold.Folder
 	out          *auditfile.PackWriter
 	checkpointed map[uint64]bool
 	yield        func() error
-	// held is the last entry that was read, and before is the hash chain before it. A folded entry must be recorded in
-	// the entry that follows it, so the job holds each entry back until it has seen the next line.
+	// held is the last entry that was read, and before is the hash chain before it. An entry can be folded only if
+	// another entry follows, which records what was folded before it. So each entry waits here for the next line.
 	held   *trail.Write
 	before auditfile.Hash
 	// index is the Raft index of the last entry.
@@ -159,6 +162,18 @@ type packJob struct {
 	// encoder and text are buffers that decodeLine reuses.
 	encoder auditfile.LineEncoder
 	text    []byte
+}
+
+// startOutput begins a packed file whose first entry has the number first, and connects the folder to it.
+func (j *packJob) startOutput(out io.Writer, first uint64, previous auditfile.Contents) (err error) {
+	// Two values carry over from the previous file: Kept, the running hash of the entries that were not folded, and
+	// Broken, the number of the last entry at which the trail has a gap or a restored backup.
+	start := auditfile.Contents{KeptBefore: previous.Kept, Kept: previous.Kept, Broken: previous.Broken}
+	if j.out, err = auditfile.NewPackWriter(out, start); err != nil {
+		return err
+	}
+	j.folder = fold.Folder{Emit: j.writeRecord, Next: first}
+	return nil
 }
 
 // readPlainFile verifies each line of a plain file, and passes its entries and gaps to the folder.
@@ -178,24 +193,32 @@ func (j *packJob) readPlainFile(source io.Reader) error {
 		if err := j.checker.CheckLine(scanner, record, decodeErr); err != nil {
 			return fmt.Errorf("%w on line %d: %w", auditfile.ErrDamaged, scanner.Number, err)
 		}
-		mustKeepHeld := record.Entry == nil // a header or a gap can't record a folded entry
-		if err := cmp.Or(j.releaseHeld(mustKeepHeld), j.yield()); err != nil {
+		if err := j.addVerifiedRecord(record, before); err != nil {
 			return err
 		}
-		switch {
-		case record.Header != nil:
-			j.out.Header = *record.Header
-		case record.Gap != nil:
-			if err := j.folder.AddGap(record.Gap); err != nil {
-				return err
-			}
-		default:
-			j.held = record.Entry
-			j.before = before
-			j.index = record.Entry.Index
-			j.out.FromMs = cmp.Or(j.out.FromMs, record.Entry.WallMs)
+	}
+}
+
+// addVerifiedRecord passes on the held entry, and then takes the next record. before is the hash chain before it.
+func (j *packJob) addVerifiedRecord(record auditfile.Record, before auditfile.Hash) error {
+	mustKeepHeld := record.Entry == nil // a header or a gap can't record a folded entry
+	if err := cmp.Or(j.releaseHeld(mustKeepHeld), j.yield()); err != nil {
+		return err
+	}
+	switch {
+	case record.Header != nil:
+		j.out.Header = *record.Header
+	case record.Gap != nil:
+		return j.folder.AddGap(record.Gap)
+	default:
+		j.held = record.Entry
+		j.before = before
+		j.index = record.Entry.Index
+		if j.out.FromMs == 0 { // this is the file's first entry
+			j.out.FromMs = record.Entry.WallMs
 		}
 	}
+	return nil
 }
 
 // decodeLine is like auditfile.DecodeLine, but much faster for an entry in the form that this build writes. SkimLine
@@ -219,7 +242,8 @@ func (j *packJob) releaseHeld(keep bool) error {
 	}
 	j.held = nil
 	// In files of earlier releases, reports need the heartbeats to work out when leases and tickets ended.
-	keep = keep || j.checkpointed[entry.Seq] || j.out.Version < auditfile.FoldingVersion
+	fromEarlierRelease := j.out.Version < auditfile.FoldingVersion
+	keep = keep || j.checkpointed[entry.Seq] || fromEarlierRelease
 	return j.folder.AddEntry(entry, j.before, keep)
 }
 
@@ -234,13 +258,15 @@ func (j *packJob) writeRecord(record auditfile.Record) error {
 
 // sealAndClose signs the packed file, and finishes writing it.
 func (j *packJob) sealAndClose(sign auditdir.SealFunc) (err error) {
-	if j.checker.Next <= j.out.First || j.out.First == 0 {
+	hasHeader := j.out.First != 0
+	hasEntries := j.checker.Next > j.out.First
+	if !hasHeader || !hasEntries {
 		return fmt.Errorf("%w: it has no entries", auditfile.ErrDamaged)
 	}
 	j.out.Last = j.checker.Next - 1
 	j.out.Chain = j.checker.Head
-	// A file that holds only a gap has no log entry, but a checkpoint must name one.
-	if j.out.Seal, err = sign(j.out.Last, max(j.index, 1), j.checker.Head, j.out.Kept); err != nil {
+	raftIndex := max(j.index, 1) // a file that holds only a gap has no index, but a checkpoint needs one
+	if j.out.Seal, err = sign(j.out.Last, raftIndex, j.checker.Head, j.out.Kept); err != nil {
 		return err
 	}
 	if j.out.Seal == "" {

@@ -15,6 +15,10 @@ import (
 	"github.com/licet/licet/internal/atomicfile"
 )
 
+// A borrow is a lease that lasts for days and works offline. The Store has an Entry, a file on this computer, for each
+// of the user's borrows, and for the ordinary lease of each running program. A checkout can name one of these leases to
+// replace, so that the cluster swaps it for the new borrow without needing a free seat.
+
 // The error codes that this package adds to those of the client.
 const (
 	CodeNotBorrowed    apiv1.Code = "not_borrowed"
@@ -51,17 +55,15 @@ func (s Store) Borrow(ctx context.Context, c *client.Client, r Request) (apiv1.L
 	// A borrow can be locked to one computer. Those that are locked to another computer don't work here.
 	localBorrows := slices.DeleteFunc(slices.Clone(storedBorrows), Entry.isLockedElsewhere)
 	if len(localBorrows) > 0 {
+		// Unless the user asks for a number of seats, an existing borrow must be large enough for their programs.
 		r.Checkout.Count = cmp.Or(r.Checkout.Count, s.largestRunningCount(r))
 	}
+	// This also records in each entry whether the cluster still has its lease.
 	if existing := r.confirmBorrows(ctx, c, localBorrows); existing != nil {
 		return *existing, nil
 	}
-	runningLeases, err := r.filterByVendor(ctx, c, s.replaceableLeases(r))
+	replaceable, err := s.candidatesForReplacement(ctx, c, r, localBorrows)
 	if err != nil {
-		return apiv1.Lease{}, err
-	}
-	replaceable := slices.Concat(localBorrows, runningLeases)
-	if err := r.checkSingleVendor(ctx, c, replaceable); err != nil {
 		return apiv1.Lease{}, err
 	}
 	keys, err := c.Keys(ctx)
@@ -71,7 +73,7 @@ func (s Store) Borrow(ctx context.Context, c *client.Client, r Request) (apiv1.L
 	// Cancelling the checkout would release the new seats, and with them the replaced ones.
 	lease, old, err := r.borrowReplacing(context.WithoutCancel(ctx), c, replaceable)
 	if err != nil {
-		removeEnded(err, localBorrows)
+		removeEnded(err, localBorrows) // may also add to err whether the last borrow still works
 		return apiv1.Lease{}, err
 	}
 
@@ -94,6 +96,19 @@ func (s Store) Borrow(ctx context.Context, c *client.Client, r Request) (apiv1.L
 	return *lease, nil
 }
 
+// candidatesForReplacement lists the entries that a new borrow may replace, in order of preference: the given borrows,
+// and then the leases of running programs.
+func (s Store) candidatesForReplacement(
+	ctx context.Context, c *client.Client, r Request, borrows []Entry,
+) ([]Entry, error) {
+	runningLeases, err := r.filterByVendor(ctx, c, s.replaceableLeases(r))
+	if err != nil {
+		return nil, err
+	}
+	candidates := slices.Concat(borrows, runningLeases)
+	return candidates, r.checkSingleVendor(ctx, c, candidates)
+}
+
 func removeAll(entries []Entry) {
 	for _, e := range entries {
 		e.Remove()
@@ -103,15 +118,16 @@ func removeAll(entries []Entry) {
 // removeReplaced removes the entry that the new borrow e has replaced, and returns the user's earlier borrows from the
 // same pool to the cluster.
 func (e Entry) removeReplaced(ctx context.Context, c *client.Client, old Entry, earlier []Entry) {
-	if e.Predecessor == nil {
-		old.Remove()
+	if oldProgramStillRuns := e.Predecessor != nil; oldProgramStillRuns {
+		_ = atomicfile.Remove(old.path) // leave the entry's lock file, which the program removes itself
 	} else {
-		_ = atomicfile.Remove(old.path) // the running program removes the entry's lock file
+		old.Remove()
 	}
 	for _, other := range earlier {
 		switch {
-		case other.path == old.path || other.Lease.Pool != e.Lease.Pool || other.isMissingInCluster():
-			// There is nothing to return for this entry.
+		case other.path == old.path: // it was removed above
+		case other.Lease.Pool != e.Lease.Pool: // the user keeps a borrow from another pool
+		case other.isMissingInCluster(): // there is nothing to return
 		case other.Lease.ID == e.Lease.Replaced && other.IsFrom(e.Endpoints):
 			other.Remove() // the cluster has already ended this lease by replacing it
 		case !other.isLockedElsewhere():
@@ -123,8 +139,13 @@ func (e Entry) removeReplaced(ctx context.Context, c *client.Client, old Entry, 
 // newBorrowEntry makes the entry of a new borrow. old is the entry that it replaces, or empty.
 func (r Request) newBorrowEntry(lease apiv1.Lease, old Entry, endpoints []string, keys []apiv1.PublicKey) Entry {
 	e := Entry{
-		Endpoints: endpoints, Lease: lease, Vendor: old.Vendor, Machine: r.machineDigest(lease.Handle),
-		Groups: r.replacementFor(old).Groups, ForSelf: r.Child || r.UserOmitted || old.ForSelf,
+		Endpoints: endpoints,
+		Lease:     lease,
+		Vendor:    old.Vendor,
+		Machine:   r.machineDigest(lease.Handle),
+		Groups:    r.replacementFor(old).Groups,
+		// The borrow is the user's own if their application asked for it (Child), or if they named nobody else.
+		ForSelf: r.Child || r.UserOmitted || old.ForSelf,
 	}
 	if lock := old.siblingPath(".lock"); old.SwitchesToBorrow && isFileLocked(lock) {
 		// The program with the replaced lease is still running. Reserve its seats until it switches to the borrow.
@@ -154,8 +175,8 @@ func (s Store) updateBorrowEndpoints(ctx context.Context, c *client.Client, r Re
 		isKnown := func(k apiv1.PublicKey) bool { return strings.Contains(e.Keys, k.Pem) }
 		if err == nil && slices.ContainsFunc(keys.Value.SigningKeys, isKnown) {
 			e.Endpoints = c.Endpoints()
-			const withoutLock = false
-			_ = s.save(&e, withoutLock) // on failure, the borrow still looks like another cluster's
+			const withLock = false
+			_ = s.save(&e, withLock) // on failure, the borrow still looks like another cluster's
 		}
 	}
 }
@@ -217,14 +238,13 @@ func (r Request) borrowReplacing(ctx context.Context, c *client.Client, entries 
 		checkout := r.replacementFor(old)
 		checkout.Pool = r.bestPool(ctx, c, checkout)
 		lease, err := requestBorrow(ctx, c, checkout)
-		hasSeats := func(e Entry) bool { return e.SwitchesToBorrow && e.Lease.Count == checkout.Count }
 		switch code := client.CodeOf(err); {
-		case isTooOld(err):
+		case isTooOld(err): // the cluster's version can't replace leases
 			lease, err = borrowSecondSeat(ctx, c, checkout, old)
 			return lease, Entry{}, err
 		case !oldLease.Borrow && r.maySkipLease(code):
-			// Try the next entry.
-		case oldLease.Borrow && isSeatShortage(err) && slices.ContainsFunc(entries[i:], hasSeats):
+			// This program's lease can't become a borrow, so try the next entry.
+		case oldLease.Borrow && isSeatShortage(err) && hasProgramWithSeats(entries[i:], checkout.Count):
 			// The borrow can't grow, but a running program's lease has enough seats. Go on to replace that
 			// lease, for at least as many days as the borrow had left.
 			r.Checkout.BorrowDays = checkout.BorrowDays
@@ -232,17 +252,30 @@ func (r Request) borrowReplacing(ctx context.Context, c *client.Client, entries 
 			return lease, old, err
 		}
 	}
-	// No entry could be replaced, so borrow additional seats.
+	lease, err := r.borrowAdditionalSeats(ctx, c, entries)
+	return lease, Entry{}, err
+}
+
+// hasProgramWithSeats reports whether an entry belongs to a program that has count seats and can switch to a borrow.
+func hasProgramWithSeats(entries []Entry, count uint64) bool {
+	return slices.ContainsFunc(entries, func(e Entry) bool { return e.SwitchesToBorrow && e.Lease.Count == count })
+}
+
+// borrowAdditionalSeats borrows free seats, once it is clear that none of the entries can be replaced.
+func (r Request) borrowAdditionalSeats(ctx context.Context, c *client.Client, entries []Entry) (*apiv1.Lease, error) {
 	lease, err := requestBorrow(ctx, c, r.plainCheckout(entries))
 	if at := slices.IndexFunc(entries, r.isTooSmallFor); at >= 0 && isSeatShortage(err) {
 		err = withNextStep(err, fmt.Sprintf("Your program is using %d seats on this computer. "+
 			"Borrow at least that many, or close the program first.", entries[at].Lease.Count))
 	}
-	return lease, Entry{}, err
+	return lease, err
 }
 
-// plainCheckout returns the request for a borrow that names no lease to replace. A borrow whose response was lost
-// may have taken the place of the newest entry, and the cluster finds it only under that entry's user and host.
+// plainCheckout returns the request for a borrow that names no lease to replace. That is normally r.Checkout.
+//
+// The exception is if the newest entry, entries[0], is a valid borrow that is locked to a computer. An earlier attempt
+// may have replaced that borrow, without its response arriving here. The request then uses the entry's user and host,
+// because the cluster finds that attempt's borrow only under these names.
 func (r Request) plainCheckout(entries []Entry) apiv1.Checkout {
 	if len(entries) > 0 && entries[0].isLocked() && !entries[0].hasExpired() {
 		return withNamesOf(r.Checkout, entries[0])
@@ -255,7 +288,7 @@ func (r Request) plainCheckout(entries []Entry) apiv1.Checkout {
 // another pool grants more days, as when a trial was followed by a purchase.
 func (r Request) bestPool(ctx context.Context, c *client.Client, checkout apiv1.Checkout) string {
 	best := checkout.Pool
-	if r.Checkout.Pool != "" {
+	if userChosePool := r.Checkout.Pool != ""; userChosePool {
 		return best
 	}
 	pools, _ := poolsFor(ctx, c, r.Checkout, r.Checkout.Vendor) // the checkout itself reports what is wrong
@@ -267,13 +300,16 @@ func (r Request) bestPool(ctx context.Context, c *client.Client, checkout apiv1.
 	for _, pool := range append([]string{best}, others...) {
 		checkout.Pool = pool
 		lease, err := requestBorrow(client.WithDryRun(ctx), c, checkout)
+		if err != nil {
+			continue
+		}
 		// Each dry run starts a little later than the last, so ignore a gain of an hour or less.
-		if err == nil && lease.Ends.After(bestEnd.Add(time.Hour)) {
-			best = checkout.Pool
+		if lease.Ends.After(bestEnd.Add(time.Hour)) {
+			best = pool
 			bestEnd = lease.Ends
 		}
-		if err == nil && r.Checkout.BorrowDays != client.Longest {
-			break
+		if r.Checkout.BorrowDays != client.Longest {
+			break // for a fixed number of days, the first pool that grants them will do
 		}
 	}
 	return best
@@ -299,7 +335,7 @@ func (r Request) replacementFor(old Entry) apiv1.Checkout {
 	checkout.Pool = l.Pool
 	checkout.Vendor = ""
 	checkout.Count = max(checkout.Count, l.Count)
-	checkout.Released = cmp.Or(checkout.Released, old.Released)
+	checkout.Released = cmp.Or(checkout.Released, old.Released) // the release date of the program's version
 	if l.Borrow {
 		left := max(time.Until(l.Ends), 0)
 		daysLeft := uint32((left + day - 1) / day) //nolint:gosec // G115: a Duration has fewer days
@@ -352,8 +388,8 @@ func isTooOld(err error) bool {
 	return code == apiv1.CodeUnsupported || code == apiv1.CodeBadRequest
 }
 
-// requestBorrow sends the checkout for a borrow. If the cluster is too old for fingerprints, it tries again without
-// one, and the borrow is then bound to the host name.
+// requestBorrow sends the checkout for a borrow. Its fingerprint identifies the computer to lock the borrow to. If the
+// cluster is too old for fingerprints, it tries again without one, and the borrow is then bound to the host name.
 func requestBorrow(ctx context.Context, c *client.Client, checkout apiv1.Checkout) (*apiv1.Lease, error) {
 	lease, err := requestBorrowOnce(ctx, c, checkout)
 	switch {
@@ -368,7 +404,8 @@ func requestBorrow(ctx context.Context, c *client.Client, checkout apiv1.Checkou
 	return requestBorrowOnce(ctx, c, checkout)
 }
 
-// explainTooOld rewords the error of a cluster that doesn't support fingerprints or moves yet.
+// explainTooOld rewords the error of a cluster that doesn't support fingerprints or moves yet. Only the error's text
+// says which field the cluster has rejected.
 func explainTooOld(err error) error {
 	var e *client.Error
 	if !errors.As(err, &e) {

@@ -210,14 +210,18 @@ type Sample struct {
 	Proposals, Forwards, Reads, QueueLimit int
 	DiskFree, DiskSize                     uint64
 	Store                                  Store
-	TrailLast                              uint64
-	TrailReach, TrailWanted                time.Duration
+	// TrailLast is the last entry in the node's audit files. TrailReach is how far back the files will reach, and
+	// TrailWanted how far back they should.
+	TrailLast               uint64
+	TrailReach, TrailWanted time.Duration
 	// Copies are the running copies of the audit trail, by target.
-	Copies       map[string]Copy
+	Copies map[string]Copy
+	// Certificates has the expiry of each certificate.
 	Certificates map[string]time.Time
-	Backup       time.Time
-	BackupEvery  time.Duration
-	BackupCopy   time.Time
+	// Backup is the time of the newest backup, and BackupCopy is when one was last copied off the machine.
+	Backup      time.Time
+	BackupEvery time.Duration
+	BackupCopy  time.Time
 	// CopiesBackups is set if the node is configured to copy its backups off its machine.
 	CopiesBackups bool
 	// GraceLeft is the time until each isolated site loses its first seat.
@@ -291,17 +295,7 @@ func (c *nodeCollector) Collect(out chan<- prometheus.Metric) {
 	e.emitRaft(&sample)
 	e.emitStorage(&sample)
 	if sample.View != nil {
-		// Each write has one audit entry, which the names of the metrics call a row.
-		lastAuditEntry, _, _ := sample.View.Chain()
-		e.gauge("licet_trail_lag_rows", lag(lastAuditEntry, sample.TrailLast))
-		for target, c := range sample.Copies {
-			e.gauge("licet_audit_copy_lag_rows", lag(lastAuditEntry, c.Sent), target)
-			e.gauge("licet_audit_copy_failing", boolToFloat(c.Failing), target)
-			e.counter("licet_audit_copy_lost_rows_total", float64(c.Lost), target)
-		}
-		e.gauge("licet_audit_rows", float64(sample.View.WriteCount()))
-		e.gauge("licet_request_ids", float64(sample.View.RequestCount()))
-		e.counter("licet_writes_decided_total", float64(lastAuditEntry))
+		e.emitAuditProgress(&sample)
 		e.emitSeats(sample.View)
 	}
 }
@@ -382,6 +376,21 @@ func (e emitter) emitRaft(s *Sample) {
 	e.gauge("licet_snapshot_bytes", float64(s.Snapshot.Bytes))
 }
 
+// emitAuditProgress reports how far the audit files and their copies are behind the state. Each write has one audit
+// entry, which the names of the metrics call a row.
+func (e emitter) emitAuditProgress(s *Sample) {
+	lastAuditEntry, _, _ := s.View.Chain()
+	e.gauge("licet_trail_lag_rows", lag(lastAuditEntry, s.TrailLast))
+	for target, c := range s.Copies {
+		e.gauge("licet_audit_copy_lag_rows", lag(lastAuditEntry, c.Sent), target)
+		e.gauge("licet_audit_copy_failing", boolToFloat(c.Failing), target)
+		e.counter("licet_audit_copy_lost_rows_total", float64(c.Lost), target)
+	}
+	e.gauge("licet_audit_rows", float64(s.View.WriteCount()))
+	e.gauge("licet_request_ids", float64(s.View.RequestCount()))
+	e.counter("licet_writes_decided_total", float64(lastAuditEntry))
+}
+
 func (e emitter) emitStorage(s *Sample) {
 	e.gauge("licet_disk_free_bytes", float64(s.DiskFree))
 	e.gauge("licet_disk_size_bytes", float64(s.DiskSize))
@@ -398,14 +407,17 @@ func (e emitter) emitStorage(s *Sample) {
 	e.gauge("licet_trail_last_row", float64(s.TrailLast))
 	e.gauge("licet_trail_reach_seconds", s.TrailReach.Seconds())
 	e.gauge("licet_trail_wanted_seconds", s.TrailWanted.Seconds())
-	e.gauge("licet_backup_timestamp_seconds", float64(max(0, s.Backup.Unix())))
-	e.gauge("licet_backup_copy_timestamp_seconds", float64(max(0, s.BackupCopy.Unix())))
+	e.gauge("licet_backup_timestamp_seconds", unixSecondsOrZero(s.Backup))
+	e.gauge("licet_backup_copy_timestamp_seconds", unixSecondsOrZero(s.BackupCopy))
 	e.gauge("licet_backup_copy_enabled", boolToFloat(s.CopiesBackups))
 	e.gauge("licet_backup_every_seconds", s.BackupEvery.Seconds())
 	for name, ends := range s.Certificates {
 		e.gauge("licet_certificate_expiry_timestamp_seconds", float64(ends.Unix()), name)
 	}
 }
+
+// unixSecondsOrZero returns the seconds since 1970, or 0 for the zero time.
+func unixSecondsOrZero(t time.Time) float64 { return float64(max(0, t.Unix())) }
 
 // lag returns how far a position is behind the newest one, or 0 if it is ahead.
 func lag(newest, position uint64) float64 { return float64(newest - min(newest, position)) }

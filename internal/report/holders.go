@@ -10,6 +10,9 @@ import (
 	"github.com/licet/licet/internal/report/internal/calc"
 )
 
+// This file builds the report on who has seats. The leases come from a ledger, which is normally rebuilt from the audit
+// trail. The methods of reportRun add what only the cluster's current state knows, and HolderList makes the list.
+
 // Holder is an active lease, with any signs that it is idle.
 type Holder struct {
 	Lease   uint64    `json:"lease"`
@@ -75,8 +78,8 @@ func (h *HolderList) List(ledger *events.Ledger, at time.Time) []Holder {
 	for _, lease := range leases {
 		newest[lease.UserKey()] = lease
 	}
-	// A session is a lease that shares its seats with others. The list shows shared seats with the first sessions and
-	// 0 with the rest, so that it adds up to the seats in use.
+	// A session is a lease that shares its seats with others. If three sessions share one seat, the list shows 1 for
+	// the first and 0 for the other two, so that it adds up to the seats in use.
 	seatsShown := map[events.SharedKey]int64{}
 	for _, lease := range leases {
 		if !h.Matches(lease.Pool, lease.Product) {
@@ -106,8 +109,9 @@ func (h *HolderList) List(ledger *events.Ledger, at time.Time) []Holder {
 	return slices.Clip(list)
 }
 
-// readCustomerSeats reads a hosted customer's seats from the state, and their recent checkouts from the day records.
-// It avoids seat snapshots and audit entries, which cover all customers.
+// readCustomerSeats fills the ledger for one of the customers that a vendor hosts on its cluster. It avoids the audit
+// trail, which covers all customers. Instead, it takes the active leases from the state, and passes the recent
+// checkouts to visit from the day records, which are stored by pool.
 func (r *reportRun) readCustomerSeats(visit func(*events.Event)) error {
 	r.Until = calc.Later(r.source.Now, r.source.State.Clock().Wall()).UTC()
 	r.ledger = events.NewLedger(visit)
@@ -116,18 +120,24 @@ func (r *reportRun) readCustomerSeats(visit func(*events.Event)) error {
 		r.ledger.AddSnapshotItem(outcome)
 	}
 	r.poolFound = r.ledger.Pools[r.question.Pool] != nil
+	return r.visitRecentCheckouts(visit)
+}
+
+// visitRecentCheckouts visits the events in the day records, as far back as a lease may be held before it seems idle.
+func (r *reportRun) visitRecentCheckouts(visit func(*events.Event)) error {
 	span := core.Span{Pool: r.question.Pool, Product: r.question.Product, From: r.Until.Add(-r.question.Idle)}
-	const donePercent = 100 // the report's progress after this part
-	const notOnlyDenied = false
+	const donePercent = 100  // the report's progress after this part
+	const onlyDenied = false // also visit the pools without denials
 	return r.runPart(span, donePercent, func(part *reportRun) error {
 		return part.withDayReader(dayrecord.RequestsPage, func(reader *dayReader) error {
-			return reader.eachPool(notOnlyDenied, func(pool string) error { return reader.visitEvents(pool, visit) })
+			return reader.eachPool(onlyDenied, func(pool string) error { return reader.visitEvents(pool, visit) })
 		})
 	})
 }
 
-// updateRenewals reads the last renewal from the state, for leases whose renewals were compacted in the
-// trail. If the state no longer has it, the report gets a note.
+// updateRenewals corrects the leases' times of renewal. Compaction drops renewals from the audit trail, so the ledger's
+// times may be too early. The state has the latest renewal of each active lease. If the lease has ended, or was renewed
+// again after the report's period, the right time is unknown and the report gets a note.
 func (r *reportRun) updateRenewals() {
 	missing := false
 	for _, lease := range r.ledger.Leases {
@@ -171,16 +181,21 @@ func (r *reportRun) lastRenewal(lease uint64) (at time.Time, known bool) {
 	return calc.TimeFromMs(status.GetLease().GetHeardMs()), refusal == nil
 }
 
+// latestCheckout returns when and on which host a user last checked out a product. newest is their latest active lease
+// of it. A recent checkout counts even if its lease has ended. One that is older than h.Idle doesn't, because the
+// report may not have read the events that far back.
+func (h *HolderList) latestCheckout(newest *events.Lease, at time.Time) (checkedOutAt time.Time, host string) {
+	if last := h.lastCheckout[newest.UserKey()]; last != nil && at.Sub(last.At) <= h.Idle {
+		return last.At, last.Client
+	}
+	return newest.Since, newest.Client
+}
+
 // setIdleness notes why a seat seems idle, if it does. newest is the same user's latest lease.
 func (h *HolderList) setIdleness(holder *Holder, lease, newest *events.Lease, at time.Time) {
 	sharesWithNewest := lease.IsSession() && newest.SharedKey == lease.SharedKey
-	last := h.lastCheckout[lease.UserKey()]
-	if last == nil || at.Sub(last.At) > h.Idle {
-		// The report may start from a snapshot of the seats, which lacks the leases that had ended. So a checkout
-		// that is older than h.Idle counts only if its lease is still active.
-		last = &events.Event{At: newest.Since, Client: newest.Client}
-	}
-	movedToOtherHost := last.Client != lease.Client && last.At.After(lease.Since)
+	latestAt, latestHost := h.latestCheckout(newest, at)
+	movedToOtherHost := latestHost != lease.Client && latestAt.After(lease.Since)
 	switch {
 	case lease.Lingering:
 		holder.Idle = Lingers
@@ -188,7 +203,7 @@ func (h *HolderList) setIdleness(holder *Holder, lease, newest *events.Lease, at
 		holder.Idle = Unused
 	case movedToOtherHost && !sharesWithNewest:
 		holder.Idle = Elsewhere
-		holder.Elsewhere = last.Client
+		holder.Elsewhere = latestHost
 	case !lease.Borrowed && at.Sub(lease.Since) >= h.Idle:
 		holder.Idle = Unbroken
 	}

@@ -15,9 +15,9 @@ import (
 	"github.com/licet/licet/fsm/rules"
 )
 
-// Replicas at the same index must have the same digest (rule D1), and each probe compares two of
-// them. A node that differs stops serving but keeps its vote. Its log may well be right, and a bug
-// that makes all nodes differ must not stop them all.
+// Nodes that have applied the log up to the same index must have the same state, and so the same digest of it (rule
+// D1). Nodes probe each other regularly, and each reply has a digest to compare. A node whose state has diverged stops
+// serving but keeps its vote. Its log may well be right, and a bug that makes all nodes differ must not stop them all.
 
 // comparisons records whether each other member's state matches this node's. It is safe for
 // concurrent use.
@@ -32,7 +32,8 @@ type comparisons struct {
 // same id.
 type comparison struct {
 	admission, index uint64
-	differs          bool
+	// differs is true if the member's digest at index is not the same as this node's.
+	differs bool
 	// serves is false if the member knows that its own state is suspect.
 	serves bool
 }
@@ -51,6 +52,17 @@ func (g *Guard) compareState(reply *clusterpb.ProbeReply) {
 	if ownDigest == "" || reply.Node == g.core.Options.ID {
 		return
 	}
+	memberHasDiverged := reply.Differs // by its own judgement
+	g.recordComparison(reply.Node, comparison{
+		admission: reply.Admission,
+		index:     index,
+		differs:   ownDigest != theirDigest,
+		serves:    !memberHasDiverged,
+	})
+}
+
+// recordComparison stores the latest result for a member, and updates this node's fault.
+func (g *Guard) recordComparison(member string, latest comparison) {
 	c := &g.comparisons
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -60,20 +72,19 @@ func (g *Guard) compareState(reply *clusterpb.ProbeReply) {
 	for _, m := range servers {
 		id := string(m.ID)
 		_, admission := core.SplitAdmission(m.Address)
-		if id == reply.Node && admission == reply.Admission {
-			results[id] = comparison{
-				admission: admission,
-				index:     index,
-				differs:   ownDigest != theirDigest,
-				serves:    !reply.Differs,
-			}
-		} else if last, ok := c.byMember[id]; ok && last.admission == admission {
-			results[id] = last
+		if id == member && admission == latest.admission {
+			results[id] = latest
+		} else if earlier, ok := c.byMember[id]; ok && earlier.admission == admission {
+			results[id] = earlier
 		}
 	}
 	c.byMember = results
-	fault := g.checkDivergence(servers, results)
-	before := c.fault.Swap(fault)
+	g.setDivergenceFault(g.checkDivergence(servers, results))
+}
+
+// setDivergenceFault stops this node from serving, or lets it serve again if fault is nil. It logs each change.
+func (g *Guard) setDivergenceFault(fault *failure.Error) {
+	before := g.comparisons.fault.Swap(fault)
 	switch {
 	case fault != nil && before == nil:
 		g.core.Log.Error("this node's state has diverged from the cluster's; it has stopped serving requests",
@@ -117,7 +128,8 @@ func (g *Guard) checkDivergence(servers []raft.Server, results map[string]compar
 		g.core.Options.ID, differingNode, results[differingNode].index)
 	fault.Advice = divergenceAdvice(g.core.Options.ID)
 	if g.core.View().Rules() == rules.Revision4 {
-		// A replaced node would replay the log as this one did, and differ again.
+		// The cluster still runs under the rules of release 0.3.0. Wiping the node may not be enough then, because it
+		// would replay the same log and differ again.
 		fault.Advice = "If you are upgrading from 0.3.0, first force a recount, as docs/upgrade.md describes. " +
 			fault.Advice
 	}
@@ -137,17 +149,23 @@ func (g *Guard) Differs(reply *clusterpb.ProbeReply) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	last := c.byMember[reply.GetNode()]
-	// The last comparison counts only if it was with the same node, that node still has data (Formed), and this node's
-	// own state is not suspect.
-	knownToDiffer := last.differs && reply.Formed && last.admission == reply.Admission && !g.HasDiverged()
-	return knownToDiffer || reply.GetDiffers() || identity.IsOtherCluster(ownCluster, reply.GetCluster())
+	if last.differs {
+		// The comparison is out of date if the member has since been wiped (it is not Formed) or replaced. And if this
+		// node has diverged, the difference is not the member's fault.
+		stillApplies := reply.Formed && last.admission == reply.Admission
+		if stillApplies && !g.HasDiverged() {
+			return true
+		}
+	}
+	reportsOwnDivergence := reply.GetDiffers()
+	return reportsOwnDivergence || identity.IsOtherCluster(ownCluster, reply.GetCluster())
 }
 
 // HasDiverged reports whether this node's own state is the one that differs.
 func (g *Guard) HasDiverged() bool { return g.comparisons.fault.Load() != nil }
 
-// FindDivergence reports whether any state differs. successor is a voter that differs from this node and
-// still serves, or "".
+// FindDivergence reports whether this node or any other member has a different state. successor is a node that can
+// take over the leadership if this one has diverged: a voter that differs from this node and still serves, or "".
 func (g *Guard) FindDivergence() (anyDiffers bool, successor string) {
 	c := &g.comparisons
 	anyDiffers = c.fault.Load() != nil

@@ -2,11 +2,19 @@
 // that received its checkout; protobuf messages and files call it the "anchor". An isolated home node extends its
 // leases by itself, so the leader may free their seats only after the home node confirms that they have ended.
 //
-// A node either extends a lease or confirms its end, never both. A confirmation has two numbers: a time on the
-// lease clock (the cluster's clock for lease expiry), and the log index up to which the node knows of withdrawn
-// leases. The node saves both before it replies. Afterwards it extends only leases that end later, and only from a
-// state that is at least as new. In turn, each running extension limits the numbers that the node may confirm. A
-// lagging state only knows earlier ends, so it errs on the safe side.
+// A node either extends a lease or confirms its end, never both. A confirmation doesn't list leases, but makes two
+// promises, which the node saves before it replies:
+//   - EndedMs: it will extend no lease whose committed end is at or before this time.
+//   - Index: it will extend leases only from a state that includes this log entry. So it will extend no lease that was
+//     revoked up to that entry.
+//
+// For example, a lease ends at 10:00, and the isolated node extends it until 10:05. If the leader asks at 10:02, the
+// node confirms only the time just before 10:00, so the seat stays taken. After 10:05 it confirms the rest. A state
+// that lags behind only knows earlier ends, so it errs on the safe side.
+//
+// There are three clocks. Leases end on the cluster's lease clock, which stands still while there is no leader. Names
+// that end in Ms are readings of that clock, unless they say otherwise. The wall clock shows the date and time, and the
+// steady clock is this process's monotonic clock.
 package homenode
 
 import (
@@ -97,10 +105,13 @@ type HomeNode struct {
 	mu        sync.Mutex
 	current   record
 	updatedAt time.Time
-	// version counts the changes of current. An extension is returned only when extensionVersion is on disk.
-	version, extensionVersion uint64
+	// version counts the changes of current.
+	version uint64
+	// extensionVersion is the version that must be on disk before a client gets an extension.
+	extensionVersion uint64
 	// hasLeft is set once the node has left its cluster.
-	hasLeft    bool
+	hasLeft bool
+	// extensions has the running extensions, by lease id.
 	extensions map[uint64]extension
 	// oldExtensionsEnd is when the extensions of the previous process have run out.
 	oldExtensionsEnd time.Time
@@ -153,8 +164,9 @@ func (h *HomeNode) extend(renewal *fsmpb.Renew, nodeName string) (*fsmpb.Outcome
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	view, next := h.viewAndRecord()
-	leaseMs, clockKnown := h.clock.upperBound()
-	if h.hasLeft || !clockKnown || view.Index() < next.Applied.Index {
+	leaseMs, clockKnown := h.clock.upperBound()      // the latest time that the lease clock can show now
+	stateTooOld := view.Index() < next.Applied.Index // after a restart, until the node has applied its log again
+	if h.hasLeft || !clockKnown || stateTooOld {
 		return nil, 0
 	}
 	wall, steady := h.options.Now()
@@ -162,8 +174,7 @@ func (h *HomeNode) extend(renewal *fsmpb.Renew, nodeName string) (*fsmpb.Outcome
 		Node:    nodeName,
 		EndedMs: max(next.EndedMs, h.clock.lapsedUntilMs()),
 		LeaseMs: leaseMs,
-		// The latest that the cluster's wall clock can be. It is ahead of the lease clock by PauseMs.
-		WallMs: max(wall.Add(h.options.Skew()).UnixMilli(), leaseMs+view.Clock().PauseMs),
+		WallMs:  h.latestClusterWallMs(view, wall, leaseMs),
 	})
 	result := outcome.GetLease()
 	if result == nil {
@@ -173,9 +184,12 @@ func (h *HomeNode) extend(renewal *fsmpb.Renew, nodeName string) (*fsmpb.Outcome
 		h.extendedSinceStart[renewal.Lease] = true
 	}
 	ttl := time.Duration(result.Lease.Ttl) * time.Second
+	// Tell the client when the extension and the grace period end, both on the wall clock.
 	result.EndsMs = wall.Add(ttl).UnixMilli()
-	graceEndSeconds := wall.Unix() + int64(result.Anchor.RideFor) // RideFor is the rest of the grace period
-	result.Anchor.UntilMs = graceEndSeconds * 1000
+	graceSecondsLeft := int64(result.Anchor.RideFor)
+	result.Anchor.UntilMs = (wall.Unix() + graceSecondsLeft) * 1000
+
+	// Remember the extension. withDrift adds a margin, because clocks run at slightly different speeds.
 	h.clock.recordExtension(steady.Add(ttl))
 	granted := extension{
 		endsMs:  endsMs,
@@ -191,11 +205,18 @@ func (h *HomeNode) extend(renewal *fsmpb.Renew, nodeName string) (*fsmpb.Outcome
 	return outcome, h.extensionVersion
 }
 
+// latestClusterWallMs returns the latest time that the cluster's wall clock can show now. It takes the later of two
+// estimates: this node's wall clock plus the allowed skew, and the lease clock plus the time that it has stood still.
+func (h *HomeNode) latestClusterWallMs(view *fsm.View, ownWall time.Time, leaseClockMs int64) int64 {
+	return max(ownWall.Add(h.options.Skew()).UnixMilli(), leaseClockMs+view.Clock().PauseMs)
+}
+
 // trackExtension remembers an extension, so that the node doesn't confirm the lease's end while the extension runs.
 // next is the updated record from viewAndRecord. The caller holds h.mu.
 func (h *HomeNode) trackExtension(lease uint64, granted extension, ttl time.Duration, next record) {
 	// The file doesn't list the extensions, but only has the length of the longest. So most of them need no write.
-	if ttl > next.LongestExtension || next.EndedMs != h.current.EndedMs {
+	backupWasRestored := next.EndedMs != h.current.EndedMs // viewAndRecord has then reset EndedMs
+	if ttl > next.LongestExtension || backupWasRestored {
 		next.LongestExtension = max(next.LongestExtension, ttl)
 		h.extensionVersion = h.setRecord(next)
 	}
@@ -207,9 +228,11 @@ func (h *HomeNode) trackExtension(lease uint64, granted extension, ttl time.Dura
 	h.extensions[lease] = granted
 }
 
-// MayResume reports whether a new program may start with a lease (rule S7). A node that has restarted during a
-// partition may have an old copy of its disk, with leases whose end it has confirmed since. So until its first
-// commit, it trusts only the leases that a running program has renewed.
+// MayResume reports whether a new program may take over the lease of one that has ended (rule S7).
+//
+// A node that has restarted during a partition may run on an old copy of its disk, and so may have forgotten that it
+// confirmed the lease's end. Until it has committed a write again, it therefore trusts only the leases that it has
+// extended since the restart, because a program was still running on them.
 func (h *HomeNode) MayResume(lease uint64) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -228,7 +251,8 @@ func (h *HomeNode) Confirm(request *fsmpb.Confirmation) (*fsmpb.Confirmation, er
 	wanted := &fsmpb.Confirmation{Node: request.Node, EndedMs: request.EndedMs, Index: min(request.Index, view.Index())}
 	confirmation := h.limitToExtensions(view, wanted)
 	next.EndedMs = max(next.EndedMs, confirmation.EndedMs)
-	if next.EndedMs != h.current.EndedMs || confirmation.Index > h.current.Applied.Index {
+	promisesChanged := next.EndedMs != h.current.EndedMs || confirmation.Index > h.current.Applied.Index
+	if promisesChanged {
 		h.setRecord(next)
 	}
 	version := h.version
@@ -276,18 +300,20 @@ func (h *HomeNode) recordProgress(force bool) (version uint64) {
 		return 0
 	}
 	// While extensions may be running, keep saving, so that the file has a recent reading of the lease clock.
-	if h.current.LongestExtension == 0 && h.clock.lastCommitEntry() == h.current.LastCommit {
+	mayBeExtending := h.current.LongestExtension != 0
+	if !mayBeExtending && h.clock.lastCommitEntry() == h.current.LastCommit {
 		return 0
 	}
 	view, next := h.viewAndRecord()
 	h.dropExpiredExtensions(view)
 	if len(h.extensions) == 0 && !steady.Before(h.oldExtensionsEnd) {
-		next.LongestExtension = 0
+		next.LongestExtension = 0 // all extensions have run out, including those of the previous process
 	}
 	return h.setRecord(next)
 }
 
-// viewAndRecord returns the node's state, and a copy of the record that is updated to that state.
+// viewAndRecord returns the node's state, and a copy of the record that is updated to that state. The copy takes effect
+// only if the caller passes it to setRecord.
 func (h *HomeNode) viewAndRecord() (*fsm.View, record) {
 	view, _ := h.options.Applied()
 	next := h.current

@@ -40,19 +40,18 @@ type SigningKeyRotation struct {
 // a retry is safe. RotateSigningKey is safe for concurrent use.
 func (ks *Keys) RotateSigningKey(ctx context.Context, p roles.Principal, requestID string) (SigningKeyRotation, error) {
 	var reply *clusterpb.RotateSigningKeyReply
-	err := ks.core.RunOnLeader(ctx,
-		func() *failure.Error {
-			var fault *failure.Error
-			reply, fault = ks.RotateSigningKeyAsLeader(ctx, p, requestID)
-			return fault
-		},
-		func(ctx context.Context, leader clusterpb.NodeClient) (*clusterpb.Fault, error) {
-			var err error
-			request := &clusterpb.RotateSigningKeyRequest{Principal: rights.PrincipalProto(p), RequestId: requestID}
-			reply, err = leader.RotateSigningKey(ctx, request)
-			return reply.GetFault(), err
-		})
-	if err != nil {
+	rotateHere := func() *failure.Error {
+		var fault *failure.Error
+		reply, fault = ks.RotateSigningKeyAsLeader(ctx, p, requestID)
+		return fault
+	}
+	askLeader := func(ctx context.Context, leader clusterpb.NodeClient) (*clusterpb.Fault, error) {
+		var err error
+		request := &clusterpb.RotateSigningKeyRequest{Principal: rights.PrincipalProto(p), RequestId: requestID}
+		reply, err = leader.RotateSigningKey(ctx, request)
+		return reply.GetFault(), err
+	}
+	if err := ks.core.RunOnLeader(ctx, rotateHere, askLeader); err != nil {
 		return SigningKeyRotation{}, err
 	}
 	r := SigningKeyRotation{ID: reply.Key, Reached: reply.Reached, Missed: map[string]string{}}
@@ -77,7 +76,7 @@ func (ks *Keys) SigningKeyHolders(ctx context.Context) ([]SigningKeyHolder, erro
 	if !ks.core.HasClusterData() {
 		return nil, failure.Errorf(failure.NotReady, "Node %s does not belong to a cluster yet.", ks.core.Options.ID)
 	}
-	const noTerm = 0 // don't ask about the leaders of earlier terms
+	const noTerm = 0 // a probe can also ask about the leaders of earlier terms, which isn't needed here
 	answers := ks.core.ProbeMembers(ctx, noTerm)
 	var list []SigningKeyHolder
 	for _, m := range ks.core.Members() {
@@ -143,25 +142,36 @@ func (ks *Keys) RotateSigningKeyAsLeader(
 	return reply, nil
 }
 
+// addSigningKeyBody builds the body of the command that adds a signing key. If possible, it includes a key rotation
+// record (Successor), in which the current key signs the new one. Contracts that are bound to the current key need it.
+func (ks *Keys) addSigningKeyBody(key ed25519.PrivateKey) (*fsmpb.Body, *failure.Error) {
+	add := &fsmpb.AddSigningKey{Key: signingkey.PublicOf(key)}
+	body := &fsmpb.Body{Kind: &fsmpb.Body_AddSigningKey{AddSigningKey: add}}
+	current := ks.SigningKeyOrNil(ks.core.View())
+	if current == nil {
+		return body, nil
+	}
+	record := &signed.Successor{Key: hex.EncodeToString(add.Key)}
+	var err error
+	if add.Successor, err = record.Sign(current); err != nil {
+		return nil, failure.Errorf(failure.StorageFailed, "%v.", err)
+	}
+	allVotersCanRead := ks.upgrade.Gate().Check(body) == nil
+	if !allVotersCanRead {
+		// Leave the record out. Versions that can't read it have no contracts that are bound to a key.
+		add.Successor = ""
+	}
+	return body, nil
+}
+
 // signingKeyCommand builds the command that adds a signing key. It checks that all voters can read the command and
-// that the caller may send it, and does a dry run.
+// that the caller may send it, and does a dry run. So no key is distributed for a command that is bound to fail.
 func (ks *Keys) signingKeyCommand(
 	key ed25519.PrivateKey, principal roles.Principal, requestID string,
 ) (*fsmpb.Command, *failure.Error) {
-	add := &fsmpb.AddSigningKey{Key: signingkey.PublicOf(key)}
-	body := &fsmpb.Body{Kind: &fsmpb.Body_AddSigningKey{AddSigningKey: add}}
-	if current := ks.SigningKeyOrNil(ks.core.View()); current != nil {
-		// The current key signs the new one. The result is the key rotation record (Successor).
-		record := &signed.Successor{Key: hex.EncodeToString(add.Key)}
-		var err error
-		if add.Successor, err = record.Sign(current); err != nil {
-			return nil, failure.Errorf(failure.StorageFailed, "%v.", err)
-		}
-		if ks.upgrade.Gate().Check(body) != nil {
-			// Older versions can't read the key rotation record. They don't need it, because they have no
-			// cluster-bound contracts.
-			add.Successor = ""
-		}
+	body, fault := ks.addSigningKeyBody(key)
+	if fault != nil {
+		return nil, fault
 	}
 	if fault := ks.upgrade.Gate().Check(body); fault != nil {
 		return nil, fault
@@ -230,15 +240,16 @@ func (ks *Keys) ServeGetSigningKey(
 func (ks *Keys) ServePutSigningKey(
 	ctx context.Context, request *clusterpb.PutSigningKeyRequest,
 ) (*clusterpb.PutSigningKeyReply, error) {
-	fault := ks.guard.CheckCallerIsMember(ctx)
-	if fault == nil {
-		key, err := signed.ParsePrivateKey(request.SigningKey)
-		if err == nil {
-			err = ks.core.Identity.SaveSigningKey(key, ks.core.View())
-		}
-		if err != nil {
-			fault = failure.Errorf(failure.RotationIncomplete, "%v.", err)
-		}
+	if fault := ks.guard.CheckCallerIsMember(ctx); fault != nil {
+		return &clusterpb.PutSigningKeyReply{Fault: fault.Proto()}, nil
 	}
-	return &clusterpb.PutSigningKeyReply{Fault: fault.Proto()}, nil
+	key, err := signed.ParsePrivateKey(request.SigningKey)
+	if err == nil {
+		err = ks.core.Identity.SaveSigningKey(key, ks.core.View())
+	}
+	if err != nil {
+		fault := failure.Errorf(failure.RotationIncomplete, "%v.", err)
+		return &clusterpb.PutSigningKeyReply{Fault: fault.Proto()}, nil
+	}
+	return &clusterpb.PutSigningKeyReply{}, nil
 }

@@ -41,8 +41,9 @@ func (e *Extender) HomeNodeName() string {
 	return seats.HomeNodeName(e.core.Options.Site, e.core.Options.ID, e.core.Identity.Admission())
 }
 
-// isThisNode reports whether a name stands for this node. Its site may have been renamed since, so the
-// site is ignored. The admission tells apart nodes that joined the cluster under the same id at different times.
+// isThisNode reports whether a home node's name stands for this node. The name consists of a site, a node id and an
+// admission number, which tells apart nodes that joined under the same id at different times. The site is ignored,
+// because it may have been renamed.
 func (e *Extender) isThisNode(name string) bool {
 	_, node, admission := seats.SplitHomeNodeName(name)
 	_, ownID, ownAdmission := seats.SplitHomeNodeName(e.HomeNodeName())
@@ -50,8 +51,8 @@ func (e *Extender) isThisNode(name string) bool {
 }
 
 // Extend answers a renewal that could not be committed, from this node's own state (rule S2). It
-// returns nil if the node may not extend the lease. The outcome has no index, because no entry
-// decided it. Extend is safe for concurrent use.
+// returns nil if the node may not extend the lease. The outcome has no log index, because it didn't go
+// through Raft. Extend is safe for concurrent use.
 func (e *Extender) Extend(renewal *fsmpb.Renew) *fsmpb.Outcome {
 	if e.guard.CheckCanServe() != nil || e.core.Stopping.Load() || e.core.Broken.Load() || e.core.Removed.Load() {
 		return nil
@@ -99,6 +100,7 @@ func (e *Extender) SavePeriodically() {
 	const whenDue, immediately = false, true
 	for pace.Beat(e.core.Ctx, timekeeper.ContactEvery) {
 		if e.core.Leader.Address() == "" {
+			// Without a leader, Raft doesn't apply the committed entries.
 			e.applyCommitted()
 		}
 		e.failOnError(e.HomeNode.Save(whenDue))
@@ -126,7 +128,8 @@ func (e *Extender) ServeConfirm(
 
 // confirmLocally confirms as much of the leader's request as this node's running extensions allow (rule S3).
 func (e *Extender) confirmLocally(ctx context.Context, request *fsmpb.Confirmation) (*fsmpb.Confirmation, error) {
-	// A blank node may have lost its disk, and with it the record of the leases that it has extended.
+	// A node without any data (IsBlank) may have lost its disk, and with it the record of the leases that it has
+	// extended. So it must not confirm anything either.
 	if !e.isThisNode(request.GetNode()) || e.core.IsBlank() {
 		return nil, fmt.Errorf("node %s is not the home node %q", e.core.Options.ID, request.GetNode())
 	}
@@ -166,8 +169,10 @@ func (e *Extender) IsReachable(ctx context.Context, name string) bool {
 		return true
 	}
 	_, id, _ := seats.SplitHomeNodeName(name)
-	// Only the link between the two nodes may be broken, while other nodes still pass on news from the home node.
-	return e.core.Links.Rows().Broken(e.core.Options.ID, id) && e.isRunning(name)
+	// The home node doesn't respond to this node. It still counts as reachable if only the direct link is broken, and
+	// other nodes have recently passed on its reports.
+	directLinkBroken := e.core.Links.Rows().Broken(e.core.Options.ID, id)
+	return directLinkBroken && e.isRunning(name)
 }
 
 // IsolatedFor returns for how long the node has reached no leader, or 0 if that is less than

@@ -59,7 +59,7 @@ func (w *Watcher) WatchMembership() {
 		hasLeader := w.core.Leader.Address() != ""
 		if hasLeader {
 			w.voterCount.Store(nil)
-			w.guard.EndWaiting() // the guard may have been waiting for a leader
+			w.guard.EndWaiting() // a node that started from a copy of its data accepts all members only now
 			w.joining.JoinAgain()
 			outsiders = w.guard.ProbeOutsiders()
 			w.members.ResolveDivergence()
@@ -79,11 +79,15 @@ func (w *Watcher) WatchMembership() {
 		}
 		isLeader := w.core.LeaderTerm.Load() != 0
 		if !isLeader && w.core.Clock.Since(clocksComparedAt) >= compareClocksEvery {
-			const noTerm = 0 // don't ask about the leaders of earlier terms
-			w.members.CheckClock(w.core.ProbeMembers(w.core.Ctx, noTerm))
+			w.compareClockWithMembers()
 			clocksComparedAt = w.core.Clock.Steady()
 		}
 	}
+}
+
+func (w *Watcher) compareClockWithMembers() {
+	const noTerm = 0 // a probe can also ask about the leaders of earlier terms, which isn't needed here
+	w.members.CheckClock(w.core.ProbeMembers(w.core.Ctx, noTerm))
 }
 
 // closeUnusedConnections keeps only the connections to members, and to the outsiders that have replied. An outsider
@@ -122,7 +126,8 @@ func (w *Watcher) searchForLeader() (removed bool) {
 // as new as its own.
 func (w *Watcher) stopIfRemoved(replies []*clusterpb.ProbeReply) (removed bool) {
 	for _, r := range replies {
-		if r.Leads && !r.Member && r.LastTerm >= w.core.Raft.CurrentTerm() {
+		knowsThisNode := r.Member
+		if r.Leads && !knowsThisNode && r.LastTerm >= w.core.Raft.CurrentTerm() {
 			if err := w.core.Identity.MarkLeft(); err != nil {
 				w.core.Log.Error("failed to record the node's removal in its data directory", "reason", err)
 			}
@@ -139,35 +144,48 @@ func (w *Watcher) stopIfRemoved(replies []*clusterpb.ProbeReply) (removed bool) 
 // addresses of members that have moved.
 func (w *Watcher) probeLeader() (replies []*clusterpb.ProbeReply, emptyNodes map[string]string) {
 	cluster, _ := w.core.Identity.Cluster()
+	search := leaderProbes{cluster: cluster, emptyNodes: map[string]string{}}
+	// Also try the nodes that have recently called this one.
 	addresses := append(w.guard.KnownAddresses(), w.guard.TakeCallers()...)
 	for _, m := range w.core.Members() {
 		addresses = append(addresses, string(m.Address))
 	}
-	emptyNodes = map[string]string{}
-	var clusterProbes []peers.ProbeResult
-	// The second round probes the leaders that the first round's replies name.
-	for range 2 {
-		addresses = w.core.OtherAddresses(addresses)
-		ctx, cancel := context.WithTimeout(w.core.Ctx, peers.ProbeTimeout)
-		answers := w.probeAnyNode(ctx, addresses)
-		cancel()
-		var leaderAddresses []string
-		for _, probe := range answers {
-			hasData := probe.Reply.Formed
-			if probe.Reply.Cluster == "" && !hasData {
-				emptyNodes[probe.Address] = probe.Reply.Node
-			}
-			if probe.Reply.Cluster != cluster || !hasData || probe.Reply.Node == w.core.Options.ID {
-				continue
-			}
-			replies = append(replies, probe.Reply)
-			clusterProbes = append(clusterProbes, probe)
-			if leader := probe.Reply.LeaderAddress; leader != "" && !slices.Contains(addresses, leader) {
-				leaderAddresses = append(leaderAddresses, leader)
+	unprobedLeaders := w.probeAndCollect(addresses, &search)
+	w.probeAndCollect(unprobedLeaders, &search)
+	w.core.UpdateOverrides(search.fromCluster) // records the new addresses
+	for _, probe := range search.fromCluster {
+		replies = append(replies, probe.Reply)
+	}
+	return replies, search.emptyNodes
+}
+
+// leaderProbes collects the results of probeLeader.
+type leaderProbes struct {
+	// cluster is the id of this node's cluster, and fromCluster has the results from its other nodes.
+	cluster     string
+	fromCluster []peers.ProbeResult
+	emptyNodes  map[string]string
+}
+
+// probeAndCollect probes some addresses, and adds the results to search. It returns the addresses of any further
+// leaders that the replies name.
+func (w *Watcher) probeAndCollect(addresses []string, search *leaderProbes) (unprobedLeaders []string) {
+	addresses = w.core.OtherAddresses(addresses)
+	ctx, cancel := context.WithTimeout(w.core.Ctx, peers.ProbeTimeout)
+	probes := w.probeAnyNode(ctx, addresses)
+	cancel()
+	for _, probe := range probes {
+		reply := probe.Reply
+		hasData := reply.Formed
+		switch {
+		case !hasData && reply.Cluster == "":
+			search.emptyNodes[probe.Address] = reply.Node
+		case hasData && reply.Cluster == search.cluster && reply.Node != w.core.Options.ID:
+			search.fromCluster = append(search.fromCluster, probe)
+			if leader := reply.LeaderAddress; leader != "" && !slices.Contains(addresses, leader) {
+				unprobedLeaders = append(unprobedLeaders, leader)
 			}
 		}
-		addresses = leaderAddresses
 	}
-	w.core.UpdateOverrides(clusterProbes)
-	return replies, emptyNodes
+	return unprobedLeaders
 }

@@ -18,6 +18,9 @@ import (
 	"github.com/licet/licet/fsm/roles"
 )
 
+// This file gets a command to the leader. On the leader itself, sendOnce queues the command for the log. On a follower,
+// sendToLeader queues it for a batch, forwardBatch sends that batch, and the leader receives it in ServeForward.
+
 // Propose is like ProposeFor, with the node itself as the principal.
 func (w *Writer) Propose(ctx context.Context, c *fsmpb.Command) (*fsmpb.Outcome, error) {
 	return w.ProposeFor(ctx, w.core.OwnPrincipal(), c)
@@ -30,8 +33,8 @@ func (w *Writer) Propose(ctx context.Context, c *fsmpb.Command) (*fsmpb.Outcome,
 // Errors are *Error. OutcomeUnknown means that the command may have been committed, and any other
 // code means that it was not. ProposeFor is safe for concurrent use.
 func (w *Writer) ProposeFor(ctx context.Context, p roles.Principal, c *fsmpb.Command) (*fsmpb.Outcome, error) {
-	const noWaiting = false
-	return w.proposeFor(ctx, p, c, noWaiting)
+	const mayWait = false
+	return w.proposeFor(ctx, p, c, mayWait)
 }
 
 // proposeFor implements ProposeFor. If mayWait is set, a renewal may be delayed so that it shares a log entry with
@@ -48,15 +51,16 @@ func (w *Writer) proposeFor(
 	deadline, _ := ctx.Deadline()
 	mayWait = mayWait && w.canWait(body, deadline)
 	began := time.Now()
-	// Anchor names this node as the lease's home node, which extends the lease during a network partition. For that,
-	// the node must know when it sent the command.
-	var wall, steady time.Time
-	if c.Anchor != "" {
-		wall, steady = w.core.Clock.Now()
+	// A lease's home node extends the lease during a network partition. For that, it must know when it sent the
+	// command, on both the wall clock and the steady (monotonic) clock.
+	isHomeNode := c.Anchor != ""
+	var sentWall, sentSteady time.Time
+	if isHomeNode {
+		sentWall, sentSteady = w.core.Clock.Now()
 	}
 	outcome, fault := w.sendWithRetries(ctx, p, c, body, mayWait)
-	if c.Anchor != "" {
-		w.grace.HomeNode.RecordOutcome(outcome, wall, steady)
+	if isHomeNode {
+		w.grace.HomeNode.RecordOutcome(outcome, sentWall, sentSteady)
 	}
 	if !mayWait { // a deliberate delay would distort the latency metric
 		w.core.Metrics.Propose.Observe(time.Since(began).Seconds())
@@ -75,7 +79,7 @@ func (w *Writer) sendWithRetries(
 ) (*fsmpb.Outcome, *failure.Error) {
 	var unknownOutcome *failure.Error
 	for {
-		changed := w.core.Leader.Changed()
+		leaderChanged := w.core.Leader.Changed() // taken before sending, so that no change is missed
 		result := w.sendOnce(ctx, principal, c, body, mayWait)
 		mayWait = false
 		switch {
@@ -87,11 +91,13 @@ func (w *Writer) sendWithRetries(
 			}
 		case result.err.Kind == failure.OutcomeUnknown:
 			unknownOutcome = result.err
-		case result.err.Kind != failure.NotLeader:
+		case result.err.Kind == failure.NotLeader:
+			// The command had no effect, so retry it.
+		default:
 			return nil, preferUnknownOutcome(unknownOutcome, result.err)
 		}
 		// The leader has changed or didn't answer, so wait and try again.
-		if err := w.core.Leader.Wait(ctx, changed); err != nil {
+		if err := w.core.Leader.Wait(ctx, leaderChanged); err != nil {
 			return nil, preferUnknownOutcome(unknownOutcome, err)
 		}
 	}
@@ -129,21 +135,24 @@ func (w *Writer) sendOnce(
 	}
 	address := w.core.Leader.Address()
 	// This node is not the leader, so the address is out of date if it is the node's own.
-	if address == "" || address == w.core.Options.Advertise || w.grace.IsolatedFor() > 0 {
+	leaderKnown := address != "" && address != w.core.Options.Advertise
+	if !leaderKnown || w.grace.IsolatedFor() > 0 {
 		return answer{err: failure.Errorf(failure.NotLeader, "No leader is known.")}
 	}
 	if p.span != nil {
-		return w.traceForward(ctx, p)
+		return w.traceForward(ctx, p) // calls sendToLeader within a tracing span
 	}
 	return w.sendToLeader(ctx, p)
 }
 
-// sendToLeader queues a command for the next batch to the leader, and waits for the answer.
+// sendToLeader queues a command for the next batch to the leader, and waits for the answer. Renewals that may wait
+// have a separate queue. Offer returns false if a queue is full.
 func (w *Writer) sendToLeader(ctx context.Context, p *proposal) answer {
 	if p.mayWait && w.renewalForwards.Offer(p) {
 		return w.awaitAnswer(ctx, p)
 	}
-	// An ordinary batch may have urgent commands, and the leader would delay all of them if one could wait.
+	// The ordinary queue also takes the renewals that didn't fit into theirs. They must not wait any more: the leader
+	// replies to a batch as a whole, so they would delay the urgent commands in it.
 	p.mayWait = false
 	if !w.forwards.Offer(p) {
 		return answer{err: failure.Errorf(failure.Overloaded,
@@ -176,8 +185,8 @@ func (w *Writer) decodeCommand(c *fsmpb.Command) (*fsmpb.Body, *failure.Error) {
 		return nil, failure.Errorf(failure.Unsupported, "Node %s (version %s) does not understand the command: %v.",
 			w.core.Options.ID, w.core.Options.Version, err)
 	}
-	// A restore can carry rows that replicas can't read. Only Restore may propose one, because it
-	// has read the backup on the leader.
+	// A backup may contain data that the nodes can't read. So only Restore may propose these commands, after it has
+	// checked the backup on the leader.
 	if body.GetStageRestoration() != nil || body.GetCompleteRestoration() != nil {
 		return nil, failure.Errorf(failure.Unsupported,
 			"Only the leader can restore a backup; a restore can't be forwarded as a command.")
@@ -208,7 +217,7 @@ func (w *Writer) forwardBatch(batch []*proposal) {
 	// request ids (rule E1).
 	ctx, cancel := context.WithDeadline(w.core.Leader.Context(), latestDeadline)
 	defer cancel()
-	reply, err := w.sendForward(ctx, request)
+	reply, err := w.callForwardRPC(ctx, request)
 	if err != nil {
 		failAll(batch, err)
 		return
@@ -219,7 +228,8 @@ func (w *Writer) forwardBatch(batch []*proposal) {
 	}
 }
 
-func (w *Writer) sendForward(
+// callForwardRPC makes the gRPC call to the leader. A reply has one result for each command, in the same order.
+func (w *Writer) callForwardRPC(
 	ctx context.Context, request *clusterpb.ForwardRequest,
 ) (*clusterpb.ForwardReply, *failure.Error) {
 	address := w.core.Leader.Address()

@@ -42,19 +42,30 @@ func Join() *cli.Command {
 	}.Command()
 }
 
-func runJoin(s *command.Session) error {
+// readInvitationArgument parses TOKEN, from the argument or from standard input.
+func readInvitationArgument(s *command.Session) (transport.Invitation, error) {
 	token := s.Args[0]
 	if token == "-" {
 		text, err := s.ReadFile("TOKEN", "-", command.MaxInputSize)
 		if err != nil {
-			return err
+			return transport.Invitation{}, err
 		}
 		token = string(text)
 	}
 	invitation, err := transport.ParseInvitation(token)
 	if err != nil {
-		return command.Usagef("Copy the whole join command again, or run "+
+		return transport.Invitation{}, command.Usagef("Copy the whole join command again, or run "+
 			"`licet cluster invite` on a node to get a new one.", "join: TOKEN: %v", err)
+	}
+	return invitation, nil
+}
+
+// runJoin exchanges the invitation for the cluster's settings and secrets (the welcome), installs them on this machine,
+// and starts the node if it can.
+func runJoin(s *command.Session) error {
+	invitation, err := readInvitationArgument(s)
+	if err != nil {
+		return err
 	}
 	const joining = true
 	inst, err := newInstaller(s, joining)
@@ -68,6 +79,8 @@ func runJoin(s *command.Session) error {
 	peers := slices.Concat(welcome.Peers, []string{invitation.Address})
 	slices.Sort(peers)
 	inst.settings["cluster.peers"] = slices.Compact(peers)
+	// The node presents this second token when it starts and asks to become a member. welcome.Files is part of
+	// welcome.Shared, so install writes the file.
 	welcome.Files["cluster.join_token_file"] = []byte(welcome.JoinToken + "\n")
 	inst.chooseGossip(welcome.Shared)
 	c, err := inst.install(welcome.Shared, inst.forgetAdmission)
@@ -106,8 +119,9 @@ func runJoin(s *command.Session) error {
 	})
 }
 
-// forgetAdmission undoes an earlier `licet join` that used an address which the other nodes could not reach. The node
-// can then join again with the correct address.
+// forgetAdmission runs just before the new files are moved into place. It normally does nothing. But an earlier
+// `licet join` may have added this node under an address that the other nodes never reached. forgetAdmission undoes
+// that join, so that the node can join again with the correct address.
 func (inst *installer) forgetAdmission(config.Config) error {
 	if !inst.neverReached {
 		return nil
@@ -126,33 +140,8 @@ func fetchWelcome(ctx context.Context, invitation transport.Invitation, name str
 	ctx, cancel := context.WithTimeout(ctx, nodeRequestTimeout)
 	defer cancel()
 	answer, err := invitation.Accept(ctx, name)
-	const inviteHint = "`licet cluster invite`, run as root on a running node, prints a new join command."
-	declined, isDeclined := errors.AsType[transport.Declined](err)
-	switch address := invitation.Address; {
-	case isDeclined && strings.HasPrefix(string(declined), "the token"):
-		// The node gives its reason only as text. If the token is at fault, the user needs a new one.
-		return nil, command.Failf(command.ExitRefused, inviteHint,
-			"the node at %s rejected the request: %s. Nothing was changed.", address, declined)
-	case isDeclined:
-		return nil, command.Failf(command.ExitRefused,
-			"Check the members with `licet status` on that machine. Then run the same join command again.",
-			"the node at %s rejected the request: %s. Nothing was changed.", address,
-			strings.TrimSuffix(string(declined), "."))
-	case errors.Is(err, transport.ErrForeignAuthority):
-		return nil, command.Failf(command.ExitRefused,
-			"Check that you copied the whole join command, and that the address belongs to your cluster. "+inviteHint,
-			"the node at %s does not belong to the cluster of this token. "+
-				"No secret was sent to it, and nothing was changed.", address)
-	case errors.Is(err, transport.ErrExpired),
-		errors.Is(err, transport.ErrNotYetValid),
-		errors.Is(err, transport.ErrAuthorityInvalid):
-		return nil, command.Failf(command.ExitRefused, "Correct the clock on this machine or on that node.",
-			"this machine's clock shows %s, and on the node at %s the %v",
-			humanize.FormatTime(time.Now()), address, err)
-	case err != nil:
-		return nil, command.Failf(command.ExitUnreachable,
-			"Check that the node is running, and that no firewall blocks its port. If the node is gone, "+inviteHint,
-			"no node responds at %s: %v. Nothing was changed.", address, err)
+	if err != nil {
+		return nil, explainInvitationError(err, invitation.Address)
 	}
 	welcome := new(server.Welcome)
 	if err := json.Unmarshal(answer, welcome); err != nil || welcome.Files == nil {
@@ -160,4 +149,36 @@ func fetchWelcome(ctx context.Context, invitation transport.Invitation, name str
 			"the response from the node at %s can't be read", invitation.Address)
 	}
 	return welcome, nil
+}
+
+// explainInvitationError says why the request to the inviting node at address has failed, and what to do next.
+func explainInvitationError(err error, address string) error {
+	const inviteHint = "`licet cluster invite`, run as root on a running node, prints a new join command."
+	declined, isDeclined := errors.AsType[transport.Declined](err)
+	switch {
+	case isDeclined && strings.HasPrefix(string(declined), "the token"):
+		// The node gives its reason only as text. If the token is at fault, the user needs a new one.
+		return command.Failf(command.ExitRefused, inviteHint,
+			"the node at %s rejected the request: %s. Nothing was changed.", address, declined)
+	case isDeclined:
+		return command.Failf(command.ExitRefused,
+			"Check the members with `licet status` on that machine. Then run the same join command again.",
+			"the node at %s rejected the request: %s. Nothing was changed.", address,
+			strings.TrimSuffix(string(declined), "."))
+	case errors.Is(err, transport.ErrForeignAuthority):
+		return command.Failf(command.ExitRefused,
+			"Check that you copied the whole join command, and that the address belongs to your cluster. "+inviteHint,
+			"the node at %s does not belong to the cluster of this token. "+
+				"No secret was sent to it, and nothing was changed.", address)
+	case errors.Is(err, transport.ErrExpired),
+		errors.Is(err, transport.ErrNotYetValid),
+		errors.Is(err, transport.ErrAuthorityInvalid):
+		// The error is about a certificate's period of validity, and its text completes the sentence.
+		return command.Failf(command.ExitRefused, "Correct the clock on this machine or on that node.",
+			"this machine's clock shows %s, and on the node at %s the %v",
+			humanize.FormatTime(time.Now()), address, err)
+	}
+	return command.Failf(command.ExitUnreachable,
+		"Check that the node is running, and that no firewall blocks its port. If the node is gone, "+inviteHint,
+		"no node responds at %s: %v. Nothing was changed.", address, err)
 }

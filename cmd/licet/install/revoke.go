@@ -23,6 +23,13 @@ import (
 	"github.com/licet/licet/internal/system/pace"
 )
 
+// Revoking a stolen node has two phases, which the operator runs a few days apart: begin and finish.
+//
+// The progress is stored in the cluster as markers. A marker is an API token that exists only for its name:
+//   - RevocationBegun: the first phase has started. If this is the last marker, that phase was interrupted.
+//   - RevocationDone(node): the first phase is complete.
+//   - RevocationFinished: the second phase is complete.
+
 // stepTimeout is how long one step may take. It allows for a leader election.
 const stepTimeout = 30 * time.Second
 
@@ -101,11 +108,13 @@ func runRevokeNode(s *command.Session) error {
 }
 
 // begin is the first phase of a revocation. It removes the node, and replaces every secret that can be replaced without
-// stopping programs. Its progress is recorded in markers, which are API tokens with special names.
+// stopping programs.
 func (r *revocation) begin() error {
-	// An interrupted run must be completed, even if a node of this name was revoked before.
-	wasInterrupted := r.lastMarker.Name == health.RevocationBegun && !r.isMember
-	if revokedAt := r.revokedAt(); !revokedAt.IsZero() && !wasInterrupted && !r.Bool("force") {
+	// A node's name is normally revoked only once. But if a later run has removed the node and was then interrupted,
+	// that run must be completed.
+	interruptedAfterRemoval := r.lastMarker.Name == health.RevocationBegun && !r.isMember
+	mayRevokeAgain := interruptedAfterRemoval || r.Bool("force")
+	if revokedAt := r.revokedAt(); !revokedAt.IsZero() && !mayRevokeAgain {
 		return r.reportAlreadyRevoked(revokedAt)
 	}
 	// The order matters. Until the CA is replaced, an attacker can pose as a member and fetch keys. Until the tokens
@@ -144,16 +153,17 @@ func (r *revocation) reportAlreadyRevoked(at time.Time) error {
 			"node %s was already revoked at %s. The current member %[1]s joined later. Nothing was changed.",
 			r.node, humanize.FormatTime(at))
 	}
-	var p plan
+	var p plan // what the operator still has to do
 	if r.lastMarker.Name != health.RevocationFinished {
 		p = r.planToBegin(filter(r.tokens, r.isCompromised), r.oldSigningKeys())
 	}
 	message := fmt.Sprintf("Node %s was already revoked at %s, so nothing was changed. %s",
 		r.node, humanize.FormatTime(at), forceHint)
-	p.Changes = sentences{message}
-	return r.PrintValue(p, func(page *command.Page) {
+	forJSON := p
+	forJSON.Changes = sentences{message}
+	p.Changes = nil // the planned changes were made by the earlier run
+	return r.PrintValue(forJSON, func(page *command.Page) {
 		page.Line("%s", message)
-		p.Changes = nil // only the JSON output has the message in this field
 		p.show(page)
 	})
 }
@@ -193,18 +203,28 @@ func (r *revocation) removeNode() error {
 		return nil
 	}
 	return r.retryChange(func() error {
-		status, err := r.api.Status(r.Ctx())
-		if err == nil && status.Value.Leader == r.node {
-			_, err = r.api.TransferLeadership(r.Ctx(), "")
-		}
-		if err == nil {
-			_, err = r.api.RemoveMember(r.Ctx(), r.node)
-		}
+		err := r.handOverAndRemoveMember()
 		if client.CodeOf(err) == apiv1.CodeMemberNotFound {
-			return nil
+			return nil // an earlier attempt has succeeded
 		}
 		return err
 	})
+}
+
+// handOverAndRemoveMember removes the node from the cluster. If it is the leader, another node takes over first.
+func (r *revocation) handOverAndRemoveMember() error {
+	status, err := r.api.Status(r.Ctx())
+	if err != nil {
+		return err
+	}
+	if status.Value.Leader == r.node {
+		const anyVoter = ""
+		if _, err := r.api.TransferLeadership(r.Ctx(), anyVoter); err != nil {
+			return err
+		}
+	}
+	_, err = r.api.RemoveMember(r.Ctx(), r.node)
+	return err
 }
 
 // replaceAuthority switches to a new CA in three steps: trust both CAs, use the new key, and trust only the new CA.
@@ -250,16 +270,17 @@ func (r *revocation) replaceTokenFiles() error {
 	if err := r.broadcastSecrets(secrets); err != nil {
 		return err
 	}
-	return r.connect()
+	return r.connect() // with the new operator token
 }
 
 // rotateKeys replaces the gossip key, unless gossip is unencrypted, and then the signing key.
 func (r *revocation) rotateKeys() error {
 	return r.retryChange(func() error {
 		_, err := r.api.RotateGossipKey(r.Ctx())
-		if err == nil || client.CodeOf(err) == apiv1.CodeGossipPlain {
-			_, err = r.api.RotateSigningKey(r.Ctx())
+		if err != nil && client.CodeOf(err) != apiv1.CodeGossipPlain {
+			return err
 		}
+		_, err = r.api.RotateSigningKey(r.Ctx())
 		return err
 	})
 }
@@ -273,26 +294,28 @@ func isProgramToken(t apiv1.Token) bool {
 // with a Person has no secret, because that person signs in with OpenID Connect.
 func isStaffToken(t apiv1.Token) bool { return t.Person == "" && !isProgramToken(t) }
 
-// markAndRevoke creates a marker, which is a token whose name records the revocation's progress in the cluster. It
-// then revokes the stolen tokens.
-func (r *revocation) markAndRevoke(name string, stolen func(apiv1.Token) bool) error {
+// markAndRevoke creates a marker with the given name, and then revokes all other tokens that match.
+func (r *revocation) markAndRevoke(name string, matches func(apiv1.Token) bool) error {
 	marker, err := r.api.CreateToken(r.Ctx(), apiv1.TokenCreation{Name: name, Role: apiv1.AccessRole(roles.Operator)})
 	if err != nil {
 		return err
 	}
-	return r.revokeTokens(func(t apiv1.Token) bool { return t.ID != marker.Value.ID && stolen(t) })
+	return r.revokeTokens(func(t apiv1.Token) bool { return t.ID != marker.Value.ID && matches(t) })
 }
 
 // revokeTokens revokes the matching tokens. It repeats until none is left, because an attacker may create new ones
 // meanwhile.
-func (r *revocation) revokeTokens(stolen func(apiv1.Token) bool) error {
+func (r *revocation) revokeTokens(matches func(apiv1.Token) bool) error {
 	const rounds = 10
 	for range rounds {
 		tokens, err := health.AllTokens(r.Ctx(), r.api.Tokens)
-		if err != nil || !slices.ContainsFunc(tokens, stolen) {
+		if err != nil {
 			return err
 		}
-		for _, t := range filter(tokens, stolen) {
+		if !slices.ContainsFunc(tokens, matches) {
+			return nil
+		}
+		for _, t := range filter(tokens, matches) {
 			_, err := r.api.RevokeToken(r.Ctx(), t.ID)
 			if err != nil && client.CodeOf(err) != apiv1.CodeTokenNotFound {
 				return err
@@ -344,7 +367,7 @@ func (r *revocation) finish() error {
 		return command.Failf(command.ExitRefused, "Run it again, without --finish.",
 			"`licet cluster revoke-node` was interrupted at %s. Nothing was changed.",
 			humanize.FormatTime(last.Created))
-	case "":
+	case "": // there is no marker
 		return command.Failf(command.ExitRefused, "Begin with `licet cluster revoke-node NODE --dry-run`.",
 			"no node was revoked, so there is nothing to finish")
 	case health.RevocationFinished:
@@ -361,6 +384,7 @@ func (r *revocation) finish() error {
 			"programs may stop, so nothing was changed. %s", strings.Join(p.Risks, " "))
 	}
 	revokeOldTokens := func() error { return r.revokeTokens(r.isCompromised) }
+	// The last marker replaces all earlier ones.
 	markFinished := func() error { return r.markAndRevoke(health.RevocationFinished, health.IsRevocationMarker) }
 	return r.runSteps(p, revokeOldTokens, r.retireKeys, r.dropFormerAuthorities, markFinished)
 }
@@ -376,9 +400,9 @@ func (r *revocation) retireKeys() error {
 
 // dropFormerAuthorities stops serving clients of the old CA, and replaces the key for lease handles.
 //
-// A checkout that is retried across a change of that key is rejected, so the change can't be part of the first phase,
-// in which nodes drop their connections. Waiting adds no risk, because the attacker has had the programs' tokens
-// until now.
+// That key is not replaced in the first phase, because nodes drop their connections then, so clients retry their
+// checkouts. A retry fails if the key has changed since the first attempt. The delay adds no risk, because the
+// programs' stolen tokens have worked until now anyway.
 func (r *revocation) dropFormerAuthorities() error {
 	certificates, err := server.LoadCertificates(r.config, nil)
 	if err != nil {

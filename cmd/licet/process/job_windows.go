@@ -43,13 +43,16 @@ func Find(args []string) (string, error) {
 	return path, err
 }
 
-// Job is a job object, which holds this process and all that it starts. Only one goroutine may use it.
+// Job is a program that licet runs, with all processes that the program starts. They are kept in a Windows job object,
+// together with licet's own process. Only one goroutine may use a Job.
 type Job struct {
 	jobState
 	object  windows.Handle
 	console *console
 
+	// mu guards the fields below, which the goroutine of watch uses too.
 	mu sync.Mutex
+	// enforcer decides when to pause, resume or kill the job. It does so by calling pause, resume and signal.
 	enforcer
 	// paused are the suspended processes. Windows counts suspensions, so each process is suspended only once.
 	paused map[uint32]windows.Handle
@@ -94,8 +97,8 @@ func Start(p Program, _ Signals) (*Job, error) {
 	return j, nil
 }
 
-// setKillOnClose sets whether the job ends with this process. In either case a process may leave the job with
-// CREATE_BREAKAWAY_FROM_JOB, because it would otherwise not start at all.
+// setKillOnClose sets whether the job ends with this process. In either case, a child may leave the job with
+// CREATE_BREAKAWAY_FROM_JOB. If that were forbidden, a child with this flag would fail to start.
 func (j *Job) setKillOnClose(tied bool) error {
 	var limits windows.JOBOBJECT_EXTENDED_LIMIT_INFORMATION
 	limits.BasicLimitInformation.LimitFlags = windows.JOB_OBJECT_LIMIT_BREAKAWAY_OK
@@ -111,14 +114,15 @@ func (j *Job) watch() {
 	defer close(j.allExited)
 	defer j.console.reattach()
 	ended := j.ended
+	programExited := false
 	for {
-		programExited := ended == nil
 		j.mu.Lock()
 		wait := j.enforce(time.Now())
+		// With the option Leave, supervision ends with the program, and the processes that it started keep running.
 		leaveRunning := programExited && j.Leave && !j.isTerminating()
 		if leaveRunning {
 			j.resume()
-			_ = j.setKillOnClose(false) // it worked before
+			_ = j.setKillOnClose(false) // the same call succeeded in Start
 		}
 		j.mu.Unlock()
 		members := j.members()
@@ -129,7 +133,8 @@ func (j *Job) watch() {
 		j.console.detachIfJobHasWindow(members)
 		select {
 		case <-ended:
-			ended = nil
+			programExited = true
+			ended = nil // a closed channel would be ready again at once
 		case <-time.After(wait):
 		}
 	}
@@ -240,9 +245,17 @@ func (j *Job) resume() bool {
 	return false
 }
 
-// Activity returns the processor time of the job's other processes. While one of their windows or their
-// console is in front, it adds when the keyboard or mouse was last used.
+// Activity returns the signs that somebody is using the job: its processor time, and the time of the last input.
 func (j *Job) Activity() (activity Activity, known bool) {
+	cpuTime, known := j.cpuTimeOfMembers()
+	if !known {
+		return Activity{}, false
+	}
+	return Activity{CPUTime: cpuTime, Input: j.lastInputTick()}, true
+}
+
+// cpuTimeOfMembers returns the processor time that the job has used, without licet's own.
+func (j *Job) cpuTimeOfMembers() (cpuTime time.Duration, known bool) {
 	// JOBOBJECT_BASIC_ACCOUNTING_INFORMATION, with times in units of 100 ns.
 	var accounting struct {
 		user, kernel, _, _ int64
@@ -251,17 +264,21 @@ func (j *Job) Activity() (activity Activity, known bool) {
 	var created, ended, kernel, user windows.Filetime
 	if callJobInformation(j, queryJob, windows.JobObjectBasicAccountingInformation, &accounting) != nil ||
 		windows.GetProcessTimes(windows.CurrentProcess(), &created, &ended, &kernel, &user) != nil {
-		return activity, false
+		return 0, false
 	}
 	units := func(t windows.Filetime) int64 { return int64(t.HighDateTime)<<32 | int64(t.LowDateTime) }
 	jobTime := accounting.user + accounting.kernel
 	ownTime := units(user) + units(kernel)
-	activity.CPUTime = time.Duration(jobTime-ownTime) * 100 * time.Nanosecond
+	return time.Duration(jobTime-ownTime) * 100 * time.Nanosecond, true
+}
+
+// lastInputTick returns the system's tick count when the keyboard or mouse was last used. It returns 0 unless one of
+// the job's windows, or its console, is in front.
+func (j *Job) lastInputTick() int64 {
 	input := struct{ size, tick uint32 }{size: 8} // LASTINPUTINFO, which begins with its own size
 	if front := windows.GetForegroundWindow(); belongsTo(front, j.members()) || j.console.mayBeShownBy(front) {
 		// If the call fails, the tick stays 0, as when the program is not in front.
 		_, _, _ = lastInputInfo.Call(uintptr(unsafe.Pointer(&input))) //nolint:gosec // G103: the call takes a pointer.
 	}
-	activity.Input = int64(input.tick)
-	return activity, true
+	return int64(input.tick)
 }

@@ -16,6 +16,9 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
+// This file tells the user of `licet run` why their job has no seat. A seatSet holds the job's requests, one for each
+// product. In an error, Detail says what happened, and Next advises what to do.
+
 // explainDenial adds to a denial what only `licet run` knows, or what the cluster has left out. For example, "the
 // queue is full" doesn't say why the request had to wait. The denial is changed in place, inside err.
 func explainDenial(s *command.Session, c *client.Client, checkout apiv1.Checkout, err error) error {
@@ -82,7 +85,7 @@ func (set *seatSet) describeEndedPool() string {
 	for _, req := range set.requests {
 		pool := req.initialLease.Pool
 		if queuedPool := req.queuedPool.Load(); pool == "" && queuedPool != nil {
-			pool = *queuedPool
+			pool = *queuedPool // the request never got a lease, so take the pool in which it waited
 		}
 		if pool == "" {
 			continue
@@ -129,6 +132,7 @@ func (set *seatSet) timeoutError(waitLimit time.Duration) error {
 		neverQueued := req.queuedPool.Load() == nil
 		clusterDown := code == client.CodeUnreachable || code == apiv1.CodeNoLeader
 		if neverQueued && clusterDown {
+			// The job has waited for the cluster and not for a seat, so report the outage.
 			return seatrequest.ForEndUser(err)
 		}
 	}
@@ -156,16 +160,20 @@ func whyNoSeat(ctx context.Context, c *client.Client, checkout apiv1.Checkout) (
 	if len(failed) == 0 || failed[0].Detail == "" {
 		return "", nil
 	}
-	// Build the reason from the facts, because the cluster's sentence would count the job's own ticket as an earlier
-	// request.
-	facts := failed[0].Facts
+	return failedConditionClause(failed[0]), nil
+}
+
+// failedConditionClause words a condition that a checkout fails. For a lack of seats, it builds the text from the
+// facts, because the cluster's sentence would count the job's own ticket as an earlier request.
+func failedConditionClause(condition apiv1.Condition) string {
+	facts := condition.Facts
 	unit := "seats"
 	if _, hasCost := facts["cost"]; hasCost {
-		unit = "units"
+		unit = "units" // the pool counts units, and each seat costs some
 	}
-	switch failed[0].Code {
+	switch condition.Code {
 	case apiv1.CodePoolFull:
-		used, _ := facts["used"].Int()
+		used, _ := facts["used"].Int() // includes the offered seats
 		offered, _ := facts["offered"].Int()
 		cause := fmt.Sprintf("pool %s has %d of %s %s in use", facts["pool"], used-offered, facts["limit"], unit)
 		if offered > 0 {
@@ -174,20 +182,21 @@ func whyNoSeat(ctx context.Context, c *client.Client, checkout apiv1.Checkout) (
 		if out, ok := facts["out_of_service"]; ok {
 			cause += fmt.Sprintf(", and %s out of service", out)
 		}
-		return cause, nil
+		return cause
 	case apiv1.CodeCapReached:
 		return fmt.Sprintf("pool %s has %s of %s %s for %s in use",
-			facts["pool"], facts["used"], facts["limit"], unit, facts["product"]), nil
+			facts["pool"], facts["used"], facts["limit"], unit, facts["product"])
 	case apiv1.CodeQuantityReached:
 		return fmt.Sprintf("%s of the contract's %s %s for %s are in use",
-			facts["used"], facts["limit"], unit, facts["product"]), nil
+			facts["used"], facts["limit"], unit, facts["product"])
 	case apiv1.CodeSeatsReserved:
 		return fmt.Sprintf("the seats of %s in pool %s are in use or reserved for others",
-			facts["product"], facts["pool"]), nil
+			facts["product"], facts["pool"])
 	case apiv1.CodeQueueAhead:
-		return fmt.Sprintf("the free seats of pool %s are held for earlier requests", facts["pool"]), nil
+		return fmt.Sprintf("the free seats of pool %s are held for earlier requests", facts["pool"])
 	}
-	return strings.ToLower(failed[0].Detail[:1]) + trimFullStop(failed[0].Detail[1:]), nil
+	sentence := condition.Detail
+	return strings.ToLower(sentence[:1]) + trimFullStop(sentence[1:])
 }
 
 func failedConditions(conditions []apiv1.Condition) []apiv1.Condition {

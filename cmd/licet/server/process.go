@@ -67,7 +67,7 @@ func (p Process) run(ctx context.Context, c config.Config) error {
 	if err != nil {
 		return err
 	}
-	// node is set below, before any request can call loginKey.
+	// The issuer verifies OpenID Connect sign-ins. Its key comes from the node, which starts before any request.
 	var node *cluster.Node
 	loginKey := func() ([]byte, error) { return node.TokenSecret("login tokens", "v1") }
 	issuer, err := newIssuer(c.OIDC, loginKey, log.Named("oidc"))
@@ -86,8 +86,10 @@ func (p Process) run(ctx context.Context, c config.Config) error {
 	defer traces.stop()
 	awaitCertificates(ctx, c, p.wallClock(), log)
 	if ctx.Err() != nil {
-		return nil
+		return nil // the node was stopped while it waited
 	}
+
+	// Open the ports, and start the cluster member.
 	listener, httpTLS, certificates, err := p.openAPI(ctx, c, meter, log)
 	if err != nil {
 		return err
@@ -111,27 +113,27 @@ func (p Process) run(ctx context.Context, c config.Config) error {
 	}
 	// The exports stop after the node, so that they include its last audit entries.
 	defer stopAuditExports()
+
+	// Build the API on top of the member.
 	apiNode := Node{
 		Node: node, OnLeave: cancel, APICertificate: httpTLS.NotAfter, Copies: auditExports, backups: backups,
 	}
 	meter.RegisterNode(apiNode.Sample)
-	handler, err := api.New(withIssuer(apiOptions(c, apiNode, tokens, meter, traces.tracer(), log), issuer))
+	options := apiOptions(c, apiNode, tokens, meter, traces.tracer(), log)
+	handler, err := api.New(withIssuer(options, issuer))
 	if err != nil {
 		return errors.Join(err, listener.Close(), node.Stop(ctx))
 	}
 	secrets.attachHandler(handler)
+
+	// Start the background work. Tokens and certificates reload when their files change, the configuration on SIGHUP.
 	go tuneGarbageCollector(ctx)
 	go checkVendorKeys(ctx, apiNode, c.Cluster.VendorKeys, log)
 	stopBackups := backups.start(ctx, node, cmp.Or(p.FirstBackupDelay, firstBackupDelay))
 	defer stopBackups()
 	reloader := &configReloader{
-		read:    p.ReadConfig,
-		current: c,
-		loggers: loggers,
-		node:    node,
-		handler: handler,
-		copier:  backups.copier,
-		log:     log,
+		read: p.ReadConfig, current: c, loggers: loggers,
+		node: node, handler: handler, copier: backups.copier, log: log,
 	}
 	watched := append([]reloadable{{"tokens", secrets}}, allCertificates...)
 	stopReloads := startReloading(log, watchedFiles(c), watched, reloadable{"configuration", reloader})
@@ -206,7 +208,7 @@ func (p Process) startNode(
 	if err != nil {
 		return nil, err
 	}
-	courier, err := newCourier(c, p.Version)
+	courier, err := newCourier(c, p.Version) // delivers notifications
 	if err != nil {
 		return nil, err
 	}
@@ -214,15 +216,7 @@ func (p Process) startNode(
 	if err != nil {
 		return nil, fmt.Errorf("node.listen: open node port: %w", err)
 	}
-	// Under `licet dev`, traffic between nodes goes through a link that can simulate a partition.
-	logPartition := func(state string) {
-		event := "simulated network partition ended"
-		if state == line.Cut {
-			event = "simulated network partition started; this node is isolated"
-		}
-		log.Warn(event, "file", line.File(c.Node.DataDir))
-	}
-	if link := line.Watch(ctx, c.Node.DataDir, logPartition); link != nil {
+	if link := watchSimulatedLink(ctx, c.Node.DataDir, log); link != nil {
 		listener = link.Listener(listener)
 		options.Dial = link.Dial
 	}
@@ -244,6 +238,18 @@ func (p Process) startNode(
 	return node, err
 }
 
+// watchSimulatedLink returns the link through which `licet dev` passes the traffic between nodes, so that it can
+// simulate a network partition. It returns nil for an ordinary node.
+func watchSimulatedLink(ctx context.Context, dataDir string, log hclog.Logger) *line.Line {
+	return line.Watch(ctx, dataDir, func(state string) {
+		event := "simulated network partition ended"
+		if state == line.Cut {
+			event = "simulated network partition started; this node is isolated"
+		}
+		log.Warn(event, "file", line.File(dataDir))
+	})
+}
+
 // openAPI loads the node's certificates and opens the API's port.
 func (p Process) openAPI(
 	ctx context.Context, c config.Config, meter *metrics.Metrics, log hclog.Logger,
@@ -252,6 +258,7 @@ func (p Process) openAPI(
 	if err != nil {
 		return nil, nil, nil, err
 	}
+	// The API presents either the node's certificate or, if nodeCerts stays nil, what its own settings say.
 	var nodeCerts *transport.Certificates
 	if c.APIUsesOwnCertificate() {
 		nodeCerts = certificates

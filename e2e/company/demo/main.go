@@ -31,6 +31,7 @@ var (
 	port    = flag.Int("base-port", 7001, "first `PORT`, as for licet dev")
 )
 
+// welcome takes these arguments: 1 people, 2 pools, 3 the port, 4 the token, 5 the data directory, 6 the program.
 const welcome = `
 Acme has %[1]d people at three sites, %[2]d pools and a year of history. Its contracts end in 45 days.
 Open the console in your browser. This link signs you in on this machine:
@@ -76,7 +77,7 @@ func run() error {
 	if err != nil {
 		return err
 	}
-	return runDevCluster(func(func()) {
+	return runDevCluster(func() (keepRunning bool) {
 		fmt.Printf(
 			welcome,
 			company.Small.People,
@@ -86,6 +87,7 @@ func run() error {
 			*dir,
 			*program,
 		)
+		return true
 	})
 }
 
@@ -108,7 +110,7 @@ func removeEarlierDemo() error {
 // createEmptyCluster runs the cluster only until it is ready, which creates the nodes' data directories. It writes
 // markerFile even after a failure, so that the next demo may delete what is left.
 func createEmptyCluster() error {
-	runErr := runDevCluster(func(stop func()) { stop() })
+	runErr := runDevCluster(func() (keepRunning bool) { return false })
 	mkdirErr := os.MkdirAll(*dir, 0o700)
 	markErr := os.WriteFile(filepath.Join(*dir, markerFile), nil, 0o600)
 	return errors.Join(runErr, mkdirErr, markErr)
@@ -126,7 +128,7 @@ func fillCluster() error {
 		From:    now.AddDate(-1, 0, -1),
 		Until:   now,
 		Busy:    true,
-		Watched: 5 * 7 * 24 * time.Hour,
+		Watched: 5 * 7 * 24 * time.Hour, // for how long licet has monitored the FlexNet server
 	}
 	if o.Vendor, err = signed.ParsePrivateKey(pem); err != nil {
 		return err
@@ -135,9 +137,9 @@ func fillCluster() error {
 	return err
 }
 
-// runDevCluster runs `licet dev` until Ctrl-C, or until ready calls stop. It hides the introduction, which is
-// about another example.
-func runDevCluster(ready func(stop func())) error {
+// runDevCluster runs `licet dev`, and calls onReady once the cluster is ready. The cluster then either stops at once,
+// or keeps running until Ctrl-C.
+func runDevCluster(onReady func() (keepRunning bool)) error {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	cmd := exec.CommandContext(ctx, *program, "dev", "--dir", *dir, "--base-port", fmt.Sprint(*port))
@@ -151,13 +153,11 @@ func runDevCluster(ready func(stop func())) error {
 		return err
 	}
 	lines := bufio.NewScanner(out)
-	// `licet dev` prints an introduction once the cluster is ready, and its last line mentions Ctrl-C.
-	isReady := false
-	for !isReady && lines.Scan() {
-		isReady = strings.Contains(lines.Text(), "Ctrl-C")
-	}
+	isReady := skipIntroduction(lines)
 	if isReady {
-		ready(stop)
+		if keepRunning := onReady(); !keepRunning {
+			stop()
+		}
 	}
 	// Pass on the remaining output, unless the cluster is already being stopped.
 	rest := io.Writer(os.Stdout)
@@ -172,4 +172,15 @@ func runDevCluster(ready func(stop func())) error {
 		return fmt.Errorf("licet dev has ended: %w", err)
 	}
 	return nil
+}
+
+// skipIntroduction reads past the text that `licet dev` prints once its cluster is ready, which is about another
+// example than the demo's. The last line of that text mentions Ctrl-C. The result is false if the output ends first.
+func skipIntroduction(lines *bufio.Scanner) (isReady bool) {
+	for lines.Scan() {
+		if strings.Contains(lines.Text(), "Ctrl-C") {
+			return true
+		}
+	}
+	return false
 }

@@ -9,14 +9,17 @@ import (
 	"github.com/licet/licet/internal/audit/auditfile"
 )
 
-// Search uses Bloom filters to find the parts of an audit directory that may have entries with some terms. A packed
-// file consists of compressed blocks, each with its own filter. The filters of other files are in the Index in memory.
+// Search uses Bloom filters to find the parts of an audit directory that may have entries with some terms. Each filter
+// covers a block of consecutive entries, and there are two kinds of blocks:
+//   - A packed (compacted) file consists of compressed blocks, and stores their filters itself.
+//   - For all other files, the Index in memory has a filter for each block of BlockEntries entries.
+//
 // A Search keeps one packed file open, so it must be closed. It is not safe for concurrent use.
 type Search struct {
 	index *Index
 	// packProbes and indexProbes are the terms, hashed for the filters of packed files and of the index.
 	packProbes, indexProbes []auditfile.Probe
-	// expected has the sorted numbers of entries that are known to match.
+	// expected has the sorted numbers of entries that are known to match. Expect sets them.
 	expected []uint64
 	files    []auditdir.File
 	layouts  *auditfile.LayoutCache
@@ -43,7 +46,8 @@ type Part struct {
 func (x *Index) Search(terms ...string) *Search {
 	s := &Search{index: x, current: -1}
 	for _, term := range terms {
-		// Erasing writes its placeholder into entries that are already indexed, so the filters lack it.
+		// When a person's data is erased, a placeholder replaces their name in the entries. The filters were built
+		// before that and lack the placeholder, so they would wrongly rule those entries out.
 		if term != "" && !IsErasedName(term) {
 			s.packProbes = append(s.packProbes, auditfile.ProbeOf(term))
 			s.indexProbes = append(s.indexProbes, probeFromHash(hashTerm([]byte(term))))
@@ -57,20 +61,37 @@ func (x *Index) Search(terms ...string) *Search {
 	return s
 }
 
-// Part returns the part that holds an entry.
+// Part returns the part that holds the entry with the number seq.
 func (s *Search) Part(seq uint64) Part {
 	nextFile := sort.Search(len(s.files), func(i int) bool { return s.files[i].First > seq })
 	s.selectFile(nextFile - 1)
-	if reader := s.reader; reader != nil {
-		if i := reader.FindBlock(seq); i < len(reader.Blocks) && reader.BlockRange(i).From <= seq {
-			return Part{
-				From: reader.BlockRange(i).From, To: reader.BlockRange(i).To, CanSkip: s.canSkipBlock(i, seq),
-				ReadEntries: func(from, to uint64) ([]*trail.Write, error) { return reader.ReadEntries(i, from, to) },
-			}
-		}
+	if part, found := s.partInPackedFile(seq); found {
+		return part
 	}
-	// The entry is not in a readable packed file, so use the blocks of the index in memory.
-	blockNumber := (seq - 1) / BlockEntries
+	return s.partInIndex(seq)
+}
+
+// partInPackedFile returns the block of the current file that holds an entry, if that file is packed and readable.
+func (s *Search) partInPackedFile(seq uint64) (part Part, found bool) {
+	reader := s.reader
+	if reader == nil {
+		return Part{}, false
+	}
+	block := reader.FindBlock(seq)
+	if block >= len(reader.Blocks) || reader.BlockRange(block).From > seq {
+		return Part{}, false
+	}
+	return Part{
+		From:        reader.BlockRange(block).From,
+		To:          reader.BlockRange(block).To,
+		CanSkip:     s.canSkipBlock(block, seq),
+		ReadEntries: func(from, to uint64) ([]*trail.Write, error) { return reader.ReadEntries(block, from, to) },
+	}, true
+}
+
+// partInIndex returns the block of the Index in memory that holds an entry.
+func (s *Search) partInIndex(seq uint64) Part {
+	blockNumber := (seq - 1) / BlockEntries // entries are numbered from 1
 	from := blockNumber*BlockEntries + 1
 	followsPackedFile := s.reader == nil && s.current > 0 && s.files[s.current-1].IsPacked()
 	if followsPackedFile {
@@ -88,7 +109,9 @@ func (s *Search) Part(seq uint64) Part {
 // canSkipBlock reports whether a block of the current file lacks one of the terms. seq is the entry that the search has
 // reached.
 func (s *Search) canSkipBlock(block int, seq uint64) bool {
-	if _, expected := slices.BinarySearch(s.expected, seq); expected || len(s.packProbes) == 0 {
+	_, knownToMatch := slices.BinarySearch(s.expected, seq)
+	hasTerms := len(s.packProbes) > 0
+	if knownToMatch || !hasTerms {
 		return false
 	}
 	if s.filters == nil {
@@ -100,7 +123,8 @@ func (s *Search) canSkipBlock(block int, seq uint64) bool {
 	return s.filters[block].Lacks(s.packProbes)
 }
 
-// selectFile makes file i the current one, and opens it if it is packed.
+// selectFile makes file i the current one, and opens it if it is packed. An i of -1 selects no file. If the file
+// can't be read, s.reader stays nil, and the search falls back on the Index.
 func (s *Search) selectFile(i int) {
 	if i == s.current {
 		return

@@ -15,6 +15,8 @@ import (
 	"github.com/licet/licet/internal/audit/auditfile"
 )
 
+// This file has helpers with which tests create, read and damage the files of an audit trail.
+
 // SmallFileOptions returns options with which a few entries fill a file.
 func SmallFileOptions(dir string) auditdir.Options {
 	return auditdir.Options{Dir: dir, Node: "lyon", FileBytes: 4 << 10, TotalBytes: 1 << 20}
@@ -30,7 +32,8 @@ func OpenWriter(t testing.TB, o auditdir.Options) *audit.Writer {
 	return w
 }
 
-// WriteView opens a directory, appends the entries of a view, and closes the directory again.
+// WriteView opens a directory, appends the entries of a view, and closes the directory again. It returns the gap
+// between the directory's last entry and the view's first one, or nil if there is none.
 func WriteView(t testing.TB, o auditdir.Options, v *fsm.View) *auditfile.Gap {
 	t.Helper()
 	w := OpenWriter(t, o)
@@ -56,7 +59,7 @@ func FileNames(t testing.TB, dir string) []string {
 }
 
 // ExportRange returns the exported form of the entries from after+1 to last.
-func ExportRange(t testing.TB, dir string, after, last uint64, header bool) []byte {
+func ExportRange(t testing.TB, dir string, after, last uint64, withHeader bool) []byte {
 	t.Helper()
 	var text []byte
 	encoder := auditfile.ExportEncoder{Node: "lyon"}
@@ -64,7 +67,8 @@ func ExportRange(t testing.TB, dir string, after, last uint64, header bool) []by
 		if entry.Seq > last {
 			return false
 		}
-		if header && text == nil {
+		isFirstEntry := text == nil
+		if withHeader && isFirstEntry {
 			text = encoder.AppendHeader(text, entry.FirstSeq(), *before)
 		}
 		var err error
@@ -93,30 +97,30 @@ func SaveTemp(t testing.TB, text []byte) string {
 func SampleTrail(t testing.TB) string {
 	t.Helper()
 	o := SmallFileOptions(t.TempDir())
-	WriteView(t, o, NewHistory(t).AddDenials(29))
+	WriteView(t, o, NewHistory(t).AddDenials(29)) // a new history already has one entry
 	return o.Dir
 }
 
-// SampleFile returns a valid file with a header, a gap and four entries.
+// SampleFile returns a valid file with a header, a gap in place of the entries 1 to 4, and the entries 5 to 8.
 func SampleFile(t testing.TB) []byte {
 	t.Helper()
-	before := auditfile.Hash{7}
+	chain := auditfile.Hash{7} // the hash chain, which has an arbitrary value after the gap
 	text := auditfile.AppendHeader(nil, auditfile.Header{Version: auditfile.Version, Node: "lyon", First: 1, Oldest: 1})
-	text = auditfile.AppendGap(text, auditfile.Gap{From: 1, To: 4, After: new(before)})
+	text = auditfile.AppendGap(text, auditfile.Gap{From: 1, To: 4, After: new(chain)})
 	for seq := uint64(5); seq < 9; seq++ {
 		record := &fsmpb.WriteRecord{
 			Seq:         seq,
 			Index:       10 + seq,
 			WallMs:      1_780_000_000_000,
 			Actor:       "operator",
-			RequestId:   "a\"\\\x7fé",
+			RequestId:   "a\"\\\x7fé", // characters that test the escaping
 			Kind:        7,
 			Fingerprint: make([]byte, 32),
 			Body:        []byte{0x3a, 0x02, 0x08, 0x07},           // an encoded command of kind 7
 			Outcome:     []byte{0x0a, 0x04, 0x0a, 0x02, 'n', 'o'}, // an encoded denial with the code "no"
 		}
-		before = trail.NextChain(before, record)
-		record.Chain = before[:]
+		chain = trail.NextChain(chain, record)
+		record.Chain = chain[:]
 		entry, err := trail.WriteFromProto(record)
 		if err != nil {
 			t.Fatal(err)
@@ -126,7 +130,7 @@ func SampleFile(t testing.TB) []byte {
 	return text
 }
 
-// PackOptions returns the options of a new directory whose files can be packed.
+// PackOptions returns the options of a new directory whose files can be packed (compacted and signed).
 func PackOptions(t testing.TB, fileBytes int64) auditdir.Options {
 	t.Helper()
 	return auditdir.Options{

@@ -16,6 +16,8 @@ import (
 // FileTarget appends audit entries to a file, each once and in order. If the file is moved away or truncated, as
 // logrotate does, FileTarget starts a new one. A new file is readable only by its owner, and an existing one keeps its
 // mode.
+//
+// The file is a copy of the audit trail. Each line is JSON: a header, an entry, or a gap (a range of missing entries).
 type FileTarget struct {
 	Path string
 	// Node is the node that the entries come from.
@@ -112,13 +114,13 @@ func lastSeqOfLines(lines []byte) (uint64, error) {
 	case record.Gap != nil:
 		return record.Gap.To, nil
 	}
-	return record.Header.First - 1, nil
+	return record.Header.First - 1, nil // the header names the entry that comes next
 }
 
 // startsLikeCopy reports whether a text could be the beginning of a line of a copy.
 func startsLikeCopy(text []byte) bool {
 	return slices.ContainsFunc([]string{`{"licet_audit":`, `{"gap":`, `{"seq":`}, func(start string) bool {
-		n := min(len(start), len(text))
+		n := min(len(start), len(text)) // the text may break off within start
 		return string(text[:n]) == start[:n]
 	})
 }
@@ -151,32 +153,39 @@ func (f *FileTarget) Write(entries []Outgoing, _ time.Duration) error {
 	return nil
 }
 
+// wasMoved reports whether the open file is no longer at Path.
+func (f *FileTarget) wasMoved() (bool, error) {
+	atPath, err := os.Stat(f.Path)
+	isGone := errors.Is(err, os.ErrNotExist)
+	if err != nil && !isGone {
+		return false, err
+	}
+	opened, err := f.file.Stat()
+	if err != nil {
+		return false, err
+	}
+	return isGone || !os.SameFile(atPath, opened), nil
+}
+
 // reopenIfMoved opens a new file if the open one is no longer at Path.
 func (f *FileTarget) reopenIfMoved() error {
-	atPath, err := os.Stat(f.Path)
-	if err != nil && !errors.Is(err, os.ErrNotExist) {
+	if moved, err := f.wasMoved(); err != nil || !moved {
 		return err
-	}
-	opened, openedErr := f.file.Stat()
-	if openedErr != nil {
-		return openedErr
-	}
-	if err == nil && os.SameFile(atPath, opened) {
-		return nil
 	}
 	if err := errors.Join(f.file.Sync(), f.file.Close()); err != nil {
 		return err
 	}
-	next := f.encoder.Next
-	last := f.last
-	if _, err := f.Open(context.Background()); err != nil {
+	// Open takes the position from the new file. If that is empty, it must continue where the old one ended.
+	oldNext := f.encoder.Next
+	oldLast := f.last
+	lastInNewFile, err := f.Open(context.Background())
+	if err != nil {
 		return err
 	}
-	// The new file continues where the old one ended.
-	if f.encoder.Next == 0 {
-		f.encoder.Next = next
+	if lastInNewFile == 0 {
+		f.encoder.Next = oldNext
 	}
-	f.last = max(f.last, last)
+	f.last = max(f.last, oldLast)
 	return nil
 }
 

@@ -100,33 +100,54 @@ func (s *Syslog) Write(entries []Outgoing, timeout time.Duration) error {
 	if err := s.conn.SetWriteDeadline(time.Now().Add(timeout)); err != nil {
 		return err
 	}
+	var err error
+	if s.isStream() {
+		err = s.writeToStream(entries)
+	} else {
+		err = s.writeDatagrams(entries)
+	}
+	if err != nil {
+		return err
+	}
+	s.marks = append(s.marks, sentMark{seq: entries[len(entries)-1].Seq, at: time.Now()})
+	return nil
+}
+
+// writeToStream sends all entries in one write. Each message follows its length and a space (octet counting).
+func (s *Syslog) writeToStream(entries []Outgoing) error {
 	var frames []byte
 	for _, entry := range entries {
 		message, err := s.formatMessage(entry.Write)
 		if err != nil {
 			return err
 		}
-		if s.isStream() {
-			// Octet counting: each message follows its length and a space.
-			frames = append(strconv.AppendInt(frames, int64(len(message)), 10), ' ')
-			frames = append(frames, message...)
-		} else if _, err := s.conn.Write(message); err != nil {
+		frames = strconv.AppendInt(frames, int64(len(message)), 10)
+		frames = append(frames, ' ')
+		frames = append(frames, message...)
+	}
+	_, err := s.conn.Write(frames)
+	return err
+}
+
+// writeDatagrams sends each entry as a separate datagram.
+func (s *Syslog) writeDatagrams(entries []Outgoing) error {
+	for _, entry := range entries {
+		message, err := s.formatMessage(entry.Write)
+		if err != nil {
+			return err
+		}
+		if _, err := s.conn.Write(message); err != nil {
 			return err
 		}
 	}
-	if s.isStream() {
-		if _, err := s.conn.Write(frames); err != nil {
-			return err
-		}
-	}
-	s.marks = append(s.marks, sentMark{entries[len(entries)-1].Seq, time.Now()})
 	return nil
 }
 
 // formatMessage formats an entry as a syslog message. Its text is one line of JSON, so no character of an entry can end
 // the message or start another.
 func (s *Syslog) formatMessage(entry *trail.Write) ([]byte, error) {
-	s.encoder.Next = 0 // so that the encoder never adds a second line for a gap
+	// If an entry is not the one that the encoder expects next, it adds a line about the gap. With 0, it accepts any.
+	s.encoder.Next = 0
 	text, err := s.encoder.AppendEntry(nil, entry, nil)
 	if err != nil {
 		return nil, err
@@ -135,6 +156,7 @@ func (s *Syslog) formatMessage(entry *trail.Write) ([]byte, error) {
 	if auditfile.OutcomeCode(entry) != "ok" {
 		priority = deniedPriority
 	}
+	// The header is: <priority>version time host application process-id message-id structured-data. "-" means none.
 	head := fmt.Appendf(nil, "%s1 %s %s licet - audit - ", priority, auditfile.FormatTime(entry), s.Node)
 	text = bytes.TrimSuffix(text, []byte("\n"))
 	if !s.isStream() && len(head)+len(text) > maxDatagram {
@@ -152,17 +174,29 @@ func (s *Syslog) Durable() (uint64, error) {
 	return s.durable, nil
 }
 
-// Close implements Target. If the receiver closes the connection in response to a half-close, it has read all entries.
+// Close implements Target.
 func (s *Syslog) Close(timeout time.Duration) {
-	stream, ok := s.conn.(interface{ CloseWrite() error })
-	awaitsDelivery := timeout > 0 && len(s.marks) > 0
-	if ok && awaitsDelivery && stream.CloseWrite() == nil {
-		select {
-		case <-s.peerClosed:
-			s.durable = s.marks[len(s.marks)-1].seq
-			s.marks = nil
-		case <-time.After(timeout):
-		}
+	hasEntriesInFlight := len(s.marks) > 0
+	if hasEntriesInFlight && timeout > 0 {
+		s.awaitDelivery(timeout)
 	}
 	_ = s.conn.Close()
+}
+
+// awaitDelivery closes the sending half of the connection. If the receiver then closes its half, it has read all
+// entries, so they count as durable.
+func (s *Syslog) awaitDelivery(timeout time.Duration) {
+	stream, canHalfClose := s.conn.(interface{ CloseWrite() error })
+	if !canHalfClose {
+		return
+	}
+	if err := stream.CloseWrite(); err != nil {
+		return
+	}
+	select {
+	case <-s.peerClosed:
+		s.durable = s.marks[len(s.marks)-1].seq
+		s.marks = nil
+	case <-time.After(timeout):
+	}
 }

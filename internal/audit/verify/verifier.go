@@ -18,6 +18,10 @@ import (
 	"github.com/licet/licet/internal/audit/auditfile"
 )
 
+// The audit trail is a series of numbered entries, each with a hash that covers the entry before it: the hash chain.
+// A plain file has one record on each line: a header, an entry, or a gap, which stands for entries that the node never
+// had. Older files are packed: compressed, signed, and without routine entries such as renewals.
+
 // Check verifies the hash chain of one audit directory or exported file. The node may be running. With keys, it also
 // verifies the signatures of packed files and of entries whose names were erased.
 func Check(dir string, keys []ed25519.PublicKey) (*Report, error) {
@@ -27,11 +31,12 @@ func Check(dir string, keys []ed25519.PublicKey) (*Report, error) {
 	}
 	v := &verifier{Report: Report{Dir: dir}, keys: keys, deletion: auditdir.ReadCut(dir)}
 	for _, f := range damaged {
-		v.Aside = append(v.Aside, filepath.Base(f.Path))
+		v.Aside = append(v.Aside, filepath.Base(f.Path)) // the node has set these aside, so they are only listed
 	}
 	for i, f := range list {
 		v.exported = f.Exported
-		err := v.checkFile(f, i == len(list)-1)
+		isNewest := i == len(list)-1
+		err := v.checkFile(f, isNewest)
 		if errors.Is(err, fs.ErrNotExist) && !v.started {
 			v.oldestFileDeleted = true // it was deleted meanwhile to make room
 			continue
@@ -47,16 +52,23 @@ func Check(dir string, keys []ed25519.PublicKey) (*Report, error) {
 // verifier fills in a Report while it reads a directory. It records each fault and continues.
 type verifier struct {
 	Report
+	// ChainChecker has the position in the chain. Next is the number of the expected entry, and Head is the hash of
+	// the entry before it. HeadKnown is false at the start, and after missing or unreadable entries.
 	auditfile.ChainChecker
-	started, oldestFileDeleted bool
-	keys                       []ed25519.PublicKey
+	// started is true once a file has been opened.
+	started bool
+	// oldestFileDeleted is true if the node deleted its oldest file during the check, which is not a fault.
+	oldestFileDeleted bool
+	keys              []ed25519.PublicKey
 	// deletion certifies the deletion of entries at the end of their retention period. Its Cut is false if there
 	// was none, and its Row is the last deleted entry.
 	deletion signed.Checkpoint
 	// oldest is the entry with which the directory should begin, according to the newest header.
 	oldest uint64
-	// first is where the first file begins.
-	first   uint64
+	// first is the entry with which the directory actually begins.
+	first uint64
+	// missing has the ranges of entries that were skipped without a gap record. They become faults only in finish,
+	// because the entries may still turn up out of order.
 	missing []auditfile.Gap
 	// fileName and line are the current position, for faults.
 	fileName string
@@ -106,15 +118,17 @@ func (v *verifier) checkFile(f auditdir.File, newest bool) error {
 	return nil
 }
 
+// checkPlainLine checks the scanner's current line. It fails only if the line's format is too new to be checked.
 func (v *verifier) checkPlainLine(scanner *auditfile.LineScanner, f auditdir.File, newest bool) error {
 	record, err := auditfile.DecodeLine(scanner.Text)
 	// An editor may have removed an exported file's final newline, so its last line counts if it can be decoded.
 	lacksOnlyNewline := f.Exported && err == nil
+	stillBeingWritten := newest && !scanner.Complete && !lacksOnlyNewline
 	switch {
 	case errors.Is(err, auditfile.ErrNewer):
 		return fmt.Errorf("line %d: %w", scanner.Number, err)
 	case f.Exported && len(bytes.TrimSpace(scanner.Text)) == 0: // ignore a blank line
-	case !scanner.Complete && newest && !lacksOnlyNewline:
+	case stillBeingWritten:
 		v.Unfinished = v.Next
 	case err != nil:
 		v.reportUnreadable(auditfile.PeekSeq(scanner.Text), err)
@@ -142,7 +156,8 @@ func (v *verifier) checkPlainRecord(record auditfile.Record, f auditdir.File) {
 	}
 }
 
-// reportUnreadable reports a line that has changed since it was written.
+// reportUnreadable reports a line that has changed since it was written. seq is the entry number that the line seems
+// to have. If that is the expected entry, the check moves past it, so that it isn't also reported as missing.
 func (v *verifier) reportUnreadable(seq uint64, err error) {
 	if seq == v.Next {
 		v.addFaultf(seq, "entry %d is altered: %v", seq, err)
@@ -167,13 +182,13 @@ func (v *verifier) checkHeader(h *auditfile.Header, f auditdir.File) {
 			v.deletion.Row)
 	}
 	v.skipTo(h.First)
-	if v.HeadKnown && v.Head != auditfile.Hash(h.Before) {
+	hashBeforeFile := auditfile.Hash(h.Before)
+	if !v.HeadKnown {
+		v.Head = hashBeforeFile
+		v.HeadKnown = true
+	} else if v.Head != hashBeforeFile {
 		v.addFaultf(h.First,
 			"the file does not continue where the previous file ends: entry %d or the header is altered", h.First-1)
-	}
-	if !v.HeadKnown {
-		v.Head = auditfile.Hash(h.Before)
-		v.HeadKnown = true
 	}
 }
 
@@ -196,32 +211,26 @@ func (v *verifier) checkGap(g *auditfile.Gap) {
 	v.SkipGap(g)
 }
 
+// checkEntry checks that an entry is in order and continues the hash chain. An entry also stands for those that packing
+// dropped ("folded") just before it: if 7 to 9 were folded, the next entry has FirstSeq 7 and Seq 10.
 func (v *verifier) checkEntry(entry *trail.Write) {
 	v.skipTo(entry.FirstSeq())
 	if entry.Seq < v.Next {
 		v.reportOutOfOrder(entry.Seq)
 		return
 	}
-	// An entry also covers the entries that compaction dropped ("folded") before it. Count those from v.Next rather
-	// than from FirstSeq, because the ranges may overlap in an export that was sent again.
+	// Start at v.Next rather than at FirstSeq, because the ranges may overlap in an export that was sent again.
 	first := v.Next
-	v.Rows++
-	v.Folded += entry.Seq - first
-	if entry.Erased() {
-		v.Erased++
-		if v.keys != nil && !entry.SealedBy(v.keys) {
-			v.addFaultf(entry.Seq,
-				"entry %d is altered: it claims that names were erased, but no key of the cluster signed the erasure",
-				entry.Seq)
-		}
+	v.addEntryToTotals(entry, first)
+	if entry.Erased() && v.keys != nil && !entry.SealedBy(v.keys) {
+		v.addFaultf(entry.Seq,
+			"entry %d is altered: it claims that names were erased, but no key of the cluster signed the erasure",
+			entry.Seq)
 	}
-	if v.First == 0 {
-		v.First = first
-	}
-	v.Last = entry.Seq
-	v.Chain = fmt.Sprintf("%x", entry.Chain)
-	// Verifying needs the preceding hash, which comes from the previous line or is stored with the folded range.
-	verifiable := v.HeadKnown || first < entry.Seq
+	// Verifying needs the preceding hash, which comes from the previous line or is stored with the folded entries.
+	// Without that hash, Advance accepts any entry.
+	followsFoldedEntries := first < entry.Seq
+	verifiable := v.HeadKnown || followsFoldedEntries
 	if !v.Advance(entry) {
 		v.addFaultf(entry.Seq, "entry %d is altered: it does not follow from entry %d", entry.Seq, entry.Seq-1)
 		return
@@ -229,6 +238,20 @@ func (v *verifier) checkEntry(entry *trail.Write) {
 	if verifiable {
 		v.markVerified(first, entry.Seq)
 	}
+}
+
+// addEntryToTotals updates the report's totals with an entry that stands for the numbers from first to its own.
+func (v *verifier) addEntryToTotals(entry *trail.Write, first uint64) {
+	v.Rows++
+	v.Folded += entry.Seq - first
+	if entry.Erased() {
+		v.Erased++
+	}
+	if v.First == 0 {
+		v.First = first
+	}
+	v.Last = entry.Seq
+	v.Chain = fmt.Sprintf("%x", entry.Chain)
 }
 
 // markVerified adds entries to verifiedRanges, and extends the last range if they follow it directly.
@@ -244,7 +267,8 @@ func (v *verifier) markVerified(from, to uint64) {
 func (v *verifier) reportOutOfOrder(seq uint64) {
 	for i, gap := range v.missing {
 		if gap.From <= seq && seq <= gap.To {
-			v.missing = slices.Replace(v.missing, i, i+1, subtractRange(gap, auditfile.Gap{From: seq, To: seq})...)
+			stillMissing := subtractRange(gap, auditfile.Gap{From: seq, To: seq})
+			v.missing = slices.Replace(v.missing, i, i+1, stillMissing...)
 			v.addFaultf(seq, "entry %d is out of order: it appears after entry %d", seq, v.Next-1)
 			return
 		}
@@ -269,8 +293,9 @@ func (v *verifier) finish() {
 	v.fileName = ""
 	v.line = 0
 	if v.deletion.Cut {
-		v.Cut = v.deletion.Row
-		v.oldest = max(v.oldest, v.deletion.Row+1)
+		lastDeleted := v.deletion.Row
+		v.Cut = lastDeleted
+		v.oldest = max(v.oldest, lastDeleted+1)
 	}
 	beginsTooLate := v.oldest != 0 && v.oldest < v.first
 	if beginsTooLate && !v.oldestFileDeleted {

@@ -32,41 +32,32 @@ const (
 // take seconds, which is too slow for the overview.
 type cacheEntry struct {
 	mu sync.Mutex
-	// basis is the version of the settings, prices, pools and contracts that were used. See Options.Basis.
+	// basis identifies the inputs from which the recommendations were computed. It differs from the request's Basis
+	// once the settings, prices, pools or contracts have changed.
 	basis           uint64
 	recommendations []recommend.Recommendation
 	err             error
 	expires         time.Time
-	duration        time.Duration
+	// duration is how long the last computation took.
+	duration time.Duration
 	// done is closed when the running computation ends. It is nil if none is running.
 	done chan struct{}
 }
 
-// CachedRecommendations returns the recommendations for a product name, or for all products if it is empty. Unless
+// CachedRecommendations returns the recommendations for a product, or for all products if it is empty. Unless
 // wait is true, they may be slightly old or not ready. If there are none, it explains why on the page.
-func (req *Request) CachedRecommendations(page *ui.Page, name string, wait bool) []recommend.Recommendation {
+func (req *Request) CachedRecommendations(page *ui.Page, product string, wait bool) []recommend.Recommendation {
 	basis := req.Basis(req.User.Customer)
-	entry := req.recommendationCacheEntry(name)
+	entry := req.recommendationCacheEntry(product)
 	entry.mu.Lock()
 	defer entry.mu.Unlock()
 	if wait {
-		// Let a running computation finish first. Its inputs may be old, in which case another starts below.
-		req.ExtendDeadline(3 * ReportTimeout) // enough for both waits and the rest of the page
-		entry.await(req.Ctx, ReportTimeout)
-	}
-	inputsChanged := entry.basis != basis
-	outdated := inputsChanged || !time.Now().Before(entry.expires)
-	if entry.done == nil && outdated {
-		entry.done = make(chan struct{})
-		go entry.recompute(req, name, basis)
-		if wait {
-			entry.await(req.Ctx, ReportTimeout)
-		} else if inputsChanged && entry.duration < overviewWait {
-			entry.await(req.Ctx, overviewWait)
-		}
+		entry.refreshAndWait(req, product, basis)
+	} else {
+		entry.refreshInBackground(req, product, basis)
 	}
 	switch {
-	case entry.basis != basis:
+	case entry.basis != basis: // there is no result for the current inputs yet
 		page.Callout = &ui.Callout{Title: "licet is calculating its recommendations.", Text: "Check again in a moment."}
 	case entry.err != nil:
 		page.Callout = &ui.Callout{
@@ -77,6 +68,38 @@ func (req *Request) CachedRecommendations(page *ui.Page, name string, wait bool)
 		return entry.recommendations
 	}
 	return nil
+}
+
+// refreshAndWait brings the entry up to date, and waits for the result. The caller holds the lock.
+func (e *cacheEntry) refreshAndWait(req *Request, product string, basis uint64) {
+	req.ExtendDeadline(3 * ReportTimeout) // enough for both waits and the rest of the page
+	// Let a running computation finish first. Its inputs may be old, in which case another one is needed.
+	e.await(req.Ctx, ReportTimeout)
+	if started := e.startIfOutdated(req, product, basis); started {
+		e.await(req.Ctx, ReportTimeout)
+	}
+}
+
+// refreshInBackground starts to bring the entry up to date. An expired result can be shown meanwhile, but one from
+// other inputs can't. In that case it waits briefly, if the computation is usually quick. The caller holds the lock.
+func (e *cacheEntry) refreshInBackground(req *Request, product string, basis uint64) {
+	inputsChanged := e.basis != basis
+	started := e.startIfOutdated(req, product, basis)
+	if started && inputsChanged && e.duration < overviewWait {
+		e.await(req.Ctx, overviewWait)
+	}
+}
+
+// startIfOutdated starts a computation, unless the result is up to date or a computation is already running.
+func (e *cacheEntry) startIfOutdated(req *Request, product string, basis uint64) (started bool) {
+	upToDate := e.basis == basis && time.Now().Before(e.expires)
+	running := e.done != nil
+	if upToDate || running {
+		return false
+	}
+	e.done = make(chan struct{})
+	go e.recompute(req, product, basis)
+	return true
 }
 
 // recommendationCacheEntry returns the entry for a product and the user's scope. It adds an empty one if there is none.
@@ -104,10 +127,11 @@ func (e *cacheEntry) await(ctx context.Context, limit time.Duration) {
 }
 
 // recompute computes the recommendations (the report "verdict") in the background, even after the request has ended.
-// Reports on all products take turns through recommendMu. Hosted customers skip that lock: a customer may have to wait
-// for their own quota of reports, and would hold up everybody else meanwhile.
-func (e *cacheEntry) recompute(req *Request, name string, basis uint64) {
-	allProducts := name == ""
+//
+// Reports on all products are expensive, so recommendMu lets only one run at a time. The customers that a vendor hosts
+// on its cluster skip that lock. Their reports may have to wait for a quota, and would hold up everybody else.
+func (e *cacheEntry) recompute(req *Request, product string, basis uint64) {
+	allProducts := product == ""
 	if allProducts && req.User.Customer == "" {
 		req.recommendMu.Lock()
 		defer req.recommendMu.Unlock()
@@ -115,7 +139,7 @@ func (e *cacheEntry) recompute(req *Request, name string, basis uint64) {
 	ctx, cancel := req.WithTimeoutOrStop(context.WithoutCancel(req.Ctx), computeTimeout)
 	defer cancel()
 	began := time.Now()
-	question := report.Question{Kind: "verdict", Span: core.Span{Product: name}}
+	question := report.Question{Kind: "verdict", Span: core.Span{Product: product}}
 	ignoreProgress := func(int) {}
 	result, err := remote.Ask(ctx, req.Client, question, ignoreProgress, LocalRead)
 	e.mu.Lock()
@@ -129,7 +153,7 @@ func (e *cacheEntry) recompute(req *Request, name string, basis uint64) {
 	e.err = err
 	e.done = nil
 	e.duration = time.Since(began)
-	e.expires = time.Now()
+	e.expires = time.Now() // by default, the next request computes again
 	worthCaching := err == nil && (allProducts || e.duration > quickComputation)
 	if worthCaching {
 		e.expires = e.expires.Add(min(CacheFactor*e.duration, Day))

@@ -1,17 +1,24 @@
 package wording
 
-// entryTemplate is the sentence for one kind of audit entry. The first template whose kind and condition match is
-// used.
+// entryTemplate is the sentence with which the console describes one kind of audit entry. An entry records a request
+// and its result. The first template whose kind and condition match is used.
+//
+// For example, the verb "renamed/rename" and the object "the vendor {name} to {to}" give "renamed the vendor acme to
+// apex".
 type entryTemplate struct {
-	// condition is empty (always true), a PATH that must have a value in the entry, PATH=VALUE, or "changes" for an
-	// entry that changed some fields.
-	kind, condition string
-	// verb is "past/infinitive". A rejected request uses the infinitive: "tried to create". object is the rest of the
-	// sentence, in the syntax of [ui.ExpandTemplate].
+	kind string
+	// condition limits the template to some entries of its kind. It is empty, or has one of these forms:
+	//   - "force": the entry has a value in this field. Fields are named as in object.
+	//   - "what=backup": the field has exactly this value.
+	//   - "changes": the entry has changed some fields of its object.
+	condition string
+	// verb is "past/infinitive". A rejected request uses the infinitive: "tried to create".
+	verb string
+	// object is the rest of the sentence, in the syntax of [ui.ExpandTemplate].
 	//   - {a|result.b} is field a of the request, or else field b of the result.
 	//   - {pool:a} formats field a as a pool. Other prefixes work likewise.
 	//   - A [clause] is omitted if one of its placeholders is empty.
-	verb, object string
+	object string
 	// omitChanges is true if listing the entry's changes would only repeat the sentence.
 	omitChanges bool
 }
@@ -27,7 +34,8 @@ const (
 	memberChanges = "[, adding {result.added|add}][, removing {result.removed|remove}]"
 	theRole       = "[ {role}][ for {scope.only}][ at site {scope.site}][ for customer {scope.customer}]"
 
-	// expiryBeyondSeats are the results of an expiry that are not about single seats.
+	// These two are conditions for the command "expire", which runs the scheduled tasks. expiryBeyondSeats matches if
+	// the command did more than end leases, offers and tickets. noteworthyExpiry matches if it ended those, too.
 	expiryBeyondSeats = "result.contracts|result.pools|result.renewed|result.lines|result.dormant|" +
 		"result.activated|result.moved"
 	noteworthyExpiry = expiryBeyondSeats + "|result.leases|result.offers|result.tickets"

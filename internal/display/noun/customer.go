@@ -12,6 +12,10 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
+// A vendor can host its customers' licenses on its own cluster. To do so, it adds an order: a signed contract, with
+// optional limits for the pool. The cluster then sets up the customer's pools and credentials. This file describes
+// customers and orders, for the command line and the console.
+
 type customer = apiv1.Customer
 
 // CustomerColumns defines how the customers that a vendor hosts on its cluster are displayed. Each [Column] has a
@@ -122,8 +126,14 @@ func DescribeSetup(setup apiv1.CustomerSetup, order apiv1.CustomerOrder, now tim
 		lines = append(lines, describeFutureOrder(ordered))
 	}
 	lines = append(lines, setup.Warnings...)
+	orderHasEnded := ordered != nil && !ordered.Ends().After(now)
+	return appendCredentialLines(lines, setup, orderHasEnded)
+}
+
+// appendCredentialLines says which credentials an order has created, or why it has created none.
+func appendCredentialLines(lines []string, setup apiv1.CustomerSetup, orderHasEnded bool) []string {
 	switch admin := setup.Administrator; {
-	case admin == nil && ordered != nil && !ordered.Ends().After(now):
+	case admin == nil && orderHasEnded:
 		lines = append(lines, "No sign-in credentials are created for an order that has ended.")
 	case admin == nil:
 		lines = append(lines, "The customer already has sign-in credentials, so no new ones are created.")
@@ -139,7 +149,8 @@ func DescribeSetup(setup apiv1.CustomerSetup, order apiv1.CustomerOrder, now tim
 	return lines
 }
 
-// orderedContract returns the contract of an order, or nil if this version can't read it.
+// orderedContract returns the contract of an order, or nil if this version can't read it. The order's text may have
+// several signed documents, separated by white space.
 func orderedContract(order apiv1.CustomerOrder) *signed.Contract {
 	for document := range strings.FieldsSeq(order.Document) {
 		if doc, err := signed.ReadContract(document); err == nil {
@@ -149,8 +160,9 @@ func orderedContract(order apiv1.CustomerOrder) *signed.Contract {
 	return nil
 }
 
-// ignoredLimitsHint is for a repeated order, whose size, expiry and fixed flag are ignored. If no pool has the ordered
-// values already, it names the command that sets them.
+// ignoredLimitsHint returns a hint for somebody who repeats an order with other limits, which has no effect. The limits
+// are the pool's size, its expiry, and whether it is fixed, so that only operators may change those two. The hint is
+// empty if a pool already has the ordered limits.
 func ignoredLimitsHint(setup apiv1.CustomerSetup, order apiv1.CustomerOrder) string {
 	asOrdered := func(p apiv1.Pool) bool {
 		d := p.Definition
@@ -175,9 +187,12 @@ func ignoredLimitsHint(setup apiv1.CustomerSetup, order apiv1.CustomerOrder) str
 
 // describeFutureOrder describes an order that hasn't started yet.
 func describeFutureOrder(doc *signed.Contract) string {
+	// Convert the quantities to the API's form of a contract, which DescribeGrants takes.
 	c := contract{Products: map[string]apiv1.Product{}, Areas: map[string]apiv1.ContractArea{}}
 	for name, x := range doc.Products {
-		if x.Quantity > 0 || doc.Terms[name].Uses != "" {
+		// A product needs no quantity of its own if its seats are paid for with units of another product.
+		usesUnits := doc.Terms[name].Uses != ""
+		if x.Quantity > 0 || usesUnits {
 			c.Products[name] = apiv1.Product{Quantity: x.Quantity}
 		}
 	}
@@ -191,18 +206,13 @@ func describeFutureOrder(doc *signed.Contract) string {
 // describeOrderedPool describes a pool as it is today. If the order starts later, it may change the pool then.
 func describeOrderedPool(p apiv1.Pool, state apiv1.CustomerState, startsLater bool) []string {
 	definition := p.Definition
-	until := ""
-	if p.Ends != nil {
-		until = " until " + humanize.LastDay(*p.Ends)
-		if startsLater && PoolCapacity(p) > 0 {
-			until = " today, and is valid" + until
-		}
-	}
+	until := orderedPoolEndClause(p, startsLater)
 	fixed := ""
 	if IsFixed(definition) {
 		fixed = ", fixed"
 	}
 	seats := humanize.Plural(definition.Size, UnitName(p))
+	// A dropped product is still in the definition, but no contract grants it any more.
 	isDropped := func(name string) bool { return p.Use.Products[name].Dropped }
 	current := slices.DeleteFunc(sortedKeys(definition.Products), isDropped)
 	if len(current) == 0 {
@@ -216,11 +226,24 @@ func describeOrderedPool(p apiv1.Pool, state apiv1.CustomerState, startsLater bo
 		list := humanize.AbbreviateList(contracts)
 		lines = append(lines, "It draws on the contracts "+list+", each until it expires.")
 	}
-	if n := p.Use.Capacity; n != nil && *n < definition.Size && state != apiv1.CustomerSuspended {
+	// A suspension also lowers the capacity, but DescribeSetup has already mentioned it.
+	if capacity := PoolCapacity(p); capacity < definition.Size && state != apiv1.CustomerSuspended {
 		reason := CapacityReason(p.Use.LimitedBy)
-		lines = append(lines, fmt.Sprintf("Today, the pool can grant %d of them: %s.", *n, reason))
+		lines = append(lines, fmt.Sprintf("Today, the pool can grant %d of them: %s.", capacity, reason))
 	}
 	return lines
+}
+
+// orderedPoolEndClause continues a sentence such as "Pool acme has 5 seats of cad" with the pool's last day, if any.
+func orderedPoolEndClause(p apiv1.Pool, orderStartsLater bool) string {
+	switch {
+	case p.Ends == nil:
+		return ""
+	case orderStartsLater && PoolCapacity(p) > 0:
+		// The number of seats may change before the pool ends.
+		return " today, and is valid until " + humanize.LastDay(*p.Ends)
+	}
+	return " until " + humanize.LastDay(*p.Ends)
 }
 
 // tokenExpiryClause ends a sentence about a new token, with its expiry if it has one.

@@ -12,6 +12,11 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
+// A pool gets its seats from one or more contracts, which together are its supply. This file displays the supply, warns
+// of problems with it, and works out a pool's definition when a contract is added or removed.
+//
+// A pool's size limits all its products together. A product's cap limits that product alone, and 0 means no cap.
+
 // ContractsOf lists the contracts of a pool, in the order in which it draws on them.
 func ContractsOf(d apiv1.PoolDefinition) []string {
 	return append([]string{d.Contract}, d.MoreContracts...)
@@ -35,7 +40,7 @@ func FormatAmount(x apiv1.Pool, n uint64) string {
 
 // PoolContractColumns defines how the contracts that supply a pool with seats are displayed. Each [Column] has a name
 // for the command line, its visibility there, a title for the console, and a value. If a name has a "|", scripts see
-// its left side and people its right.
+// its left side and people its right. A [Code] has one text for the command line and one for the console.
 var PoolContractColumns = Table[apiv1.PoolContract]{
 	{"contract", inList, "Contract", func(x apiv1.PoolContract) any { return x.Contract }},
 	{"gives|allocated", inList, "Allocated", func(x apiv1.PoolContract) any { return formatCounts(x.Allotted) }},
@@ -121,10 +126,15 @@ func unitWarnings(x apiv1.Pool) []Warning {
 }
 
 // supplyWarnings reports contracts that end soon, or that don't match the pool's other contracts.
-func supplyWarnings(x apiv1.Pool, now time.Time) (list []Warning) {
+func supplyWarnings(x apiv1.Pool, now time.Time) []Warning {
 	if x.Supply == nil {
 		return nil
 	}
+	return append(poolShrinkWarnings(x, now), contractMismatchWarnings(x, now)...)
+}
+
+// poolShrinkWarnings has a warning if the pool will soon lose seats because a contract ends.
+func poolShrinkWarnings(x apiv1.Pool, now time.Time) (list []Warning) {
 	name := x.Definition.Name
 	if shrink := x.Supply.Shrinks; shrink != nil && shrink.At.Sub(now) <= WarnAhead {
 		until := humanize.LastDay(shrink.At)
@@ -138,17 +148,23 @@ func supplyWarnings(x apiv1.Pool, now time.Time) (list []Warning) {
 			"Ask the vendor to renew the contract, or add another contract to the pool.",
 		})
 	}
+	return list
+}
+
+// contractMismatchWarnings reports the contracts whose seats differ from the pool's other seats.
+func contractMismatchWarnings(x apiv1.Pool, now time.Time) (list []Warning) {
+	name := x.Definition.Name
 	unexpired := slices.DeleteFunc(slices.Clone(x.Supply.Contracts), func(c apiv1.PoolContract) bool {
 		return !now.Before(c.Ends)
 	})
 	// A contract is "proven" if the vendor has signed it for this cluster, which the vendor's programs can verify.
 	anyProven := slices.ContainsFunc(unexpired, func(c apiv1.PoolContract) bool { return c.Proven })
 	for _, c := range unexpired {
-		if len(c.Unlike) > 0 {
+		if mismatchedProducts := c.Unlike; len(mismatchedProducts) > 0 {
 			list = append(list, Warning{
 				fmt.Sprintf("pool %s gets no seats of %s from contract %s, "+
 					"because that contract defines a seat differently",
-					name, strings.Join(c.Unlike, ", "), c.Contract),
+					name, strings.Join(mismatchedProducts, ", "), c.Contract),
 				"Remove the contract from the pool, and create a separate pool for it.",
 			})
 		}
@@ -184,6 +200,9 @@ func WithContract(x apiv1.Pool, c apiv1.Contract) apiv1.PoolDefinition {
 }
 
 // growByContract raises the size and the caps in a pool's new definition by the unallocated seats of an added contract.
+//
+// For example, a pool of size 10 serves cad and mesh, without caps. A contract with 5 more seats of cad raises the size
+// to 15. There are still only 10 seats of mesh, so mesh gets a cap of 10.
 func growByContract(definition *apiv1.PoolDefinition, pool apiv1.Pool, added apiv1.Contract) {
 	baseSize := sizeBeforeAdding(pool, added)
 	unallocated := func(product string) uint64 {
@@ -191,7 +210,8 @@ func growByContract(definition *apiv1.PoolDefinition, pool apiv1.Pool, added api
 			product = pool.Units // the product that provides the units
 		}
 		purchased := added.Products[product]
-		return purchased.Quantity - min(purchased.Quantity, purchased.Promised)
+		allocatedToPools := min(purchased.Quantity, purchased.Promised)
+		return purchased.Quantity - allocatedToPools
 	}
 	for name := range definition.Products {
 		definition.Size = max(definition.Size, baseSize+unallocated(name))
@@ -201,7 +221,8 @@ func growByContract(definition *apiv1.PoolDefinition, pool apiv1.Pool, added api
 	}
 	hasGrown := definition.Size > pool.Definition.Size
 	for name, product := range definition.Products {
-		seats := cmp.Or(product.Cap, baseSize) + unallocated(name)
+		seatsBefore := cmp.Or(product.Cap, baseSize)
+		seats := seatsBefore + unallocated(name)
 		// If another product has enlarged the pool beyond this product's seats, this product needs a cap too.
 		outgrown := hasGrown && seats < definition.Size
 		if product.Cap != 0 || outgrown {
@@ -248,8 +269,8 @@ func WithoutContract(x apiv1.Pool, contract string, now time.Time) (apiv1.PoolDe
 	return definition, nil
 }
 
-// QualifyContract adds the vendor prefix of key ("vendor:id") to a contract id that the user entered without
-// one.
+// QualifyContract gives a contract id that the user entered the same vendor as another contract's key, unless the input
+// names a vendor itself. For the key "acme:c1", the input "c2" becomes "acme:c2".
 func QualifyContract(key, input string) string {
 	if vendor, _, named := strings.Cut(key, ":"); named && !strings.Contains(input, ":") {
 		return vendor + ":" + input

@@ -8,7 +8,8 @@ import (
 )
 
 // This file recognises leavers, the people who have left the organisation, in an imported list of accounts. A state
-// column says whether an account is active, either directly or with an end date.
+// column says whether an account is active, either directly or with an end date. A column's key is its title in
+// a normalised, lower-case form.
 
 // permanentLockTime is the time of a lock that only an administrator lifts, in LDAP's password policy.
 const permanentLockTime = "000001010000Z"
@@ -45,6 +46,7 @@ func newStateColumn(c column, now, epoch time.Time) stateColumn {
 	return stateColumn{column: c, kind: kind, dates: &dateParser{now: now, epoch: epoch}}
 }
 
+// newStateColumn prepares one of the table's columns, with the table's own conventions for dates and numeric states.
 func (t *table) newStateColumn(c column) stateColumn {
 	state := newStateColumn(c, cmp.Or(t.options.now, time.Now()), cmp.Or(t.epoch, excelEpoch))
 	if t.isOneLogin() {
@@ -63,16 +65,17 @@ func (t *table) isOneLogin() bool {
 	return hasStatusAndState && !t.hasColumn(postalTitles)
 }
 
-// isEndTitle reports whether a title names the end of an account or of an employment, and nothing else.
+// isEndTitle reports whether a title names the end of an account or of an employment, and nothing else. It compares
+// the title with the known ones, after dropping words such as "date". A title without spaces is matched by a pattern.
 func isEndTitle(title string) bool {
 	ignored := func(word string) bool { return fillerWords[word] || employmentWords[word] || dateWords[word] }
 	words := slices.DeleteFunc(titleWords(trimTitle(title)), ignored)
 	return endDateTitles[strings.Join(words, " ")] || joinedEnding().MatchString(titleKey(title))
 }
 
-// planDates returns a survey that parses all end dates, from which each column's parser learns whether the day or the
-// month comes first. If the user chose a state column of unclear kind, a date in it makes it a column of end dates.
-// It never fails, but has the same signature as the other plan methods.
+// planDates returns a survey, a first pass over the rows, that parses all end dates. From a date such as 31/01/2026,
+// a column's parser learns whether the day or the month comes first. The error is always nil; it is there because all
+// plan methods have the same signature.
 func (t *table) planDates() (columnSurvey, error) {
 	userChoseUnclearColumn := t.options.State != "" && len(t.states) == 1 && t.states[0].kind == kindUnclear
 	if !userChoseUnclearColumn && !slices.ContainsFunc(t.states, stateColumn.isEndDate) {
@@ -80,11 +83,14 @@ func (t *table) planDates() (columnSurvey, error) {
 	}
 	parseDates := func(r row) {
 		for i, c := range t.states {
-			if !userChoseUnclearColumn && !c.isEndDate() {
-				continue
-			}
-			if date := c.dates.parse(r.cell(c.column)); date != nil {
-				t.states[i].kind = kindEndDate
+			switch {
+			case c.isEndDate():
+				c.dates.parse(r.cell(c.column)) // only so that the parser learns the format
+			case userChoseUnclearColumn:
+				// The title doesn't say what the column holds, but a date in it does.
+				if c.dates.parse(r.cell(c.column)) != nil {
+					t.states[i].kind = kindEndDate
+				}
 			}
 		}
 	}
@@ -132,24 +138,29 @@ func (c stateColumn) mayMarkLeaver(cell string) bool {
 	if understood {
 		return !enabled
 	}
-	// "No" is harmless under the title "Offboarded", but not under "Mailbox enabled".
 	value := normaliseState(cell)
-	if words := titleWords(c.title); containsAny(words, activeWords) || containsAny(words, stateWords) {
+	words := titleWords(c.title)
+	yesMeansActive := containsAny(words, activeWords) || containsAny(words, stateWords)
+	if yesMeansActive {
+		// Under a title such as "Mailbox enabled", anything but "yes" is suspect.
 		return !yesWords[value]
 	}
 	if c.key == "sambaacctflags" {
 		return strings.Contains(cell, "D") // Samba's flag for a disabled account
 	}
+	// Under a title such as "Offboarded", anything but "no" or "never" is suspect.
 	return !neverWords[value] && !noWords[value]
 }
 
 // noteIgnoredColumns takes the row of an active account, and adds a note for each ignored column which suggests that
 // the person has left. It removes such a column from ignoredColumns, so that each gets only one note.
 func (b *listBuilder) noteIgnoredColumns(r row) {
-	b.ignoredColumns = slices.DeleteFunc(b.ignoredColumns, func(c stateColumn) bool {
+	stillUnnoted := b.ignoredColumns[:0]
+	for _, c := range b.ignoredColumns {
 		cell := r.cell(c.column)
 		if !c.mayMarkLeaver(cell) {
-			return false
+			stillUnnoted = append(stillUnnoted, c)
+			continue
 		}
 		b.addNote(
 			"the column %v was ignored, but may mark people who have left: line %d has %.40q for an active user. "+
@@ -159,8 +170,8 @@ func (b *listBuilder) noteIgnoredColumns(r row) {
 			storedValue(cell),
 			b.options.displayName(OptionState),
 		)
-		return true
-	})
+	}
+	b.ignoredColumns = stillUnnoted
 }
 
 // resolveLocked decides whether locked accounts are inactive. If the list marks people who have left in another way,
@@ -170,7 +181,7 @@ func (b *listBuilder) resolveLocked() {
 		return
 	}
 	meaning := "stay active, because the list marks people who have left in another way"
-	first := b.accounts[b.locked[0]].Line
+	firstLine := b.accounts[b.locked[0]].Line
 	isBlocked := func(a Account) bool { return a.Blocked }
 	marksLeaversOtherwise := b.isOneLogin() || slices.ContainsFunc(b.accounts, isBlocked)
 	if !marksLeaversOtherwise {
@@ -181,5 +192,5 @@ func (b *listBuilder) resolveLocked() {
 	}
 	b.addNote("people who are locked %s: %d, the first in line %d. "+
 		"If that is wrong, list the values that mean active with %s",
-		meaning, len(b.locked), first, b.options.displayName(OptionState))
+		meaning, len(b.locked), firstLine, b.options.displayName(OptionState))
 }

@@ -11,12 +11,16 @@ import (
 	"github.com/licet/licet/internal/system/lazy"
 )
 
+// This file finds the logins and e-mail addresses in text that an administrator has typed or pasted, such as
+// "To: Ann Adler <ann@acme.example>; bob@acme.example". names.Person normalises the text of a name.
+
 var (
 	// recipientLabel matches the label before an e-mail's recipients, such as "To: ".
 	recipientLabel = lazy.Regexp(`^\s*(?i:to|b?cc|from|an|von|à|a|de|para|aan)\s?:\s`)
 	// entryPattern is an entry of a line with its separator. Quotes and brackets hold an entry together.
 	entryPattern = lazy.Regexp(`(?:"[^"]*"|\([^()]*\)|[^,;\t])+[,;\t]?`)
-	// nameThenAddress is an address behind a name, as mail programs write it. Outlook may add it once more, as a link.
+	// nameThenAddress matches a recipient such as Ann Adler <ann@acme.example>, also with round or square brackets.
+	// Outlook may repeat the address as a mailto: link. The two groups are the name and the address.
 	nameThenAddress = lazy.Regexp(
 		`^([^<>]*)[<(\[]\s*(?:mailto:)?([^<>()\[\]\s]+@[^<>()\[\]\s]+)\s*(?:<mailto:[^<>]*>\s*)?[>)\]]$`,
 	)
@@ -72,9 +76,11 @@ func Recipients(line string) (people []string, err error) {
 		return nil, err
 	}
 	entries := splitEntries(line)
-	fromMail := strings.Contains(line, "<") && isAddress(line)
+	// In a line from a mail, everybody must have an address. Elsewhere, a single word can be a login.
+	fromMail := strings.Contains(line, "<") && strings.Contains(line, "@")
 	for _, entry := range entries {
-		name := names.Person(extractAddress(trim(strings.TrimRight(entry, ",;"))))
+		withoutSeparator := trim(strings.TrimRight(entry, ",;"))
+		name := names.Person(extractAddress(withoutSeparator))
 		isFullNameInList := len(entries) > 1 && strings.Contains(name, " ")
 		if !isAddress(name) && (fromMail || isFullNameInList) {
 			return nil, noAddressError(name)
@@ -141,8 +147,8 @@ func noAddressError(name string) error {
 	return fmt.Errorf("%.80q has no address: write the person's address or login on a line of its own", name)
 }
 
-// ParseEntry returns the people that one entry of a list in JSON or YAML stands for: itself, or the addresses of a
-// mail's recipients. Logins between commas are refused, as they may be a row of a table.
+// ParseEntry returns the people in one item of a JSON or YAML list. An item is normally one login or address, but it
+// may also list several addresses. Several logins, as in "ann,bob", are rejected, because they may be a row of a table.
 func ParseEntry(entry string) ([]string, error) {
 	if people, err := Recipients(entry); err == nil && allAddresses(people) {
 		return people, nil
@@ -155,16 +161,25 @@ func ParseEntry(entry string) ([]string, error) {
 func checkPerson(name string) error {
 	switch {
 	case name == "": // left to the general checks below
-	case strings.ContainsAny(name, ",;") && !surnameFirst().MatchString(name),
-		strings.Count(name, "@") > 1,
-		tableRowPattern().MatchString(name):
+	case looksLikeRowOrSeveralPeople(name):
 		return fmt.Errorf("%.80q is not a valid user name: it looks like a table row or several people; "+
 			"enter each login or address separately", name)
-	case !loginStart().MatchString(name), notALogin().MatchString(name), isAddress(name) && strings.Contains(name, " "):
+	case !looksLikeLoginOrAddress(name):
 		return fmt.Errorf("%.80q is not a valid user name: "+
 			"write one person's login or address, such as ann or ann@acme.example", name)
 	}
 	return cmp.Or(checkIntact("name", name), plain.CheckLine("name", name))
+}
+
+func looksLikeRowOrSeveralPeople(name string) bool {
+	hasSeparator := strings.ContainsAny(name, ",;") && !surnameFirst().MatchString(name)
+	hasSeveralAddresses := strings.Count(name, "@") > 1
+	return hasSeparator || hasSeveralAddresses || tableRowPattern().MatchString(name)
+}
+
+func looksLikeLoginOrAddress(name string) bool {
+	isAddressWithSpace := isAddress(name) && strings.Contains(name, " ")
+	return loginStart().MatchString(name) && !notALogin().MatchString(name) && !isAddressWithSpace
 }
 
 // CheckPasted rejects the name of a new account if it is an address with other text around it. Other account names are

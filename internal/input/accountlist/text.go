@@ -9,6 +9,8 @@ import (
 	"strings"
 )
 
+// This file reads a list of accounts from CSV text, such as an export of a directory or a spreadsheet.
+
 const (
 	// separators are the characters that may separate columns. The header decides which one is used. Excel's line
 	// "sep=;" above the header is skipped like a title.
@@ -32,30 +34,44 @@ func openText(text string, o Options) (*table, error) {
 		// noHeaderError continues the sentence with "a header with ...".
 		noHeaderErr: noHeaderError(fmt.Sprintf("none of the first %d lines is", headerSearchLines), o),
 	}
-	// Until a header is found, each line is a single cell: no line contains the separator '\n'.
-	t.rows = func(visit func(row) error) error { return eachLine(text, '\n', visit) }
-	rest := text
-	afterName := false // an earlier line had a single word, which is probably a login
-	tried := 0
-	for line := 1; tried < headerSearchLines && rest != "" && !t.hasNameAndArea(); line++ {
-		above := text[:len(text)-len(rest)]
-		fromLine := rest
-		current, below, _ := strings.Cut(rest, "\n")
-		rest = below
-		skipAsComment := o.namesOnly && isComment(current)
-		if trim(current) == "" || skipAsComment {
+	// Until a header is found, each line is a single cell.
+	const noSeparator = '\n' // never occurs within a line
+	t.rows = func(visit func(row) error) error { return eachLine(text, noSeparator, visit) }
+	t.findHeaderInText(text)
+	return t, nil
+}
+
+// findHeaderInText tries the first lines as the header, and keeps the best one. It stops early at a header that has
+// columns for both the name and the area.
+func (t *table) findHeaderInText(text string) {
+	mayBePlainList := t.options.namesOnly
+	sawLogin := false // an earlier line had a single word, which is probably a login
+	var lineNumber, offset, tried int
+	for lineWithEnd := range strings.Lines(text) {
+		if tried >= headerSearchLines || t.hasNameAndArea() {
+			return
+		}
+		lineNumber++
+		above := text[:offset]
+		fromLine := text[offset:]
+		offset += len(lineWithEnd)
+		line, below, _ := strings.Cut(fromLine, "\n")
+		skipAsComment := mayBePlainList && isComment(line)
+		if trim(line) == "" || skipAsComment {
 			continue
 		}
 		tried++
-		// In a plain list of names, a lone "user" or "mail" is a login if it follows another name or ends the file.
-		needsSeveralColumns := o.namesOnly && (afterName || trim(below) == "")
-		t.tryHeader(line, above, fromLine, needsSeveralColumns)
-		if !afterName {
-			words := strings.Fields(strings.Trim(current, separators+`"`))
-			afterName = len(words) == 1
-		}
+		// A line with only the word "user" or "mail" could be a header, or somebody's login. In a plain list, it counts
+		// as a login if it follows another login or ends the file.
+		needsSeveralColumns := mayBePlainList && (sawLogin || trim(below) == "")
+		t.tryHeader(lineNumber, above, fromLine, needsSeveralColumns)
+		sawLogin = sawLogin || isSingleWordLine(line)
 	}
-	return t, nil
+}
+
+// isSingleWordLine reports whether a line has one word, apart from any separators and quotes around it.
+func isSingleWordLine(line string) bool {
+	return len(strings.Fields(strings.Trim(line, separators+`"`))) == 1
 }
 
 // tryHeader makes the first row of fromLine the header, if it is the best candidate so far. above is the text before
@@ -67,7 +83,10 @@ func (t *table) tryHeader(line int, above, fromLine string, needsSeveralColumns 
 			continue
 		}
 		h := parseHeader(row{line, cells}, t.options)
-		if h.outranks(t.header) && (len(h.columns) > 1 || !needsSeveralColumns) {
+		if !h.outranks(t.header) {
+			continue
+		}
+		if len(h.columns) > 1 || !needsSeveralColumns {
 			t.header = h
 			t.width = len(cells)
 			t.rows = textRows(above, fromLine, separator)
@@ -88,7 +107,8 @@ func eachLine(text string, separator rune, visit func(row) error) error {
 	return nil
 }
 
-// textRows reads the lines above a header loosely, since they may be prose, and the others as CSV.
+// textRows returns a function that visits all rows but the header. It ignores quotes in the lines above the header,
+// since they may be prose, and reads the other lines as CSV.
 func textRows(above, fromHeader string, separator rune) func(func(row) error) error {
 	return func(visit func(row) error) error {
 		if err := eachLine(above, separator, visit); err != nil {
@@ -131,7 +151,8 @@ func eachRowBelowHeader(fromHeader string, separator rune, linesAbove int, visit
 	}
 }
 
-// boundedCSV reads CSV, and fails on a row that would take too much memory.
+// boundedCSV reads CSV, and fails on a row that would take too much memory. csv.Reader has no such limit, so it gets
+// its input through boundedCSV.Read, which counts the bytes and separators.
 type boundedCSV struct {
 	csv       *csv.Reader
 	text      *strings.Reader

@@ -41,29 +41,31 @@ type line struct {
 	rlm bool
 }
 
-// parseNumbers reads up to three numbers of up to four digits, as in "9:05:01" or "2026-03-02". n is how many it found,
-// or 0 if the text has any other form.
-func parseNumbers(text string, separator byte) (found [3]int, n int) {
-	digits := 0
+// parseNumbers reads up to three numbers of up to four digits, as in "9:05:01" or "2026-03-02". count is how many it
+// found, or 0 if the text has any other form.
+func parseNumbers(text string, separator byte) (numbers [3]int, count int) {
+	const maxDigits = 4
+	current := 0 // the index of the number that is being read
+	digits := 0  // how many digits that number has so far
 	for i := range len(text) {
 		switch c := text[i]; {
-		case c >= '0' && c <= '9' && digits < 4:
-			found[n] = 10*found[n] + int(c-'0')
+		case c >= '0' && c <= '9' && digits < maxDigits:
+			numbers[current] = 10*numbers[current] + int(c-'0')
 			digits++
-		case c == separator && digits > 0 && n < 2:
-			n++
+		case c == separator && digits > 0 && current+1 < len(numbers):
+			current++
 			digits = 0
 		default:
-			return found, 0
+			return numbers, 0
 		}
 	}
 	if digits == 0 {
-		return found, 0
+		return numbers, 0
 	}
-	return found, n + 1
+	return numbers, current + 1
 }
 
-// splitLine reports false if a line doesn't begin like one of a debug log.
+// splitLine parses a line of the form "STAMP (DAEMON) TEXT". ok is false for any other line.
 func splitLine(raw string) (l line, ok bool) {
 	stamp, rest, found := strings.Cut(raw, " (")
 	daemon, text, closed := strings.Cut(rest, ")")
@@ -71,7 +73,7 @@ func splitLine(raw string) (l line, ok bool) {
 		return l, false
 	}
 	if strings.HasSuffix(daemon, "]") {
-		daemon, _, _ = strings.Cut(daemon, "[") // a process ID
+		daemon, _, _ = strings.Cut(daemon, "[") // drop the process id from "daemon[1234]"
 	}
 	l.daemon = daemon
 	l.text = strings.TrimSpace(text)
@@ -109,7 +111,8 @@ func (l *line) readDate(text string) bool {
 	return l.date.valid()
 }
 
-// FlexNet dates its six-hourly timestamps, its banners and its blocks of statistics.
+// Most lines of FlexNet have only a time of day. These patterns match the few whose text has a date, such as
+// "TIMESTAMP 3/2/2026" and "Server's System Date and Time: Mon Mar 02 2026".
 var (
 	numericDate = lazy.Regexp(`^(?:TIMESTAMP |.* started on .*\()(\d\d?/\d\d?/\d{4})\b`)
 	spelledDate = lazy.Regexp(`^(?:\(@\S+@\) Time|Server's System Date and Time): \w+ (\w+ +\d+ \d{4})\b`)
@@ -171,23 +174,36 @@ type request struct {
 	seats int
 }
 
-// readRequest reads the text after a line's keyword.
+// readRequest reads the text after a line's keyword, such as `"solver" ann@ws-1  (4 licenses)`.
 func (l *line) readRequest(text string) (r request, ok bool) {
 	r.seats, text = l.cutLeadingCount(strings.TrimSpace(text))
 	r.feature, text = l.cutFeature(text)
-	firstAtSign := strings.IndexByte(text, '@')
-	if firstAtSign < 0 || strings.Contains(r.feature, "@") {
+	if strings.Contains(r.feature, "@") {
+		return r, false // the line has no feature before its user@host
+	}
+	user, host, tail, found := cutUserAtHost(text)
+	if !found {
 		return r, false
 	}
-	// A user name can contain spaces and an @, but a host name can't. So the host follows the last @ of this word.
-	wordEnd, tail, _ := strings.Cut(text[firstAtSign:], " ") // such as "@acme.example@ws-1"
-	lastAtSign := strings.LastIndexByte(wordEnd, '@')
-	r.user = strings.TrimSpace(text[:firstAtSign+lastAtSign])
-	r.host = wordEnd[lastAtSign+1:]
+	r.user = user
+	r.host = host
 	if seats := seatsIn(tail); seats > 0 {
 		r.seats = seats
 	}
 	return r, r.feature != "" && max(len(r.feature), len(r.user), len(r.host)) <= maxName
+}
+
+// cutUserAtHost splits a text of the form "USER@HOST TAIL". A user name can contain spaces and an @, as in
+// "Ann Adler@ws-1" and "ann@acme.example@ws-1", but a host name can't.
+func cutUserAtHost(text string) (user, host, tail string, found bool) {
+	firstAtSign := strings.IndexByte(text, '@')
+	if firstAtSign < 0 {
+		return "", "", "", false
+	}
+	restOfWord, tail, _ := strings.Cut(text[firstAtSign:], " ")
+	userAtHost := text[:firstAtSign+len(restOfWord)]
+	lastAtSign := strings.LastIndexByte(userAtHost, '@')
+	return strings.TrimSpace(userAtHost[:lastAtSign]), userAtHost[lastAtSign+1:], tail, true
 }
 
 // cutLeadingCount removes what may precede the feature: a denial's count, as in "(1) solver" or FlexNet's "1 solver",
@@ -223,16 +239,16 @@ func seatsIn(text string) int {
 		if !found {
 			return 0
 		}
-		count := before[strings.LastIndexByte(before, '(')+1:]
-		from, to, grew := strings.Cut(count, "->")
+		openingBracket := strings.LastIndexByte(before, '(')
+		count, newCount, grew := strings.Cut(before[openingBracket+1:], "->")
 		closesBracket := strings.HasPrefix(after, ")") || strings.HasPrefix(after, "s)")
 		switch {
-		case !closesBracket || parseCount(from) == 0:
-			text = after
+		case !closesBracket || parseCount(count) == 0:
+			text = after // this "license" belongs to some other remark, so look further
 		case grew:
-			return max(parseCount(to)-parseCount(from), 0)
+			return max(parseCount(newCount)-parseCount(count), 0)
 		default:
-			return parseCount(from)
+			return parseCount(count)
 		}
 	}
 }

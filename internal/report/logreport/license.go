@@ -21,6 +21,12 @@ import (
 // A suite is a package whose components share its seats. A checkout from a suite is logged under both names, so the
 // suite's own lines show how many seats it needs. In any other package, each component has separate seats, so the
 // busiest component decides.
+//
+// For example, take 10 licenses of a package "office" with the components "write" and "draw". As a suite, it serves 10
+// people in all. Otherwise it gives 10 seats of write and 10 seats of draw.
+//
+// A loggedFeature can be a package or a component. Its field entries has the indexes of its lines in the log. Servers
+// ignore the case of names, so map keys are Folded to lower case.
 
 // ownedIn lists the seats that some licenses give to features, either directly or through a package. A feature with
 // several licenses appears several times with a running total, so its last item has all its seats.
@@ -39,7 +45,8 @@ func ownedIn(licenses []*serverlog.License) (list []Owned) {
 			continue // its components have no separate seats
 		}
 		for _, name := range slices.Sorted(maps.Keys(license.Components)) {
-			add(license.Daemon, name, license.Seats*license.Components[name])
+			seatsPerLicense := license.Components[name]
+			add(license.Daemon, name, license.Seats*seatsPerLicense)
 		}
 	}
 	return list
@@ -51,7 +58,9 @@ func applyLicenses(features []*loggedFeature, licenses []*serverlog.License) {
 	// moved has, for each suite, the indexes of the log entries that it takes over from its components.
 	moved := map[*loggedFeature][]uint32{}
 	for _, feature := range features {
-		if len(feature.packages) > 0 && len(feature.components) == 0 {
+		isComponent := len(feature.packages) > 0
+		isPackage := len(feature.components) > 0
+		if isComponent && !isPackage {
 			feature.joinPackage(moved)
 		}
 	}
@@ -72,7 +81,9 @@ func linkLicensedFeatures(features []*loggedFeature, licenses []*serverlog.Licen
 			continue
 		}
 		licensed.license = *license
-		licensed.daemon.licensed = licensed.daemon.licensed || license.Seats > 0
+		if license.Seats > 0 {
+			licensed.daemon.licensed = true
+		}
 		// Only a suite is logged under the package's own name, so a package with log entries must be one.
 		licensed.license.Suite = license.Suite || len(licensed.entries) > 0
 		for _, name := range slices.Sorted(maps.Keys(license.Components)) {
@@ -85,31 +96,35 @@ func linkLicensedFeatures(features []*loggedFeature, licenses []*serverlog.Licen
 	}
 }
 
-// joinPackage attributes a component to its parent, which is its package with the most log entries. A component of a
-// suite is reported as part of the suite, unless it was also bought by itself. joinPackage adds to moved the entries
-// that count for the suite although the log has them only under the component's name.
+// joinPackage attributes the component f to its parent, which is its package with the most log entries.
 func (f *loggedFeature) joinPackage(moved map[*loggedFeature][]uint32) {
 	parent := slices.MaxFunc(f.packages, func(a, b *loggedFeature) int { return len(a.entries) - len(b.entries) })
 	f.license.Sharing = cmp.Or(f.license.Sharing, parent.license.Sharing)
-	if !parent.license.Suite {
+	if parent.license.Suite {
+		f.joinSuite(parent, moved)
+	} else {
 		f.inheritSeats(parent)
-		return
 	}
-	ownEntries := slices.DeleteFunc(slices.Clone(f.entries), f.loggedWithSuite)
+}
+
+// joinSuite makes the report show the component f as part of a suite, unless f was also bought by itself. It adds to
+// moved the entries that count for the suite, although the log has them only under the component's name.
+func (f *loggedFeature) joinSuite(suite *loggedFeature, moved map[*loggedFeature][]uint32) {
+	componentOnly := slices.DeleteFunc(slices.Clone(f.entries), f.loggedWithSuite)
 	isCheckout := func(i uint32) bool { return f.log.Entries[i].Kind == serverlog.Out }
-	usedWithoutSuite := parent.license.Seats == 0 && slices.ContainsFunc(ownEntries, isCheckout)
-	if f.license.Seats > 0 || usedWithoutSuite {
-		// The component has also been bought by itself.
-		f.entries = ownEntries
+	usedWithoutSuite := suite.license.Seats == 0 && slices.ContainsFunc(componentOnly, isCheckout)
+	boughtByItself := f.license.Seats > 0 || usedWithoutSuite
+	if boughtByItself {
+		f.entries = componentOnly // the other entries already count for the suite
 		return
 	}
-	f.Package = parent.Feature
-	// The suite takes over the requests that got no seat, or all entries if the log never names the suite.
-	for _, i := range ownEntries {
-		// The kinds from Queued on are changes of the queue, and denials.
-		gotNoSeat := f.log.Entries[i].Kind >= serverlog.Queued
-		if len(parent.entries) == 0 || gotNoSeat {
-			moved[parent] = append(moved[parent], i)
+	f.Package = suite.Feature
+	suiteNeverLogged := len(suite.entries) == 0
+	for _, i := range componentOnly {
+		kind := f.log.Entries[i].Kind
+		gotNoSeat := kind == serverlog.Queued || kind == serverlog.Dequeued || kind.IsDenial()
+		if suiteNeverLogged || gotNoSeat {
+			moved[suite] = append(moved[suite], i)
 		}
 	}
 }
@@ -122,7 +137,7 @@ func (f *loggedFeature) inheritSeats(parent *loggedFeature) {
 	}
 	seatsPerLicense := parent.seatsPerLicense(f)
 	// f.Seats already includes what the package gives according to the license files. Replace that part with what
-	// the package actually gives.
+	// the package actually gives: if the files have 10 licenses and the user says 12, f gains the seats of 2.
 	licensed := parent.license.Seats * seatsPerLicense
 	actual := parent.Seats * seatsPerLicense
 	f.Seats = min(calc.SubOrZero(f.Seats+actual, licensed), signed.MaxQuantity)
@@ -136,7 +151,8 @@ func (f *loggedFeature) inheritSeats(parent *loggedFeature) {
 	}
 }
 
-// loggedWithSuite reports whether one of a component's suites has a line for the same request as an entry.
+// loggedWithSuite reports whether one of a component's suites has a line for the same request as an entry:
+// a nearby line of the same kind and holder, at almost the same time.
 func (f *loggedFeature) loggedWithSuite(index uint32) bool {
 	const searchLimit, withinSeconds = 64, 5
 	entry := f.log.Entries[index]

@@ -13,10 +13,12 @@ import (
 	"github.com/licet/licet/internal/report/internal/calc"
 )
 
-// This file works out the numbers of seats that replays start from: today's, the lowest possible, and the peaks.
+// A replay runs a pool's recorded requests (its Demand) again with another number of seats. This file works out the
+// numbers of seats that replays start from: today's, the lowest possible, and the peaks.
 
-// resizedProduct returns the product whose seats a replay changes, or nil if it changes the whole pool. In a pool
-// that counts units instead of seats, only a product with a cap has a number of its own to change.
+// resizedProduct returns the product whose seats a replay changes, or nil if it changes the whole pool. Some pools
+// count units, of which each product's seat costs a certain number. All products share these units, so only a product
+// with a cap can be resized by itself.
 func (d *Demand) resizedProduct() *fsmpb.PoolProduct {
 	countsSeats := d.Definition.Stock.GetUnits() == ""
 	for _, product := range d.Definition.Pool.Products {
@@ -30,20 +32,21 @@ func (d *Demand) resizedProduct() *fsmpb.PoolProduct {
 // CurrentSeats returns today's number of seats: the lowest of the pool's size, the product's cap and what the
 // contracts supply.
 func (d *Demand) CurrentSeats() uint64 {
+	// A cap or a limit of 0 means that there is none.
 	productCap := cmp.Or(d.resizedProduct().GetCap(), math.MaxUint64)
 	contractLimit := cmp.Or(d.contractLimit, math.MaxUint64)
 	return min(d.Definition.Pool.Size, productCap, contractLimit)
 }
 
-// resizedPool returns the pool's definition with another number of seats, minus those that a monitored server
-// reserves. For one product, the size and the caps change as they do when seats are moved.
+// resizedPool returns the pool's definition with another number of seats. If the pool stands for another license server
+// that licet monitors (Watch), the seats that this server reserves are subtracted.
 func (d *Demand) resizedPool(size uint64) *fsmpb.Pool {
 	current := d.Definition.Pool
 	reserved := min(d.Definition.Watch.GetReserved(), size-1) // leave at least one seat
 	size -= reserved
 	if d.resizedProduct() != nil {
-		const inSeats = false
-		return seats.Resized(current, d.Product, d.CurrentSeats(), size, inSeats)
+		const inUnits = false
+		return seats.Resized(current, d.Product, d.CurrentSeats(), size, inUnits)
 	}
 	pool := proto.CloneOf(current)
 	for _, product := range pool.Products {
@@ -56,9 +59,9 @@ func (d *Demand) resizedPool(size uint64) *fsmpb.Pool {
 	return pool
 }
 
-// findContractLimit returns the most seats that the pool got from its contracts, if they were used up before the pool
-// was full, and otherwise 0. That happens when a contract ends, or when other pools leave too little for a shared
-// pool.
+// findContractLimit returns how many seats the pool's contracts really supplied, or 0 if they never ran out. Contracts
+// can run out before the pool is full: one of them may have ended, or other pools may share their seats. The pool's
+// peak usage then shows the limit.
 func (d *Demand) findContractLimit() uint64 {
 	// exhaustedMs is when a checkout last found the contracts used up.
 	if d.exhaustedMs == 0 {
@@ -74,7 +77,8 @@ func (d *Demand) findContractLimit() uint64 {
 // peakSince returns the most seats in use at once, counting only the leases that had not ended by a time.
 func (d *Demand) peakSince(since int64) (peak uint64) {
 	period := func(request *Request) (from, to int64) {
-		if cmp.Or(request.endedMs, calc.EndOfTimeMs) <= since {
+		hadEnded := request.endedMs != 0 && request.endedMs <= since
+		if hadEnded {
 			return 0, 0
 		}
 		return request.leasePeriod()
@@ -89,6 +93,7 @@ func (d *Demand) peakSince(since int64) (peak uint64) {
 // changes. period returns when a request holds its seats, or zeros if it never does. A period must not begin before
 // the request's first attempt (AtMs).
 func (d *Demand) dailyPeaks(period func(*Request) (from, to int64)) map[int64]uint64 {
+	// Sweep through time. changes is a priority queue of the starts and ends of periods that are still to come.
 	var changes schedule
 	var used uint64
 	peaks := map[int64]uint64{}
@@ -109,11 +114,15 @@ func (d *Demand) dailyPeaks(period func(*Request) (from, to int64)) map[int64]ui
 		}
 	}
 	for _, request := range d.Requests {
-		if from, to := period(request); from > 0 && d.includesProduct(request.checkout.Product) {
-			applyChangesBefore(request.AtMs)
-			changes.push(periodStartKey(from), request)
-			changes.push(periodEndKey(max(to, from+1)), request) // a period lasts at least 1 ms
+		from, to := period(request)
+		holdsSeats := from > 0
+		if !holdsSeats || !d.includesProduct(request.checkout.Product) {
+			continue
 		}
+		// The requests are in order of time, so no later one can add a change before this one's first attempt.
+		applyChangesBefore(request.AtMs)
+		changes.push(periodStartKey(from), request)
+		changes.push(periodEndKey(max(to, from+1)), request) // a period lasts at least 1 ms
 	}
 	applyChangesBefore(calc.EndOfTimeMs)
 	return peaks
@@ -131,7 +140,7 @@ func splitPeriodKey(key int64) (ms int64, isStart bool) { return key / 2, key%2 
 func (d *Demand) ReservedSeats() (seats uint64) {
 	for _, product := range d.Definition.Pool.Products {
 		if d.includesProduct(product.Name) {
-			seats += product.LowWater
+			seats += product.LowWater // the seats that can't be borrowed
 			for _, reservation := range product.Reservations {
 				seats += reservation.Seats
 			}
@@ -144,13 +153,16 @@ func (d *Demand) ReservedSeats() (seats uint64) {
 // requested by name, and for the largest request that it served.
 func (d *Demand) MinimumSeats() (seats uint64) {
 	seats = d.ReservedSeats()
-	named := map[uint32]bool{}
+	namedSeats := map[uint32]bool{} // by seat number
 	for _, request := range d.Requests {
-		if request.checkout.Seat != "" && len(request.seatNumbers) > 0 {
-			named[request.seatNumbers[0]] = true
+		gotNamedSeat := request.checkout.Seat != "" && len(request.seatNumbers) > 0
+		if gotNamedSeat {
+			namedSeats[request.seatNumbers[0]] = true
 		}
-		if request.grantedMs != 0 && request.Counted {
-			seats = max(seats, request.lastAttempt().Weight, uint64(len(named)))
+		wasServed := request.grantedMs != 0
+		if wasServed && request.Counted {
+			requestedSeats := request.lastAttempt().Weight
+			seats = max(seats, requestedSeats, uint64(len(namedSeats)))
 		}
 	}
 	return min(max(seats, 1), d.CurrentSeats())

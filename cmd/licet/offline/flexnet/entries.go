@@ -2,7 +2,6 @@ package flexnet
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/licet/licet/fsm/seats"
@@ -89,7 +88,7 @@ type groupMember struct {
 
 // parseGroup parses the options that define groups, and ignores all others. A repeated definition adds members.
 func (c *converter) parseGroup(l optionLine) {
-	keyword := strings.TrimPrefix(l.keyword(), "USER_")
+	keyword := strings.TrimPrefix(l.keyword(), "USER_") // USER_GROUP is another name for GROUP
 	switch {
 	case keyword == "GROUPCASEINSENSITIVE":
 		if len(l.words) == 2 && strings.EqualFold(l.words[1], "ON") {
@@ -105,7 +104,7 @@ func (c *converter) parseGroup(l optionLine) {
 		if g == nil {
 			g = &group{groupKey: key}
 			c.groups[key] = g
-			c.foldedGroups[groupKey{keyword, names.Key(key.name)}] = g
+			c.foldedGroups[groupKey{keyword, names.Key(key.name)}] = g // for look-ups that ignore case
 			c.allGroups = append(c.allGroups, g)
 		}
 		for _, member := range l.words[2:] {
@@ -114,7 +113,8 @@ func (c *converter) parseGroup(l optionLine) {
 	}
 }
 
-// resolveEntries returns the users or hosts that an option's type and name stand for.
+// resolveEntries returns the users or hosts that an option's type and name stand for. In "INCLUDE cad GROUP staff",
+// kind is GROUP and name is staff. If they can't be converted, it adds a warning and returns nil.
 func (c *converter) resolveEntries(line int, kind, name string) []entry {
 	kind = strings.ToUpper(kind)
 	switch {
@@ -131,7 +131,8 @@ func (c *converter) resolveEntries(line int, kind, name string) []entry {
 	case kind == "GROUP" || kind == "HOST_GROUP":
 		return c.resolveGroup(line, groupKey{kind, name})
 	case kind == "HOST" || kind == "INTERNET":
-		return c.resolveHost(line, name, kind == "HOST")
+		allowName := kind == "HOST" // INTERNET takes only addresses
+		return c.resolveHost(line, name, allowName)
 	case kind == "DISPLAY" || kind == "PROJECT":
 		c.warnf(line, "licet has no rules by %s; use users, groups, hosts or networks instead", kind)
 	default:
@@ -185,7 +186,7 @@ func (c *converter) resolveGroup(line int, key groupKey) []entry {
 	if c.exportsGroups && len(g.entries) > 0 {
 		return []entry{{groupEntry, g.clusterName}}
 	}
-	c.spendBytes(g.entries)
+	c.spendBytes(g.entries) // each use repeats the members in the output, whose size is limited
 	return g.entries
 }
 
@@ -193,6 +194,7 @@ func (c *converter) resolveGroup(line int, key groupKey) []entry {
 func (c *converter) convertGroup(g *group) {
 	g.clusterName = g.name
 	if signed.CheckName("group", g.name) != nil || c.usedGroups[names.Key(g.name)] != nil {
+		// The name is invalid or taken, so name the group after the pool and its line, as in "cad-line-12".
 		const maxPrefix = 40
 		prefix := c.poolName[:min(len(c.poolName), maxPrefix)]
 		g.clusterName = fmt.Sprint(prefix, "-line-", g.members[0].line)
@@ -212,30 +214,39 @@ func (c *converter) convertGroup(g *group) {
 func (c *converter) findCommonMember(a, b *entrySet) string {
 	groupA := c.groupOf(a)
 	groupB := c.groupOf(b)
-	pair := [2]*group{groupA, groupB}
-	if name, known := c.commonMembers[pair]; known {
-		return name
-	}
 	if groupA != nil {
 		a = &groupA.entrySet
 	}
 	if groupB != nil {
 		b = &groupB.entrySet
 	}
-	if len(a.entries) > len(b.entries) {
-		a, b = b, a // go through the smaller set
+	if groupA == nil || groupB == nil {
+		return firstNameInBoth(a, b)
 	}
-	name := ""
-	if at := slices.IndexFunc(a.entries, func(e entry) bool { return b.has[e] }); at >= 0 {
-		name = a.entries[at].name
-	}
-	if groupA != nil && groupB != nil {
+	pair := [2]*group{groupA, groupB}
+	name, cached := c.commonMembers[pair]
+	if !cached {
+		name = firstNameInBoth(a, b)
 		c.commonMembers[pair] = name
 	}
 	return name
 }
 
-// groupOf returns the group that a set refers to, or nil if the set lists its members.
+// firstNameInBoth returns the name of an entry that both sets list, or "".
+func firstNameInBoth(a, b *entrySet) string {
+	if len(a.entries) > len(b.entries) {
+		a, b = b, a // go through the smaller set
+	}
+	for _, e := range a.entries {
+		if b.has[e] {
+			return e.name
+		}
+	}
+	return ""
+}
+
+// groupOf returns the group that a set refers to, or nil if the set lists its members. A reference to a group is
+// the only entry of its set.
 func (c *converter) groupOf(set *entrySet) *group {
 	if set.entries[0].kind != groupEntry {
 		return nil
@@ -246,32 +257,36 @@ func (c *converter) groupOf(set *entrySet) *group {
 // splitWindowsDomain splits DOMAIN\login. The domain is optional.
 func splitWindowsDomain(user string) (domain, login string) {
 	at := strings.LastIndexByte(user, '\\')
-	return user[:max(0, at)], user[at+1:]
+	if at < 0 {
+		return "", user
+	}
+	return user[:at], user[at+1:]
 }
 
 // resolveUser returns the pool's name for a user, which is an e-mail address with --domain. It returns "" if the name
 // can't be converted.
 func (c *converter) resolveUser(line int, user string) string {
-	windowsDomain, email := splitWindowsDomain(user)
-	if !strings.Contains(email, "@") && c.domain != "" {
-		email += "@" + c.domain
+	windowsDomain, converted := splitWindowsDomain(user)
+	if !strings.Contains(converted, "@") && c.domain != "" {
+		converted += "@" + c.domain
 	}
-	if !c.checkUser(line, user, email) {
+	if !c.checkUser(line, user, converted) {
 		return ""
 	}
 	if windowsDomain != "" && c.windowsExample == "" {
-		c.windowsExample = user + " is " + email
+		c.windowsExample = user + " is " + converted // for a note that shows how Windows domains are dropped
 	}
-	email = names.Key(email)
-	c.recordSpelling(line, user, email)
-	return email
+	converted = names.Key(converted)
+	c.recordSpelling(line, user, converted)
+	return converted
 }
 
-// recordSpelling remembers that the file's name user was converted to email. It warns if another name was too.
-func (c *converter) recordSpelling(line int, user, email string) {
-	firstSpelling, known := c.spellings[email]
+// recordSpelling remembers how the file spells a converted name. It warns if two spellings, such as Ann and ann, are
+// different users in FlexNet but become one in licet.
+func (c *converter) recordSpelling(line int, user, converted string) {
+	firstSpelling, known := c.spellings[converted]
 	if !known || c.ignoresCase {
-		c.spellings[email] = user
+		c.spellings[converted] = user
 		return
 	}
 	// Warn of different spellings, unless one of them merely omits the Windows domain.
@@ -280,15 +295,15 @@ func (c *converter) recordSpelling(line int, user, email string) {
 	domainsDiffer := firstDomain != "" && windowsDomain != "" && !strings.EqualFold(firstDomain, windowsDomain)
 	if login != firstLogin || domainsDiffer {
 		c.warnf(line, "FlexNet has two users %.80s and %.80s, but licet treats them as one", firstSpelling, user)
-		c.spellings[email] = user
+		c.spellings[converted] = user
 	}
 }
 
 // checkUser reports whether a name identifies exactly one person, and adds a warning if not. user is the name in the
-// file, and email is the converted name.
-func (c *converter) checkUser(line int, user, email string) bool {
-	people, err := accountlist.ParseEntry(email)
-	isOneName := err == nil && len(people) == 1 && email != ""
+// file, and converted is the name for the pool.
+func (c *converter) checkUser(line int, user, converted string) bool {
+	people, err := accountlist.ParseEntry(converted)
+	isOneName := err == nil && len(people) == 1 && converted != ""
 	switch {
 	case strings.ContainsAny(user, "*?"):
 		c.warnf(line,
@@ -297,8 +312,8 @@ func (c *converter) checkUser(line int, user, email string) bool {
 	case strings.ContainsAny(user, ",;"):
 		c.warnf(line, "FlexNet reads %.80s as a single name, which can't match any user; separate names with spaces",
 			user)
-	case !isOneName, strings.Contains(email, "@") && signed.CheckEmail("user", email) != nil:
-		c.warnf(line, "%.80q is not a login or an e-mail address", email)
+	case !isOneName, strings.Contains(converted, "@") && signed.CheckEmail("user", converted) != nil:
+		c.warnf(line, "%.80q is not a login or an e-mail address", converted)
 	default:
 		return true
 	}

@@ -12,6 +12,11 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
+// This file turns the parsed rules of a FlexNet options file into a pool. Each FlexNet feature becomes a product.
+
+// isInFile reports whether the options file sets the option.
+func (o numericOption) isInFile() bool { return o.line != 0 }
+
 // buildDefinition builds the pool from the parsed options. base supplies its name, contract and seat counts. As in
 // FlexNet, each feature has its own seat count. That count becomes the product's cap, and the pool's size is the sum
 // of the caps.
@@ -29,12 +34,12 @@ func (c *converter) buildDefinition(base *apiv1.PoolDefinition) *apiv1.PoolDefin
 	}
 	c.mergeIncludeAll()
 	if outputTooLong := c.bytesLeft < 0; outputTooLong {
-		return pool
+		return pool // the conversion will fail anyway
 	}
 	var usable bool
 	pool.Restriction, usable = c.convertAccess(&c.global.use, "the pool")
 	if !usable {
-		return pool
+		return pool // nobody may use any feature, so the pool gets no products
 	}
 	pool.IdleAfter = c.convertTimeout(&c.global, "TIMEOUTALL")
 	for _, name := range slices.Sorted(maps.Keys(c.features)) {
@@ -54,7 +59,7 @@ func (c *converter) buildDefinition(base *apiv1.PoolDefinition) *apiv1.PoolDefin
 		pool.Products[name] = product
 		pool.Size += product.Cap
 		if pool.IdleAfter > 0 || product.IdleAfter > 0 {
-			pool.IdleAlways = true
+			pool.IdleAlways = true // reclaim idle seats even if nobody is waiting
 		}
 	}
 	pool.Linger = c.convertLinger(pool)
@@ -130,14 +135,7 @@ func (c *converter) convertReservations(rules *featureRules, product *apiv1.Pool
 			c.warnf(rule.lines[0], "only %d seats are left to reserve, so the reservation is reduced to that number",
 				remaining)
 		}
-		// licet uses only the first reservation that matches a request, so warn of overlaps.
-		for _, earlier := range accepted {
-			if name := c.findCommonMember(&rule.entrySet, &earlier.entrySet); name != "" {
-				c.warnf(rule.lines[0], "%s already belongs to the reservation %s; "+
-					"licet uses only the first reservation of a user", name, earlier.name)
-				break
-			}
-		}
+		c.warnOfOverlappingReservation(rule, accepted)
 		accepted = append(accepted, rule)
 		reserved := min(rule.seats, remaining)
 		remaining -= reserved
@@ -151,10 +149,22 @@ func (c *converter) convertReservations(rules *featureRules, product *apiv1.Pool
 		})
 	}
 	rules.reservations = accepted
+	// The names alone don't show whether a reservation for hosts or networks overlaps with another, so add a note.
 	firstByLocation := slices.IndexFunc(accepted, func(rule seatRule) bool { return rule.byLocation })
 	if firstByLocation >= 0 && len(accepted) > 1 {
 		c.notef("RESERVE (line %d): a user on a host can match several reservations, "+
 			"and licet uses only the first of them", accepted[firstByLocation].lines[0])
+	}
+}
+
+// warnOfOverlappingReservation warns if a member of a reservation also belongs to an earlier one.
+func (c *converter) warnOfOverlappingReservation(rule seatRule, earlierRules []seatRule) {
+	for _, earlier := range earlierRules {
+		if name := c.findCommonMember(&rule.entrySet, &earlier.entrySet); name != "" {
+			c.warnf(rule.lines[0], "%s already belongs to the reservation %s; "+
+				"licet uses only the first reservation of a user", name, earlier.name)
+			return
+		}
 	}
 }
 
@@ -186,7 +196,7 @@ const usualMinTimeout = 900
 // convertTimeout returns after how many seconds an idle seat is released, or 0 for never.
 func (c *converter) convertTimeout(rules *featureRules, keyword string) uint32 {
 	timeout := rules.timeout
-	if timeout.line == 0 { // the file doesn't have this option
+	if !timeout.isInFile() {
 		return 0
 	}
 	seconds := max(timeout.value, usualMinTimeout)
@@ -211,8 +221,8 @@ func (c *converter) convertTimeout(rules *featureRules, keyword string) uint32 {
 // usualBorrowDays is how long FlexNet lets a feature be borrowed if neither of its files sets a limit.
 const usualBorrowDays = 7
 
-// convertBorrowing converts the options for borrowing: how many whole days, who may borrow, and how many seats must
-// stay.
+// convertBorrowing converts the options for borrowing: how many whole days, who may borrow, and how many seats can't
+// be borrowed (the low-water mark).
 func (c *converter) convertBorrowing(rules *featureRules, product *apiv1.PoolProduct, name string) {
 	var usable bool
 	product.BorrowRestriction, usable = c.convertAccess(&rules.borrow, "borrowing "+name)
@@ -221,21 +231,22 @@ func (c *converter) convertBorrowing(rules *featureRules, product *apiv1.PoolPro
 	}
 	product.LowWater = rules.lowWater.value
 	switch hours := rules.borrowHours; {
-	case hours.line != 0: // the file sets the longest borrow
+	case hours.isInFile():
 		days := min(hours.value/24, seats.MaxCheckoutDays)
 		if hours.value%24 != 0 || hours.value/24 > seats.MaxCheckoutDays {
 			c.warnf(hours.line, "licet counts whole days, up to %[2]d; the pool turns %[1]d hours into %[3]s",
 				hours.value, seats.MaxCheckoutDays, humanize.Plural(days, "day"))
 		}
 		product.MaxCheckoutDays = uint32(days)
-	case product.BorrowRestriction != nil || rules.lowWater.line != 0: // the file has only other borrowing options
+	case product.BorrowRestriction != nil || rules.lowWater.isInFile(): // the file has only other borrowing options
 		product.MaxCheckoutDays = usualBorrowDays
 		c.notef("%s can be borrowed for %d days, as is usual in FlexNet; compare that with BORROW in the license file",
 			name, usualBorrowDays)
 	}
 }
 
-// convertLinger returns the pool's one linger time. It is 0 unless the file sets the same time for all products.
+// convertLinger returns for how many seconds a released seat is kept for its user. FlexNet sets that time for each
+// feature, but a pool has only one. So if the times differ or are too long, it warns of each and returns 0.
 func (c *converter) convertLinger(d *apiv1.PoolDefinition) uint32 {
 	distinct := map[uint64]bool{}
 	var longest uint64
@@ -244,22 +255,23 @@ func (c *converter) convertLinger(d *apiv1.PoolDefinition) uint32 {
 		distinct[n] = true
 		longest = max(longest, n)
 	}
-	if len(distinct) == 1 && longest <= seats.MaxLinger {
+	allEqual := len(distinct) == 1
+	if allEqual && longest <= seats.MaxLinger {
 		return uint32(longest)
 	}
 	for name := range d.Products {
 		option := &c.features[name].linger
 		switch {
-		case option.line == 0:
+		case !option.isInFile():
 			continue
-		case len(distinct) == 1:
+		case allEqual:
 			c.warnf(option.line, "%d seconds is too long; a pool's linger time can be at most %d seconds", option.value,
 				seats.MaxLinger)
 		default:
 			c.warnf(option.line, "the file sets different linger times, but a pool has one for all products; "+
 				"create a separate pool for products that differ")
 		}
-		option.line = 0 // don't quote the option in the pool file
+		option.line = 0 // treat the option as unset, so that the pool file's comments don't cite it
 	}
 	return 0
 }

@@ -32,6 +32,7 @@ func Flags() []cli.Flag {
 			topic = ""
 		}
 		if f.Name == "size" {
+			// This flag is built by hand, because it has an alias. f.Flag is its help text.
 			flags = append(flags, &cli.StringFlag{Name: "size", Aliases: []string{"seats"}, Usage: f.Flag})
 			continue
 		}
@@ -58,8 +59,11 @@ func FromFlags(s *command.Session, d *apiv1.PoolDefinition) error {
 
 // FromSettingFlags is FromFlags without the access rules, which need the pool's products.
 func FromSettingFlags(s *command.Session, d *apiv1.PoolDefinition) error {
-	return cmp.Or(s.ReadFields(noun.PoolDefinitionFields, d), applyLimitFlag(s, d), applyProductFlags(s, d),
-		applyFollowFlag(s, d))
+	fieldsErr := s.ReadFields(noun.PoolDefinitionFields, d)
+	limitErr := applyLimitFlag(s, d)
+	productsErr := applyProductFlags(s, d)
+	followErr := applyFollowFlag(s, d)
+	return cmp.Or(fieldsErr, limitErr, productsErr, followErr) // the first error
 }
 
 // applyFollowFlag clears the size of a pool that takes its size from its contracts (rule P11).
@@ -79,24 +83,12 @@ func applyFollowFlag(s *command.Session, d *apiv1.PoolDefinition) error {
 
 // applyProductFlags adds and removes products. A product that is already in the pool keeps its rules.
 func applyProductFlags(s *command.Session, d *apiv1.PoolDefinition) error {
-	products := map[string]apiv1.PoolProduct{}
-	for _, text := range command.SplitItems(s.StringSlice("product")) {
-		name, capText, hasCap := strings.Cut(text, "=")
-		if err := signed.CheckName("--product", name); err != nil {
-			return s.Usagef("%v", err)
-		}
-		if _, duplicate := products[name]; duplicate {
-			return s.Usagef("--product: %s is given twice", name)
-		}
-		product := d.Products[name]
-		if hasCap {
-			var err error
-			if product.Cap, err = parseCap(s, name, capText); err != nil {
-				return err
-			}
-		}
-		products[name] = product
+	products, err := parseProductFlag(s, d.Products)
+	if err != nil {
+		return err
 	}
+	// --product normally adds to the pool's products. In `licet pool create`, it replaces those that came from a file
+	// or a default.
 	mayReplace := s.Bool("replace-products") || s.Command.Name == "create"
 	replacesAll := mayReplace && len(products) > 0
 	if d.Products == nil || replacesAll {
@@ -113,6 +105,30 @@ func applyProductFlags(s *command.Session, d *apiv1.PoolDefinition) error {
 	return nil
 }
 
+// parseProductFlag returns the products that --product names. Each starts from its definition in existing, if any.
+func parseProductFlag(s *command.Session, existing map[string]apiv1.PoolProduct) (map[string]apiv1.PoolProduct, error) {
+	products := map[string]apiv1.PoolProduct{}
+	for _, text := range command.SplitItems(s.StringSlice("product")) {
+		name, capText, hasCap := strings.Cut(text, "=")
+		if err := signed.CheckName("--product", name); err != nil {
+			return nil, s.Usagef("%v", err)
+		}
+		if _, duplicate := products[name]; duplicate {
+			return nil, s.Usagef("--product: %s is given twice", name)
+		}
+		product := existing[name]
+		if hasCap {
+			var err error
+			if product.Cap, err = parseCap(s, name, capText); err != nil {
+				return nil, err
+			}
+		}
+		products[name] = product
+	}
+	return products, nil
+}
+
+// parseCap parses the number in PRODUCT=CAP. It rejects "cad=1,000", because a comma also separates products.
 func parseCap(s *command.Session, product, text string) (uint64, error) {
 	if first, rest, hasComma := strings.Cut(text, ","); hasComma {
 		return 0, s.Usagef("--product: %s=%s is ambiguous: it could mean a cap of %s, "+

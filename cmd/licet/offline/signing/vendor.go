@@ -146,6 +146,8 @@ func createNewFile(name string, text []byte, mode fs.FileMode) error {
 	return nil
 }
 
+// runSign signs a contract file. If the file has a cluster's key, it also signs a binding: a second document, which
+// restricts the contract to that cluster.
 func runSign(s *command.Session) error {
 	if s.String("key") == "" {
 		return s.Usagef("--key is missing")
@@ -169,15 +171,7 @@ func runSign(s *command.Session) error {
 	if err != nil {
 		return s.Usagef("%v", err)
 	}
-	if s.IsSet("out") {
-		if err := checkOverwrite(s, s.String("out"), contract, document); err != nil {
-			return err
-		}
-		err = saveSigned(s, s.String("out"), contract, document)
-	} else {
-		err = s.Write([]byte(document + "\n"))
-	}
-	if err != nil {
+	if err := writeSignedContract(s, contract, document); err != nil {
 		return err
 	}
 	noteTerms(s, contract)
@@ -190,11 +184,22 @@ func runSign(s *command.Session) error {
 			contract.ID)
 	}
 	if !s.IsSet("out") {
-		return nil
+		return nil // standard output has the contract, so add nothing to it
 	}
 	return s.PrintValue(nil, func(p *command.Page) {
 		p.Confirm("sign", "contract %s, revision %d, into %s", contract.ID, contract.Revision, s.String("out"))
 	})
+}
+
+// writeSignedContract writes a signed contract to the file of --out, or else to standard output.
+func writeSignedContract(s *command.Session, contract *signed.Contract, document string) error {
+	if !s.IsSet("out") {
+		return s.Write([]byte(document + "\n"))
+	}
+	if err := checkOverwrite(s, s.String("out"), contract, document); err != nil {
+		return err
+	}
+	return saveSigned(s, s.String("out"), contract, document)
 }
 
 // noteTerms warns of effects of license terms that may surprise the vendor, especially with older clusters and
@@ -223,15 +228,15 @@ func runVerifyContract(s *command.Session) error {
 	if s.String("public-key") == "" {
 		return s.Usagef("--public-key is missing")
 	}
-	text, err := s.ReadPEM("--public-key", s.String("public-key"))
+	keyPEM, err := s.ReadPEM("--public-key", s.String("public-key"))
 	if err != nil {
 		return err
 	}
-	key, err := signed.ParsePublicKey(text)
+	key, err := signed.ParsePublicKey(keyPEM)
 	if err != nil {
 		return s.Usagef("--public-key: %s: %v", s.String("public-key"), err)
 	}
-	text, err = s.ReadFile("FILE", s.Args[0], command.MaxInputSize)
+	text, err := s.ReadFile("FILE", s.Args[0], command.MaxInputSize)
 	if err != nil {
 		return err
 	}
@@ -248,20 +253,27 @@ func runVerifyContract(s *command.Session) error {
 		return command.Failf(command.ExitRefused, "Ask the vendor for the document, and for the matching public key.",
 			"%s is not genuine: %s", s.Args[0], signed.Explain(err.Error()))
 	}
-	// A binding is a second signed document, which restricts the contract to one cluster.
-	cluster := "any"
-	if binding != "" {
-		verifiedBinding, _, err := signed.VerifyBinding(binding, []ed25519.PublicKey{key})
-		if err == nil && verifiedBinding.Contract != contract.ID {
-			err = fmt.Errorf("it is for contract %s", verifiedBinding.Contract)
-		}
-		if err != nil {
-			return command.Failf(command.ExitRefused, "Ask the vendor to sign the contract again.",
-				"%s: its binding to a cluster is not genuine: %v", s.Args[0], err)
-		}
-		cluster = "with key " + signed.KeyID(verifiedBinding.PublicKey())
+	cluster, err := describeBoundCluster(binding, contract.ID, key)
+	if err != nil {
+		return command.Failf(command.ExitRefused, "Ask the vendor to sign the contract again.",
+			"%s: its binding to a cluster is not genuine: %v", s.Args[0], err)
 	}
 	return s.PrintValue(contract.Content(), func(p *command.Page) { showContract(p, contract, keyID, cluster) })
+}
+
+// describeBoundCluster verifies a contract's binding, if it has one, and says which cluster may use the contract.
+func describeBoundCluster(binding, contractID string, vendorKey ed25519.PublicKey) (string, error) {
+	if binding == "" {
+		return "any", nil
+	}
+	verified, _, err := signed.VerifyBinding(binding, []ed25519.PublicKey{vendorKey})
+	if err != nil {
+		return "", err
+	}
+	if verified.Contract != contractID {
+		return "", fmt.Errorf("it is for contract %s", verified.Contract)
+	}
+	return "with key " + signed.KeyID(verified.PublicKey()), nil
 }
 
 func showContract(p *command.Page, c *signed.Contract, keyID, cluster string) {

@@ -79,11 +79,14 @@ func runVerify(s *command.Session) error {
 	if err != nil {
 		return err
 	}
+	// The text may be a whole e-mail. The document in it begins with its kind, which selects the check. Each check
+	// gets the whole text, which may also include a proof.
 	document, err := s.ExtractDocument("KEY", text, signed.LicenseKeyKind, signed.BorrowKind, signed.UsageKind)
 	if err != nil {
 		return err
 	}
-	switch isBorrowToken := strings.HasPrefix(document, signed.BorrowKind+"."); {
+	isBorrowToken := strings.HasPrefix(document, signed.BorrowKind+".")
+	switch {
 	case isBorrowToken && (verifier.User == "" || verifier.Client == ""):
 		return s.Usagef("--user and --client are missing: a borrow token is for one user on one host or device")
 	case isBorrowToken:
@@ -108,6 +111,9 @@ func newVerifier(s *command.Session) (*client.Verifier, time.Time, error) {
 		return nil, at, err
 	}
 	keys, err := readTrustedKeys(s)
+	if err != nil {
+		return nil, at, err
+	}
 	v := &client.Verifier{
 		Keys:   keys,
 		User:   s.String("user"),
@@ -118,7 +124,7 @@ func newVerifier(s *command.Session) (*client.Verifier, time.Time, error) {
 	if mark := s.String("mark"); mark != "" {
 		v.Mark = client.FileMark(mark)
 	}
-	return v, at, err
+	return v, at, nil
 }
 
 // readTrustedKeys reads the file of --public-key.
@@ -145,6 +151,8 @@ func (noMark) Load() ([]byte, error) { return nil, nil }
 
 func (noMark) Store([]byte) error { return nil }
 
+// verifyBorrow verifies and prints a borrow token. A token can be genuine but invalid, for example if it has expired.
+// Such a token is printed too, before the command fails.
 func verifyBorrow(s *command.Session, token string, v *client.Verifier, at time.Time) error {
 	borrow, verifyErr := v.VerifyBorrow(token)
 	if borrow == nil {
@@ -156,33 +164,39 @@ func verifyBorrow(s *command.Session, token string, v *client.Verifier, at time.
 		result.UpdatesUntil = grant.UpdatesUntil
 		result.Values = grant.Values
 	}
-	err := s.PrintValue(result, func(p *command.Page) {
-		p.Fields(
-			"valid", fmt.Sprint(result.Valid),
-			"lease", humanize.FormatUint(borrow.Lease),
-			"pool", borrow.Pool,
-			"product", borrow.Product,
-			"user", borrow.User,
-			"client", borrow.Client,
-			"count", humanize.FormatUint(borrow.Count),
-			"cluster", borrow.Cluster,
-			"issued", humanize.FormatTime(borrow.Issued),
-			"expiry", humanize.FormatTime(borrow.Expiry),
-		)
-		if result.UpdatesUntil != nil {
-			p.Line("%s", noun.DescribeUpdates(borrow.Product, *result.UpdatesUntil))
-		}
-		for _, line := range noun.DescribeTerms(borrow.Product, &apiv1.Terms{Values: result.Values}) {
-			p.Line("%s", line)
-		}
-	})
-	if err == nil && verifyErr != nil {
-		return command.Failf(command.ExitRefused, nextStep(verifyErr, "Borrow the seat again."), "lease %d: %s",
-			borrow.Lease, singleLine(verifyErr))
+	if err := s.PrintValue(result, func(p *command.Page) { showBorrowResult(p, result) }); err != nil {
+		return err
 	}
-	return err
+	if verifyErr != nil {
+		next := nextStep(verifyErr, "Borrow the seat again.")
+		return command.Failf(command.ExitRefused, next, "lease %d: %s", borrow.Lease, singleLine(verifyErr))
+	}
+	return nil
 }
 
+func showBorrowResult(p *command.Page, result borrowResult) {
+	borrow := result.Borrow
+	p.Fields(
+		"valid", fmt.Sprint(result.Valid),
+		"lease", humanize.FormatUint(borrow.Lease),
+		"pool", borrow.Pool,
+		"product", borrow.Product,
+		"user", borrow.User,
+		"client", borrow.Client,
+		"count", humanize.FormatUint(borrow.Count),
+		"cluster", borrow.Cluster,
+		"issued", humanize.FormatTime(borrow.Issued),
+		"expiry", humanize.FormatTime(borrow.Expiry),
+	)
+	if result.UpdatesUntil != nil {
+		p.Line("%s", noun.DescribeUpdates(borrow.Product, *result.UpdatesUntil))
+	}
+	for _, line := range noun.DescribeTerms(borrow.Product, &apiv1.Terms{Values: result.Values}) {
+		p.Line("%s", line)
+	}
+}
+
+// verifyKey verifies and prints a license key. As in verifyBorrow, a genuine key is printed even if it is invalid.
 func verifyKey(s *command.Session, key string, v *client.Verifier, at time.Time) error {
 	license, phase, verifyErr := v.VerifyLicenseKey(key)
 	if license == nil {
@@ -191,7 +205,7 @@ func verifyKey(s *command.Session, key string, v *client.Verifier, at time.Time)
 		reason := signed.Explain(verifyErr.Error())
 		return command.Failf(command.ExitRefused, next, "the license key is not genuine: %s", reason)
 	}
-	result := licenseKeyResult{phase, at, license.Ends(), license}
+	result := licenseKeyResult{State: phase, At: at, Ends: license.Ends(), LicenseKey: license}
 	if err := s.PrintValue(result, func(p *command.Page) { showLicenseKey(p, result) }); err != nil {
 		return err
 	}
@@ -221,8 +235,8 @@ func verificationTime(s *command.Session) (time.Time, error) {
 	if !s.IsSet("at") {
 		return time.Now().UTC(), nil
 	}
-	const startOfDay = false // a plain date means the start of that day
-	return s.TimeFlag("at", startOfDay)
+	const dateMeansEndOfDay = false
+	return s.TimeFlag("at", dateMeansEndOfDay)
 }
 
 func showLicenseKey(p *command.Page, key licenseKeyResult) {

@@ -66,25 +66,45 @@ func saveBackup(s *command.Session) error {
 	if _, err := s.ReadOptions(); err != nil {
 		return err
 	}
-	name := s.Args[0]
-	dir := ""
-	if info, err := os.Stat(name); err == nil && info.IsDir() {
-		dir = name
-		name = filepath.Join(dir, ".new") // the final name depends on the backup's header
+	target := s.Args[0]
+	info, err := os.Stat(target)
+	targetIsDir := err == nil && info.IsDir()
+	name := target
+	if targetIsDir {
+		name = filepath.Join(target, ".new") // addGeneration renames it, once the backup's header is known
 	}
 	file, err := s.OpenOutput(name, command.SecretMode)
 	if err != nil {
 		return command.SaveError(name, err)
 	}
 	defer file.Discard()
-	writeError := func(err error) error {
-		return command.Failf(command.ExitInternal,
-			file.StateAfterFailure()+" Check whether the disk is full, or choose another location.",
-			"%.200s could not be written: %v", name, command.ShortenPathError(err))
+	verified, err := downloadAndVerifyBackup(s, file, name)
+	if err != nil {
+		return err
 	}
+	if err := checkSameCluster(target, verified); err != nil {
+		return err
+	}
+	if err := file.Commit(); err != nil {
+		return backupWriteError(file, name, err)
+	}
+	if !targetIsDir {
+		return printBackup(s, name, verified)
+	}
+	finalName, err := addGeneration(target, name, verified)
+	if err != nil {
+		return backupWriteError(file, finalName, err)
+	}
+	return printBackup(s, finalName, verified)
+}
+
+// downloadAndVerifyBackup writes a backup to file, and returns its parsed content. name is for error messages.
+func downloadAndVerifyBackup(s *command.Session, file *command.OutputFile, name string) (*backup.Backup, error) {
+	// A disk error also makes the download fail. Record it, so that the node isn't blamed.
 	sink := &command.ErrorRecorder{Writer: file}
 	verifier := newBackupVerifier()
-	progress := s.NewByteProgress("backup", 0)
+	const unknownSize = 0
+	progress := s.NewByteProgress("backup", unknownSize)
 	answer, err := command.Read(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[struct{}], error) {
 		if s.Bool("with-signing-key") {
 			o = append(o, client.WithSigningKey())
@@ -95,25 +115,20 @@ func saveBackup(s *command.Session) error {
 	verified, verifyErr := verifier.finish()
 	switch {
 	case sink.Err != nil:
-		return writeError(sink.Err)
+		return nil, backupWriteError(file, name, sink.Err)
 	case err != nil:
-		return err
+		return nil, err
 	case verifyErr != nil:
-		return command.Failf(command.ExitInternal, file.StateAfterFailure()+" Try again, through another node.",
+		return nil, command.Failf(command.ExitInternal, file.StateAfterFailure()+" Try again, through another node.",
 			"node %s sent an incomplete backup: %v", answer.Node, verifyErr)
 	}
-	if err := checkSameCluster(s.Args[0], verified); err != nil {
-		return err
-	}
-	if err := file.Commit(); err != nil {
-		return writeError(err)
-	}
-	if dir != "" {
-		if name, err = addGeneration(dir, name, verified); err != nil {
-			return writeError(err)
-		}
-	}
-	return printBackup(s, name, verified)
+	return verified, nil
+}
+
+func backupWriteError(file *command.OutputFile, name string, err error) error {
+	return command.Failf(command.ExitInternal,
+		file.StateAfterFailure()+" Check whether the disk is full, or choose another location.",
+		"%.200s could not be written: %v", name, command.ShortenPathError(err))
 }
 
 // addGeneration renames a downloaded backup to its final name in a directory of backups, and returns that name. It
@@ -144,7 +159,9 @@ func printBackup(s *command.Session, name string, b *backup.Backup) error {
 
 // checkSameCluster refuses to replace the backup of another cluster, which may be its only one.
 func checkSameCluster(name string, b *backup.Backup) error {
-	if old, err := backup.Describe(name); err == nil && name != "-" && old.Cluster != b.Cluster {
+	old, err := backup.Describe(name)
+	replacesBackup := err == nil && name != "-" // "-" is standard output
+	if replacesBackup && old.Cluster != b.Cluster {
 		return command.Failf(command.ExitRefused,
 			"If the cluster has lost its data, restore that backup. Otherwise choose another file, or a directory.",
 			"%.200s is a backup of cluster %s, but this is cluster %s. The file was not replaced.", name, old.Cluster,

@@ -6,7 +6,6 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/urfave/cli/v2"
 
@@ -71,7 +70,7 @@ func poolName(s *command.Session) (string, error) {
 	return s.Args[0], nil
 }
 
-// poolVerb builds a command whose only argument is a pool.
+// poolVerb builds a command whose only argument is a pool. send is the client's method that makes the change.
 func poolVerb(
 	name, usage string, send func(*client.Client, context.Context, string) (*client.Answer[apiv1.PoolChange], error),
 ) command.Verb {
@@ -126,9 +125,11 @@ func poolList(s *command.Session) error {
 		}
 	}
 	read := func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.PoolList], error) {
-		return command.FetchAllPages(func(after string) (*client.Answer[apiv1.PoolList], error) {
+		fetchPage := func(after string) (*client.Answer[apiv1.PoolList], error) {
 			return c.Pools(s.Ctx(), client.PoolPage{Contract: contract, After: after}, o...)
-		}, func(l *apiv1.PoolList) string { return l.Next })
+		}
+		nextCursor := func(page *apiv1.PoolList) string { return page.Next }
+		return command.FetchAllPages(fetchPage, nextCursor)
 	}
 	return command.ReadAndPrint(s, read, func(p *command.Page, list apiv1.PoolList) {
 		command.PrintList(p, noun.PoolColumns, list.Pools)
@@ -144,12 +145,15 @@ func poolUsage(s *command.Session) error {
 		return err
 	}
 	query := client.UsageOf{Pool: pool, Product: s.String("product")}
-	for flag, at := range map[string]*time.Time{"from": &query.From, "to": &query.To} {
-		if s.IsSet(flag) {
-			dateMeansEndOfDay := flag == "to"
-			if *at, err = s.TimeFlag(flag, dateMeansEndOfDay); err != nil {
-				return err
-			}
+	const startOfDay, endOfDay = false, true // what a date without a time means
+	if s.IsSet("from") {
+		if query.From, err = s.TimeFlag("from", startOfDay); err != nil {
+			return err
+		}
+	}
+	if s.IsSet("to") {
+		if query.To, err = s.TimeFlag("to", endOfDay); err != nil {
+			return err
 		}
 	}
 	read := func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.Usage], error) {
@@ -166,7 +170,7 @@ func poolUsage(s *command.Session) error {
 				humanize.FormatTime(hour.Hour), humanize.FormatUint(hour.HighWater), strings.Join(denials, ", "),
 			})
 		}
-		// Scripts see the title to the left of the "|", and people the one to its right.
+		// The second column has two titles: HIGH WATER in the output for scripts, and PEAK for people.
 		p.Table([]string{"HOUR", "HIGH WATER|PEAK", "DENIALS"}, rows)
 		if usage.KeptFrom != nil {
 			s.PrintCaveats(p, "hours before "+humanize.FormatTime(*usage.KeptFrom)+" are no longer kept "+

@@ -30,6 +30,7 @@ func createVerb() *cli.Command {
 		Name:  "resources",
 		Usage: "create a resource pool of `RESOURCES` such as test rigs: a comma-separated list of names, or a count",
 	}
+	// A new pool has no access rules to clear.
 	settings := withoutFlags(poolfile.Flags(), "clear-user", "clear-group", "clear-domain")
 	return command.Verb{
 		Name:         "create",
@@ -101,14 +102,14 @@ func poolCreate(s *command.Session) error {
 	}
 	answer, err := command.SendChange(s, send)
 	if s.IsSet("size") {
-		err = adviseOnRemainingSeats(err, func(string, string) string {
-			return "Omit --size to get all unallocated seats."
-		})
+		omitSize := func(_, _ string) string { return "Omit --size to get all unallocated seats." }
+		err = adviseOnRemainingSeats(err, omitSize)
 	}
 	return printPoolChange(s, "create", answer, err)
 }
 
-// adviseOnRemainingSeats replaces an error's next step if the contract has some seats of a product, but too few.
+// adviseOnRemainingSeats replaces an error's next step if the contract has some seats of a product, but too few. next
+// gets the product and its number of free seats, and returns the new text.
 func adviseOnRemainingSeats(err error, next func(product, free string) string) error {
 	e, ok := errors.AsType[*client.Error](err)
 	if ok && e.Code == apiv1.CodeContractExhausted && e.Facts["free"].String() != "0" {
@@ -141,7 +142,7 @@ func completeDefinition(
 		return definition, err
 	}
 	definition.QueueLimit = defaults.QueueLimit
-	definition.RideOut = defaults.RideOut
+	definition.RideOut = defaults.RideOut // the partition grace period
 	// The second pass overrides the defaults, and adds the access rules.
 	if err := poolfile.FromFlags(s, &definition); err != nil {
 		return definition, err
@@ -159,9 +160,10 @@ func completeContractAndProducts(s *command.Session, c *client.Client, definitio
 	if definition.Contract != "" {
 		return fillProductsFromContract(s, c, definition)
 	}
-	all, err := command.FetchAllPages(func(after string) (*client.Answer[apiv1.ContractList], error) {
+	fetchPage := func(after string) (*client.Answer[apiv1.ContractList], error) {
 		return c.Contracts(s.Ctx(), client.ContractPage{After: after})
-	}, func(l *apiv1.ContractList) string { return l.Next })
+	}
+	all, err := command.FetchAllPages(fetchPage, func(page *apiv1.ContractList) string { return page.Next })
 	if client.CodeOf(err) == apiv1.CodeForbidden {
 		return s.Usagef("--contract is missing, and your role may not look it up")
 	}
@@ -218,23 +220,33 @@ func chooseContract(s *command.Session, all []apiv1.Contract, d *apiv1.PoolDefin
 		return s.Usagef("--contract is missing; the contracts %s grant %s", humanize.AbbreviateList(candidates),
 			humanize.AbbreviateList(required))
 	case !s.IsSet("product"):
+		// The product was only guessed from the pool's name.
 		return command.Usagef(resourcesHint(d.Name), "%s: --product is missing; %s", s.Name(), availableText)
 	}
 	return command.Failf(command.ExitNotFound, "Load the vendor's contract with `licet contract apply FILE`.",
 		"no current contract grants %s; %s", humanize.AbbreviateList(required), availableText)
 }
 
-// readResources reads a number of resources, or their names. A mistyped number such as 3x is not taken for a name.
+// isMeantAsResourceCount reports whether the value of --resources is a number rather than a list of names. A mistyped
+// number such as 3x counts too, so that it causes an error instead of becoming a name.
+func isMeantAsResourceCount(value string) bool {
+	firstLetter := strings.IndexFunc(value, unicode.IsLetter)
+	if firstLetter < 0 {
+		return true
+	}
+	startsWithLetter := firstLetter == 0
+	isList := strings.Contains(value, ",")
+	return !startsWithLetter && !isList
+}
+
+// readResources makes the definition a resource pool, with the number or the names that --resources gives.
 func readResources(s *command.Session, definition *apiv1.PoolDefinition) (err error) {
 	if s.IsSet("contract") || s.IsSet("size") {
 		return s.Usagef("--resources sets the pool's size and needs no contract; omit --size and --contract")
 	}
 	*definition = client.OwnPool(definition.Name, 0) // a resource pool, whose size is set below
 	value := s.String("resources")
-	firstLetter := strings.IndexFunc(value, unicode.IsLetter)
-	isMistypedNumber := firstLetter > 0 && !strings.Contains(value, ",")
-	hasNoLetters := firstLetter < 0
-	if hasNoLetters || isMistypedNumber {
+	if isMeantAsResourceCount(value) {
 		if definition.Size, err = humanize.ParseUint(value, 1, plain.MaxSharedResources); err != nil {
 			return s.Usagef("--resources: %v", err)
 		}

@@ -14,7 +14,7 @@ import (
 )
 
 // Queue is `licet queue`. A waiting request has a ticket. Seats that become free are offered to a ticket, and its
-// owner then claims them.
+// owner then claims them. The owner proves who they are with the ticket's handle, which is a secret.
 func Queue() *cli.Command {
 	out := &cli.StringFlag{
 		Name: "out", Usage: "write the secret handle (the same as the ticket's) to `FILE`, which only you can read",
@@ -65,9 +65,12 @@ func queueList(s *command.Session) error {
 		return err
 	}
 	read := func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.TicketList], error) {
-		return command.FetchAllPages(func(after uint64) (*client.Answer[apiv1.TicketList], error) {
-			return c.Tickets(s.Ctx(), pool, after, 0, o...)
-		}, func(l *apiv1.TicketList) uint64 { return l.Next })
+		fetchPage := func(after uint64) (*client.Answer[apiv1.TicketList], error) {
+			const defaultPageSize = 0
+			return c.Tickets(s.Ctx(), pool, after, defaultPageSize, o...)
+		}
+		nextCursor := func(page *apiv1.TicketList) uint64 { return page.Next }
+		return command.FetchAllPages(fetchPage, nextCursor)
 	}
 	return command.ReadAndPrint(s, read, func(p *command.Page, list apiv1.TicketList) {
 		command.PrintList(p, noun.TicketColumns, list.Tickets)
@@ -88,7 +91,8 @@ func queueShow(s *command.Session) error {
 }
 
 func queueWait(s *command.Session) error {
-	wait, err := s.Duration("for", client.MaxWait, 0, client.MaxWait)
+	const defaultWait, minWait = client.MaxWait, 0
+	wait, err := s.Duration("for", defaultWait, minWait, client.MaxWait)
 	if err != nil {
 		return err
 	}
@@ -101,6 +105,7 @@ func queueWait(s *command.Session) error {
 	return printTicket(s, fetch)
 }
 
+// printTicket reads the ticket that the argument names, using fetch, and prints it.
 func printTicket(
 	s *command.Session,
 	fetch func(*client.Client, uint64, []client.ReadOption) (*client.Answer[apiv1.Ticket], error),
@@ -154,7 +159,8 @@ func queueClaim(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	// A file that names the ticket must name the lease from now on.
+	// The claim has turned the ticket into a lease. If --handle-file holds the ticket, rewrite that file, so that the
+	// next commands of a script find the lease there.
 	if peekHandleFile(s).kind == kindTicket {
 		if err := savePipelineFiles(s, answer); err != nil {
 			return err

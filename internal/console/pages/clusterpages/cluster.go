@@ -17,6 +17,14 @@ import (
 	"github.com/licet/licet/internal/health"
 )
 
+// How long the pages wait for the other nodes.
+const (
+	memberListTimeout = 2 * web.CatchUpTime
+	healthPageTimeout = 5 * web.CatchUpTime
+	// isolatedHealthPageTimeout is shorter, because an isolated node is unlikely to get any response.
+	isolatedHealthPageTimeout = web.CatchUpTime
+)
+
 // ClusterPage shows the cluster's sites, nodes and settings.
 func ClusterPage(req *web.Request) (*ui.Page, error) {
 	resp, err := req.Client.Status(req.Ctx)
@@ -38,7 +46,8 @@ func ClusterPage(req *web.Request) (*ui.Page, error) {
 	members, err := ListMembers(req)
 	table.ShowError(err)
 	for _, member := range members {
-		req.AddRow(table, noun.MemberColumns.Values(member)).URL = member.HTTP
+		row := req.AddRow(table, noun.MemberColumns.Values(member))
+		row.URL = member.HTTP
 	}
 	if history := resp.Value.History; history != nil && history.Since != nil {
 		outlook, _ := noun.AuditCoverage(resp.Value.ID, history)
@@ -75,7 +84,7 @@ func addClusterSettingsTable(req *web.Request, page *ui.Page) {
 // ListMembers returns the cluster's nodes. It fails on an isolated node.
 func ListMembers(req *web.Request) ([]apiv1.Member, error) {
 	if !req.Isolated {
-		ctx, cancel := context.WithTimeout(req.Ctx, 2*web.CatchUpTime)
+		ctx, cancel := context.WithTimeout(req.Ctx, memberListTimeout)
 		defer cancel()
 		if resp, err := req.Client.Members(ctx); err == nil {
 			return resp.Value.Members, nil
@@ -87,13 +96,12 @@ func ListMembers(req *web.Request) ([]apiv1.Member, error) {
 
 // HealthPage shows the results of the health checks of `licet doctor`.
 func HealthPage(req *web.Request) (*ui.Page, error) {
-	ctx, cancel := context.WithTimeout(req.Ctx, 5*web.CatchUpTime)
-	defer cancel()
+	timeout := healthPageTimeout
 	if req.Isolated {
-		// The other nodes are unlikely to respond, so give up sooner.
-		ctx, cancel = context.WithTimeout(ctx, web.CatchUpTime)
-		defer cancel()
+		timeout = isolatedHealthPageTimeout
 	}
+	ctx, cancel := context.WithTimeout(req.Ctx, timeout)
+	defer cancel()
 	page := &ui.Page{
 		Title: "The cluster is healthy",
 		Lead: "These are the results of licet doctor on node " +
@@ -110,7 +118,9 @@ func HealthPage(req *web.Request) (*ui.Page, error) {
 	slices.SortStableFunc(checks, func(a, b health.Finding) int { return urgency[b.Result] - urgency[a.Result] })
 	for _, check := range checks {
 		state := ui.BadgeCell(labels[check.Result], string(check.Result))
-		finding := ui.Sentence(wording.RewordDetail(req, wording.Denial{Detail: check.Title() + ": " + check.Detail}))
+		// A finding is worded for the command line. Reword it for the console in the same way as a denial.
+		detail := check.Title() + ": " + check.Detail
+		finding := ui.Sentence(wording.RewordDetail(req, wording.Denial{Detail: detail}))
 		var fix []ui.Link
 		if check.Next != "" {
 			fix = ui.MarkCommands(ui.Sentence(check.Next))
@@ -131,14 +141,14 @@ func SettingsForm(req *web.Request) (*ui.Form, error) {
 		return nil, err
 	}
 	initial := resp.Value
-	settings := &resp.Value
+	settings := &resp.Value // the form writes the user's input here
 	form := &ui.Form{Title: "Edit the settings", Button: "Save", Back: "/cluster", Revision: resp.Revision}
 	for _, spec := range noun.SettingsChangeFields {
 		if spec.Name == "usage_limit" {
-			form.BeginGroup("Memory limits")
+			form.BeginGroup("Memory limits") // the heading for this field and the following ones
 		}
 		if input := req.AddInput(form, &spec, settings); input != nil {
-			input.Required = spec.Min > 0
+			input.Required = spec.Min > 0 // an empty field would mean 0
 		}
 	}
 

@@ -28,7 +28,7 @@ type builder struct {
 	dueSoon ui.Page
 	// unusable has the purchased seats that no pool can grant.
 	unusable ui.Page
-	// customers has the sections about hosted customers.
+	// customers has the sections about hosted customers, whose licenses a vendor serves from its own cluster.
 	customers ui.Page
 	// pools has all pools that the user may list. ownPools leaves out those of hosted customers.
 	pools, ownPools []apiv1.Pool
@@ -38,7 +38,8 @@ type builder struct {
 	ownContracts map[string]bool
 	// nodeTiles is the tile of the cluster's health.
 	nodeTiles []ui.Tile
-	// denials has the people who still need a seat.
+	// denials has the people who were denied and still need a seat (PeopleUnserved). PeopleLockedOut counts the
+	// urgent ones, who were denied in the last hour through no mistake of their own.
 	denials apiv1.DenialList
 }
 
@@ -60,31 +61,37 @@ func Page(req *web.Request) (*ui.Page, error) {
 			return nil, err
 		}
 	}
-	page := &ui.Page{Live: true, Notes: overview.alarms.Notes, Sections: overview.customers.Sections}
-	page.Title, page.Level = overview.headline()
-	page.Notes = append(page.Notes, overview.customers.Notes...)
-	if overview.hosting {
-		page.AddGroup("Your own seats", &overview.blocked)
+	return overview.assemblePage(), nil
+}
+
+// assemblePage combines the results of the checks, the most urgent first.
+func (b *builder) assemblePage() *ui.Page {
+	page := &ui.Page{Live: true, Notes: b.alarms.Notes}
+	page.Title, page.Level = b.headline()
+	page.Notes = append(page.Notes, b.customers.Notes...)
+	if b.hosting {
+		// A vendor sees its customers first, and its own problems under a separate heading.
+		page.Sections = b.customers.Sections
+		page.AddGroup("Your own seats", &b.blocked)
 	} else {
-		page.Notes = append(page.Notes, overview.blocked.Notes...)
-		page.Sections = overview.blocked.Sections
+		page.Notes = append(page.Notes, b.blocked.Notes...)
+		page.Sections = b.blocked.Sections
 	}
-	showsSteps := addFirstSeatGuide(req, page)
-	if showsSteps {
-		page.AddGroup("Before you go into production", &overview.dueSoon)
-		return page, nil
+	if showsGuide := addFirstSeatGuide(b.Request, page); showsGuide {
+		// The cluster is still being set up, so the guide takes the place of the usage statistics.
+		page.AddGroup("Before you go into production", &b.dueSoon)
+		return page
 	}
-	overview.addTiles(page)
-	page.AddGroup("Purchased seats that nobody can use", &overview.unusable)
-	addUsageCharts(req, page, overview.pools)
-	page.AddGroup("Due soon", &overview.dueSoon)
-	if overview.hosting {
-		return page, nil
+	b.addTiles(page)
+	page.AddGroup("Purchased seats that nobody can use", &b.unusable)
+	addUsageCharts(b.Request, page, b.pools)
+	page.AddGroup("Due soon", &b.dueSoon)
+	if !b.hosting {
+		var recommendations ui.Page
+		reportpages.SummariseRecommendations(b.Request, &recommendations)
+		page.AddGroup("Recommendations", &recommendations)
 	}
-	var recommendations ui.Page
-	reportpages.SummariseRecommendations(req, &recommendations)
-	page.AddGroup("Recommendations", &recommendations)
-	return page, nil
+	return page
 }
 
 // headline answers whether anybody is blocked right now.
@@ -125,6 +132,7 @@ func (b *builder) routineHeadline() (title, level string) {
 	case len(b.blocked.Notes) > 0:
 		return "Some users may be blocked", "warn"
 	case b.denials.Unavailable:
+		// Denials aren't listed until an upgrade is finalised, so claim only what is known.
 		return "No pool is full", "ok"
 	}
 	return "Nobody is blocked right now", "ok"
@@ -141,10 +149,15 @@ func countAre(n uint64, thing string) string {
 
 // isCustomerContract reports whether a contract belongs to a customer whom the user hosts.
 func (b *builder) isCustomerContract(contract string) bool {
-	return b.hosting && !contracts.IsOwn(contract) && !b.ownContracts[contract]
+	if !b.hosting {
+		return false
+	}
+	isForSharedResources := contracts.IsOwn(contract)
+	return !isForSharedResources && !b.ownContracts[contract]
 }
 
-// fallbackHomePage is the home page for users who may not see the overview.
+// fallbackHomePage is the home page for users who may not see the overview. It redirects to the first page of their
+// menu. Only a program's token has no menu at all.
 func fallbackHomePage(req *web.Request) (*ui.Page, error) {
 	if menu, _ := req.Menu(); len(menu) > 0 {
 		return req.Redirect(menu[0].URL)

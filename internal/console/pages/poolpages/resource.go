@@ -17,6 +17,9 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
+// This file has the table and the forms for resource pools. Each seat of such a pool is one shared resource, such as a
+// test rig, so "seat" and "resource" mean the same here.
+
 // listResources returns the seats of a resource pool, with their leases.
 func listResources(req *web.Request, definition apiv1.PoolDefinition) ([]noun.Resource, error) {
 	var leases []apiv1.Lease
@@ -41,8 +44,9 @@ func addResourceTable(req *web.Request, page *ui.Page, pool apiv1.Pool) {
 		return
 	}
 
-	table := page.AddTable("Resources", "", noun.ResourceColumns.Titles("")...)
-	const cursorParam = "own"
+	const linksTitle = "" // the last column has no heading
+	table := page.AddTable("Resources", "", noun.ResourceColumns.Titles(linksTitle)...)
+	const cursorParam = "own" // the query parameter with the last resource number of the previous page
 	web.FillTable(req, table, cursorParam, web.RowsPerPage, func(after uint64, limit int) (next uint64, err error) {
 		resources, err := listResources(req, definition)
 		if err != nil {
@@ -71,7 +75,7 @@ func serviceFormLink(pool string, resource noun.Resource) ui.Link {
 		URL:     ui.Path("pools", pool, "disable-seat"),
 		Subject: "seat " + resource.Title(),
 	}
-	if resource.Reason() != "" {
+	if outOfService := resource.Reason() != ""; outOfService {
 		link.Text = "Return to service"
 		link.URL = ui.Path("pools", pool, "enable-seat")
 	}
@@ -101,6 +105,8 @@ func serviceForm(req *web.Request, title, verb string, reason *string) (form *ui
 			Next:   "The pool's page shows its seats.",
 		}
 	}
+	// The form saves the whole definition. A pool may only have a size, so list its seats first. They are in the same
+	// order as resources.
 	definition.Seats = noun.DefinedResources(*definition)
 	definition.Seats[i].OutOfService = reason
 	form = &ui.Form{
@@ -108,18 +114,21 @@ func serviceForm(req *web.Request, title, verb string, reason *string) (form *ui
 		Back:          ui.Path("pools", definition.Name),
 		PreviewOnOpen: true,
 	}
-	form = saveOnSubmit(req, form, pool, func() error { return nil })
+	nothingToCollect := func() error { return nil } // the definition already points to the reason
+	form = saveOnSubmit(req, form, pool, nothingToCollect)
 	form.Button = verb
 	return form, resources[i], nil
 }
 
 // EnableSeatForm returns a shared resource to service.
 func EnableSeatForm(req *web.Request) (*ui.Form, error) {
-	form, seat, err := serviceForm(req, "Return seat %s to service?", "Return to service", new(""))
-	if err == nil {
-		form.Lead = humanize.JoinNonEmpty(": ", "The seat was taken out of service", seat.Reason())
+	noReason := ""
+	form, seat, err := serviceForm(req, "Return seat %s to service?", "Return to service", &noReason)
+	if err != nil {
+		return nil, err
 	}
-	return form, err
+	form.Lead = humanize.JoinNonEmpty(": ", "The seat was taken out of service", seat.Reason())
+	return form, nil
 }
 
 // DisableSeatForm takes a shared resource out of service.
@@ -147,7 +156,7 @@ func CreateResourcePoolForm(req *web.Request) (*ui.Form, error) {
 	)
 	back := "/pools"
 	if req.InFirstSteps() {
-		back = "/"
+		back = "/" // the user came from the home page's guide for new clusters
 	}
 
 	form := &ui.Form{
@@ -167,8 +176,9 @@ func CreateResourcePoolForm(req *web.Request) (*ui.Form, error) {
 		definition := client.OwnPool(name, seats)
 		definition.Site = req.User.Site
 		definition.QueueLimit = defaults.QueueLimit
-		definition.RideOut = defaults.RideOut
+		definition.RideOut = defaults.RideOut // the partition grace period
 		resp, err := req.Client.CreatePool(ctx, definition)
+		// The message is shown only if err is nil.
 		if req.InFirstSteps() {
 			return "Pool " + name + " was created.", err
 		}

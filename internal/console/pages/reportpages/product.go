@@ -19,7 +19,8 @@ type productInfo struct {
 	name, vendor string
 	// ambiguous is true if another vendor has a product of this name (rule V2).
 	ambiguous bool
-	// unitProduct is set for a product that is counted in units. It names the product that grants the units.
+	// unitProduct is empty for most products. But a vendor may sell units instead of seats: for example, 100 "credits",
+	// of which each seat of cad takes 5. The unitProduct of cad is then "credits".
 	unitProduct string
 	// cost is the number of units that one seat takes.
 	cost uint64
@@ -38,7 +39,8 @@ func (p *productInfo) unit() string {
 	return "unit"
 }
 
-// contractLine returns the name under which contracts limit the product.
+// contractLine returns the key in a contract's Products that has the purchased quantity: the product's own name, or
+// that of its units.
 func (p *productInfo) contractLine() string { return cmp.Or(p.unitProduct, p.name) }
 
 func (p *productInfo) pageURL() string {
@@ -53,12 +55,15 @@ func (p *productInfo) pageURL() string {
 // (the pool has a Watch), that is the server.
 func (p *productInfo) vendorName() string {
 	if len(p.pools) > 0 && p.pools[0].Watch != nil {
-		return humanize.PluralWord(len(p.pools), "server "+p.pools[0].Watch.Server, "several servers")
+		if len(p.pools) > 1 {
+			return "several servers"
+		}
+		return "server " + p.pools[0].Watch.Server
 	}
 	switch p.vendor {
-	case contracts.OwnVendor:
+	case contracts.OwnVendor: // the product is a shared resource, such as a test rig
 		return "your company"
-	case contracts.FirstVendor:
+	case contracts.FirstVendor: // the vendor with whose keys the cluster was created
 		return "your first vendor"
 	}
 	return p.vendor
@@ -75,16 +80,19 @@ func (p *productInfo) title() string {
 // purchased returns the seats of the contracts that have started, and how many of them are in no pool.
 func (p *productInfo) purchased(req *web.Request) (total, unpooled uint64) {
 	for _, contract := range p.contracts {
-		if line := contract.Products[p.contractLine()]; !contract.Start.After(req.Now) {
-			total += line.Quantity
-			unpooled += line.Quantity - min(line.Quantity, line.Promised)
+		if contract.Start.After(req.Now) {
+			continue
 		}
+		line := contract.Products[p.contractLine()]
+		allocatedToPools := min(line.Quantity, line.Promised)
+		total += line.Quantity
+		unpooled += line.Quantity - allocatedToPools
 	}
 	return total, unpooled
 }
 
-// totalUsage adds up the product's pools. The size is capped at the purchased seats, because shared pools can
-// overlap.
+// totalUsage adds up the product's pools. The size is capped at the purchased seats, because several pools can
+// share the same seats of a contract.
 func (p *productInfo) totalUsage(req *web.Request) (use noun.Usage, waiting uint64) {
 	for _, pool := range p.pools {
 		inPool := usageInPool(pool, p.name)
@@ -101,7 +109,8 @@ func (p *productInfo) totalUsage(req *web.Request) (use noun.Usage, waiting uint
 // poolUse is the present state of a product in a pool.
 type poolUse struct {
 	noun.Usage
-	waiting              uint64
+	waiting uint64
+	// free is a text such as "3 seats". noneFreeReason says why no seat is free, if that is so.
 	free, noneFreeReason string
 }
 
@@ -130,7 +139,8 @@ func usageInPool(pool apiv1.Pool, product string) poolUse {
 	}
 }
 
-// isPolled reports whether the product has a monitored pool whose server's log licet doesn't read.
+// isPolled reports whether licet knows some of the product's usage only from polling another license server's status,
+// rather than from that server's log.
 func (p *productInfo) isPolled() bool {
 	return slices.ContainsFunc(p.pools, func(p apiv1.Pool) bool { return p.Watch != nil && !p.Watch.Logged })
 }
@@ -144,6 +154,7 @@ func sortByUrgency(products []*productInfo) {
 	if len(products) <= shortListLength {
 		return
 	}
+	// A product without a recommendation sorts like one for which it is too early to tell.
 	undecided := &recommend.Recommendation{Advice: recommend.TooEarly}
 	slices.SortStableFunc(products, func(a, b *productInfo) int {
 		return recommend.ByUrgency(cmp.Or(a.recommendation, undecided), cmp.Or(b.recommendation, undecided))
