@@ -1,7 +1,6 @@
 package api
 
 import (
-	"cmp"
 	"context"
 	"crypto/sha256"
 	"crypto/subtle"
@@ -24,7 +23,9 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
-// This file finds out who the caller is (the principal), and checks their rights and their scope.
+// This file finds out who the caller is (the principal), and checks what they may do. A principal's role gives it
+// rights, such as reading pools. Its scope can limit those rights to certain objects, such as one pool or the seats of
+// one user.
 
 // Token is a bearer token from the node's configuration, together with its principal.
 type Token struct {
@@ -44,9 +45,9 @@ func NewMetricsToken(name, token string) Token {
 	return Token{sha256.Sum256([]byte(token)), roles.Principal{Kind: roles.ByFile, ID: name, Role: roles.Scraper}}
 }
 
-// maxUnseenTokens is how far a token's id may be ahead of the newest one on this node. Within this
-// distance the node catches up before it rejects the token. It is unlikely that more tokens were
-// created while the node lagged.
+// maxUnseenTokens is how many API tokens may plausibly have been created while this node lagged behind the cluster.
+// Tokens are numbered consecutively. If a token's id is at most this far ahead of the newest one that the node knows,
+// the node catches up before it rejects the token.
 const maxUnseenTokens = 16
 
 // catchUpTimeout limits how long the node tries to catch up for an unseen token.
@@ -56,17 +57,21 @@ const catchUpTimeout = 2 * time.Second
 // spellings of that user's name (rule N1).
 func (s *service) authenticate(c *call) (roles.Principal, error) {
 	principal, err := s.identifyCaller(c)
+	if err != nil {
+		return roles.Principal{}, err
+	}
 	if principal.Scope.User != "" {
 		principal.Users = names.Spellings(principal.Scope.User)
 	}
-	// A block revokes API tokens, but can't revoke a sign-in (rule R7).
+	// Blocking a person revokes their API tokens. licet can't revoke a token from their identity provider, so it checks
+	// for a block on each request (rule R7).
 	if principal.Person != "" && s.Node.View().BlockedAt(principal.Scope.Customer, names.Person(principal.Person)) {
 		denied := problems.FromRefusal(refusals.New(refusals.PersonBlocked, "user", principal.Person))
 		denied.Code = apiv1.CodeForbidden
 		denied.Challenge = problems.ChallengeScope
 		return roles.Principal{}, denied
 	}
-	return principal, err
+	return principal, nil
 }
 
 // identifyCaller identifies the caller by the bearer token, or by the client certificate if there is no
@@ -102,8 +107,9 @@ func (s *service) identifyCaller(c *call) (roles.Principal, error) {
 // isJWT reports whether a token has the two dots of a JSON Web Token (RFC 7515, section 7.1).
 func isJWT(token string) bool { return strings.Count(token, ".") == 2 }
 
-// verifyLicenseKey authenticates an instance by its license key. It accepts a stale key too, so
-// that an application can fetch the current one itself (rule I4).
+// verifyLicenseKey authenticates an instance, which is one installation of an application, by its license key. A key
+// that is merely out of date is accepted, so that the application can fetch the current one itself (rule I4). A key
+// that an administrator has replaced is rejected.
 func (s *service) verifyLicenseKey(text string) (roles.Principal, error) {
 	v := s.Node.View()
 	if v.ClusterID() == "" {
@@ -150,21 +156,27 @@ func (s *service) verifyOIDCToken(c *call, token string) (roles.Principal, error
 	return roles.Principal{}, problems.WithChallenge(err)
 }
 
-// assignedRoleToken returns the token through which an operator has assigned a role to the person, or nil. That
-// role replaces the one from the issuer's groups. It also returns nil if the issuer gives the person the role
-// client and this request needs that role. For example, a person who was made an auditor can still check out seats.
+// assignedRoleToken returns the role that an operator has assigned to the person, which licet stores as a token. That
+// role replaces the one from the issuer's groups. It returns nil if this request is to use the issuer's role.
 func (s *service) assignedRoleToken(c *call, principal roles.Principal) *tokens.Token {
 	token := s.Node.View().TokenOfPerson(names.Person(principal.Person))
-	if token == nil || token.Expired(s.Node.Wall().UnixMilli()) {
-		return nil
-	}
-	allowedAsClient := principal.Role == roles.Client && principal.WhyNot(c.right) == ""
-	usesSeats := c.right == roles.MayHaveSeats && token.Role != roles.Operator
-	needsClientRole := usesSeats || token.Principal().WhyNot(c.right) != ""
-	if allowedAsClient && needsClientRole {
+	if token == nil || token.Expired(s.Node.Wall().UnixMilli()) || keepsClientRole(principal, token, c.right) {
 		return nil
 	}
 	return token
+}
+
+// keepsClientRole reports whether a person exercises a right with the role client from the issuer, although they were
+// assigned another role. For example, a person who was made an auditor can still check out seats.
+func keepsClientRole(fromIssuer roles.Principal, assigned *tokens.Token, right roles.Right) bool {
+	hasRight := func(p roles.Principal) bool { return p.WhyNot(right) == "" }
+	if fromIssuer.Role != roles.Client || !hasRight(fromIssuer) {
+		return false
+	}
+	if right == roles.MayHaveSeats && assigned.Role != roles.Operator {
+		return true // only operators use their assigned role for seats
+	}
+	return !hasRight(assigned.Principal())
 }
 
 // hasUnguessableCredential reports whether the credential is safe from brute force: an API token or a client
@@ -226,7 +238,7 @@ func (s *service) verifyAPIToken(c *call, id uint64, secret []byte) (roles.Princ
 	}
 	hash := sha256.Sum256(secret)
 	token := v.Token(id)
-	expectedHash := &unknownTokenHash
+	expectedHash := &unknownTokenHash // matches no secret, so the first case below rejects a nil token
 	if token != nil {
 		expectedHash = &token.Hash
 	}
@@ -252,7 +264,8 @@ var unknownTokenHash [sha256.Size]byte
 // a role.
 func (s *service) verifyCertificate(r *http.Request) (roles.Principal, error) {
 	leaf := clientCertificate(r)
-	if leaf == nil || s.Certified == nil {
+	acceptsCertificates := s.Certified != nil
+	if leaf == nil || !acceptsCertificates {
 		return roles.Principal{}, problems.Unauthorized(problems.ChallengeNone,
 			"The request has no Authorization header with a bearer token.")
 	}
@@ -283,8 +296,10 @@ func clientCertificate(r *http.Request) *x509.Certificate {
 // sets c.scopeTarget, which is checked once there is a view.
 func (s *service) authorise(c *call, rt *route) error {
 	principal := c.principal
-	// Any person may use a personal route. Other callers may use it only if it also names a right, which they have.
-	if rt.personal && (rt.right == "" || c.person() != "") {
+	// A personal route serves a person's own data, for which they need no right. If the route also names a right,
+	// callers who are not people can use it with that right, which is checked below.
+	onlyForPeople := rt.right == ""
+	if rt.personal && (onlyForPeople || c.person() != "") {
 		return c.requirePerson()
 	}
 	if reason := principal.WhyNot(rt.right); reason != "" {
@@ -295,11 +310,11 @@ func (s *service) authorise(c *call, rt *route) error {
 		}
 		return denied
 	}
-	if !principal.Scoped() || rt.kind != read || rt.scopeParam == "" {
-		// For writes, the scope is checked against the command, which includes the path's values.
-		return nil
+	// A write needs no target, because authoriseCommand checks the scope against its command.
+	readsOneObject := rt.kind == read && rt.scopeParam != ""
+	if principal.Scoped() && readsOneObject {
+		c.scopeTarget = c.scopeTargetInPath(rt)
 	}
-	c.scopeTarget = c.scopeTargetInPath(rt)
 	return nil
 }
 
@@ -307,23 +322,22 @@ func (s *service) authorise(c *call, rt *route) error {
 func (c *call) scopeTargetInPath(rt *route) *fsm.ReadTarget {
 	target := fsm.ReadTarget{Right: rt.right}
 	id := c.PathValue(rt.scopeParam)
+	// An invalid number becomes 0, which is in nobody's scope. The handler reports the mistake.
+	idAsNumber := func() uint64 {
+		number, _ := strconv.ParseUint(id, 10, 64)
+		return number
+	}
 	switch rt.scopeParam {
 	case "pool":
 		target.Pool = id
 	case "id":
 		target.Contract = id
-	default:
-		// The handler rejects an id that is not a number. Here it becomes 0, which is in nobody's
-		// scope.
-		number, _ := strconv.ParseUint(id, 10, 64)
-		switch rt.scopeParam {
-		case "serial":
-			target.Instance = number
-		case "lease":
-			target.Lease = number
-		case "ticket":
-			target.Ticket = number
-		}
+	case "serial":
+		target.Instance = idAsNumber()
+	case "lease":
+		target.Lease = idAsNumber()
+	case "ticket":
+		target.Ticket = idAsNumber()
 	}
 	return &target
 }
@@ -353,7 +367,9 @@ func (c *call) authoriseCommand(v *fsm.View, body *fsmpb.Body) error {
 func (s *service) authoriseLocally(c *call, body *fsmpb.Body) error {
 	err := c.authoriseCommand(s.Node.View(), body)
 	if err != nil && body.GetCheckout() != nil {
-		return cmp.Or(s.Node.Ready(), err)
+		if notReady := s.Node.Ready(); notReady != nil {
+			return notReady
+		}
 	}
 	return err
 }

@@ -18,11 +18,14 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
-// removal is one request to delete a hosted customer's tokens, pools, instances and groups (rule M9). The state
-// shows what is left to delete, so the request can be repeated.
+// removal is one request to remove a customer whose licenses a vendor hosts on this cluster. It deletes the customer's
+// tokens, pools, instances and groups (rule M9). A repeated request deletes whatever is left.
+//
+// The removal is first planned: addStep tries each command on r.state, a copy of the state, and returns the error if
+// the command would be rejected. Nothing changes in the cluster until commit sends the accepted commands.
 type removal struct {
 	*plan
-	// initialState is the customer's view when the request came.
+	// initialState has only the customer's objects, as they were before the first step.
 	initialState *fsm.View
 	result       apiv1.CustomerRemoval
 }
@@ -32,7 +35,8 @@ func (s *service) removeCustomer(c *call) (*response, error) {
 	if err := s.selectCustomerFromPath(c); err != nil {
 		return nil, err
 	}
-	p, err := s.newPlan(c, "The customer may be only partly removed; sending the request again completes the removal.")
+	const ifInterrupted = "The customer may be only partly removed; sending the request again completes the removal."
+	p, err := s.newPlan(c, ifInterrupted)
 	if err != nil {
 		return nil, err
 	}
@@ -53,7 +57,7 @@ func (s *service) removeCustomer(c *call) (*response, error) {
 	return okResponse(r.result), nil
 }
 
-// stepID derives the request id of a step from the request's own id.
+// stepID derives the request id of a step from the request's own id, so that a retry applies no step twice.
 func (r *removal) stepID(step ...any) string {
 	return hashRequestID(fmt.Sprintln(r.call.requestKey, step))
 }
@@ -102,9 +106,11 @@ func (r *removal) deletePools() error {
 }
 
 func (r *removal) deleteInstances() error {
-	for _, x := range r.initialState.Instances("", 0, math.MaxInt) {
-		body := &fsmpb.Body{Kind: &fsmpb.Body_RemoveInstance{RemoveInstance: &fsmpb.RemoveInstance{Serial: x.Serial}}}
-		if err := r.addStep(r.stepID("instance", x.Serial), body); err != nil {
+	allInstances := r.initialState.Instances("", 0, math.MaxInt)
+	for _, instance := range allInstances {
+		command := &fsmpb.RemoveInstance{Serial: instance.Serial}
+		body := &fsmpb.Body{Kind: &fsmpb.Body_RemoveInstance{RemoveInstance: command}}
+		if err := r.addStep(r.stepID("instance", instance.Serial), body); err != nil {
 			return err
 		}
 		r.result.Instances++
@@ -113,7 +119,8 @@ func (r *removal) deleteInstances() error {
 }
 
 func (r *removal) deleteGroups() error {
-	for _, g := range r.initialState.Groups("", math.MaxInt) {
+	allGroups := r.initialState.Groups("", math.MaxInt)
+	for _, g := range allGroups {
 		command := &fsmpb.ChangeGroup{Customer: g.Customer, Group: g.Name, Delete: true}
 		body := &fsmpb.Body{Kind: &fsmpb.Body_ChangeGroup{ChangeGroup: command}}
 		err := r.addStep(r.stepID("group", g.Name), body)
@@ -151,11 +158,11 @@ func (r *removal) reportBorrows() {
 
 // reportKeptRecords tells the caller that the contracts and the history stay.
 func (r *removal) reportKeptRecords() {
-	name := r.state.ContractNames(r.call.principal)
-	nameOf := func(c accounts.ContractStatus) string { return name(c.Key()) }
-	contracts := convert.List(r.initialState.Contracts("", math.MaxInt), nameOf)
-	if len(contracts) > 0 {
-		r.addRemainder("contracts", "The customer's name, and its contracts ("+strings.Join(contracts, ", ")+")",
+	nameForCaller := r.state.ContractNames(r.call.principal)
+	allContracts := r.initialState.Contracts("", math.MaxInt)
+	names := convert.List(allContracts, func(c accounts.ContractStatus) string { return nameForCaller(c.Key()) })
+	if len(names) > 0 {
+		r.addRemainder("contracts", "The customer's name, and its contracts ("+strings.Join(names, ", ")+")",
 			"They keep a repeated order from bringing the customer back, and a new buyer from getting its history.")
 	}
 	retention := "It is kept for ever, unless you set a retention period."

@@ -20,8 +20,9 @@ import (
 const (
 	// maxEvents is the number of events after which a summary reads no further audit entry.
 	maxEvents = 20
-	// maxRepeats bounds the entries behind these events, as a script may be refused every second.
-	maxRepeats = 2000
+	// maxEntriesPerSummary limits the audit entries that a summary decodes. Repeated denials merge into one event, so
+	// maxEvents alone would not stop at a script that is denied every second.
+	maxEntriesPerSummary = 2000
 	// seriesGap is the longest pause between two denials that still count as one event.
 	seriesGap = time.Hour
 )
@@ -29,9 +30,11 @@ const (
 // eventCollector turns a person's audit entries into events, the newest first.
 type eventCollector struct {
 	*summary
+	// traces tells cheaply whether an entry may have the person's name. entryCount counts the entries that may.
 	traces     traces.Search
 	entryCount int
-	// pools are the pools of the caller's customer. It is nil if the caller isn't limited to a customer.
+	// A vendor's cluster can host several customers. If the caller belongs to one, pools are that customer's pools.
+	// Otherwise pools is nil.
 	pools []string
 	// reachedOldest is set once an entry predates the period that the summary covers.
 	reachedOldest bool
@@ -41,8 +44,8 @@ type eventCollector struct {
 	earliest []time.Time
 }
 
-// addEvents adds the person's events from the audit entries before the given one. It reads only the blocks of the
-// trail that have the person's name. That is little work, so it doesn't pause for other requests.
+// addEvents adds the person's events. It scans the audit trail backwards from the entry with the number before. The
+// scan passes each entry to examineEntry, until isFull is true.
 func (s *summary) addEvents(before uint64) error {
 	s.Events = []apiv1.PersonEvent{}
 	collector := &eventCollector{
@@ -52,9 +55,13 @@ func (s *summary) addEvents(before uint64) error {
 	}
 	scan := &auditScan{collector: collector, subject: subjectFilter{user: s.Name}}
 	if collector.pools != nil {
+		// Let the scan skip the entries of other customers.
 		scan.userEntries = s.Node.TrailIndex().EntriesOfUser(collector.pools, s.Name)
 	}
-	s.beginScan(s.call, s.view, scan, s.call.ctx.Err)
+	// Other scans pause now and then for other requests. This one reads only the blocks of the trail that have the
+	// person's name, so it merely checks for cancellation.
+	checkCancelled := s.call.ctx.Err
+	s.beginScan(s.call, s.view, scan, checkCancelled)
 	defer scan.search.Close()
 	scan.search.Expect(scan.userEntries)
 	// The scan goes back in time, and stops at the last entry before the summary's period.
@@ -63,22 +70,22 @@ func (s *summary) addEvents(before uint64) error {
 		return err
 	}
 	oldestWanted := scan.floor + 1
-	if !collector.reachedOldest && scan.begin > oldestWanted {
+	oldestScanned := scan.begin
+	if !collector.reachedOldest && oldestScanned > oldestWanted {
 		// The scan has stopped early, so tell the caller where to continue.
-		s.Previous = scan.begin
+		s.Previous = oldestScanned
 	}
-	// Entries before the node's oldest one don't count as missing, because they may have been deleted by
-	// age.
+	// Only a gap in the middle of the period makes the summary incomplete. Entries that are missing at its start may
+	// just have been deleted because of their age.
 	s.Incomplete = slices.ContainsFunc(scan.missing, func(r apiv1.AuditRange) bool { return r.From > oldestWanted })
 	return nil
 }
 
 func (c *eventCollector) isFull() bool {
-	return c.reachedOldest || len(c.Events) >= maxEvents || c.entryCount >= maxRepeats
+	return c.reachedOldest || len(c.Events) >= maxEvents || c.entryCount >= maxEntriesPerSummary
 }
 
 // examineEntry adds the events of an audit entry that concern the person.
-// It also remembers the person's checkouts, so that the summary can predict whether they would succeed now.
 func (c *eventCollector) examineEntry(entry *trail.Write) {
 	at := time.UnixMilli(c.view.ClockSetbacks().CorrectedMs(entry.Seq, entry.WallMs)).UTC()
 	c.reachedOldest = at.Before(c.Since)
@@ -86,12 +93,10 @@ func (c *eventCollector) examineEntry(entry *trail.Write) {
 		return
 	}
 	c.entryCount++
+	// A decision is one request with its outcome. A bulk command has several.
 	decisions, _ := subject.Decisions(entry) // an entry that can't be read tells nothing
 	for _, decision := range slices.Backward(decisions) {
-		checkout := seats.AskOf(decision.Body, decision.Outcome)
-		if checkout != nil && decision.Body.GetRenew() == nil && c.concernsPerson(checkout.User, checkout.Pool, at) {
-			c.rememberCheckout(pastCheckout{checkout, decision.Body.GetCheckout().GetChoice(), entry.Actor()})
-		}
+		c.rememberCheckoutIn(entry, decision, at)
 		for _, seat := range slices.Backward(convert.AuditSeats(decision)) {
 			if c.concernsPerson(seat.User, seat.Pool, at) {
 				event := apiv1.PersonEvent{Row: entry.Seq, Time: at, Times: entry.Occurrences(), Seat: seat}
@@ -100,6 +105,18 @@ func (c *eventCollector) examineEntry(entry *trail.Write) {
 			}
 		}
 	}
+}
+
+// rememberCheckoutIn remembers the request in a decision if it is a checkout by the person. The summary later predicts
+// whether the same request would succeed now.
+func (c *eventCollector) rememberCheckoutIn(entry *trail.Write, decision subject.Decision, at time.Time) {
+	checkout := seats.AskOf(decision.Body, decision.Outcome)
+	isRenewal := decision.Body.GetRenew() != nil
+	if checkout == nil || isRenewal || !c.concernsPerson(checkout.User, checkout.Pool, at) {
+		return
+	}
+	poolChoice := decision.Body.GetCheckout().GetChoice() // set if the request let licet choose the pool
+	c.rememberCheckout(pastCheckout{checkout, poolChoice, entry.Actor()})
 }
 
 // isOutsideCustomer reports, without decoding an entry, that it names no pool of the caller's customer.
@@ -146,9 +163,9 @@ func (c *eventCollector) actorName(entry *trail.Write, decision subject.Decision
 
 // addEvent adds an event, unless it only completes one that is already listed.
 func (c *eventCollector) addEvent(e apiv1.PersonEvent) {
-	// A revocation that waits for the lease's home nodes has two events: lease_withdrawn, and later
-	// lease_ended (rule S4). Only lease_withdrawn says who revoked the lease, so copy that to the listed
-	// lease_ended.
+	// A revoked lease can outlast its revocation, for example at an isolated site. It then has two events:
+	// lease_withdrawn, and later lease_ended (rule S4). The scan goes backwards, so lease_ended is already listed.
+	// Only lease_withdrawn says who revoked the lease and why, so copy that to the listed event.
 	ended := func(x apiv1.PersonEvent) bool { return x.Seat.Event == "lease_ended" && x.Seat.Lease == e.Seat.Lease }
 	if i := slices.IndexFunc(c.Events, ended); i >= 0 && e.Seat.Event == "lease_withdrawn" {
 		c.Events[i].By, c.Events[i].Note = e.By, e.Note
@@ -158,6 +175,7 @@ func (c *eventCollector) addEvent(e apiv1.PersonEvent) {
 }
 
 // mergeOrAppend adds an event, or merges it into an equal one from the same entry or the same series of denials.
+// For example, a hundred identical denials in a row become one event with Times = 100.
 func (c *eventCollector) mergeOrAppend(event apiv1.PersonEvent) {
 	isDenial := event.Seat.Event == "refused"
 	for i := len(c.Events) - 1; i >= 0; i-- {
@@ -169,12 +187,14 @@ func (c *eventCollector) mergeOrAppend(event apiv1.PersonEvent) {
 		listed, added := c.Events[i].Seat, event.Seat
 		sameEvent := listed.Event == added.Event && listed.Cause == added.Cause
 		sameSeat := listed.Pool == added.Pool && listed.Product == added.Product && listed.Client == added.Client
-		if sameEvent && sameSeat && c.earliest[i].Sub(event.Time) <= seriesGap {
+		pause := c.earliest[i].Sub(event.Time)
+		if sameEvent && sameSeat && pause <= seriesGap {
 			c.Events[i].Times += event.Times
 			c.earliest[i] = event.Time
 			return
 		}
 	}
+	// maxEvents is checked only between entries, and one entry can have many events. maxPerPerson is the hard limit.
 	if len(c.Events) < maxPerPerson {
 		c.Events = append(c.Events, event)
 		c.earliest = append(c.earliest, event.Time)

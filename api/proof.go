@@ -12,14 +12,17 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
-// This file signs responses. A proof is a chain of signatures from the vendor's key to a response, with which an
-// application can verify that its license server is genuine. The vendor's values are settings for the application
-// in a contract, and a grant is a signed copy of them. A validity says when the license ends. A lock ties a
-// borrowed seat to one host. A conversion changes a project token from one user to a team, or back.
+// This file signs responses, so that an application can verify that its license server is genuine. The application
+// trusts only its vendor's key. The vendor signs a binding, which ties a contract to this cluster's key, and the
+// cluster signs the response. That chain of signed documents is a proof. A contract without a binding has no proofs.
 
-// withProof completes a response about a lease, a ticket or a conversion. It adds the vendor's values
-// (rule C8), the validity (rule C10), and a proof if the caller asked for one (rule C6). A dry run grants
-// nothing, so it gets only the validity. A contract that the vendor has not bound to this cluster gets no proof.
+// withProof completes a response about a lease, a queued request or a project. It adds:
+//
+//   - the validity, which says when the license ends (rule C10);
+//   - the vendor's values, which are settings for the application in the contract (rule C8);
+//   - a proof, if the caller asked for one (rule C6).
+//
+// A dry run grants nothing, so it gets only the validity.
 func (s *service) withProof(c *call, resp *response, outcome *fsmpb.Outcome) (*response, error) {
 	// Wait for a view that includes this write only for a proof or the vendor's values. The validity may come
 	// from an older view, because every renewal sends it again.
@@ -38,6 +41,11 @@ func (s *service) withProof(c *call, resp *response, outcome *fsmpb.Outcome) (*r
 	if !c.wantsProof {
 		return resp, nil
 	}
+	return s.encodeWithProof(c, v, resp, outcome)
+}
+
+// encodeWithProof encodes a response's body, and puts the proof of exactly those bytes into a header.
+func (s *service) encodeWithProof(c *call, v *fsm.View, resp *response, outcome *fsmpb.Outcome) (*response, error) {
 	text, err := encodeJSON(resp.body)
 	if err != nil {
 		return nil, err
@@ -52,8 +60,8 @@ func (s *service) withProof(c *call, resp *response, outcome *fsmpb.Outcome) (*r
 	return &response{resp.status, encodedBody{"application/json", text}}, nil
 }
 
-// withValuesAndHash adds the vendor's values and the request's hash to a body. lease is nil for a ticket or a
-// conversion.
+// withValuesAndHash adds the vendor's values to a body. It also sets Asked to the hash of the request, so that the
+// proof covers the request too. lease is nil if the response is not about a lease.
 func withValuesAndHash(c *call, v *fsm.View, body any, lease *fsmpb.LeaseStatus) any {
 	switch body := body.(type) {
 	case apiv1.CheckoutDone:
@@ -84,7 +92,8 @@ func withValidity(v *fsm.View, body any, lease *fsmpb.LeaseRecord) any {
 	validity := &apiv1.Validity{Trial: stored.Trial, Ends: stored.Ends}
 	switch body := body.(type) {
 	case apiv1.CheckoutDone:
-		body.Lease.Validity = validity // Lease is a pointer, so this changes the original body
+		body.Lease.Validity = validity
+		return body
 	case apiv1.Renewed:
 		body.Validity = validity
 		return body
@@ -95,6 +104,7 @@ func withValidity(v *fsm.View, body any, lease *fsmpb.LeaseRecord) any {
 // valuesAfterMove returns the vendor's values for a renewed lease whose seats have moved to another contract, or nil
 // for any other lease. An empty map says that the new contract has no values.
 func valuesAfterMove(v *fsm.View, renewed *fsmpb.LeaseStatus) *map[string]string {
+	// In the outcome of a renewal, HasValues is set only after a move.
 	if !renewed.GetHasValues() {
 		return nil
 	}
@@ -111,10 +121,12 @@ func valuesAfterMove(v *fsm.View, renewed *fsmpb.LeaseStatus) *map[string]string
 // response to a request, or a document if requestID is empty. The result is empty if there is no such
 // chain.
 func (s *service) signProof(c *call, v *fsm.View, contract, requestID string, content []byte) (string, error) {
-	return s.signProofUntil(c, v, contract, requestID, content, 0)
+	const onlyForNow = 0
+	return s.signProofUntil(c, v, contract, requestID, content, onlyForNow)
 }
 
-// signProofUntil is like signProof, for content that may outlast the contract's present revision.
+// signProofUntil is like signProof, for a proof that must stay valid until untilMs. A binding ends with its revision of
+// the contract, so such a proof may use the binding of a revision that has not started yet.
 func (s *service) signProofUntil(
 	c *call, v *fsm.View, contract, requestID string, content []byte, untilMs int64,
 ) (string, error) {
@@ -122,12 +134,9 @@ func (s *service) signProofUntil(
 	if chain == nil {
 		return "", nil
 	}
-	proof, err := s.Node.Sign(v, (&signed.Proof{
-		Request: requestID,
-		Binding: signed.Sum([]byte(binding)),
-		SHA256:  signed.Sum(content),
-	}).Sign)
-	return strings.Join(append(chain, proof), " "), err
+	lastLink := &signed.Proof{Request: requestID, Binding: signed.Sum([]byte(binding)), SHA256: signed.Sum(content)}
+	document, err := s.Node.Sign(v, lastLink.Sign)
+	return strings.Join(append(chain, document), " "), err
 }
 
 // readsNewProofs reports whether the caller accepts the documents that version 2 of proofs added: key rotation
@@ -135,8 +144,9 @@ func (s *service) signProofUntil(
 // grants.
 func (c *call) readsNewProofs() bool { return c.proofVersion >= 2 }
 
-// readsNewPermits reports whether the caller accepts a permit with terms (rule I11), and with a proof for another
-// contract of the instance (rule I8). Clients up to release 0.5.0 don't.
+// readsNewPermits reports whether the caller accepts what version 3 added to offline permits, with which applications
+// check logins: the contract's terms (rule I11), and a proof from any of the instance's contracts (rule I8). Clients up
+// to release 0.5.0 don't.
 func (c *call) readsNewPermits() bool { return c.proofVersion >= 3 }
 
 // readProofHeaders reads the request headers about proofs, and about keeping a lease through a network partition.
@@ -159,8 +169,12 @@ func (c *call) readProofHeaders(routeHasProofs bool) (err error) {
 	return err
 }
 
-// signBorrow adds the token, the validity and the lock to a borrow, and the proof with its grant if the contract is
-// bound to this cluster.
+// signBorrow adds the signed documents with which a borrowed seat works offline:
+//
+//   - the token, which is the signed borrow itself;
+//   - the validity, which says when the license ends;
+//   - the lock, if the seat is tied to one host;
+//   - the token's proof and the grant, which has the vendor's values, if the contract has a binding.
 func (s *service) signBorrow(c *call, outcome *fsmpb.Outcome, borrow *signed.Borrow, lease *apiv1.Lease) error {
 	v, err := s.viewAt(c.ctx, outcome.GetIndex())
 	if err != nil {
@@ -175,7 +189,9 @@ func (s *service) signBorrow(c *call, outcome *fsmpb.Outcome, borrow *signed.Bor
 		borrow.RequireLock()
 		lease.AllLogins = v.LoginsShare(borrow.Pool, borrow.Product)
 	}
-	if _, chain := v.Origin(contract); chain != nil && len(grant.Values) > 0 {
+	_, chain := v.Origin(contract)
+	hasBinding := chain != nil
+	if hasBinding && len(grant.Values) > 0 {
 		borrow.RequireGrant()
 	}
 	if lease.Token, err = s.Node.SignBorrow(c.ctx, borrow); err != nil {
@@ -193,13 +209,19 @@ func (s *service) signBorrow(c *call, outcome *fsmpb.Outcome, borrow *signed.Bor
 			return err
 		}
 	}
-	lease.Proof, err = s.signProofUntil(c, v, contract, "", []byte(lease.Token), borrow.Expiry.UnixMilli())
+	const noRequestID = ""
+	lease.Proof, err = s.signProofUntil(c, v, contract, noRequestID, []byte(lease.Token), borrow.Expiry.UnixMilli())
 	if err != nil {
 		return err
 	}
 	if lease.Proof == "" || !c.readsNewProofs() {
 		return nil
 	}
+	return s.addSignedGrant(v, grant, lease)
+}
+
+// addSignedGrant signs a grant, and appends it to the proof of a borrow.
+func (s *service) addSignedGrant(v *fsm.View, grant *signed.Grant, lease *apiv1.Lease) error {
 	grant.SHA256 = signed.Sum([]byte(lease.Token))
 	document, err := s.Node.Sign(v, grant.Sign)
 	lease.Proof += " " + document

@@ -55,7 +55,7 @@ func (v *Verifier) leaseFor(checkout apiv1.Checkout, token string) (*apiv1.Lease
 	if err != nil {
 		return nil, err
 	}
-	count := max(checkout.Count, 1)
+	count := max(checkout.Count, 1) // a count of 0 means 1
 	otherPool := checkout.Pool != "" && b.Pool != checkout.Pool
 	if otherPool || b.Product != checkout.Product || b.Count < count {
 		return nil, fmt.Errorf("you borrowed %d of %s from pool %s, but the program needs %d of %s from pool %s",
@@ -75,21 +75,30 @@ func (v *Verifier) leaseFor(checkout apiv1.Checkout, token string) (*apiv1.Lease
 	}
 	lease.Validity = validityOf(b)
 	lease.Locked = b.Lock != nil
-	// The grant is the signed part that says which releases the contract covers, and has its custom values.
-	grant := b.Grant
-	switch {
-	case grant == nil && checkout.Released != nil && proven:
-		return nil, fmt.Errorf("%w: the borrowed seat does not say which versions it covers; "+
-			"borrow again once the license server is upgraded", signed.ErrUnproven)
-	case grant == nil:
-		// Either the program names no release, or the token was verified without a proof.
-	case checkout.Released != nil && !grant.Covers(*checkout.Released):
-		return nil, fmt.Errorf("%w: the borrowed seat covers versions released before %s",
-			ErrReleaseNotCovered, grant.UpdatesUntil.Format(time.RFC3339))
-	case len(grant.Values) > 0:
-		lease.Values = &grant.Values
+	if checkout.Released != nil {
+		if err := checkBorrowCoversRelease(b, proven, *checkout.Released); err != nil {
+			return nil, err
+		}
+	}
+	if b.Grant != nil && len(b.Grant.Values) > 0 {
+		lease.Values = &b.Grant.Values // the vendor's custom values from the contract
 	}
 	return lease, nil
+}
+
+// checkBorrowCoversRelease checks that the contract covers the program's version, given its release date. That
+// information is in the grant, a signed document that comes with the token's proof (the chain of signatures from the
+// vendor's key). proven says whether the token was verified through such a proof, and only then is a grant required.
+func checkBorrowCoversRelease(b *signed.Borrow, proven bool, released time.Time) error {
+	if b.Grant == nil && proven {
+		return fmt.Errorf("%w: the borrowed seat does not say which versions it covers; "+
+			"borrow again once the license server is upgraded", signed.ErrUnproven)
+	}
+	if b.Grant != nil && !b.Grant.Covers(released) {
+		return fmt.Errorf("%w: the borrowed seat covers versions released before %s",
+			ErrReleaseNotCovered, b.Grant.UpdatesUntil.Format(time.RFC3339))
+	}
+	return nil
 }
 
 func validityOf(b *signed.Borrow) *apiv1.Validity {
@@ -117,7 +126,7 @@ func (s *Seat) UseBorrow(v *Verifier, token string) error {
 	}
 	select {
 	case s.borrows <- borrowedLease{v, lease}:
-		s.cancelLease()
+		s.cancelLease() // makes the Seat's goroutine stop renewing, and call switchToBorrow
 		return nil
 	case <-s.ctx.Done():
 		return s.Err()
@@ -140,7 +149,7 @@ func (s *Seat) awaitBorrow(within time.Duration) {
 			defer cancel()
 			(*f)(ctx)
 		}()
-		<-ctx.Done()
+		<-ctx.Done() // f has returned, or its time is up
 	}
 }
 
@@ -168,18 +177,21 @@ func (s *Seat) keepBorrow(borrowed borrowedLease) {
 	for s.ctx.Err() == nil {
 		s.lease.Store(borrowed.lease)
 		content, err := borrowed.verifier.VerifyBorrow(borrowed.lease.Token)
+		isGenuine := content != nil // a genuine token's content is returned even with an error
 		switch {
 		case err == nil:
 			deadline = time.Now().Add(borrowed.timeLeft())
-		case content == nil || errors.Is(err, ErrBorrowEnded): // there is no content unless the token is genuine
+		case !isGenuine || errors.Is(err, ErrBorrowEnded):
 			s.cancel(fmt.Errorf("%w: %w", ErrLost, err))
 			return
 		case !time.Now().Before(deadline):
 			s.cancel(fmt.Errorf("%w: %w, and %w", ErrLost, ErrBorrowEnded, err))
 			return
+		default:
+			// Tolerate the error until the deadline.
 		}
 		timeLeft := max(time.Until(deadline), time.Second)
-		s.warnOfLicense(borrowed.now())
+		s.warnOfLicense(borrowed.now()) // if the license itself ends soon
 		select {
 		case borrowed = <-s.borrows: // UseBorrow has sent another token
 			deadline = time.Now().Add(borrowed.timeLeft())

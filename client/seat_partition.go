@@ -23,10 +23,12 @@ const (
 )
 
 // partitionState is the part of a Seat that keeps it working through a network partition, and informs the user.
-// A node without a quorum can't renew a lease. The lease's home node can still grant short extensions, until the
-// pool's partition grace period is over.
+// A node without a quorum can't renew a lease. The lease's home node, which is near the client, can still answer a
+// renewal with a short extension, until the pool's partition grace period is over. The API calls an isolated site "cut
+// off".
 //
-// Points in time are readings of the client's clock, and so have the type time.Duration.
+// Points in time, such as since and warnAt, have the type time.Duration. They are readings of Client.clock, which
+// counts from an arbitrary start.
 type partitionState struct {
 	// graceEnd is when the grace period ends, on the client's clock. It is 0 while there is no partition.
 	graceEnd atomic.Int64
@@ -59,7 +61,8 @@ func (s *Seat) CutUntil() time.Time {
 	if end == 0 {
 		return time.Time{}
 	}
-	return time.Now().Round(0).Add(end - s.client.clock())
+	wallNow := time.Now().Round(0) // without the monotonic reading
+	return wallNow.Add(end - s.client.clock())
 }
 
 // applyExtension records an extension (rule S2). The user is notified only once the partition has lasted a
@@ -70,35 +73,44 @@ func (s *Seat) applyExtension(sent time.Duration, extension apiv1.Renewed) {
 		s.partition.since = &sent
 	}
 	announceAt := *s.partition.since + maxElectionTime
-	hasTimeToWait := end-sent > 4*maxElectionTime
+	const shortGracePeriod = 4 * maxElectionTime // with so little time left, the user must know at once
+	hasTimeToWait := end-sent > shortGracePeriod
 	if sent < announceAt && hasTimeToWait {
 		// This may be only an election. Renew again when it should be over, before alarming the user.
 		s.renewAt = min(s.renewAt, announceAt)
 		return
 	}
-	if previousEnd := time.Duration(s.partition.graceEnd.Load()); previousEnd != 0 {
-		// The user already knows of the partition. If the grace period now ends earlier, move the warning by as
-		// much.
-		s.partition.graceEnd.Store(int64(min(end, previousEnd)))
-		s.partition.warnAt -= max(previousEnd-end, 0)
-		return
+	announcedEnd := time.Duration(s.partition.graceEnd.Load())
+	switch {
+	case announcedEnd == 0:
+		s.announcePartition(extension.CutOff, end)
+	case end < announcedEnd:
+		// The grace period now ends earlier than the user was told, so move the final warning by as much.
+		s.partition.graceEnd.Store(int64(end))
+		s.partition.warnAt -= announcedEnd - end
 	}
+}
+
+// announcePartition tells the user that a site is isolated, and schedules the final warning before the grace period's
+// end.
+func (s *Seat) announcePartition(site string, end time.Duration) {
 	s.partition.graceEnd.Store(int64(end))
-	s.partition.site = extension.CutOff // the API's name for the isolated site
+	s.partition.site = site
 	graceLeft := end - s.client.clock()
 	s.partition.warnAt = end - min(finalWarningTime, graceLeft/4)
-	s.announceDeadline(SeatCutOff, end, "A network outage has disconnected site "+extension.CutOff+
+	s.announceDeadline(SeatCutOff, end, "A network outage has disconnected site "+site+
 		" from the other license servers. Keep the program open: you can work until ")
 }
 
 // safeGraceEnd returns when the grace period ends according to an extension, less a safety margin. The result is never
 // before the seat's current deadline.
 func (s *Seat) safeGraceEnd(sent time.Duration, extension apiv1.Renewed) time.Duration {
-	// RideFor is the rest of the grace period. It counts from the response, which after retries can be much later than
-	// sent. The successful attempt began at most attemptTimeout ago.
+	// The node says how much of the grace period was left when it responded, so assume the earliest moment at which
+	// that can have been. After retries, that is later than sent: the last attempt began at most attemptTimeout ago.
+	graceLeft := seconds(extension.RideFor)
 	earliestResponse := max(sent, s.client.clock()-s.client.attemptTimeout)
 	margin := min(seconds(s.Lease().TTL)/marginDivisor, maxGraceMargin)
-	return max(earliestResponse+seconds(extension.RideFor)-margin, s.deadline)
+	return max(earliestResponse+graceLeft-margin, s.deadline)
 }
 
 // clearOutage records that the cluster itself has renewed the seat, or granted a new one.
@@ -174,7 +186,7 @@ func (s *Seat) preferCluster(ctx context.Context, extended renewalResult, renewa
 	// others is a copy of the client that tries each node once, except the isolated one, and reports no delays.
 	others := *s.client.withCurrentMembers()
 	others.endpoints = slices.DeleteFunc(others.Nodes(), func(e string) bool { return e == extended.answer.Endpoint })
-	others.preferred = new(atomic.Pointer[string])
+	others.preferred = new(atomic.Pointer[string]) // not shared with s.client
 	others.onDelay = nil
 	others.oneRound = true
 	if len(others.endpoints) == 0 {

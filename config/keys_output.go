@@ -2,8 +2,16 @@ package config
 
 import "time"
 
+// The last argument of fileName and shortText.
+const (
+	valueMayBeEmpty = true
+	valueRequired   = false
+)
+
 // outputKeys configure what a node writes and sends: the sections audit, backup, mail, webhooks, log and tracing.
-// The last argument of fileName and shortText says whether the value may be empty.
+//
+// def is a key's default. perNode means that the value differs between nodes, and reload that a running node takes a
+// new value at SIGHUP. kind names the field of Config and the allowed values, such as a minimum and a maximum.
 var outputKeys = []key{
 	{
 		name: "audit.file_bytes", def: "64 MiB",
@@ -22,8 +30,8 @@ var outputKeys = []key{
 		name: "audit.copy_file", perNode: true,
 		doc: "File to which this node also writes each audit entry, as a line of JSON. " +
 			"If logrotate moves the file, the node starts a new one. Check it with `licet audit verify --file`.",
-		// notAFile exempts this output file from the checks of the files that a node reads.
-		kind: fileName(func(c *Config) *string { return &c.Audit.CopyFile }, notAFile, true),
+		// The node writes this file. The kind notAFile turns off the checks that are meant for files that it reads.
+		kind: fileName(func(c *Config) *string { return &c.Audit.CopyFile }, notAFile, valueMayBeEmpty),
 	},
 	{
 		name: "audit.copy_syslog",
@@ -34,7 +42,7 @@ var outputKeys = []key{
 	{
 		name: "audit.copy_syslog_ca",
 		doc:  "PEM file with the CAs that verify the syslog server's certificate. If empty, the system's CAs are used.",
-		kind: fileName(func(c *Config) *string { return &c.Audit.CopySyslogCA }, publicFile, true),
+		kind: fileName(func(c *Config) *string { return &c.Audit.CopySyslogCA }, publicFile, valueMayBeEmpty),
 	},
 	{
 		name: "audit.copy_syslog_heartbeats", def: "false",
@@ -47,7 +55,7 @@ var outputKeys = []key{
 		name: "backup.dir", perNode: true,
 		doc: "Directory for the backups. If empty, they go to backups/ in node.data_dir. licet creates the " +
 			"directory. Several nodes and clusters can share one, because each node deletes only its own files.",
-		kind: fileName(func(c *Config) *string { return &c.Backup.Dir }, directory, true),
+		kind: fileName(func(c *Config) *string { return &c.Backup.Dir }, directory, valueMayBeEmpty),
 	},
 	{
 		name: "backup.every", def: "24h",
@@ -66,7 +74,7 @@ var outputKeys = []key{
 		name: "backup.copy_command", reload: true,
 		doc: "Shell command that copies a backup off the machine. /bin/sh runs it as the node's user, with the " +
 			"backup's file name in $1. It must exit with status 0 within an hour.",
-		kind: shortText(func(c *Config) *string { return &c.Backup.CopyCommand }, true),
+		kind: shortText(func(c *Config) *string { return &c.Backup.CopyCommand }, valueMayBeEmpty),
 	},
 
 	{
@@ -84,12 +92,12 @@ var outputKeys = []key{
 	{
 		name: "mail.user",
 		doc:  "User name for the mail server, if it requires a login.",
-		kind: shortText(func(c *Config) *string { return &c.Mail.User }, true),
+		kind: shortText(func(c *Config) *string { return &c.Mail.User }, valueMayBeEmpty),
 	},
 	{
 		name: "mail.password_file",
 		doc:  "File with the password of mail.user.",
-		kind: fileName(func(c *Config) *string { return &c.Mail.PasswordFile }, secretFile, true),
+		kind: fileName(func(c *Config) *string { return &c.Mail.PasswordFile }, secretFile, valueMayBeEmpty),
 	},
 	{
 		name: "mail.oauth_token_url",
@@ -100,17 +108,17 @@ var outputKeys = []key{
 	{
 		name: "mail.oauth_client_id",
 		doc:  "Client id of the application that requests tokens from mail.oauth_token_url.",
-		kind: shortText(func(c *Config) *string { return &c.Mail.OAuthClientID }, true),
+		kind: shortText(func(c *Config) *string { return &c.Mail.OAuthClientID }, valueMayBeEmpty),
 	},
 	{
 		name: "mail.oauth_secret_file",
 		doc:  "File with the client secret of the application in mail.oauth_client_id.",
-		kind: fileName(func(c *Config) *string { return &c.Mail.OAuthSecretFile }, secretFile, true),
+		kind: fileName(func(c *Config) *string { return &c.Mail.OAuthSecretFile }, secretFile, valueMayBeEmpty),
 	},
 	{
 		name: "mail.oauth_scope", def: "https://outlook.office365.com/.default",
 		doc:  "Scope of the tokens requested from mail.oauth_token_url. The default is for Microsoft 365.",
-		kind: shortText(func(c *Config) *string { return &c.Mail.OAuthScope }, false),
+		kind: shortText(func(c *Config) *string { return &c.Mail.OAuthScope }, valueRequired),
 	},
 	{
 		name: "mail.from",
@@ -127,13 +135,13 @@ var outputKeys = []key{
 		name: "mail.ca",
 		doc: "PEM file with the CAs that verify the certificates of the mail server and of mail.oauth_token_url. " +
 			"If empty, the system's CAs are used.",
-		kind: fileName(func(c *Config) *string { return &c.Mail.CA }, publicFile, true),
+		kind: fileName(func(c *Config) *string { return &c.Mail.CA }, publicFile, valueMayBeEmpty),
 	},
 
 	{
 		name: "webhooks.ca",
 		doc:  "PEM file with the CAs that verify the certificates of webhooks. If empty, the system's CAs are used.",
-		kind: fileName(func(c *Config) *string { return &c.Webhooks.CA }, publicFile, true),
+		kind: fileName(func(c *Config) *string { return &c.Webhooks.CA }, publicFile, valueMayBeEmpty),
 	},
 
 	{

@@ -8,17 +8,20 @@ import (
 )
 
 // This file serves the documents from which an identity provider learns what licet supports (RFC 7644, section 4).
+// licet has one SCIM directory for each area (a category of users) of each instance (an installation of an
+// application). Its only resource type is User, with an extension schema that says whether the user may log in.
 
 // GetConfig answers GET /ServiceProviderConfig.
 func GetConfig(r *Request) (*Response, error) {
 	unsupported := object{"supported": false}
 	return r.staticResponse(object{
-		"schemas": []string{coreSchemas + "ServiceProviderConfig"},
-		"patch":   object{"supported": true},
-		"bulk":    object{"supported": false, "maxOperations": 0, "maxPayloadSize": 0},
-		"filter":  object{"supported": true, "maxResults": maxCount},
-		// licet stores no passwords.
-		"changePassword": unsupported, "sort": unsupported, "etag": unsupported,
+		"schemas":        []string{coreSchemas + "ServiceProviderConfig"},
+		"patch":          object{"supported": true},
+		"bulk":           object{"supported": false, "maxOperations": 0, "maxPayloadSize": 0},
+		"filter":         object{"supported": true, "maxResults": maxCount},
+		"changePassword": unsupported, // licet stores no passwords
+		"sort":           unsupported,
+		"etag":           unsupported,
 		"authenticationSchemes": []object{{
 			"type": "oauthbearertoken", "name": "Bearer token", "primary": true,
 			"description": "A token for the instance. Create one with: " +
@@ -56,7 +59,8 @@ func ListSchemas(r *Request) (*Response, error) {
 	return r.staticResponse(listResponse(schemaOfUsers(r.basePath()), schemaOfLogins(r.basePath())))
 }
 
-// GetSchema answers GET /Schemas/{schema}.
+// GetSchema answers GET /Schemas/{schema}. There are two schemas. For an unknown one, the error suggests the schema of
+// users.
 func GetSchema(r *Request) (*Response, error) {
 	if names.LowerASCII(r.PathValue("schema")) == names.LowerASCII(loginSchema) {
 		return r.staticResponse(schemaOfLogins(r.basePath()))
@@ -122,8 +126,8 @@ func schemaOfLogins(base string) object {
 		describeAttribute("reason", "string", "Why the login is denied, as a code."),
 		describeAttribute("message", "string", "Why the login is denied, as a message for the user."),
 	}
-	for _, x := range attributes {
-		x["mutability"] = "readOnly"
+	for _, attribute := range attributes {
+		attribute["mutability"] = "readOnly"
 	}
 	return object{
 		"schemas":     []string{coreSchemas + "Schema"},
@@ -156,13 +160,17 @@ func (r *Request) staticResponse(body any) (*Response, error) {
 	return okResponse(body), nil
 }
 
-// staticResponseByID is like staticResponse, for a resource that is the only one of its kind. The path must name
-// it.
-func (r *Request) staticResponseByID(kind, id string, resource object) (*Response, error) {
+// staticResponseByID answers with a resource if it has the requested id, ignoring case. Otherwise the error suggests
+// the resource's id.
+func (r *Request) staticResponseByID(kind, requestedID string, resource object) (*Response, error) {
 	response, err := r.staticResponse(resource)
-	if err == nil && names.LowerASCII(id) != names.LowerASCII(resource["id"].(string)) {
-		return nil, &Error{Code: apiv1.CodeRouteNotFound, Detail: fmt.Sprintf("There is no %s %.200q; try %s.",
-			kind, id, resource["id"])}
+	if err != nil {
+		return nil, err
 	}
-	return response, err
+	actualID := resource["id"].(string)
+	if names.LowerASCII(requestedID) != names.LowerASCII(actualID) {
+		detail := fmt.Sprintf("There is no %s %.200q; try %s.", kind, requestedID, actualID)
+		return nil, &Error{Code: apiv1.CodeRouteNotFound, Detail: detail}
+	}
+	return response, nil
 }

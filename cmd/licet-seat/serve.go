@@ -25,7 +25,9 @@ const (
 	maxSecretFileBytes = 1 << 10
 )
 
-// serveCommand returns `licet-seat serve`, which runs the HTTP service of package sidecar.
+// serveCommand returns `licet-seat serve`, which runs the HTTP service of package sidecar. A web application asks this
+// service whether a user may log in. The service keeps an offline permit, a signed document from the license server,
+// so that it can answer while that server is unreachable.
 func serveCommand() *cli.Command {
 	return command.Verb{
 		Name: "serve", Usage: "check the named users of a web application, as a local HTTP service", Run: runServe,
@@ -81,31 +83,42 @@ func openService(s *command.Session) (*sidecar.Service, error) {
 	if err != nil {
 		return nil, err
 	}
-	options.MembersDir = s.String("dir") // a service may have no home directory
+	// The client remembers the cluster's nodes in a file. Keep it in --dir, as a service may have no home directory.
+	options.MembersDir = s.String("dir")
 	c, err := client.New(options)
 	if err != nil {
 		return nil, s.Usagef("%v", err)
 	}
-	open := sidecar.OpenRoster
+	open := sidecar.OpenRoster // licet keeps the list of users
 	if s.Bool("own-users") {
-		open = sidecar.OpenHeadcount
+		open = sidecar.OpenHeadcount // licet learns only how many there are
 	}
-	log := func(problem error) {
-		if problem == nil {
-			s.Note("the offline permit was renewed again")
-		} else if s.Ctx().Err() == nil {
-			s.Note("the offline permit could not be renewed: %v", problem)
-		}
+	onProblem := func(problem error) { notePermitRenewal(s, problem) }
+	service, err := open(s.Ctx(), c, client.InstallationOptions{Keys: keys, Dir: s.String("dir"), OnProblem: onProblem})
+	if err != nil {
+		return nil, explainServiceStartError(err)
 	}
-	service, err := open(s.Ctx(), c, client.InstallationOptions{Keys: keys, Dir: s.String("dir"), OnProblem: log})
-	if e, ok := errors.AsType[*client.Error](err); ok {
-		// Show the outer error's text, which also says why the stored offline permit can't be used.
-		e.Detail = err.Error()
-	} else if err != nil {
-		err = command.Usagef("Check --public-key, --dir and --own-users. "+
-			"A vendor's key works only if the contract is bound to the cluster (cluster_key).", "%v", err)
+	return service, nil
+}
+
+// notePermitRenewal reports that renewing the offline permit has failed or, if problem is nil, that it works again.
+func notePermitRenewal(s *command.Session, problem error) {
+	if problem == nil {
+		s.Note("the offline permit was renewed again")
+	} else if shuttingDown := s.Ctx().Err() != nil; !shuttingDown {
+		s.Note("the offline permit could not be renewed: %v", problem)
 	}
-	return service, err
+}
+
+func explainServiceStartError(err error) error {
+	if clientErr, ok := errors.AsType[*client.Error](err); ok {
+		// Only the Detail of a wrapped client.Error is printed. Put the whole text there, because it also says why the
+		// stored offline permit can't be used.
+		clientErr.Detail = err.Error()
+		return err
+	}
+	return command.Usagef("Check --public-key, --dir and --own-users. "+
+		"A vendor's key works only if the contract is bound to the cluster (cluster_key).", "%v", err)
 }
 
 // listen opens the Unix socket or the loopback port that the flags name. Only a port has a secret.

@@ -9,7 +9,10 @@ import (
 	"time"
 )
 
-// The loads that ratios compare. Each has a kind of operation, the node that gets it, and a number of callers.
+// This file runs one round of the benchmark, which puts each system under each load and takes a sample of its speed and
+// cost. The systems are licet, an earlier release of licet, and etcd. The report has ratios between pairs of samples.
+
+// The loads that appear in the ratios. Each has a kind of operation, the node that gets it, and a number of callers.
 var (
 	checkouts      = loadSpec{checkout, leader, 256}
 	staleReads     = loadSpec{staleRead, follower, 64}
@@ -99,11 +102,11 @@ func (s settings) selectLoads(system string, list ...loadSpec) []loadSpec {
 		return nil
 	}
 	if system == earlierName && s.programs[earlierName] == "" {
-		return nil
+		return nil // the flags name no earlier release
 	}
 	return slices.DeleteFunc(slices.Clone(list), func(spec loadSpec) bool {
 		if s.loadFilter == nil {
-			return !isCompared(system, spec)
+			return !isCompared(system, spec) // by default, run only the loads that a ratio needs
 		}
 		unsupported := system == etcdName && !slices.Contains(etcdKinds, spec.kind)
 		return unsupported || !s.loadFilter.MatchString(spec.String())
@@ -134,15 +137,7 @@ func measure(ctx context.Context, sys system, spec loadSpec, l load) (sample, er
 			return sample{}, err
 		}
 	}
-	takeSample := func() (sample, error) {
-		got, err := withUsage(sys, func() (sample, error) { return l.run(ctx, do) })
-		if err != nil || spec.kind == read || spec.kind == staleRead {
-			return got, err
-		}
-		// Nodes postpone some of the work for writes. Wait for that work, and add it to the sample.
-		deferred, err := awaitIdle(ctx, sys, min(l.Duration, resumeTime))
-		return got.withDeferredWork(deferred, runtime.NumCPU()), err
-	}
+	takeSample := func() (sample, error) { return sampleWithDeferredWork(ctx, sys, spec, l, do) }
 	var got sample
 	if spec == heapLoad {
 		got, err = sys.(*licet).withHeapGrowth(ctx, takeSample)
@@ -155,6 +150,18 @@ func measure(ctx context.Context, sys system, spec loadSpec, l load) (sample, er
 	return got, verifyCount(ctx, sys, spec, got.Done)
 }
 
+// sampleWithDeferredWork runs a load once. Nodes postpone some of the work for writes, so it then waits for that work,
+// and adds it to the sample.
+func sampleWithDeferredWork(ctx context.Context, sys system, spec loadSpec, l load, do operation) (sample, error) {
+	got, err := withUsage(sys, func() (sample, error) { return l.run(ctx, do) })
+	onlyReads := spec.kind == read || spec.kind == staleRead
+	if err != nil || onlyReads {
+		return got, err
+	}
+	deferred, err := awaitIdle(ctx, sys, min(l.Duration, resumeTime))
+	return got.withDeferredWork(deferred, runtime.NumCPU()), err
+}
+
 // isSteady reports whether a load leaves the number of leases unchanged. Only such loads can be warmed up.
 func isSteady(spec loadSpec) bool {
 	return slices.Contains(
@@ -164,16 +171,18 @@ func isSteady(spec loadSpec) bool {
 }
 
 // warmUp repeats a load in short runs until the nodes' memory has stopped growing, for at most four times its duration.
-// Growing the heap is a tenth of the cost of the first seconds, and happens only once. The returned operation continues
-// with unused operation numbers.
+// New nodes spend a tenth of their first seconds on growing the heap, which would distort the sample.
+//
+// Each call of do needs a unique number n, but every run counts from 0. So warmUp wraps do in an operation that skips
+// the numbers of earlier runs, and returns that operation for the measurement.
 func warmUp(ctx context.Context, sys system, l load, do operation) (operation, error) {
 	const runsPerDuration = 4
 	const maxRuns = 4 * runsPerDuration
 	const maxGrowth = 1.02
-	offset := 0
+	firstUnusedNumber := 0
 	previousResident := int64(0)
 	pause := min(l.Duration, resumeTime)
-	renumbered := func(ctx context.Context, caller, n int) error { return do(ctx, caller, offset+n) }
+	renumbered := func(ctx context.Context, caller, n int) error { return do(ctx, caller, firstUnusedNumber+n) }
 	l.Duration /= runsPerDuration
 	for run := range maxRuns {
 		got, err := withUsage(sys, func() (sample, error) { return l.run(ctx, renumbered) })
@@ -181,8 +190,9 @@ func warmUp(ctx context.Context, sys system, l load, do operation) (operation, e
 			return nil, err
 		}
 		// Each caller may have drawn a number that it didn't use.
-		offset += got.Done + l.Callers
-		if float64(got.Resident) < maxGrowth*float64(previousResident) {
+		firstUnusedNumber += got.Done + l.Callers
+		stoppedGrowing := float64(got.Resident) < maxGrowth*float64(previousResident)
+		if stoppedGrowing {
 			break
 		}
 		previousResident = got.Resident
@@ -211,10 +221,10 @@ func awaitIdle(ctx context.Context, sys system, atLeast time.Duration) (deferred
 		switch {
 		case err != nil:
 			return deferred, err
-		case s.processorMillis() >= idleLimit:
+		case s.processorMillis() >= idleLimit: // still busy
 			deferred.Processor += s.Processor
 			deferred.Written += s.Written
-		case waited >= atLeast:
+		case waited >= atLeast: // idle, and it is too late for more deferred work to begin
 			return deferred, nil
 		}
 	}

@@ -1,7 +1,6 @@
 package company
 
 import (
-	"cmp"
 	"fmt"
 	"math/rand/v2"
 	"os"
@@ -17,6 +16,15 @@ import (
 
 // Server is the name under which licet monitors the FlexNet server.
 const Server = "cae"
+
+const (
+	flexNetEngineers      = 40
+	flexNetFarmHosts      = 8
+	maxFilesPerBuild      = 12
+	maxSeatsPerFeatureJob = 4
+	// firstLmstatHandle is the number by which lmstat identifies a feature's first checkout.
+	firstLmstatHandle = 100
+)
 
 // Feature is the history of one feature of the FlexNet server, as that server saw it.
 type Feature struct {
@@ -36,32 +44,40 @@ type Feature struct {
 	lines []string
 }
 
-// flexNet simulates a FlexNet license server that licet monitors. People use it directly, and so may jobs.
+// flexNet simulates a FlexNet license server that licet monitors. People get their seats from it directly. Batch jobs
+// normally first wait in licet's queue until the server has room, and then ask the server too.
 type flexNet struct {
 	*company
 	// demand is a separate generator, so that the demand is the same whether or not jobs queue in licet first.
 	demand *rand.Rand
-	// waiting maps each ticket to the function that claims its offer.
+	// waiting has a function for each job in licet's queue, by ticket. When licet offers seats to the ticket, the
+	// function claims them and starts the job.
 	waiting map[uint64]func()
 	log     flexLog
 }
 
+func (s *flexNet) hasDebugLog() bool { return s.Log != "" }
+
+// startFlexNet creates the server's features, and schedules their use and licet's observations.
 func (c *company) startFlexNet() {
 	s := &flexNet{company: c, demand: rand.New(rand.NewPCG(3, 4)), waiting: map[uint64]func(){}}
 	stress := &Feature{Name: "stress", Issued: 16, Reserved: 1}
 	flow := &Feature{Name: "flow", Issued: 20}
 	c.history.Features = []*Feature{stress, flow}
-	if c.Log != "" {
+	if s.hasDebugLog() {
+		// A compiler's checkouts last only seconds, so licet can see them only in the log.
 		compile := &Feature{Name: "compile", Issued: 32}
 		c.history.Features = append(c.history.Features, compile)
 		s.repeatRandomly(2*time.Hour, func() { s.startBuild(compile) })
 		s.startLog()
 	}
 	for _, f := range c.history.Features {
-		f.Issued = cmp.Or(c.Sizes[seats.MonitoredPoolName(Server, f.Name)], f.Issued)
+		if size := c.Sizes[seats.MonitoredPoolName(Server, f.Name)]; size != 0 {
+			f.Issued = size
+		}
 	}
-	// A replay sets Log to os.DevNull, and needs no observations.
-	if c.Log != os.DevNull {
+	// History.Replay repeats a simulation with other sizes. It discards the log, and then needs no observations.
+	if discardsLog := c.Log == os.DevNull; !discardsLog {
 		s.observe()
 	}
 	s.repeatRandomly(12*time.Minute, func() { s.startProgram(stress) })
@@ -91,7 +107,7 @@ func (s *flexNet) grant(f *Feature, user, machine string, count uint64, duration
 	s.logf(`OUT: %q %s@%s  (%d licenses)`, f.Name, user, machine, count)
 	seat := &Seat{Request: Request{User: user, Count: count}, From: s.now}
 	line := fmt.Sprintf("    %s %s.acme.example /dev/tty (v9.1) (flex/27000 %d), start %s, %d licenses\n",
-		user, machine, 100+len(f.Seats), s.now.Format("Mon 1/2 15:04"), count)
+		user, machine, firstLmstatHandle+len(f.Seats), s.now.Format("Mon 1/2 15:04"), count)
 	f.Seats = append(f.Seats, seat)
 	f.lines = append(f.lines, line)
 	f.used += count
@@ -108,10 +124,11 @@ func (s *flexNet) grant(f *Feature, user, machine string, count uint64, duration
 
 // startProgram has an engineer start a program, during working hours only.
 func (s *flexNet) startProgram(f *Feature) {
-	engineer := s.demand.IntN(40)
+	engineer := s.demand.IntN(flexNetEngineers)
 	duration := s.randomDuration(3 * time.Hour)
 	isWeekday := s.now.Weekday() != time.Saturday && s.now.Weekday() != time.Sunday
 	inOfficeHours := isWeekday && s.now.Hour() >= 7 && s.now.Hour() < 17
+	// The option Busy makes the simulation end like the afternoon of a working day, whatever the time is.
 	inBusyFinalHours := s.Busy && s.Until.Sub(s.now) < 4*time.Hour
 	if !inOfficeHours && !inBusyFinalHours {
 		return
@@ -124,8 +141,8 @@ func (s *flexNet) startProgram(f *Feature) {
 
 // startBuild has somebody compile some files side by side, each of which takes seconds.
 func (s *flexNet) startBuild(f *Feature) {
-	engineer := s.demand.IntN(40)
-	for range 1 + s.demand.IntN(12) {
+	engineer := s.demand.IntN(flexNetEngineers)
+	for range 1 + s.demand.IntN(maxFilesPerBuild) {
 		delay := s.randomDuration(10 * time.Second)
 		duration := time.Second + s.randomDuration(20*time.Second)
 		s.scheduleAfter(delay, func() {
@@ -140,8 +157,8 @@ func (s *flexNet) submitFeatureJob(f *Feature) {
 		Pool:    seats.MonitoredPoolName(Server, f.Name),
 		Product: f.Name,
 		User:    "farm",
-		Client:  fmt.Sprint("node-", s.demand.IntN(8)),
-		Count:   1 + s.demand.Uint64N(4),
+		Client:  fmt.Sprint("node-", s.demand.IntN(flexNetFarmHosts)),
+		Count:   1 + s.demand.Uint64N(maxSeatsPerFeatureJob),
 		Ttl:     seats.DefaultTTLMax,
 		Queue:   true,
 		Holder:  s.randomBytes(seats.HolderSize),
@@ -173,7 +190,7 @@ func (s *flexNet) queueFeatureJob(checkout *fsmpb.Checkout, run func(done func()
 		run(func() { s.sendAndClaimOffers(&fsmpb.Body{Kind: &fsmpb.Body_CheckIn{CheckIn: checkIn}}) })
 	}
 	o := s.sendAndClaimOffers(&fsmpb.Body{Kind: &fsmpb.Body_Checkout{Checkout: checkout}})
-	if o.GetTicket() == nil {
+	if grantedAtOnce := o.GetTicket() == nil; grantedAtOnce {
 		onGrant(o)
 		return
 	}
@@ -212,17 +229,18 @@ func (s *flexNet) lmstatOutput() string {
 	return text.String()
 }
 
-// observe does what `lmutil lmstat -a | licet observe` does, and schedules its own next call. An observation is valid
-// for five intervals, except that those at the end of the simulation are valid for a week.
+// observe does what `lmutil lmstat -a | licet observe` does, and schedules its own next call.
 func (s *flexNet) observe() {
 	status, err := serverstatus.Read(strings.NewReader(s.lmstatOutput()))
-	s.fail(err)
+	s.fail(err) // does nothing if err is nil
 	interval := time.Minute
-	if s.Log != "" {
-		interval = LoggedPolls
+	if s.hasDebugLog() {
+		interval = LoggedPolls // a longer interval, since the log fills the gaps
 	}
-	options := serverstatus.Options{Server: Server, ValidFor: uint32(5 * interval / time.Second)}
-	if s.Until.Sub(s.now) <= 2*interval {
+	validFor := 5 * interval
+	options := serverstatus.Options{Server: Server, ValidFor: uint32(validFor / time.Second)}
+	if isNearEnd := s.Until.Sub(s.now) <= 2*interval; isNearEnd {
+		// No observations follow the simulation, so keep the last ones valid for as long as possible.
 		options.ValidFor = monitoring.MaxValidFor
 	}
 	// Each batch of log lines is sent with the status. Without a log, there is one empty batch.

@@ -19,10 +19,10 @@ import (
 // Erasure says what Erase removes from a directory: entries past their retention period, and the names of people who
 // are to be forgotten.
 type Erasure struct {
-	// BeforeMs is the time before which entries are deleted (rule R3). SignCut returns a signed checkpoint of the last
-	// deleted entry, which is called the cut.
+	// BeforeMs is the time before which entries are deleted (rule R3). The last deleted entry is called the cut.
 	BeforeMs int64
-	SignCut  func(last *trail.Write) (string, error)
+	// SignCut returns a signed checkpoint of the cut, which proves that licet itself has deleted the entries.
+	SignCut func(last *trail.Write) (string, error)
 	// Setbacks are the occasions on which the cluster's clock was set back. They correct the times of entries.
 	Setbacks base.ClockSetbacks
 	// Names erases names from the remaining entries, and Key signs each changed entry (rule R4).
@@ -41,30 +41,55 @@ func Erase(dir string, e Erasure) (lastDeleted uint64, err error) {
 	if err != nil || len(list) == 0 {
 		return 0, err
 	}
+	// A crash may have left an uncompressed copy beside a packed (compressed) file.
 	if err := dropSuperseded(dir, list); err != nil {
 		return 0, err
 	}
-	read := func(after uint64, limit int) ([]*trail.Write, error) { return auditdir.ReadEntries(dir, after, limit) }
-	lastClosed := list[len(list)-1].First - 1 // the last entry before the newest file, which is still open
-	last, err := auditdir.LastBefore(e.BeforeMs, lastClosed, e.Setbacks, read)
+	lastDeleted, err = e.deleteExpiredEntries(dir, list)
 	if err != nil {
 		return 0, err
 	}
-	if last != nil {
-		if err := e.deleteUpTo(dir, list, last); err != nil {
-			return 0, err
-		}
-		lastDeleted = last.Seq
+	// Each of these steps runs even if an earlier one fails.
+	return lastDeleted, errors.Join(
+		e.deleteDamagedFiles(damaged, lastDeleted),
+		dropOldSnapshots(dir),
+		e.eraseNamesInFiles(dir),
+		e.eraseNamesInSnapshots(dir),
+		atomicfile.SyncDir(dir),
+	)
+}
+
+// withoutOpenFile returns all files of a list except the newest, to which the Writer still appends.
+func withoutOpenFile(list []auditdir.File) []auditdir.File {
+	if len(list) == 0 {
+		return nil
 	}
+	return list[:len(list)-1]
+}
+
+// deleteExpiredEntries deletes the entries before e.BeforeMs from the closed files. It returns the number of the last
+// deleted entry, or 0 if none has expired.
+func (e Erasure) deleteExpiredEntries(dir string, list []auditdir.File) (lastDeleted uint64, err error) {
+	read := func(after uint64, limit int) ([]*trail.Write, error) { return auditdir.ReadEntries(dir, after, limit) }
+	openFile := list[len(list)-1]
+	lastClosedEntry := openFile.First - 1
+	cut, err := auditdir.LastBefore(e.BeforeMs, lastClosedEntry, e.Setbacks, read)
+	if err != nil || cut == nil {
+		return 0, err
+	}
+	return cut.Seq, e.deleteUpTo(dir, list, cut)
+}
+
+// deleteDamagedFiles deletes the damaged files that may hold expired entries or names to erase, because such files
+// can't be rewritten.
+func (e Erasure) deleteDamagedFiles(damaged []auditdir.File, lastDeleted uint64) (err error) {
 	for _, f := range damaged {
-		// A damaged file can't be searched for names, so it is deleted if it may hold anything to erase.
-		// Names.Last is the entry of the newest request to erase a name.
-		if f.First <= max(lastDeleted, e.Names.Last()) {
+		// Names.Last is the number of the entry with the newest request to erase a name.
+		if f.First <= lastDeleted || f.First <= e.Names.Last() {
 			err = errors.Join(err, auditdir.RemoveIfExists(f.Path))
 		}
 	}
-	return lastDeleted, errors.Join(err, dropOldSnapshots(dir), e.eraseNamesInFiles(dir), e.eraseNamesInSnapshots(dir),
-		atomicfile.SyncDir(dir))
+	return err
 }
 
 // deleteUpTo deletes the entries up to last. It first stores a checkpoint that certifies the deletion, so that no entry
@@ -80,14 +105,17 @@ func (e Erasure) deleteUpTo(dir string, list []auditdir.File, last *trail.Write)
 	}); err != nil {
 		return err
 	}
-	for i := 0; i+1 < len(list) && list[i].First <= last.Seq; i++ {
+	for i, file := range withoutOpenFile(list) {
+		if file.First > last.Seq {
+			break
+		}
 		lastOfFile := list[i+1].First - 1
 		if lastOfFile > last.Seq {
 			// The cut is inside this file, so keep the entries after it.
 			unchanged := func(entry *trail.Write) *trail.Write { return entry }
-			err = e.rewriteFile(list[i], last, unchanged)
+			err = e.rewriteFile(file, last, unchanged)
 		} else {
-			err = list[i].Delete()
+			err = file.Delete()
 		}
 		if err != nil {
 			return err
@@ -99,24 +127,35 @@ func (e Erasure) deleteUpTo(dir string, list []auditdir.File, last *trail.Write)
 // eraseNamesInFiles rewrites the closed files that begin before the newest request to erase a name.
 func (e Erasure) eraseNamesInFiles(dir string) error {
 	list, _, err := auditdir.ListFiles(dir)
-	for i := 0; err == nil && i+1 < len(list) && list[i].First < e.Names.Last(); i++ {
-		err = e.rewriteFile(list[i], nil, e.eraseNames)
+	if err != nil {
+		return err
 	}
-	return err
+	for _, file := range withoutOpenFile(list) {
+		if file.First >= e.Names.Last() {
+			break
+		}
+		var noCut *trail.Write
+		if err := e.rewriteFile(file, noCut, e.eraseNames); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
-// eraseNames returns an entry with its names erased. An entry that somebody has altered still fails verification
-// afterwards.
+// eraseNames returns a copy of an entry with its names erased, or the entry itself if it has none to erase. The copy is
+// signed ("sealed"), so that verification can tell the erasure from tampering.
 func (e Erasure) eraseNames(entry *trail.Write) *trail.Write {
 	erased := e.Names.EraseRow(entry)
 	if erased == entry {
 		return entry
 	}
-	// Don't sign ("seal") the entry if an earlier erasure's signature is invalid: a forgery would then look genuine.
-	if !entry.Erased() || entry.SealedBy(e.Keys) {
+	// If an earlier erasure has no valid signature, a new signature would make that forgery look genuine.
+	mayBeForged := entry.Erased() && !entry.SealedBy(e.Keys)
+	if !mayBeForged {
 		erased = erased.Sealed(e.Key)
 	}
-	erased.Fold = entry.Fold // the record of the heartbeats and repeats that were dropped before this entry
+	// Fold describes the entries before this one that packing has dropped, such as renewals. The copy must keep it.
+	erased.Fold = entry.Fold
 	return erased
 }
 
@@ -192,7 +231,7 @@ func (r *fileRewriter) adjustHeader(h auditfile.Header) auditfile.Header {
 	if r.cut != nil {
 		h.First = r.cut.Seq + 1
 		h.Oldest = h.First
-		h.Before = r.cut.Chain
+		h.Before = r.cut.Chain // the value of the hash chain before the file's first entry
 	}
 	return h
 }
@@ -214,12 +253,13 @@ func (r *fileRewriter) rewritePlain(source *os.File, out io.Writer) error {
 			return err
 		}
 		text := auditfile.WithNewline(scanner.Text)
-		seq := auditfile.PeekSeq(scanner.Text)
-		record, err := auditfile.SkimLine(scanner.Text)
-		switch {
-		case seq > 0 && r.omits(seq):
+		seq := auditfile.PeekSeq(scanner.Text) // 0 for a line without a number, such as the header
+		if seq > 0 && r.omits(seq) {
 			continue
-		case err != nil: // copy the line unchanged
+		}
+		record, parseErr := auditfile.SkimLine(scanner.Text)
+		switch {
+		case parseErr != nil: // copy the line unchanged
 		case record.Header != nil:
 			text = auditfile.AppendHeader(nil, r.adjustHeader(*record.Header))
 		case record.Entry != nil:
@@ -227,7 +267,7 @@ func (r *fileRewriter) rewritePlain(source *os.File, out io.Writer) error {
 				text = encoder.Append(nil, next)
 			}
 		}
-		_, err = out.Write(text)
+		_, err := out.Write(text)
 		if err := cmp.Or(err, r.yield()); err != nil {
 			return err
 		}
@@ -262,8 +302,9 @@ func (r *fileRewriter) rewritePacked(source *os.File, out io.Writer) error {
 	return writer.Close()
 }
 
-// rewriteRecord copies one record of a packed file. An expired record is instead added to the hash with which the file
-// starts, so that the final, signed hash stays the same.
+// rewriteRecord copies one record of a packed file, unless it has expired. The file's signature covers a running hash
+// of all records, which starts from writer.KeptBefore. Advancing that starting value past each expired record keeps the
+// final hash the same.
 func (r *fileRewriter) rewriteRecord(record auditfile.Record, writer *auditfile.PackWriter) error {
 	if r.omits(record.LastSeq()) {
 		writer.KeptBefore = auditfile.NextKeptHash(writer.KeptBefore, record)
@@ -271,7 +312,9 @@ func (r *fileRewriter) rewriteRecord(record auditfile.Record, writer *auditfile.
 		return nil
 	}
 	if record.Entry != nil {
-		writer.FromMs = cmp.Or(writer.FromMs, record.Entry.WallMs)
+		if writer.FromMs == 0 {
+			writer.FromMs = record.Entry.WallMs // the time of the file's first entry
+		}
 		record.Entry = r.changeEntry(record.Entry)
 	}
 	return writer.Add(record)

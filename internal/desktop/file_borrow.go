@@ -15,6 +15,8 @@ import (
 // A computer without a network borrows in three steps: it writes a request file, a connected machine sends the request
 // and writes a response file, and the computer loads the response. The request needs no signature, because the borrow
 // is locked to the computer's fingerprint.
+//
+// A borrow is a lease that works offline. The computer keeps each borrow as an Entry, which is a file in its Store.
 
 // requestFile is the content of a request file.
 type requestFile struct {
@@ -28,7 +30,7 @@ type requestFile struct {
 // responseFile is the content of a response file.
 type responseFile struct {
 	Entry Entry `json:"borrow"`
-	// Replaces is the lease that the request has named, or 0.
+	// Replaces is the lease that the request asked to replace, or 0.
 	Replaces uint64 `json:"replaces,omitempty"`
 }
 
@@ -44,13 +46,16 @@ func (s Store) WriteRequest(ctx context.Context, r Request) ([]byte, error) {
 	}
 	// Lock the borrow to this machine, even if the request has another host name.
 	r.Checkout.Portable = false
-	// Child means that the application itself has started this process, so the seat is for its own user.
+	// The seat is for this login if the application itself asks (through a child process), or if no user was named.
 	request := requestFile{Checkout: r.Checkout, ForSelf: r.Child || r.UserOmitted}
-	if borrows := slices.DeleteFunc(s.unexpiredBorrows(&r), Entry.isLockedElsewhere); len(borrows) > 0 {
-		request.Checkout = r.replacementFor(borrows[0])
+	borrowsHere := slices.DeleteFunc(s.unexpiredBorrows(&r), Entry.isLockedElsewhere)
+	if len(borrowsHere) > 0 {
+		current := borrowsHere[0]
+		request.Checkout = r.replacementFor(current)
+		// replacementFor selects the current borrow's pool. Keep the pool and the vendor that the user asked for.
 		request.Checkout.Pool = r.Checkout.Pool
 		request.Checkout.Vendor = r.Checkout.Vendor
-		request.CurrentBorrow = new(borrows[0].confirmation())
+		request.CurrentBorrow = new(current.confirmation())
 	}
 	return encodeFile(requestFormat, request)
 }
@@ -80,21 +85,24 @@ func Respond(ctx context.Context, c *client.Client, file []byte) (apiv1.Lease, [
 		return apiv1.Lease{}, nil, err
 	}
 	if request.CurrentBorrow != nil {
-		_, _ = c.ConfirmBorrow(ctx, *request.CurrentBorrow) // the checkout reports what is wrong
+		// Remind the cluster of the borrow that is to be replaced. If that fails, the checkout below reports why.
+		_, _ = c.ConfirmBorrow(ctx, *request.CurrentBorrow)
 	}
 	// Cancelling the checkout would release the new seats, and with them the replaced ones.
 	lease, err := requestBorrowOnce(context.WithoutCancel(ctx), c, request.Checkout)
 	if err != nil {
 		return apiv1.Lease{}, nil, explainTooOld(err)
 	}
-	r := Request{Checkout: request.Checkout, UserOmitted: request.ForSelf}
-	response := responseFile{Entry: r.newBorrowEntry(*lease, Entry{}, c.Endpoints(), keys.Value.SigningKeys)}
+	r := Request{Checkout: request.Checkout}
+	var noOldEntry Entry // only the offline computer has the replaced entry
+	response := responseFile{Entry: r.newBorrowEntry(*lease, noOldEntry, c.Endpoints(), keys.Value.SigningKeys)}
+	response.Entry.ForSelf = request.ForSelf
 	response.Entry.Machine = "" // the entry is for the offline computer, not for this one
 	if old := request.Checkout.Replaces; old != nil {
 		response.Replaces = old.Lease
 	}
-	file, err = encodeFile(responseFormat, response)
-	return *lease, file, err
+	encoded, err := encodeFile(responseFormat, response)
+	return *lease, encoded, err
 }
 
 // Load verifies the borrow in a response file, and stores it. endpoints are this machine's addresses for the cluster,
@@ -130,27 +138,44 @@ func (s Store) Load(ctx context.Context, file []byte, endpoints []string) (apiv1
 // the request file asked to replace. It fails if e was already returned, or if a newer borrow is stored.
 func (s Store) replacedBy(r Request, e Entry, replacedLease uint64) (replaced []Entry, err error) {
 	for _, old := range slices.Concat(s.borrows(r), s.returnedBorrows(r)) {
-		switch samePool := old.Lease.Pool == e.Lease.Pool; {
-		case !old.isOfCluster(e) || old.isLockedElsewhere():
-			// Borrows of other clusters and machines are unaffected.
-		case samePool && old.isReturned() && !e.Lease.Since.After(old.Lease.Since):
-			return nil, badFile(
-				fileKinds[requestFormat].howToReplace,
-				"The borrowed seat in this response file was returned.",
-			)
-		case samePool && old.Lease.Since.After(e.Lease.Since) && !old.hasExpired():
-			return nil, badFile("Keep using that seat.", "This computer already has a newer borrowed seat.")
-		case old.path != e.path && (samePool || old.Lease.ID == replacedLease):
+		if !old.isOfCluster(e) || old.isLockedElsewhere() {
+			continue // borrows of other clusters and machines are unaffected
+		}
+		samePool := old.Lease.Pool == e.Lease.Pool
+		if samePool {
+			if err := checkResponseNotOutdated(e, old); err != nil {
+				return nil, err
+			}
+		}
+		if old.path == e.path {
+			continue // saving e overwrites this entry, so it must not be removed afterwards
+		}
+		if samePool || old.Lease.ID == replacedLease {
 			replaced = append(replaced, old)
 		}
 	}
 	return replaced, nil
 }
 
+// checkResponseNotOutdated compares a loaded borrow with a stored one of the same pool. An old response file must
+// neither bring back a seat that was returned, nor replace a newer one.
+func checkResponseNotOutdated(loaded, stored Entry) error {
+	loadedIsNewer := loaded.Lease.Since.After(stored.Lease.Since)
+	if stored.isReturned() && !loadedIsNewer {
+		return badFile(fileKinds[requestFormat].howToReplace, "The borrowed seat in this response file was returned.")
+	}
+	storedIsNewer := stored.Lease.Since.After(loaded.Lease.Since)
+	if storedIsNewer && !stored.hasExpired() {
+		return badFile("Keep using that seat.", "This computer already has a newer borrowed seat.")
+	}
+	return nil
+}
+
 // checkResponse refuses a borrow that would not work here and now.
 func (r Request) checkResponse(e Entry) error {
 	v := r.verifier(e)
 	v.Mark = noMark{}
+	// If the token is genuine but can't be used, VerifyBorrow returns its content together with the error.
 	borrow, err := v.VerifyBorrow(e.borrowText())
 	switch {
 	case borrow == nil || borrow.Lock == nil || !e.Lease.Borrow:

@@ -1,6 +1,7 @@
 package metrics
 
-// raftFamilies are the metrics that come from the Raft, log store and gossip libraries, through a [Sink].
+// raftFamilies are the metrics that come from the Raft, log store and gossip libraries, through a [Sink]. Each row has
+// a metric's name, type, label names, unit and help text. The table mappings, below, says where its values come from.
 var raftFamilies = []Family{
 	{"licet_raft_apply_total", counter, nil, "", "Log entries that this node submitted to Raft as the leader."},
 	{"licet_raft_barriers_total", counter, nil, "", "Barriers that this node requested from Raft."},
@@ -110,10 +111,12 @@ var raftFamilies = []Family{
 	},
 }
 
-// millis is the unit of go-metrics' timings, in seconds.
+// millis converts the libraries' timings, which are in milliseconds, to seconds.
 const millis = 1e-3
 
-// mapping says how a value from Raft, its log store or memberlist becomes one of licet's metrics.
+// mapping says how a value from Raft, its log store or memberlist becomes one of licet's metrics. For example,
+// raft.replication.heartbeat with peer_id=n2 becomes licet_raft_replication_seconds{rpc="heartbeat",peer="n2"}. The
+// first label comes from the field values, and the second from the field label.
 type mapping struct {
 	family string
 	// values are the fixed values of the family's labels.
@@ -122,12 +125,12 @@ type mapping struct {
 	label string
 	// scale converts the reported value to the family's unit. 0 means no conversion.
 	scale float64
-	// slow selects snapshotBuckets for a histogram.
+	// slow gives a histogram the buckets for long operations, such as snapshots.
 	slow bool
 }
 
-// mappings are the values that licet exports, by the libraries' names for them. The others would duplicate
-// these, or the metrics in Requests.
+// mappings are the values that licet exports, by the libraries' names for them. licet drops the libraries' other
+// values, because they would duplicate these or its own metrics.
 var mappings = map[string]mapping{
 	"raft.apply":                           {family: "licet_raft_apply_total"},
 	"raft.barrier":                         {family: "licet_raft_barriers_total"},

@@ -8,8 +8,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// maxPeers limits the values of one reported label, including those of former members. Further values are counted
-// under otherLabel.
+// maxPeers limits how many series a label from a library can create. Such a label is usually the id of a peer, and the
+// series of former peers are never deleted. All further peers share one series, with the value otherLabel.
 const maxPeers = 32
 
 // Sink passes the values that libraries report to hashicorp/go-metrics on to Prometheus. It drops those that have
@@ -35,18 +35,22 @@ type libraryMetric struct {
 	recorders map[string]recordFunc // by the value of the library's label
 }
 
+// newSink registers a Prometheus metric (a family of series) for each entry of mappings.
 func newSink(registry *prometheus.Registry) *Sink {
 	m := factory{raftFamilies, registry}
-	factories := map[string]recorderFactory{}
+	// Several mappings can feed one family, with different label values, but a family must be registered only once.
+	registered := map[string]recorderFactory{}
 	s := &Sink{byName: make(map[string]*libraryMetric, len(mappings))}
 	for key, spec := range mappings {
 		if spec.scale == 0 {
-			spec.scale = 1
+			spec.scale = 1 // the value needs no conversion
 		}
-		if factories[spec.family] == nil {
-			factories[spec.family] = m.registerFamily(spec)
+		if registered[spec.family] == nil {
+			registered[spec.family] = m.registerFamily(spec)
 		}
-		metric := &libraryMetric{mapping: spec, newRecorder: factories[spec.family], recorders: map[string]recordFunc{}}
+		metric := &libraryMetric{
+			mapping: spec, newRecorder: registered[spec.family], recorders: map[string]recordFunc{},
+		}
 		if spec.label == "" {
 			metric.fixedRecorder = metric.newRecorder(spec.values...)
 		}
@@ -65,15 +69,20 @@ func (m factory) registerFamily(spec mapping) recorderFactory {
 		vec := m.gaugeVec(spec.family)
 		return func(values ...string) recordFunc { return vec.WithLabelValues(values...).Set }
 	}
-	buckets := latencyBuckets
+	vec := m.histogramVec(spec.family, spec.histogramBuckets())
+	return func(values ...string) recordFunc { return vec.WithLabelValues(values...).Observe }
+}
+
+// histogramBuckets chooses the buckets for a long operation, for any other duration, or for a size.
+func (spec mapping) histogramBuckets() []float64 {
+	isDuration := spec.scale == millis // the libraries report all durations in milliseconds
 	switch {
 	case spec.slow:
-		buckets = snapshotBuckets
-	case spec.scale != millis: // a histogram measures either a time or a size
-		buckets = byteBuckets
+		return snapshotBuckets
+	case isDuration:
+		return latencyBuckets
 	}
-	vec := m.histogramVec(spec.family, buckets)
-	return func(values ...string) recordFunc { return vec.WithLabelValues(values...).Observe }
+	return byteBuckets
 }
 
 // record passes a library's value on to its Prometheus series. It joins the key by hand to avoid an allocation.

@@ -24,7 +24,8 @@ type Client struct {
 	HTTP       *http.Client
 	// Offline asks for a refresh token that outlasts the browser's session at the provider.
 	Offline bool
-	// Relay sends a request through a node, which adds the client's secret. It may be nil.
+	// Relay is for a provider that demands the client's secret, which only licet's servers have. It sends a request
+	// through one of them, which adds the secret. It may be nil.
 	Relay Sender
 	// Relayed is set once the provider has accepted a relayed request. Relay is then tried first.
 	Relayed bool
@@ -44,8 +45,8 @@ type Attempt struct {
 	Return string
 	// Anew makes the provider ask for credentials, even if the browser already has a session there.
 	Anew bool
-	// Dropped has a bit for each of the optionalScopes that is left out, because the provider rejected an earlier
-	// attempt.
+	// Dropped is a bit mask. If bit i is set, the attempt leaves out optionalScopes()[i], because the provider rejected
+	// an earlier attempt.
 	Dropped int
 }
 
@@ -57,7 +58,7 @@ func (a *Attempt) Randomise() {
 }
 
 // optionalScopes returns the scopes that an attempt may omit, beginning with those that providers refuse most often.
-// Dex and Okta send a user's groups only with the scope "groups".
+// Dex and Okta send a user's groups only with the scope "groups". c.scopes are the scopes that the provider advertises.
 func (c *Client) optionalScopes() (list []string) {
 	if c.Offline && slices.Contains(c.scopes, gooidc.ScopeOfflineAccess) {
 		list = append(list, gooidc.ScopeOfflineAccess)
@@ -79,26 +80,40 @@ func (c *Client) scopesOf(a Attempt) []string {
 	return list
 }
 
-// Retry returns an attempt with other scopes, if that can fix an error with this OAuth code.
+// Retry returns an attempt with other scopes, and reports whether it could fix an error with this OAuth code.
 //
-// Keycloak lists the scopes of the whole realm, and refuses those that the client lacks without saying which.
-// So Retry increments the bit mask a.Dropped to try the combinations in turn. The first one that succeeds omits
-// only the refused scopes. Keycloak also refuses offline_access, with not_allowed, to a user who lacks that role.
+// Keycloak advertises the scopes of the whole realm, and refuses those that the client lacks without saying which. So
+// Retry tries the combinations in turn. Keycloak also refuses offline_access, with not_allowed, to a user who lacks
+// that role.
 func (c *Client) Retry(a Attempt, code string) (Attempt, bool) {
 	offlineRefused := code == "not_allowed" && slices.Contains(c.scopesOf(a), gooidc.ScopeOfflineAccess)
 	scopeRefused := offlineRefused || code == "invalid_scope"
-	combinations := 1 << len(c.optionalScopes())
-	a.Dropped++
-	// email and profile are the last two optional scopes, so they have the highest bits.
-	emailBit := combinations >> 1
-	profileBit := combinations >> 2
-	if a.Dropped >= emailBit {
-		// Each attempt takes redirects, and browsers follow only 16 to 20 of them. To save attempts, skip the
-		// combinations that omit email but keep profile.
-		a.Dropped |= profileBit
-	}
-	triedAll := a.Dropped >= combinations
+	dropped, triedAll := c.nextScopesToDrop(a.Dropped)
+	a.Dropped = dropped
 	return a, scopeRefused && !triedAll
+}
+
+// nextScopesToDrop returns the next value for Attempt.Dropped. It goes through the combinations by counting in binary.
+// With the optional scopes groups, profile and email, the attempts leave out:
+//
+//	001  groups
+//	010  profile
+//	011  profile and groups
+//	110  email and profile
+//	111  all three
+//
+// It skips the combinations that drop email but keep profile (100 and 101). Each attempt takes redirects, and browsers
+// follow only 16 to 20 of them.
+func (c *Client) nextScopesToDrop(dropped int) (next int, triedAll bool) {
+	scopes := c.optionalScopes()
+	emailBit := 1 << slices.Index(scopes, "email") // the highest bit
+	profileBit := 1 << slices.Index(scopes, "profile")
+	next = dropped + 1
+	if dropsEmail := next >= emailBit; dropsEmail {
+		next |= profileBit
+	}
+	combinations := 1 << len(scopes)
+	return next, next >= combinations
 }
 
 // SignInURL is where a browser signs in.
@@ -156,7 +171,7 @@ func (c *Client) StartDevice(ctx context.Context, a Attempt) (oauth2.DeviceAuthR
 
 // AwaitDevice polls until the user has signed in, the provider refuses, or ctx ends.
 func (c *Client) AwaitDevice(ctx context.Context, a Attempt, code oauth2.DeviceAuthResponse) (Tokens, error) {
-	const defaultInterval = 5 // seconds (RFC 8628, section 3.5)
+	const defaultInterval, slowDownStep = 5, 5 // seconds (RFC 8628, section 3.5)
 	const maxInterval = 60
 	interval := min(code.Interval, maxInterval)
 	if interval <= 0 {
@@ -174,7 +189,7 @@ func (c *Client) AwaitDevice(ctx context.Context, a Attempt, code oauth2.DeviceA
 			return t, err
 		}
 		if OAuthCode(err) == "slow_down" {
-			interval += defaultInterval
+			interval += slowDownStep
 		}
 	}
 }

@@ -15,12 +15,16 @@ import (
 	"github.com/licet/licet/internal/report/internal/calc"
 )
 
-// This file reads the audit trail into a report's ledger. Beside the trail, a node stores seat snapshots, each with all
-// pools, leases and tickets as of one audit entry. They let a report start in the middle of the trail, and recover
-// after a gap or a restored backup.
+// This file reads the audit trail into a report's ledger, which tracks who has seats and turns audit entries into
+// events. Entries are numbered by their Seq; messages call them rows.
 //
-// Source.Last is the newest audit entry of the node that runs the report. It is 0 for an offline report, which has only
-// the files.
+// Beside the trail, a node stores seat snapshots, each with all pools, leases and tickets as of one entry. They let a
+// report start in the middle of the trail, and recover after a break in the history, such as missing entries or a
+// restored backup. The report selects a snapshot as r.pendingSnapshot, and loads it when reading reaches its entry.
+
+// isOfflineReport reports whether the report has only the files, and no running node. With a node, s.Last is the
+// number of that node's newest audit entry.
+func (s Source) isOfflineReport() bool { return s.Last == 0 }
 
 // listSnapshots lists the seat snapshots, with their times corrected for clock setbacks.
 func (r *reportRun) listSnapshots() {
@@ -41,24 +45,26 @@ func (r *reportRun) snapshotFrom(seq uint64) *audit.SeatSnapshot {
 }
 
 // endsBefore reports whether an audit entry is newer than the last one that the report may read.
-func (s Source) endsBefore(seq uint64) bool { return s.Last != 0 && seq > s.Last }
+func (s Source) endsBefore(seq uint64) bool { return !s.isOfflineReport() && seq > s.Last }
 
 // firstEntry returns the oldest audit entry, or nil if there is none.
 func (s Source) firstEntry() (*trail.Write, error) {
 	if s.Stats == nil {
+		// The hourly statistics own the shared cache. Without them, read through an empty one.
 		return new(auditdir.FirstEntryCache).Entry(s.Path)
 	}
 	return s.Stats.firstEntryCache.Entry(s.Path)
 }
 
-// seek chooses where to start reading: at the last snapshot before a time, or else at the first audit entry. If the
-// audit trail doesn't reach back that far, the report starts later.
+// seek sets r.startAfter, where reading starts: at the last snapshot before the time from, or else at the first audit
+// entry. It also sets r.From, where the reported period starts. That is the time that the user asked for
+// (r.question.From), or later if the audit trail doesn't reach back that far.
 func (r *reportRun) seek(from time.Time) error {
 	first, err := r.source.firstEntry()
 	if err != nil {
 		return err
 	}
-	if offline := r.source.Last == 0; offline {
+	if r.source.isOfflineReport() {
 		// No node can say when the cluster's clock was set back, so search the files.
 		if r.source.Setbacks, err = auditdir.FindSetbacks(r.source.Path); err != nil {
 			return err
@@ -68,14 +74,15 @@ func (r *reportRun) seek(from time.Time) error {
 		return core.Faultf(core.NoRows, "the audit trail is empty")
 	}
 	first = auditdir.WithCorrectedTime(first, r.source.Setbacks)
-	if r.isPastEnd(calc.TimeFromMs(first.WallMs)) {
+	trailStart := calc.TimeFromMs(first.WallMs)
+	if r.isPastEnd(trailStart) {
 		return core.Faultf(core.NoRows, "the audit trail has no entries for this period; it begins at %s",
-			calc.FormatTime(calc.TimeFromMs(first.WallMs)))
+			calc.FormatTime(trailStart))
 	}
-	r.From = calc.Later(r.question.From, calc.TimeFromMs(first.WallMs))
+	r.From = calc.Later(r.question.From, trailStart)
 	r.startAfter = first.FirstSeq() - 1
 	r.listSnapshots()
-	if r.startAfter > 0 {
+	if isTrimmed := r.startAfter > 0; isTrimmed {
 		r.seekInTrimmedTrail(first, from)
 	}
 	if snapshot := r.lastSnapshotBefore(from); snapshot != nil {
@@ -88,7 +95,8 @@ func (r *reportRun) seek(from time.Time) error {
 }
 
 // lastSnapshotBefore returns the last snapshot before a time that lies between r.startAfter and Source.Last, or nil.
-// An offline report thus skips no audit entries. It prefers them to snapshots, because they can be verified.
+// For an offline report, Source.Last is 0, so no snapshot lets it skip any entries. This is intended: entries can be
+// verified, but snapshots can't.
 func (r *reportRun) lastSnapshotBefore(at time.Time) (last *audit.SeatSnapshot) {
 	for i, snapshot := range r.snapshots {
 		inRange := r.startAfter <= snapshot.Seq && snapshot.Seq <= r.source.Last
@@ -103,15 +111,19 @@ func (r *reportRun) lastSnapshotBefore(at time.Time) (last *audit.SeatSnapshot) 
 // then.
 func (r *reportRun) seekInTrimmedTrail(first *trail.Write, from time.Time) {
 	r.pendingSnapshot = r.snapshotFrom(r.startAfter)
+	var beginningOfTime time.Time // a remark applies to the period between the two times that remarkf gets
 	if r.pendingSnapshot == nil {
-		r.remarkf(time.Time{}, calc.TimeFromMs(calc.EndOfTimeMs),
+		r.remarkf(beginningOfTime, calc.TimeFromMs(calc.EndOfTimeMs),
 			"the trail begins with row %d, at %s; seats that were taken before are not counted, "+
 				"so more may have been in use",
 			first.Seq, calc.FormatTime(calc.TimeFromMs(first.WallMs)))
-	} else if at := calc.TimeFromMs(r.pendingSnapshot.WallMs); at.After(from) {
+		return
+	}
+	if at := calc.TimeFromMs(r.pendingSnapshot.WallMs); at.After(from) {
+		// Nothing is known before the snapshot, so go on as if the user had asked for a period that starts there.
 		r.From = calc.Later(r.question.From, at)
 		r.question.From = r.From
-		r.remarkf(time.Time{}, at,
+		r.remarkf(beginningOfTime, at,
 			"the report knows nothing before %s: older history was deleted, or this node never had it",
 			calc.FormatTime(at))
 	}
@@ -124,54 +136,74 @@ func (r *reportRun) readEvents(visit func(*events.Event)) error {
 		r.ledger = events.NewLedger(visit)
 	}
 	r.startAfter = max(r.startAfter, r.ledger.Last)
-	now := r.source.Now
+	latestTime := r.source.Now // the present, unless an entry has a later time
 	applyErr := r.loadDueSnapshot(r.startAfter)
 	readErr := auditdir.Walk(r.source.Path, r.startAfter, func(entry *trail.Write, _ *auditfile.Hash) bool {
 		if applyErr != nil || r.source.endsBefore(entry.Seq) {
 			return false
 		}
 		entry = auditdir.WithCorrectedTime(entry, r.source.Setbacks)
-		if entry.Fold != nil {
-			r.lastCompacted = calc.TimeFromMs(entry.WallMs)
+		entryTime := calc.TimeFromMs(entry.WallMs)
+		if followsCompactedEntries := entry.Fold != nil; followsCompactedEntries {
+			r.lastCompacted = entryTime
 		}
-		now = calc.Later(now, calc.TimeFromMs(entry.WallMs))
-		if r.isPastEnd(calc.TimeFromMs(entry.WallMs)) {
+		latestTime = calc.Later(latestTime, entryTime)
+		if r.isPastEnd(entryTime) {
 			return false
 		}
 		applyErr = r.applyEntry(entry)
 		return applyErr == nil
 	})
 	r.rememberPools(r.ledger)
-	r.Until = r.endTime(calc.Later(now, r.ledger.End))
+	r.Until = r.endTime(calc.Later(latestTime, r.ledger.End))
 	r.poolFound = r.poolFound || r.ledger.Pools[r.question.Pool] != nil
 	return cmp.Or(applyErr, readErr)
 }
 
-// snapshotNeeded returns 0 if the ledger can go on with an entry. After a gap or a restored backup, it returns the
-// audit entry at or after which the ledger needs a snapshot.
+// countMissingBefore returns how many audit entries are missing between the ledger's last entry and this one.
+func (r *reportRun) countMissingBefore(entry *trail.Write) uint64 {
+	expected := r.ledger.Last + 1
+	if r.ledger.Last == 0 || entry.FirstSeq() <= expected {
+		return 0
+	}
+	return entry.FirstSeq() - expected
+}
+
+// snapshotNeeded looks for a break in the history at an entry that is about to be applied. It returns the number of the
+// earliest entry whose snapshot would repair the break, or 0 if there is no break.
 func (r *reportRun) snapshotNeeded(entry *trail.Write) uint64 {
-	switch last := r.ledger.Last; {
+	switch {
 	case entry.Kind == events.KindRestore:
 		return entry.Seq
-	case r.ledger.Incomplete:
-		return last
-	case last != 0 && entry.FirstSeq() > last+1:
+	case r.ledger.Incomplete: // the previous entry changed more seats than it lists
+		return r.ledger.Last
+	case r.countMissingBefore(entry) > 0:
 		return entry.FirstSeq() - 1
 	}
 	return 0
 }
 
-// applyEntry passes an audit entry to the ledger, and adds a remark about any break in the history.
-func (r *reportRun) applyEntry(entry *trail.Write) error {
-	switch last := r.ledger.Last; {
-	case last != 0 && entry.FirstSeq() > last+1:
-		why := fmt.Sprintf("%d rows are missing", entry.FirstSeq()-last-1)
-		r.skipToSnapshot(entry.FirstSeq()-1, calc.TimeFromMs(entry.WallMs), why, ". Another node may have them")
-	case r.ledger.Incomplete:
-		why := fmt.Sprintf("row %d changed more seats than it lists, so seats are unknown", last)
-		r.skipToSnapshot(last, r.ledger.End, why, "")
+// skipBreakBefore checks whether the ledger has lost track of the seats before an entry. If so, the report leaves out
+// the time until the next snapshot.
+func (r *reportRun) skipBreakBefore(entry *trail.Write) {
+	if missing := r.countMissingBefore(entry); missing > 0 {
+		why := fmt.Sprintf("%d rows are missing", missing)
+		lastMissing := entry.FirstSeq() - 1
+		r.skipToSnapshot(lastMissing, calc.TimeFromMs(entry.WallMs), why, ". Another node may have them")
+	} else if r.ledger.Incomplete {
+		const noAdvice = ""
+		why := fmt.Sprintf("row %d changed more seats than it lists, so seats are unknown", r.ledger.Last)
+		r.skipToSnapshot(r.ledger.Last, r.ledger.End, why, noAdvice)
 	}
-	if err := cmp.Or(r.loadDueSnapshot(entry.Seq-1), r.ledger.Apply(entry)); err != nil {
+}
+
+// applyEntry passes an audit entry to the ledger, and adds a remark about any break in the history. A snapshot can be
+// due before the entry, to bridge a gap, or after it, as when the entry restores a backup.
+func (r *reportRun) applyEntry(entry *trail.Write) error {
+	r.skipBreakBefore(entry)
+	loadErr := r.loadDueSnapshot(entry.Seq - 1)
+	applyErr := r.ledger.Apply(entry)
+	if err := cmp.Or(loadErr, applyErr); err != nil {
 		return err
 	}
 	r.noteRestoreOrSetback(entry)
@@ -201,25 +233,27 @@ func (r *reportRun) noteRestoreOrSetback(entry *trail.Write) {
 	}
 }
 
-// skipToSnapshot leaves out the time up to the first snapshot at or after an audit entry, or up to next if there is
-// none.
-func (r *reportRun) skipToSnapshot(seq uint64, next time.Time, why, advice string) {
+// skipToSnapshot selects the first snapshot at or after the entry seq, and marks the time until then as a gap in the
+// report. If there is no such snapshot, the gap ends at defaultEnd. why begins the remark about the gap, and advice
+// ends it.
+func (r *reportRun) skipToSnapshot(seq uint64, defaultEnd time.Time, why, advice string) {
+	gapStart := r.ledger.End
+	gapEnd := defaultEnd
 	r.pendingSnapshot = r.snapshotFrom(seq)
 	if r.pendingSnapshot != nil {
-		next = calc.TimeFromMs(r.pendingSnapshot.WallMs)
+		gapEnd = calc.TimeFromMs(r.pendingSnapshot.WallMs)
 	}
-	from := r.ledger.End
-	until, caveat := r.effectOfBreak(next)
+	until, caveat := r.effectOfBreak(gapEnd)
 	r.addRemark(core.Remark{
-		From: from, To: next, Gap: true, AppliesUntil: until,
+		From: gapStart, To: gapEnd, Gap: true, AppliesUntil: until,
 		Text: fmt.Sprintf("%s from %s to %s; the report leaves that time out%s%s",
-			why, calc.FormatTime(from), calc.FormatTime(next), caveat, advice),
+			why, calc.FormatTime(gapStart), calc.FormatTime(gapEnd), caveat, advice),
 	})
 }
 
-// effectOfBreak returns until when a break in the history affects the numbers, and a warning if no snapshot follows
-// it.
-func (r *reportRun) effectOfBreak(at time.Time) (until time.Time, text string) {
+// effectOfBreak returns until when a break in the history affects the numbers, which is normally until the pending
+// snapshot. Without a snapshot, the effect never ends, and caveat has a clause for the remark that says so.
+func (r *reportRun) effectOfBreak(at time.Time) (until time.Time, caveat string) {
 	if r.pendingSnapshot != nil {
 		return calc.Later(at, calc.TimeFromMs(r.pendingSnapshot.WallMs)), ""
 	}

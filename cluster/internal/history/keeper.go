@@ -26,13 +26,16 @@ const syncEvery = 5 * time.Second
 // checkpointEvery is how often new entries are signed. A node also signs the remaining entries when it stops.
 const checkpointEvery = time.Hour
 
-// Keeper copies audit entries from views (immutable versions of the state, which hold only the recent entries) into
-// the node's files, in its own goroutine. Entries are numbered; other packages call an entry a "row" or a "write".
-// The apply loop only hands it views, and blocks only if entries would otherwise be lost.
+// Keeper writes the node's audit trail to files, in its own goroutine. After each change, the state machine submits a
+// view, which is an immutable version of the state with only the recent audit entries. The keeper appends the entries
+// that are new. The state machine waits for it only if entries would otherwise be lost.
+//
+// Entries are numbered, and linked by a chain of hashes. Other packages call an entry a "row" or a "write".
 type Keeper struct {
 	files trailFiles
 	dir   string
-	fail  func(error)
+	// fail stops the node.
+	fail func(error)
 	// sign returns a signed checkpoint for the entries on disk, or "" if the node has no key yet.
 	sign func(Checkpoint) (string, error)
 	log  hclog.Logger
@@ -45,13 +48,14 @@ type Keeper struct {
 	changed *sync.Cond
 	// pending is the newest view that the keeper has not started to write.
 	pending *fsm.View
-	// taken is the last entry of the view being written. written is the last entry in the files, and synced the
-	// last one synced to disk.
+	// An entry passes three stages: the keeper takes its view, writes it to the files, and syncs those to disk. These
+	// are the numbers of the last entry that has reached each stage.
 	taken, written, synced uint64
 	// syncWantedUpTo is the last entry that a caller of AwaitSync waits for.
 	syncWantedUpTo uint64
-	// end is the last entry in the files. signed is the last signed entry, and signedAt is when it was signed.
-	end      Checkpoint
+	// nextCheckpoint describes the last entry written, ready for signing.
+	nextCheckpoint Checkpoint
+	// signed is the last signed entry, and signedAt is when it was signed.
 	signed   uint64
 	signedAt time.Time
 	err      error
@@ -103,10 +107,11 @@ func Start(
 func openKeeper(o auditdir.Options, log hclog.Logger, fail func(error)) (*Keeper, error) {
 	state := &maintenanceState{packer: audit.Packer{Options: o}}
 	state.stats = report.NewHourlyStats(o.Dir)
+	// The statistics and the search index share the outcomes that Submit keeps.
 	state.stats.Outcomes = &state.outcomes
 	state.index.Outcomes = &state.outcomes
-	// After a gap or a restore, earlier entries no longer show who holds seats. Record that entry's number, so that
-	// maintenance saves a new snapshot of the seats.
+	// The files call Broken with the number of an entry that ends a gap or restores a backup. Earlier entries then
+	// no longer show who holds seats, so maintenance must save a new snapshot of the seats.
 	o.Broken = state.saveNeededAt.Store
 	files, repairs, err := audit.Open(o)
 	if err != nil {
@@ -193,7 +198,8 @@ func (k *Keeper) run() {
 		case <-k.stop:
 			k.writePending()
 			k.syncFiles()
-			k.signCheckpoint(0)
+			const noMinInterval = 0
+			k.signCheckpoint(noMinInterval)
 			k.failOnError(k.files.Close())
 			return
 		}
@@ -219,8 +225,14 @@ func (k *Keeper) writePending() {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	k.written = max(k.written, last)
-	k.end = Checkpoint{Row: last, Index: v.Index(), Chain: head}
+	k.nextCheckpoint = Checkpoint{Row: last, Index: v.Index(), Chain: head}
 	k.changed.Broadcast()
+}
+
+// lastAuditEntryOf returns the number of a view's newest audit entry.
+func lastAuditEntryOf(v *fsm.View) uint64 {
+	last, _, _ := v.Chain()
+	return last
 }
 
 func (k *Keeper) takePending() *fsm.View {
@@ -231,8 +243,7 @@ func (k *Keeper) takePending() *fsm.View {
 	if v == nil || k.err != nil {
 		return nil
 	}
-	last, _, _ := v.Chain()
-	k.taken = max(k.taken, last)
+	k.taken = max(k.taken, lastAuditEntryOf(v))
 	k.changed.Broadcast()
 	return v
 }
@@ -266,21 +277,25 @@ func (k *Keeper) syncFiles() {
 // a sync, so that the entries are on disk.
 func (k *Keeper) signCheckpoint(minInterval time.Duration) {
 	k.mu.Lock()
-	end := k.end
-	due := k.err == nil && k.end.Row > k.signed && time.Since(k.signedAt) >= minInterval
+	checkpoint := k.nextCheckpoint
+	due := k.err == nil && checkpoint.Row > k.signed && time.Since(k.signedAt) >= minInterval
 	k.mu.Unlock()
 	if !due || k.sign == nil {
 		return
 	}
-	document, err := k.sign(end)
-	if err == nil && document != "" {
-		err = auditdir.AppendCheckpoint(k.dir, document)
-	}
-	k.failOnError(err)
-	if err != nil || document == "" {
+	document, err := k.sign(checkpoint)
+	if err != nil {
+		k.failOnError(err)
 		return
 	}
-	k.signed = end.Row
+	if document == "" {
+		return // the node has no signing key yet
+	}
+	if err := auditdir.AppendCheckpoint(k.dir, document); err != nil {
+		k.failOnError(err)
+		return
+	}
+	k.signed = checkpoint.Row
 	k.signedAt = time.Now()
 }
 
@@ -303,7 +318,7 @@ func (k *Keeper) failOnError(err error) {
 
 // AwaitSync returns once all entries of a view are on disk.
 func (k *Keeper) AwaitSync(v *fsm.View) error {
-	last, _, _ := v.Chain()
+	last := lastAuditEntryOf(v)
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	for k.err == nil && k.synced < last {

@@ -12,8 +12,12 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
-// This file is the leader's side of a join. Each node that joins gets an admission number, which tells it from
-// earlier nodes with the same id. The leader first offers a number, and the node saves it and asks again.
+// This file is the leader's side of a join. A node can lose its data and rejoin under the same id, so each node that
+// joins gets an admission number, which distinguishes it from earlier nodes with that id. A join takes two requests:
+//
+//  1. The leader rejects the first with the fault NumberOffered, and an unused admission number.
+//  2. The node saves that number and repeats its request with it. The leader then adds the node, and sends it the
+//     cluster's keys.
 
 // ServeJoin adds a node as a non-voter. Autopilot promotes it once it has caught up. A voter that has lost its data
 // is removed first, because no quorum may rely on it.
@@ -27,7 +31,7 @@ func (mgr *Manager) ServeJoin(ctx context.Context, request *clusterpb.JoinReques
 	if request.Cluster != "" {
 		// The node already belongs to a cluster, and only reports a new address.
 		fault := mgr.Move(request)
-		return &clusterpb.JoinReply{Fault: fault.Proto()}, nil
+		return &clusterpb.JoinReply{Fault: fault.Proto()}, nil // Fault is nil after a success
 	}
 	m, isMember := mgr.core.FindMember(request.Node)
 	if isMember && string(m.Address) != request.Address && mgr.hasDuplicateAt(string(m.Address), request) {
@@ -64,8 +68,8 @@ func (mgr *Manager) ServeJoin(ctx context.Context, request *clusterpb.JoinReques
 // addOrReplaceMember adds a node and returns its admission number. If the fault is NumberOffered, the number is an
 // offer, with which the node must ask again. The caller holds mgr.changing.
 //
-// The list of members is up to date here: the lock waits for this leader's own changes, and LeaderTerm is set only
-// after those of earlier leaders are applied.
+// The list of members is up to date here. The lock ensures that none of this leader's own changes is under way, and
+// LeaderTerm stays 0 until the changes of earlier leaders have been applied.
 func (mgr *Manager) addOrReplaceMember(request *clusterpb.JoinRequest) (admission uint64, fault *failure.Error) {
 	term := mgr.core.LeaderTerm.Load()
 	if term == 0 {
@@ -78,10 +82,13 @@ func (mgr *Manager) addOrReplaceMember(request *clusterpb.JoinRequest) (admissio
 	var memberAddress string
 	var memberAdmission uint64
 	if isMember {
+		// Raft has no field for the admission number, so it is stored as part of the address.
 		memberAddress, memberAdmission = core.SplitAdmission(servers[i].Address)
 	}
+	// A non-voter with the same id and address is taken to be this node, added by an earlier request.
 	isRetry := isMember && !isVoter && memberAddress == request.Address
-	if isRetry && memberAdmission != 0 && memberAdmission == request.Admission {
+	hasSameAdmission := memberAdmission != 0 && memberAdmission == request.Admission
+	if isRetry && hasSameAdmission {
 		return memberAdmission, nil // the node was already added, but the reply was lost
 	}
 	actor, fault := mgr.authoriseJoin(request, isMember, isRetry)
@@ -92,7 +99,7 @@ func (mgr *Manager) addOrReplaceMember(request *clusterpb.JoinRequest) (admissio
 	if fault != nil {
 		return admission, fault
 	}
-	if isVoter {
+	if isVoter { // a voter that asks to join has lost its data
 		if fault := mgr.removeMember(servers[i], actor); fault != nil {
 			return 0, fault
 		}
@@ -113,10 +120,12 @@ func (mgr *Manager) newAdmission(request *clusterpb.JoinRequest) (uint64, *failu
 	if !callerSupportsNumbers || len(mgr.upgrade.VotersWithoutAdmissions(request.Node)) > 0 {
 		return 0, nil
 	}
-	// Every earlier admission number is below the log index of its own entry, so a number at or
-	// above the last membership change is unused.
+	// The leader offers its last log index as the number. The entry that then adds the node has a higher index, so all
+	// numbers in use are below the index of the last membership change.
 	lastIndex := mgr.core.Raft.LastIndex()
-	if request.Admission < mgr.guard.LastMembershipChange() || request.Admission > lastIndex {
+	mayBeInUse := request.Admission < mgr.guard.LastMembershipChange()
+	aheadOfLog := request.Admission > lastIndex
+	if mayBeInUse || aheadOfLog {
 		return lastIndex, failure.Errorf(failure.NumberOffered, "Admission %d is offered.", lastIndex)
 	}
 	return request.Admission, nil
@@ -129,7 +138,7 @@ func (mgr *Manager) addMember(request *clusterpb.JoinRequest, admission uint64, 
 		return failure.FromRaft(err)
 	}
 	// gofail: var afterAdmission struct{}
-	mgr.replacing.forget(request.Node)
+	mgr.replacing.forget(request.Node) // an operator's permission to reuse the id is now used up
 	mgr.core.Log.Info("node added as non-voter", "node", request.Node, "address", request.Address, "by", actor)
 	return nil
 }
@@ -163,21 +172,27 @@ func (mgr *Manager) checkJoin(
 		return NodeActor(request.Node), mgr.checkJoinToken(request)
 	}
 	actor, allowed := mgr.mayReuseID(request)
-	switch {
-	case allowed && !request.Admissions:
+	if !allowed {
+		return "", refuseReusedID(request.Node, isMember)
+	}
+	if callerSupportsNumbers := request.Admissions; !callerSupportsNumbers {
 		// Without an admission number, nothing would tell this node from the earlier one.
 		return "", failure.Errorf(failure.MemberRefused,
 			"Node %s can't rejoin under the same id with its version of licet; upgrade the node.", request.Node)
-	case allowed:
-		return actor, mgr.checkAdmissions(request.Node)
 	}
-	fault = failure.Errorf(failure.MemberRefused, "Node %s is a member of this cluster, but has lost its data.",
-		request.Node)
-	if !isMember {
-		fault = failure.Errorf(failure.MemberRefused, "Node %s was removed from the cluster.", request.Node)
+	return actor, mgr.checkAdmissions(request.Node) // all voters must support the numbers too
+}
+
+// refuseReusedID returns the fault for a node that has the id of a current or former member, but no permission to
+// reuse it.
+func refuseReusedID(id string, isMember bool) (fault *failure.Error) {
+	if isMember {
+		fault = failure.Errorf(failure.MemberRefused, "Node %s is a member of this cluster, but has lost its data.", id)
+	} else {
+		fault = failure.Errorf(failure.MemberRefused, "Node %s was removed from the cluster.", id)
 	}
-	fault.Lost = true
-	return "", fault
+	fault.Lost = true // tells the node that it lacks the data that belongs to its id
+	return fault
 }
 
 // hasDuplicateAt reports whether a second process with the requester's id answers at the address.

@@ -174,7 +174,8 @@ func (rd *Reader) serveBatch(batch []*waitingRead) {
 	}
 }
 
-// confirmedIndex makes one attempt to get a read index from the leader, which may be this node.
+// confirmedIndex makes one attempt to get a read index from the leader, which may be this node. If the leader can't be
+// reached, the error is NotLeader, so that readIndex tries again.
 func (rd *Reader) confirmedIndex(ctx context.Context) (uint64, *failure.Error) {
 	if rd.servesAsLeader() {
 		const noCaller, noCallerTerm = "", 0
@@ -197,10 +198,11 @@ func (rd *Reader) confirmedIndex(ctx context.Context) (uint64, *failure.Error) {
 	return reply.Index, failure.FromProto(reply.Fault)
 }
 
-// leaderIndex returns this leader's commit index from just before it confirmed its leadership. That index covers
-// every acknowledged write: those of this term were committed before they were acknowledged, and earlier ones
-// before this node began to serve as leader (see package term). caller and callerTerm are the id and term of the node
-// that wants the read, if any.
+// leaderIndex notes this leader's commit index, confirms with a quorum that the node still leads, and returns the
+// index. That index covers every acknowledged write. A write of this term was committed before it was acknowledged, and
+// all earlier writes were committed before this node began to serve as leader (see package term).
+//
+// If a follower wants the read, caller and callerTerm are its id and term, so that it can count towards the quorum.
 func (rd *Reader) leaderIndex(ctx context.Context, caller string, callerTerm uint64) (uint64, *failure.Error) {
 	term := rd.core.LeaderTerm.Load()
 	index := rd.lastCommittedCommand()
@@ -239,7 +241,7 @@ func (rd *Reader) ServeReadIndex(
 ) (*clusterpb.ReadIndexReply, error) {
 	caller, _ := transport.PeerNode(ctx)
 	// The caller can count towards the quorum that confirms this leader. A node that was replaced must not count: it
-	// has the same id as its successor, but another admission number.
+	// has the same id as its successor, but another admission number, which a node gets each time that it joins.
 	if rd.core.AdmissionOf(caller) != request.Admission {
 		caller = ""
 	}

@@ -22,7 +22,10 @@ import (
 )
 
 // Replica connects the state machine to Raft. Only Raft's goroutine and ApplyAhead change the state.
-// All other code reads the view that is published after each entry.
+// All other code reads a view, which is an immutable version of the state that is published after each entry.
+//
+// Raft delivers an entry only when a leader tells it to. A node that is isolated from the leader uses ApplyAhead to
+// apply the entries that it knows to be committed. Apply skips those entries when Raft delivers them later.
 type Replica struct {
 	// applying guards state, failed and appliedAhead.
 	applying sync.Mutex
@@ -34,12 +37,12 @@ type Replica struct {
 
 	state *fsm.State
 	view  atomic.Pointer[fsm.View]
-	// steady reads the steady clock. appliedAt is the steady time at which the last entry was
-	// applied.
+	// steady reads a clock that never jumps. appliedAt is its reading when the last entry was applied.
 	steady    func() time.Time
 	appliedAt atomic.Pointer[time.Time]
 	// fail stops the node. A replica must not continue after it fails to apply an entry.
-	fail   func(error)
+	fail func(error)
+	// failed is the first such failure. All later entries are answered with it.
 	failed error
 	// Trail writes the audit trail. It may be nil in tests.
 	Trail *history.Keeper
@@ -55,11 +58,12 @@ type Replica struct {
 	// OnConfiguration is called with each committed configuration. It may be nil in tests.
 	OnConfiguration func(index uint64, servers []raft.Server)
 
-	// Digests holds the recent digests, for comparison with other nodes.
+	// Digests holds the recent checksums of the state, for comparison with other nodes.
 	Digests Digests
 	// Pacer makes long jobs yield while entries are being applied.
 	Pacer pace.Pacer
 
+	// mu guards waiters, which maps the channel of each call of Wait to the index that it waits for.
 	mu      sync.Mutex
 	waiters map[chan struct{}]uint64
 }
@@ -92,9 +96,9 @@ func (r *Replica) Apply(l *raft.Log) any {
 	}
 	// ApplyAhead has already applied this entry.
 	if l.Index == r.appliedAhead {
-		r.appliedAhead = 0
+		r.appliedAhead = 0 // Raft has caught up
 	}
-	return r.failed
+	return r.failed // normally nil
 }
 
 func (r *Replica) apply(l *raft.Log) any {
@@ -110,6 +114,7 @@ func (r *Replica) apply(l *raft.Log) any {
 		return err
 	}
 	if err := r.publish(outcomes); err != nil {
+		// The error comes from r.Trail, which stops the node itself.
 		r.failed = err
 		return err
 	}
@@ -119,7 +124,9 @@ func (r *Replica) apply(l *raft.Log) any {
 	if r.Metrics != nil {
 		r.Metrics.Apply.Observe(ended.Sub(began).Seconds())
 	}
-	return &Applied{outcomes, began, ended, slices.Clone(r.state.Waits()), r.view.Load()}
+	return &Applied{
+		Outcomes: outcomes, Began: began, Ended: ended, Waits: slices.Clone(r.state.Waits()), View: r.view.Load(),
+	}
 }
 
 // StoreConfiguration implements raft.ConfigurationStore.
@@ -135,8 +142,8 @@ func (r *Replica) View() *fsm.View { return r.view.Load() }
 // LastApplied returns the current view, and a steady time by which it had been applied here.
 func (r *Replica) LastApplied() (view *fsm.View, at time.Time) {
 	view = r.view.Load()
-	if now := r.appliedAt.Load(); now != nil {
-		at = *now
+	if appliedAt := r.appliedAt.Load(); appliedAt != nil {
+		at = *appliedAt
 	}
 	return view, at
 }

@@ -12,6 +12,13 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
+// A cluster signs its documents with one key, the current one. The replicated state (fsm.View) has only public keys,
+// and each node stores its private keys in the file signing.key. To rotate the key, the nodes first add the next key
+// (With), the state then makes it current, and the nodes finally drop the old one (WithoutObsolete).
+//
+// The file also provides the derivation keys, from which nodes compute the secrets of leases and tokens. They come
+// from the cluster's first signing key, and stay the same through rotations.
+
 // derivationBlock is the type of the PEM block in signing.key that holds Set.derivation. The block is only written
 // once the signing key has been rotated. Until then, the derivation keys can be computed from the signing key.
 const derivationBlock = "LICET DERIVATION KEY"
@@ -29,14 +36,15 @@ type Set struct {
 // derivation is computed from it.
 func New(key ed25519.PrivateKey, derivationKeys []byte) (Set, error) {
 	k := Set{Private: []ed25519.PrivateKey{key}}
+	const wantBytes = len(derivation{})
 	var err error
-	switch {
-	case len(derivationKeys) == len(derivation{}):
-		k.derivation = (*derivation)(derivationKeys)
-	case len(derivationKeys) != 0:
-		err = fmt.Errorf("the derivation keys have %d bytes instead of %d", len(derivationKeys), len(derivation{}))
-	default:
+	switch len(derivationKeys) {
+	case 0:
 		k.derivation, err = deriveFrom(key)
+	case wantBytes:
+		k.derivation = (*derivation)(derivationKeys)
+	default:
+		err = fmt.Errorf("the derivation keys have %d bytes instead of %d", len(derivationKeys), wantBytes)
 	}
 	return k, err
 }
@@ -125,17 +133,18 @@ func (k Set) With(key ed25519.PrivateKey, v *fsm.View) (next Set, changed bool, 
 	return next, true, nil
 }
 
-// WithoutObsolete returns the set without its obsolete keys, and the ids of those keys. It drops
-// nothing until the set has the current key.
+// WithoutObsolete returns the set without its obsolete keys, and the ids of those keys. A key is obsolete if it is
+// older than the current one, or if v lists it as a former key. Nothing is dropped until the set has the current key.
 func (k Set) WithoutObsolete(v *fsm.View) (next Set, removed []string) {
 	publicKeys := v.SigningKeys() // the current key comes first
 	if len(k.Private) < 2 || len(publicKeys) == 0 || k.PrivateKeyFor(publicKeys[0]) == nil {
 		return k, nil
 	}
 	next = Set{derivation: k.derivation}
-	for _, key := range k.Private {
-		// The keys are in order of age, and the current one is the first to be kept.
-		olderThanCurrent := len(next.Private) == 0 && !publicKeys[0].Equal(PublicOf(key))
+	for _, key := range k.Private { // oldest first
+		isCurrent := publicKeys[0].Equal(PublicOf(key))
+		passedCurrent := len(next.Private) > 0 // the current key is the first that this loop keeps
+		olderThanCurrent := !isCurrent && !passedCurrent
 		if olderThanCurrent || isFormer(PublicOf(key), v) {
 			removed = append(removed, signed.KeyID(PublicOf(key)))
 		} else {
@@ -148,8 +157,9 @@ func (k Set) WithoutObsolete(v *fsm.View) (next Set, removed []string) {
 // isFormer reports whether a key was once the cluster's signing key but no longer is.
 func isFormer(key ed25519.PublicKey, v *fsm.View) bool {
 	matches := func(k ed25519.PublicKey) bool { return bytes.Equal(k, key) }
-	// The current key is at index 0, and the previous ones follow.
-	return slices.IndexFunc(v.SigningKeys(), matches) > 0 || slices.ContainsFunc(v.RetiredKeys(), matches)
+	const currentKeyIndex = 0 // SigningKeys lists the previous keys after the current one, until they are retired
+	isPrevious := slices.IndexFunc(v.SigningKeys(), matches) > currentKeyIndex
+	return isPrevious || slices.ContainsFunc(v.RetiredKeys(), matches)
 }
 
 // PublicOf returns the public half of a key.

@@ -5,6 +5,9 @@
 // A lease's handle is the secret that lets a client use it. The handles are random and exist only in this process's
 // memory, so a restarted, rolled-back or cloned node has none. Each handle leaves the list of unused seats once:
 // either it goes to one caller, or its lease is released. The cluster knows only a handle's hash, in the field Holder.
+//
+// Standby seats must not keep anybody waiting. If a request needs one, the cluster recalls it, and the node that holds
+// it then releases it.
 package standby
 
 import (
@@ -77,13 +80,14 @@ func New(
 	core *core.Core, timekeeper *timekeeper.Timekeeper, grace *partitiongrace.Extender, writer *writer.Writer,
 ) *Keeper {
 	k := &Keeper{core: core, timekeeper: timekeeper, grace: grace, writer: writer, denied: map[string]bool{}}
-	k.loadUnreleased()
+	k.loadUnreleased() // fills k.releasing with what the previous process could not release
 	return k
 }
 
 // Run checks out, renews and releases seats until the node stops.
 func (k *Keeper) Run() {
-	for pause := planEvery; pace.Beat(k.core.Ctx, pause); {
+	pause := planEvery
+	for pace.Beat(k.core.Ctx, pause) { // sleeps for the pause
 		const notClosing = false
 		k.update(notClosing)
 		pause = planEvery
@@ -106,7 +110,8 @@ func (k *Keeper) update(closing bool) {
 	k.updating.Lock()
 	defer k.updating.Unlock()
 	k.closed = k.closed || closing
-	if k.core.Leader.Address() == "" || k.core.Leader.Outage() > 0 {
+	reachesLeader := k.core.Leader.Address() != "" && k.core.Leader.Outage() <= 0
+	if !reachesLeader {
 		return
 	}
 	ctx, cancel := context.WithTimeout(k.core.Ctx, commitTimeout)
@@ -130,48 +135,61 @@ func (k *Keeper) commitSeats(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	// Plan every planEvery, but at once if the keeper is closing or the cluster wants a seat back.
-	isRecalled := func(lease *seats.Lease) bool { return lease.Standby().RecalledMs != 0 && !lease.Standby().Abandoned }
-	planIsDue := k.closed || time.Since(k.plannedAt) >= planEvery ||
-		slices.ContainsFunc(view.StandbyAt(k.grace.HomeNodeName()), isRecalled)
+	planIsDue := k.closed || time.Since(k.plannedAt) >= planEvery || k.hasRecalledSeat(view)
 	if !planIsDue {
 		return nil
 	}
-	cmd := k.planSeats(view)
-	if cmd == nil {
+	plan := k.planSeats(view)
+	if plan == nil {
 		return nil
 	}
 	const noActor, noRequestID = "", "" // the node sends this command on its own behalf
-	c, err := fsm.NewCommand(noActor, noRequestID, &fsmpb.Body{Kind: &fsmpb.Body_KeepStandby{KeepStandby: cmd}})
+	command, err := fsm.NewCommand(noActor, noRequestID, &fsmpb.Body{Kind: &fsmpb.Body_KeepStandby{KeepStandby: plan}})
 	if err != nil {
 		return err
 	}
-	c.Anchor = k.grace.HomeNodeName()
-	outcome, err := k.writer.Propose(ctx, c)
-	if err == nil {
-		k.lastIndex = outcome.Index
-		k.renewedAt = time.Now()
-		k.releasing = nil
+	command.Anchor = k.grace.HomeNodeName() // names this node as the one that holds the seats
+	outcome, err := k.writer.Propose(ctx, command)
+	if err != nil {
+		return err
 	}
-	return err
+	k.lastIndex = outcome.Index
+	k.renewedAt = time.Now()
+	k.releasing = nil
+	return nil
 }
 
-// planSeats destroys the handles of surplus seats, and creates those of new ones. It returns nil if the cluster
-// needs no update.
-func (k *Keeper) planSeats(view *fsm.View) *fsmpb.KeepStandby {
-	keptLeases, newSeats := view.PlanStandby(k.grace.HomeNodeName(), k.timekeeper.NowMs(view))
-	// Check out new seats only if the previous plan saw free seats too. A seat that has just come free may have been
-	// recalled for a request, which needs time to get it.
+// hasRecalledSeat reports whether the cluster wants one of this node's seats back. An abandoned lease doesn't count,
+// because the node no longer has its handle.
+func (k *Keeper) hasRecalledSeat(view *fsm.View) bool {
+	ownLeases := view.StandbyAt(k.grace.HomeNodeName())
+	return slices.ContainsFunc(ownLeases, func(lease *seats.Lease) bool {
+		return lease.Standby().RecalledMs != 0 && !lease.Standby().Abandoned
+	})
+}
+
+// mayCheckOutMore reports whether the keeper may check out free seats now. The previous plan must have seen free seats
+// too: a seat that has only just come free may have been recalled for a request, which needs time to get it.
+func (k *Keeper) mayCheckOutMore() bool {
 	stayedFree := k.sawFreeSeats && time.Since(k.plannedAt) >= planEvery
-	mayCheckOut := stayedFree && !k.closed && len(k.releasing) == 0
-	k.plannedAt = time.Now()
-	k.sawFreeSeats = len(newSeats) > 0
-	if !mayCheckOut {
-		newSeats = nil
+	return stayedFree && !k.closed && len(k.releasing) == 0
+}
+
+// planSeats asks the view which leases the node should keep, and which free seats it should add. It destroys and
+// creates handles to match. It returns the command that tells the cluster, or nil if the cluster needs no update.
+func (k *Keeper) planSeats(view *fsm.View) *fsmpb.KeepStandby {
+	keptLeases, freeSeats := view.PlanStandby(k.grace.HomeNodeName(), k.timekeeper.NowMs(view))
+	var newSeats []*fsmpb.StandbySeat
+	if k.mayCheckOutMore() {
+		newSeats = freeSeats
 	}
+	k.plannedAt = time.Now()
+	k.sawFreeSeats = len(freeSeats) > 0
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	k.destroySurplusHandles(keptLeases)
+	// Each remaining handle belongs to a kept lease. If leases are left over, as after a restart, the cluster must
+	// learn that the node no longer has their handles.
 	hasLeaseWithoutHandle := len(keptLeases) != len(k.unused)
 	changed := len(newSeats) > 0 || len(k.releasing) > 0 || hasLeaseWithoutHandle
 	renewalDue := len(keptLeases) > 0 && time.Since(k.renewedAt) >= renewEvery

@@ -4,7 +4,6 @@ package writer
 
 import (
 	"context"
-	"slices"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -160,7 +159,8 @@ func (w *Writer) proposeBatch(batch []*proposal) {
 	if len(batch) == 0 {
 		return
 	}
-	// If the state machine's present rules would miscount one of these commands, try to adopt the newest rules first.
+	// After an upgrade, the state machine keeps its older revision of the rules for a while. Old revisions miscount the
+	// seats after some changes to pools, so try to switch to the newest one before such a command.
 	w.adoptBeforeMiscount(batch)
 	commands := make([]*fsmpb.Command, len(batch))
 	for i, p := range batch {
@@ -181,13 +181,16 @@ func (w *Writer) proposeBatch(batch []*proposal) {
 // commitClockCommands commits and answers each SetClock command of a batch, because it needs an entry of its own. It
 // returns the other proposals.
 func (w *Writer) commitClockCommands(batch []*proposal) []*proposal {
-	return slices.DeleteFunc(batch, func(p *proposal) bool {
-		needsOwnEntry := setsClock(p.command)
-		if needsOwnEntry {
+	others := batch[:0]
+	for _, p := range batch {
+		if setsClock(p.command) {
 			p.done <- w.setClock(w.core.LeaderTerm.Load(), p.command)
+		} else {
+			others = append(others, p)
 		}
-		return needsOwnEntry
-	})
+	}
+	clear(batch[len(others):])
+	return others
 }
 
 // startBatch drops the expired proposals from a batch, and records the batch's size and waiting times.
@@ -234,14 +237,21 @@ func (w *Writer) Commit(term uint64, commands []*fsmpb.Command, traced *entryTra
 		return nil, fault
 	}
 	applied, fault := w.awaitEntry(entry, future, traced)
-	if fault == nil && applied.View.Clock().WallMs > entry.WallMs {
-		// A restored backup can bring a later time, and no lease would expire until this leader's timestamps reached
-		// it.
-		w.stamping.Lock()
-		defer w.stamping.Unlock()
-		w.core.Clock.AdvanceTo(w.core.View().Clock().WallMs)
+	if fault != nil {
+		return nil, fault
 	}
-	return applied, fault
+	if stateIsAhead := applied.View.Clock().WallMs > entry.WallMs; stateIsAhead {
+		w.advanceClockToState()
+	}
+	return applied, nil
+}
+
+// advanceClockToState moves the leader's clock forward to the state's time. The state can be ahead after a backup with
+// a later time was restored. Its time would then stand still, and no lease would expire, until the leader caught up.
+func (w *Writer) advanceClockToState() {
+	w.stamping.Lock()
+	defer w.stamping.Unlock()
+	w.core.Clock.AdvanceTo(w.core.View().Clock().WallMs)
 }
 
 // awaitEntry waits for an entry that Raft has accepted, and returns its outcomes.
@@ -250,7 +260,8 @@ func (w *Writer) awaitEntry(
 ) (*replica.Applied, *failure.Error) {
 	began := time.Now()
 	if err := w.core.Await(future); err != nil {
-		// The entry may be lost, so the next one must repeat the clock jump (PauseMs) that this one reported.
+		// PauseMs reports a forward jump of the clock, so that the jump doesn't count against leases. This entry may be
+		// lost, so the next one must report the jump again.
 		w.core.Clock.ReportJumpAgain(entry.PauseMs)
 		return nil, failure.FromRaft(err)
 	}
@@ -261,7 +272,8 @@ func (w *Writer) awaitEntry(
 		return nil, failure.Errorf(failure.OutcomeUnknown, "This node failed while applying the log entry: %v", err)
 	}
 	traced.recordApplied(future.Index(), entry.Term, applied)
-	// Record this here and not in Apply, which runs on every node and again after a restart.
+	// Waits says how long the requests that this entry served were queued for seats. Record them here, and not in the
+	// state machine, which applies the entry on every node and again after a restart.
 	for _, ms := range applied.Waits {
 		w.core.Metrics.TicketWait.Observe(float64(ms) / 1000)
 	}
@@ -295,8 +307,11 @@ func (w *Writer) submitToRaft(entry *fsmpb.Entry) (raft.ApplyFuture, *failure.Er
 
 // enqueue hands a command to one of the leader's batchers. It never forwards.
 func (w *Writer) enqueue(p *proposal) *failure.Error {
-	if p.mayWait && w.core.LeaderTerm.Load() != 0 && w.renewals.Offer(p) {
-		return nil // proposeRenewals makes the checks of mayCommit later
+	if p.mayWait && w.core.LeaderTerm.Load() != 0 {
+		if accepted := w.renewals.Offer(p); accepted {
+			return nil // proposeRenewals makes the checks of mayCommit later
+		}
+		// The queue for renewals is full, so treat this one like any other command.
 	}
 	if fault := w.mayCommit(p); fault != nil {
 		return fault
@@ -336,7 +351,7 @@ func (w *Writer) awaitAnswer(ctx context.Context, p *proposal) answer {
 // dropUnreadable refuses the proposals that a voter with an older release can't decode, and returns the others.
 func (w *Writer) dropUnreadable(batch []*proposal) []*proposal {
 	gate := w.upgrade.Gate()
-	if gate == nil {
+	if gate == nil { // no command needs to be checked
 		return batch
 	}
 	kept := batch[:0]
@@ -350,11 +365,11 @@ func (w *Writer) dropUnreadable(batch []*proposal) []*proposal {
 	return kept
 }
 
-// Authorise checks on the leader that a principal may run a command. The leader's state is final here, so unknown
-// objects are treated as missing. The command's actor must match the principal, except for the nodes' own commands.
+// Authorise checks on the leader that a principal may run a command. A follower passes on a command about an object
+// that it doesn't know, because it may be lagging. The leader has the last word, and allows only what its state grants.
 // body is the command's decoded body.
 func (w *Writer) Authorise(principal roles.Principal, command *fsmpb.Command, body *fsmpb.Body) *failure.Error {
-	if principal.Kind == roles.ByProcess {
+	if principal.Kind == roles.ByProcess { // the command comes from a node itself
 		return nil
 	}
 	if command.GetActor() != principal.Actor() {

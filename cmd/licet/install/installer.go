@@ -30,6 +30,11 @@ const (
 	configFile    = "licet.yaml"
 )
 
+const (
+	defaultNodeListenPort = "7101"
+	defaultHTTPListenPort = "7001"
+)
+
 // installer sets up a node on this machine, for `licet init`, `licet join` and `licet cluster convert`. It chooses
 // the node's settings, writes its files and starts its service.
 type installer struct {
@@ -42,7 +47,7 @@ type installer struct {
 	hasConfig bool
 	// neverReached is true if the cluster has added the node, but the other nodes never reached it.
 	neverReached bool
-	// isMember is set if the node has its data, and may be running.
+	// isMember is set by `licet cluster convert`, which works on a node that has its data and may be running.
 	isMember bool
 }
 
@@ -90,7 +95,9 @@ func loadInstaller(s *command.Session) (*installer, error) {
 		return nil, err
 	}
 	inst := &installer{Session: s, dir: dir, settings: config.Settings{
-		"node.data_dir": {filepath.Join(dir, "data")}, "node.listen": {":7101"}, "http.listen": {":7001"},
+		"node.data_dir": {filepath.Join(dir, "data")},
+		"node.listen":   {":" + defaultNodeListenPort},
+		"http.listen":   {":" + defaultHTTPListenPort},
 	}}
 	if dir == systemDir {
 		inst.settings["node.data_dir"] = []string{systemData}
@@ -98,8 +105,10 @@ func loadInstaller(s *command.Session) (*installer, error) {
 	if err := inst.keepFormerSettings(); err != nil {
 		return nil, err
 	}
-	if _, err := os.Stat(systemBackups); err == nil && dir == systemDir && inst.settings.Get("backup.dir") == "" {
-		inst.settings["backup.dir"] = []string{systemBackups}
+	if dir == systemDir && inst.settings.Get("backup.dir") == "" {
+		if _, err := os.Stat(systemBackups); err == nil {
+			inst.settings["backup.dir"] = []string{systemBackups}
+		}
 	}
 	for _, override := range s.StringSlice("set") {
 		if err := inst.settings.Set(override); err != nil {
@@ -189,16 +198,25 @@ func (inst *installer) checkDataDir(joining bool) error {
 	return nil
 }
 
-// chooseAddresses sets the listen and advertise addresses of the node port and of the API.
-func (inst *installer) chooseAddresses() (err error) {
-	host := strings.Trim(inst.String("host"), "[]")
-	if host == "" && inst.settings.Get("node.advertise") != "" {
-		host = config.HostPort(inst.settings.Get("node.advertise")).Host()
+// chooseAdvertisedHost returns the name or address at which others reach this machine: the one from --host, from the
+// settings, or from the machine itself.
+func (inst *installer) chooseAdvertisedHost() (string, error) {
+	if host := strings.Trim(inst.String("host"), "[]"); host != "" { // an IPv6 address may come in brackets
+		return host, nil
 	}
-	if host == "" {
-		if host, err = inst.detectHost(); err != nil {
-			return err
+	if advertised := inst.settings.Get("node.advertise"); advertised != "" {
+		if host := config.HostPort(advertised).Host(); host != "" {
+			return host, nil
 		}
+	}
+	return inst.detectHost()
+}
+
+// chooseAddresses sets the listen and advertise addresses of the node port and of the API.
+func (inst *installer) chooseAddresses() error {
+	host, err := inst.chooseAdvertisedHost()
+	if err != nil {
+		return err
 	}
 	if net.ParseIP(host) == nil && strings.ContainsAny(host, ":/ ") {
 		return inst.Usagef("--host: %.80q is not a host name or an IP address; "+
@@ -208,12 +226,15 @@ func (inst *installer) chooseAddresses() (err error) {
 	if inst.settings.Get("http.insecure") == "true" {
 		scheme = "http://"
 	}
-	inst.setAddresses("node", "", host, "7101")
-	inst.setAddresses("http", scheme, host, "7001")
+	const noScheme = ""
+	inst.setAddresses("node", noScheme, host, defaultNodeListenPort)
+	inst.setAddresses("http", scheme, host, defaultHTTPListenPort)
 	return nil
 }
 
-// setAddresses completes the listen and advertise settings in one section of the configuration.
+// setAddresses completes the listen and advertise settings in one section of the configuration. For example, the listen
+// address ":7001" becomes "0.0.0.0:7001", and is advertised as "https://HOST:7001". An existing advertise address
+// stays, unless --host overrides an earlier configuration.
 func (inst *installer) setAddresses(section, scheme, host, defaultPort string) {
 	listenKey := section + ".listen"
 	listenHost, port, err := net.SplitHostPort(inst.settings.Get(listenKey))
@@ -270,7 +291,8 @@ func preferIPv4(addresses []string) string {
 }
 
 // renderFiles returns the contents of the node's files by name: the secrets, and a configuration that combines the
-// cluster's settings with the node's.
+// cluster's settings with the node's. shared has the settings and files that are the same on all nodes. Its Files
+// are keyed by the setting that refers to them, and Unpack gives each a file name and points the setting at it.
 func (inst *installer) renderFiles(shared config.Shared) (map[string][]byte, error) {
 	// Copy the console's certificate, because the service may not be able to read the original.
 	for _, key := range []string{"http.console_cert", "http.console_key"} {
@@ -301,6 +323,7 @@ func (inst *installer) renderFiles(shared config.Shared) (map[string][]byte, err
 	return files, nil
 }
 
+// writeFailure adds advice to an error from reading or writing the node's files.
 func (inst *installer) writeFailure(err error) error {
 	next := "Check the directory and its disk, and run the command again."
 	if errors.Is(err, fs.ErrPermission) {

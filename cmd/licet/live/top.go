@@ -91,13 +91,7 @@ func readOverview(s *command.Session, c *client.Client, rows int) (*overview, er
 		totalPools: len(answer.Value.Pools),
 		meta:       answer.Meta,
 	}
-	slices.SortStableFunc(o.Pools, func(a, b apiv1.Pool) int {
-		return cmp.Or(
-			cmp.Compare(percentUsed(b), percentUsed(a)),
-			cmp.Compare(b.Use.Waiting, a.Use.Waiting),
-			cmp.Compare(a.Definition.Name, b.Definition.Name),
-		)
-	})
+	slices.SortStableFunc(o.Pools, compareFullestFirst)
 	// A token that may not read the members still sees the rest.
 	if members, err := c.Members(s.Ctx()); err == nil {
 		o.Members = members.Value.Members
@@ -106,25 +100,47 @@ func readOverview(s *command.Session, c *client.Client, rows int) (*overview, er
 	if rows < minRowsForAllTables {
 		smallTableRows = 0
 	}
+	o.fetchTickets(s, c, smallTableRows)
+	o.shownNodes = min(len(o.Members), smallTableRows)
+	o.Pools = o.Pools[:min(len(o.Pools), o.rowsLeftForPools(rows))]
+	o.Usage = fetchUsage(s, c, o.Pools)
+	return o, nil
+}
+
+// compareFullestFirst orders pools by how full they are, then by the length of their queues, and then by name.
+func compareFullestFirst(a, b apiv1.Pool) int {
+	return cmp.Or(
+		cmp.Compare(percentUsed(b), percentUsed(a)),
+		cmp.Compare(b.Use.Waiting, a.Use.Waiting),
+		cmp.Compare(a.Definition.Name, b.Definition.Name),
+	)
+}
+
+// fetchTickets counts the queued requests (tickets) of all pools, and fetches up to limit of them.
+func (o *overview) fetchTickets(s *command.Session, c *client.Client, limit int) {
+	const fromStart = 0
 	for _, pool := range o.Pools {
 		o.totalWaiting += pool.Use.Waiting
-		if room := smallTableRows - len(o.Tickets); pool.Use.Waiting > 0 && room > 0 {
-			if tickets, err := c.Tickets(s.Ctx(), pool.Definition.Name, 0, room, client.Stale()); err == nil {
-				o.addTickets(tickets.Value.Tickets)
-			}
+		room := limit - len(o.Tickets)
+		if pool.Use.Waiting == 0 || room <= 0 {
+			continue
+		}
+		if tickets, err := c.Tickets(s.Ctx(), pool.Definition.Name, fromStart, room, client.Stale()); err == nil {
+			o.addTickets(tickets.Value.Tickets)
 		}
 	}
-	poolRows := rows - headlineRows - tableOverhead
-	o.shownNodes = min(len(o.Members), smallTableRows)
+}
+
+// rowsLeftForPools returns how many pools fit on the screen beside the other tables, but at least 1.
+func (o *overview) rowsLeftForPools(screenRows int) int {
+	poolRows := screenRows - headlineRows - tableOverhead
 	if o.shownNodes > 0 {
 		poolRows -= o.shownNodes + tableOverhead
 	}
 	if len(o.Tickets) > 0 {
 		poolRows -= len(o.Tickets) + tableOverhead
 	}
-	o.Pools = o.Pools[:min(len(o.Pools), max(poolRows, 1))]
-	o.Usage = fetchUsage(s, c, o.Pools)
-	return o, nil
+	return max(poolRows, 1)
 }
 
 // addTickets adds a pool's queued requests (tickets) to the overview. A request that named no pool waits in several
@@ -139,7 +155,8 @@ func (o *overview) addTickets(list []apiv1.Ticket) {
 	}
 }
 
-// percentUsed is how much of a pool is taken, in percent. The seats in use include the offered ones.
+// percentUsed is how much of a pool is taken, in percent. The seats in use include those that are held for a
+// queued request to claim.
 func percentUsed(pool apiv1.Pool) uint64 {
 	return pool.Use.Used * 100 / max(noun.PoolCapacity(pool), 1)
 }
@@ -177,14 +194,16 @@ func (o *overview) show(p *command.Page) {
 
 func (o *overview) showPools(p *command.Page) {
 	var rows [][]string
-	var dataFrom *time.Time
+	var dataFrom *time.Time // set if the usage covers less than the whole day
 	for i, pool := range o.Pools {
 		peak, denied := "", ""
 		if usage := o.Usage[i]; usage.Hours != nil {
 			highWater, denials := peakAndDenials(usage)
 			peak = humanize.FormatUint(highWater)
 			denied = humanize.FormatUint(denials)
-			dataFrom = cmp.Or(dataFrom, usage.KeptFrom)
+			if dataFrom == nil {
+				dataFrom = usage.KeptFrom
+			}
 		}
 		rows = append(rows, []string{
 			pool.Definition.Name,

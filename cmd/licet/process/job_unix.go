@@ -36,16 +36,19 @@ func Find(args []string) (string, error) {
 }
 
 // Job controls a running job through a socket to its guard process (guard_unix.go). The guard is a second copy
-// of licet, which starts and supervises the user's program. Only one goroutine may use a Job.
+// of licet, which starts and supervises the user's program. The job is that program with all its descendants.
+// Only one goroutine may use a Job.
 type Job struct {
 	jobState
 	guard   *exec.Cmd
 	control *json.Encoder
-	// witness is the pid of the guard's process for detecting signals, which is not part of the job.
+	// witness is the pid of a helper process, from which the guard learns whether a signal went to the whole process
+	// group. It is the guard's child, but not part of the job.
 	witness atomic.Int64
 }
 
-// Start starts a job. Whether its program could be started is in its Status.
+// Start starts a job. It fails only if the guard can't be started. If the guard then can't start the program, the
+// job's Status says so.
 func Start(p Program, signals Signals) (*Job, error) {
 	// The guard inherits its end of the socket under the same descriptor number. exec.Cmd.ExtraFiles would move it to
 	// number 3, and overwrite a descriptor that is meant for the program, such as make's jobserver pipe.
@@ -65,7 +68,7 @@ func Start(p Program, signals Signals) (*Job, error) {
 	j.guard.Stderr = p.Err
 	// If a shell started licet with exec, licet has inherited the shell's children. They are not part of the job.
 	unrelated := descendants(os.Getpid(), nil)
-	adoptOrphans()
+	adoptOrphans() // if the guard is killed, the job's processes become licet's children
 	err = j.guard.Start()
 	_ = unix.Close(guardEnd) // the guard has its own copy
 	if err != nil {
@@ -84,16 +87,17 @@ func Start(p Program, signals Signals) (*Job, error) {
 	return j, nil
 }
 
-// sendToGuard passes a message to the guard. It also wakes the guard, which may have been stopped together with the
-// process group just as it was leaving the group.
+// sendToGuard passes a message to the guard. The guard starts in licet's process group and then leaves it. If the group
+// is stopped at that moment, as by Ctrl-Z, the guard misses the signal that continues the group, so wake it first.
 func (j *Job) sendToGuard(message any) {
-	// readReports notices a guard that is gone.
+	// The errors can be ignored, because readReports notices a guard that is gone.
 	_ = j.guard.Process.Signal(syscall.SIGCONT)
 	_ = j.control.Encode(message)
 }
 
 // readReports reads the guard's reports until the guard exits. If the guard was killed, the job's processes have become
-// licet's children. readReports then waits for them, and kills them if the job is tied to licet.
+// licet's children. readReports then waits for them, and kills them if tied is set, which means that the job must not
+// outlive licet.
 func (j *Job) readReports(socket *os.File, tied bool, unrelated map[int]processInfo) {
 	defer close(j.allExited)
 	endReported := false
@@ -131,8 +135,8 @@ func awaitOrphanedJob(kill bool, unrelated map[int]processInfo) {
 		if len(orphans) == 0 {
 			return
 		}
-		for pid := range orphans {
-			if kill {
+		if kill {
+			for pid := range orphans {
 				_ = unix.Kill(pid, unix.SIGKILL) // it may have ended meanwhile
 			}
 		}
@@ -167,17 +171,26 @@ func (j *Job) Names() map[int]string {
 // Activity returns the job's processor time, and when its terminal was last read. known is false if no process of the
 // job was found.
 func (j *Job) Activity() (activity Activity, known bool) {
-	var stat unix.Stat_t
-	in, isFile := j.guard.Stdin.(*os.File)
-	if isFile && unix.Fstat(int(in.Fd()), &stat) == nil && stat.Mode&unix.S_IFMT == unix.S_IFCHR {
-		// A terminal is a character device, and reading from it updates its access time.
-		activity.Input = stat.Atim.Nano()
-	}
+	activity.Input = j.lastTerminalReadNanos()
 	for _, member := range j.members() {
 		activity.CPUTime += member.cpuTime
 		known = true
 	}
 	return activity, known
+}
+
+// lastTerminalReadNanos returns when the job's terminal was last read, in Unix nanoseconds, or 0 if it has none. A
+// terminal is a character device, and reading from it updates its access time.
+func (j *Job) lastTerminalReadNanos() int64 {
+	var stat unix.Stat_t
+	in, isFile := j.guard.Stdin.(*os.File)
+	if !isFile || unix.Fstat(int(in.Fd()), &stat) != nil {
+		return 0
+	}
+	if isCharacterDevice := stat.Mode&unix.S_IFMT == unix.S_IFCHR; !isCharacterDevice {
+		return 0
+	}
+	return stat.Atim.Nano()
 }
 
 // processInfo is one entry of the system's process table.

@@ -15,15 +15,18 @@ import (
 	"github.com/licet/licet/internal/desktop/rig"
 )
 
-// heldSeats is a running job's view of its seats. The methods without a comment are those of client.Seat.
+// heldSeats is a running job's view of its seats. A job is the program that `licet run` starts.
 type heldSeats interface {
+	// Lost is closed when a seat is lost for good, and Err then says why.
 	Lost() <-chan struct{}
 	Err() error
+	// Left is how long the job may keep running without a renewal.
 	Left() time.Duration
 	Events() <-chan client.SeatEvent
+	// IdleAfter is how long the job may be idle before its seat is released, or 0. Active says that it isn't idle.
 	IdleAfter() time.Duration
 	Active()
-	// hasResource reports whether any seat is a shared resource.
+	// hasResource reports whether any seat is a shared resource, such as a test rig.
 	hasResource() bool
 	// environ returns the job's environment, given the one that it would inherit.
 	environ(inherited []string) []string
@@ -34,8 +37,10 @@ type heldSeats interface {
 }
 
 // seatSet checks out and holds all seats of a job. Each request has a goroutine (wait.go), which sends updates to
-// eventLoop. That loop decides what to request and what to release next (turn.go), both before the job starts and
-// after a suspension. A job that waits too long for one product yields: it releases its other seats for the time being.
+// eventLoop. That loop decides what to request and what to release next (turn.go).
+//
+// A job waits for its seats before it starts. It waits again if its leases end while it is suspended, for example by a
+// batch scheduler. A job that waits too long for one product yields: it releases its other seats for the time being.
 type seatSet struct {
 	session *command.Session
 	client  *client.Client
@@ -43,21 +48,24 @@ type seatSet struct {
 	requests    []*productRequest
 	mainProduct string
 	// onOutage is called with the reason why the cluster is unavailable, and reports whether to keep waiting.
+	onOutage func(error) bool
 	// requestedAt is when the job first asked for a seat.
-	onOutage    func(error) bool
 	requestedAt time.Time
 	// ready is closed when the job may start, and done when all seats have been released.
 	ready, done chan struct{}
 	// lost is cancelled, with the cause, when the job can't get or keep its seats.
 	lost     context.Context
 	markLost context.CancelCauseFunc
-	cancel   context.CancelFunc
-	updates  chan seatUpdate
-	events   chan client.SeatEvent
+	// cancel ends eventLoop, which reads updates from the requests and sends events to the job.
+	cancel  context.CancelFunc
+	updates chan seatUpdate
+	events  chan client.SeatEvent
 
-	// Only eventLoop uses the fields below, until done is closed. awaited is the request that the job is waiting for,
-	// or nil while the job has all its seats.
+	// Only eventLoop uses the fields below, until done is closed.
+
+	// started is true once ready is closed.
 	started bool
+	// awaited is the request that the job is waiting for, or nil while the job has all its seats.
 	awaited *productRequest
 	waitState
 }
@@ -70,7 +78,7 @@ type productRequest struct {
 	seat  atomic.Pointer[desktop.Seat]
 	// initialLease is the lease with which the job started.
 	initialLease apiv1.Lease
-	// queuedPool is the pool of its last ticket, or nil if it has had none.
+	// queuedPool is the pool in which the request last had a ticket (a place in the queue), or nil.
 	queuedPool atomic.Pointer[string]
 
 	// Only eventLoop uses the fields below. stop is nil unless a goroutine checks out or holds the seat. regaining is
@@ -127,7 +135,7 @@ func (set *seatSet) close() {
 func (set *seatSet) eventLoop(ctx context.Context) {
 	defer close(set.done)
 	for ctx.Err() == nil {
-		if set.lost.Err() == nil {
+		if !set.hasFailed() {
 			set.advance(ctx)
 		}
 		select {
@@ -151,11 +159,11 @@ func (set *seatSet) advance(ctx context.Context) {
 		set.requestNext(ctx, set.requests[i])
 		return
 	}
-	if set.awaited != nil {
-		confirmed := set.confirmSeats(ctx)
-		if !confirmed {
-			// A seat was lost during the wait. Request it again, unless the job has failed.
-			if set.lost.Err() == nil && ctx.Err() == nil {
+	wasWaiting := set.awaited != nil
+	if wasWaiting {
+		if confirmed := set.confirmSeats(ctx); !confirmed {
+			// A seat was lost during the wait. Start over to request it again, unless the job has failed.
+			if !set.hasFailed() && ctx.Err() == nil {
 				set.advance(ctx)
 			}
 			return
@@ -163,17 +171,28 @@ func (set *seatSet) advance(ctx context.Context) {
 	}
 	switch {
 	case !set.started:
-		for _, req := range set.requests {
-			req.initialLease = req.seat.Load().Lease()
-			set.noteGranted(req.initialLease)
-		}
-		set.started = true
-		set.endWait()
-		close(set.ready)
-	case set.awaited != nil:
-		set.endWait()
-		set.forwardEvent(ctx, client.SeatEvent{Kind: client.SeatRegained})
+		set.letJobStart()
+	case wasWaiting:
+		set.letJobResume(ctx)
 	}
+}
+
+// hasFailed reports whether the job has failed to get or keep its seats.
+func (set *seatSet) hasFailed() bool { return set.lost.Err() != nil }
+
+func (set *seatSet) letJobStart() {
+	for _, req := range set.requests {
+		req.initialLease = req.seat.Load().Lease()
+		set.noteGranted(req.initialLease)
+	}
+	set.started = true
+	set.endWait()
+	close(set.ready)
+}
+
+func (set *seatSet) letJobResume(ctx context.Context) {
+	set.endWait()
+	set.forwardEvent(ctx, client.SeatEvent{Kind: client.SeatRegained})
 }
 
 // endWait resets the state of a finished wait. The job may have to wait again after a suspension.
@@ -185,19 +204,14 @@ func (set *seatSet) endWait() {
 	}
 }
 
-// confirmSeats starts the leases of a job with several products, and reports whether the job still has them all.
-// Without this check, a seat that was revoked during the wait would seem valid until its next renewal. Starting a lease
-// also gives it a home node, which keeps the lease alive during a network partition.
+// confirmSeats tells the cluster that the job starts to use its seats, and reports whether the job still has them all.
+// Without this check, a seat that was revoked while the job waited for another would seem valid until its next renewal.
 func (set *seatSet) confirmSeats(ctx context.Context) bool {
 	if len(set.requests) == 1 {
-		return true
+		return true // the only seat has just been granted
 	}
 	for i, req := range set.requests {
-		seat := req.seat.Load()
-		keepWaiting := func(err error) bool { return req.checkout.Queue && seat.Left() > 0 && set.onOutage(err) }
-		err := set.client.RetryInOutage(client.WithOutageHandler(ctx, keepWaiting), func() error {
-			return seat.Start(ctx)
-		})
+		err := set.confirmSeat(ctx, req)
 		if err == nil {
 			continue
 		}
@@ -205,13 +219,21 @@ func (set *seatSet) confirmSeats(ctx context.Context) bool {
 			set.handleUpdate(ctx, seatUpdate{request: req, err: err})
 		}
 		if !set.started {
-			// The earlier leases have home nodes now. If the job kept them, and a partition began while it waits, their
-			// seats would stay taken without being used.
+			// A confirmed lease stays alive during a network partition. The job has to wait again, so release the
+			// leases confirmed so far, or a partition could keep their seats taken without any use.
 			set.release(set.requests[:i]...)
 		}
 		return false
 	}
 	return true
+}
+
+// confirmSeat confirms the seat of one request. If the job is willing to queue, it retries through an outage for as
+// long as the lease lasts.
+func (set *seatSet) confirmSeat(ctx context.Context, req *productRequest) error {
+	seat := req.seat.Load()
+	keepWaiting := func(err error) bool { return req.checkout.Queue && seat.Left() > 0 && set.onOutage(err) }
+	return set.client.RetryInOutage(client.WithOutageHandler(ctx, keepWaiting), func() error { return seat.Start(ctx) })
 }
 
 // handleUpdate applies an update from a request.
@@ -273,10 +295,14 @@ func (set *seatSet) handleSeatEvent(ctx context.Context, req *productRequest, e 
 	}
 	// The job gets the event first, so that it is paused before its other seats are released.
 	set.forwardEvent(ctx, e)
-	// Waiting can make the job release its other seats. That is pointless during an outage, because no other job could
-	// check them out.
-	if e.Kind == client.SeatWaiting && !desktop.Unanswered(e.Err) {
-		set.markWaiting(req, e.Ticket != nil && e.Ticket.OutOfService != "")
+	if e.Kind != client.SeatWaiting {
+		return
+	}
+	// markWaiting can make the job release its other seats. That is pointless during an outage, because no other job
+	// could check them out.
+	if inOutage := desktop.Unanswered(e.Err); !inOutage {
+		outOfService := e.Ticket != nil && e.Ticket.OutOfService != ""
+		set.markWaiting(req, outOfService)
 	}
 }
 
@@ -305,8 +331,8 @@ func (set *seatSet) Left() time.Duration {
 	return left
 }
 
-// singleSeat returns the seat of a job with one product, or nil. Only such a job can be idle. A job with a license and
-// a test rig, for example, would have to give up the rig while it waits to get the license back.
+// singleSeat returns the seat of a job with one product, or nil. Only such a job releases its seat when it is idle.
+// If a job with a license and a test rig did so, it would have to give up the rig while it waits for the license again.
 func (set *seatSet) singleSeat() *desktop.Seat {
 	if len(set.requests) > 1 {
 		return nil
@@ -329,7 +355,7 @@ func (set *seatSet) Active() {
 
 func (set *seatSet) hasResource() bool {
 	return slices.ContainsFunc(set.requests, func(req *productRequest) bool {
-		return req.initialLease.SeatNumbers != nil
+		return req.initialLease.SeatNumbers != nil // only shared resources are numbered
 	})
 }
 

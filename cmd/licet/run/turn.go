@@ -10,19 +10,20 @@ import (
 	"github.com/licet/licet/client"
 )
 
-// This file decides what a job with several products asks for and keeps while it waits. A ticket is a
-// request's place in a queue. To yield is to release the job's seats while keeping its tickets.
+// This file decides what a job with several products asks for and keeps while it waits. The aim is that jobs neither
+// block each other for ever, nor hold idle seats for long. A ticket is a request's place in a queue.
 //
 //   - Products that can compete for the same seats form a group (see orderRequests). A job takes its groups in order,
-//     and never waits for one while it holds a later one.
+//     like locks, and never waits for one while it holds a later one.
 //   - It queues for all products of a group at once, so that its tickets are next to each other. Otherwise, each job
 //     in a deep queue would get its first product, and need the whole queue to pass before it got its second.
-//   - While it waits, it keeps its seats for one to three times as long as it has waited so far. Then it releases
-//     them, keeps its tickets, and asks for the rest again when a ticket is served. So the time at least doubles with
-//     each round, until the job outlasts the queues.
-//   - Two jobs whose tickets of one group are interleaved can each hold what the other needs, however long they have
-//     waited. So a job that has only some seats of a group keeps them for a shorter time, called a turn. Each
-//     turn that runs out makes the next one longer.
+//   - A job that gets cad after 10 minutes, and then waits for solver, keeps cad for another 10 to 30 minutes: one to
+//     three times its wait so far. Then it yields: it releases cad, but stays queued for solver. When it gets solver,
+//     it asks for cad again. Each round is longer than the last, so the job eventually has both at once.
+//   - Within one group, job A can hold cad and wait for solver, while job B holds solver and waits for cad. No wait is
+//     long enough to resolve that. So a job that has only some seats of a group yields sooner, after a time called a
+//     turn. Each turn that runs out makes the next one longer.
+
 const (
 	firstTurn   = 4 * time.Second
 	longestTurn = 24 * time.Hour
@@ -37,12 +38,12 @@ const (
 type waitState struct {
 	// waitingSince is when the job first had to wait.
 	waitingSince time.Time
-	// expiredTurns counts the turns that have run out. onTurn is true if yieldTimer measures a turn.
-	expiredTurns int
-	onTurn       bool
+	// expiredTurns counts the turns that have run out. limitedByTurn is true if yieldTimer measures a turn.
+	expiredTurns  int
+	limitedByTurn bool
 	// yieldTimer fires when the job must release its seats. The job sends no request while pauseTimer is running.
 	yieldTimer, pauseTimer <-chan time.Time
-	// yielded is true from releasing the seats until a ticket is served. yieldNoted is true once the user was told.
+	// yielded is true from yielding until a queued request gets its seat. yieldNoted is true once the user was told.
 	yielded, yieldNoted bool
 }
 
@@ -51,7 +52,8 @@ func (req *productRequest) hasSeat() bool   { return req.seat.Load() != nil && !
 func (req *productRequest) lacksSeat() bool { return !req.hasSeat() }
 func (req *productRequest) isWaiting() bool { return req.waiting }
 
-// splitAtGroup returns the requests in the same group as req, and those in later groups.
+// splitAtGroup returns the requests in the same group as req, and those in later groups. The requests of a group are
+// next to each other in set.requests.
 func (set *seatSet) splitAtGroup(req *productRequest) (group, later []*productRequest) {
 	inGroup := func(other *productRequest) bool { return other.group == req.group }
 	from := slices.IndexFunc(set.requests, inGroup)
@@ -62,43 +64,66 @@ func (set *seatSet) splitAtGroup(req *productRequest) (group, later []*productRe
 	return set.requests[from:to], set.requests[to:]
 }
 
-// requestNext sends the next request in the group of first, which is the job's first request without a seat. If there
-// is none to send, the job waits. Either way, set.awaited becomes the request that the job is waiting for.
-func (set *seatSet) requestNext(ctx context.Context, first *productRequest) {
-	set.awaited = first
-	group, _ := set.splitAtGroup(first)
-	next := slices.IndexFunc(group, func(req *productRequest) bool { return req.lacksSeat() && !req.waiting })
+// requestNext sends the next request in the group of firstMissing, the job's first request without a seat. If there is
+// none to send, the job waits. Either way, set.awaited becomes the request that the job is waiting for.
+func (set *seatSet) requestNext(ctx context.Context, firstMissing *productRequest) {
+	group, _ := set.splitAtGroup(firstMissing)
+	lacksSeatAndTicket := func(req *productRequest) bool { return req.lacksSeat() && !req.waiting }
+	next := firstMatchingRequest(group, lacksSeatAndTicket)
 	mayRequest := !set.yielded && set.pauseTimer == nil
-	if next >= 0 && mayRequest {
-		set.awaited = group[next]
-		if running := set.awaited.stop != nil; !running {
-			set.startRequest(ctx, set.awaited)
+	if next != nil && mayRequest {
+		set.awaited = next
+		if alreadySent := next.stop != nil; !alreadySent {
+			set.startRequest(ctx, next)
 		}
 		return
 	}
-	if i := slices.IndexFunc(set.requests, (*productRequest).isWaiting); i >= 0 {
-		set.awaited = set.requests[i]
+	if queued := firstMatchingRequest(set.requests, (*productRequest).isWaiting); queued != nil {
+		set.awaited = queued
+	} else {
+		set.awaited = firstMissing
 	}
-	if set.yieldTimer == nil && slices.ContainsFunc(set.requests, (*productRequest).hasSeat) {
-		set.limitHolding(group)
+	if set.yieldTimer == nil && anyHasSeat(set.requests) {
+		set.startYieldTimer(group)
 	}
 }
 
-// limitHolding starts yieldTimer, which limits how long the job keeps its seats while it waits for a group.
-func (set *seatSet) limitHolding(group []*productRequest) {
-	limit := time.Since(set.waitingSince)
-	if slices.ContainsFunc(group, func(req *productRequest) bool { return req.outOfService }) {
-		limit = 0 // a repair can take long, so yield at once
+// firstMatchingRequest returns the first request that matches, or nil.
+func firstMatchingRequest(requests []*productRequest, matches func(*productRequest) bool) *productRequest {
+	if i := slices.IndexFunc(requests, matches); i >= 0 {
+		return requests[i]
 	}
+	return nil
+}
+
+func anyHasSeat(requests []*productRequest) bool {
+	return slices.ContainsFunc(requests, (*productRequest).hasSeat)
+}
+
+// startYieldTimer limits how long the job keeps its seats while it waits for a group.
+func (set *seatSet) startYieldTimer(group []*productRequest) {
+	waited := time.Since(set.waitingSince)
+	turn := set.nextTurnLength()
+	set.limitedByTurn = false
+	var limit time.Duration
+	switch {
+	case slices.ContainsFunc(group, func(req *productRequest) bool { return req.outOfService }):
+		limit = 0 // the job waits for a resource, such as a test rig, whose repair can take long
+	case anyHasSeat(group) && turn < waited:
+		limit = turn
+		set.limitedByTurn = true
+	default:
+		limit = waited
+	}
+	set.yieldTimer = time.After(limit + randomDuration(2*limit)) // one to three times the limit
+}
+
+func (set *seatSet) nextTurnLength() time.Duration {
 	turn := firstTurn
 	for range set.expiredTurns {
 		turn = min(turnGrowth*turn, longestTurn)
 	}
-	set.onTurn = turn < limit && slices.ContainsFunc(group, (*productRequest).hasSeat)
-	if set.onTurn {
-		limit = turn
-	}
-	set.yieldTimer = time.After(limit + randomDuration(2*limit)) // one to three times the limit
+	return turn
 }
 
 func randomDuration(limit time.Duration) time.Duration {
@@ -114,7 +139,7 @@ func (set *seatSet) yieldSeats() {
 			set.awaited.checkout.Product,
 		)
 	}
-	if set.onTurn {
+	if set.limitedByTurn {
 		set.expiredTurns++
 	}
 	for _, req := range set.requests {
@@ -129,8 +154,8 @@ func (set *seatSet) yieldSeats() {
 
 // markWaiting records that a request has to wait, and releases the seats that the job must not hold meanwhile.
 func (set *seatSet) markWaiting(req *productRequest, outOfService bool) {
-	if set.lost.Err() != nil {
-		return // the job has already failed to get or keep its seats
+	if set.hasFailed() {
+		return
 	}
 	if outOfService && !req.outOfService {
 		// Make requestNext set the timer again, with the limit for a resource that is out of service.
@@ -147,7 +172,8 @@ func (set *seatSet) markWaiting(req *productRequest, outOfService bool) {
 	group, later := set.splitAtGroup(req)
 	set.release(later...)
 	if slices.ContainsFunc(group, func(other *productRequest) bool { return other.keptTicket }) {
-		// The group's tickets are no longer next to each other, so leave the queues and join them again together.
+		// Another request of the group kept its ticket when the job yielded, and the new ticket is far behind that one.
+		// Leave the queues and join them again together, so that the tickets are next to each other.
 		set.release(group...)
 		set.yielded = false
 		set.pauseTimer = time.After(randomDuration(requeueJitter))
@@ -182,7 +208,8 @@ func (set *seatSet) mayRetry(req *productRequest, err error) bool {
 	return false
 }
 
-// retryLater makes a request wait outside the queue.
+// retryLater sends a denied request again after a pause. The pause counts as waiting, so markWaiting releases what the
+// job must not hold meanwhile. The request has no ticket, however, so release then resets it to be sent again.
 func (set *seatSet) retryLater(req *productRequest) {
 	const notOutOfService = false
 	set.markWaiting(req, notOutOfService)
@@ -205,7 +232,7 @@ func (set *seatSet) release(requests ...*productRequest) {
 		req.outOfService = false
 		req.keptTicket = false
 	}
-	if !slices.ContainsFunc(set.requests, (*productRequest).hasSeat) {
+	if !anyHasSeat(set.requests) {
 		set.yieldTimer = nil
 	}
 }

@@ -36,7 +36,7 @@ const (
 )
 
 // backupScheduler writes a node's backups: at the configured interval, and after each restore or change of the
-// signing keys.
+// signing keys. Its copier then copies each backup off the machine, if the configuration asks for that.
 type backupScheduler struct {
 	config config.Config
 	log    hclog.Logger
@@ -55,16 +55,24 @@ type lastBackup struct {
 func newBackupScheduler(c config.Config, log hclog.Logger) *backupScheduler {
 	b := &backupScheduler{config: c, log: log, copier: newBackupCopier(c, log)}
 	b.last.Store(new(lastBackup))
-	if identity, err := cluster.DirectoryOf(c.Node.DataDir); err == nil {
-		list, _ := backup.List(c.BackupDir()) // the next backup reports what is wrong with the directory
-		for _, s := range list {
-			if s.Cluster == identity.Cluster && s.Node == c.Node.ID {
-				b.last.Store(&lastBackup{Stored: s})
-				break
-			}
+	identity, err := cluster.DirectoryOf(c.Node.DataDir)
+	if err != nil {
+		return b
+	}
+	newestFirst, _ := backup.List(c.BackupDir()) // the next backup reports what is wrong with the directory
+	for _, stored := range newestFirst {
+		if stored.Cluster == identity.Cluster && stored.Node == c.Node.ID {
+			b.last.Store(&lastBackup{Stored: stored})
+			break
 		}
 	}
 	return b
+}
+
+// awaitBackupPoll sleeps until the next poll, and returns false if ctx ends first. Tests set a short initial delay,
+// which also makes the polls more frequent.
+func awaitBackupPoll(ctx context.Context, initialDelay time.Duration) bool {
+	return pace.Beat(ctx, min(initialDelay, backupPollInterval))
 }
 
 // start writes backups in the background. stop waits for one that is under way.
@@ -74,7 +82,7 @@ func (b *backupScheduler) start(ctx context.Context, node *cluster.Node, initial
 	running.Go(func() { b.run(ctx, node, initialDelay) })
 	// Copying has its own goroutine, so that a hanging network share doesn't block the backups.
 	copying.Go(func() {
-		for pace.Beat(ctx, min(initialDelay, backupPollInterval)) {
+		for awaitBackupPoll(ctx, initialDelay) {
 			b.copier.copyIfDue(ctx, b.last.Load().Stored, node.Wall)
 		}
 	})
@@ -90,32 +98,40 @@ func (b *backupScheduler) start(ctx context.Context, node *cluster.Node, initial
 // stateGeneration changes with each event that makes earlier backups outdated: a restore, and a new or retired
 // signing key. Catching up from a snapshot counts too, because the node can't tell whether it has missed a restore.
 type stateGeneration struct {
-	// countedAt is the log index at which the state was last recounted, or loaded from a snapshot or a backup.
-	countedAt uint64
+	// rebuiltAtIndex is the log index at which the node last rebuilt the state's derived counts. Loading a backup or a
+	// snapshot always does that, so a new value is the sign of a possible restore.
+	rebuiltAtIndex uint64
 	// keys has the public signing keys, concatenated.
 	keys string
 }
 
+// ignoreStartupChanges updates the backed-up generation g where it differs from the current one only because the node
+// has restarted. Such differences need no backup.
+func (g *stateGeneration) ignoreStartupChanges(current stateGeneration, lastBackupIndex uint64) {
+	if g.keys == "" {
+		// These are the first keys that the node has seen since its start.
+		g.keys = current.keys
+	}
+	if current.rebuiltAtIndex <= lastBackupIndex {
+		// The node has replayed a part of its log that the last backup already includes.
+		g.rebuiltAtIndex = current.rebuiltAtIndex
+	}
+}
+
 // run writes backups until ctx ends.
 func (b *backupScheduler) run(ctx context.Context, node *cluster.Node, initialDelay time.Duration) {
-	backedUp := stateGeneration{countedAt: node.View().CountedAt()}
+	backedUp := stateGeneration{rebuiltAtIndex: node.View().CountedAt()}
 	started := time.Now()
-	for b.config.Backup.Every > 0 && pace.Beat(ctx, min(initialDelay, backupPollInterval)) {
-		if node.Ready() != nil {
+	enabled := b.config.Backup.Every > 0
+	for enabled && awaitBackupPoll(ctx, initialDelay) {
+		if err := node.Ready(); err != nil {
 			continue
 		}
 		view := node.View()
 		now := node.Wall()
 		last := *b.last.Load()
-		current := stateGeneration{countedAt: view.CountedAt(), keys: string(slices.Concat(view.SigningKeys()...))}
-		if backedUp.keys == "" {
-			// The first keys that the node sees after its start are not a change.
-			backedUp.keys = current.keys
-		}
-		if current.countedAt <= last.Index {
-			// The last backup already includes the loaded state, as when the node replays its log after a restart.
-			backedUp.countedAt = current.countedAt
-		}
+		current := stateGeneration{rebuiltAtIndex: view.CountedAt(), keys: string(slices.Concat(view.SigningKeys()...))}
+		backedUp.ignoreStartupChanges(current, last.Index)
 		initialDelayOver := time.Since(started) >= initialDelay
 		needed := b.isBackupDue(last, now, initialDelayOver) || current != backedUp
 		if !needed || !canSign(node, view) {

@@ -11,6 +11,9 @@ import (
 	"github.com/licet/licet/internal/metrics"
 )
 
+// This file converts what package cluster knows about this node and the other members into the types of the API and of
+// the metrics.
+
 // unhealthyAfter is how long a healthy member can be without contact to the leader.
 const unhealthyAfter = 2 * time.Second
 
@@ -40,11 +43,12 @@ func (n Node) Status(context.Context) apiv1.NodeStatus {
 		},
 	}
 	status.Clock = clockStatus(s.Clock)
-	status.TimeAheadMs = s.TimeAhead.Milliseconds()
+	status.TimeAheadMs = s.TimeAhead.Milliseconds() // of the cluster's time, compared with this node's clock
 	status.LostData = s.Lost
 	status.QuorumLost = s.QuorumLost
-	status.Erased = n.Erased()
+	status.Erased = n.Erased() // the index of the last erasure of personal data that is complete on this disk
 	if setback := s.View.Setback(); setback != nil {
+		// The cluster has gone back to an older copy of its data.
 		at := time.UnixMilli(setback.WallMs).UTC()
 		status.SetBack = &at
 	}
@@ -55,8 +59,8 @@ func (n Node) Status(context.Context) apiv1.NodeStatus {
 	status.AloneSeconds = uint64(s.IsolatedFor.Seconds())
 	status.Riding = n.gracePeriodSites()
 	if s.Role != cluster.Leader {
-		ms := s.Age.Milliseconds()
-		status.Consensus.LastContactMs = &ms
+		sinceLeaderContact := s.Age.Milliseconds()
+		status.Consensus.LastContactMs = &sinceLeaderContact
 	}
 	return status
 }
@@ -64,7 +68,7 @@ func (n Node) Status(context.Context) apiv1.NodeStatus {
 // gracePeriodSites lists the sites that are in their partition grace period. It is nil if there are none. In that
 // period, an isolated site keeps its seats. The API calls such a site "riding".
 func (n Node) gracePeriodSites() *[]apiv1.RidingSite {
-	sites, here := n.SitesInGracePeriod()
+	sites, thisNodeIsIsolated := n.SitesInGracePeriod()
 	if len(sites) == 0 {
 		return nil
 	}
@@ -76,7 +80,7 @@ func (n Node) gracePeriodSites() *[]apiv1.RidingSite {
 			Leases:  site.Leases,
 			Revoked: site.Revoked,
 			Until:   time.UnixMilli(site.UntilMs).UTC(),
-			Here:    here,
+			Here:    thisNodeIsIsolated,
 			Gone:    site.Gone,
 			Running: site.Running,
 		}
@@ -90,6 +94,7 @@ func (n Node) addVitals(status *apiv1.NodeStatus) {
 	if vitals.Disk.Size > 0 {
 		status.Disk = &apiv1.DiskSpace{FreeBytes: vitals.Disk.Free, SizeBytes: vitals.Disk.Size}
 	}
+	// Reach compares how much history the node expects to keep with how much it should keep.
 	if retention := vitals.Reach; retention != nil {
 		status.History = &apiv1.HistoryReach{
 			ReachDays:  uint64(retention.Expected.Hours() / 24),
@@ -130,7 +135,7 @@ func roleOf(s cluster.Status) apiv1.Role {
 	switch {
 	case s.Role == cluster.Stopped:
 		return apiv1.RoleStopping
-	case s.LastIndex == 0:
+	case s.LastIndex == 0: // the Raft log is still empty
 		return apiv1.RoleStarting
 	case s.Role == cluster.Leader:
 		return apiv1.RoleLeader
@@ -151,10 +156,6 @@ func (n Node) Members(ctx context.Context) (apiv1.MemberList, error) {
 	}
 	list := apiv1.MemberList{Members: []apiv1.Member{}}
 	for _, m := range members {
-		recentContact := m.Contact >= 0 && m.Contact < unhealthyAfter // negative means never
-		keepsUp := m.Leader || recentContact
-		hasSameState := !m.Differs
-		healthyFromHere := m.Reachable && hasSameState && keepsUp
 		member := apiv1.Member{
 			ID:         m.ID,
 			Address:    m.Address,
@@ -164,7 +165,7 @@ func (n Node) Members(ctx context.Context) (apiv1.MemberList, error) {
 			Voter:      m.Voter,
 			Replica:    m.Replica,
 			Leader:     m.Leader,
-			Healthy:    healthyFromHere || m.HealthyElsewhere,
+			Healthy:    isHealthyMember(m),
 			Miscounted: strings.Join(m.Miscounted, ", "),
 		}
 		if m.Leader {
@@ -182,6 +183,16 @@ func (n Node) Members(ctx context.Context) (apiv1.MemberList, error) {
 	}
 	slices.SortFunc(list.Members, func(a, b apiv1.Member) int { return strings.Compare(a.ID, b.ID) })
 	return list, nil
+}
+
+// isHealthyMember reports whether a member responds, has the same state as the others, and is in contact with the
+// leader.
+func isHealthyMember(m cluster.Member) bool {
+	if m.HealthyElsewhere {
+		return true // only this node's link to the member is broken, and other nodes report it as healthy
+	}
+	recentContact := m.Contact >= 0 && m.Contact < unhealthyAfter // negative means never
+	return m.Reachable && !m.Differs && (m.Leader || recentContact)
 }
 
 // addMaintenanceStatus fills in what a member says about its certificates, backups, links, gossip and last upgrade.
@@ -226,11 +237,11 @@ func (n Node) Sample() metrics.Sample {
 		sample.BackupCopy = b.copier.last.Load().At
 		sample.CopiesBackups = b.copier.isEnabled()
 	}
-	for target, c := range n.Copies {
+	for target, auditExporter := range n.Copies {
 		if sample.Copies == nil {
 			sample.Copies = make(map[string]metrics.Copy)
 		}
-		sample.Copies[target] = metrics.Copy(c.Progress())
+		sample.Copies[target] = metrics.Copy(auditExporter.Progress())
 	}
 	if ends := n.apiCertificateExpiry(); !ends.IsZero() {
 		sample.Certificates["http"] = ends

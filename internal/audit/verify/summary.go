@@ -37,9 +37,11 @@ func (s *Summary) Incomplete() bool {
 	return len(s.Gaps) > 0 || slices.ContainsFunc(s.Reports, unfinished)
 }
 
-// All checks the hash chain of each directory or file of copied entries, and compares them with each other. It
-// checks that one continues where another ends, and fills the gaps of one from the others. It also checks them
-// against their checkpoints and, if anchors has trusted keys, verifies the checkpoints' signatures.
+// All verifies each of dirs, which are audit directories or exported files, and then compares them. Where two overlap,
+// they must have the same entries, and where one ends, the next must continue its hash chain.
+//
+// A checkpoint is a node's signature of the chain up to an entry. anchors has what the user trusts: the keys that
+// verify checkpoints, and checkpoints that were stored elsewhere. It may be nil.
 func All(dirs []string, anchors *Anchors) (*Summary, error) {
 	summary := new(Summary)
 	for _, dir := range dirs {
@@ -49,7 +51,7 @@ func All(dirs []string, anchors *Anchors) (*Summary, error) {
 		}
 		summary.Reports = append(summary.Reports, report)
 		startsEarlier := summary.First == 0 || report.First < summary.First
-		if report.First != 0 && startsEarlier {
+		if hasEntries := report.First != 0; hasEntries && startsEarlier {
 			summary.First = report.First
 		}
 		summary.Last = max(summary.Last, report.Last)
@@ -73,18 +75,24 @@ func (s *Summary) checkContinuity() (between []auditfile.Gap, err error) {
 	byFirstEntry := func(a, b *Report) int { return cmp.Compare(a.First, b.First) }
 	sorted := slices.SortedStableFunc(slices.Values(s.Reports), byFirstEntry)
 	for _, report := range sorted {
-		switch {
-		case report.First == 0: // the directory has no entries
+		if report.First == 0 {
+			continue // the directory has no entries
+		}
+		if previous == nil {
+			previous = report
 			continue
-		case previous == nil || report.First <= previous.Last: // overlapping directories were already compared
+		}
+		switch {
+		case report.First <= previous.Last:
+			// The directories overlap, so recordFirstConflict has compared them.
 		case report.First > previous.Last+1:
 			between = append(between, auditfile.Gap{From: previous.Last + 1, To: report.First - 1})
-		default:
+		default: // this directory begins exactly where the previous one ends
 			if err := s.checkContinues(previous, report); err != nil {
 				return between, err
 			}
 		}
-		if previous == nil || report.Last > previous.Last {
+		if report.Last > previous.Last {
 			previous = report
 		}
 	}
@@ -93,7 +101,7 @@ func (s *Summary) checkContinuity() (between []auditfile.Gap, err error) {
 
 // checkContinues records a conflict unless the later directory continues the hash chain of the earlier one.
 func (s *Summary) checkContinues(earlier, later *Report) error {
-	end, known, err := ChainAt(earlier.Dir, earlier.Last)
+	lastHash, known, err := ChainAt(earlier.Dir, earlier.Last)
 	if err != nil || !known {
 		return err
 	}
@@ -101,7 +109,9 @@ func (s *Summary) checkContinues(earlier, later *Report) error {
 	if err != nil || len(entries) == 0 {
 		return err
 	}
-	if first := entries[0]; first.Seq == later.First && trail.NextChain(end, first.Proto()) != first.Chain {
+	// An entry's hash (Chain) is computed from the previous entry's hash and its own content.
+	first := entries[0]
+	if first.Seq == later.First && trail.NextChain(lastHash, first.Proto()) != first.Chain {
 		s.Conflicts = append(s.Conflicts, Fault{Row: later.First, Text: fmt.Sprintf(
 			"entry %d of %s does not follow from entry %d of %s", later.First, later.Dir, earlier.Last, earlier.Dir)})
 	}
@@ -129,14 +139,15 @@ func checkWithCheckpoints(dir string, anchors *Anchors) (*Report, error) {
 	return report, report.checkCheckpoints(own, anchors)
 }
 
-// collectGaps sets Gaps to the entries that no directory has. The argument lists the gaps between directories.
-func (s *Summary) collectGaps(missing []auditfile.Gap) {
+// collectGaps sets Gaps to the entries that no directory has. It starts with the gaps between and within the
+// directories, and subtracts what any of them has.
+func (s *Summary) collectGaps(between []auditfile.Gap) {
+	missing := between
 	for _, r := range s.Reports {
 		for _, g := range r.Gaps {
 			missing = append(missing, auditfile.Gap{From: g.From, To: g.To})
 		}
 	}
-	// Remove the ranges that some directory has.
 	for _, r := range s.Reports {
 		for _, verified := range r.verifiedRanges {
 			var rest []auditfile.Gap
@@ -146,13 +157,19 @@ func (s *Summary) collectGaps(missing []auditfile.Gap) {
 			missing = rest
 		}
 	}
-	// Merge the gaps that overlap or touch.
-	slices.SortFunc(missing, func(a, b auditfile.Gap) int { return cmp.Compare(a.From, b.From) })
-	for _, g := range missing {
-		if end := len(s.Gaps) - 1; end >= 0 && s.Gaps[end].To >= g.From-1 {
-			s.Gaps[end].To = max(s.Gaps[end].To, g.To)
-			continue
+	s.Gaps = mergeAdjacentGaps(missing)
+}
+
+// mergeAdjacentGaps sorts gaps, and merges those that overlap or touch. For example, 3-5 and 6-9 become 3-9.
+func mergeAdjacentGaps(gaps []auditfile.Gap) (merged []auditfile.Gap) {
+	slices.SortFunc(gaps, func(a, b auditfile.Gap) int { return cmp.Compare(a.From, b.From) })
+	for _, gap := range gaps {
+		last := len(merged) - 1
+		if last >= 0 && merged[last].To >= gap.From-1 {
+			merged[last].To = max(merged[last].To, gap.To)
+		} else {
+			merged = append(merged, gap)
 		}
-		s.Gaps = append(s.Gaps, g)
 	}
+	return merged
 }

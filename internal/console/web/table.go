@@ -17,6 +17,8 @@ import (
 
 // This file sorts tables and divides them into pages. In the URL's query, "table" and "sort" name the sorted table and
 // column, "down" reverses the order, and "row-TABLE" is the first row to show.
+//
+// The file also has the other helpers for lists: formatting a row, the search field, and shortening a list of notes.
 
 // maxSortedRows is the most rows that a page reads in order to sort them.
 const maxSortedRows = 10_000
@@ -30,18 +32,20 @@ func (req *Request) sortColumn(table *ui.Section) int {
 	return slices.Index(table.Head, heading)
 }
 
-// FillTable fills a table with one page of a list from the API. name is the query parameter for the cursor. read adds
-// the rows after a cursor, and returns the next cursor. The API can't sort, so a sorted table reads the whole list.
+// FillTable fills a table with one page of a list from the API. read adds the rows after a cursor to the table, and
+// returns the next cursor. cursorParam is the query parameter that holds the page's cursor. The API can't sort, so a
+// sorted table reads the whole list. If read fails, the table shows the error.
 func FillTable[K string | uint64](
 	req *Request,
 	table *ui.Section,
-	name string,
+	cursorParam string,
 	pageSize int,
 	read func(after K, limit int) (next K, err error),
 ) {
 	if req.sortColumn(table) >= 0 {
 		complete, err := readAllTableRows(table, read)
-		if table.ShowError(err) {
+		if err != nil {
+			table.ShowError(err)
 			table.Rows = nil
 			return
 		}
@@ -55,12 +59,14 @@ func FillTable[K string | uint64](
 		table.Lead = humanize.JoinNonEmpty(" ", table.Lead,
 			"This list is too long to sort: it has more than 10,000 rows.")
 	}
-	after := cursorInQuery[K](req, name)
+	after := cursorInQuery[K](req, cursorParam)
 	next, err := read(after, pageSize)
-	if !table.ShowError(err) {
-		table.Actions = append(pagingLinks(req, name, next), table.Actions...)
-		table.SortsAllPages = true
+	if err != nil {
+		table.ShowError(err)
+		return
 	}
+	table.Actions = append(pagingLinks(req, cursorParam, next), table.Actions...)
+	table.SortsAllPages = true // a click on a heading sorts the whole list, not just this page
 }
 
 // readAllTableRows calls read, which adds rows to the table, until the list is complete or has maxSortedRows.
@@ -99,7 +105,7 @@ func (req *Request) PaginateBy(table *ui.Section, rows int) {
 	from, _ := strconv.Atoi(req.Query.Get(name)) // 0 is the first page
 	from = min(max(from, 0), len(table.Rows))
 	to := min(from+rows, len(table.Rows))
-	next := 0
+	next := 0 // no next page
 	if to != len(table.Rows) {
 		next = to
 	}
@@ -130,15 +136,19 @@ func (req *Request) prepareTable(table *ui.Section) {
 		heading := ui.Column{Text: head, Number: slices.ContainsFunc(table.Rows, hasNumber)}
 		if sortable && head != "" {
 			if sortedColumn == i {
-				heading.Order = "ascending"
-				if req.Query.Has("down") {
-					heading.Order = "descending"
-				}
+				heading.Order = req.requestedSortOrder()
 			}
 			heading.URL = req.sortURL(table, heading)
 		}
 		table.Columns = append(table.Columns, heading)
 	}
+}
+
+func (req *Request) requestedSortOrder() string {
+	if req.Query.Has("down") {
+		return "descending"
+	}
+	return "ascending"
 }
 
 // sortURL returns the URL that sorts a table by a column, or reverses its order, starting at the first page.
@@ -218,7 +228,7 @@ func (req *Request) AddRow(table *ui.Section, values []any) *ui.Cell {
 // pagingLinks returns links to the first and the next page of a list. name is the query parameter for its cursor.
 func pagingLinks[K comparable](req *Request, name string, next K) (links []ui.Link) {
 	if req.Query.Get(name) != "" {
-		req.pagingParams = append(req.pagingParams, name)
+		req.pagingParams = append(req.pagingParams, name) // so that sortURL can drop the cursor
 		links = append(links, ui.Link{Text: "First page", URL: req.URLWith(name, ""), Paging: true})
 	}
 	var none K
@@ -243,14 +253,16 @@ func (req *Request) SearchOption() client.ReadOption {
 // MaxNotes is how many things of one kind a summary names.
 const MaxNotes = 5
 
-// AddFirstNotes copies the first notes of another page. It links to the full list if there are more notes, or if the
-// caller checked only a part of the list (truncated).
+// AddFirstNotes copies up to MaxNotes notes, such as warnings, from another page into a summary page. It links to the
+// full list if there are more notes, or if the caller checked only a part of the list (truncated). kind names what the
+// list has, such as "pools", and target is its URL.
 func AddFirstNotes(page *ui.Page, other *ui.Page, truncated bool, kind, target string) {
 	page.Notes = append(page.Notes, other.Notes[:min(len(other.Notes), MaxNotes)]...)
 	viewAll := []ui.Link{{Text: "View all " + kind, URL: target}}
 	switch {
 	case len(other.Notes) > MaxNotes:
-		page.AddNote(other.Notes[MaxNotes].Level, viewAll,
+		firstOmitted := other.Notes[MaxNotes]
+		page.AddNote(firstOmitted.Level, viewAll,
 			"And %d more like this. See the list of %s.", len(other.Notes)-MaxNotes, kind)
 	case truncated:
 		page.AddNote("warn", viewAll, "This page checks only the first %d %s.", MaxListLimit, kind)

@@ -32,7 +32,9 @@ var requestVerbs = []string{
 	"write_return",
 }
 
-// request is the parsed first line from the application, which says what the keeper is to do.
+// request is the parsed first line from the application. The application's license library starts the keeper
+// (licet-seat) as a child process, which gets and holds a seat for it. The line has a verb, such as take, and then the
+// names and values of fields.
 type request struct {
 	desktop.Request
 	verb string
@@ -54,19 +56,19 @@ func badRequest(err error) error {
 // readRequest parses and checks a request, and fills in its defaults. An unknown verb takes precedence over any other
 // error.
 func readRequest(text string) (request, error) {
-	l, syntaxErr := parseLine(text)
-	r := request{verb: l.verb()}
+	words, syntaxErr := parseLine(text)
+	r := request{verb: words.verb()}
 	if !slices.Contains(requestVerbs, r.verb) {
-		// The libraries recognise a licet-seat that is too old by the beginning of this text.
+		// Keep the beginning of this message. From it, a library learns that the keeper is too old for the verb.
 		return r, fmt.Errorf("%.40q is not %s", r.verb, strings.Join(requestVerbs, " or "))
 	}
 	if syntaxErr != nil {
 		return r, syntaxErr
 	}
 	// After the verb, names and values alternate.
-	for i := 1; i < len(l); i += 2 {
-		name := l[i]
-		value := l[i+1]
+	for i := 1; i < len(words); i += 2 {
+		name := words[i]
+		value := words[i+1]
 		if err := r.setField(name, value); err != nil {
 			return r, fmt.Errorf("%.40s: %w", name, err)
 		}
@@ -84,18 +86,24 @@ func readRequest(text string) (request, error) {
 
 // checkFields checks that the request has the fields that its verb requires, and none that belong to other verbs.
 func (r *request) checkFields() error {
-	for _, field := range []struct {
-		name            string
-		given, required bool
-		verbs           []string
-	}{
-		{"days", r.Checkout.BorrowDays != 0, true, []string{"borrow"}},
-		{"file", r.file != "", true, []string{"write_request", "load_response", "write_return"}},
-		{"move", r.Checkout.Move, false, []string{"borrow", "write_request"}},
-		{"move_from", r.Checkout.MoveFrom != "", false, []string{"borrow", "move", "write_request"}},
-		{"wait", r.Checkout.Queue, false, []string{"take"}},
-	} {
-		switch allowed := slices.Contains(field.verbs, r.verb); {
+	type restrictedField struct {
+		name  string
+		given bool
+		// verbs are the verbs that allow the field. If required is set, they also need it.
+		verbs    []string
+		required bool
+	}
+	fileVerbs := []string{"write_request", "load_response", "write_return"}
+	fields := []restrictedField{
+		{name: "days", given: r.Checkout.BorrowDays != 0, verbs: []string{"borrow"}, required: true},
+		{name: "file", given: r.file != "", verbs: fileVerbs, required: true},
+		{name: "move", given: r.Checkout.Move, verbs: []string{"borrow", "write_request"}},
+		{name: "move_from", given: r.Checkout.MoveFrom != "", verbs: []string{"borrow", "move", "write_request"}},
+		{name: "wait", given: r.Checkout.Queue, verbs: []string{"take"}},
+	}
+	for _, field := range fields {
+		allowed := slices.Contains(field.verbs, r.verb)
+		switch {
 		case allowed && field.required && !field.given:
 			return fmt.Errorf("%s: the value is missing", field.name)
 		case !allowed && field.given:
@@ -136,9 +144,10 @@ func (r *request) setField(name, value string) (err error) {
 		checkout.Queue, err = parseFlag(value)
 	case "move":
 		checkout.Move, err = parseFlag(value)
-	case "released":
+	case "released": // the release date of the application's version
+		const startOfDay = false // a date means the start of that day
 		var at time.Time
-		at, err = humanize.ParseTime(value, false)
+		at, err = humanize.ParseTime(value, startOfDay)
 		checkout.Released = &at
 	default:
 		if textFields[name] == nil {
@@ -173,8 +182,8 @@ func (r *request) addVendorKey(key string) error {
 	return nil
 }
 
-// connect is like newClient, and also stores the endpoints in the request, so that it applies only to the seats of
-// that cluster.
+// connect creates a client, and stores its endpoints in the request. This host may have stored seats from several
+// clusters, and the endpoints select those that the request is about.
 func (r *request) connect() (*client.Client, error) {
 	c, err := r.newClient()
 	if err == nil {

@@ -20,6 +20,9 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
+// This file is the HTTP interface of the sidecar, a local service that a web application asks whether a user may log
+// in. The service answers from a signed permit, which it renews at the license server (the cluster).
+
 const (
 	statusPath = "/v1/status"
 	// clusterTimeout is how long a request can wait for the cluster.
@@ -57,7 +60,8 @@ func (s *Service) respond(r *http.Request) (code int, body any) {
 		return http.StatusBadRequest, rejection(apiv1.CodeBadRequest, fmt.Sprintf("The request is invalid: %v.", err),
 			"Send a JSON object with these fields: "+cmp.Or(strings.Join(op.fields, ", "), "none")+".")
 	}
-	// A worker that hangs up must not make a renewal fail, which would look like an outage.
+	// The operation may renew the permit. Don't cancel it if the application hangs up, because the service would take
+	// the failed renewal for an outage of the cluster.
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Context()), clusterTimeout)
 	defer cancel()
 	if body, err = op.run(ctx, input); err != nil {
@@ -83,23 +87,25 @@ func (s *Service) errorResponse(err error) (int, result) {
 			fmt.Sprintf("The license could not be renewed: %v.", err), "Try again, or tell your administrator.")
 	}
 	body := rejection(e.Code, e.Detail, e.Advice())
+	rejectedByCluster := e.Status >= http.StatusBadRequest && e.Status < http.StatusInternalServerError
 	switch {
 	case e.Code == apiv1.CodeBadRequest:
 		return http.StatusBadRequest, body
-	case e.Status/100 == 4 && e.Status != http.StatusTooManyRequests:
+	case rejectedByCluster && e.Status != http.StatusTooManyRequests:
 		return http.StatusForbidden, body
 	}
 	return http.StatusServiceUnavailable, body
 }
 
-// request has the fields of a request's body. active is the number of active users in each area of the license.
+// request has the fields of a request's body. active is the number of active users in each area, which is a
+// category of users in the license.
 type request struct {
 	user, area string
 	active     apiv1.Quantities
 }
 
-// readRequest reads a body with exactly these fields. Ignoring others would be unsafe: a service that was started
-// with --own-users by mistake would allow the login of any user.
+// readRequest reads a body with exactly these fields. Ignoring others would be unsafe. With --own-users, the service
+// doesn't check individual users. If that flag was set by mistake, ignoring the field "user" would let anybody log in.
 func readRequest(body io.Reader, fields []string) (r request, err error) {
 	given, err := readObject(body)
 	if err != nil {
@@ -111,10 +117,9 @@ func readRequest(body io.Reader, fields []string) (r request, err error) {
 		}
 	}
 	for _, name := range fields {
-		err = cmp.Or(err, r.readField(name, given[name]))
-	}
-	if err != nil {
-		return r, err
+		if err := r.readField(name, given[name]); err != nil {
+			return r, err
+		}
 	}
 	needsAreaCount := r.active != nil && r.area != ""
 	if _, counted := r.active[r.area]; needsAreaCount && !counted {
@@ -124,6 +129,7 @@ func readRequest(body io.Reader, fields []string) (r request, err error) {
 	return r, nil
 }
 
+// readObject reads a body as a JSON object. An empty body counts as an object without fields.
 func readObject(body io.Reader) (fields map[string]json.RawMessage, err error) {
 	content, err := io.ReadAll(io.LimitReader(body, maxBody+1))
 	switch {
@@ -149,7 +155,8 @@ func (r *request) readField(field string, value json.RawMessage) error {
 	return nil
 }
 
-// readCounts checks counts before the service remembers them. It doesn't take null for 0, which would free licenses.
+// readCounts reads the field "active", such as {"editors": 12}. It rejects a count of null, because reading that as 0
+// would free the area's licenses.
 func (r *request) readCounts(value json.RawMessage) (err error) {
 	invalid := fmt.Errorf(`the field "active" must give up to %d areas a whole number from 0 to %d`,
 		signed.MaxAreas, signed.MaxQuantity)

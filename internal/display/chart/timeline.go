@@ -2,12 +2,16 @@ package chart
 
 import (
 	"fmt"
+	"math"
 	"slices"
 	"time"
 
 	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/report/stats"
 )
+
+// This file draws usage over time. Each column has bars for the peak and the average, and a line shows the capacity.
+// Horizontal positions are percentages of the width, and vertical ones are pixels from the top.
 
 // Step is the time that a column stands for, in the reader's calendar.
 type Step string
@@ -49,7 +53,7 @@ func (s Step) start(t time.Time) time.Time {
 	}
 	// Where summer time begins at midnight, 0:00 doesn't exist, and time.Date may return 23:00 of the day before.
 	at := time.Date(year, month, day, 0, 0, 0, 0, t.Location())
-	if at.Hour() > 12 {
+	if isEveningBefore := at.Hour() > 12; isEveningBefore {
 		at = at.Add(time.Hour)
 	}
 	return at
@@ -74,18 +78,20 @@ func (s Step) title(start time.Time) string {
 
 // Sum adds hourly points up to steps in a time zone. A step's Size, which is the capacity, is that of its last hour.
 func (s Step) Sum(hours []stats.Point, zone *time.Location) (sums []stats.Point) {
-	count := 0.0
+	hoursInStep := 0.0
 	for _, point := range hours {
-		if from := s.start(point.From.In(zone)); len(sums) == 0 || !from.Equal(sums[len(sums)-1].From) {
-			sums = append(sums, stats.Point{From: from})
-			count = 0
+		stepStart := s.start(point.From.In(zone))
+		beginsStep := len(sums) == 0 || !stepStart.Equal(sums[len(sums)-1].From)
+		if beginsStep {
+			sums = append(sums, stats.Point{From: stepStart})
+			hoursInStep = 0
 		}
 		last := &sums[len(sums)-1]
-		count++
+		hoursInStep++
 		last.Peak = max(last.Peak, point.Peak)
 		last.Size = point.Size
 		last.Denials += point.Denials
-		last.Average += (point.Average - last.Average) / count // the running mean of the step's hours
+		last.Average += (point.Average - last.Average) / hoursInStep // the running mean of the step's hours
 	}
 	return sums
 }
@@ -111,10 +117,9 @@ type timeline struct {
 	Figure
 	step   Step
 	starts []time.Time
-	// top is the highest value of the vertical axis, and maxDenials is the most denials in one column.
-	top, maxDenials uint64
-	// bottom is the position of the time axis, in pixels from the top.
-	bottom float64
+	// axisMax is the highest value of the vertical axis, and maxDenials is the most denials in one column.
+	axisMax, maxDenials uint64
+	timeAxisY           float64
 }
 
 // Timeline draws use against capacity from hourly points in order of time. measure is "seat" or
@@ -123,26 +128,22 @@ func Timeline(hours []stats.Point, zone *time.Location, measure string) *Figure 
 	if len(hours) == 0 {
 		return nil
 	}
-	// The axis covers whole days, so that a single hour of data doesn't fill the whole width.
-	from := Daily.start(hours[0].From.In(zone))
-	to := Daily.next(Daily.start(hours[len(hours)-1].From.In(zone)))
-	t := &timeline{step: stepFor(to.Sub(from)), bottom: plotBottom}
-	for at := t.step.start(from); at.Before(to); at = t.step.next(at) {
-		t.starts = append(t.starts, at)
-	}
+	t := newEmptyTimeline(hours[0].From.In(zone), hours[len(hours)-1].From.In(zone))
 	sums := t.step.Sum(hours, zone)
 	for _, point := range sums {
-		t.top = max(t.top, point.Peak, point.Size)
+		t.axisMax = max(t.axisMax, point.Peak, point.Size)
 		t.maxDenials = max(t.maxDenials, point.Denials)
 	}
 	t.Kind = "timeline"
 	t.Label = fmt.Sprintf("Usage in %ss, per %s", measure, t.step)
-	t.Legend = []Key{{"peak", "peak"}, {"mean", "average"}, {"limit", "capacity"}}
-	if t.maxDenials > 0 {
-		t.Legend = append(t.Legend, Key{"refused", "denials"})
-		t.bottom = stripBottom
+	t.Legend = []Key{
+		{Class: "peak", Text: "peak"}, {Class: "mean", Text: "average"}, {Class: "limit", Text: "capacity"},
 	}
-	t.Height = t.bottom + axisHeight
+	if t.maxDenials > 0 {
+		t.Legend = append(t.Legend, Key{Class: "refused", Text: "denials"})
+		t.timeAxisY = stripBottom
+	}
+	t.Height = t.timeAxisY + axisHeight
 	t.addCountAxis()
 	t.addTimeAxis()
 	for _, point := range sums {
@@ -154,20 +155,32 @@ func Timeline(hours []stats.Point, zone *time.Location, measure string) *Figure 
 	return &t.Figure
 }
 
+// newEmptyTimeline divides a period into columns. They cover whole days, so that a single hour of data doesn't fill the
+// whole width.
+func newEmptyTimeline(firstHour, lastHour time.Time) *timeline {
+	from := Daily.start(firstHour)
+	to := Daily.next(Daily.start(lastHour))
+	t := &timeline{step: stepFor(to.Sub(from)), timeAxisY: plotBottom}
+	for at := t.step.start(from); at.Before(to); at = t.step.next(at) {
+		t.starts = append(t.starts, at)
+	}
+	return t
+}
+
 // x converts a number of columns to a part of the figure's width.
 func (t *timeline) x(column float64) Percent { return Percent(100 * column / float64(len(t.starts))) }
 
 // y converts a number of seats or units to pixels from the top.
 func (t *timeline) y(n float64) float64 {
-	return rounded(plotBottom-(plotBottom-plotTop)*n/float64(t.top), 1)
+	return rounded(plotBottom-(plotBottom-plotTop)*n/float64(t.axisMax), 1)
 }
 
-// addCountAxis rounds t.top up to a tick, and draws the grid lines and labels of the vertical axis.
+// addCountAxis rounds t.axisMax up to a tick, and draws the grid lines and labels of the vertical axis.
 func (t *timeline) addCountAxis() {
 	const maxTicks = 6
 	var interval uint64
-	interval, t.top = axisScale(t.top, maxTicks)
-	for n := uint64(0); n <= t.top; n += interval {
+	interval, t.axisMax = axisScale(t.axisMax, maxTicks)
+	for n := uint64(0); n <= t.axisMax; n += interval {
 		y := t.y(float64(n))
 		t.Boxes = append(t.Boxes, Box{Class: "grid", Width: 100, Y: y, Height: 1})
 		t.Texts = append(t.Texts, Text{Class: "left", Text: formatTick(n), Y: y + centredLabelOffset})
@@ -184,7 +197,7 @@ func (t *timeline) addTimeAxis() {
 	var labels []Text
 	for i := range t.starts {
 		if text := t.label(i); text != "" {
-			labels = append(labels, Text{Text: text, X: t.x(float64(i) + 0.5), Y: t.bottom + axisLabelOffset})
+			labels = append(labels, Text{Text: text, X: t.x(float64(i) + 0.5), Y: t.timeAxisY + axisLabelOffset})
 		}
 	}
 	if len(labels) == 0 {
@@ -203,7 +216,7 @@ func (t *timeline) addTimeAxis() {
 			label.Class = "middle minor"
 		}
 		t.Texts = append(t.Texts, label)
-		t.Boxes = append(t.Boxes, Box{Class: "tick", X: label.X, Y: t.bottom, Height: timeTickHeight})
+		t.Boxes = append(t.Boxes, Box{Class: "tick", X: label.X, Y: t.timeAxisY, Height: timeTickHeight})
 	}
 }
 
@@ -234,13 +247,13 @@ func (t *timeline) label(i int) string {
 // hourColumnLabel labels midnight with the date. It also labels every third hour in a chart of one day, every sixth in
 // a chart of two days, and so on.
 func hourColumnLabel(at time.Time, columns int) string {
-	// Round up to whole days, but ignore the one extra hour at the end of summer time.
-	hours := columns - 1
-	days := (hours + 23) / 24
+	// A day has 23 to 25 hourly columns, because of summer time. Drop the possible extra hour, and round up.
+	days := int(math.Ceil(float64(columns-1) / 24))
+	hoursPerLabel := 3 * days
 	switch {
 	case at.Hour() == 0:
 		return at.Format("2 Jan")
-	case at.Hour()%(3*days) == 0:
+	case at.Hour()%hoursPerLabel == 0:
 		return at.Format("15:04")
 	}
 	return ""
@@ -283,7 +296,7 @@ func (t *timeline) addColumn(i int, point stats.Point) {
 		tooltip = append(tooltip, humanize.Plural(point.Denials, "denial"))
 	}
 	t.extendCapacityLine(left, right, t.y(float64(point.Size)))
-	wholeColumn := Box{X: left, Width: right - left, Y: plotTop, Height: t.bottom - plotTop}
+	wholeColumn := Box{X: left, Width: right - left, Y: plotTop, Height: t.timeAxisY - plotTop}
 	t.addSpot(wholeColumn, timelineTooltipTop, tooltip...)
 }
 
@@ -295,7 +308,7 @@ func (t *timeline) extendCapacityLine(left, right Percent, y float64) {
 			last.X2 = right
 			return
 		}
-		t.Lines = append(t.Lines, Line{"limit", left, left, last.Y2, y})
+		t.Lines = append(t.Lines, Line{Class: "limit", X1: left, X2: left, Y1: last.Y2, Y2: y})
 	}
-	t.Lines = append(t.Lines, Line{"limit", left, right, y, y})
+	t.Lines = append(t.Lines, Line{Class: "limit", X1: left, X2: right, Y1: y, Y2: y})
 }

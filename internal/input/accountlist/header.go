@@ -7,6 +7,9 @@ import (
 	"strings"
 )
 
+// This file finds the header in an exported list of users, where headings and remarks may come before it. A list needs
+// a column of user names. It may also have a column "area", with the category of each user's license.
+
 const (
 	// headerSearchLines is how many lines are searched for the header.
 	headerSearchLines = 50
@@ -37,8 +40,13 @@ type header struct {
 	rank int
 }
 
-// A row with columns for both names and areas is certainly the header. Next best is a row with the column that the user
-// chose. Otherwise the row with the most cells wins, because a heading above the table has fewer.
+// The possible headers rank as follows, from the best to the worst:
+//
+//   - A row with columns for both names and areas is certainly the header. It has rankNameAndArea.
+//   - A row with the column of names that the user chose has rankChosen plus its number of titles.
+//   - Any other row's rank is its number of titles, because a heading above the table has fewer than the header.
+//
+// The ranks are more than maxColumns apart, so that no number of titles lifts a row into a better class.
 const (
 	rankChosen      = maxColumns + 1
 	rankNameAndArea = 2 * rankChosen
@@ -47,11 +55,11 @@ const (
 // parseHeader ranks a row as a possible header. It returns nil if no cell is the title of a column of user names.
 func parseHeader(r row, o Options) *header {
 	if len(r.cells) > maxColumns && r.hasValuesFrom(maxColumns) {
-		return nil
+		return nil // the row is too wide
 	}
 	h := &header{row: row{r.line, slices.Clone(r.cells)}, columns: titledColumnsOf(r)}
-	hasChosenColumn := len(h.columnsWithTitle(o.Name)) > 0
-	nameColumns := h.filterColumns(func(c column) bool { return c.key == "name" || loginRank(c) >= 0 })
+	hasChosenColumn := len(h.columnsWithTitle(o.Name)) > 0 // o.Name is the title that the user gave, if any
+	nameColumns := h.filterColumns(column.mayHoldUserNames)
 	switch {
 	case !hasChosenColumn && len(nameColumns) == 0:
 		return nil
@@ -62,7 +70,7 @@ func parseHeader(r row, o Options) *header {
 	case strings.HasSuffix(nameColumns[0].title, ":"):
 		return nil // a remark above the table, such as "User: ann"
 	case slices.ContainsFunc(h.columns, column.titleIsMailAddress):
-		return nil // an account such as "ann@example.com,user", whose role only looks like a title
+		return nil // a row of data such as "ann@example.com,user", in which the role "user" looks like a title
 	default:
 		h.rank = len(h.columns)
 	}
@@ -78,6 +86,9 @@ func titledColumnsOf(r row) (columns []column) {
 	}
 	return columns
 }
+
+// mayHoldUserNames reports whether the title is "name", or a known title for logins, such as "username" or "mail".
+func (c column) mayHoldUserNames() bool { return c.key == "name" || loginRank(c) >= 0 }
 
 func (c column) titleIsMailAddress() bool { return strings.LastIndex(c.title, "@") > 0 }
 
@@ -125,10 +136,14 @@ func (h *header) hasColumn(keys map[string]bool) bool { return h.firstColumn(key
 // columnsWithTitle returns the columns with exactly this title, or else those with the same key.
 func (h *header) columnsWithTitle(title string) []column {
 	exact := h.filterColumns(func(c column) bool { return c.title == title })
-	if len(exact) > 0 || titleKey(title) == "" {
+	if len(exact) > 0 {
 		return exact
 	}
-	return h.columnsWithKey(titleKey(title))
+	key := titleKey(title)
+	if key == "" {
+		return nil // an empty key would match every title without letters or digits
+	}
+	return h.columnsWithKey(key)
 }
 
 // columnForOption returns the column that the user chose with an option, by title or by number.

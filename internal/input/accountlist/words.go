@@ -8,7 +8,12 @@ import (
 	"github.com/licet/licet/internal/system/lazy"
 )
 
-// This file has the vocabulary with which licet recognises the columns and values in exported lists of users.
+// This file has the vocabulary with which licet recognises the columns and values in exported lists of users. Such a
+// list comes from an identity provider, a directory or a staff database. licet needs to find each user's login, and
+// whether they are still active or have left (a leaver). A title is the heading of a column.
+//
+// A set named ...Words is compared with a cell, or with the single words of a title. A set named ...Titles is compared
+// with a whole title.
 
 // wordSet splits a list at white space. An underscore stands for a space within a phrase.
 func wordSet(list string) map[string]bool {
@@ -74,16 +79,20 @@ var (
 	// employmentWords mark a column such as "Employee status", which counts in addition to the account's own state.
 	employmentWords = wordSet(`employee employment staff worker hr mitarbeiter`)
 
-	// endDateTitles are the titles of a leaving date, without fillerWords, employmentWords and dateWords.
+	// endDateTitles are the titles of a leaving date, once fillerWords, employmentWords and dateWords are removed. For
+	// example, "Employee termination date" becomes "termination".
 	endDateTitles = wordSet(`
 		expires expire expiry expiration end ends contract_end end_contract termination leaving left leaver exit
 		separation departure last_working last_work last_worked valid_until valid_to valid_through active_until
 		employed_until austritt austrittsdatum ablaufdatum enddatum vertragsende gültig_bis befristet_bis
 		beschäftigt_bis letzter_arbeitstag kündigung_zum läuft_ab sortie départ fin fin_contrat fin_validité
 		dernier_jour_travaillé baja cessazione dienst einddatum`)
+	// expiryWords mark a title such as "Account expires", under which "yes" doesn't say whether the date has passed.
 	expiryWords = wordSet(`expires expire expiry expiration end ends`)
-	dateWords   = wordSet(`date time day on at of utc datum am de du d fecha data di uit`)
-	// neverWords stand for "no end date". Hyphens are compared as spaces, so _1 matches -1.
+	// dateWords say only that a column holds a date, as in "Date of exit" or "Left on".
+	dateWords = wordSet(`date time day on at of utc datum am de du d fecha data di uit`)
+	// neverWords stand for "no end date". A cell's hyphens become spaces before the comparison, and _ stands for a
+	// space. So _1 matches "-1", _ matches "-", and 0000_00_00 matches "0000-00-00".
 	neverWords = wordSet(`
 		0 _1 _ – never <never> none null n/a 0000_00_00 nie niemals jamais nunca mai nooit unlimited permanent
 		unbefristet`)
@@ -91,11 +100,12 @@ var (
 	leavingWords = wordSet(`
 		end ended ends until leave leaving leaver left exit former retired retirement lock frozen gone preserved
 		archived ende bis fin sortie baja`)
-	// leavingStem and joinedEnding also find such words in a title without spaces or capitals.
+	// leavingStem finds similar hints in a title that can't be split into words, such as "useroffboarded".
 	leavingStem = lazy.Regexp(
 		`expir|terminat|separation|departure|offboard|resign|deactivat|disable|deletion|suspension|` +
 			`deprovision|kickoff|acctflags|austritt|ausgetreten|ablauf|kündigung|deaktivier|désactiv`,
 	)
+	// joinedEnding matches the title of a leaving date that is written as one word, such as "contractenddate".
 	joinedEnding = lazy.Regexp(`^(account|user|employment|contract)?` +
 		`(expires|expiry|expiration|termination|leaving|exit|end)(date|time|at|on)*$`)
 )
@@ -105,10 +115,12 @@ const plainLoginRank = 2
 
 // Column titles, in the form that titleKey returns.
 var (
+	// principalTitles name Microsoft's user principal name, such as ann@example.com.
 	principalTitles = wordSet(`
 		userprincipalname upn userlogonname benutzerprinzipalname nomdutilisateurprincipal
 		nomprincipaldelutilisateur nombreprincipaldeusuario nombreprincipaldelusuario nomeentitàutente
 		nomeprincipaldousuário`)
+	// shortLoginTitles name Active Directory's login without a domain, such as ann.
 	shortLoginTitles = wordSet(`samaccountname prewindows2000logonname`)
 	// loginTitles are the columns that people log in with, the preferred ones first.
 	loginTitles = []map[string]bool{
@@ -129,7 +141,7 @@ var (
 	listHeadings = wordSet(`members users people logins mitglieder benutzer membres utilisateurs`)
 	// permanentIDTitles name ids that stay the same when a name changes.
 	permanentIDTitles = wordSet(`externalid objectid objectguid entryuuid`)
-	// possibleIDTitles may be a row's or an employee's number, so their values decide.
+	// possibleIDTitles may name a permanent id, or only a row's or an employee's number. The column's values decide.
 	possibleIDTitles = wordSet(`id userid oktaid oktauserid guid externaldirectoryobjectid objektid
 		iddobjet iddelobjet iddeobjeto iddelobjeto iddoobjeto idoggetto`)
 
@@ -169,10 +181,12 @@ var (
 	}
 	// lockOutTitles say that somebody has mistyped a password too often, in JumpCloud, eDirectory and OneLogin.
 	lockOutTitles = wordSet(`accountlocked accountlockeddate lockedbyintruder lockeduntil`)
-	rehireTitles  = wordSet(`rehiredate rehired rehiredon wiedereintritt`)
+	// rehireTitles name the date on which a leaver came back.
+	rehireTitles = wordSet(`rehiredate rehired rehiredon wiedereintritt`)
 	// oneLoginTitles identify an export of OneLogin, which may have numbers for its states.
 	oneLoginTitles = wordSet(`invalidloginattempts lockeduntil`)
-	// oneLoginCodes translates those numbers, which are the indexes, for each column. Status 6 has no translation.
+	// oneLoginCodes translates those numbers for the columns "status" and "state". A number is an index into the list,
+	// so status 2 is "suspended". Status 6 has no translation, and stays "6".
 	oneLoginCodes = map[string][]string{
 		"status": {
 			"unactivated", "active", "suspended", "locked out", "password expired", "password reset", "6",
@@ -180,8 +194,8 @@ var (
 		},
 		"state": {"unapproved", "approved", "rejected", "unlicensed"},
 	}
-	// doubtfulTitles may be about something else: a part of a country, a guest's invitation (Entra
-	// ID's UserState), or a time (Okta's "activated").
+	// doubtfulTitles look like an account's state, but may mean a part of a country, a guest's invitation (Entra ID's
+	// UserState), or a time (Okta's "activated").
 	doubtfulTitles = wordSet(`state état etat estado stato userstate activated`)
 	// postalTitles suggest that a column "state" is part of an address.
 	postalTitles = wordSet(`
@@ -197,7 +211,8 @@ var (
 		orgcontact`)
 )
 
-// normaliseWord converts a word to the form of the word lists.
+// normaliseWord converts a word to the form of the word lists. names.Person is meant for logins, but suits any text: it
+// trims spaces and quotes, and unifies the different encodings of accents and punctuation.
 func normaliseWord(word string) string { return strings.ToLower(names.Person(word)) }
 
 // titleKey normalises a column's title, by dropping capitals, spaces, punctuation and a remark in brackets.

@@ -17,10 +17,10 @@ const (
 	// maxSheets bounds the sheets of a workbook, and maxStyles its formats: Excel allows 65,490.
 	maxSheets = 1000
 	maxStyles = 1 << 16
-	// maxShared bounds the memory of the texts that cells share, in bytes. Each costs sharedCost
-	// beside its length.
-	maxShared  = 64 << 20
-	sharedCost = 48
+	// maxSharedStringBytes bounds the memory of the strings that cells share. Each string counts with its length plus
+	// sharedStringOverhead.
+	maxSharedStringBytes = 64 << 20
+	sharedStringOverhead = 48
 	// maxName bounds the names of sheets and parts, in bytes.
 	maxName = 256
 )
@@ -31,7 +31,7 @@ type workbookReader struct {
 	sharedStrings []string
 	// styles has the number format of each style of cells.
 	styles []*numberFormat
-	// epoch is the day from which its dates count, if not the usual one.
+	// epoch is the day from which the workbook counts its dates. It is zero unless the workbook uses the 1904 system.
 	epoch time.Time
 }
 
@@ -39,7 +39,6 @@ type workbookReader struct {
 type sheet struct {
 	name, part string
 	hidden     bool
-	hasRows    bool
 	header     *header
 }
 
@@ -52,8 +51,10 @@ func openWorkbook(file []byte, o Options) (*table, error) {
 		return nil, err
 	}
 	book := &workbookReader{archive: a}
-	sheets, err := book.listSheets()
-	if err := cmp.Or(err, book.readSharedStrings(), book.readStyles()); err != nil {
+	sheets, sheetsErr := book.listSheets()
+	stringsErr := book.readSharedStrings()
+	stylesErr := book.readStyles()
+	if err := cmp.Or(sheetsErr, stringsErr, stylesErr); err != nil {
 		return nil, err
 	}
 	if o.Sheet != "" {
@@ -68,6 +69,11 @@ func openWorkbook(file []byte, o Options) (*table, error) {
 	if err != nil {
 		return nil, err
 	}
+	return book.tableOfSheet(chosen, o), nil
+}
+
+// tableOfSheet returns a table that reads the sheet's rows, except the header, from the archive whenever it needs them.
+func (book *workbookReader) tableOfSheet(chosen sheet, o Options) *table {
 	t := &table{header: chosen.header, options: o, sheet: chosen.name, epoch: book.epoch, noHeaderErr: noSheetError(o)}
 	t.rows = func(visit func(row) error) (err error) {
 		book.remaining = book.limit // each pass over the rows may unpack the full limit of bytes
@@ -79,31 +85,31 @@ func openWorkbook(file []byte, o Options) (*table, error) {
 		})
 		return err
 	}
-	return t, nil
+	return t
 }
 
-// chooseSheet finds the sheet with the list. It prefers visible sheets, and then sheets with an area column.
+// chooseSheet returns the sheet with the list of users, and sets its header. That is the sheet with the highest
+// rankSheet. If several sheets have that rank, the user must choose.
 func (book *workbookReader) chooseSheet(sheets []sheet, o Options) (sheet, error) {
 	var candidates, nonEmpty []sheet
 	bestRank := 0
 	for _, s := range sheets {
-		h, err := book.findHeader(&s, o)
+		h, hasRows, err := book.findHeader(s, o)
 		if err != nil {
 			return s, err
 		}
-		if s.hasRows && !s.hidden {
+		if hasRows && !s.hidden {
 			nonEmpty = append(nonEmpty, s)
 		}
 		if h == nil {
 			continue
 		}
-		rank := rankSheet(s, h)
-		if rank > bestRank {
-			candidates = nil
+		switch rank := rankSheet(s, h); {
+		case rank > bestRank:
 			bestRank = rank
-			s.header = h // later sheets of this rank need none, because a tie is an error
-		}
-		if rank == bestRank {
+			s.header = h
+			candidates = []sheet{s}
+		case rank == bestRank: // a tie, for whose error message only the sheet's name is needed
 			candidates = append(candidates, s)
 		}
 	}
@@ -138,11 +144,10 @@ func noSheetError(o Options) error {
 
 var errStopReading = errors.New("no more rows are needed")
 
-// findHeader returns the most likely header among a sheet's first rows, or nil. It also sets s.hasRows.
-func (book *workbookReader) findHeader(s *sheet, o Options) (best *header, err error) {
+// findHeader returns the most likely header among a sheet's first rows, or nil.
+func (book *workbookReader) findHeader(s sheet, o Options) (best *header, hasRows bool, err error) {
 	seen := 0
 	_, err = book.eachRow(s.part, func(r row) error {
-		s.hasRows = true
 		if h := parseHeader(r, o); h.outranks(best) {
 			best = h
 		}
@@ -155,7 +160,7 @@ func (book *workbookReader) findHeader(s *sheet, o Options) (best *header, err e
 	if errors.Is(err, errStopReading) {
 		err = nil
 	}
-	return best, err
+	return best, seen > 0, err
 }
 
 // listSheets lists the worksheets, with the names that the workbook gives them.
@@ -172,14 +177,14 @@ func (book *workbookReader) listSheets() ([]sheet, error) {
 	return sheets, book.readSheetProperties(sheets)
 }
 
-// readSheetProperties sets the name and visibility of each sheet, and the workbook's epoch.
-func (book *workbookReader) readSheetProperties(sheets []sheet) error {
+// indexSheetsByID returns the sheets by the ids with which workbook.xml refers to them. The workbook's relationships
+// file maps each id to a sheet's file.
+func (book *workbookReader) indexSheetsByID(sheets []sheet) (map[string]*sheet, error) {
 	byFile := map[string]*sheet{}
 	byID := map[string]*sheet{}
 	for i, s := range sheets {
 		byFile[path.Base(s.part)] = &sheets[i]
 	}
-	// The workbook refers to sheets by id, and its relationships file maps each id to a sheet's file.
 	err := book.parsePart("xl/_rels/workbook.xml.rels", xmlHandler{start: func(e xml.StartElement) error {
 		id := attribute(e, "Id")
 		target := normalisePartName(attribute(e, "Target"))
@@ -190,6 +195,12 @@ func (book *workbookReader) readSheetProperties(sheets []sheet) error {
 		}
 		return nil
 	}})
+	return byID, err
+}
+
+// readSheetProperties sets the name and visibility of each sheet, and the workbook's epoch.
+func (book *workbookReader) readSheetProperties(sheets []sheet) error {
+	byID, err := book.indexSheetsByID(sheets)
 	if err != nil {
 		return err
 	}
@@ -201,7 +212,8 @@ func (book *workbookReader) readSheetProperties(sheets []sheet) error {
 		name := attribute(e, "name")
 		if s != nil && e.Name.Local == "sheet" && len(name) <= maxName {
 			s.name = unescape(name)
-			s.hidden = cmp.Or(attribute(e, "state"), "visible") != "visible"
+			state := attribute(e, "state")
+			s.hidden = state != "" && state != "visible"
 		}
 		return nil
 	}})
@@ -223,9 +235,10 @@ func (book *workbookReader) readSharedStrings() error {
 				return nil
 			}
 			value := text.take()
-			size += len(value) + sharedCost
-			if size > maxShared {
-				return faultf(0, "the workbook has more than %d MiB of text: save its list as CSV UTF-8", maxShared>>20)
+			size += len(value) + sharedStringOverhead
+			if size > maxSharedStringBytes {
+				return faultf(0, "the workbook has more than %d MiB of text: save its list as CSV UTF-8",
+					maxSharedStringBytes>>20)
 			}
 			book.sharedStrings = append(book.sharedStrings, value)
 			return nil
@@ -236,7 +249,7 @@ func (book *workbookReader) readSharedStrings() error {
 // readStyles reads the number format of each cell style (<xf>), which is built in or defined by a <numFmt>.
 func (book *workbookReader) readStyles() error {
 	formats := map[int]*numberFormat{}
-	section := ""
+	section := "" // the enclosing list; <numFmt> and <xf> also occur in other lists, which don't matter here
 	return book.parsePart("xl/styles.xml", xmlHandler{
 		start: func(e xml.StartElement) error {
 			id, _ := strconv.Atoi(attribute(e, "numFmtId")) // 0 is General

@@ -4,17 +4,22 @@ import (
 	"strings"
 )
 
-// debugParser turns the lines of one FlexNet or RLM debug log into entries. line.go has examples of both formats.
+// debugParser turns the lines of one FlexNet or RLM debug log into entries. line.go has examples of both formats. In
+// these license servers, each vendor has a process (a daemon) that grants the seats of its products (features).
 type debugParser struct {
+	// clock holds the entries so far. Its advance method works out each line's timestamp, as most lines lack a date.
 	clock
+	// names numbers the features and the holders, so that an entry needs only their indexes.
 	names *Names
 	// recognisedLines counts the lines that begin like those of a debug log. rlm is true if they are in RLM's format.
 	recognisedLines int
 	rlm             bool
 	// hasTimestamps is true if the file has one of FlexNet's six-hourly TIMESTAMP lines.
 	hasTimestamps bool
-	// pendingDenial is 1 plus the index of an RLM denial whose reason comes in the next line, or 0.
-	pendingDenial int
+	// awaitsDenialReason is true if the previous line was an RLM denial, whose reason comes in the next line.
+	// denialIndex is then the index of its entry.
+	awaitsDenialReason bool
+	denialIndex        int
 	// suites, unless it is nil, collects the components of each suite (a bundle of features). currentSuite is the
 	// suite whose list is being read.
 	suites       map[Feature]map[string]bool
@@ -47,10 +52,10 @@ func (p *debugParser) parseLine(raw string) bool {
 	}
 	p.recognisedLines++
 	p.rlm = l.rlm
-	if p.pendingDenial > 0 && strings.Contains(raw, "All licenses in use") {
-		p.entries[p.pendingDenial-1].Kind = NoSeat
+	if p.awaitsDenialReason && strings.Contains(raw, "All licenses in use") {
+		p.entries[p.denialIndex].Kind = NoSeat
 	}
-	p.pendingDenial = 0
+	p.awaitsDenialReason = false
 	kind, rest := l.kind()
 	if kind == otherLine {
 		p.parseOther(l)
@@ -66,32 +71,58 @@ func (p *debugParser) parseLine(raw string) bool {
 
 // parseOther handles a line that isn't about a request. It may have a date, a reservation or a daemon's start.
 func (p *debugParser) parseOther(l line) {
-	if l.date.month == 0 {
+	if hasDatePrefix := l.date.month != 0; !hasDatePrefix {
 		l.date = l.dateInText()
 	}
 	p.hasTimestamps = p.hasTimestamps || strings.HasPrefix(l.text, "TIMESTAMP ")
 	p.parseComponents(l)
-	// An entry whose Kind is not set below shows only that the server was running.
-	entry := Entry{At: p.advance(l.date, l.second)}
-	var feature string
-	if m := reservation().FindStringSubmatch(l.text); m != nil && len(l.text) <= maxName {
-		entry.Kind = Reserved
-		seats, name, reservedFor := m[1], m[2], m[3]
-		feature = name
-		entry.Seats = max(parseSeats(seats), 1)
-		entry.Holder = p.names.holderIndex(reservedFor, "")
-	} else if p.trackDaemonStart(l) {
-		entry.Kind = Started
-	} else if n := len(p.entries); n > 0 && p.entries[n-1].At == entry.At {
-		return // the previous entry already shows that the server was running at this time
+	at := p.advance(l.date, l.second)
+	if entry, ok := p.parseReservationLine(l, at); ok {
+		p.entries = append(p.entries, entry)
+		return
 	}
-	entry.Feature = p.names.featureIndex(l.daemon, feature)
-	p.entries = append(p.entries, entry)
+	started := p.trackDaemonStart(l)
+	switch {
+	case started:
+		p.entries = append(p.entries, Entry{At: at, Kind: Started, Feature: p.daemonIndexOf(l)})
+	case !p.lastEntryIsAt(at):
+		// An entry without a Kind shows only that the server was running. One for each timestamp is enough.
+		p.entries = append(p.entries, Entry{At: at, Feature: p.daemonIndexOf(l)})
+	}
 }
 
-// trackDaemonStart updates the count of announcements, and reports whether a line is the first sign of a vendor
-// daemon's start. FlexNet's "Server started on" counts only if no announcement preceded it: after a banner, the start
-// is already recorded, and after rereading the license file, the daemon has not restarted.
+func (p *debugParser) lastEntryIsAt(at int64) bool {
+	return len(p.entries) > 0 && p.entries[len(p.entries)-1].At == at
+}
+
+// daemonIndexOf returns the index for the daemon that wrote a line. A daemon is stored as a feature without a name.
+func (p *debugParser) daemonIndexOf(l line) uint32 { return p.names.featureIndex(l.daemon, "") }
+
+// parseReservationLine returns the entry for a line that reserves seats, or false for any other line.
+func (p *debugParser) parseReservationLine(l line, at int64) (Entry, bool) {
+	match := reservation().FindStringSubmatch(l.text)
+	if match == nil || len(l.text) > maxName {
+		return Entry{}, false
+	}
+	seats, feature, reservedFor := match[1], match[2], match[3]
+	const noHost = ""
+	return Entry{
+		At:      at,
+		Kind:    Reserved,
+		Seats:   max(parseSeats(seats), 1),
+		Holder:  p.names.holderIndex(reservedFor, noHost),
+		Feature: p.names.featureIndex(l.daemon, feature),
+	}, true
+}
+
+// trackDaemonStart reports whether a line is the first sign that a daemon has started. In an RLM log, that is every
+// line "Server started on". FlexNet writes that line in three situations:
+//
+//   - after a start-up banner, which has already counted as the start;
+//   - after "Rereading license", when the daemon has not restarted at all;
+//   - without either of these announcements, and only then does the line count as a start.
+//
+// To tell them apart, the function counts the announcements, and remembers how many each daemon has seen.
 func (p *debugParser) trackDaemonStart(l line) bool {
 	isBanner := banner().MatchString(l.text)
 	if isBanner || strings.HasPrefix(l.text, "Rereading license") {
@@ -100,10 +131,10 @@ func (p *debugParser) trackDaemonStart(l line) bool {
 	if !strings.HasPrefix(l.text, "Server started on") {
 		return isBanner
 	}
-	daemon := p.names.featureIndex(l.daemon, "")
-	announced := p.listedAfter[daemon] < p.announcements
+	daemon := p.daemonIndexOf(l)
+	followsAnnouncement := p.listedAfter[daemon] < p.announcements
 	p.listedAfter[daemon] = p.announcements
-	return l.rlm || !announced
+	return l.rlm || !followsAnnouncement
 }
 
 // parseComponents reads the lists that FlexNet writes when it starts, as in "suite (consisting of: a b)". A list can
@@ -131,7 +162,7 @@ func (p *debugParser) addComponents(daemon, list string) {
 	names, _, endsList := strings.Cut(list, ")")
 	for name := range strings.FieldsSeq(names) {
 		component := p.names.Features[p.names.featureIndex(daemon, name)]
-		p.suites[p.currentSuite][component.Folded().Name] = true
+		p.suites[p.currentSuite][component.Folded().Name] = true // in lower case
 	}
 	if endsList {
 		p.currentSuite = Feature{}
@@ -152,6 +183,7 @@ func (p *debugParser) addRequest(l line, kind Kind, r request) {
 		Seats:   uint32(r.seats), //nolint:gosec // G115: at most maxSeats
 	})
 	if l.rlm && kind == Denied {
-		p.pendingDenial = len(p.entries)
+		p.awaitsDenialReason = true
+		p.denialIndex = len(p.entries) - 1
 	}
 }

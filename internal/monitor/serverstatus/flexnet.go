@@ -1,7 +1,6 @@
 package serverstatus
 
 import (
-	"cmp"
 	"strings"
 
 	"github.com/licet/licet/internal/system/lazy"
@@ -13,6 +12,12 @@ import (
 //	  "solver" v2.0, vendor: loom, expiry: 31-dec-2026
 //	    ann ws-1 /dev/tty (v2.0) (server/27000 101), start Mon 3/2 9:05, 2 licenses
 //	    1 RESERVATION for USER bob (server/27000)
+//
+// The first line is the heading. The second begins a license block, which lists the holders of one license. A holder's
+// line has the user, the machine, the display, the version, and the server with its handle for the checkout (101).
+//
+// The output can be cut off anywhere, and a feature with missing lines must be skipped. To notice that, the parser
+// subtracts each line's seats from the total in use, which leaves the feature's unlistedSeats.
 
 var (
 	flexHeading = lazy.Regexp(`^Users of (\S+?):(?: |$)(.*)`)
@@ -70,9 +75,10 @@ func (p *parser) parseFlexNetLine(line string, truncated bool) bool {
 
 // beginFeature starts a feature at its heading. rest is the text after the name, which normally has the totals.
 func (p *parser) beginFeature(name, rest string, truncated bool) {
-	p.endFeature(false) // a heading follows the previous feature, so that feature is not truncated
+	const previousIsTruncated = false // this heading follows it
+	p.endFeature(previousIsTruncated)
 	e := &entry{Feature: Feature{Name: name, Daemons: p.daemons}, host: p.host}
-	p.daemonList.complete = true
+	p.daemonList.complete = true // lmstat lists a server's vendor daemons before its features
 	p.entries = append(p.entries, e)
 	switch totals := flexTotals().FindStringSubmatch(rest); {
 	case p.isDown():
@@ -91,7 +97,9 @@ func (p *parser) beginFeature(name, rest string, truncated bool) {
 		e.skipReason = reasonTruncated
 	default:
 		e.skipReason = "the license server reports " + quote(rest)
-		p.featureError = cmp.Or(p.featureError, rest)
+		if p.featureError == "" {
+			p.featureError = rest
+		}
 	}
 }
 
@@ -137,9 +145,8 @@ func parseFlexNetHolder(line string) (HolderLine, bool) {
 	if count := flexSeats().FindStringSubmatch(rest); count != nil {
 		seats = parseSeats(count[1])
 	}
-	return HolderLine{
-		User: user, Machine: machine, RawHolder: holder, Mark: version + " " + handle + " " + start, Seats: seats,
-	}, true
+	mark := version + " " + handle + " " + start // identifies the same checkout in later outputs
+	return HolderLine{User: user, Machine: machine, RawHolder: holder, Mark: mark, Seats: seats}, true
 }
 
 // maxNameWords is how many words a user's name can have.
@@ -150,17 +157,23 @@ const maxNameWords = 5
 func userAndMachine(holder string) (user, machine string) {
 	words := strings.SplitN(holder, " ", maxNameWords+3) // the name, then the machine, the display and the rest
 	for i := 1; i <= maxNameWords && i+1 < len(words); i++ {
-		candidate := strings.ToLower(shortHostName(words[i]))
-		next := strings.ToLower(words[i+1])
-		repeatsMachine := shortHostName(next) == candidate || next == candidate+"0.0" // "desk desk" or "desk desk0.0"
-		if repeatsMachine || display().MatchString(next) {
+		if isMachineAndDisplay(words[i], words[i+1]) {
 			return strings.Join(words[:i], " "), words[i]
 		}
 	}
+	// No display was recognised, so assume a name of one word.
 	if len(words) == 1 {
 		return words[0], ""
 	}
 	return words[0], words[1]
+}
+
+// isMachineAndDisplay reports whether two words look like "desk /dev/tty", "desk :0", "desk desk" or "desk desk0.0".
+func isMachineAndDisplay(first, second string) bool {
+	machine := strings.ToLower(shortHostName(first))
+	second = strings.ToLower(second)
+	repeatsMachine := shortHostName(second) == machine || second == machine+"0.0"
+	return repeatsMachine || display().MatchString(second)
 }
 
 func shortHostName(machine string) string {
@@ -174,26 +187,34 @@ func (f *flexNet) seemsTruncated() bool {
 	if f.feature == nil || f.blankLines > 1 {
 		return false
 	}
-	listsNobody := f.omitsHolders && len(f.feature.Lines) == 0
-	lacksHolder := f.awaitsHolder && f.feature.InUse > 0
+	if f.excludesReserved {
+		// The total can't reveal a lost reservation line, which would make reserved seats look free.
+		return true
+	}
+	if f.awaitsHolder && f.feature.InUse > 0 {
+		return true
+	}
+	if f.omitsHolders && len(f.feature.Lines) == 0 {
+		// The previous feature listed no holders either, so this output seems to have only totals.
+		return false
+	}
 	// The holders need not add up to the total, but then an empty line must end their list.
-	listUnfinished := f.feature.unlistedSeats > 0 && f.blankLines == 0 && !listsNobody
-	// If the total excludes reservations, a lost reservation line would make seats look free.
-	return f.excludesReserved || lacksHolder || listUnfinished
+	return f.feature.unlistedSeats > 0 && f.blankLines == 0
 }
 
 // endFeature finishes the current feature, if there is one, and resets the state for the next.
 func (f *flexNet) endFeature(truncated bool) {
-	switch e := f.feature; {
-	case truncated:
-		e.skipReason = reasonTruncated
-	case e != nil && !f.excludesReserved:
-		// The server's total includes the reserved seats, which licet counts separately.
-		e.Reserved = min(e.Reserved, e.InUse)
-		e.InUse -= e.Reserved
-	}
-	if e := f.feature; e != nil && e.InUse > 0 {
-		f.omitsHolders = len(e.Lines) == 0
+	if feature := f.feature; feature != nil {
+		if truncated {
+			feature.skipReason = reasonTruncated
+		} else if !f.excludesReserved {
+			// The server's total includes the reserved seats, which licet counts separately.
+			feature.Reserved = min(feature.Reserved, feature.InUse)
+			feature.InUse -= feature.Reserved
+		}
+		if feature.InUse > 0 {
+			f.omitsHolders = len(feature.Lines) == 0
+		}
 	}
 	*f = flexNet{omitsHolders: f.omitsHolders}
 }

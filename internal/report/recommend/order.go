@@ -12,7 +12,11 @@ import (
 )
 
 // This file turns the needs of a product's pools into an order: how many seats to move between pools, to buy and to
-// drop. A company buys seats in contracts, and allocates them to pools.
+// drop. A company buys seats in contracts, and allocates them to dedicated pools. A shared pool has no allocation, and
+// draws on the seats that remain unallocated.
+//
+// The input is each pool's Shortfall, the seats that it lacks, and its Spare, the seats that it can do without. The
+// results are the builder's Moves, Buy and Drop, and Unused, which counts the seats that no pool has used or needs.
 
 // ContractIDs lists the contracts that the pool draws on.
 func (p *PoolUsage) ContractIDs() []string {
@@ -22,8 +26,9 @@ func (p *PoolUsage) ContractIDs() []string {
 // isShared reports whether the pool has no seats of its own, and draws on its contracts' unallocated seats instead.
 func (p *PoolUsage) isShared() bool { return p.Definition.GetPool().GetShared() }
 
-// CountBought adds up the seats of all current contracts, including those that no pool uses yet. It does nothing if
-// the pools belong to several customers.
+// CountBought sets p.bought to the product's seats in all of the customer's current contracts, including contracts that
+// no pool uses yet. It sets p.overdraft to the extra seats that those contracts tolerate. A vendor's cluster can host
+// many customers, and if the pools belong to several of them, both numbers stay 0.
 func (p *ProductUsage) CountBought(view *fsm.View) {
 	customers := map[string]bool{}
 	for contract := range p.Unallocated { // only the keys matter here: the ids of the contracts
@@ -34,7 +39,8 @@ func (p *ProductUsage) CountBought(view *fsm.View) {
 	if len(customers) != 1 {
 		return
 	}
-	for _, purchase := range view.Contracts("", math.MaxInt) {
+	allContracts := view.Contracts("", math.MaxInt)
+	for _, purchase := range allContracts {
 		inForce := !purchase.Ended && !purchase.Doc.Start.After(view.Clock().Wall())
 		if inForce && purchase.Vendor == p.VendorID && customers[purchase.Customer()] {
 			p.bought += purchase.Doc.Products[p.Name].Quantity
@@ -53,7 +59,7 @@ type spareSource struct {
 // and then the pools with the most spare seats.
 func (b *builder) spareSources() (list []*spareSource) {
 	for _, pool := range b.PoolUsages {
-		list = append(list, &spareSource{pool.Pool, pool.Contract, pool.Spare})
+		list = append(list, &spareSource{pool: pool.Pool, contract: pool.Contract, seats: pool.Spare})
 	}
 	slices.SortStableFunc(list, func(x, y *spareSource) int { return cmp.Compare(y.seats, x.seats) })
 	for _, contract := range slices.Sorted(maps.Keys(b.Unallocated)) {
@@ -62,21 +68,32 @@ func (b *builder) spareSources() (list []*spareSource) {
 			return pool.isShared() && slices.Contains(pool.ContractIDs(), contract)
 		}
 		if !slices.ContainsFunc(b.PoolUsages, drawsOnContract) {
-			list = slices.Insert(list, 0, &spareSource{"", contract, b.Unallocated[contract]})
+			list = slices.Insert(list, 0, &spareSource{contract: contract, seats: b.Unallocated[contract]})
 		}
 	}
 	return list
 }
 
-// planOrder decides what to move, buy and drop. It covers each pool's shortage with spare seats of the same
-// contracts, buys what is still missing, and drops what is left over.
+// planOrder decides what to move, buy and drop, and computes what that costs and saves.
 func (b *builder) planOrder() {
+	b.balancePools()
+	b.reconcileWithContracts()
+	b.adjustDropForSpecialCases()
+	const centsPerUnit = 100
+	b.Cost = b.PriceCents * float64(b.Buy) / centsPerUnit
+	b.Saving = b.PriceCents * float64(b.Drop) / centsPerUnit
+	b.UnusedCost = b.PriceCents * float64(b.Unused) / centsPerUnit
+}
+
+// balancePools drafts the order. It covers each pool's shortfall with spare seats of the same contracts, buys what is
+// still missing, and drops what is left over.
+func (b *builder) balancePools() {
 	sources := b.spareSources()
 	for _, pool := range b.PoolUsages {
 		missing := pool.Shortfall
 		for _, source := range sources {
 			if n := min(missing, source.seats); n > 0 && slices.Contains(pool.ContractIDs(), source.contract) {
-				b.Moves = append(b.Moves, Transfer{source.pool, pool.Pool, n})
+				b.Moves = append(b.Moves, Transfer{From: source.pool, To: pool.Pool, Seats: n})
 				missing -= n
 				source.seats -= n
 				b.moved += n
@@ -87,44 +104,40 @@ func (b *builder) planOrder() {
 	for _, source := range sources {
 		b.Drop += source.seats
 	}
-	b.reconcileWithContracts()
-	b.adjustDropForSpecialCases()
-	b.Cost = b.PriceCents * float64(b.Buy) / 100
-	b.Saving = b.PriceCents * float64(b.Drop) / 100
-	b.UnusedCost = b.PriceCents * float64(b.Unused) / 100
 }
 
 // productNeed is how many seats all pools of a product need together.
 type productNeed struct {
-	// total is the need of all pools, and ownPools that of the pools that are not shared.
-	total, ownPools uint64
+	// total is the need of all pools, and dedicated that of the pools that are not shared.
+	total, dedicated uint64
 	// usedOrNeeded adds up each pool's need or its peak, whichever is higher.
 	usedOrNeeded uint64
 }
 
 func (b *builder) sumPoolNeeds() productNeed {
-	var ownPoolsNeed, sharedPoolsNeed, sharedShortage, usedOrNeeded uint64
+	var dedicatedNeed, sharedPoolsNeed, sharedShortfall, usedOrNeeded uint64
 	for _, pool := range b.PoolUsages {
-		poolNeed := pool.Size + pool.Shortfall - pool.Spare
+		var poolNeed uint64
 		if pool.isShared() {
 			// A shared pool's size is only a limit, so count the seats that it has used.
 			poolNeed = min(pool.Size, pool.Peak) + pool.Shortfall
-			sharedShortage += pool.Shortfall
+			sharedShortfall += pool.Shortfall
 			sharedPoolsNeed += poolNeed
 		} else {
-			ownPoolsNeed += poolNeed
+			poolNeed = pool.Size + pool.Shortfall - pool.Spare
+			dedicatedNeed += poolNeed
 		}
 		usedOrNeeded += max(poolNeed, pool.Peak)
 	}
 	// Shared pools have their peaks at different times, so together they need at most the product's peak, plus the
 	// seats that they lacked.
-	sharedNeed := min(sharedPoolsNeed, b.Peak+sharedShortage)
-	needed := ownPoolsNeed + sharedNeed
+	sharedNeed := min(sharedPoolsNeed, b.Peak+sharedShortfall)
+	needed := dedicatedNeed + sharedNeed
 	if b.DeletedPoolsPeak > 0 {
 		// The product's peak includes the users of deleted pools, who still need seats.
 		needed = max(needed, b.Peak)
 	}
-	return productNeed{total: needed, ownPools: ownPoolsNeed, usedOrNeeded: usedOrNeeded}
+	return productNeed{total: needed, dedicated: dedicatedNeed, usedOrNeeded: usedOrNeeded}
 }
 
 // reconcileWithContracts corrects the order by comparing what the pools need with all the seats that were bought,
@@ -135,12 +148,13 @@ func (b *builder) reconcileWithContracts() {
 	if b.bought == 0 {
 		return // CountBought has found no contracts to compare with
 	}
-	// Buy the seats that the pools lack only as far as the contracts lack them too.
+	// Buy only what the contracts lack too. If the pools lack 5 seats and need 20 in all, but the company has already
+	// bought 18, it buys 2. It owns the other 3, although no move can supply them.
 	shortfall := min(b.Buy, calc.SubOrZero(need.total, b.bought))
-	// Pools that lack nothing may still need more seats than the contracts allow, even with their overdraft.
-	overallocated := calc.SubOrZero(need.ownPools, b.bought+b.overdraft)
+	// The pools can also be larger than the contracts allow. If they have and need 20 seats, but the contracts with
+	// their overdraft cover only 15, the company must buy 5, although no pool lacks a seat.
+	overallocated := calc.SubOrZero(need.dedicated, b.bought+b.overdraft)
 	buy := max(shortfall, overallocated)
-	// The company already owns the rest of the missing seats, although no move can supply them.
 	b.ownedElsewhere = calc.SubOrZero(b.Buy, buy)
 	b.Buy = buy
 	b.Drop = calc.SubOrZero(b.bought, need.total)
@@ -174,8 +188,8 @@ func (b *builder) wasNeverRequested() bool {
 	return b.Peak == 0 && !slices.ContainsFunc(b.PoolUsages, mayHaveRequests)
 }
 
-// hasProtectedSeats reports whether the product has a hosted customer's seats, which only its vendor may suggest giving
-// up.
+// hasProtectedSeats reports whether licet must not suggest dropping seats. A vendor can run the cluster for its
+// customers, and licet then suggests fewer seats to a customer only if the vendor allows it (rule M7).
 func (b *builder) hasProtectedSeats() bool {
 	return slices.ContainsFunc(b.PoolUsages, func(p *PoolUsage) bool { return p.Protected })
 }

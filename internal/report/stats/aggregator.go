@@ -12,14 +12,22 @@ import (
 	"github.com/licet/licet/internal/report/internal/calc"
 )
 
+// This file computes the hourly statistics of seats in use, queues and denials. A pool has seats of one or more
+// products, and a ticket is a request in the pool's queue. A monitored pool mirrors another license server, which
+// grants the seats while licet only observes it.
+
+// wholePool takes the place of a product's name where all products of a pool are meant together.
+const wholePool = ""
+
 // Change is the part of an event that matters for the statistics. It has no names of people.
 type Change struct {
 	pool, product string
 	atMs          int64
 	// seats and tickets are the changes in seats in use and in the length of the queue.
 	seats, tickets int64
+	denials        uint64
 	// earlierSeatMs is seat time from a network partition that has only now become known.
-	denials, earlierSeatMs uint64
+	earlierSeatMs uint64
 	// definition is set if the change defines or deletes the pool.
 	definition *fsmpb.PoolRecord
 	// shortage is true if the denials were for lack of seats. queued is true if a request had to wait for that reason.
@@ -40,9 +48,9 @@ func ChangeOf(event *events.Event) (c Change, ok bool) {
 	case events.Queued:
 		c.tickets = 1
 		c.queued = events.IsShortage(event.Code)
-	case events.ServerQueued:
+	case events.ServerQueued: // the request waits in a monitored server's own queue, so it has no ticket
 		c.queued = true
-	case events.Moved:
+	case events.Moved: // the ticket comes from another pool's queue, so it is not a new request
 		c.tickets = 1
 	case events.Dequeued:
 		c.tickets = -1
@@ -55,11 +63,15 @@ func ChangeOf(event *events.Event) (c Change, ok bool) {
 	return c, c.pool != ""
 }
 
-// Aggregator turns a stream of changes into Hours. It has one counter for each Label. Each pool, and each product in
-// a pool, contributes to several counters: its own, and the sums for its site and its product.
+// Aggregator turns a stream of changes into Hours. It has one counter for each Label, and a change affects several
+// counters. For example, a checkout of cad from the pool design at the site lyon counts twice over:
+//
+//   - the contribution of the whole pool adds it to the counters for design and for lyon;
+//   - the contribution of the product adds it to those for cad in design, for cad at lyon, and for cad anywhere.
 type Aggregator struct {
 	// Span chooses the pool and product. Changes before its From only set up the seats in use.
 	core.Span
+	// Levels is a bit mask of the kinds of counters to keep, such as PerPool and PerSite.
 	Levels Level
 	// Covers reports whether to count a pool. If it is nil, all pools count.
 	Covers func(*fsmpb.Pool, time.Time) bool
@@ -80,13 +92,18 @@ type Aggregator struct {
 // hourCounter counts the current hour of one Label.
 type hourCounter struct {
 	Hour
+	// seats are in use and tickets are queued now. Their time has been added to Hour up to countedUntilMs.
 	seats, tickets, countedUntilMs int64
-	// attached counts the contributions to this counter, and existing those whose pool or product still exists.
+	// attached counts the contributions to this counter, and existing those whose pool or product still exists. A
+	// deleted pool stays attached until its last seat is free.
 	attached, existing int
-	changed            bool
-	// byOrigin counts the existing contributions by Origin, and logged those whose server's log is read.
+	// changed is true if anything has happened in the current hour.
+	changed bool
+	// byOrigin counts the existing contributions by where their data comes from: licet itself, a monitored server, or
+	// a monitored server whose data is out of date (stale).
 	byOrigin [OriginStale + 1]int
-	logged   int
+	// logged counts the existing contributions from monitored servers whose logs licet reads.
+	logged int
 	// watch is the monitoring state of the counter's pool. It means nothing for sums.
 	watch *fsmpb.Watch
 }
@@ -99,17 +116,32 @@ type trackedPool struct {
 	// definition has only a name if no audit entry has defined the pool.
 	definition      *fsmpb.PoolRecord
 	deleted, hidden bool
-	// contributions are by product. The whole pool's is under "".
+	// contributions are by product, with one more under wholePool.
 	contributions map[string]*contribution
 }
 
 // isUndefined reports whether only the pool's name is known. Every real definition has a contract.
 func (p *trackedPool) isUndefined() bool { return p.definition.Pool.Contract == "" }
 
-// isConfirmedBy reports whether a change proves the existence of a pool that only denials have mentioned so far. Such
-// a pool is tracked as deleted.
-func (p *trackedPool) isConfirmedBy(c *Change) bool {
-	return p.deleted && p.isUndefined() && c.denials == 0
+// isKnownOnlyFromDenials reports whether nothing has shown yet that the pool exists. See ensurePool.
+func (p *trackedPool) isKnownOnlyFromDenials() bool { return p.deleted && p.isUndefined() }
+
+// hasProduct reports whether the pool's definition lists a product. An undefined pool may have any product.
+func (p *trackedPool) hasProduct(product string) bool {
+	if product == wholePool || p.isUndefined() {
+		return true
+	}
+	isProduct := func(listed *fsmpb.PoolProduct) bool { return listed.Name == product }
+	return slices.ContainsFunc(p.definition.Pool.Products, isProduct)
+}
+
+// capacityFor returns how many of the pool's seats a product can use.
+func (p *trackedPool) capacityFor(product string) uint64 {
+	if isMonitored := p.definition.Watch != nil; isMonitored {
+		// The product's cap doesn't apply to the users of a monitored server.
+		return p.definition.Pool.Size
+	}
+	return seats.UsableSeats(p.definition.Pool, product)
 }
 
 // contribution is what a pool, or one of its products, adds to its counters.
@@ -149,21 +181,33 @@ func (a *Aggregator) AddChange(c *Change) {
 		a.definePool(c.pool, c.definition, c.deleted, c.atMs)
 		return
 	}
-	// The audit trail may begin after the pool was defined. A denial may name a pool or product that doesn't exist.
-	mayNotExist := c.denials > 0
-	if pool := a.pools[c.pool]; pool == nil || pool.isConfirmedBy(c) {
-		nameOnly := &fsmpb.PoolRecord{Pool: &fsmpb.Pool{Name: c.pool}}
-		a.definePool(c.pool, nameOnly, mayNotExist, c.atMs)
+	// A denied request may name a pool or a product that doesn't exist. Any other change proves that they do.
+	provesExistence := c.denials == 0
+	pool := a.ensurePool(c.pool, provesExistence, c.atMs)
+	a.addToCounters(pool.contributions[wholePool], c, queued)
+	if c.product == wholePool {
+		return
 	}
-	pool := a.pools[c.pool]
-	a.addToCounters(pool.contributions[""], c, queued)
-	if pool.contributions[c.product] == nil && !mayNotExist {
+	if pool.contributions[c.product] == nil && provesExistence {
 		pool.contributions[c.product] = new(contribution)
 		a.attach(pool, c.product)
 	}
-	if part := pool.contributions[c.product]; part != nil && c.product != "" {
+	if part := pool.contributions[c.product]; part != nil {
 		a.addToCounters(part, c, queued)
 	}
+}
+
+// ensurePool returns the pool with a name. The audit trail may begin after a pool was defined, so an unknown pool gets
+// a definition with only its name. Until it is known to exist, it is treated like a deleted pool: its denials count,
+// and it is forgotten at the end of the hour.
+func (a *Aggregator) ensurePool(name string, knownToExist bool, atMs int64) *trackedPool {
+	pool := a.pools[name]
+	if pool == nil || (knownToExist && pool.isKnownOnlyFromDenials()) {
+		nameOnly := &fsmpb.PoolRecord{Pool: &fsmpb.Pool{Name: name}}
+		treatAsDeleted := !knownToExist
+		a.definePool(name, nameOnly, treatAsDeleted, atMs)
+	}
+	return a.pools[name]
 }
 
 func (a *Aggregator) addToCounters(part *contribution, c *Change, queued bool) {
@@ -195,33 +239,39 @@ func (c *hourCounter) adjust(now, seats, tickets int64) {
 func (c *hourCounter) accumulate(until int64) {
 	c.SeatMs += uint64(max(c.seats*(until-c.countedUntilMs), 0))
 	c.WaitMs += uint64(max(c.tickets*(until-c.countedUntilMs), 0))
-	hasMonitoredPool := c.byOrigin[OriginLicet] < c.existing
-	if hasMonitoredPool {
+	if c.countMonitoredPools() > 0 {
 		c.accumulateMonitored(uint64(max(until-c.countedUntilMs, 0)))
 	}
 	c.countedUntilMs = until
 }
 
-// accumulateMonitored adds time in which at least one of the counter's pools was monitored, which means that
-// another license server grants its seats. The hour gets the highest Origin of its pools. The time counts as stale
-// only if the data of all pools is stale, and as logged only if licet reads the logs of all monitored pools.
+func (c *hourCounter) countMonitoredPools() int { return c.existing - c.byOrigin[OriginLicet] }
+
+// accumulateMonitored adds a length of time in which at least one of the counter's pools was monitored.
 func (c *hourCounter) accumulateMonitored(ms uint64) {
-	c.Origin = max(c.Origin, OriginMonitored)
-	if c.byOrigin[OriginStale] > 0 && ms > 0 {
+	// One stale pool marks the whole hour as stale, but StaleMs counts only the time in which all pools were stale.
+	stalePools := c.byOrigin[OriginStale]
+	if stalePools > 0 && ms > 0 {
 		c.Origin = OriginStale
+	} else if c.Origin == OriginLicet {
+		c.Origin = OriginMonitored
 	}
-	if c.byOrigin[OriginStale] == c.existing {
+	if stalePools == c.existing {
 		c.StaleMs += ms
 		return
 	}
-	monitoredPools := c.existing - c.byOrigin[OriginLicet]
-	if c.logged == monitoredPools {
+	if allLogsAreRead := c.logged == c.countMonitoredPools(); allLogsAreRead {
 		c.LoggedMs += ms
 	}
-	allInUse := c.seats > 0 && uint64(c.seats)+c.watch.GetReserved() >= c.Size
-	if !c.isSum() && (allInUse || c.watch.GetNoRoom()) {
+	if !c.isSum() && c.isMonitoredPoolFull() {
 		c.FullMs += ms
 	}
+}
+
+// isMonitoredPoolFull reports whether all seats are in use or reserved, or the free ones are too few for any request.
+func (c *hourCounter) isMonitoredPoolFull() bool {
+	allTaken := c.seats > 0 && uint64(c.seats)+c.watch.GetReserved() >= c.Size
+	return allTaken || c.watch.GetNoRoom()
 }
 
 // definePool moves a pool's seats to the counters of its new definition.
@@ -232,7 +282,7 @@ func (a *Aggregator) definePool(name string, definition *fsmpb.PoolRecord, delet
 	}
 	pool := a.pools[name]
 	if pool == nil {
-		pool = &trackedPool{contributions: map[string]*contribution{"": {}}}
+		pool = &trackedPool{contributions: map[string]*contribution{wholePool: {}}}
 		a.pools[name] = pool
 	}
 	for _, part := range pool.contributions {
@@ -251,35 +301,30 @@ func (a *Aggregator) definePool(name string, definition *fsmpb.PoolRecord, delet
 	}
 }
 
-// attach connects the contribution of a product, or of the whole pool if product is empty, to its counters.
+// attach updates the contribution of a product, or of wholePool, from the pool's definition. It then adds the
+// contribution to its counters, unless the aggregator is to leave that pool or product out.
 func (a *Aggregator) attach(pool *trackedPool, product string) {
-	definition := pool.definition.Pool
 	part := pool.contributions[product]
-	isProduct := func(p *fsmpb.PoolProduct) bool { return p.Name == product }
-	inPool := product == "" || pool.isUndefined() || slices.ContainsFunc(definition.Products, isProduct)
-	part.size = seats.UsableSeats(definition, product)
-	if pool.definition.Watch != nil {
-		// The product's cap doesn't apply to the users of a monitored server.
-		part.size = definition.Size
-	}
+	inPool := pool.hasProduct(product)
+	part.size = pool.capacityFor(product)
 	part.exists = inPool && !pool.deleted
 	otherProduct := a.Product != "" && a.Product != product
 	if pool.hidden || otherProduct {
 		return
 	}
 	for _, label := range LabelsOf(pool.definition, product) {
-		if a.Levels&label.Level == 0 {
+		if wanted := a.Levels&label.Level != 0; !wanted {
 			continue
 		}
 		counter := a.counterFor(label)
 		counter.adjust(a.nowMs, part.seats, part.tickets)
 		counter.attached++
 		switch {
-		case !counter.isSum() && inPool:
-			// A pool's own counter shows its size even after the pool was deleted. Sums include only what exists.
-			counter.Size = part.size
-		case part.exists:
+		case counter.isSum() && part.exists:
 			counter.Size += part.size
+		case !counter.isSum() && inPool:
+			// Unlike a sum, a pool's own counter shows its size even after the pool was deleted.
+			counter.Size = part.size
 		}
 		if part.exists {
 			counter.watch = pool.definition.Watch
@@ -327,7 +372,7 @@ func LabelsOf(record *fsmpb.PoolRecord, product string) []Label {
 		Contract:  record.Pool.Contract,
 		CreatedMs: record.CreatedMs,
 	}
-	if product == "" {
+	if product == wholePool {
 		return []Label{own, {Level: PerSite, Site: site}}
 	}
 	own.Level = PerPoolProduct
@@ -349,13 +394,8 @@ func (a *Aggregator) hasStarted() bool { return a.hourEndMs != 0 }
 
 // Advance closes the hours that end at or before a time. It opens the first hour once the time has reached From.
 func (a *Aggregator) Advance(ms int64) {
-	if from := a.From.UnixMilli(); !a.hasStarted() && ms >= from {
-		if a.pools == nil {
-			// No pool is known yet, so the hours since From have nothing to report.
-			from = ms
-		}
-		a.prune()
-		a.openHour(max(from, a.nowMs))
+	if !a.hasStarted() && ms >= a.From.UnixMilli() {
+		a.openFirstHour(ms)
 	}
 	for a.hasStarted() && a.hourEndMs <= ms && a.Err == nil {
 		end := a.hourEndMs
@@ -367,14 +407,26 @@ func (a *Aggregator) Advance(ms int64) {
 	a.nowMs = max(a.nowMs, ms)
 }
 
-// SkipSilence jumps to the hour of a time without reporting the hours in between, if it is more than limit ahead.
+// openFirstHour starts to count at From, now that the time has reached reachedMs. If no pool is known yet, the hours in
+// between have nothing to report, so counting starts at reachedMs instead.
+func (a *Aggregator) openFirstHour(reachedMs int64) {
+	startMs := a.From.UnixMilli()
+	if a.pools == nil {
+		startMs = reachedMs
+	}
+	a.prune()
+	a.openHour(max(startMs, a.nowMs))
+}
+
+// SkipSilence skips a period without changes that ends at the time to, if the period is longer than limit. Otherwise
+// Advance would report each of its hours.
 func (a *Aggregator) SkipSilence(to time.Time, limit time.Duration) {
 	switch {
 	case a.hasStarted() && to.Sub(calc.TimeFromMs(a.nowMs)) > limit:
 		a.Advance(a.hourEndMs) // close the current hour
 		a.openHour(to.Truncate(time.Hour).UnixMilli())
 	case !a.hasStarted() && a.pools != nil && to.Sub(a.From) > limit:
-		// Advance would report the known pools for every hour since From.
+		// Pools are known, so openFirstHour would start at From. Move From to the end of the silence.
 		a.From = to.Truncate(time.Hour)
 	}
 }
@@ -395,7 +447,8 @@ func (a *Aggregator) closeHour(at int64) {
 		counter.accumulate(at)
 		counter.To = calc.TimeFromMs(at)
 		counter.Gone = counter.existing == 0
-		if counter.changed || counter.To.After(counter.From) {
+		hasDuration := counter.To.After(counter.From) // false if Finish closes an hour that has only just begun
+		if counter.changed || hasDuration {
 			a.Visit(&counter.Hour)
 		}
 	}
@@ -421,8 +474,8 @@ func (a *Aggregator) openHour(at int64) {
 
 // prune forgets deleted pools and products once their last seat is free.
 func (a *Aggregator) prune() {
-	needsPruning := func(c *hourCounter) bool { return c.existing == 0 || c.existing < c.attached }
-	if !slices.ContainsFunc(a.order, needsPruning) {
+	isUnusedOrHasDeleted := func(c *hourCounter) bool { return c.attached == 0 || c.existing < c.attached }
+	if !slices.ContainsFunc(a.order, isUnusedOrHasDeleted) {
 		return
 	}
 	for name, pool := range a.pools {
@@ -432,7 +485,7 @@ func (a *Aggregator) prune() {
 				delete(pool.contributions, product)
 			}
 		}
-		if wholePoolGone := pool.contributions[""] == nil; wholePoolGone {
+		if wholePoolGone := pool.contributions[wholePool] == nil; wholePoolGone {
 			for _, part := range pool.contributions {
 				a.detach(part)
 			}

@@ -12,13 +12,17 @@ import (
 )
 
 // checkAccounts recomputes the numbers of accounts (named users) and the related indexes from the rows, and compares
-// them with the state's. Codes such as A1 in the messages refer to docs/internals/rules.md.
+// them with the state's. It also checks what a shortage of licenses leads to: notifications and license requests.
+//
+// An account belongs to an instance, which is one installation of an application, and to an area, which is a category
+// of users. Codes such as A1 in the messages refer to docs/internals/rules.md.
 func checkAccounts(t TB, s *fsm.State) {
 	t.Helper()
 	checkAccountCounts(t, s)
 	checkStagings(t, s)
 	checkEpisodes(t, s)
-	checkOutbox(t, s)
+	waiting := checkDeliveryRows(t, s)
+	checkOutbox(t, s, waiting)
 	checkUnnotified(t, s)
 	checkRequestIndex(t, s)
 }
@@ -66,8 +70,9 @@ func recountAccounts(t TB, s *fsm.State) (byInstance, byContract accountTally, o
 			state = "blocked"
 		}
 		// Blocked accounts, and only those, are numbered in the order in which they were blocked.
-		isUnnumbered := a.BlockedSeq == 0
-		if a.Active() != isUnnumbered || a.BlockedSeq > s.Counters.LastBlock {
+		isBlocked := !a.Active()
+		isNumbered := a.BlockedSeq != 0
+		if isBlocked != isNumbered || a.BlockedSeq > s.Counters.LastBlock {
 			t.Fatalf("A3: account %s is %s with place %d of %d", a.Name, state, a.BlockedSeq, s.Counters.LastBlock)
 		}
 		byInstance.add(fmt.Sprint(a.Serial), state, a.Area, 1)
@@ -75,9 +80,9 @@ func recountAccounts(t TB, s *fsm.State) (byInstance, byContract accountTally, o
 	}
 	// An instance that keeps its own accounts has no rows for them. It only reports how many are active in each area.
 	for _, instance := range s.InstanceTable.Rows.Values() {
-		for _, x := range instance.Active {
-			byInstance.add(fmt.Sprint(instance.Serial), "active", x.Name, x.N)
-			byContract.add(instance.Contract, "active", x.Name, x.N)
+		for _, area := range instance.Active {
+			byInstance.add(fmt.Sprint(instance.Serial), "active", area.Name, area.N)
+			byContract.add(instance.Contract, "active", area.Name, area.N)
 		}
 	}
 	return byInstance, byContract, orphans
@@ -144,18 +149,19 @@ func checkStagings(t TB, s *fsm.State) {
 	}
 }
 
-// checkOutbox checks that the deliveries are in the order of their notifications, that the outbox holds the waiting
-// ones, and that the state has counted those that failed for good (dead deliveries).
-func checkOutbox(t TB, s *fsm.State) {
+// checkDeliveryRows checks the deliveries, each of which takes one notification (a Notice) to one receiver. They must
+// be in the order of their notifications, and the state must have counted the dead ones, which have failed for good.
+// It returns the ids of the deliveries that wait to be sent.
+func checkDeliveryRows(t TB, s *fsm.State) (waiting []uint64) {
 	t.Helper()
-	var waiting []uint64
 	lastNotice := uint64(0)
 	dead := 0
 	for id, d := range s.DeliveryTable.Rows.Scan {
-		_, ok := s.NoticeTable.Get(d.Notice)
+		notice, hasNotice := s.NoticeTable.Get(d.Notice)
 		validID := id == d.ID && d.ID <= s.Counters.LastDelivery
+		// LastPosted is the newest notification for which deliveries have been created.
 		inOrder := lastNotice <= d.Notice && d.Notice <= s.Counters.LastPosted
-		if !ok || !validID || !inOrder {
+		if !hasNotice || !validID || !inOrder {
 			t.Fatalf("delivery %+v under %d, after one of notice %d", d, id, lastNotice)
 		}
 		lastNotice = d.Notice
@@ -163,12 +169,18 @@ func checkOutbox(t TB, s *fsm.State) {
 		case notices.DeliveryWaiting:
 			waiting = append(waiting, id)
 		case notices.DeliveryDead:
-			if n, _ := s.NoticeTable.Get(d.Notice); n.Kind != notices.NoticeTest {
+			if notice.Kind != notices.NoticeTest {
 				dead++
 			}
 		}
 	}
 	Equal(t, "dead deliveries", s.DeadDeliveries, dead)
+	return waiting
+}
+
+// checkOutbox checks that the outbox lists exactly the waiting deliveries, each under its receiver.
+func checkOutbox(t TB, s *fsm.State, waiting []uint64) {
+	t.Helper()
 	var got []uint64
 	for _, row := range s.Outbox.Keys.Items() {
 		if d, _ := s.DeliveryTable.Get(row.ID); d == nil || d.Receiver() != row.Owner {
@@ -198,8 +210,10 @@ func checkUnnotified(t TB, s *fsm.State) {
 func checkEpisodes(t TB, s *fsm.State) {
 	t.Helper()
 	for key, e := range s.EpisodeTable.Rows.Scan {
-		_, ok := s.InstanceTable.Get(e.Serial)
-		if !ok || key != accounts.InstanceKey(e.Serial, e.Area) || e.Notice > s.Counters.LastNotice {
+		_, hasInstance := s.InstanceTable.Get(e.Serial)
+		validKey := key == accounts.InstanceKey(e.Serial, e.Area)
+		validNotice := e.Notice <= s.Counters.LastNotice
+		if !hasInstance || !validKey || !validNotice {
 			t.Fatalf("A6: episode %+v under %q", e, key)
 		}
 	}

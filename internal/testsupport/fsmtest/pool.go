@@ -10,6 +10,12 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
+// This file has test fixtures with pools. A function named ...Body returns a command for the state machine. A function
+// named ...Replica returns a state machine that already has a contract, and usually pools of that contract's seats.
+
+// asNewPool makes PoolBody create the pool.
+const asNewPool = true
+
 // PoolBody creates or changes a pool.
 func PoolBody(p *fsmpb.Pool, create bool) *fsmpb.Body {
 	return &fsmpb.Body{Kind: &fsmpb.Body_PutPool{PutPool: &fsmpb.PutPool{Pool: p, Create: create}}}
@@ -26,7 +32,8 @@ func ActivatePoolBody(pool string, active bool) *fsmpb.Body {
 }
 
 // SeatPool returns a pool for the tests that compare the state machine with a simple model. It sets the optional
-// fields, because the model has no defaults. Pool p3 belongs to contract c1, and any other pool to c0.
+// fields, because the model has no defaults. Those tests have two contracts: by convention, the pool named p3 belongs
+// to c1, and any other pool to c0.
 func SeatPool(name string, size uint64, products ...*fsmpb.PoolProduct) *fsmpb.Pool {
 	contract := "c0"
 	if name == "p3" {
@@ -38,8 +45,8 @@ func SeatPool(name string, size uint64, products ...*fsmpb.PoolProduct) *fsmpb.P
 	}
 }
 
-// SeatReplica returns a replica with contract acme and an active pool of each kind. The contract
-// has the floating products a and b (10 each), mono (2) and team (1).
+// SeatReplica returns a replica with contract acme and two active pools. The pool design has 10 floating seats for the
+// products a and b. The pool reven has project tokens: two for projects of one user (mono), and one for a team.
 func SeatReplica(t TB) *Replica {
 	r := NewReplica(t)
 	c := NewContract("acme", 1, nil)
@@ -53,13 +60,13 @@ func SeatReplica(t TB) *Replica {
 		Products: []*fsmpb.PoolProduct{
 			{Name: "a", Cap: 3, MaxCheckoutDays: 7, LowWater: 1}, {Name: "b"},
 		},
-	}, true))
+	}, asNewPool))
 	r.Must(PoolBody(&fsmpb.Pool{
 		Name: "reven", Contract: "acme", Size: 3, QueueLimit: 100,
 		Products: []*fsmpb.PoolProduct{
 			{Name: "mono", Cap: 2}, {Name: "team", Cap: 1},
 		},
-	}, true))
+	}, asNewPool))
 	r.Must(ActivatePoolBody("design", true))
 	r.Must(ActivatePoolBody("reven", true))
 	return r
@@ -69,12 +76,13 @@ func SeatReplica(t TB) *Replica {
 // activated.
 func SmallReplica(t TB, pools ...*fsmpb.Pool) *Replica {
 	r := NewReplica(t)
-	r.Revise(1, 5, Epoch.AddDate(1, 0, 0))
+	const revision, quantity = 1, 5
+	r.Revise(revision, quantity, Epoch.AddDate(1, 0, 0))
 	for _, p := range pools {
 		p.Contract = "acme"
 		p.QueueLimit = 10
 		p.Products = []*fsmpb.PoolProduct{{Name: "f"}}
-		r.Must(PoolBody(p, true))
+		r.Must(PoolBody(p, asNewPool))
 		r.Must(ActivatePoolBody(p.Name, true))
 	}
 	return r
@@ -98,7 +106,8 @@ func (r *Replica) Take(pool string, user byte, count uint64) *fsmpb.Outcome {
 	}))
 }
 
-// ChoiceReplica returns a replica without pools, whose contract acme has 1,000 seats each of the products a and b.
+// ChoiceReplica returns a replica for tests in which the state machine chooses a checkout's pool. Its contract acme has
+// 1,000 seats each of the products a and b. The test adds the pools with OpenPool.
 func ChoiceReplica(t *testing.T) *Replica {
 	t.Helper()
 	r := NewReplica(t)
@@ -116,7 +125,7 @@ func (r *Replica) OpenPool(p *fsmpb.Pool, product string) {
 	p.Contract = "acme"
 	p.Products = []*fsmpb.PoolProduct{{Name: product}}
 	p.QueueLimit = seats.MaxQueue
-	r.Must(PoolBody(p, true))
+	r.Must(PoolBody(p, asNewPool))
 	r.Must(ActivatePoolBody(p.Name, true))
 }
 
@@ -142,7 +151,7 @@ func DeskReplica(t TB, terms func(*signed.Contract)) *Replica {
 	r.Must(ContractBody(MustSign(t, c, VendorKey)))
 	r.Must(PoolBody(&fsmpb.Pool{
 		Name: "desk", Contract: "acme", Size: 1, Products: []*fsmpb.PoolProduct{{Name: "cad"}},
-	}, true))
+	}, asNewPool))
 	r.Must(ActivatePoolBody("desk", true))
 	return r
 }

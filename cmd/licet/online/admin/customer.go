@@ -17,7 +17,7 @@ type customerAnswer = client.Answer[apiv1.Customer]
 
 // Customer is `licet customer`. A vendor that hosts a cluster for its customers manages them with these commands.
 func Customer() *cli.Command {
-	name := []string{"CUSTOMER"}
+	customerArg := []string{"CUSTOMER"}
 	return command.Group("customer", "host the licenses of your customers",
 		customerAddVerb().Command(),
 		command.Verb{
@@ -32,7 +32,7 @@ func Customer() *cli.Command {
 				"requests for more seats, which `licet contract request list` shows.",
 		}.Command(),
 		command.Verb{
-			Name: "show", Usage: "show a customer", Args: name, Flags: command.ViewFlags(), Run: customerShow,
+			Name: "show", Usage: "show a customer", Args: customerArg, Flags: command.ViewFlags(), Run: customerShow,
 			BriefInPipes: true,
 			About:        "CUSTOMER is the customer's current name or its id, which is the name in its first contract.",
 		}.Command(),
@@ -40,7 +40,7 @@ func Customer() *cli.Command {
 		command.Verb{
 			Name:         "suspend",
 			Usage:        "stop a customer's licenses, such as after a missed payment",
-			Args:         name,
+			Args:         customerArg,
 			Run:          customerSuspend,
 			BriefInPipes: true,
 			Flags: command.WriteFlags(&cli.StringFlag{
@@ -51,13 +51,13 @@ func Customer() *cli.Command {
 				"their leases expire. Borrowed seats keep working, and keep counting.",
 		}.Command(),
 		command.Verb{
-			Name: "resume", Usage: "let a suspended customer use its licenses again", Args: name,
+			Name: "resume", Usage: "let a suspended customer use its licenses again", Args: customerArg,
 			Flags: command.WriteFlags(eventTimeFlag()), Run: customerResume, BriefInPipes: true,
 		}.Command(),
 		command.Verb{
 			Name:         "export",
 			Usage:        "export a customer's data, as JSON",
-			Args:         name,
+			Args:         customerArg,
 			Run:          customerExport,
 			BriefInPipes: true,
 			Flags: command.ReadFlags(
@@ -69,7 +69,7 @@ func Customer() *cli.Command {
 		command.Verb{
 			Name:         "remove",
 			Usage:        "remove a customer with its pools, tokens, groups and instances",
-			Args:         name,
+			Args:         customerArg,
 			Flags:        command.WriteFlags(),
 			Run:          customerRemove,
 			BriefInPipes: true,
@@ -104,7 +104,8 @@ func customerList(s *command.Session) error {
 		if s.Bool("removed") {
 			o = append(o, client.WithRemoved())
 		}
-		page := func(after string) (*answer, error) { return c.Customers(s.Ctx(), after, 0, o...) }
+		const defaultLimit = 0
+		page := func(after string) (*answer, error) { return c.Customers(s.Ctx(), after, defaultLimit, o...) }
 		return command.FetchAllPages(page, func(l *apiv1.CustomerList) string { return l.Next })
 	}
 	return command.ReadAndPrint(s, read, func(p *command.Page, list apiv1.CustomerList) {
@@ -117,15 +118,18 @@ func customerShow(s *command.Session) error {
 		return c.Customer(s.Ctx(), s.Args[0], o...)
 	}
 	return command.ReadAndPrint(s, read, func(p *command.Page, customer apiv1.Customer) {
-		pairs := noun.CustomerColumns().Details(customer)
-		// pairs alternates between labels and values. A label can have an older form for scripts, but only the list
-		// uses that form.
-		const forPeople = true
-		for i := 0; i < len(pairs); i += 2 {
-			pairs[i] = noun.NameFor(pairs[i], forPeople)
-		}
-		p.Fields(pairs...)
+		p.Fields(withLabelsForPeople(noun.CustomerColumns().Details(customer))...)
 	})
+}
+
+// withLabelsForPeople takes alternating labels and values, and reduces each label such as "refusals|denials" to its
+// right side. The left side is an older name, which only the scripts that read `licet customer list` rely on.
+func withLabelsForPeople(labelsAndValues []string) []string {
+	const forPeople = true
+	for i := 0; i < len(labelsAndValues); i += 2 {
+		labelsAndValues[i] = noun.NameFor(labelsAndValues[i], forPeople)
+	}
+	return labelsAndValues
 }
 
 func customerUpdate(s *command.Session) error {
@@ -165,7 +169,8 @@ func eventTimeFlag() cli.Flag {
 	}
 }
 
-// eventTime returns the value of --event-time, or nil. A date alone can't put the events of one day in order.
+// eventTime returns the value of --event-time, or nil. It requires a time of day, because a date alone can't put the
+// events of one day in order.
 func eventTime(s *command.Session) (*time.Time, error) {
 	if !s.IsSet("event-time") {
 		return nil, nil
@@ -177,8 +182,8 @@ func eventTime(s *command.Session) (*time.Time, error) {
 	return &at, nil
 }
 
-// confirmUnlessIgnored prints the confirmation of a suspension or resumption, or says that a later event has
-// overtaken it.
+// confirmUnlessIgnored wraps the function that confirms a suspension or resumption. If the cluster has ignored the
+// change, because it has already applied one with a later --event-time, the wrapper says so instead.
 func confirmUnlessIgnored(confirm func(*command.Page, apiv1.Customer)) func(*command.Page, apiv1.Customer) {
 	return func(p *command.Page, customer apiv1.Customer) {
 		if !customer.EventIgnored || customer.EventTime == nil {

@@ -55,12 +55,16 @@ func clusterReplace(s *command.Session) error {
 		}
 	}
 	oldID := s.Args[0]
-	newID := s.Args[len(s.Args)-1] // without NEW, this is oldID
-	if len(s.Args) == 2 && oldID == newID {
-		return s.Usagef("ID and NEW are both %s; to bring that node back with an empty data directory, leave out NEW",
-			oldID)
+	newID := oldID
+	if len(s.Args) == 2 {
+		newID = s.Args[1]
+		if newID == oldID {
+			return s.Usagef(
+				"ID and NEW are both %s; to bring that node back with an empty data directory, leave out NEW", oldID)
+		}
 	}
-	wait, err := s.Duration("wait", defaultReplaceWait, 1, command.LongestDuration)
+	const shortestWait = time.Nanosecond
+	wait, err := s.Duration("wait", defaultReplaceWait, shortestWait, command.LongestDuration)
 	if err != nil {
 		return err
 	}
@@ -93,8 +97,9 @@ func clusterReplace(s *command.Session) error {
 // ready. oldID equals newID if a node rejoins under its own name.
 type replacement struct {
 	*command.Session
-	client        *client.Client
-	oldID, newID  string
+	client       *client.Client
+	oldID, newID string
+	// reportedState is the last progress message that was printed.
 	reportedState string
 	// leaderless is set while the cluster has no leader.
 	leaderless bool
@@ -140,7 +145,8 @@ func isFinal(err error) bool {
 	return errors.As(err, &failure)
 }
 
-// timeoutError is the error after --wait. state is what the command was waiting for.
+// timeoutError returns the error for when --wait has run out. result says what has not happened, such as "n1 was not
+// removed", and state is the last progress message.
 func (r *replacement) timeoutError(result, state string) error {
 	next := "Check the log of " + r.newID + ", then run the same command again."
 	if r.leaderless {
@@ -155,12 +161,16 @@ func (r *replacement) replaceNode(wait time.Duration) error {
 	ctx, cancel := context.WithTimeout(r.Ctx(), wait)
 	defer cancel()
 	old, err := r.awaitNewNode(ctx)
-	if err != nil || old == nil {
+	if err != nil {
 		return err
+	}
+	if old == nil {
+		return nil // the old node has already been removed
 	}
 	if old.Leader {
 		r.reportProgress("moving leadership away from " + r.oldID)
-		if _, err := r.client.TransferLeadership(ctx, ""); err != nil {
+		const toAnyNode = ""
+		if _, err := r.client.TransferLeadership(ctx, toAnyNode); err != nil {
 			return err
 		}
 	}
@@ -190,21 +200,28 @@ func (r *replacement) awaitNewNode(ctx context.Context) (*apiv1.Member, error) {
 			}
 			r.recordMembers(list)
 			state, err = describeReplacementWait(old, successor, r.newID)
-			if ready := state == ""; ready || err != nil {
-				return old, err
+			if err != nil {
+				return nil, err
+			}
+			if state == nothingToAwait {
+				return old, nil
 			}
 			r.reportProgress(state)
 		}
-		if pace.Sleep(ctx, memberPollInterval) {
-			continue
+		if !pace.Sleep(ctx, memberPollInterval) {
+			return nil, r.explainNewNodeTimeout(state, err)
 		}
-		// The wait has timed out. If the member list could never be read, report the client's error.
-		var problem *client.Error
-		if state == "" && !r.leaderless && errors.As(err, &problem) {
-			return nil, err
-		}
-		return nil, r.timeoutError(r.oldID+" was not removed", state)
 	}
+}
+
+// explainNewNodeTimeout returns the error for a new node that was not ready in time. lastState is empty if the member
+// list could never be read. Unless the cause was a missing leader, the client's error then explains more.
+func (r *replacement) explainNewNodeTimeout(lastState string, lastReadErr error) error {
+	var clientErr *client.Error
+	if lastState == "" && !r.leaderless && errors.As(lastReadErr, &clientErr) {
+		return lastReadErr
+	}
+	return r.timeoutError(r.oldID+" was not removed", lastState)
 }
 
 // recordMembers remembers the members for the command's final message.
@@ -219,12 +236,15 @@ func (r *replacement) recordMembers(list apiv1.MemberList) {
 	}
 }
 
-// describeReplacementWait says why the successor can't take over yet. It returns "" once the successor is ready.
+// nothingToAwait takes the place of a progress message once a node is ready.
+const nothingToAwait = ""
+
+// describeReplacementWait says why the successor can't take over yet, or returns nothingToAwait.
 // old and successor are nil if they are not members, and id is the successor's id. A replica never votes, and any other
 // new member becomes a voter once it has caught up.
 func describeReplacementWait(old, successor *apiv1.Member, id string) (string, error) {
 	replacesVoter := old != nil && old.Voter
-	mayReplaceVoter := old == nil || old.Voter
+	mayReplaceVoter := old == nil || old.Voter // once the old node is gone, its role is unknown
 	switch {
 	case successor == nil:
 		return "waiting for " + id + " to join", nil
@@ -236,7 +256,7 @@ func describeReplacementWait(old, successor *apiv1.Member, id string) (string, e
 	case mayReplaceVoter && !successor.Voter && !successor.Replica:
 		return fmt.Sprintf("waiting for %s to become a voter", id), nil
 	}
-	return "", nil
+	return nothingToAwait, nil
 }
 
 func findMember(list apiv1.MemberList, id string) *apiv1.Member {
@@ -261,23 +281,22 @@ func (r *replacement) rejoinNode(wait time.Duration) error {
 	ctx, cancel := context.WithTimeout(r.Ctx(), wait)
 	defer cancel()
 	id := r.newID
-	confirmation := r.newID + " is a member and has the cluster's data, so there is nothing to replace."
+	hadToWait := false
 	state := ""
 	for polls := 1; ; polls++ {
 		list, err := r.readMembers(ctx)
 		if err == nil {
 			member := findMember(list, id)
 			state = describeRejoinWait(member, id)
-			if state == "" {
-				return r.PrintValue(map[string]string{"old": id, "new": id}, func(p *command.Page) {
-					p.Line("%s", confirmation)
-				})
+			if state == nothingToAwait {
+				return r.printRejoined(hadToWait)
 			}
 			r.reportProgress(state)
-			confirmation = id + " has rejoined the cluster."
+			hadToWait = true
 			// ReplaceMember lets the node join for only a short time, so repeat it on each poll. If the node's data
 			// differs from the cluster's, the leader rejects the request and says what to do.
-			if !isRespondingMember(member) || health.LostData(*member) || !member.Healthy {
+			hasCaughtUp := isRespondingMember(member) && !health.LostData(*member) && member.Healthy
+			if !hasCaughtUp {
 				_, err = r.client.ReplaceMember(ctx, id)
 			}
 		}
@@ -290,10 +309,21 @@ func (r *replacement) rejoinNode(wait time.Duration) error {
 	}
 }
 
+// printRejoined prints the result of rejoinNode. If the command never had to wait, the node was a member all along.
+func (r *replacement) printRejoined(hadToWait bool) error {
+	return r.PrintValue(map[string]string{"old": r.newID, "new": r.newID}, func(p *command.Page) {
+		if hadToWait {
+			p.Line("%s has rejoined the cluster.", r.newID)
+		} else {
+			p.Line("%s is a member and has the cluster's data, so there is nothing to replace.", r.newID)
+		}
+	})
+}
+
 // isRespondingMember reports whether a node is a member, and has responded with the index of its Raft log.
 func isRespondingMember(m *apiv1.Member) bool { return m != nil && m.Index != nil }
 
-// describeRejoinWait says why a node has not rejoined yet. It returns "" once the node is a healthy member.
+// describeRejoinWait says why a node has not rejoined yet, or returns nothingToAwait.
 func describeRejoinWait(m *apiv1.Member, id string) string {
 	switch {
 	case !isRespondingMember(m):
@@ -305,7 +335,7 @@ func describeRejoinWait(m *apiv1.Member, id string) string {
 	case !m.Voter && !m.Replica:
 		return "waiting for " + id + " to become a voter"
 	}
-	return ""
+	return nothingToAwait
 }
 
 // isStillUnknown reports whether the leader doesn't know a node, although the node has had time to join.

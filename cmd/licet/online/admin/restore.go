@@ -55,31 +55,20 @@ func Restore() *cli.Command {
 // restoreBackup selects and verifies a backup, checks that it is from the intended cluster, and sends it to the
 // leader.
 func restoreBackup(s *command.Session) error {
+	// A recovery file has a cluster's id and its private signing keys. It is nil without --recovery-file.
 	recoveryFile, err := recovery.Open(s)
 	if err != nil {
 		return err
 	}
-	into, from := s.String("into"), s.String("from")
-	filter := backupFilter{into: into, from: from, recoveryFile: recoveryFile}
+	into := s.String("into")
+	filter := backupFilter{into: into, from: s.String("from"), recoveryFile: recoveryFile}
 	chosen, content, err := filter.findBackup(s, s.Args[0])
 	if err != nil {
 		return err
 	}
-	// A recovery file stands in for --from. It vouches for its own cluster, and for any backup that one of its keys
-	// has signed.
-	if recoveryFile != nil && from == "" {
-		from = recoveryFile.Cluster
-		if filter.hasSigningKey(chosen) {
-			from = chosen.Cluster
-		}
-	}
-	switch {
-	case chosen.Cluster != into && from == "":
-		return command.Failf(command.ExitRefused, "If this is what you want, add --from "+chosen.Cluster+".",
-			"the backup is from cluster %s, not from %s", chosen.Cluster, into)
-	case from != "" && chosen.Cluster != from:
-		return command.Failf(command.ExitRefused, "Choose the right backup.",
-			"the backup is from cluster %s, not from %s", chosen.Cluster, from)
+	from := filter.expectedOrigin(chosen)
+	if err := checkBackupOrigin(chosen, from, into); err != nil {
+		return err
 	}
 	if recoveryFile != nil {
 		publicKey := chosen.State.View().SigningKeys()[0] // the key that was current when the backup was written
@@ -102,6 +91,33 @@ func restoreBackup(s *command.Session) error {
 			command.Sanitise(r.Node), humanize.FormatTime(r.Created))
 		p.Line("The cluster continues at index %d with digest %s.", r.NowIndex, r.NowDigest)
 	})
+}
+
+// expectedOrigin returns the id of the cluster that the user expects a backup to be from, or "" if they have named
+// none. A recovery file can stand in for --from: it accepts any backup that one of its keys has signed, and otherwise
+// only the backups of its own cluster.
+func (f backupFilter) expectedOrigin(b *backup.Backup) string {
+	if f.from != "" || f.recoveryFile == nil {
+		return f.from
+	}
+	if f.hasSigningKey(b) {
+		return b.Cluster
+	}
+	return f.recoveryFile.Cluster
+}
+
+// checkBackupOrigin checks that the cluster named by from has written a backup. If from is empty, the backup must come
+// from the cluster that it will overwrite.
+func checkBackupOrigin(b *backup.Backup, from, into string) error {
+	switch {
+	case from == "" && b.Cluster != into:
+		return command.Failf(command.ExitRefused, "If this is what you want, add --from "+b.Cluster+".",
+			"the backup is from cluster %s, not from %s", b.Cluster, into)
+	case from != "" && b.Cluster != from:
+		return command.Failf(command.ExitRefused, "Choose the right backup.",
+			"the backup is from cluster %s, not from %s", b.Cluster, from)
+	}
+	return nil
 }
 
 // readBackup verifies a backup and also returns its bytes, because standard input can be read only once. The bytes

@@ -144,6 +144,7 @@ func printAuditNotes(s *command.Session, answer *client.Answer[apiv1.AuditList],
 		s.Note("no entry matches; `licet audit list` shows how kinds and outcomes are spelled")
 	}
 	if len(answer.Value.Rows) > 0 && answer.Value.Rows[0].Source == apiv1.AuditSourceFile {
+		// Oldest is the first entry that the cluster still keeps in its state.
 		s.Note("entries before %d come from the files of node %s", answer.Value.Oldest, answer.Node)
 	}
 	forward := s.IsSet("after") || s.IsSet("from")
@@ -188,17 +189,24 @@ func ShowAuditList(p *command.Page, list apiv1.AuditList) {
 		showShortAudit(p, rows)
 		return
 	}
-	// People don't need the last two columns if they are empty.
-	for _, column := range []int{columnSummary, columnToken} {
-		hasValue := func(row []string) bool { return row[column] != "" }
-		if !p.Spreadsheet && !slices.ContainsFunc(rows, hasValue) {
-			header = slices.Delete(header, column, column+1)
-			for i := range rows {
-				rows[i] = slices.Delete(rows[i], column, column+1)
-			}
-		}
+	if !p.Spreadsheet {
+		// The last column goes first, so that the other keeps its index.
+		header = dropAuditColumnIfEmpty(header, rows, columnSummary)
+		header = dropAuditColumnIfEmpty(header, rows, columnToken)
 	}
 	p.Table(header, rows)
+}
+
+// dropAuditColumnIfEmpty removes a column in which no row has a value. It changes rows in place, and returns the
+// header that matches them.
+func dropAuditColumnIfEmpty(header []string, rows [][]string, column int) []string {
+	if slices.ContainsFunc(rows, func(row []string) bool { return row[column] != "" }) {
+		return header
+	}
+	for i := range rows {
+		rows[i] = slices.Delete(rows[i], column, column+1)
+	}
+	return slices.Delete(header, column, column+1)
 }
 
 // showShortAudit prints the narrow table for terminals. An entry's subject appears only if it has no summary.

@@ -27,7 +27,8 @@ const maxCostCentre = 64
 // maxWait is the largest value of --wait.
 const maxWait = 7 * 24 * time.Hour
 
-// MaxTTL is the longest TTL or priority that any pool or token can allow, in seconds (rule Q8).
+// MaxTTL is the longest lease time that any pool or token can allow, in seconds. It also limits --priority, which is a
+// duration too (rule Q8).
 const MaxTTL = 30 * 24 * 3600
 
 // checkoutTopic is the help topic of a checkout's less common flags.
@@ -92,7 +93,10 @@ func SetDefaultUserAndHost(s *command.Session) error {
 // FromFlags reads a checkout from arguments and flags.
 func FromFlags(s *command.Session) (request apiv1.Checkout, err error) {
 	for i, argName := range []string{"POOL", "PRODUCT"} {
-		if err := signed.CheckName(argName, s.Args[i]); err != nil && s.Args[i] != command.OmittedArg {
+		if s.Args[i] == command.OmittedArg { // the user may leave out the pool
+			continue
+		}
+		if err := signed.CheckName(argName, s.Args[i]); err != nil {
 			return request, s.Usagef("%v", err)
 		}
 	}
@@ -117,24 +121,32 @@ func FromFlags(s *command.Session) (request apiv1.Checkout, err error) {
 			return request, s.Usagef("--%s is missing", flag)
 		}
 	}
+	err = readLeaseFlags(s, &request)
+	return request, err
+}
+
+// readLeaseFlags reads the optional flags that say how many seats are wanted, for how long and for what.
+func readLeaseFlags(s *command.Session, request *apiv1.Checkout) (err error) {
 	if s.IsSet("count") {
 		if request.Count, err = humanize.ParseUint(s.String("count"), 1, signed.MaxQuantity); err != nil {
-			return request, s.Usagef("--count: %v", err)
+			return s.Usagef("--count: %v", err)
 		}
 	}
 	if request.TTL, err = s.ScaledFlag("ttl", noun.InSeconds, 1, MaxTTL); err != nil {
-		return request, err
+		return err
 	}
 	request.CostCentre = s.String("cost-centre")
 	if s.IsSet("cost-centre") {
 		if err := signed.CheckText("--cost-centre", request.CostCentre, maxCostCentre); err != nil {
-			return request, s.Usagef("%v", err)
+			return s.Usagef("%v", err)
 		}
 	}
 	if s.IsSet("groups") {
 		request.Groups = strings.Split(s.String("groups"), ",")
 	}
-	return request, cmp.Or(readBorrowDays(s, &request), readJobFlags(s, &request))
+	borrowErr := readBorrowDays(s, request)
+	jobErr := readJobFlags(s, request)
+	return cmp.Or(borrowErr, jobErr)
 }
 
 func readBorrowDays(s *command.Session, request *apiv1.Checkout) (err error) {
@@ -173,7 +185,7 @@ func readJobFlags(s *command.Session, request *apiv1.Checkout) error {
 		}
 	}
 	var err error
-	request.HeadStart, err = s.ScaledFlag("priority", noun.InSeconds, 0, MaxTTL)
+	request.HeadStart, err = s.ScaledFlag("priority", noun.InSeconds, 0, MaxTTL) // HeadStart is the API's name for it
 	return err
 }
 
@@ -186,11 +198,14 @@ func WaitLimit(s *command.Session) (time.Duration, error) {
 	return s.Duration("wait", defaultWait, minWait, maxWait)
 }
 
-// ChooseVendor selects the connection file with --vendor. If the vendor has its own file, the request omits the
-// vendor's name, because that file's cluster may not know the name.
+// ChooseVendor applies --vendor, which selects either a cluster or a vendor within a cluster. With --vendor acme, the
+// session uses the cluster in the connection file acme.licet, if that file exists. The request then names no vendor,
+// because that cluster may not know the name. Otherwise the request asks the usual cluster for acme's product.
 func ChooseVendor(s *command.Session, request *apiv1.Checkout) {
 	s.Vendor = s.String("vendor")
-	if file, err := s.ConnectionFile(); err == nil && filepath.Base(file.Path) == s.Vendor+".licet" {
+	file, err := s.ConnectionFile()
+	vendorHasOwnFile := err == nil && filepath.Base(file.Path) == s.Vendor+".licet"
+	if vendorHasOwnFile {
 		request.Vendor = ""
 	} else {
 		request.Vendor = s.Vendor

@@ -21,8 +21,9 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
-// The commands in this file are those of licet-seat. They work with a token that all desktops
-// share, and the cluster tells such a token nothing about people.
+// This file has the commands borrow, return, mine and free of licet-seat, the program for end users. Desktops often
+// share one API token, with which the cluster won't say who has which seats. So the commands use the leases that are
+// stored on this host, which desktop.Open gives access to.
 
 func connectionFileFlag() cli.Flag {
 	return &cli.StringFlag{
@@ -184,6 +185,13 @@ func desktopBorrow(s *command.Session) error {
 	if err != nil {
 		return adviseMove(seatrequest.ForEndUser(err), "add %s to this command.")
 	}
+	noteBorrowRestrictions(s, request, lease)
+	const noNextStep = ""
+	return printBorrow(s, lease, noNextStep)
+}
+
+// noteBorrowRestrictions warns if a borrowed seat ends sooner than requested, or won't work on the requested machine.
+func noteBorrowRestrictions(s *command.Session, request desktop.Request, lease apiv1.Lease) {
 	days := request.Checkout.BorrowDays
 	if days != client.Longest && !request.IsLongEnough(lease.Ends.Sub(lease.Since)) {
 		s.Note("the seat is borrowed for less than the %s that you asked for, because its pool, its contract or the "+
@@ -194,7 +202,6 @@ func desktopBorrow(s *command.Session) error {
 		s.Note("the borrowed seat is locked to the machine that you are on, which its contract may require. To " +
 			"activate another machine, borrow the seat on that machine, or write a request file there with --request")
 	}
-	return printBorrow(s, lease, "")
 }
 
 // checkMoveUnambiguous makes a user at a terminal name the host if --move could take a seat from several. Scripts
@@ -204,23 +211,27 @@ func checkMoveUnambiguous(s *command.Session, c *client.Client, r desktop.Reques
 		return nil
 	}
 	hosts := desktop.Open(s.Getenv).MoveChoices(s.Ctx(), c, r)
-	if hosts == "" {
+	if hosts == "" { // there is nothing to choose from
 		return nil
 	}
 	return command.Usagef("Name the machine that gives up its seat with --move-from HOST.",
 		"You have borrowed %s on several machines: %s. Nothing was moved", r.Checkout.Product, hosts)
 }
 
-// adviseMove replaces the cluster's advice to move a borrowed seat, because the command in that advice lacks the
-// user's flags. format has a %s for the flag to add.
+// adviseMove rewrites the advice in a denial if the user could move a seat here that they have borrowed on another
+// host. The cluster's own advice has a command that lacks the user's flags. format has a %s for the flag to add.
 func adviseMove(err error, format string) error {
 	var e *client.Error
-	switch {
-	case !errors.As(err, &e) || e.Facts["movable"] == (apiv1.Fact{}):
-		// The error is not about a seat that could be moved.
-	case strings.Contains(e.Facts["machines"].String(), ", "): // several hosts
+	if !errors.As(err, &e) {
+		return err
+	}
+	if canMoveSeat := e.Facts["movable"] != (apiv1.Fact{}); !canMoveSeat {
+		return err
+	}
+	onSeveralHosts := strings.Contains(e.Facts["machines"].String(), ", ")
+	if onSeveralHosts {
 		e.Next = "If one of them no longer needs its seat, " + fmt.Sprintf(format, "--move-from HOST")
-	default:
+	} else {
 		e.Next = "If you no longer need it there, " + fmt.Sprintf(format, "--move")
 	}
 	return err
@@ -304,8 +315,9 @@ func printReturned(s *command.Session, leases []apiv1.Lease) error {
 	})
 }
 
-// desktopMine lists or checks in the user's seats. It asks the cluster if the token identifies a person, and
-// otherwise uses the leases stored on this host.
+// desktopMine lists the user's seats. With --return it checks one in, with --leave it cancels a queued request, and
+// with --free it shows the free seats. If the token identifies a person, runMine does the work by asking the cluster.
+// Otherwise the command uses the leases stored on this host.
 func desktopMine(s *command.Session) error {
 	s.Vendor = s.String("vendor")
 	if s.Bool("free") && !s.IsSet("return") && !s.IsSet("leave") {
@@ -313,23 +325,20 @@ func desktopMine(s *command.Session) error {
 	}
 	ctx, cancel := context.WithTimeout(s.Ctx(), seatrequest.OfflineTimeout)
 	defer cancel()
-	var principal *client.Answer[apiv1.Principal]
 	c, err := s.Connect(nil)
-	if err == nil {
-		defer c.Close()
-		principal, err = c.Principal(ctx)
+	if err != nil {
+		return desktopMineOffline(ctx, s, err)
 	}
-	online := err == nil
+	defer c.Close()
+	principal, err := c.Principal(ctx)
+	if err != nil {
+		return desktopMineOffline(ctx, s, err)
+	}
 	entries := desktop.Open(s.Getenv).All()
-	if online {
-		confirmBorrows(ctx, s, c, entries)
-	}
-	isPerson := online && seatrequest.IsPerson(principal.Value)
+	confirmBorrows(ctx, s, c, entries)
 	switch {
-	case isPerson || s.IsSet("leave"): // only the cluster can cancel a queued request
+	case seatrequest.IsPerson(principal.Value) || s.IsSet("leave"): // only the cluster can cancel a queued request
 		return seatrequest.ForEndUser(runMine(s))
-	case !online:
-		return desktopMineOffline(ctx, s, entries, err)
 	case s.IsSet("return"):
 		return returnLocalSeat(s, c, entries)
 	}
@@ -338,7 +347,12 @@ func desktopMine(s *command.Session) error {
 
 // desktopMineOffline lists the seats stored on this host when the cluster can't be asked. It fails with connectErr if
 // there is nothing to list, or if the user wants to check a seat in.
-func desktopMineOffline(ctx context.Context, s *command.Session, entries []desktop.Entry, connectErr error) error {
+func desktopMineOffline(ctx context.Context, s *command.Session, connectErr error) error {
+	entries := desktop.Open(s.Getenv).All()
+	if s.IsSet("leave") {
+		// Only the cluster can cancel a queued request, so try to reach it once more.
+		return seatrequest.ForEndUser(runMine(s))
+	}
 	if len(entries) == 0 || s.IsSet("return") {
 		return seatrequest.ForEndUser(connectErr)
 	}
@@ -366,7 +380,18 @@ func confirmBorrows(ctx context.Context, s *command.Session, c *client.Client, e
 	}
 }
 
-// listLocalSeats shows the seats stored on this host. If c is not nil, it also removes the leases that have ended.
+// hasEndedInCluster asks the cluster whether a stored lease has ended. It doesn't ask about the leases of other
+// clusters, or about borrowed seats, which confirmBorrows checks.
+func hasEndedInCluster(ctx context.Context, c *client.Client, entry desktop.Entry) bool {
+	if !entry.IsFrom(c.Endpoints()) || entry.Lease.Borrow {
+		return false
+	}
+	_, err := c.Lease(ctx, entry.Lease.ID, client.WithHandle(entry.Lease.Handle))
+	return client.CodeOf(err) == apiv1.CodeLeaseEnded
+}
+
+// listLocalSeats shows the seats stored on this host, and removes those that the cluster says have ended. c is nil if
+// the host is offline.
 func listLocalSeats(ctx context.Context, s *command.Session, c *client.Client, entries []desktop.Entry) error {
 	mySeats := apiv1.MySeats{User: desktop.Login(), Leases: []apiv1.Lease{}, Tickets: []apiv1.Ticket{}}
 	var rows [][]string
@@ -375,12 +400,9 @@ func listLocalSeats(ctx context.Context, s *command.Session, c *client.Client, e
 		if lease.Borrow && time.Now().After(lease.Ends) {
 			continue
 		}
-		if c != nil && entry.IsFrom(c.Endpoints()) && !lease.Borrow {
-			_, err := c.Lease(ctx, lease.ID, client.WithHandle(entry.Lease.Handle))
-			if client.CodeOf(err) == apiv1.CodeLeaseEnded {
-				entry.Remove()
-				continue
-			}
+		if c != nil && hasEndedInCluster(ctx, c, entry) {
+			entry.Remove()
+			continue
 		}
 		mySeats.Leases = append(mySeats.Leases, lease)
 		borrowedUntil := ""
@@ -393,6 +415,7 @@ func listLocalSeats(ctx context.Context, s *command.Session, c *client.Client, e
 		})
 	}
 	return s.PrintValue(mySeats, func(p *command.Page) {
+		// withSeatAndJob adds the last two headings, or drops those columns if they are empty.
 		p.Table(withSeatAndJob([]string{"LEASE", "POOL", "PRODUCT", "SEATS", "SINCE", "BORROWED UNTIL"}, rows))
 	})
 }
@@ -405,17 +428,26 @@ func returnLocalSeat(s *command.Session, c *client.Client, entries []desktop.Ent
 	if i < 0 {
 		return s.Usagef("--return: %.40q is not one of the numbers that `licet lease mine` lists", s.String("return"))
 	}
-	var answer *client.Answer[apiv1.LeaseEnded]
-	var err error
-	if lease := entries[i].Lease; lease.Borrow {
-		if entries[i], err = desktop.Open(s.Getenv).Newest(s.Ctx(), c, entries[i]); err == nil {
-			answer, err = entries[i].ReturnBorrow(s.Ctx(), c)
+	answer, err := checkInStoredLease(s, c, entries[i])
+	return printLeaseEnded(s, answer, seatrequest.ForEndUser(err))
+}
+
+// checkInStoredLease checks a lease in, and then removes it from this host.
+func checkInStoredLease(
+	s *command.Session, c *client.Client, entry desktop.Entry,
+) (answer *client.Answer[apiv1.LeaseEnded], err error) {
+	if entry.Lease.Borrow {
+		// If the borrow was extended meanwhile, for example by another login, only its newest token frees the seats.
+		entry, err = desktop.Open(s.Getenv).Newest(s.Ctx(), c, entry)
+		if err != nil {
+			return nil, err
 		}
+		answer, err = entry.ReturnBorrow(s.Ctx(), c)
 	} else {
-		answer, err = c.Return(s.Ctx(), lease.ID, lease.Handle)
+		answer, err = c.Return(s.Ctx(), entry.Lease.ID, entry.Lease.Handle)
 	}
 	if err == nil {
-		entries[i].Remove()
+		entry.Remove()
 	}
-	return printLeaseEnded(s, answer, seatrequest.ForEndUser(err))
+	return answer, err
 }

@@ -59,6 +59,13 @@ type applyStep struct {
 	shortageErr error
 }
 
+// sizeFromContracts is the size of a definition that leaves it to the cluster to size the pool from its contracts.
+const sizeFromContracts = 0
+
+func (step *applyStep) poolExists() bool { return step.current != nil }
+
+func (step *applyStep) createsPool() bool { return !step.poolExists() }
+
 func poolApply(s *command.Session) error {
 	files, err := expandPoolFiles(s, slices.Concat(s.StringSlice("filename"), s.Args))
 	if err != nil {
@@ -85,20 +92,21 @@ func poolApply(s *command.Session) error {
 	return applySteps(s, c, steps)
 }
 
-// leaveSizeToContracts clears the file's size if the pool follows its contracts, which means that it grows with each
-// purchase. The file may be older than the last purchase (rule P11). A fixed pool, whose size only operators may
-// change, keeps the file's size, because the vendor has sold exactly that many seats.
+// leaveSizeToContracts ignores the file's size if the pool follows its contracts, which means that it grows with each
+// purchase. Otherwise a file that is older than the last purchase would shrink the pool again (rule P11).
+//
+// The exception is a fixed pool, for which a vendor has sold exactly the number of seats in the file.
 func (step *applyStep) leaveSizeToContracts(s *command.Session) {
-	if !noun.FollowsContracts(step.desired) || noun.IsFixed(step.desired) || step.desired.Size == 0 {
+	if !noun.FollowsContracts(step.desired) || noun.IsFixed(step.desired) || step.desired.Size == sizeFromContracts {
 		return
 	}
-	alreadyHasSize := step.current != nil && noun.FollowsContracts(step.current.Definition) &&
+	alreadyHasSize := step.poolExists() && noun.FollowsContracts(step.current.Definition) &&
 		step.current.Definition.Size == step.desired.Size
 	if !alreadyHasSize {
 		s.Note("%s: licet ignores `size: %d`, because pool %s follows its contracts. To set the size, "+
 			"write `follow: false`", step.file, step.desired.Size, step.desired.Name)
 	}
-	step.desired.Size = 0
+	step.desired.Size = sizeFromContracts
 }
 
 // expandPoolFiles replaces directories by their files.
@@ -156,24 +164,41 @@ func readSteps(s *command.Session, c *client.Client, files []string) (steps []*a
 	return steps, nil
 }
 
-// applySteps tries all steps, carries them out unless this is a dry run, and prints what was done.
-func applySteps(s *command.Session, c *client.Client, steps []*applyStep) error {
+// dryRunSteps finds out what each step would change on its own, and warns of groups that the cluster doesn't know.
+func dryRunSteps(s *command.Session, c *client.Client, steps []*applyStep) error {
 	for _, step := range steps {
 		if err := step.dryRun(s.Ctx(), c); err != nil {
 			return step.annotateError(err)
 		}
 		var before apiv1.PoolDefinition
-		if step.current != nil {
+		if step.poolExists() {
 			before = step.current.Definition
 		}
 		noteUnknownGroups(s, c, before, step.desired)
 	}
+	return nil
+}
+
+// selectChangingSteps returns the steps that must be sent. A pool that matches its file can still change, if its size
+// depends on a pool that does.
+func selectChangingSteps(steps []*applyStep) []*applyStep {
+	changing := make([]*applyStep, 0, len(steps))
+	for _, step := range steps {
+		if step.hasChanges() || slices.ContainsFunc(steps, step.dependsOn) {
+			changing = append(changing, step)
+		}
+	}
+	return changing
+}
+
+// applySteps tries all steps, carries them out unless --dry-run is set, and prints what was done.
+func applySteps(s *command.Session, c *client.Client, steps []*applyStep) error {
+	if err := dryRunSteps(s, c, steps); err != nil {
+		return err
+	}
 	slices.SortStableFunc(steps, func(a, b *applyStep) int { return cmp.Compare(a.sortRank(), b.sortRank()) })
-	// A pool that matches its file can still change, if its size depends on a pool that does.
-	changing := slices.DeleteFunc(slices.Clone(steps), func(step *applyStep) bool {
-		return !step.hasChanges() && !slices.ContainsFunc(steps, step.dependsOn)
-	})
-	isSingleUpdate := len(changing) == 1 && changing[0].current != nil
+	changing := selectChangingSteps(steps)
+	isSingleUpdate := len(changing) == 1 && changing[0].poolExists()
 	if len(changing) == 0 || isSingleUpdate {
 		// At most one write is needed anyway.
 		return applyOneByOne(s, c, steps)
@@ -195,35 +220,41 @@ func applySteps(s *command.Session, c *client.Client, steps []*applyStep) error 
 
 func (step *applyStep) hasChanges() bool { return step.result != nil || step.shortageErr != nil }
 
-// dependsOn reports whether the pool takes its size from a contract that it shares with another pool that changes.
-// The pool is then allocated the seats that the other pool leaves.
+// dependsOn reports whether another step can change the size of this step's pool. For example, if this pool gets
+// whatever remains of a contract, it grows by 5 seats when another pool of that contract shrinks by 5.
 func (step *applyStep) dependsOn(other *applyStep) bool {
-	if step.desired.Size != 0 || step.desired.Shared || step.current == nil || !other.hasChanges() {
+	// A shared pool is allocated no seats of its own.
+	getsRemainingSeats := step.desired.Size == sizeFromContracts && !step.desired.Shared
+	if !getsRemainingSeats || step.createsPool() || !other.hasChanges() {
 		return false
 	}
 	otherContracts := noun.ContractsOf(other.desired)
-	if other.current != nil {
+	if other.poolExists() {
 		otherContracts = append(otherContracts, noun.ContractsOf(other.current.Definition)...)
 	}
-	return slices.ContainsFunc(noun.ContractsOf(step.current.Definition), func(own string) bool {
-		return slices.ContainsFunc(otherContracts, func(name string) bool {
-			// A file may leave out the vendor prefix of a contract, so add the prefix before comparing.
-			return noun.QualifyContract(own, name) == own
-		})
-	})
+	for _, own := range noun.ContractsOf(step.current.Definition) {
+		for _, name := range otherContracts {
+			// A file may write "c1" for the contract "acme:c1", so add own's vendor prefix before comparing.
+			if noun.QualifyContract(own, name) == own {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 var errTooManyPools = fmt.Errorf("more than %d pools change", plain.MaxPoolsAtOnce)
 
-// applyBatch sends all steps in one request (rule P12), and returns what a dry run says that other pools would lose.
+// applyBatch sends all steps in one request (rule P12), and stores each step's result. With --dry-run, it also returns
+// what other pools would lose through the change.
 func applyBatch(s *command.Session, c *client.Client, steps []*applyStep) ([]apiv1.PoolLoss, error) {
 	if len(steps) > plain.MaxPoolsAtOnce {
 		return nil, errTooManyPools
 	}
 	var items []apiv1.PoolBatchItem
 	for _, step := range steps {
-		item := apiv1.PoolBatchItem{Definition: step.desired, Create: step.current == nil}
-		if step.current != nil {
+		item := apiv1.PoolBatchItem{Definition: step.desired, Create: step.createsPool()}
+		if step.poolExists() {
 			item.Revision = step.current.Revision
 		}
 		items = append(items, item)
@@ -242,7 +273,7 @@ func applyBatch(s *command.Session, c *client.Client, steps []*applyStep) ([]api
 	for i, step := range steps {
 		step.result = &client.Answer[apiv1.PoolChange]{Value: answer.Value.Pools[i]}
 		step.shortageErr = nil
-		if step.current != nil && poolChanges(step.current.Definition, step.result.Value.Pool.Definition) == nil {
+		if step.poolExists() && poolChanges(step.current.Definition, step.result.Value.Pool.Definition) == nil {
 			step.result = nil // the pool has not changed after all
 		}
 	}
@@ -258,13 +289,13 @@ func explainBatchFallback(err error) string {
 	if !ok {
 		return ""
 	}
-	_, hasLimit := e.Facts["limit"]
+	_, exceedsLimit := e.Facts["limit"] // Facts are the error's details, by name
 	switch {
 	case e.Code == apiv1.CodeRouteNotFound:
 		return "the node runs an older version"
 	case e.Code == apiv1.CodeUnsupported:
 		return "the cluster's upgrade is not finalised yet"
-	case e.Code == apiv1.CodeBodyTooLarge, e.Code == apiv1.CodeInvalid && hasLimit:
+	case e.Code == apiv1.CodeBodyTooLarge, e.Code == apiv1.CodeInvalid && exceedsLimit:
 		return "the files are too large for one request"
 	}
 	return ""
@@ -273,22 +304,27 @@ func explainBatchFallback(err error) string {
 // annotateBatchError adds the name of the file that made the cluster reject the batch.
 func annotateBatchError(steps []*applyStep, err error) error {
 	e, ok := errors.AsType[*client.Error](err)
+	if !ok {
+		return err
+	}
+	rejectedPool := e.Facts["definition"]
 	for _, step := range steps {
-		if ok && e.Facts["definition"] == apiv1.Text(step.desired.Name) {
+		if rejectedPool == apiv1.Text(step.desired.Name) {
 			if len(steps) > 1 {
 				e.Detail += " This takes the other files into account. No pool was changed."
 			}
 			return step.annotateError(err)
 		}
 	}
-	return addRetryAdvice(err, 0)
+	const noFilesLeft = 0
+	return addRetryAdvice(err, noFilesLeft)
 }
 
 // applyOneByOne sends a request for each step, and stops at the first that fails.
 func applyOneByOne(s *command.Session, c *client.Client, steps []*applyStep) error {
 	// A step that lacks seats can only succeed if an existing pool changes first. If none does, fail before any write.
 	mayFreeSeats := slices.ContainsFunc(steps, func(step *applyStep) bool {
-		return step.result != nil && step.current != nil
+		return step.result != nil && step.poolExists()
 	})
 	lacksSeats := func(step *applyStep) bool { return step.shortageErr != nil }
 	if i := slices.IndexFunc(steps, lacksSeats); i >= 0 && !mayFreeSeats {
@@ -320,10 +356,11 @@ func (step *applyStep) sortRank() int {
 		neutral
 		needsSeats
 	)
+	fileSetsSize := step.desired.Size != sizeFromContracts
 	switch {
 	case step.shortageErr != nil:
 		return needsSeats
-	case step.current != nil && step.desired.Size != 0 && step.desired.Size < step.current.Definition.Size:
+	case step.poolExists() && fileSetsSize && step.desired.Size < step.current.Definition.Size:
 		return freesSeats
 	}
 	return neutral
@@ -332,9 +369,9 @@ func (step *applyStep) sortRank() int {
 // dryRun asks the cluster what the step would change, and sets step.result or step.shortageErr. Comparing locally is
 // not enough, because the cluster normalises a definition.
 func (step *applyStep) dryRun(ctx context.Context, c *client.Client) error {
-	if step.current != nil {
+	if step.poolExists() {
 		if bytes.Equal(poolfile.Print(step.current.Definition), poolfile.Print(withExplicitTrust(step.desired))) {
-			return nil
+			return nil // the pool already matches its file
 		}
 		spellOutRemovals(&step.desired, step.current.Definition)
 	}
@@ -344,7 +381,7 @@ func (step *applyStep) dryRun(ctx context.Context, c *client.Client) error {
 		step.shortageErr = err
 	case err != nil:
 		return err
-	case step.current == nil || poolChanges(step.current.Definition, answer.Value.Pool.Definition) != nil:
+	case step.createsPool() || poolChanges(step.current.Definition, answer.Value.Pool.Definition) != nil:
 		step.result = answer
 	}
 	return nil
@@ -366,12 +403,13 @@ func spellOutRemovals(d *apiv1.PoolDefinition, current apiv1.PoolDefinition) {
 		d.TrustCallerGroups = new(false)
 	}
 	if len(d.Seats) == 0 && len(current.Seats) > 0 {
+		// Seats lists named resources, such as test rigs. Replace them with resources that have only numbers.
 		d.Seats = noun.DefinedResources(*d)
 	}
 }
 
 func (step *applyStep) send(ctx context.Context, c *client.Client) (*client.Answer[apiv1.PoolChange], error) {
-	if step.current == nil {
+	if step.createsPool() {
 		return pooldef.Create(ctx, c, step.desired)
 	}
 	return c.ReplacePool(ctx, step.desired, client.IfRevision(step.current.Revision))
@@ -422,7 +460,7 @@ func printSteps(s *command.Session, steps []*applyStep, losses ...apiv1.PoolLoss
 	for _, step := range steps {
 		output := stepOutput{Pool: step.desired.Name, File: step.file, Action: "none"}
 		switch {
-		case step.current == nil:
+		case step.createsPool():
 			output.Action = "create"
 		case step.shortageErr != nil:
 			output.Action = "update"
@@ -453,14 +491,14 @@ func (step *applyStep) show(p *command.Page) {
 		f, _ := command.AsFailure(step.shortageErr)
 		p.Line("Pool %s can't be checked until the other pools have been changed. With their current settings: %s",
 			name, command.Sanitise(f.Detail))
-	case step.current == nil:
+	case step.createsPool():
 		showCreated(p, step.result.Value)
 	case step.result == nil:
 		p.ConfirmUpdate("pool "+name, nil)
 	default:
 		showUpdate(p, updateResult{step.result, step.current.Definition})
 	}
-	if step.current != nil {
+	if step.poolExists() {
 		showInactive(p, *step.current)
 	}
 }

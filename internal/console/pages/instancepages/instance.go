@@ -28,7 +28,7 @@ func InstancesPage(req *web.Request) (*ui.Page, error) {
 
 	table := page.AddTable(humanize.JoinNonEmpty(" of ", "All instances", contract),
 		"There are no instances yet.", noun.InstanceColumns.Titles()...)
-	contracts := map[string]*apiv1.Contract{}
+	contractCache := map[string]*apiv1.Contract{}
 	web.FillTable(req, table, "after", web.RowsPerPage, func(after uint64, limit int) (uint64, error) {
 		query := client.InstancePage{Contract: contract, After: after, Limit: limit}
 		resp, err := req.Client.Instances(req.Ctx, query, web.LocalRead)
@@ -37,7 +37,7 @@ func InstancesPage(req *web.Request) (*ui.Page, error) {
 		}
 		for _, instance := range resp.Value.Instances {
 			if len(page.Notes) < web.RowsPerPage {
-				NoteShortages(req, page, instance, contracts)
+				NoteShortages(req, page, instance, contractCache)
 			}
 			req.AddRow(table, noun.InstanceColumns.Values(instance)).URL = ui.Path("instances", instance.Serial)
 		}
@@ -50,6 +50,7 @@ func InstancesPage(req *web.Request) (*ui.Page, error) {
 func DescribeExcessUsers(instance apiv1.Instance) (list []string) {
 	for _, area := range noun.AreasOf(instance) {
 		if area.MustRemove > 0 {
+			// The limit is the instance's allocation, or else the number of licenses that its contracts have for it.
 			bound := "the contracts leave it"
 			if area.AllowedUsers() == area.Allocation {
 				bound = "its allocation is"
@@ -90,27 +91,40 @@ func InstancePage(req *web.Request) (*ui.Page, error) {
 		req.LinksIf(roles.MayManageInstances, ui.Link{Text: "Edit", URL: base + "/change"},
 			ui.Link{Text: "Remove", URL: base + "/remove"}))
 
+	addInstanceAllocationTable(req, page, instance)
+	for _, text := range noun.InstanceWarnings(instance) {
+		page.AddNote("warn", nil, "%s", text)
+	}
+	addInstanceSenderTable(req, page, instance)
+	addAccountTable(req, page, instance.Serial)
+	return page, nil
+}
+
+// addInstanceAllocationTable lists an instance's licenses by area. It adds a note for each area that is full or has
+// users who wait for a license.
+func addInstanceAllocationTable(req *web.Request, page *ui.Page, instance apiv1.Instance) {
 	table := page.AddTable("Allocation", "No users are allocated to this instance.",
 		noun.InstanceAreaColumns.Titles()...)
-	contracts := map[string]*apiv1.Contract{}
+	contractCache := map[string]*apiv1.Contract{}
 	for _, area := range noun.AreasOf(instance) {
 		req.AddRow(table, noun.InstanceAreaColumns.Values(area))
 		isFull := area.Allocation > 0 && area.ActiveUsers() == area.AllowedUsers()
 		if area.Waiting > 0 || isFull {
-			noteArea(req, page, instance, area, contracts)
+			noteArea(req, page, instance, area, contractCache)
 		}
 	}
-	for _, text := range noun.InstanceWarnings(instance) {
-		page.AddNote("warn", nil, "%s", text)
+}
+
+// addInstanceSenderTable lists the senders, which are the running copies of the application that report their numbers
+// of users.
+func addInstanceSenderTable(req *web.Request, page *ui.Page, instance apiv1.Instance) {
+	if len(instance.Senders) == 0 {
+		return
 	}
-	if len(instance.Senders) > 0 {
-		table = page.AddTable("Copies of the application that report users", "", noun.SenderColumns.Titles()...)
-		for _, report := range instance.Senders {
-			req.AddRow(table, noun.SenderColumns.Values(report))
-		}
+	table := page.AddTable("Copies of the application that report users", "", noun.SenderColumns.Titles()...)
+	for _, sender := range instance.Senders {
+		req.AddRow(table, noun.SenderColumns.Values(sender))
 	}
-	addAccountTable(req, page, instance.Serial)
-	return page, nil
 }
 
 // describeContracts names the contracts that currently supply an instance's named-user licenses.
@@ -127,15 +141,20 @@ func describeContracts(req *web.Request, instance apiv1.Instance) string {
 	return humanize.PluralWord(len(ids), "contract ", "contracts ") + humanize.AbbreviateList(ids)
 }
 
-// combinedContracts handles contracts whose named-user licenses are added together. It returns the members of the
-// given contract's group that have started and not ended, or nil if the contract is in no such group.
+// combinedContracts returns the current contracts whose named-user licenses add up with those of the given one, which
+// is included if it is current. For example, a contract for 100 users and a later one for 20 more supply 120 together.
+// It returns nil if the contract stands alone.
 func combinedContracts(req *web.Request, contract *apiv1.Contract) (list []*apiv1.Contract) {
 	if len(contract.AddsUpWith) == 0 {
 		return nil
 	}
 	for _, id := range append([]string{contract.ID}, contract.AddsUpWith...) {
-		if contract, err := req.ReadContract(id); err == nil && !contract.Ended && !contract.Waits {
-			list = append(list, contract)
+		member, err := req.ReadContract(id)
+		if err != nil {
+			continue
+		}
+		if hasStarted := !member.Waits; hasStarted && !member.Ended {
+			list = append(list, member)
 		}
 	}
 	return list

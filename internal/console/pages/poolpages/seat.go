@@ -1,7 +1,6 @@
 package poolpages
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"strings"
@@ -15,10 +14,16 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
+// This file has the console's tables of seats in use (leases), queued requests (tickets) and open projects, and the
+// forms that revoke a seat and convert a project.
+
+// untitledButtonColumn is the heading of a table's last column, which has each row's button.
+const untitledButtonColumn = ""
+
 // SeatsPage is where a help desk finds a stuck seat.
 func SeatsPage(req *web.Request) (*ui.Page, error) {
 	page := &ui.Page{Title: "Seats", Lead: "Find a stuck seat and revoke it.", Filter: &ui.Form{Button: "Find"}}
-	page.Filter.AddText("find", "User or host", new(string))
+	page.Filter.AddText("find", "User or host", new(string)) // req.SearchOption reads the value from the query
 	pool := req.Query.Get("pool")
 	if pool != "" {
 		page.Title = "Seats of pool " + pool
@@ -35,7 +40,7 @@ func addLeaseTable(req *web.Request, page *ui.Page, pool string) {
 	if req.Query.Get("find") == "" {
 		empty = "No seats are in use."
 	}
-	table := page.AddTable("Seats in use", empty, noun.LeaseColumns.Titles("")...)
+	table := page.AddTable("Seats in use", empty, noun.LeaseColumns.Titles(untitledButtonColumn)...)
 	web.FillTable(req, table, "seats", web.RowsPerPage, func(after uint64, limit int) (uint64, error) {
 		query := client.LeasePage{Pool: pool, After: after, Limit: limit}
 		resp, err := req.Client.Leases(req.Ctx, query, req.SearchOption(), web.LocalRead)
@@ -53,16 +58,19 @@ func addLeaseTable(req *web.Request, page *ui.Page, pool string) {
 	}
 }
 
-// RevokeLink returns the button that revokes a lease. A lease that is already ending, or that a monitored server
-// granted, has none.
+// RevokeLink returns the button that revokes a lease. It returns nil if licet can't revoke the lease.
 func RevokeLink(req *web.Request, lease apiv1.Lease) []ui.Link {
-	if lease.Lingering || lease.Revoked || lease.Outside {
+	alreadyEnding := lease.Lingering || lease.Revoked
+	grantedByOtherServer := lease.Outside
+	if alreadyEnding || grantedByOtherServer {
 		return nil
 	}
 	return req.LinksIf(roles.MayEndSeats,
 		ui.Link{Text: "Revoke", URL: ui.Path("seats", lease.ID, "end"), Subject: lease.User + " on " + lease.Client})
 }
 
+// addQueueTable lists the requests in a pool's queue. If the pool monitors another license server, the requests in that
+// server's own queue are only counted.
 func addQueueTable(req *web.Request, page *ui.Page, pool apiv1.Pool) {
 	definition := pool.Definition
 	empty := "Nobody is waiting."
@@ -71,14 +79,16 @@ func addQueueTable(req *web.Request, page *ui.Page, pool apiv1.Pool) {
 	}
 
 	table := page.AddTable("Queue", empty, noun.TicketColumns.Titles()...)
-	atServer := QueuedAtServer(pool)
-	if people, err := CountWaitingPeople(req, "", pool); err == nil && people > 0 {
-		table.Lead = fmt.Sprint(people, humanize.PluralWord(people, " person is waiting", " people are waiting"),
-			", with ", humanize.Plural(pool.Use.Waiting-atServer, "request"), ".")
+	inServerQueue := QueuedAtServer(pool)
+	const anyProduct = ""
+	if people, err := CountWaitingPeople(req, anyProduct, pool); err == nil && people > 0 {
+		inLicetQueue := pool.Use.Waiting - inServerQueue
+		table.Lead = fmt.Sprintf("%d %s waiting, with %s.",
+			people, humanize.PluralWord(people, "person is", "people are"), humanize.Plural(inLicetQueue, "request"))
 	}
-	if atServer > 0 {
+	if inServerQueue > 0 {
 		table.Lead = humanize.JoinNonEmpty(" ", table.Lead,
-			"The monitored server has "+humanize.Plural(atServer, "request")+" in its own queue.")
+			"The monitored server has "+humanize.Plural(inServerQueue, "request")+" in its own queue.")
 		table.Empty = "No job is waiting in licet's queue."
 	}
 	web.FillTable(req, table, "queue", web.RowsPerPage, func(after uint64, limit int) (uint64, error) {
@@ -136,7 +146,7 @@ func CountWaitingPeople(req *web.Request, product string, pools ...apiv1.Pool) (
 }
 
 func addProjectTable(req *web.Request, page *ui.Page, pool string) {
-	table := page.AddTable("Open projects", "", noun.ProjectColumns.Titles("")...)
+	table := page.AddTable("Open projects", "", noun.ProjectColumns.Titles(untitledButtonColumn)...)
 	web.FillTable(req, table, "projects", web.RowsPerPage, func(after string, limit int) (string, error) {
 		resp, err := req.Client.Projects(req.Ctx, pool, after, limit, web.LocalRead)
 		if err != nil {
@@ -152,8 +162,9 @@ func addProjectTable(req *web.Request, page *ui.Page, pool string) {
 		}
 		return resp.Value.Next, nil
 	})
-	// Remove the table again if it has neither a project nor an error to show.
-	if len(table.Rows) == 0 && table.Empty == "" {
+	// Remove the table again if it has nothing to show. FillTable puts an error's message into table.Empty.
+	showsError := table.Empty != ""
+	if len(table.Rows) == 0 && !showsError {
 		page.Sections = page.Sections[:len(page.Sections)-1]
 	}
 }
@@ -177,7 +188,7 @@ func RevokeSeatForm(req *web.Request) (*ui.Form, error) {
 		Back:          back,
 		PreviewOnOpen: true,
 	}
-	if req.Query.Get("back") == "person" {
+	if req.Query.Get("back") == "person" { // the user came from a person's page
 		form.Back = ui.PersonPath(lease.User)
 	}
 	form.AddText("reason", "Reason", &reason).
@@ -189,7 +200,7 @@ func RevokeSeatForm(req *web.Request) (*ui.Form, error) {
 		if err != nil {
 			return describeSeatLoss(req, lease), err
 		}
-		if revocation.Value.Kept {
+		if seatIsShared := revocation.Value.Kept; seatIsShared {
 			return []string{
 				"This program may close, and unsaved work may be lost.",
 				"Other programs share the seat, so it stays in use.",
@@ -203,8 +214,10 @@ func RevokeSeatForm(req *web.Request) (*ui.Form, error) {
 		if err != nil {
 			return "", err
 		}
-		result := cmp.Or(req.DescribeDelayedRelease(resp.Value), "was revoked")
-		return "The seat of " + lease.User + " " + result + ".", nil
+		if willBeReleased := req.DescribeDelayedRelease(resp.Value); willBeReleased != "" {
+			return "The seat of " + lease.User + " " + willBeReleased + ".", nil
+		}
+		return "The seat of " + lease.User + " was revoked.", nil
 	}
 	return form, nil
 }
@@ -222,19 +235,20 @@ func describeSeatLoss(req *web.Request, lease apiv1.Lease) []string {
 
 // describeHeldSeat says until when a revoked seat stays taken, and how to free a shared resource earlier.
 func describeHeldSeat(req *web.Request, lease apiv1.Lease, ended apiv1.LeaseEnded) []string {
-	until := req.DescribeDelayedRelease(ended)
-	if until == "" {
+	willBeReleased := req.DescribeDelayedRelease(ended) // such as "will be released by 14:00 at the latest"
+	if willBeReleased == "" {
 		return nil
 	}
-	lines := []string{"The seat stays taken for now, and " + until + "."}
-	if lease.SeatNumbers != nil {
+	lines := []string{"The seat stays taken for now, and " + willBeReleased + "."}
+	if isSharedResource := lease.SeatNumbers != nil; isSharedResource {
 		lines = append(lines, fmt.Sprintf("To free it at once, run “licet lease revoke %d --force”. "+
 			"A job that is still running then shares the resource with the next one.", lease.ID))
 	}
 	return lines
 }
 
-// ConvertProjectForm exchanges a project's token for one of another type.
+// ConvertProjectForm exchanges a project's token for one of another type. Some products are licensed per project: each
+// open project holds a token, which admits either one user or a whole team.
 func ConvertProjectForm(req *web.Request) (*ui.Form, error) {
 	pool, err := poolInPath(req)
 	if err != nil {
