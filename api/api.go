@@ -100,7 +100,9 @@ type Options struct {
 type service struct {
 	// Options are read-only after New.
 	Options
-	waiters   waiters.Set
+	// waiters has the requests that wait for a change of a ticket, which is a place in a queue.
+	waiters waiters.Set
+	// waits counts the long-running requests, to enforce MaxWaits and MaxWaitsEach.
 	waits     limits.WaitCounter
 	limits    atomic.Pointer[limits.RateLimiter]
 	tokenUses tokenUses
@@ -125,8 +127,8 @@ type service struct {
 	// maxBody starts as Options.MaxBody. SetMaxBody changes it.
 	maxBody atomic.Int64
 	// drained is closed when the server is about to stop.
-	drained chan struct{}
-	drain   sync.Once
+	drained   chan struct{}
+	drainOnce sync.Once
 }
 
 // Handler serves the whole API. It is safe for concurrent use.
@@ -139,7 +141,7 @@ type Handler struct {
 // requests that wait for a ticket are answered immediately. New requests are refused with
 // shutting_down, so that clients move to another node. Only routes about the node itself, such as
 // status and metrics, keep working.
-func (h *Handler) Drain() { h.service.drain.Do(func() { close(h.service.drained) }) }
+func (h *Handler) Drain() { h.service.drainOnce.Do(func() { close(h.service.drained) }) }
 
 // SetMaxBody changes Options.MaxBody for new requests. n must be positive.
 func (h *Handler) SetMaxBody(n int64) { h.service.maxBody.Store(n) }
@@ -169,6 +171,27 @@ func New(o Options) (*Handler, error) {
 	if o.MaxBody < 0 || o.RequestTimeout < 0 {
 		return nil, fmt.Errorf("api: max body %d, request timeout %s: they must not be negative", o.MaxBody, o.RequestTimeout)
 	}
+	o.fillInDefaults()
+	s := &service{
+		Options:     o,
+		waits:       limits.WaitCounter{Max: o.MaxWaits, MaxEach: o.MaxWaitsEach},
+		drained:     make(chan struct{}),
+		largeBodies: semaphore.NewWeighted(largeBodyBudget),
+		poolCache:   newPoolCache(),
+		backups:     make(chan struct{}, maxBackups),
+		scrapes:     make(chan struct{}, maxScrapes),
+		profiles:    make(chan struct{}, 1),
+	}
+	s.waiters.ReadView = s.viewAt
+	s.maxBody.Store(o.MaxBody)
+	s.tokens.Store(&o.Tokens)
+	s.limits.Store(limits.NewRateLimiter(o.Rates))
+	handler := s.withObservability(s.withLimits(s.newRouter(routes)))
+	return &Handler{Handler: handler, service: s}, nil
+}
+
+// fillInDefaults gives the unset options their default values.
+func (o *Options) fillInDefaults() {
 	if o.MaxBody == 0 {
 		o.MaxBody = DefaultMaxBody
 	}
@@ -186,19 +209,4 @@ func New(o Options) (*Handler, error) {
 	if o.Log == nil {
 		o.Log = hclog.NewNullLogger()
 	}
-	s := &service{
-		Options:     o,
-		waits:       limits.WaitCounter{Max: o.MaxWaits, MaxEach: o.MaxWaitsEach},
-		drained:     make(chan struct{}),
-		largeBodies: semaphore.NewWeighted(largeBodyBudget),
-		poolCache:   newPoolCache(),
-		backups:     make(chan struct{}, maxBackups),
-		scrapes:     make(chan struct{}, maxScrapes),
-		profiles:    make(chan struct{}, 1),
-	}
-	s.waiters.ReadView = s.viewAt
-	s.maxBody.Store(o.MaxBody)
-	s.tokens.Store(&o.Tokens)
-	s.limits.Store(limits.NewRateLimiter(o.Rates))
-	return &Handler{s.withObservability(s.withLimits(s.newRouter(routes))), s}, nil
 }

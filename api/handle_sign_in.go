@@ -24,12 +24,12 @@ import (
 // then authenticates with its handle, the secret that it got with its lease or ticket. route.held marks the routes that
 // allow this.
 
-// signInHandlePattern matches the handle of a lease or ticket that was obtained with a company sign-in. Such a handle
-// stands in for the sign-in on the routes that keep or release the seat (rule K6). The state has the hash of the
-// whole handle, so nobody can turn an API token's handle into one.
+// signInHandlePattern matches a sign-in handle: the handle of a lease or ticket that was obtained with a company
+// sign-in. Only this kind of handle can replace the caller's credentials (rule K6). Nobody can turn an ordinary handle
+// into one, because the result would match neither the stored hash nor the MAC.
 //
-// Its parts are the id of the API token that gave the person their role (or 0), a pseudonym of the person, an
-// ordinary handle, and a MAC of all these.
+// After its prefix, it has the id of the API token that gave the person their role (or 0), a pseudonym of the person,
+// an ordinary handle, and a MAC of all these.
 var signInHandlePattern = lazy.Regexp(`^((?:oidc|site)_(\d+)_([\w-]{12})([\w-]{32}))([\w-]{22})$`)
 
 // The submatches of signInHandlePattern. signedPart is everything before the MAC.
@@ -41,31 +41,42 @@ const (
 	macPart
 )
 
-// The prefixes of a sign-in's handle. standbyPrefix is for a standby seat, which is set aside for a node to grant while
-// it is isolated. That seat's hash was stored before its user was known, and covers only the ordinary handle. So the
-// other parts of its handle are genuine only if the MAC is right (rule S10).
-const signInPrefix, standbyPrefix = "oidc_", "site_"
+const (
+	// signInPrefix begins a normal sign-in handle. The state stores the hash of the whole handle.
+	signInPrefix = "oidc_"
+	// standbyPrefix begins the sign-in handle of a standby seat, which is set aside for a node to grant while it is
+	// isolated. The hash was stored before the user was known, so it covers only the ordinary handle. Only the MAC
+	// proves the other parts (rule S10).
+	standbyPrefix = "site_"
+)
+
+// The lengths of two parts of signInHandlePattern.
+const handlePseudonymLength, handleMACLength = 12, 22
 
 // maxPeekedBody is how many bytes of a body are searched for a handle before the caller is known.
 const maxPeekedBody = 1 << 10
 
 // newSignInHandle turns an ordinary handle into one that matches signInHandlePattern.
 func (s *service) newSignInHandle(c *call, prefix, handle string) (string, error) {
-	// Node.Handle serves as a keyed hash here and in handleMAC. The labels contain a space, which no actor's
-	// name does, so the results never equal a real handle.
-	pseudonym, err := s.Node.Handle("holder pseudonym", c.actor, 0)
+	pseudonym, err := s.hashWithHandleKey("holder pseudonym", c.actor)
 	if err != nil {
 		return "", err
 	}
-	// The lengths here and in handleMAC are those of signInHandlePattern.
-	content := fmt.Sprintf("%s%d_%.12s%s", prefix, c.roleToken, pseudonym, handle)
+	content := fmt.Sprintf("%s%d_%.*s%s", prefix, c.roleToken, handlePseudonymLength, pseudonym, handle)
 	mac, err := s.handleMAC(content)
 	return content + mac, err
 }
 
 func (s *service) handleMAC(content string) (string, error) {
-	mac, err := s.Node.Handle("holder mac", content, 0)
-	return fmt.Sprintf("%.22s", mac), err
+	mac, err := s.hashWithHandleKey("holder mac", content)
+	return fmt.Sprintf("%.*s", handleMACLength, mac), err
+}
+
+// hashWithHandleKey returns a keyed hash of content, using the function that derives ordinary handles. purpose takes
+// the place of the caller's name there. It must contain a space, which no such name does, so that the result never
+// equals a real handle.
+func (s *service) hashWithHandleKey(purpose, content string) (string, error) {
+	return s.Node.Handle(purpose, content, 0)
 }
 
 // authenticateForRoute authenticates the caller of a route. Blocking a person revokes their token as well as their
@@ -73,7 +84,8 @@ func (s *service) handleMAC(content string) (string, error) {
 // block instead, and the program stops at once (rule R7).
 func (s *service) authenticateForRoute(c *call, rt *route) (roles.Principal, error) {
 	principal, err := s.authenticateCallerOrHandle(c, rt)
-	if err == nil || !rt.held || !strings.HasSuffix(c.URL.Path, "/renew") {
+	isFailedRenewal := err != nil && rt.held && strings.HasSuffix(c.URL.Path, "/renew")
+	if !isFailedRenewal {
 		return principal, err
 	}
 	lease, _ := strconv.ParseUint(c.PathValue("lease"), 10, 64) // no lease has the id 0
@@ -84,8 +96,9 @@ func (s *service) authenticateForRoute(c *call, rt *route) (roles.Principal, err
 	return principal, err
 }
 
-// authenticateCallerOrHandle authenticates by the request's credentials or its handle. The holder of a sign-in's
-// seat never waits for the identity provider, and doesn't count as an unknown caller.
+// authenticateCallerOrHandle normally checks the request's credentials, with a rate limit for unknown callers. A
+// request with a sign-in token (a JWT) and a genuine sign-in handle skips that limit, and succeeds even if the token
+// has expired or the identity provider is unreachable.
 func (s *service) authenticateCallerOrHandle(c *call, rt *route) (roles.Principal, error) {
 	if !rt.held || !isJWT(c.Header.Get("Authorization")) {
 		return s.authenticateWithLimit(c)
@@ -98,7 +111,7 @@ func (s *service) authenticateCallerOrHandle(c *call, rt *route) (roles.Principa
 	if !ok {
 		return s.authenticateWithLimit(c)
 	}
-	// While the sign-in is valid, the audit trail names the person.
+	// Prefer the person's own identity while their sign-in is valid, so that the audit trail names them.
 	p, err := s.authenticateWithoutWaiting(*c)
 	if err == nil && p.Kind == roles.ByIssuer && s.Node.View().MayRead(p, seat) {
 		return p, nil
@@ -121,6 +134,7 @@ func (c *call) peekHandle(rt *route) string {
 		return c.Header.Get(handleHeader)
 	}
 	start, _ := io.ReadAll(io.LimitReader(c.Body, maxPeekedBody))
+	// Put the bytes back in front of the rest of the body.
 	c.Body = struct {
 		io.Reader
 		io.Closer
@@ -168,11 +182,11 @@ func (s *service) handleHolderPrincipal(
 	v *fsm.View, seat fsm.ReadTarget, pseudonym, roleToken string,
 ) (principal roles.Principal, ok bool) {
 	principal = roles.Principal{Kind: roles.ByIssuer, ID: "licet#holder-" + pseudonym, Role: roles.Client}
-	// Allow all pools, because a seat can move to another one. A hosted customer's quotas and privacy still apply
-	// (rules M6, M7).
+	// Allow all pools, because a seat can move to another one.
 	principal.Scope.Pools = []string{roles.AllPools}
+	// If the seat's pool is a hosted customer's, that customer's quotas and privacy still apply (rules M6, M7).
 	principal.Scope.Customer = v.CallerQuotaCustomer(roles.Scope{Pools: []string{poolOfSeat(v, seat)}})
-	tokenID, _ := strconv.ParseUint(roleToken, 10, 64) // a node wrote it
+	tokenID, _ := strconv.ParseUint(roleToken, 10, 64) // the handle is genuine, so the number is valid
 	if tokenID == 0 {
 		return principal, true
 	}

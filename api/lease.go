@@ -106,13 +106,16 @@ func (s *service) renewLease(c *call) (*response, error) {
 	if err := c.form.Finish(); err != nil {
 		return nil, err
 	}
+	// With this header, the client lets its renewal wait briefly, to be committed together with others.
 	if c.mayWait, err = request.BoolHeader(c.Header, "Licet-May-Wait"); err != nil {
 		return nil, err
 	}
+	// Normally the cluster commits the renewal. In a network partition, this node may extend the lease by itself.
 	outcome, err := s.renewOrExtend(c, command)
 	if err != nil {
 		return nil, err
 	}
+	// The client may have asked for a proof, which is a signature of the response.
 	return s.withProof(c, okResponse(convert.Renewal(outcome.GetLease())), outcome)
 }
 
@@ -141,11 +144,14 @@ func (s *service) revokeLease(c *call) (*response, error) {
 		return nil, err
 	}
 	if force {
-		// Set Force only once the upgrade is finalised. Until then, a revocation frees the seats at once anyway,
-		// and older nodes can't read the field.
-		if command.Force, err = s.followsRules(c, rules.ResourcesAwaitHolders); err != nil {
+		// A revoked shared resource, such as a test rig, normally stays taken until its job has stopped. Force skips
+		// that wait. A cluster that hasn't been upgraded to this rule never waits, and its older nodes can't read
+		// the field, so Force must stay false there.
+		clusterSupportsForce, err := s.followsRules(c, rules.ResourcesAwaitHolders)
+		if err != nil {
 			return nil, err
 		}
+		command.Force = clusterSupportsForce
 	}
 	return s.endLease(c, &fsmpb.Body{Kind: &fsmpb.Body_Revoke{Revoke: command}})
 }

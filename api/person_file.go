@@ -31,7 +31,9 @@ import (
 )
 
 // This file exports everything that licet stores about one person, to answer a request for access to personal
-// data.
+// data. The export has the records in the current state, and the person's history from the audit trail.
+//
+// A vendor's cluster can host several customers. If such a customer asks, the export has only that customer's data.
 
 // showPerson streams everything stored about a person as an apiv1.PersonFile, one record per line.
 func (s *service) showPerson(c *call) (*response, error) {
@@ -66,9 +68,9 @@ func (s *service) showPerson(c *call) (*response, error) {
 func (s *service) preparePersonFile(c *call, v *fsm.View, stream *trailStream, name string) *personFile {
 	spellings := names.Spellings(name)
 	search := &traces.Search{View: v}
-	// yield gives way to the node's writes. It also keeps the connection alive with spaces, which JSON ignores.
-	yield := func() error { return stream.yield(func() { stream.writeText(" ") }) }
+	yield := stream.yieldWithSpaces
 	if c.customer != "" {
+		// Find out what has belonged to the customer over time, and limit the search to that.
 		owners := &ownerHistory{Owners: fsm.NewOwners()}
 		stream.err = s.readOwnerHistory(c, v, owners, yield)
 		search.Belongings = owners.Belongings(c.customer)
@@ -85,6 +87,12 @@ func (s *service) preparePersonFile(c *call, v *fsm.View, stream *trailStream, n
 	}
 	file.eraser = trail.EraserWithin(file.belongings, search.Spellings, search.Words())
 	return file
+}
+
+// yieldWithSpaces lets a long search give way to the node's writes. It keeps the connection alive by sending spaces,
+// which JSON ignores. An error means that the search must stop.
+func (s *trailStream) yieldWithSpaces() error {
+	return s.yield(func() { s.writeText(" ") })
 }
 
 // personFile writes the JSON of an apiv1.PersonFile piece by piece, because a history can be long.
@@ -165,7 +173,8 @@ func (f *personFile) writeHistory() []apiv1.AuditRange {
 		if part := f.customerPart(entry); part != nil {
 			f.writeIfAboutPerson(part)
 		}
-		return f.yield(func() { f.writeText(" ") }) == nil && last < f.lastSeq
+		keepWalking := f.yieldWithSpaces() == nil && last < f.lastSeq
+		return keepWalking
 	})
 	f.err = cmp.Or(f.err, err)
 	return missing
@@ -189,10 +198,15 @@ func (f *personFile) customerPart(entry *trail.Write) *trail.Write {
 func (f *personFile) writeIfAboutPerson(entry *trail.Write) {
 	sentByPerson := slices.Contains(f.actors, entry.Actor())
 	hasOwnSeat := f.trackOwnSeats(entry)
-	// EraseRow returns a changed copy if the entry names the person, and otherwise the entry itself.
-	if sentByPerson || hasOwnSeat || f.eraser.EraseRow(entry) != entry {
+	if sentByPerson || hasOwnSeat || f.namesPerson(entry) {
 		f.writeEntry(entry)
 	}
+}
+
+// namesPerson reports whether the person's name is in an entry. EraseRow returns a changed copy if it is, and otherwise
+// the entry itself.
+func (f *personFile) namesPerson(entry *trail.Write) bool {
+	return f.eraser.EraseRow(entry) != entry
 }
 
 // trackOwnSeats adds the person's leases and tickets in an entry to ownSeats. It reports whether the entry refers to
@@ -201,12 +215,15 @@ func (f *personFile) trackOwnSeats(entry *trail.Write) (found bool) {
 	decisions, err := subject.Decisions(entry)
 	f.err = cmp.Or(f.err, err)
 	for _, ref := range subject.SeatReferences(decisions) {
-		for _, seat := range []subject.Reference{{Lease: ref.Lease}, {Ticket: ref.Ticket}} {
-			if seat != (subject.Reference{}) && f.isPerson(ref.User) {
-				f.ownSeats[seat] = true
-			}
-			found = found || f.ownSeats[seat]
+		lease := subject.Reference{Lease: ref.Lease}
+		ticket := subject.Reference{Ticket: ref.Ticket}
+		if ref.Lease != 0 && f.isPerson(ref.User) {
+			f.ownSeats[lease] = true
 		}
+		if ref.Ticket != 0 && f.isPerson(ref.User) {
+			f.ownSeats[ticket] = true
+		}
+		found = found || f.ownSeats[lease] || f.ownSeats[ticket]
 	}
 	return found
 }
@@ -218,18 +235,23 @@ func (f *personFile) writeEntry(entry *trail.Write) {
 		record.Data = f.encodeRedacted(body)
 	}
 	if outcome, err := entry.DecodeOutcome(); err == nil {
-		// Leave out the fields that are not about the person.
-		outcome.Index = 0
-		outcome.Term = 0
-		outcome.Rules = 0
-		outcome.Watched = nil
-		outcome.Followed = nil
-		for _, item := range append([]*fsmpb.Outcome{outcome}, outcome.GetBulk().GetOutcomes()...) {
-			isOtherPerson := func(c *fsmpb.SeatChange) bool { return !f.isPerson(c.User) }
-			item.SeatChanges = slices.DeleteFunc(seats.SeatChanges(item), isOtherPerson)
-		}
+		f.trimOutcome(outcome)
 		record.Outcome = convert.OutcomeName(outcome.GetRefusal().GetCode())
 		record.Result = f.encodeRedacted(outcome)
 	}
 	f.writeRecord(record)
+}
+
+// trimOutcome removes what is not about the person from a command's outcome: the cluster's bookkeeping, changes of
+// pools, and other people's seats.
+func (f *personFile) trimOutcome(outcome *fsmpb.Outcome) {
+	outcome.Index = 0
+	outcome.Term = 0
+	outcome.Rules = 0
+	outcome.Watched = nil
+	outcome.Followed = nil
+	for _, item := range append([]*fsmpb.Outcome{outcome}, outcome.GetBulk().GetOutcomes()...) {
+		isOtherPerson := func(c *fsmpb.SeatChange) bool { return !f.isPerson(c.User) }
+		item.SeatChanges = slices.DeleteFunc(seats.SeatChanges(item), isOtherPerson)
+	}
 }

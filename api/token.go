@@ -89,7 +89,7 @@ func (s *service) getPrincipal(c *call) (*response, error) {
 		Vendor:   convert.VendorNameOfRole(v, caller.Role, caller.Scope),
 	}
 	out.Suspension = v.Suspension(caller.Scope)
-	if caller.Kind == roles.ByIssuer {
+	if caller.Kind == roles.ByIssuer { // a company sign-in, whose ID is ISSUER#SUBJECT
 		out.Issuer, out.Subject, _ = strings.Cut(caller.ID, "#")
 	}
 	if caller.Kind == roles.ByToken {
@@ -107,39 +107,13 @@ func (s *service) getPrincipal(c *call) (*response, error) {
 
 // createToken handles POST /v1/tokens. It creates an API token.
 func (s *service) createToken(c *call) (*response, error) {
-	command := &fsmpb.CreateToken{
-		Name:     c.form.Text("name", signed.CheckName),
-		Role:     c.form.Text("role", checkRole),
-		ExpiryMs: c.form.EndMillis("expires"),
-		Person:   names.Person(c.form.OptionalText("person", request.Normalised(plain.CheckLine))),
-		Scope: &fsmpb.TokenScope{
-			Site:     c.form.OptionalText("site", signed.CheckName),
-			Instance: c.form.Number("instance", 1, request.MaxID),
-			Pools:    c.form.Texts("pools", roles.MaxTokenPools, roles.CheckPoolEntry),
-			User:     c.form.OptionalText("user", request.Normalised(plain.CheckLine)),
-			ReadOnly: c.form.Bool("read_only"),
-			Groups:   c.form.Texts("groups", roles.MaxGroupsAsked, request.CheckGroup),
-			Customer: c.form.OptionalText("customer", plain.CheckLine),
-			Only:     c.form.OptionalText("only", signed.CheckName),
-			Names:    c.form.Bool("names"),
-			Vendor:   c.form.OptionalText("vendor", signed.CheckName),
-		},
-	}
-	if len(c.form.Faults) == 0 && c.form.Has("groups") && len(command.Scope.Groups) == 0 {
-		c.form.Rejectf("groups", "groups: name at least one, or leave the field out")
-	}
+	command := readNewToken(c.form)
 	if callerExpiryMs := c.principal.ExpiryMs; callerExpiryMs != 0 {
 		// A token must not outlive the token that created it (rule R1).
 		neverExpires := command.ExpiryMs == 0
 		if neverExpires || command.ExpiryMs > callerExpiryMs {
 			command.ExpiryMs = callerExpiryMs
 		}
-	}
-	command.MaxLeases = readTokenLimit(c.form, roles.Role(command.Role), "max_leases", tokens.DefaultMaxLeases)
-	command.MaxTickets = readTokenLimit(c.form, roles.Role(command.Role), "max_tickets", tokens.DefaultMaxTickets)
-	command.MaxHeadStart = c.form.Uint32("max_head_start", base.MaxTTL)
-	if command.MaxHeadStart != 0 && roles.Role(command.Role) != roles.Client {
-		c.form.Rejectf("max_head_start", "max_head_start: this field doesn't apply to the role %.40q", command.Role)
 	}
 	if err := c.completeAndCheckTokenScope(command); err != nil {
 		return nil, err
@@ -150,18 +124,52 @@ func (s *service) createToken(c *call) (*response, error) {
 	if err := s.bindTokenToVendor(c, command); err != nil {
 		return nil, err
 	}
-	return s.makeToken(c, command)
+	return s.commitNewToken(c, command)
 }
 
-// completeAndCheckTokenScope checks that a new token's scope suits its role, and returns all faults of the form. The
-// scope's customer defaults to the caller's, whose administrator can create tokens only for that customer (rule M4).
+// readNewToken reads the fields of a new token. The form collects the faults of invalid fields.
+func readNewToken(form *request.Form) *fsmpb.CreateToken {
+	command := &fsmpb.CreateToken{
+		Name:     form.Text("name", signed.CheckName),
+		Role:     form.Text("role", checkRole),
+		ExpiryMs: form.EndMillis("expires"),
+		Person:   names.Person(form.OptionalText("person", request.Normalised(plain.CheckLine))),
+		Scope: &fsmpb.TokenScope{
+			Site:     form.OptionalText("site", signed.CheckName),
+			Instance: form.Number("instance", 1, request.MaxID),
+			Pools:    form.Texts("pools", roles.MaxTokenPools, roles.CheckPoolEntry),
+			User:     form.OptionalText("user", request.Normalised(plain.CheckLine)),
+			ReadOnly: form.Bool("read_only"),
+			Groups:   form.Texts("groups", roles.MaxGroupsAsked, request.CheckGroup),
+			Customer: form.OptionalText("customer", plain.CheckLine),
+			Only:     form.OptionalText("only", signed.CheckName),
+			Names:    form.Bool("names"),
+			Vendor:   form.OptionalText("vendor", signed.CheckName),
+		},
+	}
+	if len(form.Faults) == 0 && form.Has("groups") && len(command.Scope.Groups) == 0 {
+		form.Rejectf("groups", "groups: name at least one, or leave the field out")
+	}
+	command.MaxLeases = readTokenLimit(form, roles.Role(command.Role), "max_leases", tokens.DefaultMaxLeases)
+	command.MaxTickets = readTokenLimit(form, roles.Role(command.Role), "max_tickets", tokens.DefaultMaxTickets)
+	// A head start is a priority in the queue.
+	command.MaxHeadStart = form.Uint32("max_head_start", base.MaxTTL)
+	if command.MaxHeadStart != 0 && roles.Role(command.Role) != roles.Client {
+		form.Rejectf("max_head_start", "max_head_start: this field doesn't apply to the role %.40q", command.Role)
+	}
+	return command
+}
+
+// completeAndCheckTokenScope checks that a new token's scope suits its role, and returns all faults of the form. In a
+// cluster that hosts several customers, a customer's administrator can create tokens only for that customer, so the
+// scope's customer defaults to the caller's (rule M4).
 func (c *call) completeAndCheckTokenScope(command *fsmpb.CreateToken) error {
 	role := roles.Role(command.Role)
 	scope := roles.ScopeFromProto(command.Scope)
 	scope.Customer = cmp.Or(scope.Customer, c.customer)
 	command.Scope = scope.Proto()
 	if len(c.form.Faults) > 0 {
-		return c.form.Finish()
+		return c.form.Finish() // the checks below need valid fields
 	}
 	if c.customer != "" && !scope.FitsCustomer(role) {
 		return problems.Forbidden(c.principal, "the new token would have access beyond the caller's customer")
@@ -184,13 +192,13 @@ func (s *service) bootstrapTokens(c *call) (*response, error) {
 	if err := c.form.Finish(); err != nil {
 		return nil, err
 	}
-	return s.makeToken(c, command)
+	return s.commitNewToken(c, command)
 }
 
-// makeToken creates a token. Only the caller learns the secret, and the state stores its hash. The
-// secret is derived from the caller and the request id, so that a retry through any node returns the same one
-// (rule E1).
-func (s *service) makeToken(c *call, command *fsmpb.CreateToken) (*response, error) {
+// commitNewToken gives a validated token its secret, and stores the token. Only the caller learns the secret, and the
+// state keeps its hash. The secret is derived from the caller and the request id, so that a retry through any node
+// returns the same one (rule E1).
+func (s *service) commitNewToken(c *call, command *fsmpb.CreateToken) (*response, error) {
 	secret, err := s.Node.TokenSecret(c.actor, c.requestKey)
 	if err != nil {
 		return nil, err
@@ -225,6 +233,7 @@ func (s *service) revokeToken(c *call) (*response, error) {
 	}
 	revoked := tokens.TokenFromProto(outcome.GetToken())
 	out := s.tokenOf(revoked)
+	// List the tokens that were created with the revoked one, so that the caller can review them too.
 	for _, created := range s.viewAfter(c, outcome).TokensCreatedBy(revoked) {
 		out.Made = append(out.Made, apiv1.MadeToken{ID: created.ID, Name: created.Name, Role: string(created.Role)})
 	}

@@ -24,11 +24,13 @@ const (
 	hourMs                           = 3_600_000
 	// endOfTime is an hour that is later than any recorded usage.
 	endOfTime = 1 << 40
+	// poolTotalsName takes the place of a product's name in the usage rows that count a whole pool.
+	poolTotalsName = ""
 )
 
 // getUsage handles GET /v1/pools/{pool}/usage. It returns a pool's peak usage and denials for each hour.
 func (s *service) getUsage(c *call) (*response, error) {
-	product := c.query.Text("product", signed.CheckName)
+	product := c.query.Text("product", signed.CheckName) // "" means all products
 	from, to := s.readHourRange(c.query)
 	v, pool, err := s.lookUpPool(c)
 	if err != nil {
@@ -42,6 +44,7 @@ func (s *service) getUsage(c *call) (*response, error) {
 	}
 	currentHour := s.Node.Wall().UnixMilli() / hourMs
 	out := apiv1.Usage{Pool: pool.Name, Product: product}
+	// The state keeps only recent hours. If the range starts earlier, shorten it, and say so in KeptFrom.
 	keptHours := int64(v.Settings().UsageHours) //nolint:gosec // G115: the setting has a small maximum
 	oldestKeptHour := max(v.UsageFrom(pool.Name), currentHour-keptHours+1)
 	from = max(from, pool.CreatedMs/hourMs)
@@ -86,9 +89,8 @@ func productOf(p seats.PoolStatus, name string) *fsmpb.PoolProduct {
 	return nil
 }
 
-// hourlyUsage returns the usage for each hour. The state has a row only for the hours in which something happened,
-// with the seats in use at the start (Open) and the peak (HighWater). In any other hour, a product's use equals
-// Open of its next row. After the last row it equals the current use.
+// hourlyUsage returns the peak use (HighWater) and the denials for each hour. If product is "", it covers the whole
+// pool.
 func hourlyUsage(v *fsm.View, pool seats.PoolStatus, product string, from, to int64) []apiv1.UsageHour {
 	hours := make([]apiv1.UsageHour, max(0, to-from))
 	for i := range hours {
@@ -96,37 +98,44 @@ func hourlyUsage(v *fsm.View, pool seats.PoolStatus, product string, from, to in
 	}
 	products := []string{product}
 	if product == "" {
-		// A pool has rows of its own only while it has several products, so add up those of its products.
+		// The pool's totals are recorded only while it has several products, so read the products' rows too.
 		products = pastAndPresentProducts(v, pool)
 	}
-	// usedAtStart sums the products' use at the start of each hour. The hour's peak is at least that sum.
-	usedAtStart := make([]uint64, len(hours))
+	totalAtStart := make([]uint64, len(hours))
 	for _, name := range products {
-		// Read beyond the range, because its last hours may need the next row. In the loop, rows[0] is always the row
-		// of the hour or the next one after it.
-		rows := v.Usage(pool.Name, name, from, endOfTime, maxUsageHours+1)
+		// Read beyond the range, because usedAtStartOfHour may need a later row.
+		remainingRows := v.Usage(pool.Name, name, from, endOfTime, maxUsageHours+1)
 		currentUse := usedNow(pool, name)
 		for i := range hours {
-			hour := &hours[i]
-			used := currentUse
-			if len(rows) > 0 {
-				used = rows[0].Open
+			if name != poolTotalsName {
+				totalAtStart[i] += usedAtStartOfHour(remainingRows, currentUse)
 			}
-			if name != "" { // the rows without a product name are the pool's own totals
-				usedAtStart[i] += used
-			}
-			hour.HighWater = max(hour.HighWater, usedAtStart[i])
-			if len(rows) > 0 && rows[0].Hour == from+int64(i) {
-				addUsage(hour, rows[0])
-				rows = rows[1:]
+			hourHasRow := len(remainingRows) > 0 && remainingRows[0].Hour == from+int64(i)
+			if hourHasRow {
+				addUsage(&hours[i], remainingRows[0])
+				remainingRows = remainingRows[1:]
 			}
 		}
+	}
+	// An hour's peak is at least what all products used together when the hour began.
+	for i := range hours {
+		hours[i].HighWater = max(hours[i].HighWater, totalAtStart[i])
 	}
 	return hours
 }
 
+// usedAtStartOfHour returns the seats of a product that were in use when an hour began, given the product's rows from
+// that hour on. The state has a row only for the hours in which something happened, so the use stayed the same until
+// the first of these rows began, or else until now.
+func usedAtStartOfHour(rows []*seats.Usage, currentUse uint64) uint64 {
+	if len(rows) == 0 {
+		return currentUse
+	}
+	return rows[0].Open // the seats in use at the start of the row's hour
+}
+
 // pastAndPresentProducts returns the sorted names of a pool's products, and of all others that have usage rows there.
-// It includes the name "" if there are rows with the pool's own totals.
+// It includes poolTotalsName if there are rows with the pool's own totals.
 func pastAndPresentProducts(v *fsm.View, pool seats.PoolStatus) []string {
 	products := v.ProductsWithUsage(pool.Name)
 	for _, x := range pool.Use.Products {

@@ -16,8 +16,9 @@ import (
 	"github.com/licet/licet/internal/connection/dial"
 )
 
-// discovery follows the cluster's members through the headers of its responses (rule E5). It is
-// safe for concurrent use.
+// discovery keeps a client's list of nodes up to date when the cluster's members change (rule E5). Each request says in
+// a header which members the client knows, and the headers of a response can list the current ones. It is safe for
+// concurrent use.
 type discovery struct {
 	// configured is Options.Endpoints. file stores the members for later runs, and may be "".
 	configured []string
@@ -30,7 +31,8 @@ type discovery struct {
 // membership is an immutable snapshot of what the client knows about the cluster's members.
 type membership struct {
 	connection.Members
-	// version is the value for connection.ClusterHeader.
+	// version is the value for connection.ClusterHeader. It has the form CLUSTER/DIGEST, where DIGEST is a hash of the
+	// members' addresses.
 	version string
 	// endpoints are the addresses to try. changed is closed when a newer snapshot has different endpoints.
 	endpoints []string
@@ -48,7 +50,7 @@ func newDiscovery(options Options, configured []string) *discovery {
 		m.Members = connection.ReadMembers(d.file, configured)
 	}
 	if m.Cluster != "" {
-		m.version = m.Cluster + "/" // the digest of the members' addresses, which follows the slash, is not stored
+		m.version = m.Cluster + "/" // the file doesn't store the digest
 	}
 	m.endpoints = m.InOrder(configured)
 	d.latest.Store(m)
@@ -72,7 +74,7 @@ func (d *discovery) updateMembers(target *url.URL, h http.Header) {
 	updated.endpoints = updated.InOrder(d.configured)
 	if !slices.Equal(updated.endpoints, old.endpoints) {
 		updated.changed = make(chan struct{})
-		defer close(old.changed)
+		defer close(old.changed) // deferred, so that whoever wakes up finds the new snapshot
 	}
 	d.latest.Store(updated)
 	if d.file != "" && !updated.Equal(old.Members) {
@@ -103,7 +105,7 @@ func (c *Client) withCurrentMembers() *Client {
 // members.Former, the configured addresses whose nodes have left the cluster.
 func (c *Client) startOver(order *rotation, history *callHistory) (*Client, *rotation) {
 	if c.members == nil || c.startedOver || c.oneRound {
-		return c, order
+		return c, order // the endpoints are fixed, or the call may not try them again
 	}
 	allUnreachable := len(history.unreachable) >= len(c.endpoints)
 	mayHaveReachedNode := history.lastProblem != nil || history.inDoubt != nil
@@ -125,6 +127,7 @@ func (c *Client) setClusterHeader(header http.Header, endpoint string, r *reques
 	case c.members == nil, r.nodeLocal:
 		// The client doesn't follow the members, or the request is meant for one particular node.
 	case c.startedOver && slices.Contains(c.discovery.configured, endpoint):
+		// Name no cluster, so that a rebuilt cluster at a configured address accepts the request.
 		header.Set(connection.ClusterHeader, connection.Unknown)
 	default:
 		header.Set(connection.ClusterHeader, c.members.version)
@@ -143,23 +146,38 @@ func (c *Client) ignoreNonMember(endpoint string, failure *attemptFailure) *atte
 	if failure == nil || c.members == nil || failure.outcomeUnknown {
 		return failure
 	}
-	_, otherCluster := failure.Facts[connection.OtherClusterFact]
-	tokenRejected := failure.Code == apiv1.CodeUnauthorized
-	// After starting over, the client names no cluster, so another cluster shows only by rejecting the token.
-	rejectedAfterStartOver := tokenRejected && c.startedOver && c.hasResponse.Load()
-	// Raw is nil if the client created the error. CodeUnproven is such an error, but it follows a node's response.
-	noNodeResponded := failure.Raw == nil && failure.Code != CodeUnproven
 	var cause error
 	switch {
-	case otherCluster, rejectedAfterStartOver:
+	case c.comesFromOtherCluster(failure):
 		cause = errOtherCluster
-	case slices.Contains(c.members.Former, endpoint) && (tokenRejected || noNodeResponded):
+	case c.comesFromFormerMember(endpoint, failure):
 		cause = errFormerMember
 	default:
 		return failure
 	}
 	e := &Error{Code: CodeUnreachable, Detail: cause.Error(), Meta: Meta{Endpoint: endpoint}, cause: cause}
 	return &attemptFailure{Error: e, retryable: true, skipEndpoint: true}
+}
+
+// comesFromOtherCluster reports whether a node of another cluster has rejected an attempt.
+func (c *Client) comesFromOtherCluster(failure *attemptFailure) bool {
+	if _, nodeSaysSo := failure.Facts[connection.OtherClusterFact]; nodeSaysSo {
+		return true
+	}
+	// After starting over, the request names no cluster, so the node can't notice a mismatch. The only sign is
+	// then that it rejects the token of a client that has had responses before.
+	return failure.Code == apiv1.CodeUnauthorized && c.startedOver && c.hasResponse.Load()
+}
+
+// comesFromFormerMember reports whether an attempt failed because the endpoint's node has left the cluster. Whatever is
+// at such an address now either rejects the token, or doesn't respond as a licet node.
+func (c *Client) comesFromFormerMember(endpoint string, failure *attemptFailure) bool {
+	if !slices.Contains(c.members.Former, endpoint) {
+		return false
+	}
+	// Raw is the error that a node sent. CodeUnproven means that a node responded, but without a valid signature.
+	nodeResponded := failure.Raw != nil || failure.Code == CodeUnproven
+	return failure.Code == apiv1.CodeUnauthorized || !nodeResponded
 }
 
 // lookupHost is replaced in tests.
@@ -169,6 +187,7 @@ var lookupHost = net.DefaultResolver.LookupHost
 func newDial(options Options, members *discovery) func(context.Context, string, string) (net.Conn, error) {
 	lacksTLS := func(endpoint string) bool { return !strings.HasPrefix(endpoint, "https:") }
 	hasPlainHTTP := slices.ContainsFunc(options.Endpoints, lacksTLS)
+	// The dialer falls back on cached IP addresses when DNS fails. Verified tells it that TLS checks every host.
 	d := &dial.Dialer{Dir: options.MembersDir, Lookup: lookupHost, Verified: !hasPlainHTTP}
 	if members == nil {
 		return d.DialContext

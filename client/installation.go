@@ -42,10 +42,13 @@ type InstallationOptions struct {
 	OnProblem func(error)
 }
 
-// Installation is the common part of Roster and Headcount. It activates the instance and stores an
-// offline permit, a signed document that lets the application work while the cluster is unreachable
-// (rule I7). It renews the permit every five minutes until it is closed. It is safe for concurrent
-// use.
+// Installation licenses one installed application with named users, which the cluster calls an instance. It is the
+// common part of Roster, where the cluster manages the users, and Headcount, where the application only reports their
+// number.
+//
+// It activates the instance and stores an offline permit, a signed document that lets the application work while the
+// cluster is unreachable (rule I7). It renews the permit every five minutes until it is closed. It is safe for
+// concurrent use.
 type Installation struct {
 	client *Client
 	// countActive is nil for a Roster, whose accounts the cluster manages.
@@ -80,21 +83,24 @@ func (inst *Installation) open(ctx context.Context, options InstallationOptions)
 		return err
 	}
 	loadErr := inst.loadPermit()
-	if inst.permit.Load() != nil {
+	if inst.hasPermit() {
+		// The application can start with the stored permit, so don't wait long for the cluster.
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, onlineCheckTimeout)
 		defer cancel()
 	}
-	if err := inst.fetchLicenseKey(ctx); err != nil && inst.permit.Load() == nil {
+	if err := inst.fetchLicenseKey(ctx); err != nil && !inst.hasPermit() {
 		return errors.Join(err, loadErr)
 	}
-	stored := inst.permit.Load() != nil // fetchLicenseKey may have dropped the permit
-	// With a stored permit, Status reports the error.
-	if err := inst.Renew(ctx); err != nil && !stored {
+	canFallBack := inst.hasPermit() // check again, because fetchLicenseKey drops the permit of another instance
+	// If there is a permit to fall back on, a failed renewal only shows in Status.
+	if err := inst.Renew(ctx); err != nil && !canFallBack {
 		return errors.Join(err, loadErr)
 	}
 	return nil
 }
+
+func (inst *Installation) hasPermit() bool { return inst.permit.Load() != nil }
 
 func (inst *Installation) configure(options InstallationOptions) (err error) {
 	inst.byToken = options.LicenseKey == nil
@@ -113,6 +119,7 @@ func (inst *Installation) configure(options InstallationOptions) (err error) {
 		// Strip the monotonic reading, which would hide a clock that was turned back.
 		inst.verifier.Now = func() time.Time { return time.Now().Round(0) }
 	}
+	// options.Keys overrides the client's keys. If both are missing, ParsePublicKeys reports the error.
 	if options.Keys != nil || inst.verifier.Keys == nil {
 		if inst.verifier.Keys, err = ParsePublicKeys(options.Keys); err != nil {
 			return err
@@ -187,8 +194,8 @@ func (inst *Installation) Close() {
 // Serial returns the instance's serial number, for use with Client.Accounts and related methods.
 func (inst *Installation) Serial() uint64 { return inst.instance.Serial }
 
-// currentDenial returns why a permit lets nobody log in right now, or "" if it is valid. It ignores a
-// failure to store the clock mark, so that a full disk locks nobody out.
+// currentDenial returns why a permit lets nobody log in right now, or "" if it is valid. Checking the clock also saves
+// the latest known time (the clock mark). A failure to save it is ignored, so that a full disk locks nobody out.
 func (inst *Installation) currentDenial(p *permit) signed.Denial {
 	now, err := inst.verifier.checkClock(time.Time{})
 	if errors.Is(err, ErrClockTurnedBack) || errors.Is(err, ErrMarkUnreadable) {
@@ -229,6 +236,7 @@ type InstallationStatus struct {
 func (inst *Installation) Status() InstallationStatus {
 	p := inst.permit.Load()
 	s := InstallationStatus{Permit: *p.Permit, Problem: inst.renewal.Load().err}
+	// Copy the maps and slices, so that the caller can't change the permit.
 	s.Areas = maps.Clone(s.Areas)
 	s.Denial = inst.currentDenial(p)
 	if s.Terms != nil {
@@ -293,12 +301,16 @@ func (inst *Installation) fetchLicenseKey(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	before := inst.instance
-	err = inst.useKey(current.Value.Key)
-	if err != nil || before == nil || before.Serial != inst.Serial() || before.Cluster != inst.instance.Cluster {
+	previous := inst.instance
+	if err := inst.useKey(current.Value.Key); err != nil {
+		inst.permit.Store(nil)
+		return err
+	}
+	sameInstance := previous != nil && previous.Serial == inst.Serial() && previous.Cluster == inst.instance.Cluster
+	if !sameInstance {
 		inst.permit.Store(nil)
 	}
-	return err
+	return nil
 }
 
 // currentKey returns the newest license key that the installation knows.
@@ -309,8 +321,8 @@ func (inst *Installation) currentKey() string {
 	return inst.initialKey
 }
 
-// instanceClient returns a client that may activate the instance and report its counts. It does not ask for proofs,
-// because only permits grant anything and Installation verifies those itself.
+// instanceClient returns a client that may activate the instance and report its counts. The client has no vendor keys,
+// so it doesn't ask for signed responses. Only permits grant anything, and Installation verifies those itself.
 func (inst *Installation) instanceClient() *Client {
 	c := *inst.client
 	c.vendorKeys = nil

@@ -122,11 +122,12 @@ func (n *Node) TokenSecret(actor, requestID string) ([]byte, error) {
 	return n.keys.TokenSecret(actor, requestID)
 }
 
-// SessionKey returns the key that encrypts the console's cookies. It is the same on every node. It
-// can't equal a token's secret, because actor names contain no spaces.
+// SessionKey returns the key that encrypts the console's cookies. It is derived like a token's secret, so it is the
+// same on every node. It can't equal a real token's secret, because no real actor has a space in their name.
 func (n *Node) SessionKey() ([]byte, error) { return n.keys.TokenSecret("console sessions", "v1") }
 
-// Handle derives the secret handle for one item of a request (rule K6).
+// Handle derives a handle, the secret that proves who holds a lease or ticket (rule K6). item distinguishes the
+// checkouts of one request.
 func (n *Node) Handle(actor, requestID string, item int) (string, error) {
 	return n.keys.Handle(actor, requestID, item)
 }
@@ -201,5 +202,5 @@ func (n *Node) TrailIndex() *auditindex.Index { return n.archive.Keeper.Index() 
 // HourlyStats returns the hourly statistics from which usage reports are computed.
 func (n *Node) HourlyStats() *report.HourlyStats { return n.archive.Keeper.HourlyStats() }
 
-// Erased returns the index of the last erasure completed on this node's disk, or 0.
+// Erased returns the Raft index of the last erasure of audit data that this node has completed on its disk, or 0.
 func (n *Node) Erased() uint64 { return n.archive.Keeper.Erased() }

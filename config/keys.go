@@ -17,7 +17,7 @@ type key struct {
 	unless    string // another key that makes this mandatory key optional when it is set
 	perNode   bool   // the value differs between nodes; see Shared
 	reload    bool   // a running node takes a new value at SIGHUP
-	example   string // value in Example where that cannot be the default
+	example   string // value for the example file, if the default isn't suitable there
 	kind             // how to read, check, write and describe the value
 }
 

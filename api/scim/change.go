@@ -12,7 +12,8 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
-// This file parses the body of a POST, PUT or PATCH into the change that it makes to a user.
+// Identity providers use SCIM to create, change and deactivate users. This file parses the body of a POST, PUT or
+// PATCH into the change that it makes to a user.
 //
 // There are two kinds of errors. One that a function returns always fails the request. One that is passed to
 // recordError lets parsing continue, and is ignored if the request turns out to deactivate the user.
@@ -143,16 +144,19 @@ func (c *change) setAttributes(op string, attributes object) error {
 // does not store. isOperationPath is true if path is the "path" of a PATCH operation, and false if it is a key in a
 // value. Only in the first case is a read-only attribute or a malformed path an error.
 func (c *change) setAttribute(path, op string, value any, isOperationPath bool) error {
+	// For example, emails[type eq "work"].value has the root "emails", a value filter, and the sub-attribute "value".
 	attribute, valueFilter, err := parsePath(path)
+	if err != nil {
+		if isOperationPath {
+			c.recordError(err)
+		}
+		return nil
+	}
 	root, subAttribute, _ := strings.Cut(attribute.name, ".")
 	if op == "remove" {
 		value = nil
 	}
 	switch {
-	case err != nil:
-		if isOperationPath {
-			c.recordError(err)
-		}
 	case !attribute.inUserSchema():
 		// licet stores no attributes of other schemas.
 	case isOperationPath && slices.Contains([]string{"id", "meta", "schemas"}, root):

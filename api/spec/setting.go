@@ -14,6 +14,10 @@ import (
 	"github.com/licet/licet/fsm/rules"
 )
 
+// This program generates code from the API's YAML description. This file reads and validates the pool settings in that
+// description. It uses two helpers for untyped YAML: get returns the value of a key, or nil, and as[T] returns a value
+// as a T, or zero if it has another type.
+
 // setting is a plain setting of a pool: a number with fixed bounds, or a boolean. Its exported fields are the keys
 // below `setting` in a property of the schema PoolDefinition. All but `replay` are required.
 //
@@ -26,7 +30,7 @@ type setting struct {
 	// Example is the line in the file that `licet pool example` prints.
 	Example exampleLine `yaml:"example"`
 	// Draw lists the values from which randomised tests choose, the most ordinary one first. A value that is listed
-	// twice is chosen more often. With `draw: none`, package seatmix gets no entry.
+	// twice is chosen more often. With `draw: none`, no such choice is generated.
 	Draw []any `yaml:"draw"`
 	// Replay says how reports treat the setting when they replay recorded requests with another number of seats.
 	// Without it, the state machine applies the pool's own value. The constants below are the alternatives.
@@ -44,7 +48,8 @@ const (
 	replayNeutral = "neutral"
 	// replayZero turns the setting off in a replay.
 	replayZero = "zero"
-	// replayMaximum gives the setting its maximum, for a limit that the recorded requests have passed already.
+	// replayMaximum gives the setting its maximum. It is for a limit that was already checked when the requests were
+	// recorded, and must not deny them in a replay.
 	replayMaximum = "maximum"
 )
 
@@ -70,9 +75,9 @@ func (s *source) poolSettings() ([]setting, error) {
 	for _, e := range as[object](get(schema, "properties")) {
 		property := as[object](e.Value)
 		kind := get(property, "type")
-		keys := get(property, "setting")
-		needsSetting := keys != nil || kind == "integer" || kind == "boolean"
-		if keys == "custom" || !needsSetting {
+		declaration := get(property, "setting")
+		needsSetting := declaration != nil || kind == "integer" || kind == "boolean"
+		if declaration == "custom" || !needsSetting {
 			continue
 		}
 		parsed, err := readSetting(as[string](e.Key), property)
@@ -124,9 +129,9 @@ func requireKeys(o object, keys ...string) error {
 	return nil
 }
 
-// resolveGoName checks that the protobuf message has the setting's field, and sets s.goName. The compiler can't check
-// this, because the generated table names fields in strings. The table does so in order that this program still
-// compiles when the table is out of date.
+// resolveGoName finds the setting's field in the protobuf message fsmpb.Pool, and sets s.goName. The compiler would not
+// notice a missing field, because the generated code names fields only in strings. (Otherwise, outdated generated code
+// could keep this generator from compiling.)
 func (s *setting) resolveGoName() error {
 	if !slices.Contains([]string{"bool", "uint32", "uint64"}, s.goType) {
 		return errors.New("a plain setting is a boolean, or an integer with the format uint32 or uint64")

@@ -28,7 +28,7 @@ type caller struct {
 	wantsProof bool
 }
 
-// callerCount counts callers.
+// callerCount is the number of callers created so far. It makes each idPrefix unique.
 var callerCount int
 
 func newCaller(endpoint, token string, connections int) (*caller, error) {
@@ -83,7 +83,8 @@ func (c *caller) exchange(method, path, id string, body []byte, readBody func([]
 	return readBody(response.Body())
 }
 
-// operation returns the operation of a load that has a pool to itself.
+// operation returns the function that the benchmark calls repeatedly to generate one kind of load on a pool.
+// spec.callers goroutines (workers) share c, and each call gets the worker's index and the operation's number.
 func (c *caller) operation(spec loadSpec, pool string) (operation, error) {
 	switch spec.kind {
 	case checkout:
@@ -106,7 +107,7 @@ func (c *caller) operation(spec loadSpec, pool string) (operation, error) {
 	case read, staleRead:
 		path := "/v1/pools/" + pool
 		if spec.kind == staleRead {
-			// A follower may not have the new pool yet. After this read it has.
+			// A follower may not have the new pool yet. A consistent read waits until it has caught up.
 			if err := c.exchange("GET", path, "", nil, nil); err != nil {
 				return nil, err
 			}
@@ -119,12 +120,16 @@ func (c *caller) operation(spec loadSpec, pool string) (operation, error) {
 
 // checkout checks a seat out and never returns it.
 func (c *caller) checkout(pool string, n int) error {
-	return c.exchange("POST", "/v1/checkouts", strconv.Itoa(n), appendCheckout(nil, pool, n, false), nil)
+	return c.exchange("POST", "/v1/checkouts", strconv.Itoa(n), appendCheckout(nil, pool, n, denyIfFull), nil)
 }
 
 // userCount is the number of distinct users, as in the largest company that licet is measured with.
 const userCount = 50_000
 
+// The values for the argument queue of a checkout.
+const denyIfFull, queueIfFull = false, true
+
+// appendCheckout appends the JSON body of a checkout to b.
 func appendCheckout(b []byte, pool string, n int, queue bool) []byte {
 	b = append(b, `{"pool":"`...)
 	b = append(b, pool...)
@@ -167,7 +172,7 @@ func (c *caller) renew(result checkoutResult, n int) error {
 
 // checkoutAndReturn takes a seat and returns it.
 func (c *caller) checkoutAndReturn(pool string, n int) error {
-	result, err := c.checkoutWithResult(pool, n, false)
+	result, err := c.checkoutWithResult(pool, n, denyIfFull)
 	if err != nil {
 		return err
 	}
@@ -176,19 +181,15 @@ func (c *caller) checkoutAndReturn(pool string, n int) error {
 
 // queueAndReturn waits for a seat, claims it when it is offered, and returns it.
 func (c *caller) queueAndReturn(pool string, n int) error {
-	result, err := c.checkoutWithResult(pool, n, true)
+	result, err := c.checkoutWithResult(pool, n, queueIfFull)
 	if err != nil {
 		return err
 	}
 	if result.Ticket.ID != 0 {
-		ticket := result.Ticket
-		for ticket.State != "offered" {
-			path := fmt.Sprintf("/v1/tickets/%d?wait=30&consistency=stale", ticket.ID)
-			err := c.exchange("GET", path, "", nil, func(body []byte) error { return json.Unmarshal(body, &ticket) })
-			if err != nil {
-				return err
-			}
+		if err := c.awaitOffer(result.Ticket); err != nil {
+			return err
 		}
+		// Claiming the offer fills in result.Lease.
 		decode := func(body []byte) error { return json.Unmarshal(body, &result) }
 		if err := c.sendAction(result.Ticket, "tickets", "claim", n, decode); err != nil {
 			return err
@@ -197,17 +198,29 @@ func (c *caller) queueAndReturn(pool string, n int) error {
 	return c.sendAction(result.Lease, "leases", "return", n, nil)
 }
 
-// renewalOperation has every caller renew a lease of its own.
-func (c *caller) renewalOperation(pool string, callers int) (operation, error) {
-	leases := make([]checkoutResult, callers)
+// awaitOffer polls a ticket, which is a place in the queue, until it is offered a seat.
+func (c *caller) awaitOffer(ticket reference) error {
+	updateTicket := func(body []byte) error { return json.Unmarshal(body, &ticket) }
+	for ticket.State != "offered" {
+		path := fmt.Sprintf("/v1/tickets/%d?wait=30&consistency=stale", ticket.ID)
+		if err := c.exchange("GET", path, "", nil, updateTicket); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// renewalOperation has every worker renew a lease of its own.
+func (c *caller) renewalOperation(pool string, workers int) (operation, error) {
+	leases := make([]checkoutResult, workers)
 	for i := range leases {
 		var err error
 		// Negative numbers keep these request ids apart from those of the measured operations.
-		if leases[i], err = c.checkoutWithResult(pool, -1-i, false); err != nil {
+		if leases[i], err = c.checkoutWithResult(pool, -1-i, denyIfFull); err != nil {
 			return nil, err
 		}
 	}
-	return func(_ context.Context, caller, n int) error { return c.renew(leases[caller], n) }, nil
+	return func(_ context.Context, worker, n int) error { return c.renew(leases[worker], n) }, nil
 }
 
 // bulkCheckout checks bulkItems seats out in one request and sees that none was refused.
@@ -227,7 +240,7 @@ func bulkBody(pool string, n int) []byte {
 			b = append(b, ',')
 		}
 		b = append(b, `{"checkout":`...)
-		b = appendCheckout(b, pool, n*bulkItems+i, false)
+		b = appendCheckout(b, pool, n*bulkItems+i, denyIfFull)
 		b = append(b, '}')
 	}
 	return append(b, `]}`...)
@@ -245,6 +258,9 @@ func (c *caller) prepareBulk(pool string, n int, verb string) ([]byte, error) {
 		}
 		return err
 	})
+	if err != nil {
+		return nil, err
+	}
 	b := []byte(`{"items":[`)
 	for i, result := range response.Results {
 		if i > 0 {
@@ -252,7 +268,7 @@ func (c *caller) prepareBulk(pool string, n int, verb string) ([]byte, error) {
 		}
 		b = fmt.Appendf(b, `{%q:{"lease":%d,"handle":%q}}`, verb, result.Lease.ID, result.Lease.Handle)
 	}
-	return append(b, `]}`...), err
+	return append(b, `]}`...), nil
 }
 
 // bulkCheckoutAndReturn checks bulkItems seats out in one request, and returns them in another.
@@ -264,9 +280,9 @@ func (c *caller) bulkCheckoutAndReturn(pool string, n int) error {
 	return c.exchange("POST", "/v1/bulk", strconv.Itoa(n), body, nil)
 }
 
-// bulkRenewalOperation checks bulkItems seats out for each caller. The operation renews them in one request.
-func (c *caller) bulkRenewalOperation(pool string, callers int) (operation, error) {
-	bodies := make([][]byte, callers)
+// bulkRenewalOperation checks bulkItems seats out for each worker. The operation renews them in one request.
+func (c *caller) bulkRenewalOperation(pool string, workers int) (operation, error) {
+	bodies := make([][]byte, workers)
 	for i := range bodies {
 		var err error
 		if bodies[i], err = c.prepareBulk(pool, i, "renew"); err != nil {
@@ -274,8 +290,8 @@ func (c *caller) bulkRenewalOperation(pool string, callers int) (operation, erro
 		}
 	}
 	var once sync.Once
-	return func(_ context.Context, caller, n int) error {
-		return c.exchange("POST", "/v1/bulk", strconv.Itoa(n), bodies[caller], func(body []byte) (err error) {
+	return func(_ context.Context, worker, n int) error {
+		return c.exchange("POST", "/v1/bulk", strconv.Itoa(n), bodies[worker], func(body []byte) (err error) {
 			// Only one response is checked, because the others are alike.
 			once.Do(func() {
 				if strings.Contains(string(body), `"problem"`) {

@@ -21,7 +21,8 @@ import (
 )
 
 // Writer copies new audit entries from the state to the newest file of a directory. It starts a new file when one is
-// full, and deletes the oldest files at the size limit. It is not safe for concurrent use.
+// full, and deletes the oldest files at the size limit. Each entry has a hash that covers all earlier entries, the hash
+// chain. A Writer is not safe for concurrent use.
 type Writer struct {
 	auditdir.Options
 	file *os.File
@@ -54,7 +55,7 @@ func (w *Writer) Last() uint64 { return w.last }
 // and returns it.
 func (w *Writer) Append(view *fsm.View) (gap *auditfile.Gap, err error) {
 	if view.Follows(rules.HistoryIsPacked) {
-		w.allowedVersion = auditfile.FoldingVersion
+		w.allowedVersion = auditfile.FoldingVersion // all nodes now understand the format that can be compacted
 	}
 	for {
 		entries := view.WritesAfter(w.last, auditdir.ViewBatch)
@@ -92,11 +93,7 @@ func (w *Writer) appendEntry(entry *trail.Write) error {
 	if restoresBackup := entry.RestoredJSON() != nil; restoresBackup {
 		w.reportDiscontinuity(entry.Seq)
 	}
-	// Only closed files are packed, so a quiet cluster closes one each day.
-	newDay := w.day != 0 && w.day != dayOf(entry.WallMs)
-	canPack := w.allowedVersion >= auditfile.FoldingVersion
-	oldFormat := w.version < w.allowedVersion
-	if canPack && (oldFormat || newDay) {
+	if w.needsRotationBefore(entry) {
 		if err := w.Rotate(); err != nil {
 			return err
 		}
@@ -105,6 +102,19 @@ func (w *Writer) appendEntry(entry *trail.Write) error {
 	err := w.appendLine(w.line, entry.Seq, entry.Chain)
 	w.day = dayOf(entry.WallMs)
 	return err
+}
+
+// needsRotationBefore reports whether an entry should begin a new file for the sake of compaction. Only closed files
+// are compacted, so even a quiet cluster closes one each day. A file in an outdated format is closed at once.
+func (w *Writer) needsRotationBefore(entry *trail.Write) bool {
+	newDay := w.day != 0 && w.day != dayOf(entry.WallMs)
+	oldFormat := w.version < w.allowedVersion
+	return w.mayCompact() && (oldFormat || newDay)
+}
+
+// mayCompact reports whether the cluster's rules allow compacted files.
+func (w *Writer) mayCompact() bool {
+	return w.allowedVersion >= auditfile.FoldingVersion
 }
 
 // appendLine buffers a line, after starting a new file if the current one is full.
@@ -135,7 +145,8 @@ func (w *Writer) hasEntries() bool {
 	return w.file.Name() != filepath.Join(w.Dir, auditdir.FileName(w.last+1))
 }
 
-// reportDiscontinuity announces that the entries up to seq no longer show who holds seats, after a gap or a restore.
+// reportDiscontinuity reports a gap or a restored backup at entry seq. Replaying the entries across that point doesn't
+// show who holds seats.
 func (w *Writer) reportDiscontinuity(seq uint64) {
 	if w.Broken != nil {
 		w.Broken(seq)
@@ -205,14 +216,15 @@ func (w *Writer) createNextFile(oldest uint64) (err error) {
 }
 
 // makeRoom lists the directory's files, and returns as excess how many must be deleted so that a new one fits. If space
-// is short, it packs files first, so that a burst of heartbeats never displaces other entries. All files must be
-// closed.
+// is short, it first compacts files, which drops routine renewals, so that these never displace more important entries.
+// All files must be closed.
 func (w *Writer) makeRoom() (intact, damaged []auditdir.File, excess int, err error) {
 	intact, damaged, excess, err = auditdir.ListExcess(w.Options)
-	if err != nil || excess == 0 || w.allowedVersion < auditfile.FoldingVersion {
+	if err != nil || excess == 0 || !w.mayCompact() {
 		return intact, damaged, excess, err
 	}
-	// Pack without pauses, and only for as long as the unpacked files take too much room.
+	// packWhile compacts files while they are due or take too much room. Only room matters here, and there is no time
+	// for pauses.
 	noYield := func() error { return nil }
 	neverDue := func(int) bool { return false }
 	// The node must continue if this fails. The background Packer meets the same error, and reports it.

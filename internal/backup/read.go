@@ -18,6 +18,10 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// A backup begins with a magic string and the format version. The rest consists of frames, each a length and a payload,
+// in this order: the header, the chunks of a snapshot of the state, an empty frame, optionally the private signing key,
+// and the seal. The seal is a signed document with the checksum of everything before it.
+
 // uint32Bytes is the size of the format version, and of the length at the start of each frame.
 const uint32Bytes = 4
 
@@ -48,13 +52,7 @@ func Read(r io.Reader) (*Backup, error) {
 	if err != nil {
 		return nil, err
 	}
-	state, err := fsm.Restore(in)
-	switch {
-	case in.err != nil && !errors.Is(in.err, io.EOF):
-		return nil, in.err // a frame could not be read, which is also the cause of err
-	case errors.Is(err, store.ErrSnapshotDamaged):
-		return nil, fmt.Errorf("%w: %w", ErrDamaged, err)
-	case err != nil:
+	if b.State, err = in.readState(); err != nil {
 		return nil, err
 	}
 	if hasKeyFrame(version) {
@@ -62,26 +60,31 @@ func Read(r io.Reader) (*Backup, error) {
 			return nil, err
 		}
 	}
-	b.State = state
 	b.SHA256 = hex.EncodeToString(in.sum.Sum(nil))
-	sealedBytes := in.bytes
+	bytesBeforeSeal := in.bytes
 	document, err := in.readFrame()
 	if err != nil {
 		return nil, err
 	}
 	b.seal = string(document)
 	b.Bytes = in.bytes
-	if n, err := io.ReadFull(r, make([]byte, 1)); n != 0 || !errors.Is(err, io.EOF) {
+	if !isAtEOF(r) {
 		return nil, fmt.Errorf("%w: it has extra data after its signature", ErrDamaged)
 	}
-	if err := b.checkConsistency(sealedBytes); err != nil {
+	if err := b.checkConsistency(bytesBeforeSeal); err != nil {
 		return nil, err
 	}
 	return b, nil
 }
 
+// isAtEOF tries to read one more byte, and reports whether the input has ended.
+func isAtEOF(r io.Reader) bool {
+	n, err := io.ReadFull(r, make([]byte, 1))
+	return n == 0 && errors.Is(err, io.EOF)
+}
+
 // checkConsistency checks that the header, the state and the seal belong to the same backup.
-func (b *Backup) checkConsistency(sealedBytes uint64) error {
+func (b *Backup) checkConsistency(bytesBeforeSeal uint64) error {
 	v := b.State.View()
 	if v.ClusterID() != b.Cluster || v.Index() != b.Index || v.Term() != b.Term || v.Digest().String() != b.Digest {
 		return fmt.Errorf("%w: its header does not match its contents", ErrDamaged)
@@ -91,10 +94,11 @@ func (b *Backup) checkConsistency(sealedBytes uint64) error {
 	if err != nil {
 		return fmt.Errorf("%w: the signature: %w", ErrDamaged, err)
 	}
+	// The first of the state's signing keys is the current one.
 	if key := b.SigningKey; key != nil && !v.SigningKeys()[0].Equal(key.Public()) {
 		return fmt.Errorf("%w: its private key does not match the signing key in its contents", ErrDamaged)
 	}
-	if seal.BackupHeader != b.BackupHeader || seal.Bytes != sealedBytes || seal.SHA256 != b.SHA256 {
+	if seal.BackupHeader != b.BackupHeader || seal.Bytes != bytesBeforeSeal || seal.SHA256 != b.SHA256 {
 		return fmt.Errorf("%w: its checksum or header does not match its signature", ErrDamaged)
 	}
 	return nil
@@ -111,11 +115,14 @@ func (b *Backup) Verify(keys []ed25519.PublicKey) error {
 // frameReader reads and hashes the frames of a backup. As an io.Reader, it returns the snapshot, up to the empty frame
 // that ends it.
 type frameReader struct {
-	r     io.Reader
+	r io.Reader
+	// sum and bytes are the checksum and the length of everything read so far.
 	sum   hash.Hash
 	bytes uint64
+	// chunk is the part of the current frame that Read has not returned yet.
 	chunk []byte
-	err   error
+	// err is the error that has ended Read. It is io.EOF at the end of the snapshot.
+	err error
 }
 
 func (in *frameReader) Read(p []byte) (int, error) {
@@ -162,6 +169,19 @@ func (in *frameReader) readHeader(into *signed.BackupHeader) (version uint32, er
 		return 0, fmt.Errorf("%w: the header: %w", ErrDamaged, err)
 	}
 	return version, nil
+}
+
+// readState restores the state from the frames of the snapshot.
+func (in *frameReader) readState() (*fsm.State, error) {
+	state, err := fsm.Restore(in)
+	frameUnreadable := in.err != nil && !errors.Is(in.err, io.EOF)
+	switch {
+	case frameUnreadable:
+		return nil, in.err // report the cause, instead of its effect on Restore
+	case errors.Is(err, store.ErrSnapshotDamaged):
+		return nil, fmt.Errorf("%w: %w", ErrDamaged, err)
+	}
+	return state, err
 }
 
 // readSigningKey reads the frame of the private key. Its errors contain no key material.

@@ -20,9 +20,13 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
-// A borrow is a lease for offline use. If it is tied to one machine (Entry.isLocked, and the Lock in its signed token),
-// it allows only as many programs at once as its seats would online (rule K12). Each program holds a slot: it locks a
-// file named KEY-SEATS-RANDOM.lock, where KEY is the borrow's slot key. A crash unlocks the file, and frees the slot.
+// This file limits how many programs run at once on a borrow, which is a lease for offline use. A borrow that is tied
+// to one machine allows only as many programs as its seats would online (rule K12).
+//
+// Each running program holds a slot: it locks a file named KEY-SEATS-RANDOM.lock. KEY, the slot key, is a hash that
+// says which borrow the program uses. A crash unlocks the file, and so frees the slot.
+//
+// An Entry is a lease or borrow that is saved on this machine. Its field signed is the borrow's verified token.
 
 // programSlot is a program's part of a borrow.
 type programSlot struct {
@@ -39,7 +43,8 @@ func (p *programSlot) release() {
 	}
 }
 
-// Predecessor is a running program whose lease a borrow has replaced. A slot on the borrow is reserved for it.
+// Predecessor is a program that was already running when the user turned its ordinary lease into a borrow. A slot is
+// reserved for it, so that no other program takes its place before it has switched to the borrow.
 type Predecessor struct {
 	// Lock names the file that the program keeps locked until it has switched to the borrow.
 	Lock  string `json:"lock"`
@@ -61,7 +66,8 @@ func (e Entry) slotKey() string {
 	b := e.signed
 	prefix := ""
 	owner := fmt.Appendln(nil, b.Cluster, b.Pool, b.Product, names.Key(b.User), b.Client)
-	if e.Lease.AllLogins && e.isLocked() {
+	tiedToMachine := e.isLocked()
+	if e.Lease.AllLogins && tiedToMachine {
 		prefix = "licet." // these files are in machineDirectory, among those of other programs
 		owner = fmt.Appendln(nil, b.Cluster, b.Pool, b.Lock.Fingerprint)
 	}
@@ -83,15 +89,21 @@ func (e *Entry) inheritSlots(replaced []Entry) {
 	e.InheritedSlotKeys = slices.Compact(e.InheritedSlotKeys)
 }
 
-// wasReturned reports whether a borrow's file is missing because the borrow has ended. There are three other
-// explanations: the directory can't be read, another process is borrowing right now, or a newer borrow has replaced
-// this one (even if the running programs can't switch to the newer borrow).
+// wasReturned is called for a borrow whose file is missing. It reports whether the borrow has really ended, by ruling
+// out the other explanations.
 func (s Store) wasReturned(e Entry) bool {
-	if _, err := os.ReadDir(s.dir); err != nil || isFileLocked(filepath.Join(s.dir, "borrow.lock")) {
-		return false
+	if _, err := os.ReadDir(s.dir); err != nil {
+		return false // the file may still be there
 	}
+	if isFileLocked(filepath.Join(s.dir, "borrow.lock")) {
+		return false // another process is borrowing right now
+	}
+	if e.signed == nil {
+		return true // without a token there is no slot key, and so no replacement to look for
+	}
+	// If a newer borrow has replaced this one, its programs may continue, even if they can't switch to the new one.
 	isReplacement := func(x Entry) bool { return slices.Contains(x.InheritedSlotKeys, e.slotKey()) }
-	return e.signed == nil || !slices.ContainsFunc(s.All(), isReplacement)
+	return !slices.ContainsFunc(s.All(), isReplacement)
 }
 
 // machineDirectory returns a directory in which all logins can create files. TMPDIR may be different for each.
@@ -110,10 +122,10 @@ func (e Entry) acquireSlot(
 	previous Entry,
 	current *programSlot,
 ) (*programSlot, error) {
-	if !e.isLocked() || e.signed.Lock.Sessions == 0 {
+	capacity, limited := e.programCapacity()
+	if !limited {
 		return nil, nil
 	}
-	borrow := e.signed
 	count = max(count, 1)
 	slot := &programSlot{borrowKey: e.slotKey()}
 	dir := filepath.Join(e.store().dir, "programs")
@@ -131,16 +143,30 @@ func (e Entry) acquireSlot(
 		dir = machineDirectory()
 		used += countUsedSeats(dir, e.slotKeys())
 	}
-	if capacity := borrow.Count * uint64(borrow.Lock.Sessions); used+count > capacity {
+	if used+count > capacity {
 		return nil, fullError{capacity}
 	}
-	slot.lock = flock.New(filepath.Join(dir, fmt.Sprintf("%s-%d-%s.lock", slot.borrowKey, count, rand.Text())))
+	slot.createLockFile(dir, count, e.Lease.AllLogins)
+	return slot, nil
+}
+
+// programCapacity returns how many programs of one seat each may run on a borrow at once.
+func (e Entry) programCapacity() (capacity uint64, limited bool) {
+	if tiedToMachine := e.isLocked(); !tiedToMachine {
+		return 0, false
+	}
+	programsPerSeat := uint64(e.signed.Lock.Sessions) // 0 means any number
+	return e.signed.Count * programsPerSeat, programsPerSeat != 0
+}
+
+// createLockFile creates and locks the slot's file, by which other programs count its seats.
+func (p *programSlot) createLockFile(dir string, count uint64, forAllLogins bool) {
+	p.lock = flock.New(filepath.Join(dir, fmt.Sprintf("%s-%d-%s.lock", p.borrowKey, count, rand.Text())))
 	// The name is new, so only the file system can make this fail. The program then runs without being counted,
 	// which is better than denying a valid borrowed seat while offline.
-	if locked, _ := slot.lock.TryLock(); locked && e.Lease.AllLogins {
-		_ = os.Chmod(slot.lock.Path(), 0o666) //nolint:gosec // G302: the file is empty, and other logins probe its lock
+	if locked, _ := p.lock.TryLock(); locked && forAllLogins {
+		_ = os.Chmod(p.lock.Path(), 0o666) //nolint:gosec // G302: the file is empty, and other logins probe its lock
 	}
-	return slot, nil
 }
 
 // reservedForPredecessor returns how many seats are reserved for the predecessor, or 0 if the caller is that program.
@@ -150,7 +176,7 @@ func (e Entry) reservedForPredecessor(caller Entry) uint64 {
 		return 0
 	}
 	if !isFileLocked(filepath.Join(e.store().dir, predecessor.Lock)) {
-		return 0
+		return 0 // the predecessor has switched or ended
 	}
 	return predecessor.Count
 }

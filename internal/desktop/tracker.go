@@ -12,6 +12,10 @@ import (
 	"github.com/licet/licet/api/apiv1"
 )
 
+// A running program's seat is based either on an ordinary lease, which it renews with the cluster, or on a borrow,
+// which is a lease for offline use. The store is a directory on this machine with a file (an Entry) for each lease and
+// borrow. Other processes add and remove borrows there.
+
 // pollInterval is how often a program looks for new borrows in the store.
 const pollInterval = 500 * time.Millisecond
 
@@ -35,7 +39,7 @@ type Tracker struct {
 func (s Store) Follow(seat *Seat, r Request) *Tracker {
 	t := &Tracker{store: s, request: r, seat: seat, gone: make(chan struct{})}
 	if lease := seat.Lease(); lease.Borrow {
-		t.entry.Lease = lease
+		t.entry.Lease = lease // in case the store doesn't have the borrow
 		for _, e := range s.borrows(r) {
 			if e.borrowText() == lease.Token {
 				t.entry = e
@@ -45,23 +49,26 @@ func (s Store) Follow(seat *Seat, r Request) *Tracker {
 	seat.BeforeLoss(t.findBorrow)
 	t.syncWithStore()
 	seat.allowBorrows() // borrowing had to wait until the lease was in the store
-	go func() {
-		for {
-			select {
-			case <-time.After(pollInterval):
-				t.syncWithStore()
-			case <-seat.Lost():
-				return
-			}
-		}
-	}()
+	go t.pollUntilSeatIsLost()
 	return t
+}
+
+// pollUntilSeatIsLost checks the store every pollInterval.
+func (t *Tracker) pollUntilSeatIsLost() {
+	for {
+		select {
+		case <-time.After(pollInterval):
+			t.syncWithStore()
+		case <-t.seat.Lost():
+			return
+		}
+	}
 }
 
 // findBorrow runs just before the seat would be lost, and looks for a borrow that has replaced its lease. Switching to
 // such a borrow ends ctx.
 func (t *Tracker) findBorrow(ctx context.Context) {
-	// Wait for a borrow that is under way.
+	// Another process may be borrowing right now. Take its lock only to wait until it has finished.
 	unlock := t.store.lockBorrowing(ctx)
 	unlock()
 	t.mu.Lock()
@@ -102,11 +109,13 @@ func (t *Tracker) WasReturned() bool {
 func (t *Tracker) Stop(releaseErr error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	clusterMayHaveLease := releaseErr != nil && !isGone(releaseErr)
+	hasLockFile := t.entry.SwitchesToBorrow // storeNewLease gives only these entries one
 	switch {
 	case t.stopped || t.entry.Lease.Borrow:
 		// There is nothing to remove.
-	case releaseErr != nil && !isGone(releaseErr) && t.entry.SwitchesToBorrow:
-		// Only entries that can switch have a lock file. Unlocking it marks the lease as abandoned.
+	case clusterMayHaveLease && hasLockFile:
+		// An entry whose file is unlocked counts as abandoned.
 		t.entry.unlock()
 	default:
 		t.entry.Remove()
@@ -137,9 +146,10 @@ func (t *Tracker) storeNewLease(lease apiv1.Lease) {
 			e.Remove()
 		}
 	}
-	// A job with shared resources, such as test rigs, never switches, because a borrow could be returned while the job
-	// runs. Child means that this process holds the seat for its parent application, and not for a job.
-	isJobWithResources := !t.request.Child && lease.SeatNumbers != nil
+	isJob := !t.request.Child                // a child process only holds the seat for its parent application
+	hasResources := lease.SeatNumbers != nil // the numbers identify shared resources, such as test rigs
+	// Such a job never switches to a borrow, because the borrow could be returned while the job runs.
+	isJobWithResources := isJob && hasResources
 	t.entry = Entry{
 		Endpoints:        t.request.Endpoints,
 		Lease:            lease,
@@ -219,16 +229,18 @@ func (t *Tracker) switchToBorrow(e Entry) bool {
 	if err != nil {
 		return false
 	}
-	switched := t.seat.UseBorrow(t.request.verifier(e), e.borrowText()) == nil
-	// Release the slot that is no longer needed: the old one after a switch, and otherwise the new one.
-	spare := next
-	if switched {
-		spare = t.seat.slot.Swap(next)
+	isNewSlot := next != current // acquireSlot returns the current slot if that counts for this borrow too
+	if err := t.seat.UseBorrow(t.request.verifier(e), e.borrowText()); err != nil {
+		if isNewSlot {
+			next.release()
+		}
+		return false
 	}
-	if next != current {
-		spare.release()
+	previous := t.seat.slot.Swap(next)
+	if isNewSlot {
+		previous.release()
 	}
-	return switched
+	return true
 }
 
 // fileNames returns the names in the store, which change with each new entry.

@@ -37,6 +37,7 @@ func Contract(v *fsm.View, contract accounts.ContractStatus, withDocument bool) 
 		Application:      doc.Application,
 		Values:           doc.Values,
 	}
+	// A group consists of the contracts whose named users add up.
 	for _, key := range v.GroupOf(out.ID).Keys() {
 		if key != out.ID {
 			out.AddsUpWith = append(out.AddsUpWith, key)
@@ -80,21 +81,23 @@ func addFutureRevisions(out *apiv1.Contract, contract accounts.ContractStatus) {
 	}
 }
 
-// addContractAreas adds the named users of each area, and sets OverAllocated if an area has more allocated than the
-// contract grants.
+// addContractAreas adds the number of named users for each area, which is a part of an application. It sets
+// OverAllocated if an area has more users allocated than the contract grants.
 func addContractAreas(out *apiv1.Contract, contract accounts.ContractStatus) {
 	doc := contract.Doc
+	// Begin with all users free, and then replace the areas that have allocations.
 	for area, maximum := range doc.Users {
 		out.Areas[area] = apiv1.ContractArea{Max: maximum, Free: maximum, Overdraft: doc.UserOverdraft[area]}
 	}
 	for _, allocated := range contract.Allocated {
 		maximum := doc.Users[allocated.Name]
+		covered := min(maximum, allocated.N) // the allocated users that the contract grants
 		area := apiv1.ContractArea{
 			Max:       maximum,
 			Overdraft: doc.UserOverdraft[allocated.Name],
 			Allocated: allocated.N,
-			Free:      maximum - min(maximum, allocated.N),
-			Over:      allocated.N - min(maximum, allocated.N),
+			Free:      maximum - covered,
+			Over:      allocated.N - covered,
 		}
 		out.Areas[allocated.Name] = area
 		out.OverAllocated = out.OverAllocated || area.Over > 0
@@ -158,6 +161,8 @@ func SiteQuota(v *fsm.View, quota *contracts.Share) apiv1.Share {
 
 // Price converts the price of the product with the given key, which includes the vendor.
 func Price(v *fsm.View, key string, cents uint64) apiv1.Price {
+	// The key has the form VENDOR:PRODUCT, like a contract's key, so the same functions split it. The keys of the
+	// cluster's first vendor have no prefix.
 	return apiv1.Price{
 		Product:  contracts.ContractID(key),
 		Vendor:   cmp.Or(v.VendorName(contracts.VendorOf(key)), contracts.FirstVendor),

@@ -20,9 +20,11 @@ const (
 	highLatencyAfter = 16
 )
 
-// Batcher collects items while earlier batches are in flight, and flushes them together as soon as
-// one of those finishes. If the latency is high, it also flushes once a batch has been in flight
-// for slowAfter. An item that finds the batcher idle is flushed at once.
+// Batcher collects items while earlier batches are in flight, and flushes them together as soon as one of those
+// finishes. An item that finds the batcher idle is flushed at once.
+//
+// On a slow network, waiting for an earlier batch would add a whole round trip. So if the latency is high, the next
+// batch starts after slowAfter at the latest.
 //
 // It is safe for concurrent use.
 type Batcher[T any] struct {
@@ -41,7 +43,7 @@ type Batcher[T any] struct {
 	// maxItems and maxBytes limit the size of a batch. A single item over the limit is flushed alone.
 	maxItems, maxBytes int
 	size               func(T) int
-	// linger is how long the first item of a batch waits for others. full ends that wait.
+	// linger is how long the first item of a batch waits for others. A signal on the channel full ends that wait.
 	linger time.Duration
 	full   chan struct{}
 	// flush handles a batch. Its slot is freed when flush returns.
@@ -122,15 +124,11 @@ func (b *Batcher[T]) run() {
 		}
 		batch := leftover
 		if len(batch) == 0 {
-			select {
-			case item := <-b.queue:
-				batch = append(batch, item)
-			case <-b.stop:
+			first, ok := b.awaitFirstItem()
+			if !ok {
 				return
 			}
-			if b.linger > 0 && !b.waitForMoreItems() {
-				return
-			}
+			batch = append(batch, first)
 		}
 		batch, leftover = b.fillBatch(batch)
 		b.running.Add(1)
@@ -139,6 +137,20 @@ func (b *Batcher[T]) run() {
 			b.flushBatch(batch)
 		}()
 	}
+}
+
+// awaitFirstItem waits for the item that begins a batch. A lingering batcher then also waits for more items to be
+// queued. ok is false if the batcher stops first.
+func (b *Batcher[T]) awaitFirstItem() (item T, ok bool) {
+	select {
+	case item = <-b.queue:
+	case <-b.stop:
+		return item, false
+	}
+	if b.linger > 0 {
+		return item, b.waitForMoreItems()
+	}
+	return item, true
 }
 
 // waitForMoreItems waits until the batch is full or b.linger has passed. It returns false if the batcher stops
@@ -190,7 +202,7 @@ func (b *Batcher[T]) acquire(semaphore chan struct{}) bool {
 
 // fillBatch fills a batch from the queue without waiting. An item that would exceed the byte limit is
 // left for the next batch.
-func (b *Batcher[T]) fillBatch(batch []T) (full, leftover []T) {
+func (b *Batcher[T]) fillBatch(batch []T) (filled, leftover []T) {
 	totalBytes := 0
 	for _, item := range batch {
 		totalBytes += b.size(item)

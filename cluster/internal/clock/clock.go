@@ -59,6 +59,10 @@ func (System) Now() (wall, steady time.Time) {
 // D3). The wall clock is trusted if it agreed with the other nodes at the last comparison, and has
 // not jumped against the steady clock since.
 //
+// Leases expire by these timestamps (stamps), so setting the wall clock must not change how long a lease lasts. If the
+// wall clock is set back, the stamps keep advancing. If it is set forward, the stamps jump too, but the log entry
+// reports the size of the jump, and the state machine doesn't count that time against leases.
+//
 // It is safe for concurrent use.
 type Clock struct {
 	Source
@@ -78,8 +82,8 @@ type Clock struct {
 	smoothed, smoothedAt time.Time
 	// unreportedJumpMs is the part of a jump that no entry has reported yet, in milliseconds.
 	unreportedJumpMs int64
-	// lastPulse is when the process was last seen to run, by the machine's own clock. resumedAt is the steady time
-	// at which it last resumed after a hang.
+	// These fields detect a hang, such as a paused virtual machine. lastPulse is when the process was last seen to run,
+	// by the machine's own clock. resumedAt is the steady time at which it last resumed after a hang.
 	lastPulse, resumedAt time.Time
 }
 
@@ -95,8 +99,8 @@ func New(source Source, maxSkew time.Duration) *Clock {
 	return c
 }
 
-// ContinueFrom makes the stamps continue from the cluster's time ms, or from the wall clock if ms is 0. If
-// the wall clock is ahead of ms, the difference doesn't count against leases.
+// ContinueFrom makes the stamps continue from the cluster's time ms, or from the wall clock if ms is 0. If the wall
+// clock is ahead of ms, the next stamp treats the difference as a jump.
 func (c *Clock) ContinueFrom(ms int64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -164,13 +168,13 @@ func (c *Clock) Steady() time.Time {
 // Since returns the time elapsed since a reading of the steady clock.
 func (c *Clock) Since(t time.Time) time.Duration { return c.Steady().Sub(t) }
 
-// Stamp returns the timestamp for an entry in milliseconds, or an error if the wall clock is not
-// trusted.
+// Stamp returns the timestamp for a log entry in milliseconds, or an error if the wall clock is not trusted. Normally
+// the stamp is the wall time, and jumpMs is 0.
 //
-// Normally this is the wall time. If the wall clock is behind earlier stamps, from this leader or another, the
-// stamps keep advancing at almost full speed until it catches up. Stopping them would make leases last longer (rule
-// D2). If the wall clock is ahead, the stamp jumps forward to it, unless c.PostponesJump returns true. jumpMs is the
-// size of the jump, which doesn't count against leases.
+// If the wall clock is behind earlier stamps, the stamps keep advancing at almost full speed until it catches up.
+// Stopping them would make leases last longer (rule D2).
+//
+// If the wall clock is ahead, the stamp jumps forward to it by jumpMs, unless c.PostponesJump returns true.
 func (c *Clock) Stamp() (ms, jumpMs int64, fault *failure.Error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -195,6 +199,7 @@ func (c *Clock) Stamp() (ms, jumpMs int64, fault *failure.Error) {
 	c.smoothedAt = steady
 	jumpMs += c.unreportedJumpMs
 	c.unreportedJumpMs = 0
+	// The wall clock may still be up to a millisecond ahead of smoothed.
 	return Later(now, smoothed).UnixMilli(), jumpMs, nil
 }
 
@@ -231,8 +236,8 @@ func (c *Clock) PeekStamp() int64 {
 	return Later(now, smoothed).UnixMilli()
 }
 
-// smoothedTime advances the smoothed time by the elapsed steady time, and slews it towards the wall clock
-// if that is behind. The caller holds c.mu.
+// smoothedTime returns c.smoothed plus the steady time that has elapsed since. If the result is ahead of the wall time
+// now, it is reduced a little (see Slew), but never to before now. The caller holds c.mu.
 func (c *Clock) smoothedTime(now, steady time.Time) time.Time {
 	elapsed := steady.Sub(c.smoothedAt)
 	smoothed := c.smoothed.Add(elapsed)

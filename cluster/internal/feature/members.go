@@ -17,6 +17,10 @@ import (
 	"github.com/licet/licet/fsm"
 )
 
+// During a rolling upgrade, the members of a cluster run different versions. So each member announces its features: the
+// kinds of commands, their fields, and the revisions of the rules that it understands. This file stores those
+// announcements.
+
 const announcedFile = "announced.json"
 
 // baselineKinds are the command kinds that every compatible version knows. A voter that has never
@@ -76,7 +80,7 @@ var baselineAnnouncement = sync.OnceValue(func() Announcement {
 	return Announcement{Version: "unknown", Kinds: baselineKinds, Snapshot: BaselineSnapshot}.withMissingFeatures()
 })
 
-// withMissingFeatures returns the announcement with the field missing filled in.
+// withMissingFeatures returns the announcement with a.missing filled in.
 func (a Announcement) withMissingFeatures() Announcement {
 	a.missing = map[string]bool{}
 	for _, f := range ownFeatures() {
@@ -111,22 +115,19 @@ type Members struct {
 	previous atomic.Pointer[PreviousVersion]
 }
 
-// Open reads the announcements that an earlier process saved. A missing or damaged file counts as empty.
+// Open reads the announcements that an earlier process saved in dir. node and version are this node's own.
 func Open(dir, node, version string) (*Members, error) {
 	m := &Members{node: node, path: filepath.Join(dir, announcedFile)}
 	m.Announce(OwnAnnouncement(version))
-	members := map[string]Announcement{}
-	m.members.Store(&members)
-	text, err := os.ReadFile(m.path)
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+	members, err := readAnnouncements(m.path)
+	if err != nil {
 		return nil, err
 	}
-	if err := json.Unmarshal(text, &members); err != nil {
-		clear(members)
-	}
+	m.members.Store(&members) // nobody else has m yet, so the map may still change below
 	m.loadPreviousVersion()
 	for _, id := range slices.Sorted(maps.Keys(members)) {
 		members[id] = members[id].withMissingFeatures()
+		// The first announcement that lacks one of this build's features is saved as that of the previous version.
 		if err := m.detectPreviousVersion(members[id]); err != nil {
 			return nil, err
 		}
@@ -137,6 +138,19 @@ func Open(dir, node, version string) (*Members, error) {
 		return m, saveJSON(m.path, members)
 	}
 	return m, nil
+}
+
+// readAnnouncements reads the saved announcements by node id. A missing or damaged file counts as empty.
+func readAnnouncements(path string) (map[string]Announcement, error) {
+	text, err := os.ReadFile(path)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, err
+	}
+	members := map[string]Announcement{}
+	if err := json.Unmarshal(text, &members); err != nil {
+		clear(members)
+	}
+	return members, nil
 }
 
 // Announce replaces what this node announces. Tests use it to simulate an older build.

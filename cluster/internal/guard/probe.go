@@ -61,8 +61,10 @@ func (g *Guard) recordForeignNode(reply *clusterpb.ProbeReply, foreign bool) {
 // checkSuperseded returns an error if a probe reply shows that the real cluster continues without this
 // node.
 func (g *Guard) checkSuperseded(reply *clusterpb.ProbeReply) error {
-	switch ownCluster, _ := g.core.Identity.Cluster(); {
-	case ownCluster == "" || reply.Cluster == "" || !reply.Formed || reply.Node == g.core.Options.ID:
+	ownCluster, _ := g.core.Identity.Cluster()
+	bothHaveCluster := ownCluster != "" && reply.Cluster != "" && reply.Formed // Formed: the sender has Raft data
+	switch {
+	case !bothHaveCluster || reply.Node == g.core.Options.ID:
 		return nil
 	case reply.Cluster == ownCluster:
 		return g.checkMissedRecovery(reply)
@@ -71,13 +73,10 @@ func (g *Guard) checkSuperseded(reply *clusterpb.ProbeReply) error {
 	}
 }
 
-// checkDuplicateCluster returns an error if this node created a second cluster while the first couldn't reach it.
-// Cluster ids start with a timestamp, so the smaller id is the older cluster.
-//
-// A cluster with contracts may be the intended replacement for a lost one. A node of such a cluster stops only if the
-// older cluster's leader has not removed it. Even then, its data directory is not marked as superseded.
+// checkDuplicateCluster returns an error if this node belongs to an older cluster, but created a second one while the
+// first couldn't reach it.
 func (g *Guard) checkDuplicateCluster(ownCluster string, reply *clusterpb.ProbeReply) error {
-	theirsIsNewer := reply.Cluster > ownCluster
+	theirsIsNewer := reply.Cluster > ownCluster // cluster ids start with a timestamp
 	knowsThisNode := reply.Member || reply.Former
 	if theirsIsNewer || !knowsThisNode {
 		return nil
@@ -89,8 +88,11 @@ func (g *Guard) checkDuplicateCluster(ownCluster string, reply *clusterpb.ProbeR
 	hasNoContracts := view.ClusterID() != "" && len(view.Contracts("", 1)) == 0
 	switch {
 	case hasNoContracts:
+		// This node's cluster has nothing of value, so mark its data directory as obsolete.
 		return g.core.Identity.MarkSuperseded(err)
 	case reply.Leads && !reply.Removed:
+		// A cluster with contracts may be the intended replacement for a lost one. But the older cluster has a leader
+		// that still counts on this node, so stop, keep the data usable, and let an operator choose.
 		return fmt.Errorf(
 			"%w. To keep cluster %s instead, shut down the older cluster, or run `licet cluster remove %s` there",
 			err, ownCluster, g.core.Options.ID)
@@ -106,12 +108,14 @@ func (g *Guard) DescribeMembership(
 	members := g.core.RaftServers()
 	committed := len(members) > 0 && g.isCommitted(members)
 	for _, m := range members {
-		reply.Member = reply.Member || string(m.ID) == request.Node
-		if committed {
-			reply.Members = append(reply.Members, string(m.ID))
+		if string(m.ID) == request.Node {
+			reply.Member = true // the caller is a member
 		}
 	}
-	if committed {
+	if committed { // Raft may still undo an uncommitted list of members
+		for _, m := range members {
+			reply.Members = append(reply.Members, string(m.ID))
+		}
 		reply.MembersIndex = g.core.Identity.MembersIndex()
 	}
 	if caller, ok := transport.PeerNode(ctx); ok {
@@ -125,12 +129,13 @@ func (g *Guard) DescribeMembership(
 		reply.EarlierIndex = request.AppliedIndex
 		reply.EarlierDigest = g.core.Replica.Digests.At(request.AppliedIndex)
 	}
-	reply.Leads = committed && g.core.LeaderTerm.Load() != 0
+	isLeader := g.core.LeaderTerm.Load() != 0
+	reply.Leads = committed && isLeader
 }
 
 // recordAndDescribeCaller records how far a caller's log has got. It tells the caller whether it is a former member,
-// and the furthest progress that this node has seen from it. Admission numbers distinguish members that have had the
-// same node id.
+// and the furthest progress that this node has seen from it, so that the caller can notice if it has lost data. A node
+// that replaces a member with the same id gets a new admission number, which tells the two apart.
 func (g *Guard) recordAndDescribeCaller(
 	caller string, request *clusterpb.ProbeRequest, reply *clusterpb.ProbeReply, members []raft.Server,
 ) {
@@ -143,8 +148,8 @@ func (g *Guard) recordAndDescribeCaller(
 	seen := g.Progress.Of(caller, request.Admission)
 	reply.SeenIndex = seen.Index
 	reply.SeenTerm = seen.term
-	// This may come from an uncommitted configuration. That is safe, because the old member's
-	// removal is committed before a new admission starts.
+	// The admission number may come from an uncommitted list of members. That is safe, because the old member's removal
+	// is committed before its replacement is added.
 	reply.CallerAdmission = g.core.AdmissionOf(caller)
 }
 

@@ -1,7 +1,6 @@
 package history
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"sync/atomic"
@@ -22,8 +21,8 @@ const (
 	maintenanceInterval = time.Second
 	// retryDelay is the pause after a failed round.
 	retryDelay = 10 * time.Second
-	// A round with at least busyOutcomes new outcomes counts as busy. For the next second, the statistics and the
-	// index are updated every busyInterval, so that outcomes don't pile up in memory.
+	// The outcome of each command is cached until a round has handled it. A round with at least busyOutcomes new
+	// outcomes counts as busy. For the next second, rounds run every busyInterval, so that the cache stays small.
 	busyOutcomes = 300
 	busyInterval = 100 * time.Millisecond
 	// The seats in use are saved after minEntriesPerSave audit entries, or after entriesPerSavedLease for each lease
@@ -46,11 +45,11 @@ type maintenanceState struct {
 	stats    *report.HourlyStats
 	// daily holds the inputs from the last update of the daily records.
 	daily dailyInputs
-	// compactedUpTo is the last entry at the end of the last round of compacting and indexing. reach is how far back
-	// the trail will go, as of estimatedAt.
+	// compactedUpTo is the newest entry for which compactAndIndex has nothing left to do.
 	compactedUpTo uint64
-	reach         atomic.Pointer[auditindex.Retention]
-	estimatedAt   time.Time
+	// reach estimates how much history fits within the limits of the audit trail. estimatedAt is when it was computed.
+	reach       atomic.Pointer[auditindex.Retention]
+	estimatedAt time.Time
 	// saveNeededAt is the last entry at which the seats can't be derived from earlier entries, such as the end of a
 	// gap. saved is the entry of the newest save.
 	saveNeededAt, saved atomic.Uint64
@@ -78,7 +77,8 @@ type Node struct {
 func (k *Keeper) Maintain(ctx context.Context, node Node) {
 	k.loadMaintenanceProgress(node)
 	var lastFullRound, lastBusyRound time.Time
-	for pause := maintenanceInterval; pace.Beat(ctx, pause); {
+	pause := maintenanceInterval
+	for pace.Beat(ctx, pause) { // sleeps, and returns false once ctx has ended
 		state := k.maintenance
 		view := node.View()
 		yield := node.Pacer.Job(ctx)
@@ -94,12 +94,7 @@ func (k *Keeper) Maintain(ctx context.Context, node Node) {
 			err = errors.Join(err, state.index.Update(k.dir, view, lastEntry, yield))
 		} else {
 			lastFullRound = time.Now()
-			err = errors.Join(err,
-				k.eraseFromDisk(ctx, node, view, yield),
-				k.saveSeats(view, yield),
-				k.compactAndIndex(view, yield),
-				state.index.Recall(k.dir, view.Clock().WallMs, yield), // indexes the requesters that Update skipped
-				k.saveDailyRecords(node, view, yield))
+			err = errors.Join(err, k.runFullRound(ctx, node, view, yield))
 		}
 		// Drop the cached outcomes that this round has handled. Their number shows how busy the node is.
 		newOutcomes := state.outcomes.Forget(view.Index())
@@ -116,6 +111,17 @@ func (k *Keeper) Maintain(ctx context.Context, node Node) {
 			pace.Sleep(ctx, retryDelay)
 		}
 	}
+}
+
+// runFullRound does all maintenance apart from the statistics. A step that fails doesn't stop the later ones. The steps
+// call yield regularly, to give way to the node's writes.
+func (k *Keeper) runFullRound(ctx context.Context, node Node, view *fsm.View, yield func() error) error {
+	return errors.Join(
+		k.eraseFromDisk(ctx, node, view, yield),
+		k.saveSeats(view, yield),
+		k.compactAndIndex(view, yield),
+		k.maintenance.index.Recall(k.dir, view.Clock().WallMs, yield), // indexes the users that Update skipped
+		k.saveDailyRecords(node, view, yield))
 }
 
 // loadMaintenanceProgress reads from disk how far the maintenance had got when the node last stopped.
@@ -174,9 +180,13 @@ func (k *Keeper) saveSeats(v *fsm.View, yield func() error) error {
 	if lastEntry <= saved {
 		return nil
 	}
-	state.savedMs = cmp.Or(state.savedMs, v.Clock().WallMs)
+	if state.savedMs == 0 {
+		state.savedMs = v.Clock().WallMs // there is no save yet, so the day counts from now
+	}
 	manyEntries := lastEntry-saved >= uint64(max(minEntriesPerSave, entriesPerSavedLease*v.LeaseCount()))
-	sinceSaveMs := v.Clock().WallMs - v.ClockSetbacks().CorrectedMs(saved, state.savedMs)
+	// The cluster's clock may have been set back since the save.
+	correctedSavedMs := v.ClockSetbacks().CorrectedMs(saved, state.savedMs)
+	sinceSaveMs := v.Clock().WallMs - correctedSavedMs
 	dayHasPassed := sinceSaveMs >= (24 * time.Hour).Milliseconds()
 	if !manyEntries && !state.needsSave() && !dayHasPassed {
 		return nil

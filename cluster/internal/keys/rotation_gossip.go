@@ -14,6 +14,10 @@ import (
 	"github.com/licet/licet/transport"
 )
 
+// Nodes discover each other by gossip, which they encrypt with a shared key. This file lists and rotates that key. A
+// rotation has three steps, so that nodes can read each other's gossip throughout: all nodes accept the new key, then
+// encrypt with it, and then drop the old key. A node's keyring has the keys that it currently accepts.
+
 // GossipKey describes a gossip key without revealing it.
 type GossipKey struct {
 	// ID is a prefix of the key's hash.
@@ -26,14 +30,14 @@ type GossipKey struct {
 	Missed  map[string]string
 }
 
-// GossipKeys asks all members which gossip keys they have. Errors are *Error. It is safe for
+// GossipKeys asks all members which gossip keys they have. Errors are *failure.Error. It is safe for
 // concurrent use.
 func (ks *Keys) GossipKeys(ctx context.Context) ([]MemberKeys, error) {
 	if !ks.core.HasClusterData() {
 		return nil, failure.Errorf(failure.NotReady, "Node %s does not belong to a cluster yet.", ks.core.Options.ID)
 	}
 	own := ks.KeyringState()
-	const noTerm = 0 // don't ask about the leaders of earlier terms
+	const noTerm = 0 // a probe can also ask who led a given Raft term, which doesn't matter here
 	answers := ks.core.ProbeMembers(ctx, noTerm)
 	var list []MemberKeys
 	for _, m := range ks.core.Members() {
@@ -69,24 +73,22 @@ type MemberKeys struct {
 // An interrupted rotation is resumed with the key that it had created. The leader checks the
 // caller's rights and logs who asked.
 //
-// Errors are *Error. RotationIncomplete means that a reachable member couldn't take a step. Gossip
+// Errors are *failure.Error. RotationIncomplete means that a reachable member couldn't take a step. Gossip
 // keeps working then, and a retry is safe. RotateGossipKey is safe for concurrent use.
 func (ks *Keys) RotateGossipKey(ctx context.Context, principal roles.Principal) (GossipKey, error) {
 	var reply *clusterpb.RotateKeyringReply
-	err := ks.core.RunOnLeader(ctx,
-		func() *failure.Error {
-			var fault *failure.Error
-			reply, fault = ks.RotateGossipKeyAsLeader(ctx, principal)
-			return fault
-		},
-		func(ctx context.Context, leader clusterpb.NodeClient) (*clusterpb.Fault, error) {
-			var err error
-			reply, err = leader.RotateKeyring(ctx, &clusterpb.RotateKeyringRequest{
-				Principal: rights.PrincipalProto(principal),
-			})
-			return reply.GetFault(), err
-		})
-	if err != nil {
+	rotateHere := func() *failure.Error {
+		var fault *failure.Error
+		reply, fault = ks.RotateGossipKeyAsLeader(ctx, principal)
+		return fault
+	}
+	forwardToLeader := func(ctx context.Context, leader clusterpb.NodeClient) (*clusterpb.Fault, error) {
+		request := &clusterpb.RotateKeyringRequest{Principal: rights.PrincipalProto(principal)}
+		var err error
+		reply, err = leader.RotateKeyring(ctx, request)
+		return reply.GetFault(), err
+	}
+	if err := ks.core.RunOnLeader(ctx, rotateHere, forwardToLeader); err != nil {
 		return GossipKey{}, err
 	}
 	key := GossipKey{

@@ -15,6 +15,7 @@ import (
 // Autopilot promotes a non-voter once it has been healthy for a while, and moves leadership to a
 // preferred site. It removes members only if configured to, because automatic removal shrinks the
 // quorum (hashicorp/consul #5922).
+
 const (
 	// maxTrailingEntries is how many log entries a healthy member may lag behind.
 	maxTrailingEntries = 1024
@@ -32,7 +33,7 @@ type Policy struct {
 	MinVoters                                      uint
 }
 
-// Answer is a member's reply to a probe, with its arrival time on the steady clock.
+// Answer is a member's reply to a probe, with its arrival time on the steady (monotonic) clock.
 type Answer struct {
 	Reply *clusterpb.ProbeReply
 	At    time.Time
@@ -61,7 +62,8 @@ type Node struct {
 	HandOver func(raft.ServerID, raft.ServerAddress) error
 }
 
-// Pilot runs autopilot, and supplies it with the members' status from probes over the node port.
+// Pilot runs HashiCorp's autopilot library on the leader. The library calls the Pilot's methods to learn the members'
+// status, which the Pilot gets by sending each member a status request, a probe.
 type Pilot struct {
 	node      Node
 	autopilot *autopilot.Autopilot
@@ -152,6 +154,7 @@ func (p *Pilot) KnownServers() map[raft.ServerID]*autopilot.Server {
 			status = autopilot.NodeFailed
 		}
 		if reply.GetNonvoter() && m.Suffrage != raft.Voter {
+			// The member is configured never to vote, so autopilot must not promote it.
 			kind = nodeReplica
 		}
 		known[m.ID] = &autopilot.Server{

@@ -14,8 +14,8 @@ import (
 // argument, so the result has this order: global flags, command names, the command's flags, "--", and positional
 // arguments. Unknown commands and flags are errors. --help becomes a call of the help command.
 func Arrange(app *cli.App, args []string) ([]string, error) {
-	parser := &argParser{app: app, seenFlags: map[string]bool{}}
-	for parser.remaining = args; len(parser.remaining) > 0; {
+	parser := &argParser{app: app, remaining: args, seenFlags: map[string]bool{}}
+	for len(parser.remaining) > 0 {
 		err := parser.parseNext()
 		if errors.Is(err, errHelp) {
 			return append([]string{"help", "--"}, parser.typedPath...), nil
@@ -28,10 +28,11 @@ func Arrange(app *cli.App, args []string) ([]string, error) {
 		return nil, err
 	}
 	app.Metadata[spellingKey] = strings.Join(parser.typedPath, " ")
-	parser.markOmitted()
+	parser.markOmitted() // inserts a placeholder if the user has left out an optional first argument
 	arranged := slices.Concat(parser.globalFlags, parser.path, parser.commandFlags)
 	if parser.command != nil && len(parser.command.Subcommands) == 0 {
-		arranged = append(append(arranged, "--"), parser.positional...)
+		arranged = append(arranged, "--")
+		arranged = append(arranged, parser.positional...)
 	}
 	return arranged, nil
 }
@@ -64,8 +65,8 @@ func (a *argParser) parseNext() error {
 	switch {
 	case word == "--":
 		if len(a.remaining) > 0 && a.command != nil && strings.HasSuffix(a.command.ArgsUsage, "...") {
-			// The words after "--" all belong to the last, repeatable argument. So it is now clear whether the user
-			// has left out an optional first argument.
+			// The words after "--" all belong to the last, repeatable argument, as in `licet run cad -- make all`.
+			// Check for an omitted first argument (here, the pool) now, before these words hide that it is missing.
 			a.markOmitted()
 		}
 		a.positional = append(a.positional, a.remaining...)
@@ -97,16 +98,22 @@ func (a *argParser) nextCommands() []*cli.Command {
 	return a.app.Commands
 }
 
+// commandIsComplete reports whether all words of the command's name have been read.
+func (a *argParser) commandIsComplete() bool {
+	return len(a.nextCommands()) == 0 && !a.aliasIncomplete
+}
+
 // parseWord handles a word that is not a flag: a command name or a positional argument.
 func (a *argParser) parseWord(word string) error {
-	if len(a.nextCommands()) == 0 && !a.aliasIncomplete {
+	if a.commandIsComplete() {
 		a.positional = append(a.positional, word)
 		if a.atProgramName() {
+			// In `licet run pool cad make --wait 1m`, the flag could be meant for licet or for make.
 			return a.checkFlagsAfterProgram()
 		}
 		return nil
 	}
-	if a.followAlias(word) {
+	if consumedByAlias := a.followAlias(word); consumedByAlias {
 		return nil
 	}
 	if a.aliasIncomplete {
@@ -131,7 +138,7 @@ func ResolveCommand(app *cli.App, words ...string) (*cli.Command, error) {
 func parseCommandPath(app *cli.App, words []string) (*argParser, error) {
 	parser := &argParser{app: app}
 	for _, word := range words {
-		if len(parser.nextCommands()) == 0 && !parser.aliasIncomplete {
+		if parser.commandIsComplete() {
 			return parser, Usagef(parser.helpHint(), "%s has no command %.40q", parser.commandName(), word)
 		}
 		if err := parser.parseWord(word); err != nil {
@@ -250,7 +257,11 @@ func (a *argParser) unknownFlagError(dashedName, name string) error {
 	longerNames := slices.DeleteFunc(slices.Clone(names), func(full string) bool {
 		return !strings.HasPrefix(full, name+"-")
 	})
-	if guess := cmp.Or(strings.Join(longerNames, " or --"), closestName(name, names)); guess != "" {
+	guess := closestName(name, names)
+	if len(longerNames) > 0 {
+		guess = strings.Join(longerNames, " or --")
+	}
+	if guess != "" {
 		return Usagef(hint, "%s has no flag %.40s; did you mean --%s?", a.commandName(), dashedName, guess)
 	}
 	return Usagef(hint, "%s has no flag %.40s", a.commandName(), dashedName)

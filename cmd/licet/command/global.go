@@ -14,8 +14,8 @@ import (
 
 const defaultEndpoints = "http://127.0.0.1:7001,http://127.0.0.1:7002,http://127.0.0.1:7003"
 
-// globalFlags returns the flags of all commands. Their environment variables are read from Streams, not by
-// urfave/cli.
+// globalFlags returns the flags of all commands. They have no EnvVars, because the Session has its own environment,
+// which FlagOrEnv reads.
 func globalFlags() []cli.Flag {
 	return []cli.Flag{
 		&cli.StringFlag{Name: "endpoints", Usage: "comma-separated `URLS` of nodes. Any node can handle any request; " +
@@ -55,18 +55,20 @@ func (s *Session) FlagOrEnv(flag, variable string) (value, source string) {
 	return s.Getenv(variable), variable
 }
 
-// OutputFormat returns the command's output format: table, json, csv or yaml. The short and wide forms count as
-// table. LICET_OUTPUT applies to all commands, so its csv affects only lists, and only the flag can select yaml.
+// OutputFormat returns the format in which the command prints: table, json, csv or yaml. The user's choices short and
+// wide are both tables.
 func (s *Session) OutputFormat() string {
 	form, _ := s.FlagOrEnv("output", "LICET_OUTPUT")
 	if IsWorkbook(form) {
 		return outputCSV // an Excel workbook gets the same rows as CSV
 	}
 	switch {
-	case form == OutputJSON,
-		form == outputCSV && s.printsList(),
-		form == OutputYAML && s.IsSet("output"):
-		return form
+	case form == OutputJSON:
+		return OutputJSON
+	case form == outputCSV && s.printsList(): // other commands ignore LICET_OUTPUT=csv
+		return outputCSV
+	case form == OutputYAML && s.IsSet("output"): // LICET_OUTPUT can't select yaml
+		return OutputYAML
 	}
 	return OutputTable
 }
@@ -125,9 +127,9 @@ func (s *Session) checkOutputForm() error {
 	fromFlag := s.IsSet("output")
 	switch {
 	case form == "" && !fromFlag:
-	// The user has not chosen a form.
+		// The user has not chosen a form.
 	case form == OutputTable, form == outputShort, form == outputWide, form == OutputJSON:
-	// Every command supports these forms.
+		// Every command supports these forms.
 	case form == OutputYAML && fromFlag:
 		if s.Name() != "pool show" {
 			return s.Usagef("--output: only `licet pool show` prints yaml; use json")

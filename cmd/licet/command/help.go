@@ -31,39 +31,43 @@ licet run sets these variables for the program that it starts:
   LICET_HELD         the seats that the job already holds, so that a nested licet run does not wait for them
 `
 
-// SharedFlags is the help topic of the flags that many commands have. A flag's Category names its
-// topic, and the help of a command lists only the flags without one.
+// SharedFlags is the help topic of the flags that many commands have. To keep a command's help short, a flag can name a
+// topic in its Category. It is then explained by `licet help TOPIC` instead.
 const SharedFlags = "flags"
 
 // helpCommand shows help on the program, on a command, or on a topic.
 func helpCommand(app *cli.App) *cli.Command {
 	c := Verb{
 		Name: "help", Usage: "show help on a command or a topic", Args: []string{"[COMMAND...]"},
-		Run: func(s *Session) error {
-			var p Page
-			topic := strings.Join(s.Args, " ")
-			switch flags := flagsByTopic(app)[topic]; {
-			case topic == "":
-				printMainHelp(&p, app)
-			case topic == "exit-codes":
-				fmt.Fprint(&p, ExitCodesHelp)
-			case topic == "environment":
-				fmt.Fprint(&p, environmentHelp)
-			case flags != nil:
-				printTopicHelp(&p, app, topic, flags)
-			default:
-				if err := printCommandHelp(&p, app, s.Args); err != nil {
-					return err
-				}
-			}
-			return s.Write([]byte(s.Program.adaptText(app, p.String())))
-		},
+		Run: func(s *Session) error { return writeRequestedHelp(s, app) },
 	}.Command()
 	// List the help command in the last section of the main help.
 	if n := len(app.Commands); n > 0 {
 		c.Category = app.Commands[n-1].Category
 	}
 	return c
+}
+
+// writeRequestedHelp prints the help on the topic or command that the arguments name.
+func writeRequestedHelp(s *Session, app *cli.App) error {
+	var p Page
+	topic := strings.Join(s.Args, " ")
+	switch flags := flagsByTopic(app)[topic]; {
+	case topic == "":
+		printMainHelp(&p, app)
+	case topic == "exit-codes":
+		fmt.Fprint(&p, ExitCodesHelp)
+	case topic == "environment":
+		fmt.Fprint(&p, environmentHelp)
+	case flags != nil:
+		printTopicHelp(&p, app, topic, flags)
+	default:
+		if err := printCommandHelp(&p, app, s.Args); err != nil {
+			return err
+		}
+	}
+	// Other programs share these commands. adaptText replaces "licet" with the name of the running one.
+	return s.Write([]byte(s.Program.adaptText(app, p.String())))
 }
 
 func printMainHelp(p *Page, app *cli.App) {
@@ -142,7 +146,7 @@ func printCommandHelp(p *Page, app *cli.App, words []string) error {
 		return nil
 	}
 	usage := c.ArgsUsage + " [FLAGS]"
-	if before, runs := strings.CutSuffix(c.ArgsUsage, programArgs); runs {
+	if before, runsProgram := strings.CutSuffix(c.ArgsUsage, programArgs); runsProgram {
 		usage = before + "[FLAGS] -- PROGRAM [ARGUMENTS]"
 	}
 	p.Line("Usage: %s", strings.Join(strings.Fields(name+" "+usage), " "))
@@ -154,23 +158,23 @@ func printCommandHelp(p *Page, app *cli.App, words []string) error {
 	return nil
 }
 
-// listOwnFlags lists the common flags of a command, and names the topics that have the others.
+// listOwnFlags lists a command's flags that have no help topic, and names the topics that explain the others.
 func listOwnFlags(p *Page, flags []cli.Flag) {
-	var common []cli.Flag
+	var own []cli.Flag
 	var topics []string
 	for _, f := range flags {
 		switch topic := TopicOf(f); topic {
 		case "":
-			common = append(common, f)
+			own = append(own, f)
 		case SharedFlags:
 			// This topic is always named, at the end.
 		default:
 			topics = append(topics, "`licet help "+topic+"`")
 		}
 	}
-	if len(common) > 0 {
+	if len(own) > 0 {
 		p.Line("\nFlags:")
-		listFlags(p, common)
+		listFlags(p, own)
 	}
 	topics = append(slices.Compact(topics), "`licet help "+SharedFlags+"`")
 	p.Line("\nMore flags: %s.", strings.Join(topics, " and "))

@@ -43,7 +43,7 @@ type Session struct {
 	ScreenRows   int
 	// LicenseKey is used as the token if the user has given neither a token nor a client certificate.
 	LicenseKey string
-	// Vendor chooses among connection files.
+	// Vendor selects that vendor's connection file (addresses and token), if the machine has several.
 	Vendor string
 	// interactive is true if the output goes to a terminal, even if it is collected in memory first.
 	interactive bool
@@ -74,11 +74,11 @@ func (v Verb) Command() *cli.Command {
 				return err
 			}
 			s.background = new(sync.RWMutex)
-			defer s.background.Lock() // waits for background tasks, and prevents new ones
+			defer s.awaitBackgroundTasks()
 			if s.Program.RunOrWatch == nil {
 				return v.Run(&s)
 			}
-			return s.Program.RunOrWatch(&s, v.Run)
+			return s.Program.RunOrWatch(&s, v.Run) // with --watch, it runs the verb repeatedly
 		},
 	}
 }
@@ -103,6 +103,7 @@ func (v Verb) checkArgs(s *Session) error {
 	variadic := len(v.Args) > 0 && strings.Contains(v.Args[len(v.Args)-1], "...")
 	for i, name := range v.Args {
 		if i == 0 && hasOptionalFirstArg(v.Args) {
+			// An omitted first argument is OmittedArg, so an empty one was typed by the user.
 			if len(s.Args) > 0 && s.Args[0] == "" {
 				return s.Usagef("%s is empty", strings.Trim(name, "[]"))
 			}
@@ -128,8 +129,10 @@ func (v Verb) checkArgs(s *Session) error {
 
 // missingArgError is the error for a required argument that is absent or empty.
 func (s *Session) missingArgError(name string, index int) error {
-	// In a command such as `licet run`, the program's name may have been taken for the optional first argument.
-	if name == programArgs && index == len(s.Args) && s.Args[0] != OmittedArg {
+	// `licet run cad make` is read as the pool cad and the product make, without a program. The user has probably
+	// left out the optional pool, and means `licet run cad -- make`.
+	programIsAbsent := name == programArgs && index == len(s.Args)
+	if programIsAbsent && s.Args[0] != OmittedArg {
 		return s.Usagef("PROGRAM is missing. If %.200s is the program, write -- before it", s.Args[index-1])
 	}
 	return s.Usagef("%s is missing", strings.TrimSuffix(name, "..."))
@@ -157,6 +160,12 @@ func (s *Session) RunInBackground(task func()) bool {
 		task()
 	}()
 	return true
+}
+
+// awaitBackgroundTasks waits until the tasks of RunInBackground have ended. It never releases the lock, so that no new
+// task can start.
+func (s *Session) awaitBackgroundTasks() {
+	s.background.Lock()
 }
 
 // ForRefresh returns a copy of the session for one refresh of a live view, with the given context, client and output.

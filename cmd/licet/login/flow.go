@@ -34,6 +34,7 @@ func (login *savedLogin) signIn(s *command.Session, config apiv1.LoginProvider) 
 	login.Provider = &provider{Issuer: config.Issuer, ClientID: config.ClientID, Session: rand.Text()}
 	c := login.providerClient(s)
 	if config.Relays {
+		// The provider requires a client secret, so the requests go through a node, which adds it.
 		c.Relay = login.relaySender(s)
 	}
 	if err := c.Discover(ctx, config.Issuer); err != nil {
@@ -56,16 +57,19 @@ func (login *savedLogin) signIn(s *command.Session, config apiv1.LoginProvider) 
 		s.Note("the identity provider issued no refresh token, " +
 			"so you will have to log in again when this token expires")
 	}
+	// Trade the provider's tokens for one of the cluster, which has the user's role.
 	token, err := login.exchangeToken(ctx, s, tokens)
 	if err != nil {
-		// The token is still usable, but has only the claims of the ID token.
+		// exchangeToken returns a usable token even then, but it has only the claims of the provider's ID token.
 		s.Note("you may lack a role that you have in the console. %v", err)
 	}
 	login.setToken(token)
 	return nil
 }
 
-// runFlows tries flows and scopes until the provider accepts one, or none is left.
+// runFlows signs the user in with a local browser if there is one, and otherwise with a code that they enter on another
+// device. If the provider rejects the requested scopes, it tries other scopes. If the provider has no device flow, it
+// falls back on the browser, unless the user has asked for --device.
 func runFlows(ctx context.Context, s *command.Session, c *oidc.Client) (oidc.Tokens, error) {
 	flow := browserFlow
 	if s.Bool("device") || browserCommand(s) == "" {
@@ -73,7 +77,7 @@ func runFlows(ctx context.Context, s *command.Session, c *oidc.Client) (oidc.Tok
 	}
 	var attempt oidc.Attempt
 	for {
-		attempt.Randomise()
+		attempt.Randomise() // a new state, nonce and PKCE verifier
 		tokens, err := flow(ctx, s, c, attempt)
 		next, retry := c.Retry(attempt, oidc.OAuthCode(err))
 		switch {
@@ -128,7 +132,7 @@ func deviceFlow(ctx context.Context, s *command.Session, c *oidc.Client, attempt
 func browserFlow(ctx context.Context, s *command.Session, c *oidc.Client, attempt oidc.Attempt) (oidc.Tokens, error) {
 	listener, err := new(net.ListenConfig).Listen(ctx, "tcp", callbackAddress)
 	if err != nil {
-		listener, err = new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:0")
+		listener, err = new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:0") // any free port
 	}
 	if err != nil {
 		return oidc.Tokens{}, err
@@ -168,7 +172,7 @@ func callbackHandler(state string, redirects chan<- url.Values) http.HandlerFunc
 		_ = http.NewResponseController(w).Flush() // the terminal tells the result anyway
 		select {
 		case redirects <- r.URL.Query():
-		default:
+		default: // an earlier redirect is already waiting
 		}
 	}
 }

@@ -22,8 +22,9 @@ const (
 	startWait = 2 * time.Second
 )
 
-// refresher keeps the token of one command fresh. It works in the background, so that a provider that hangs
-// doesn't delay the renewal of a lease. It is safe for concurrent use.
+// refresher keeps a running command signed in. `licet login` saves a short-lived token from an identity provider in a
+// file that all commands share, and the refresher replaces that token before it expires. It works in the background, so
+// that a provider that hangs doesn't delay the renewal of a lease. It is safe for concurrent use.
 type refresher struct {
 	session *command.Session
 
@@ -85,10 +86,12 @@ func (r *refresher) awaitRefresh(ctx context.Context) error {
 func (r *refresher) startRefresh() <-chan struct{} {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	if r.attemptDone != nil {
+		return r.attemptDone
+	}
 	// The pause ends early if the user has just logged in again.
-	mayStart := r.attemptDone == nil && (r.pauseIsOver() || r.hasNewerLogin())
-	if !mayStart {
-		return r.attemptDone // the running attempt, or nil
+	if !r.pauseIsOver() && !r.hasNewerLogin() {
+		return nil
 	}
 	// The command waits for background tasks. If it exited during the attempt, it would lose the new refresh token.
 	started := r.session.RunInBackground(r.attemptRefresh)
@@ -106,6 +109,7 @@ func (r *refresher) pauseIsOver() bool {
 	return expiredMeanwhile || time.Since(r.lastAttempt) >= refreshPause
 }
 
+// hasNewerLogin reports whether another command has saved a newer token. The caller holds r.mu.
 func (r *refresher) hasNewerLogin() bool {
 	stored, _ := loadLogin(r.session)
 	return r.login.isReplacedBy(stored)
@@ -163,7 +167,7 @@ func (login *savedLogin) isSameAccount(other *savedLogin) bool {
 	}
 	a, b := login.Provider, other.Provider
 	if a.Session == b.Session {
-		return true
+		return true // both come from the same run of `licet login`
 	}
 	sameClient := a.Issuer == b.Issuer && a.ClientID == b.ClientID
 	return sameClient && unverifiedClaims(login.Token).Subject == unverifiedClaims(other.Token).Subject

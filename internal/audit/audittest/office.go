@@ -21,21 +21,24 @@ import (
 // OfficeSeats is how many programs hold a seat in an office. They fill its pool.
 const OfficeSeats = 8
 
-// Office is a history of programs that renew their seats, and of a script that is denied a seat each second. It records
-// which entries are renewals and denials, so that tests can check compaction independently.
+// Office generates an audit trail for tests of compaction, which may drop renewals and denials, but no other entries.
+// It simulates programs that renew their seats, and a script that is denied a seat each second.
 type Office struct {
 	*History
+	// Leases has the ids of the active leases, the oldest first.
 	Leases []uint64
 	// Holders has the secret with which each lease is renewed and checked in.
 	Holders map[uint64][]byte
-	people  int
+	// people counts the people who have arrived, so that each gets a new name.
+	people int
+	// Entries has all audit entries before compaction. Entry number n is at index n-1.
 	Entries []*trail.Write
 	// Renewals and Denials are sets of entry numbers.
 	Renewals map[uint64]bool
 	Denials  map[uint64]bool
 }
 
-// NewOffice returns an office with a full pool, under a rules revision.
+// NewOffice returns an office with a full pool. rules is the revision of the state machine's rules to use.
 func NewOffice(t testing.TB, rules uint32) *Office {
 	t.Helper()
 	key := ClusterKey.Public().(ed25519.PublicKey)
@@ -82,7 +85,8 @@ func NewOffice(t testing.TB, rules uint32) *Office {
 // Request applies one command, always as the same actor, and returns the number of its entry and its outcome.
 func (o *Office) Request(after time.Duration, body *fsmpb.Body) (uint64, *fsmpb.Outcome) {
 	o.t.Helper()
-	o.lastRequestID += 2 // Apply cycles through three actors, so skipping two ids keeps the actor
+	// Apply takes the next request id, and uses it to pick one of three actors in turn. Skip the other two actors.
+	o.lastRequestID += 2
 	o.Apply(after, body)
 	const maxNewEntries = 10
 	entries := o.State.View().WritesAfter(uint64(len(o.Entries)), maxNewEntries)
@@ -175,18 +179,20 @@ func (o *Office) WriteAndRotate(options auditdir.Options) {
 	w := OpenWriter(o.t, options)
 	_, err := w.Append(o.State.View())
 	err = errors.Join(err, w.Rotate())
-	o.MustApply(ExpireCommand())
+	o.MustApply(ExpireCommand()) // the entry for the new file
 	_, appendErr := w.Append(o.State.View())
 	if err := errors.Join(err, appendErr, w.Close()); err != nil {
 		o.t.Fatal(err)
 	}
 }
 
-// PackAll packs all entries so far.
+// PackAll writes and compacts (packs) all entries so far.
 func (o *Office) PackAll(options auditdir.Options) {
 	o.t.Helper()
 	o.WriteAndRotate(options)
-	if err := (&audit.Packer{Options: options}).Pack(o.NowMs+time.Hour.Milliseconds(), o.t.Context().Err); err != nil {
+	packer := &audit.Packer{Options: options}
+	anHourLaterMs := o.NowMs + time.Hour.Milliseconds()
+	if err := packer.Pack(anHourLaterMs, o.t.Context().Err); err != nil {
 		o.t.Fatal(err)
 	}
 }
@@ -195,20 +201,16 @@ func (o *Office) PackAll(options auditdir.Options) {
 // many occurrences the kept denials stand for.
 func (o *Office) WantAllDecisions(path string) (renewals, denials int, occurrences uint64) {
 	o.t.Helper()
-	// Compaction folds omitted entries into the following kept one, which then covers the numbers FirstSeq to Seq.
-	// next is the first number that no entry has covered yet.
+	// A kept entry also covers the dropped entries just before it. For example, if 5 and 6 were dropped, entry 7 has
+	// FirstSeq 5. next is the first number that no entry has covered yet.
 	next := uint64(1)
 	entries, err := auditdir.ReadEntries(path, 0, len(o.Entries)) // err is reported below, with the position
 	for _, entry := range entries {
 		if entry.FirstSeq() != next || entry.Chain != o.Entries[entry.Seq-1].Chain {
 			o.t.Fatalf("entry %d starts at %d, want %d and the original chain", entry.Seq, entry.FirstSeq(), next)
 		}
-		for ; next < entry.Seq; next++ {
-			if !o.Renewals[next] && !o.Denials[next] {
-				o.t.Fatalf("row %d is folded: %s", next, o.Entries[next-1].KindName())
-			}
-		}
-		next++
+		o.wantOnlyRenewalsAndDenials(next, entry.Seq)
+		next = entry.Seq + 1
 		if o.Renewals[entry.Seq] {
 			renewals++
 		} else if o.Denials[entry.Seq] {
@@ -220,4 +222,14 @@ func (o *Office) WantAllDecisions(path string) (renewals, denials int, occurrenc
 		o.t.Fatalf("the rows end before row %d of %d: %v", next, len(o.Entries), err)
 	}
 	return renewals, denials, occurrences
+}
+
+// wantOnlyRenewalsAndDenials checks that compaction was allowed to drop the entries from first to end, exclusive.
+func (o *Office) wantOnlyRenewalsAndDenials(first, end uint64) {
+	o.t.Helper()
+	for seq := first; seq < end; seq++ {
+		if !o.Renewals[seq] && !o.Denials[seq] {
+			o.t.Fatalf("row %d is folded: %s", seq, o.Entries[seq-1].KindName())
+		}
+	}
 }

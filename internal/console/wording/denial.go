@@ -48,7 +48,7 @@ var denialTemplates = map[apiv1.Code]string{
 		"<allows|allowed>",
 }
 
-// shortDenials are for the items of a bulk request, for which an entry records only the code.
+// shortDenials are for the items of a bulk request, for which the audit trail records only the code.
 var shortDenials = map[apiv1.Code]string{
 	apiv1.CodePoolFull:         "The pool was full.",
 	apiv1.CodeCapReached:       "The pool's cap for this product was reached.",
@@ -100,20 +100,13 @@ func chooseTense(template string, past bool) string {
 	return tensePattern().ReplaceAllString(template, "$1")
 }
 
-// placeholderText returns the text for a placeholder of denialTemplates.
+// placeholderText returns the text for a placeholder of denialTemplates. Most placeholders stand for the value of the
+// fact with that name. {offered} and {asked} are whole clauses, which are left out if they would add nothing.
 func (d Denial) placeholderText(placeholder string, past bool) string {
 	fact := d.Facts[placeholder].String()
 	switch placeholder {
 	case "seats":
-		unit := "seat"
-		if _, countsUnits := d.Facts["cost"]; countsUnits {
-			unit = "unit"
-		}
-		limit := cmp.Or(d.Facts["limit"], d.Facts["max"]).String()
-		if limit == "1" && d.Code != apiv1.CodeSeatsReserved {
-			return unit
-		}
-		return unit + "s"
+		return d.seatNoun()
 	case "offered":
 		if fact == "0" {
 			return ""
@@ -128,6 +121,21 @@ func (d Denial) placeholderText(placeholder string, past bool) string {
 		return chooseTense(cmp.Or(exclusionReasons[fact], "an access rule <excludes|excluded> them"), past)
 	}
 	return fact
+}
+
+// seatNoun returns "seat" or "seats", to agree with the limit in the denial. For a product that costs units, it returns
+// "unit" or "units".
+func (d Denial) seatNoun() string {
+	singular := "seat"
+	if _, costsUnits := d.Facts["cost"]; costsUnits {
+		singular = "unit"
+	}
+	limit := cmp.Or(d.Facts["limit"], d.Facts["max"]).String() // CodeLimitReached calls its limit "max"
+	alwaysPlural := d.Code == apiv1.CodeSeatsReserved          // its template says "the free seats", without a number
+	if limit == "1" && !alwaysPlural {
+		return singular
+	}
+	return singular + "s"
 }
 
 // RewordDetail returns the API's own message, without error codes and with dates in the console's format.
@@ -151,7 +159,7 @@ func RewordDetail(req *web.Request, denial Denial) string {
 	})
 }
 
-// BlockReasons say why a user is blocked.
+// BlockReasons has the words for each reason why a named user is blocked. The reason "no" means not blocked.
 var BlockReasons = map[string]string{
 	"admin":     "blocked by an administrator",
 	"limit":     "blocked because the area is full",

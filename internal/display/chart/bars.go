@@ -15,6 +15,9 @@ const maxBars = 24
 // pixels, and horizontal ones in per cent of the width.
 const barRowHeight = 40.0
 
+// barRowWidth is the whole width of a Figure.
+const barRowWidth = 100
+
 // Bars is a bar chart. The console draws its Figure above a table with the same numbers, and the command line writes
 // its Picture to a file.
 type Bars struct {
@@ -74,7 +77,7 @@ func barPosition(value, axisEnd uint64) Percent {
 
 // addBarAxis draws the horizontal axis at the height y, with a labelled tick at each multiple of interval.
 func (f *Figure) addBarAxis(y float64, interval, axisEnd uint64) {
-	f.Boxes = append(f.Boxes, Box{Class: "grid", Width: 100, Y: y, Height: 1})
+	f.Boxes = append(f.Boxes, Box{Class: "grid", Width: barRowWidth, Y: y, Height: 1})
 	for value := uint64(0); value <= axisEnd; value += interval {
 		x := barPosition(value, axisEnd)
 		f.Boxes = append(f.Boxes, Box{Class: "tick", X: x, Y: y, Height: 5})
@@ -111,12 +114,13 @@ func (f *Figure) addBarRow(bar Bar, unit string, y float64, axisEnd uint64) {
 		}
 	}
 	f.Boxes = append(f.Boxes,
-		Box{Class: "track", Width: 100, Y: y + barOffset, Height: barHeight},
+		Box{Class: "track", Width: barRowWidth, Y: y + barOffset, Height: barHeight},
 		Box{Class: class, Width: barPosition(bar.Value, axisEnd), Y: y + barOffset, Height: barHeight})
 	f.Texts = append(f.Texts,
 		Text{Class: "name", Text: name, Y: y + barLabelOffset},
-		Text{Class: "end", Text: value, X: 100, Y: y + barLabelOffset})
-	f.addSpot(Box{Width: 100, Y: y, Height: barRowHeight}, y, name, unit+": "+value)
+		Text{Class: "end", Text: value, X: barRowWidth, Y: y + barLabelOffset})
+	tooltipArea := Box{Width: barRowWidth, Y: y, Height: barRowHeight}
+	f.addSpot(tooltipArea, y, name, unit+": "+value)
 }
 
 // Picture draws the first maxBars bars as labelled columns.
@@ -129,14 +133,18 @@ func (c *Bars) Picture() Picture {
 	style := chartdraw.Style{StrokeColor: blue, StrokeWidth: 1, FillColor: blue.WithAlpha(150)}
 	series := chartdraw.ContinuousSeries{Style: style}
 	var highest uint64
+	// An unlabelled tick at each end makes the axis span all columns.
 	ticks := []chartdraw.Tick{{Value: 0}}
 	for i, bar := range bars {
-		left := float64(i)
+		// The columns are drawn as one filled line that visits their corners. Column i stands between i and i+1.
+		const margin = 0.15
+		left := float64(i) + margin
+		right := float64(i) + (1 - margin)
+		centre := float64(i) + 0.5
 		height := float64(bar.Value)
-		// Trace the four corners of a column that fills the middle 70 % of its slot.
-		series.XValues = append(series.XValues, left+0.15, left+0.15, left+0.85, left+0.85)
+		series.XValues = append(series.XValues, left, left, right, right)
 		series.YValues = append(series.YValues, 0, height, height, 0)
-		ticks = append(ticks, chartdraw.Tick{Value: left + 0.5, Label: fmt.Sprintf("%.24s", bar.Name)})
+		ticks = append(ticks, chartdraw.Tick{Value: centre, Label: fmt.Sprintf("%.24s", bar.Name)})
 		highest = max(highest, bar.Value)
 	}
 	ticks = append(ticks, chartdraw.Tick{Value: float64(len(bars))})

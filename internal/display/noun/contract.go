@@ -11,8 +11,12 @@ import (
 
 type contract = apiv1.Contract
 
-// ContractColumns defines how contracts are displayed. Each [Column] has a name for the command line, its visibility
-// there, a title for the console, and a value. If a name has a "|", scripts see its left side and people its right.
+// ContractColumns defines how contracts are displayed. Each [Column] has four parts: its name on the command line,
+// where it appears (in lists, in the details of one contract, in both, or only in the console), its title in the
+// console ("" if the console omits it), and its value.
+//
+// A name such as "grace|grace period" belongs to a renamed column. Scripts still see the old name, on the left, and
+// people see the new one.
 var ContractColumns = Table[contract]{
 	{"id", inList, "Contract", func(x contract) any { return x.ID }},
 	{"contract", inDetails, "", func(x contract) any { return x.ID }},
@@ -25,7 +29,7 @@ var ContractColumns = Table[contract]{
 	{"e-mail", inDetails, "", func(x contract) any { return x.Email }},
 	{"start", inDetails, "", func(x contract) any { return x.Start }},
 	{"expiry", inBoth, "Valid until", func(x contract) any {
-		return Code{humanize.FormatTime(x.Expiry), humanize.LastDay(x.Expiry)}
+		return Code{Code: humanize.FormatTime(x.Expiry), Words: humanize.LastDay(x.Expiry)}
 	}},
 	{"grace|grace period", inDetails, "", func(x contract) any { return fmt.Sprintf("%d days", x.GraceDays) }},
 	{"", inConsole, "Grace period", func(x contract) any {
@@ -41,6 +45,7 @@ var ContractColumns = Table[contract]{
 	{"application", inDetails, "", func(x contract) any { return x.Application }},
 	{"values", inDetails, "", func(x contract) any { return FormatCustomValues(x.Values) }},
 	{"trial", inDetails, "", func(x contract) any { return DescribeTrial(x.TrialDays) }},
+	// The state has two wordings: the first is only for scripts, and the second only for people.
 	{"state|", inBoth, "", func(x contract) any { return contractState(x, "in force", "waits for") }},
 	{"|state", inBoth, "", func(x contract) any { return contractState(x, "active", "starts") }},
 	{"allocated", inList | wideOnly, "", func(x contract) any { return contractAllocations(x) }},
@@ -103,7 +108,7 @@ var ContractProductColumns = Table[ContractProduct]{
 	{"overdraft", inList, "", func(x ContractProduct) any { return x.Overdraft }},
 	{"promised|allocated", inList, "Allocated to pools", func(x ContractProduct) any { return x.Promised }},
 	{"used|in use", inList, "In use", func(x ContractProduct) any {
-		// A product that costs units needs no quantity of its own.
+		// A product that is paid for in units of another product may have no quantity to compare its use with.
 		if x.Quantity == 0 && x.Terms != nil && x.Terms.Uses != "" {
 			return x.Used
 		}
@@ -144,13 +149,13 @@ func boundCluster(c contract) string {
 }
 
 // contractState describes a contract, with the given words for one that is active and one that has not started.
-func contractState(c contract, active, starts string) string {
-	state := active
+func contractState(c contract, activeWord, startsWord string) string {
+	state := activeWord
 	switch {
 	case c.Ended:
 		state = "ended"
 	case c.Waits: // the contract hasn't started yet
-		return starts + " " + humanize.FormatTime(c.Start)
+		return startsWord + " " + humanize.FormatTime(c.Start)
 	case c.OverAllocated:
 		state = "over_allocated"
 	case c.VendorKeyRevoked:
@@ -193,8 +198,9 @@ func contractAllocations(c contract) (areas []string) {
 	return areas
 }
 
-// SharedUserNotes says which contracts' named users add up with those of c, or why they don't (rule I8).
-// It also names the overdrafts, which the instances share (rule I15).
+// SharedUserNotes explains how an application's installations (instances) share the named users of c. Contracts for the
+// same customer and application add up their users, so the notes name the contracts that do, and say why others don't
+// (rule I8). They also name each overdraft, the users allowed beyond the purchased number (rule I15).
 func SharedUserNotes(c apiv1.Contract) (lines []string) {
 	for _, a := range ContractAreasOf(c, nil) {
 		if a.Overdraft > 0 {

@@ -103,12 +103,8 @@ func (f *Field) Parse(label, input string) (value any, err error) {
 	case f.Kind == KindTime:
 		const endOfDay = true // for a date without a time
 		value, err = humanize.ParseTime(input, endOfDay)
-	case f.Kind == KindNote && text.NormaliseSpaces(input) != input:
-		return f.Parse(label, text.NormaliseSpaces(input))
-	case input == "" && !f.Required:
-		return input, nil
 	default:
-		return input, f.Check(label, input)
+		return f.parseText(label, input)
 	}
 	if err != nil {
 		return nil, errors.New(label + ": " + err.Error())
@@ -116,24 +112,40 @@ func (f *Field) Parse(label, input string) (value any, err error) {
 	return value, nil
 }
 
-// fieldIndexes caches a map from JSON names to field indexes for each struct type. It stores each index plus 1, so
-// that an unknown name gives the index -1 and panics, instead of selecting the first field.
-var fieldIndexes sync.Map
+// parseText is Parse for all kinds of text.
+func (f *Field) parseText(label, input string) (string, error) {
+	if f.Kind == KindNote {
+		input = text.NormaliseSpaces(input)
+	}
+	if input == "" && !f.Required {
+		return "", nil
+	}
+	return input, f.Check(label, input)
+}
+
+// fieldNumbersByType caches the results of fieldNumbersOf.
+var fieldNumbersByType sync.Map
 
 // ValueIn finds the field in object, which must point to a struct of package apiv1 that has this field.
 func (f *Field) ValueIn(object any) reflect.Value {
 	v := reflect.ValueOf(object).Elem()
-	indexes, ok := fieldIndexes.Load(v.Type())
-	if !ok {
-		found := map[string]int{}
-		for i := range v.NumField() {
-			name, _, _ := strings.Cut(v.Type().Field(i).Tag.Get("json"), ",")
-			found[name] = i + 1
-		}
-		indexes, _ = fieldIndexes.LoadOrStore(v.Type(), found)
+	number := fieldNumbersOf(v.Type())[f.Name]
+	return v.Field(number - 1) // panics if the struct lacks the field
+}
+
+// fieldNumbersOf maps the JSON names of a struct's fields to their positions. These count from 1, so that an unknown
+// name isn't mistaken for the first field.
+func fieldNumbersOf(structType reflect.Type) map[string]int {
+	if cached, ok := fieldNumbersByType.Load(structType); ok {
+		return cached.(map[string]int)
 	}
-	indexByName := indexes.(map[string]int)
-	return v.Field(indexByName[f.Name] - 1)
+	numbers := map[string]int{}
+	for i := range structType.NumField() {
+		name, _, _ := strings.Cut(structType.Field(i).Tag.Get("json"), ",")
+		numbers[name] = i + 1
+	}
+	fieldNumbersByType.Store(structType, numbers)
+	return numbers
 }
 
 // Get returns the field's value in the struct that object points to.

@@ -8,14 +8,14 @@ import (
 	"github.com/licet/licet/internal/system/lazy"
 )
 
-// dateParser parses one column of dates on which accounts end. It learns from the column's unambiguous dates whether
-// the day or the month comes first.
+// dateParser parses one column of an imported user list, with the dates on which accounts end. It learns from the
+// column's unambiguous dates whether the day or the month comes first.
 type dateParser struct {
 	now time.Time
 	// epoch is the day that the number 0 stands for.
 	epoch time.Time
-	// dayFirst is set after a date such as 31/3/2024, and monthFirst after one such as 3/31/2024.
-	dayFirst, monthFirst bool
+	// sawDayFirst is set after a date such as 31/3/2024, and sawMonthFirst after one such as 3/31/2024.
+	sawDayFirst, sawMonthFirst bool
 }
 
 // The epochs of dates that are stored as a number of days.
@@ -24,6 +24,9 @@ var (
 	excelEpoch = time.Date(1899, 12, 30, 0, 0, 0, 0, time.UTC)
 	macEpoch   = time.Date(1904, 1, 1, 0, 0, 0, 0, time.UTC)
 )
+
+// neverEnds is the end time that stands for an account without an end.
+var neverEnds = unixEpoch
 
 var (
 	// numericDate matches a date in digits with the year last, which countries read differently.
@@ -42,16 +45,17 @@ var (
 // parse returns the end times that a cell can mean: none if it is not a date, and two if the order of day and month is
 // unknown.
 func (p *dateParser) parse(cell string) (ends []time.Time) {
-	cell = storedValue(cell)
+	cell = storedValue(cell) // the raw value, if the cell was marked as unreadable
 	if len(cell) > maxStateBytes {
-		return nil
+		return nil // too long for a date
 	}
 	for _, layout := range timestampLayouts {
 		if parsed, err := time.Parse(layout, cell); err == nil {
 			return []time.Time{parsed}
 		}
 	}
-	day := timeOfDay().ReplaceAllString(strings.Join(strings.Fields(cell), " "), "")
+	singleSpaced := strings.Join(strings.Fields(cell), " ")
+	day := timeOfDay().ReplaceAllString(singleSpaced, "")
 	for _, layout := range dayLayouts {
 		if parsed, err := time.Parse(layout, day); err == nil {
 			return []time.Time{p.endOfDay(parsed)}
@@ -78,17 +82,17 @@ func (p *dateParser) parseNumericDate(first, separator, second, year string) []t
 	dayFirst, dayFirstErr := time.Parse("2 1 "+yearLayout, date)
 	monthFirst, monthFirstErr := time.Parse("1 2 "+yearLayout, date)
 	if year == "99" { // a spreadsheet has shortened 9999, which means "never"
-		dayFirst = unixEpoch
-		monthFirst = unixEpoch
+		dayFirst = neverEnds
+		monthFirst = neverEnds
 	}
 	switch {
 	case dayFirstErr != nil && monthFirstErr != nil:
 		return nil
 	case dayFirstErr != nil:
-		p.monthFirst = true
+		p.sawMonthFirst = true
 		return []time.Time{p.endOfDay(monthFirst)}
 	case monthFirstErr != nil:
-		p.dayFirst = true
+		p.sawDayFirst = true
 		return []time.Time{p.endOfDay(dayFirst)}
 	}
 	return p.resolveOrder(p.endOfDay(dayFirst), p.endOfDay(monthFirst), separator == ".")
@@ -98,9 +102,9 @@ func (p *dateParser) parseNumericDate(first, separator, second, year string) []t
 // country.
 func (p *dateParser) resolveOrder(dayFirst, monthFirst time.Time, dots bool) []time.Time {
 	switch {
-	case (dots || p.dayFirst) && !p.monthFirst:
+	case (dots || p.sawDayFirst) && !p.sawMonthFirst:
 		return []time.Time{dayFirst}
-	case p.monthFirst && !p.dayFirst:
+	case p.sawMonthFirst && !p.sawDayFirst:
 		return []time.Time{monthFirst}
 	}
 	return []time.Time{dayFirst, monthFirst}
@@ -129,10 +133,10 @@ func (p *dateParser) parseNumber(cell string) []time.Time {
 }
 
 // endOfDay returns when a day is over. Programs write 1970-01-01 or an earlier day for "never", for which it returns
-// unixEpoch.
+// neverEnds.
 func (p *dateParser) endOfDay(day time.Time) time.Time {
 	if !day.After(unixEpoch) {
-		return unixEpoch
+		return neverEnds
 	}
 	return time.Date(day.Year(), day.Month(), day.Day()+1, 0, 0, 0, 0, p.now.Location())
 }
@@ -144,7 +148,10 @@ func (p *dateParser) hasPassed(cell string) (passed, ok bool) {
 	if len(ends) == 0 {
 		return false, false
 	}
-	isPast := func(end time.Time) bool { return end.After(unixEpoch) && !end.After(p.now) }
+	isPast := func(end time.Time) bool {
+		hasEnd := end.After(neverEnds)
+		return hasEnd && !end.After(p.now)
+	}
 	passed = isPast(ends[0])
 	readingsAgree := passed == isPast(ends[len(ends)-1])
 	return passed, readingsAgree

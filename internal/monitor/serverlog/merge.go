@@ -22,12 +22,15 @@ const maxTimestampGap = day / 2
 // splitAtGaps cuts a file's entries into pieces without a gap, in which time doesn't go back by much. A file has
 // several if the server was down for long, or if somebody joined files that overlap or are out of order.
 func splitAtGaps(entries []Entry) (pieces [][]Entry) {
-	start := 0        // of the current piece
-	afterSilence := 0 // the index of the first entry after a long silence; 0 again once a request follows
+	start := 0 // of the current piece
+	// A long silence is a gap only if the daemon restarts before the next request. Until one of the two happens,
+	// possibleGap is the index of the first entry after the silence.
+	const none = -1
+	possibleGap := none
 	cut := func(at int) {
 		pieces = append(pieces, entries[start:at])
 		start = at
-		afterSilence = 0
+		possibleGap = none
 	}
 	for i := 1; i < len(entries); i++ {
 		step := entries[i].At - entries[i-1].At
@@ -39,13 +42,12 @@ func splitAtGaps(entries []Entry) (pieces [][]Entry) {
 			// The next file repeats the end of the previous one.
 			cut(i)
 		case step > maxSilence:
-			afterSilence = i
+			possibleGap = i
 		}
-		// A long silence is a gap only if the daemon restarts before the next request.
-		if entries[i].Kind == Started && afterSilence > 0 {
-			cut(afterSilence)
+		if entries[i].Kind == Started && possibleGap != none {
+			cut(possibleGap)
 		} else if entries[i].Kind.isRequest() {
-			afterSilence = 0
+			possibleGap = none
 		}
 	}
 	if start < len(entries) {
@@ -58,8 +60,10 @@ func splitAtGaps(entries []Entry) (pieces [][]Entry) {
 // next event has been seen before.
 func overlapsEarlier(before, after []Entry) bool {
 	const searchWindow = 100_000
-	i := slices.IndexFunc(after[:min(len(after), searchWindow)], func(e Entry) bool { return e.Kind != otherLine })
-	return i >= 0 && slices.Contains(before[max(0, len(before)-searchWindow):], after[i])
+	upcoming := after[:min(len(after), searchWindow)]
+	recent := before[max(0, len(before)-searchWindow):]
+	nextEvent := slices.IndexFunc(upcoming, func(e Entry) bool { return e.Kind != otherLine })
+	return nextEvent >= 0 && slices.Contains(recent, upcoming[nextEvent])
 }
 
 // normaliseTimes converts a piece's local times to UTC, unless zone is nil. It also keeps the times from going
@@ -69,6 +73,7 @@ func normaliseTimes(piece []Entry, zone *time.Location) {
 	for i := range piece {
 		at := piece[i].At
 		if zone != nil {
+			// The local time was parsed as if it were UTC. Read the same date and time of day in the real zone.
 			local := time.Unix(at, 0).UTC()
 			at = time.Date(local.Year(), local.Month(), local.Day(),
 				local.Hour(), local.Minute(), local.Second(), 0, zone).Unix()
@@ -90,17 +95,17 @@ func (r *Reader) periods() map[string][]Period {
 	resumed := int64(math.MinInt64) // the start of the piece after the latest missing file
 	for _, piece := range r.pieces {
 		next := Period{piece[0].At, piece[len(piece)-1].At}
-		seen := map[uint32]bool{}
 		writesTimestamps := r.hasTimestamps && !r.rlm // only FlexNet's logs have regular TIMESTAMP lines
 		fileIsMissing := writesTimestamps && next.From-end > maxTimestampGap
 		if fileIsMissing {
 			resumed = next.From
 		}
 		end = max(end, next.Until)
+		featuresInPiece := map[uint32]bool{}
 		for _, e := range piece {
-			seen[e.Feature] = true
+			featuresInPiece[e.Feature] = true
 		}
-		for feature := range seen {
+		for feature := range featuresInPiece {
 			daemon := r.log.Features[feature].Daemon
 			periods[daemon] = extendOrAppendPeriod(periods[daemon], next, resumed)
 		}
@@ -125,16 +130,27 @@ func extendOrAppendPeriod(list []Period, next Period, resumed int64) []Period {
 // merge combines pieces, which are sorted by their start, in order of time. It drops the lines without an event,
 // and the duplicates in overlapping pieces, which it counts.
 func merge(pieces [][]Entry, features []Feature) (entries []Entry, repeated int) {
+	entries, overlaps := concatWithSources(pieces)
+	if overlaps == 0 {
+		return entries, 0
+	}
+	slices.SortStableFunc(entries, func(a, b Entry) int { return cmp.Compare(a.At, b.At) })
+	entries = withoutStandbyStarts(entries, features)
+	kept := withoutRepeats(entries)
+	return kept, len(entries) - len(kept)
+}
+
+// concatWithSources joins the events of all pieces, and counts the pieces that overlap an earlier one. The entries of
+// each such piece get a source number of their own, and all others have source 0. Later, only equal entries from
+// different sources count as duplicates.
+func concatWithSources(pieces [][]Entry) (entries []Entry, overlaps int) {
 	total := 0
 	for _, piece := range pieces {
 		total += len(piece)
 	}
 	entries = make([]Entry, 0, total)
-	overlaps := 0
-	end := int64(math.MinInt64)
+	end := int64(math.MinInt64) // of all pieces so far
 	for i, piece := range pieces {
-		// Each overlapping piece gets its own source number, and only entries of different sources can be duplicates. A
-		// piece that merely continues another keeps source 0, so equal lines in the same second both count.
 		source := uint16(0)
 		sameSpanAsPrevious := i > 0 && byStart(piece, pieces[i-1]) == 0
 		if piece[0].At < end || sameSpanAsPrevious {
@@ -149,13 +165,7 @@ func merge(pieces [][]Entry, features []Feature) (entries []Entry, repeated int)
 			}
 		}
 	}
-	if overlaps == 0 {
-		return entries, 0
-	}
-	slices.SortStableFunc(entries, func(a, b Entry) int { return cmp.Compare(a.At, b.At) })
-	entries = withoutStandbyStarts(entries, features)
-	kept := withoutRepeats(entries)
-	return kept, len(entries) - len(kept)
+	return entries, overlaps
 }
 
 // withoutStandbyStarts handles the logs of three redundant servers, of which only one grants seats at a time. A Started
@@ -166,7 +176,7 @@ func withoutStandbyStarts(entries []Entry, features []Feature) []Entry {
 		daemon string
 		source uint16
 	}
-	lastRequest := map[string]Entry{}
+	lastRequest := map[string]Entry{} // by daemon
 	postponedStarts := map[server]Entry{}
 	list := entries[:0]
 	for _, e := range entries {
@@ -178,8 +188,10 @@ func withoutStandbyStarts(entries []Entry, features []Feature) []Entry {
 			continue
 		}
 		if e.Kind.isRequest() {
-			// If another source had a request in the same second, this log is a copy of it, and no server took over.
-			if start, waiting := postponedStarts[origin]; waiting && last.At < e.At {
+			// A request shows that this server has taken over, unless the previous request was in the same second.
+			// In that case, the two sources are just copies of one server's log.
+			tookOver := last.At < e.At
+			if start, postponed := postponedStarts[origin]; postponed && tookOver {
 				start.At = e.At
 				list = append(list, start)
 			}

@@ -21,17 +21,23 @@ const KindRestore = 10000
 // expiryGrace is how long after its expiry a lease is presumed to have ended, if audit entries are missing.
 const expiryGrace = time.Hour
 
-// Ledger reads audit entries in order, tracks who has which seats, and emits an Event for each change. It knows of
-// seats that were checked out before its first entry only from a seat snapshot.
+// Ledger turns the audit trail into the events that reports count. It reads audit entries in order, tracks who has
+// which seats, and emits an Event for each change. It knows of seats that were checked out before its first entry only
+// from a seat snapshot.
+//
+// An entry has a command (its body) and the command's outcome. A checkout results in a lease, a denial, or a ticket,
+// which waits in a queue until it gets an offer of seats.
 type Ledger struct {
 	emit   func(*Event)
 	Pools  map[string]*poolState
 	Leases map[uint64]*Lease
+	// shared has the seats that several leases use together, such as the sessions of one user.
 	shared map[SharedKey]*sharedHolding
 	// tickets maps each ticket that waits or has an offer to its pool.
 	tickets map[uint64]*poolState
 	inferenceState
-	// totalsOnly is true after SwitchToTotals. Changes of usage then name no user, and Flush emits them.
+	// totalsOnly is true if the ledger counts only the seats of each pool and product, and not who has them. It then
+	// adds up simultaneous changes in pending, until Flush emits them as one event.
 	totalsOnly bool
 	pending    pendingChange
 	// Outcomes caches decoded outcomes. It may be nil.
@@ -91,16 +97,21 @@ func (l *Ledger) Apply(entry *trail.Write) error {
 		l.applyOutcome(entry.Kind, body, outcome)
 		return nil
 	}
+	l.applyBulkOutcome(body, outcome)
+	return nil
+}
+
+// applyBulkOutcome applies each command of a bulk request. body may be nil.
+func (l *Ledger) applyBulkOutcome(body *fsmpb.Body, outcome *fsmpb.Outcome) {
 	items := body.GetBulk().GetItems()
-	for i, itemOutcome := range bulk.Outcomes {
+	for i, itemOutcome := range outcome.GetBulk().Outcomes {
 		var item *fsmpb.Body
 		if i < len(items) {
 			item = items[i]
 		}
 		l.applyOutcome(kindOfItem(item, itemOutcome), item, itemOutcome)
 	}
-	l.applyFollowedPools(outcome)
-	return nil
+	l.applyFollowedPools(outcome) // the pools that have changed along with their contracts
 }
 
 // needsRequest reports whether the ledger must know who asked for what. For totals, that matters only in a denial.
@@ -108,7 +119,8 @@ func (l *Ledger) needsRequest(o *fsmpb.Outcome) bool { return !l.totalsOnly || i
 
 func isRefusal(o *fsmpb.Outcome) bool { return o.Refusal != nil }
 
-// advanceTo moves the ledger to an audit entry's number and time.
+// advanceTo moves the ledger to an audit entry's number and time, and notes any gap before the entry. A compacted entry
+// stands for all numbers from FirstSeq to Seq, so those are not a gap.
 func (l *Ledger) advanceTo(entry *trail.Write) {
 	if entry.WallMs != l.End.UnixMilli() {
 		l.Flush()
@@ -116,7 +128,7 @@ func (l *Ledger) advanceTo(entry *trail.Write) {
 	l.End = calc.TimeFromMs(entry.WallMs)
 	expectedSeq := l.Last + 1
 	switch {
-	case l.First == 0:
+	case l.First == 0: // this is the first entry
 		l.First = entry.Seq
 		l.Begin = l.End
 		l.lastSweep = l.End
@@ -145,9 +157,10 @@ func (l *Ledger) applyOutcome(kind uint32, body *fsmpb.Body, outcome *fsmpb.Outc
 	}
 }
 
-// applyLeaseRenewal extends a lease if status is the result of a renewal, which is recognised by its missing pool.
+// applyLeaseRenewal extends a lease if status is the result of a renewal.
 func (l *Ledger) applyLeaseRenewal(status *fsmpb.LeaseStatus) {
-	if status.GetLease() == nil || status.Lease.Pool != "" {
+	isRenewal := status.GetLease() != nil && status.Lease.Pool == "" // only a renewal omits the pool
+	if !isRenewal {
 		return
 	}
 	if known := l.Leases[status.Lease.Id]; known != nil {
@@ -164,8 +177,8 @@ func (l *Ledger) applyListedChanges(body *fsmpb.Body, outcome *fsmpb.Outcome) {
 		changes = seats.SeatChanges(outcome) // the same changes, with their names filled in
 		checkout = l.checkoutOf(body, outcome)
 	}
-	// A new monitored pool must exist before its seats. A changed one comes after its seats, so that a pool that was
-	// stale doesn't briefly count its former users.
+	// A monitored pool mirrors another license server. A new one must be defined before its seats. A changed one is
+	// updated after its seats, so that it isn't marked as up to date while it still has outdated users.
 	const newPools, changedPools = true, false
 	l.applyMonitoredPools(outcome, newPools)
 	l.applyFollowedPools(outcome) // the pools that have changed along with their contracts
@@ -187,7 +200,8 @@ func (l *Ledger) applyListedChanges(body *fsmpb.Body, outcome *fsmpb.Outcome) {
 	}
 }
 
-// addEarlierUse emits the time for which a standby seat was used at an isolated site.
+// addEarlierUse emits usage that the cluster learns of only afterwards: the time for which a seat was in use after an
+// isolated node granted it during a network partition.
 func (l *Ledger) addEarlierUse(change *fsmpb.SeatChange) {
 	if change.EarlierSeatMs > 0 {
 		held := &holding{pool: change.Pool, product: change.Product, user: change.User, costCentre: change.CostCentre}
@@ -218,8 +232,8 @@ func (l *Ledger) applyChange(change *fsmpb.SeatChange, checkout *fsmpb.Checkout,
 			l.beginLease(status, change.Seats, checkout, change.Ticket)
 		}
 	case fsmpb.SeatEvent_SEAT_EVENT_LEASE_SEEN, seats.StandbyGranted:
-		l.beginExternalLease(change)
-	case fsmpb.SeatEvent_SEAT_EVENT_LEASE_LINGERS:
+		l.beginExternalLease(change) // granted by a monitored server or an isolated node
+	case fsmpb.SeatEvent_SEAT_EVENT_LEASE_LINGERS: // checked in, but its seats stay taken for a while
 		if lease != nil {
 			lease.Renewed = l.End
 			l.startLinger(lease, l.lingersUntil(lease))
@@ -245,6 +259,7 @@ func (l *Ledger) applySeatCount(lease *Lease, change *fsmpb.SeatChange) {
 	held := l.holdingOf(lease)
 	l.setSeats(held, max(held.seats+change.Seats, 0))
 	if shared := l.shared[lease.SharedKey]; shared != nil && change.Event == fsmpb.SeatEvent_SEAT_EVENT_COST_CHANGED {
+		// The product's cost in units has changed, and with it the weight of each session on the shared seats.
 		shared.weight += change.Seats
 	}
 }
@@ -291,8 +306,8 @@ func (l *Ledger) emitRequest(kind Kind, checkout *fsmpb.Checkout, event *Event) 
 // put it later.
 func (l *Ledger) clampTime(ms int64) time.Time { return calc.TimeFromMs(min(ms, l.End.UnixMilli())) }
 
-// endOverdueLeases ends expired leases from before the last gap, whose end may be in a missing entry. Later leases
-// stay, because their renewals may only have been compacted.
+// endOverdueLeases ends expired leases that began before the last gap, because a missing entry may have ended them. A
+// lease that began after the gap stays even if it looks expired, because compaction may have dropped its renewals.
 func (l *Ledger) endOverdueLeases() {
 	l.lastSweep = l.End
 	for _, lease := range l.SortedLeases() {
@@ -312,6 +327,6 @@ func (l *Ledger) resetAfterRestore() {
 	for id := range l.tickets {
 		l.removeTicket(id)
 	}
-	l.Missing++
+	l.Missing++ // the history is incomplete, as if an entry were missing
 	l.changesListed = false
 }

@@ -13,20 +13,21 @@ import (
 	"github.com/licet/licet/internal/report/recommend"
 )
 
-// logPlayer converts one feature's log entries into the events that an events.Ledger would emit for a pool. It tracks
-// who has seats, to match check-ins with checkouts.
+// logPlayer replays the log of another license server, such as FlexNet, for one feature (a licensed product). It
+// converts the log's entries into the events of a licet pool, so that licet's own reports can analyse them. The log has
+// no lease ids, so the player tracks who has seats, to match check-ins with checkouts.
 type logPlayer struct {
 	*loggedFeature
 	// size is the number of seats in the pool that stands for the feature.
 	size uint64
-	// visit is nil if only the entries are wanted.
+	// visit receives each event. If it is nil, the player builds no events.
 	visit func(*events.Event)
 	// visitEntry, if set, is called after an entry's events, with the seats in use.
 	visitEntry func(e serverlog.Entry, used uint64)
 
 	// held has the current checkouts of each holder. A holder is a user on a host, given as an index into log.Holders.
 	held map[uint32]loggedHolding
-	// groups has the sessions that share their seats. See applySharing.
+	// groups has the sessions that share their seats, such as all sessions of one user if the license allows that.
 	groups map[serverlog.Holder]sessionGroup
 	used   uint64
 	// lastLease is the id that was made up for the latest checkout.
@@ -48,7 +49,8 @@ const stuckAfter = 14 * calc.Day
 type loggedHolding struct {
 	// checkouts has the oldest first.
 	checkouts []heldSeats
-	// since[i] is the time since which the holder has had more than i checkouts without a break.
+	// since[0] is the time since which the holder has always had at least one checkout, since[1] at least two, and so
+	// on. The log doesn't say which checkout a check-in ends, so countStuck uses these times.
 	since []int64
 }
 
@@ -147,8 +149,11 @@ func (p *logPlayer) checkoutFor(holder uint32, seats uint64, queue bool) *fsmpb.
 	return p.messages[key]
 }
 
+// playEntry emits the events of one entry. Sessions that share seats count as one holder, so applySharing first works
+// out who that holder is, and how many seats the entry really takes or frees.
 func (p *logPlayer) playEntry(entry serverlog.Entry) {
 	if entry.Kind == serverlog.Started {
+		// The daemon has restarted, which ends all checkouts.
 		p.countStuck(entry.At)
 		p.releaseAll(entry.At)
 		return
@@ -187,34 +192,39 @@ func (p *logPlayer) checkOut(at int64, holder uint32, seats uint64) {
 	holding.since = append(holding.since, at)
 	p.held[holder] = holding
 	p.emit(at, events.Event{Kind: events.UsageChanged, Seats: signedSeatCount(seats)})
+	const notQueued = false
 	p.emit(at, events.Event{
 		Kind:        events.Granted,
 		Lease:       p.lastLease,
-		Checkout:    p.checkoutFor(holder, seats, false),
+		Checkout:    p.checkoutFor(holder, seats, notQueued),
 		LeaseRecord: noLeaseDetails,
 	})
 }
 
 // checkIn frees at most as many seats as the holder has. It prefers a checkout of that size, and else the oldest.
 func (p *logPlayer) checkIn(at int64, holder uint32, seats uint64) {
-	held := p.held[holder].checkouts
-	since := p.held[holder].since
-	moveSameSizeToFront(held, seats)
-	var remainder uint64
-	for ; seats > 0 && len(held) > 0; held = held[1:] {
-		p.release(at, held[0])
-		remainder = calc.SubOrZero(held[0].seats, seats)
-		seats = calc.SubOrZero(seats, held[0].seats)
+	holding := p.held[holder]
+	moveSameSizeToFront(holding.checkouts, seats)
+	var released uint64
+	for released < seats && len(holding.checkouts) > 0 {
+		first := holding.checkouts[0]
+		holding.checkouts = holding.checkouts[1:]
+		p.release(at, first)
+		released += first.seats
 	}
-	p.held[holder] = loggedHolding{held, since[:len(held)]}
-	if len(held) == 0 {
+	holding.since = holding.since[:len(holding.checkouts)]
+	if len(holding.checkouts) == 0 {
 		delete(p.held, holder)
+	} else {
+		p.held[holder] = holding
 	}
-	if seats > 0 {
+	switch {
+	case released < seats:
 		p.unmatched++
+	case released > seats:
+		// Only a part of the last checkout was checked in. The rest continues as a new checkout.
+		p.checkOut(at, holder, released-seats)
 	}
-	// If only a part of a checkout was returned, the rest continues as a new one.
-	p.checkOut(at, holder, remainder)
 }
 
 // moveSameSizeToFront moves the oldest checkout with exactly this many seats to the front, and keeps the order of the
@@ -248,7 +258,7 @@ func (p *logPlayer) releaseAll(at int64) {
 	clear(p.groups)
 }
 
-// countStuck counts the checkouts that have lasted suspiciously long by a time.
+// countStuck counts the checkouts that have lasted longer than stuckAfter, and keeps the highest count in p.stuck.
 func (p *logPlayer) countStuck(at int64) {
 	if at < p.year.From.Unix() {
 		return // only the year on which the recommendation is based matters

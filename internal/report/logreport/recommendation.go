@@ -19,6 +19,11 @@ import (
 	"github.com/licet/licet/internal/report/stats"
 )
 
+// This file recommends how many seats of a feature (a licensed product) to renew, from the log of another license
+// server such as FlexNet. A simulation gives the number. The check functions then add doubts, which are sentences that
+// explain the number and can lower its certainty, and alternatives, which are the numbers that apply if an assumption
+// is wrong.
+
 // makeRecommendation replays the feature's demand to find how many seats it needs. If its current seats are unknown,
 // the search starts from the peak.
 func (f *loggedFeature) makeRecommendation(ctx context.Context, target replay.Target, until time.Time) {
@@ -29,12 +34,13 @@ func (f *loggedFeature) makeRecommendation(ctx context.Context, target replay.Ta
 	usage.AssumedSize = f.Seats == 0
 	if usage.Covered >= stats.MinDays*calc.Day {
 		demand := f.collectDemand(usage.Size, until)
-		demand.Yield = ctx.Err
+		demand.Yield = ctx.Err // stops the simulation when ctx ends
 		usage.Simulate(demand, target, until)
 	}
 	f.checkMissingLines()
 	f.checkReservations(reservedInLog)
 	f.checkPrerequisite()
+	// Package recommend works on products, so present the feature as a product with one pool.
 	product := &recommend.ProductUsage{
 		ProductKey:  recommend.ProductKey{Name: f.Feature},
 		Measure:     "seat",
@@ -95,7 +101,9 @@ func (f *loggedFeature) renewalSentence(result recommend.Recommendation) string 
 // checkMissingLines lowers the certainty if check-ins may be missing, or if many denials were left out.
 func (f *loggedFeature) checkMissingLines() {
 	if f.stuck > 0 {
-		f.usage.AddDoubtf(recommend.CertaintyBetween(f.usage.Peak, calc.SubOrZero(f.usage.Peak, f.stuck)),
+		// Stuck checkouts never ended. The more of the peak they explain, the lower the certainty.
+		peakWithoutStuck := calc.SubOrZero(f.usage.Peak, f.stuck)
+		f.usage.AddDoubtf(recommend.CertaintyBetween(f.usage.Peak, peakWithoutStuck),
 			"The log has no check-in for %s after more than two weeks. If lines are missing, you need fewer seats.",
 			phrase.CountOf(f.stuck, "checkout"))
 	}
@@ -108,11 +116,13 @@ func (f *loggedFeature) checkMissingLines() {
 	}
 }
 
-// checkLicenseFiles checks the total seats of several license files against the log, because one file may be the
-// renewal of another.
+// checkLicenseFiles questions f.Seats if it is the sum of several license files, because one file may only be the
+// renewal of another. For example, if two files have 10 seats each, but users were denied with 10 in use, it lowers
+// f.Seats from 20 to 10.
 func (f *loggedFeature) checkLicenseFiles(until time.Time) {
 	sizes := slices.Sorted(maps.Values(f.license.PerFile))
-	if f.seatsGiven || len(sizes) < 2 || slices.Max(sizes) >= f.Seats {
+	isSumOfFiles := !f.seatsGiven && len(sizes) >= 2 && slices.Max(sizes) < f.Seats
+	if !isSumOfFiles {
 		return
 	}
 	evidence := f.gatherEvidence(f.sharing, until)
@@ -163,7 +173,7 @@ func (f *loggedFeature) lastListedReservations(until time.Time) (seats uint64) {
 		if entry.At >= until.Unix() {
 			continue
 		}
-		listEnd = max(listEnd, entry.At)
+		listEnd = max(listEnd, entry.At) // the loop runs backwards, so the first entry to get here sets it
 		inLastList := entry.Kind == serverlog.Reserved && listEnd-entry.At <= listSeconds
 		if inLastList && !seenHolders[entry.Holder] {
 			seats += uint64(entry.Seats)
@@ -196,13 +206,11 @@ func (f *loggedFeature) checkReservations(reservedInLog uint64) {
 	}
 }
 
-// findPrerequisites finds the features that are mostly checked out after another feature that is often denied. The
-// shortage of that prerequisite holds down their usage. Only the recent weeks count.
+// findPrerequisites sets the prerequisite of each feature that has one. For example, if users mostly check out a
+// toolbox while they hold the main program, and that program is often denied, it is the toolbox's prerequisite: its
+// shortage holds down the use of the toolbox. Only the recent weeks count.
 func findPrerequisites(log *serverlog.Log, features []*loggedFeature, until time.Time) {
-	indexAfter := func(at time.Time) int {
-		return sort.Search(len(log.Entries), func(i int) bool { return log.Entries[i].At > at.Unix() })
-	}
-	recent := log.Entries[indexAfter(until.Add(-core.RecentWeeks*calc.Week)):indexAfter(until)]
+	recent := entriesOfRecentWeeks(log, until)
 	checkouts := make([]uint64, len(features))
 	denials := make([]uint64, len(features))
 	for _, entry := range recent {
@@ -211,7 +219,7 @@ func findPrerequisites(log *serverlog.Log, features []*loggedFeature, until time
 	}
 	// candidates has, for each holder, the often denied feature that they currently have checked out, or nil.
 	candidates := make([]*loggedFeature, len(log.Holders)+1)
-	type featurePair struct{ first, second *loggedFeature }
+	type featurePair struct{ held, checkedOut *loggedFeature }
 	jointCheckouts := map[featurePair]uint64{}
 	for _, entry := range recent {
 		feature := features[entry.Feature]
@@ -224,7 +232,7 @@ func findPrerequisites(log *serverlog.Log, features []*loggedFeature, until time
 		case checksOutOther && candidate == nil && oftenDenied:
 			candidates[entry.Holder] = feature
 		case checksOutOther && candidate != nil:
-			pair := featurePair{first: candidate, second: feature}
+			pair := featurePair{held: candidate, checkedOut: feature}
 			jointCheckouts[pair]++
 			mostlyTogether := 2*jointCheckouts[pair] > checkouts[entry.Feature]
 			if mostlyTogether && jointCheckouts[pair] > minEvidence {
@@ -234,12 +242,21 @@ func findPrerequisites(log *serverlog.Log, features []*loggedFeature, until time
 	}
 }
 
+// entriesOfRecentWeeks returns the entries of the core.RecentWeeks weeks that end at until.
+func entriesOfRecentWeeks(log *serverlog.Log, until time.Time) []serverlog.Entry {
+	indexAfter := func(at time.Time) int {
+		return sort.Search(len(log.Entries), func(i int) bool { return log.Entries[i].At > at.Unix() })
+	}
+	from := until.Add(-core.RecentWeeks * calc.Week)
+	return log.Entries[indexAfter(from):indexAfter(until)]
+}
+
 // checkPrerequisite warns that buying more of a feature's prerequisite may raise the demand for the feature itself.
 func (f *loggedFeature) checkPrerequisite() {
 	prerequisite := f.prerequisite
 	usage := f.usage
 	if prerequisite == nil || slices.Contains(f.components, prerequisite) || slices.Contains(f.packages, prerequisite) {
-		return
+		return // a package and its components are bought together anyway
 	}
 	why := "This feature is mostly used together with " + prerequisite.Feature + ", which users were denied. " +
 		"If you buy more of that, you may need "

@@ -18,6 +18,9 @@ import (
 	"github.com/licet/licet/internal/report/stats"
 )
 
+// This file builds a usage report from the log of another license server, such as FlexNet. Such a server runs a daemon
+// for each vendor, and calls a licensed product a feature. A package is a license for several features, its components.
+
 // Options selects what a report on a log is about.
 type Options struct {
 	// From and To choose a part of the log. They may be zero.
@@ -104,8 +107,9 @@ func Analyse(ctx context.Context, log *serverlog.Log, options Options) (*Report,
 	}
 	features, daemons := groupByFeature(log, report.Until)
 	licenses := log.Licenses(report.Until)
-	// absent names the owned features that have no lines here, but may have some in another log.
-	features, absent := withOwned(features, daemons, append(ownedIn(licenses), options.Owned...))
+	owned := append(ownedIn(licenses), options.Owned...)
+	// Add the numbers of seats. absent names the owned features that have no lines here, but may in another log.
+	features, absent := withOwned(features, daemons, owned)
 	applyLicenses(features, licenses)
 	// The analysis of one feature may need that of another, even of an unwanted one, so prepare all before selecting.
 	for _, feature := range features {
@@ -155,7 +159,7 @@ func analyseInParallel(features []*loggedFeature, progress func(entries int)) er
 
 // addAnalysedFeatures completes the features' results, and lists those that have lines or seats in order of urgency.
 func (r *Report) addAnalysedFeatures(features []*loggedFeature) {
-	// A package is a license for several features, its components. It can take its recommendation from one of them.
+	// A package can take its recommendation from one of its components.
 	for _, feature := range features {
 		feature.followBusiestComponent()
 	}
@@ -170,17 +174,21 @@ func (r *Report) addAnalysedFeatures(features []*loggedFeature) {
 
 // selectFeatures returns the wanted features, together with their packages and the components of those.
 func selectFeatures(features []*loggedFeature, wanted func(name string) bool) []*loggedFeature {
-	named := func(f *loggedFeature) bool { return wanted(f.name) }
-	needed := func(f *loggedFeature) bool { return named(f) || slices.ContainsFunc(f.components, named) }
+	isWanted := func(f *loggedFeature) bool { return wanted(f.name) }
+	isOrContainsWanted := func(f *loggedFeature) bool {
+		return isWanted(f) || slices.ContainsFunc(f.components, isWanted)
+	}
 	return slices.DeleteFunc(features, func(feature *loggedFeature) bool {
-		return !needed(feature) && !slices.ContainsFunc(feature.packages, needed)
+		keep := isOrContainsWanted(feature) || slices.ContainsFunc(feature.packages, isOrContainsWanted)
+		return !keep
 	})
 }
 
 // NeedsDecision reports whether the administrator should look at the feature before the others.
 func (f *FeatureUsage) NeedsDecision() bool {
 	lacksSeats := f.ShortageDenials > 0 && f.Package == ""
-	if lacksSeats || f.Range != nil {
+	numberIsUncertain := f.Range != nil // licet can only give a range of seats
+	if lacksSeats || numberIsUncertain {
 		return true
 	}
 	return f.Advice != "" && (&recommend.Recommendation{Advice: f.Advice}).NeedsDecision()
@@ -191,7 +199,7 @@ func compareFeatures(a, b *FeatureUsage) int {
 	forA := a.recommendationForSorting()
 	forB := b.recommendationForSorting()
 	return cmp.Or(
-		cmp.Compare(a.Package, b.Package),
+		cmp.Compare(a.Package, b.Package), // only components have a Package, and "" sorts first
 		recommend.ByUrgency(&forA, &forB),
 		cmp.Compare(b.ShortageDenials, a.ShortageDenials),
 		cmp.Compare(b.Peak, a.Peak),

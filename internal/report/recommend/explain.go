@@ -15,7 +15,8 @@ import (
 	"github.com/licet/licet/internal/report/stats"
 )
 
-// This file writes the sentences that explain a recommendation. Each reason can also lower its certainty.
+// This file writes the sentences that explain how many seats of a product licet recommends. addReasonf adds a sentence,
+// and limits the recommendation's certainty to the given level, so a reason with HighCertainty only informs.
 //
 // A pool's Trial is its simulation with various numbers of seats. Trial.At(n) is the scenario with n seats more than
 // today.
@@ -81,7 +82,8 @@ func (b *builder) explainOwned() {
 		b.addReasonf(HighCertainty, "You own %s, and have allocated only %d to pools.",
 			phrase.CountOf(b.Owned, b.Measure), b.Seats)
 	}
-	if b.Buy > 0 && b.Unallocated == nil {
+	unallocatedIsUnknown := b.Unallocated == nil
+	if b.Buy > 0 && unallocatedIsUnknown {
 		b.addReasonf(MediumCertainty, "Before you buy, check for spare seats that are not allocated to a pool, "+
 			"or are in pools that this report doesn't cover.")
 	}
@@ -97,13 +99,15 @@ func (b *builder) explainSimulation(pool *PoolUsage) {
 			pool.title(), simulation.From.Format(time.DateOnly))
 	}
 	today := simulation.At(0)
-	overFifthUnserved := 5*min(today.Unserved, pool.ShortageDenials) > today.RequestCount
+	// Count the simulation's unserved requests only as far as real denials confirm them.
+	confirmedUnserved := min(today.Unserved, pool.ShortageDenials)
+	overFifthUnserved := 5*confirmedUnserved > today.RequestCount
 	if overFifthUnserved {
 		b.addReasonf(MediumCertainty, "So many requests for %s went unserved that some users may have stopped trying.",
 			pool.title())
 	}
 	switch {
-	case pool.sufficientSize > 0:
+	case pool.sufficientSize > 0: // a larger pool would do, without buying seats
 		b.addReasonf(HighCertainty, "The products in pool %s compete for its seats. "+
 			"Cap each product at the number of seats that it has now, and raise the pool's size to %d.", pool.Pool,
 			pool.sufficientSize)
@@ -140,12 +144,13 @@ func (b *builder) compareScenarios(pool *PoolUsage) string {
 		return "Nobody requested a seat."
 	}
 	var sentences []string
-	if !pool.AssumedSize {
+	sizeIsKnown := !pool.AssumedSize // another server's log may not say how many seats there are
+	if sizeIsKnown {
 		sentences = []string{
 			fmt.Sprintf("With today's %s, %s.", phrase.CountOf(today.Size, b.Measure), b.describeWaiting(pool, today)),
 		}
 	}
-	if pool.Change() != 0 || pool.AssumedSize {
+	if pool.Change() != 0 || !sizeIsKnown {
 		size := phrase.CountOf(recommended.Size, b.Measure)
 		sentences = append(sentences, fmt.Sprintf("With %s, %s.", size, b.describeWaiting(pool, recommended)))
 	}
@@ -162,7 +167,8 @@ func (b *builder) whyNotOneFewer(recommended, fewer replay.Scenario) string {
 		}
 		return " That many are needed for the largest request, or for seats that are reserved or requested by name."
 	}
-	oneFewer := fmt.Sprintf(" One %s fewer than that would %s", b.Measure, b.withPrice("save %s a year, but ", b.Price))
+	saving := b.withPrice("save %s a year, but ", b.Price) // empty if the product has no price
+	oneFewer := fmt.Sprintf(" One %s fewer than that would %s", b.Measure, saving)
 	countUnserved := func(s replay.Scenario) uint64 { return s.Unserved + s.BlockedByReservation() + s.JobsLost }
 	moreUnserved := calc.SignedDiff(countUnserved(fewer), countUnserved(recommended))
 	switch {
@@ -173,7 +179,8 @@ func (b *builder) whyNotOneFewer(recommended, fewer replay.Scenario) string {
 	case moreUnserved > 0:
 		return oneFewer + fmt.Sprintf("leave %s unserved.", phrase.CountOf(int(moreUnserved), "more request"))
 	case fewer.JobWait > recommended.JobWait:
-		return oneFewer + fmt.Sprintf("make jobs wait %.1f minutes longer.", (fewer.JobWait-recommended.JobWait)/60)
+		extraSeconds := fewer.JobWait - recommended.JobWait
+		return oneFewer + fmt.Sprintf("make jobs wait %.1f minutes longer.", extraSeconds/60)
 	}
 	return ""
 }
@@ -181,7 +188,8 @@ func (b *builder) whyNotOneFewer(recommended, fewer replay.Scenario) string {
 // describeWaiting says how users and jobs would wait in one of a pool's scenarios.
 func (b *builder) describeWaiting(pool *PoolUsage, scenario replay.Scenario) string {
 	var parts []string
-	if scenario.RequestCount > scenario.Jobs {
+	hasRequestsByPeople := scenario.RequestCount > scenario.Jobs // the others come from batch jobs
+	if hasRequestsByPeople {
 		parts = append(parts, b.describeUserWaiting(pool, scenario))
 	}
 	if scenario.Jobs > 0 {

@@ -17,6 +17,9 @@ import (
 // This file finds out how many seats a pool needs, by replaying its recorded requests with other numbers of seats. A
 // "change" is a number of seats relative to today's, such as +3 or -2. A fast replay only counts seats. A pool with
 // further rules, such as reservations, also needs slow replays through the state machine.
+//
+// A scenario is the result of one replay, and a curve is a list of scenarios with more and more seats. The target says
+// how many requests may go unserved.
 
 const (
 	// minShortageDays is the number of days on which people must have lacked seats before licet recommends more.
@@ -78,24 +81,29 @@ func (p *PoolUsage) findSeats(demand *replay.Demand, target replay.Target, until
 	servesEverybody := replay.Target{}.MetBy // an empty target tolerates no unserved request
 	// The peak with unlimited seats is a good first guess at the seats that serve everybody.
 	const practicallyUnlimited = signed.MaxQuantity / 2
-	changeForPeak := calc.SignedDiff(search.scenario(practicallyUnlimited).PeakSeats(), demand.CurrentSeats())
-	changeForAll := search.smallestChange(servesEverybody, changeForPeak)
-	fastBest := search.recommendedChange(target, min(0, changeForAll))
+	unlimitedPeak := search.scenario(practicallyUnlimited).PeakSeats()
+	changeForPeak := calc.SignedDiff(unlimitedPeak, demand.CurrentSeats())
+	changeToServeAll := search.smallestChange(servesEverybody, changeForPeak)
+	firstGuess := min(0, changeToServeAll) // today's seats, unless fewer already serve everybody
+	fastBest := search.recommendedChange(target, firstGuess)
 	bestChange := fastBest
 	if needsStateMachine {
 		// Search again with the state machine, starting from the results of the fast replays.
 		search.fast = false
 		search.scenarios = map[int64]replay.Scenario{}
 		bestChange = search.recommendedChange(target, fastBest)
-		changeForAll = search.smallestChange(servesEverybody, changeForAll)
+		changeToServeAll = search.smallestChange(servesEverybody, changeToServeAll)
 	}
 
 	p.chooseChange(search.scenario(0), bestChange, target, until.Sub(demand.From))
 	p.tryLargerPool(*demand, target, until)
 	p.keepSeatsIfDenied(demand, until)
-	p.Trial = p.buildTrial(search, bestChange, changeForAll)
-	if search.err != nil || p.blockedByRules || p.isShared() {
+	p.Trial = p.buildTrial(search, bestChange, changeToServeAll)
+	if search.err != nil {
 		return search.err
+	}
+	if p.blockedByRules || p.isShared() {
+		return nil // there is no number to check: the pool needs other settings, or has no seats of its own
 	}
 	return p.checkReliability(search, target, bestChange, fastBest)
 }
@@ -124,14 +132,14 @@ func (p *PoolUsage) readRecordedDemand(demand *replay.Demand, until time.Time) e
 }
 
 // buildTrial replays as many points of the curve as the budget allows, and compares the chosen seats with today's.
-func (p *PoolUsage) buildTrial(search *seatSearch, bestChange, changeForAll int64) *Trial {
+func (p *PoolUsage) buildTrial(search *seatSearch, bestChange, changeToServeAll int64) *Trial {
 	budget := stateMachineBudget
 	if search.fast {
 		budget = fastBudget
 	}
 	chosenChange := p.Change()
 	affordablePoints := budget / max(len(search.Requests), 1)
-	points := search.curve(chosenChange, bestChange, changeForAll, min(maxCurvePoints, affordablePoints))
+	points := search.curve(chosenChange, bestChange, changeToServeAll, min(maxCurvePoints, affordablePoints))
 	unservedToday := signedCount(search.scenario(0).Unserved)
 	unservedAfterChange := signedCount(search.scenario(chosenChange).Unserved)
 	return &Trial{
@@ -150,8 +158,8 @@ func signedCount(n uint64) int64 { return calc.SignedDiff(n, 0) }
 // checkReliability finds out how much the result depends on a few busy days, and on assumptions about the demand.
 // bestChange is the exact result of the search, and fastBest is the result of its fast replays.
 func (p *PoolUsage) checkReliability(search *seatSearch, target replay.Target, bestChange, fastBest int64) error {
-	// seatsFor returns the seats that another interpretation of the demand needs. It uses fast replays, which ignore
-	// the pool's rules, and so applies only the difference between two fast results to the exact result.
+	// seatsFor returns the seats that a variant of the demand needs. It uses fast replays, which ignore the pool's
+	// rules. If these say that the variant needs 2 seats more than the original, it adds 2 to the exact result.
 	seatsFor := func(demand *replay.Demand) uint64 {
 		variant := newSeatSearch(demand, search.until, search.minChange)
 		difference := variant.recommendedChange(target, fastBest) - fastBest
@@ -163,12 +171,14 @@ func (p *PoolUsage) checkReliability(search *seatSearch, target replay.Target, b
 	return search.err
 }
 
-// tryLargerPool checks whether the products of a pool only compete for its size. If so, a larger pool with a cap on
-// each product meets the target at no cost.
+// tryLargerPool checks whether a shortage can be fixed without buying seats. For example, two products may each use 10
+// seats, but be in a pool of only 10. If a pool of 20 with a cap of 10 on each product meets the target, licet
+// recommends that instead. demand is a copy, so that its definition can be replaced.
 func (p *PoolUsage) tryLargerPool(demand replay.Demand, target replay.Target, until time.Time) {
 	pool := demand.Definition.Pool
+	hasNoVendor := contracts.IsOwn(pool.Contract) // a pool of shared resources, such as test rigs
 	countsUnits := demand.Definition.Stock.GetUnits() != ""
-	if p.Shortfall == 0 || len(pool.Products) == 1 || pool.Shared || contracts.IsOwn(pool.Contract) || countsUnits {
+	if p.Shortfall == 0 || len(pool.Products) == 1 || pool.Shared || hasNoVendor || countsUnits {
 		return
 	}
 	demand.Definition = proto.CloneOf(demand.Definition)
@@ -184,11 +194,11 @@ func (p *PoolUsage) tryLargerPool(demand replay.Demand, target replay.Target, un
 	}
 }
 
-// chooseChange turns the best change into seats to add or to spare. It adds none for a rare shortage or one that
-// rules cause, and keeps the peak if the replay covers only a part of the history. length is the period of the
-// replay.
+// chooseChange decides what to recommend, given the best change that the search has found: more seats (p.Shortfall),
+// other rules (p.blockedByRules), fewer seats (p.Spare), or nothing. length is the period that was replayed.
 func (p *PoolUsage) chooseChange(today replay.Scenario, best int64, target replay.Target, length time.Duration) {
 	blocked := today.BlockedByReservation() + today.BlockedByLimit()
+	requestsByPeople := today.RequestCount - today.Jobs
 	p.bestChange = best
 	const tolerance = 2 * calc.Day
 	partial := length < p.Covered-tolerance // Covered is the period of the statistics
@@ -202,8 +212,11 @@ func (p *PoolUsage) chooseChange(today replay.Scenario, best int64, target repla
 	case short && !target.MetBy(today.IgnoringReservations()):
 		// The pool misses the target even apart from the requests that reservations have blocked.
 		p.Shortfall = uint64(best) //nolint:gosec // G115: a pool is short only if best is positive.
-	case !target.Allows(blocked, today.RequestCount-today.Jobs), short:
-		// Reservations and limits block too many people, or reservations are the only reason for the shortage.
+	case short:
+		// Reservations are the only reason for the shortage.
+		p.blockedByRules = true
+	case !target.Allows(blocked, requestsByPeople):
+		// Reservations and limits block too many people.
 		p.blockedByRules = true
 	case best > 0 || !p.mayShrink():
 		// The shortage is rare, or the pool must not shrink, so it keeps its size.
@@ -211,7 +224,7 @@ func (p *PoolUsage) chooseChange(today replay.Scenario, best int64, target repla
 		// The replay lacks older requests, or those of the product's deleted pools, so keep seats for the peak.
 		p.Spare = min(uint64(-best), p.seatsAbovePeak())
 	default:
-		p.Spare = min(uint64(-best), p.Size-1)
+		p.Spare = min(uint64(-best), p.Size-1) // at least one seat stays
 	}
 }
 

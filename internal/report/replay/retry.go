@@ -1,7 +1,6 @@
 package replay
 
 import (
-	"cmp"
 	"maps"
 	"math"
 	"slices"
@@ -11,25 +10,29 @@ import (
 	"github.com/licet/licet/internal/report/internal/calc"
 )
 
-// This file decides whether an attempt after a denial is a retry or new work. New work comes as often after a checkout
-// as after a denial, so a pause that is much more common after denials points to a retry.
+// A user who is denied three times and then gets a seat wanted one seat, not four. So before the recorded requests of a
+// pool (its Demand) are replayed, this file decides whether each attempt after a denial is a retry or new work.
+//
+// New work comes as often after a checkout as after a denial, so a pause that is much more common after denials points
+// to a retry.
 
 const (
 	// An attempt within promptRetry of a denial is always a retry. One within usualRetry is a retry unless the
 	// history shows otherwise.
 	promptRetry, usualRetry = 10 * time.Minute, time.Hour
-	// spareRequesters bounds the requesters without a stored request that a Demand remembers.
+	// spareRequesters is how many requesters a Demand remembers, in addition to two for each stored request.
 	spareRequesters = 100_000
 )
 
-// pauseLimits divides the pauses between attempts into classes. No retry comes after a longer pause than the last.
+// pauseLimits divides the pauses between attempts into classes: class 0 is up to 10 minutes, class 1 from there up to
+// 20, and so on. An attempt after a pause above the last limit is never a retry.
 var pauseLimits = [...]time.Duration{
 	promptRetry, 20 * time.Minute, 40 * time.Minute, usualRetry,
 	2 * time.Hour, 3 * time.Hour, 5 * time.Hour, 8 * time.Hour,
 }
 
-// pauseCounts counts, for each class, the pauses of that class or a longer one. The extra class at the end is for
-// pauses above the last limit.
+// pauseCounts counts, for each class, the pauses of that class or a longer one. For example, a pause of 30 minutes
+// counts in classes 0, 1 and 2. The extra class at the end is for pauses above the last limit.
 type pauseCounts [len(pauseLimits) + 1]int32
 
 func pauseClass(pause time.Duration) int {
@@ -46,7 +49,7 @@ func (p *pauseCounts) add(pause time.Duration) {
 // inClass returns the number of pauses in one class, without the longer ones.
 func (p *pauseCounts) inClass(class int) int32 { return p[class] - p[class+1] }
 
-// requester is the history of one requesterKey: how long they pause after denials and after checkouts.
+// requester records how long one user of a product pauses after denials and after checkouts.
 type requester struct {
 	// open is the request that a prompt retry continues. latest is the last request, or nil if the Demand left it out.
 	open, latest *Request
@@ -76,7 +79,8 @@ func (d *Demand) requesterOf(event *events.Event) *requester {
 func (r *requester) notePause(event *events.Event) (failed *Request, pause time.Duration) {
 	previous := r.latest
 	if previous != nil && previous.failed() {
-		pause = event.Interval(calc.TimeFromMs(max(r.lastAttemptMs, previous.dequeuedMs)))
+		failedAtMs := max(r.lastAttemptMs, previous.dequeuedMs) // a queued request fails when it leaves the queue
+		pause = event.Interval(calc.TimeFromMs(failedAtMs))
 		r.afterDenial.add(pause)
 		return previous, pause
 	}
@@ -104,8 +108,10 @@ type retryEvidence struct{ observed, expected int64 }
 // evidenceScale is the value of one attempt in a retryEvidence.
 const evidenceScale = 1000
 
-// retryEvidence compares the pauses of one class after denials with those after checkouts. For example, if a tenth of
-// the pauses after checkouts that reach this class also end in it, new work explains a tenth of those after denials.
+// retryEvidence compares the pauses of one class after denials with those after checkouts. Take the class of 20 to 40
+// minutes. If 100 pauses after checkouts lasted over 20 minutes, and 10 of them ended within 40, new work arrives in
+// this class a tenth of the time. So of 30 pauses after denials that lasted over 20 minutes, 3 are expected to end in
+// it.
 func (r *requester) retryEvidence(class int) retryEvidence {
 	newWorkShare := evidenceScale * int64(r.afterCheckout.inClass(class)) / int64(max(r.afterCheckout[class], 1))
 	return retryEvidence{
@@ -146,7 +152,9 @@ func (d *Demand) LinkRetries() {
 		if request.previousFailed == nil || pauseTooLong || !request.mayBeRetryOf(request.previousFailed) {
 			continue
 		}
-		othersRetry := overall[class].showsRetries(request.pause <= usualRetry)
+		// The requester's own history decides. If that is unclear, everybody's history does, and then the default.
+		retryByDefault := request.pause <= usualRetry
+		othersRetry := overall[class].showsRetries(retryByDefault)
 		isPrompt := class == 0
 		if isPrompt || request.requester.retryEvidence(class).showsRetries(othersRetry) {
 			request.markAsRetryOf(request.previousFailed)
@@ -160,15 +168,20 @@ func (r *Request) markAsRetryOf(earlier *Request) {
 	earlier.retried = true
 }
 
-// mayBeRetryOf is false if the two requests were denied for different kinds of reason, because linking them would
-// hide one reason. A chain of retries also ends after a day, or an hourly job that never runs would count only once.
+// mayBeRetryOf reports whether r can be linked to an earlier request. A chain of retries ends after a day, or an hourly
+// script that never gets a seat would count only once. If only one of two denials was for lack of seats, they stay
+// apart, because linking them would hide one of the reasons.
 func (r *Request) mayBeRetryOf(earlier *Request) bool {
 	inTime := earlier.AtMs <= r.AtMs && r.AtMs-earlier.firstAttemptMs < calc.Day.Milliseconds()
 	if !inTime || r.predatesStart || r.isJob {
 		return false
 	}
-	servedAtOnce := r.code == ""
-	return servedAtOnce || events.IsShortage(r.code) == events.IsShortage(earlier.code)
+	return r.gotSeatAtOnce() || events.IsShortage(r.code) == events.IsShortage(earlier.code)
+}
+
+// gotSeatAtOnce reports whether the request's first attempt succeeded, and so has no denial code.
+func (r *Request) gotSeatAtOnce() bool {
+	return r.code == ""
 }
 
 // LinkRetriesAcrossHosts treats a request as a retry if its user has just given up on another host, as happens when a
@@ -227,9 +240,11 @@ func (d *Demand) retriesChangeHosts() bool {
 		}
 		pause := float64(min(user.nextRequestMs-request.AtMs, usualRetry.Milliseconds()))
 		if request.gaveUp() {
-			user.afterGivingUp = pauseSum{user.afterGivingUp.count + 1, user.afterGivingUp.ms + pause}
-		} else if request.code == "" {
-			user.afterCheckout = pauseSum{user.afterCheckout.count + 1, user.afterCheckout.ms + pause}
+			user.afterGivingUp.count++
+			user.afterGivingUp.ms += pause
+		} else if request.gotSeatAtOnce() {
+			user.afterCheckout.count++
+			user.afterCheckout.ms += pause
 		}
 		user.nextRequestMs = request.AtMs
 	}
@@ -237,7 +252,7 @@ func (d *Demand) retriesChangeHosts() bool {
 	var observedMs, expectedMs float64
 	for _, user := range users {
 		observedMs += user.afterGivingUp.ms
-		expectedMs += user.afterGivingUp.count * user.afterCheckout.ms / cmp.Or(user.afterCheckout.count, 1)
+		expectedMs += user.afterGivingUp.count * user.afterCheckout.ms / max(user.afterCheckout.count, 1)
 	}
 	return 2*observedMs < expectedMs
 }

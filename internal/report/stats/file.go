@@ -20,12 +20,15 @@ import (
 	"github.com/licet/licet/internal/report/internal/varint"
 )
 
-// The statistics of a day are stored as a zip file. Its member "day.json" is a DayHeader. Each Level has a member of
-// its own, so that a report unpacks only the levels that it needs.
+// The hourly usage statistics of a day are stored as a zip file. Its member "day.json" is a DayHeader. A Level is a way
+// to group seats, such as per pool or per site. Each level has a member of its own, so that a report unpacks only the
+// levels that it needs.
 //
-// A level's member is a list of series. A series consists of the four strings of its Label, the label's CreatedMs,
-// and its hours. Each string, and the block of hours, is prefixed with its length. An hour is a bit mask of the fields
-// that differ from the previous hour, followed by these fields. All numbers are unsigned varints.
+// A level's member is a list of series, such as one for each pool. A series consists of its Label (pool, product, site,
+// contract and CreatedMs) and its hours. Each string, and the block of hours, is prefixed with its length. An hour is a
+// bit mask of the fields that differ from the previous hour, followed by these fields. All numbers are unsigned
+// varints.
+
 const (
 	// Directory is the subdirectory of the audit trail that has the statistics.
 	Directory     = "figures"
@@ -40,7 +43,8 @@ type DayHeader struct {
 	// From and To are the part of the day that the file covers. To is a whole hour.
 	From time.Time `json:"from"`
 	To   time.Time `json:"to"`
-	// Setback is the audit entry of the newest clock setback that the times have been corrected for.
+	// Setback is the number of the latest audit entry that set the cluster's clock back, among those for which the
+	// file's times have been corrected.
 	Setback uint64        `json:"setback,omitempty"`
 	Remarks []core.Remark `json:"remarks,omitempty"`
 }
@@ -88,7 +92,8 @@ const (
 	fieldSkippedHours
 	fieldLateStartMs
 	fieldEarlyEndMs
-	// The rest are 0 without monitored pools, so a version that can't monitor pools never sees them.
+	// The rest are only for pools that monitor another license server. Otherwise they stay 0 and are never written,
+	// so older versions can still read the file.
 	fieldStaleMs
 	fieldFullMs
 	fieldOrigin
@@ -99,6 +104,10 @@ const (
 // skippedHoursMask bounds fieldSkippedHours, so that a damaged file can't make a time overflow. calc.Mask48 does the
 // same for milliseconds. Neither mask changes a valid value.
 const skippedHoursMask = 31
+
+func (f *hourFields) skippedHours() int64 { return int64(f[fieldSkippedHours] & skippedHoursMask) }
+func (f *hourFields) lateStartMs() int64  { return int64(f[fieldLateStartMs] & calc.Mask48) }
+func (f *hourFields) earlyEndMs() int64   { return int64(f[fieldEarlyEndMs] & calc.Mask48) }
 
 // Series has the encoded hours of one Label in one day.
 type Series struct {
@@ -167,17 +176,22 @@ func (w *DayWriter) Add(hour *Hour) {
 		fieldOrigin:          uint64(hour.Origin),
 		fieldLoggedMs:        hour.LoggedMs,
 	}
+	series.appendChanges(values)
+	series.nextHour = hourOfDay + 1
+}
+
+// appendChanges encodes an hour as a mask of the fields that differ from the previous hour, and their values.
+func (s *openSeries) appendChanges(values hourFields) {
 	var mask uint64
 	var changed []byte
 	for i, n := range values {
-		if n != series.last[i] {
+		if n != s.last[i] {
 			mask |= 1 << i
 			changed = binary.AppendUvarint(changed, n)
 		}
 	}
-	series.data = append(binary.AppendUvarint(series.data, mask), changed...)
-	series.last = values
-	series.nextHour = hourOfDay + 1
+	s.data = append(binary.AppendUvarint(s.data, mask), changed...)
+	s.last = values
 }
 
 func (w *DayWriter) encodeLevel(level Level) (b []byte) {
@@ -233,12 +247,13 @@ func ReadLevel(dir string, date time.Time, level Level) (*StoredDay, error) {
 	defer func() { _ = archive.Close() }() // it was only read
 	stored := new(StoredDay)
 	header, err := readMember(archive, headerMember)
-	if err == nil {
-		err = json.Unmarshal(header, &stored.DayHeader)
+	if err != nil {
+		return nil, err
+	}
+	if err := json.Unmarshal(header, &stored.DayHeader); err != nil {
+		return nil, err
 	}
 	switch {
-	case err != nil:
-		return nil, err
 	case stored.Format != dayFormat:
 		return nil, fmt.Errorf("the file has format %d, and this version reads %d", stored.Format, dayFormat)
 	case !stored.coversPartOf(date):
@@ -248,6 +263,15 @@ func ReadLevel(dir string, date time.Time, level Level) (*StoredDay, error) {
 	if err != nil {
 		return stored, err
 	}
+	if stored.Series, err = decodeLevel(data, level); err != nil {
+		return nil, err
+	}
+	return stored, nil
+}
+
+// decodeLevel splits a level's member into its series, and sorts them by pool. Their hours stay encoded.
+func decodeLevel(data []byte, level Level) ([]Series, error) {
+	var list []Series
 	in := varint.Reader{Data: data}
 	for len(in.Data) > 0 {
 		label := Label{
@@ -258,13 +282,13 @@ func ReadLevel(dir string, date time.Time, level Level) (*StoredDay, error) {
 			Contract:  string(in.Bytes()),
 			CreatedMs: in.Int48(),
 		}
-		stored.Series = append(stored.Series, Series{label, in.Bytes()})
+		list = append(list, Series{label, in.Bytes()})
 	}
 	if in.Damaged {
 		return nil, varint.ErrDamaged
 	}
-	slices.SortStableFunc(stored.Series, func(a, b Series) int { return strings.Compare(a.Pool, b.Pool) })
-	return stored, nil
+	slices.SortStableFunc(list, func(a, b Series) int { return strings.Compare(a.Pool, b.Pool) })
+	return list, nil
 }
 
 // coversPartOf reports whether the header's period is not empty, and lies within the day that begins at date.
@@ -300,12 +324,12 @@ func (d *StoredDay) VisitHours(from, to time.Time, visit func(*Hour)) {
 		in := varint.Reader{Data: series.data}
 		for start := midnight; len(in.Data) > 0; start += calc.HourMs {
 			values.readChanges(&in)
-			start += int64(values[fieldSkippedHours]&skippedHoursMask) * calc.HourMs
-			fromMs := start + int64(values[fieldLateStartMs]&calc.Mask48)
+			start += values.skippedHours() * calc.HourMs
+			fromMs := start + values.lateStartMs()
 			if first <= fromMs && fromMs < end {
 				hour.Label = series.Label
 				hour.From = calc.TimeFromMs(fromMs)
-				hour.To = calc.TimeFromMs(start + calc.HourMs - int64(values[fieldEarlyEndMs]&calc.Mask48))
+				hour.To = calc.TimeFromMs(start + calc.HourMs - values.earlyEndMs())
 				values.copyCountsTo(&hour)
 				visit(&hour)
 			}

@@ -24,6 +24,10 @@ import (
 	"github.com/licet/licet/fsm/trail"
 )
 
+// This file checks that a state is consistent. A state consists of stored rows, and of data that is derived from them
+// and updated with each change: indexes, totals and a digest. The checks compute the derived data again from the rows.
+// A "write" is a row of the audit trail.
+
 // Equal fails the test with a diff unless got equals want. Empty and nil collections count as equal.
 func Equal[T any](t TB, what string, got, want T) {
 	t.Helper()
@@ -49,7 +53,8 @@ func SameMessage(t TB, what string, got, want proto.Message) {
 // state's.
 func CheckState(t TB, s *fsm.State) {
 	t.Helper()
-	if got, want := s.Checksum.Lanes, recomputedDigest(s, func(store.Row) bool { return true }); got != want {
+	allRows := func(store.Row) bool { return true }
+	if got, want := s.Checksum.Lanes, recomputedDigest(s, allRows); got != want {
 		t.Fatalf("the running digest %x is not that of the rows, %x", got, want)
 	}
 	want := recomputedIndexes(s)
@@ -68,8 +73,8 @@ func CheckState(t TB, s *fsm.State) {
 	CheckDerived(t, s)
 }
 
-// recomputedDigest hashes all rows that pass the filter. An audit row's hash is its chain value,
-// which checkChain verifies.
+// recomputedDigest adds up the hashes of all rows that pass the filter. A hash is added as four 64-bit numbers, its
+// lanes. Each row is hashed again, except for a write, whose hash is a link of the chain that checkChain verifies.
 func recomputedDigest(s *fsm.State, include func(store.Row) bool) (sum store.Lanes) {
 	list := []store.Row{s.Meta}
 	s.Each(func(x store.Named) {
@@ -105,21 +110,14 @@ func recomputedIndexes(s *fsm.State) *fsm.State {
 		if !c.Ended {
 			want.Deadlines.Keys.Set(base.Deadline{Ms: c.Doc.Ends().UnixMilli(), Name: c.Key()})
 		}
-		sums := map[string]uint64{}
-		for _, instance := range s.InstanceTable.Rows.Values() {
-			if instance.Contract == c.Key() {
-				for _, x := range instance.Allocation {
-					sums[x.Name] += x.N
-				}
-			}
-		}
-		totals := slices.DeleteFunc(base.QuantitiesOf(sums), func(x base.Quantity) bool { return x.N == 0 })
+		totals := recomputedAllocations(s, c.Key())
 		if len(totals) > 0 {
 			want.Allocated.Set(c.Key(), totals)
 		}
 	}
 	for _, w := range s.WriteTable.Rows.Values() {
 		want.WriteBytes += trail.WriteOverhead + uint64(len(w.Body())+len(w.Outcome()))
+		// The index finds the answer to a retry. A stray write, such as one that reused a request id, answers none.
 		if w.RequestID() != "" && !w.Stray {
 			want.RequestIndex.Set(w.Actor()+"\x00"+w.RequestID(), w.Seq)
 		}
@@ -127,11 +125,25 @@ func recomputedIndexes(s *fsm.State) *fsm.State {
 	return want
 }
 
+// recomputedAllocations adds up the allocations of a contract's instances, and omits the totals that are 0.
+func recomputedAllocations(s *fsm.State, contract string) base.Quantities {
+	sums := map[string]uint64{}
+	for _, instance := range s.InstanceTable.Rows.Values() {
+		if instance.Contract == contract {
+			for _, x := range instance.Allocation {
+				sums[x.Name] += x.N
+			}
+		}
+	}
+	return slices.DeleteFunc(base.QuantitiesOf(sums), func(x base.Quantity) bool { return x.N == 0 })
+}
+
 // checkChain verifies the audit chain from the oldest row in the state to the head.
 func checkChain(t TB, s *fsm.State) {
 	t.Helper()
-	last, head, chain := s.View().Chain()
-	seq := last - uint64(s.View().WriteCount())
+	last, head, beforeOldest := s.View().Chain()
+	chain := beforeOldest
+	seq := last - uint64(s.View().WriteCount()) // the number before that of the oldest write
 	for _, w := range s.View().WritesAfter(0, math.MaxInt) {
 		seq++
 		if w.Seq != seq {
@@ -191,8 +203,9 @@ func CheckRefusalText(t TB, r *fsmpb.Refusal) {
 	if r == nil {
 		return
 	}
+	const minSentenceBytes = 10
 	for _, text := range []string{refusals.Detail(r), refusals.Next(r)} {
-		if len(text) < 10 || placeholder.MatchString(text) || text[len(text)-1] != '.' {
+		if len(text) < minSentenceBytes || placeholder.MatchString(text) || text[len(text)-1] != '.' {
 			t.Fatalf("refusal %s reads %q", r.Code, text)
 		}
 	}

@@ -12,6 +12,10 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
+// FlexNet is another license server. Its options file says who may use which feature (a product, in licet), with one
+// option on each line, such as "RESERVE 2 cad GROUP design". An entry is a user, group, host or network that an option
+// applies to.
+
 // converter holds the state of converting one FlexNet options file to a pool. parseOptions collects the rules, and
 // buildPoolFile turns them into YAML.
 type converter struct {
@@ -68,15 +72,18 @@ type featureRules struct {
 	qualifierReported bool
 }
 
-// accessLists has the entries of INCLUDE and EXCLUDE options, and their line numbers. As soon as include has a line
-// number, access is restricted to its entries, even if there are none.
+// accessLists has the entries of INCLUDE and EXCLUDE options, and their line numbers.
 type accessLists struct{ include, exclude entrySet }
+
+// restrictToIncluded records a line that closes access to everybody who is not in the include list. The line's number
+// alone has that effect, even if the list stays empty.
+func (a *accessLists) restrictToIncluded(line int) { a.include.lines = append(a.include.lines, line) }
 
 // seatRule is a reservation (RESERVE) or a limit (MAX). Without entries, it applies to everybody.
 type seatRule struct {
 	entrySet
 	name string
-	// each is set for a limit that applies to each person separately.
+	// each is seats.EachPerson for a limit that applies to each person separately, and otherwise empty.
 	each  string
 	seats uint64
 	// byLocation is true if the rule names hosts or networks.
@@ -148,8 +155,8 @@ func parseOptions(text, domain string, exportsGroups bool, base *apiv1.PoolDefin
 		c.parseGroup(l)
 		c.registerFeature(l)
 	}
-	if n := len(c.qualifiers); n > seats.MaxPoolProducts {
-		c.fatalErr = tooManyProducts(n)
+	if featureCount := len(c.qualifiers); featureCount > seats.MaxPoolProducts {
+		c.fatalErr = tooManyProducts(featureCount)
 		return c
 	}
 	for _, l := range lines {
@@ -200,11 +207,11 @@ func (c *converter) parseOption(l optionLine) {
 // feature to everybody.
 func (c *converter) restrictIfInclude(l optionLine, keyword string) {
 	if keyword == "INCLUDEALL" {
-		c.global.use.include.lines = append(c.global.use.include.lines, l.number)
+		c.global.use.restrictToIncluded(l.number)
 	} else if strings.HasPrefix(keyword, "INCLUDE") && len(l.words) > 1 {
 		rules, _ := c.rulesFor(l, l.words[1])
 		list := rules.accessList(keyword)
-		list.lines = append(list.lines, l.number)
+		list.lines = append(list.lines, l.number) // as in restrictToIncluded, for use or for borrowing
 	}
 }
 
@@ -237,7 +244,7 @@ func (rules *featureRules) accessList(keyword string) *entrySet {
 func (c *converter) parseAccess(l optionLine) {
 	rules := &c.global
 	convertible := true
-	if namesFeature := len(l.words) == 4; namesFeature {
+	if namesFeature := len(l.words) == 4; namesFeature { // KEYWORD FEATURE TYPE NAME
 		rules, convertible = c.rulesFor(l, l.words[1])
 	}
 	list := rules.accessList(l.keyword())
@@ -272,8 +279,11 @@ func (c *converter) parseSeatRule(l optionLine, minSeats uint64) (*featureRules,
 	}
 }
 
+// parseReserve parses RESERVE NUMBER FEATURE TYPE NAME. The reservation is called NAME if licet allows that name, and
+// is otherwise named after its line.
 func (c *converter) parseReserve(l optionLine) {
-	rules, reservation := c.parseSeatRule(l, 1)
+	const minSeats = 1
+	rules, reservation := c.parseSeatRule(l, minSeats)
 	if rules == nil {
 		return
 	}
@@ -294,10 +304,11 @@ func (c *converter) parseReserve(l optionLine) {
 	rules.reservations = append(rules.reservations, reservation)
 }
 
-// parseMax parses a limit. As in FlexNet, a limit for one user or group is an exception if it comes before the limit
-// for all of them, and is ignored if it comes after.
+// parseMax parses a limit: MAX NUMBER FEATURE TYPE NAME. As in FlexNet, the order matters. "MAX 5 cad USER ann" is an
+// exception to a later "MAX 1 cad USER ALL_USERS", but is ignored if it follows that line.
 func (c *converter) parseMax(l optionLine) {
-	rules, limit := c.parseSeatRule(l, 0)
+	const minSeats = 0
+	rules, limit := c.parseSeatRule(l, minSeats)
 	if rules == nil {
 		return
 	}
@@ -334,9 +345,9 @@ func (c *converter) parseMax(l optionLine) {
 
 // includeOnlyLimitedUsers restricts a feature to the users who already have a limit of their own.
 func (rules *featureRules) includeOnlyLimitedUsers(line int) {
-	rules.use.include.lines = append(rules.use.include.lines, line)
+	rules.use.restrictToIncluded(line)
 	for _, earlier := range rules.limits {
-		if earlier.each != "" {
+		if earlier.each == seats.EachPerson {
 			rules.use.include.add(earlier.entries)
 		}
 	}
@@ -379,7 +390,7 @@ func (c *converter) parseNumber(l optionLine) {
 	}
 	rules := &c.global
 	convertible := true
-	if namesFeature := len(l.words) == 3; namesFeature {
+	if namesFeature := len(l.words) == 3; namesFeature { // KEYWORD FEATURE VALUE
 		rules, convertible = c.rulesFor(l, l.words[1])
 	}
 	if !convertible {

@@ -98,18 +98,24 @@ func encryptKey(key []byte, password string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	k.Ciphertext = append([]byte(nil), block.Bytes...)
-	// PKCS #7 padding fills the last block with bytes whose value is the padding's length.
-	padding := aes.BlockSize - len(k.Ciphertext)%aes.BlockSize
-	for range padding {
-		k.Ciphertext = append(k.Ciphertext, byte(padding))
-	}
+	k.Ciphertext = withPKCS7Padding(block.Bytes) // it is encrypted in place
 	cipher.NewCBCEncrypter(aesCipher, encryption.IV).CryptBlocks(k.Ciphertext, k.Ciphertext)
 	text, err := asn1.Marshal(k)
 	if err != nil {
 		return nil, err
 	}
 	return pem.EncodeToMemory(&pem.Block{Type: encryptedBlock, Bytes: text}), nil
+}
+
+// withPKCS7Padding returns a copy of data that fills whole AES blocks. Each added byte has the padding's length as its
+// value.
+func withPKCS7Padding(data []byte) []byte {
+	padded := append([]byte(nil), data...)
+	length := aes.BlockSize - len(data)%aes.BlockSize
+	for range length {
+		padded = append(padded, byte(length))
+	}
+	return padded
 }
 
 var (
@@ -133,7 +139,8 @@ func decryptKey(block *pem.Block, password string) ([]byte, error) {
 	// CBC has no authentication, so a wrong password shows only as invalid ASN.1 or padding.
 	var key asn1.RawValue
 	padding, err := asn1.Unmarshal(plaintext, &key) // the bytes after the key are the padding
-	if err != nil || len(padding) == 0 || len(padding) > aes.BlockSize || int(padding[0]) != len(padding) {
+	validPadding := len(padding) > 0 && len(padding) <= aes.BlockSize && int(padding[0]) == len(padding)
+	if err != nil || !validPadding {
 		return nil, errPassword
 	}
 	return pem.EncodeToMemory(&pem.Block{Type: privateBlock, Bytes: key.FullBytes}), nil

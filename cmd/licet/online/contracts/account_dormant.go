@@ -55,7 +55,8 @@ func accountDormant() *cli.Command {
 	)
 }
 
-// readDormancyArguments reads INSTANCE and --days.
+// readDormancyArguments reads --days and INSTANCE. An instance is an installation of an application, and is identified
+// by its serial number.
 func readDormancyArguments(s *command.Session) (serial uint64, days uint32, err error) {
 	if serial, err = readSerial(s); err != nil {
 		return 0, 0, err

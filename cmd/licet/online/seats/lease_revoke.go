@@ -102,7 +102,7 @@ func describeLease(s *command.Session, id uint64) string {
 func noteForce(s *command.Session, answer *client.Answer[apiv1.LeaseEnded]) {
 	result := answer.Value
 	force := s.Bool("force")
-	waitsForSite := result.EndsBy != nil
+	waitsForSite := result.EndsBy != nil // the seat may still be in use at an isolated site until then
 	switch {
 	case result.Already:
 		// The lease had ended before, so --force makes no difference.
@@ -136,7 +136,7 @@ func revokeUserLeases(s *command.Session) error {
 		return s.Usagef("--request-id can't be used with --user, " +
 			"because each lease is revoked in a separate request; it is safe to repeat the command without it")
 	}
-	leases, err := readLeases(s, s.String("pool"))
+	leases, err := readLeases(s, s.String("pool")) // it also filters by --user
 	if err != nil {
 		return err
 	}
@@ -144,27 +144,17 @@ func revokeUserLeases(s *command.Session) error {
 		return command.Failf(command.ExitNotFound, "`licet lease list` shows who has seats.",
 			"%.254s has no matching leases", s.String("user"))
 	}
-	var answers []*client.Answer[apiv1.LeaseEnded]
-	ended := []apiv1.LeaseEnded{}
-	var revokeErr error
-	for _, lease := range leases.Value.Leases {
-		a, err := revokeLease(s, lease.ID)
-		if client.CodeOf(err) == apiv1.CodeLeaseEnded {
-			a = &client.Answer[apiv1.LeaseEnded]{Value: apiv1.LeaseEnded{Lease: lease.ID, Already: true}}
-			err = nil
-		}
-		if err != nil {
-			revokeErr = err
-			break
-		}
-		answers = append(answers, a)
-		ended = append(ended, a.Value)
-	}
+	answers, revokeErr := revokeEachLease(s, leases.Value.Leases)
 	if e, ok := errors.AsType[*client.Error](revokeErr); ok && e.Code == apiv1.CodeOutcomeUnknown {
+		// The usual advice is to retry with --request-id, which doesn't work with --user.
 		e.RequestID = ""
 		e.Next = "Run the same command again."
 	}
-	err = s.PrintValue(map[string]any{"leases": ended}, func(p *command.Page) {
+	ended := []apiv1.LeaseEnded{}
+	for _, a := range answers {
+		ended = append(ended, a.Value)
+	}
+	printErr := s.PrintValue(map[string]any{"leases": ended}, func(p *command.Page) {
 		for i, a := range answers {
 			lease := leases.Value.Leases[i]
 			p.Line("%s on %s: %s", command.Sanitise(lease.Product), command.Sanitise(lease.Client), describeLeaseEnd(a))
@@ -173,5 +163,21 @@ func revokeUserLeases(s *command.Session) error {
 	for _, a := range answers {
 		noteForce(s, a)
 	}
-	return cmp.Or(revokeErr, err)
+	return cmp.Or(revokeErr, printErr)
+}
+
+// revokeEachLease revokes leases in order until one fails, and returns the answers so far. A lease that has ended in
+// the meantime counts as a success.
+func revokeEachLease(s *command.Session, leases []apiv1.Lease) ([]*client.Answer[apiv1.LeaseEnded], error) {
+	var answers []*client.Answer[apiv1.LeaseEnded]
+	for _, lease := range leases {
+		answer, err := revokeLease(s, lease.ID)
+		if client.CodeOf(err) == apiv1.CodeLeaseEnded {
+			answer = &client.Answer[apiv1.LeaseEnded]{Value: apiv1.LeaseEnded{Lease: lease.ID, Already: true}}
+		} else if err != nil {
+			return answers, err
+		}
+		answers = append(answers, answer)
+	}
+	return answers, nil
 }

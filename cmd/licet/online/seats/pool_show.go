@@ -12,12 +12,13 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
-// printPoolChange prints the answer to a verb such as create, activate or delete.
+// printPoolChange prints the answer to a verb such as create, activate or delete. Brief output confirms the change in a
+// sentence, and other output shows the whole pool. If the request failed, it only returns err.
 func printPoolChange(s *command.Session, verb string, answer *client.Answer[apiv1.PoolChange], err error) error {
 	if err != nil {
 		return err
 	}
-	defer noteMissingClientToken(s, answer.Value)
+	defer noteMissingClientToken(s, answer.Value) // the note follows the answer
 	return command.PrintAnswer(s, answer, func(p *command.Page, change apiv1.PoolChange) {
 		switch {
 		case !p.Brief:
@@ -82,27 +83,18 @@ func showPoolChange(p *command.Page, change apiv1.PoolChange) {
 
 // showEffects says what a change does to tickets, leases and other pools.
 func showEffects(p *command.Page, change apiv1.PoolChange) {
-	leaseEffect := "ended"
-	if p.DryRun && !change.Deleted {
-		leaseEffect = "would not be granted again"
-	}
 	showWarnings(p, change.Warnings)
 	showDroppedTickets(p, change)
-	if change.LeasesTotal > 0 {
-		p.Paragraph("%s %s: %s", humanize.Plural(change.LeasesTotal, "lease"), leaseEffect,
-			joinNumbers(change.Leases))
-	}
-	if change.UsersTotal > 0 {
-		p.Line("Held by %s: %s", humanize.Plural(change.UsersTotal, "user"),
-			command.Sanitise(strings.Join(change.Users, ", ")))
-	}
+	showAffectedLeases(p, change)
+	used := change.Pool.Use.Used
+	overfull := used > change.Pool.Definition.Size && !change.Deleted
 	if lines := noun.DescribeLosses(change.Losses); len(lines) > 0 {
 		p.Paragraph("%s", strings.Join(lines, "\n"))
-	} else if used := change.Pool.Use.Used; used > change.Pool.Definition.Size && !change.Deleted {
+	} else if overfull {
 		p.Paragraph("Warning: %s are in use. The pool grants no seat until fewer than %d are.",
 			noun.FormatAmount(change.Pool, used), change.Pool.Definition.Size)
 	}
-	if change.NoClient && !p.Brief {
+	if change.NoClient && !p.Brief { // brief output has noteMissingClientToken instead
 		p.Paragraph("No client token can use this pool yet. To change a token's pools, run " +
 			"`licet token update TOKEN --pools LIST`.\n" +
 			"To create a token for all pools, run " +
@@ -114,6 +106,22 @@ func showEffects(p *command.Page, change apiv1.PoolChange) {
 	if change.Deleted && change.LeasesTotal > 0 && noun.HasResources(change.Pool) {
 		p.Line("You can reuse the pool's name once its jobs have stopped; "+
 			"`licet lease list --pool %s` shows the jobs that are still running.", change.Pool.Definition.Name)
+	}
+}
+
+// showAffectedLeases lists the leases that a change ends or no longer allows, and their users.
+func showAffectedLeases(p *command.Page, change apiv1.PoolChange) {
+	leaseEffect := "ended"
+	if p.DryRun && !change.Deleted {
+		leaseEffect = "would not be granted again"
+	}
+	if change.LeasesTotal > 0 {
+		p.Paragraph("%s %s: %s", humanize.Plural(change.LeasesTotal, "lease"), leaseEffect,
+			joinNumbers(change.Leases))
+	}
+	if change.UsersTotal > 0 {
+		p.Line("Held by %s: %s", humanize.Plural(change.UsersTotal, "user"),
+			command.Sanitise(strings.Join(change.Users, ", ")))
 	}
 }
 

@@ -24,7 +24,8 @@ const (
 type search struct {
 	query client.AuditPage
 	show  string
-	// firstDayEnd and lastDayEnd are the ends of the first and the last selected day.
+	// firstDayEnd and lastDayEnd are the ends of the first and the last selected day, or nil. Both are ends because the
+	// date input, Form.AddLastDay, always stores the midnight after the chosen day.
 	firstDayEnd, lastDayEnd *time.Time
 	// includeInternal includes licet's own bookkeeping.
 	includeInternal bool
@@ -53,19 +54,27 @@ func parseSearch(req *web.Request) (selection *search, form *ui.Form, valid bool
 		last.Error = "The last day is before the first."
 		valid = false
 	}
-	selection.includeInternal = selection.show == showAll
 	selection.query.Before = req.QueryNumber("before")
 	selection.query.Results = true
-	selection.query.WithoutRenewals = !selection.includeInternal
-	if selection.show == ShowDenials {
-		selection.query.Outcome = "refused"
-	}
-	if selection.show == showChanges {
-		selection.query.Without = wording.InternalKinds + "," + wording.SeatKinds
-	} else if !selection.includeInternal {
-		selection.query.Without = wording.InternalKinds
-	}
+	selection.applyShowChoice()
 	return selection, form, valid
+}
+
+// applyShowChoice translates s.show into the kinds of entries that the query leaves out.
+func (s *search) applyShowChoice() {
+	s.includeInternal = s.show == showAll
+	s.query.WithoutRenewals = !s.includeInternal
+	switch s.show {
+	case showAll:
+	// Nothing is left out.
+	case showChanges:
+		s.query.Without = wording.InternalKinds + "," + wording.SeatKinds
+	case ShowDenials:
+		s.query.Without = wording.InternalKinds
+		s.query.Outcome = "refused"
+	default:
+		s.query.Without = wording.InternalKinds
+	}
 }
 
 // firstEntrySince returns the number of the first entry at or after t. That entry may not exist yet.
@@ -128,7 +137,8 @@ func (s *search) scan(
 			progress.resumeBefore = before
 			return progress, err
 		}
-		query.Whole = false // Whole records a download in the audit trail, which must happen only once
+		// A download sets Whole, which makes the API record it in the audit trail. Record only its first request.
+		query.Whole = false
 		if slices.ContainsFunc(resp.Value.Missing, reachesPeriod) {
 			progress.incomplete = true
 		}

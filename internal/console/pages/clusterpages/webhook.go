@@ -39,41 +39,50 @@ func WebhooksPage(req *web.Request) (*ui.Page, error) {
 
 	table := page.AddTable("All webhooks", "There are no webhooks yet.", "Webhook", "Sends to", "When", "State", "")
 	for _, webhook := range resp.Value.Webhooks {
-		base := ui.Path("cluster", "webhooks", webhook.Name)
 		state := ui.Cell{Text: "active"}
 		if webhook.Ended != nil {
 			state = ui.Cell{Text: "stopped: since " + req.FormatTime(*webhook.Ended)}
 			page.AddNote("warn", nil, "Webhook %s isn't receiving notifications. "+
 				"It resumes when you save its URL again, or when a test notification is delivered.", webhook.Name)
 		}
-		var kinds []string
-		for _, kind := range webhook.Kinds {
-			kinds = append(kinds, ui.Sentence(describeNotificationKind(kind)))
-		}
-		testLink := ui.Link{Text: "Test", URL: base + "/test", Subject: webhook.Name}
-		table.AddRow(webhook.Name, strings.TrimPrefix(webhook.URL, "https://"),
-			cmp.Or(strings.Join(kinds, " "), "All notifications."), state, req.LinksIf(roles.MayAdminister,
-				testLink, ui.Link{Text: "Edit", URL: base + "/change", Subject: webhook.Name},
-				ui.Link{Text: "Remove", URL: base + "/remove", Subject: webhook.Name}))
+		destination := strings.TrimPrefix(webhook.URL, "https://")
+		table.AddRow(webhook.Name, destination, describeWebhookKinds(webhook), state, webhookActions(req, webhook.Name))
 	}
 	table.Actions = []ui.Link{{Text: "Download the keys for verifying notifications", URL: keysPath + "?download=true"}}
 	return page, nil
 }
 
+// describeWebhookKinds says which notifications a webhook receives.
+func describeWebhookKinds(webhook apiv1.Webhook) string {
+	var kinds []string
+	for _, kind := range webhook.Kinds {
+		kinds = append(kinds, ui.Sentence(describeNotificationKind(kind)))
+	}
+	return cmp.Or(strings.Join(kinds, " "), "All notifications.")
+}
+
+func webhookActions(req *web.Request, name string) []ui.Link {
+	base := ui.Path("cluster", "webhooks", name)
+	return req.LinksIf(roles.MayAdminister,
+		ui.Link{Text: "Test", URL: base + "/test", Subject: name},
+		ui.Link{Text: "Edit", URL: base + "/change", Subject: name},
+		ui.Link{Text: "Remove", URL: base + "/remove", Subject: name})
+}
+
 var errNoWebhook = ui.Errorf(http.StatusNotFound, "There is no such webhook. Somebody may have removed it.")
 
-// webhookInPath returns the webhook that the URL names. If there is none, it returns errNoWebhook and a webhook with
-// only a name and a revision.
+// webhookInPath returns the webhook that the URL names. If there is none, it returns errNoWebhook together with a
+// placeholder, with which EditWebhookForm can continue.
 func webhookInPath(req *web.Request) (apiv1.Webhook, error) {
 	webhook := apiv1.Webhook{Name: req.HTTP.PathValue("webhook"), Revision: client.AbsentRevision}
 	resp, err := req.Client.Webhooks(req.Ctx, web.LocalRead)
 	if err != nil {
 		return webhook, err
 	}
-	if i := slices.IndexFunc(resp.Value.Webhooks, func(w apiv1.Webhook) bool {
-		return w.Name == webhook.Name
-	}); i >= 0 {
-		return resp.Value.Webhooks[i], nil
+	for _, existing := range resp.Value.Webhooks {
+		if existing.Name == webhook.Name {
+			return existing, nil
+		}
 	}
 	return webhook, errNoWebhook
 }
@@ -109,10 +118,10 @@ func EditWebhookForm(req *web.Request) (*ui.Form, error) {
 func webhookForm(req *web.Request, form *ui.Form, webhook *apiv1.Webhook, addressHint string) *ui.Form {
 	var definition apiv1.WebhookDefinition
 	form.Back = webhooksPath
-	form.Revision = webhook.Revision
+	form.Revision = webhook.Revision // saving fails if somebody else has changed the webhook meanwhile
 	form.AddText("url", "URL", &definition.URL).Require().SetHint(addressHint)
 	if len(webhook.Kinds) == 0 {
-		form.BeginGroup("Send only some notifications")
+		form.BeginGroup("Send only some notifications") // the checkboxes start collapsed
 	} else {
 		form.AddHeading("Send only these notifications, or all if none is ticked")
 	}
@@ -155,8 +164,9 @@ func sendTest(ctx context.Context, req *web.Request, webhook string) error {
 	if err != nil {
 		return err
 	}
-	req.ExtendDeadline(2 * time.Minute)
-	ctx, cancel := context.WithTimeout(ctx, time.Minute)
+	const deliveryTimeout = time.Minute
+	req.ExtendDeadline(2 * deliveryTimeout) // leaves time to respond after the wait
+	ctx, cancel := context.WithTimeout(ctx, deliveryTimeout)
 	defer cancel()
 	resp, err := req.Client.AwaitDelivery(ctx, sent.Value.ID)
 	if err != nil {

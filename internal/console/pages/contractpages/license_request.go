@@ -34,8 +34,9 @@ func RequestsPage(req *web.Request) (*ui.Page, error) {
 	return page, nil
 }
 
-// instanceContract returns the contract ID and areas of a user who signed in with an instance's token. For other
-// users, the result is empty.
+// instanceContract is for a user who signed in with the token of an instance, which is one installation of an
+// application. It returns the instance's contract, with only its ID and the names of its areas. For other users, the
+// contract is empty.
 func instanceContract(req *web.Request) (*apiv1.Contract, error) {
 	contract := &apiv1.Contract{Areas: map[string]apiv1.ContractArea{}}
 	if req.User.Instance == 0 {
@@ -89,34 +90,26 @@ func closeLabel(req *web.Request) string {
 	return "Withdraw"
 }
 
+// A request is either for named users in an area (a part of an application), or for seats of a product. The form
+// offers both in one list, and an option's prefix says which of the two it is.
+const (
+	areaOptionPrefix    = "users in "
+	productOptionPrefix = "seats of "
+)
+
 // OpenRequestForm records a license request.
 func OpenRequestForm(req *web.Request) (*ui.Form, error) {
-	contract, err := instanceContract(req)
-	if err == nil && contract.ID == "" {
-		contract, err = req.ChooseContract()
-	}
+	contract, err := contractForNewRequest(req)
 	if contract == nil {
-		// If err is nil too, ChooseContract has already responded with a choice of contracts or a redirect.
 		return nil, err
 	}
-	// One list offers both areas and products. An option's prefix says which of the two it is.
-	const (
-		areaPrefix    = "users in "
-		productPrefix = "seats of "
-		buyMoreOption = "no, buy more"
-	)
-	var options []string
-	for _, name := range ui.SortedKeys(contract.Areas) {
-		options = append(options, areaPrefix+name)
-	}
-	for _, name := range ui.SortedKeys(contract.Products) {
-		options = append(options, productPrefix+name)
-	}
-	opening := apiv1.LicenseRequestOpening{Contract: contract.ID}
-	selected := areaPrefix + req.Query.Get("area")
+	options := licenseRequestOptions(contract)
+	newRequest := apiv1.LicenseRequestOpening{Contract: contract.ID}
+	// A link to this form can preselect an area or a product.
+	selected := areaOptionPrefix + req.Query.Get("area")
 	if req.Query.Has("product") {
-		selected = productPrefix + req.Query.Get("product")
-		opening.Seats = req.QueryNumber("seats")
+		selected = productOptionPrefix + req.Query.Get("product")
+		newRequest.Seats = req.QueryNumber("seats")
 	}
 	deliveryNote := "licet doesn't send it anywhere, so order from your vendor as usual, " +
 		"and give them the request's number."
@@ -133,29 +126,55 @@ func OpenRequestForm(req *web.Request) (*ui.Form, error) {
 		Back:   "/requests",
 	}
 	form.AddSelect("area", "What do you need?", &selected, options...).Require()
-	ui.AddNumber(form, "seats", "How many?", &opening.Seats).Require().
+	ui.AddNumber(form, "seats", "How many?", &newRequest.Seats).Require().
 		ShowErrors(apiv1.CodeRequestTooSmall, apiv1.CodeRequestTooLarge).
 		SetHint("At least 5 users, unless you move them from another area.")
+	const buyMoreOption = "no, buy more"
 	if len(contract.Areas) > 1 {
-		form.AddSelect("from", "Move them from another area?", &opening.From,
+		form.AddSelect("from", "Move them from another area?", &newRequest.From,
 			append([]string{buyMoreOption}, ui.SortedKeys(contract.Areas)...)...)
 	}
-	form.AddText("note", "Note for the vendor", &opening.Note)
+	form.AddText("note", "Note for the vendor", &newRequest.Note)
 
 	form.Apply = func(ctx context.Context) (string, error) {
-		if area, ok := strings.CutPrefix(selected, areaPrefix); ok {
-			opening.Area = area
+		if area, ok := strings.CutPrefix(selected, areaOptionPrefix); ok {
+			newRequest.Area = area
 		} else {
-			opening.Product = strings.TrimPrefix(selected, productPrefix)
+			newRequest.Product = strings.TrimPrefix(selected, productOptionPrefix)
 		}
-		opening.From = strings.TrimPrefix(opening.From, buyMoreOption) // the API expects "" for a purchase
-		resp, err := req.Client.OpenRequest(ctx, opening)
+		newRequest.From = strings.TrimPrefix(newRequest.From, buyMoreOption) // the API expects "" for a purchase
+		resp, err := req.Client.OpenRequest(ctx, newRequest)
 		if err != nil {
 			return "", err
 		}
 		return "Request " + humanize.FormatUint(resp.Value.ID) + " is recorded. " + deliveryNote, nil
 	}
 	return form, nil
+}
+
+// contractForNewRequest returns the contract of the user's instance, or else the one that the user has chosen. If they
+// have yet to choose, it responds with a list of contracts or a redirect, and returns nil without an error.
+func contractForNewRequest(req *web.Request) (*apiv1.Contract, error) {
+	contract, err := instanceContract(req)
+	if err != nil {
+		return nil, err
+	}
+	if contract.ID == "" {
+		return req.ChooseContract()
+	}
+	return contract, nil
+}
+
+// licenseRequestOptions lists what a customer can request under a contract.
+func licenseRequestOptions(contract *apiv1.Contract) []string {
+	var options []string
+	for _, name := range ui.SortedKeys(contract.Areas) {
+		options = append(options, areaOptionPrefix+name)
+	}
+	for _, name := range ui.SortedKeys(contract.Products) {
+		options = append(options, productOptionPrefix+name)
+	}
+	return options
 }
 
 // CloseRequestForm rejects or withdraws a license request.

@@ -22,6 +22,7 @@ import (
 
 // personView builds the page about one person, for the help desk or for that person.
 type personView struct {
+	// Narrator puts events into words. It embeds the web.Request, whose methods build links and rows.
 	*wording.Narrator
 	apiv1.PersonSummary
 	page        *ui.Page
@@ -38,35 +39,20 @@ func buildPersonPage(req *web.Request, name string) (*ui.Page, error) {
 	isSelf := req.IsSelf(name)
 	query := client.PersonQuery{Name: name, Before: req.QueryNumber("before")}
 	showsPresent := query.Before == 0
-	question := "Would they get a seat?"
-	if isSelf {
-		question = "Would I get a seat?"
-	}
-
-	form := &ui.Form{Button: question}
-	product := form.AddText("product", "Product", &query.Product)
-	form.ParseQuery(req.Query)
-	resp, err := req.Client.PersonSummary(req.Ctx, query, web.LocalRead)
-	if err != nil && query.Product != "" {
-		// Assume that the product caused the error, and show the page without it.
-		product.Error = "This isn't a valid product name."
-		query.Product = ""
-		resp, err = req.Client.PersonSummary(req.Ctx, query, web.LocalRead)
-	}
+	form, summary, err := readSummaryWithProductForm(req, &query, isSelf)
 	if err != nil {
 		return nil, err
 	}
 	view := &personView{
 		Narrator:      wording.NewNarrator(req),
-		PersonSummary: resp.Value,
-		page:          &ui.Page{Title: resp.Value.Name, Live: showsPresent},
+		PersonSummary: summary,
+		page:          &ui.Page{Title: summary.Name, Live: showsPresent},
 		viewingSelf:   isSelf,
 	}
 	if view.DisplayName != "" {
 		view.page.Title = view.DisplayName + " (" + view.Name + ")"
 	}
 	if showsPresent {
-		product.Options = view.Products
 		view.page.Filter = form
 		askedAboutProduct := query.Product != ""
 		view.page.Callout = view.diagnose(askedAboutProduct)
@@ -81,6 +67,33 @@ func buildPersonPage(req *web.Request, name string) (*ui.Page, error) {
 	last := view.page.Sections[len(view.page.Sections)-1]
 	last.Actions = append(last.Actions, view.adminLinks()...)
 	return view.page, nil
+}
+
+// readSummaryWithProductForm builds the form that asks whether the person would get a seat of a product. It copies the
+// entered product into query, and fetches the person's summary, which includes the answer.
+func readSummaryWithProductForm(
+	req *web.Request, query *client.PersonQuery, isSelf bool,
+) (*ui.Form, apiv1.PersonSummary, error) {
+	question := "Would they get a seat?"
+	if isSelf {
+		question = "Would I get a seat?"
+	}
+
+	form := &ui.Form{Button: question}
+	product := form.AddText("product", "Product", &query.Product)
+	form.ParseQuery(req.Query)
+	resp, err := req.Client.PersonSummary(req.Ctx, *query, web.LocalRead)
+	if err != nil && query.Product != "" {
+		// Assume that the product caused the error, and show the page without it.
+		product.Error = "This isn't a valid product name."
+		query.Product = ""
+		resp, err = req.Client.PersonSummary(req.Ctx, *query, web.LocalRead)
+	}
+	if err != nil {
+		return nil, apiv1.PersonSummary{}, err
+	}
+	product.Options = resp.Value.Products
+	return form, resp.Value, nil
 }
 
 func (v *personView) adminLinks() (list []ui.Link) {
@@ -278,6 +291,8 @@ func (v *personView) addHistoryTable() {
 	}
 }
 
+// addAccountsAndGroups adds a table of the person's named-user licenses (accounts), and summarises these and the
+// person's groups below the page's title.
 func (v *personView) addAccountsAndGroups() {
 	var summary []string
 	if len(v.Groups) > 0 {
@@ -289,18 +304,12 @@ func (v *personView) addAccountsAndGroups() {
 		var instances []string
 		for _, account := range v.Accounts {
 			instances = append(instances, account.Instance)
-			target := v.ObjectLink("instance", humanize.FormatUint(account.Account.Serial)).URL
-			instanceCell := v.AddRow(
-				table,
-				[]any{
-					account.Instance,
-					account.Account.Area,
-					describeAccountState(account.Account),
-					noun.LastLogin(account.Account),
-				},
-			)
-			if target != "" {
-				instanceCell.URL = target + ui.QueryString("find", account.Account.Name)
+			user := account.Account
+			instanceURL := v.ObjectLink("instance", humanize.FormatUint(user.Serial)).URL
+			row := []any{account.Instance, user.Area, describeAccountState(user), noun.LastLogin(user)}
+			firstCell := v.AddRow(table, row)
+			if instanceURL != "" {
+				firstCell.URL = instanceURL + ui.QueryString("find", user.Name)
 			}
 		}
 		summary = append(summary, "Named user on "+humanize.AbbreviateList(instances))

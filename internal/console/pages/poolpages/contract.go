@@ -39,18 +39,23 @@ func AddContractForm(req *web.Request) (*ui.Form, error) {
 		if err != nil {
 			return err
 		}
-		if size == 0 {
-			// WithContract enlarges the pool by the contract's unallocated seats.
-			pool.Definition = noun.WithContract(*pool, *contract)
-			return nil
-		}
-		pool.Definition.Size = size
-		contract.Products = nil // the entered size applies, so don't add the contract's seats to it
-		pool.Definition = noun.WithContract(*pool, *contract)
-		// Set the size again, because WithContract clears it for a pool whose size follows its contracts.
-		pool.Definition.Size = size
+		addContractToPool(pool, *contract, size)
 		return nil
 	}), nil
+}
+
+// addContractToPool adds a contract to a pool's definition. If newSize is 0, the pool's size and its products' caps
+// grow by the contract's unallocated seats. Otherwise the pool gets that size, and the caps stay.
+func addContractToPool(pool *apiv1.Pool, contract apiv1.Contract, newSize uint64) {
+	if newSize == 0 {
+		pool.Definition = noun.WithContract(*pool, contract)
+		return
+	}
+	pool.Definition.Size = newSize
+	contract.Products = nil // without products, WithContract finds no seats to add
+	pool.Definition = noun.WithContract(*pool, contract)
+	// Set the size again, because WithContract clears it for a pool that takes its size from its contracts.
+	pool.Definition.Size = newSize
 }
 
 // RemoveContractForm removes one of a pool's contracts.
@@ -116,8 +121,8 @@ func addContractTable(req *web.Request, page *ui.Page, pool *apiv1.Pool) {
 	if contracts.IsOwn(pool.Definition.Contract) {
 		return // a pool of shared resources has no vendor's contract
 	}
-	table := page.AddTable("Contracts", "All seats are charged to contract "+pool.Definition.Contract+".",
-		noun.PoolContractColumns.Titles()...)
+	textIfEmpty := "All seats are charged to contract " + pool.Definition.Contract + "."
+	table := page.AddTable("Contracts", textIfEmpty, noun.PoolContractColumns.Titles()...)
 	right := roles.MayManagePools
 	if noun.IsFixed(pool.Definition) {
 		right = roles.MayAdminister // only operators may change this pool's size (rule M5)
@@ -146,7 +151,9 @@ func NoteExpiringPools(req *web.Request, page *ui.Page, pools []apiv1.Pool) {
 	for _, pool := range pools {
 		definition := pool.Definition
 		nearExpiry := definition.ValidUntil != nil && definition.ValidUntil.Sub(req.Now).Abs() < web.RecentExpiry
-		if req.User.Customer != "" && noun.IsFixed(definition) && nearExpiry {
+		// A customer on a vendor's cluster can't change the end of a fixed pool.
+		onlyVendorCanExtend := req.User.Customer != "" && noun.IsFixed(definition)
+		if onlyVendorCanExtend && nearExpiry {
 			notes.AddNote("warn", nil, "The last day of pool %s is %s. Ask the vendor to extend it.",
 				definition.Name, humanize.LastDay(*definition.ValidUntil))
 		}
