@@ -22,7 +22,7 @@ import (
 
 // This file serves checkouts. A checkout ends with a lease, with a ticket in the pool's queue, or with a denial.
 // The caller also gets a handle, the secret that they need to use the lease or ticket. The state keeps only the
-// handle's hash, in the field Holder.
+// handle's hash, in the field Holder. A borrow is a lease for offline use, and also comes with a signed token.
 
 // maxGroups is the maximum number of groups in a checkout.
 const maxGroups = 64
@@ -93,6 +93,7 @@ func (s *service) checkout(c *call) (*response, error) {
 	if err != nil {
 		return nil, err
 	}
+	// The state has normalised names, but the response must repeat the user and the host as the caller spelt them.
 	sentNames := spelling.SentNamesOf(checkout)
 	checkout.Holder = hashHandle(handle)
 	c.setMayRevoke(checkout)
@@ -178,7 +179,7 @@ func (s *service) clusterForBorrows(c *call, checkouts ...*fsmpb.Checkout) (stri
 // checkoutResult converts the outcome of a checkout for the API. It adds the handle and, for a borrow, the
 // signed token.
 func (s *service) checkoutResult(
-	c *call, cluster string, sent spelling.SentNames, handle string, outcome *fsmpb.Outcome,
+	c *call, clusterID string, sent spelling.SentNames, handle string, outcome *fsmpb.Outcome,
 ) (out apiv1.CheckoutDone, err error) {
 	switch x := outcome.GetResult().(type) {
 	case *fsmpb.Outcome_Lease:
@@ -186,7 +187,7 @@ func (s *service) checkoutResult(
 		lease.Handle = c.visibleHandle(handle)
 		lease.Client = sent.HostName(lease.Client)
 		if lease.Borrow && !c.dryRun {
-			if err := s.signBorrow(c, outcome, sent.BorrowToken(cluster, x.Lease), &lease); err != nil {
+			if err := s.signBorrow(c, outcome, sent.BorrowToken(clusterID, x.Lease), &lease); err != nil {
 				return out, unsignedBorrowProblem(outcome, lease.ID, err)
 			}
 		}
@@ -194,7 +195,8 @@ func (s *service) checkoutResult(
 	case *fsmpb.Outcome_Ticket:
 		ticket := convert.Ticket(x.Ticket)
 		ticket.Client = sent.HostName(ticket.Client)
-		// If the user was already waiting on another client, the handle stays with that client.
+		// The outcome can be a ticket that the user already had on another host. That host keeps the ticket, so this
+		// caller gets no handle.
 		if ticket.Client == sent.Client {
 			ticket.Handle = c.visibleHandle(handle)
 		}
@@ -226,6 +228,7 @@ func (s *service) explainCheckout(c *call) (*response, error) {
 		return nil, err
 	}
 	if c.principal.Scoped() {
+		// The caller's rights are limited, for example to some pools. readView checks this target against the limits.
 		c.scopeTarget = &fsm.ReadTarget{
 			Right:  roles.MayReadSeats,
 			Pool:   checkout.Pool,

@@ -74,8 +74,8 @@ func (s *service) getContract(c *call) (*response, error) {
 	return okResponse(out), nil
 }
 
-// staleRevisionProblem is the error for a revision that arrived after a later one. The cluster has recorded only
-// its dates (rule C3).
+// staleRevisionProblem is the error for a revision of a contract that arrived after a higher one, and so doesn't take
+// effect (rule C3).
 func staleRevisionProblem(v *fsm.View, status *fsmpb.ContractStatus, revision uint64) error {
 	current := status.Revision
 	if stored := v.ContractNamed(status.Id); stored != nil {
@@ -116,15 +116,16 @@ func (s *service) putContract(c *call) (*response, error) {
 		return nil, fmt.Errorf("the contract accepted at index %d: %w", outcome.Index, err)
 	}
 	if result.Revision != accepted.Doc.Revision {
+		// The command succeeds even for an outdated revision, because the cluster records that revision's dates.
 		return nil, staleRevisionProblem(v, result, accepted.Doc.Revision)
 	}
 	status := s.importedContractStatus(v, accepted, result)
 	out := convert.Contract(v, status, withSignedDocument)
-	out.Dropped = result.Dropped
-	out.Losses = s.previewLosses(c, body)
+	out.Dropped = result.Dropped          // the revisions that this one has cancelled
+	out.Losses = s.previewLosses(c, body) // the seats that pools would lose
 	out.CustomerDiffersFrom = similarContractsOfOtherCustomers(v, c.principal, status.Contract)
 	if c.dryRun && c.principal.WhyNot(roles.MayList) == "" { // no reason against it: the caller has this right
-		out.MustRemove = unlicensedUsers(v, status.Contract)
+		out.MustRemove = unlicensedUsers(v, status.Contract) // how many active users would be left without a license
 	}
 	return okResponse(out), nil
 }
@@ -135,12 +136,13 @@ func (s *service) viewAfterContractImport(c *call, v *fsm.View, body *fsmpb.Body
 	if updatedView, err := s.viewAt(c.ctx, index); err == nil {
 		v = updatedView
 	}
-	if dryRunCommand, err := fsm.NewCommand(c.actor, c.requestKey, body); err == nil && c.dryRun {
-		// A dry run changes nothing, so apply the command to a copy of the state. The response then shows how
-		// pools with several contracts would redistribute their seats.
-		v = v.After(dryRunCommand, body, s.Node.Wall().UnixMilli())
+	dryRunCommand, err := fsm.NewCommand(c.actor, c.requestKey, body)
+	if err != nil || !c.dryRun {
+		return v
 	}
-	return v
+	// A dry run changes nothing, so apply the command to a copy of the state. The response then shows how
+	// pools with several contracts would redistribute their seats.
+	return v.After(dryRunCommand, body, s.Node.Wall().UnixMilli())
 }
 
 // importedContractStatus combines an accepted contract with the result of its import.
@@ -148,7 +150,7 @@ func (s *service) importedContractStatus(
 	v *fsm.View, accepted *contracts.Contract, result *fsmpb.ContractStatus,
 ) accounts.ContractStatus {
 	if stored, found := v.Contract(accepted.Key()); found && stored.Document == accepted.Document {
-		// The same document may have been stored earlier, with a binding.
+		// Prefer the stored contract: it may have a binding from an earlier import, which this request lacks.
 		accepted = stored.Contract
 	}
 	startsLater := accepted.Doc.Start.After(s.Node.Wall())

@@ -32,7 +32,7 @@ type topMatches[T any] struct {
 }
 
 type match[T any] struct {
-	rank  int
+	rank  int // lower is better
 	name  string
 	value T
 }
@@ -42,15 +42,17 @@ func (t *topMatches[T]) findOrInsert(rank int, name string) *T {
 	i, known := slices.BinarySearchFunc(t.list, name, func(m *match[T], name string) int {
 		return cmp.Or(m.rank-rank, len(m.name)-len(name), strings.Compare(m.name, name))
 	})
-	if !known {
-		t.truncated = t.truncated || len(t.list) == maxMatches
+	if known {
+		return &t.list[i].value
+	}
+	if len(t.list) == maxMatches {
+		t.truncated = true
 		if i == maxMatches {
 			return nil
 		}
-		// If the list is full, its worst match makes room.
-		kept := t.list[:min(len(t.list), maxMatches-1)]
-		t.list = slices.Insert(kept, i, &match[T]{rank: rank, name: name})
+		t.list = t.list[:maxMatches-1] // the worst match makes room
 	}
+	t.list = slices.Insert(t.list, i, &match[T]{rank: rank, name: name})
 	return &t.list[i].value
 }
 
@@ -64,6 +66,7 @@ func (t *topMatches[T]) names() []string {
 
 // nameSearch is one search for people, hosts, pools and products, with the best matches so far.
 type nameSearch struct {
+	// visibility says what the caller may see. Its field self is the caller's name, or "" if they are not a person.
 	*visibility
 	pattern         names.Pattern
 	people          topMatches[apiv1.FoundPerson]
@@ -108,7 +111,7 @@ func (s *service) find(c *call) (*response, error) {
 func (s *nameSearch) matchPerson(name, otherText string) *apiv1.FoundPerson {
 	rank, found := s.pattern.Rank(name)
 	if !found && otherText != "" {
-		found = s.pattern.Matches(otherText)
+		found = s.pattern.Matches(otherText) // the person keeps the worst rank, which their name has got
 	}
 	if !found || auditindex.IsErasedName(name) {
 		return nil
@@ -126,7 +129,8 @@ func (s *nameSearch) matchRequester(user, host, pool string) *apiv1.FoundPerson 
 	}
 	if hostMatches && !auditindex.IsErasedName(user) {
 		if users := s.hosts.findOrInsert(rank, names.LowerASCII(host)); users != nil {
-			users.findOrInsert(0, names.Key(user))
+			const sameRank = 0 // a host's users are listed whatever their names are
+			users.findOrInsert(sameRank, names.Key(user))
 		}
 	}
 	return s.matchPerson(user, "")
@@ -166,7 +170,7 @@ func (s *nameSearch) searchHistory() {
 	if !s.seesOthers && s.self == "" {
 		return
 	}
-	// Callers can see their own history at least as far back as that of others.
+	// Callers see their own history at least as far back as that of others, so nothing before ownSinceMs is visible.
 	const ofSelf, ofOthers = true, false
 	othersSinceMs := s.historyStart(ofOthers).UnixMilli()
 	ownSinceMs := s.historyStart(ofSelf).UnixMilli()
@@ -184,8 +188,13 @@ func (s *nameSearch) searchHistory() {
 		}
 	}
 	indexedSeq := s.Node.TrailIndex().VisitRequesters(s.view.VisiblePoolNames(), visit)
+	s.visitUnindexedRequesters(indexedSeq, visit)
+}
+
+// visitUnindexedRequesters visits the users and hosts in the audit entries after number indexedSeq, with the time of
+// each entry. It reads only the newest maxScannedEntries.
+func (s *nameSearch) visitUnindexedRequesters(indexedSeq uint64, visit func(auditindex.Requester, int64)) {
 	lastSeq, _, _ := s.view.Chain()
-	// Of the entries that are not indexed yet, read only the newest maxScannedEntries.
 	scanLimitSeq := lastSeq - min(lastSeq, maxScannedEntries)
 	for _, entry := range s.view.WritesAfter(max(indexedSeq, scanLimitSeq), maxScannedEntries) {
 		if !fold.IsHeartbeat(entry) {
@@ -228,6 +237,7 @@ func fullName(a *accounts.Account) string {
 	return cmp.Or(p.DisplayName, p.FormattedName, strings.TrimSpace(p.GivenName+" "+p.FamilyName))
 }
 
+// matchListedUsers searches the users whom a group or a pool's rules list by name.
 func (s *nameSearch) matchListedUsers(users []string) {
 	for _, user := range users {
 		if p := s.matchPerson(user, ""); p != nil {
@@ -253,11 +263,12 @@ func (s *nameSearch) matchName(matches *topMatches[struct{}], name string) {
 // searchPools searches the names of pools and products, and the people in the pools' rules.
 func (s *nameSearch) searchPools() {
 	for _, pool := range s.view.PoolDefinitions() {
-		covered := s.coversPool(pool.Name)
-		if covered && s.hasRight(roles.MayList) {
+		inScope := s.coversPool(pool.Name)
+		if inScope && s.hasRight(roles.MayList) {
 			s.matchListedUsers(pool.People())
 		}
-		seesAllUse := covered && (s.seesOthers || s.hasRight(roles.MayReport))
+		// Callers find a pool if they may see who uses it, may read the pool itself, or may check out its product.
+		seesAllUse := inScope && (s.seesOthers || s.hasRight(roles.MayReport))
 		target := fsm.ReadTarget{Right: roles.MayReadPool, Pool: pool.Name}
 		seesPool := seesAllUse || s.view.MayRead(s.call.principal, target)
 		for _, product := range pool.Products {
@@ -272,7 +283,8 @@ func (s *nameSearch) searchPools() {
 	}
 }
 
-// mayUse reports whether the caller may use a product of a pool, by the same test as listMyPools.
+// mayUse reports whether the caller may use a product of a pool. Only an exclusion of the user counts, and not
+// other denials such as a full pool. listMyPools has the same test.
 func (s *nameSearch) mayUse(p *seats.Pool, product string) bool {
 	if s.self == "" || !p.Active || !s.call.ownsSeatsIn(s.view, p.Name) {
 		return false

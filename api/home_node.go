@@ -27,7 +27,8 @@ import (
 const confirmTimeout = time.Second
 
 // setHomeNode makes this node the home node of a command's leases, if the caller can keep working through a
-// network partition (rules S1, S6). Older versions can't read these fields.
+// network partition (rules S1, S6). Older versions can't read these fields, so each is set only once the whole
+// cluster follows the rules that introduced it.
 func (s *service) setHomeNode(c *call, command *fsmpb.Command) {
 	if !c.acceptsExtension {
 		return
@@ -35,7 +36,8 @@ func (s *service) setHomeNode(c *call, command *fsmpb.Command) {
 	if v := s.Node.View(); v.Follows(rules.LeasesSurvivePartitions) {
 		atCallerSite, siteKnown := s.isAtCallerSite(c)
 		command.Anchor = s.Node.HomeNodeName()
-		command.Away = siteKnown && !atCallerSite && v.Follows(rules.HomeNodesKnowSites)
+		callerIsElsewhere := siteKnown && !atCallerSite
+		command.Away = callerIsElsewhere && v.Follows(rules.HomeNodesKnowSites)
 	}
 }
 
@@ -72,8 +74,8 @@ func (s *service) renewOrExtend(c *call, renewal *fsmpb.Renew) (*fsmpb.Outcome, 
 	return c.localOutcome(s.Node.Extend(renewal), err)
 }
 
-// localOutcome turns a decision that an isolated node made by itself into the results of runCommand. It returns
-// cause if outcome is nil.
+// localOutcome turns a decision that an isolated node made by itself into the results of runCommand. If the node
+// could not decide, outcome is nil, and the result is cause, the error from trying to reach the cluster.
 func (c *call) localOutcome(outcome *fsmpb.Outcome, cause error) (*fsmpb.Outcome, error) {
 	if outcome == nil {
 		return nil, cause
@@ -95,7 +97,7 @@ func (s *service) awaitHomeNodes(c *call, outcome *fsmpb.Outcome, isPending func
 		return false
 	}
 	deadline, _ := c.ctx.Deadline()
-	ctx, cancel := context.WithTimeout(c.ctx, min(confirmTimeout, time.Until(deadline)/2))
+	ctx, cancel := context.WithTimeout(c.ctx, min(confirmTimeout, time.Until(deadline)/2)) // leave time to respond
 	defer cancel()
 	for index := outcome.Index; ; {
 		v, err := s.viewAt(ctx, index)
@@ -105,17 +107,18 @@ func (s *service) awaitHomeNodes(c *call, outcome *fsmpb.Outcome, isPending func
 		if !isPending(v) {
 			return true
 		}
-		index = v.Index() + 1
+		index = v.Index() + 1 // wait for the next change of the state
 	}
 }
 
-// addAwaitedSite adds to a response which site the seats of a revoked lease wait for (rule S4).
+// addAwaitedSite waits briefly for the home node of a revoked lease to confirm the revocation. Without a confirmation,
+// the seats stay in use, and it adds to the response which site is holding them and until when (rule S4).
 func (s *service) addAwaitedSite(c *call, outcome *fsmpb.Outcome, out *apiv1.LeaseEnded) {
 	home := outcome.GetLeaseEnded().GetAnchor()
-	isAwaited := func(v *fsm.View) bool { return v.AwaitedHomeNode(out.Lease) != nil }
 	if home == nil {
-		return
+		return // no confirmation is needed
 	}
+	isAwaited := func(v *fsm.View) bool { return v.AwaitedHomeNode(out.Lease) != nil }
 	confirmed := s.awaitHomeNodes(c, outcome, isAwaited)
 	if confirmed {
 		return
@@ -125,7 +128,7 @@ func (s *service) addAwaitedSite(c *call, outcome *fsmpb.Outcome, out *apiv1.Lea
 		return
 	}
 	if current := s.Node.View().AwaitedHomeNode(out.Lease); current != nil {
-		// The current status no longer lists the home nodes that have confirmed.
+		// A lease can have several home nodes. Unlike the outcome, the current state omits those that have confirmed.
 		home = current
 	}
 	out.WaitsFor = convert.HomeSite(home)
@@ -154,7 +157,8 @@ func (s *service) isIsolated(c *call, site string) bool {
 func (s *service) declareDark(c *call) (*response, error) {
 	site := c.PathValue("site")
 	for _, homeNode := range s.Node.View().HomeNodesToMarkDown(site) {
-		if _, node, _ := seats.SplitHomeNodeName(homeNode); s.Node.IsHomeNodeReachable(c.ctx, homeNode) {
+		_, node, _ := seats.SplitHomeNodeName(homeNode)
+		if s.Node.IsHomeNodeReachable(c.ctx, homeNode) {
 			return nil, problems.Newf(apiv1.CodeSiteAnswers,
 				"Site %s can't be marked as down: its node %s is reachable, so programs may still be running there.",
 				site, node)

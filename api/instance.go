@@ -70,7 +70,8 @@ func (s *service) getInstanceKey(c *call) (*response, error) {
 		return nil, err
 	}
 	if c.principal.Kind == roles.ByLicenseKey {
-		// This node may have learnt only during the read that the caller's key was replaced (rule I14).
+		// The caller has authenticated with a license key, and a replaced key must not fetch its successor (rule I14).
+		// Authenticate again, because this node may have learnt of a replacement only during the read above.
 		if _, err := s.identifyCaller(c); err != nil {
 			return nil, err
 		}
@@ -79,7 +80,9 @@ func (s *service) getInstanceKey(c *call) (*response, error) {
 	if err != nil {
 		return nil, err
 	}
-	proof, err := s.signProof(c, v, v.InstanceProofContract(instance.Contract), "", []byte(key))
+	// The proof is a chain of signatures from the vendor to the key. It is not tied to this request.
+	const noRequestID = ""
+	proof, err := s.signProof(c, v, v.InstanceProofContract(instance.Contract), noRequestID, []byte(key))
 	if err != nil {
 		return nil, err
 	}
@@ -116,7 +119,7 @@ func (s *service) resizeInstance(c *call) (*response, error) {
 	serial := c.pathNumber("serial")
 	command := &fsmpb.ResizeInstance{Serial: serial}
 	c.form.Fill(noun.InstanceChangeFields, command)
-	if !c.form.HasReadFields() {
+	if !c.form.HasReadFields() { // the request changes nothing
 		c.form.Rejectf("allocation", "allocation: the value is missing")
 	}
 	if err := c.form.Finish(); err != nil {

@@ -67,8 +67,8 @@ func (s *service) getPool(c *call) (*response, error) {
 	}
 	var encoded *cachedPool
 	if granted := s.Node.GrantedStandby(); len(granted) > 0 {
-		// This node has granted standby seats, which are set aside for when it is isolated. The view doesn't have those
-		// grants yet, so a response that is cached for the view would miss them.
+		// Standby seats are set aside for this node to grant during a network partition. The node has granted some that
+		// the cluster's state doesn't show yet. The cache follows only that state, so bypass it.
 		encoded, err = s.encodePool(c, v, name, granted)
 	} else {
 		encode := func() (*cachedPool, error) { return s.encodePool(c, v, name, nil) }
@@ -89,7 +89,7 @@ func (s *service) encodePool(c *call, v *fsm.View, name string, granted []uint64
 		return nil, problems.FromRefusal(refusal)
 	}
 	pool := convert.PoolStatus(status)
-	if c.customer == "" {
+	if c.customer == "" { // a hosted customer sees nothing about the cluster's nodes
 		pool.Use.Standby = convert.StandbySeats(v, status.Pool, granted)
 	}
 	mayReadUse := c.principal.WhyNot(roles.MayReadUse) == ""
@@ -132,21 +132,29 @@ func (s *service) createPool(c *call) (*response, error) {
 		return nil, err
 	}
 	resp, err := s.changePool(c, &fsmpb.Body{Kind: &fsmpb.Body_PutPool{PutPool: command}})
-	if err != nil && c.customer != "" && problems.From(err).Code == apiv1.CodeForbidden {
-		// If somebody else's pool has this name, the command fails for lack of a right to that pool. The hosted
-		// customer may create pools, so tell them instead that the name is taken.
-		v := s.latestView(c)
-		name := command.Pool.Name
-		if v.PoolDefinition(name) != nil && !v.CoversPool(c.principal, name) {
-			err = problems.FromRefusal(seats.PoolNameTaken(name))
-		}
+	if err != nil {
+		return nil, s.explainTakenPoolName(c, command.Pool.Name, err)
 	}
-	if err != nil || c.dryRun {
-		return resp, err
+	if c.dryRun {
+		return resp, nil
 	}
 	c.header.Set("Location", "/v1/pools/"+command.Pool.Name)
 	resp.status = http.StatusCreated
 	return resp, nil
+}
+
+// explainTakenPoolName improves the error of creating a pool in a cluster that hosts several customers. If a customer
+// chooses the name of somebody else's pool, the command fails as forbidden, because they have no right to that pool.
+// They are told instead that the name is taken. Other errors stay as they are.
+func (s *service) explainTakenPoolName(c *call, name string, err error) error {
+	if c.customer == "" || problems.From(err).Code != apiv1.CodeForbidden {
+		return err
+	}
+	v := s.latestView(c)
+	if v.PoolDefinition(name) != nil && !v.CoversPool(c.principal, name) {
+		return problems.FromRefusal(seats.PoolNameTaken(name))
+	}
+	return err
 }
 
 // replacePool handles PUT /v1/pools/{pool}. It replaces the definition of a pool.
@@ -161,7 +169,7 @@ func (s *service) replacePool(c *call) (*response, error) {
 		return nil, err
 	}
 	if current, refusal := s.Node.View().Pool(name); refusal == nil && current.Contract != command.Pool.Contract {
-		// Moving a pool to another contract needs at least this revision of the rules.
+		// The state machine's first rules can't move a pool to another contract, so the command asks for later ones.
 		command.Rules = rules.Revision1
 	}
 	return s.changePool(c, &fsmpb.Body{Kind: &fsmpb.Body_PutPool{PutPool: command}})
@@ -200,8 +208,11 @@ func (s *service) changePool(c *call, body *fsmpb.Body) (*response, error) {
 		return nil, err
 	}
 	result := outcome.GetPool()
-	if pool := result.GetPool().GetPool(); result.GetDeleted() && pool.GetRideOut() != 0 {
-		// The pool has a partition grace period, so it exists until its leases' home nodes confirm the deletion.
+	pool := result.GetPool().GetPool() // the definition within the pool's record
+	hasPartitionGrace := pool.GetRideOut() != 0
+	if result.GetDeleted() && hasPartitionGrace {
+		// An isolated node may still be extending leases of this pool. The pool therefore exists until the nodes that
+		// may do so (the leases' home nodes) have confirmed the deletion.
 		s.awaitHomeNodes(c, outcome, func(v *fsm.View) bool { return v.PoolIsDeleting(pool.Name) })
 	}
 	change := s.poolChangeOf(c, outcome, body.GetPutPool())
@@ -228,6 +239,7 @@ func (s *service) poolChangeOf(c *call, outcome *fsmpb.Outcome, put *fsmpb.PutPo
 			warnings.BlockedReservations(s.Node.View(), put.GetPool()),
 			s.standbyWarnings(c, put, result.GetPool().GetPool()),
 		),
+		// NoClient tells the creator of a pool that no client has access to it yet.
 		NoClient: put.GetCreate() && !s.Node.View().HasClient(result.GetPool().GetPool()),
 	}
 }

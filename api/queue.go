@@ -14,7 +14,8 @@ import (
 )
 
 // This file serves tickets. A ticket is a place in a pool's queue. When seats become free, the ticket gets an
-// offer, which its owner claims to get a lease.
+// offer, which its owner claims to get a lease. The owner proves ownership with a secret, the handle. Commands carry
+// the handle's hash as Holder.
 
 // listTickets handles GET /v1/pools/{pool}/tickets. It lists the tickets of a pool in queue order, including
 // tickets that have an offer.
@@ -36,7 +37,7 @@ func (s *service) listTickets(c *call) (*response, error) {
 
 // getTicket handles GET /v1/tickets/{ticket}. It returns a ticket, or waits until it changes (rule Q3).
 func (s *service) getTicket(c *call) (*response, error) {
-	c.checkHandle()
+	c.checkHandle() // c.query.Err reports a malformed handle
 	wait := c.query.Seconds("wait", 0, 0)
 	if err := c.query.Err(); err != nil {
 		return nil, err
@@ -61,7 +62,7 @@ func (s *service) getTicket(c *call) (*response, error) {
 		return nil, problems.FromRefusal(refusal)
 	}
 	ticket := convert.Ticket(status)
-	const noLease = 0
+	const noLease = 0 // HandleHash takes the id of either a lease or a ticket
 	if !c.maySeeOwner(v.HandleHash(noLease, id)) {
 		// Older clients poll without the handle, so hide the owner but still return the position.
 		ticket.User = "withheld"
@@ -100,6 +101,14 @@ func (s *service) waitForTicket(c *call, ticket *fsmpb.TicketStatus, wait time.D
 		return nil, err
 	}
 	defer release()
+	return s.awaitTicketChange(ctx, c, hasChanged)
+}
+
+// awaitTicketChange returns the node's view once hasChanged is true for it, waitCtx ends, or the node is draining. The
+// reads use the request's own context, so that they still work after waitCtx has ended.
+func (s *service) awaitTicketChange(
+	waitCtx context.Context, c *call, hasChanged func(*fsm.View) bool,
+) (*fsm.View, error) {
 	changed, unsubscribe := s.waiters.Subscribe(hasChanged)
 	defer unsubscribe()
 	localRead := Read{Stale: true, MinIndex: c.consistency.MinIndex}
@@ -112,10 +121,11 @@ func (s *service) waitForTicket(c *call, ticket *fsmpb.TicketStatus, wait time.D
 		}
 		select {
 		case <-recheck.C:
-			// Moves count from now on. Look once more, because an earlier move will not be signalled again.
+			// Only this case repeats the loop, and only once. hasChanged has ignored any move during minPositionWait,
+			// and no further signal would come for that move.
 			continue
 		case <-changed:
-		case <-ctx.Done():
+		case <-waitCtx.Done():
 		case <-s.drained:
 		}
 		v, _, err = s.Node.Read(c.ctx, localRead)

@@ -141,7 +141,7 @@ func (c *call) readReportQuestion() report.Question {
 
 // rejectConflictingReportOptions rejects the options that don't suit each other or the kind of report.
 func (c *call) rejectConflictingReportOptions(question report.Question) {
-	if question.Kind == "verdict" && question.Pool != "" {
+	if question.Kind == "verdict" && question.Pool != "" { // "verdict" is the report with recommendations
 		c.query.Reject("pool", "pool: a recommendation covers all pools of a product, so you can't choose one")
 	}
 	if question.Zone != nil && question.Kind != "week" {
@@ -170,12 +170,13 @@ func poolHistoryFilter(v *fsm.View, p roles.Principal) func(*fsmpb.Pool, time.Ti
 		if !inScope || at.UnixMilli() < createdMs {
 			return false
 		}
-		return past.Contract == "" || v.Covers(p, past.Site, past.Contract)
+		onlyNameKnown := past.Contract == "" // every real definition has a contract
+		return onlyNameKnown || v.Covers(p, past.Site, past.Contract)
 	}
 }
 
-// unpooledSeats returns a function that counts the seats of a contract's product that no pool
-// promises (rule P1).
+// unpooledSeats returns a function that counts the seats of a contract's product that are not
+// allocated to any pool (rule P1).
 func unpooledSeats(v *fsm.View) func(contract, product string) uint64 {
 	return func(contract, product string) uint64 {
 		c, found := v.Contract(contract)
@@ -199,27 +200,17 @@ func unpooledSeats(v *fsm.View) func(contract, product string) uint64 {
 func (s *service) newReportNamer(
 	c *call, v *fsm.View, question report.Question,
 ) (func(what, name string, at time.Time) string, error) {
-	maySeeNames := c.principal.WhyNot(roles.MaySeeNames) == ""
+	maySeeNames := c.principal.WhyNot(roles.MaySeeNames) == "" // WhyNot is empty if the caller has the right
 	days := v.Settings().PseudonymDays
 	seesRecentNames := maySeeNames && days > 0
-	switch {
-	case question.Names && !maySeeNames:
+	if question.Names && !maySeeNames {
 		return nil, problems.Forbidden(c.principal, `it lacks the permission "`+string(roles.MaySeeNames)+`"`)
-	case !question.NamesPeople():
-		// The report has no names, so there is no access to record.
-	case question.Names && days != base.ForEver:
-		// The caller asks for names that are normally hidden, so the report needs its audit entry first.
-		if err := s.writeAccess(c, trail.AccessNames, question.Kind+", at any age"); err != nil {
-			p := problems.Newf(apiv1.CodeNotReady,
-				"Access to real names must be recorded in the audit trail, but the audit entry could not be written.")
-			p.Cause = err
-			return nil, p
-		}
-	case seesRecentNames:
-		s.recordAccess(c, trail.AccessNames, question.Kind)
 	}
-	// The key for pseudonyms is derived like a token's secret, with a made-up actor. It can't equal a real token's
-	// secret, because real actor names contain no spaces.
+	if err := s.auditNamesInReport(c, question, seesRecentNames, days == base.ForEver); err != nil {
+		return nil, err
+	}
+	// TokenSecret derives a secret from the name of a token's creator. Real names have no spaces, so this made-up name
+	// gives a key for pseudonyms that can't equal any token's secret.
 	key, err := s.Node.TokenSecret("report pseudonyms", "v1")
 	if err != nil {
 		return nil, err
@@ -237,13 +228,34 @@ func (s *service) newReportNamer(
 	}, nil
 }
 
-// pseudonymScope returns what a report's pseudonyms depend on besides the name. A caller could compare a report
-// about the present with the list of current seats, and so learn who is behind each pseudonym. Such a report
-// therefore gets its own pseudonyms, which match those of no other report. So does every report for a caller who may
-// list the current seats, but may not see names in reports.
+// auditNamesInReport records in the audit trail that a report shows real names, if it does.
+func (s *service) auditNamesInReport(c *call, question report.Question, seesRecentNames, namesNeverHidden bool) error {
+	switch {
+	case !question.NamesPeople():
+		// The report has no names, so there is no access to record.
+	case question.Names && !namesNeverHidden:
+		// The caller asks for names that are normally hidden, so the report fails unless the access is recorded.
+		if err := s.writeAccess(c, trail.AccessNames, question.Kind+", at any age"); err != nil {
+			p := problems.Newf(apiv1.CodeNotReady,
+				"Access to real names must be recorded in the audit trail, but the audit entry could not be written.")
+			p.Cause = err
+			return p
+		}
+	case seesRecentNames:
+		s.recordAccess(c, trail.AccessNames, question.Kind)
+	}
+	return nil
+}
+
+// pseudonymScope returns a text that is hashed into a report's pseudonyms. It is normally empty, so that a person has
+// the same pseudonym in all reports.
+//
+// But a caller could compare a report with the list of current seats, which has real names, and so learn who is behind
+// a pseudonym. To keep that knowledge from unmasking other reports, the text describes the report in two cases: for the
+// report on the current holders, and for a caller who may list the current seats but may not see names in reports.
 func pseudonymScope(p roles.Principal, q report.Question, now time.Time) string {
-	seesOnlyThePresent := p.WhyNot(roles.MaySeeNames) != "" && p.WhyNot(roles.MayReadSeats) == ""
-	if q.Kind != "holders" && !seesOnlyThePresent {
+	seesOnlyCurrentNames := p.WhyNot(roles.MaySeeNames) != "" && p.WhyNot(roles.MayReadSeats) == ""
+	if q.Kind != "holders" && !seesOnlyCurrentNames {
 		return ""
 	}
 	day := func(t time.Time) string { return t.UTC().Format(time.DateOnly) }

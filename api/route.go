@@ -73,7 +73,7 @@ type route struct {
 	scopeParam string
 	// takesIfMatch means that the route accepts the If-Match header (rule E4).
 	takesIfMatch bool
-	// proves means that the route accepts the Licet-Prove header (rule C6).
+	// proves means that the route accepts the Licet-Prove header, which asks for a signed response (rule C6).
 	proves bool
 	// waits extends the route's timeout by request.MaxWait.
 	waits bool
@@ -103,23 +103,33 @@ func (s *service) newRouter(table []route) http.Handler {
 	}
 	mux := http.NewServeMux()
 	for pattern, byMethod := range methods {
-		allow := strings.Join(slices.Sorted(maps.Keys(byMethod)), ", ")
-		mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
-			if rt := byMethod[r.Method]; rt != nil {
-				s.serveRoute(exchangeOf(w), r, rt)
-				return
-			}
-			w.Header().Set("Allow", allow)
-			p := problems.Newf(apiv1.CodeMethodNotAllowed,
-				"%.200q doesn't support the method %.20q; it supports %s.", r.URL.Path, r.Method, allow)
-			if pattern == scim.AreaPattern+"/Groups" {
-				p.Next = "licet doesn't provision groups. In your identity provider, assign the groups to the " +
-					"application so that their members are provisioned, and turn off group provisioning."
-			}
-			s.writeProblem(w, r, p)
-		})
+		mux.HandleFunc(pattern, s.dispatchByMethod(pattern, byMethod))
 	}
 	mux.HandleFunc("/", s.notFound)
+	return s.requireCleanPath(mux)
+}
+
+// dispatchByMethod returns the handler for one path pattern, which serves the route of the request's method.
+func (s *service) dispatchByMethod(pattern string, byMethod map[string]*route) http.HandlerFunc {
+	allow := strings.Join(slices.Sorted(maps.Keys(byMethod)), ", ")
+	return func(w http.ResponseWriter, r *http.Request) {
+		if rt := byMethod[r.Method]; rt != nil {
+			s.serveRoute(exchangeOf(w), r, rt)
+			return
+		}
+		w.Header().Set("Allow", allow)
+		p := problems.Newf(apiv1.CodeMethodNotAllowed,
+			"%.200q doesn't support the method %.20q; it supports %s.", r.URL.Path, r.Method, allow)
+		if pattern == scim.AreaPattern+"/Groups" {
+			p.Next = "licet doesn't provision groups. In your identity provider, assign the groups to the " +
+				"application so that their members are provisioned, and turn off group provisioning."
+		}
+		s.writeProblem(w, r, p)
+	}
+}
+
+// requireCleanPath passes on only requests whose path is in its canonical form. SCIM paths are cleaned first.
+func (s *service) requireCleanPath(mux *http.ServeMux) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if scim.Owns(r.URL.Path) {
 			r.URL.Path = scim.CleanPath(r.URL.Path)
@@ -151,10 +161,10 @@ type call struct {
 	// principal is the caller, and actor is the caller's name in the audit trail.
 	principal roles.Principal
 	actor     string
-	// roleToken is the id of the API token that gives a company account its role, or 0.
+	// roleToken is the id of the API token that gives a role to a caller from the company's identity provider, or 0.
 	roleToken uint64
-	// customer is the customer that the request is about: the caller's own, or the one that the query
-	// names. The request's views list nothing of other customers.
+	// customer matters if a vendor hosts several customers in one cluster. It is the one that the request is about:
+	// the caller's own, or the one that the query names. The request sees nothing of other customers.
 	customer string
 	// quotaCustomer is the customer whose quotas the request uses, or "".
 	quotaCustomer string
@@ -172,9 +182,9 @@ type call struct {
 	form        *request.Form
 	// rawBody is the body if it is not JSON.
 	rawBody []byte
-	// bodyBudget is how many bytes of largeBodyBudget this request holds.
+	// bodyBudget is how many bytes this request holds of the node's memory for decoding bodies (largeBodyBudget).
 	bodyBudget int64
-	// releaseBody takes the body off the node's intake budget. It is nil if no body was read.
+	// releaseBody frees the request's share of the node's memory for receiving bodies. It is nil if no body was read.
 	releaseBody func()
 	// requestKey is the request id of a write.
 	requestKey string
@@ -241,7 +251,7 @@ func (s *service) serveRoute(w *exchange, r *http.Request, rt *route) {
 	defer ctx.Stop()
 	c := &call{Request: r, ctx: ctx, header: &w.header, writer: w, personal: rt.personal, right: rt.right}
 	defer func() {
-		if c.holdsRequestSlot {
+		if c.holdsRequestSlot { // set by checkLimitsAndRights
 			s.customerRequests.Release(c.quotaOwner())
 		}
 	}()
@@ -263,6 +273,8 @@ func (s *service) checkAndHandle(c *call, rt *route) (*response, error) {
 	if err := s.selectCustomerFromQuery(c); err != nil {
 		return nil, err
 	}
+	// Callers know contracts by name, and handlers by an internal key. resolveRequest translates the name in the
+	// request, and nameContracts translates the keys in the response back.
 	if err := s.resolveRequest(c, rt); err != nil {
 		return nil, err
 	}
@@ -305,6 +317,7 @@ func (s *service) checkRequest(c *call, rt *route) (err error) {
 
 // checkCaller finds out who the caller is, and whether they may use the route.
 func (s *service) checkCaller(c *call, rt *route) (err error) {
+	// A client may say which cluster and members it knows. The response then tells it of changed endpoints.
 	clusterHeader := knownCluster(c)
 	if err := s.checkCluster(clusterHeader); err != nil {
 		return err

@@ -19,6 +19,9 @@ import (
 
 // A proof is a chain of signatures, from the vendor's key through a contract to one response of the cluster. A
 // client with Options.VendorKeys accepts seats only with a valid proof (rule C6).
+//
+// A node also puts a hash of the request that it received into the signed response, so that nobody can alter the
+// request on its way. An "older node" runs a version that sends no such hash; see proof_older.go.
 
 // proofLifetime is the longest time that a seat is used on one proof. Without this limit, an operator could set
 // a long TTL, revoke the lease and grant the seat again unnoticed.
@@ -50,15 +53,22 @@ func specOfCheckout(checkout apiv1.Checkout) seatSpec {
 
 func specOfTicket(t apiv1.Ticket) seatSpec {
 	if t.AnyPool {
-		t.Pool = ""
+		t.Pool = "" // as in the request, which named no pool
 	}
-	return seatSpec{t.Pool, t.Product, names.Key(t.User), names.Machine(t.Client), t.Count, t.Project, false}
+	return seatSpec{
+		pool:    t.Pool,
+		product: t.Product,
+		user:    names.Key(t.User),
+		client:  names.Machine(t.Client),
+		count:   t.Count,
+		project: t.Project,
+	}
 }
 
 func specOfLease(l *apiv1.Lease) seatSpec {
 	count := l.Count
 	if l.Project != "" {
-		// A connection to a project counts as one, because the seats belong to the project token.
+		// A project's seats belong to the project, and not to its users' leases. Each user has asked for one.
 		count = 1
 	}
 	return seatSpec{l.Pool, l.Product, names.Key(l.User), names.Machine(l.Client), count, l.Project, l.Borrow}
@@ -104,7 +114,7 @@ func (s seatSpec) checkResponse(body []byte) (needsProof bool, err error) {
 	case done.Ticket != nil && done.Ticket.Handle != "":
 		return false, s.checkGranted(specOfTicket(*done.Ticket))
 	}
-	return false, nil
+	return false, nil // without a lease or a ticket's handle, the response gives this client nothing to use
 }
 
 // requireProof is the check for an answer that needs a proof and nothing else.
@@ -125,7 +135,7 @@ func requireRenewalOf(id uint64) responseCheck {
 }
 
 // verifyResponse verifies a response's proof, and returns a failure if it is missing or invalid. The call then
-// tries another node with the same request id: an older node sends no proofs, and a new member may not have the
+// tries another node with the same request id: an old version may send no proofs, and a new member may not have the
 // signing key yet.
 func (c *Client) verifyResponse(r *request, h http.Header, got *reply) *attemptFailure {
 	if len(c.vendorKeys) == 0 || r.checkResponse == nil || !r.mutates {
@@ -139,11 +149,12 @@ func (c *Client) verifyResponse(r *request, h http.Header, got *reply) *attemptF
 
 // checkProof verifies that the vendor's cluster gave this answer to exactly this request (rule C6).
 func (c *Client) checkProof(r *request, proof string, body []byte) error {
-	// Asked identifies the request that the node received. Older nodes omit it; see proof_older.go.
-	var answer struct{ Asked string }
 	needsProof, err := r.checkResponse(body)
 	if err != nil {
 		return err
+	}
+	var answer struct {
+		Asked string // the hash of the request that the node received
 	}
 	if err := json.Unmarshal(body, &answer); err != nil {
 		return err
@@ -161,9 +172,12 @@ func (c *Client) checkProof(r *request, proof string, body []byte) error {
 	if err := verifyVendorProof(c.vendorKeys, proof, r.id, body, time.Now()); err != nil {
 		return err
 	}
-	if answer.Asked != signed.Question(r.method, r.url(""), r.body) {
+	pathAndQuery := r.url("")
+	sentHash := signed.Question(r.method, pathAndQuery, r.body)
+	if answer.Asked != sentHash {
 		return fmt.Errorf("%w: %w", signed.ErrUnproven, errRequestModified)
 	}
+	// If the request claims the seats of a ticket, that ticket must have had a proof too.
 	return c.olderTickets.checkClaim(r.claimedTicket)
 }
 

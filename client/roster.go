@@ -22,6 +22,8 @@ const maxUnreported = 1000
 // It is safe for concurrent use.
 type Roster struct {
 	Installation
+	// unreported queues the users whom the permit has let in, until the cluster is told of their login. Here and in the
+	// rest of the file, a user is identified by a key, which is their normalised name (names.Key).
 	unreported chan string
 
 	mu sync.Mutex
@@ -52,8 +54,8 @@ func (r *Roster) MayLogIn(ctx context.Context, name string) error {
 	return err
 }
 
-// LogIn is like MayLogIn, and also returns the user's area. The area is empty while the nodes run licet 0.5.0 or
-// earlier.
+// LogIn is like MayLogIn, and also returns the user's area (their class of license). The area is empty while the nodes
+// run licet 0.5.0 or earlier.
 func (r *Roster) LogIn(ctx context.Context, name string) (area string, err error) {
 	key := names.Key(name)
 	login := r.decideOffline(r.permit.Load(), key)
@@ -64,6 +66,7 @@ func (r *Roster) LogIn(ctx context.Context, name string) (area string, err error
 		// A recent permit allows the login, so the user needn't wait for the cluster.
 		r.reportLogin(key)
 	default:
+		// The permit is old or denies the login. Its decision stands only if the cluster gives no answer.
 		if answer, err := r.askCluster(ctx, key); err == nil {
 			login = answer
 		}
@@ -84,8 +87,10 @@ type loginResult struct {
 func (r *Roster) decideOffline(p *permit, key string) loginResult {
 	area := p.areaOf(key)
 	switch denial := r.currentDenial(p); {
-	case denial != "" || area == nil:
-		return loginResult{denial: cmp.Or(denial, signed.DeniedUnconfirmed)}
+	case denial != "": // the permit lets nobody log in
+		return loginResult{denial: denial}
+	case area == nil: // the permit doesn't list the user
+		return loginResult{denial: signed.DeniedUnconfirmed}
 	case !r.verifier.Now().Before(area.Ends):
 		return loginResult{denial: signed.DeniedEnded}
 	}
@@ -93,7 +98,7 @@ func (r *Roster) decideOffline(p *permit, key string) loginResult {
 }
 
 // askCluster asks the cluster about a login, and caches the answer until the next permit. If the answer disagrees
-// with the current permit, it also schedules a renewal. key is the user's normalised name (names.Key).
+// with the current permit, it also schedules a renewal of the permit. A failed request marks the cluster as offline.
 func (r *Roster) askCluster(ctx context.Context, key string) (loginResult, error) {
 	p := r.permit.Load()
 	requestCtx, cancel := context.WithTimeout(ctx, onlineCheckTimeout)
@@ -108,7 +113,8 @@ func (r *Roster) askCluster(ctx context.Context, key string) (loginResult, error
 		}
 		return loginResult{}, err
 	case !answer.Value.Allowed:
-		if r.decideOffline(p, key).denial == "" {
+		permitStillAllows := r.decideOffline(p, key).denial == ""
+		if permitStillAllows {
 			r.renewSoon()
 		}
 		p.accounts.Delete(key)
@@ -197,7 +203,7 @@ func (r *Roster) reportLogin(key string) {
 	select {
 	case r.unreported <- key:
 	default:
-		r.setReported(key, false)
+		r.setReported(key, false) // the queue is full, so try again at the user's next login
 	}
 }
 

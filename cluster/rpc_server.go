@@ -11,21 +11,23 @@ import (
 	"github.com/licet/licet/transport"
 )
 
-// server handles the RPCs from other nodes, and passes each to the part that is responsible for it. The node port
+// server handles the RPCs from other nodes, and passes each to the responsible component. The node port
 // accepts only callers with a node certificate.
 type server struct {
 	clusterpb.UnimplementedNodeServer
 	node *Node
 }
 
-// noLegacyActor is for requests without the field Actor, which old versions send instead of a principal.
+// A request that is forwarded to the leader says on whose behalf it is made. Old versions send only a name (Actor), and
+// newer ones a principal with its rights. noLegacyActor is for the kinds of request that have no field Actor.
 const noLegacyActor = ""
 
-// Probe implements clusterpb.NodeServer. The reply is this node's status, to which most parts contribute.
+// Probe implements clusterpb.NodeServer. The reply is this node's status, collected from its components.
 func (s *server) Probe(ctx context.Context, request *clusterpb.ProbeRequest) (*clusterpb.ProbeReply, error) {
 	n := s.node
 	view := n.core.View()
 	cluster, _ := n.core.Identity.Cluster()
+	// The announcement lists what this node's version supports: kinds of commands, features and formats.
 	announcement := n.upgrade.Features.Announcement(n.core.Options.ID)
 	reply := &clusterpb.ProbeReply{
 		Node:            n.core.Options.ID,
@@ -58,7 +60,8 @@ func (s *server) Probe(ctx context.Context, request *clusterpb.ProbeRequest) (*c
 	reply.CertificateEndsMs = n.core.CertificateEndsMs()
 	reply.Miscounted = n.core.Replica.Counts.WrongCounts(view)
 	reply.QuorumLost = n.watch.QuorumLost()
-	// DescribeMembership has set Differs if this node's data differs from the cluster's.
+	// Links is the table of connections between members, with a row for each. A node leaves it out if its data differs
+	// from the cluster's, which DescribeMembership has just checked.
 	if !reply.Differs {
 		reply.Links = n.core.Links.Rows()
 		reply.Links[reply.Node].Healthy = n.core.Leader.IsCaughtUp()
@@ -66,7 +69,7 @@ func (s *server) Probe(ctx context.Context, request *clusterpb.ProbeRequest) (*c
 	if n.core.Gossip != nil {
 		reply.Gossip = n.core.Gossip.State()
 	}
-	if request.Thorough {
+	if request.Thorough { // these are sent only on request, because they may read the disk
 		reply.Safeguards = n.core.Safeguards()
 		reply.Rollback = n.upgrade.UpdateRollbackStatus()
 	}
@@ -83,25 +86,26 @@ func (s *server) Join(ctx context.Context, request *clusterpb.JoinRequest) (*clu
 	return s.node.members.ServeJoin(ctx, request)
 }
 
-// Remove implements clusterpb.NodeServer.
+// Remove implements clusterpb.NodeServer. The leader removes a member.
 func (s *server) Remove(_ context.Context, request *clusterpb.RemoveRequest) (*clusterpb.RemoveReply, error) {
 	principal := rights.ForwardedPrincipal(request.GetActor(), request.GetPrincipal())
 	return &clusterpb.RemoveReply{Fault: s.node.members.ServeRemove(principal, request.Node).Proto()}, nil
 }
 
-// Transfer implements clusterpb.NodeServer.
+// Transfer implements clusterpb.NodeServer. The leader hands leadership to another node.
 func (s *server) Transfer(_ context.Context, request *clusterpb.TransferRequest) (*clusterpb.TransferReply, error) {
 	principal := rights.ForwardedPrincipal(request.GetActor(), request.GetPrincipal())
 	return &clusterpb.TransferReply{Fault: s.node.members.ServeTransfer(principal, request.Node).Proto()}, nil
 }
 
-// Replace implements clusterpb.NodeServer.
+// Replace implements clusterpb.NodeServer. The leader allows an empty node to join with a current or former
+// member's id.
 func (s *server) Replace(_ context.Context, request *clusterpb.ReplaceRequest) (*clusterpb.ReplaceReply, error) {
 	principal := rights.ForwardedPrincipal(noLegacyActor, request.GetPrincipal())
 	return &clusterpb.ReplaceReply{Fault: s.node.members.ServeReplace(principal, request.Node).Proto()}, nil
 }
 
-// RotateKeyring implements clusterpb.NodeServer.
+// RotateKeyring implements clusterpb.NodeServer. The leader switches all nodes to a new gossip key.
 func (s *server) RotateKeyring(
 	ctx context.Context, request *clusterpb.RotateKeyringRequest,
 ) (*clusterpb.RotateKeyringReply, error) {
@@ -128,48 +132,50 @@ func (s *server) RotateSigningKey(
 	return reply, nil
 }
 
-// Confirm implements clusterpb.NodeServer.
+// Confirm implements clusterpb.NodeServer. A lease's home node may extend the lease during a network partition. This
+// call asks the home node to confirm that it has given up the leases that have ended.
 func (s *server) Confirm(ctx context.Context, request *clusterpb.ConfirmRequest) (*clusterpb.ConfirmReply, error) {
 	return s.node.grace.ServeConfirm(ctx, request)
 }
 
-// HandOverSeats implements clusterpb.NodeServer.
+// HandOverSeats implements clusterpb.NodeServer. It receives the last confirmation (see Confirm) of a home node that
+// has left the cluster.
 func (s *server) HandOverSeats(
 	ctx context.Context, request *clusterpb.HandOverSeatsRequest,
 ) (*clusterpb.HandOverSeatsReply, error) {
-	current := func() (*fsm.View, error) {
+	readCurrentView := func() (*fsm.View, error) {
 		v, _, err := s.node.Read(ctx, Read{})
 		return v, err
 	}
-	err := partitiongrace.TakeOverSeats(ctx, request.GetConfirmed(), current, s.node.ProposeBody)
+	err := partitiongrace.TakeOverSeats(ctx, request.GetConfirmed(), readCurrentView, s.node.ProposeBody)
 	return &clusterpb.HandOverSeatsReply{}, err
 }
 
-// Vouch implements clusterpb.NodeServer.
+// Vouch implements clusterpb.NodeServer. A voter tells the leader its current Raft term.
 func (s *server) Vouch(ctx context.Context, request *clusterpb.VouchRequest) (*clusterpb.VouchReply, error) {
 	return s.node.reader.ServeVouch(ctx, request)
 }
 
-// Forward implements clusterpb.NodeServer.
+// Forward implements clusterpb.NodeServer. The leader accepts commands from another node.
 func (s *server) Forward(ctx context.Context, request *clusterpb.ForwardRequest) (*clusterpb.ForwardReply, error) {
 	return s.node.writer.ServeForward(ctx, request)
 }
 
-// ReadIndex implements clusterpb.NodeServer.
+// ReadIndex implements clusterpb.NodeServer. The leader says which log index a linearizable read must wait for.
 func (s *server) ReadIndex(
 	ctx context.Context, request *clusterpb.ReadIndexRequest,
 ) (*clusterpb.ReadIndexReply, error) {
 	return s.node.reader.ServeReadIndex(ctx, request)
 }
 
-// CompareLogs implements clusterpb.NodeServer.
+// CompareLogs implements clusterpb.NodeServer. It tells a node whose data directory was moved where this log ends.
 func (s *server) CompareLogs(
 	ctx context.Context, request *clusterpb.CompareLogsRequest,
 ) (*clusterpb.CompareLogsReply, error) {
 	return s.node.guard.ServeCompareLogs(ctx, request)
 }
 
-// Promise implements clusterpb.NodeServer.
+// Promise implements clusterpb.NodeServer. An empty node commits itself to a cluster that is about to be created.
 func (s *server) Promise(ctx context.Context, request *clusterpb.PromiseRequest) (*clusterpb.PromiseReply, error) {
 	return s.node.joining.ServePromise(ctx, request)
 }

@@ -24,7 +24,8 @@ type Options struct {
 	// Rejected, if set, is called with the reason for every rejected connection. remote is nil if Accept itself
 	// failed. It is called concurrently, must not block, and must not call Port.Close.
 	Rejected func(remote net.Addr, err error)
-	// Welcome, if set, answers machines that show an invitation, within HandshakeTimeout.
+	// Welcome, if set, answers machines that want to join the cluster. They have no node certificate yet, and present
+	// an invitation instead. The exchange must end within HandshakeTimeout.
 	Welcome Welcome
 }
 
@@ -34,9 +35,10 @@ type Options struct {
 type Port struct {
 	listener net.Listener
 	options  Options
-	raft     *backlog
-	rpc      *backlog
-	slots    chan struct{} // a semaphore with one element for each running handshake
+	// raft and rpc queue the authenticated connections until their server accepts them. Each is a net.Listener.
+	raft  *backlog
+	rpc   *backlog
+	slots chan struct{} // a semaphore with one element for each running handshake
 
 	ctx       context.Context // ends when the port closes
 	cancel    context.CancelFunc
@@ -100,17 +102,17 @@ func (p *Port) acceptAll() {
 	defer p.closeBacklogs()
 	const minPause, maxPause = 5 * time.Millisecond, time.Second
 	var pause time.Duration
-	for p.takeSlot() {
+	for p.takeHandshakeSlot() {
 		raw, err := p.listener.Accept()
 		if err == nil {
 			pause = 0
 			p.running.Go(func() {
-				defer p.freeSlot()
+				defer p.freeHandshakeSlot()
 				p.handleConn(raw)
 			})
 			continue
 		}
-		p.freeSlot()
+		p.freeHandshakeSlot()
 		if p.ctx.Err() != nil {
 			return
 		}
@@ -173,8 +175,8 @@ func (p *Port) dispatch(conn *nodeConn) error {
 	}
 }
 
-// takeSlot waits until another handshake may start. It returns false if the port closes first.
-func (p *Port) takeSlot() bool {
+// takeHandshakeSlot waits until another handshake may start. It returns false if the port closes first.
+func (p *Port) takeHandshakeSlot() bool {
 	select {
 	case p.slots <- struct{}{}:
 		return true
@@ -183,7 +185,7 @@ func (p *Port) takeSlot() bool {
 	}
 }
 
-func (p *Port) freeSlot() { <-p.slots }
+func (p *Port) freeHandshakeSlot() { <-p.slots }
 
 // wait sleeps. It returns false if the port closes first.
 func (p *Port) wait(pause time.Duration) bool {

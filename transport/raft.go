@@ -15,10 +15,11 @@ type RaftOptions struct {
 	// Advertise is the address, host:port, under which the other nodes reach
 	// this one. Empty means the port's own.
 	Advertise string
-	// Greet, if set, returns the network address for a Raft address, and the unencrypted greeting to send
-	// there as the TLS server name.
+	// Greet, if set, converts an address from Raft's configuration, which may contain more than host:port, to a network
+	// address. It also returns hello, a short text by which the other node decides whether to accept the connection.
+	// The text is sent unencrypted, as the TLS server name.
 	Greet func(address string) (dialled, hello string)
-	// Detour, if set, maps a node's network address to the address to dial instead.
+	// Detour, if set, is applied after Greet. It maps that network address to the one at which the node is reached now.
 	Detour func(address string) string
 	// Refused, if set, is called with the reason when one of Dial's connections is refused.
 	Refused Refused
@@ -75,6 +76,14 @@ func NodeAddress[ID, Address ~string](node ID, address Address) Address {
 	return Address(node) + "@" + address
 }
 
+// splitNodeAddress is the reverse of NodeAddress. For a plain address, node is empty, and Dial accepts any node.
+func splitNodeAddress(text string) (node, address string) {
+	if node, address, found := strings.Cut(text, "@"); found {
+		return node, address
+	}
+	return "", text
+}
+
 // Dial connects to the node at address to speak Raft with it, within timeout,
 // which covers connecting and the handshake (10 seconds if it is not positive).
 // Errors wrap a *CertificateError when the other end is not the node that it
@@ -85,13 +94,8 @@ func (l *RaftLayer[Address]) Dial(address Address, timeout time.Duration) (net.C
 	}
 	ctx, cancel := context.WithTimeout(l.ctx, timeout)
 	defer cancel()
-	dialer := l.dialer
-	// The address is either "node@address" (see NodeAddress), or a plain address at which any node is accepted.
-	node, raftAddress, hasNodeID := strings.Cut(string(address), "@")
-	if !hasNodeID {
-		node = ""
-		raftAddress = string(address)
-	}
+	dialer := l.dialer // a copy, because hello differs between connections
+	node, raftAddress := splitNodeAddress(string(address))
 	networkAddress, hello := l.greet(raftAddress)
 	dialer.hello = hello
 	if l.detour != nil {
@@ -120,7 +124,8 @@ func (l *RaftLayer[Address]) Close() error {
 // Drop closes the connections to nodes that are not wanted any more, in either direction.
 func (l *RaftLayer[Address]) Drop(unwanted func(node string) bool) {
 	l.openConns.drop(func(conn *trackedConn) bool {
-		identity, err := IdentityOf(conn.chain[0])
+		peerCertificate := conn.chain[0]
+		identity, err := IdentityOf(peerCertificate)
 		return err != nil || unwanted(identity.Name)
 	})
 }

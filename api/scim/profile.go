@@ -40,9 +40,13 @@ func setProfileText(p *fsmpb.Profile, attribute string, value any) {
 		*fieldOf(p) = storableText(singleValue(value))
 		return
 	}
-	if attribute != "name" {
-		return
+	if attribute == "name" {
+		setNameParts(p, value)
 	}
+}
+
+// setNameParts sets the parts of the name that are in an object, such as {"givenName": "Ann"}.
+func setNameParts(p *fsmpb.Profile, value any) {
 	given, _ := value.(object)
 	given, _ = lowerKeys(given) // if a key is repeated, the whole object is ignored
 	for name, fieldOf := range profileTexts {
@@ -71,7 +75,8 @@ func storableText(value any) string {
 }
 
 // changedEmails applies an operation to the e-mail addresses that match valueFilter, or to all. If
-// part is set, only that sub-attribute changes.
+// part is set, only that sub-attribute changes. For example, the path emails[type eq "work"].value has the filter in
+// brackets and the part "value". A nil value means a removal. The addresses are changed in place.
 func changedEmails(emails []*fsmpb.Email, part string, valueFilter *filter, op string, value any) []*fsmpb.Email {
 	var unmatched, matched []*fsmpb.Email
 	for _, email := range emails {
@@ -94,11 +99,7 @@ func changedEmails(emails []*fsmpb.Email, part string, valueFilter *filter, op s
 		return unmatched
 	case len(matched) == 0 && value != nil && len(emails) < maxEmails:
 		// Entra ID expects an address to be created if none matches.
-		email := new(fsmpb.Email)
-		if valueFilter != nil {
-			email.Type = valueFilter.equal["emails.type"]
-			email.Primary = names.LowerASCII(valueFilter.equal["emails.primary"]) == "true"
-		}
+		email := newEmailMatching(valueFilter)
 		matched = append(matched, email)
 		emails = append(slices.Clone(emails), email)
 	}
@@ -108,8 +109,17 @@ func changedEmails(emails []*fsmpb.Email, part string, valueFilter *filter, op s
 	return slices.DeleteFunc(emails, func(email *fsmpb.Email) bool { return email.Value == "" })
 }
 
-// setEmail sets one sub-attribute of an e-mail address. If part is empty, it sets all that value
-// contains.
+// newEmailMatching returns an empty address with the type and the primary flag that a filter asks for, if any.
+func newEmailMatching(valueFilter *filter) *fsmpb.Email {
+	email := new(fsmpb.Email)
+	if valueFilter != nil {
+		email.Type = valueFilter.equal["emails.type"]
+		email.Primary = names.LowerASCII(valueFilter.equal["emails.primary"]) == "true"
+	}
+	return email
+}
+
+// setEmail sets one sub-attribute of an e-mail address. If part is empty, value is the whole address.
 func setEmail(email *fsmpb.Email, part string, value any) {
 	switch part {
 	case "value":
@@ -121,17 +131,23 @@ func setEmail(email *fsmpb.Email, part string, value any) {
 	case "primary":
 		email.Primary, _ = parseBool(value)
 	case "":
-		if list, isList := value.([]any); isList && len(list) == 1 {
-			value = list[0]
-		}
-		parts, isObject := value.(object)
-		if !isObject {
-			email.Value = storableText(value)
-		}
-		for name, value := range parts {
-			if name != "" {
-				setEmail(email, names.LowerASCII(name), value)
-			}
+		setWholeEmail(email, value)
+	}
+}
+
+// setWholeEmail sets an address from a string or an object of sub-attributes. Either may be wrapped in a list of one.
+func setWholeEmail(email *fsmpb.Email, value any) {
+	if list, isList := value.([]any); isList && len(list) == 1 {
+		value = list[0]
+	}
+	parts, isObject := value.(object)
+	if !isObject {
+		email.Value = storableText(value)
+		return
+	}
+	for name, partValue := range parts {
+		if name != "" {
+			setEmail(email, names.LowerASCII(name), partValue)
 		}
 	}
 }
@@ -144,7 +160,7 @@ func readEmails(value any) (emails []*fsmpb.Email) {
 	}
 	for _, item := range list {
 		e := new(fsmpb.Email)
-		setEmail(e, "", item)
+		setWholeEmail(e, item)
 		if e.Value != "" && len(emails) < maxEmails {
 			emails = append(emails, e)
 		}

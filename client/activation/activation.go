@@ -59,28 +59,34 @@ func Activate(ctx context.Context, r Request) (*Seat, error) {
 		cancel(err)
 		return nil, err
 	}
-	watcher := store.Follow(held, request)
+	tracker := store.Follow(held, request)
 	stopExtending := store.Extend(held, request, r.connect)
 	seat := &Seat{Seat: held.Seat, released: make(chan struct{})}
-	// Release the seat when it is closed or lost, or when another process returns it.
 	go func() {
 		defer close(seat.released)
-		select {
-		case <-watcher.Gone():
-			cancel(fmt.Errorf("%w: %w", client.ErrLost, desktop.BorrowEnded(desktop.ErrReturned)))
-		case <-held.Lost():
-			cancel(held.Err())
-		}
-		seat.err = held.Close()
-		// Tell the watcher how the seat ended: why it was lost, or else the result of closing it.
-		if errors.Is(held.Err(), client.ErrLost) {
-			watcher.Stop(held.Err())
-		} else {
-			watcher.Stop(seat.err)
-		}
+		seat.err = releaseWhenEnded(held, tracker, cancel)
 		stopExtending()
 	}()
 	return seat, nil
+}
+
+// releaseWhenEnded waits until a seat is closed, lost, or returned by another process. It then cancels the seat's
+// context with the reason, closes the seat, and stops tracking the seat in the store.
+func releaseWhenEnded(held *desktop.Seat, tracker *desktop.Tracker, cancel context.CancelCauseFunc) error {
+	select {
+	case <-tracker.Gone(): // another process has returned the seat
+		cancel(fmt.Errorf("%w: %w", client.ErrLost, desktop.BorrowEnded(desktop.ErrReturned)))
+	case <-held.Lost(): // closing the seat signals this too
+		cancel(held.Err())
+	}
+	closeErr := held.Close()
+	// The tracker uses the error to decide whether the cluster may still have the lease.
+	if errors.Is(held.Err(), client.ErrLost) {
+		tracker.Stop(held.Err())
+	} else {
+		tracker.Stop(closeErr)
+	}
+	return closeErr
 }
 
 // holdSeat activates the machine. Without usable connection options, it can only use a stored seat.
@@ -151,7 +157,7 @@ func WriteReturn(ctx context.Context, r Request, path string) error {
 	return store.SaveReturn(ctx, request, path)
 }
 
-// prepare checks the request, and fills in its defaults.
+// prepare checks the request, fills in its defaults, and opens the store of this user's seats.
 func (r Request) prepare() (desktop.Store, desktop.Request, error) {
 	checkout := r.Checkout
 	checkout.User = cmp.Or(checkout.User, desktop.Login())
@@ -170,8 +176,12 @@ func (r Request) prepare() (desktop.Store, desktop.Request, error) {
 			Code: apiv1.CodeBadRequest, Detail: err.Error(), Next: "Correct the request; nothing was sent.",
 		}
 	}
-	// Child marks the request as the application's own, as opposed to one that is made for a job.
-	return desktop.Open(os.Getenv), desktop.Request{Checkout: checkout, VendorKeys: keys, Child: true}, err
+	request := desktop.Request{
+		Checkout:   checkout,
+		VendorKeys: keys,
+		Child:      true, // the seat is for the application itself, and not for a job of `licet run`
+	}
+	return desktop.Open(os.Getenv), request, err
 }
 
 // withClient runs an operation that needs the cluster.

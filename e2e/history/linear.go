@@ -10,7 +10,7 @@ import (
 )
 
 // Porcupine checks that a recorded history is linearizable: it searches for an order of the operations in which a
-// model, the machine, gives the same responses as the real cluster did.
+// model (the type machine) gives the same responses as the real cluster did.
 
 // state is one immutable state of the model. The model assigns other ids than the real cluster did, so the state also
 // maps between the two. serials has the ids of instances.
@@ -47,7 +47,7 @@ func (s *state) withKey() *state {
 	return s
 }
 
-// translate replaces a client's ids with the machine's. It returns false if the operation names an id that was not
+// translate replaces a client's ids with the model's. It returns false if the operation names an id that was not
 // assigned yet.
 func (s *state) translate(in Input) (Input, bool) {
 	known := true
@@ -77,17 +77,18 @@ func (s *state) step(in Input, got Output) (*state, bool) {
 		next.tickets = s.tickets.withLive(tickets, in.Holder)
 		next.serials = s.serials.withLive(serials, "")
 		if in.Kind == Checkout && want.Ticket != 0 {
-			// A client that asks again holds the ticket with its new secret (rule Q5).
+			// If a repeated checkout returns an existing ticket, that ticket now belongs to the new checkout's secret.
 			next.tickets.setHolder(want.Ticket, in.Holder)
 		}
 	}
+	// If the client never saw a response, any response of the model fits.
 	if !got.Unknown && !next.bindResponse(in.Kind, want, got) {
 		return nil, false
 	}
 	return next.withKey(), true
 }
 
-// bindResponse reports whether a client's response matches the machine's, and records the real ids in it.
+// bindResponse reports whether a client's response matches the model's, and records the real ids in it.
 func (s *state) bindResponse(kind Kind, want, got Output) bool {
 	if want.Code != got.Code || want.Facts != got.Facts || want.N != got.N || want.Offered != got.Offered ||
 		want.Ahead != got.Ahead || want.Already != got.Already || len(want.Rows) != len(got.Rows) {
@@ -123,16 +124,17 @@ type idPair struct {
 	// realID is the cluster's id, or 0 if no client has seen it yet. It must be above floor, the highest real id that
 	// had been seen when the object was created.
 	realID, floor uint64
-	// holder names the secret that belongs to it.
+	// holder names the secret that a client must present to use the lease or ticket.
 	holder string
 }
 
-// idMap maps the machine's ids to the real ones. Its slices are shared, and never changed.
+// idMap maps the model's ids to the real ones. Its slices are shared, and never changed.
 type idMap struct {
 	live []idPair
 	// last is the highest real id that a client has seen.
 	last uint64
-	// ended is the model id of any object that has ended, or 0 if there is none. All such ids behave alike.
+	// ended is the model id of one object that has ended, or 0 if there is none. The model responds alike for all ended
+	// objects, so this id can stand for any of them.
 	ended uint64
 }
 
@@ -144,10 +146,11 @@ func (ids *idMap) modelID(realID uint64) (uint64, bool) {
 		}
 	}
 	// Any other id up to the highest one seen must belong to an object that has ended.
-	return ids.ended, ids.ended != 0 && realID <= ids.last
+	mayHaveEnded := ids.ended != 0 && realID <= ids.last
+	return ids.ended, mayHaveEnded
 }
 
-// withLive returns the mapping for a machine in which exactly these model ids exist. New ones belong to holder.
+// withLive returns the mapping for a state in which exactly these model ids exist. New ones belong to holder.
 func (ids idMap) withLive(live []uint64, holder string) idMap {
 	if slices.EqualFunc(ids.live, live, func(p idPair, modelID uint64) bool { return p.model == modelID }) {
 		return ids
@@ -181,11 +184,11 @@ func (ids *idMap) setHolder(modelID uint64, holder string) {
 	}
 }
 
-// bind reports whether a real id can stand for one of the machine's, and if so records the pair. Real ids must
+// bind reports whether a real id can stand for one of the model's, and if so records the pair. Real ids must
 // increase in the order in which they were assigned (rules K6, Q1, I3).
 func (ids *idMap) bind(modelID, realID uint64) bool {
 	if modelID == 0 || realID == 0 {
-		return modelID == realID
+		return modelID == realID // 0 means that a response has no id, and then the other must have none either
 	}
 	at := ids.find(modelID)
 	if at < 0 {
@@ -195,9 +198,17 @@ func (ids *idMap) bind(modelID, realID uint64) bool {
 	if p.realID != 0 {
 		return p.realID == realID
 	}
-	if realID <= p.floor {
+	if realID <= p.floor || !ids.keepsOrder(at, realID) {
 		return false
 	}
+	ids.live = slices.Clone(ids.live)
+	ids.live[at].realID = realID
+	ids.last = max(ids.last, realID)
+	return true
+}
+
+// keepsOrder reports whether the known real ids stay in the order of the model's ids if live[at] gets realID.
+func (ids *idMap) keepsOrder(at int, realID uint64) bool {
 	for i, other := range ids.live {
 		earlierInModel := i < at
 		earlierInCluster := other.realID < realID
@@ -205,9 +216,6 @@ func (ids *idMap) bind(modelID, realID uint64) bool {
 			return false
 		}
 	}
-	ids.live = slices.Clone(ids.live)
-	ids.live[at].realID = realID
-	ids.last = max(ids.last, realID)
 	return true
 }
 

@@ -21,12 +21,22 @@ type Recorder struct {
 	setup Setup
 	clock func() time.Duration
 
-	mu       sync.Mutex
-	sequence int64
-	calls    []*Call
-	done     int
-	// begun and unknown count operations for each part. The key is Kind.OfInstances.
-	begun, unknown map[bool]int
+	mu                     sync.Mutex
+	sequence               int64
+	calls                  []*Call
+	done                   int
+	poolPart, instancePart partCounts
+}
+
+// partCounts counts the operations of one part of a history: all that have begun, and those that were given up.
+type partCounts struct{ begun, unknown int }
+
+// partOf returns the counts of the part to which an operation belongs. The caller holds the lock.
+func (r *Recorder) partOf(in Input) *partCounts {
+	if in.Kind.OfInstances() {
+		return &r.instancePart
+	}
+	return &r.poolPart
 }
 
 // Call is an operation that has begun. Its outcome is unknown until End or Drop is called.
@@ -44,7 +54,7 @@ type Call struct {
 // New returns a recorder of operations on a setup. The clock only labels operations for the reader. Their order is
 // that of the calls to the recorder.
 func New(s Setup, clock func() time.Duration) *Recorder {
-	return &Recorder{setup: s, clock: clock, begun: map[bool]int{}, unknown: map[bool]int{}}
+	return &Recorder{setup: s, clock: clock}
 }
 
 // Setup returns the contract and the pool that the operations use.
@@ -55,10 +65,10 @@ func (r *Recorder) Setup() *Setup { return &r.setup }
 func (r *Recorder) Begin(client int, in Input) *Call {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.begun[in.Kind.OfInstances()] >= MaxOperations {
+	if r.partOf(in).begun >= MaxOperations {
 		return nil
 	}
-	r.begun[in.Kind.OfInstances()]++
+	r.partOf(in).begun++
 	r.sequence++
 	c := &Call{
 		recorder: r,
@@ -66,7 +76,7 @@ func (r *Recorder) Begin(client int, in Input) *Call {
 		in:       in,
 		out:      Output{Unknown: true},
 		called:   r.sequence,
-		returned: math.MaxInt64,
+		returned: math.MaxInt64, // without a response, the operation may take effect at any later time
 		began:    r.clock(),
 	}
 	r.calls = append(r.calls, c)
@@ -97,7 +107,7 @@ func (c *Call) GiveUp() {
 	c.recorder.mu.Lock()
 	defer c.recorder.mu.Unlock()
 	c.recorder.done++
-	c.recorder.unknown[c.in.Kind.OfInstances()]++
+	c.recorder.partOf(c.in).unknown++
 }
 
 // MayGiveUp reports whether the client may leave the outcome unknown. Too many unknown outcomes make the check too
@@ -105,7 +115,7 @@ func (c *Call) GiveUp() {
 func (c *Call) MayGiveUp() bool {
 	c.recorder.mu.Lock()
 	defer c.recorder.mu.Unlock()
-	return c.recorder.unknown[c.in.Kind.OfInstances()] < MaxUnknown
+	return c.recorder.partOf(c.in).unknown < MaxUnknown
 }
 
 // Done returns how many operations have ended, including those with an unknown outcome.
@@ -119,7 +129,7 @@ func (r *Recorder) Done() int {
 func (r *Recorder) Unknown() int {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.unknown[true] + r.unknown[false]
+	return r.instancePart.unknown + r.poolPart.unknown
 }
 
 // operations returns the operations on instances, or those on the pool.

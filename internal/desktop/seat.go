@@ -34,18 +34,19 @@ type Seat struct {
 	*client.Seat
 	// From is the client that has checked the seat out. It is nil for a seat from the store.
 	From *client.Client
-	// unlockProduct, if set, releases the lock that makes borrows wait until the seat's lease is stored.
+	// unlockProduct, if set, releases a lock on the product. Other processes that want to borrow the product wait for
+	// that lock, until this seat's lease is in the store.
 	unlockProduct func()
 	// justBorrowed is true if Activate has borrowed the seat, which then needs no extension yet.
 	justBorrowed bool
 	// resources are the shared resources of a borrow that the job or the application has to itself.
 	resources []apiv1.LentSeat
 	locks     []*flock.Flock
-	// slot is set if the seat comes from a borrow that limits the number of programs.
+	// slot is this program's place in a borrow that only a limited number of programs may use at once, or nil.
 	slot atomic.Pointer[programSlot]
 }
 
-// Lease returns the seat's lease. For a borrow, it adds the shared resources, which the token doesn't list.
+// Lease returns the seat's lease. For a borrow, it adds the shared resources, which its signed token lacks.
 func (s *Seat) Lease() apiv1.Lease {
 	l := s.Seat.Lease()
 	if s.resources != nil {
@@ -73,8 +74,8 @@ func (s *Seat) Close() error {
 		_ = os.Remove(usedMarkerPath(lock)) // a leftover marker only delays the next job by KillGrace
 	}
 	unlockAll(s.locks)
-	s.locks = nil // a second call must leave the next job's files alone
-	s.slot.Swap(nil).release()
+	s.locks = nil              // a second call must leave the next job's files alone
+	s.slot.Swap(nil).release() // release accepts a nil slot
 	return s.Seat.Close()
 }
 
@@ -205,7 +206,15 @@ func (e Entry) filterInService(
 	case apiv1.BorrowStateUncounted:
 		return nil, errors.New("the license server has no record of it, and may have granted it to somebody else")
 	default:
+		return e.dropDisabledResources(ctx, c, resources)
 	}
+}
+
+// dropDisabledResources removes the resources that an operator has taken out of service, and gives the reason for the
+// last of them. If the pool can't be read, all resources stay.
+func (e Entry) dropDisabledResources(
+	ctx context.Context, c *client.Client, resources []apiv1.LentSeat,
+) (usable []apiv1.LentSeat, reason error) {
 	if pool, err := c.Pool(ctx, e.Lease.Pool); err == nil {
 		for _, resource := range pool.Value.Definition.Seats {
 			i := slices.IndexFunc(resources, func(other apiv1.LentSeat) bool { return other.Number == resource.Number })

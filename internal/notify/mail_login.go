@@ -44,17 +44,18 @@ type session struct {
 // close ignores errors, because an accepted e-mail is delivered however the connection ends.
 func (s session) close() { _ = s.client.CloseWithSMTPClient(s.connection) }
 
-// openSession connects and logs in. It tries each method that the server offers, on a connection of its
-// own, because the library hangs up after a failed login. Errors complete the sentence
-// "The mail server …".
+// openSession connects and logs in. Errors complete the sentence "The mail server …".
 func (c *Courier) openSession(ctx context.Context, m *Mail) (session, error) {
 	secret, methods, err := c.credentials(ctx, m)
 	if err != nil {
 		return session{}, fmt.Errorf("was not contacted, because mail.oauth_token_url returned no token: %w", err)
 	}
 	s, err := m.connect(ctx)
-	if err != nil || m.User == "" {
+	if err != nil {
 		return s, err
+	}
+	if m.User == "" {
+		return s, nil // no login is configured
 	}
 	_, offered := s.connection.Extension("AUTH")
 	usable := slices.DeleteFunc(slices.Clone(methods), func(method string) bool {
@@ -64,8 +65,17 @@ func (c *Courier) openSession(ctx context.Context, m *Mail) (session, error) {
 		s.close()
 		return session{}, fmt.Errorf("offers the login methods [%s], but this node needs one of %v", offered, methods)
 	}
+	return c.tryLoginMethods(ctx, m, s, usable, secret)
+}
+
+// tryLoginMethods returns a session for the first method that succeeds. The first attempt uses s. Each further one
+// needs a new connection, because the library hangs up after a failed login.
+func (c *Courier) tryLoginMethods(
+	ctx context.Context, m *Mail, s session, methods []string, secret string,
+) (session, error) {
 	var loginErrors []string
-	for n, method := range usable {
+	for n, method := range methods {
+		var err error
 		if n > 0 {
 			if s, err = m.connect(ctx); err != nil {
 				break
@@ -150,15 +160,15 @@ func (m *Mail) connect(ctx context.Context) (session, error) {
 }
 
 func (m *Mail) logIn(connection *smtp.Client, method, secret string) error {
-	// The configuration allows a login without encryption only on this machine.
-	local := m.Security == "none"
+	// The configuration accepts "none" with a login only if the mail server is on this machine.
+	allowUnencrypted := m.Security == "none"
 	switch method {
 	case xoauth2:
 		return connection.Auth(smtp.XOAuth2Auth(m.User, secret))
 	case "PLAIN":
-		return connection.Auth(smtp.PlainAuth("", m.User, secret, m.Host, local))
+		return connection.Auth(smtp.PlainAuth("", m.User, secret, m.Host, allowUnencrypted))
 	case "LOGIN":
-		return connection.Auth(smtp.LoginAuth(m.User, secret, m.Host, local))
+		return connection.Auth(smtp.LoginAuth(m.User, secret, m.Host, allowUnencrypted))
 	case "SCRAM-SHA-256":
 		return connection.Auth(smtp.ScramSHA256Auth(m.User, secret))
 	case "SCRAM-SHA-1":

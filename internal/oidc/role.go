@@ -14,12 +14,12 @@ import (
 
 // Role grants a role in licet to the members of a group at the identity provider.
 type Role struct {
-	// Group is a value of Options.Claim.
+	// Group is one of the values in the token's claim of groups. Options.Claim is the name of that claim.
 	Group string
 	Role  roles.Role
 	Scope roles.Scope
-	// UserClaim names the claim with the only user for whom a client may request seats. If it is empty, Scope.User
-	// applies.
+	// UserClaim limits a client role to requesting seats for one user: the one whose name is in this claim of the
+	// token. If UserClaim is empty, Scope.User sets that limit.
 	UserClaim string
 }
 
@@ -48,8 +48,8 @@ func (i *Issuer) rolesOf(claims map[string]any) (list []Role) {
 	return list
 }
 
-// principal returns the principal for an identity. A user without a role gets an error and, if the claims
-// name a person, a principal that can access only that person's seats.
+// principal returns who an identity is in licet, and with which rights. A user without a role gets an error. If their
+// claims name a person, they get a usable principal together with that error, which can access only their own seats.
 func (i *Issuer) principal(identity *Identity) (roles.Principal, *Error) {
 	p, failure := i.principalWithRole(identity)
 	if failure == nil {
@@ -99,19 +99,14 @@ func (i *Issuer) principalWithRole(identity *Identity) (roles.Principal, *Error)
 	}
 	firstRole := granted[0]
 	scope := firstRole.Scope
-	scope.Pools = nil
-	for _, role := range granted {
-		scope.Pools = append(scope.Pools, role.Scope.Pools...)
-	}
-	slices.Sort(scope.Pools)
-	scope.Pools = slices.Compact(scope.Pools)
+	scope.Pools = poolsOfRoles(granted)
 	if firstRole.UserClaim != "" {
 		var err error
 		if scope.User, err = userOf(claims, firstRole.UserClaim); err != nil {
 			return roles.Principal{}, noRoleError("%v", err)
 		}
 	}
-	name, err := roles.IssuedID(i.options.Name, identity.Subject)
+	name, nameErr := roles.IssuedID(i.options.Name, identity.Subject)
 	principal := roles.Principal{
 		Kind:   roles.ByIssuer,
 		ID:     name,
@@ -120,16 +115,25 @@ func (i *Issuer) principalWithRole(identity *Identity) (roles.Principal, *Error)
 		Person: personOf(claims, cmp.Or(firstRole.UserClaim, i.options.UserClaim)),
 	}
 	principal.Groups = i.groupsOf(identity)
-	if err = errors.Join(err, principal.Check()); err != nil {
+	if err := errors.Join(nameErr, principal.Check()); err != nil {
 		return roles.Principal{}, noRoleError("%v", err)
 	}
 	return principal, nil
 }
 
+// poolsOfRoles returns the pools of all the roles, sorted and without duplicates.
+func poolsOfRoles(granted []Role) (pools []string) {
+	for _, role := range granted {
+		pools = append(pools, role.Scope.Pools...)
+	}
+	slices.Sort(pools)
+	return slices.Compact(pools)
+}
+
 // groupsOf returns the identity's groups whose names are valid in a pool's rules (rule W2).
 func (i *Issuer) groupsOf(identity *Identity) (list []string) {
 	if identity.Groups != nil {
-		return identity.Groups
+		return identity.Groups // they were taken from the claims earlier
 	}
 	for _, name := range claimStrings(findClaim(identity.Claims, i.options.Claim)) {
 		name = names.Person(strings.TrimPrefix(name, "/"))
@@ -140,7 +144,7 @@ func (i *Issuer) groupsOf(identity *Identity) (list []string) {
 	return list
 }
 
-// personOf returns the user that a claim names, or "" if that is not a valid user name.
+// personOf is like userOf, but also checks that licet accepts the name, and returns "" instead of an error.
 func personOf(claims map[string]any, name string) string {
 	if user, err := userOf(claims, name); err == nil && plain.CheckLine("user", user) == nil {
 		return user

@@ -20,7 +20,8 @@ func (i *Issuer) SignInURL(ctx context.Context, a Attempt) (string, error) {
 	return i.consoleClient(meta).SignInURL(a), nil
 }
 
-// Retry is [Client.Retry] for the console.
+// Retry returns a new attempt with other scopes, if that can fix a sign-in that failed with this OAuth error code. See
+// [Client.Retry].
 func (i *Issuer) Retry(ctx context.Context, a Attempt, code string) (Attempt, bool) {
 	meta, failure := i.cachedMetadata(ctx)
 	if failure != nil {
@@ -71,7 +72,7 @@ func (i *Issuer) acceptTokens(ctx context.Context, tokens Tokens, matchesSignIn 
 	if !matchesSignIn(identity) {
 		return SignIn{}, unauthorized("Try again.", "The identity provider's token belongs to another sign-in.")
 	}
-	// The token alone may be enough, so this failure does not end the sign-in.
+	// The token's own claims may be enough, so userInfoErr matters only if the user is rejected below.
 	userInfoErr := i.addMissingClaims(ctx, tokens, identity)
 	// principal fails for a user without a role. If it still names the person, they may sign in to see their own seats.
 	if p, failure := i.principal(identity); failure != nil && p.Person == "" {
@@ -97,11 +98,7 @@ func FormatOAuthError(code, description string) string {
 // email_verified only from its UserInfo endpoint.
 func (i *Issuer) addMissingClaims(ctx context.Context, tokens Tokens, identity *Identity) error {
 	meta := i.cache.Load()
-	p, failure := i.principal(identity)
-	hasRole := failure == nil
-	hasRoleOrGroups := hasRole || findClaim(identity.Claims, i.options.Claim) != nil
-	complete := p.Person != "" && hasRoleOrGroups
-	if complete || !strings.HasPrefix(meta.provider.UserInfoEndpoint(), "https://") {
+	if i.hasUserAndGroupClaims(identity) || !strings.HasPrefix(meta.provider.UserInfoEndpoint(), "https://") {
 		return nil
 	}
 	err := i.addUserInfo(ctx, meta, tokens, identity)
@@ -109,6 +106,14 @@ func (i *Issuer) addMissingClaims(ctx context.Context, tokens Tokens, identity *
 		i.options.Log.Warn("the identity provider's UserInfo endpoint can't be used", "reason", truncateError(err))
 	}
 	return err
+}
+
+// hasUserAndGroupClaims reports whether an identity's claims say both who the person is and which groups they are in.
+func (i *Issuer) hasUserAndGroupClaims(identity *Identity) bool {
+	p, failure := i.principal(identity)
+	hasRole := failure == nil
+	hasRoleOrGroups := hasRole || findClaim(identity.Claims, i.options.Claim) != nil
+	return p.Person != "" && hasRoleOrGroups
 }
 
 // addUserInfo fetches claims from the provider's UserInfo endpoint, and adds those that the identity lacks.
@@ -130,9 +135,9 @@ func (i *Issuer) addUserInfo(ctx context.Context, meta *metadata, tokens Tokens,
 	// email_verified only applies to the address that came with it.
 	switch tokenEmail, _ := identity.Claims["email"].(string); {
 	case tokenEmail == "":
-		delete(identity.Claims, verifiedClaim)
+		delete(identity.Claims, verifiedClaim) // the address will come from UserInfo, so the flag must too
 	case info.Email != "" && !strings.EqualFold(tokenEmail, info.Email):
-		delete(extraClaims, verifiedClaim)
+		delete(extraClaims, verifiedClaim) // the token's address stays, and UserInfo's flag is about another one
 	}
 	for name, value := range extraClaims {
 		if identity.Claims[name] == nil {

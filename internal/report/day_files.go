@@ -18,15 +18,15 @@ import (
 // This file maintains the stored day records, which save a report from reading the audit entries of whole days. Day
 // records contain names, so they are kept no longer than the audit entries. A missing or damaged one only costs time.
 const (
-	// dayRecordDir also has the files of release 552d427, which are in another format. Each version deletes what it
-	// can't read there, so no names stay behind.
+	// dayRecordDir is the subdirectory with the records. An older release wrote files in another format there. Each
+	// version deletes the files that it can't read, so that no names stay behind.
 	dayRecordDir = "seat-hours"
 	// maxDayRecords bounds the files, also when a wrong clock jumps by years.
 	maxDayRecords = 5 * 366
 )
 
-// dayRecordPath returns the file of a day's record. The name includes the number of clock setbacks, because each one
-// can move audit entries to other days.
+// dayRecordPath returns the file of a day's record. The name includes how often the cluster's clock has been set
+// back. A setback can move audit entries to other days, so the records from before it must no longer be found.
 func (s Source) dayRecordPath(date time.Time) string {
 	return filepath.Join(s.Path, dayRecordDir, fmt.Sprintf("%s.%d.sheet", date.Format(time.DateOnly), len(s.Setbacks)))
 }
@@ -59,20 +59,29 @@ func dayRecordFiles(dir string) (paths []string) {
 // at the same time as EraseDayRecords or audit.Erase.
 func UpdateDayRecords(source Source) error {
 	today := source.Now.UTC().Truncate(calc.Day)
-	// Seeking to the zero time sets From to the earliest time that the audit trail covers.
-	trailStart := &reportRun{source: source}
-	if err := trailStart.seek(time.Time{}); core.IsNoEntries(err) {
+	firstWholeDay, err := source.firstWholeDayOfTrail()
+	if core.IsNoEntries(err) {
 		return nil
-	} else if err != nil {
+	}
+	if err != nil {
 		return err
 	}
-	firstWholeDay := trailStart.From.Add(calc.Day - 1).Truncate(calc.Day)
 	from := calc.Later(firstWholeDay, today.Add(-maxDayRecords*calc.Day))
 	stored, err := source.pruneDayRecords(from, today)
 	if err != nil {
 		return err
 	}
 	return source.writeMissingDayRecords(from, today, stored)
+}
+
+// firstWholeDayOfTrail returns the first day that the audit trail covers from midnight on.
+func (s Source) firstWholeDayOfTrail() (time.Time, error) {
+	// Seeking to the zero time sets run.From to the earliest time that the audit trail covers.
+	run := &reportRun{source: s}
+	if err := run.seek(time.Time{}); err != nil {
+		return time.Time{}, err
+	}
+	return run.From.Add(calc.Day - time.Nanosecond).Truncate(calc.Day), nil // rounded up to midnight
 }
 
 // pruneDayRecords keeps the records of the days in [from, today), and deletes all other files. stored is true for the
@@ -123,9 +132,9 @@ func (s Source) writeMissingDayRecords(from, today time.Time, stored map[string]
 // EraseDayRecords removes the names of forgotten users from the day records (rule R4), and deletes the records that
 // start before a time (rule R3). dir is the audit directory. yield is called between steps; it may pause, and its
 // error ends the work.
-func EraseDayRecords(dir string, names *trail.Eraser, beforeMs int64, yield func() error) error {
+func EraseDayRecords(dir string, eraser *trail.Eraser, beforeMs int64, yield func() error) error {
 	for _, path := range dayRecordFiles(dir) {
-		eraseErr := eraseDayRecord(path, names, beforeMs, yield)
+		eraseErr := eraseDayRecord(path, eraser, beforeMs, yield)
 		stopErr := yield()
 		if err := cmp.Or(eraseErr, stopErr); err != nil {
 			return err
@@ -136,7 +145,7 @@ func EraseDayRecords(dir string, names *trail.Eraser, beforeMs int64, yield func
 
 // eraseDayRecord rewrites one file without the forgotten names. It deletes the file if it is too old, is damaged, or
 // can't be erased with certainty.
-func eraseDayRecord(path string, names *trail.Eraser, beforeMs int64, yield func() error) error {
+func eraseDayRecord(path string, eraser *trail.Eraser, beforeMs int64, yield func() error) error {
 	allPages := func(_, _ []byte, _ int) bool { return true }
 	allPools := dayrecord.GroupMask(nil)
 	scratch := new([]byte)
@@ -148,12 +157,14 @@ func eraseDayRecord(path string, names *trail.Eraser, beforeMs int64, yield func
 	if record.Date.UnixMilli() < beforeMs {
 		return os.Remove(path)
 	}
-	if record.StartsAfter >= names.Last() {
-		return nil // nobody has been forgotten since this day began
+	// Both are numbers of audit entries: one from before this day, and the last one that forgot a user.
+	forgottenSinceDayBegan := record.StartsAfter < eraser.Last()
+	if !forgottenSinceDayBegan {
+		return nil
 	}
 	changed := false
 	for key, page := range record.Pages {
-		erased, hadName, ok := eraseDayPage(record, key, names)
+		erased, hadName, ok := eraseDayPage(record, key, eraser)
 		if !ok {
 			return os.Remove(path)
 		}
@@ -171,11 +182,12 @@ func eraseDayRecord(path string, names *trail.Eraser, beforeMs int64, yield func
 }
 
 // eraseDayPage returns the encoded events of one page of a record without the forgotten names, and whether it had any.
-// ok is false if the page is damaged, or if an erased name might belong to another customer's user.
-func eraseDayPage(record *dayrecord.Record, key dayrecord.PageKey, names *trail.Eraser) (
+// ok is false if the page is damaged. It is also false if a name was erased although the pool's customer is unknown,
+// because the name might belong to a namesake at another customer, who has not been forgotten.
+func eraseDayPage(record *dayrecord.Record, key dayrecord.PageKey, eraser *trail.Eraser) (
 	erased []byte, hadName, ok bool,
 ) {
-	erase, customerKnown := names.ForPool(key.Pool, record.StartsAfter)
+	erase, customerKnown := eraser.ForPool(key.Pool, record.StartsAfter)
 	encoded, err := record.ReadPage(key, nil)
 	if err != nil {
 		return nil, false, false

@@ -40,7 +40,8 @@ const (
 // concurrent use.
 //
 // Counting starts at the cluster's first audit entry, or at a seat snapshot, which has all pools, leases and tickets as
-// of a later entry.
+// of a later entry. From there, a reportRun reads the entries, its ledger tracks the seats and emits events, and the
+// aggregator sums the events up by the hour. A setback is a correction of the cluster's clock to an earlier time.
 type HourlyStats struct {
 	// Outcomes caches decoded outcomes. It may be set before the first update.
 	Outcomes *fold.OutcomeCache
@@ -63,7 +64,8 @@ type HourlyStats struct {
 	// run reads the audit trail. It is nil before the first update and after an error.
 	run        *reportRun
 	aggregator *stats.Aggregator
-	recent     *stats.RecentChanges
+	// recent has the latest changes of seats one by one, for reports that need more detail than whole hours.
+	recent *stats.RecentChanges
 	// today is the day that is being counted. unsaved is true if it differs from its file.
 	today   *stats.DayWriter
 	unsaved bool
@@ -94,19 +96,25 @@ func (h *HourlyStats) Update(view *fsm.View, last uint64, setbacks base.ClockSet
 		return nil
 	}
 	source := Source{Path: h.dir, Last: last, Setbacks: setbacks, Yield: func(int) error { return yield() }}
-	var err error
-	if h.run == nil || h.setbackSeq != newestSetback(setbacks) {
-		err = h.start(source)
-	}
-	if err == nil && h.run != nil {
-		err = h.readNewEntries(source, view)
-	}
-	if err != nil {
+	if err := h.catchUp(source, view); err != nil {
 		h.run = nil
 		h.lastSeq.Store(0)
 		return fmt.Errorf("hourly statistics: %w", err)
 	}
 	return nil
+}
+
+// catchUp counts the source's new entries. It first starts a run if there is none, or if the clock was set back.
+func (h *HourlyStats) catchUp(source Source, view *fsm.View) error {
+	if h.run == nil || h.setbackSeq != newestSetback(source.Setbacks) {
+		if err := h.start(source); err != nil {
+			return err
+		}
+	}
+	if h.run == nil {
+		return nil // the run can't start yet
+	}
+	return h.readNewEntries(source, view)
 }
 
 // newestSetback returns the number of the audit entry at which the cluster's clock was last set back, or 0.
@@ -127,9 +135,9 @@ func (h *HourlyStats) start(source Source) error {
 		return err
 	}
 	// Begin a little earlier, so that a report of the last hour finds its changes in memory.
-	resume := h.today.To
+	storedUntil := h.today.To
 	run := &reportRun{source: source}
-	if err := run.seek(resume.Add(-2 * time.Hour)); core.IsNoEntries(err) {
+	if err := run.seek(storedUntil.Add(-2 * time.Hour)); core.IsNoEntries(err) {
 		return nil
 	} else if err != nil {
 		return err
@@ -144,26 +152,27 @@ func (h *HourlyStats) start(source Source) error {
 	coversWholeHistory := !hasSnapshot
 	h.recent = stats.NewRecentChanges(run.From, coversWholeHistory)
 	if hasSnapshot {
+		// Single changes are known only from just after the snapshot.
 		h.recent.From = calc.TimeFromMs(run.pendingSnapshot.WallMs).Add(time.Millisecond)
 	}
-	if hasStoredDays := !resume.IsZero(); hasStoredDays {
-		// The files cover the time before resume, so only a gap after that deserves a remark.
+	if hasStoredDays := !storedUntil.IsZero(); hasStoredDays {
+		// Remarks tell a report's reader about missing data. Those from seek don't apply, because the files cover the
+		// time up to storedUntil. Only a gap after that time needs one.
 		run.remarks = nil
-		if run.From.After(resume) && !startsAtFirstEntry {
-			run.addGapf(resume, run.From,
+		if run.From.After(storedUntil) && !startsAtFirstEntry {
+			run.addGapf(storedUntil, run.From,
 				"this node has no rows from %s to %s; the report leaves that time out. Another node may have them",
-				calc.FormatTime(resume), calc.FormatTime(run.From))
+				calc.FormatTime(storedUntil), calc.FormatTime(run.From))
 		}
 	}
-	h.attachRun(run, resume)
+	h.attachRun(run, storedUntil)
 	return run.loadDueSnapshot(run.startAfter)
 }
 
-// attachRun makes run the source of the statistics from the time resume on. Its ledger turns audit entries into
-// events, which the aggregator sums up by the hour.
-func (h *HourlyStats) attachRun(run *reportRun, resume time.Time) {
+// attachRun makes run the source of the statistics for the time after storedUntil.
+func (h *HourlyStats) attachRun(run *reportRun, storedUntil time.Time) {
 	h.aggregator = &stats.Aggregator{
-		Span:      core.Span{From: resume},
+		Span:      core.Span{From: storedUntil},
 		Levels:    stats.AllLevels,
 		Visit:     h.addHour,
 		AfterHour: h.finishHour,
@@ -190,14 +199,15 @@ func (h *HourlyStats) loadNewestDay(setbacks base.ClockSetbacks) error {
 			return err
 		}
 	}
+	allSeries := func(*stats.Label) bool { return true }
 	for _, date := range slices.Backward(stats.StoredDays(h.dir)) {
-		stored, err := h.readDay(h.dir, date, stats.AllLevels, nil, func(*stats.Label) bool { return true })
+		stored, err := h.readDay(h.dir, date, stats.AllLevels, nil, allSeries)
 		if err != nil {
 			continue // the day is counted again if its audit entries are still there
 		}
 		// If the clock was set back after the file was written, the file is valid only up to the time that was set.
 		end := calc.TimeFromMs(setbacks.CorrectedMs(stored.Setback, stored.To.UnixMilli())).Truncate(time.Hour)
-		if !end.After(stored.From) {
+		if !end.After(stored.From) { // none of the day's hours is valid
 			if err := os.Remove(stats.DayPath(h.dir, date)); err != nil {
 				return err
 			}
@@ -223,6 +233,7 @@ func (h *HourlyStats) readNewEntries(source Source, view *fsm.View) error {
 		if entry.Seq > source.Last {
 			return false
 		}
+		// After a gap or a restored backup, only a snapshot can say which seats are in use.
 		if seq := run.snapshotNeeded(entry); seq > 0 {
 			if !snapshotsListed {
 				run.listSnapshots()
@@ -269,6 +280,7 @@ func (h *HourlyStats) addHour(hour *stats.Hour) {
 // switchDay begins a new day if the hour is not in the current one.
 func (h *HourlyStats) switchDay(hour time.Time) {
 	if !hour.Truncate(calc.Day).Equal(h.today.From.Truncate(calc.Day)) {
+		// The aggregator calls this function, so an error is stored there for readNewEntries to find.
 		h.aggregator.Err = cmp.Or(h.aggregator.Err, h.save())
 		h.today = &stats.DayWriter{DayHeader: stats.DayHeader{From: calc.Later(hour, h.run.From)}}
 	}
@@ -279,18 +291,24 @@ func (h *HourlyStats) finishHour(end time.Time) error {
 	h.switchDay(end.Add(-time.Hour))
 	h.today.To = end
 	h.unsaved = true
-	for _, note := range h.run.remarks {
-		sameText := func(other core.Remark) bool { return note.Text == other.Text }
-		if note.Overlaps(h.today.From, end) && !slices.ContainsFunc(h.today.Remarks, sameText) {
-			h.today.Remarks = append(h.today.Remarks, note)
-		}
-	}
+	h.copyRemarksToDay(end)
 	recentFrom := end.Add(-stats.RecentTime)
 	h.recent.Trim(recentFrom)
 	h.run.remarks = slices.DeleteFunc(h.run.remarks, func(r core.Remark) bool { return r.To.Before(recentFrom) })
 	h.run.gaps = nil
 	h.run.ledger.ForgetDeletedPools()
-	return cmp.Or(h.aggregator.Err, h.run.source.Yield(0))
+	const percentDone = 0 // Update's yield function ignores the progress
+	return cmp.Or(h.aggregator.Err, h.run.source.Yield(percentDone))
+}
+
+// copyRemarksToDay adds the run's remarks about the current day up to end, unless the day has them already.
+func (h *HourlyStats) copyRemarksToDay(end time.Time) {
+	for _, remark := range h.run.remarks {
+		sameText := func(other core.Remark) bool { return remark.Text == other.Text }
+		if remark.Overlaps(h.today.From, end) && !slices.ContainsFunc(h.today.Remarks, sameText) {
+			h.today.Remarks = append(h.today.Remarks, remark)
+		}
+	}
 }
 
 // save writes the current day if it has changed, and deletes the days beyond MaxDays.

@@ -66,7 +66,8 @@ const (
 	NotLeader Code = "not_leader"
 	// JoinRefused means that a node has no valid join token. Only that node sees this code.
 	JoinRefused Code = "join_refused"
-	// NumberOffered tells a joining node to ask again with the offered admission number.
+	// NumberOffered tells a joining node to ask again with the offered admission number. That number distinguishes
+	// members that have had the same node id.
 	NumberOffered Code = "number_offered"
 )
 
@@ -152,9 +153,8 @@ func LostQuorum(kind Code, detail string) *Error {
 const RecoverAdvice = "Stop a node that still has its data, and run `licet cluster recover --config FILE` on it, " +
 	"as described in docs/backup.md."
 
-// Alone returns the node's site and for how long it has been isolated. The duration is 0 unless the error comes from
-// Isolated.
-func (e *Error) Alone() (site string, since time.Duration) { return e.site, e.isolatedFor }
+// Alone returns the site and the duration that were passed to Isolated. For any other error, both are zero.
+func (e *Error) Alone() (site string, isolatedFor time.Duration) { return e.site, e.isolatedFor }
 
 // Error returns a sentence that explains the failure, with the relevant numbers.
 func (e *Error) Error() string { return e.Detail }
@@ -206,7 +206,7 @@ func FromRaft(err error) *Error {
 	}
 }
 
-// AsError converts an *Error to an error, and keeps nil as nil.
+// AsError converts an *Error to an error. A plain assignment would turn a nil pointer into an error that is not nil.
 func AsError(fault *Error) error {
 	if fault == nil {
 		return nil

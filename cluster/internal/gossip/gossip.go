@@ -26,7 +26,8 @@ type Options struct {
 	Key []byte
 }
 
-// Self is what a node tells the others: its id, its site and the address of its node port.
+// Self is what a node tells the others: its id, its site and the address of its node port. That port carries Raft and
+// the RPCs between nodes, and is separate from the gossip port.
 type Self struct{ ID, Site, Address string }
 
 // gossipMeta is a node's metadata in gossip. It must fit into memberlist.MetaMaxSize bytes.
@@ -105,9 +106,9 @@ func splitAddress(address string) (string, int, error) {
 	return at.Addr().String(), int(at.Port()), err
 }
 
-// Join contacts the seeds that gossip doesn't know yet. It contacts all seeds if they may have an
-// old address for this node. It doesn't wait, because a seed that accepts the connection but stays
-// silent takes several seconds.
+// Join contacts the seeds that are not among the live nodes yet. If other nodes may still know this node under an old
+// address, it contacts all seeds, so that they learn the new one. The work runs in the background, because a seed that
+// accepts the connection but stays silent takes several seconds.
 func (g *Gossip) Join() {
 	known := map[string]bool{}
 	if !g.conflicts.ownAddressDisputed() {

@@ -27,7 +27,8 @@ import (
 )
 
 // A data directory is a "copy" if it was copied or moved from where the node last ran, and the "original" otherwise. An
-// admission number distinguishes members that have had the same node id.
+// admission number distinguishes members that have had the same node id. A recovery (`licet cluster recover`) restarts
+// a cluster from one node's log, and so loses any writes that only other nodes had. Its time, AtMs, identifies it.
 
 // rejoinTimeout is how long a rejoining node looks for the others before it gives up.
 const rejoinTimeout = 15 * time.Second
@@ -49,9 +50,7 @@ func (j *Joiner) Rejoin() (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, ownIdentity.Close()) }()
-	isOtherVoter := func(m identity.Member) bool { return m.Voter && m.ID != o.ID }
-	needsOthers := len(log.Members) == 0 || slices.ContainsFunc(log.Members, isOtherVoter)
-	isAlone := directory.Cluster == "" || !needsOthers
+	isAlone := directory.Cluster == "" || !mayHaveOtherVoters(log.Members, o.ID)
 	if !directory.Left && isAlone {
 		// There is no other voter to ask, so the copy simply takes the original's place.
 		return ownIdentity.MarkAsOriginal()
@@ -71,6 +70,12 @@ func (j *Joiner) Rejoin() (err error) {
 		return err
 	}
 	return deleteFormerMemberFiles(o.DataDir)
+}
+
+// mayHaveOtherVoters reports whether a log lists another voter than this node, or its members are unknown.
+func mayHaveOtherVoters(members []identity.Member, ownID string) bool {
+	isOtherVoter := func(m identity.Member) bool { return m.Voter && m.ID != ownID }
+	return len(members) == 0 || slices.ContainsFunc(members, isOtherVoter)
 }
 
 // deleteFormerMemberFiles deletes the log and the other files of the old membership. It deletes the identity last, so
@@ -106,20 +111,17 @@ func inspectCopy(o core.Options) *inspection.Inspection {
 	return &inspection.Inspection{End: unreadableLogEnd}
 }
 
-// resumeOrLeave returns a resumption if the copy may keep its data. Otherwise it returns nil once
-// the cluster has removed the member that this directory belongs to.
+// resumeOrLeave polls the other nodes until one of two things happens. If most voters turn out to be copies, this copy
+// keeps its data, and the result says how to resume. If the cluster has a leader, that leader removes the member that
+// this directory belongs to, and both results are nil.
 func (j *Joiner) resumeOrLeave(
 	own *identity.Identity, log *inspection.Inspection,
 ) (resumed *guard.Resumption, err error) {
 	others := peers.New(j.core.Options.Certificates, j.core.Refusals, peers.AnyNodeAt, j.core.Clock.Steady)
 	others.Dial = j.core.Options.Dial
 	defer func() { err = errors.Join(err, others.Close()) }()
-	addresses := slices.Clone(j.core.Options.Peers)
-	for _, m := range log.Members {
-		addresses = append(addresses, m.Address)
-	}
-	addresses = j.core.OtherAddresses(addresses)
-	// The number identifies this process to other copies. It is never 0, which stands for an original.
+	addresses := j.addressesForRejoin(log)
+	// The number identifies this process to other copies. Its lowest bit is set, because 0 stands for an original.
 	number := rand.Uint64() | 1 //nolint:gosec // G404: it is no secret
 	waiting := &waitingCopy{identity: own, log: log, number: number, address: j.core.Options.Advertise}
 	left, _ := own.HasLeft()
@@ -164,6 +166,15 @@ func (j *Joiner) resumeOrLeave(
 	return nil, cmp.Or(lastErr, noLeaderError(missing))
 }
 
+// addressesForRejoin returns the addresses of the other nodes, from the configuration and from the log.
+func (j *Joiner) addressesForRejoin(log *inspection.Inspection) []string {
+	addresses := slices.Clone(j.core.Options.Peers)
+	for _, m := range log.Members {
+		addresses = append(addresses, m.Address)
+	}
+	return j.core.OtherAddresses(addresses)
+}
+
 func noLeaderError(missing []string) error {
 	if len(missing) == 0 {
 		return errors.New("the other nodes have no leader; start them")
@@ -192,7 +203,7 @@ func (j *Joiner) findLeader(
 		case r.Node == j.core.Options.ID:
 			return nil, fmt.Errorf("the original node is still running at %s; stop it first", probe.Address)
 		case r.Recovery.GetAtMs() < latestRecoveryMs && own.WasDropped(r.Node):
-			// Ignore a node that a recovery left behind.
+			// Ignore a node that was dropped from the cluster and has missed the latest recovery.
 		case r.Leads:
 			leader = r
 			latestRecoveryMs = max(latestRecoveryMs, r.Recovery.GetAtMs())
@@ -211,14 +222,16 @@ func (j *Joiner) checkLogCanBeDeleted(
 	const advice = "To keep this node's log, stop the cluster and run `licet cluster recover` here. To discard it"
 	ours := own.Recovery()
 	theirs := identity.RecoveryOf(leader.Recovery)
+	// In a probe reply, Member and CallerAdmission say whether and how the leader lists this node's id.
 	isStillMember := leader.Member && leader.CallerAdmission == own.Admission()
 	// The logs have forked if the cluster was recovered without this node.
 	forked := theirs.AtMs > ours.AtMs && !isStillMember
-	// Their ends can be compared only if this node missed exactly one recovery, and both ends are known.
-	incomparable := theirs.AfterMs != ours.AtMs || theirs.End.Index == 0 || end == unreadableLogEnd
+	missedOneRecovery := theirs.AfterMs == ours.AtMs // AfterMs is the time of the previous recovery
+	bothEndsKnown := theirs.End.Index != 0 && end != unreadableLogEnd
+	canCompareEnds := missedOneRecovery && bothEndsKnown
 	hasLog := end.Index != 0
 	switch {
-	case forked && incomparable && hasLog:
+	case forked && !canCompareEnds && hasLog:
 		return fmt.Errorf("the cluster was recovered from a log that can't be compared with this node's log, which "+
 			"may contain additional writes. %s, %s: %w", advice, j.core.RejoinAdvice(), identity.ErrNotMember)
 	case forked && end.Compare(theirs.End) > 0:
@@ -243,12 +256,12 @@ func (j *Joiner) requestOwnRemoval(
 	ctx context.Context, others *peers.Pool, leader *clusterpb.ProbeReply, admission uint64,
 ) error {
 	switch {
-	case !leader.Member:
+	case !leader.Member: // the member has already been removed
 		return nil
 	case leader.CallerAdmission != admission:
 		return fmt.Errorf("a node with another data directory has replaced this one, according to node %s: %w",
 			leader.Node, identity.ErrNotMember)
-	case !leader.Admissions:
+	case !leader.Admissions: // the leader doesn't support admission numbers
 		return fmt.Errorf(
 			"the leader %s runs version %s, which can't add a node again under the same id; upgrade the leader",
 			leader.Node, leader.Version)

@@ -1,8 +1,8 @@
 // Package recount finds out whether a node's derived data (its counts and indexes) still matches the stored rows from
 // which it is computed (rule D6).
 //
-// A node never fixes them by itself, since it would then decide differently from the other nodes. It
-// reports them, and the leader proposes a Recount, which all nodes apply at the same index.
+// A node never fixes wrong counts by itself, because it would then decide requests differently from the other nodes.
+// It reports them, and the leader proposes a Recount command, which all nodes apply at the same log index.
 package recount
 
 import (
@@ -41,7 +41,7 @@ type Checker struct {
 	last checkResult
 	// nextCheck is when the pause after the last check ends.
 	nextCheck time.Time
-	// heldSince is when the first snapshot in a row was held back, or zero.
+	// heldSince is since when AllowSnapshot has been rejecting snapshots, or zero if it allowed the last one.
 	heldSince time.Time
 }
 
@@ -84,7 +84,8 @@ func (c *Checker) check(ctx context.Context, v *fsm.View) ([]string, error) {
 	if ctx.Err() != nil {
 		return nil, ctx.Err()
 	}
-	isNew := c.recordResult(checkResult{v.Index(), v.CountedAt(), wrongCounts}, time.Since(began))
+	result := checkResult{index: v.Index(), countedAt: v.CountedAt(), wrongCounts: wrongCounts}
+	isNew := c.recordResult(result, time.Since(began))
 	if isNew {
 		c.OnMiscount()
 		c.Log.Warn("this node's counts don't match its data; the cluster will recount as soon as no node runs an "+
@@ -105,7 +106,8 @@ func findWrongCounts(v *fsm.View, yield func() error) (wrongCounts []string, err
 	return v.Miscounted(yield)
 }
 
-// recordResult keeps the result for the newest view, and reports whether it has wrong counts that are new.
+// recordResult schedules the next check, and keeps the result unless a newer view has been checked meanwhile. It
+// reports whether the result has wrong counts that have not been reported yet.
 func (c *Checker) recordResult(result checkResult, duration time.Duration) (isNew bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -129,9 +131,11 @@ func (c *Checker) WrongCounts(v *fsm.View) []string {
 	return c.last.wrongCounts
 }
 
-// AllowSnapshot returns an error if a view has wrong counts. A node that started from its snapshot would have the
-// right ones, and decide differently from its peers. A node that replays the log from an earlier snapshot gets the
-// same counts as its peers. After maxSnapshotDelay, a snapshot is allowed anyway.
+// AllowSnapshot returns an error if a view has wrong counts, or can't be checked.
+//
+// All nodes must have the same counts, even if those are wrong. Loading a snapshot computes the counts afresh, so a
+// node that restarted from a snapshot of this view would be the only one with the right counts. Without the snapshot,
+// the node replays the log and repeats the others' mistake. After maxSnapshotDelay, a snapshot is allowed anyway.
 func (c *Checker) AllowSnapshot(v *fsm.View) error {
 	wrongCounts, err := c.check(context.Background(), v)
 	if len(wrongCounts) > 0 {

@@ -12,7 +12,9 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
-// FieldFlags returns a flag for each field of an API object, as package noun describes it, followed by more.
+// This file has helpers that define and parse the flags which several commands share.
+
+// FieldFlags returns the flags that set the fields of an API object, and appends the flags in more.
 func FieldFlags(fields noun.Fields, more ...cli.Flag) (flags []cli.Flag) {
 	for _, f := range fields {
 		flags = append(flags, FieldFlag(f, "")...)
@@ -94,7 +96,7 @@ func (s *Session) Features() ([]string, error) {
 		return nil, err
 	}
 	for _, pattern := range patterns {
-		if _, err := path.Match(pattern, ""); err != nil {
+		if _, err := path.Match(pattern, ""); err != nil { // only checks the pattern's syntax
 			return nil, s.Usagef("--features: %.80q is not a name or a pattern such as mesh_*", pattern)
 		}
 	}
@@ -116,8 +118,8 @@ func (s *Session) Duration(flag string, fallback, minimum, maximum time.Duration
 	return d, nil
 }
 
-// ScaledFlag reads a flag that is a whole number of seconds or days, with or without a unit. It returns 0
-// if the flag is not set.
+// ScaledFlag reads a duration as a whole number of the unit that scale gives, which is seconds or days. The user may
+// write a plain number or add a unit. It returns 0 if the flag is not set.
 func (s *Session) ScaledFlag(flag string, scale noun.Scale, minimum, maximum uint32) (uint32, error) {
 	if !s.IsSet(flag) {
 		return 0, nil
@@ -159,7 +161,8 @@ func IsNodeID(id string) bool {
 	if id == "" || len(id) > maxLength || id[0] == '-' {
 		return false
 	}
-	return strings.Trim(id, "abcdefghijklmnopqrstuvwxyz0123456789-") == ""
+	isForbidden := func(r rune) bool { return !strings.ContainsRune("abcdefghijklmnopqrstuvwxyz0123456789-", r) }
+	return !strings.ContainsFunc(id, isForbidden)
 }
 
 // ListFlag parses a comma-separated flag. Empty and duplicate items are errors.

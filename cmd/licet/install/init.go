@@ -46,7 +46,7 @@ func runInit(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	recovered, err := recovery.Open(s)
+	recovered, err := recovery.Open(s) // nil without --recovery-file
 	if err != nil {
 		return err
 	}
@@ -65,13 +65,7 @@ func runInit(s *command.Session) error {
 	if err := inst.stopService(); err != nil {
 		return err
 	}
-	var clusterID string
-	c, err := inst.install(shared, func(c config.Config) error {
-		return inst.initDataDir(func() (err error) {
-			clusterID, err = createCluster(s, c, recovered)
-			return err
-		})
-	})
+	c, clusterID, err := inst.installFirstNode(s, shared, recovered)
 	if err != nil {
 		return err
 	}
@@ -85,6 +79,20 @@ func runInit(s *command.Session) error {
 	}
 	started := members != nil // without a system service, the operator has to start the node
 	return inst.printCreated(c, clusterID, join, started)
+}
+
+// installFirstNode writes the node's configuration and secrets, and creates the cluster. If creating the cluster fails,
+// initDataDir and install each undo their own changes.
+func (inst *installer) installFirstNode(
+	s *command.Session, shared config.Shared, recovered *recovery.Contents,
+) (installed config.Config, clusterID string, err error) {
+	installed, err = inst.install(shared, func(c config.Config) error {
+		return inst.initDataDir(func() (err error) {
+			clusterID, err = createCluster(s, c, recovered)
+			return err
+		})
+	})
+	return installed, clusterID, err
 }
 
 func (inst *installer) printCreated(c config.Config, id string, join joinCommand, started bool) error {
@@ -154,6 +162,7 @@ func initialSecrets(s *command.Session, recovered *recovery.Contents) (config.Sh
 	if recovered != nil {
 		shared = recovered.Shared
 	}
+	// A new cluster still needs a metrics token and a CA, and a recovery file may lack them too.
 	if shared.Files[server.MetricsTokenFile] == nil {
 		shared.Files[server.MetricsTokenFile] = newToken()
 	}
@@ -172,8 +181,8 @@ func initialSecrets(s *command.Session, recovered *recovery.Contents) (config.Sh
 	return shared, nil
 }
 
-// createCluster bootstraps the cluster in the data directory. The service never does that, so a node that loses its
-// data can't create a second cluster.
+// createCluster bootstraps the cluster in the data directory. The running server never does that, so a node that
+// loses its data can't create a second cluster.
 func createCluster(s *command.Session, c config.Config, recovered *recovery.Contents) (string, error) {
 	var discoveryTime time.Duration
 	if recovered != nil {

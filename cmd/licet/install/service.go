@@ -38,8 +38,11 @@ func (inst *installer) systemctl(verb string) error {
 
 // hasService reports whether systemd runs this node, as it does with the Linux package.
 func (inst *installer) hasService() bool {
-	_, err := os.Stat("/run/systemd/system")
-	return err == nil && inst.dir == systemDir && inst.systemctl("cat") == nil
+	if _, err := os.Stat("/run/systemd/system"); err != nil {
+		return false // systemd is not running
+	}
+	// `systemctl cat` succeeds only if the service is installed.
+	return inst.dir == systemDir && inst.systemctl("cat") == nil
 }
 
 // stopService stops a previously configured node that is waiting without data, to free its data directory.
@@ -50,8 +53,8 @@ func (inst *installer) stopService() error {
 	return inst.systemctl("stop")
 }
 
-// startService starts the service and waits until the node serves as a full member. It returns the
-// members, or nil if the operator has to start the node.
+// startService writes the connection file, starts the service, and waits until the node is a full member. It returns
+// the cluster's members, or nil if there is no service and the operator has to start the node.
 func (inst *installer) startService(c config.Config) ([]apiv1.Member, error) {
 	local, err := inst.writeConnectionFile(c)
 	if err != nil || !inst.hasService() {
@@ -65,6 +68,11 @@ func (inst *installer) startService(c config.Config) ([]apiv1.Member, error) {
 		return nil, err
 	}
 	defer node.Close()
+	return inst.awaitFullMember(node, c)
+}
+
+// awaitFullMember polls the node until checkFullMember succeeds, for up to startTimeout.
+func (inst *installer) awaitFullMember(node *client.Client, c config.Config) ([]apiv1.Member, error) {
 	ctx, cancel := context.WithTimeout(inst.Ctx(), startTimeout)
 	defer cancel()
 	slowWarning := time.After(slowStartAfter)
@@ -74,7 +82,7 @@ func (inst *installer) startService(c config.Config) ([]apiv1.Member, error) {
 		if err == nil {
 			return members, nil
 		}
-		if ctx.Err() == nil {
+		if ctx.Err() == nil { // the timeout's own error would hide the real reason
 			reason = err
 		}
 		select {
@@ -96,7 +104,7 @@ func (inst *installer) startService(c config.Config) ([]apiv1.Member, error) {
 // client certificate, and the CA if the connection file has none.
 func newLocalClient(s *command.Session, local connection.File, timeout time.Duration) (*client.Client, error) {
 	s.IgnoreLogin()
-	fromFlags, _ := s.ClientOptions() // a connection file need not exist yet
+	fromFlags, _ := s.ClientOptions() // this may fail for lack of a connection file, which local replaces
 	options := client.Options{
 		Endpoints:   local.Endpoints,
 		CA:          local.Authority(),
@@ -129,7 +137,7 @@ func checkFullMember(ctx context.Context, node *client.Client, c config.Config) 
 }
 
 // writeConnectionFile writes a connection file with the operator's token beside the configuration, so that
-// commands on this machine need no flags. Only those who can read the token can read it.
+// commands on this machine need no flags. The file is protected like the token's own file.
 func (inst *installer) writeConnectionFile(c config.Config) (connection.File, error) {
 	file, err := server.LocalConnection(c)
 	if err != nil {

@@ -127,7 +127,8 @@ func ListFiles(dir string) (list, damaged []File, err error) {
 		case plainSuffix:
 			list = append(list, f)
 		case packedSuffix:
-			// ReadDir sorts by name. While a file is being packed, both forms exist, and the packed one is used.
+			// While a file is being packed, both forms exist. ReadDir sorts by name, so the plain form has just been
+			// added to the list, and the packed one replaces it.
 			if n := len(list); n > 0 && list[n-1].First == first {
 				list = list[:n-1]
 			}
@@ -153,20 +154,22 @@ func readFirstSeq(path string) (uint64, error) {
 		return 0, err
 	}
 	defer func() { _ = source.Close() }() // it was only read
-	scanner := auditfile.NewLineScanner(File{Exported: true}.TextReader(source))
+	scanner := auditfile.NewLineScanner(text.NewReader(source))
 	if err := scanner.Scan(); err != nil {
 		if errors.Is(err, io.EOF) {
 			err = nil
 		}
 		return 0, err
 	}
-	switch record, err := auditfile.DecodeLine(scanner.Text); {
-	case err != nil: // the start of a damaged line may still have the number
-	case record.Header != nil:
-		return record.Header.First, nil
-	case record.Entry != nil:
-		return record.Entry.FirstSeq(), nil
+	if record, err := auditfile.DecodeLine(scanner.Text); err == nil {
+		switch {
+		case record.Header != nil:
+			return record.Header.First, nil
+		case record.Entry != nil:
+			return record.Entry.FirstSeq(), nil
+		}
 	}
+	// The start of a damaged line may still have the number.
 	return auditfile.PeekSeq(scanner.Text), nil
 }
 
@@ -182,19 +185,20 @@ func AllowsFolding(list []File) bool {
 	return false
 }
 
-// ListExcess is like ListFiles, and also returns how many files must be deleted so that a new one fits. The count
-// begins with the damaged copies, followed by the oldest files.
+// ListExcess is like ListFiles, and also returns how many files must be deleted so that a new one fits within
+// options.TotalBytes. The damaged copies are to be deleted first, and then the oldest files.
 func ListExcess(options Options) (list, damaged []File, excess int, err error) {
-	replaceMu.Lock()
+	replaceMu.Lock() // no file may be replaced while the sizes are added up
 	defer replaceMu.Unlock()
 	list, damaged, err = ListFiles(options.Dir)
 	all := slices.Concat(damaged, list)
-	total := options.FileBytes
+	total := options.FileBytes // room for the new file
 	for _, f := range all {
 		total += f.Size()
 	}
-	for ; excess < len(all) && total > options.TotalBytes; excess++ {
+	for excess < len(all) && total > options.TotalBytes {
 		total -= all[excess].Size()
+		excess++
 	}
 	return list, damaged, excess, err
 }

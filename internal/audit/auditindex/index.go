@@ -1,7 +1,8 @@
 // Package auditindex speeds up searches of a node's audit trail. It knows which blocks of entries a search can skip and
 // who requested seats recently, and estimates how much history fits on disk.
 //
-// A node writes new entries to plain files, and later compacts each of them into a packed file.
+// A node writes new entries to plain files, and later compacts each of them into a packed file. Entries are numbered
+// from 1. A term is a value in an entry that can be searched for, such as a user's name.
 package auditindex
 
 import (
@@ -32,9 +33,9 @@ type Index struct {
 	blocks  map[uint64]auditfile.Filter
 	layouts *auditfile.LayoutCache
 
-	// last is the last entry that was indexed. terms has the terms of its block so far, and entries counts that block's
-	// entries.
-	last    uint64
+	// last is the number of the last entry that was indexed.
+	last uint64
+	// terms and entries describe the block that is being filled: its terms so far, and how many entries it has.
 	terms   hashedTerms
 	entries int
 	// packedBytes estimates what each plain file will take once it is packed, by its first entry.
@@ -64,13 +65,20 @@ func (x *Index) Update(dir string, view *fsm.View, last uint64, yield func() err
 	if view != nil {
 		owners = view.OwnerOfName
 	}
-	// The first call supplies the current owners of pools. The deferred call records how far x.last has advanced.
+	// The list of requesters needs the pools' current owners before the indexing, and the new x.last afterwards.
 	x.requesters.setProgress(x.last, owners)
 	defer func() { x.requesters.setProgress(x.last, owners) }()
+	return x.indexPlainFiles(dir, view, plain, last, yield)
+}
+
+// indexPlainFiles adds the entries of the plain files that are not indexed yet, up to number last.
+func (x *Index) indexPlainFiles(
+	dir string, view *fsm.View, plain []auditdir.File, last uint64, yield func() error,
+) error {
 	var yieldErr error
-	after := max(x.last, lastPacked)
-	err = auditdir.Follow(dir, view, after, func(entry *trail.Write) bool {
-		previousSeq := max(after, x.last)
+	after := max(x.last, plain[0].First-1)
+	err := auditdir.Follow(dir, view, after, func(entry *trail.Write) bool {
+		previousSeq := max(after, x.last) // addTerms advances x.last
 		x.requesters.recordGap(previousSeq, entry)
 		// Keep the file that holds this entry at plain[0].
 		for len(plain) > 1 && plain[1].First <= entry.Seq {
@@ -102,6 +110,7 @@ func (x *Index) addTerms(entry *trail.Write) {
 	startsBlock := entry.Seq%BlockEntries == 1
 	followsGap := entry.Seq != x.last+1
 	if startsBlock || followsGap {
+		// A block with a gap never reaches BlockEntries, and so gets no filter.
 		x.terms = hashedTerms{hashes: make([]uint64, 0, len(x.terms.hashes))}
 		x.entries = 0
 	}

@@ -17,11 +17,14 @@ import (
 	"github.com/licet/licet/internal/audit/fold"
 )
 
+// This file keeps a list of who has requested seats recently, and in which audit entries. Index.Update adds the new
+// entries as they are written, and Index.Recall fills in older ones. Entries are identified by their number, Seq.
+
 const (
 	// RecentPeriod is how long the index remembers who requested seats.
 	RecentPeriod = 31 * 24 * time.Hour
 	// maxRequesters bounds recentRequesters. When it is full, the customer with the most requesters loses the older
-	// half of them (rule M6).
+	// half of them. If a cluster hosts several customers, a busy one thus can't displace the others (rule M6).
 	maxRequesters = 200_000
 	// maxEntriesPerRequester is how many entry numbers are remembered for each requester. It is more than one page of a
 	// person's events needs.
@@ -32,9 +35,10 @@ const (
 // Pool is empty if no pool matched the request.
 type Requester struct{ User, Client, Pool string }
 
-// VisitRequesters visits the people whose seats or requests appear in an audit entry and its outcome.
+// VisitRequesters visits the people whose seats or requests appear in an audit entry and its outcome. The outcome
+// of a bulk command has one item for each of its commands, and any other outcome is a single item.
 func VisitRequesters(entry *trail.Write, outcome *fsmpb.Outcome, visit func(Requester)) {
-	var bodies []*fsmpb.Body
+	var bodies []*fsmpb.Body // decoded only when they are needed
 	for i, item := range fold.OutcomeItems(outcome) {
 		for _, change := range item.GetSeatChanges() {
 			holder := seats.NamesOf(change, item)
@@ -45,7 +49,8 @@ func VisitRequesters(entry *trail.Write, outcome *fsmpb.Outcome, visit func(Requ
 		if len(item.GetSeatChanges()) > 0 || !mayRequestSeats {
 			continue
 		}
-		// Denials, and all entries of earlier rules revisions, have the name only in the command.
+		// The outcome lists no changed seats if the checkout was denied, or if an old version wrote the entry. The
+		// names are then only in the command.
 		if bodies == nil {
 			bodies = decodeCommands(entry)
 		}
@@ -76,9 +81,9 @@ type recentRequesters struct {
 	// byPool has the requesters of each pool, and size counts them all.
 	byPool map[string]*poolRequesters
 	size   int
-	// last is the newest entry that was read.
+	// last is the number of the newest entry that was read.
 	last uint64
-	// unreadUpTo is the last entry that Update skipped. Recall reads the skipped entries.
+	// unreadUpTo is the number of the last entry that Recall still has to read, or 0 if there is none.
 	unreadUpTo uint64
 	// incompleteUpTo is the entry up to which requesters may be unknown, because the audit trail has a gap or because
 	// they were dropped as too old.
@@ -100,6 +105,17 @@ func (r *recentRequesters) ownerOf(pool string) string {
 
 // makeRoom drops the older half of the requesters of the customer who has the most.
 func (r *recentRequesters) makeRoom() {
+	customer, pools := r.largestCustomer()
+	var times []int64
+	r.forEach(pools, func(_ Requester, record requesterRecord) { times = append(times, record.lastMs) })
+	slices.Sort(times)
+	medianMs := times[len(times)/2]
+	lastDropped := r.prune(pools, medianMs+1) // includes the median, in case all times are equal
+	r.evictedUpTo[customer] = max(r.evictedUpTo[customer], lastDropped)
+}
+
+// largestCustomer returns the customer who has the most requesters, and that customer's pools.
+func (r *recentRequesters) largestCustomer() (string, []string) {
 	pools := map[string][]string{}
 	sizes := map[string]int{}
 	largest := ""
@@ -111,12 +127,7 @@ func (r *recentRequesters) makeRoom() {
 			largest = owner
 		}
 	}
-	var times []int64
-	r.forEach(pools[largest], func(_ Requester, record requesterRecord) { times = append(times, record.lastMs) })
-	slices.Sort(times)
-	median := times[len(times)/2]
-	lastDropped := r.prune(pools[largest], median+1)
-	r.evictedUpTo[largest] = max(r.evictedUpTo[largest], lastDropped)
+	return largest, pools[largest]
 }
 
 // key identifies a requester within a pool. It is a hash, because a map with the names as keys would have to hash
@@ -183,7 +194,7 @@ func (r *requesterRecord) insertEarlier(position int, seq uint64) {
 func (r *recentRequesters) addEntry(entry *trail.Write, outcome *fsmpb.Outcome) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.byPool == nil {
+	if r.byPool == nil { // at the first call, and after ForgetRequesters
 		r.byPool = map[string]*poolRequesters{}
 		r.evictedUpTo = map[string]uint64{}
 		r.size = 0
@@ -192,24 +203,29 @@ func (r *recentRequesters) addEntry(entry *trail.Write, outcome *fsmpb.Outcome) 
 		if r.size >= maxRequesters {
 			r.makeRoom()
 		}
-		requesters := r.byPool[requester.Pool]
-		if requesters == nil {
-			requesters = &poolRequesters{indexByKey: map[uint64]int32{}}
-			r.byPool[requester.Pool] = requesters
-		}
-		key := requester.key()
-		i, known := requesters.indexByKey[key]
-		if !known {
-			i = requesters.add(requesterRecord{key: key, user: requester.User, client: requester.Client})
-			r.size++
-		}
-		requesters.records[i].addEntry(entry)
+		r.findOrAddRecord(requester).addEntry(entry)
 	})
 	if entry.WallMs-r.prunedMs > (24 * time.Hour).Milliseconds() {
 		r.prunedMs = entry.WallMs
 		lastDropped := r.prune(nil, entry.WallMs-RecentPeriod.Milliseconds())
 		r.incompleteUpTo = max(r.incompleteUpTo, lastDropped)
 	}
+}
+
+// findOrAddRecord returns a requester's record. The caller holds the lock.
+func (r *recentRequesters) findOrAddRecord(requester Requester) *requesterRecord {
+	requesters := r.byPool[requester.Pool]
+	if requesters == nil {
+		requesters = &poolRequesters{indexByKey: map[uint64]int32{}}
+		r.byPool[requester.Pool] = requesters
+	}
+	key := requester.key()
+	i, known := requesters.indexByKey[key]
+	if !known {
+		i = requesters.add(requesterRecord{key: key, user: requester.User, client: requester.Client})
+		r.size++
+	}
+	return &requesters.records[i]
 }
 
 // poolsOrAll returns pools, or all known pools if pools is nil.
@@ -299,9 +315,9 @@ func (x *Index) ForgetRequesters() {
 	x.requesters.unreadUpTo = x.last
 }
 
-// Recall adds the requesters of the recent entries that Update did not read: the entries of packed files after a start,
-// and all entries after an erasure. Only the goroutine that calls Update may call it. Recall calls yield after each
-// entry, and stops if yield returns an error.
+// Recall adds the requesters of the recent entries that Update did not read. After a start, these are the entries
+// in compressed files, and after ForgetRequesters, all entries. Only the goroutine that calls Update may call Recall.
+// Recall calls yield after each entry, and stops if yield returns an error.
 func (x *Index) Recall(dir string, nowMs int64, yield func() error) error {
 	upTo := x.requesters.unreadUpTo
 	if upTo == 0 {

@@ -1,8 +1,11 @@
 // Package export continuously copies a node's audit trail to a file or a syslog server.
+//
+// Audit entries (trail.Write) are numbered by Seq, and linked by a chain of hashes. Routine entries may be left out.
+// The next entry then has a Fold, which says how many are missing and has the hash after them, so that the chain can
+// still be verified. For example, if entries 7 to 9 are left out, entry 10 has a Fold of 3 rows, and its FirstSeq is 7.
 package export
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -63,8 +66,8 @@ type Copier struct {
 	// Dir is the directory of the entries. Name names the file that holds the position.
 	Dir, Name string
 	Target    Target
-	// Folds makes the copier skip ("fold") heartbeats and repeated denials, once the node drops them from its own
-	// files.
+	// Folds makes the copier skip heartbeats and repeated denials, provided that the node's own files are in a format
+	// that allows leaving them out.
 	Folds bool
 	// Failed is called for the first of a series of failures, and Recovered once entries sent since then are durable.
 	// Lost is called for entries that were deleted before they were copied.
@@ -226,24 +229,31 @@ func (c *Copier) readBatch() (entries []Outgoing, more bool, err error) {
 		// An entry that carries the count of dropped repeats must be sent, or that count would be lost.
 		countsRepeats := entry.Occurrences() > 1
 		if folding && !countsRepeats && c.repeats.CanSkip(entry) {
-			c.firstSkipped = cmp.Or(c.firstSkipped, entry.FirstSeq())
+			c.skipEntry(entry)
 		} else {
-			entries = append(entries, c.withSkipped(entry, before))
+			entries = append(entries, c.prepareOutgoing(entry, before))
 		}
 		return len(entries) < maxBatchEntries && size < maxBatchBytes
 	})
 	return entries, more, err
 }
 
-// withSkipped prepares an entry for sending. It ends the current run of skipped entries, and records the run in the
-// entry's Fold. For example, if entries 7 to 9 were skipped, the Fold of entry 10 has 3 rows and the hash chain after
-// entry 9. before is the hash chain before entry.FirstSeq(), or nil if it is not known.
-func (c *Copier) withSkipped(entry *trail.Write, before *auditfile.Hash) Outgoing {
+// skipEntry begins a run of skipped entries, unless one has begun already.
+func (c *Copier) skipEntry(entry *trail.Write) {
+	if c.firstSkipped == 0 {
+		c.firstSkipped = entry.FirstSeq()
+	}
+}
+
+// prepareOutgoing prepares an entry for sending. It ends the current run of skipped entries, and records the run in the
+// entry's Fold. before is the hash chain before entry.FirstSeq(), or nil if it is not known.
+func (c *Copier) prepareOutgoing(entry *trail.Write, before *auditfile.Hash) Outgoing {
 	first := c.firstSkipped
 	c.firstSkipped = 0
 	if first == 0 {
 		return Outgoing{Write: entry, Before: before}
 	}
+	// The Fold needs the hash after entry number Seq-1. If that hash is unknown, the run can't be recorded.
 	precedingHash := before
 	if entry.FirstSeq() < entry.Seq {
 		// The node has itself dropped the entries directly before this one, and has kept the hash after them.
@@ -295,7 +305,7 @@ func (c *Copier) publishProgress() {
 	c.progress.Sent = c.lastSent
 	c.progress.Failing = c.failureReported
 	if c.opened {
-		c.progress.Sent = max(c.lastSent, c.lastRead)
+		c.progress.Sent = max(c.lastSent, c.lastRead) // skipped entries count as progress too
 	}
 }
 
@@ -334,7 +344,7 @@ func (c *Copier) savePosition() error {
 		c.Recovered()
 	}
 	if last == 0 {
-		return nil
+		return nil // nothing is durable yet
 	}
 	if saved, err := c.loadPosition(); err == nil && saved == last {
 		return nil

@@ -16,6 +16,11 @@ import (
 	"github.com/licet/licet/internal/desktop"
 )
 
+// The keeper is a child process of an application, and sends it a line for each state of its seat: "waiting", "held"
+// with a deadline, or "lost". A seat is either a lease that is renewed online, or a borrow, which is stored on this
+// computer for offline use. A seat may come with shared resources, such as test rigs, and its replacement must then
+// have the same ones.
+
 const (
 	// pollInterval is how soon the application hears of a renewal. The shortest TTL is ten seconds.
 	pollInterval = 500 * time.Millisecond
@@ -80,7 +85,7 @@ func (k *keeper) requestRetry() {
 // heldSeat is a seat together with the client and the background work that must be stopped with it.
 type heldSeat struct {
 	*desktop.Seat
-	// client is nil if there is no connection file, and the seat is borrowed.
+	// client is nil for a borrowed seat on a computer that has no connection file.
 	client  *client.Client
 	tracker *desktop.Tracker
 	// mayStillExist is true while the cluster may have kept the lease of a lost seat.
@@ -91,7 +96,8 @@ type heldSeat struct {
 	stopExtending func()
 }
 
-// keepSeat takes a seat and keeps it until ctx ends. It fails earlier only in the first attempt.
+// keepSeat takes a seat and keeps it until ctx ends. If it can't get the first seat, it fails at once. After
+// that, it replaces each seat that is lost.
 func (k *keeper) keepSeat(ctx context.Context) error {
 	k.activates = k.verb == "activate"
 	held, err := k.acquireSeat(ctx, k.nextRequest(), &heldSeat{})
@@ -103,7 +109,8 @@ func (k *keeper) keepSeat(ctx context.Context) error {
 	for err == nil {
 		cause := k.watchSeat(ctx, held)
 		// The client gives up a lease that it can't renew in time, but the cluster may still have that lease.
-		held.mayStillExist = !held.Lease().Borrow && errors.Is(held.Err(), client.ErrLost) && !endedOnPurpose(cause)
+		lostOnlineLease := !held.Lease().Borrow && errors.Is(held.Err(), client.ErrLost)
+		held.mayStillExist = lostOnlineLease && !endedOnPurpose(cause)
 		if ctx.Err() != nil {
 			held.release(context.WithoutCancel(ctx))
 			return ctx.Err()
@@ -124,13 +131,14 @@ func (k *keeper) keepSeat(ctx context.Context) error {
 // replaceBorrow gets a seat after a borrow has ended. Unlike regainSeat, it reports no loss if it succeeds quickly.
 func (k *keeper) replaceBorrow(ctx context.Context, old *heldSeat, cause error) (*heldSeat, error) {
 	if errors.Is(cause, desktop.ErrReturned) {
-		k.activates = false // to activate again unasked would undo the return
+		k.activates = false // the user has returned the seat, so don't borrow it again
 	}
 	cause = desktop.BorrowEnded(cause)
 	reported := make(chan struct{})
 	reportTimer := time.AfterFunc(lossReportDelay, func() {
 		defer close(reported)
-		k.reportLost(cause, true)
+		const willRetry = true
+		k.reportLost(cause, willRetry)
 	})
 	old.release(ctx)
 	r := k.nextRequest()
@@ -172,8 +180,8 @@ func (k *keeper) acquireSeat(ctx context.Context, r desktop.Request, old *heldSe
 	return nil, desktop.WithBorrow(err, borrowErr)
 }
 
-// resumeLease renews a lost lease, because checking it in and out again would give the seat to the queue. It returns
-// neither a seat nor an error if a checkout is worth trying.
+// resumeLease renews a lost lease, because checking it in and out again would give the seat to the queue. It records in
+// old what it learns about the lease. It returns neither a seat nor an error if a new checkout is worth trying.
 func (k *keeper) resumeLease(ctx context.Context, c *client.Client, old *heldSeat) (*desktop.Seat, error) {
 	resumed, err := c.Resume(ctx, k.Checkout, old.Lease())
 	old.forgotten = client.IsForgotten(err)
@@ -211,7 +219,8 @@ func (k *keeper) reportTicket(t apiv1.Ticket) {
 	k.reportState(func() line { return l })
 }
 
-// reportBorrowBusy tells an application that it waits for the user's other programs to leave the borrow.
+// reportBorrowBusy reports that the user's other programs occupy the borrowed seat. To the application, this looks like
+// being first in a queue.
 func (k *keeper) reportBorrowBusy() {
 	k.reportTicket(apiv1.Ticket{State: apiv1.TicketStateWaiting, Position: 1})
 }
@@ -231,13 +240,15 @@ func (k *keeper) reportHeld(h *heldSeat) {
 
 // deadline returns how long the application may rely on the seat, and until when on the wall clock.
 func (h *heldSeat) deadline() (time.Duration, time.Time) {
-	// The wall clock comes first: a sleep between the two readings then shortens the deadline.
+	// Read the wall clock before the time left. If the computer is suspended in between, the deadline is then too
+	// early, which is safe.
 	now := time.Now().Round(0) // without the monotonic reading
 	left := h.Left()
 	if h.Lease().Borrow {
 		// Advance the deadline in steps, so that the application doesn't get a new one at every poll.
 		const step = maxBorrowDeadline / 3
-		left = min(left, now.Truncate(step).Add(maxBorrowDeadline).Sub(now))
+		latest := now.Truncate(step).Add(maxBorrowDeadline)
+		left = min(left, latest.Sub(now))
 	}
 	return left, now.Add(left)
 }
@@ -269,7 +280,7 @@ func (k *keeper) watchSeat(ctx context.Context, held *heldSeat) error {
 	var reportedEnd time.Time
 	var reportedLease uint64
 	for {
-		// After a sleep no time is left, and nothing is reported until the seat is back or lost.
+		// If the computer was suspended, no time may be left. Nothing is then reported until a renewal or a loss.
 		left, until := held.deadline()
 		lease := held.Lease().ID
 		changed := lease != reportedLease || until.Sub(reportedEnd).Abs() > minDeadlineChange
@@ -324,22 +335,20 @@ func (k *keeper) regainSeat(ctx context.Context, old *heldSeat, cause error) (*h
 	if k.releasesAtLoss(old) {
 		old.release(ctx)
 	}
-	var lastCode apiv1.Code // of the last loss that was reported; clearing it forces a new report
+	// A failed attempt is reported only if its error code differs from reportedCode.
+	const reportAgain apiv1.Code = ""
+	reportedCode := reportAgain
 	for pause := time.Duration(0); ; pause = min(2*pause+time.Second, maxPause) {
-		if old.mayStillExist {
-			// Retry often, because the cluster keeps the lease for only part of a TTL once it is back.
-			const attemptsPerTTL = 6
-			pause = min(pause, time.Duration(old.Lease().TTL)*time.Second/attemptsPerTTL)
-		}
+		pause = old.limitRetryPause(pause)
 		retryDue := retryTimer(retry, pause)
-		if code := client.CodeOf(cause); code != lastCode && ctx.Err() == nil {
+		if code := client.CodeOf(cause); code != reportedCode && ctx.Err() == nil {
 			k.reportLost(cause, retry)
-			lastCode = code
+			reportedCode = code
 		}
 		select {
 		case <-retryDue:
 		case <-k.retryRequested:
-			lastCode = "" // the application expects a reply, even if the error stays the same
+			reportedCode = reportAgain // the application expects a reply, even if the error stays the same
 		case <-ctx.Done():
 			old.release(context.WithoutCancel(ctx))
 			return nil, ctx.Err()
@@ -352,15 +361,25 @@ func (k *keeper) regainSeat(ctx context.Context, old *heldSeat, cause error) (*h
 		cause = err
 		if k.resourcesGone(cause) {
 			retry = false
-			lastCode = "" // the application must learn that the retries have stopped
+			reportedCode = reportAgain // the application must learn that the retries have stopped
 		}
 		if k.isWaiting() {
-			lastCode = "" // the application must learn that it is no longer in the queue
+			reportedCode = reportAgain // the application must learn that it is no longer in the queue
 		}
 		if client.CodeOf(err) == client.CodeUnreachable {
 			pause = 0 // the client has paused between its own attempts
 		}
 	}
+}
+
+// limitRetryPause shortens the pause between attempts while the lost lease may still exist. After an outage, the
+// cluster keeps the lease for only part of a TTL, and an attempt must fall within that time.
+func (h *heldSeat) limitRetryPause(pause time.Duration) time.Duration {
+	if !h.mayStillExist {
+		return pause
+	}
+	const attemptsPerTTL = 6
+	return min(pause, time.Duration(h.Lease().TTL)*time.Second/attemptsPerTTL)
 }
 
 // releasesAtLoss reports whether a lost lease is returned at once. A lease of shared resources stays

@@ -1,5 +1,8 @@
 // Package sidecar offers a client.Roster or a client.Headcount over local HTTP, so that a web application in any
 // language can use named users. It decides nothing itself. docs/reference/license-service.md describes its requests.
+//
+// With a roster, licet keeps the list of users. With a headcount, the application keeps the list, and reports only how
+// many users are active in each area (class of users).
 package sidecar
 
 import (
@@ -25,7 +28,8 @@ type Service struct {
 	operations map[string]operation
 }
 
-// operation handles one path. Its requests must have exactly the listed fields.
+// operation handles one path. Its requests must have exactly the listed fields. If run returns an error, its other
+// result is ignored.
 type operation struct {
 	fields []string
 	run    func(context.Context, request) (any, error)
@@ -71,7 +75,7 @@ type result struct {
 
 var allowed = result{Allowed: true}
 
-// license is the response to a login. Its own fields are always present, so that applications need not check.
+// license is the response to a login. Empty values are sent too, so applications needn't check for missing fields.
 type license struct {
 	result
 	Area        string            `json:"area"`
@@ -116,7 +120,7 @@ func (s *Service) status() status {
 	}
 	terms := cmp.Or(current.Terms, new(signed.PermitTerms))
 	for name, area := range current.Areas {
-		// The permit's allocation includes the overdraft, whereas the response lists the two separately.
+		// The cluster's allocation includes the overdraft, whereas the response lists the two separately.
 		area.Allocation -= terms.Overdraft[name]
 		out.Areas[name] = areaStatus{area, terms.Overdraft[name]}
 	}
@@ -150,8 +154,10 @@ func OpenHeadcount(ctx context.Context, c *client.Client, o client.InstallationO
 			if err := headcount.Renew(ctx); err != nil {
 				return nil, err
 			}
-			// The cluster holds the license for a minute, in which the application creates the user.
-			return allowed, headcount.Add(ctx, r.area, func() error { return nil })
+			// Add normally calls a function that creates the user. Here the application does that after the response,
+			// and the cluster holds the license for a minute meanwhile.
+			createNothing := func() error { return nil }
+			return allowed, headcount.Add(ctx, r.area, createNothing)
 		}},
 		"/v1/report": {[]string{"active"}, func(ctx context.Context, r request) (any, error) {
 			if err := checkAreas(r.active, headcount.Status().Areas); err != nil {
@@ -209,8 +215,8 @@ func (c *counts) set(active apiv1.Quantities) {
 	c.updated = time.Now()
 }
 
-// raise is like set, but keeps a recent count that is higher. One of the application's workers may have counted its
-// users just before another worker took the last license.
+// raise is like set, but keeps a recent count that is higher. For example, one worker of the application counts 9
+// users, and another then adds and reports the 10th. If the late 9 replaced the 10, a used license would seem free.
 func (c *counts) raise(active apiv1.Quantities) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

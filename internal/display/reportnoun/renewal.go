@@ -16,14 +16,19 @@ import (
 	"github.com/licet/licet/internal/system/lazy"
 )
 
+// This file formats the reports that help with renewing a contract: how many seats to buy, prices, the weekly pattern
+// of usage, and chargeback.
+//
+// A column is written as {name, visibility, title in the console, value}. inList shows it in lists, and ifUsed only if
+// some row has a value. A name such as "advice|action" is "advice" for scripts, and "action" for people.
+
 type (
 	recommendation = recommend.Recommendation
 	weekHour       = stats.WeekHour
 	charge         = report.Charge
 )
 
-// Recommendations are the columns of the recommendation. Each column has a name for the command line, its visibility
-// there, a title for the console, and a value. If a name has a "|", scripts see its left side and people its right.
+// Recommendations are the columns of the recommendations, with a row for each product.
 var Recommendations = newTable([]column[recommendation]{
 	{"product", inList, "", func(x recommendation) any { return ProductName(x) }},
 	{"advice|action", inList, "", func(x recommendation) any { return x.Advice }},
@@ -50,7 +55,7 @@ func twoDecimals(x float64) string { return strconv.FormatFloat(x, 'f', 2, 64) }
 // PoolSentences returns the PoolSentence of each pool that was simulated.
 func PoolSentences(product recommend.Recommendation) (lines []string) {
 	for _, pool := range product.Pools {
-		if pool.Why != "" {
+		if wasSimulated := pool.Why != ""; wasSimulated {
 			lines = append(lines, PoolSentence(pool))
 		}
 	}
@@ -124,22 +129,25 @@ var WeekHours = newTable([]column[weekHour]{
 })
 
 // WeekGrid has the averages of a week, with a row for each hour and a column for each day. A star
-// marks an hour with denials.
+// marks an hour with denials. week lists the hours in order, one day after another.
 func WeekGrid(week []stats.WeekHour) (header []string, rows [][]string) {
+	const hoursPerDay = 24
 	header = []string{"HOUR"}
-	rows = make([][]string, 24)
+	rows = make([][]string, hoursPerDay)
 	for hour := range rows {
 		rows[hour] = []string{fmt.Sprintf("%02d:00", hour)}
 	}
 	for i, hour := range week {
-		if i%24 == 0 {
+		hourOfDay := i % hoursPerDay
+		if hourOfDay == 0 {
 			header = append(header, strings.ToUpper(hour.Weekday))
 		}
-		cell := noun.FormatValue(showIf(hour.Hours > 0, hour.Average))
+		hasData := hour.Hours > 0
+		cell := noun.FormatValue(showIf(hasData, hour.Average))
 		if hour.Denials > 0 {
 			cell += "*"
 		}
-		rows[i%24] = append(rows[i%24], cell)
+		rows[hourOfDay] = append(rows[hourOfDay], cell)
 	}
 	return header, rows
 }
@@ -155,7 +163,9 @@ func Charges(by string) noun.Table[charge] {
 	})
 }
 
-// Curves lists the simulated scenarios of some recommendations, with the columns of the what-if report.
+// Curves returns a table of the simulations behind some recommendations. A scenario is a pool with one number of seats,
+// and a curve is all scenarios of a pool. Each row has the product, the pool, a label and the columns of Scenarios.
+// The label comes in two columns, because scripts and people get different words for the recommended scenario.
 func Curves(list []recommend.Recommendation) (header []string, rows [][]string) {
 	var scenarios []replay.Scenario
 	var leadingCells [][]string
@@ -187,13 +197,14 @@ func Mark(pool recommend.PoolResult, x replay.Scenario) string {
 	return scenarioLabel(pool, x, "recommended")
 }
 
-func scenarioLabel(pool recommend.PoolResult, candidate replay.Scenario, recommended string) string {
+// scenarioLabel is Mark with a choice of the word for the recommended scenario.
+func scenarioLabel(pool recommend.PoolResult, candidate replay.Scenario, recommendedWord string) string {
 	var labels []string
 	if candidate.SeatChange == 0 {
 		labels = append(labels, "today")
 	}
 	if candidate.SeatChange == pool.Change() {
-		labels = append(labels, recommended)
+		labels = append(labels, recommendedWord)
 	}
 	return strings.Join(labels, ", ")
 }

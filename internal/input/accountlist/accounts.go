@@ -22,7 +22,7 @@ const MaxFile = 128 << 20
 
 // Account is one account of a list.
 type Account struct {
-	// Name is as it was typed, without spaces around it.
+	// Name is as it was typed, without spaces around it. Area is the class of named users that the account is in.
 	Name, Area string
 	// ExternalID is the directory's permanent id of the person; empty if the list has none.
 	ExternalID string
@@ -34,11 +34,11 @@ type Account struct {
 
 // Record returns the account's cells, in the order of Columns.
 func (a Account) Record() []string {
-	state := "Yes"
+	active := "Yes"
 	if a.Blocked {
-		state = "No"
+		active = "No"
 	}
-	return []string{a.Name, a.Area, state}
+	return []string{a.Name, a.Area, active}
 }
 
 // List is the result of reading a file. It has 1 to accounts.MaxListed accounts.
@@ -135,20 +135,20 @@ func FindByLine(list []Account, line int) (a Account, found bool) {
 	return a, true
 }
 
-// Write returns a list as CSV, with each account on the line that it was read from, so that errors about
-// the CSV have the line numbers of the original file. It returns nil unless the line numbers increase and
-// are at least 2, which is not so for the recipients of a mail.
+// Write returns a list as CSV. It inserts blank lines to keep each account on the line that it was read from, so that
+// errors about the CSV have the line numbers of the original file. It returns nil if that is impossible, because an
+// account is on the header's line or several share a line, as the recipients of an e-mail do.
 func Write(list []Account) []byte {
 	var out strings.Builder
 	out.WriteString(text.FormatCSVRow(Columns) + ",externalId\n")
-	line := 2
+	nextLine := 2 // line 1 is the header
 	for _, a := range list {
-		if a.Line < line {
+		if a.Line < nextLine {
 			return nil
 		}
-		out.WriteString(strings.Repeat("\n", a.Line-line))
+		out.WriteString(strings.Repeat("\n", a.Line-nextLine))
 		out.WriteString(text.FormatCSVRow(append(a.Record(), a.ExternalID)) + "\n")
-		line = a.Line + 1
+		nextLine = a.Line + 1
 	}
 	return []byte(out.String())
 }

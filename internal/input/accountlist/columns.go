@@ -8,8 +8,9 @@ import (
 	"github.com/licet/licet/internal/system/lazy"
 )
 
-// columnSurvey chooses columns by their values, where their titles are not enough. The plan methods each return one, so
-// that all of them share a single pass over the rows.
+// columnSurvey is the work that remains if a column can't be chosen by its title, but only by its values. Each plan
+// method (planName, planID and so on) either sets its column at once and returns an empty survey, or returns a survey
+// that sets the column later. All surveys then share a single pass over the rows.
 type columnSurvey struct {
 	// observe is called for each row, and decide after the last one. Either may be nil.
 	observe func(row)
@@ -84,7 +85,8 @@ func (t *table) planName() (survey columnSurvey, err error) {
 			t.fallbackName = t.firstColumn(shortLoginTitles)
 		}
 		// If a column of logins was preferred to the column "name", the list may have people without a login.
-		t.nameOptional = candidates.name != nil && t.name != candidates.name.column
+		hasColumnCalledName := candidates.name != nil
+		t.nameOptional = hasColumnCalledName && t.name != candidates.name.column
 		return err
 	}
 	return survey, nil
@@ -99,7 +101,7 @@ var providerID = lazy.Regexp(
 // directory's ids.
 func (t *table) planID() (survey columnSurvey, err error) {
 	switch {
-	case strings.EqualFold(t.options.ID, noColumn):
+	case strings.EqualFold(t.options.ID, noColumn): // the user has turned ids off
 		return survey, nil
 	case t.options.ID != "":
 		t.id, err = t.columnForOption(t.options.ID, t.options.displayName(OptionID))
@@ -172,7 +174,8 @@ func (t *table) findClassColumn() column {
 	found := slices.Concat(t.columnsWithKey("objectclass"), t.columnsWithKey("objecttype"),
 		t.columnsWithKey("odatatype"), t.columnsWithKey("membertype"))
 	// A column "Type" has the class only in an export of Active Directory's console, which has these titles.
-	if len(t.columnsWithKey("userlogonname"))+len(t.columnsWithKey("prewindows2000logonname")) > 0 {
+	isConsoleExport := len(t.columnsWithKey("userlogonname"))+len(t.columnsWithKey("prewindows2000logonname")) > 0
+	if isConsoleExport {
 		found = append(found, t.columnsWithKey("type")...)
 	}
 	if len(found) == 0 {

@@ -35,12 +35,13 @@ var (
 func ParseLicenseDate(text string) (time.Time, bool) {
 	m := licenseDate().FindStringSubmatch(text)
 	if m == nil {
-		at, err := time.Parse("2006-1-2", text)
+		at, err := time.Parse("2006-1-2", text) // the other allowed form, as in 2026-12-31
 		return at, err == nil
 	}
 	date := m[0]
 	year := parseCount(m[2])
-	// For never, vendors write the year 0 or 1900, a year that nobody will see, or "permanent", which counts as year 0.
+	// Vendors write "never" as the year 0 or 1900, or as a year in the far future. The word "permanent" has no year,
+	// and so gives 0 too.
 	if year < 1970 || year > 2199 {
 		return time.Time{}, true
 	}
@@ -89,6 +90,7 @@ func (l *Log) readLicenseFile(name, text string) (found bool) {
 		statement := strings.Join(fields, " ")
 		// An invalid line is reported only if its keyword is in capitals. Others are probably prose from an e-mail.
 		exactKeyword := keyword == fields[0]
+		// licenseTexts maps each known statement to the field files of its licenseLine. Both refer to the same set.
 		filesWithStatement := l.licenseTexts[statement]
 		switch {
 		case !ok && exactKeyword:
@@ -118,7 +120,7 @@ func readLicenseLine(keyword string, fields []string) (license licenseLine, ok b
 	license = licenseLine{Feature: Feature{Name: fields[nameField], Daemon: fields[daemonField]}, keyword: keyword}
 	license.options = map[string]string{}
 	if keyword == "LICENSE" {
-		license.Name, license.Daemon = license.Daemon, license.Name
+		license.Name, license.Daemon = license.Daemon, license.Name // RLM has them in the opposite order
 	}
 	for _, field := range fields[versionField:] {
 		key, value, _ := strings.Cut(field, "=")
@@ -161,7 +163,8 @@ func (license licenseLine) sharing() *Sharing {
 		User: strings.Contains(letters, "U"), Host: strings.Contains(letters, "H"),
 		Display: strings.Contains(letters, "D"),
 	}
-	if s.Shared && !s.User && !s.Host && letters != "SITE" {
+	canApplyToLog := s.User || s.Host || letters == "SITE" // with SITE, all sessions share
+	if s.Shared && !canApplyToLog {
 		return nil
 	}
 	return s

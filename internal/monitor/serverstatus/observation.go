@@ -23,12 +23,14 @@ import (
 )
 
 // A server's status is sent to the cluster as an observation. A large one is split into parts, each of which is one
-// API request and becomes one command of the state machine.
+// API request and becomes one command of the state machine. In licet, each feature of the server becomes a product with
+// its own pool. A holder is one checkout of a feature.
 
 const (
 	// partBytes limits a part as protobuf. As JSON it may be twice as long, which nodes accept by default.
 	partBytes = fsm.MaxBody - 4096
-	// Each feature and holder counts as at least this size, which also keeps their number within its limit.
+	// A part also has a maximum number of features and of holders. Each of them counts as at least this many bytes, so
+	// that a part within partBytes can't exceed those numbers.
 	featureBytes = partBytes/monitoring.MaxObservedFeatures + 1
 	holderBytes  = partBytes/monitoring.MaxObservedLines + 1
 	// frameBytes is the protobuf overhead of a nested message.
@@ -47,7 +49,8 @@ type Options struct {
 	ValidFor uint32
 	// Features has the patterns of the features to monitor, as for Matches.
 	Features []string
-	// Log goes with the first request. Logged has the vendor daemons whose checkouts are in the log.
+	// Log has events from the server's log file, and is sent with the first part. Logged lists the vendor daemons whose
+	// checkouts that file records.
 	Log    *apiv1.ObservedLog
 	Logged []string
 }
@@ -65,8 +68,8 @@ func Matches(patterns []string, name string) bool {
 // is at least one request. The request for an empty status makes the server's pools stale.
 func (s Status) Parts(o Options) (parts []apiv1.Observation, skipped []Skipped) {
 	features, skipped := s.nameFeatures(o)
-	empty := apiv1.Observation{Server: o.Server, ValidFor: o.ValidFor, Partial: s.Partial && len(features) > 0}
-	part := empty
+	template := apiv1.Observation{Server: o.Server, ValidFor: o.ValidFor, Partial: s.Partial && len(features) > 0}
+	part := template
 	bytesLeft := partBytes
 	if o.Log != nil {
 		part.Log = o.Log
@@ -84,7 +87,7 @@ func (s Status) Parts(o Options) (parts []apiv1.Observation, skipped []Skipped) 
 			// Each part covers a range of feature names. End this range, and begin the next with this feature.
 			part.Before = observed.Name
 			parts = append(parts, part)
-			part = empty
+			part = template
 			bytesLeft = partBytes
 			part.From = observed.Name
 		}
@@ -100,9 +103,12 @@ func productName(server, feature string) string {
 	const hashLength = 6
 	name := invalidNameChars().ReplaceAllString(feature, "_")
 	bytesLeft := monitoring.MaxMonitoredName - len(seats.MonitoredPoolName(server, ""))
-	if len(name) > bytesLeft && bytesLeft > 2*hashLength {
-		hash := hashOf(feature) >> (64 - 4*hashLength) // the first hexadecimal digits
-		return fmt.Sprintf("%s-%0*x", name[:bytesLeft-hashLength-1], hashLength, hash)
+	hasRoomForHash := bytesLeft > 2*hashLength // otherwise too little of the name would remain
+	if len(name) > bytesLeft && hasRoomForHash {
+		const hashBits, bitsPerHexDigit = 64, 4
+		shortHash := hashOf(feature) >> (hashBits - bitsPerHexDigit*hashLength)
+		prefix := name[:bytesLeft-len("-")-hashLength]
+		return fmt.Sprintf("%s-%0*x", prefix, hashLength, shortHash)
 	}
 	return name
 }
@@ -172,10 +178,12 @@ func (f namedFeature) whySkipped(server string, sameName int) string {
 
 // IsLogged reports whether a log that covers the given vendor daemons has all checkouts of the feature.
 func (f Feature) IsLogged(daemons []string) bool {
-	missing := func(own string) bool {
-		return !slices.ContainsFunc(daemons, func(logged string) bool { return strings.EqualFold(own, logged) })
+	for _, own := range f.Daemons {
+		if !slices.ContainsFunc(daemons, func(logged string) bool { return strings.EqualFold(own, logged) }) {
+			return false
+		}
 	}
-	return len(daemons) > 0 && !slices.ContainsFunc(f.Daemons, missing)
+	return len(daemons) > 0
 }
 
 // expiries returns the earliest dates on which licenses expire. A license is valid until the end of its last day.
@@ -215,7 +223,7 @@ func (f namedFeature) toObserved(o Options) (observed apiv1.ObservedFeature, siz
 		Name: f.product, Issued: quantity(f.Issued), InUse: quantity(f.InUse), Reserved: quantity(f.Reserved),
 		Queued: quantity(f.Queued), Dated: f.Expiries != nil, Expiries: f.expiries(), Logged: f.IsLogged(o.Logged),
 	}
-	size = featureBytes + len(observed.Expiries)*holderBytes
+	size = featureBytes + len(observed.Expiries)*holderBytes // an expiry counts like the smallest holder
 	for i, line := range f.linesWithRepeatsLast() {
 		h := line.toObservedHolder()
 		holderSize := holderSizeInPart(h)
@@ -230,8 +238,9 @@ func (f namedFeature) toObserved(o Options) (observed apiv1.ObservedFeature, siz
 	return observed, size, 0
 }
 
-// toObservedHolder converts a line of the status. Rest has the words after the host, where a user name with spaces may
-// continue. Mark is a short hash that tells this checkout from others.
+// toObservedHolder converts a line of the status. A user name with spaces makes the line ambiguous: "Ann Lee pc1" may
+// be read as user Ann on host Lee. Rest therefore passes on the remaining words, here "pc1". Mark is a short hash that
+// distinguishes this checkout from others.
 func (l HolderLine) toObservedHolder() apiv1.ObservedHolder {
 	return apiv1.ObservedHolder{
 		User:   userName(l.User),

@@ -45,7 +45,7 @@ type Status struct {
 // Skipped is a feature without usable seat counts. Why is a clause such as "it is uncounted".
 type Skipped struct {
 	Name, Why  string
-	Unreadable bool // it has an error or is cut off; no Feature then has its name
+	Unreadable bool // the feature has an error or is truncated, and so is missing from Status.Features
 }
 
 // Feature is a feature of FlexNet or a product of RLM. Its numbers count seats, from 0 to 1e9. InUse excludes
@@ -57,7 +57,7 @@ type Feature struct {
 	Queued                  int64        // requests in the server's own queue
 	// Daemons has the feature's vendor daemon. If the output doesn't say which one that is, it has all listed daemons.
 	Daemons []string
-	// Qualified is true if another daemon has a feature of the same name.
+	// Qualified is true if the name needs the daemon as a qualifier, because another daemon has the same feature.
 	Qualified bool
 	// Expiries has the seats that expire, by their last day. The zero time stands for never, and 0 seats for an
 	// unknown number. It is nil if the text has no date.
@@ -68,10 +68,13 @@ type Feature struct {
 type HolderLine struct {
 	User, Machine string // in FlexNet's lines, a guess if the user's name has spaces
 	RawHolder     string // begins with the whole name of the user, which may have spaces
-	Mark          string // version, handle and start, which stay the same while the line lasts
+	Mark          string // identifies the checkout from one status to the next: its version, handle and start time
 	Seats         int64  // from 0 to 1e9
 }
 
+// These patterns match the lines about a server itself. A banner is the heading of a server's status. The others match
+// lines such as "lic1: license server UP", "Cannot connect to ..." and "... (-15,570)". RLM has a table instead, in
+// which Yes or No says whether a server runs.
 var (
 	banner  = lazy.Regexp(`^(Flexible License Manager|License server status|Vendor daemon status|rlm status on)`)
 	running = lazy.Regexp(`^\S+(: (license server )?UP\b| \d+ Yes \d+$)`)
@@ -90,6 +93,7 @@ type entry struct {
 
 // parser tries both formats on each line, because the banner that identifies a server may be missing.
 type parser struct {
+	// Each embedded type has the state for one kind of section.
 	flexNet
 	rlm
 	daemonList
@@ -113,14 +117,16 @@ func Read(r io.Reader) (Status, error) {
 			MaxBytes>>20, statusCommands)
 	}
 	if err == nil {
-		input, err = io.ReadAll(text.NewReader(bytes.NewReader(input))) // text.Decode gives up at a stray NUL
+		// Convert the input to UTF-8. Unlike text.Decode, the reader tolerates stray NUL bytes.
+		input, err = io.ReadAll(text.NewReader(bytes.NewReader(input)))
 	}
 	if err != nil {
 		return Status{}, fmt.Errorf("the input can't be read: %w", err)
 	}
 	p := parser{rlm: rlm{vendors: map[string]*vendor{}}}
 	for raw := range strings.Lines(string(input)) {
-		p.parseLine(normaliseLine(raw), !strings.HasSuffix(raw, "\n"))
+		truncated := !strings.HasSuffix(raw, "\n")
+		p.parseLine(normaliseLine(raw), truncated)
 	}
 	p.endSection()
 	for _, v := range p.vendors {
@@ -148,16 +154,21 @@ func (p *parser) parseLine(line string, truncated bool) {
 	switch {
 	case banner().MatchString(line):
 		p.endSection()
-		p.partial = p.partial || p.isDown()
-		p.isStatus = true
-		p.up = false
-		p.serverError = ""
+		p.beginServerStatus()
 	case running().MatchString(line):
 		p.up = true
 	case failure().MatchString(line), errorCode().MatchString(line):
 		p.endSection()
 		p.serverError = cmp.Or(p.serverError, line)
 	}
+}
+
+// beginServerStatus handles a banner. It notes whether the previous server was down, and resets that state.
+func (p *parser) beginServerStatus() {
+	p.partial = p.partial || p.isDown()
+	p.isStatus = true
+	p.up = false
+	p.serverError = ""
 }
 
 // endSection finishes the FlexNet feature or the RLM section that is being read.
@@ -186,7 +197,7 @@ func (p *parser) noFeaturesError() error {
 }
 
 // normaliseLine gives a line's words with single spaces. Each word is decoded alone, since clients send names in
-// their own encodings, and a scrambled display must not change how anything else is read.
+// their own encodings, and invalid bytes in one name must not change how the other words are read.
 func normaliseLine(raw string) string {
 	words := strings.FieldsFunc(raw[:min(len(raw), maxLine)], func(r rune) bool {
 		return unicode.IsSpace(r) || unicode.IsControl(r)

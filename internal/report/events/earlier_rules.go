@@ -12,6 +12,8 @@ import (
 // Early revisions of the state machine's rules wrote audit entries that don't list their changes of seats. This file
 // infers those changes from each command and its outcome. Ledger.End is the time of the latest entry, and so serves as
 // the current time. A ticket is a place in a queue, and an offer holds free seats until the ticket claims them.
+// A lease lingers if its seats stay reserved for its user for a while after the check-in. All users of a project share
+// one seat.
 
 // The command numbers, which identify a command if the audit trail omits its body.
 const (
@@ -30,7 +32,7 @@ type inferenceState struct {
 	changesListed bool
 	// lingering are the leases that linger, the oldest first.
 	lingering map[UserKey][]*Lease
-	// offersDue are the pools in which an offer may be due.
+	// offersDue are the pools that have waiting tickets and have changed, so that inferOffers must look at them.
 	offersDue map[*poolState]bool
 	// ticketsExamined counts the tickets that were considered for an offer. A test uses it to bound the work.
 	ticketsExamined uint64
@@ -73,10 +75,12 @@ func (l *Ledger) inferChanges(kind uint32, body *fsmpb.Body, outcome *fsmpb.Outc
 	case outcome.GetTicket().GetTicket() != nil:
 		l.inferTicket(outcome.GetTicket())
 		if body.GetKeepTicket() != nil {
-			// Renewing a ticket frees nothing, and looks the same under later rules.
+			// Keeping a ticket alive frees no seats, so no offer can follow. Such an entry also lists no changes under
+			// later rules, where offers must not be inferred.
 			return
 		}
 	case outcome.GetProject().GetProject() != nil:
+		// The project has moved to another product.
 		project := outcome.GetProject().Project
 		const seatsPerProject = 1
 		l.convertProject(SharedKey{project.Pool, project.Project}, project.Product, seatsPerProject)
@@ -105,34 +109,44 @@ func (l *Ledger) inferRefusal(kind uint32, body *fsmpb.Body, outcome *fsmpb.Outc
 	l.emitDenial(checkout, body, outcome.Refusal)
 }
 
+// inferGrant begins a new lease, and removes the ticket or the lingering lease that it replaces.
 func (l *Ledger) inferGrant(body *fsmpb.Body, outcome *fsmpb.Outcome) {
 	record := outcome.GetLease().Lease
 	checkout := l.checkoutOf(body, outcome)
-	claimed := body.GetClaimOffer().GetTicket()
+	claimedTicket := body.GetClaimOffer().GetTicket() // 0 for a direct checkout
 	pool := l.pool(record.Pool)
-	l.removeTicket(claimed)
+	l.removeTicket(claimedTicket)
 	if record.Project == "" && pool.Pool.Linger > 0 {
-		// The new lease takes over the seats of one that lingers for the same user.
-		list := l.lingering[UserKey{record.Pool, record.Product, record.User}]
-		if i := slices.IndexFunc(list, func(lease *Lease) bool { return !l.hasJustExpired(lease.Ends) }); i >= 0 {
-			l.endLease(list[i].ID)
-		}
+		l.takeOverLingeringLease(record)
 	}
-	if l.shared[SharedKey{record.Pool, record.Project}] != nil {
-		// The project is open, so the user needs no ticket for its token.
-		forSameToken := func(queued *ticket) bool {
-			wanted := queued.checkout
-			return wanted.Project == record.Project && wanted.User == record.User && wanted.Product == record.Product
-		}
-		if i := slices.IndexFunc(pool.tickets, forSameToken); i >= 0 {
-			l.removeTicket(pool.tickets[i].id)
-		}
+	projectHasSeat := l.shared[SharedKey{record.Pool, record.Project}] != nil
+	if projectHasSeat {
+		l.removeProjectTicket(pool, record)
 	}
-	l.beginLease(outcome.GetLease(), l.addedSeats(record), checkout, claimed)
+	l.beginLease(outcome.GetLease(), l.addedSeats(record), checkout, claimedTicket)
 }
 
-// hasJustExpired reports whether an expiry is due but not applied yet. An expiry that is long overdue was postponed
-// by an outage (rule D2).
+// takeOverLingeringLease ends the oldest lease that lingers for the user of a new lease, which gets its seats.
+func (l *Ledger) takeOverLingeringLease(record *fsmpb.LeaseRecord) {
+	list := l.lingering[UserKey{record.Pool, record.Product, record.User}]
+	if i := slices.IndexFunc(list, func(lease *Lease) bool { return !l.hasJustExpired(lease.Ends) }); i >= 0 {
+		l.endLease(list[i].ID)
+	}
+}
+
+// removeProjectTicket removes the ticket with which a user was waiting for the project that they have now joined.
+func (l *Ledger) removeProjectTicket(pool *poolState, record *fsmpb.LeaseRecord) {
+	forSameProject := func(queued *ticket) bool {
+		wanted := queued.checkout
+		return wanted.Project == record.Project && wanted.User == record.User && wanted.Product == record.Product
+	}
+	if i := slices.IndexFunc(pool.tickets, forSameProject); i >= 0 {
+		l.removeTicket(pool.tickets[i].id)
+	}
+}
+
+// hasJustExpired reports whether a lease or ticket has reached its end, and the leader is about to remove it. If the
+// end is long past, an outage must have postponed it (rule D2), so the lease or ticket is still valid.
 func (l *Ledger) hasJustExpired(end time.Time) bool {
 	return !l.End.Before(end) && l.End.Sub(end) <= maxExpiryDelay
 }
@@ -194,7 +208,7 @@ func (l *Ledger) inferExpiry(expired *fsmpb.Expired) {
 			expiries = append(expiries, expiry{id: id, at: known.Ends})
 			continue
 		}
-		// Borrows end by the wall clock, before all others.
+		// The lease is borrowed or unknown. The state machine ends borrowed leases first, so they need no sorting.
 		l.endLease(id)
 		l.inferOffers()
 	}
@@ -237,13 +251,17 @@ func (l *Ledger) inferPool(body *fsmpb.Body, changed *fsmpb.PoolChanged) {
 // but one must have been made, because no request waits while seats are free. That inference doesn't hold for shared
 // pools or pools with reservations, so their offers count only from the first audit entry that mentions them.
 func (l *Ledger) inferOffers() {
-	reserves := func(p *fsmpb.PoolProduct) bool { return len(p.Reservations) > 0 }
+	hasReservations := func(p *fsmpb.PoolProduct) bool { return len(p.Reservations) > 0 }
 	for pool := range l.offersDue {
 		delete(l.offersDue, pool)
-		if pool.Active && !pool.Deleting && !pool.Pool.Shared && !slices.ContainsFunc(pool.Pool.Products, reserves) {
-			for l.inferNextOffer(pool) {
-				// Each call makes one offer.
-			}
+		if !pool.Active || pool.Deleting {
+			continue
+		}
+		if pool.Pool.Shared || slices.ContainsFunc(pool.Pool.Products, hasReservations) {
+			continue
+		}
+		for l.inferNextOffer(pool) {
+			// Each call makes one offer.
 		}
 	}
 }
@@ -257,7 +275,7 @@ func (l *Ledger) inferNextOffer(pool *poolState) bool {
 		product := queued.checkout.Product
 		switch {
 		case len(cappedProducts) == len(pool.waiting):
-			// Every product for which tickets wait has reached its cap.
+			// pool.waiting has one key for each product with waiting tickets, so all of those have reached their caps.
 			return false
 		case queued.offered() || slices.Contains(cappedProducts, product):
 			continue

@@ -13,9 +13,10 @@ import (
 	"github.com/licet/licet/internal/report/replay"
 )
 
-// A debug log has a line for each session, even if several sessions share a seat. The license file says which sessions
-// share (the sharing rule). Without that file, licet replays the log with and without sharing, to see which fits. If
-// both do, the recommendation is a range. A holder is a user on a host, given as an index into the log's Holders.
+// This file works out how many seats the sessions in a FlexNet or RLM debug log took. The log has a line for each
+// checkout (Out) and check-in (In), even if several sessions share a seat. The license file says which sessions share
+// (the sharing rule). Without that file, licet replays the log with and without sharing, to see which fits. If both do,
+// licet recommends a range of seats. A holder is a user on a host, given as an index into the log's Holders.
 
 // usualSharing is the rule that licet tries if it knows of none.
 var usualSharing = serverlog.Sharing{Shared: true, User: true, Host: true}
@@ -28,6 +29,7 @@ type sessionGroup struct {
 }
 
 // seats returns the seats that the group takes: those of its largest session, once for every rule.Limit sessions.
+// For example, with a limit of 4, five sessions of one seat each take two seats.
 func (g *sessionGroup) seats(rule serverlog.Sharing) uint64 {
 	sessions := uint64(len(g.sizes))
 	if sessions == 0 {
@@ -51,7 +53,7 @@ func (g *sessionGroup) apply(entry serverlog.Entry) {
 	case entry.Kind == serverlog.In:
 		oldSize := g.removeClosestSession(seats)
 		g.addSession(calc.SubOrZero(oldSize, seats))
-	default:
+	default: // a session has taken more seats
 		oldSize := g.removeClosestSession(seats)
 		g.addSession(oldSize + seats)
 	}
@@ -84,6 +86,7 @@ func (p *logPlayer) applySharing(entry serverlog.Entry) (holder uint32, seats ui
 	if !p.sharing.Shared {
 		return entry.Holder, uint64(entry.Seats)
 	}
+	// Sessions are in the same group if they agree in the fields that the rule names.
 	var key serverlog.Holder
 	if p.sharing.User {
 		key.User = p.log.Holders[entry.Holder].User
@@ -108,13 +111,15 @@ func (p *logPlayer) applySharing(entry serverlog.Entry) (holder uint32, seats ui
 // sharingEvidence is what the last 12 months of a log look like under one rule.
 type sharingEvidence struct {
 	peak uint64
-	// lastExcess is when more seats were last in use than the server has today. lastDenial is the time of the last
-	// denial for lack of seats.
-	lastExcess, lastDenial int64
-	// denialsByUsage counts those denials by the seats in use, and holdersDenied those of holders who had a seat.
+	// lastExcess is the last Unix time at which more seats were in use than the server has today, or 0.
+	lastExcess int64
+	// lastDenial is the Unix time of the last denial for lack of seats.
+	lastDenial int64
+	// denialsByUsage counts such denials by the number of seats that were in use at the time.
 	denialsByUsage map[uint64]int
-	holdersDenied  int
-	// parallel is true if a holder had several checkouts, and multiSeat if a checkout took several seats.
+	// holdersDenied counts the denials of holders who already had a seat.
+	holdersDenied int
+	// parallel is true if a holder had several checkouts at once, and multiSeat if a checkout took several seats.
 	parallel, multiSeat bool
 }
 
@@ -164,12 +169,13 @@ func (e sharingEvidence) explainsDenials(other sharingEvidence) bool {
 	return e.denialsByUsage[e.peak] >= factor*other.denialsByUsage[other.peak]+margin
 }
 
-// chooseSharing sets the likeliest rule. It returns another rule that the log allows too, or nil.
-func (f *loggedFeature) chooseSharing(until time.Time) (other *serverlog.Sharing) {
+// chooseSharing sets f.sharing to the likeliest rule; the default is no sharing. If the log also fits a second rule,
+// chooseSharing returns that alternative, and otherwise nil.
+func (f *loggedFeature) chooseSharing(until time.Time) (alternative *serverlog.Sharing) {
 	rule := f.license.Sharing
 	switch {
 	case f.log.CountsSeats(f.daemon.name):
-		return nil // this kind of log already allows for shared seats
+		return nil // this kind of log records seats instead of sessions
 	case rule != nil && rule.Shared:
 		f.sharing = *rule
 		var noSharing serverlog.Sharing
@@ -184,27 +190,30 @@ func (f *loggedFeature) chooseSharing(until time.Time) (other *serverlog.Sharing
 }
 
 // inferSharingFromLog is chooseSharing for a feature whose license is unknown or doesn't mention sharing. A program
-// can ask for sharing all the same.
-func (f *loggedFeature) inferSharingFromLog(until time.Time) (other *serverlog.Sharing) {
+// can ask for sharing all the same. It also sets f.exceedsSeats if even the chosen rule needs more seats than exist.
+func (f *loggedFeature) inferSharingFromLog(until time.Time) (alternative *serverlog.Sharing) {
 	var noSharing serverlog.Sharing
 	unshared := f.gatherEvidence(noSharing, until)
 	f.exceedsSeats = unshared.impossible(until)
-	licenseFitsLog := f.license.Sharing != nil && !f.exceedsSeats
-	if !unshared.parallel || licenseFitsLog {
+	if !unshared.parallel {
+		return nil // nobody had two sessions at once, so there was nothing to share
+	}
+	licenseSaysUnshared := f.license.Sharing != nil // chooseSharing has handled the licenses that allow sharing
+	if licenseSaysUnshared && !f.exceedsSeats {
 		return nil
 	}
 	shared := f.gatherEvidence(usualSharing, until)
 	likely, certain := f.compareSharing(unshared, shared, until)
-	other = &usualSharing
+	alternative = &usualSharing
 	if likely {
 		f.sharing = usualSharing
-		other = &noSharing
+		alternative = &noSharing
 		f.exceedsSeats = shared.impossible(until)
 	}
 	if certain {
 		return nil
 	}
-	return other
+	return alternative
 }
 
 // compareSharing says whether sharing is likely, and whether that conclusion is certain, from the evidence without
@@ -273,7 +282,7 @@ func (f *loggedFeature) addSharingAlternative(
 		condition = "a user's sessions on one host share a seat"
 	}
 	nextStep := "The vendor's license file would settle that, so add it to the logs."
-	if f.license.Seats > 0 {
+	if hasLicenseFile := f.license.Seats > 0; hasLicenseFile {
 		nextStep = "The license file doesn't settle that, so check whether the server's status counts each session."
 	}
 	why := fmt.Sprintf("If %s, you need %s. %s", condition, phrase.CountOf(*variant.Needed, "seat"), nextStep)

@@ -20,6 +20,8 @@ import (
 	"github.com/licet/licet/internal/report/internal/calc"
 )
 
+// A replay sends a pool's recorded requests to a copy of the pool with another size, to see who would have got seats.
+
 // replayName is the name of the cluster, the contract and the actor in a replay.
 const replayName = "replay"
 
@@ -32,8 +34,10 @@ type stateAllocator struct {
 	run      *simulation
 	state    *fsm.State
 	logIndex uint64
-	// handle is the holder's secret, which all requests share. distinct is nil if the seats are interchangeable.
-	handle   []byte
+	// handle is the secret that proves ownership of a lease or ticket. All requests use the same one.
+	handle []byte
+	// distinct tracks seats that are requested by name, such as test rigs. It is nil if the seats are interchangeable,
+	// and its methods accept that.
 	distinct *distinctSeats
 	// leases and tickets are the active ones, by ID. renewedMs is when they were last renewed.
 	leases, tickets map[uint64]*Request
@@ -61,7 +65,8 @@ func newStateAllocator(run *simulation, pool *fsmpb.Pool) *stateAllocator {
 
 // adaptPoolForReplay removes the settings of a pool that must not deny or end a replayed request.
 func adaptPoolForReplay(pool *fsmpb.Pool) {
-	// Nothing expires in a replay, and restrictions and tokens have already allowed its requests.
+	// Nothing may expire during a replay. Access rules are dropped, because the requests passed them when they were
+	// recorded.
 	pool.Contract = replayName
 	pool.MoreContracts = nil
 	pool.ValidUntilMs = 0
@@ -74,7 +79,7 @@ func adaptPoolForReplay(pool *fsmpb.Pool) {
 	stored := &seats.Pool{Pool: pool}
 	pool.TrustCallerGroups = new(stored.TrustsCaller())
 	for _, product := range pool.Products {
-		// The replay's contract has the terms that were in effect, which already include the pool's stricter ones.
+		// Seat and Sessions say which sessions share a seat. replayContract supplies the values that were in effect.
 		product.Seat = ""
 		product.Sessions = 0
 		product.Restriction = nil
@@ -144,6 +149,12 @@ func (d *Demand) replayContract(begin, end time.Time) *signed.Contract {
 // execute applies a command at the replay's current time, after any renewals that are due. It returns nil after an
 // error.
 func (a *stateAllocator) execute(body *fsmpb.Body) *fsmpb.Outcome {
+	a.renewUpToNow()
+	return a.applyAt(a.run.nowMs, body)
+}
+
+// renewUpToNow renews all leases and tickets once for each renewalMs that has passed, so that none of them expires.
+func (a *stateAllocator) renewUpToNow() {
 	for a.renewedMs+renewalMs <= a.run.nowMs {
 		a.renewedMs += renewalMs
 		for _, id := range slices.Sorted(maps.Keys(a.leases)) {
@@ -155,7 +166,6 @@ func (a *stateAllocator) execute(body *fsmpb.Body) *fsmpb.Outcome {
 			a.applyAt(a.renewedMs, &fsmpb.Body{Kind: &fsmpb.Body_KeepTicket{KeepTicket: keep}})
 		}
 	}
-	return a.applyAt(a.run.nowMs, body)
 }
 
 // applyAt applies a command as the next log entry, at a time in Unix milliseconds. It returns nil after an error.
@@ -166,7 +176,7 @@ func (a *stateAllocator) applyAt(at int64, body *fsmpb.Body) *fsmpb.Outcome {
 	if a.run.err != nil {
 		return nil
 	}
-	// The audit trail has the groups that the pool found, so a replay needs no lists of members.
+	// A recorded checkout lists the groups that its user was in, so a replay needn't define any groups.
 	command.Ip = body.GetCheckout().GetIp()
 	command.Groups = body.GetCheckout().GetVouchedGroups()
 	const term = 1 // a replay has no elections
@@ -177,7 +187,7 @@ func (a *stateAllocator) applyAt(at int64, body *fsmpb.Body) *fsmpb.Outcome {
 		return nil
 	}
 	// Waits has the waiting times of the tickets that got an offer in this entry.
-	if a.state.Waits() != nil {
+	if madeOffers := a.state.Waits() != nil; madeOffers {
 		a.queueChanged = true
 	}
 	return outcomes[0]
@@ -194,7 +204,7 @@ func (a *stateAllocator) checkOut(request *Request, recorded *fsmpb.Checkout) (r
 	checkout.User = cmp.Or(checkout.User, replayName)
 	checkout.Client = cmp.Or(checkout.Client, replayName)
 	if checkout.BorrowDays > 0 {
-		checkout.BorrowDays = seats.MaxCheckoutDays
+		checkout.BorrowDays = seats.MaxCheckoutDays // the borrow must last until the replay releases it
 	}
 	outcome := a.execute(&fsmpb.Body{Kind: &fsmpb.Body_Checkout{Checkout: checkout}})
 	for _, change := range outcome.GetSeatChanges() {
@@ -229,10 +239,7 @@ func (a *stateAllocator) recordLease(request *Request, outcome *fsmpb.Outcome) b
 func (a *stateAllocator) release(request *Request) {
 	switch {
 	case request == nil:
-		for more := true; more; {
-			outcome := a.execute(&fsmpb.Body{Kind: &fsmpb.Body_Expire{Expire: &fsmpb.Expire{}}})
-			more = outcome.GetExpired().GetMore()
-		}
+		a.expireLingeringSeats()
 	case request.acquiredMs == 0: // it is still queued
 		leave := &fsmpb.LeaveQueue{Ticket: request.id, Holder: a.handle}
 		a.execute(&fsmpb.Body{Kind: &fsmpb.Body_LeaveQueue{LeaveQueue: leave}})
@@ -245,6 +252,14 @@ func (a *stateAllocator) release(request *Request) {
 			a.execute(&fsmpb.Body{Kind: &fsmpb.Body_Revoke{Revoke: &fsmpb.Revoke{Lease: request.id}}})
 		}
 		delete(a.leases, request.id)
+	}
+}
+
+// expireLingeringSeats frees the seats that were kept for their last user after a check-in, if that time is over.
+func (a *stateAllocator) expireLingeringSeats() {
+	for more := true; more; {
+		outcome := a.execute(&fsmpb.Body{Kind: &fsmpb.Body_Expire{Expire: &fsmpb.Expire{}}})
+		more = outcome.GetExpired().GetMore()
 	}
 }
 

@@ -59,7 +59,7 @@ type DenialCounter struct {
 type denialKey struct {
 	group, setting string
 	reason         refusals.Code
-	scarce         bool
+	isShortage     bool
 }
 
 // Add counts the requests of a pool up to a moment.
@@ -68,7 +68,8 @@ func (c *DenialCounter) Add(demand *Demand, until time.Time) error {
 		return err
 	}
 	for _, request := range demand.Requests {
-		for i := range len(request.laterAttempts) + 1 {
+		attempts := 1 + len(request.laterAttempts)
+		for i := range attempts {
 			attempt := request.attemptAt(i)
 			grantedAtOnce := attempt.code == ""
 			if grantedAtOnce || !demand.includes(attempt) {
@@ -76,8 +77,10 @@ func (c *DenialCounter) Add(demand *Demand, until time.Time) error {
 			}
 			count := c.countAttempt(demand, request, attempt)
 			switch {
-			case i > 0 || !demand.ShouldCount(request):
-				// A request's outcome is counted only once, under its first attempt.
+			case i > 0:
+			// A request's outcome is counted only once, under its first attempt.
+			case !demand.ShouldCount(request):
+				// The request only retries an earlier one, or is outside the report's period.
 			case request.isJob:
 				count.Jobs++
 			default:
@@ -102,9 +105,9 @@ func (c *DenialCount) addOutcome(outcome outcome) {
 // countAttempt adds an attempt to the count for its group and reason, and returns that count.
 func (c *DenialCounter) countAttempt(demand *Demand, request *Request, attempt *attempt) *DenialCount {
 	key := denialKey{
-		reason:  attempt.code,
-		setting: events.SettingByDenial[attempt.code],
-		scarce:  events.IsShortage(attempt.code),
+		reason:     attempt.code,
+		setting:    events.SettingByDenial[attempt.code],
+		isShortage: events.IsShortage(attempt.code),
 	}
 	user := events.LowerUser(attempt.checkout.User)
 	if attempt.gotTicket {
@@ -127,7 +130,7 @@ func (c *DenialCounter) countAttempt(demand *Demand, request *Request, attempt *
 		count = &DenialCount{
 			Group:      key.group,
 			Reason:     key.reason,
-			IsShortage: key.scarce,
+			IsShortage: key.isShortage,
 			Setting:    key.setting,
 			seenUsers:  map[string]struct{}{},
 		}
@@ -149,7 +152,7 @@ func (c *DenialCounter) Counts() []*DenialCount {
 			cmp.Compare(b.Attempts, a.Attempts),
 			cmp.Compare(a.Reason, b.Reason),
 			cmp.Compare(a.Setting, b.Setting),
-			cmp.Compare(calc.OneIf(b.IsShortage), calc.OneIf(a.IsShortage)),
+			cmp.Compare(calc.OneIf(b.IsShortage), calc.OneIf(a.IsShortage)), // shortages first
 		)
 	})
 	return list

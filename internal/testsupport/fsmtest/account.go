@@ -87,7 +87,7 @@ func ImportBody(serial uint64, list []*fsmpb.ListedAccount) *fsmpb.Body {
 	}}}
 }
 
-// StageBody uploads one part of a long list of accounts.
+// StageBody uploads ("stages") one part of a list that is too long for one command. staging identifies the upload.
 func StageBody(serial uint64, staging string, part uint32, list []*fsmpb.ListedAccount) *fsmpb.Body {
 	return &fsmpb.Body{
 		Kind: &fsmpb.Body_StageAccounts{
@@ -96,7 +96,7 @@ func StageBody(serial uint64, staging string, part uint32, list []*fsmpb.ListedA
 	}
 }
 
-// SyncBody syncs an instance with a directory's list.
+// SyncBody updates an instance's accounts from a list of users, such as an export of Active Directory.
 func SyncBody(serial uint64, list []*fsmpb.ListedAccount) *fsmpb.Body {
 	return &fsmpb.Body{Kind: &fsmpb.Body_SyncAccounts{SyncAccounts: &fsmpb.SyncAccounts{
 		Serial: serial, Accounts: list,
@@ -108,14 +108,15 @@ func DropBody(serial uint64, staging string) *fsmpb.Body {
 	return &fsmpb.Body{Kind: &fsmpb.Body_DropStaged{DropStaged: &fsmpb.DropStaged{Serial: serial, Staging: staging}}}
 }
 
-// EmptySyncBody returns a sync with an empty list for the given areas.
+// EmptySyncBody syncs the given areas with an empty list. maxBlocked is how many accounts the sync may block for being
+// missing from the list.
 func EmptySyncBody(serial uint64, maxBlocked uint32, areas ...string) *fsmpb.Body {
 	return &fsmpb.Body{Kind: &fsmpb.Body_SyncAccounts{SyncAccounts: &fsmpb.SyncAccounts{
 		Serial: serial, BlockMissing: maxBlocked, Areas: areas,
 	}}}
 }
 
-// SyncStagedBody syncs an instance with a list that StageBody has uploaded.
+// SyncStagedBody syncs an instance with a list that StageBody has uploaded. The command has only the list's checksum.
 func SyncStagedBody(serial uint64, staging string, parts uint32, list []*fsmpb.ListedAccount) *fsmpb.Body {
 	sum := accounts.ListedSum(list)
 	return &fsmpb.Body{Kind: &fsmpb.Body_SyncAccounts{SyncAccounts: &fsmpb.SyncAccounts{

@@ -58,6 +58,7 @@ func (c *converter) writePool(name string, d *apiv1.PoolDefinition) []byte {
 	if d.LoginDomain != "" {
 		fmt.Fprintf(w, "login_domain: %s\n", yamlString(d.LoginDomain))
 	}
+	// FlexNet sets the linger time for each feature, but a pool has only one, so quote the lines of all features.
 	var lingerLines []int
 	for name := range d.Products {
 		lingerLines = append(lingerLines, c.features[name].linger.line)
@@ -77,18 +78,23 @@ func (c *converter) writePool(name string, d *apiv1.PoolDefinition) []byte {
 		fmt.Fprintln(w, "limits:")
 	}
 	for _, limit := range d.Limits {
-		w.writeSources("  ", c.limitLines[limit.Name])
-		each := ""
-		if limit.Each != "" {
-			each = ", each: " + limit.Each
-		}
-		members := formatMembers(limit.Users, limit.Groups, limit.Machines, limit.Networks)
-		fmt.Fprintf(w, "  - {name: %s, seats: %d, product: %s%s%s}\n",
-			yamlString(limit.Name), limit.Seats, yamlString(limit.Product), each, members)
+		w.writeLimit(limit, c.limitLines[limit.Name])
 	}
 	return []byte(w.String())
 }
 
+func (w *yamlWriter) writeLimit(limit apiv1.SeatLimit, sourceLine int) {
+	w.writeSources("  ", sourceLine)
+	each := ""
+	if limit.Each != "" {
+		each = ", each: " + limit.Each
+	}
+	members := formatMembers(limit.Users, limit.Groups, limit.Machines, limit.Networks)
+	fmt.Fprintf(w, "  - {name: %s, seats: %d, product: %s%s%s}\n",
+		yamlString(limit.Name), limit.Seats, yamlString(limit.Product), each, members)
+}
+
+// writeNumber writes a setting below its source lines, unless the number is 0.
 func (w *yamlWriter) writeNumber(indent, field string, n uint64, lines ...int) {
 	if n != 0 {
 		w.writeSources(indent, lines...)
@@ -97,14 +103,14 @@ func (w *yamlWriter) writeNumber(indent, field string, n uint64, lines ...int) {
 }
 
 // formatMembers formats the non-empty lists as further fields of a one-line mapping, as in ", users: [joe]".
-func formatMembers(users, groups, machines, networks []string) (text string) {
-	fields := []string{"users", "groups", "machines", "networks"}
-	for i, list := range [][]string{users, groups, machines, networks} {
-		if len(list) > 0 {
-			text += ", " + fields[i] + ": " + yamlList(list)
+func formatMembers(users, groups, machines, networks []string) string {
+	field := func(name string, list []string) string {
+		if len(list) == 0 {
+			return ""
 		}
+		return ", " + name + ": " + yamlList(list)
 	}
-	return text
+	return field("users", users) + field("groups", groups) + field("machines", machines) + field("networks", networks)
 }
 
 func (w *yamlWriter) writeRestriction(indent, field string, access *accessLists, r *apiv1.Restriction) {
@@ -112,21 +118,28 @@ func (w *yamlWriter) writeRestriction(indent, field string, access *accessLists,
 		return
 	}
 	fmt.Fprintf(w, "%s%s:\n", indent, field)
-	// writeLists takes one list for each of these kinds, in the same order.
-	kinds := []string{"emails", "users", "groups", "machines", "networks"}
-	writeLists := func(verb string, lines []int, all ...[]string) {
-		for i, list := range all {
-			if len(list) > 0 {
-				w.writeSources(indent+"  ", lines...)
-				fmt.Fprintf(w, "%s  %s_%s: %s\n", indent, verb, kinds[i], yamlList(list))
-				lines = nil // quote the source lines only above the first list
-			}
+	// The source lines are quoted only once, above the first list that is not empty.
+	var linesToQuote []int
+	writeList := func(name string, list []string) {
+		if len(list) > 0 {
+			w.writeSources(indent+"  ", linesToQuote...)
+			linesToQuote = nil
+			fmt.Fprintf(w, "%s  %s: %s\n", indent, name, yamlList(list))
 		}
 	}
-	writeLists("include", access.include.lines, r.IncludeEmails, r.IncludeUsers, r.IncludeGroups, r.IncludeMachines,
-		r.IncludeNetworks)
-	writeLists("exclude", access.exclude.lines, r.ExcludeEmails, r.ExcludeUsers, r.ExcludeGroups, r.ExcludeMachines,
-		r.ExcludeNetworks)
+	linesToQuote = access.include.lines
+	writeList("include_emails", r.IncludeEmails)
+	writeList("include_users", r.IncludeUsers)
+	writeList("include_groups", r.IncludeGroups)
+	writeList("include_machines", r.IncludeMachines)
+	writeList("include_networks", r.IncludeNetworks)
+
+	linesToQuote = access.exclude.lines
+	writeList("exclude_emails", r.ExcludeEmails)
+	writeList("exclude_users", r.ExcludeUsers)
+	writeList("exclude_groups", r.ExcludeGroups)
+	writeList("exclude_machines", r.ExcludeMachines)
+	writeList("exclude_networks", r.ExcludeNetworks)
 }
 
 func (w *yamlWriter) writeProduct(name string, rules *featureRules, p apiv1.PoolProduct) {
@@ -148,7 +161,7 @@ func (w *yamlWriter) writeProduct(name string, rules *featureRules, p apiv1.Pool
 	}
 }
 
-// writeGroups prints the groups that the options use, for `licet group import`.
+// writeGroups returns a file with the groups that the options use, for `licet group import`.
 func (c *converter) writeGroups() []byte {
 	w := &yamlWriter{sourceLines: c.sourceLines}
 	fmt.Fprintln(w, "# Import these groups with `licet group import` before you create the pool.")

@@ -16,6 +16,9 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
+// A contract has two kinds of end date. Its expiry ends the right to use the products. A product can also have a date
+// under "updates", which ends the right to new versions. A renewal extends either or both.
+
 const renewHelp = `LIST is a file in which each line has a contract id and its new expiry date, such as
 acme-2026,2027-12-31. Updates that expire together with the contract are extended too. If the
 contract never expires, the date extends only its updates. To extend only the updates of certain
@@ -71,6 +74,10 @@ func runRenew(s *command.Session) error {
 			return err
 		}
 	}
+	return printRenewedContracts(s, renewed)
+}
+
+func printRenewedContracts(s *command.Session, renewed []contractSource) error {
 	return s.PrintValue(map[string]any{"renewed": len(renewed)}, func(p *command.Page) {
 		var rows [][]string
 		for _, src := range renewed {
@@ -143,23 +150,29 @@ func (src contractSource) renew(request renewal, key crypto.Signer) (next contra
 	for _, name := range products {
 		text = replaceUpdatesDate(text, name, request.until)
 	}
-	// Parse the edited text, and check that each changed date is later than before.
 	c, clusterKey, parseErr := parseContract(src.file, text)
 	if parseErr != nil {
 		return next, "", parseErr
 	}
-	if extendsExpiry && !c.Expiry.After(src.contract.Expiry) {
-		return next, "", fmt.Errorf("contract %s is already valid until %s",
-			c.ID, humanize.FormatTime(src.contract.Expiry))
-	}
-	for _, name := range products {
-		if previous := src.contract.Updates[name]; !c.Updates[name].After(previous) {
-			return next, "", fmt.Errorf("contract %s already has updates of %s until %s",
-				c.ID, name, humanize.FormatTime(previous))
-		}
+	if err := checkDatesExtended(src.contract, c, extendsExpiry, products); err != nil {
+		return next, "", err
 	}
 	document, err = signAndBind(c, clusterKey, key)
 	return contractSource{src.file, text, c, clusterKey}, document, err
+}
+
+// checkDatesExtended checks that each date that a renewal has changed is later than before.
+func checkDatesExtended(old, renewed *signed.Contract, extendsExpiry bool, products []string) error {
+	if extendsExpiry && !renewed.Expiry.After(old.Expiry) {
+		return fmt.Errorf("contract %s is already valid until %s", renewed.ID, humanize.FormatTime(old.Expiry))
+	}
+	for _, name := range products {
+		if previous := old.Updates[name]; !renewed.Updates[name].After(previous) {
+			return fmt.Errorf("contract %s already has updates of %s until %s",
+				renewed.ID, name, humanize.FormatTime(previous))
+		}
+	}
+	return nil
 }
 
 // latestRevision returns the revision in the YAML file, or that of the signed contract next to it if that is higher.
@@ -193,9 +206,12 @@ func (r renewal) datesToExtend(c *signed.Contract) (expiry bool, products []stri
 	case r.until == humanize.Never:
 		return true, nil, nil // the contract becomes perpetual, but its updates don't
 	case c.Expiry.Before(signed.Never) || len(updatable) == 0:
-		return true, endingAt(c.Expiry), nil
-	case len(endingAt(c.Updates[updatable[0]])) < len(updatable):
-		// The contract never expires, and its products' updates don't all end on the same date.
+		return true, endingAt(c.Expiry), nil // updates that end with the contract are extended with it
+	}
+	// The contract never expires, so only its updates can be extended.
+	firstProductEnd := c.Updates[updatable[0]]
+	allEndTogether := len(endingAt(firstProductEnd)) == len(updatable)
+	if !allEndTogether {
 		return false, nil, fmt.Errorf("the updates of contract %s expire on different dates; "+
 			"list the products after the date, such as %s,%s,%s", c.ID, c.ID, r.until, updatable[0])
 	}

@@ -29,27 +29,32 @@ func seatGroup() *cli.Command {
 				"you can repeat the flag" + usageSuffix,
 		}
 	}
-	flags := command.ReplaceFlags
-	args := []string{"POOL", "SEAT"}
+	withUpdateFlags := command.ReplaceFlags // adds the flags of every command that replaces an object
+	poolAndSeat := []string{"POOL", "SEAT"}
 	return command.Group("seat", "manage the individual resources in a resource pool",
 		command.Verb{
-			Name: "list", Usage: "list a pool's shared resources, and which job is using each", Args: args[:1],
-			Flags: command.ViewFlags(), Run: listSeats,
+			Name:  "list",
+			Usage: "list a pool's shared resources, and which job is using each",
+			Args:  []string{"POOL"},
+			Flags: command.ViewFlags(),
+			Run:   listSeats,
 		}.Command(),
 		command.Verb{
 			Name:         "create",
 			BriefInPipes: true,
 			Usage:        "add a named resource to a pool",
 			Args:         []string{"POOL", "NAME"},
-			Flags:        flags(valueFlag("")),
+			Flags:        withUpdateFlags(valueFlag("")),
 			Run:          addSeat,
 			About:        "The resource gets the lowest unused number.",
 		}.Command(),
 		command.Verb{
-			Name: "update", BriefInPipes: true, Usage: "rename a resource, or change the values that its jobs get",
-			Args: args,
-			Run:  changeSeat,
-			Flags: flags(&cli.StringFlag{
+			Name:         "update",
+			BriefInPipes: true,
+			Usage:        "rename a resource, or change the values that its jobs get",
+			Args:         poolAndSeat,
+			Run:          changeSeat,
+			Flags: withUpdateFlags(&cli.StringFlag{
 				Name:  "name",
 				Usage: "the resource's new `NAME`; an empty NAME removes the name",
 			},
@@ -57,14 +62,22 @@ func seatGroup() *cli.Command {
 			About: "SEAT is the resource's name or number. A running job keeps the values that it started with.",
 		}.Command(),
 		command.Verb{
-			Name: "delete", BriefInPipes: true, Usage: "remove a resource permanently", Args: args, Flags: flags(),
-			Run: removeSeat,
+			Name:         "delete",
+			BriefInPipes: true,
+			Usage:        "remove a resource permanently",
+			Args:         poolAndSeat,
+			Flags:        withUpdateFlags(),
+			Run:          removeSeat,
 			About: "SEAT is the resource's name or number. The other resources keep their numbers. A named resource\n" +
 				"can't be removed while a job is using it.",
 		}.Command(),
 		command.Verb{
-			Name: "disable", BriefInPipes: true, Usage: "take a resource out of service", Args: args, Run: disableSeat,
-			Flags: flags(&cli.StringFlag{
+			Name:         "disable",
+			BriefInPipes: true,
+			Usage:        "take a resource out of service",
+			Args:         poolAndSeat,
+			Run:          disableSeat,
+			Flags: withUpdateFlags(&cli.StringFlag{
 				Name:  "reason",
 				Usage: "`TEXT` shown in lists and to anybody who requests the resource (required)",
 			},
@@ -76,8 +89,8 @@ func seatGroup() *cli.Command {
 			Name:         "enable",
 			BriefInPipes: true,
 			Usage:        "put a resource back into service",
-			Args:         args,
-			Flags:        flags(),
+			Args:         poolAndSeat,
+			Flags:        withUpdateFlags(),
 			Run:          enableSeat,
 		}.Command(),
 	)
@@ -283,7 +296,7 @@ func noteOrRevokeLease(s *command.Session, reason string) error {
 				command.Sanitise(lease.User))
 			return nil, nil //nolint:nilnil // As above.
 		}
-		// The pool's update has used up --request-id, so the revocation needs an id of its own.
+		// The pool's update was sent with the id from --request-id, and two different requests can't share an id.
 		ended, err := c.Revoke(client.WithRequestID(ctx, rand.Text()), lease.ID, reason)
 		if err == nil {
 			s.Note("%s", describeLeaseEnd(ended))
@@ -292,12 +305,12 @@ func noteOrRevokeLease(s *command.Session, reason string) error {
 	}
 	_, err := command.SendChange(s, send)
 	if client.CodeOf(err) == apiv1.CodeLeaseEnded {
-		return nil
+		return nil // the lease has ended in the meantime
 	}
 	return err
 }
 
-// printSeats prints the update of a pool's seats.
+// printSeats takes the results of editSeats, and prints the pool's resources unless the update has failed.
 func printSeats(s *command.Session, u updateResult, err error) error {
 	return printUpdate(s, u, err, func(p *command.Page, change apiv1.PoolChange) {
 		command.PrintList(p, noun.ResourceDefinitionColumns, noun.ResourcesOf(change.Pool.Definition, nil))

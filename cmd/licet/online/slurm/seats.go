@@ -13,6 +13,10 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
+// Slurm has a fixed count for each license, and doesn't know about seats that are used outside its jobs. A sync
+// therefore reserves those seats in Slurm, so that Slurm starts only jobs that can get a seat. For example, if 3 of 10
+// seats are free and Slurm's jobs hold 5, the sync reserves 2.
+
 // jobLabel begins the label that `licet run` gives to the lease of a Slurm job. The job's id follows.
 const jobLabel = "Slurm job "
 
@@ -125,8 +129,8 @@ func (c *poolReader) readUsage(pool, product string) (usage, error) {
 	return u, failure
 }
 
-// readPoolAndLeases gets the pool both before and after its leases. A seat that a job checks out or releases
-// meanwhile would otherwise count as both free and held.
+// readPoolAndLeases gets the pool both before and after its leases. It uses the lower number of free seats, because a
+// seat that a job checks out or releases meanwhile would otherwise count as both free and held.
 func (c *poolReader) readPoolAndLeases(pool, product string) (usage, error) {
 	before, err := c.readPool(pool, product)
 	if err != nil {
@@ -162,7 +166,7 @@ func (c *poolReader) readPool(name, product string) (usage, error) {
 	case !found:
 		return usage{}, command.Failf(command.ExitUsage, "Name one of them, as in LICENSE="+name+"/PRODUCT.",
 			"pool %s has the products %s", name, humanize.AbbreviateList(products))
-	case pool.Watch != nil && pool.Watch.Stale:
+	case pool.Watch != nil && pool.Watch.Stale: // the pool mirrors another license server, and is out of date
 		return usage{}, command.Failf(command.ExitRefused,
 			fmt.Sprintf("Check that the license server is up, and that `licet observe %s` runs.", pool.Watch.Server),
 			"pool %s is stale", name)

@@ -46,7 +46,8 @@ func TokensPage(req *web.Request) (*ui.Page, error) {
 	return page, nil
 }
 
-// tokenKinds are the roles, and the tasks that a role can be limited to.
+// tokenKinds has the labels of the choices in the Role field. A choice is either a role or a task (roles.Only...). A
+// task stands for a role with only the rights that one job needs, such as the help desk's.
 var tokenKinds = map[string]string{
 	"client":           "Client: checks out seats",
 	"instance":         "Instance: manages its named users",
@@ -61,12 +62,13 @@ var tokenKinds = map[string]string{
 	"vendor":           "Vendor: loads contracts",
 }
 
-// CreateTokenForm creates a token, and shows its secret once.
+// CreateTokenForm creates a token, and shows its secret once. If a vendor hosts several customers in the cluster, a
+// user may belong to one of them (User.Customer), and can then create tokens only for that customer.
 func CreateTokenForm(req *web.Request) (*ui.Form, error) {
 	var creation apiv1.TokenCreation
 
 	form := &ui.Form{Title: "Create a token", Button: "Create the token", Back: "/cluster/tokens"}
-	if req.InFirstSteps() {
+	if req.InFirstSteps() { // the user came from the getting-started guide
 		creation.Name = "jobs"
 		creation.Pools = req.Query["pool"]
 		form.Back = "/"
@@ -81,28 +83,7 @@ func CreateTokenForm(req *web.Request) (*ui.Form, error) {
 	addTokenRoleField(req, form, &creation.Role)
 	form.AddLastDay("expires", "Valid until", req.Zone, &creation.Expires).
 		SetHint("If you leave this empty, the token doesn't expire.")
-	form.BeginGroup("For a client")
-	addPoolsField(form, &creation.Pools)
-	form.AddText("user", "Only for this user", &creation.User)
-	form.AddList("groups", "Groups that its requests belong to", &creation.Groups)
-	form.BeginGroup("For an instance")
-	ui.AddNumber(form, "instance", "Instance number", &creation.Instance).ShowErrors(apiv1.CodeInstanceNotFound)
-	form.AddCheckbox("read_only", "Read-only", &creation.ReadOnly)
-	audience := "For a site operator"
-	if req.IsHostedCustomer() {
-		audience = "For an administrator"
-	}
-	form.BeginGroup(audience + ", the help desk or a report reader")
-	form.AddCheckbox("names", "Show people's names in reports", &creation.Names)
-	if req.User.Customer == "" {
-		form.AddText("site", "Site", &creation.Site).SuggestNames()
-		form.BeginGroup("For a customer or a vendor")
-		form.AddText("customer", "Customer", &creation.Customer).
-			SetHint("The customer's name as it appears in the contracts. " +
-				"The token then has no access to other customers.")
-		form.AddText("vendor", "Vendor", &creation.Vendor).ShowErrors(apiv1.CodeVendorNeeded, apiv1.CodeVendorNotFound).
-			SetHint("Leave empty if there is only one vendor.")
-	}
+	addTokenScopeFields(req, form, &creation)
 
 	form.Apply = func(ctx context.Context) (string, error) {
 		// The Role field also offers tasks. The API expects a task as a role that is limited by Only.
@@ -123,11 +104,37 @@ func CreateTokenForm(req *web.Request) (*ui.Form, error) {
 				Title:    "Token " + creation.Name + " was created",
 				Label:    "Token",
 				Value:    resp.Value.Token,
-				Connects: true,
+				Connects: true, // also offer a connection file with the token
 			},
 		)
 	}
 	return form, nil
+}
+
+// addTokenScopeFields adds the fields that limit a token, grouped by the roles to which they apply.
+func addTokenScopeFields(req *web.Request, form *ui.Form, creation *apiv1.TokenCreation) {
+	form.BeginGroup("For a client")
+	addPoolsField(form, &creation.Pools)
+	form.AddText("user", "Only for this user", &creation.User)
+	form.AddList("groups", "Groups that its requests belong to", &creation.Groups)
+	form.BeginGroup("For an instance")
+	ui.AddNumber(form, "instance", "Instance number", &creation.Instance).ShowErrors(apiv1.CodeInstanceNotFound)
+	form.AddCheckbox("read_only", "Read-only", &creation.ReadOnly)
+	audience := "For a site operator"
+	if req.IsHostedCustomer() {
+		audience = "For an administrator" // hosted customers see nothing about sites, so the role has this name
+	}
+	form.BeginGroup(audience + ", the help desk or a report reader")
+	form.AddCheckbox("names", "Show people's names in reports", &creation.Names)
+	if req.User.Customer == "" {
+		form.AddText("site", "Site", &creation.Site).SuggestNames()
+		form.BeginGroup("For a customer or a vendor")
+		form.AddText("customer", "Customer", &creation.Customer).
+			SetHint("The customer's name as it appears in the contracts. " +
+				"The token then has no access to other customers.")
+		form.AddText("vendor", "Vendor", &creation.Vendor).ShowErrors(apiv1.CodeVendorNeeded, apiv1.CodeVendorNotFound).
+			SetHint("Leave empty if there is only one vendor.")
+	}
 }
 
 // addTokenRoleField adds the choice among tokenKinds. A user who belongs to a customer gets only some of them.
@@ -189,9 +196,9 @@ func RevokeTokenForm(req *web.Request) (*ui.Form, error) {
 					resp.Value.Name, req.RoleName(string(resp.Value.Role)),
 					ownWarning),
 			}
-			for _, token := range resp.Value.Made {
+			for _, created := range resp.Value.Made {
 				lines = append(lines, fmt.Sprintf("It was used to create token %s (%s), "+
-					"which keeps working until you revoke that token too.", token.Name, req.RoleName(token.Role)))
+					"which keeps working until you revoke that token too.", created.Name, req.RoleName(created.Role)))
 			}
 			return lines, nil
 		},

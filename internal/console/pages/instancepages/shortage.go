@@ -39,7 +39,8 @@ func freeLicenses(area noun.InstanceArea) uint64 {
 	return area.AllowedUsers() - min(area.AllowedUsers(), area.ActiveUsers())
 }
 
-// noteArea says that an area is full or has waiting users, and offers the cheapest fix.
+// noteArea says that an area is full or has waiting users, and offers the cheapest fix: to use the area's free
+// licenses, or else to allocate more from the contract, or else to request more licenses.
 func noteArea(
 	req *web.Request,
 	page *ui.Page,
@@ -50,7 +51,7 @@ func noteArea(
 	contract := cachedContractWithSharedUsers(req, instance.Contract, contracts)
 	contractHidden := !hasContractDetails(contract)
 	unallocated := contract.Areas[area.Name].Free
-	cappedByContracts := area.Limit != nil // the contracts leave the instance less than its allocation
+	cappedByContracts := area.Limit != nil // set only if the contracts can't cover the area's whole allocation
 	button := ui.Link{
 		URL:     ui.Path("instances", instance.Serial, "admit") + ui.QueryString("area", area.Name),
 		Subject: instance.Name + ", " + area.Name,
@@ -69,6 +70,7 @@ func noteArea(
 			button.Text = "Allocate more and activate waiting users"
 		}
 	case contractHidden:
+		// The contract may or may not have licenses left, so the note gets both this button and "Request more".
 		button.Text = "Allocate more users"
 	}
 	var actions []ui.Link
@@ -87,8 +89,8 @@ func noteArea(
 	page.AddNote(level, actions, "%s", text)
 }
 
-// cachedContractWithSharedUsers returns a contract whose areas also count the licenses of the contracts that are
-// combined with it (rule I8). If reading the contract fails, the result is empty.
+// cachedContractWithSharedUsers returns a contract for counting free licenses. Several contracts can share their
+// named users (rule I8), so its areas include the licenses of those others. If reading fails, the contract is empty.
 func cachedContractWithSharedUsers(req *web.Request, id string, cache map[string]*apiv1.Contract) *apiv1.Contract {
 	if cache[id] == nil {
 		// Ignore an error: the form that the note links to finds out how many licenses are free.
@@ -250,7 +252,7 @@ func (a *areaIncrease) apply(ctx context.Context) (string, error) {
 // activateUsers activates waiting users, and describes the result. It describes a failure too, instead of returning an
 // error, because the allocation has already been saved.
 func (a *areaIncrease) activateUsers(list []apiv1.ListedAccount) string {
-	const anyRevision = 0
+	const anyRevision = 0 // resize may just have changed the instance's revision
 	// Synchronising the waiting users activates them in order, and is safe to repeat (rule A3).
 	resp, err := a.Client.SyncAccounts(client.WithRevision(a.Ctx, anyRevision), a.instance.Serial, list)
 	if err != nil {
@@ -258,7 +260,7 @@ func (a *areaIncrease) activateUsers(list []apiv1.ListedAccount) string {
 	}
 	activated := 0
 	for _, result := range resp.Value.Results {
-		// Users from SCIM may have got their licenses a moment earlier (rule A11).
+		// "unchanged" counts too: a larger allocation activates users from an identity provider by itself (rule A11).
 		if result == "activated" || result == "unchanged" {
 			activated++
 		}

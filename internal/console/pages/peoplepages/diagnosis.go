@@ -134,30 +134,11 @@ func ordinal(n uint64) string {
 
 // describeDenialOrLoss reports a denial or a lost seat, and whether it would work now.
 func (v *personView) describeDenialOrLoss(event apiv1.PersonEvent) *ui.Callout {
-	subject := v.Name
-	if v.viewingSelf {
-		subject = "You"
-	}
-	callout := &ui.Callout{
-		Level: "fail",
-		Title: subject + " lost a seat of " + event.Seat.Product + " on " + v.FormatTime(event.Time) + ".",
-	}
-	const withoutName = false // the title has the name
-	callout.Text = v.DescribeSeatEvent(event, ui.PlainPhrase(event.By), withoutName).String()
+	callout := &ui.Callout{Level: "fail"}
 	if event.Seat.Event == "refused" {
-		times := ""
-		if event.Times > 1 {
-			times = " " + humanize.Plural(event.Times, "time") + ", most recently"
-		}
-		deniedSubject := v.Name + " was"
-		if v.viewingSelf {
-			deniedSubject = "You were"
-		}
-		callout.Title = deniedSubject + " denied " +
-			event.Seat.Product + times + " on " + v.FormatTime(event.Time) + "."
-		denial := wording.Denial{Code: apiv1.Code(event.Seat.Cause), Detail: event.Detail, Facts: event.Facts}
-		const pastTense = true
-		callout.Text = wording.ExplainDenial(v.Request, denial, pastTense)
+		callout.Title, callout.Text = v.describePastDenial(event)
+	} else {
+		callout.Title, callout.Text = v.describeLostSeat(event)
 	}
 	switch chance, known := v.chanceOf(event.Seat.Product); {
 	case known && chance.Granted:
@@ -170,6 +151,32 @@ func (v *personView) describeDenialOrLoss(event apiv1.PersonEvent) *ui.Callout {
 	return callout
 }
 
+func (v *personView) describePastDenial(event apiv1.PersonEvent) (title, text string) {
+	subject := v.Name + " was"
+	if v.viewingSelf {
+		subject = "You were"
+	}
+	times := ""
+	if event.Times > 1 {
+		times = " " + humanize.Plural(event.Times, "time") + ", most recently"
+	}
+	title = subject + " denied " + event.Seat.Product + times + " on " + v.FormatTime(event.Time) + "."
+	denial := wording.Denial{Code: apiv1.Code(event.Seat.Cause), Detail: event.Detail, Facts: event.Facts}
+	const pastTense = true
+	return title, wording.ExplainDenial(v.Request, denial, pastTense)
+}
+
+func (v *personView) describeLostSeat(event apiv1.PersonEvent) (title, text string) {
+	subject := v.Name
+	if v.viewingSelf {
+		subject = "You"
+	}
+	title = subject + " lost a seat of " + event.Seat.Product + " on " + v.FormatTime(event.Time) + "."
+	const withoutName = false // the title has the name
+	return title, v.DescribeSeatEvent(event, ui.PlainPhrase(event.By), withoutName).String()
+}
+
+// describeFullArea reports that a named user is waiting, because their area (class of users) has no free license.
 func (v *personView) describeFullArea(account apiv1.PersonAccount) *ui.Callout {
 	subject := v.Name
 	if v.viewingSelf {
@@ -195,7 +202,7 @@ func (v *personView) remedyLinks(pool string, code apiv1.Code) []ui.Link {
 		!v.HasRight(roles.MayListSeats) {
 		return nil
 	}
-	poolURL := v.ObjectLink("pool", pool).URL
+	poolURL := v.ObjectLink("pool", pool).URL // empty if the viewer may not open the pool's page
 	switch {
 	case refusals.Code(code).Is(refusals.SeeAccess):
 		if poolURL == "" {

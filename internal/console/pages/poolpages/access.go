@@ -70,7 +70,7 @@ func addReservedSeatsTable(req *web.Request, page *ui.Page, pool *apiv1.Pool) {
 	}
 }
 
-// addCheckoutTest adds a filter that tests whether somebody would get a seat, without checking one out.
+// addCheckoutTest adds a form that tests whether somebody would get a seat, without checking one out.
 func addCheckoutTest(req *web.Request, page *ui.Page, definition apiv1.PoolDefinition) {
 	checkout := apiv1.Checkout{Pool: definition.Name}
 	group := ""
@@ -126,19 +126,16 @@ func AccessForm(req *web.Request) (*ui.Form, error) {
 		return nil, ui.ErrNoPage
 	}
 	borrow := req.Query.Get("borrow") != ""
-	// target points to the field that the form edits.
-	target := &definition.Restriction
+	restriction := definition.Restriction
+	titlePrefix := "Who may use "
 	switch {
 	case borrow:
-		target = &product.BorrowRestriction
-	case forProduct:
-		target = &product.Restriction
-	}
-	restriction := cmp.Or(*target, new(apiv1.Restriction))
-	titlePrefix := "Who may use "
-	if borrow {
+		restriction = product.BorrowRestriction
 		titlePrefix = "Who may borrow "
+	case forProduct:
+		restriction = product.Restriction
 	}
+	restriction = cmp.Or(restriction, new(apiv1.Restriction))
 
 	form := &ui.Form{
 		Title: titlePrefix + humanize.JoinNonEmpty(" of ", name, "pool "+definition.Name),
@@ -147,9 +144,15 @@ func AccessForm(req *web.Request) (*ui.Form, error) {
 	}
 	req.AddInputs(form, noun.RestrictionFields, restriction)
 	return saveOnSubmit(req, form, pool, func() error {
-		*target = restriction
-		if forProduct {
-			definition.Products[name] = product // target points into this copy of the map's entry
+		switch {
+		case borrow:
+			product.BorrowRestriction = restriction
+			definition.Products[name] = product
+		case forProduct:
+			product.Restriction = restriction
+			definition.Products[name] = product
+		default:
+			definition.Restriction = restriction
 		}
 		return nil
 	}), nil
@@ -178,9 +181,9 @@ func ReservationForm(req *web.Request) (*ui.Form, error) {
 		reservation = existing[i]
 	}
 	form.AddName("name", "Reservation name", &reservation.Name)
-	label := "Units"
-	if pool.Units == "" {
-		label = "Seats"
+	label := "Seats"
+	if pool.Units != "" { // the pool's size is counted in units, of which a seat can take several
+		label = "Units"
 	}
 	hint := ""
 	if !isNew {

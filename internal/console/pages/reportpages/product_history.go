@@ -35,35 +35,37 @@ type period struct {
 
 func listPeriods(req *web.Request) []period {
 	year, month, today := req.Now.In(req.Zone).Date()
-	date := func(yearOffset int, month time.Month, day int) time.Time {
-		return time.Date(year+yearOffset, month, day, 0, 0, 0, 0, req.Zone)
+	date := func(year int, month time.Month, day int) time.Time {
+		return time.Date(year, month, day, 0, 0, 0, 0, req.Zone)
 	}
-	lastMonth := date(0, month-1, 1).Format("January 2006")
+	lastMonth := date(year, month-1, 1).Format("January 2006")
 	return []period{
 		{key: "year", option: "Last 12 months", suffix: "in the last 12 months", from: core.YearBefore(req.Now)},
-		{key: "30-days", option: "Last 30 days", suffix: "in the last 30 days", from: date(0, month, today-29)},
-		{key: "week", option: "Last 7 days", suffix: "in the last 7 days", from: date(0, month, today-6)},
-		{key: "today", option: "Today", suffix: "today", from: date(0, month, today)},
+		{key: "30-days", option: "Last 30 days", suffix: "in the last 30 days", from: date(year, month, today-29)},
+		{key: "week", option: "Last 7 days", suffix: "in the last 7 days", from: date(year, month, today-6)},
+		{key: "today", option: "Today", suffix: "today", from: date(year, month, today)},
 		{
 			key:    "last-month",
 			option: lastMonth,
 			suffix: "in " + lastMonth,
-			from:   date(0, month-1, 1),
-			to:     date(0, month, 1),
+			from:   date(year, month-1, 1),
+			to:     date(year, month, 1),
 		},
 		{
 			key:    "last-year",
 			option: fmt.Sprint(year - 1),
 			suffix: fmt.Sprint("in ", year-1),
-			from:   date(-1, 1, 1),
-			to:     date(0, 1, 1),
+			from:   date(year-1, time.January, 1),
+			to:     date(year, time.January, 1),
 		},
 	}
 }
 
 // productHistory builds the charts and tables of past usage on a product's page.
 type productHistory struct {
+	// reportQuery runs reports for the selected Product, Pool and period. Pool is empty for all pools.
 	reportQuery
+	// productInfo has the product's pools, and the recommendation of how many seats to buy.
 	*productInfo
 	page   *ui.Page
 	period period
@@ -124,20 +126,11 @@ func (h *productHistory) parseFilter() bool {
 		periodField.Options = append(periodField.Options, period.key)
 		periodField.Labels[period.key] = period.option
 	}
-	var pools []string
-	for _, pool := range h.pools {
-		pools = append(pools, pool.Definition.Name)
-	}
-	if h.recommendation != nil {
-		for _, pool := range h.recommendation.Pools {
-			pools = append(pools, pool.Pool)
-		}
-	}
-	h.addPoolSelect(form, pools, "All pools")
+	h.addPoolSelect(form, h.selectablePools(), "All pools")
 	h.chargeBy = "cost-centre"
 	chargeBy := form.AddSelect("by", h.hoursLabel()+" by", &h.chargeBy, "cost-centre", "site", "group", "user")
 	chargeBy.Labels = chargeLabels
-	if h.ambiguous {
+	if h.ambiguous { // another vendor has a product of the same name
 		form.AddText("vendor", "", &h.vendor).Kind = "hidden"
 	}
 	h.page.Filter = form
@@ -158,6 +151,20 @@ func (h *productHistory) parseFilter() bool {
 	return true
 }
 
+// selectablePools returns the names of the product's current pools, and of those in its recommendation.
+func (h *productHistory) selectablePools() (pools []string) {
+	for _, pool := range h.pools {
+		pools = append(pools, pool.Definition.Name)
+	}
+	if h.recommendation != nil {
+		for _, pool := range h.recommendation.Pools {
+			pools = append(pools, pool.Pool)
+		}
+	}
+	return pools
+}
+
+// hoursLabel names the measure of usage. Some products are counted in units, of which one seat takes several.
 func (h *productHistory) hoursLabel() string {
 	if h.unitProduct == "" {
 		return "Seat hours"
@@ -170,7 +177,8 @@ var chargeLabels = map[string]string{"cost-centre": "Cost centre", "site": "Site
 // footnote returns the notes of the last report, except the one about units, which the page already explains.
 func (h *productHistory) footnote() string {
 	return formatNotes(slices.DeleteFunc(h.notes, func(note string) bool {
-		return strings.Contains(note, ", not seats")
+		isAboutUnits := strings.Contains(note, ", not seats")
+		return isAboutUnits
 	}))
 }
 
@@ -307,13 +315,14 @@ func (h *productHistory) addWeeklyPattern() {
 	}
 }
 
-// addDenialTable lists the people who were denied or had to wait, ordered by their true denials.
+// addDenialTable lists the people who were denied or had to wait, ordered by their true denials. It also adds a tile
+// with the number of unserved requests.
 func (h *productHistory) addDenialTable() (*ui.Section, error) {
 	when := h.period.suffix
 	table := h.page.AddTable("Denials "+when, "Nobody was denied, and nobody had to wait.",
 		"User", "True denials", "Requests", "Main reason")
 	table.HalfWidth = true
-	if h.isPolled() {
+	if h.isPolled() { // the seats are on another license server, of which licet sees only the status
 		table.Empty = "licet doesn't read the monitored server's log, " +
 			"so it can't see who was denied or had to wait there."
 	}
@@ -377,47 +386,55 @@ func (h *productHistory) addSeatHoursTable() (*ui.Section, error) {
 	if err != nil {
 		return table, err
 	}
-	// If several products share units, a payer has one charge for each, so add them up.
-	hoursByPayer := map[string]float64{}
-	costs := map[string]float64{}
-	total := 0.0
-	largest := 0.0
-	for _, charge := range result.Charges {
-		hoursByPayer[charge.Payer] += charge.SeatHours
-		if charge.Amount > 0 {
-			costs[charge.Payer] += charge.Amount
-		}
-		total += charge.SeatHours
-		largest = max(largest, hoursByPayer[charge.Payer])
-	}
-	hasCosts := len(costs) > 0
+	sums := sumChargesByPayer(result.Charges)
+	hasCosts := len(sums.costs) > 0
 	if hasCosts {
 		heading := "Cost"
 		if h.Query.Has("download") {
-			heading = result.Currency
+			heading = result.Currency // a spreadsheet's cells are plain numbers
 		}
 		table.Head = append(table.Head, heading)
 	}
-	names := ui.SortedKeys(hoursByPayer)
-	slices.SortStableFunc(names, func(a, b string) int { return cmp.Compare(hoursByPayer[b], hoursByPayer[a]) })
+	names := ui.SortedKeys(sums.hours)
+	slices.SortStableFunc(names, func(a, b string) int { return cmp.Compare(sums.hours[b], sums.hours[a]) })
 	for _, name := range names {
 		payerCell := ui.Cell{Text: cmp.Or(name, "not specified")}
 		if h.chargeBy == "user" {
 			payerCell = reportedPersonCell(h.Request, name)
 		}
-		hoursCell := ui.Cell{Text: h.formatHours(hoursByPayer[name]), Number: true}
-		shareCell := shareOfHoursCell(hoursByPayer[name], total, largest)
+		hoursCell := ui.Cell{Text: h.formatHours(sums.hours[name]), Number: true}
+		shareCell := shareOfHoursCell(sums.hours[name], sums.totalHours, sums.largestHours)
 		if hasCosts {
-			table.AddRow(payerCell, hoursCell, shareCell, h.chargebackCostCell(costs[name], result.Currency))
+			table.AddRow(payerCell, hoursCell, shareCell, h.chargebackCostCell(sums.costs[name], result.Currency))
 		} else {
 			table.AddRow(payerCell, hoursCell, shareCell)
 		}
 	}
 	if len(names) > 0 {
-		table.Lead = "Total for chargeback: " + h.formatHours(total) + " hours."
+		table.Lead = "Total for chargeback: " + h.formatHours(sums.totalHours) + " hours."
 		table.Footnote = h.footnote()
 	}
 	return table, nil
+}
+
+// payerSums has the seat hours and the costs of each payer. Payers without costs are missing from costs.
+type payerSums struct {
+	hours, costs             map[string]float64
+	totalHours, largestHours float64
+}
+
+// sumChargesByPayer adds up each payer's charges. If several products share units, a payer has a charge for each.
+func sumChargesByPayer(charges []report.Charge) payerSums {
+	sums := payerSums{hours: map[string]float64{}, costs: map[string]float64{}}
+	for _, charge := range charges {
+		sums.hours[charge.Payer] += charge.SeatHours
+		if charge.Amount > 0 {
+			sums.costs[charge.Payer] += charge.Amount
+		}
+		sums.totalHours += charge.SeatHours
+		sums.largestHours = max(sums.largestHours, sums.hours[charge.Payer])
+	}
+	return sums
 }
 
 // shareOfHoursCell shows a payer's hours as a percentage of the total, with a bar that is scaled to the largest payer.
