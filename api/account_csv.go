@@ -19,9 +19,10 @@ import (
 	"github.com/licet/licet/internal/input/text"
 )
 
-// This file reads and writes lists of named users (accounts) as CSV.
+// This file reads and writes lists of named users (accounts) as CSV. The users belong to an instance, which is one
+// installation of an application and is identified by its serial number.
 
-// maxRejectedRows is the maximum number of rejected rows that a problem lists.
+// maxRejectedRows is the maximum number of rejected rows that an error response lists.
 const maxRejectedRows = 1000
 
 // maxColumnOption is the maximum length of a parameter that names a column and its values, in
@@ -31,12 +32,7 @@ const maxColumnOption = 1000
 // readListOptions reads the query parameters that control how an account list is parsed.
 func (s *service) readListOptions(c *call, serial uint64) (accountlist.Options, error) {
 	readColumnOption := func(option accountlist.Option) string {
-		return c.query.Text(string(option), func(field, text string) error {
-			if text == "" || len(text) > maxColumnOption {
-				return fmt.Errorf("%s: it has %d bytes, but must have 1 to %d", field, len(text), maxColumnOption)
-			}
-			return nil
-		})
+		return c.query.Text(string(option), checkColumnOptionLength)
 	}
 	options := accountlist.Options{
 		Area:        c.query.Text(string(accountlist.OptionArea), signed.CheckName),
@@ -44,22 +40,32 @@ func (s *service) readListOptions(c *call, serial uint64) (accountlist.Options, 
 		ID:          readColumnOption(accountlist.OptionID),
 		State:       readColumnOption(accountlist.OptionState),
 		DisplayName: func(option accountlist.Option) string { return "the parameter " + string(option) },
-		Areas: func() (areas []string, err error) {
-			v, _, err := s.Node.Read(c.ctx, Read{})
-			if err != nil {
-				return nil, err
-			}
-			totals, refusal := v.InstanceTotals(serial)
-			if refusal != nil {
-				return nil, problems.FromRefusal(refusal)
-			}
-			for _, areaTotals := range totals {
-				areas = append(areas, areaTotals.Area)
-			}
-			return areas, nil
-		},
+		Areas:       func() ([]string, error) { return s.readInstanceAreaNames(c, serial) },
 	}
 	return options, c.query.Err()
+}
+
+func checkColumnOptionLength(field, value string) error {
+	if value == "" || len(value) > maxColumnOption {
+		return fmt.Errorf("%s: it has %d bytes, but must have 1 to %d", field, len(value), maxColumnOption)
+	}
+	return nil
+}
+
+// readInstanceAreaNames returns an instance's areas, which are its categories of users.
+func (s *service) readInstanceAreaNames(c *call, serial uint64) (areas []string, err error) {
+	v, _, err := s.Node.Read(c.ctx, Read{})
+	if err != nil {
+		return nil, err
+	}
+	totals, refusal := v.InstanceTotals(serial)
+	if refusal != nil {
+		return nil, problems.FromRefusal(refusal)
+	}
+	for _, areaTotals := range totals {
+		areas = append(areas, areaTotals.Area)
+	}
+	return areas, nil
 }
 
 // readAccounts parses an account list, and reports which columns it used. Its error lists the
@@ -82,7 +88,8 @@ func readAccounts(file []byte, options accountlist.Options) ([]*fsmpb.ListedAcco
 	return list, apiv1.Imported{Columns: parsed.Columns, Note: strings.Join(parsed.Notes, "; ")}, nil
 }
 
-// malformedList turns the faults of an account list into a problem with line numbers.
+// malformedList turns the faults of an account list into an error response that lists the rejected rows. It returns
+// any other error unchanged.
 func malformedList(err error) error {
 	var listFaults accountlist.Faults
 	if !errors.As(err, &listFaults) {
@@ -93,7 +100,7 @@ func malformedList(err error) error {
 	for i, fault := range listFaults {
 		faults[i] = request.Fault{Field: "body", Message: fault.String()}
 		if fault.Line == 0 {
-			continue
+			continue // the fault is about the whole file
 		}
 		faults[i].Field = fmt.Sprint("line ", fault.Line)
 		if len(rows) < maxRejectedRows {

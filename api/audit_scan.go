@@ -16,11 +16,14 @@ import (
 	"github.com/licet/licet/internal/audit/fold"
 )
 
-// This file searches the audit trail for one page of entries. Recent entries are in the replicated state, and older
-// ones in this node's files, which may have gaps. Heartbeats are the entries of renewals and ticket keep-alives.
-// Entries have consecutive sequence numbers, and the code calls them trail.Write. A scan moves through the trail in
-// parts. A part is a range of entries, which the scan can skip if the index shows that none of them matches. After
-// compaction, one entry stands for all entries from its FirstSeq to its Seq.
+// This file searches the audit trail for one page of entries (trail.Write), which are numbered consecutively from 1.
+//
+// Recent entries are in the replicated state, and older ones in this node's files, which may have gaps. The node
+// compacts its files by dropping entries such as heartbeats, which record renewals and ticket keep-alives. The next
+// entry then stands for the dropped ones: if 7 and 8 were dropped, the entry with Seq 9 has the FirstSeq 7.
+//
+// A scan moves through the trail in parts. A part is a range of entries, which the scan can skip if the index shows
+// that none of them matches.
 
 const (
 	// maxScannedEntries limits how many entries one request examines, so that a filter without matches still
@@ -40,17 +43,18 @@ type auditScan struct {
 	filter  auditFilter
 	subject subjectFilter
 	limit   int
-	// collector, if it is set, receives the entries instead of the page. includeResults adds each entry's result.
-	collector      *eventCollector
+	// collector is set if the scan builds a person's history instead of a page. It then receives the entries.
+	collector *eventCollector
+	// includeResults adds each entry's result to the page.
 	includeResults bool
 	// floor is the number of the entry at which a backward scan stops, without examining it.
 	floor uint64
-	// userEntries lets a backward scan skip the entries of other customers.
+	// userEntries lists one user's recent entries, so that a backward scan can skip all others. It may be empty.
 	userEntries auditindex.UserEntries
-	// includeRaw means that the page also includes each entry in its raw, chained form. bytes is the size
-	// of the entries collected so far.
+	// includeRaw means that the page also includes each entry in its raw, chained form.
 	includeRaw bool
-	bytes      int
+	// bytes is the size of the entries collected so far.
+	bytes int
 	// read returns up to limit entries that follow the entry with the number after.
 	read   func(after uint64, limit int) ([]*trail.Write, error)
 	search *auditindex.Search
@@ -63,9 +67,10 @@ type auditScan struct {
 	entries []*trail.Write
 	// missing lists the gaps: the ranges of entries that this node doesn't have.
 	missing []apiv1.AuditRange
-	// scanned counts the entries examined. begin and end are the first and last entry of the range
-	// covered.
-	scanned    uint64
+	// scanned counts the entries examined.
+	scanned uint64
+	// begin and end are the first and last entry that the scan has covered so far. The range starts empty. A forward
+	// scan raises end, and a backward scan lowers begin.
 	begin, end uint64
 	// skipped counts the skipped heartbeat entries.
 	skipped uint64
@@ -113,18 +118,28 @@ func (s *auditScan) scanPartForward(part auditindex.Part) error {
 			s.examineEntry(entry)
 		}
 	}
-	// A block of a compacted file has its own reader, and is read in one call. Other parts are read in batches.
-	hasOwnReader := part.ReadEntries != nil
-	if len(entries) == 0 && !hasOwnReader {
-		part.To = s.last // this node has no later entries
-	}
-	partFinished := len(entries) == 0 || hasOwnReader
-	if partFinished && !s.isFull() {
-		s.recordGap(s.end+1, part.To)
-		s.end = part.To
+	switch {
+	case s.isFull():
+		// The next page continues after s.end.
+	case isCompactedBlock(part):
+		// The whole part was read, so any rest of it is missing.
+		s.skipGapUpTo(part.To)
+	case len(entries) == 0:
+		// This node has no later entries at all.
+		s.skipGapUpTo(s.last)
 	}
 	return nil
 }
+
+// skipGapUpTo moves a forward scan to an entry, and records the entries on the way as missing.
+func (s *auditScan) skipGapUpTo(seq uint64) {
+	s.recordGap(s.end+1, seq)
+	s.end = seq
+}
+
+// isCompactedBlock reports whether a part is a block of a compacted file. Such a part has its own reader, and is read
+// in one call. Other parts are read in batches, with auditScan.read.
+func isCompactedBlock(part auditindex.Part) bool { return part.ReadEntries != nil }
 
 // scanBackward scans from the given entry towards the oldest, one block at a time. It leaves the
 // collected entries in ascending order.
@@ -162,7 +177,8 @@ func (s *auditScan) scanPartBackward(part auditindex.Part) error {
 	for i := len(entries) - 1; i >= 0 && !s.isFull(); i-- {
 		entry := entries[i]
 		s.recordGap(entry.Seq+1, s.begin-1)
-		// A compacted entry can begin before s.begin but end after it. It belongs to the range that contains its Seq.
+		// The entry may be here only because it stands for dropped entries before s.begin. Examine it only if the
+		// entry itself comes before s.begin, so that it doesn't appear twice.
 		if entry.Seq < s.begin {
 			s.examineEntry(entry)
 		}
@@ -194,9 +210,10 @@ func (s *auditScan) indexTerms() []string {
 // have compacted them.
 func (s *auditScan) partAround(seq uint64) auditindex.Part {
 	part := s.search.Part(seq)
+	overlapsState := isCompactedBlock(part) && part.To >= s.oldest
 	switch {
-	case part.ReadEntries == nil || part.To < s.oldest:
-		// The part doesn't read any entries from the files that the state also has.
+	case !overlapsState:
+		// Use the part as it is.
 	case seq < s.oldest:
 		// End the part where the state's entries begin.
 		part = auditindex.Part{From: part.From, To: s.oldest - 1}
@@ -211,7 +228,7 @@ func (s *auditScan) partAround(seq uint64) auditindex.Part {
 
 // readPart returns the entries of a part that cover the range from..to. It may return more.
 func (s *auditScan) readPart(part auditindex.Part, from, to uint64) ([]*trail.Write, error) {
-	if part.ReadEntries == nil {
+	if !isCompactedBlock(part) {
 		return s.read(from-1, int(min(to-from+1, scanBatchSize)))
 	}
 	entries, err := part.ReadEntries(from, to)
@@ -232,19 +249,32 @@ func (s *auditScan) lastBefore(seq uint64) uint64 {
 	return 0
 }
 
-// examineEntry collects an entry if it matches, and counts it towards the limits of the scan.
+// examineEntry collects an entry if it is wanted, and counts it towards the limits of the scan.
 func (s *auditScan) examineEntry(entry *trail.Write) {
-	switch {
-	case s.collector != nil && !fold.IsHeartbeat(entry):
-		s.collector.examineEntry(entry)
-	case s.collector == nil && s.filter.matches(entry) && s.subject.matches(entry):
-		s.entries = append(s.entries, entry)
-		s.bytes += len(entry.Body()) + len(entry.Outcome())
-	case fold.IsHeartbeat(entry):
+	collected := s.collectIfWanted(entry)
+	if !collected && fold.IsHeartbeat(entry) {
 		s.skipped++
-		return
+	} else {
+		s.scanned++
 	}
-	s.scanned++
+}
+
+// collectIfWanted passes an entry to the collector, or else adds it to the page. The collector wants everything but
+// heartbeats, and the page wants what matches the filters.
+func (s *auditScan) collectIfWanted(entry *trail.Write) (collected bool) {
+	if s.collector != nil {
+		if fold.IsHeartbeat(entry) {
+			return false
+		}
+		s.collector.examineEntry(entry)
+		return true
+	}
+	if !s.filter.matches(entry) || !s.subject.matches(entry) {
+		return false
+	}
+	s.entries = append(s.entries, entry)
+	s.bytes += len(entry.Body()) + len(entry.Outcome())
+	return true
 }
 
 func (s *auditScan) isFull() bool {
@@ -280,7 +310,7 @@ func (s *auditScan) buildResponse(chain string) (*response, error) {
 	page.ClockSetbacks = convert.ClockSetbacks(s.view.ClockSetbacks())
 	toAPI := convert.AuditEntry
 	if s.includeResults || s.subject != (subjectFilter{}) {
-		toAPI = convert.Event
+		toAPI = convert.Event // also has the entry's result
 	}
 	for _, entry := range s.entries {
 		row, err := toAPI(entry, s.view)

@@ -25,8 +25,12 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
-// This file serves orders, with which a vendor's shop sets up a hosted customer from a signed contract. Orders may
-// arrive twice or in the wrong sequence. A refund is a revision of the contract that has already ended.
+// A vendor can host its customers on its own cluster. For each purchase, the vendor's shop sends an order with a signed
+// contract, and this file sets up the customer's contract, pools and tokens. A renewal is an order with a later
+// revision of the same contract. So is a refund, whose revision has an end date in the past.
+//
+// Orders may arrive twice or in the wrong sequence. For example, a refund (revision 2) can overtake the purchase that
+// it cancels (revision 1).
 
 // order is one request to set up a customer. One command loads the contract and creates its pools, and further
 // commands create the tokens. The state shows which steps are still needed, so an order can be repeated even after
@@ -52,18 +56,19 @@ type order struct {
 	initialState *fsm.View
 }
 
-// addCustomer handles POST /v1/customers. It sets up a hosted customer from a signed contract, or adds a further
-// order.
-func (s *service) addCustomer(c *call) (resp *response, err error) {
+// newCustomerOrder reads an order from the request, and gives it an empty plan.
+func (s *service) newCustomerOrder(c *call) (*order, error) {
 	form := c.form
 	o := &order{
 		loadCommand: &fsmpb.PutContract{
-			Document:        form.Document("document", signed.ContractKinds()...),
-			Binding:         form.AttachedDocument("document", signed.BindingKind),
-			Waits:           true,
+			Document: form.Document("document", signed.ContractKinds()...),
+			Binding:  form.AttachedDocument("document", signed.BindingKind),
+			// A revision that starts in the future leaves the current one in force until then.
+			Waits: true,
+			// Any revision may replace one whose signing key was revoked.
 			ReplacesRevoked: true,
-			// Rules is the revision of the state machine's rules that the command requires. Later steps need this
-			// revision, so a cluster with older nodes refuses the first step instead of failing halfway.
+			// Rules is the version of the state machine that the command requires. Require now what the later steps
+			// need, so that a cluster with older nodes refuses the first step instead of failing halfway.
 			Rules: uint32(rules.CustomersAreApart),
 		},
 		poolOptions: &fsmpb.Order{
@@ -75,7 +80,8 @@ func (s *service) addCustomer(c *call) (resp *response, err error) {
 		person:              names.Person(form.OptionalText("person", request.Normalised(plain.CheckLine))),
 		forExistingCustomer: form.Bool("existing"),
 	}
-	if err := form.Finish(); err != nil {
+	err := form.Finish()
+	if err != nil {
 		return nil, err
 	}
 	const unfinished = "The customer may be only partly set up; " +
@@ -89,6 +95,16 @@ func (s *service) addCustomer(c *call) (resp *response, err error) {
 	if rules.PoolsFollowContracts.In(rulesAfterLoad) {
 		// The cluster is new enough to create the pools in the command that loads the contract.
 		o.loadCommand.Order = o.poolOptions
+	}
+	return o, nil
+}
+
+// addCustomer handles POST /v1/customers. It sets up a hosted customer from a signed contract, or adds a further
+// order.
+func (s *service) addCustomer(c *call) (*response, error) {
+	o, err := s.newCustomerOrder(c)
+	if err != nil {
+		return nil, err
 	}
 	if err := o.readContract(); err != nil {
 		return nil, err
@@ -121,7 +137,7 @@ func (o *order) customerRecord() *fsmpb.CustomerRecord {
 	return nil
 }
 
-// reactivateCustomer makes a removed customer active again.
+// reactivateCustomer makes a removed customer active again, unless the order is a refund.
 func (o *order) reactivateCustomer() error {
 	if o.customerRecord().GetState() != contracts.Removed || o.hasEnded() {
 		return nil
@@ -142,16 +158,17 @@ func (o *order) putContractCommand() *fsmpb.Body {
 
 // loadContract adds the step that loads the contract. A repeated request has this step too, so that the audit
 // trail shows who got the secrets again.
-func (o *order) loadContract() error { return o.loadAs(o.call.requestKey) }
+func (o *order) loadContract() error { return o.loadContractWithID(o.call.requestKey) }
 
-// loadAs adds the step that loads the contract, with the given request id. The step normally fails if a later
-// revision is already loaded. The exception is a customer's first order that arrives after its own refund: it still
-// sets the customer up, because their further orders depend on the setup.
-func (o *order) loadAs(requestKey string) error {
+// loadContractWithID adds the step that loads the contract, with the given request id. It normally fails if a later
+// revision is already loaded.
+func (o *order) loadContractWithID(requestKey string) error {
 	err := o.addStep(requestKey, o.putContractCommand())
 	if err == nil || problems.From(err).Code != apiv1.CodeRevisionStale {
 		return err
 	}
+	// A first purchase that arrives after its own refund must still set the customer up, because their further orders
+	// depend on the setup.
 	isOvertakenFirstOrder := o.customerRecord() == nil && cameWithOrder(o.currentRevision()) && !o.hasEnded()
 	if isOvertakenFirstOrder {
 		return nil
@@ -162,13 +179,14 @@ func (o *order) loadAs(requestKey string) error {
 	return stale
 }
 
-// cameWithOrder reports whether an order has loaded some revision of a contract.
+// cameWithOrder reports whether some revision of a contract came from a shop's order, and wasn't loaded by hand.
 func cameWithOrder(contract *contracts.Contract) bool { return contract.Order != nil }
 
 // loadContractAndPools adds one step that loads the contract and creates its pools. A cluster with older nodes needs
 // separate steps for the pools.
 func (o *order) loadContractAndPools() error {
-	if o.loadCommand.Order == nil {
+	commandCreatesPools := o.loadCommand.Order != nil
+	if !commandCreatesPools {
 		return o.loadInSteps()
 	}
 	return o.loadContract()
@@ -194,6 +212,20 @@ func (o *order) readContract() (err error) {
 	if err := contracts.CheckCustomerName("customer", o.customer); err != nil && o.customerRecord() == nil {
 		return invalidFieldProblem("document", "Sign the contract with a different customer name.", "%s.", err)
 	}
+	if err := o.checkSameCustomer(); err != nil {
+		return err
+	}
+	// Next leads to the revisions that are loaded, but wait for their start date.
+	for revision := o.previous; revision != nil; revision = revision.Next {
+		if revision.Doc.Revision >= o.contract.Doc.Revision {
+			o.alreadyLoaded = true
+		}
+	}
+	return nil
+}
+
+// checkSameCustomer rejects a revision that would give an existing contract to another customer.
+func (o *order) checkSameCustomer() error {
 	if revision := o.previous; revision != nil && revision.Customer() != o.customer {
 		p := problems.Newf(apiv1.CodeCustomerDiffers,
 			"Contract %s belongs to customer %q, but the new document is for %q.",
@@ -201,10 +233,6 @@ func (o *order) readContract() (err error) {
 		p.Next = "Sign the new contract with a different id. If it is a renewal, keep the customer's name unchanged, " +
 			"or rename the customer first with `licet customer update`."
 		return p
-	}
-	// Next leads to the revisions that are loaded, but wait for their start date.
-	for revision := o.previous; revision != nil; revision = revision.Next {
-		o.alreadyLoaded = o.alreadyLoaded || revision.Doc.Revision >= o.contract.Doc.Revision
 	}
 	return nil
 }
@@ -222,47 +250,60 @@ func invalidFieldProblem(field, next, format string, args ...any) error {
 }
 
 // claimName rejects the order if its customer name already belongs to another buyer. Only the customer's name says
-// who owns a contract (rule M1).
+// who owns a contract (rule M1), so two buyers called "Acme" would see each other's data.
 func (o *order) claimName() error {
 	customerView := o.state.ForCustomer(o.customer)
-	// Any token with this customer name reserves the name. A token for one site doesn't make a customer
-	// hosted, but it would give access to the new customer's pools.
-	hosted := o.customerRecord() != nil || len(customerView.Tokens(0, 1)) > 0
-	// A refund that arrived before the first order, and so never had a pool, doesn't reserve the name.
-	isEarlyRefund := func(c accounts.ContractStatus) bool { return c.Ended && cameWithOrder(c.Contract) && !c.Pooled }
+	// Any token with this customer name reserves the name, because it would give access to the new customer's pools.
+	hasRecordOrToken := o.customerRecord() != nil || len(customerView.Tokens(0, 1)) > 0
 	contractCount := len(slices.DeleteFunc(customerView.Contracts("", math.MaxInt), isEarlyRefund))
-	if contractCount == 0 && !hosted {
+	if contractCount == 0 && !hasRecordOrToken {
 		return o.claimFreeName()
 	}
-	// The name is in use, so the order must come from the same buyer. A renewal of a known contract does. The exception
-	// is a contract that was loaded by hand and shares the name with others, while no such customer is hosted.
-	current := o.currentRevision()
-	isRenewal := current != nil && (hosted || contractCount == 1 || cameWithOrder(current))
-	if o.forExistingCustomer || isRenewal || o.hasCreatedCustomer() {
+	// The name is in use, so something must show that the order comes from the same buyer.
+	if o.forExistingCustomer {
+		return nil
+	}
+	if renewed := o.currentRevision(); renewed != nil {
+		// Renewing one of the customer's contracts normally shows that. But if an operator has loaded several
+		// contracts with this name by hand, and never set up a customer, they may belong to different buyers.
+		mayBeSeveralBuyers := contractCount > 1 && !hasRecordOrToken && !cameWithOrder(renewed)
+		if !mayBeSeveralBuyers {
+			return nil
+		}
+	}
+	if o.hasCreatedCustomer() {
 		return nil
 	}
 	return o.nameTakenProblem()
 }
 
-// claimFreeName begins the order of an unknown customer. An ended contract is a refund, unless it is a first revision.
+// isEarlyRefund reports whether a contract is a refund that has overtaken its purchase, and so never had a pool. Such a
+// contract doesn't reserve the customer's name.
+func isEarlyRefund(c accounts.ContractStatus) bool {
+	return c.Ended && cameWithOrder(c.Contract) && !c.Pooled
+}
+
+// claimFreeName is claimName for a name that nobody uses yet.
 func (o *order) claimFreeName() error {
 	switch {
 	case o.hasEnded() && o.contract.Doc.Revision == 1:
+		// A first revision can't be a refund, so the contract has simply expired.
 		return problems.FromRefusal(o.contract.EndedRefusal())
 	case o.hasEnded():
-		return nil
+		return nil // an early refund leaves the name free for its purchase
 	case o.forExistingCustomer:
 		return invalidFieldProblem("existing", "If the customer's first order is still on its way, send this one again afterwards. "+
 			"Otherwise, spell the name as `licet customer list` does, or add it as a new customer.",
 			"There is no customer %q yet.", o.customer)
 	default:
-		// Of two buyers who come at the same time, only one can use this request id.
-		return o.loadAs(hashRequestID(o.customer))
+		// The request id depends only on the name, and the cluster rejects a different command with the same id. So if
+		// two buyers claim the name at the same time, only one succeeds.
+		return o.loadContractWithID(hashRequestID(o.customer))
 	}
 }
 
-// hasCreatedCustomer reports whether an earlier attempt at this order created the administrator's token. Tokens
-// survive the restore of a backup that lacks the contract.
+// hasCreatedCustomer reports whether an earlier attempt at this order created the administrator's token, although the
+// customer now has no contract. That happens after an older backup is restored, because tokens survive a restore.
 func (o *order) hasCreatedCustomer() bool {
 	administrator, _ := o.tokenCommands()
 	token, err := o.createdToken(administrator)
@@ -313,21 +354,13 @@ func (o *order) createTokens() error {
 	return o.ensureToken(desktops)
 }
 
-// ensureToken creates a token unless the customer has one of its kind. A repeated order does not replace a token
-// that has expired or was revoked.
+// ensureToken creates a token unless the customer has one of its kind.
 func (o *order) ensureToken(command *fsmpb.CreateToken) error {
 	customerView := o.state.ForCustomer(o.customer)
 	now := o.Node.Wall().UnixMilli()
 	isEquivalent := func(token *tokens.Token) bool {
 		isRestricted := token.Scope.Site != "" || token.Scope.Only != ""
-		if string(token.Role) != command.Role || isRestricted {
-			return false
-		}
-		if token.RevokedMs == 0 {
-			return o.alreadyLoaded || !token.Expired(now)
-		}
-		// Removing a customer revokes their tokens. If the customer has since returned, those tokens don't count.
-		return o.alreadyLoaded && token.RevokedMs > o.customerRecord().GetReturnedMs()
+		return string(token.Role) == command.Role && !isRestricted && !o.shouldReplaceToken(token, now)
 	}
 	allTokens := slices.Concat(customerView.Tokens(0, math.MaxInt), customerView.RevokedTokens(0, math.MaxInt))
 	if slices.ContainsFunc(allTokens, isEquivalent) {
@@ -344,14 +377,29 @@ func (o *order) ensureToken(command *fsmpb.CreateToken) error {
 	return o.addStep(o.stepID(command.Name), &fsmpb.Body{Kind: &fsmpb.Body_CreateToken{CreateToken: command}})
 }
 
-// deriveSecret derives a token's secret, which is the same on every node. It depends on the hour, so that a leaked
-// secret can't come back once the cluster has forgotten its revocation. Other tokens derive their secrets from request
-// ids, which can't contain a space, so the prefix "order " rules out a collision.
+// shouldReplaceToken reports whether the customer needs a new token in place of an existing one. A new order replaces
+// a token that has expired or was revoked, but a repeated order normally doesn't.
+func (o *order) shouldReplaceToken(token *tokens.Token, nowMs int64) bool {
+	isRevoked := token.RevokedMs != 0
+	if !o.alreadyLoaded {
+		return isRevoked || token.Expired(nowMs)
+	}
+	// Removing a customer revokes their tokens. If the customer has since returned, they need new ones.
+	return isRevoked && token.RevokedMs <= o.customerRecord().GetReturnedMs()
+}
+
+// deriveSecret computes the secret of a token that is created at the time ms. The state has only a hash, so this is
+// how any node can return the same secret to a repeated order.
+//
+// The secret depends on the hour, so that a leaked secret can't come back once the cluster has forgotten its
+// revocation. Other tokens derive their secrets from request ids, which can't contain a space, so the prefix "order "
+// rules out a collision.
 func (o *order) deriveSecret(command *fsmpb.CreateToken, ms int64) ([]byte, error) {
 	return o.Node.TokenSecret(o.call.actor, "order "+o.stepID(command.Name, ms/hourMs))
 }
 
-// createdToken returns the token that this caller has created with this document, now or earlier, or nil.
+// createdToken returns the token that this caller has created with this document, now or earlier, or nil. It
+// recognises the token by deriving its secret again. A person's token has no secret, and is found by their name.
 func (o *order) createdToken(command *fsmpb.CreateToken) (out *apiv1.Token, err error) {
 	personal := o.state.TokenOfPerson(command.Person)
 	if personal != nil && personal.Scope.Customer == o.customer && personal.Name == command.Name {

@@ -27,7 +27,7 @@ const maxPerPerson = 1000
 // madeUpProject is the project of a simulated checkout, which finds out whether a new project would get a seat.
 const madeUpProject = "a project that is not open"
 
-// Some functions take the id of either a lease or a ticket. One of these constants stands for the other id.
+// HandleHash and actAsOwner take a lease id and a ticket id, of which only one is set. These stand for the unset one.
 const (
 	noLeaseID  = 0
 	noTicketID = 0
@@ -62,8 +62,8 @@ func (c *call) ownsSeatsIn(v *fsm.View, pool string) bool {
 	}
 }
 
-// ownsNameEverywhere reports whether everything under the caller's name belongs to the caller, at every
-// customer.
+// ownsNameEverywhere reports whether the caller's user name means the caller throughout the cluster. It may not if
+// the cluster hosts several customers, because each of them can have a different user called "ann".
 func (c *call) ownsNameEverywhere(v *fsm.View) bool {
 	return c.customer == "" && v.IsOnePerson(c.person())
 }
@@ -100,7 +100,8 @@ func (s *service) listMyPools(c *call) (*response, error) {
 	isUsable := func(pool apiv1.MyPool) bool { return len(pool.Products) > 0 }
 	found := fetchMatching(after, limit, fetch, nameOf, isUsable)
 	var page apiv1.MyPoolList
-	page.Pools, page.Next = buildPage(found, limit, func(x apiv1.MyPool) apiv1.MyPool { return x }, nameOf)
+	alreadyConverted := func(pool apiv1.MyPool) apiv1.MyPool { return pool }
+	page.Pools, page.Next = buildPage(found, limit, alreadyConverted, nameOf)
 	return okResponse(page), nil
 }
 
@@ -112,15 +113,17 @@ func (s *service) poolFor(c *call, v *fsm.View, pool apiv1.Pool) apiv1.MyPool {
 		return out
 	}
 	for _, product := range slices.Sorted(maps.Keys(definition.Products)) {
-		if code := s.ownDenial(c, v, definition.Name, product); code != apiv1.CodeUserBarred {
-			use := pool.Use.Products[product]
-			out.Products = append(out.Products, apiv1.MyProduct{
-				Name:    product,
-				Free:    code == "",
-				Used:    use.Used,
-				Waiting: use.Waiting,
-			})
+		denial := s.ownDenial(c, v, definition.Name, product)
+		if denial == apiv1.CodeUserBarred {
+			continue // the access rules exclude the caller from this product
 		}
+		use := pool.Use.Products[product]
+		out.Products = append(out.Products, apiv1.MyProduct{
+			Name:    product,
+			Free:    denial == "",
+			Used:    use.Used,
+			Waiting: use.Waiting,
+		})
 	}
 	return out
 }
@@ -137,13 +140,14 @@ func (s *service) ownDenial(c *call, v *fsm.View, pool, product string) apiv1.Co
 		Holder:  make([]byte, seats.HolderSize),
 	}
 	spelling.NormaliseCheckout(v, checkout)
-	s.addExplainOrigin(c, v, checkout)
+	s.addExplainOrigin(c, v, checkout) // the caller's address and groups, which access rules may check
 	const anyProject = true
 	return s.firstFailure(v, checkout, c.actor, anyProject).Code
 }
 
-// firstFailure returns the first condition that would deny a checkout, or a condition without a code. If
-// anyProject is set and the product needs a project, it tries again with a made-up project.
+// firstFailure simulates a checkout, and returns the first condition that would deny it. The result has no code if
+// the checkout would succeed. With anyProject, a missing project is no failure: firstFailure sets checkout.Project to
+// madeUpProject, and simulates the checkout once more.
 func (s *service) firstFailure(v *fsm.View, checkout *fsmpb.Checkout, actor string, anyProject bool) apiv1.Condition {
 	conditions, err := v.Explain(checkout, actor, s.Node.Wall().UnixMilli())
 	if err != nil {
@@ -153,7 +157,8 @@ func (s *service) firstFailure(v *fsm.View, checkout *fsmpb.Checkout, actor stri
 		switch failure := convert.Condition(condition); {
 		case failure.Code == apiv1.CodeProjectRequired && anyProject:
 			checkout.Project = madeUpProject
-			return s.firstFailure(v, checkout, actor, false)
+			const onlyThisProject = false
+			return s.firstFailure(v, checkout, actor, onlyThisProject)
 		case failure.Code != "":
 			return failure
 		}
@@ -182,8 +187,9 @@ func (s *service) returnMyLease(c *call) (*response, error) {
 	if err := c.actAsOwner(v, id, noTicketID); err != nil {
 		return nil, err
 	}
-	// The stored hash stands in for the handle. ByPerson says that the program may still be using the seat (rule S4).
-	// The field is set only once the cluster has adopted the rules that know it.
+	// A check-in proves ownership with the hash of the lease's secret handle. The caller has no handle, so use the
+	// stored hash. ByPerson says that the program may still be using the seat (rule S4). Older nodes don't know that
+	// field, so it is set only once the whole cluster is upgraded.
 	command := &fsmpb.CheckIn{
 		Lease:    id,
 		Holder:   v.HandleHash(id, noTicketID),

@@ -44,7 +44,8 @@ func (s *service) forgetPerson(c *call) (*response, error) {
 		OtherNames: v.OtherNames(spellings),
 		Customer:   c.customer,
 	}
-	// A retry must send the same command as the first attempt, whose traces a new search would no longer find.
+	// If this request is a retry, reuse the command of the first attempt. A new search would build a different
+	// command, because the first attempt has already erased the traces.
 	cmd := v.EarlierForgetCommand(c.actor, c.requestKey)
 	if !erasesSamePerson(cmd, c.customer, spellings) {
 		if cmd, err = s.buildErasure(c, v, spellings, &out); err != nil {
@@ -81,8 +82,8 @@ func erasesSamePerson(earlier *fsmpb.ForgetPerson, customer string, spellings []
 	return len(earlier.Marks) >= len(marks) && slices.EqualFunc(marks, earlier.Marks[:len(marks)], bytes.Equal)
 }
 
-// searchPerson finds a person's traces, and adds the hosted customers that have the name to customers.
-// It stops early enough to leave time for the command that erases the traces.
+// searchPerson finds a person's traces. If it searches a whole cluster that hosts several customers, it also adds
+// those who have a user of this name to customers.
 func (s *service) searchPerson(
 	c *call, v *fsm.View, spellings []string, customers map[string]bool,
 ) (*traces.Search, error) {
@@ -91,12 +92,15 @@ func (s *service) searchPerson(
 		return nil, err
 	}
 	deadline, _ := c.ctx.Deadline()
-	ctx, cancel := context.WithTimeout(c.ctx, min(request.MaxWait, time.Until(deadline)*3/4))
+	// Leave a quarter of the remaining time for the command that erases the traces.
+	searchTime := min(request.MaxWait, time.Until(deadline)*3/4)
+	searchCtx, cancel := context.WithTimeout(c.ctx, searchTime)
 	defer cancel()
 	search := &traces.Search{View: v}
+	// owners says which customer each pool and instance belongs to, including the deleted ones.
 	owners := &ownerHistory{Owners: fsm.NewOwners()}
 	// yield pauses the search, so that it leaves time for other requests.
-	yield := s.Node.Pacer().Job(ctx)
+	yield := s.Node.Pacer().Job(searchCtx)
 	if c.customer != "" {
 		// Limit the search to the customer's belongings. Their list must be complete, so it gets the full time (c.ctx).
 		if err := s.readOwnerHistory(c, v, owners, s.Node.Pacer().Job(c.ctx)); err != nil {
@@ -104,13 +108,15 @@ func (s *service) searchPerson(
 		}
 		search.Belongings = owners.Belongings(c.customer)
 	} else if v.HostsSeveralCustomers() {
-		// Search the whole cluster, and note which customers have the name. Ignore an error in reading the former
-		// owners: the state knows most owners, and the name must be erased anyway.
+		// Here the owners only serve to list the customers. Ignore an error in reading the former owners: the state
+		// knows most owners, and the name must be erased anyway.
 		_ = s.readOwnerHistory(c, v, owners, yield)
+		// The observer adds to customers whenever it is shown a record with the name. RecordsAbout shows it the state,
+		// and search.Run the audit trail.
 		search.Observer = owners.TrackingEraser(spellings, customers)
-		v.RecordsAbout(search.Observer) // shows the state's records to the observer, which fills in customers
+		v.RecordsAbout(search.Observer)
 	}
-	keepGoing := func() bool { return yield() == nil && ctx.Err() == nil }
+	keepGoing := func() bool { return yield() == nil && searchCtx.Err() == nil }
 	if err := search.Run(dir, spellings, keepGoing); err != nil {
 		return search, err
 	}
@@ -118,7 +124,8 @@ func (s *service) searchPerson(
 		return search, nil
 	}
 	// The customer may have acquired a pool or an instance in the meantime.
-	err = s.readOwnerHistory(c, s.latestView(c), owners, c.ctx.Err)
+	yieldWithoutPause := c.ctx.Err
+	err = s.readOwnerHistory(c, s.latestView(c), owners, yieldWithoutPause)
 	search.Belongings = search.CompleteBelongings(owners.Belongings(c.customer))
 	return search, err
 }
@@ -144,29 +151,41 @@ func (s *service) buildErasure(
 	if len(customers) > 1 {
 		out.Customers = slices.Sorted(maps.Keys(customers))
 	}
+	cmd := &fsmpb.ForgetPerson{Marks: trail.NameMarks(search.Spellings), Within: search.Belongings}
+	if canEraseTraces(v) {
+		cmd.Words = trail.WordMarks(search.Words()) // the texts to erase wherever they appear
+	}
+	describeErasedTraces(v, search, spellings, out)
+	return cmd, nil
+}
+
+// canEraseTraces reports whether the cluster can also erase the names of hosts and tokens. Until its upgrade is
+// finalised, it can erase only the person's own names.
+func canEraseTraces(v *fsm.View) bool { return v.Follows(rules.ForgettingErasesWords) }
+
+// describeErasedTraces says in the response what is erased besides the requested name, and what remains.
+func describeErasedTraces(v *fsm.View, search *traces.Search, spellings []string, out *apiv1.PersonForgotten) {
 	if lastEntry, _, _ := v.Chain(); search.LastSeq < lastEntry {
 		// The search stopped before the end of the audit trail.
 		out.UnsearchedFrom = search.LastSeq + 1
 	}
-	cmd := &fsmpb.ForgetPerson{Marks: trail.NameMarks(search.Spellings), Within: search.Belongings}
 	hostsAndTokens := slices.Concat(search.Hosts(), search.TokenNames())
-	if v.Follows(rules.ForgettingErasesWords) {
-		cmd.Words = trail.WordMarks(search.Words())
+	if canEraseTraces(v) {
 		out.AlsoErased = convert.SortedSet(slices.Concat(search.FormerNames, hostsAndTokens))
 	} else {
-		// Until its upgrade is finalised, the cluster can erase only the person's own names.
 		out.AlsoErased = convert.SortedSet(search.FormerNames)
 		out.NotErased = convert.SortedSet(hostsAndTokens)
 	}
 	out.AlsoErased = slices.DeleteFunc(out.AlsoErased, func(x string) bool { return slices.Contains(spellings, x) })
 	noteKeptHosts(v, search.Hosts(), out)
 	out.Warnings = warnings.AfterErasure(v, search.Spellings)
+	// OtherNames may be the person's too, but are not erased. An example is a former name that is in use again.
 	otherNames := convert.SortedSet(slices.Concat(out.OtherNames, search.ReusedNames))
 	out.OtherNames = slices.DeleteFunc(otherNames, search.IsPerson)
-	return cmd, nil
 }
 
-// noteKeptHosts reports the hosts that a pool or a group lists as kept, and no longer as erased.
+// noteKeptHosts finds the person's hosts that are listed in a pool or a group. An erasure doesn't change those lists,
+// so such a host moves from out.AlsoErased to out.KeptMachines.
 func noteKeptHosts(v *fsm.View, hosts []string, out *apiv1.PersonForgotten) {
 	v.ListedMachines(hosts, func(entry, kind, name string) {
 		out.KeptMachines = append(out.KeptMachines, apiv1.KeptMachine{Machine: entry, Kind: kind, Name: name})

@@ -14,7 +14,8 @@ import (
 	"github.com/licet/licet/internal/desktop/resume"
 )
 
-// request describes one API call. Every attempt of the call sends the same request.
+// request describes one API call. A call may take several attempts, at the same node or at others, and each of them
+// sends the same request. An attempt is "in doubt" if it failed, but the cluster may still have applied it.
 type request struct {
 	method, path string
 	query        url.Values
@@ -31,23 +32,22 @@ type request struct {
 	contentType string
 	// accept is the expected media type of a successful answer. Empty means JSON.
 	accept string
-	// mutates is true if the request may change something. A broken attempt then has an unknown
-	// outcome.
+	// mutates is true if the request may change something. Only such a request can be in doubt.
 	mutates bool
-	// noRetryInDoubt is true if an attempt with an unknown outcome must not be retried.
+	// noRetryInDoubt is true if an attempt that is in doubt must not be retried.
 	noRetryInDoubt bool
 	// nodeLocal is true if the request concerns the node itself. Each endpoint is then tried only once.
 	nodeLocal bool
-	// failIfIsolated is true if a person is waiting for the answer. Such a request doesn't wait for an isolated
-	// node.
+	// failIfIsolated is true if a person is waiting for the answer. Such a request fails instead of waiting until an
+	// isolated node can reach a quorum again.
 	failIfIsolated bool
 	// mayBatch is true if the node may delay a renewal by up to renewalBatchDelay. It applies only to the first
 	// attempt.
 	mayBatch bool
 	// wait is how long the node may hold the request. It is added to the timeouts.
 	wait time.Duration
-	// checkResponse validates the answer for a client with vendor keys. It is nil if there is nothing to
-	// prove.
+	// checkResponse validates the answer for a client that has the vendor's keys, and so demands proof that its seats
+	// are genuine. It is nil unless the request acquires or renews seats.
 	checkResponse responseCheck
 	// claimedTicket is the ticket whose offer the request claims, or 0.
 	claimedTicket uint64
@@ -59,14 +59,17 @@ type request struct {
 	length int64
 	// argumentErr is the error for the first invalid argument. If it is set, nothing is sent.
 	argumentErr *Error
-	// resumeMark is the stored lease that a checkout offers to resume. endingLeases has the stored leases that the
-	// request may end.
-	resumeMark   *resume.Mark
+	// A client records its leases in local files, so that the user's next program can resume one during a network
+	// partition. resumeMark is the record of the lease that this checkout asks to resume, or nil.
+	resumeMark *resume.Mark
+	// endingLeases has the recorded leases that this request may end, and that no program may resume meanwhile.
 	endingLeases resume.Ending
 
-	// inDoubt is set once a failed attempt may have been applied. isolatedEndpoints collects the endpoints that have
-	// rejected a failIfIsolated request because they can't reach a quorum.
-	inDoubt           bool
+	// The remaining fields change from one attempt to the next.
+
+	// inDoubt is set once any attempt is in doubt.
+	inDoubt bool
+	// isolatedEndpoints collects the endpoints that have rejected a failIfIsolated request for lack of a quorum.
 	isolatedEndpoints []string
 }
 
@@ -76,7 +79,7 @@ const (
 	csvType     = "text/csv"
 )
 
-// recordInvalid records an invalid argument, unless err is nil.
+// recordInvalid takes the result of checking an argument, and keeps the first error in r.argumentErr.
 func (r *request) recordInvalid(err error) {
 	if err != nil && r.argumentErr == nil {
 		r.argumentErr = invalidRequest(err)

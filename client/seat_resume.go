@@ -24,22 +24,27 @@ type resumeState struct {
 	// mark belongs to the lease with this handle. It is nil if that lease can't be resumed.
 	mark   *resume.Mark
 	handle string
-	// renewals is the lease's count of renewals in the last response, or 0 if this Seat may have sent others since.
-	// gaps is the number of responses in a row in which the count has skipped a number.
+	// renewals is how often the lease has been renewed, according to the last response. It is 0 if that count is
+	// unreliable, because this Seat may have sent further renewals since.
 	renewals atomic.Uint64
-	gaps     int
+	// gaps is the number of responses in a row in which the count has skipped a number, for example from 7 to 9.
+	gaps int
 }
 
 // maxGaps is how many gaps show that another program renews the lease. A delayed request can cause a single one.
 const maxGaps = 3
 
+// isOpeningSeat reports whether the client checks out for a new Seat, and so may resume a lease. Only Hold sets
+// c.resumed, in which it receives the mark of the resumed lease.
+func (c *Client) isOpeningSeat() bool { return c.resumed != nil }
+
 // resumeOrCheckOut sends a checkout. For a new Seat, it first offers to resume the leases of the user's stopped
-// programs. Otherwise the user would take one of the site's standby seats while their own lease is unused.
+// programs. Otherwise the user would take one of the standby seats that the site keeps for a partition, while their
+// own lease is unused.
 func (c *Client) resumeOrCheckOut(
 	ctx context.Context, checkout apiv1.Checkout, r *request,
 ) (*Answer[apiv1.CheckoutDone], error) {
-	isForNewSeat := c.resumed != nil // only Hold sets the field, to learn which lease was resumed
-	if !isForNewSeat {
+	if !c.isOpeningSeat() {
 		return c.sendCheckout(ctx, checkout, r)
 	}
 	search, err := c.marks.Search(checkout, c.Nodes())
@@ -56,7 +61,8 @@ func (c *Client) resumeOrCheckOut(
 	freed := c.finishCheckIn(ctx, r.resumeMark)
 	// The check-in has freed a seat, so repeat a denied checkout. That is pointless if the caller has set the request
 	// id, because the same id gets the same denial (rule E1).
-	if err != nil && freed && ctx.Value(requestIDKey{}) == nil {
+	denied := err != nil
+	if denied && freed && ctx.Value(requestIDKey{}) == nil {
 		return c.checkOutOnce(ctx, checkout)
 	}
 	return answer, err
@@ -66,7 +72,8 @@ func (c *Client) resumeOrCheckOut(
 func decidedByQuorum(a *Answer[apiv1.CheckoutDone], err error) bool {
 	if e, ok := errors.AsType[*Error](err); ok {
 		hasLogIndex := e.Meta.Index != 0 // an isolated node's own decision has none
-		return hasLogIndex && e.Code != CodeUnproven && !isTemporary(err)
+		mayBeForged := e.Code == CodeUnproven
+		return hasLogIndex && !mayBeForged && !isTemporary(err)
 	}
 	return err == nil && !isFromIsolatedNode(a)
 }
@@ -94,19 +101,16 @@ func (c *Client) tryResumableLeases(
 		offered := r.resumeMark
 		r.isolatedEndpoints = nil // sendCheckout adds each isolated node that rejects the request
 		answer, err := c.sendCheckout(ctx, checkout, r)
-		switch {
-		case isTemporary(err):
-			// Try the next lease below.
-		case err != nil:
+		if err != nil && !isTemporary(err) {
 			return answer, err
-		case offered == nil || !isFromIsolatedNode(answer):
-			return answer, nil // the checkout has succeeded without resuming a lease
-		default:
-			// An isolated node has agreed to resume the offered lease.
-			started := search.Start(offered, resume.DelayOf(ctx))
-			if started {
-				c.resumed.mark = offered
-				c.resumed.handle = offered.Handle
+		}
+		if err == nil {
+			isResumed := offered != nil && isFromIsolatedNode(answer)
+			if !isResumed {
+				return answer, nil // the checkout got a new lease
+			}
+			claimed := c.claimResumeMark(ctx, search, offered)
+			if claimed {
 				return answer, nil
 			}
 			// The mark is no longer usable, for example because an earlier attempt may have replaced its lease on the
@@ -120,7 +124,8 @@ func (c *Client) tryResumableLeases(
 		// Look again even if there was no lease, because a program that was just closed may have left one by now.
 		r.resumeMark = search.Next()
 		triedEverything := r.resumeMark == nil && offered == nil
-		if r.isolatedEndpoints == nil || triedEverything {
+		reachedIsolatedNode := r.isolatedEndpoints != nil
+		if !reachedIsolatedNode || triedEverything {
 			return nil, failure
 		}
 		// Send the next attempt only to the isolated nodes that have responded.
@@ -130,29 +135,41 @@ func (c *Client) tryResumableLeases(
 	}
 }
 
-// waitOrResume is like wait, but leaves the queue during an outage if it can resume a lease, because an isolated
-// site gets no offers.
+// claimResumeMark gives the new Seat the mark of the lease that an isolated node has agreed to resume. It returns
+// false if the mark is no longer usable.
+func (c *Client) claimResumeMark(ctx context.Context, search *resume.Search, mark *resume.Mark) bool {
+	started := search.Start(mark, resume.DelayOf(ctx))
+	if started {
+		c.resumed.mark = mark
+		c.resumed.handle = mark.Handle
+	}
+	return started
+}
+
+// waitOrResume waits in the queue for a seat. The queue can't serve an isolated site, so during an outage it tries
+// to resume a lease instead, and leaves the queue if that works.
 func (w *ticketWaiter) waitOrResume(ctx context.Context, checkout apiv1.Checkout) (*Answer[apiv1.CheckoutDone], error) {
 	checkout.Queue = false
 	checkout.Replaces = nil
-	onOutage := outageHandler(ctx)
+	callerHandler := outageHandler(ctx)
 	var resumed *Answer[apiv1.CheckoutDone]
-	var sent time.Duration
-	answer, err := w.wait(WithOutageHandler(ctx, func(outage error) bool {
-		if w.client.resumed != nil && w.client.marks.Has(checkout, w.client.Nodes()) {
-			sent = w.client.clock()
+	var sentAt time.Duration // a reading of the client's clock
+	tryToResume := func(outage error) (keepWaiting bool) {
+		if w.client.isOpeningSeat() && w.client.marks.Has(checkout, w.client.Nodes()) {
+			sentAt = w.client.clock()
 			resumed, _ = w.client.checkOutOnce(ctx, checkout) // after an error, the ticket keeps waiting
 		}
 		if resumed != nil {
-			return false // stop waiting
+			return false
 		}
-		return onOutage == nil || onOutage(outage)
-	}))
+		return callerHandler == nil || callerHandler(outage)
+	}
+	answer, err := w.wait(WithOutageHandler(ctx, tryToResume))
 	if resumed == nil {
 		return answer, err
 	}
-	go w.leaveQueue(ctx) // this is likely to time out, and the ticket then expires
-	w.claimSentAt = sent
+	go w.leaveQueue(ctx)   // this is likely to time out, and the ticket then expires
+	w.claimSentAt = sentAt // the Seat counts its lease time from this moment
 	return resumed, nil
 }
 
@@ -176,15 +193,17 @@ func isFromIsolatedNode(a *Answer[apiv1.CheckoutDone]) bool {
 }
 
 // adoptIsolatedLease starts the grace period for a new lease that came from an isolated node.
-func (s *Seat) adoptIsolatedLease(sent time.Duration, lease *apiv1.Lease) {
-	left := seconds(lease.TTL)
-	if lease.RideUntil != nil {
-		left += max(lease.RideUntil.Sub(lease.Ends), 0)
+// sentAt is the reading of the client's clock when the checkout was sent.
+func (s *Seat) adoptIsolatedLease(sentAt time.Duration, lease *apiv1.Lease) {
+	graceLeft := seconds(lease.TTL)
+	if graceEnd := lease.RideUntil; graceEnd != nil {
+		graceLeft += max(graceEnd.Sub(lease.Ends), 0)
 	}
 	// The user is told of an outage once it has lasted longer than an election. This one already has, so backdate it.
-	s.partition.since = new(sent - maxElectionTime)
-	rideFor := uint32(left / time.Second) //nolint:gosec // G115: a grace period is at most seven days
-	s.applyExtension(sent, apiv1.Renewed{CutOff: lease.Anchor, RideFor: rideFor})
+	s.partition.since = new(sentAt - maxElectionTime)
+	graceSeconds := uint32(graceLeft / time.Second) //nolint:gosec // G115: a grace period is at most seven days
+	isolatedSite := lease.Anchor
+	s.applyExtension(sentAt, apiv1.Renewed{CutOff: isolatedSite, RideFor: graceSeconds})
 }
 
 // markLease replaces the mark of the Seat's previous lease. Only a lease with a home node gets one.
@@ -210,23 +229,26 @@ func (state *resumeState) forget() {
 // checkIn releases the lease of a program that has stopped. If that certainly fails, the next program can resume it.
 func (s *Seat) checkIn(lease apiv1.Lease) error {
 	if home := s.partition.home.Load(); home != nil {
-		// A request to another site could get lost, and would then be in doubt.
+		// Prefer the home node. If a request to another site got lost, nobody would know whether the lease has ended,
+		// and so it couldn't be resumed.
 		s.client.preferred.Store(home)
 	}
 	_, err := s.client.Return(context.WithoutCancel(s.ctx), lease.ID, lease.Handle)
 	if err != nil {
-		s.resume.mark.Stop()
+		s.resume.mark.Stop() // leaves the mark to the next program
 		s.resume.mark = nil
 	}
 	return err
 }
 
 // checkSoleHolder ends a Seat from an isolated node if another program keeps renewing its lease. Otherwise somebody who
-// has extracted a handle could keep any number of programs running on one lease long after the partition. A proof
-// covers the count of renewals, so a proxy can't hide the others.
+// has extracted a handle could keep any number of programs running on one lease long after the partition. The
+// cluster signs the count of renewals, so a proxy can't hide the other programs.
 func (s *Seat) checkSoleHolder(renewed apiv1.Renewed) {
 	state := s.resume
-	if !s.Lease().Riding || renewed.CutOff != "" {
+	cameFromIsolatedNode := s.Lease().Riding
+	stillIsolated := renewed.CutOff != ""
+	if !cameFromIsolatedNode || stillIsolated {
 		return
 	}
 	previousCount := state.renewals.Swap(renewed.Renewals)

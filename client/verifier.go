@@ -36,6 +36,9 @@ const (
 // and Mark are required. To verify borrow tokens, also set User and Client. A Verifier is safe for
 // concurrent use, but must not be copied or changed after its first use.
 //
+// The cluster signs the documents. An application that knows only the vendor's keys also needs a
+// document's proof, which is a chain of signatures from the vendor's key to the cluster's.
+//
 // The Verifier stores the latest time that it has seen in Mark. That time comes from the clock, or
 // from the issue time of a verified borrow token. Documents are checked against the later of the
 // clock and the mark.
@@ -87,9 +90,6 @@ func (v *Verifier) VerifyBorrow(text string) (*signed.Borrow, error) {
 }
 
 // verifyBorrow is like VerifyBorrow, and also reports whether the token was verified through its proof.
-//
-// Besides the token, text may hold three signed documents: the grant (covered releases and custom values), the
-// validity (trial status and the contract's end), and the lock (the machine's fingerprint).
 func (v *Verifier) verifyBorrow(text string) (borrow *signed.Borrow, proven bool, err error) {
 	if err := errors.Join(v.checkRequiredFields(), v.checkUserAndClient()); err != nil {
 		return nil, false, err
@@ -105,30 +105,44 @@ func (v *Verifier) verifyBorrow(text string) (borrow *signed.Borrow, proven bool
 	if borrow, err = signed.VerifyBorrow(token, trusted.keys); err != nil {
 		return nil, false, err
 	}
-	grant, err := trusted.verifyGrant(text, token)
-	if err != nil {
+	if err := v.attachBorrowDocuments(borrow, trusted, text, token); err != nil {
 		return nil, false, err
-	}
-	grantAccepted := borrow.Attach(grant)
-	if !grantAccepted && trusted.proof != nil {
-		return nil, false, fmt.Errorf("%w: the part of the proof with the contract's custom values is missing",
-			signed.ErrUnproven)
-	}
-	if borrow.Validity, err = trusted.verifyValidity(text, token); err != nil {
-		return nil, false, err
-	}
-	lock, err := trusted.verifyLock(text, token)
-	if err != nil {
-		return nil, false, err
-	}
-	lockAccepted := borrow.AttachLock(lock)
-	if !lockAccepted && v.Fingerprint != "" {
-		return nil, false, fmt.Errorf("%w: the part that locks the borrowed seat to a computer is missing",
-			signed.ErrMalformed)
 	}
 	now, clockErr := v.checkClock(borrow.Issued)
 	contractErr := trusted.checkExpiry(ErrBorrowEnded, now)
 	return borrow, trusted.proof != nil, errors.Join(v.checkBorrow(borrow, now), contractErr, clockErr)
+}
+
+// attachBorrowDocuments verifies the signed documents that may accompany a token in text, and adds them to borrow:
+//
+//   - The grant has the covered releases and the contract's custom values.
+//   - The validity has the trial status and the contract's end.
+//   - The lock has the fingerprint of the machine that may use the seat.
+//
+// A token says whether it was issued with a grant or a lock, so that nobody can remove them unnoticed.
+func (v *Verifier) attachBorrowDocuments(borrow *signed.Borrow, trusted signers, text, token string) error {
+	grant, err := trusted.verifyGrant(text, token)
+	if err != nil {
+		return err
+	}
+	grantIsMissing := !borrow.Attach(grant)
+	// The grant is part of the proof, so a token that is verified without a proof needs none.
+	if grantIsMissing && trusted.proof != nil {
+		return fmt.Errorf("%w: the part of the proof with the contract's custom values is missing", signed.ErrUnproven)
+	}
+	if borrow.Validity, err = trusted.verifyValidity(text, token); err != nil {
+		return err
+	}
+	lock, err := trusted.verifyLock(text, token)
+	if err != nil {
+		return err
+	}
+	lockIsMissing := !borrow.AttachLock(lock)
+	checksLocks := v.Fingerprint != ""
+	if lockIsMissing && checksLocks {
+		return fmt.Errorf("%w: the part that locks the borrowed seat to a computer is missing", signed.ErrMalformed)
+	}
+	return nil
 }
 
 // VerifyLicenseKey verifies a license key, and returns its content and current phase. It can't tell
@@ -254,7 +268,8 @@ func (v *Verifier) findSigners(text, document string) (signers, error) {
 	if proof == "" {
 		return signers{keys: v.Keys}, nil
 	}
-	origin, err := signed.VerifyProof(proof, v.Keys, "", []byte(document))
+	const noRequestID = "" // the proof is for a document, and not for the response to a request
+	origin, err := signed.VerifyProof(proof, v.Keys, noRequestID, []byte(document))
 	switch {
 	case errors.Is(err, signed.ErrUnknownKey):
 		return signers{keys: v.Keys}, nil
@@ -274,7 +289,7 @@ func (v *Verifier) Trust(now time.Time) error {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	v.latest = now
-	v.stored = time.Time{}
+	v.stored = time.Time{} // forces storeMark to write
 	v.loaded = true
 	return v.storeMark()
 }
@@ -303,7 +318,7 @@ func (v *Verifier) checkUserAndClient() error {
 }
 
 // checkClock returns the time to check documents against, and any problem with the clock. It first advances the
-// mark to the clock and to signedAt, a time taken from a signed document.
+// mark to the clock and to signedAt, which is a time from a signed document, or zero.
 func (v *Verifier) checkClock(signedAt time.Time) (time.Time, error) {
 	now := time.Now
 	if v.Now != nil {
@@ -349,6 +364,7 @@ func (v *Verifier) loadMark() error {
 	return nil
 }
 
+// storeMark saves v.latest, unless it has advanced by less than markStep since it was last saved.
 func (v *Verifier) storeMark() error {
 	if !v.stored.IsZero() && v.latest.Sub(v.stored) < markStep {
 		return nil

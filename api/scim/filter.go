@@ -26,8 +26,8 @@ const (
 // filter selects the accounts that a query returns (RFC 7644, section 3.4.2.2).
 type filter struct {
 	match func(person) bool
-	// equal has the values that every match must have, by attribute. They let a search use an
-	// index.
+	// equal has the values that every match must have, by attribute. For `userName eq "ann"`, it maps "username" to
+	// "ann". A search can then use an index, instead of calling match for every account.
 	equal map[string]string
 }
 
@@ -48,6 +48,7 @@ func (f filter) anyEmail(valueFilter *filter) filter {
 	if valueFilter == nil {
 		return f
 	}
+	// Both filters must match, so the required values of either one can be used for the index.
 	equal := f.equal
 	if equal == nil {
 		equal = valueFilter.equal
@@ -170,12 +171,14 @@ func (p *filterParser) unexpected(wanted string) error {
 	return p.errorf("found %.40q where %s is expected", p.tokens[0], wanted)
 }
 
+// parseOr reads a whole filter. "and" binds more tightly than "or".
 func (p *filterParser) parseOr() (filter, error) {
 	result, err := p.parseAnd()
 	for err == nil && p.accept("or") {
 		var next filter
 		next, err = p.parseAnd()
 		left, right := result.match, next.match
+		// Either side may match, so the result requires no particular values.
 		result = filter{match: func(x person) bool { return left(x) || right(x) }}
 	}
 	return result, err
@@ -257,40 +260,49 @@ func (p *filterParser) parseAttributePath() (attribute attributeName, valueFilte
 // parseComparison reads an attribute, an operator and a value. An attribute that licet does not
 // store matches nothing.
 func (p *filterParser) parseComparison() (filter, error) {
-	nobody := filter{match: func(person) bool { return false }}
 	path, valueFilter, err := p.parseAttributePath()
 	if err != nil {
-		return nobody, err
-	}
-	attribute, known := userAttributes[path.name]
-	// Only e-mail addresses can have a filter in square brackets.
-	filterFits := valueFilter == nil || strings.HasPrefix(path.name, "emails")
-	stored := known && path.inUserSchema() && filterFits
-	// present matches the accounts that have any value for the attribute.
-	present := nobody
-	if stored {
-		hasValue := filter{match: func(user person) bool { return len(attribute.values(user)) > 0 }}
-		present = hasValue.anyEmail(valueFilter)
+		return matchNobody(), err
 	}
 	if p.accept("pr") { // the operator "present"
-		return present, nil
+		return presenceFilter(path, valueFilter), nil
 	}
 	operator := names.LowerASCII(p.peek())
 	if comparisons[operator] == nil {
 		// A path such as emails[type eq "work"] needs no operator.
 		endsTerm := operator == "" || slices.Contains([]string{"and", "or", ")", "]"}, operator)
 		if valueFilter != nil && endsTerm {
-			return present, nil
+			return presenceFilter(path, valueFilter), nil
 		}
-		return nobody, p.unexpected("an operator")
+		return matchNobody(), p.unexpected("an operator")
 	}
 	p.tokens = p.tokens[1:]
 	value, err := p.parseValue()
-	if err != nil || !stored {
-		return nobody, err
+	if err != nil || !isStoredPath(path, valueFilter) {
+		return matchNobody(), err
 	}
 	f, err := p.compare(path.name, operator, value)
 	return f.anyEmail(valueFilter), err
+}
+
+func matchNobody() filter { return filter{match: func(person) bool { return false }} }
+
+// isStoredPath reports whether a path refers to something that licet stores about a user.
+func isStoredPath(path attributeName, valueFilter *filter) bool {
+	_, known := userAttributes[path.name]
+	// Only e-mail addresses can have a filter in square brackets.
+	filterFits := valueFilter == nil || strings.HasPrefix(path.name, "emails")
+	return known && path.inUserSchema() && filterFits
+}
+
+// presenceFilter matches the accounts that have any value at a path.
+func presenceFilter(path attributeName, valueFilter *filter) filter {
+	if !isStoredPath(path, valueFilter) {
+		return matchNobody()
+	}
+	attribute := userAttributes[path.name]
+	hasValue := filter{match: func(user person) bool { return len(attribute.values(user)) > 0 }}
+	return hasValue.anyEmail(valueFilter)
 }
 
 // compare returns the filter that compares a stored attribute with a value.
@@ -299,7 +311,7 @@ func (p *filterParser) compare(name, operator string, value any) (filter, error)
 	comparison := comparisons[operator]
 	want, hasType, err := p.normalise(attribute.kind, operator, value)
 	if err != nil || !hasType {
-		// A value of another type is never equal.
+		// A value of another type is never equal, so "ne" matches everybody, and the other operators match nobody.
 		return filter{match: func(person) bool { return operator == "ne" }}, err
 	}
 	if name == "username" && (operator == "eq" || operator == "ne") {
@@ -335,8 +347,8 @@ func (p *filterParser) parseValue() (any, error) {
 	return value, nil
 }
 
-// normalise converts a value to the comparable form of a type, and reports whether it has that
-// type. It rejects operators that the type doesn't support.
+// normalise converts a filter's value to a string that can be compared with an attribute of the given kind. hasType
+// is false if the value is of another kind, such as a number for a name. It rejects operators that don't fit the kind.
 func (p *filterParser) normalise(kind valueType, operator string, value any) (want string, hasType bool, err error) {
 	text, isText := value.(string)
 	equality := operator == "eq" || operator == "ne"

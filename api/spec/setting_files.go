@@ -30,13 +30,14 @@ func (s *source) settingFiles(files fs.FS) (map[string][]byte, error) {
 	outputs := map[string][]byte{
 		"cmd/licet/offline/poolfile/pool.gen.yaml": []byte(generatedYAMLHeader + example),
 	}
-	for path, write := range map[string]func([]setting) string{
+	generators := map[string]func([]setting) string{
 		"fsm/seats/pool_fields.gen.go":                stateMachineTable,
-		"internal/display/noun/pool_setting.gen.go":   showLines,
+		"internal/display/noun/pool_setting.gen.go":   poolShowTable,
 		"internal/report/replay/settings.gen.go":      replayFunctions,
 		"internal/testsupport/seatmix/setting.gen.go": workloadSettings,
-	} {
-		outputs[path], err = format.Source([]byte(generatedGoHeader + write(settings)))
+	}
+	for path, generate := range generators {
+		outputs[path], err = format.Source([]byte(generatedGoHeader + generate(settings)))
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", path, err)
 		}
@@ -77,8 +78,8 @@ func stateMachineTable(settings []setting) string {
 	return text.String() + "}\n"
 }
 
-// showLines generates the table from which `licet pool show` prints the settings.
-func showLines(settings []setting) string {
+// poolShowTable generates the table from which `licet pool show` prints the settings.
+func poolShowTable(settings []setting) string {
 	var text strings.Builder
 	text.WriteString("package noun\n\n")
 	text.WriteString("// settingLines are the lines of `licet pool show` for plain settings.\n")
@@ -94,22 +95,31 @@ func showLines(settings []setting) string {
 
 // exampleFile puts a line for each setting into the template of the example pool file.
 func exampleFile(template string, settings []setting) string {
-	const commentColumn = 32
 	for _, item := range settings {
-		line := fmt.Sprintf("%s: %v", item.name, item.Example.Value)
-		if !item.Example.Enabled {
-			line = "#" + line
+		placeholder := "{{" + item.name + "}}\n"
+		if strings.Contains(template, placeholder) {
+			template = strings.Replace(template, placeholder, item.exampleLine(), 1)
+		} else {
+			template += item.exampleLine()
 		}
-		comment := strings.ReplaceAll(item.Example.Comment, "\n", "\n"+strings.Repeat(" ", commentColumn)+"# ")
-		line = fmt.Sprintf("%-*s # %s\n", commentColumn-1, line, comment)
-		// If the template doesn't name the setting, before is all of it.
-		before, after, _ := strings.Cut(template, "{{"+item.name+"}}\n")
-		template = before + line + after
 	}
 	return template
 }
 
-const importMessages = "import \"github.com/licet/licet/fsm/fsmpb\"\n\n"
+// exampleLine returns the setting as YAML, in the form "name: value   # comment". All lines of the comment start in
+// the same column. A setting that the example doesn't enable is commented out.
+func (s setting) exampleLine() string {
+	const commentColumn = 32
+	assignment := fmt.Sprintf("%s: %v", s.name, s.Example.Value)
+	if !s.Example.Enabled {
+		assignment = "#" + assignment
+	}
+	indent := strings.Repeat(" ", commentColumn)
+	comment := strings.ReplaceAll(s.Example.Comment, "\n", "\n"+indent+"# ")
+	return fmt.Sprintf("%-*s # %s\n", commentColumn-1, assignment, comment)
+}
+
+const fsmpbImport = "import \"github.com/licet/licet/fsm/fsmpb\"\n\n"
 
 // isSet returns a Go expression that is true if the pool p has the setting.
 func (s setting) isSet() string {
@@ -134,7 +144,8 @@ func replayFunctions(settings []setting) string {
 	for _, item := range settings {
 		switch item.Replay {
 		case "":
-			// By default, the pool keeps its value, which only the state machine knows how to apply.
+			// By default, a replay keeps the setting. A pool that uses it must then be replayed with the real state
+			// machine, because the simpler simulation doesn't know the setting.
 			conditions = append(conditions, item.isSet())
 		case replayZero:
 			overrides = append(overrides, "p."+item.goName+" = "+item.literal(0))
@@ -142,7 +153,7 @@ func replayFunctions(settings []setting) string {
 			overrides = append(overrides, "p."+item.goName+" = "+item.literal(item.maximum))
 		}
 	}
-	return "package replay\n\n" + importMessages +
+	return "package replay\n\n" + fsmpbImport +
 		"// overrideSettings replaces the plain settings that would disturb a replay.\n" +
 		"func overrideSettings(p *fsmpb.Pool) {\n" + strings.Join(overrides, "\n") + "\n}\n\n" +
 		"// needsStateMachine reports whether a pool has a plain setting that only the state machine can replay.\n" +
@@ -151,25 +162,28 @@ func replayFunctions(settings []setting) string {
 
 // workloadSettings generates the table from which random test histories draw settings.
 func workloadSettings(settings []setting) string {
-	// A row has the setting's name, a function that draws a value, and a function that says whether a pool has one.
-	const row = `{%[1]q, func(w World, p *fsmpb.Pool, _ *fsmpb.PoolProduct) {
-		p.%[2]s = Pick[%[3]s](w.Dice, %[1]q, %[4]s)
-	}, func(p *fsmpb.Pool, _ *fsmpb.PoolProduct) bool { return %[5]s }},
-	`
 	var text strings.Builder
-	text.WriteString("package seatmix\n\n" + importMessages)
+	text.WriteString("package seatmix\n\n" + fsmpbImport)
 	text.WriteString("// plainSettings are the settings that are drawn from a list of values.\n")
 	text.WriteString("var plainSettings = []Setting{\n")
 	for _, item := range settings {
-		if item.Draw == nil {
-			continue
+		if item.Draw != nil {
+			text.WriteString(item.workloadRow())
 		}
-		var values []string
-		for _, value := range item.Draw {
-			values = append(values, fmt.Sprint(value))
-		}
-		name := strings.ReplaceAll(item.name, "_", " ")
-		fmt.Fprintf(&text, row, name, item.goName, item.goType, strings.Join(values, ", "), item.isSet())
 	}
 	return text.String() + "}\n"
+}
+
+// workloadRow returns the setting's row in that table. A row has the setting's name, a function that gives a pool one
+// of the values in s.Draw at random, and a function that says whether a pool has the setting.
+func (s setting) workloadRow() string {
+	var values []string
+	for _, value := range s.Draw {
+		values = append(values, fmt.Sprint(value))
+	}
+	name := strings.ReplaceAll(s.name, "_", " ")
+	assignment := fmt.Sprintf("p.%s = Pick[%s](w.Dice, %q, %s)", s.goName, s.goType, name, strings.Join(values, ", "))
+	drawFunc := "func(w World, p *fsmpb.Pool, _ *fsmpb.PoolProduct) {\n" + assignment + "\n}"
+	isSetFunc := "func(p *fsmpb.Pool, _ *fsmpb.PoolProduct) bool { return " + s.isSet() + " }"
+	return fmt.Sprintf("{%q, %s, %s},\n", name, drawFunc, isSetFunc)
 }

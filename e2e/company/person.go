@@ -12,6 +12,9 @@ import (
 	"github.com/licet/licet/fsm/seats"
 )
 
+// This file simulates the employees of a company, to generate a realistic history of seat usage. Time is simulated:
+// each working day schedules the programs that people open, and each program schedules its own next step.
+
 const (
 	renewInterval = 100 * time.Second
 	// retryPeriod is how long a person keeps trying after a denial.
@@ -32,7 +35,8 @@ var groups = []string{"design", "simulation", "testing", "sales"}
 type person struct {
 	user, machine, site, group, costCentre string
 	pools                                  [3]*Pool
-	retries, borrows                       bool
+	// retries is true if they try again after a denial, and borrows if they sometimes borrow a seat.
+	retries, borrows bool
 }
 
 // program is one run of a program that needs a seat.
@@ -46,7 +50,8 @@ type program struct {
 	// After a denial, the program tries again every retryInterval until retryUntil.
 	retryInterval time.Duration
 	retryUntil    time.Time
-	holder        []byte
+	// holder is the hash of the lease's secret handle.
+	holder []byte
 	// firstRequest is when the program first asked for its seat.
 	firstRequest time.Time
 	served       bool
@@ -66,9 +71,11 @@ func (c *company) createPeople() {
 			costCentres := 4 + c.People/100
 			p.costCentre = fmt.Sprint("cc-", firstCostCentre+c.random.IntN(costCentres))
 		}
+		sitePools := c.sitePools[p.site]
 		for j := range p.pools {
-			p.pools[j] = c.sitePools[p.site][c.random.IntN(len(c.sitePools[p.site]))]
-			p.pools[j].users += 1 / float64(len(p.pools))
+			pool := sitePools[c.random.IntN(len(sitePools))]
+			pool.users += 1 / float64(len(p.pools)) // a person counts as a third of a user in each of their pools
+			p.pools[j] = pool
 		}
 		c.assignNewUser(p)
 		c.people = append(c.people, p)
@@ -82,7 +89,8 @@ func (c *company) assignNewUser(p *person) {
 	p.machine = fmt.Sprint("ws-", c.hired)
 }
 
-// syncDirectory sends each site's people to its instance, after a few have left and others come.
+// syncDirectory replaces the few people who leave today, and then sends licet each site's list of named users. Each
+// site has one instance, and their serial numbers count from 1 in the order of the sites.
 func (c *company) syncDirectory() {
 	lists := make([][]*fsmpb.ListedAccount, len(sites))
 	for _, p := range c.people {
@@ -100,14 +108,16 @@ func (c *company) syncDirectory() {
 
 // attendance is the share of the people who work on a day. It adds up to 220 days a year.
 func (c *company) attendance(date time.Time) float64 {
-	// With the option Busy, the history must end with full pools at any time of year, so a short one has no holidays.
-	holidays := !c.Busy || c.Until.Sub(c.From) > 60*day
+	// The option Busy asks for full pools at the end of the history. A short history could fall mostly into the
+	// holidays, so it then has none.
+	isShort := c.Until.Sub(c.From) <= 60*day
+	skipHolidays := c.Busy && isShort
 	_, month, dayOfMonth := date.Date()
 	isYearEnd := month == time.December && dayOfMonth > 24
 	switch {
 	case date.Weekday() == time.Saturday || date.Weekday() == time.Sunday:
 		return 0
-	case holidays && (month == time.August || isYearEnd):
+	case !skipHolidays && (month == time.August || isYearEnd):
 		return 0.3
 	}
 	return 0.9
@@ -115,12 +125,7 @@ func (c *company) attendance(date time.Time) float64 {
 
 // planWorkday plans the programs of the day that begins now.
 func (c *company) planWorkday(attendance float64) {
-	// Two programs a day are the average over the whole history.
-	middle := c.From.Add(c.Until.Sub(c.From) / 2)
-	yearsFromMiddle := c.now.Sub(middle).Hours() / (365 * 24)
-	const defaultGrowth = 0.2
-	yearlyFactor := 1 + cmp.Or(c.Growth, defaultGrowth)
-	programs := 2 * math.Pow(yearlyFactor, yearsFromMiddle)
+	programs := c.programsPerPersonToday()
 	for _, p := range c.people {
 		if !c.chance(attendance) {
 			continue
@@ -142,6 +147,16 @@ func (c *company) planWorkday(attendance float64) {
 	}
 }
 
+// programsPerPersonToday returns how many programs a person opens on average. The number grows steadily, and is 2 in
+// the middle of the history.
+func (c *company) programsPerPersonToday() float64 {
+	middle := c.From.Add(c.Until.Sub(c.From) / 2)
+	yearsFromMiddle := c.now.Sub(middle).Hours() / (365 * 24)
+	const defaultGrowth = 0.2
+	yearlyFactor := 1 + cmp.Or(c.Growth, defaultGrowth)
+	return 2 * math.Pow(yearlyFactor, yearsFromMiddle)
+}
+
 func (p *person) program(pool *Pool) *program {
 	return &program{
 		Request: Request{Pool: pool, User: p.user, Group: p.group, CostCentre: p.costCentre, Count: 1},
@@ -156,7 +171,7 @@ func (c *company) planProgram(p *person, starts time.Duration) {
 	if c.chance(0.2 / float64(c.People)) {
 		run.Pool = c.rarePools[c.random.IntN(len(c.rarePools))]
 	}
-	// A run takes 20 minutes plus up to 520, which is nine hours. The exponent makes the average four hours.
+	// A run takes between 20 minutes and nine hours. The exponent makes the average four hours.
 	extra := time.Duration(math.Pow(c.random.Float64(), 1.364) * float64(520*time.Minute))
 	run.duration = (20*time.Minute + extra).Truncate(time.Millisecond)
 	if c.chance(overnightChance) {
@@ -173,7 +188,7 @@ func (c *company) planProgram(p *person, starts time.Duration) {
 
 // startExportScript starts a script that needs a seat from a full pool, and retries until it gets one.
 func (c *company) startExportScript() {
-	// The first pool after the farm's is undersized.
+	// The list starts with the pools of the compute farm. The next pool is deliberately too small.
 	pool := c.history.Pools[len(c.farmPools)]
 	run := &program{
 		Request:  Request{Pool: pool, User: "export-script", Count: 1},
@@ -199,8 +214,8 @@ func (c *company) startForgottenProgram() {
 	)
 }
 
-// newCheckout builds a request with a new handle. While the simulation sends no renewals (heartbeats), the lease
-// must last for the whole run.
+// newCheckout builds a request with a new handle. Programs send renewals (heartbeats) only in the last part of the
+// history. Before that, a lease must last for the whole run.
 func (c *company) newCheckout(run *program) *fsmpb.Checkout {
 	run.holder = c.randomBytes(seats.HolderSize)
 	checkout := &fsmpb.Checkout{
@@ -233,7 +248,8 @@ func (c *company) requestSeat(run *program) {
 		c.holdLease(run, c.must(outcome).GetLease(), c.recordSeat(run.Request), func() {})
 		return
 	}
-	c.recordDenial(run.Request, false)
+	const notQueued = false
+	c.recordDenial(run.Request, notQueued)
 	if c.now.Add(run.retryInterval).Before(run.retryUntil) {
 		c.scheduleAfter(run.retryInterval, func() { c.requestSeat(run) })
 	}
@@ -250,7 +266,7 @@ func (c *company) countFirstRequest(run *program) {
 	})
 }
 
-// holdLease holds a lease until its program ends, and then calls onEnd.
+// holdLease holds a lease until its program ends, and then calls onEnd. seat is the lease's record in the history.
 func (c *company) holdLease(run *program, lease *fsmpb.LeaseStatus, seat *Seat, onEnd func()) {
 	id := lease.GetLease().GetId()
 	stops := c.now.Add(run.duration)
@@ -261,6 +277,7 @@ func (c *company) holdLease(run *program, lease *fsmpb.LeaseStatus, seat *Seat, 
 		seat.Until = c.now
 		onEnd()
 	}
+	// planNextStep schedules either a renewal, after which it runs again, or the end of the lease.
 	var planNextStep func()
 	planNextStep = func() {
 		switch {

@@ -17,11 +17,13 @@ import (
 // The headers and values with which nodes tell clients about the cluster's members (rule E5).
 const (
 	// ClusterHeader has the cluster's id, a slash, and a digest of its members' addresses. A client
-	// sends the value that it last received, or Unknown.
+	// sends the value that it last received.
 	ClusterHeader = "Licet-Cluster"
-	// EndpointsHeader lists the addresses. Unknown stands for members that the node has not reached.
+	// EndpointsHeader lists the members' addresses.
 	EndpointsHeader = "Licet-Endpoints"
-	Unknown         = "unknown"
+	// Unknown is a placeholder. A client sends it in ClusterHeader until it has received a value. A node lists it in
+	// EndpointsHeader for the members that it has not reached.
+	Unknown = "unknown"
 	// OtherClusterFact is a key among the details ("facts") of an error response. A node sets it if it doesn't belong
 	// to the cluster that the client has named in ClusterHeader.
 	OtherClusterFact = "meant_for"
@@ -39,36 +41,37 @@ type Members struct {
 }
 
 // Update returns what the client knows after a response. given are the addresses in the client's configuration, and
-// from is the address that responded. cluster is the id in ClusterHeader, and listed are the addresses in
+// responder is the address that responded. cluster is the id in ClusterHeader, and listed are the addresses in
 // EndpointsHeader.
 //
 // If none of the given addresses has ever belonged to a member, the client may be behind a proxy. It then learns
 // nothing, and keeps using only the given addresses.
-func (m Members) Update(given []string, from, cluster string, listed []string) Members {
+func (m Members) Update(given []string, responder, cluster string, listed []string) Members {
 	if cluster != m.Cluster {
-		m = Members{}
+		m = Members{} // forget what was learned about another cluster
 	}
 	if slices.Contains(listed, Unknown) {
 		// The node's list is incomplete, so keep the members that are already known.
 		listed = slices.Concat(listed, m.Endpoints)
 	}
 	next := Members{Cluster: cluster, Endpoints: usableEndpoints(given, listed)}
-	knowsMemberAddress := false
+	givenCurrentMember := false
 	for _, endpoint := range given {
-		switch {
-		case slices.Contains(next.Endpoints, endpoint):
-			knowsMemberAddress = true
-		case endpoint == from:
-			// The address is not listed, but it has just responded, so don't add it to Former.
-		case slices.Contains(m.Endpoints, endpoint), slices.Contains(m.Former, endpoint):
-			knowsMemberAddress = true
+		if slices.Contains(next.Endpoints, endpoint) {
+			givenCurrentMember = true
+			continue
+		}
+		wasMember := slices.Contains(m.Endpoints, endpoint) || slices.Contains(m.Former, endpoint)
+		// An address that has just responded stays in use, even though it is no longer listed.
+		if wasMember && endpoint != responder {
 			next.Former = append(next.Former, endpoint)
 		}
 	}
-	switch {
-	case !knowsMemberAddress:
+	mayBeBehindProxy := !givenCurrentMember && len(next.Former) == 0
+	if mayBeBehindProxy {
 		return Members{}
-	case next.Endpoints == nil:
+	}
+	if next.Endpoints == nil {
 		// None of the listed addresses is usable, so keep the known ones.
 		return m
 	}
@@ -166,7 +169,8 @@ func ReadMembers(path string, given []string) Members {
 	return next
 }
 
-// isClusterID reports whether a text can stand for a cluster in ClusterHeader.
+// isClusterID reports whether a text can stand for a cluster in ClusterHeader: it must be printable ASCII, without
+// spaces or slashes.
 func isClusterID(id string) bool {
 	return id != "" && !strings.ContainsFunc(id, func(r rune) bool { return r <= ' ' || r > '~' || r == '/' })
 }

@@ -21,10 +21,10 @@ const (
 	trialExtendInterval = time.Hour
 	// extendRetry is the pause after an attempt that has failed.
 	extendRetry = 10 * time.Minute
-	// A short-lived program must still extend its borrow, but must not be slow to exit without a network. So it waits
-	// for a first response until reachTimeout after its start. If one has arrived, it waits up to finishTimeout for the
-	// extension.
-	reachTimeout  = 500 * time.Millisecond
+	// reachTimeout is how long after its start a program that wants to exit still waits for the cluster's first
+	// response. A short-lived program must get to extend its borrow, but must not be slow to exit without a network.
+	reachTimeout = 500 * time.Millisecond
+	// finishTimeout is how much longer the program waits for the extension, if the cluster has responded.
 	finishTimeout = 3 * time.Second
 )
 
@@ -50,19 +50,22 @@ func (s Store) Activate(ctx context.Context, c *client.Client, r Request) (*Seat
 		return s.Take(ctx, c, r)
 	}
 	if _, err := s.Borrow(ctx, c, r.forActivation()); err != nil {
-		if e, ok := errors.AsType[*client.Error](err); ok && e.Facts["movable"] != (apiv1.Fact{}) {
-			// The user's seat is on another machine. Replace the cluster's advice, because the command that it suggests
-			// would run without the application's user name and connection.
+		if e, ok := errors.AsType[*client.Error](err); ok && deniesWithMovableSeat(e) {
+			// The cluster's advice suggests a command, which would run without the application's user name and
+			// connection. So replace the advice.
 			e.Next = "If you no longer need the seat there, return it, or move it to this computer."
 		}
 		return nil, WithBorrow(err, storedErr) // adds why the stored borrow was unusable
 	}
-	seat, err := s.Take(ctx, c, r)
+	seat, err := s.Take(ctx, c, r) // uses the borrow that was just stored
 	if err == nil {
 		seat.justBorrowed = true
 	}
 	return seat, err
 }
+
+// deniesWithMovableSeat reports whether a denial says that the user could move their seat here from another machine.
+func deniesWithMovableSeat(e *client.Error) bool { return e.Facts["movable"] != (apiv1.Fact{}) }
 
 // CodeMoveAmbiguous means that a move names no machine, although the user has seats on several.
 const CodeMoveAmbiguous apiv1.Code = "move_ambiguous"
@@ -73,6 +76,7 @@ func (s Store) Move(ctx context.Context, c *client.Client, r Request) (apiv1.Lea
 	r = r.forActivation()
 	r.Checkout.Move = true
 	if r.Checkout.MoveFrom == "" {
+		// MoveChoices lists the machines only if there are several.
 		if hosts := s.MoveChoices(ctx, c, r); hosts != "" {
 			return apiv1.Lease{}, &client.Error{
 				Code: CodeMoveAmbiguous, Next: "Name the machine that gives up its seat.",
@@ -90,8 +94,9 @@ type extender struct {
 	request Request
 	seat    *Seat
 	connect Connect
-	// activationDecided is true once the cluster has granted or denied the program's own request for activation.
-	// All later attempts are automatic extensions, which must not bring back a borrow that was revoked or moved.
+	// activationDecided is true once the cluster has granted or denied a borrow to this run of the program. Starting
+	// the program counts as the user's wish to activate this machine, even if its borrow was revoked or moved. The
+	// attempts after that decision are automatic, and must not bring such a borrow back.
 	activationDecided bool
 	// reached is true while an attempt is under way to which the cluster has responded.
 	reached atomic.Bool
@@ -107,34 +112,45 @@ func (s Store) Extend(seat *Seat, r Request, connect Connect) (stop func()) {
 		activationDecided: seat.justBorrowed,
 	}
 	worker.request.onlyExtend = true
-	worker.request.Checkout.Count = max(r.Checkout.Count, 1) // the user's other programs must not enlarge the borrow
+	// Ask for an explicit number of seats, so that the user's other programs can't enlarge the borrow.
+	worker.request.Checkout.Count = max(r.Checkout.Count, 1)
+	return worker.start()
+}
+
+// start runs the extender in a goroutine, until stop is called.
+func (x *extender) start() (stop func()) {
 	// The two contexts let stop work in two stages, so that an attempt that is under way can finish.
 	// Ending loopCtx prevents further attempts, and ending attemptCtx aborts the current one.
-	attemptCtx, abortAttempt := context.WithCancel(context.WithoutCancel(seat.Context()))
-	loopCtx, stopLoop := context.WithCancel(seat.Context())
-	// goroutineCtx ends when the goroutine returns, which cuts the pauses below short.
+	attemptCtx, abortAttempt := context.WithCancel(context.WithoutCancel(x.seat.Context()))
+	loopCtx, stopLoop := context.WithCancel(x.seat.Context())
+	// goroutineCtx only signals that the goroutine has returned.
 	goroutineCtx, markFinished := context.WithCancel(attemptCtx)
 	started := time.Now()
 	go func() {
 		defer markFinished()
-		worker.run(attemptCtx, loopCtx)
+		x.run(attemptCtx, loopCtx)
 	}()
 	return func() {
 		defer abortAttempt()
 		stopLoop()
-		// pause sleeps, and returns false if its context ends first.
-		stillRunning := pause(goroutineCtx, reachTimeout-time.Since(started))
-		if stillRunning && worker.reached.Load() {
-			pause(goroutineCtx, finishTimeout)
-		}
+		x.awaitLastAttempt(goroutineCtx, started)
 	}
 }
 
-// run makes attempts until loopCtx ends. ctx may last a little longer, so that the last attempt can finish.
-func (x *extender) run(ctx, loopCtx context.Context) {
+// awaitLastAttempt waits for the goroutine to return, within the limits of reachTimeout and finishTimeout.
+func (x *extender) awaitLastAttempt(goroutineCtx context.Context, started time.Time) {
+	// pause sleeps, and returns false if its context ends first.
+	stillRunning := pause(goroutineCtx, reachTimeout-time.Since(started))
+	if stillRunning && x.reached.Load() {
+		pause(goroutineCtx, finishTimeout)
+	}
+}
+
+// run makes attempts until loopCtx ends. attemptCtx may last a little longer, so that the last attempt can finish.
+func (x *extender) run(attemptCtx, loopCtx context.Context) {
 	var err error
 	if !x.activationDecided {
-		err = x.attempt(ctx)
+		err = x.attempt(attemptCtx)
 	}
 	// Timers stop while a laptop sleeps, so poll the wall clock. Round(0) strips the monotonic reading, and Abs
 	// allows for a clock that was set back.
@@ -142,7 +158,7 @@ func (x *extender) run(ctx, loopCtx context.Context) {
 	for pause(loopCtx, time.Second) {
 		failed := err != nil
 		if time.Since(lastAttempt).Abs() >= extensionDelay(x.seat.Lease(), lastAttempt, failed) {
-			err = x.attempt(ctx)
+			err = x.attempt(attemptCtx)
 			lastAttempt = time.Now().Round(0)
 		}
 	}
@@ -193,16 +209,18 @@ func (x *extender) attempt(ctx context.Context) error {
 
 // dropEnded removes the borrows that were revoked or moved, because an automatic extension would bring them back.
 func (s Store) dropEnded(ctx context.Context, c *client.Client, r Request) error {
-	for _, e := range slices.DeleteFunc(s.unexpiredBorrows(&r), Entry.isLockedElsewhere) {
-		// stateMissing means that the cluster lacks the borrow, but its version can't say whether it has ended.
-		state := e.Confirm(ctx, c)
-		if state != apiv1.BorrowStateEnded && state != stateMissing {
+	borrowsOfThisMachine := slices.DeleteFunc(s.unexpiredBorrows(&r), Entry.isLockedElsewhere)
+	for _, e := range borrowsOfThisMachine {
+		state := e.Confirm(ctx, c) // asks the cluster
+		// stateMissing comes from an older cluster, which lacks the borrow but can't say whether it has ended.
+		isGone := state == apiv1.BorrowStateEnded || state == stateMissing
+		if !isGone {
 			continue
 		}
 		// The cluster may still have a seat for this machine, if a response was lost or the license was restored.
-		// recoverBorrow stores such a seat. It considers only leases above the given number, so subtracting 1
-		// includes the entry's own lease.
-		recovered, err := s.recoverBorrow(ctx, c, r.forEntry(e), e.Lease.ID-1)
+		// recoverBorrow stores such a seat.
+		afterLease := e.Lease.ID - 1 // consider this borrow's own lease and all newer ones
+		recovered, err := s.recoverBorrow(ctx, c, r.forEntry(e), afterLease)
 		switch {
 		case err != nil:
 			return err

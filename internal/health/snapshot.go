@@ -31,14 +31,17 @@ type Node struct {
 	Failure Problem
 }
 
+func (n Node) hasStatus() bool { return n.Value != nil }
+
 // Snapshot is what the nodes of a cluster reported at one moment.
 type Snapshot struct {
 	Nodes []Node
 	// Members is nil if no node knows a leader, or the caller may not list the members.
 	Members []apiv1.Member
-	// Indirect has the addresses of members that are healthy, but that the caller can't query.
+	// Indirect has the addresses of the members that are known only indirectly: the list of members says that they
+	// are healthy, but the caller's own query has failed, for example because of a firewall.
 	Indirect []string
-	// Expected is how many nodes should respond. That can include members whose address nobody knows.
+	// Expected is the total in "2 of 3 nodes responded". It can include members whose address nobody knows.
 	Expected int
 }
 
@@ -53,16 +56,8 @@ func TakeSnapshot(ctx context.Context, c *client.Client, endpoints []string) *Sn
 
 // QueryOtherMembers adds the members that have not been queried yet to Nodes.
 func (s *Snapshot) QueryOtherMembers(ctx context.Context, c *client.Client) {
-	var endpoints []string
-	for _, member := range s.Members {
-		hasAddress := func(node Node) bool { return node.Endpoint == strings.TrimRight(member.HTTP, "/") }
-		if member.HTTP != "" && !s.hasResponded(member.ID) && !slices.ContainsFunc(s.Nodes, hasAddress) {
-			endpoints = append(endpoints, member.HTTP)
-		}
-	}
-	for _, node := range QueryNodes(ctx, c, endpoints) {
-		isHealthy := func(m apiv1.Member) bool { return m.Healthy && m.HTTP == node.Endpoint }
-		if node.Value == nil && slices.ContainsFunc(s.Members, isHealthy) {
+	for _, node := range QueryNodes(ctx, c, s.unqueriedEndpoints()) {
+		if !node.hasStatus() && s.listsHealthyMemberAt(node.Endpoint) {
 			s.Indirect = append(s.Indirect, node.Endpoint)
 		}
 		s.Nodes = append(s.Nodes, node)
@@ -70,10 +65,30 @@ func (s *Snapshot) QueryOtherMembers(ctx context.Context, c *client.Client) {
 	s.Expected = max(len(s.Nodes), len(s.Members))
 }
 
+// unqueriedEndpoints returns the addresses of the members that are not in Nodes, under that address or another.
+func (s *Snapshot) unqueriedEndpoints() (endpoints []string) {
+	for _, member := range s.Members {
+		if member.HTTP == "" || s.hasResponded(member.ID) {
+			continue
+		}
+		address := strings.TrimRight(member.HTTP, "/")
+		alreadyTried := slices.ContainsFunc(s.Nodes, func(node Node) bool { return node.Endpoint == address })
+		if !alreadyTried {
+			endpoints = append(endpoints, member.HTTP)
+		}
+	}
+	return endpoints
+}
+
+func (s *Snapshot) listsHealthyMemberAt(endpoint string) bool {
+	return slices.ContainsFunc(s.Members, func(m apiv1.Member) bool { return m.Healthy && m.HTTP == endpoint })
+}
+
 // ExcuseIndirect removes the members in Indirect from Nodes, so that their silence doesn't count as a failure.
 func (s *Snapshot) ExcuseIndirect() {
 	s.Nodes = slices.DeleteFunc(s.Nodes, func(node Node) bool { return slices.Contains(s.Indirect, node.Endpoint) })
 	if len(s.Indirect) > 0 {
+		// Nodes has shrunk, so count again. The total still includes every member.
 		s.Expected = max(len(s.Nodes), len(s.Members))
 	}
 }
@@ -81,14 +96,15 @@ func (s *Snapshot) ExcuseIndirect() {
 // Statuses returns the status of each node that has responded.
 func (s *Snapshot) Statuses() (statuses []*apiv1.NodeStatus) {
 	for _, node := range s.Nodes {
-		if node.Value != nil {
+		if node.hasStatus() {
 			statuses = append(statuses, node.Value)
 		}
 	}
 	return statuses
 }
 
-// IsBrief reports whether the nodes say only whether they are ready, as they do to a hosted customer (rule M7).
+// IsBrief reports whether the nodes have withheld their details, and said only whether they are ready. They do so if
+// the caller is a customer on a cluster that a vendor hosts (rule M7).
 func (s *Snapshot) IsBrief() bool {
 	return slices.ContainsFunc(s.Statuses(), func(status *apiv1.NodeStatus) bool { return status.Brief })
 }
@@ -98,7 +114,7 @@ func (s *Snapshot) hasResponded(id string) bool {
 }
 
 func readyNodes(nodes []Node) []Node {
-	notReady := func(node Node) bool { return node.Value == nil || !node.Value.Ready }
+	notReady := func(node Node) bool { return !node.hasStatus() || !node.Value.Ready }
 	return slices.DeleteFunc(slices.Clone(nodes), notReady)
 }
 
@@ -115,7 +131,7 @@ func QueryNodes(ctx context.Context, c *client.Client, endpoints []string) []Nod
 	for i, endpoint := range endpoints {
 		queries.Go(func() {
 			nodes[i] = queryNode(ctx, c, endpoint)
-			if nodes[i].Value != nil {
+			if nodes[i].hasStatus() {
 				firstResponse.Do(func() { time.AfterFunc(stragglerTimeout, abortStragglers) })
 			}
 		})
@@ -160,7 +176,7 @@ func queryAnyNode[T any](
 		nodes = ready
 	}
 	for _, node := range nodes {
-		if node.Value == nil || node.Value.Leader == "" {
+		if !node.hasStatus() || node.Value.Leader == "" {
 			continue
 		}
 		nodeClient, err := c.At(node.Endpoint)

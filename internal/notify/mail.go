@@ -66,7 +66,8 @@ func (m *Mail) dial(ctx context.Context) (net.Conn, error) {
 	return conn, nil
 }
 
-// newSMTPClient returns a client for one delivery attempt on an open connection.
+// newSMTPClient returns a client for one delivery attempt on an open connection. conn may be nil if the client is
+// created only to validate the settings.
 func (m *Mail) newSMTPClient(conn net.Conn) (*mail.Client, error) {
 	policy := map[string]mail.TLSPolicy{
 		"starttls": mail.TLSMandatory,
@@ -94,6 +95,11 @@ func (m *Mail) heloName(conn net.Conn) string {
 	if name := names.Machine(machine); strings.Contains(name, ".") && !strings.ContainsFunc(name, isInvalidInDomain) {
 		return name
 	}
+	return localAddressLiteral(conn)
+}
+
+// localAddressLiteral returns a connection's local IP address as SMTP writes it, or "[0.0.0.0]" if it is unknown.
+func localAddressLiteral(conn net.Conn) string {
 	ip := netip.IPv4Unspecified()
 	if conn != nil {
 		if local, err := netip.ParseAddrPort(conn.LocalAddr().String()); err == nil {
@@ -112,10 +118,11 @@ func isInvalidInDomain(r rune) bool {
 	return !isLetter && !isDigit && r != '-' && r != '.'
 }
 
+// sendMail makes one attempt to send a notification by e-mail. Only a temporary failure is retried later.
 func (c *Courier) sendMail(ctx context.Context, delivery *notices.Letter) notices.Attempt {
 	server := c.options.Mail
 	if server == nil {
-		// Don't retry: each attempt is recorded with a write, and a mail server may never be configured.
+		// A mail server may never be configured, and each retry would add an entry to the cluster's log.
 		return permanentFailure("The leader has no mail server configured. " +
 			"Set mail.server and mail.from on every node, " +
 			"and then run `licet settings notification resend dead`.")
@@ -124,23 +131,22 @@ func (c *Courier) sendMail(ctx context.Context, delivery *notices.Letter) notice
 	if err != nil {
 		return permanentFailure("The e-mail could not be created: %v", err)
 	}
-	s, err := c.openSession(ctx, server)
+	session, err := c.openSession(ctx, server)
 	if err != nil {
 		return temporaryFailure("The mail server %s %v", server.Host, err)
 	}
-	defer s.close()
-	client := s.client
-	connection := s.connection
+	defer session.close()
+	connection := session.connection
 	// Request SMTPUTF8 only if the address needs it, because servers further on may not support it (RFC
 	// 6531, 3.4).
-	needsUTF8 := strings.ContainsFunc(withASCIIDomain(delivery.Address), func(r rune) bool {
-		return r > unicode.MaxASCII
-	})
+	isNonASCII := func(r rune) bool { return r > unicode.MaxASCII }
+	needsUTF8 := strings.ContainsFunc(withASCIIDomain(delivery.Address), isNonASCII)
 	connection.SkipSMTPUTF8(!needsUTF8)
 	if ok, _ := connection.Extension("SMTPUTF8"); needsUTF8 && !ok {
 		return permanentFailure("The mail server %s does not accept addresses with non-ASCII characters.", server.Host)
 	}
-	err = client.SendWithSMTPClient(connection, message)
+	err = session.client.SendWithSMTPClient(connection, message)
+	// An error doesn't matter if it came after the server had accepted the message.
 	if err != nil && !message.IsDelivered() {
 		return server.classifyError(err)
 	}
@@ -150,8 +156,9 @@ func (c *Courier) sendMail(ctx context.Context, delivery *notices.Letter) notice
 // classifyError separates temporary errors from a permanent rejection of the address or the message. A rejected
 // sender counts as temporary, because it can be fixed in the configuration.
 func (m *Mail) classifyError(err error) notices.Attempt {
+	const firstPermanentSMTPCode = 500
 	var sendErr *mail.SendError
-	if errors.As(err, &sendErr) && sendErr.ErrorCode() >= 500 {
+	if errors.As(err, &sendErr) && sendErr.ErrorCode() >= firstPermanentSMTPCode {
 		switch sendErr.Reason {
 		case mail.ErrSMTPRcptTo:
 			return permanentFailure("The mail server %s rejected the address: %v", m.Host, err)
@@ -172,9 +179,12 @@ func (m *Mail) buildMessage(delivery *notices.Letter, agent string) (*mail.Msg, 
 	id := deliveryID(delivery)
 	text := Compose(delivery.Notice)
 	_, domain, _ := strings.Cut(m.From, "@")
-	message.SetMessageIDWithValue(id + "@" + strings.TrimSuffix(domain, ">"))
+	domain = strings.TrimSuffix(domain, ">") // From may have the form "Name <user@domain>"
+	message.SetMessageIDWithValue(id + "@" + domain)
 	// A resent notification gets the date of the resending, because spam filters distrust old mail.
-	message.SetDateWithValue(time.UnixMilli(max(delivery.Notice.WallMs, delivery.SinceMs)))
+	createdMs := delivery.Notice.WallMs
+	queuedMs := delivery.SinceMs
+	message.SetDateWithValue(time.UnixMilli(max(createdMs, queuedMs)))
 	message.SetUserAgent(agent)
 	message.SetGenHeader("Licet-Delivery", id)
 	// Suppress out-of-office replies, both as in RFC 3834 and for Exchange.

@@ -15,6 +15,10 @@ import (
 	"time"
 )
 
+// This file sends OAuth requests to the identity provider, and interprets its errors. "The client" is licet in its
+// role as an OAuth client, which has an id and may have a secret. The command line doesn't know the secret, so it can
+// relay its requests through a licet node, which does.
+
 // requestTimeout limits a request to the provider.
 const requestTimeout = 10 * time.Second
 
@@ -60,12 +64,12 @@ func (c *Client) send(ctx context.Context, endpoint Endpoint, form url.Values) (
 		if failure == nil {
 			return reply, nil
 		}
-		if bestErr == nil || bestErr.isAboutClient() {
+		if bestErr == nil || bestErr.mayBeClientAuthFailure() {
 			bestReply = reply
 			bestErr = failure
 		}
-		if failure.retry > 0 {
-			break // the failure is temporary, so another way of authenticating wouldn't help
+		if failure.isTemporary() {
+			break // another way of authenticating wouldn't help
 		}
 	}
 	return bestReply, bestErr
@@ -77,7 +81,7 @@ func (c *Client) senders() []Sender {
 	switch {
 	case c.Secret != "":
 		return []Sender{c.directSender(inHeader), c.directSender(inForm)}
-	case c.Relay == nil:
+	case c.Relay == nil: // there is no secret, and no node that could add one
 		return []Sender{c.directSender(inForm)}
 	case c.Relayed: // the relay has worked before
 		return []Sender{c.relay, c.directSender(inForm)}
@@ -91,7 +95,9 @@ func (c *Client) senders() []Sender {
 // c.Relayed.
 func (c *Client) relay(ctx context.Context, endpoint Endpoint, form url.Values) (Reply, error) {
 	reply, err := c.Relay(ctx, endpoint, form)
-	c.Relayed = c.Relayed || reply.Status == http.StatusOK
+	if reply.Status == http.StatusOK {
+		c.Relayed = true
+	}
 	return reply, err
 }
 
@@ -139,26 +145,31 @@ func responseError(r Reply, err error) *Error {
 	}
 	_ = json.Unmarshal([]byte(r.Body), &body) // a proxy's error page has no code
 	refused := body.Code != "" || r.Status == http.StatusBadRequest || r.Status == http.StatusUnauthorized
-	switch {
-	case !refused && r.Status/100 == 2:
-		return nil
-	case !refused:
+	if !refused {
+		if r.Status >= http.StatusOK && r.Status < http.StatusMultipleChoices {
+			return nil
+		}
 		return noResponseError(fmt.Errorf("status %d", r.Status))
 	}
 	failure := Rejection(cmp.Or(body.Code, "invalid_request"), body.Description)
 	temporaryCodes := []string{"authorization_pending", "slow_down", "temporarily_unavailable", "server_error"}
 	busy := r.Status >= http.StatusInternalServerError || r.Status == http.StatusTooManyRequests
 	if busy || slices.Contains(temporaryCodes, body.Code) {
-		failure.retry = firstPause
+		failure.markTemporary()
 	}
 	return failure
 }
 
 func noResponseError(err error) *Error {
 	failure := unauthorized("Try again.", "The identity provider gave no usable response: %s.", truncateError(err))
-	failure.retry = firstPause
+	failure.markTemporary()
 	return failure
 }
+
+// markTemporary notes that the same request may succeed after a pause.
+func (e *Error) markTemporary() { e.retry = firstPause }
+
+func (e *Error) isTemporary() bool { return e.retry > 0 }
 
 // Rejection returns the error for a provider's OAuth error code and description.
 func Rejection(code, description string) *Error {
@@ -169,7 +180,7 @@ func Rejection(code, description string) *Error {
 	return failure
 }
 
-func (e *Error) isAboutClient() bool {
+func (e *Error) mayBeClientAuthFailure() bool {
 	return slices.Contains([]string{"invalid_client", "unauthorized_client", "invalid_request"}, e.oauthCode)
 }
 
@@ -184,5 +195,5 @@ func OAuthCode(err error) string {
 // IsTemporary reports whether the same request to the provider may succeed later.
 func IsTemporary(err error) bool {
 	failure, ok := errors.AsType[*Error](err)
-	return ok && failure.retry > 0
+	return ok && failure.isTemporary()
 }

@@ -20,13 +20,17 @@ import (
 	"github.com/licet/licet/internal/report/stats"
 )
 
+// This file is the entry point for reports. Source.Answer starts a reportRun for a Question, and one of the run's
+// answer methods fills in the Answer, which the run embeds.
+
 // Source says where a report's data comes from, and what the user who asked for it may see. Only Path and Yield are
 // required.
 type Source struct {
 	// Path is the directory of the audit trail, or a file of exported audit entries.
 	Path string
-	// Last and Now are the newest audit entry and the time of a running node. If they are zero, the report ends where
-	// the files end, and prefers audit entries, which can be verified, to derived files.
+	// On a running node, Last is the number of the newest audit entry, and Now is the node's time. Both are zero for a
+	// report from files alone. Such a report ends where the files end. It prefers the audit entries to the statistics
+	// that were derived from them, because only the entries can be verified.
 	Last uint64
 	Now  time.Time
 	// Setbacks are the times at which the cluster's clock was set back. If Last is 0, they are read from the files.
@@ -55,14 +59,7 @@ type Source struct {
 // Answer runs a report. It returns a *core.Fault, or the error of Yield.
 func (s Source) Answer(question Question) (*Answer, error) {
 	s.ownPools = core.CustomerPoolsOf(s.State)
-	// Wrap Name, so that the reports can call it even if it was nil. The placeholder for no user needs no pseudonym.
-	pseudonymise := s.Name
-	s.Name = func(what, name string, at time.Time) string {
-		if pseudonymise == nil || name == seats.UnnamedUser {
-			return name
-		}
-		return pseudonymise(what, name, at)
-	}
+	s.Name = withRealNameFallback(s.Name)
 	question = s.withQuestionDefaults(question)
 	run := &reportRun{
 		source:            s,
@@ -73,17 +70,8 @@ func (s Source) Answer(question Question) (*Answer, error) {
 		monitored:         new(monitoredSummary),
 	}
 	run.applyFilters()
-	build := map[string]func() error{
-		"usage":      run.answerUsage,
-		"forecast":   run.answerUsageForecast,
-		"denials":    run.answerDenials,
-		"holders":    run.answerHolders,
-		"what-if":    run.answerWhatIf,
-		"verdict":    run.answerRecommendations,
-		"week":       run.answerWeek,
-		"seat-hours": run.answerSeatHours,
-	}[question.Kind]
-	err := build()
+	err := run.answerByKind(question.Kind)
+	// Add the notes that are printed below the report.
 	run.noteRemarks()
 	run.noteUnits()
 	if err == nil {
@@ -97,6 +85,32 @@ func (s Source) Answer(question Question) (*Answer, error) {
 	}
 	// If Yield has stopped the report, its error (stopErr) takes precedence.
 	return &run.Answer, cmp.Or(run.stopErr, run.hideOtherCustomers(err))
+}
+
+// withRealNameFallback wraps Source.Name, so that reports can always call it. The result leaves a name as it is if
+// pseudonymise is nil, or if the name is the placeholder for no user.
+func withRealNameFallback(pseudonymise func(string, string, time.Time) string) func(string, string, time.Time) string {
+	return func(what, name string, at time.Time) string {
+		if pseudonymise == nil || name == seats.UnnamedUser {
+			return name
+		}
+		return pseudonymise(what, name, at)
+	}
+}
+
+// answerByKind makes the report of the given kind, which must be valid.
+func (r *reportRun) answerByKind(kind string) error {
+	methods := map[string]func() error{
+		"usage":      r.answerUsage,
+		"forecast":   r.answerUsageForecast,
+		"denials":    r.answerDenials,
+		"holders":    r.answerHolders,
+		"what-if":    r.answerWhatIf,
+		"verdict":    r.answerRecommendations,
+		"week":       r.answerWeek,
+		"seat-hours": r.answerSeatHours,
+	}
+	return methods[kind]()
 }
 
 // withQuestionDefaults fills in the time limits and the start of the period, if the question leaves them out.
@@ -182,15 +196,18 @@ func (r *reportRun) answerDenials() error {
 	return err
 }
 
-// answerHolders makes the report "holders".
+// answerHolders makes the report "holders", which lists the leases at the end of the period and says which seem idle.
 func (r *reportRun) answerHolders() error {
-	// Earlier checkouts don't matter: a seat that has been held for longer than Idle counts as idle anyway.
-	if err := r.seek(r.endTime(r.source.Now).Add(-r.question.Idle)); err != nil {
+	// Read only the last stretch of the audit trail. A seat that was checked out earlier has been held for longer than
+	// question.Idle, and so counts as idle whatever else happened.
+	start := r.endTime(r.source.Now).Add(-r.question.Idle)
+	if err := r.seek(start); err != nil {
 		return err
 	}
 	holders := &HolderList{Span: r.question.Span, Idle: r.question.Idle}
 	read := r.readEvents
-	if r.source.ownPools != nil && !r.isPastEnd(r.source.Now) {
+	isAboutPresent := !r.isPastEnd(r.source.Now)
+	if r.source.askedByHostedCustomer() && isAboutPresent {
 		// Read a hosted customer's present seats from the state, because the audit entries cover all customers.
 		read = r.readCustomerSeats
 	}
@@ -214,10 +231,10 @@ func (r *reportRun) answerHolders() error {
 
 // answerWhatIf makes the report "what-if", which replays one pool's requests with other numbers of seats.
 func (r *reportRun) answerWhatIf() error {
-	const notOnlyDenied = false
+	const allRequests = false // and not only the denied ones
 	var demand *replay.Demand
 	if err := r.withDayReader(dayrecord.RequestsPage, func(reader *dayReader) (err error) {
-		demand, err = reader.readDemand(r.question.Pool, r.question.Product, notOnlyDenied)
+		demand, err = reader.readDemand(r.question.Pool, r.question.Product, allRequests)
 		return err
 	}); err != nil {
 		return err
@@ -244,19 +261,12 @@ func (r *reportRun) answerWhatIf() error {
 
 // sumHours adds up the chosen pools or products for each hour of UTC, in order of time.
 func (r *reportRun) sumHours() ([]*stats.Hour, error) {
-	level := stats.PerProduct
 	sums := map[int64]*stats.Hour{}
-	// The stored statistics of a product include pools that a user with a limited role may not see.
-	onlySomePools := r.question.Pool != "" || r.source.Covers != nil
-	usageOfAllProducts := r.question.Product == "" && r.question.Kind == "usage"
-	if onlySomePools || usageOfAllProducts {
-		level = stats.PerPool
-	}
-	err := r.visitHours(r.question.From, level, func(hour *stats.Hour) {
+	err := r.visitHours(r.question.From, r.levelToSum(), func(hour *stats.Hour) {
 		start := hour.From.Truncate(time.Hour).Unix()
 		sum := sums[start]
 		if sum == nil {
-			// If the user asked about a product that grants units, its name is in unitsProduct instead.
+			// applyFilters moves the name to unitsProduct if the product is a stock of units that others consume.
 			product := cmp.Or(r.question.Product, r.unitsProduct)
 			sum = &stats.Hour{
 				Label:   stats.Label{Level: stats.PerProduct, Product: product},
@@ -265,19 +275,36 @@ func (r *reportRun) sumHours() ([]*stats.Hour, error) {
 			}
 			sums[start] = sum
 		}
-		if hour.From.Before(sum.From) {
-			sum.From = hour.From
-		}
-		if !hour.Gone {
-			sum.Size += hour.Size
-		}
-		sum.To = calc.Later(sum.To, hour.To)
-		sum.StaleMs = min(sum.StaleMs, hour.StaleMs)
-		sum.SeatMs += hour.SeatMs
-		sum.Peak += hour.Peak
-		sum.Denials += hour.Denials
+		addHourToSum(sum, hour)
 	})
 	return slices.SortedFunc(maps.Values(sums), func(a, b *stats.Hour) int { return a.From.Compare(b.From) }), err
+}
+
+// levelToSum says whether sumHours adds up the stored statistics of pools or those of products.
+func (r *reportRun) levelToSum() stats.Level {
+	// A product's statistics include all of its pools, even those that the user hasn't chosen or may not see.
+	onlySomePools := r.question.Pool != "" || r.source.Covers != nil
+	usageOfAllProducts := r.question.Product == "" && r.question.Kind == "usage"
+	if onlySomePools || usageOfAllProducts {
+		return stats.PerPool
+	}
+	return stats.PerProduct
+}
+
+// addHourToSum adds the statistics of one pool or product to the sum for the same hour.
+func addHourToSum(sum, hour *stats.Hour) {
+	if hour.From.Before(sum.From) {
+		sum.From = hour.From
+	}
+	sum.To = calc.Later(sum.To, hour.To)
+	if !hour.Gone { // the pool or product still existed at the end of the hour
+		sum.Size += hour.Size
+	}
+	// StaleMs is the time without data from a monitored server. The sum lacks data only while all of its parts do.
+	sum.StaleMs = min(sum.StaleMs, hour.StaleMs)
+	sum.SeatMs += hour.SeatMs
+	sum.Peak += hour.Peak
+	sum.Denials += hour.Denials
 }
 
 // answerWeek makes the report "week", which shows the usage in each hour of a typical week.

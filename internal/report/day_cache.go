@@ -15,7 +15,8 @@ import (
 
 // A day record summarises one day's audit entries for reports, and is normally stored in a file. This file caches the
 // records that are not stored, such as today's, so that reports don't read the same entries again and again. That
-// matters most where a vendor hosts many customers on one cluster.
+// matters most where a vendor hosts many customers on one cluster. There are two caches: cachedPeriod for periods in
+// the past, and currentDays for the period that ends now.
 //
 // Setting the cluster's clock back changes the times of earlier entries. So each cache notes the number of such
 // setbacks, and is valid only while that number stays the same.
@@ -25,11 +26,13 @@ const (
 	maxCachedSpan = 2 * calc.Day
 	// maxCachedPeriods bounds HourlyStats.periodCache.
 	maxCachedPeriods = 16
-	// A hosted customer's report waits this often and this long for today's record, and yields in between.
-	lockAttempts, lockWait = 300, 100 * time.Millisecond
+	// lockAttempts is how often a hosted customer's report tries to lock currentDays.
+	lockAttempts = 300
+	// lockWait is how long each attempt waits.
+	lockWait = 100 * time.Millisecond
 )
 
-// ClearCaches empties the caches that reports share, because day records contain people's names.
+// ClearCaches empties the caches that reports share. Erasing a person requires that, because day records have names.
 func (h *HourlyStats) ClearCaches() {
 	cache, _ := lru.New[periodKey, *cachedPeriod](maxCachedPeriods) // it fails only for sizes below one
 	// A report that is still running adds to the old cache, so erased names don't come back.
@@ -59,7 +62,8 @@ func (r *dayReader) canShare(from, to time.Time) bool {
 	if !source.askedByHostedCustomer() || source.Stats == nil {
 		return false
 	}
-	return from.Before(to) && to.Sub(from) <= maxCachedSpan && to.Before(source.State.Clock().Wall())
+	hasCacheableLength := from.Before(to) && to.Sub(from) <= maxCachedSpan
+	return hasCacheableLength && to.Before(source.State.Clock().Wall())
 }
 
 // sharedDayRecords returns the day records of a run's period, for the pools of all customers. It builds them only
@@ -100,18 +104,22 @@ func (s Source) unrestricted(yield func() error) Source {
 type currentDays struct {
 	from     time.Time
 	setbacks int
-	// semaphore guards the fields below.
+	// semaphore guards the fields below. Unlike with a mutex, a wait for it can time out.
 	semaphore chan struct{}
-	builder   *dayBuilder
-	finished  []*dayrecord.Record
-	failed    bool
+	// builder has the unfinished day. It is nil before the first update and after a failed one.
+	builder *dayBuilder
+	// finished has the records of the days that have ended.
+	finished []*dayrecord.Record
+	// failed is true if the last update has failed.
+	failed bool
 }
 
 func newCurrentDays(from time.Time, source Source) *currentDays {
 	return &currentDays{from: from, setbacks: len(source.Setbacks), semaphore: make(chan struct{}, 1)}
 }
 
-// tryLock gives up after a number of waits, because the report that has the lock may be blocked by a slow client.
+// tryLock waits for the lock up to the given number of times, and stops early if yield fails. It doesn't wait for
+// ever, because the report that has the lock may be blocked by a slow client.
 func (c *currentDays) tryLock(waits int, yield func() error) bool {
 	for ; waits > 0 && yield() == nil; waits-- {
 		select {
@@ -136,31 +144,36 @@ func (c *currentDays) tryLockNow() bool {
 func (c *currentDays) unlock() { <-c.semaphore }
 
 // UpdateToday adds the new audit entries to today's record. Otherwise a hosted customer's report would first have to
-// read what all customers have done since the last report. source is as for UpdateDayRecords.
+// read what all customers have done since the last report. The audit files must have all entries up to source.Last,
+// and source.Now must be that entry's time.
 func (h *HourlyStats) UpdateToday(source Source) {
 	h.currentDays.CompareAndSwap(nil, newCurrentDays(source.Now.UTC().Truncate(calc.Day), source))
 	current := h.currentDays.Load()
-	if current == nil || current.setbacks != len(source.Setbacks) || source.Now.Sub(current.from) > maxCachedSpan {
-		return
+	if current == nil {
+		return // ClearCaches has run in between
+	}
+	isOutdated := current.setbacks != len(source.Setbacks) || source.Now.Sub(current.from) > maxCachedSpan
+	if isOutdated {
+		return // the next report replaces the cache
 	}
 	if !current.tryLockNow() {
 		return
 	}
 	defer current.unlock()
-	isBehind := current.builder == nil || current.builder.ledger.Last < source.Last
+	isBehind := current.builder == nil || current.lastEntryRead() < source.Last
 	// After a failure, the next report tries again and reports the error.
 	if current.failed || !isBehind {
 		return
 	}
 	updated := current.update(source)
 	if updated {
-		// Don't count these audit entries as read by the next report.
+		// Each report says how many audit entries it has read (Rows). Don't count these towards the next report.
 		current.builder.Rows = 0
 	}
 }
 
 // WarmCaches fills the caches that all hosted customers share, so that the first customer needn't wait for that.
-// It does so by running the reports of a customer without pools. source is as for UpdateDayRecords.
+// It does so by running the reports of a customer without pools. source is as for UpdateToday.
 func (h *HourlyStats) WarmCaches(source Source, view *fsm.View) {
 	const noSuchCustomer = "\x00"
 	source.Stats = h
@@ -194,6 +207,8 @@ func (h *HourlyStats) addCurrentDays(reader *dayReader, from time.Time) bool {
 	if h == nil || !reader.canUseCurrentDays(from) {
 		return false
 	}
+	// If the cache is busy, a report normally reads the entries itself. A hosted customer's report waits instead,
+	// because it would have to read the entries of all customers.
 	waits := 0
 	if reader.source.askedByHostedCustomer() {
 		waits = lockAttempts
@@ -230,27 +245,34 @@ func (h *HourlyStats) currentDaysFrom(from time.Time, source Source) *currentDay
 // update reads the new audit entries. It returns false after an error, or if the history has a flaw such as a gap. The
 // report then reads the entries itself, and reports the problem.
 func (c *currentDays) update(source Source) bool {
-	var err error
-	if c.builder == nil {
-		r := &reportRun{source: source, question: Question{Span: core.Span{From: c.from}}}
-		c.builder, err = r.newDayBuilder(func(record *dayrecord.Record) error {
-			c.finished = append(c.finished, record)
-			return nil
-		})
-	} else if source.Last <= c.builder.ledger.Last+maxLag {
-		// Only a few entries are new. Read them all even if this report is cancelled, because an error discards the
-		// builder, and the next report would have to read the whole day.
-		source.Yield = func(int) error { return nil }
-	}
-	// newDayBuilder returns a builder even with an error.
-	c.builder.source = source
-	if err == nil {
-		err = c.builder.readNewEntries()
-	}
-	c.failed = err != nil || len(c.builder.remarks) > 0
+	err := c.feedBuilder(source)
+	c.failed = err != nil || len(c.builder.remarks) > 0 // each remark describes a flaw
 	if c.failed {
 		c.builder = nil
 		c.finished = nil
 	}
 	return !c.failed
 }
+
+// feedBuilder passes the new audit entries to the builder, which it first creates if necessary.
+func (c *currentDays) feedBuilder(source Source) (err error) {
+	if c.builder == nil {
+		run := &reportRun{source: source, question: Question{Span: core.Span{From: c.from}}}
+		c.builder, err = run.newDayBuilder(func(record *dayrecord.Record) error {
+			c.finished = append(c.finished, record)
+			return nil
+		})
+		if err != nil {
+			return err
+		}
+	} else if source.Last <= c.lastEntryRead()+maxLag {
+		// Only a few entries are new. Read them all even if this report is cancelled, because an error discards the
+		// builder, and the next report would have to read the whole day.
+		source.Yield = func(int) error { return nil }
+	}
+	c.builder.source = source
+	return c.builder.readNewEntries()
+}
+
+// lastEntryRead returns the number of the last audit entry that the builder has read.
+func (c *currentDays) lastEntryRead() uint64 { return c.builder.ledger.Last }

@@ -41,7 +41,7 @@ func Lease(status *fsmpb.LeaseStatus) apiv1.Lease {
 		Lingering:   lease.GetLingering(),
 		Renewals:    lease.GetRenewals(),
 		CostCentre:  lease.GetCostCentre(),
-		Units:       max(lease.GetCount(), 1) * lease.GetCharge().GetCost(),
+		Units:       unitsOfLease(lease),
 		Contracts:   contractsOfCharge(lease.GetCharge()),
 		Locked:      lease.GetLocked(),
 		Replaced:    status.GetReplaced(),
@@ -57,15 +57,24 @@ func Lease(status *fsmpb.LeaseStatus) apiv1.Lease {
 	}
 }
 
-// isRevoked reports whether a lease was revoked, but keeps its seats until its holder or its home node confirms.
-func isRevoked(status *fsmpb.LeaseStatus) bool {
-	// Anchorage says whose confirmation a revoked lease waits for.
-	anchorage := status.GetLease().GetAnchorage()
-	awaitsHomeNode := status.GetAnchor() != nil && anchorage != nil
-	return awaitsHomeNode || anchorage.GetAwaitsHolder()
+// unitsOfLease returns what a lease costs in units, for a product whose seats are paid for in units.
+func unitsOfLease(lease *fsmpb.LeaseRecord) uint64 {
+	seatCount := max(lease.GetCount(), 1) // a connection to a project has a count of 0
+	return seatCount * lease.GetCharge().GetCost()
 }
 
-// namedSeats returns a lease's shared resources with their names, or nil if the pool doesn't list any.
+// isRevoked reports whether a lease was revoked, but keeps its seats until its holder or its home node confirms.
+func isRevoked(status *fsmpb.LeaseStatus) bool {
+	// In a LeaseStatus, the field Anchorage is set only for a revoked lease, and describes the revocation.
+	revocation := status.GetLease().GetAnchorage()
+	if revocation == nil {
+		return false
+	}
+	awaitsHomeNode := status.GetAnchor() != nil
+	return awaitsHomeNode || revocation.AwaitsHolder
+}
+
+// namedSeats returns the shared resources, such as test rigs, that a lease holds. It returns nil if the pool has none.
 func namedSeats(status *fsmpb.LeaseStatus) *[]apiv1.LentSeat {
 	if len(status.GetSeatNames()) == 0 {
 		return nil
@@ -86,9 +95,8 @@ func contractsOfCharge(charge *fsmpb.Charge) string {
 	return strings.Join(keys, ", ")
 }
 
-// Renewal converts a renewed lease for the API. It reports a TTL of at least 1 second, as earlier releases
-// promised. The real TTL is lower only if the holder has already been warned that the lease will end, and so knows
-// the time.
+// Renewal converts a renewed lease for the API. It raises a TTL of 0 to 1 second, the minimum that earlier releases
+// promised. That does no harm: the TTL is 0 only after a warning that has told the holder when the lease will end.
 func Renewal(status *fsmpb.LeaseStatus) apiv1.Renewed {
 	out := apiv1.Renewed{
 		Lease:     status.GetLease().GetId(),
@@ -100,6 +108,8 @@ func Renewal(status *fsmpb.LeaseStatus) apiv1.Renewed {
 		Anchor:    HomeSite(status.GetAnchor()),
 	}
 	if home := status.GetAnchor(); home.GetRideFor() != 0 {
+		// The home node is isolated, and has extended the lease by itself. Name its site, and say how much of the
+		// partition grace period is left.
 		out.CutOff = out.Anchor
 		out.RideFor = home.RideFor
 		out.RideUntil = PartitionGraceEnd(home)

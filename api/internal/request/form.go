@@ -80,7 +80,9 @@ func (f *Form) Document(name string, kinds ...string) string {
 	return document
 }
 
-// AttachedDocument reads an optional second document of another kind from the same field.
+// AttachedDocument reads an optional second document from a field that Document has already read. For example, a
+// contract may be followed by its binding to a cluster. It does nothing if the form has a fault, because the field may
+// then be invalid.
 func (f *Form) AttachedDocument(name, kind string) string {
 	given, _ := f.Fields[name].(string)
 	if len(f.Faults) > 0 {
@@ -150,8 +152,8 @@ func (f *Form) Uint32(name string, maximum uint32) uint32 {
 	return uint32(f.Number(name, 1, uint64(maximum))) //nolint:gosec // G115: the form has checked its range
 }
 
-// ParseNumber reads a JSON value as an integer from minimum to maximum. path names the value in the message of a
-// fault.
+// ParseNumber reads a JSON value as an integer from minimum to maximum. A fault is recorded for field, and its message
+// names path. The two differ for a nested value, such as "allocation.primary" in the field "allocation".
 func (f *Form) ParseNumber(field, path string, value any, minimum, maximum uint64) uint64 {
 	number, ok := value.(json.Number)
 	if !ok {
@@ -176,9 +178,10 @@ func ParseUint(text string, minimum, maximum uint64) (uint64, error) {
 	return n, nil
 }
 
-// Quantities reads a map from area to number with no fewer than minimum entries. It sorts the result
-// by area, so that equal requests have equal fingerprints.
-func (f *Form) Quantities(name string, minimum int) []*fsmpb.Quantity {
+// Quantities reads a required object with a number for each area or product, such as {"primary": 50}.
+// minAreas is 1 if the object must not be empty, and otherwise 0. The result is sorted by area, so that a retried
+// request produces the same command, and is recognised as a retry.
+func (f *Form) Quantities(name string, minAreas int) []*fsmpb.Quantity {
 	value, ok := f.Value(name)
 	areas, isObject := value.(Object)
 	switch {
@@ -188,7 +191,7 @@ func (f *Form) Quantities(name string, minimum int) []*fsmpb.Quantity {
 	case !isObject:
 		f.Rejectf(name, "%s: it is %s instead of an object", name, TypeName(value))
 		return nil
-	case len(areas) < minimum:
+	case len(areas) < minAreas:
 		f.Rejectf(name, "%s: at least one area is required", name)
 	case len(areas) > signed.MaxAreas:
 		f.Rejectf(name, "%s: %d areas exceed the limit of %d", name, len(areas), signed.MaxAreas)
@@ -234,7 +237,7 @@ func (f *Form) OneOf(name string, words ...string) string {
 			return word
 		}
 	}
-	if text != "" {
+	if text != "" { // TextUpTo has already rejected an empty or missing value
 		f.Rejectf(name, "%s: %.40q is not one of %s", name, text, strings.Join(words, ", "))
 	}
 	return ""

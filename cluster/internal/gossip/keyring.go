@@ -21,6 +21,14 @@ import (
 	"github.com/licet/licet/internal/atomicfile"
 )
 
+// Nodes encrypt their gossip with the key Primary, and also accept the key Other. A rotation replaces the key in three
+// steps, each of which raises the keyring's generation by one:
+//
+//	Step         Primary  Other
+//	INSTALLED    old      new
+//	USED         new      old
+//	UNSPECIFIED  new      none    (no rotation is under way)
+
 // keyringFile stores the gossip keys after the first rotation.
 const keyringFile = "gossip.keys"
 
@@ -96,14 +104,14 @@ func checkKeyring(keys *clusterpb.Keyring) error {
 	if err := memberlist.ValidateKey(keys.GetPrimary()); err != nil {
 		return err
 	}
-	// A keyring has two keys during a rotation. At any other time it has one key, and its step is unspecified.
-	hasOneKey := len(keys.Other) == 0
-	wantsOneKey := keys.Step == clusterpb.KeyringStep_KEYRING_STEP_UNSPECIFIED
 	isKnownStep := keys.Step >= 0 && keys.Step <= clusterpb.KeyringStep_KEYRING_STEP_USED
-	switch {
-	case hasOneKey != wantsOneKey, !isKnownStep:
+	isRotating := keys.Step != clusterpb.KeyringStep_KEYRING_STEP_UNSPECIFIED
+	hasOtherKey := len(keys.Other) > 0
+	// A keyring has a second key during a rotation, and at no other time.
+	if !isKnownStep || hasOtherKey != isRotating {
 		return fmt.Errorf("rotation step %d does not match the keys", keys.Step)
-	case hasOneKey:
+	}
+	if !hasOtherKey {
 		return nil
 	}
 	return memberlist.ValidateKey(keys.Other)
@@ -144,19 +152,20 @@ func (k *Keyring) Replace(keys *clusterpb.Keyring, fromLeader bool) (accepted bo
 	return true, nil
 }
 
-// install makes memberlist use the keys. It moves obsolete keys to the end before it removes them.
-// For any other position, RemoveKey overwrites a slice that memberlist's readers still hold.
+// install makes memberlist use the keys.
 func (k *Keyring) install(keys *clusterpb.Keyring) error {
 	wanted := [][]byte{keys.Primary}
 	if len(keys.Other) > 0 {
 		wanted = append(wanted, keys.Other)
 	}
-	// UseKey moves a key to the front, so the primary key must come last.
+	// UseKey moves a key to the front of memberlist's list, where the primary key belongs. So add the primary key last.
 	for _, key := range slices.Backward(wanted) {
 		if err := errors.Join(k.list.AddKey(key), k.list.UseKey(key)); err != nil {
 			return err
 		}
 	}
+	// The obsolete keys are now at the end of the list. Always remove the very last one: for any other position,
+	// RemoveKey overwrites a slice that memberlist's readers still hold.
 	for all := k.list.GetKeys(); len(all) > len(wanted); all = k.list.GetKeys() {
 		if err := k.list.RemoveKey(all[len(all)-1]); err != nil {
 			return err

@@ -19,6 +19,9 @@ import (
 	"github.com/licet/licet/internal/system/pace"
 )
 
+// This file detects at startup that a node's Raft data is older than it once was. It has two sources for how far the
+// node had got: what the other nodes remember (Progress), and a file that the node writes itself (ProgressFile).
+
 // errRolledBack means that a data directory lacks entries that the node is known to have had.
 var errRolledBack = errors.New("the data directory was rolled back to an older state")
 
@@ -33,8 +36,8 @@ type Progress struct {
 	nodes map[string]MemberProgress
 }
 
-// MemberProgress is a node's term and applied index. The admission number tells the node from earlier ones with the
-// same id.
+// MemberProgress is a node's term and applied index. A node that is wiped and added again keeps its id, but gets a
+// higher admission number, and its progress starts afresh.
 type MemberProgress struct{ admission, term, Index uint64 }
 
 // record records the progress that a node has reported, and forgets former members.
@@ -76,6 +79,9 @@ func (p *Progress) Of(node string, admission uint64) MemberProgress {
 // ProgressFile stores this node's own term and applied index, as "TERM INDEX".
 const ProgressFile = "progress"
 
+// creationTerm is the Raft term in which a cluster is created.
+const creationTerm = 1
+
 // progressEvery is how often ProgressFile is written.
 const progressEvery = 5 * time.Second
 
@@ -87,8 +93,9 @@ func (g *Guard) WatchProgress() {
 	for pace.Beat(g.core.Ctx, progressEvery) {
 		term := g.core.Raft.CurrentTerm()
 		text := fmt.Sprintf("%d %d\n", term, g.core.View().Index())
-		// Term 1 belongs to the creation of the cluster, which may have to begin again.
-		if text == saved || term <= 1 {
+		// Save nothing while the cluster is being created. The creation may have to begin again with an empty log,
+		// which must not look like a rollback.
+		if text == saved || term <= creationTerm {
 			continue
 		}
 		path := filepath.Join(g.core.Options.DataDir, ProgressFile)
@@ -110,7 +117,7 @@ func (g *Guard) savedProgress() (term, index uint64) {
 	}
 	// The identity file has the index of the last committed member list, so the log once reached that far too.
 	if membersIndex := g.core.Identity.MembersIndex(); membersIndex > 0 {
-		term = max(term, 1)
+		term = max(term, creationTerm)
 		index = max(index, membersIndex)
 	}
 	return term, index
@@ -140,6 +147,7 @@ func (g *Guard) CheckDataIsCurrent() error {
 	if err != nil {
 		return err
 	}
+	// term and lastIndex are what Raft has now. knownTerm and knownIndex are what it is known to have had.
 	knownTerm, knownIndex := g.savedProgress()
 	if len(snapshots) > 0 {
 		knownTerm = max(knownTerm, snapshots[0].Term)
@@ -150,7 +158,7 @@ func (g *Guard) CheckDataIsCurrent() error {
 			errRolledBack, g.core.Options.DataDir, lastIndex, term, knownIndex, knownTerm, g.core.RejoinAdvice())
 	}
 	if lastIndex == 0 {
-		return nil
+		return nil // a new or wiped node has no data to compare
 	}
 	return g.checkDataWithPeers(g.core.OtherAddresses(addresses), lastIndex, term)
 }
@@ -166,7 +174,7 @@ func (g *Guard) checkDataWithPeers(addresses []string, lastIndex, term uint64) e
 			return err
 		}
 		if g.core.Identity.WasDropped(probe.Reply.Node) {
-			continue // that node is on another fork of the history
+			continue // a recovery has left that node behind, so its log is no longer comparable with this one
 		}
 		if err := g.checkReplaced(probe.Reply); err != nil {
 			return errors.Join(err, g.core.Identity.MarkLeft())

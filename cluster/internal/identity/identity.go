@@ -1,6 +1,10 @@
 // Package identity ties a data directory to its node and cluster. It keeps what a node must
 // remember beside Raft's log: its admission number, former members, the last recovery and the
 // signing keys.
+//
+// A cluster begins when one node, the founder, has collected a promise to join from each of the others. A node that
+// joins later gets an admission number from the leader. In a recovery, an operator restarts a cluster that has lost its
+// quorum, and drops the missing members.
 package identity
 
 import (
@@ -48,15 +52,15 @@ type Document struct {
 	Directory uint64 `json:"directory"`
 	// Cluster is empty until the node is promised to a cluster or joins one.
 	Cluster string `json:"cluster,omitempty"`
-	// Founder is the node that creates the cluster. It first collects a promise to join from each of the others.
+	// Founder is the node that creates the cluster.
 	Founder string `json:"founder,omitempty"`
-	// Admission tells this node from earlier ones with the same id. It is 0 for the nodes that created the cluster.
-	// While Cluster is empty, a leader has offered the number but not yet added the node.
+	// Admission distinguishes this node from earlier nodes with the same id. It is 0 for the nodes that created the
+	// cluster. If it is set while Cluster is empty, a leader has offered the number but not yet added the node.
 	Admission uint64 `json:"admission,omitempty"`
 	// Left is set when the node left or was removed.
 	Left bool `json:"left,omitempty"`
-	// Superseded is set together with Left if the node gave way to a recovered or older cluster. It
-	// holds the reason.
+	// Superseded is set together with Left if the node stopped because it found that another cluster takes precedence
+	// over its own: a recovered one, or an older one. It holds the message of that error.
 	Superseded string `json:"yielded,omitempty"`
 	// Recovery is the last recovery that the node's data went through.
 	Recovery Recovery `json:"recovery,omitzero"`
@@ -94,7 +98,7 @@ func (i *Identity) CheckMayVote() error {
 	case i.doc.Left:
 		return fmt.Errorf("node %q left its cluster or was removed from it; to rejoin, %s: %w",
 			node, RejoinAdvice(node, i.dir), ErrNotMember)
-	case i.doc.Directory != i.inode:
+	case i.isCopiedDirectory():
 		return fmt.Errorf("data directory %s is a copy of another one, and running both would corrupt the cluster. "+
 			"Start the node with the original directory. If the original is gone, set cluster.rejoin to true and "+
 			"start the node. If the other nodes still have a leader, also run `licet cluster replace %s`", i.dir, node)
@@ -102,8 +106,11 @@ func (i *Identity) CheckMayVote() error {
 	return nil
 }
 
-// MarkAsOriginal turns a copied directory into the original. That is only safe if there is no leader that
-// could remove the original instead.
+// isCopiedDirectory reports whether the lock file is a different file from the one that the identity has recorded.
+func (i *Identity) isCopiedDirectory() bool { return i.doc.Directory != i.inode }
+
+// MarkAsOriginal makes CheckMayVote accept a copied directory. Use it only if the cluster has no leader. With a leader,
+// the safe way is to remove the original node from the cluster, so that the two can never both vote.
 func (i *Identity) MarkAsOriginal() error {
 	i.mu.Lock()
 	defer i.mu.Unlock()
@@ -154,6 +161,7 @@ func (i *Identity) load(node string) error {
 		return fmt.Errorf("%s is damaged: %w; %s", path, err, RejoinAdvice(node, i.dir))
 	}
 	if i.doc.Recovery.AtMs == 0 && len(i.doc.Dropped) > 0 {
+		// An older version recovered this node, and recorded only the dropped members.
 		i.doc.Recovery = legacyRecovery
 	}
 	if i.doc.Node != node {

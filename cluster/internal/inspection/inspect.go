@@ -51,14 +51,16 @@ type Inspection struct {
 	// Broken lists the entries that hit a bug in this version. View and Recover skip them.
 	Broken []Entry
 
-	// Servers holds Members in Raft's form. End is the last entry in the snapshots and the log.
+	// Servers holds Members in Raft's form.
 	Servers []raft.Server
-	End     identity.Position
+	// End is the term and index of the newest entry, whether that is in the log or in a snapshot.
+	End identity.Position
 }
 
 func (i *Inspection) setMembers(c raft.Configuration) {
 	i.Servers = c.Servers
 	i.Members = nil
+	// Raft's addresses also encode each node's admission number. Members get the plain network address.
 	for _, m := range core.WithoutAdmissions(c.Servers) {
 		i.Members = append(i.Members, identity.Member{
 			ID:      string(m.ID),
@@ -85,19 +87,16 @@ type Command struct{ Kind, Actor, RequestID string }
 // options DataDir and OpenStore.
 func Read(o core.Options, entriesToList int) (i *Inspection, err error) {
 	dir := o.DataDir
+	// Raft and its database panic on some kinds of damaged data.
 	defer func() {
 		if p := recover(); p != nil {
 			i = nil
 			err = fmt.Errorf("%s is damaged: %v", dir, p)
 		}
 	}()
-	lockPath := filepath.Join(dir, identity.LockFile)
-	if _, err := os.Stat(lockPath); err != nil {
-		return nil, fmt.Errorf("%s: %w: %w", dir, ErrNoData, err)
-	}
-	lock := flock.New(lockPath)
-	if locked, err := lock.TryRLock(); err != nil || !locked {
-		return nil, errors.Join(fmt.Errorf("%s: %w", dir, ErrInUse), err)
+	lock, err := lockForReading(dir)
+	if err != nil {
+		return nil, err
 	}
 	defer func() { err = errors.Join(err, lock.Close()) }()
 	i = new(Inspection)
@@ -117,6 +116,19 @@ func Read(o core.Options, entriesToList int) (i *Inspection, err error) {
 	}
 	defer func() { err = errors.Join(err, store.Close()) }()
 	return i, errors.Join(i.readVotes(store), i.readLog(dir, store, entriesToList))
+}
+
+// lockForReading locks a data directory, so that no node can start with it. It fails if a node is running.
+func lockForReading(dir string) (*flock.Flock, error) {
+	path := filepath.Join(dir, identity.LockFile)
+	if _, err := os.Stat(path); err != nil {
+		return nil, fmt.Errorf("%s: %w: %w", dir, ErrNoData, err)
+	}
+	lock := flock.New(path)
+	if locked, err := lock.TryRLock(); err != nil || !locked {
+		return nil, errors.Join(fmt.Errorf("%s: %w", dir, ErrInUse), err)
+	}
+	return lock, nil
 }
 
 func (i *Inspection) readIdentity(dir string) error {
@@ -150,7 +162,8 @@ func (i *Inspection) readVotes(store raft.StableStore) error {
 	return errors.Join(ignoreMissing(termErr), ignoreMissing(votedTermErr), ignoreMissing(candidateErr))
 }
 
-// readLog rebuilds the state from the newest intact snapshot and the log, as the node would.
+// readLog rebuilds the state from the newest intact snapshot and the log, as the node would. In the same pass, it
+// copies the last entriesToList entries to i.Entries.
 func (i *Inspection) readLog(dir string, store raft.LogStore, entriesToList int) error {
 	var firstErr, lastErr error
 	i.FirstIndex, firstErr = store.FirstIndex()
@@ -159,20 +172,21 @@ func (i *Inspection) readLog(dir string, store raft.LogStore, entriesToList int)
 	if err := errors.Join(firstErr, lastErr, err); err != nil {
 		return err
 	}
-	// Entries after snapshotIndex are applied, and entries after listAfter are listed.
+	// Either range can start first: the entries to apply follow snapshotIndex, and those to list follow listAfter.
 	listCount := min(i.LastIndex, uint64(max(entriesToList, 0)))
 	listAfter := i.LastIndex - listCount
 	firstNeeded := min(snapshotIndex, listAfter) + 1
 	for index := max(firstNeeded, i.FirstIndex); index <= i.LastIndex; index++ {
+		isInSnapshot := index <= snapshotIndex
 		entry := new(raft.Log)
 		err := store.GetLog(index, entry)
-		if errors.Is(err, raft.ErrLogNotFound) && index <= snapshotIndex {
-			continue // the snapshot covers this entry, which was only wanted for the list
+		if errors.Is(err, raft.ErrLogNotFound) && isInSnapshot {
+			continue // the entry was only wanted for the list
 		}
 		if err != nil {
 			return fmt.Errorf("entry %d: %w", index, err)
 		}
-		if index > snapshotIndex {
+		if !isInSnapshot {
 			if state, err = i.apply(state, entry); err != nil {
 				return err
 			}

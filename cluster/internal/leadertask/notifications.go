@@ -45,7 +45,8 @@ type Notifier struct {
 type dispatcher struct {
 	Notifier
 	leader Leader
-	scan   fsm.NoticeScan
+	// scan remembers which part of the state to scan next.
+	scan fsm.NoticeScan
 	// lastScan is the time of the last scan for new notifications.
 	lastScan time.Time
 
@@ -70,11 +71,11 @@ func DeliverNotifications(ctx context.Context, leader Leader, callbacks Notifier
 	defer d.running.Wait()
 	failing := false
 	for d.waitForWork(ctx) {
-		fault := d.createNotifications()
-		if fault != nil && !failing {
-			leader.Log.Warn("can't deliver notifications yet; will retry", "reason", fault)
+		err := d.createNotifications()
+		if err != nil && !failing {
+			leader.Log.Warn("can't deliver notifications yet; will retry", "reason", err)
 		}
-		failing = fault != nil
+		failing = err != nil
 		if failing {
 			pace.Sleep(ctx, notificationRetryDelay)
 			continue
@@ -103,10 +104,11 @@ func (d *dispatcher) createNotifications() error {
 		d.lastScan = now
 		command = d.scanForSubjects(view)
 	}
-	if command == nil && !view.HasUnpostedNotices() {
-		return nil
-	}
 	if command == nil {
+		if !view.HasUnpostedNotices() {
+			return nil
+		}
+		// The state already has notifications whose deliveries aren't queued yet. An empty command queues them.
 		command = new(fsmpb.PostNotices)
 	}
 	return d.leader.Propose(&fsmpb.Body{Kind: &fsmpb.Body_PostNotices{PostNotices: command}})
@@ -118,13 +120,14 @@ func (d *dispatcher) scanForSubjects(view *fsm.View) *fsmpb.PostNotices {
 	command := d.scan.Next(view, d.leader.NowMs(view))
 	nodes := d.MemberChanges(view)
 	certificates := d.ExpiringCertificates(view)
-	if len(nodes)+len(certificates) > 0 {
-		if command == nil {
-			command = new(fsmpb.PostNotices)
-		}
-		command.Nodes = nodes
-		command.Certificates = certificates
+	if len(nodes) == 0 && len(certificates) == 0 {
+		return command
 	}
+	if command == nil {
+		command = new(fsmpb.PostNotices)
+	}
+	command.Nodes = nodes
+	command.Certificates = certificates
 	return command
 }
 
@@ -132,8 +135,8 @@ func (d *dispatcher) scanForSubjects(view *fsm.View) *fsmpb.PostNotices {
 func (d *dispatcher) startDeliveries(ctx context.Context) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	// Take the view while holding the lock. An attempt is recorded before its receiver is released,
-	// so an older view could repeat it.
+	// Take the view while holding the lock. Otherwise a delivery could finish and leave inProgress in between. The
+	// view would still show that delivery as due, and it would be sent twice.
 	view := d.leader.View()
 	inProgress := slices.Collect(maps.Values(d.inProgress))
 	for _, letter := range view.DueLetters(d.leader.NowMs(view), maxDeliveries, inProgress...) {
@@ -141,14 +144,19 @@ func (d *dispatcher) startDeliveries(ctx context.Context) {
 		d.inProgress[receiver] = letter
 		d.running.Go(func() {
 			d.attemptDelivery(ctx, view, letter)
-			d.mu.Lock()
-			defer d.mu.Unlock()
-			delete(d.inProgress, receiver)
-			select {
-			case d.receiverIdle <- struct{}{}:
-			default: // A signal is already pending.
-			}
+			d.releaseReceiver(receiver)
 		})
+	}
+}
+
+// releaseReceiver lets the next delivery to a receiver start, and wakes the dispatcher.
+func (d *dispatcher) releaseReceiver(receiver string) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	delete(d.inProgress, receiver)
+	select {
+	case d.receiverIdle <- struct{}{}:
+	default: // A signal is already pending.
 	}
 }
 
@@ -157,7 +165,7 @@ func (d *dispatcher) startDeliveries(ctx context.Context) {
 func (d *dispatcher) attemptDelivery(ctx context.Context, view *fsm.View, letter *notices.Letter) {
 	result := d.Deliver(ctx, view, letter)
 	if ctx.Err() != nil {
-		// The term ended, which is not the receiver's fault. The next leader repeats the attempt.
+		// The term ended, which is not the receiver's err. The next leader repeats the attempt.
 		return
 	}
 	// gofail: var beforeDeliveryIsNoted struct{}
@@ -170,17 +178,17 @@ func (d *dispatcher) attemptDelivery(ctx context.Context, view *fsm.View, letter
 	if letter.Test && !result.Delivered {
 		result.Hopeless = true
 	}
-	fault := d.leader.Propose(result.Command(letter.ID))
-	if errors.Is(fault, errors.ErrUnsupported) {
-		// An older voter doesn't know these fields. Record the attempt without them, so that it
-		// isn't repeated at once.
+	err := d.leader.Propose(result.Command(letter.ID))
+	if errors.Is(err, errors.ErrUnsupported) {
+		// A node with an older version can't record that a receiver wants a pause (PauseMs) or no more notifications
+		// (Gone). Record the attempt without these fields, so that it isn't repeated at once.
 		result.PauseMs = 0
 		result.Gone = ""
-		fault = d.leader.Propose(result.Command(letter.ID))
+		err = d.leader.Propose(result.Command(letter.ID))
 	}
-	if fault != nil {
+	if err != nil {
 		d.leader.Log.Warn("failed to record a delivery; the notification will be sent again",
-			"delivery", letter.ID, "to", loggedReceiver(letter), "reason", fault)
+			"delivery", letter.ID, "to", loggedReceiver(letter), "reason", err)
 	}
 }
 

@@ -12,6 +12,11 @@ import (
 	"github.com/licet/licet/fsm/seats"
 )
 
+// A node that a network partition has isolated can't create leases. So it checks out some leases in advance, called
+// standby seats, and hands them to clients during the partition. This file grants those seats, and afterwards reports
+// the grants and denials to the cluster. A client proves that it holds a lease with a secret handle. The state has only
+// the handle's hash, in fields called Holder.
+
 // maxDenials is the maximum number of denials that a node remembers during one partition.
 const maxDenials = 10_000
 
@@ -24,8 +29,7 @@ type grant struct {
 	requestKey, handle string
 }
 
-// Grant answers a checkout at an isolated node. It uses a standby seat, which is a lease that the node checked out in
-// advance. origin identifies the caller and the request.
+// Grant answers a checkout at an isolated node. origin identifies the caller and the request.
 //
 // The outcome is a lease with its secret handle, or a denial. If no standby seat matches, the denial has the code
 // seats.SiteIsolated. The outcome is nil if the requested pools keep no standby seats at this site.
@@ -33,8 +37,9 @@ func (k *Keeper) Grant(origin *fsmpb.Command, cmd *fsmpb.Checkout) (outcome *fsm
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	view := k.core.View()
+	// view.StartLocally serves a checkout by extending an existing lease. The lease is filled in once it is chosen.
 	start := seats.LocalStart{Ask: cmd, Origin: origin, Extend: k.grace.Extend}
-	requestKey := fmt.Sprintf("%q", []string{origin.Actor, origin.RequestId, cmd.User, cmd.Client})
+	requestKey := joinRequestKey(origin.Actor, origin.RequestId, cmd.User, cmd.Client)
 	var granted []*fsmpb.OutageRequest
 	for _, earlier := range k.grants {
 		if earlier.requestKey == requestKey {
@@ -63,11 +68,14 @@ func (k *Keeper) Grant(origin *fsmpb.Command, cmd *fsmpb.Checkout) (outcome *fsm
 	return &fsmpb.Outcome{Refusal: refusals.New(seats.SiteIsolated)}, ""
 }
 
+// joinRequestKey returns a key by which a retry is recognised. Quoting keeps the parts from running into each other.
+func joinRequestKey(parts ...string) string { return fmt.Sprintf("%q", parts) }
+
 // grantUnusedSeat serves a request with an unused seat of its pool, or returns nil.
 func (k *Keeper) grantUnusedSeat(view *fsm.View, start seats.LocalStart, checkout *fsmpb.Checkout, requestKey string) (
 	outcome *fsmpb.Outcome, handle string,
 ) {
-	// A Holder is the hash of a handle. It links the node's unused handles to their leases in the state.
+	// The node keeps the handles of its unused seats. Find their leases in the state.
 	leases := byHolder(view.StandbyAt(k.grace.HomeNodeName()))
 	for i, spare := range k.unused {
 		lease := leases[string(spare.Holder)]
@@ -78,7 +86,7 @@ func (k *Keeper) grantUnusedSeat(view *fsm.View, start seats.LocalStart, checkou
 		start.Holder = spare.Holder
 		outcome = view.StartLocally(start)
 		if outcome.GetLease() == nil {
-			continue
+			continue // this lease can't be extended for this request
 		}
 		k.unused = slices.Delete(k.unused, i, i+1)
 		now := k.timekeeper.Wall().UnixMilli()
@@ -110,15 +118,16 @@ func (k *Keeper) Granted() (leases []uint64) {
 func (k *Keeper) recordDenial(checkout *fsmpb.Checkout, requestKey string) {
 	if checkout.Queue {
 		// A waiting program may use a new request id for each attempt.
-		requestKey = fmt.Sprintf("%q",
-			[]string{checkout.Pool, checkout.Product, checkout.User, checkout.Client, checkout.Job})
+		requestKey = joinRequestKey(checkout.Pool, checkout.Product, checkout.User, checkout.Client, checkout.Job)
 	}
-	if !k.denied[requestKey] && len(k.denied) < maxDenials {
-		k.denied[requestKey] = true
-		checkout.Groups = nil
-		checkout.VouchedGroups = nil
-		k.unreported = append(k.unreported, &fsmpb.OutageRequest{Ask: checkout, AtMs: k.timekeeper.Wall().UnixMilli()})
+	if k.denied[requestKey] || len(k.denied) >= maxDenials {
+		return
 	}
+	k.denied[requestKey] = true
+	// A denial is reported as a request without a lease, and without the user's groups.
+	checkout.Groups = nil
+	checkout.VouchedGroups = nil
+	k.unreported = append(k.unreported, &fsmpb.OutageRequest{Ask: checkout, AtMs: k.timekeeper.Wall().UnixMilli()})
 }
 
 // Extend extends a lease while the node is isolated. For a standby seat, it also records when the seat was last in
@@ -129,6 +138,7 @@ func (k *Keeper) Extend(renewal *fsmpb.Renew) *fsmpb.Outcome {
 	defer k.mu.Unlock()
 	for _, earlier := range k.grants {
 		if earlier.Lease == outcome.GetLease().GetLease().GetId() {
+			// The grant shares its OutageRequest with k.unreported, so the time gets into the report.
 			earlier.HeardMs = k.timekeeper.Wall().UnixMilli()
 		}
 	}

@@ -28,7 +28,7 @@ const maxLinks = 40
 // standard output is written directly, and is never replaced.
 type OutputFile struct {
 	io.Writer
-	// pending is set for a regular file, and special for a device or a pipe.
+	// pending is set for a regular file, and special for a device or a pipe. Standard output has neither.
 	pending *atomicfile.Pending
 	special *os.File
 }
@@ -95,34 +95,45 @@ func resolveTarget(ctx context.Context, name string) (path string, special *os.F
 		return "", nil, &fs.PathError{Op: "open", Path: name, Err: syscall.EISDIR}
 	}
 	isDeviceOrPipe := err == nil && !info.Mode().IsRegular()
-	// Follow the links one at a time, because the last may point to a file that doesn't exist yet, or lead to one of
-	// this process's descriptors, as /dev/stdout does.
+	path, isOwnDescriptor, err := followOutputLinks(name)
+	switch {
+	case err != nil:
+		return "", nil, err
+	case isOwnDescriptor:
+		special, err = openInherited(path)
+		return "", special, err
+	case isDeviceOrPipe:
+		special, err = openSpecial(ctx, path)
+		return "", special, err
+	}
+	return path, nil, nil
+}
+
+// followOutputLinks returns the path at the end of a chain of symbolic links. Unlike filepath.EvalSymlinks, it accepts
+// a link to a file that doesn't exist yet. It also stops at one of this process's file descriptors, which is where
+// /dev/stdout leads.
+func followOutputLinks(name string) (path string, isOwnDescriptor bool, err error) {
+	ownDescriptorsDir := "/proc/" + strconv.Itoa(os.Getpid()) + "/fd"
 	path = name
 	for range maxLinks {
 		dir, err := filepath.EvalSymlinks(filepath.Dir(path))
 		if err != nil {
-			return "", nil, err
+			return "", false, err
 		}
 		path = filepath.Join(dir, filepath.Base(path))
-		ownDescriptorsDir := "/proc/" + strconv.Itoa(os.Getpid()) + "/fd"
 		if dir == ownDescriptorsDir {
-			special, err := openInherited(path)
-			return "", special, err
+			return path, true, nil
 		}
 		next, err := os.Readlink(path)
-		if err != nil { // the path is not a link, or doesn't exist
-			if !isDeviceOrPipe {
-				return path, nil, nil
-			}
-			special, err := openSpecial(ctx, path)
-			return "", special, err
+		if err != nil {
+			return path, false, nil //nolint:nilerr // the chain ends here: the path is not a link, or doesn't exist
 		}
 		if !filepath.IsAbs(next) {
 			next = filepath.Join(dir, next)
 		}
 		path = next
 	}
-	return "", nil, &fs.PathError{Op: "open", Path: name, Err: syscall.ELOOP}
+	return "", false, &fs.PathError{Op: "open", Path: name, Err: syscall.ELOOP}
 }
 
 // openSpecial opens a device or a pipe. Opening a pipe blocks until it has a reader, or until ctx ends.

@@ -106,8 +106,7 @@ func loginFromArgs(s *command.Session) (*savedLogin, error) {
 		if err != nil {
 			return nil, err
 		}
-		// connection.New keeps only the certificates of the PEM text.
-		login.CA = connection.New(nil, nil, pem, "").CA
+		login.CA = certificatesInPEM(pem)
 		if login.CA == "" {
 			return nil, s.Usagef("%s: %s contains no certificate", source, name)
 		}
@@ -124,6 +123,9 @@ func loginFromArgs(s *command.Session) (*savedLogin, error) {
 	return login, err
 }
 
+// certificatesInPEM returns only the certificates of a PEM text, in the form that a connection file stores.
+func certificatesInPEM(pem []byte) string { return connection.New(nil, nil, pem, "").CA }
+
 // parseClusterArg reads a connection file or a list of URLs. If the argument is empty, it uses the saved cluster.
 func parseClusterArg(s *command.Session, argument string) (*savedLogin, error) {
 	login := new(savedLogin)
@@ -133,6 +135,7 @@ func parseClusterArg(s *command.Session, argument string) (*savedLogin, error) {
 		if err != nil || previous == nil {
 			return nil, s.Usagef("the URL of a node or a connection file is missing")
 		}
+		// Keep the addresses and the TLS settings, but get a new token.
 		login.Login = previous.Login
 		login.Token = ""
 	case strings.HasPrefix(argument, "licet_"):
@@ -147,7 +150,7 @@ func parseClusterArg(s *command.Session, argument string) (*savedLogin, error) {
 			return nil, command.Usagef("For a file with only a token, use `licet login URL --token-file FILE`.", "%v",
 				err)
 		}
-		login.File = file
+		login.File = file // sets the endpoints, the CA and any token
 	default:
 		for address := range strings.SplitSeq(argument, ",") {
 			address = strings.TrimRight(strings.TrimSpace(address), "/")
@@ -174,7 +177,7 @@ func (login *savedLogin) findCredentials(s *command.Session) error {
 	if connectionFileHasToken && !s.IsSet("token-file") && !s.Bool("device") {
 		return nil
 	}
-	token, err := s.Token()
+	token, err := s.Token() // from --token-file or the environment
 	if err != nil {
 		return err
 	}
@@ -191,7 +194,7 @@ func (login *savedLogin) findCredentials(s *command.Session) error {
 	case s.Bool("device"):
 		return s.Usagef("--device: the cluster has no OpenID Connect provider; log in with a token")
 	case login.ClientCert != "":
-		return nil
+		return nil // the certificate identifies the user
 	}
 	return login.promptForToken(s)
 }
@@ -263,6 +266,7 @@ func (login *savedLogin) fetchPrincipal(s *command.Session) (*apiv1.Principal, e
 			"Nothing was saved. %s", e.Detail)
 	}
 	if client.CodeOf(err) == apiv1.CodeForbidden {
+		// The credentials are valid, but have no role. The login is still useful if they can list the user's own seats.
 		if _, seatsErr := c.MySeats(s.Ctx()); seatsErr == nil {
 			return nil, nil //nolint:nilnil // A person can manage their own seats without a role.
 		}

@@ -19,6 +19,10 @@ import (
 	"github.com/licet/licet/internal/oidc"
 )
 
+// A login with a company account involves three tokens. The identity provider issues an ID token, which says who the
+// user is, and a refresh token, which gets the next ID token. The cluster exchanges the ID token for a cluster token,
+// which also has the user's role. Commands send the cluster token, or the ID token if there is none.
+
 // provider has what is needed to refresh a token of an OpenID Connect provider.
 type provider struct {
 	Issuer       string    `json:"issuer"`
@@ -42,7 +46,7 @@ func (login *savedLogin) providerClient(s *command.Session) *oidc.Client {
 	c := &oidc.Client{
 		ID:      login.Provider.ClientID,
 		HTTP:    oidc.HTTPClient(roots),
-		Offline: true,
+		Offline: true, // ask for a refresh token that outlasts the browser's session
 		Relayed: login.Provider.Relayed,
 	}
 	c.URLs = map[oidc.Endpoint]string{oidc.TokenEndpoint: login.Provider.TokenURL}
@@ -68,8 +72,8 @@ func (login *savedLogin) relaySender(s *command.Session) oidc.Sender {
 	}
 }
 
-// exchangeToken trades the provider's tokens for a cluster token with the role that the user has in the console. On
-// an error it still returns a usable token, which has only the claims of the ID token.
+// exchangeToken trades the provider's tokens for a cluster token. It returns a usable token even with an error: the
+// ID token if the exchange has failed, or the cluster token if the error is only the cluster's warning.
 func (login *savedLogin) exchangeToken(ctx context.Context, s *command.Session, tokens oidc.Tokens) (string, error) {
 	c, err := login.connect(s)
 	if err != nil {
@@ -91,6 +95,7 @@ func (login *savedLogin) exchangeToken(ctx context.Context, s *command.Session, 
 	return answer.Value.Token, nil
 }
 
+// checkIDToken fails if the provider has sent no ID token. Every well-formed ID token has an expiry.
 func (login *savedLogin) checkIDToken(t oidc.Tokens) error {
 	if unverifiedClaims(t.ID).Expiry == nil {
 		return loginNeededError(
@@ -106,7 +111,7 @@ func (login *savedLogin) setToken(token string) {
 	login.Provider.Expires = unverifiedClaims(token).Expiry.Time()
 }
 
-// refresh gets a new token. The caller holds the lock, and saves the login afterwards.
+// refresh gets a new token. The caller holds the lock on the login file, and saves the login afterwards.
 func (login *savedLogin) refresh(ctx context.Context, s *command.Session) error {
 	if login.Provider.RefreshToken == "" {
 		return loginNeededError("your login expired at %s", humanize.FormatTime(login.Provider.Expires))
@@ -125,9 +130,11 @@ func (login *savedLogin) refresh(ctx context.Context, s *command.Session) error 
 		return err
 	}
 	token, err := login.exchangeToken(ctx, s, tokens)
-	if err != nil && oidc.IsLoginToken(login.Token) && !oidc.IsLoginToken(token) {
-		// The user had a token from the cluster, but the exchange returned only the provider's ID token. With the ID
-		// token, they would lack their role until the next refresh.
+	hadClusterToken := oidc.IsLoginToken(login.Token)
+	gotClusterToken := oidc.IsLoginToken(token)
+	if err != nil && hadClusterToken && !gotClusterToken {
+		// With only the ID token, the user would lack their role until the next refresh. After any other error, the
+		// new token is good enough.
 		return command.Failf(command.ExitUnreachable, "Try again later.",
 			"your token has expired, and the cluster can't look up your role. %v", err)
 	}

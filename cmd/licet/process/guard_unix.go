@@ -17,6 +17,10 @@ import (
 
 // licet runs a user's program under a guard process, which pauses or ends the job if licet can't keep its seat. The job
 // is the program with all the processes that it starts. licet and the guard exchange JSON messages over a socket.
+//
+// The guard also forwards the signals that licet receives. But a signal to licet's whole process group, such as Ctrl-C,
+// has already reached the program, and must not arrive twice. To tell the two cases apart, the guard keeps a helper
+// process in that group, the witness. If the witness got a signal too, the signal was sent to the group.
 
 // guardName lacks the word licet, so that killing licet by name doesn't kill the guard.
 const guardName = "seat-guard"
@@ -37,16 +41,19 @@ type controlMessage struct {
 
 // report is a message from the guard to licet. The guard sends one when the program starts, and one when it exits.
 type report struct {
-	// Witness is the pid of the witness process; see guard.witness.
+	// Witness is the pid of the witness process.
 	Witness int
-	Ended   bool
-	Errno   syscall.Errno
-	Wait    syscall.WaitStatus
+	// Ended is false in the report that the program has started.
+	Ended bool
+	// Errno says why the program could not be started. If it is 0, Wait says how the program ended.
+	Errno syscall.Errno
+	Wait  syscall.WaitStatus
 }
 
 func (r report) status() Status {
 	switch {
 	case r.Errno == syscall.ENOENT:
+		// licet has already found the program, so the missing file is its interpreter.
 		return Status{Err: ErrNoInterpreter}
 	case r.Errno != 0:
 		return Status{Err: r.Errno}
@@ -66,7 +73,8 @@ func init() {
 	if err != nil {
 		return
 	}
-	// The kernel regards one particular thread as the program's parent, and as the tracer that paused it.
+	// Stay on one thread. The kernel regards the thread that starts the program as its parent, and lets only the thread
+	// that has paused a process with ptrace resume it.
 	runtime.LockOSThread()
 	unix.CloseOnExec(int(fd))
 	socket := os.NewFile(uintptr(fd), "licet")
@@ -79,6 +87,7 @@ func init() {
 // parent of the program and of the job's orphans. The job stays in licet's process group and terminal, but the guard
 // leaves them, so signals to that group don't reach it.
 type guard struct {
+	// enforcer has the job's Terms, and decides when to pause or end the job. pauser does the pausing.
 	enforcer
 	pauser
 	reports *json.Encoder
@@ -108,7 +117,8 @@ type childExit struct {
 func (g *guard) serve(socket *json.Decoder) {
 	duringStart := make(chan os.Signal, 16)
 	signal.Notify(duringStart, forwardedSignals...)
-	// Nobody reads this second channel. It keeps the signals from killing the guard once start has stopped the first.
+	// g.start unregisters duringStart. Register a second channel, which nobody reads, so that the signals still can't
+	// kill the guard after that.
 	signal.Notify(make(chan os.Signal, 1), forwardedSignals...)
 	setProcessName(guardName)
 	adoptOrphans()
@@ -123,6 +133,7 @@ func (g *guard) serve(socket *json.Decoder) {
 	defer g.witness.close()
 	mayStart := g.awaitFutureDeadline(control)
 	if !mayStart {
+		// The program never ran. Report it as killed.
 		g.sendReport(report{Ended: true, Wait: syscall.WaitStatus(syscall.SIGKILL)})
 		return
 	}
@@ -165,23 +176,8 @@ func (g *guard) sendReport(r report) {
 // start starts the program, and moves the guard to a new session. If the guard only changed its process group, Ctrl-Z
 // would stop the job even where no shell can resume it.
 func (g *guard) start(launch startMessage, duringStart chan os.Signal) (started bool) {
-	path := string(launch.Path)
-	args := make([]string, len(launch.Args))
-	for i, arg := range launch.Args {
-		args[i] = string(arg)
-	}
-	restoreIgnored()
-	attr := &syscall.ProcAttr{Env: os.Environ(), Files: []uintptr{0, 1, 2}}
-	if g.Tied {
-		attr.Sys = killWithParent()
-	}
 	var err error
-	//nolint:gosec // G204: the user has chosen the program.
-	g.program, err = syscall.ForkExec(path, args, attr)
-	if errors.Is(err, syscall.ENOEXEC) {
-		// Run a script without a #! line through the shell.
-		g.program, err = syscall.ForkExec(shell, append([]string{shell, path}, args[1:]...), attr)
-	}
+	g.program, err = g.forkProgram(launch)
 	if err != nil {
 		errno := syscall.EINVAL // the default, if err has no error number
 		errors.As(err, &errno)
@@ -196,6 +192,27 @@ func (g *guard) start(launch startMessage, duringStart chan os.Signal) (started 
 	}
 	g.sendReport(report{Ended: false})
 	return true
+}
+
+// forkProgram runs the program as a child, with the guard's environment and standard streams.
+func (g *guard) forkProgram(launch startMessage) (pid int, err error) {
+	path := string(launch.Path)
+	args := make([]string, len(launch.Args))
+	for i, arg := range launch.Args {
+		args[i] = string(arg)
+	}
+	restoreIgnored() // the program inherits the signals that were ignored at the start, as under nohup
+	attr := &syscall.ProcAttr{Env: os.Environ(), Files: []uintptr{0, 1, 2}}
+	if g.Tied { // the job must not outlive licet
+		attr.Sys = killWithParent()
+	}
+	//nolint:gosec // G204: the user has chosen the program.
+	pid, err = syscall.ForkExec(path, args, attr)
+	if errors.Is(err, syscall.ENOEXEC) {
+		// Run a script without a #! line through the shell.
+		pid, err = syscall.ForkExec(shell, append([]string{shell, path}, args[1:]...), attr)
+	}
+	return pid, err
 }
 
 // watch handles licet's messages, exits of children and the deadline, until the job is over.
@@ -228,12 +245,14 @@ func (g *guard) watch(control <-chan controlMessage) {
 			if !open {
 				return
 			}
-			finished := g.handleExit(exit, len(exits) > 0)
+			moreExitsQueued := len(exits) > 0
+			finished := g.handleExit(exit, moreExitsQueued)
 			if finished {
 				return
 			}
 		case <-enforceTimer.C:
-			enforceTimer.Reset(g.enforce(time.Now()))
+			untilNextCheck := g.enforce(time.Now())
+			enforceTimer.Reset(untilNextCheck)
 		}
 	}
 }
@@ -265,9 +284,9 @@ func reapChildren(exits chan<- childExit) {
 	}
 }
 
-// handleExit handles the exit of a child. more is true if further exits are queued. It reports whether the guard
-// should exit, and leave the remaining processes running.
-func (g *guard) handleExit(e childExit, more bool) bool {
+// handleExit handles the exit of a child. It reports whether the guard should exit, and leave the remaining processes
+// running.
+func (g *guard) handleExit(e childExit, moreExitsQueued bool) bool {
 	switch e.pid {
 	case g.witness.pid:
 		g.witness.pid = 0
@@ -281,7 +300,7 @@ func (g *guard) handleExit(e childExit, more bool) bool {
 		}
 		g.cancelRemainingProcesses(e.wait)
 	}
-	if g.program == 0 && !more && len(g.members()) == 0 {
+	if g.program == 0 && !moreExitsQueued && len(g.members()) == 0 {
 		// The witness is the last child. Its exit ends reapChildren, and thus watch.
 		g.witness.stop()
 	}
@@ -324,10 +343,12 @@ func (g *guard) forwardPending() {
 	g.signalsDuringStart = nil
 }
 
-// signalMembers signals the job's processes. If sentToGroup is true, it skips those in licet's process group.
-func (g *guard) signalMembers(sig syscall.Signal, sentToGroup bool) {
+// signalMembers signals the job's processes. With skipLicetGroup, it leaves out those in licet's process group.
+func (g *guard) signalMembers(sig syscall.Signal, skipLicetGroup bool) {
 	for pid := range g.members() {
-		if group, err := unix.Getpgid(pid); err == nil && (!sentToGroup || group != g.group) {
+		group, err := unix.Getpgid(pid)
+		skipped := skipLicetGroup && group == g.group
+		if err == nil && !skipped {
 			_ = unix.Kill(pid, sig) // it may have ended meanwhile
 		}
 	}
@@ -345,9 +366,10 @@ func (g *guard) members() map[int]processInfo {
 
 // signal implements processSet. It signals all of the job's processes.
 func (g *guard) signal(sig syscall.Signal) {
-	g.signalMembers(sig, false)
+	const skipNone = false
+	g.signalMembers(sig, skipNone)
 	if sig == syscall.SIGTERM {
-		g.signalMembers(syscall.SIGCONT, false) // a process that is stopped can't act on it
+		g.signalMembers(syscall.SIGCONT, skipNone) // a process that is stopped can't act on it
 	}
 }
 

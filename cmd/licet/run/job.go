@@ -110,7 +110,7 @@ func (j *job) catchSignals() <-chan os.Signal {
 		if strings.HasPrefix(cause.Error(), syscall.SIGINT.String()) {
 			sig = syscall.SIGINT
 		}
-		if process.IsCancelSignal(sig) {
+		if process.IsCancelSignal(sig) { // false if licet was started with this signal ignored
 			j.signals.C <- sig
 		}
 	}
@@ -136,13 +136,13 @@ type runningJob struct {
 	*job
 	seat      heldSeats
 	processes *process.Job
-	// allowance tracks until when the job may run before it is paused.
+	// allowance has the deadline at which the job is paused. Each renewal of the seat moves the deadline forward.
 	allowance allowance
 	lastUsage usageSample
 	// terminatedForLoss is true if the job was told to end because the seat was lost.
 	terminatedForLoss bool
-	// cancelSignal is a signal that told the job to end while it was paused. The job is killed when killTimer fires,
-	// unless its seat is back by then.
+	// cancelSignal is a signal that told the job to end while it was paused, and so couldn't handle it. killTimer then
+	// runs. If the seat comes back in time, both are cleared. Otherwise licet kills the job, and clears only killTimer.
 	cancelSignal os.Signal
 	killTimer    <-chan time.Time
 }
@@ -150,8 +150,12 @@ type runningJob struct {
 // run starts the program, and returns when all of the job has ended.
 func (j *job) run(seat heldSeats) error {
 	r := &runningJob{job: j, seat: seat}
-	// A seat with a shared resource, such as a test rig, is exclusive: the job must stop before another job gets it.
-	r.allowance = allowance{enforced: j.onLoss == lossTerminate, exclusive: seat.hasResource()}
+	r.allowance = allowance{
+		// With --on-loss warn, the job is never paused or terminated.
+		enforced: j.onLoss == lossTerminate,
+		// A job with a shared resource, such as a test rig, must stop before another job gets the resource.
+		exclusive: seat.hasResource(),
+	}
 	r.allowance.update(wallClock(), seat.Left())
 	var err error
 	r.processes, err = process.Start(process.Program{
@@ -162,7 +166,7 @@ func (j *job) run(seat heldSeats) error {
 		Out:  j.session.Out,
 		Err:  j.session.Err,
 		Terms: process.Terms{
-			Tied:      r.allowance.enforced,
+			Tied:      r.allowance.enforced, // the job ends if licet is killed
 			Exclusive: r.allowance.exclusive,
 			Leave:     j.leftovers == leftoversLeave,
 			Until:     r.allowance.deadline,
@@ -171,7 +175,7 @@ func (j *job) run(seat heldSeats) error {
 	if err != nil {
 		return startError(j.args[0], err)
 	}
-	j.session.Err = r.processes.Notes()
+	j.session.Err = r.processes.Notes() // where licet's own messages go while the job runs
 	r.watch()
 	return r.exitAfterJob()
 }
@@ -190,8 +194,7 @@ func (r *runningJob) exitAfterJob() error {
 			r.lossReason())
 	case status.Err != nil:
 		return startError(r.args[0], status.Err)
-	case r.cancelSignal != nil && r.killTimer == nil:
-		// The timer has fired, so licet has killed the paused job on behalf of this signal.
+	case r.wasKilledWhilePaused():
 		return exitBySignal(r.cancelSignal)
 	case status.Signal != 0:
 		return exitBySignal(status.Signal)
@@ -199,6 +202,9 @@ func (r *runningJob) exitAfterJob() error {
 		return command.ProgramExit{Code: status.Code}
 	}
 }
+
+// wasKilledWhilePaused reports whether killTimer has fired, so that licet has killed the job on behalf of cancelSignal.
+func (r *runningJob) wasKilledWhilePaused() bool { return r.cancelSignal != nil && r.killTimer == nil }
 
 // lossReason says why the seat is lost, as the first half of a sentence.
 func (r *runningJob) lossReason() string { return strings.TrimSuffix(r.seat.Err().Error(), ".") }
@@ -241,8 +247,8 @@ func (r *runningJob) watch() {
 			lost = nil
 			r.handleLoss()
 		case <-ended:
-			// Most leftover processes exit by themselves in a moment.
 			ended = nil
+			// Most leftover processes exit by themselves in a moment, so wait before telling the user about them.
 			leftoverTimer = time.After(time.Second)
 			if r.leftovers == leftoversEnd {
 				r.processes.Terminate()
@@ -256,19 +262,21 @@ func (r *runningJob) watch() {
 	}
 }
 
-// updateDeadline tells the job for how long it may run.
+// updateDeadline tells the job for how long it may run, and reacts if the job has been paused or resumed.
 func (r *runningJob) updateDeadline() {
 	if r.terminatedForLoss {
 		return
 	}
 	now := wallClock()
-	if r.allowance.update(now, r.seat.Left()) {
+	deadlineChanged := r.allowance.update(now, r.seat.Left())
+	if deadlineChanged {
 		r.processes.SetDeadline(r.allowance.deadline)
 	}
 	wasPaused := r.allowance.paused
 	r.allowance.paused = r.allowance.isExpired(now)
+	justPaused := r.allowance.paused && !wasPaused
 	switch {
-	case r.allowance.paused && !wasPaused && r.seat.Err() == nil:
+	case justPaused && r.seat.Err() == nil: // handleLoss reports a seat that is lost for good
 		r.session.Note("the program is paused until it has a seat")
 	case !r.allowance.paused && r.killTimer != nil:
 		// The seat is back in time, so the program can handle the signal itself.
@@ -303,6 +311,7 @@ func (r *runningJob) handleLoss() {
 	r.processes.Terminate()
 	grace := process.Grace
 	if r.allowance.exclusive && !r.allowance.deadline.IsZero() {
+		// Another job may get the shared resource at the deadline, so the clean-up can't last beyond it.
 		grace = min(grace, time.Until(r.allowance.deadline).Round(time.Second/10))
 	}
 	if grace <= 0 {

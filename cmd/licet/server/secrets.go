@@ -75,46 +75,68 @@ func (s *secretFiles) Replace(files map[string][]byte) error {
 		if files[setting] == nil {
 			continue
 		}
-		oldContent, err := os.ReadFile(path)
-		if err == nil {
-			err = atomicfile.WriteDurably(path, files[setting])
-		}
-		if err != nil {
-			return fmt.Errorf("%s: %w", setting, err)
-		}
-		err = s.certificates.Reload()
-		if err == nil {
-			err = s.reloadTokens()
-		}
-		if err != nil {
-			return errors.Join(err, atomicfile.WriteDurably(path, oldContent))
+		if err := s.replaceFile(setting, path, files[setting]); err != nil {
+			return err
 		}
 	}
 	return nil
 }
 
-// Describe checks whether this node's files can be replaced. If so, it returns the current CA certificates, the content
-// of tls.ca. Otherwise it returns the obstacle, in whose message "it" is the node.
+// replaceFile is Replace for one file. The caller holds s.mu.
+func (s *secretFiles) replaceFile(setting, path string, content []byte) error {
+	oldContent, err := os.ReadFile(path)
+	if err != nil {
+		return fmt.Errorf("%s: %w", setting, err)
+	}
+	if err := atomicfile.WriteDurably(path, content); err != nil {
+		return fmt.Errorf("%s: %w", setting, err)
+	}
+	loadErr := s.certificates.Reload()
+	if loadErr == nil {
+		loadErr = s.reloadTokens()
+	}
+	if loadErr != nil {
+		restoreErr := atomicfile.WriteDurably(path, oldContent)
+		return errors.Join(loadErr, restoreErr)
+	}
+	return nil
+}
+
+// Describe tells `licet cluster revoke-node` whether this node is ready for Replace. If so, it returns the current CA
+// certificates. Otherwise it returns the obstacle, worded as a statement about the node: "it can't write ...".
 func (s *secretFiles) Describe() (authorities []byte, obstacle error) {
-	for key, path := range s.paths() {
-		probe, err := os.CreateTemp(filepath.Dir(path), ".trial-")
-		if err == nil {
-			err = errors.Join(probe.Close(), os.Remove(probe.Name()))
-		}
-		if err != nil {
-			return nil, fmt.Errorf("it can't write the file for %s in %s: %w", key, filepath.Dir(path),
-				errors.Unwrap(err))
+	for setting, path := range s.paths() {
+		dir := filepath.Dir(path)
+		if err := tryCreatingFileIn(dir); err != nil {
+			return nil, fmt.Errorf("it can't write the file for %s in %s: %w", setting, dir, errors.Unwrap(err))
 		}
 	}
-	clientCAs, _ := readCertPool("http.client_ca", s.config.HTTP.ClientCA)
-	if clientCAs != nil && s.config.TLS.CaKey != "" {
-		// The cluster's CA issued the node's own certificate. So if clientCAs accept it, they include that CA.
-		if _, err := s.certificates.APICertificate().Leaf.Verify(x509.VerifyOptions{Roots: clientCAs}); err == nil {
-			return nil, errors.New("its http.client_ca contains the cluster's CA, so each client first needs a " +
-				"certificate from a different CA")
-		}
+	if s.wouldReplaceClientCA() {
+		return nil, errors.New("its http.client_ca contains the cluster's CA, so each client first needs a " +
+			"certificate from a different CA")
 	}
 	return text.ReadPEM(s.config.TLS.CA)
+}
+
+// tryCreatingFileIn checks that a directory is writable, by creating and removing a file.
+func tryCreatingFileIn(dir string) error {
+	probe, err := os.CreateTemp(dir, ".trial-")
+	if err != nil {
+		return err
+	}
+	return errors.Join(probe.Close(), os.Remove(probe.Name()))
+}
+
+// wouldReplaceClientCA reports whether Replace would change a CA that also vouches for client certificates.
+func (s *secretFiles) wouldReplaceClientCA() bool {
+	clientCAs, _ := readCertPool("http.client_ca", s.config.HTTP.ClientCA)
+	canReplaceCA := s.config.TLS.CaKey != ""
+	if clientCAs == nil || !canReplaceCA {
+		return false
+	}
+	// The cluster's CA issued the node's own certificate. So if clientCAs accept it, they include that CA.
+	_, err := s.certificates.APICertificate().Leaf.Verify(x509.VerifyOptions{Roots: clientCAs})
+	return err == nil
 }
 
 // Reload reads the token files again.
@@ -124,7 +146,7 @@ func (s *secretFiles) Reload() error {
 	return s.reloadTokens()
 }
 
-// NotAfter returns zero, because these tokens don't expire.
+// NotAfter lets the tokens be reloaded in the same way as certificates. It returns zero, because they don't expire.
 func (s *secretFiles) NotAfter() time.Time { return time.Time{} }
 
 func (s *secretFiles) reloadTokens() error {
@@ -143,8 +165,9 @@ func (s *secretFiles) reloadTokens() error {
 	return nil
 }
 
-// refreshConnection updates the connection file that `licet init` wrote next to the operator token. It skips a file
-// that other users can read, that has other endpoints, or that has no token or an API token instead of the operator's.
+// refreshConnection writes the current operator token and CA into root's connection file, which `licet init` created
+// next to the token's file. It leaves the file alone unless it is still as `licet init` made it: private, with an
+// operator token, and with this node's endpoint.
 func refreshConnection(c config.Config) error {
 	path := filepath.Join(filepath.Dir(c.Auth.OperatorTokenFile), connection.DefaultName)
 	info, statErr := os.Stat(path)

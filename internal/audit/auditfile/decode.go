@@ -2,7 +2,6 @@ package auditfile
 
 import (
 	"bytes"
-	"cmp"
 	"encoding/base64"
 	"encoding/json"
 	"errors"
@@ -14,6 +13,10 @@ import (
 	"github.com/licet/licet/fsm/subject"
 	"github.com/licet/licet/fsm/trail"
 )
+
+// Each line of an audit file is a JSON object: the file's header, a gap (a range of missing entries), or an entry.
+// An entry's line has the whole entry as base64 protobuf in the field "row". Its other fields, such as "seq", repeat
+// parts of the entry in readable form. Compaction drops routine entries, and notes that in the next line that it keeps.
 
 // DecodeLine decodes a line without its newline. It detects edits by encoding the result again and comparing the two.
 func DecodeLine(text []byte) (Record, error) {
@@ -68,33 +71,45 @@ func decodeEntryLine(text []byte) (*trail.Write, error) {
 	if err != nil {
 		return nil, err
 	}
-	// Folded counts the preceding entries that compaction dropped. Before, their final hash, is set only with them.
-	tooManyFolded := fields.Folded >= max(entry.Seq, 1)
-	hasFolded := fields.Folded > 0
-	hasHashBefore := fields.Before != nil
-	if tooManyFolded || hasFolded != hasHashBefore {
-		return nil, fmt.Errorf("the record of compacted entries in entry %d is altered or damaged", fields.Seq)
-	}
-	if hasFolded || fields.Repeats > 0 {
-		entry.Fold = &trail.Fold{
-			Rows:    fields.Folded,
-			Before:  *cmp.Or(fields.Before, new(HexHash)),
-			Repeats: fields.Repeats,
-		}
+	if err := copyCompactionFields(entry, &fields); err != nil {
+		return nil, err
 	}
 	encoded, err := reencodeEntryLine(entry, &fields, text)
 	if err != nil {
 		return nil, err
 	}
 	// If this build doesn't know the entry's kind, it can't reproduce the line, and so can't compare it.
-	isAltered := entry.KindName() != "" && !bytes.Equal(encoded, WithNewline(text))
+	isKnownKind := entry.KindName() != ""
+	isAltered := isKnownKind && !bytes.Equal(encoded, WithNewline(text))
 	if entry.Seq == 0 || isAltered {
 		return nil, fmt.Errorf("the readable fields of entry %d don't match its encoded content", fields.Seq)
 	}
 	return entry, nil
 }
 
-// reencodeEntryLine encodes an entry in the format of the line from which it was decoded.
+// copyCompactionFields checks what a line says about the entries that compaction dropped, and copies it to entry.Fold.
+func copyCompactionFields(entry *trail.Write, fields *entryLine) error {
+	dropped := fields.Folded        // the number of dropped entries directly before this one
+	hasHash := fields.Before != nil // the chain hash of the last of them
+	valid := !hasHash
+	if dropped > 0 {
+		valid = hasHash && dropped < entry.Seq
+	}
+	if !valid {
+		return fmt.Errorf("the record of compacted entries in entry %d is altered or damaged", fields.Seq)
+	}
+	if dropped == 0 && fields.Repeats == 0 { // Repeats counts the dropped copies of this entry
+		return nil
+	}
+	entry.Fold = &trail.Fold{Rows: dropped, Repeats: fields.Repeats}
+	if hasHash {
+		entry.Fold.Before = *fields.Before
+	}
+	return nil
+}
+
+// reencodeEntryLine encodes an entry in the format of the line from which it was decoded. That is the format of a
+// node's own files, or else one of two formats of `licet audit export`, which differ in the field "subject".
 func reencodeEntryLine(entry *trail.Write, fields *entryLine, original []byte) ([]byte, error) {
 	stored := new(LineEncoder).Append(nil, entry)
 	if fields.Chain == "" { // only exported lines have this field
@@ -112,7 +127,8 @@ func reencodeEntryLine(entry *trail.Write, fields *entryLine, original []byte) (
 // entry in base64, and so takes a tenth of the time. For any unusual line, it falls back to DecodeLine.
 func SkimLine(text []byte) (Record, error) {
 	readable, rest, _ := bytes.Cut(text, []byte(`,"row":"`))
-	if bytes.Contains(readable, []byte(`,"folded":`)) || bytes.Contains(readable, []byte(`,"repeats":`)) {
+	isCompacted := bytes.Contains(readable, []byte(`,"folded":`)) || bytes.Contains(readable, []byte(`,"repeats":`))
+	if isCompacted {
 		return DecodeLine(text)
 	}
 	decoder := entryDecoders.Get().(*entryDecoder)
@@ -147,7 +163,7 @@ var entryDecoders = sync.Pool{New: func() any { return new(entryDecoder) }}
 
 func (d *entryDecoder) decode(encoded []byte) (*trail.Write, error) {
 	p := &d.record
-	// Only the buffers that WriteFromProto copies may be reused.
+	// Reset the record, but keep four of its buffers. WriteFromProto copies those, so no earlier entry refers to them.
 	*p = fsmpb.WriteRecord{Fingerprint: p.Fingerprint[:0], Body: p.Body[:0], Outcome: p.Outcome[:0], Chain: p.Chain[:0]}
 	if err := p.UnmarshalVT(encoded); err != nil {
 		return nil, err

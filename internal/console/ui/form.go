@@ -68,6 +68,8 @@ type Form struct {
 	// Revision is the revision of the object that the form replaces, if any. See form_merge.go.
 	Revision uint64
 
+	// The console fills in the following fields while it handles the form.
+
 	// ID is the request id: a form that is sent twice is applied once.
 	ID    string
 	Error string
@@ -79,6 +81,7 @@ type Form struct {
 	// PreviewDigest identifies the dry run's outcome that the user has read. If the outcome has changed by
 	// the time they confirm, they are asked again.
 	PreviewDigest string
+
 	// Upload is true if the form can send files.
 	Upload bool
 	// SearchAsYouType submits a filter after each keystroke.
@@ -100,6 +103,7 @@ type FieldSet struct {
 
 // FieldSets splits the fields into groups. A group is open if it has an error or a changed value.
 func (f *Form) FieldSets() []*FieldSet {
+	// The first group has no label. Each field of the kind "group" is a heading that starts the next one.
 	sets := []*FieldSet{{}}
 	for _, field := range f.Fields {
 		if field.Kind == "group" {
@@ -132,10 +136,10 @@ func (f *Form) ParseAndValidate(values url.Values) error {
 func (f *Form) Parse(values url.Values) bool {
 	for _, field := range f.Fields {
 		if field.Parse == nil {
-			continue
+			continue // the field takes no input
 		}
 		input := strings.TrimSpace(values.Get(field.Name))
-		field.changed = strings.ReplaceAll(input, "\r", "") != field.Value
+		field.changed = strings.ReplaceAll(input, "\r", "") != field.Value // browsers send line breaks as \r\n
 		field.Value = input
 		switch {
 		case field.Required && field.Value == "":
@@ -170,25 +174,32 @@ func (f *Form) RunPreview(ctx context.Context) (err error) {
 	if f.Compare != nil {
 		f.Edits = f.Compare()
 	}
+	f.PreviewDigest = f.digestOfPreview(outcome)
+	// Also show the notes on how the input was parsed. They must not be in the digest: when the user confirms, the
+	// form submits input that is already parsed and so yields no notes, and the digest must still be the same.
+	for _, field := range f.Fields {
+		for _, note := range field.Notes {
+			outcome = append(outcome, field.Label+": "+note+".")
+		}
+	}
+	f.Outcome = outcome
+	return nil
+}
+
+// digestOfPreview hashes what the user confirms: the dry run's outcome, the edits, and any files and lists of people.
+func (f *Form) digestOfPreview(outcome []string) string {
 	sum := sha256.New()
 	fmt.Fprintf(sum, "%q %q", outcome, f.Edits)
 	for _, field := range f.Fields {
 		if field.File != nil {
 			sum.Write(*field.File)
 		}
-		// For a list of people, hash the names but not the notes on how they were parsed. The confirmation submits
-		// the parsed names, which yield no notes, and must have the same digest.
-		isPeopleList := field.FileField != nil
+		isPeopleList := field.FileField != nil // only such a list has a second field, for uploading it as a file
 		if isPeopleList {
 			fmt.Fprintf(sum, "%q", field.Value)
 		}
-		for _, note := range field.Notes {
-			outcome = append(outcome, field.Label+": "+note+".")
-		}
 	}
-	f.Outcome = outcome
-	f.PreviewDigest = hex.EncodeToString(sum.Sum(nil))
-	return nil
+	return hex.EncodeToString(sum.Sum(nil))
 }
 
 // ShowError puts each of the joined errors next to the field that it is about, or else above the form.
@@ -201,25 +212,36 @@ func (f *Form) ShowError(err error) {
 	}
 	apiErr := AsAPIError(err)
 	text := ErrorMessage(err)
-	// Prefer the field whose path, such as "products.cad.cap: ", matches the most of the message's start.
-	// Otherwise take the first field that is set up for this error.
-	var target *Field
-	prefixLength := 0
+	field, pathLength := f.findFieldForError(apiErr, text)
+	if field == nil {
+		f.showErrorAbove(text)
+		return
+	}
+	withoutPath := text[pathLength:]
+	field.Error = cmp.Or(field.Error, Sentence(withoutPath))
+	f.showErrorAbove(ErrInvalidFields.Detail)
+}
+
+// findFieldForError returns the field that an error is about, or nil. The error's text may start with the path of a
+// field, as in "products.cad.cap: it is too large". The field with the longest matching path wins, and pathLength is
+// that path's length. If no path matches, the result is the first field that is set up to show this error.
+func (f *Form) findFieldForError(apiErr *client.Error, text string) (found *Field, pathLength int) {
 	for _, field := range f.Fields {
-		switch end := field.pathLength(text); {
+		switch length := field.pathLength(text); {
 		case field.Label == "" || field.Name == "":
 			// Headings and hidden fields can't show an error.
-		case end > prefixLength:
-			target = field
-			prefixLength = end
-		case target == nil && field.matchesError(apiErr):
-			target = field
+		case length > pathLength:
+			found = field
+			pathLength = length
+		case found == nil && field.matchesError(apiErr):
+			found = field
 		}
 	}
-	if target != nil {
-		target.Error = cmp.Or(target.Error, Sentence(text[prefixLength:]))
-		text = ErrInvalidFields.Detail
-	}
+	return found, pathLength
+}
+
+// showErrorAbove adds a text to the error above the form, unless it is already there.
+func (f *Form) showErrorAbove(text string) {
 	if !strings.Contains(f.Error, text) {
 		f.Error = humanize.JoinNonEmpty(" ", f.Error, text)
 	}

@@ -17,7 +17,9 @@ import (
 // maxSentences is how many seats or changes the list shows for one entry.
 const maxSentences = 3
 
-// Entry turns one entry of the audit trail into sentences and tables.
+// Entry turns one entry of the audit trail into sentences and tables. Each kind of entry has a template with a verb
+// in two forms, such as "created/create", and an object, such as "{pool:pool.name}". The placeholders in braces are
+// filled with values from the entry's JSON.
 type Entry struct {
 	*Narrator
 	// row is the entry as the API returns it.
@@ -51,7 +53,8 @@ func (e *Entry) value(paths string) any {
 			inner, _ := value.(map[string]any)
 			value = inner[step]
 		}
-		if !slices.Contains([]any{nil, "", false}, value) {
+		isEmpty := value == nil || value == "" || value == false
+		if !isEmpty {
 			return value
 		}
 	}
@@ -72,20 +75,28 @@ func formatJSON(value any) string {
 		}
 		return humanize.AbbreviateList(list)
 	case map[string]any:
-		// An object is a move of seats, a quantity (name and n), or the members of a group.
-		if seats, hasSeats := x["seats"]; hasSeats && x["to"] != nil {
-			source := "from pool " + formatJSON(x["from"])
-			if x["from"] == nil {
-				source = "unused"
-			}
-			return humanize.JoinNonEmpty(" ", formatJSON(seats), source, "to pool "+formatJSON(x["to"]))
-		}
-		if x["name"] != nil {
-			return cmp.Or(formatJSON(x["n"]), "0") + " in " + formatJSON(x["name"])
-		}
-		return humanize.JoinNonEmpty(", ", formatJSON(x["users"]), formatJSON(x["machines"]), formatJSON(x["networks"]))
+		return formatJSONObject(x)
 	}
 	return fmt.Sprint(value)
+}
+
+// formatJSONObject formats a move of seats, a quantity, or the members of a group. It tells them apart by their fields.
+func formatJSONObject(object map[string]any) string {
+	field := func(name string) string { return formatJSON(object[name]) }
+	_, hasSeats := object["seats"]
+	isMove := hasSeats && object["to"] != nil
+	isQuantity := object["name"] != nil
+	switch {
+	case isMove: // "3 from pool a to pool b", or "3 unused to pool b"
+		source := "unused"
+		if object["from"] != nil {
+			source = "from pool " + field("from")
+		}
+		return humanize.JoinNonEmpty(" ", field("seats"), source, "to pool "+field("to"))
+	case isQuantity: // "5 in primary"
+		return cmp.Or(field("n"), "0") + " in " + field("name")
+	}
+	return humanize.JoinNonEmpty(", ", field("users"), field("machines"), field("networks"))
 }
 
 // IsRoutine reports whether an entry is only bookkeeping: a run of the scheduled tasks ("expire") that did nothing
@@ -97,6 +108,7 @@ func IsRoutine(row apiv1.AuditRow) bool {
 	}
 	entry := Entry{values: decodeValues(row)}
 	if row.Kind == "expire" {
+		// noteworthyExpiry has the paths of all results that are worth showing.
 		return entry.value(noteworthyExpiry) == nil
 	}
 	return entry.text("what") == trail.AccessRows
@@ -211,8 +223,9 @@ func (e *Entry) describeSeat(seat apiv1.AuditSeat) ui.Phrase {
 		event.Detail = e.row.Detail
 		event.Facts = e.row.Facts
 	}
+	// Name the actor only if somebody intervened, for example by revoking the lease.
 	var actor ui.Phrase
-	if e.row.Actor != "" && !slices.Contains(strings.Split(SeatKinds, ","), e.row.Kind) {
+	if e.row.Actor != "" && !isSeatKind(e.row.Kind) {
 		actor = e.Actor()
 	}
 	const withName = true
@@ -226,10 +239,13 @@ func (e *Entry) isOnlyAboutSeats() bool {
 		return false
 	}
 	if kind == "expire" && e.value(expiryBeyondSeats) != nil {
-		return false
+		return false // something other than seats has expired too, such as a contract
 	}
-	return kind == "revoke" || slices.Contains(strings.Split(SeatKinds, ","), kind)
+	return kind == "revoke" || isSeatKind(kind)
 }
+
+// isSeatKind reports whether a kind of entry is one of SeatKinds.
+func isSeatKind(kind string) bool { return slices.Contains(strings.Split(SeatKinds, ","), kind) }
 
 // Summary describes the entry in a few sentences.
 func (e *Entry) Summary() (out ui.Phrase) {

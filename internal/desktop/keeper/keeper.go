@@ -26,9 +26,11 @@ const Protocol = "1"
 const closeTimeout = 5 * time.Second
 
 // Serve handles one request, and reports whether it succeeded. It returns when the request is done, or when the
-// application closes its seat or exits. signalled is a context that ends when the process gets a signal. Serve then
-// returns too, unless the application has shared resources: the application may have got the same signal, and needs
-// them while it cleans up.
+// application closes its seat or exits.
+//
+// signalled is a context that ends when the process gets a signal. Serve normally releases the seat and returns then.
+// But it ignores the signal if the seat has shared resources, such as a test rig. The application may have got the same
+// signal, and needs the resources while it cleans up.
 func Serve(signalled context.Context, protocol string, in io.Reader, out io.Writer) bool {
 	k := &keeper{out: newSender(out), store: desktop.Open(os.Getenv), retryRequested: make(chan struct{}, 1)}
 	ctx, stop := context.WithCancel(context.WithoutCancel(signalled))
@@ -40,23 +42,30 @@ func Serve(signalled context.Context, protocol string, in io.Reader, out io.Writ
 	})
 	defer stopWatchingSignal()
 	result := make(chan line, 1)
-	go func() { result <- k.serve(ctx, stop, protocol, in) }()
-	finalLine := line{"closed"}
-	select {
-	case finalLine = <-result:
-	case <-ctx.Done():
-		// Give serve some time to release the seat.
-		select {
-		case finalLine = <-result:
-		case <-time.After(closeTimeout):
-		}
-	}
+	go func() { result <- k.readAndHandleRequest(ctx, stop, protocol, in) }()
+	finalLine := awaitFinalLine(ctx, result)
 	k.out.finish(finalLine)
 	return finalLine.verb() != "error"
 }
 
-// serve reads and handles the application's request. It returns the final line to send.
-func (k *keeper) serve(ctx context.Context, stop func(), protocol string, in io.Reader) line {
+// awaitFinalLine waits for the request's result. Once ctx has ended, it allows closeTimeout for releasing the seat.
+func awaitFinalLine(ctx context.Context, result <-chan line) line {
+	select {
+	case finalLine := <-result:
+		return finalLine
+	case <-ctx.Done():
+	}
+	select {
+	case finalLine := <-result:
+		return finalLine
+	case <-time.After(closeTimeout):
+		return line{"closed"}
+	}
+}
+
+// readAndHandleRequest serves the request in the first line of input, and returns the final line to send. It calls
+// stop, which ends ctx, when the application closes its seat.
+func (k *keeper) readAndHandleRequest(ctx context.Context, stop func(), protocol string, in io.Reader) line {
 	if protocol != Protocol {
 		return errorLine("error", &client.Error{
 			Code: apiv1.CodeUnsupported,
@@ -67,11 +76,11 @@ func (k *keeper) serve(ctx context.Context, stop func(), protocol string, in io.
 	}
 	lines := bufio.NewScanner(in)
 	lines.Buffer(nil, maxLine)
-	more := lines.Scan()
+	hasRequest := lines.Scan()
 	switch {
 	case errors.Is(lines.Err(), bufio.ErrTooLong):
 		return errorLine("error", badRequest(fmt.Errorf("it is longer than %d bytes", maxLine)))
-	case !more || lines.Text() == "close":
+	case !hasRequest || lines.Text() == "close":
 		return line{"closed"}
 	}
 	var err error
@@ -79,9 +88,10 @@ func (k *keeper) serve(ctx context.Context, stop func(), protocol string, in io.
 		return errorLine("error", badRequest(err))
 	}
 	go func() {
-		// The end of the input releases a seat that is being held. But a borrow or a return goes on, so that a script
-		// can pipe one line in.
-		if closed := k.readCommands(lines); closed || k.holdsSeat() {
+		closeRequested := k.readCommands(lines)
+		// Without "close", the input has simply ended. That stops only a request that holds a seat. Other requests,
+		// such as a borrow, go on, so that a script can pipe one line in.
+		if closeRequested || k.holdsSeat() {
 			stop()
 		}
 	}()
@@ -118,6 +128,7 @@ func (k *keeper) handleRequest(ctx context.Context) (line, error) {
 	switch k.verb {
 	case "take", "activate":
 		return line{"closed"}, k.keepSeat(ctx)
+	// The next three verbs let a machine without a network borrow and return a seat, by exchanging files.
 	case "write_request":
 		return line{"written"}, k.store.SaveRequest(ctx, k.Request, k.file)
 	case "write_return":
@@ -126,12 +137,16 @@ func (k *keeper) handleRequest(ctx context.Context) (line, error) {
 		lease, err := k.store.LoadResponse(ctx, k.Request, k.file, k.newClient)
 		return append(line{"borrowed"}, leaseFields(lease)...), err
 	}
+	return k.borrowOrReturnOnline(ctx)
+}
+
+// borrowOrReturnOnline is handleRequest for the verbs "return", "borrow" and "move".
+func (k *keeper) borrowOrReturnOnline(ctx context.Context) (line, error) {
 	c, err := k.connect()
 	if err != nil {
 		return nil, err
 	}
 	defer c.Close()
-	// The remaining verbs are "return", "borrow" and "move".
 	if k.verb == "return" {
 		_, err := k.store.Return(ctx, c, k.Request)
 		return line{"returned"}, err
@@ -144,7 +159,7 @@ func (k *keeper) handleRequest(ctx context.Context) (line, error) {
 	return append(line{"borrowed"}, leaseFields(lease)...), err
 }
 
-// leaseFields returns the fields that describe a lease.
+// leaseFields returns the fields that describe a lease, as alternating names and values.
 func leaseFields(l apiv1.Lease) []string {
 	fields := []string{
 		"lease", formatNumber(l.ID),
@@ -172,7 +187,8 @@ func leaseFields(l apiv1.Lease) []string {
 
 func formatNumber(n uint64) string { return strconv.FormatUint(n, 10) }
 
-// errorLine returns a line with an error in words for the application's user.
+// errorLine returns a line with an error in words for the application's user. verb is "error" for a failed request, or
+// "lost" for a lost seat.
 func errorLine(verb string, err error) line {
 	e := &client.Error{Code: apiv1.CodeInternal, Detail: asSentence(err)}
 	errors.As(err, &e) // replaces the fallback if err is a client error

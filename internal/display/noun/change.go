@@ -42,19 +42,28 @@ func toJSONTree(value any) (tree any) {
 func compare(path string, before, after any) []Change {
 	oldFields, wasObject := before.(map[string]any)
 	newFields, isObject := after.(map[string]any)
+	if wasObject && isObject {
+		return compareFields(path, oldFields, newFields)
+	}
+	// A list that is missing on one side counts as empty there.
 	oldList, _ := before.([]any)
 	newList, _ := after.([]any)
-	switch {
-	case wasObject && isObject:
-		return compareFields(path, oldFields, newFields)
-	case len(oldList)+len(newList) == 0: // neither value is a list with entries
-		return compareTexts(path, formatValue(path, before), formatValue(path, after))
+	if len(oldList) > 0 || len(newList) > 0 {
+		return compareJSONLists(path, oldList, newList)
 	}
-	firstEntry := slices.Concat(oldList, newList)[0]
-	if _, isObjectList := firstEntry.(map[string]any); isObjectList {
-		return compareEntries(path, oldList, newList)
+	return compareTexts(path, formatValue(path, before), formatValue(path, after))
+}
+
+// compareJSONLists compares two lists, at least one of which has entries. It compares objects one by one, and a list
+// of plain values as a whole.
+func compareJSONLists(path string, before, after []any) []Change {
+	sample := slices.Concat(before, after)[0] // all entries have the same type
+	if _, isObject := sample.(map[string]any); isObject {
+		return compareEntries(path, before, after)
 	}
-	return compareTexts(path, formatList(oldList, newList), formatList(newList, oldList))
+	oldText := formatList(before, after)
+	newText := formatList(after, before)
+	return compareTexts(path, oldText, newText)
 }
 
 func compareTexts(path, before, after string) []Change {
@@ -85,7 +94,8 @@ func compareEntries(path string, before, after []any) []Change {
 	return append(compareFields(path, oldEntries, newEntries), order...)
 }
 
-// indexByName indexes the objects of a list by their name, or else by their number.
+// indexByName indexes the objects of a list by their field "name", or else "number". names keeps the list's order.
+// The indexed objects lack that field, because it becomes part of their path.
 func indexByName(list []any) (names []string, entries map[string]any) {
 	entries = map[string]any{}
 	for _, entry := range list {
@@ -103,7 +113,8 @@ func indexByName(list []any) (names []string, entries map[string]any) {
 	return names, entries
 }
 
-// formatList formats a list. If the list is long, only the entries that its other version lacks are shown.
+// formatList formats one version of a list. other is the version with which it is compared. A long list shows only the
+// entries that other lacks, as in "[ann, 20 unchanged]".
 func formatList(list, other []any) string {
 	const maxShortList = 8
 	if len(list) == 0 {
@@ -125,7 +136,8 @@ func formatList(list, other []any) string {
 	return "[" + strings.Join(shown, ", ") + "]"
 }
 
-// formatValue writes a value on one line, as YAML would.
+// formatValue writes a value on one line, as YAML would. If path ends in a field that has a unit, such as a number of
+// seconds, the number is shown with that unit. Other plain values are left to the general FormatValue.
 func formatValue(path string, value any) string {
 	switch x := value.(type) {
 	case map[string]any:
@@ -145,7 +157,7 @@ func formatValue(path string, value any) string {
 		n, err := strconv.ParseUint(x.String(), 10, 64)
 		field := path[strings.LastIndexByte(path, '.')+1:]
 		if scale, hasUnit := Scales[field]; hasUnit && err == nil {
-			return scale.Format(n, neverDays)
+			return scale.Format(n, neverDays) // neverDays is the number of days that stands for "never"
 		}
 	}
 	return FormatValue(value)

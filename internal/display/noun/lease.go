@@ -2,21 +2,37 @@ package noun
 
 import (
 	"fmt"
+	"time"
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/internal/humanize"
 )
 
-// Some fields of apiv1.Lease have other names than the manual uses. Anchor is the lease's home node. Riding means that
-// this node is isolated, and the lease is in its partition grace period, which ends at RideUntil. Outside means that a
-// monitored license server has granted the seat. Warned means that an idle seat is about to be released. Seat
-// is empty unless several sessions share the seat, and is then a key of sharedWith.
+// This file defines how the command line and the console display leases, which are checked-out seats.
 
 type lease = apiv1.Lease
 
-// LeaseColumns defines how leases, which are checked-out seats, are displayed. Each [Column] has a name for the
-// command line, its visibility there, a title for the console, and a value. If a name has a "|", scripts see its left
-// side and people its right.
+// homeNodeOf names the node that can keep a lease alive during a network partition.
+func homeNodeOf(x lease) string { return x.Anchor }
+
+// isAtIsolatedNode reports whether the lease's home node is doing so now.
+func isAtIsolatedNode(x lease) bool { return x.Riding }
+
+// partitionGraceEndOf returns until when the home node may do so, or nil if the lease has no home node.
+func partitionGraceEndOf(x lease) *time.Time { return x.RideUntil }
+
+// isExternalLease reports whether the seat was granted by another license server, which licet only monitors.
+func isExternalLease(x lease) bool { return x.Outside }
+
+// LeaseColumns are the columns of a lease. Each [Column] has four fields:
+//
+//   - Its name on the command line. With "client|host", scripts see "client" and people see "host". So "state|" is
+//     only for scripts, and "|state" only for people.
+//   - Where the command line shows it: in a list, in the details of one lease, in both, or not at all (inConsole).
+//   - Its title in the console, or "" to hide it there.
+//   - The function that returns its value.
+//
+// A column appears several times if its position or its value differs between those places.
 var LeaseColumns = Table[lease]{
 	{"", inConsole, "User", func(x lease) any { return Person(x.User) }},
 	{"lease", inBoth, "", func(x lease) any { return x.ID }},
@@ -48,7 +64,7 @@ var LeaseColumns = Table[lease]{
 	{"ttl|lease time", inDetails, "", func(x lease) any { return showIf(x.TTL != 0, fmt.Sprint(x.TTL, " s")) }},
 	{"renewals", inDetails, "", func(x lease) any { return x.Renewals }},
 	{"ends|expires", inBoth | wideOnly, "", leaseExpiry},
-	{"anchored at|home node", inDetails, "", func(x lease) any { return x.Anchor }},
+	{"anchored at|home node", inDetails, "", func(x lease) any { return homeNodeOf(x) }},
 	{"", inConsole, "State", leaseLabel},
 	{"", inConsole, "Ends", leaseEndIfUnusual},
 	{"seat", inList | ifUsed, "", func(x lease) any { return SeatNames(x) }},
@@ -75,9 +91,9 @@ var ProjectColumns = Table[apiv1.Project]{
 // leaseExpiry returns when a lease expires unless it is renewed.
 func leaseExpiry(x lease) any {
 	switch {
-	case x.Riding: // its site is isolated, and the partition grace period applies
-		return valueOr(x.RideUntil, x.Ends)
-	case x.Outside: // a monitored server has granted the seat
+	case isAtIsolatedNode(x):
+		return valueOr(partitionGraceEndOf(x), x.Ends)
+	case isExternalLease(x):
 		return nil
 	}
 	return x.Ends
@@ -85,7 +101,7 @@ func leaseExpiry(x lease) any {
 
 const inUse = "in use"
 
-// leaseLabel is a lease's state in a word or two.
+// leaseLabel is a lease's state in a word or two, for the console.
 func leaseLabel(x lease) any {
 	switch {
 	case x.Revoked:
@@ -94,7 +110,7 @@ func leaseLabel(x lease) any {
 		return "borrowed"
 	case x.Lingering:
 		return "lingering"
-	case x.Warned || isIdle(x):
+	case x.Warned || isIdle(x): // Warned means that an idle seat is about to be released
 		return "idle"
 	}
 	return inUse
@@ -103,15 +119,15 @@ func leaseLabel(x lease) any {
 // LeaseState returns the state of a lease as the command line prints it for scripts.
 func LeaseState(x apiv1.Lease) string {
 	switch {
-	case x.Revoked && x.RideUntil != nil:
+	case x.Revoked && partitionGraceEndOf(x) != nil:
 		return "revoked, ends " + FormatValue(leaseEnd(x))
 	case x.Revoked && x.Borrow:
 		return "borrowed, revoked"
 	case x.Revoked:
 		return "revoked, stopping"
-	case x.Riding:
-		return "in use at isolated " + x.Anchor
-	case x.Outside:
+	case isAtIsolatedNode(x):
+		return "in use at isolated " + homeNodeOf(x)
+	case isExternalLease(x):
 		return "outside"
 	case x.Borrow:
 		return "borrowed"
@@ -138,7 +154,7 @@ func leaseStateForPeople(x lease) any {
 
 func isIdle(x lease) bool { return x.IdleAfter != 0 && x.Idle >= x.IdleAfter }
 
-// sharedWith says which sessions share a seat, by the contract's word for it.
+// sharedWith says which sessions share a seat, by the value of Lease.Seat. That is empty for an unshared seat.
 var sharedWith = map[string]string{
 	"person_machine": "with the user's other sessions on this host",
 	"person":         "with the user's other sessions",
@@ -160,21 +176,23 @@ func describeLease(x lease) string {
 }
 
 // withSeatAndJob appends the names of a shared resource and of a job, if there are any, so that the console's
-// tables need no columns for them.
+// tables need no columns for them. An example is "hil, seat rig-2, job nightly".
 func withSeatAndJob(held, seat, job string) string {
-	return humanize.JoinNonEmpty(", job ", humanize.JoinNonEmpty(", seat ", held, seat), job)
+	withSeat := humanize.JoinNonEmpty(", seat ", held, seat)
+	return humanize.JoinNonEmpty(", job ", withSeat, job)
 }
 
 // leaseEnd explains when a lease will end.
 func leaseEnd(x lease) any {
+	graceEnd := partitionGraceEndOf(x)
 	switch {
-	case x.Revoked && x.RideUntil != nil:
-		return AtTheLatest{"when node " + x.Anchor + " is reachable again, at ", *x.RideUntil}
+	case x.Revoked && graceEnd != nil: // the home node has yet to confirm the revocation
+		return AtTheLatest{"when node " + homeNodeOf(x) + " is reachable again, at ", *graceEnd}
 	case x.Revoked && !x.Borrow:
 		return AtTheLatest{"when its job has stopped, at ", x.Ends}
-	case x.Riding && x.RideUntil != nil:
-		return Until{"kept during the network outage of node " + x.Anchor + " until ", *x.RideUntil}
-	case x.Outside:
+	case isAtIsolatedNode(x) && graceEnd != nil:
+		return Until{"kept during the network outage of node " + homeNodeOf(x) + " until ", *graceEnd}
+	case isExternalLease(x):
 		return "when the monitored server no longer lists it"
 	case x.Borrow:
 		return Until{"borrowed until ", x.Ends}
@@ -192,7 +210,7 @@ func leaseEnd(x lease) any {
 
 // leaseEndIfUnusual is like leaseEnd, but shows nothing for a lease that is simply in use.
 func leaseEndIfUnusual(x lease) any {
-	unusual := leaseLabel(x) != inUse || x.Riding
+	unusual := leaseLabel(x) != inUse || isAtIsolatedNode(x)
 	return showIf(unusual, leaseEnd(x))
 }
 

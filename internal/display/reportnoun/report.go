@@ -20,7 +20,10 @@ import (
 //     hides the column from those readers.
 //   - Where it is shown: inList in the command line's list, inConsole only in the console. ifUsed hides an empty one.
 //   - Its title in the console, or "" to hide it there.
-//   - The function that returns its value.
+//   - The function that returns its value. showIf(condition, value) leaves the cell empty unless the condition holds.
+//     codeWithText pairs a stable code for scripts with a text for people.
+//
+// A value has two columns if the command line and the console show it in different positions or formats.
 
 type (
 	point    = stats.Point
@@ -33,7 +36,7 @@ type (
 // Usage returns the columns of the usage report, whose rows are by "hour" or by "day". The console adds its own column
 // for the pool or the time.
 func Usage(split stats.Split, by string) noun.Table[point] {
-	return slices.Concat(subjectColumns(split, func(x point) point { return x }), newTable([]column[point]{
+	return slices.Concat(subjectColumns(split, samePoint), newTable([]column[point]{
 		{by, inList, "", func(x point) any {
 			if by == "day" {
 				return noun.Day(x.From)
@@ -50,11 +53,17 @@ func Usage(split stats.Split, by string) noun.Table[point] {
 
 // SubjectOf names the pool, product or site of a point.
 func SubjectOf(split stats.Split, x stats.Point) string {
-	_, rows := subjectColumns(split, func(x point) point { return x }).List([]point{x})
+	// Build a table with this one row and only the subject's columns, and join the row's cells.
+	columns := subjectColumns(split, samePoint)
+	_, rows := columns.List([]point{x})
 	return noun.FormatValue(rows[0])
 }
 
-// subjectColumns returns the columns that say which pool, product or site a row is about.
+// samePoint is the pointOf function for a table whose rows already are points.
+func samePoint(x point) point { return x }
+
+// subjectColumns returns the columns that say which pool, product or site a row is about. split says which of them the
+// report distinguishes, and pointOf returns the point that has a row's pool, product and site.
 func subjectColumns[T any](split stats.Split, pointOf func(T) point) noun.Table[T] {
 	pool := column[T]{"pool", inList, "", func(x T) any { return pointOf(x).Pool }}
 	switch split {
@@ -72,10 +81,10 @@ func subjectColumns[T any](split stats.Split, pointOf func(T) point) noun.Table[
 
 // Denials returns the columns of the denials report. by says how its rows are grouped, such as by "reason".
 func Denials(by string) noun.Table[denial] {
+	const nowhere = inConsole // for a column without a title, which the console hides too
 	groupShown := inList
 	if by == "reason" {
-		// The next column already has the reason. Without a title, the first column is hidden in the console too.
-		groupShown = inConsole
+		groupShown = nowhere // the next column already has the reason
 	}
 	return newTable([]column[denial]{
 		{by, groupShown, "", func(x denial) any { return x.Group }},
@@ -110,15 +119,20 @@ func Holders(at time.Time) noun.Table[holder] {
 		{"held|held for", inList, "", func(x holder) any { return shortDuration(at.Sub(x.Since)) }},
 		{"", inConsole, "Hours held", func(x holder) any { return max(0, at.Sub(x.Since).Hours()) }},
 		{"last sign|last renewed", inList, "", func(x holder) any { return x.LastRenewal }},
-		{"idle|why idle", inList, "Why it seems idle", func(x holder) any {
-			return codeWithText(humanize.JoinNonEmpty(": ", string(x.Idle), x.Elsewhere), map[report.Idleness]string{
-				report.Unbroken:  "held for 12 hours without a break",
-				report.Elsewhere: "the user has since checked out a seat on " + x.Elsewhere,
-				report.Lingers:   "checked in, but still kept for the user",
-				report.Unused:    "the program reports that it is idle",
-			}[x.Idle])
-		}},
+		{"idle|why idle", inList, "Why it seems idle", idleReasonCell},
 	})
+}
+
+// idleReasonCell says why a lease seems idle. x.Elsewhere is the other host to which the user has moved, if any.
+func idleReasonCell(x holder) any {
+	texts := map[report.Idleness]string{
+		report.Unbroken:  "held for 12 hours without a break",
+		report.Elsewhere: "the user has since checked out a seat on " + x.Elsewhere,
+		report.Lingers:   "checked in, but still kept for the user",
+		report.Unused:    "the program reports that it is idle",
+	}
+	code := humanize.JoinNonEmpty(": ", string(x.Idle), x.Elsewhere)
+	return codeWithText(code, texts[x.Idle])
 }
 
 // shortDuration formats a duration briefly enough for a wide table, such as "3d 4h".
@@ -143,23 +157,12 @@ func Forecasts(split stats.Split) noun.Table[forecast] {
 	subject := func(x forecast) point { return point{Pool: x.Pool, Product: x.Product} }
 	return slices.Concat(subjectColumns(split, subject), newTable([]column[forecast]{
 		{"", inConsole, "Pool", func(x forecast) any { return x.Pool }},
-		{"outlook|forecast", inList, "Forecast", func(x forecast) any {
-			return codeWithText(string(x.Outlook), map[stats.Outlook]string{
-				stats.Unknown: "not enough data", stats.Full: "already full at times",
-				stats.Grows: "will run out of seats", stats.Enough: "enough seats",
-			}[x.Outlook])
-		}},
+		{"outlook|forecast", inList, "Forecast", outlookCell},
 		{"size", inList, "Seats", func(x forecast) any { return showIf(x.Size != 0, x.Size) }},
 		{"peak|recent peak", inList, "Recent peak", func(x forecast) any { return x.Peak }},
 		{"full days|days at capacity", inList, "Recent days at capacity", func(x forecast) any { return x.FullDays }},
 		{"days|days of data", inList, "", func(x forecast) any { return x.Days }},
-		{"a week|weekly growth", inList, "Weekly growth", func(x forecast) any {
-			if x.PerWeek != 0 && math.Abs(x.PerWeek) < 0.1 {
-				// Such growth can reach five seats a year, so it must not be rounded to zero.
-				return twoDecimals(x.PerWeek)
-			}
-			return showIf(x.Outlook != stats.Unknown && x.Outlook != stats.Full, x.PerWeek)
-		}},
+		{"a week|weekly growth", inList, "Weekly growth", weeklyGrowthCell},
 		{"exhausted|runs out on", inList, "Runs out on", func(x forecast) any { return date(x.Exhausted) }},
 		{"earliest", inList, "At the earliest", func(x forecast) any { return date(x.Earliest) }},
 		{"latest", inList, "At the latest", func(x forecast) any { return date(x.Latest) }},
@@ -167,6 +170,25 @@ func Forecasts(split stats.Split) noun.Table[forecast] {
 			return showIf(x.Change != 0, fmt.Sprintf("%+.0f %%", x.Change))
 		}},
 	}))
+}
+
+func outlookCell(x forecast) any {
+	texts := map[stats.Outlook]string{
+		stats.Unknown: "not enough data",
+		stats.Full:    "already full at times",
+		stats.Grows:   "will run out of seats",
+		stats.Enough:  "enough seats",
+	}
+	return codeWithText(string(x.Outlook), texts[x.Outlook])
+}
+
+func weeklyGrowthCell(x forecast) any {
+	if x.PerWeek != 0 && math.Abs(x.PerWeek) < 0.1 {
+		// Such growth can reach five seats a year, so it must not be rounded to zero.
+		return twoDecimals(x.PerWeek)
+	}
+	hasTrend := x.Outlook != stats.Unknown && x.Outlook != stats.Full
+	return showIf(hasTrend, x.PerWeek)
 }
 
 // Scenarios are the columns of the what-if report. A scenario has its waiting times in seconds.

@@ -7,6 +7,9 @@ import (
 	"strings"
 )
 
+// This file decides whether each user in an imported list is active. Directories express that in many ways, such as
+// "Enabled: No", "Status: suspended" or "End date: 2026-03-31", and one list can have several such columns.
+
 // stateColumn is a column that says whether accounts are active.
 type stateColumn struct {
 	column
@@ -44,8 +47,9 @@ func (k stateKind) holdsTimes() bool {
 	return k == kindDeletionTime || k == kindEndDate || k == kindLockTime
 }
 
-// isFlag reports whether the column says directly if an account is active. A deletion time does so by its presence.
-func (k stateKind) isFlag() bool { return k != kindEndDate && k != kindLockTime }
+// isDecisive reports whether the column alone can show that an account is active. An end date or a lock time can't,
+// because the account may be disabled for another reason.
+func (k stateKind) isDecisive() bool { return k != kindEndDate && k != kindLockTime }
 
 // mayBeEmpty reports whether an empty cell is normal, as it is under "Disabled" or "End date" but not under "Enabled".
 func (k stateKind) mayBeEmpty() bool { return k == kindYesIsInactive || k.holdsTimes() }
@@ -74,7 +78,9 @@ func containsAny(words []string, set map[string]bool) bool {
 // normaliseState converts a cell to the form of the word lists: LOCKED_OUT becomes "locked out", and 1.0 becomes "1".
 func normaliseState(cell string) string {
 	cell = storedValue(cell)
-	if point := strings.IndexAny(cell, ".,"); point > 0 && strings.Trim(cell[point+1:], "0") == "" {
+	point := strings.IndexAny(cell, ".,")
+	hasZeroFraction := point > 0 && strings.Trim(cell[point+1:], "0") == ""
+	if hasZeroFraction {
 		cell = cell[:point]
 	}
 	return separatorsAsSpaces.Replace(normaliseWord(cell))
@@ -83,34 +89,39 @@ func normaliseState(cell string) string {
 var separatorsAsSpaces = strings.NewReplacer("_", " ", "-", " ")
 
 // parseCell reports whether a cell means that the account is active. ok is false if the cell is not understood.
-func (c stateColumn) parseCell(cell string) (enabled, ok bool) {
+func (c stateColumn) parseCell(cell string) (active, ok bool) {
 	switch {
 	case c.activeValues != nil:
 		return c.activeValues[normaliseState(cell)], true
 	case c.kind == kindDeletionTime:
 		return false, true // rowState skips empty cells, so the account has been deleted
 	case cell == permanentLockTime:
-		return false, true
+		return false, true // only an administrator can lift this lock
 	case c.kind == kindLockTime:
 		return true, true // any other lock is temporary
 	case len(storedValue(cell)) > maxStateBytes:
 		return false, false
-	}
-	word := c.cellWord(cell)
-	switch {
 	case c.kind == kindAccountControl:
-		flags, err := strconv.ParseUint(word, 10, 32)
 		const accountDisabled = 0x2
+		flags, err := strconv.ParseUint(c.cellWord(cell), 10, 32)
 		return flags&accountDisabled == 0, err == nil
-	case c.kind == kindEndDate && neverWords[word]:
-		return true, true
 	case c.kind == kindEndDate:
-		if passed, ok := c.dates.hasPassed(cell); ok {
-			return !passed, true
-		}
-		if yesWords[word] && containsAny(titleWords(c.title), expiryWords) {
-			return false, false // the account expires, but the date is unknown
-		}
+		return c.parseEndDateCell(cell)
+	}
+	return c.parseWord(c.cellWord(cell))
+}
+
+// parseEndDateCell is parseCell for a column of end dates, which may also have words such as "never".
+func (c stateColumn) parseEndDateCell(cell string) (active, ok bool) {
+	word := c.cellWord(cell)
+	if neverWords[word] {
+		return true, true
+	}
+	if passed, ok := c.dates.hasPassed(cell); ok {
+		return !passed, true
+	}
+	if yesWords[word] && containsAny(titleWords(c.title), expiryWords) {
+		return false, false // "Expires: Yes" doesn't say whether the date has passed
 	}
 	return c.parseWord(word)
 }
@@ -129,7 +140,7 @@ func (c stateColumn) cellWord(cell string) string {
 }
 
 // parseWord is parseCell for a word such as "disabled", or for Yes and No, whose meaning depends on the column.
-func (c stateColumn) parseWord(word string) (enabled, ok bool) {
+func (c stateColumn) parseWord(word string) (active, ok bool) {
 	withoutReason, _, _ := strings.Cut(word, " (") // as in "blocked (limit)"
 	switch {
 	case activeWords[word], otherActiveStates[word]:
@@ -146,15 +157,17 @@ func (c stateColumn) parseWord(word string) (enabled, ok bool) {
 
 // rowState combines the state columns of a row. It fails if the row leaves the state unclear.
 func (t *table) rowState(r row) (state accountState, err error) {
-	var emptyColumn column // a column that needs a value but has none; its number is 0 if there is no such column
-	var hasFlagValue, hasFlagColumn bool
+	var emptyColumn column // a column that needs a value but has none
+	var hasEmptyColumn bool
+	var hasDecisiveValue, hasDecisiveColumn bool
 	for _, c := range t.states {
 		cell := r.cell(c.column)
-		isFlag := c.kind.isFlag()
-		hasFlagColumn = hasFlagColumn || isFlag
+		isDecisive := c.kind.isDecisive()
+		hasDecisiveColumn = hasDecisiveColumn || isDecisive
 		if cell == "" && c.activeValues == nil {
 			if !c.kind.mayBeEmpty() {
 				emptyColumn = c.column
+				hasEmptyColumn = true
 			}
 			continue
 		}
@@ -162,23 +175,26 @@ func (t *table) rowState(r row) (state accountState, err error) {
 		if err != nil {
 			return stateActive, err
 		}
-		hasFlagValue = hasFlagValue || isFlag
+		hasDecisiveValue = hasDecisiveValue || isDecisive
 		state = max(state, columnState)
 	}
-	switch {
-	case state.isBlocked(): // an empty or unknown column would not make the account active
-	case !hasFlagColumn:
-		err = t.checkOtherColumns(r)
-	case !hasFlagValue && emptyColumn.number > 0:
-		err = fmt.Errorf("%s: the cell is empty: write Yes for an active user or No for an inactive one; or %s",
+	if state.isBlocked() || hasDecisiveValue {
+		return state, nil
+	}
+	// Nothing blocks the account, but no cell confirms that it is active either. Look for reasons to doubt that.
+	if !hasDecisiveColumn {
+		return state, t.checkOtherColumns(r)
+	}
+	if hasEmptyColumn {
+		return state, fmt.Errorf("%s: the cell is empty: write Yes for an active user or No for an inactive one; or %s",
 			emptyColumn.title, t.stateOptionAdvice(emptyColumn))
 	}
-	return state, err
+	return state, nil
 }
 
 // cellState returns the state that one cell stands for, or an error with advice if the cell is not understood.
 func (t *table) cellState(c stateColumn, cell string) (accountState, error) {
-	enabled, ok := c.parseCell(cell)
+	active, ok := c.parseCell(cell)
 	switch {
 	case !ok && c.isEndDate():
 		reason := "is not in a known date format"
@@ -191,7 +207,7 @@ func (t *table) cellState(c stateColumn, cell string) (accountState, error) {
 	case !ok:
 		return stateActive, fmt.Errorf("%s: %.40q is neither Yes (active) nor No (inactive): %s",
 			c.title, storedValue(cell), t.stateOptionAdvice(c.column))
-	case enabled:
+	case active:
 		return stateActive, nil
 	}
 	return t.disabledState(c, cell), nil
@@ -205,7 +221,10 @@ func (t *table) disabledState(c stateColumn, cell string) accountState {
 		return stateInactive
 	case c.isEndDate() && c.dates.parse(cell) != nil:
 		return stateEnded
-	case c.cellWord(cell) == "locked", c.isLock() && !userChoseColumn:
+	case c.cellWord(cell) == "locked":
+		return stateLocked
+	case c.isLock() && !userChoseColumn:
+		// The column has a title such as "Locked". A user who chooses it as the state column means "inactive" by it.
 		return stateLocked
 	}
 	return stateInactive
@@ -215,7 +234,7 @@ func (t *table) disabledState(c stateColumn, cell string) accountState {
 // doesn't become active by mistake.
 func (t *table) checkOtherColumns(r row) error {
 	if t.options.State != "" {
-		return nil
+		return nil // the user has said where the state is
 	}
 	for i := range r.cells {
 		c := column{number: i + 1}
@@ -225,7 +244,8 @@ func (t *table) checkOtherColumns(r row) error {
 			continue
 		}
 		c.title = t.header.cell(c)
-		if !containsAny(titleWords(c.title), otherTopicWords) && !t.isStateColumn(c.number) {
+		isAboutAccount := !containsAny(titleWords(c.title), otherTopicWords)
+		if isAboutAccount && !t.isStateColumn(c.number) {
 			return fmt.Errorf("%.40s: %q suggests that the user is inactive: %s", c.title, cell, t.stateOptionAdvice(c))
 		}
 	}

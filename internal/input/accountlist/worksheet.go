@@ -11,6 +11,12 @@ import (
 	"github.com/licet/licet/internal/system/lazy"
 )
 
+// This file reads the rows of one worksheet of an Excel workbook (.xlsx). Its XML looks like this:
+//
+//	<row r="7"><c r="B7" t="str" s="1"><f>LOWER(A7)</f><v>ann</v></c></row>
+//
+// A cell <c> has a reference r, a type t and a style s. It contains a value <v> or text <t>, and perhaps a formula <f>.
+
 const (
 	// lastRow is the last row that a sheet can have.
 	lastRow = 1 << 20
@@ -25,19 +31,29 @@ type cellText struct {
 	inText, inPhonetic bool
 }
 
+// phoneticElement is the XML element of a pronunciation hint.
+const phoneticElement = "rPh"
+
+// start notes that an XML element begins.
 func (c *cellText) start(name string) {
 	c.inText = name == "t" || name == "v"
-	c.inPhonetic = c.inPhonetic || name == "rPh"
+	if name == phoneticElement {
+		c.inPhonetic = true
+	}
 }
 
+// end notes that an XML element ends.
 func (c *cellText) end(name string) {
 	c.inText = false
-	c.inPhonetic = c.inPhonetic && name != "rPh"
+	if name == phoneticElement {
+		c.inPhonetic = false
+	}
 }
 
 func (c *cellText) add(text []byte) {
 	if c.inText && !c.inPhonetic {
-		c.text = append(c.text, text[:min(len(text), maxCell-len(c.text))]...)
+		room := maxCell - len(c.text)
+		c.text = append(c.text, text[:min(len(text), room)]...)
 	}
 }
 
@@ -66,8 +82,8 @@ func unescape(text string) string {
 	})
 }
 
-// sheetReader turns the XML of a worksheet into rows. A <row> has cells <c>, each with a value <v> and perhaps a
-// formula <f>. Some programs omit references such as B7, so the reader also counts rows and cells.
+// sheetReader turns the XML of a worksheet into rows. Some programs omit references such as B7, so the reader also
+// counts rows and cells.
 type sheetReader struct {
 	*workbookReader
 	visit func(row) error
@@ -83,7 +99,8 @@ type sheetReader struct {
 	text                       cellText
 }
 
-// eachRow visits the rows that have something in them, and returns how many of them are hidden.
+// eachRow visits the rows that have something in them, and returns how many of them are hidden. part is the
+// worksheet's file within the workbook's archive.
 func (book *workbookReader) eachRow(part string, visit func(row) error) (hidden int, err error) {
 	s := &sheetReader{workbookReader: book, visit: visit}
 	err = book.parsePart(part, xmlHandler{s.startElement, s.text.add, s.endElement})
@@ -94,31 +111,46 @@ func (s *sheetReader) startElement(e xml.StartElement) error {
 	s.text.start(e.Name.Local)
 	switch e.Name.Local {
 	case "row":
-		defaultLine := strconv.Itoa(s.row.line + 1)
-		line, err := strconv.Atoi(cmp.Or(attribute(e, "r"), defaultLine))
-		if err != nil || line <= s.row.line || line > lastRow {
-			return damagedError(fmt.Errorf("the row after row %d is out of place", s.row.line))
-		}
-		s.row = row{line, s.row.cells[:0]}
-		s.columnIndex = -1
-		s.rowHidden, _ = strconv.ParseBool(cmp.Or(attribute(e, "hidden"), "0")) // shown, unless it says otherwise
+		return s.startRow(e)
 	case "c":
-		s.reference = attribute(e, "r")
-		s.cellType = attribute(e, "t")
-		s.style = attribute(e, "s")
-		s.hasFormula = false
-		s.hasValue = false
-		s.text.text = s.text.text[:0]
-		s.columnIndex++
-		if s.reference != "" {
-			s.columnIndex = parseColumnIndex(s.reference)
-		}
+		s.startCell(e)
 	case "f":
 		s.hasFormula = true
 	case "v":
 		s.hasValue = true
 	}
 	return nil
+}
+
+func (s *sheetReader) startRow(e xml.StartElement) error {
+	previousLine := s.row.line
+	line := previousLine + 1
+	var err error
+	if reference := attribute(e, "r"); reference != "" {
+		line, err = strconv.Atoi(reference)
+	}
+	if err != nil || line <= previousLine || line > lastRow {
+		return damagedError(fmt.Errorf("the row after row %d is out of place", previousLine))
+	}
+	s.row = row{line, s.row.cells[:0]}
+	s.columnIndex = -1 // startCell advances it to 0
+
+	s.rowHidden, _ = strconv.ParseBool(cmp.Or(attribute(e, "hidden"), "0")) // shown, unless it says otherwise
+	return nil
+}
+
+func (s *sheetReader) startCell(e xml.StartElement) {
+	s.reference = attribute(e, "r")
+	s.cellType = attribute(e, "t")
+	s.style = attribute(e, "s")
+	s.hasFormula = false
+	s.hasValue = false
+	s.text.text = s.text.text[:0]
+	if s.reference == "" {
+		s.columnIndex++
+	} else {
+		s.columnIndex = parseColumnIndex(s.reference)
+	}
 }
 
 func (s *sheetReader) endElement(name string) error {
@@ -210,19 +242,23 @@ func parseColumnIndex(reference string) int {
 const unreadableMark = "\xff"
 
 // unreadableCell stands for a cell whose displayed text licet can't work out. That is an error only in a column
-// that licet uses, so the cell carries the reason until then.
+// that licet uses, which is not known yet. So the stored value and the reason are packed into the cell's string, each
+// after an unreadableMark. storedValue and unreadableReason unpack them.
 func unreadableCell(stored, reason string) string {
 	return unreadableMark + stored + unreadableMark + reason
 }
 
 func isUnreadable(cell string) bool { return strings.HasPrefix(cell, unreadableMark) }
 
-func unreadableReason(cell string) string { return cell[strings.LastIndex(cell, unreadableMark)+1:] }
+func unreadableReason(cell string) string {
+	secondMark := strings.LastIndex(cell, unreadableMark)
+	return cell[secondMark+len(unreadableMark):]
+}
 
 // storedValue returns the raw value of an unreadable cell, and any other cell unchanged.
 func storedValue(cell string) string {
 	if !isUnreadable(cell) {
 		return cell
 	}
-	return cell[1:strings.LastIndex(cell, unreadableMark)]
+	return cell[len(unreadableMark):strings.LastIndex(cell, unreadableMark)]
 }

@@ -18,26 +18,32 @@ import (
 	"github.com/licet/licet/internal/report/stats"
 )
 
+// This file analyses one feature in the log of another vendor's license server. A feature is that server's word for a
+// product, a daemon is the process that serves it, and a package is a bundle of features. The analysis produces usage
+// statistics, and recommends a number of seats. License files and the server's status output are optional inputs.
+
 // loggedFeature is one licensed feature of the log while it is analysed. FeatureUsage collects the results.
 type loggedFeature struct {
 	FeatureUsage
 	log    *serverlog.Log
 	name   string
 	daemon *loggedDaemon
-	// entries and reservations have indexes of entries in the log. reserved is how many reserved seats are idle.
+	// entries and reservations are indexes into log.Entries.
 	entries, reservations []uint32
-	reserved              uint64
-	// seatsGiven is true if the user or the server's status has overridden the license files.
-	seatsGiven, hasStatus bool
+	// reserved is the number of seats that are reserved but idle.
+	reserved uint64
+	// seatsGiven is true if the number of seats comes from the user or the server's status, and not the license files.
+	seatsGiven bool
+	hasStatus  bool
 	// prerequisite is a feature that is often denied, and that most users of this one check out first.
 	prerequisite *loggedFeature
 	analyseOnce  func() error
 	license      serverlog.License
 	// packages are those that contain the feature, and components are the features that it contains.
 	packages, components []*loggedFeature
-	// sharing is the rule by which its sessions are counted. exceedsSeats is true if no rule that licet has tried
-	// keeps them within the server's seats.
-	sharing      serverlog.Sharing
+	// sharing says which sessions share one seat, for example those of the same user on the same host.
+	sharing serverlog.Sharing
+	// exceedsSeats is true if, under every sharing rule that licet has tried, more seats are in use than exist.
 	exceedsSeats bool
 	// inUse is true if the server's status shows a checkout.
 	inUse bool
@@ -95,47 +101,38 @@ func (f *loggedFeature) recommendOrExplain(ctx context.Context, target replay.Ta
 		}
 		f.makeRecommendation(ctx, target, until)
 	}
-	if f.Needed != nil && f.Peak > 0 {
+	hasRecommendation := f.Needed != nil
+	if hasRecommendation && f.Peak > 0 {
 		f.Why = strings.TrimSpace(f.sharingSentence() + " " + f.Why)
 	}
 }
 
-// computeStatistics counts the feature's lines, its use of seats and its true denials.
+// computeStatistics counts the feature's lines in the log, its use of seats, and its true denials: the requests that
+// got no seat soon afterwards either.
 func (f *loggedFeature) computeStatistics(from, until time.Time, zone *time.Location) error {
-	usage := &stats.Usage{Step: calc.Day}
-	if until.Sub(from) <= 3*calc.Day {
-		usage.Step = time.Hour
+	const maxHourlyPeriod = 3 * calc.Day
+	timeline := &stats.Usage{Step: calc.Day}
+	if until.Sub(from) <= maxHourlyPeriod {
+		timeline.Step = time.Hour
 	}
-	var hours stats.WeekSums
+	var typicalWeek stats.WeekSums
 	aggregator := &stats.Aggregator{
 		Span:   core.Span{From: from},
 		Levels: stats.PerPoolProduct,
 		Visit: func(hour *stats.Hour) {
 			f.Peak = max(f.Peak, hour.Peak)
-			usage.Add(hour)
-			hours.Add(hour, zone)
+			timeline.Add(hour)
+			typicalWeek.Add(hour, zone)
 			if hour.To.After(f.year.From) {
 				f.usage.AddHour(hour)
 			}
 		},
 	}
 	denials := &batchedDenials{Span: core.Span{Pool: f.Feature, From: from}, until: until}
-	holders := map[uint32]bool{}
-	// The player turns the log's entries into events like those of licet's own audit trail.
-	player := &logPlayer{loggedFeature: f, size: f.Seats}
-	player.visit = func(event *events.Event) {
+	f.playAndCount(from, until, func(event *events.Event) {
 		aggregator.AddEvent(event)
 		denials.addEvent(event)
-	}
-	player.visitEntry = func(entry serverlog.Entry, _ uint64) {
-		if entry.At >= from.Unix() {
-			holders[entry.Holder] = true
-			f.countLine(entry)
-		}
-	}
-	player.play(until.Add(-time.Second))
-	f.unmatched = player.unmatched
-	f.stuck = player.stuck
+	})
 	err := cmp.Or(aggregator.Finish(until), denials.flush())
 	for _, count := range denials.Counts() {
 		f.TrueDenials += count.TrueDenials
@@ -143,13 +140,33 @@ func (f *loggedFeature) computeStatistics(from, until time.Time, zone *time.Loca
 			f.ShortageDenials += count.TrueDenials
 		}
 	}
-	f.Users = f.countUsers(holders)
-	f.Week = hours.List()
-	if err == nil {
-		f.Points, err = usage.Points(until)
+	f.Week = typicalWeek.List()
+	if err != nil {
+		return err
 	}
+	f.Points, err = timeline.Points(until)
 	return err
 }
+
+// playAndCount turns the log's entries into events like those of licet's own audit trail, and passes them to visit.
+// On the way, it counts the feature's lines, its users, and its unmatched check-ins and stuck checkouts.
+func (f *loggedFeature) playAndCount(from, until time.Time, visit func(*events.Event)) {
+	holders := map[uint32]bool{}
+	player := &logPlayer{loggedFeature: f, size: f.Seats, visit: visit}
+	player.visitEntry = func(entry serverlog.Entry, _ uint64) {
+		if entry.At >= from.Unix() {
+			holders[entry.Holder] = true
+			f.countLine(entry)
+		}
+	}
+	player.play(lastSecondBefore(until))
+	f.unmatched = player.unmatched
+	f.stuck = player.stuck
+	f.Users = f.countUsers(holders)
+}
+
+// lastSecondBefore converts the exclusive end of a period to the inclusive end that a logPlayer takes.
+func lastSecondBefore(until time.Time) time.Time { return until.Add(-time.Second) }
 
 func (f *loggedFeature) countLine(entry serverlog.Entry) {
 	f.Last = time.Unix(entry.At, 0).UTC()
@@ -170,7 +187,7 @@ func (f *loggedFeature) countUsers(holders map[uint32]bool) int {
 	return len(users)
 }
 
-// batchedDenials counts denials in batches, because a log can have more than a Demand keeps.
+// batchedDenials counts denials in batches, because a replay.Demand can hold only a limited number of requests.
 type batchedDenials struct {
 	replay.DenialCounter
 	core.Span
@@ -229,7 +246,8 @@ func (f *loggedFeature) whyNoRecommendation() (recommend.Advice, string) {
 	return "", ""
 }
 
-// collectDemand collects the year's requests, or the latest of them if there are more than a replay takes.
+// collectDemand collects the year's requests for a replay, which simulates them with other numbers of seats. If there
+// are too many, it collects only the latest.
 func (f *loggedFeature) collectDemand(size uint64, until time.Time) *replay.Demand {
 	demand := &replay.Demand{Span: f.year, Within: replay.DefaultWithin}
 	demand.From = f.demandStart(until)
@@ -238,7 +256,7 @@ func (f *loggedFeature) collectDemand(size uint64, until time.Time) *replay.Dema
 	openGrants := map[uint64]events.Event{}
 	visit := func(event *events.Event) {
 		if !event.At.Before(demand.From) {
-			flushEvents(demand, openGrants)
+			flushOpenGrants(demand, openGrants)
 			demand.Add(event)
 			return
 		}
@@ -252,8 +270,8 @@ func (f *loggedFeature) collectDemand(size uint64, until time.Time) *replay.Dema
 		}
 	}
 	player := &logPlayer{loggedFeature: f, size: size, visit: visit}
-	player.play(until.Add(-time.Second))
-	flushEvents(demand, openGrants)
+	player.play(lastSecondBefore(until))
+	flushOpenGrants(demand, openGrants)
 	return demand
 }
 
@@ -273,8 +291,8 @@ func (f *loggedFeature) demandStart(until time.Time) time.Time {
 	return f.year.From
 }
 
-// flushEvents moves events into a Demand, in the order of their leases.
-func flushEvents(demand *replay.Demand, pending map[uint64]events.Event) {
+// flushOpenGrants moves the grants that were held back into a Demand, in the order of their leases.
+func flushOpenGrants(demand *replay.Demand, pending map[uint64]events.Event) {
 	if len(pending) == 0 {
 		return
 	}

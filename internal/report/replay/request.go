@@ -10,9 +10,17 @@ import (
 	"github.com/licet/licet/internal/report/internal/calc"
 )
 
-// Request is one user's wish for seats. Somebody who is denied and promptly tries again makes several attempts for
-// the same request. Times are Unix milliseconds, and 0 for what has not happened.
+// This file defines the requests for seats that reports reconstruct from the audit trail. A Demand collects them, and
+// a replay runs them again with another number of seats. One wish for a seat must count only once, so repetitions are
+// linked in three ways:
+//
+//   - Somebody who is denied and promptly tries again makes several attempts, which belong to one Request.
+//   - A later Request that repeats a failed one is a retry, and points to the failed one with retryOf.
+//   - A Request of somebody who is already waiting points to the waiting one with primary.
+
+// Request is one user's wish for seats. Times are Unix milliseconds, and 0 for what has not happened.
 type Request struct {
+	// attempt is the first attempt.
 	attempt
 	// laterAttempts are the attempts after the first.
 	laterAttempts []attempt
@@ -24,9 +32,9 @@ type Request struct {
 	// servedMs is when this request, or one that has it as its primary, first got a seat.
 	servedMs int64
 	site     string
-	// requester is nil if the request predates the replay. previousFailed is the requester's previous request if that
-	// got no seat, and pause is the time between the two.
-	requester      *requester
+	// requester is who made the request. It is nil if the request predates the replay.
+	requester *requester
+	// previousFailed is the requester's previous request if that got no seat, and pause is the time between the two.
 	previousFailed *Request
 	pause          time.Duration
 	// retryOf is the failed request that this one repeats, and retried is set on the failed one. Such a chain counts
@@ -35,7 +43,7 @@ type Request struct {
 	retried bool
 	// firstAttemptMs is the time of the first attempt in the chain of retries.
 	firstAttemptMs int64
-	// InUse is how many seats were checked out at its first attempt, as if none were shared.
+	// InUse is how many seats were checked out at the first attempt. Sessions that share a seat count separately.
 	InUse uint64
 	// seatNumbers identify the shared resources that the request got.
 	seatNumbers []uint32
@@ -88,21 +96,26 @@ func (r *Request) leasePeriod() (from, to int64) {
 // failed reports whether the request got no seat, and doesn't wait in a queue.
 func (r *Request) failed() bool {
 	gotNoSeat := r.code != "" && r.grantedMs == 0 && r.servedMs == 0
-	stillQueued := r.queuedMs != 0 && r.dequeuedMs == 0
-	return gotNoSeat && !r.moved && !stillQueued
+	return gotNoSeat && !r.moved && !r.isStillQueued()
 }
+
+func (r *Request) isStillQueued() bool { return r.queuedMs != 0 && r.dequeuedMs == 0 }
 
 // gaveUp reports whether the request lacked seats, and was never repeated.
 func (r *Request) gaveUp() bool { return r.failed() && !r.retried && events.IsShortage(r.code) }
 
 // isContinuedBy reports whether the user was still waiting for this request when they made an event's checkout.
-func (r *Request) isContinuedBy(event *events.Event, within time.Duration) bool {
+// They were if the request is still queued, or if they paused for at most maxPause before they tried again.
+func (r *Request) isContinuedBy(event *events.Event, maxPause time.Duration) bool {
 	if r.servedMs != 0 {
 		return false
 	}
-	stillQueued := r.queuedMs != 0 && r.dequeuedMs == 0
+	if r.isStillQueued() {
+		return true
+	}
 	lastSeen := calc.TimeFromMs(max(r.lastAttempt().AtMs, r.dequeuedMs))
-	return stillQueued || event.Interval(lastSeen) <= within
+	pause := event.Interval(lastSeen)
+	return pause <= maxPause
 }
 
 // farmHosts is the number of hosts from which a user must queue on one day to count as a compute farm.
@@ -132,15 +145,13 @@ func (d *Demand) ShouldCount(request *Request) bool {
 type outcome int
 
 const (
-	// served means in time, unserved means too late or never, and undecided means that the report ends too early to
-	// tell.
-	served outcome = iota
-	unserved
-	undecided
+	served    outcome = iota // it got a seat in time
+	unserved                 // it got a seat too late, or never
+	undecided                // the report ends too early to tell
 )
 
-// outcomeOf classifies a request that got a seat at servedMs, or none until endMs if servedMs is 0. The request is
-// unserved unless it got the seat within the allowed time from its first attempt.
+// outcomeOf says whether a request got a seat in time, which is at most d.Within after its first attempt. servedMs
+// is when it got the seat, or 0 if it got none. endMs is the end of the report.
 func (d *Demand) outcomeOf(request *Request, servedMs, endMs int64) outcome {
 	switch deadline := request.AtMs + d.Within.Milliseconds(); {
 	case servedMs != 0 && servedMs <= deadline:

@@ -161,6 +161,7 @@ func tokenCreate(s *command.Session) error {
 	if s.Bool("one-line") && !s.IsSet("connection") {
 		return s.Usagef("--one-line needs --connection FILE")
 	}
+	// Open the file first, so that a bad path fails before the token exists.
 	var file *connectionFile
 	if s.IsSet("connection") {
 		if file, err = prepareConnectionFile(s, s.String("connection")); err != nil {
@@ -179,7 +180,8 @@ func tokenCreate(s *command.Session) error {
 	if request.Customer != "" {
 		noteUnknownCustomer(s, request.Customer)
 	}
-	if file != nil && answer.Value.Token != "" {
+	hasSecret := answer.Value.Token != "" // a dry run returns none
+	if file != nil && hasSecret {
 		return file.saveAndPrint(s, answer.Value)
 	}
 	return printToken(s, answer)
@@ -226,8 +228,7 @@ func readTokenCreation(s *command.Session) (request apiv1.TokenCreation, err err
 // resolveInstance replaces a name in --instance by its serial number.
 func resolveInstance(s *command.Session) error {
 	name := s.String("instance")
-	isName := signed.CheckName("", name) == nil && !humanize.IsDigits(name)
-	if !isName {
+	if !isNameRatherThanNumber(name) {
 		return nil
 	}
 	serial, err := contracts.ResolveSerial(s, name)
@@ -237,8 +238,13 @@ func resolveInstance(s *command.Session) error {
 	return s.Set("instance", humanize.FormatUint(serial))
 }
 
-// checkPerson rejects an empty --person, which would create a secret. It also rejects --person together with the
-// flags that save a secret.
+// isNameRatherThanNumber reports whether an argument is a valid name that doesn't consist only of digits.
+func isNameRatherThanNumber(arg string) bool {
+	return !humanize.IsDigits(arg) && signed.CheckName("", arg) == nil
+}
+
+// checkPerson checks --person, which gives the role to a company account instead of creating a secret. An empty value
+// is an error, because the cluster would take it as a request for an ordinary token.
 func checkPerson(s *command.Session) error {
 	switch {
 	case !s.IsSet("person"):
@@ -378,7 +384,7 @@ func readTokenID(s *command.Session) (uint64, error) {
 		return 0, s.Usagef("TOKEN must be the name or number of a token, not the token itself. " +
 			"Other users of this machine may have seen the token now, so revoke it")
 	}
-	if !humanize.IsDigits(s.Args[0]) && signed.CheckName("", s.Args[0]) == nil {
+	if isNameRatherThanNumber(s.Args[0]) {
 		return findTokenByName(s, s.Args[0])
 	}
 	n, err := humanize.ParseUint(s.Args[0], 1, humanize.MaxSafeInteger)
@@ -437,30 +443,38 @@ func readNewLimit(s *command.Session, flag string) (*uint64, error) {
 	return &limit, nil
 }
 
-func tokenUpdate(s *command.Session) error {
-	id, err := readTokenID(s)
-	if err != nil {
-		return err
-	}
-	var limits apiv1.TokenLimits
+// readTokenChanges reads the flags of `licet token update`. A field is nil if its flag is not set.
+func readTokenChanges(s *command.Session) (limits apiv1.TokenLimits, err error) {
 	if limits.MaxLeases, err = readNewLimit(s, "max-leases"); err != nil {
-		return err
+		return limits, err
 	}
 	if limits.MaxTickets, err = readNewLimit(s, "max-tickets"); err != nil {
-		return err
+		return limits, err
 	}
 	if limits.MaxHeadStart, err = readMaxPriority(s); err != nil {
-		return err
+		return limits, err
 	}
 	pools, err := s.ListFlag("pools")
 	if err != nil {
-		return err
+		return limits, err
 	}
 	if s.IsSet("pools") {
 		limits.Pools = &pools
 	}
 	if limits == (apiv1.TokenLimits{}) {
-		return s.Usagef("--pools, --max-leases, --max-tickets or --max-head-start is missing")
+		return limits, s.Usagef("--pools, --max-leases, --max-tickets or --max-head-start is missing")
+	}
+	return limits, nil
+}
+
+func tokenUpdate(s *command.Session) error {
+	id, err := readTokenID(s)
+	if err != nil {
+		return err
+	}
+	limits, err := readTokenChanges(s)
+	if err != nil {
+		return err
 	}
 	before, err := command.ReadBeforeUpdate(s, func(c *client.Client) (*client.Answer[apiv1.Token], error) {
 		return c.Token(s.Ctx(), id)
@@ -475,7 +489,7 @@ func tokenUpdate(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	fields := func(token apiv1.Token) any {
+	limitsOf := func(token apiv1.Token) any {
 		return apiv1.TokenLimits{
 			Pools:        &token.Pools,
 			MaxLeases:    &token.MaxLeases,
@@ -484,7 +498,7 @@ func tokenUpdate(s *command.Session) error {
 		}
 	}
 	return command.PrintAnswer(s, answer, command.BriefOrDetailed(func(p *command.Page, token apiv1.Token) {
-		p.ConfirmUpdate("token "+token.Name, noun.Changes(fields(before), fields(token)))
+		p.ConfirmUpdate("token "+token.Name, noun.Changes(limitsOf(before), limitsOf(token)))
 	}, showToken))
 }
 
@@ -495,8 +509,24 @@ func showCreatedWithToken(s *command.Session, p *command.Page, token apiv1.Token
 		p.Line("It created token %d (%s, %s), which still works. To revoke that one too: `licet token revoke %[1]d`",
 			child.ID, command.Sanitise(child.Name), command.Sanitise(child.Role))
 	}
-	var entries apiv1.AuditList
 	actor := "token-" + humanize.FormatUint(token.ID)
+	entries, err := searchCreationsAndAccesses(s, actor)
+	if err != nil {
+		// The token is revoked all the same, so only give a hint. A hosted customer's token gets none.
+		if token.Customer == "" {
+			s.Note("`licet audit list --actor %s` shows what was created with the token", actor)
+		}
+		return
+	}
+	if len(entries.Rows) > 0 {
+		p.Line("\nCreated or accessed with this token, up to 100 of each kind "+
+			"(`licet audit list --actor %s` shows everything):", actor)
+		history.ShowAuditList(p, entries)
+	}
+}
+
+// searchCreationsAndAccesses returns the audit entries in which an actor has created something or accessed data.
+func searchCreationsAndAccesses(s *command.Session, actor string) (entries apiv1.AuditList, err error) {
 	for _, kind := range []string{
 		"create_token", "put_webhook", "create_instance", "put_pool", "put_pools", "put_share", "note_access",
 	} {
@@ -509,18 +539,11 @@ func showCreatedWithToken(s *command.Session, p *command.Page, token apiv1.Token
 			continue
 		}
 		if err != nil {
-			if token.Customer == "" {
-				s.Note("`licet audit list --actor %s` shows what was created with the token", actor)
-			}
-			return
+			return entries, err
 		}
 		entries.Rows = append(entries.Rows, answer.Value.Rows...)
 	}
-	if len(entries.Rows) > 0 {
-		p.Line("\nCreated or accessed with this token, up to 100 of each kind "+
-			"(`licet audit list --actor %s` shows everything):", actor)
-		history.ShowAuditList(p, entries)
-	}
+	return entries, nil
 }
 
 // readMaxPriority returns --max-head-start in seconds, or nil if the flag is not set. The flag and the API call a
@@ -533,7 +556,7 @@ func readMaxPriority(s *command.Session) (*uint32, error) {
 	return &seconds, err
 }
 
-// readTokenLimits reads the flags that say how much a token may hold, and for how long.
+// readTokenLimits reads the flags of `licet token create` that say how much a token may hold, and for how long.
 func readTokenLimits(s *command.Session, request *apiv1.TokenCreation) error {
 	if s.IsSet("max-leases") {
 		request.MaxLeases = new(s.Uint64("max-leases"))

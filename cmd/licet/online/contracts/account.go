@@ -133,7 +133,7 @@ func accountCreate(s *command.Session) error {
 	}
 	users := s.Args[1:]
 	if len(users) > 1 {
-		return createAccounts(s, serial, area)
+		return createSeveralAccounts(s, serial, area)
 	}
 	creation := apiv1.AccountCreation{Name: users[0], Area: area}
 	if s.Bool("blocked") {
@@ -143,11 +143,11 @@ func accountCreate(s *command.Session) error {
 	change := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.AccountChanged], error) {
 		return c.CreateAccount(ctx, serial, creation)
 	}
-	return changeAccount(s, "create", change)
+	return createOrDeleteAccount(s, "create", change)
 }
 
-// createAccounts imports the names of the command line, so that it creates all or none.
-func createAccounts(s *command.Session, serial uint64, area string) error {
+// createSeveralAccounts imports the names of the command line, so that it creates all or none.
+func createSeveralAccounts(s *command.Session, serial uint64, area string) error {
 	var list []accountlist.Account
 	for i, name := range s.Args[1:] {
 		if err := accounts.CheckAccountName("NAME", names.Person(name)); err != nil {
@@ -239,11 +239,11 @@ func accountDelete(s *command.Session) error {
 	change := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.AccountChanged], error) {
 		return c.DeleteAccount(ctx, serial, s.Args[1])
 	}
-	return changeAccount(s, "delete", change)
+	return createOrDeleteAccount(s, "delete", change)
 }
 
-// changeAccount creates or deletes an account.
-func changeAccount(
+// createOrDeleteAccount sends the request, and prints the result. verb is "create" or "delete".
+func createOrDeleteAccount(
 	s *command.Session, verb string,
 	send func(context.Context, *client.Client) (*client.Answer[apiv1.AccountChanged], error),
 ) error {
@@ -258,6 +258,7 @@ func changeAccount(
 	}, showAccountChange))
 }
 
+// updateAccount changes an existing user, and prints the old and the new values.
 func updateAccount(s *command.Session, serial uint64, name string, change apiv1.AccountChange) error {
 	before, err := command.ReadBeforeUpdate(s, func(c *client.Client) (*client.Answer[apiv1.Account], error) {
 		return c.Account(s.Ctx(), serial, name)
@@ -272,7 +273,7 @@ func updateAccount(s *command.Session, serial uint64, name string, change apiv1.
 	if err != nil {
 		return err
 	}
-	fields := func(x apiv1.Account) any {
+	comparedFields := func(x apiv1.Account) any {
 		return map[string]string{
 			"name":   x.Name,
 			"area":   x.Area,
@@ -281,7 +282,7 @@ func updateAccount(s *command.Session, serial uint64, name string, change apiv1.
 		}
 	}
 	return command.PrintAnswer(s, answer, command.BriefOrDetailed(func(p *command.Page, x apiv1.AccountChanged) {
-		p.ConfirmUpdate("user "+before.Name, noun.Changes(fields(before), fields(x.Account)))
+		p.ConfirmUpdate("user "+before.Name, noun.Changes(comparedFields(before), comparedFields(x.Account)))
 	}, showAccountChange))
 }
 
@@ -291,10 +292,12 @@ func showAccountChange(p *command.Page, result apiv1.AccountChanged) {
 	showTotals(p, map[string]apiv1.AreaTotals{result.Account.Area: result.Totals})
 }
 
-// markProviderBlock shows on a terminal that the identity provider, not an administrator, has blocked a user.
-// Scripts rely on the reason "admin" for both.
+// markProviderBlock corrects the displayed reason for a user whom the identity provider has deactivated. The API
+// gives the reason "admin", as if an administrator had blocked them. Scripts rely on that, so only people see the
+// correction.
 func markProviderBlock(p *command.Page, a *apiv1.Account) {
-	if p.Short && a.Deactivated {
+	isForPeople := p.Short
+	if isForPeople && a.Deactivated {
 		a.Reason = "identity provider"
 	}
 }
@@ -346,7 +349,8 @@ func accountShow(s *command.Session) error {
 	read := func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.Account], error) {
 		return c.Account(s.Ctx(), serial, s.Args[1], o...)
 	}
-	return command.ReadAndPrint(s, read, func(p *command.Page, x apiv1.Account) { showAccount(p, x, false) })
+	const notDeleted = false
+	return command.ReadAndPrint(s, read, func(p *command.Page, x apiv1.Account) { showAccount(p, x, notDeleted) })
 }
 
 func accountList(s *command.Session) error {
@@ -411,22 +415,22 @@ func accountExport(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	if file := s.String("out"); file != "" {
-		sheet, err := formatExport(file, answer.Value)
-		if err != nil {
-			return err
-		}
-		if err := s.Save(file, sheet, command.SecretMode); err != nil {
-			return err
-		}
-		s.Note("wrote %d bytes to %s", len(sheet), file)
-		if answer.Revision != 0 {
-			s.Note("the list is at revision %d, which you can pass to `licet account sync --if-revision`",
-				answer.Revision)
-		}
-		return nil
+	file := s.String("out")
+	if file == "" {
+		return s.Write(answer.Value)
 	}
-	return s.Write(answer.Value)
+	sheet, err := formatExport(file, answer.Value)
+	if err != nil {
+		return err
+	}
+	if err := s.Save(file, sheet, command.SecretMode); err != nil {
+		return err
+	}
+	s.Note("wrote %d bytes to %s", len(sheet), file)
+	if answer.Revision != 0 {
+		s.Note("the list is at revision %d, which you can pass to `licet account sync --if-revision`", answer.Revision)
+	}
+	return nil
 }
 
 func accountImport(s *command.Session) error {
@@ -442,7 +446,7 @@ func accountImport(s *command.Session) error {
 	if err != nil {
 		return withRejectedRows(err, file.Accounts)
 	}
-	answer.Raw = withColumns(answer.Raw, file)
+	answer.Raw = withColumns(answer.Raw, file) // the JSON output also says which of the file's columns were read
 	return command.PrintAnswer(s, answer, showImported)
 }
 
@@ -451,7 +455,8 @@ func accountImport(s *command.Session) error {
 func importAccounts(
 	s *command.Session, serial uint64, list []accountlist.Account,
 ) (*client.Answer[apiv1.Imported], error) {
-	// text is nil if CSV can't keep the users' original line numbers. Such a list is staged too.
+	// The cluster's errors name lines, so the CSV must have each user on the same line as the original file. Write
+	// returns nil if that is impossible. Such a list is staged too, because staged users carry their line numbers.
 	text := accountlist.Write(list)
 	return command.SendChange(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Imported], error) {
 		if text != nil && len(text) <= maxUnstagedBytes {

@@ -23,15 +23,16 @@ import (
 )
 
 func accountSyncVerb() command.Verb {
+	flags := slices.Concat(directory.Flags(), []cli.Flag{syncAreaFlag()}, columnFlags())
+	flags = append(flags, &cli.StringFlag{
+		Name: "block-missing",
+		Usage: "block active users who are missing from the list, in the areas that it covers; " +
+			"fail without changes if there are more than `N`",
+	})
 	return command.Verb{
 		Name: "sync", Usage: "synchronise the named users of an instance with a directory or a file",
 		Args: []string{"INSTANCE", "[FILE]"}, Run: accountSync,
-		Flags: command.ReplaceFlags(append(slices.Concat(directory.Flags(), []cli.Flag{syncAreaFlag()}, columnFlags()),
-			&cli.StringFlag{
-				Name: "block-missing",
-				Usage: "block active users who are missing from the list, in the areas that it covers; " +
-					"fail without changes if there are more than `N`",
-			})...),
+		Flags: command.ReplaceFlags(flags...),
 		About: "FILE is a user list in any format that `licet account import` accepts (- reads standard input).\n" +
 			"With --ldap, licet reads the directory itself:\n\n" +
 			"  licet account sync INSTANCE --ldap ldaps://dc.acme.example --base DC=acme,DC=example \\\n" +
@@ -42,7 +43,8 @@ func accountSyncVerb() command.Verb {
 	}
 }
 
-// accountSync makes the named users of an instance match a file or an LDAP directory.
+// accountSync makes the named users of an instance match a file or an LDAP directory. An instance is one installation
+// of an application, and is identified by its serial number. Each of its users belongs to an area, such as "extranet".
 func accountSync(s *command.Session) error {
 	hasFile := len(s.Args) > 1 && s.Args[1] != ""
 	if !hasFile && !s.IsSet("ldap") {
@@ -71,26 +73,34 @@ func accountSync(s *command.Session) error {
 			client.BlockMissing(uint32(maxMissing)), //nolint:gosec // G115: ParseUint has checked the range
 			client.EmptiedAreas(emptiedAreas...),
 		}
-		answer, err := sendSync(ctx, s, c, serial, list, options)
-		// Earlier versions reject the permanent ids by which renamed users are recognised, so retry without the ids.
-		rejectsIDs := client.CodeOf(err) == apiv1.CodeBadRequest && strings.Contains(err.Error(), "external_id")
-		if !rejectsIDs {
-			return answer, err
-		}
-		s.Note("the node runs an earlier version of licet, which does not recognise renamed users")
-		for i := range list {
-			list[i].ExternalID = ""
-		}
-		return sendSync(ctx, s, c, serial, list, options)
+		return sendSyncToAnyVersion(ctx, s, c, serial, list, options)
 	}
 	answer, err := command.SendChange(s, send)
 	if err != nil {
 		return err
 	}
-	answer.Raw = withColumns(answer.Raw, file)
+	answer.Raw = withColumns(answer.Raw, file) // the JSON output also says which of the file's columns were read
 	return command.PrintAnswer(s, answer, func(p *command.Page, result apiv1.Synced) {
 		showSync(p, list, result, answer.DryRun)
 	})
+}
+
+// sendSyncToAnyVersion is like sendSync, but also works with earlier versions of licet. Those reject the permanent
+// ids by which renamed users are recognised, so it then clears the ids in list and tries again.
+func sendSyncToAnyVersion(
+	ctx context.Context, s *command.Session, c *client.Client, serial uint64,
+	list []apiv1.StagedAccount, options []client.SyncOption,
+) (*client.Answer[apiv1.Synced], error) {
+	answer, err := sendSync(ctx, s, c, serial, list, options)
+	rejectsIDs := client.CodeOf(err) == apiv1.CodeBadRequest && strings.Contains(err.Error(), "external_id")
+	if !rejectsIDs {
+		return answer, err
+	}
+	s.Note("the node runs an earlier version of licet, which does not recognise renamed users")
+	for i := range list {
+		list[i].ExternalID = ""
+	}
+	return sendSync(ctx, s, c, serial, list, options)
 }
 
 // sendSync sends a list at once, or in parts if it is long.
@@ -170,20 +180,12 @@ func readActiveUsers(
 func selectActiveUsers(
 	s *command.Session, all []accountlist.Account,
 ) (list []apiv1.StagedAccount, emptiedAreas []string, err error) {
-	lineByName := map[string]int{}
+	if err := checkUniqueUserNames(s.Args[1], all); err != nil {
+		return nil, nil, err
+	}
 	hasActiveUser := map[string]bool{}
 	var active []accountlist.Account
 	for _, account := range all {
-		key := strings.ToLower(account.Name)
-		if first, duplicate := lineByName[key]; duplicate {
-			return nil, nil, &client.Error{
-				Code: apiv1.CodeAccountTwice, Status: http.StatusConflict,
-				Next: "List each user only once. Names that differ only in case count as the same user.",
-				Detail: fmt.Sprintf("%s: line %d repeats the user from line %d: %s",
-					s.Args[1], account.Line, first, account.Name),
-			}
-		}
-		lineByName[key] = account.Line
 		if !account.Blocked {
 			active = append(active, account)
 		}
@@ -200,11 +202,30 @@ func selectActiveUsers(
 	if inactive := len(all) - len(active); inactive > 0 && !s.IsSet("block-missing") {
 		s.Note("%d of %d people in the list are not active, so licet treats them as missing from the list. "+
 			"Use --block-missing N to block them", inactive, len(all))
+		// Without --block-missing, the areas are needed only for an empty list, which the API would otherwise reject.
 		if len(active) > 0 {
-			emptiedAreas = nil // only --block-missing needs these areas
+			emptiedAreas = nil
 		}
 	}
 	return toStagedAccounts(active), emptiedAreas, nil
+}
+
+// checkUniqueUserNames refuses a file that lists a user twice.
+func checkUniqueUserNames(file string, list []accountlist.Account) error {
+	lineByName := map[string]int{}
+	for _, account := range list {
+		key := strings.ToLower(account.Name)
+		if first, duplicate := lineByName[key]; duplicate {
+			return &client.Error{
+				Code: apiv1.CodeAccountTwice, Status: http.StatusConflict,
+				Next: "List each user only once. Names that differ only in case count as the same user.",
+				Detail: fmt.Sprintf("%s: line %d repeats the user from line %d: %s",
+					file, account.Line, first, account.Name),
+			}
+		}
+		lineByName[key] = account.Line
+	}
+	return nil
 }
 
 // checkIDs refuses a file in which two people have one permanent id (rule A3). The cluster would

@@ -156,14 +156,18 @@ func onlyAreaOfContract(s *command.Session) (string, error) {
 	return onlyArea(s, "--allocate", a.Value.Areas)
 }
 
+// instanceCreate is the action of `licet instance create`. It takes either one NAME with --allocate, or any number of
+// arguments of the form NAME=NUMBER.
 func instanceCreate(s *command.Session) error {
+	contract := s.Args[0]
 	name, _, hasNumber := strings.Cut(s.Args[1], "=")
-	switch err := cmp.Or(signed.CheckContractName("CONTRACT", s.Args[0]), signed.CheckName("NAME", name)); {
-	case err != nil:
+	if err := cmp.Or(signed.CheckContractName("CONTRACT", contract), signed.CheckName("NAME", name)); err != nil {
 		return s.Usagef("%v", err)
-	case hasNumber:
+	}
+	if hasNumber {
 		return createInstances(s)
-	case len(s.Args) > 2:
+	}
+	if len(s.Args) > 2 {
 		return s.Usagef("%.60q is one argument too many. Write numbers without spaces, "+
 			"and several instances as NAME=NUMBER", s.Args[2])
 	}
@@ -171,13 +175,14 @@ func instanceCreate(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	creation := apiv1.InstanceCreation{Contract: s.Args[0], Name: s.Args[1], Allocation: allocation}
+	creation := apiv1.InstanceCreation{Contract: contract, Name: name, Allocation: allocation}
 	if err := s.ReadFields(noun.InstanceCreationFields, &creation); err != nil {
 		return err
 	}
 	return createInstance(s, creation)
 }
 
+// createInstance sends the request for one instance, and prints the result.
 func createInstance(s *command.Session, creation apiv1.InstanceCreation) error {
 	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Instance], error) {
 		return c.CreateInstanceFor(ctx, creation)
@@ -196,8 +201,9 @@ func instanceUpdate(s *command.Session) error {
 	if err := s.ReadFields(noun.InstanceChangeFields, &change); err != nil {
 		return err
 	}
-	// --allocate is required if no other flag changes anything.
-	if reflect.ValueOf(change).IsZero() || s.IsSet("allocate") {
+	// If no other flag changes anything, --allocate is required, and readAllocation reports that it is missing.
+	hasOtherChanges := !reflect.ValueOf(change).IsZero()
+	if s.IsSet("allocate") || !hasOtherChanges {
 		area := func() (string, error) { return onlyAreaOfInstance(s, "--allocate", serial) }
 		if change.Allocation, err = readAllocation(s, area); err != nil {
 			return err
@@ -237,7 +243,7 @@ func showExcessUsers(p *command.Page, instance apiv1.Instance) {
 }
 
 // changeAndPrintInstance sends a change that may issue a license key, and prints the result. With --out, it saves the
-// key to that file.
+// key to that file. confirm prints the brief output for people, whereas scripts get the whole instance.
 func changeAndPrintInstance(
 	s *command.Session,
 	send func(context.Context, *client.Client) (*client.Answer[apiv1.Instance], error),
@@ -256,7 +262,8 @@ func changeAndPrintInstance(
 		}
 	}
 	return command.PrintAnswer(s, answer, func(p *command.Page, instance apiv1.Instance) {
-		command.BriefOrDetailed(confirm, showInstance)(p, instance)
+		show := command.BriefOrDetailed(confirm, showInstance)
+		show(p, instance)
 		switch {
 		case instance.Key == "":
 			// The change has issued no new key.
@@ -271,7 +278,7 @@ func changeAndPrintInstance(
 }
 
 // instanceChangeAction returns the action of a command that needs only the instance's serial number, and issues no
-// license key. verb and object make up the confirmation.
+// license key. The confirmation consists of verb, object and the instance's name, as in "Deleted instance wiki".
 func instanceChangeAction(
 	verb, object string, send func(*client.Client, context.Context, uint64) (*client.Answer[apiv1.Instance], error),
 ) func(*command.Session) error {
@@ -379,7 +386,7 @@ func instanceActivate(s *command.Session) error {
 	if key == "" {
 		return s.Usagef("--key: %s is empty", s.String("key"))
 	}
-	s.LicenseKey = key
+	s.LicenseKey = key // authenticates the request in place of a token
 	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Instance], error) {
 		return c.Activate(ctx, key, active)
 	}
@@ -412,7 +419,7 @@ func showInstance(p *command.Page, instance apiv1.Instance) {
 				area.Name, *area.Limit, area.Allocation)
 		}
 	}
-	// Senders are the sources that have reported the instance's user counts.
+	// Senders are the copies of the application that have reported user counts. Scripts see them only if they disagree.
 	wantsSenders := p.Brief || instance.SendersDisagree
 	if len(instance.Senders) > 0 && wantsSenders {
 		p.Line("")

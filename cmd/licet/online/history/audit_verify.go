@@ -67,6 +67,7 @@ func auditVerifyVerb() command.Verb {
 // have the same hash there.
 type verification struct {
 	State string `json:"state"`
+	// Summary has the result for the files, with one report for each --dir or --file.
 	*verify.Summary
 	// Nodes has each node's newest entry. It is set only with --server.
 	Nodes []nodeChain `json:"nodes,omitempty"`
@@ -95,7 +96,7 @@ func auditVerify(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	anchors, err := readAnchors(s)
+	anchors, err := readKeysAndCheckpoints(s)
 	if err != nil {
 		return err
 	}
@@ -141,9 +142,9 @@ func pathsToVerify(s *command.Session) ([]string, error) {
 	return paths, nil
 }
 
-// readAnchors reads the public keys and the checkpoints to verify the files against. It returns nil without
+// readKeysAndCheckpoints reads the public keys and the checkpoints to verify the files against. It returns nil without
 // --public-key.
-func readAnchors(s *command.Session) (*verify.Anchors, error) {
+func readKeysAndCheckpoints(s *command.Session) (*verify.Anchors, error) {
 	keyFile := s.String("public-key")
 	checkpointFile := s.String("checkpoints")
 	switch {
@@ -180,16 +181,19 @@ func readAnchors(s *command.Session) (*verify.Anchors, error) {
 // directory itself.
 func findAuditDirectory(dir string) (string, error) {
 	subdirectory := auditdir.Directory(dir)
-	if info, err := os.Stat(subdirectory); err == nil && info.IsDir() {
+	info, err := os.Stat(subdirectory)
+	if err == nil && info.IsDir() {
 		return subdirectory, nil
-	} else if err != nil && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, fs.ErrInvalid) {
+	}
+	isAbsent := errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrInvalid)
+	if err != nil && !isAbsent {
 		return "", err
 	}
-	found, err := auditdir.HasFiles(dir)
-	// HasFiles returns no clear error if dir is a file instead of a directory, so the error of ReadDir comes first.
-	if _, readErr := os.ReadDir(dir); readErr != nil {
-		return dir, readErr
+	// Check that dir is a readable directory, because HasFiles returns no clear error if it is a file.
+	if _, err := os.ReadDir(dir); err != nil {
+		return dir, err
 	}
+	found, err := auditdir.HasFiles(dir)
 	if err != nil {
 		return dir, err
 	}
@@ -251,7 +255,8 @@ func (n *nodeChain) chainAt(s *command.Session, seq uint64) (string, bool) {
 // lastUncompacted returns the number of the last entry up to seq that the node has not removed by compaction, which
 // drops heartbeats and repeated denials from its files. If the node can't tell, the result is seq.
 func (n *nodeChain) lastUncompacted(s *command.Session, seq uint64) uint64 {
-	if seq == 0 || seq >= n.Oldest {
+	isInState := seq >= n.Oldest // only the files are compacted
+	if seq == 0 || isInState {
 		return seq
 	}
 	// Ask for the entry itself. If a later one comes back and none is reported missing, the entry was compacted.
@@ -263,6 +268,7 @@ func (n *nodeChain) lastUncompacted(s *command.Session, seq uint64) uint64 {
 	if !compacted {
 		return seq
 	}
+	// Ask for the nearest earlier entry.
 	answer, err = n.client.Audit(s.Ctx(), client.AuditPage{Before: seq, Limit: 1}, client.Stale())
 	if err != nil || len(answer.Value.Rows) == 0 {
 		return seq
@@ -273,7 +279,7 @@ func (n *nodeChain) lastUncompacted(s *command.Session, seq uint64) uint64 {
 // compareChains compares the files and the other nodes with the first node that responded, each at the last entry
 // that both have.
 func (v *verification) compareChains(s *command.Session) error {
-	var first *nodeChain
+	var first *nodeChain // the loop sets it, because readNodeChains fails unless a node responds
 	for i := range v.Nodes {
 		n := &v.Nodes[i]
 		switch {
@@ -307,6 +313,7 @@ func (v *verification) compareNodes(s *command.Session, first, other *nodeChain)
 	case firstKnown && otherKnown:
 		v.compareHashes(seq, "node "+first.Node, firstHash, "node "+other.Node, otherHash)
 	case first.Problem == "" && other.Problem == "":
+		// Both nodes have responded, but one of them lacks the entry.
 		other.Problem = fmt.Sprintf("It can't be compared with node %s: "+
 			"entry %d, the newest on one of the two nodes, is no longer on the other.", first.Node, seq)
 	}
@@ -314,26 +321,29 @@ func (v *verification) compareNodes(s *command.Session, first, other *nodeChain)
 
 // compareFiles compares verified files with a node, at the newest entry that both have. It also records a gap if the
 // newest files end before the node's state begins.
-func (v *verification) compareFiles(s *command.Session, first *nodeChain, report *verify.Report) error {
-	seq := first.lastUncompacted(s, min(first.Last, report.Last))
+func (v *verification) compareFiles(s *command.Session, node *nodeChain, report *verify.Report) error {
+	seq := node.lastUncompacted(s, min(node.Last, report.Last))
 	if seq == 0 {
 		return nil
 	}
-	isNewest := report.Last == v.Last
-	gap := report.Last+1 < first.Oldest && isNewest
-	if gap {
-		v.Gaps = append(v.Gaps, auditfile.Gap{From: report.Last + 1, To: first.Oldest - 1})
+	areNewestFiles := report.Last == v.Last
+	firstAfterFiles := report.Last + 1
+	hasGap := areNewestFiles && firstAfterFiles < node.Oldest
+	if hasGap {
+		v.Gaps = append(v.Gaps, auditfile.Gap{From: firstAfterFiles, To: node.Oldest - 1})
 	}
-	fileHash, known, err := verify.ChainAt(report.Dir, seq)
-	if err != nil || !known {
+	fileHash, filesHaveEntry, err := verify.ChainAt(report.Dir, seq)
+	if err != nil || !filesHaveEntry {
 		return err
 	}
-	nodeHash, known := first.chainAt(s, seq)
-	switch {
-	case known:
-		v.compareHashes(seq, report.Dir, hex.EncodeToString(fileHash[:]), "node "+first.Node, nodeHash)
-	case !gap && first.Problem == "":
-		first.Problem = fmt.Sprintf("It can't be compared with %s: the node no longer has entry %d.", report.Dir, seq)
+	nodeHash, nodeHasEntry := node.chainAt(s, seq)
+	if nodeHasEntry {
+		v.compareHashes(seq, report.Dir, hex.EncodeToString(fileHash[:]), "node "+node.Node, nodeHash)
+		return nil
+	}
+	alreadyExplained := hasGap || node.Problem != ""
+	if !alreadyExplained {
+		node.Problem = fmt.Sprintf("It can't be compared with %s: the node no longer has entry %d.", report.Dir, seq)
 	}
 	return nil
 }
@@ -392,6 +402,17 @@ func reportVerification(s *command.Session, v *verification) error {
 // showVerification prints the result as text. In a wording such as "ROWS|ENTRIES", scripts get the left side and
 // people the right.
 func showVerification(p *command.Page, v *verification) {
+	showVerifiedFilesTable(p, v)
+	showNodeChainTable(p, v)
+	showVerificationFindings(p, v)
+	state := v.State
+	if state == "whole" {
+		state = p.ChooseWording("whole|intact")
+	}
+	p.Line("%s", state)
+}
+
+func showVerifiedFilesTable(p *command.Page, v *verification) {
 	var rows [][]string
 	for _, report := range v.Reports {
 		damaged := uint64(len(report.Damage) + report.MoreDamage) //nolint:gosec // G115: a count or a length is not negative
@@ -408,16 +429,25 @@ func showVerification(p *command.Page, v *verification) {
 	if len(rows) > 0 {
 		p.Table([]string{"FILES", "NODE", "FIRST", "LAST", "ROWS|ENTRIES", "GAPS", "DAMAGE"}, rows)
 	}
-	rows = nil
+}
+
+func showNodeChainTable(p *command.Page, v *verification) {
+	var rows [][]string
 	for _, n := range v.Nodes {
 		rows = append(rows, []string{n.Endpoint, n.Node, humanize.FormatUint(n.Last), n.Chain, n.Problem})
 	}
 	if len(rows) > 0 {
 		p.Table([]string{"ENDPOINT", "NODE", "LAST", "CHAIN|CHAIN HASH", "PROBLEM"}, rows)
 	}
+}
+
+// showVerificationFindings prints the findings for each directory or file, and then those from comparing them.
+func showVerificationFindings(p *command.Page, v *verification) {
 	for _, report := range v.Reports {
 		showReport(p, report)
-		if !v.checkpointsChecked && report.Erased+report.Cut > 0 {
+		hasErasedNames := report.Erased > 0
+		hasDeletedEntries := report.Cut > 0
+		if !v.checkpointsChecked && (hasErasedNames || hasDeletedEntries) {
 			p.Line("note: %s: use --public-key to prove that the cluster itself deleted entries or erased names",
 				command.Sanitise(report.Dir))
 		}
@@ -432,11 +462,6 @@ func showVerification(p *command.Page, v *verification) {
 	for _, g := range v.Gaps {
 		p.Line("gap: %s are in none of the files", g)
 	}
-	state := v.State
-	if state == "whole" {
-		state = p.ChooseWording("whole|intact")
-	}
-	p.Line("%s", state)
 }
 
 // showCompacted notes how many entries compaction has removed, which the report counts as Folded.

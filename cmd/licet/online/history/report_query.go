@@ -21,6 +21,9 @@ import (
 	"github.com/licet/licet/internal/report/replay"
 )
 
+// This file has the steps that all `licet report` commands share: reading the query from the flags, running it on the
+// cluster or on local audit files, and printing the result.
+
 // The bounds of --within and --idle.
 const (
 	minFlagDuration = time.Nanosecond
@@ -43,7 +46,7 @@ func readQuery(s *command.Session) (query reports.Question, err error) {
 	query.By, query.Per, groupingErr = readReportGrouping(s, query.Kind)
 	query.Within, withinErr = s.Duration("within", replay.DefaultWithin, minFlagDuration, maxFlagDuration)
 	query.Idle, idleErr = s.Duration("idle", reports.DefaultIdle, minFlagDuration, maxFlagDuration)
-	// Check --picture now, so that a bad file name fails before the report is computed.
+	// Check the chart's file (--picture) now, so that a bad name fails before the report is computed.
 	_, chartErr = readChartFormat(s)
 	query.Zone, zoneErr = readZone(s)
 	userErr := applyReportUserFlag(s, &query)
@@ -110,7 +113,8 @@ func readZone(s *command.Session) (zone *time.Location, err error) {
 	return zone, err
 }
 
-// readSpan reads the period, the pool and the product that a report covers.
+// readSpan reads the period, the pool and the product that a report covers. It also checks the names in --vendor and
+// --server.
 func readSpan(s *command.Session) (span core.Span, err error) {
 	span = core.Span{Pool: s.String("pool"), Product: s.String("product")}
 	for _, flag := range []string{"pool", "product", "vendor", "server"} {
@@ -143,22 +147,29 @@ func reportAction(show func(*command.Session, reports.Question, *reports.Answer)
 			return err
 		}
 		answer, err := runQuery(s, query)
-		switch fault, known := errors.AsType[*core.Fault](err); {
-		case s.Ctx().Err() != nil:
+		if s.Ctx().Err() != nil {
 			return command.Failf(command.ExitInternal, "Choose a shorter period with --from, or one pool with --pool.",
 				"the report was interrupted")
-		case known:
-			advice := reportFaults[fault.Code]
-			return command.Failf(cmp.Or(advice.exit, command.ExitInternal), advice.next, "%v", fault)
-		case client.CodeOf(err) == apiv1.CodeRouteNotFound:
-			return command.Failf(command.ExitNotFound,
-				"Use an upgraded node, or run `licet audit export` and use --file.",
-				"this node's version does not support reports")
-		case err != nil:
-			return err
+		}
+		if err != nil {
+			return adviseOnReportError(err)
 		}
 		return show(s, query, answer)
 	}
+}
+
+// adviseOnReportError adds an exit status and a next step to the errors that it knows.
+func adviseOnReportError(err error) error {
+	if fault, ok := errors.AsType[*core.Fault](err); ok {
+		advice := reportFaults[fault.Code]
+		return command.Failf(cmp.Or(advice.exit, command.ExitInternal), advice.next, "%v", fault)
+	}
+	if client.CodeOf(err) == apiv1.CodeRouteNotFound {
+		return command.Failf(command.ExitNotFound,
+			"Use an upgraded node, or run `licet audit export` and use --file.",
+			"this node's version does not support reports")
+	}
+	return err
 }
 
 // runQuery computes a report from the files of --dir or --file, or else requests it from the cluster.

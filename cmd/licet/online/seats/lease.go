@@ -19,7 +19,7 @@ import (
 
 const aboutOptionalLease = "You can leave out LEASE if the handle comes from `licet checkout --handle-file`."
 
-// Lease is `licet lease`.
+// Lease is `licet lease`. A lease is a checkout of seats. Its holder proves ownership with a secret, the handle.
 func Lease() *cli.Command {
 	return command.Group("lease", "see who has seats, and renew or revoke leases",
 		command.Verb{
@@ -65,24 +65,27 @@ func readID(s *command.Session, argName string) (uint64, error) {
 
 func leaseList(s *command.Session) error {
 	pool := s.String("pool")
-	if len(s.Args) > 0 {
+	hasArgument := len(s.Args) > 0
+	if hasArgument {
 		if s.IsSet("pool") || s.Args[0] == "" {
 			return s.Usagef("name one pool, either as POOL or with --pool")
 		}
 		pool = s.Args[0]
 	}
 	all, err := readLeases(s, pool)
-	if err == nil && len(all.Value.Leases) == 0 && len(s.Args) > 0 && !seatrequest.PoolExists(s, pool) {
-		// The argument is not a pool, so try it as the name of a product.
-		all, err = leasesOfProduct(s, pool)
-	}
 	if err != nil {
 		return err
+	}
+	if hasArgument && len(all.Value.Leases) == 0 && !seatrequest.PoolExists(s, pool) {
+		// The argument is not a pool, so try it as the name of a product.
+		if all, err = leasesOfProduct(s, s.Args[0]); err != nil {
+			return err
+		}
 	}
 	return command.PrintAnswer(s, all, showLeases)
 }
 
-// readLeases reads the leases that --user and --project select, in one pool or with "" in all.
+// readLeases reads the leases that --user and --project select. An empty pool means all pools.
 func readLeases(s *command.Session, pool string) (*client.Answer[apiv1.LeaseList], error) {
 	page := client.LeasePage{Pool: pool, User: s.String("user"), Project: s.String("project")}
 	for _, flag := range []string{"pool", "user", "project"} {
@@ -101,6 +104,7 @@ func readLeases(s *command.Session, pool string) (*client.Answer[apiv1.LeaseList
 	})
 }
 
+// leasesOfProduct reads the leases of all pools, and keeps those of one product.
 func leasesOfProduct(s *command.Session, product string) (*client.Answer[apiv1.LeaseList], error) {
 	all, err := readLeases(s, "")
 	if err != nil {
@@ -110,7 +114,7 @@ func leasesOfProduct(s *command.Session, product string) (*client.Answer[apiv1.L
 	if len(all.Value.Leases) == 0 {
 		s.Note("nobody has a seat of a pool or product called %s", product)
 	}
-	all.Raw, err = json.Marshal(all.Value)
+	all.Raw, err = json.Marshal(all.Value) // the JSON output prints Raw, so it must be filtered too
 	return all, err
 }
 
@@ -171,6 +175,7 @@ func leaseRenew(s *command.Session) error {
 	})
 }
 
+// printLeaseEnded prints the answer to a request that ends a lease. If the request has failed with err, it returns err.
 func printLeaseEnded(s *command.Session, a *client.Answer[apiv1.LeaseEnded], err error) error {
 	if err != nil {
 		return err
@@ -190,10 +195,10 @@ func describeLeaseEnd(answer *client.Answer[apiv1.LeaseEnded]) string {
 	switch result := answer.Value; {
 	case answer.DryRun:
 		return fmt.Sprintf("Lease %d would end.", result.Lease)
-	case result.EndsBy != nil:
+	case result.EndsBy != nil: // an isolated node may still be extending the lease
 		return fmt.Sprintf("Lease %d will end when %s is reachable again, or at %s at the latest.", result.Lease,
 			command.Sanitise(result.WaitsFor), humanize.FormatTime(*result.EndsBy))
-	case result.HeldUntil != nil:
+	case result.HeldUntil != nil: // the job may still be using a shared resource, such as a test rig
 		return fmt.Sprintf("Lease %d has ended. Its seats become free when its job stops, or at %s at the latest. "+
 			"If the job has already stopped, `licet lease revoke %[1]d --force` frees them now.",
 			result.Lease, humanize.FormatTime(*result.HeldUntil))

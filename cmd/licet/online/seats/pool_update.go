@@ -51,13 +51,15 @@ func poolToChange(s *command.Session) (string, error) {
 	return s.String("name"), nil
 }
 
+// poolUpdate is the action of `licet pool update`.
 func poolUpdate(s *command.Session) error {
 	// LegacyOutput means that the command was called by its old name, `licet pool change`, which also takes a file.
 	if s.LegacyOutput && len(s.Args) > 0 && isPoolFile(s.Args[0]) {
 		return replaceFromFile(s)
 	}
-	noFlags := !slices.ContainsFunc(s.LocalFlagNames(), func(flag string) bool { return flag != "dry-run" })
-	if len(s.Args) > 0 && isPoolFile(s.Args[0]) && noFlags {
+	isChange := func(flag string) bool { return flag != "dry-run" }
+	hasChanges := slices.ContainsFunc(s.LocalFlagNames(), isChange)
+	if len(s.Args) > 0 && isPoolFile(s.Args[0]) && !hasChanges {
 		return command.Usagef("To update a pool from a file, use `licet pool apply -f FILE`.",
 			"%s: %.80s is not the name of a pool", s.Name(), s.Args[0])
 	}
@@ -65,22 +67,29 @@ func poolUpdate(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	if !s.LegacyOutput && noFlags {
+	if !s.LegacyOutput && !hasChanges {
 		return s.Usagef("nothing to change; pass a flag, or run `licet pool edit %s` to open the pool in an editor",
 			pool)
 	}
-	// If the contract has too few seats of one of several products, the error suggests a cap for that product.
-	needsCap := false
+	return applyFlagsToPool(s, pool)
+}
+
+// applyFlagsToPool changes the settings that the flags name, and prints the result.
+func applyFlagsToPool(s *command.Session, pool string) error {
+	capCouldHelp := false
 	update, err := updatePool(s, pool, func(c *client.Client, current apiv1.Pool) (apiv1.PoolDefinition, error) {
 		before := deepCopy(current.Definition)
 		err := poolfile.FromFlags(s, &current.Definition)
 		if err == nil {
 			noteUnknownGroups(s, c, before, current.Definition)
 		}
-		needsCap = len(current.Definition.Products) > 1 && current.Units == ""
+		countsSeats := current.Units == "" // and not units that all of its products draw on
+		capCouldHelp = countsSeats && len(current.Definition.Products) > 1
 		return current.Definition, err
 	})
-	if needsCap {
+	if capCouldHelp {
+		// If err says that the contract has too few seats of one product, suggest limiting only that product. Any
+		// other err, including nil, stays as it is.
 		err = adviseOnRemainingSeats(err, func(product, free string) string {
 			return "Cap the product with `--product " + product + "=" + free + "`, or ask the vendor for more."
 		})
@@ -119,7 +128,8 @@ type updateResult struct {
 
 func (u updateResult) changes() []noun.Change { return poolChanges(u.before, u.Value.Pool.Definition) }
 
-// poolChanges compares two definitions. It spells out the fields whose absence has a meaning.
+// poolChanges compares two definitions. It first fills in the defaults of optional fields, so that an omitted field
+// doesn't differ from one that is set to its default.
 func poolChanges(before, after apiv1.PoolDefinition) []noun.Change {
 	for _, d := range []*apiv1.PoolDefinition{&before, &after} {
 		d.Follow = new(noun.FollowsContracts(*d))
@@ -175,7 +185,8 @@ func deepCopy(d apiv1.PoolDefinition) (copied apiv1.PoolDefinition) {
 	return copied
 }
 
-// printUpdate prints the old and the new values. details prints what scripts get instead.
+// printUpdate prints the old and the new values. details prints what scripts get instead. err is the update's error;
+// if there is one, printUpdate only returns it.
 func printUpdate(s *command.Session, u updateResult, err error, details func(*command.Page, apiv1.PoolChange)) error {
 	if err != nil {
 		return err
@@ -202,8 +213,9 @@ func showUpdate(p *command.Page, u updateResult) {
 
 // noteAllowList warns if an update creates or removes an allow list, because that affects all users.
 func noteAllowList(p *command.Page, subject string, before, after *apiv1.Restriction) {
-	hadList := len(noun.Included(cmp.Or(before, new(apiv1.Restriction)))) > 0
-	hasList := len(noun.Included(cmp.Or(after, new(apiv1.Restriction)))) > 0
+	hasAllowList := func(r *apiv1.Restriction) bool { return r != nil && len(noun.Included(r)) > 0 }
+	hadList := hasAllowList(before)
+	hasList := hasAllowList(after)
 	switch {
 	case hasList && !hadList:
 		p.Line("Warning: with an allow list, %s is closed to everybody who is not on it.", subject)

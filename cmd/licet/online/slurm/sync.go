@@ -1,8 +1,8 @@
 // Package slurm is `licet slurm sync`, which makes Slurm keep a job pending until its seats are free.
 //
-// Slurm starts a job if a license's total, less what its running jobs requested and less what is
-// reserved, covers the job's request. So licet reserves in Slurm whatever Slurm's jobs can't get.
-// Lowering the total instead would make sbatch reject jobs.
+// Slurm counts licenses itself, and starts a job if enough of them are neither in use by its jobs nor reserved. It
+// doesn't know about seats that are used outside Slurm, so licet reserves those in Slurm. For example, if desktops
+// have 3 of 10 seats, licet reserves 3. Lowering Slurm's total instead would make sbatch reject large jobs.
 package slurm
 
 import (
@@ -83,33 +83,45 @@ func run(s *command.Session) error {
 // parseLicenses reads arguments of the form LICENSE[=POOL[/PRODUCT]].
 func parseLicenses(args []string) (licenses []license, err error) {
 	for _, arg := range args {
-		name, target, mapped := strings.Cut(arg, "=")
-		// A license from Slurm's database is called NAME@SERVER.
-		local, server, remote := strings.Cut(name, "@")
-		if !mapped {
-			target = local
-		}
-		pool, product, hasProduct := strings.Cut(target, "/")
-		// Valid names have none of the characters that separate values in Slurm's commands.
-		err = signed.CheckName("LICENSE", local)
-		if err == nil && remote {
-			err = signed.CheckName("LICENSE", server)
-		}
-		if err == nil {
-			err = signed.CheckName("POOL", pool)
-		}
-		if err == nil && hasProduct {
-			err = signed.CheckName("PRODUCT", product)
-		}
+		parsed, err := parseLicense(arg)
 		if err != nil {
 			return nil, err
 		}
-		if slices.ContainsFunc(licenses, func(l license) bool { return l.Name == name }) {
-			return nil, fmt.Errorf("the license %s is named twice", name)
+		if slices.ContainsFunc(licenses, func(l license) bool { return l.Name == parsed.Name }) {
+			return nil, fmt.Errorf("the license %s is named twice", parsed.Name)
 		}
-		licenses = append(licenses, license{Name: name, Pool: pool, Product: product})
+		licenses = append(licenses, parsed)
 	}
 	return licenses, nil
+}
+
+// parseLicense reads one argument. It checks each name in it, which also keeps out the characters that separate
+// values in Slurm's commands.
+func parseLicense(arg string) (license, error) {
+	name, poolAndProduct, hasPool := strings.Cut(arg, "=")
+	// A license from Slurm's database is called NAME@SERVER.
+	shortName, server, hasServer := strings.Cut(name, "@")
+	if err := signed.CheckName("LICENSE", shortName); err != nil {
+		return license{}, err
+	}
+	if hasServer {
+		if err := signed.CheckName("LICENSE", server); err != nil {
+			return license{}, err
+		}
+	}
+	if !hasPool {
+		poolAndProduct = shortName
+	}
+	pool, product, hasProduct := strings.Cut(poolAndProduct, "/")
+	if err := signed.CheckName("POOL", pool); err != nil {
+		return license{}, err
+	}
+	if hasProduct {
+		if err := signed.CheckName("PRODUCT", product); err != nil {
+			return license{}, err
+		}
+	}
+	return license{Name: name, Pool: pool, Product: product}, nil
 }
 
 // syncRepeatedly syncs until the program is stopped. It prints only what differs from the previous sync.
@@ -162,6 +174,7 @@ func syncAll(s *command.Session, pools *poolReader, licenses []license) (synced 
 			continue
 		}
 		l.Total = total
+		// countSeats fills in l.Free, l.Held and l.Reserved. If it fails, reserve everything, so that no job starts.
 		if err := l.countSeats(pools, slurm); err != nil {
 			l.Reserved = l.Total
 			l.Note = "free seats unknown"
@@ -179,7 +192,7 @@ func syncAll(s *command.Session, pools *poolReader, licenses []license) (synced 
 
 // licenseError adds the license to an error, and keeps the error's exit status and next step.
 func licenseError(l license, what string, err error) error {
-	f, _ := command.AsFailure(err) // the JSON is not needed
+	f, _ := command.AsFailure(err)
 	detail := fmt.Sprintf("license %s: %s: %s", l.Name, what, f.Detail)
 	return &command.Failure{Exit: f.Exit, Code: f.Code, Detail: detail, Next: f.Next}
 }
@@ -189,7 +202,7 @@ func joinFailures(failures []error) error {
 	if len(failures) == 0 {
 		return nil
 	}
-	f, _ := command.AsFailure(failures[0]) // the JSON is not needed
+	f, _ := command.AsFailure(failures[0])
 	return &command.Failure{Exit: f.Exit, Code: f.Code, Detail: errors.Join(failures...).Error(), Next: f.Next}
 }
 

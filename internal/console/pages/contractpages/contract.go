@@ -16,6 +16,9 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
+// A contract expires at Expiry, but keeps working during a grace period until Ends. After that it is Ended. A vendor
+// renews a contract either with a new revision (Next), or with another contract, which makes the old one Replaced.
+
 // ContractsPage lists the contracts.
 func ContractsPage(req *web.Request) (*ui.Page, error) {
 	page := &ui.Page{
@@ -26,26 +29,33 @@ func ContractsPage(req *web.Request) (*ui.Page, error) {
 	page.Actions = append(req.LoadContractLink(), req.LinksIf(roles.MayReadVendorKeys, vendorLink)...)
 	hostLink := ui.Link{Text: "Host a customer", URL: "/new/customer"}
 	page.Actions = append(page.Actions, req.LinksIf(roles.MayAdminister, hostLink)...)
+	const stateColumn = 1
 	table := page.AddTable("All contracts", "No contract is loaded yet.",
-		slices.Insert(noun.ContractColumns.Titles(), 1, ui.StateHeading)...)
+		slices.Insert(noun.ContractColumns.Titles(), stateColumn, ui.StateHeading)...)
 	web.FillTable(req, table, "after", web.RowsPerPage, func(after string, limit int) (string, error) {
 		resp, err := req.Client.Contracts(req.Ctx, client.ContractPage{After: after, Limit: limit}, web.LocalRead)
 		if err != nil {
 			return "", err
 		}
 		for _, contract := range resp.Value.Contracts {
-			row := slices.Insert(noun.ContractColumns.Values(contract), 1, any(contractState(req, contract)))
-			req.AddRow(table, row).URL = ui.Path("contracts", contract.ID)
+			row := slices.Insert(noun.ContractColumns.Values(contract), stateColumn, any(contractState(req, contract)))
+			nameCell := req.AddRow(table, row)
+			nameCell.URL = ui.Path("contracts", contract.ID)
 		}
 		return resp.Value.Next, nil
 	})
 	return page, nil
 }
 
-// renewsWithoutGap reports whether the contract's next revision starts by the end of its grace period, which lasts
-// from Expiry until Ends.
+// renewsWithoutGap reports whether the contract's next revision starts by the end of its grace period.
 func renewsWithoutGap(contract apiv1.Contract) bool {
 	return contract.Next != nil && !contract.Next.Start.After(contract.Ends)
+}
+
+// needsNewCopy reports whether the vendor must sign the contract again, because the signing key was revoked, or
+// because the cluster can't prove that the contract was issued for it.
+func needsNewCopy(contract apiv1.Contract) bool {
+	return contract.VendorKeyRevoked || contract.Unproven
 }
 
 // contractState returns a badge for the contract's most urgent state.
@@ -58,7 +68,7 @@ func contractState(req *web.Request, contract apiv1.Contract) ui.Cell {
 		state = "expired"
 	case contract.OverAllocated:
 		state = "over-allocated"
-	case contract.VendorKeyRevoked || contract.Unproven:
+	case needsNewCopy(contract):
 		return ui.BadgeCell("Needs a new copy", "warn")
 	case contract.Waits:
 		state = "not started"
@@ -70,7 +80,8 @@ func contractState(req *web.Request, contract apiv1.Contract) ui.Cell {
 	return ui.Cell{Text: state}.AsBadge()
 }
 
-// NoteContracts says what is wrong with contracts. Those that expire on the same day without a renewal share a note.
+// NoteContracts adds a note (a banner on the page) for each problem of the contracts. Contracts that will expire on
+// the same day without a renewal share one note.
 func NoteContracts(req *web.Request, page *ui.Page, contracts ...apiv1.Contract) {
 	var expiring []apiv1.Contract
 	for _, contract := range contracts {
@@ -80,7 +91,8 @@ func NoteContracts(req *web.Request, page *ui.Page, contracts ...apiv1.Contract)
 		if !contract.Ended && !hasSuccessor && expiresSoon {
 			expiring = append(expiring, contract)
 		}
-		noteContract(req, page, contract)
+		noteLapsedTerm(req, page, contract)
+		noteContractDefects(req, page, contract)
 	}
 	slices.SortStableFunc(expiring, func(a, b apiv1.Contract) int { return a.Expiry.Compare(b.Expiry) })
 	lastDay := func(x apiv1.Contract) string { return humanize.LastDayWithGrace(x.Expiry, x.Ends) }
@@ -122,8 +134,8 @@ func NoteExpired(req *web.Request, page *ui.Page, level string, contract apiv1.C
 		contract.ID, humanize.LastDay(contract.Expiry), gracePeriodClause(contract))
 }
 
-// noteContract adds notes if a contract has expired, is renewed too late, is over-allocated or needs a new copy.
-func noteContract(req *web.Request, page *ui.Page, contract apiv1.Contract) {
+// noteLapsedTerm adds a note if a contract has expired, or if its renewal starts too late.
+func noteLapsedTerm(req *web.Request, page *ui.Page, contract apiv1.Contract) {
 	switch timeLeft := contract.Expiry.Sub(req.Now); {
 	case contract.Replaced:
 		// Another contract has taken over, so the expiry doesn't matter.
@@ -140,12 +152,16 @@ func noteContract(req *web.Request, page *ui.Page, contract apiv1.Contract) {
 			"Contract %s expired on %s. It keeps working until its grace period ends on %s.",
 			contract.ID, humanize.LastDay(contract.Expiry), humanize.LastDay(contract.Ends))
 	}
+}
+
+// noteContractDefects adds notes if a contract is over-allocated or needs a new copy.
+func noteContractDefects(req *web.Request, page *ui.Page, contract apiv1.Contract) {
 	if contract.OverAllocated {
 		totalsLink := ui.Link{Text: "View totals", URL: ui.Path("contracts", contract.ID), Subject: contract.ID}
 		page.AddNote("fail", []ui.Link{totalsLink}, "More is allocated than contract %s allows. "+
 			"Reduce the allocations of its instances or the sizes of its pools.", contract.ID)
 	}
-	if contract.VendorKeyRevoked || contract.Unproven {
+	if needsNewCopy(contract) {
 		fault := "is signed with a revoked key"
 		if contract.Unproven {
 			fault = "was issued for another license server"
@@ -195,7 +211,8 @@ func ContractPage(req *web.Request) (*ui.Page, error) {
 // addContractUserTable lists the named-user licenses by area. query selects the contract in the table's links.
 func addContractUserTable(req *web.Request, page *ui.Page, contract apiv1.Contract, query string) {
 	table := page.AddTable("Users", "", noun.ContractAreaColumns.Titles()...)
-	if totals, err := req.Client.ContractTotals(req.Ctx, contract.ID, web.LocalRead); !table.ShowError(err) {
+	totals, err := req.Client.ContractTotals(req.Ctx, contract.ID, web.LocalRead)
+	if failed := table.ShowError(err); !failed {
 		for _, area := range noun.ContractAreasOf(contract, totals.Value.Areas) {
 			if contract.Ended {
 				area.Free = 0
@@ -214,7 +231,8 @@ func addContractUserTable(req *web.Request, page *ui.Page, contract apiv1.Contra
 func addContractProductTable(req *web.Request, page *ui.Page, contract apiv1.Contract, query string) {
 	table := page.AddTable("Products", "", noun.ContractProductColumns.Titles()...)
 	for _, product := range noun.ContractProductsOf(contract) {
-		req.AddRow(table, noun.ContractProductColumns.Values(product)).URL = ui.Path("products", product.Name)
+		nameCell := req.AddRow(table, noun.ContractProductColumns.Values(product))
+		nameCell.URL = ui.Path("products", product.Name)
 	}
 	table.Actions = slices.Concat(req.LinksIf(roles.MayList, ui.Link{Text: "View pools", URL: "/pools" + query}),
 		req.LinksIf(roles.MayManagePools, ui.Link{Text: "Create a pool", URL: "/new/pool" + query}))
@@ -223,7 +241,8 @@ func addContractProductTable(req *web.Request, page *ui.Page, contract apiv1.Con
 // addContractContactTable shows where the contract's notifications go.
 func addContractContactTable(req *web.Request, page *ui.Page, contract apiv1.Contract) {
 	table := page.AddTable("Contact address", "")
-	if contact, err := req.Client.Responsible(req.Ctx, contract.ID, web.LocalRead); !table.ShowError(err) {
+	contact, err := req.Client.Responsible(req.Ctx, contract.ID, web.LocalRead)
+	if failed := table.ShowError(err); !failed {
 		table.AddFact("Notifications go to", contact.Value.Address)
 	}
 	editLink := ui.Link{Text: "Edit the address", URL: ui.Path("contracts", contract.ID, "responsible")}

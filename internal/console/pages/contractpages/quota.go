@@ -16,7 +16,8 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
-// The kinds of line in a quota (ShareLine.Of).
+// A quota (apiv1.Share) has one line for each thing that it limits. In a line, Share is the limit, Taken is how much
+// the site uses, and Of is one of these kinds.
 const (
 	areaLine    = "area"    // limits the named users in an area
 	productLine = "product" // limits the seats of a product
@@ -132,7 +133,8 @@ func EditQuotaForm(req *web.Request) (*ui.Form, error) {
 
 	// The context of Preview makes PutShare a dry run.
 	form.Preview = func(ctx context.Context) ([]string, error) {
-		// Include the empty lines, so that the response also says how much of them the site uses.
+		// The response reports the usage only of the lines that were sent. So send the zeros too, to be able to warn
+		// if the site uses something whose quota would become 0.
 		change := apiv1.ShareChange{Areas: areas.withZeros(), Products: products.withZeros()}
 		resp, err := req.Client.PutShare(ctx, contract.ID, quota.Site, change)
 		if err != nil {
@@ -182,37 +184,46 @@ func (lines quotaLines) withZeros() apiv1.Quantities {
 // addQuotaFields adds a number field for each area and product of the contract or the quota. It returns the numbers
 // that the fields write into.
 func addQuotaFields(form *ui.Form, contract *apiv1.Contract, quota apiv1.Share) (areas, products quotaLines) {
-	add := func(lines quotaLines, kind, name, label string, purchased uint64) {
-		lines[name] = new(uint64)
-		isThisLine := func(l apiv1.ShareLine) bool { return l.Of == kind && l.Name == name }
-		if i := slices.IndexFunc(quota.Lines, isThisLine); i >= 0 {
-			*lines[name] = quota.Lines[i].Share
-		}
-		field := kind + "s." + name // such as "products.cad"
-		ui.AddNumber(form, field, label+name, lines[name]).LimitRange(0, signed.MaxQuantity).
-			SetHint(fmt.Sprintf("The contract has %d.", purchased))
-	}
 	areas, products = quotaLines{}, quotaLines{}
 	for _, name := range ui.SortedKeys(contract.Areas) {
-		if limit := contract.Areas[name].Max; limit > 0 {
-			add(areas, areaLine, name, "Users in ", limit)
+		if purchased := contract.Areas[name].Max; purchased > 0 {
+			areas[name] = addQuotaField(form, quota, areaLine, name, purchased)
 		}
 	}
 	for _, name := range ui.SortedKeys(contract.Products) {
-		if limit := contract.Products[name].Quantity; limit > 0 {
-			add(products, productLine, name, "Seats of ", limit)
+		if purchased := contract.Products[name].Quantity; purchased > 0 {
+			products[name] = addQuotaField(form, quota, productLine, name, purchased)
 		}
 	}
-	// A line stays even if the contract's present revision has nothing for it.
+	// The quota may also limit areas and products that the contract no longer has.
+	const nonePurchased = 0
 	for _, line := range quota.Lines {
 		switch {
 		case line.Of == areaLine && areas[line.Name] == nil:
-			add(areas, areaLine, line.Name, "Users in ", 0)
+			areas[line.Name] = addQuotaField(form, quota, areaLine, line.Name, nonePurchased)
 		case line.Of != areaLine && products[line.Name] == nil:
-			add(products, productLine, line.Name, "Seats of ", 0)
+			products[line.Name] = addQuotaField(form, quota, productLine, line.Name, nonePurchased)
 		}
 	}
 	return areas, products
+}
+
+// addQuotaField adds the field for one area or product, filled in with its current limit. It returns the number that
+// the field writes into.
+func addQuotaField(form *ui.Form, quota apiv1.Share, kind, name string, purchased uint64) *uint64 {
+	var limit uint64
+	isThisLine := func(l apiv1.ShareLine) bool { return l.Of == kind && l.Name == name }
+	if i := slices.IndexFunc(quota.Lines, isThisLine); i >= 0 {
+		limit = quota.Lines[i].Share
+	}
+	fieldPrefix, labelPrefix := "products.", "Seats of "
+	if kind == areaLine {
+		fieldPrefix = "areas."
+		labelPrefix = "Users in "
+	}
+	ui.AddNumber(form, fieldPrefix+name, labelPrefix+name, &limit).LimitRange(0, signed.MaxQuantity).
+		SetHint(fmt.Sprintf("The contract has %d.", purchased))
+	return &limit
 }
 
 // suggestSites suggests the sites that have pools or instances of a contract.

@@ -16,17 +16,21 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
+// A named user is dormant if they haven't logged in to an instance (an installation of an application) for some days.
+// Blocking them frees their license. An administrator can do that once, or set a rule that does it every night.
+
 // suggestedDays is the default number of days without a login, for an instance without a dormancy rule.
 const suggestedDays = 90
 
 const dormantEffect = "A dormant user is unblocked at their next login, if a license is free."
 
-// addDaysField adds the field for the days without a login.
+// addDaysField adds the field for the days without a login. It gives the same message for every invalid input.
 func addDaysField(form *ui.Form, into *uint32) {
 	field := ui.AddNumber(form, "days", "Days without a login", into).Require()
 	parseNumber := field.Parse
 	field.Parse = func(input string) (problem string) {
-		if parseNumber(input) != "" || *into == 0 || *into > accounts.MaxDormantDays {
+		numberProblem := parseNumber(input) // stores the number in *into
+		if numberProblem != "" || *into == 0 || *into > accounts.MaxDormantDays {
 			return fmt.Sprintf("Enter a whole number from 1 to %d.", accounts.MaxDormantDays)
 		}
 		return ""
@@ -54,18 +58,24 @@ func DormantPage(req *web.Request) (*ui.Page, error) {
 		page.Actions = append(req.LinksIf(roles.MayKeepAccounts, removeLink), page.Actions...)
 	}
 	addDaysField(page.Filter, &days)
-	if !page.Filter.ParseQuery(req.Query) {
-		return page, nil
+	isValid := page.Filter.ParseQuery(req.Query) // sets days
+	if !isValid {
+		return page, nil // the filter shows the error
 	}
-	page.Actions = append(req.LinksIf(roles.MayKeepAccounts,
+	userActions := req.LinksIf(roles.MayKeepAccounts,
 		ui.Link{Text: "Block dormant users", URL: base + "/dormant/block" + ui.QueryString("days", fmt.Sprint(days))},
-		ui.Link{Text: "Exempt a user", URL: base + "/dormant/exempt"}), page.Actions...)
+		ui.Link{Text: "Exempt a user", URL: base + "/dormant/exempt"})
+	page.Actions = append(userActions, page.Actions...)
+	addDormantUserTable(req, page, instance.Serial, days)
+	return page, nil
+}
 
+func addDormantUserTable(req *web.Request, page *ui.Page, serial uint64, days uint32) {
 	table := page.AddTable("Active users who haven't logged in for "+humanize.Plural(days, "day"),
 		"No users found.", noun.AccountColumns.Titles()...)
 	web.FillTable(req, table, "after", web.RowsPerPage, func(after string, limit int) (string, error) {
 		query := client.AccountPage{After: after, Limit: limit}
-		resp, err := req.Client.Accounts(req.Ctx, instance.Serial, query, client.DormantFor(days), web.LocalRead)
+		resp, err := req.Client.Accounts(req.Ctx, serial, query, client.DormantFor(days), web.LocalRead)
 		if err != nil {
 			return "", err
 		}
@@ -75,7 +85,6 @@ func DormantPage(req *web.Request) (*ui.Page, error) {
 		}
 		return resp.Value.Next, nil
 	})
-	return page, nil
 }
 
 // BlockDormantForm blocks dormant users, either once or every night as a rule.
@@ -104,8 +113,10 @@ func BlockDormantForm(req *web.Request) (*ui.Form, error) {
 		if saveAsRule {
 			return req.Client.SetDormancyRule(ctx, instance.Serial, days)
 		}
-		// Blocking once doesn't edit the instance, so it needs no revision check.
-		return req.Client.BlockDormant(client.WithRevision(ctx, 0), instance.Serial, days)
+		// ctx makes a request fail if the instance has changed since the form was opened. Blocking once doesn't edit
+		// the instance, so turn that check off.
+		const anyRevision = 0
+		return req.Client.BlockDormant(client.WithRevision(ctx, anyRevision), instance.Serial, days)
 	}
 	describeRule := func() string {
 		if saveAsRule {

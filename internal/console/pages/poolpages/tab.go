@@ -28,23 +28,29 @@ func TabPage(fill func(*web.Request, *ui.Page, *apiv1.Pool) error) func(*web.Req
 			Badges: StateCell(*pool).Badges,
 			Lead:   describePool(req, pool),
 		}
-		tabs := []ui.Link{
-			{Text: "Seats and queue"},
-			{Text: "Usage", URL: "/usage"},
-			{Text: "Access rules", URL: "/access"},
-			{Text: "Settings", URL: "/settings"},
-		}
-		for _, tab := range tabs {
-			if route := "/pools/{pool}" + tab.URL; req.CanOpen(route) {
-				tab.URL = ui.Path("pools", pool.Definition.Name) + tab.URL
-				tab.Current = req.Route == route
-				page.Views = append(page.Views, tab)
-			}
-		}
+		addPoolTabLinks(req, page, pool.Definition.Name)
 		return page, fill(req, page, pool)
 	}
 }
 
+// addPoolTabLinks adds a link for each tab that the user may open.
+func addPoolTabLinks(req *web.Request, page *ui.Page, pool string) {
+	tabs := []struct{ title, pathSuffix string }{
+		{"Seats and queue", ""},
+		{"Usage", "/usage"},
+		{"Access rules", "/access"},
+		{"Settings", "/settings"},
+	}
+	for _, tab := range tabs {
+		if route := "/pools/{pool}" + tab.pathSuffix; req.CanOpen(route) {
+			url := ui.Path("pools", pool) + tab.pathSuffix
+			page.Views = append(page.Views, ui.Link{Text: tab.title, URL: url, Current: req.Route == route})
+		}
+	}
+}
+
+// describePool says how full a pool is, and where its seats come from: a vendor's contract, the company's own
+// resources, or another license server that licet monitors.
 func describePool(req *web.Request, pool *apiv1.Pool) string {
 	definition := pool.Definition
 	source := "from contract " + strings.Join(noun.ContractsOf(definition), " and ") +
@@ -85,7 +91,8 @@ func SeatsTab(req *web.Request, page *ui.Page, pool *apiv1.Pool) error {
 
 	table := page.AddTable("Products", "", noun.PoolProductColumns.Titles()...)
 	for _, product := range noun.ProductsOf(*pool) {
-		req.AddRow(table, noun.PoolProductColumns.Values(product)).URL = req.ProductLink(product.Name).URL
+		nameCell := req.AddRow(table, noun.PoolProductColumns.Values(product))
+		nameCell.URL = req.ProductLink(product.Name).URL
 	}
 	return nil
 }
@@ -119,27 +126,36 @@ func SettingsTab(req *web.Request, page *ui.Page, pool *apiv1.Pool) error {
 	editLink := ui.Link{Text: "Edit the settings", URL: base + "/change", Main: true}
 	page.Actions = req.LinksIf(roles.MayManagePools, editLink)
 	for _, set := range form.FieldSets() {
-		table := &ui.Section{Title: cmp.Or(set.Label, "Size and products"), HalfWidth: true, Empty: "Nothing is set."}
-		for _, field := range set.Fields {
-			// A pool can have hundreds of products, so only what is set for them is worth a row.
-			const productsToAddField = "others"
-			isProductField := field.Name == productsToAddField || strings.HasPrefix(field.Name, "products.")
-			isUnsetProductField := isProductField && field.Value == ""
-			isInput := field.Parse != nil
-			if isInput && !isUnsetProductField {
-				table.AddFact(field.Label, field.DisplayValue(field.Value))
-			}
-		}
 		if len(set.Fields) > 0 {
-			page.Sections = append(page.Sections, table)
+			page.Sections = append(page.Sections, settingsTableOf(set))
 		}
 	}
 	if noun.IsFixed(pool.Definition) {
-		page.Sections[0].AddFact("Only operators may change the size and expiry date", "yes")
+		sizeTable := page.Sections[0]
+		sizeTable.AddFact("Only operators may change the size and expiry date", "yes")
 	}
 	addContractTable(req, page, pool)
 	addClosingTable(req, page, pool)
 	return nil
+}
+
+// settingsTableOf shows the values of one group of the form's fields. Only the first group has no label of its own.
+func settingsTableOf(set *ui.FieldSet) *ui.Section {
+	table := &ui.Section{Title: cmp.Or(set.Label, "Size and products"), HalfWidth: true, Empty: "Nothing is set."}
+	for _, field := range set.Fields {
+		takesInput := field.Parse != nil
+		// A pool can have hundreds of products, so their empty fields are left out.
+		if takesInput && !isEmptyProductField(field) {
+			table.AddFact(field.Label, field.DisplayValue(field.Value))
+		}
+	}
+	return table
+}
+
+func isEmptyProductField(field *ui.Field) bool {
+	const productsToAddField = "others"
+	isProductField := field.Name == productsToAddField || strings.HasPrefix(field.Name, "products.")
+	return isProductField && field.Value == ""
 }
 
 // addClosingTable puts the buttons that deactivate and delete a pool at the end of its settings.

@@ -23,6 +23,9 @@ import (
 	"github.com/licet/licet/internal/report/replay"
 )
 
+// This file builds the page that says what to order when contracts are renewed. It covers the products whose seats
+// licet grants, and those of other license servers that licet only monitors. The latter are called features.
+
 // ErrNoProducts says that a page for a renewal would be empty.
 var ErrNoProducts = errors.New("your selection has nothing to renew, or you don't have access to it")
 
@@ -137,7 +140,7 @@ func fillRenewal(req *web.Request, page *ui.Page, selection RenewalOf) error {
 		addNamedUserTable(page, areas)
 		return nil
 	}
-	if slices.ContainsFunc(result.Recommendations, lacksCurves) {
+	if slices.ContainsFunc(result.Recommendations, isFromEarlierVersion) {
 		page.Lead = "This report came from a node with an earlier version, which doesn't recommend seats to drop. " +
 			"Generate it again after the upgrade."
 	} else if len(result.Recommendations) > 0 {
@@ -172,34 +175,46 @@ func renewalTitle(selection RenewalOf, products []*productInfo) string {
 
 // addRenewalDetails adds each product's reasons and charts. Of many monitored features, only the most urgent get them.
 func addRenewalDetails(req *web.Request, page *ui.Page, products []*productInfo, from time.Time, server string) {
-	monitored := 0
+	isLongList := len(products) > shortListLength
+	featuresSeen := 0
 	for _, product := range products {
 		if product.recommendation == nil {
 			continue
 		}
-		isGrantedByLicet := func(pool apiv1.Pool) bool { return pool.Watch == nil }
-		if len(products) > shortListLength && !slices.ContainsFunc(product.pools, isGrantedByLicet) {
-			monitored++
-			if monitored > maxChartedFeatures || !product.needsDecision() {
+		if isLongList && !product.hasUnmonitoredPool() {
+			featuresSeen++
+			if featuresSeen > maxChartedFeatures || !product.needsDecision() {
 				continue
 			}
 		}
-		query := reportQuery{Request: req, Span: core.Span{Product: product.name, From: from}, serverFilter: server}
-		if product.ambiguous {
-			query.vendorFilter = product.vendor
-		}
-		// Only the timeline's figure is needed, so it is drawn on a page that is thrown away.
-		history := &productHistory{productInfo: product, page: new(ui.Page), reportQuery: query}
-		_, advice := product.summary()
-		table := page.AddTable(product.name+": "+strings.ToLower(advice[:1])+advice[1:],
-			"No usage was recorded in this period.")
-		table.Lead = product.explanation()
-		table.Figure = history.addTimeline().Figure
-		if len(product.recommendation.Moves) > 0 {
-			table.Lead += " Move " + reportnoun.Moves(product.recommendation.Moves) + "."
-		}
-		product.addCurves(page, "")
+		addProductRenewalDetails(req, page, product, from, server)
 	}
+}
+
+// hasUnmonitoredPool reports whether licet itself grants any seats of the product.
+func (p *productInfo) hasUnmonitoredPool() bool {
+	return slices.ContainsFunc(p.pools, func(pool apiv1.Pool) bool { return pool.Watch == nil })
+}
+
+// addProductRenewalDetails explains one recommendation. It charts the product's usage since from, and how its pools
+// would have fared with other sizes.
+func addProductRenewalDetails(req *web.Request, page *ui.Page, product *productInfo, from time.Time, server string) {
+	query := reportQuery{Request: req, Span: core.Span{Product: product.name, From: from}, serverFilter: server}
+	if product.ambiguous { // another vendor has a product of the same name
+		query.vendorFilter = product.vendor
+	}
+	// Only the timeline's figure is needed, so it is drawn on a page that is thrown away.
+	history := &productHistory{productInfo: product, page: new(ui.Page), reportQuery: query}
+	_, advice := product.summary()
+	title := product.name + ": " + strings.ToLower(advice[:1]) + advice[1:]
+	table := page.AddTable(title, "No usage was recorded in this period.")
+	table.Lead = product.explanation()
+	table.Figure = history.addTimeline().Figure
+	if len(product.recommendation.Moves) > 0 {
+		table.Lead += " Move " + reportnoun.Moves(product.recommendation.Moves) + "."
+	}
+	const anyPool = ""
+	product.addCurves(page, anyPool)
 }
 
 // serverOf returns the name of a monitored pool's server, or "".
@@ -210,31 +225,41 @@ func serverOf(x apiv1.Pool) string {
 	return x.Watch.Server
 }
 
-// lacksCurves reports whether a recommendation comes from an older version of licet, which didn't simulate other pool
-// sizes against a target.
-func lacksCurves(recommendation recommend.Recommendation) bool {
+// isFromEarlierVersion reports whether a recommendation comes from an older version of licet, which didn't simulate
+// other pool sizes. Such a recommendation has neither a service target nor results for its pools.
+func isFromEarlierVersion(recommendation recommend.Recommendation) bool {
 	if recommendation.Advice == recommend.TooEarly || recommendation.Advice == recommend.Check {
-		return false
+		return false // the current version may have no simulation for these either
 	}
 	hasTarget := recommendation.Target != replay.Target{}
 	return !hasTarget && len(reportnoun.PoolSentences(recommendation)) == 0
 }
 
-// isSelectedBy reports whether a renewal covers the product. A product that consumes the units of another is left
-// out. The report is already filtered by server and vendor, so what is known from the report passes those two filters.
+// isSelectedBy reports whether a renewal covers the product.
 func (p *productInfo) isSelectedBy(selection RenewalOf) bool {
-	vendor, contract := selection.Vendor, selection.Contract
-	onServer := func(pool apiv1.Pool) bool { return serverOf(pool) == selection.Server }
-	inReport := p.recommendation != nil
-	if selection.Server != "" && !inReport && !slices.ContainsFunc(p.pools, onServer) {
+	// Some products aren't ordered themselves, because their seats are paid for with units of another product.
+	if p.contractLine() != p.name {
 		return false
 	}
-	onlyInReport := len(p.pools)+len(p.contracts) == 0
-	vendorMatches := vendor == "" || vendor == p.vendor || onlyInReport
-	isSelected := func(c apiv1.Contract) bool { return c.ID == contract }
-	contractMatches := contract == "" || slices.ContainsFunc(p.contracts, isSelected)
-	consumesOtherUnits := p.contractLine() != p.name
-	return !consumesOtherUnits && vendorMatches && contractMatches
+	return p.passesServerFilter(selection.Server) && p.passesVendorFilter(selection.Vendor) &&
+		p.passesContractFilter(selection.Contract)
+}
+
+func (p *productInfo) passesServerFilter(server string) bool {
+	// The report with the recommendations is already filtered by server.
+	inReport := p.recommendation != nil
+	onServer := func(pool apiv1.Pool) bool { return serverOf(pool) == server }
+	return server == "" || inReport || slices.ContainsFunc(p.pools, onServer)
+}
+
+func (p *productInfo) passesVendorFilter(vendor string) bool {
+	// A product without pools and contracts is known only from the report, which is already filtered by vendor.
+	onlyInReport := len(p.pools) == 0 && len(p.contracts) == 0
+	return vendor == "" || vendor == p.vendor || onlyInReport
+}
+
+func (p *productInfo) passesContractFilter(id string) bool {
+	return id == "" || slices.ContainsFunc(p.contracts, func(c apiv1.Contract) bool { return c.ID == id })
 }
 
 // addOrderTable adds and returns the table of what to order. It also adds the total costs to the page, and names the
@@ -243,6 +268,10 @@ func addOrderTable(req *web.Request, page *ui.Page, products []*productInfo, cur
 	table := page.AddTable("What to order", "", "Product",
 		"Expiry", "You have", "Peak", "You need", "Price", "Per year", "Trade-off", "Certainty")
 	table.FixedOrder = true
+	undecidedText := "see below"
+	if len(products) > shortListLength {
+		undecidedText = "undecided" // in a long list, not every product has details below
+	}
 	var currentCost float64
 	var recommendations []recommend.Recommendation
 	var unpriced []string
@@ -258,11 +287,7 @@ func addOrderTable(req *web.Request, page *ui.Page, products []*productInfo, cur
 			continue
 		}
 		owned := cmp.Or(recommendation.Owned, recommendation.Seats)
-		undecided := "see below"
-		if len(products) > shortListLength {
-			undecided = "undecided"
-		}
-		needed := product.quantityToOrder(undecided)
+		needed := product.quantityToOrder(undecidedText)
 		table.AddRow(name, expiries, owned, recommendation.Peak, ui.Cell{Text: needed, Number: true},
 			priceCell(recommendation.Price, currency),
 			ui.Cell{Text: product.yearlyEffect(), Number: true}, product.tradeOff(), recommendation.Certainty)
@@ -275,7 +300,8 @@ func addOrderTable(req *web.Request, page *ui.Page, products []*productInfo, cur
 	if currentCost > 0 {
 		addRenewalCostTiles(page, currentCost, recommendations, currency)
 	}
-	if len(unpriced) > 0 && req.User.Customer == "" {
+	isHostedCustomer := req.User.Customer != ""
+	if len(unpriced) > 0 && !isHostedCustomer {
 		page.Lead += " No price is set for " + humanize.AbbreviateList(unpriced) + "."
 	}
 	return table
@@ -322,7 +348,7 @@ func (p *productInfo) quantityToOrder(undecided string) string {
 		recommendation.Advice == recommend.Check && recommendation.Drop == 0:
 		return undecided
 	case recommendation.Advice == recommend.Keep && p.basedOnPolling():
-		return "unknown"
+		return "unknown" // polling a monitored server misses its denials, so more seats may be needed
 	case recommendation.Range != nil:
 		return recommendation.Range.String()
 	}

@@ -18,6 +18,9 @@ import (
 	"github.com/licet/licet/internal/report/stats"
 )
 
+// This file has a function for each kind of report in the console. Each runs its report, and fills in a table and the
+// table's chart (Figure). AddRow returns the first cell of the new row, so that the caller can turn it into a link.
+
 // fillUsageReport shows one row per pool, or the hours or days of the selected pool.
 func fillUsageReport(query *reportQuery, table *ui.Section) error {
 	if query.Pool == "" {
@@ -93,7 +96,8 @@ func fillIdleReport(query *reportQuery, table *ui.Section) error {
 		return err
 	}
 	columns := reportnoun.Holders(query.Now)
-	idle := slices.DeleteFunc(result.Holders, func(x report.Holder) bool { return x.Idle == "" })
+	isInUse := func(x report.Holder) bool { return x.Idle == "" } // Idle says why a lease seems idle
+	idle := slices.DeleteFunc(result.Holders, isInUse)
 	table.Head = columns.Titles("") // adds an untitled column for the link that revokes a lease
 	table.Empty = "No seat seems idle."
 	table.Figure = chart.Held(idle, query.Now).Figure()
@@ -124,10 +128,12 @@ func fillForecastReport(query *reportQuery, table *ui.Section) error {
 	return nil
 }
 
+// addForecasts fills a table with the forecast for each pool, which it computes from the pool's daily usage.
 func addForecasts(req *web.Request, table *ui.Section, days []stats.Point) {
 	columns := reportnoun.Forecasts(stats.ByPool)
 	list := stats.Forecasts(days)
-	if req.Query.Has("download") {
+	isSpreadsheet := req.Query.Has("download")
+	if isSpreadsheet {
 		// Leave out the last column, so that the spreadsheet has the same columns as in earlier releases.
 		columns = columns[:len(columns)-1]
 	}
@@ -136,13 +142,20 @@ func addForecasts(req *web.Request, table *ui.Section, days []stats.Point) {
 	table.Figure = chart.Future(days, list)
 	for _, forecast := range list {
 		values := columns.Values(forecast)
-		for i, value := range values {
-			if text, ok := value.(string); ok && !req.Query.Has("download") {
-				values[i] = ui.FormatDatesIn(text)
-			}
+		if !isSpreadsheet {
+			formatDatesInRow(values)
 		}
-		poolCell := req.AddRow(table, values) // the row's first cell
+		poolCell := req.AddRow(table, values)
 		*poolCell = req.LinkCellIf(roles.MayReadPool, forecast.Pool, ui.Path("pools", forecast.Pool))
+	}
+}
+
+// formatDatesInRow rewrites the dates in a row's texts in the console's format.
+func formatDatesInRow(values []any) {
+	for i, value := range values {
+		if text, ok := value.(string); ok {
+			values[i] = ui.FormatDatesIn(text)
+		}
 	}
 }
 
@@ -150,15 +163,17 @@ func addForecasts(req *web.Request, table *ui.Section, days []stats.Point) {
 func fillWhatIfReport(query *reportQuery, table *ui.Section) error {
 	question := report.Question{Kind: "what-if", SeatChanges: replay.DefaultChanges()}
 	result, err := query.run(question)
-	if err == nil && query.extraSize > 0 && len(result.Scenarios) > 0 {
+	if err != nil {
+		return err
+	}
+	if query.extraSize > 0 && len(result.Scenarios) > 0 {
 		// The user wants to try a further size, extraSize. A question can only name differences from the pool's current
 		// size, which the first answer has just revealed, so ask again.
 		currentSize := int64(min(result.Scenarios[0].Size, math.MaxInt32))
 		question.SeatChanges = append(question.SeatChanges, int64(query.extraSize)-currentSize)
-		result, err = query.run(question)
-	}
-	if err != nil {
-		return err
+		if result, err = query.run(question); err != nil {
+			return err
+		}
 	}
 	table.Head = reportnoun.Scenarios.Titles()
 	table.Figure = chart.Unserved(result.Scenarios).Figure()
