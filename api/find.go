@@ -289,7 +289,7 @@ func (s *nameSearch) mayUse(p *seats.Pool, product string) bool {
 	if s.self == "" || !p.Active || !s.call.ownsSeatsIn(s.view, p.Name) {
 		return false
 	}
-	return s.ownDenial(s.call, s.view, p.Name, product) != apiv1.CodeUserBarred
+	return s.simulateOwnCheckout(s.call, s.view, p.Name, product) != apiv1.CodeUserBarred
 }
 
 // searchContracts searches the products of contracts.

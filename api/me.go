@@ -113,7 +113,7 @@ func (s *service) poolFor(c *call, v *fsm.View, pool apiv1.Pool) apiv1.MyPool {
 		return out
 	}
 	for _, product := range slices.Sorted(maps.Keys(definition.Products)) {
-		denial := s.ownDenial(c, v, definition.Name, product)
+		denial := s.simulateOwnCheckout(c, v, definition.Name, product)
 		if denial == apiv1.CodeUserBarred {
 			continue // the access rules exclude the caller from this product
 		}
@@ -128,9 +128,9 @@ func (s *service) poolFor(c *call, v *fsm.View, pool apiv1.Pool) apiv1.MyPool {
 	return out
 }
 
-// ownDenial returns the code with which the caller would be denied a seat, or "" if they would get one. It only
+// simulateOwnCheckout returns the code with which the caller would be denied a seat, or "" if they would get one. It only
 // simulates a checkout, with placeholders for the host and for the hash of the handle.
-func (s *service) ownDenial(c *call, v *fsm.View, pool, product string) apiv1.Code {
+func (s *service) simulateOwnCheckout(c *call, v *fsm.View, pool, product string) apiv1.Code {
 	checkout := &fsmpb.Checkout{
 		Pool:    pool,
 		Product: product,

@@ -485,7 +485,7 @@ func (n *fakeNode) MayResume(uint64) bool { return true }
 
 func (n *fakeNode) Extend(renewal *fsmpb.Renew) *fsmpb.Outcome {
 	v := n.View()
-	o, _ := v.Extend(renewal, seats.Extension{
+	o, _ := v.Extend(renewal, seats.ExtensionInput{
 		Node: n.HomeNodeName(), LeaseMs: n.now.UnixMilli() - v.Clock().PauseMs,
 		WallMs: n.now.UnixMilli(),
 	})

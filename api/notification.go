@@ -64,7 +64,7 @@ func (s *service) getResponsible(c *call) (*response, error) {
 	if err != nil {
 		return nil, err
 	}
-	address, overridden, refusal := v.ContactAddress(id)
+	address, overridden, refusal := v.FindContact(id)
 	if refusal != nil {
 		return nil, problems.FromRefusal(refusal)
 	}

@@ -73,8 +73,8 @@ type callHistory struct {
 	attempts, internalErrors int
 	// inDoubt is the last attempt that may have been carried out.
 	inDoubt *attemptFailure
-	// last is the latest failure. lastProblem is the latest failure that came with a response.
-	last, lastProblem *attemptFailure
+	// last is the latest failure. lastErrorResponse is the latest failure that came with a response.
+	last, lastErrorResponse *attemptFailure
 	// lastIsolated is the latest rejection by a node that can't reach a quorum.
 	lastIsolated *attemptFailure
 	// unreachable maps each endpoint that did not answer to the reason.
@@ -100,7 +100,7 @@ func (h *callHistory) add(endpoint string, failure *attemptFailure) {
 		h.internalErrors++
 	}
 	if failure.Code != CodeUnreachable {
-		h.lastProblem = failure
+		h.lastErrorResponse = failure
 		return
 	}
 	h.addUnreachable(endpoint, failure)
@@ -225,14 +225,14 @@ func (c *Client) scheduleRetry(
 // lacksCA reports whether the client doesn't trust the nodes' CA, so that waiting won't help. At least half of
 // the endpoints must show this, because a single node may just have a wrong certificate.
 func (h *callHistory) lacksCA(c *Client) bool {
-	mayHaveReachedNode := h.lastProblem != nil || h.inDoubt != nil
+	mayHaveReachedNode := h.lastErrorResponse != nil || h.inDoubt != nil
 	return !mayHaveReachedNode && 2*len(h.unknownCA) >= len(c.endpoints)
 }
 
 // minAttemptTime returns how much time must remain to start another attempt. Normally any time will do. But if a write
 // has certainly failed so far, a hasty last attempt could time out, and turn that clear result into an unknown outcome.
 func (h *callHistory) minAttemptTime(r *request, c *Client) time.Duration {
-	certainlyNotApplied := h.lastProblem != nil && h.inDoubt == nil
+	certainlyNotApplied := h.lastErrorResponse != nil && h.inDoubt == nil
 	if r.mutates && certainlyNotApplied {
 		return min(time.Second, c.timeout/4)
 	}
@@ -268,9 +268,9 @@ func (h *callHistory) giveUpError(ctx context.Context, r *request, c *Client) *E
 	if h.inDoubt != nil {
 		return h.outcomeUnknownError(r)
 	}
-	if h.lastProblem != nil {
-		h.lastProblem.Meta.Attempts = h.attempts
-		return h.lastProblem.Error
+	if h.lastErrorResponse != nil {
+		h.lastErrorResponse.Meta.Attempts = h.attempts
+		return h.lastErrorResponse.Error
 	}
 	e := &Error{
 		Code:      CodeUnreachable,
@@ -293,8 +293,8 @@ func (h *callHistory) giveUpError(ctx context.Context, r *request, c *Client) *E
 
 // describeDelay says why the call has not succeeded yet.
 func (h *callHistory) describeDelay(c *Client) string {
-	if h.lastProblem != nil {
-		return h.lastProblem.Detail
+	if h.lastErrorResponse != nil {
+		return h.lastErrorResponse.Detail
 	}
 	return h.describeUnreachable(c)
 }

@@ -108,7 +108,7 @@ func (c *Client) startOver(order *rotation, history *callHistory) (*Client, *rot
 		return c, order // the endpoints are fixed, or the call may not try them again
 	}
 	allUnreachable := len(history.unreachable) >= len(c.endpoints)
-	mayHaveReachedNode := history.lastProblem != nil || history.inDoubt != nil
+	mayHaveReachedNode := history.lastErrorResponse != nil || history.inDoubt != nil
 	if !allUnreachable || mayHaveReachedNode {
 		return c, order
 	}
@@ -188,7 +188,7 @@ func newDial(options Options, members *discovery) func(context.Context, string, 
 	lacksTLS := func(endpoint string) bool { return !strings.HasPrefix(endpoint, "https:") }
 	hasPlainHTTP := slices.ContainsFunc(options.Endpoints, lacksTLS)
 	// The dialer falls back on cached IP addresses when DNS fails. Verified tells it that TLS checks every host.
-	d := &dial.Dialer{Dir: options.MembersDir, Lookup: lookupHost, Verified: !hasPlainHTTP}
+	d := &dial.Dialer{Dir: options.MembersDir, Lookup: lookupHost, AlwaysTLS: !hasPlainHTTP}
 	if members == nil {
 		return d.DialContext
 	}

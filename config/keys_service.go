@@ -2,12 +2,6 @@ package config
 
 import "time"
 
-// These say whether a key in serviceKeys accepts an empty value.
-const (
-	emptyAccepted = true
-	emptyRejected = false
-)
-
 // maxOIDCRoleMappings limits the number of items in oidc.roles.
 const maxOIDCRoleMappings = 64
 
@@ -27,7 +21,7 @@ var serviceKeys = []key{
 		name: "auth.metrics_token_file",
 		doc: "File with a token for Prometheus, which only gives access to /metrics. " +
 			"It must be readable only by its owner.",
-		kind: fileName(func(c *Config) *string { return &c.Auth.MetricsTokenFile }, secretFile, emptyAccepted),
+		kind: fileName(func(c *Config) *string { return &c.Auth.MetricsTokenFile }, secretFile, emptyAllowed),
 	},
 
 	{
@@ -41,13 +35,13 @@ var serviceKeys = []key{
 		name: "oidc.audience",
 		doc: "Audience (aud) that the identity provider's tokens must have. Choose a value that the provider uses " +
 			"only for licet, or licet would also accept tokens meant for other applications.",
-		kind: shortText(func(c *Config) *string { return &c.OIDC.Audience }, emptyAccepted),
+		kind: shortText(func(c *Config) *string { return &c.OIDC.Audience }, emptyAllowed),
 	},
 	{
 		name: "oidc.ca",
 		doc: "PEM file with the CAs that verify the identity provider's certificate. " +
 			"If empty, the system's CAs are used.",
-		kind: fileName(func(c *Config) *string { return &c.OIDC.CA }, publicFile, emptyAccepted),
+		kind: fileName(func(c *Config) *string { return &c.OIDC.CA }, publicFile, emptyAllowed),
 	},
 	{
 		name: "oidc.group_claim", def: "groups",
@@ -66,13 +60,13 @@ var serviceKeys = []key{
 		name: "oidc.client_secret_file",
 		doc: "File with the client secret for signing in. The client's id is oidc.audience. " +
 			"Leave it empty for a public client.",
-		kind: fileName(func(c *Config) *string { return &c.OIDC.ClientSecretFile }, secretFile, emptyAccepted),
+		kind: fileName(func(c *Config) *string { return &c.OIDC.ClientSecretFile }, secretFile, emptyAllowed),
 	},
 	{
 		name: "oidc.login_client_id",
 		doc: "Client id of a separate, public client for `licet login`. If empty, `licet login` uses the client in " +
 			"oidc.audience. Nodes accept tokens for both clients.",
-		kind: shortText(func(c *Config) *string { return &c.OIDC.LoginClientID }, emptyAccepted),
+		kind: shortText(func(c *Config) *string { return &c.OIDC.LoginClientID }, emptyAllowed),
 	},
 	{
 		name: "oidc.roles",

@@ -24,7 +24,7 @@ func (s *State) redateRows() {
 	s.redateSentNotices()
 	s.dropFutureDenials()
 	// Discard unfinished uploads: lists of accounts with a future date, and the parts of a backup.
-	s.accounts().DropStagings(func(_ string, staging accounts.Staging) bool { return staging.LastMs > s.Now.WallMs })
+	s.accounts().DropStagingsWhere(func(_ string, staging accounts.Staging) bool { return staging.LastMs > s.Now.WallMs })
 	s.dropRestoration()
 	s.redateMeta()
 }

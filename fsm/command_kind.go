@@ -36,10 +36,10 @@ type commandKind struct {
 
 	// findTarget returns the objects that the sender's scope must cover.
 	findTarget func(*View, *fsmpb.Body) target
-	// rules returns the revision of the state machine's rules that the command needs.
-	rules func(*fsmpb.Body) uint32
-	// replaced describes the object that the command replaces, and returns that object's current revision.
-	replaced func(*tables, *fsmpb.Body) (what string, revision uint64)
+	// requiredRules returns the revision of the state machine's rules that the command needs.
+	requiredRules func(*fsmpb.Body) uint32
+	// describeReplaced describes the object that the command replaces, and returns that object's current revision.
+	describeReplaced func(*tables, *fsmpb.Body) (what string, revision uint64)
 	// version returns the values that the command can change, before it runs or, if done is true, afterwards.
 	version func(t *tables, body *fsmpb.Body, done bool) *fsmpb.Version
 }
@@ -149,7 +149,7 @@ func (r kindRow[C]) requires(right roles.Right, find func(*View, *C) target) kin
 
 // minRulesFunc names a function that returns the rules revision that a command needs.
 func (r kindRow[C]) minRulesFunc(revision func(*C) uint32) kindRow[C] {
-	r.rules = func(body *fsmpb.Body) uint32 { return revision(r.get(body)) }
+	r.requiredRules = func(body *fsmpb.Body) uint32 { return revision(r.get(body)) }
 	return r
 }
 
@@ -161,7 +161,7 @@ func (r kindRow[C]) minRules(revision uint32) kindRow[C] {
 // checksRevision lets the sender name the revision of the object that they expect to replace, to detect concurrent
 // edits (rule E4). replaced returns a description of the object, which must name no person, and its revision or 0.
 func (r kindRow[C]) checksRevision(replaced func(*tables, *C) (string, uint64)) kindRow[C] {
-	r.replaced = func(t *tables, body *fsmpb.Body) (string, uint64) { return replaced(t, r.get(body)) }
+	r.describeReplaced = func(t *tables, body *fsmpb.Body) (string, uint64) { return replaced(t, r.get(body)) }
 	return r
 }
 

@@ -81,7 +81,7 @@ func (s *State) changeCustomer(cmd *fsmpb.ChangeCustomer) (fsmpb.Result, *fsmpb.
 	if setsState && s.Follows(rules.SuspensionsHaveTimes) {
 		// The vendor's online shop sends suspensions and resumptions, which can arrive out of order. Ignore this one if
 		// a later one has already been applied.
-		eventMs, outdated := s.PlaceEvent(old, cmd)
+		eventMs, outdated := s.ResolveEventTime(old, cmd)
 		if outdated {
 			unchanged := store.Clone(old.CustomerRecord)
 			unchanged.EventIgnored = true

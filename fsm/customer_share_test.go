@@ -161,14 +161,14 @@ func TestShareOfNotices(t *testing.T) {
 func TestShareOfRevokedTokens(t *testing.T) {
 	r := CustomersReplica(t, "a", "b")
 	r.Must(RevokeTokenBody(2))
-	for range contracts.CustomerRevoked + 5 {
+	for range contracts.CustomerRevokedTokens + 5 {
 		create := TokenBody("x", roles.SiteOperator, &fsmpb.TokenScope{Customer: "a", Site: "paris"})
 		r.Must(RevokeTokenBody(r.Must(create).GetToken().Id))
 	}
 	list := r.State.View().RevokedTokens(0, math.MaxInt)
 	Equal(t, "number and first two", []uint64{
 		uint64(len(list)), list[0].ID, list[1].ID,
-	}, []uint64{contracts.CustomerRevoked + 1, 2, 8})
+	}, []uint64{contracts.CustomerRevokedTokens + 1, 2, 8})
 	CheckState(t, r.State)
 }
 
@@ -204,7 +204,7 @@ func TestShareOfUsageHours(t *testing.T) {
 	r.OpenPoolOfOne("a", "a2")
 	r.Must(SeatOrTicket("b", "ann"))
 	r.Must(SeatOrTicket("a2", "ann"))
-	const share = base.MinUsageLimit / contracts.CustomersInUsage
+	const share = base.MinUsageLimit / contracts.CustomerUsageDivisor
 	for range 2 * share {
 		r.Now = r.Now.Add(time.Hour)
 		r.Revoke(r.Must(SeatOrTicket("a", "ann")).GetLease().GetLease().GetId(), "")

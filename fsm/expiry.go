@@ -17,7 +17,7 @@ func (s *State) expire(cmd *fsmpb.Expire) (fsmpb.Result, *fsmpb.Refusal) {
 	}
 	s.accounts().SweepAccounts()               // deletes the accounts of removed instances
 	s.accounts().ExpireDormant(result)         // blocks accounts without a recent login
-	s.accounts().DropOldStagings()             // deletes abandoned uploads of account lists
+	s.accounts().DropExpiredStagings()         // deletes abandoned uploads of account lists
 	s.dropOldRestoration()                     // deletes an abandoned upload of a backup
 	s.continueErasure()                        // goes on erasing a person's name
 	s.seats().ExpireSightings(s.Now.LeaseMs()) // marks monitored pools without a recent observation as stale

@@ -59,7 +59,7 @@ func (x *mixedStep) lapses() string {
 // S4, H1: a person's seat waits for its anchor when its contract ends, also if that is prolonged afterwards.
 func TestSharedSeatAwaitsItsAnchor(t *testing.T) {
 	person := signed.Terms{Seat: signed.SeatPerson}
-	m := NewPurchases(t, Sale{Quantity: 1, Terms: person}, Sale{Quantity: 1, Terms: person, Ends: true})
+	m := NewPurchases(t, Sale{Quantity: 1, Terms: person}, Sale{Quantity: 1, Terms: person, EndsSoon: true})
 	m.Open(&fsmpb.Pool{Size: 2, RideOut: 3600}, "a", "b")
 	m.WantLease("ann", nil)
 	m.WantLease("bob", nil)
@@ -76,7 +76,7 @@ func TestSharedSeatAwaitsItsAnchor(t *testing.T) {
 // S4, H1: of a person's two seats, the one of the ended contract goes, and the older sessions run on.
 func TestOlderSessionsOutliveARidingOne(t *testing.T) {
 	pairs := signed.Terms{Seat: signed.SeatPerson, Sessions: 2}
-	m := NewPurchases(t, Sale{Quantity: 1, Terms: pairs}, Sale{Quantity: 1, Terms: pairs, Ends: true})
+	m := NewPurchases(t, Sale{Quantity: 1, Terms: pairs}, Sale{Quantity: 1, Terms: pairs, EndsSoon: true})
 	m.Open(&fsmpb.Pool{Size: 2, RideOut: 3600}, "a", "b")
 	for range 3 {
 		m.WantLease("ann", nil)

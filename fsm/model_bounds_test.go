@@ -426,7 +426,7 @@ var bounds = []bound{
 		return x.did("expire") && ok && next.Ms <= x.now.Now.LeaseMs()
 	}},
 	{"FewLeases", (*boundsRun).crowd, func(x crossing) bool {
-		return x.did("checkout") && len(x.now.Leases(seats.LeaseFilter{Pool: x.body.GetCheckout().Pool, Limit: 10})) > seats.FewLeases
+		return x.did("checkout") && len(x.now.Leases(seats.LeaseFilter{Pool: x.body.GetCheckout().Pool, Limit: 10})) > seats.MaxSortedLeases
 	}},
 	{"sweepLimit", (*boundsRun).removeInstance, func(x crossing) bool {
 		return x.did("expire") && x.now.Orphans.Len() > 0

@@ -48,7 +48,7 @@ func (scan *NoticeScan) Next(v *View, nowMs int64) *fsmpb.PostNotices {
 		t.collectShortage(found, s)
 	})
 	for _, server := range lists.SortedSet(servers) {
-		t.findServer(found, server)
+		t.addServerIfDue(found, server)
 	}
 	scan.instance = walkBatch(t.InstanceTable, scan.instance, func(serial uint64, i *accounts.Instance) {
 		t.collectAreas(found, serial, i)
@@ -141,7 +141,7 @@ func (t *tables) collectDeletedSubject(found *fsmpb.PostNotices, sent *sentNotic
 		}
 	case notices.ServerDown, notices.LicensesExpire:
 		if lists.First(t.PoolsOfServer(sent.Name)) == nil {
-			t.findServer(found, sent.Name)
+			t.addServerIfDue(found, sent.Name)
 		}
 	case notices.TokenExpires:
 		if _, ok := t.TokenTable.Get(sent.Serial); !ok {

@@ -25,8 +25,8 @@ import (
 // outageQuietMs is the least time between two notifications about a server that keeps going down.
 const outageQuietMs = base.HourMs
 
-// findServer adds a monitored server to found if one of its checks has work to do.
-func (t *tables) findServer(found *fsmpb.PostNotices, server string) {
+// addServerIfDue adds a monitored server to found if one of its checks has work to do.
+func (t *tables) addServerIfDue(found *fsmpb.PostNotices, server string) {
 	if slices.ContainsFunc(t.checkServer(server), noticeCheck.hasWork) {
 		found.Servers = append(found.Servers, server)
 	}

@@ -55,7 +55,7 @@ func (v *View) RecommendationInputs() uint64 {
 // Outdated returns a refusal if the object that a command replaces doesn't have the expected revision (rule E4). It
 // returns nil for an unknown object (revision 0), which the command's handler then refuses.
 func (t *tables) Outdated(body *fsmpb.Body, expected uint64) *fsmpb.Refusal {
-	findReplaced := kindFor(body).replaced
+	findReplaced := kindFor(body).describeReplaced
 	if findReplaced == nil {
 		return nil // this kind of command checks no revision
 	}

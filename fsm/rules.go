@@ -16,7 +16,7 @@ import (
 // RulesFor returns the revision of the rules that a command needs, or 0 if any will do. DecodeBody
 // refuses a command that needs a newer revision than this build has.
 func RulesFor(body *fsmpb.Body) uint32 {
-	if minRules := kindFor(body).rules; minRules != nil {
+	if minRules := kindFor(body).requiredRules; minRules != nil {
 		return minRules(body)
 	}
 	return 0

@@ -32,7 +32,7 @@ func (s *State) CreateAccount(cmd *fsmpb.CreateAccount) (fsmpb.Result, *fsmpb.Re
 		return nil, refusal
 	}
 	if a, taken := s.AccountTable.Get(AccountKey(cmd.Serial, cmd.Name)); taken {
-		return s.createExisting(i, a, cmd)
+		return s.handleDuplicateCreate(i, a, cmd)
 	}
 	if refusal := s.checkAccountQuota(i, nil, &fsmpb.ListedAccount{Name: cmd.Name}); refusal != nil {
 		return nil, refusal
@@ -67,7 +67,7 @@ func (s *State) BlockAccount(cmd *fsmpb.BlockAccount) (fsmpb.Result, *fsmpb.Refu
 	if cmd.ScimArea != "" {
 		return s.disableInArea(i, a, cmd.ScimArea)
 	}
-	a = s.changeAndVacate(i, a, a.Area, BlockedByAdmin)
+	a = s.changeAndEndEpisode(i, a, a.Area, BlockedByAdmin)
 	next := store.Edit(a)
 	// A deactivation by the identity provider has the reason BlockedByAdmin too. blockedByHand tells the two apart,
 	// once the cluster has adopted the rules that record it.
@@ -122,13 +122,13 @@ func (s *State) MoveAccount(cmd *fsmpb.MoveAccount) (fsmpb.Result, *fsmpb.Refusa
 			return nil, refusal
 		}
 	}
-	a = s.changeAndVacate(i, a, cmd.Area, a.Blocked)
+	a = s.changeAndEndEpisode(i, a, cmd.Area, a.Blocked)
 	return s.accountResult(i, a), nil
 }
 
-// changeAndVacate sets an account's area and block reason, and returns the updated account. If that frees a license,
+// changeAndEndEpisode sets an account's area and block reason, and returns the updated account. If that frees a license,
 // it ends the episode of the account's old area.
-func (s *State) changeAndVacate(i *Instance, a *Account, area string, blocked fsmpb.BlockReason) *Account {
+func (s *State) changeAndEndEpisode(i *Instance, a *Account, area string, blocked fsmpb.BlockReason) *Account {
 	next := s.changeAccount(i, a, area, blocked)
 	changed := next.Area != a.Area || next.Blocked != a.Blocked
 	if a.Active() && changed {

@@ -116,10 +116,10 @@ func (a *Account) IdleFor(days uint32, nowMs int64) bool {
 	return a.Active() && a.idleFromMs() <= nowMs-int64(days)*base.DayMs
 }
 
-// idleTerm returns the index key for an instance's active accounts that have been idle since
+// idleSearchEntry returns the index key for an instance's active accounts that have been idle since
 // fromMs.
-func idleTerm(serial uint64, fromMs int64) accountTerm {
-	return accountTerm{serial: serial, term: idle, order: uint64(max(fromMs, 0))}
+func idleSearchEntry(serial uint64, fromMs int64) searchEntry {
+	return searchEntry{serial: serial, term: idle, order: uint64(max(fromMs, 0))}
 }
 
 // longestIdleAccount returns the active account of an instance that has been idle longest, or nil.
@@ -173,7 +173,7 @@ func (s *State) beginDormancySweep(next *Instance, days uint32, limit int) *fsmp
 	cutoffMs := s.Now.WallMs - int64(days)*base.DayMs
 	next.IdleCutoffMs = max(next.IdleCutoffMs, cutoffMs) // a running sweep may already cover more accounts
 	// Count the accounts that have been idle since the cutoff or longer.
-	total := s.termsBetween(idleTerm(next.Serial, 0), idleTerm(next.Serial, next.IdleCutoffMs+1))
+	total := s.countEntriesBetween(idleSearchEntry(next.Serial, 0), idleSearchEntry(next.Serial, next.IdleCutoffMs+1))
 	if total > 0 {
 		s.notices().AddNotice(&notices.Notice{
 			Kind:     notices.AccountsDormant,

@@ -10,7 +10,7 @@ const (
 )
 
 func (s *State) BeginEpisode(i *Instance, area string, code refusals.Code) {
-	s.beginEpisode(i, area, code)
+	s.noteLimitDenial(i, area, code)
 }
 
 func (t *Tables) LongestIdleAccount(serial uint64) *Account { return t.longestIdleAccount(serial) }

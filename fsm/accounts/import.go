@@ -43,7 +43,7 @@ func (s *State) ImportAccounts(cmd *fsmpb.ImportAccounts) (fsmpb.Result, *fsmpb.
 		}
 	}
 	s.storeExternalIDs(i, list)
-	s.commitStaging(i.Serial, cmd.Staged)
+	s.dropAppliedStaging(i.Serial, cmd.Staged)
 	return result, nil
 }
 
@@ -67,7 +67,7 @@ func (s *State) rejectRows(i *Instance, list []*fsmpb.ListedAccount, summary *fs
 			// The account will be created as blocked, and so takes no license.
 		case licensesTaken[entry.Area] >= s.freeWithin(ceilings, i, entry.Area):
 			code = refusals.SeatLimitReached
-			s.beginEpisode(i, entry.Area, code) // notifies the contact address that the area is full
+			s.noteLimitDenial(i, entry.Area, code) // notifies the contact address that the area is full
 		default:
 			licensesTaken[entry.Area]++
 		}

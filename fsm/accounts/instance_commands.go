@@ -232,7 +232,7 @@ func (s *State) checkReportedGrowth(i *Instance, active base.Quantities) *fsmpb.
 		before := i.Active.Get(excess.Name)
 		if reported > before {
 			// The command is refused, but the notification still goes out (rule A6).
-			s.beginEpisode(i, excess.Name, refusals.AreaFull)
+			s.noteLimitDenial(i, excess.Name, refusals.AreaFull)
 			return refusals.New(refusals.AreaFull,
 				"serial", i.Serial, "area", excess.Name, "active", reported, "before", before,
 				"allocation", i.Allocation.Get(excess.Name), "excess", excess.N)

@@ -177,7 +177,7 @@ func (t *Tables) freeWithin(ceilings base.Quantities, i *Instance, area string) 
 // denyAddition denies another user in a full area. The first of a series of such denials (an "episode") notifies the
 // contact address.
 func (s *State) denyAddition(i *Instance, area string, active uint64) *fsmpb.Refusal {
-	s.beginEpisode(i, area, refusals.SeatLimitReached)
+	s.noteLimitDenial(i, area, refusals.SeatLimitReached)
 	counts, _ := s.AccountCounts.Get(i.Serial)
 	limit := s.Limits(i).Get(area)
 	facts := []any{

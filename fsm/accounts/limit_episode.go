@@ -32,20 +32,20 @@ func (e *Episode) Message(*store.Encoder) (store.RecordKind, store.Message) {
 	return store.KindEpisode, &fsmpb.EpisodeRecord{Serial: e.Serial, Area: e.Area, SinceMs: e.SinceMs, Notice: e.Notice}
 }
 
-// beginEpisode records that somebody was denied because of a limit. The first denial opens an episode and
+// noteLimitDenial records that somebody was denied because of a limit. The first denial opens an episode and
 // creates its notification. Later denials change nothing (rule A6).
-func (s *State) beginEpisode(i *Instance, area string, code refusals.Code) {
+func (s *State) noteLimitDenial(i *Instance, area string, code refusals.Code) {
 	key := InstanceKey(i.Serial, area)
 	// Skip areas without an allocation: callers could invent any number of them.
 	if _, open := s.EpisodeTable.Get(key); open || !i.Allocation.Has(area) {
 		return
 	}
 	// The refusal's code is also the kind of the notification.
-	s.openEpisode(s.AreaNotice(notices.NoticeKind(code), i, area))
+	s.notifyAndStoreEpisode(s.AreaNotice(notices.NoticeKind(code), i, area))
 }
 
-// openEpisode sends a notification about an area, and begins an episode with it.
-func (s *State) openEpisode(n *notices.Notice) {
+// notifyAndStoreEpisode sends a notification about an area, and begins an episode with it.
+func (s *State) notifyAndStoreEpisode(n *notices.Notice) {
 	s.notices().AddNotice(n)
 	e := &Episode{Serial: n.Serial, Area: n.Area, SinceMs: n.WallMs, Notice: n.ID}
 	s.EpisodeTable.Set(&s.Checksum, InstanceKey(n.Serial, n.Area), e)

@@ -100,9 +100,9 @@ func (s *State) setScimAreas(i *Instance, a *Account, listed, enabled []string) 
 	return next
 }
 
-// createExisting handles a CreateAccount for an account that exists. Normally that is an error. But a provider moves a
+// handleDuplicateCreate handles a CreateAccount for an account that exists. Normally that is an error. But a provider moves a
 // user by creating them again at the new area's address, and that enables the account there.
-func (s *State) createExisting(i *Instance, a *Account, cmd *fsmpb.CreateAccount) (fsmpb.Result, *fsmpb.Refusal) {
+func (s *State) handleDuplicateCreate(i *Instance, a *Account, cmd *fsmpb.CreateAccount) (fsmpb.Result, *fsmpb.Refusal) {
 	listedInOwnArea := a.Area == cmd.Area && a.ListedAt(cmd.Area)
 	alreadyInArea := a.AssignedTo(cmd.Area) || listedInOwnArea
 	enabledByProvider := cmd.ScimArea != "" && !cmd.Blocked
@@ -154,7 +154,7 @@ func (s *State) disableInArea(i *Instance, a *Account, area string) (fsmpb.Resul
 func (s *State) leaveArea(i *Instance, a *Account, area string) *Account {
 	switch {
 	case len(a.enabledIn) == 0:
-		return s.changeAndVacate(i, a, a.Area, BlockedByAdmin)
+		return s.changeAndEndEpisode(i, a, a.Area, BlockedByAdmin)
 	case a.Area == area:
 		lastEnabledArea := a.enabledIn[len(a.enabledIn)-1]
 		return s.relocateAccount(i, a, lastEnabledArea)
@@ -176,10 +176,10 @@ func (s *State) relocateAccount(i *Instance, a *Account, area string) *Account {
 // Otherwise the account waits too.
 func (s *State) activateOrQueue(i *Instance, a *Account, area string) *Account {
 	if s.freeLicenses(i, area) > s.CountAccounts(i.Serial, QueuedIn, area) {
-		return s.changeAndVacate(i, a, area, NotBlocked)
+		return s.changeAndEndEpisode(i, a, area, NotBlocked)
 	}
-	a = s.changeAndVacate(i, a, area, BlockedByLimit)
+	a = s.changeAndEndEpisode(i, a, area, BlockedByLimit)
 	// An episode is a period in which an area denies users. It triggers one notification.
-	s.beginEpisode(i, area, refusals.SeatLimitReached)
+	s.noteLimitDenial(i, area, refusals.SeatLimitReached)
 	return a
 }

@@ -37,8 +37,8 @@ const (
 	QueuedIn
 )
 
-// accountTerm is an entry in the search index for accounts.
-type accountTerm struct {
+// searchEntry is an entry in the search index for accounts.
+type searchEntry struct {
 	// serial identifies the account's instance.
 	serial uint64
 	term   Term
@@ -51,7 +51,7 @@ type accountTerm struct {
 	key string
 }
 
-func (a accountTerm) less(b accountTerm) bool {
+func (a searchEntry) less(b searchEntry) bool {
 	switch {
 	case a.serial != b.serial:
 		return a.serial < b.serial
@@ -65,13 +65,13 @@ func (a accountTerm) less(b accountTerm) bool {
 	return a.key < b.key
 }
 
-// appendTerms appends the account's index entries. A nil account has none.
-func (a *Account) appendTerms(entries []accountTerm, key string) []accountTerm {
+// appendSearchEntries appends the account's index entries. A nil account has none.
+func (a *Account) appendSearchEntries(entries []searchEntry, key string) []searchEntry {
 	if a == nil {
 		return entries
 	}
-	entry := func(term Term, text string, order uint64) accountTerm {
-		return accountTerm{serial: a.Serial, term: term, text: text, order: order, key: key}
+	entry := func(term Term, text string, order uint64) searchEntry {
+		return searchEntry{serial: a.Serial, term: term, text: text, order: order, key: key}
 	}
 	const unordered = 0
 	for _, area := range a.listedIn() {
@@ -84,7 +84,7 @@ func (a *Account) appendTerms(entries []accountTerm, key string) []accountTerm {
 		entries = append(entries, entry(WaitingIn, a.Area, a.BlockedSeq))
 	}
 	if a.Active() {
-		byIdleTime := idleTerm(a.Serial, a.idleFromMs())
+		byIdleTime := idleSearchEntry(a.Serial, a.idleFromMs())
 		byIdleTime.key = key
 		entries = append(entries, byIdleTime)
 	}
@@ -103,16 +103,16 @@ func (a *Account) appendTerms(entries []accountTerm, key string) []accountTerm {
 // indexAccount updates the search index when next replaces old. Either may be nil.
 func (t *Tables) indexAccount(key string, old, next *Account) {
 	const usualEntries = 4
-	before := old.appendTerms(make([]accountTerm, 0, usualEntries), key)
-	after := next.appendTerms(make([]accountTerm, 0, usualEntries), key)
+	before := old.appendSearchEntries(make([]searchEntry, 0, usualEntries), key)
+	after := next.appendSearchEntries(make([]searchEntry, 0, usualEntries), key)
 	for _, entry := range before {
 		if !slices.Contains(after, entry) {
-			t.accountTerms.Keys.Delete(entry)
+			t.searchIndex.Keys.Delete(entry)
 		}
 	}
 	for _, entry := range after {
 		if !slices.Contains(before, entry) {
-			t.accountTerms.Keys.Set(entry)
+			t.searchIndex.Keys.Set(entry)
 		}
 	}
 	// Update what is derived from the index: when the instance next blocks an account for being idle too long, and
@@ -126,30 +126,30 @@ func (t *Tables) indexAccount(key string, old, next *Account) {
 	}
 }
 
-// termsBefore counts the index entries before from, without visiting them.
-func (t *Tables) termsBefore(from accountTerm) int {
-	entries := t.accountTerms.Keys
+// countEntriesBefore counts the index entries before from, without visiting them.
+func (t *Tables) countEntriesBefore(from searchEntry) int {
+	entries := t.searchIndex.Keys
 	return sort.Search(entries.Len(), func(index int) bool {
 		entry, _ := entries.GetAt(index)
 		return !entry.less(from)
 	})
 }
 
-// termsBetween counts the index entries in a range that includes from and excludes to.
-func (t *Tables) termsBetween(from, to accountTerm) uint64 {
-	return uint64(t.termsBefore(to) - t.termsBefore(from)) //nolint:gosec // G115: a count is not negative
+// countEntriesBetween counts the index entries in a range that includes from and excludes to.
+func (t *Tables) countEntriesBetween(from, to searchEntry) uint64 {
+	return uint64(t.countEntriesBefore(to) - t.countEntriesBefore(from)) //nolint:gosec // G115: a count is not negative
 }
 
 // CountAccounts returns how many accounts of an instance match a term for an area, without reading them.
 func (t *Tables) CountAccounts(serial uint64, term Term, area string) uint64 {
-	from := accountTerm{serial: serial, term: term, text: area}
-	to := accountTerm{serial: serial, term: term, text: area + "\x00"} // the lowest text above area
-	return t.termsBetween(from, to)
+	from := searchEntry{serial: serial, term: term, text: area}
+	to := searchEntry{serial: serial, term: term, text: area + "\x00"} // the lowest text above area
+	return t.countEntriesBetween(from, to)
 }
 
 // hasAccountsWith reports whether any account of an instance matches a term.
 func (t *Tables) hasAccountsWith(serial uint64, term Term) bool {
-	first, ok := t.accountTerms.From(accountTerm{serial: serial, term: term})
+	first, ok := t.searchIndex.From(searchEntry{serial: serial, term: term})
 	return ok && first.serial == serial && first.term == term
 }
 
@@ -159,18 +159,18 @@ func (t *Tables) FindAccounts(serial uint64, term Term, text string, skip int) i
 	if term == WithEmail {
 		text = plain.Lower(text)
 	}
-	entries := t.accountTerms.Keys
-	from := accountTerm{serial: serial, term: term, text: text}
+	entries := t.searchIndex.Keys
+	from := searchEntry{serial: serial, term: term, text: text}
 	inRange := true
 	if skip != 0 {
-		start := t.termsBefore(from) + min(skip, entries.Len()) // min prevents an overflow
+		start := t.countEntriesBefore(from) + min(skip, entries.Len()) // min prevents an overflow
 		from, inRange = entries.GetAt(start)
 	}
 	return func(yield func(*Account) bool) {
 		if !inRange {
 			return // skip leads past the end of the index
 		}
-		entries.Ascend(from, func(entry accountTerm) bool {
+		entries.Ascend(from, func(entry searchEntry) bool {
 			if entry.serial != serial || entry.term != term || entry.text != text {
 				return false
 			}

@@ -117,7 +117,7 @@ func (s *State) StageAccounts(cmd *fsmpb.StageAccounts) (fsmpb.Result, *fsmpb.Re
 	if refusal != nil {
 		return nil, refusal
 	}
-	s.DropOldStagings()
+	s.DropExpiredStagings()
 	part := newStage(&fsmpb.StageRecord{
 		Serial:   cmd.Serial,
 		Staging:  cmd.Staging,
@@ -244,21 +244,21 @@ func (s *State) DropStaged(o *fsmpb.Outcome, cmd *fsmpb.DropStaged) {
 	s.DropStaging(key)
 }
 
-// DropOldStagings deletes the lists that have received no part for stagingTTL.
-func (s *State) DropOldStagings() {
-	s.DropStagings(func(_ string, totals Staging) bool { return totals.expiresMs() <= s.Now.WallMs })
+// DropExpiredStagings deletes the lists that have received no part for stagingTTL.
+func (s *State) DropExpiredStagings() {
+	s.DropStagingsWhere(func(_ string, totals Staging) bool { return totals.expiresMs() <= s.Now.WallMs })
 }
 
 // dropStagingsOf deletes the lists of a removed instance if its customer has quotas. A list counts towards a quota only
 // through its instance, so the customer could otherwise evade the quota by removing instances.
 func (s *State) dropStagingsOf(i *Instance) {
-	s.DropStagings(func(key string, _ Staging) bool {
+	s.DropStagingsWhere(func(key string, _ Staging) bool {
 		return serialOfStaging(key) == i.Serial && s.contracts().QuotaContracts(i.Contract) != nil
 	})
 }
 
-// DropStagings deletes the staged lists for which shouldDrop returns true.
-func (s *State) DropStagings(shouldDrop func(key string, totals Staging) bool) {
+// DropStagingsWhere deletes the staged lists for which shouldDrop returns true.
+func (s *State) DropStagingsWhere(shouldDrop func(key string, totals Staging) bool) {
 	for _, key := range s.Stagings.Keys() {
 		totals, _ := s.Stagings.Get(key)
 		if shouldDrop(key, totals) {
@@ -341,8 +341,8 @@ func ListedSum(list []*fsmpb.ListedAccount) [sha256.Size]byte {
 	return [sha256.Size]byte(hash.Sum(nil))
 }
 
-// commitStaging deletes a staged list after it has been applied.
-func (s *State) commitStaging(serial uint64, staged *fsmpb.StagedList) {
+// dropAppliedStaging deletes a staged list after it has been applied.
+func (s *State) dropAppliedStaging(serial uint64, staged *fsmpb.StagedList) {
 	if staged != nil {
 		s.DropStaging(stagingKey(serial, staged.Staging))
 	}

@@ -56,7 +56,7 @@ func (s *State) SyncAccounts(cmd *fsmpb.SyncAccounts) (fsmpb.Result, *fsmpb.Refu
 	run.reassignNames() // handles the names that now belong to another person
 	run.apply()
 	s.storeExternalIDs(i, list)
-	s.commitStaging(i.Serial, cmd.Staged)
+	s.dropAppliedStaging(i.Serial, cmd.Staged)
 	counts, _ := s.AccountCounts.Get(i.Serial)
 	return &fsmpb.Outcome_Synced{Synced: &fsmpb.SyncDone{
 		Serial:       i.Serial,
@@ -214,7 +214,7 @@ func (r *syncRun) updateEpisodes() {
 	}
 	slices.Sort(r.fullAreas)
 	for _, area := range r.fullAreas {
-		r.state.beginEpisode(r.instance, area, refusals.SeatLimitReached)
+		r.state.noteLimitDenial(r.instance, area, refusals.SeatLimitReached)
 	}
 }
 

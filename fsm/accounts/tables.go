@@ -40,8 +40,8 @@ type Tables struct {
 	reviewCandidates store.Index[store.OwnedID]
 	// reviewsDue holds the scheduled reviews in time order.
 	reviewsDue store.Index[base.Deadline]
-	// accountTerms is the search index for accounts; see Term.
-	accountTerms store.Index[accountTerm]
+	// searchIndex is the search index for accounts; see Term.
+	searchIndex store.Index[searchEntry]
 	// Dormancies maps an instance to the time when its next account is due to be blocked for inactivity.
 	// dormancyDue holds the same data in time order.
 	Dormancies  store.Ordered[uint64, int64]
@@ -78,7 +78,7 @@ func (t *Tables) Each(visit func(store.Named)) {
 	visit(store.Keys("withPromises", &t.withPromises, store.OwnedID.Less))
 	visit(store.Keys("reviewCandidates", &t.reviewCandidates, store.OwnedID.Less))
 	visit(store.Keys("reviewsDue", &t.reviewsDue, base.Deadline.Less))
-	visit(store.Keys("accountTerms", &t.accountTerms, accountTerm.less))
+	visit(store.Keys("accountTerms", &t.searchIndex, searchEntry.less))
 	visit(store.Values("dormancies", &t.Dormancies))
 	visit(store.Keys("dormancyDue", &t.dormancyDue, base.Deadline.Less))
 	visit(store.Values("accountCounts", &t.AccountCounts))

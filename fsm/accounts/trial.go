@@ -114,7 +114,7 @@ func (s *State) blockTrialUsers(instance *Instance, area string, batch []*Accoun
 	expired.Waiting = append(expired.Waiting, listed)
 	notice := s.AreaNotice(notices.AreaLimit, instance, area)
 	notice.Size = uint64(len(listed.Names))
-	s.openEpisode(notice) // sends the notification
+	s.notifyAndStoreEpisode(notice) // sends the notification
 }
 
 // activeByAge returns the active accounts of an area in the order in which they got their licenses. It reads the

@@ -41,16 +41,16 @@ const (
 	CustomerSessions = 250
 	// CustomerTickets limits a customer's tickets in all queues together.
 	CustomerTickets = 10_000
-	// CustomersInUsage is a divisor: one customer's usage statistics may fill a twentieth of Settings.UsageLimit.
-	CustomersInUsage = 20
+	// CustomerUsageDivisor is a divisor: one customer's usage statistics may fill a twentieth of Settings.UsageLimit.
+	CustomerUsageDivisor = 20
 )
 
 // How many recent records of each kind the state keeps for a customer. A new one displaces the same customer's oldest.
 const (
-	CustomerNotices = 500  // notifications
-	CustomerRevoked = 200  // revoked tokens
-	CustomerEndings = 500  // reasons why leases were revoked
-	CustomerDenials = 1000 // denials
+	CustomerNotices       = 500  // notifications
+	CustomerRevokedTokens = 200  // revoked tokens
+	CustomerEndings       = 500  // reasons why leases were revoked
+	CustomerDenials       = 1000 // denials
 )
 
 // SentByOperator reports whether the current command's sender is limited to neither a customer nor a site.

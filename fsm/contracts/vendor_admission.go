@@ -13,10 +13,6 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// idOfFirstVendor is the id of the vendor with whose public keys the cluster was created. Every vendor that is added
-// later has its name as its id.
-const idOfFirstVendor = ""
-
 // AddVendor adds a vendor (rule V1). Adding it again changes nothing, unless it was removed.
 func (s *State) AddVendor(cmd *fsmpb.AdmitVendor) (fsmpb.Result, *fsmpb.Refusal) {
 	keys, keysErr := parseVendorKeys(cmd.Keys)

@@ -76,8 +76,8 @@ func (t *Tables) contactOf(contract string) (address string, overridden bool) {
 	return c.Doc.Email, false
 }
 
-// ContactAddress is like contactOf, but returns a refusal if the contract doesn't exist.
-func (t *Tables) ContactAddress(contract string) (address string, overridden bool, refusal *fsmpb.Refusal) {
+// FindContact is like contactOf, but returns a refusal if the contract doesn't exist.
+func (t *Tables) FindContact(contract string) (address string, overridden bool, refusal *fsmpb.Refusal) {
 	if _, ok := t.ContractTable.Get(contract); !ok {
 		return "", false, refusals.New(refusals.ContractNotFound, "contract", contract)
 	}

@@ -96,7 +96,7 @@ func isCappedBelowSize(p *seats.Pool, product string) bool {
 // lower.
 func currentProductLimit(p *seats.Pool, product string) uint64 {
 	const isFuture = false
-	return roomIn(p, product, isFuture)
+	return capacityOf(p, product, isFuture)
 }
 
 // boughtFor returns how much of a product has been bought with a pool's contracts.

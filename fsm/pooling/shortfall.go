@@ -96,20 +96,20 @@ func shortfallOf(t *seats.Tables, purchases []*contracts.Contract, product strin
 			lists.AddOnce(&shortfall.Pools, p)
 			if isOpen(p) {
 				supply[p] += bought
-				capacity += roomIn(p, product, isFuture)
+				capacity += capacityOf(p, product, isFuture)
 			}
 		}
 		usableByContract += min(bought, capacity)
 	}
-	usableIn := func(p *seats.Pool) uint64 { return min(supply[p], roomIn(p, product, isFuture)) }
+	usableIn := func(p *seats.Pool) uint64 { return min(supply[p], capacityOf(p, product, isFuture)) }
 	usableByPool := lists.Sum(shortfall.Pools, usableIn)
 	shortfall.Usable = min(usableByContract, usableByPool)
 	return shortfall
 }
 
-// roomIn returns how much of a product a pool's size and cap allow. For a future time, the size of a pool that grows
+// capacityOf returns how much of a product a pool's size and cap allow. For a future time, the size of a pool that grows
 // with its contracts (Follow) is no limit.
-func roomIn(p *seats.Pool, product string, isFuture bool) uint64 {
+func capacityOf(p *seats.Pool, product string, isFuture bool) uint64 {
 	capacity := p.Size
 	if isFuture && p.GetFollow() {
 		capacity = signed.MaxQuantity

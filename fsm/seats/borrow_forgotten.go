@@ -220,7 +220,7 @@ func (r *Request) findSeatsAgain(token *signed.Borrow) bool {
 		(*Request).checkEnd,
 		(*Request).checkProduct,
 		(*Request).checkModel,
-		(*Request).findOwnBorrow,
+		(*Request).planBorrowReplacement,
 		(*Request).checkCount)
 	// A monitored pool only mirrors another license server, and grants no seats.
 	if refusal != nil || r.pool.Monitoring != nil {

@@ -50,9 +50,9 @@ func (l *Lease) OtherLogins() []string {
 // logins returns a new list of all users of a borrow, the earliest first.
 func (l *Lease) logins() []string { return append(slices.Clone(l.OtherLogins()), l.User) }
 
-// otherLogins returns the other logins for the borrow that this request creates. They are the users of the borrow that
+// inheritedLogins returns the other logins for the borrow that this request creates. They are the users of the borrow that
 // the request extends, apart from the requester.
-func (r *Request) otherLogins() (others []string) {
+func (r *Request) inheritedLogins() (others []string) {
 	if r.knownLogins != nil {
 		// The request brings back a borrow after a restore, with the logins that it had before (rule K15).
 		return r.knownLogins

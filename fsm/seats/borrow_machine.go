@@ -186,15 +186,15 @@ func (r *Request) ownBorrow() *Lease {
 	return cmp.Or(locked, portable, withdrawnWithoutFingerprint, sharedByAllLogins)
 }
 
-// findOwnBorrow makes a request to borrow replace the borrow that its machine already has in the pool. If there is
+// planBorrowReplacement makes a request to borrow replace the borrow that its machine already has in the pool. If there is
 // none, the request may move the user's borrow from another machine.
-func (r *Request) findOwnBorrow() *fsmpb.Refusal {
+func (r *Request) planBorrowReplacement() *fsmpb.Refusal {
 	if r.Ask.BorrowDays == 0 || r.skipResume {
 		return nil
 	}
 	l := r.ownBorrow()
 	if l == nil {
-		return r.findBorrowToMove()
+		return r.planBorrowMove()
 	}
 	r.resumesBorrow = true
 	// The old token may still be in use, so the new borrow needs at least as many seats. Change a copy of the

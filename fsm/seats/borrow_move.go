@@ -42,8 +42,8 @@ func (r *Request) oldestBorrowOnSourceHost() *Lease {
 	return similar
 }
 
-// findBorrowToMove makes the request replace the user's borrow on another machine, if it asks for a move.
-func (r *Request) findBorrowToMove() *fsmpb.Refusal {
+// planBorrowMove makes the request replace the user's borrow on another machine, if it asks for a move.
+func (r *Request) planBorrowMove() *fsmpb.Refusal {
 	if !r.Ask.Move {
 		return nil
 	}

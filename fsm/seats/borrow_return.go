@@ -120,9 +120,9 @@ func (t *Tables) returnTermsRefusal(l *Lease, c *contracts.Contract, charged uin
 	return refusals.New(refusals.BorrowNotReturnable, facts...)
 }
 
-// borrowsRefusal refuses to end a pool at wall time poolEndMs if that would cut a borrow short which can't
+// poolEndBorrowRefusal refuses to end a pool at wall time poolEndMs if that would cut a borrow short which can't
 // be returned early. It names the oldest such borrow.
-func (t *Tables) borrowsRefusal(p *Pool, poolEndMs int64) *fsmpb.Refusal {
+func (t *Tables) poolEndBorrowRefusal(p *Pool, poolEndMs int64) *fsmpb.Refusal {
 	if !t.Follows(rules.ContractsHaveTerms) || t.UseOf(p).borrowed == 0 {
 		return nil
 	}
@@ -146,10 +146,10 @@ func (t *Tables) poolChangeBorrowRefusal(old *Pool, next *fsmpb.Pool) *fsmpb.Ref
 	// that contract would end all of its borrows.
 	if dropsContract && old.Stock == nil {
 		const immediately = 0
-		return t.borrowsRefusal(old, immediately)
+		return t.poolEndBorrowRefusal(old, immediately)
 	}
 	if next.ValidUntilMs != 0 && next.ValidUntilMs != old.ValidUntilMs {
-		return t.borrowsRefusal(old, next.ValidUntilMs)
+		return t.poolEndBorrowRefusal(old, next.ValidUntilMs)
 	}
 	return nil
 }

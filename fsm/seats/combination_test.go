@@ -62,7 +62,7 @@ func TestTogetherMovedSeatsTakeTheNewCost(t *testing.T) {
 
 // U1, W3, R2: a renewal moves seats to a dearer contract only within the limits, and tells of it.
 func TestTogetherRenewalMovesWithinLimits(t *testing.T) {
-	m := NewPurchases(t, Sale{Quantity: 10, Cost: 1, Ends: true}, Sale{Quantity: 100, Cost: 3})
+	m := NewPurchases(t, Sale{Quantity: 10, Cost: 1, EndsSoon: true}, Sale{Quantity: 100, Cost: 3})
 	m.Open(&fsmpb.Pool{
 		Size: 110, Shared: true, Limits: []*fsmpb.Limit{{Name: "each", Each: seats.EachPerson, Seats: 4}},
 	}, "a", "b")
@@ -75,7 +75,7 @@ func TestTogetherRenewalMovesWithinLimits(t *testing.T) {
 
 // U1, C7: a seat from a pool with one contract remembers its release.
 func TestTogetherReleaseStaysCovered(t *testing.T) {
-	m := NewPurchases(t, Sale{Quantity: 1}, Sale{Quantity: 10, Old: true})
+	m := NewPurchases(t, Sale{Quantity: 1}, Sale{Quantity: 10, OldVersionsOnly: true})
 	m.Open(&fsmpb.Pool{Size: 1}, "a")
 	m.WantLease("ann", &fsmpb.Checkout{ReleasedMs: newRelease})
 	m.MustFail(refusals.ContractInUse, keepOnlyContract(m, "b", 1))
@@ -92,14 +92,14 @@ func TestTogetherOfferLosesItsContract(t *testing.T) {
 	wantTicket(m, "cid", &fsmpb.Checkout{ReleasedMs: newRelease})
 	m.Must(CheckInBody(1, Holder(1)))
 	wantOffers(m, 1)
-	m.Sell("a", Sale{Quantity: 1, Old: true})
+	m.Sell("a", Sale{Quantity: 1, OldVersionsOnly: true})
 	wantOffers(m)
 }
 
 // H1, C7: a person has one seat for two releases, of the contract that covers both.
 func TestTogetherPersonRunsTwoReleases(t *testing.T) {
 	person := signed.Terms{Seat: signed.SeatPerson}
-	m := NewPurchases(t, Sale{Quantity: 1, Old: true, Terms: person}, Sale{Quantity: 1, Terms: person})
+	m := NewPurchases(t, Sale{Quantity: 1, OldVersionsOnly: true, Terms: person}, Sale{Quantity: 1, Terms: person})
 	m.Open(&fsmpb.Pool{Size: 2}, "a", "b")
 	m.WantLease("ann", nil)
 	m.WantLease("ann", &fsmpb.Checkout{ReleasedMs: newRelease})
@@ -111,7 +111,7 @@ func TestTogetherPersonRunsTwoReleases(t *testing.T) {
 // H1, C7: beyond the sessions of one seat, a new release doesn't come to run on the old purchase.
 func TestTogetherSessionsOfTwoReleases(t *testing.T) {
 	two := signed.Terms{Seat: signed.SeatPerson, Sessions: 2}
-	m := NewPurchases(t, Sale{Quantity: 1, Old: true, Terms: two}, Sale{Quantity: 1, Terms: two})
+	m := NewPurchases(t, Sale{Quantity: 1, OldVersionsOnly: true, Terms: two}, Sale{Quantity: 1, Terms: two})
 	m.Open(&fsmpb.Pool{Size: 2}, "a", "b")
 	m.WantLease("ann", nil)
 	m.WantLease("ann", nil)
@@ -127,7 +127,7 @@ func TestTogetherSessionKeepsItsProof(t *testing.T) {
 	m.Open(&fsmpb.Pool{Size: 3}, "a", "b")
 	m.WantLease("ann", &fsmpb.Checkout{Proof: true})
 	m.WantLease("ann", &fsmpb.Checkout{ReleasedMs: newRelease})
-	m.Sell("b", Sale{Quantity: 1, Terms: person, BoundBy: VendorKey, Old: true})
+	m.Sell("b", Sale{Quantity: 1, Terms: person, BoundBy: VendorKey, OldVersionsOnly: true})
 	m.WantLease("ann", &fsmpb.Checkout{ReleasedMs: newRelease})
 	m.WantUse("cad", 1, 1)
 }
@@ -186,7 +186,7 @@ func TestTogetherOverdraftComesLast(t *testing.T) {
 
 // S4, U1: a seat that rides out the end of its contract takes nothing from the other contracts.
 func TestTogetherRidingSeatBlocksNothing(t *testing.T) {
-	m := NewPurchases(t, Sale{Quantity: 1}, Sale{Quantity: 1, Ends: true})
+	m := NewPurchases(t, Sale{Quantity: 1}, Sale{Quantity: 1, EndsSoon: true})
 	m.Open(&fsmpb.Pool{Size: 2, RideOut: 3600}, "a", "b")
 	m.WantLease("bob", nil)
 	m.WantLease("ann", nil)
@@ -223,7 +223,7 @@ func TestTogetherFreeSeatsCanBeHad(t *testing.T) {
 
 // Q1: a ticket holds back the contracts that it could use, and no others.
 func TestTogetherTicketHoldsBackItsContracts(t *testing.T) {
-	m := NewPurchases(t, Sale{Quantity: 2}, Sale{Quantity: 1, Old: true})
+	m := NewPurchases(t, Sale{Quantity: 2}, Sale{Quantity: 1, OldVersionsOnly: true})
 	m.Open(&fsmpb.Pool{Size: 5, Shared: true}, "a", "b")
 	m.WantLease("ann", &fsmpb.Checkout{ReleasedMs: newRelease})
 	wantTicket(m, "bob", &fsmpb.Checkout{ReleasedMs: newRelease, Count: 2})
@@ -236,7 +236,7 @@ func TestTogetherTicketHoldsBackItsContracts(t *testing.T) {
 
 // U1, Q1: a request doesn't take overdraft while bought seats are kept for a ticket.
 func TestTogetherNoOverdraftBesideKeptSeats(t *testing.T) {
-	m := NewPurchases(t, Sale{Quantity: 2}, Sale{Quantity: 1, Overdraft: 5, Old: true})
+	m := NewPurchases(t, Sale{Quantity: 2}, Sale{Quantity: 1, Overdraft: 5, OldVersionsOnly: true})
 	m.Open(&fsmpb.Pool{Size: 8, Shared: true}, "a", "b")
 	m.WantLease("ann", &fsmpb.Checkout{ReleasedMs: newRelease})
 	wantTicket(m, "bob", &fsmpb.Checkout{ReleasedMs: newRelease, Count: 2})
@@ -257,7 +257,7 @@ func TestTogetherPromiseBeatsSharedTicket(t *testing.T) {
 
 // Q2: a checkout can free a ticket, by making an earlier one wait for its own pool.
 func TestTogetherCheckoutServesTheQueue(t *testing.T) {
-	m := NewPurchases(t, Sale{Quantity: 2}, Sale{Quantity: 1, Old: true})
+	m := NewPurchases(t, Sale{Quantity: 2}, Sale{Quantity: 1, OldVersionsOnly: true})
 	m.Open(&fsmpb.Pool{Size: 3, Shared: true}, "a", "b")
 	m.Open(&fsmpb.Pool{Name: "lab", Size: 1, Shared: true}, "a")
 	m.WantLease("ann", &fsmpb.Checkout{ReleasedMs: newRelease})

@@ -357,7 +357,7 @@ func (r *Request) checkFreeSeats() *fsmpb.Refusal {
 	if refusal := r.checkLowWater(); refusal != nil {
 		return refusal
 	}
-	r.findLingering() // sets r.ownLease, whose seats count as free
+	r.adoptLingeringLease() // sets r.ownLease, whose seats count as free
 	shortage := r.findSeats(nil)
 	if shortage == nil {
 		return r.checkReplacedBorrow()
@@ -381,7 +381,7 @@ func (r *Request) shortageRefusal(shortage *Shortage) *fsmpb.Refusal {
 		"used", shortage.used, "limit", shortage.limit, "offered", total.Offered, "ahead", total.Waiting,
 	}
 	if shortage.Code == refusals.QuantityReached && r.Tables.Follows(rules.SeatsMoveAsRequests) {
-		if only := r.Tables.onlyContracts(r.pool, r.Ask); only != "" {
+		if only := r.Tables.describeGrantingContracts(r.pool, r.Ask); only != "" {
 			facts = append(facts, "only", only) // the contracts that could grant the request, if not all could
 		}
 	}
@@ -397,8 +397,8 @@ func (r *Request) findSeats(earlierClaims contractClaims) (shortage *Shortage) {
 	claimant := r.claimant()
 	claimant.earlierClaims = earlierClaims
 	claimant.ownLease = r.ownLease
-	r.countOwnSeats(store.Remove)
-	defer r.countOwnSeats(store.Add)
+	r.adjustCountsForOwnSeats(store.Remove)
+	defer r.adjustCountsForOwnSeats(store.Add)
 	r.seats, shortage = r.Tables.FitSeats(r.pool, claimant)
 	if shortage == nil && r.Ask.BorrowDays > 0 {
 		r.endsMs = r.borrowEndsMs()
@@ -406,9 +406,9 @@ func (r *Request) findSeats(earlierClaims contractClaims) (shortage *Shortage) {
 	return shortage
 }
 
-// countOwnSeats lets a check see the pool as if the leases that the request takes over had already ended. With
+// adjustCountsForOwnSeats lets a check see the pool as if the leases that the request takes over had already ended. With
 // store.Remove, it takes them out of all counts. The caller must put them back with store.Add after the check.
-func (r *Request) countOwnSeats(d store.Direction) {
+func (r *Request) adjustCountsForOwnSeats(d store.Direction) {
 	own := cmp.Or(r.ownLease, r.vacatedLease)
 	if own == nil {
 		return
@@ -429,9 +429,9 @@ func (r *Request) countOwnSeats(d store.Direction) {
 	}
 }
 
-// findLingering sets r.ownLease to the user's lingering lease, if there is one, and returns r.ownLease. A checkout
+// adoptLingeringLease sets r.ownLease to the user's lingering lease, if there is one, and returns r.ownLease. A checkout
 // can reuse the seats of that lease, but the claim of an offer can't.
-func (r *Request) findLingering() *Lease {
+func (r *Request) adoptLingeringLease() *Lease {
 	// Only floating seats linger. If the product's model has changed since, a leftover lease must not be reused.
 	if r.phase != PhaseCheckout || r.model != signed.Floating || r.replaced != nil {
 		return r.ownLease
@@ -461,8 +461,8 @@ func (r *Request) isKeptForInvitedTickets(lingering *Lease) bool {
 // checkLowWater refuses a borrow that would leave fewer seats than the low-water mark (rule K4).
 func (r *Request) checkLowWater() *fsmpb.Refusal {
 	if r.replaced != nil {
-		r.countOwnSeats(store.Remove)
-		defer r.countOwnSeats(store.Add)
+		r.adjustCountsForOwnSeats(store.Remove)
+		defer r.adjustCountsForOwnSeats(store.Add)
 	}
 	if r.Ask.BorrowDays == 0 || !r.Tables.belowLowWater(r.pool, r.claimant()) {
 		return nil
@@ -579,7 +579,7 @@ func (r *Request) checkClientLimit() *fsmpb.Refusal {
 		return nil
 	}
 	held, _ := r.Tables.TokenLeases.Get(r.token.ID)
-	own := r.findLingering()
+	own := r.adoptLingeringLease()
 	reusesLease := own != nil && own.apiToken == r.token.ID
 	return r.token.CheckLimit("leases", held, reusesLease, r.token.MaxLeases)
 }

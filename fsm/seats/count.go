@@ -296,7 +296,7 @@ func (t *Tables) addUse(p *Pool, product string, delta useDelta) {
 	poolUse.add(delta)
 	t.setUse(poolUse, counts)
 	if delta.waiting != 0 {
-		t.setQueues(p, poolUse.Waiting > 0)
+		t.indexQueueByContract(p, poolUse.Waiting > 0)
 		t.countSharedQueue(p, product, delta.waiting)
 	}
 }

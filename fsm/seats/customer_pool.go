@@ -47,7 +47,7 @@ func (s *State) retirePoolName(p *Pool) {
 	if names := store.NamesIn(s.formerPoolsOf, customer); len(names) >= MaxFormerPools {
 		oldest := s.earliestDeletedPool(names)
 		s.freePoolName(oldest)
-		s.dropUsage(oldest)
+		s.deletePoolUsage(oldest)
 	}
 	s.SetFormerPool(&fsmpb.FormerPoolRecord{
 		Name: p.Name, Customer: customer, Site: p.Site, Vendor: contracts.VendorOf(p.Contract),
@@ -73,7 +73,7 @@ func (s *State) claimPoolName(p *Pool) {
 	}
 	sameOwner := known && former.Customer == s.CustomerOf(p.Contract) && former.Site == p.Site
 	if !sameOwner {
-		s.dropUsage(p.Name)
+		s.deletePoolUsage(p.Name)
 	}
 }
 
@@ -126,9 +126,9 @@ func (t *Tables) tokenListsPool(pool string) bool {
 	return slices.ContainsFunc(listing, func(x *tokens.Token) bool { return !x.Expired(t.Now.WallMs) })
 }
 
-// ownerRefusal checks a pool's new definition: it must not take another customer's contract or pool name, or exceed the
+// checkAndResolveOwnership checks a pool's new definition: it must not take another customer's contract or pool name, or exceed the
 // customer's quota. It also fills in next.Fixed and next.privateGroups. old is nil for a new pool.
-func (s *State) ownerRefusal(old, next *Pool) *fsmpb.Refusal {
+func (s *State) checkAndResolveOwnership(old, next *Pool) *fsmpb.Refusal {
 	ownersContract := next.Contract
 	if old != nil {
 		ownersContract = old.Contract

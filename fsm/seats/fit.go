@@ -102,7 +102,7 @@ func (t *Tables) usableSources(p *Pool, claimant Claimant, buffer sources) sourc
 	}
 	var usable sources
 	for group := range all.groups {
-		if group.weight(claimant.ask) <= min(t.poolLimitFor(p, claimant), group.capacity()) {
+		if group.amountNeeded(claimant.ask) <= min(t.poolLimitFor(p, claimant), group.capacity()) {
 			usable = append(usable, group...)
 		}
 	}
@@ -124,7 +124,7 @@ func (t *Tables) FitSeats(p *Pool, claimant Claimant) (seats SeatCount, firstSho
 	var unitsOverLimit uint64
 	for group := range all.groups {
 		// Each group has its own cost per seat, so weigh the request again.
-		claimant.count = group.weight(claimant.ask)
+		claimant.count = group.amountNeeded(claimant.ask)
 		fitted, shortage := t.fitPoolAndGroup(p, group, claimant)
 		// The request was checked against the user's limits and the low-water mark only at the lowest cost, so a more
 		// expensive group needs both checks again.
@@ -175,8 +175,8 @@ func (t *Tables) ranksBefore(a, b sources, ask *fsmpb.Checkout) bool {
 	if untilA != untilB {
 		return untilA > untilB
 	}
-	tierA := a.lastingUntil(untilA).tierFor(a.weight(ask))
-	tierB := b.lastingUntil(untilB).tierFor(b.weight(ask))
+	tierA := a.lastingUntil(untilA).tierFor(a.amountNeeded(ask))
+	tierB := b.lastingUntil(untilB).tierFor(b.amountNeeded(ask))
 	return tierA < tierB
 }
 
@@ -188,7 +188,7 @@ func (t *Tables) borrowableUntilMs(group sources, ask *fsmpb.Checkout) (ms int64
 	}
 	for _, src := range group {
 		until := min(src.lastsMs(), t.Now.WallMs+int64(ask.BorrowDays)*base.DayMs)
-		if until > ms && group.lastingUntil(until).free(boughtSeats) >= group.weight(ask) {
+		if until > ms && group.lastingUntil(until).free(boughtSeats) >= group.amountNeeded(ask) {
 			ms = until
 		}
 	}
@@ -201,7 +201,7 @@ func (t *Tables) chargeFor(p *Pool, group sources, ask *fsmpb.Checkout) *fsmpb.C
 		return nil
 	}
 	// Prefer the contracts that last as long as the seats are needed.
-	parts := group.splitUntil(group.weight(ask), t.seatsNeededUntilMs(p, group, ask))
+	parts := group.splitUntil(group.amountNeeded(ask), t.seatsNeededUntilMs(p, group, ask))
 	charge := group.charge(parts)
 	if !t.Follows(rules.SeatsMoveAsRequests) {
 		// Earlier rules read the program's release date from the charge when seats move to another contract.
@@ -292,7 +292,7 @@ func (t *Tables) reservedShortage(p *Pool, claimant Claimant, ownReserved, size,
 	}
 	if perProduct && counts.unused > ownReserved {
 		// The product can't use the whole pool, but only what its own contracts have left.
-		_, left := t.productRoom(p, claimant.product)
+		_, left := t.productCapacity(p, claimant.product)
 		productLimit = min(productLimit, counts.Used+left)
 	}
 	productReservedForOthers := counts.unused - ownReserved
@@ -317,11 +317,11 @@ func (t *Tables) contractShortage(p *Pool, group sources, claimant Claimant) *Sh
 	shortage := &Shortage{Code: refusals.QuantityReached, used: used, limit: group.capacity()}
 	// A contract can limit a product twice: for example, to 100 credits, and to 8 seats of "cad". uncapped is what
 	// would be free without the second limit.
-	freeInLine := lists.Sum(group, func(x source) uint64 { return x.uncapped })
+	freeInLine := lists.Sum(group, func(x source) uint64 { return x.freeInLine })
 	if need > freeInLine {
 		shortage.line = line
 		shortage.wholePool = line != claimant.product // all products of a pool take the same units
-		leftByOtherPools := lists.Sum(group, func(x source) uint64 { return x.left })
+		leftByOtherPools := lists.Sum(group, func(x source) uint64 { return x.leftByOtherPools })
 		shortage.shared = need > leftByOtherPools
 	}
 	if p.Stock == nil {
@@ -364,7 +364,7 @@ func (t *Tables) poolLimitFor(p *Pool, claimant Claimant) uint64 {
 	// this product's reservations count, and they reduce what the contracts grant of this product.
 	perProduct := p.countsProductsApart()
 	if perProduct && len(product.Reservations) > 0 {
-		limit, _ = t.productRoom(p, claimant.product)
+		limit, _ = t.productCapacity(p, claimant.product)
 	}
 	for _, other := range p.Products {
 		if !perProduct || other == product {

@@ -147,7 +147,7 @@ func (t *Tables) contractGrantsFor(p *Pool, ask *fsmpb.Checkout) (total uint64, 
 	// Each group has contracts whose seats one request can combine.
 	for group := range t.sourcesFor(p, ask, nil).groups {
 		total += lists.Sum(group, quantityOf)
-		enough = enough || group.capacity() >= group.weight(ask)
+		enough = enough || group.capacity() >= group.amountNeeded(ask)
 	}
 	return total, enough
 }

@@ -381,7 +381,7 @@ func (s *State) newHoldingFor(r *Request, held SeatCount) *Holding {
 // close, so it moves any seats of an ended contract there.
 func (s *State) preferFreeingEndedSeats(p *Pool, l *Lease) {
 	const endedContractLast = true
-	s.orderHoldings(p, l.HoldingKey(), endedContractLast)
+	s.chooseSeatsOfNewestHolding(p, l.HoldingKey(), endedContractLast)
 }
 
 // endSharingSession takes a removed lease out of its holding, and records the lease's end.
@@ -389,7 +389,7 @@ func (s *State) endSharingSession(p *Pool, l *Lease, cause fsmpb.SeatCause) {
 	freed := s.disconnect(p, l.HoldingKey())
 	// The last holding decides until when the remaining sessions may run, so give it a running contract again.
 	const endedContractLast = false
-	s.orderHoldings(p, l.HoldingKey(), endedContractLast)
+	s.chooseSeatsOfNewestHolding(p, l.HoldingKey(), endedContractLast)
 	s.recordLease(LeaseEnded, cause, l, -int64(freed)) //nolint:gosec // G115: a quantity is far below 2^63
 	s.markHoldingOf(p, l, freed)
 }

@@ -24,11 +24,11 @@ const maxExtension = 300
 // DriftParts is a home node's allowance for clocks that run at different speeds: one part in DriftParts.
 const DriftParts = 200
 
-// Extension is the input to Extend: what the home node knows about itself and about the time.
-type Extension struct {
-	// Node is the home node's HomeNodeName, and EndedMs the latest lease end that it has confirmed.
-	Node    string
-	EndedMs int64
+// ExtensionInput is the input to Extend: what the home node knows about itself and about the time.
+type ExtensionInput struct {
+	// Node is the home node's HomeNodeName, and ConfirmedEndMs the latest lease end that it has confirmed.
+	Node           string
+	ConfirmedEndMs int64
 	// LeaseMs and WallMs are the latest times that the cluster's lease clock and wall clock can show now. The lease
 	// clock stands still while the cluster has no leader.
 	LeaseMs, WallMs int64
@@ -40,7 +40,7 @@ type Extension struct {
 //   - A refusal, if the view shows that the holder has lost the lease, or that the TTL is not allowed.
 //   - The extended lease. Only then is committedEndMs set. If the extension lasts beyond that time, the caller must
 //     wait for it to expire before confirming that time, or a later log index than the view's.
-func (t *Tables) Extend(cmd *fsmpb.Renew, home Extension) (o *fsmpb.Outcome, committedEndMs int64) {
+func (t *Tables) Extend(cmd *fsmpb.Renew, home ExtensionInput) (o *fsmpb.Outcome, committedEndMs int64) {
 	l, refusal := t.leaseOfHolder(cmd.Lease, cmd.Holder)
 	if refusal != nil {
 		if refusals.Code(refusal.Code) == refusals.LeaseNotFound {
@@ -53,7 +53,7 @@ func (t *Tables) Extend(cmd *fsmpb.Renew, home Extension) (o *fsmpb.Outcome, com
 		return nil, 0
 	}
 	p := t.PoolByID(l.PoolID)
-	endIsConfirmed := anchor.EndsMs <= home.EndedMs
+	endIsConfirmed := anchor.EndsMs <= home.ConfirmedEndMs
 	hasGracePeriod := p.RideOut != 0
 	// The cluster has stopped renewing the lease because nobody uses the program, and that is still so.
 	stillIdle := l.Idleness().Warned && cmd.Idle != 0
@@ -85,7 +85,7 @@ func (t *Tables) Extend(cmd *fsmpb.Renew, home Extension) (o *fsmpb.Outcome, com
 
 // secondsLeftToExtend returns for how long a home node can keep extending a lease: until the grace period is over, or
 // the pool or its contracts end. The grace period is on the lease clock, and the pool's end is on the wall clock.
-func (t *Tables) secondsLeftToExtend(p *Pool, l *Lease, anchor *fsmpb.Anchor, home Extension) int64 {
+func (t *Tables) secondsLeftToExtend(p *Pool, l *Lease, anchor *fsmpb.Anchor, home ExtensionInput) int64 {
 	// UntilMs is the end of the grace period as recorded in the lease. The pool's setting may be shorter by now.
 	graceEndMs := min(anchor.UntilMs, anchor.EndsMs+int64(p.RideOut)*1000)
 	poolEndMs := t.heldUntilMs(p, t.chargeOf(p, l))
@@ -95,7 +95,7 @@ func (t *Tables) secondsLeftToExtend(p *Pool, l *Lease, anchor *fsmpb.Anchor, ho
 
 // longestExtensionTTL returns the most seconds that one extension may last: maxExtension, or the time until the lease's
 // committed end if that is longer.
-func longestExtensionTTL(anchor *fsmpb.Anchor, home Extension) uint32 {
+func longestExtensionTTL(anchor *fsmpb.Anchor, home ExtensionInput) uint32 {
 	untilCommittedEnd := secondsLessDrift(anchor.EndsMs - home.LeaseMs)
 	longest := max(untilCommittedEnd, maxExtension)
 	return uint32(min(longest, base.MaxTTL))

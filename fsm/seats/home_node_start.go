@@ -42,7 +42,7 @@ func (s *State) StartLocally(start LocalStart) *fsmpb.Outcome {
 		ask.Choice = nil
 	}
 	r := &Request{Tables: s.Tables, Ask: ask}
-	if !p.hasSeatsFor(l, ask) || r.isForeign(l) {
+	if !p.hasSeatsFor(l, ask) || r.isForOtherHolder(l) {
 		return nil // the lease has other seats, or belongs to another person or host
 	}
 	// The lease already has its seats, so none need to be free. Check only that the pool is open, and that the request

@@ -175,8 +175,8 @@ func TestExtensions(t *testing.T) {
 	}}})
 	ttl := func(lease uint64, user byte, node string, confirmed, at time.Duration) uint32 {
 		now := Epoch.Add(at).UnixMilli()
-		o, _ := r.State.View().Extend(&fsmpb.Renew{Lease: lease, Holder: Holder(user)}, seats.Extension{
-			Node: node, EndedMs: Epoch.Add(confirmed).UnixMilli(), LeaseMs: now, WallMs: now,
+		o, _ := r.State.View().Extend(&fsmpb.Renew{Lease: lease, Holder: Holder(user)}, seats.ExtensionInput{
+			Node: node, ConfirmedEndMs: Epoch.Add(confirmed).UnixMilli(), LeaseMs: now, WallMs: now,
 		})
 		return o.GetLease().GetLease().GetTtl()
 	}

@@ -89,7 +89,7 @@ func (t *Tables) indexTicketInPool(d store.Direction, pool uint64, ticket *Ticke
 	user := loginHash(ticket.Ask.User)
 	store.UpdateIndex(&t.TicketsByPool, d, PoolKey{Pool: pool, ID: ticket.ID})
 	store.UpdateIndex(&t.ticketUsers, d, ticketKey{pool, user, ticket.turn()})
-	store.UpdateIndex(&t.ticketPlaces, d, ticketKey{pool, store.Hash64(projectOrHost(ticket.Ask)), ticket.turn()})
+	store.UpdateIndex(&t.ticketsByProjectOrHost, d, ticketKey{pool, store.Hash64(projectOrHost(ticket.Ask)), ticket.turn()})
 	t.updateLingerWaits(pool, user)
 }
 
@@ -180,9 +180,9 @@ func (a ticketKey) less(b ticketKey) bool {
 // waiter is a waiting ticket's key in the index of lanes. The tickets of a lane have the same pool, product,
 // reservation and kind.
 type waiter struct {
-	pool          uint64
-	product, lane string
-	kind          askKind
+	pool                 uint64
+	product, reservation string
+	kind                 askKind
 	// count is the number of requested seats in the index WaiterCounts, and 0 in the index waiters.
 	count uint64
 	turn
@@ -195,8 +195,8 @@ func (a waiter) less(b waiter) bool {
 	if a.product != b.product {
 		return a.product < b.product
 	}
-	if a.lane != b.lane {
-		return a.lane < b.lane
+	if a.reservation != b.reservation {
+		return a.reservation < b.reservation
 	}
 	if a.kind != b.kind {
 		x, y := a.kind, b.kind
@@ -248,7 +248,7 @@ func (t *Tables) waiter(p *Pool, ticket *Ticket) waiter {
 	if product := p.Product(ticket.Ask.Product); product != nil {
 		// Use the pool's copy of the name: strings with the same pointer compare faster.
 		w.product = product.Name
-		w.lane = t.Lane(p, product, ticket.Ask)
+		w.reservation = t.Lane(p, product, ticket.Ask)
 	}
 	return w
 }

@@ -78,8 +78,8 @@ func (r *Request) reusesOwnSeats() bool {
 		return true
 	}
 	// Check the tickets against the pool's limits as if the lingering seats were free.
-	r.countOwnSeats(store.Remove)
-	defer r.countOwnSeats(store.Add)
+	r.adjustCountsForOwnSeats(store.Remove)
+	defer r.adjustCountsForOwnSeats(store.Add)
 	for ticket := range t.ticketsOfUser(r.pool, r.Ask.User) {
 		if ticket.turn().compare(r.turn()) >= 0 {
 			break // the remaining tickets are not ahead of the request

@@ -38,9 +38,9 @@ func (f *LeaseFilter) matches(l *Lease) bool {
 		(f.Named == nil || f.Named(l.User) || f.Named(l.Client))
 }
 
-// FewLeases is the maximum number of a pool's leases that a listing collects and sorts. For a bigger pool, a scan
+// MaxSortedLeases is the maximum number of a pool's leases that a listing collects and sorts. For a bigger pool, a scan
 // of all leases fills a page quickly.
-const FewLeases = 10_000
+const MaxSortedLeases = 10_000
 
 // indexedLeaseIDs uses the index of leases by pool to find the unsorted ids of the leases that a listing must read.
 // pool may be empty. ok is false if the caller should scan all leases instead.
@@ -49,8 +49,8 @@ func (t *Tables) indexedLeaseIDs(pool string) (ids []uint64, ok bool) {
 		return nil, false
 	}
 	if p, found := t.PoolTable.Get(pool); found {
-		ids = t.appendPoolLeaseIDs(nil, p, FewLeases+1) // one more shows that there are too many
-		return ids, len(ids) <= FewLeases
+		ids = t.appendPoolLeaseIDs(nil, p, MaxSortedLeases+1) // one more shows that there are too many
+		return ids, len(ids) <= MaxSortedLeases
 	}
 	if t.OnlyCustomer == "" {
 		return nil, true // an unknown pool has no leases

@@ -187,7 +187,7 @@ func (s *State) moveSeats(p *Pool, occ occupant, mustLeave func(*contracts.Contr
 		// The contracts of a group have the same cost per seat, so the seats can be split among them.
 		for group := range targets.groups {
 			held := occ.held
-			held.Count = group.weight(ask)
+			held.Count = group.amountNeeded(ask)
 			parts := group.split(held.Count, tier)
 			if parts == nil {
 				continue // the group has too few free seats up to this tier
@@ -469,7 +469,7 @@ func (s *State) recallSessions(p *Pool, key string, done *fsmpb.Expired) {
 		s.recallLease(p, l, done)
 	}
 	const notLapsed = false // the remaining sessions run under a contract that continues
-	s.orderHoldings(p, key, notLapsed)
+	s.chooseSeatsOfNewestHolding(p, key, notLapsed)
 }
 
 // sessionsThatCanStay returns how many sessions of a key still have a seat. Holdings can swap seats, and close from the
@@ -494,14 +494,14 @@ func (t *Tables) HoldingLapsed(p *Pool, x *Holding) bool {
 	return slices.ContainsFunc(t.contractsOf(p, x.Held.Charge), ended)
 }
 
-// orderHoldings chooses the seats of a key's newest holding, by swapping seats with an older holding if necessary:
+// chooseSeatsOfNewestHolding chooses the seats of a key's newest holding, by swapping seats with an older holding if necessary:
 //
 //   - If wantLapsed is true, it gets seats of an ended contract. Only the newest holding can close, so these seats are
 //     then freed first.
 //   - Otherwise it gets seats of a running contract, because its contract decides until when all sessions may run.
 //
 // It does nothing if the key has no such seats.
-func (s *State) orderHoldings(p *Pool, key string, wantLapsed bool) {
+func (s *State) chooseSeatsOfNewestHolding(p *Pool, key string, wantLapsed bool) {
 	if key == "" || len(p.MoreContracts) == 0 || !s.Follows(rules.SharedSeatsAwaitHomeNodes) {
 		return
 	}

@@ -61,7 +61,7 @@ func (t *Tables) lineSupplyOf(p *Pool, product string) lineSupply {
 
 		// Count the whole line, without the limit of the product's own quantity.
 		const unitCost = 1
-		freeOfLine += src.uncapped
+		freeOfLine += src.freeInLine
 		supply.lineMaximum += t.newSource(p, src.Contract, supply.line, unitCost).capacity
 
 		promisedToNobody := contracts.Excess(granted, allPools.promised)

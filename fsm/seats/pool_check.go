@@ -30,7 +30,7 @@ func (s *State) checkAndCompletePool(cmd *fsmpb.PutPool, old, next *Pool) *fsmpb
 	case old != nil && cmd.Expected != 0 && cmd.Expected != old.Revision:
 		return refusals.New(refusals.PoolChanged, "pool", spec.Name, "revision", old.Revision, "expected", cmd.Expected)
 	}
-	if refusal := cmp.Or(s.resolveFollow(cmd.Pool, old, next), s.ownerRefusal(old, next)); refusal != nil {
+	if refusal := cmp.Or(s.resolveFollow(cmd.Pool, old, next), s.checkAndResolveOwnership(old, next)); refusal != nil {
 		return refusal
 	}
 	return s.checkAndAssignSupply(c, old, next)

@@ -46,7 +46,7 @@ func (s *State) poolDeletionRefusal(p *Pool, force bool) *fsmpb.Refusal {
 	}
 	// Even force can't end a borrow that may not be returned early.
 	const poolEndsMs = 0 // before the end of every borrow
-	return s.borrowsRefusal(p, poolEndsMs)
+	return s.poolEndBorrowRefusal(p, poolEndsMs)
 }
 
 func (s *State) poolInUseRefusal(p *Pool) *fsmpb.Refusal {

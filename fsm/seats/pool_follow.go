@@ -62,8 +62,8 @@ func (p *Pool) countsProductsApart() bool {
 	return p.GetFollow() && len(p.Products) > 1 && !pricedInUnits
 }
 
-// productRoom returns the most seats of a product that a pool's contracts give it, and how many it has left.
-func (t *Tables) productRoom(p *Pool, product string) (capacity, left uint64) {
+// productCapacity returns the most seats of a product that a pool's contracts give it, and how many it has left.
+func (t *Tables) productCapacity(p *Pool, product string) (capacity, left uint64) {
 	buffer := make(sources, 0, 1)
 	for _, contract := range t.sourcesFor(p, &fsmpb.Checkout{Product: product}, buffer) {
 		used := t.UseOf(p).drawnBy(contract.Key(), product)

@@ -149,7 +149,7 @@ func (t *Tables) countPoolQueues(p *Pool, sign int64) {
 		t.countSharedQueue(p, productUse.Product, sign*int64(productUse.Waiting))
 	}
 	hasQueue := sign > 0 && t.UseOf(p).Waiting > 0
-	t.setQueues(p, hasQueue)
+	t.indexQueueByContract(p, hasQueue)
 }
 
 // ContractPools returns the pools of a contract, sorted by name.

@@ -88,8 +88,8 @@ func (p *Pool) PromiseIn(contract, line string) uint64 {
 	return p.allotted(contract, line)
 }
 
-// setQueues updates the index that lists, for each contract, the pools in which tickets wait.
-func (t *Tables) setQueues(p *Pool, hasQueue bool) {
+// indexQueueByContract updates the index that lists, for each contract, the pools in which tickets wait.
+func (t *Tables) indexQueueByContract(p *Pool, hasQueue bool) {
 	for _, key := range p.Contracts() {
 		store.UpdateIndex(&t.queues, store.AddIf(hasQueue), store.OwnedName{Owner: key, Name: p.Name})
 	}

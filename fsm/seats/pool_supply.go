@@ -131,7 +131,7 @@ func (p *Pool) allottedByLine(contract string) (allotted base.Quantities) {
 // usedByLine returns a pool's seats in use that are charged to one contract.
 func (t *Tables) usedByLine(p *Pool, contract string) (used base.Quantities) {
 	t.UseOf(p).eachDrawn(func(chargedTo, line string, taken uint64) {
-		inUse := taken - t.standbyOn(p, chargedTo, line) // seats that nodes keep ready for a partition are not in use
+		inUse := taken - t.standbyChargedTo(p, chargedTo, line) // seats that nodes keep ready for a partition are not in use
 		if chargedTo == contract && inUse > 0 {
 			used = append(used, base.Quantity{Name: line, N: inUse})
 		}

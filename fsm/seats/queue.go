@@ -93,7 +93,7 @@ func (t *Tables) appendHeads(p *Pool, list []head, queue *holdback) []head {
 			maxUnseen -= t.UseOf(p).ofProduct(first.product).Waiting
 		}
 		// Continue after the end of this lane.
-		from = waiter{pool: p.ID, product: first.product, lane: first.lane, kind: first.kind, turn: lastTurn}
+		from = waiter{pool: p.ID, product: first.product, reservation: first.reservation, kind: first.kind, turn: lastTurn}
 	}
 	return list
 }
@@ -218,7 +218,7 @@ func (q *queueScan) next() (*Ticket, SeatCount, *Pool) {
 			continue // Before rules.Revision4, a ticket can outlive its product.
 		}
 		ticket, _ := q.tables.TicketTable.Get(head.id)
-		claimant := q.tables.ClaimantOf(queue.pool, ticket.Ask, head.lane)
+		claimant := q.tables.ClaimantOf(queue.pool, ticket.Ask, head.reservation)
 		passable := q.tables.MayBePassed(queue.pool, ticket)
 		if short := q.tables.awaitedSeat(queue.pool, claimant); short != nil {
 			// The ticket waits for one particular resource, such as a test rig, so later requests may have the others.

@@ -53,7 +53,7 @@ func (list contractClaims) plus(t *Tables, p *Pool, claimant Claimant, ticket ui
 	// A group is a run of sources whose seats can be combined for one request.
 	groupStart := 0
 	for group := range unclaimed.groups {
-		needed := group.weight(claimant.ask) // in seats or units
+		needed := group.amountNeeded(claimant.ask) // in seats or units
 		line := group.lineToClaim(claimant.product, needed)
 		groupBeforeClaims := all[groupStart : groupStart+len(group)]
 		for _, src := range groupBeforeClaims {
@@ -72,7 +72,7 @@ func (list contractClaims) plus(t *Tables, p *Pool, claimant Claimant, ticket ui
 // lineToClaim returns what a ticket for a product is short of, which is normally that product. If the product is paid
 // for in units and too few are free, the ticket claims the units instead, so that no other product can take them.
 func (g sources) lineToClaim(product string, needed uint64) string {
-	freeUnits := func(src source) uint64 { return src.uncapped } // ignores the limit on the product's seats
+	freeUnits := func(src source) uint64 { return src.freeInLine } // ignores the limit on the product's seats
 	if units := g[0].units; units != "" && needed > lists.Sum(g, freeUnits) {
 		return units
 	}
@@ -143,6 +143,6 @@ func (x *source) limitTo(n uint64, line string) {
 		x.free[tier] = min(x.free[tier], n)
 	}
 	if line == x.units {
-		x.uncapped = min(x.uncapped, n) // the units themselves are claimed
+		x.freeInLine = min(x.freeInLine, n) // the units themselves are claimed
 	}
 }

@@ -99,7 +99,7 @@ func (t *Tables) appendPassers(list []head, first head) []head {
 		return list
 	}
 	// Within a lane, the index WaiterCounts is sorted by the number of seats requested, and then by turn.
-	cursor := waiter{pool: first.pool, product: first.product, lane: first.lane, kind: first.kind}
+	cursor := waiter{pool: first.pool, product: first.product, reservation: first.reservation, kind: first.kind}
 	for range MaxPassing {
 		// Find the first ticket at or after the cursor that no limit for a user or group holds back.
 		candidate := queue.limits.nextWaiter(t.WaiterCounts, cursor)
@@ -122,7 +122,7 @@ func (t *Tables) appendPassers(list []head, first head) []head {
 }
 
 func (a waiter) sharesLaneWith(b waiter) bool {
-	return a.pool == b.pool && a.product == b.product && a.lane == b.lane && a.kind == b.kind
+	return a.pool == b.pool && a.product == b.product && a.reservation == b.reservation && a.kind == b.kind
 }
 
 // paceWeight is roughly the number of intervals between offers that a pace averages.

@@ -27,7 +27,7 @@ func (r *Request) findReplaced() *fsmpb.Refusal {
 	t := r.Tables
 	named := r.Ask.Replaces
 	if named == nil || !t.Follows(rules.CheckoutsReplaceLeases) {
-		return r.findOwnBorrow()
+		return r.planBorrowReplacement()
 	}
 	l, refusal := t.leaseOfHolder(named.Lease, named.Holder)
 	if refusal == nil {
@@ -52,7 +52,7 @@ func (r *Request) findInPlaceOfEndedLease() *fsmpb.Refusal {
 	// lease stands in for the job's seats. The job regains them by replacing the stand-in.
 	standIn := r.leaseWithExpiredLines()
 	if standIn == nil {
-		return r.findOwnBorrow()
+		return r.planBorrowReplacement()
 	}
 	r.regainsSeats = true
 	// Change a copy, because the same request may yet be tried in other pools.
@@ -69,7 +69,7 @@ func (r *Request) replaceLeaseOrOwnBorrow(l *Lease) *fsmpb.Refusal {
 	movesBorrowHere := r.Ask.MoveFrom != ""
 	if movesBorrowHere || r.machineBorrow() != nil {
 		// l stays for now. Its program will switch to the new borrow, and then check l in.
-		return r.findOwnBorrow()
+		return r.planBorrowReplacement()
 	}
 	return r.planReplacement(l)
 }
@@ -112,7 +112,7 @@ func (r *Request) canReplaceAllSessions(key string, sessions []*Lease) bool {
 	// Sessions that don't fit on one seat fill further holdings with the same key, which are numbered from 0.
 	lastHolding := r.Tables.Holding(key)
 	shareOneSeat := lastHolding.Number == 0
-	return shareOneSeat && !slices.ContainsFunc(sessions, r.isForeign)
+	return shareOneSeat && !slices.ContainsFunc(sessions, r.isForOtherHolder)
 }
 
 // changesPool reports whether the request only moves its seats to another pool, in which nobody waits, and keeps their
@@ -129,8 +129,8 @@ func (r *Request) keepsContracts(l *Lease) bool {
 	return slices.EqualFunc(oldCharge, r.pool.ChargedTo(r.seats.Charge, r.seats.Count), same)
 }
 
-// isForeign reports whether a lease is for another person or machine than the request.
-func (r *Request) isForeign(l *Lease) bool {
+// isForOtherHolder reports whether a lease is for another person or machine than the request.
+func (r *Request) isForOtherHolder(l *Lease) bool {
 	t := r.Tables
 	p := t.PoolByID(l.PoolID)
 	if l.User == UnnamedUser && p.Monitoring == nil && t.Follows(rules.SitesKeepStandbySeats) {
@@ -144,7 +144,7 @@ func (r *Request) isForeign(l *Lease) bool {
 // mayTakeOverLease reports whether a lease is the requester's to replace. A lease of another person or machine
 // qualifies only if it is a borrow that the request moves here, or the borrow that all logins of this machine share.
 func (r *Request) mayTakeOverLease(l *Lease) bool {
-	return !r.isForeign(l) || r.movesBorrow || l == r.machineBorrow()
+	return !r.isForOtherHolder(l) || r.movesBorrow || l == r.machineBorrow()
 }
 
 // whyNotReplace returns the reason why the request may not replace a lease, or "" if it may.

@@ -129,8 +129,8 @@ func (t *Tables) sizeInService(p *Pool) uint64 {
 	return size
 }
 
-// outOfService returns a resource that must be put back into service before a request can be served, or nil.
-func (t *Tables) outOfService(p *Pool, ask *fsmpb.Checkout, reservation string) *fsmpb.OwnSeat {
+// resourceToRepair returns a resource that must be put back into service before a request can be served, or nil.
+func (t *Tables) resourceToRepair(p *Pool, ask *fsmpb.Checkout, reservation string) *fsmpb.OwnSeat {
 	if len(p.names.outOfService) == 0 {
 		return nil
 	}
@@ -161,13 +161,13 @@ func (t *Tables) awaitedRepair(p *Pool, ticket *Ticket) *fsmpb.OwnSeat {
 	if len(p.names.outOfService) == 0 {
 		return nil
 	}
-	return t.outOfService(p, ticket.Ask, t.waiter(p, ticket).lane)
+	return t.resourceToRepair(p, ticket.Ask, t.waiter(p, ticket).reservation)
 }
 
 // awaitedSeat returns why a claimant must wait for one particular resource, which is in use or out of service
 // (rules V6, V7). It returns nil if the claimant needn't.
 func (t *Tables) awaitedSeat(p *Pool, claimant Claimant) *Shortage {
-	if seat := t.outOfService(p, claimant.ask, claimant.lane); seat != nil {
+	if seat := t.resourceToRepair(p, claimant.ask, claimant.lane); seat != nil {
 		return &Shortage{Code: refusals.SeatOutOfService, seat: seat}
 	}
 	if seat := p.findSeat(claimant.ask.Seat); seat != nil {

@@ -213,7 +213,7 @@ func (t *Tables) poolsByID(ids []uint64) (list []*Pool) {
 // FinishCommand serves the queues after a command, and updates the ticket or pool in the command's result.
 func (s *State) FinishCommand(o *fsmpb.Outcome, body *fsmpb.Body) {
 	if !s.Follows(rules.QueuesAreServedLast) {
-		s.finishEarlier(o, body)
+		s.finishUnderEarlierRules(o, body)
 		return
 	}
 	if len(s.changedPools)+len(s.changedContracts)+len(s.joinable) > 0 {

@@ -96,12 +96,12 @@ func (s *State) WakePassing() {
 	}
 }
 
-// finishEarlier is FinishCommand under earlier rules. It serves the changed pools, after handling one special case.
+// finishUnderEarlierRules is FinishCommand under earlier rules. It serves the changed pools, after handling one special case.
 //
 // A lingering seat has been checked in, but is still kept for its user. A checkout that exceeds a limit of its pool is
-// denied such a seat, and gets a ticket. The ticket may share the seat all the same, so finishEarlier invites it at
+// denied such a seat, and gets a ticket. The ticket may share the seat all the same, so finishUnderEarlierRules invites it at
 // once, and puts the invitation into the checkout's result.
-func (s *State) finishEarlier(o *fsmpb.Outcome, body *fsmpb.Body) {
+func (s *State) finishUnderEarlierRules(o *fsmpb.Outcome, body *fsmpb.Body) {
 	ticket, _ := s.TicketTable.Get(o.GetTicket().GetTicket().GetId())
 	checkoutWasQueued := ticket.IsWaiting() && body.GetCheckout() != nil
 	anyPoolHasLimits := s.LimitCount > 0

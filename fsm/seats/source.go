@@ -126,8 +126,8 @@ func (t *Tables) wouldGrant(c, lead *contracts.Contract, ask *fsmpb.Checkout) bo
 	return t.fitness(c, ask) >= required && SameSeat(c, lead, ask.Product)
 }
 
-// onlyContracts names the contracts of a pool that would grant a request, or returns "" if all would.
-func (t *Tables) onlyContracts(p *Pool, ask *fsmpb.Checkout) string {
+// describeGrantingContracts names the contracts of a pool that would grant a request, or returns "" if all would.
+func (t *Tables) describeGrantingContracts(p *Pool, ask *fsmpb.Checkout) string {
 	if len(p.MoreContracts) == 0 {
 		return ""
 	}
@@ -178,10 +178,10 @@ type source struct {
 	// free is the amount available now, by tier. capacity is the amount if nothing were in use.
 	free     [tiers]uint64
 	capacity uint64
-	// left is the pool's unused promise plus the amount that is neither promised nor in use, within the site's quota.
-	left uint64
-	// uncapped is the free amount, including overdraft, before capSourceAtProductSeats lowers it.
-	uncapped uint64
+	// leftByOtherPools is the pool's unused promise plus the amount that is neither promised nor in use, within the site's quota.
+	leftByOtherPools uint64
+	// freeInLine is the free amount, including overdraft, before capSourceAtProductSeats lowers it.
+	freeInLine uint64
 	// unusedPromise is the amount that the pool has promised and doesn't use.
 	unusedPromise uint64
 	// borrowUntilMs is the latest end of a borrow for which the contract has room (rule K10). It is 0 unless the
@@ -202,7 +202,7 @@ func (t *Tables) newSource(p *Pool, c *contracts.Contract, product string, cost 
 	}
 	lineName := cmp.Or(src.units, product)
 	t.countSourceLine(&src, p, lineName)
-	src.uncapped = src.free[overdraftSeats]
+	src.freeInLine = src.free[overdraftSeats]
 	if pricedInUnits := lineName != product; pricedInUnits {
 		t.capSourceAtProductSeats(&src, product)
 	}
@@ -232,13 +232,13 @@ func (t *Tables) countSourceLine(src *source, p *Pool, lineName string) {
 	claimed := allPools.promised + usedBeyondPromises
 	unusedQuota := contracts.Excess(quota, used)
 	leftOfBought := min(src.unusedPromise+contracts.Excess(line.Quantity, claimed), unusedQuota)
-	src.left = min(src.unusedPromise+contracts.Excess(withOverdraft, claimed), unusedQuota)
+	src.leftByOtherPools = min(src.unusedPromise+contracts.Excess(withOverdraft, claimed), unusedQuota)
 
 	// Whatever was promised, all pools together must stay within the line.
 	unusedBought := contracts.Excess(line.Quantity, allPools.Used)
 	src.free[promisedSeats] = min(src.unusedPromise, unusedBought)
 	src.free[boughtSeats] = min(leftOfBought, unusedBought)
-	src.free[overdraftSeats] = min(src.left, contracts.Excess(withOverdraft, allPools.Used))
+	src.free[overdraftSeats] = min(src.leftByOtherPools, contracts.Excess(withOverdraft, allPools.Used))
 }
 
 // capSourceAtProductSeats lowers a source's units if the contract also limits the product's number of seats.
@@ -291,7 +291,7 @@ func (t *Tables) sourcesFor(p *Pool, ask *fsmpb.Checkout, list sources) sources 
 func (t *Tables) latestBorrowEndAtSource(src source, ask *fsmpb.Checkout) int64 {
 	group := sources{src}
 	pricing := group.charge(nil) // only the units and the cost, without amounts
-	neededByLine := contractLinesOf(ask.Product, pricing, group.weight(ask))
+	neededByLine := contractLinesOf(ask.Product, pricing, group.amountNeeded(ask))
 	return t.roomUntilMs(src.Contract, neededByLine, src.EndsMs())
 }
 
@@ -323,8 +323,8 @@ func (g sources) groups(yield func(sources) bool) {
 	}
 }
 
-// weight returns what a request takes of a group, in seats or units.
-func (g sources) weight(ask *fsmpb.Checkout) uint64 { return ask.Count * max(g[0].cost, 1) }
+// amountNeeded returns what a request takes of a group, in seats or units.
+func (g sources) amountNeeded(ask *fsmpb.Checkout) uint64 { return ask.Count * max(g[0].cost, 1) }
 
 // charge returns the record of seats that are charged to a group. parts has each contract's amount.
 func (g sources) charge(parts base.Quantities) *fsmpb.Charge {

@@ -76,9 +76,9 @@ func (t *Tables) StandbySeats(p *Pool, product, site string, granted []uint64) (
 	return ready, unconfirmed
 }
 
-// standbyOn returns how many seats or units the standby leases of a pool charge to a line, which is one product of a
+// standbyChargedTo returns how many seats or units the standby leases of a pool charge to a line, which is one product of a
 // contract.
-func (t *Tables) standbyOn(p *Pool, contract, line string) (n uint64) {
+func (t *Tables) standbyChargedTo(p *Pool, contract, line string) (n uint64) {
 	for l := range rowsIn(t.LeaseTable, t.standby, PoolKey{Pool: p.ID}) {
 		// A product that is priced in units is charged to the line that has the units.
 		chargedLine := cmp.Or(l.Held.Charge.GetUnits(), l.Product)

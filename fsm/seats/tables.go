@@ -95,8 +95,8 @@ type Tables struct {
 	standbyPools store.Index[store.OwnedName]
 	// endingAge orders the endings by their time.
 	endingAge store.Index[base.LeaseDeadline]
-	// ticketPlaces finds tickets by project or machine.
-	ticketPlaces store.Index[ticketKey]
+	// ticketsByProjectOrHost finds tickets by project or machine.
+	ticketsByProjectOrHost store.Index[ticketKey]
 	// TicketsByPool holds all tickets.
 	TicketsByPool store.Index[PoolKey]
 	// WaitingTickets holds the tickets that have no offer of seats yet.
@@ -171,7 +171,7 @@ func (t *Tables) Each(visit func(store.Named)) {
 	visit(store.Values("standbyCounts", &t.standbyCounts))
 	visit(store.Keys("standbyPools", &t.standbyPools, store.OwnedName.Less))
 	visit(store.Keys("endingAge", &t.endingAge, base.LeaseDeadline.Less))
-	visit(store.Keys("ticketPlaces", &t.ticketPlaces, ticketKey.less))
+	visit(store.Keys("ticketPlaces", &t.ticketsByProjectOrHost, ticketKey.less))
 	visit(store.Keys("ticketsByPool", &t.TicketsByPool, PoolKey.less))
 	visit(store.Keys("waitingTickets", &t.WaitingTickets, ticketKey.less))
 	visit(store.Keys("ticketUsers", &t.ticketUsers, ticketKey.less))

@@ -168,7 +168,7 @@ func (s *State) evictCustomerUsage(customer string) {
 			largestPool = name
 		}
 	}
-	quota := s.Meta.Settings.UsageLimit / contracts.CustomersInUsage
+	quota := s.Meta.Settings.UsageLimit / contracts.CustomerUsageDivisor
 	if totalRows < quota {
 		return
 	}
@@ -244,9 +244,9 @@ func (s *State) evictUsageRow(row *Usage) {
 	}
 }
 
-// dropUsage deletes all rows of a deleted pool, once its name is free again. Otherwise a customer
+// deletePoolUsage deletes all rows of a deleted pool, once its name is free again. Otherwise a customer
 // could fill the table, and evict everybody else's rows, by creating and deleting pools (rule M6).
-func (s *State) dropUsage(pool string) {
+func (s *State) deletePoolUsage(pool string) {
 	s.DeleteUsage(s.evictionMarker(pool)...)
 	for _, first := range s.oldestUsagePerProduct(pool) {
 		s.DeleteUsage(s.Usage(pool, first.Product, 0, math.MaxInt64, math.MaxInt)...)

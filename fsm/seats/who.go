@@ -147,9 +147,9 @@ func (a *Requester) Matches(w Who) bool {
 		a.onMachine(w.Machines) || a.inNetwork(w.networks)
 }
 
-// person returns the user's e-mail address. If the pool's login domain is example.org, ann becomes ann@example.org.
+// emailAddress returns the user's e-mail address. If the pool's login domain is example.org, ann becomes ann@example.org.
 // Without a login domain, a login stays as it is.
-func (a *Requester) person() string {
+func (a *Requester) emailAddress() string {
 	if a.Pool.LoginDomain == "" || strings.Contains(a.User, "@") {
 		return a.User
 	}
@@ -176,7 +176,7 @@ func LoginOf(user string) string {
 func loginHash(user string) uint64 { return store.Hash64(LoginOf(user)) }
 
 // domain returns the domain of the user's e-mail address, or "" if they have only a login.
-func (a *Requester) domain() string { return domainOf(a.person()) }
+func (a *Requester) domain() string { return domainOf(a.emailAddress()) }
 
 // IsOneOf reports whether a list has the user. A login stands for its address at the pool's login
 // domain, or at any domain if the pool has none.
@@ -195,7 +195,7 @@ func (a *Requester) IsOneOf(users []string) bool {
 	}
 	// The user is a login, so look for its address.
 	if loginDomain != "" {
-		return contains(users, a.person())
+		return contains(users, a.emailAddress())
 	}
 	return anyHasPrefix(users, a.User+"@")
 }

@@ -182,7 +182,7 @@ func membersAfterChange(old *Group, cmd *fsmpb.ChangeGroup) (Who, error) {
 // deleteGroup removes a group from the table, the indexes and the counts. It adds any tickets that it drops to changed.
 func (s *State) deleteGroup(group *Group, changed *fsmpb.PoolChanged) {
 	s.GroupTable.Delete(&s.Checksum, groupKey(group.Customer, group.Name))
-	store.UpdateIndex(&s.groupSpellings, store.Remove, group.spelling())
+	store.UpdateIndex(&s.groupSpellings, store.Remove, group.spellingKey())
 	count, _ := s.groupTotals(group.Customer)
 	count.add(store.Remove, group)
 	s.CountCustomerRef(store.Remove, roles.Scope{Customer: group.Customer})
@@ -265,7 +265,7 @@ func (s *State) SetGroup(r *fsmpb.GroupRecord) {
 		s.CountCustomerRef(store.Add, roles.Scope{Customer: r.Customer})
 	}
 	count.add(store.Add, g)
-	store.UpdateIndex(&s.groupSpellings, store.Add, g.spelling())
+	store.UpdateIndex(&s.groupSpellings, store.Add, g.spellingKey())
 }
 
 // RematchGroups updates the limits, reservations and queues of pools after the members of their groups have changed.

@@ -33,9 +33,9 @@ func (t *Tables) AcceptsGroup(name string) bool {
 	return signed.CheckName("group", name) == nil
 }
 
-// spelling returns the group's entry in groupSpellings, the index that finds groups regardless of case. For a group
+// spellingKey returns the group's entry in groupSpellings, the index that finds groups regardless of case. For a group
 // "CAD", Owner is the table key for "cad", and Name is "CAD".
-func (g *Group) spelling() store.OwnedName {
+func (g *Group) spellingKey() store.OwnedName {
 	return store.OwnedName{Owner: groupKey(g.Customer, plain.Lower(g.Name)), Name: g.Name}
 }
 

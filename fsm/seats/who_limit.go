@@ -118,7 +118,7 @@ func (a *Requester) LimitCounters(product string) (list []LimitCounter) {
 		case who.Len() > 0 && !a.Matches(who):
 			// The limit is for other users.
 		case limit.Each == EachPerson:
-			add(limit, a.person())
+			add(limit, a.emailAddress())
 		case limit.Each == EachMachine:
 			add(limit, ShortHostName(a.machine))
 		default:
@@ -266,9 +266,9 @@ func (r *Request) checkLimits() *fsmpb.Refusal {
 func (r *Request) checkRoomInCounters(claimant Claimant, counters []LimitCounter) *fsmpb.Refusal {
 	// The new lease takes over the seats of the user's lingering or replaced lease, or of the ticket's offer.
 	// Take those seats out of the counters until the check is done, so that they don't count twice.
-	r.findLingering()
-	r.countOwnSeats(store.Remove)
-	defer r.countOwnSeats(store.Add)
+	r.adoptLingeringLease()
+	r.adjustCountsForOwnSeats(store.Remove)
+	defer r.adjustCountsForOwnSeats(store.Add)
 	ticket, ok := r.Tables.TicketTable.Get(r.TicketID)
 	if ok {
 		r.Tables.tallyOffer(store.Remove, ticket)

@@ -103,6 +103,6 @@ func leaseDetailsOf(r *Request) *LeaseDetails {
 		details.releasedMs = r.Ask.ReleasedMs
 	}
 	details.fingerprint, details.locked = r.leaseLock()
-	details.otherLogins = r.otherLogins()
+	details.otherLogins = r.inheritedLogins()
 	return NewLeaseDetails(details)
 }

@@ -49,7 +49,7 @@ func (s *State) DropToken(token *Token) {
 // their quota of revoked tokens loses their own oldest, so that they can't displace those of others (rule M6).
 func (s *State) makeRoomForRevokedToken(token *Token) {
 	customer := token.Scope.Customer
-	oldestOwn, quotaFull := contracts.OldestOwned(s.revokedOf, customer, contracts.CustomerRevoked)
+	oldestOwn, quotaFull := contracts.OldestOwned(s.revokedOf, customer, contracts.CustomerRevokedTokens)
 	switch {
 	case quotaFull && s.QuotasApplyTo(customer, token.Scope):
 		s.ForgetRevokedToken(oldestOwn)

@@ -239,7 +239,7 @@ func (r Request) borrowReplacing(ctx context.Context, c *client.Client, entries 
 		checkout.Pool = r.bestPool(ctx, c, checkout)
 		lease, err := requestBorrow(ctx, c, checkout)
 		switch code := client.CodeOf(err); {
-		case isTooOld(err): // the cluster's version can't replace leases
+		case isClusterTooOld(err): // the cluster's version can't replace leases
 			lease, err = borrowSecondSeat(ctx, c, checkout, old)
 			return lease, Entry{}, err
 		case !oldLease.Borrow && r.maySkipLease(code):
@@ -277,7 +277,7 @@ func (r Request) borrowAdditionalSeats(ctx context.Context, c *client.Client, en
 // may have replaced that borrow, without its response arriving here. The request then uses the entry's user and host,
 // because the cluster finds that attempt's borrow only under these names.
 func (r Request) plainCheckout(entries []Entry) apiv1.Checkout {
-	if len(entries) > 0 && entries[0].isLocked() && !entries[0].hasExpired() {
+	if len(entries) > 0 && entries[0].isTiedToMachine() && !entries[0].hasExpired() {
 		return withNamesOf(r.Checkout, entries[0])
 	}
 	return r.Checkout
@@ -351,7 +351,7 @@ func withNamesOf(checkout apiv1.Checkout, old Entry) apiv1.Checkout {
 	checkout.Client = old.Lease.Client
 	checkout.CostCentre = cmp.Or(checkout.CostCentre, old.Lease.CostCentre)
 	if old.isLockedHere() {
-		checkout.Fingerprint = old.signed.Lock.Fingerprint
+		checkout.Fingerprint = old.verifiedBorrow.Lock.Fingerprint
 	}
 	if checkout.Groups == nil {
 		checkout.Groups = old.Groups
@@ -382,8 +382,8 @@ func borrowSecondSeat(ctx context.Context, c *client.Client, checkout apiv1.Chec
 	return lease, err
 }
 
-// isTooOld reports whether a cluster may have refused a request because of a field that it doesn't take yet.
-func isTooOld(err error) bool {
+// isClusterTooOld reports whether a cluster may have refused a request because of a field that it doesn't take yet.
+func isClusterTooOld(err error) bool {
 	code := client.CodeOf(err)
 	return code == apiv1.CodeUnsupported || code == apiv1.CodeBadRequest
 }
@@ -393,7 +393,7 @@ func isTooOld(err error) bool {
 func requestBorrow(ctx context.Context, c *client.Client, checkout apiv1.Checkout) (*apiv1.Lease, error) {
 	lease, err := requestBorrowOnce(ctx, c, checkout)
 	switch {
-	case !isTooOld(err):
+	case !isClusterTooOld(err):
 		return lease, err
 	case asksToMove(checkout):
 		// A move from another computer has no such fallback.

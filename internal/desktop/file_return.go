@@ -42,7 +42,7 @@ func (s Store) WriteReturn(ctx context.Context, r Request, write func([]byte) er
 	defer unlock()
 	borrows := s.unexpiredBorrows(&r)
 	// The token of a borrow that is locked to a machine says whether the contract forbids an early return (Final).
-	forbidsEarlyReturn := func(e Entry) bool { return e.isLocked() && e.signed.Lock.Final }
+	forbidsEarlyReturn := func(e Entry) bool { return e.isTiedToMachine() && e.verifiedBorrow.Lock.Final }
 	if at := slices.IndexFunc(borrows, forbidsEarlyReturn); at >= 0 {
 		l := borrows[at].Lease
 		return nil, &client.Error{

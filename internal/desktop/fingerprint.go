@@ -73,8 +73,8 @@ func (s Store) addFingerprint(r *Request) {
 // fingerprint returns this machine's fingerprint for a stored seat, which is normally the store's. But earlier releases
 // locked a seat to the system's id even if the volume had another, so such a lock also counts as this machine's.
 func (e Entry) fingerprint(product string) string {
-	if id := systemID(); id != "" && e.isLocked() && e.signed.Lock.Fingerprint == client.Fingerprint(id, product) {
-		return e.signed.Lock.Fingerprint
+	if id := systemID(); id != "" && e.isTiedToMachine() && e.verifiedBorrow.Lock.Fingerprint == client.Fingerprint(id, product) {
+		return e.verifiedBorrow.Lock.Fingerprint
 	}
 	return e.store().fingerprint(product)
 }
@@ -84,12 +84,12 @@ func (r Request) IsForHere() bool { return names.Machine(r.Checkout.Client) == n
 
 func (e Entry) store() Store { return Store{filepath.Dir(e.path)} }
 
-// isLocked reports whether the entry is a borrow that is locked to some machine. It is false until the entry's token
+// isTiedToMachine reports whether the entry is a borrow that is locked to some machine. It is false until the entry's token
 // has been verified, as productEntries does.
-func (e Entry) isLocked() bool { return e.signed != nil && e.signed.Lock != nil }
+func (e Entry) isTiedToMachine() bool { return e.verifiedBorrow != nil && e.verifiedBorrow.Lock != nil }
 
 func (e Entry) isLockedHere() bool {
-	return e.isLocked() && e.signed.Lock.Fingerprint == e.fingerprint(e.signed.Product)
+	return e.isTiedToMachine() && e.verifiedBorrow.Lock.Fingerprint == e.fingerprint(e.verifiedBorrow.Product)
 }
 
-func (e Entry) isLockedElsewhere() bool { return e.isLocked() && !e.isLockedHere() }
+func (e Entry) isLockedElsewhere() bool { return e.isTiedToMachine() && !e.isLockedHere() }

@@ -73,8 +73,8 @@ func (r Request) filterByProduct(entries []Entry) (found []Entry) {
 		if e.Lease.Product != r.Checkout.Product || otherVendor || otherCluster {
 			continue
 		}
-		e.signed, _ = r.verifier(e).VerifyBorrow(e.borrowText())
-		if e.signed != nil || !e.Lease.Borrow {
+		e.verifiedBorrow, _ = r.verifier(e).VerifyBorrow(e.borrowText())
+		if e.verifiedBorrow != nil || !e.Lease.Borrow {
 			found = append(found, e)
 		}
 	}

@@ -56,7 +56,7 @@ func (s Store) Newest(ctx context.Context, c *client.Client, e Entry) (Entry, er
 	l := e.Lease
 	checkout := apiv1.Checkout{Pool: l.Pool, Product: l.Product, User: l.User, Client: l.Client}
 	r := Request{Checkout: checkout, Endpoints: c.Endpoints()}
-	e.signed, _ = r.verifier(e).VerifyBorrow(e.borrowText()) // the cluster rejects an invalid token
+	e.verifiedBorrow, _ = r.verifier(e).VerifyBorrow(e.borrowText()) // the cluster rejects an invalid token
 	recovered, err := s.recoverSuccessor(ctx, c, r, e)
 	if found := s.borrows(r); recovered && len(found) > 0 {
 		return found[0], nil

@@ -63,10 +63,10 @@ func (fullError) Is(target error) bool { return target == errBusy }
 // slotKey returns the prefix of the slot files of a verified borrow. Slots are counted per user, or per machine if the
 // borrow is for all of the machine's logins.
 func (e Entry) slotKey() string {
-	b := e.signed
+	b := e.verifiedBorrow
 	prefix := ""
 	owner := fmt.Appendln(nil, b.Cluster, b.Pool, b.Product, names.Key(b.User), b.Client)
-	tiedToMachine := e.isLocked()
+	tiedToMachine := e.isTiedToMachine()
 	if e.Lease.AllLogins && tiedToMachine {
 		prefix = "licet." // these files are in machineDirectory, among those of other programs
 		owner = fmt.Appendln(nil, b.Cluster, b.Pool, b.Lock.Fingerprint)
@@ -81,7 +81,7 @@ func (e Entry) slotKeys() []string { return append([]string{e.slotKey()}, e.Inhe
 // inheritSlots makes the programs on replaced borrows count for a new one.
 func (e *Entry) inheritSlots(replaced []Entry) {
 	for _, old := range replaced {
-		if old.signed != nil {
+		if old.verifiedBorrow != nil {
 			e.InheritedSlotKeys = append(e.InheritedSlotKeys, old.slotKeys()...)
 		}
 	}
@@ -98,7 +98,7 @@ func (s Store) wasReturned(e Entry) bool {
 	if isFileLocked(filepath.Join(s.dir, "borrow.lock")) {
 		return false // another process is borrowing right now
 	}
-	if e.signed == nil {
+	if e.verifiedBorrow == nil {
 		return true // without a token there is no slot key, and so no replacement to look for
 	}
 	// If a newer borrow has replaced this one, its programs may continue, even if they can't switch to the new one.
@@ -152,11 +152,11 @@ func (e Entry) acquireSlot(
 
 // programCapacity returns how many programs of one seat each may run on a borrow at once.
 func (e Entry) programCapacity() (capacity uint64, limited bool) {
-	if tiedToMachine := e.isLocked(); !tiedToMachine {
+	if tiedToMachine := e.isTiedToMachine(); !tiedToMachine {
 		return 0, false
 	}
-	programsPerSeat := uint64(e.signed.Lock.Sessions) // 0 means any number
-	return e.signed.Count * programsPerSeat, programsPerSeat != 0
+	programsPerSeat := uint64(e.verifiedBorrow.Lock.Sessions) // 0 means any number
+	return e.verifiedBorrow.Count * programsPerSeat, programsPerSeat != 0
 }
 
 // createLockFile creates and locks the slot's file, by which other programs count its seats.

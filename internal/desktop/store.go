@@ -71,8 +71,8 @@ type Entry struct {
 
 	path string
 	lock *flock.Flock
-	// signed is the content of a borrow's token, once filterByProduct has verified it.
-	signed *signed.Borrow
+	// verifiedBorrow is the content of a borrow's token, once filterByProduct has verified it.
+	verifiedBorrow *signed.Borrow
 	// state is the borrow's state in the cluster, once confirmBorrows has asked.
 	state apiv1.BorrowState
 }

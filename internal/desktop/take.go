@@ -372,7 +372,7 @@ func checkInAbandoned(ctx context.Context, c *client.Client, e Entry) error {
 // denial by the quorum has a log index, whereas an isolated node's denial has none.
 func shouldCheckInFirst(err error) bool {
 	e, failed := errors.AsType[*client.Error](err)
-	return failed && !isInconclusive(err) && (isTooOld(err) || e.Meta.Index != 0)
+	return failed && !isInconclusive(err) && (isClusterTooOld(err) || e.Meta.Index != 0)
 }
 
 // abandonedLeases returns the request's leases whose process has died.

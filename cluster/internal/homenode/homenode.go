@@ -170,11 +170,11 @@ func (h *HomeNode) extend(renewal *fsmpb.Renew, nodeName string) (*fsmpb.Outcome
 		return nil, 0
 	}
 	wall, steady := h.options.Now()
-	outcome, endsMs := view.Extend(renewal, seats.Extension{
-		Node:    nodeName,
-		EndedMs: max(next.EndedMs, h.clock.lapsedUntilMs()),
-		LeaseMs: leaseMs,
-		WallMs:  h.latestClusterWallMs(view, wall, leaseMs),
+	outcome, endsMs := view.Extend(renewal, seats.ExtensionInput{
+		Node:           nodeName,
+		ConfirmedEndMs: max(next.EndedMs, h.clock.lapsedUntilMs()),
+		LeaseMs:        leaseMs,
+		WallMs:         h.latestClusterWallMs(view, wall, leaseMs),
 	})
 	result := outcome.GetLease()
 	if result == nil {

@@ -123,7 +123,7 @@ func (j *Joiner) resumeOrLeave(
 	addresses := j.addressesForRejoin(log)
 	// The number identifies this process to other copies. Its lowest bit is set, because 0 stands for an original.
 	number := rand.Uint64() | 1 //nolint:gosec // G404: it is no secret
-	waiting := &waitingCopy{identity: own, log: log, number: number, address: j.core.Options.Advertise}
+	waiting := &waitingCopy{identity: own, log: log, copyID: number, address: j.core.Options.Advertise}
 	left, _ := own.HasLeft()
 	mayResume := !left && len(log.Members) > 0
 	if mayResume {

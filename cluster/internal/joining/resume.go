@@ -30,9 +30,9 @@ type waitingCopy struct {
 	clusterpb.UnimplementedNodeServer
 	identity *identity.Identity
 	log      *inspection.Inspection
-	// number is random, and distinguishes this process from others with the same node id. Replies carry it in the field
+	// copyID is random, and distinguishes this process from others with the same node id. Replies carry it in the field
 	// Copy, which is 0 in the reply of an original.
-	number uint64
+	copyID uint64
 	// address is this copy's address.
 	address string
 	// callers has the addresses of the copies that have called this one. They may have moved to new addresses.
@@ -47,7 +47,7 @@ func (c *waitingCopy) CompareLogs(
 		c.callers.Add(caller, request.Address)
 	}
 	reply := guard.DescribeLog(ctx, c.identity, c.log.Servers, c.log.End, request)
-	reply.Copy = c.number
+	reply.Copy = c.copyID
 	return reply, nil
 }
 
@@ -75,7 +75,7 @@ func (c *waitingCopy) compareWithOthers(
 	replies := requestLogComparisons(ctx, others, addresses, request)
 	// Add the reply that this copy would give to itself.
 	self := guard.DescribeLog(ctx, c.identity, nil, c.log.End, request)
-	self.Copy = c.number
+	self.Copy = c.copyID
 	self.Member = true
 	answers := map[string]*clusterpb.CompareLogsReply{}
 	for _, r := range append([]*clusterpb.CompareLogsReply{self}, replies...) {
@@ -85,7 +85,7 @@ func (c *waitingCopy) compareWithOthers(
 			continue
 		}
 		// One of the addresses may lead back to this process.
-		isEcho := r != self && r.Copy == c.number
+		isEcho := r != self && r.Copy == c.copyID
 		if !isEcho {
 			answers[r.Node] = r
 		}
@@ -117,13 +117,13 @@ func requestLogComparisons(
 func (c *waitingCopy) decideResumption(
 	answers map[string]*clusterpb.CompareLogsReply,
 ) (resumption *guard.Resumption, missing []string) {
-	if answers[c.identity.Node()].GetCopy() != c.number {
+	if answers[c.identity.Node()].GetCopy() != c.copyID {
 		// Another process has answered with this node's id, and its reply has replaced this copy's own.
 		return nil, []string{c.identity.Node() + " (it is running twice)"}
 	}
 	hasLeader := false
 	for _, r := range answers {
-		if slices.Contains(r.Resumed, c.number) {
+		if slices.Contains(r.Resumed, c.copyID) {
 			// Another node has already decided to resume, and has included this copy. First is the node to elect.
 			return &guard.Resumption{Copies: r.Resumed, LongestLogNode: r.First}, nil
 		}

@@ -25,16 +25,16 @@ func (inst *installer) install(shared config.Shared, prepare func(config.Config)
 		return c, err
 	}
 	if err := errors.Join(os.MkdirAll(inst.dir, 0o700), os.MkdirAll(inst.dataDir(), 0o700)); err != nil {
-		return c, inst.writeFailure(err)
+		return c, inst.explainFileError(err)
 	}
 	stagingDir, err := os.MkdirTemp(inst.dir, ".new-")
 	if err != nil {
-		return c, inst.writeFailure(err)
+		return c, inst.explainFileError(err)
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(stagingDir)) }()
 	for name, contents := range files {
 		if err := transport.WriteSecret(filepath.Join(stagingDir, name), contents); err != nil {
-			return c, inst.writeFailure(err)
+			return c, inst.explainFileError(err)
 		}
 	}
 	if c, err = loadAndCheckConfig(filepath.Join(stagingDir, configFile)); err != nil {
@@ -49,12 +49,12 @@ func (inst *installer) install(shared config.Shared, prepare func(config.Config)
 	moveErr := inst.moveIntoPlace(stagingDir, files)
 	chownErr := inst.chownToServiceUser(inst.dir)
 	if err := errors.Join(moveErr, chownErr); err != nil {
-		return c, inst.writeFailure(err)
+		return c, inst.explainFileError(err)
 	}
 	// An existing member already has its data directory, and may be using it.
 	if !inst.isMember {
 		if err := inst.chownToServiceUser(inst.dataDir()); err != nil {
-			return c, inst.writeFailure(err)
+			return c, inst.explainFileError(err)
 		}
 	}
 	return config.Load(inst.configPath(), nil, nil)
@@ -75,7 +75,7 @@ func loadAndCheckConfig(path string) (config.Config, error) {
 func (inst *installer) initDataDir(prepare func() error) error {
 	before, err := os.ReadDir(inst.dataDir())
 	if err != nil {
-		return inst.writeFailure(err)
+		return inst.explainFileError(err)
 	}
 	if err = prepare(); err == nil {
 		return nil

@@ -125,7 +125,7 @@ func (inst *installer) keepFormerSettings() error {
 	case errors.Is(err, fs.ErrNotExist):
 		return nil
 	case errors.Is(err, fs.ErrPermission):
-		return inst.writeFailure(err)
+		return inst.explainFileError(err)
 	case err != nil:
 		return command.Usagef("Correct that file, or move it elsewhere.",
 			"%s: this machine has a configuration that can't be read: %v", inst.Name(), err)
@@ -180,7 +180,7 @@ func (inst *installer) checkDataDir(joining bool) error {
 	resetHint := "To start over, stop the node and empty " + inst.dataDir() + "."
 	switch {
 	case err != nil:
-		return inst.writeFailure(err)
+		return inst.explainFileError(err)
 	case existing.Left:
 		return command.Failf(command.ExitRefused, resetHint,
 			"%s has the data of node %s, which is not a member of its cluster any more. Nothing was changed.",
@@ -323,8 +323,8 @@ func (inst *installer) renderFiles(shared config.Shared) (map[string][]byte, err
 	return files, nil
 }
 
-// writeFailure adds advice to an error from reading or writing the node's files.
-func (inst *installer) writeFailure(err error) error {
+// explainFileError adds advice to an error from reading or writing the node's files.
+func (inst *installer) explainFileError(err error) error {
 	next := "Check the directory and its disk, and run the command again."
 	if errors.Is(err, fs.ErrPermission) {
 		next = "Run the command as root, or use --dir with a directory that you can write to."

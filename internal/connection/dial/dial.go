@@ -31,9 +31,9 @@ type Dialer struct {
 	Dir string
 	// Lookup resolves a name, like net.Resolver.LookupHost.
 	Lookup func(ctx context.Context, host string) ([]string, error)
-	// Verified says that all connections use TLS. Only then is a cached address used when DNS says that the name
+	// AlwaysTLS says that all connections use TLS. Only then is a cached address used when DNS says that the name
 	// doesn't exist. That happens when a public DNS server stands in for the company's.
-	Verified bool
+	AlwaysTLS bool
 
 	// cache maps hosts to their addresses. prepared has the hosts that Prepare has seen.
 	cache, prepared sync.Map
@@ -105,7 +105,7 @@ func (d *Dialer) resolve(ctx context.Context, host string) ([]string, error) {
 func (d *Dialer) mayUseCacheAfter(lookupErr error) bool {
 	if dnsErr, ok := errors.AsType[*net.DNSError](lookupErr); ok && dnsErr.IsNotFound {
 		// The name may have been deleted, and its address given to another machine. Only TLS would detect that.
-		return d.Verified
+		return d.AlwaysTLS
 	}
 	return true
 }

@@ -102,7 +102,7 @@ func TestBarsMarkTheirLimits(t *testing.T) {
 func TestFutureShowsWhenSeatsRunOut(t *testing.T) {
 	today := time.Date(2026, 3, 1, 0, 0, 0, 0, time.UTC)
 	earliest, exhausted := today.AddDate(0, 0, 50), today.AddDate(0, 0, 100)
-	f := Future([]stats.Point{{From: today}}, []stats.Forecast{
+	f := ForecastBars([]stats.Point{{From: today}}, []stats.Forecast{
 		{Pool: "new", Outlook: stats.Unknown, Days: 3},
 		{Pool: "roomy", Outlook: stats.Enough, Days: 50},
 		{Pool: "growing", Outlook: stats.Grows, Days: 100, Earliest: &earliest, Exhausted: &exhausted},

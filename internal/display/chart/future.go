@@ -33,9 +33,9 @@ type forecastFigure struct {
 	axisLength time.Duration
 }
 
-// Future draws a bar for each pool, which shows for how long its seats will be enough. The pools that run out first
+// ForecastBars draws a bar for each pool, which shows for how long its seats will be enough. The pools that run out first
 // are at the top. days are the points that the forecasts were made from. Without days, the result is nil.
-func Future(days []stats.Point, forecasts []stats.Forecast) *Figure {
+func ForecastBars(days []stats.Point, forecasts []stats.Forecast) *Figure {
 	if len(days) == 0 {
 		return nil
 	}

@@ -70,7 +70,7 @@ func (t *table) isOneLogin() bool {
 func isEndTitle(title string) bool {
 	ignored := func(word string) bool { return fillerWords[word] || employmentWords[word] || dateWords[word] }
 	words := slices.DeleteFunc(titleWords(trimTitle(title)), ignored)
-	return endDateTitles[strings.Join(words, " ")] || joinedEnding().MatchString(titleKey(title))
+	return endDateTitles[strings.Join(words, " ")] || joinedEndDateTitle().MatchString(titleKey(title))
 }
 
 // planDates returns a survey, a first pass over the rows, that parses all end dates. From a date such as 31/01/2026,

@@ -105,8 +105,8 @@ var (
 		`expir|terminat|separation|departure|offboard|resign|deactivat|disable|deletion|suspension|` +
 			`deprovision|kickoff|acctflags|austritt|ausgetreten|ablauf|kündigung|deaktivier|désactiv`,
 	)
-	// joinedEnding matches the title of a leaving date that is written as one word, such as "contractenddate".
-	joinedEnding = lazy.Regexp(`^(account|user|employment|contract)?` +
+	// joinedEndDateTitle matches the title of a leaving date that is written as one word, such as "contractenddate".
+	joinedEndDateTitle = lazy.Regexp(`^(account|user|employment|contract)?` +
 		`(expires|expiry|expiration|termination|leaving|exit|end)(date|time|at|on)*$`)
 )
 

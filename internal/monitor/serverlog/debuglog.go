@@ -24,10 +24,10 @@ type debugParser struct {
 	// suite whose list is being read.
 	suites       map[Feature]map[string]bool
 	currentSuite Feature
-	// announcements counts FlexNet's start-up banners and "Rereading license" lines. listedAfter has, for each daemon,
+	// announcements counts FlexNet's start-up banners and "Rereading license" lines. announcementsSeenBy has, for each daemon,
 	// the value of that count at the daemon's last "Server started on" line. See trackDaemonStart.
-	announcements int
-	listedAfter   map[uint32]int
+	announcements       int
+	announcementsSeenBy map[uint32]int
 }
 
 // matchesFormat reports whether a line has the same format as the file's earlier lines.
@@ -132,8 +132,8 @@ func (p *debugParser) trackDaemonStart(l line) bool {
 		return isBanner
 	}
 	daemon := p.daemonIndexOf(l)
-	followsAnnouncement := p.listedAfter[daemon] < p.announcements
-	p.listedAfter[daemon] = p.announcements
+	followsAnnouncement := p.announcementsSeenBy[daemon] < p.announcements
+	p.announcementsSeenBy[daemon] = p.announcements
 	return l.rlm || !followsAnnouncement
 }
 

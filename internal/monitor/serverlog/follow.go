@@ -256,7 +256,7 @@ func (u *Update) readFrom(f logFile, file *os.File, head fileHead, start int64) 
 // parse adds the entries in content, which begins at the file offset start, and advances the cursor. The first run adds
 // no entries. It only checks that the file is a log, and learns which daemons write to it.
 func (u *Update) parse(f logFile, content io.Reader, head fileHead, start int64) error {
-	parser := &debugParser{names: &u.Names, listedAfter: map[uint32]int{}}
+	parser := &debugParser{names: &u.Names, announcementsSeenBy: map[uint32]int{}}
 	end := start
 	lines := 0
 	var lineOffsets []int64

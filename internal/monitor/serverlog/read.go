@@ -62,9 +62,9 @@ type Log struct {
 	reportLogs map[string]*reportParser
 }
 
-// CountsSeats reports whether a daemon has a report log. Such a log counts seats, whereas a debug log counts sessions,
+// HasReportLog reports whether a daemon has a report log. Such a log counts seats, whereas a debug log counts sessions,
 // several of which may share a seat.
-func (l *Log) CountsSeats(daemon string) bool { return l.reportLogs[daemon] != nil }
+func (l *Log) HasReportLog(daemon string) bool { return l.reportLogs[daemon] != nil }
 
 // Period is a time without a gap in the log, in seconds since 1970.
 type Period struct{ From, Until int64 }
@@ -97,7 +97,7 @@ func (r *Reader) Read(name string, file io.Reader, written time.Time) error {
 		r.log.reportLogs = map[string]*reportParser{}
 	}
 	f := &inputFile{Reader: r, name: name, unreadable: r.log.Unreadable}
-	f.debug = debugParser{names: &r.log.Names, suites: r.log.suites, listedAfter: map[uint32]int{}}
+	f.debug = debugParser{names: &r.log.Names, suites: r.log.suites, announcementsSeenBy: map[uint32]int{}}
 	err = f.parseAllLines(content)
 	switch {
 	case errors.Is(err, io.ErrUnexpectedEOF): // the file is cut short, so use the part that was read
@@ -228,7 +228,7 @@ func (f *inputFile) addDebugLog(written time.Time) {
 // preferReportLogs combines the pieces of both kinds of log in r.pieces. It leaves out the debug log of a daemon that
 // has a report log, because both have the same requests.
 func (r *Reader) preferReportLogs() {
-	hasReportLog := func(e Entry) bool { return r.log.CountsSeats(r.log.Features[e.Feature].Daemon) }
+	hasReportLog := func(e Entry) bool { return r.log.HasReportLog(r.log.Features[e.Feature].Daemon) }
 	combined := r.reportPieces
 	for _, piece := range r.pieces {
 		kept := slices.DeleteFunc(piece, hasReportLog)

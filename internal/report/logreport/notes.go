@@ -55,7 +55,7 @@ func logNotes(log *serverlog.Log, features []*loggedFeature, absent []string) (n
 
 // appendDaemonNotes appends what is missing from the log of one vendor daemon: its denials, or periods of time.
 func appendDaemonNotes(notes []string, log *serverlog.Log, daemon *loggedDaemon) []string {
-	if daemon.denials == 0 && !log.CountsSeats(daemon.name) {
+	if daemon.denials == 0 && !log.HasReportLog(daemon.name) {
 		notes = append(notes, fmt.Sprintf(
 			"the log of %s has no denials; check that its options file doesn't have NOLOG DENIED", daemon.name))
 	}

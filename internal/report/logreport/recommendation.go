@@ -200,7 +200,7 @@ func (f *loggedFeature) checkReservations(reservedInLog uint64) {
 				"To settle that, add --status with the server's status at such a time.", seats)
 			usage.AddAlternative(seats, why, "reservations")
 		}
-	case usage.Spare > 0 && !f.hasStatus && !f.log.CountsSeats(f.daemon.name):
+	case usage.Spare > 0 && !f.hasStatus && !f.log.HasReportLog(f.daemon.name):
 		usage.AddDoubtf(recommend.HighCertainty,
 			"Any seats that are reserved but idle come on top; add --status to include them.")
 	}

@@ -174,7 +174,7 @@ func (e sharingEvidence) explainsDenials(other sharingEvidence) bool {
 func (f *loggedFeature) chooseSharing(until time.Time) (alternative *serverlog.Sharing) {
 	rule := f.license.Sharing
 	switch {
-	case f.log.CountsSeats(f.daemon.name):
+	case f.log.HasReportLog(f.daemon.name):
 		return nil // this kind of log records seats instead of sessions
 	case rule != nil && rule.Shared:
 		f.sharing = *rule

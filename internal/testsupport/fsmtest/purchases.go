@@ -119,10 +119,10 @@ func (m *Purchases) Advance(d time.Duration) {
 type Sale struct {
 	Quantity, Overdraft, Cost uint64
 	Terms                     signed.Terms
-	// Old limits the contract to versions of cad that were released by Epoch, when the test's clock starts.
-	Old bool
-	// Ends makes the contract end 30 seconds after Epoch.
-	Ends bool
+	// OldVersionsOnly limits the contract to versions of cad that were released by Epoch, when the test's clock starts.
+	OldVersionsOnly bool
+	// EndsSoon makes the contract end 30 seconds after Epoch.
+	EndsSoon bool
 	// BoundBy, if set, is the vendor key that binds the contract to this cluster.
 	BoundBy ed25519.PrivateKey
 }
@@ -153,10 +153,10 @@ func (m *Purchases) Sell(id string, sale Sale) {
 	if !sale.Terms.IsZero() {
 		doc.Terms = map[string]signed.Terms{"cad": sale.Terms}
 	}
-	if sale.Old {
+	if sale.OldVersionsOnly {
 		doc.Updates = map[string]time.Time{"cad": Epoch}
 	}
-	if sale.Ends {
+	if sale.EndsSoon {
 		doc.Expiry = Epoch.Add(30 * time.Second)
 		doc.GraceDays = 0
 	}

@@ -165,7 +165,7 @@ func instanceCreate(s *command.Session) error {
 		return s.Usagef("%v", err)
 	}
 	if hasNumber {
-		return createInstances(s)
+		return createSeveralInstances(s)
 	}
 	if len(s.Args) > 2 {
 		return s.Usagef("%.60q is one argument too many. Write numbers without spaces, "+

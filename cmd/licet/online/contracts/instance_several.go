@@ -61,7 +61,7 @@ func checkTotalAllocation(s *command.Session, list []apiv1.InstanceCreation, are
 	return nil
 }
 
-func createInstances(s *command.Session) error {
+func createSeveralInstances(s *command.Session) error {
 	list, err := readInstanceArguments(s)
 	if err != nil {
 		return err

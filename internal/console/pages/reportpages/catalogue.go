@@ -88,7 +88,7 @@ func (c *catalogue) addRecommendation(recommendation *recommend.Recommendation, 
 		})
 	}
 	for _, product := range c.products {
-		if product.contractLine() == recommendation.Product && slices.ContainsFunc(product.pools, isCovered) {
+		if product.purchasedProduct() == recommendation.Product && slices.ContainsFunc(product.pools, isCovered) {
 			product.recommendation = recommendation
 		}
 	}

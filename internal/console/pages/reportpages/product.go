@@ -39,9 +39,9 @@ func (p *productInfo) unit() string {
 	return "unit"
 }
 
-// contractLine returns the key in a contract's Products that has the purchased quantity: the product's own name, or
+// purchasedProduct returns the key in a contract's Products that has the purchased quantity: the product's own name, or
 // that of its units.
-func (p *productInfo) contractLine() string { return cmp.Or(p.unitProduct, p.name) }
+func (p *productInfo) purchasedProduct() string { return cmp.Or(p.unitProduct, p.name) }
 
 func (p *productInfo) pageURL() string {
 	query := ""
@@ -83,7 +83,7 @@ func (p *productInfo) purchased(req *web.Request) (total, unpooled uint64) {
 		if contract.Start.After(req.Now) {
 			continue
 		}
-		line := contract.Products[p.contractLine()]
+		line := contract.Products[p.purchasedProduct()]
 		allocatedToPools := min(line.Quantity, line.Promised)
 		total += line.Quantity
 		unpooled += line.Quantity - allocatedToPools

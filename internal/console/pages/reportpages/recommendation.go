@@ -22,7 +22,7 @@ import (
 //
 // Most products are counted in seats. Others draw on a common supply of units: for example, a seat of "cad" may cost 5
 // units of the product "tokens". Such products share one recommendation, which names the product that grants the units.
-// productInfo.unit returns the word for what is counted, and contractLine the product that is bought.
+// productInfo.unit returns the word for what is counted, and purchasedProduct the product that is bought.
 
 // summary returns the recommendation in a few words. level says how much attention it needs: "fail", "warn", "ok", or
 // "" for a neutral statement. An uncertain recommendation is at least a warning.
@@ -228,7 +228,7 @@ func createPoolCallout(req *web.Request, product *productInfo, title string) *ui
 func addSeatPrice(req *web.Request, page *ui.Page, product *productInfo) {
 	link := ui.Link{
 		Text: "Set the price",
-		URL:  ui.Path("products", product.contractLine(), "price") + ui.QueryString("vendor", product.vendor),
+		URL:  ui.Path("products", product.purchasedProduct(), "price") + ui.QueryString("vendor", product.vendor),
 	}
 	if product.recommendation.Price > 0 {
 		link.Text = "Edit the price"
@@ -249,7 +249,7 @@ func requestMoreLink(req *web.Request, page *ui.Page, product *productInfo) []ui
 	if product.recommendation.Buy > 0 {
 		seats = fmt.Sprint(product.recommendation.Buy)
 	}
-	query := ui.QueryString("contract", contract, "product", product.contractLine(), "seats", seats)
+	query := ui.QueryString("contract", contract, "product", product.purchasedProduct(), "seats", seats)
 	return req.LinksIf(roles.MayOpenRequests, ui.Link{Text: "Request more", URL: "/new/request" + query})
 }
 
@@ -273,7 +273,7 @@ func noteRequestsToVendor(req *web.Request, page *ui.Page, product *productInfo,
 		return // the note is only a reminder
 	}
 	for _, request := range resp.Value.Requests {
-		if request.State == "open" && request.Product == product.contractLine() {
+		if request.State == "open" && request.Product == product.purchasedProduct() {
 			page.AddNote("ok", []ui.Link{{Text: "View requests", URL: "/requests"}},
 				"You have already asked the vendor for %s.", humanize.Plural(request.Seats, "more "+product.unit()))
 		}

@@ -238,7 +238,7 @@ func isFromEarlierVersion(recommendation recommend.Recommendation) bool {
 // isSelectedBy reports whether a renewal covers the product.
 func (p *productInfo) isSelectedBy(selection RenewalOf) bool {
 	// Some products aren't ordered themselves, because their seats are paid for with units of another product.
-	if p.contractLine() != p.name {
+	if p.purchasedProduct() != p.name {
 		return false
 	}
 	return p.passesServerFilter(selection.Server) && p.passesVendorFilter(selection.Vendor) &&

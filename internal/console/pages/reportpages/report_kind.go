@@ -139,7 +139,7 @@ func addForecasts(req *web.Request, table *ui.Section, days []stats.Point) {
 	}
 	table.Head = columns.Titles()
 	table.Empty = "No full day of usage has been recorded for this selection."
-	table.Figure = chart.Future(days, list)
+	table.Figure = chart.ForecastBars(days, list)
 	for _, forecast := range list {
 		values := columns.Values(forecast)
 		if !isSpreadsheet {
