@@ -30,7 +30,13 @@ func (f *fixture) stories(query string) string {
 	f.t.Helper()
 	var lines []string
 	for _, row := range f.audit(query).Rows {
-		lines = append(lines, row.Kind+": "+noun.SummariseEntry(row, func(t time.Time) string { return f.node.now.Sub(t).String() + " ago" }))
+		lines = append(
+			lines,
+			row.Kind+": "+noun.SummariseEntry(
+				row,
+				func(t time.Time) string { return f.node.now.Sub(t).String() + " ago" },
+			),
+		)
 	}
 	return strings.Join(lines, "\n")
 }
@@ -70,14 +76,20 @@ func TestItemsOfABulkKeepTheirUsers(t *testing.T) {
 	f := newStoryFixture(t, rules.Newest)
 	var items []string
 	for i := range 40 {
-		items = append(items,
-			fmt.Sprintf(`{"checkout":{"pool":"lab","product":"cad","user":"user-%d","client":"farm","cost_centre":"R&D"}}`, i))
+		items = append(
+			items,
+			fmt.Sprintf(
+				`{"checkout":{"pool":"lab","product":"cad","user":"user-%d","client":"farm","cost_centre":"R&D"}}`,
+				i,
+			),
+		)
 	}
 	f.do(request{method: "POST", path: "/v1/bulk", body: `{"items":[` + strings.Join(items, ",") + `]}`}).want(200)
 	wantText(t, f.stories("?user=user-1"), "bulk: user-1, cad in lab: lease 2 checked out")
 	wantText(t, f.stories("?user=user-39"), "bulk: user-39, cad in lab: denied (pool full)")
 	row := f.audit("?kind=bulk").Rows[0]
-	if row.Subject != nil || len(row.Seats) != 40 || row.Seats[0].CostCentre != "R&D" || row.Seats[39].CostCentre != "R&D" {
+	if row.Subject != nil || len(row.Seats) != 40 || row.Seats[0].CostCentre != "R&D" ||
+		row.Seats[39].CostCentre != "R&D" {
 		t.Errorf("bulk entry = %+v, want no subject, and 40 seats of cost centre R&D", row)
 	}
 }
@@ -151,7 +163,12 @@ func TestWhoSignedInAppearsByName(t *testing.T) {
 		}
 		wantText(t, f.stories("?actor=Zoe@acme.example"), "create_token: ")
 		f.send("POST", "/v1/people/forget", apiv1.PersonName{Name: name}).want(200)
-		if text := f.trailText(t) + string(f.get("/v1/tokens").body); strings.Contains(text, "zoe") || strings.Contains(text, "142a2a1f") {
+		if text := f.trailText(
+			t,
+		) + string(
+			f.get("/v1/tokens").body,
+		); strings.Contains(text, "zoe") ||
+			strings.Contains(text, "142a2a1f") {
 			t.Errorf("audit trail and tokens = %q, want neither zoe nor 142a2a1f", text)
 		}
 	}
@@ -214,15 +231,28 @@ func TestForgettingLeavesNoTraces(t *testing.T) {
 	f.token(`"name":"ginster","role":"client","pools":["lab"],"user":"quist"`)
 	f.token(`"name":"ci.quist","role":"auditor"`)
 	f.take("lab", "cad", "bob", `,"cost_centre":"team of Quist"`).want(201)
-	f.send("PATCH", "/v1/instances/1", map[string]string{"note": "pc-quist-second broke, ginster leaked, use the terminal"}).want(200)
+	f.send("PATCH", "/v1/instances/1", map[string]string{"note": "pc-quist-second broke, ginster leaked, use the terminal"}).
+		want(200)
 
 	file := string(f.send("POST", "/v1/people/search", apiv1.PersonName{Name: "quist"}).want(200).body)
-	if !strings.Contains(file, "PC-quist-first") && !strings.Contains(file, "pc-quist-first") || strings.Contains(file, "bob") {
+	if !strings.Contains(file, "PC-quist-first") && !strings.Contains(file, "pc-quist-first") ||
+		strings.Contains(file, "bob") {
 		t.Errorf("the person's file: %s", file)
 	}
-	forget := request{method: "POST", path: "/v1/people/forget", body: `{"name":"quist"}`}.with("Idempotency-Key", "once")
+	forget := request{
+		method: "POST",
+		path:   "/v1/people/forget",
+		body:   `{"name":"quist"}`,
+	}.with(
+		"Idempotency-Key",
+		"once",
+	)
 	done := into[apiv1.PersonForgotten](f.do(forget).want(200))
-	if got := strings.Join(done.AlsoErased, " "); !strings.Contains(got, "quist-second") || strings.Contains(got, "terminal") {
+	if got := strings.Join(
+		done.AlsoErased,
+		" ",
+	); !strings.Contains(got, "quist-second") ||
+		strings.Contains(got, "terminal") {
 		t.Errorf("also erased: %s", got)
 	}
 	text := f.trailText(t) + strings.ToLower(string(f.get("/v1/tokens").body)+string(f.get("/v1/leases").body))
@@ -243,7 +273,8 @@ func TestForgettingSparesAReusedName(t *testing.T) {
 	for _, list := range []string{
 		`"lee","external_id":"7"}`, `"quist","external_id":"7"},{"area":"primary","name":"lee","external_id":"8"}`,
 	} {
-		f.do(request{method: "POST", path: "/v1/instances/1/syncs", body: `{"accounts":[{"area":"primary","name":` + list + `]}`}).want(200)
+		f.do(request{method: "POST", path: "/v1/instances/1/syncs", body: `{"accounts":[{"area":"primary","name":` + list + `]}`}).
+			want(200)
 	}
 	done := into[apiv1.PersonForgotten](f.send("POST", "/v1/people/forget", apiv1.PersonName{Name: "quist"}).want(200))
 	wantText(t, fmt.Sprint(done.OtherNames, done.AlsoErased), "[lee] []")
@@ -267,7 +298,8 @@ func TestPseudonymsOfThePresentOpenNoHistory(t *testing.T) {
 	}
 	const all, narrow = "denials?by=user", "denials?by=user&pool=lab"
 	for _, token := range []string{site, reader} {
-		if pseudonym(token, "holders") == pseudonym(token, all) || pseudonym(token, all) != pseudonym(token, all+"&names=false") {
+		if pseudonym(token, "holders") == pseudonym(token, all) ||
+			pseudonym(token, all) != pseudonym(token, all+"&names=false") {
 			t.Error("holders gives the pseudonym away, or one question has two")
 		}
 	}

@@ -75,7 +75,7 @@ func (s *service) preparePersonFile(c *call, v *fsm.View, stream *trailStream, n
 		stream.err = s.readOwnerHistory(c, v, owners, yield)
 		search.Belongings = owners.Belongings(c.customer)
 	}
-	allNames := append(spellings, v.OtherNames(spellings)...)
+	allNames := slices.Concat(spellings, v.OtherNames(spellings))
 	keepSearching := func() bool { return yield() == nil }
 	err := search.Run(stream.dir, allNames, keepSearching)
 	stream.err = cmp.Or(stream.err, err)

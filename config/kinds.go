@@ -199,7 +199,7 @@ func parseSize(text string) (ByteSize, bool) {
 	n, err := strconv.ParseUint(text, 10, 63)
 	overflows := n > uint64(math.MaxInt64/unit) //nolint:gosec // G115: unit is positive
 	leadingZero := len(text) > 1 && text[0] == '0'
-	return ByteSize(n) * unit, err == nil && !overflows && !leadingZero //nolint:gosec // G115: n has at most 63 bits
+	return ByteSize(n) * unit, err == nil && !overflows && !leadingZero
 }
 
 func size(field func(*Config) *ByteSize, minimum, maximum ByteSize) kind {

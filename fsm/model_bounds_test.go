@@ -374,7 +374,7 @@ func (m *boundsRun) endorsements(*rapid.T) []*fsmpb.Body {
 func (m *boundsRun) renewals(*rapid.T) (list []*fsmpb.Body) {
 	day := int(m.s.Now.Wall().Sub(Epoch) / (24 * time.Hour))
 	for i := range contracts.MaxWaiting + 2 {
-		list = append(list, Term{uint64(m.ids) + uint64(i), day + 2*i, day + 2*i + 2}.Body(m.tb))
+		list = append(list, Term{Revision: uint64(m.ids) + uint64(i), Start: day + 2*i, Expiry: day + 2*i + 2}.Body(m.tb))
 	}
 	return list
 }
@@ -465,7 +465,8 @@ var bounds = []bound{
 		refusedFor("open_license_request", string(refusals.RequestLimitReached)),
 	},
 	{
-		"maxSubjects", one(func(_ *boundsRun, n int) *fsmpb.Body { return PostBody(&fsmpb.PostNotices{Pools: numbered("p", n+2)}) }),
+		"maxSubjects",
+		one(func(_ *boundsRun, n int) *fsmpb.Body { return PostBody(&fsmpb.PostNotices{Pools: numbered("p", n+2)}) }),
 		refusedFor("post_notices", "subjects"),
 	},
 	{
@@ -544,7 +545,8 @@ var bounds = []bound{
 		return []*fsmpb.Body{body}
 	}, refusedFor("bulk", "items")},
 	{
-		"MaxRejected", one(func(_ *boundsRun, n int) *fsmpb.Body { return ImportBody(1, accountsNamed("r", "support", n+1)) }),
+		"MaxRejected",
+		one(func(_ *boundsRun, n int) *fsmpb.Body { return ImportBody(1, accountsNamed("r", "support", n+1)) }),
 		func(x crossing) bool {
 			return len(x.out.GetImported().GetRejected()) == accounts.MaxRejected &&
 				len(x.body.GetImportAccounts().Accounts) > accounts.MaxRejected

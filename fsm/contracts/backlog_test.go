@@ -71,16 +71,16 @@ func TestShuffledRevisions(t *testing.T) {
 
 // C3
 func TestOvertakenRevisions(t *testing.T) {
-	first, renewal := Term{1, 0, 10}, Term{2, 10, 20}
-	more, refund := Term{3, 0, 10}, Term{3, 0, 1}
+	first, renewal := Term{Revision: 1, Start: 0, Expiry: 10}, Term{Revision: 2, Start: 10, Expiry: 20}
+	more, refund := Term{Revision: 3, Start: 0, Expiry: 10}, Term{Revision: 3, Start: 0, Expiry: 1}
 	for name, x := range map[string]struct {
 		arrivals []Term
 		want     []uint64
 	}{
 		"a renewal overtakes the first revision": {[]Term{renewal, first}, []uint64{1, 2}},
-		"more seats overtake a renewal":          {[]Term{first, more, renewal}, []uint64{3, 2}},
-		"in reverse":                             {[]Term{more, renewal, first}, []uint64{3, 2}},
-		"a refund overtakes both":                {[]Term{refund, renewal, first}, []uint64{3}},
+		"more seats overtake a renewal":          {[]Term{Revision: first, Start: more, Expiry: renewal}, []uint64{3, 2}},
+		"in reverse":                             {[]Term{Revision: more, Start: renewal, Expiry: first}, []uint64{3, 2}},
+		"a refund overtakes both":                {[]Term{Revision: refund, Start: renewal, Expiry: first}, []uint64{3}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := NewReplica(t)
@@ -103,27 +103,27 @@ func TestOvertakenRenewalConflicts(t *testing.T) {
 		"too many revisions": func(r *Replica) {
 			const maxBacklog = 16
 			for i := range uint64(maxBacklog + 1) {
-				r.Must(Term{3 + i, 0, 10}.Body(r.T))
+				r.Must(Term{Revision: 3 + i, Start: 0, Expiry: 10}.Body(r.T))
 			}
 		},
 		"the period before is restated after its end": func(r *Replica) {
 			goToDay(r, 11)
-			r.Must(Term{3, 0, 10}.Body(r.T))
+			r.Must(Term{Revision: 3, Start: 0, Expiry: 10}.Body(r.T))
 		},
 		"its number is taken": func(r *Replica) {
-			r.Must(Term{4, 0, 10}.Body(r.T))
-			r.Must(Term{2, 0, 9}.Body(r.T))
+			r.Must(Term{Revision: 4, Start: 0, Expiry: 10}.Body(r.T))
+			r.Must(Term{Revision: 2, Start: 0, Expiry: 9}.Body(r.T))
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := NewReplica(t)
-			r.Must(Term{1, 0, 10}.Body(t))
+			r.Must(Term{Revision: 1, Start: 0, Expiry: 10}.Body(t))
 			overtake(r)
-			r.MustFail(refusals.RevisionStale, Term{1, 0, 10}.Body(t))
-			refusal := r.MustFail(refusals.RevisionConflict, Term{2, 10, 20}.Body(t))
+			r.MustFail(refusals.RevisionStale, Term{Revision: 1, Start: 0, Expiry: 10}.Body(t))
+			refusal := r.MustFail(refusals.RevisionConflict, Term{Revision: 2, Start: 10, Expiry: 20}.Body(t))
 			next := uint64(refusals.Fact(refusal, "next").GetNumber())
-			r.Must(Term{next, 10, 20}.Body(t))
-			r.MustFail(refusals.RevisionStale, Term{2, 10, 20}.Body(t))
+			r.Must(Term{Revision: next, Start: 10, Expiry: 20}.Body(t))
+			r.MustFail(refusals.RevisionStale, Term{Revision: 2, Start: 10, Expiry: 20}.Body(t))
 			goToDay(r, 12)
 			Equal(t, "revisions", scheduleOf(r), []uint64{next})
 		})
@@ -149,8 +149,8 @@ func TestEarlierRulesKeepNoLateContracts(t *testing.T) {
 	r := NewReplica(t)
 	r.SetRules(rules.Revision6)
 	backup := SnapshotBytes(t, r.State.View())
-	r.Must(Term{2, 10, 20}.Body(t))
-	r.MustFail(refusals.RevisionStale, Term{1, 0, 10}.Body(t))
+	r.Must(Term{Revision: 2, Start: 10, Expiry: 20}.Body(t))
+	r.MustFail(refusals.RevisionStale, Term{Revision: 1, Start: 0, Expiry: 10}.Body(t))
 	r.RestoreBackup(backup)
 	Equal(t, "revisions", scheduleOf(r), nil)
 }

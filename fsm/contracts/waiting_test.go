@@ -98,7 +98,7 @@ func TestWaitingRevisionsModel(t *testing.T) {
 func TestWaitingRevisionsAreBounded(t *testing.T) {
 	r := NewReplica(t)
 	for i := range contracts.MaxWaiting + 1 {
-		r.Must(Term{uint64(i + 1), i, i + 1}.Body(t))
+		r.Must(Term{Revision: uint64(i + 1), Start: i, Expiry: i + 1}.Body(t))
 	}
 	r.MustFail(refusals.Invalid, Term{
 		contracts.MaxWaiting + 2, contracts.MaxWaiting + 1, contracts.MaxWaiting + 2,

@@ -41,7 +41,10 @@ func TestTermsOfPurchases(t *testing.T) {
 	m := TwoPurchases(t, func(c *signed.Contract) {
 		c.Terms["cad"] = (signed.Terms{Borrow: new(signed.BorrowTerms)})
 		if c.ID == "b" {
-			c.Terms["cad"] = signed.Terms{Borrow: &signed.BorrowTerms{Days: 5}, Values: map[string]string{"edition": "pro"}}
+			c.Terms["cad"] = signed.Terms{
+				Borrow: &signed.BorrowTerms{Days: 5},
+				Values: map[string]string{"edition": "pro"},
+			}
 			c.Updates = map[string]time.Time{"cad": until}
 		}
 	})
@@ -49,7 +52,12 @@ func TestTermsOfPurchases(t *testing.T) {
 	borrow.GetCheckout().BorrowDays, borrow.GetCheckout().Ttl = 5, 0
 	got := m.Must(borrow).GetLease()
 	Equal(t, "it has values", got.HasValues, true)
-	Equal(t, "the grant", m.State.View().Grant(got.Lease), &signed.Grant{UpdatesUntil: &until, Values: map[string]string{"edition": "pro"}})
+	Equal(
+		t,
+		"the grant",
+		m.State.View().Grant(got.Lease),
+		&signed.Grant{UpdatesUntil: &until, Values: map[string]string{"edition": "pro"}},
+	)
 	m.MustFail(refusals.BorrowNotReturnable, &fsmpb.Body{Kind: &fsmpb.Body_Revoke{Revoke: &fsmpb.Revoke{
 		Lease: got.Lease.Id,
 	}}})

@@ -15,7 +15,8 @@ import (
 func FuzzParseToken(f *testing.F) {
 	good := TokenText(7, bytes.Repeat([]byte{0xab}, TokenSecretBytes))
 	for _, seed := range []string{
-		"", good, TokenText(1<<64-1, make([]byte, TokenSecretBytes)), strings.ToUpper(good), good[:len(good)-1], good + "0",
+		"", good, TokenText(1<<64-1, make([]byte, TokenSecretBytes)),
+		strings.ToUpper(good), good[:len(good)-1], good + "0",
 		strings.Replace(good, "_7_", "_07_", 1), strings.Replace(good, "_7_", "_+7_", 1),
 		strings.Replace(good, "_7_", "__", 1), "licet_", "licet_1_",
 	} {

@@ -75,7 +75,7 @@ func (req *Request) submittedValues() url.Values {
 	return typed
 }
 
-// longDraftPage keeps a draft that is too long for a cookie in hidden fields, while the user signs in in another tab.
+// longDraftPage keeps a draft that is too long for a cookie in hidden fields, while the user signs in on another tab.
 func longDraftPage(saved draft) *ui.Page {
 	form := &ui.Form{Button: "Continue"}
 	for _, name := range ui.SortedKeys(saved.Typed) {

@@ -18,7 +18,7 @@ const (
 )
 
 // Guides maps a route to the part of the manual that explains it. A route without an entry uses its parent's.
-var Guides = map[string]string{
+var Guides = map[string]string{ //nolint:gosec // G101: these are the names of pages
 	"/":          "console",
 	"/{$}":       "console#the-overview",
 	"/search":    "troubleshooting#a-user-is-denied-a-seat",

@@ -159,7 +159,7 @@ func runDebugData(s *command.Session) error {
 			return s.Usagef("--last: %v", err)
 		}
 	}
-	info, err := cluster.Inspect(s.Args[0], int(last))
+	info, err := cluster.Inspect(s.Args[0], int(last)) //nolint:gosec // G115: the flag was checked against a small limit
 	if err != nil {
 		return inspectionFailure(err,
 			"If the node can't read the directory either, empty it, "+

@@ -20,7 +20,7 @@ import (
 
 // checkLocalNode checks the node that --config describes, whether or not it is running. It also completes the options
 // for the checks of the cluster. Problems become findings; only the Windows version returns an error.
-func (d *doctor) checkLocalNode(options *client.Options) error { //nolint:unparam // see above
+func (d *doctor) checkLocalNode(options *client.Options) error {
 	file := d.String("config")
 	if c, err := server.LoadConfig(d.Session, file); err != nil {
 		failure, _ := command.AsFailure(err)

@@ -20,8 +20,8 @@ import (
 // jobLabel begins the label that `licet run` gives to the lease of a Slurm job. The job's id follows.
 const jobLabel = "Slurm job "
 
-// createToken is the command that creates a token with just the rights that a sync needs.
-const createToken = "licet token create slurm --only slurm --out slurm.token"
+// setupCommand is the command that creates a token with just the rights that a sync needs.
+const setupCommand = "licet token create slurm --only slurm --out slurm.token"
 
 // poolReader reads pools from licet during one sync.
 type poolReader struct {
@@ -40,7 +40,7 @@ func newPoolReader(s *command.Session) *poolReader {
 		return &poolReader{fatalErr: err}
 	}
 	if options.Token == "" && options.CurrentToken == nil && options.Certificate == nil {
-		next := "Run `" + createToken + "`, and pass the file with --token-file."
+		next := "Run `" + setupCommand + "`, and pass the file with --token-file."
 		return &poolReader{fatalErr: command.Usagef(next, "the sync has no token")}
 	}
 	c, err := client.New(options)
@@ -124,7 +124,7 @@ func (c *poolReader) readUsage(pool, product string) (usage, error) {
 		c.fatalErr = err
 	}
 	if client.CodeOf(err) == apiv1.CodeForbidden {
-		failure.Next = "Use a token that can list leases: `" + createToken + "`."
+		failure.Next = "Use a token that can list leases: `" + setupCommand + "`."
 	}
 	return u, failure
 }
