@@ -32,7 +32,7 @@ func goToDay(r *Replica, day int) {
 func TestShuffledRevisions(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
-		all := []Term{{1, 0, 3}}
+		all := []Term{{Revision: 1, Start: 0, Expiry: 3}}
 		inTurn := naiveTerms{all[0]}
 		for range rapid.IntRange(1, 6).Draw(t, "revisions") {
 			start := rapid.IntRange(0, 5).Draw(t, "start")
@@ -78,9 +78,9 @@ func TestOvertakenRevisions(t *testing.T) {
 		want     []uint64
 	}{
 		"a renewal overtakes the first revision": {[]Term{renewal, first}, []uint64{1, 2}},
-		"more seats overtake a renewal":          {[]Term{Revision: first, Start: more, Expiry: renewal}, []uint64{3, 2}},
-		"in reverse":                             {[]Term{Revision: more, Start: renewal, Expiry: first}, []uint64{3, 2}},
-		"a refund overtakes both":                {[]Term{Revision: refund, Start: renewal, Expiry: first}, []uint64{3}},
+		"more seats overtake a renewal":          {[]Term{first, more, renewal}, []uint64{3, 2}},
+		"in reverse":                             {[]Term{more, renewal, first}, []uint64{3, 2}},
+		"a refund overtakes both":                {[]Term{refund, renewal, first}, []uint64{3}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := NewReplica(t)

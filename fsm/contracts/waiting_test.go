@@ -56,7 +56,7 @@ func TestWaitingRevisionsModel(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		r, day := NewReplica(t), 0
-		n := naiveTerms{{1, 0, 3}}
+		n := naiveTerms{{Revision: 1, Start: 0, Expiry: 3}}
 		all := slices.Clone(n)
 		r.Must(n[0].Body(t))
 		t.Repeat(map[string]func(*rapid.T){

@@ -210,6 +210,7 @@ func (g *guard) forkProgram(launch startMessage) (pid int, err error) {
 	pid, err = syscall.ForkExec(path, args, attr)
 	if errors.Is(err, syscall.ENOEXEC) {
 		// Run a script without a #! line through the shell.
+		//nolint:gosec // G204: the user has chosen the script.
 		pid, err = syscall.ForkExec(shell, append([]string{shell, path}, args[1:]...), attr)
 	}
 	return pid, err

@@ -179,8 +179,9 @@ func leaseFields(l apiv1.Lease) []string {
 		const secondsPerDay = 24 * 60 * 60
 		secondsLeft := max(validity.Ends.Unix()-time.Now().Unix(), 0)
 		daysLeft := (secondsLeft + secondsPerDay - 1) / secondsPerDay // rounded up
-		fields = append(fields, "contract_ends", validity.Ends.UTC().Format(time.RFC3339))
-		fields = append(fields, "days_left", strconv.FormatInt(daysLeft, 10))
+		fields = append(fields,
+			"contract_ends", validity.Ends.UTC().Format(time.RFC3339),
+			"days_left", strconv.FormatInt(daysLeft, 10))
 	}
 	return fields
 }

@@ -88,8 +88,8 @@ func (l *Log) Licenses(at time.Time) []*License {
 }
 
 // hasExpired reports whether a time is after the line's last day. It compares only the dates, as text.
-func (line licenseLine) hasExpired(at time.Time) bool {
-	return !line.lastDay.IsZero() && at.Format(time.DateOnly) > line.lastDay.Format(time.DateOnly)
+func (license licenseLine) hasExpired(at time.Time) bool {
+	return !license.lastDay.IsZero() && at.Format(time.DateOnly) > license.lastDay.Format(time.DateOnly)
 }
 
 // effectiveLines leaves out the lines that are uncounted, superseded or yet to start, and all but one FEATURE line of
