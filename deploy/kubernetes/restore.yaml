@@ -24,7 +24,8 @@ spec:
           env:
             - {name: INTO, valueFrom: {secretKeyRef: {name: licet-recovery, key: into}}}
             - {name: LICET_KEY_PASSWORD, valueFrom: {secretKeyRef: {name: licet-recovery, key: password}}}
-            - {name: LICET_ENDPOINTS, value: "https://licet:7001"}
+            - name: LICET_ENDPOINTS   # not the service, which could pass the backup to a pod that is not the leader
+              value: https://licet-0.licet-nodes:7001,https://licet-1.licet-nodes:7001,https://licet-2.licet-nodes:7001
             - {name: LICET_CA, value: /run/licet/ca.pem}
             - {name: LICET_TOKEN_FILE, value: /run/licet/token}
           securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"crypto/ed25519"
+	"errors"
 	"io"
 	"os"
 
@@ -165,7 +166,7 @@ func restoreThroughLeader(
 		return nil, err
 	}
 	defer c.Close()
-	leader, err := findLeader(s.Ctx(), s, c)
+	leader, leaderID, err := findLeader(s.Ctx(), s, c)
 	if err != nil {
 		return nil, err
 	}
@@ -173,30 +174,45 @@ func restoreThroughLeader(
 	request.Backup = io.TeeReader(file, progress)
 	answer, err := leader.Restore(ctx, request)
 	progress.Done()
+	hintIfLeaderNotReached(err, leaderID)
 	return answer, err
 }
 
-// findLeader asks the nodes for the leader, and returns a client for it.
-func findLeader(ctx context.Context, s *command.Session, c *client.Client) (*client.Client, error) {
+// hintIfLeaderNotReached changes the advice in err if the upload did not reach the leader. A proxy may pass the upload
+// to another node, and the leader's own address may be unreachable or have a certificate from another CA.
+func hintIfLeaderNotReached(err error, leaderID string) {
+	e, ok := errors.AsType[*client.Error](err)
+	if !ok {
+		return
+	}
+	if e.Code == apiv1.CodeLeaderOnly || e.Code == client.CodeUntrusted || e.Code == client.CodeUnreachable {
+		e.Next = "A restore must reach the leader directly, not through a proxy. Copy the backup to node " +
+			command.Sanitise(leaderID) + ", and run the command there as root, without --endpoints and --ca."
+	}
+}
+
+// findLeader asks the nodes for the leader, and returns a client for it and its id.
+func findLeader(ctx context.Context, s *command.Session, c *client.Client) (*client.Client, string, error) {
 	var lastErr error
 	for _, endpoint := range s.NodeEndpoints(c) {
 		node, err := c.At(endpoint)
 		if err != nil {
-			return nil, s.Usagef("%v", err)
+			return nil, "", s.Usagef("%v", err)
 		}
 		answer, err := node.Status(ctx)
 		switch {
 		case err != nil:
 			lastErr = err
 		case answer.Value.Role == apiv1.RoleLeader:
-			return node, nil
+			return node, answer.Value.ID, nil
 		case answer.Value.LeaderHTTP != "":
-			return node.At(answer.Value.LeaderHTTP)
+			leader, err := node.At(answer.Value.LeaderHTTP)
+			return leader, answer.Value.Leader, err
 		}
 	}
 	if lastErr != nil {
-		return nil, lastErr
+		return nil, "", lastErr
 	}
-	return nil, command.Failf(command.ExitUnreachable, "`licet status` shows which nodes reach each other.",
+	return nil, "", command.Failf(command.ExitUnreachable, "`licet status` shows which nodes reach each other.",
 		"no node knows of a leader")
 }

@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/urfave/cli/v2"
@@ -87,6 +88,7 @@ func desktopEndpoints(s *command.Session, c *client.Client) ([]string, error) {
 		return nil, err
 	}
 	if err == nil && status.Value.PublicURL != "" {
+		notePublicAddressCA(s, c, status.Value.PublicURL)
 		return []string{status.Value.PublicURL}, nil
 	}
 	answer, err := c.Members(s.Ctx())
@@ -110,6 +112,16 @@ func desktopEndpoints(s *command.Session, c *client.Client) ([]string, error) {
 		}
 	}
 	return endpoints, nil
+}
+
+// notePublicAddressCA warns that the file's CA may not suit the public address, unless this command uses that address.
+func notePublicAddressCA(s *command.Session, c *client.Client, address string) {
+	if !strings.HasPrefix(address, "https://") || slices.Contains(c.Endpoints(), strings.TrimRight(address, "/")) {
+		return
+	}
+	s.Note("the connection file has the public address %s, and the CA that this command trusts. "+
+		"If a proxy terminates TLS there, put the proxy's CA into the file's field `ca`, "+
+		"or create the file through the proxy with --endpoints and --ca", command.Sanitise(address))
 }
 
 // saveAndPrint writes the file, and shows the token without its secret.
