@@ -145,9 +145,24 @@ func waitAndClaim(
 		case limitPassed:
 			return answer, nil // the wait has timed out, but the ticket is still in the queue
 		default:
-			return claimed, err
+			return claimed, explainInterruptedWait(s, err, answer.Value.Ticket.ID)
 		}
 	}
+}
+
+// explainInterruptedWait rewords the error of a wait that a signal has ended, and keeps its code and exit status. It
+// returns other errors unchanged, including that of a claim which may have succeeded.
+func explainInterruptedWait(s *command.Session, err error, ticketID uint64) error {
+	if err == nil || s.Ctx().Err() == nil || client.CodeOf(err) == apiv1.CodeOutcomeUnknown {
+		return err
+	}
+	failure, _ := command.AsFailure(err)
+	failure.Detail = fmt.Sprintf("The wait was interrupted, and ticket %d is still in the queue.", ticketID)
+	failure.Next = "The ticket expires by itself."
+	if file := s.String("handle-file"); file != "" {
+		failure.Next = "Leave the queue with `licet checkin --handle-file " + command.Sanitise(file) + "`."
+	}
+	return failure
 }
 
 // checkoutSecret returns the secret of a checkout, and its kind. A borrowed seat has a signed "token", which works
