@@ -20,6 +20,10 @@ func (r *Report) CheckCluster(ctx context.Context, c *client.Client, s *Snapshot
 	r.checkTime(s)
 	if s.Members == nil {
 		r.checkPartitions(s, nil) // only ongoing partitions, without the exposure to future ones
+		if s.membersForbidden {
+			r.OK("members", "not checked, because this token may not list them; an operator's token checks more")
+			return
+		}
 		r.Warn("members", "Fix the problem above first.",
 			"licet reached no leader, so it could not check the members, their versions and their clocks")
 		return

@@ -111,6 +111,9 @@ func (s *Snapshot) summarise(inconsistent bool) Diagnosis {
 			Next: "Stop making changes, preserve the data directories, and find out which node is wrong.",
 		}
 	case leader != "":
+		if s.PublicURL() != "" && len(s.Indirect) > 0 {
+			responded += fmt.Sprintf("the cluster reports %d more as healthy; ", len(s.Indirect))
+		}
 		return Diagnosis{State: Working, Summary: responded + leader + " is the leader."}
 	case QuorumLost(s.Nodes) != nil:
 		return Diagnosis{

@@ -38,6 +38,8 @@ type Snapshot struct {
 	Nodes []Node
 	// Members is nil if no node knows a leader, or the caller may not list the members.
 	Members []apiv1.Member
+	// membersForbidden is true if Members is nil because the caller may not list them.
+	membersForbidden bool
 	// Indirect has the addresses of the members that are known only indirectly: the list of members says that they
 	// are healthy, but the caller's own query has failed, for example because of a firewall.
 	Indirect []string
@@ -48,7 +50,12 @@ type Snapshot struct {
 // TakeSnapshot queries the endpoints, and gets the list of members from one of them.
 func TakeSnapshot(ctx context.Context, c *client.Client, endpoints []string) *Snapshot {
 	s := &Snapshot{Nodes: QueryNodes(ctx, c, endpoints), Expected: len(endpoints)}
-	if list := queryAnyNode(ctx, c, s.Nodes, (*client.Client).Members); list != nil {
+	listMembers := func(node *client.Client, ctx context.Context) (*client.Answer[apiv1.MemberList], error) {
+		answer, err := node.Members(ctx)
+		s.membersForbidden = client.CodeOf(err) == apiv1.CodeForbidden
+		return answer, err
+	}
+	if list := queryAnyNode(ctx, c, s.Nodes, listMembers); list != nil {
 		s.Members = list.Members
 	}
 	return s

@@ -1,6 +1,7 @@
 package health
 
 import (
+	"net/http"
 	"strings"
 	"testing"
 	"time"
@@ -23,6 +24,7 @@ func TestThroughThePublicAddress(t *testing.T) {
 	}{
 		{command: "doctor", want: "0 warnings, 0 failed"},
 		{command: "doctor", want: "ok    address       new connection files contain the public address https://lb"},
+		{command: "doctor", want: "responded; the cluster reports 1 more as healthy; lyon is the leader."},
 		{command: "status --all", want: "Healthy members behind the public address https://lb: 2 of 2."},
 		{
 			command: "doctor", change: func(m *apiv1.Member) { m.Site = "paris" },
@@ -61,5 +63,18 @@ func TestThroughThePublicAddress(t *testing.T) {
 		if tt.change == nil && strings.Contains(got.Out, "next:") {
 			t.Errorf("%s reports a problem in a healthy cluster:\n%s", tt.command, got.Out)
 		}
+	}
+}
+
+func TestDoctorWithATokenThatMayNotListMembers(t *testing.T) {
+	status := encoded(t, statusOf("lyon", "leader", "lyon", 5000, "a"))
+	f := commandtest.NewFake(t, 403, `{"status":403,"code":"forbidden","detail":"Not allowed."}`)
+	routes := http.NewServeMux()
+	routes.Handle("/", f.Config.Handler)
+	routes.Handle("/v1/status", commandtest.JSONHandler(map[string]string{"/v1/status": status}))
+	f.Config.Handler = routes
+	got := run(t, commandtest.EnvironFor(f.Server), "doctor")
+	if !strings.Contains(got.Out, "may not list them") || strings.Contains(got.Out, "no leader") {
+		t.Errorf("got %+v, want the members skipped because of the token, not for lack of a leader", got)
 	}
 }
