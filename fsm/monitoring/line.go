@@ -14,12 +14,12 @@ import (
 
 // The status of a monitored license server, such as FlexNet, has one status line for each holder of seats. A job is
 // a program that checks out a seat from licet and then one from that server, so it has both a lease and a status
-// line. To count the job only once, this file matches the two: the line's seats "fill" the job's lease. Seats that
-// fill no lease were checked out without licet, and become external leases (rule O3).
+// line. To count the job only once, this file matches the two. Seats that match no lease were checked out without
+// licet, and become external leases (rule O3).
 //
-// An observation is one reading of the server's status, and SightingOf returns what is stored of the previous one. A
-// line's key is a number by which the next observation recognises the line. A feature is the server's word for a
-// product. A job is "expired" if its lease in licet has run out while the server still shows its seats.
+// An observation is one reading of the server's status. A line's key is a number by which the next observation
+// recognises the line. A feature is the server's word for a product. A job is "expired" if its lease in licet has run
+// out while the server still shows its seats.
 
 // maxNameWords is how many words a user's name can have, and still be found at the start of a line.
 const maxNameWords = 6
@@ -27,49 +27,47 @@ const maxNameWords = 6
 // statusLine is an observed status line, with the number of its seats that are not matched with a lease yet.
 type statusLine struct {
 	*fsmpb.ObservedLine
-	unmatched uint64
+	unmatchedSeats uint64
 }
 
-// job is the lease of a program that checked out from licet, with the status lines that fill it so far.
+// job is the lease of a program that checked out from licet, with the status lines matched so far.
 type job struct {
 	*seats.Lease
-	requester *seats.Requester
-	// unfilled counts the seats of the lease that have no status line yet.
-	unfilled uint64
-	filled   []*fsmpb.LineSeats
+	requester      *seats.Requester
+	unmatchedSeats uint64
+	matchedLines   []*fsmpb.LineSeats
 }
 
-// fill matches up to limit seats of a status line with the job, and returns how many it matched.
-func (j *job) fill(line *statusLine, limit uint64) uint64 {
-	n := min(line.unmatched, j.unfilled, limit)
+// match assigns up to limit seats of a status line to the job, and returns their number.
+func (j *job) match(line *statusLine, limit uint64) uint64 {
+	n := min(line.unmatchedSeats, j.unmatchedSeats, limit)
 	if n > 0 {
-		line.unmatched -= n
-		j.unfilled -= n
-		j.filled = append(j.filled, &fsmpb.LineSeats{Key: line.Key, Seats: n})
+		line.unmatchedSeats -= n
+		j.unmatchedSeats -= n
+		j.matchedLines = append(j.matchedLines, &fsmpb.LineSeats{Key: line.Key, Seats: n})
 	}
 	return n
 }
 
-// filledSeats returns how many of the job's seats are matched with status lines.
-func (j *job) filledSeats() uint64 { return j.Held.Count - j.unfilled }
+func (j *job) matchedSeats() uint64 { return j.Held.Count - j.unmatchedSeats }
 
-// matchLines brings a pool's leases up to date with a feature's status lines and log events. It returns the sorted
+// syncLeases brings a pool's leases up to date with a feature's status lines and log events. It returns the sorted
 // keys of the lines.
-func (s *State) matchLines(p *seats.Pool, f *fsmpb.ObservedFeature, log []*fsmpb.LogEvent) (keys []uint64) {
+func (s *State) syncLeases(p *seats.Pool, f *fsmpb.ObservedFeature, log []*fsmpb.LogEvent) (keys []uint64) {
 	all, known, newLines := classifyLines(f.Lines, s.SightingOf(p).GetLines())
 	jobs, expired, external := s.leasesByKind(p)
 
 	// Match the lines with licet's own leases.
-	fillFromKnownLines(slices.Concat(jobs, expired), known)
-	fillByUser(jobs, newLines)
-	s.fillFromLeftoverLines(p, jobs, all, external)
+	matchKnownLines(slices.Concat(jobs, expired), known)
+	matchByUser(jobs, newLines)
+	s.matchLeftoverLines(p, jobs, all, external)
 	unaccounted := s.storeJobMatches(p, jobs, expired, f.InUse)
 
 	// The remaining seats become external leases. The server may count more seats than its status lines show, so a
 	// made-up line without a user's name takes the rest (rule O2).
 	unnamed := &statusLine{
-		ObservedLine: &fsmpb.ObservedLine{User: seats.UnnamedUser, Client: p.Monitoring.Server},
-		unmatched:    unaccounted,
+		ObservedLine:   &fsmpb.ObservedLine{User: seats.UnnamedUser, Client: p.Monitoring.Server},
+		unmatchedSeats: unaccounted,
 	}
 	ending, beginning := diffExternalLeases(external, append(all, unnamed), unaccounted)
 	s.replayLog(p, f, log, ending, beginning) // ends and begins these leases, in the order of the log
@@ -86,7 +84,7 @@ func (s *State) matchLines(p *seats.Pool, f *fsmpb.ObservedFeature, log []*fsmpb
 func (s *State) storeJobMatches(p *seats.Pool, jobs, expired []*job, inUse uint64) (unaccounted uint64) {
 	unaccounted = inUse
 	for _, j := range jobs {
-		unaccounted -= min(unaccounted, j.filledSeats())
+		unaccounted -= min(unaccounted, j.matchedSeats())
 		s.storeLines(j)
 	}
 	for _, j := range expired {
@@ -103,7 +101,7 @@ func classifyLines(observed []*fsmpb.ObservedLine, previous []uint64) (
 ) {
 	known = map[uint64][]*statusLine{}
 	for _, o := range observed {
-		line := &statusLine{ObservedLine: o, unmatched: o.Seats}
+		line := &statusLine{ObservedLine: o, unmatchedSeats: o.Seats}
 		all = append(all, line)
 		// If several lines have the same key, only as many are known as there were last time.
 		alreadyKnown := len(known[line.Key])
@@ -128,9 +126,9 @@ func (s *State) leasesByKind(p *seats.Pool) (jobs, expired []*job, external []*s
 	for _, l := range s.LeasesByAge(p) {
 		switch {
 		case !l.IsExternal():
-			jobs = append(jobs, &job{Lease: l, requester: s.HolderOf(p, l), unfilled: l.Held.Count})
-		case l.Holder != [seats.HolderSize]byte{}: // the lease has a handle
-			expired = append(expired, &job{Lease: l, unfilled: l.Held.Count})
+			jobs = append(jobs, &job{Lease: l, requester: s.HolderOf(p, l), unmatchedSeats: l.Held.Count})
+		case l.Holder != [seats.HolderSize]byte{}:
+			expired = append(expired, &job{Lease: l, unmatchedSeats: l.Held.Count})
 		default:
 			external = append(external, l)
 		}
@@ -138,38 +136,38 @@ func (s *State) leasesByKind(p *seats.Pool) (jobs, expired []*job, external []*s
 	return jobs, expired, external
 }
 
-// fillFromKnownLines matches each job with the status lines that it had in the previous observation, if they still
+// matchKnownLines matches each job with the status lines that it had in the previous observation, if they still
 // exist. A line can have gained seats since then. The job gets the additional seats in a second pass, after every job
 // has got its previous seats back.
-func fillFromKnownLines(jobs []*job, known map[uint64][]*statusLine) {
-	type match struct {
+func matchKnownLines(jobs []*job, known map[uint64][]*statusLine) {
+	type pair struct {
 		job  *job
 		line *statusLine
 	}
-	var withSeatsLeft []match
+	var withSeatsLeft []pair
 	for _, j := range jobs {
 		for _, previous := range j.Lines() {
-			line := j.refill(previous, known)
+			line := j.rematch(previous, known)
 			if line != nil {
-				withSeatsLeft = append(withSeatsLeft, match{j, line})
+				withSeatsLeft = append(withSeatsLeft, pair{j, line})
 			}
 		}
 	}
 	for _, m := range withSeatsLeft {
-		m.job.fill(m.line, m.line.unmatched)
+		m.job.match(m.line, m.line.unmatchedSeats)
 	}
 }
 
-// refill gives the job back the seats that it previously had from the lines with one key. It removes the lines that it
+// rematch gives the job back the seats that it previously had from the lines with one key. It removes the lines that it
 // uses up from known. It returns the last line that it used if that has seats left, and otherwise nil.
-func (j *job) refill(previous *fsmpb.LineSeats, known map[uint64][]*statusLine) *statusLine {
+func (j *job) rematch(previous *fsmpb.LineSeats, known map[uint64][]*statusLine) *statusLine {
 	missing := previous.Seats
 	for missing > 0 && len(known[previous.Key]) > 0 {
 		// If several lines have the same key, take the last. The job's line was added after the others.
 		sameKey := known[previous.Key]
 		line := sameKey[len(sameKey)-1]
-		missing -= j.fill(line, missing)
-		if line.unmatched > 0 {
+		missing -= j.match(line, missing)
+		if line.unmatchedSeats > 0 {
 			return line
 		}
 		known[previous.Key] = sameKey[:len(sameKey)-1]
@@ -177,13 +175,13 @@ func (j *job) refill(previous *fsmpb.LineSeats, known map[uint64][]*statusLine) 
 	return nil
 }
 
-// fillFromLeftoverLines corrects earlier wrong matches. If a user starts jobs A and B together, B's status line may be
+// matchLeftoverLines corrects earlier wrong matches. If a user starts jobs A and B together, B's status line may be
 // matched with A. When A ends, that line is left over, and is now matched with B. A job that is newer than the
 // previous observation gets no such line, and the lines of external leases are not reassigned.
-func (s *State) fillFromLeftoverLines(p *seats.Pool, jobs []*job, all []*statusLine, external []*seats.Lease) {
+func (s *State) matchLeftoverLines(p *seats.Pool, jobs []*job, all []*statusLine, external []*seats.Lease) {
 	if !s.Follows(rules.ObservationsSayMore) {
 		// Earlier revisions of the rules give leftover lines only to jobs that have lost a line.
-		keptItsLines := func(j *job) bool { return seats.SeatsOfLines(j.Lines()) <= j.filledSeats() }
+		keptItsLines := func(j *job) bool { return seats.SeatsOfLines(j.Lines()) <= j.matchedSeats() }
 		jobs = slices.DeleteFunc(slices.Clone(jobs), keptItsLines)
 	}
 	if s.Follows(rules.OldLinesFillNoNewJobs) {
@@ -195,29 +193,29 @@ func (s *State) fillFromLeftoverLines(p *seats.Pool, jobs []*job, all []*statusL
 		wasExternal[l.Lines()[0].Key] = true // each of these leases has exactly one line
 	}
 	leftover := slices.DeleteFunc(slices.Clone(all), func(x *statusLine) bool {
-		return x.unmatched == 0 || wasExternal[x.Key]
+		return x.unmatchedSeats == 0 || wasExternal[x.Key]
 	})
-	fillByUser(jobs, leftover)
+	matchByUser(jobs, leftover)
 }
 
-// fillByUser matches status lines with the jobs of their user: first those on the same host, and then any.
-func fillByUser(jobs []*job, lines []*statusLine) {
+// matchByUser matches status lines with the jobs of their user: first those on the same host, and then any.
+func matchByUser(jobs []*job, lines []*statusLine) {
 	if len(jobs) > 0 {
-		fillByUserAndPlace(jobs, lines, seats.ShortHostName)
+		matchByUserAndPlace(jobs, lines, seats.ShortHostName)
 		anywhere := func(string) string { return "" }
-		fillByUserAndPlace(jobs, lines, anywhere)
+		matchByUserAndPlace(jobs, lines, anywhere)
 	}
 }
 
-// fillByUserAndPlace matches status lines with the jobs that have the same user and place, the oldest job first.
+// matchByUserAndPlace matches status lines with the jobs that have the same user and place, the oldest job first.
 // place maps a host's name to the part of it that must be equal.
-func fillByUserAndPlace(jobs []*job, lines []*statusLine, place func(host string) string) {
+func matchByUserAndPlace(jobs []*job, lines []*statusLine, place func(host string) string) {
 	type origin struct{ login, place string }
-	unfilledJobs := map[origin][]*job{}
+	unmatchedJobs := map[origin][]*job{}
 	for _, j := range jobs {
-		if j.unfilled > 0 && !j.Lingering {
+		if j.unmatchedSeats > 0 && !j.Lingering {
 			key := origin{seats.LoginOf(j.User), place(j.requester.Machine())}
-			unfilledJobs[key] = append(unfilledJobs[key], j)
+			unmatchedJobs[key] = append(unmatchedJobs[key], j)
 		}
 	}
 	for _, line := range lines {
@@ -228,26 +226,26 @@ func fillByUserAndPlace(jobs []*job, lines []*statusLine, place func(host string
 		following := plain.Lower(cmp.Or(line.Words, line.Client))
 		for _, word := range strings.SplitN(following, " ", maxNameWords+1) {
 			key := origin{seats.LoginOf(user), place(word)}
-			if candidates := unfilledJobs[key]; len(candidates) > 0 {
-				unfilledJobs[key] = fillJobsOfUser(candidates, user, line)
+			if candidates := unmatchedJobs[key]; len(candidates) > 0 {
+				unmatchedJobs[key] = matchJobsOfUser(candidates, user, line)
 			}
 			user += " " + word
 		}
 	}
 }
 
-// fillJobsOfUser matches a status line with those of the jobs that belong to a user, until the line is used up. It
-// drops completely filled jobs from the front of the list, so that later lines skip them, and returns the rest.
-func fillJobsOfUser(jobs []*job, user string, line *statusLine) []*job {
+// matchJobsOfUser matches a status line with those of the jobs that belong to a user, until the line is used up. It
+// drops completely matched jobs from the front of the list, so that later lines skip them, and returns the rest.
+func matchJobsOfUser(jobs []*job, user string, line *statusLine) []*job {
 	rest := jobs
 	for _, j := range jobs {
 		if j.requester.IsOneOf([]string{user}) {
-			j.fill(line, line.unmatched)
+			j.match(line, line.unmatchedSeats)
 		}
-		if rest[0].unfilled == 0 {
+		if rest[0].unmatchedSeats == 0 {
 			rest = rest[1:]
 		}
-		if line.unmatched == 0 {
+		if line.unmatchedSeats == 0 {
 			break
 		}
 	}
@@ -256,8 +254,8 @@ func fillJobsOfUser(jobs []*job, user string, line *statusLine) []*job {
 
 // mergedLines returns up to limit seats of the job's status lines, with one entry for each key.
 func (j *job) mergedLines(limit uint64) (lines []*fsmpb.LineSeats) {
-	slices.SortFunc(j.filled, func(a, b *fsmpb.LineSeats) int { return cmp.Compare(a.Key, b.Key) })
-	for _, line := range j.filled {
+	slices.SortFunc(j.matchedLines, func(a, b *fsmpb.LineSeats) int { return cmp.Compare(a.Key, b.Key) })
+	for _, line := range j.matchedLines {
 		count := min(line.Seats, limit)
 		last := len(lines) - 1
 		repeatsKey := last >= 0 && lines[last].Key == line.Key
@@ -338,7 +336,7 @@ func wantedExternalHolders(lines []*statusLine, total uint64) (wanted []external
 	for _, line := range lines {
 		holder := externalHolder{
 			key:    line.Key,
-			seats:  min(line.unmatched, total),
+			seats:  min(line.unmatchedSeats, total),
 			user:   plain.Lower(line.User),
 			client: line.Client,
 		}

@@ -157,7 +157,7 @@ func (s *State) replayLog(
 	ending []*seats.Lease, beginning []externalHolder,
 ) {
 	steps := make([]logStep, len(log)) // steps[i] is the effect of log[i]
-	unloggedEnding, unloggedBeginning := matchLeases(log, steps, ending, beginning)
+	unloggedEnding, unloggedBeginning := matchLeasesWithEvents(log, steps, ending, beginning)
 	if len(log) > 0 {
 		pairShortCheckouts(log, steps, s.jobLogins(p))
 	}
@@ -210,9 +210,9 @@ type logHolder struct {
 	seats uint64
 }
 
-// matchLeases fills in steps. It matches each user's ending leases with their first check-ins in the log, and the
-// beginning leases with their last checkouts. It returns the leases that have no event.
-func matchLeases(log []*fsmpb.LogEvent, steps []logStep, ending []*seats.Lease, beginning []externalHolder) (
+// matchLeasesWithEvents fills in steps. It matches each user's ending leases with their first check-ins in the log, and
+// the beginning leases with their last checkouts. It returns the leases that have no event.
+func matchLeasesWithEvents(log []*fsmpb.LogEvent, steps []logStep, ending []*seats.Lease, beginning []externalHolder) (
 	unloggedEnding []*seats.Lease, unloggedBeginning []externalHolder,
 ) {
 	// Both maps hold the indexes of the events that are not matched yet.

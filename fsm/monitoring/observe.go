@@ -46,7 +46,7 @@ func (s *State) Observe(cmd *fsmpb.Observe) (fsmpb.Result, *fsmpb.Refusal) {
 	}
 	result := &fsmpb.Observed{Server: cmd.Server}
 	logs := s.eventsByFeature(cmd)
-	for _, p := range s.missingPools(cmd) {
+	for _, p := range s.poolsMissingFromStatus(cmd) {
 		s.MarkPoolStale(p)
 		result.Stale++
 	}
@@ -100,9 +100,9 @@ func (s *State) observeFeature(
 	}
 }
 
-// missingPools returns the server's pools whose features have disappeared from its status (rule O6). A large
+// poolsMissingFromStatus returns the server's pools whose features have disappeared from its status (rule O6). A large
 // observation is split into several commands, so cmd covers only a range of feature names, starting at cmd.From.
-func (s *State) missingPools(cmd *fsmpb.Observe) (list []*seats.Pool) {
+func (s *State) poolsMissingFromStatus(cmd *fsmpb.Observe) (list []*seats.Pool) {
 	prefix := seats.MonitoredPoolName(cmd.Server, "")
 	byName := func(f *fsmpb.ObservedFeature, name string) int { return strings.Compare(f.Name, name) }
 	s.PoolTable.Rows.Ascend(prefix+cmd.From, func(name string, p *seats.Pool) bool {
@@ -122,7 +122,7 @@ func (s *State) missingPools(cmd *fsmpb.Observe) (list []*seats.Pool) {
 // nextMonitoring returns a pool's new Watch: all that is observed of a feature, apart from its size and its holders.
 func (s *State) nextMonitoring(old *fsmpb.Watch, f *fsmpb.ObservedFeature) *fsmpb.Watch {
 	next := &fsmpb.Watch{Server: old.Server, Reserved: f.Reserved, Queued: f.Queued, Logged: f.Logged}
-	next.NoRoom = s.Follows(rules.ObservationsSayMore) && hasNoRoom(f)
+	next.NoRoom = s.Follows(rules.ObservationsSayMore) && hasTooFewFreeSeats(f)
 	if f.Dated {
 		next.Expiries = f.Expiries
 		return next
@@ -137,10 +137,10 @@ func (s *State) nextMonitoring(old *fsmpb.Watch, f *fsmpb.ObservedFeature) *fsmp
 	return next
 }
 
-// hasNoRoom reports whether a feature has free seats, but too few for its requests, which take several seats each
-// (rule O7). There are two signs of that: requests are queued although seats are free, or every current holder has
+// hasTooFewFreeSeats reports whether a feature has free seats, but too few for its requests, which take several seats
+// each (rule O7). There are two signs of that: requests are queued although seats are free, or every current holder has
 // taken more seats than are left.
-func hasNoRoom(f *fsmpb.ObservedFeature) bool {
+func hasTooFewFreeSeats(f *fsmpb.ObservedFeature) bool {
 	taken := f.InUse + f.Reserved
 	if taken >= f.Issued {
 		return false
@@ -167,7 +167,7 @@ func (s *State) updatePool(p *seats.Pool, f *fsmpb.ObservedFeature, validFor uin
 		// code above may have seen nothing to update. Mark the pool as changed, so that its queue is served again.
 		s.MarkPoolChanged(p)
 	}
-	lineKeys := s.matchLines(p, f, log) // brings the leases up to date
+	lineKeys := s.syncLeases(p, f, log)
 	s.storeObservation(p, f, validFor, lineKeys)
 	if s.UseOf(p).Offered > 0 {
 		s.WithdrawOffersWithoutSeat(p)
@@ -190,7 +190,7 @@ func (s *State) storeObservation(p *seats.Pool, f *fsmpb.ObservedFeature, validF
 		// Remember the newest lease, because a job that starts later can't own any of these status lines.
 		next.LastLease = s.Counters.LastLease
 	}
-	next.CountsSessions = s.Follows(rules.LoggedSessionsShareSeats) && s.countsSessions(p, f)
+	next.CountsSessions = s.Follows(rules.LoggedSessionsShareSeats) && s.usesSeatPerSession(p, f)
 	s.SetSighting(p, next)
 }
 
@@ -200,7 +200,7 @@ func (s *State) ignorePool(p *seats.Pool) {
 		return
 	}
 	// A feature without status lines ends all leases that mirror the server's holders.
-	s.matchLines(p, new(fsmpb.ObservedFeature), nil)
+	s.syncLeases(p, new(fsmpb.ObservedFeature), nil)
 	s.MarkPoolStale(p)
 	p = s.PoolByID(p.ID) // pools are immutable, so read the marked version
 	s.UpdateMonitoredPool(p, p.Size, &fsmpb.Watch{Server: p.Monitoring.Server, Stale: true, Ignored: true})

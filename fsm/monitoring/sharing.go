@@ -14,18 +14,18 @@ import (
 
 type userOnHost struct{ user, host string }
 
-func holderAt(user, client string) userOnHost {
+func newUserOnHost(user, client string) userOnHost {
 	return userOnHost{plain.Lower(user), seats.ShortHostName(plain.Lower(client))}
 }
 
-// countsSessions reports whether the server gives each session its own seat. f is the server's status report for the
-// pool, with a line for each session. For example, if it has two one-seat lines for the same user and host, a total of
-// 2 seats in use means yes, and a total of 1 means no.
-func (s *State) countsSessions(p *seats.Pool, f *fsmpb.ObservedFeature) bool {
+// usesSeatPerSession reports whether the server gives each session its own seat. f is the server's status report for
+// the pool, with a line for each session. For example, if it has two one-seat lines for the same user and host, a total
+// of 2 seats in use means yes, and a total of 1 means no.
+func (s *State) usesSeatPerSession(p *seats.Pool, f *fsmpb.ObservedFeature) bool {
 	holders := map[userOnHost]bool{}
 	listedSeats := uint64(0)
 	for _, line := range f.GetLines() {
-		holders[holderAt(line.User, line.Client)] = true
+		holders[newUserOnHost(line.User, line.Client)] = true
 		listedSeats += line.Seats
 	}
 	if len(holders) == len(f.GetLines()) {
@@ -38,8 +38,7 @@ func (s *State) countsSessions(p *seats.Pool, f *fsmpb.ObservedFeature) bool {
 // sessionReplay begins and ends the external leases of one pool while its log is replayed.
 type sessionReplay struct {
 	*State
-	pool *seats.Pool
-	// seatPerSession is the result of countsSessions.
+	pool           *seats.Pool
 	seatPerSession bool
 	// newestLease has the newest lease of each user on each host.
 	newestLease map[userOnHost]*seats.Lease
@@ -58,11 +57,11 @@ func (s *State) newSessionReplay(p *seats.Pool, f *fsmpb.ObservedFeature, steps 
 		return nil
 	}
 	replay := &sessionReplay{
-		State: s, pool: p, seatPerSession: s.countsSessions(p, f),
+		State: s, pool: p, seatPerSession: s.usesSeatPerSession(p, f),
 		newestLease: map[userOnHost]*seats.Lease{}, extraSessions: map[uint64]int{}, endsInLog: map[uint64]bool{},
 	}
 	for _, l := range s.LeasesByAge(p) {
-		replay.newestLease[holderAt(l.User, l.Client)] = l
+		replay.newestLease[newUserOnHost(l.User, l.Client)] = l
 	}
 	for _, step := range steps {
 		if step.endedLease != nil {
@@ -75,7 +74,7 @@ func (s *State) newSessionReplay(p *seats.Pool, f *fsmpb.ObservedFeature, steps 
 // begin starts a session, and returns the new or shared lease that it uses. short is true if the log also has the
 // session's check-in.
 func (r *sessionReplay) begin(holder externalHolder, atMs int64, short bool) *seats.Lease {
-	key := holderAt(holder.user, holder.client)
+	key := newUserOnHost(holder.user, holder.client)
 	if existing := r.newestLease[key]; r.mayShareSeat(existing, holder, atMs) {
 		if short && holder.seats <= existing.Held.Count {
 			r.extraSessions[existing.ID]++
@@ -115,7 +114,7 @@ func (r *sessionReplay) end(l *seats.Lease, atMs int64) {
 		return
 	}
 	r.EndExternalLease(r.pool, l, atMs)
-	key := holderAt(l.User, l.Client)
+	key := newUserOnHost(l.User, l.Client)
 	if newest := r.newestLease[key]; newest != nil && newest.ID == l.ID {
 		delete(r.newestLease, key)
 	}

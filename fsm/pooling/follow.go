@@ -22,16 +22,16 @@ import (
 // poolUpdate collects the changes that one command makes to pools.
 type poolUpdate struct {
 	*seats.State
-	// changed lists the pools that have changed. before has their former versions, or nil for a new pool.
-	changed []string
-	before  map[string]*seats.Pool
+	// formerVersions has each of changedPools as it was before, or nil for a new pool.
+	changedPools   []string
+	formerVersions map[string]*seats.Pool
 }
 
 // Settle updates the pools of the contracts that the current command has marked, and clears the marks. It returns a
 // refusal if an order can't have the pool that it asks for. A refusal doesn't undo the other changes, so callers try
 // an order on a copy of the state first.
 func Settle(s *seats.State) (refusal *fsmpb.Refusal) {
-	update := &poolUpdate{State: s, before: map[string]*seats.Pool{}}
+	update := &poolUpdate{State: s, formerVersions: map[string]*seats.Pool{}}
 	marks := s.FollowMarks
 	addedProducts := map[string][]string{}
 	customers := collectMarkedPurchases(s.Tables, marks, addedProducts)
@@ -52,9 +52,9 @@ func Settle(s *seats.State) (refusal *fsmpb.Refusal) {
 		}
 	}
 	update.resizeFollowing(pools)
-	for _, name := range update.changed {
+	for _, name := range update.changedPools {
 		p, _ := s.PoolTable.Get(name)
-		s.CheckQueuesAround(p) // drops the waiting requests that can no longer be served
+		s.CheckQueuesAround(p)
 		update.recordChange(p)
 	}
 	s.FollowMarks = nil
@@ -89,8 +89,8 @@ func isFollowing(p *seats.Pool) bool { return p.GetFollow() && !p.Deleting }
 
 func isTrial(c *contracts.Contract) bool { return c.Doc.TrialDays > 0 }
 
-// editPool returns a copy of a pool whose definition may be changed.
-func editPool(p *seats.Pool) *seats.Pool {
+// editableCopy returns a copy of a pool whose definition may be changed.
+func editableCopy(p *seats.Pool) *seats.Pool {
 	next := store.Edit(p)
 	next.Pool = store.Clone(p.Pool)
 	return next
@@ -101,7 +101,7 @@ func (u *poolUpdate) resize(p *seats.Pool) {
 	if u.LastContract(p).HasEnded(u.Now) {
 		return
 	}
-	next := editPool(p)
+	next := editableCopy(p)
 	u.pruneContracts(next)
 	// The pool stays larger than its contracts grant while additional seats are still held.
 	granted, excessInUse := u.FollowedSize(p, next)
@@ -161,16 +161,16 @@ func (u *poolUpdate) replacePool(old, next *seats.Pool) {
 
 // noteChange remembers a pool as it was before the command first changed it. old is nil for a new pool.
 func (u *poolUpdate) noteChange(name string, old *seats.Pool) {
-	if _, known := u.before[name]; !known {
-		u.before[name] = old
-		u.changed = append(u.changed, name)
+	if _, known := u.formerVersions[name]; !known {
+		u.formerVersions[name] = old
+		u.changedPools = append(u.changedPools, name)
 	}
 }
 
 // recordChange adds a changed pool to the command's outcome, for reports. For an existing pool, it leaves out the
 // access rules and the products that the pool already had, which can be long and haven't changed.
 func (u *poolUpdate) recordChange(p *seats.Pool) {
-	old := u.before[p.Name]
+	old := u.formerVersions[p.Name]
 	if old == nil {
 		u.Recorder.AddFollowed(p.Proto())
 		return
@@ -193,7 +193,7 @@ func (u *poolUpdate) recordChange(p *seats.Pool) {
 func StartFollowing(s *seats.State, customer string) {
 	for _, p := range s.CustomerPools(customer) {
 		if p.Follow == nil && !p.Deleting && !contracts.IsOwn(p.Contract) && hasAllSeats(s.Tables, p) {
-			next := editPool(p)
+			next := editableCopy(p)
 			next.Follow = new(true)
 			// Unlike replacePool, keep the pool's revision. This also runs when the cluster adopts new rules, which can
 			// be part of a command that edits this pool and expects the old revision (rule E4).

@@ -71,7 +71,7 @@ func (pl *placement) templateFor(product string) *seats.Pool {
 // createPool creates an active pool. The pool is shared, which means that it sets none of the contract's seats aside,
 // so the customer can still allocate them to other pools.
 func (pl *placement) createPool(name string, products []string) *fsmpb.Refusal {
-	p := withRulesOf(pl.templateFor(products[0]), products) // all the products have the same template
+	p := poolFromTemplate(pl.templateFor(products[0]), products) // all the products have the same template
 	p.Name = name
 	p.Contract = pl.contract.Key()
 	p.Shared = true
@@ -87,10 +87,10 @@ func (pl *placement) createPool(name string, products []string) *fsmpb.Refusal {
 	return refusal
 }
 
-// withRulesOf returns a pool for some products with the access rules and settings of a template. It doesn't copy
+// poolFromTemplate returns a pool for some products with the access rules and settings of a template. It doesn't copy
 // reservations, because their users would then have reserved seats in both pools.
-func withRulesOf(template *seats.Pool, products []string) *seats.Pool {
-	p := editPool(template) // a copy
+func poolFromTemplate(template *seats.Pool, products []string) *seats.Pool {
+	p := editableCopy(template)
 	isUnwanted := func(product string) bool { return !slices.Contains(products, product) }
 	p.Products = slices.DeleteFunc(p.Products, func(product *fsmpb.PoolProduct) bool {
 		return isUnwanted(product.Name)

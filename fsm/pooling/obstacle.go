@@ -9,15 +9,15 @@ import (
 
 // Obstacle is the most likely reason why a customer can't use all the seats that they have bought (see Shortfall).
 type Obstacle struct {
-	// Cause is one of causes.
+	// Cause is one of causesByLikelihood.
 	Cause    string
 	Contract string
 	// Pool is nil if no pool takes the product from the contract.
 	Pool *seats.Pool
 }
 
-// causes lists the values of Obstacle.Cause, with the most likely oversight first.
-var causes = []string{
+// causesByLikelihood lists the values of Obstacle.Cause, with the most likely oversight first.
+var causesByLikelihood = []string{
 	"no_pool",  // no pool takes the product from the contract
 	"inactive", // the pool is not active
 	"cap",      // the product's cap is below the pool's size
@@ -61,10 +61,9 @@ func isTooSmallForAllContracts(t *seats.Tables, p *seats.Pool, product string) b
 	return len(p.MoreContracts) > 0 && currentProductLimit(p, product) < boughtFor(t, p, product)
 }
 
-// likeliestObstacle returns the obstacle whose cause comes first in causes.
 func likeliestObstacle(obstacles []Obstacle) Obstacle {
 	return slices.MinFunc(obstacles, func(a, b Obstacle) int {
-		return slices.Index(causes, a.Cause) - slices.Index(causes, b.Cause)
+		return slices.Index(causesByLikelihood, a.Cause) - slices.Index(causesByLikelihood, b.Cause)
 	})
 }
 

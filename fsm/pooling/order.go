@@ -97,8 +97,8 @@ func (u *poolUpdate) deliverOrder(mark seats.FollowMark, added []string) *fsmpb.
 	if !u.needsPools(c) {
 		return nil
 	}
-	pl := &placement{poolUpdate: u, contract: c, order: mark.Order, delivering: true}
-	if refusal := pl.applyOrderToOwnPools(mark.EndsTrial); refusal != nil {
+	pl := &placement{poolUpdate: u, contract: c, order: mark.Order, isDeliveringOrder: true}
+	if refusal := pl.applyOrderToCurrentPools(mark.EndsTrial); refusal != nil {
 		return refusal
 	}
 	hasNoPool := len(Unpooled(u.Tables, c)) == len(Products(c.Doc))
@@ -108,10 +108,10 @@ func (u *poolUpdate) deliverOrder(mark seats.FollowMark, added []string) *fsmpb.
 	pl.order = u.orderWithInheritedSettings(c, mark.Order)
 	if pl.order.Pool == "" {
 		pl.joinPools()
-	} else if refusal := pl.joinNamedPool(pl.undeliveredProducts(added)); refusal != nil {
+	} else if refusal := pl.joinNamedPool(pl.productsNeedingPool(added)); refusal != nil {
 		return refusal
 	}
-	return pl.createPools(pl.undeliveredProducts(added))
+	return pl.createPools(pl.productsNeedingPool(added))
 }
 
 // orderWithInheritedSettings returns a copy of an order. If the order doesn't set the expiry or Fixed, the copy takes
@@ -124,22 +124,22 @@ func (u *poolUpdate) orderWithInheritedSettings(c *contracts.Contract, given *fs
 	return order
 }
 
-// applyOrderToOwnPools applies an order's size and expiry to the pools that already have the contract's products.
-func (pl *placement) applyOrderToOwnPools(endsTrial bool) *fsmpb.Refusal {
+// applyOrderToCurrentPools applies an order's size and expiry to the pools that already have the contract's products.
+func (pl *placement) applyOrderToCurrentPools(endsTrial bool) *fsmpb.Refusal {
 	setsLimits := pl.order.Size != 0 || pl.order.ValidUntilMs != 0
 	if !setsLimits && !pl.order.Fixed && !endsTrial {
 		return nil
 	}
-	for _, p := range pl.ownPools() {
+	for _, p := range pl.currentPools() {
 		isOther := func(c *contracts.Contract) bool { return c.Key() != pl.contract.Key() }
 		isOnlyPurchase := !slices.ContainsFunc(purchasesOf(pl.Tables, p), isOther)
 		if setsLimits && !isOnlyPurchase {
 			return refusals.BadInput(fmt.Errorf("size: pool %s also has seats from other contracts; "+
 				"leave out the size and the expiry, and change the pool afterwards with `licet pool update`", p.Name))
 		}
-		next := editPool(p)
+		next := editableCopy(p)
 		if endsTrial && isOnlyPurchase {
-			pl.liftLimits(p, next)
+			pl.liftSizeAndExpiry(p, next)
 		}
 		applyOrder(next, pl.order)
 		if _, err := seats.NormalPool(next.Pool); err != nil {
@@ -150,9 +150,9 @@ func (pl *placement) applyOrderToOwnPools(endsTrial bool) *fsmpb.Refusal {
 	return nil
 }
 
-// ownPools returns, for each product of the contract, the best of the pools that already take it from the contract.
+// currentPools returns, for each product of the contract, the best of the pools that already take it from the contract.
 // It prefers the pool that the order names.
-func (pl *placement) ownPools() (own []*seats.Pool) {
+func (pl *placement) currentPools() (own []*seats.Pool) {
 	for _, product := range Products(pl.contract.Doc) {
 		lacksContract := func(p *seats.Pool) bool { return !pl.Serves(p, pl.contract, product) }
 		pools := slices.DeleteFunc(pl.candidatePools(product), lacksContract)
@@ -175,9 +175,9 @@ func (pl *placement) isSizedByVendor(p *seats.Pool) bool {
 	return p.Follow == nil && len(pl.ContractPools(p.Contract)) == 1
 }
 
-// liftLimits removes the expiry and the vendor's size from a pool, so that a purchase doesn't inherit them from a
-// trial or from a contract that has ended.
-func (pl *placement) liftLimits(old, next *seats.Pool) {
+// liftSizeAndExpiry removes the expiry and the vendor's size from a pool, so that a purchase doesn't inherit them from
+// a trial or from a contract that has ended.
+func (pl *placement) liftSizeAndExpiry(old, next *seats.Pool) {
 	next.ValidUntilMs = 0
 	if pl.isSizedByVendor(old) {
 		next.Follow = new(true)
@@ -187,7 +187,7 @@ func (pl *placement) liftLimits(old, next *seats.Pool) {
 // applyOrderToJoinedPool applies an order to a pool that its contract joins. It does nothing if the contract joins for
 // another reason than an order.
 func (pl *placement) applyOrderToJoinedPool(old, next *seats.Pool) {
-	if !pl.delivering {
+	if !pl.isDeliveringOrder {
 		return
 	}
 	order := store.Clone(pl.order)
@@ -195,7 +195,7 @@ func (pl *placement) applyOrderToJoinedPool(old, next *seats.Pool) {
 	switch purchases := purchasesOf(pl.Tables, old); {
 	case len(purchases) == 0:
 		// The pool has only trials and contracts that have ended.
-		pl.liftLimits(old, next)
+		pl.liftSizeAndExpiry(old, next)
 	case order.Size != 0 || namesPoolWithOwnSize:
 		order.Size = pl.sizeAfterJoining(old, purchases)
 	}

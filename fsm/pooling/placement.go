@@ -26,8 +26,8 @@ type placement struct {
 	contract *contracts.Contract
 	// order has the name, size and expiry that the vendor wants for the pools. It is never nil.
 	order *fsmpb.Order
-	// delivering is true while an order is delivered, which may also change pools that don't follow.
-	delivering bool
+	// isDeliveringOrder is true while an order is delivered, which may also change pools that don't follow.
+	isDeliveringOrder bool
 }
 
 // newPlacement returns a placement for a contract. If the vendor has restricted one of the contract's pools, by making
@@ -60,27 +60,26 @@ func (u *poolUpdate) placeContracts(customer string, added map[string][]string) 
 		wasPooledOrOrdered := c.Pooled || c.Order != nil
 		if u.IsHosted(customer) && wasPooledOrOrdered {
 			// There is no caller to return an error to. The function Shortfalls reports seats that got no pool.
-			_ = pl.createPools(pl.undeliveredProducts(added[c.Key()]))
+			_ = pl.createPools(pl.productsNeedingPool(added[c.Key()]))
 		}
 	}
 }
 
 func (u *poolUpdate) needsPools(c *contracts.Contract) bool {
 	isFromVendor := c.Own == nil // Own is set for the company's shared resources
-	return isFromVendor && !c.HasEnded(u.Now) && !isRemoved(u.Tables, c)
+	return isFromVendor && !c.HasEnded(u.Now) && !customerIsRemoved(u.Tables, c)
 }
 
-// isRemoved reports whether the contract's customer has been removed.
-func isRemoved(t *seats.Tables, c *contracts.Contract) bool {
+func customerIsRemoved(t *seats.Tables, c *contracts.Contract) bool {
 	stopped := t.StoppedCustomer(c.Key())
 	return stopped != nil && stopped.State == contracts.Removed
 }
 
-// undeliveredProducts returns the contract's products that need a new pool. A product can lack a pool because:
+// productsNeedingPool returns the contract's products that need a new pool. A product can lack a pool because:
 //   - It was just added to the contract. It needs a pool.
 //   - Its pool still lists it, but counts its seats differently from this contract (rule U1). It needs a pool too.
 //   - An administrator has removed it from its pool. It is left out.
-func (pl *placement) undeliveredProducts(added []string) []string {
+func (pl *placement) productsNeedingPool(added []string) []string {
 	pools := pl.ContractPools(pl.contract.Key())
 	return slices.DeleteFunc(Unpooled(pl.Tables, pl.contract), func(product string) bool {
 		isNeeded := slices.Contains(added, product) || len(poolsWithProduct(pools, product)) > 0
@@ -88,7 +87,6 @@ func (pl *placement) undeliveredProducts(added []string) []string {
 	})
 }
 
-// poolsWithProduct returns the pools that have a product.
 func poolsWithProduct(pools []*seats.Pool, product string) []*seats.Pool {
 	lacks := func(p *seats.Pool) bool { return p.Deleting || p.Product(product) == nil }
 	return slices.DeleteFunc(slices.Clone(pools), lacks)
@@ -133,12 +131,12 @@ func (pl *placement) compareCandidates(a, b *seats.Pool) int {
 func (pl *placement) joinPools() {
 	for _, product := range Unpooled(pl.Tables, pl.contract) {
 		if pools := pl.candidatePools(product); len(poolsWithProduct(pools, product)) > 0 {
-			pl.joinBest(pools, product)
+			pl.joinBestPool(pools, product)
 		}
 	}
 	for _, product := range Unpooled(pl.Tables, pl.contract) {
 		if pools := pl.candidatePools(product); len(poolsWithProduct(pools, product)) == 0 {
-			pl.joinBest(pools, product)
+			pl.joinBestPool(pools, product)
 		}
 	}
 }
@@ -148,9 +146,9 @@ func (pl *placement) isPooled(c *contracts.Contract, product string) bool {
 	return slices.ContainsFunc(pl.ContractPools(c.Key()), func(p *seats.Pool) bool { return pl.Serves(p, c, product) })
 }
 
-// joinBest adds the contract to the first pool that can take the product. It also adds the contract to that pool's
+// joinBestPool adds the contract to the first pool that can take the product. It also adds the contract to that pool's
 // siblings, which take the product from the same contracts and would otherwise end with them.
-func (pl *placement) joinBest(pools []*seats.Pool, product string) {
+func (pl *placement) joinBestPool(pools []*seats.Pool, product string) {
 	if pl.isPooled(pl.contract, product) {
 		return // placing an earlier product has given this one a pool too
 	}
@@ -195,7 +193,7 @@ func (pl *placement) mayJoin(p *seats.Pool, product string) bool {
 	case p.GetFollow() && !orderHasSize && sameExpiry:
 		// The pool grows by the contract's seats automatically.
 		return true
-	case !pl.delivering || p.Product(product) == nil:
+	case !pl.isDeliveringOrder || p.Product(product) == nil:
 		// The remaining cases are only for delivering an order to a pool that lists the product.
 		return false
 	case orderHasSize && sameExpiry:
@@ -220,7 +218,7 @@ func (pl *placement) mayJoinAsSuccessor(p *seats.Pool) bool {
 
 // poolWithContract returns a copy of p to which the contract and a product are added, or a refusal if they don't fit.
 func (pl *placement) poolWithContract(p *seats.Pool, product string) (*seats.Pool, *fsmpb.Refusal) {
-	next := editPool(p)
+	next := editableCopy(p)
 	addProduct(next, product, pl.borrowingDays(p))
 	if !p.DrawsOn(pl.contract.Key()) {
 		next.MoreContracts = append(next.MoreContracts, pl.contract.Key())

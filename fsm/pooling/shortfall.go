@@ -35,7 +35,7 @@ func ShortfallsAt(t *seats.Tables, customer string, ms int64) (list []Shortfall)
 	// purchases lists the contracts by "VENDOR PRODUCT". Built-in contracts (Own) are not purchases.
 	purchases := map[string][]*contracts.Contract{}
 	for _, c := range t.CustomerContracts(customer) {
-		if c.Own != nil || isRemoved(t, c) || c.HasEnded(t.Now) {
+		if c.Own != nil || customerIsRemoved(t, c) || c.HasEnded(t.Now) {
 			continue
 		}
 		for _, product := range Products(c.Doc) {
@@ -107,8 +107,8 @@ func shortfallOf(t *seats.Tables, purchases []*contracts.Contract, product strin
 	return shortfall
 }
 
-// capacityOf returns how much of a product a pool's size and cap allow. For a future time, the size of a pool that grows
-// with its contracts (Follow) is no limit.
+// capacityOf returns how much of a product a pool's size and cap allow. For a future time, the size of a pool that
+// grows with its contracts (Follow) is no limit.
 func capacityOf(p *seats.Pool, product string, isFuture bool) uint64 {
 	capacity := p.Size
 	if isFuture && p.GetFollow() {

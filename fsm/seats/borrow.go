@@ -26,9 +26,9 @@ func (r *Request) borrowEndsMs() int64 {
 	t := r.Tables
 	held := r.seats
 	ends := t.Now.WallMs + int64(r.Ask.BorrowDays)*base.DayMs
-	if r.continuesBorrow() {
+	if r.extendsBorrow() {
 		// Extending a borrow never shortens it.
-		ends = max(ends, r.replaced[0].EndsMs)
+		ends = max(ends, r.replacedLeases[0].EndsMs)
 	}
 	ends = min(ends, t.heldUntilMs(r.pool, held.Charge))
 	if !t.Follows(rules.BorrowsLastAsAllowed) {
@@ -59,7 +59,7 @@ func (s *State) chooseBorrowDays(ask *fsmpb.Checkout, actor string) bool {
 	if ask.BorrowDays != MaxCheckoutDays || !s.Follows(rules.BorrowsLastAsAllowed) {
 		return false
 	}
-	p, refusal := s.pool(ask.Pool)
+	p, refusal := s.findPool(ask.Pool)
 	if refusal != nil {
 		return false
 	}
@@ -92,7 +92,7 @@ func (s *State) bestBorrowDays(ask *fsmpb.Checkout, actor string, limits []uint3
 	best := poolRating{merit: unrated}
 	for _, days := range limits {
 		ask.BorrowDays = days
-		r := &Request{Tables: s.Tables, Ask: ask, token: s.TokenWithLimits(actor)}
+		r := &Request{Tables: s.Tables, Ask: ask, apiToken: s.TokenWithLimits(actor)}
 		if rating := r.ratePool(); rating.isBetterThan(best) {
 			best = rating
 			chosen = ask.BorrowDays

@@ -36,8 +36,8 @@ func hashBorrower(pool, product, user, machine string) uint64 {
 	return loginHash(user) ^ store.Hash64(pool+" "+product+" "+machine)
 }
 
-// borrower returns the hash under which a lease's end is recorded, or 0 if its machine is unknown.
-func (l *Lease) borrower() uint64 {
+// borrowerHash returns the hash under which a lease's end is recorded, or 0 if its machine is unknown.
+func (l *Lease) borrowerHash() uint64 {
 	switch machine := l.machineKey(); {
 	case machine == "":
 		return 0
@@ -96,9 +96,9 @@ func (s *State) ConfirmBorrow(cmd *fsmpb.ConfirmBorrow) (fsmpb.Result, *fsmpb.Re
 		return nil, refusals.BadInput(err)
 	}
 	s.AddObservedOrigin(ask)
-	r := &Request{Tables: s.Tables, Ask: ask, token: s.TokenWithLimits(s.Actor), forgottenID: token.Lease}
+	r := &Request{Tables: s.Tables, Ask: ask, apiToken: s.TokenWithLimits(s.Actor), forgottenBorrowID: token.Lease}
 	state := r.borrowState(token)
-	if state == borrowUncounted && r.findSeatsAgain(token) {
+	if state == borrowUncounted && r.findSeatsForForgotten(token) {
 		s.recordRequest(ask)
 		return r.grantResult(s.grant(r)), nil
 	}
@@ -154,7 +154,6 @@ func (t *Tables) checkoutForToken(token *signed.Borrow, given *fsmpb.Checkout) *
 	return ask
 }
 
-// daysUntil returns the number of days from now until a wall time, rounded up.
 func (t *Tables) daysUntil(wallMs int64) int64 {
 	return (wallMs - t.Now.WallMs + base.DayMs - 1) / base.DayMs
 }
@@ -197,8 +196,7 @@ func (r *Request) tokenHasEnding(token *signed.Borrow) bool {
 
 // ownBorrowAfter returns the borrow that the request's machine has now, if it is newer than a lease, or else nil.
 func (r *Request) ownBorrowAfter(lease uint64) *Lease {
-	// checkPool also sets r.pool, which ownBorrow needs.
-	if refusal := r.checkPool(); refusal != nil {
+	if refusal := r.resolvePool(); refusal != nil {
 		return nil
 	}
 	if l := r.ownBorrow(); l != nil && l.ID > lease {
@@ -207,18 +205,18 @@ func (r *Request) ownBorrowAfter(lease uint64) *Lease {
 	return nil
 }
 
-// findSeatsAgain looks for seats for a forgotten borrow until its token expires, stores them in the request, and
+// findSeatsForForgotten looks for seats for a forgotten borrow until its token expires, stores them in the request, and
 // reports whether it found any. The machine is using the seats anyway, so the queue and the pool's rules on who may
 // borrow don't apply. If the backup has an earlier borrow of the same machine, the request replaces that borrow.
-func (r *Request) findSeatsAgain(token *signed.Borrow) bool {
+func (r *Request) findSeatsForForgotten(token *signed.Borrow) bool {
 	_, idInUse := r.Tables.LeaseTable.Get(token.Lease)
 	if idInUse || !r.Tables.isForgotten(token.Lease) {
 		return false
 	}
 	refusal := r.firstRefusal(
-		(*Request).checkPool,
-		(*Request).checkEnd,
-		(*Request).checkProduct,
+		(*Request).resolvePool,
+		(*Request).checkPoolExpiry,
+		(*Request).resolveProduct,
 		(*Request).checkModel,
 		(*Request).planBorrowReplacement,
 		(*Request).checkCount)
@@ -239,20 +237,20 @@ func (r *Request) findSeatsAgain(token *signed.Borrow) bool {
 		return false
 	}
 	r.endsMs = token.Expiry.UnixMilli()
-	return r.checkReplacedBorrow() == nil
+	return r.coverReplacedBorrow() == nil
 }
 
 // canKeepResources reports whether a forgotten borrow can have the same shared resources, such as test rigs, that its
-// machine is using. The request lists their seat numbers. r.ownLease is the earlier borrow that it would replace.
+// machine is using. The request lists their seat numbers.
 func (r *Request) canKeepResources() bool {
 	numbers := lists.SortedSet(slices.Clone(r.Ask.Replaces.GetSeatNumbers()))
 	var replacedNumbers []uint32
-	if r.ownLease != nil {
-		replacedNumbers = r.ownLease.Numbers()
+	if r.reusedLease != nil {
+		replacedNumbers = r.reusedLease.Numbers()
 	}
 	for _, n := range numbers {
-		seat := r.pool.seatNumbered(n)
-		_, taken := r.Tables.holderOfSeat(r.pool.ID, n)
+		seat := r.pool.resourceNumbered(n)
+		_, taken := r.Tables.holderOfResource(r.pool.ID, n)
 		takenByOther := taken && !slices.Contains(replacedNumbers, n)
 		if seat == nil || seat.OutOfService != nil || takenByOther {
 			return false
@@ -270,14 +268,14 @@ func (r *Request) canKeepResources() bool {
 // contract's limit on early returns.
 func (s *State) returnForgotten(token *signed.Borrow) (fsmpb.Result, *fsmpb.Refusal) {
 	if s.Now.WallMs >= token.Expiry.UnixMilli() {
-		return endedAlready(token.Lease), nil
+		return alreadyEndedResult(token.Lease), nil
 	}
 	r := &Request{Tables: s.Tables, Ask: s.checkoutForToken(token, nil)}
-	if r.checkPool() == nil && r.contract.ReturnPolicy(token.Product) == contracts.ReturnsNever {
+	if r.resolvePool() == nil && r.contract.ReturnPolicy(token.Product) == contracts.ReturnsNever {
 		return nil, refusals.New(refusals.BorrowNotReturnable, "lease", token.Lease,
 			"until", token.Expiry.Format(time.RFC3339), "contract", r.contract.Key(), "product", token.Product)
 	}
-	s.noteEnding(&Lease{ID: token.Lease, Pool: token.Pool, Borrow: true}, CauseReturned, "")
+	s.rememberEnding(&Lease{ID: token.Lease, Pool: token.Pool, Borrow: true}, CauseReturned, "")
 	return &fsmpb.Outcome_LeaseEnded{LeaseEnded: &fsmpb.LeaseEnded{Lease: token.Lease}}, nil
 }
 
@@ -309,8 +307,8 @@ func (s *State) keepLaterBorrows(present *Tables) {
 		record := l.Record(new(fsmpb.LeaseRecord))
 		token := BorrowToken("", &fsmpb.LeaseStatus{Lease: record, EndsMs: l.EndsMs})
 		ask := s.checkoutForBorrowRecord(token, record)
-		r := &Request{Tables: s.Tables, Ask: ask, forgottenID: l.ID, knownLogins: record.OtherLogins}
-		if r.findSeatsAgain(token) {
+		r := &Request{Tables: s.Tables, Ask: ask, forgottenBorrowID: l.ID, restoredLogins: record.OtherLogins}
+		if r.findSeatsForForgotten(token) {
 			s.grant(r)
 		}
 	}

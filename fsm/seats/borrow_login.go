@@ -29,8 +29,8 @@ func (t *Tables) LoginsShare(pool, product string) bool {
 	return p != nil && t.Follows(rules.LoginsShareBorrows) && t.sharingOf(p, product).kind == signed.SeatMachine
 }
 
-// machineBorrow returns the borrow that the request's machine has for all its logins, or nil.
-func (r *Request) machineBorrow() *Lease {
+// borrowSharedByLogins returns the borrow that the request's machine has for all its logins, or nil.
+func (r *Request) borrowSharedByLogins() *Lease {
 	if r.Ask.Fingerprint == "" || !r.Tables.LoginsShare(r.pool.Name, r.Ask.Product) {
 		return nil
 	}
@@ -50,19 +50,19 @@ func (l *Lease) OtherLogins() []string {
 // logins returns a new list of all users of a borrow, the earliest first.
 func (l *Lease) logins() []string { return append(slices.Clone(l.OtherLogins()), l.User) }
 
-// inheritedLogins returns the other logins for the borrow that this request creates. They are the users of the borrow that
-// the request extends, apart from the requester.
+// inheritedLogins returns the other logins for the borrow that this request creates. They are the users of the borrow
+// that the request extends, apart from the requester.
 func (r *Request) inheritedLogins() (others []string) {
-	if r.knownLogins != nil {
+	if r.restoredLogins != nil {
 		// The request brings back a borrow after a restore, with the logins that it had before (rule K15).
-		return r.knownLogins
+		return r.restoredLogins
 	}
 	t := r.Tables
-	if len(r.replaced) == 0 || r.movesBorrow {
+	if len(r.replacedLeases) == 0 || r.movesBorrow {
 		return nil // the borrow is new, or comes from another machine
 	}
-	extended := r.replaced[0]
-	isLocked := extended.lockedTo() != ""
+	extended := r.replacedLeases[0]
+	isLocked := extended.lockedFingerprint() != ""
 	if !isLocked || !t.LoginsShare(r.pool.Name, r.Ask.Product) {
 		return nil
 	}

@@ -18,8 +18,8 @@ import (
 // fingerprint came with the request (rule K12). A request can ask for a portable borrow instead, which is locked only
 // if a contract demands it.
 //
-// To extend a borrow, or to move it to another machine, a request replaces it with a new one. Request.replaced then
-// begins with the old borrow. A request normally identifies the old borrow by its secret handle.
+// To extend a borrow, or to move it to another machine, a request replaces it with a new one. Request.replacedLeases
+// then begins with the old borrow. A request normally identifies the old borrow by its secret handle.
 
 // checkLocking validates the fields of a request that lock a borrow, or move it from another machine.
 func checkLocking(ask *fsmpb.Checkout) error {
@@ -30,25 +30,26 @@ func checkLocking(ask *fsmpb.Checkout) error {
 		plain.ErrorIf(ask.Fingerprint == "" && (ask.Move || ask.Portable), "fingerprint: move and portable require it"))
 }
 
-// lockedTo returns the fingerprint to which a borrow is locked, or "".
-func (l *Lease) lockedTo() string {
+// lockedFingerprint returns the fingerprint to which a borrow is locked, or "".
+func (l *Lease) lockedFingerprint() string {
 	if l.Details == nil || !l.Details.locked {
 		return ""
 	}
 	return l.Details.fingerprint
 }
 
-// isLockedOut reports whether a borrow is locked to a different machine from the one that sent the request. A
-// copied handle must not move a borrow.
-func (r *Request) isLockedOut(l *Lease) bool {
-	return l.lockedTo() != "" && r.Ask.Fingerprint != "" && r.Ask.Fingerprint != l.lockedTo() && !r.movesBorrow
+// isLockedToOtherMachine reports whether a borrow is locked to a different machine from the one that sent the request.
+// A copied handle must not move a borrow.
+func (r *Request) isLockedToOtherMachine(l *Lease) bool {
+	lockedTo := l.lockedFingerprint()
+	return lockedTo != "" && r.Ask.Fingerprint != "" && r.Ask.Fingerprint != lockedTo && !r.movesBorrow
 }
 
 // leaseLock returns the fingerprint that the request's lease stores, and whether the lease is locked to it. A
 // borrow stays locked when it is replaced, even by a program that doesn't support locks.
 func (r *Request) leaseLock() (fingerprint string, locked bool) {
-	if len(r.replaced) > 0 && !r.movesBorrow && r.replaced[0].lockedTo() != "" {
-		return r.replaced[0].lockedTo(), true
+	if len(r.replacedLeases) > 0 && !r.movesBorrow && r.replacedLeases[0].lockedFingerprint() != "" {
+		return r.replacedLeases[0].lockedFingerprint(), true
 	}
 	if r.Ask.Fingerprint == "" {
 		return "", false
@@ -57,7 +58,7 @@ func (r *Request) leaseLock() (fingerprint string, locked bool) {
 		return r.Ask.Fingerprint, true
 	}
 	demandsLock := func(c *contracts.Contract) bool { return c.RequiresMachineLock(r.Ask.Product) }
-	return r.Ask.Fingerprint, slices.ContainsFunc(r.Tables.contractsOf(r.pool, r.seats.Charge), demandsLock)
+	return r.Ask.Fingerprint, slices.ContainsFunc(r.Tables.contractsOfCharge(r.pool, r.seats.Charge), demandsLock)
 }
 
 // BorrowLock returns the content of the document that locks a borrow to its machine, or nil if the borrow is not
@@ -68,9 +69,9 @@ func (t *Tables) BorrowLock(l *fsmpb.LeaseRecord) *signed.Lock {
 	}
 	// One program may run on each borrowed seat, unless the contract lets the sessions of a person or host share it.
 	lock := &signed.Lock{Fingerprint: l.Fingerprint, Sessions: 1}
-	if p, refusal := t.pool(l.Pool); refusal == nil {
+	if p, refusal := t.findPool(l.Pool); refusal == nil {
 		if seatSharing := t.sharingOf(p, l.Product); seatSharing.kind != signed.SeatSession {
-			lock.Sessions = seatSharing.sessions
+			lock.Sessions = seatSharing.sessionsPerSeat
 		}
 	}
 	if stored, ok := t.LeaseTable.Get(l.Id); ok {
@@ -88,7 +89,7 @@ func (t *Tables) BorrowLock(l *fsmpb.LeaseRecord) *signed.Lock {
 //	ann       anyMachine   all of Ann's borrows
 //	ann       hostKey      her borrows on a host of that name, whatever its fingerprint
 //	ann       lockedKey    her borrows that are locked to one machine
-//	ann       namedKey     her borrows without a lock for one client name
+//	ann       portableKey  her borrows without a lock for one client name
 //	anyLogin  lockedKey    everybody's borrows that are locked to one machine
 
 // anyMachine stands for all machines of a user in the index of borrowers.
@@ -100,9 +101,9 @@ func lockedKey(machine, fingerprint string) string {
 	return "locked " + ShortHostName(machine) + " " + fingerprint
 }
 
-// namedKey identifies the machine of a borrow without a lock. It uses the client's whole name, because one machine
+// portableKey identifies the machine of a borrow without a lock. It uses the client's whole name, because one machine
 // may borrow for many others.
-func namedKey(client, fingerprint string) string {
+func portableKey(client, fingerprint string) string {
 	return "named " + plain.Lower(client) + " " + fingerprint
 }
 
@@ -128,7 +129,7 @@ func (l *Lease) machineKey() string {
 	case l.Details.locked:
 		return lockedKey(l.hostName(), l.Details.fingerprint)
 	}
-	return namedKey(l.Client, l.Details.fingerprint)
+	return portableKey(l.Client, l.Details.fingerprint)
 }
 
 // indexBorrow adds a borrow to the indexes, or removes it. The index of borrowers has a key for each way in which a
@@ -148,9 +149,9 @@ func (t *Tables) indexBorrow(d store.Direction, l *Lease) {
 	} else if l.Withdrawn() {
 		// Without a fingerprint, another request from the same user and client normally asks for a second seat. But a
 		// withdrawn borrow has ended for its holder and only keeps its seats, so such a request may replace it.
-		indexUnder(l.User, namedKey(l.Client, ""))
+		indexUnder(l.User, portableKey(l.Client, ""))
 	}
-	if l.lockedTo() != "" {
+	if l.lockedFingerprint() != "" {
 		indexUnder(anyLogin, machine)
 	}
 }
@@ -180,23 +181,22 @@ func (r *Request) borrowOn(machine string) *Lease {
 func (r *Request) ownBorrow() *Lease {
 	ask := r.Ask
 	locked := r.borrowOn(lockedKey(machineOf(ask), ask.Fingerprint))
-	portable := r.borrowOn(namedKey(ask.Client, ask.Fingerprint))
-	withdrawnWithoutFingerprint := r.borrowOn(namedKey(ask.Client, ""))
-	sharedByAllLogins := r.machineBorrow()
-	return cmp.Or(locked, portable, withdrawnWithoutFingerprint, sharedByAllLogins)
+	portable := r.borrowOn(portableKey(ask.Client, ask.Fingerprint))
+	withdrawnWithoutFingerprint := r.borrowOn(portableKey(ask.Client, ""))
+	return cmp.Or(locked, portable, withdrawnWithoutFingerprint, r.borrowSharedByLogins())
 }
 
-// planBorrowReplacement makes a request to borrow replace the borrow that its machine already has in the pool. If there is
-// none, the request may move the user's borrow from another machine.
+// planBorrowReplacement makes a request to borrow replace the borrow that its machine already has in the pool. If there
+// is none, the request may move the user's borrow from another machine.
 func (r *Request) planBorrowReplacement() *fsmpb.Refusal {
-	if r.Ask.BorrowDays == 0 || r.skipResume {
+	if r.Ask.BorrowDays == 0 || r.skipBorrowSearch {
 		return nil
 	}
 	l := r.ownBorrow()
 	if l == nil {
 		return r.planBorrowMove()
 	}
-	r.resumesBorrow = true
+	r.foundOwnBorrow = true
 	// The old token may still be in use, so the new borrow needs at least as many seats. Change a copy of the
 	// request, because the original may yet be tried in other pools.
 	r.Ask = store.Clone(r.Ask)
@@ -204,13 +204,13 @@ func (r *Request) planBorrowReplacement() *fsmpb.Refusal {
 	return r.planReplacement(l)
 }
 
-// continuesBorrow reports whether the request extends its machine's borrow, whether licet has found that borrow
-// (resumesBorrow) or the request has named it. Such a request gets at least the time that is left, whereas other
+// extendsBorrow reports whether the request extends its machine's borrow, whether licet has found that borrow
+// (foundOwnBorrow) or the request has named it. Such a request gets at least the time that is left, whereas other
 // replacements are denied if they ask for less.
-func (r *Request) continuesBorrow() bool {
-	replacesBorrow := len(r.replaced) > 0 && r.replaced[0].Borrow
+func (r *Request) extendsBorrow() bool {
+	replacesBorrow := len(r.replacedLeases) > 0 && r.replacedLeases[0].Borrow
 	replacesOnSameMachine := r.Ask.Fingerprint != "" && replacesBorrow && !r.movesBorrow
-	return r.resumesBorrow || replacesOnSameMachine
+	return r.foundOwnBorrow || replacesOnSameMachine
 }
 
 // endText returns the end of a borrow in RFC 3339 format.

@@ -54,16 +54,16 @@ func (r *Request) planBorrowMove() *fsmpb.Refusal {
 	if l == nil {
 		return nil // there is nothing to move, so the request is an ordinary borrow
 	}
-	if refusal := r.moveRefusal(l); refusal != nil {
+	if refusal := r.borrowMoveRefusal(l); refusal != nil {
 		return refusal
 	}
 	r.movesBorrow = true
 	return r.planReplacement(l)
 }
 
-// moveRefusal returns why the caller can't move a borrow, or nil. A move counts as an early return of the old borrow,
-// so the contract must allow one.
-func (r *Request) moveRefusal(l *Lease) *fsmpb.Refusal {
+// borrowMoveRefusal returns why the caller can't move a borrow, or nil. A move counts as an early return of the old
+// borrow, so the contract must allow one.
+func (r *Request) borrowMoveRefusal(l *Lease) *fsmpb.Refusal {
 	if refusal := r.Tables.returnRefusal(l); refusal != nil {
 		refusal.Code = string(refusals.BorrowNotMovable)
 		return refusal
@@ -81,13 +81,12 @@ func (r *Request) mentionOwnBorrow(refusal *fsmpb.Refusal) {
 	// BorrowLowWater means that the remaining seats are kept for online use.
 	scarce := LacksSeats(refusal) || refusals.Code(refusal.Code) == refusals.BorrowLowWater
 	identifiesMachine := r.Ask.Fingerprint != ""
-	alreadyReplacesLease := r.replaced != nil
-	if !scarce || !identifiesMachine || alreadyReplacesLease {
+	if !scarce || !identifiesMachine || r.replacedLeases != nil {
 		return
 	}
 	if l := r.borrowOn(anyMachine); l != nil {
 		facts := []any{"own_lease", l.ID, "own_until", l.endText()}
-		if r.moveRefusal(l) == nil {
+		if r.borrowMoveRefusal(l) == nil {
 			facts = append(facts, "movable", l.ID)
 		}
 		// refusals.New serves only to convert the names and values into facts.
@@ -105,11 +104,11 @@ func (t *Tables) MovableBorrows(ask *fsmpb.Checkout, mayRevoke bool) (movable []
 	r.Ask.MayRevoke = mayRevoke
 	for _, pool := range pools {
 		r.Ask.Pool = pool
-		if r.checkPool() != nil {
+		if r.resolvePool() != nil {
 			continue
 		}
 		for _, l := range lists.UpTo(maxListedMachines, r.borrowsOf(plain.Lower(ask.User), anyMachine)) {
-			if len(movable) < maxListedMachines && r.moveRefusal(l) == nil {
+			if len(movable) < maxListedMachines && r.borrowMoveRefusal(l) == nil {
 				movable = append(movable, l)
 			}
 		}

@@ -15,14 +15,14 @@ import (
 // the other borrows run out. To achieve that, only the borrows granted or extended since the reduction count against
 // the contract. If the older ones counted too, they would all block each other.
 //
-// r.ownLease is the borrow to extend. Its charge divides its seats among contracts: each part has a contract's key
+// r.reusedLease is the borrow to extend. Its charge divides its seats among contracts: each part has a contract's key
 // (Name) and an amount (N). A line is one product of a contract.
 
 // extendAfterReduction reports whether a borrow may be extended although its contract has more in use than it grants
 // (rule C4). If so, it sets the request's seats and end.
 func (r *Request) extendAfterReduction() bool {
 	t := r.Tables
-	old := r.ownLease
+	old := r.reusedLease
 	if !t.Follows(rules.BorrowsSurviveReductions) || !r.onlyExtends() {
 		return false
 	}
@@ -59,7 +59,7 @@ func (t *Tables) lineExceedsLimit(c *contracts.Contract, line string) bool {
 // onlyExtends reports whether the request asks for the very seats that its machine has borrowed, on the same terms.
 func (r *Request) onlyExtends() bool {
 	t := r.Tables
-	old := r.ownLease
+	old := r.reusedLease
 	if old == nil || !old.Borrow || old.Withdrawn() {
 		return false
 	}
@@ -74,8 +74,8 @@ func (r *Request) onlyExtends() bool {
 		unitsPerSeatChanged := c.Doc.Terms[old.Product].Cost != old.Held.Charge.GetCost()
 		return unitsPerSeatChanged
 	}
-	contractsAllowRequest := t.chargeCovers(r.pool, old.Held, r.Ask)
-	return contractsAllowRequest && !slices.ContainsFunc(t.contractsOf(r.pool, old.Held.Charge), preventsExtension)
+	return t.chargeAllows(r.pool, old.Held, r.Ask) &&
+		!slices.ContainsFunc(t.contractsOfCharge(r.pool, old.Held.Charge), preventsExtension)
 }
 
 // extensionEndsMs returns the latest time, up to untilMs, to which the request's borrow can be extended. Only the
@@ -83,7 +83,7 @@ func (r *Request) onlyExtends() bool {
 // the result is before the borrow's present end.
 func (r *Request) extensionEndsMs(c *contracts.Contract, line base.Quantity, untilMs int64) int64 {
 	t := r.Tables
-	old := r.ownLease
+	old := r.reusedLease
 	// ReducedAfter has the id of the last lease that was granted before a line was reduced. Lease ids only grow.
 	// The reduced line may be the product, or the units that its seats cost.
 	lastIDBeforeReduction := max(c.ReducedAfter.Get(old.Product), c.ReducedAfter.Get(old.Held.Charge.GetUnits()))
@@ -106,12 +106,12 @@ func (r *Request) extensionEndsMs(c *contracts.Contract, line base.Quantity, unt
 // poolHasRoomForExtension reports whether the pool's limit on borrowed seats allows the request's borrow, beside the
 // competing borrows that last beyond wall time ms.
 func (r *Request) poolHasRoomForExtension(ms int64, competes func(*Lease) bool) bool {
-	old := r.ownLease
+	old := r.reusedLease
 	borrowed := old.Held.Count
 	for l := range r.Tables.borrowsAfter(r.pool, ms) {
 		if l.Product == old.Product && competes(l) {
 			borrowed += l.Held.Count
 		}
 	}
-	return borrowed <= r.pool.borrowable(old.Product)
+	return borrowed <= r.pool.borrowLimit(old.Product)
 }

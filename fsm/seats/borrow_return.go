@@ -18,8 +18,9 @@ import (
 //
 // Contracts call an early return a "move", because it lets the seat go to another machine.
 
-// moveMonths is the number of calendar months, including the current one, to which a contract's limit on moves applies.
-const moveMonths = 12
+// earlyReturnMonths is the number of calendar months, including the current one, to which a contract's limit on moves
+// applies.
+const earlyReturnMonths = 12
 
 // ReturnBorrow ends a borrow early. The caller must present its token (rule K4).
 func (s *State) ReturnBorrow(cmd *fsmpb.ReturnBorrow) (fsmpb.Result, *fsmpb.Refusal) {
@@ -34,13 +35,13 @@ func (s *State) ReturnBorrow(cmd *fsmpb.ReturnBorrow) (fsmpb.Result, *fsmpb.Refu
 	}
 	if stored && s.Follows(rules.BorrowsSurviveRestores) && !s.isLeaseOf(token, l) {
 		// The token is from another cluster, and an unrelated lease happens to have the same id.
-		return endedAlready(token.Lease), nil
+		return alreadyEndedResult(token.Lease), nil
 	}
 	// A token works until it expires, even if its pool has ended and FindLease therefore refuses the lease.
 	tokenStillWorks := stored && s.isLiveBorrow(l)
 	if _, refusal := s.FindLease(token.Lease); refusal != nil && !tokenStillWorks {
 		if refusal.Code == string(refusals.LeaseEnded) {
-			return endedAlready(token.Lease), nil
+			return alreadyEndedResult(token.Lease), nil
 		}
 		return nil, refusal
 	}
@@ -48,7 +49,7 @@ func (s *State) ReturnBorrow(cmd *fsmpb.ReturnBorrow) (fsmpb.Result, *fsmpb.Refu
 		return nil, refusal
 	}
 	if l.Borrow {
-		s.noteEnding(l, CauseReturned, "") // so that a restore doesn't bring the borrow back
+		s.rememberEnding(l, CauseReturned, "") // so that a restore doesn't bring the borrow back
 	}
 	s.EndLease(l, CauseReturned)
 	return &fsmpb.Outcome_LeaseEnded{LeaseEnded: &fsmpb.LeaseEnded{Lease: l.ID}}, nil
@@ -56,18 +57,18 @@ func (s *State) ReturnBorrow(cmd *fsmpb.ReturnBorrow) (fsmpb.Result, *fsmpb.Refu
 
 // returnPolicyOf returns the strictest rule on early returns among the contracts of a borrow.
 func (t *Tables) returnPolicyOf(l *Lease) contracts.ReturnPolicy {
-	charged := t.contractsOf(t.PoolByID(l.PoolID), l.Held.Charge)
+	charged := t.contractsOfCharge(t.PoolByID(l.PoolID), l.Held.Charge)
 	policies := lists.Map(charged,
 		func(c *contracts.Contract) contracts.ReturnPolicy { return c.ReturnPolicy(l.Product) })
 	return slices.Max(policies) // a higher value is stricter
 }
 
-// movesUsed returns how many borrowed seats of a product were returned early in the last moveMonths months.
-func (t *Tables) movesUsed(c *contracts.Contract, product string) (n uint64) {
-	// A meter holds one month's usage of a product.
-	allMonths := t.monthsBefore(&Meter{Contract: c.Key(), Product: product}, afterAllMonths)
+// recentEarlyReturns returns how many borrowed seats of a product were returned early in the last earlyReturnMonths
+// months.
+func (t *Tables) recentEarlyReturns(c *contracts.Contract, product string) (n uint64) {
+	allMonths := t.metersBefore(&Meter{Contract: c.Key(), Product: product}, afterAllMonths)
 	for _, row := range allMonths {
-		if row.Month > base.MonthOf(t.Now.Wall())-moveMonths {
+		if row.Month > base.MonthOf(t.Now.Wall())-earlyReturnMonths {
 			n += row.EarlyReturns
 		}
 	}
@@ -106,7 +107,7 @@ func (t *Tables) returnTermsRefusal(l *Lease, c *contracts.Contract, charged uin
 		return refusals.New(refusals.BorrowNotReturnable, facts...)
 	}
 	allowed := uint64(*c.Doc.Terms[l.Product].Borrow.Moves)
-	used := t.movesUsed(c, l.Product)
+	used := t.recentEarlyReturns(c, l.Product)
 	seats := seatsIn(l.Held.Charge, charged)
 	switch {
 	case used+seats > allowed:

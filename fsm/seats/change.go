@@ -28,16 +28,16 @@ const (
 	CostChanged      = fsmpb.SeatEvent_SEAT_EVENT_COST_CHANGED
 	ProjectConverted = fsmpb.SeatEvent_SEAT_EVENT_PROJECT_CONVERTED
 
-	NoCause         = fsmpb.SeatCause_SEAT_CAUSE_UNSPECIFIED
-	CauseReturned   = fsmpb.SeatCause_SEAT_CAUSE_RETURNED
-	CauseRevoked    = fsmpb.SeatCause_SEAT_CAUSE_REVOKED
-	CauseRanOut     = fsmpb.SeatCause_SEAT_CAUSE_RAN_OUT
-	causeLingered   = fsmpb.SeatCause_SEAT_CAUSE_LINGERED
-	CausePoolEnded  = fsmpb.SeatCause_SEAT_CAUSE_POOL_ENDED
-	causeImpossible = fsmpb.SeatCause_SEAT_CAUSE_IMPOSSIBLE
-	causeClaimed    = fsmpb.SeatCause_SEAT_CAUSE_CLAIMED
-	causeIdle       = fsmpb.SeatCause_SEAT_CAUSE_IDLE
-	CauseReplaced   = fsmpb.SeatCause_SEAT_CAUSE_REPLACED
+	NoCause          = fsmpb.SeatCause_SEAT_CAUSE_UNSPECIFIED
+	CauseReturned    = fsmpb.SeatCause_SEAT_CAUSE_RETURNED
+	CauseRevoked     = fsmpb.SeatCause_SEAT_CAUSE_REVOKED
+	CauseRanOut      = fsmpb.SeatCause_SEAT_CAUSE_RAN_OUT
+	causeLingerEnded = fsmpb.SeatCause_SEAT_CAUSE_LINGERED
+	CausePoolEnded   = fsmpb.SeatCause_SEAT_CAUSE_POOL_ENDED
+	causeImpossible  = fsmpb.SeatCause_SEAT_CAUSE_IMPOSSIBLE
+	causeClaimed     = fsmpb.SeatCause_SEAT_CAUSE_CLAIMED
+	causeIdle        = fsmpb.SeatCause_SEAT_CAUSE_IDLE
+	CauseReplaced    = fsmpb.SeatCause_SEAT_CAUSE_REPLACED
 )
 
 const (
@@ -127,7 +127,7 @@ func (s *State) recordGrant(r *Request, l *Lease) {
 	c.Seats = l.useDelta().used
 	c.Ticket = r.TicketID
 	// Seats that several leases share belong to a holding. They are recorded with the lease that creates the holding.
-	opensSharedSeat := r.holdingRef.key != "" && r.holding == nil
+	opensSharedSeat := r.holdingRef.key != "" && r.joinedHolding == nil
 	if opensSharedSeat {
 		c.Seats = s.occupantOf(l).useDelta().used
 	}
@@ -149,7 +149,7 @@ func (s *State) recordLease(event fsmpb.SeatEvent, cause fsmpb.SeatCause, l *Lea
 	if causedByHolder := cause == CauseReturned || cause == CauseReplaced; causedByHolder {
 		c.HeardMs = cmp.Or(s.Recorder.checkedInMs, s.Now.WallMs)
 	} else {
-		c.HeardMs = s.lastHeard(l)
+		c.HeardMs = s.lastHeardMs(l)
 	}
 	if l.Details != nil {
 		c.CostCentre = l.Details.CostCentre
@@ -208,8 +208,8 @@ func (s *State) recordConversion(r *Request, from *Holding) {
 		}
 	}
 	if s.Follows(rules.ConversionsTellUnits) {
-		record(from.Product, from.Held.freed().used)
-		record(r.product.Name, r.seats.taken().used)
+		record(from.Product, from.Held.freedDelta().used)
+		record(r.product.Name, r.seats.takenDelta().used)
 	} else {
 		// Earlier rules record one token each, even if a token costs several units.
 		record(from.Product, -1)

@@ -21,7 +21,7 @@ import (
 // A product may be priced in units, and its charge then counts units instead of seats. For example, 2 seats at a cost
 // of 5 are 10 units, of which 7 may be charged to one contract and 3 to another.
 //
-// A line is one product of a contract, and a pool "draws" on a line by using its seats or units.
+// A line is one product of a contract.
 
 // Weight returns what the seats of a lease take from their pool: their units, or else their number.
 func Weight(l *fsmpb.LeaseRecord) uint64 { return l.GetCount() * max(l.GetCharge().GetCost(), 1) }
@@ -35,9 +35,9 @@ func (p *Pool) ChargedTo(charge *fsmpb.Charge, n uint64) []*fsmpb.Quantity {
 	return charge.Contracts
 }
 
-// contractsOf returns the contracts of a charge in a pool. There is at least one. Where their
+// contractsOfCharge returns the contracts of a charge in a pool. There is at least one. Where their
 // terms differ, the strictest apply (rule U1).
-func (t *Tables) contractsOf(p *Pool, charge *fsmpb.Charge) []*contracts.Contract {
+func (t *Tables) contractsOfCharge(p *Pool, charge *fsmpb.Charge) []*contracts.Contract {
 	contractOf := func(x *fsmpb.Quantity) *contracts.Contract { return t.ContractNamed(x.Name) }
 	const anyCount = 0 // only the names of the contracts matter
 	return lists.Map(p.ChargedTo(charge, anyCount), contractOf)
@@ -50,53 +50,53 @@ func (t *Tables) heldUntilMs(p *Pool, charge *fsmpb.Charge) int64 {
 		return p.endsMs(t.ContractNamed(p.Contract))
 	}
 	ends := int64(math.MaxInt64)
-	for _, c := range t.contractsOf(p, charge) {
+	for _, c := range t.contractsOfCharge(p, charge) {
 		ends = min(ends, p.endsMs(c))
 	}
 	return ends
 }
 
-// chargedContracts is like contractsOf, for a charge from the outcome of an earlier command. It returns nil if the pool
-// or one of the contracts no longer exists.
-func (t *Tables) chargedContracts(pool string, charge *fsmpb.Charge) []*contracts.Contract {
-	p, refusal := t.pool(pool)
-	if refusal != nil || slices.Contains(t.contractsOf(p, charge), nil) {
+// findContractsOfCharge is like contractsOfCharge, for a charge from the outcome of an earlier command. It returns nil
+// if the pool or one of the contracts no longer exists.
+func (t *Tables) findContractsOfCharge(pool string, charge *fsmpb.Charge) []*contracts.Contract {
+	p, refusal := t.findPool(pool)
+	if refusal != nil || slices.Contains(t.contractsOfCharge(p, charge), nil) {
 		return nil
 	}
-	return t.contractsOf(p, charge)
+	return t.contractsOfCharge(p, charge)
 }
 
-// lineKey names a line of a contract in PoolUse.drawn.
+// lineKey names a line of a contract in PoolUse.chargedByLine.
 func lineKey(contract, line string) string { return contract + " " + line }
 
-// drawnBy returns how much of a contract's line is in use in a pool. u.drawn counts only the seats that have a
-// charge, so the seats without one are added for the pool's first contract.
-func (u *PoolUse) drawnBy(contract, line string) (n uint64) {
-	if len(u.drawn) > 0 {
-		n = u.drawn.Get(lineKey(contract, line))
+// usedOfLine returns how much of a contract's line is in use in a pool. u.chargedByLine counts only the seats that have
+// a charge, so the seats without one are added for the pool's first contract.
+func (u *PoolUse) usedOfLine(contract, line string) (n uint64) {
+	if len(u.chargedByLine) > 0 {
+		n = u.chargedByLine.Get(lineKey(contract, line))
 	}
 	counts := u.ofProduct(line)
 	if contract == u.Pool.Contract {
-		withoutCharge := counts.Used - counts.charged
+		withoutCharge := counts.Used - counts.usedWithCharge
 		n += withoutCharge
 	}
 	return n
 }
 
-// allDrawn returns drawnBy for every line that is in use, by lineKey.
-func (u *PoolUse) allDrawn() base.Quantities {
-	all := u.drawn
+// usedByLine returns usedOfLine for every line that is in use, by lineKey.
+func (u *PoolUse) usedByLine() base.Quantities {
+	all := u.chargedByLine
 	for _, counts := range u.Products {
 		key := lineKey(u.Pool.Contract, counts.Product)
-		withoutCharge := counts.Used - counts.charged
+		withoutCharge := counts.Used - counts.usedWithCharge
 		all = all.Plus(base.Quantities{{Name: key, N: withoutCharge}})
 	}
 	return all
 }
 
-// eachDrawn visits the lines that are in use in a pool, in order.
-func (u *PoolUse) eachDrawn(visit func(contract, line string, used uint64)) {
-	for _, x := range u.allDrawn() {
+// eachUsedLine visits the lines that are in use in a pool, in order.
+func (u *PoolUse) eachUsedLine(visit func(contract, line string, used uint64)) {
+	for _, x := range u.usedByLine() {
 		contract, line, _ := strings.Cut(x.Name, " ")
 		visit(contract, line, x.N)
 	}
@@ -104,7 +104,7 @@ func (u *PoolUse) eachDrawn(visit func(contract, line string, used uint64)) {
 
 // CheckCharges refuses a snapshot in which a pool has seats of a contract that is not its own.
 func (u *PoolUse) CheckCharges() (err error) {
-	u.eachDrawn(func(contract, _ string, _ uint64) {
+	u.eachUsedLine(func(contract, _ string, _ uint64) {
 		if !u.Pool.DrawsOn(contract) {
 			err = store.Damaged(
 				fmt.Errorf("pool %s has seats of contract %q, which is not one of its own", u.Pool.Name, contract))
@@ -130,7 +130,7 @@ func (r *Request) restateInUnits(refusal *fsmpb.Refusal) *fsmpb.Refusal {
 	if refusal == nil || r.pool == nil || !r.pool.mayCountUnits() {
 		return refusal
 	}
-	cost := cmp.Or(r.cost, r.contract.Doc.Terms[r.Ask.Product].Cost)
+	cost := cmp.Or(r.unitsPerSeat, r.contract.Doc.Terms[r.Ask.Product].Cost)
 	if cost == 0 {
 		return refusal // the product is not priced in units
 	}
@@ -155,8 +155,7 @@ func (t *Tables) unitsOf(p *Pool, ticket *Ticket) uint64 {
 	case !p.mayCountUnits():
 		return 0
 	case ticket.Offered:
-		offeredSeats := ticket.Held.number()
-		return offeredSeats * ticket.Held.Charge.GetCost()
+		return ticket.Held.seats() * ticket.Held.Charge.GetCost()
 	}
 	terms := t.leadContract(p, ticket.Ask).Doc.Terms[ticket.Ask.Product]
 	return ticket.Ask.Count * terms.Cost

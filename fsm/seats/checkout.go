@@ -44,7 +44,7 @@ func normaliseCheckout(ask *fsmpb.Checkout) (*fsmpb.Checkout, error) {
 		plain.CheckRange("count", normal.Count, 1, signed.MaxQuantity),
 		plain.CheckRange("number of groups", uint64(len(normal.Groups)), 0, roles.MaxGroupsAsked),
 		plain.CheckRange("number of seat_numbers", uint64(len(normal.Replaces.GetSeatNumbers())), 0, MaxListedSeats),
-		checkHolder(normal.Holder),
+		checkHandleHash(normal.Holder),
 		plain.CheckOptional(plain.CheckLine, "project", normal.Project),
 		plain.CheckOptional(plain.CheckLine, "machine", normal.Machine),
 		plain.CheckOptional(signed.CheckName, "seat", normal.Seat),
@@ -68,7 +68,7 @@ const MaxCostCentre = 64
 // CheckCostCentre accepts 1 to MaxCostCentre characters of text on one line.
 func CheckCostCentre(field, text string) error { return signed.CheckText(field, text, MaxCostCentre) }
 
-func checkHolder(holder []byte) error {
+func checkHandleHash(holder []byte) error {
 	if len(holder) != HolderSize {
 		return fmt.Errorf("holder: it has %d bytes instead of %d", len(holder), HolderSize)
 	}
@@ -84,7 +84,7 @@ func (s *State) Checkout(o *fsmpb.Outcome, cmd *fsmpb.Checkout) {
 	}
 	s.AddObservedOrigin(ask)
 	if ask.Choice != nil {
-		s.checkoutAnywhere(o, ask) // the request leaves the choice of a pool to licet
+		s.checkoutInAnyPool(o, ask)
 		return
 	}
 	s.checkoutInNamedPool(o, ask)
@@ -93,23 +93,22 @@ func (s *State) Checkout(o *fsmpb.Outcome, cmd *fsmpb.Checkout) {
 // checkoutInNamedPool decides a normalised request that names its pool.
 func (s *State) checkoutInNamedPool(o *fsmpb.Outcome, ask *fsmpb.Checkout) {
 	s.resolveAndRecordDays(ask)
-	r := &Request{Tables: s.Tables, Ask: ask, token: s.TokenWithLimits(s.Actor)}
+	r := &Request{Tables: s.Tables, Ask: ask, apiToken: s.TokenWithLimits(s.Actor)}
 	// Decide may replace r.Ask with an adjusted copy. ask remains the request as it was made.
 	refusal := r.Decide(PhaseCheckout)
 	s.recordOrigin(r.pool, ask)
 	// Only the oldest rules reuse a user's ticket. Under all others, existing is nil and alreadyWaits is false.
 	existing := s.existingTicket(ask)
 	alreadyWaits := ask.Queue && s.ticketAlive(existing)
-	joinsHolding := r.holding != nil
 	// A request that already has a ticket gets its seats by claiming the offer, unless it needs no seats of its own.
-	mustClaimOffer := alreadyWaits && !joinsHolding
+	mustClaimOffer := alreadyWaits && r.joinedHolding == nil
 	switch {
 	case refusal == nil && !mustClaimOffer:
 		s.answerWithLease(o, r, ask, existing)
 	case alreadyWaits:
-		o.Result = s.askAgain(existing, ask)
+		o.Result = s.answerWithExistingTicket(existing, ask)
 	case r.mayWait(refusal):
-		r.staleTicket = existing // if there is one, it has expired, and the new ticket replaces it
+		r.expiredTicket = existing // if there is one, it has expired, and the new ticket replaces it
 		s.answerWithTicket(o, r, ask, refusal)
 	default:
 		s.answerWithDenial(o, r, ask, refusal)
@@ -121,7 +120,7 @@ func (s *State) answerWithLease(o *fsmpb.Outcome, r *Request, ask *fsmpb.Checkou
 	const granted = true
 	s.recordLongRequest(ask, granted) // only if the command itself is too long for the audit entry
 	o.Result = r.grantResult(s.grant(r))
-	if r.holding != nil && existing != nil && existing.Ask.Project == ask.Project {
+	if r.joinedHolding != nil && existing != nil && existing.Ask.Project == ask.Project {
 		// The user was waiting for a seat for this project, and now shares the seat that the project has.
 		s.DropTicket(r.pool, existing, causeClaimed)
 	}
@@ -140,7 +139,7 @@ func (s *State) answerWithTicket(o *fsmpb.Outcome, r *Request, ask *fsmpb.Checko
 		s.answerWithDenial(o, r, ask, refusal)
 		return
 	}
-	s.noteQueued(r.pool, ask.Product, ask.User)
+	s.markDenialsQueued(r.pool, ask.Product, ask.User)
 }
 
 // answerWithDenial denies a checkout, and counts the denial.
@@ -176,19 +175,19 @@ func (s *State) existingTicket(ask *fsmpb.Checkout) *Ticket {
 	if s.Meta.Rules > 0 || !mayHaveTicket {
 		return nil
 	}
-	return s.ticketOf(ask)
+	return s.firstTicketFor(ask)
 }
 
 // grant takes the seats that Decide has found, and creates the lease.
 func (s *State) grant(r *Request) *Lease {
-	if r.replaced != nil {
+	if r.replacedLeases != nil {
 		return s.grantReplacing(r)
 	}
-	takesOverLingeringLease := r.ownLease != nil && r.holding == nil
+	takesOverLingeringLease := r.reusedLease != nil && r.joinedHolding == nil
 	if !takesOverLingeringLease {
 		return s.createLease(r, r.seats)
 	}
-	s.RemoveLease(r.pool, r.ownLease, causeLingered)
+	s.RemoveLease(r.pool, r.reusedLease, causeLingerEnded)
 	l := s.createLease(r, r.seats)
 	// The lingering lease may have held more seats than the new one, so offer the rest to the queue.
 	s.WakePool(r.pool)
@@ -197,13 +196,13 @@ func (s *State) grant(r *Request) *Lease {
 
 // createLease creates a lease with the given seats, or connects it to its holding.
 func (s *State) createLease(r *Request, held SeatCount) *Lease {
-	if r.namesHolding() && r.holding == nil {
+	if r.sharesSeats() && r.joinedHolding == nil {
 		// The request has seats, but has joined no holding yet. placeSession may choose one. It may also find that the
-		// lease can't share its seats after all, and then namesHolding becomes false.
+		// lease can't share its seats after all, and then sharesSeats becomes false.
 		s.placeSession(r, held)
 	}
-	if r.namesHolding() {
-		return s.connect(r, held)
+	if r.sharesSeats() {
+		return s.addSession(r, held)
 	}
 	l := s.addLease(r, held)
 	fromQueue := r.TicketID != 0
@@ -215,8 +214,8 @@ func (s *State) createLease(r *Request, held SeatCount) *Lease {
 	return l
 }
 
-// namesHolding reports whether the requested lease is to share its seats, in an existing holding or in a new one.
-func (r *Request) namesHolding() bool { return r.holdingRef.key != "" }
+// sharesSeats reports whether the requested lease is to share its seats, in an existing holding or in a new one.
+func (r *Request) sharesSeats() bool { return r.holdingRef.key != "" }
 
 // Condition is the result of checking one condition of a checkout (rule K7).
 type Condition struct {
@@ -241,7 +240,7 @@ func (s *State) ExplainCheckout(cmd *fsmpb.Checkout, actor string, nowMs int64) 
 // explain checks the conditions like Decide, but goes on after a failure where it can.
 func (s *State) explain(ask *fsmpb.Checkout, actor string) []Condition {
 	s.chooseBorrowDays(ask, actor)
-	r := &Request{Tables: s.Tables, Ask: ask, token: s.TokenWithLimits(actor)}
+	r := &Request{Tables: s.Tables, Ask: ask, apiToken: s.TokenWithLimits(actor)}
 	list := make([]Condition, len(conditions))
 	checkable := true
 	for i, c := range conditions {
@@ -249,7 +248,7 @@ func (s *State) explain(ask *fsmpb.Checkout, actor string) []Condition {
 		if !checkable {
 			continue
 		}
-		r.cost = 0 // a check may set the units per seat, which apply only to its own denial
+		r.unitsPerSeat = 0 // a check may set the units per seat, which apply only to its own denial
 		list[i].Refusal = r.restateInUnits(c.check(r))
 		if list[i].Refusal != nil && c.blocksRest {
 			checkable = false

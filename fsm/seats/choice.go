@@ -163,21 +163,20 @@ const (
 	// poolGone and personExcluded mark the pools that the person can't use at all.
 	poolGone merit = iota
 	personExcluded
-	// poolClosed marks a pool that doesn't grant seats yet.
-	poolClosed
-	// askOtherwise is a denial that another request would avoid, such as one for fewer seats.
-	askOtherwise
+	poolNotOpenYet
+	// needsOtherRequest is a denial that another request would avoid, such as one for fewer seats.
+	needsOtherRequest
 	// tryLater is a temporary denial for which the request can't queue.
 	tryLater
 	// queueIsFull and mayQueue mean that the request would have to wait in the pool's queue.
 	queueIsFull
 	mayQueue
-	hasSeats
-	// projectIsThere is a denial by the pool in which the request's project is already open. It outranks free seats,
-	// because a second project token from another pool would get around the denial (rules T2 and T4).
-	projectIsThere
-	// seatIsThere means that the request needs no new seat: it joins a shared seat, or gets its lingering seat back.
-	seatIsThere
+	hasFreeSeats
+	// deniedByOpenProject is a denial by the pool in which the request's project is already open. It outranks free
+	// seats, because a second project token from another pool would get around the denial (rules T2 and T4).
+	deniedByOpenProject
+	// needsNoNewSeat means that the request needs no new seat: it joins a shared seat, or gets its lingering seat back.
+	needsNoNewSeat
 )
 
 // poolRating says how well one pool could serve a request.
@@ -185,7 +184,8 @@ type poolRating struct {
 	pool  *Pool
 	merit merit
 	// tieBreaker decides between equal merits, and the highest wins. For a granted borrow it is the borrow's end, so
-	// the longest borrow wins. For askOtherwise it is the maximum that the pool allows, so the most generous pool wins.
+	// the longest borrow wins. For needsOtherRequest it is the maximum that the pool allows, so the most generous pool
+	// wins.
 	tieBreaker int64
 }
 
@@ -204,7 +204,7 @@ func (r *Request) ratePool() poolRating {
 			rating.tieBreaker = r.endsMs
 		}
 	case code.Is(refusals.HeldByProject):
-		rating.merit = projectIsThere
+		rating.merit = deniedByOpenProject
 	case r.mayWait(refusal) && r.pool.QueueLimit > 0:
 		rating.merit = mayQueue
 		if r.queueRefusal() != nil {
@@ -218,13 +218,13 @@ func (r *Request) ratePool() poolRating {
 		rating.merit = personExcluded
 	case code.Is(refusals.NotYet), lacksBorrowToMove(refusal):
 		// A pool without the borrow to move ranks this low so that the pool with the borrow gives the answer.
-		rating.merit = poolClosed
+		rating.merit = poolNotOpenYet
 		// Decide stops at the first denial, so check whether the pool would exclude the person anyway.
-		if r.checkProduct() != nil || r.checkRestriction() != nil {
+		if r.resolveProduct() != nil || r.checkRestriction() != nil {
 			rating.merit = personExcluded
 		}
 	default:
-		rating.merit = askOtherwise
+		rating.merit = needsOtherRequest
 		rating.tieBreaker = refusals.Fact(refusal, "max").GetNumber()
 	}
 	return rating
@@ -238,12 +238,10 @@ func lacksBorrowToMove(refusal *fsmpb.Refusal) bool {
 
 // meritOfSeats ranks a pool that would grant the request.
 func (r *Request) meritOfSeats() merit {
-	joinsSharedSeat := r.holding != nil
-	reusesOwnSeat := r.ownLease != nil
-	if joinsSharedSeat || reusesOwnSeat {
-		return seatIsThere
+	if r.joinedHolding != nil || r.reusedLease != nil {
+		return needsNoNewSeat
 	}
-	return hasSeats
+	return hasFreeSeats
 }
 
 // choosePool picks the pool for a request that names none (rule K8). It returns the request with that
@@ -262,7 +260,7 @@ func (s *State) choosePool(original *fsmpb.Checkout, actor string) (*fsmpb.Check
 		ask.Pool = p.Name
 		ask.BorrowDays = original.BorrowDays // chooseBorrowDays may have changed it for the previous pool
 		s.chooseBorrowDays(ask, actor)
-		r := &Request{Tables: s.Tables, Ask: ask, token: token}
+		r := &Request{Tables: s.Tables, Ask: ask, apiToken: token}
 		rating := r.ratePool()
 		if rating.isBetterThan(best) {
 			best = rating
@@ -293,9 +291,9 @@ func (t *Tables) noPoolRefusal(ask *fsmpb.Checkout) *fsmpb.Refusal {
 	return refusals.New(refusals.NoPool, "product", ask.Product)
 }
 
-// checkoutAnywhere decides a checkout that names no pool, as if it had named the chosen one. The
+// checkoutInAnyPool decides a checkout that names no pool, as if it had named the chosen one. The
 // outcome records that request, so that audit rows and reports know the pool.
-func (s *State) checkoutAnywhere(o *fsmpb.Outcome, original *fsmpb.Checkout) {
+func (s *State) checkoutInAnyPool(o *fsmpb.Outcome, original *fsmpb.Checkout) {
 	// Until the cluster has adopted these two features, answer as older nodes do: they see an invalid pool name.
 	if !s.Follows(rules.LicetChoosesPools) {
 		o.Refusal = refusals.BadInput(signed.CheckName("pool", ""))
@@ -325,7 +323,7 @@ func (s *State) checkoutAnywhere(o *fsmpb.Outcome, original *fsmpb.Checkout) {
 	if status := o.GetTicket(); status != nil {
 		// The request was queued in the chosen pool. Let it wait in the other pools too.
 		ticket, _ := s.TicketTable.Get(status.Ticket.Id)
-		o.Result = s.ticketResult(s.waitAnywhere(ticket, original.Choice))
+		o.Result = s.ticketResult(s.waitInAllPools(ticket, original.Choice))
 	}
 }
 

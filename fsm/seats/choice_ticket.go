@@ -24,11 +24,12 @@ import (
 type ticketChoice struct {
 	// scope limits the pools to choose among: to those that the caller may use, and to one vendor.
 	scope *fsmpb.Choice
-	// others holds the ids of the pools in which it waits besides its home pool, in ascending order. An
+	// otherPoolIDs holds the ids of the pools in which it waits besides its home pool, in ascending order. An
 	// offer has none.
-	others []uint64
-	// wakeMs is the wall time at which one more pool can serve the ticket because its contract starts, or 0.
-	wakeMs int64
+	otherPoolIDs []uint64
+	// nextContractStartMs is the wall time at which one more pool can serve the ticket because its contract starts, or
+	// 0.
+	nextContractStartMs int64
 }
 
 // Queues returns the ids of the pools in which a ticket waits, its home pool first.
@@ -36,12 +37,12 @@ func (t *Ticket) Queues() []uint64 {
 	if t.choice == nil {
 		return []uint64{t.PoolID}
 	}
-	return append([]uint64{t.PoolID}, t.choice.others...)
+	return append([]uint64{t.PoolID}, t.choice.otherPoolIDs...)
 }
 
 // isQueuedIn reports whether a pool is among a ticket's Queues. The ticket must have a choice.
 func (t *Ticket) isQueuedIn(pool uint64) bool {
-	_, found := slices.BinarySearch(t.choice.others, pool)
+	_, found := slices.BinarySearch(t.choice.otherPoolIDs, pool)
 	return found || t.PoolID == pool
 }
 
@@ -55,20 +56,20 @@ func (t *Ticket) AskIn(p *Pool) *fsmpb.Checkout {
 	return ask
 }
 
-// choosersKey returns the key under which Tables.choosers lists the tickets for a vendor's product.
-func choosersKey(vendor, product string) string { return vendor + "\x00" + product }
+// vendorProductKey returns the key under which Tables.choosers lists the tickets for a vendor's product.
+func vendorProductKey(vendor, product string) string { return vendor + "\x00" + product }
 
 // indexChoice adds a ticket to the queues of its other pools, or removes it from them.
 func (t *Tables) indexChoice(d store.Direction, ticket *Ticket) {
-	owner := choosersKey(ticket.choice.scope.GetVendor(), ticket.Ask.Product)
+	owner := vendorProductKey(ticket.choice.scope.GetVendor(), ticket.Ask.Product)
 	store.UpdateIndex(&t.choosers, d, store.OwnedID{Owner: owner, ID: ticket.ID})
-	if ticket.choice.wakeMs != 0 {
-		deadline := base.Deadline{Ms: ticket.choice.wakeMs, Kind: base.TicketWakes, ID: ticket.ID}
+	if ticket.choice.nextContractStartMs != 0 {
+		deadline := base.Deadline{Ms: ticket.choice.nextContractStartMs, Kind: base.TicketWakes, ID: ticket.ID}
 		store.UpdateIndex(&t.Deadlines, d, deadline)
 	}
 	// As a number, d is 1 for adding and -1 for removing.
-	t.ExtraQueueEntries += int(d) * len(ticket.choice.others)
-	for _, id := range ticket.choice.others {
+	t.ExtraQueueEntries += int(d) * len(ticket.choice.otherPoolIDs)
+	for _, id := range ticket.choice.otherPoolIDs {
 		p := t.PoolByID(id)
 		t.indexTicketInPool(d, id, ticket)
 		t.indexWaiting(d, p, ticket)
@@ -76,9 +77,9 @@ func (t *Tables) indexChoice(d store.Direction, ticket *Ticket) {
 	}
 }
 
-// waitAnywhere lets a new ticket wait in all pools of a choice. The ticket keeps to the vendor of its first pool,
+// waitInAllPools lets a new ticket wait in all pools of a choice. The ticket keeps to the vendor of its first pool,
 // even if another vendor later sells a product of the same name.
-func (s *State) waitAnywhere(ticket *Ticket, c *fsmpb.Choice) *Ticket {
+func (s *State) waitInAllPools(ticket *Ticket, c *fsmpb.Choice) *Ticket {
 	vendor := contracts.VendorOf(s.PoolByID(ticket.PoolID).Contract)
 	scope := &fsmpb.Choice{Pools: c.Pools, Site: c.Site, Customer: c.Customer, Vendor: &vendor}
 	for _, id := range c.VendorKeys {
@@ -88,13 +89,13 @@ func (s *State) waitAnywhere(ticket *Ticket, c *fsmpb.Choice) *Ticket {
 			scope.VendorKeys = []string{id}
 		}
 	}
-	pools, wakeMs := s.queuesFor(ticket, scope)
-	return s.requeue(ticket, scope, pools, wakeMs)
+	pools, nextStartMs := s.queuesFor(ticket, scope)
+	return s.requeue(ticket, scope, pools, nextStartMs)
 }
 
 // queuesFor returns the pools that could serve a ticket, active or not, in the order in which a checkout tries them. It
-// leaves out pools whose contract has not started. wakeMs is the earliest of those starts, or 0 if there is none.
-func (t *Tables) queuesFor(ticket *Ticket, scope *fsmpb.Choice) (pools []uint64, wakeMs int64) {
+// leaves out pools whose contract has not started. nextStartMs is the earliest of those starts, or 0 if there is none.
+func (t *Tables) queuesFor(ticket *Ticket, scope *fsmpb.Choice) (pools []uint64, nextStartMs int64) {
 	// Check a copy without an offer, because ticketRefusal doesn't check the number of seats for an offer.
 	ticket = store.Edit(ticket)
 	ticket.Offered = false
@@ -104,12 +105,12 @@ func (t *Tables) queuesFor(ticket *Ticket, scope *fsmpb.Choice) (pools []uint64,
 			pools = append(pools, p.ID)
 		case refusal.Code == string(refusals.ContractPending):
 			startMs := t.contractStartMs(p, ticket.Ask)
-			if wakeMs == 0 || startMs < wakeMs {
-				wakeMs = startMs
+			if nextStartMs == 0 || startMs < nextStartMs {
+				nextStartMs = startMs
 			}
 		}
 	}
-	return pools, wakeMs
+	return pools, nextStartMs
 }
 
 // contractStartMs returns the start of the contract that would serve a request in a pool.
@@ -119,13 +120,13 @@ func (t *Tables) contractStartMs(p *Pool, ask *fsmpb.Checkout) int64 {
 
 // UpdateTicketQueues puts a waiting ticket that named no pool into the queues that could serve it now.
 func (s *State) UpdateTicketQueues(t *Ticket) {
-	pools, wakeMs := s.queuesFor(t, t.choice.scope)
-	s.requeue(t, t.choice.scope, pools, wakeMs)
+	pools, nextStartMs := s.queuesFor(t, t.choice.scope)
+	s.requeue(t, t.choice.scope, pools, nextStartMs)
 }
 
 // requeue makes a ticket wait in exactly the given pools. It keeps its home pool if that is among them, and moves
 // to the first one otherwise. If pools is empty, the ticket stays where it is until its pools reject it.
-func (s *State) requeue(old *Ticket, scope *fsmpb.Choice, pools []uint64, wakeMs int64) *Ticket {
+func (s *State) requeue(old *Ticket, scope *fsmpb.Choice, pools []uint64, nextStartMs int64) *Ticket {
 	if len(pools) == 0 {
 		pools = old.Queues()
 	}
@@ -140,7 +141,7 @@ func (s *State) requeue(old *Ticket, scope *fsmpb.Choice, pools []uint64, wakeMs
 	}
 	isNewHome := func(id uint64) bool { return id == newHome.ID }
 	others := slices.DeleteFunc(slices.Sorted(slices.Values(pools)), isNewHome)
-	next.choice = &ticketChoice{scope: scope, others: others, wakeMs: wakeMs}
+	next.choice = &ticketChoice{scope: scope, otherPoolIDs: others, nextContractStartMs: nextStartMs}
 	for _, id := range pools {
 		if !slices.Contains(oldQueues, id) {
 			s.markEnteredQueue(id, old.ID)
@@ -165,13 +166,13 @@ func (s *State) replaceWaitingTicket(oldHome *Pool, old *Ticket, newHome *Pool, 
 }
 
 // markEnteredQueue marks a pool as changed because a ticket is entering its queue, and lists the ticket for
-// inviteArrivals. If the queue was empty, it starts measuring how fast the queue moves.
+// inviteArrivedTickets. If the queue was empty, it starts measuring how fast the queue moves.
 func (s *State) markEnteredQueue(poolID, ticketID uint64) {
 	p := s.PoolByID(poolID)
-	s.arrivals = append(s.arrivals, PoolKey{Pool: poolID, ID: ticketID})
+	s.arrivedTickets = append(s.arrivedTickets, PoolKey{Pool: poolID, ID: ticketID})
 	lists.AddOnce(&s.changedPools, poolID)
 	if s.UseOf(p).Waiting == 0 {
-		s.beginPace(p)
+		s.startTimingQueue(p)
 	}
 }
 
@@ -183,11 +184,11 @@ func (s *State) markLeftQueues(pools []uint64) {
 	}
 }
 
-// inviteArrivals lets the tickets that have come to a pool join their holdings there (rule H3).
-func (s *State) inviteArrivals() {
-	for len(s.arrivals) > 0 {
-		k := s.arrivals[0]
-		s.arrivals = s.arrivals[1:]
+// inviteArrivedTickets lets the tickets that have come to a pool join their holdings there (rule H3).
+func (s *State) inviteArrivedTickets() {
+	for len(s.arrivedTickets) > 0 {
+		k := s.arrivedTickets[0]
+		s.arrivedTickets = s.arrivedTickets[1:]
 		if ticket, _ := s.TicketTable.Get(k.ID); ticket.IsWaiting() && ticket.isQueuedIn(k.Pool) {
 			p := s.PoolByID(k.Pool)
 			s.updateInvitations(p, ticket.AskIn(p))
@@ -195,12 +196,12 @@ func (s *State) inviteArrivals() {
 	}
 }
 
-// followHolding turns an offer into an invitation if its holding has opened in another pool
+// switchToOpenHolding turns an offer into an invitation if its holding has opened in another pool
 // meanwhile, so that a project or person doesn't take a second seat. It returns the ticket and its current pool.
-func (s *State) followHolding(ticket *Ticket, from *Pool) (*Ticket, *Pool) {
+func (s *State) switchToOpenHolding(ticket *Ticket, from *Pool) (*Ticket, *Pool) {
 	joinsHolding := func(p *Pool) bool {
-		r := &Request{Tables: s.Tables, Ask: ticket.AskIn(p), token: s.TokenWithLimits(s.Actor), TicketID: ticket.ID}
-		return r.Decide(phaseClaim) == nil && r.holding != nil
+		r := &Request{Tables: s.Tables, Ask: ticket.AskIn(p), apiToken: s.TokenWithLimits(s.Actor), TicketID: ticket.ID}
+		return r.Decide(phaseClaim) == nil && r.joinedHolding != nil
 	}
 	if s.HoldingTable.Len() == 0 || joinsHolding(from) {
 		return ticket, from
@@ -220,13 +221,13 @@ func (s *State) followHolding(ticket *Ticket, from *Pool) (*Ticket, *Pool) {
 func (s *State) rejectTicket(p *Pool, ticket *Ticket, cause fsmpb.SeatCause) (ended bool) {
 	missedOffer := ticket.Offered && s.ticketExpired(ticket)
 	if ticket.choice != nil && !missedOffer {
-		pools, wakeMs := s.queuesFor(ticket, ticket.choice.scope)
+		pools, nextStartMs := s.queuesFor(ticket, ticket.choice.scope)
 		pools = slices.DeleteFunc(pools, func(id uint64) bool { return id == p.ID })
 		if len(pools) > 0 {
 			if ticket.Offered {
 				ticket = s.withdrawOffer(p, ticket)
 			}
-			s.requeue(ticket, ticket.choice.scope, pools, wakeMs)
+			s.requeue(ticket, ticket.choice.scope, pools, nextStartMs)
 			return false
 		}
 	}
@@ -248,7 +249,7 @@ func (s *State) WidenQueues(contract string) {
 // widenQueue is like WidenQueues, for one pool.
 func (s *State) widenQueue(p *Pool) {
 	for _, product := range p.Products {
-		owner := choosersKey(contracts.VendorOf(p.Contract), product.Name)
+		owner := vendorProductKey(contracts.VendorOf(p.Contract), product.Name)
 		const fromStart, noLimit = 0, math.MaxInt
 		for _, ticket := range store.RowsOwned(s.TicketTable, s.choosers, []string{owner}, fromStart, noLimit) {
 			if s.isMissingFromQueue(p, ticket) {
@@ -276,7 +277,7 @@ func (t *Tables) shortestQueue(ticket *Ticket) (p *Pool, ahead uint64) {
 	if ticket.choice == nil {
 		return p, ahead
 	}
-	for _, id := range ticket.choice.others {
+	for _, id := range ticket.choice.otherPoolIDs {
 		other := t.PoolByID(id)
 		aheadInOther := t.aheadIn(other, ticket)
 		if other.Active && (aheadInOther < ahead || !p.Active) {

@@ -29,46 +29,48 @@ type Request struct {
 	contract *contracts.Contract
 	product  *fsmpb.PoolProduct
 	model    signed.Model
-	// A holding is a seat that several leases share. holdingRef names the request's holding, if any. holding is
+	// A holding is a seat that several leases share. holdingRef names the request's holding, if any. joinedHolding is
 	// the open one that the request joins, or nil if it needs seats.
-	holdingRef holdingRef
-	holding    *Holding
-	// lane is the reservation that the request may use, or "".
-	lane string
-	// ownLease is the user's lingering lease (checked in, but still kept for them), or else the first lease that the
+	holdingRef    holdingRef
+	joinedHolding *Holding
+	// reservation is the reservation that the request may use, or "".
+	reservation string
+	// reusedLease is the user's lingering lease (checked in, but still kept for them), or else the first lease that the
 	// request replaces. Its seats count as free for this request.
-	ownLease *Lease
-	// replaced holds the leases that end when the new one begins (rule K9).
-	replaced []*Lease
-	// vacatedLease is the first replaced lease if that is in another pool. Its seats count as free in its contracts.
-	vacatedLease *Lease
-	// resumesBorrow is true if the request continues a borrow that licet has found on the same machine (rule K11).
-	// skipResume turns the search for such a borrow off.
-	resumesBorrow, skipResume bool
+	reusedLease *Lease
+	// replacedLeases holds the leases that end when the new one begins (rule K9).
+	replacedLeases []*Lease
+	// replacedInOtherPool is the first replaced lease if that is in another pool. Its seats count as free in its
+	// contracts.
+	replacedInOtherPool *Lease
+	// foundOwnBorrow is true if the request continues a borrow that licet has found on the same machine (rule K11).
+	// skipBorrowSearch turns the search for such a borrow off.
+	foundOwnBorrow, skipBorrowSearch bool
 	// movesBorrow is true if the replaced borrow is on another machine, and so counts as returned (rule K13).
 	movesBorrow bool
-	// forgottenID is the id of a borrow that a restore has lost and that the request records again, or 0 (rule K15).
-	forgottenID uint64
-	// knownLogins are the other logins of that borrow, if a restore still knows them.
-	knownLogins []string
+	// forgottenBorrowID is the id of a borrow that a restore has lost and that the request records again, or 0 (rule
+	// K15).
+	forgottenBorrowID uint64
+	// restoredLogins are the other logins of that borrow, if a restore still knows them.
+	restoredLogins []string
 	// endsMs is when a borrow would end.
 	endsMs int64
-	// regainsSeats is true if a monitored server still counts the seats of ownLease for this job. The job then gets
-	// them even if none are free (rule O4).
-	regainsSeats bool
-	// seats holds the seats that checkSeats has found for the request.
+	// regainsMonitoredSeats is true if a monitored server still counts the seats of reusedLease for this job. The job
+	// then gets them even if none are free (rule O4).
+	regainsMonitoredSeats bool
+	// seats holds the seats that chooseSeats has found for the request.
 	seats SeatCount
-	// cost is the price of a seat in units, for the text of a denial. If it is 0, the price in r.contract applies.
-	cost uint64
+	// unitsPerSeat is the price of a seat in units, for the text of a denial. If it is 0, the price in r.contract
+	// applies.
+	unitsPerSeat uint64
 	// ignoreLimits is true to ignore the pool's limits for users and groups.
 	ignoreLimits bool
-	// staleTicket is the user's expired ticket, which the new ticket replaces. Only revision 0 of the
+	// expiredTicket is the user's expired ticket, which the new ticket replaces. Only revision 0 of the
 	// rules sets it.
-	staleTicket *Ticket
-	// phase is the occasion on which the conditions are being checked.
-	phase phase
-	// token is the caller's API token, or nil if it has no limits.
-	token *tokens.Token
+	expiredTicket *Ticket
+	phase         phase
+	// apiToken is the caller's API token, or nil if it has no limits.
+	apiToken *tokens.Token
 }
 
 // condition is one check that a checkout must pass.
@@ -98,24 +100,24 @@ const (
 // conditions lists the conditions of rule K1 in the order of checking. The first failure gives the
 // denial its code.
 var conditions = []condition{
-	{name: "pool", check: (*Request).checkPool, until: phaseQueue, blocksRest: true},
+	{name: "pool", check: (*Request).resolvePool, until: phaseQueue, blocksRest: true},
 	{name: "contract", check: (*Request).checkContract, until: phaseQueue},
-	{name: "valid_until", check: (*Request).checkEnd, until: phaseQueue},
+	{name: "valid_until", check: (*Request).checkPoolExpiry, until: phaseQueue},
 	{name: "active", check: (*Request).checkActive, until: phaseClaim},
-	{name: "product", check: (*Request).checkProduct, until: phaseQueue, blocksRest: true},
+	{name: "product", check: (*Request).resolveProduct, until: phaseQueue, blocksRest: true},
 	{name: "release", check: (*Request).checkRelease, until: phaseQueue},
 	{name: "restriction", check: (*Request).checkRestriction, until: phaseQueue},
 	{name: "model", check: (*Request).checkModel, until: phaseQueue, blocksRest: true},
 	{name: "ttl", check: (*Request).checkTTL, until: phaseQueue},
 	{name: "head_start", check: (*Request).checkPriority, until: PhaseCheckout},
 	{name: "borrow", check: (*Request).checkBorrow, until: phaseQueue},
-	{name: "replaces", check: (*Request).findReplaced, until: PhaseCheckout},
+	{name: "replaces", check: (*Request).findReplacedLeases, until: PhaseCheckout},
 	{name: "project", check: (*Request).checkHolding, until: phaseClaim, blocksRest: true},
 	{name: "count", check: (*Request).checkCount, until: PhaseCheckout},
-	{name: "client_limit", check: (*Request).checkClientLimit, until: phaseClaim},
+	{name: "client_limit", check: (*Request).checkLeaseLimits, until: phaseClaim},
 	{name: "limit", check: (*Request).checkLimits, until: phaseQueue},
-	{name: "seats", check: (*Request).checkSeats, until: PhaseCheckout},
-	{name: "queue", check: (*Request).checkQueue, until: PhaseCheckout},
+	{name: "seats", check: (*Request).chooseSeats, until: PhaseCheckout},
+	{name: "queue", check: (*Request).yieldToQueue, until: PhaseCheckout},
 }
 
 // queueConditions lists the checks that a request must pass, in order, to get a ticket (rules Q1,
@@ -123,7 +125,7 @@ var conditions = []condition{
 var queueConditions = []func(*Request) *fsmpb.Refusal{
 	(*Request).checkQueueLimit,
 	(*Request).checkQueueLimitPerUser,
-	(*Request).checkClientTickets,
+	(*Request).checkTokenTickets,
 	(*Request).checkCustomerTickets,
 }
 
@@ -139,9 +141,9 @@ func (r *Request) Decide(at phase) *fsmpb.Refusal {
 		if refusal == nil {
 			continue
 		}
-		if r.resumesBorrow && refusal.Code == string(refusals.LeaseNotReplaced) {
+		if r.foundOwnBorrow && refusal.Code == string(refusals.LeaseNotReplaced) {
 			// licet tried on its own to continue the machine's existing borrow, and can't. Start again as a new borrow.
-			*r = Request{Tables: r.Tables, Ask: originalAsk, token: r.token, skipResume: true}
+			*r = Request{Tables: r.Tables, Ask: originalAsk, apiToken: r.apiToken, skipBorrowSearch: true}
 			return r.Decide(at)
 		}
 		return r.restateInUnits(refusal)
@@ -161,14 +163,14 @@ func (r *Request) firstRefusal(checks ...func(*Request) *fsmpb.Refusal) *fsmpb.R
 	return nil
 }
 
-// checkOpen checks the conditions that don't depend on who asks.
-func (r *Request) checkOpen() *fsmpb.Refusal {
+// resolveOpenPool checks the conditions that don't depend on who asks.
+func (r *Request) resolveOpenPool() *fsmpb.Refusal {
 	return r.firstRefusal(
-		(*Request).checkPool,
+		(*Request).resolvePool,
 		(*Request).checkContract,
-		(*Request).checkEnd,
+		(*Request).checkPoolExpiry,
 		(*Request).checkActive,
-		(*Request).checkProduct)
+		(*Request).resolveProduct)
 }
 
 // ticketRefusal returns why a pool could never serve a ticket, or nil if it could. It skips the
@@ -181,9 +183,9 @@ func (t *Tables) ticketRefusal(p *Pool, ticket *Ticket) *fsmpb.Refusal {
 	return r.checkCount()
 }
 
-// checkPool checks that the pool exists, and sets r.pool and r.contract.
-func (r *Request) checkPool() (refusal *fsmpb.Refusal) {
-	r.pool, refusal = r.Tables.pool(r.Ask.Pool)
+// resolvePool checks that the pool exists, and sets r.pool and r.contract.
+func (r *Request) resolvePool() (refusal *fsmpb.Refusal) {
+	r.pool, refusal = r.Tables.findPool(r.Ask.Pool)
 	if refusal == nil {
 		r.contract = r.Tables.leadContract(r.pool, r.Ask)
 	}
@@ -201,7 +203,7 @@ func (r *Request) checkContract() *fsmpb.Refusal {
 	return r.Tables.CustomerRefusal(r.pool.Contract)
 }
 
-func (r *Request) checkEnd() *fsmpb.Refusal {
+func (r *Request) checkPoolExpiry() *fsmpb.Refusal {
 	if until := r.pool.ValidUntilMs; until != 0 && (r.pool.Ended || r.Tables.Now.WallMs >= until) {
 		end := time.UnixMilli(until).UTC().Format(time.RFC3339)
 		return refusals.New(refusals.PoolEnded, "pool", r.pool.Name, "end", end)
@@ -216,8 +218,8 @@ func (r *Request) checkActive() *fsmpb.Refusal {
 	return nil
 }
 
-// checkProduct checks that the pool and the contract have the product, and sets r.product, r.model and r.lane.
-func (r *Request) checkProduct() *fsmpb.Refusal {
+// resolveProduct checks that the pool and the contract have the product, and sets r.product, r.model and r.reservation.
+func (r *Request) resolveProduct() *fsmpb.Refusal {
 	r.product = r.pool.Product(r.Ask.Product)
 	if r.product == nil {
 		return refusals.New(refusals.ProductNotInPool, "pool", r.pool.Name, "product", r.Ask.Product)
@@ -227,7 +229,7 @@ func (r *Request) checkProduct() *fsmpb.Refusal {
 		return refusals.New(refusals.ProductNotGranted, "contract", r.contract.Key(), "product", r.Ask.Product)
 	}
 	r.model = line.Model
-	r.lane = r.Tables.Lane(r.pool, r.product, r.Ask)
+	r.reservation = r.Tables.Lane(r.pool, r.product, r.Ask)
 	return nil
 }
 
@@ -302,7 +304,7 @@ var projectOpenCodes = map[signed.Model]refusals.Code{
 // projectModel returns the model of a project's token. It assumes Team if a contract revision has dropped
 // the product.
 func (t *Tables) projectModel(p *Pool, product string) signed.Model {
-	if t.contractFor(p, product).Doc.Products[product].Model == signed.Mono {
+	if t.definingContract(p, product).Doc.Products[product].Model == signed.Mono {
 		return signed.Mono
 	}
 	return signed.Team
@@ -310,17 +312,17 @@ func (t *Tables) projectModel(p *Pool, product string) signed.Model {
 
 // claimant returns the parts of the request that matter for counting seats.
 func (r *Request) claimant() Claimant {
-	claimant := r.Tables.ClaimantOf(r.pool, r.Ask, r.lane)
+	claimant := r.Tables.ClaimantOf(r.pool, r.Ask, r.reservation)
 	claimant.ignoreLimits = r.ignoreLimits
 	return claimant
 }
 
 // checkCount refuses a request for seats that the pool can never have.
 func (r *Request) checkCount() *fsmpb.Refusal {
-	if r.Ask.Seat != "" && r.pool.findSeat(r.Ask.Seat) == nil {
+	if r.Ask.Seat != "" && r.pool.findResource(r.Ask.Seat) == nil {
 		return refusals.New(refusals.SeatNotFound, "pool", r.pool.Name, "seat", r.Ask.Seat)
 	}
-	if r.holding != nil {
+	if r.joinedHolding != nil {
 		return nil
 	}
 	if maximum := r.Tables.maxSeats(r.pool, r.claimant()); r.Ask.Count > maximum {
@@ -333,16 +335,16 @@ func (r *Request) checkCount() *fsmpb.Refusal {
 	return nil
 }
 
-// checkSeats looks for free seats, and stores them in r.seats. A request that joins a holding needs none.
-func (r *Request) checkSeats() *fsmpb.Refusal {
-	if r.holding != nil {
+// chooseSeats looks for free seats, and stores them in r.seats. A request that joins a holding needs none.
+func (r *Request) chooseSeats() *fsmpb.Refusal {
+	if r.joinedHolding != nil {
 		return nil
 	}
-	if r.regainsSeats && r.ownLease != nil {
-		r.seats = r.ownLease.Held
+	if r.regainsMonitoredSeats && r.reusedLease != nil {
+		r.seats = r.reusedLease.Held
 		return nil
 	}
-	refusal := r.checkFreeSeats()
+	refusal := r.chooseFreeSeats()
 	if refusal == nil || refusal.Code == string(refusals.LeaseNotReplaced) {
 		return refusal // seats are not what the request lacks
 	}
@@ -353,28 +355,28 @@ func (r *Request) checkSeats() *fsmpb.Refusal {
 	return refusal
 }
 
-func (r *Request) checkFreeSeats() *fsmpb.Refusal {
+func (r *Request) chooseFreeSeats() *fsmpb.Refusal {
 	if refusal := r.checkLowWater(); refusal != nil {
 		return refusal
 	}
-	r.adoptLingeringLease() // sets r.ownLease, whose seats count as free
+	r.adoptLingeringLease()
 	shortage := r.findSeats(nil)
 	if shortage == nil {
-		return r.checkReplacedBorrow()
+		return r.coverReplacedBorrow()
 	}
 	return r.shortageRefusal(shortage)
 }
 
 // shortageRefusal turns a shortage into a denial.
 func (r *Request) shortageRefusal(shortage *Shortage) *fsmpb.Refusal {
-	if shortage.seat != nil {
-		return shortage.seatRefusal(r.pool)
+	if shortage.awaitedResource != nil {
+		return shortage.resourceRefusal(r.pool)
 	}
 	if shortage.Code == refusals.PoolStale {
 		seen := time.UnixMilli(r.Tables.SightingOf(r.pool).GetSeenMs()).UTC().Format(time.RFC3339)
 		return refusals.New(refusals.PoolStale, "pool", r.pool.Name, "server", r.pool.Monitoring.Server, "seen", seen)
 	}
-	r.cost = shortage.cost
+	r.unitsPerSeat = shortage.unitsPerSeat
 	total := r.Tables.UseOf(r.pool)
 	facts := []any{
 		"pool", r.pool.Name, "product", r.product.Name, "asked", r.Ask.Count,
@@ -396,9 +398,9 @@ func (r *Request) shortageRefusal(shortage *Shortage) *fsmpb.Refusal {
 func (r *Request) findSeats(earlierClaims contractClaims) (shortage *Shortage) {
 	claimant := r.claimant()
 	claimant.earlierClaims = earlierClaims
-	claimant.ownLease = r.ownLease
-	r.adjustCountsForOwnSeats(store.Remove)
-	defer r.adjustCountsForOwnSeats(store.Add)
+	claimant.reusedLease = r.reusedLease
+	r.countReusedSeats(store.Remove)
+	defer r.countReusedSeats(store.Add)
 	r.seats, shortage = r.Tables.FitSeats(r.pool, claimant)
 	if shortage == nil && r.Ask.BorrowDays > 0 {
 		r.endsMs = r.borrowEndsMs()
@@ -406,10 +408,10 @@ func (r *Request) findSeats(earlierClaims contractClaims) (shortage *Shortage) {
 	return shortage
 }
 
-// adjustCountsForOwnSeats lets a check see the pool as if the leases that the request takes over had already ended. With
+// countReusedSeats lets a check see the pool as if the leases that the request takes over had already ended. With
 // store.Remove, it takes them out of all counts. The caller must put them back with store.Add after the check.
-func (r *Request) adjustCountsForOwnSeats(d store.Direction) {
-	own := cmp.Or(r.ownLease, r.vacatedLease)
+func (r *Request) countReusedSeats(d store.Direction) {
+	own := cmp.Or(r.reusedLease, r.replacedInOtherPool)
 	if own == nil {
 		return
 	}
@@ -422,29 +424,29 @@ func (r *Request) adjustCountsForOwnSeats(d store.Direction) {
 	if own.Borrow {
 		r.Tables.indexBorrow(d, own)
 	}
-	for _, l := range r.replaced {
+	for _, l := range r.replacedLeases {
 		if l != own {
 			r.Tables.tallyLease(d, l)
 		}
 	}
 }
 
-// adoptLingeringLease sets r.ownLease to the user's lingering lease, if there is one, and returns r.ownLease. A checkout
-// can reuse the seats of that lease, but the claim of an offer can't.
+// adoptLingeringLease sets r.reusedLease to the user's lingering lease, if there is one, and returns r.reusedLease. A
+// checkout can reuse the seats of that lease, but the claim of an offer can't.
 func (r *Request) adoptLingeringLease() *Lease {
 	// Only floating seats linger. If the product's model has changed since, a leftover lease must not be reused.
-	if r.phase != PhaseCheckout || r.model != signed.Floating || r.replaced != nil {
-		return r.ownLease
+	if r.phase != PhaseCheckout || r.model != signed.Floating || r.replacedLeases != nil {
+		return r.reusedLease
 	}
-	if r.holding != nil {
-		r.ownLease = r.Tables.lingeringIn(r.holdingRef.key)
+	if r.joinedHolding != nil {
+		r.reusedLease = r.Tables.lingeringInHolding(r.holdingRef.key)
 	} else if r.pool.Linger > 0 {
-		r.ownLease = r.Tables.lingeringOf(r.pool, r.Ask)
-		if r.ownLease != nil && r.isKeptForInvitedTickets(r.ownLease) {
-			r.ownLease = nil
+		r.reusedLease = r.Tables.lingeringLeaseFor(r.pool, r.Ask)
+		if r.reusedLease != nil && r.isKeptForInvitedTickets(r.reusedLease) {
+			r.reusedLease = nil
 		}
 	}
-	return r.ownLease
+	return r.reusedLease
 }
 
 // isKeptForInvitedTickets reports whether a request that has joined no holding must leave a lingering lease alone.
@@ -455,29 +457,30 @@ func (r *Request) isKeptForInvitedTickets(lingering *Lease) bool {
 	if key == "" || lingering.HoldingKey() != key {
 		return false
 	}
-	return !r.Tables.Follows(rules.SessionsFitTheirSeats) || r.Tables.mayJoin(r.pool, r.Tables.Holding(key), r.Ask)
+	return !r.Tables.Follows(rules.SessionsFitTheirSeats) ||
+		r.Tables.mayJoinHolding(r.pool, r.Tables.Holding(key), r.Ask)
 }
 
 // checkLowWater refuses a borrow that would leave fewer seats than the low-water mark (rule K4).
 func (r *Request) checkLowWater() *fsmpb.Refusal {
-	if r.replaced != nil {
-		r.adjustCountsForOwnSeats(store.Remove)
-		defer r.adjustCountsForOwnSeats(store.Add)
+	if r.replacedLeases != nil {
+		r.countReusedSeats(store.Remove)
+		defer r.countReusedSeats(store.Add)
 	}
 	if r.Ask.BorrowDays == 0 || !r.Tables.belowLowWater(r.pool, r.claimant()) {
 		return nil
 	}
 	return refusals.New(refusals.BorrowLowWater, "pool", r.pool.Name, "product", r.product.Name, "asked", r.Ask.Count,
 		"borrowed", r.Tables.UseOf(r.pool).ofProduct(r.product.Name).borrowed,
-		"limit", r.pool.borrowable(r.product.Name), "low_water", r.product.LowWater)
+		"limit", r.pool.borrowLimit(r.product.Name), "low_water", r.product.LowWater)
 }
 
-// checkQueue keeps a new request from taking seats that an earlier ticket is waiting for (rule Q1).
-func (r *Request) checkQueue() *fsmpb.Refusal {
-	if r.holding != nil || r.reusesOwnSeats() || r.changesPool() {
+// yieldToQueue denies a request whose seats an earlier ticket is waiting for, unless it can find others (rule Q1).
+func (r *Request) yieldToQueue() *fsmpb.Refusal {
+	if r.joinedHolding != nil || r.reusesOwnSeats() || r.onlyChangesPool() {
 		return nil // the request takes no seats that a ticket could get
 	}
-	if ahead, mustWait := r.heldBack(r.queueAhead()); mustWait {
+	if ahead, mustWait := r.yieldToTickets(r.scanTicketsAhead()); mustWait {
 		return r.queueAheadRefusal(ahead)
 	}
 	// Earlier tickets also keep their room in the pool's limits for users and groups.
@@ -486,8 +489,8 @@ func (r *Request) checkQueue() *fsmpb.Refusal {
 		return r.queueAheadRefusal(r.Tables.UseOf(r.pool).Waiting)
 	}
 	if r.Tables.Follows(rules.BorrowsCountUntilTheyEnd) {
-		// To leave the tickets their seats, heldBack may have moved r.seats to other contracts, so check again.
-		return r.checkReplacedBorrow()
+		// To leave the tickets their seats, yieldToTickets may have moved r.seats to other contracts, so check again.
+		return r.coverReplacedBorrow()
 	}
 	return nil
 }
@@ -506,16 +509,16 @@ func LacksSeats(refusal *fsmpb.Refusal) bool {
 
 func (r *Request) checkQueueLimit() *fsmpb.Refusal {
 	tickets := r.Tables.UseOf(r.pool).Waiting
-	if r.staleTicket.IsWaiting() {
+	if r.expiredTicket.IsWaiting() {
 		tickets-- // the new ticket takes its place
 	}
 	if tickets < uint64(r.pool.QueueLimit) {
 		return nil
 	}
-	return r.queueFull(tickets, uint64(r.pool.QueueLimit))
+	return r.queueFullRefusal(tickets, uint64(r.pool.QueueLimit))
 }
 
-func (r *Request) queueFull(tickets, limit uint64, more ...any) *fsmpb.Refusal {
+func (r *Request) queueFullRefusal(tickets, limit uint64, more ...any) *fsmpb.Refusal {
 	total := r.Tables.UseOf(r.pool)
 	return refusals.New(refusals.QueueFull, append([]any{
 		"pool", r.pool.Name, "product", r.product.Name, "ahead", tickets, "limit", limit,
@@ -536,19 +539,20 @@ func (r *Request) checkQueueLimitPerUser() *fsmpb.Refusal {
 		"user", r.Ask.User, "pool", r.pool.Name, "tickets", int64(maximum), "limit", int64(maximum))
 }
 
-// checkSessions limits how many of a hosted customer's leases share one holding, unless the contract has its own limit.
-// A request that replaces a lease in the same holding adds none, and passes.
-func (r *Request) checkSessions() *fsmpb.Refusal {
-	atQuota := r.holding != nil && r.holding.Connections >= contracts.CustomerSessions
+// checkSessionQuota limits how many of a hosted customer's leases share one holding, unless the contract has its own
+// limit. A request that replaces a lease in the same holding adds none, and passes.
+func (r *Request) checkSessionQuota() *fsmpb.Refusal {
+	atQuota := r.joinedHolding != nil && r.joinedHolding.Connections >= contracts.CustomerSessions
 	if !atQuota || r.contract.Doc.Terms[r.Ask.Product].Sessions != 0 {
 		return nil
 	}
 	inSameHolding := func(l *Lease) bool { return l.HoldingKey() == r.holdingRef.key }
-	if slices.ContainsFunc(r.replaced, inSameHolding) || !r.Tables.QuotasApplyTo(r.contract.Customer(), roles.Scope{}) {
+	if slices.ContainsFunc(r.replacedLeases, inSameHolding) ||
+		!r.Tables.QuotasApplyTo(r.contract.Customer(), roles.Scope{}) {
 		return nil
 	}
 	return refusals.New(refusals.CustomerLimitReached, "what", refusals.SessionsQuota,
-		"asked", r.holding.Connections+1, "max", uint64(contracts.CustomerSessions))
+		"asked", r.joinedHolding.Connections+1, "max", uint64(contracts.CustomerSessions))
 }
 
 // checkCustomerTickets limits the total length of a customer's queues. A ticket counts in each queue in which it
@@ -566,30 +570,30 @@ func (r *Request) checkCustomerTickets() *fsmpb.Refusal {
 	if waiting < contracts.CustomerTickets {
 		return nil
 	}
-	return r.queueFull(waiting, contracts.CustomerTickets, "of", "customer")
+	return r.queueFullRefusal(waiting, contracts.CustomerTickets, "of", "customer")
 }
 
-// checkClientLimit checks the lease limits of the customer and the API token. A claimed offer counts for the
+// checkLeaseLimits checks the lease limits of the customer and the API token. A claimed offer counts for the
 // token that claims it, even if another token queued for it.
-func (r *Request) checkClientLimit() *fsmpb.Refusal {
-	if refusal := r.checkSessions(); refusal != nil {
+func (r *Request) checkLeaseLimits() *fsmpb.Refusal {
+	if refusal := r.checkSessionQuota(); refusal != nil {
 		return refusal
 	}
-	if r.token == nil {
+	if r.apiToken == nil {
 		return nil
 	}
-	held, _ := r.Tables.TokenLeases.Get(r.token.ID)
+	held, _ := r.Tables.TokenLeases.Get(r.apiToken.ID)
 	own := r.adoptLingeringLease()
-	reusesLease := own != nil && own.apiToken == r.token.ID
-	return r.token.CheckLimit("leases", held, reusesLease, r.token.MaxLeases)
+	reusesLease := own != nil && own.apiToken == r.apiToken.ID
+	return r.apiToken.CheckLimit("leases", held, reusesLease, r.apiToken.MaxLeases)
 }
 
-// checkClientTickets checks the ticket limit of the caller's API token.
-func (r *Request) checkClientTickets() *fsmpb.Refusal {
-	if r.token == nil {
+// checkTokenTickets checks the ticket limit of the caller's API token.
+func (r *Request) checkTokenTickets() *fsmpb.Refusal {
+	if r.apiToken == nil {
 		return nil
 	}
-	held, _ := r.Tables.tokenTickets.Get(r.token.ID)
-	replacesTicket := r.staleTicket != nil && r.staleTicket.apiToken == r.token.ID
-	return r.token.CheckLimit("tickets", held, replacesTicket, r.token.MaxTickets)
+	held, _ := r.Tables.tokenTickets.Get(r.apiToken.ID)
+	replacesTicket := r.expiredTicket != nil && r.expiredTicket.apiToken == r.apiToken.ID
+	return r.apiToken.CheckLimit("tickets", held, replacesTicket, r.apiToken.MaxTickets)
 }

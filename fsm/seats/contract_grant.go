@@ -17,7 +17,7 @@ import (
 // date and the values that all of them share. The field SHA256, which ties the result to a borrow token, stays empty.
 func (t *Tables) Grant(l *fsmpb.LeaseRecord) *signed.Grant {
 	grant := new(signed.Grant)
-	for i, c := range t.chargedContracts(l.GetPool(), l.GetCharge()) {
+	for i, c := range t.findContractsOfCharge(l.GetPool(), l.GetCharge()) {
 		until, limited := c.Doc.Updates[l.Product]
 		earliestSoFar := grant.UpdatesUntil == nil || until.Before(*grant.UpdatesUntil)
 		if limited && earliestSoFar {
@@ -44,7 +44,7 @@ func (t *Tables) Validity(l *fsmpb.LeaseRecord) *signed.Validity {
 		pool = stored.Pool
 		charge = t.chargeOf(t.PoolByID(stored.PoolID), stored)
 	}
-	charged := t.chargedContracts(pool, charge)
+	charged := t.findContractsOfCharge(pool, charge)
 	if charged == nil {
 		return nil
 	}
@@ -62,9 +62,9 @@ func (t *Tables) Validity(l *fsmpb.LeaseRecord) *signed.Validity {
 	return validity
 }
 
-// changesValues reports whether moving a pool to another contract would change the vendor's values for a product that
-// is in use. The leases must then be marked as moved, so that their next renewal delivers the new values.
-func (t *Tables) changesValues(p *Pool, to *contracts.Contract) bool {
+// moveChangesCustomValues reports whether moving a pool to another contract would change the vendor's values for a
+// product that is in use. The leases must then be marked as moved, so that their next renewal delivers the new values.
+func (t *Tables) moveChangesCustomValues(p *Pool, to *contracts.Contract) bool {
 	from, _ := t.ContractTable.Get(p.Contract)
 	differs := func(counts *productUse) bool {
 		product := counts.Product

@@ -13,7 +13,7 @@ import (
 )
 
 // This file keeps the running totals of seats. Each seat is counted twice: in its pool (PoolUse), and in the contract
-// that it comes from (Draw). The comments use these terms:
+// that it comes from (LineUse). The comments use these terms:
 //
 //   - A line is a product with its quantity in a contract. Some products take units from another line: one seat of
 //     "cad" might cost 5 units of the line "credits".
@@ -30,12 +30,11 @@ type use struct {
 	// standby is the part of Used that standby leases have. Nodes take those in advance of a network partition.
 	standby uint64
 	// Waiting is the number of tickets without an offer.
-	Waiting uint64
-	// unused is the number of reserved seats that are free.
-	unused uint64
-	// hour and highWater cache the latest usage row, to save a lookup.
-	hour      int64
-	highWater uint64
+	Waiting      uint64
+	freeReserved uint64
+	// These copy the latest usage row, to save a lookup.
+	cachedHour      int64
+	cachedHighWater uint64
 }
 
 func (u *use) add(delta useDelta) {
@@ -43,7 +42,7 @@ func (u *use) add(delta useDelta) {
 	store.AddSigned(&u.Offered, delta.offered)
 	store.AddSigned(&u.borrowed, delta.borrowed)
 	store.AddSigned(&u.Waiting, delta.waiting)
-	if delta.standby {
+	if delta.isStandby {
 		store.AddSigned(&u.standby, delta.used)
 	}
 }
@@ -53,8 +52,8 @@ func (u *use) InUse() uint64 { return u.Used - u.standby }
 
 // Equal compares the counts, and not the cache.
 func (u use) Equal(other use) bool {
-	u.hour = other.hour
-	u.highWater = other.highWater
+	u.cachedHour = other.cachedHour
+	u.cachedHighWater = other.cachedHighWater
 	return u == other
 }
 
@@ -64,12 +63,12 @@ type productUse struct {
 	use
 	// reservedInUse counts the seats taken from each reservation (rule P7).
 	reservedInUse base.Quantities
-	// charged is the part of Used that has a charge.
-	charged uint64
+	// usedWithCharge is the part of Used that has a charge.
+	usedWithCharge uint64
 }
 
 func (u *productUse) isZero() bool {
-	return u.Used == 0 && u.Offered == 0 && u.borrowed == 0 && u.Waiting == 0 && u.unused == 0 &&
+	return u.Used == 0 && u.Offered == 0 && u.borrowed == 0 && u.Waiting == 0 && u.freeReserved == 0 &&
 		len(u.reservedInUse) == 0
 }
 
@@ -79,8 +78,8 @@ type PoolUse struct {
 	use
 	// Products holds every product with a non-zero count, even if it has been removed from the pool.
 	Products []*productUse
-	// drawn counts the seats and units that have a charge, for each contract and line (lineKey).
-	drawn base.Quantities
+	// chargedByLine counts the seats and units that have a charge, for each contract and line (lineKey).
+	chargedByLine base.Quantities
 }
 
 // Equal ignores the order of the products, which is that of their first use.
@@ -88,9 +87,10 @@ func (u *PoolUse) Equal(other *PoolUse) bool {
 	differs := func(counts *productUse) bool {
 		theirs := other.ofProduct(counts.Product)
 		sameReservations := slices.Equal(counts.reservedInUse, theirs.reservedInUse)
-		return !counts.Equal(theirs.use) || counts.charged != theirs.charged || !sameReservations
+		return !counts.Equal(theirs.use) || counts.usedWithCharge != theirs.usedWithCharge || !sameReservations
 	}
-	return u.Pool.RowHash() == other.Pool.RowHash() && u.use.Equal(other.use) && slices.Equal(u.drawn, other.drawn) &&
+	return u.Pool.RowHash() == other.Pool.RowHash() && u.use.Equal(other.use) &&
+		slices.Equal(u.chargedByLine, other.chargedByLine) &&
 		len(u.Products) == len(other.Products) && !slices.ContainsFunc(u.Products, differs)
 }
 
@@ -144,65 +144,66 @@ func (u *PoolUse) editOnlyProduct() (*PoolUse, *productUse) {
 	return &block.pool, &block.product
 }
 
-// Draw holds the seat counts of one product over all pools of a contract (rule P1). It is derived
+// LineUse holds the seat counts of one product over all pools of a contract (rule P1). It is derived
 // data and immutable.
-type Draw struct {
+type LineUse struct {
 	// promised counts the seats that are promised to unshared pools, and Used those in use in all pools.
 	promised, Used uint64
 	// standby is the part of Used that standby leases have.
 	standby uint64
-	// shared and excess count the seats that pools use beyond their promises. shared is for pools that are shared or
-	// have a stock. excess is for all other pools, which exceed their promise only after it was reduced.
-	shared, excess uint64
-	// waiting is the number of tickets without an offer in shared pools without a stock.
-	waiting uint64
-	// stocks is the number of pools with a stock that can draw on the product.
-	stocks uint64
-	// units counts the units of another product that the product's seats use (rule U2).
-	units uint64
-	// MonthEnds and Peak cache the latest meter row, to save a lookup.
+	// sharedUse and excessUse count the seats that pools use beyond their promises. sharedUse is for pools that are
+	// shared or have a stock. excessUse is for all other pools, which exceed their promise only after it was reduced.
+	sharedUse, excessUse uint64
+	// sharedPoolTickets is the number of tickets without an offer in shared pools without a stock.
+	sharedPoolTickets uint64
+	// poolsWithStock is the number of pools with a stock that can draw on the product.
+	poolsWithStock uint64
+	// unitsInUse counts the units of another product that the product's seats use (rule U2).
+	unitsInUse uint64
+	// These copy the latest meter row, to save a lookup.
 	MonthEnds int64
 	Peak      uint64
 }
 
-func (d *Draw) inUse() uint64 { return d.Used - d.standby }
+func (d *LineUse) inUse() uint64 { return d.Used - d.standby }
 
-func (d *Draw) add(n int64, standby bool) {
+func (d *LineUse) add(n int64, standby bool) {
 	store.AddSigned(&d.Used, n)
 	if standby {
 		store.AddSigned(&d.standby, n)
 	}
 }
 
-func (d *Draw) isZero() bool {
-	return d.promised == 0 && d.Used == 0 && d.shared == 0 && d.excess == 0 && d.waiting == 0 && d.stocks == 0
+func (d *LineUse) isZero() bool {
+	return d.promised == 0 && d.Used == 0 && d.sharedUse == 0 && d.excessUse == 0 &&
+		d.sharedPoolTickets == 0 && d.poolsWithStock == 0
 }
 
-// unpromised returns how much of a line pools use beyond their promises. Earlier rules overlook the excess.
-func (t *Tables) unpromised(d *Draw) uint64 {
+// usedBeyondPromises returns how much of a line pools use beyond their promises. Earlier rules overlook the excess.
+func (t *Tables) usedBeyondPromises(d *LineUse) uint64 {
 	if t.Follows(rules.ExcessIsShared) {
-		return d.shared + d.excess
+		return d.sharedUse + d.excessUse
 	}
-	return d.shared
+	return d.sharedUse
 }
 
-// beyondPromise returns the field of d that counts the seats which p uses beyond its promise.
-func (d *Draw) beyondPromise(p *Pool) *uint64 {
+// beyondPromiseCounter returns the field of d that counts the seats which p uses beyond its promise.
+func (d *LineUse) beyondPromiseCounter(p *Pool) *uint64 {
 	if p.Shared || p.Stock != nil {
-		return &d.shared
+		return &d.sharedUse
 	}
-	return &d.excess
+	return &d.excessUse
 }
 
 // Equal compares the counts, and not the cache.
-func (d *Draw) Equal(other *Draw) bool {
+func (d *LineUse) Equal(other *LineUse) bool {
 	counts := *d
 	counts.MonthEnds = other.MonthEnds
 	counts.Peak = other.Peak
 	return counts == *other
 }
 
-var noDraw = new(Draw)
+var noLineUse = new(LineUse)
 
 // UseOf returns a pool's seat counts. Every stored pool has them.
 func (t *Tables) UseOf(p *Pool) *PoolUse {
@@ -226,11 +227,11 @@ func (t *Tables) PoolByID(id uint64) *Pool {
 }
 
 // ContractDraw returns the counts of a product over all pools of a contract. They are all zero if it is unused.
-func (t *Tables) ContractDraw(contract, product string) *Draw {
+func (t *Tables) ContractDraw(contract, product string) *LineUse {
 	if d, ok := store.LookUp(t.Draws, store.NameKey(contract, product)); ok {
 		return d
 	}
-	return noDraw
+	return noLineUse
 }
 
 // setUse stores the counts that PoolUse.edit returned. It drops the product's entry if that is all
@@ -242,7 +243,7 @@ func (t *Tables) setUse(poolUse *PoolUse, counts *productUse) {
 	t.PoolUses.Set(poolUse.Pool.ID, poolUse)
 }
 
-func (t *Tables) setDraw(contract, product string, d *Draw) {
+func (t *Tables) setLineUse(contract, product string, d *LineUse) {
 	store.SetOrDelete(!d.isZero(), t.Draws, store.NameKey(contract, product), d)
 }
 
@@ -253,9 +254,8 @@ type useDelta struct {
 	reservation string
 	reserved    int64
 	// charge names the contracts of the used seats, as in SeatCount.
-	charge *fsmpb.Charge
-	// standby is true if the used seats belong to a standby lease.
-	standby bool
+	charge    *fsmpb.Charge
+	isStandby bool
 }
 
 // plus adds two changes. They must not refer to different reservations, or to standby leases.
@@ -287,7 +287,7 @@ func (t *Tables) addUse(p *Pool, product string, delta useDelta) {
 		t.addContractUse(p, poolUse, product, delta)
 	}
 	if delta.charge != nil {
-		store.AddSigned(&counts.charged, delta.used)
+		store.AddSigned(&counts.usedWithCharge, delta.used)
 	}
 	if delta.reserved != 0 {
 		poolUse.addReservedUse(p, counts, delta)
@@ -305,9 +305,9 @@ func (t *Tables) addUse(p *Pool, product string, delta useDelta) {
 // reserved seats, in the product's counts and in u. Both must come from edit.
 func (u *PoolUse) addReservedUse(p *Pool, counts *productUse, delta useDelta) {
 	counts.reservedInUse = plusSignedQuantity(counts.reservedInUse, delta.reservation, delta.reserved)
-	u.unused -= counts.unused
-	counts.unused = p.unusedSeats(p.Product(counts.Product), counts.reservedInUse)
-	u.unused += counts.unused
+	u.freeReserved -= counts.freeReserved
+	counts.freeReserved = p.freeReservedSeats(p.Product(counts.Product), counts.reservedInUse)
+	u.freeReserved += counts.freeReserved
 }
 
 // plusSignedQuantity returns q with a change, which may be negative, added to the named quantity.
@@ -316,8 +316,8 @@ func plusSignedQuantity(q base.Quantities, name string, change int64) base.Quant
 	return q.Plus(base.Quantities{{Name: name, N: n}})
 }
 
-// addContractUse counts delta.used seats or units in the contracts to which they are charged, and in poolUse.drawn.
-// The other counts of poolUse must not have changed yet.
+// addContractUse counts delta.used seats or units in the contracts to which they are charged, and in
+// poolUse.chargedByLine. The other counts of poolUse must not have changed yet.
 func (t *Tables) addContractUse(p *Pool, poolUse *PoolUse, product string, delta useDelta) {
 	sign := int64(cmp.Compare(delta.used, 0)) // 1 if seats are taken, and -1 if they are freed
 	line := product
@@ -329,30 +329,30 @@ func (t *Tables) addContractUse(p *Pool, poolUse *PoolUse, product string, delta
 		contract := part.Name
 		change := sign * int64(part.N) //nolint:gosec // G115: seats are far below 2^63
 		promised := p.PromiseIn(contract, line)
-		before := poolUse.drawnBy(contract, line)
+		before := poolUse.usedOfLine(contract, line)
 		after := before
 		store.AddSigned(&after, change)
 
-		lineDraw := store.Edit(t.ContractDraw(contract, line))
-		lineDraw.add(change, delta.standby)
+		lineUse := store.Edit(t.ContractDraw(contract, line))
+		lineUse.add(change, delta.isStandby)
 		// Replace this pool's part of the total that pools use beyond their promises.
-		beyondPromise := lineDraw.beyondPromise(p)
+		beyondPromise := lineUse.beyondPromiseCounter(p)
 		*beyondPromise -= contracts.Excess(before, promised)
 		*beyondPromise += contracts.Excess(after, promised)
-		t.setDraw(contract, line, lineDraw)
+		t.setLineUse(contract, line, lineUse)
 		if delta.charge != nil {
-			poolUse.drawn = plusSignedQuantity(poolUse.drawn, lineKey(contract, line), change)
+			poolUse.chargedByLine = plusSignedQuantity(poolUse.chargedByLine, lineKey(contract, line), change)
 		}
 
 		// A product that takes units from another line is also counted under its own name, in units and in seats.
 		if line != product {
-			productDraw := store.Edit(t.ContractDraw(contract, product))
-			if !delta.standby {
-				store.AddSigned(&productDraw.units, change)
+			productLineUse := store.Edit(t.ContractDraw(contract, product))
+			if !delta.isStandby {
+				store.AddSigned(&productLineUse.unitsInUse, change)
 			}
 			seatChange := sign * int64(seatsIn(delta.charge, part.N)) //nolint:gosec // G115: as above
-			productDraw.add(seatChange, delta.standby)
-			t.setDraw(contract, product, productDraw)
+			productLineUse.add(seatChange, delta.isStandby)
+			t.setLineUse(contract, product, productLineUse)
 		}
 	}
 }
@@ -360,31 +360,32 @@ func (t *Tables) addContractUse(p *Pool, poolUse *PoolUse, product string, delta
 // countSharedQueue adds to the tickets that wait for a product in the shared pools of a contract.
 func (t *Tables) countSharedQueue(p *Pool, product string, delta int64) {
 	if p.Shared && p.Stock == nil {
-		draw := store.Edit(t.ContractDraw(p.Contract, product))
-		store.AddSigned(&draw.waiting, delta)
-		t.setDraw(p.Contract, product, draw)
+		lineUse := store.Edit(t.ContractDraw(p.Contract, product))
+		store.AddSigned(&lineUse.sharedPoolTickets, delta)
+		t.setLineUse(p.Contract, product, lineUse)
 	}
 }
 
 // poolsCompete reports whether p competes with the contract's other pools for seats of a product.
 func (t *Tables) poolsCompete(p *Pool, product string) bool {
-	draw := t.ContractDraw(p.Contract, product)
-	if p.Stock != nil || draw.stocks > 0 {
+	lineUse := t.ContractDraw(p.Contract, product)
+	if p.Stock != nil || lineUse.poolsWithStock > 0 {
 		return true // pools are always assumed to compete if one of them has a stock
 	}
-	overcommitted := draw.promised+t.unpromised(draw) > t.contractQuantity(p.Contract, product)
+	overcommitted := lineUse.promised+t.usedBeyondPromises(lineUse) > t.contractQuantity(p.Contract, product)
 	if overcommitted {
 		return true
 	}
 	if !p.Shared {
 		return false
 	}
-	otherSharedPoolsHaveTickets := draw.waiting > t.UseOf(p).ofProduct(product).Waiting
+	otherSharedPoolsHaveTickets := lineUse.sharedPoolTickets > t.UseOf(p).ofProduct(product).Waiting
 	return otherSharedPoolsHaveTickets
 }
 
-// unusedSeats returns how many reserved seats of a product are free, including those that a monitored server reserves.
-func (p *Pool) unusedSeats(x *fsmpb.PoolProduct, inUse base.Quantities) uint64 {
+// freeReservedSeats returns how many reserved seats of a product are free, including those that a monitored server
+// reserves.
+func (p *Pool) freeReservedSeats(x *fsmpb.PoolProduct, inUse base.Quantities) uint64 {
 	unused := func(r *fsmpb.Reservation) uint64 { return contracts.Excess(r.Seats, inUse.Get(r.Name)) }
 	return p.Monitoring.GetReserved() + lists.Sum(x.GetReservations(), unused)
 }
@@ -401,36 +402,35 @@ type SeatCount struct {
 	Charge *fsmpb.Charge
 }
 
-// heldSeats builds a SeatCount from the fields of a stored record. number is in seats, never in units.
-func heldSeats(number, reserved uint64, reservation string, charge *fsmpb.Charge) SeatCount {
+// newSeatCount builds a SeatCount from the fields of a stored record. number is in seats, never in units.
+func newSeatCount(number, reserved uint64, reservation string, charge *fsmpb.Charge) SeatCount {
 	count := number * max(charge.GetCost(), 1)
 	return SeatCount{Count: count, reserved: reserved, reservation: reservation, Charge: charge}
 }
 
-// number returns how many seats the program has, whatever each of them costs.
-func (x SeatCount) number() uint64 {
+// seats returns how many seats the program has, whatever each of them costs.
+func (x SeatCount) seats() uint64 {
 	if x.Charge == nil {
 		return x.Count
 	}
 	return x.Count / max(x.Charge.Cost, 1)
 }
 
-// taken returns the change to the counts when the seats are taken.
-func (x SeatCount) taken() useDelta {
+func (x SeatCount) takenDelta() useDelta {
 	//nolint:gosec // G115: seats are far below 2^63
 	return useDelta{used: int64(x.Count), reserved: int64(x.reserved), reservation: x.reservation, charge: x.Charge}
 }
 
-func (x SeatCount) freed() useDelta { return x.taken().negative() }
+func (x SeatCount) freedDelta() useDelta { return x.takenDelta().negative() }
 
 // changeUse is like addUse, but also marks the pool's queue to be served, and updates the hourly and monthly usage.
 func (s *State) changeUse(p *Pool, product string, delta useDelta) {
 	s.markUseChange(p, product, delta)
-	if delta.used == 0 || delta.standby {
+	if delta.used == 0 || delta.isStandby {
 		s.addUse(p, product, delta) // the usage stays the same
 		return
 	}
-	s.endEpisode(p, product) // a seat is or was free, so the next denial begins a new shortage
+	s.endShortageEpisode(p, product) // a seat is or was free, so the next denial begins a new shortage
 	s.addUseAndRecordUsage(p, product, delta)
 }
 
@@ -459,7 +459,7 @@ func (s *State) addUseAndRecordUsage(p *Pool, product string, delta useDelta) {
 	unitLine := delta.charge.GetUnits() // empty if the product takes no units
 	type contractCounts struct {
 		contract              string
-		productDraw, unitDraw *Draw
+		productDraw, unitDraw *LineUse
 	}
 	contractsBefore := make([]contractCounts, 0, 1)
 	for _, part := range p.ChargedTo(delta.charge, 0) { // only the names matter here, not the amounts
@@ -472,10 +472,10 @@ func (s *State) addUseAndRecordUsage(p *Pool, product string, delta useDelta) {
 
 	s.addUse(p, product, delta)
 
-	s.noteUse(p, product, poolBefore.ofProduct(product).InUse())
+	s.updateHourlyUsage(p, product, poolBefore.ofProduct(product).InUse())
 	if len(p.Products) > 1 {
 		const wholePool = ""
-		s.noteUse(p, wholePool, poolBefore.InUse())
+		s.updateHourlyUsage(p, wholePool, poolBefore.InUse())
 	}
 	for _, before := range contractsBefore {
 		s.meterUse(before.contract, product, before.productDraw.inUse())
@@ -483,7 +483,7 @@ func (s *State) addUseAndRecordUsage(p *Pool, product string, delta useDelta) {
 			// Meter the units of the whole line, and also this product's part of them.
 			s.meterUse(before.contract, unitLine, before.unitDraw.inUse())
 			inUnits := &Meter{Contract: before.contract, Product: product + contracts.UnitsSuffix}
-			s.updateMeter(inUnits, before.productDraw.units, s.ContractDraw(before.contract, product).units)
+			s.updateMeter(inUnits, before.productDraw.unitsInUse, s.ContractDraw(before.contract, product).unitsInUse)
 		}
 	}
 }

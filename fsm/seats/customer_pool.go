@@ -55,7 +55,6 @@ func (s *State) retirePoolName(p *Pool) {
 	})
 }
 
-// earliestDeletedPool returns the name of the former pool that was deleted first.
 func (s *State) earliestDeletedPool(names []string) string {
 	deletedAtRow := func(name string) uint64 {
 		former, _ := s.FormerPoolTable.Get(name)
@@ -126,8 +125,8 @@ func (t *Tables) tokenListsPool(pool string) bool {
 	return slices.ContainsFunc(listing, func(x *tokens.Token) bool { return !x.Expired(t.Now.WallMs) })
 }
 
-// checkAndResolveOwnership checks a pool's new definition: it must not take another customer's contract or pool name, or exceed the
-// customer's quota. It also fills in next.Fixed and next.privateGroups. old is nil for a new pool.
+// checkAndResolveOwnership checks a pool's new definition: it must not take another customer's contract or pool name,
+// or exceed the customer's quota. It also fills in next.Fixed and next.privateGroups. old is nil for a new pool.
 func (s *State) checkAndResolveOwnership(old, next *Pool) *fsmpb.Refusal {
 	ownersContract := next.Contract
 	if old != nil {
@@ -177,11 +176,11 @@ func (s *State) newCustomerPoolRefusal(owner string, p *Pool) *fsmpb.Refusal {
 // to the pool. A customer can't add a cluster-wide group, because they could find out who is in it (rule M3).
 func (s *State) resolvePrivateGroups(old, next *Pool) *fsmpb.Refusal {
 	sentByCustomer := s.Command.GetCustomer() != ""
-	for _, name := range namesOfPool(next.Pool).groups {
-		alreadyInPool := old != nil && contains(old.names.groups, name)
+	for _, name := range newPoolLookup(next.Pool).groups {
+		alreadyInPool := old != nil && sortedContains(old.lookup.groups, name)
 		switch {
 		case alreadyInPool:
-			if contains(old.privateGroups, name) {
+			if sortedContains(old.privateGroups, name) {
 				next.privateGroups = append(next.privateGroups, name)
 			}
 		case sentByCustomer:

@@ -17,10 +17,10 @@ import (
 // period in which a product lacks seats; notifications report how many people it has affected. A hosted customer is one
 // of several companies that a vendor serves from this cluster.
 
-// The list of recent denials has up to maxDenials entries, and covers denialsListedMs milliseconds.
+// The list of recent denials has up to maxDenials entries, and covers denialRetentionMs milliseconds.
 const (
-	maxDenials      = 10_000
-	denialsListedMs = base.DayMs
+	maxDenials        = 10_000
+	denialRetentionMs = base.DayMs
 )
 
 // Denial sums up one person's recent denials of one product in one pool. It is immutable.
@@ -112,7 +112,7 @@ func (s *State) noteDenial(p *Pool, ask *fsmpb.Checkout, refusal *fsmpb.Refusal,
 		s.countDenial(p, ask.Product, refusal.Code)
 	}
 	gotOtherFeature := refusals.Code(refusal.Code) == Substituted // a monitored server granted another feature instead
-	tooOld := s.Now.WallMs-atMs >= denialsListedMs                // possible for a line of a monitored server's log
+	tooOld := s.Now.WallMs-atMs >= denialRetentionMs              // possible for a line of a monitored server's log
 	if !s.Follows(rules.DenialsAreListed) || gotOtherFeature || tooOld {
 		return
 	}
@@ -134,7 +134,7 @@ func (s *State) noteDenial(p *Pool, ask *fsmpb.Checkout, refusal *fsmpb.Refusal,
 		s.makeRoomForDenial(d.Customer)
 	}
 	if p != nil && d.LacksSeats() {
-		s.joinShortage(d.DenialRecord) // counts the person for the next notification about the lack of seats
+		s.countInShortage(d.DenialRecord)
 	}
 	s.SetDenial(d.DenialRecord)
 }
@@ -150,7 +150,7 @@ func (s *State) customerOfRequestWithoutPool(ask *fsmpb.Checkout) string {
 // denials are too old to be listed.
 func (d *Denial) continueFrom(old *Denial) {
 	d.EpisodeMs = old.EpisodeMs // identifies the shortage in which the person has already been counted
-	if old.ServedMs == 0 && d.LastMs-old.LastMs < denialsListedMs {
+	if old.ServedMs == 0 && d.LastMs-old.LastMs < denialRetentionMs {
 		d.FirstMs = min(d.FirstMs, old.FirstMs)
 		d.LastMs = max(d.LastMs, old.LastMs)
 		d.Times += old.Times
@@ -172,7 +172,7 @@ func (s *State) makeRoomForDenial(customer string) {
 		if !ok {
 			return
 		}
-		isRecent := s.Now.WallMs-oldest.ms < denialsListedMs
+		isRecent := s.Now.WallMs-oldest.ms < denialRetentionMs
 		if isRecent && s.DenialTable.Len() < maxDenials {
 			return
 		}
@@ -180,9 +180,9 @@ func (s *State) makeRoomForDenial(customer string) {
 	}
 }
 
-// openDenials returns copies of a user's entries for a product that are not yet marked as served. The entries may be
-// from any pool of the same company as p.
-func (t *Tables) openDenials(p *Pool, product, user string) (list []*fsmpb.DenialRecord) {
+// unservedDenials returns copies of a user's entries for a product that are not yet marked as served. The entries may
+// be from any pool of the same company as p.
+func (t *Tables) unservedDenials(p *Pool, product, user string) (list []*fsmpb.DenialRecord) {
 	if t.DenialTable.Len() == 0 {
 		return nil
 	}
@@ -213,9 +213,9 @@ func (t *Tables) isOfOtherCompany(d *Denial, p *Pool) bool {
 	return t.IsHosted(customer)
 }
 
-// noteServed records in the list of denials that a person has got a seat.
-func (s *State) noteServed(p *Pool, product, user string, atMs int64) {
-	for _, d := range s.openDenials(p, product, user) {
+// markDenialsServed records in the list of denials that a person has got a seat.
+func (s *State) markDenialsServed(p *Pool, product, user string, atMs int64) {
+	for _, d := range s.unservedDenials(p, product, user) {
 		if servedAfterDenial := atMs >= d.LastMs; servedAfterDenial {
 			d.ServedMs = atMs
 			s.SetDenial(d)
@@ -223,18 +223,18 @@ func (s *State) noteServed(p *Pool, product, user string, atMs int64) {
 	}
 }
 
-// noteQueued records in the list of denials that a person has joined a queue.
-func (s *State) noteQueued(p *Pool, product, user string) {
-	for _, d := range s.openDenials(p, product, user) {
+// markDenialsQueued records in the list of denials that a person has joined a queue.
+func (s *State) markDenialsQueued(p *Pool, product, user string) {
+	for _, d := range s.unservedDenials(p, product, user) {
 		d.Queued = true
-		s.leaveShortage(d)
+		s.uncountFromShortage(d)
 		s.SetDenial(d)
 	}
 }
 
 // RecentDenials returns the list of denials at wall time nowMs, newest first. A customer's view has only their own.
 func (t *Tables) RecentDenials(nowMs int64) (list []*Denial) {
-	from := denialAge{customer: t.OnlyCustomer, ms: nowMs - denialsListedMs + 1}
+	from := denialAge{customer: t.OnlyCustomer, ms: nowMs - denialRetentionMs + 1}
 	for k := range store.KeysWhile(t.denialAge, from, func(k denialAge) bool { return k.customer == from.customer }) {
 		d, _ := t.DenialTable.Get(k.key)
 		list = append(list, d)

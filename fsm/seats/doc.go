@@ -5,24 +5,23 @@
 //
 // A [Pool] grants seats of the products of one or more contracts. A checkout, often called an ask in the code, gets
 // a [Lease], a denial, or a [Ticket] in the pool's queue. A ticket becomes an offer when seats are kept for it.
-// A request's lane is the reservation that it may use, if any. Leases that share a seat, such as the sessions of one
-// person or project, belong to a [Holding]. Each seat is charged to a contract, and some products take several units
-// per seat. A pool with several contracts or with units has a stock: the list of how many seats or units each
-// contract has allocated to the pool.
+// Leases that share a seat, such as the sessions of one person or project, belong to a [Holding]. Each seat is charged
+// to a contract, and some products take several units per seat. A pool with several contracts or with units has a
+// stock: the list of how many seats or units each contract has allocated to the pool.
 //
-// Rows are immutable, so a change stores an edited copy. Indexes and counts ([PoolUse], [Draw]) are derived from
+// Rows are immutable, so a change stores an edited copy. Indexes and counts ([PoolUse], [LineUse]) are derived from
 // the rows. Old logs must replay unchanged, so a call of Follows guards each decision that has changed.
 //
 // # One checkout, step by step
 //
 //  1. Request. [State.Checkout] validates the command with [normaliseCheckout], and puts it into a [Request].
-//  2. Choice of pool. If the checkout names no pool, checkoutAnywhere calls [State.choosePool], which tries the next
+//  2. Choice of pool. If the checkout names no pool, checkoutInAnyPool calls [State.choosePool], which tries the next
 //     two steps in each candidate without granting anything. The checkout starts again in the best pool.
 //  3. Conditions. [Request.Decide] runs the checks that the table conditions lists. The first failure is the denial.
-//     The last two checks are checkSeats, and checkQueue, which leaves earlier tickets the seats that they wait for.
-//  4. Choice of contract. checkSeats calls [Tables.FitSeats]. There, usableSources lists what each contract has,
+//     The last two checks are chooseSeats, and yieldToQueue, which leaves earlier tickets the seats that they wait for.
+//  4. Choice of contract. chooseSeats calls [Tables.FitSeats]. There, usableSources lists what each contract has,
 //     fitPool and contractShortage check the limits of the pool and the contracts, and chargeFor picks the contracts.
-//  5. Lease. If all conditions hold, grant calls createLease, and then addLease or, for a shared seat, connect.
+//  5. Lease. If all conditions hold, grant calls createLease, and then addLease or, for a shared seat, addSession.
 //     Finally, storeLease stores the row, and updates the indexes (indexLease) and the counts (changeUse).
 //  6. Ticket. If only seats are lacking and the request wants to wait (mayWait), enqueue creates a ticket instead.
 //     The client keeps it alive with [State.KeepTicket].
@@ -33,7 +32,7 @@
 //     not renewed in time, the Expire command of package fsm calls [State.ExpireLeaseOrTicket]. Both paths lead to
 //     [State.RemoveLease], which frees the seats.
 //  10. Serving the queues. A command only marks the pools that it changes ([State.MarkPoolChanged]). Afterwards,
-//     package fsm calls [State.FinishCommand], which runs [State.ServeQueues]. While queueScan.next finds a waiting
+//     package fsm calls [State.FinishCommand], which runs [State.ServeQueues]. While queueScan.nextServable finds a
 //     ticket for which FitSeats has seats, makeOffer keeps them for it. WakePool matters only under earlier rules.
 //
 // Along the way, the [ChangeRecorder] adds each change to the command's outcome. TestLifeOfASeat takes this path.

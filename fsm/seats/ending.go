@@ -25,9 +25,9 @@ func (x *ending) Message(*store.Encoder) (store.RecordKind, store.Message) {
 	return store.KindEnding, x.EndingRecord
 }
 
-// age returns the ending's key in the index endingAge, which lists the oldest ending first. The key uses LeaseDeadline
-// only as a pair of a time and an id, so TaggedID is the plain lease id.
-func (x *ending) age() base.LeaseDeadline {
+// ageKey returns the ending's key in the index endingAge, which lists the oldest ending first. The key uses
+// LeaseDeadline only as a pair of a time and an id, so TaggedID is the plain lease id.
+func (x *ending) ageKey() base.LeaseDeadline {
 	return base.LeaseDeadline{Ms: x.EndedMs, TaggedID: x.Lease}
 }
 
@@ -49,27 +49,27 @@ func (a customerEnding) less(b customerEnding) bool {
 func (s *State) SetEnding(r *fsmpb.EndingRecord) {
 	x := &ending{EndingRecord: r}
 	s.EndingTable.Set(&s.Checksum, r.Lease, x)
-	s.endingAge.Keys.Set(x.age())
+	s.endingAge.Keys.Set(x.ageKey())
 	if r.Borrower != 0 {
 		s.endedBorrows.Keys.Set(x.borrowerKey())
 	}
 	if r.Customer != "" {
-		s.endingsOf.Keys.Set(customerEnding{r.Customer, x.age()})
+		s.endingsOf.Keys.Set(customerEnding{r.Customer, x.ageKey()})
 	}
 }
 
 func (s *State) dropEnding(lease uint64) {
 	x, _ := s.EndingTable.Get(lease)
 	s.EndingTable.Delete(&s.Checksum, lease)
-	s.endingAge.Keys.Delete(x.age())
+	s.endingAge.Keys.Delete(x.ageKey())
 	s.endedBorrows.Keys.Delete(x.borrowerKey())
-	s.endingsOf.Keys.Delete(customerEnding{x.Customer, x.age()})
+	s.endingsOf.Keys.Delete(customerEnding{x.Customer, x.ageKey()})
 }
 
 // reclaimIdle ends a lease whose program has been idle for too long, and remembers why.
 func (s *State) reclaimIdle(l *Lease) {
 	s.EndLease(l, causeIdle)
-	s.noteEnding(l, causeIdle, "")
+	s.rememberEnding(l, causeIdle, "")
 }
 
 // needsEndingRecord reports whether the state should remember why a lease has ended.
@@ -87,8 +87,8 @@ func (s *State) needsEndingRecord(l *Lease, cause fsmpb.SeatCause) bool {
 	return true
 }
 
-// noteEnding remembers why a lease was taken from its holder. reason is an optional note for the holder.
-func (s *State) noteEnding(l *Lease, cause fsmpb.SeatCause, reason string) {
+// rememberEnding remembers why a lease was taken from its holder. reason is an optional note for the holder.
+func (s *State) rememberEnding(l *Lease, cause fsmpb.SeatCause, reason string) {
 	if !s.needsEndingRecord(l, cause) {
 		return
 	}
@@ -104,7 +104,7 @@ func (s *State) noteEnding(l *Lease, cause fsmpb.SeatCause, reason string) {
 		// found by Borrower, and Holder, which is for checking the handle, is blanked.
 		r.Holder = make([]byte, HolderSize)
 		r.Reason = ""
-		r.Borrower = l.borrower()
+		r.Borrower = l.borrowerHash()
 	}
 	r.LicenseEnded = cause == CausePoolEnded
 	s.addEnding(r)

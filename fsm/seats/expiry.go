@@ -38,7 +38,7 @@ func (s *State) expireDueLease(id uint64, done *fsmpb.Expired) {
 	case l.Withdrawn(): // ended earlier, but kept its seats because they might still be in use
 		s.endWithdrawn(l)
 	case l.Lingering: // checked in, but kept its seats for the linger period
-		s.EndLease(l, causeLingered)
+		s.EndLease(l, causeLingerEnded)
 	case l.Idleness().Warned: // no longer extended, because the program is idle
 		s.reclaimIdle(l)
 	default:

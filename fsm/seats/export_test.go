@@ -6,9 +6,9 @@ import "github.com/licet/licet/fsm/fsmpb"
 
 const (
 	MaxAnchors         = maxHomeNodes
-	MaxExtension       = maxExtension
+	MaxExtension       = maxExtensionSeconds
 	MaxForgottenRanges = maxForgottenRanges
-	MaxSeatValues      = maxSeatValues
+	MaxSeatValues      = maxResourceValues
 )
 
 func (l *Lease) AnchorAt(node string) *fsmpb.Anchor { return l.findHomeNode(node) }

@@ -32,13 +32,13 @@ type Claimant struct {
 	product string
 	// count is the request's weight: the number of units that it needs, or else the number of seats.
 	count uint64
-	// lane is the reservation that the claimant may use, or "".
-	lane string
-	ask  *fsmpb.Checkout
+	// reservation is the reservation that the claimant may use, or "".
+	reservation string
+	ask         *fsmpb.Checkout
 	// earlierClaims holds the seats that the claimant must leave to earlier tickets.
 	earlierClaims contractClaims
-	// ownLease is an earlier lease of the same user whose seats the claimant may take over, or nil.
-	ownLease *Lease
+	// reusedLease is an earlier lease of the same user whose seats the claimant may take over, or nil.
+	reusedLease *Lease
 	// ignoreLimits is true to ignore the pool's limits for users and groups, and ask only what is free.
 	ignoreLimits bool
 }
@@ -49,25 +49,26 @@ type Shortage struct {
 	used, limit uint64
 	// wholePool is true if the limit applies to all products of the pool, as its size does.
 	wholePool bool
-	// shared is true if the limit is the part of the contract that is left for shared pools.
-	shared bool
+	// onlyUnpromised is true if the limit is the part of the contract that is left for shared pools.
+	onlyUnpromised bool
 	// line is the product of the contract that is short. It is empty if that is the claimant's own.
 	line string
-	// cost is the number of units per seat, if the product uses units.
-	cost uint64
+	// unitsPerSeat is 0 unless the product uses units.
+	unitsPerSeat uint64
 	// unitsOverLimit is set if a contract has the seats, but a limit forbids the units that they would take.
 	unitsOverLimit uint64
-	// rivals counts the earlier tickets of other pools that hold seats back. behind is true if any ticket does.
-	rivals uint64
-	behind bool
-	// seat is the shared resource, such as a test rig, that the claimant has to wait for, or nil.
-	seat *fsmpb.OwnSeat
+	// aheadInOtherPools counts the earlier tickets of other pools that hold seats back. heldBack is true if any
+	// ticket does.
+	aheadInOtherPools uint64
+	heldBack          bool
+	// awaitedResource is the shared resource, such as a test rig, that the claimant has to wait for, or nil.
+	awaitedResource *fsmpb.OwnSeat
 }
 
 // ClaimantOf returns the claimant for a request or ticket in a pool. If the pool's contracts have different costs, its
 // count assumes the lowest one.
-func (t *Tables) ClaimantOf(p *Pool, ask *fsmpb.Checkout, lane string) Claimant {
-	claimant := Claimant{product: ask.Product, count: ask.Count, lane: lane, ask: ask}
+func (t *Tables) ClaimantOf(p *Pool, ask *fsmpb.Checkout, reservation string) Claimant {
+	claimant := Claimant{product: ask.Product, count: ask.Count, reservation: reservation, ask: ask}
 	if p.Stock != nil {
 		terms := t.leadContract(p, ask).Doc.Terms[ask.Product] // of the first contract that can serve the request
 		claimant.count = weightAtCost(ask.Count, terms.Cost)
@@ -119,7 +120,7 @@ func (t *Tables) FitSeats(p *Pool, claimant Claimant) (seats SeatCount, firstSho
 	lowestWeight := claimant.count
 	comparesCosts := t.Follows(rules.AllCostsAreWeighed) // earlier rules take the first group that fits
 	// Take the seats that earlier tickets are waiting for out of the sources.
-	rivals, behind := claimant.earlierClaims.deductFrom(t, p, claimant, all)
+	aheadInOtherPools, heldBack := claimant.earlierClaims.deductFrom(t, p, claimant, all)
 	var best sources
 	var unitsOverLimit uint64
 	for group := range all.groups {
@@ -147,10 +148,10 @@ func (t *Tables) FitSeats(p *Pool, claimant Claimant) (seats SeatCount, firstSho
 		return seats, nil
 	}
 	// If no group was short of seats, there is no group, or each one costs too much. Report a general shortage then.
-	firstShortage = cmp.Or(firstShortage, &Shortage{Code: refusals.QuantityReached, shared: true})
+	firstShortage = cmp.Or(firstShortage, &Shortage{Code: refusals.QuantityReached, onlyUnpromised: true})
 	firstShortage.unitsOverLimit = unitsOverLimit
-	firstShortage.rivals = rivals
-	firstShortage.behind = behind
+	firstShortage.aheadInOtherPools = aheadInOtherPools
+	firstShortage.heldBack = heldBack
 	return SeatCount{}, firstShortage
 }
 
@@ -161,7 +162,7 @@ func (t *Tables) fitPoolAndGroup(p *Pool, group sources, claimant Claimant) (Sea
 		shortage = t.contractShortage(p, group, claimant)
 	}
 	if shortage != nil {
-		shortage.cost = group[0].cost // all sources of a group have the same cost
+		shortage.unitsPerSeat = group[0].cost // all sources of a group have the same cost
 	}
 	return seats, shortage
 }
@@ -187,8 +188,8 @@ func (t *Tables) borrowableUntilMs(group sources, ask *fsmpb.Checkout) (ms int64
 		return 0
 	}
 	for _, src := range group {
-		until := min(src.lastsMs(), t.Now.WallMs+int64(ask.BorrowDays)*base.DayMs)
-		if until > ms && group.lastingUntil(until).free(boughtSeats) >= group.amountNeeded(ask) {
+		until := min(src.usableUntilMs(), t.Now.WallMs+int64(ask.BorrowDays)*base.DayMs)
+		if until > ms && group.lastingUntil(until).free(boughtTier) >= group.amountNeeded(ask) {
 			ms = until
 		}
 	}
@@ -229,11 +230,11 @@ func (t *Tables) belowLowWater(p *Pool, claimant Claimant) bool {
 		return false
 	}
 	borrowed := t.UseOf(p).ofProduct(claimant.product).borrowed
-	return borrowed+claimant.count > p.borrowable(claimant.product)
+	return borrowed+claimant.count > p.borrowLimit(claimant.product)
 }
 
-// borrowable returns how much of a product can be borrowed.
-func (p *Pool) borrowable(product string) uint64 {
+// borrowLimit returns how much of a product can be borrowed.
+func (p *Pool) borrowLimit(product string) uint64 {
 	x := p.Product(product)
 	return contracts.Excess(min(p.Size, cmp.Or(x.Cap, p.Size)), x.LowWater)
 }
@@ -248,7 +249,7 @@ func (t *Tables) fitPool(p *Pool, claimant Claimant) (SeatCount, *Shortage) {
 	seats := SeatCount{Count: claimant.count}
 	seats.reserved = min(freeReserved, claimant.count)
 	if seats.reserved > 0 {
-		seats.reservation = claimant.lane
+		seats.reservation = claimant.reservation
 	}
 	size := p.Size
 	wantsSharedResource := len(p.Seats) > 0 || claimant.ask.GetSeat() != ""
@@ -272,8 +273,8 @@ func (t *Tables) fitPool(p *Pool, claimant Claimant) (SeatCount, *Shortage) {
 	case claimant.count <= freeReserved && t.Follows(rules.ReservationsGiveWay):
 		// The claimant's own reservation covers the request. Ignore the other reservations, or a pool with too few
 		// seats for all of them would serve none.
-	case total.unused > freeReserved:
-		// total.unused counts all free reserved seats, so some of them are reserved for others.
+	case total.freeReserved > freeReserved:
+		// Some of the free seats are reserved for others.
 		return seats, t.reservedShortage(p, claimant, freeReserved, size, productLimit)
 	}
 	return seats, nil
@@ -286,16 +287,16 @@ func (t *Tables) reservedShortage(p *Pool, claimant Claimant, ownReserved, size,
 	counts := total.ofProduct(claimant.product)
 	// If the pool's size is only the sum of its products' seats, a reservation counts against its own product alone.
 	perProduct := p.countsProductsApart()
-	poolReservedForOthers := total.unused - ownReserved
+	poolReservedForOthers := total.freeReserved - ownReserved
 	if taken := total.Used + poolReservedForOthers; !perProduct && taken+claimant.count > size {
 		return &Shortage{Code: refusals.SeatsReserved, used: taken, limit: size, wholePool: true}
 	}
-	if perProduct && counts.unused > ownReserved {
+	if perProduct && counts.freeReserved > ownReserved {
 		// The product can't use the whole pool, but only what its own contracts have left.
 		_, left := t.productCapacity(p, claimant.product)
 		productLimit = min(productLimit, counts.Used+left)
 	}
-	productReservedForOthers := counts.unused - ownReserved
+	productReservedForOthers := counts.freeReserved - ownReserved
 	if taken := counts.Used + productReservedForOthers; taken+claimant.count > productLimit {
 		return &Shortage{Code: refusals.SeatsReserved, used: taken, limit: productLimit}
 	}
@@ -305,24 +306,24 @@ func (t *Tables) reservedShortage(p *Pool, claimant Claimant, ownReserved, size,
 // contractShortage returns the shortage if a claimant needs more than the sources have, and otherwise nil.
 func (t *Tables) contractShortage(p *Pool, group sources, claimant Claimant) *Shortage {
 	// The seats come from the line of the product's units if it has any, and otherwise from its own line.
-	line := cmp.Or(group[0].units, claimant.product)
+	line := cmp.Or(group[0].unitLine, claimant.product)
 	// Seats in use that must move here from an ended contract come before the claimant.
-	moving := t.aboutToMove(p, line)
+	moving := t.amountAboutToMove(p, line)
 	need := claimant.count + moving
-	free := group.free(overdraftSeats) // in all tiers, up to the overdraft
+	free := group.free(overdraftTier)
 	if need <= free {
 		return nil
 	}
 	used := contracts.Excess(group.capacity()+moving, free)
 	shortage := &Shortage{Code: refusals.QuantityReached, used: used, limit: group.capacity()}
-	// A contract can limit a product twice: for example, to 100 credits, and to 8 seats of "cad". uncapped is what
+	// A contract can limit a product twice: for example, to 100 credits, and to 8 seats of "cad". freeInLine is what
 	// would be free without the second limit.
 	freeInLine := lists.Sum(group, func(x source) uint64 { return x.freeInLine })
 	if need > freeInLine {
 		shortage.line = line
 		shortage.wholePool = line != claimant.product // all products of a pool take the same units
 		leftByOtherPools := lists.Sum(group, func(x source) uint64 { return x.leftByOtherPools })
-		shortage.shared = need > leftByOtherPools
+		shortage.onlyUnpromised = need > leftByOtherPools
 	}
 	if p.Stock == nil {
 		t.describeSingleContract(shortage, p.Contract, line)
@@ -336,9 +337,9 @@ func (t *Tables) describeSingleContract(shortage *Shortage, contract, line strin
 	usage := t.ContractDraw(contract, line)
 	shortage.used = usage.Used
 	shortage.limit = t.contractQuantity(contract, line)
-	if shortage.shared {
+	if shortage.onlyUnpromised {
 		// Show only the part of the contract that is not set aside for any pool.
-		shortage.used = t.unpromised(usage)
+		shortage.used = t.usedBeyondPromises(usage)
 		shortage.limit = contracts.Excess(shortage.limit, usage.promised)
 	}
 }
@@ -368,21 +369,20 @@ func (t *Tables) poolLimitFor(p *Pool, claimant Claimant) uint64 {
 	}
 	for _, other := range p.Products {
 		if !perProduct || other == product {
-			limit = contracts.Excess(limit, ReservedSeats(other, product, claimant.lane))
+			limit = contracts.Excess(limit, ReservedSeats(other, product, claimant.reservation))
 		}
 	}
 	if product.Cap != 0 {
-		reserved := ReservedSeats(product, product, claimant.lane) + reservedByServer
+		reserved := ReservedSeats(product, product, claimant.reservation) + reservedByServer
 		limit = min(limit, contracts.Excess(product.Cap, reserved))
 	}
 	return limit
 }
 
-// ReservedSeats adds up the reservations of a product, except for the claimant's own. asked is the product that the
-// claimant wants, and lane is the name of their reservation.
-func ReservedSeats(product, asked *fsmpb.PoolProduct, lane string) (n uint64) {
+// ReservedSeats adds up the reservations of a product, except for the claimant's own.
+func ReservedSeats(product, requestedProduct *fsmpb.PoolProduct, ownReservation string) (n uint64) {
 	for _, r := range product.Reservations {
-		isOwn := product == asked && r.Name == lane
+		isOwn := product == requestedProduct && r.Name == ownReservation
 		if !isOwn {
 			n += r.Seats
 		}

@@ -74,9 +74,9 @@ func (r *Request) supersededLease() *Lease {
 	}
 	restoredAtMs := t.Meta.Forgotten.WallMs
 	for _, number := range replaced.SeatNumbers {
-		id, _ := t.holderOfSeat(r.pool.ID, number)
+		id, _ := t.holderOfResource(r.pool.ID, number)
 		l, taken := t.LeaseTable.Get(id)
-		if taken && id < replaced.Lease && !l.Borrow && t.lastHeard(l) < restoredAtMs {
+		if taken && id < replaced.Lease && !l.Borrow && t.lastHeardMs(l) < restoredAtMs {
 			return l
 		}
 	}
@@ -128,9 +128,9 @@ func (s *State) updateRestoredLease(id uint64, present *Tables) {
 		s.EndLease(l, CauseReturned)
 	case current.Withdrawn() && !l.Withdrawn():
 		// The lease was taken from its holder since the backup, but keeps its seats until the nodes or the program that
-		// may still use it confirm the end. Do the same here. withdrawLease returns false if nobody has to confirm.
+		// may still use it confirm the end. Do the same here. tryWithdrawLease returns false if nobody has to confirm.
 		cause := fsmpb.SeatCause(current.HomeNodes.Cause)
-		withdrawn := s.withdrawLease(l, cause)
+		withdrawn := s.tryWithdrawLease(l, cause)
 		if !withdrawn {
 			s.EndLease(l, cause)
 		}

@@ -35,8 +35,8 @@ type Free struct {
 	// Dropped means that the pool takes its products from its contracts, which no longer include this one. The pool
 	// only keeps the product's rules for a later purchase (rule P11).
 	Dropped bool
-	// closed means that the pool would serve no request for the product, even if it were active.
-	closed bool
+	// deniesAll means that the pool would serve no request for the product, even if it were active.
+	deniesAll bool
 }
 
 // freeSeats returns what a pool could grant of each of its products, in their order.
@@ -55,10 +55,10 @@ func (t *Tables) freeSeatsOfProduct(p *Pool, product string) Free {
 		free.Seats, free.Why = t.countFree(p, request)
 	} else {
 		free.Why = whyDenied
-		free.closed = whyDenied != "" && whyDenied != refusals.NoneInactive
+		free.deniesAll = whyDenied != "" && whyDenied != refusals.NoneInactive
 	}
-	free.Reserved = t.UseOf(p).ofProduct(product).unused
-	free.Dropped = free.Why != "" && t.hasDropped(p, product)
+	free.Reserved = t.UseOf(p).ofProduct(product).freeReserved
+	free.Dropped = free.Why != "" && t.contractsDroppedProduct(p, product)
 	return free
 }
 
@@ -66,10 +66,10 @@ func (t *Tables) freeSeatsOfProduct(p *Pool, product string) Free {
 // everybody, it returns nil and the reason, which is empty for a denial that noneFreeReasons lacks.
 func (t *Tables) anonymousRequest(p *Pool, product string) (*Request, refusals.NoneFree) {
 	r := &Request{Tables: t, Ask: &fsmpb.Checkout{Pool: p.Name, Product: product, Count: 1}, ignoreLimits: true}
-	if refusal := r.checkOpen(); refusal != nil {
+	if refusal := r.resolveOpenPool(); refusal != nil {
 		return nil, noneFreeReasons[refusals.Code(refusal.Code)]
 	}
-	r.lane = "" // a lane names the reservation that a request may use, and this request has none
+	r.reservation = ""
 	return r, ""
 }
 
@@ -84,11 +84,11 @@ func (t *Tables) countFree(p *Pool, r *Request) (uint64, refusals.NoneFree) {
 	if _, shortage := t.FitSeats(p, claimant); shortage != nil {
 		return 0, t.whyNoneFree(p, product, shortage)
 	}
-	queue := r.queueAhead() // the waiting requests that come first
+	queue := r.scanTicketsAhead()
 	// fits reports whether a checkout of count seats would be granted now, without overtaking the queue.
 	fits := func(count uint64) bool {
 		r.Ask.Count = count
-		_, held := r.heldBack(queue)
+		_, held := r.yieldToTickets(queue)
 		return !held && r.findSeats(nil) == nil
 	}
 	if queue != nil && !fits(1) {
@@ -142,7 +142,7 @@ func (t *Tables) whyNeverFree(p *Pool, product string) refusals.NoneFree {
 func (t *Tables) contractGrantsFor(p *Pool, ask *fsmpb.Checkout) (total uint64, enough bool) {
 	quantityOf := func(contract source) uint64 {
 		// If a seat costs units, count the product that provides the units.
-		return t.contractQuantity(contract.Key(), cmp.Or(contract.units, ask.Product))
+		return t.contractQuantity(contract.Key(), cmp.Or(contract.unitLine, ask.Product))
 	}
 	// Each group has contracts whose seats one request can combine.
 	for group := range t.sourcesFor(p, ask, nil).groups {
@@ -160,7 +160,7 @@ func (t *Tables) whyNoneFree(p *Pool, product string, shortage *Shortage) refusa
 	}
 	supply := t.lineSupplyOf(p, product)
 	// The contracts have no seat left, and would supply more if the other pools used nothing.
-	usedUpByOtherPools := supply.free == 0 && supply.current < supply.maximum
+	usedUpByOtherPools := supply.free == 0 && supply.currentCapacity < supply.maxCapacity
 	switch {
 	case shortage.Code == refusals.PoolStale:
 		return refusals.NoneStale

@@ -29,8 +29,8 @@ type Holding struct {
 	// Connections is the number of sessions in this holding.
 	Connections uint64
 	SinceMs     int64
-	// count is the number of seats that each session asked for, or 0 for a project.
-	count uint64
+	// seatsPerSession is 0 for a project.
+	seatsPerSession uint64
 	// Number is the holding's position among those of its key, from 0. The last holding has the highest.
 	Number uint64
 	Held   SeatCount
@@ -54,7 +54,7 @@ func (x *Holding) Proto() *fsmpb.ProjectRecord {
 		Reservation: x.Held.reservation,
 		User:        x.User,
 		Machine:     x.Machine,
-		Count:       x.count,
+		Count:       x.seatsPerSession,
 		Number:      x.Number,
 		Charge:      x.Held.Charge,
 	}
@@ -63,8 +63,8 @@ func (x *Holding) Proto() *fsmpb.ProjectRecord {
 func holdingFromProto(r *fsmpb.ProjectRecord) *Holding {
 	return &Holding{
 		Pool: r.Pool, Project: r.Project, Product: r.Product, Connections: r.Connections, SinceMs: r.SinceMs,
-		User: r.User, Machine: r.Machine, count: r.Count, Number: r.Number,
-		Held: heldSeats(max(r.Count, 1), r.Reserved, r.Reservation, r.Charge),
+		User: r.User, Machine: r.Machine, seatsPerSession: r.Count, Number: r.Number,
+		Held: newSeatCount(max(r.Count, 1), r.Reserved, r.Reservation, r.Charge),
 	}
 }
 
@@ -82,7 +82,7 @@ func (x *Holding) Key() string {
 	if x.Project != "" {
 		return projectKey(x.Pool, x.Project)
 	}
-	return seatKey(x.Pool, x.Product, x.User, x.Machine, x.count)
+	return seatKey(x.Pool, x.Product, x.User, x.Machine, x.seatsPerSession)
 }
 
 // rowKey returns the holding's key in the table. The last holding of a key comes first.
@@ -122,14 +122,12 @@ func (s *State) setHolding(holding *Holding) {
 // session holds data that few leases need: how they share a seat, and how long they have been idle. It
 // is immutable.
 type session struct {
-	// key is that of the lease's holding. It is empty for a project, and for a lease with seats of its
-	// own; the next four fields are then empty, too.
-	key string
-	// sharing says who shares the seat (kind), and how many sessions it takes (sessions, or 0 for any number).
+	// holdingKey is empty for a project, and for a lease with seats of its own; the next four fields are then empty,
+	// too.
+	holdingKey string
 	sharing
-	machine string
-	// count is the number of seats that the lease shares.
-	count uint64
+	machine     string
+	sharedSeats uint64
 	// byLogin is true if the key has the user's login (see LoginOf) instead of their whole name.
 	byLogin bool
 	Idleness
@@ -139,21 +137,21 @@ type session struct {
 func (r *Request) newSharingSession() *session {
 	ref := &r.holdingRef
 	return &session{
-		key:     ref.key,
-		sharing: ref.sharing,
-		machine: ref.machine,
-		count:   r.Ask.Count,
-		byLogin: ref.user != "" && ref.user != r.Ask.User,
+		holdingKey:  ref.key,
+		sharing:     ref.sharing,
+		machine:     ref.machine,
+		sharedSeats: r.Ask.Count,
+		byLogin:     ref.user != "" && ref.user != r.Ask.User,
 	}
 }
 
 // fillRecord adds the session's fields to the record of its lease. The record's Seat is the kind of sharing.
 func (x *session) fillRecord(r *fsmpb.LeaseRecord) {
-	if x.key != "" {
+	if x.holdingKey != "" {
 		r.Seat = string(x.kind)
-		r.Sessions = x.sessions
+		r.Sessions = x.sessionsPerSeat
 		r.Machine = x.machine
-		r.Count = x.count
+		r.Count = x.sharedSeats
 		r.ByLogin = x.byLogin
 	}
 	r.Idle = x.seconds
@@ -168,10 +166,10 @@ func sessionFromProto(r *fsmpb.LeaseRecord) *session {
 	}
 	result := &session{Idleness: Idleness{seconds: r.Idle, overdue: r.Overdue, Warned: r.Warned}}
 	if r.Seat != "" {
-		result.key = HoldingKey(r)
-		result.sharing = sharing{kind: signed.SeatKind(r.Seat), sessions: r.Sessions}
+		result.holdingKey = HoldingKey(r)
+		result.sharing = sharing{kind: signed.SeatKind(r.Seat), sessionsPerSeat: r.Sessions}
 		result.machine = r.Machine
-		result.count = r.Count
+		result.sharedSeats = r.Count
 		result.byLogin = r.ByLogin
 	}
 	return result
@@ -201,15 +199,15 @@ func (l *Lease) HoldingKey() string {
 	case l.Project != "":
 		return projectKey(l.Pool, l.Project)
 	}
-	return l.session.key
+	return l.session.holdingKey
 }
 
 // Count returns how many seats the lease has or shares. It is 0 for a project's connection.
 func (l *Lease) Count() uint64 {
 	if l.session == nil {
-		return l.Held.number()
+		return l.Held.seats()
 	}
-	return l.Held.number() + l.session.count // a lease either has seats or shares them, so one of these is 0
+	return l.Held.seats() + l.session.sharedSeats // a lease either has seats or shares them, so one of these is 0
 }
 
 // machineOf returns the canonical name of a request's machine (rule N1).
@@ -258,13 +256,13 @@ func (t *Tables) roomIn(p *Pool, holding *Holding, ref holdingRef) uint64 {
 	case holding.Project != "" && t.projectModel(p, holding.Product) == signed.Mono:
 		// Such a project allows only the one session that it already has.
 		return 0
-	case ref.sessions == 0:
+	case ref.sessionsPerSeat == 0:
 		return unlimitedRoom
-	case t.lingeringIn(ref.key) != nil:
+	case t.lingeringInHolding(ref.key) != nil:
 		// The only session has been checked in, and makes way for the next one.
-		return uint64(ref.sessions)
+		return uint64(ref.sessionsPerSeat)
 	}
-	return uint64(ref.sessions) - min(uint64(ref.sessions), holding.Connections)
+	return uint64(ref.sessionsPerSeat) - min(uint64(ref.sessionsPerSeat), holding.Connections)
 }
 
 // checkHolding finds the holding that a request joins, and records it in the request. It denies the request only if a
@@ -288,15 +286,15 @@ func (r *Request) checkHolding() *fsmpb.Refusal {
 			return refusal
 		}
 	}
-	if !r.Tables.mayJoin(r.pool, open, r.Ask) {
+	if !r.Tables.mayJoinHolding(r.pool, open, r.Ask) {
 		if isProject {
 			return r.Tables.releaseRefusal(r.pool, open, r.Ask)
 		}
 		// The session needs a seat of another contract.
 		return nil
 	}
-	if r.findsRoomIn(open) {
-		r.join(open)
+	if r.hasRoomIn(open) {
+		r.joinHolding(open)
 	}
 	return nil
 }
@@ -313,9 +311,9 @@ func (r *Request) openProjectRefusal(open *Holding) *fsmpb.Refusal {
 	return nil
 }
 
-// findsRoomIn reports whether a holding, which may be nil, has room for the request. Queued tickets that were invited
+// hasRoomIn reports whether a holding, which may be nil, has room for the request. Queued tickets that were invited
 // to join the holding come first, so there must be more room than they need.
-func (r *Request) findsRoomIn(open *Holding) bool {
+func (r *Request) hasRoomIn(open *Holding) bool {
 	room := r.Tables.roomIn(r.pool, open, r.holdingRef)
 	if room == unlimitedRoom {
 		return true
@@ -323,40 +321,40 @@ func (r *Request) findsRoomIn(open *Holding) bool {
 	return room > 0 && room > r.Tables.invitationsBefore(r.pool, r.holdingRef, r.TicketID)
 }
 
-// join lets a request share an open holding. r.ownLease is a lease that the request replaces, and whose seats count as
-// free for it. A lease of the same holding frees no seats, so join clears r.ownLease in that case.
-func (r *Request) join(open *Holding) {
-	r.holding = open
-	if r.ownLease != nil && r.ownLease.HoldingKey() == r.holdingRef.key {
-		r.ownLease = nil
+// joinHolding lets a request share an open holding. r.reusedLease is a lease that the request replaces, and whose seats
+// count as free for it. A lease of the same holding frees no seats, so joinHolding clears r.reusedLease in that case.
+func (r *Request) joinHolding(open *Holding) {
+	r.joinedHolding = open
+	if r.reusedLease != nil && r.reusedLease.HoldingKey() == r.holdingRef.key {
+		r.reusedLease = nil
 	}
 }
 
-// connect creates a lease that shares seats. If it joins no holding, it opens one with the given
+// addSession creates a lease that shares seats. If it joins no holding, it opens one with the given
 // seats.
-func (s *State) connect(r *Request, held SeatCount) *Lease {
+func (s *State) addSession(r *Request, held SeatCount) *Lease {
 	var next *Holding
-	if r.holding != nil {
-		next = store.Edit(r.holding)
+	if r.joinedHolding != nil {
+		next = store.Edit(r.joinedHolding)
 		if !s.Follows(rules.SessionsFitTheirSeats) {
 			next.Held = next.Held.withRelease(r.Ask.ReleasedMs)
 		}
 	} else {
 		next = s.newHoldingFor(r, held)
-		s.changeUse(r.pool, next.Product, held.taken())
+		s.changeUse(r.pool, next.Product, held.takenDelta())
 	}
 	next.Connections++
 	s.setHolding(next)
-	lingering := s.lingeringIn(r.holdingRef.key)
+	lingering := s.lingeringInHolding(r.holdingRef.key)
 	l := s.addLease(r, SeatCount{}) // the holding has the seats, so the lease has none
 	if lingering != nil {
-		s.RemoveLease(r.pool, lingering, causeLingered)
+		s.RemoveLease(r.pool, lingering, causeLingerEnded)
 	}
 	// Waiting tickets are affected if there is a new holding to join, or less room in an old one. And even a session
 	// that takes no seat can move its holding into or out of one of the pool's limits (rule W3).
-	affectsTickets := r.holding == nil || r.holdingRef.sessions != 0 || len(r.pool.Limits) > 0
+	affectsTickets := r.joinedHolding == nil || r.holdingRef.sessionsPerSeat != 0 || len(r.pool.Limits) > 0
 	if s.Follows(rules.TicketsJoinSharedSeats) && affectsTickets {
-		s.markHolding(r.pool, r.Ask)
+		s.markInvitationsStale(r.pool, r.Ask)
 		s.WakePool(r.pool)
 	}
 	return l
@@ -369,7 +367,7 @@ func (s *State) newHoldingFor(r *Request, held SeatCount) *Holding {
 		User: r.holdingRef.user, Machine: r.holdingRef.machine, SinceMs: s.Now.WallMs, Held: held,
 	}
 	if holding.Project == "" {
-		holding.count = r.Ask.Count
+		holding.seatsPerSession = r.Ask.Count
 	}
 	if last := s.Holding(r.holdingRef.key); last != nil {
 		holding.Number = last.Number + 1
@@ -386,16 +384,16 @@ func (s *State) preferFreeingEndedSeats(p *Pool, l *Lease) {
 
 // endSharingSession takes a removed lease out of its holding, and records the lease's end.
 func (s *State) endSharingSession(p *Pool, l *Lease, cause fsmpb.SeatCause) {
-	freed := s.disconnect(p, l.HoldingKey())
+	freed := s.leaveHolding(p, l.HoldingKey())
 	// The last holding decides until when the remaining sessions may run, so give it a running contract again.
 	const endedContractLast = false
 	s.chooseSeatsOfNewestHolding(p, l.HoldingKey(), endedContractLast)
 	s.recordLease(LeaseEnded, cause, l, -int64(freed)) //nolint:gosec // G115: a quantity is far below 2^63
-	s.markHoldingOf(p, l, freed)
+	s.markInvitationsOfLease(p, l, freed)
 }
 
-// disconnect takes a lease out of its holding, and returns how many seats that frees.
-func (s *State) disconnect(p *Pool, key string) (freed uint64) {
+// leaveHolding takes a lease out of its holding, and returns how many seats that frees.
+func (s *State) leaveHolding(p *Pool, key string) (freed uint64) {
 	holding := s.Holding(key)
 	if holding.Connections > 1 {
 		next := store.Edit(holding)
@@ -407,19 +405,19 @@ func (s *State) disconnect(p *Pool, key string) (freed uint64) {
 	if holding.Project != "" {
 		s.OpenProjects--
 	}
-	s.changeUse(p, holding.Product, holding.Held.freed())
+	s.changeUse(p, holding.Product, holding.Held.freedDelta())
 	return holding.Held.Count
 }
 
-// member is the index key for the leases of a holding. Those in use sort before the overdue ones, which have been idle
-// for too long.
-type member struct {
+// sessionKey is the index key for the leases of a holding. Those in use sort before the overdue ones, which have been
+// idle for too long.
+type sessionKey struct {
 	key     string
 	overdue bool
 	id      uint64
 }
 
-func (a member) less(b member) bool {
+func (a sessionKey) less(b sessionKey) bool {
 	if a.key != b.key {
 		return a.key < b.key
 	}
@@ -429,16 +427,16 @@ func (a member) less(b member) bool {
 	return a.id < b.id
 }
 
-// sessions returns up to limit leases of a holding, those in use first.
-func (t *Tables) sessions(key string, limit int) []*Lease {
-	inHolding := func(k member) (uint64, bool) { return k.id, k.key == key }
-	return lists.UpTo(limit, store.RowsBy(t.LeaseTable, t.members, member{key: key}, inHolding))
+// sessionsOf returns up to limit leases of a holding, those in use first.
+func (t *Tables) sessionsOf(key string, limit int) []*Lease {
+	inHolding := func(k sessionKey) (uint64, bool) { return k.id, k.key == key }
+	return lists.UpTo(limit, store.RowsBy(t.LeaseTable, t.members, sessionKey{key: key}, inHolding))
 }
 
-// lingeringIn returns a holding's lingering lease, which was checked in but still keeps the seat, or nil. A session
-// lingers only if it was the holding's only one, and a new session replaces it.
-func (t *Tables) lingeringIn(key string) *Lease {
-	if first := t.sessions(key, 1); len(first) > 0 && first[0].Lingering {
+// lingeringInHolding returns a holding's lingering lease, which was checked in but still keeps the seat, or nil. A
+// session lingers only if it was the holding's only one, and a new session replaces it.
+func (t *Tables) lingeringInHolding(key string) *Lease {
+	if first := t.sessionsOf(key, 1); len(first) > 0 && first[0].Lingering {
 		return first[0]
 	}
 	return nil
@@ -447,7 +445,7 @@ func (t *Tables) lingeringIn(key string) *Lease {
 // sharesWithOthers reports whether other leases belong to the same holding.
 func (t *Tables) sharesWithOthers(l *Lease) bool {
 	key := l.HoldingKey()
-	return key != "" && len(t.sessions(key, 2)) > 1
+	return key != "" && len(t.sessionsOf(key, 2)) > 1
 }
 
 // The functions below matter in pools with several contracts (MoreContracts). A session belongs to no particular
@@ -459,8 +457,8 @@ func (t *Tables) HoldingsOf(key string) []*Holding {
 	return slices.Collect(store.RowsWhile(t.HoldingTable, key, func(x *Holding) bool { return x.Key() == key }))
 }
 
-// mayJoin reports whether the contracts of an open holding let a request share its seats. open may be nil.
-func (t *Tables) mayJoin(p *Pool, open *Holding, ask *fsmpb.Checkout) bool {
+// mayJoinHolding reports whether the contracts of an open holding let a request share its seats. open may be nil.
+func (t *Tables) mayJoinHolding(p *Pool, open *Holding, ask *fsmpb.Checkout) bool {
 	switch {
 	case open == nil || len(p.MoreContracts) == 0:
 		return true
@@ -468,13 +466,13 @@ func (t *Tables) mayJoin(p *Pool, open *Holding, ask *fsmpb.Checkout) bool {
 		return t.releaseRefusal(p, open, ask) == nil
 	}
 	return !slices.ContainsFunc(t.HoldingsOf(open.Key()), func(holding *Holding) bool {
-		return !t.chargeCovers(p, holding.Held, ask)
+		return !t.chargeAllows(p, holding.Held, ask)
 	})
 }
 
-// chargeCoversSessions reports whether the contracts of the seats in held would grant every lease of occ. An occupant
+// chargeAllowsSessions reports whether the contracts of the seats in held would grant every lease of occ. An occupant
 // is anything that has seats, such as a holding.
-func (t *Tables) chargeCoversSessions(p *Pool, held SeatCount, occ occupant) bool {
+func (t *Tables) chargeAllowsSessions(p *Pool, held SeatCount, occ occupant) bool {
 	if len(p.MoreContracts) == 0 {
 		return true
 	}
@@ -482,7 +480,7 @@ func (t *Tables) chargeCoversSessions(p *Pool, held SeatCount, occ occupant) boo
 	// proof of license for that release, it passes without one, although an older release may still need its proof.
 	for _, l := range t.leasesOf(occ) {
 		ask := t.requestOf(occupant{product: occ.product, held: occ.held, lease: l})
-		if !t.chargeCovers(p, held, ask) {
+		if !t.chargeAllows(p, held, ask) {
 			return false
 		}
 	}
@@ -491,7 +489,7 @@ func (t *Tables) chargeCoversSessions(p *Pool, held SeatCount, occ occupant) boo
 
 // releaseRefusal denies a request for a software release that the contracts of a holding don't cover.
 func (t *Tables) releaseRefusal(p *Pool, holding *Holding, ask *fsmpb.Checkout) *fsmpb.Refusal {
-	for _, c := range t.contractsOf(p, holding.Held.Charge) {
+	for _, c := range t.contractsOfCharge(p, holding.Held.Charge) {
 		if c.HasEnded(t.Now) && !t.isMovable(holdingOccupant(holding)) {
 			// The holding's sessions have ended with the contract. It remains only until their nodes confirm the end.
 			return c.EndedRefusal()
@@ -506,7 +504,7 @@ func (t *Tables) releaseRefusal(p *Pool, holding *Holding, ask *fsmpb.Checkout) 
 
 // placeSession decides what a session does with the seats that it was given, if its key has a holding already. There
 // are three outcomes:
-//   - It sets r.holding, and the session joins that holding.
+//   - It sets r.joinedHolding, and the session joins that holding.
 //   - It clears r.holdingRef, and the session keeps the seats to itself.
 //   - It leaves r as it is, and the session opens another holding.
 func (s *State) placeSession(r *Request, held SeatCount) {
@@ -516,18 +514,18 @@ func (s *State) placeSession(r *Request, held SeatCount) {
 		return
 	}
 	hasRoom := s.roomIn(p, open, r.holdingRef) > 0
-	mayJoin := s.mayJoin(p, open, r.Ask)
+	mayJoin := s.mayJoinHolding(p, open, r.Ask)
 	occ := holdingOccupant(open)
 	switch {
 	case hasRoom && mayJoin:
 		// Join even if the room was kept for an invited ticket: the queue gets the seats in held instead. Only the last
 		// holding gains sessions, so opening another one would leave this room unused for good (rule H3).
-		r.holding = open
+		r.joinedHolding = open
 		return
 	case !s.Follows(rules.SessionsFitTheirSeats):
 		// Earlier rules always open another holding.
 		return
-	case !s.chargeCoversSessions(p, held, occ):
+	case !s.chargeAllowsSessions(p, held, occ):
 		// The new seats would not suit the other sessions.
 		r.holdingRef = holdingRef{}
 		return
@@ -535,8 +533,8 @@ func (s *State) placeSession(r *Request, held SeatCount) {
 	isOnlyHolding := open.Number == 0
 	if hasRoom && isOnlyHolding {
 		// Try to swap the holding's seats for the new ones, which suit all sessions, so that the person needs only one.
-		if swapped := s.recharge(p, occ, held); swapped {
-			r.holding = s.Holding(r.holdingRef.key)
+		if swapped := s.tryRecharge(p, occ, held); swapped {
+			r.joinedHolding = s.Holding(r.holdingRef.key)
 			return
 		}
 	}

@@ -17,9 +17,9 @@ import (
 // end is at or before that time. Confirming a log index promises the same for the leases that were withdrawn, for
 // example revoked, up to that index (rule S3).
 
-// maxExtension is the maximum length in seconds of an extension that goes beyond the lease's committed end. It is short
-// because the home node can't confirm that end, or any later one, until the extension has expired.
-const maxExtension = 300
+// maxExtensionSeconds is the maximum length in seconds of an extension that goes beyond the lease's committed end. It
+// is short because the home node can't confirm that end, or any later one, until the extension has expired.
+const maxExtensionSeconds = 300
 
 // DriftParts is a home node's allowance for clocks that run at different speeds: one part in DriftParts.
 const DriftParts = 200
@@ -93,11 +93,11 @@ func (t *Tables) secondsLeftToExtend(p *Pool, l *Lease, anchor *fsmpb.Anchor, ho
 	return secondsLeft
 }
 
-// longestExtensionTTL returns the most seconds that one extension may last: maxExtension, or the time until the lease's
-// committed end if that is longer.
+// longestExtensionTTL returns the most seconds that one extension may last: maxExtensionSeconds, or the time until the
+// lease's committed end if that is longer.
 func longestExtensionTTL(anchor *fsmpb.Anchor, home ExtensionInput) uint32 {
 	untilCommittedEnd := secondsLessDrift(anchor.EndsMs - home.LeaseMs)
-	longest := max(untilCommittedEnd, maxExtension)
+	longest := max(untilCommittedEnd, maxExtensionSeconds)
 	return uint32(min(longest, base.MaxTTL))
 }
 

@@ -47,10 +47,10 @@ func (s *State) StartLocally(start LocalStart) *fsmpb.Outcome {
 	}
 	// The lease already has its seats, so none need to be free. Check only that the pool is open, and that the request
 	// would be allowed to wait in its queue.
-	if refusal := cmp.Or(r.checkOpen(), r.Decide(phaseQueue)); refusal != nil {
+	if refusal := cmp.Or(r.resolveOpenPool(), r.Decide(phaseQueue)); refusal != nil {
 		return &fsmpb.Outcome{Refusal: refusal}
 	}
-	if !s.chargeCovers(p, s.occupantOf(l).held, ask) {
+	if !s.chargeAllows(p, s.occupantOf(l).held, ask) {
 		return nil // the seats are charged to a contract that would not grant this request
 	}
 	extended := start.Extend(&fsmpb.Renew{Lease: l.ID, Holder: start.Holder, Ttl: ask.Ttl}).GetLease()
@@ -68,7 +68,7 @@ func (p *Pool) hasSeatsFor(l *Lease, ask *fsmpb.Checkout) bool {
 	}
 	sameSeats := ask.Pool == p.Name && ask.Product == l.Product && ask.Count == l.Count()
 	// If the seats are shared resources, such as test rigs, they must also be the requested ones, and still in service.
-	return sameSeats && p.stillOffers(l, ask)
+	return sameSeats && p.resourcesStillSuit(l, ask)
 }
 
 // localResult describes an extended lease as if it had just been granted for the request.

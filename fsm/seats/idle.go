@@ -63,7 +63,7 @@ func (l *Lease) setIdleness(to Idleness) {
 func (t *Tables) indexSession(d store.Direction, l *Lease) {
 	idleness := l.Idleness()
 	if key := l.HoldingKey(); key != "" {
-		store.UpdateIndex(&t.members, d, member{key, idleness.overdue, l.ID})
+		store.UpdateIndex(&t.members, d, sessionKey{key, idleness.overdue, l.ID})
 	}
 	const warnedGroup, overdueGroup = 0, 1 // Warned leases sort first.
 	if idleness.Warned {
@@ -85,7 +85,7 @@ func (s *State) updateIdleness(p *Pool, l, next *Lease, seconds, limit uint32) {
 	ageSeconds := min(ageMs/1000, MaxIdle)
 	idleness := Idleness{seconds: min(seconds, uint32(ageSeconds))}
 	idleness.overdue = idleness.seconds >= limit
-	if idleness.overdue && s.othersIdle(l) {
+	if idleness.overdue && s.otherSessionsAreIdle(l) {
 		// With IdleAlways, a pool reclaims idle seats even if nobody is waiting.
 		idleness.Warned = p.IdleAlways || s.queueNeedsSeats(p, l)
 	}
@@ -101,15 +101,16 @@ func (s *State) updateIdleness(p *Pool, l, next *Lease, seconds, limit uint32) {
 	}
 }
 
-// othersIdle reports whether all other sessions of a lease's holding are overdue, and no new one is about to join.
-func (t *Tables) othersIdle(l *Lease) bool {
+// otherSessionsAreIdle reports whether all other sessions of a lease's holding are overdue, and no new one is about to
+// join.
+func (t *Tables) otherSessionsAreIdle(l *Lease) bool {
 	key := l.HoldingKey()
 	if key == "" {
 		return true
 	}
 	inUse := func(other *Lease) bool { return other.ID != l.ID && !other.Idleness().overdue }
 	// Sessions in use come first in the index. If there is one besides l, it is among the first two.
-	if slices.ContainsFunc(t.sessions(key, 2), inUse) {
+	if slices.ContainsFunc(t.sessionsOf(key, 2), inUse) {
 		return false
 	}
 	holding := t.Holding(key)
@@ -125,7 +126,7 @@ func (t *Tables) othersIdle(l *Lease) bool {
 // Ending l may help only together with other idle leases, for example if a ticket asks for two seats. So the other idle
 // leases end one by one in both copies. l is needed if the copy without it gets ahead at any point.
 func (s *State) queueNeedsSeats(p *Pool, l *Lease) bool {
-	if !s.seatsAwaited(p) {
+	if !s.ticketsAwaitSeatsOf(p) {
 		return false
 	}
 	warned, unwarned := s.otherIdleLeases(p, l)
@@ -143,7 +144,7 @@ func (s *State) queueNeedsSeats(p *Pool, l *Lease) bool {
 	withLease.leaseBudget = maxIdleExamined
 	withoutLease.endSessions(l)
 	for _, other := range unwarned {
-		if withoutLease.served > withLease.served || !withLease.seatsAwaited(p) {
+		if withoutLease.served > withLease.served || !withLease.ticketsAwaitSeatsOf(p) {
 			break
 		}
 		withLease.endSessions(other)
@@ -152,12 +153,11 @@ func (s *State) queueNeedsSeats(p *Pool, l *Lease) bool {
 	return withoutLease.served > withLease.served
 }
 
-// seatsAwaited reports whether any ticket waits for seats that a pool has. A ticket counts even if its user has
+// ticketsAwaitSeatsOf reports whether any ticket waits for seats that a pool has. A ticket counts even if its user has
 // reached a limit on their seats, because reclaiming an idle seat may bring them below the limit.
-func (t *Tables) seatsAwaited(p *Pool) bool {
-	// scanQueues returns one entry (a holdback) for each pool whose queue competes for p's seats.
-	hasWaitingTickets := func(b *holdback) bool { return t.UseOf(b.pool).Waiting > 0 }
-	return slices.ContainsFunc(t.scanQueues(p).holdbacks, hasWaitingTickets)
+func (t *Tables) ticketsAwaitSeatsOf(p *Pool) bool {
+	hasWaitingTickets := func(b *scannedQueue) bool { return t.UseOf(b.pool).Waiting > 0 }
+	return slices.ContainsFunc(t.scanQueues(p).queues, hasWaitingTickets)
 }
 
 // otherIdleLeases returns the idle leases that don't share l's seat, from the pools whose seats can serve the same
@@ -173,7 +173,7 @@ func (t *Tables) otherIdleLeases(p *Pool, l *Lease) (warned, unwarned []*Lease) 
 		for _, other := range lists.UpTo(maxIdleExamined+1, idleLeases) { // one more, because l may be among them
 			sameHolding := holdingKey != "" && other.HoldingKey() == holdingKey
 			switch {
-			case other.ID == l.ID, sameHolding, !t.othersIdle(other):
+			case other.ID == l.ID, sameHolding, !t.otherSessionsAreIdle(other):
 				// Skip l's own seat, and seats that another session is still using.
 			case other.Idleness().Warned:
 				warned = append(warned, other)
@@ -218,7 +218,7 @@ type idleSimulation struct {
 func (sim *idleSimulation) endSessions(l *Lease) {
 	list := []*Lease{l}
 	if key := l.HoldingKey(); key != "" {
-		list = sim.sessions(key, sim.leaseBudget)
+		list = sim.sessionsOf(key, sim.leaseBudget)
 	}
 	outcome := new(fsmpb.Outcome)
 	sim.Recorder = ChangeRecorder{Out: outcome}
@@ -247,7 +247,6 @@ func (sim *idleSimulation) claimRecordedOffers(outcome *fsmpb.Outcome) {
 	}
 }
 
-// secondsLeft returns the whole seconds until a lease ends.
 func (t *Tables) secondsLeft(l *Lease) uint32 {
 	seconds := (l.EndsMs - t.Now.LeaseMs()) / 1000
 	return uint32(min(max(seconds, 0), math.MaxUint32))

@@ -22,10 +22,9 @@ import (
 // indexLease adds a lease to the indexes or removes it. It does not change the seat counts.
 func (t *Tables) indexLease(d store.Direction, l *Lease) {
 	store.UpdateIndex(&t.leasesByPool, d, l.poolKey())
-	// leaseTerms finds leases by a search term: the name of their user or project.
-	store.UpdateIndex(&t.leaseTerms, d, termOf(l.User, l.ID))
+	store.UpdateIndex(&t.leaseTerms, d, newLeaseNameKey(l.User, l.ID))
 	if l.Project != "" {
-		store.UpdateIndex(&t.leaseTerms, d, termOf(l.Project, l.ID))
+		store.UpdateIndex(&t.leaseTerms, d, newLeaseNameKey(l.Project, l.ID))
 	}
 	// Only these leases can share a seat with others, or be idle.
 	if l.Project != "" || l.session != nil {
@@ -39,9 +38,8 @@ func (t *Tables) indexLease(d store.Direction, l *Lease) {
 		t.tallyLease(d, l)
 	}
 	if l.Details != nil {
-		// Record which numbered shared resources, such as test rigs, the lease has.
-		for _, n := range l.Details.numbers {
-			t.indexNumber(d, seatNumber{l.PoolID, n, l.ID})
+		for _, n := range l.Details.resourceNumbers {
+			t.indexResource(d, resourceKey{l.PoolID, n, l.ID})
 		}
 	}
 	t.indexLeaseEnd(d, l)
@@ -89,7 +87,8 @@ func (t *Tables) indexTicketInPool(d store.Direction, pool uint64, ticket *Ticke
 	user := loginHash(ticket.Ask.User)
 	store.UpdateIndex(&t.TicketsByPool, d, PoolKey{Pool: pool, ID: ticket.ID})
 	store.UpdateIndex(&t.ticketUsers, d, ticketKey{pool, user, ticket.turn()})
-	store.UpdateIndex(&t.ticketsByProjectOrHost, d, ticketKey{pool, store.Hash64(projectOrHost(ticket.Ask)), ticket.turn()})
+	nameHash := store.Hash64(projectOrHost(ticket.Ask))
+	store.UpdateIndex(&t.ticketsByProjectOrHost, d, ticketKey{pool, nameHash, ticket.turn()})
 	t.updateLingerWaits(pool, user)
 }
 
@@ -101,8 +100,8 @@ func (t *Tables) reindexTicket(p *Pool, old, next *Ticket) {
 		t.tallyOffer(store.Remove, old)
 		t.tallyOffer(store.Add, next)
 	}
-	t.indexOffer(store.Remove, old)
-	t.indexOffer(store.Add, next)
+	t.indexOfferedResource(store.Remove, old)
+	t.indexOfferedResource(store.Add, next)
 	switch {
 	case old == nil:
 		t.indexTicket(store.Add, next)
@@ -136,7 +135,7 @@ func (t *Tables) indexWaiting(d store.Direction, p *Pool, ticket *Ticket) {
 
 // indexLane adds a ticket to its lane, or removes it.
 func (t *Tables) indexLane(d store.Direction, p *Pool, ticket *Ticket) {
-	w := t.waiter(p, ticket)
+	w := t.waiterKeyOf(p, ticket)
 	store.UpdateIndex(&t.waiters, d, w)
 	if p.PassFor > 0 {
 		// The pool lets smaller requests pass a ticket that doesn't fit (rule Q6), so order the lane by size too.
@@ -177,9 +176,9 @@ func (a ticketKey) less(b ticketKey) bool {
 	return cmp.Or(cmp.Compare(a.pool, b.pool), cmp.Compare(a.nameHash, b.nameHash), a.compare(b.turn)) < 0
 }
 
-// waiter is a waiting ticket's key in the index of lanes. The tickets of a lane have the same pool, product,
+// waiterKey is a waiting ticket's key in the index of lanes. The tickets of a lane have the same pool, product,
 // reservation and kind.
-type waiter struct {
+type waiterKey struct {
 	pool                 uint64
 	product, reservation string
 	kind                 askKind
@@ -188,7 +187,7 @@ type waiter struct {
 	turn
 }
 
-func (a waiter) less(b waiter) bool {
+func (a waiterKey) less(b waiterKey) bool {
 	if a.pool != b.pool {
 		return a.pool < b.pool
 	}
@@ -203,8 +202,8 @@ func (a waiter) less(b waiter) bool {
 		return cmp.Or(
 			cmp.Compare(x.releasedMs, y.releasedMs),
 			cmp.Compare(x.count, y.count),
-			cmp.Compare(x.proof, y.proof),
-			cmp.Compare(x.seat, y.seat)) < 0
+			cmp.Compare(x.trustedKeys, y.trustedKeys),
+			cmp.Compare(x.resourceName, y.resourceName)) < 0
 	}
 	if a.count != b.count {
 		return a.count < b.count
@@ -217,18 +216,18 @@ type askKind struct {
 	// releasedMs is the release date of the requesting program, and count is the number of requested seats.
 	releasedMs int64
 	count      uint64
-	// proof lists the keys that the program trusts to sign a proof of its seat. It is empty if no proof is needed.
-	proof string
-	// seat names the shared resource that is requested, if any.
-	seat string
+	// trustedKeys lists the keys that the program trusts to sign a proof of its seat. It is empty if no proof is
+	// needed.
+	trustedKeys  string
+	resourceName string
 }
 
 // kindOfAsk returns what separates a request's lane from others for the same product and reservation. It is empty if
 // the pool can serve all such requests from the same seats.
 func kindOfAsk(p *Pool, ask *fsmpb.Checkout) askKind {
 	// If the request names a shared resource, or some are out of service, the resources are not interchangeable.
-	if ask.Seat != "" || len(p.names.outOfService) > 0 {
-		return askKind{count: ask.Count, seat: ask.Seat}
+	if ask.Seat != "" || len(p.lookup.outOfService) > 0 {
+		return askKind{count: ask.Count, resourceName: ask.Seat}
 	}
 	// In a pool with several contracts, tickets that different contracts would serve get different lanes (rule Q1).
 	// Apart turns this on. It is false only in tickets from before revision 5 of the rules.
@@ -237,14 +236,14 @@ func kindOfAsk(p *Pool, ask *fsmpb.Checkout) askKind {
 	}
 	kind := askKind{releasedMs: ask.ReleasedMs, count: ask.Count}
 	if ask.Proof {
-		kind.proof = "by " + strings.Join(ask.TrustedKeys, " ") // with the prefix, it is not empty even without keys
+		kind.trustedKeys = "by " + strings.Join(ask.TrustedKeys, " ") // not empty, even without keys
 	}
 	return kind
 }
 
-// waiter returns a ticket's key in the index of lanes.
-func (t *Tables) waiter(p *Pool, ticket *Ticket) waiter {
-	w := waiter{pool: p.ID, product: ticket.Ask.Product, kind: kindOfAsk(p, ticket.Ask), turn: ticket.turn()}
+// waiterKeyOf returns a ticket's key in the index of lanes.
+func (t *Tables) waiterKeyOf(p *Pool, ticket *Ticket) waiterKey {
+	w := waiterKey{pool: p.ID, product: ticket.Ask.Product, kind: kindOfAsk(p, ticket.Ask), turn: ticket.turn()}
 	if product := p.Product(ticket.Ask.Product); product != nil {
 		// Use the pool's copy of the name: strings with the same pointer compare faster.
 		w.product = product.Name
@@ -255,8 +254,8 @@ func (t *Tables) waiter(p *Pool, ticket *Ticket) waiter {
 
 // reassignLanes reassigns a pool's waiting tickets to lanes after its reservations have changed.
 func (t *Tables) reassignLanes(p *Pool) {
-	inPool := func(w waiter) bool { return w.pool == p.ID }
-	for _, w := range slices.Collect(store.KeysWhile(t.waiters, waiter{pool: p.ID}, inPool)) {
+	inPool := func(w waiterKey) bool { return w.pool == p.ID }
+	for _, w := range slices.Collect(store.KeysWhile(t.waiters, waiterKey{pool: p.ID}, inPool)) {
 		// indexLane can't remove the old entries, because it would compute their keys from the new reservations.
 		t.waiters.Keys.Delete(w)
 		ticket, _ := t.TicketTable.Get(w.id)

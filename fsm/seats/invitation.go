@@ -28,7 +28,7 @@ func projectOrHost(ask *fsmpb.Checkout) string { return cmp.Or(ask.Project, mach
 // unless the holding is a project's.
 func (t *Tables) holdingTickets(p *Pool, ref holdingRef, project string) iter.Seq[*Ticket] {
 	// An index narrows the search to the tickets of the holding's project, host or user.
-	index := t.ticketsByProjectOrHost // by project or host
+	index := t.ticketsByProjectOrHost
 	name := cmp.Or(project, ref.machine)
 	if ref.user != "" {
 		index = t.ticketUsers
@@ -93,7 +93,7 @@ func (s *State) inviteInOrder(p *Pool, ask *fsmpb.Checkout, search invitationSea
 func (s *State) invitationsToChange(p *Pool, ref holdingRef, project string, search invitationSearch) []*Ticket {
 	open := s.Holding(ref.key)
 	room := s.roomIn(p, open, ref)
-	if l := s.lingeringIn(ref.key); l != nil && s.Follows(rules.QueuesAreServedLast) {
+	if l := s.lingeringInHolding(ref.key); l != nil && s.Follows(rules.QueuesAreServedLast) {
 		// A lingering lease keeps the seat after its check-in. The next session replaces that lease, so leave it out
 		// of the counts while ticketCanJoin checks the pool's limits for users and groups.
 		s.tallyLease(store.Remove, l)
@@ -134,27 +134,27 @@ func (t *Tables) ticketCanJoin(p *Pool, open *Holding, ref holdingRef, ticket *T
 	if ticket.Ask.Product != open.Product {
 		return false
 	}
-	if !ticket.IsInvited() && t.atLimit(p, ticket, ref) {
+	if !ticket.IsInvited() && t.ticketExceedsLimit(p, ticket, ref) {
 		return false
 	}
 	// The contracts to which the seat is charged must also allow the request. Earlier rules don't check this.
-	return !t.Follows(rules.SessionsFitTheirSeats) || t.mayJoin(p, open, ticket.Ask)
+	return !t.Follows(rules.SessionsFitTheirSeats) || t.mayJoinHolding(p, open, ticket.Ask)
 }
 
-// markHoldingOf schedules an update of the invitations to the holding of a lease that was checked in or has ended.
-// freed is the number of seats that became free.
-func (s *State) markHoldingOf(p *Pool, l *Lease, freed uint64) {
-	// markHolding identifies a holding by a request for it, so rebuild the lease's request.
+// markInvitationsOfLease schedules an update of the invitations to the holding of a lease that was checked in or has
+// ended. freed is the number of seats that became free.
+func (s *State) markInvitationsOfLease(p *Pool, l *Lease, freed uint64) {
+	// markInvitationsStale identifies a holding by a request for it, so rebuild the lease's request.
 	ask := &fsmpb.Checkout{Product: l.Product, User: l.User, Client: l.Client, Project: l.Project}
 	if l.Project == "" {
 		ask.Machine = l.session.machine
-		ask.Count = l.session.count
+		ask.Count = l.session.sharedSeats
 	}
 	// If the holding takes any number of sessions, only its end changes its invitations.
 	holdingEnded := freed > 0
-	limitsSessions := func() bool { return l.Project == "" && s.sharingOf(p, l.Product).sessions != 0 }
+	limitsSessions := func() bool { return l.Project == "" && s.sharingOf(p, l.Product).sessionsPerSeat != 0 }
 	if holdingEnded || limitsSessions() {
-		s.markHolding(p, ask)
+		s.markInvitationsStale(p, ask)
 	}
 }
 

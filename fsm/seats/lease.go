@@ -23,7 +23,7 @@ import (
 //   - A home node (Anchor) may extend a lease during a network partition, for the pool's grace period (RideOut).
 //   - A withdrawn lease has ended for its holder. Its seats stay taken until its home nodes or its job confirm the end.
 //   - A forgotten lease was lost when the cluster was restored or recovered.
-//   - A monitored pool mirrors another license server. A lease's lines are its entries in that server's status.
+//   - A monitored pool mirrors another license server.
 
 // Lease holds the seats of a successful checkout (rules K2 to K6). It is immutable.
 type Lease struct {
@@ -63,21 +63,21 @@ type Lease struct {
 type LeaseDetails struct {
 	CostCentre, Job string
 	Groups          []string
-	// ip and vouched are the caller's address and groups, as the node observed them (rule W1).
-	ip      string
-	vouched []string
+	// ip and vouchedGroups are the caller's address and groups, as the node observed them (rule W1).
+	ip            string
+	vouchedGroups []string
 	// machine is the canonical name of the host, if Client differs from it by more than a domain and ASCII case.
 	machine string
-	// numbers says which shared resources the lease has (rule V5).
-	numbers []uint32
+	// resourceNumbers says which shared resources the lease has (rule V5).
+	resourceNumbers []uint32
 	// These restrict the contracts to which the seats may move (rules U1, T5): the program's release date, whether it
 	// asked for a proof of its license, and the vendor keys that it trusts.
-	releasedMs int64
-	proof      bool
-	trusted    []string
-	// outside and lines are for leases of a monitored pool (rules O2, O3). outside means that licet didn't grant it.
-	outside bool
-	lines   []*fsmpb.LineSeats
+	releasedMs  int64
+	needsProof  bool
+	trustedKeys []string
+	// These are for leases of a monitored pool (rules O2, O3). external means that licet didn't grant it.
+	external    bool
+	statusLines []*fsmpb.LineSeats
 	// fingerprint identifies the machine that asked for a borrow. A locked borrow works only there (rule K12).
 	fingerprint string
 	locked      bool
@@ -90,8 +90,8 @@ type LeaseDetails struct {
 // NewLeaseDetails returns a pointer to a copy of x, or nil if x has nothing worth storing.
 func NewLeaseDetails(x LeaseDetails) *LeaseDetails {
 	noTexts := x.CostCentre == "" && x.Job == "" && x.ip == "" && x.machine == "" && x.fingerprint == ""
-	noLists := len(x.Groups) == 0 && len(x.vouched) == 0 && len(x.numbers) == 0 && len(x.lines) == 0
-	if noTexts && noLists && x.standby == nil && x.releasedMs == 0 && !x.proof {
+	noLists := len(x.Groups) == 0 && len(x.vouchedGroups) == 0 && len(x.resourceNumbers) == 0 && len(x.statusLines) == 0
+	if noTexts && noLists && x.standby == nil && x.releasedMs == 0 && !x.needsProof {
 		return nil
 	}
 	return new(x)
@@ -110,7 +110,7 @@ func (l *Lease) Record(into *fsmpb.LeaseRecord) *fsmpb.LeaseRecord {
 		Product:     l.Product,
 		User:        l.User,
 		Client:      l.Client,
-		Count:       l.Held.number(),
+		Count:       l.Held.seats(),
 		Charge:      l.Held.Charge,
 		Reserved:    l.Held.reserved,
 		Reservation: l.Held.reservation,
@@ -131,14 +131,14 @@ func (l *Lease) Record(into *fsmpb.LeaseRecord) *fsmpb.LeaseRecord {
 		into.Job = details.Job
 		into.Groups = details.Groups
 		into.Ip = details.ip
-		into.VouchedGroups = details.vouched
+		into.VouchedGroups = details.vouchedGroups
 		into.SpelledClient = details.machine
-		into.SeatNumbers = details.numbers
+		into.SeatNumbers = details.resourceNumbers
 		into.ReleasedMs = details.releasedMs
-		into.Proof = details.proof
-		into.TrustedKeys = details.trusted
-		into.Outside = details.outside
-		into.Lines = details.lines
+		into.Proof = details.needsProof
+		into.TrustedKeys = details.trustedKeys
+		into.Outside = details.external
+		into.Lines = details.statusLines
 		into.Standby = details.standby
 		into.Fingerprint = details.fingerprint
 		into.Locked = details.locked
@@ -161,7 +161,7 @@ func leaseFromProto(r *fsmpb.LeaseRecord, p *Pool) *Lease {
 		User:      r.User,
 		Client:    r.Client,
 		Project:   r.Project,
-		Held:      heldSeats(r.Count, r.Reserved, r.Reservation, r.Charge),
+		Held:      newSeatCount(r.Count, r.Reserved, r.Reservation, r.Charge),
 		SinceMs:   r.SinceMs,
 		TTL:       r.Ttl,
 		EndsMs:    r.EndsMs,
@@ -173,10 +173,10 @@ func leaseFromProto(r *fsmpb.LeaseRecord, p *Pool) *Lease {
 		HeardMs:   r.HeardMs,
 		Details: NewLeaseDetails(LeaseDetails{
 			CostCentre: r.CostCentre, Job: r.Job, Groups: r.Groups,
-			ip: r.Ip, vouched: r.VouchedGroups, machine: r.SpelledClient,
-			numbers:    r.SeatNumbers,
-			releasedMs: r.ReleasedMs, proof: r.Proof, trusted: r.TrustedKeys,
-			outside: r.Outside, lines: r.Lines, standby: r.Standby,
+			ip: r.Ip, vouchedGroups: r.VouchedGroups, machine: r.SpelledClient,
+			resourceNumbers: r.SeatNumbers,
+			releasedMs:      r.ReleasedMs, needsProof: r.Proof, trustedKeys: r.TrustedKeys,
+			external: r.Outside, statusLines: r.Lines, standby: r.Standby,
 			fingerprint: r.Fingerprint, locked: r.Locked, otherLogins: r.OtherLogins,
 		}),
 	}
@@ -197,11 +197,11 @@ func leaseFromProto(r *fsmpb.LeaseRecord, p *Pool) *Lease {
 
 // useDelta returns the change that the lease makes to the seat counts.
 func (l *Lease) useDelta() useDelta {
-	delta := l.Held.taken()
+	delta := l.Held.takenDelta()
 	if l.Borrow {
 		delta.borrowed = delta.used
 	}
-	delta.standby = l.Standby() != nil
+	delta.isStandby = l.Standby() != nil
 	return delta
 }
 
@@ -213,11 +213,11 @@ func (l *Lease) deadline() base.LeaseDeadline {
 // newLease builds the lease for a request without storing it.
 func (s *State) newLease(r *Request, held SeatCount) *Lease {
 	// A forgotten borrow that is counted again keeps its old id (rule K15).
-	if r.forgottenID == 0 {
+	if r.forgottenBorrowID == 0 {
 		s.Counters.LastLease++
 	}
 	l := &Lease{
-		ID:       cmp.Or(r.forgottenID, s.Counters.LastLease),
+		ID:       cmp.Or(r.forgottenBorrowID, s.Counters.LastLease),
 		Pool:     r.pool.Name,
 		PoolID:   r.pool.ID,
 		Product:  r.product.Name,
@@ -227,7 +227,7 @@ func (s *State) newLease(r *Request, held SeatCount) *Lease {
 		Held:     held,
 		SinceMs:  s.Now.WallMs,
 		TTL:      r.Ask.Ttl,
-		apiToken: r.token.IDOrZero(),
+		apiToken: r.apiToken.IDOrZero(),
 	}
 	copy(l.Holder[:], r.Ask.Holder)
 	if s.Follows(rules.LeasesKeepTheirOrigin) {
@@ -256,12 +256,12 @@ func (s *State) newLease(r *Request, held SeatCount) *Lease {
 func (s *State) addLease(r *Request, held SeatCount) *Lease {
 	l := s.newLease(r, held)
 	switch monitored := r.pool.Monitoring != nil; {
-	case monitored && r.replaced != nil:
+	case monitored && r.replacedLeases != nil:
 		// The new lease takes over the lines of the lease that it replaces.
-		l.SetLines(r.replaced[0].Lines())
+		l.SetLines(r.replacedLeases[0].Lines())
 	case !monitored && r.contract.Own != nil:
 		// The seats are shared resources, such as test rigs, so choose which ones the lease gets.
-		s.assignNumbers(r, l)
+		s.assignResources(r, l)
 	}
 	s.storeLease(r.pool, l)
 	s.recordGrant(r, l)
@@ -270,7 +270,7 @@ func (s *State) addLease(r *Request, held SeatCount) *Lease {
 
 // storeLease adds a new lease to the table, the indexes and the seat counts.
 func (s *State) storeLease(p *Pool, l *Lease) {
-	s.noteServed(p, l.Product, l.User, l.SinceMs)
+	s.markDenialsServed(p, l.Product, l.User, l.SinceMs)
 	s.LeaseTable.Set(&s.Checksum, l.ID, l)
 	s.indexLease(store.Add, l)
 	s.MarkPoolChanged(p)
@@ -295,7 +295,7 @@ func (s *State) RemoveLease(p *Pool, l *Lease, cause fsmpb.SeatCause) {
 	if inHolding {
 		s.endSharingSession(p, l, cause)
 	} else {
-		s.recordLease(LeaseEnded, cause, l, l.Held.freed().used)
+		s.recordLease(LeaseEnded, cause, l, l.Held.freedDelta().used)
 	}
 	if p.Monitoring != nil {
 		s.keepLinesAsExternal(p, l, cause)
@@ -338,7 +338,7 @@ func (t *Tables) LeaseHasEnded(l *Lease) bool {
 
 // leaseOfHolder finds a lease that is in force and checks the caller's handle (rule K6).
 func (t *Tables) leaseOfHolder(id uint64, holder []byte) (*Lease, *fsmpb.Refusal) {
-	if err := checkHolder(holder); err != nil {
+	if err := checkHandleHash(holder); err != nil {
 		return nil, refusals.BadInput(err)
 	}
 	l, refusal := t.FindLease(id)
@@ -369,13 +369,13 @@ func (s *State) Renew(cmd *fsmpb.Renew) (fsmpb.Result, *fsmpb.Refusal) {
 		return nil, refusal
 	}
 	// A renewal of a standby lease shows that a program is using it, even if its node hasn't reported that.
-	l = s.useUnreported(p, l)
+	l = s.beginUnreportedStandbyUse(p, l)
 	next := store.Edit(l)
 	next.TTL = ttl
 	// A shorter TTL never brings forward the end that was already promised.
 	next.EndsMs = max(l.EndsMs, s.Now.LeaseMs()+int64(ttl)*1000)
 	next.Renewals++
-	s.noteHeard(next)
+	s.setLastHeard(next)
 	idleAfter := s.idleAfter(p, l.Product)
 	if cmd.Idle != 0 || l.session != nil {
 		s.updateIdleness(p, l, next, cmd.Idle, idleAfter)
@@ -437,7 +437,7 @@ func (s *State) CheckIn(cmd *fsmpb.CheckIn) (fsmpb.Result, *fsmpb.Refusal) {
 	switch {
 	case refusal.GetCode() == string(refusals.LeaseEnded):
 		s.checkInWithdrawn(cmd) // a withdrawn lease may be waiting for this confirmation
-		return endedAlready(cmd.Lease), nil
+		return alreadyEndedResult(cmd.Lease), nil
 	case refusal != nil:
 		// If only a monitored server can end the lease, report that instead of a wrong handle.
 		stored, _ := s.LeaseTable.Get(cmd.Lease)
@@ -448,7 +448,7 @@ func (s *State) CheckIn(cmd *fsmpb.CheckIn) (fsmpb.Result, *fsmpb.Refusal) {
 	withdrawn := false
 	if cmd.ByPerson {
 		// The user checked in, not the program. If the program may still be running, the seats may have to stay taken.
-		withdrawn = s.withdrawLease(l, CauseReturned)
+		withdrawn = s.tryWithdrawLease(l, CauseReturned)
 	}
 	result := s.endResult(l.ID, withdrawn)
 	if !withdrawn {
@@ -476,13 +476,13 @@ func (s *State) releaseLease(l *Lease) {
 	next.setIdleness(Idleness{})
 	next.SetLines(nil)
 	next.EndsMs = s.Now.LeaseMs() + int64(p.Linger)*1000
-	s.noteHeard(next)
+	s.setLastHeard(next)
 	s.ReplaceLease(l, next)
 	s.MarkPoolChanged(p)
 	s.recordLease(LeaseLingers, CauseReturned, next, 0)
 	if inHolding := l.Held.Count == 0; inHolding {
 		const freedSeats = 0
-		s.markHoldingOf(p, l, freedSeats)
+		s.markInvitationsOfLease(p, l, freedSeats)
 		s.WakePool(p)
 	}
 }
@@ -510,7 +510,7 @@ func (s *State) Revoke(cmd *fsmpb.Revoke) (fsmpb.Result, *fsmpb.Refusal) {
 	if !withdrawn {
 		s.EndLease(l, CauseRevoked)
 	}
-	s.noteEnding(l, CauseRevoked, cmd.Reason)
+	s.rememberEnding(l, CauseRevoked, cmd.Reason)
 	return result, nil
 }
 
@@ -518,7 +518,7 @@ func (s *State) Revoke(cmd *fsmpb.Revoke) (fsmpb.Result, *fsmpb.Refusal) {
 // keep the lease's seat in use.
 func (s *State) endResult(id uint64, withdrawn bool) fsmpb.Result {
 	l, _ := s.LeaseTable.Get(id)
-	seatStays := l.session != nil && l.session.key != "" && s.Holding(l.session.key).Connections > 1
+	seatStays := l.session != nil && l.session.holdingKey != "" && s.Holding(l.session.holdingKey).Connections > 1
 	ended := &fsmpb.LeaseEnded{Lease: id, Kept: seatStays}
 	if withdrawn {
 		ended.Anchor = s.homeNodeStatus(s.PoolByID(l.PoolID), l)
@@ -527,7 +527,7 @@ func (s *State) endResult(id uint64, withdrawn bool) fsmpb.Result {
 	return &fsmpb.Outcome_LeaseEnded{LeaseEnded: ended}
 }
 
-func endedAlready(lease uint64) fsmpb.Result {
+func alreadyEndedResult(lease uint64) fsmpb.Result {
 	return &fsmpb.Outcome_LeaseEnded{LeaseEnded: &fsmpb.LeaseEnded{Lease: lease, Already: true}}
 }
 
@@ -536,8 +536,8 @@ func endedAlready(lease uint64) fsmpb.Result {
 func (r *Request) grantResult(l *Lease) fsmpb.Result {
 	status := r.Tables.leaseStatus(r.pool, l)
 	status.HasValues = len(r.contract.Doc.Terms[r.Ask.Product].Values) > 0 || len(r.pool.MoreContracts) > 0
-	if r.resumesBorrow || r.movesBorrow {
-		status.Replaced = r.replaced[0].ID
+	if r.foundOwnBorrow || r.movesBorrow {
+		status.Replaced = r.replacedLeases[0].ID
 		status.Moved = r.movesBorrow
 	}
 	return &fsmpb.Outcome_Lease{Lease: status}
@@ -553,15 +553,15 @@ func BorrowToken(cluster string, status *fsmpb.LeaseStatus) *signed.Borrow {
 	}
 }
 
-// noteHeard notes that a lease's holder has just renewed it or checked it in.
-func (s *State) noteHeard(l *Lease) {
+// setLastHeard notes that a lease's holder has just renewed it or checked it in.
+func (s *State) setLastHeard(l *Lease) {
 	if s.Follows(rules.LeasesKeepTheirOrigin) {
 		l.HeardMs = s.Now.WallMs
 	}
 }
 
-// lastHeard returns the wall time of the last checkout, renewal or check-in by a lease's holder.
-func (t *Tables) lastHeard(l *Lease) int64 {
+// lastHeardMs returns the wall time of the last checkout, renewal or check-in by a lease's holder.
+func (t *Tables) lastHeardMs(l *Lease) int64 {
 	onlyCheckedOut := l.Renewals == 0 && !l.Lingering
 	if l.HeardMs != 0 || onlyCheckedOut {
 		return max(l.HeardMs, l.SinceMs)

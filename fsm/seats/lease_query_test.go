@@ -15,7 +15,7 @@ func TestLeasesWithCrossesRuns(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := new(Tables)
 		s.Init(s.Each)
-		step := rapid.SampledFrom([]uint64{1, 1, termRun - 2, termRun - 1, termRun, 3 * termRun})
+		step := rapid.SampledFrom([]uint64{1, 1, idsPerRun - 2, idsPerRun - 1, idsPerRun, 3 * idsPerRun})
 		user := rapid.Map(rapid.IntRange(0, 3), func(n int) string { return fmt.Sprint("user", n) })
 		var id uint64
 		for range rapid.IntRange(0, 30).Draw(t, "leases") {
@@ -25,10 +25,10 @@ func TestLeasesWithCrossesRuns(t *testing.T) {
 			s.indexLease(store.Add, l)
 		}
 		who := user.Draw(t, "who")
-		after := rapid.SampledFrom(append(s.LeaseTable.Rows.Keys(), 0, termRun-1, termRun)).Draw(t, "after")
+		after := rapid.SampledFrom(append(s.LeaseTable.Rows.Keys(), 0, idsPerRun-1, idsPerRun)).Draw(t, "after")
 		unwanted := func(l *Lease) bool { return l.User != who || l.ID <= after }
 		want := slices.DeleteFunc(s.LeaseTable.Rows.Values(), unwanted)
-		if got := slices.Collect(s.leasesWith(who, after)); !slices.Equal(got, want) {
+		if got := slices.Collect(s.leasesByName(who, after)); !slices.Equal(got, want) {
 			t.Fatalf("it found %d leases instead of %d, or others", len(got), len(want))
 		}
 	})

@@ -10,31 +10,31 @@ import (
 // If a pool has a linger time, a lease lingers for that long after its check-in. It keeps its seats for the same user:
 // for one of their queued requests (tickets), or else for their next checkout (rule K3).
 
-// lingerKey is the index key for a person's lingering leases. user is the loginHash of their name.
+// lingerKey is the index key for a person's lingering leases.
 type lingerKey struct {
-	pool, user uint64
-	product    string
-	id         uint64
+	pool, loginHash uint64
+	product         string
+	id              uint64
 }
 
 func (a lingerKey) less(b lingerKey) bool {
 	switch {
 	case a.pool != b.pool:
 		return a.pool < b.pool
-	case a.user != b.user:
-		return a.user < b.user
+	case a.loginHash != b.loginHash:
+		return a.loginHash < b.loginHash
 	case a.product != b.product:
 		return a.product < b.product
 	}
 	return a.id < b.id
 }
 
-// lingeringOf returns a lingering lease of the request's user that the request can use, or nil. It skips expired
+// lingeringLeaseFor returns a lingering lease of the request's user that the request can use, or nil. It skips expired
 // ones, because their seats belong to the queue.
-func (t *Tables) lingeringOf(p *Pool, ask *fsmpb.Checkout) *Lease {
+func (t *Tables) lingeringLeaseFor(p *Pool, ask *fsmpb.Checkout) *Lease {
 	from := lingerKey{p.ID, loginHash(ask.User), ask.Product, 0}
 	matchingID := func(k lingerKey) (id uint64, matches bool) {
-		return k.id, k.pool == from.pool && k.user == from.user && k.product == from.product
+		return k.id, k.pool == from.pool && k.loginHash == from.loginHash && k.product == from.product
 	}
 	leases := store.RowsBy(t.LeaseTable, t.LingeringLeases, from, matchingID)
 	return lists.First(lists.Where(leases, func(l *Lease) bool {
@@ -59,9 +59,9 @@ func (t *Tables) updateLingerWaits(pool, user uint64) {
 		return // there is nobody to add or remove
 	}
 	// From returns the first key at or after the given one, which may belong to somebody else.
-	lease, _ := t.LingeringLeases.From(lingerKey{pool: pool, user: user})
+	lease, _ := t.LingeringLeases.From(lingerKey{pool: pool, loginHash: user})
 	ticket, _ := t.ticketUsers.From(ticketKey{pool: pool, nameHash: user})
-	hasLease := lease.pool == pool && lease.user == user
+	hasLease := lease.pool == pool && lease.loginHash == user
 	hasTicket := ticket.pool == pool && ticket.nameHash == user
 	store.UpdateIndex(&t.lingerWaits, store.AddIf(hasLease && hasTicket), lingerWaitKey(pool, user))
 }
@@ -70,16 +70,16 @@ func (t *Tables) updateLingerWaits(pool, user uint64) {
 // or replaced lease. It may not if an earlier ticket of the same user could use the lingering seats.
 func (r *Request) reusesOwnSeats() bool {
 	t := r.Tables
-	if r.ownLease == nil || r.ownLease.Count() < r.Ask.Count {
+	if r.reusedLease == nil || r.reusedLease.Count() < r.Ask.Count {
 		return false
 	}
 	// Tickets have no claim to the seats of a replaced lease. Under earlier rules, they have none to lingering seats.
-	if !t.Follows(rules.QueuesAreServedLast) || r.replaced != nil {
+	if !t.Follows(rules.QueuesAreServedLast) || r.replacedLeases != nil {
 		return true
 	}
 	// Check the tickets against the pool's limits as if the lingering seats were free.
-	r.adjustCountsForOwnSeats(store.Remove)
-	defer r.adjustCountsForOwnSeats(store.Add)
+	r.countReusedSeats(store.Remove)
+	defer r.countReusedSeats(store.Add)
 	for ticket := range t.ticketsOfUser(r.pool, r.Ask.User) {
 		if ticket.turn().compare(r.turn()) >= 0 {
 			break // the remaining tickets are not ahead of the request
@@ -91,7 +91,7 @@ func (r *Request) reusesOwnSeats() bool {
 	return true
 }
 
-// yieldsLingeringSeatsTo reports whether an earlier ticket of the same user gets the seats of r.ownLease first.
+// yieldsLingeringSeatsTo reports whether an earlier ticket of the same user gets the seats of r.reusedLease first.
 func (r *Request) yieldsLingeringSeatsTo(ticket *Ticket) bool {
 	t := r.Tables
 	p := r.pool
@@ -100,18 +100,18 @@ func (r *Request) yieldsLingeringSeatsTo(ticket *Ticket) bool {
 		return false
 	}
 	// The request may overtake a ticket that is still new enough to be passed, or that a limit keeps from being served.
-	if t.MayBePassed(p, ticket) || t.atLimit(p, ticket, holdingRef{}) {
+	if t.MayBePassed(p, ticket) || t.ticketExceedsLimit(p, ticket, holdingRef{}) {
 		return false
 	}
 	// The seats don't help a ticket that waits for a resource that is out of service.
-	return p.canReuse(r.ownLease, ticket.Ask) && t.awaitedRepair(p, ticket) == nil
+	return p.canReuse(r.reusedLease, ticket.Ask) && t.awaitedRepair(p, ticket) == nil
 }
 
 // offerLingering looks for a ticket that can use a lingering lease of its own user, and offers it that lease's seats.
 // It tries up to MaxPassing tickets of each person, stops after one offer, and reports whether it has made one.
 func (s *State) offerLingering(p *Pool) bool {
 	suited := func(ticket *Ticket) bool {
-		return ticket.IsWaiting() && !s.ticketExpired(ticket) && s.lingeringOf(p, ticket.Ask) != nil
+		return ticket.IsWaiting() && !s.ticketExpired(ticket) && s.lingeringLeaseFor(p, ticket.Ask) != nil
 	}
 	for key, ok := s.lingerWaits.From(PoolKey{Pool: p.ID}); ok && key.Pool == p.ID; key, ok = s.nextLingerWait(key) {
 		user := key.group
@@ -132,12 +132,11 @@ func (s *State) offerLingeringTo(p *Pool, ticket *Ticket) bool {
 	if denial := r.Decide(PhaseCheckout); denial != nil {
 		return false
 	}
-	lingering := r.ownLease // Decide has filled in r
-	joinsSharedSeat := r.holding != nil
-	if lingering == nil || joinsSharedSeat {
+	lingering := r.reusedLease // Decide has filled in r
+	if lingering == nil || r.joinedHolding != nil {
 		return false
 	}
-	s.RemoveLease(p, lingering, causeLingered)
+	s.RemoveLease(p, lingering, causeLingerEnded)
 	s.makeOffer(p, ticket, r.seats)
 	return true
 }

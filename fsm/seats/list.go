@@ -129,7 +129,7 @@ func (t *Tables) Leases(f LeaseFilter) []*fsmpb.LeaseStatus {
 	// Read a page for each name, and merge the pages.
 	var list []*Lease
 	for _, name := range indexedNames {
-		matching := lists.Where(t.leasesWith(name, f.After), f.matches)
+		matching := lists.Where(t.leasesByName(name, f.After), f.matches)
 		list = append(list, lists.UpTo(f.Limit, matching)...)
 	}
 	slices.SortFunc(list, byAge) // which is the order of ids

@@ -14,13 +14,12 @@ import (
 )
 
 // A monitored pool mirrors a feature of a FlexNet or RLM server. An observer regularly reports the server's status,
-// which has a status line for each checkout, and the new events in its log. The pool's sighting stores what licet keeps
-// from the last such observation.
+// which has a status line for each checkout, and the new events in its log.
 //
 // The pool has two kinds of lease (rules O2, O4):
 //
 //   - A job is a program that checks out from licet first, and then from the server. It has an ordinary lease, to which
-//     licet attaches the matching status lines. The lease's Holder is the hash of the job's secret handle.
+//     licet attaches the matching status lines.
 //   - An external lease stands for status lines that belong to no job.
 
 // maxEndedJobs is how many users of jobs a pool remembers from one observation to the next.
@@ -31,14 +30,14 @@ const maxEndedJobs = 1000
 const UnnamedUser = "(unnamed)"
 
 // IsExternal reports whether the lease stands for a checkout at a monitored server.
-func (l *Lease) IsExternal() bool { return l.Details != nil && l.Details.outside }
+func (l *Lease) IsExternal() bool { return l.Details != nil && l.Details.external }
 
 // Lines returns the monitored server's status lines that were matched with the lease (rule O3).
 func (l *Lease) Lines() []*fsmpb.LineSeats {
 	if l.Details == nil {
 		return nil
 	}
-	return l.Details.lines
+	return l.Details.statusLines
 }
 
 // EndExternalLease removes an external lease that was checked in at the given wall time.
@@ -50,7 +49,7 @@ func (s *State) EndExternalLease(p *Pool, l *Lease, atMs int64) {
 }
 
 // AddExternalLease stores a lease for seats that the monitored server has granted, whether they fit or not. The
-// caller sets the user and client of l, and may set its Holder and SinceMs. The rest is filled in here.
+// caller sets the user and client of l, and may set its HandleHash and SinceMs. The rest is filled in here.
 func (s *State) AddExternalLease(p *Pool, l *Lease, lines ...*fsmpb.LineSeats) {
 	s.Counters.LastLease++
 	product := p.Products[0] // a monitored pool has only one
@@ -60,9 +59,9 @@ func (s *State) AddExternalLease(p *Pool, l *Lease, lines ...*fsmpb.LineSeats) {
 	l.Product = product.Name
 	l.SinceMs = cmp.Or(l.SinceMs, s.Now.WallMs)
 	l.EndsMs = base.MaxDateMs
-	l.Details = &LeaseDetails{outside: true, lines: lines}
-	reservation := s.HolderOf(p, l).lane(product)
-	claimant := Claimant{product: l.Product, count: SeatsOfLines(lines), lane: reservation}
+	l.Details = &LeaseDetails{external: true, statusLines: lines}
+	reservation := s.HolderOf(p, l).reservationFor(product)
+	claimant := Claimant{product: l.Product, count: SeatsOfLines(lines), reservation: reservation}
 	// Ignore a shortage. The call only finds out how many seats come from the holder's reservation.
 	l.Held, _ = s.fitPool(p, claimant)
 	s.storeLease(p, l)
@@ -73,7 +72,7 @@ func (s *State) AddExternalLease(p *Pool, l *Lease, lines ...*fsmpb.LineSeats) {
 // it may still have its seats at the server, so its status lines become external leases (rule O4). The job's user is
 // remembered in any case.
 func (s *State) keepLinesAsExternal(p *Pool, l *Lease, cause fsmpb.SeatCause) {
-	s.rememberJob(p, l)
+	s.rememberEndedJob(p, l)
 	if len(l.Lines()) == 0 || l.IsExternal() || s.PoolHasEnded(p) {
 		return
 	}
@@ -102,9 +101,9 @@ func (r *Request) leaseWithExpiredLines() *Lease {
 	hasItsLines := func(l *Lease) bool {
 		return l.PoolID == r.pool.ID && len(l.Lines()) > 0 && !l.Withdrawn() && bytes.Equal(l.Holder[:], expired.Holder)
 	}
-	// Search the user's leases from the expired one on. leasesWith starts after the id that it is given.
+	// Search the user's leases from the expired one on. leasesByName starts after the id that it is given.
 	afterID := expired.Lease - 1
-	return lists.First(lists.Where(r.Tables.leasesWith(r.Ask.User, afterID), hasItsLines))
+	return lists.First(lists.Where(r.Tables.leasesByName(r.Ask.User, afterID), hasItsLines))
 }
 
 // SetLines replaces a lease's status lines. The lease must be new, or a copy.
@@ -113,7 +112,7 @@ func (l *Lease) SetLines(lines []*fsmpb.LineSeats) {
 	if l.Details != nil {
 		details = *l.Details
 	}
-	details.lines = lines
+	details.statusLines = lines
 	l.Details = NewLeaseDetails(details)
 }
 
@@ -125,9 +124,9 @@ func (t *Tables) externalLeaseRefusal(l *Lease) *fsmpb.Refusal {
 	return refusals.New(refusals.LeaseOutside, "lease", l.ID, "server", t.PoolByID(l.PoolID).Monitoring.GetServer())
 }
 
-// rememberJob notes whose job has ended. The server's log will show the job's checkouts too, and they must not
+// rememberEndedJob notes whose job has ended. The server's log will show the job's checkouts too, and they must not
 // count twice.
-func (s *State) rememberJob(p *Pool, l *Lease) {
+func (s *State) rememberEndedJob(p *Pool, l *Lease) {
 	logIsRead := p.Monitoring.Logged
 	if !logIsRead || l.IsExternal() {
 		return
@@ -152,7 +151,7 @@ func (s *State) RecordLoggedRequest(p *Pool, e *fsmpb.LogEvent, event fsmpb.Seat
 	case fsmpb.SeatEvent_SEAT_EVENT_DENIAL_SEEN, fsmpb.SeatEvent_SEAT_EVENT_OUTAGE_DENIAL:
 		s.noteDenial(p, ask, refusals.New(code), min(e.AtMs, s.Now.WallMs))
 	case fsmpb.SeatEvent_SEAT_EVENT_QUEUEING_SEEN:
-		s.noteQueued(p, ask.Product, ask.User)
+		s.markDenialsQueued(p, ask.Product, ask.User)
 	}
 	if s.Recorder.Out == nil {
 		return // seat changes are not being recorded
@@ -192,9 +191,9 @@ func (s *State) SetLogCursor(p *Pool, cursor *fsmpb.LogCursor) {
 // ClearLogCursors deletes the log cursors of a restored backup, because the audit trail may already have the events
 // that follow them.
 func (s *State) ClearLogCursors() {
-	for _, sighting := range s.SightingTable.Rows.Values() {
-		if sighting.Cursor != nil {
-			s.SetLogCursor(s.PoolByID(sighting.Pool), nil)
+	for _, last := range s.SightingTable.Rows.Values() {
+		if last.Cursor != nil {
+			s.SetLogCursor(s.PoolByID(last.Pool), nil)
 		}
 	}
 }

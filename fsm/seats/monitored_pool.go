@@ -18,8 +18,8 @@ import (
 // contract of the feature's size, and a lease for each of the other server's holders. So counts, queues and reports
 // work as in any pool. Package monitoring keeps the pool up to date.
 //
-// In the stored records, Watch holds a pool's monitoring data, and a sighting is an observation of the server. A
-// sighting is valid until UntilMs, which is set to 0 when the pool is marked as stale.
+// In the stored records, Watch holds a pool's monitoring data, and SightingRecord its last observation. An observation
+// is valid until UntilMs, which is set to 0 when the pool is marked as stale.
 
 // PoolsOfServer yields the monitored pools of a server, by name.
 func (t *Tables) PoolsOfServer(server string) iter.Seq[*Pool] {
@@ -49,7 +49,7 @@ func (s *State) AddMonitoredPool(server string, f *fsmpb.ObservedFeature, watch 
 		Monitoring: watch,
 	}
 	// nil means that there is no earlier contract or pool to replace.
-	s.swapContract(nil, ownContractOf(spec))
+	s.swapContract(nil, builtInContractOf(spec))
 	s.ReplacePool(nil, p)
 	s.recordMonitoredPool(p.Proto())
 	return p
@@ -64,7 +64,7 @@ func (s *State) UpdateMonitoredPool(old *Pool, size uint64, watch *fsmpb.Watch) 
 		p.Pool = store.Clone(old.Pool)
 		p.Revision = s.Counters.LastWrite + 1
 		p.Size = size
-		s.swapContract(s.LastContract(old), ownContractOf(p.Pool))
+		s.swapContract(s.LastContract(old), builtInContractOf(p.Pool))
 	}
 	s.ReplacePool(old, p)
 	if old.Monitoring.Ignored {
@@ -113,7 +113,7 @@ func (s *State) ExpireSightings(ms int64) {
 	}
 }
 
-// staleDueKey returns a pool's key in the index StaleDue, which orders the pools by when their sightings expire.
+// staleDueKey returns a pool's key in the index StaleDue, which orders the pools by when their observations expire.
 func staleDueKey(p *Pool, untilMs int64) base.LeaseDeadline {
 	return base.LeaseDeadline{Ms: untilMs, TaggedID: p.ID}
 }
@@ -141,14 +141,14 @@ func checkMonitoredChange(old *Pool, next *fsmpb.Pool) error {
 // MonitoredPoolName returns the name of the pool for a server's feature.
 func MonitoredPoolName(server, feature string) string { return server + "." + feature }
 
-// sighting is the last observation of a monitored pool. It is immutable.
-type sighting struct {
+// observation is the last observation of a monitored pool. It is immutable.
+type observation struct {
 	*fsmpb.SightingRecord
 	store.Hashed
 }
 
 // Message returns the row's record for snapshots and the checksum.
-func (x *sighting) Message(*store.Encoder) (store.RecordKind, store.Message) {
+func (x *observation) Message(*store.Encoder) (store.RecordKind, store.Message) {
 	return store.KindSighting, x.SightingRecord
 }
 
@@ -160,20 +160,20 @@ func (t *Tables) SightingOf(p *Pool) *fsmpb.SightingRecord {
 	return nil
 }
 
-// SetSighting replaces a pool's sighting, or removes it if next is nil.
+// SetSighting replaces a pool's observation, or removes it if next is nil.
 func (s *State) SetSighting(p *Pool, next *fsmpb.SightingRecord) {
 	s.StaleDue.Keys.Delete(staleDueKey(p, s.SightingOf(p).GetUntilMs()))
 	if next == nil {
 		s.SightingTable.Delete(&s.Checksum, p.ID)
 		return
 	}
-	s.SightingTable.Set(&s.Checksum, p.ID, &sighting{SightingRecord: next})
+	s.SightingTable.Set(&s.Checksum, p.ID, &observation{SightingRecord: next})
 	if next.UntilMs != 0 {
 		s.StaleDue.Keys.Set(staleDueKey(p, next.UntilMs))
 	}
 }
 
-// LoadSighting stores a sighting from a snapshot. It fails unless the pool is loaded already, and is monitored.
+// LoadSighting stores an observation from a snapshot. It fails unless the pool is loaded already, and is monitored.
 func (s *State) LoadSighting(r *fsmpb.SightingRecord) error {
 	u, ok := s.PoolUses.Get(r.Pool)
 	if !ok || u.Pool.Monitoring == nil {
@@ -185,7 +185,7 @@ func (s *State) LoadSighting(r *fsmpb.SightingRecord) error {
 
 // MonitoredPools yields the monitored pools, and when each was last observed.
 func (t *Tables) MonitoredPools(yield func(*Pool, time.Time) bool) {
-	t.SightingTable.Rows.Scan(func(id uint64, x *sighting) bool {
+	t.SightingTable.Rows.Scan(func(id uint64, x *observation) bool {
 		return yield(t.PoolByID(id), time.UnixMilli(x.SeenMs).UTC())
 	})
 }

@@ -68,7 +68,7 @@ func holdingOccupant(x *Holding) occupant {
 func (t *Tables) leasesOf(occ occupant) []*Lease {
 	switch {
 	case occ.holding != nil:
-		return t.sessions(occ.holding.Key(), math.MaxInt)
+		return t.sessionsOf(occ.holding.Key(), math.MaxInt)
 	case occ.lease != nil:
 		return []*Lease{occ.lease}
 	}
@@ -81,15 +81,15 @@ func (t *Tables) requestOf(occ occupant) *fsmpb.Checkout {
 	if occ.offer != nil {
 		return occ.offer.Ask
 	}
-	ask := &fsmpb.Checkout{Product: occ.product, Count: occ.held.number(), ReleasedMs: occ.held.Charge.GetReleasedMs()}
+	ask := &fsmpb.Checkout{Product: occ.product, Count: occ.held.seats(), ReleasedMs: occ.held.Charge.GetReleasedMs()}
 	for _, l := range t.leasesOf(occ) {
 		if details := l.Details; details != nil && t.Follows(rules.SeatsMoveAsRequests) {
 			ask.ReleasedMs = max(ask.ReleasedMs, details.releasedMs)
-			ask.Proof = ask.Proof || details.proof
-			ask.TrustedKeys = append(ask.TrustedKeys, details.trusted...)
+			ask.Proof = ask.Proof || details.needsProof
+			ask.TrustedKeys = append(ask.TrustedKeys, details.trustedKeys...)
 		}
 		if l.Borrow {
-			ask.Fingerprint = l.lockedTo()
+			ask.Fingerprint = l.lockedFingerprint()
 			daysLeft := t.daysUntil(l.EndsMs)
 			ask.BorrowDays = uint32(max(1, daysLeft)) //nolint:gosec // G115: at most MaxCheckoutDays
 		}
@@ -115,7 +115,7 @@ func (t *Tables) chargeOf(p *Pool, l *Lease) *fsmpb.Charge {
 // first, then lingering leases, then offers. It reads all leases of the pool, so only changes of contracts may call it.
 func (t *Tables) occupants(p *Pool, matches func(*contracts.Contract) bool) (list []occupant) {
 	add := func(occ occupant) {
-		if occ.held.Count > 0 && slices.ContainsFunc(t.contractsOf(p, occ.held.Charge), matches) {
+		if occ.held.Count > 0 && slices.ContainsFunc(t.contractsOfCharge(p, occ.held.Charge), matches) {
 			list = append(list, occ)
 		}
 	}
@@ -169,17 +169,17 @@ func (s *State) setHeld(occ occupant, held SeatCount) occupant {
 	return occ
 }
 
-// moveSeats charges an occupant's seats to other contracts than those for which mustLeave returns true, using the
+// tryMoveOccupant charges an occupant's seats to other contracts than those for which mustLeave returns true, using the
 // tiers up to lastTier. It asks for the seats as a new request would (rule U1). It returns false, and changes
 // nothing, if there is no room.
-func (s *State) moveSeats(p *Pool, occ occupant, mustLeave func(*contracts.Contract) bool, lastTier int) bool {
-	charged := s.contractsOf(p, occ.held.Charge)
+func (s *State) tryMoveOccupant(p *Pool, occ occupant, mustLeave func(*contracts.Contract) bool, lastTier int) bool {
+	charged := s.contractsOfCharge(p, occ.held.Charge)
 	firstToLeave := slices.IndexFunc(charged, mustLeave)
 	if firstToLeave < 0 {
 		return false
 	}
 	if !s.Follows(rules.SeatsMoveAsRequests) {
-		return s.moveAtOldCost(p, occ, mustLeave, lastTier)
+		return s.tryMoveAtOldCost(p, occ, mustLeave, lastTier)
 	}
 	ask := s.requestOf(occ)
 	targets := s.sourcesForMove(p, occ, ask, charged[firstToLeave], mustLeave)
@@ -194,10 +194,10 @@ func (s *State) moveSeats(p *Pool, occ occupant, mustLeave func(*contracts.Contr
 			}
 			held.Charge = group.charge(parts)
 			held.reserved = min(held.reserved, held.Count)
-			if !s.chargeCoversSessions(p, held, occ) {
+			if !s.chargeAllowsSessions(p, held, occ) {
 				continue
 			}
-			if moved := s.recharge(p, occ, held); moved {
+			if moved := s.tryRecharge(p, occ, held); moved {
 				return true
 			}
 		}
@@ -211,22 +211,22 @@ func (s *State) sourcesForMove(
 	p *Pool, occ occupant, ask *fsmpb.Checkout, from *contracts.Contract, mustLeave func(*contracts.Contract) bool,
 ) sources {
 	// Look at the contracts as if the occupant's seats were free.
-	s.addUse(p, occ.product, occ.held.freed())
+	s.addUse(p, occ.product, occ.held.freedDelta())
 	all := s.sourcesFor(p, ask, nil)
-	s.addUse(p, occ.product, occ.held.taken())
+	s.addUse(p, occ.product, occ.held.takenDelta())
 	for i, src := range all {
-		suitable := !mustLeave(src.Contract) && occ.endsBy(src.lastsMs()) &&
+		suitable := !mustLeave(src.Contract) && occ.endsBy(src.usableUntilMs()) &&
 			canTakeOver(src.Contract, from, occ.product, occ.held.Charge.GetUnits())
 		if !suitable {
-			all[i].free = [tiers]uint64{}
+			all[i].free = [tierCount]uint64{}
 		}
 	}
 	return all
 }
 
-// moveAtOldCost is moveSeats under earlier rules. Only the part of the charge that is on the contracts to leave
-// moves, and each seat costs what it did before.
-func (s *State) moveAtOldCost(p *Pool, occ occupant, mustLeave func(*contracts.Contract) bool, lastTier int) bool {
+// tryMoveAtOldCost is tryMoveOccupant under earlier rules. Only the part of the charge that is on the contracts to
+// leave moves, and each seat costs what it did before.
+func (s *State) tryMoveAtOldCost(p *Pool, occ occupant, mustLeave func(*contracts.Contract) bool, lastTier int) bool {
 	old := occ.held.Charge
 	ask := store.Clone(s.requestOf(occ))
 	ask.ReleasedMs = old.GetReleasedMs()
@@ -243,7 +243,7 @@ func (s *State) moveAtOldCost(p *Pool, occ occupant, mustLeave func(*contracts.C
 	}
 	var to sources
 	for _, c := range s.ContractsOfPool(p) {
-		if !mustLeave(c) && s.fitness(c, ask) == serves && canTakeOver(c, from, occ.product, old.GetUnits()) {
+		if !mustLeave(c) && s.fitness(c, ask) == servesRequest && canTakeOver(c, from, occ.product, old.GetUnits()) {
 			to = append(to, s.newSource(p, c, occ.product, old.GetCost()))
 		}
 	}
@@ -258,12 +258,12 @@ func (s *State) moveAtOldCost(p *Pool, occ occupant, mustLeave func(*contracts.C
 	if parts == nil {
 		return false // the other contracts have too few free seats
 	}
-	return s.recharge(p, occ, held)
+	return s.tryRecharge(p, occ, held)
 }
 
-// recharge replaces an occupant's seats with held, and updates all counts. If the new seats cost more, the pool and its
-// limits must have room for the difference. Without that room, recharge returns false and changes nothing.
-func (s *State) recharge(p *Pool, occ occupant, held SeatCount) bool {
+// tryRecharge replaces an occupant's seats with held, and updates all counts. If the new seats cost more, the pool and
+// its limits must have room for the difference. Without that room, it returns false and changes nothing.
+func (s *State) tryRecharge(p *Pool, occ occupant, held SeatCount) bool {
 	if s.Follows(rules.SeatsMoveAsRequests) {
 		held.Charge = store.Clone(held.Charge)
 		held.Charge.ReleasedMs = occ.held.Charge.GetReleasedMs()
@@ -271,7 +271,7 @@ func (s *State) recharge(p *Pool, occ occupant, held SeatCount) bool {
 	}
 	next := occ
 	next.held = held
-	costChange := held.taken().used - occ.held.taken().used
+	costChange := held.takenDelta().used - occ.held.takenDelta().used
 	if costChange != 0 && !s.canChangeCost(p, occ, held.Count) {
 		return false
 	}
@@ -331,13 +331,13 @@ func (t *Tables) tallyOccupant(d store.Direction, occ occupant) {
 
 // useDelta returns the change that an occupant makes to the seat counts.
 func (occ occupant) useDelta() useDelta {
-	delta := occ.held.taken()
+	delta := occ.held.takenDelta()
 	if occ.offer != nil {
 		delta.offered = delta.used
 	} else if occ.lease != nil && occ.lease.Borrow {
 		delta.borrowed = delta.used
 	}
-	delta.standby = occ.lease != nil && occ.lease.Standby() != nil
+	delta.isStandby = occ.lease != nil && occ.lease.Standby() != nil
 	return delta
 }
 
@@ -369,10 +369,10 @@ func (s *State) moveOnRenewal(p *Pool, l *Lease) *Lease {
 		if overdrawn := s.ContractDraw(c.Key(), line).Used > bought.Quantity; overdrawn {
 			return true
 		}
-		wouldDeny := s.Follows(rules.SeatsMoveAsRequests) && s.fitness(c, ask) != serves
+		wouldDeny := s.Follows(rules.SeatsMoveAsRequests) && s.fitness(c, ask) != servesRequest
 		return wouldDeny || s.yieldsToPurchases(c)
 	}
-	moved := s.moveSeats(p, occ, mustLeave, boughtSeats)
+	moved := s.tryMoveOccupant(p, occ, mustLeave, boughtTier)
 	ticketsWait := s.queues.Keys.Len() > 0
 	if moved && ticketsWait && !s.Follows(rules.QueuesAreServedLast) {
 		// Under earlier rules, a renewal can't offer the freed seats to a queue. Have the next Expire command do so.
@@ -387,7 +387,7 @@ func (t *Tables) usesEndedContract(p *Pool) (found bool) {
 	if len(p.MoreContracts) == 0 || t.PoolHasEnded(p) {
 		return false
 	}
-	t.UseOf(p).eachDrawn(func(contract, _ string, _ uint64) {
+	t.UseOf(p).eachUsedLine(func(contract, _ string, _ uint64) {
 		found = found || t.ContractNamed(contract).HasEnded(t.Now)
 	})
 	return found
@@ -413,7 +413,7 @@ func (s *State) SettleStock(p *Pool, done *fsmpb.Expired) {
 		if s.usesEndedContract(p) && s.Follows(rules.IsolatedSeatsBlockNothing) {
 			// The remaining leases are withdrawn. Their seats are freed when their home nodes, which could extend them
 			// during a network partition, confirm the end. Nothing is left to do until the next contract begins.
-			p = s.setStockDue(p, s.nextStart(p))
+			p = s.setStockDue(p, s.nextContractStartMs(p))
 		}
 	}
 	s.CheckQueuesAround(p)
@@ -432,21 +432,21 @@ func (s *State) leaveEndedContracts(p *Pool, occ occupant, ended func(*contracts
 	if occ.holding != nil {
 		// Ending another holding of the same key may have changed this one.
 		holding, open := s.HoldingTable.Get(occ.holding.rowKey())
-		if !open || !slices.ContainsFunc(s.contractsOf(p, holding.Held.Charge), ended) {
+		if !open || !slices.ContainsFunc(s.contractsOfCharge(p, holding.Held.Charge), ended) {
 			return
 		}
 		occ.holding = holding
 		occ.held = holding.Held
 	}
 	if s.isMovable(occ) {
-		if moved := s.moveSeats(p, occ, ended, overdraftSeats); moved {
+		if moved := s.tryMoveOccupant(p, occ, ended, overdraftTier); moved {
 			done.Moved++
 			return
 		}
 	}
 	switch {
 	case occ.lease != nil:
-		s.recallLease(p, occ.lease, done)
+		s.endOrWithdrawLease(p, occ.lease, done)
 	case occ.holding != nil && s.Follows(rules.SharedSeatsAwaitHomeNodes):
 		s.recallSessions(p, occ.holding.Key(), done)
 	case occ.holding != nil:
@@ -463,10 +463,10 @@ func (s *State) leaveEndedContracts(p *Pool, occ occupant, ended func(*contracts
 // continue.
 func (s *State) recallSessions(p *Pool, key string, done *fsmpb.Expired) {
 	room := s.sessionsThatCanStay(p, key)
-	running := slices.DeleteFunc(s.sessions(key, math.MaxInt), (*Lease).Withdrawn)
+	running := slices.DeleteFunc(s.sessionsOf(key, math.MaxInt), (*Lease).Withdrawn)
 	kept := min(room, uint64(len(running)))
 	for _, l := range running[kept:] {
-		s.recallLease(p, l, done)
+		s.endOrWithdrawLease(p, l, done)
 	}
 	const notLapsed = false // the remaining sessions run under a contract that continues
 	s.chooseSeatsOfNewestHolding(p, key, notLapsed)
@@ -491,10 +491,11 @@ func (t *Tables) sessionsThatCanStay(p *Pool, key string) (sessions uint64) {
 // HoldingLapsed reports whether a holding has seats of a contract that has ended.
 func (t *Tables) HoldingLapsed(p *Pool, x *Holding) bool {
 	ended := func(c *contracts.Contract) bool { return c.HasEnded(t.Now) }
-	return slices.ContainsFunc(t.contractsOf(p, x.Held.Charge), ended)
+	return slices.ContainsFunc(t.contractsOfCharge(p, x.Held.Charge), ended)
 }
 
-// chooseSeatsOfNewestHolding chooses the seats of a key's newest holding, by swapping seats with an older holding if necessary:
+// chooseSeatsOfNewestHolding chooses the seats of a key's newest holding, by swapping seats with an older holding if
+// necessary:
 //
 //   - If wantLapsed is true, it gets seats of an ended contract. Only the newest holding can close, so these seats are
 //     then freed first.
@@ -535,9 +536,9 @@ func (s *State) closeHolding(p *Pool, occ occupant, done *fsmpb.Expired) {
 	}
 }
 
-// aboutToMove returns how much of a contract line a pool still charges to contracts that have ended. The programs
+// amountAboutToMove returns how much of a contract line a pool still charges to contracts that have ended. The programs
 // with those seats come before new requests.
-func (t *Tables) aboutToMove(p *Pool, line string) (n uint64) {
+func (t *Tables) amountAboutToMove(p *Pool, line string) (n uint64) {
 	if len(p.MoreContracts) == 0 {
 		return 0
 	}
@@ -547,7 +548,7 @@ func (t *Tables) aboutToMove(p *Pool, line string) (n uint64) {
 		}
 		// Seats that SettleStock has left behind will never move. Only earlier rules count them.
 		if t.awaitsSettleStock(p, c) || !t.Follows(rules.IsolatedSeatsBlockNothing) {
-			n += t.UseOf(p).drawnBy(c.Key(), line)
+			n += t.UseOf(p).usedOfLine(c.Key(), line)
 		}
 	}
 	return n

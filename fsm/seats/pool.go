@@ -62,8 +62,8 @@ type Pool struct {
 	Oversized bool
 	// privateGroups are the groups that the pool's customer has named, sorted (rule M3).
 	privateGroups []string
-	// names is derived from the definition when the pool is stored.
-	names poolNames
+	// lookup is derived from the definition when the pool is stored.
+	lookup poolLookup
 	store.Hashed
 }
 
@@ -184,7 +184,7 @@ func (s *State) definePool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) (serveQueues fu
 // any seats that it has freed. old is nil for a new pool.
 func (s *State) serveQueuesAfterDefinition(old, next *Pool, changed *fsmpb.PoolChanged) {
 	s.DropImpossibleTickets(next, changed)
-	for _, p := range s.sharedQueues(next) {
+	for _, p := range s.competingPoolsWithQueue(next) {
 		// The pool may now promise more seats, which leaves fewer for the shared pools.
 		s.DropImpossibleTickets(p, changed)
 	}
@@ -203,18 +203,17 @@ func (s *State) storeCheckedPool(old, next *Pool, changed *fsmpb.PoolChanged) {
 	s.ReplacePool(old, next)
 	// Move the seats in use out of the contracts that the pool has given up. This can't fail, because
 	// checkAndAssignStock has already tried it on a copy of the state.
-	_ = s.leaveContracts(old, next)
-	s.markPooled(next)
+	_ = s.leaveDroppedContracts(old, next)
+	s.noteContractsHavePool(next)
 	if old != nil {
-		s.markNeighbours(old)
+		s.markPoolsForResize(old)
 	}
 	if next.GetFollow() {
 		s.MarkFollowers(FollowMark{Contract: next.Contract})
 	}
 }
 
-// markPooled records in each of a pool's contracts that it has had a pool.
-func (s *State) markPooled(p *Pool) {
+func (s *State) noteContractsHavePool(p *Pool) {
 	for _, c := range s.ContractsOfPool(p) {
 		isFromVendor := c.Own == nil
 		if !c.Pooled && isFromVendor && s.Follows(rules.CustomersHaveRecords) {
@@ -225,9 +224,8 @@ func (s *State) markPooled(p *Pool) {
 	}
 }
 
-// moveUse moves the seats of a pool without a stock from its old contract to its new one. A draw holds a contract's
-// counts for one product.
-func (s *State) moveUse(from string, p *Pool) {
+// moveUseToNewContract moves the seats of a pool without a stock from its old contract to its new one.
+func (s *State) moveUseToNewContract(from string, p *Pool) {
 	for _, counts := range s.UseOf(p).Products {
 		source := store.Edit(s.ContractDraw(from, counts.Product))
 		target := store.Edit(s.ContractDraw(p.Contract, counts.Product))
@@ -235,8 +233,8 @@ func (s *State) moveUse(from string, p *Pool) {
 		target.Used += counts.Used
 		source.standby -= counts.standby
 		target.standby += counts.standby
-		s.setDraw(from, counts.Product, source)
-		s.setDraw(p.Contract, counts.Product, target)
+		s.setLineUse(from, counts.Product, source)
+		s.setLineUse(p.Contract, counts.Product, target)
 		// Record the change in the monthly usage statistics.
 		targetUseBefore := target.inUse() - counts.InUse()
 		s.meterUse(p.Contract, counts.Product, targetUseBefore)
@@ -249,7 +247,7 @@ func (s *State) moveUse(from string, p *Pool) {
 
 // ActivatePool activates or deactivates a pool (rule P6).
 func (s *State) ActivatePool(cmd *fsmpb.ActivatePool) (fsmpb.Result, *fsmpb.Refusal) {
-	p, refusal := s.pool(cmd.Pool)
+	p, refusal := s.findPool(cmd.Pool)
 	if refusal != nil {
 		return nil, refusal
 	}
@@ -261,27 +259,27 @@ func (s *State) ActivatePool(cmd *fsmpb.ActivatePool) (fsmpb.Result, *fsmpb.Refu
 		if !p.Active {
 			s.withdrawOffers(p, changed)
 		}
-		s.markHolding(p, nil) // recheck which tickets may share a seat that is already in use
+		s.markInvitationsStale(p, nil)
 		s.WakeContracts(p.Contracts()...)
 	}
 	return s.poolResult(p, changed), nil
 }
 
-// sharedQueues returns the other pools of the same contracts that have waiting tickets, and can use
+// competingPoolsWithQueue returns the other pools of the same contracts that have waiting tickets, and can use
 // seats that nobody promises.
-func (t *Tables) sharedQueues(changed *Pool) (list []*Pool) {
+func (t *Tables) competingPoolsWithQueue(changed *Pool) (list []*Pool) {
 	unaffected := func(p *Pool) bool {
 		usesUnpromisedSeats := p.Shared || p.Stock != nil
 		return p.ID == changed.ID || !usesUnpromisedSeats
 	}
 	for _, key := range changed.Contracts() {
-		list = append(list, slices.DeleteFunc(t.queuesOf(key), unaffected)...)
+		list = append(list, slices.DeleteFunc(t.poolsWithQueue(key), unaffected)...)
 	}
 	return list
 }
 
-// reportID counts an id, and also lists it until the list has base.NamedAtOnce entries.
-func reportID(list *[]uint64, total *uint64, id uint64) {
+// countAndListID counts an id, and also lists it until the list has base.NamedAtOnce entries.
+func countAndListID(list *[]uint64, total *uint64, id uint64) {
 	*total++
 	if *total <= base.NamedAtOnce {
 		*list = append(*list, id)
@@ -304,10 +302,10 @@ func (s *State) DropImpossibleTickets(p *Pool, changed *fsmpb.PoolChanged) {
 		}
 		ended := s.rejectTicket(p, ticket, causeImpossible)
 		if ended {
-			reportID(&changed.Tickets, &changed.TicketsTotal, ticket.ID)
+			countAndListID(&changed.Tickets, &changed.TicketsTotal, ticket.ID)
 		}
 	}
-	s.markHolding(p, nil) // recheck which tickets may share a seat that is already in use
+	s.markInvitationsStale(p, nil)
 }
 
 // FindExcludedHolders lists the users who hold seats but could not check them out again. They keep those
@@ -325,7 +323,7 @@ func (s *State) FindExcludedHolders(p *Pool, changed *fsmpb.PoolChanged) {
 		if stillAllowed {
 			continue
 		}
-		reportID(&changed.Leases, &changed.LeasesTotal, l.ID)
+		countAndListID(&changed.Leases, &changed.LeasesTotal, l.ID)
 		if l.User == previousUser {
 			continue
 		}
@@ -339,12 +337,12 @@ func (s *State) FindExcludedHolders(p *Pool, changed *fsmpb.PoolChanged) {
 
 func (s *State) poolResult(p *Pool, changed *fsmpb.PoolChanged) fsmpb.Result {
 	changed.Pool = p.Proto()
-	changed.Use = s.poolUse(p)
+	changed.Use = s.poolUseProto(p)
 	return &fsmpb.Outcome_Pool{Pool: changed}
 }
 
-// pool looks up a pool by name. A pool that is being deleted is not found.
-func (t *Tables) pool(name string) (*Pool, *fsmpb.Refusal) {
+// findPool looks up a pool by name. A pool that is being deleted is not found.
+func (t *Tables) findPool(name string) (*Pool, *fsmpb.Refusal) {
 	if p, ok := t.PoolTable.Get(name); ok && !p.Deleting {
 		return p, nil
 	}
@@ -355,7 +353,7 @@ func (t *Tables) pool(name string) (*Pool, *fsmpb.Refusal) {
 	return nil, refusals.New(refusals.PoolNotFound, "pool", name)
 }
 
-func (t *Tables) poolUse(p *Pool) *fsmpb.PoolUse {
+func (t *Tables) poolUseProto(p *Pool) *fsmpb.PoolUse {
 	total := t.UseOf(p)
 	out := &fsmpb.PoolUse{Used: total.InUse(), Offered: total.Offered, Waiting: total.Waiting}
 	for _, product := range p.Products {

@@ -28,8 +28,8 @@ const maxBatchBytes = 512 << 10
 // poolBatch has the pools that one command has defined, and whose queues it has yet to serve.
 type poolBatch struct {
 	outcomes []*fsmpb.Outcome
-	// serve has, for each outcome, the function that adjusts the queues to the new definition.
-	serve []func()
+	// serveQueues has, for each outcome, the function that adjusts the queues to the new definition.
+	serveQueues []func()
 }
 
 // add defines one pool, and records the changes in an outcome of its own. define is a function such as definePool: it
@@ -41,7 +41,7 @@ func (b *poolBatch) add(
 	before := s.PoolVersion(put.Pool.Name)
 	s.Recorder.SwitchTo(item) // changes to leases and tickets are now recorded in item
 	serveQueues := define(item, put)
-	b.serve = append(b.serve, serveQueues)
+	b.serveQueues = append(b.serveQueues, serveQueues)
 	b.outcomes = append(b.outcomes, item)
 	if before != nil {
 		item.Before, item.After = store.Difference(before, s.PoolVersion(put.Pool.Name))
@@ -49,9 +49,9 @@ func (b *poolBatch) add(
 	return item.Refusal
 }
 
-// allOrNone defines several pools, or changes nothing. Whether a pool may grow depends on the changes before it, so
-// defineAll first runs on a copy of the state.
-func (s *State) allOrNone(defineAll func(*State, *poolBatch) *fsmpb.Refusal) (fsmpb.Result, *fsmpb.Refusal) {
+// defineAllOrNone defines several pools, or changes nothing. Whether a pool may grow depends on the changes before it,
+// so defineAll first runs on a copy of the state.
+func (s *State) defineAllOrNone(defineAll func(*State, *poolBatch) *fsmpb.Refusal) (fsmpb.Result, *fsmpb.Refusal) {
 	trial := s.fork()
 	*trial.Current = *s.Current // the copy runs the same command
 	if refusal := defineAll(trial, new(poolBatch)); refusal != nil {
@@ -75,7 +75,7 @@ func (s *State) allOrNone(defineAll func(*State, *poolBatch) *fsmpb.Refusal) (fs
 func (b *poolBatch) serveAllQueues(s *State) {
 	for i, item := range b.outcomes {
 		s.Recorder.SwitchTo(item)
-		b.serve[i]()
+		b.serveQueues[i]()
 	}
 	s.ServeQueues()
 }
@@ -100,7 +100,7 @@ func (s *State) PutPools(cmd *fsmpb.PutPools) (fsmpb.Result, *fsmpb.Refusal) {
 		byFlexibility := cmp.Compare(poolFlexibility(a.Pool), poolFlexibility(b.Pool))
 		return cmp.Or(byFlexibility, cmp.Compare(a.Pool.Name, b.Pool.Name))
 	})
-	return s.allOrNone(func(s *State, b *poolBatch) *fsmpb.Refusal { return s.defineTogether(b, puts) })
+	return s.defineAllOrNone(func(s *State, b *poolBatch) *fsmpb.Refusal { return s.defineTogether(b, puts) })
 }
 
 // poolFlexibility ranks a definition by the number of contracts that can supply its seats. A pool that accepts any size

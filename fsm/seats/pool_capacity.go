@@ -33,11 +33,11 @@ type lineSupply struct {
 	line string
 	// free counts the seats that the pool could still take.
 	free uint64
-	// current is free plus the seats in use. maximum is the supply if other pools used nothing.
-	current, maximum uint64
-	// lineCurrent and lineMaximum are like current and maximum, but for the whole line. In the example above, the
-	// solver's maximum is 12, and its lineMaximum is 30 (rule U2).
-	lineCurrent, lineMaximum uint64
+	// currentCapacity is free plus the seats in use. maxCapacity is the supply if other pools used nothing.
+	currentCapacity, maxCapacity uint64
+	// currentLineCapacity and maxLineCapacity are the same, but for the whole line. In the example above, the solver's
+	// maxCapacity is 12, and its maxLineCapacity is 30 (rule U2).
+	currentLineCapacity, maxLineCapacity uint64
 	// granted is the total of the contracts, and openToPool is the part that isn't promised to other pools.
 	granted, openToPool uint64
 	// overdrawn is true if every one of the contracts has more seats in use than it grants (rule C4).
@@ -56,13 +56,13 @@ func (t *Tables) lineSupplyOf(p *Pool, product string) lineSupply {
 		allPools := t.ContractDraw(key, supply.line)
 		granted := t.contractQuantity(key, supply.line)
 		supply.granted += granted
-		supply.free += src.free[overdraftSeats] // all free seats, including the overdraft
-		supply.maximum += src.capacity
+		supply.free += src.free[overdraftTier] // all free seats, including the overdraft
+		supply.maxCapacity += src.capacity
 
 		// Count the whole line, without the limit of the product's own quantity.
 		const unitCost = 1
 		freeOfLine += src.freeInLine
-		supply.lineMaximum += t.newSource(p, src.Contract, supply.line, unitCost).capacity
+		supply.maxLineCapacity += t.newSource(p, src.Contract, supply.line, unitCost).capacity
 
 		promisedToNobody := contracts.Excess(granted, allPools.promised)
 		promisedToPool := p.PromiseIn(key, supply.line)
@@ -71,8 +71,8 @@ func (t *Tables) lineSupplyOf(p *Pool, product string) lineSupply {
 		lineOverdrawn := allPools.inUse() > granted
 		supply.overdrawn = supply.overdrawn && (lineOverdrawn || t.exceedsOwnQuantity(key, product))
 	}
-	supply.current = min(used+supply.free, supply.maximum)
-	supply.lineCurrent = min(used+freeOfLine, supply.lineMaximum)
+	supply.currentCapacity = min(used+supply.free, supply.maxCapacity)
+	supply.currentLineCapacity = min(used+freeOfLine, supply.maxLineCapacity)
 	return supply
 }
 
@@ -96,19 +96,19 @@ func (t *Tables) exceedsOwnQuantity(contract, product string) bool {
 
 // lineOf returns the line to which a pool charges a product's seats.
 func (t *Tables) lineOf(p *Pool, product string) string {
-	return cmp.Or(t.contractFor(p, product).Doc.Terms[product].Uses, product)
+	return cmp.Or(t.definingContract(p, product).Doc.Terms[product].Uses, product)
 }
 
 // limitedBy says what keeps the pool from having more.
 func (x lineSupply) limitedBy() refusals.NoneFree {
 	switch {
-	case x.current < x.maximum:
+	case x.currentCapacity < x.maxCapacity:
 		// Other pools are using seats that this one could have.
 		return refusals.NoneOtherPools
-	case x.maximum < x.lineMaximum, x.maximum == x.granted:
+	case x.maxCapacity < x.maxLineCapacity, x.maxCapacity == x.granted:
 		// The pool can have the product's whole quantity, or the whole line. The contracts grant no more.
 		return refusals.NoneNotGranted
-	case x.maximum < x.openToPool:
+	case x.maxCapacity < x.openToPool:
 		// The contracts have more seats, but the quota of the pool's site doesn't allow them.
 		return refusals.NoneShare
 	}
@@ -133,8 +133,7 @@ func (t *Tables) capacities(p *Pool, free []Free) (total Capacity, products []Ca
 			products = append(products, Capacity{LimitedBy: free[i].Why})
 			continue
 		}
-		if free[i].closed {
-			// The pool would deny every request for this product.
+		if free[i].deniesAll {
 			products = append(products, Capacity{LimitedBy: free[i].Why})
 			total.LimitedBy = cmp.Or(total.LimitedBy, free[i].Why)
 			continue
@@ -165,7 +164,7 @@ type capacityByLine struct {
 func (c *capacityByLine) add(capacity Capacity, supply lineSupply) {
 	c.wanted = c.wanted.Plus(base.Quantities{{Name: supply.line, N: capacity.N}})
 	// An earlier product may have counted the same line, so add only the part that is missing.
-	uncounted := contracts.Excess(supply.lineCurrent, c.supplied.Get(supply.line))
+	uncounted := contracts.Excess(supply.currentLineCapacity, c.supplied.Get(supply.line))
 	c.supplied = c.supplied.Plus(base.Quantities{{Name: supply.line, N: uncounted}})
 }
 
@@ -184,8 +183,8 @@ func (t *Tables) capacityOfProduct(p *Pool, product *fsmpb.PoolProduct, supply l
 		// The cap doesn't apply to users who check out from the monitored server.
 		capacity.N = p.Size
 	}
-	if supply.current < capacity.N {
-		capacity = Capacity{N: supply.current, LimitedBy: supply.limitedBy()}
+	if supply.currentCapacity < capacity.N {
+		capacity = Capacity{N: supply.currentCapacity, LimitedBy: supply.limitedBy()}
 	}
 	if size := t.sizeInService(p); size < capacity.N {
 		capacity = Capacity{N: size, LimitedBy: refusals.NoneInService}

@@ -55,22 +55,22 @@ func (s *State) checkAndAssignSupply(c *contracts.Contract, old, next *Pool) *fs
 	case old != nil && contracts.VendorOf(old.Contract) != c.Vendor:
 		// Another vendor's products are different ones, even if their names are the same (rule V2).
 		return refusals.New(refusals.VendorDiffers, "pool", old.Name, "contract", c.Key())
-	case old != nil && (old.Stock != nil || s.changesValues(old, c)):
+	case old != nil && (old.Stock != nil || s.moveChangesCustomValues(old, c)):
 		// Seats in use may have to move one by one, for example to get the new contract's custom values.
 		return s.checkAndAssignStock(old, next)
 	case s.NeedsStock(old, next):
 		return s.checkAndAssignStock(old, next)
 	case old != nil && old.Contract != next.Contract:
-		return cmp.Or(s.moveRefusal(c, old, next), s.poolQuotaRefusal(old, next))
+		return cmp.Or(s.contractSwitchRefusal(c, old, next), s.poolQuotaRefusal(old, next))
 	case old == nil && c.HasEnded(s.Now):
 		return c.EndedRefusal()
 	}
 	return cmp.Or(s.promiseRefusal(c, old, next), s.poolQuotaRefusal(old, next))
 }
 
-// moveRefusal checks that another contract can take over a pool with all its seats in use, so that
+// contractSwitchRefusal checks that another contract can take over a pool with all its seats in use, so that
 // nobody loses a seat (rule P1).
-func (s *State) moveRefusal(to *contracts.Contract, old, next *Pool) *fsmpb.Refusal {
+func (s *State) contractSwitchRefusal(to *contracts.Contract, old, next *Pool) *fsmpb.Refusal {
 	if s.Meta.Rules == 0 {
 		// Under the original rules, a pool can't change its contract.
 		return refusals.New(refusals.PoolExists, "pool", old.Name, "contract", old.Contract)

@@ -16,7 +16,7 @@ import (
 // DeletePool removes a pool. It needs Force if the pool has leases or tickets. It ends up to
 // base.NamedAtOnce of them at once, and later Expire commands end the rest.
 func (s *State) DeletePool(cmd *fsmpb.DeletePool) (fsmpb.Result, *fsmpb.Refusal) {
-	p, refusal := s.pool(cmd.Pool)
+	p, refusal := s.findPool(cmd.Pool)
 	if refusal != nil {
 		return nil, refusal
 	}
@@ -76,7 +76,7 @@ func (s *State) DrainPool(p *Pool, done *fsmpb.Expired, limit int) (withdrawn []
 		}
 	}
 	s.WakeContracts(p.Contracts()...)
-	s.dropOwnContract(p) // a pool of shared resources has its own contract, which is removed with the pool
+	s.dropBuiltInContract(p) // a pool of shared resources has its own contract, which is removed with the pool
 	return withdrawn
 }
 
@@ -109,7 +109,7 @@ func (s *State) drainPoolLeases(p *Pool, done *fsmpb.Expired, limit int) (withdr
 		if l.isDrained(p) {
 			continue
 		}
-		freed := s.recallLease(p, l, done)
+		freed := s.endOrWithdrawLease(p, l, done)
 		if !freed && l.Standby() == nil {
 			withdrawn = append(withdrawn, l.ID)
 		}
@@ -121,7 +121,7 @@ func (s *State) drainPoolLeases(p *Pool, done *fsmpb.Expired, limit int) (withdr
 func (s *State) removeDrainedPool(p *Pool) {
 	s.MarkContractsChanged(p.Contracts()...)
 	s.unindexPool(p)
-	s.markNeighbours(p)
+	s.markPoolsForResize(p)
 	s.retirePoolName(p)
 	s.PoolTable.Delete(&s.Checksum, p.Name)
 	s.PoolUses.Delete(p.ID)
@@ -136,9 +136,9 @@ func (s *State) DrainFully(p *Pool, changed *fsmpb.PoolChanged) {
 	done := new(fsmpb.Expired)
 	withdrawn := s.DrainPool(p, done, math.MaxInt)
 	for _, id := range append(done.Leases, withdrawn...) {
-		reportID(&changed.Leases, &changed.LeasesTotal, id)
+		countAndListID(&changed.Leases, &changed.LeasesTotal, id)
 	}
 	for _, id := range append(done.Offers, done.Tickets...) {
-		reportID(&changed.Tickets, &changed.TicketsTotal, id)
+		countAndListID(&changed.Tickets, &changed.TicketsTotal, id)
 	}
 }

@@ -19,7 +19,7 @@ import (
 // which contracts and products the pool has.
 //
 // Throughout, old is the stored pool, or nil if there is none, and next is the pool that will replace it. A line is one
-// product of a contract, and the seats that a pool has in use are "drawn" from lines.
+// product of a contract.
 
 // FollowedSize returns how many seats the contracts of next grant the pool, and how many seats are still in use beyond
 // what their lines grant. The pool's size must include both. For example, if product A has expired with 3 seats in use,
@@ -27,7 +27,7 @@ import (
 func (t *Tables) FollowedSize(old, next *Pool) (granted, excess uint64) {
 	current, upcoming := t.seatsAvailableToFollower(old, next)
 	if old != nil {
-		inUse := t.UseOf(old).allDrawn()
+		inUse := t.UseOf(old).usedByLine()
 		excess = inUse.Above(current).Sum()
 	}
 	granted = current.Sum()
@@ -42,7 +42,7 @@ func (t *Tables) FollowedSize(old, next *Pool) (granted, excess uint64) {
 // started, by line. upcoming is the total of the contracts that start later.
 func (t *Tables) seatsAvailableToFollower(old, next *Pool) (current base.Quantities, upcoming uint64) {
 	for _, lineDemand := range t.demands(next) {
-		lineDemand.wants = signed.MaxQuantity // ask for all that the contracts have, whatever the pool's size
+		lineDemand.wanted = signed.MaxQuantity // ask for all that the contracts have, whatever the pool's size
 		for _, c := range lineDemand.contracts {
 			available := t.availableFor(old, next, c, lineDemand)
 			if t.Now.WallMs < c.StartMs() {
@@ -66,7 +66,7 @@ func (p *Pool) countsProductsApart() bool {
 func (t *Tables) productCapacity(p *Pool, product string) (capacity, left uint64) {
 	buffer := make(sources, 0, 1)
 	for _, contract := range t.sourcesFor(p, &fsmpb.Checkout{Product: product}, buffer) {
-		used := t.UseOf(p).drawnBy(contract.Key(), product)
+		used := t.UseOf(p).usedOfLine(contract.Key(), product)
 		capacity += contract.capacity
 		left += contract.capacity - min(used, contract.capacity)
 	}
@@ -84,7 +84,7 @@ func (t *Tables) withFollowedSize(given *fsmpb.Pool) *fsmpb.Pool {
 	old, exists := t.PoolTable.Get(given.Name)
 	next.Size = 1 // the smallest valid size
 	if t.namesUnknownContract(next) {
-		return next.Pool // poolRefusal rejects the definition later, and names the contract
+		return next.Pool // checkAndCompletePool rejects the definition later, and names the contract
 	}
 	if exists && old.GetFollow() {
 		t.mergeStoredFollower(old, next)
@@ -94,7 +94,6 @@ func (t *Tables) withFollowedSize(given *fsmpb.Pool) *fsmpb.Pool {
 	return next.Pool
 }
 
-// namesUnknownContract reports whether one of a pool's contracts doesn't exist.
 func (t *Tables) namesUnknownContract(p *Pool) bool {
 	return slices.Contains(t.ContractsOfPool(p), nil)
 }
@@ -157,7 +156,7 @@ func (t *Tables) Serves(p *Pool, c *contracts.Contract, product string) bool {
 
 // UsesContract reports whether any seats of a pool are charged to a contract.
 func (t *Tables) UsesContract(p *Pool, key string) (found bool) {
-	t.UseOf(p).eachDrawn(func(contract, _ string, _ uint64) { found = found || contract == key })
+	t.UseOf(p).eachUsedLine(func(contract, _ string, _ uint64) { found = found || contract == key })
 	return found
 }
 
@@ -177,13 +176,13 @@ func (s *State) Redefine(old, next *Pool) {
 		next.Stock = stock
 	}
 	s.ReplacePool(old, next)
-	s.markPooled(next)
+	s.noteContractsHavePool(next)
 }
 
 // CheckQueuesAround is called after a pool has changed. It drops the tickets that can now never be served, in that pool
 // and in the pools that share its contracts.
 func (s *State) CheckQueuesAround(p *Pool) {
-	for _, pool := range append(s.sharedQueues(p), p) {
+	for _, pool := range append(s.competingPoolsWithQueue(p), p) {
 		s.DropImpossibleTickets(pool, new(fsmpb.PoolChanged))
 	}
 }
@@ -207,9 +206,9 @@ func (s *State) MarkFollowers(m FollowMark) {
 	}
 }
 
-// markNeighbours schedules an update of the pools that follow the contracts of a changed pool, because they get any
+// markPoolsForResize schedules an update of the pools that follow the contracts of a changed pool, because they get any
 // seats that are no longer allocated to it. Shared pools have no allocation, so they neither give nor get seats.
-func (s *State) markNeighbours(changed *Pool) {
+func (s *State) markPoolsForResize(changed *Pool) {
 	if changed.Shared {
 		return
 	}

@@ -12,7 +12,7 @@ import (
 
 // This file keeps the derived data in step with the definitions of pools. An unshared pool "promises" seats, which its
 // contracts set aside for it. A pool with several contracts or with units has a stock, which divides its size among
-// them. A line is a product as a contract lists it, and a Draw holds the counts of one line over all pools.
+// them. A line is a product as a contract lists it.
 //
 // When a definition changes, the old one is taken out of all counts, and the new one is added. The same functions do
 // both: their parameter sign is 1 to add a pool, and -1 to take it out.
@@ -32,13 +32,13 @@ func (s *State) ReplacePool(old, next *Pool) {
 	if firstContractChanged && hasStock {
 		// A lease that doesn't record its contract counts against the pool's first contract. Record the old contract in
 		// those leases, so that they don't pass to the new one.
-		s.chargeAll(old)
+		s.chargeAllToFirstContract(old)
 	}
 	s.SetPool(next)
 	s.indexPool(next)
 	if firstContractChanged && !hasStock {
 		// The pool has only one contract, so all its seats in use move to the new one.
-		s.moveUse(old.Contract, next)
+		s.moveUseToNewContract(old.Contract, next)
 	}
 	// If the pool's limits for users or groups have changed, the seats in use must be counted against the new limits.
 	// Earlier rules didn't recount the limits of a pool with a stock, and old logs must replay unchanged.
@@ -50,7 +50,7 @@ func (s *State) ReplacePool(old, next *Pool) {
 
 // SetPool stores a pool without reindexing it. Use ReplacePool if the definition has changed.
 func (s *State) SetPool(p *Pool) {
-	p.names = namesOfPool(p.Pool)
+	p.lookup = newPoolLookup(p.Pool)
 	s.MarkContractsChanged(p.Contracts()...)
 	s.PoolTable.Set(&s.Checksum, p.Name, p)
 	// The pool's usage counts point to the pool, so they need the new pointer.
@@ -72,7 +72,7 @@ func (t *Tables) indexPool(p *Pool) {
 	}
 	t.indexProducts(store.Add, p)
 	t.countPool(p, 1)
-	t.indexRules(store.Add, p)
+	t.indexAccessRules(store.Add, p)
 	t.reassignLanes(p) // decides again which reservation each queued request may use
 	t.UpdateEndingPools(p)
 }
@@ -86,13 +86,13 @@ func (t *Tables) unindexPool(p *Pool) {
 	t.EndingPools.Delete(p.Name)
 	t.indexProducts(store.Remove, p)
 	t.countPool(p, -1)
-	t.indexRules(store.Remove, p)
+	t.indexAccessRules(store.Remove, p)
 }
 
 // countPool adds a pool to the counts that depend on its definition if sign is 1, and takes it out if sign is -1.
 func (t *Tables) countPool(p *Pool, sign int64) {
-	t.countUnusedReservedSeats(p, sign)
-	t.countPoolInDraws(p, sign)
+	t.countFreeReservedSeats(p, sign)
+	t.countPoolInContracts(p, sign)
 	t.countPoolQueues(p, sign)
 	if dueMs := p.Stock.GetDueMs(); dueMs != 0 {
 		nextStockChange := base.Deadline{Ms: dueMs, Kind: base.StockChanges, Name: p.Name}
@@ -100,44 +100,44 @@ func (t *Tables) countPool(p *Pool, sign int64) {
 	}
 }
 
-// countUnusedReservedSeats counts the reserved seats that are free, for each product and for the whole pool.
+// countFreeReservedSeats counts the reserved seats that are free, for each product and for the whole pool.
 //
 //nolint:gosec // G115: a quantity, or a sum of them, is far below 2^63
-func (t *Tables) countUnusedReservedSeats(p *Pool, sign int64) {
+func (t *Tables) countFreeReservedSeats(p *Pool, sign int64) {
 	for _, product := range p.Products {
 		poolUse, productUse := t.UseOf(p).edit(product.Name)
-		unused := p.unusedSeats(product, productUse.reservedInUse)
+		unused := p.freeReservedSeats(product, productUse.reservedInUse)
 		// The product's count is simply set, whereas the pool's count is the sum over its products.
 		if sign < 0 {
-			productUse.unused = 0
+			productUse.freeReserved = 0
 		} else {
-			productUse.unused = unused
+			productUse.freeReserved = unused
 		}
-		store.AddSigned(&poolUse.unused, sign*int64(unused))
+		store.AddSigned(&poolUse.freeReserved, sign*int64(unused))
 		t.setUse(poolUse, productUse)
 	}
 }
 
-// countPoolInDraws updates three counts in each line of a pool's contracts: the number of pools that have a stock, the
-// promised seats, and the seats that are in use beyond a promise.
+// countPoolInContracts updates three counts in each line of a pool's contracts: the number of pools that have a stock,
+// the promised seats, and the seats that are in use beyond a promise.
 //
 //nolint:gosec // G115: a quantity, or a sum of them, is far below 2^63
-func (t *Tables) countPoolInDraws(p *Pool, sign int64) {
+func (t *Tables) countPoolInContracts(p *Pool, sign int64) {
 	for key, allotted := range p.allotments {
-		draw := store.Edit(t.ContractDraw(key.contract, key.line))
+		lineUse := store.Edit(t.ContractDraw(key.contract, key.line))
 		if p.Stock != nil {
-			store.AddSigned(&draw.stocks, sign)
+			store.AddSigned(&lineUse.poolsWithStock, sign)
 		}
 		if !p.Shared {
-			store.AddSigned(&draw.promised, sign*int64(allotted))
+			store.AddSigned(&lineUse.promised, sign*int64(allotted))
 		}
-		t.setDraw(key.contract, key.line, draw)
+		t.setLineUse(key.contract, key.line, lineUse)
 	}
-	t.UseOf(p).eachDrawn(func(contract, line string, used uint64) {
-		draw := store.Edit(t.ContractDraw(contract, line))
+	t.UseOf(p).eachUsedLine(func(contract, line string, used uint64) {
+		lineUse := store.Edit(t.ContractDraw(contract, line))
 		unpromised := contracts.Excess(used, p.PromiseIn(contract, line))
-		store.AddSigned(draw.beyondPromise(p), sign*int64(unpromised))
-		t.setDraw(contract, line, draw)
+		store.AddSigned(lineUse.beyondPromiseCounter(p), sign*int64(unpromised))
+		t.setLineUse(contract, line, lineUse)
 	})
 }
 

@@ -24,7 +24,7 @@ const MaxMoves = 100
 // poolShift holds the seats that a pool gains and loses in one MoveSeats.
 type poolShift struct {
 	*Pool
-	gains, loses uint64
+	gained, lost uint64
 }
 
 // MoveSeats changes all the pools that a command names, or none (rule P10). The result has an
@@ -34,7 +34,7 @@ func (s *State) MoveSeats(cmd *fsmpb.MoveSeats) (fsmpb.Result, *fsmpb.Refusal) {
 	if refusal != nil {
 		return nil, refusal
 	}
-	return s.allOrNone(func(s *State, batch *poolBatch) *fsmpb.Refusal {
+	return s.defineAllOrNone(func(s *State, batch *poolBatch) *fsmpb.Refusal {
 		for _, put := range puts {
 			if refusal := batch.add(s, put, s.definePool); refusal != nil {
 				return refusal
@@ -58,11 +58,11 @@ func (t *Tables) planMoves(cmd *fsmpb.MoveSeats) ([]*fsmpb.PutPool, *fsmpb.Refus
 	}
 	var shrinking, growing []*fsmpb.PutPool
 	for _, shift := range shifts {
-		spec, refusal := shift.definition(cmd.Product)
+		spec, refusal := shift.newDefinition(cmd.Product)
 		switch {
 		case refusal != nil:
 			return nil, refusal
-		case shift.loses > shift.gains:
+		case shift.lost > shift.gained:
 			shrinking = append(shrinking, &fsmpb.PutPool{Pool: spec})
 		default:
 			growing = append(growing, &fsmpb.PutPool{Pool: spec})
@@ -88,9 +88,9 @@ func (t *Tables) sumMovesByPool(moves []*fsmpb.SeatMove) ([]*poolShift, *fsmpb.R
 			return nil, refusal
 		}
 		if from != nil {
-			shiftOf(from).loses += m.Seats
+			shiftOf(from).lost += m.Seats
 		}
-		shiftOf(to).gains += m.Seats
+		shiftOf(to).gained += m.Seats
 	}
 	return shifts, nil
 }
@@ -122,25 +122,25 @@ func (t *Tables) poolsOfMove(m *fsmpb.SeatMove) (from, to *Pool, refusal *fsmpb.
 
 // poolAtRevision returns a pool if it has the expected revision (rule E4). 0 accepts any.
 func (t *Tables) poolAtRevision(name string, expected uint64) (*Pool, *fsmpb.Refusal) {
-	p, refusal := t.pool(name)
+	p, refusal := t.findPool(name)
 	if refusal == nil && expected != 0 && expected != p.Revision {
 		refusal = refusals.New(refusals.PoolChanged, "pool", name, "revision", p.Revision, "expected", expected)
 	}
 	return p, refusal
 }
 
-// definition returns the pool's definition after it has gained and lost its seats of a product.
-func (x *poolShift) definition(product string) (*fsmpb.Pool, *fsmpb.Refusal) {
+// newDefinition returns the pool's definition after it has gained and lost its seats of a product.
+func (x *poolShift) newDefinition(product string) (*fsmpb.Pool, *fsmpb.Refusal) {
 	current, refusal := x.amountBeforeMove(product)
 	if refusal != nil {
 		return nil, refusal
 	}
-	if current+x.gains <= x.loses {
+	if current+x.gained <= x.lost {
 		return nil,
 			refusals.BadInput(fmt.Errorf("seats: pool %s has %d of %s and must keep at least one, so you can't move %d",
-				x.Name, current, product, x.loses-x.gains))
+				x.Name, current, product, x.lost-x.gained))
 	}
-	next := current + x.gains - x.loses
+	next := current + x.gained - x.lost
 	inUnits := x.Stock.GetUnits() != ""
 	spec := x.Pool.Pool
 	return Resized(spec, product, current, next, inUnits), nil

@@ -38,7 +38,7 @@ func (t *Tables) usedOfQuotaByPool(quota *contracts.Share, p *Pool) (total base.
 	// p may be a proposed definition that switches the stored pool from another contract to the quota's. If p has a
 	// single contract and no Stock (a division among contracts), the seats in use would switch too, so they all count.
 	allSeatsCount := p.Stock == nil
-	t.UseOf(stored).eachDrawn(func(contract, line string, used uint64) {
+	t.UseOf(stored).eachUsedLine(func(contract, line string, used uint64) {
 		if contract == quota.Contract || allSeatsCount {
 			// Raise the line's total to the number in use, if that is higher.
 			inUse := base.Quantities{{Name: line, N: used}}

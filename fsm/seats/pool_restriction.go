@@ -66,7 +66,7 @@ func normalRestriction(field string, r *fsmpb.Restriction) (*fsmpb.Restriction, 
 // checkIncludedNotExcluded returns an error if a normalised restriction both includes and excludes an entry.
 func checkIncludedNotExcluded(field string, r *fsmpb.Restriction) error {
 	includedPeople := slices.Concat(r.IncludeEmails, r.IncludeUsers)
-	excludedPeople := NormalList(slices.Concat(r.ExcludeEmails, r.ExcludeUsers)) // contains needs a sorted list
+	excludedPeople := NormalList(slices.Concat(r.ExcludeEmails, r.ExcludeUsers))
 	for _, pair := range []struct{ includes, excludes []string }{
 		{r.IncludeDomains, r.ExcludeDomains},
 		{includedPeople, excludedPeople},
@@ -75,7 +75,7 @@ func checkIncludedNotExcluded(field string, r *fsmpb.Restriction) error {
 		{r.IncludeNetworks, r.ExcludeNetworks},
 	} {
 		for _, entry := range pair.includes {
-			if contains(pair.excludes, entry) {
+			if sortedContains(pair.excludes, entry) {
 				return fmt.Errorf("%s: %s is both included and excluded", field, entry)
 			}
 		}
@@ -86,7 +86,7 @@ func checkIncludedNotExcluded(field string, r *fsmpb.Restriction) error {
 // NormalList returns a list in lower case, sorted and without duplicates.
 func NormalList(list []string) []string { return lists.SortedSet(lists.Map(list, plain.Lower)) }
 
-func contains(sorted []string, entry string) bool {
+func sortedContains(sorted []string, entry string) bool {
 	_, found := slices.BinarySearch(sorted, entry)
 	return found
 }
@@ -122,7 +122,7 @@ func matchDomain(list []string, domain string) bool {
 	if domain == "" || len(list) == 0 {
 		return false
 	}
-	if contains(list, domain) {
+	if sortedContains(list, domain) {
 		return true
 	}
 	for {
@@ -130,7 +130,7 @@ func matchDomain(list []string, domain string) bool {
 		if !ok {
 			return false
 		}
-		if contains(list, "*."+parent) {
+		if sortedContains(list, "*."+parent) {
 			return true
 		}
 		domain = parent

@@ -20,12 +20,14 @@ func TestBarred(t *testing.T) {
 	}{
 		"nothing said": {want: map[string]string{"ann@example.org": "", "root": ""}},
 		"one domain": {inDomains: "example.org", want: map[string]string{
-			"ann@example.org": "", "ann@EXAMPLE.ORG": "", "ann@sub.example.org": "not_included", "ann@badexample.org": "not_included",
+			"ann@example.org": "", "ann@EXAMPLE.ORG": "", "ann@sub.example.org": "not_included",
+			"ann@badexample.org":  "not_included",
 			"ann@example.org.com": "not_included", "ann@org": "not_included", "example.org": "not_included",
 			"root": "not_included", "@example.org": "",
 		}},
 		"subdomains": {inDomains: "*.example.org", want: map[string]string{
-			"ann@a.example.org": "", "ann@A.b.Example.org": "", "ann@example.org": "not_included", "ann@aexample.org": "not_included",
+			"ann@a.example.org": "", "ann@A.b.Example.org": "", "ann@example.org": "not_included",
+			"ann@aexample.org": "not_included",
 		}},
 		"a domain and its subdomains": {
 			inDomains: "example.org *.example.org",
@@ -34,9 +36,11 @@ func TestBarred(t *testing.T) {
 		"excluded beats included": {inDomains: "*.example.org", exDomains: "a.example.org", want: map[string]string{
 			"ann@a.example.org": "exclude_domains", "ann@b.example.org": "", "ann@b.a.example.org": "",
 		}},
-		"excluded subdomains of an included domain": {inDomains: "example.org", exDomains: "*.example.org", want: map[string]string{
-			"ann@example.org": "", "ann@a.example.org": "exclude_domains",
-		}},
+		"excluded subdomains of an included domain": {
+			inDomains: "example.org", exDomains: "*.example.org", want: map[string]string{
+				"ann@example.org": "", "ann@a.example.org": "exclude_domains",
+			},
+		},
 		"exclusion alone": {exDomains: "evil.com", want: map[string]string{
 			"ann@evil.com": "exclude_domains", "ann@good.com": "", "ann@evil.com.": "exclude_domains",
 			"a@b@evil.com": "exclude_domains", "root": "",
@@ -44,7 +48,8 @@ func TestBarred(t *testing.T) {
 		"an address beats every domain": {
 			inDomains: "example.org", exDomains: "evil.com", inEmails: "spy@evil.com", exEmails: "bad@example.org",
 			want: map[string]string{
-				"spy@evil.com": "", "SPY@evil.COM": "", "other@evil.com": "exclude_domains", "bad@example.org": "exclude_emails",
+				"spy@evil.com": "", "SPY@evil.COM": "", "other@evil.com": "exclude_domains",
+				"bad@example.org": "exclude_emails",
 				"Bad@Example.org": "exclude_emails", "ann@example.org": "", "ann@example.com": "not_included",
 			},
 		},
@@ -84,7 +89,8 @@ func TestNormalRestriction(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if !slices.Equal(r.IncludeDomains, []string{"a.org", "b.org"}) || !slices.Equal(r.IncludeEmails, []string{"z@a.org"}) {
+	if !slices.Equal(r.IncludeDomains, []string{"a.org", "b.org"}) ||
+		!slices.Equal(r.IncludeEmails, []string{"z@a.org"}) {
 		t.Errorf("the lists are %v", r)
 	}
 	for _, empty := range []*fsmpb.Restriction{nil, {}} {

@@ -35,9 +35,13 @@ func TestRefusedPools(t *testing.T) {
 		"products: a appears twice": func(p *fsmpb.Pool) {
 			p.Products = append(p.Products, &fsmpb.PoolProduct{Name: "a"})
 		},
-		"products: the value is missing":                  func(p *fsmpb.Pool) { p.Products[0].Name = "" },
-		"products.a.cap: 1000000001 is not between 0 and": func(p *fsmpb.Pool) { p.Products[0].Cap = signed.MaxQuantity + 1 },
-		"products.a.low_water: 1000000001":                func(p *fsmpb.Pool) { p.Products[0].LowWater = signed.MaxQuantity + 1 },
+		"products: the value is missing": func(p *fsmpb.Pool) { p.Products[0].Name = "" },
+		"products.a.cap: 1000000001 is not between 0 and": func(p *fsmpb.Pool) {
+			p.Products[0].Cap = signed.MaxQuantity + 1
+		},
+		"products.a.low_water: 1000000001": func(p *fsmpb.Pool) {
+			p.Products[0].LowWater = signed.MaxQuantity + 1
+		},
 		"products.a.max_checkout_days: 3651": func(p *fsmpb.Pool) {
 			p.Products[0].MaxCheckoutDays = MaxCheckoutDays + 1
 		},
@@ -89,7 +93,8 @@ func reserve(p *fsmpb.Pool, list ...*fsmpb.Reservation) { p.Products[0].Reservat
 
 // NormalPool fills in defaults and does not change its argument.
 func TestPoolDefaults(t *testing.T) {
-	given := &fsmpb.Pool{Name: "design", Contract: "acme", Size: 10, Products: []*fsmpb.PoolProduct{{Name: "b"}, {Name: "a"}}}
+	unsorted := []*fsmpb.PoolProduct{{Name: "b"}, {Name: "a"}}
+	given := &fsmpb.Pool{Name: "design", Contract: "acme", Size: 10, Products: unsorted}
 	before := store.Clone(given)
 	p, err := NormalPool(given)
 	if err != nil {

@@ -23,11 +23,11 @@ type PoolStatus struct {
 	Free []Free
 	// Expiry is when the pool's last contract expires, not counting its grace period.
 	Expiry time.Time
-	// Ends is the latest time at which the pool's leases end. Over is true once the pool has ended.
+	// Ends is the latest time at which the pool's leases end.
 	Ends time.Time
 	Over bool
-	// Supplies says what each contract gives to the pool. Like Has and Shrinks, it is set only for a pool with several
-	// contracts (rules U1, U3).
+	// Supplies says what each contract gives to the pool. Like the next two fields, it is set only for a pool with
+	// several contracts (rules U1, U3).
 	Supplies []Supply
 	// Has is the number of seats that the contracts supply now.
 	Has uint64
@@ -44,7 +44,7 @@ func (t *Tables) PoolStatus(p *Pool) PoolStatus {
 	last := t.LastContract(p)
 	status := PoolStatus{
 		Pool:   p,
-		Use:    t.poolUse(p),
+		Use:    t.poolUseProto(p),
 		Free:   t.freeSeats(p),
 		Expiry: last.Expires(),
 		Ends:   time.UnixMilli(p.endsMs(last)).UTC(),
@@ -62,9 +62,9 @@ func (t *Tables) PoolStatus(p *Pool) PoolStatus {
 	return status
 }
 
-// hasDropped reports whether a pool that takes its size from its contracts (Follow) is still running, although none of
-// the contracts grants the product any more.
-func (t *Tables) hasDropped(p *Pool, product string) bool {
+// contractsDroppedProduct reports whether a pool that takes its size from its contracts (Follow) is still running,
+// although none of the contracts grants the product any more.
+func (t *Tables) contractsDroppedProduct(p *Pool, product string) bool {
 	grants := func(c *contracts.Contract) bool {
 		// A product can be priced in units of another product: a seat of "solver" may cost 5 "credits". The contract
 		// must then grant the credits.
@@ -100,7 +100,7 @@ func (f Free) isShortage() bool {
 
 // Pool looks up a pool by name. It returns a refusal if there is none.
 func (t *Tables) Pool(name string) (PoolStatus, *fsmpb.Refusal) {
-	p, refusal := t.pool(name)
+	p, refusal := t.findPool(name)
 	if refusal != nil {
 		return PoolStatus{}, refusal
 	}
@@ -109,7 +109,7 @@ func (t *Tables) Pool(name string) (PoolStatus, *fsmpb.Refusal) {
 
 // QueueHasRoom reports whether one more ticket can wait in a pool.
 func (t *Tables) QueueHasRoom(name string) bool {
-	p, refusal := t.pool(name)
+	p, refusal := t.findPool(name)
 	return refusal == nil && t.UseOf(p).Waiting < uint64(p.QueueLimit)
 }
 
@@ -118,7 +118,7 @@ func MayQueue(code refusals.Code) bool { return code.Is(refusals.Queues) }
 
 // ContractOfPool returns the id of a pool's contract, or "" if there is no such pool.
 func (t *Tables) ContractOfPool(name string) string {
-	p, refusal := t.pool(name)
+	p, refusal := t.findPool(name)
 	if refusal != nil {
 		return ""
 	}
@@ -190,7 +190,7 @@ func (t *Tables) Products(c *contracts.Contract) []ProductStatus {
 	names := slices.Sorted(maps.Keys(c.Doc.Products))
 	// Add the dropped products from Draws, which counts the promised and used seats by contract and product.
 	prefix := store.NameKey(c.Key(), "")
-	t.Draws.Ascend(prefix, func(key string, _ *Draw) bool {
+	t.Draws.Ascend(prefix, func(key string, _ *LineUse) bool {
 		product, ofContract := strings.CutPrefix(key, prefix)
 		if ofContract {
 			names = append(names, product)
@@ -199,10 +199,10 @@ func (t *Tables) Products(c *contracts.Contract) []ProductStatus {
 	})
 	return lists.Map(lists.SortedSet(names), func(name string) ProductStatus {
 		line, _ := c.ProductLine(name)
-		draw := t.ContractDraw(c.Key(), name)
+		lineUse := t.ContractDraw(c.Key(), name)
 		return ProductStatus{
-			Name: name, Product: line, Promised: draw.promised, Used: draw.inUse(),
-			Over: contracts.Excess(draw.promised, line.Quantity), Overdrawn: c.Overdrawn(name, draw.inUse()),
+			Name: name, Product: line, Promised: lineUse.promised, Used: lineUse.inUse(),
+			Over: contracts.Excess(lineUse.promised, line.Quantity), Overdrawn: c.Overdrawn(name, lineUse.inUse()),
 		}
 	})
 }

@@ -101,7 +101,7 @@ func (t *Tables) NeedsStock(old, next *Pool) bool {
 	if len(next.MoreContracts) > 0 {
 		return true
 	}
-	if old != nil && len(t.UseOf(old).drawn) > 0 {
+	if old != nil && len(t.UseOf(old).chargedByLine) > 0 {
 		// Seats in use are still charged to particular contracts, and only a stock can count them.
 		return true
 	}
@@ -120,28 +120,28 @@ func (t *Tables) NeedsStock(old, next *Pool) bool {
 // fallsShort reports whether an unshared pool was allotted less than it wants. Such a pool must keep its stock, because
 // a pool without a stock promises its whole size.
 func fallsShort(p *Pool, demands []*demand) bool {
-	return !p.Shared && slices.ContainsFunc(demands, func(d *demand) bool { return d.kept < d.wants })
+	return !p.Shared && slices.ContainsFunc(demands, func(d *demand) bool { return d.allotted < d.wanted })
 }
 
 // demand compares the seats that a pool wants of one line with those that its contracts can give.
 type demand struct {
-	line  string
-	wants uint64
+	line   string
+	wanted uint64
 	// contracts lists the contracts that can give some: first those in force, then those to come.
 	contracts []*contracts.Contract
-	// covered is how much of wants the contracts have available.
+	// covered is how much of wanted the contracts have available.
 	covered uint64
-	// kept is covered plus the pool's earlier promises that the contracts no longer cover.
-	kept uint64
-	// quota is the site's quota if that was too small, or nil.
-	quota *contracts.Share
+	// allotted is covered plus the pool's earlier promises that the contracts no longer cover.
+	allotted uint64
+	// exceededQuota is the site's quota if that was too small, or nil.
+	exceededQuota *contracts.Share
 }
 
 // demands returns what a pool wants of each line, in the order of its products. Products with the same
 // units have one line.
 func (t *Tables) demands(p *Pool) (list []*demand) {
 	for _, product := range p.Products {
-		defining := t.contractFor(p, product.Name)
+		defining := t.definingContract(p, product.Name)
 		units := defining.Doc.Terms[product.Name].Uses // empty unless the product is priced in units
 		line := cmp.Or(units, product.Name)
 		i := slices.IndexFunc(list, func(d *demand) bool { return d.line == line })
@@ -151,7 +151,7 @@ func (t *Tables) demands(p *Pool) (list []*demand) {
 		}
 		d := list[i]
 		productLimit := cmp.Or(product.Cap, p.Size)
-		d.wants = min(p.Size, d.wants+productLimit)
+		d.wanted = min(p.Size, d.wanted+productLimit)
 		t.addContractsToDemand(d, p, product.Name, defining)
 	}
 	return list
@@ -161,7 +161,7 @@ func (t *Tables) demands(p *Pool) (list []*demand) {
 // defining is the contract that says what a seat of the product is. Contracts with another kind of seat are left out.
 func (t *Tables) addContractsToDemand(d *demand, p *Pool, product string, defining *contracts.Contract) {
 	request := &fsmpb.Checkout{Product: product}
-	for _, wanted := range []fitness{serves, hasNotBegun} {
+	for _, wanted := range []fitness{servesRequest, hasNotBegun} {
 		for _, c := range t.ContractsOfPool(p) {
 			suitable := t.fitness(c, request) == wanted && SameSeat(c, defining, product)
 			if suitable && !slices.Contains(d.contracts, c) {
@@ -180,7 +180,7 @@ func (t *Tables) allot(old, next *Pool) (*fsmpb.Stock, []*demand) {
 		t.allotDemand(stock, old, next, d)
 	}
 	t.setUnitCosts(stock, next)
-	stock.DueMs = t.nextStart(next)
+	stock.DueMs = t.nextContractStartMs(next)
 	if old != nil && (t.usesEndedContract(old) || t.stockIsDue(old)) {
 		// Expire still has to move seats or apply an earlier change, so the new stock is due at once.
 		stock.DueMs = t.Now.WallMs
@@ -188,7 +188,7 @@ func (t *Tables) allot(old, next *Pool) (*fsmpb.Stock, []*demand) {
 	return stock, demands
 }
 
-// allotDemand adds to the stock one allotment from each of a demand's contracts, and sets d.covered and d.kept.
+// allotDemand adds to the stock one allotment from each of a demand's contracts, and sets d.covered and d.allotted.
 func (t *Tables) allotDemand(stock *fsmpb.Stock, old, next *Pool, d *demand) {
 	firstAdded := len(stock.Allotments)
 	for _, c := range d.contracts {
@@ -196,7 +196,7 @@ func (t *Tables) allotDemand(stock *fsmpb.Stock, old, next *Pool, d *demand) {
 		stock.Allotments = append(stock.Allotments, &fsmpb.Allotment{Contract: c.Key(), Line: d.line, N: available})
 		d.covered += available
 	}
-	d.kept = d.covered
+	d.allotted = d.covered
 	// A shared pool promises nothing, and a following pool shrinks with its contracts.
 	if !next.Shared && !next.GetFollow() {
 		d.keepEarlierPromises(old, stock.Allotments[firstAdded:])
@@ -206,7 +206,7 @@ func (t *Tables) allotDemand(stock *fsmpb.Stock, old, next *Pool, d *demand) {
 // setUnitCosts records in the stock which units a pool counts, if any, and how many a seat of each product costs.
 func (t *Tables) setUnitCosts(stock *fsmpb.Stock, p *Pool) {
 	for _, product := range p.Products {
-		if terms := t.contractFor(p, product.Name).Doc.Terms[product.Name]; terms.Uses != "" {
+		if terms := t.definingContract(p, product.Name).Doc.Terms[product.Name]; terms.Uses != "" {
 			stock.Units = terms.Uses
 			stock.Costs = append(stock.Costs, &fsmpb.Quantity{Name: product.Name, N: terms.Cost})
 		}
@@ -219,14 +219,14 @@ func (t *Tables) setUnitCosts(stock *fsmpb.Stock, p *Pool) {
 func (d *demand) keepEarlierPromises(old *Pool, allotments []*fsmpb.Allotment) {
 	for _, allotment := range allotments {
 		uncovered := contracts.Excess(old.PromiseIn(allotment.Contract, allotment.Line), allotment.N)
-		more := min(uncovered, d.wants-d.kept)
+		more := min(uncovered, d.wanted-d.allotted)
 		allotment.N += more
-		d.kept += more
+		d.allotted += more
 	}
 }
 
-// nextStart returns when the next of a pool's contracts begins, or 0 if all have.
-func (t *Tables) nextStart(p *Pool) (ms int64) {
+// nextContractStartMs returns when the next of a pool's contracts begins, or 0 if all have.
+func (t *Tables) nextContractStartMs(p *Pool) (ms int64) {
 	for _, c := range t.ContractsOfPool(p) {
 		if start := c.StartMs(); start > t.Now.WallMs && (ms == 0 || start < ms) {
 			ms = start
@@ -236,14 +236,14 @@ func (t *Tables) nextStart(p *Pool) (ms int64) {
 }
 
 // availableFor returns how much a contract adds to a demand, within the quota of the pool's site (rule
-// P8). If that quota lowers the result, availableFor also sets d.quota.
+// P8). If that quota lowers the result, availableFor also sets d.exceededQuota.
 func (t *Tables) availableFor(old, next *Pool, c *contracts.Contract, d *demand) uint64 {
 	line, _ := c.ProductLine(d.line)
 	// A shared pool may use the whole line. Any other pool gets only what no other pool has promised.
-	free := min(d.wants, line.Quantity+line.Overdraft)
+	free := min(d.wanted, line.Quantity+line.Overdraft)
 	if !next.Shared {
 		promisedByOthers := t.ContractDraw(c.Key(), d.line).promised - old.PromiseIn(c.Key(), d.line)
-		free = min(d.wants-d.covered, contracts.Excess(line.Quantity, promisedByOthers))
+		free = min(d.wanted-d.covered, contracts.Excess(line.Quantity, promisedByOthers))
 	}
 	quota, limited := t.ShareTable.Get(store.NameKey(c.Key(), next.Site))
 	if !limited {
@@ -254,7 +254,7 @@ func (t *Tables) availableFor(old, next *Pool, c *contracts.Contract, d *demand)
 	ownPart := t.usedOfQuotaByPool(quota, old).Get(d.line) // the pool can have again what it has now
 	if allowed := ownPart + unused; allowed < free {
 		free = allowed
-		d.quota = quota
+		d.exceededQuota = quota
 	}
 	return free
 }

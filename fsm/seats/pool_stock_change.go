@@ -23,7 +23,6 @@ import (
 // This file checks and applies a new definition of such a pool. In all functions, next is the new definition, and old
 // is the stored one, or nil for a new pool.
 
-// checkMoreContracts validates the list of a pool's further contracts.
 func checkMoreContracts(p *fsmpb.Pool) error {
 	if err := plain.CheckRange("number of more_contracts", uint64(len(p.MoreContracts)), 0,
 		MaxMoreContracts); err != nil {
@@ -74,7 +73,6 @@ func (s *State) checkAndAssignStock(old, next *Pool) *fsmpb.Refusal {
 	return s.droppedContractsRefusal(old, next)
 }
 
-// keepsAnyContract reports whether an existing pool still draws on at least one of its contracts.
 func keepsAnyContract(old, next *Pool) bool {
 	return old != nil && slices.ContainsFunc(old.Contracts(), next.DrawsOn)
 }
@@ -94,7 +92,7 @@ func (s *State) droppedContractsRefusal(old, next *Pool) *fsmpb.Refusal {
 	stateCopy := s.fork()
 	poolCopy := store.Edit(next)
 	stateCopy.ReplacePool(old, poolCopy)
-	return stateCopy.leaveContracts(old, poolCopy)
+	return stateCopy.leaveDroppedContracts(old, poolCopy)
 }
 
 // contractsRefusal checks that a pool's contracts exist, and that those which it gains have not ended.
@@ -118,7 +116,7 @@ func (s *State) CountingRefusal(old, next *Pool) *fsmpb.Refusal {
 	gainsProduct := old == nil
 	for _, product := range next.Products {
 		// The lead contract defines what a seat of the product is, and the pool's other contracts must agree.
-		lead := s.contractFor(next, product.Name)
+		lead := s.definingContract(next, product.Name)
 		hadProduct := keepsAnyContract(old, next) && old.Product(product.Name) != nil
 		if refusal := s.productCountingRefusal(old, next, lead, product.Name, hadProduct); refusal != nil {
 			return refusal
@@ -164,15 +162,15 @@ func (s *State) demandRefusal(old, next *Pool, d *demand, oldDemands []*demand) 
 	}
 	var oldWanted, oldPromise uint64
 	if i := slices.IndexFunc(oldDemands, func(x *demand) bool { return x.line == d.line }); i >= 0 {
-		oldWanted = oldDemands[i].wants
+		oldWanted = oldDemands[i].wanted
 		promiseIn := func(c *contracts.Contract) uint64 { return old.PromiseIn(c.Key(), d.line) }
 		oldPromise = lists.Sum(oldDemands[i].contracts, promiseIn)
 	}
-	contractsSuffice := d.covered >= d.wants
-	// A pool may keep what it was promised, even if its contracts have shrunk since. d.kept is the new promise, which
-	// includes such seats.
-	keepsPromise := d.kept >= min(d.wants, oldPromise)
-	grows := d.wants > oldWanted
+	contractsSuffice := d.covered >= d.wanted
+	// A pool may keep what it was promised, even if its contracts have shrunk since. d.allotted is the new promise,
+	// which includes such seats.
+	keepsPromise := d.allotted >= min(d.wanted, oldPromise)
+	grows := d.wanted > oldWanted
 	if contractsSuffice || (keepsPromise && !grows) {
 		return nil
 	}
@@ -182,11 +180,10 @@ func (s *State) demandRefusal(old, next *Pool, d *demand, oldDemands []*demand) 
 // uncoveredDemandRefusal says what is too small for a demand: the site's quota or the contracts. A shared pool
 // promises nothing, so it may want more than its contracts have.
 func (s *State) uncoveredDemandRefusal(next *Pool, d *demand) *fsmpb.Refusal {
-	// d.quota is set only if the quota is too small.
-	if quota := d.quota; quota != nil {
+	if quota := d.exceededQuota; quota != nil {
 		_, taken := s.UsedOfQuota(quota)
 		limit := quota.Products.Get(d.line)
-		missing := d.wants - d.covered
+		missing := d.wanted - d.covered
 		asked := max(taken.Get(d.line), limit) + missing // the quota that the site would need
 		return refusals.New(refusals.ShareExceeded, "contract", quota.Contract, "site", quota.Site,
 			"line", d.line, "asked", asked, "max", limit)
@@ -202,13 +199,13 @@ func (s *State) uncoveredDemandRefusal(next *Pool, d *demand) *fsmpb.Refusal {
 	}
 	return refusals.New(refusals.ContractExhausted, "contract", strings.Join(next.Contracts(), " + "),
 		"of", "product", "line", d.line, "product", d.line,
-		"asked", d.wants, "free", d.covered, "allocated", promised, "max", quantity)
+		"asked", d.wanted, "free", d.covered, "allocated", promised, "max", quantity)
 }
 
-// leaveContracts moves the seats of the contracts that a pool has just given up. It stops with a refusal if
+// leaveDroppedContracts moves the seats of the contracts that a pool has just given up. It stops with a refusal if
 // some find no room in the other contracts, even as overdraft (rule P1). An occupant is whatever has seats: a lease, a
 // group of leases that share a seat, or an offer to a queued request.
-func (s *State) leaveContracts(old, next *Pool) *fsmpb.Refusal {
+func (s *State) leaveDroppedContracts(old, next *Pool) *fsmpb.Refusal {
 	dropped := func(c *contracts.Contract) bool { return !next.DrawsOn(c.Key()) }
 	if old == nil || !slices.ContainsFunc(s.ContractsOfPool(old), dropped) {
 		return nil
@@ -222,7 +219,7 @@ func (s *State) leaveContracts(old, next *Pool) *fsmpb.Refusal {
 				return refusal
 			}
 		}
-		moved := s.moveSeats(next, occ, dropped, overdraftSeats)
+		moved := s.tryMoveOccupant(next, occ, dropped, overdraftTier)
 		if !moved {
 			return s.unmovedSeatsRefusal(next, occ, dropped)
 		}
@@ -232,16 +229,16 @@ func (s *State) leaveContracts(old, next *Pool) *fsmpb.Refusal {
 
 // unmovedSeatsRefusal names the dropped contract that an occupant could not leave, and the pool's use of it.
 func (s *State) unmovedSeatsRefusal(next *Pool, occ occupant, dropped func(*contracts.Contract) bool) *fsmpb.Refusal {
-	from := s.contractsOf(next, occ.held.Charge)
+	from := s.contractsOfCharge(next, occ.held.Charge)
 	key := from[slices.IndexFunc(from, dropped)].Key()
 	line := cmp.Or(occ.held.Charge.GetUnits(), occ.product)
-	used := s.UseOf(next).drawnBy(key, line)
+	used := s.UseOf(next).usedOfLine(key, line)
 	return refusals.New(refusals.ContractInUse, "pool", next.Name, "contract", key, "line", line, "used", used)
 }
 
-// chargeAll gives a charge to all seats that have none, before the pool's first contract changes. Seats
+// chargeAllToFirstContract gives a charge to all seats that have none, before the pool's first contract changes. Seats
 // without a charge count as the first contract's, and would otherwise change their contract unnoticed.
-func (s *State) chargeAll(p *Pool) {
+func (s *State) chargeAllToFirstContract(p *Pool) {
 	for _, occ := range s.occupants(p, func(c *contracts.Contract) bool { return c.Key() == p.Contract }) {
 		if held := occ.held; held.Charge == nil {
 			held.Charge = &fsmpb.Charge{Contracts: p.ChargedTo(nil, held.Count)}
@@ -254,11 +251,11 @@ func (s *State) chargeAll(p *Pool) {
 // countAllAsCharged updates a pool's counts after every seat in use has been given a charge.
 func (s *State) countAllAsCharged(p *Pool) {
 	u := store.Edit(s.UseOf(p))
-	u.drawn = u.allDrawn() // the use of each contract, now including the seats that had no charge
+	u.chargedByLine = u.usedByLine() // the use of each contract, now including the seats that had no charge
 	u.Products = slices.Clone(u.Products)
 	for i, counts := range u.Products {
 		u.Products[i] = store.Edit(counts)
-		u.Products[i].charged = counts.Used
+		u.Products[i].usedWithCharge = counts.Used
 	}
 	s.PoolUses.Set(p.ID, u)
 }

@@ -18,7 +18,7 @@ func (t *Tables) supplyAt(p *Pool, wanted *demand, atMs int64) (sum uint64) {
 	for _, c := range wanted.contracts {
 		sum += t.contractSupplyAt(p, c, wanted.line, atMs)
 	}
-	return min(sum, wanted.wants)
+	return min(sum, wanted.wanted)
 }
 
 // contractSupplyAt returns how much of a line one contract can supply to a pool at a wall time: the seats that are
@@ -130,8 +130,8 @@ func (p *Pool) allottedByLine(contract string) (allotted base.Quantities) {
 
 // usedByLine returns a pool's seats in use that are charged to one contract.
 func (t *Tables) usedByLine(p *Pool, contract string) (used base.Quantities) {
-	t.UseOf(p).eachDrawn(func(chargedTo, line string, taken uint64) {
-		inUse := taken - t.standbyChargedTo(p, chargedTo, line) // seats that nodes keep ready for a partition are not in use
+	t.UseOf(p).eachUsedLine(func(chargedTo, line string, taken uint64) {
+		inUse := taken - t.standbyChargedTo(p, chargedTo, line)
 		if chargedTo == contract && inUse > 0 {
 			used = append(used, base.Quantity{Name: line, N: inUse})
 		}

@@ -39,7 +39,7 @@ func (s *State) ConvertProject(cmd *fsmpb.ConvertProject) (fsmpb.Result, *fsmpb.
 			return nil, refusal
 		}
 		project = s.convertToken(r, project)
-		s.noteServed(r.pool, cmd.Product, l.User, s.Now.WallMs)
+		s.markDenialsServed(r.pool, cmd.Product, l.User, s.Now.WallMs)
 	}
 	return &fsmpb.Outcome_Project{Project: &fsmpb.ProjectStatus{Project: project.Proto()}}, nil
 }
@@ -54,14 +54,14 @@ func (s *State) copyLeaseOriginTo(ask *fsmpb.Checkout, l *Lease) {
 	ask.Logins = true // a login can match the e-mail addresses in the pool's rules
 	if details := l.Details; details != nil {
 		ask.ReleasedMs = details.releasedMs
-		ask.Proof = details.proof
-		ask.TrustedKeys = details.trusted
+		ask.Proof = details.needsProof
+		ask.TrustedKeys = details.trustedKeys
 	}
 }
 
 // conversionRefusal checks the conditions for a conversion, as if the current token had been checked in first.
 func (s *State) conversionRefusal(r *Request, project *Holding) *fsmpb.Refusal {
-	refusal := r.firstRefusal((*Request).checkOpen, (*Request).checkRestriction, (*Request).checkModel)
+	refusal := r.firstRefusal((*Request).resolveOpenPool, (*Request).checkRestriction, (*Request).checkModel)
 	if refusal != nil {
 		return refusal
 	}
@@ -82,8 +82,8 @@ func (s *State) conversionRefusal(r *Request, project *Holding) *fsmpb.Refusal {
 // conversionCapacityRefusal checks that a token of the new product is free, and that nobody is waiting for it. It takes
 // the current token and its connection out of the counts, and puts them back before it returns.
 func (s *State) conversionCapacityRefusal(r *Request, project *Holding) *fsmpb.Refusal {
-	s.addUse(r.pool, project.Product, project.Held.freed())
-	defer s.addUse(r.pool, project.Product, project.Held.taken())
+	s.addUse(r.pool, project.Product, project.Held.freedDelta())
+	defer s.addUse(r.pool, project.Product, project.Held.takenDelta())
 	connection := s.soleConnection(project)
 	s.tallyLease(store.Remove, connection)
 	defer s.tallyLease(store.Add, connection)
@@ -91,7 +91,7 @@ func (s *State) conversionCapacityRefusal(r *Request, project *Holding) *fsmpb.R
 	if refusal := cmp.Or(r.checkCount(), r.checkLimits()); refusal != nil {
 		return refusal
 	}
-	if refusal := r.checkSeats(); refusal != nil {
+	if refusal := r.chooseSeats(); refusal != nil {
 		return refusal
 	}
 	return s.conversionQueueRefusal(r)
@@ -101,7 +101,7 @@ func (s *State) conversionCapacityRefusal(r *Request, project *Holding) *fsmpb.R
 // the new product is mono.
 func (t *Tables) soleConnection(project *Holding) *Lease {
 	const limit = 1
-	return t.sessions(project.Key(), limit)[0]
+	return t.sessionsOf(project.Key(), limit)[0]
 }
 
 // conversionQueueRefusal refuses a conversion that would overtake requests in the queue.
@@ -132,8 +132,8 @@ func (t *Tables) countJoiningTickets(r *Request) (n uint64) {
 
 // convertToken replaces a project's token with one of the requested product, and returns the updated project.
 func (s *State) convertToken(r *Request, project *Holding) *Holding {
-	s.changeUse(r.pool, project.Product, project.Held.freed())
-	s.changeUse(r.pool, r.product.Name, r.seats.taken())
+	s.changeUse(r.pool, project.Product, project.Held.freedDelta())
+	s.changeUse(r.pool, r.product.Name, r.seats.takenDelta())
 	s.recordConversion(r, project)
 
 	// Change the product of the token and of its connection. tallyLease moves the connection from the old product's
@@ -143,7 +143,7 @@ func (s *State) convertToken(r *Request, project *Holding) *Holding {
 	next.Product = r.product.Name
 	next.Held = r.seats
 	s.setHolding(next)
-	for _, old := range s.sessions(project.Key(), math.MaxInt) {
+	for _, old := range s.sessionsOf(project.Key(), math.MaxInt) {
 		moved := store.Edit(old)
 		moved.Product = r.product.Name
 		s.LeaseTable.Set(&s.Checksum, old.ID, moved)
@@ -151,7 +151,7 @@ func (s *State) convertToken(r *Request, project *Holding) *Holding {
 	}
 
 	// Waiting requests may now be able to join the project, or to take its old token.
-	s.markHolding(r.pool, r.Ask)
+	s.markInvitationsStale(r.pool, r.Ask)
 	s.WakePool(r.pool)
 	return next
 }

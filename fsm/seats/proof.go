@@ -31,7 +31,7 @@ func (t *Tables) ProvingContract(o *fsmpb.Outcome) string {
 	// The outcome has either a lease or a project. Its charge lists the contracts that its seats are charged to.
 	pool := cmp.Or(lease.GetPool(), project.GetPool())
 	charge := cmp.Or(lease.GetCharge(), project.GetCharge())
-	if c := t.provingContractOf(t.chargedContracts(pool, charge)); c != nil {
+	if c := t.provingContractOf(t.findContractsOfCharge(pool, charge)); c != nil {
 		return c.Key()
 	}
 	return ""
@@ -40,7 +40,7 @@ func (t *Tables) ProvingContract(o *fsmpb.Outcome) string {
 // provingContractOfTicket returns the contract that proves a ticket in a pool's queue, or "". A ticket grants nothing,
 // so any bound contract of the pool will do.
 func (t *Tables) provingContractOfTicket(pool string) string {
-	p, refusal := t.pool(pool)
+	p, refusal := t.findPool(pool)
 	if refusal != nil {
 		return ""
 	}
@@ -87,8 +87,9 @@ func (t *Tables) provesFor(c *contracts.Contract, ask *fsmpb.Checkout) bool {
 	return acceptsAnyKey || slices.ContainsFunc(ask.TrustedKeys, vouches)
 }
 
-// knownKeys returns the ids that belong to a known vendor key, without duplicates, and at most base.MaxVendorKeys.
-func (t *Tables) knownKeys(ids []string) (list []string) {
+// knownVendorKeys returns the ids that belong to a known vendor key, without duplicates, and at most
+// base.MaxVendorKeys.
+func (t *Tables) knownVendorKeys(ids []string) (list []string) {
 	for _, id := range ids {
 		if _, known := t.VendorOfKey(id); known && len(list) < base.MaxVendorKeys {
 			lists.AddOnce(&list, strings.Clone(id))

@@ -18,22 +18,22 @@ import (
 // head that it skips, it records which later requests must wait as well: they are "held back". For example, a
 // ticket that needs 3 seats while 2 are free holds back a later request for 1 seat, or it might never get its 3.
 //
-// A claimant is a request or ticket that wants seats. A turn is a ticket's place in the queue, and a waiter is its key
-// in the index of lanes. A field called lane holds the name of the lane's reservation, or "". A ticket is passable
+// A claimant is a request or ticket that wants seats. A turn is a ticket's place in the queue. A ticket is passable
 // while its pool lets later requests overtake it (PassFor, rule Q6), and then holds nobody back.
 
-// holdback is what a scan knows about one pool's queue: which later requests the skipped tickets hold back.
-type holdback struct {
+// scannedQueue is what a scan knows about one pool's queue: which later requests the skipped tickets hold back.
+type scannedQueue struct {
 	pool *Pool
 	// poolFull is true if a ticket waits because the pool is full. That holds back every later request.
 	poolFull bool
-	// lanes lists the products and reservations that the earlier tickets wait for. They hold back only requests
+	// blockedLanes lists the products and reservations that the earlier tickets wait for. They hold back only requests
 	// for the same seats.
-	lanes []productLane
+	blockedLanes []productLane
 	// reservationsCompete is true if a ticket waits for a seat that several reservations compete for.
 	reservationsCompete bool
-	// resourceLanes lists the lanes of tickets that wait for a named resource, and also need room in the pool.
-	resourceLanes []string
+	// reservationsNeedingRoom has the reservations of tickets that wait for a named resource, and also need room in the
+	// pool.
+	reservationsNeedingRoom []string
 	// limits passes over the tickets that wait because of a limit for their user or group.
 	limits limitQueue
 }
@@ -43,57 +43,58 @@ type productLane struct{ product, reservation string }
 
 // holdsBack reports whether a claimant must wait behind earlier tickets. freeReserved is the number of free seats
 // in its reservation. If those are enough, only tickets in the same lane hold it back.
-func (b *holdback) holdsBack(claimant Claimant, freeReserved uint64) bool {
-	if claimant.lane != "" && claimant.count <= freeReserved {
-		return b.reservationsCompete || slices.Contains(b.lanes, productLane{claimant.product, claimant.lane})
+func (q *scannedQueue) holdsBack(claimant Claimant, freeReserved uint64) bool {
+	if claimant.reservation != "" && claimant.count <= freeReserved {
+		return q.reservationsCompete ||
+			slices.Contains(q.blockedLanes, productLane{claimant.product, claimant.reservation})
 	}
 	sameProduct := func(lane productLane) bool { return lane.product == claimant.product }
-	return b.poolFull || slices.ContainsFunc(b.lanes, sameProduct)
+	return q.poolFull || slices.ContainsFunc(q.blockedLanes, sameProduct)
 }
 
 // blockLane holds back the later requests that want the same seats as a claimant.
-func (b *holdback) blockLane(claimant Claimant) {
-	b.lanes = append(b.lanes, productLane{claimant.product, claimant.lane})
+func (q *scannedQueue) blockLane(claimant Claimant) {
+	q.blockedLanes = append(q.blockedLanes, productLane{claimant.product, claimant.reservation})
 }
 
 // blockForShortage is like blockLane, but holds back the other products too if the whole pool is short of seats.
-func (b *holdback) blockForShortage(claimant Claimant, shortage *Shortage) {
-	b.blockLane(claimant)
+func (q *scannedQueue) blockForShortage(claimant Claimant, shortage *Shortage) {
+	q.blockLane(claimant)
 	if shortage.wholePool {
-		b.poolFull = true
+		q.poolFull = true
 	}
 }
 
-// freeInReservation returns the number of free seats in a claimant's reservation.
 func (t *Tables) freeInReservation(p *Pool, claimant Claimant) uint64 {
-	if claimant.lane == "" {
+	if claimant.reservation == "" {
 		return 0
 	}
-	reserved := reservationNamed(p.Product(claimant.product), claimant.lane).GetSeats()
-	used := t.UseOf(p).ofProduct(claimant.product).reservedInUse.Get(claimant.lane)
+	reserved := reservationNamed(p.Product(claimant.product), claimant.reservation).GetSeats()
+	used := t.UseOf(p).ofProduct(claimant.product).reservedInUse.Get(claimant.reservation)
 	return contracts.Excess(reserved, used)
 }
 
 // appendHeads appends to list the first waiting ticket of each lane of a pool, and those that may overtake it.
-func (t *Tables) appendHeads(p *Pool, list []head, queue *holdback) []head {
+func (t *Tables) appendHeads(p *Pool, list []laneHead, queue *scannedQueue) []laneHead {
 	// Each round searches the index for the next lane. maxUnseen is an upper bound for the tickets in the remaining
 	// lanes. It is only an optimisation: at 0, no search is needed to learn that there are no more lanes.
 	maxUnseen := t.UseOf(p).Waiting
-	from := waiter{pool: p.ID}
+	from := waiterKey{pool: p.ID}
 	for maxUnseen > 0 {
 		first := queue.limits.nextWaiter(t.waiters, from)
 		if first.pool != p.ID {
 			return list // the pool has no more lanes
 		}
-		list = append(list, head{first, queue})
+		list = append(list, laneHead{first, queue})
 		if p.PassFor > 0 {
-			list = t.appendPassers(list, head{first, queue})
+			list = t.appendPassingTickets(list, laneHead{first, queue})
 		}
 		if p.hasSingleLane(first.product) {
 			maxUnseen -= t.UseOf(p).ofProduct(first.product).Waiting
 		}
 		// Continue after the end of this lane.
-		from = waiter{pool: p.ID, product: first.product, reservation: first.reservation, kind: first.kind, turn: lastTurn}
+		from = waiterKey{pool: p.ID, product: first.product, reservation: first.reservation, kind: first.kind}
+		from.turn = lastTurn
 	}
 	return list
 }
@@ -105,25 +106,26 @@ func (p *Pool) hasSingleLane(productName string) bool {
 	return product != nil && len(product.Reservations) == 0 && len(p.MoreContracts) == 0 && !contracts.IsOwn(p.Contract)
 }
 
-// head is the first ticket of a lane, with the holdback of its pool.
-type head struct {
-	waiter
-	holdback *holdback
+// laneHead is the first ticket of a lane, with its pool's queue.
+type laneHead struct {
+	waiterKey
+	queue *scannedQueue
 }
 
 // queueScan walks the queues of pools that compete for a contract's seats. It visits the head of
 // each lane, in the order of their turns.
 type queueScan struct {
-	tables    *Tables
-	heads     []head
-	holdbacks []*holdback
+	tables *Tables
+	heads  []laneHead
+	queues []*scannedQueue
 	// contracts lists the contracts whose queues are in the scan.
 	contracts []string
 	// claims holds the seats that skipped tickets still need from contracts. Before rules.QueuesAreServedLast,
-	// shortages is used instead.
-	claims    contractClaims
-	shortages []scarceProduct
-	// offerIsDue is set by queueAhead if an earlier ticket is about to get seats, and the request must wait for that.
+	// scarceProducts is used instead.
+	claims         contractClaims
+	scarceProducts []scarceProduct
+	// offerIsDue is set by scanTicketsAhead if an earlier ticket is about to get seats, and the request must wait for
+	// that.
 	offerIsDue bool
 }
 
@@ -138,7 +140,7 @@ func (t *Tables) scanQueues(pools ...*Pool) *queueScan {
 				contestedProducts = append(contestedProducts, product.Name)
 			}
 		}
-		scan.add(p)
+		scan.addPool(p)
 		if len(contestedProducts) == 0 {
 			continue
 		}
@@ -152,7 +154,7 @@ func (t *Tables) scanQueues(pools ...*Pool) *queueScan {
 			return p.Stock != nil || other.Stock != nil || slices.ContainsFunc(contestedProducts, isAwaited)
 		})
 	}
-	scan.sort()
+	scan.sortHeads()
 	return scan
 }
 
@@ -164,56 +166,55 @@ func (q *queueScan) addContracts(contracts []string, include func(*Pool) bool) {
 			continue
 		}
 		q.contracts = append(q.contracts, key)
-		for _, p := range q.tables.queuesOf(key) {
+		for _, p := range q.tables.poolsWithQueue(key) {
 			if include(p) {
-				q.add(p)
+				q.addPool(p)
 				q.addContracts(p.Contracts(), include)
 			}
 		}
 	}
 }
 
-// queuesOf returns the pools of a contract in which tickets wait.
-func (t *Tables) queuesOf(contract string) []*Pool { return t.poolsIn(t.queues, contract) }
+func (t *Tables) poolsWithQueue(contract string) []*Pool { return t.poolsIn(t.queues, contract) }
 
-// add includes a pool's queue in the scan, if the pool is active and has not ended.
-func (q *queueScan) add(p *Pool) {
-	if at, found := q.find(p.ID); !found && p.Active && !q.tables.PoolHasEnded(p) {
-		queue := &holdback{pool: p, limits: limitQueue{tables: q.tables, pool: p}}
-		q.holdbacks = slices.Insert(q.holdbacks, at, queue)
+// addPool includes a pool's queue in the scan, if the pool is active and has not ended.
+func (q *queueScan) addPool(p *Pool) {
+	if at, found := q.findPool(p.ID); !found && p.Active && !q.tables.PoolHasEnded(p) {
+		queue := &scannedQueue{pool: p, limits: limitQueue{tables: q.tables, pool: p}}
+		q.queues = slices.Insert(q.queues, at, queue)
 		q.heads = q.tables.appendHeads(p, q.heads, queue)
 	}
 }
 
-// sort orders the heads by their turns. If one ticket is a head in several pools, the order of the pools decides.
-func (q *queueScan) sort() {
-	slices.SortFunc(q.heads, func(a, b head) int {
+// sortHeads orders the heads by their turns. If one ticket is a head in several pools, the order of the pools decides.
+func (q *queueScan) sortHeads() {
+	slices.SortFunc(q.heads, func(a, b laneHead) int {
 		if a.id == b.id {
-			return q.tables.comparePools(a.holdback.pool, b.holdback.pool)
+			return q.tables.comparePools(a.queue.pool, b.queue.pool)
 		}
 		return a.compare(b.turn)
 	})
 }
 
-// find returns the position of a pool in q.holdbacks, which is sorted by pool id, and whether the pool is there.
-func (q *queueScan) find(pool uint64) (int, bool) {
-	return slices.BinarySearchFunc(q.holdbacks, pool,
-		func(b *holdback, id uint64) int { return cmp.Compare(b.pool.ID, id) })
+// findPool returns the position of a pool in q.queues, which is sorted by pool id, and whether the pool is there.
+func (q *queueScan) findPool(pool uint64) (int, bool) {
+	return slices.BinarySearchFunc(q.queues, pool,
+		func(b *scannedQueue, id uint64) int { return cmp.Compare(b.pool.ID, id) })
 }
 
-// holdbackOf returns the holdback of a pool, which is empty if the pool is not in the scan.
-func (q *queueScan) holdbackOf(p *Pool) *holdback {
-	if i, found := q.find(p.ID); found {
-		return q.holdbacks[i]
+// queueOf returns a pool's queue, which is empty if the pool is not in the scan.
+func (q *queueScan) queueOf(p *Pool) *scannedQueue {
+	if i, found := q.findPool(p.ID); found {
+		return q.queues[i]
 	}
-	return new(holdback)
+	return new(scannedQueue)
 }
 
-// next returns the first ticket that can get seats now, with those seats and their pool, or nil. It records what
-// the skipped tickets hold back.
-func (q *queueScan) next() (*Ticket, SeatCount, *Pool) {
+// nextServable returns the first ticket that can get seats now, with those seats and their pool, or nil. It records
+// what the skipped tickets hold back.
+func (q *queueScan) nextServable() (*Ticket, SeatCount, *Pool) {
 	for _, head := range q.heads {
-		queue := head.holdback
+		queue := head.queue
 		if queue.pool.Product(head.product) == nil {
 			continue // Before rules.Revision4, a ticket can outlive its product.
 		}
@@ -223,8 +224,8 @@ func (q *queueScan) next() (*Ticket, SeatCount, *Pool) {
 		if short := q.tables.awaitedSeat(queue.pool, claimant); short != nil {
 			// The ticket waits for one particular resource, such as a test rig, so later requests may have the others.
 			// They must only leave enough room in the pool for the ticket to take its resource once that is free.
-			if short.Code == refusals.SeatInUse && !passable && q.tables.needsRoom(queue.pool, claimant) {
-				queue.resourceLanes = append(queue.resourceLanes, claimant.lane)
+			if short.Code == refusals.SeatInUse && !passable && q.tables.needsRoomForResource(queue.pool, claimant) {
+				queue.reservationsNeedingRoom = append(queue.reservationsNeedingRoom, claimant.reservation)
 			}
 			continue
 		}
@@ -235,7 +236,7 @@ func (q *queueScan) next() (*Ticket, SeatCount, *Pool) {
 			continue
 		}
 		// A ticket that waits in several pools must not be blocked by its own claim from another pool.
-		claimant.earlierClaims = q.claims.without(ticket)
+		claimant.earlierClaims = q.claims.withoutClaimsOf(ticket)
 		seats, shortage := q.tables.FitSeats(queue.pool, claimant)
 		if shortage == nil && !q.tables.ticketExpired(ticket) {
 			return ticket, seats, queue.pool
@@ -249,8 +250,8 @@ func (q *queueScan) next() (*Ticket, SeatCount, *Pool) {
 
 // skip records what a ticket that gets no seats holds back. shortage says why it gets none, and is nil if the only
 // reason is that the ticket has expired.
-func (q *queueScan) skip(first head, claimant Claimant, shortage *Shortage) {
-	queue := first.holdback
+func (q *queueScan) skip(first laneHead, claimant Claimant, shortage *Shortage) {
+	queue := first.queue
 	servedLast := q.tables.Follows(rules.QueuesAreServedLast) // false only while a cluster follows earlier rules
 	if q.tables.isOverbooked(queue.pool) && claimant.count <= q.tables.freeInReservation(queue.pool, claimant) {
 		// The ticket's reservation has room, but the pool has fewer seats in service than are reserved.
@@ -273,29 +274,31 @@ func (q *queueScan) skip(first head, claimant Claimant, shortage *Shortage) {
 		queue.blockForShortage(claimant, shortage)
 	}
 	if servedLast {
-		q.claims = q.claims.plus(q.tables, queue.pool, claimant, first.id)
+		q.claims = q.claims.withClaimsOf(q.tables, queue.pool, claimant, first.id)
 	} else {
 		// For a product that is priced in units of another product, shortage.line names the one that has run out.
 		scarce := cmp.Or(shortage.line, first.product)
-		q.shortages = append(q.shortages, scarceProduct{pool: first.pool, product: scarce, shared: shortage.shared})
+		q.scarceProducts = append(q.scarceProducts,
+			scarceProduct{poolID: first.pool, product: scarce, onlyUnpromised: shortage.onlyUnpromised})
 	}
 }
 
 // holdsBack reports whether a claimant in pool p must wait behind the tickets that the scan has skipped, whichever
 // contract its seats would be charged to.
 func (q *queueScan) holdsBack(p *Pool, claimant Claimant) bool {
-	queue := q.holdbackOf(p)
+	queue := q.queueOf(p)
 	if queue.holdsBack(claimant, q.tables.freeInReservation(p, claimant)) {
 		return true
 	}
-	if q.tables.takesRoomOf(queue.resourceLanes, p, claimant) {
+	if q.tables.takesRoomOf(queue.reservationsNeedingRoom, p, claimant) {
 		return true // the remaining room is kept for tickets that wait for a named resource
 	}
-	return q.countRivals(p, claimant) > 0 // rivals are earlier tickets in other pools that need the same seats
+	return q.countAheadInOtherPools(p, claimant) > 0
 }
 
-// queueAhead scans the tickets that are ahead of a request, and returns the finished scan, or nil if there are none.
-func (r *Request) queueAhead() *queueScan {
+// scanTicketsAhead scans the tickets that are ahead of a request, and returns the finished scan, or nil if there are
+// none.
+func (r *Request) scanTicketsAhead() *queueScan {
 	t := r.Tables
 	p := r.pool
 	if t.UseOf(p).Waiting == 0 && !t.poolsCompete(p, r.Ask.Product) {
@@ -307,12 +310,12 @@ func (r *Request) queueAhead() *queueScan {
 	if hasTicket || hasPriority {
 		// The request may not be last in the queue, so leave out the tickets from its own turn on.
 		ownTurn := r.turn()
-		scan.heads = slices.DeleteFunc(scan.heads, func(x head) bool { return x.compare(ownTurn) >= 0 })
+		scan.heads = slices.DeleteFunc(scan.heads, func(x laneHead) bool { return x.compare(ownTurn) >= 0 })
 	}
 	if len(scan.heads) == 0 {
 		return nil
 	}
-	servable, _, servingPool := scan.next()
+	servable, _, servingPool := scan.nextServable()
 	if servable != nil {
 		// An earlier ticket could get seats now. A request that has a ticket itself always lets it go first. A new
 		// request does so if a contract of the pool has just begun, whose seats have not been offered to the queue yet.
@@ -322,14 +325,15 @@ func (r *Request) queueAhead() *queueScan {
 	return scan
 }
 
-// heldBack returns how many tickets are ahead of a request, and whether it must wait behind them (rule Q1). scan comes
-// from queueAhead. If those tickets claim seats of a contract, heldBack also chooses r.seats anew, to avoid them.
-func (r *Request) heldBack(scan *queueScan) (ahead uint64, held bool) {
+// yieldToTickets returns how many tickets are ahead of a request, and whether it must wait behind them (rule Q1). scan
+// comes from scanTicketsAhead. If those tickets claim seats of a contract, yieldToTickets also chooses r.seats anew, to
+// avoid them.
+func (r *Request) yieldToTickets(scan *queueScan) (ahead uint64, held bool) {
 	if scan == nil {
 		return 0, false
 	}
 	claimant := r.claimant()
-	ahead = r.Tables.UseOf(r.pool).Waiting + scan.countRivals(r.pool, claimant)
+	ahead = r.Tables.UseOf(r.pool).Waiting + scan.countAheadInOtherPools(r.pool, claimant)
 	held = scan.offerIsDue || scan.holdsBack(r.pool, claimant)
 	if len(scan.claims) == 0 {
 		return ahead, held
@@ -341,9 +345,9 @@ func (r *Request) heldBack(scan *queueScan) (ahead uint64, held bool) {
 		return ahead, held
 	}
 	// If the request had seats before, only the claims can have caused the shortage. A request can also get here
-	// without seats, when licet explains a denial. shortage.behind then says whether tickets hold seats back.
-	blockedByClaims := hadSeats || shortage.behind
-	return ahead + shortage.rivals, held || blockedByClaims
+	// without seats, when licet explains a denial. shortage.heldBack then says whether tickets hold seats back.
+	blockedByClaims := hadSeats || shortage.heldBack
+	return ahead + shortage.aheadInOtherPools, held || blockedByClaims
 }
 
 // makeOffer keeps seats of a pool for a waiting ticket, which leaves all other queues. An offer without seats is an
@@ -351,17 +355,17 @@ func (r *Request) heldBack(scan *queueScan) (ahead uint64, held bool) {
 func (s *State) makeOffer(p *Pool, ticket *Ticket, seats SeatCount) *Ticket {
 	if ticket.choice != nil {
 		// The ticket named no pool, so it may be waiting in several. Keep it in p alone.
-		const noWakeTime = 0
-		ticket = s.requeue(ticket, ticket.choice.scope, []uint64{p.ID}, noWakeTime)
+		const noContractStart = 0
+		ticket = s.requeue(ticket, ticket.choice.scope, []uint64{p.ID}, noContractStart)
 	}
 	next := store.Edit(ticket)
 	next.Offered = true
 	next.Held = seats
-	next.Number = p.findSeat(ticket.Ask.Seat).GetNumber()
+	next.Number = p.findResource(ticket.Ask.Seat).GetNumber()
 	next.EndsMs = s.Now.LeaseMs() + int64(p.OfferTtl)*1000
 	s.setTicket(p, ticket, next)
 	if !next.IsInvited() {
-		s.updatePace(p) // the time between offers is the basis for estimated waits
+		s.timeOffer(p) // the time between offers is the basis for estimated waits
 	}
 	s.OfferWaits = append(s.OfferWaits, max(0, s.Now.WallMs-ticket.SinceMs))
 	return next

@@ -12,14 +12,13 @@ import (
 // different pool.
 //
 // The later request is described by a Claimant, and what each contract can give its pool by a source. A source's
-// free[boughtSeats] excludes the contract's overdraft, and free[overdraftSeats] includes it. Amounts are in seats,
+// free[boughtTier] excludes the contract's overdraft, and free[overdraftTier] includes it. Amounts are in seats,
 // unless each seat costs some units of another product. They are then in those units.
 
 // contractClaim is a waiting ticket's claim on one product of one contract.
 type contractClaim struct {
-	ticket, pool uint64
-	// lane names the reservation that the ticket may use, if any.
-	lane string
+	ticketID, pool uint64
+	reservation    string
 	// line is the claimed product of the contract: the requested one, or the one whose units pay for it.
 	contract, line string
 	// promised is true if the claim extends to the seats that are promised to other pools. It does so only if the
@@ -29,7 +28,7 @@ type contractClaim struct {
 
 // covers reports whether a request for a product would take from src what the ticket has claimed.
 func (c contractClaim) covers(src source, product string) bool {
-	return src.Key() == c.contract && (c.line == src.units || c.line == product)
+	return src.Key() == c.contract && (c.line == src.unitLine || c.line == product)
 }
 
 // leavesFor returns how much of a source a later request in pool p may still take. Normally, a request in another pool
@@ -44,8 +43,9 @@ func (c contractClaim) leavesFor(p *Pool, src source) uint64 {
 // contractClaims holds claims in the order of the queue.
 type contractClaims []contractClaim
 
-// plus returns the list with the claims of a ticket that lacks seats: one claim for each contract that it could use.
-func (list contractClaims) plus(t *Tables, p *Pool, claimant Claimant, ticket uint64) contractClaims {
+// withClaimsOf returns the list with the claims of a ticket that lacks seats: one claim for each contract that it could
+// use.
+func (list contractClaims) withClaimsOf(t *Tables, p *Pool, claimant Claimant, ticket uint64) contractClaims {
 	// Both lists have the same sources in the same order. unclaimed has only what earlier tickets leave of each.
 	all := t.usableSources(p, claimant, nil)
 	unclaimed := slices.Clone(all)
@@ -58,9 +58,9 @@ func (list contractClaims) plus(t *Tables, p *Pool, claimant Claimant, ticket ui
 		groupBeforeClaims := all[groupStart : groupStart+len(group)]
 		for _, src := range groupBeforeClaims {
 			owedToPool := min(src.unusedPromise, needed)
-			promiseBroken := src.free[overdraftSeats] < owedToPool
+			promiseBroken := src.free[overdraftTier] < owedToPool
 			list = append(list, contractClaim{
-				ticket: ticket, pool: p.ID, lane: claimant.lane, contract: src.Key(), line: line,
+				ticketID: ticket, pool: p.ID, reservation: claimant.reservation, contract: src.Key(), line: line,
 				promised: promiseBroken,
 			})
 		}
@@ -73,67 +73,69 @@ func (list contractClaims) plus(t *Tables, p *Pool, claimant Claimant, ticket ui
 // for in units and too few are free, the ticket claims the units instead, so that no other product can take them.
 func (g sources) lineToClaim(product string, needed uint64) string {
 	freeUnits := func(src source) uint64 { return src.freeInLine } // ignores the limit on the product's seats
-	if units := g[0].units; units != "" && needed > lists.Sum(g, freeUnits) {
+	if units := g[0].unitLine; units != "" && needed > lists.Sum(g, freeUnits) {
 		return units
 	}
 	return product
 }
 
-// without leaves out the claims that a ticket has made in its other pools. They are the last ones in the list.
-func (list contractClaims) without(ticket *Ticket) contractClaims {
-	for len(list) > 0 && list[len(list)-1].ticket == ticket.ID {
+// withoutClaimsOf leaves out the claims that a ticket has made in its other pools. They are the last ones in the list.
+func (list contractClaims) withoutClaimsOf(ticket *Ticket) contractClaims {
+	for len(list) > 0 && list[len(list)-1].ticketID == ticket.ID {
 		list = list[:len(list)-1]
 	}
 	return list
 }
 
-// deductFrom reduces all, the sources of a later request in pool p, by what the waiting tickets have claimed. behind is
-// true if the request is behind a ticket, which means that a claim leaves too little of a source for it. rivals counts
-// the tickets of other pools that the request is behind.
-func (list contractClaims) deductFrom(t *Tables, p *Pool, claimant Claimant, all sources) (rivals uint64, behind bool) {
+// deductFrom reduces all, the sources of a later request in pool p, by what the waiting tickets have claimed.
+// heldBack is true if a claim leaves too little of a source for the request. aheadInOtherPools counts the tickets
+// of other pools that have such a claim.
+func (list contractClaims) deductFrom(
+	t *Tables, p *Pool, claimant Claimant, all sources,
+) (aheadInOtherPools uint64, heldBack bool) {
 	if len(list) == 0 {
 		return 0, false
 	}
 	// A request that fits into its reservation needn't wait for its pool's tickets that can't use that reservation.
-	fitsReservation := claimant.lane != "" && claimant.count <= t.freeInReservation(p, claimant)
+	fitsReservation := claimant.reservation != "" && claimant.count <= t.freeInReservation(p, claimant)
 	var lastRival contractClaim
 	boughtSeatWithheld := false
 	for _, claim := range list {
 		i := slices.IndexFunc(all, func(src source) bool { return claim.covers(src, claimant.product) })
-		protectedByReservation := fitsReservation && claim.pool == p.ID && claim.lane != claimant.lane
+		protectedByReservation := fitsReservation && claim.pool == p.ID && claim.reservation != claimant.reservation
 		if i < 0 || protectedByReservation {
 			continue
 		}
 		src := &all[i]
 		left := claim.leavesFor(p, *src)
 		seatCost := max(src.cost, 1) // cost is 0 unless the product is priced in units
-		if src.free[boughtSeats] >= left+seatCost {
+		if src.free[boughtTier] >= left+seatCost {
 			boughtSeatWithheld = true // the claim takes at least one free seat that is not overdraft
 		}
 		src.limitTo(left, claim.line)
 		if left >= claimant.ask.Count*seatCost {
 			continue // the claim leaves enough for the request
 		}
-		behind = true
+		heldBack = true
 		// A ticket has a claim for each contract, and they are adjacent in the list.
-		alreadyCounted := claim.pool == lastRival.pool && claim.ticket == lastRival.ticket
+		alreadyCounted := claim.pool == lastRival.pool && claim.ticketID == lastRival.ticketID
 		if claim.pool != p.ID && !alreadyCounted {
-			rivals++
+			aheadInOtherPools++
 			lastRival = claim
 		}
 	}
-	if boughtSeatWithheld && behind {
+	if boughtSeatWithheld && heldBack {
 		all.dropOverdraft()
 	}
-	return rivals, behind
+	return aheadInOtherPools, heldBack
 }
 
 // dropOverdraft reduces the sources to what was bought or is promised. A request waits rather than take overdraft
 // while bought seats are kept for a ticket (rule U1).
 func (g sources) dropOverdraft() {
 	for i, src := range g {
-		boughtOrPromised := max(src.free[boughtSeats], src.unusedPromise)
-		g[i].free[overdraftSeats] = min(src.free[overdraftSeats], boughtOrPromised)
+		boughtOrPromised := max(src.free[boughtTier], src.unusedPromise)
+		g[i].free[overdraftTier] = min(src.free[overdraftTier], boughtOrPromised)
 	}
 }
 
@@ -142,7 +144,7 @@ func (x *source) limitTo(n uint64, line string) {
 	for tier := range x.free {
 		x.free[tier] = min(x.free[tier], n)
 	}
-	if line == x.units {
+	if line == x.unitLine {
 		x.freeInLine = min(x.freeInLine, n) // the units themselves are claimed
 	}
 }

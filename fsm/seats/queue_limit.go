@@ -19,16 +19,15 @@ import (
 // limitQueue works out the room that a pool's tickets keep. It reads the tickets lazily, only as far as the latest turn
 // that it has been asked about.
 type limitQueue struct {
-	tables *Tables
-	pool   *Pool
-	// unread is the turn of the first ticket that has not been read.
-	unread turn
+	tables      *Tables
+	pool        *Pool
+	firstUnread turn
 	// lastKeeper is the request of the last ticket that kept room. One user's jobs often wait in a row, and only the
 	// first of them has to be examined.
 	lastKeeper *fsmpb.Checkout
-	// kept has the room that tickets keep in each counter, by the counter's key. Each entry of a list has a later
-	// turn and a higher count than the one before it.
-	kept map[string][]keptRoom
+	// keptByCounter has the room that tickets keep in each counter, by the counter's key. Each entry of a list has a
+	// later turn and a higher count than the one before it.
+	keptByCounter map[string][]keptRoom
 }
 
 // keptRoom is the number of seats that the ticket with a given turn keeps in a counter.
@@ -43,14 +42,14 @@ func (l *limitQueue) blocks(ask *fsmpb.Checkout, askTurn turn) bool {
 		return false
 	}
 	l.readUntil(askTurn)
-	if len(l.kept) == 0 {
+	if len(l.keptByCounter) == 0 {
 		return false
 	}
 	count := l.roomNeededBy(ask)
 	for _, counter := range l.tables.RequesterOf(l.pool, ask).LimitCounters(ask.Product) {
 		key := counter.Key(l.pool)
 		used, _ := l.tables.Tallies.Get(key)
-		for _, kept := range l.kept[key] {
+		for _, kept := range l.keptByCounter[key] {
 			if kept.turn.compare(askTurn) < 0 && used+kept.count+count > counter.Seats {
 				return true
 			}
@@ -67,13 +66,13 @@ func (l *limitQueue) roomNeededBy(ask *fsmpb.Checkout) uint64 {
 
 // readUntil records the room that the unread tickets before a turn keep.
 func (l *limitQueue) readUntil(end turn) {
-	l.tables.WaitingTickets.Keys.Ascend(ticketKey{pool: l.pool.ID, turn: l.unread}, func(k ticketKey) bool {
+	l.tables.WaitingTickets.Keys.Ascend(ticketKey{pool: l.pool.ID, turn: l.firstUnread}, func(k ticketKey) bool {
 		if k.pool != l.pool.ID || k.compare(end) >= 0 {
 			return false
 		}
 		ticket, _ := l.tables.TicketTable.Get(k.id)
 		l.keepRoom(ticket)
-		l.unread = turn{ms: k.ms, id: k.id + 1} // just after this ticket's turn
+		l.firstUnread = turn{ms: k.ms, id: k.id + 1} // just after this ticket's turn
 		return true
 	})
 }
@@ -95,7 +94,7 @@ func (l *limitQueue) keepRoom(ticket *Ticket) {
 	count := l.roomNeededBy(ticket.Ask)
 	counters := t.RequesterOf(p, ticket.Ask).LimitCounters(ticket.Ask.Product)
 	slices.SortStableFunc(counters, func(a, b LimitCounter) int { return cmp.Compare(a.width(), b.width()) })
-	freedByHolder := t.countersOfSeatHolder(p, ticket.Ask)
+	freedByHolder := t.countersOfResourceHolder(p, ticket.Ask)
 	for _, counter := range counters {
 		key := counter.Key(p)
 		if !slices.Contains(freedByHolder, counter) {
@@ -109,14 +108,14 @@ func (l *limitQueue) keepRoom(ticket *Ticket) {
 
 // keep records room in a counter, unless an earlier ticket already keeps as much there.
 func (l *limitQueue) keep(key string, room keptRoom) {
-	list := l.kept[key]
+	list := l.keptByCounter[key]
 	if len(list) > 0 && list[len(list)-1].count >= room.count {
 		return
 	}
-	if l.kept == nil {
-		l.kept = map[string][]keptRoom{}
+	if l.keptByCounter == nil {
+		l.keptByCounter = map[string][]keptRoom{}
 	}
-	l.kept[key] = append(list, room)
+	l.keptByCounter[key] = append(list, room)
 }
 
 // width orders limits by how many requests they typically count together.
@@ -125,10 +124,11 @@ func (c LimitCounter) width() int {
 	return slices.Index([]string{EachPerson, EachMachine, EachGroup, collective}, c.Each)
 }
 
-// countersOfSeatHolder is for a request that names a particular resource, such as a test rig. It returns the counters
-// of the resource's current holder. The request needs to keep no room in them, because the holder's checkin frees some.
-func (t *Tables) countersOfSeatHolder(p *Pool, ask *fsmpb.Checkout) []LimitCounter {
-	holder := t.leaseOnSeat(p, ask)
+// countersOfResourceHolder is for a request that names a particular resource, such as a test rig. It returns the
+// counters of the resource's current holder. The request needs to keep no room in them, because the holder's checkin
+// frees some.
+func (t *Tables) countersOfResourceHolder(p *Pool, ask *fsmpb.Checkout) []LimitCounter {
+	holder := t.leaseOnResource(p, ask)
 	if holder == nil {
 		return nil
 	}
@@ -137,9 +137,9 @@ func (t *Tables) countersOfSeatHolder(p *Pool, ask *fsmpb.Checkout) []LimitCount
 
 // nextWaiter returns the first key at or after from in an index of waiting tickets, or the zero value. It skips the
 // pool's tickets that a limit holds back.
-func (l *limitQueue) nextWaiter(index store.Index[waiter], from waiter) (found waiter) {
+func (l *limitQueue) nextWaiter(index store.Index[waiterKey], from waiterKey) (found waiterKey) {
 	var lastSkipped *fsmpb.Checkout
-	index.Keys.Ascend(from, func(w waiter) bool {
+	index.Keys.Ascend(from, func(w waiterKey) bool {
 		limitsApply := len(l.pool.Limits) > 0 && w.pool == l.pool.ID
 		if limitsApply {
 			ticket, _ := l.tables.TicketTable.Get(w.id)
@@ -158,7 +158,7 @@ func (l *limitQueue) nextWaiter(index store.Index[waiter], from waiter) (found w
 // holdsBack reports whether serving a ticket would exceed a limit, or take room that an earlier ticket keeps.
 func (l *limitQueue) holdsBack(ticket *Ticket, ticketTurn turn) bool {
 	var noSharedSeat holdingRef
-	return l.tables.atLimit(l.pool, ticket, noSharedSeat) || l.blocks(ticket.Ask, ticketTurn)
+	return l.tables.ticketExceedsLimit(l.pool, ticket, noSharedSeat) || l.blocks(ticket.Ask, ticketTurn)
 }
 
 // requestsCountAlike reports whether two requests compete for the same seats, and count the same in the same limits.

@@ -13,7 +13,7 @@ import (
 
 // A ticket is a request that waits in the queue of one or more pools until it is offered seats. This file decides when
 // that happens: it defines the order of the tickets (turn), lets small requests pass a large one that is stuck
-// (appendPassers), and estimates the waiting time (pace).
+// (appendPassingTickets), and estimates the waiting time (queuePace).
 
 // turn is a ticket's place in every queue in which it waits. A priority (HeadStart) is a number of seconds: a ticket
 // with priority 60 is placed as if it had arrived a minute earlier. Later requests can thus get ahead of a ticket only
@@ -53,8 +53,8 @@ func (r *Request) turn() turn {
 // its priority.
 func (r *Request) checkPriority() *fsmpb.Refusal {
 	allowed := r.pool.MaxHeadStart
-	if r.token != nil {
-		allowed = max(allowed, r.token.MaxPriority)
+	if r.apiToken != nil {
+		allowed = max(allowed, r.apiToken.MaxPriority)
 	}
 	if r.Ask.HeadStart <= allowed || r.TicketID != 0 {
 		return nil
@@ -70,12 +70,12 @@ func (t *Tables) priorityRefusal(p *Pool, ticket *Ticket) *fsmpb.Refusal {
 		return nil
 	}
 	token, _ := t.TokenTable.Get(ticket.apiToken)
-	r := &Request{Tables: t, Ask: ticket.Ask, pool: p, token: token}
+	r := &Request{Tables: t, Ask: ticket.Ask, pool: p, apiToken: token}
 	return r.checkPriority()
 }
 
-// MaxPassing is the maximum number of tickets that one call of appendPassers examines. It starts with the smallest
-// requests, so if the free seats are too few for those, they are also too few for the rest.
+// MaxPassing is the maximum number of tickets that one call of appendPassingTickets examines. It starts with the
+// smallest requests, so if the free seats are too few for those, they are also too few for the rest.
 const MaxPassing = 64
 
 // MayBePassed reports whether later requests may take the free seats that are too few for a ticket (rule Q6). The pool
@@ -87,23 +87,21 @@ func (t *Tables) MayBePassed(p *Pool, ticket *Ticket) bool {
 	return p.PassFor > 0 && waitedMs < passableMs
 }
 
-// appendPassers appends to list the tickets that may pass the first ticket of a lane. A lane is a set of tickets that
-// compete for the same seats. If its first ticket needs 3 seats, the passers are the earliest ticket for 1 seat and
-// the earliest for 2.
-//
-// A head consists of a ticket's index key (waiter), and what the current scan knows of its pool's queue (holdback).
-func (t *Tables) appendPassers(list []head, first head) []head {
-	queue := first.holdback
+// appendPassingTickets appends to list the tickets that may pass the first ticket of a lane. A lane is a set of tickets
+// that compete for the same seats. If its first ticket needs 3 seats, the passers are the earliest ticket for 1 seat
+// and the earliest for 2.
+func (t *Tables) appendPassingTickets(list []laneHead, first laneHead) []laneHead {
+	queue := first.queue
 	firstTicket, _ := t.TicketTable.Get(first.id)
 	if !t.MayBePassed(queue.pool, firstTicket) {
 		return list
 	}
 	// Within a lane, the index WaiterCounts is sorted by the number of seats requested, and then by turn.
-	cursor := waiter{pool: first.pool, product: first.product, reservation: first.reservation, kind: first.kind}
+	cursor := waiterKey{pool: first.pool, product: first.product, reservation: first.reservation, kind: first.kind}
 	for range MaxPassing {
 		// Find the first ticket at or after the cursor that no limit for a user or group holds back.
 		candidate := queue.limits.nextWaiter(t.WaiterCounts, cursor)
-		if !candidate.sharesLaneWith(first.waiter) {
+		if !candidate.sharesLaneWith(first.waiterKey) {
 			break
 		}
 		cursor = candidate
@@ -114,40 +112,40 @@ func (t *Tables) appendPassers(list []head, first head) []head {
 		case ticket == firstTicket:
 			return list // All remaining tickets need at least as many seats as the first one.
 		default:
-			list = append(list, head{waiter: candidate, holdback: queue})
+			list = append(list, laneHead{waiterKey: candidate, queue: queue})
 			cursor.turn = lastTurn // Skip all other tickets for the same number of seats.
 		}
 	}
 	return list
 }
 
-func (a waiter) sharesLaneWith(b waiter) bool {
+func (a waiterKey) sharesLaneWith(b waiterKey) bool {
 	return a.pool == b.pool && a.product == b.product && a.reservation == b.reservation && a.kind == b.kind
 }
 
 // paceWeight is roughly the number of intervals between offers that a pace averages.
 const paceWeight = 8
 
-// pace measures how fast a pool's queue moves, as the moving mean of the intervals between offers (rule Q3). Only
+// queuePace measures how fast a pool's queue moves, as the moving mean of the intervals between offers (rule Q3). Only
 // queueing and offers update it, so it costs an ordinary checkout nothing. It is immutable.
-type pace struct {
+type queuePace struct {
 	*fsmpb.PaceRecord
 	store.Hashed
 }
 
 // Message returns the row's record for snapshots and the checksum.
-func (x *pace) Message(*store.Encoder) (store.RecordKind, store.Message) {
+func (x *queuePace) Message(*store.Encoder) (store.RecordKind, store.Message) {
 	return store.KindPace, x.PaceRecord
 }
 
-// beginPace starts an interval when a ticket enters an empty queue, so that idle time does not count.
-func (s *State) beginPace(p *Pool) {
+// startTimingQueue starts an interval when a ticket enters an empty queue, so that idle time does not count.
+func (s *State) startTimingQueue(p *Pool) {
 	old := s.paceOf(p.ID)
 	s.setPace(&fsmpb.PaceRecord{Pool: p.ID, SinceMs: s.Now.LeaseMs(), MeanMs: old.MeanMs, Offers: old.Offers})
 }
 
-// updatePace ends the current interval when an offer is made, and updates the moving mean.
-func (s *State) updatePace(p *Pool) {
+// timeOffer ends the current interval when an offer is made, and updates the moving mean.
+func (s *State) timeOffer(p *Pool) {
 	old := s.paceOf(p.ID)
 	now := s.Now.LeaseMs()
 	interval := now - old.SinceMs
@@ -159,7 +157,7 @@ func (s *State) updatePace(p *Pool) {
 }
 
 func (s *State) setPace(r *fsmpb.PaceRecord) {
-	s.PaceTable.Set(&s.Checksum, r.Pool, &pace{PaceRecord: r})
+	s.PaceTable.Set(&s.Checksum, r.Pool, &queuePace{PaceRecord: r})
 }
 
 func (t *Tables) paceOf(pool uint64) *fsmpb.PaceRecord {

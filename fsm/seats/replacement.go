@@ -15,15 +15,15 @@ import (
 //
 // A borrow is a lease for offline use. Leases that share a seat are called sessions, and their seat is a holding.
 //
-// A replacement has two steps. While the request is checked, findReplaced and its helpers note the leases to end in
-// r.replaced; they return nil unless the request must be denied. grantReplacing then ends those leases.
+// A replacement has two steps. While the request is checked, findReplacedLeases and its helpers note the leases to end
+// in r.replacedLeases; they return nil unless the request must be denied. grantReplacing then ends those leases.
 
-// maxReplaced is how many sessions that share a seat can make way for one borrow.
-const maxReplaced = 64
+// maxReplacedSessions is how many sessions that share a seat can make way for one borrow.
+const maxReplacedSessions = 64
 
-// findReplaced finds the leases that the request replaces. If it names none, or one that has ended, it may still
+// findReplacedLeases finds the leases that the request replaces. If it names none, or one that has ended, it may still
 // replace its machine's borrow (rule K11), or what is left of the ended lease in a monitored pool (rule O4).
-func (r *Request) findReplaced() *fsmpb.Refusal {
+func (r *Request) findReplacedLeases() *fsmpb.Refusal {
 	t := r.Tables
 	named := r.Ask.Replaces
 	if named == nil || !t.Follows(rules.CheckoutsReplaceLeases) {
@@ -36,7 +36,7 @@ func (r *Request) findReplaced() *fsmpb.Refusal {
 	if code := refusals.Code(refusal.Code); code == refusals.LeaseEnded || code == refusals.LeaseNotFound {
 		return r.findInPlaceOfEndedLease()
 	}
-	return notReplaced(named.Lease, "the handle is not that lease's")
+	return notReplacedRefusal(named.Lease, "the handle is not that lease's")
 }
 
 // findInPlaceOfEndedLease finds what a request replaces if the lease that it names no longer exists.
@@ -44,8 +44,8 @@ func (r *Request) findInPlaceOfEndedLease() *fsmpb.Refusal {
 	// After a backup was restored, the requester's shared resource (such as a test rig) may be held by an earlier lease
 	// that the backup has brought back. Replace that lease instead.
 	if stale := r.supersededLease(); stale != nil {
-		r.replaced = []*Lease{stale}
-		r.ownLease = stale
+		r.replacedLeases = []*Lease{stale}
+		r.reusedLease = stale
 		return nil
 	}
 	// A monitored pool mirrors another license server. If that server still lists the job of the expired lease, another
@@ -54,7 +54,7 @@ func (r *Request) findInPlaceOfEndedLease() *fsmpb.Refusal {
 	if standIn == nil {
 		return r.planBorrowReplacement()
 	}
-	r.regainsSeats = true
+	r.regainsMonitoredSeats = true
 	// Change a copy, because the same request may yet be tried in other pools.
 	r.Ask = store.Clone(r.Ask)
 	r.Ask.Count = standIn.Count()
@@ -67,7 +67,7 @@ func (r *Request) replaceLeaseOrOwnBorrow(l *Lease) *fsmpb.Refusal {
 		return r.planReplacement(l)
 	}
 	movesBorrowHere := r.Ask.MoveFrom != ""
-	if movesBorrowHere || r.machineBorrow() != nil {
+	if movesBorrowHere || r.borrowSharedByLogins() != nil {
 		// l stays for now. Its program will switch to the new borrow, and then check l in.
 		return r.planBorrowReplacement()
 	}
@@ -75,30 +75,32 @@ func (r *Request) replaceLeaseOrOwnBorrow(l *Lease) *fsmpb.Refusal {
 }
 
 // planReplacement notes that the request replaces a lease, together with the sessions that share its seat. If that
-// frees the seat for the request, it also sets r.ownLease (in the same pool) or r.vacatedLease (in another pool).
+// frees the seat for the request, it also sets r.reusedLease (in the same pool) or r.replacedInOtherPool (in another
+// pool).
 func (r *Request) planReplacement(l *Lease) *fsmpb.Refusal {
 	t := r.Tables
 	listedByMonitoredServer := len(l.Lines()) > 0
 	if listedByMonitoredServer && (l.PoolID != r.pool.ID || r.Ask.Count < l.Count()) {
-		return notReplaced(l.ID, "the other server counts its seats, so the new lease needs as many in the same pool")
+		return notReplacedRefusal(l.ID,
+			"the other server counts its seats, so the new lease needs as many in the same pool")
 	}
 	if why := r.whyNotReplace(l); why != "" {
-		return notReplaced(l.ID, why)
+		return notReplacedRefusal(l.ID, why)
 	}
-	r.replaced = []*Lease{l}
+	r.replacedLeases = []*Lease{l}
 	key := l.HoldingKey()
 	if t.sharesWithOthers(l) {
 		// A shared seat is free only when all its sessions have ended.
-		sessions := t.sessions(key, maxReplaced+1)
+		sessions := t.sessionsOf(key, maxReplacedSessions+1)
 		if !r.canReplaceAllSessions(key, sessions) {
 			return nil // the request replaces only l, and the seat stays taken
 		}
-		r.replaced = sessions
+		r.replacedLeases = sessions
 	}
 	if l.PoolID == r.pool.ID {
-		r.ownLease = l
+		r.reusedLease = l
 	} else if t.Follows(rules.ReplacementsCrossPools) {
-		r.vacatedLease = l
+		r.replacedInOtherPool = l
 	}
 	return nil
 }
@@ -106,7 +108,7 @@ func (r *Request) planReplacement(l *Lease) *fsmpb.Refusal {
 // canReplaceAllSessions reports whether the request can take the place of all sessions with a holding key. Only a
 // borrow can, because it serves all of the user's programs on its machine.
 func (r *Request) canReplaceAllSessions(key string, sessions []*Lease) bool {
-	if r.Ask.BorrowDays == 0 || len(sessions) > maxReplaced {
+	if r.Ask.BorrowDays == 0 || len(sessions) > maxReplacedSessions {
 		return false
 	}
 	// Sessions that don't fit on one seat fill further holdings with the same key, which are numbered from 0.
@@ -115,10 +117,11 @@ func (r *Request) canReplaceAllSessions(key string, sessions []*Lease) bool {
 	return shareOneSeat && !slices.ContainsFunc(sessions, r.isForOtherHolder)
 }
 
-// changesPool reports whether the request only moves its seats to another pool, in which nobody waits, and keeps their
-// contracts. Such a request takes nothing from the queued requests of other pools.
-func (r *Request) changesPool() bool {
-	return r.vacatedLease != nil && r.Tables.UseOf(r.pool).Waiting == 0 && r.keepsContracts(r.vacatedLease)
+// onlyChangesPool reports whether the request only moves its seats to another pool, in which nobody waits, and keeps
+// their contracts. Such a request takes nothing from the queued requests of other pools.
+func (r *Request) onlyChangesPool() bool {
+	return r.replacedInOtherPool != nil && r.Tables.UseOf(r.pool).Waiting == 0 &&
+		r.keepsContracts(r.replacedInOtherPool)
 }
 
 // keepsContracts reports whether the request's seats are charged just as those of a lease are.
@@ -144,7 +147,7 @@ func (r *Request) isForOtherHolder(l *Lease) bool {
 // mayTakeOverLease reports whether a lease is the requester's to replace. A lease of another person or machine
 // qualifies only if it is a borrow that the request moves here, or the borrow that all logins of this machine share.
 func (r *Request) mayTakeOverLease(l *Lease) bool {
-	return !r.isForOtherHolder(l) || r.movesBorrow || l == r.machineBorrow()
+	return !r.isForOtherHolder(l) || r.movesBorrow || l == r.borrowSharedByLogins()
 }
 
 // whyNotReplace returns the reason why the request may not replace a lease, or "" if it may.
@@ -155,34 +158,35 @@ func (r *Request) whyNotReplace(l *Lease) string {
 		l.Product != r.Ask.Product,
 		contracts.VendorOf(p.Contract) != contracts.VendorOf(r.pool.Contract):
 		return "it is for another user, machine or product"
-	case r.isLockedOut(l):
+	case r.isLockedToOtherMachine(l):
 		return "it is locked to another machine"
 	case l.Project != "" || r.Ask.Project != "":
 		return "the connections of a project can't be replaced"
 	case l.Borrow && r.Ask.BorrowDays == 0:
 		return "only a borrow can replace a borrow"
-	case len(l.Numbers()) > 0 && (p.ID != r.pool.ID || !p.stillOffers(l, r.Ask)):
-		// The lease has numbered shared resources. Its job may still be using them, so it can't be given others.
+	case len(l.Numbers()) > 0 && (p.ID != r.pool.ID || !p.resourcesStillSuit(l, r.Ask)):
+		// The lease's job may still be using its shared resources, so it can't be given others.
 		return "its seat is out of service, has left the pool, or is not the one that was asked for"
 	}
 	return ""
 }
 
-// stillOffers reports whether a lease's shared resources are in the pool, in service, and the ones that were asked for.
-func (p *Pool) stillOffers(l *Lease, ask *fsmpb.Checkout) bool {
-	removed := func(n uint32) bool { return p.seatNumbered(n) == nil }
+// resourcesStillSuit reports whether a lease's shared resources are in the pool, in service, and the ones that were
+// asked for.
+func (p *Pool) resourcesStillSuit(l *Lease, ask *fsmpb.Checkout) bool {
+	removed := func(n uint32) bool { return p.resourceNumbered(n) == nil }
 	return p.canReuse(l, ask) && !slices.ContainsFunc(l.Numbers(), removed)
 }
 
-// checkReplacedBorrow refuses a borrow that would free the seats of the borrow that it replaces any sooner, because
+// coverReplacedBorrow refuses a borrow that would free the seats of the borrow that it replaces any sooner, because
 // a copy of the old token goes on working. If the request continues the same borrow, it first raises r.endsMs to that
 // borrow's end.
-func (r *Request) checkReplacedBorrow() *fsmpb.Refusal {
-	if len(r.replaced) == 0 || !r.replaced[0].Borrow || r.movesBorrow {
+func (r *Request) coverReplacedBorrow() *fsmpb.Refusal {
+	if len(r.replacedLeases) == 0 || !r.replacedLeases[0].Borrow || r.movesBorrow {
 		return nil
 	}
-	old := r.replaced[0]
-	if r.continuesBorrow() && r.keepsContracts(old) {
+	old := r.replacedLeases[0]
+	if r.extendsBorrow() && r.keepsContracts(old) {
 		// The old borrow occupies these seats until its end anyway, so the new one may keep them as long. The new token
 		// still stops working when the pool or contract ends.
 		r.endsMs = max(r.endsMs, old.EndsMs)
@@ -190,28 +194,28 @@ func (r *Request) checkReplacedBorrow() *fsmpb.Refusal {
 	next := &Lease{PoolID: r.pool.ID, Product: old.Product, Borrow: true, Held: r.seats, EndsMs: r.endsMs}
 	switch {
 	case next.EndsMs < old.EndsMs:
-		return notReplaced(old.ID, "it lasts until "+old.endText()+", which is longer")
+		return notReplacedRefusal(old.ID, "it lasts until "+old.endText()+", which is longer")
 	case r.Ask.Count < old.Count():
-		return notReplaced(old.ID, "it has more seats")
+		return notReplacedRefusal(old.ID, "it has more seats")
 	}
 	oldPolicy := r.Tables.returnPolicyOf(old)
 	newPolicy := r.Tables.returnPolicyOf(next)
 	switch {
 	case oldPolicy == contracts.ReturnsNever && newPolicy != contracts.ReturnsNever:
-		return notReplaced(old.ID, "its contract allows no early return, and the new one's does")
+		return notReplacedRefusal(old.ID, "its contract allows no early return, and the new one's does")
 	case oldPolicy > newPolicy: // a higher policy is stricter
-		return notReplaced(old.ID, "its contract limits moves, and the new one's does not")
+		return notReplacedRefusal(old.ID, "its contract limits moves, and the new one's does not")
 	}
 	return nil
 }
 
-func notReplaced(lease uint64, why string) *fsmpb.Refusal {
+func notReplacedRefusal(lease uint64, why string) *fsmpb.Refusal {
 	return refusals.New(refusals.LeaseNotReplaced, "lease", lease, "why", why)
 }
 
 // grantReplacing creates the lease of a request, and ends the leases that it replaces.
 func (s *State) grantReplacing(r *Request) *Lease {
-	if needsTheirSeats := r.ownLease != nil || r.vacatedLease != nil; needsTheirSeats {
+	if needsTheirSeats := r.reusedLease != nil || r.replacedInOtherPool != nil; needsTheirSeats {
 		s.endReplacedLeases(r)
 		return s.createLease(r, r.seats)
 	}
@@ -228,9 +232,9 @@ func (s *State) endReplacedLeases(r *Request) {
 	if r.movesBorrow {
 		cause = CauseReturned
 	}
-	for _, l := range r.replaced {
+	for _, l := range r.replacedLeases {
 		if l.Borrow && (r.movesBorrow || l.PoolID != r.pool.ID) {
-			s.noteEnding(l, CauseReturned, "")
+			s.rememberEnding(l, CauseReturned, "")
 		}
 		s.EndLease(l, cause)
 	}

@@ -23,25 +23,25 @@ import (
 
 // Limits for a resource pool that lists its seats (rule V6).
 const (
-	MaxListedSeats = plain.MaxListedSeats
-	maxSeatValues  = 32
+	MaxListedSeats    = plain.MaxListedSeats
+	maxResourceValues = 32
 )
 
-// findSeat returns the seat of a resource pool that has this name or number, or nil. The caller must not change it.
+// findResource returns the seat of a resource pool that has this name or number, or nil. The caller must not change it.
 // Pools with a vendor's contract and monitored pools have no such seats.
-func (p *Pool) findSeat(name string) *fsmpb.OwnSeat {
+func (p *Pool) findResource(name string) *fsmpb.OwnSeat {
 	if name == "" || !contracts.IsOwn(p.Contract) || p.Monitoring != nil {
 		return nil
 	}
-	if seat := p.names.seats[name]; seat != nil {
+	if seat := p.lookup.resources[name]; seat != nil {
 		return seat
 	}
 	n, _ := strconv.ParseUint(name, 10, 32) // after an error, n is a number that no seat has
-	return p.seatNumbered(uint32(n))
+	return p.resourceNumbered(uint32(n))
 }
 
-// seatNumbered returns a seat by its number, or nil. A pool without a list has the seats from 1 to its size.
-func (p *Pool) seatNumbered(n uint32) *fsmpb.OwnSeat {
+// resourceNumbered returns a seat by its number, or nil. A pool without a list has the seats from 1 to its size.
+func (p *Pool) resourceNumbered(n uint32) *fsmpb.OwnSeat {
 	byNumber := func(x *fsmpb.OwnSeat, n uint32) int { return cmp.Compare(x.Number, n) }
 	if i, found := slices.BinarySearchFunc(p.Seats, n, byNumber); found {
 		return p.Seats[i]
@@ -55,16 +55,16 @@ func (p *Pool) seatNumbered(n uint32) *fsmpb.OwnSeat {
 // SeatValues returns the values of a seat in a resource pool, or nil if it has none (rule V6).
 func (t *Tables) SeatValues(pool string, number uint32) []*fsmpb.SeatValue {
 	if p, ok := t.PoolTable.Get(pool); ok {
-		return p.seatNumbered(number).GetValues()
+		return p.resourceNumbered(number).GetValues()
 	}
 	return nil
 }
 
-// seatTitle returns a seat's name, or else its number.
-func seatTitle(x *fsmpb.OwnSeat) string { return cmp.Or(x.Name, fmt.Sprint(x.Number)) }
+// resourceTitle returns a seat's name, or else its number.
+func resourceTitle(x *fsmpb.OwnSeat) string { return cmp.Or(x.Name, fmt.Sprint(x.Number)) }
 
-// indexSeats returns the seats by name, and those that are out of service.
-func indexSeats(list []*fsmpb.OwnSeat) (named map[string]*fsmpb.OwnSeat, outOfService []*fsmpb.OwnSeat) {
+// indexResources returns the seats by name, and those that are out of service.
+func indexResources(list []*fsmpb.OwnSeat) (named map[string]*fsmpb.OwnSeat, outOfService []*fsmpb.OwnSeat) {
 	if len(list) > 0 {
 		named = map[string]*fsmpb.OwnSeat{}
 	}
@@ -79,10 +79,10 @@ func indexSeats(list []*fsmpb.OwnSeat) (named map[string]*fsmpb.OwnSeat, outOfSe
 	return named, outOfService
 }
 
-// withAllSeats returns a copy of a command with a complete list of seats. It takes what the command leaves out from
+// withAllResources returns a copy of a command with a complete list of seats. It takes what the command leaves out from
 // the stored pool. A pool file or an older client therefore neither renumbers seats nor puts a broken one back into
 // service (rules V6, V7).
-func (t *Tables) withAllSeats(cmd *fsmpb.PutPool) (*fsmpb.PutPool, *fsmpb.Refusal) {
+func (t *Tables) withAllResources(cmd *fsmpb.PutPool) (*fsmpb.PutPool, *fsmpb.Refusal) {
 	old, exists := t.PoolTable.Get(cmd.Pool.Name)
 	outdated := exists && cmd.Expected != 0 && cmd.Expected != old.Revision
 	if !exists || cmd.Create || outdated {
@@ -97,40 +97,40 @@ func (t *Tables) withAllSeats(cmd *fsmpb.PutPool) (*fsmpb.PutPool, *fsmpb.Refusa
 	if len(next.Seats) == 0 {
 		return cmd, nil // the stored pool has no list either
 	}
-	if err := t.normaliseSeats(next.Pool, old); err != nil {
+	if err := t.normaliseResources(next.Pool, old); err != nil {
 		return nil, refusals.BadInput(err)
 	}
-	if refusal := t.checkUsedSeatsKeepNames(old, next); refusal != nil {
+	if refusal := t.checkUsedResourcesKeepNames(old, next); refusal != nil {
 		return nil, refusal
 	}
 	return cmd, nil
 }
 
-// checkUsedSeatsKeepNames refuses to rename, renumber or remove a named seat that is in use. Its job knows the seat by
-// name, but the lease holds the number, so a second job could get the same resource under a new number.
-func (t *Tables) checkUsedSeatsKeepNames(old, next *Pool) *fsmpb.Refusal {
+// checkUsedResourcesKeepNames refuses to rename, renumber or remove a named seat that is in use. Its job knows the seat
+// by name, but the lease holds the number, so a second job could get the same resource under a new number.
+func (t *Tables) checkUsedResourcesKeepNames(old, next *Pool) *fsmpb.Refusal {
 	for _, oldSeat := range old.Seats {
-		leaseID, _ := t.holderOfSeat(old.ID, oldSeat.Number)
+		leaseID, _ := t.holderOfResource(old.ID, oldSeat.Number)
 		if leaseID == 0 || oldSeat.Name == "" {
 			continue
 		}
-		if next.seatNumbered(oldSeat.Number).GetName() != oldSeat.Name {
+		if next.resourceNumbered(oldSeat.Number).GetName() != oldSeat.Name {
 			return refusals.New(refusals.SeatNameInUse, "pool", old.Name, "seat", oldSeat.Name, "lease", leaseID)
 		}
 	}
 	return nil
 }
 
-// normaliseSeats validates a pool's list of seats, makes it as long as the pool's size, and sorts it by number. It
+// normaliseResources validates a pool's list of seats, makes it as long as the pool's size, and sorts it by number. It
 // drops a list that consists only of the numbers from 1 to the size, because that is the default.
-func (t *Tables) normaliseSeats(p *fsmpb.Pool, old *Pool) error {
+func (t *Tables) normaliseResources(p *fsmpb.Pool, old *Pool) error {
 	if err := plain.CheckRange("number of seats", uint64(len(p.Seats)), 1, MaxListedSeats); err != nil {
 		return err
 	}
 	size := int(min(p.Size, MaxSharedResources))
 	hasNamesOrValues := false
 	for _, seat := range p.Seats {
-		if err := normaliseSeat(seat); err != nil {
+		if err := normaliseResource(seat); err != nil {
 			return err
 		}
 		hasNamesOrValues = hasNamesOrValues || seat.Name != "" || len(seat.Values) > 0
@@ -143,12 +143,12 @@ func (t *Tables) normaliseSeats(p *fsmpb.Pool, old *Pool) error {
 	for len(p.Seats) < size {
 		p.Seats = append(p.Seats, new(fsmpb.OwnSeat))
 	}
-	if err := t.inheritSeats(p.Seats, old); err != nil {
+	if err := t.inheritResources(p.Seats, old); err != nil {
 		return err
 	}
 	slices.SortFunc(p.Seats, func(a, b *fsmpb.OwnSeat) int { return cmp.Compare(a.Number, b.Number) })
 	p.Seats = p.Seats[:size] // a pool that shrinks loses its highest numbers
-	_, outOfService := indexSeats(p.Seats)
+	_, outOfService := indexResources(p.Seats)
 	numbersHaveNoGaps := int(p.Seats[size-1].Number) == size
 	if !hasNamesOrValues && len(outOfService) == 0 && numbersHaveNoGaps {
 		p.Seats = nil
@@ -157,11 +157,11 @@ func (t *Tables) normaliseSeats(p *fsmpb.Pool, old *Pool) error {
 	return plain.CheckRange("size of a pool that lists its seats", p.Size, 1, MaxListedSeats)
 }
 
-// inheritSeats fills in what a list leaves out: each seat's number, and whether it is out of service. A new seat
+// inheritResources fills in what a list leaves out: each seat's number, and whether it is out of service. A new seat
 // gets the lowest free number.
-func (t *Tables) inheritSeats(list []*fsmpb.OwnSeat, old *Pool) error {
+func (t *Tables) inheritResources(list []*fsmpb.OwnSeat, old *Pool) error {
 	taken := map[string]bool{}
-	if err := inheritSeatNumbers(list, old, taken); err != nil {
+	if err := inheritResourceNumbers(list, old, taken); err != nil {
 		return err
 	}
 	nextNumber := uint32(1)
@@ -178,14 +178,14 @@ func (t *Tables) inheritSeats(list []*fsmpb.OwnSeat, old *Pool) error {
 	return nil
 }
 
-// inheritSeatNumbers gives each seat without a number that of the stored seat with the same name, if there is one. It
-// adds all names and numbers of the list to taken, and returns an error if one appears twice. A name can't collide
+// inheritResourceNumbers gives each seat without a number that of the stored seat with the same name, if there is one.
+// It adds all names and numbers of the list to taken, and returns an error if one appears twice. A name can't collide
 // with a number, because it never consists only of digits.
-func inheritSeatNumbers(list []*fsmpb.OwnSeat, old *Pool, taken map[string]bool) error {
+func inheritResourceNumbers(list []*fsmpb.OwnSeat, old *Pool, taken map[string]bool) error {
 	const noName, noNumber = "", "0"
 	for _, seat := range list {
 		if seat.Number == 0 {
-			seat.Number = old.names.seats[seat.Name].GetNumber()
+			seat.Number = old.lookup.resources[seat.Name].GetNumber()
 		}
 		for _, key := range []string{seat.Name, fmt.Sprint(seat.Number)} {
 			if key == noName || key == noNumber {
@@ -203,7 +203,7 @@ func inheritSeatNumbers(list []*fsmpb.OwnSeat, old *Pool, taken map[string]bool)
 // inheritOutOfService sets the note that says why a seat is out of service. In a command, nil keeps the stored note,
 // and an empty note puts the seat back into service.
 func (t *Tables) inheritOutOfService(seat *fsmpb.OwnSeat, old *Pool) {
-	oldSeat := cmp.Or(old.names.seats[seat.Name], old.seatNumbered(seat.Number))
+	oldSeat := cmp.Or(old.lookup.resources[seat.Name], old.resourceNumbered(seat.Number))
 	// A resource that only takes over the number of a broken one is not broken itself.
 	nameDiffers := seat.Name != "" && oldSeat.GetName() != "" && seat.Name != oldSeat.Name
 	isOtherResource := nameDiffers && t.Follows(rules.FaultsStayWithNames)
@@ -215,8 +215,8 @@ func (t *Tables) inheritOutOfService(seat *fsmpb.OwnSeat, old *Pool) {
 	}
 }
 
-// normaliseSeat validates a seat, and sorts its values in place.
-func normaliseSeat(seat *fsmpb.OwnSeat) error {
+// normaliseResource validates a seat, and sorts its values in place.
+func normaliseResource(seat *fsmpb.OwnSeat) error {
 	if seat.Name == "" && seat.Number == 0 {
 		return errors.New("seats: each needs a name or a number")
 	}
@@ -229,21 +229,21 @@ func normaliseSeat(seat *fsmpb.OwnSeat) error {
 			return fmt.Errorf("seats: the name %s would be mistaken for a number; add a letter", seat.Name)
 		}
 	}
-	field := "seats." + seatTitle(seat)
+	field := "seats." + resourceTitle(seat)
 	err := cmp.Or(
 		plain.CheckRange(field+".number", uint64(seat.Number), 0, MaxSharedResources),
 		plain.CheckNote(field+".out_of_service", seat.GetOutOfService()),
-		plain.CheckRange(field+": number of values", uint64(len(seat.Values)), 0, maxSeatValues),
+		plain.CheckRange(field+": number of values", uint64(len(seat.Values)), 0, maxResourceValues),
 	)
 	if err != nil {
 		return err
 	}
-	return normaliseSeatValues(field, seat.Values)
+	return normaliseResourceValues(field, seat.Values)
 }
 
-// normaliseSeatValues sorts a seat's values by name, and validates them. It ignores the case of the names, because they
-// become the names of environment variables, in capitals.
-func normaliseSeatValues(field string, values []*fsmpb.SeatValue) error {
+// normaliseResourceValues sorts a seat's values by name, and validates them. It ignores the case of the names, because
+// they become the names of environment variables, in capitals.
+func normaliseResourceValues(field string, values []*fsmpb.SeatValue) error {
 	const letters, digits = "abcdefghijklmnopqrstuvwxyz", "0123456789"
 	slices.SortStableFunc(values, func(a, b *fsmpb.SeatValue) int {
 		return strings.Compare(plain.Lower(a.Name), plain.Lower(b.Name))

@@ -18,58 +18,60 @@ import (
 // it creates the lease, and the counts guarantee that enough numbers are free. An offer to a waiting ticket therefore
 // has no number, unless the ticket asks for one particular resource.
 //
-// A claimant is a new or queued request. Its field lane names the reservation that it may use, if any.
+// A claimant is a new or queued request.
 
-// seatNumber is the index key for one of a pool's shared resources (rule V5).
-type seatNumber struct {
-	pool uint64
-	n    uint32
-	// lease is the id of the lease that has the resource, or 0 if no lease has it. less ignores this field.
-	lease uint64
+// resourceKey is the index key for one of a pool's shared resources (rule V5).
+type resourceKey struct {
+	pool   uint64
+	number uint32
+	// leaseID is the id of the lease that has the resource, or 0 if no lease has it. less ignores this field.
+	leaseID uint64
 }
 
-func (a seatNumber) less(b seatNumber) bool { return a.pool < b.pool || a.pool == b.pool && a.n < b.n }
+func (a resourceKey) less(b resourceKey) bool {
+	return a.pool < b.pool || a.pool == b.pool && a.number < b.number
+}
 
 // Numbers returns the numbers of the lease's shared resources in ascending order, or nil (rule V5).
 func (l *Lease) Numbers() []uint32 {
 	if l.Details == nil {
 		return nil
 	}
-	return l.Details.numbers
+	return l.Details.resourceNumbers
 }
 
-// holderOfSeat reports whether a resource is taken, and by which lease. lease is 0 if an offer has it.
-func (t *Tables) holderOfSeat(pool uint64, n uint32) (lease uint64, taken bool) {
-	x, taken := t.TakenSeatNumbers.Keys.Get(seatNumber{pool: pool, n: n})
-	return x.lease, taken
+// holderOfResource reports whether a resource is taken, and by which lease. lease is 0 if an offer has it.
+func (t *Tables) holderOfResource(pool uint64, n uint32) (lease uint64, taken bool) {
+	x, taken := t.TakenSeatNumbers.Keys.Get(resourceKey{pool: pool, number: n})
+	return x.leaseID, taken
 }
 
-// assignNumbers picks the resources for a new lease, and marks them as taken. It prefers the resource that the request
-// names, then those that the user had before, and then the lowest free ones. It skips any that are out of service.
-func (t *Tables) assignNumbers(r *Request, l *Lease) {
+// assignResources picks the resources for a new lease, and marks them as taken. It prefers the resource that the
+// request names, then those that the user had before, and then the lowest free ones. It skips any that are out of
+// service.
+func (t *Tables) assignResources(r *Request, l *Lease) {
 	p := r.pool
 	details := new(LeaseDetails)
 	if l.Details != nil {
 		details = store.Edit(l.Details)
 	}
-	needsMore := func() bool { return uint64(len(details.numbers)) < l.Held.Count }
+	needsMore := func() bool { return uint64(len(details.resourceNumbers)) < l.Held.Count }
 	takeIfFree := func(seat *fsmpb.OwnSeat) {
 		if seat == nil || seat.OutOfService != nil || !needsMore() {
 			return
 		}
-		if _, taken := t.holderOfSeat(p.ID, seat.Number); !taken {
-			t.indexNumber(store.Add, seatNumber{pool: p.ID, n: seat.Number, lease: l.ID})
-			details.numbers = append(details.numbers, seat.Number)
+		if _, taken := t.holderOfResource(p.ID, seat.Number); !taken {
+			t.indexResource(store.Add, resourceKey{pool: p.ID, number: seat.Number, leaseID: l.ID})
+			details.resourceNumbers = append(details.resourceNumbers, seat.Number)
 		}
 	}
-	takeIfFree(p.findSeat(r.Ask.Seat))
+	takeIfFree(p.findResource(r.Ask.Seat))
 	for _, n := range r.Ask.Replaces.GetSeatNumbers() {
-		takeIfFree(p.seatNumbered(n))
+		takeIfFree(p.resourceNumbered(n))
 	}
-	// ownLease is the user's lingering or replaced lease, whose seats the new lease takes over.
-	if r.ownLease != nil && t.Follows(rules.ResourcesHaveNames) {
-		for _, n := range r.ownLease.Numbers() {
-			takeIfFree(p.seatNumbered(n))
+	if r.reusedLease != nil && t.Follows(rules.ResourcesHaveNames) {
+		for _, n := range r.reusedLease.Numbers() {
+			takeIfFree(p.resourceNumbered(n))
 		}
 	}
 	for i := 0; i < len(p.Seats) && needsMore(); i++ {
@@ -77,40 +79,41 @@ func (t *Tables) assignNumbers(r *Request, l *Lease) {
 	}
 	// A pool that doesn't list its resources has only numbers.
 	for needsMore() {
-		takeIfFree(&fsmpb.OwnSeat{Number: t.lowestFree(p.ID)})
+		takeIfFree(&fsmpb.OwnSeat{Number: t.lowestFreeResource(p.ID)})
 	}
-	slices.Sort(details.numbers)
+	slices.Sort(details.resourceNumbers)
 	l.Details = details
 }
 
-// lowestFree returns a pool's lowest free number: 1, or else the first gap. A gap is a free number after a taken one.
-func (t *Tables) lowestFree(pool uint64) uint32 {
-	if _, taken := t.holderOfSeat(pool, 1); !taken {
+// lowestFreeResource returns a pool's lowest free number: 1, or else the first gap. A gap is a free number after a
+// taken one.
+func (t *Tables) lowestFreeResource(pool uint64) uint32 {
+	if _, taken := t.holderOfResource(pool, 1); !taken {
 		return 1
 	}
 	// The search always succeeds, because the number after the highest taken one is a gap.
-	gap, _ := t.SeatNumberGaps.From(seatNumber{pool: pool, n: 1})
-	return gap.n
+	gap, _ := t.SeatNumberGaps.From(resourceKey{pool: pool, number: 1})
+	return gap.number
 }
 
-// indexNumber marks a number as taken (store.Add) or free (store.Remove). Doing so twice changes nothing.
+// indexResource marks a number as taken (store.Add) or free (store.Remove). Doing so twice changes nothing.
 // It also updates the gaps: taking 3 closes any gap at 3, and opens one at 4 if 4 is free.
 // Freeing 3 does the reverse.
-func (t *Tables) indexNumber(d store.Direction, x seatNumber) {
+func (t *Tables) indexResource(d store.Direction, x resourceKey) {
 	store.UpdateIndex(&t.TakenSeatNumbers, d, x)
-	if _, taken := t.holderOfSeat(x.pool, x.n-1); taken {
+	if _, taken := t.holderOfResource(x.pool, x.number-1); taken {
 		opposite := -d
-		store.UpdateIndex(&t.SeatNumberGaps, opposite, seatNumber{pool: x.pool, n: x.n})
+		store.UpdateIndex(&t.SeatNumberGaps, opposite, resourceKey{pool: x.pool, number: x.number})
 	}
-	if _, taken := t.holderOfSeat(x.pool, x.n+1); !taken {
-		store.UpdateIndex(&t.SeatNumberGaps, d, seatNumber{pool: x.pool, n: x.n + 1})
+	if _, taken := t.holderOfResource(x.pool, x.number+1); !taken {
+		store.UpdateIndex(&t.SeatNumberGaps, d, resourceKey{pool: x.pool, number: x.number + 1})
 	}
 }
 
-// indexOffer marks the resource that is offered to a ticket, if any, as taken or free. x may be nil.
-func (t *Tables) indexOffer(d store.Direction, x *Ticket) {
+// indexOfferedResource marks the resource that is offered to a ticket, if any, as taken or free. x may be nil.
+func (t *Tables) indexOfferedResource(d store.Direction, x *Ticket) {
 	if x != nil && x.Number != 0 {
-		t.indexNumber(d, seatNumber{pool: x.PoolID, n: x.Number})
+		t.indexResource(d, resourceKey{pool: x.PoolID, number: x.Number})
 	}
 }
 
@@ -121,8 +124,8 @@ func (t *Tables) sizeInService(p *Pool) uint64 {
 		return p.Size
 	}
 	size := uint64(len(p.Seats))
-	for _, seat := range p.names.outOfService {
-		if _, taken := t.holderOfSeat(p.ID, seat.Number); !taken {
+	for _, seat := range p.lookup.outOfService {
+		if _, taken := t.holderOfResource(p.ID, seat.Number); !taken {
 			size--
 		}
 	}
@@ -131,10 +134,10 @@ func (t *Tables) sizeInService(p *Pool) uint64 {
 
 // resourceToRepair returns a resource that must be put back into service before a request can be served, or nil.
 func (t *Tables) resourceToRepair(p *Pool, ask *fsmpb.Checkout, reservation string) *fsmpb.OwnSeat {
-	if len(p.names.outOfService) == 0 {
+	if len(p.lookup.outOfService) == 0 {
 		return nil
 	}
-	if seat := p.findSeat(ask.Seat); seat.GetOutOfService() != "" {
+	if seat := p.findResource(ask.Seat); seat.GetOutOfService() != "" {
 		return seat
 	}
 	reservedForOthers := p.resourcesReservedOutside(reservation)
@@ -143,9 +146,9 @@ func (t *Tables) resourceToRepair(p *Pool, ask *fsmpb.Checkout, reservation stri
 		// A request that fits into its own reservation needn't leave seats for the other reservations (rule P7).
 		reservedForOthers = 0
 	}
-	if ask.Count+reservedForOthers+uint64(len(p.names.outOfService)) > p.Size {
+	if ask.Count+reservedForOthers+uint64(len(p.lookup.outOfService)) > p.Size {
 		// Too few resources are in service. Any repair would help, so name the first.
-		return p.names.outOfService[0]
+		return p.lookup.outOfService[0]
 	}
 	return nil
 }
@@ -158,23 +161,23 @@ func (p *Pool) resourcesReservedOutside(reservation string) uint64 {
 
 // awaitedRepair returns a resource that must be put back into service before a ticket can be served, or nil.
 func (t *Tables) awaitedRepair(p *Pool, ticket *Ticket) *fsmpb.OwnSeat {
-	if len(p.names.outOfService) == 0 {
+	if len(p.lookup.outOfService) == 0 {
 		return nil
 	}
-	return t.resourceToRepair(p, ticket.Ask, t.waiter(p, ticket).reservation)
+	return t.resourceToRepair(p, ticket.Ask, t.waiterKeyOf(p, ticket).reservation)
 }
 
 // awaitedSeat returns why a claimant must wait for one particular resource, which is in use or out of service
 // (rules V6, V7). It returns nil if the claimant needn't.
 func (t *Tables) awaitedSeat(p *Pool, claimant Claimant) *Shortage {
-	if seat := t.resourceToRepair(p, claimant.ask, claimant.lane); seat != nil {
-		return &Shortage{Code: refusals.SeatOutOfService, seat: seat}
+	if seat := t.resourceToRepair(p, claimant.ask, claimant.reservation); seat != nil {
+		return &Shortage{Code: refusals.SeatOutOfService, awaitedResource: seat}
 	}
-	if seat := p.findSeat(claimant.ask.Seat); seat != nil {
-		lease, taken := t.holderOfSeat(p.ID, seat.Number)
-		heldByClaimant := claimant.ownLease != nil && claimant.ownLease.ID == lease
+	if seat := p.findResource(claimant.ask.Seat); seat != nil {
+		lease, taken := t.holderOfResource(p.ID, seat.Number)
+		heldByClaimant := claimant.reusedLease != nil && claimant.reusedLease.ID == lease
 		if taken && !heldByClaimant {
-			return &Shortage{Code: refusals.SeatInUse, seat: seat}
+			return &Shortage{Code: refusals.SeatInUse, awaitedResource: seat}
 		}
 	}
 	return nil
@@ -182,48 +185,48 @@ func (t *Tables) awaitedSeat(p *Pool, claimant Claimant) *Shortage {
 
 // isOverbooked reports whether a pool has more reserved seats than seats in service (rule P7).
 func (t *Tables) isOverbooked(p *Pool) bool {
-	if len(p.names.outOfService) == 0 || !t.Follows(rules.ReservationsGiveWay) {
+	if len(p.lookup.outOfService) == 0 || !t.Follows(rules.ReservationsGiveWay) {
 		return false
 	}
 	allReserved := ReservedSeats(p.Products[0], nil, "") // with no reservation left out
-	return allReserved+uint64(len(p.names.outOfService)) > p.Size
+	return allReserved+uint64(len(p.lookup.outOfService)) > p.Size
 }
 
-// leaseOnSeat returns the lease that has the resource that a request names, or nil.
-func (t *Tables) leaseOnSeat(p *Pool, ask *fsmpb.Checkout) *Lease {
-	seat := p.findSeat(ask.Seat)
+// leaseOnResource returns the lease that has the resource that a request names, or nil.
+func (t *Tables) leaseOnResource(p *Pool, ask *fsmpb.Checkout) *Lease {
+	seat := p.findResource(ask.Seat)
 	if seat == nil {
 		return nil
 	}
-	id, _ := t.holderOfSeat(p.ID, seat.Number)
+	id, _ := t.holderOfResource(p.ID, seat.Number)
 	l, _ := t.LeaseTable.Get(id)
 	return l
 }
 
-// needsRoom reports whether later requests must leave one seat free for a claimant who waits for a named resource
-// (rule V6). That is necessary if the resource is in use under somebody else's reservation: its check-in then frees
-// only a reserved seat, which the claimant may not use.
-func (t *Tables) needsRoom(p *Pool, claimant Claimant) bool {
+// needsRoomForResource reports whether later requests must leave one seat free for a claimant who waits for a named
+// resource (rule V6). That is necessary if the resource is in use under somebody else's reservation: its check-in then
+// frees only a reserved seat, which the claimant may not use.
+func (t *Tables) needsRoomForResource(p *Pool, claimant Claimant) bool {
 	if len(p.Products[0].Reservations) == 0 || !t.Follows(rules.TicketsKeepTheirRoom) {
 		return false
 	}
-	holder := t.leaseOnSeat(p, claimant.ask)
+	holder := t.leaseOnResource(p, claimant.ask)
 	if holder == nil {
 		return true // An offer has the resource, possibly under another reservation.
 	}
 	holdsOnlyReservedSeats := holder.Held.reserved == holder.Held.Count
-	return holdsOnlyReservedSeats && holder.Held.reservation != claimant.lane
+	return holdsOnlyReservedSeats && holder.Held.reservation != claimant.reservation
 }
 
 // takesRoomOf reports whether serving a claimant would leave the pool no room for a ticket that waits for a named
-// resource (see needsRoom). ticketReservations names the reservations of such tickets.
+// resource (see needsRoomForResource). ticketReservations names the reservations of such tickets.
 func (t *Tables) takesRoomOf(ticketReservations []string, p *Pool, claimant Claimant) bool {
 	// A ticket competes with the claimant if both use the same reservation, or if both need unreserved seats.
 	competes := func(reservation string) bool {
-		if reservation == claimant.lane {
+		if reservation == claimant.reservation {
 			return true
 		}
-		ticket := Claimant{product: claimant.product, lane: reservation}
+		ticket := Claimant{product: claimant.product, reservation: reservation}
 		ticketNeedsUnreserved := t.freeInReservation(p, ticket) == 0
 		return ticketNeedsUnreserved && claimant.count > t.freeInReservation(p, claimant)
 	}
@@ -236,11 +239,11 @@ func (t *Tables) takesRoomOf(ticketReservations []string, p *Pool, claimant Clai
 	return shortage != nil
 }
 
-// seatRefusal turns a result of awaitedSeat into a denial.
-func (x *Shortage) seatRefusal(p *Pool) *fsmpb.Refusal {
-	facts := []any{"pool", p.Name, "seat", seatTitle(x.seat)}
+// resourceRefusal turns a result of awaitedSeat into a denial.
+func (x *Shortage) resourceRefusal(p *Pool) *fsmpb.Refusal {
+	facts := []any{"pool", p.Name, "seat", resourceTitle(x.awaitedResource)}
 	if x.Code == refusals.SeatOutOfService {
-		facts = append(facts, "note", x.seat.GetOutOfService())
+		facts = append(facts, "note", x.awaitedResource.GetOutOfService())
 	}
 	return refusals.New(x.Code, facts...)
 }
@@ -249,8 +252,8 @@ func (x *Shortage) seatRefusal(p *Pool) *fsmpb.Refusal {
 // its user (rule K3).
 func (p *Pool) canReuse(l *Lease, ask *fsmpb.Checkout) bool {
 	inLease := func(x *fsmpb.OwnSeat) bool { return slices.Contains(l.Numbers(), x.GetNumber()) }
-	hasWantedResource := ask.Seat == "" || inLease(p.findSeat(ask.Seat))
-	return hasWantedResource && !slices.ContainsFunc(p.names.outOfService, inLease)
+	hasWantedResource := ask.Seat == "" || inLease(p.findResource(ask.Seat))
+	return hasWantedResource && !slices.ContainsFunc(p.lookup.outOfService, inLease)
 }
 
 // WithdrawOffersWithoutSeat withdraws the offers for which a changed pool no longer has a seat, the latest first.
@@ -272,7 +275,7 @@ func (s *State) WithdrawOffersWithoutSeat(p *Pool) {
 // lostOfferedResource reports whether the resource that a ticket named and was offered has since been removed,
 // renumbered or taken out of service.
 func (p *Pool) lostOfferedResource(ticket *Ticket) bool {
-	seat := p.findSeat(ticket.Ask.Seat)
+	seat := p.findResource(ticket.Ask.Seat)
 	return seat.GetNumber() != ticket.Number || seat.GetOutOfService() != ""
 }
 

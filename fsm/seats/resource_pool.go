@@ -13,8 +13,8 @@ import (
 )
 
 // This file defines resource pools. A resource pool hands out things that the organisation owns, such as test rigs,
-// instead of a vendor's seats. Every pool needs a contract, so a resource pool gets a built-in, unsigned one, which
-// identifiers call its "own" contract.
+// instead of a vendor's seats. Every pool needs a contract, so a resource pool gets a built-in, unsigned one
+// (contracts.OwnContract).
 //
 // A monitored pool, which mirrors another license server, has a built-in contract too. Changes to its definition
 // therefore take the same path.
@@ -23,13 +23,12 @@ import (
 // of its seats.
 const MaxSharedResources = plain.MaxSharedResources
 
-// ownContractOf returns the built-in contract that covers a resource pool.
-func ownContractOf(p *fsmpb.Pool) *contracts.Contract {
+func builtInContractOf(p *fsmpb.Pool) *contracts.Contract {
 	return contracts.NewOwnContract(&fsmpb.OwnSeats{Pool: p.Name, Product: p.Products[0].Name, Seats: p.Size})
 }
 
-// checkOwnContractAndProduct checks that a definition has only its built-in contract, and exactly one product.
-func checkOwnContractAndProduct(p *fsmpb.Pool) error {
+// checkBuiltInContractAndProduct checks that a definition has only its built-in contract, and exactly one product.
+func checkBuiltInContractAndProduct(p *fsmpb.Pool) error {
 	switch {
 	case p.Contract != contracts.OwnContract(p.Name) || len(p.MoreContracts) > 0:
 		return fmt.Errorf("contract: resource pool %s can only use its built-in contract %s",
@@ -42,7 +41,7 @@ func checkOwnContractAndProduct(p *fsmpb.Pool) error {
 
 // checkMonitoredDefinition checks p, the new definition of a stored monitored pool.
 func checkMonitoredDefinition(stored *Pool, p *fsmpb.Pool) error {
-	if err := checkOwnContractAndProduct(p); err != nil {
+	if err := checkBuiltInContractAndProduct(p); err != nil {
 		return err
 	}
 	if hasStandby(p.Products[0]) {
@@ -51,9 +50,8 @@ func checkMonitoredDefinition(stored *Pool, p *fsmpb.Pool) error {
 	return checkMonitoredChange(stored, p)
 }
 
-// checkResourcePool checks the definition of a resource pool.
 func checkResourcePool(p *fsmpb.Pool) error {
-	if err := checkOwnContractAndProduct(p); err != nil {
+	if err := checkBuiltInContractAndProduct(p); err != nil {
 		return err
 	}
 	product := p.Products[0]
@@ -104,13 +102,13 @@ func (s *State) putResourcePool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) {
 		o.Refusal = refusals.BadInput(err)
 		return
 	}
-	cmd, o.Refusal = s.withAllSeats(cmd) // completes the list of seats from the stored pool
+	cmd, o.Refusal = s.withAllResources(cmd) // completes the list of seats from the stored pool
 	if o.Refusal != nil {
 		return
 	}
 	// putPool checks the pool against its contract. So store the contract first, and undo that if putPool refuses.
 	old, _ := s.ContractTable.Get(spec.Contract)
-	next := ownContractOf(spec)
+	next := builtInContractOf(spec)
 	s.swapContract(old, next)
 	s.putPool(o, cmd)
 	switch {
@@ -140,9 +138,9 @@ func (s *State) swapContract(old, next *contracts.Contract) {
 	s.IndexContract(store.Add, next)
 }
 
-// dropOwnContract deletes the contract of a deleted resource pool, and the contract's usage meters, since no vendor
+// dropBuiltInContract deletes the contract of a deleted resource pool, and the contract's usage meters, since no vendor
 // bills for them. It does nothing if p still exists, or has a vendor's contract.
-func (s *State) dropOwnContract(p *Pool) {
+func (s *State) dropBuiltInContract(p *Pool) {
 	if _, exists := s.PoolTable.Get(p.Name); !exists && contracts.IsOwn(p.Contract) {
 		c, _ := s.ContractTable.Get(p.Contract)
 		s.swapContract(c, nil)

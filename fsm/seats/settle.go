@@ -27,9 +27,9 @@ type marks struct {
 	changedContracts []string
 	// joinable lists the holdings whose invitations may be out of date.
 	joinable []holdingMark
-	// arrivals lists the tickets that named no pool and have just entered another pool's queue. They may be able to
-	// join a holding in that pool.
-	arrivals []PoolKey
+	// arrivedTickets lists the tickets that named no pool and have just entered another pool's queue. They may be able
+	// to join a holding in that pool.
+	arrivedTickets []PoolKey
 }
 
 // holdingMark names the holding that the request ask would join, or all of the pool's holdings if ask is nil.
@@ -87,9 +87,9 @@ func (s *State) freedSeatsMayLeavePool(p *Pool, product string) bool {
 	return s.UseOf(p).ofProduct(product).Used > setAside
 }
 
-// markHolding marks the holding of a request, or all holdings of a pool if ask is nil. Earlier rules bring the
+// markInvitationsStale marks the holding of a request, or all holdings of a pool if ask is nil. Earlier rules bring the
 // invitations up to date at once instead.
-func (s *State) markHolding(p *Pool, ask *fsmpb.Checkout) {
+func (s *State) markInvitationsStale(p *Pool, ask *fsmpb.Checkout) {
 	if !s.Follows(rules.QueuesAreServedLast) {
 		s.inviteTo(p, ask)
 	} else if s.needsMarks() {
@@ -120,7 +120,7 @@ func (s *State) ServeQueues() {
 	}
 	for _, key := range lists.SortedSet(s.changedContracts) {
 		s.WidenQueues(key) // tickets that named no pool may now fit more of the contract's pools
-		for _, p := range s.queuesOf(key) {
+		for _, p := range s.poolsWithQueue(key) {
 			s.joinable = append(s.joinable, holdingMark{pool: p.ID})
 		}
 		s.FreedContracts = append(s.FreedContracts, key) // the change may have freed seats
@@ -134,14 +134,14 @@ func (s *State) ServeQueues() {
 
 // inviteMarked brings the invitations to the marked holdings up to date, including any that are marked meanwhile.
 func (s *State) inviteMarked() {
-	s.inviteArrivals()
+	s.inviteArrivedTickets()
 	for len(s.joinable) > 0 {
 		mark := s.joinable[0]
 		s.joinable = s.joinable[1:]
 		if u, ok := s.PoolUses.Get(mark.pool); ok {
 			s.inviteTo(u.Pool, mark.ask)
 		}
-		s.inviteArrivals()
+		s.inviteArrivedTickets()
 	}
 }
 
@@ -152,13 +152,13 @@ func (s *State) offerNext() bool {
 		batchSize := s.poolsPerScan()
 		scan := s.scanQueues(s.poolsByID(s.changedPools[:batchSize])...)
 		// A lingering seat is kept for its last user for a while after its release. That user's ticket goes first.
-		for _, queue := range scan.holdbacks { // the scan has one such entry for each pool
+		for _, queue := range scan.queues {
 			offered := s.offerLingering(queue.pool)
 			if offered {
 				return true
 			}
 		}
-		if ticket, seats, p := scan.next(); ticket != nil {
+		if ticket, seats, p := scan.nextServable(); ticket != nil {
 			s.makeOffer(p, ticket, seats)
 			return true
 		}
@@ -167,10 +167,9 @@ func (s *State) offerNext() bool {
 	return false
 }
 
-// markPoolsOfFreedContracts replaces the marks in FreedContracts by marks on those of their pools that have a queue.
 func (s *State) markPoolsOfFreedContracts() {
 	for _, key := range s.FreedContracts {
-		for _, p := range s.queuesOf(key) {
+		for _, p := range s.poolsWithQueue(key) {
 			s.changedPools = append(s.changedPools, p.ID)
 		}
 	}
@@ -191,10 +190,9 @@ func (s *State) poolsPerScan() int {
 // unmarkScannedPools unmarks the first batchSize pools, with which a scan began, and the competing pools that it added.
 func (s *State) unmarkScannedPools(scan *queueScan, batchSize int) {
 	s.changedPools = s.changedPools[batchSize:]
-	scannedPools := len(scan.holdbacks)
-	if scannedPools > 1 {
+	if len(scan.queues) > 1 {
 		s.changedPools = slices.DeleteFunc(s.changedPools, func(id uint64) bool {
-			_, scanned := scan.find(id)
+			_, scanned := scan.findPool(id)
 			return scanned
 		})
 	}
@@ -240,7 +238,7 @@ func (s *State) refreshPoolResult(o *fsmpb.Outcome) {
 		return
 	}
 	p := s.PoolByID(result.Pool.Id)
-	result.Use = s.poolUse(p)
+	result.Use = s.poolUseProto(p)
 	if p.GetFollow() {
 		// The pool's size and products follow what the customer has bought, so they may have changed too (rule P11).
 		result.Pool = p.Proto()

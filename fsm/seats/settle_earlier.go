@@ -24,7 +24,7 @@ func (s *State) WakePool(p *Pool) {
 	if len(p.Limits) > 0 {
 		s.updatePoolInvitations(p)
 	}
-	s.inviteArrivals()             // the tickets that have just entered a further pool's queue
+	s.inviteArrivedTickets()
 	isSimplePool := p.Stock == nil // it has one contract, and counts seats rather than units
 	if isSimplePool && slices.Contains(s.FreedContracts, p.Contract) {
 		// The contract's other pools compete for the seats that were freed, so serve all of them.
@@ -54,12 +54,12 @@ func (s *State) WakeContracts(contracts ...string) {
 
 // wakeAll makes all possible offers in the pools of a contract.
 func (s *State) wakeAll(contract string) {
-	s.inviteArrivals()
+	s.inviteArrivedTickets()
 	allPools := func(*Pool) bool { return true }
 	for {
 		scan := &queueScan{tables: s.Tables}
 		scan.addContracts([]string{contract}, allPools)
-		scan.sort()
+		scan.sortHeads()
 		if !s.offerFirst(scan) {
 			return
 		}
@@ -71,7 +71,7 @@ func (s *State) WakeChangedPools() {
 	if s.Follows(rules.QueuesAreServedLast) {
 		return
 	}
-	s.inviteArrivals()
+	s.inviteArrivedTickets()
 	for len(s.changedPools) > 0 && s.offerFirst(&queueScan{tables: s.Tables}) {
 		// The scan is empty, so each call makes one offer in changedPools.
 	}
@@ -96,11 +96,12 @@ func (s *State) WakePassing() {
 	}
 }
 
-// finishUnderEarlierRules is FinishCommand under earlier rules. It serves the changed pools, after handling one special case.
+// finishUnderEarlierRules is FinishCommand under earlier rules. It serves the changed pools, after handling one special
+// case.
 //
 // A lingering seat has been checked in, but is still kept for its user. A checkout that exceeds a limit of its pool is
-// denied such a seat, and gets a ticket. The ticket may share the seat all the same, so finishUnderEarlierRules invites it at
-// once, and puts the invitation into the checkout's result.
+// denied such a seat, and gets a ticket. The ticket may share the seat all the same, so finishUnderEarlierRules invites
+// it at once, and puts the invitation into the checkout's result.
 func (s *State) finishUnderEarlierRules(o *fsmpb.Outcome, body *fsmpb.Body) {
 	ticket, _ := s.TicketTable.Get(o.GetTicket().GetTicket().GetId())
 	checkoutWasQueued := ticket.IsWaiting() && body.GetCheckout() != nil
@@ -125,7 +126,7 @@ type possibleOffer struct {
 }
 
 func (q *queueScan) nextPossibleOffer() possibleOffer {
-	ticket, seats, pool := q.next()
+	ticket, seats, pool := q.nextServable()
 	return possibleOffer{ticket: ticket, seats: seats, pool: pool}
 }
 
@@ -165,31 +166,31 @@ func (s *State) offerPrecedes(a, b possibleOffer) bool {
 // scarceProduct is a product whose contract quantity is too small for a waiting ticket. Later
 // requests must not take that product, in any pool (rule Q1).
 type scarceProduct struct {
-	// pool is the id of the pool in which the ticket waits.
-	pool    uint64
+	// poolID is the id of the pool in which the ticket waits.
+	poolID  uint64
 	product string
-	// shared is true if the shortage affects only the seats that are allocated to no pool. Shared pools, which have no
-	// allocation, compete for those seats.
-	shared bool
+	// onlyUnpromised is true if the shortage affects only the seats that are allocated to no pool. Shared pools, which
+	// have no allocation, compete for those seats.
+	onlyUnpromised bool
 }
 
-// countRivals counts the tickets in other pools behind which a request in pool p (the claimant) must wait. It considers
-// the tickets that the scan has skipped because their contract has too few seats.
-func (q *queueScan) countRivals(p *Pool, claimant Claimant) (n uint64) {
-	for _, x := range q.shortages {
-		if x.pool != p.ID && q.tables.isRival(x, p, claimant) {
+// countAheadInOtherPools counts the tickets in other pools behind which a request in pool p (the claimant) must wait.
+// It considers the tickets that the scan has skipped because their contract has too few seats.
+func (q *queueScan) countAheadInOtherPools(p *Pool, claimant Claimant) (n uint64) {
+	for _, x := range q.scarceProducts {
+		if x.poolID != p.ID && q.tables.holdsBackOtherPool(x, p, claimant) {
 			n++
 		}
 	}
 	return n
 }
 
-// isRival reports whether the ticket that waits for a scarce product holds back a claimant in another pool, p (rule
-// Q1). Tickets have no claim on seats that are allocated to the claimant's pool.
-func (t *Tables) isRival(scarce scarceProduct, p *Pool, claimant Claimant) bool {
-	ticketPool := t.PoolByID(scarce.pool)
+// holdsBackOtherPool reports whether the ticket that waits for a scarce product holds back a claimant in another pool,
+// p (rule Q1). Tickets have no claim on seats that are allocated to the claimant's pool.
+func (t *Tables) holdsBackOtherPool(scarce scarceProduct, p *Pool, claimant Claimant) bool {
+	ticketPool := t.PoolByID(scarce.poolID)
 	if isSimplePool := p.Stock == nil; isSimplePool {
-		shortageAffectsPool := p.Shared || !scarce.shared
+		shortageAffectsPool := p.Shared || !scarce.onlyUnpromised
 		return scarce.product == claimant.product && ticketPool.DrawsOn(p.Contract) && shortageAffectsPool
 	}
 	// The pool's contracts are grouped by what a seat costs, and the claimant takes all its seats from one group.
@@ -202,15 +203,15 @@ func (t *Tables) isRival(scarce scarceProduct, p *Pool, claimant Claimant) bool 
 		needsScarceProduct := scarce.product == claimant.product || scarce.product == terms.Uses
 		var uncontested uint64
 		for _, contract := range group {
-			freeIncludingOverdraft := contract.free[overdraftSeats]
-			freeInOwnAllocation := contract.free[promisedSeats]
+			freeIncludingOverdraft := contract.free[overdraftTier]
+			freeInOwnAllocation := contract.free[promisedTier]
 			contested := needsScarceProduct && ticketPool.DrawsOn(contract.Key())
 			if !contested {
 				uncontested += freeIncludingOverdraft
 				continue
 			}
 			competes = true
-			if scarce.shared {
+			if scarce.onlyUnpromised {
 				uncontested += freeInOwnAllocation
 			}
 		}

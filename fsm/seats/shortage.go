@@ -19,8 +19,9 @@ import (
 // After an hour without a denial, the shortage is over and its record is deleted.
 
 const (
-	// gatherMs is how long a notification waits for further denials, and for people to join the queue instead.
-	gatherMs = 30_000
+	// notificationDelayMs is how long a notification waits for further denials, and for people to join the queue
+	// instead.
+	notificationDelayMs = 30_000
 	// shortageQuietMs is the time without a denial after which a shortage is over.
 	shortageQuietMs = base.HourMs
 )
@@ -47,7 +48,7 @@ func (x *ProductShortage) IsDue(nowMs int64) bool {
 	}
 	alreadySent := int(x.Notices)
 	pauseMs := shortagePausesMs[min(alreadySent, len(shortagePausesMs)-1)]
-	dueMs := max(x.SinceMs+gatherMs, x.NotifiedMs+pauseMs)
+	dueMs := max(x.SinceMs+notificationDelayMs, x.NotifiedMs+pauseMs)
 	// A shortage that is over is about to be deleted, so its last notification can't wait.
 	return nowMs >= dueMs || x.IsOver(nowMs)
 }
@@ -60,9 +61,9 @@ func (s *State) SetShortage(r *fsmpb.ShortageRecord) {
 	s.ShortageTable.Set(&s.Checksum, store.NameKey(r.Pool, r.Product), &ProductShortage{ShortageRecord: r})
 }
 
-// joinShortage counts a denied person for the next notification. denial is the record of that person's repeated
+// countInShortage counts a denied person for the next notification. denial is the record of that person's repeated
 // denials. To count them only once, it sets denial.EpisodeMs to the start of the episode.
-func (s *State) joinShortage(denial *fsmpb.DenialRecord) {
+func (s *State) countInShortage(denial *fsmpb.DenialRecord) {
 	if s.Now.WallMs-denial.LastMs >= shortageQuietMs {
 		return // the denial happened long ago, and was only now read from another license server's log
 	}
@@ -83,9 +84,9 @@ func (s *State) joinShortage(denial *fsmpb.DenialRecord) {
 	s.SetShortage(shortage)
 }
 
-// leaveShortage takes a person out of the count again, for example because they have joined the queue. It does nothing
-// if the notification has gone out.
-func (s *State) leaveShortage(denial *fsmpb.DenialRecord) {
+// uncountFromShortage takes a person out of the count again, for example because they have joined the queue. It does
+// nothing if the notification has gone out.
+func (s *State) uncountFromShortage(denial *fsmpb.DenialRecord) {
 	old, ok := s.ShortageTable.Get(store.NameKey(denial.Pool, denial.Product))
 	if ok && old.People > 0 && old.SinceMs == denial.EpisodeMs {
 		shortage := store.Clone(old.ShortageRecord)
@@ -95,9 +96,9 @@ func (s *State) leaveShortage(denial *fsmpb.DenialRecord) {
 	}
 }
 
-// endEpisode lets the next denial begin a new episode. It is called when seats of the product are checked in or out,
-// since both show that a seat has become free.
-func (s *State) endEpisode(p *Pool, product string) {
+// endShortageEpisode lets the next denial begin a new episode. It is called when seats of the product are checked in or
+// out, since both show that a seat has become free.
+func (s *State) endShortageEpisode(p *Pool, product string) {
 	if s.ShortageTable.Len() == 0 {
 		return // the usual case, which needs no lookup
 	}

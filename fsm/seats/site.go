@@ -20,8 +20,9 @@ import (
 // the seats until the node confirms that it has stopped, even if the lease has been withdrawn from its holder.
 // leaseNowMs is the current reading of the clock by which leases expire.
 
-// overdueMs is the time after a lease's end by which its home node has confirmed the end, unless it is isolated.
-const overdueMs = 2000
+// confirmationTimeoutMs is the time after a lease's end by which its home node has confirmed the end, unless it is
+// isolated.
+const confirmationTimeoutMs = 2000
 
 // IsolatedSite counts the seats that are kept for an isolated site (rule S2).
 type IsolatedSite struct {
@@ -52,7 +53,7 @@ func (t *Tables) IsolatedSites(leaseNowMs int64, isolated func(node string, over
 				continue
 			}
 			totals.Leases++
-			totals.Seats += counter.addLease(t, l).number()
+			totals.Seats += counter.addLease(t, l).seats()
 			totals.UntilMs = max(totals.UntilMs, t.homeNodeStatus(t.PoolByID(l.PoolID), l).UntilMs)
 			if l.Withdrawn() {
 				totals.Revoked++
@@ -85,7 +86,7 @@ func (t *Tables) FirstLossMs(node string, leaseNowMs int64) (first int64) {
 
 // confirmationOverdue reports whether a home node should have confirmed the end of a lease by now.
 func (t *Tables) confirmationOverdue(node string, leaseNowMs int64) bool {
-	return t.homeNodeLeaseEndsBetween(node, 0, leaseNowMs-overdueMs)
+	return t.homeNodeLeaseEndsBetween(node, 0, leaseNowMs-confirmationTimeoutMs)
 }
 
 // leasesOfHomeNode returns the leases of which a node is a current or former home node.
@@ -109,7 +110,7 @@ func (c seatCounter) addLease(t *Tables, l *Lease) SeatCount {
 	c[key]++
 	var sessionsPerSeat uint32 // 0 means any number
 	if l.session != nil {
-		sessionsPerSeat = l.session.sessions
+		sessionsPerSeat = l.session.sessionsPerSeat
 	}
 	seatsAreFull := sessionsPerSeat != 0 && earlierSessions%sessionsPerSeat == 0
 	if earlierSessions == 0 || seatsAreFull {
@@ -139,7 +140,7 @@ func (s *State) MarkSiteDown(cmd *fsmpb.DeclareDark) (fsmpb.Result, *fsmpb.Refus
 			}
 			held := counter.addLease(s.Tables, l)
 			done.Leases++
-			done.Seats += held.number()
+			done.Seats += held.seats()
 			s.meterFreedBySiteDown(l, held)
 			if l.keptUntilMs() <= s.Now.LeaseMs() && len(expired) < base.ExpireLimit {
 				expired = append(expired, l.ID)
@@ -247,7 +248,7 @@ func (t *Tables) Exposure() (exposure Exposure) {
 		if l.Borrow || l.Lingering || l.Withdrawn() || l.IsExternal() || l.Standby() != nil {
 			return true
 		}
-		n := counter.addLease(t, l).number()
+		n := counter.addLease(t, l).seats()
 		switch {
 		case t.PoolByID(l.PoolID).RideOut == 0:
 			exposure.NoPartitionGrace += n

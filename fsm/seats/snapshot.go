@@ -89,7 +89,7 @@ func (s *State) LoadHolding(r *fsmpb.ProjectRecord) error {
 	}
 	holding := holdingFromProto(r)
 	s.setHolding(holding)
-	s.addUse(p, holding.Product, holding.Held.taken())
+	s.addUse(p, holding.Product, holding.Held.takenDelta())
 	return nil
 }
 

@@ -34,7 +34,7 @@ const (
 	lacksBorrowing
 	// A contract with lacksProof serves only if no contract of the pool does better.
 	lacksProof
-	serves
+	servesRequest
 )
 
 func (t *Tables) fitness(c *contracts.Contract, ask *fsmpb.Checkout) fitness {
@@ -54,7 +54,7 @@ func (t *Tables) fitness(c *contracts.Contract, ask *fsmpb.Checkout) fitness {
 	case ask.Proof && !t.provesFor(c, ask):
 		return lacksProof
 	}
-	return serves
+	return servesRequest
 }
 
 // isCloser breaks a tie between two contracts that both have fitness f. It reports whether a misses the request by
@@ -84,7 +84,7 @@ func (t *Tables) leadContract(p *Pool, ask *fsmpb.Checkout) *contracts.Contract 
 	var seatDefiner *contracts.Contract
 	hasRequirements := ask.ReleasedMs != 0 || ask.BorrowDays != 0 || ask.Proof
 	if hasRequirements && t.Follows(rules.SessionsFitTheirSeats) {
-		seatDefiner = t.contractFor(p, ask.Product)
+		seatDefiner = t.definingContract(p, ask.Product)
 	}
 	best := lacksProduct
 	for _, c := range t.ContractsOfPool(p) {
@@ -101,9 +101,9 @@ func (t *Tables) leadContract(p *Pool, ask *fsmpb.Checkout) *contracts.Contract 
 	return lead
 }
 
-// contractFor returns the contract that defines a product's seats in a pool: the lead contract of a request without
-// special requirements. For such a request, leadContract doesn't call contractFor again.
-func (t *Tables) contractFor(p *Pool, product string) *contracts.Contract {
+// definingContract returns the contract that defines a product's seats in a pool: the lead contract of a request
+// without special requirements. For such a request, leadContract doesn't call definingContract again.
+func (t *Tables) definingContract(p *Pool, product string) *contracts.Contract {
 	if len(p.MoreContracts) == 0 {
 		return t.LastContract(p)
 	}
@@ -141,14 +141,14 @@ func (t *Tables) describeGrantingContracts(p *Pool, ask *fsmpb.Checkout) string 
 	return strings.Join(keys, " and ")
 }
 
-// chargeCovers reports whether the contracts to which some seats are charged would grant a request. In a pool with
+// chargeAllows reports whether the contracts to which some seats are charged would grant a request. In a pool with
 // one contract, the checkout's other checks have already established that.
-func (t *Tables) chargeCovers(p *Pool, held SeatCount, ask *fsmpb.Checkout) bool {
+func (t *Tables) chargeAllows(p *Pool, held SeatCount, ask *fsmpb.Checkout) bool {
 	if len(p.MoreContracts) == 0 {
 		return true
 	}
 	lead := t.leadContract(p, ask)
-	list := t.contractsOf(p, held.Charge)
+	list := t.contractsOfCharge(p, held.Charge)
 	denies := func(c *contracts.Contract) bool { return !t.wouldGrant(c, lead, ask) }
 	if slices.ContainsFunc(list, denies) {
 		return false
@@ -163,22 +163,23 @@ func (t *Tables) chargeCovers(p *Pool, held SeatCount, ask *fsmpb.Checkout) bool
 // The tiers of a contract's seats, in the order in which a pool takes them. Each includes those
 // before it. A customer thus pays for no overdraft while bought seats are idle.
 const (
-	promisedSeats = iota
-	boughtSeats
-	overdraftSeats
-	tiers // the number of tiers
+	promisedTier = iota
+	boughtTier
+	overdraftTier
+	tierCount
 )
 
 // source counts the seats or units of a product that one contract can give a pool.
 type source struct {
 	*contracts.Contract
-	// units is the product whose units a seat takes, and cost how many. Both are empty for plain seats.
-	units string
-	cost  uint64
+	// unitLine is the product whose units a seat takes, and cost how many. Both are empty for plain seats.
+	unitLine string
+	cost     uint64
 	// free is the amount available now, by tier. capacity is the amount if nothing were in use.
-	free     [tiers]uint64
+	free     [tierCount]uint64
 	capacity uint64
-	// leftByOtherPools is the pool's unused promise plus the amount that is neither promised nor in use, within the site's quota.
+	// leftByOtherPools is the pool's unused promise plus the amount that is neither promised nor in use, within the
+	// site's quota.
 	leftByOtherPools uint64
 	// freeInLine is the free amount, including overdraft, before capSourceAtProductSeats lowers it.
 	freeInLine uint64
@@ -191,18 +192,18 @@ type source struct {
 	startsGroup bool
 }
 
-// lastsMs returns until when the request can be charged to the source.
-func (x source) lastsMs() int64 { return cmp.Or(x.borrowUntilMs, x.EndsMs()) }
+// usableUntilMs returns until when the request can be charged to the source.
+func (x source) usableUntilMs() int64 { return cmp.Or(x.borrowUntilMs, x.EndsMs()) }
 
 // newSource works out what a contract can give a pool of a product. cost is the units per seat, or 0.
 func (t *Tables) newSource(p *Pool, c *contracts.Contract, product string, cost uint64) source {
 	src := source{Contract: c, cost: cost}
 	if p.Stock != nil {
-		src.units = c.Doc.Terms[product].Uses
+		src.unitLine = c.Doc.Terms[product].Uses
 	}
-	lineName := cmp.Or(src.units, product)
+	lineName := cmp.Or(src.unitLine, product)
 	t.countSourceLine(&src, p, lineName)
-	src.freeInLine = src.free[overdraftSeats]
+	src.freeInLine = src.free[overdraftTier]
 	if pricedInUnits := lineName != product; pricedInUnits {
 		t.capSourceAtProductSeats(&src, product)
 	}
@@ -216,7 +217,7 @@ func (t *Tables) countSourceLine(src *source, p *Pool, lineName string) {
 	line, _ := src.ProductLine(lineName)
 	allPools := t.ContractDraw(key, lineName)
 	promised := p.PromiseIn(key, lineName)
-	used := t.UseOf(p).drawnBy(key, lineName)
+	used := t.UseOf(p).usedOfLine(key, lineName)
 	// At a site with a quota, the pool has no more than it was allotted (rule P8).
 	quota := uint64(math.MaxInt64)
 	if t.HasShare(key, p.Site) {
@@ -228,7 +229,7 @@ func (t *Tables) countSourceLine(src *source, p *Pool, lineName string) {
 	src.unusedPromise = contracts.Excess(promised, used)
 
 	// Beyond its promise, the pool can have whatever is neither promised nor in use, up to its quota.
-	usedBeyondPromises := t.unpromised(allPools)
+	usedBeyondPromises := t.usedBeyondPromises(allPools)
 	claimed := allPools.promised + usedBeyondPromises
 	unusedQuota := contracts.Excess(quota, used)
 	leftOfBought := min(src.unusedPromise+contracts.Excess(line.Quantity, claimed), unusedQuota)
@@ -236,9 +237,9 @@ func (t *Tables) countSourceLine(src *source, p *Pool, lineName string) {
 
 	// Whatever was promised, all pools together must stay within the line.
 	unusedBought := contracts.Excess(line.Quantity, allPools.Used)
-	src.free[promisedSeats] = min(src.unusedPromise, unusedBought)
-	src.free[boughtSeats] = min(leftOfBought, unusedBought)
-	src.free[overdraftSeats] = min(src.leftByOtherPools, contracts.Excess(withOverdraft, allPools.Used))
+	src.free[promisedTier] = min(src.unusedPromise, unusedBought)
+	src.free[boughtTier] = min(leftOfBought, unusedBought)
+	src.free[overdraftTier] = min(src.leftByOtherPools, contracts.Excess(withOverdraft, allPools.Used))
 }
 
 // capSourceAtProductSeats lowers a source's units if the contract also limits the product's number of seats.
@@ -251,7 +252,7 @@ func (t *Tables) capSourceAtProductSeats(src *source, product string) {
 	inUnits := func(seats uint64) uint64 { return min(seats, maxSeats) * src.cost }
 	used := t.ContractDraw(src.Key(), product).Used
 	withOverdraft := line.Quantity + line.Overdraft
-	byTier := [tiers]uint64{promisedSeats: line.Quantity, boughtSeats: line.Quantity, overdraftSeats: withOverdraft}
+	byTier := [tierCount]uint64{promisedTier: line.Quantity, boughtTier: line.Quantity, overdraftTier: withOverdraft}
 	for tier, quantity := range byTier {
 		src.free[tier] = min(src.free[tier], inUnits(contracts.Excess(quantity, used)))
 	}
@@ -328,7 +329,7 @@ func (g sources) amountNeeded(ask *fsmpb.Checkout) uint64 { return ask.Count * m
 
 // charge returns the record of seats that are charged to a group. parts has each contract's amount.
 func (g sources) charge(parts base.Quantities) *fsmpb.Charge {
-	return &fsmpb.Charge{Contracts: parts.Proto(), Units: g[0].units, Cost: g[0].cost}
+	return &fsmpb.Charge{Contracts: parts.Proto(), Units: g[0].unitLine, Cost: g[0].cost}
 }
 
 func (g sources) capacity() uint64 { return lists.Sum(g, func(x source) uint64 { return x.capacity }) }
@@ -339,7 +340,7 @@ func (g sources) free(tier int) uint64 {
 
 // tierFor returns the first tier in which n seats or units are free. If there is none, it returns the number of tiers.
 func (g sources) tierFor(n uint64) (tier int) {
-	for tier < tiers && g.free(tier) < n {
+	for tier < tierCount && g.free(tier) < n {
 		tier++
 	}
 	return tier
@@ -352,14 +353,14 @@ func (g sources) split(n uint64, lastTier int) (parts base.Quantities) {
 		return nil
 	}
 	// Never use a contract's overdraft just to keep the seats in one contract.
-	singleTier := min(g.tierFor(n), boughtSeats)
+	singleTier := min(g.tierFor(n), boughtTier)
 	hasAll := func(src source) bool { return src.free[singleTier] >= n }
 	if i := slices.IndexFunc(g, hasAll); i >= 0 {
 		return base.Quantities{{Name: g[i].Key(), N: n}}
 	}
 	// Use up each tier of all contracts before the next tier.
 	missing := n
-	for tier := range tiers {
+	for tier := range tierCount {
 		for _, src := range g {
 			alreadyTaken := parts.Get(src.Key())
 			more := min(missing, src.free[tier]-alreadyTaken)
@@ -372,13 +373,13 @@ func (g sources) split(n uint64, lastTier int) (parts base.Quantities) {
 
 // lastingUntil returns the sources whose contracts last until the given time.
 func (g sources) lastingUntil(untilMs int64) sources {
-	return slices.DeleteFunc(slices.Clone(g), func(x source) bool { return x.lastsMs() < untilMs })
+	return slices.DeleteFunc(slices.Clone(g), func(x source) bool { return x.usableUntilMs() < untilMs })
 }
 
 // splitUntil is like split, but prefers the contracts that last until the given time.
 func (g sources) splitUntil(n uint64, untilMs int64) base.Quantities {
-	if parts := g.lastingUntil(untilMs).split(n, boughtSeats); parts != nil {
+	if parts := g.lastingUntil(untilMs).split(n, boughtTier); parts != nil {
 		return parts
 	}
-	return g.split(n, overdraftSeats)
+	return g.split(n, overdraftTier)
 }

@@ -21,8 +21,7 @@ import (
 // called standby seats (rule S8). During a partition, it grants one by giving a user the lease's handle, the secret
 // with which a lease is renewed. A standby lease takes its seat like any other, but is not usage until it has a user.
 //
-// In a standby lease, Client is the node's site, and Holder is the hash of the handle. The node is the lease's home
-// node, which commands call the anchor.
+// In a standby lease, Client is the node's site, and the node is the lease's home node, which commands call the anchor.
 
 const (
 	// maxStandby is the maximum number of standby seats in a cluster.
@@ -30,9 +29,9 @@ const (
 	// StandbyMs is how long a standby lease lasts without a renewal. It is short, because a node that has crashed
 	// can't release the leases of its former process.
 	StandbyMs = 15_000
-	// When a contract ends, its leases move to the pool's other contracts, and need free seats there. beforeMoveMs is
-	// how long before that the pool gives up its standby seats.
-	beforeMoveMs = 60_000
+	// When a contract ends, its leases move to the pool's other contracts, and need free seats there.
+	// standbyReleaseLeadMs is how long before that the pool gives up its standby seats.
+	standbyReleaseLeadMs = 60_000
 )
 
 // Standby returns nil unless the lease is a standby seat without a known user.
@@ -76,8 +75,8 @@ func (t *Tables) StandbySeats(p *Pool, product, site string, granted []uint64) (
 	return ready, unconfirmed
 }
 
-// standbyChargedTo returns how many seats or units the standby leases of a pool charge to a line, which is one product of a
-// contract.
+// standbyChargedTo returns how many seats or units the standby leases of a pool charge to a line, which is one product
+// of a contract.
 func (t *Tables) standbyChargedTo(p *Pool, contract, line string) (n uint64) {
 	for l := range rowsIn(t.LeaseTable, t.standby, PoolKey{Pool: p.ID}) {
 		// A product that is priced in units is charged to the line that has the units.
@@ -199,7 +198,7 @@ func (l *Lease) editStandby() *Lease {
 // takeStandby creates a standby lease if the node's site lacks one and a seat is spare, and reports whether it did.
 func (s *State) takeStandby(node string, seat *fsmpb.StandbySeat) bool {
 	site, _, _ := SplitHomeNodeName(node)
-	r := s.spareSeat(site, seat.Pool, seat.Product)
+	r := s.requestForSpareSeat(site, seat.Pool, seat.Product)
 	if r == nil || s.StandbyCount() >= maxStandby {
 		return false
 	}
@@ -216,9 +215,10 @@ func (s *State) takeStandby(node string, seat *fsmpb.StandbySeat) bool {
 	return true
 }
 
-// spareSeat looks for a purchased seat that nobody has reserved or is waiting for, and returns a checkout request that
-// is ready to take it. It returns nil if there is no such seat, or if the site needs no further standby seat.
-func (t *Tables) spareSeat(site, pool, product string) *Request {
+// requestForSpareSeat looks for a purchased seat that nobody has reserved or is waiting for, and returns a checkout
+// request that is ready to take it. It returns nil if there is no such seat, or if the site needs no further standby
+// seat.
+func (t *Tables) requestForSpareSeat(site, pool, product string) *Request {
 	p := t.PoolDefinition(pool)
 	// Without a partition grace period (RideOut), an isolated node could not keep the lease alive.
 	if p == nil || p.RideOut == 0 || t.expectsMoves(p) {
@@ -251,10 +251,10 @@ func (t *Tables) findSpareSeat(r *Request, p *Pool, product string) bool {
 	if shortage := r.findSeats(nil); shortage != nil {
 		return false
 	}
-	if refusal := r.checkQueue(); refusal != nil {
+	if refusal := r.yieldToQueue(); refusal != nil {
 		return false
 	}
-	return t.isPurchased(p, product, r.seats)
+	return t.fitsWithoutOverdraft(p, product, r.seats)
 }
 
 func standbyKey(pool, product, site string) string { return pool + "\x00" + product + "\x00" + site }
@@ -263,16 +263,16 @@ func standbyKey(pool, product, site string) string { return pool + "\x00" + prod
 // the pool's other contracts (rule U1).
 func (t *Tables) expectsMoves(p *Pool) bool {
 	return len(p.MoreContracts) > 0 && slices.ContainsFunc(t.ContractsOfPool(p), func(c *contracts.Contract) bool {
-		return !c.Ended && c.EndsMs() < t.Now.WallMs+beforeMoveMs
+		return !c.Ended && c.EndsMs() < t.Now.WallMs+standbyReleaseLeadMs
 	})
 }
 
-// isPurchased reports whether the seats in held fit into what their contracts have left, without an overdraft. The
-// seats must not be counted as in use yet.
-func (t *Tables) isPurchased(p *Pool, product string, held SeatCount) bool {
+// fitsWithoutOverdraft reports whether the seats in held fit into what their contracts have left, without an overdraft.
+// The seats must not be counted as in use yet.
+func (t *Tables) fitsWithoutOverdraft(p *Pool, product string, held SeatCount) bool {
 	for _, part := range p.ChargedTo(held.Charge, held.Count) {
 		supply := t.newSource(p, t.ContractNamed(part.Name), product, held.Charge.GetCost())
-		if supply.free[boughtSeats] < part.N {
+		if supply.free[boughtTier] < part.N {
 			return false
 		}
 	}
@@ -292,9 +292,9 @@ func (s *State) PlanStandby(node string) (keep []*Lease, take []*fsmpb.StandbySe
 	}
 	s.ServeQueues()
 	for _, l := range own {
-		r := s.spareSeat(site, l.Pool, l.Product)
+		r := s.requestForSpareSeat(site, l.Pool, l.Product)
 		recalled := l.Standby().RecalledMs != 0 // the cluster has asked for the seat back (rule S9)
-		if r != nil && !recalled && s.isPurchased(r.pool, l.Product, l.Held) {
+		if r != nil && !recalled && s.fitsWithoutOverdraft(r.pool, l.Product, l.Held) {
 			s.storeLease(r.pool, l)
 			keep = append(keep, l)
 		}

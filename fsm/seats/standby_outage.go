@@ -41,7 +41,7 @@ func (s *State) StandbyRequests(cmd *fsmpb.Checkout, site string) (asks []*fsmpb
 		if p == nil || standbyFor(p.Product(original.Product), site) == 0 {
 			continue
 		}
-		r := &Request{Tables: s.Tables, Ask: store.Clone(original), token: s.TokenWithLimits(s.Actor)}
+		r := &Request{Tables: s.Tables, Ask: store.Clone(original), apiToken: s.TokenWithLimits(s.Actor)}
 		r.Ask.Pool = p.Name
 		r.Ask.Choice = nil
 		// A standby seat is counted already, like a seat that is offered to a ticket. So the same checks apply as
@@ -71,7 +71,6 @@ func (s *State) ReportOutage(cmd *fsmpb.ReportOutage) (fsmpb.Result, *fsmpb.Refu
 	return nil, nil
 }
 
-// checkOutageRequests returns the first error in the requests of a report.
 func checkOutageRequests(requests []*fsmpb.OutageRequest) error {
 	err := plain.CheckRange("number of requests", uint64(len(requests)), 1, MaxOutageRequests)
 	for _, request := range requests {
@@ -140,10 +139,10 @@ func (s *State) storeReportedStandby(request *fsmpb.OutageRequest, old, next *Le
 	next.Details = leaseDetailsOf(&Request{Tables: s.Tables, Ask: ask, pool: p, contract: s.leadContract(p, ask)})
 	next.TTL = cmp.Or(ask.Ttl, next.TTL)
 	next.apiToken = s.TokenWithLimits(request.Actor).IDOrZero()
-	s.beginUse(p, old, next)
+	s.beginStandbyUse(p, old, next)
 	countedFromMs := s.Now.WallMs
 	if old.Standby() == nil {
-		// useUnreported has already begun to count the lease as in use.
+		// beginUnreportedStandbyUse has already begun to count the lease as in use.
 		countedFromMs = old.SinceMs
 	}
 	s.meterOutage(request, next, countedFromMs)
@@ -156,12 +155,12 @@ func (s *State) storeReportedStandby(request *fsmpb.OutageRequest, old, next *Le
 // meterOutage accounts for the time that a standby seat was used before countedFromMs, when normal metering took over.
 // It adds the time to the usage meters, and to the grant that the caller has just recorded for the audit trail.
 func (s *State) meterOutage(request *fsmpb.OutageRequest, l *Lease, countedFromMs int64) {
-	if s.chargedContracts(l.Pool, request.Charge) == nil {
+	if s.findContractsOfCharge(l.Pool, request.Charge) == nil {
 		return // the pool or one of the contracts no longer exists
 	}
 	p := s.PoolDefinition(l.Pool)
 	// The seat was in use for one more lease time after its last renewal. An isolated node limits that time.
-	ttlSeconds := min(cmp.Or(request.Ask.Ttl, p.TtlDefault), maxExtension)
+	ttlSeconds := min(cmp.Or(request.Ask.Ttl, p.TtlDefault), maxExtensionSeconds)
 	lastRenewalMs := max(l.SinceMs, l.HeardMs)
 	endMs := min(countedFromMs, lastRenewalMs+int64(ttlSeconds)*1000)
 	usedMs := uint64(max(endMs-l.SinceMs, 0))
@@ -193,18 +192,18 @@ func (s *State) addPastUseToMeter(contract, product string, amount, usedMs uint6
 	s.MeterTable.Set(&s.Checksum, row.Key(), row)
 }
 
-// beginUse replaces a standby lease with the same lease in use.
-func (s *State) beginUse(p *Pool, old, next *Lease) {
+// beginStandbyUse replaces a standby lease with the same lease in use.
+func (s *State) beginStandbyUse(p *Pool, old, next *Lease) {
 	s.RemoveLease(p, old, CauseReplaced)
 	s.storeLease(p, next)
 	s.UpdateEndingPools(p)
 	s.recordLease(StandbyGranted, NoCause, next, next.useDelta().used)
 }
 
-// useUnreported counts a standby lease as in use if a program renews it, and its node has failed to report the user.
-// It normally waits for the second renewal, because the first may arrive just before the report. It returns the lease
-// as it is stored afterwards.
-func (s *State) useUnreported(p *Pool, l *Lease) *Lease {
+// beginUnreportedStandbyUse counts a standby lease as in use if a program renews it, and its node has failed to report
+// the user. It normally waits for the second renewal, because the first may arrive just before the report. It returns
+// the lease as it is stored afterwards.
+func (s *State) beginUnreportedStandbyUse(p *Pool, l *Lease) *Lease {
 	if l.Standby() == nil {
 		return l
 	}
@@ -215,6 +214,6 @@ func (s *State) useUnreported(p *Pool, l *Lease) *Lease {
 	next := store.Edit(l)
 	next.Details = nil // the details mark the lease as a standby seat
 	next.SinceMs = s.Now.WallMs
-	s.beginUse(p, l, next)
+	s.beginStandbyUse(p, l, next)
 	return next
 }

@@ -12,15 +12,15 @@ import (
 // whether the seat is unused. So the cluster never takes one back by itself, but recalls it, and the node releases it
 // (rule S9).
 
-// recallMs is how long commands wait for a node to release a recalled seat.
-const recallMs = 2000
+// recallTimeoutMs is how long commands wait for a node to release a recalled seat.
+const recallTimeoutMs = 2000
 
 // ignoresRecall reports whether a standby lease's node should have released it by now. A node can't release an
 // abandoned lease, because it no longer has the lease's handle.
 func (t *Tables) ignoresRecall(l *Lease) bool {
 	standby := l.Standby()
 	wasRecalled := standby.RecalledMs != 0
-	return wasRecalled && !standby.Abandoned && t.Now.LeaseMs() >= standby.RecalledMs+recallMs
+	return wasRecalled && !standby.Abandoned && t.Now.LeaseMs() >= standby.RecalledMs+recallTimeoutMs
 }
 
 // isRecallable reports whether a standby lease's node can be expected to release it.
@@ -107,7 +107,7 @@ func (s *State) LacksPurchasedSeats(cmd *fsmpb.Checkout) bool {
 	if LacksSeats(refusal) {
 		return true
 	}
-	return refusal == nil && !s.isPurchased(r.pool, ask.Product, r.seats)
+	return refusal == nil && !s.fitsWithoutOverdraft(r.pool, ask.Product, r.seats)
 }
 
 // IsOverdrawn reports whether a lease is charged to a contract whose overdraft is in use. l may be nil.

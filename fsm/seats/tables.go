@@ -24,8 +24,8 @@ type Tables struct {
 	DenialTable     store.Table[string, *Denial]
 	ShortageTable   store.Table[string, *ProductShortage]
 	// SightingTable and PaceTable are keyed by pool id.
-	SightingTable store.Table[uint64, *sighting] // the last observation of each monitored pool
-	PaceTable     store.Table[uint64, *pace]     // the speed of each queue
+	SightingTable store.Table[uint64, *observation] // the last observation of each monitored pool
+	PaceTable     store.Table[uint64, *queuePace]   // the speed of each queue
 
 	// The remaining fields are derived from the tables above. The first group is about pools.
 
@@ -34,7 +34,7 @@ type Tables struct {
 	// PoolUses counts the seats in use, by pool id.
 	PoolUses store.Ordered[uint64, *PoolUse]
 	// Draws counts the seats that are charged to each contract and product, by their NameKey.
-	Draws store.Ordered[string, *Draw]
+	Draws store.Ordered[string, *LineUse]
 	// Tallies counts the seats in use under each limit, such as "two seats for each person". It also counts each
 	// holding's leases under a limit, so that the seat which they share is counted only once.
 	Tallies store.Ordered[string, uint64]
@@ -74,13 +74,13 @@ type Tables struct {
 	LeaseDue     store.Index[base.LeaseDeadline]
 	leasesByPool store.Index[PoolKey]
 	// leaseTerms finds leases by user or project.
-	leaseTerms store.Index[leaseTerm]
+	leaseTerms store.Index[leaseNameKey]
 	// LingeringLeases holds the leases that were checked in, but whose seats are still kept for their users.
 	LingeringLeases store.Index[lingerKey]
 	// lingerWaits has an entry for each person who has a lingering lease and a ticket in the same pool.
 	lingerWaits store.Index[PoolKey]
 	// members holds the leases of each holding.
-	members store.Index[member]
+	members store.Index[sessionKey]
 	// idlers holds the leases that have been idle for too long. Those whose holders have been warned come first.
 	idlers store.Index[PoolKey]
 	// borrows orders the borrows of each pool by their ends, and Borrowers groups them by user and machine.
@@ -104,18 +104,18 @@ type Tables struct {
 	// ticketUsers finds tickets by user.
 	ticketUsers store.Index[ticketKey]
 	// waiters groups the waiting tickets that compete for the same seats.
-	waiters store.Index[waiter]
+	waiters store.Index[waiterKey]
 	// WaiterCounts is like waiters, but orders each group by the number of seats requested. It covers the pools that
 	// let small requests overtake large ones.
-	WaiterCounts store.Index[waiter]
+	WaiterCounts store.Index[waiterKey]
 	// choosers lists the tickets that named no pool, by vendor and product.
 	choosers store.Index[store.OwnedID]
 	// byProduct lists each product's pools.
 	byProduct store.Index[store.OwnedName]
 	// TakenSeatNumbers holds the numbers of the shared resources, such as test rigs, that leases and offers have.
-	TakenSeatNumbers store.Index[seatNumber]
+	TakenSeatNumbers store.Index[resourceKey]
 	// SeatNumberGaps holds each free number that follows a taken one, to find the lowest free number quickly.
-	SeatNumberGaps store.Index[seatNumber]
+	SeatNumberGaps store.Index[resourceKey]
 	// TokenLeases and tokenTickets count the leases and tickets of each API token with limits, by
 	// token id. They include lingering leases and offers.
 	TokenLeases, tokenTickets store.Ordered[uint64, uint64]
@@ -158,10 +158,10 @@ func (t *Tables) Each(visit func(store.Named)) {
 	visit(store.Keys("endingsOf", &t.endingsOf, customerEnding.less))
 	visit(store.Keys("leaseDue", &t.LeaseDue, base.LeaseDeadline.Less))
 	visit(store.Keys("leasesByPool", &t.leasesByPool, PoolKey.less))
-	visit(store.Keys("leaseTerms", &t.leaseTerms, leaseTerm.less))
+	visit(store.Keys("leaseTerms", &t.leaseTerms, leaseNameKey.less))
 	visit(store.Keys("lingeringLeases", &t.LingeringLeases, lingerKey.less))
 	visit(store.Keys("lingerWaits", &t.lingerWaits, PoolKey.less))
-	visit(store.Keys("members", &t.members, member.less))
+	visit(store.Keys("members", &t.members, sessionKey.less))
 	visit(store.Keys("idlers", &t.idlers, PoolKey.less))
 	visit(store.Keys("borrows", &t.borrows, PoolKey.less))
 	visit(store.Keys("endedBorrows", &t.endedBorrows, PoolKey.less))
@@ -175,12 +175,12 @@ func (t *Tables) Each(visit func(store.Named)) {
 	visit(store.Keys("ticketsByPool", &t.TicketsByPool, PoolKey.less))
 	visit(store.Keys("waitingTickets", &t.WaitingTickets, ticketKey.less))
 	visit(store.Keys("ticketUsers", &t.ticketUsers, ticketKey.less))
-	visit(store.Keys("waiters", &t.waiters, waiter.less))
-	visit(store.Keys("waiterCounts", &t.WaiterCounts, waiter.less))
+	visit(store.Keys("waiters", &t.waiters, waiterKey.less))
+	visit(store.Keys("waiterCounts", &t.WaiterCounts, waiterKey.less))
 	visit(store.Keys("choosers", &t.choosers, store.OwnedID.Less))
 	visit(store.Keys("byProduct", &t.byProduct, store.OwnedName.Less))
-	visit(store.Keys("takenSeatNumbers", &t.TakenSeatNumbers, seatNumber.less))
-	visit(store.Keys("seatNumberGaps", &t.SeatNumberGaps, seatNumber.less))
+	visit(store.Keys("takenSeatNumbers", &t.TakenSeatNumbers, resourceKey.less))
+	visit(store.Keys("seatNumberGaps", &t.SeatNumberGaps, resourceKey.less))
 	visit(store.Values("tokenLeases", &t.TokenLeases))
 	visit(store.Values("tokenTickets", &t.tokenTickets))
 }

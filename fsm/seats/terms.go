@@ -27,8 +27,8 @@ const eachSession = "session"
 // sharing says which sessions share a seat (rule H1). The zero value gives each its own.
 type sharing struct {
 	kind signed.SeatKind
-	// sessions is the most sessions of one seat, or 0 for any number.
-	sessions uint32
+	// sessionsPerSeat is 0 for any number.
+	sessionsPerSeat uint32
 }
 
 // stricter returns the sharing that both x and y allow.
@@ -43,12 +43,12 @@ func (x sharing) stricter(y sharing) sharing {
 	}
 	const unlimited = 0
 	switch {
-	case x.sessions == unlimited:
-		return sharing{kind, y.sessions}
-	case y.sessions == unlimited:
-		return sharing{kind, x.sessions}
+	case x.sessionsPerSeat == unlimited:
+		return sharing{kind, y.sessionsPerSeat}
+	case y.sessionsPerSeat == unlimited:
+		return sharing{kind, x.sessionsPerSeat}
 	}
-	return sharing{kind, min(x.sessions, y.sessions)}
+	return sharing{kind, min(x.sessionsPerSeat, y.sessionsPerSeat)}
 }
 
 func (x sharing) String() string {
@@ -59,15 +59,15 @@ func (x sharing) String() string {
 		signed.SeatMachine:       "machine",
 	}
 	text := "a seat for each " + units[x.kind]
-	if x.sessions > 0 {
-		text += fmt.Sprintf(" with up to %d sessions", x.sessions)
+	if x.sessionsPerSeat > 0 {
+		text += fmt.Sprintf(" with up to %d sessions", x.sessionsPerSeat)
 	}
 	return text
 }
 
 // terms returns the vendor's terms for a product of a pool.
 func (t *Tables) terms(p *Pool, product string) signed.Terms {
-	terms := t.contractFor(p, product).Doc.Terms[product]
+	terms := t.definingContract(p, product).Doc.Terms[product]
 	if len(p.MoreContracts) > 0 {
 		// Seats move between contracts, so the longest of their idle times holds for all (rule U1).
 		for _, c := range t.ContractsOfPool(p) {

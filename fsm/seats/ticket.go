@@ -72,8 +72,8 @@ func (t *Ticket) record(into *fsmpb.TicketRecord) *fsmpb.TicketRecord {
 	}
 	if c := t.choice; c != nil {
 		into.Choice = c.scope
-		into.OtherPools = c.others
-		into.WakeMs = c.wakeMs
+		into.OtherPools = c.otherPoolIDs
+		into.WakeMs = c.nextContractStartMs
 	}
 	return into
 }
@@ -91,10 +91,10 @@ func ticketFromProto(r *fsmpb.TicketRecord, p *Pool) *Ticket {
 		apiToken: r.ApiToken,
 	}
 	if r.Choice != nil {
-		ticket.choice = &ticketChoice{scope: r.Choice, others: r.OtherPools, wakeMs: r.WakeMs}
+		ticket.choice = &ticketChoice{scope: r.Choice, otherPoolIDs: r.OtherPools, nextContractStartMs: r.WakeMs}
 	}
 	if ticket.Offered && !r.Joins {
-		ticket.Held = heldSeats(r.GetAsk().GetCount(), r.Reserved, r.Reservation, r.Charge)
+		ticket.Held = newSeatCount(r.GetAsk().GetCount(), r.Reserved, r.Reservation, r.Charge)
 	}
 	return ticket
 }
@@ -107,7 +107,7 @@ func (t *Ticket) useDelta() useDelta {
 	if !t.Offered {
 		return useDelta{waiting: 1}
 	}
-	delta := t.Held.taken()
+	delta := t.Held.takenDelta()
 	delta.offered = delta.used
 	return delta
 }
@@ -121,8 +121,7 @@ func (s *State) setTicket(p *Pool, old, next *Ticket) {
 	s.TicketTable.Set(&s.Checksum, next.ID, next)
 	s.reindexTicket(p, old, next)
 	if delta.waiting > 0 && s.UseOf(p).Waiting == 0 {
-		// The queue was empty. Start timing its progress, from which waits are estimated.
-		s.beginPace(p)
+		s.startTimingQueue(p)
 	}
 	s.changeUse(p, next.Ask.Product, delta)
 	s.recordTicketChange(old, next, delta.used)
@@ -140,7 +139,7 @@ func (s *State) removeTicket(p *Pool, ticket *Ticket, cause fsmpb.SeatCause) {
 	s.recheckEndingPool(p)
 	if ticket.choice != nil {
 		// Have the ticket's other queues served again, because it may have held requests back there.
-		s.markLeftQueues(ticket.choice.others)
+		s.markLeftQueues(ticket.choice.otherPoolIDs)
 	}
 }
 
@@ -164,20 +163,20 @@ func (s *State) enqueue(r *Request) (fsmpb.Result, *fsmpb.Refusal) {
 		Ask:      r.Ask,
 		SinceMs:  s.Now.WallMs,
 		TurnMs:   s.turnMsOf(r.Ask),
-		EndsMs:   s.ticketEnd(r.pool),
-		apiToken: r.token.IDOrZero(),
+		EndsMs:   s.newTicketEndMs(r.pool),
+		apiToken: r.apiToken.IDOrZero(),
 	}
-	if r.staleTicket != nil {
+	if r.expiredTicket != nil {
 		// The new ticket replaces the user's expired one.
-		s.removeTicket(r.pool, r.staleTicket, CauseRanOut)
+		s.removeTicket(r.pool, r.expiredTicket, CauseRanOut)
 	}
 	s.setTicket(r.pool, nil, ticket)
 	hasPriority := r.Ask.HeadStart > 0
 	if hasPriority {
 		// The new ticket may be ahead of one that is invited to the same holding, so have the invitations checked.
-		s.markHolding(r.pool, r.Ask)
+		s.markInvitationsStale(r.pool, r.Ask)
 	}
-	if r.staleTicket != nil || hasPriority {
+	if r.expiredTicket != nil || hasPriority {
 		// Another ticket may now be first in the queue, and able to get seats.
 		s.WakePool(r.pool)
 		return s.ticketResult(ticket), nil
@@ -186,28 +185,28 @@ func (s *State) enqueue(r *Request) (fsmpb.Result, *fsmpb.Refusal) {
 	return &fsmpb.Outcome_Ticket{Ticket: s.ticketStatusAt(r.pool, ticket, useBefore.Waiting)}, nil
 }
 
-// ticketEnd returns when a waiting ticket expires if it is created or extended now, on the lease clock.
-func (s *State) ticketEnd(p *Pool) int64 { return s.Now.LeaseMs() + int64(p.TicketTtl)*1000 }
+// newTicketEndMs returns when a waiting ticket expires if it is created or extended now, on the lease clock.
+func (s *State) newTicketEndMs(p *Pool) int64 { return s.Now.LeaseMs() + int64(p.TicketTtl)*1000 }
 
-// askAgain answers a checkout with the ticket that its user already has. Only revision 0 of the rules does so. If the
-// checkout comes from the same host, its secret handle (whose hash is Holder) replaces the ticket's, because the
-// program may have lost the old one.
-func (s *State) askAgain(ticket *Ticket, ask *fsmpb.Checkout) fsmpb.Result {
+// answerWithExistingTicket answers a checkout with the ticket that its user already has. Only revision 0 of the rules
+// does so. If the checkout comes from the same host, its secret handle (whose hash is Holder) replaces the ticket's,
+// because the program may have lost the old one.
+func (s *State) answerWithExistingTicket(ticket *Ticket, ask *fsmpb.Checkout) fsmpb.Result {
 	if ticket.Ask.Client == ask.Client {
 		p := s.PoolByID(ticket.PoolID)
 		next := store.Edit(ticket)
 		next.Ask = store.Clone(ticket.Ask)
 		next.Ask.Holder = ask.Holder
 		if !ticket.Offered {
-			next.EndsMs = s.ticketEnd(p)
+			next.EndsMs = s.newTicketEndMs(p)
 		}
 		s.setTicket(p, ticket, next)
 	}
 	return s.ticketResult(ticket)
 }
 
-// ticketOf returns the user's first ticket for the pool and product, or nil.
-func (t *Tables) ticketOf(ask *fsmpb.Checkout) *Ticket {
+// firstTicketFor returns the user's first ticket for the pool and product, or nil.
+func (t *Tables) firstTicketFor(ask *fsmpb.Checkout) *Ticket {
 	p, ok := t.PoolTable.Get(ask.Pool)
 	if !ok {
 		return nil
@@ -237,7 +236,7 @@ func (s *State) withdrawOffers(p *Pool, changed *fsmpb.PoolChanged) {
 			// The ticket is waiting already.
 		case s.ticketExpired(ticket):
 			s.removeTicket(p, ticket, CauseRanOut)
-			reportID(&changed.Tickets, &changed.TicketsTotal, ticket.ID)
+			countAndListID(&changed.Tickets, &changed.TicketsTotal, ticket.ID)
 		default:
 			s.returnToQueues(p, ticket)
 		}
@@ -251,7 +250,7 @@ func (s *State) withdrawDisallowedOffers(p *Pool) {
 		return
 	}
 	for _, ticket := range s.PoolTickets(p, math.MaxInt) {
-		if ticket.Held.Count > 0 && !s.ticketExpired(ticket) && !s.chargeCovers(p, ticket.Held, ticket.Ask) {
+		if ticket.Held.Count > 0 && !s.ticketExpired(ticket) && !s.chargeAllows(p, ticket.Held, ticket.Ask) {
 			s.returnToQueues(p, ticket)
 		}
 	}
@@ -271,14 +270,14 @@ func (s *State) withdrawOffer(p *Pool, ticket *Ticket) *Ticket {
 	next.Offered = false
 	next.Held = SeatCount{}
 	next.Number = 0
-	next.EndsMs = s.ticketEnd(p)
+	next.EndsMs = s.newTicketEndMs(p)
 	s.setTicket(p, ticket, next)
 	return next
 }
 
 // ticketOfHolder finds a ticket and checks the caller's handle.
 func (t *Tables) ticketOfHolder(id uint64, holder []byte) (*Ticket, *Pool, *fsmpb.Refusal) {
-	if err := checkHolder(holder); err != nil {
+	if err := checkHandleHash(holder); err != nil {
 		return nil, nil, refusals.BadInput(err)
 	}
 	ticket, refusal := t.FindTicket(id)
@@ -315,7 +314,7 @@ func (s *State) KeepTicket(cmd *fsmpb.KeepTicket) (fsmpb.Result, *fsmpb.Refusal)
 	}
 	if !ticket.Offered {
 		next := store.Edit(ticket)
-		next.EndsMs = s.ticketEnd(p)
+		next.EndsMs = s.newTicketEndMs(p)
 		s.TicketTable.Set(&s.Checksum, ticket.ID, next)
 		s.reindexTicket(p, ticket, next)
 	}
@@ -333,23 +332,23 @@ func (s *State) ClaimOffer(cmd *fsmpb.ClaimOffer) (fsmpb.Result, *fsmpb.Refusal)
 	}
 	if ticket.choice != nil && !ticket.IsInvited() {
 		// If a holding that the request can join has opened in another pool, use it instead of a second seat.
-		ticket, p = s.followHolding(ticket, p)
+		ticket, p = s.switchToOpenHolding(ticket, p)
 	}
-	r := &Request{Tables: s.Tables, Ask: ticket.Ask, token: s.TokenWithLimits(s.Actor), TicketID: ticket.ID}
+	r := &Request{Tables: s.Tables, Ask: ticket.Ask, apiToken: s.TokenWithLimits(s.Actor), TicketID: ticket.ID}
 	// Check again: the pool may have changed, or somebody else may have opened the project. If the request can
-	// join an open holding, Decide sets r.holding.
+	// join an open holding, Decide sets r.joinedHolding.
 	if refusal = r.Decide(phaseClaim); refusal != nil {
 		s.noteDenial(p, ticket.Ask, refusal, s.Now.WallMs)
 		s.recordRequest(ticket.Ask)
 		return nil, refusal
 	}
-	if ticket.IsInvited() && r.holding == nil {
+	if ticket.IsInvited() && r.joinedHolding == nil {
 		// The request can no longer join the holding, and an invitation has no seats of its own.
 		return nil, refusals.New(refusals.NotOffered, "ticket", ticket.ID, "ahead", uint64(0))
 	}
 	s.removeTicket(p, ticket, causeClaimed)
 	l := s.createLease(r, ticket.Held)
-	if r.holding != nil {
+	if r.joinedHolding != nil {
 		// The holding already has its seats, so the offered ones are free.
 		s.WakePool(p)
 	}
@@ -373,7 +372,7 @@ func (s *State) LeaveQueue(cmd *fsmpb.LeaveQueue) (fsmpb.Result, *fsmpb.Refusal)
 func (s *State) DropTicket(p *Pool, ticket *Ticket, cause fsmpb.SeatCause) {
 	s.removeTicket(p, ticket, cause)
 	if ticket.IsInvited() {
-		s.markHolding(p, ticket.Ask)
+		s.markInvitationsStale(p, ticket.Ask)
 	}
 	s.WakePool(p)
 }

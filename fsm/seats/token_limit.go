@@ -48,9 +48,9 @@ func (t *Tables) HeldBy(token uint64) (leases, tickets uint64) {
 	return leases, tickets
 }
 
-// coversName is like coversPool, but takes the name of a pool that need not exist. The wildcard "*" covers even a
+// coversPoolName is like coversPool, but takes the name of a pool that need not exist. The wildcard "*" covers even a
 // misspelt name, so that the caller is told that the pool doesn't exist, rather than that access is denied.
-func (t *Tables) coversName(pools []string, name string) bool {
+func (t *Tables) coversPoolName(pools []string, name string) bool {
 	if slices.Contains(pools, name) || slices.Contains(pools, roles.AllPools) {
 		return true
 	}
@@ -81,7 +81,7 @@ func (t *Tables) ScopeCoversPool(scope roles.Scope, name string) bool {
 			return false
 		}
 	}
-	return t.coversName(scope.Pools, name)
+	return t.coversPoolName(scope.Pools, name)
 }
 
 // PoolsListed expands the wildcards in a token's list of pools. It returns at most MaxTokenPools names.

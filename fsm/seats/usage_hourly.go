@@ -86,11 +86,11 @@ func (a usageAge) less(b usageAge) bool {
 // CurrentHour returns the number of hours since 1970-01-01 UTC.
 func (s *State) CurrentHour() int64 { return s.Now.WallMs / base.HourMs }
 
-// noteUse updates this hour's high-water mark. before is the number of seats in use before the
+// updateHourlyUsage updates this hour's high-water mark. before is the number of seats in use before the
 // change.
-func (s *State) noteUse(p *Pool, product string, before uint64) {
+func (s *State) updateHourlyUsage(p *Pool, product string, before uint64) {
 	counts := s.UseOf(p).countsOf(product)
-	withinCachedMark := counts.hour == s.CurrentHour() && counts.InUse() <= counts.highWater
+	withinCachedMark := counts.cachedHour == s.CurrentHour() && counts.InUse() <= counts.cachedHighWater
 	if withinCachedMark {
 		return
 	}
@@ -114,14 +114,14 @@ func (s *State) noteUse(p *Pool, product string, before uint64) {
 func (t *Tables) CacheHighWater(p *Pool, product string, hour int64, highWater uint64) {
 	if product == "" {
 		u := store.Edit(t.UseOf(p))
-		u.hour = hour
-		u.highWater = highWater
+		u.cachedHour = hour
+		u.cachedHighWater = highWater
 		t.PoolUses.Set(p.ID, u)
 		return
 	}
 	poolUse, productUse := t.UseOf(p).edit(product)
-	productUse.hour = hour
-	productUse.highWater = highWater
+	productUse.cachedHour = hour
+	productUse.cachedHighWater = highWater
 	t.setUse(poolUse, productUse)
 }
 
@@ -183,7 +183,6 @@ func (s *State) evictCustomerUsage(customer string) {
 // pool. UsageFrom needs this hour to tell a missing row from an hour without changes. Markers expire like other rows.
 const evictionMarkersPool = ""
 
-// setEvictionMarker replaces a pool's eviction marker.
 func (s *State) setEvictionMarker(pool string, hour int64) {
 	s.DeleteUsage(s.evictionMarker(pool)...)
 	marker := &Usage{Pool: evictionMarkersPool, Product: pool, Hour: hour}

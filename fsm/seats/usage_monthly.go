@@ -118,7 +118,7 @@ func (s *State) meterPeakOnly(contract, product string, before uint64) {
 	counts = store.Edit(counts)
 	counts.MonthEnds = MonthBegins(row.Month + 1).UnixMilli()
 	counts.Peak = row.Peak
-	s.setDraw(contract, product, counts)
+	s.setLineUse(contract, product, counts)
 }
 
 // updateMeter records in this month's row that a line's use has changed from before to after, and returns the row.
@@ -161,19 +161,19 @@ func (s *State) overdraftAtChange(c *contracts.Contract, meter, row *Meter, mont
 		// The older rules measure the overdraft only at a new peak.
 		switch {
 		case isFirstChange:
-			return meter.excess(c, max(before, after))
+			return meter.overdraftOf(c, max(before, after))
 		case after > row.Peak:
-			return meter.excess(c, after)
+			return meter.overdraftOf(c, after)
 		}
 		return 0
 	}
 	var overdraft uint64
 	if isFirstChange {
-		overdraft = s.openingExcess(c, meter, month, before)
+		overdraft = s.openingOverdraft(c, meter, month, before)
 	}
 	// A falling use causes no new overdraft. An unchanged use can, if the contract has just been reduced.
 	if after >= before {
-		overdraft = max(overdraft, meter.excess(c, after))
+		overdraft = max(overdraft, meter.overdraftOf(c, after))
 	}
 	return overdraft
 }
@@ -183,8 +183,8 @@ func (s *State) hasUncountedSeatTime(row *Meter) bool {
 	return s.Follows(rules.MetersHaveDetails) && row.CountedMs != s.Now.WallMs
 }
 
-// excess returns how far a use exceeds what the contract grants of m's product or area.
-func (m *Meter) excess(c *contracts.Contract, used uint64) uint64 {
+// overdraftOf returns how far a use exceeds what the contract grants of m's product or area.
+func (m *Meter) overdraftOf(c *contracts.Contract, used uint64) uint64 {
 	if m.Area {
 		return used - min(used, c.Users.Get(m.Product))
 	}
@@ -197,14 +197,13 @@ func (t *Tables) CountSeatTime(row *Meter, used uint64, ms int64) {
 	if !t.Follows(rules.MetersHaveDetails) {
 		return
 	}
-	if from := max(row.CountedMs, t.countedFrom(row.Month)); ms > from {
+	if from := max(row.CountedMs, t.seatTimeStartMs(row.Month)); ms > from {
 		row.SeatMs += used * uint64(ms-from) //nolint:gosec // G115: it is positive
 	}
 	row.CountedMs = max(row.CountedMs, ms)
 }
 
-// countedFrom returns when the seat hours of a month begin.
-func (t *Tables) countedFrom(month int64) int64 {
+func (t *Tables) seatTimeStartMs(month int64) int64 {
 	return max(t.Meta.DetailedMs, MonthBegins(month).UnixMilli())
 }
 
@@ -213,7 +212,7 @@ func (t *Tables) countedFrom(month int64) int64 {
 // have passed, half of the hours remain.
 func (s *State) RewindMeter(row *Meter) *Meter {
 	next := store.Edit(row)
-	from := s.countedFrom(row.Month)
+	from := s.seatTimeStartMs(row.Month)
 	next.SeatMs = 0
 	next.CountedMs = s.Now.WallMs
 	if from < s.Now.WallMs {
@@ -253,18 +252,18 @@ func (t *Tables) isMetered(c *contracts.Contract, area *Meter) bool {
 	if area.grantedBy(c) {
 		return true
 	}
-	return t.Follows(rules.MetersFollowContracts) && t.monthsBefore(area, afterAllMonths) != nil
+	return t.Follows(rules.MetersFollowContracts) && t.metersBefore(area, afterAllMonths) != nil
 }
 
 // pruneMeters drops a product's rows that are at least MeteredMonths older than its new row.
 func (s *State) pruneMeters(newest *Meter) {
-	for _, row := range s.monthsBefore(newest, newest.Month-base.MeteredMonths+1) {
+	for _, row := range s.metersBefore(newest, newest.Month-base.MeteredMonths+1) {
 		s.MeterTable.Delete(&s.Checksum, row.Key())
 	}
 }
 
-// monthsBefore returns the rows of a product or area before a month, oldest first.
-func (t *Tables) monthsBefore(meter *Meter, month int64) []*Meter {
+// metersBefore returns the rows of a product or area before a month, oldest first.
+func (t *Tables) metersBefore(meter *Meter, month int64) []*Meter {
 	end := meter.keyOf(month)
 	isEarlier := func(row *Meter) bool { return row.Key() < end }
 	return slices.Collect(store.RowsWhile(t.MeterTable, meter.keyOf(0), isEarlier))
@@ -274,8 +273,8 @@ func (t *Tables) monthsBefore(meter *Meter, month int64) []*Meter {
 // the use since the backup must still be billed. backupMs is when the backup was taken.
 func (s *State) MergeMeters(present *Tables, backupMs int64) {
 	if s.Follows(rules.MetersFollowContracts) {
-		// The restore has applied newer contract revisions, for which CloseMonths may have added rows for the months
-		// since the backup. Those rows wrongly assume that the backup's use went on.
+		// The restore has applied newer contract revisions, for which FreezePastOverdrafts may have added rows for the
+		// months since the backup. Those rows wrongly assume that the backup's use went on.
 		backupMonth := base.MonthOf(time.UnixMilli(backupMs))
 		store.DeleteRows(&s.Checksum, s.MeterTable, func(row *Meter) bool { return row.Month > backupMonth })
 	}
@@ -335,7 +334,7 @@ func (t *Tables) meteredUse(meter *Meter) uint64 {
 		return t.ActiveAccounts(meter.Contract).Get(meter.Product)
 	}
 	if product, ok := meter.UnitsOf(); ok {
-		return t.ContractDraw(meter.Contract, product).units
+		return t.ContractDraw(meter.Contract, product).unitsInUse
 	}
 	return t.ContractDraw(meter.Contract, meter.Product).inUse()
 }
@@ -375,7 +374,7 @@ func (t *Tables) meterOfMonth(c *contracts.Contract, meter *Meter, month int64) 
 	row = &Meter{Contract: meter.Contract, Product: meter.Product, Area: meter.Area, Month: month}
 	row.Peak = closingUse
 	row.Open = closingUse
-	row.Overdraft = t.openingExcess(c, meter, month, closingUse)
+	row.Overdraft = t.openingOverdraft(c, meter, month, closingUse)
 	return row, closingUse
 }
 

@@ -51,11 +51,11 @@ func (t *Tables) meteredLines(c *contracts.Contract) []*Meter {
 	}
 }
 
-// openingExcess returns a line's overdraft at the start of a month, given its use at that time.
+// openingOverdraft returns a line's overdraft at the start of a month, given its use at that time.
 //
 // It compares the use with the revision and the temporary extra seats whose dates cover that time. c's current
 // quantities won't do: if a renewal or extra seats start with the month, they are applied to c only a moment later.
-func (t *Tables) openingExcess(c *contracts.Contract, line *Meter, month int64, used uint64) uint64 {
+func (t *Tables) openingOverdraft(c *contracts.Contract, line *Meter, month int64, used uint64) uint64 {
 	if used == 0 {
 		return 0
 	}
@@ -75,12 +75,12 @@ func (t *Tables) openingExcess(c *contracts.Contract, line *Meter, month int64, 
 	lastValidMs := revision.Doc.Ends().UnixMilli() - 1
 	withExtras := store.Edit(revision)
 	withExtras.ApplyExtras(min(startMs, lastValidMs))
-	return line.excess(withExtras, used)
+	return line.overdraftOf(withExtras, used)
 }
 
 // lastOverdraftBefore returns the overdraft in a line's last row before a month, or 0 if there is no such row.
 func (t *Tables) lastOverdraftBefore(line *Meter, month int64) uint64 {
-	rows := t.monthsBefore(line, month)
+	rows := t.metersBefore(line, month)
 	if len(rows) == 0 {
 		return 0
 	}
@@ -127,15 +127,15 @@ func (s *State) startMeteringNewAreas(old, next *contracts.Contract, thisMonth i
 		if row.Peak == 0 || row.grantedBy(old) {
 			continue
 		}
-		if hasRows := s.monthsBefore(row, afterAllMonths) != nil; !hasRows {
+		if hasRows := s.metersBefore(row, afterAllMonths) != nil; !hasRows {
 			s.MeterTable.Set(&s.Checksum, row.Key(), row)
 		}
 	}
 }
 
 // MeterRevised records any overdraft that remains after a command has changed what contracts grant (rule C4). It checks
-// the contracts that CloseMonths has noted, and those in extrasChanged, whose extra seats have begun or ended. It runs
-// after the command has moved leases to other contracts, so those leases cause no overdraft.
+// the contracts that FreezePastOverdrafts has noted, and those in extrasChanged, whose extra seats have begun or ended.
+// It runs after the command has moved leases to other contracts, so those leases cause no overdraft.
 func (s *State) MeterRevised(extrasChanged []string) {
 	if len(s.RevisedContracts)+len(extrasChanged) == 0 || !s.Follows(rules.MetersFollowContracts) {
 		return
@@ -143,7 +143,7 @@ func (s *State) MeterRevised(extrasChanged []string) {
 	for _, key := range slices.Concat(s.RevisedContracts, extrasChanged) {
 		c, _ := s.ContractTable.Get(key)
 		for _, line := range s.meteredLines(c) {
-			if used := s.meteredUse(line); line.excess(c, used) > 0 {
+			if used := s.meteredUse(line); line.overdraftOf(c, used) > 0 {
 				s.updateMeter(line, used, used) // the use is unchanged, but the overdraft is measured again
 			}
 		}

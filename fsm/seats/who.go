@@ -132,7 +132,7 @@ func (t *Tables) HolderOf(p *Pool, l *Lease) *Requester {
 	if details := l.Details; details != nil {
 		requester.claimedGroups = details.Groups
 		requester.ip = details.ip
-		requester.vouchedGroups = details.vouched
+		requester.vouchedGroups = details.vouchedGroups
 		requester.machine = cmp.Or(details.machine, requester.machine)
 	}
 	return requester
@@ -147,8 +147,8 @@ func (a *Requester) Matches(w Who) bool {
 		a.onMachine(w.Machines) || a.inNetwork(w.networks)
 }
 
-// emailAddress returns the user's e-mail address. If the pool's login domain is example.org, ann becomes ann@example.org.
-// Without a login domain, a login stays as it is.
+// emailAddress returns the user's e-mail address. If the pool's login domain is example.org, ann becomes
+// ann@example.org. Without a login domain, a login stays as it is.
 func (a *Requester) emailAddress() string {
 	if a.Pool.LoginDomain == "" || strings.Contains(a.User, "@") {
 		return a.User
@@ -181,7 +181,7 @@ func (a *Requester) domain() string { return domainOf(a.emailAddress()) }
 // IsOneOf reports whether a list has the user. A login stands for its address at the pool's login
 // domain, or at any domain if the pool has none.
 func (a *Requester) IsOneOf(users []string) bool {
-	if contains(users, a.User) {
+	if sortedContains(users, a.User) {
 		return true
 	}
 	if len(users) == 0 || !a.Logins {
@@ -191,11 +191,11 @@ func (a *Requester) IsOneOf(users []string) bool {
 	if at := strings.LastIndexByte(a.User, '@'); at >= 0 {
 		// The user is an address, so look for its login.
 		domainFits := loginDomain == "" || loginDomain == domainOf(a.User)
-		return domainFits && contains(users, a.User[:at])
+		return domainFits && sortedContains(users, a.User[:at])
 	}
 	// The user is a login, so look for its address.
 	if loginDomain != "" {
-		return contains(users, a.emailAddress())
+		return sortedContains(users, a.emailAddress())
 	}
 	return anyHasPrefix(users, a.User+"@")
 }
@@ -236,7 +236,7 @@ func (a *Requester) onMachine(machines []string) bool {
 	}
 	name := strings.TrimSuffix(a.machine, ".")
 	// The host ws-17.lab.example matches its full name, *.lab.example and ws-17.
-	if matchDomain(machines, name) || contains(machines, ShortHostName(name)) {
+	if matchDomain(machines, name) || sortedContains(machines, ShortHostName(name)) {
 		return true
 	}
 	// The host ws-17 matches ws-17.lab.example.
@@ -245,7 +245,7 @@ func (a *Requester) onMachine(machines []string) bool {
 	}
 	// Try each wildcard that would match. For the host lab, these are l*, la* and lab*.
 	for i := range len(name) {
-		if contains(machines, name[:i+1]+"*") {
+		if sortedContains(machines, name[:i+1]+"*") {
 			return true
 		}
 	}
@@ -263,9 +263,9 @@ func (a *Requester) inNetwork(networks []string) bool {
 	})
 }
 
-// lane returns the name of the product's first reservation that matches the requester, or "" if none does (rule P7).
-// The queue has a separate lane for each reservation, hence the name.
-func (a *Requester) lane(product *fsmpb.PoolProduct) string {
+// reservationFor returns the name of the product's first reservation that matches the requester, or "" if none does
+// (rule P7).
+func (a *Requester) reservationFor(product *fsmpb.PoolProduct) string {
 	for _, r := range product.GetReservations() {
 		if a.Matches(WhoOf(r)) {
 			return r.Name
@@ -274,12 +274,12 @@ func (a *Requester) lane(product *fsmpb.PoolProduct) string {
 	return ""
 }
 
-// Lane is like Requester.lane, but costs nothing for a product without reservations.
+// Lane is like Requester.reservationFor, but costs nothing for a product without reservations.
 func (t *Tables) Lane(p *Pool, product *fsmpb.PoolProduct, ask *fsmpb.Checkout) string {
 	if len(product.GetReservations()) == 0 {
 		return ""
 	}
-	return t.RequesterOf(p, ask).lane(product)
+	return t.RequesterOf(p, ask).reservationFor(product)
 }
 
 // TrustsCaller reports whether the pool accepts the groups that a request claims, as it does by default (rule W2).
@@ -309,25 +309,25 @@ func WhosOf(p *fsmpb.Pool) []Who {
 	return list
 }
 
-// poolNames holds the groups and seats that a pool's definition names, for quick lookups.
-type poolNames struct {
+// poolLookup holds the groups and seats that a pool's definition names, for quick lookups.
+type poolLookup struct {
 	// groups is sorted.
 	groups []string
 	// needsOrigin is true if the IP address of a request can matter: the pool names a network, or a group, which
 	// may contain networks.
 	needsOrigin bool
-	// seats finds a resource pool's seats by their names, and outOfService lists those that can't be used.
-	seats        map[string]*fsmpb.OwnSeat
+	// resources finds a resource pool's seats by their names, and outOfService lists those that can't be used.
+	resources    map[string]*fsmpb.OwnSeat
 	outOfService []*fsmpb.OwnSeat
 }
 
-func namesOfPool(p *fsmpb.Pool) (n poolNames) {
+func newPoolLookup(p *fsmpb.Pool) (n poolLookup) {
 	for _, who := range WhosOf(p) {
 		n.groups = append(n.groups, who.Groups...)
 		n.needsOrigin = n.needsOrigin || len(who.Groups)+len(who.networks) > 0
 	}
 	n.groups = lists.SortedSet(n.groups)
-	n.seats, n.outOfService = indexSeats(p.Seats)
+	n.resources, n.outOfService = indexResources(p.Seats)
 	return n
 }
 

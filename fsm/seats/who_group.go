@@ -55,7 +55,7 @@ func (t *Tables) GroupIn(p *Pool, name string) (group *Group) {
 		group = t.FindGroup(t.CustomerOf(p.Contract), name)
 	}
 	// A name that the customer has put into the pool's rules (privateGroups) never refers to a group of the cluster.
-	if group == nil && !contains(p.privateGroups, name) {
+	if group == nil && !sortedContains(p.privateGroups, name) {
 		group = t.FindGroup("", name)
 	}
 	return group
@@ -104,7 +104,7 @@ func (w Who) Members(limit int) *fsmpb.Members {
 // Without returns the members that are not among the others.
 func (w Who) Without(others Who) Who {
 	subtract := func(list, other []string) []string {
-		return slices.DeleteFunc(slices.Clone(list), func(entry string) bool { return contains(other, entry) })
+		return slices.DeleteFunc(slices.Clone(list), func(entry string) bool { return sortedContains(other, entry) })
 	}
 	return Who{
 		Users:    subtract(w.Users, others.Users),
@@ -160,9 +160,9 @@ func (s *State) ChangeGroup(cmd *fsmpb.ChangeGroup) (fsmpb.Result, *fsmpb.Refusa
 		s.RematchGroups(s.poolsUsingGroup(g), changed)
 	}
 	return &fsmpb.Outcome_Group{Group: &fsmpb.GroupChanged{
-		Customer: cmd.Customer, Group: name, Size: sizeOf(next),
-		Added: added.Members(base.NamedAtOnce), AddedTotal: sizeOf(added),
-		Removed: removed.Members(base.NamedAtOnce), RemovedTotal: sizeOf(removed),
+		Customer: cmd.Customer, Group: name, Size: memberCount(next),
+		Added: added.Members(base.NamedAtOnce), AddedTotal: memberCount(added),
+		Removed: removed.Members(base.NamedAtOnce), RemovedTotal: memberCount(removed),
 		Tickets: changed.Tickets, TicketsTotal: changed.TicketsTotal,
 	}}, nil
 }
@@ -192,7 +192,7 @@ func (s *State) deleteGroup(group *Group, changed *fsmpb.PoolChanged) {
 	}
 }
 
-func sizeOf(w Who) uint64 { return uint64(w.Len()) } //nolint:gosec // G115: a length is not negative
+func memberCount(w Who) uint64 { return uint64(w.Len()) } //nolint:gosec // G115: a length is not negative
 
 // groupRefusal checks that a group can be deleted, or that its next members are within all limits.
 func (s *State) groupRefusal(cmd *fsmpb.ChangeGroup, old *Group, next Who) *fsmpb.Refusal {
@@ -304,10 +304,10 @@ func (t *Tables) ResolveTrust(spec *fsmpb.Pool, old *Pool) {
 	}
 }
 
-// indexRules notes which groups a pool names, and whether it has limits.
-func (t *Tables) indexRules(d store.Direction, p *Pool) {
+// indexAccessRules notes which groups a pool names, and whether it has limits.
+func (t *Tables) indexAccessRules(d store.Direction, p *Pool) {
 	t.LimitCount += int(d) * len(p.Limits)
-	for _, name := range p.names.groups {
+	for _, name := range p.lookup.groups {
 		store.UpdateIndex(&t.groupPools, d, store.OwnedID{Owner: plain.Lower(name), ID: p.ID})
 	}
 }
@@ -315,7 +315,7 @@ func (t *Tables) indexRules(d store.Direction, p *Pool) {
 // poolsUsingGroup returns the pools in whose rules a name refers to this group.
 func (t *Tables) poolsUsingGroup(group *Group) []*Pool {
 	unaffected := func(p *Pool) bool {
-		return !slices.ContainsFunc(p.names.groups, func(name string) bool {
+		return !slices.ContainsFunc(p.lookup.groups, func(name string) bool {
 			return equalFold(name, group.Name) && t.GroupIn(p, name) == group
 		})
 	}
@@ -362,7 +362,7 @@ func (t *Tables) GroupIsNamed(group string) bool {
 }
 
 // Size returns the number of members.
-func (g *Group) Size() uint64 { return sizeOf(g.Who()) }
+func (g *Group) Size() uint64 { return memberCount(g.Who()) }
 
 // Revision returns a hash of the group, by which a caller can detect a concurrent change. A nil group has
 // store.AbsentRevision.

@@ -97,7 +97,7 @@ func (t *Tables) poolsNamingAnyCase(name string) (pools []*Pool) {
 // back, a second call restores the earlier state.
 func (t *Tables) ReindexGroups() {
 	for _, p := range t.PoolTable.Rows.Values() {
-		if len(p.names.groups) > 0 {
+		if len(p.lookup.groups) > 0 {
 			t.reassignLanes(p)
 			t.RecountLimits(p)
 		}

@@ -34,7 +34,8 @@ func TestGroupsAreBounded(t *testing.T) {
 	change := func(cmd *fsmpb.ChangeGroup, refused string) {
 		t.Helper()
 		_, refusal := s.ChangeGroup(cmd)
-		if (refusal == nil) != (refused == "") || refusal != nil && !strings.Contains(refusals.Detail(refusal), refused) {
+		if (refusal == nil) != (refused == "") ||
+			refusal != nil && !strings.Contains(refusals.Detail(refusal), refused) {
 			t.Fatalf("%s: %v, want %q", cmd.Group, refusal, refused)
 		}
 	}
@@ -42,7 +43,8 @@ func TestGroupsAreBounded(t *testing.T) {
 		return &fsmpb.ChangeGroup{Group: name, Add: m, Replace: true}
 	}
 	full, one := &fsmpb.Members{Users: manyNames("u%d.%d", MaxMembers)}, &fsmpb.Members{Machines: []string{"h"}}
-	change(set("g0", &fsmpb.Members{Networks: manyNames("10.%d.%d.0/24", plain.MaxEntries+1)}), "1001 networks of one group")
+	change(set("g0", &fsmpb.Members{Networks: manyNames("10.%d.%d.0/24", plain.MaxEntries+1)}),
+		"1001 networks of one group")
 	for i := range maxAllMembers / MaxMembers {
 		change(set(fmt.Sprint("g", i), full), "")
 	}

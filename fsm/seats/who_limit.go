@@ -130,7 +130,7 @@ func (a *Requester) LimitCounters(product string) (list []LimitCounter) {
 
 // sessionCountKey returns the key under which Tallies stores how many sessions of a holding this counter has.
 func (c LimitCounter) sessionCountKey(p *Pool, ref holdingRef) string {
-	return c.Key(p) + "\x00" + ref.key + strconv.FormatUint(uint64(ref.sessions), 10)
+	return c.Key(p) + "\x00" + ref.key + strconv.FormatUint(uint64(ref.sessionsPerSeat), 10)
 }
 
 // namesHolding is false for the empty holdingRef, which belongs to a lease or request that shares no seat.
@@ -139,7 +139,7 @@ func (ref holdingRef) namesHolding() bool { return ref.key != "" }
 // needsNewSeat reports whether one more session of the holding adds a seat to a counter, given how many other sessions
 // of the holding are in that counter. With three sessions per seat, the first, fourth and seventh do.
 func (ref holdingRef) needsNewSeat(otherSessions uint64) bool {
-	sessionsPerSeat := uint64(ref.sessions) // 0 means any number
+	sessionsPerSeat := uint64(ref.sessionsPerSeat) // 0 means any number
 	seatsAreFull := sessionsPerSeat != 0 && otherSessions%sessionsPerSeat == 0
 	return otherSessions == 0 || seatsAreFull
 }
@@ -191,7 +191,7 @@ func (t *Tables) talliedSeatsOf(l *Lease) (uint64, holdingRef) {
 		// The sessions of a project all share one row of HoldingTable. Other sessions get a further row whenever a seat
 		// is full, and these rows are numbered. Read row 0, which is the last to be deleted.
 		rowKey = holdingRowKey(ref.key, 0)
-		ref.sharing = l.session.sharing // includes the number of sessions per seat
+		ref.sharing = l.session.sharing
 	}
 	if holding, ok := t.HoldingTable.Get(rowKey); ok {
 		return holding.Held.Count, ref
@@ -246,7 +246,7 @@ func CountsAlike(old, next *Pool) bool {
 // W3). While a ticket waits, it only checks that the request could ever fit.
 func (r *Request) checkLimits() *fsmpb.Refusal {
 	// Limits never stop a job from regaining the seats that a monitored server still counts for it (rule O4).
-	if len(r.pool.Limits) == 0 || r.regainsSeats {
+	if len(r.pool.Limits) == 0 || r.regainsMonitoredSeats {
 		return nil
 	}
 	claimant := r.claimant()
@@ -267,15 +267,15 @@ func (r *Request) checkRoomInCounters(claimant Claimant, counters []LimitCounter
 	// The new lease takes over the seats of the user's lingering or replaced lease, or of the ticket's offer.
 	// Take those seats out of the counters until the check is done, so that they don't count twice.
 	r.adoptLingeringLease()
-	r.adjustCountsForOwnSeats(store.Remove)
-	defer r.adjustCountsForOwnSeats(store.Add)
+	r.countReusedSeats(store.Remove)
+	defer r.countReusedSeats(store.Add)
 	ticket, ok := r.Tables.TicketTable.Get(r.TicketID)
 	if ok {
 		r.Tables.tallyOffer(store.Remove, ticket)
 		defer r.Tables.tallyOffer(store.Add, ticket)
 	}
 	var joinedHolding holdingRef
-	if r.holding != nil {
+	if r.joinedHolding != nil {
 		joinedHolding = r.holdingRef
 	}
 	count := r.Tables.limitWeight(r.pool, claimant, joinedHolding, ticket)
@@ -333,9 +333,10 @@ func (t *Tables) fullCounter(
 	return LimitCounter{}, 0, false
 }
 
-// atLimit reports whether serving a ticket would exceed a limit. Such a ticket gets no offer, and holds back only
-// requests that count towards the same limits (rule W3). joinedHolding is empty unless the ticket would share a seat.
-func (t *Tables) atLimit(p *Pool, ticket *Ticket, joinedHolding holdingRef) bool {
+// ticketExceedsLimit reports whether serving a ticket would exceed a limit. Such a ticket gets no offer, and holds back
+// only requests that count towards the same limits (rule W3). joinedHolding is empty unless the ticket would share a
+// seat.
+func (t *Tables) ticketExceedsLimit(p *Pool, ticket *Ticket, joinedHolding holdingRef) bool {
 	if len(p.Limits) == 0 {
 		return false
 	}
@@ -357,7 +358,7 @@ func (r *Request) refuseLimit(code refusals.Code, counter LimitCounter, used, co
 	// When licet explains a checkout, it goes on after a denial. Later checks should not report the same limit again.
 	r.ignoreLimits = true
 	if r.pool.Stock.GetUnits() != "" && r.Tables.Follows(rules.AllCostsAreWeighed) {
-		r.cost = count / r.Ask.Count
+		r.unitsPerSeat = count / r.Ask.Count
 	}
 	// The person and the machine are the request's own, so the denial need not name them.
 	whose := "all whom it names"

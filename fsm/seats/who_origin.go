@@ -32,7 +32,7 @@ func (s *State) AddObservedOrigin(ask *fsmpb.Checkout) {
 	if s.Follows(rules.ProofsGetBoundSeats) {
 		// A proof is a signed response which shows that a seat comes from the program's vendor. A caller asks for one
 		// either explicitly, or by naming the vendor keys that they trust (rule C6).
-		ask.TrustedKeys = s.knownKeys(slices.Concat(ask.Choice.GetVendorKeys(), c.GetTrustedKeys()))
+		ask.TrustedKeys = s.knownVendorKeys(slices.Concat(ask.Choice.GetVendorKeys(), c.GetTrustedKeys()))
 		ask.Proof = c.GetProof() || len(ask.TrustedKeys) > 0
 	}
 
@@ -64,14 +64,14 @@ func (s *State) prepareExplain(ask, cmd *fsmpb.Checkout, nowMs int64) {
 // report can replay it. It records nothing for a pool whose rules use neither.
 func (s *State) recordOrigin(p *Pool, ask *fsmpb.Checkout) {
 	outcome := s.Recorder.Out // nil if the details of this command are not recorded
-	if p == nil || !p.names.needsOrigin || outcome == nil {
+	if p == nil || !p.lookup.needsOrigin || outcome == nil {
 		return
 	}
 	requester := s.RequesterOf(p, ask)
 	recorded := PublicAsk(ask)
 	recorded.Ip = ask.Ip
 	// Of the groups that the pool's rules mention, record those that the requester is in.
-	for _, name := range p.names.groups {
+	for _, name := range p.lookup.groups {
 		if requester.InGroup(name) && len(recorded.VouchedGroups) < MaxVouched {
 			recorded.VouchedGroups = append(recorded.VouchedGroups, name)
 		}
@@ -85,9 +85,9 @@ func (s *State) recordOrigin(p *Pool, ask *fsmpb.Checkout) {
 // leaseDetailsOf returns what a lease keeps of its request, or nil if there is nothing.
 func leaseDetailsOf(r *Request) *LeaseDetails {
 	details := LeaseDetails{
-		CostCentre: r.Ask.CostCentre, Job: r.Ask.Job, Groups: r.Ask.Groups, vouched: r.Ask.VouchedGroups,
+		CostCentre: r.Ask.CostCentre, Job: r.Ask.Job, Groups: r.Ask.Groups, vouchedGroups: r.Ask.VouchedGroups,
 	}
-	if r.pool.names.needsOrigin {
+	if r.pool.lookup.needsOrigin {
 		details.ip = strings.Clone(r.Ask.Ip)
 	}
 	// Client is the host name as it was sent, and Machine is its normalised spelling. The lease already has Client, so
@@ -95,8 +95,8 @@ func leaseDetailsOf(r *Request) *LeaseDetails {
 	if r.Ask.Machine != "" && ShortHostName(r.Ask.Machine) != ShortHostName(plain.Lower(r.Ask.Client)) {
 		details.machine = r.Ask.Machine
 	}
-	details.proof = r.Ask.Proof
-	details.trusted = r.Ask.TrustedKeys
+	details.needsProof = r.Ask.Proof
+	details.trustedKeys = r.Ask.TrustedKeys
 	// The program's release date limits the contracts to which the lease can move. Earlier rules keep it only for
 	// projects.
 	if r.Ask.Project != "" || r.Tables.Follows(rules.SeatsMoveAsRequests) {

@@ -103,13 +103,13 @@ func rankSpelling(requester *Requester, product *fsmpb.PoolProduct) int {
 	poolRules := requester.Pool.Restriction
 	productRules := product.GetRestriction()
 	user := requester.User
-	if contains(poolRules.GetExcludeEmails(), user) || contains(productRules.GetExcludeEmails(), user) {
+	if sortedContains(poolRules.GetExcludeEmails(), user) || sortedContains(productRules.GetExcludeEmails(), user) {
 		return spellingExcluded
 	}
 	if requester.ExcludedBy(poolRules) != "" || requester.ExcludedBy(productRules) != "" {
 		return spellingNotAllowed
 	}
-	if reservation := requester.lane(product); reservation != "" {
+	if reservation := requester.reservationFor(product); reservation != "" {
 		return spellingReserved
 	}
 	return spellingAllowed
@@ -119,7 +119,7 @@ func rankSpelling(requester *Requester, product *fsmpb.PoolProduct) int {
 // the user has no such ticket (rule Q5).
 func (t *Tables) WaitingClient(ask *fsmpb.Checkout) string {
 	onAnyHost := &fsmpb.Checkout{Pool: ask.Pool, Product: ask.Product, User: plain.Lower(ask.User)}
-	if ticket := t.ticketOf(onAnyHost); t.ticketAlive(ticket) {
+	if ticket := t.firstTicketFor(onAnyHost); t.ticketAlive(ticket) {
 		return ticket.Ask.Client
 	}
 	return ""

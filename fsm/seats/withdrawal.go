@@ -19,13 +19,13 @@ import (
 // Withdrawn reports whether a lease has ended for its holder, but still keeps its seats (rule S4).
 func (l *Lease) Withdrawn() bool { return l.HomeNodes != nil && l.HomeNodes.Withdrawn != 0 }
 
-// withdrawLease ends a lease for its holder, but keeps its seats taken. If nobody can still be using the seats, it
+// tryWithdrawLease ends a lease for its holder, but keeps its seats taken. If nobody can still be using the seats, it
 // changes nothing and returns false, and the caller can free them at once.
-func (s *State) withdrawLease(l *Lease, cause fsmpb.SeatCause) bool {
+func (s *State) tryWithdrawLease(l *Lease, cause fsmpb.SeatCause) bool {
 	return s.withdrawIfAwaited(l, cause, s.mayStillRun(l))
 }
 
-// withdrawIfAwaited is like withdrawLease, but the caller decides whether the seats wait for the holder.
+// withdrawIfAwaited is like tryWithdrawLease, but the caller decides whether the seats wait for the holder.
 func (s *State) withdrawIfAwaited(l *Lease, cause fsmpb.SeatCause, awaitHolder bool) bool {
 	hasHomeNodes := len(l.HomeNodes.GetAnchors()) > 0
 	if !hasHomeNodes && !awaitHolder {
@@ -70,11 +70,10 @@ func (s *State) storeWithdrawal(l *Lease, cause fsmpb.SeatCause, awaitHolder boo
 	}
 }
 
-// recallLease ends a lease whose pool or contract has ended, and reports whether its seats are free at once.
-func (s *State) recallLease(p *Pool, l *Lease, done *fsmpb.Expired) (freed bool) {
+// endOrWithdrawLease ends a lease whose pool or contract has ended, and reports whether its seats are free at once.
+func (s *State) endOrWithdrawLease(p *Pool, l *Lease, done *fsmpb.Expired) (freed bool) {
 	if s.licenseEnded(l) {
-		// Remember the cause, so that the holder can be told why the lease is gone.
-		s.noteEnding(l, CausePoolEnded, "")
+		s.rememberEnding(l, CausePoolEnded, "")
 	}
 	// A borrowed seat keeps working offline, so it stays taken. Only deleting the pool revokes it.
 	worksOffline := s.Follows(rules.BorrowsCountUntilTheyEnd) && s.isLiveBorrow(l) && !p.Deleting
@@ -90,8 +89,7 @@ func (s *State) recallLease(p *Pool, l *Lease, done *fsmpb.Expired) (freed bool)
 
 // mayStillRun reports whether a job may still be using a lease's shared resources, and will check them in.
 func (t *Tables) mayStillRun(l *Lease) bool {
-	hasResources := len(l.Numbers()) > 0 // only shared resources, such as test rigs, have seat numbers
-	if !hasResources || !t.Follows(rules.ResourcesAwaitHolders) {
+	if len(l.Numbers()) == 0 || !t.Follows(rules.ResourcesAwaitHolders) {
 		return false
 	}
 	if l.Borrow || l.Lingering {
